@@ -36,9 +36,9 @@ type boltSession struct {
 	last     bool // the next write is the last one
 
 	heartbeats session.Heartbeats
-	ids        []int32   // scratch memory of the reader
-	waits      int       // used by the reader: number of emits in a row that no further message followed
-	before     time.Time // used by the reader: when the child answered the previous tuple
+	ids        []int32 // scratch memory of the reader
+	waits      int     // used by the reader: number of emits in a row that no further message followed
+	times      answerTimes
 
 	writing sync.Mutex // held from taking the urgent frames until they are written, to keep their order
 
@@ -48,7 +48,7 @@ type boltSession struct {
 }
 
 func newBoltSession(s *childSession, b *childBolt) *boltSession {
-	bs := &boltSession{childSession: s, bolt: b}
+	bs := &boltSession{childSession: s, bolt: b, times: answerTimes{count: s.count}}
 	bs.frames.Batches = s.p.Extension().Has(multilang.FeatureBatch)
 	bs.frames.Packed = s.p.Extension().Has(multilang.FeaturePacked)
 	bs.flushing.possible.Store(s.p.Extension().Has(multilang.FeatureFlush))
@@ -329,6 +329,7 @@ func (s *boltSession) heartbeatAnswered(m *multilang.Message) {
 	}
 	now := time.Now()
 	s.inFlight.AnswerBefore(until, func(f *intake.Tuple) { s.ack(f, now) })
+	s.times.record()
 	s.answers.SetBefore(now)
 	if s.inFlight.Len() > 0 && !s.heartbeats.Waiting() {
 		s.wakeUp() // for tuples that were written since
@@ -517,6 +518,7 @@ func (s *boltSession) answer(m *multilang.Message) {
 	} else {
 		over, unknown = s.inFlight.Answer(m.TupleID, m.LastID, func(id uint64, f *intake.Tuple) { s.fail(id, f, now) })
 	}
+	s.times.record()
 	s.answers.SetBefore(now)
 	if timers := s.memory.timers; timers != nil && (timers.left() || s.ending()) && !s.inFlight.Waiting() {
 		s.wakeUp() // the writer waits for this: see timers.take
@@ -532,21 +534,15 @@ func (s *boltSession) answer(m *multilang.Message) {
 
 func (s *boltSession) ack(f *intake.Tuple, now time.Time) {
 	s.progress.set()
-	s.recordTime(f, now)
+	s.times.add(f.Since, now)
 	s.answers.Answer(f, nil)
 }
 
 func (s *boltSession) fail(id uint64, f *intake.Tuple, now time.Time) {
-	s.recordTime(f, now)
+	s.times.add(f.Since, now)
 	cause := s.cause(id, "the component failed the tuple")
 	s.reported.explain(id, cause)
 	s.failTuple(f, cause)
-}
-
-// recordTime records how long a tuple took until it was answered.
-func (s *boltSession) recordTime(f *intake.Tuple, now time.Time) {
-	s.count.answered(now.Sub(f.Since), max(s.before.Sub(f.Since), 0))
-	s.before = now
 }
 
 func (s *boltSession) cause(tuple uint64, reason string) *acker.Cause {

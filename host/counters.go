@@ -7,6 +7,7 @@ import (
 
 	"github.com/HdrHistogram/hdrhistogram-go"
 
+	"github.com/gstorm/gstorm/host/acker"
 	"github.com/gstorm/gstorm/host/transfer"
 	"github.com/gstorm/gstorm/internal/latency"
 	"github.com/gstorm/gstorm/internal/stats"
@@ -33,11 +34,18 @@ func newCounters() *counters {
 	return &counters{latency: latency.New()}
 }
 
-// took records the age of a tree at its end.
-func (c *counters) took(d time.Duration) {
+// took records the ages of trees at their ends.
+func (c *counters) took(ends []acker.Outcome[message]) {
 	c.mu.Lock()
-	c.record(d, 1)
-	c.mu.Unlock()
+	defer c.mu.Unlock()
+	for len(ends) > 0 {
+		n := 1 // trees that were opened in the same microsecond mostly end together, too
+		for n < len(ends) && ends[n].Age == ends[0].Age {
+			n++
+		}
+		c.record(time.Duration(ends[0].Age)*time.Microsecond, n)
+		ends = ends[n:]
+	}
 }
 
 // record adds n equal times to the histogram. mu is held.
@@ -63,13 +71,13 @@ func (s *spent) waited(each time.Duration, n int) {
 	s.queue += each * time.Duration(n)
 }
 
-// answered records that a process answered a tuple: the time since the tuple was written, and the part of it during which the
-// process was still busy with the previous tuple.
-func (c *counters) answered(took, pipe time.Duration) {
+// answered records that a process answered n tuples at once that were written at once: the time between the two, and the part of it
+// during which the process was still busy with earlier tuples. The rest is the process's time for all n.
+func (c *counters) answered(n int, took, pipe time.Duration) {
 	c.mu.Lock()
-	c.record(took, 1)
-	c.spent.answered++
-	c.spent.pipe += pipe
+	c.record(took, n)
+	c.spent.answered += uint64(n)
+	c.spent.pipe += pipe + took*time.Duration(n-1)
 	c.spent.child += took - pipe
 	c.mu.Unlock()
 }

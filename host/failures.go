@@ -66,6 +66,7 @@ func (m *message) text() string {
 // the spout, because it is on the dead-letter list by then.
 func (l *spoutLoop) recordOutcomes(ends []acker.Outcome[message]) {
 	now := time.Now()
+	l.count.took(ends)
 	for i := range ends {
 		o := &ends[i]
 		l.note(o)

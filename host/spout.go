@@ -407,9 +407,8 @@ func (l *spoutLoop) collect() bool {
 	return l.backlog.len() > 0
 }
 
-// note counts the end of a tree.
+// note traces and logs the end of a tree.
 func (l *spoutLoop) note(o *acker.Outcome[message]) {
-	l.count.took(time.Duration(o.Age) * time.Microsecond)
 	l.tracker.ended(o)
 	if o.Root.Traced() {
 		l.traceEnded(o)

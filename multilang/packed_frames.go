@@ -383,6 +383,11 @@ type steps struct {
 func (s *steps) fail() { s.rest, s.err = nil, packed.ErrMalformed }
 
 func (s *steps) uvarint() uint64 {
+	if len(s.rest) > 0 && s.rest[0] < 0x80 { // one byte is enough for most numbers
+		n := s.rest[0]
+		s.rest = s.rest[1:]
+		return uint64(n)
+	}
 	n, size := binary.Uvarint(s.rest)
 	if size <= 0 {
 		s.fail()

@@ -147,19 +147,23 @@ func (m *model) arrive(t *rapid.T, batch *modelBatch) {
 			}
 		}
 	}
-	for _, u := range batch.updates.All() {
-		if u.Failed != (batch.failed[u.Root] != nil) || u.Cause != batch.failed[u.Root] {
-			t.Fatalf("%v: update says failed %v for %v, the first cause was %v", u.Root, u.Failed, u.Cause, batch.failed[u.Root])
-		}
-		open := m.roots[u.Root] != nil
+	updates := batch.updates.All()
+	for i, u := range updates {
+		open := m.roots[u.Root] != nil && m.ends[u.Root] == 0
 		if m.ledger.Apply(u, m.now) != open {
 			t.Fatalf("%v: update accepted: %v, want %v", u.Root, !open, open)
 		}
-		if !open {
+		switch {
+		case !open:
 			m.late++
-		} else if u.Failed {
+		case u.Failed && u.Cause != batch.failed[u.Root]:
+			t.Fatalf("%v: update says failed for %v, the first cause was %v", u.Root, u.Cause, batch.failed[u.Root])
+		case u.Failed:
 			m.end(u.Root, Failed)
-		} else {
+		case slices.ContainsFunc(updates[i+1:], func(later Update) bool { return later.Root == u.Root }):
+		case batch.failed[u.Root] != nil:
+			t.Fatalf("%v: no update says that it has failed", u.Root)
+		default:
 			m.settle(u.Root)
 		}
 	}

@@ -1,6 +1,6 @@
 package acker
 
-// Update is the combined result of acks and fails for one root. The root's task passes it to Ledger.Apply.
+// Update is the combined result of successive acks and fails for one root. The root's task passes it to Ledger.Apply.
 type Update struct {
 	Root   Root
 	Xor    uint64
@@ -8,11 +8,11 @@ type Update struct {
 	Cause  *Cause // of the first failure, may be nil
 }
 
-// Updates collects updates for one ledger, with one Update for each root. The zero value is empty and ready. One goroutine at a
+// Updates collects updates for one ledger. Successive answers for the same root become one Update. Others are not merged, because
+// finding their root here would cost as much as the ledger's work for them. The zero value is empty and ready. One goroutine at a
 // time uses it. Its memory is reused after Reset.
 type Updates struct {
-	index index // root -> position in list + 1
-	list  []Update
+	list []Update
 }
 
 // Add XORs v into the update of a root.
@@ -25,29 +25,22 @@ func (u *Updates) Fail(r Root, cause *Cause) {
 	}
 }
 
-// All returns the updates in the order in which their roots were first used. The slice is valid until the next call of Add, Fail
-// or Reset.
+// All returns the updates in order. The slice is valid until the next call of Add, Fail or Reset.
 func (u *Updates) All() []Update { return u.list }
 
-// Len returns the number of roots.
+// Len returns the number of updates.
 func (u *Updates) Len() int { return len(u.list) }
 
 // Reset empties the batch and keeps its memory.
 func (u *Updates) Reset() {
 	clear(u.list) // do not keep the causes alive
 	u.list = u.list[:0]
-	u.index.reset()
 }
 
-// at returns the update of a root. It first looks at the last one, because successive tuples often belong to the same tree.
+// at returns the last update if it is that of the root, otherwise a new one.
 func (u *Updates) at(r Root) *Update {
-	if n := len(u.list); n > 0 && u.list[n-1].Root == r {
-		return &u.list[n-1]
-	}
-	at := u.index.at(r)
-	if *at == 0 {
+	if n := len(u.list); n == 0 || u.list[n-1].Root != r {
 		u.list = append(u.list, Update{Root: r})
-		*at = int32(len(u.list))
 	}
-	return &u.list[*at-1]
+	return &u.list[len(u.list)-1]
 }

@@ -117,6 +117,9 @@ func (k *keys) hashPacked(row []byte) *keyError {
 // with one task also works with two.
 func (k *keys) checkPacked(row []byte) *keyError {
 	for _, position := range k.required {
+		if _, ok := packed.String(row, position); ok {
+			continue // every text can be hashed
+		}
 		if _, err := hashPackedValue(row, position); err != nil {
 			return err
 		}

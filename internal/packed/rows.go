@@ -12,10 +12,14 @@ type Rows struct {
 // More reports whether there are any rows.
 func (r *Rows) More() bool { return len(r.Bytes) > 0 }
 
-// Next removes and returns the first row.
+// Next removes and returns the first row. There must be one.
 func (r *Rows) Next() (row []byte) {
 	if r.JSON {
 		return r.nextArray()
+	}
+	if end := 1 + int(r.Bytes[0]); end <= 0x80 && end < len(r.Bytes) { // a short row, and not the last one
+		row, r.Bytes = r.Bytes[1:end:end], r.Bytes[end+1:]
+		return row
 	}
 	read := reader{row: r.Bytes}
 	row, err := read.text()
