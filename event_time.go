@@ -19,6 +19,18 @@ type TimeBolt interface {
 	Advance(ctx context.Context, to time.Time, out *Collector) error
 }
 
+// Partitioned is implemented by spouts whose tasks read several parts of a source beside each other, such as the partitions of a topic.
+// Each part has its own order of time, so windows wait for the slowest one, as they do for the slowest task. A part that has been empty for
+// gstorm.time.idle.secs is not waited for. This applies to spouts that run inside the host, as built-in ones and those of package local do.
+// The goroutine that calls Next also calls these methods.
+type Partitioned interface {
+	Spout
+	// Part returns the part of the tuple that is being emitted; "": the tuple comes again after a failure, or is of no part.
+	Part() string
+	// Unread returns the parts that have tuples left to emit, including those of which nothing was emitted so far.
+	Unread() []string
+}
+
 // EndOfTime is after the times of all tuples.
 var EndOfTime = time.UnixMilli(math.MaxInt64)
 

@@ -50,6 +50,13 @@ type Log interface {
 	Seek(positions map[string]json.RawMessage) error
 }
 
+// PartitionedLog is a Log that reads several parts beside each other. Its spout implements gstorm.Partitioned.
+type PartitionedLog interface {
+	Log
+	// Unhandled returns the parts with messages that were not settled yet, whether they were received or not. It runs beside all other methods.
+	Unhandled() []string
+}
+
 // ReadPosition reads the position of a part into a value, as json.Unmarshal does. known is false if there is none.
 func ReadPosition(positions map[string]json.RawMessage, part string, into any) (known bool, err error) {
 	position, known := positions[part]

@@ -75,3 +75,12 @@ func (s *logSpout) Close(ctx context.Context, out *gstorm.Collector) error {
 	}
 	return s.Spout.Close(ctx, out)
 }
+
+// partitionedSpout is the Spout of a PartitionedLog.
+type partitionedSpout struct {
+	logSpout
+	partitions PartitionedLog
+}
+
+// Unread implements gstorm.Partitioned. Received messages may still wait to be emitted, so a part counts until all of them are handled.
+func (s *partitionedSpout) Unread() []string { return s.partitions.Unhandled() }

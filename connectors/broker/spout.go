@@ -64,7 +64,10 @@ func Make(v catalog.Values, additional []string, client func() Client) (catalog.
 	}
 	return catalog.Made{Outline: decoder.Outline(additional...), NewSpout: func() gstorm.Spout {
 		s := &Spout{client: client(), decoder: decoder}
-		if log, ok := s.client.(Log); ok {
+		switch log := s.client.(type) {
+		case PartitionedLog:
+			return &partitionedSpout{logSpout{Spout: s, log: log}, log}
+		case Log:
 			return &logSpout{Spout: s, log: log}
 		}
 		return s
@@ -82,7 +85,7 @@ func (s *Spout) Open(ctx context.Context, task *gstorm.TaskContext) error {
 func (s *Spout) Next(ctx context.Context, out *gstorm.SpoutCollector) error {
 	if len(s.failed) > 0 {
 		r := s.failed[0]
-		s.failed = s.failed[1:]
+		s.failed, s.part = s.failed[1:], ""
 		out.EmitID(r, r.stream, r.values...)
 		return nil
 	}
@@ -112,8 +115,7 @@ func (s *Spout) Next(ctx context.Context, out *gstorm.SpoutCollector) error {
 	}
 }
 
-// Part returns the part of the source, such as a partition, that the last message is from. That is the one whose tuples are being emitted, unless they
-// come again after a failure.
+// Part returns the part of the source, such as a partition, of the tuple that is being emitted; "": it comes again after a failure.
 func (s *Spout) Part() string { return s.part }
 
 // emit decodes a message and emits its tuples.

@@ -90,7 +90,8 @@ const (
 	live
 )
 
-// history emits the tuples of an archive, and then those of a live source that the archive does not have. It implements gstorm.Positioned.
+// history emits the tuples of an archive, and then those of a live source that the archive does not have. It implements gstorm.Positioned and
+// gstorm.Partitioned.
 type history struct {
 	archive, live gstorm.Spout
 	field         int // place of the time
@@ -286,6 +287,22 @@ func (h *history) isNew(values gstorm.Values) bool {
 	}
 	h.overlap.archived(at, values)
 	return true
+}
+
+// Part implements gstorm.Partitioned.
+func (h *history) Part() string {
+	if p, ok := h.now().(gstorm.Partitioned); ok {
+		return p.Part()
+	}
+	return ""
+}
+
+// Unread implements gstorm.Partitioned.
+func (h *history) Unread() []string {
+	if p, ok := h.now().(gstorm.Partitioned); ok && h.open {
+		return p.Unread()
+	}
+	return nil
 }
 
 // Ack implements gstorm.Acknowledger.

@@ -63,7 +63,7 @@ type partition struct {
 	high      int64 // the next offset that a producer will get
 }
 
-// client implements broker.Log.
+// client implements broker.PartitionedLog.
 type client struct {
 	values  catalog.Values
 	pattern *regexp.Regexp // of the option topics; nil: it has names
@@ -74,7 +74,7 @@ type client struct {
 	admin     *kadm.Client
 	consumer  *kgo.Client // nil: no partition belongs to the task
 	looked    time.Time
-	told      time.Time
+	measured  time.Time        // used by Settle: see measure
 	first     []broker.Message // what Receive returns before any records
 	since     int64            // time of the first record for a new group, in milliseconds since 1970; 0 or less: the first one
 	goesOn    bool             // BeginAt was called
@@ -82,14 +82,21 @@ type client struct {
 	batches   broker.Batches
 	begun     map[string]*partition // by names: where to go on after Seek or a lost connection; nil: where the group is
 
-	mu         sync.Mutex // guards partitions: Settle runs beside Receive
+	mu         sync.Mutex // guards the two below: Settle and Unhandled run beside Receive
 	partitions map[string]map[int32]*partition
+	// interrupted is what Unhandled returned when the connection was lost, so that windows still wait for these partitions; nil while
+	// there is a connection.
+	interrupted []string
 }
 
 // Connect implements broker.Client.
 func (c *client) Connect(ctx context.Context, task *gstorm.TaskContext) error {
 	c.task, c.group = task, broker.Group(c.values, task)
 	c.disconnect()
+	unhandled := c.Unhandled()
+	c.mu.Lock()
+	c.partitions, c.interrupted = map[string]map[int32]*partition{}, unhandled
+	c.mu.Unlock()
 	options, err := connection(c.values)
 	if err != nil {
 		return broker.Permanent(err)
@@ -99,14 +106,17 @@ func (c *client) Connect(ctx context.Context, task *gstorm.TaskContext) error {
 		return broker.Permanent(err)
 	}
 	c.admin = kadm.NewClient(admin)
-	c.mu.Lock()
-	c.partitions = map[string]map[int32]*partition{}
-	c.mu.Unlock()
 	c.firstLook = true
 	if task.Commits && c.begun == nil {
 		c.begun = map[string]*partition{}
 	}
-	return c.look(ctx)
+	if err := c.look(ctx); err != nil {
+		return err
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.interrupted = nil
+	return nil
 }
 
 // Position implements broker.Log. Like an offset of a group, it is that of the next message.
@@ -367,7 +377,6 @@ func (c *client) poll(ctx context.Context) ([]broker.Message, error) {
 			messages = append(messages, broker.Message{Data: r.Value, Place: at, Extra: metadata(r, c.extra), Part: p.name})
 		}
 	})
-	c.tellLag()
 	return c.batches.Filled(messages), nil
 }
 
@@ -386,21 +395,6 @@ func (c *client) finished() bool {
 		}
 	}
 	return true
-}
-
-// tellLag reports how many offsets are not handled yet.
-func (c *client) tellLag() {
-	if time.Since(c.told) < lagEvery {
-		return
-	}
-	c.told = time.Now()
-	lag := int64(0)
-	for _, numbers := range c.partitions {
-		for _, p := range numbers {
-			lag += max(0, p.high-p.resume())
-		}
-	}
-	c.task.Metrics.Set("lag", lag)
 }
 
 // metadata returns the values of the fields that the option metadata names.
@@ -434,8 +428,20 @@ func metadata(r *kgo.Record, names []string) []any {
 	return values
 }
 
-// Settle commits up to where all was handled. It implements broker.Client.
+// Settle implements broker.Client.
 func (c *client) Settle(ctx context.Context, handled []fmt.Stringer) error {
+	if err := c.commit(ctx, handled); err != nil {
+		return err
+	}
+	if time.Since(c.measured) >= lagEvery {
+		c.measured = time.Now()
+		c.measure(ctx)
+	}
+	return nil
+}
+
+// commit commits up to where all was handled.
+func (c *client) commit(ctx context.Context, handled []fmt.Stringer) error {
 	c.mu.Lock()
 	changed := kadm.Offsets{}
 	var p *partition

@@ -3,5 +3,6 @@
 //
 // Each task that begins trees is an Origin. Its low time is T if all trees have ended that it began before its source had reached
 // T + lag: what it emits later is not older than T. So no message between the tuples is needed, and components need not know of
-// time. A Clock joins the low times of all origins before a bolt. A Spread finds the spouts that are too far ahead of the others.
+// time. A Clock joins the low times of all origins before a bolt. A Spread finds the spouts that are too far ahead of the others. Parts
+// finds the slowest partition of one source.
 package progress

@@ -1,0 +1,53 @@
+package kafka
+
+import (
+	"context"
+	"maps"
+	"slices"
+)
+
+// lag returns how many offsets of the partition are not handled yet.
+func (p *partition) lag() int64 { return max(0, p.high-p.resume()) }
+
+// measure asks where the partitions end, and reports how many offsets are not handled yet. Fetches also tell where a partition ends, but
+// there are none while the topology is busy.
+func (c *client) measure(ctx context.Context) {
+	c.mu.Lock()
+	topics := slices.Collect(maps.Keys(c.partitions))
+	c.mu.Unlock()
+	if len(topics) == 0 { // ListEndOffsets would ask for all
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, lagEvery)
+	defer cancel()
+	ends, _ := c.admin.ListEndOffsets(ctx, topics...) // the last known ends stay, and Receive reports what is wrong with the cluster
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	lag := int64(0)
+	for topic, numbers := range c.partitions {
+		for number, p := range numbers {
+			if end, ok := ends.Lookup(topic, number); ok && end.Err == nil {
+				p.high = max(p.high, end.Offset)
+			}
+			lag += p.lag()
+		}
+	}
+	c.task.Metrics.Set("lag", lag)
+}
+
+// Unhandled implements broker.PartitionedLog.
+func (c *client) Unhandled() (names []string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.interrupted != nil {
+		return slices.Clone(c.interrupted)
+	}
+	for _, numbers := range c.partitions {
+		for _, p := range numbers {
+			if p.lag() > 0 && (p.end < 0 || p.resume() < p.end) {
+				names = append(names, p.name)
+			}
+		}
+	}
+	return names
+}

@@ -1,0 +1,46 @@
+package host
+
+import (
+	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/host/progress"
+)
+
+// partitionsEvery is how often a spout is asked for its unread partitions, in milliseconds. There may be thousands of them.
+const partitionsEvery = 10
+
+// partitions moves the time of a spout's task by the slowest partition of its source, instead of by its latest tuple. The spout's
+// goroutine uses it. All methods do nothing for nil.
+type partitions struct {
+	spout   gstorm.Partitioned
+	tracker *tracker
+	parts   *progress.Parts
+	asked   int64 // when the spout was last asked, in milliseconds since 1970
+}
+
+// newPartitions returns nil unless the spout has partitions, and times that somebody goes by. It is called before the task runs.
+func newPartitions(l *spoutLoop, spout gstorm.Spout) *partitions {
+	partitioned, ok := spout.(gstorm.Partitioned)
+	if !ok || l.tracker.origin == nil || !l.tracker.fields {
+		return nil
+	}
+	l.tracker.partitioned = true
+	return &partitions{spout: partitioned, tracker: l.tracker, parts: progress.NewParts(l.settings.timeIdle.Milliseconds())}
+}
+
+// note records a tuple that the spout has just emitted. at is its event time, 0 if it has none; now is the tracker's time.
+func (p *partitions) note(at, now int64) {
+	if p != nil && at != 0 {
+		p.parts.Note(p.spout.Part(), at, p.tracker.present(now))
+	}
+}
+
+// advance moves the time. It is called between two calls of the spout.
+func (p *partitions) advance() {
+	if p == nil {
+		return
+	}
+	if now := p.tracker.present(p.tracker.now()); now-p.asked >= partitionsEvery {
+		p.asked = now
+		p.tracker.reach(p.parts.Reached(p.spout.Unread(), now))
+	}
+}
