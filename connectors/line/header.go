@@ -25,6 +25,7 @@ type header struct {
 	names     []string // their names; nil if the table has none
 	wanted    []column
 	unsure    bool // the only name may be a title above the header
+	totals    totals
 }
 
 // column is a column whose cells are emitted.
@@ -160,12 +161,14 @@ func (c *columns) column(name string, at int) column {
 	return column{name, at, c.converted[simple(name)]}
 }
 
-// skips reports whether a row has no data: it is empty, or the header again, as in files that were joined.
+// skips reports whether a row has no data: it is empty, has the totals of the rows above it, or is the header again, as in files that were joined.
 func (h *header) skips(row []string, text string) bool {
-	if row[0] != "" {
-		return h.names != nil && row[0] == h.names[0] && len(row) >= h.width && slices.Equal(row[:h.width], h.names)
+	again := h.names != nil && row[0] != "" && row[0] == h.names[0] && len(row) >= h.width && slices.Equal(row[:h.width], h.names)
+	if again || h.totals.match(row, h.wanted) {
+		h.totals = totals{} // another table may follow
+		return true
 	}
-	return !strings.Contains(text, `"`) && !slices.ContainsFunc(row, func(cell string) bool { return cell != "" })
+	return row[0] == "" && !strings.Contains(text, `"`) && !slices.ContainsFunc(row, func(cell string) bool { return cell != "" })
 }
 
 // values returns what is emitted for a row.
@@ -191,6 +194,7 @@ func (h *header) values(row []string, text string, all bool) ([]any, error) {
 			return nil, fmt.Errorf("column %s: %w", c.name, err)
 		}
 	}
+	h.totals.add(values)
 	if !all {
 		return values, nil
 	}

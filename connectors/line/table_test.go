@@ -171,3 +171,22 @@ func TestQuotesTakeNoTimeOfTheirSquare(t *testing.T) {
 		}
 	}
 }
+
+func TestARowOfTotalsIsSkipped(t *testing.T) {
+	for text, want := range map[string]string{
+		"a,0.1\nb,0.2\nTotal,0.3\n":               "a b",
+		"a,1\nb,2\nSUMME:,3\nc,4\nd,5\ntotal,9\n": "a b c d",
+		"a,1\nb,2\nTotal,4\n":                     "a b Total",
+		"a,1\nb,2\nc,3\n":                         "a b c",
+		"a,1\nTotal,1\n":                          "a Total",
+	} {
+		var names []string
+		v := catalog.Values{"header": true, "quotes": true, "fields": []string{"name", "n"}, "numbers": []string{"n"}}
+		for _, row := range rowsOf(t, strings.NewReader("name,n\n"+text), v) {
+			names = append(names, row.Values[0].(string))
+		}
+		if got := strings.Join(names, " "); got != want {
+			t.Errorf("%q has the rows %s, want %s", text, got, want)
+		}
+	}
+}

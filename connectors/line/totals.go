@@ -1,0 +1,62 @@
+package line
+
+import (
+	"encoding/json"
+	"math"
+	"slices"
+	"strings"
+)
+
+// totalLabels are what spreadsheets and people write at the beginning of a row of totals, in lower case.
+var totalLabels = []string{"total", "totals", "grand total", "sum", "summe", "gesamt", "gesamtergebnis", "totale", "totaal", "total général"}
+
+// totals recognises the row of totals below a table, which would double every sum. The zero value is ready.
+type totals struct {
+	rows int
+	sums []float64 // by the position in header.wanted
+}
+
+// add adds the values of a row of data.
+func (t *totals) add(values []any) {
+	if t.rows++; t.sums == nil {
+		t.sums = make([]float64, len(values))
+	}
+	for i, v := range values {
+		if n, ok := floatOf(v); ok {
+			t.sums[i] += n
+		}
+	}
+}
+
+// match reports whether a row begins with a label of totals, and has the sum of the rows above it in a column of numbers. One of the two is
+// not enough: Total can be the name of a company.
+func (t *totals) match(row []string, wanted []column) bool {
+	first := slices.IndexFunc(row, func(cell string) bool { return cell != "" })
+	if t.rows < 2 || first < 0 || !isTotalLabel(row[first]) {
+		return false
+	}
+	for i, c := range wanted {
+		if c.convert == nil || c.at >= len(row) {
+			continue
+		}
+		value, _ := c.convert(row[c.at]) // an invalid cell is no sum, and is reported with its row
+		if n, ok := floatOf(value); ok && n != 0 && math.Abs(n-t.sums[i]) <= 1e-9*math.Abs(n) {
+			return true
+		}
+	}
+	return false
+}
+
+func isTotalLabel(cell string) bool {
+	cell = strings.TrimSuffix(cell, ":")
+	return slices.ContainsFunc(totalLabels, func(label string) bool { return len(cell) == len(label) && strings.EqualFold(cell, label) })
+}
+
+func floatOf(value any) (float64, bool) {
+	number, ok := value.(json.Number)
+	if !ok {
+		return 0, false
+	}
+	n, err := number.Float64()
+	return n, err == nil
+}
