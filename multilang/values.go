@@ -17,6 +17,11 @@ import (
 // are not UTF-8 become U+FFFD. AppendValues returns a *ValueError that names the value, and dst unchanged, if a value
 // can't be encoded.
 func AppendValues(dst []byte, values []any) ([]byte, error) {
+	if len(values) == 1 {
+		if text, ok := values[0].(string); ok { // borrowing an encoder would cost more than writing it
+			return append(AppendString(append(dst, '['), text), ']'), nil
+		}
+	}
 	e := newEncoder(dst)
 	return e.end(dst, e.list(values))
 }
