@@ -143,6 +143,9 @@ func (f *function) accept(values gstorm.Values) (*call, error) {
 	if f.refuses != "" || f.ending() {
 		return nil, functions.Errorf(http.StatusServiceUnavailable, "%s", cmp.Or(f.refuses, "the topology is ending"))
 	}
+	if s := f.worker.share; s != nil && s.moves.paused.Load() {
+		return nil, functions.Errorf(http.StatusServiceUnavailable, "tasks of the topology are moving to another worker")
+	}
 	if len(f.open) >= f.spec.Pending {
 		return nil, functions.Errorf(http.StatusTooManyRequests, "%d calls of %s are waiting for their answers already (option pending): try again later", len(f.open), f.spec.Name)
 	}

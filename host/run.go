@@ -144,6 +144,11 @@ func (w *Worker) supervise(ctx context.Context, spouts <-chan struct{}) bool {
 		limit := time.NewTimer(w.drainLimit())
 		defer limit.Stop()
 		w.setDeadline(w.drainLimit())
+		if w.share.leaving() {
+			limited, cancel := context.WithTimeout(ctx, leaveWithin)
+			w.share.moves.awaitCalls(limited)
+			cancel()
+		}
 		select {
 		case <-spouts:
 		case <-stalled:

@@ -48,6 +48,7 @@ type share struct {
 	network *transfer.Network
 	streams map[string][]string // stream IDs by component; their positions are the numbers on the wire
 	sources map[int][]*gstorm.Source
+	moves   moves
 
 	begin     sync.Once
 	begun     chan struct{} // closed by Begin
@@ -63,7 +64,7 @@ type share struct {
 func newShare(w *Worker, o *Share) *share {
 	s := &share{
 		worker: w, options: o, streams: map[string][]string{}, sources: map[int][]*gstorm.Source{},
-		begun: make(chan struct{}), leave: make(chan struct{}), changed: make(chan struct{}),
+		begun: make(chan struct{}), leave: make(chan struct{}), changed: make(chan struct{}), moves: moves{worker: w},
 	}
 	for i := range w.plan.Components {
 		c := &w.plan.Components[i]
@@ -99,9 +100,10 @@ func (o *Share) check(p *plan.Plan) error {
 func (w *Worker) SetPeers(peers []transfer.Peer) {
 	if w.commits == nil {
 		w.share.network.SetPeers(peers)
-		return
+	} else {
+		w.commits.group.setPeers(peers, len(w.plan.Tasks), w.share.leaving(), w.share.network.SetPeers)
 	}
-	w.commits.group.setPeers(peers, len(w.plan.Tasks), w.share.leaving(), w.share.network.SetPeers)
+	w.share.moves.setPeers(peers) // last, because calls that begin before the open trees have failed would fail with them
 }
 
 // Links returns the counts of what was sent to each other worker, by worker number.
@@ -122,13 +124,13 @@ func (w *Worker) EndStage(ended int) {
 }
 
 // Leave is Drain for a worker whose tasks continue on another worker: it handles what it has and ends without waiting for the
-// stages of the others.
+// stages of the others. It only waits for their open calls of functions.
 func (w *Worker) Leave(reason string) {
 	w.share.leaveOnce.Do(func() { close(w.share.leave) })
 	w.Drain(reason)
 }
 
-// leaveWithin limits how long a leaving worker waits for pending trees, because no other worker can take over its tasks before it
+// leaveWithin limits how long a leaving worker waits for pending trees and calls, because no other worker can take over its tasks before it
 // ends.
 const leaveWithin = 3 * time.Second
 
@@ -295,7 +297,7 @@ func (s *share) Times(reports []progress.Report) {
 
 // Told implements transfer.Local.
 func (s *share) Told(from transfer.Peer, text []byte) {
-	if s.worker.commits != nil {
+	if !s.moves.receive(from, text) && s.worker.commits != nil {
 		s.worker.commits.group.receive(from, text)
 	}
 }

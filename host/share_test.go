@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/connectors/builtin"
 	"github.com/gstorm/gstorm/host"
 	"github.com/gstorm/gstorm/host/transfer"
 	"github.com/gstorm/gstorm/internal/plan"
@@ -48,13 +49,22 @@ func dial(ctx context.Context, address string) (net.Conn, error) {
 	return new(net.Dialer).DialContext(ctx, "tcp", address)
 }
 
+// planOf returns the plan of a topology that may have built-in components.
+func planOf(t *testing.T, b *gstorm.Builder) *plan.Plan {
+	t.Helper()
+	topology := b.Topology()
+	topology.SettleBuiltins(builtin.All().Outline)
+	p, err := plan.Build(topology, "", nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return p
+}
+
 // start begins a life of a worker. The others hear of it.
 func (c *crew) start(number int) {
 	c.t.Helper()
-	p, err := plan.Build(c.builder().Topology(), "", nil)
-	if err != nil {
-		c.t.Fatal(err)
-	}
+	p := planOf(c.t, c.builder())
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		c.t.Fatal(err)
@@ -65,7 +75,7 @@ func (c *crew) start(number int) {
 		ended: make(chan error, 1),
 	}
 	m.worker, err = host.New(host.Options{
-		Plan: p, Logger: slog.New(slog.NewTextHandler(io.Discard, nil)), DrainLimit: time.Minute,
+		Plan: p, Logger: slog.New(slog.NewTextHandler(io.Discard, nil)), DrainLimit: time.Minute, Builtin: builtin.All().New,
 		Share: &host.Share{
 			Tasks: c.shares[number], Topology: "t-1", Shape: 1, Self: m.self, Listener: listener,
 			Dial: func(ctx context.Context, address string) (net.Conn, error) { return c.dial(ctx, address) }, Stranger: func() {},

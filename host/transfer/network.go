@@ -27,8 +27,8 @@ type Peer struct {
 	Tasks   []int  `json:"tasks,omitempty"` // tasks that it runs
 }
 
-// same reports whether it is the same process of the same worker.
-func (p Peer) same(other Peer) bool { return p.Worker == other.Worker && p.Life == other.Life }
+// Same reports whether it is the same process of the same worker.
+func (p Peer) Same(other Peer) bool { return p.Worker == other.Worker && p.Life == other.Life }
 
 // DefaultWindow is the limit of unconfirmed bytes to one peer.
 const DefaultWindow = 4 << 20
@@ -139,7 +139,7 @@ func (n *Network) SetPeers(peers []Peer) {
 	n.mu.Lock()
 	var ended []*link
 	for worker, l := range n.out {
-		if !slices.ContainsFunc(peers, l.peer.same) {
+		if !slices.ContainsFunc(peers, l.peer.Same) {
 			delete(n.out, worker)
 			n.in[worker].close()
 			delete(n.in, worker)
@@ -274,7 +274,7 @@ func (n *Network) Tell(to Peer, text []byte) {
 	n.mu.Lock()
 	l := n.out[to.Worker]
 	n.mu.Unlock()
-	if l != nil && l.peer.same(to) {
+	if l != nil && l.peer.Same(to) {
 		frame := append(newFrame(), text...)
 		l.put(sealFrame(frame, textFrame), len(frame), 0)
 	}
@@ -428,11 +428,11 @@ func (n *Network) greeted(g greeting) (*inlink, error) {
 	switch {
 	case g.Protocol != linkProtocol:
 		return nil, &formError{g.Protocol}
-	case g.Topology != n.options.Topology || g.Shape != n.options.Shape || !g.To.same(self):
+	case g.Topology != n.options.Topology || g.Shape != n.options.Shape || !g.To.Same(self):
 		return nil, fmt.Errorf("this is worker %d of %s, but a different process or shape than requested", self.Worker, n.options.Topology)
 	}
 	n.mu.Lock()
-	known := slices.ContainsFunc(n.peers, g.From.same)
+	known := slices.ContainsFunc(n.peers, g.From.Same)
 	in := n.in[g.From.Worker]
 	n.mu.Unlock()
 	if !known || in == nil {
