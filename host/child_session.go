@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"math"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -41,12 +42,11 @@ type childSession struct {
 	awaiting    atomic.Pointer[string] // what it waits for before it exits, "": nothing; nil: it has not reported that
 	stuck       atomic.Int64           // how long its process has been in one call, or has not answered, in ns
 	busy        atomic.Int64           // how long its current handler has been running, in ns; 0: unknown
-	// saturated is set while the process keeps a core busy.
-	saturated atomic.Bool
-	sent      atomic.Int64 // when the last heartbeat was written, in ns since 1970
-	lifetime  lifetime
-	level     string // log level that the child was last told
-	faults    int    // number of messages that were invalid; warnings about them are throttled
+	load        atomic.Uint64          // how many cores the process has used lately, as the bits of a float64
+	sent        atomic.Int64           // when the last heartbeat was written, in ns since 1970
+	lifetime    lifetime
+	level       string // log level that the child was last told
+	faults      int    // number of messages that were invalid; warnings about them are throttled
 
 	emitted    gstorm.Tuple          // used by the reader: the tuple that is being emitted
 	idsAhead   *session.TaskIDsAhead // used by the reader; nil: the child gets task IDs after each emit
@@ -371,7 +371,7 @@ func (s *childSession) watch(heartbeat func(), owes func() bool) {
 	ticker := time.NewTicker(watchEvery)
 	defer ticker.Stop()
 	var used coreLoad
-	defer s.saturated.Store(false)
+	defer s.load.Store(0)
 	defer s.stuck.Store(0)
 	for {
 		select {
@@ -384,7 +384,9 @@ func (s *childSession) watch(heartbeat func(), owes func() bool) {
 			continue // there are no tuples yet, and hundreds of heartbeats would take the processors from those that start
 		}
 		cpu, known := s.p.CPUTime()
-		s.saturated.Store(known && used.busy(cpu.Used, time.Now()))
+		if known {
+			s.load.Store(math.Float64bits(used.cores(cpu.Used, time.Now())))
+		}
 		verdict, reason := liveness.Check(child.Vitals{
 			Now: time.Now(), Heard: s.p.LastHeard(), Sent: time.Unix(0, s.sent.Load()),
 			Paused: s.handling.Load() || !owes(), Busy: time.Duration(s.busy.Load()), CPU: cpu, CPUKnown: known,
