@@ -73,11 +73,11 @@ func libraryRows() []row {
 	for i, l := range languages {
 		one, ours := l.name+" split, own library", l.own+" split"
 		split = append(split, row{one, "Storm, " + l.storms, throughput, ours, []string{"Storm, " + l.storms + " split"}, []float64{60, 60, 7}[i], 0})
-		java = append(java, row{one, "Storm, all in Java", throughput, ours, javaTuned(), []float64{0.6, 0.6, 1}[i], 0})
+		java = append(java, row{one, "Storm, all in Java", throughput, ours, javaTuned(), []float64{1, 1.6, 2}[i], 0})
 		all, allOurs := "all in "+l.name+", own library", "all in "+l.own
 		if l.own == "py" {
 			java = append(java, row{one, "Redpanda Connect, subprocess in Python", throughput, ours, []string{"Redpanda Connect"}, 0, 0})
-			whole = append(whole, row{all, "bytewax, running count, not acked", throughput, allOurs, []string{"bytewax"}, 1, 0},
+			whole = append(whole, row{all, "bytewax, running count, not acked", throughput, allOurs, []string{"bytewax"}, 2.5, 0},
 				row{"spout and split in Python, windows of event time", "bytewax, fold_window, not acked", throughput, "windows in py",
 					[]string{"bytewax, windows"}, 1.5, 0})
 		}
@@ -116,15 +116,15 @@ func unmodifiedRows() []row {
 // nativeRows returns the comparisons of components in Go at full speed.
 func nativeRows() []row {
 	return []row{
-		{"native", "Storm, best tuning", throughput, "native", javaTuned(), 7, 0},
+		{"native", "Storm, best tuning", throughput, "native", javaTuned(), 8, 0},
 		{"native, not acked", "Storm, best tuning, not acked", throughput, "native, not acked",
 			[]string{"Storm, all Java, not acked", "Storm, all Java, not acked, tuned"}, 1.5, 0},
 		{"native", "native, not acked", throughput, "native", []string{"native, not acked"}, 0.6, 0},
-		{"Go split, as a plugin", "in process", throughput, "go split", []string{"native"}, 0.5, 0},
+		{"Go split, as a plugin", "in process", throughput, "go split", []string{"native"}, 0.6, 0},
 		{"Go bolt that passes on 10 bytes, as a plugin, 10,000 pending", "in process", throughput, "go pass", []string{"native pass"}, 0.5, 0},
 		{"all in Go, as plugins", "in process", throughput, "all in go", []string{"native"}, 0, 0},
 		{"native", "Flink, exactly once, checkpoints each second", throughput, "native",
-			[]string{"Flink, exactly once", "Flink, exactly once, two subtasks"}, 1, 0},
+			[]string{"Flink, exactly once", "Flink, exactly once, two subtasks"}, 1.5, 0},
 		{"native, windows of event time", "Flink, heap state", throughput, "windows", []string{"Flink, windows", "Flink, windows, two subtasks"}, 1, 0},
 		{"native, start to the first ack", "Storm", start, "native", []string{stormNative}, 20, 0},
 		{"native, memory under load", "Storm", memory, "native", []string{stormNative}, 10, 0},
