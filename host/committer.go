@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -42,12 +41,12 @@ type committer struct {
 	stages chan stageEnd
 	told   atomic.Pointer[chan struct{}] // closed when the next commit is stored
 
-	// gate is held for reading by whoever begins trees, and for writing from commit.Pause to commit.Go.
-	gate     sync.RWMutex
+	// gate is entered by whoever begins trees, and closed from commit.Pause to commit.Go.
+	gate     *gate
 	sealed   atomic.Uint64 // number of commits that were sealed in this run
 	decided  atomic.Uint64 // number of those that are stored
 	begun    atomic.Bool   // the workers have begun together
-	paused   bool          // this worker holds the gate for writing
+	paused   bool          // this worker has closed the gate
 	awaited  bool          // somebody waits for the next commit
 	failing  bool          // the last write has failed
 	finished bool          // every tuple was handled, and the last commit was made
@@ -61,7 +60,7 @@ type committer struct {
 }
 
 func newCommitter(w *Worker) (*committer, error) {
-	c := &committer{worker: w, kept: w.options.Commits, wanted: make(chan struct{}, 1), writing: newWriting(), ending: make(chan struct{}), stages: make(chan stageEnd), ended: make(chan struct{}), sealedAt: time.Now()}
+	c := &committer{worker: w, gate: newGate(), kept: w.options.Commits, wanted: make(chan struct{}, 1), writing: newWriting(), ending: make(chan struct{}), stages: make(chan stageEnd), ended: make(chan struct{}), sealedAt: time.Now()}
 	told := make(chan struct{})
 	c.told.Store(&told)
 	var err error
@@ -268,13 +267,13 @@ func (c *committer) problem() error {
 // twice without leave. For nil both do nothing.
 func (c *committer) enter() {
 	if c != nil {
-		c.gate.RLock()
+		c.gate.enter()
 	}
 }
 
 func (c *committer) leave() {
 	if c != nil {
-		c.gate.RUnlock()
+		c.gate.leave()
 	}
 }
 

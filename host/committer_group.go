@@ -329,14 +329,14 @@ func (c *committer) follow(ctx context.Context) bool {
 
 func (c *committer) pause() {
 	if !c.paused {
-		c.gate.Lock()
+		c.gate.close()
 		c.paused = true
 	}
 }
 
 func (c *committer) goOn() {
 	if c.paused {
-		c.gate.Unlock()
+		c.gate.open()
 		c.paused = false
 	}
 	if c.worker.time != nil {

@@ -159,7 +159,7 @@ func (l *spoutLoop) replay() {
 	}
 	defer l.retries.emitting.Unlock()
 	if c := l.worker.commits; c != nil {
-		if !c.gate.TryRLock() {
+		if !c.gate.tryEnter() {
 			return // the loop comes again
 		}
 		defer c.leave()
