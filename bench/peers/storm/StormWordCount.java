@@ -99,9 +99,10 @@ public final class StormWordCount {
         return config;
     }
 
-    /** Waits until all that was emitted has been handled. */
+    /** Waits until all that was emitted has been handled, at two looks in a row: a spout that waits for its time emits once more. */
     private void drain() throws InterruptedException {
         long deadline = System.currentTimeMillis() + PATIENCE_MS;
+        long before = -1;
         for (int look = 1; System.currentTimeMillis() < deadline; look++) {
             if (look % 25 == 0) {
                 Tally.after += 10;
@@ -110,9 +111,10 @@ public final class StormWordCount {
             boolean ended = acking
                 ? Tally.ACKED.sum() + Tally.FAILED.sum() == emitted
                 : Tally.WORDS.sum() == Text.sum(text.counts(emitted));
-            if (ended && emitted == Tally.EMITTED.sum()) {
+            if (ended && emitted == before && emitted == Tally.EMITTED.sum()) {
                 return;
             }
+            before = emitted;
             Thread.sleep(20);
         }
     }
