@@ -13,6 +13,9 @@ const (
 	// busyShare is the share of a core from which on children get the whole core. It is less than a half, because they use less while
 	// the threads of this process take their core.
 	busyShare = 0.4
+	// classicShare is the load below which a child with the classic protocol does not count. It then mostly takes turns with this process,
+	// because it waits for task IDs, and gets them later if there is only one thread.
+	classicShare = 0.8
 	// spareShare is how much more than its cores this process may have used. It needs that much less with fewer threads.
 	spareShare = 0.25
 )
@@ -70,8 +73,12 @@ func (w *Worker) adaptThreads(ctx context.Context) {
 // childrenLoad returns how many cores the child processes have used lately.
 func (w *Worker) childrenLoad() (cores float64) {
 	for _, t := range w.own {
-		if s := t.session.Load(); s != nil {
-			cores += math.Float64frombits(s.load.Load())
+		s := t.session.Load()
+		if s == nil {
+			continue
+		}
+		if load := math.Float64frombits(s.load.Load()); s.p.Extension() != nil || load >= classicShare {
+			cores += load
 		}
 	}
 	return cores
