@@ -2,6 +2,7 @@
 import { events } from './api.js';
 
 const silence = 5000; // ms without a sign of life after which a connection counts as lost; one comes every second
+const lastChance = 2000; // ms at the end of that time, in which the page is known to run
 const waits = [500, 1000, 2000, 3000, 5000]; // ms before each next try
 
 // Live follows an address. on.document(name, value) gets each document, on.state(state, since, message) what became of the
@@ -45,7 +46,8 @@ export class Live {
     let watch;
     const alive = () => {
       clearTimeout(watch);
-      watch = setTimeout(() => this.#abort.abort('silent'), silence);
+      // Two timers, because the first one also ends when the page itself was busy. What has come meanwhile is read before the second one ends.
+      watch = setTimeout(() => { watch = setTimeout(() => this.#abort.abort('silent'), lastChance); }, silence - lastChance);
     };
     try {
       alive();
