@@ -128,7 +128,9 @@ func runWithCuts(t *testing.T, random *rand.Rand, most time.Duration, topology f
 		case err == nil:
 			t.Logf("%d runs, %d commits", cuts, store.Number())
 			return store
-		case !errors.Is(err, host.ErrCut) && store.Full == nil && !strings.Contains(err.Error(), "the next run writes what is left first"):
+		case errors.Is(err, host.ErrCut) || store.Full != nil:
+		case cuts < 100 && strings.Contains(err.Error(), "the next run"): // a writer has failed for longer than the drain limit
+		default:
 			t.Fatal(err)
 		}
 	}
