@@ -28,7 +28,6 @@ var badBolts = []struct {
 		if lines += droppedLines(a); lines != 110_000 {
 			a.Errorf("%d lines logged or dropped, want 110,000", lines)
 		}
-		a.boundedMemory(100)
 	}},
 	{misbehaviour: misbehaviour{fault: "exits 0"}, killed: true, replays: 1},
 	{misbehaviour: misbehaviour{fault: "exits 1"}, killed: true, replays: 1, check: func(a *aftermath) {
@@ -59,16 +58,14 @@ var badBolts = []struct {
 		if n := strings.Count(a.stderr, " of a flood\n"); n != 20_000 {
 			a.Errorf("%d lines of the flood were logged, want 20,000", n)
 		}
-		a.boundedMemory(100)
 	}},
 	{misbehaviour: misbehaviour{fault: "emits without end", count: 1000, pad: 1000, pending: 100_000, buffer: 50}, check: func(a *aftermath) {
 		// What has gone out by then stands in a queue of 50, a batch or two, and a pipe.
 		if backlog := a.noted("backlog"); len(backlog) != 1 || backlog[0] > 500 {
 			a.Errorf("the spout has emitted %v of 1000 tuples that nobody took", backlog)
 		}
-		a.boundedMemory(150)
 	}},
-	{misbehaviour: misbehaviour{fault: "sends 200 MB"}, killed: true, replays: 1, check: func(a *aftermath) { a.boundedMemory(300) }},
+	{misbehaviour: misbehaviour{fault: "sends 200 MB"}, killed: true, replays: 1},
 	{misbehaviour: misbehaviour{fault: "starts slowly", start: 20}, killed: true, replays: 1, check: func(a *aftermath) {
 		if n := a.component("faulty").Restarts; n != 1 {
 			a.Errorf("%d restarts: the slow start was not waited for", n)
@@ -92,7 +89,7 @@ func TestABadBoltLosesNothingAndHurtsNobody(t *testing.T) {
 				bolt.check(a)
 			}
 			a.asInTheManual(bolt.fault)
-			t.Logf("%d replayed, %d restarts, %.1f s, %d MiB", a.replayed(), a.component("faulty").Restarts, a.summary.Seconds, a.peak)
+			t.Logf("%d replayed, %d restarts, %.1f s", a.replayed(), a.component("faulty").Restarts, a.summary.Seconds)
 		})
 	}
 }

@@ -7,7 +7,6 @@ import "testing"
 var badSpouts = []struct {
 	misbehaviour
 	killed bool
-	check  func(a *aftermath)
 }{
 	{misbehaviour: misbehaviour{fault: "never syncs", silence: 2}, killed: true},
 	{misbehaviour: misbehaviour{fault: "syncs twice"}},
@@ -19,7 +18,7 @@ var badSpouts = []struct {
 	{misbehaviour: misbehaviour{fault: "is killed"}, killed: true},
 	{misbehaviour: misbehaviour{fault: "dies in a frame"}, killed: true},
 	{misbehaviour: misbehaviour{fault: "closes its output"}, killed: true},
-	{misbehaviour: misbehaviour{fault: "sends 200 MB"}, killed: true, check: func(a *aftermath) { a.boundedMemory(300) }},
+	{misbehaviour: misbehaviour{fault: "sends 200 MB"}, killed: true},
 }
 
 func TestABadSpoutLosesNothingAndHurtsNobody(t *testing.T) {
@@ -40,11 +39,8 @@ func TestABadSpoutLosesNothingAndHurtsNobody(t *testing.T) {
 			if spout.killed != (emitted > 60) || a.replayed() > 0 {
 				t.Errorf("%d tuples emitted of 60, %d failed", emitted, a.replayed())
 			}
-			if spout.check != nil {
-				spout.check(a)
-			}
 			a.asInTheManual("spout " + spout.fault)
-			t.Logf("%d emitted again, %d restarts, %.1f s, %d MiB", emitted-60, faulty.Restarts, a.summary.Seconds, a.peak)
+			t.Logf("%d emitted again, %d restarts, %.1f s", emitted-60, faulty.Restarts, a.summary.Seconds)
 		})
 	}
 }

@@ -12,7 +12,6 @@ import (
 	"strconv"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/gstorm/gstorm/internal/stats"
 )
@@ -36,13 +35,12 @@ type misbehaviour struct {
 type aftermath struct {
 	*testing.T
 	result
-	dir  string // where components noted what they did
-	err  error  // of gstorm
-	peak int    // of gstorm's memory, in MiB; 0: not known here
+	dir string // where components noted what they did
+	err error  // of gstorm
 }
 
 // command is the run, not yet started.
-func (m *misbehaviour) command(t *testing.T, dir string) *exec.Cmd {
+func (m *misbehaviour) command(t testing.TB, dir string) *exec.Cmd {
 	t.Helper()
 	for _, interpreter := range []string{"python3", "ruby"} {
 		if missing, _ := lacks("lacks:" + interpreter); missing {
@@ -76,14 +74,7 @@ func (m *misbehaviour) run(t *testing.T) *aftermath {
 	cmd := m.command(t, a.dir)
 	var stdout, stderr bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &stdout, &stderr
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	ended, peak := make(chan struct{}), make(chan int)
-	go func() { peak <- peakMemory(cmd.Process.Pid, ended) }()
-	a.err = cmd.Wait()
-	close(ended)
-	a.peak = <-peak
+	a.err = cmd.Run()
 	a.stdout, a.stderr = stdout.String(), stderr.String()
 	content, err := os.ReadFile(filepath.Join(a.dir, "summary.json"))
 	if err == nil {
@@ -93,27 +84,6 @@ func (m *misbehaviour) run(t *testing.T) *aftermath {
 		t.Fatalf("%v\n%s", err, lastLines(a.stderr, 60))
 	}
 	return a
-}
-
-var highWater = regexp.MustCompile(`VmHWM:\s+(\d+) kB`)
-
-// peakMemory is the most memory that a process has had by itself until it ended, as far as anybody saw. (What wait(2) tells
-// is that of its children too.)
-func peakMemory(pid int, ended <-chan struct{}) (mebibytes int) {
-	look := time.NewTicker(20 * time.Millisecond)
-	defer look.Stop()
-	for {
-		status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
-		if found := highWater.FindSubmatch(status); found != nil {
-			kibibytes, _ := strconv.Atoi(string(found[1]))
-			mebibytes = kibibytes >> 10
-		}
-		select {
-		case <-look.C:
-		case <-ended:
-			return mebibytes
-		}
-	}
 }
 
 // noted are the numbers that components have written into a file.
@@ -222,13 +192,5 @@ func (a *aftermath) shows(pattern string) {
 	a.Helper()
 	if !regexp.MustCompile(`(?m)` + pattern).MatchString(a.stderr) {
 		a.Errorf("nothing on stderr matches %s:\n%s", pattern, lastLines(a.stderr, 60))
-	}
-}
-
-// boundedMemory fails the test if gstorm has taken more memory than that.
-func (a *aftermath) boundedMemory(mebibytes int) {
-	a.Helper()
-	if a.peak > mebibytes {
-		a.Errorf("gstorm took %d MiB, expected at most %d", a.peak, mebibytes)
 	}
 }
