@@ -11,11 +11,11 @@ import (
 	"time"
 
 	"github.com/gstorm/gstorm"
-	"github.com/gstorm/gstorm/host/route"
 	"github.com/gstorm/gstorm/internal/guard"
 	"github.com/gstorm/gstorm/internal/plan"
 	"github.com/gstorm/gstorm/multilang"
 	"github.com/gstorm/gstorm/state"
+	"github.com/gstorm/gstorm/state/selection"
 )
 
 // memory is what a task remembers: a bolt's states by key, what a gstorm.Keeper keeps, or where a spout is in its source. It outlives the
@@ -217,9 +217,9 @@ func (w *Worker) restore(change *state.Change) (known bool, err error) {
 	if c.Kind == gstorm.SpoutKind {
 		return true, w.restorePosition(c, change)
 	}
-	owners := c.TaskIDs // what belongs to no key, such as how far time was, is for all tasks
-	if change.Key != "[]" || len(c.GroupedBy()) == 0 {
-		owner, err := ownerOf(c, change)
+	owners := c.TaskIDs
+	if change.Key != selection.NoKey || len(c.GroupedBy()) == 0 {
+		owner, err := selection.Owner(c, change)
 		if err != nil {
 			return true, fmt.Errorf("component %q: the stored key %s is damaged: %w", c.ID, change.Key, err)
 		}
@@ -242,30 +242,6 @@ func (w *Worker) restore(change *state.Change) (known bool, err error) {
 		}
 	}
 	return true, nil
-}
-
-// ownerOf returns the task of a component that gets the tuples with the key of a stored value. The keys of a gstorm.Keeper can have other
-// values behind those of the grouping.
-func ownerOf(c *plan.Component, change *state.Change) (task int, err error) {
-	grouped := len(c.GroupedBy())
-	if grouped == 0 || len(c.TaskIDs) == 1 {
-		return c.TaskIDs[0], nil
-	}
-	text := []byte(change.Key)
-	if change.State == "" {
-		var values []json.RawMessage
-		if err := json.Unmarshal(text, &values); err != nil {
-			return 0, err
-		}
-		if len(values) < grouped {
-			return 0, fmt.Errorf("it has %d values, and the grouping %d", len(values), grouped)
-		}
-		if text, err = json.Marshal(values[:grouped]); err != nil {
-			return 0, err
-		}
-	}
-	hash, err := route.Hash(text)
-	return c.Table[hash%plan.KeyGroups], err
 }
 
 func (w *Worker) restorePosition(c *plan.Component, change *state.Change) error {

@@ -12,6 +12,7 @@ import (
 	"github.com/gstorm/gstorm/internal/deadletters"
 	"github.com/gstorm/gstorm/internal/timercall"
 	"github.com/gstorm/gstorm/state"
+	"github.com/gstorm/gstorm/state/selection"
 )
 
 // storeLetters makes dead letters of calls that have failed for good. It returns how many of them, the first ones, are on disk. All are written
@@ -56,7 +57,7 @@ func (s *timers) replay(list []transfer.Delivery) []transfer.Delivery {
 
 // ownerOfTimer returns the task that has the key of a timer's call.
 func (t *task) ownerOfTimer(call *gstorm.Tuple) (int, error) {
-	return ownerOf(t.component, &state.Change{State: gstorm.Timers, Key: t.memory.timers.id(call).key})
+	return selection.Owner(t.component, &state.Change{State: gstorm.Timers, Key: t.memory.timers.id(call).key})
 }
 
 // home returns which task of the component replays a letter. A timer's call belongs to the task that has its key.

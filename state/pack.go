@@ -3,6 +3,7 @@ package state
 import (
 	"encoding/binary"
 	"errors"
+	"time"
 )
 
 // Packer makes the compact form of changes, in which they are stored and sent. The zero value is ready.
@@ -32,6 +33,23 @@ func (p *Packer) Add(c *Change) {
 	p.Text = binary.AppendVarint(p.Text, c.Written-p.written)
 	p.written = c.Written
 }
+
+// Pack returns the compact form of changes.
+func Pack(changes []Change) []byte {
+	size := 0
+	for i := range changes {
+		size += len(changes[i].Key) + len(changes[i].Value) + 8 // lengths and time are rarely longer
+	}
+	p := Packer{Text: make([]byte, 0, size+256)}
+	for i := range changes {
+		p.Add(&changes[i])
+	}
+	return p.Text
+}
+
+// TimeFor returns how much longer than a small commit one with so many bytes may take to reach the disk of another machine. It allows for
+// 10 MB a second.
+func TimeFor(bytes int) time.Duration { return time.Duration(bytes) * (time.Second / 10_000_000) }
 
 // ErrPacked is the error of Unpack for a text that no Packer has made.
 var ErrPacked = errors.New("invalid packed changes")

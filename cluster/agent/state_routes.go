@@ -1,17 +1,14 @@
 package agent
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"hash/fnv"
 	"io"
 	"log/slog"
 	"net/http"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"time"
 
@@ -19,8 +16,8 @@ import (
 	"github.com/gstorm/gstorm/cluster/api"
 	"github.com/gstorm/gstorm/cluster/consensus"
 	"github.com/gstorm/gstorm/cluster/fsm"
-	"github.com/gstorm/gstorm/cluster/gossip"
 	"github.com/gstorm/gstorm/cluster/keeper"
+	"github.com/gstorm/gstorm/state/selection"
 )
 
 func (a *Agent) stateRoutes() map[string]route {
@@ -122,12 +119,23 @@ func (a *Agent) getState(w http.ResponseWriter, r *http.Request) error {
 	if r.URL.Query().Get("at") == api.ThisNode {
 		read = a.states.Copy
 	}
-	return stateError(a.writeState(w, r, r.PathValue("id"), read))
+	of := keeper.Selection{Text: r.URL.Query().Get("of")}
+	if of.Text != "" {
+		var s selection.Selection
+		if err := json.Unmarshal([]byte(of.Text), &s); err != nil {
+			return &api.Error{Kind: api.Invalid, Message: fmt.Sprintf("the selection of values can't be read: %v", err)}
+		}
+		of.Has = s.Has
+	}
+	return stateError(a.writeState(w, r, r.PathValue("id"), of, read))
 }
 
-func (a *Agent) writeState(w http.ResponseWriter, r *http.Request, id string, read func(context.Context, string, func(uint64), io.Writer) error) error {
+// stateReader is keeper.Keeper.Read or Copy.
+type stateReader func(ctx context.Context, topology string, of keeper.Selection, found func(uint64), to io.Writer) error
+
+func (a *Agent) writeState(w http.ResponseWriter, r *http.Request, id string, of keeper.Selection, read stateReader) error {
 	begun := false
-	err := read(r.Context(), id, func(number uint64) {
+	err := read(r.Context(), id, of, func(number uint64) {
 		begun = true
 		w.Header().Set(api.CommitHeader, strconv.FormatUint(number, 10))
 		w.Header().Set("Content-Type", "application/octet-stream")
@@ -148,7 +156,7 @@ func (a *Agent) putCommit(w http.ResponseWriter, r *http.Request) error {
 	if err = errors.Join(err, err2); err != nil || number <= after {
 		return &api.Error{Kind: api.Invalid, Message: fmt.Sprintf("a commit needs the numbers after and number: %v", err)}
 	}
-	changes, err := io.ReadAll(r.Body)
+	changes, err := readChanges(r)
 	if err != nil {
 		return err
 	}
@@ -167,6 +175,16 @@ func (a *Agent) putCommit(w http.ResponseWriter, r *http.Request) error {
 	w.Header().Set(api.StoredHeader, strconv.FormatUint(record.Stored, 10))
 	w.WriteHeader(http.StatusNoContent)
 	return nil
+}
+
+// readChanges reads the body of a request of another member. A commit can have hundreds of MB, which are not to be copied while they grow.
+func readChanges(r *http.Request) ([]byte, error) {
+	if r.ContentLength < 0 || r.ContentLength > 1<<30 {
+		return io.ReadAll(r.Body)
+	}
+	changes := make([]byte, r.ContentLength)
+	_, err := io.ReadFull(r.Body, changes)
+	return changes, err
 }
 
 func (a *Agent) getLastCommit(w http.ResponseWriter, r *http.Request) error {
@@ -218,7 +236,7 @@ func (a *Agent) getTopologyState(w http.ResponseWriter, r *http.Request) error {
 	if state.Commits[t.ID] == nil {
 		return &fsm.ConflictError{Reason: fmt.Sprintf("topology %q keeps no state: none of its bolts declares any, and %s is not set", t.Name, gstorm.CommitEvery)}
 	}
-	return a.writeState(w, r, t.ID, a.states.Read)
+	return a.writeState(w, r, t.ID, keeper.Selection{}, a.states.Read)
 }
 
 // putTopologyState gives a topology its first state.
@@ -264,113 +282,4 @@ func (a *Agent) acceptLoss(w http.ResponseWriter, r *http.Request) error {
 	a.log.Warn("the last commits of a topology are lost, and it goes on without them", slog.String("topology", t.Name), slog.Uint64("lost", api.CommitCount(left.Lost)),
 		slog.Uint64("has", api.CommitCount(left.Has)), slog.String("node", left.Node))
 	return a.answer(w, api.Left(*left))
-}
-
-// stateNodes are the leader and the other nodes, for a keeper.Keeper.
-type stateNodes struct{ *Agent }
-
-// Kept implements keeper.Cluster.
-func (n *stateNodes) Kept(ctx context.Context, topology string) (*fsm.Kept, error) {
-	s, err := n.leader.StateOf(ctx, topology)
-	if err == nil && s.Ended {
-		err = &fsm.NotFoundError{Kind: "topology", Name: topology}
-	}
-	return s.Kept, err
-}
-
-// Decide implements keeper.Cluster.
-func (n *stateNodes) Decide(ctx context.Context, c *fsm.Commit) error {
-	err := n.leader.Decide(ctx, c)
-	if e, ok := errors.AsType[*api.Error](err); ok && (e.Kind == api.Conflict || e.Kind == api.NotFound) {
-		return &fsm.BehindError{Topology: c.Topology}
-	}
-	return err
-}
-
-// Others implements keeper.Cluster. The order is another one for each topology, so that their copies are spread over the nodes.
-func (n *stateNodes) Others(topology string) []string {
-	weights := map[string]uint64{}
-	var others []string
-	members, _ := n.gossip.Members()
-	for _, m := range members {
-		if m.ID == n.id || m.Status != gossip.Alive || m.Meta.Protocol < fsm.Protocol(&fsm.Commit{}) {
-			continue
-		}
-		sum := fnv.New64a()
-		_, _ = sum.Write([]byte(topology + " " + m.ID))
-		weights[m.ID] = sum.Sum64()
-		others = append(others, m.ID)
-	}
-	slices.SortFunc(others, func(a, b string) int { return cmp.Compare(weights[a], weights[b]) })
-	return others
-}
-
-// Name implements keeper.Cluster.
-func (n *stateNodes) Name(node string) string { return cmp.Or(n.agentInfo(node).Name, node) }
-
-// node returns a client for the agent of a node.
-func (n *stateNodes) node(id string) (*api.Client, error) {
-	members, _ := n.gossip.Members()
-	for _, m := range members {
-		if m.ID == id && m.Status == gossip.Alive {
-			return n.at(m.Meta.Address), nil
-		}
-	}
-	return nil, fmt.Errorf("the agent of node %s is not there", n.agentInfo(id).Name)
-}
-
-// Commit implements keeper.Cluster.
-func (n *stateNodes) Commit(ctx context.Context, node string, r *keeper.Record) error {
-	return n.put(ctx, node, api.ThisNode, r)
-}
-
-// Append implements keeper.Cluster.
-func (n *stateNodes) Append(ctx context.Context, node string, r *keeper.Record) error {
-	return n.put(ctx, node, api.SecondNode, r)
-}
-
-func (n *stateNodes) put(ctx context.Context, node, at string, r *keeper.Record) error {
-	client, err := n.node(node)
-	if err != nil {
-		return err
-	}
-	commit := api.Commit(*r)
-	err = client.PutCommit(ctx, at, &commit)
-	if at == api.ThisNode {
-		r.Stored = commit.Stored
-	}
-	return asStateError(r.Topology, err)
-}
-
-// Copy implements keeper.Cluster.
-func (n *stateNodes) Copy(ctx context.Context, node, topology string, found func(uint64), to io.Writer) error {
-	client, err := n.node(node)
-	if err != nil {
-		return err
-	}
-	from, number, err := client.State(ctx, api.ThisNode, topology)
-	if err != nil {
-		return asStateError(topology, err)
-	}
-	found(number)
-	_, err = io.Copy(to, from)
-	return errors.Join(err, from.Close())
-}
-
-// Last implements keeper.Cluster.
-func (n *stateNodes) Last(ctx context.Context, node, topology string) (uint64, error) {
-	client, err := n.node(node)
-	if err != nil {
-		return 0, err
-	}
-	return client.LastCommit(ctx, topology)
-}
-
-// Replace implements keeper.Cluster.
-func (n *stateNodes) Replace(ctx context.Context, node, topology string, from io.Reader) error {
-	client, err := n.node(node)
-	if err != nil {
-		return err
-	}
-	return client.ReplaceState(ctx, topology, from)
 }

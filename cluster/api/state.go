@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/gstorm/gstorm/cluster/fsm"
+	"github.com/gstorm/gstorm/state"
 )
 
 // StateOf says where the state of a topology is.
@@ -69,7 +70,7 @@ func (c *Client) PutCommit(ctx context.Context, at string, commit *Commit) error
 	query := url.Values{"at": {at}, "after": {strconv.FormatUint(commit.After, 10)}, "number": {strconv.FormatUint(commit.Number, 10)}}
 	response, err := c.request(ctx, &call{
 		method: http.MethodPut, path: statePath(commit.Topology, query), body: func() (io.Reader, error) { return bytes.NewReader(commit.Changes), nil },
-		safe: true, answerWithin: commitWithin,
+		safe: true, answerWithin: commitWithin + 3*state.TimeFor(len(commit.Changes)),
 	})
 	if err == nil {
 		commit.Stored, _ = strconv.ParseUint(response.Header.Get(StoredHeader), 10, 64) // older agents do not say it
@@ -77,12 +78,13 @@ func (c *Client) PutCommit(ctx context.Context, at string, commit *Commit) error
 	return read(response, err, nil)
 }
 
-// commitWithin is how long an agent may take to store a commit before another one is asked.
+// commitWithin is how long an agent may take to store a small commit before another one is asked.
 const commitWithin = 15 * time.Second
 
-// State returns the state of a topology, which the caller closes (disk.ReadCopy), and the number of its commit; 0: there was none.
-func (c *Client) State(ctx context.Context, at, id string) (io.ReadCloser, uint64, error) {
-	return c.readState(ctx, statePath(id, url.Values{"at": {at}}))
+// State returns the state of a topology, which the caller closes (disk.ReadCopy), and the number of its commit; 0: there was none. of is a
+// selection.Selection as JSON; "": all values. Older agents send all values in any case.
+func (c *Client) State(ctx context.Context, at, id, of string) (io.ReadCloser, uint64, error) {
+	return c.readState(ctx, statePath(id, url.Values{"at": {at}, "of": {of}}))
 }
 
 // TopologyState is State for a topology named by its name.

@@ -54,8 +54,8 @@ func TestAMachineWithAGigabyteIsReplaced(t *testing.T) {
 		c := newCluster(t, 3)
 		c.must("submit", "testdata/large.rb", "-c", "ChaosWithState", "--name", "chaos", "--set", "topology.workers=3", "--", c.folder, "100", fmt.Sprint(size))
 		c.until("the state is stored on two machines", func() bool {
-			_, stored := c.stored()
-			return stored >= 2_000_000*int64(size)
+			const value = 1_003_000 // bytes of JSON
+			return len(slices.DeleteFunc(slices.Clone(c.machines), func(m *machine) bool { return m.stored() < value*int64(size) })) >= 2
 		})
 		c.flows()
 		i := c.without(c.leader())[0]
@@ -78,21 +78,24 @@ func TestAMachineWithAGigabyteIsReplaced(t *testing.T) {
 	}
 }
 
-// stored returns how many topologies have state on the disks of the machines, each machine by itself, and its size in bytes.
-func (c *cluster) stored() (topologies int, size int64) {
+// stored returns the size of the complete files of state on a machine, in bytes.
+func (m *machine) stored() (size int64) {
+	files, _ := filepath.Glob(filepath.Join(m.data, "state", "*", "*"))
+	for _, file := range files {
+		if info, err := os.Stat(file); err == nil && !strings.Contains(strings.TrimPrefix(file, m.data), ".new") { // it may have been removed
+			size += info.Size()
+		}
+	}
+	return size
+}
+
+// states returns how many topologies have state on the disks of the machines, each machine by itself.
+func (c *cluster) states() (topologies int) {
 	for _, m := range c.machines {
 		folders, _ := filepath.Glob(filepath.Join(m.data, "state", "*"))
 		topologies += len(folders)
-		for _, folder := range folders {
-			files, _ := os.ReadDir(folder)
-			for _, file := range files {
-				if info, err := file.Info(); err == nil { // it may have been removed
-					size += info.Size()
-				}
-			}
-		}
 	}
-	return topologies, size
+	return topologies
 }
 
 var many = flag.Int("topologies", 80, "how many topologies run at once in TestManyTopologiesKeepState; two cores have time for 80")
@@ -106,10 +109,7 @@ func TestManyTopologiesKeepState(t *testing.T) {
 		for ; running < n; running++ {
 			c.must("submit", "testdata/kept.yaml", "--name", fmt.Sprint("kept", running), "--no-wait")
 		}
-		c.until("all topologies store their state on two machines", func() bool {
-			topologies, _ := c.stored()
-			return topologies >= 2*n
-		})
+		c.until("all topologies store their state on two machines", func() bool { return c.states() >= 2*n })
 		const lasts = 20 * time.Second
 		before := c.agentTime()
 		c.pass(lasts)

@@ -28,7 +28,7 @@ func TestNodesThatAreLostForGood(t *testing.T) {
 			}
 			read := func() (values string, err error) {
 				var text bytes.Buffer
-				if err := c.nodes["n3"].Read(t.Context(), "carts-1", func(uint64) {}, &text); err != nil {
+				if err := c.nodes["n3"].Read(t.Context(), "carts-1", Selection{}, func(uint64) {}, &text); err != nil {
 					return "", err
 				}
 				_, _, err = disk.ReadCopy(&text, func(change *state.Change) error {

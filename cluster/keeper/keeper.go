@@ -29,7 +29,7 @@ type Cluster interface {
 	Name(node string) string
 	// The others have another node call the Keeper's method of the same name.
 	Commit(ctx context.Context, node string, r *Record) error
-	Copy(ctx context.Context, node, topology string, found func(number uint64), to io.Writer) error
+	Copy(ctx context.Context, node, topology string, of Selection, found func(number uint64), to io.Writer) error
 	Last(ctx context.Context, node, topology string) (uint64, error)
 	Append(ctx context.Context, node string, r *Record) error
 	Replace(ctx context.Context, node, topology string, from io.Reader) error
@@ -44,6 +44,12 @@ type Record struct {
 	Stored   uint64 // size of all that is stored with it, in bytes; Commit sets it, 0: not known
 }
 
+// Selection chooses the values of a state that somebody reads. The zero value chooses all.
+type Selection struct {
+	Has  func(*state.Change) bool
+	Text string // the same for another node
+}
+
 // Options configure a Keeper. All but CopyWithin are required.
 type Options struct {
 	Folder  string // DIR/state
@@ -54,7 +60,7 @@ type Options struct {
 	// was replaced by a copy. Both must return soon, and may be nil.
 	Stored   func(topology string, number uint64, changes []byte)
 	Replaced func(topology string)
-	// CopyWithin limits how long a commit waits for the second node. 0: 5 s.
+	// CopyWithin limits how long a small commit waits for the second node; a large one has state.TimeFor more. 0: 5 s.
 	CopyWithin time.Duration
 }
 
@@ -167,7 +173,7 @@ func (k *Keeper) Commit(ctx context.Context, r *Record) error {
 		return err
 	}
 	// A worker that dies meanwhile must not keep the commit from the second node.
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 3*k.options.CopyWithin)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 3*k.copyWithin(r))
 	defer cancel()
 	h.making.Lock()
 	defer h.making.Unlock()
@@ -272,9 +278,9 @@ func (k *Keeper) Visit(topology string, f func(*state.Change) error) (number uin
 	return number, err
 }
 
-// Copy writes the state of a topology as of its last commit, in the form of disk.Copy. Before that, it calls found with the number of the
+// Copy writes the selected values of a topology as of its last commit, in the form of disk.Copy. Before that, it calls found with the number of the
 // commit. The error is ErrNotHere if this node does not have it.
-func (k *Keeper) Copy(ctx context.Context, topology string, found func(number uint64), to io.Writer) error {
+func (k *Keeper) Copy(ctx context.Context, topology string, of Selection, found func(number uint64), to io.Writer) error {
 	h, err := k.of(topology)
 	if err != nil {
 		return err
@@ -286,7 +292,7 @@ func (k *Keeper) Copy(ctx context.Context, topology string, found func(number ui
 		return err
 	}
 	found(kept.Number)
-	_, err = disk.Copy(h.dir, to)
+	_, err = disk.Copy(h.dir, of.Has, to)
 	return err
 }
 

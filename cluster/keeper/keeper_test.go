@@ -30,6 +30,10 @@ type country struct {
 	state  *fsm.State
 	nodes  map[string]*Keeper // nil: it is down
 	faults bool
+
+	// Tests set these before the first commit.
+	bytesPerSecond int           // of commits that go to a second node; 0: they take no time
+	copyEnds       chan struct{} // a whole copy arrives when it is closed; nil: at once
 }
 
 func newCountry(t *testing.T, nodes int) *country {
@@ -158,8 +162,8 @@ func (v *view) Commit(ctx context.Context, node string, r *Record) error {
 	return v.at(node, func(k *Keeper) error { return k.Commit(ctx, r) })
 }
 
-func (v *view) Copy(ctx context.Context, node, topology string, found func(uint64), to io.Writer) error {
-	return v.at(node, func(k *Keeper) error { return k.Copy(ctx, topology, found, to) })
+func (v *view) Copy(ctx context.Context, node, topology string, of Selection, found func(uint64), to io.Writer) error {
+	return v.at(node, func(k *Keeper) error { return k.Copy(ctx, topology, of, found, to) })
 }
 
 func (v *view) Last(_ context.Context, node, topology string) (number uint64, err error) {
@@ -170,11 +174,30 @@ func (v *view) Last(_ context.Context, node, topology string) (number uint64, er
 	return number, err
 }
 
-func (v *view) Append(_ context.Context, node string, r *Record) error {
+func (v *view) Append(ctx context.Context, node string, r *Record) error {
+	if v.bytesPerSecond > 0 {
+		select {
+		case <-time.After(time.Duration(len(r.Changes)) * time.Second / time.Duration(v.bytesPerSecond)):
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
 	return v.at(node, func(k *Keeper) error { return k.Append(r) })
 }
 
-func (v *view) Replace(_ context.Context, node, topology string, from io.Reader) error {
+func (v *view) Replace(ctx context.Context, node, topology string, from io.Reader) error {
+	if v.copyEnds != nil {
+		all, err := io.ReadAll(from)
+		if err != nil {
+			return err
+		}
+		select {
+		case <-v.copyEnds:
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+		from = bytes.NewReader(all)
+	}
 	return v.at(node, func(k *Keeper) error { return k.Replace(topology, from) })
 }
 
@@ -203,7 +226,7 @@ func (p *topology) keeper() *Keeper {
 func (p *topology) load() bool {
 	var text bytes.Buffer
 	number := uint64(0)
-	if err := p.keeper().Read(p.Context(), "carts-1", func(n uint64) { number = n }, &text); err != nil {
+	if err := p.keeper().Read(p.Context(), "carts-1", Selection{}, func(n uint64) { number = n }, &text); err != nil {
 		return false
 	}
 	values := map[string]string{}

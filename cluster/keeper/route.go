@@ -65,7 +65,7 @@ func (k *Keeper) commitAt(ctx context.Context, node string, r *Record) error {
 
 // Read writes the state of a topology as of its last commit, wherever that is. It is what Copy does, which explains the arguments. Without a
 // commit it only calls found, with 0.
-func (k *Keeper) Read(ctx context.Context, topology string, found func(number uint64), to io.Writer) error {
+func (k *Keeper) Read(ctx context.Context, topology string, of Selection, found func(number uint64), to io.Writer) error {
 	kept, err := k.options.Cluster.Kept(ctx, topology)
 	if err != nil {
 		return err
@@ -86,9 +86,9 @@ func (k *Keeper) Read(ctx context.Context, topology string, found func(number ui
 			found(number)
 		}
 		if node == k.options.Node {
-			err = k.Copy(ctx, topology, begin, to)
+			err = k.Copy(ctx, topology, of, begin, to)
 		} else {
-			err = k.options.Cluster.Copy(ctx, node, topology, begin, to)
+			err = k.options.Cluster.Copy(ctx, node, topology, of, begin, to)
 		}
 		if err == nil || begun {
 			return err

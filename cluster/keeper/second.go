@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/gstorm/gstorm/cluster/fsm"
+	"github.com/gstorm/gstorm/state"
 	"github.com/gstorm/gstorm/state/disk"
 )
 
@@ -16,17 +17,25 @@ import (
 type second struct {
 	node    string               // "": none has been found yet
 	alone   bool                 // the log says that there is no second node
-	missing []Record             // what it gets behind the copy that is under way
-	size    int                  // of missing
+	backlog *backlog             // what it gets behind the copy that is under way; nil: none is
+	giveUp  context.CancelFunc   // ends that copy
 	avoid   map[string]time.Time // nodes that have failed, and until when others are tried first
 }
 
-const (
-	// mostMissing limits the memory for commits that come while a copy is under way. Beyond it, the copy begins again.
-	mostMissing = 256 << 20
-	// avoidFor is how long another node is tried first after a node has failed.
-	avoidFor = 30 * time.Second
-)
+// avoidFor is how long another node is tried first after a node has failed.
+const avoidFor = 30 * time.Second
+
+// copyWithin returns how long a commit may take to reach the second node.
+func (k *Keeper) copyWithin(r *Record) time.Duration {
+	return k.options.CopyWithin + state.TimeFor(len(r.Changes))
+}
+
+// appendAt sends a commit to the second node.
+func (k *Keeper) appendAt(ctx context.Context, node string, r *Record) error {
+	ctx, cancel := context.WithTimeout(ctx, k.copyWithin(r))
+	defer cancel()
+	return k.options.Cluster.Append(ctx, node, r)
+}
 
 // copyRecord sends a commit to the second node. It returns the node if that has the state now. If there is no second node, it begins to make
 // one. Commit, which holds h.making, waits for it.
@@ -35,27 +44,44 @@ func (k *Keeper) copyRecord(ctx context.Context, h *held, r *Record) (node strin
 	if s.node == "" && !k.choose(h) {
 		return ""
 	}
-	if s.missing != nil { // a copy is under way
-		if s.size += len(r.Changes); s.size <= mostMissing && s.missing[len(s.missing)-1].Number != r.Number {
-			s.missing = append(s.missing, *r)
+	if s.backlog == nil {
+		err := k.appendAt(ctx, s.node, r)
+		if err == nil {
+			k.joined(h)
+			return s.node
 		}
-		return ""
+		if errors.Is(err, ErrNotHere) {
+			err = k.beginCopy(h)
+		}
+		if err != nil {
+			k.lose(h, err)
+			return ""
+		}
 	}
-	ctx, cancel := context.WithTimeout(ctx, k.options.CopyWithin)
-	defer cancel()
-	err := k.options.Cluster.Append(ctx, s.node, r)
-	switch {
-	case err == nil:
-		k.joined(h)
-		return s.node
-	case errors.Is(err, ErrNotHere):
-		s.missing, s.size = []Record{*r}, 0
-		node := s.node
-		k.copying.Go(func() { k.copyAll(h, node) })
-	default:
+	if err := s.backlog.add(r); err != nil {
 		k.lose(h, err)
 	}
 	return ""
+}
+
+// beginCopy begins to give the second node the whole state.
+func (k *Keeper) beginCopy(h *held) error {
+	h.mu.Lock()
+	_, stored := h.store.Stored()
+	h.mu.Unlock()
+	missing, err := newBacklog(k.options.Folder, stored)
+	if err != nil {
+		return err
+	}
+	node := h.second.node
+	ctx, cancel := context.WithCancel(k.ctx)
+	h.second.backlog, h.second.giveUp = missing, cancel
+	k.copying.Go(func() {
+		defer cancel()
+		defer missing.close()
+		k.copyAll(ctx, h, node, missing)
+	})
+	return nil
 }
 
 // choose chooses the second node. It returns false if there is none.
@@ -75,7 +101,7 @@ func (k *Keeper) joined(h *held) {
 	if s.alone {
 		k.options.Logger.Info("the state of a topology is on a second node again", slog.String("topology", h.topology), slog.String("second", s.node))
 	}
-	s.alone, s.missing = false, nil
+	s.alone, s.backlog = false, nil
 }
 
 func (k *Keeper) lose(h *held, err error) {
@@ -84,47 +110,44 @@ func (k *Keeper) lose(h *held, err error) {
 		k.options.Logger.Warn("the state of a topology is on no second node: if this one is lost, the topology can't go on", slog.String("topology", h.topology),
 			slog.String("second", s.node), "error", err)
 	}
+	if s.backlog != nil {
+		s.giveUp()
+	}
 	if s.avoid == nil {
 		s.avoid = map[string]time.Time{}
 	}
 	s.avoid[s.node] = time.Now().Add(avoidFor)
-	s.node, s.missing, s.alone = "", nil, true
+	s.node, s.backlog, s.alone = "", nil, true
 }
 
 // copyAll gives a node the whole state, and then the commits that have come meanwhile.
-func (k *Keeper) copyAll(h *held, node string) {
+func (k *Keeper) copyAll(ctx context.Context, h *held, node string, missing *backlog) {
 	from, to := io.Pipe()
 	numbers := make(chan uint64, 1)
 	go func() {
-		number, err := disk.Copy(h.dir, to)
+		number, err := disk.Copy(h.dir, nil, to)
 		_ = to.CloseWithError(err)
 		numbers <- number
 	}()
-	err := k.options.Cluster.Replace(k.ctx, node, h.topology, from)
+	err := k.options.Cluster.Replace(ctx, node, h.topology, from)
 	_ = from.CloseWithError(errors.New("the other node takes no more"))
 	number := <-numbers
 	h.making.Lock()
 	defer h.making.Unlock()
-	s := &h.second
-	if s.node != node || k.ctx.Err() != nil {
-		return // the topology has ended, or another node has replaced the state here
+	if h.second.backlog != missing || k.ctx.Err() != nil {
+		return // the copy was given up, the topology has ended, or another node has replaced the state here
 	}
-	if err == nil && s.size > mostMissing {
-		err = errors.New("too much has changed during the copy")
-	}
-	for i := range s.missing {
-		if r := &s.missing[i]; err == nil && r.Number > number {
-			err = k.options.Cluster.Append(k.ctx, node, r)
-		}
+	if err == nil {
+		// New commits wait meanwhile, so the second node catches up however fast they come.
+		err = missing.each(h.topology, number, func(r *Record) error { return k.appendAt(ctx, node, r) })
 	}
 	if err != nil {
 		k.lose(h, err)
 		return
 	}
-	sent := s.missing[len(s.missing)-1].Number
 	k.joined(h)
 	last, before, err := h.last()
-	if err != nil || last != sent {
+	if err != nil || last != missing.last() {
 		return // the other node counts from the next commit on
 	}
 	c := &fsm.Commit{Topology: h.topology, After: before, Number: last, Nodes: []string{k.options.Node, node}}

@@ -2,6 +2,7 @@ package worker
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"time"
@@ -12,10 +13,11 @@ import (
 	"github.com/gstorm/gstorm/internal/plan"
 	"github.com/gstorm/gstorm/state"
 	"github.com/gstorm/gstorm/state/disk"
+	"github.com/gstorm/gstorm/state/selection"
 )
 
 const (
-	// commitWithin limits one attempt to store a commit, and askStateWithin the question whether there are commits.
+	// commitWithin limits one attempt to store a small commit, and askStateWithin the question whether there are commits.
 	commitWithin   = 30 * time.Second
 	askStateWithin = 10 * time.Second
 )
@@ -24,15 +26,16 @@ const (
 type commits struct {
 	ctx      context.Context // ends with the worker
 	client   *api.Client
-	topology string // id
-	last     uint64 // the last commit of this process, or the one with which it has begun
-	asked    uint64 // the number that the host gives to the next commit
-	next     uint64 // the number that it really has
-	stored   uint64 // size of all that is stored, in bytes; 0: not known
+	topology string              // id
+	own      selection.Selection // the values of the tasks of this worker
+	last     uint64              // the last commit of this process, or the one with which it has begun
+	asked    uint64              // the number that the host gives to the next commit
+	next     uint64              // the number that it really has
+	stored   uint64              // size of all that is stored, in bytes; 0: not known
 }
 
 // state returns where the worker stores the state of the topology. It is nil if the workers of its shape make no commits.
-func (w *worker) state(ctx context.Context, t *fsm.Topology, p *plan.Plan) (host.Commits, error) {
+func (w *worker) state(ctx context.Context, t *fsm.Topology, p *plan.Plan, tasks []int) (host.Commits, error) {
 	if !p.Commits() {
 		return nil, nil
 	}
@@ -49,12 +52,16 @@ func (w *worker) state(ctx context.Context, t *fsm.Topology, p *plan.Plan) (host
 		w.log.Warn("the state of the topology lasts only as long as its workers, because they were placed by an older gstorm; gstorm upgrade begins to keep it")
 		return nil, nil
 	}
-	return &commits{ctx: ctx, client: w.client, topology: t.ID}, nil
+	return &commits{ctx: ctx, client: w.client, topology: t.ID, own: selection.Of(p, tasks)}, nil
 }
 
 // Load implements host.Commits.
 func (c *commits) Load(f func(*state.Change) error) (uint64, error) {
-	from, number, err := c.client.State(c.ctx, api.AnyNode, c.topology)
+	own, err := json.Marshal(c.own)
+	if err != nil {
+		return 0, err
+	}
+	from, number, err := c.client.State(c.ctx, api.AnyNode, c.topology, string(own))
 	if err != nil {
 		return 0, fmt.Errorf("the topology's state can't be read: %w", err)
 	}
@@ -70,13 +77,9 @@ func (c *commits) Commit(number uint64, changes []state.Change) error {
 	if number != c.asked {
 		c.asked, c.next = number, api.NextCommit(c.last)
 	}
-	var p state.Packer
-	for i := range changes {
-		p.Add(&changes[i])
-	}
-	ctx, cancel := context.WithTimeout(c.ctx, commitWithin)
+	commit := &api.Commit{Topology: c.topology, After: c.last, Number: c.next, Changes: state.Pack(changes)}
+	ctx, cancel := context.WithTimeout(c.ctx, commitWithin+6*state.TimeFor(len(commit.Changes)))
 	defer cancel()
-	commit := &api.Commit{Topology: c.topology, After: c.last, Number: c.next, Changes: p.Text}
 	err := c.client.PutCommit(ctx, api.AnyNode, commit)
 	if e, ok := errors.AsType[*api.Error](err); ok && e.Kind == api.Conflict {
 		return fmt.Errorf("%w: %w", host.ErrAnew, err)

@@ -30,7 +30,7 @@ var rules = []rule{
 	{"spec/...", "... !spec/...",
 		"the protocol's test suite must not share the bugs of the code that it tests"},
 
-	{"host/...", "... !host/... !multilang/... !internal/loglevel !internal/plan !internal/stats !internal/latency !internal/procgroup !internal/guard !internal/background !internal/packed !internal/gather !internal/cell !internal/jsontext !internal/clock !internal/loglimit !internal/secrets !internal/deadletters !internal/functions !internal/timercall !internal/standing !state !.",
+	{"host/...", "... !host/... !multilang/... !internal/loglevel !internal/plan !internal/stats !internal/latency !internal/procgroup !internal/guard !internal/background !internal/packed !internal/gather !internal/cell !internal/jsontext !internal/clock !internal/loglimit !internal/secrets !internal/deadletters !internal/functions !internal/timercall !internal/standing !state !state/selection !.",
 		"a host runs the plan that it is given, whether that came from a file or from a cluster"},
 	{"host/acker/...", "... external",
 		"pure logic: it computes with ids"},
@@ -97,6 +97,8 @@ var rules = []rule{
 		"it is also compiled into users' programs"},
 	{"state", "... external !internal/packed !internal/cell !internal/jsontext",
 		"pure logic: it computes with keys and values"},
+	{"state/selection", "... external !state !host/route !internal/plan !.",
+		"pure logic: it gets stored values and returns tasks"},
 	{"state/disk/...", "... !state",
 		"it stores what it is given"},
 	{"stream/...", "... external !connectors/basic !connectors/catalog !connectors/expression !internal/standing !stream/... !.",
@@ -134,7 +136,7 @@ var rules = []rule{
 
 	{"cluster/keeper", "... external !cluster/fsm !state !state/disk",
 		"it stores commits and has them decided; who makes them doesn't matter"},
-	{"cluster/... !cluster/worker !cluster/keeper", "... !cluster/... !monitor !monitor/operations !ui !ui/socket !ui/storm !internal/functions/... !internal/views !internal/events !internal/exposition !internal/loglevel !internal/standing !internal/timeseries !internal/plan !internal/stats !internal/traces !internal/latency !internal/procgroup !internal/replacefile !internal/textfile !internal/clock !internal/diskspace !internal/loglimit !internal/secrets !internal/deadletters !.",
+	{"cluster/... !cluster/worker !cluster/keeper", "... !cluster/... !monitor !monitor/operations !ui !ui/socket !ui/storm !internal/functions/... !internal/views !internal/events !internal/exposition !internal/loglevel !internal/standing !internal/timeseries !internal/plan !internal/stats !internal/traces !internal/latency !internal/procgroup !internal/replacefile !internal/textfile !internal/clock !internal/diskspace !internal/loglimit !internal/secrets !internal/deadletters !state !state/selection !.",
 		"the control plane decides which worker runs where; it never handles tuples"},
 	{"cluster/worker", "connectors/... ui/...",
 		"it runs the tasks that it is given"},

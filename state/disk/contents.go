@@ -24,6 +24,7 @@ type contents struct {
 	before uint64 // of the commit before, or the same if that is part of the base
 	hash   *hasher
 	latest map[id]int64 // the last change of each key in the logs, counted from 1; nil: not known
+	buffer *buffer      // set if the values that each gives are only needed during the call
 }
 
 // id stands for component, state and key of a value. Two of its kind are equal by chance once in 10^24 states of ten million keys.
@@ -153,7 +154,7 @@ func (c *contents) index() error {
 		if log.number != c.number {
 			return &missingError{log.number, c.folder.path(log.name)}
 		}
-		r := newReader(log, log.begin, log.size)
+		r := newReader(log, cmp.Or(c.buffer, new(buffer)))
 		for {
 			at := r.at
 			content, err := r.next()
@@ -233,7 +234,7 @@ func (c *contents) each(f func(*state.Change) error) error {
 
 // scan calls f for each change in a file, and record with the content of each record before.
 func (c *contents) scan(p *part, f func(*state.Change, []byte) error, record func(content []byte)) error {
-	r := newReader(p, p.begin, p.size)
+	r := newReader(p, c.buffer)
 	for {
 		at := r.at
 		content, err := r.next()

@@ -23,15 +23,23 @@ type stream struct {
 
 func (s stream) WriteAt(text []byte, _ int64) (int, error) { return s.to.Write(text) }
 
-// Copy writes the last commit of a folder, also while a process uses the folder. It returns the number of the commit.
-func Copy(dir string, to io.Writer) (number uint64, err error) {
-	err = read(dir, func(files *contents) error {
+// Copy writes the last commit of a folder, also while a process uses the folder. It returns the number of the commit. has selects the values,
+// and must not keep them; nil: all.
+func Copy(dir string, has func(*state.Change) bool, to io.Writer) (number uint64, err error) {
+	err = read(dir, new(buffer), func(files *contents) error {
 		number = files.number
 		p := &part{file: stream{to: to}}
 		if err := p.append(header(files.topology)); err != nil {
 			return err
 		}
-		return writeValues(p, number, files.each)
+		return writeValues(p, number, func(add func(*state.Change) error) error {
+			return files.each(func(c *state.Change) error {
+				if has != nil && !has(c) {
+					return nil
+				}
+				return add(c)
+			})
+		})
 	})
 	return number, err
 }
@@ -39,6 +47,10 @@ func Copy(dir string, to io.Writer) (number uint64, err error) {
 // ReadCopy calls f with every value of a copy. It returns the name of the topology and the number of the commit. The change is valid during
 // the call, its texts for ever. If the copy is not complete, the error is a *DamagedError.
 func ReadCopy(from io.Reader, f func(*state.Change) error) (topology string, number uint64, err error) {
+	return readCopy(from, nil, f)
+}
+
+func readCopy(from io.Reader, b *buffer, f func(*state.Change) error) (topology string, number uint64, err error) {
 	in := bufio.NewReaderSize(from, 1<<16)
 	topology, at, err := readLines(in, "the copy of a state")
 	if err != nil {
@@ -54,7 +66,7 @@ func ReadCopy(from io.Reader, f func(*state.Change) error) (topology string, num
 			err = errRecord
 			break
 		}
-		content := make([]byte, length)
+		content := b.get(length)
 		if _, err = io.ReadFull(in, content); err != nil {
 			break
 		}
@@ -114,7 +126,7 @@ func receive(dir string, from io.Reader) (number uint64, err error) {
 	if err != nil {
 		return 0, err
 	}
-	_, number, err = ReadCopy(io.TeeReader(from, file), func(*state.Change) error { return nil })
+	_, number, err = readCopy(io.TeeReader(from, file), new(buffer), func(*state.Change) error { return nil })
 	if err == nil {
 		err = file.Sync()
 	}
@@ -125,15 +137,15 @@ func receive(dir string, from io.Reader) (number uint64, err error) {
 }
 
 // read opens the files of a folder, also while a process uses it.
-func read(dir string, f func(*contents) error) (err error) {
+func read(dir string, b *buffer, f func(*contents) error) (err error) {
 	d, err := openDirectory(dir, os.O_RDONLY)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, d.close()) }()
-	files, err := openIndexed(d)
+	files, err := openIndexed(d, b)
 	for tries := 0; (errors.Is(err, fs.ErrNotExist) || errors.As(err, new(*missingError))) && tries < 10; tries++ {
-		files, err = openIndexed(d) // a new base has just replaced the files
+		files, err = openIndexed(d, b) // a new base has just replaced the files
 	}
 	if err != nil {
 		return err
@@ -145,11 +157,12 @@ func read(dir string, f func(*contents) error) (err error) {
 	return f(files)
 }
 
-func openIndexed(f folder) (*contents, error) {
+func openIndexed(f folder, b *buffer) (*contents, error) {
 	files, err := openContents(f)
 	if err != nil {
 		return nil, err
 	}
+	files.buffer = b
 	if err := files.index(); err != nil {
 		return nil, errors.Join(err, files.close())
 	}

@@ -20,7 +20,7 @@ func TestCopyOfARunningState(t *testing.T) {
 		mustCommit(t, s, uint64(2*i+1), put(fmt.Sprintf("[%d]", i%4), fmt.Sprint(i)))
 	}
 	var copied bytes.Buffer
-	if number, err := Copy(from, &copied); number != 19 || err != nil {
+	if number, err := Copy(from, nil, &copied); number != 19 || err != nil {
 		t.Fatalf("commit %d, %v", number, err)
 	}
 	for range 2 { // a copy replaces what is there
@@ -63,7 +63,7 @@ func TestIncompleteCopies(t *testing.T) {
 	mustCommit(t, s, 1, put("[1]", "1"), put("[2]", "2"))
 	mustClose(t, s)
 	var copied bytes.Buffer
-	if _, err := Copy(from, &copied); err != nil {
+	if _, err := Copy(from, nil, &copied); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := Receive(to, bytes.NewReader(copied.Bytes())); err != nil {

@@ -25,10 +25,17 @@ func (e *encoder) begin() {
 
 // end returns the record. It is valid until the next begin.
 func (e *encoder) end(number uint64) []byte {
-	binary.LittleEndian.PutUint64(e.Text, uint64(len(e.Text)-headSize))
-	binary.LittleEndian.PutUint64(e.Text[8:], number)
-	binary.LittleEndian.PutUint32(e.Text[16:], checksum(e.Text[:16], e.Text[headSize:]))
+	head := headOf(number, e.Text[headSize:])
+	copy(e.Text, head[:])
 	return e.Text
+}
+
+// headOf returns what is in front of the content of a record.
+func headOf(number uint64, content []byte) (head [headSize]byte) {
+	binary.LittleEndian.PutUint64(head[:], uint64(len(content)))
+	binary.LittleEndian.PutUint64(head[8:], number)
+	binary.LittleEndian.PutUint32(head[16:], checksum(head[:16], content))
+	return head
 }
 
 func checksum(head, content []byte) uint32 {
@@ -56,16 +63,31 @@ var (
 	errOrder  = errors.New("its record has a number that is not larger than the one before")
 )
 
-// reader reads the records of a file from a place on.
+// reader reads the records of a file.
 type reader struct {
 	in     *bufio.Reader
 	at     int64 // where the next record begins
 	size   int64 // of the file
 	number uint64
+	buffer *buffer
 }
 
-func newReader(file io.ReaderAt, at, size int64) *reader {
-	return &reader{in: bufio.NewReaderSize(io.NewSectionReader(file, at, size-at), int(min(size-at, 1<<16))), at: at, size: size}
+// buffer is used for the content of one record after the other. With nil, each content has its own and stays valid.
+type buffer []byte
+
+func (b *buffer) get(length uint64) []byte {
+	if b == nil {
+		return make([]byte, length)
+	}
+	if uint64(cap(*b)) < length {
+		*b = make([]byte, length, length+length/4) // the next one may be a little larger
+	}
+	return (*b)[:length]
+}
+
+func newReader(p *part, b *buffer) *reader {
+	size := p.size - p.begin
+	return &reader{in: bufio.NewReaderSize(io.NewSectionReader(p, p.begin, size), int(min(size, 1<<16))), at: p.begin, size: p.size, buffer: b}
 }
 
 // next returns the content of the next record and sets number. The error is io.EOF behind the last one.
@@ -81,7 +103,7 @@ func (r *reader) next() ([]byte, error) {
 	if length > uint64(r.size-r.at-headSize) {
 		return nil, errShort
 	}
-	content := make([]byte, length)
+	content := r.buffer.get(length)
 	if _, err := io.ReadFull(r.in, content); err != nil {
 		return nil, short(err)
 	}

@@ -13,9 +13,8 @@ const smallLog = 1 << 20
 
 // Store is the state of a topology in a folder. Only one goroutine may use it at a time.
 type Store struct {
-	files   *contents // the last log gets the commits
-	encoder encoder
-	torn    bool // behind the end of the log there may be a part of a commit that has failed
+	files *contents // the last log gets the commits
+	torn  bool      // behind the end of the log there may be a part of a commit that has failed
 
 	start  func(func())  // starts a goroutine
 	small  int64         // logs up to this size are not made into a base
@@ -119,11 +118,7 @@ func (s *Store) Load(f func(*state.Change) error) (number uint64, err error) {
 // Commit stores changes. When it returns nil they survive the end of the machine. After an error nothing has changed, and the caller may
 // try again. number must be larger than that of the last commit.
 func (s *Store) Commit(number uint64, changes []state.Change) error {
-	s.encoder.begin()
-	for i := range changes {
-		s.encoder.Add(&changes[i])
-	}
-	return s.commit(number)
+	return s.commit(number, state.Pack(changes))
 }
 
 // CommitPacked is Commit with the changes as a state.Packer has written them.
@@ -131,13 +126,11 @@ func (s *Store) CommitPacked(number uint64, changes []byte) error {
 	if err := state.Unpack(changes, func(*state.Change, []byte) error { return nil }); err != nil {
 		return err // it would make the folder unreadable
 	}
-	s.encoder.begin()
-	s.encoder.Text = append(s.encoder.Text, changes...)
-	return s.commit(number)
+	return s.commit(number, changes)
 }
 
-// commit appends the encoder's record. The commits before it are final then, and can become a base.
-func (s *Store) commit(number uint64) error {
+// commit appends a record. The commits before it are final then, and can become a base.
+func (s *Store) commit(number uint64, content []byte) error {
 	f := s.files
 	if number <= f.number {
 		return fmt.Errorf("commit %d can't follow commit %d", number, f.number)
@@ -152,7 +145,11 @@ func (s *Store) commit(number uint64) error {
 	s.compact()
 	log := f.logs[len(f.logs)-1]
 	size := log.size
-	err := log.append(s.encoder.end(number))
+	head := headOf(number, content)
+	err := log.append(head[:])
+	if err == nil {
+		err = log.append(content)
+	}
 	if err == nil {
 		err = log.Sync()
 	}
@@ -185,7 +182,7 @@ func (s *Store) compact() {
 		}
 	}
 	before := len(f.logs) - 1
-	old := &contents{folder: f.folder, topology: f.topology, hash: newHasher(), base: f.base, logs: f.logs[:before:before]}
+	old := &contents{folder: f.folder, topology: f.topology, hash: newHasher(), base: f.base, logs: f.logs[:before:before], buffer: new(buffer)}
 	number, making := f.number, make(chan nextBase, 1)
 	s.making = making
 	s.start(func() {
@@ -246,7 +243,7 @@ func (s *Store) Close() error {
 // Read calls f with every value of the last commit, also while a process uses the folder. It returns the name of the topology, which is
 // "" behind an import, and the number of the commit.
 func Read(dir string, f func(*state.Change) error) (topology string, number uint64, err error) {
-	err = read(dir, func(files *contents) error {
+	err = read(dir, nil, func(files *contents) error {
 		err := files.each(f)
 		topology, number = files.topology, files.number
 		return err
