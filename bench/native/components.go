@@ -33,11 +33,11 @@ func (Split) Execute(_ context.Context, t *gstorm.Tuple, out *gstorm.Collector) 
 	start := 0
 	for i := range len(sentence) {
 		if sentence[i] == ' ' {
-			out.Emit(sentence[start:i])
+			out.Emit(out.Text(sentence[start:i]))
 			start = i + 1
 		}
 	}
-	out.Emit(sentence[start:])
+	out.Emit(out.Text(sentence[start:]))
 	return nil
 }
 

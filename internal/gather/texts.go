@@ -1,0 +1,23 @@
+package gather
+
+import "unsafe"
+
+// Texts makes values of strings. Go allocates 16 bytes for each string that becomes an any; Texts allocates them for AtOnce strings. The zero
+// value is ready. One goroutine at a time uses it.
+type Texts struct{ free []string }
+
+// anyLayout is how Go keeps an any: runtime.eface. For a string, data points to a copy of it that nobody changes.
+type anyLayout struct{ kind, data unsafe.Pointer }
+
+// Value returns any(text).
+func (t *Texts) Value(text string) any {
+	if len(t.free) == 0 {
+		t.free = make([]string, AtOnce)
+	}
+	place := &t.free[0]
+	t.free = t.free[1:]
+	*place = text
+	value := any("")
+	(*anyLayout)(unsafe.Pointer(&value)).data = unsafe.Pointer(place)
+	return value
+}
