@@ -109,7 +109,10 @@ func (a *Answers) of(r acker.Root) *acker.Updates {
 	task := r.Task()
 	u := a.updates[task]
 	if u == nil {
-		u = &acker.Updates{}
+		u = &new(struct {
+			acker.Updates
+			_ [cacheLine - 24]byte // another task must not write to the same cache line
+		}).Updates
 		a.updates[task] = u
 	}
 	if u.Len() == 0 {

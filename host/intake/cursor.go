@@ -36,6 +36,9 @@ type Cursor struct {
 	Input   *Input         // by which it came
 	Tuples  int            // number of its tuples
 	Left    int            // number of its tuples that were not handed over yet
+
+	rest  gstorm.Values // values of those, if the last one had Go values
+	arity int
 }
 
 // NewCursor returns a cursor without a batch for a task of a component. inputs are those of the task; traces is nil if nothing is
@@ -46,7 +49,7 @@ func NewCursor(inputs *Inputs, component string, task int, traces *trace.Recorde
 
 // Begin starts a batch, which belongs to the cursor until Release.
 func (c *Cursor) Begin(b *transfer.Batch) {
-	c.Batch, c.Handed, c.Part, c.Tuples, c.Left = b, 0, -1, 0, 0
+	c.Batch, c.Handed, c.Part, c.Tuples, c.Left, c.rest = b, 0, -1, 0, 0, nil
 }
 
 // Finished reports whether every tuple of the batch was handed over.
@@ -60,7 +63,7 @@ func (c *Cursor) NextPart(pid int) bool {
 	}
 	c.Part++
 	source, lineage, tuples := c.Batch.Part(c.Part)
-	c.Lineage, c.Input, c.Tuples, c.Left = lineage, c.inputs.Of(source), tuples, tuples
+	c.Lineage, c.Input, c.Tuples, c.Left, c.rest = lineage, c.inputs.Of(source), tuples, tuples, nil
 	if lineage.Traced() {
 		c.traces.Handed(time.Now(), lineage, c.component, c.task, pid)
 	}
@@ -68,11 +71,17 @@ func (c *Cursor) NextPart(pid int) bool {
 }
 
 // Next sets t to the next tuple of the current part, which counts as handed over from then on. It returns false if there is none.
+// t is zero, or as the last call has set it.
 func (c *Cursor) Next(t *gstorm.Tuple) bool {
 	if c.Left == 0 {
 		return false
 	}
-	c.Batch.Tuple(c.Part, c.Tuples-c.Left, t)
+	if arity := c.arity; len(c.rest) > 0 && t.Source != nil { // only the values differ from the last tuple
+		t.Values, c.rest = c.rest[:arity:arity], c.rest[arity:]
+	} else {
+		c.rest = c.Batch.Tuple(c.Part, c.Tuples-c.Left, t)
+		c.arity = len(t.Values)
+	}
 	c.Input.newExecuted++
 	c.Left--
 	c.Handed++
@@ -94,5 +103,5 @@ func (c *Cursor) Rest() []acker.Lineage {
 // Release returns the batch for reuse.
 func (c *Cursor) Release() {
 	c.Batch.Release()
-	c.Batch, c.Lineage, c.Input = nil, nil, nil
+	c.Batch, c.Lineage, c.Input, c.rest = nil, nil, nil, nil
 }

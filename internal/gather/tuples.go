@@ -23,16 +23,22 @@ type Source interface{ Gathered() *Tuples }
 // Add adds a tuple on a stream ("" is the default one) and copies its values. It returns false if the host has to take the tuple
 // separately.
 func (t *Tuples) Add(stream string, values []any) bool {
+	if n := len(t.values); len(values) == 1 && t.arity == 1 && stream == "" && t.stream == "" && n < cap(t.values) { // as for most tuples
+		t.values = t.values[:n+1]
+		t.values[n] = values[0]
+		t.count++
+		return true
+	}
+	return t.add(stream, values)
+}
+
+func (t *Tuples) add(stream string, values []any) bool {
 	if len(values) == 0 || len(values) != t.arity || stream != t.stream || len(values) > cap(t.values)-len(t.values) {
 		if !t.makeRoom(stream, len(values)) {
 			return false
 		}
 	}
-	if len(values) == 1 { // most tuples have one value, for which this is faster
-		t.values = append(t.values, values[0])
-	} else {
-		t.values = append(t.values, values...)
-	}
+	t.values = append(t.values, values...)
 	t.count++
 	return true
 }
