@@ -61,6 +61,7 @@ type spoutLoop struct {
 	held       uncommitted  // acked, but not told yet
 	limit      atomic.Int64 // how many trees may be open if the configuration has no limit; 0: any number
 	ended      uint64       // number of its trees that had ended at the last commit
+	recent     int64        // the tracker's time during a burst, at most 2 ms old; 0: the clock has to be read
 }
 
 func newSpoutLoop(t *task, tr *tracker, active bool) *spoutLoop {
@@ -148,12 +149,15 @@ func (l *spoutLoop) run(ctx context.Context, d spoutDriver) error {
 // send sends the tuple of a message to its targets and opens its tree. It returns the time. The spout's own emits and replays of
 // dead letters use it. at is the result of eventTime.
 func (l *spoutLoop) send(m message, t *gstorm.Tuple, targets []route.Target, at int64) (now int64) {
+	if now = l.recent; now == 0 {
+		now = l.tracker.now()
+	}
 	if !l.settings.acking { // without ackers a tuple counts as handled when it is sent
-		_, now = l.tracker.open(m, at, 0, nil)
+		l.tracker.openAt(now, m, at, 0, nil)
 		l.out.Send(t, targets, nil)
 		return now
 	}
-	l.out.Lineages, now = l.tracker.open(m, at, len(targets), l.out.Lineages[:0])
+	l.out.Lineages, _ = l.tracker.openAt(now, m, at, len(targets), l.out.Lineages[:0])
 	l.traceBegun(&m, t, l.out.Lineages)
 	l.out.Send(t, targets, l.out.Lineages)
 	return now

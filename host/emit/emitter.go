@@ -221,13 +221,24 @@ func (e *Emitter) Flush() { e.FlushAt(0) }
 
 // FlushAt is Flush for callers that have just read the clock of the queues; 0: they have not.
 func (e *Emitter) FlushAt(now int64) {
+	e.publish()
+	e.outbox.Flush(now)
+}
+
+// Push is Flush for a few tuples that must not wait for room in a queue.
+func (e *Emitter) Push() {
+	e.publish()
+	e.outbox.Push()
+}
+
+// publish adds the tuples since the last call to the public counts.
+func (e *Emitter) publish() {
 	for _, s := range e.uncounted {
 		s.emitted.Add(s.newEmitted)
 		s.transferred.Add(s.newTransferred)
 		s.newEmitted, s.newTransferred = 0, 0
 	}
 	e.uncounted = e.uncounted[:0]
-	e.outbox.Flush(now)
 }
 
 // Emitted returns how many tuples the task has emitted on declared streams. Any goroutine may call it.
