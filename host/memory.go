@@ -232,7 +232,9 @@ func (w *Worker) restore(change *state.Change) (known bool, err error) {
 		m := w.tasks[owner].memory
 		switch {
 		case change.State == "":
-			m.stored = append(m.stored, *change)
+			kept := *change
+			kept.Value = slices.Clone(change.Value)
+			m.stored = append(m.stored, kept)
 		case change.State == gstorm.Timers && m.timers != nil:
 			return true, m.timers.load(change)
 		case !slices.Contains(m.names, change.State):
@@ -257,7 +259,7 @@ func (w *Worker) restorePosition(c *plan.Component, change *state.Change) error 
 		if m.positions == nil {
 			m.positions = map[string]json.RawMessage{}
 		}
-		m.positions[change.Key] = change.Value
+		m.positions[change.Key] = slices.Clone(change.Value)
 	}
 	return nil
 }

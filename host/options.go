@@ -71,7 +71,8 @@ type Options struct {
 // Commits is where the state of a topology is kept. Its methods are called by one goroutine at a time. All workers of a topology call Load, and
 // one of them Commit.
 type Commits interface {
-	// Load calls f with every value of the last commit, and returns the number of that commit; 0: there was none.
+	// Load calls f with every value of the last commit, and returns the number of that commit; 0: there was none. The change and its Value
+	// only have to be valid during the call.
 	Load(f func(*state.Change) error) (number uint64, err error)
 	// Commit stores changes. When it returns nil they survive the end of the machine. It returns ErrAnew if another process has committed since
 	// Load. After another error it is called again with the same number and changes.

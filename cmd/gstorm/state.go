@@ -156,7 +156,10 @@ func readTopology(ctx context.Context, ask *api.Client, name string, f func(*sta
 		return "", 0, err
 	}
 	if number > 0 {
-		_, number, err = store.ReadCopy(from, f)
+		_, number, err = store.ReadCopy(from, func(c *state.Change) error {
+			c.Value = slices.Clone(c.Value) // f may keep it
+			return f(c)
+		})
 	}
 	return name, api.CommitCount(number), errors.Join(err, from.Close())
 }

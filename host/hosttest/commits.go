@@ -31,9 +31,11 @@ func (c *Commits) Load(f func(*state.Change) error) (uint64, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, v := range c.values {
+		v.Value = slices.Clone(v.Value)
 		if err := f(&v); err != nil {
 			return 0, err
 		}
+		clear(v.Value) // the host must not keep it
 	}
 	return c.number, nil
 }

@@ -44,13 +44,10 @@ func Copy(dir string, has func(*state.Change) bool, to io.Writer) (number uint64
 	return number, err
 }
 
-// ReadCopy calls f with every value of a copy. It returns the name of the topology and the number of the commit. The change is valid during
-// the call, its texts for ever. If the copy is not complete, the error is a *DamagedError.
+// ReadCopy calls f with every value of a copy. It returns the name of the topology and the number of the commit. The change and its Value are
+// only valid during the call. If the copy is not complete, the error is a *DamagedError.
 func ReadCopy(from io.Reader, f func(*state.Change) error) (topology string, number uint64, err error) {
-	return readCopy(from, nil, f)
-}
-
-func readCopy(from io.Reader, b *buffer, f func(*state.Change) error) (topology string, number uint64, err error) {
+	var b buffer
 	in := bufio.NewReaderSize(from, 1<<16)
 	topology, at, err := readLines(in, "the copy of a state")
 	if err != nil {
@@ -126,7 +123,7 @@ func receive(dir string, from io.Reader) (number uint64, err error) {
 	if err != nil {
 		return 0, err
 	}
-	_, number, err = readCopy(io.TeeReader(from, file), new(buffer), func(*state.Change) error { return nil })
+	_, number, err = ReadCopy(io.TeeReader(from, file), func(*state.Change) error { return nil })
 	if err == nil {
 		err = file.Sync()
 	}
