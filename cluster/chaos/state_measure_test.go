@@ -98,27 +98,44 @@ func (c *cluster) states() (topologies int) {
 	return topologies
 }
 
-var many = flag.Int("topologies", 80, "how many topologies run at once in TestManyTopologiesKeepState; two cores have time for 80")
+var many = flag.Int("topologies", 100, "how many topologies run at once in TestManyTopologiesKeepState; two cores have time for 100")
 
-// TestManyTopologiesKeepState measures the processor time and the memory of the agents for topologies that make a commit each second.
+// TestManyTopologiesKeepState measures whether topologies make their commit each second, and the processor time and the memory of the agents.
 func TestManyTopologiesKeepState(t *testing.T) {
 	longOnly(t)
 	c := newCluster(t, 3, "--slots", "100")
 	running := 0
-	for _, n := range []int{*many / 10, *many / 2, *many} {
+	for _, n := range []int{max(*many/10, sampled), *many / 2, *many} {
 		for ; running < n; running++ {
 			c.must("submit", "testdata/kept.yaml", "--name", fmt.Sprint("kept", running), "--no-wait")
 		}
 		c.until("all topologies store their state on two machines", func() bool { return c.states() >= 2*n })
 		const lasts = 20 * time.Second
+		commits, began := c.commits(), time.Now()
 		before := c.agentTime()
 		c.pass(lasts)
+		cores := (c.agentTime() - before).Seconds() / lasts.Seconds()
+		rate := float64(c.commits()-commits) / sampled / time.Since(began).Seconds()
 		var memory []string
 		for _, m := range c.machines {
 			memory = append(memory, m.memory(t))
 		}
-		c.say("%d topologies: the agents take %.2f cores, %s", n, (c.agentTime()-before).Seconds()/lasts.Seconds(), strings.Join(memory, ", "))
+		c.say("%d topologies: each makes %.2f commits a second, the agents take %.2f cores, %s", n, rate, cores, strings.Join(memory, ", "))
 	}
+}
+
+// sampled is how many topologies are asked for their commits.
+const sampled = 5
+
+// commits returns how many commits the first topologies have made.
+func (c *cluster) commits() (sum int) {
+	c.Helper()
+	for i := range sampled {
+		var state struct{ Commit int }
+		c.until("a topology shows its state", func() bool { return c.ask(&state, "state", "--topology", fmt.Sprint("kept", i)) })
+		sum += state.Commit
+	}
+	return sum
 }
 
 // agentTime returns how much processor time the agents have used.
