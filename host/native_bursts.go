@@ -35,6 +35,7 @@ type burst struct {
 
 // begin begins a part of a burst, and end must follow.
 func (b *burst) begin() {
+	shortenSleeps()
 	b.set(true)
 	b.moved.Store(true)
 	if b.watched.Swap(true) {
