@@ -31,6 +31,8 @@ type boltSession struct {
 	out  []byte // frames for the next write
 	// frames encodes tuples into out.
 	frames session.TupleEncoder
+	added  []intake.Tuple      // those in out that are not in flight yet
+	copies []transfer.Delivery // memory for the next values of intake.Tuple.Again
 	// replaced is set when another process will replace this one, which then gets no more tuples.
 	replaced bool
 	last     bool // the next write is the last one
@@ -167,10 +169,11 @@ func (s *boltSession) fill() (more bool) {
 		}
 		now := time.Now()
 		begin, enough := c.Handed, false // enough: this process gets no more tuples
-		for !c.Finished() && len(s.out) < writeBytes && !enough {
-			s.add(now)
+		for id := s.inFlight.NextID(); !c.Finished() && len(s.out) < writeBytes && !enough; id++ {
+			s.add(id, now)
 			enough = s.countTuple() && !s.last
 		}
+		s.record()
 		s.inputs.PublishExecuted()
 		s.count.waited(queuedFor(c.Batch, now.Sub(s.worker.started)), c.Handed-begin)
 		if c.Finished() {
@@ -183,16 +186,20 @@ func (s *boltSession) fill() (more bool) {
 	return true
 }
 
-// add appends the next tuple of the batch to the next write. A tuple that cannot be encoded for the child fails.
-func (s *boltSession) add(now time.Time) {
+// add appends the next tuple of the batch to the next write, with the ID that it will get in flight. A tuple that cannot be encoded for the child fails.
+func (s *boltSession) add(id uint64, now time.Time) {
 	c, t := &s.bolt.cursor, &s.bolt.tuple
 	if !c.Next(t) {
 		c.NextPart(s.p.PID())
 		c.Next(t)
 	}
-	id := s.inFlight.Add(*c.Lineage, c.Input, now)
+	s.added = append(s.added, intake.Tuple{Lineage: *c.Lineage, Input: c.Input, Since: now})
 	if s.repeats != nil {
-		s.inFlight.Keep(id, &transfer.Delivery{Tuple: *t, Failures: c.Batch.Failures(c.Part)})
+		if len(s.copies) == 0 {
+			s.copies = make([]transfer.Delivery, c.Batch.Len()-c.Handed+1)
+		}
+		s.copies[0] = transfer.Delivery{Tuple: *t, Failures: c.Batch.Failures(c.Part)}
+		s.added[len(s.added)-1].Again, s.copies = &s.copies[0], s.copies[1:]
 	}
 	var err error
 	if s.out, err = s.frames.Add(s.out, id, t); err == nil {
@@ -201,13 +208,21 @@ func (s *boltSession) add(now time.Time) {
 	s.out = s.frames.End(s.out) // because the IDs within a frame are consecutive
 	reason := fmt.Sprintf("a tuple of %s can't be given to another process: %v", t.Source.Component, err)
 	s.report(s.p.PID(), reason)
+	s.record()
 	answers := s.newAnswers() // the task's own answers belong to the reader
 	s.inFlight.Answer(id, id, func(id uint64, f *intake.Tuple) { answers.Answer(f, s.cause(id, reason)) })
 	answers.Flush()
 }
 
+// record enters the added tuples in the table of those in flight. Its lock is taken once for all, because the reader needs it too.
+func (s *boltSession) record() {
+	s.inFlight.Add(s.added...)
+	clear(s.added) // do not keep the values alive
+	s.added = s.added[:0]
+}
+
 func (s *boltSession) tick() {
-	id := s.inFlight.Add(acker.Lineage{}, s.inputs.Ticks(), time.Now())
+	id := s.inFlight.Add(intake.Tuple{Input: s.inputs.Ticks(), Since: time.Now()})
 	s.out = multilang.AppendTick(s.out, id, s.settings.tickSecs)
 }
 

@@ -15,6 +15,9 @@ import (
 // never acks would fill the memory.
 const maxUntracked = 16384
 
+// sweptPerTuple is how many old IDs are looked at for each new tuple. More than one, so that the search catches up.
+const sweptPerTuple = 4
+
 // Tuple is a tuple that a component has received and not yet answered.
 type Tuple struct {
 	Lineage acker.Lineage
@@ -35,7 +38,6 @@ type InFlight struct {
 	next    uint64     // the next ID; IDs are never reused, not even after a restart
 	oldest  uint64     // no lower ID is in tuples
 	tuples  table
-	free    []*Tuple
 	counted int              // number of tuples without ticks
 	busy    *stopwatch.Watch // runs while counted > 0; nil: not measured
 	anchors []acker.Anchor   // scratch memory
@@ -44,8 +46,6 @@ type InFlight struct {
 	asked   uint64           // ID of the newest heartbeat
 	done    uint64           // handlers of all tuples with lower IDs have returned
 	idle    uint64           // nothing works on tuples with lower IDs any more
-	lastID  uint64           // the anchor of the last lookup, because the next one is often the same; 0: none
-	last    *Tuple           // the tuple with lastID
 }
 
 // NewInFlight returns an empty table. Tuples of trees are dropped from it after twice the message timeout; 0: never. busy runs
@@ -54,52 +54,43 @@ func NewInFlight(messageTimeout time.Duration, busy *stopwatch.Watch) *InFlight 
 	return &InFlight{forget: 2 * messageTimeout, busy: busy, next: 1, oldest: 1}
 }
 
-// Add records a tuple that is about to be handed over, and returns its new ID.
-func (f *InFlight) Add(l acker.Lineage, by *Input, now time.Time) uint64 {
+// NextID returns the ID that the next tuple will get.
+func (f *InFlight) NextID() uint64 {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	var e *Tuple
-	if n := len(f.free); n > 0 {
-		e, f.free = f.free[n-1], f.free[:n-1]
-	} else {
-		e = &Tuple{}
-	}
-	*e = Tuple{Lineage: l, Since: now, Input: by, id: f.next}
-	if by.Tick {
-		f.ticks++
-	} else {
-		if f.counted == 0 {
-			f.busy.StartAt(now)
+	return f.next
+}
+
+// Add records tuples that are about to be handed over. They get consecutive IDs, of which it returns the first.
+func (f *InFlight) Add(tuples ...Tuple) (first uint64) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	first = f.next
+	for i := range tuples {
+		t := &tuples[i]
+		if t.Input.Tick {
+			f.ticks++
+		} else {
+			if f.counted == 0 {
+				f.busy.StartAt(t.Since)
+			}
+			f.counted++
+			f.ticks = 0
 		}
-		f.counted++
-		f.ticks = 0
+		f.tuples.add(f.next, t)
+		f.added = f.next
+		f.next++
 	}
-	id := f.next
-	f.next++
-	f.added = id
-	f.tuples.add(e)
-	f.sweep(now)
-	return id
+	if n := len(tuples); n > 0 {
+		f.sweep(tuples[n-1].Since, sweptPerTuple*n)
+	}
+	return first
 }
 
 // Hold is Add for a tuple that the component already has. acc is the XOR of the edges that it has emitted from it.
-func (f *InFlight) Hold(l acker.Lineage, acc uint64, by *Input, now time.Time) uint64 {
-	id := f.Add(l, by, now)
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	if e := f.tuples.get(id); e != nil {
-		e.acc = acc
-	}
-	return id
-}
-
-// Keep keeps a tuple that was added, so that the component can get it again.
-func (f *InFlight) Keep(id uint64, d *transfer.Delivery) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	if e := f.tuples.get(id); e != nil {
-		e.Again = d
-	}
+func (f *InFlight) Hold(t Tuple, acc uint64) uint64 {
+	t.acc = acc
+	return f.Add(t)
 }
 
 // HeartbeatID returns an ID for a heartbeat. It is higher than those of all tuples before it.
@@ -112,9 +103,9 @@ func (f *InFlight) HeartbeatID() uint64 {
 	return id
 }
 
-// sweep drops entries that nobody will answer any more, oldest first, at most four in a call.
-func (f *InFlight) sweep(now time.Time) {
-	for range 4 {
+// sweep drops entries that nobody will answer any more, oldest first. It looks at no more than most IDs.
+func (f *InFlight) sweep(now time.Time, most int) {
+	for range most {
 		e := f.tuples.get(f.oldest)
 		switch {
 		case f.oldest >= f.next:
@@ -124,9 +115,9 @@ func (f *InFlight) sweep(now time.Time) {
 			if f.forget == 0 || now.Sub(e.Since) < f.forget {
 				return
 			}
-			f.drop(f.oldest, e)
+			f.drop(e)
 		case f.tuples.n > maxUntracked:
-			f.drop(f.oldest, e)
+			f.drop(e)
 		default:
 			return
 		}
@@ -134,21 +125,16 @@ func (f *InFlight) sweep(now time.Time) {
 	}
 }
 
-func (f *InFlight) drop(id uint64, e *Tuple) {
-	f.tuples.remove(e)
-	if id == f.lastID {
-		f.lastID, f.last = 0, nil
-	}
+func (f *InFlight) drop(e *Tuple) {
 	if !e.Input.Tick {
 		if f.counted--; f.counted == 0 {
 			f.busy.Stop()
 		}
 	}
-	e.Lineage, e.Again = acker.Lineage{}, nil
-	f.free = append(f.free, e)
+	f.tuples.remove(e)
 }
 
-// Answer removes the tuples with the IDs first to last and calls answered for each, which must not use the table. It returns how
+// Answer removes the tuples with the IDs first to last and calls answered for each, which must neither use the table nor keep e. It returns how
 // many of the IDs belong to tuples that are over, because they were answered or dropped before, and how many are unknown, because
 // they were never given out.
 func (f *InFlight) Answer(first, last uint64, answered func(id uint64, e *Tuple)) (over, unknown uint64) {
@@ -168,10 +154,13 @@ func (f *InFlight) Answer(first, last uint64, answered func(id uint64, e *Tuple)
 	for id := first; id <= last; id++ {
 		if e := f.tuples.get(id); e != nil {
 			answered(id, e)
-			f.drop(id, e)
+			f.drop(e)
 		} else {
 			over++
 		}
+	}
+	if first == f.oldest && first <= last { // as most answers are, which leaves nothing for sweep
+		f.oldest = last + 1
 	}
 	return over, unknown
 }
@@ -183,7 +172,7 @@ func (f *InFlight) AnswerBefore(id uint64, answered func(e *Tuple)) {
 	for ; f.oldest < min(id, f.next); f.oldest++ {
 		if e := f.tuples.get(f.oldest); e != nil {
 			answered(e)
-			f.drop(f.oldest, e)
+			f.drop(e)
 		}
 	}
 }
@@ -195,7 +184,7 @@ func (f *InFlight) Extend(anchors []uint64, n int, random rand.Source, dst []ack
 	defer f.mu.Unlock()
 	f.anchors = f.anchors[:0]
 	for _, id := range anchors {
-		if e := f.anchor(id); e != nil {
+		if e := f.tuples.get(id); e != nil {
 			f.anchors = append(f.anchors, acker.Anchor{Lineage: &e.Lineage, Acc: &e.acc})
 		} else {
 			unknown++
@@ -211,7 +200,7 @@ func (f *InFlight) Extend(anchors []uint64, n int, random rand.Source, dst []ack
 func (f *InFlight) Time(id uint64) int64 {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if e := f.anchor(id); e != nil {
+	if e := f.tuples.get(id); e != nil {
 		return e.Lineage.Time()
 	}
 	return 0
@@ -222,7 +211,7 @@ func (f *InFlight) TracedEdges(ids []uint64, dst []acker.Edge) []acker.Edge {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for _, id := range ids {
-		if e := f.anchor(id); e != nil {
+		if e := f.tuples.get(id); e != nil {
 			dst = e.Lineage.AppendTraced(dst)
 		}
 	}
@@ -234,7 +223,7 @@ func (f *InFlight) Untraced(ids []uint64) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return !slices.ContainsFunc(ids, func(id uint64) bool {
-		e := f.anchor(id)
+		e := f.tuples.get(id)
 		return e == nil || e.Lineage.Traced()
 	})
 }
@@ -244,17 +233,6 @@ func (f *InFlight) Has(ids []uint64) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return !slices.ContainsFunc(ids, func(id uint64) bool { return f.tuples.get(id) == nil })
-}
-
-func (f *InFlight) anchor(id uint64) *Tuple {
-	if id == f.lastID && f.last != nil {
-		return f.last
-	}
-	e := f.tuples.get(id)
-	if e != nil {
-		f.lastID, f.last = id, e
-	}
-	return e
 }
 
 // AnswerHandled is Answer for the tuples whose handlers have returned, oldest first.

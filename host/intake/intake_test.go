@@ -41,7 +41,7 @@ func TestATupleIsCountedAndAnsweredOnce(t *testing.T) {
 		if !cursor.NextPart(0) || !cursor.Next(&got) || cursor.Next(&got) || got.Values[0] != i {
 			t.Fatalf("tuple %d is %v", i, got.Values)
 		}
-		tuples.Add(*cursor.Lineage, cursor.Input, time.Now())
+		tuples.Add(intake.Tuple{Lineage: *cursor.Lineage, Input: cursor.Input, Since: time.Now()})
 	}
 	inputs.PublishExecuted()
 	failed, ended := &acker.Cause{Reason: "failed"}, &acker.Cause{Reason: "ended"}
@@ -50,7 +50,7 @@ func TestATupleIsCountedAndAnsweredOnce(t *testing.T) {
 	if over, unknown := tuples.Answer(1, 9, func(uint64, *intake.Tuple) {}); over != 2 || unknown != 6 {
 		t.Errorf("%d tuples are over and %d unknown, want 2 and 6", over, unknown)
 	}
-	tuples.Add(acker.Lineage{}, cursor.Input, time.Now())
+	tuples.Add(intake.Tuple{Input: cursor.Input, Since: time.Now()})
 	answers.GiveUpAll(tuples, ended)
 	if executed, acked, failures := cursor.Input.Counts(); executed != 3 || acked != 1 || failures != 1 {
 		t.Errorf("%d tuples were handed over, %d acked, %d failed", executed, acked, failures)

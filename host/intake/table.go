@@ -1,9 +1,10 @@
 package intake
 
 // table has tuples by ID. New IDs are higher than all before, so a tuple is found at its ID modulo the number of places. A tuple that
-// stays long while thousands follow it gives up its place and moves to a map.
+// stays long while thousands follow it gives up its place and moves to a map. The tuples lie in the places themselves, so
+// that memory is read and written in order. A pointer to one is valid until the next call of add.
 type table struct {
-	places []*Tuple // a power of two of them
+	places []Tuple // a power of two of them; a free one has the ID 0
 	moved  map[uint64]*Tuple
 	n      int
 }
@@ -13,10 +14,10 @@ const minPlaces = 64
 
 // get returns the tuple with an ID, or nil.
 func (t *table) get(id uint64) *Tuple {
-	if len(t.places) == 0 {
+	if len(t.places) == 0 || id == 0 {
 		return nil
 	}
-	if e := *t.place(id); e != nil && e.id == id {
+	if e := t.place(id); e.id == id {
 		return e
 	}
 	if len(t.moved) > 0 {
@@ -25,24 +26,25 @@ func (t *table) get(id uint64) *Tuple {
 	return nil
 }
 
-// add adds a tuple. Its ID is not in the table.
-func (t *table) add(e *Tuple) {
-	if 2*(t.n+1) > len(t.places) {
+// add adds a copy of a tuple. Its ID is not 0, and not in the table.
+func (t *table) add(id uint64, e *Tuple) {
+	if 4*(t.n+1) > 3*len(t.places) {
 		t.grow()
 	}
 	t.n++
-	place := t.place(e.id)
-	if *place != nil {
+	place := t.place(id)
+	if place.id != 0 {
 		t.move(*place)
 	}
-	*place = e
+	*place = *e
+	place.id = id
 }
 
-// remove removes a tuple that is in the table.
+// remove removes a tuple that get has returned.
 func (t *table) remove(e *Tuple) {
 	t.n--
-	if place := t.place(e.id); *place == e {
-		*place = nil
+	if t.place(e.id) == e {
+		*e = Tuple{}
 	} else {
 		delete(t.moved, e.id)
 	}
@@ -50,8 +52,8 @@ func (t *table) remove(e *Tuple) {
 
 // all yields each tuple once, in any order.
 func (t *table) all(yield func(*Tuple) bool) {
-	for _, e := range t.places {
-		if e != nil && !yield(e) {
+	for i := range t.places {
+		if e := &t.places[i]; e.id != 0 && !yield(e) {
 			return
 		}
 	}
@@ -62,21 +64,21 @@ func (t *table) all(yield func(*Tuple) bool) {
 	}
 }
 
-func (t *table) place(id uint64) **Tuple { return &t.places[id&uint64(len(t.places)-1)] }
+func (t *table) place(id uint64) *Tuple { return &t.places[id&uint64(len(t.places)-1)] }
 
-func (t *table) move(e *Tuple) {
+func (t *table) move(e Tuple) {
 	if t.moved == nil {
 		t.moved = map[uint64]*Tuple{}
 	}
-	t.moved[e.id] = e
+	t.moved[e.id] = &e
 }
 
 // grow doubles the number of places. Tuples that had different places still have.
 func (t *table) grow() {
 	before := t.places
-	t.places = make([]*Tuple, max(minPlaces, 2*len(before)))
+	t.places = make([]Tuple, max(minPlaces, 2*len(before)))
 	for _, e := range before {
-		if e != nil {
+		if e.id != 0 {
 			*t.place(e.id) = e
 		}
 	}
