@@ -26,6 +26,10 @@ type memory struct {
 	names  []string // of the states, sorted
 	timers *timers  // nil: the component has none
 
+	// shared is set if goroutines other than that of a bolt in Go use its table while it acts: for timers, or to read it for another component.
+	// Otherwise the bolt writes without mu, because commits hold task.acting. It is set before the tasks run.
+	shared bool
+
 	mu    sync.Mutex   // guards table, key and timers
 	table *state.Table // nil: the component declares no state
 	key   []byte       // scratch memory

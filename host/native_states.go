@@ -63,12 +63,18 @@ func (c *stateCall) begin() {
 
 // settle makes the changes of a call that has ended well.
 func (c *stateCall) settle(m *memory) {
-	m.mu.Lock()
-	for i := range c.states {
-		if s := &c.states[i]; s.change != unchanged {
-			s.write(&c.key, m.now)
-		}
+	if m.shared {
+		c.settleShared(m)
+		return
 	}
+	c.write(m.now)
+}
+
+// settleShared is settle for a table that other goroutines use at any time.
+func (c *stateCall) settleShared(m *memory) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	c.write(m.now)
 	for _, t := range c.timers {
 		if id := (timerID{t.name, string(c.key.bytes())}); t.deleted {
 			m.timers.delete(id, m.now)
@@ -76,8 +82,19 @@ func (c *stateCall) settle(m *memory) {
 			m.timers.set(id, t.at, m.now)
 		}
 	}
-	m.mu.Unlock()
-	c.begin()
+	c.timers = c.timers[:0]
+}
+
+// write makes the changes of the states, and forgets the key.
+func (c *stateCall) write(now int64) {
+	for i := range c.states {
+		s := &c.states[i]
+		if s.change != unchanged {
+			s.write(&c.key, now)
+		}
+		s.found, s.change = false, unchanged
+	}
+	c.known = false
 }
 
 // write makes the change of a state, and keeps the memory of the old value.
@@ -93,38 +110,21 @@ func (s *callState) write(key *tupleKey, now int64) {
 	s.next = before
 }
 
-// value returns the value that the call sees.
-func (s *callState) value(c *stateCall, m *memory) any {
-	switch s.change {
+// Cell implements cell.Sink.
+func (s *nativeSink) Cell(name string) any {
+	switch of := s.stateOf(name); of.change {
 	case set:
-		return s.next
+		return of.next
 	case deleted:
 		return nil
-	}
-	s.find(c)
-	return s.values.At(s.place, m.now)
-}
-
-// find finds the place of the current key. It needs no lock, because only the bolt's goroutine writes while the bolt is called.
-func (s *callState) find(c *stateCall) {
-	if s.found {
-		return
-	}
-	s.found = true
-	if c.key.text != "" {
-		s.place = s.values.FindText(c.key.text)
-	} else {
-		s.place = s.values.Find(c.key.bytes())
+	default:
+		return of.values.At(of.place, s.memory.now)
 	}
 }
-
-// Cell implements cell.Sink.
-func (s *nativeSink) Cell(name string) any { return s.stateOf(name).value(&s.whole.states, s.memory) }
 
 // Change implements cell.Sink.
 func (s *nativeSink) Change(name string) *any {
 	of := s.stateOf(name)
-	of.find(&s.whole.states)
 	of.change = set
 	return &of.next
 }
@@ -157,16 +157,35 @@ func (s *nativeSink) StateDecoded(name string, value any) {
 
 // stateOf returns a state for the key of the current tuple. It panics if there is no key, or if the bolt does not declare the state.
 func (s *nativeSink) stateOf(name string) *callState {
-	c := &s.whole.states
-	for i := range c.states {
-		if c.states[i].name == name {
-			if !c.known {
-				s.findKey("state", name)
+	states := s.whole.states.states
+	for i := range states {
+		if of := &states[i]; of.name == name {
+			if !of.found {
+				s.findPlace(of)
 			}
-			return &c.states[i]
+			return of
 		}
 	}
 	panic(fmt.Errorf("gstorm: the bolt does not declare the state %q", name))
+}
+
+// findPlace finds the place of the current key. It needs no lock, because only the bolt's goroutine writes while the bolt is called.
+func (s *nativeSink) findPlace(of *callState) {
+	c := &s.whole.states
+	if !c.known && s.hasKey() {
+		// a text that the table has needs no check
+		if text := c.key.onlyText(s.bolt); text != "" {
+			if of.place = of.values.FindText(text); of.place != 0 {
+				c.key.set(text)
+				c.known, of.found = true, true
+				return
+			}
+		}
+	}
+	if !c.known {
+		s.findKey("state", of.name)
+	}
+	of.place, of.found = of.values.Find(c.key.bytes()), true
 }
 
 // SetTimer implements gstorm.TimerSink.
@@ -187,9 +206,14 @@ func (s *nativeSink) changeTimer(to changedTimer) {
 	s.whole.states.timers = append(s.whole.states.timers, to)
 }
 
+// hasKey reports whether the current call is about one tuple.
+func (s *nativeSink) hasKey() bool {
+	return s.bolt != nil && s.bolt.batches == nil && len(s.anchors) > 0
+}
+
 // findKey finds the key of the tuple that the current call is about. It panics if there is none. what and name say what is used.
 func (s *nativeSink) findKey(what, name string) {
-	if s.bolt == nil || s.bolt.batches != nil || len(s.anchors) == 0 {
+	if !s.hasKey() {
 		panic(fmt.Errorf("gstorm: %s %q can only be used by Execute, because it belongs to the key of a tuple", what, name))
 	}
 	if err := s.whole.states.key.find(s.bolt); err != nil {

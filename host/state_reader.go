@@ -27,6 +27,7 @@ func (w *Worker) readState(t *task) (*stateReader, error) {
 	if beside == nil { // the leader of the cluster is older, and does not place them together
 		return nil, fmt.Errorf("bolt %q reads the state of %q, which is in another worker: all agents have to run this version of gstorm, or a later one", t.component.ID, of.ID)
 	}
+	beside.memory.shared = true
 	return &stateReader{of: of.ID, task: beside}, nil
 }
 

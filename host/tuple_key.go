@@ -24,17 +24,11 @@ type tupleKey struct {
 // find sets the key to that of the bolt's current tuple.
 func (k *tupleKey) find(b *nativeBolt) error {
 	t := &b.tuple
-	if t.Source != k.source {
-		k.look(b)
+	if text := k.onlyText(b); text != "" && (jsontext.Plain(text) == len(text) || standsForItself(text)) {
+		k.set(text)
+		return nil
 	}
-	k.canon = k.canon[:0]
-	if len(k.positions) == 1 && k.positions[0] < len(t.Values) { // most keys are one short text
-		if text, ok := t.Values[k.positions[0]].(string); ok && text != "" && (jsontext.Plain(text) == len(text) || standsForItself(text)) {
-			k.text = text
-			return nil
-		}
-	}
-	k.text = ""
+	k.set("")
 	if t.Values != nil && !t.IsTimer() && k.join(t.Values) {
 		return nil
 	}
@@ -48,6 +42,22 @@ func (k *tupleKey) find(b *nativeBolt) error {
 	k.canon, err = state.Key(k.canon[:0], k.scratch)
 	return err
 }
+
+// onlyText returns the only value of the key of the bolt's current tuple if that is a string, as it is for most keys; otherwise "".
+func (k *tupleKey) onlyText(b *nativeBolt) string {
+	t := &b.tuple
+	if t.Source != k.source {
+		k.look(b)
+	}
+	if len(k.positions) != 1 || k.positions[0] >= len(t.Values) {
+		return ""
+	}
+	text, _ := t.Values[k.positions[0]].(string)
+	return text
+}
+
+// set sets the key to a text that state.Key writes as it is.
+func (k *tupleKey) set(text string) { k.text, k.canon = text, k.canon[:0] }
 
 // look finds the fields that are the key of tuples from the source of the current one.
 func (k *tupleKey) look(b *nativeBolt) {

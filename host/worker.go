@@ -243,7 +243,7 @@ func (w *Worker) implement(t *task) error {
 	spout := t.component.Kind == gstorm.SpoutKind
 	if t.component.HasTimers() {
 		t.retries = newRetries(t)
-		t.memory.timers = newTimers(t, w.trackers[t.id])
+		t.memory.timers, t.memory.shared = newTimers(t, w.trackers[t.id]), true
 		w.time.add(t, t.memory.timers.tell)
 	}
 	var loop *spoutLoop

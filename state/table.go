@@ -166,6 +166,7 @@ type entry struct {
 	length  uint32 // of the key
 	kind    kind
 	changed bool // it is in values.changed
+	plain   bool // the key has one text as its only value, and no escape sequence
 }
 
 type kind uint8
@@ -202,12 +203,13 @@ func (v *Values) Find(key []byte) Place {
 	return Place(i)
 }
 
-// FindText is Find for the key that has a text as its only value. Key must write the text as it is.
+// FindText is Find for the key that has a text as its only value. It only finds texts that Key writes as they are, so a caller can try it before it
+// has looked at the text.
 func (v *Values) FindText(text string) Place {
 	hash := uint32(maphash.String(v.seed, text))
 	for i := v.heads[hash&uint32(len(v.heads)-1)]; i != none; {
 		e := v.at(i)
-		if e.hash == hash && int(e.length) == len(text)+len(`[""]`) && e.text[1] == '"' && string(e.text[2:2+len(text)]) == text {
+		if e.hash == hash && e.plain && string(e.text[2:e.length-2]) == text {
 			return Place(i)
 		}
 		i = e.next
@@ -330,7 +332,11 @@ func (v *Values) remove(i uint32) {
 func (v *Values) set(i uint32, key []byte, value any) {
 	e := v.at(i)
 	was := e.kind
-	if was == object {
+	switch was {
+	case unused:
+		inner := hashed(key)
+		e.plain = len(inner) < len(key) && bytes.IndexByte(inner, '"') < 0 && bytes.IndexByte(inner, '\\') < 0
+	case object:
 		*v.object(i) = nil
 	}
 	raw, isText := value.(json.RawMessage)

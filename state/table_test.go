@@ -217,3 +217,18 @@ func heap() uint64 {
 	runtime.ReadMemStats(&m)
 	return m.HeapAlloc
 }
+
+func TestFindTextTakesNoTextForTheKeyThatLooksLikeIt(t *testing.T) {
+	values := state.NewTable(map[string]time.Duration{"n": 0}).State("n")
+	for _, key := range []string{`["a","b"]`, `["a\nb"]`, `["a",1,"b"]`, `[1234]`, `[["a"]]`, `["é"]`} {
+		values.Put([]byte(key), 1, 0)
+	}
+	for _, text := range []string{`a","b`, `a\nb`, "a\nb", `a",1,"b`, `23`, `[1234]`, `"a"`, `[["a"]]`} {
+		if place := values.FindText(text); place != 0 {
+			t.Errorf("%q has the place %d", text, place)
+		}
+	}
+	if got, want := values.FindText("é"), values.Find([]byte(`["é"]`)); got != want || got == 0 {
+		t.Errorf("é has the place %d, want %d", got, want)
+	}
+}
