@@ -63,14 +63,14 @@ func (b *writerBolt) keepAll(ctx context.Context) error {
 		case <-b.ticks:
 			b.tick(ctx)
 		case <-b.queue.Ready():
-			b.keep()
+			b.keep(ctx)
 		case <-b.outbox.room:
-			b.keep()
+			b.keep(ctx)
 		case <-b.end:
 			b.enter(draining)
 			stop()
 			writer.Wait()
-			b.keep()
+			b.keep(ctx)
 			return b.finish(ctx)
 		}
 	}
@@ -85,11 +85,11 @@ func (b *writerBolt) tick(ctx context.Context) {
 }
 
 // keep puts the tuples of the queue into the outbox.
-func (b *writerBolt) keep() {
+func (b *writerBolt) keep(ctx context.Context) {
 	b.acting.Lock() // no commit between a tuple and its ack
 	defer b.acting.Unlock()
 	c := &b.cursor
-	for !b.cut() {
+	for ctx.Err() == nil {
 		large, full := b.outbox.large()
 		if large {
 			b.worker.commits.want()
