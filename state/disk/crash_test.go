@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
+	"flag"
 	"io"
 	"io/fs"
 	"maps"
@@ -15,6 +16,8 @@ import (
 
 	"github.com/gstorm/gstorm/state"
 )
+
+var histories = flag.Int("histories", 10_000, "how many random histories the model goes through")
 
 var (
 	errCrash = errors.New("the machine is off")
@@ -205,11 +208,11 @@ func name(c *state.Change) string {
 // TestNoCommitIsLost lives through histories with commits, crashes at any moment, full and faulty disks, and bases that are made meanwhile.
 // Every time the state must be that of the last commit that has returned nil, or of one that was tried after it.
 func TestNoCommitIsLost(t *testing.T) {
-	histories := 10_000
+	n := *histories
 	if testing.Short() {
-		histories = 1_000
+		n /= 10
 	}
-	for seed := range histories {
+	for seed := range n {
 		if live(t, rand.New(rand.NewPCG(uint64(seed), 1))); t.Failed() {
 			t.Fatalf("that was history %d", seed)
 		}
