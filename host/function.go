@@ -203,7 +203,7 @@ func (f *function) endStage(c *call, stage int) {
 	defer f.worker.commits.leave()
 	targets, t := f.stages[stage], gstorm.Tuple{Source: f.source, Values: gstorm.Values{}}
 	m := message{value: callStage{c.number, stage + 1}, source: f.source}
-	f.out.Lineages, _ = f.loop.tracker.open(m, c.number, len(targets), f.out.Lineages[:0])
+	f.out.Lineages = f.loop.tracker.open(m, c.number, len(targets), f.out.Lineages[:0])
 	f.traceBegun(&m, &t, f.out.Lineages)
 	f.out.SendAside(&t, targets, f.out.Lineages)
 	f.begun(c, len(targets))

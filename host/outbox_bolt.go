@@ -206,7 +206,7 @@ func (b *writerBolt) writeGroup(ctx context.Context, g *group) error {
 	for i := range b.emitted {
 		if written {
 			b.out.SendFirst(&b.emitted[i], func(targets int) []acker.Lineage {
-				b.out.Lineages, _ = b.tracker.open(message{value: g}, 0, targets, b.out.Lineages[:0])
+				b.out.Lineages = b.tracker.open(message{value: g}, 0, targets, b.out.Lineages[:0])
 				return b.out.Lineages
 			})
 		}

@@ -157,7 +157,7 @@ func (l *spoutLoop) send(m message, t *gstorm.Tuple, targets []route.Target, at 
 		l.out.Send(t, targets, nil)
 		return now
 	}
-	l.out.Lineages, _ = l.tracker.openAt(now, m, at, len(targets), l.out.Lineages[:0])
+	l.out.Lineages = l.tracker.openAt(now, m, at, len(targets), l.out.Lineages[:0])
 	l.traceBegun(&m, t, l.out.Lineages)
 	l.out.Send(t, targets, l.out.Lineages)
 	return now

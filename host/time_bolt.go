@@ -101,7 +101,7 @@ func (b *timeBolt) emit(r *result) {
 	}
 	lineages := b.out.Lineages[:0]
 	if len(targets) > 0 || r.letter != "" { // a dead letter that nobody subscribes to any more is acked
-		lineages, _ = b.tracker.open(owner, r.at, len(targets), lineages)
+		lineages = b.tracker.open(owner, r.at, len(targets), lineages)
 		b.out.Lineages = lineages
 	}
 	b.out.Send(&b.sink.tuple, targets, lineages)

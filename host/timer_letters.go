@@ -49,7 +49,7 @@ func (s *timers) replay(list []transfer.Delivery) []transfer.Delivery {
 			s.tracker.refuse(owner, s.task.cause(fmt.Sprint(cmp.Or(err, fmt.Errorf("the key of the timer belongs to task %d now, in another worker", task)))))
 			continue
 		}
-		lineages, _ := s.tracker.open(owner, l.Time, 1, nil)
+		lineages := s.tracker.open(owner, l.Time, 1, nil)
 		list = append(list, transfer.Delivery{Tuple: call, Lineage: lineages[0]})
 	}
 	return list

@@ -253,7 +253,7 @@ func (s *timers) take() (calls *transfer.Batch, wait bool) {
 		if s.task.retries.max > 0 { // it may become a dead letter
 			owner = message{value: t.at, kept: &keptTuple{json: call.JSON}}
 		}
-		lineages, _ := s.tracker.open(owner, t.at, 1, nil)
+		lineages := s.tracker.open(owner, t.at, 1, nil)
 		list = append(list, transfer.Delivery{Tuple: call, Lineage: lineages[0]})
 		if s.called != nil {
 			s.called[t.timerID] = true // a timer that sets itself again would keep the run from ending
