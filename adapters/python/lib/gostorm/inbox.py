@@ -15,6 +15,7 @@ MONITOR_SECS = 0.1
 CHUNK = 64 * 1024
 TERMINATOR = b"\nend\n"
 HEARTBEAT = '"__heartbeat"'
+BATCH = '{"first"'
 COMMAND = '{"command"'
 VALUES = '{"command":"values"'
 
@@ -120,19 +121,22 @@ class Inbox:
     def _split(self, chunk: bytes) -> None:
         buffer = self._buffer
         start = max(0, len(buffer) - len(TERMINATOR))
+        has_returns = b"\r" in chunk or buffer.endswith(b"\r")
         buffer += chunk
-        if b"\r" in chunk:
+        if has_returns:
             buffer[:] = buffer.replace(b"\r\n", b"\n")
-        last = buffer.rfind(TERMINATOR, start)
-        if last < 0:
-            return
-        text = buffer[:last].decode("utf-8", "replace")
-        del buffer[:last + len(TERMINATOR)]
-        for frame in text.split("\nend\n"):
+        frames, begin = [], 0
+        while (end := _find_terminator(buffer, start)) >= 0:
+            frames.append(buffer[begin:end].decode("utf-8", "replace"))
+            begin = start = end + len(TERMINATOR)
+        del buffer[:begin]
+        for frame in frames:
             self._dispatch(frame)
 
     def _dispatch(self, frame: str) -> None:
-        if frame[:1] == "[":
+        if frame.startswith(BATCH):  # first, because the search for a heartbeat reads all of a frame
+            self.messages.append(frame)
+        elif frame[:1] == "[":
             self._answer_ids(frame)
         elif HEARTBEAT in frame and _is_heartbeat(frame):
             self._on_heartbeat()
@@ -148,6 +152,12 @@ class Inbox:
     def _answer_ids(self, frame: str) -> None:
         if self._waiting_for_ids:
             self._waiting_for_ids.popleft().append(_parsed(frame))
+
+
+def _find_terminator(buffer: bytearray, start: int) -> int:
+    """Does what buffer.find does for TERMINATOR. Frames rarely have several lines, and one byte is found much faster."""
+    at = buffer.find(10, start)
+    return at if at < 0 or buffer.startswith(TERMINATOR, at) else buffer.find(TERMINATOR, at)
 
 
 def _ignore(_: float) -> None:

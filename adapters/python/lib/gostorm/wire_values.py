@@ -128,8 +128,9 @@ def load(text: str) -> Any:
     if text.startswith('{"first"') and text.endswith('"]]}') and "\\" not in text:
         begin = text.find(_BATCH_OF_TEXTS)
         texts = text[begin + len(_BATCH_OF_TEXTS):-4]
-        batch = texts.split('"],["')
-        if begin > 0 and texts.count('"') == 2 * len(batch) - 2:  # all quotes are those between two tuples
+        is_one = '"' not in texts  # as a large text is; this takes a fraction of the time of split and count
+        batch = [texts] if is_one else texts.split('"],["')
+        if begin > 0 and (is_one or texts.count('"') == 2 * len(batch) - 2):  # all quotes are those between two tuples
             message = _raw_decode(text[:begin] + "}")[0]
             message["batch"] = batch
             return message
