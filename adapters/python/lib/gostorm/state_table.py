@@ -100,7 +100,8 @@ class StateTable:
         except KeyError:
             self._load([key for key in dict.fromkeys(keys) if key not in entries])
             found = list(map(entries.__getitem__, keys))
-        deque(map(entries.move_to_end, keys), 0)
+        if 2 * len(entries) > self._size:  # before that, the order would cost time, and nothing has to go for long
+            deque(map(entries.move_to_end, keys), 0)
         while len(entries) > self._size:
             entries.popitem(last=False)
         return found
