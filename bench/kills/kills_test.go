@@ -121,10 +121,10 @@ func (r *run) until(so func() bool) {
 		r.ended = make(chan error, 1)
 		go func(cmd *exec.Cmd, ended chan<- error) { ended <- cmd.Wait() }(r.cmd, r.ended)
 	}
-	limit := time.After(patience)
+	ended, limit := r.ended, time.After(patience)
 	for !so() {
 		select {
-		case err := <-r.ended:
+		case err := <-ended:
 			r.ended <- err
 			if err != nil && r.crashes > 0 {
 				r.crashes--
@@ -136,13 +136,10 @@ func (r *run) until(so func() bool) {
 			if err != nil {
 				r.Fatalf("it has ended: %v\n%s", err, r.output.String())
 			}
-			if !so() {
-				r.Fatalf("it has ended before everything was there\n%s", r.output.String())
-			}
-			return
+			ended, limit = nil, time.After(time.Minute) // the consumer may be behind
 		case <-limit:
 			r.kill()
-			r.Fatalf("nothing more has come for %v\n%s", patience, r.output.String())
+			r.Fatalf("results are missing; the engine has ended by itself: %t\n%s", ended == nil, r.output.String())
 		case <-time.After(50 * time.Millisecond):
 		}
 	}

@@ -70,7 +70,8 @@ final class Batches implements IOpaquePartitionedTridentSpout<Integer, Batches.W
                 begun = from;
                 beganAt = System.nanoTime();
             }
-            return begun + (System.nanoTime() - beganAt) * rate / 1_000_000_000L;
+            // The first batch is full. It may repeat one that the state has already, and an opaque state only corrects the keys that come again.
+            return begun + size + (System.nanoTime() - beganAt) * rate / 1_000_000_000L;
         }
 
         @Override
