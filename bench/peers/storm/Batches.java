@@ -1,5 +1,10 @@
 package bench;
 
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -18,12 +23,14 @@ final class Batches implements IOpaquePartitionedTridentSpout<Integer, Batches.W
     private final long size;
     private final long count; // of all sentences
     private final long rate; // sentences a second; 0: as many as are asked for
+    private final String file; // has a line for each batch: its number and its first sentence; "": there is none
 
-    Batches(Text text, long size, long count, long rate) {
+    Batches(Text text, long size, long count, long rate, String file) {
         this.text = text;
         this.size = size;
         this.count = count;
         this.rate = rate;
+        this.file = file;
     }
 
     /** The only part of the source. */
@@ -51,7 +58,7 @@ final class Batches implements IOpaquePartitionedTridentSpout<Integer, Batches.W
         @Override
         public Map<Whole, Long> emitBatchNew(TransactionAttempt attempt, TridentCollector out, Set<Whole> parts, Map<Whole, Long> last) {
             Number before = last.get(new Whole()); // it comes back from JSON as the smallest type
-            long from = before == null ? 0 : before.longValue();
+            long from = first(attempt.getTransactionId(), before);
             long until = Tally.stopped ? from : Math.min(from + size, Math.min(count, due(from)));
             for (long n = from; n < until; n++) {
                 out.emit(new Values(text.sentence(n)));
@@ -60,6 +67,28 @@ final class Batches implements IOpaquePartitionedTridentSpout<Integer, Batches.W
             Map<Whole, Long> next = new HashMap<>();
             next.put(new Whole(), Math.max(from, until));
             return next;
+        }
+
+        /**
+         * Returns the first sentence of a batch. Storm 2.8.3 removes the position before a batch from ZooKeeper when the batch has succeeded, and only then
+         * notes the success (MasterBatchCoordinator.ack). After a kill in between it repeats the batch without a position, so the file has that too.
+         */
+        private long first(long batch, Number before) {
+            long from = before == null ? 0 : before.longValue();
+            if (file.isEmpty()) {
+                return from;
+            }
+            try {
+                if (before == null && batch > 1) {
+                    for (String line : Files.readAllLines(Path.of(file))) {
+                        from = line.startsWith(batch + " ") ? Long.parseLong(line.split(" ")[1]) : from;
+                    }
+                }
+                Files.writeString(Path.of(file), batch + " " + from + "\n", StandardOpenOption.CREATE, StandardOpenOption.APPEND);
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+            return from;
         }
 
         private long due(long from) {

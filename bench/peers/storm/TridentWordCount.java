@@ -39,7 +39,9 @@ public final class TridentWordCount {
         Text text = new Text(options.text("components", "bench/components"));
         String file = options.text("file", "");
         TridentTopology topology = new TridentTopology();
-        topology.newStream("sentences", new Batches(text, options.number("batch", 1000), options.number("count", Long.MAX_VALUE), options.number("rate", 0)))
+        Batches batches = new Batches(text, options.number("batch", 1000), options.number("count", Long.MAX_VALUE), options.number("rate", 0),
+            file.isEmpty() ? "" : file + ".batches");
+        topology.newStream("sentences", batches)
             .each(new Fields("sentence"), new Split(), new Fields("word"))
             .groupBy(new Fields("word"))
             .persistentAggregate(new Counts.Factory(file), new Count(), new Fields("count"));
