@@ -31,7 +31,7 @@ type boltSession struct {
 	out  []byte // frames for the next write
 	// frames encodes tuples into out.
 	frames session.TupleEncoder
-	added  []intake.Tuple      // those in out that are not in flight yet
+	added  []intake.Tuple      // tuples in out that record has not entered in inFlight yet
 	copies []transfer.Delivery // memory for the next values of intake.Tuple.Again
 	// replaced is set when another process will replace this one, which then gets no more tuples.
 	replaced bool

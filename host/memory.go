@@ -26,8 +26,8 @@ type memory struct {
 	names  []string // of the states, sorted
 	timers *timers  // nil: the component has none
 
-	// shared is set if goroutines other than that of a bolt in Go use its table while it acts: for timers, or to read it for another component.
-	// Otherwise the bolt writes without mu, because commits hold task.acting. It is set before the tasks run.
+	// shared is set if timers or another component use table during the calls of its bolt. Otherwise a bolt in Go writes to table without mu:
+	// only commits use it too, and they hold task.acting. It is set before the tasks run.
 	shared bool
 
 	mu    sync.Mutex   // guards table, key and timers

@@ -173,7 +173,7 @@ func (s *nativeSink) stateOf(name string) *callState {
 func (s *nativeSink) findPlace(of *callState) {
 	c := &s.whole.states
 	if !c.known && s.hasKey() {
-		// a text that the table has needs no check
+		// if FindText finds the text, it has nothing to escape, so findKey need not scan it
 		if text := c.key.onlyText(s.bolt); text != "" {
 			if of.place = of.values.FindText(text); of.place != 0 {
 				c.key.set(text)

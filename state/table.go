@@ -203,8 +203,7 @@ func (v *Values) Find(key []byte) Place {
 	return Place(i)
 }
 
-// FindText is Find for the key that has a text as its only value. It only finds texts that Key writes as they are, so a caller can try it before it
-// has looked at the text.
+// FindText is Find for the key that has a text as its only value. It returns 0 for texts that need an escape sequence in JSON: use Find for those.
 func (v *Values) FindText(text string) Place {
 	hash := uint32(maphash.String(v.seed, text))
 	for i := v.heads[hash&uint32(len(v.heads)-1)]; i != none; {

@@ -54,7 +54,7 @@ func NewInFlight(messageTimeout time.Duration, busy *stopwatch.Watch) *InFlight 
 	return &InFlight{forget: 2 * messageTimeout, busy: busy, next: 1, oldest: 1}
 }
 
-// NextID returns the ID that the next tuple will get.
+// NextID returns the ID that the next tuple will get, unless HeartbeatID is called first. Only the goroutine that adds tuples can rely on it.
 func (f *InFlight) NextID() uint64 {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -159,7 +159,7 @@ func (f *InFlight) Answer(first, last uint64, answered func(id uint64, e *Tuple)
 			over++
 		}
 	}
-	if first == f.oldest && first <= last { // as most answers are, which leaves nothing for sweep
+	if first == f.oldest && first <= last { // answers mostly come in order; sweep can then skip their IDs
 		f.oldest = last + 1
 	}
 	return over, unknown

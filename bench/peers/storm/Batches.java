@@ -70,8 +70,8 @@ final class Batches implements IOpaquePartitionedTridentSpout<Integer, Batches.W
         }
 
         /**
-         * Returns the first sentence of a batch. Storm 2.8.3 removes the position before a batch from ZooKeeper when the batch has succeeded, and only then
-         * notes the success (MasterBatchCoordinator.ack). After a kill in between it repeats the batch without a position, so the file has that too.
+         * Returns the first sentence of a batch. When a batch succeeds, Storm 2.8.3 may delete the previous batch's position from ZooKeeper before it stores
+         * the success (MasterBatchCoordinator.ack). After a kill in between, it repeats the batch without a position. The file has the position then.
          */
         private long first(long batch, Number before) {
             long from = before == null ? 0 : before.longValue();

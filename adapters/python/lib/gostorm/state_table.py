@@ -100,7 +100,7 @@ class StateTable:
         except KeyError:
             self._load([key for key in dict.fromkeys(keys) if key not in entries])
             found = list(map(entries.__getitem__, keys))
-        if 2 * len(entries) > self._size:  # before that, the order would cost time, and nothing has to go for long
+        if 2 * len(entries) > self._size:  # the order only matters when the cache is nearly full
             deque(map(entries.move_to_end, keys), 0)
         while len(entries) > self._size:
             entries.popitem(last=False)

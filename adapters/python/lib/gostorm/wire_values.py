@@ -128,7 +128,7 @@ def load(text: str) -> Any:
     if text.startswith('{"first"') and text.endswith('"]]}') and "\\" not in text:
         begin = text.find(_BATCH_OF_TEXTS)
         texts = text[begin + len(_BATCH_OF_TEXTS):-4]
-        is_one = '"' not in texts  # as a large text is; this takes a fraction of the time of split and count
+        is_one = '"' not in texts  # a large text comes alone, and this search is much faster than split and count
         batch = [texts] if is_one else texts.split('"],["')
         if begin > 0 and (is_one or texts.count('"') == 2 * len(batch) - 2):  # all quotes are those between two tuples
             message = _raw_decode(text[:begin] + "}")[0]
