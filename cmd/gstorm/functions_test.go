@@ -163,7 +163,7 @@ bolts:
   - {id: return, className: org.apache.storm.drpc.ReturnResults, parallelism: 3}
 streams:
   - {from: drpc, to: exclaim, grouping: {type: SHUFFLE}}
-  - {from: exclaim, to: return, grouping: {type: SHUFFLE}}
+  - {from: exclaim, to: return, grouping: {type: FIELDS, args: [return-info]}} # only one task gets the results of a call in order
 `
 	manualBolt = `import storm
 
