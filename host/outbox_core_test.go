@@ -167,7 +167,7 @@ func TestEachTupleIsWrittenOnce(t *testing.T) {
 		source := &gstorm.Source{Component: "numbers", Stream: "default", Fields: gstorm.Fields{"n"}}
 		sent, committed, sealed := 0, 0, 0 // how many tuples the spout has sent, also as of the last commit, and of the one to be stored
 		restart := func() {
-			sent = committed
+			sent, sealed = committed, committed // what was sealed and not stored is gone
 			if err := r.start("f", rapid.IntRange(1, 4).Draw(t, "tasks")); err != nil {
 				t.Fatal(err)
 			}

@@ -16,6 +16,7 @@ import (
 	"github.com/gstorm/gstorm/internal/clock"
 	"github.com/gstorm/gstorm/internal/diskspace"
 	"github.com/gstorm/gstorm/internal/events"
+	"github.com/gstorm/gstorm/internal/pace"
 )
 
 // leaderLoop does the leader's work while this agent is the leader.
@@ -138,11 +139,11 @@ func (l *leaderLoop) lead(ctx context.Context) {
 	if l.options.UI {
 		showing.Go(func() { l.page.monitor.Run(ctx) })
 	}
-	decide := time.NewTicker(decideEvery)
+	decide := time.NewTicker(pace.Of(decideEvery))
 	defer decide.Stop()
 	lease := time.NewTimer(decideEvery) // the tasks of a lost machine wait for the end of its leases
 	defer lease.Stop()
-	members := time.NewTicker(membersEvery)
+	members := time.NewTicker(pace.Of(membersEvery))
 	defer members.Stop()
 	applied := []uint64{l.consensus.Applied()} // the index that was applied at the last steps of membersEvery, the oldest first
 	told := state.Events.Last()
@@ -294,7 +295,7 @@ func (l *leaderLoop) candidates() (list []leader.Candidate) {
 		r, _ := l.leader.Node(m.ID)
 		list = append(list, leader.Candidate{
 			ID: m.ID, Address: m.Meta.Address, Leader: m.ID == l.id, Applied: r.Applied, Broken: r.Broken != "",
-			Alive: m.Status == gossip.Alive || time.Since(m.Since) < deadAfter,
+			Alive: m.Status == gossip.Alive || time.Since(m.Since) < pace.Of(deadAfter),
 		})
 	}
 	for id, n := range state.Nodes {
@@ -363,7 +364,7 @@ func (l *leaderLoop) report(ctx context.Context, r *message.Report) (*message.Or
 	arrived := clock.Now()
 	state, changed := l.consensus.State()
 	o, err := l.reported(arrived, state, r)
-	limit := time.NewTimer(message.HoldFor)
+	limit := time.NewTimer(pace.Of(message.HoldFor))
 	defer limit.Stop()
 	for err == nil && o.Revision == r.Revision {
 		select {

@@ -13,6 +13,7 @@ import (
 	"github.com/gstorm/gstorm/cluster/api"
 	"github.com/gstorm/gstorm/cluster/consensus"
 	"github.com/gstorm/gstorm/cluster/gossip"
+	"github.com/gstorm/gstorm/internal/pace"
 )
 
 // meta returns what the agent tells the others about itself by gossip.
@@ -65,7 +66,7 @@ const metaInterval = 200 * time.Millisecond
 
 // publishMeta finds out to which cluster the agent belongs, and tells the other agents when this agent's meta has changed.
 func (a *Agent) publishMeta(ctx context.Context) error {
-	look := time.NewTicker(metaInterval)
+	look := time.NewTicker(pace.Of(metaInterval))
 	defer look.Stop()
 	told := a.meta()
 	for {

@@ -17,6 +17,7 @@ import (
 	"github.com/gstorm/gstorm/cluster/consensus"
 	"github.com/gstorm/gstorm/cluster/fsm"
 	"github.com/gstorm/gstorm/cluster/keeper"
+	"github.com/gstorm/gstorm/internal/pace"
 	"github.com/gstorm/gstorm/state/selection"
 )
 
@@ -51,7 +52,7 @@ func (a *Agent) cleanStates(ctx context.Context) error {
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-time.After(cleanStatesEvery):
+		case <-time.After(pace.Of(cleanStatesEvery)):
 		}
 	}
 }

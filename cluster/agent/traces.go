@@ -10,6 +10,7 @@ import (
 
 	"github.com/gstorm/gstorm/cluster/api"
 	"github.com/gstorm/gstorm/cluster/fsm"
+	"github.com/gstorm/gstorm/internal/pace"
 	"github.com/gstorm/gstorm/internal/stats"
 	"github.com/gstorm/gstorm/internal/traces"
 	"github.com/gstorm/gstorm/monitor"
@@ -47,7 +48,7 @@ type mark struct {
 
 // run fetches trace events while this agent leads.
 func (c *clusterTraces) run(ctx context.Context) error {
-	every := time.NewTicker(tracesEvery)
+	every := time.NewTicker(pace.Of(tracesEvery))
 	defer every.Stop()
 	var since time.Time // when this agent became the leader; zero if it does not lead
 	for {

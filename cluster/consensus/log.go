@@ -139,7 +139,19 @@ func (l *Log) Bootstrap(self Server) error {
 	if errors.Is(err, raft.ErrCantBootstrap) {
 		return nil
 	}
-	return err
+	if err != nil {
+		return err
+	}
+	return l.elect()
+}
+
+// elect starts an election at once. A new cluster has no leader to wait for, but raft would wait for one for up to 2 s. It has no
+// call for this: a follower checks for a leader immediately when its heartbeat timeout is lowered.
+func (l *Log) elect() error {
+	usual := l.raft.ReloadableConfig()
+	lower := usual
+	lower.HeartbeatTimeout--
+	return errors.Join(l.raft.ReloadConfig(lower), l.raft.ReloadConfig(usual))
 }
 
 // OutdatedError says that a command was not written to the log, because some members do not know it and would exit.

@@ -51,6 +51,9 @@ type Options struct {
 	LeftBehind func(address string)
 	// Pace scales the time in which a loss is noticed. 1 and 0 mean memberlist's values for a local network. Tests use less.
 	Pace float64
+	// usualProbes exempts the failure detector from Pace. It is for tests in which nothing fails: on a busy machine, short probes
+	// declare running agents dead.
+	usualProbes bool
 }
 
 // Gossip is an agent's part in the gossip. Its methods may be called from any goroutine.
@@ -103,7 +106,10 @@ func New(o Options) (*Gossip, error) {
 	c.DeadNodeReclaimTime = reclaimAfter
 	c.Delegate, c.Events, c.Alive, c.Conflict = delegate{g}, events{g}, alive{g}, conflicts{g}
 	c.LogOutput = g.logWriter()
-	pace(c, o.Pace)
+	usual := *c
+	if pace(c, o.Pace); o.usualProbes {
+		c.ProbeInterval, c.ProbeTimeout = usual.ProbeInterval, usual.ProbeTimeout
+	}
 	t, err := g.listen(c.BindAddr, c.BindPort)
 	if err != nil {
 		return nil, fmt.Errorf("gossip at %s: %w", o.Bind, err)

@@ -10,11 +10,12 @@ import (
 
 // TestAllAgreeWhoHasLeft checks that an agent of many that leaves properly has left for all others, and has failed for none.
 func TestAllAgreeWhoHasLeft(t *testing.T) {
-	first := start(t, options("a0"))
-	all := []*agent{first}
-	for i := 1; i < 8; i++ {
+	var all []*agent
+	for i := range 8 {
 		o := options(fmt.Sprintf("a%d", i))
-		o.Join = []string{first.Address()}
+		if o.usualProbes = true; i > 0 {
+			o.Join = []string{all[0].Address()}
+		}
 		all = append(all, start(t, o))
 	}
 	want := func(left int) (list []string) {

@@ -9,6 +9,7 @@ import (
 	"github.com/gstorm/gstorm/cluster/api"
 	"github.com/gstorm/gstorm/cluster/statistics"
 	"github.com/gstorm/gstorm/host"
+	"github.com/gstorm/gstorm/internal/pace"
 )
 
 const (
@@ -34,7 +35,7 @@ func (w *worker) report(ctx context.Context) {
 		case <-every.C:
 			if !up { // the agent hears at once when the worker has started, because others may wait for that
 				if up = w.up(); up {
-					every.Reset(reportEvery)
+					every.Reset(pace.Of(reportEvery))
 				} else if time.Since(last) < reportEvery {
 					continue
 				}

@@ -60,11 +60,8 @@ func TestTheBoardOfARun(t *testing.T) {
 	}
 }
 
-// TestTheBoardOfACluster: its tasks are in two workers, and any agent knows all of it.
-func TestTheBoardOfACluster(t *testing.T) {
-	slow(t, "some seconds")
-	t.Parallel()
-	c := newTestCluster(t, 3)
+// testTheBoardOfACluster: its tasks are in two workers, and any agent knows all of it.
+func testTheBoardOfACluster(t *testing.T, c *testCluster) {
 	file := filepath.Join(t.TempDir(), "words.yaml")
 	if err := os.WriteFile(file, []byte(shown), 0o600); err != nil {
 		t.Fatal(err)

@@ -11,12 +11,9 @@ import (
 	"github.com/gstorm/gstorm/internal/stats"
 )
 
-// TestTheActionsOnACluster: tasks get other processes on whichever node they are, and log from the level that they are told, those
+// testTheActionsOnACluster: tasks get other processes on whichever node they are, and log from the level that they are told, those
 // of workers that start later too.
-func TestTheActionsOnACluster(t *testing.T) {
-	slow(t, "some seconds")
-	t.Parallel()
-	c := newTestCluster(t, 3)
+func testTheActionsOnACluster(t *testing.T, c *testCluster) {
 	c.must("submit", "testdata/topology/crew.rb", "--name", "numbers", "--", "1000000", t.TempDir())
 	var before stats.Snapshot
 	c.until("all tasks are counted", func() bool {

@@ -69,7 +69,6 @@ func (c *testCluster) terminate(i int) {
 // TestAClusterIsChangedWhileItRuns: a node that was drained runs nothing; a version that is no good is not stayed with; and an
 // agent is restarted without anybody noticing.
 func TestAClusterIsChangedWhileItRuns(t *testing.T) {
-	slow(t, "half a minute")
 	needsProc(t, "find the workers of a node")
 	t.Parallel()
 	c := newTestCluster(t, 3)
@@ -167,7 +166,6 @@ func TestAClusterIsChangedWhileItRuns(t *testing.T) {
 
 // TestASecuredCluster: agents and workers know each other by certificates, people show tokens, and nobody else gets in.
 func TestASecuredCluster(t *testing.T) {
-	slow(t, "ten seconds")
 	t.Parallel()
 	c := prepareTestCluster(t, 3)
 	files := t.TempDir()

@@ -17,7 +17,6 @@ import (
 // TestEventsSayWhy: an operator sees who has changed what, and why workers have moved, also where the agent that decided it is lost. Who
 // follows events misses none of them.
 func TestEventsSayWhy(t *testing.T) {
-	slow(t, "half a minute")
 	needsProc(t, "find the workers of a node")
 	t.Parallel()
 	c := newTestCluster(t, 3)

@@ -30,7 +30,6 @@ func (c *testCluster) call(agent int, function, arguments string) (int, string) 
 
 // TestFunctionsOfACluster: every agent answers, wherever the function's workers are, and while the topology is upgraded or its tasks move.
 func TestFunctionsOfACluster(t *testing.T) {
-	slow(t, "some seconds")
 	t.Parallel()
 	c := prepareTestCluster(t, 3)
 	thrift := porttest.Address(t)

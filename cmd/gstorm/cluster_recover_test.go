@@ -30,7 +30,6 @@ func (c *testCluster) recover(i int) (string, error) {
 // TestAClusterIsRecoveredFromOneVoter: where most voters are lost, one goes on alone. The others join it when they come back, even if they
 // were a cluster of their own meanwhile.
 func TestAClusterIsRecoveredFromOneVoter(t *testing.T) {
-	slow(t, "a minute")
 	t.Parallel()
 	c := newTestCluster(t, 3)
 	folder := t.TempDir()

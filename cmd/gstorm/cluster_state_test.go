@@ -67,7 +67,6 @@ func (y *tallies) complete() bool {
 // TestStateOutlivesWorkersAndMachines kills workers, agents and machines. Each number counts once all the same, also after the topology has got
 // other workers, other tasks and other files. Its end leaves no files.
 func TestStateOutlivesWorkersAndMachines(t *testing.T) {
-	slow(t, "two minutes")
 	needsProc(t, "find the workers of a node")
 	t.Parallel()
 	for _, interpreter := range []string{"ruby", "python3", "node"} {

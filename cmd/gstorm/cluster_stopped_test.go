@@ -45,7 +45,6 @@ func parentOf(pid int) (parent int) {
 // TestAWorkerThatIsStopped: when its lease is over its processes are gone, before anybody else has its tasks; another process
 // has them then, somebody says what has happened, and nothing is lost.
 func TestAWorkerThatIsStopped(t *testing.T) {
-	slow(t, "ten seconds")
 	needsProc(t, "find the workers of a node")
 	t.Parallel()
 	const n = 800

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/gstorm/gstorm/cluster/api"
+	"github.com/gstorm/gstorm/internal/pace"
 	"github.com/gstorm/gstorm/internal/porttest"
 )
 
@@ -39,8 +40,15 @@ func newTestCluster(t testing.TB, n int) *testCluster {
 	return c
 }
 
-// prepareTestCluster is a cluster of n agents that were not started yet.
+// prepareTestCluster is a cluster of n agents that were not started yet. go test -short leaves the test out: see TestOneCluster.
 func prepareTestCluster(t testing.TB, n int) *testCluster {
+	t.Helper()
+	slow(t, "a cluster of its own")
+	return newAgents(t, n)
+}
+
+// newAgents is prepareTestCluster, also for go test -short.
+func newAgents(t testing.TB, n int) *testCluster {
 	t.Helper()
 	gstorm, err := built()
 	if err != nil {
@@ -85,6 +93,9 @@ func (c *testCluster) start(i int) {
 	}
 	a.cmd.Args = append(a.cmd.Args, a.more...)
 	a.cmd.Stderr = &a.log
+	if _, measures := c.TB.(*testing.B); !measures {
+		a.cmd.Env = append(os.Environ(), pace.Variable+"=0.25")
+	}
 	if err := a.cmd.Start(); err != nil {
 		c.Fatal(err)
 	}
@@ -202,14 +213,11 @@ func seen(t *testing.T, folder string) map[string]bool {
 	return numbers
 }
 
-// TestAClusterLosesAMachineAndNoTuple: a topology on three machines, of which one is taken away, handles every number, and is
+// testAClusterLosesAMachineAndNoTuple: a topology on three machines, of which one is taken away, handles every number, and is
 // gone when it has finished.
-func TestAClusterLosesAMachineAndNoTuple(t *testing.T) {
-	slow(t, "half a minute")
+func testAClusterLosesAMachineAndNoTuple(t *testing.T, c *testCluster) {
 	needsProc(t, "find the workers of a node")
-	t.Parallel()
 	const n = 1600
-	c := newTestCluster(t, 3)
 	folder := t.TempDir()
 	c.must("submit", "testdata/topology/crew.rb", "--", fmt.Sprint(n), folder)
 	var s api.TopologyStatus

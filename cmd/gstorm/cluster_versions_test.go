@@ -34,7 +34,6 @@ func expect(t *testing.T, text string, parts ...string) {
 // TestVersionsOfATopology: what ran under a name can be listed and run again, also after the topology was killed, as long as its files
 // are somewhere.
 func TestVersionsOfATopology(t *testing.T) {
-	slow(t, "half a minute")
 	t.Parallel()
 	c := newTestCluster(t, 3)
 	folder := t.TempDir()

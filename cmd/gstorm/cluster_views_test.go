@@ -29,12 +29,9 @@ func (c *testCluster) read(agent int, path string) (int, string) {
 	return response.StatusCode, strings.TrimSpace(string(text))
 }
 
-// TestViewsOfACluster: every agent has the answers, wherever the state is. A view is pointed to another topology and back, and does not answer
+// testViewsOfACluster: every agent has the answers, wherever the state is. A view is pointed to another topology and back, and does not answer
 // with what a topology has left that has ended.
-func TestViewsOfACluster(t *testing.T) {
-	slow(t, "some seconds")
-	t.Parallel()
-	c := newTestCluster(t, 3)
+func testViewsOfACluster(t *testing.T, c *testCluster) {
 	const file = "../../examples/07-word-count-queries/word_count_queries.yaml"
 	texts := map[string]string{"old": "a b a\n", "new": "a b a b a\n"}
 	for name, text := range texts {
@@ -76,7 +73,6 @@ func TestViewsOfACluster(t *testing.T) {
 // TestCorrectThePast does what examples/12-correct-the-past says, with a long archive, while the machine that counts again is taken away. Those who
 // read the view always have an answer.
 func TestCorrectThePast(t *testing.T) {
-	slow(t, "a quarter of a minute")
 	needsProc(t, "find the workers of a node")
 	t.Parallel()
 	c := newTestCluster(t, 3)

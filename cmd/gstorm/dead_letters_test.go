@@ -86,7 +86,7 @@ func TestDeadLettersOfAllLanguages(t *testing.T) {
 // TestDeadLettersOfACluster: they are told, dropped and replayed through any agent; a node that loses power keeps them, and so does
 // one whose topology is killed, for the one of the same name that comes after it.
 func TestDeadLettersOfACluster(t *testing.T) {
-	slow(t, "some seconds")
+	t.Parallel()
 	testlibraries.Programs(t, "python3")
 	c := newTestCluster(t, 1)
 	mended := filepath.Join(t.TempDir(), "mended")

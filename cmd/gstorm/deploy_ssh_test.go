@@ -27,6 +27,7 @@ type sshd struct {
 // startSSHD starts one, or skips the test where there is none.
 func startSSHD(t *testing.T) *sshd {
 	t.Helper()
+	slow(t, "a server of ssh")
 	path, err := exec.LookPath("sshd")
 	if err != nil {
 		path = "/usr/sbin/sshd" // which is not on everybody's PATH

@@ -148,6 +148,7 @@ func atRest(t *testing.T, page string) {
 
 // TestTheFiguresOfARunAgree: whatever tells of a run tells the same.
 func TestTheFiguresOfARunAgree(t *testing.T) {
+	slow(t, "a server of Prometheus")
 	testlibraries.Programs(t, "ruby")
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "summary.json")
@@ -169,13 +170,11 @@ func TestTheFiguresOfARunAgree(t *testing.T) {
 	figuresOf(&summary).agree(t, accounts)
 }
 
-// TestTheFiguresOfAClusterAgree: the same of two workers on two nodes, whichever agent is asked. What Prometheus has to add up
+// testTheFiguresOfAClusterAgree: the same of two workers on two nodes, whichever agent is asked. What Prometheus has to add up
 // is told by both.
-func TestTheFiguresOfAClusterAgree(t *testing.T) {
-	slow(t, "some seconds")
+func testTheFiguresOfAClusterAgree(t *testing.T, c *testCluster) {
+	slow(t, "a server of Prometheus")
 	testlibraries.Programs(t, "ruby")
-	t.Parallel()
-	c := newTestCluster(t, 3)
 	c.must("submit", "testdata/topology/figures.rb", "--", fmt.Sprint(numbersEach))
 	var accounts []account
 	var pages []string

@@ -119,6 +119,7 @@ func TestACallOfWhichAProcessDies(t *testing.T) {
 
 // TestStormsClients: the commands and libraries of a Storm cluster call functions as they are.
 func TestStormsClients(t *testing.T) {
+	slow(t, "Apache Storm")
 	t.Parallel()
 	storm, venv := testlibraries.Find(t, "storm"), testlibraries.Find(t, "venv")
 	r := serveFile(t, "../../examples/06-reach/reach.rb")

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"flag"
 	"fmt"
@@ -12,6 +13,7 @@ import (
 	"runtime"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -74,18 +76,26 @@ func goOutside(e *testscript.Env) error {
 		return err
 	}
 	e.Setenv("REPO", repo)
-	for _, name := range []string{"GOCACHE", "GOMODCACHE", "GOPROXY", "GONOSUMDB", "GOSUMDB"} {
-		value, err := exec.Command("go", "env", name).Output()
-		if err != nil {
-			return fmt.Errorf("go env: %w", err)
-		}
-		e.Setenv(name, strings.TrimSpace(string(value)))
+	settings, err := goSettings()
+	for name, value := range settings {
+		e.Setenv(name, value)
 	}
-	return nil
+	e.Setenv("USUAL_GOFLAGS", settings["GOFLAGS"]) // for scripts that add to them
+	return err
 }
 
-// slow leaves a test out of go test -short, which is for who works on something else.
-func slow(t *testing.T, takes string) {
+// goSettings returns the settings of Go that decide what it finds in its caches.
+var goSettings = sync.OnceValues(func() (settings map[string]string, err error) {
+	text, err := exec.Command("go", "env", "-json", "GOCACHE", "GOMODCACHE", "GOPROXY", "GONOSUMDB", "GOSUMDB", "CGO_ENABLED", "GOFLAGS").Output()
+	if err != nil {
+		return nil, fmt.Errorf("go env: %w", err)
+	}
+	err = json.Unmarshal(text, &settings)
+	return settings, err
+})
+
+// slow leaves a test out of go test -short, which make test runs. make test-all runs it.
+func slow(t testing.TB, takes string) {
 	t.Helper()
 	if testing.Short() {
 		t.Skipf("it takes %s, too long for -short", takes)

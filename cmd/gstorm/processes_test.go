@@ -13,7 +13,7 @@ import (
 
 // TestProcessesOfACluster: each task's process is shown with what it has open, from the node that runs it.
 func TestProcessesOfACluster(t *testing.T) {
-	slow(t, "some seconds")
+	t.Parallel()
 	needsProc(t, "see open files")
 	testlibraries.Programs(t, "python3")
 	c := newTestCluster(t, 1)

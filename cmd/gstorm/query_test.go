@@ -164,7 +164,6 @@ func TestQueriesComeAndGoUnderKills(t *testing.T) {
 
 // TestQueriesOfAClusterStay through the death of a worker and an agent, and an upgrade.
 func TestQueriesOfAClusterStay(t *testing.T) {
-	slow(t, "15 seconds")
 	needsProc(t, "find the workers of a node")
 	t.Parallel()
 	c := newTestCluster(t, 1)

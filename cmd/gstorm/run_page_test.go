@@ -182,10 +182,8 @@ func TestWhereThePageIs(t *testing.T) {
 	}
 }
 
-// TestEveryAgentShowsTheCluster: whichever agent is asked, the page is there, with what the leader has collected.
-func TestEveryAgentShowsTheCluster(t *testing.T) {
-	slow(t, "some seconds")
-	c := newTestCluster(t, 3)
+// testEveryAgentShowsTheCluster: whichever agent is asked, the page is there, with what the leader has collected.
+func testEveryAgentShowsTheCluster(t *testing.T, c *testCluster) {
 	for _, a := range c.agents {
 		var o monitor.Overview
 		if status := get(t, "http://"+a.address+"/v1/overview", &o); status != http.StatusOK || o.Kind != monitor.ClusterKind || len(o.Nodes) != 3 || o.Role != "admin" {

@@ -324,7 +324,9 @@ var mixed = []string{"../../examples/04-mixed/mixed.py", "--root", "../../exampl
 func exported(t *testing.T, gstorm, bridge string, args ...string) (jar string) {
 	t.Helper()
 	jar = filepath.Join(t.TempDir(), "exported.jar")
-	out, err := exec.Command(gstorm, append([]string{"export", "storm", "--bridge", bridge, "-o", jar}, args...)...).CombinedOutput()
+	export := exec.Command(gstorm, append([]string{"export", "storm", "--bridge", bridge, "-o", jar}, args...)...)
+	export.Env = append(os.Environ(), "CGO_ENABLED=") // gstorm itself has to see to a static program
+	out, err := export.CombinedOutput()
 	if err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}

@@ -64,11 +64,8 @@ func TestTheTuplesOfARun(t *testing.T) {
 	}
 }
 
-// TestTheTuplesOfACluster: one command shows those of all workers, on all nodes, whichever agent is asked.
-func TestTheTuplesOfACluster(t *testing.T) {
-	slow(t, "some seconds")
-	t.Parallel()
-	c := newTestCluster(t, 3)
+// testTheTuplesOfACluster: one command shows those of all workers, on all nodes, whichever agent is asked.
+func testTheTuplesOfACluster(t *testing.T, c *testCluster) {
 	file := filepath.Join(t.TempDir(), "words.yaml")
 	if err := os.WriteFile(file, []byte(strings.Replace(endless, "parallelism: 1", "parallelism: 2", 1)), 0o600); err != nil {
 		t.Fatal(err)

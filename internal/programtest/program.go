@@ -19,7 +19,7 @@ var Bridge = sync.OnceValues(func() (string, error) { return build("gstorm-bridg
 
 func build(name string) (string, error) {
 	for range 2 { // go run names a temporary file if it had to link the program, and the file in the cache from then on
-		cmd := exec.Command("go", "run", "-trimpath", "-exec", "echo", "github.com/gstorm/gstorm/cmd/"+name)
+		cmd := exec.Command("go", "run", "-exec", "echo", "github.com/gstorm/gstorm/cmd/"+name)
 		cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
 		var stderr bytes.Buffer
 		cmd.Stderr = &stderr

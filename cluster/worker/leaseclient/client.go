@@ -16,6 +16,7 @@ import (
 	"github.com/gstorm/gstorm/cluster/message"
 	"github.com/gstorm/gstorm/internal/clock"
 	"github.com/gstorm/gstorm/internal/loglevel"
+	"github.com/gstorm/gstorm/internal/pace"
 	"github.com/gstorm/gstorm/internal/standing"
 )
 
@@ -181,7 +182,7 @@ func (c *Client) make(ctx context.Context) (Worker, error) {
 		made <- result{worker, err}
 	}()
 	c.state.Make()
-	next := time.NewTicker(message.AskEvery)
+	next := time.NewTicker(pace.Of(message.AskEvery))
 	defer next.Stop()
 	for {
 		select {
@@ -244,7 +245,7 @@ func (c *Client) serve(ctx context.Context) error {
 			<-replies
 		}
 	}()
-	next := time.NewTimer(message.AskEvery)
+	next := time.NewTimer(pace.Of(message.AskEvery))
 	defer next.Stop()
 	look := time.NewTicker(lookEvery)
 	defer look.Stop()
@@ -274,7 +275,7 @@ func (c *Client) serve(ctx context.Context) error {
 			case Again:
 				due = true
 			}
-			next.Reset(message.AskEvery)
+			next.Reset(pace.Of(message.AskEvery))
 		case <-look.C:
 			switch c.state.Look(clock.Now()) {
 			case Expired:

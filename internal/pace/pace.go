@@ -1,0 +1,31 @@
+// Package pace has the one setting by which tests speed up real clusters: the environment variable GSTORM_TEST_PACE, a factor
+// above 0 and up to 1. Workers inherit it from their agent.
+//
+// It scales intervals: how often agents and workers poll, report and decide. It must not scale the timeouts that detect failures
+// (leases, Raft's heartbeats, gossip's probes), because a busy machine would then look like a lost one.
+package pace
+
+import (
+	"os"
+	"strconv"
+	"sync"
+	"time"
+)
+
+// Variable is the name of the environment variable.
+const Variable = "GSTORM_TEST_PACE"
+
+var factor = sync.OnceValue(func() float64 { return parse(os.Getenv(Variable)) })
+
+// parse returns 1 for anything but a factor that shortens intervals. Longer ones would let leases expire.
+func parse(text string) float64 {
+	if f, err := strconv.ParseFloat(text, 64); err == nil && f > 0 && f <= 1 {
+		return f
+	}
+	return 1
+}
+
+// Of returns an interval at the pace of this process. The result is above 0.
+func Of(interval time.Duration) time.Duration {
+	return max(time.Duration(float64(interval)*factor()), time.Millisecond)
+}
