@@ -36,6 +36,9 @@ linters:
       - linters: [errcheck]
         path: ^host/child/.*_test\.go$
         source: '^\s*(receiveAll|startFailure|within)\('
+      # The aggregate functions are only called through a type parameter. Version 2.12 does not see that; 2.15 does.
+      - linters: [unused]
+        path: ^stream/window/(aggregate|saved_aggregates|saved_values|saving)\.go$
 
 formatters:
   enable: [gofmt]

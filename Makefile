@@ -1,7 +1,9 @@
 # Everything below does its own set-up: Go and make are all that a machine needs to have.
 SHELL := /bin/sh
 GO ?= go
-GOLANGCI_LINT := github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.15.0
+export GO
+# The profile by which the compiler optimises releases and benchmarks. Named default.pgo, it would make every build compile everything twice.
+PROFILE := cmd/gstorm/release.pgo
 FUZZTIME ?= 60s
 FUZZ ?= multilang:FuzzReader multilang:FuzzCanonical multilang:FuzzPacked internal/packed:FuzzRow multilang/msgpack:FuzzReader multilang/msgpack:FuzzRoundTrip \
 	host/transfer:FuzzReadBatch host/transfer:FuzzReadUpdates host/transfer:FuzzReadFrame cluster/fsm:FuzzDecode cluster/consensus:FuzzDecodeLog cluster/blob:FuzzUnpack \
@@ -17,24 +19,58 @@ help: ## show this list
 	@awk 'BEGIN {FS = ":.*## "} /^[a-z-]+:.*## / {printf "  make %-12s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
 .PHONY: run
-run: build ## count the words of a text with the first example
+run: gstorm ## count the words of a text with the first example
 	@scripts/setup ruby
 	bin/gstorm run examples/01-word-count/word_count.rb
 
+# A bridge of an earlier build is built too, because gstorm would put the outdated one into jars.
+.PHONY: gstorm
+gstorm:
+	@echo "building bin/gstorm: about 2 minutes the first time, seconds after that"
+	@scripts/go build -o bin/ ./cmd/gstorm $(if $(wildcard bin/gstorm-bridge),./cmd/gstorm-bridge)
+
 .PHONY: build
 build: ## build bin/gstorm, and bin/gstorm-bridge, which runs components on Apache Storm
-	CGO_ENABLED=0 $(GO) build -trimpath -ldflags=-w -o bin/ ./cmd/gstorm ./cmd/gstorm-bridge
+	scripts/go build -o bin/ ./cmd/gstorm ./cmd/gstorm-bridge
+
+.PHONY: release
+release: ## the same, optimised by the compiler's profile and without paths of this machine
+	scripts/go build -o bin/ -trimpath -pgo $(PROFILE) ./cmd/gstorm ./cmd/gstorm-bridge
+
+# Targets run two at a time, the longest first. Their set-up comes before, because package managers must not run concurrently, and because
+# concurrent builds would each compile what they have in common.
+PARALLEL := --no-print-directory -j2 $(if $(filter output-sync,$(.FEATURES)),--output-sync=line)
+CHECKS := test-python test-ruby test-javascript test-examples lint
 
 .PHONY: test
-test: lint test-go test-ruby test-python test-javascript test-examples ## run every test
+test: ## run the linters, the unit tests, the scripts, the libraries, the examples and one real cluster
+	@$(MAKE) $(PARALLEL) setup-test compile
+	@$(MAKE) $(PARALLEL) test-go-race test-go-short test-go-pure $(CHECKS)
 
-# With -trimpath, a clone in another folder uses what Go has compiled and tested before. What go vet finds, lint-go finds too.
-# The programs that tests build need no debug information, which takes half of the time of their linking.
+.PHONY: test-all
+test-all: ## run every test: also many clusters, Apache Storm, chaos, the browser and real servers
+	@$(MAKE) $(PARALLEL) setup-test-all compile
+	@$(MAKE) $(PARALLEL) test-go-large test-go-outside test-go-race test-go-pure $(CHECKS)
+
+.PHONY: setup-test
+setup-test:
+	@scripts/setup cc libraries minitest rubocop pytest python-tools shellcheck yamllint golangci-lint >/dev/null
+
+# Outside CI nobody has asked for servers, and their tests are skipped.
+.PHONY: setup-test-all
+setup-test-all: setup-test
+	@scripts/setup iproute chromium storm $${CI:+sshd prometheus servers}
+
+.PHONY: compile
+compile: build
+	@scripts/test-go compile
+
 .PHONY: test-go
-test-go: ## run the Go tests, with the race detector
-	@scripts/setup ruby cc iproute chromium libraries
-	@if [ -n "$$CI" ]; then scripts/setup sshd prometheus servers; fi # elsewhere nobody asked for servers, and their tests are skipped
-	GOFLAGS="$$($(GO) env GOFLAGS) -ldflags=-w" $(GO) test -race -trimpath -vet=off -pgo off -timeout 40m ./...
+test-go: setup-test-all compile ## run all Go tests; scripts/test-go runs a group of them
+	@$(MAKE) $(PARALLEL) test-go-large test-go-outside test-go-race test-go-pure
+
+test-go-%:
+	@scripts/test-go $*
 
 .PHONY: test-ruby
 test-ruby: ## run the tests of the Ruby library
@@ -53,14 +89,14 @@ test-javascript: ## run the tests of the JavaScript library
 	cd adapters/javascript && node --test test/*.test.js
 
 .PHONY: test-examples
-test-examples: build ## run the examples and compare what they print
+test-examples: gstorm ## run the examples and compare what they print
 	@scripts/setup ruby python node
-	@for check in examples/*/check; do echo "$$check"; $$check || exit 1; done
+	@for check in examples/*/check; do echo "$$check"; scripts/go-env $$check || exit 1; done
 
 # Tests whose names begin with TestMakeDocs compare the generated files; with UPDATE_DOCS they write them (internal/generated).
 .PHONY: docs
 docs: ## write the generated pages, tables and schemas
-	UPDATE_DOCS=1 $(GO) test -count=1 -run '^TestMakeDocs' \
+	UPDATE_DOCS=1 scripts/go test -vet=off -count=1 -run '^TestMakeDocs' \
 		$$(git grep --untracked -l '^func TestMakeDocs' -- '*_test.go' | xargs -n1 dirname | sort -u | sed 's|^|./|')
 
 .PHONY: screenshots
@@ -72,10 +108,9 @@ screenshots: ## make the pictures of the web page: docs/ui
 .PHONY: lint
 lint: lint-go lint-ruby lint-python lint-javascript lint-scripts ## run every linter
 
-# With a profile, Go has a second variant of each package that gstorm imports, and the linters would check both.
 .PHONY: lint-go
 lint-go: ## golangci-lint with errcheck, go vet, ineffassign, staticcheck and gofmt: .golangci.yml
-	GOFLAGS="$$($(GO) env GOFLAGS) -pgo=off" $(GO) run $(GOLANGCI_LINT) run
+	scripts/go-env "$$(scripts/setup-libraries golangci-lint)/golangci-lint/bin/golangci-lint" run
 
 .PHONY: lint-javascript
 lint-javascript: ## ESLint for the JavaScript library and the web page; TypeScript checks the library, its README's code and the examples
@@ -108,6 +143,9 @@ lint-python: ## ruff, mypy --strict and pyright on the Python library and the ex
 			../../examples/*/*.py ../../host/child/storm/python && \
 		$$libraries/pyright/node_modules/.bin/pyright --level error
 
+# Benchmarks that are tests measure a gstorm that is compiled like a release.
+PROFILED_BUILD = GOFLAGS="$$($(GO) env GOFLAGS) -trimpath -pgo=$(CURDIR)/$(PROFILE)"
+
 # What the benchmarks run where it can be had; they name what is missing.
 .PHONY: bench-setup
 bench-setup:
@@ -132,27 +170,27 @@ bench-scale: bench-setup ## what more tasks, components, bytes and pending trees
 bench-kills: ## kill gstorm, Flink and Trident at the same moments, and compare the totals: 5 minutes
 	@scripts/setup libraries >/dev/null
 	@for peer in kafka flink storm; do scripts/setup-libraries $$peer >/dev/null; done
-	GSTORM_BENCH_LIBRARIES=$$(scripts/setup-libraries kafka) $(GO) test -count=1 -v -timeout 60m ./bench/kills
+	$(PROFILED_BUILD) GSTORM_BENCH_LIBRARIES=$$(scripts/setup-libraries kafka) $(GO) test -count=1 -v -timeout 60m ./bench/kills
 
 # The compiler optimises by a profile (go doc cmd/go, -pgo): what is hot is inlined more. It need not be of the last commit. In
 # a profile are the paths of its program and of the sources, so the program lies at the same place for everybody and has no
 # paths of sources in it.
 PROFILED := native: state:-state_/tmp/gstorm-profile rb:-split_rb py:-split_py js:-split_js all:-spout_py_-split_py_-count_py go:-split_go storm:-split_storm.py
 .PHONY: profile
-profile: bench-setup ## record what the compiler optimises gstorm by: cmd/gstorm/default.pgo
+profile: bench-setup ## record what the compiler optimises releases by: cmd/gstorm/release.pgo
 	@mkdir -p bin/profile /tmp/gstorm-profile
-	$(GO) build -trimpath -pgo cmd/gstorm/default.pgo -o /tmp/gstorm-profile/load ./bench/load
+	$(GO) build -trimpath -pgo $(PROFILE) -o /tmp/gstorm-profile/load ./bench/load
 	@libraries=$$(scripts/setup-libraries) && for run in $(PROFILED); do \
 		echo "$$run" && /tmp/gstorm-profile/load -libraries "$$libraries" $$(echo "$${run#*:}" | tr _ ' ') -cpuprofile "bin/profile/$${run%%:*}.pprof" || exit 1; \
 	done
-	$(GO) tool pprof -proto bin/profile/*.pprof > bin/profile/merged && mv bin/profile/merged cmd/gstorm/default.pgo
+	$(GO) tool pprof -proto bin/profile/*.pprof > bin/profile/merged && mv bin/profile/merged $(PROFILE)
 	rm -r /tmp/gstorm-profile
 
 .PHONY: bench-micro
-bench-micro: build ## measure parts: hot path, start, memory, throughput
+bench-micro: ## measure parts: hot path, start, memory, throughput
 	@scripts/setup ruby
 	$(GO) test -run '^$$' -bench . -benchmem ./multilang ./host/acker ./host/progress ./host/route ./host/transfer ./stream/window
-	$(GO) test -run '^$$' -bench . -benchtime 5x ./cmd/gstorm
+	$(PROFILED_BUILD) $(GO) test -run '^$$' -bench . -benchtime 5x ./cmd/gstorm
 
 .PHONY: fuzz
 fuzz: ## fuzz what reads bytes, and sessions: FUZZ=FOLDER:TARGET, each for FUZZTIME

@@ -22,8 +22,8 @@ type kit struct {
 	found map[string]error // by need
 }
 
-// profile is the profile with which gstorm is compiled. The measured programs use it too.
-const profile = "cmd/gstorm/default.pgo"
+// profile is the profile with which `make release` compiles gstorm. The measured programs use it too.
+const profile = "cmd/gstorm/release.pgo"
 
 // openKit must be called in the repository's root. The caller must close the kit.
 func openKit(ctx context.Context, output string) (*kit, error) {
