@@ -233,7 +233,9 @@ func (s *boltSession) finish(ctx context.Context) error {
 	s.last = true
 	delivered := s.write()
 	if timers := s.memory.timers; delivered && timers != nil && !s.replaced {
-		s.awaitHandlers(ctx, time.Now().Add(s.worker.leaveLimit())) // they can set timers
+		limit := s.endLimit()
+		s.awaitHandlers(ctx, limit) // they can set timers
+		limit.stop()
 		timers.finish()
 		delivered = s.write()
 	}
@@ -243,7 +245,8 @@ func (s *boltSession) finish(ctx context.Context) error {
 		delivered = s.write()
 	}
 	if delivered {
-		limit := time.Now().Add(s.worker.leaveLimit())
+		limit := s.endLimit()
+		defer limit.stop()
 		if s.p.Extension() == nil || s.memory.table != nil { // its questions for states can't be answered later
 			s.awaitHandlers(ctx, limit)
 		}
@@ -256,12 +259,10 @@ func (s *boltSession) finish(ctx context.Context) error {
 // awaitHandlers waits until a child that speaks the classic protocol has handled everything that was written, as its acks or its
 // answer to a heartbeat show. Its input must not be closed earlier: if it then exited in the middle of its work, that would look
 // like an orderly end.
-func (s *boltSession) awaitHandlers(ctx context.Context, limit time.Time) {
+func (s *boltSession) awaitHandlers(ctx context.Context, limit *endLimit) {
 	if !s.inFlight.Handled() {
 		s.askHeartbeat()
 	}
-	late := time.NewTimer(time.Until(limit))
-	defer late.Stop()
 	look := time.NewTicker(idleLook)
 	defer look.Stop()
 	for !s.handled() {
@@ -271,7 +272,7 @@ func (s *boltSession) awaitHandlers(ctx context.Context, limit time.Time) {
 				return
 			}
 		case <-look.C:
-		case <-late.C:
+		case <-limit.expired:
 			return
 		case <-s.p.Done():
 			return

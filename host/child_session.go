@@ -231,18 +231,16 @@ func (c *childTask) died(err error, tuples int) *acker.Cause {
 	return cause
 }
 
-// stop asks the child to end by closing its input, waits until the given time for it to finish its work, and then stops it.
-func (s *childSession) stop(ctx context.Context, until time.Time) {
+// stop asks the child to end by closing its input, waits up to a limit for it to finish its work, and then stops it.
+func (s *childSession) stop(ctx context.Context, limit *endLimit) {
 	s.inputClosed.Store(true)
 	if err := s.p.CloseInput(); err != nil {
 		s.log.Debug("close input", slog.Any("error", err))
 	}
-	limit := time.NewTimer(time.Until(until))
-	defer limit.Stop()
 	select {
 	case <-s.p.Done():
 	case <-ctx.Done():
-	case <-limit.C:
+	case <-limit.expired:
 		s.log.Warn("component does not end, it is stopped", slog.Int("pid", s.p.PID()), slog.Duration("limit", s.worker.leaveLimit()))
 		_ = s.p.Stop(ctx) // Recv returns the same
 	}

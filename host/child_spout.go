@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"sync"
-	"time"
 
 	"github.com/gstorm/gstorm/host/child"
 	"github.com/gstorm/gstorm/host/session"
@@ -97,7 +96,9 @@ func (c *childSpout) session(ctx context.Context, s *childSession) error {
 	}
 	if err == nil {
 		c.enter(draining)
-		ss.stop(ctx, time.Now().Add(c.worker.leaveLimit()))
+		limit := c.endLimit()
+		ss.stop(ctx, limit)
+		limit.stop()
 	} else {
 		s.p.Kill(err.Error())
 	}

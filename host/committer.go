@@ -286,7 +286,15 @@ var errOverdue = errors.New("the drain limit is over")
 // rest waits until nothing is under way, and then keeps bolts in Go from doing anything until release is called.
 func (c *committer) rest(ctx context.Context) (release func(), err error) {
 	began, logged := time.Now(), false
+	var limit *endLimit // nil until the run ends
 	for look := 50 * time.Microsecond; ; look = min(2*look, longestLook) {
+		if limit == nil && (c.worker.draining() || c.isEnding()) {
+			limit = c.worker.newEndLimit(c.worker.leaveLimit(), c.worker.own...)
+			defer limit.stop()
+		}
+		if limit != nil && limit.isExpired() {
+			c.worker.overdue.Store(true)
+		}
 		if c.worker.overdue.Load() {
 			return nil, errOverdue
 		}
@@ -319,8 +327,8 @@ func (c *committer) rest(ctx context.Context) (release func(), err error) {
 	}
 }
 
-// seal gathers what has changed.
-func (c *committer) seal() {
+// seal gathers what has changed. After an error the checkpoint must not be written: it would lack an offset or a value.
+func (c *committer) seal() error {
 	now := time.Now()
 	for _, t := range c.worker.own {
 		add := func(change state.Change) {
@@ -328,7 +336,8 @@ func (c *committer) seal() {
 			c.changes = append(c.changes, change)
 		}
 		if err := t.memory.changes(now.UnixMilli(), add); err != nil {
-			t.failedWith(err, "state: ", 1)
+			cause := fmt.Errorf("%s task %d: a checkpoint can't be taken, so the next run resumes from the one before: %w", c.worker.describe(t.component.ID), t.id, err)
+			return &FailedError{Component: t.component.ID, Task: t.id, Cause: cause}
 		}
 		t.noteEnd(now.UnixMilli(), add)
 	}
@@ -341,6 +350,7 @@ func (c *committer) seal() {
 	c.sealedAt, c.awaited = now, false
 	c.last.sealed(now)
 	c.sealed.Add(1)
+	return nil
 }
 
 // write stores the changes. If that fails, they stay, and the next commit begins with them.

@@ -301,8 +301,13 @@ func (c *committer) follow(ctx context.Context) bool {
 			} else if err != nil {
 				return false
 			}
-			c.seal()
+			err = c.seal()
 			release()
+			if err != nil {
+				c.group.fail(err)
+				<-ctx.Done() // the spouts stay paused
+				return false
+			}
 			if c.group.giveChanges(c.changes) {
 				c.forget()
 			}

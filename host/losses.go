@@ -27,6 +27,20 @@ func (t *task) lose(n uint64, why string) {
 // cutWithThem is the reason for losing tuples that a task had taken from its queue when the run was cut.
 const cutWithThem = "was cut before it had handled them"
 
+// abortedResults is the reason for losing the results of windows and timers when the run is aborted.
+const abortedResults = "had results that were not handled when the run was aborted at the drain limit"
+
+// abortResults gives up results of windows or timers at the drain limit. No checkpoint follows, because it would lack them. If
+// another run resumes from the last one, they are not lost.
+func (t *task) abortResults(n int, why string) {
+	if t.worker.commits != nil && n > 0 {
+		t.worker.overdue.Store(true)
+	}
+	if !t.worker.continues() {
+		t.lose(uint64(n), why)
+	}
+}
+
 // lossReason returns the cause of a failure as the rest of a sentence that begins with the component's name.
 func lossReason(c *acker.Cause) string {
 	if c.Death != "" {

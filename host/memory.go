@@ -42,11 +42,11 @@ type memory struct {
 	// positions are where a spout's source is, by name. A child process has one position, whose name is the number of the task. The goroutine
 	// that holds committer.gate uses them, or the spout's loop before it runs.
 	positions map[string]json.RawMessage
-	at        json.RawMessage   // the position of a child process; nil: it has told none
-	spout     gstorm.Positioned // nil: the spout is a child process, or has no positions
-	stored    []state.Change    // of the last commit, for keeper; nil after the start
-	outbox    *outbox           // nil: the component is no gstorm.Writer, or nothing is committed
-	ended     bool              // the last commit says that the component has ended, see task.noteEnd
+	at        json.RawMessage // the position of a child process; nil: it has told none
+	spout     *offsets        // nil: the spout is a child process, or has no positions
+	stored    []state.Change  // of the last commit, for keeper; nil after the start
+	outbox    *outbox         // nil: the component is no gstorm.Writer, or nothing is committed
+	ended     bool            // the last commit says that the component has ended, see task.noteEnd
 }
 
 // newMemory returns the memory of a new task.
@@ -154,7 +154,7 @@ func (m *memory) changes(now int64, add func(state.Change)) error {
 		m.outbox.seal(now, add)
 	}
 	if m.spout != nil {
-		positions, err := m.spout.Positions()
+		positions, err := m.spout.positions()
 		if err != nil {
 			return fmt.Errorf("positions: %w", err)
 		}
@@ -270,9 +270,12 @@ func (w *Worker) restorePosition(c *plan.Component, change *state.Change) error 
 
 // resume gives a component in Go what it had at the last commit. It is called after Open.
 func (m *memory) resume(component any) error {
-	if m.spout, _ = component.(gstorm.Positioned); m.spout != nil && len(m.positions) > 0 {
-		if err := guard.Call(func() error { return m.spout.Seek(m.positions) }); err != nil {
-			return fmt.Errorf("go on where the last run has ended: %w", err)
+	if spout, ok := component.(gstorm.Positioned); ok {
+		m.spout = &offsets{spout: spout}
+		if len(m.positions) > 0 {
+			if err := guard.Call(func() error { return spout.Seek(m.positions) }); err != nil {
+				return fmt.Errorf("go on where the last run has ended: %w", err)
+			}
 		}
 	}
 	if m.keeper, _ = component.(gstorm.Keeper); m.keeper == nil || !m.keyed {

@@ -260,15 +260,20 @@ func (w *Worker) waitEnded(ctx context.Context, tasks []*task) bool {
 	if slices.ContainsFunc(tasks, func(t *task) bool { return !inProcess(t.component) }) {
 		wait += 3 * stopGrace // for the steps of Process.Stop
 	}
-	limit := time.NewTimer(wait + time.Second) // time for a task to report what it has cut off
-	defer limit.Stop()
+	// The tasks' own limits expire first, so that they can report what they abort.
+	limit := w.newEndLimit(wait+wait/progressChecks+time.Second, tasks...)
+	defer limit.stop()
 	for _, t := range tasks {
 		select {
 		case <-t.done:
 		case <-ctx.Done():
 			return false
-		case <-limit.C:
+		case <-limit.expired:
 			t.log.Warn("component does not end, it is cut")
+			if w.atEndOfInput() { // nobody has asked for this end
+				w.aborted = fmt.Errorf("%s did not end within the drain limit of %s and was %w: what it and the bolts after it emit at their end may be missing",
+					w.describe(t.component.ID), w.leaveLimit(), ErrAborted)
+			}
 			w.overdue.Store(true)
 			return false
 		}
@@ -288,18 +293,18 @@ func feedsBack(c *plan.Component) bool {
 	return false
 }
 
-// waitIdle waits until nothing moves among the tasks any more, at most as long as a component may take to end.
+// waitIdle waits until nothing moves among the tasks any more, or until their endLimit expires.
 func (w *Worker) waitIdle(ctx context.Context, tasks []*task) {
 	look := time.NewTicker(idleLook)
 	defer look.Stop()
-	limit := time.NewTimer(w.leaveLimit())
-	defer limit.Stop()
+	limit := w.newEndLimit(w.leaveLimit(), tasks...)
+	defer limit.stop()
 	var before uint64
 	for still := 0; still < idleLooks; {
 		select {
 		case <-ctx.Done():
 			return
-		case <-limit.C:
+		case <-limit.expired:
 			return
 		case <-look.C:
 		}
@@ -352,6 +357,10 @@ func (w *Worker) conclude(cause, closeErr error) error {
 	switch {
 	case errors.Is(cause, errDone):
 		w.setEnded()
+		if w.continues() || w.share.leaving() { // the next run emits it
+			w.aborted = nil
+		}
+		closeErr = errors.Join(closeErr, w.aborted)
 		if w.forgotten.Load() {
 			return errors.Join(closeErr, w.commits.unwritten())
 		}

@@ -64,6 +64,7 @@ type task struct {
 	session         atomic.Pointer[childSession] // session of the newest process; nil: there was none yet
 	background      *background.Group            // background work of a Go component; nil before it is opened
 	called          atomic.Int64                 // when the spout's current call began, by the worker's clock; 0: it is in none
+	slowCalls       atomic.Uint64                // successful calls of a bolt in Go that took slowTuple or longer
 	state           atomic.Int32
 	up              atomic.Bool            // it has been ready once
 	broken          atomic.Bool            // the topology failed because of this task

@@ -13,6 +13,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/acker"
+	"github.com/gstorm/gstorm/host/progress"
 	"github.com/gstorm/gstorm/internal/deadletters"
 	"github.com/gstorm/gstorm/internal/guard"
 	"github.com/gstorm/gstorm/internal/packed"
@@ -22,20 +23,24 @@ import (
 // lastFailures is how often in a row a result may fail when the run ends.
 const lastFailures = 5
 
+// collectEvery is after how many new results the ended trees are collected.
+const collectEvery = 1024
+
 // timeBolt is the part of a bolt in Go that is told how far time is (gstorm.TimeBolt). Each tuple that the bolt emits outside of a
 // tree begins one of its own, and is emitted again until it is handled: nobody else could do so, because the tuples that it comes of
 // were acked. Only the timekeeper uses reached and moved from another goroutine than the bolt's.
 type timeBolt struct {
 	*nativeBolt
-	bolt     gstorm.TimeBolt
-	tracker  *tracker
-	reached  atomic.Int64  // how far time is
-	moved    chan struct{} // holds one element when reached has changed
-	advanced int64         // what the bolt was told last
-	again    []*result     // failed, to be emitted again
-	retry    *time.Timer   // runs while there are failed results
-	ends     []acker.Outcome[message]
-	ending   bool // the run ends, and only results are left
+	bolt        gstorm.TimeBolt
+	tracker     *tracker
+	reached     atomic.Int64  // how far time is
+	moved       chan struct{} // holds one element when reached has changed
+	advanced    int64         // what the bolt was told last
+	again       []*result     // failed, to be emitted again
+	retry       *time.Timer   // runs while there are failed results
+	ends        []acker.Outcome[message]
+	uncollected int  // new results since the last call of collect
+	ending      bool // the run ends, and only results are left
 }
 
 // result is a tuple that the bolt has emitted outside of a tree.
@@ -84,6 +89,15 @@ func (b *timeBolt) advance(ctx context.Context, to int64) {
 	b.tracker.reach(to)
 }
 
+// emitNew emits a result for the first time. One call of the bolt can emit millions, so acked ones are released in between.
+func (b *timeBolt) emitNew(r *result) {
+	b.emit(r)
+	if b.uncollected++; b.uncollected >= collectEvery {
+		b.collect()
+		b.tracker.signal() // for settle
+	}
+}
+
 // emit emits a result.
 func (b *timeBolt) emit(r *result) {
 	owner := message{value: r}
@@ -107,8 +121,9 @@ func (b *timeBolt) emit(r *result) {
 	b.out.Send(&b.sink.tuple, targets, lineages)
 }
 
-// settle handles the ends of the results' trees, and emits again what has failed and is due, and dead letters.
-func (b *timeBolt) settle() {
+// collect handles the ends of the results' trees.
+func (b *timeBolt) collect() {
+	b.uncollected = 0
 	b.ends = b.tracker.outcomes(b.ends[:0])
 	now, failed := time.Now(), false
 	for i := range b.ends {
@@ -131,7 +146,13 @@ func (b *timeBolt) settle() {
 	if failed {
 		b.giveUp()
 	}
+}
+
+// settle is collect, and then emits dead letters and the failed results that are due.
+func (b *timeBolt) settle() {
+	b.collect()
 	b.replay()
+	now := time.Now()
 	var next time.Time
 	waiting := b.again[:0]
 	for _, r := range b.again {
@@ -234,16 +255,16 @@ func (b *timeBolt) replay() {
 	}
 }
 
-// waiting reports whether there are results that were not handled, or failed, or a time that the bolt has not been told. The caller holds
-// acting.
+// waiting reports whether there are results that were not handled, or failed, or a watermark that the running bolt has not
+// been told. The caller holds acting.
 func (b *timeBolt) waiting() bool {
-	return b != nil && (len(b.again)+b.tracker.unsettled() > 0 || b.reached.Load() > b.advanced)
+	return b != nil && (len(b.again)+b.tracker.unsettled() > 0 || b.reached.Load() > b.advanced && !b.over())
 }
 
 // awaitResults waits at the end until all results are handled, up to the limit, and counts those that are not as lost.
 func (b *timeBolt) awaitResults(ctx context.Context) {
-	limit := time.NewTimer(b.worker.leaveLimit())
-	defer limit.Stop()
+	limit := b.endLimit()
+	defer limit.stop()
 	b.tracker.beginWait()
 	defer b.tracker.endWait()
 	b.ending = true
@@ -258,11 +279,22 @@ func (b *timeBolt) awaitResults(ctx context.Context) {
 		select {
 		case <-b.tracker.wake:
 		case <-b.retry.C:
-		case <-limit.C:
-			b.lose(uint64(open), fmt.Sprintf("emitted results that were not handled within %s", b.worker.leaveLimit()))
+		case <-limit.expired:
+			b.abortResults(open, fmt.Sprintf("emitted results that were not handled within %s", b.worker.leaveLimit()))
 			return
 		case <-ctx.Done():
+			b.abort(ctx)
 			return
 		}
 	}
+}
+
+// abort counts the results that are lost because the run was aborted at the drain limit, including those of open windows.
+func (b *timeBolt) abort(ctx context.Context) {
+	if b == nil || !b.worker.overdue.Load() || b.worker.continues() {
+		return
+	}
+	b.advance(ctx, progress.End)
+	b.collect()
+	b.abortResults(b.tracker.unsettled()+len(b.again), abortedResults)
 }

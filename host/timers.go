@@ -374,17 +374,20 @@ func (s *timers) await(ctx context.Context) {
 	if s == nil {
 		return
 	}
-	limit := time.NewTimer(s.task.worker.leaveLimit())
-	defer limit.Stop()
+	limit := s.task.endLimit()
+	defer limit.stop()
 	s.tracker.beginWait()
 	defer s.tracker.endWait()
 	for s.tracker.pending() > 0 {
 		select {
 		case <-s.tracker.wake:
-		case <-limit.C:
-			s.task.lose(uint64(s.tracker.pending()), fmt.Sprintf("had timers, and what has come of them was not handled within %s", s.task.worker.leaveLimit()))
+		case <-limit.expired:
+			s.task.abortResults(s.tracker.pending(), fmt.Sprintf("had timers, and what has come of them was not handled within %s", s.task.worker.leaveLimit()))
 			return
 		case <-ctx.Done():
+			if s.task.worker.overdue.Load() {
+				s.task.abortResults(s.tracker.pending(), abortedResults)
+			}
 			return
 		}
 	}

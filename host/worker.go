@@ -56,6 +56,7 @@ type Worker struct {
 	forgotten    atomic.Bool   // Forget was called
 	finished     atomic.Bool   // and so, because all spouts of the topology have finished
 	overdue      atomic.Bool   // the drain took longer than its limit
+	aborted      error         // says which bolt was aborted at the drain limit; only Run uses it
 	deadline     atomic.Int64  // deadline of the current step of the drain, in ns since 1970; 0: none
 	spoutWaiting chan struct{} // holds one element when a spout has nothing left to do but wait for trees
 

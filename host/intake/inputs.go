@@ -127,6 +127,16 @@ func (in *Inputs) NeverAnswered() bool {
 	return executed > 0 && answered == 0
 }
 
+// Acked returns how many tuples the task has acked, without ticks.
+func (in *Inputs) Acked() (n uint64) {
+	for _, i := range in.All {
+		if !i.Tick {
+			n += i.acked.Load()
+		}
+	}
+	return n
+}
+
 // Progress returns a number that grows with each tuple that is handed over or acked.
 func (in *Inputs) Progress() (n uint64) {
 	for _, i := range in.All {
