@@ -13,8 +13,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/catalog"
-	"github.com/gstorm/gstorm/connectors/expression"
-	"github.com/gstorm/gstorm/connectors/line"
+	"github.com/gstorm/gstorm/internal/keys"
 )
 
 func countDefinition() catalog.Definition {
@@ -32,7 +31,7 @@ func countDefinition() catalog.Definition {
 		Make: func(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) {
 			by, as, every := v.Texts("by"), v.Text("count_as"), v.Duration("every")
 			made := catalog.Made{Outline: catalog.OnDefault(append(slices.Clone(by), as)...), NewBolt: func() gstorm.Bolt {
-				return &countBolt{by: by, keys: keyReader{fields: by}, ticks: every > 0, counts: map[string]*group{}}
+				return &countBolt{by: by, keys: keys.Reader{Fields: by}, ticks: every > 0, counts: map[string]*group{}}
 			}}
 			made.Keeps = append(gstorm.Fields{}, by...)
 			if every > 0 {
@@ -51,7 +50,8 @@ func countDefinition() catalog.Definition {
 // countBolt counts by the JSON text of the values. It implements gstorm.Teller.
 type countBolt struct {
 	by      []string
-	keys    keyReader // of the fields by, in the order of the keys
+	keys    keys.Reader // of the fields by, in the order of the keys
+	stored  keys.Stored
 	ticks   bool
 	mu      sync.RWMutex // guards counts for other goroutines: only that of the task adds to it
 	counts  map[string]*group
@@ -71,7 +71,7 @@ type group struct {
 
 // Open implements gstorm.Opener.
 func (b *countBolt) Open(_ context.Context, task *gstorm.TaskContext) error {
-	b.keys.fields, b.own = task.KeyFields(b.by)
+	b.keys.Fields, b.own = task.KeyFields(b.by)
 	return nil
 }
 
@@ -95,18 +95,19 @@ func (b *countBolt) Execute(_ context.Context, t *gstorm.Tuple, out *gstorm.Coll
 }
 
 func (b *countBolt) group(t *gstorm.Tuple) (*group, error) {
-	key, err := b.keys.read(t)
+	key, err := b.keys.Read(t)
 	if err != nil {
 		return nil, err
 	}
 	if g := b.counts[string(key)]; g != nil {
 		return g, nil
 	}
-	values, err := b.keys.values(t)
-	if err != nil {
-		return nil, err
+	g := &group{key: string(key), values: make([]any, len(b.by), len(b.by)+1)}
+	for i, name := range b.by {
+		if g.values[i], err = t.Value(name); err != nil {
+			return nil, err
+		}
 	}
-	g := &group{key: string(key), values: b.ordered(values)}
 	b.add(g)
 	return g, nil
 }
@@ -119,7 +120,7 @@ func (b *countBolt) add(g *group) {
 
 // Tell returns the count of a key. It implements gstorm.Teller.
 func (b *countBolt) Tell(key []any) (any, error) {
-	text, err := line.AppendJSON(nil, expression.Plain(key))
+	text, err := keys.Append(nil, key)
 	if err != nil {
 		return nil, err
 	}
@@ -143,7 +144,7 @@ func (b *countBolt) ShowState(_ context.Context, out *gstorm.Collector) error {
 func (b *countBolt) ordered(values []any) []any {
 	ordered := make([]any, len(b.by), len(b.by)+1)
 	for i, name := range b.by {
-		ordered[i] = values[slices.Index(b.keys.fields, name)]
+		ordered[i] = values[slices.Index(b.keys.Fields, name)]
 	}
 	return ordered
 }
@@ -175,6 +176,7 @@ func (b *countBolt) SaveState(put func(key string, value json.RawMessage)) error
 	if !b.own {
 		return nil
 	}
+	put = b.stored.Put(put)
 	if !b.saves {
 		b.saves = true
 		for _, g := range b.counts {
@@ -196,6 +198,7 @@ func (b *countBolt) SaveState(put func(key string, value json.RawMessage)) error
 
 // RestoreState implements gstorm.Keeper.
 func (b *countBolt) RestoreState(key string, value json.RawMessage) error {
+	key = b.stored.Restore(key)
 	t := gstorm.Tuple{JSON: []byte(key), Source: &gstorm.Source{}}
 	values, err := t.Decode()
 	if err != nil || len(values) != len(b.by) {

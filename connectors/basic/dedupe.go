@@ -11,6 +11,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/catalog"
+	"github.com/gstorm/gstorm/internal/keys"
 )
 
 func dedupeDefinition() catalog.Definition {
@@ -40,7 +41,7 @@ func dedupeDefinition() catalog.Definition {
 				err = errors.Join(err, errors.New("option within must be more than 0"))
 			}
 			return catalog.Made{Outline: outline, NewBolt: func() gstorm.Bolt {
-				return &dedupeBolt{keys: keyReader{fields: by}, within: within, emitted: map[string]time.Time{}}
+				return &dedupeBolt{keys: keys.Reader{Fields: by}, within: within, emitted: map[string]time.Time{}}
 			}}, errors.Join(err, catalog.CheckFields("by", by, inputs))
 		},
 	}
@@ -49,7 +50,8 @@ func dedupeDefinition() catalog.Definition {
 // dedupeBolt remembers what it has emitted. It implements gstorm.Keeper.
 type dedupeBolt struct {
 	catalog.NoTicks
-	keys    keyReader // its fields are nil before the first tuple if all fields count
+	keys    keys.Reader // its fields are nil before the first tuple if all fields count
+	stored  keys.Stored
 	within  time.Duration
 	task    *gstorm.TaskContext
 	emitted map[string]time.Time // by key
@@ -63,18 +65,18 @@ type dedupeBolt struct {
 // Open implements gstorm.Opener.
 func (b *dedupeBolt) Open(_ context.Context, task *gstorm.TaskContext) error {
 	b.task = task
-	if b.keys.fields != nil {
-		b.keys.fields, b.own = task.KeyFields(b.keys.fields)
+	if b.keys.Fields != nil {
+		b.keys.Fields, b.own = task.KeyFields(b.keys.Fields)
 	}
 	return nil
 }
 
 // Execute implements gstorm.Bolt.
 func (b *dedupeBolt) Execute(_ context.Context, t *gstorm.Tuple, out *gstorm.Collector) error {
-	if b.keys.fields == nil {
-		b.keys.fields, b.own = b.task.KeyFields(t.Source.Fields)
+	if b.keys.Fields == nil {
+		b.keys.Fields, b.own = b.task.KeyFields(t.Source.Fields)
 	}
-	text, err := b.keys.read(t)
+	text, err := b.keys.Read(t)
 	if err != nil {
 		return err
 	}
@@ -121,6 +123,7 @@ func (b *dedupeBolt) SaveState(put func(key string, value json.RawMessage)) erro
 	if !b.own {
 		return nil
 	}
+	put = b.stored.Put(put)
 	b.forget(time.Now().Add(-b.within))
 	if !b.saves {
 		b.saves, b.changed = true, slices.Clone(b.oldest)
@@ -139,6 +142,7 @@ func (b *dedupeBolt) SaveState(put func(key string, value json.RawMessage)) erro
 
 // RestoreState implements gstorm.Keeper.
 func (b *dedupeBolt) RestoreState(key string, value json.RawMessage) error {
+	key = b.stored.Restore(key)
 	at, err := strconv.ParseInt(string(value), 10, 64)
 	if err != nil {
 		return fmt.Errorf("%s is no time in milliseconds", value)

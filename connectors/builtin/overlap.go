@@ -12,8 +12,7 @@ import (
 	"strings"
 
 	"github.com/gstorm/gstorm"
-	"github.com/gstorm/gstorm/connectors/expression"
-	"github.com/gstorm/gstorm/connectors/line"
+	"github.com/gstorm/gstorm/internal/keys"
 )
 
 // overlap tells which tuples of a live source an archive had, whose end can be anywhere.
@@ -59,7 +58,7 @@ const never = math.MinInt64 / 2
 func newOverlap(lag int64) *overlap { return &overlap{lag: lag, until: never, over: map[string]bool{}} }
 
 func digestOf(values gstorm.Values) digest {
-	text, err := line.AppendJSON(nil, expression.Plain([]any(values)))
+	text, err := keys.Append(nil, values)
 	if err != nil {
 		text = fmt.Append(nil, values...)
 	}

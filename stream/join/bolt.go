@@ -12,6 +12,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/catalog"
+	"github.com/gstorm/gstorm/internal/keys"
 	"github.com/gstorm/gstorm/stream/late"
 	"github.com/gstorm/gstorm/stream/saved"
 )
@@ -19,17 +20,21 @@ import (
 // bolt passes tuples to a Join, which keeps them. It acks them at once.
 type bolt struct {
 	catalog.NoTicks
-	join    *Join
-	rules   Rules
-	on      []string // in the order of the keys (gstorm.Keeper)
-	sides   []string
-	sources []gstorm.Source // of the sides
-	columns []column
-	late    late.Tuples
-	first   bool // this is the component's first task
-	own     bool // the task has its keys for itself
-	reached time.Time
-	stored  savedTime
+	join     *Join
+	rules    Rules
+	on       []string // in the order of the keys (gstorm.Keeper)
+	sides    []string
+	sources  []gstorm.Source // of the sides
+	columns  []column
+	sideKeys bool // the option side_keys
+	late     late.Tuples
+	first    bool // this is the component's first task
+	own      bool // the task has its keys for itself
+	reached  time.Time
+	stored   savedTime
+
+	spellings keys.Stored
+	obsolete  []string // stored keys to delete
 }
 
 // Open implements gstorm.Opener.
@@ -42,7 +47,7 @@ func (b *bolt) Open(_ context.Context, task *gstorm.TaskContext) error {
 	for i := range b.sources {
 		fields[i] = b.sources[i].Fields
 	}
-	b.columns = columnsOf(b.on, b.sides, fields, b.rules.main())
+	b.columns = columnsOf(b.on, b.sides, fields, b.rules.main(), b.sideKeys)
 	b.on, b.own = task.KeyFields(b.on)
 	b.late.Open(task)
 	b.first = task.Index == 0
@@ -57,12 +62,12 @@ func (b *bolt) Execute(_ context.Context, t *gstorm.Tuple, out *gstorm.Collector
 	if side < 0 {
 		return fmt.Errorf("it is not subscribed to the stream %q of %q", t.Source.Stream, t.Source.Component)
 	}
-	key, err := saved.KeyOf(t, b.on)
+	values, err := t.Decode()
 	if err != nil {
 		return err
 	}
-	values, err := t.Decode()
-	if err != nil {
+	key, err := saved.KeyOf(t, b.on)
+	if err != nil || b.joinsNothing(side, values) {
 		return err
 	}
 	at := out.EventTime()
@@ -75,6 +80,18 @@ func (b *bolt) Execute(_ context.Context, t *gstorm.Tuple, out *gstorm.Collector
 			fields[name] = values[i]
 		}
 		return []any{b.sides[side], fields}, nil
+	})
+}
+
+// joinsNothing reports whether a row is part of no result because its key has a null, which equals nothing. The main side of a
+// left join keeps such rows: they find no others, and are emitted with nulls.
+func (b *bolt) joinsNothing(side int, values []any) bool {
+	if b.rules.Left && side == b.rules.main() {
+		return false
+	}
+	return slices.ContainsFunc(b.on, func(name string) bool {
+		i := b.sources[side].Fields.Index(name)
+		return i >= 0 && values[i] == nil
 	})
 }
 
@@ -118,6 +135,11 @@ func (b *bolt) SaveState(put func(key string, value json.RawMessage)) error {
 	if !b.own {
 		return nil
 	}
+	put = b.spellings.Put(put)
+	for _, key := range b.obsolete {
+		put(key, nil)
+	}
+	b.obsolete = nil
 	if now := b.now(); b.first && !b.reached.IsZero() && now.Time != b.stored.Time {
 		value, err := json.Marshal(now)
 		if err != nil {
@@ -143,6 +165,7 @@ func (b *bolt) SaveState(put func(key string, value json.RawMessage)) error {
 
 // RestoreState implements gstorm.Keeper.
 func (b *bolt) RestoreState(key string, value json.RawMessage) error {
+	key = b.spellings.Restore(key)
 	if key == "[]" {
 		if err := json.Unmarshal(value, &b.stored); err != nil {
 			return fmt.Errorf("the stored time of the join can't be read: %w", err)
@@ -161,6 +184,10 @@ func (b *bolt) RestoreState(key string, value json.RawMessage) error {
 	}
 	if err != nil {
 		return fmt.Errorf("the stored tuple of %s can't be read: %w", key, err)
+	}
+	if b.joinsNothing(name.Side, values) { // earlier versions stored such rows
+		b.obsolete = append(b.obsolete, key)
+		return nil
 	}
 	b.join.Load(name, values)
 	return nil

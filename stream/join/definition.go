@@ -19,11 +19,12 @@ func Definition() catalog.Definition {
 		Details: "Tuples are taken in the order of their [times](windows.md#what-time-it-is), whichever stream is faster; [joins.md](joins.md) has examples. " +
 			"Subscribe to all streams with the fields grouping on the fields of `on`.",
 		Options: []catalog.Option{
-			{Name: "on", Type: catalog.Texts, Required: true, Doc: "fields that all streams have; tuples with equal values of them belong together"},
+			{Name: "on", Type: catalog.Texts, Required: true, Doc: "fields that all streams have; tuples with equal values of them belong together. A null equals nothing"},
 			{Name: "within", Type: catalog.Seconds, Doc: "join each tuple of the first stream with those of the others whose times differ by no more than this"},
 			{Name: "table", Type: catalog.Texts, Doc: "instead of `within`: these sides are tables, whose tuples each replace the one before. Each tuple of the other side is joined with what the tables have at its time"},
 			{Name: "kind", Type: catalog.Text, Default: "inner", Choices: []string{"inner", "left"}, Doc: "`left` also emits the tuples of the first stream, or of the one that is no table, for which there is no other; the missing fields are null"},
 			{Name: "sides", Type: catalog.Texts, Doc: "names of the streams, in the order of the inputs; without it the IDs of their components"},
+			{Name: "side_keys", Type: catalog.Truth, Doc: "also emit the fields of `on` for each other side, last, with names such as `payments.id`. In a left join they are null where that side is missing"},
 		},
 		Streams: []catalog.Stream{
 			{Name: "default", Fields: "those of `on`, then the others of each stream; where several streams have a field, it is named by its side, such as `orders_at`",
@@ -38,7 +39,7 @@ func Definition() catalog.Definition {
 }
 
 func makeJoin(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) {
-	b := bolt{on: v.Texts("on"), sides: v.Texts("sides"), late: late.Tuples{After: "its time had been joined"}}
+	b := bolt{on: v.Texts("on"), sides: v.Texts("sides"), sideKeys: v.Bool("side_keys"), late: late.Tuples{After: "its time had been joined"}}
 	b.rules = Rules{Sides: len(b.sides), Within: v.Duration("within").Milliseconds(), Left: v.Text("kind") == "left"}
 	errs := []error{checkSides(b.sides, inputs)}
 	if tables := v.Texts("table"); len(tables) > 0 {
@@ -61,7 +62,7 @@ func makeJoin(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) {
 	errs = append(errs, catalog.CheckFields("on", b.on, inputs))
 	outline := catalog.OnDefault()
 	if errors.Join(errs...) == nil && len(inputs) > 0 && !slices.ContainsFunc(inputs, func(f gstorm.Fields) bool { return f == nil }) {
-		columns := columnsOf(b.on, b.sides, inputs, b.rules.main())
+		columns := columnsOf(b.on, b.sides, inputs, b.rules.main(), b.sideKeys)
 		names := make([]string, len(columns))
 		for i, c := range columns {
 			if names[i] = c.name; slices.Contains(names[:i], c.name) {
@@ -113,7 +114,7 @@ type column struct {
 var notInNames = regexp.MustCompile(`[^\pL\pN_]+`)
 
 // columnsOf returns the fields of the output. fields are those of each side. All results have a row of the side main.
-func columnsOf(on, sides []string, fields []gstorm.Fields, main int) []column {
+func columnsOf(on, sides []string, fields []gstorm.Fields, main int, sideKeys bool) []column {
 	var columns []column
 	for _, name := range on {
 		columns = append(columns, column{name, main, fields[main].Index(name)})
@@ -130,6 +131,13 @@ func columnsOf(on, sides []string, fields []gstorm.Fields, main int) []column {
 				}
 			}
 			columns = append(columns, column{name, side, i})
+		}
+	}
+	for side, of := range fields {
+		for _, name := range on {
+			if sideKeys && side != main {
+				columns = append(columns, column{sides[side] + "." + name, side, of.Index(name)})
+			}
 		}
 	}
 	return columns

@@ -1,7 +1,6 @@
 package match
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -9,11 +8,11 @@ import (
 	"slices"
 	"strings"
 	"time"
-	"unicode/utf8"
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/catalog"
 	"github.com/gstorm/gstorm/connectors/expression"
+	"github.com/gstorm/gstorm/internal/keys"
 	"github.com/gstorm/gstorm/stream/late"
 	"github.com/gstorm/gstorm/stream/saved"
 )
@@ -23,16 +22,17 @@ type bolt struct {
 	catalog.NoTicks
 	plan
 	*compiled
-	matcher *Matcher
-	by      []string // in the order of the keys (gstorm.Keeper)
-	sources []gstorm.Source
-	output  gstorm.Source // whose fields are the names of the steps
-	late    late.Tuples
-	first   bool // this is the component's first task
-	own     bool // the task has its keys for itself
-	reached time.Time
-	stored  savedTime
-	layout  string // changes with the options on which the form of the saved state depends
+	matcher   *Matcher
+	by        []string // in the order of the keys (gstorm.Keeper)
+	sources   []gstorm.Source
+	output    gstorm.Source // whose fields are the names of the steps
+	late      late.Tuples
+	first     bool // this is the component's first task
+	own       bool // the task has its keys for itself
+	reached   time.Time
+	stored    savedTime
+	spellings keys.Stored
+	layout    string // changes with the options on which the form of the saved state depends
 
 	out    *gstorm.Collector // of the current call of Advance
 	event  *Event            // whose fields are in fields
@@ -94,7 +94,7 @@ func (b *bolt) Execute(_ context.Context, t *gstorm.Tuple, out *gstorm.Collector
 	if err != nil {
 		return err
 	}
-	key, err := b.keyOf(t, fields)
+	key, err := saved.KeyOf(t, b.by)
 	if err != nil {
 		return err
 	}
@@ -103,33 +103,6 @@ func (b *bolt) Execute(_ context.Context, t *gstorm.Tuple, out *gstorm.Collector
 		return nil
 	}
 	return b.late.Add(out, b.reached.Sub(at), func() ([]any, error) { return []any{b.sides[side], fields}, nil })
-}
-
-// keyOf returns the values by which a tuple is grouped as a JSON list, in which equal numbers are written the same way.
-func (b *bolt) keyOf(t *gstorm.Tuple, fields map[string]any) (string, error) {
-	key := []byte{'['}
-	for i, name := range b.by {
-		value, known := fields[name]
-		if !known {
-			_, err := t.Value(name)
-			return "", err
-		}
-		if i > 0 {
-			key = append(key, ',')
-		}
-		if text, isText := value.(string); isText && utf8.ValidString(text) {
-			key = saved.AppendText(key, text)
-			continue
-		}
-		var encoded bytes.Buffer
-		e := json.NewEncoder(&encoded)
-		e.SetEscapeHTML(false)
-		if err := e.Encode(value); err != nil {
-			return "", fmt.Errorf("the value of %s can't be a key: %w", name, err)
-		}
-		key = append(key, bytes.TrimSuffix(encoded.Bytes(), []byte("\n"))...)
-	}
-	return string(append(key, ']')), nil
 }
 
 // fits is the Check of the matcher. An event does not fit a condition that can't be computed.
@@ -206,6 +179,7 @@ func (b *bolt) SaveState(put func(key string, value json.RawMessage)) error {
 	if !b.own {
 		return nil
 	}
+	put = b.spellings.Put(put)
 	if now := (savedTime{b.reached.UnixMilli()}); b.first && !b.reached.IsZero() && now != b.stored {
 		value, err := json.Marshal(now)
 		if err != nil {
@@ -230,6 +204,7 @@ func (b *bolt) SaveState(put func(key string, value json.RawMessage)) error {
 
 // RestoreState implements gstorm.Keeper. A pattern that has changed begins anew.
 func (b *bolt) RestoreState(key string, value json.RawMessage) error {
+	key = b.spellings.Restore(key)
 	if key == "[]" {
 		if err := json.Unmarshal(value, &b.stored); err != nil {
 			return fmt.Errorf("the stored time of the patterns can't be read: %w", err)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/catalog"
+	"github.com/gstorm/gstorm/internal/keys"
 	"github.com/gstorm/gstorm/stream/saved"
 )
 
@@ -54,6 +55,7 @@ func makeOnce(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) {
 type bolt struct {
 	catalog.NoTicks
 	by      []string // in the order of the keys (gstorm.Keeper)
+	stored  keys.Stored
 	within  int64
 	own     bool // the task has its keys for itself
 	passed  map[string]int64
@@ -126,6 +128,7 @@ func (b *bolt) SaveState(put func(key string, value json.RawMessage)) error {
 	if !b.own {
 		return nil
 	}
+	put = b.stored.Put(put)
 	if b.changed == nil {
 		b.changed = map[string]bool{}
 		for key := range maps.Keys(b.passed) {
@@ -145,6 +148,7 @@ func (b *bolt) SaveState(put func(key string, value json.RawMessage)) error {
 
 // RestoreState implements gstorm.Keeper.
 func (b *bolt) RestoreState(key string, value json.RawMessage) error {
+	key = b.stored.Restore(key)
 	var values []any
 	var at int64
 	err := errors.Join(json.Unmarshal([]byte(key), &values), json.Unmarshal(value, &at))

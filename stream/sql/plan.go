@@ -125,7 +125,7 @@ func (c *chain) join(q *Query) {
 		options["within"] = q.within.seconds
 	}
 	if q.joins[0].left {
-		options["kind"] = "left"
+		options["kind"], c.scope.leftJoin = "left", options
 	}
 	c.add("join", "join", options, gstorm.FieldsGrouping, on...)
 	for _, name := range on {
@@ -188,6 +188,9 @@ func (c *chain) steps(q *Query) {
 	for i, item := range q.items {
 		fields[i] = map[string]any{item.name: rows.value(item.value)}
 	}
+	if len(fields) == 0 {
+		fields = c.scope.star()
+	}
 	c.selected(fields, c.scope.names())
 }
 
@@ -207,7 +210,7 @@ func (c *chain) selected(fields []any, names []string) {
 
 // once adds a bolt that drops results of which there was one already. Its fields are those of the results, also by the names that they have in SELECT.
 func (c *chain) once(q *Query) {
-	names := c.scope.names()
+	names := c.scope.names()[:len(c.scope.columns)]
 	if len(q.items) > 0 {
 		names = nil
 	}

@@ -60,6 +60,9 @@ type scope struct {
 	*parser
 	inputs  []input
 	columns []column
+	// leftJoin has the options of a left join; nil: there is none. The keys of its other sides become columns when they are used.
+	leftJoin map[string]any
+	sideKeys []column
 }
 
 // names returns the names of the fields of a tuple.
@@ -68,7 +71,33 @@ func (s *scope) names() []string {
 	for i, c := range s.columns {
 		names[i] = c.name
 	}
+	for _, c := range s.sideKeys {
+		names = append(names, c.name)
+	}
 	return names
+}
+
+// sideKey returns the key field of a side of a left join. Unlike the shared key, it is null where the side is missing.
+func (s *scope) sideKey(side int, field string) column {
+	if s.sideKeys == nil {
+		s.leftJoin["side_keys"] = true
+		for i := 1; i < len(s.inputs); i++ {
+			for _, name := range s.leftJoin["on"].([]string) {
+				s.sideKeys = append(s.sideKeys, column{i, name, s.inputs[i].name + "." + name}) // as the join names it
+			}
+		}
+	}
+	return s.sideKeys[slices.IndexFunc(s.sideKeys, func(c column) bool { return c.source == side && c.field == field })]
+}
+
+// star returns the fields of SELECT *, as the option of the built-in map; nil: those of the tuple.
+func (s *scope) star() (fields []any) {
+	if s.sideKeys != nil {
+		for _, c := range s.columns {
+			fields = append(fields, map[string]any{c.name: fieldText(c.name, nil)})
+		}
+	}
+	return fields
 }
 
 // column finds the field that a name means, and the members of its value that follow it.
@@ -89,6 +118,9 @@ func (s *scope) column(n *node) (c column, members []string) {
 	}
 	switch len(found) {
 	case 1:
+		if s.leftJoin != nil && of > 0 && found[0].source < 0 {
+			return s.sideKey(of, parts[0]), parts[1:]
+		}
 		return found[0], parts[1:]
 	case 0:
 		s.failAt(n.at, "%s", s.unknown(parts, of, n.quoted))

@@ -1,7 +1,6 @@
 package window
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -14,6 +13,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/expression"
+	"github.com/gstorm/gstorm/internal/keys"
 	"github.com/gstorm/gstorm/stream/late"
 )
 
@@ -36,24 +36,25 @@ type windows interface {
 
 // bolt puts tuples into windows and emits the results of each window when it closes. It acks tuples at once.
 type bolt struct {
-	windows windows
-	counts  bool // windows close by themselves
-	by      []string
-	keyed   []string                 // by, in the order in which keys have the values: first those that decide which task gets a tuple (gstorm.Keeper)
-	values  []*expression.Expression // of the aggregates; nil: none
-	outputs []output                 // the option fields; nil: the tuples themselves
-	zone    *time.Location
-	key     bytes.Buffer
-	scratch []any     // what valuesOf returns
-	reached time.Time // the latest time that Advance was told
-	saved   savedTime
-	layout  string // see savedTime
-	first   bool   // this is the component's first task
-	own     bool   // the task has its keys for itself
-	late    late.Tuples
-	grouped bool // by has the times of earlier windows, which are those of the results then
-	owned   bool // there are owners
-	owner   string
+	windows   windows
+	counts    bool // windows close by themselves
+	by        []string
+	keyed     []string                 // by, in the order in which keys have the values: first those that decide which task gets a tuple (gstorm.Keeper)
+	values    []*expression.Expression // of the aggregates; nil: none
+	outputs   []output                 // the option fields; nil: the tuples themselves
+	zone      *time.Location
+	key       []byte // scratch memory of encode
+	spellings keys.Stored
+	scratch   []any     // what valuesOf returns
+	reached   time.Time // the latest time that Advance was told
+	saved     savedTime
+	layout    string // see savedTime
+	first     bool   // this is the component's first task
+	own       bool   // the task has its keys for itself
+	late      late.Tuples
+	grouped   bool // by has the times of earlier windows, which are those of the results then
+	owned     bool // there are owners
+	owner     string
 }
 
 // Open implements gstorm.Opener.
@@ -144,17 +145,12 @@ func (b *bolt) plain(first any) (string, bool) {
 
 // encode returns the key for values that are not the key themselves.
 func (b *bolt) encode(values []any) (string, error) {
-	for i, v := range values {
-		values[i] = original(identity(v))
-	}
-	b.key.Reset()
-	b.key.WriteByte(encoded)
-	e := json.NewEncoder(&b.key)
-	e.SetEscapeHTML(false)
-	if err := e.Encode(values); err != nil {
+	key, err := keys.Append(append(b.key[:0], encoded), values)
+	if err != nil {
 		return "", fmt.Errorf("the values of %s can't be a key: %w", strings.Join(b.by, ", "), err)
 	}
-	return b.key.String(), nil
+	b.key = key
+	return string(key), nil
 }
 
 // keyValues returns the values that a key stands for.

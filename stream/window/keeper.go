@@ -22,6 +22,7 @@ func (b *bolt) SaveState(put func(key string, value json.RawMessage)) error {
 	if !b.own {
 		return nil
 	}
+	put = b.spellings.Put(put)
 	if now := (savedTime{b.reached.UnixMilli(), b.layout}); b.first && !b.reached.IsZero() && now != b.saved {
 		value, err := json.Marshal(now)
 		if err != nil {
@@ -36,6 +37,7 @@ func (b *bolt) SaveState(put func(key string, value json.RawMessage)) error {
 
 // RestoreState implements gstorm.Keeper.
 func (b *bolt) RestoreState(key string, value json.RawMessage) error {
+	key = b.spellings.Restore(key)
 	if key == "[]" {
 		return b.resume(value)
 	}

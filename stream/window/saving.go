@@ -69,7 +69,7 @@ func (s *saver) keyOf(n name) string {
 	}
 	if s.grouped {
 		if n.key != "" && n.key[0] == encoded {
-			s.key = append(s.key[:0], n.key[1:len(n.key)-len("]\n")]...)
+			s.key = append(s.key[:0], n.key[1:len(n.key)-len("]")]...)
 		} else {
 			s.key = saved.AppendText(s.key, n.key)
 		}
