@@ -60,8 +60,10 @@ func (t *Topology) readArchive(id string, archive any, builtins Builtins) error 
 	by.withFields(fields, builtins)
 	source := func(i *Implementation) any { return map[string]any{"builtin": i.Name, "options": i.Options} }
 	options := map[string]any{"sources": []any{source(&by.Implementation), source(&own)}, "time": field}
-	if lag := settings[TimeLag]; lag != nil {
-		options["lag"] = lag
+	for option, key := range map[string]string{"lag": TimeLag, "time_format": TimeFormat, "time_zone": TimeZone} {
+		if value := settings[key]; value != nil {
+			options[option] = value
+		}
 	}
 	c.Implementation, c.Class = Implementation{Type: BuiltinImplementation, Name: HistorySpout, Options: options}, ""
 	c.Parallelism, c.Tasks = 1, 1 // one task knows where the archive ends

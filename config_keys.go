@@ -97,8 +97,14 @@ const (
 	// before are traced in addition.
 	TraceRate = "gstorm.trace.rate"
 	// TimeField is the field of a spout's tuples that has their event time: seconds or milliseconds since 1970, or a text such as
-	// 2026-01-31T12:00:00Z. Without it, or on a stream without that field, the time of a tuple is when it was emitted.
+	// 2026-01-31T12:00:00Z. Without it, or on a stream without that field, the time of a tuple is when it was emitted. It can be a
+	// nested field, as in "meta.at", or several fields, as in "date, time", whose values are joined by spaces.
 	TimeField = "gstorm.time.field"
+	// TimeFormat is the format of TimeField: directives of strptime, such as "%d.%m.%Y %H:%M", or the unit of a number since 1970,
+	// such as "milliseconds". Without it, the spellings of ReadTime are recognized.
+	TimeFormat = "gstorm.time.format"
+	// TimeZone is the IANA name of the zone of event times that have no offset. The default is UTC.
+	TimeZone = "gstorm.time.zone"
 	// TimeLag is how many seconds older than the latest tuple before it a spout's tuple may be. Windows wait that much longer.
 	TimeLag = "gstorm.time.lag.secs"
 	// TimeIdle is after how many seconds without a tuple windows no longer wait for a spout's task.

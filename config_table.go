@@ -55,7 +55,11 @@ var keySections = []keySection{
 	}},
 	{title: "Time", about: "[Windows](windows.md) go by the time of events.", keys: []configKey{
 		{name: TimeField, takes: name, unset: "none",
-			meaning: "field of a spout's tuples that has their time: seconds or milliseconds since 1970, or a text such as `2026-01-31T12:00:00Z`. Without it, a tuple has the time of its emission"},
+			meaning: "field of a spout's tuples that has their time: seconds or milliseconds since 1970, or a text such as `2026-01-31T12:00:00Z`. `meta.at` is a nested field, `date, time` are two. Without it, a tuple has the time of its emission"},
+		{name: TimeFormat, takes: name, unset: "[recognized](windows.md#timestamps)",
+			meaning: "format of that field: directives of strptime, such as `%d.%m.%Y %H:%M`, or the unit of a number, such as `milliseconds`"},
+		{name: TimeZone, takes: name, unset: "UTC",
+			meaning: "time zone of event times without an offset, such as `Europe/Berlin`"},
 		{name: TimeLag, takes: amount, defaultValue: 0,
 			meaning: "how many seconds older than the latest tuple before it a spout's tuple may be"},
 		{name: TimeIdle, takes: secondsAboveZero, defaultValue: 30,

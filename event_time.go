@@ -2,12 +2,10 @@ package gstorm
 
 import (
 	"context"
-	"encoding/json"
-	"errors"
-	"fmt"
 	"math"
-	"strings"
 	"time"
+
+	"github.com/gstorm/gstorm/internal/eventtime"
 )
 
 // TimeBolt is implemented by bolts that keep tuples until their time has come, such as windows. The bolt must have the setting
@@ -66,70 +64,7 @@ func (c *Collector) EmitAt(at time.Time, stream string, values ...any) {
 	sink.EmitAt(at.UnixMilli(), stream, c.keep(values))
 }
 
-// errNoTime is the error of ReadTime for a missing value.
-var errNoTime = errors.New("it has no value")
-
-// timeLayouts are the forms of a time as a text. The zone is UTC where there is none.
-var timeLayouts = []string{time.RFC3339Nano, "2006-01-02T15:04:05.999999999", "2006-01-02T15:04", time.DateOnly, "02/Jan/2006:15:04:05 -0700"}
-
-// ReadTime returns the event time that a value of a tuple stands for, in milliseconds since 1970: a number of seconds,
-// milliseconds, microseconds or nanoseconds since then, told apart by their size, a text such as 2026-01-31T12:00:00Z, or the time
-// of an access log.
-func ReadTime(value any) (int64, error) {
-	switch v := value.(type) {
-	case nil:
-		return 0, errNoTime
-	case string:
-		return readTimeText(v)
-	case json.Number:
-		if n, err := v.Int64(); err == nil {
-			return sinceEpoch(float64(n), n), nil
-		}
-		f, err := v.Float64()
-		if err != nil {
-			return 0, fmt.Errorf("%s is no time", v)
-		}
-		return sinceEpoch(f, 0), nil
-	case float64:
-		if math.IsNaN(v) || math.IsInf(v, 0) {
-			return 0, fmt.Errorf("%v is no time", v)
-		}
-		return sinceEpoch(v, int64(v)), nil
-	}
-	if n, ok := wholeNumber(value); ok {
-		return sinceEpoch(float64(n), n), nil
-	}
-	return 0, fmt.Errorf("a %T is no time", value)
-}
-
-// sinceEpoch returns a number as milliseconds. Seconds have up to 11 digits, until the year 5138, and each smaller unit has three
-// more.
-func sinceEpoch(f float64, whole int64) int64 {
-	switch size := math.Abs(f); {
-	case size < 1e11:
-		return int64(math.Floor(f * 1e3))
-	case size < 1e14:
-		return int64(math.Floor(f))
-	case size < 1e17:
-		return whole / 1e3
-	}
-	return whole / 1e6
-}
-
-func readTimeText(text string) (int64, error) {
-	trimmed := strings.TrimSpace(text)
-	if len(trimmed) > 10 && trimmed[10] == ' ' { // 2026-01-31 12:00:00, as databases write it
-		trimmed = trimmed[:10] + "T" + trimmed[11:]
-	}
-	for _, layout := range timeLayouts {
-		if t, err := time.Parse(layout, trimmed); err == nil {
-			return t.UnixMilli(), nil
-		}
-	}
-	if n := json.Number(trimmed); trimmed != "" {
-		if _, err := n.Float64(); err == nil {
-			return ReadTime(n)
-		}
-	}
-	return 0, fmt.Errorf("%q is no time: seconds or milliseconds since 1970, or a text such as 2026-01-31T12:00:00Z", text)
-}
+// ReadTime returns the event time that a value of a tuple stands for, in milliseconds since 1970. A number is seconds,
+// milliseconds, microseconds or nanoseconds since then, told apart by its size. A string has one of the usual spellings of
+// ISO 8601, RFC 3339, RFC 2822, PostgreSQL, BigQuery, Apache's logs or syslog. A time without an offset is in UTC.
+func ReadTime(value any) (int64, error) { return new(eventtime.Format).Parse(value) }

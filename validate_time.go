@@ -1,5 +1,7 @@
 package gstorm
 
+import "github.com/gstorm/gstorm/internal/eventtime"
+
 // time reports components with settings about time that cannot work.
 func (v *validation) time() {
 	tracked := true
@@ -8,8 +10,8 @@ func (v *validation) time() {
 	}
 	for i := range v.t.Components {
 		c := &v.t.Components[i]
-		if field, isText := c.Config[TimeField].(string); isText && c.Kind == SpoutKind && len(c.Outputs) > 0 && !c.Emits(field) {
-			v.errorf(c.At, "spout %q: the time of its tuples is to be in the field %q, which none of its streams has", c.ID, field)
+		if c.Kind == SpoutKind {
+			v.eventTime(c)
 		}
 		told, _, err := c.Config.Bool(ToldTime)
 		if told = told && err == nil && c.Kind == BoltKind; !told && !c.HasTimers() {
@@ -35,6 +37,28 @@ func (v *validation) time() {
 			v.errorf(c.At, "bolt %q is to have %s, but gets tuples that come of its own: time would wait for itself", c.ID, what)
 		}
 	}
+}
+
+// eventTime reports a spout whose event time can't be read.
+func (v *validation) eventTime(c *Component) {
+	settings := v.t.Config.Merge(c.Config)
+	field, _ := settings[TimeField].(string)
+	format, _ := settings[TimeFormat].(string)
+	zone, _ := settings[TimeZone].(string)
+	r, err := eventtime.NewReader(field, format, zone)
+	if err != nil {
+		v.errorf(c.At, "spout %q: %v", c.ID, err)
+		return
+	}
+	if _, own := c.Config[TimeField].(string); !own || len(c.Outputs) == 0 { // a setting of the topology need not fit all spouts
+		return
+	}
+	for _, stream := range c.Outputs {
+		if r.In(stream.Fields) {
+			return
+		}
+	}
+	v.errorf(c.At, "spout %q: the time of its tuples is to be in the field %q, which none of its streams has", c.ID, field)
 }
 
 // leadsTo reports whether tuples of a component reach another one, or itself through others.

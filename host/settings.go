@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/eventtime"
 )
 
 // settings are the values that the host needs of a component's configuration. They are read once.
@@ -35,8 +36,8 @@ type settings struct {
 	errorInterval  time.Duration
 	maxErrors      int
 	debug          bool
-	traceRate      int    // traced trees per second
-	timeField      string // gstorm.time.field
+	traceRate      int               // traced trees per second
+	eventTime      *eventtime.Reader // nil: tuples have the time of their emission
 	timeLag        time.Duration
 	timeIdle       time.Duration
 	timeAhead      time.Duration // 0: no limit
@@ -71,7 +72,6 @@ func readSettings(c gstorm.Config) (settings, error) {
 		idsUsed:       r.bool(gstorm.TaskIDsUsed),
 		answerLimit:   r.seconds(gstorm.ActivateTimeout),
 		silence:       r.seconds(gstorm.SupervisorWorkerTimeout),
-		timeField:     r.word(gstorm.TimeField),
 		timeLag:       r.seconds(gstorm.TimeLag),
 		timeIdle:      r.seconds(gstorm.TimeIdle),
 		timeAhead:     r.seconds(gstorm.TimeAhead),
@@ -93,6 +93,11 @@ func readSettings(c gstorm.Config) (settings, error) {
 		s.silence = -1
 	}
 	var err error
+	if field := r.word(gstorm.TimeField); field != "" {
+		if s.eventTime, err = eventtime.NewReader(field, r.word(gstorm.TimeFormat), r.word(gstorm.TimeZone)); err != nil {
+			return s, err
+		}
+	}
 	if s.environment, err = c.Environment(); err != nil {
 		return s, err
 	}

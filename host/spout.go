@@ -2,7 +2,6 @@ package host
 
 import (
 	"context"
-	"fmt"
 	"log/slog"
 	"sync/atomic"
 	"time"
@@ -165,16 +164,13 @@ func (l *spoutLoop) send(m message, t *gstorm.Tuple, targets []route.Target, at 
 
 // eventTime returns the event time of a tuple that the spout emits; 0: the present.
 func (l *spoutLoop) eventTime(t *gstorm.Tuple) (int64, error) {
-	if l.tracker.origin == nil || l.settings.timeField == "" || t.Source == nil || !t.Source.Fields.Contains(l.settings.timeField) {
+	r := l.settings.eventTime
+	if l.tracker.origin == nil || r == nil || t.Source == nil || !r.In(t.Source.Fields) {
 		return 0, nil
 	}
-	value, err := t.Value(l.settings.timeField)
+	at, err := r.Read(t.Source.Fields, t)
 	if err != nil {
 		return 0, err
-	}
-	at, err := gstorm.ReadTime(value)
-	if err != nil {
-		return 0, fmt.Errorf("field %q has the time of the tuple: %w", l.settings.timeField, err)
 	}
 	if at == 0 {
 		at = 1 // 0 is the present, and a millisecond makes no difference

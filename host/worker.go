@@ -174,7 +174,7 @@ func (w *Worker) build() error {
 			if w.time != nil {
 				t := w.trackers[pt.ID]
 				t.origin, t.epoch = progress.NewOrigin(s.timeLag.Milliseconds()), w.started.UnixMilli()
-				t.fields = s.timeField != "" || c.Kind == gstorm.BoltKind
+				t.fields = s.eventTime != nil || c.Kind == gstorm.BoltKind
 			}
 		}
 	}

@@ -57,14 +57,16 @@ func (b *builder) eventTime(c *gstorm.Component, n *node) {
 	if !n.is(mapping, b.report, "eventTime") {
 		return
 	}
-	keys := n.keys(b.report, "eventTime", "field", "lag")
+	keys := n.keys(b.report, "eventTime", "field", "lag", "format", "zone")
 	if keys["field"].empty() {
 		b.errorf(n.at, "%s: eventTime has no field, as in {field: at, lag: 5}", quoted(c))
 		return
 	}
 	set(c, gstorm.TimeField, keys["field"].string(b.report, "the field of eventTime"))
-	if lag := keys["lag"]; !lag.empty() {
-		set(c, gstorm.TimeLag, lag.any())
+	for name, key := range map[string]string{"lag": gstorm.TimeLag, "format": gstorm.TimeFormat, "zone": gstorm.TimeZone} {
+		if value := keys[name]; !value.empty() {
+			set(c, key, value.any())
+		}
 	}
 }
 

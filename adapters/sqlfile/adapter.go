@@ -2,9 +2,11 @@
 package sqlfile
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"slices"
@@ -38,7 +40,7 @@ func (Adapter) Open(_ context.Context, r adapters.Request) (adapters.Session, er
 	if err != nil {
 		return nil, failed(gstorm.Position{}, "%v", err)
 	}
-	t, err := Topology(r.File, text, nil)
+	t, err := build(r.File, text, nil, cmp.Or(r.Logger, slog.New(slog.DiscardHandler)))
 	if err != nil {
 		return nil, err
 	}
@@ -52,18 +54,25 @@ func failed(at gstorm.Position, format string, args ...any) gstorm.Problems {
 // builder makes a topology of a script.
 type builder struct {
 	file string
+	log  *slog.Logger
 	*gstorm.Topology
+	timed map[string][]string // the streams on whose event time results depend, with the zones of the windows behind them
 }
 
 // Topology returns the topology of a file of queries. files are more files that the queries can read by the names of their streams
 // (sql.FileStream). Answers that no query reads, and no SEND, are printed as lines of JSON. The error is a gstorm.Problems.
 func Topology(file, text string, files []string) (*gstorm.Topology, error) {
+	return build(file, text, files, slog.New(slog.DiscardHandler))
+}
+
+// build is Topology, and logs what it guesses.
+func build(file, text string, files []string, log *slog.Logger) (*gstorm.Topology, error) {
 	script, err := sql.ParseScript(text)
 	if mistake, ok := errors.AsType[*sql.Error](err); ok {
 		return nil, gstorm.Problems{mistake.Problem(gstorm.Position{File: file})}
 	}
 	name := strings.TrimSuffix(filepath.Base(file), filepath.Ext(file))
-	b := builder{file, &gstorm.Topology{Version: gstorm.DescriptionVersion, Name: strings.ReplaceAll(name, ".", "_"), Language: sql.Language, File: file, Components: []gstorm.Component{}}}
+	b := builder{file, log, &gstorm.Topology{Version: gstorm.DescriptionVersion, Name: strings.ReplaceAll(name, ".", "_"), Language: sql.Language, File: file, Components: []gstorm.Component{}}, timedStreams(script)}
 	for _, s := range script.Streams {
 		if err := b.spout(s); err != nil {
 			return nil, err
@@ -147,8 +156,10 @@ func (b *builder) spout(s sql.Stream) error {
 		if s.Fields == nil {
 			s.Fields = found.fields
 		}
-		if s.Time == "" && slices.Contains(s.Fields, found.time) {
-			s.Time = found.time
+		if s.Time == "" {
+			if err := b.chooseTime(&s, timeColumns(s.Fields, found.samples)); err != nil {
+				return failed(at, "%v", err)
+			}
 		}
 		if len(found.numbers) > 0 {
 			options["numbers"] = slices.DeleteFunc(found.numbers, func(name string) bool { return !slices.Contains(s.Fields, name) })
@@ -163,6 +174,12 @@ func (b *builder) spout(s sql.Stream) error {
 	c := b.add(gstorm.SpoutKind, s.Name, builtin, options, s.From.Line)
 	if s.Time != "" {
 		c.Config = gstorm.Config{gstorm.TimeField: s.Time, gstorm.TimeLag: s.Lag}
+		if s.Format != "" {
+			c.Config[gstorm.TimeFormat] = s.Format
+		}
+		if s.Zone != "" {
+			c.Config[gstorm.TimeZone] = s.Zone
+		}
 	}
 	return nil
 }

@@ -10,7 +10,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/codec"
 	"github.com/gstorm/gstorm/connectors/line"
 	"github.com/gstorm/gstorm/internal/textfile"
@@ -20,16 +19,16 @@ import (
 type found struct {
 	builtin string
 	fields  []string
-	time    string   // the field with the time of events; "": none looks like one
-	numbers []string // of a table: columns that have only numbers
-	decimal string   // of a table: value of the option decimal; "": it is not needed
+	samples map[string]any // the first value of each field that is not null
+	numbers []string       // of a table: columns that have only numbers
+	decimal string         // of a table: value of the option decimal; "": it is not needed
 }
-
-// times are the names that the field with the time of events usually has.
-var times = []string{"at", "time", "timestamp", "ts", "@timestamp", "event_time", "datetime", "date"}
 
 // records is how many records of a file are looked at.
 const records = 100
+
+// sampleBytes is how much of a file in JSON is looked at. It is the default limit of a line, so it has a whole record.
+const sampleBytes = 1 << 20
 
 // look reads the beginning of a file, or of the first one that a pattern fits.
 func look(path string) (*found, error) {
@@ -66,11 +65,13 @@ func look(path string) (*found, error) {
 // lookJSON finds the fields of objects, in the order in which they come.
 func lookJSON(text io.Reader) (*found, error) {
 	f := &found{builtin: "json_lines"}
-	d := json.NewDecoder(text)
+	sample := &io.LimitedReader{R: text, N: sampleBytes}
+	d := json.NewDecoder(sample)
 	d.UseNumber()
 	samples := map[string]any{}
 	var wrong error // behind an invalid record the fields are those found so far: the spout reports it
-	for objects, name := 0, ""; objects < records; {
+	objects := 0
+	for name := ""; objects < records; {
 		var t json.Token
 		if t, wrong = d.Token(); wrong != nil {
 			break
@@ -97,13 +98,16 @@ func lookJSON(text io.Reader) (*found, error) {
 			samples[name] = value
 		}
 	}
+	if sample.N == 0 && objects <= 1 {
+		return nil, fmt.Errorf("its first record has more than %d bytes: name a spout with a higher limit, as in STREAM name (field, ...) FROM json_lines (path = 'file', max_line_bytes = '64MB')", sampleBytes)
+	}
 	if len(f.fields) == 0 && wrong != nil && !errors.Is(wrong, io.EOF) {
 		return nil, wrong
 	}
 	if len(f.fields) == 0 {
 		return nil, errors.New("it has no objects, so its fields are not known: name them with STREAM name (field, ...) FROM 'file'")
 	}
-	f.findTime(samples)
+	f.samples = samples
 	return f, nil
 }
 
@@ -118,19 +122,6 @@ func lookCSV(path string, text io.Reader) (*found, error) {
 	for column, cells := range table.Cells {
 		samples[column] = cells[0]
 	}
-	f.findTime(samples)
+	f.samples = samples
 	return f, nil
-}
-
-func (f *found) findTime(samples map[string]any) {
-	for _, name := range times {
-		i := slices.IndexFunc(f.fields, func(field string) bool { return strings.EqualFold(field, name) })
-		if i < 0 {
-			continue
-		}
-		if _, err := gstorm.ReadTime(samples[f.fields[i]]); err == nil {
-			f.time = f.fields[i]
-			return
-		}
-	}
 }

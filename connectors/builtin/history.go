@@ -12,6 +12,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/catalog"
+	"github.com/gstorm/gstorm/internal/eventtime"
 )
 
 // history is the definition of the spout that reads an archive and then a live source, which are other spouts of the catalog.
@@ -23,6 +24,8 @@ func (c Catalog) history() catalog.Definition {
 		Options: []catalog.Option{
 			{Name: "sources", Type: catalog.Mappings, Required: true, Doc: "the archive, and then the live source: two spouts as `{builtin: NAME, options: {...}}`, with the same fields"},
 			{Name: "time", Type: catalog.Text, Required: true, Doc: "the field with the time of a tuple, as for `gstorm.time.field`"},
+			{Name: "time_format", Type: catalog.Text, Doc: "the format of that field, as for `gstorm.time.format`"},
+			{Name: "time_zone", Type: catalog.Text, Doc: "the zone of times without an offset, as for `gstorm.time.zone`"},
 			{Name: "lag", Type: catalog.Seconds, Default: 0, Doc: "how much older than the latest tuple before it a tuple may be, as for `gstorm.time.lag.secs`"},
 		},
 		Streams: []catalog.Stream{
@@ -64,11 +67,13 @@ func (c Catalog) makeHistory(v catalog.Values, _ []gstorm.Fields) (catalog.Made,
 		return catalog.Made{}, err
 	}
 	archive, live := made[0].Outputs[gstorm.DefaultStream].Fields, made[1].Outputs[gstorm.DefaultStream].Fields
-	field := archive.Index(v.Text("time"))
+	eventTime, err := eventtime.NewReader(v.Text("time"), v.Text("time_format"), v.Text("time_zone"))
 	switch {
+	case err != nil:
+		return catalog.Made{}, err
 	case !slices.Equal(archive, live):
 		return catalog.Made{}, fmt.Errorf("the archive has the fields %s, and the live source %s: both need the same", archive, live)
-	case field < 0:
+	case !eventTime.In(archive):
 		return catalog.Made{}, fmt.Errorf("option time: there is no field %q (there are: %s)", v.Text("time"), archive)
 	}
 	outline := made[1].Outline
@@ -76,7 +81,7 @@ func (c Catalog) makeHistory(v catalog.Values, _ []gstorm.Fields) (catalog.Made,
 	maps.Copy(outline.Outputs, made[0].Outputs)
 	outline.Outputs[gstorm.LiveStream] = gstorm.Stream{Fields: gstorm.Fields{"since"}}
 	return catalog.Made{Outline: outline, NewSpout: func() gstorm.Spout {
-		return &history{overlap: newOverlap(v.Duration("lag").Milliseconds()), failed: map[any]bool{}, archive: made[0].NewSpout(), live: made[1].NewSpout(), field: field}
+		return &history{overlap: newOverlap(v.Duration("lag").Milliseconds()), failed: map[any]bool{}, archive: made[0].NewSpout(), live: made[1].NewSpout(), eventTime: eventTime, source: &gstorm.Source{Fields: archive}}
 	}}, nil
 }
 
@@ -94,7 +99,8 @@ const (
 // gstorm.Partitioned.
 type history struct {
 	archive, live gstorm.Spout
-	field         int // place of the time
+	eventTime     *eventtime.Reader
+	source        *gstorm.Source // of the default stream
 
 	task    *gstorm.TaskContext
 	ctx     context.Context // of Open: the spouts are opened later, because Seek says which one is next
@@ -251,7 +257,7 @@ func (h *history) Emit(stream string, _ int, values gstorm.Values) { h.EmitID(ni
 func (h *history) EmitID(id any, stream string, values gstorm.Values) {
 	if id != nil && h.failed[id] { // it was looked at before
 		delete(h.failed, id)
-	} else if stream == gstorm.DefaultStream && h.field < len(values) && !h.isNew(values) {
+	} else if stream == gstorm.DefaultStream && !h.isNew(values) {
 		if id != nil {
 			h.dropped = append(h.dropped, id)
 		}
@@ -278,7 +284,7 @@ func (h *history) isNew(values gstorm.Values) bool {
 			return true
 		}
 	}
-	at, err := gstorm.ReadTime(values[h.field])
+	at, err := h.eventTime.Read(h.source.Fields, &gstorm.Tuple{Source: h.source, Values: values})
 	if err != nil {
 		return true
 	}

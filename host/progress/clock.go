@@ -47,10 +47,15 @@ func (c *Clock) Reached(now int64) int64 {
 	switch last := c.last(); {
 	case last != nil:
 		c.idle, low = 0, last.Low
-	case c.reached == math.MinInt64 || len(c.origins) == 0:
-		return c.reached // nothing has come yet
 	case c.idle == 0:
-		c.idle, c.from = now, c.reached
+		for _, o := range c.origins { // they may have become idle together, while one that was behind held the watermark back
+			if o.Low != End {
+				c.reached = max(c.reached, o.Low)
+			}
+		}
+		if c.reached != math.MinInt64 { // otherwise nothing has come yet
+			c.idle, c.from = now, c.reached
+		}
 		return c.reached
 	default:
 		low = c.from + now - c.idle

@@ -144,6 +144,9 @@ func (q *Query) Span() time.Duration {
 	if q.window["tuples"] != nil {
 		return maxTime // such windows don't go by time, and the last ones come at the end
 	}
+	if q.window["calendar"] != nil {
+		seconds += 367 * units["d"]
+	}
 	for _, name := range []string{"length", "gap"} {
 		length, _ := q.window[name].(float64)
 		seconds += length
@@ -151,9 +154,28 @@ func (q *Query) Span() time.Duration {
 	return time.Duration(seconds * float64(time.Second))
 }
 
+// TimedSources returns those of Sources on whose event time the results depend.
+func (q *Query) TimedSources() []string {
+	switch {
+	case len(q.joins) > 0 && q.joins[0].table && q.window == nil:
+		return nil // a lookup also works without times
+	case len(q.joins) > 0 && q.joins[0].table:
+		return q.Sources()[:1]
+	case q.pattern || len(q.joins) > 0 || q.once.seconds != 0 || q.window != nil && q.window["tuples"] == nil:
+		return q.Sources()
+	}
+	return nil
+}
+
+// Zone returns the time zone of the query's window; "": it has none.
+func (q *Query) Zone() string {
+	zone, _ := q.window["zone"].(string)
+	return zone
+}
+
 // Period returns the time between two moments at which windows of the query can close; 0: something can happen at any time.
 func (q *Query) Period() time.Duration {
-	if q.pattern || len(q.joins) > 0 || q.once.seconds != 0 || q.window["zone"] != nil {
+	if q.pattern || len(q.joins) > 0 || q.once.seconds != 0 || q.window["zone"] != nil || q.window["offset"] != nil {
 		return 0
 	}
 	length, _ := q.window["length"].(float64)

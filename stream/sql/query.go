@@ -183,6 +183,12 @@ func (p *parser) parse() *Query {
 		p.clause(q)
 	}
 	p.complete(q)
+	if q.Into == "" {
+		q.Into = p.into
+	}
+	if q.Into == "" { // checked last: in a file INTO is optional, so this must not hide another mistake
+		p.fail(p.peek(), "INTO and a name are missing: others subscribe to the results by this name")
+	}
 	if p.take(";") && p.peek().kind != end {
 		p.fail(p.peek(), "this is a second query: each is written on its own")
 	}
@@ -327,6 +333,8 @@ func (p *parser) window() map[string]any {
 	case p.peek().kind == number && p.tokens[1].is("tuples"):
 		options["tuples"] = p.count()
 		p.next()
+	case p.peek().among([]string{"week", "month", "quarter", "year"}):
+		options["calendar"] = strings.ToLower(p.next().text)
 	default:
 		options["length"] = p.seconds()
 	}
@@ -338,12 +346,11 @@ func (p *parser) window() map[string]any {
 			p.take("tuples")
 		}
 	}
+	if p.take("offset") {
+		options["offset"] = p.seconds()
+	}
 	if p.take("zone") {
-		zone := p.next()
-		if zone.kind != text {
-			p.fail(zone, "ZONE is followed by a time zone, such as 'Europe/Berlin'")
-		}
-		options["zone"] = zone.text
+		options["zone"] = p.text("ZONE is followed by a time zone, such as 'Europe/Berlin'")
 	}
 	return options
 }
@@ -390,12 +397,6 @@ func (p *parser) seconds() float64 {
 // complete checks that the clauses fit together.
 func (p *parser) complete(q *Query) {
 	last := p.peek()
-	if q.Into == "" {
-		q.Into = p.into
-	}
-	if q.Into == "" {
-		p.fail(last, "INTO and a name are missing: others subscribe to the results by this name")
-	}
 	if q.pattern {
 		p.completePattern(q)
 		return

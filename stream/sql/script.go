@@ -20,11 +20,12 @@ type Script struct {
 //
 //	STREAM payments (user, amount) FROM kafka (brokers = 'k1:9092', topic = 'payments') TIME at LAG 5s
 type Stream struct {
-	Name   string
-	Fields []string // nil: none were given
-	From   Place
-	Time   string  // the field with the time of the event; "": none was given
-	Lag    float64 // in seconds
+	Name         string
+	Fields       []string // nil: none were given
+	From         Place
+	Time         string  // the field with the event time, as for gstorm.TimeField; "": none was given
+	Format, Zone string  // as for gstorm.TimeFormat and gstorm.TimeZone
+	Lag          float64 // in seconds
 }
 
 // Send is a statement such as
@@ -146,12 +147,32 @@ func (p *parser) stream() (s Stream) {
 	p.expect("from", "STREAM "+s.Name+" is followed by FROM and a file or a built-in spout")
 	s.From = p.place()
 	if p.take("time") {
-		s.Time = p.name("TIME is followed by the field with the time of the event")
+		const missing = "TIME is followed by the field with the time of the event"
+		for s.Time = p.name(missing); p.peek().is(".") || p.peek().is(","); {
+			s.Time += p.next().text + p.name(missing)
+		}
 	}
-	if p.take("lag") {
-		s.Lag = p.seconds()
+	for {
+		switch {
+		case p.take("format"):
+			s.Format = p.text("FORMAT is followed by a string, such as '%d.%m.%Y %H:%M'")
+		case p.take("zone"):
+			s.Zone = p.text("ZONE is followed by a time zone, such as 'Europe/Berlin'")
+		case p.take("lag"):
+			s.Lag = p.seconds()
+		default:
+			return s
+		}
 	}
-	return s
+}
+
+// text parses a string literal.
+func (p *parser) text(missing string) string {
+	t := p.next()
+	if t.kind != text {
+		p.fail(t, "%s", missing)
+	}
+	return t.text
 }
 
 // place parses a path in quotes, or a built-in component with its options.

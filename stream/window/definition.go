@@ -29,11 +29,13 @@ func Definition() catalog.Definition {
 		Options: []catalog.Option{
 			{Name: "length", Type: catalog.Seconds, Doc: "length of each window"},
 			{Name: "slide", Type: catalog.Seconds, Doc: "time from the start of one window to the start of the next; without it they follow each other. With `tuples` it is a number of tuples"},
+			{Name: "calendar", Type: catalog.Text, Choices: []string{"week", "month", "quarter", "year"}, Doc: "instead of `length`: windows by the calendar. Weeks start on Monday"},
+			{Name: "offset", Type: catalog.Seconds, Doc: "how much later windows with `length` or `calendar` start, such as 21600 for days that start at 06:00"},
 			{Name: "gap", Type: catalog.Seconds, Doc: "instead of `length`: sessions, which end when there was no tuple for this time"},
 			{Name: "tuples", Type: catalog.Integer, Doc: "instead of `length`: windows of this number of tuples"},
 			{Name: "call", Type: catalog.Truth, Doc: "instead of `length`: a window for each call of a [function](functions.md), with all tuples that came of it"},
 			{Name: "by", Type: catalog.Texts, Doc: "tuples with equal values of these fields have windows of their own. With `[window_start, window_end]` it puts together what another `window` emitted for the same window"},
-			{Name: "zone", Type: catalog.Text, Doc: "time zone in which days begin, such as `Europe/Berlin`, for windows of whole days; also of the times in the output"},
+			{Name: "zone", Type: catalog.Text, Doc: "time zone in which days begin, such as `Europe/Berlin`, for windows of whole days or by the calendar; also of the times in the output"},
 			{Name: "fields", Type: catalog.Named, Doc: "the aggregates, such as `[{n: count()}, {pages: \"top(url, 3)\"}]`; without it, the tuples themselves"},
 		},
 		Streams: []catalog.Stream{
@@ -66,7 +68,7 @@ func makeWindow(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) 
 		made, err := makeCallWindow(v, b, aggregates, names)
 		return made, errors.Join(append(errs, err, catalog.CheckFields("by", b.by, inputs))...)
 	}
-	bounds := Bounds{Length: v.Duration("length"), Slide: v.Duration("slide")}
+	bounds := Bounds{Length: v.Duration("length"), Slide: v.Duration("slide"), Calendar: v.Text("calendar"), Offset: v.Duration("offset")}
 	if name := v.Text("zone"); name != "" {
 		zone, err := time.LoadLocation(name)
 		if err != nil {
@@ -112,13 +114,16 @@ func makeWindow(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) 
 // layout returns the options that windows which were saved must have in common with those that go on.
 func layout(v catalog.Values, aggregates []Aggregate) string {
 	var options []string
-	for _, name := range []string{"length", "slide", "gap"} {
+	for _, name := range []string{"length", "slide", "gap", "offset"} {
 		if v.Has(name) {
 			options = append(options, fmt.Sprintf("%s: %g", name, v.Duration(name).Seconds()))
 		}
 	}
 	if v.Has("tuples") {
 		options = append(options, fmt.Sprintf("tuples: %d", v.Int("tuples")))
+	}
+	if v.Has("calendar") {
+		options = append(options, "calendar: "+v.Text("calendar"))
 	}
 	if v.Has("zone") {
 		options = append(options, "zone: "+v.Text("zone"))
@@ -133,14 +138,18 @@ func layout(v catalog.Values, aggregates []Aggregate) string {
 // open returns the windows that the options describe.
 func open(v catalog.Values, bounds Bounds, aggregates []Aggregate) (windows, error) {
 	given := 0
-	for _, name := range []string{"length", "gap", "tuples"} {
+	for _, name := range []string{"length", "calendar", "gap", "tuples"} {
 		if v.Has(name) {
 			given++
 		}
 	}
 	switch {
 	case given != 1:
-		return nil, errors.New("it needs one of the options length (such as 60 seconds), gap (for sessions), tuples (for a number of them) and call (for functions)")
+		return nil, errors.New("it needs one of the options length (such as 60 seconds), calendar (such as month), gap (for sessions), tuples (for a number of them) and call (for functions)")
+	case v.Has("offset") && (v.Has("gap") || v.Has("tuples")):
+		return nil, errors.New("option offset is only for windows with the option length or calendar")
+	case v.Has("calendar") && v.Has("slide"):
+		return nil, errors.New("option slide is not for windows by the calendar")
 	case v.Has("gap") && v.Has("slide"):
 		return nil, errors.New("option slide is not for sessions")
 	case v.Has("tuples") && v.Duration("slide")%time.Second != 0:

@@ -18,6 +18,11 @@ type Bounds struct {
 	Length, Slide time.Duration
 	// Zone is the time zone at whose midnight windows of whole days start; nil: UTC.
 	Zone *time.Location
+	// Calendar is a key of calendars, in place of Length and Slide; "": none.
+	Calendar string
+	// Offset is how much later windows start. With Zone or Calendar it is added to the local time, so a day that starts at 06:00
+	// does so in summer too.
+	Offset time.Duration
 }
 
 const day = 24 * time.Hour
@@ -25,6 +30,13 @@ const day = 24 * time.Hour
 // check returns what is wrong with the bounds.
 func (b *Bounds) check() error {
 	switch {
+	case b.Offset%time.Millisecond != 0:
+		return errors.New("the offset must be whole milliseconds")
+	case b.Calendar != "" && calendars[b.Calendar] == nil:
+		return errors.New("the calendar must be week, month, quarter or year")
+	case b.Calendar != "" && (b.Length != 0 || b.Slide != 0):
+		return errors.New("windows by the calendar have neither a length nor a slide")
+	case b.Calendar != "":
 	case b.Length < time.Millisecond:
 		return errors.New("the length must be at least a millisecond")
 	case b.Slide < 0:
@@ -48,10 +60,10 @@ type Closed struct {
 
 // Sliding puts values into windows of a fixed length. Windows overlap if they slide by less than their length.
 type Sliding struct {
-	aggregates    []Aggregate
-	check         table
-	zone          *time.Location
-	length, slide int64 // in units: milliseconds, or days if there is a zone
+	aggregates []Aggregate
+	check      table
+	scale
+	length, slide int64 // in units of the scale
 	width         int64 // of a pane
 	panes         []*pane
 	recent        *pane // the pane of the last value; nil if a window has closed since then
@@ -93,7 +105,10 @@ func NewSliding(b Bounds, aggregates []Aggregate) (*Sliding, error) {
 	if b.Zone != nil {
 		unit = day
 	}
-	s := &Sliding{aggregates: aggregates, check: check, zone: b.Zone, length: int64(b.Length / unit), slide: int64(b.Slide / unit), closed: math.MinInt64 / 2, blocks: map[block]*groups{}}
+	if b.Calendar != "" {
+		b.Length, b.Slide = unit, unit
+	}
+	s := &Sliding{aggregates: aggregates, check: check, scale: scaleOf(b), length: int64(b.Length / unit), slide: int64(b.Slide / unit), closed: math.MinInt64 / 2, blocks: map[block]*groups{}}
 	s.width = divisor(s.length, s.slide)
 	return s, nil
 }
@@ -248,23 +263,6 @@ func floor(n, step int64) int64 {
 		over += step
 	}
 	return n - over
-}
-
-// unit returns the unit that a time is in: the time itself, or the number of the day since 1970 in the zone.
-func (s *Sliding) unit(at int64) int64 {
-	if s.zone == nil {
-		return at
-	}
-	y, m, d := time.UnixMilli(at).In(s.zone).Date()
-	return time.Date(y, m, d, 0, 0, 0, 0, time.UTC).Unix() / int64(day/time.Second)
-}
-
-// moment returns the time at which a unit starts.
-func (s *Sliding) moment(unit int64) int64 {
-	if s.zone == nil {
-		return unit
-	}
-	return time.Date(1970, 1, 1+int(unit), 0, 0, 0, 0, s.zone).UnixMilli()
 }
 
 // resume implements windows.

@@ -2,7 +2,6 @@ package bridge
 
 import (
 	"bytes"
-	"fmt"
 	"math"
 	"strconv"
 	"time"
@@ -10,6 +9,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/acker"
 	"github.com/gstorm/gstorm/host/progress"
+	"github.com/gstorm/gstorm/internal/eventtime"
 )
 
 // TimeField is the last field of all streams of a topology in which a component has to know the time of its tuples. It has that of the spout's
@@ -100,9 +100,10 @@ const (
 type spoutTime struct {
 	*component
 	origin   *progress.Origin
-	field    string        // gstorm.time.field
-	patience time.Duration // gstorm.time.idle.secs
-	empty    time.Time     // since when the spout has had no tuple; zero: it had one the last time
+	field    *eventtime.Reader // nil: tuples have the time of their emission
+	patience time.Duration     // gstorm.time.idle.secs
+	empty    time.Time         // since when the spout has had no tuple; zero: it had one the last time
+	invalid  error             // of the settings for field: this machine may lack the time zone
 	mark     Mark
 	sent     time.Time
 	underWay bool
@@ -119,7 +120,11 @@ func newSpoutTime(c *component) *spoutTime {
 	lag, _, _ := conf.Seconds(gstorm.TimeLag) // these were checked when the topology was exported
 	t := &spoutTime{component: c, origin: progress.NewOrigin(lag.Milliseconds())}
 	t.patience, _, _ = conf.Seconds(gstorm.TimeIdle)
-	t.field, _ = conf[gstorm.TimeField].(string)
+	if field, _ := conf[gstorm.TimeField].(string); field != "" {
+		format, _ := conf[gstorm.TimeFormat].(string)
+		zone, _ := conf[gstorm.TimeZone].(string)
+		t.field, t.invalid = eventtime.NewReader(field, format, zone)
+	}
 	components := map[string]bool{}
 	for _, id := range c.shaken.Context.TaskComponents {
 		components[id] = true
@@ -137,21 +142,19 @@ func (t *spoutTime) begin(e *emission) (at int64, err error) {
 	fields := gstorm.Fields(t.shaken.Context.OutputFields[e.stream])
 	if t.raw {
 		_, at = splitTime(e.values)
-	} else if t.field != "" && fields.Contains(t.field) {
+	} else if t.invalid != nil {
+		return 0, t.invalid
+	} else if t.field != nil && t.field.In(fields) {
 		tuple := gstorm.Tuple{Source: &gstorm.Source{Component: t.shaken.Context.ComponentID, Fields: fields}, JSON: e.values}
-		value, err := tuple.Value(t.field)
-		if err == nil {
-			at, err = gstorm.ReadTime(value)
-		}
-		if err != nil {
-			return 0, fmt.Errorf("field %q has the time of the tuple: %w", t.field, err)
+		if at, err = t.field.Read(fields, &tuple); err != nil {
+			return 0, err
 		}
 		at = max(at, 1) // 0 is the present
 	}
 	now := time.Now().UnixMilli()
 	reached := at
 	switch {
-	case acker.IsCall(at), at == 0 && t.field != "":
+	case acker.IsCall(at), at == 0 && t.field != nil:
 		reached = math.MinInt64
 	case at == 0:
 		reached = now
@@ -184,7 +187,7 @@ func (t *spoutTime) asked(emitted bool) {
 
 // restart says that another process continues.
 func (t *spoutTime) restart() {
-	if t != nil && t.field != "" {
+	if t != nil && t.field != nil {
 		t.origin.Restart()
 	}
 }
@@ -202,7 +205,7 @@ func (t *spoutTime) next(finished bool) (mark *Mark) {
 	switch {
 	case finished:
 		t.origin.Finish()
-	case t.field == "":
+	case t.field == nil:
 		t.origin.Reach(now.UnixMilli())
 	}
 	if idle {

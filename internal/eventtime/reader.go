@@ -1,0 +1,123 @@
+// Package eventtime reads the event time of tuples: from numbers, from the usual spellings of timestamps, or by a format. Times
+// are milliseconds since 1970.
+package eventtime
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// Reader reads the event time of a spout's tuples. Any goroutine may use it.
+type Reader struct {
+	field  string
+	paths  [][]string // of field, if no field has that very name
+	format *Format
+}
+
+// NewReader returns the reader for the settings of a spout. field is the name of a field, a path such as meta.at, or several of
+// these with commas between them, whose values are joined by spaces. format and zone are as for NewFormat.
+func NewReader(field, format, zone string) (*Reader, error) {
+	f, err := NewFormat(format, zone)
+	if err != nil {
+		return nil, err
+	}
+	r := &Reader{field: field, format: f}
+	for path := range strings.SplitSeq(field, ",") {
+		r.paths = append(r.paths, strings.Split(strings.TrimSpace(path), "."))
+	}
+	return r, nil
+}
+
+// In reports whether tuples with these fields have an event time.
+func (r *Reader) In(fields []string) bool {
+	return slices.Contains(fields, r.field) || !slices.ContainsFunc(r.paths, func(path []string) bool { return top(path, fields) == 0 })
+}
+
+// top returns how many elements of a path are the name of a field, which may itself contain dots; 0: there is no such field.
+func top(path, fields []string) int {
+	n := len(path)
+	for n > 0 && !slices.Contains(fields, strings.Join(path[:n], ".")) {
+		n--
+	}
+	return n
+}
+
+// Tuple supplies the values of fields by name.
+type Tuple interface {
+	Value(field string) (any, error)
+}
+
+// Read returns the event time of a tuple that has the given fields. The error names the field.
+func (r *Reader) Read(fields []string, t Tuple) (at int64, err error) {
+	value, err := r.value(fields, t)
+	if err == nil {
+		at, err = r.format.Parse(value)
+	}
+	if err != nil {
+		return 0, fmt.Errorf("field %q has the time of the tuple: %w", r.field, err)
+	}
+	return at, nil
+}
+
+func (r *Reader) value(fields []string, t Tuple) (any, error) {
+	if slices.Contains(fields, r.field) {
+		return t.Value(r.field)
+	}
+	parts := make([]string, len(r.paths))
+	for i, path := range r.paths {
+		n := max(top(path, fields), 1)
+		value, err := t.Value(strings.Join(path[:n], "."))
+		if err != nil {
+			return nil, err
+		}
+		for _, name := range path[n:] {
+			object, _ := value.(map[string]any)
+			value = object[name]
+		}
+		if len(r.paths) == 1 {
+			return value, nil
+		}
+		if parts[i], err = textOf(value); err != nil {
+			return nil, err
+		}
+	}
+	return strings.Join(parts, " "), nil
+}
+
+var errNoValue = errors.New("it has no value")
+
+// textOf returns a string, or the digits of a number.
+func textOf(value any) (string, error) {
+	switch v := value.(type) {
+	case nil:
+		return "", errNoValue
+	case string:
+		return v, nil
+	case json.Number:
+		return string(v), nil
+	case float64:
+		return strconv.FormatFloat(v, 'f', -1, 64), nil
+	case float32, int, int8, int16, int32, int64, uint, uint8, uint16, uint32, uint64:
+		return fmt.Sprint(v), nil
+	}
+	return "", fmt.Errorf("a %T is no time", value)
+}
+
+// InZone returns the instant at which the clocks of a zone show the time that wall has in UTC. If they show it twice, it is the
+// first one. If they skip it, it is moved forward by the length of the gap. time.Date guarantees neither.
+func InZone(wall time.Time, zone *time.Location) time.Time {
+	_, before := wall.Add(-24 * time.Hour).In(zone).Zone()
+	_, after := wall.Add(24 * time.Hour).In(zone).Zone()
+	for _, offset := range []int{before, after} {
+		t := wall.Add(-time.Duration(offset) * time.Second).In(zone)
+		if _, is := t.Zone(); is == offset {
+			return t
+		}
+	}
+	return wall.Add(-time.Duration(before) * time.Second).In(zone)
+}
