@@ -132,6 +132,9 @@ const (
 	// Writes says that a bolt gets its tuples in groups with names, to write them to another system. The built-in bolt outbox makes them.
 	// gstorm's libraries set it for writers. Builder.WriterFunc does so in Go.
 	Writes = "gstorm.writer"
+	// Guarantee is the strongest delivery guarantee that a component allows, if that is weaker than exactly-once: AtLeastOnce or
+	// AtMostOnce. Built-in connectors set it. It only changes what Topology.Promise says.
+	Guarantee = "gstorm.guarantee"
 	// StateOf names the component whose state a bolt in Go reads (Collector.Kept). The built-in bolt state_query sets it.
 	StateOf = "gstorm.state.of"
 	// StateNames are the names by which views show the states of a bolt: an object such as {"value": "n"}. gstorm's libraries set it for flows.
@@ -159,3 +162,9 @@ const (
 
 // MaxTraceRate is the largest value of TraceRate.
 const MaxTraceRate = 1000
+
+// The values of the key Guarantee.
+const (
+	AtLeastOnce = "at least once"
+	AtMostOnce  = "at most once"
+)

@@ -86,6 +86,8 @@ var keySections = []keySection{
 			meaning: "true: the spout can go on where an earlier process or run was; the libraries set it"},
 		{name: Writes, takes: boolean, defaultValue: false,
 			meaning: "true: the bolt is a [writer](state.md#writers), which gets its tuples in groups with names; the libraries set it"},
+		{name: Guarantee, takes: oneOf(AtLeastOnce, AtMostOnce), unset: "none",
+			meaning: "the strongest guarantee that a connector allows, for `gstorm validate`; built-in connectors set it"},
 		{name: StateOf, takes: name, unset: "none",
 			meaning: "component whose state the bolt, in Go, reads. The built-in `state_query` sets it"},
 		{name: StateNames, takes: options, unset: "those of the states",

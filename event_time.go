@@ -29,6 +29,14 @@ type Partitioned interface {
 	Unread() []string
 }
 
+// Remote is implemented by spouts whose source can be unreachable. Such a spout is not idle during an outage, so the watermark
+// waits for it, and what it emits afterwards is not late. Like Partitioned, it applies to spouts that run inside the host.
+type Remote interface {
+	Spout
+	// Reachable reports whether the source would deliver a tuple if it had one. The goroutine that calls Next calls it.
+	Reachable() bool
+}
+
 // EndOfTime is after the times of all tuples.
 var EndOfTime = time.UnixMilli(math.MaxInt64)
 

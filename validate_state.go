@@ -7,6 +7,12 @@ import (
 	"strings"
 )
 
+// The values of the key Guarantee.
+const (
+	AtLeastOnce = "at least once"
+	AtMostOnce  = "at most once"
+)
+
 // state reports bolts whose declared states can't work, and settings of writers that have no effect.
 func (v *validation) state() {
 	for i := range v.t.Components {
@@ -78,9 +84,14 @@ func (t *Topology) Promise() string {
 		return ""
 	}
 	var because, open []string // open: spouts in Go
+	weakest := AtLeastOnce
 	for i := range t.Components {
 		c, why := &t.Components[i], ""
 		switch {
+		case c.Config[Guarantee] == AtMostOnce:
+			why, weakest = "can lose messages", "neither at least once nor exactly once"
+		case c.Kind == BoltKind && c.Config[Guarantee] == AtLeastOnce:
+			why = "can repeat a write"
 		case c.Kind == SpoutKind && !t.positioned(c):
 			why = "has no positions"
 		case c.Kind == SpoutKind && t.inGo(c):
@@ -102,7 +113,7 @@ func (t *Topology) Promise() string {
 	case because == nil:
 		return "with --state: exactly once"
 	}
-	return "with --state: at least once, because " + strings.Join(because, ", ")
+	return "with --state: " + weakest + ", because " + strings.Join(because, ", ")
 }
 
 // writes reports whether a component is a writer. byID has the topology's components.

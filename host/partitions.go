@@ -12,6 +12,8 @@ const partitionsEvery = 10
 // goroutine uses it. All methods do nothing for nil.
 type partitions struct {
 	spout   gstorm.Partitioned
+	remote  gstorm.Remote // nil: the source is always reachable
+	lagging bool          // a partition had unread tuples when the spout was last asked
 	tracker *tracker
 	parts   *progress.Parts
 	asked   int64 // when the spout was last asked, in milliseconds since 1970
@@ -24,7 +26,7 @@ func newPartitions(l *spoutLoop, spout gstorm.Spout) *partitions {
 		return nil
 	}
 	l.tracker.partitioned = true
-	return &partitions{spout: partitioned, tracker: l.tracker, parts: progress.NewParts(l.settings.timeIdle.Milliseconds())}
+	return &partitions{spout: partitioned, remote: l.remote, tracker: l.tracker, parts: progress.NewParts(l.settings.timeIdle.Milliseconds())}
 }
 
 // note records a tuple that the spout has just emitted. at is its event time, 0 if it has none; now is the tracker's time.
@@ -41,6 +43,11 @@ func (p *partitions) advance() {
 	}
 	if now := p.tracker.present(p.tracker.now()); now-p.asked >= partitionsEvery {
 		p.asked = now
-		p.tracker.reach(p.parts.Reached(p.spout.Unread(), now))
+		if p.remote != nil && !p.remote.Reachable() {
+			p.parts.Unreachable(now)
+		}
+		unread := p.spout.Unread()
+		p.lagging = len(unread) > 0
+		p.tracker.reach(p.parts.Reached(unread, now))
 	}
 }

@@ -47,13 +47,15 @@ type spoutLoop struct {
 	exited     bool // its process has ended in order, so nobody is left to be told
 	crashed    bool // its process has not ended in order, so its source does not know of acks that it was not told
 	lost       uint64
-	replaced   bool         // another process is to replace the current one
-	generation int32        // childSession.generation of the current process; 0 for Go code
-	waiting    atomic.Bool  // it only waits for trees to end
-	emptySince atomic.Int64 // since when the spout has had no tuple, by the worker's clock; 0: it had one the last time
-	heldBack   atomic.Bool  // it is not asked for tuples, because it is too far ahead of other spouts
-	freeFrom   uint64       // how many tuples it had emitted when it was not too far ahead the last time; used by setAhead
-	function   *function    // nil: the spout takes no calls
+	replaced   bool          // another process is to replace the current one
+	generation int32         // childSession.generation of the current process; 0 for Go code
+	waiting    atomic.Bool   // it only waits for trees to end
+	emptySince atomic.Int64  // since when the spout has had no tuple, by the worker's clock; 0: it had one the last time
+	heldBack   atomic.Bool   // it is not asked for tuples, because it is too far ahead of other spouts
+	freeFrom   uint64        // how many tuples it had emitted when it was not too far ahead the last time; used by setAhead
+	function   *function     // nil: the spout takes no calls
+	remote     gstorm.Remote // nil: the spout is none
+	partitions *partitions   // nil: each tuple moves the watermark
 	backlog    backlog
 	postponed  postponed
 	failures   failures
@@ -132,7 +134,7 @@ func (l *spoutLoop) run(ctx context.Context, d spoutDriver) error {
 		}
 		d.flush()
 		l.finished = finished
-		l.setEmpty(!emitted)
+		l.setEmpty(!emitted && !l.expectsTuples())
 		if emitted || finished {
 			idle = 0
 			continue
@@ -176,6 +178,11 @@ func (l *spoutLoop) eventTime(t *gstorm.Tuple) (int64, error) {
 		at = 1 // 0 is the present, and a millisecond makes no difference
 	}
 	return at, nil
+}
+
+// expectsTuples reports whether a spout that has returned no tuple may have some all the same: its source is unreachable, or has lag.
+func (l *spoutLoop) expectsTuples() bool {
+	return l.tracker.origin != nil && (l.remote != nil && !l.remote.Reachable() || l.partitions != nil && l.partitions.lagging)
 }
 
 // setEmpty records whether the spout had no tuple.

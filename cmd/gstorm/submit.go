@@ -219,6 +219,9 @@ func (p *program) pack(c *cli.Context, s launch.Selection, nodesBuild bool) (_ *
 		return nil, err
 	}
 	k := &packed{Loaded: l}
+	if nodesBuild {
+		launch.EnableCheckpoints(l.Topology, p.builtins.Outline)
+	}
 	if err := p.fill(k, s, c.Path("root")); err != nil {
 		return nil, errors.Join(err, l.Close())
 	}

@@ -61,7 +61,7 @@ func boltDefinition() catalog.Definition {
 			key, wrong := broker.ParseTemplate("routing_key", v.Text("routing_key"), inputs)
 			return catalog.Made{NewBolt: func() gstorm.Bolt {
 				return broker.NewSink(&writer{connection: connection{values: v}, key: key, encoder: encoder})
-			}}, errors.Join(err, wrong, checkConnection(v))
+			}}.Guarantees(gstorm.AtLeastOnce), errors.Join(err, wrong, checkConnection(v))
 		},
 	}
 }

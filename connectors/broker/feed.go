@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/gstorm/gstorm"
@@ -47,13 +48,14 @@ func (b *Batches) Filled(messages []Message) []Message {
 
 // feed lets a client receive and settle messages in goroutines. It owns both, and end waits for them.
 type feed struct {
-	client  Client
-	task    *gstorm.TaskContext
-	arrived chan []Message // closed when no more will come
-	err     error          // why none will come; valid when arrived is closed
-	timer   *time.Timer    // of next
-	cancel  context.CancelFunc
-	running sync.WaitGroup
+	client    Client
+	task      *gstorm.TaskContext
+	arrived   chan []Message // closed when no more will come
+	err       error          // why none will come; valid when arrived is closed
+	timer     *time.Timer    // of next
+	cancel    context.CancelFunc
+	running   sync.WaitGroup
+	reachable atomic.Bool // the last call of Connect or Receive has not failed
 
 	mu      sync.Mutex     // guards all below
 	handled []fmt.Stringer // places of messages
@@ -84,6 +86,7 @@ func (f *feed) receive(ctx context.Context) {
 		} else {
 			err = f.connect(ctx)
 		}
+		f.reachable.Store(err == nil)
 		switch {
 		case ctx.Err() != nil:
 			f.err = ctx.Err()

@@ -115,6 +115,13 @@ func (s *Spout) Next(ctx context.Context, out *gstorm.SpoutCollector) error {
 	}
 }
 
+// Reachable implements gstorm.Remote. A client that retries by itself, so that Receive does not fail during an outage, has a method
+// Reachable of its own.
+func (s *Spout) Reachable() bool {
+	own, tells := s.client.(interface{ Reachable() bool })
+	return s.feed != nil && s.feed.reachable.Load() && (!tells || own.Reachable())
+}
+
 // Part returns the part of the source, such as a partition, of the tuple that is being emitted; "": it comes again after a failure.
 func (s *Spout) Part() string { return s.part }
 

@@ -95,6 +95,11 @@ func (c Catalog) Outline(kind gstorm.Kind, impl *gstorm.Implementation, inputs [
 		return gstorm.Outline{}, err
 	}
 	made, err := d.Build(impl.Options, inputs)
+	if err == nil && made.NewSpout != nil && made.Config[gstorm.Positions] == nil && impl.Name != gstorm.HistorySpout {
+		if _, has := made.NewSpout().(gstorm.Positioned); has {
+			made.Config = made.Config.Merge(gstorm.Config{gstorm.Positions: true})
+		}
+	}
 	if err == nil && made.NewBolt != nil {
 		bolt := made.NewBolt()
 		if _, writes := bolt.(gstorm.Writer); writes {

@@ -311,6 +311,12 @@ func (h *history) Unread() []string {
 	return nil
 }
 
+// Reachable implements gstorm.Remote.
+func (h *history) Reachable() bool {
+	remote, ok := h.now().(gstorm.Remote)
+	return !ok || h.open && remote.Reachable()
+}
+
 // Ack implements gstorm.Acknowledger.
 func (h *history) Ack(id any) {
 	h.pending--

@@ -90,6 +90,12 @@ func (d *Definition) unknown(name string) error {
 	return fmt.Errorf("the built-in %s has no option %q (its options: %s)", d.Name, name, strings.Join(known, ", "))
 }
 
+// Guarantees returns the component with the setting gstorm.Guarantee: gstorm.AtLeastOnce or gstorm.AtMostOnce.
+func (m Made) Guarantees(guarantee string) Made {
+	m.Config = m.Config.Merge(gstorm.Config{gstorm.Guarantee: guarantee})
+	return m
+}
+
 // OnDefault returns the outline of a component that emits only on the default stream.
 func OnDefault(fields ...string) gstorm.Outline {
 	if fields == nil {

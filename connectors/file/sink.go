@@ -90,10 +90,12 @@ func (s *sink) ExecuteBatch(ctx context.Context, tuples []*gstorm.Tuple, _ *gsto
 		}
 	}
 	s.text = s.text[:0]
-	for _, t := range tuples {
+	failed := gstorm.TupleErrors{}
+	for i, t := range tuples {
 		before := len(s.text)
 		if err := s.add(ctx, t); err != nil {
-			return err
+			failed[i] = err
+			continue
 		}
 		if length := len(s.text) - before; s.out.full(int64(before), int64(length), now) {
 			if err := s.out.write(s.text[:before]); err != nil {
@@ -108,7 +110,10 @@ func (s *sink) ExecuteBatch(ctx context.Context, tuples []*gstorm.Tuple, _ *gsto
 			}
 		}
 	}
-	return s.out.write(s.text)
+	if err := s.out.write(s.text); err != nil {
+		return err
+	}
+	return broker.Refused(failed)
 }
 
 // begin is called before the first tuple is written. If the file is a table with other columns, begin rotates it.
@@ -128,16 +133,18 @@ func (s *sink) begin(t *gstorm.Tuple, now time.Time) error {
 	return nil
 }
 
-// add adds a line to the text, after the header if the file is empty.
+// add adds a line to the text, after the header if the file is empty. After an error the text is unchanged.
 func (s *sink) add(ctx context.Context, t *gstorm.Tuple) error {
-	if s.out.size == 0 && len(s.text) == 0 {
-		if s.text = s.encoder.AppendHeader(s.text, t); len(s.text) > 0 {
-			s.text = append(s.text, '\n')
+	text := s.text
+	if s.out.size == 0 && len(text) == 0 {
+		if text = s.encoder.AppendHeader(text, t); len(text) > 0 {
+			text = append(text, '\n')
 		}
 	}
-	var err error
-	s.text, err = s.encoder.Append(ctx, s.text, t)
-	s.text = append(s.text, '\n')
+	text, err := s.encoder.Append(ctx, text, t)
+	if err == nil {
+		s.text = append(text, '\n')
+	}
 	return err
 }
 

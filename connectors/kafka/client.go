@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -81,6 +82,8 @@ type client struct {
 	firstLook bool
 	batches   broker.Batches
 	begun     map[string]*partition // by names: where to go on after Seek or a lost connection; nil: where the group is
+
+	reachableUntil atomic.Pointer[time.Time] // see Reachable; nil: it has never been
 
 	mu         sync.Mutex // guards the two below: Settle and Unhandled run beside Receive
 	partitions map[string]map[int32]*partition

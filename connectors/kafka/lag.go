@@ -4,6 +4,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"time"
 )
 
 // lag returns how many offsets of the partition are not handled yet.
@@ -16,6 +17,7 @@ func (c *client) measure(ctx context.Context) {
 	topics := slices.Collect(maps.Keys(c.partitions))
 	c.mu.Unlock()
 	if len(topics) == 0 { // ListEndOffsets would ask for all
+		c.answer(true)
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, lagEvery)
@@ -23,16 +25,35 @@ func (c *client) measure(ctx context.Context) {
 	ends, _ := c.admin.ListEndOffsets(ctx, topics...) // the last known ends stay, and Receive reports what is wrong with the cluster
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	lag := int64(0)
+	lag, all := int64(0), true
 	for topic, numbers := range c.partitions {
 		for number, p := range numbers {
 			if end, ok := ends.Lookup(topic, number); ok && end.Err == nil {
 				p.high = max(p.high, end.Offset)
+			} else {
+				all = false
 			}
 			lag += p.lag()
 		}
 	}
+	c.answer(all)
 	c.task.Metrics.Set("lag", lag)
+}
+
+// answer records whether the brokers have told where all partitions end.
+func (c *client) answer(complete bool) {
+	until := time.Time{}
+	if complete {
+		until = time.Now().Add(2 * lagEvery)
+	}
+	c.reachableUntil.Store(&until)
+}
+
+// Reachable reports whether the brokers have recently told where all partitions end. Receive can't tell, because the consumer
+// retries in silence.
+func (c *client) Reachable() bool {
+	until := c.reachableUntil.Load()
+	return until != nil && time.Now().Before(*until)
 }
 
 // Unhandled implements broker.PartitionedLog.

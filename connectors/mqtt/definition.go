@@ -57,6 +57,9 @@ func spoutDefinition() catalog.Definition {
 				err = errors.Join(err, errors.New("option qos must be 0 or 1"))
 			}
 			made, wrong := broker.Make(v, v.Texts("metadata"), func() broker.Client { return &subscription{connection: connection{values: v}} })
+			if v.Int("qos") == 0 {
+				made = made.Guarantees(gstorm.AtMostOnce)
+			}
 			return made, errors.Join(err, wrong)
 		},
 	}
@@ -76,7 +79,7 @@ func boltDefinition() catalog.Definition {
 			topic, wrong := broker.ParseTemplate("topic", v.Text("topic"), inputs)
 			return catalog.Made{NewBolt: func() gstorm.Bolt {
 				return broker.NewSink(&writer{connection: connection{values: v}, topic: topic, encoder: encoder})
-			}}, errors.Join(err, wrong, checkConnection(v))
+			}}.Guarantees(gstorm.AtLeastOnce), errors.Join(err, wrong, checkConnection(v))
 		},
 	}
 }

@@ -48,6 +48,9 @@ func spoutDefinition() catalog.Definition {
 				}
 				return &subjects{connection: connection{values: v}}
 			})
+			if !v.Has("stream") {
+				made = made.Guarantees(gstorm.AtMostOnce)
+			}
 			return made, errors.Join(err, wrong)
 		},
 	}
@@ -66,9 +69,13 @@ func boltDefinition() catalog.Definition {
 		Make: func(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) {
 			encoder, err := codec.NewEncoder(v, inputs)
 			subject, wrong := broker.ParseTemplate("subject", v.Text("subject"), inputs)
-			return catalog.Made{NewBolt: func() gstorm.Bolt {
+			made := catalog.Made{NewBolt: func() gstorm.Bolt {
 				return broker.NewSink(&writer{connection: connection{values: v}, subject: subject, encoder: encoder})
-			}}, errors.Join(err, wrong, checkConnection(v))
+			}}
+			if !v.Bool("stored") {
+				made = made.Guarantees(gstorm.AtMostOnce)
+			}
+			return made, errors.Join(err, wrong, checkConnection(v))
 		},
 	}
 }

@@ -64,6 +64,9 @@ func spoutDefinition() catalog.Definition {
 				err = errors.Join(err, errors.New("the option value needs the option stream"))
 			}
 			made, wrong := broker.Make(v, nil, client)
+			if v.Text("channel") != "" {
+				made = made.Guarantees(gstorm.AtMostOnce)
+			}
 			return made, errors.Join(err, wrong)
 		},
 	}
@@ -92,9 +95,13 @@ func boltDefinition() catalog.Definition {
 				templates[i], wrong = broker.ParseTemplate("command", text, inputs)
 				err = errors.Join(err, wrong)
 			}
-			return catalog.Made{NewBolt: func() gstorm.Bolt {
+			made := catalog.Made{NewBolt: func() gstorm.Bolt {
 				return broker.NewSink(&writer{connection: connection{values: v}, command: templates})
-			}}, err
+			}}
+			if len(arguments) > 0 && isScript(arguments[0]) {
+				made = made.Guarantees(gstorm.AtLeastOnce)
+			}
+			return made, err
 		},
 	}
 }

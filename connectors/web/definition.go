@@ -86,7 +86,7 @@ func eventsDefinition() catalog.Definition {
 		Example: `{url: "https://stream.wikimedia.org/v2/stream/recentchange", format: json, fields: [title, user]}`,
 		Make: func(v catalog.Values, _ []gstorm.Fields) (catalog.Made, error) {
 			made, err := broker.Make(v, v.Texts("metadata"), func() broker.Client { return &events{values: v} })
-			return made, errors.Join(checkURL(v.Text("url")), err)
+			return made.Guarantees(gstorm.AtMostOnce), errors.Join(checkURL(v.Text("url")), err)
 		},
 	}
 }
@@ -120,13 +120,17 @@ func clientDefinition() catalog.Definition {
 				c.headers[name], wrong = broker.ParseTemplate("headers", text, inputs)
 				err = errors.Join(err, wrong)
 			}
-			return catalog.Made{Outline: catalog.OnDefault(slices.Concat(v.Texts("keep"), []string{"status", "body"})...), NewBolt: func() gstorm.Bolt {
+			made := catalog.Made{Outline: catalog.OnDefault(slices.Concat(v.Texts("keep"), []string{"status", "body"})...), NewBolt: func() gstorm.Bolt {
 				own := *c
 				if v.Bool("committed") {
 					return &committed{client: own}
 				}
 				return &own
-			}}, err
+			}}
+			if v.Text("method") != http.MethodGet {
+				made = made.Guarantees(gstorm.AtLeastOnce)
+			}
+			return made, err
 		},
 	}
 }

@@ -39,6 +39,13 @@ func (p *Parts) Note(name string, at, now int64) {
 	p.last.reached, p.last.seen = max(p.last.reached, at), now
 }
 
+// Unreachable records that it is unknown at the clock's time now whether the parts are empty. None of them becomes idle meanwhile.
+func (p *Parts) Unreachable(now int64) {
+	for _, part := range p.parts {
+		part.seen = now
+	}
+}
+
 // Reached returns the time that all parts have reached; math.MinInt64: one that is waited for has had no tuple yet. unread are the parts
 // that have tuples left.
 func (p *Parts) Reached(unread []string, now int64) int64 {

@@ -11,6 +11,8 @@ flat_map(split, "word"), filter(is_long) and map(upper, "word") for the field li
 """
 from __future__ import annotations
 
+from types import AsyncGeneratorType, CoroutineType
+
 from gostorm.batch_frame import ROW
 from gostorm.errors import EmitError
 from gostorm.flow_nodes import field_parameters
@@ -118,7 +120,8 @@ class _Code:
     def __init__(self, fields: Sequence[str], bolt: Any, depth: int) -> None:
         self.fields = list(fields)
         self.arguments = self.values = [f"v{place}" for place in range(len(fields))]
-        self.names: dict[str, Any] = {"bolt": bolt, "elements": _elements, "WindowTuple": WindowTuple}
+        self.names: dict[str, Any] = {"bolt": bolt, "elements": _elements, "WindowTuple": WindowTuple,
+                                      "asynchronous": (CoroutineType, AsyncGeneratorType), "awaited": _awaited}
         self.lines: list[str] = []
         self.loops = False  # whether there can be several tuples
         self._depth = depth
@@ -139,7 +142,7 @@ class _Code:
         if step.kind == "project":
             self.values = [self.values[self.fields.index(name)] for name in step.names]
         elif step.kind == "aggregate":
-            call = f"{function}([WindowTuple(fields) for fields in {self.values[-1]}])"
+            call = self._result(f"{function}([WindowTuple(fields) for fields in {self.values[-1]}])")
             self.values = [*self.values[:-1], *self._assigned(step, call)]
         elif step.kind == "persistent_aggregate":
             value = self._variable()
@@ -150,7 +153,7 @@ class _Code:
         elif step.kind == "filter":
             self._block(f"if {self._call(step, function)}:")
         elif step.kind == "peek":
-            self.line(self._call(step, function))
+            self._call(step, function)
         else:
             before = self.values if step.kind == "each" else []
             self.values = [*before, *self._assigned(step, self._call(step, function))]
@@ -158,8 +161,7 @@ class _Code:
 
     def add_texts(self, step: StepNode) -> None:
         """Adds the last step, which is a flat_map with one field, and emits the tuples. A list of texts is emitted as a whole."""
-        made = self._variable()
-        self.line(f"{made} = {self._call(step, self._named(step))}")
+        made = self._call(step, self._named(step))
         self._block(f"if type({made}) is not list or not emit_texts(number, {made}):")
         self._loop(step, made)
         self.emit()
@@ -214,14 +216,28 @@ class _Code:
         return made
 
     def _call(self, step: StepNode, function: str, *before: str) -> str:
-        """Returns a call of the function of a step: with the values of its fields, or with a tuple."""
+        """Adds a call of a step's function, with its fields or with a tuple. Returns the variable with the result."""
         names = field_parameters(step.function, self.fields, len(before))
         values = [self.values[self.fields.index(name)] for name in names]
         if not names:
             tuple_type = f"Tuple{self._steps}"
             self.names[tuple_type] = _tuple_type(self.fields)
             values = [f"{tuple_type}([{', '.join(self.values)}])"]
-        return f"{function}({', '.join([*before, *values])})"
+        return self._result(f"{function}({', '.join([*before, *values])})")
+
+    def _result(self, call: str) -> str:
+        """Adds a call, and returns the variable with its result. The result decides whether it is awaited, because a lambda can
+        return a coroutine too."""
+        result = self._variable()
+        self.line(f"{result} = {call}")
+        self.line(f"if type({result}) in asynchronous: {result} = awaited(bolt, {result})")
+        return result
+
+
+def _awaited(bolt: Any, result: Any) -> Any:
+    """Returns the result of a coroutine, or an iterator over an async generator."""
+    loop = bolt._gostorm.event_loop()
+    return loop.run(result) if type(result) is CoroutineType else loop.elements(result)
 
 
 def _several(step: StepNode) -> Callable[[Any], Any]:
