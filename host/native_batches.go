@@ -53,8 +53,8 @@ func (b *nativeBolt) handleBatch(ctx context.Context, batch *transfer.Batch) {
 		source, lineage, tuples := batch.Part(i)
 		by, acked, failed := b.inputs.Of(source), 0, false
 		for range tuples {
-			why := cause
-			if own := some[at]; own != nil {
+			why, own := cause, some[at]
+			if own != nil {
 				why = b.causeOf(own)
 			}
 			d := transfer.Delivery{Tuple: s.store[at], Failures: batch.Failures(i)}
@@ -62,6 +62,8 @@ func (b *nativeBolt) handleBatch(ctx context.Context, batch *transfer.Batch) {
 			switch {
 			case why == nil:
 				acked++
+			case b.reject(&d.Tuple, lineage, own):
+				by.CountFailed()
 			case b.repeats == nil || !b.postpone(d, by, s.anchors[i:i+1], why):
 				b.answers.Fail(by, lineage, why)
 				failed = true

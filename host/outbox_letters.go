@@ -4,10 +4,9 @@ import (
 	"errors"
 	"log/slog"
 	"strconv"
-	"time"
 
 	"github.com/gstorm/gstorm"
-	"github.com/gstorm/gstorm/host/acker"
+	"github.com/gstorm/gstorm/internal/badtuple"
 	"github.com/gstorm/gstorm/internal/deadletters"
 )
 
@@ -24,7 +23,9 @@ func (b *writerBolt) refuse(g *group, refused gstorm.TupleErrors, givenUp int) e
 	for i, t := range tuples {
 		switch failures := max(givenUp, int(g.rows[i].failures)+1); {
 		case refused[i] == nil:
-		case b.retries.max > 0 && failures >= b.retries.max:
+		case badtuple.Is(refused[i]) && b.retries.list == nil:
+			b.lose(1, lossReason(b.causeOf(refused[i])))
+		case badtuple.Is(refused[i]), b.retries.max > 0 && failures >= b.retries.max:
 			letter, invalid := b.letter(g, t, failures, refused[i])
 			if invalid != nil {
 				return invalid
@@ -35,7 +36,11 @@ func (b *writerBolt) refuse(g *group, refused gstorm.TupleErrors, givenUp int) e
 		}
 	}
 	if len(letters) > 0 {
-		for _, i := range last[b.retries.put(letters, "the writer gets the tuple again instead"):] {
+		stored := b.retries.put(letters, "the writer gets the tuple again instead")
+		for _, letter := range letters[:stored] {
+			b.countRejected(letter.Cause.Reason)
+		}
+		for _, i := range last[stored:] {
 			keep(i)
 		}
 	}
@@ -44,13 +49,12 @@ func (b *writerBolt) refuse(g *group, refused gstorm.TupleErrors, givenUp int) e
 
 // letter returns the dead letter of a tuple. Its stream is named with the component that has emitted the tuple.
 func (b *writerBolt) letter(g *group, t *gstorm.Tuple, failures int, why error) (*deadletters.Letter, error) {
-	text, err := (&keptTuple{json: t.JSON, packed: t.Packed}).text()
-	now := time.Now()
-	return &deadletters.Letter{
-		Component: b.component.ID, Task: b.id, Stream: deadletters.InputStream(t.Source.Component, t.Source.Stream), Message: strconv.Quote(g.commit.String()),
-		Fields: t.Source.Fields, Values: text, Packed: t.Packed, Failures: uint64(failures), First: now, Last: now,
-		Cause: causeOf(acker.Failed, b.causeOf(why)),
-	}, err
+	letter, err := b.inputLetter(t, 0, b.causeOf(why))
+	if err != nil {
+		return nil, err
+	}
+	letter.Message, letter.Failures = strconv.Quote(g.commit.String()), uint64(failures)
+	return letter, nil
 }
 
 // replay puts the dead letters that are to be replayed into the next group.

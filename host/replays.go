@@ -33,7 +33,7 @@ type replays struct {
 // replaying returns the tasks of this worker that emit dead letters again.
 func (w *Worker) replaying() (tasks []*retries) {
 	for _, t := range w.own {
-		if t.retries != nil && t.retries.max > 0 {
+		if t.retries != nil && t.retries.replaying {
 			tasks = append(tasks, t.retries)
 		}
 	}
@@ -129,7 +129,7 @@ func (r *retries) drop() {
 
 // waiting reports whether letters are waiting to be emitted.
 func (r *retries) waiting() bool {
-	if r.max == 0 {
+	if !r.replaying {
 		return false
 	}
 	r.replays.mu.Lock()

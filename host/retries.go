@@ -68,7 +68,8 @@ func pack(values gstorm.Values) ([]byte, error) {
 type retries struct {
 	*task
 	max            int               // failures in a row that make a dead letter; 0: there are none
-	list           *deadletters.List // nil if max is 0
+	list           *deadletters.List // nil: there is no place for dead letters
+	replaying      bool              // the task can have dead letters
 	pendingLetters []pendingLetter
 	lastLogged     time.Time // last log message about letters that cannot be stored
 	replays        replays
@@ -97,6 +98,7 @@ func newRetries(t *task) *retries {
 		t.log.Warn(gstorm.RetryMax + " has no effect: there is no place for dead letters here")
 		r.max = 0
 	}
+	r.replaying = r.max > 0 || t.replaysInputs()
 	return r
 }
 

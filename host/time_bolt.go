@@ -149,9 +149,9 @@ func (b *timeBolt) collect() {
 }
 
 // settle is collect, and then emits dead letters and the failed results that are due.
-func (b *timeBolt) settle() {
+func (b *timeBolt) settle(ctx context.Context) {
 	b.collect()
-	b.replay()
+	b.replay(ctx)
 	now := time.Now()
 	var next time.Time
 	waiting := b.again[:0]
@@ -239,11 +239,17 @@ func (b *timeBolt) letter(r *result) (*deadletters.Letter, error) {
 }
 
 // replay emits the dead letters that are to be replayed.
-func (b *timeBolt) replay() {
-	for b.retries.waiting() {
+func (b *timeBolt) replay(ctx context.Context) {
+	for b.worker.ticks() && b.retries.waiting() {
 		l, ok := b.retries.next()
 		if !ok {
 			return
+		}
+		if t := b.inputOf(&l); t != nil {
+			if !b.ending { // otherwise the bolt is closed, and the letter waits for the next run
+				b.replayInput(ctx, &l, t)
+			}
+			continue
 		}
 		r := &result{stream: l.Stream, task: l.Direct, at: l.Time, letter: l.ID}
 		var err error
@@ -270,7 +276,7 @@ func (b *timeBolt) awaitResults(ctx context.Context) {
 	b.ending = true
 	b.giveUp()
 	for {
-		b.settle()
+		b.settle(ctx)
 		b.flush()
 		open := b.tracker.unsettled() + len(b.again)
 		if open == 0 {

@@ -10,6 +10,7 @@ import (
 	"github.com/gstorm/gstorm/host/acker"
 	"github.com/gstorm/gstorm/host/transfer"
 	"github.com/gstorm/gstorm/internal/deadletters"
+	"github.com/gstorm/gstorm/internal/keys"
 	"github.com/gstorm/gstorm/internal/timercall"
 	"github.com/gstorm/gstorm/state"
 	"github.com/gstorm/gstorm/state/selection"
@@ -65,6 +66,14 @@ func (r *retries) home(l *deadletters.Letter) int {
 	if r.memory.timers != nil && l.Stream == gstorm.TimerStream {
 		if task, err := r.ownerOfTimer(&gstorm.Tuple{JSON: l.Values}); err == nil && r.worker.has(task) {
 			return task
+		}
+	}
+	if by := r.component.GroupedBy(); len(by) > 0 && len(r.component.TaskIDs) > 1 && r.memory.outbox == nil {
+		if t := r.inputOf(l); t != nil { // its key may belong to another task than when it failed
+			key, err := (&keys.Reader{Fields: by}).Read(t)
+			if task, wrong := selection.Owner(r.component, &state.Change{Key: string(key)}); err == nil && wrong == nil {
+				return task
+			}
 		}
 	}
 	return deadletters.Home(l, r.component.TaskIDs)

@@ -38,7 +38,7 @@ type Worker struct {
 	tasks    []*task // by task ID; nil for [0] and for tasks of other workers
 	own      []*task // the tasks that are not nil, in order of their IDs
 	runs     []func(context.Context) error
-	trackers []*tracker  // by task ID; nil for bolts, but for those that are told the time, and writers
+	trackers []*tracker  // by task ID; nil for bolts, but for those that begin trees: windows, timers, writers, and replays of bad tuples
 	time     *timekeeper // nil: no component is told the time
 	whole    bool        // a tuple has its whole effect or none, see repeats
 	commits  *committer  // nil: nothing is stored
@@ -299,6 +299,9 @@ func (w *Worker) implement(t *task) error {
 			b.handler = callBolt{bolt}
 		}
 		w.runs[t.id] = b.run
+		if t.replaysInputs() && b.time == nil {
+			t.retries, w.trackers[t.id] = newRetries(t), newTracker(t.id, t.settings, w.now, w.options.Seed)
+		}
 		if writer, ok := b.bolt.(gstorm.Writer); ok && w.commits != nil {
 			t.retries = newRetries(t)
 			w.trackers[t.id] = newTracker(t.id, t.settings, w.now, w.options.Seed)

@@ -10,6 +10,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/catalog"
 	"github.com/gstorm/gstorm/connectors/codec"
+	"github.com/gstorm/gstorm/internal/badtuple"
 )
 
 // WriterPromise follows the promise of a bolt that writes the groups of commits once.
@@ -48,7 +49,7 @@ func Prepare(tuples []*gstorm.Tuple, prepare func(i int, t *gstorm.Tuple) error)
 		if err := prepare(i, t); errors.Is(err, codec.ErrRegistry) {
 			return nil, err
 		} else if err != nil {
-			failed[i] = err
+			failed[i] = badtuple.Mark(err)
 		}
 	}
 	return failed, nil

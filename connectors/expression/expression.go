@@ -18,6 +18,7 @@ import (
 	"github.com/expr-lang/expr/vm"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/badtuple"
 )
 
 // Expression is a compiled expression over the fields of a tuple. Any goroutine may use it.
@@ -154,7 +155,7 @@ func (e *Expression) Value(environment map[string]any) (any, error) {
 func (m *machine) value(e *Expression, environment map[string]any) (any, error) {
 	value, err := m.vm.Run(e.program, environment)
 	if err != nil {
-		return nil, located(e.program.Source().String(), err)
+		return nil, badtuple.Mark(located(e.program.Source().String(), err))
 	}
 	return value, nil
 }

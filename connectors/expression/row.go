@@ -3,10 +3,12 @@ package expression
 import (
 	"encoding/json"
 	"fmt"
+	"math"
 	"strings"
 	"time"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/badtuple"
 )
 
 // Row computes expressions for one tuple. It decodes the tuple's fields once, when the first expression needs them.
@@ -31,7 +33,7 @@ func (r *Row) Value(e *Expression) (any, error) {
 			return nil, err
 		}
 		if value, ok := e.output(r.Tuple); ok {
-			return value, nil
+			return value, e.finite(value)
 		}
 	}
 	if r.fields == nil {
@@ -44,7 +46,19 @@ func (r *Row) Value(e *Expression) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return carried(value)
+	if err := e.finite(value); err != nil {
+		return nil, err
+	}
+	value, err = carried(value)
+	return value, badtuple.Mark(err)
+}
+
+// finite returns an error if the result of the expression is infinite or NaN, which no format can encode.
+func (e *Expression) finite(result any) error {
+	if f, ok := result.(float64); ok && (math.IsInf(f, 0) || math.IsNaN(f)) {
+		return badtuple.Mark(fmt.Errorf("the expression %q gives %v: it divides by zero, or overflows", e.program.Source().String(), f))
+	}
+	return nil
 }
 
 // carried converts the result of an expression to a value that a tuple can have, also in another process. Times become strings, other

@@ -13,6 +13,7 @@ import (
 	"github.com/gstorm/gstorm/connectors/broker"
 	"github.com/gstorm/gstorm/connectors/catalog"
 	"github.com/gstorm/gstorm/connectors/codec"
+	"github.com/gstorm/gstorm/internal/badtuple"
 )
 
 func sinkDefinition() catalog.Definition {
@@ -94,7 +95,7 @@ func (s *sink) ExecuteBatch(ctx context.Context, tuples []*gstorm.Tuple, _ *gsto
 	for i, t := range tuples {
 		before := len(s.text)
 		if err := s.add(ctx, t); err != nil {
-			failed[i] = err
+			failed[i] = badtuple.Mark(err)
 			continue
 		}
 		if length := len(s.text) - before; s.out.full(int64(before), int64(length), now) {

@@ -98,7 +98,7 @@ func boltDefinition() catalog.Definition {
 			made := catalog.Made{NewBolt: func() gstorm.Bolt {
 				return broker.NewSink(&writer{connection: connection{values: v}, command: templates})
 			}}
-			if len(arguments) > 0 && isScript(arguments[0]) {
+			if len(arguments) > 0 && runsScript([]any{arguments[0]}) {
 				made = made.Guarantees(gstorm.AtLeastOnce)
 			}
 			return made, err

@@ -8,7 +8,7 @@ import (
 	"github.com/gstorm/gstorm/internal/plan"
 )
 
-// Outline has the parts of a plan that matter for dead letters: its spouts, bolts with windows or timers, and writers, by id.
+// Outline has the parts of a plan that matter for dead letters: its spouts, built-in bolts, bolts with windows or timers, and writers, by id.
 type Outline map[string]Source
 
 // Source is a component of an Outline.
@@ -17,6 +17,8 @@ type Source struct {
 	Most    int            `json:"most"`    // maximum number of letters in a list
 	Tasks   []int          `json:"tasks"`   // ids
 	Streams map[string]int `json:"streams"` // number of fields of each stream
+	// Rejects reports whether the component makes dead letters of bad tuples, and replays them, whatever Max is.
+	Rejects bool `json:"rejects,omitempty"`
 }
 
 // OutlineOf returns the outline of a plan.
@@ -25,10 +27,10 @@ func OutlineOf(p *plan.Plan) Outline {
 	for i := range p.Components {
 		c := &p.Components[i]
 		writes, _, _ := c.Config.Bool(gstorm.Writes)
-		if c.Kind != gstorm.SpoutKind && !c.ToldTime() && !writes {
+		if c.Kind != gstorm.SpoutKind && !c.ToldTime() && !writes && !Rejects(c) {
 			continue
 		}
-		s := Source{Tasks: c.TaskIDs, Streams: map[string]int{}}
+		s := Source{Rejects: Rejects(c), Tasks: c.TaskIDs, Streams: map[string]int{}}
 		config := c.Config.WithDefaults()
 		s.Max, _, _ = config.Int(gstorm.RetryMax) // Validate has seen that they are numbers
 		s.Most, _, _ = config.Int(gstorm.RetryDeadLetters)
@@ -36,7 +38,7 @@ func OutlineOf(p *plan.Plan) Outline {
 			s.Streams[id] = len(stream.Fields)
 		}
 		for _, in := range c.Inputs {
-			if source := p.Component(in.From); writes && source != nil {
+			if source := p.Component(in.From); (writes || s.Rejects) && source != nil {
 				s.Streams[InputStream(in.From, in.StreamID())] = len(source.Outputs[in.StreamID()].Fields)
 			}
 		}
@@ -48,7 +50,12 @@ func OutlineOf(p *plan.Plan) Outline {
 	return o
 }
 
-// InputStream returns the name that a letter of a writer has for the stream by which its tuple came.
+// Rejects reports whether a component makes dead letters of the tuples that it can never handle. Built-in bolts do.
+func Rejects(c *plan.Component) bool {
+	return c.Kind == gstorm.BoltKind && c.Implementation.Type == gstorm.BuiltinImplementation && !c.HasTimers()
+}
+
+// InputStream returns the name that a letter of a writer or a built-in bolt has for the stream by which its tuple came.
 func InputStream(component, stream string) string { return component + ":" + stream }
 
 // Bounds returns the largest gstorm.retry.max of the components, and the maximum number of letters in the list.
@@ -67,7 +74,7 @@ func (o Outline) Misfit(l *Letter) string {
 	if !ok {
 		return fmt.Sprintf("there is no component %q any more", l.Component)
 	}
-	if s.Max == 0 {
+	if s.Max == 0 && !s.Rejects {
 		return fmt.Sprintf("%s of component %q is 0: dead letters are replayed only if it is more than 0", gstorm.RetryMax, l.Component)
 	}
 	fields, ok := s.Streams[l.Stream]

@@ -9,6 +9,7 @@ import (
 	"strconv"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/badtuple"
 	"github.com/gstorm/gstorm/internal/jsontext"
 	"github.com/gstorm/gstorm/multilang"
 	"github.com/gstorm/gstorm/state"
@@ -31,13 +32,13 @@ func (r *Reader) Read(t *gstorm.Tuple) ([]byte, error) {
 	for i, name := range r.Fields {
 		value, err := t.Value(name)
 		if err != nil {
-			return nil, err
+			return nil, badtuple.Mark(err)
 		}
 		if i > 0 {
 			text = append(text, ',')
 		}
 		if text, err = appendValue(text, value); err != nil {
-			return nil, fmt.Errorf("the value of %s can't be a key: %w", name, err)
+			return nil, badtuple.Mark(fmt.Errorf("the value of %s can't be a key: %w", name, err))
 		}
 	}
 	r.text = append(text, ']')

@@ -13,6 +13,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/expression"
+	"github.com/gstorm/gstorm/internal/badtuple"
 	"github.com/gstorm/gstorm/internal/keys"
 	"github.com/gstorm/gstorm/stream/late"
 )
@@ -107,7 +108,7 @@ func (b *bolt) explain(err error) error {
 			name = o.name
 		}
 	}
-	return fmt.Errorf("%s: %w", name, wrong.Cause)
+	return badtuple.Mark(fmt.Errorf("%s: %w", name, wrong.Cause))
 }
 
 // encoded is the first byte of a key that is JSON.
@@ -140,14 +141,20 @@ func (b *bolt) keyOf(t *gstorm.Tuple) (string, error) {
 // plain returns the key for a text if it is the key itself.
 func (b *bolt) plain(first any) (string, bool) {
 	text, isText := first.(string)
-	return text, isText && len(b.by) == 1 && (text == "" || text[0] != encoded) && utf8.ValidString(text)
+	if !isText || len(b.by) != 1 || text != "" && text[0] == encoded {
+		return "", false
+	}
+	if !utf8.ValidString(text) {
+		text = string([]rune(text)) // as in JSON, each invalid byte is U+FFFD
+	}
+	return text, true
 }
 
 // encode returns the key for values that are not the key themselves.
 func (b *bolt) encode(values []any) (string, error) {
 	key, err := keys.Append(append(b.key[:0], encoded), values)
 	if err != nil {
-		return "", fmt.Errorf("the values of %s can't be a key: %w", strings.Join(b.by, ", "), err)
+		return "", badtuple.Mark(fmt.Errorf("the values of %s can't be a key: %w", strings.Join(b.by, ", "), err))
 	}
 	b.key = key
 	return string(key), nil
