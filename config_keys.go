@@ -143,6 +143,7 @@ const (
 	StateCache = "gstorm.state.cache"
 	// CommitEvery is how many seconds pass between two commits of a run that keeps its state (gstorm run --state), and of a topology in a
 	// cluster. A cluster keeps the state of topologies that set it, and of those in which a bolt declares state.
+	// gstorm submit sets it if a built-in bolt holds data.
 	CommitEvery = "gstorm.commit.secs"
 	// AcceptLoss says that the spouts go on although their sources have dropped what follows the stored positions (gstorm run --accept-loss).
 	// See TaskContext.Missing.
@@ -162,9 +163,3 @@ const (
 
 // MaxTraceRate is the largest value of TraceRate.
 const MaxTraceRate = 1000
-
-// The values of the key Guarantee.
-const (
-	AtLeastOnce = "at least once"
-	AtMostOnce  = "at most once"
-)

@@ -95,7 +95,7 @@ var keySections = []keySection{
 		{name: StateCache, takes: atLeast(1), defaultValue: 100_000,
 			meaning: "number of keys whose state a bolt's process keeps"},
 		{name: CommitEvery, takes: secondsAboveZero, defaultValue: 1, topologyOnly: true,
-			meaning: "seconds between two commits of a run with `--state`, and in a cluster. If it is set, a cluster also keeps the state of topologies in which no bolt declares any"},
+			meaning: "seconds between two commits of a run with `--state`, and in a cluster. If it is set, a cluster also keeps the state of topologies in which no bolt declares any. `gstorm submit` sets it if a built-in bolt holds data"},
 	}},
 	{title: "Sources", keys: []configKey{
 		{name: AcceptLoss, takes: boolean, defaultValue: false, passed: true,

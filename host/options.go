@@ -48,7 +48,8 @@ type Options struct {
 	// Threads lets Run change runtime.GOMAXPROCS, to leave a core to each busy child. It is for programs that only run this
 	// worker.
 	Threads bool
-	// DrainLimit limits how long Drain waits for pending trees, and then for the bolts to end. 0: the message timeout.
+	// DrainLimit limits how long Drain waits for pending trees, and then for the bolts to end. At the end of the input it only
+	// limits the time without progress. 0: the message timeout.
 	DrainLimit time.Duration
 	// Secrets fills in the secrets that the configuration refers to, when a component is started, and hides them in logs and
 	// reports, but not in the output of components, which may be data. Its folder is removed with the worker's processes. nil: it
@@ -129,6 +130,9 @@ func (l launcher) Start(ctx context.Context, s child.Spec) (Process, error) {
 
 // ErrCut is the error of a run whose context ended before it had drained.
 var ErrCut = errors.New("the run was cut short")
+
+// ErrAborted is in the error of a run at whose end of input a bolt made no progress for the drain limit.
+var ErrAborted = errors.New("aborted")
 
 // FailedError says that the topology could not continue, because a component's task died too often in a row or could not be
 // started. It wraps a *child.Death if a process died.

@@ -175,6 +175,7 @@ func (w *Worker) build() error {
 				t := w.trackers[pt.ID]
 				t.origin, t.epoch = progress.NewOrigin(s.timeLag.Milliseconds()), w.started.UnixMilli()
 				t.fields = s.eventTime != nil || c.Kind == gstorm.BoltKind
+				t.patient = c.Kind == gstorm.BoltKind
 			}
 		}
 	}

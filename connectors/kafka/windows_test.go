@@ -4,12 +4,15 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"net"
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/connectors/connectortest"
 	"github.com/gstorm/gstorm/local"
 )
 
@@ -57,4 +60,36 @@ func TestWindowsWaitForTheSlowestPartition(t *testing.T) {
 	if ctx.Err() != context.Canceled {
 		t.Errorf("the windows did not close while the topology ran")
 	}
+}
+
+// The consumer retries in silence during an outage. The spout notices it all the same, so that it does not count as idle.
+func TestTheSpoutNoticesAnOutage(t *testing.T) {
+	var proxy *connectortest.Proxy
+	_, client := cluster(t, kfake.ListenFn(func(network, address string) (net.Listener, error) {
+		l, err := net.Listen(network, address)
+		if err != nil {
+			return nil, err
+		}
+		proxy = connectortest.NewProxy(t, l.Addr().String())
+		return proxied{l, proxy}, nil
+	}))
+	fill(t, client, "quiet", 1)
+	spout := connectortest.NewSpout(t, spoutDefinition(), map[string]any{"brokers": proxy.Address, "topics": "quiet"})
+	if err := spout.(gstorm.Opener).Open(t.Context(), connectortest.Task(t, 0, 1)); err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = spout.(gstorm.Closer).Close(t.Context(), nil) }()
+	becomes := func(reachable bool) {
+		t.Helper()
+		for limit := time.Now().Add(time.Minute); spout.(gstorm.Remote).Reachable() != reachable; {
+			if err := spout.Next(t.Context(), nil); err != nil || time.Now().After(limit) { // it waits a little
+				t.Fatalf("Reachable does not become %v: %v", reachable, err)
+			}
+		}
+	}
+	becomes(true)
+	restore := proxy.Cut()
+	becomes(false)
+	restore()
+	becomes(true)
 }

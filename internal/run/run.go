@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/gstorm/gstorm/host"
 	"github.com/gstorm/gstorm/internal/deadletters"
 	"github.com/gstorm/gstorm/internal/launch"
 	"github.com/gstorm/gstorm/internal/otlp"
@@ -144,8 +145,8 @@ func (r *runner) once(ctx context.Context, w *watcher) (*Execution, error) {
 	r.views.show(e.plan)
 	started()
 	failure := e.Run(ctx, r.options.Signals)
-	if failure == nil {
-		failure = e.lost()
+	if failure == nil || errors.Is(failure, host.ErrAborted) {
+		failure = errors.Join(failure, e.lost())
 	}
 	if lost := r.unprinted.Swap(nil); lost != nil && failure == nil {
 		failure = fmt.Errorf("what components print was lost: %w", *lost)

@@ -139,7 +139,7 @@ func nested(events []event, sides int, within int64, table, left bool) []string 
 			var found []event
 			for _, e := range events {
 				switch {
-				case e.side != side || e.user != main.user:
+				case e.side != side || e.user != main.user || e.user == nil:
 				case !table && max(e.at-main.at, main.at-e.at) <= within:
 					found = append(found, e)
 				case table && e.at <= main.at && (found == nil || found[0].at <= e.at):

@@ -184,7 +184,7 @@ func TestWindowFunc(t *testing.T) {
 
 func TestMistakesAreNamed(t *testing.T) {
 	for options, want := range map[string]string{
-		`{}`:                                                            "it needs one of the options length (such as 60 seconds), gap (for sessions), tuples (for a number of them) and call (for functions)",
+		`{}`:                                                            "it needs one of the options length (such as 60 seconds), calendar (such as month), gap (for sessions), tuples (for a number of them) and call (for functions)",
 		`{"length": 60, "gap": 5}`:                                      "it needs one of the options length",
 		`{"tuples": 10, "slide": 1.5}`:                                  "option slide: with the option tuples it is a whole number of tuples",
 		`{"tuples": 10, "slide": 20}`:                                   "option tuples: the slide must not be larger than the number of tuples",
