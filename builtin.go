@@ -32,6 +32,7 @@ func (t *Topology) SettleBuiltins(builtins Builtins) Problems {
 	for i := range t.Components {
 		s.settle(&t.Components[i])
 	}
+	t.settleTables()
 	t.settleReaders()
 	t.settleGates()
 	return s.problems

@@ -105,6 +105,9 @@ const (
 	TimeFormat = "gstorm.time.format"
 	// TimeZone is the IANA name of the zone of event times that have no offset. The default is UTC.
 	TimeZone = "gstorm.time.zone"
+	// TimeStatic says that a spout's tuples hold from the beginning of time. Joins wait until it has finished, or is idle. gstorm sets
+	// it for a file without event times that is only used as the table of joins.
+	TimeStatic = "gstorm.time.static"
 	// TimeLag is how many seconds older than the latest tuple before it a spout's tuple may be. Windows wait that much longer.
 	TimeLag = "gstorm.time.lag.secs"
 	// TimeIdle is after how many seconds without a tuple windows no longer wait for a spout's task.

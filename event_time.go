@@ -76,3 +76,11 @@ func (c *Collector) EmitAt(at time.Time, stream string, values ...any) {
 // milliseconds, microseconds or nanoseconds since then, told apart by its size. A string has one of the usual spellings of
 // ISO 8601, RFC 3339, RFC 2822, PostgreSQL, BigQuery, Apache's logs or syslog. A time without an offset is in UTC.
 func ReadTime(value any) (int64, error) { return new(eventtime.Format).Parse(value) }
+
+// Backfiller is implemented by a spout that reads an archive before its live source. gstorm status shows its progress, and gstorm
+// view warns until it is done.
+type Backfiller interface {
+	// Backfill is called between calls of Next. It returns how many tuples of the archive the task has read, the latest event time
+	// among them in ms since 1970 (0: none), and whether the live source has begun.
+	Backfill() (tuples, until int64, done bool)
+}

@@ -38,6 +38,7 @@ type settings struct {
 	debug          bool
 	traceRate      int               // traced trees per second
 	eventTime      *eventtime.Reader // nil: tuples have the time of their emission
+	timeStatic     bool
 	timeLag        time.Duration
 	timeIdle       time.Duration
 	timeAhead      time.Duration // 0: no limit
@@ -72,6 +73,7 @@ func readSettings(c gstorm.Config) (settings, error) {
 		idsUsed:       r.bool(gstorm.TaskIDsUsed),
 		answerLimit:   r.seconds(gstorm.ActivateTimeout),
 		silence:       r.seconds(gstorm.SupervisorWorkerTimeout),
+		timeStatic:    r.bool(gstorm.TimeStatic),
 		timeLag:       r.seconds(gstorm.TimeLag),
 		timeIdle:      r.seconds(gstorm.TimeIdle),
 		timeAhead:     r.seconds(gstorm.TimeAhead),

@@ -9,6 +9,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/acker"
 	"github.com/gstorm/gstorm/host/route"
+	"github.com/gstorm/gstorm/internal/eventtime"
 )
 
 const (
@@ -16,6 +17,9 @@ const (
 	maxIdleWait = 50 * time.Millisecond
 	// outcomesAtOnce is how many ended trees the spout is told of before it is asked for tuples again.
 	outcomesAtOnce = 128
+	// timedPending is the default limit of pending trees for a spout whose event time is used. The watermark waits for the oldest
+	// tree, and windows and joins hold all that is newer.
+	timedPending = 10_000
 )
 
 // spoutDriver connects the spout loop to a component. The loop calls it from one goroutine, and every call returns when the
@@ -69,6 +73,8 @@ func newSpoutLoop(t *task, tr *tracker, active bool) *spoutLoop {
 	l := &spoutLoop{task: t, tracker: tr, commands: make(chan bool, 1), active: active, failures: newFailures()}
 	if t.worker.commits != nil {
 		l.limit.Store(4 * fewestPending)
+	} else if t.worker.time != nil && t.settings.eventTime != nil {
+		l.limit.Store(timedPending)
 	}
 	return l
 }
@@ -166,6 +172,9 @@ func (l *spoutLoop) send(m message, t *gstorm.Tuple, targets []route.Target, at 
 
 // eventTime returns the event time of a tuple that the spout emits; 0: the present.
 func (l *spoutLoop) eventTime(t *gstorm.Tuple) (int64, error) {
+	if l.settings.timeStatic {
+		return eventtime.Beginning, nil
+	}
 	r := l.settings.eventTime
 	if l.tracker.origin == nil || r == nil || t.Source == nil || !r.In(t.Source.Fields) {
 		return 0, nil

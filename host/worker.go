@@ -42,6 +42,7 @@ type Worker struct {
 	time     *timekeeper // nil: no component is told the time
 	whole    bool        // a tuple has its whole effect or none, see repeats
 	commits  *committer  // nil: nothing is stored
+	holder   string      // ID of a bolt in Go that holds data of acked tuples; "": there is none
 	loops    []*spoutLoop
 	// functions are the tasks that take calls, by the name of their function
 	functions map[string][]*function
@@ -174,7 +175,7 @@ func (w *Worker) build() error {
 			if w.time != nil {
 				t := w.trackers[pt.ID]
 				t.origin, t.epoch = progress.NewOrigin(s.timeLag.Milliseconds()), w.started.UnixMilli()
-				t.fields = s.eventTime != nil || c.Kind == gstorm.BoltKind
+				t.fields = s.eventTime != nil || s.timeStatic || c.Kind == gstorm.BoltKind
 				t.patient = c.Kind == gstorm.BoltKind
 			}
 		}
@@ -298,6 +299,9 @@ func (w *Worker) implement(t *task) error {
 				return fmt.Errorf("bolt %q has the setting %s, but does not implement gstorm.CallBolt, or is a gstorm.BatchBolt", t.component.ID, gstorm.ToldCalls)
 			}
 			b.handler = callBolt{bolt}
+		}
+		if _, ok := b.bolt.(gstorm.Keeper); ok {
+			w.holder = t.component.ID
 		}
 		w.runs[t.id] = b.run
 		if t.replaysInputs() && b.time == nil {

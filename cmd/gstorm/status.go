@@ -68,6 +68,9 @@ func (p *program) writeStatus(s *api.TopologyStatus) error {
 	for _, problem := range s.Problems {
 		_, _ = fmt.Fprintln(p.stdout, "problem: "+terminal.Escape(problem))
 	}
+	for _, line := range s.Stats.Backfills() {
+		_, _ = fmt.Fprintln(p.stdout, "backfill: "+terminal.Escape(line))
+	}
 	if line := terminal.Commit(s.Stats.Commit, time.Now()); line != "" {
 		if waits := s.Stats.Commit.WaitsFor; waits != "" {
 			line += fmt.Sprintf("; the next one has waited %s for %s", age(s.Stats.Commit.Since), waits)

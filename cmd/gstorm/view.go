@@ -12,6 +12,7 @@ import (
 
 	"github.com/gstorm/gstorm/cluster/api"
 	"github.com/gstorm/gstorm/internal/stats"
+	"github.com/gstorm/gstorm/internal/terminal"
 	"github.com/gstorm/gstorm/internal/views"
 )
 
@@ -41,7 +42,7 @@ func (p *program) view(c *cli.Context, ask *api.Client) error {
 	name, to := c.Args().First(), c.Args().Get(1)
 	switch {
 	case name == "diff" && c.NArg() == 3:
-		return p.diffViews(c, ask, to, c.Args().Get(2))
+		return firstError(p.warnOfBackfill(c, ask, to, c.Args().Get(2)), p.diffViews(c, ask, to, c.Args().Get(2)))
 	case name == "diff":
 		return usagef(c, "diff needs two views, or states as TOPOLOGY/COMPONENT")
 	case c.NArg() == 3:
@@ -77,7 +78,28 @@ func (p *program) view(c *cli.Context, ask *api.Client) error {
 		return err
 	}
 	_, err := fmt.Fprintf(p.stderr, "%s shows %s\n", name, to)
-	return err
+	return firstError(err, p.warnOfBackfill(c, ask, to))
+}
+
+// warnOfBackfill warns of each view, or state as TOPOLOGY/COMPONENT, whose topology is still reading its archive.
+func (p *program) warnOfBackfill(c *cli.Context, ask *api.Client, names ...string) error {
+	list, _ := ask.Views(c.Context) // the command itself reports what can't be read
+	for _, name := range names {
+		topology, _, _ := strings.Cut(name, "/")
+		if at := slices.IndexFunc(list, func(v views.View) bool { return v.Name == name }); at >= 0 {
+			topology = list[at].Topology
+		}
+		if topology == "" {
+			continue
+		}
+		status, _ := ask.Topology(c.Context, topology)
+		for _, line := range status.Stats.Backfills() {
+			if _, err := fmt.Fprintf(p.stderr, "warning: %s is incomplete, because %s\n", name, terminal.Escape(line)); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
 }
 
 func (p *program) listViews(c *cli.Context, ask *api.Client) error {

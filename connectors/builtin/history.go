@@ -113,6 +113,7 @@ type history struct {
 	rested  bool         // there was a commit in this stage, and nothing was emitted since then
 	dropped []any        // IDs of live tuples that the archive had
 
+	read    int64 // tuples of the archive since the start
 	stage   stage
 	overlap *overlap
 	gone    []string // names of positions in the archive
@@ -291,8 +292,14 @@ func (h *history) isNew(values gstorm.Values) bool {
 	if h.stage == live {
 		return h.overlap.isNew(part, at, values)
 	}
+	h.read++
 	h.overlap.archived(at, values)
 	return true
+}
+
+// Backfill implements gstorm.Backfiller.
+func (h *history) Backfill() (tuples, until int64, done bool) {
+	return h.read, max(h.overlap.until, 0), h.stage == live
 }
 
 // Part implements gstorm.Partitioned.

@@ -12,6 +12,9 @@ import (
 	"time"
 )
 
+// Beginning is the event time of tuples that hold from the beginning of time: the earliest one that does not stand for the present.
+const Beginning = 1
+
 // Reader reads the event time of a spout's tuples. Any goroutine may use it.
 type Reader struct {
 	field  string

@@ -12,6 +12,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/catalog"
+	"github.com/gstorm/gstorm/internal/eventtime"
 	"github.com/gstorm/gstorm/internal/keys"
 	"github.com/gstorm/gstorm/stream/late"
 	"github.com/gstorm/gstorm/stream/saved"
@@ -71,6 +72,9 @@ func (b *bolt) Execute(_ context.Context, t *gstorm.Tuple, out *gstorm.Collector
 		return err
 	}
 	at := out.EventTime()
+	if b.rules.Tables != nil && b.rules.Tables[side] && at.UnixMilli() == eventtime.Beginning && at.Before(b.reached) {
+		at = b.reached // a static table has grown since the last run: the row replaces the stored one from now on
+	}
 	if b.join.Add(side, key, at.UnixMilli(), slices.Clone(values)) {
 		return nil
 	}

@@ -54,6 +54,12 @@ func (b *bolt) Open(_ context.Context, task *gstorm.TaskContext) error {
 		return err
 	}
 	b.matcher = New(b.pattern, b.fits)
+	if slices.Contains(b.looksBack, true) && !b.opaque {
+		b.matcher.Kind = b.kind
+	}
+	b.matcher.Refused = func(key string) {
+		b.out.Lost(fmt.Errorf("the key %s has %d open attempts, so a tuple begins no further one: shorten within, or narrow the first step", key, MostAttempts))
+	}
 	b.output = gstorm.Source{Fields: b.textsOf(b.names)}
 	b.fields = map[string]any{}
 	b.by, b.own = task.KeyFields(b.by)
@@ -122,9 +128,21 @@ func (b *bolt) fits(condition int, e *Event, named []*Event) bool {
 	result, err := b.when[condition].Value(b.fields)
 	if err != nil {
 		b.out.Lost(fmt.Errorf("%s: a tuple of %s: %w", of.label, b.sides[of.side], err))
+		b.matcher.Kind = nil // each such tuple is reported
 	}
 	fits, _ := result.(bool) // other results are errors
 	return fits
+}
+
+// kind implements Matcher.Kind by the fields that the conditions that look back can read.
+func (b *bolt) kind(e *Event) string {
+	kind := fmt.Append(nil, e.Fits)
+	for _, word := range b.backWords {
+		if v, ok := e.Values[word]; ok {
+			kind = fmt.Appendf(kind, " %s %T %#[2]v", word, v)
+		}
+	}
+	return string(kind)
 }
 
 // fieldsOf returns the values of an event by field. An alternative that was not taken has none.

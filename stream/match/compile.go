@@ -15,6 +15,8 @@ import (
 type compiled struct {
 	when      []*expression.Expression // by condition; nil: every tuple of the side fits
 	looksBack []bool                   // by condition: it has names of earlier steps
+	backWords []string                 // the words in those conditions
+	opaque    bool                     // one of them depends on more than the fields that it names
 	outputs   []*expression.Expression
 }
 
@@ -64,6 +66,8 @@ func (p *plan) condition(c *compiled, i int, inputs []gstorm.Fields) (err error)
 		fields = slices.Concat(fields, p.textsOf(earlier))
 	}
 	c.looksBack[i] = true
+	c.backWords = append(c.backWords, words.FindAllString(of.when, -1)...)
+	c.opaque = c.opaque || opaque.MatchString(of.when)
 	if c.when[i], err = expression.Condition(of.when, []gstorm.Fields{fields}); err != nil {
 		return err
 	}
@@ -80,6 +84,8 @@ func (p *plan) textsOf(names []name) gstorm.Fields {
 
 var (
 	words = regexp.MustCompile(`[\pL_][\pL\pN_]*`)
+	// opaque matches $env, which can read any field, and the clock.
+	opaque = regexp.MustCompile(`\$|\bnow\s*\(`)
 	// member matches l.ip and l?.ip, and texts in quotes, in which that means nothing.
 	member = regexp.MustCompile(`"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|([\pL_][\pL\pN_]*)\??\.([\pL_][\pL\pN_]*)`)
 )

@@ -82,11 +82,21 @@ type group struct {
 	next    int64    // when something happens: the time of an event, or the end of a run
 	index   int      // in Matcher.order
 	saved   bool     // the host has it
+	passed  passed
 }
+
+// MostAttempts is how many runs a key can have at a time.
+const MostAttempts = 100_000
 
 // Matcher has the runs of all keys.
 type Matcher struct {
 	Pattern
+	// Kind, if set, returns the same text for events that Check treats alike; "": unknown. Runs that one of them has not changed
+	// are not checked against the next one.
+	Kind func(e *Event) string
+	// Refused, if set, is called when an event begins no run because its key has MostAttempts.
+	Refused func(key string)
+
 	check   Check
 	next    bool     // some step has Next, so events that fit nothing matter, too
 	waits   bool     // something must not come after the last step
@@ -186,14 +196,11 @@ func (m *Matcher) Advance(to int64, emit func(at int64, named []*Event)) {
 // take gives an event to all runs of its key. If it fits the first step, it also begins one.
 func (m *Matcher) take(g *group, e *Event, emit func(int64, []*Event)) {
 	changes := g.wants == everything || e.Fits&g.wants != 0
+	from, changed := len(g.runs), false
 	if changes {
-		g.wants = 0
-		for _, r := range g.runs {
-			r.ended = !m.give(g, r, e)
-			g.wants |= m.wants[r.Step]
-		}
+		from, changed = m.giveAll(g, e)
 	}
-	if c := m.fitting(m.Steps[0].Any, e, nil); c != nil {
+	if c := m.fitting(m.Steps[0].Any, e, nil); c != nil && m.hasRoom(g) {
 		r := &run{named: make([]*Event, m.Names)}
 		r.take(g, e, c)
 		r.Start = start{e.At, e.number}
@@ -205,16 +212,49 @@ func (m *Matcher) take(g *group, e *Event, emit func(int64, []*Event)) {
 		return
 	}
 	if last := len(m.Steps) - 1; !m.waits {
-		for _, r := range g.runs {
+		for _, r := range g.runs[from:] {
 			if !r.ended && r.Step == last && r.Count == m.Steps[last].Least {
 				g.matched(r, e.At, emit)
+				changed = true
 			}
 		}
 	}
-	g.clean()
+	if changed {
+		g.clean()
+	}
 	if m.joins {
 		g.join(m.Steps[0].Least)
 	}
+}
+
+// hasRoom reports whether a key may begin another run, and calls Refused if not.
+func (m *Matcher) hasRoom(g *group) bool {
+	if len(g.runs) >= MostAttempts && m.Refused != nil {
+		m.Refused(g.key)
+	}
+	return len(g.runs) < MostAttempts
+}
+
+// giveAll gives an event to the runs of its key that it may change. It returns the position of the first of them, and whether
+// any has changed or ended.
+func (m *Matcher) giveAll(g *group, e *Event) (from int, changed bool) {
+	kind := ""
+	if m.Kind != nil && len(g.runs) > 1 {
+		kind = m.Kind(e)
+	}
+	if from = g.passed.by(kind); from == 0 {
+		g.wants = 0
+	}
+	for _, r := range g.runs[from:] {
+		step, count, barred := r.Step, r.Count, r.Barred
+		r.ended = !m.give(g, r, e)
+		changed = changed || r.ended || r.Step != step || r.Count != count || r.Barred != barred
+		g.wants |= m.wants[r.Step]
+	}
+	if !changed {
+		g.passed.note(kind, len(g.runs))
+	}
+	return from, changed
 }
 
 // give gives an event to a run. It reports false if the run can't go on.
@@ -254,7 +294,7 @@ func (g *group) join(least int) {
 		return
 	}
 	g.runs[i-1].Later = append(g.runs[i-1].Later, g.runs[i].Start)
-	g.runs = slices.Delete(g.runs, i, i+1)
+	g.runs, g.passed = slices.Delete(g.runs, i, i+1), nil
 }
 
 // fitting returns the first condition that an event fits, or nil.
@@ -297,6 +337,7 @@ func (m *Matcher) expire(g *group, emit func(int64, []*Event)) {
 		if !g.runs[0].goOn() {
 			g.runs[0] = nil
 			g.runs = g.runs[1:]
+			g.passed.dropFirst()
 		}
 		return
 	}
@@ -339,7 +380,10 @@ func (m *Matcher) complete(r *run) bool {
 	return r.Step == len(m.Steps)-1 && r.Count == m.Steps[r.Step].Least
 }
 
-func (g *group) clean() { g.runs = slices.DeleteFunc(g.runs, func(r *run) bool { return r.ended }) }
+// clean is called after runs have changed, and removes those that have ended.
+func (g *group) clean() {
+	g.runs, g.passed = slices.DeleteFunc(g.runs, func(r *run) bool { return r.ended }), nil
+}
 
 // settle finds out when something happens to a key next. A key without events and runs is removed.
 func (m *Matcher) settle(g *group) {
