@@ -58,7 +58,7 @@ type spoutLoop struct {
 	heldBack   atomic.Bool   // it is not asked for tuples, because it is too far ahead of other spouts
 	freeFrom   uint64        // how many tuples it had emitted when it was not too far ahead the last time; used by setAhead
 	function   *function     // nil: the spout takes no calls
-	remote     gstorm.Remote // nil: the spout is none
+	remote     gstorm.Remote // nil: the source is always reachable
 	partitions *partitions   // nil: each tuple moves the watermark
 	backlog    backlog
 	postponed  postponed

@@ -33,7 +33,7 @@ type timeBolt struct {
 	*nativeBolt
 	bolt        gstorm.TimeBolt
 	tracker     *tracker
-	reached     atomic.Int64  // how far time is
+	reached     atomic.Int64  // the watermark
 	moved       chan struct{} // holds one element when reached has changed
 	advanced    int64         // what the bolt was told last
 	again       []*result     // failed, to be emitted again

@@ -382,7 +382,7 @@ func (s *timers) await(ctx context.Context) {
 		select {
 		case <-s.tracker.wake:
 		case <-limit.expired:
-			s.task.abortResults(s.tracker.pending(), fmt.Sprintf("had timers, and what has come of them was not handled within %s", s.task.worker.leaveLimit()))
+			s.task.abortResults(s.tracker.pending(), fmt.Sprintf("had timers whose results were not handled within %s", s.task.worker.leaveLimit()))
 			return
 		case <-ctx.Done():
 			if s.task.worker.overdue.Load() {

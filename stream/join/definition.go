@@ -32,7 +32,7 @@ func Definition() catalog.Definition {
 			{Name: late.Stream, Fields: "`side`, and `tuple` with the fields by name", Doc: "tuples that came after their time"},
 		},
 		Promise: "Tuples are acked when the bolt has them, and kept as [state](state.md) as long as they can find others. What it emits is emitted again until it is handled. " +
-			"If a worker dies, its tuples are lost, unless the topology keeps its state (`gstorm run --state`, or any cluster): then it goes on with them.",
+			"If a worker dies, its tuples are lost, unless checkpoints are on (`gstorm run --state`, or any cluster): then it resumes from the last one.",
 		Example: "{on: word, within: 600}",
 		Make:    makeJoin,
 	}

@@ -31,7 +31,7 @@ func Definition() catalog.Definition {
 			{Name: late.Stream, Fields: "`side`, and `tuple` with the fields by name", Doc: "tuples that came after their time"},
 		},
 		Promise: "Tuples are acked when the bolt has them, and kept as [state](state.md) as long as they can be a part of a match. What it emits is emitted again until it is handled. " +
-			"If a worker dies, its tuples are lost, unless the topology keeps its state (`gstorm run --state`, or any cluster): then it goes on with them. A tuple for which a condition can't be computed becomes a [dead letter](dead-letters.md#bad-tuples).",
+			"If a worker dies, its tuples are lost, unless checkpoints are on (`gstorm run --state`, or any cluster): then it resumes from the last one. A tuple for which a condition can't be computed becomes a [dead letter](dead-letters.md#bad-tuples).",
 		Example: "{by: word, within: 600, steps: [{name: a, when: count == 1, least: 3}, {name: b, when: count > 5}], fields: [{word: b.word}, {count: b.count}]}",
 		Make:    makeMatch,
 	}

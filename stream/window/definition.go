@@ -44,7 +44,7 @@ func Definition() catalog.Definition {
 			{Name: LateStream, Fields: "those of the input", Doc: "tuples that came after their windows had closed; only if all inputs have the same fields"},
 		},
 		Promise: "Tuples are acked when they are in their windows, which are in gstorm's memory. The result of a window is emitted again until it is handled. " +
-			"The death of a component loses nothing. If a worker dies, its open windows are lost, unless the topology keeps its state (`gstorm run --state`, or any cluster): then it goes on with them.",
+			"The death of a component loses nothing. If a worker dies, its open windows are lost, unless checkpoints are on (`gstorm run --state`, or any cluster): then it resumes from the last one.",
 		Example: "{length: 60, by: word, fields: [{n: count()}]}",
 		Make:    makeWindow,
 	}
