@@ -108,9 +108,10 @@ screenshots: ## make the pictures of the web page: docs/ui
 .PHONY: lint
 lint: lint-go lint-ruby lint-python lint-javascript lint-scripts ## run every linter
 
+# Each checkout has its own cache: cached findings have absolute paths, and those of another checkout match no exclusion.
 .PHONY: lint-go
 lint-go: ## golangci-lint with errcheck, go vet, ineffassign, staticcheck and gofmt: .golangci.yml
-	scripts/go-env "$$(scripts/setup-libraries golangci-lint)/golangci-lint/bin/golangci-lint" run
+	GOLANGCI_LINT_CACHE=$(CURDIR)/bin/lint-cache scripts/go-env "$$(scripts/setup-libraries golangci-lint)/golangci-lint/bin/golangci-lint" run
 
 .PHONY: lint-javascript
 lint-javascript: ## ESLint for the JavaScript library and the web page; TypeScript checks the library, its README's code and the examples
