@@ -99,6 +99,9 @@ func (b *countBolt) group(t *gstorm.Tuple) (*group, error) {
 	if err != nil {
 		return nil, err
 	}
+	if b.stored.Rounds() {
+		key = []byte(b.stored.Resolve(string(key)))
+	}
 	if g := b.counts[string(key)]; g != nil {
 		return g, nil
 	}
@@ -144,7 +147,7 @@ func (b *countBolt) ShowState(_ context.Context, out *gstorm.Collector) error {
 func (b *countBolt) ordered(values []any) []any {
 	ordered := make([]any, len(b.by), len(b.by)+1)
 	for i, name := range b.by {
-		ordered[i] = values[slices.Index(b.keys.Fields, name)]
+		ordered[i] = keys.Output(values[slices.Index(b.keys.Fields, name)])
 	}
 	return ordered
 }

@@ -80,6 +80,9 @@ func (b *dedupeBolt) Execute(_ context.Context, t *gstorm.Tuple, out *gstorm.Col
 	if err != nil {
 		return err
 	}
+	if b.stored.Rounds() {
+		text = []byte(b.stored.Resolve(string(text)))
+	}
 	now := time.Now()
 	b.forget(now.Add(-b.within))
 	if _, duplicate := b.emitted[string(text)]; duplicate {

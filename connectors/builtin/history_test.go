@@ -214,3 +214,26 @@ func TestPositionsOfEarlierVersions(t *testing.T) {
 		}
 	}
 }
+
+// Earlier versions stored the digest of a tuple with an id above int64 as that of a float.
+func TestOverlapOfAnEarlierVersionWithLargeIDs(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "live")
+	if err := os.WriteFile(path, []byte(`{"at":5,"user":18446744073709551615}`+"\n"+`{"at":6,"user":1}`+"\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	source := map[string]any{"builtin": "json_lines", "options": map[string]any{"path": path, "fields": []any{"at", "user"}, "follow": true}}
+	made, _, err := builtin.All().New(gstorm.SpoutKind, &gstorm.Implementation{Name: gstorm.HistorySpout, Options: map[string]any{"time": "at", "sources": []any{source, source}}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	s, task, e := made(), connectortest.Task(t, 0, 1), &emitted{}
+	task.Commits = true
+	err = errors.Join(s.(gstorm.Opener).Open(t.Context(), task),
+		s.(gstorm.Positioned).Seek(connectortest.Positions{"archive": json.RawMessage(`{"stage":3,"until":5000,"had":{"[5,18446744073709552000]":1}}`)}))
+	for range 3 {
+		err = errors.Join(err, s.Next(t.Context(), gstorm.NewSpoutCollector(e)))
+	}
+	if got := strings.Join(e.tuples, " "); err != nil || got != "[6,1]" {
+		t.Errorf("got %s, %v", got, err)
+	}
+}

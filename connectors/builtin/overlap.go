@@ -12,6 +12,8 @@ import (
 	"strings"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/connectors/expression"
+	"github.com/gstorm/gstorm/connectors/line"
 	"github.com/gstorm/gstorm/internal/keys"
 )
 
@@ -31,6 +33,7 @@ type overlap struct {
 	pieces   []piece
 	next     int      // number of the next piece
 	unstored []digest // that the next piece gets: they are from an earlier version
+	restored bool     // some digests may be from an earlier version
 	met      []digest // tuples of had that have come since the last piece
 }
 
@@ -62,6 +65,12 @@ func digestOf(values gstorm.Values) digest {
 	if err != nil {
 		text = fmt.Append(nil, values...)
 	}
+	return digestOfText(text)
+}
+
+// formerDigestOf is digestOf as earlier versions have stored it. They spelled some numbers and characters differently.
+func formerDigestOf(values gstorm.Values) digest {
+	text, _ := line.AppendJSON(nil, expression.Plain([]any(values))) // after an error, both digests are the same
 	return digestOfText(text)
 }
 
@@ -112,6 +121,9 @@ func (o *overlap) isNew(part string, at int64, values gstorm.Values) bool {
 		return true
 	}
 	d := digestOf(values)
+	if o.had[d] == 0 && o.restored {
+		d = formerDigestOf(values)
+	}
 	if o.had[d] == 0 {
 		return true // it came too late for the archive
 	}
@@ -161,6 +173,7 @@ func (o *overlap) store(positions map[string]json.RawMessage, prefix string) err
 // restore takes what store has put into positions, after until and over are set.
 func (o *overlap) restore(positions map[string]json.RawMessage, prefix string, live bool) error {
 	had := map[digest]int{}
+	o.restored = true
 	for name, text := range positions {
 		number, is := strings.CutPrefix(name, prefix)
 		if !is {
@@ -195,6 +208,7 @@ func (o *overlap) restore(positions map[string]json.RawMessage, prefix string, l
 
 // upgrade takes what earlier versions have stored: the tuples as JSON, and how often each was expected. The next piece has them.
 func (o *overlap) upgrade(had map[string]int) {
+	o.restored = true
 	for text, n := range had {
 		d := digestOfText([]byte(text))
 		for range n {

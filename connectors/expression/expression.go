@@ -5,7 +5,10 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
+	"math"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 
@@ -154,6 +157,9 @@ func (e *Expression) Value(environment map[string]any) (any, error) {
 
 func (m *machine) value(e *Expression, environment map[string]any) (any, error) {
 	value, err := m.vm.Run(e.program, environment)
+	if err != nil && hasLarge(environment) { // it calculates with one
+		value, err = m.vm.Run(e.program, Plain(environment))
+	}
 	if err != nil {
 		return nil, badtuple.Mark(located(e.program.Source().String(), err))
 	}
@@ -180,7 +186,7 @@ func (e *Expression) True(t *gstorm.Tuple) (bool, error) {
 	}
 	for _, name := range names {
 		if i := t.Source.Fields.Index(name); i >= 0 && i < len(values) {
-			m.fields[name] = Plain(values[i])
+			m.fields[name] = plain(values[i], true)
 		}
 	}
 	result, err := m.value(e, m.fields)
@@ -188,7 +194,8 @@ func (e *Expression) True(t *gstorm.Tuple) (bool, error) {
 	return truth, err
 }
 
-// Environment returns the fields of a tuple for expressions.
+// Environment returns the fields of a tuple for expressions, as Plain converts them. Integers above int64 stay json.Numbers, so
+// that ids are compared and passed on exactly. They are floats only in an expression that calculates with them.
 func Environment(t *gstorm.Tuple) (map[string]any, error) {
 	values, err := t.Decode()
 	if err != nil {
@@ -197,7 +204,7 @@ func Environment(t *gstorm.Tuple) (map[string]any, error) {
 	fields := make(map[string]any, len(values))
 	for i, value := range values {
 		if i < len(t.Source.Fields) {
-			fields[t.Source.Fields[i]] = Plain(value)
+			fields[t.Source.Fields[i]] = plain(value, true)
 		}
 	}
 	return fields, nil
@@ -205,11 +212,36 @@ func Environment(t *gstorm.Tuple) (map[string]any, error) {
 
 // Plain converts all json.Numbers in a value to integers if they fit, otherwise to floats, because expressions
 // compute exactly with integers. It does not change value, which other tasks share.
-func Plain(value any) any {
+func Plain(value any) any { return plain(value, false) }
+
+// isLarge reports whether a number that is no int64 is an integer.
+func isLarge(n json.Number) bool { return n != "" && !strings.ContainsAny(string(n), ".eE") }
+
+// hasLarge reports whether a value of an environment has an integer above int64.
+func hasLarge(value any) bool {
 	switch value := value.(type) {
+	case json.Number:
+		return true
+	case []any:
+		return slices.ContainsFunc(value, hasLarge)
+	case map[string]any:
+		return slices.ContainsFunc(slices.Collect(maps.Values(value)), hasLarge)
+	}
+	return false
+}
+
+func plain(value any, keepLarge bool) any {
+	switch value := value.(type) {
+	case uint64:
+		if value > math.MaxInt64 && keepLarge {
+			return json.Number(strconv.FormatUint(value, 10))
+		}
 	case json.Number:
 		if n, err := value.Int64(); err == nil {
 			return int(n)
+		}
+		if keepLarge && isLarge(value) {
+			return value
 		}
 		f, err := value.Float64()
 		if err != nil {
@@ -219,13 +251,13 @@ func Plain(value any) any {
 	case []any:
 		list := make([]any, len(value))
 		for i, item := range value {
-			list[i] = Plain(item)
+			list[i] = plain(item, keepLarge)
 		}
 		return list
 	case map[string]any:
 		mapping := make(map[string]any, len(value))
 		for name, item := range value {
-			mapping[name] = Plain(item)
+			mapping[name] = plain(item, keepLarge)
 		}
 		return mapping
 	}

@@ -47,6 +47,23 @@ func TestACondition(t *testing.T) {
 	}
 }
 
+func TestIntegersAboveInt64(t *testing.T) {
+	source := &gstorm.Source{Component: "c", Fields: gstorm.Fields{"a", "b", "order"}}
+	for text, want := range map[string]any{
+		"a == b": false, "a == order.id": true, "order.id": json.Number("18446744073709551615"), "string(b)": "18446744073709551614",
+		"a > 5": true, "a / 1e19 > 1.8": true,
+	} {
+		e, err := Compile(text, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		row := Row{Tuple: &gstorm.Tuple{Source: source, JSON: []byte(`[18446744073709551615, 18446744073709551614, {"id": 18446744073709551615}]`)}}
+		if got, err := row.Value(e); got != want || err != nil {
+			t.Errorf("%s is %v, %v", text, got, err)
+		}
+	}
+}
+
 // TestFieldsLikeFunctions: a field can have the name of a function, whether the fields are known or not.
 func TestFieldsLikeFunctions(t *testing.T) {
 	source := &gstorm.Source{Component: "c", Fields: gstorm.Fields{"words", "count", "max"}}

@@ -63,7 +63,7 @@ func scalarOf(value any) scalar {
 		if n, err := v.Int64(); err == nil {
 			return scalar{kind: whole, whole: int(n)}
 		}
-		if f, err := v.Float64(); err == nil {
+		if f, err := v.Float64(); err == nil && !isLarge(v) {
 			return scalar{kind: real, real: f}
 		}
 	}

@@ -6,7 +6,9 @@ package keys
 import (
 	"encoding/json"
 	"fmt"
+	"regexp"
 	"strconv"
+	"strings"
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/badtuple"
@@ -57,6 +59,21 @@ func Append(dst []byte, values []any) (_ []byte, err error) {
 		}
 	}
 	return append(dst, ']'), nil
+}
+
+// longInteger matches the canonical form of an integer that has more digits than a float keeps.
+var longInteger = regexp.MustCompile(`^(-?[0-9]{16,})e([0-9]{1,2})$`)
+
+// Output returns a decoded value of a key as a tuple should have it. The canonical form of a very long integer has an exponent,
+// with which most languages would read it as a float.
+func Output(value any) any {
+	if n, is := value.(json.Number); is && len(n) > 16 {
+		if parts := longInteger.FindStringSubmatch(string(n)); parts != nil {
+			zeros, _ := strconv.Atoi(parts[2]) // they are digits
+			return json.Number(parts[1] + strings.Repeat("0", zeros))
+		}
+	}
+	return value
 }
 
 // appendValue appends one value of a key. Plain strings and integers, which most keys are, need no encoder.

@@ -128,3 +128,27 @@ func TestKeysOfEarlierVersionsStillCount(t *testing.T) {
 		t.Errorf("the state is %v, want %v", stored, want)
 	}
 }
+
+func TestIDsThatWereStoredAsFloatsKeepTheirState(t *testing.T) {
+	const id, neighbour, round = "[18446744073709551615]", "[18446744073709551614]", "[10000000000000000000]"
+	var stored []string
+	save := func(s *keys.Stored, key string) {
+		s.Put(func(key string, _ json.RawMessage) { stored = append(stored, key) })(key, nil)
+	}
+	var upgraded, restarted keys.Stored
+	old := upgraded.Restore("[18446744073709552000]")
+	if upgraded.Resolve(id) != old || upgraded.Resolve(neighbour) != neighbour || upgraded.Resolve(id) != old {
+		t.Error("the first id does not take over the stored key, or not alone")
+	}
+	for _, key := range []string{old, round, `["a,10000000000000000000,b"]`} {
+		save(&upgraded, key)
+	}
+	for i, want := range []string{old, round, `["a,10000000000000000000,b"]`} {
+		if got := restarted.Restore(stored[i]); got != want {
+			t.Errorf("%s is restored as %s", want, got)
+		}
+	}
+	if next := "[10000000000000000001]"; restarted.Resolve(id) != old || restarted.Resolve(next) != next {
+		t.Error("after a restart the old key is lost, or an exact key is taken for a rounded one")
+	}
+}
