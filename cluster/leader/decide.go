@@ -90,8 +90,9 @@ func (l *Leader) nodeChanges(now time.Duration, s *fsm.State) (commands []fsm.Co
 	return commands
 }
 
-// finishLimit is how long a topology may take to end once all its spouts have finished.
-const finishLimit = time.Minute
+// finishLimit is how long a topology may take to end once all its spouts have finished. Its workers abort by themselves what makes
+// no progress, so this only ends a topology whose workers can't run or store their state. A kill can shorten it.
+const finishLimit = 24 * time.Hour
 
 // endings returns commands that end the topologies that can't continue, and those whose spouts have all finished.
 func (l *Leader) endings(wall time.Time, s *fsm.State) (commands []fsm.Command) {
