@@ -16,6 +16,16 @@ func (t *Topology) settleTables() {
 	}
 }
 
+// lookupTable warns of a file without event times that is the table of a join, but that settleTables can't make static.
+func (v *validation) lookupTable(c *Component) {
+	if !c.readsFileOnce() || v.t.hasEventTime(c) || c.Config[TimeStatic] != nil {
+		return
+	}
+	if tables, others := v.t.timedConsumers(c.ID, map[string]bool{}); tables > 0 && others > 0 {
+		v.warnf(c.At, "spout %q is the table of a join and also feeds windows, patterns or timers, so its rows hold only from when they are read: give the table a spout of its own", c.ID)
+	}
+}
+
 // readsFileOnce reports whether a component is a built-in spout that ends with its files.
 func (c *Component) readsFileOnce() bool {
 	impl := &c.Implementation

@@ -12,6 +12,7 @@ func (v *validation) time() {
 		c := &v.t.Components[i]
 		if c.Kind == SpoutKind {
 			v.eventTime(c)
+			v.lookupTable(c)
 		}
 		told, _, err := c.Config.Bool(ToldTime)
 		if told = told && err == nil && c.Kind == BoltKind; !told && !c.HasTimers() {

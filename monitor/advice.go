@@ -104,6 +104,9 @@ func advise(v *TopologyView) []Advice {
 	if n := v.DeadLetters; n > 0 {
 		a.add(Advice{Severity: Warn, Message: stats.Quantity(n, "tuple") + " failed too often: now dead letters", Advice: "replay them when the cause is mended, or drop them", Page: "dead-letters"})
 	}
+	for _, progress := range v.backfills {
+		a.add(Advice{Severity: Warn, Message: progress, Advice: "its results and views are incomplete until the backfill is done"})
+	}
 	a.trees()
 	sortWorst(a.list, func(a Advice) string { return a.Severity })
 	return a.list

@@ -94,6 +94,19 @@ func TestCausesOfOlderWorkers(t *testing.T) {
 	}
 }
 
+func TestABackfillIsShownUntilItIsDone(t *testing.T) {
+	for progress, want := range map[string]string{
+		`{"tuples":12,"done":false}`: `warn : spout "orders" is still reading its archive: 12 tuples so far; its results and views are incomplete until the backfill is done`,
+		`{"tuples":12,"done":true}`:  "",
+	} {
+		r := newRecord()
+		r.take(begin, stats.Snapshot{Metrics: []stats.Metric{{Component: "orders", Name: stats.BackfillMetric, Value: []byte(progress)}}}, nil)
+		if got := written(viewTopology(r, RunKind, begin, Read).Advice); got != want {
+			t.Errorf("%s: %s", progress, got)
+		}
+	}
+}
+
 func TestTheDocumentsNameTheBottleneck(t *testing.T) {
 	now := begin.Add(5 * time.Second)
 	for name, c := range map[string]struct {

@@ -82,6 +82,7 @@ type TopologyView struct {
 	Unknown string `json:"unknown"`
 
 	problems, missing []string
+	backfills         []string          // see stats.Snapshot.Backfills
 	known             []Cause           // all that errors name
 	retries           bool              // tuples that fail too often become dead letters
 	restarted         map[string]uint64 // restarts of tasks in the last 10 s, by component
@@ -188,6 +189,7 @@ func viewTopology(r *record, kind string, now time.Time, role string) *TopologyV
 	if c := busiest(v.Components); c != nil {
 		v.Bottleneck = c.ID
 	}
+	v.backfills = s.Backfills()
 	v.Advice = listed(advise(v))
 	return v
 }

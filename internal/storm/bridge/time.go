@@ -101,6 +101,7 @@ type spoutTime struct {
 	*component
 	origin   *progress.Origin
 	field    *eventtime.Reader // nil: tuples have the time of their emission
+	static   bool              // gstorm.time.static
 	patience time.Duration     // gstorm.time.idle.secs
 	empty    time.Time         // since when the spout has had no tuple; zero: it had one the last time
 	invalid  error             // of the settings for field: this machine may lack the time zone
@@ -120,6 +121,7 @@ func newSpoutTime(c *component) *spoutTime {
 	lag, _, _ := conf.Seconds(gstorm.TimeLag) // these were checked when the topology was exported
 	t := &spoutTime{component: c, origin: progress.NewOrigin(lag.Milliseconds())}
 	t.patience, _, _ = conf.Seconds(gstorm.TimeIdle)
+	t.static, _, _ = conf.Bool(gstorm.TimeStatic)
 	if field, _ := conf[gstorm.TimeField].(string); field != "" {
 		format, _ := conf[gstorm.TimeFormat].(string)
 		zone, _ := conf[gstorm.TimeZone].(string)
@@ -142,6 +144,8 @@ func (t *spoutTime) begin(e *emission) (at int64, err error) {
 	fields := gstorm.Fields(t.shaken.Context.OutputFields[e.stream])
 	if t.raw {
 		_, at = splitTime(e.values)
+	} else if t.static {
+		at = eventtime.Beginning
 	} else if t.invalid != nil {
 		return 0, t.invalid
 	} else if t.field != nil && t.field.In(fields) {
@@ -205,7 +209,7 @@ func (t *spoutTime) next(finished bool) (mark *Mark) {
 	switch {
 	case finished:
 		t.origin.Finish()
-	case t.field == nil:
+	case t.field == nil && !t.static:
 		t.origin.Reach(now.UnixMilli())
 	}
 	if idle {

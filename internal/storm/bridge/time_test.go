@@ -120,6 +120,20 @@ func TestASpoutTellsTheTime(t *testing.T) {
 	}
 }
 
+func TestALookupTableHoldsFromTheBeginning(t *testing.T) {
+	w := startAs(t, gstorm.Component{ID: "lines", Kind: gstorm.SpoutKind, Implementation: gstorm.Implementation{
+		NewSpout: func() gstorm.Spout { return &lines{left: []string{"a"}} },
+	}}, `{"gstorm.time.static": true}`, timedSpout)
+	w.say(`{"command": "activate"}`)
+	for m := w.asked(""); m["stream"] != EndStream; m = w.asked("") {
+		if values, _ := m["tuple"].([]any); m["stream"] != TimeStream && values[1] != 1.0 {
+			t.Errorf("the row has the time %v", values[1])
+		}
+		w.say(`{"command": "ack", "id": %v}`, m["id"])
+	}
+	w.end()
+}
+
 // reminder is a bolt that says a word again after some time.
 type reminder struct{}
 
