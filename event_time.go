@@ -57,6 +57,24 @@ func (c *Collector) EventTime() time.Time {
 	return time.Now()
 }
 
+// WatermarkSink is an optional interface of a TimeSink.
+type WatermarkSink interface {
+	// Watermark returns what Collector.Watermark does, in milliseconds since 1970; 0: there is none.
+	Watermark() int64
+}
+
+// Watermark returns the watermark that the source partition of the current tuple had when it emitted the tuple. While a backlog is
+// read it is ahead of what TimeBolt.Advance was told, so a bolt that decides by it whether a tuple is late has the results of the
+// live stream. ok is false if the spout has no event time, or the tuple is a retry.
+func (c *Collector) Watermark() (watermark time.Time, ok bool) {
+	if sink, is := c.sink.(WatermarkSink); is {
+		if at := sink.Watermark(); at != 0 {
+			return time.UnixMilli(at), true
+		}
+	}
+	return time.Time{}, false
+}
+
 // EmitAt emits a tuple on a named stream ("" is the default one) with a time, for what comes of tuples that were acked before. It is
 // anchored to nothing; the host keeps it and emits it again until it is handled. It can only be used in a bolt with the setting
 // ToldTime.

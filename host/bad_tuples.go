@@ -2,6 +2,8 @@ package host
 
 import (
 	"context"
+	"encoding/json"
+	"fmt"
 	"strconv"
 	"time"
 
@@ -32,11 +34,34 @@ func (b *nativeBolt) reject(t *gstorm.Tuple, lineage *acker.Lineage, err error) 
 		b.lose(1, lossReason(cause))
 		return true
 	}
+	if position := b.worker.positionOf(lineage); position != "" {
+		letter.Message = quoted(position)
+	}
 	if b.retries.put([]*deadletters.Letter{letter}, "the tuple is retried instead") == 0 {
 		return false
 	}
 	b.countRejected(cause.Reason)
 	return true
+}
+
+// positionOf returns where the first tuple of a tree is in its source; "": unknown. Only the spout's worker knows more than the task.
+func (w *Worker) positionOf(lineage *acker.Lineage) string {
+	for e := range lineage.Edges() {
+		id := e.Root.Task()
+		if t := w.trackers[id]; t != nil {
+			return t.position(e.Root)
+		}
+		if c := w.plan.Component(w.plan.Tasks[id-1].Component); c.Kind == gstorm.SpoutKind {
+			return fmt.Sprintf("spout %s, task %d", c.ID, id)
+		}
+	}
+	return ""
+}
+
+// quoted returns a text as JSON.
+func quoted(text string) string {
+	encoded, _ := json.Marshal(text) // a string can always be encoded
+	return string(encoded)
 }
 
 // countRejected counts a bad tuple that is now a dead letter. It is missing from the results, so it counts as lost, unless the

@@ -71,7 +71,7 @@ func (o *awaitedRetries) emitted(m *message) {
 	id := m.emissionKey()
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	o.pool.Take(id, uint64(m.content))
+	_, m.again = o.pool.Take(id, uint64(m.content))
 	o.some.Store(o.pool.Len() > 0)
 }
 
@@ -159,6 +159,7 @@ func (t *task) drop(tuples []acker.Lineage, why string) {
 // abandon gives up the tuples that a bolt's process, or its task, had begun with when it ended.
 func (b *childBolt) abandon() {
 	b.dropRest(&b.cursor)
+	b.memory.timers.abandon()
 	b.drop(b.repeats.lineages(), cutWithThem)
 	b.drop(b.inFlight.Unhandled(!b.inputs.NeverAnswered()), cutWithThem)
 }

@@ -66,7 +66,7 @@ func newMemory(c *plan.Component, index int) *memory {
 	}
 	m.names = slices.Sorted(maps.Keys(ttl))
 	if c.HasTimers() {
-		ttl[gstorm.Timers] = 0
+		ttl[gstorm.Timers], ttl[state.Deferred] = 0, 0
 	}
 	m.table = state.NewTable(ttl)
 	return m
@@ -241,6 +241,8 @@ func (w *Worker) restore(change *state.Change) (known bool, err error) {
 			m.stored = append(m.stored, kept)
 		case change.State == gstorm.Timers && m.timers != nil:
 			return true, m.timers.load(change)
+		case change.State == state.Deferred && m.timers != nil:
+			return true, m.timers.loadDeferred(change)
 		case !slices.Contains(m.names, change.State):
 			return false, nil
 		default:

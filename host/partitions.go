@@ -1,6 +1,8 @@
 package host
 
 import (
+	"math"
+
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/progress"
 )
@@ -25,7 +27,10 @@ func newPartitions(l *spoutLoop, spout gstorm.Spout) *partitions {
 	if !ok || l.tracker.origin == nil || !l.tracker.fields {
 		return nil
 	}
-	l.tracker.partitioned = true
+	l.tracker.ceiling = math.MinInt64
+	if l.watermarks != nil {
+		l.watermarks.partition = partitioned.Part
+	}
 	return &partitions{spout: partitioned, remote: l.remote, tracker: l.tracker, parts: progress.NewParts(l.settings.timeIdle.Milliseconds())}
 }
 
@@ -45,6 +50,7 @@ func (p *partitions) advance() {
 		p.asked = now
 		if p.remote != nil && !p.remote.Reachable() {
 			p.parts.Unreachable(now)
+			return // it may have partitions that it has not read yet
 		}
 		unread := p.spout.Unread()
 		p.lagging = len(unread) > 0

@@ -114,14 +114,15 @@ func (r *repeats) lineages() (list []acker.Lineage) {
 	return list
 }
 
-// takeBatch returns the calls for timers and the tuples that are due, or else the oldest batch in the queue; nil: there is none of that.
+// takeBatch returns the repeated tuples that are due, or else the calls for timers, or the oldest batch in the queue; nil: there is
+// none of that.
 func (t *task) takeBatch(all bool) *transfer.Batch {
 	timers := t.memory.timers
-	if batch, wait := timers.take(); batch != nil || wait {
-		return batch
-	}
 	if batch := timers.repeat(t.repeats.take(t.worker.now, all)); batch != nil {
 		return batch
+	}
+	if timers != nil {
+		return timers.take()
 	}
 	return t.queue.Take()
 }

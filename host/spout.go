@@ -19,7 +19,7 @@ const (
 	outcomesAtOnce = 128
 	// timedPending is the default limit of pending trees for a spout whose event time is used. The watermark waits for the oldest
 	// tree, and windows and joins hold all that is newer.
-	timedPending = 10_000
+	timedPending = 4_000
 )
 
 // spoutDriver connects the spout loop to a component. The loop calls it from one goroutine, and every call returns when the
@@ -51,15 +51,16 @@ type spoutLoop struct {
 	exited     bool // its process has ended in order, so nobody is left to be told
 	crashed    bool // its process has not ended in order, so its source does not know of acks that it was not told
 	lost       uint64
-	replaced   bool          // another process is to replace the current one
-	generation int32         // childSession.generation of the current process; 0 for Go code
-	waiting    atomic.Bool   // it only waits for trees to end
-	emptySince atomic.Int64  // since when the spout has had no tuple, by the worker's clock; 0: it had one the last time
-	heldBack   atomic.Bool   // it is not asked for tuples, because it is too far ahead of other spouts
-	freeFrom   uint64        // how many tuples it had emitted when it was not too far ahead the last time; used by setAhead
-	function   *function     // nil: the spout takes no calls
-	remote     gstorm.Remote // nil: the source is always reachable
-	partitions *partitions   // nil: each tuple moves the watermark
+	replaced   bool             // another process is to replace the current one
+	generation int32            // childSession.generation of the current process; 0 for Go code
+	waiting    atomic.Bool      // it only waits for trees to end
+	emptySince atomic.Int64     // since when the spout has had no tuple, by the worker's clock; 0: it had one the last time
+	heldBack   atomic.Bool      // it is not asked for tuples, because it is too far ahead of other spouts
+	freeFrom   uint64           // how many tuples it had emitted when it was not too far ahead the last time; used by setAhead
+	function   *function        // nil: the spout takes no calls
+	remote     gstorm.Remote    // nil: the source is always reachable
+	partitions *partitions      // nil: each tuple moves the watermark
+	watermarks *tupleWatermarks // nil: tuples have none
 	backlog    backlog
 	postponed  postponed
 	failures   failures
@@ -71,6 +72,7 @@ type spoutLoop struct {
 
 func newSpoutLoop(t *task, tr *tracker, active bool) *spoutLoop {
 	l := &spoutLoop{task: t, tracker: tr, commands: make(chan bool, 1), active: active, failures: newFailures()}
+	l.watermarks = newTupleWatermarks(l)
 	if t.worker.commits != nil {
 		l.limit.Store(4 * fewestPending)
 	} else if t.worker.time != nil && t.settings.eventTime != nil {
@@ -160,11 +162,11 @@ func (l *spoutLoop) send(m message, t *gstorm.Tuple, targets []route.Target, at 
 		now = l.tracker.now()
 	}
 	if !l.settings.acking { // without ackers a tuple counts as handled when it is sent
-		l.tracker.openAt(now, m, at, 0, nil)
+		l.tracker.openMarked(now, m, at, 0, 0, nil)
 		l.out.Send(t, targets, nil)
 		return now
 	}
-	l.out.Lineages = l.tracker.openAt(now, m, at, len(targets), l.out.Lineages[:0])
+	l.out.Lineages = l.tracker.openMarked(now, m, at, l.watermarks.next(&m, at, now), len(targets), l.out.Lineages[:0])
 	l.traceBegun(&m, t, l.out.Lineages)
 	l.out.Send(t, targets, l.out.Lineages)
 	return now
@@ -385,6 +387,9 @@ func (l *spoutLoop) tell(ctx context.Context, d spoutDriver) error {
 	}
 	if n > 0 || told {
 		d.flush()
+	}
+	if len(l.postponed.list) == 0 && l.backlog.len() == 0 {
+		l.tracker.told()
 	}
 	return nil
 }

@@ -49,6 +49,7 @@ type result struct {
 	task     int
 	values   gstorm.Values
 	at       int64  // its event time
+	mark     int64  // its watermark; 0: none
 	letter   string // ID of the dead letter that it replays; "": the bolt emitted it
 	failures int    // in a row
 	first    time.Time
@@ -61,6 +62,7 @@ func newTimeBolt(b *nativeBolt, bolt gstorm.TimeBolt, t *tracker) *timeBolt {
 	tb := &timeBolt{nativeBolt: b, bolt: bolt, tracker: t, moved: make(chan struct{}, 1), advanced: math.MinInt64, retry: time.NewTimer(time.Hour)}
 	tb.reached.Store(math.MinInt64)
 	tb.retry.Stop()
+	t.ceiling, t.exact = math.MinInt64, true
 	return tb
 }
 
@@ -81,7 +83,7 @@ func (b *timeBolt) advance(ctx context.Context, to int64) {
 	b.busy.Start()
 	defer b.busy.Stop()
 	b.sink.beginOther()
-	b.advanced = to
+	b.advanced, b.tracker.ceiling = to, to
 	if err := guard.Call(func() error { return b.bolt.Advance(ctx, time.UnixMilli(to), b.collector) }); err != nil {
 		b.failed(err, "advance: ")
 	}
@@ -100,7 +102,7 @@ func (b *timeBolt) emitNew(r *result) {
 
 // emit emits a result.
 func (b *timeBolt) emit(r *result) {
-	owner := message{value: r}
+	owner := message{value: r, again: r.failures > 0}
 	if r.letter != "" {
 		owner.kept = &keptTuple{letter: r.letter}
 	}
@@ -115,7 +117,7 @@ func (b *timeBolt) emit(r *result) {
 	}
 	lineages := b.out.Lineages[:0]
 	if len(targets) > 0 || r.letter != "" { // a dead letter that nobody subscribes to any more is acked
-		lineages = b.tracker.open(owner, r.at, len(targets), lineages)
+		lineages = b.tracker.openMarked(b.tracker.now(), owner, r.at, r.mark, len(targets), lineages)
 		b.out.Lineages = lineages
 	}
 	b.out.Send(&b.sink.tuple, targets, lineages)

@@ -56,6 +56,9 @@ func (k *timekeeper) add(t *task, tell func(reached int64)) {
 
 // changes calls add with how far time is at the bolts, if that has changed. The caller holds the lock.
 func (k *timekeeper) changes(now int64, add func(state.Change)) {
+	for _, l := range k.worker.loops {
+		l.watermarks.changes(now, add)
+	}
 	for i := range k.bolts {
 		b := &k.bolts[i]
 		if k.worker.plan.Tasks[b.task.id-1].Index > 0 || b.last == b.stored || b.last == math.MinInt64 || b.last == progress.End {
@@ -69,13 +72,19 @@ func (k *timekeeper) changes(now int64, add func(state.Change)) {
 // restore takes over how far time was at a bolt at the last commit.
 func (k *timekeeper) restore(change *state.Change) error {
 	at, err := strconv.ParseInt(string(change.Value), 10, 64)
+	if err != nil {
+		return err
+	}
+	for _, l := range k.worker.loops {
+		l.watermarks.restore(change, at)
+	}
 	for i := range k.bolts {
-		if b := &k.bolts[i]; err == nil && b.task.component.ID == change.Component {
+		if b := &k.bolts[i]; change.Key == "[]" && b.task.component.ID == change.Component {
 			b.clock.Resume(at)
 			b.stored = at
 		}
 	}
-	return err
+	return nil
 }
 
 // run tells the time until ctx ends.

@@ -28,6 +28,15 @@ func (s *timers) storeLetters(failed []acker.Outcome[message]) int {
 		if o.Cause != nil {
 			failures = max(failures, o.Cause.GivenUp)
 		}
+		if d, deferred := o.Owner.value.(*deferredTuple); deferred {
+			letter, err := s.task.inputLetter(&d.tuple, d.at, o.Cause)
+			if err != nil {
+				letters = letters[:i]
+				break
+			}
+			letter.Failures, letters[i] = uint64(failures), letter
+			continue
+		}
 		at, _ := o.Owner.value.(int64)
 		letters[i] = &deadletters.Letter{
 			Component: s.task.component.ID, Task: s.task.id, Stream: gstorm.TimerStream, Message: strconv.Quote(time.UnixMilli(at).UTC().Format(time.RFC3339Nano)), Time: at,
@@ -46,7 +55,11 @@ func (s *timers) replay(list []transfer.Delivery) []transfer.Delivery {
 		}
 		owner := message{value: l.Time, kept: &keptTuple{letter: l.ID}}
 		call := gstorm.Tuple{Source: timerSource, JSON: l.Values}
-		if task, err := s.task.ownerOfTimer(&call); err != nil || task != s.task.id {
+		task, err := s.task.ownerOfTimer(&call)
+		if input := s.task.inputOf(&l); input != nil { // it was deferred
+			call, task, err = *input, s.task.retries.home(&l), nil
+		}
+		if err != nil || task != s.task.id {
 			s.tracker.refuse(owner, s.task.cause(fmt.Sprint(cmp.Or(err, fmt.Errorf("the key of the timer belongs to task %d now, in another worker", task)))))
 			continue
 		}

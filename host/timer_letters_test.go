@@ -94,6 +94,66 @@ func TestTimersBecomeDeadLetters(t *testing.T) {
 	})
 }
 
+// picky is visits, but fails the tuples that say bye until it is fixed.
+type picky struct {
+	visits
+	fixed *bool
+	byes  *int
+}
+
+// Execute implements gstorm.Bolt.
+func (b picky) Execute(ctx context.Context, t *gstorm.Tuple, out *gstorm.Collector) error {
+	if bye, _ := t.Bool("bye"); bye && !*b.fixed {
+		return errors.New("never")
+	} else if bye {
+		*b.byes++
+	}
+	return b.visits.Execute(ctx, t, out)
+}
+
+// A tuple that has waited for a timer was acked to its spout. If it fails too often it is a dead letter of the bolt.
+func TestDeferredTuplesBecomeDeadLetters(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		list, fixed, byes := deadletters.At(filepath.Join(t.TempDir(), "l")), false, 0
+		run := func(rows ...[]any) *host.Worker {
+			b := gstorm.NewBuilder("visited").Set(gstorm.RetryMax, 3)
+			b.SpoutFunc("clicks", func(_ context.Context, out *gstorm.SpoutCollector) error {
+				for ; len(rows) > 0; rows = rows[1:] {
+					out.Emit(rows[0]...)
+				}
+				return nil
+			}).Output("default", "user", "bye", "at").EventTime("at", 0)
+			b.Bolt("visits", func() gstorm.Bolt { return picky{fixed: &fixed, byes: &byes} }).State(clicks).Timers().Output("default", "user", "n").
+				From("clicks", "", gstorm.FieldsGrouping, "user")
+			p, err := plan.Build(b.Topology(), "", nil)
+			if err != nil {
+				t.Fatal(err)
+			}
+			w, err := host.New(host.Options{Plan: p, Logger: slog.New(slog.DiscardHandler), Letters: list})
+			if err != nil {
+				t.Fatal(err)
+			}
+			time.AfterFunc(10*time.Second, func() { w.Drain("the test is over") })
+			if err := w.Run(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+			return w
+		}
+		w := run([]any{"ann", false, "1999-01-01"}, []any{"ann", true, "1999-02-01"})
+		all, _, err := list.All()
+		if err != nil || len(all) != 1 || all[0].Component != "visits" || all[0].Failures != 3 || string(all[0].Values) != `["ann",true,"1999-02-01"]` {
+			t.Fatalf("%v, %+v", err, all)
+		}
+		fixed = true
+		if n, err := list.Ask(stats.LetterChoice{All: true}, deadletters.OutlineOf(w.Plan()).Misfit); n != 1 || err != nil {
+			t.Fatal(n, err)
+		}
+		if run(); list.Count() != 0 || byes != 1 {
+			t.Errorf("after the replay: %d letters, handled %d times", list.Count(), byes)
+		}
+	})
+}
+
 // A run that goes on with stored windows closes them when their time has come, also if no tuple comes any more.
 func TestStoredWindowsCloseWithoutTuples(t *testing.T) {
 	definition := windows.Definition()

@@ -14,9 +14,9 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/acker"
-	"github.com/gstorm/gstorm/host/intake"
 	"github.com/gstorm/gstorm/host/progress"
 	"github.com/gstorm/gstorm/host/transfer"
+	"github.com/gstorm/gstorm/internal/keys"
 	"github.com/gstorm/gstorm/internal/timercall"
 	"github.com/gstorm/gstorm/multilang"
 	"github.com/gstorm/gstorm/state"
@@ -29,12 +29,21 @@ type timers struct {
 	task    *task
 	tracker *tracker    // of the trees
 	due     atomic.Bool // there is a timer whose time has come
+	// unsettled is set while deferred tuples may be released, or calls are unanswered that can set timers which are due at once.
+	unsettled atomic.Bool
+	hasRest   atomic.Bool // see timerOrder.rest
+	timerOrder
 
 	// The lock of the task's memory guards all below.
 	waiting timerHeap
 	reached int64            // how far time is
 	called  map[timerID]bool // at the end of time, the timers that were called there; nil before
 	ends    []acker.Outcome[message]
+
+	horizon   int64    // the latest watermark before the end of time
+	deferred  int      // number of deferred tuples
+	touched   []string // see touch
+	isTouched map[string]bool
 }
 
 type timerID struct{ name, key string }
@@ -65,7 +74,9 @@ func (k keyTimers) MarshalJSON() ([]byte, error) {
 var timerSource = &gstorm.Source{Component: gstorm.SystemComponent, Stream: gstorm.TimerStream, Task: gstorm.SystemTask, Fields: timercall.Fields}
 
 func newTimers(t *task, tr *tracker) *timers {
-	return &timers{task: t, tracker: tr, reached: math.MinInt64}
+	tr.ceiling, tr.final = math.MinInt64, true
+	order := timerOrder{handed: map[string]int64{}, readers: map[*gstorm.Source]*keys.Reader{}, answers: t.newAnswers()}
+	return &timers{task: t, tracker: tr, reached: math.MinInt64, horizon: math.MinInt64, isTouched: map[string]bool{}, timerOrder: order}
 }
 
 // change sets or deletes a timer, as a child process has said. of is the event time of the tuple that it counts from; 0: the present.
@@ -119,11 +130,11 @@ func (s *timers) set(id timerID, at, now int64) {
 	case t.place != notWaiting:
 		t.order = at
 		heap.Fix(&s.waiting, t.place)
-	case !s.called[id]:
+	case !s.called[id] || at < s.horizon:
 		t.order = at
 		heap.Push(&s.waiting, t)
 	}
-	if s.next() != nil {
+	if s.touch(id.key); s.next() != nil {
 		s.task.wakeUp()
 	}
 }
@@ -143,6 +154,7 @@ func (s *timers) delete(id timerID, now int64) {
 		rest = list
 	}
 	s.task.memory.table.Put(gstorm.Timers, []byte(id.key), rest, now)
+	s.touch(id.key)
 }
 
 // load takes over the timers of a key that were stored.
@@ -165,9 +177,9 @@ func (s *timers) load(change *state.Change) error {
 
 // next returns the next timer whose time has come, or nil. The caller holds the lock.
 func (s *timers) next() *timer {
-	for len(s.waiting) > 0 && s.waiting[0].order <= s.reached {
+	for len(s.waiting) > 0 && s.waiting[0].order < s.reached {
 		t := s.waiting[0]
-		if t.at <= s.reached {
+		if t.at < s.reached {
 			s.due.Store(true)
 			return t
 		}
@@ -180,18 +192,29 @@ func (s *timers) next() *timer {
 
 // tell says how far time is. Only a source that has ended by itself ends time: a run that is told to end leaves the timers that are not due.
 func (s *timers) tell(reached int64) {
-	if reached == math.MinInt64 || reached == progress.End && !s.timeEnds() {
+	if reached == math.MinInt64 {
 		return
+	}
+	horizon := reached
+	if reached == progress.End {
+		horizon = s.lastWatermark()
 	}
 	memory := s.task.memory
 	memory.mu.Lock()
 	defer memory.mu.Unlock()
+	s.horizon = max(s.horizon, horizon)
+	if reached == progress.End && !s.timeEnds() {
+		if s.task.worker.continues() {
+			return
+		}
+		reached = s.horizon // no tuple is left deferred
+	}
 	s.settle()
 	s.reached = max(s.reached, reached)
 	if reached == progress.End && s.called == nil {
 		s.called = map[timerID]bool{}
 	}
-	if s.next() != nil {
+	if s.next() != nil || s.unsettled.Load() {
 		s.task.wakeUp()
 	} else {
 		s.tracker.reach(s.reached)
@@ -199,6 +222,18 @@ func (s *timers) tell(reached int64) {
 	if s.task.retries.waiting() {
 		s.task.wakeUp()
 	}
+}
+
+// lastWatermark returns the latest watermark of this worker's spouts before the bolt. A run can be over before the bolt was told it.
+func (s *timers) lastWatermark() int64 {
+	w, last := s.task.worker, int64(math.MinInt64)
+	before := w.plan.SpoutsBefore(s.task.component.ID)
+	for _, l := range w.loops {
+		if l.watermarks != nil && slices.Contains(before, l.id) {
+			last = max(last, l.tracker.watermark())
+		}
+	}
+	return last
 }
 
 // timeEnds reports whether time ends when there are no more tuples.
@@ -219,25 +254,54 @@ func (s *timers) idle() bool {
 	if s == nil {
 		return true
 	}
-	s.finish()
+	if !s.hasRest.Load() {
+		s.finish()
+	}
 	return !s.left()
 }
 
-// left reports whether the component has to be called for timers now.
-func (s *timers) left() bool {
-	return s != nil && (s.due.Load() || s.task.retries.waiting()) && !s.stored()
+// left reports whether take has something for the component besides the queue, once that has answered all its tuples.
+func (s *timers) left() bool { return s != nil && (s.hasRest.Load() || s.hasCalls()) }
+
+// hasCalls reports whether takeCalls has something to do.
+func (s *timers) hasCalls() bool {
+	return (s.due.Load() || s.unsettled.Load() || s.task.retries.waiting()) && !s.stored()
 }
 
-// take returns tuples for the timers whose time has come. wait says that the component must answer all it has before it gets more. Otherwise
-// a tuple that it has could change a timer of its key, which would be called all the same.
-func (s *timers) take() (calls *transfer.Batch, wait bool) {
-	if !s.left() {
-		return nil, false
-	}
-	if !inProcess(s.task.component) {
-		if s.task.inFlight.Waiting() {
-			return nil, true
+// unanswered reports whether the component has tuples whose effects on timers are not known yet.
+func (s *timers) unanswered() bool { return !inProcess(s.task.component) && s.task.inFlight.Waiting() }
+
+// take returns the next calls for timers, or else tuples of the queue; nil: there are none, or the component must answer all it has
+// before it gets more. Otherwise a tuple that it has could change a timer of its key, which would be called all the same.
+func (s *timers) take() *transfer.Batch {
+	for {
+		if s.hasCalls() {
+			if s.unanswered() {
+				return nil
+			}
+			if calls := s.takeCalls(); calls != nil {
+				return calls
+			}
 		}
+		if s.rest == nil {
+			batch := s.task.queue.Take()
+			if batch == nil || !hasWatermarks(batch) {
+				return batch
+			}
+			s.setRest(batch)
+		}
+		if !s.unanswered() {
+			clear(s.handed)
+		}
+		if batch := s.admit(); batch != nil || s.rest != nil {
+			return batch
+		}
+	}
+}
+
+// takeCalls returns deferred tuples that no timer blocks, and tuples for the timers whose time has come; nil: there are none.
+func (s *timers) takeCalls() *transfer.Batch {
+	if !inProcess(s.task.component) {
 		s.task.acting.Lock() // no tree begins while a commit is sealed
 		defer s.task.acting.Unlock()
 	}
@@ -245,29 +309,28 @@ func (s *timers) take() (calls *transfer.Batch, wait bool) {
 	memory := s.task.memory
 	memory.mu.Lock()
 	defer memory.mu.Unlock()
-	var list []transfer.Delivery
-	keys := map[string]bool{}
-	for t := s.next(); t != nil && !keys[t.key] && len(list) < transfer.BatchSize; t = s.next() {
-		keys[t.key] = true // a call can change the other timers of its key
+	taken := map[string]bool{}
+	list := s.release(nil, taken, now)
+	for t, most := s.next(), len(list)+transfer.BatchSize; t != nil && !taken[t.key] && len(list) < most; t = s.next() {
+		taken[t.key] = true // a call can change the other timers of its key
 		call, owner := t.tuple(), message{}
 		if s.task.retries.max > 0 { // it may become a dead letter
 			owner = message{value: t.at, kept: &keptTuple{json: call.JSON}}
 		}
-		lineages := s.tracker.open(owner, t.at, 1, nil)
+		lineages := s.tracker.openMarked(s.tracker.now(), owner, t.at, t.at, 1, nil)
 		list = append(list, transfer.Delivery{Tuple: call, Lineage: lineages[0]})
-		if s.called != nil {
+		if s.called != nil && t.at >= s.horizon {
 			s.called[t.timerID] = true // a timer that sets itself again would keep the run from ending
 		}
 		s.delete(t.timerID, now)
 	}
-	if !s.due.Load() {
-		s.tracker.reach(s.reached)
-	}
 	list = s.replay(list)
+	s.unsettled.Store(len(list) > 0)
 	if len(list) == 0 {
-		return nil, false
+		s.tracker.reach(s.reached)
+		return nil
 	}
-	return transfer.NewBatch(list, s.task.worker.now()), false
+	return transfer.NewBatch(list, s.task.worker.now())
 }
 
 // stored reports whether the last commit of a run was begun that the next one will go on with. That one calls the timers.
@@ -279,6 +342,9 @@ func (t *timer) tuple() gstorm.Tuple {
 	d := json.NewDecoder(bytes.NewReader([]byte(t.key)))
 	d.UseNumber()
 	err := d.Decode(&key)
+	for i := range key {
+		key[i] = keys.Output(key[i])
+	}
 	text, encodeErr := multilang.AppendValues(nil, []any{t.name, key})
 	if err = errors.Join(err, encodeErr); err != nil {
 		panic(fmt.Errorf("host: the key %s of a timer is no JSON: %w", t.key, err)) // state.Key has made it
@@ -318,7 +384,6 @@ func (s *timers) repeat(batch *transfer.Batch) *transfer.Batch {
 		return batch
 	}
 	memory, now := s.task.memory, time.Now().UnixMilli()
-	var answers *intake.Answers
 	memory.mu.Lock()
 	defer memory.mu.Unlock()
 	batch.Deliveries = slices.DeleteFunc(batch.Deliveries, func(d transfer.Delivery) bool {
@@ -331,18 +396,14 @@ func (s *timers) repeat(batch *transfer.Batch) *transfer.Batch {
 			s.delete(id, now)
 			return false
 		}
-		if answers == nil {
-			answers = s.task.newAnswers() // those of the task can belong to another goroutine
-		}
-		answers.Ack(s.task.inputs.Of(timerSource), 0, &d.Lineage, 0)
+		s.answers.Ack(s.task.inputs.Of(timerSource), 0, &d.Lineage, 0)
 		return true
 	})
-	if answers != nil {
-		answers.Flush()
-	}
+	s.answers.Flush()
 	if batch.Len() == 0 {
 		return nil
 	}
+	s.unsettled.Store(true) // their keys are not among those that admit has handed over
 	return batch
 }
 

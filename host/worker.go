@@ -160,7 +160,7 @@ func (w *Worker) build() error {
 		}
 		w.own = append(w.own, w.tasks[pt.ID])
 		if c.Kind == gstorm.BoltKind {
-			queues[pt.ID], goCode[pt.ID] = w.newQueue(pt.ID, s), inProcess(c)
+			queues[pt.ID], goCode[pt.ID] = w.newQueue(pt.ID, s), inProcess(c) && !c.HasTimers() // timers defer single tuples
 			w.tasks[pt.ID].inputs = intake.NewInputs(c)
 			if w.whole {
 				w.tasks[pt.ID].repeats = newRepeats()

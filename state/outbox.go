@@ -6,7 +6,11 @@ import "encoding/json"
 const FolderID = "id"
 
 // Time is the name of the state that says how far time was at a component that is told so, in milliseconds since 1970. Its key is [].
+// A spout has the latest event time of each partition in it, under the key [NAME], or [TASK,TASKS] for a task's only partition.
 const Time = "gstorm.time"
+
+// Deferred is the name of the state that has, for each key of a bolt, the tuples that wait for one of its timers.
+const Deferred = "gstorm.deferred"
 
 // Ended is the name of the state that says that a component has ended, while its topology ends for good. Its key is [].
 const Ended = "gstorm.ended"

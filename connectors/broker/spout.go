@@ -45,6 +45,9 @@ type row struct {
 	values []any
 }
 
+// Place returns where the tuple is in its source, for dead letters. Any goroutine may call it.
+func (r *row) Place() string { return r.of.place.String() }
+
 // open is a message whose tuples are not all acked.
 type open struct {
 	place fmt.Stringer

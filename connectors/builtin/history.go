@@ -310,6 +310,14 @@ func (h *history) Part() string {
 	return ""
 }
 
+// Line returns the file and the line of the tuple that is being emitted, if it is from a file.
+func (h *history) Line() (file string, number int64) {
+	if lines, ok := h.now().(interface{ Line() (string, int64) }); ok {
+		return lines.Line()
+	}
+	return "", 0
+}
+
 // Unread implements gstorm.Partitioned.
 func (h *history) Unread() []string {
 	if p, ok := h.now().(gstorm.Partitioned); ok && h.open {

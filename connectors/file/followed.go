@@ -274,7 +274,7 @@ func (f *followed) finish(inode uint64, at place) error {
 	if err != nil {
 		return err
 	}
-	t.grows, t.left = true, time.Now()
+	t.grows, t.left, t.part = true, time.Now(), positionOf(inode)
 	if same, err := t.returnTo(at, f.task, f.limits); !same || err != nil {
 		f.positions[positionOf(inode)] = nil // of another file, which begin has found if it matches the patterns
 		return errors.Join(err, t.close())

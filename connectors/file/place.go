@@ -39,7 +39,19 @@ type spout struct {
 	source source
 }
 
-func newSpout(s source, by line.Shape) gstorm.Spout { return &spout{line.NewSpout(s, by), s} }
+// followingSpout is the spout of followed files, each of which is a partition. It implements gstorm.Partitioned.
+type followingSpout struct {
+	*spout
+	files *followed
+}
+
+func newSpout(s source, by line.Shape) gstorm.Spout {
+	made := &spout{line.NewSpout(s, by), s}
+	if files, follows := s.(*followed); follows {
+		return followingSpout{made, files}
+	}
+	return made
+}
 
 // positioned is the configuration of spouts that newSpout makes.
 func positioned() gstorm.Config { return gstorm.Config{gstorm.Positions: true} }
@@ -64,12 +76,22 @@ func (s *spout) BeginAt(time.Time) error {
 	return nil
 }
 
-// Part names the followed file whose line is being emitted; "" for other files.
-func (s *spout) Part() string {
-	if f, follows := s.source.(*followed); follows && f.turn < len(f.tails) {
+// Part implements gstorm.Partitioned.
+func (s followingSpout) Part() string {
+	if f := s.files; f.turn < len(f.tails) {
 		return f.tails[f.turn].part
 	}
 	return ""
+}
+
+// Unread implements gstorm.Partitioned.
+func (s followingSpout) Unread() (parts []string) {
+	for _, t := range s.files.tails {
+		if !t.dry {
+			parts = append(parts, t.part)
+		}
+	}
+	return parts
 }
 
 // readPlaces returns the places that positions have, by the same names.

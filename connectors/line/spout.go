@@ -70,7 +70,9 @@ type Spout struct {
 	pending map[Position]Emission
 	failed  []Position
 	task    *gstorm.TaskContext
-	noIDs   bool // see WithoutIDs
+	noIDs   bool   // see WithoutIDs
+	file    string // of the line that is being emitted
+	number  int64  // of that line; 0: it has failed before
 }
 
 // NewSpout returns the spout of a source that was not opened yet.
@@ -88,7 +90,7 @@ func (s *Spout) Open(ctx context.Context, task *gstorm.TaskContext) error {
 func (s *Spout) Next(ctx context.Context, out *gstorm.SpoutCollector) error {
 	if len(s.failed) > 0 {
 		id := s.failed[0]
-		s.failed = s.failed[1:]
+		s.failed, s.number = s.failed[1:], 0
 		out.EmitID(id, s.pending[id].Stream, s.pending[id].Values...)
 		return nil
 	}
@@ -113,6 +115,7 @@ func (s *Spout) Next(ctx context.Context, out *gstorm.SpoutCollector) error {
 		if !s.noIDs {
 			id = l.Position
 		}
+		s.file, s.number = l.File, l.Number
 		emitted := e.Emit(s.task, out, id)
 		if emitted && !s.noIDs {
 			s.pending[l.Position] = e
@@ -122,6 +125,9 @@ func (s *Spout) Next(ctx context.Context, out *gstorm.SpoutCollector) error {
 		}
 	}
 }
+
+// Line returns the file and the number of the line that is being emitted, for dead letters. The number is 0 for a retry.
+func (s *Spout) Line() (file string, number int64) { return s.file, s.number }
 
 // WithoutIDs has the spout emit all further lines without message IDs, because the host has positions to go back to instead.
 func (s *Spout) WithoutIDs() { s.noIDs = true }

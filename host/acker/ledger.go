@@ -205,6 +205,14 @@ func (l *Ledger[O]) Ended() []Outcome[O] { return l.ended }
 // Has reports whether a root is open.
 func (l *Ledger[O]) Has(r Root) bool { return l.find(r) != 0 }
 
+// Owner returns the owner of an open root.
+func (l *Ledger[O]) Owner(r Root) (owner O, ok bool) {
+	if slot := l.find(r); slot != 0 {
+		return l.entries[slot].owner, true
+	}
+	return owner, false
+}
+
 // Len returns the number of open roots.
 func (l *Ledger[O]) Len() int { return l.open }
 

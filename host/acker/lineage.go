@@ -21,11 +21,16 @@ type Lineage struct {
 	first Edge    // Root 0: none
 	more  *[]Edge // other roots, each once; a pointer, because few tuples have any and every lineage is copied
 	time  int64   // see Time
+	mark  int64   // see Watermark
 }
 
 // Time returns the event time of the tuple, in the caller's unit: that which At has set for its anchor, the latest if it has
 // several. 0: none of them has any.
 func (l *Lineage) Time() int64 { return l.time }
+
+// Watermark returns the watermark that the tuple's source partition had when it emitted the tuple: that which Marked has set for
+// the anchor whose event time it has. 0: it has none.
+func (l *Lineage) Watermark() int64 { return l.mark }
 
 // Later returns the later of two event times, each of which may be missing (0). For two calls it returns SeveralCalls.
 func Later(a, b int64) int64 {
@@ -41,6 +46,12 @@ func Later(a, b int64) int64 {
 // At returns the lineage with an event time.
 func (l Lineage) At(time int64) Lineage {
 	l.time = time
+	return l
+}
+
+// Marked returns the lineage with a watermark.
+func (l Lineage) Marked(watermark int64) Lineage {
+	l.mark = watermark
 	return l
 }
 
@@ -75,7 +86,7 @@ func Extend(anchors []Anchor, random rand.Source) Lineage {
 		}
 		id := random.Uint64()
 		*a.Acc ^= id
-		return Lineage{first: Edge{a.Lineage.first.Root, id}, time: a.Lineage.time}
+		return Lineage{first: Edge{a.Lineage.first.Root, id}, time: a.Lineage.time, mark: a.Lineage.mark}
 	}
 	var child Lineage
 	edges := 0
@@ -88,7 +99,9 @@ func Extend(anchors []Anchor, random rand.Source) Lineage {
 		}
 		id := random.Uint64()
 		*a.Acc ^= id
-		child.time = Later(child.time, a.Lineage.time)
+		if later := Later(child.time, a.Lineage.time); later != child.time {
+			child.time, child.mark = later, a.Lineage.mark
+		}
 		child.add(a.Lineage.first.Root, id, edges)
 		for _, e := range a.Lineage.others() {
 			child.add(e.Root, id, edges)

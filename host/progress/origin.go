@@ -5,6 +5,8 @@ import "math"
 const (
 	// together is how long trees are counted together, in ms. The low time is behind by no more than that.
 	together = 100
+	// mostTogether is how many trees are counted together at most. Windows and joins hold all that is ahead of the low time.
+	mostTogether = 1024
 	// ahead is how far a tuple's time may be ahead of the clock, in ms. Later ones do not move time: one wrong clock would make all
 	// other tuples late.
 	ahead = 5 * 60_000
@@ -39,6 +41,7 @@ type Origin struct {
 // trees are those of one span.
 type trees struct {
 	open    int   // trees, with those that are owed
+	all     int   // trees, with those that have ended
 	reached int64 // Origin.reached when the next span began
 	began   int64 // when the first tree began, by the clock
 }
@@ -50,14 +53,22 @@ func NewOrigin(lag int64) *Origin {
 
 // Begin counts a new tree, whose tuple has the time at. now is the clock's time. As long as trees have failed whose tuples were
 // not emitted again, the tree counts as one of these: so such a tuple is not late, and time waits for it.
-func (o *Origin) Begin(now, at int64) Span {
+func (o *Origin) Begin(now, at int64) Span { return o.begin(now, at, true) }
+
+// BeginNew is Begin for a tuple that is known not to have failed before.
+func (o *Origin) BeginNew(now, at int64) Span { return o.begin(now, at, false) }
+
+// Owes reports whether trees have failed whose tuples were not emitted again.
+func (o *Origin) Owes() bool { return o.owed > 0 }
+
+func (o *Origin) begin(now, at int64, again bool) Span {
 	if at <= now+ahead {
 		o.reached = max(o.reached, at)
 	}
 	if o.resumes && at >= o.until && at <= now+ahead {
 		o.resumed()
 	}
-	if o.owed > 0 {
+	if again && o.owed > 0 {
 		o.owed--
 		return o.oldest
 	}
@@ -66,14 +77,15 @@ func (o *Origin) Begin(now, at int64) Span {
 		return o.first
 	}
 	last := len(o.list) - 1
-	if o.list[last].open > 0 && now-o.list[last].began >= together {
+	if o.list[last].open > 0 && (now-o.list[last].began >= together || o.list[last].all >= mostTogether) {
 		o.list[last].reached = o.reached
 		o.list = append(o.list, trees{})
 		last++
 	}
 	if o.list[last].open == 0 {
-		o.list[last].began = now
+		o.list[last].began, o.list[last].all = now, 0
 	}
+	o.list[last].all++
 	o.list[last].open++
 	return o.first + Span(last)
 }
@@ -174,6 +186,9 @@ func (o *Origin) Low() int64 { return o.low }
 
 // Reached returns the time of the latest tuple; math.MinInt64: there was none.
 func (o *Origin) Reached() int64 { return o.reached }
+
+// Watermark returns the low time that the origin has when all its trees have ended.
+func (o *Origin) Watermark() int64 { return max(o.reached, math.MinInt64+o.lag) - o.lag }
 
 // Oldest returns what the low time waits for: the trees that are open, those that are owed, and when the first of them began, by the
 // clock. It is a part of all trees.

@@ -29,6 +29,8 @@ type answer struct {
 	Refused  string `json:"refused,omitempty"` // the reason; the sender tries again with what it knows then
 	Received uint64 `json:"received"`          // number of frames that have come since the link began
 	Full     []int  `json:"full,omitempty"`    // tasks whose queues are full
+	// Watermarks says that the receiver can read the watermarks of tuples. Earlier versions can't.
+	Watermarks bool `json:"watermarks,omitempty"`
 }
 
 func writeLine(w io.Writer, v any) error {

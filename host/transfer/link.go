@@ -10,6 +10,7 @@ import (
 	"net"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/gstorm/gstorm/host/stopwatch"
@@ -21,6 +22,8 @@ type link struct {
 	peer    Peer
 	options *NetworkOptions
 	log     *slog.Logger
+
+	watermarks atomic.Bool // see answer.Watermarks
 
 	mu     sync.Mutex // guards all below
 	room   *sync.Cond // signalled when there may be room, and when the link is closed
@@ -256,6 +259,7 @@ func (l *link) greet(conn net.Conn, from *bufio.Reader) error {
 	if a.Refused != "" {
 		return fmt.Errorf("refused: %s", a.Refused)
 	}
+	l.watermarks.Store(a.Watermarks)
 	if err := l.confirmed(a.Received); err != nil {
 		return err
 	}

@@ -213,7 +213,7 @@ func (n *Network) Put(task int, b *Batch, feedback bool, held *stopwatch.Watch) 
 		if !feedback && !l.wait(task, held) {
 			continue // the peer's process has ended; another one gets the task
 		}
-		if frame == nil {
+		if !l.watermarks.Load() && b.unmark() || frame == nil {
 			frame, plain = n.seal(task, b)
 		}
 		if l.put(frame, plain, len(b.Deliveries)) {
@@ -391,7 +391,7 @@ func (n *Network) serve(conn net.Conn) error {
 		return errEnded
 	}
 	defer in.reading.Unlock()
-	a := answer{Received: in.begin(), Full: n.fullTasks()}
+	a := answer{Received: in.begin(), Full: n.fullTasks(), Watermarks: true}
 	if err := writeLine(conn, a); err != nil {
 		return err
 	}

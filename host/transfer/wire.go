@@ -17,7 +17,8 @@ var ErrMalformed = errors.New("invalid data from the link")
 // AppendBatch encodes a batch for a task of another worker:
 //
 //	the receiving task and the sending task                       uvarint each
-//	for each tuple, after a byte 1, or after a byte 2 and its event time (varint) if it has one:
+//	for each tuple, after a byte 1, or a byte 2 and its event time (varint), or a byte 3, its event time and how far that is after
+//	its watermark (varint each):
 //	  the number of its stream among those of its component       uvarint
 //	  the number of its trees, and for each its root and edge     uvarint; 8 bytes each, big endian
 //	  its values, as a row of package packed                      with its length first
@@ -31,7 +32,9 @@ func AppendBatch(dst []byte, to int, b *Batch, stream func(*gstorm.Source) int, 
 	for i := range b.Deliveries {
 		d := &b.Deliveries[i]
 		start := len(dst)
-		if at := d.Lineage.Time(); at != 0 {
+		if at, mark := d.Lineage.Time(), d.Lineage.Watermark(); mark != 0 {
+			dst = binary.AppendVarint(binary.AppendVarint(append(dst, moreMarked), at), at-mark)
+		} else if at != 0 {
 			dst = binary.AppendVarint(append(dst, moreTimed), at)
 		} else {
 			dst = append(dst, more)
@@ -55,11 +58,12 @@ func AppendBatch(dst []byte, to int, b *Batch, stream func(*gstorm.Source) int, 
 	return append(dst, last)
 }
 
-// The number of tuples is unknown before they are encoded, so each begins with more or moreTimed, and last follows the final one.
+// The number of tuples is unknown before they are encoded, so each begins with more, moreTimed or moreMarked, and last follows the final one.
 const (
 	last byte = iota
 	more
 	moreTimed
+	moreMarked
 )
 
 // edgeBytes is the encoded size of a root and its edge.
@@ -82,15 +86,18 @@ func ReadBatch(frame []byte, source func(task, stream int) *gstorm.Source) (to i
 	b = batches.Get().(*Batch)
 	b.From = r.count(acker.MaxTask)
 	for {
-		at, kind := 0, r.byte()
-		if kind == moreTimed {
+		at, mark, kind := 0, 0, r.byte()
+		if kind == moreMarked {
+			at = r.int()
+			mark = at - r.int()
+		} else if kind == moreTimed {
 			at = r.int()
 		} else if kind != more {
 			break
 		}
 		d := b.slot()
 		stream := r.count(1 << 16)
-		d.Lineage = r.lineage().At(int64(at))
+		d.Lineage = r.lineage().At(int64(at)).Marked(int64(mark))
 		row := r.take(r.count(len(r.b)))
 		if r.err != nil {
 			break

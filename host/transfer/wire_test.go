@@ -32,12 +32,13 @@ type seen struct {
 	Stream string
 	Edges  []acker.Edge
 	Values string
+	Times  [2]int64
 }
 
 func see(t interface{ Fatal(...any) }, b *Batch) (list []seen) {
 	for i := range b.Deliveries {
 		d := &b.Deliveries[i]
-		s := seen{Stream: d.Tuple.Source.Stream}
+		s := seen{Stream: d.Tuple.Source.Stream, Times: [2]int64{d.Lineage.Time(), d.Lineage.Watermark()}}
 		for e := range d.Lineage.Edges() {
 			s.Edges = append(s.Edges, e)
 		}
@@ -77,7 +78,7 @@ func TestBatchesComeThrough(t *testing.T) {
 			for i := range rapid.IntRange(0, 4).Draw(t, "trees") {
 				edges = append(edges, acker.Edge{Root: acker.NewRoot(i+1, rapid.Uint64().Draw(t, "root")), ID: rapid.Uint64().Draw(t, "id")})
 			}
-			d.Lineage = acker.NewLineage(edges...)
+			d.Lineage = acker.NewLineage(edges...).At(rapid.Int64().Draw(t, "time")).Marked(rapid.Int64().Draw(t, "watermark"))
 		}
 		frame := AppendBatch([]byte("in front"), to, b, streamNumber, func(_ *Delivery, err error) { t.Fatal(err) })
 		gotTo, got, err := ReadBatch(frame[len("in front"):], streamSource)

@@ -38,7 +38,7 @@ func OutlineOf(p *plan.Plan) Outline {
 			s.Streams[id] = len(stream.Fields)
 		}
 		for _, in := range c.Inputs {
-			if source := p.Component(in.From); (writes || s.Rejects) && source != nil {
+			if source := p.Component(in.From); (writes || s.Rejects || c.HasTimers()) && source != nil {
 				s.Streams[InputStream(in.From, in.StreamID())] = len(source.Outputs[in.StreamID()].Fields)
 			}
 		}

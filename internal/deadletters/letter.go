@@ -16,7 +16,7 @@ type Letter struct {
 	Task      int                `json:"task"`
 	Stream    string             `json:"stream"`           // of a writer: that by which the tuple came, see InputStream
 	Direct    int                `json:"direct,omitempty"` // the task that the tuple was emitted to directly; 0: chosen by the groupings
-	Message   string             `json:"message"`          // message id as JSON, possibly shortened; of a result its time
+	Message   string             `json:"message"`          // message id as JSON, possibly shortened; of a result its time; of a bad tuple its source position
 	Time      int64              `json:"time,omitempty"`   // event time of a result, in ms since 1970
 	Fields    []string           `json:"fields"`
 	Values    json.RawMessage    `json:"values"`

@@ -34,7 +34,7 @@ func Of(p *plan.Plan, tasks []int) Selection {
 			continue
 		}
 		declared, _ := c.Config[gstorm.States].(map[string]any)
-		keys := Keys{States: append(slices.Sorted(maps.Keys(declared)), "", gstorm.Timers), Grouped: grouped(c), Groups: make([]byte, plan.KeyGroups/8)}
+		keys := Keys{States: append(slices.Sorted(maps.Keys(declared)), "", gstorm.Timers, state.Deferred), Grouped: grouped(c), Groups: make([]byte, plan.KeyGroups/8)}
 		keys.States = slices.DeleteFunc(keys.States, func(name string) bool { return name == state.Outbox || name == state.Time || name == state.Ended })
 		all := true
 		for group := range plan.KeyGroups {

@@ -75,10 +75,10 @@ func (b *bolt) Execute(_ context.Context, t *gstorm.Tuple, out *gstorm.Collector
 	if b.rules.Tables != nil && b.rules.Tables[side] && at.UnixMilli() == eventtime.Beginning && at.Before(b.reached) {
 		at = b.reached // a static table has grown since the last run: the row replaces the stored one from now on
 	}
-	if b.join.Add(side, key, at.UnixMilli(), slices.Clone(values)) {
+	if b.join.AddMarked(side, b.spellings.Resolve(key), at.UnixMilli(), late.Watermark(out), slices.Clone(values)) {
 		return nil
 	}
-	return b.late.Add(out, b.reached.Sub(at), func() ([]any, error) {
+	return b.late.Add(out, late.By(out, b.reached), func() ([]any, error) {
 		fields := make(map[string]any, len(values))
 		for i, name := range b.sources[side].Fields {
 			fields[name] = values[i]
@@ -134,7 +134,7 @@ func (b *bolt) now() savedTime {
 	return s
 }
 
-// SaveState saves each row under its key, followed by its side, time and number. It implements gstorm.Keeper.
+// SaveState saves each row under its key, followed by its side, time, number and any delay. It implements gstorm.Keeper.
 func (b *bolt) SaveState(put func(key string, value json.RawMessage)) error {
 	if !b.own {
 		return nil
@@ -154,6 +154,9 @@ func (b *bolt) SaveState(put func(key string, value json.RawMessage)) error {
 	}
 	return b.join.Save(func(name Name, values []any) error {
 		key := fmt.Sprintf("%s,%d,%d,%d]", strings.TrimSuffix(name.Key, "]"), name.Side, name.At, name.Number)
+		if name.Delay > 0 {
+			key = fmt.Sprintf("%s,%d]", strings.TrimSuffix(key, "]"), name.Delay)
+		}
 		if values == nil {
 			put(key, nil)
 			return nil
@@ -201,24 +204,24 @@ func (b *bolt) RestoreState(key string, value json.RawMessage) error {
 func (b *bolt) nameOf(key string) (Name, error) {
 	list, err := elements([]byte(key))
 	n := len(b.on)
-	if err != nil || len(list) != n+3 {
+	if err != nil || len(list) != n+3 && len(list) != n+4 {
 		return Name{}, cmp.Or(err, saved.ErrMalformed)
 	}
-	var numbers [3]int64
-	for i := range numbers {
+	var numbers [4]int64
+	for i := range list[n:] {
 		number, _ := list[n+i].(json.Number)
 		if numbers[i], err = number.Int64(); err != nil {
 			return Name{}, saved.ErrMalformed
 		}
 	}
 	end := len(key)
-	for range numbers {
+	for range list[n:] {
 		end = strings.LastIndexByte(key[:end], ',')
 	}
-	if numbers[0] < 0 || numbers[0] >= int64(len(b.sides)) || numbers[1] != numbers[1]<<4>>4 { // computing with the time must not overflow
+	if numbers[0] < 0 || numbers[0] >= int64(len(b.sides)) || numbers[1] != numbers[1]<<4>>4 || numbers[3]>>59 != 0 { // computing with the time must not overflow
 		return Name{}, saved.ErrMalformed
 	}
-	return Name{Key: key[:end] + "]", Side: int(numbers[0]), At: numbers[1], Number: uint64(numbers[2])}, nil
+	return Name{Key: key[:end] + "]", Side: int(numbers[0]), At: numbers[1], Number: uint64(numbers[2]), Delay: numbers[3]}, nil
 }
 
 // valuesOf returns the values of a row that SaveState has written.

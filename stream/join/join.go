@@ -30,12 +30,16 @@ type Row struct {
 	Values []any
 
 	side   int
+	delay  int64  // of a late row of a table: how long after At it takes effect
 	number uint64 // in the order in which rows came
 	order  int    // among the rows of the same time; tables come first
 	group  *group
 	saved  bool // the host has it
 	gone   bool // it is not needed any more
 }
+
+// due returns when the row is taken.
+func (r *Row) due() int64 { return r.At + r.delay }
 
 // group has the rows of a key.
 type group struct {
@@ -73,14 +77,20 @@ func (j *Join) isTable(side int) bool { return j.rules.Tables != nil && j.rules.
 
 // Add adds a row. It reports false if the row is too late. A table takes a late row for the results to come, unless it has a newer one.
 func (j *Join) Add(side int, key string, at int64, values []any) (inTime bool) {
+	return j.AddMarked(side, key, at, math.MinInt64, values)
+}
+
+// AddMarked is Add for a row with a watermark of its own. If the row is older than that, it reports false. A table still takes it,
+// from that watermark on.
+func (j *Join) AddMarked(side int, key string, at, watermark int64, values []any) (inTime bool) {
 	j.settle()
-	late := at < j.reached
-	if late && !j.isTable(side) {
+	due := max(at, watermark)
+	if at < max(watermark, j.reached) && !j.isTable(side) {
 		return false
 	}
 	j.number++
-	r := j.newRow(Name{key, side, at, j.number}, values)
-	if !late {
+	r := j.newRow(Name{Key: key, Side: side, At: at, Number: j.number, Delay: due - at}, values)
+	if due >= j.reached {
 		heap.Push(&j.waiting, r)
 	} else if !j.replace(r) {
 		return false
@@ -88,7 +98,7 @@ func (j *Join) Add(side int, key string, at int64, values []any) (inTime bool) {
 	if j.saving {
 		j.changed = append(j.changed, r)
 	}
-	return true
+	return at >= watermark
 }
 
 func (j *Join) newRow(name Name, values []any) *Row {
@@ -98,7 +108,7 @@ func (j *Join) newRow(name Name, values []any) *Row {
 		j.groups[g.key] = g
 	}
 	g.rows++
-	r := &Row{At: name.At, Values: values, side: name.Side, number: name.Number, group: g}
+	r := &Row{At: name.At, Values: values, side: name.Side, delay: name.Delay, number: name.Number, group: g}
 	if j.rules.Tables != nil && !j.isTable(name.Side) {
 		r.order = 1
 	}
@@ -112,7 +122,7 @@ func (j *Join) Advance(to int64, emit func(at int64, rows []*Row)) {
 	for {
 		next, due := int64(math.MaxInt64), int64(math.MaxInt64)
 		if len(j.waiting) > 0 {
-			next = j.waiting[0].At
+			next = j.waiting[0].due()
 		}
 		if len(j.due) > 0 {
 			due = j.due[0].At + j.rules.Within
@@ -263,6 +273,7 @@ type Name struct {
 	Side   int
 	At     int64
 	Number uint64
+	Delay  int64 // of a late row of a table: how long after At it takes effect
 }
 
 // Save calls put for each row that is new since the last call, and with nil for those that are not needed any more. If put returns an
@@ -286,7 +297,7 @@ func (j *Join) Save(put func(name Name, values []any) error) error {
 		if r.gone {
 			values = nil
 		}
-		if err := put(Name{r.group.key, r.side, r.At, r.number}, values); err != nil {
+		if err := put(Name{r.group.key, r.side, r.At, r.number, r.delay}, values); err != nil {
 			first, failed = cmp.Or(first, err), append(failed, r)
 			continue
 		}
@@ -317,7 +328,7 @@ func (j *Join) settle() {
 	slices.SortFunc(j.loaded, before)
 	for _, r := range j.loaded {
 		switch {
-		case r.At >= j.reached:
+		case r.due() >= j.reached:
 			heap.Push(&j.waiting, r)
 		case j.isTable(r.side):
 			j.replace(r)
@@ -334,7 +345,7 @@ func (j *Join) settle() {
 
 // before compares rows by time. Of the same time, tables come first, and then what came first.
 func before(a, b *Row) int {
-	return cmp.Or(cmp.Compare(a.At, b.At), cmp.Compare(a.order, b.order), cmp.Compare(a.number, b.number))
+	return cmp.Or(cmp.Compare(a.due(), b.due()), cmp.Compare(a.order, b.order), cmp.Compare(a.number, b.number))
 }
 
 // waiting is a heap of the rows whose time has not come, with the oldest at its top.

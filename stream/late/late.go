@@ -3,6 +3,7 @@ package late
 
 import (
 	"fmt"
+	"math"
 	"time"
 
 	"github.com/gstorm/gstorm"
@@ -10,6 +11,22 @@ import (
 
 // Stream is the stream of late tuples.
 const Stream = "late"
+
+// Watermark returns the watermark of the current tuple in milliseconds since 1970; math.MinInt64: it has none.
+func Watermark(out *gstorm.Collector) int64 {
+	if watermark, ok := out.Watermark(); ok {
+		return watermark.UnixMilli()
+	}
+	return math.MinInt64
+}
+
+// By returns how late the current tuple is, at a bolt whose watermark is reached.
+func By(out *gstorm.Collector, reached time.Time) time.Duration {
+	if watermark, ok := out.Watermark(); ok && watermark.After(reached) {
+		reached = watermark
+	}
+	return reached.Sub(out.EventTime())
+}
 
 // Tuples handles the late tuples of a task.
 type Tuples struct {

@@ -57,6 +57,9 @@ func (b *bolt) Open(_ context.Context, task *gstorm.TaskContext) error {
 	if slices.Contains(b.looksBack, true) && !b.opaque {
 		b.matcher.Kind = b.kind
 	}
+	if !slices.ContainsFunc(b.pattern.Steps, func(s Step) bool { return len(s.Any) > 1 }) { // otherwise a name can be without an event
+		b.matcher.relations = b.relations
+	}
 	b.matcher.Refused = func(key string) {
 		b.out.Lost(fmt.Errorf("the key %s has %d open attempts, so a tuple begins no further one: shorten within, or narrow the first step", key, MostAttempts))
 	}
@@ -104,17 +107,20 @@ func (b *bolt) Execute(_ context.Context, t *gstorm.Tuple, out *gstorm.Collector
 	if err != nil {
 		return err
 	}
-	at := out.EventTime()
-	if b.matcher.Add(key, &Event{At: at.UnixMilli(), Source: side, Fits: all, Values: fields}) {
+	at := out.EventTime().UnixMilli()
+	if at >= late.Watermark(out) && b.matcher.Add(b.spellings.Resolve(key), &Event{At: at, Source: side, Fits: all, Values: fields}) {
 		return nil
 	}
-	return b.late.Add(out, b.reached.Sub(at), func() ([]any, error) { return []any{b.sides[side], fields}, nil })
+	return b.late.Add(out, late.By(out, b.reached), func() ([]any, error) { return []any{b.sides[side], fields}, nil })
 }
 
 // fits is the Check of the matcher. An event does not fit a condition that can't be computed.
 func (b *bolt) fits(condition int, e *Event, named []*Event) bool {
 	if !b.looksBack[condition] {
 		return true
+	}
+	if b.relations.fail(condition, e, named) {
+		return false
 	}
 	if b.event != e {
 		clear(b.fields)

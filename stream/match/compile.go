@@ -18,6 +18,7 @@ type compiled struct {
 	backWords []string                 // the words in those conditions
 	opaque    bool                     // one of them depends on more than the fields that it names
 	outputs   []*expression.Expression
+	relations relations
 }
 
 // compile compiles the expressions of a plan. inputs are the fields of the sides, nil for unknown ones.
@@ -70,6 +71,12 @@ func (p *plan) condition(c *compiled, i int, inputs []gstorm.Fields) (err error)
 	c.opaque = c.opaque || opaque.MatchString(of.when)
 	if c.when[i], err = expression.Condition(of.when, []gstorm.Fields{fields}); err != nil {
 		return err
+	}
+	names := p.textsOf(earlier)
+	for _, r := range c.when[i].Relations() {
+		if name := names.Index(r.Other); name >= 0 && !names.Contains(r.Field) {
+			c.relations = append(c.relations, relation{r, i, name})
+		}
 	}
 	return p.members(of.when, earlier, inputs)
 }

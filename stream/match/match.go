@@ -6,6 +6,8 @@ import (
 	"math"
 	"slices"
 	"strings"
+
+	"github.com/gstorm/gstorm/connectors/expression"
 )
 
 // Pattern is a sequence of events that have the same key.
@@ -46,6 +48,8 @@ type Event struct {
 	Values Values `json:"values"`
 
 	number int // among the events of its key that were taken, from 1; 0: no run has taken it
+	// operands caches the field and the member of each relation, for relations.operands.
+	operands []expression.Operand
 }
 
 // run is an attempt to find the pattern. It begins with an event that fits the first step.
@@ -83,6 +87,7 @@ type group struct {
 	index   int      // in Matcher.order
 	saved   bool     // the host has it
 	passed  passed
+	members []expression.Members // by relation; nil: there are no summaries
 }
 
 // MostAttempts is how many runs a key can have at a time.
@@ -97,15 +102,16 @@ type Matcher struct {
 	// Refused, if set, is called when an event begins no run because its key has MostAttempts.
 	Refused func(key string)
 
-	check   Check
-	next    bool     // some step has Next, so events that fit nothing matter, too
-	waits   bool     // something must not come after the last step
-	joins   bool     // runs that have enough events of the first step go on in the same way
-	wants   []uint64 // group.wants for runs in each step
-	groups  map[string]*group
-	order   order
-	reached int64           // events older than this are taken
-	changed map[string]bool // keys that have changed since the last save, and whether the host has them; nil: nothing is saved
+	check     Check
+	relations relations
+	next      bool     // some step has Next, so events that fit nothing matter, too
+	waits     bool     // something must not come after the last step
+	joins     bool     // runs that have enough events of the first step go on in the same way
+	wants     []uint64 // group.wants for runs in each step
+	groups    map[string]*group
+	order     order
+	reached   int64           // events older than this are taken
+	changed   map[string]bool // keys that have changed since the last save, and whether the host has them; nil: nothing is saved
 }
 
 // New returns a matcher without events.
@@ -195,14 +201,14 @@ func (m *Matcher) Advance(to int64, emit func(at int64, named []*Event)) {
 
 // take gives an event to all runs of its key. If it fits the first step, it also begins one.
 func (m *Matcher) take(g *group, e *Event, emit func(int64, []*Event)) {
-	changes := g.wants == everything || e.Fits&g.wants != 0
+	changes := g.wants == everything || e.Fits&g.wants != 0 && m.relations.narrow(g, e)&g.wants != 0
 	from, changed := len(g.runs), false
 	if changes {
 		from, changed = m.giveAll(g, e)
 	}
 	if c := m.fitting(m.Steps[0].Any, e, nil); c != nil && m.hasRoom(g) {
 		r := &run{named: make([]*Event, m.Names)}
-		r.take(g, e, c)
+		m.assign(g, r, e, c)
 		r.Start = start{e.At, e.number}
 		g.runs = append(g.runs, r)
 		g.wants |= m.wants[0]
@@ -264,14 +270,14 @@ func (m *Matcher) give(g *group, r *run, e *Event) bool {
 	if enough && !last && !r.Barred {
 		if c := m.fitting(m.Steps[r.Step+1].Any, e, r.named); c != nil {
 			r.Step, r.Count = r.Step+1, 0
-			r.take(g, e, c)
+			m.assign(g, r, e, c)
 			return true
 		}
 	}
 	more := step.Most == 0 || r.Count < step.Most
 	if more {
 		if c := m.fitting(step.Any, e, r.named); c != nil {
-			r.take(g, e, c)
+			m.assign(g, r, e, c)
 			return true
 		}
 	}
@@ -307,7 +313,9 @@ func (m *Matcher) fitting(conditions []Condition, e *Event, named []*Event) *Con
 	return nil
 }
 
-func (r *run) take(g *group, e *Event, c *Condition) {
+// assign has a run take an event.
+func (m *Matcher) assign(g *group, r *run, e *Event, c *Condition) {
+	m.relations.note(g, e, c.Names...)
 	if e.number == 0 {
 		g.taken++
 		e.number = g.taken

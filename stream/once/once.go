@@ -12,6 +12,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/catalog"
 	"github.com/gstorm/gstorm/internal/keys"
+	"github.com/gstorm/gstorm/stream/late"
 	"github.com/gstorm/gstorm/stream/saved"
 )
 
@@ -81,9 +82,10 @@ func (b *bolt) Execute(_ context.Context, t *gstorm.Tuple, out *gstorm.Collector
 	if err != nil {
 		return err
 	}
+	key = b.stored.Resolve(key)
 	at := out.EventTime().UnixMilli()
-	last, known := b.passed[key]
-	if known && at < last+b.within && at > last-b.within {
+	last, known := b.passed[key] // it has expired if the tuple's watermark says so, although Advance may not have been told yet
+	if known && last+b.within > late.Watermark(out) && at < last+b.within && at > last-b.within {
 		return nil
 	}
 	values, err := t.Decode()

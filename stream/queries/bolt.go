@@ -107,6 +107,7 @@ type bolt struct {
 	current *running        // the query whose components are called; nil: nobody knows yet
 	turned  time.Duration   // since when current has its turn, while time advances
 	at      int64           // the event time of what is handled
+	mark    int64           // its watermark; 0: none
 
 	answers []answer // of the current call, which emits them when it has released mu: that can take long
 
@@ -292,6 +293,10 @@ func (b *bolt) handle(ctx context.Context, t *gstorm.Tuple, out *gstorm.Collecto
 	b.tuples++
 	b.ctx = ctx
 	at := out.EventTime().UnixMilli()
+	if watermark, ok := out.Watermark(); ok {
+		b.mark = watermark.UnixMilli()
+		defer func() { b.mark = 0 }()
+	}
 	measure := b.tuples%sampled == 0
 	for _, r := range in.all {
 		b.give(r, t, at, measure)

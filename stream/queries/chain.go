@@ -124,7 +124,7 @@ func (b *bolt) newOwner() string {
 // took notes that a tuple of a time is being handled.
 func (c *chain) took(r *running, at int64) {
 	c.changed = true
-	c.until = max(c.until, at+c.span)
+	c.until = max(c.until, at+c.span, c.bolt.mark)
 	if c.owned != nil {
 		c.owned.SetOwner(r.owner)
 	}

@@ -89,6 +89,9 @@ func (s *stage) attribute() bool {
 // EventTime implements gstorm.TimeSink.
 func (s *stage) EventTime() int64 { return s.host.at }
 
+// Watermark implements gstorm.WatermarkSink.
+func (s *stage) Watermark() int64 { return s.host.mark }
+
 // EmitAt implements gstorm.TimeSink.
 func (s *stage) EmitAt(at int64, stream string, values gstorm.Values) {
 	before := s.host.at

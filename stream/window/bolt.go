@@ -25,6 +25,8 @@ const LateStream = late.Stream
 type windows interface {
 	Add(key string, at int64, values []any) (inTime bool, err error)
 	Advance(to int64, emit func(*Closed))
+	// judge decides about values whose time is before their watermark. It returns the error that Add would.
+	judge(at, watermark int64, values []any) (verdict, error)
 	// save saves what has changed since the last call, and from the first call on keeps a record of changes.
 	save(out *saver) error
 	// load takes a value that save has written, with its key and the numbers behind it, before the first call of Add.
@@ -53,6 +55,7 @@ type bolt struct {
 	first     bool   // this is the component's first task
 	own       bool   // the task has its keys for itself
 	late      late.Tuples
+	deferred  deferredTuples
 	grouped   bool // by has the times of earlier windows, which are those of the results then
 	owned     bool // there are owners
 	owner     string
@@ -77,16 +80,16 @@ func (b *bolt) Execute(_ context.Context, t *gstorm.Tuple, out *gstorm.Collector
 	if err != nil {
 		return err
 	}
-	at := out.EventTime()
+	at := out.EventTime().UnixMilli()
 	if b.owned {
 		key = b.owner + key
 	}
-	inTime, err := b.windows.Add(key, at.UnixMilli(), values)
+	inTime, err := b.add(key, at, late.Watermark(out), values, t)
 	if err != nil {
 		return b.explain(err)
 	}
 	if !inTime {
-		return b.late.Add(out, b.reached.Sub(at), func() ([]any, error) { return t.Decode() })
+		return b.late.Add(out, late.By(out, b.reached), func() ([]any, error) { return t.Decode() })
 	}
 	if b.counts {
 		if err := b.emit(math.MinInt64, out); err != nil {
@@ -94,6 +97,23 @@ func (b *bolt) Execute(_ context.Context, t *gstorm.Tuple, out *gstorm.Collector
 		}
 	}
 	return nil
+}
+
+// add adds the values of a tuple to its windows, or defers them. It returns false if the tuple is late.
+func (b *bolt) add(key string, at, watermark int64, values []any, t *gstorm.Tuple) (inTime bool, err error) {
+	if at < watermark {
+		switch v, err := b.windows.judge(at, watermark, values); {
+		case err != nil, v == tooLate:
+			return false, err
+		case v == addLater:
+			tuple, err := t.Decode()
+			if err == nil {
+				b.deferred.add(key, at, watermark, values, tuple)
+			}
+			return true, err
+		}
+	}
+	return b.windows.Add(key, at, values)
 }
 
 // explain adds the name of the output to an error about the value of an aggregate.
@@ -176,7 +196,7 @@ func (b *bolt) keyValues(key string) ([]any, error) {
 	}
 	ordered := make([]any, len(b.by), len(b.by)+2+len(b.outputs))
 	for i, name := range b.by {
-		ordered[i] = values[slices.Index(b.keyed, name)]
+		ordered[i] = keys.Output(values[slices.Index(b.keyed, name)])
 	}
 	return ordered, nil
 }
@@ -212,7 +232,23 @@ func (b *bolt) Advance(_ context.Context, to time.Time, out *gstorm.Collector) e
 	if to.After(b.reached) && to.UnixMilli() != math.MaxInt64 {
 		b.reached = to
 	}
-	return b.emit(to.UnixMilli(), out)
+	var errs []error
+	var tooLate []*deferredTuple
+	for d := b.deferred.take(to.UnixMilli()); d != nil; d = b.deferred.take(to.UnixMilli()) {
+		errs = append(errs, b.emit(d.watermark, out))
+		inTime, err := b.windows.Add(d.key, d.at, d.values)
+		if errs = append(errs, err); !inTime {
+			tooLate = append(tooLate, d)
+		}
+	}
+	errs = append(errs, b.emit(to.UnixMilli(), out))
+	owner := b.owner
+	for _, d := range tooLate { // last, because they advance the watermark downstream
+		b.split(d.key)
+		errs = append(errs, b.late.Add(out, time.Duration(d.watermark-d.at)*time.Millisecond, func() ([]any, error) { return d.tuple, nil }))
+	}
+	b.owner = owner
+	return errors.Join(errs...)
 }
 
 // emit emits the windows that have closed.

@@ -190,6 +190,7 @@ func TestMistakesAreNamed(t *testing.T) {
 		`{"tuples": 10, "slide": 20}`:                                   "option tuples: the slide must not be larger than the number of tuples",
 		`{"gap": 10, "slide": 5}`:                                       "option slide is not for sessions",
 		`{"length": 10, "slide": 20}`:                                   "option length: the slide must not be longer than the length",
+		`{"length": 2592000, "slide": 1}`:                               "each tuple would be in 2592000 windows, and the limit is 1000000",
 		`{"length": 0}`:                                                 "option length: the length must be at least a millisecond",
 		`{"lenght": 60}`:                                                `did you mean "length"?`,
 		`{"length": 60, "by": "pag"}`:                                   `option by: its input has no field "pag", did you mean "page"?`,

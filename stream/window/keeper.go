@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"time"
 
@@ -32,7 +33,8 @@ func (b *bolt) SaveState(put func(key string, value json.RawMessage)) error {
 		put("[]", value)
 		b.saved = now
 	}
-	return b.windows.save(&saver{put: put, grouped: len(b.by) > 0, split: b.split})
+	out := &saver{put: put, grouped: len(b.by) > 0, split: b.split}
+	return errors.Join(b.windows.save(out), b.deferred.save(out))
 }
 
 // RestoreState implements gstorm.Keeper.
@@ -69,7 +71,13 @@ func (b *bolt) RestoreState(key string, value json.RawMessage) error {
 	if numbers.err != nil {
 		err = numbers.err
 	}
-	if err == nil {
+	aggregates := len(b.values)
+	if b.values == nil { // the list of the tuples
+		aggregates = 1
+	}
+	if err == nil && len(list) == 2 && list[0] == deferredNumber {
+		err = b.deferred.load(windows, list[1], aggregates, &reader{elements: elements})
+	} else if err == nil {
 		err = b.windows.load(windows, list, &reader{elements: elements})
 	}
 	return b.unreadable(key, err)

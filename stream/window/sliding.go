@@ -3,6 +3,7 @@ package window
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"maps"
 	"math"
 	"slices"
@@ -25,6 +26,9 @@ type Bounds struct {
 	Offset time.Duration
 }
 
+// mostWindows is in how many windows a tuple can be. A week that slides by a second has 604,800.
+const mostWindows = 1_000_000
+
 const day = 24 * time.Hour
 
 // check returns what is wrong with the bounds.
@@ -43,6 +47,8 @@ func (b *Bounds) check() error {
 		return errors.New("the slide must not be negative")
 	case b.Slide > b.Length:
 		return errors.New("the slide must not be longer than the length: tuples between two windows would be in none")
+	case b.Slide > 0 && b.Length/b.Slide > mostWindows:
+		return fmt.Errorf("each tuple would be in %d windows, and the limit is %d: lengthen the slide, or shorten the windows", b.Length/b.Slide, mostWindows)
 	case b.Length%time.Millisecond != 0 || b.Slide%time.Millisecond != 0:
 		return errors.New("the length and the slide must be whole milliseconds")
 	case b.Zone != nil && (b.Length%day != 0 || b.Slide%day != 0):
