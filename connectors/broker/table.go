@@ -16,17 +16,34 @@ func ColumnOptions() []catalog.Option {
 	return []catalog.Option{
 		{Name: "fields", Type: catalog.Texts, Doc: "write only these fields"},
 		{Name: "upsert", Type: catalog.Texts, Doc: "columns that identify a row, and have a unique index together: an existing row is changed instead of a new one written"},
+		{Name: "changes", Type: catalog.Truth, Default: false, Doc: "with `upsert`: the tuples are [changes](connectors.md#copying-a-table) of `postgres_changes`. Updates, deletes and truncates are applied by the fields `operation`, `old` and `unchanged`, which are no columns"},
 	}
 }
 
 // CheckColumns returns the mistakes in the values of ColumnOptions. inputs are those of catalog.Definition.Make.
 func CheckColumns(v catalog.Values, inputs []gstorm.Fields) error {
 	fields, upsert := v.Texts("fields"), v.Texts("upsert")
-	err := errors.Join(catalog.CheckFields("fields", fields, inputs), catalog.CheckFields("upsert", upsert, inputs))
+	var wrong error
+	if v.Bool("changes") {
+		if !v.Has("upsert") {
+			wrong = errors.New("option changes needs the option upsert, with the columns of the primary key")
+		} else if slices.ContainsFunc(inputs, func(f gstorm.Fields) bool { return f != nil && !f.Contains("operation") }) {
+			wrong = errors.New("option changes needs the field operation: give the spout metadata: [operation, old, unchanged]")
+		}
+		inputs = slices.DeleteFunc(slices.Clone(inputs), func(f gstorm.Fields) bool { return inValue(f, upsert) })
+	}
+	err := errors.Join(wrong, catalog.CheckFields("fields", fields, inputs), catalog.CheckFields("upsert", upsert, inputs))
 	if v.Has("fields") && slices.ContainsFunc(upsert, func(column string) bool { return !slices.Contains(fields, column) }) {
 		err = errors.Join(err, errors.New("the columns of the option upsert must be among those of the option fields"))
 	}
 	return err
+}
+
+// WarnOfOrder warns a sink that applies changes if a retry can overtake later changes of its row.
+func WarnOfOrder(v catalog.Values, task *gstorm.TaskContext) {
+	if v.Bool("changes") && (!task.Commits || task.Tasks > 1) {
+		task.Logger.Warn("changes are applied in order only by one task in a run with --state: otherwise an old change can overwrite a newer one")
+	}
 }
 
 // Statements for the table in which a database keeps what writers have written: the number of the last group by the name of its writer, and the

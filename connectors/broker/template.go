@@ -72,10 +72,13 @@ func FieldText(t *gstorm.Tuple, name string) (string, error) {
 	return ValueText(value)
 }
 
-// ValueText returns a value as a text: a string as it is, anything else as JSON.
+// ValueText returns a value as a text: a string or bytes as they are, anything else as JSON.
 func ValueText(value any) (string, error) {
-	if s, isText := value.(string); isText {
-		return s, nil
+	switch value := value.(type) {
+	case string:
+		return value, nil
+	case []byte:
+		return string(value), nil
 	}
 	text, err := line.AppendJSON(nil, value)
 	return string(text), err

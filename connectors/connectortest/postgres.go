@@ -33,6 +33,6 @@ func Postgres(t *testing.T, address string) Server {
 		if err := os.WriteFile(access, []byte("local all all scram-sha-256\nhost all all all scram-sha-256\nhost replication all all scram-sha-256\n"), 0o644); err != nil {
 			t.Fatal(err)
 		}
-		return []string{"-D", data, "-p", port, "-h", host, "-k", s.Folder, "-F", "-c", "wal_level=logical", "-c", "hba_file=" + access}, nil
+		return []string{"-D", data, "-p", port, "-h", host, "-k", s.Folder, "-F", "-c", "wal_level=logical", "-c", "max_replication_slots=40", "-c", "hba_file=" + access}, nil
 	})
 }

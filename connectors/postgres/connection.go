@@ -6,24 +6,68 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/gstorm/gstorm/connectors/broker"
 )
 
-// connect opens a connection.
-func connect(ctx context.Context, url string) (*pgconn.PgConn, error) {
+// connect opens a connection. parameters are pairs of a name and a value.
+func connect(ctx context.Context, url string, parameters ...string) (*pgconn.PgConn, error) {
 	config, err := pgconn.ParseConfig(url)
 	if err != nil {
 		return nil, broker.Permanent(errors.New("option url is invalid"))
 	}
 	config.RuntimeParams["application_name"] = "gstorm"
+	config.RuntimeParams["client_encoding"] = "UTF8" // the default is the database's own
+	for pair := range slices.Chunk(parameters, 2) {
+		config.RuntimeParams[pair[0]] = pair[1]
+	}
 	conn, err := pgconn.ConnectConfig(ctx, config)
 	if err != nil {
 		return nil, explain(err)
 	}
 	return conn, nil
+}
+
+// disconnect closes connections on which nothing is lost by that. They may be nil.
+func disconnect(conns ...*pgconn.PgConn) {
+	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
+	defer cancel()
+	for _, conn := range conns {
+		if conn != nil {
+			_ = conn.Close(ctx)
+		}
+	}
+}
+
+// exec runs statements without parameters.
+func exec(ctx context.Context, conn *pgconn.PgConn, sql string) error {
+	_, err := conn.Exec(ctx, sql).ReadAll()
+	return explain(err)
+}
+
+// query runs a query and returns the texts of its rows; nil is null.
+func query(ctx context.Context, conn *pgconn.PgConn, sql string, parameters ...string) ([][][]byte, error) {
+	values := make([][]byte, len(parameters))
+	for i, p := range parameters {
+		values[i] = []byte(p)
+	}
+	result := conn.ExecParams(ctx, sql, values, nil, nil, nil).Read()
+	if result.Err != nil {
+		return nil, explain(result.Err)
+	}
+	return result.Rows, nil
+}
+
+// one returns the first row of a query; nil: there is none.
+func one(ctx context.Context, conn *pgconn.PgConn, sql string, parameters ...string) ([][]byte, error) {
+	rows, err := query(ctx, conn, sql, parameters...)
+	if len(rows) == 0 {
+		return nil, err
+	}
+	return rows[0], nil
 }
 
 // quote returns a name for SQL. A dot separates a schema from its table.
@@ -51,8 +95,14 @@ func explain(err error) error {
 	return told
 }
 
-// refused reports whether an error of the server is about the content of a row.
+// refused reports whether an error of the server is about the content of a row: its values, a constraint, a view's or a policy's
+// check, or a trigger, which can raise any code.
 func refused(err error) bool {
 	var answer *pgconn.PgError
-	return errors.As(err, &answer) && slices.Contains([]string{"22", "23", "54"}, answer.Code[:2])
+	if !errors.As(err, &answer) {
+		return false
+	}
+	class := answer.Code[:2]
+	return slices.Contains([]string{"22", "23", "27", "38", "44", "54", "P0"}, class) ||
+		answer.Routine == "exec_stmt_raise" && class != "40" || answer.Routine == "ExecWithCheckOptions"
 }

@@ -32,22 +32,26 @@ func rowOptions() []catalog.Option {
 }
 
 // changeFields are those that the option metadata of the changes can add.
-var changeFields = []string{"operation", "table", "timestamp"}
+var changeFields = []string{"operation", "table", "timestamp", "old", "unchanged"}
 
 func changesDefinition() catalog.Definition {
 	return catalog.Definition{
 		Name: "postgres_changes", Kind: gstorm.SpoutKind, Doc: "reads all changes of PostgreSQL tables: new, changed and deleted rows",
-		Details: "It begins with the changes after its first start, by logical replication: the server needs `wal_level = logical`, and the user the right `REPLICATION`. Of a deleted row only the columns of its key come, unless the table has `REPLICA IDENTITY FULL`; a long value that an update has not changed is missing. " +
+		Details: "It reads by logical replication: the server needs `wal_level = logical`, and the user the right `REPLICATION`. With `start: first` it begins with a [snapshot](connectors.md#copying-a-table) of the tables. Values are as those of the spout `postgres`. " +
+			"Of a deleted row only the columns of its key come, unless the table has `REPLICA IDENTITY FULL`. Of a table without a primary key or replica identity only inserts can be read. " +
 			"The server keeps its log until the changes are handled, also while the topology does not run. When it will never run again, free the log with `SELECT pg_drop_replication_slot('GROUP')`. Only one task can read changes.",
 		Options: slices.Concat([]catalog.Option{
 			urlOption,
 			{Name: "tables", Type: catalog.Texts, Required: true, Doc: "names of the tables, also with their schemas"},
-			{Name: "group", Type: catalog.Text, Doc: "name of the replication slot and the publication, which the spout creates; without it, `gstorm_TOPOLOGY_COMPONENT`"},
-			broker.MetadataOption(changeFields, ". `operation` is `insert`, `update`, `delete` or `truncate`; `timestamp` is that of the commit, in milliseconds since 1970"),
+			{Name: "group", Type: catalog.Text, Doc: "name of the replication slot and the publication, which the spout creates unless the tables' owner has; without it, `gstorm_TOPOLOGY_COMPONENT`"},
+			{Name: "start", Type: catalog.Text, Default: startNew, Choices: []string{"first", startNew}, Doc: "`first`: each table's rows come as inserts before its changes; `new`: only changes after the first start come"},
+			broker.MetadataOption(changeFields, ". `operation` is `insert`, `update`, `delete` or `truncate`; `timestamp` is that of the commit, in milliseconds since 1970. "+
+				"`old` is the row before an update or delete, as far as the server sends it: all with `REPLICA IDENTITY FULL`, otherwise a key that changes. Without `old`, an update of the key comes as a delete and an update. "+
+				"`unchanged` lists the long (TOAST) values that an update has not sent. Without it they are missing in `value`, and for `fields` they are read from the table as it is now"),
 		}, rowOptions()),
 		Streams: []catalog.Stream{{Name: "default", Fields: "those of `fields`, or `value`, then those of `metadata`", Doc: "each change: the columns that `fields` names, or an object of all"},
 			line.DescribeErrors("`message`, `error`, then those of `metadata`", "invalid changes, with `on_error: emit`")},
-		Promise: broker.Promise + " A lost connection is a restart too.",
+		Promise: broker.Promise + broker.LogPromise + " A replication slot that was removed or has lost changes is an error.",
 		Example: `{url: "postgres://localhost/shop", tables: orders, fields: [id, amount], metadata: operation}`,
 		Make: func(v catalog.Values, _ []gstorm.Fields) (catalog.Made, error) {
 			rows := maps.Clone(v)
@@ -61,7 +65,7 @@ func changesDefinition() catalog.Definition {
 func spoutDefinition() catalog.Definition {
 	return catalog.Definition{
 		Name: "postgres", Kind: gstorm.SpoutKind, Doc: "reads the new rows of a PostgreSQL table",
-		Details: "The rows are found by a column that grows, such as an `id` of the type `bigserial`. Rows of transactions that end in another order are not skipped: a row waits until all transactions that could bring one before it have ended. Changed and deleted rows are not seen. What was handled is kept in the table `gstorm_positions`, which the spout creates. Only one task can read a table.",
+		Details: "The rows are found by a column that grows, such as an `id` of the type `bigserial`. Rows of transactions that end in another order are not skipped: a row waits until all transactions that could bring one before it have ended. For that the key has to be taken in the transaction that inserts the row; sequences with `CACHE` and random UUIDs are refused. Changed and deleted rows are not seen. What was handled is kept in the table `gstorm_positions`, which the spout creates; with `--state` it also works without. Only one task can read a table.",
 		Options: slices.Concat([]catalog.Option{
 			urlOption,
 			{Name: "table", Type: catalog.Text, Required: true, Doc: "name of the table, also with its schema"},
@@ -90,12 +94,12 @@ func spoutDefinition() catalog.Definition {
 func boltDefinition() catalog.Definition {
 	return catalog.Definition{
 		Name: "postgres", Kind: gstorm.BoltKind, Doc: "writes each tuple as a row to a PostgreSQL table",
-		Details: "Each field is written to the column of its name. Lists and objects are written as JSON. All waiting tuples are written in one transaction.",
+		Details: "Each field is written to the column of its name. Lists become arrays in columns of arrays, and otherwise JSON, as objects do. Bytes are written as they are, and numbers in columns of times count from 1970, in seconds to nanoseconds. All waiting tuples are written in one transaction.",
 		Options: append([]catalog.Option{
 			urlOption,
 			{Name: "table", Type: catalog.Text, Required: true, Doc: "name of the table, also with its schema"},
 		}, broker.ColumnOptions()...),
-		Promise: "At least once; with `upsert` a replayed tuple changes nothing. Acks tuples when their transaction is committed. A tuple that the table does not take, for example because of a constraint, fails alone." +
+		Promise: "At least once; with `upsert` a replayed tuple changes nothing. Acks tuples when their transaction is committed. A tuple that the table does not take, for example because of a constraint or a trigger, fails alone." +
 			broker.WriterPromise + ": the table `gstorm_commits`, which the bolt creates, has what was written.",
 		Example: `{url: "postgres://localhost/shop", table: totals, upsert: word}`,
 		Make: func(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) {

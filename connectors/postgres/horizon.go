@@ -1,27 +1,66 @@
 package postgres
 
+import (
+	"context"
+	"slices"
+
+	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/gstorm/gstorm/connectors/broker"
+)
+
 // horizon finds up to which key a table is complete: no transaction can add a row before it any more. Transactions take their keys and end
 // in different orders, so a visible row may have an invisible one before it.
 //
-// A transaction can have taken a key shortly before it gets its number. So the highest key is noted first. At the next look all
-// transactions that could have a lower key have a number, and the table is complete up to the key when all these have ended.
+// A transaction locks a table or a sequence before it takes a key, and until its end. So the highest key is noted first, and then who
+// has such locks. The table is complete up to that key when all of them have ended. Transaction IDs would not do: one is assigned only
+// after the key.
 type horizon struct {
-	key   string // highest one at an earlier look; empty: none
-	until uint64 // number that follows those of all transactions that may have a lower key; 0: not known yet
+	key     string   // highest one at an earlier look; empty: none
+	writers []string // transactions that may have a lower key
 }
 
-// look takes the highest visible key, the lowest number of a transaction that has not ended, and the next number that will be given. It
-// returns the key up to which the table is complete; empty: that is no further than before.
-func (h *horizon) look(highest string, oldest, next uint64) (complete string) {
-	if h.key != "" && h.until == 0 {
-		h.until = next
+// prepared stands for all prepared transactions. PREPARE TRANSACTION gives one another name, so any of them may be one that is waited for.
+const prepared = "prepared"
+
+// look takes the highest visible key, and the result of a later call of writers. It returns the key up to which the table is complete;
+// empty: that is no further than before.
+func (h *horizon) look(highest string, writers []string) (complete string) {
+	if h.key != "" && !anyOf(h.writers, writers) {
+		complete, h.key = h.key, ""
 	}
-	if h.key != "" && oldest >= h.until {
-		complete = h.key
-		*h = horizon{}
+	if len(writers) == 0 {
+		return highest
 	}
 	if h.key == "" && highest != complete {
-		h.key = highest
+		h.key, h.writers = highest, writers
 	}
 	return complete
+}
+
+// anyOf reports whether one of some earlier writers has not ended.
+func anyOf(earlier, now []string) bool {
+	return slices.ContainsFunc(now, func(w string) bool { return w == prepared || slices.Contains(earlier, w) })
+}
+
+// writers returns the transactions that write to a table of the database, or have taken a value of a sequence.
+func writers(ctx context.Context, conn *pgconn.PgConn) (names []string, err error) {
+	rows, err := query(ctx, conn, `SELECT DISTINCT CASE WHEN l.pid IS NULL THEN $1 ELSE l.virtualtransaction END
+		FROM pg_locks l JOIN pg_class c ON c.oid = l.relation JOIN pg_database d ON d.oid = l.database
+		WHERE l.mode = 'RowExclusiveLock' AND c.relkind IN ('r', 'p', 'S') AND d.datname = current_database()`, prepared)
+	for _, row := range rows {
+		names = append(names, string(row[0]))
+	}
+	return names, err
+}
+
+// awaitWriters waits until the present writers have ended.
+func awaitWriters(ctx context.Context, conn *pgconn.PgConn) error {
+	first, err := writers(ctx, conn)
+	for now := first; err == nil && anyOf(first, now); {
+		if err = broker.Wait(ctx, soon); err == nil {
+			now, err = writers(ctx, conn)
+		}
+	}
+	return err
 }

@@ -5,7 +5,8 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"strconv"
+	"regexp"
+	"strings"
 	"sync"
 	"time"
 
@@ -32,19 +33,19 @@ func (r row) String() string { return fmt.Sprintf("table %s, row %s", r.table, r
 // table reads the new rows of a table. It implements broker.Log.
 type table struct {
 	values catalog.Values
-	group  string
 	reader *pgconn.PgConn
 	begun  bool // it is known where to go on
 	sought bool // by Seek
 	mark   bool // Receive has to say where it begins
+	uuids  bool // the keys are UUIDs
 	horizon
 	last     string // key of the last row that was read; empty: none
 	complete string // key up to which the table is complete; empty: it has no rows
 
-	mu      sync.Mutex // guards all below
-	writer  *pgconn.PgConn
-	rows    broker.Sequence[string]
-	written string // the position that the database has
+	offset groupOffset
+
+	mu   sync.Mutex // guards rows
+	rows broker.Sequence[string]
 }
 
 // Connect implements broker.Client.
@@ -52,18 +53,13 @@ func (t *table) Connect(ctx context.Context, task *gstorm.TaskContext) error {
 	if task.Tasks > 1 {
 		return broker.Permanent(errors.New("only one task can read a table: set the component's parallelism to 1"))
 	}
-	if t.group = t.values.Text("group"); t.group == "" {
-		t.group = task.Topology + "-" + task.Component
-	}
-	if t.reader != nil {
-		_ = t.reader.Close(ctx) // it has failed
-	}
+	disconnect(t.reader)
 	var err error
 	if t.reader, err = connect(ctx, t.values.Text("url")); err != nil || t.begun {
 		return err
 	}
 	if err = t.checkKey(ctx); err == nil {
-		err = t.begin(ctx)
+		err = t.begin(ctx, task)
 	}
 	t.begun, t.mark = err == nil, task.Commits
 	return err
@@ -81,68 +77,87 @@ func (t *table) Seek(positions map[string]json.RawMessage) (err error) {
 	return err
 }
 
-// one runs a query and returns the texts of its first row; nil: there is none.
-func one(ctx context.Context, conn *pgconn.PgConn, sql string, parameters ...string) ([][]byte, error) {
-	values := make([][]byte, len(parameters))
-	for i, p := range parameters {
-		values[i] = []byte(p)
-	}
-	result := conn.ExecParams(ctx, sql, values, nil, nil, nil).Read()
-	if result.Err != nil || len(result.Rows) == 0 {
-		return nil, explain(result.Err)
-	}
-	return result.Rows[0], nil
-}
-
-// checkKey returns an error if the key's column has no unique index.
+// checkKey returns an error if rows could be skipped, because keys do not grow in the order in which they are taken.
 func (t *table) checkKey(ctx context.Context) error {
-	found, err := one(ctx, t.reader, `SELECT 1 FROM pg_index i JOIN pg_attribute a ON a.attrelid = i.indrelid AND a.attnum = i.indkey[0]
-		WHERE i.indrelid = $1::regclass AND i.indisunique AND i.indnkeyatts = 1 AND i.indpred IS NULL AND a.attname = $2`, quote(t.values.Text("table")), t.values.Text("key"))
-	if err == nil && found == nil {
-		err = broker.Permanent(fmt.Errorf("option key: table %s has no column %q with a unique index", t.values.Text("table"), t.values.Text("key")))
+	name, key := t.values.Text("table"), t.values.Text("key")
+	found, err := one(ctx, t.reader, `SELECT a.atttypid = 'uuid'::regtype, pg_get_expr(d.adbin, d.adrelid), pg_is_in_recovery(), s.seqrelid::regclass, s.seqcache > 1, s.seqincrement < 0 OR s.seqcycle
+		FROM pg_index i JOIN pg_attribute a ON a.attrelid = i.indrelid AND a.attnum = i.indkey[0]
+		LEFT JOIN pg_attrdef d ON d.adrelid = a.attrelid AND d.adnum = a.attnum
+		LEFT JOIN pg_sequence s ON s.seqrelid = pg_get_serial_sequence(a.attrelid::regclass::text, a.attname)::regclass
+			OR s.seqrelid IN (SELECT refobjid FROM pg_depend WHERE classid = 'pg_attrdef'::regclass AND objid = d.oid)
+		WHERE i.indrelid = $1::regclass AND i.indisunique AND i.indnkeyatts = 1 AND i.indpred IS NULL AND a.attname = $2`, quote(name), key)
+	why := ""
+	switch {
+	case err != nil:
+		return err
+	case found == nil:
+		return broker.Permanent(fmt.Errorf("option key: table %s has no column %q with a unique index", name, key))
+	case isTrue(found[2]):
+		why = "the server is a standby, which does not show open transactions: connect to the primary"
+	case isTrue(found[4]):
+		why = fmt.Sprintf("each session caches values of its sequence: run ALTER SEQUENCE %s CACHE 1", found[3])
+	case isTrue(found[5]):
+		why = fmt.Sprintf("its sequence %s counts down or cycles: choose another column", found[3])
+	case isTrue(found[0]):
+		t.uuids = true
+		if randomUUID.Match(found[1]) {
+			why = unorderedUUIDs
+		}
 	}
-	return err
+	return t.refuse(why)
 }
 
-// begin finds where to go on.
-func (t *table) begin(ctx context.Context) error {
-	create := t.reader.Exec(ctx, `CREATE TABLE IF NOT EXISTS gstorm_positions ("group" text PRIMARY KEY, position text NOT NULL)`)
-	if _, err := create.ReadAll(); err != nil {
-		return explain(err)
-	}
-	if t.sought {
-		t.complete = t.last
+// randomUUID matches the default of a column whose UUIDs have no order.
+var randomUUID = regexp.MustCompile(`gen_random_uuid|uuid_generate_v[1-5]|uuidv4`)
+
+const unorderedUUIDs = "its UUIDs do not grow, as those of version 7 do: choose another column"
+
+// refuse returns the error for a key by which rows would be skipped; nil if there is no reason.
+func (t *table) refuse(why string) error {
+	if why == "" {
 		return nil
 	}
-	known, err := one(ctx, t.reader, `SELECT position FROM gstorm_positions WHERE "group" = $1`, t.group)
+	return broker.Permanent(fmt.Errorf("option key: rows of table %s would be skipped by its column %q, because %s, or use the spout postgres_changes", t.values.Text("table"), t.values.Text("key"), why))
+}
+
+func isTrue(value []byte) bool { return string(value) == "t" }
+
+// begin finds where to go on.
+func (t *table) begin(ctx context.Context, task *gstorm.TaskContext) error {
+	stored, known, err := t.offset.open(ctx, t.reader, task, t.values.Text("url"), broker.Group(t.values, task))
 	if err != nil {
 		return err
 	}
-	if known != nil {
-		t.last = string(known[0])
-	} else if t.values.Text("start") == startNew {
-		highest, _, _, err := t.state(ctx)
-		if err != nil {
-			return err
+	name, err := one(ctx, t.reader, `SELECT relnamespace::regnamespace || '.' || relname FROM pg_class WHERE oid = $1::regclass`, quote(t.values.Text("table")))
+	if err != nil {
+		return err
+	}
+	if err := t.offset.claim(ctx, t.reader, fmt.Sprintf("table %s by %s", name[0], t.values.Text("key"))); err != nil {
+		return err
+	}
+	switch {
+	case t.sought:
+	case known:
+		t.last = stored
+	case t.values.Text("start") == startNew:
+		if t.last, err = t.highest(ctx); err == nil {
+			err = t.offset.store(ctx, t.last)
 		}
-		t.last = highest
 	}
 	t.complete = t.last
-	return nil
+	return err
 }
 
-// state returns what horizon.look needs.
-func (t *table) state(ctx context.Context) (highest string, oldest, next uint64, err error) {
-	found, err := one(ctx, t.reader, fmt.Sprintf(`SELECT (SELECT max(%s) FROM %s)::text, pg_snapshot_xmin(s)::text, pg_snapshot_xmax(s)::text
-		FROM pg_current_snapshot() s`, quoteAll(t.values.Text("key")), quote(t.values.Text("table"))))
-	if err != nil {
-		return "", 0, 0, err
+// highest returns the highest visible key; empty: there are no rows.
+func (t *table) highest(ctx context.Context) (string, error) {
+	found, err := one(ctx, t.reader, fmt.Sprintf(`SELECT r.%[1]s::text FROM %[2]s r WHERE r.%[1]s IS NOT NULL ORDER BY r.%[1]s DESC LIMIT 1`, quoteAll(t.values.Text("key")), quote(t.values.Text("table"))))
+	if found == nil {
+		return "", err
 	}
-	oldest, err = strconv.ParseUint(string(found[1]), 10, 64)
-	if err == nil {
-		next, err = strconv.ParseUint(string(found[2]), 10, 64)
+	if t.uuids && strings.ContainsRune("1345", rune(found[0][len("xxxxxxxx-xxxx-")])) { // the version
+		return "", t.refuse(unorderedUUIDs)
 	}
-	return string(found[0]), oldest, next, err
+	return string(found[0]), nil
 }
 
 // Receive implements broker.Client.
@@ -152,15 +167,22 @@ func (t *table) Receive(ctx context.Context) ([]broker.Message, error) {
 		name := t.values.Text("table")
 		return []broker.Message{{Place: row{name, t.last}, Part: name, Mark: true}}, nil
 	}
+	if err := t.offset.check(); err != nil {
+		return nil, err
+	}
 	if t.last == t.complete {
-		highest, oldest, next, err := t.state(ctx)
+		highest, err := t.highest(ctx)
 		if err != nil {
 			return nil, err
 		}
-		if highest == t.complete {
+		if highest == t.complete || highest == "" {
 			return nil, broker.Wait(ctx, t.values.Duration("every"))
 		}
-		complete := t.look(highest, oldest, next)
+		writing, err := writers(ctx, t.reader)
+		if err != nil {
+			return nil, err
+		}
+		complete := t.look(highest, writing)
 		if complete == "" || complete == t.complete {
 			return nil, broker.Wait(ctx, min(soon, t.values.Duration("every")))
 		}
@@ -176,7 +198,7 @@ func (t *table) read(ctx context.Context) ([]broker.Message, error) {
 	if t.last != "" {
 		after, parameters = fmt.Sprintf(" AND %s > $2", key), append(parameters, []byte(t.last))
 	}
-	result := t.reader.ExecParams(ctx, fmt.Sprintf("SELECT r.%s::text, row_to_json(r)::text FROM (SELECT * FROM %s WHERE %s <= $1%s ORDER BY %s LIMIT %d) r",
+	result := t.reader.ExecParams(ctx, fmt.Sprintf("SELECT r.%s::text, row_to_json(r.*)::text FROM (SELECT * FROM %s WHERE %s <= $1%s ORDER BY %s LIMIT %d) r",
 		key, quote(name), key, after, key, atOnce), parameters, nil, nil, nil).Read()
 	if result.Err != nil {
 		return nil, explain(result.Err)
@@ -199,35 +221,19 @@ func (t *table) read(ctx context.Context) ([]broker.Message, error) {
 // Settle implements broker.Client.
 func (t *table) Settle(ctx context.Context, handled []fmt.Stringer) error {
 	t.mu.Lock()
-	defer t.mu.Unlock()
 	for _, at := range handled {
 		t.rows.Handle(at.(row).key)
 	}
 	reached, ok := t.rows.Reached()
-	if !ok || reached == t.written {
+	t.mu.Unlock()
+	if !ok {
 		return nil
 	}
-	if t.writer == nil || t.writer.IsClosed() {
-		var err error
-		if t.writer, err = connect(ctx, t.values.Text("url")); err != nil {
-			return err
-		}
-	}
-	_, err := one(ctx, t.writer, `INSERT INTO gstorm_positions VALUES ($1, $2) ON CONFLICT ("group") DO UPDATE SET position = excluded.position`, t.group, reached)
-	if err == nil {
-		t.written = reached
-	}
-	return err
+	return t.offset.store(ctx, reached)
 }
 
 // Close implements broker.Client.
 func (t *table) Close() error {
-	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
-	defer cancel()
-	for _, conn := range []*pgconn.PgConn{t.reader, t.writer} {
-		if conn != nil {
-			_ = conn.Close(ctx) // nothing is under way
-		}
-	}
+	disconnect(t.reader, t.offset.conn)
 	return nil
 }

@@ -17,25 +17,35 @@ import (
 
 // writer writes rows. It implements broker.Writer.
 type writer struct {
-	values   catalog.Values
-	conn     *pgconn.PgConn
-	prepared map[string]string // names of statements, by their columns
+	values catalog.Values
+	conn   *pgconn.PgConn
+	types  map[string]*dataType // of the table's columns
 }
 
 // Connect implements broker.Writer.
 func (w *writer) Connect(ctx context.Context, task *gstorm.TaskContext) error {
+	if w.types == nil {
+		broker.WarnOfOrder(w.values, task)
+		w.types = map[string]*dataType{}
+	}
 	_ = w.Close() // it has failed
 	var err error
 	if w.conn, err = connect(ctx, w.values.Text("url")); err != nil {
 		return err
 	}
-	w.prepared = map[string]string{}
 	columns := slices.Concat(w.values.Texts("fields"), w.values.Texts("upsert"))
 	if len(columns) == 0 {
 		columns = []string{"ctid"} // which every table has
 	}
 	if _, err := w.conn.Prepare(ctx, "", fmt.Sprintf("SELECT %s FROM %s", quoteAll(columns...), quote(w.values.Text("table"))), nil); err != nil {
 		return explain(err)
+	}
+	described, err := describe(ctx, w.conn, quote(w.values.Text("table")))
+	if err != nil {
+		return err
+	}
+	for _, c := range described.columns {
+		w.types[c.name] = c.dataType
 	}
 	if task.Commits {
 		return w.commits(ctx)
@@ -64,30 +74,33 @@ func (w *writer) commits(ctx context.Context) error {
 // they refuse.
 const begin = "BEGIN; SET LOCAL idle_in_transaction_session_timeout = '10s'; SET CONSTRAINTS ALL IMMEDIATE"
 
-// rows are tuples with the same fields.
-type rows struct {
-	columns []string
-	tuples  []int      // their positions in the group
-	values  [][][]byte // nil: null
+// statement is what is executed for a tuple.
+type statement struct {
+	tuple  int // its position in the group
+	sql    string
+	values [][]byte // nil: null
 }
 
 // Write implements broker.Writer.
 func (w *writer) Write(ctx context.Context, c gstorm.Commit, tuples []*gstorm.Tuple) error {
-	var groups []rows
+	var groups [][]statement
+	var last broker.Row
+	sql := ""
 	failed, err := broker.Prepare(tuples, func(i int, t *gstorm.Tuple) error {
-		columns := w.values.Texts("fields")
-		if len(columns) == 0 {
-			columns = t.Source.Fields
-		}
-		values, err := texts(t, columns)
+		r, err := broker.ReadRow(w.values, t)
 		if err != nil {
 			return err
 		}
-		if len(groups) == 0 || !slices.Equal(groups[len(groups)-1].columns, columns) {
-			groups = append(groups, rows{columns: columns})
+		values, err := w.parameters(&r)
+		if err != nil {
+			return err
 		}
-		last := &groups[len(groups)-1]
-		last.tuples, last.values = append(last.tuples, i), append(last.values, values)
+		if r.Operation != last.Operation || r.Rekeyed != last.Rekeyed || !slices.Equal(r.Columns, last.Columns) {
+			if last, sql = r, w.sqlOf(&r); len(groups) == 0 || !w.values.Has("upsert") { // one COPY has one list of columns
+				groups = append(groups, nil)
+			}
+		}
+		groups[len(groups)-1] = append(groups[len(groups)-1], statement{i, sql, values})
 		return nil
 	})
 	if err != nil {
@@ -143,7 +156,7 @@ func (w *writer) written(ctx context.Context, c gstorm.Commit) (written bool, er
 }
 
 // insert writes rows. If the server refuses one of them, insert writes each half alone, until it has found all that are refused.
-func (w *writer) insert(ctx context.Context, r rows, failed gstorm.TupleErrors) error {
+func (w *writer) insert(ctx context.Context, r []statement, failed gstorm.TupleErrors) error {
 	if _, err := w.conn.Exec(ctx, "SAVEPOINT rows").ReadAll(); err != nil {
 		return explain(err)
 	}
@@ -158,48 +171,90 @@ func (w *writer) insert(ctx context.Context, r rows, failed gstorm.TupleErrors) 
 	if _, err := w.conn.Exec(ctx, "ROLLBACK TO rows; RELEASE rows").ReadAll(); err != nil {
 		return explain(err)
 	}
-	if len(r.tuples) == 1 {
-		failed[r.tuples[0]] = explain(err)
+	if len(r) == 1 {
+		failed[r[0].tuple] = explain(err)
 		return nil
 	}
-	half := len(r.tuples) / 2
-	if err := w.insert(ctx, rows{r.columns, r.tuples[:half], r.values[:half]}, failed); err != nil {
+	if err := w.insert(ctx, r[:len(r)/2], failed); err != nil {
 		return err
 	}
-	return w.insert(ctx, rows{r.columns, r.tuples[half:], r.values[half:]}, failed)
+	return w.insert(ctx, r[len(r)/2:], failed)
 }
 
-// texts returns the values of columns as PostgreSQL reads them.
-func texts(t *gstorm.Tuple, columns []string) ([][]byte, error) {
-	values := make([][]byte, len(columns))
-	for i, name := range columns {
-		value, err := t.Value(name)
-		if err != nil {
-			return nil, err
-		}
+// parameters returns the values for the statement of sqlOf.
+func (w *writer) parameters(r *broker.Row) (texts [][]byte, err error) {
+	columns, values := r.Columns, r.Values
+	switch key := w.values.Texts("upsert"); {
+	case r.Operation == broker.Truncate:
+		return nil, nil
+	case r.Operation == broker.Delete:
+		columns, values = key, r.Key
+	case r.Operation == broker.Update && r.Rekeyed:
+		columns, values = slices.Concat(columns, key), slices.Concat(values, r.Key)
+	}
+	texts = make([][]byte, len(values))
+	for i, value := range values {
 		if value == nil {
 			continue
 		}
-		text, err := broker.ValueText(value)
+		text, err := w.types[columns[i]].input(value)
 		if err != nil {
-			return nil, err
+			return nil, fmt.Errorf("the value of %q: %w", columns[i], err)
 		}
 		if strings.ContainsRune(text, 0) {
-			return nil, fmt.Errorf("the value of %q has a NUL character, which PostgreSQL does not store", name)
+			return nil, fmt.Errorf("the value of %q has a NUL character, which PostgreSQL does not store", columns[i])
 		}
-		values[i] = []byte(text)
+		texts[i] = []byte(text)
 	}
-	return values, nil
+	return texts, nil
+}
+
+// sqlOf returns the statement for a row.
+func (w *writer) sqlOf(r *broker.Row) string {
+	table, key := quote(w.values.Text("table")), w.values.Texts("upsert")
+	if len(key) == 0 {
+		return fmt.Sprintf("COPY %s (%s) FROM STDIN", table, quoteAll(r.Columns...))
+	}
+	var where, set, numbers []string
+	for i, name := range key {
+		if r.Operation == broker.Update && r.Rekeyed {
+			i += len(r.Columns)
+		} else if r.Operation == broker.Update {
+			i = slices.Index(r.Columns, name)
+		}
+		where = append(where, fmt.Sprintf("%s = $%d", quoteAll(name), i+1))
+	}
+	for _, i := range r.Set(key) {
+		set = append(set, fmt.Sprintf("%s = $%d", quoteAll(r.Columns[i]), i+1))
+	}
+	for i := range r.Columns {
+		numbers = append(numbers, fmt.Sprintf("$%d", i+1))
+	}
+	insert, values, conflict := fmt.Sprintf("INSERT INTO %s (%s)", table, quoteAll(r.Columns...)), strings.Join(numbers, ", "), broker.OnConflict(r.Columns, key)
+	if w.values.Bool("changes") {
+		insert += " OVERRIDING SYSTEM VALUE"
+	}
+	switch condition := strings.Join(where, " AND "); {
+	case r.Operation == broker.Truncate:
+		return "DELETE FROM " + table
+	case r.Operation == broker.Delete:
+		return fmt.Sprintf("DELETE FROM %s WHERE %s", table, condition)
+	case r.Operation == broker.Update && len(set) > 0: // an INSERT checks NOT NULL before it finds the conflict, also for unchanged columns
+		return fmt.Sprintf("WITH updated AS (UPDATE %s SET %s WHERE %s RETURNING 1) %s SELECT %s WHERE NOT EXISTS (SELECT FROM updated)%s", table, strings.Join(set, ", "), condition, insert, values, conflict)
+	case r.Operation == broker.Update:
+		return fmt.Sprintf("WITH found AS (SELECT FROM %s WHERE %s) %s SELECT %s WHERE NOT EXISTS (SELECT FROM found)%s", table, condition, insert, values, conflict)
+	}
+	return fmt.Sprintf("%s VALUES (%s)%s", insert, values, conflict)
 }
 
 // escapes are those of COPY's text format.
 var escapes = strings.NewReplacer("\\", `\\`, "\n", `\n`, "\r", `\r`, "\t", `\t`)
 
 // copy writes rows by COPY, which is faster than INSERT.
-func (w *writer) copy(ctx context.Context, r rows) error {
+func (w *writer) copy(ctx context.Context, r []statement) error {
 	var text strings.Builder
-	for _, values := range r.values {
-		for i, value := range values {
+	for _, s := range r {
+		for i, value := range s.values {
 			if i > 0 {
 				text.WriteByte('\t')
 			}
@@ -211,40 +266,27 @@ func (w *writer) copy(ctx context.Context, r rows) error {
 		}
 		text.WriteByte('\n')
 	}
-	_, err := w.conn.CopyFrom(ctx, strings.NewReader(text.String()), fmt.Sprintf("COPY %s (%s) FROM STDIN", quote(w.values.Text("table")), quoteAll(r.columns...)))
+	_, err := w.conn.CopyFrom(ctx, strings.NewReader(text.String()), r[0].sql)
 	return err
 }
 
-// upsert writes rows, or changes existing ones.
-func (w *writer) upsert(ctx context.Context, r rows) error {
-	statement, err := w.prepare(ctx, r.columns)
-	if err != nil {
-		return err
+// upsert executes statements in order. They have no names, because a pooler in transaction mode changes the session between transactions.
+func (w *writer) upsert(ctx context.Context, r []statement) error {
+	same := !slices.ContainsFunc(r, func(s statement) bool { return s.sql != r[0].sql })
+	if same {
+		if _, err := w.conn.Prepare(ctx, "", r[0].sql, nil); err != nil {
+			return err
+		}
 	}
 	batch := &pgconn.Batch{}
-	for _, values := range r.values {
-		batch.ExecPrepared(statement, values, nil, nil)
+	for _, s := range r {
+		if same {
+			batch.ExecPrepared("", s.values, nil, nil)
+		} else {
+			batch.ExecParams(s.sql, s.values, nil, nil, nil)
+		}
 	}
 	return w.conn.ExecBatch(ctx, batch).Close()
-}
-
-// prepare returns the name of the statement that writes columns.
-func (w *writer) prepare(ctx context.Context, columns []string) (string, error) {
-	key := strings.Join(columns, "\x00")
-	if name := w.prepared[key]; name != "" {
-		return name, nil
-	}
-	name := fmt.Sprintf("upsert%d", len(w.prepared))
-	numbers := make([]string, len(columns))
-	for i := range columns {
-		numbers[i] = fmt.Sprintf("$%d", i+1)
-	}
-	_, err := w.conn.Prepare(ctx, name, fmt.Sprintf("INSERT INTO %s (%s) VALUES (%s)", quote(w.values.Text("table")), quoteAll(columns...), strings.Join(numbers, ", "))+
-		broker.OnConflict(columns, w.values.Texts("upsert")), nil)
-	if err == nil {
-		w.prepared[key] = name
-	}
-	return name, err
 }
 
 // Close implements broker.Writer.

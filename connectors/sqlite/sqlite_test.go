@@ -106,3 +106,23 @@ func TestMistakesAreNamed(t *testing.T) {
 		}
 	}
 }
+
+func TestChangesAreApplied(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "d.db")
+	bolt := connectortest.NewBolt(t, Definitions()[0], map[string]any{"path": path, "table": "t", "upsert": "id", "changes": true})
+	connectortest.Open(t, bolt)
+	change := func(operation string, id, n, body any, old any, unchanged ...any) *gstorm.Tuple {
+		return connectortest.Tuple(gstorm.Fields{"id", "n", "body", "operation", "old", "unchanged"}, id, n, body, operation, old, unchanged)
+	}
+	if err := bolt.(gstorm.BatchBolt).ExecuteBatch(t.Context(), []*gstorm.Tuple{
+		change("delete", 9, nil, nil, nil), change("update", 8, 0, nil, nil, "body"), change("truncate", nil, nil, nil, nil),
+		change("insert", 1, 0, []byte{0xff, 0}, nil), change("insert", 2, 0, "b", nil), change("insert", 3, 0, "c", nil),
+		change("update", 1, 1, nil, nil, "body"), change("update", 4, 2, nil, map[string]any{"id": 2}, "body"), change("delete", 3, nil, nil, nil),
+	}, nil); err != nil {
+		t.Fatal(err)
+	}
+	connectortest.Close(t, bolt)
+	if got := strings.Join(read(t, path, "SELECT id || ' ' || quote(n) || ' ' || quote(body) FROM t ORDER BY id"), ", "); got != "1 1 X'FF00', 4 2 'b'" {
+		t.Error(got)
+	}
+}

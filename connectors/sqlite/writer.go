@@ -33,7 +33,10 @@ type writer struct {
 }
 
 // Connect implements broker.Writer.
-func (w *writer) Connect(ctx context.Context, _ *gstorm.TaskContext) error {
+func (w *writer) Connect(ctx context.Context, task *gstorm.TaskContext) error {
+	if w.db == nil {
+		broker.WarnOfOrder(w.values, task)
+	}
 	_ = w.Close() // it has failed
 	path := w.values.Text("path")
 	if info, err := os.Stat(path); err == nil && info.IsDir() {
@@ -130,36 +133,73 @@ func (e *rowError) Unwrap() error { return e.cause }
 
 // row writes a tuple.
 func (w *writer) row(ctx context.Context, transaction *sql.Tx, t *gstorm.Tuple) error {
-	columns := w.values.Texts("fields")
-	if len(columns) == 0 {
-		columns = t.Source.Fields
+	r, err := broker.ReadRow(w.values, t)
+	for _, values := range [][]any{r.Values, r.Key} {
+		for i := 0; i < len(values) && err == nil; i++ {
+			values[i], err = storable(values[i])
+		}
 	}
-	statement, err := w.statement(ctx, transaction, columns)
 	if err != nil {
-		return explain(err)
+		return &rowError{err}
 	}
-	values := make([]any, len(columns))
-	for i, name := range columns {
-		value, err := t.Value(name)
-		if err == nil {
-			values[i], err = storable(value)
-		}
-		if err != nil {
-			return &rowError{err}
+	if r.Operation != broker.Insert {
+		if done, err := w.change(ctx, transaction, &r); done || err != nil {
+			return explain(err)
 		}
 	}
-	_, err = transaction.ExecContext(ctx, statement, values...)
+	statement, err := w.statement(ctx, transaction, r.Columns, r.Unchanged)
+	if err == nil {
+		_, err = transaction.ExecContext(ctx, statement, r.Values...)
+	}
 	return explain(err)
 }
 
-// statement returns the statement that writes columns. Before the first time it creates the table, if there is none.
-func (w *writer) statement(ctx context.Context, transaction *sql.Tx, columns []string) (string, error) {
+// change applies an update, delete or truncate. done is false if the table lacks the row of an update.
+func (w *writer) change(ctx context.Context, transaction *sql.Tx, r *broker.Row) (done bool, err error) {
+	name, key := w.values.Text("table"), w.values.Texts("upsert")
+	exists := len(w.ready) > 0
+	if !exists {
+		if err := transaction.QueryRowContext(ctx, "SELECT count(*) > 0 FROM pragma_table_info(?)", name).Scan(&exists); err != nil || !exists {
+			return r.Operation != broker.Update, err
+		}
+	}
+	table, where := broker.Quote("", name), " WHERE "+broker.Quote(" = ? AND ", key...)+" = ?"
+	switch r.Operation {
+	case broker.Truncate:
+		_, err = transaction.ExecContext(ctx, "DELETE FROM "+table)
+		return true, err
+	case broker.Delete:
+		_, err = transaction.ExecContext(ctx, "DELETE FROM "+table+where, r.Key...)
+		return true, err
+	}
+	var columns []string
+	var values []any
+	for _, i := range r.Set(key) {
+		columns, values = append(columns, r.Columns[i]), append(values, r.Values[i])
+	}
+	if len(columns) == 0 {
+		return len(r.Unchanged) > 0, nil
+	}
+	result, err := transaction.ExecContext(ctx, "UPDATE "+table+" SET "+broker.Quote(" = ?, ", columns...)+" = ?"+where, append(values, r.Key...)...)
+	if err != nil {
+		return false, err
+	}
+	rows, err := result.RowsAffected()
+	return rows > 0, err
+}
+
+// statement returns the statement that writes columns. Before the first time it creates the table, if there is none, also with
+// the other columns.
+func (w *writer) statement(ctx context.Context, transaction *sql.Tx, columns, others []string) (string, error) {
 	key := strings.Join(columns, "\x00")
 	if known := w.ready[key]; known != "" {
 		return known, nil
 	}
 	table, upsert, create := broker.Quote("", w.values.Text("table")), w.values.Texts("upsert"), broker.Quote(", ", columns...)
 	write := fmt.Sprintf("INSERT INTO %s (%s) VALUES (%s)", table, create, strings.TrimSuffix(strings.Repeat("?, ", len(columns)), ", "))
+	if len(others) > 0 {
+		create += ", " + broker.Quote(", ", others...)
+	}
 	if len(upsert) > 0 {
 		create += ", UNIQUE (" + broker.Quote(", ", upsert...) + ")"
 		write += broker.OnConflict(columns, upsert)
@@ -174,11 +214,14 @@ func (w *writer) statement(ctx context.Context, transaction *sql.Tx, columns []s
 // storable returns a value as SQLite stores it.
 func storable(value any) (any, error) {
 	switch value := value.(type) {
-	case nil, string, bool, int64, float64:
+	case nil, string, bool, int, int64, float64, []byte:
 		return value, nil
 	case json.Number:
 		if n, err := value.Int64(); err == nil {
 			return n, nil
+		}
+		if !strings.ContainsAny(value.String(), ".eE") {
+			return value.String(), nil // as a float, different ids would be equal
 		}
 		return value.Float64()
 	}

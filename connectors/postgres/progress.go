@@ -1,0 +1,73 @@
+package postgres
+
+import (
+	"sync"
+
+	"github.com/jackc/pglogrepl"
+
+	"github.com/gstorm/gstorm/connectors/broker"
+)
+
+// progress finds up to where all changes are handled. Any goroutine may use it. The zero value is ready.
+type progress struct {
+	mu       sync.Mutex
+	open     broker.Sequence[change]
+	received change        // the last one in open
+	ended    pglogrepl.LSN // the last end of a transaction in open
+	all      pglogrepl.LSN // up to where the server has sent everything
+	last     pglogrepl.LSN // up to where all was handled
+}
+
+// receive notes a place. One without a tuple is handled at once.
+func (p *progress) receive(at change, handled bool) {
+	p.mu.Lock()
+	p.open.Receive(at)
+	p.received = at
+	p.mu.Unlock()
+	if handled {
+		p.handle(at)
+	}
+}
+
+// end notes the end of a transaction, unless it comes again after a lost connection. Only the goroutine that receives calls it.
+func (p *progress) end(at pglogrepl.LSN) {
+	if at > p.ended {
+		p.ended = at
+		p.receive(change{at: at, segments: p.received.segments}, true)
+		p.sentAll(at)
+	}
+}
+
+// sentAll notes that the server has sent all transactions that have ended before a position.
+func (p *progress) sentAll(at pglogrepl.LSN) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.all = max(p.all, at)
+}
+
+func (p *progress) handle(at change) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.open.Handle(at)
+	if reached, ok := p.open.Reached(); ok && !reached.copied {
+		p.last = max(p.last, reached.at) // the server sends a transaction again whose commit is there
+	}
+}
+
+// done returns the position up to which the server can forget its log.
+func (p *progress) done() pglogrepl.LSN {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if reached, _ := p.open.Reached(); reached == p.received { // all was handled, and changes of other tables need no handling
+		p.last = max(p.last, p.all)
+	}
+	return p.last
+}
+
+// snapshot returns how much of the snapshot is handled; nil: unknown.
+func (p *progress) snapshot() *segments {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	reached, _ := p.open.Reached()
+	return reached.segments
+}

@@ -1,0 +1,197 @@
+package postgres
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/jackc/pglogrepl"
+
+	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/connectors/broker"
+	"github.com/gstorm/gstorm/stream/saved"
+)
+
+// record is a row with the texts that the server has sent. The zero value is no row.
+type record struct {
+	columns   []column
+	values    [][]byte // nil: null
+	unchanged []string // columns whose long values were not sent
+}
+
+// value returns the text of a column. has is false if it was not sent.
+func (r *record) value(name string) (text []byte, has bool) {
+	if i := slices.IndexFunc(r.columns, func(c column) bool { return c.name == name }); i >= 0 {
+		return r.values[i], true
+	}
+	return nil, false
+}
+
+// key returns the row's key; nil if its table has none, or the row lacks it.
+func (r *record) key(table *relation) (key []string) {
+	if table == nil {
+		return nil
+	}
+	for _, c := range table.key {
+		text, _ := r.value(c.name)
+		if text == nil {
+			return nil
+		}
+		key = append(key, string(text))
+	}
+	return key
+}
+
+// json returns the row as an object.
+func (r *record) json() []byte {
+	dst := []byte{'{'}
+	for i, c := range r.columns {
+		if i > 0 {
+			dst = append(dst, ',')
+		}
+		if dst = append(saved.AppendText(dst, c.name), ':'); r.values[i] == nil {
+			dst = append(dst, "null"...)
+		} else {
+			dst = c.appendJSON(dst, string(r.values[i]))
+		}
+	}
+	return append(dst, '}')
+}
+
+// published is a table as the server has described it for the changes that follow.
+type published struct {
+	name    string
+	columns []column
+	root    *relation // of the option tables, which is this table or has it as a partition; nil: none
+}
+
+// describe returns the table of a Relation message.
+func (c *changes) describe(ctx context.Context, m *pglogrepl.RelationMessage) (p *published, err error) {
+	p = &published{name: m.RelationName, columns: make([]column, len(m.Columns))}
+	types := dataTypes{}
+	for i, sent := range m.Columns {
+		p.columns[i].name = sent.Name
+		if p.columns[i].dataType, err = types.of(ctx, c.db, sent.DataType); err != nil {
+			return nil, err
+		}
+	}
+	for _, table := range c.tables {
+		found, err := one(ctx, c.db, withChildren+"SELECT 1 FROM tree WHERE oid = $2", table.name, fmt.Sprint(m.RelationID))
+		if found != nil || err != nil {
+			p.root = table
+			return p, err
+		}
+	}
+	return p, nil
+}
+
+// record returns a row of the table. old has the long values that are not in it, with REPLICA IDENTITY FULL.
+func (p *published) record(row, old *pglogrepl.TupleData) (r record) {
+	if row == nil {
+		return r
+	}
+	for i, sent := range row.Columns {
+		if sent.DataType == pglogrepl.TupleDataTypeToast && old != nil && old.Columns[i].DataType == pglogrepl.TupleDataTypeText {
+			sent = old.Columns[i]
+		}
+		switch sent.DataType {
+		case pglogrepl.TupleDataTypeToast:
+			r.unchanged = append(r.unchanged, p.columns[i].name)
+		case pglogrepl.TupleDataTypeNull:
+			r.columns, r.values = append(r.columns, p.columns[i]), append(r.values, nil)
+		default:
+			r.columns, r.values = append(r.columns, p.columns[i]), append(r.values, append([]byte{}, sent.Data...))
+		}
+	}
+	return r
+}
+
+// reselect reads the unchanged values of a row from its table. They stay missing if the row is gone.
+func (c *changes) reselect(ctx context.Context, p *published, r *record) error {
+	key := r.key(p.root)
+	if key == nil || len(r.unchanged) == 0 {
+		return nil
+	}
+	columns := slices.DeleteFunc(slices.Clone(p.root.columns), func(c column) bool { return !slices.Contains(r.unchanged, c.name) })
+	row, err := one(ctx, c.db, fmt.Sprintf("SELECT %s FROM %s WHERE (%s) = %s", quoteAll(namesOf(columns)...), p.root.name, quoteAll(namesOf(p.root.key)...), p.root.keyParameters(0)), key...)
+	if row != nil {
+		r.columns, r.values, r.unchanged = append(r.columns, columns...), append(r.values, row...), nil
+	}
+	return err
+}
+
+// take returns the messages of a change of the current transaction. before is the old row, if the server has sent it.
+func (c *changes) take(ctx context.Context, id uint32, operation string, after, before *pglogrepl.TupleData) (messages []broker.Message, err error) {
+	p := c.published[id]
+	if p == nil {
+		return nil, fmt.Errorf("the server has not described the table with the id %d", id)
+	}
+	c.number++
+	at := change{at: c.begun.FinalLSN, number: c.number, table: p.name}
+	if p.root == nil && c.foreign || !at.after(c.sent) {
+		return nil, nil
+	}
+	row, old := p.record(after, before), p.record(before, nil)
+	key, oldKey := row.key(p.root), old.key(p.root)
+	copied, err := c.inSnapshot(ctx, p.root, key)
+	rekeyed, oldCopied := oldKey != nil && !slices.Equal(key, oldKey), copied
+	if rekeyed && err == nil {
+		oldCopied, err = c.inSnapshot(ctx, p.root, oldKey)
+	}
+	metadata := c.values.Texts("metadata")
+	split := rekeyed && (copied != oldCopied || !slices.Contains(metadata, "old"))
+	named := slices.ContainsFunc(c.values.Texts("fields"), func(name string) bool { return slices.Contains(row.unchanged, name) })
+	if err == nil && !copied && (split || named && !slices.Contains(metadata, "unchanged")) {
+		err = c.reselect(ctx, p, &row)
+	}
+	if err != nil {
+		return nil, err
+	}
+	at.segments = c.sent.segments.without(func(s segment) bool {
+		return at.at > s.Until || operation == broker.Truncate && !copied && p.root != nil && s.Table == p.root.name
+	})
+	committed := c.begun.CommitTime.UnixMilli()
+	if halfSent := at.at == c.sent.at && at.number == c.sent.number; split && !oldCopied && !halfSent {
+		first := at
+		first.half = true
+		messages = append(messages, c.message(first, broker.Delete, committed, old, &old))
+	}
+	if copied {
+		return messages, nil
+	}
+	if before == nil || split {
+		return append(messages, c.message(at, operation, committed, row, nil)), nil
+	}
+	return append(messages, c.message(at, operation, committed, row, &old)), nil
+}
+
+// message returns the message of a change, which counts as sent.
+func (c *changes) message(at change, operation string, timestamp int64, row record, old *record) broker.Message {
+	m := broker.Message{Data: row.json(), Place: at, Part: changesPart}
+	for _, name := range c.values.Texts("metadata") {
+		var value any
+		switch {
+		case name == "operation":
+			value = operation
+		case name == "table":
+			value = at.table
+		case name == "timestamp":
+			value = timestamp
+		case name == "unchanged":
+			list := make([]any, len(row.unchanged))
+			for i, column := range row.unchanged {
+				list[i] = column
+			}
+			value = list
+		case old != nil:
+			object := gstorm.Tuple{Source: &gstorm.Source{Component: at.table}, JSON: fmt.Appendf(nil, "[%s]", old.json())}
+			if _, m.Err = object.Decode(); m.Err == nil {
+				value = object.Values[0]
+			}
+		}
+		m.Extra = append(m.Extra, value)
+	}
+	c.sent = at
+	c.progress.receive(at, false)
+	return m
+}

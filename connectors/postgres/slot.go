@@ -1,0 +1,142 @@
+package postgres
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/jackc/pglogrepl"
+
+	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/connectors/broker"
+)
+
+// slotName returns the name of the replication slot, which also is that of the publication.
+func (c *changes) slotName(task *gstorm.TaskContext) string {
+	name := c.values.Text("group")
+	if name == "" {
+		name = "gstorm_" + task.Topology + "_" + task.Component
+	}
+	return strings.Map(func(r rune) rune {
+		if r >= 'a' && r <= 'z' || r >= '0' && r <= '9' {
+			return r
+		}
+		return '_'
+	}, strings.ToLower(name))
+}
+
+// slotMade is the comment of a publication whose slot was made. If the slot is missing later, changes are lost.
+const slotMade = "gstorm reads it by a replication slot of the same name"
+
+// prepare makes the publication of the tables, and the replication slot, in which the server keeps the position.
+func (c *changes) prepare(ctx context.Context, task *gstorm.TaskContext) error {
+	server, err := one(ctx, c.db, "SELECT current_setting('wal_level'), pg_current_wal_insert_lsn()")
+	if err != nil {
+		return err
+	}
+	if string(server[0]) != "logical" {
+		return broker.Permanent(fmt.Errorf("the server does not log what changes need: set wal_level = logical in postgresql.conf (it is %s), and start the server again", server[0]))
+	}
+	end, err := pglogrepl.ParseLSN(string(server[1]))
+	if err != nil {
+		return err
+	}
+	marked, err := c.publish(ctx, task)
+	if err != nil {
+		return err
+	}
+	slot, err := one(ctx, c.db, "SELECT coalesce(to_jsonb(s)->>'wal_status', '') FROM pg_replication_slots s WHERE slot_name = $1", c.slot) // new in PostgreSQL 13
+	if err != nil {
+		return err
+	}
+	lost := ""
+	switch {
+	case slot != nil && string(slot[0]) == "lost":
+		lost = "the server has removed changes before they were read, because they took more than max_slot_wal_keep_size"
+	case slot == nil && (marked || c.known):
+		lost = "it was removed, and with it the changes that were not read"
+	case c.sent.at > end:
+		lost = "the server's log ends before the offset, so it is another server, or one from a backup"
+	}
+	if lost != "" {
+		if err := broker.Gap(task, "replication slot "+c.slot, lost); err != nil {
+			return err
+		}
+		c.sent.at, c.sent.number = 0, 0
+	}
+	if slot != nil && lost != "" {
+		if _, err := one(ctx, c.db, "SELECT pg_drop_replication_slot($1)", c.slot); err != nil {
+			return err
+		}
+		slot = nil
+	}
+	if slot == nil {
+		if _, err := one(ctx, c.db, "SELECT 1 FROM pg_create_logical_replication_slot($1, 'pgoutput')", c.slot); err != nil {
+			return err
+		}
+	}
+	if c.known = true; marked || c.foreign {
+		return nil
+	}
+	return exec(ctx, c.db, "COMMENT ON PUBLICATION "+quote(c.slot)+" IS '"+slotMade+"'")
+}
+
+// withChildren begins a query in which tree has the table $1, its partitions and the tables that inherit from it.
+const withChildren = `WITH RECURSIVE tree(oid) AS (SELECT $1::regclass::oid UNION SELECT inhrelid FROM pg_inherits JOIN tree ON inhparent = tree.oid) `
+
+// publish makes the publication of the tables, unless somebody else owns it. marked reports whether it has the comment slotMade.
+func (c *changes) publish(ctx context.Context, task *gstorm.TaskContext) (marked bool, err error) {
+	known, err := one(ctx, c.db, `SELECT obj_description(oid, 'pg_publication'), puballtables OR NOT pg_has_role(pubowner, 'USAGE'), pubupdate,
+		(SELECT count(*) FROM pg_publication_rel WHERE prpubid = p.oid) FROM pg_publication p WHERE pubname = $1`, c.slot)
+	if err != nil {
+		return false, err
+	}
+	var names, keyless, missing []string
+	for _, table := range c.tables {
+		found, err := one(ctx, c.db, withChildren+`SELECT
+				bool_or(c.relkind = 'r' AND c.relreplident <> 'f' AND NOT EXISTS (SELECT FROM pg_index i WHERE i.indrelid = c.oid AND i.indimmediate
+					AND CASE c.relreplident WHEN 'i' THEN i.indisreplident WHEN 'd' THEN i.indisprimary END)),
+				bool_or(EXISTS (SELECT FROM pg_publication_tables WHERE pubname = $2 AND tablename = c.relname AND schemaname = (SELECT nspname FROM pg_namespace WHERE oid = c.relnamespace)))
+			FROM tree JOIN pg_class c USING (oid)`, table.name, c.slot)
+		if err != nil {
+			return false, err
+		}
+		if names = append(names, table.name); isTrue(found[0]) {
+			keyless = append(keyless, table.name)
+		}
+		if !isTrue(found[1]) {
+			missing = append(missing, table.name)
+		}
+	}
+	name, list := quote(c.slot), strings.Join(names, ", ")
+	marked = known != nil && string(known[0]) == slotMade
+	if c.foreign = known != nil && isTrue(known[1]); c.foreign {
+		if len(missing) > 0 {
+			return false, broker.Permanent(fmt.Errorf("the publication lacks tables, and the user may not change it: have its owner run ALTER PUBLICATION %s ADD TABLE %s", name, strings.Join(missing, ", ")))
+		}
+		return marked, nil
+	}
+	// The server refuses the application's updates and deletes of a table without a replica identity while they are published.
+	publish := "(publish = 'insert, update, delete, truncate')"
+	if len(keyless) > 0 {
+		fix := fmt.Sprintf("table %s has no primary key: add one, or run ALTER TABLE %[1]s REPLICA IDENTITY FULL", keyless[0])
+		if !slices.Equal(keyless, names) {
+			return false, broker.Permanent(fmt.Errorf("%s, or read its inserts by a spout of its own", fix))
+		}
+		task.Logger.Warn("updates and deletes are not read, because " + fix)
+		publish = "(publish = 'insert, truncate')"
+	}
+	sql := fmt.Sprintf("CREATE PUBLICATION %s FOR TABLE %s WITH %s", name, list, publish)
+	if known != nil {
+		if sql = fmt.Sprintf("ALTER PUBLICATION %s SET TABLE %s", name, list); isTrue(known[2]) == (len(keyless) > 0) && (marked || len(keyless) > 0) {
+			sql = fmt.Sprintf("ALTER PUBLICATION %s SET %s; %s", name, publish, sql)
+		} else if len(missing) == 0 && int(number(known[3])) == len(names) {
+			return marked, nil
+		}
+	}
+	if err := exec(ctx, c.db, sql); err != nil {
+		return false, fmt.Errorf("the tables can't be published. Their owner can, with %s: %w", sql, err)
+	}
+	return marked, nil
+}

@@ -1,0 +1,189 @@
+package postgres
+
+import (
+	"encoding/hex"
+	"encoding/json"
+	"fmt"
+	"math/big"
+	"regexp"
+	"strings"
+	"time"
+
+	"github.com/jackc/pgx/v5/pgtype"
+
+	"github.com/gstorm/gstorm/connectors/broker"
+	"github.com/gstorm/gstorm/stream/saved"
+)
+
+// dataType converts between the texts of a type and the values of tuples.
+type dataType struct {
+	oid        uint32
+	delimiter  byte      // in arrays
+	element    *dataType // nil: it is no array
+	attributes []column  // nil: it is no composite type
+}
+
+// wholeHours matches the offset of a time zone without minutes.
+var wholeHours = regexp.MustCompile(`(:\d\d(?:\.\d+)?[+-]\d\d)( BC)?$`)
+
+// appendJSON appends a value that the server has written with DateStyle ISO, as row_to_json would write it.
+func (t *dataType) appendJSON(dst []byte, text string) []byte {
+	switch {
+	case t.element != nil:
+		dst, _ = t.appendArray(dst, text[strings.IndexByte(text, '{'):]) // before it may be the bounds
+		return dst
+	case t.attributes != nil:
+		return t.appendRecord(dst, text)
+	}
+	switch t.oid {
+	case pgtype.BoolOID:
+		return fmt.Append(dst, text == "t")
+	case pgtype.Int2OID, pgtype.Int4OID, pgtype.Int8OID, pgtype.Float4OID, pgtype.Float8OID, pgtype.NumericOID, pgtype.JSONOID, pgtype.JSONBOID:
+		if json.Valid([]byte(text)) { // NaN is not
+			return append(dst, text...)
+		}
+	case pgtype.TimestampOID, pgtype.TimestamptzOID:
+		text = wholeHours.ReplaceAllString(strings.Replace(text, " ", "T", 1), "$1:00$2")
+	}
+	return saved.AppendText(dst, text)
+}
+
+// appendArray appends the array at the start of a text, and returns the rest of that.
+func (t *dataType) appendArray(dst []byte, text string) ([]byte, string) {
+	dst = append(dst, '[')
+	for text = text[1:]; text != "" && text[0] != '}'; {
+		switch text[0] {
+		case t.delimiter:
+			dst, text = append(dst, ','), text[1:]
+		case '{':
+			dst, text = t.appendArray(dst, text)
+		default:
+			var element string
+			var quoted bool
+			if element, quoted, text = cutValue(text, string(t.delimiter)+"}"); element == "NULL" && !quoted {
+				dst = append(dst, "null"...)
+			} else {
+				dst = t.element.appendJSON(dst, element)
+			}
+		}
+	}
+	return append(dst, ']'), strings.TrimPrefix(text, "}")
+}
+
+func (t *dataType) appendRecord(dst []byte, text string) []byte {
+	dst = append(dst, '{')
+	for i, a := range t.attributes {
+		if len(text) < len("()") { // the type has got more attributes since
+			break
+		}
+		if i > 0 {
+			dst = append(dst, ',')
+		}
+		dst = append(saved.AppendText(dst, a.name), ':')
+		var value string
+		var quoted bool
+		if value, quoted, text = cutValue(text[1:], ",)"); value == "" && !quoted {
+			dst = append(dst, "null"...)
+		} else {
+			dst = a.appendJSON(dst, value)
+		}
+	}
+	return append(dst, '}')
+}
+
+// cutValue returns the value at the start of a part of an array or a record, and what follows it. Without quotes it ends before one of ends.
+func cutValue(text, ends string) (value string, quoted bool, rest string) {
+	if !strings.HasPrefix(text, `"`) {
+		end := strings.IndexAny(text+ends, ends)
+		return text[:end], false, text[end:]
+	}
+	var b strings.Builder
+	for i := 1; i+1 < len(text); i++ {
+		if text[i] == '\\' || text[i] == '"' && text[i+1] == '"' {
+			i++
+		} else if text[i] == '"' {
+			return b.String(), true, text[i+1:]
+		}
+		b.WriteByte(text[i])
+	}
+	return b.String(), true, ""
+}
+
+func (t *dataType) isJSON() bool { return t.oid == pgtype.JSONOID || t.oid == pgtype.JSONBOID }
+
+var inQuotes = strings.NewReplacer(`\`, `\\`, `"`, `\"`)
+
+// input returns a value that is not null as the server reads it. t is nil for a column that the table lacks, which the server reports.
+func (t *dataType) input(value any) (string, error) {
+	if t == nil {
+		return broker.ValueText(value)
+	}
+	switch v := value.(type) {
+	case string:
+		if t.isJSON() && !json.Valid([]byte(v)) {
+			encoded, err := json.Marshal(v)
+			return string(encoded), err
+		}
+		return v, nil
+	case []byte:
+		if t.oid == pgtype.ByteaOID {
+			return `\x` + hex.EncodeToString(v), nil
+		}
+	case []any:
+		if t.element != nil {
+			return joinInputs("{", t.delimiter, "}", "NULL", len(v), func(i int) (*dataType, any) {
+				if _, nested := v[i].([]any); nested && !t.element.isJSON() {
+					return t, v[i]
+				}
+				return t.element, v[i]
+			})
+		}
+	case map[string]any:
+		if t.attributes != nil {
+			return joinInputs("(", ',', ")", "", len(t.attributes), func(i int) (*dataType, any) { return t.attributes[i].dataType, v[t.attributes[i].name] })
+		}
+	}
+	text, err := broker.ValueText(value)
+	if t.oid == pgtype.TimestampOID || t.oid == pgtype.TimestamptzOID || t.oid == pgtype.DateOID {
+		text = fromEpoch(text)
+	}
+	return text, err
+}
+
+// joinInputs returns the text of an array or a record with n parts.
+func joinInputs(open string, delimiter byte, end, null string, n int, part func(i int) (*dataType, any)) (string, error) {
+	texts := make([]string, n)
+	for i := range texts {
+		t, value := part(i)
+		if texts[i] = null; value == nil {
+			continue
+		}
+		var err error
+		if texts[i], err = t.input(value); err != nil {
+			return "", err
+		}
+		if open != "{" || t.element == nil { // otherwise it is a dimension
+			texts[i] = `"` + inQuotes.Replace(texts[i]) + `"`
+		}
+	}
+	return open + strings.Join(texts, string(delimiter)) + end, nil
+}
+
+// fromEpoch returns a number since 1970 as a timestamp in UTC. Its size tells seconds to nanoseconds apart, as for event time. Other
+// texts stay as they are, and so does a date such as 20260302.
+func fromEpoch(text string) string {
+	n, isNumber := new(big.Rat).SetString(text)
+	if _, err := time.Parse("20060102", text); !isNumber || err == nil {
+		return text
+	}
+	size, _ := new(big.Rat).Abs(n).Float64()
+	unit := time.Second
+	for limit := 1e11; size >= limit && unit > time.Nanosecond; limit *= 1000 {
+		unit /= 1000
+	}
+	micros, fits := new(big.Int).SetString(n.Mul(n, big.NewRat(int64(unit), 1000)).FloatString(0), 10)
+	if !fits || !micros.IsInt64() {
+		return text
+	}
+	return time.UnixMicro(micros.Int64()).UTC().Format(time.RFC3339Nano)
+}
