@@ -62,8 +62,10 @@ func (a *Answers) Postpone(t *Tuple, random rand.Source) transfer.Delivery {
 
 // CountAcked counts tuples as acked without answering their lineage, because others that share it have failed or are held.
 func (a *Answers) CountAcked(by *Input, tuples int) {
-	by.newAcked += uint64(tuples)
-	a.uncounted = true
+	if tuples > 0 { // Answers that count nothing may be used beside the task's own
+		by.newAcked += uint64(tuples)
+		a.uncounted = true
+	}
 }
 
 // Fail fails a tuple that came by an input, because of what its component did.
