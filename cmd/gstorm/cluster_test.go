@@ -179,13 +179,13 @@ func (c *testCluster) json(v any, args ...string) error {
 	return json.Unmarshal([]byte(stdout), v)
 }
 
-// until waits until a condition is true. It checks for a quarter of the time at most, because many checks run a command.
+// until waits until a condition is true. It pauses longer after a slow check, because many checks run a command.
 func (c *testCluster) until(what string, so func() bool) {
 	c.Helper()
 	limit := time.After(2 * time.Minute)
 	for began := time.Now(); !so(); began = time.Now() {
 		select {
-		case <-time.After(max(50*time.Millisecond, 3*time.Since(began))):
+		case <-time.After(min(max(50*time.Millisecond, 3*time.Since(began)), 2*time.Second)):
 		case <-limit:
 			stdout, _, _ := c.run("list")
 			c.Fatalf("it does not come about that %s\n%s", what, stdout)
