@@ -17,16 +17,6 @@ import (
 	"github.com/gstorm/gstorm/connectors/catalog"
 )
 
-// How often a registry that does not answer is asked for a schema, and the pause after the first time. Each pause is twice as long as the
-// one before.
-const (
-	attempts   = 6
-	firstPause = 250 * time.Millisecond
-)
-
-// ErrRegistry is the error for a schema that the registry may have, but does not give. The message or tuple itself may be valid.
-var ErrRegistry = errors.New("the schema registry gives no schema")
-
 // avroOptions returns the options for messages in Avro.
 func avroOptions() []catalog.Option {
 	return []catalog.Option{
@@ -69,7 +59,7 @@ func newSchemas(v catalog.Values) (*schemas, error) {
 	if err != nil || address.Host == "" || address.Scheme != "http" && address.Scheme != "https" {
 		return s, errors.New("option registry: a URL such as http://localhost:8081 is expected") // without the value, which can have a password
 	}
-	options := []sr.ClientOpt{}
+	options := []sr.ClientOpt{sr.HTTPClient(&http.Client{Timeout: answerLimit, CheckRedirect: redirect})}
 	if user := address.User; user != nil {
 		password, _ := user.Password()
 		options = append(options, sr.BasicAuth(user.Username(), password))
@@ -116,20 +106,20 @@ func (s *schemas) decode(ctx context.Context, message []byte) (any, error) {
 	return plain(value, 0)
 }
 
-// append appends an object as a message.
-func (s *schemas) append(ctx context.Context, message []byte, object map[string]any) ([]byte, error) {
+// append appends a value as a message.
+func (s *schemas) append(ctx context.Context, message []byte, value any) ([]byte, error) {
 	schema := s.given
 	if schema == nil {
 		latest, err := s.find(ctx, latest, func() (sr.SubjectSchema, error) { return s.registry.SchemaByVersion(ctx, s.subject, -1) })
 		if err != nil {
-			return nil, err
+			return nil, fmt.Errorf("subject %q: %w", s.subject, unavailable(err))
 		}
 		schema = latest.schema
 		if message, err = new(sr.ConfluentHeader).AppendEncode(message, latest.id, nil); err != nil {
 			return nil, err
 		}
 	}
-	message, err := schema.AppendEncode(message, object)
+	message, err := schema.AppendEncode(message, value)
 	if err != nil {
 		return nil, fmt.Errorf("the tuple does not fit the schema: %w", err)
 	}
@@ -179,31 +169,8 @@ func (s *schemas) refer(ctx context.Context, types *avro.SchemaCache, to []sr.Sc
 			_, err = types.Parse(found.Schema.Schema, readable)
 		}
 		if err != nil {
-			return fmt.Errorf("%s, to which the schema refers: %w", r.Subject, err)
+			return fmt.Errorf("%s, to which the schema refers: %w", r.Subject, unavailable(err))
 		}
 	}
 	return nil
-}
-
-// patiently asks a registry again if it does not answer or has an error of its own. Each error wraps ErrRegistry, unless the registry says
-// that it does not have the schema.
-func patiently(ctx context.Context, ask func() (sr.SubjectSchema, error)) (sr.SubjectSchema, error) {
-	for pause, n := firstPause, 1; ; pause, n = 2*pause, n+1 {
-		found, err := ask()
-		var answer *sr.ResponseError
-		answered := errors.As(err, &answer) && answer.StatusCode < 500 && answer.StatusCode != http.StatusTooManyRequests
-		switch {
-		case err == nil:
-			return found, nil
-		case answered && answer.StatusCode == http.StatusNotFound:
-			return found, fmt.Errorf("the schema registry does not have the schema: %w", err)
-		case answered || n == attempts:
-			return found, fmt.Errorf("%w: %w", ErrRegistry, err)
-		}
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
-			return found, fmt.Errorf("%w: %w", ErrRegistry, err)
-		}
-	}
 }

@@ -48,7 +48,7 @@ func registry(t *testing.T) (url string, broken *bool) {
 			answer = map[string]any{"message": "who are you?"}
 		case r.URL.Path != "/schemas/ids/7" && r.URL.Path != "/subjects/orders/versions/latest":
 			w.WriteHeader(http.StatusNotFound)
-			answer = map[string]any{"message": "no such schema"}
+			answer = map[string]any{"error_code": 40403, "message": "no such schema"}
 		}
 		if err := json.NewEncoder(w).Encode(answer); err != nil {
 			t.Error(err)

@@ -20,7 +20,7 @@ func Options() []catalog.Option {
 	header := slices.IndexFunc(table, func(o catalog.Option) bool { return o.Name == "header" })
 	table[header].Default, table[header].Doc = false, "each message begins with the names of its columns; otherwise `fields` has all of them, in order"
 	return slices.Concat([]catalog.Option{
-		{Name: "format", Type: catalog.Text, Default: "text", Choices: []string{"text", "json", "csv", "msgpack", "avro"}, Doc: "format of a message: `text`; `json`, a value or several; `csv`, a row or several; `msgpack`, a value in MessagePack or several; `avro`, a value in Avro"},
+		{Name: "format", Type: catalog.Text, Default: "text", Choices: []string{"text", "json", "csv", "msgpack", "avro", "bytes"}, Doc: "format of a message: `text`; `json`, a value or several; `csv`, a row or several; `msgpack`, a value in MessagePack or several; `avro`, a value in Avro; `bytes`, the unchanged message as one binary value, which is a string in base64 in JSON and for components that use JSON"},
 	}, recordOptions("message"), avroOptions(), table, line.TextOptions())
 }
 
@@ -61,6 +61,13 @@ func NewDecoder(v catalog.Values) (*Decoder, error) {
 			wrong = errors.New("option fields: a text is one field, so it can only have one name")
 		}
 		d.values, _ = line.Plain(false)
+	case "bytes":
+		if len(d.fields) > 1 {
+			wrong = errors.New("option fields: format bytes has one field, so it can only have one name")
+		}
+		if v.Has("encoding") {
+			wrong = errors.Join(wrong, errors.New("option encoding: format bytes decodes no text: remove the option, or use format text"))
+		}
 	case "json":
 		d.limits = d.limits.OfJSON(v)
 		d.values, _ = line.JSON(strict)
@@ -93,7 +100,7 @@ func (d *Decoder) Outline(additional ...string) gstorm.Outline {
 func Streams(additional string) []catalog.Stream {
 	return []catalog.Stream{
 		{Name: "default", Fields: "those of `fields`, or `value`" + additional, Doc: "each value or row of a message"},
-		line.DescribeErrors("`message`, `error`"+additional, "invalid messages, with `on_error: emit`"),
+		line.DescribeErrors("`message`, `error`"+additional, "invalid messages, with `on_error: emit`. Except with `format: bytes`, `message` is a string, with U+FFFD for bytes that are not UTF-8"),
 	}
 }
 
@@ -111,6 +118,8 @@ func (d *Decoder) Decode(ctx context.Context, rows [][]any, message []byte) ([][
 			return nil, whole.Err
 		}
 		return append(rows, []any{whole.Text}), nil
+	case "bytes":
+		return append(rows, []any{append([]byte{}, message...)}), nil // not nil, which JSON would write as null
 	case "json":
 		if e, err := d.values(d.limits.Whole(message)); err == nil && e.Stream != "" { // most messages are a single value
 			return append(rows, e.Values), nil
@@ -151,5 +160,9 @@ func (d *Decoder) Invalid(message []byte, err error, additional ...any) (line.Em
 	case d.onError == "skip":
 		return line.Emission{}, nil
 	}
-	return line.Emission{Stream: line.ErrorsStream, Values: slices.Concat([]any{strings.ToValidUTF8(string(message), "\uFFFD"), err.Error()}, additional), Unread: err}, nil
+	var shown any = strings.ToValidUTF8(string(message), "\uFFFD")
+	if d.format == "bytes" {
+		shown = append([]byte{}, message...)
+	}
+	return line.Emission{Stream: line.ErrorsStream, Values: slices.Concat([]any{shown, err.Error()}, additional), Unread: err}, nil
 }

@@ -3,6 +3,7 @@ package codec
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 
 	"github.com/gstorm/gstorm"
@@ -13,7 +14,7 @@ import (
 // EncoderOptions returns the options of all components that write each tuple as a message.
 func EncoderOptions() []catalog.Option {
 	return slices.Concat([]catalog.Option{
-		{Name: "format", Type: catalog.Text, Default: "json", Choices: []string{"json", "text", "list", "csv", "msgpack", "avro"}, Doc: "format of a message: `json`, an object of the fields; `text`, the text of the only field; `list`, a JSON list of the values; `csv`, a row; `msgpack`, an object in MessagePack; `avro`, a record in Avro"},
+		{Name: "format", Type: catalog.Text, Default: "json", Choices: []string{"json", "text", "list", "csv", "msgpack", "avro", "bytes"}, Doc: "format of a message: `json`, an object of the fields; `text`, the only field: a string or binary value as it is, others as JSON; `list`, a JSON list of the values; `csv`, a row; `msgpack`, an object in MessagePack; `avro`, a record in Avro; `bytes`, the only field: a binary value, or a string in base64, which is how components that use JSON receive and emit binary values"},
 	}, cellOptions(), avroOptions(), []catalog.Option{
 		{Name: "schema_subject", Type: catalog.Text, Doc: "with `registry`: write by the latest schema of this subject, such as `orders-value`"},
 	})
@@ -49,11 +50,13 @@ type Encoder struct {
 func NewEncoder(v catalog.Values, inputs []gstorm.Fields) (*Encoder, error) {
 	e, err := newEncoder(v, inputs)
 	switch e.format {
-	case "text":
-		e.line = line.AppendOnly
+	case "json", "list":
+		e.line = checkingText(e.line)
+	case "text", "bytes":
+		e.line = e.appendOnly
 		for _, input := range inputs {
 			if len(e.fields) > 1 || len(e.fields) == 0 && len(input) > 1 {
-				return e, errors.Join(err, errors.New("format text has a single field: choose it with the option fields"))
+				return e, errors.Join(err, fmt.Errorf("format %s has a single field: choose it with the option fields", e.format))
 			}
 		}
 	case "avro":
@@ -141,6 +144,8 @@ func (e *Encoder) MediaType() string {
 	switch e.format {
 	case "text":
 		return "text/plain; charset=utf-8"
+	case "bytes":
+		return "application/octet-stream"
 	case "csv":
 		return "text/csv; charset=utf-8"
 	case "msgpack":
