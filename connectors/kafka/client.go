@@ -21,6 +21,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/broker"
 	"github.com/gstorm/gstorm/connectors/catalog"
+	"github.com/gstorm/gstorm/connectors/codec"
 )
 
 const (
@@ -68,7 +69,7 @@ type partition struct {
 type client struct {
 	values  catalog.Values
 	pattern *regexp.Regexp // of the option topics; nil: it has names
-	extra   []string
+	records *recordDecoder
 
 	task      *gstorm.TaskContext
 	group     string
@@ -81,6 +82,7 @@ type client struct {
 	goesOn    bool             // BeginAt was called
 	firstLook bool
 	batches   broker.Batches
+	fetched   []*kgo.Record         // of the messages that accept has returned; nil for a mark
 	begun     map[string]*partition // by names: where to go on after Seek or a lost connection; nil: where the group is
 
 	reachableUntil atomic.Pointer[time.Time] // see Reachable; nil: it has never been
@@ -349,9 +351,26 @@ func (c *client) poll(ctx context.Context) ([]broker.Message, error) {
 			return nil, explain(fmt.Errorf("topic %s, partition %d: %w", failed.Topic, failed.Partition, failed.Err))
 		}
 	}
+	messages := c.accept(fetches)
+	for i, r := range c.fetched { // without the lock, because a key may have to wait for a schema registry
+		if r == nil {
+			continue
+		}
+		m := &messages[i]
+		if c.records.decode(ctx, r, m); errors.Is(m.Err, codec.ErrRegistry) { // each further key would wait for it again
+			return nil, broker.Permanent(fmt.Errorf("%s: %w", m.Place, m.Err))
+		}
+	}
+	clear(c.fetched)
+	return c.batches.Filled(messages), nil
+}
+
+// accept notes that records were received, and returns their messages without content. It sets c.fetched.
+func (c *client) accept(fetches kgo.Fetches) []broker.Message {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	messages := c.batches.Empty(fetches.NumRecords())
+	c.fetched = c.fetched[:0]
 	var places []place
 	fetches.EachPartition(func(f kgo.FetchTopicPartition) {
 		p := c.partitions[f.Topic][f.Partition]
@@ -373,14 +392,14 @@ func (c *client) poll(ctx context.Context) ([]broker.Message, error) {
 			if r.Attrs.IsControl() {
 				p.Handle(r.Offset)
 				if c.begun != nil {
-					messages = append(messages, broker.Message{Place: at, Part: p.name, Mark: true})
+					messages, c.fetched = append(messages, broker.Message{Place: at, Part: p.name, Mark: true}), append(c.fetched, nil)
 				}
 				continue
 			}
-			messages = append(messages, broker.Message{Data: r.Value, Place: at, Extra: metadata(r, c.extra), Part: p.name})
+			messages, c.fetched = append(messages, broker.Message{Place: at, Part: p.name}), append(c.fetched, r)
 		}
 	})
-	return c.batches.Filled(messages), nil
+	return messages
 }
 
 // finished reports whether all that was there at the start was received, if the spout stops there.
@@ -398,37 +417,6 @@ func (c *client) finished() bool {
 		}
 	}
 	return true
-}
-
-// metadata returns the values of the fields that the option metadata names.
-func metadata(r *kgo.Record, names []string) []any {
-	if len(names) == 0 {
-		return nil
-	}
-	values := make([]any, len(names))
-	for i, name := range names {
-		switch name {
-		case "key":
-			if r.Key != nil {
-				values[i] = broker.Text(r.Key)
-			}
-		case "topic":
-			values[i] = r.Topic
-		case "partition":
-			values[i] = int64(r.Partition)
-		case "offset":
-			values[i] = r.Offset
-		case "timestamp":
-			values[i] = r.Timestamp.UnixMilli()
-		case "headers":
-			headers := make(map[string]any, len(r.Headers))
-			for _, h := range r.Headers {
-				headers[h.Key] = broker.Text(h.Value)
-			}
-			values[i] = headers
-		}
-	}
-	return values
 }
 
 // Settle implements broker.Client.

@@ -11,7 +11,7 @@ import (
 )
 
 // fields are those that the option metadata can add.
-var fields = []string{"key", "topic", "partition", "offset", "timestamp", "headers"}
+var fields = []string{"key", "topic", "partition", "offset", "timestamp", "headers", "tombstone"}
 
 // Definitions returns the components of the package.
 func Definitions() []catalog.Definition {
@@ -21,22 +21,24 @@ func Definitions() []catalog.Definition {
 func spoutDefinition() catalog.Definition {
 	return catalog.Definition{
 		Name: "kafka", Kind: gstorm.SpoutKind, Doc: "reads messages from Apache Kafka",
-		Details: "The tasks divide the partitions among themselves; new topics and partitions are found within 30 seconds. The metric `lag` says how many messages are not handled yet. Only messages of committed transactions are read.",
+		Details: "The tasks divide the partitions among themselves; new topics and partitions are found within 30 seconds. The metric `lag` says how many messages are not handled yet. Only messages of committed transactions are read. If `metadata` has `key` or `headers`, a message whose key or header does not have its format is invalid; the stream `errors` has that key or header as a binary value.",
 		Options: slices.Concat(connectionOptions(), []catalog.Option{
 			{Name: "topics", Type: catalog.Texts, Required: true, Doc: "names of topics, or one pattern between slashes, such as `/orders-.*/`"},
 			{Name: "group", Type: catalog.Text, Doc: "name by which Kafka keeps what was handled; without it, those of topology and component with a `-` between them. Consumers of other programs must not use it at the same time"},
 			broker.StartOption("where to begin if the group has handled nothing yet: at the `first` message, or at `new` ones"),
 			{Name: "stop_at_end", Type: catalog.Truth, Default: false, Doc: "finish when all that was there at the start is read"},
-			broker.MetadataOption(fields, ". `timestamp` is in milliseconds since 1970"),
-		}, codec.Options()),
+			broker.MetadataOption(fields, ". `timestamp` is in milliseconds since 1970. With `tombstone`, a message without a value is emitted with `tombstone` true and null in the fields of the value; without it, it is read as an empty message"),
+			{Name: "header_format", Type: catalog.Text, Default: asText, Choices: []string{asText, asBytes}, Doc: "format of the values in the field `headers`: `text`, or `bytes`, as for `format`"},
+		}, keyOptions(), codec.Options()),
 		Streams: codec.Streams(", then those of `metadata`"),
 		Promise: broker.Promise + broker.LogPromise + broker.GapPromise,
 		Example: `{brokers: "k1:9092", topics: orders, format: json, fields: [user, amount]}`,
 		Make: func(v catalog.Values, _ []gstorm.Fields) (catalog.Made, error) {
 			pattern, err := topics(v)
-			err = errors.Join(err, checkConnection(v))
+			records, ofRecords := newRecordDecoder(v)
+			err = errors.Join(err, ofRecords, checkConnection(v))
 			made, wrong := broker.Make(v, v.Texts("metadata"), func() broker.Client {
-				return &client{values: v, pattern: pattern, extra: v.Texts("metadata")}
+				return &client{values: v, pattern: pattern, records: records}
 			})
 			return made, errors.Join(err, wrong)
 		},
@@ -46,22 +48,25 @@ func spoutDefinition() catalog.Definition {
 func boltDefinition() catalog.Definition {
 	return catalog.Definition{
 		Name: "kafka", Kind: gstorm.BoltKind, Doc: "writes each tuple as a message to Apache Kafka",
+		Details: "A message that the broker refuses fails alone, for example one that is too large, or has no key for a compacted topic.",
 		Options: slices.Concat(connectionOptions(), []catalog.Option{
 			{Name: "topic", Type: catalog.Text, Required: true, Doc: "name of the topic"},
 			{Name: "key", Type: catalog.Text, Doc: "field whose value is the message's key; messages with the same key go to the same partition, in order"},
 			{Name: "headers", Type: catalog.Texts, Doc: "fields whose values are sent as headers of these names"},
+			{Name: "header_format", Type: catalog.Text, Default: asText, Choices: []string{asText, asBytes}, Doc: "format of the headers: `text` or `bytes`, as for `format`"},
+			{Name: "tombstone", Type: catalog.Text, Doc: "field that is true if the message is a tombstone: it has no value, and deletes its key from a compacted topic"},
+			{Name: "max_message_bytes", Type: catalog.Size, Least: leastBatchBytes, Doc: "maximum size of a message or batch, up to 100MB; without it, `max.message.bytes` of the topic, or 1,000,012 bytes if the user has no right to describe the topic's configuration"},
 			{Name: "transactions", Type: catalog.Truth, Default: false, Doc: "write all waiting tuples in one transaction, so that consumers with `read_committed` see all of them or none"},
 			{Name: "timeout", Type: catalog.Seconds, Default: 30, Doc: "after this time without an answer of the cluster a tuple fails, and is written again when it comes again"},
+		}, keyOptions(), []catalog.Option{
+			{Name: "key_schema_subject", Type: catalog.Text, Doc: "with `key_format: avro` and `registry`: write keys by the latest schema of this subject; without it, the topic's name followed by `-key`"},
 		}, codec.EncoderOptions()),
 		Promise: "At least once. Acks a tuple when all replicas that are in sync have its message." + broker.WriterPromise +
 			", for consumers with `read_committed`. After a failure, the next run must begin within a week (`offsets.retention.minutes` of the cluster). If the cluster checks rights, the user also needs those to read the topic, and to read groups and write with transactions whose names begin with `gstorm/`.",
 		Example: `{brokers: "k1:9092", topic: totals, key: word, format: json}`,
 		Make: func(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) {
-			encoder, err := codec.NewEncoder(v, inputs)
-			err = errors.Join(err, checkConnection(v), catalog.CheckFields("headers", v.Texts("headers"), inputs))
-			if v.Has("key") {
-				err = errors.Join(err, catalog.CheckFields("key", []string{v.Text("key")}, inputs))
-			}
+			encoder, err := newRecordEncoder(v, inputs)
+			err = errors.Join(err, checkConnection(v))
 			if v.Duration("timeout") <= 0 {
 				err = errors.Join(err, errors.New("option timeout must be more than 0"))
 			}

@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"strconv"
+	"strings"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -13,21 +15,28 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/broker"
 	"github.com/gstorm/gstorm/connectors/catalog"
-	"github.com/gstorm/gstorm/connectors/codec"
 )
 
-// Limits for the bytes of a batch. The most is what Kafka takes if it is not configured, the least is what the library takes.
+// Limits for the bytes of a batch.
 const (
-	leastBatchBytes = 1 << 10
-	mostBatchBytes  = 1_000_012
+	leastBatchBytes   = 1 << 10   // that the library takes
+	defaultBatchBytes = 1_000_012 // that Kafka takes if it is not configured
+	mostBatchBytes    = 100 << 20 // that a request may have if socket.request.max.bytes is not configured
 )
 
 // writer implements broker.Writer.
 type writer struct {
 	values  catalog.Values
-	encoder *codec.Encoder
+	encoder *recordEncoder
 	client  *kgo.Client // nil: not connected
 	name    string      // of its transactions; "": it has none
+	topic   topicLimits
+}
+
+// topicLimits say which records a topic takes.
+type topicLimits struct {
+	batchBytes int  // a larger batch would be refused with all its records
+	compacted  bool // records need a key
 }
 
 // Connect implements broker.Writer.
@@ -42,12 +51,15 @@ func (w *writer) Connect(ctx context.Context, task *gstorm.TaskContext) error {
 	if err != nil {
 		return broker.Permanent(err)
 	}
-	batch, err := w.look(ctx, options)
-	if err != nil {
+	if w.topic, err = w.look(ctx, options); err != nil {
 		return err
 	}
-	timeout := w.values.Duration("timeout")
-	options = append(options, kgo.RecordDeliveryTimeout(timeout), kgo.ProduceRequestTimeout(timeout), kgo.ProducerBatchMaxBytes(int32(batch)))
+	if w.values.Has("max_message_bytes") {
+		w.topic.batchBytes = w.values.Int("max_message_bytes")
+	}
+	timeout, batch := w.values.Duration("timeout"), min(max(w.topic.batchBytes, leastBatchBytes), mostBatchBytes)
+	options = append(options, kgo.RecordDeliveryTimeout(timeout), kgo.ProduceRequestTimeout(timeout), kgo.ProducerBatchMaxBytes(int32(batch)),
+		kgo.ManualFlushing(), kgo.MaxBufferedRecords(math.MaxInt32)) // see produce
 	if w.name != "" {
 		options = append(options, kgo.TransactionalID(w.name))
 	} else {
@@ -59,38 +71,50 @@ func (w *writer) Connect(ctx context.Context, task *gstorm.TaskContext) error {
 	return nil
 }
 
-// look returns an error if there is no topic, and otherwise how many bytes a batch of records may have. If it had more than the topic takes, all
-// of its records would be refused.
-func (w *writer) look(ctx context.Context, options []kgo.Opt) (batch int, err error) {
+// look returns the limits of the topic, or an error if there is none.
+func (w *writer) look(ctx context.Context, options []kgo.Opt) (topicLimits, error) {
+	limits := topicLimits{batchBytes: defaultBatchBytes}
 	client, err := kgo.NewClient(options...)
 	if err != nil {
-		return 0, broker.Permanent(err)
+		return limits, broker.Permanent(err)
 	}
 	defer client.Close()
 	admin, topic := kadm.NewClient(client), w.values.Text("topic")
 	if _, err := describe(ctx, admin, topic); err != nil {
-		return 0, err
+		return limits, err
 	}
-	configs, err := admin.DescribeTopicConfigs(ctx, topic)
-	if err != nil {
-		return mostBatchBytes, nil // the user may have no right to see them
-	}
+	configs, _ := admin.DescribeTopicConfigs(ctx, topic) // the user may have no right to see them
 	for _, c := range configs {
 		for _, entry := range c.Configs {
 			if n, err := strconv.Atoi(entry.MaybeValue()); err == nil && entry.Key == "max.message.bytes" {
-				return min(max(n, leastBatchBytes), mostBatchBytes), nil
+				limits.batchBytes = n
+			} else if entry.Key == "cleanup.policy" {
+				limits.compacted = strings.Contains(entry.MaybeValue(), "compact")
 			}
 		}
 	}
-	return mostBatchBytes, nil
+	return limits, nil
+}
+
+// check returns an error for a record that the topic is known to refuse. That is much faster than isolate.
+func (l topicLimits) check(r *kgo.Record) error {
+	switch {
+	case size(r) > l.batchBytes:
+		return refusal(r, kerr.MessageTooLarge)
+	case l.compacted && r.Key == nil:
+		return refusal(r, kerr.InvalidRecord)
+	}
+	return nil
 }
 
 // Write implements broker.Writer.
 func (w *writer) Write(ctx context.Context, c gstorm.Commit, tuples []*gstorm.Tuple) error {
-	records := make([]*kgo.Record, len(tuples)) // nil: the tuple has failed
+	records := make([]*kgo.Record, len(tuples))
 	failed, err := broker.Prepare(tuples, func(i int, t *gstorm.Tuple) (err error) {
-		records[i], err = w.record(ctx, t)
-		return err
+		if records[i], err = w.encoder.encode(ctx, t); err != nil {
+			return err
+		}
+		return w.topic.check(records[i])
 	})
 	if err != nil {
 		return err
@@ -101,9 +125,13 @@ func (w *writer) Write(ctx context.Context, c gstorm.Commit, tuples []*gstorm.Tu
 	case w.name != "":
 		err = w.transact(ctx, records, failed, w.commit)
 	default:
-		err = w.produce(ctx, records, failed)
+		var rejected []rejection
+		if rejected, err = w.produce(ctx, records, pending(records, failed)); err == nil {
+			err = isolate(ctx, w.produce, records, rejected, failed)
+		}
 	}
-	if err != nil && w.name != "" { // only a new client knows what has become of the transaction
+	// Only a new client knows what has become of a transaction, or writes to a topic that was created again.
+	if err != nil && w.name != "" || errors.Is(err, kerr.UnknownTopicID) {
 		return errors.Join(err, w.Close())
 	}
 	if err != nil {
@@ -112,23 +140,41 @@ func (w *writer) Write(ctx context.Context, c gstorm.Commit, tuples []*gstorm.Tu
 	return broker.Refused(failed)
 }
 
-// transact produces records in a transaction, and ends it by commit. If some are refused, it begins again without them.
+// transact produces records in a transaction, and ends it by commit. If some are rejected, it finds the refused ones in transactions that
+// it aborts, and begins again without them.
 func (w *writer) transact(ctx context.Context, records []*kgo.Record, failed gstorm.TupleErrors, commit func(context.Context) error) error {
 	defer context.AfterFunc(ctx, w.client.Close)() // the library waits for records of a transaction as long as the client is open
 	for len(failed) < len(records) {
-		if err := w.client.BeginTransaction(); err != nil {
-			return fmt.Errorf("begin a transaction: %w", err)
+		rejected, err := w.inTransaction(commit)(ctx, records, pending(records, failed))
+		if err != nil || len(rejected) == 0 {
+			return err
 		}
 		before := len(failed)
-		err := w.produce(ctx, records, failed)
-		if err == nil && len(failed) == before {
-			return commit(ctx)
-		}
-		if err = errors.Join(err, w.abort(ctx)); err != nil {
+		if err := isolate(ctx, w.inTransaction(w.abort), records, rejected, failed); err != nil {
 			return err
+		}
+		if len(failed) == before { // the same batches would be refused again
+			return fmt.Errorf("topic %q refuses messages only together: if they are too large, lower the option max_message_bytes: %w", w.values.Text("topic"), rejected[0].err)
 		}
 	}
 	return nil
+}
+
+// inTransaction returns the sender that writes records in a transaction of their own. It calls end if all were written, and aborts otherwise.
+func (w *writer) inTransaction(end func(context.Context) error) sender {
+	return func(ctx context.Context, records []*kgo.Record, some []int) ([]rejection, error) {
+		if err := w.client.BeginTransaction(); err != nil {
+			return nil, fmt.Errorf("begin a transaction: %w", err)
+		}
+		rejected, err := w.produce(ctx, records, some)
+		switch {
+		case len(rejected) > 0: // a refused batch ends the producer's epoch, which may be the cause of err
+			return rejected, w.abort(ctx)
+		case err != nil:
+			return nil, errors.Join(err, w.abort(ctx))
+		}
+		return nil, end(ctx)
+	}
 }
 
 // commit commits the transaction.
@@ -142,63 +188,6 @@ func (w *writer) commit(ctx context.Context) error {
 // abort leaves nothing of the transaction.
 func (w *writer) abort(ctx context.Context) error {
 	return errors.Join(w.client.AbortBufferedRecords(ctx), w.client.EndTransaction(ctx, kgo.TryAbort))
-}
-
-// produce writes records. It adds the errors of those that are refused to failed, and removes them from records.
-func (w *writer) produce(ctx context.Context, records []*kgo.Record, failed gstorm.TupleErrors) error {
-	var some []*kgo.Record
-	of := make(map[*kgo.Record]int, len(records))
-	for i, r := range records {
-		if r != nil {
-			some, of[r] = append(some, r), i
-		}
-	}
-	for _, r := range w.client.ProduceSync(ctx, some...) {
-		switch {
-		case r.Err == nil:
-		case errors.Is(r.Err, kerr.MessageTooLarge), errors.Is(r.Err, kerr.RecordListTooLarge):
-			i := of[r.Record]
-			failed[i] = fmt.Errorf("topic %q: a message of %d bytes is larger than the cluster takes (max.message.bytes of the topic): %w", r.Record.Topic, len(r.Record.Value), r.Err)
-			records[i] = nil
-		case errors.Is(r.Err, kgo.ErrRecordTimeout):
-			return fmt.Errorf("topic %q: the cluster did not answer within %s: %w", r.Record.Topic, w.values.Duration("timeout"), r.Err)
-		default:
-			return explain(fmt.Errorf("topic %q: %w", r.Record.Topic, r.Err))
-		}
-	}
-	return nil
-}
-
-// record returns the record for a tuple.
-func (w *writer) record(ctx context.Context, t *gstorm.Tuple) (*kgo.Record, error) {
-	value, err := w.encoder.Append(ctx, nil, t)
-	if err != nil {
-		return nil, err
-	}
-	r := &kgo.Record{Topic: w.values.Text("topic"), Value: value}
-	if name := w.values.Text("key"); name != "" {
-		if r.Key, err = fieldBytes(t, name); err != nil {
-			return nil, err
-		}
-	}
-	for _, name := range w.values.Texts("headers") {
-		value, err := fieldBytes(t, name)
-		if err != nil {
-			return nil, err
-		}
-		r.Headers = append(r.Headers, kgo.RecordHeader{Key: name, Value: value})
-	}
-	return r, nil
-}
-
-// fieldBytes returns the value of a field as text; nil for null.
-func fieldBytes(t *gstorm.Tuple, name string) ([]byte, error) {
-	value, err := t.Value(name)
-	if err != nil || value == nil {
-		return nil, err
-	}
-	text, err := broker.ValueText(value)
-	return []byte(text), err
 }
 
 // Close implements broker.Writer. Nothing is under way then.

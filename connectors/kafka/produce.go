@@ -1,0 +1,105 @@
+package kafka
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/gstorm/gstorm"
+)
+
+// rejection is a record that was not written, because the broker has refused it or another one of its partition.
+type rejection struct {
+	tuple int
+	err   error
+}
+
+// sender writes the records at some positions, and returns those that were rejected, in order.
+type sender func(ctx context.Context, records []*kgo.Record, some []int) ([]rejection, error)
+
+// pending returns the positions of the tuples that have not failed.
+func pending(records []*kgo.Record, failed gstorm.TupleErrors) []int {
+	some := make([]int, 0, len(records))
+	for i := range records {
+		if failed[i] == nil {
+			some = append(some, i)
+		}
+	}
+	return some
+}
+
+// isolate adds to failed the rejected records that are refused for themselves. A broker refuses whole batches, so they are sent again
+// in halves, in order, until a record is alone.
+func isolate(ctx context.Context, send sender, records []*kgo.Record, rejected []rejection, failed gstorm.TupleErrors) error {
+	some := make([]int, len(rejected))
+	for i, r := range rejected {
+		some[i] = r.tuple
+	}
+	for half := range slices.Chunk(some, max(1, (len(some)+1)/2)) {
+		rejected, err := send(ctx, records, half)
+		if err == nil && len(half) > 1 {
+			err = isolate(ctx, send, records, rejected, failed)
+		} else if len(rejected) > 0 {
+			failed[half[0]] = refusal(records[half[0]], rejected[0].err)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// refusal returns the error for a record that was refused for itself.
+func refusal(r *kgo.Record, err error) error {
+	switch {
+	case errors.Is(err, kerr.MessageTooLarge), errors.Is(err, kerr.RecordListTooLarge):
+		return fmt.Errorf("topic %q: a message of %d bytes is too large (max.message.bytes of the topic, or the option max_message_bytes): %w", r.Topic, size(r), err)
+	case r.Key == nil:
+		return fmt.Errorf("topic %q refuses a message without a key, as compacted topics do: set the option key to a field that is not null: %w", r.Topic, err)
+	}
+	return fmt.Errorf("topic %q refuses a message: %w", r.Topic, err)
+}
+
+// size returns the bytes of a record's key, value and headers.
+func size(r *kgo.Record) int {
+	n := len(r.Key) + len(r.Value)
+	for _, h := range r.Headers {
+		n += len(h.Key) + len(h.Value)
+	}
+	return n
+}
+
+// produce is the sender that writes records. With an error it still returns the rejected ones.
+func (w *writer) produce(ctx context.Context, records []*kgo.Record, some []int) (rejected []rejection, err error) {
+	results := make([]error, len(some))
+	var answered sync.WaitGroup
+	answered.Add(len(some))
+	for n, i := range some {
+		r := *records[i] // the library changes it
+		w.client.Produce(ctx, &r, func(_ *kgo.Record, err error) {
+			results[n] = err
+			answered.Done()
+		})
+	}
+	// Nothing is sent before all records are buffered. So those after a refused batch fail with it, and can't overtake its valid records.
+	err = w.client.Flush(context.WithoutCancel(ctx)) // ctx ends the records
+	answered.Wait()
+	for n, result := range results {
+		switch {
+		case result == nil:
+		case errors.Is(result, kerr.MessageTooLarge), errors.Is(result, kerr.RecordListTooLarge), errors.Is(result, kerr.InvalidRecord):
+			rejected = append(rejected, rejection{some[n], result})
+		case err != nil:
+		case errors.Is(result, kgo.ErrRecordTimeout):
+			err = fmt.Errorf("topic %q: the cluster did not answer within %s: %w", w.values.Text("topic"), w.values.Duration("timeout"), result)
+		default:
+			err = explain(fmt.Errorf("topic %q: %w", w.values.Text("topic"), result))
+		}
+	}
+	return rejected, err
+}

@@ -1,0 +1,156 @@
+package kafka
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"unicode/utf8"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/connectors/broker"
+	"github.com/gstorm/gstorm/connectors/catalog"
+	"github.com/gstorm/gstorm/connectors/codec"
+)
+
+// recordDecoder turns records into messages. All tasks of a spout share it.
+type recordDecoder struct {
+	metadata      []string
+	key           keyDecoder
+	binaryHeaders bool
+	tombstone     []any // the values of a tombstone's tuple; nil: it is read as an empty message
+}
+
+func newRecordDecoder(v catalog.Values) (*recordDecoder, error) {
+	key, err := newKeyDecoder(v)
+	d := &recordDecoder{metadata: v.Texts("metadata"), key: key, binaryHeaders: v.Text("header_format") == asBytes}
+	if slices.Contains(d.metadata, "tombstone") {
+		d.tombstone = make([]any, max(1, len(v.Texts("fields"))))
+	}
+	return d, err
+}
+
+// decode sets the content of a message. A key or header that is invalid makes the message invalid, and is among its fields as bytes.
+func (d *recordDecoder) decode(ctx context.Context, r *kgo.Record, m *broker.Message) {
+	m.Data = r.Value
+	if len(d.metadata) == 0 {
+		return
+	}
+	m.Extra = make([]any, len(d.metadata))
+	for i, name := range d.metadata {
+		var err error
+		switch name {
+		case "key":
+			if m.Extra[i], err = d.key.decode(ctx, r.Key); err != nil {
+				m.Extra[i], err = bytes.Clone(r.Key), fmt.Errorf("the key can't be read as %s, which the option key_format says: %w", d.key.format, err)
+			}
+		case "topic":
+			m.Extra[i] = r.Topic
+		case "partition":
+			m.Extra[i] = int64(r.Partition)
+		case "offset":
+			m.Extra[i] = r.Offset
+		case "timestamp":
+			m.Extra[i] = r.Timestamp.UnixMilli()
+		case "headers":
+			m.Extra[i], err = d.headers(r.Headers)
+		case "tombstone":
+			m.Extra[i] = r.Value == nil
+		}
+		if err != nil {
+			m.Err = errors.Join(m.Err, err)
+		}
+	}
+	switch {
+	case r.Value != nil:
+	case m.Err != nil:
+		m.Data = []byte{} // nil would mean that the message is lost
+	default:
+		m.Values = d.tombstone
+	}
+}
+
+// headers returns headers by their names, also with an error. Of several with one name, the last one counts.
+func (d *recordDecoder) headers(headers []kgo.RecordHeader) (all map[string]any, err error) {
+	all = make(map[string]any, len(headers))
+	for _, h := range headers {
+		switch {
+		case !utf8.ValidString(h.Key):
+			err = fmt.Errorf("the name of the header %q is not UTF-8: remove headers from the option metadata", h.Key)
+		case d.binaryHeaders && h.Value == nil:
+			all[h.Key] = nil
+		case d.binaryHeaders:
+			all[h.Key] = bytes.Clone(h.Value)
+		case utf8.Valid(h.Value):
+			all[h.Key] = string(h.Value)
+		default:
+			all[h.Key], err = bytes.Clone(h.Value), fmt.Errorf("the header %q is not UTF-8: set the option header_format to bytes", h.Key)
+		}
+	}
+	return all, err
+}
+
+// recordEncoder turns tuples into records. All tasks of a bolt share it.
+type recordEncoder struct {
+	values      catalog.Values
+	value       *codec.Encoder
+	key, header keyEncoder
+}
+
+func newRecordEncoder(v catalog.Values, inputs []gstorm.Fields) (*recordEncoder, error) {
+	value, err := codec.NewEncoder(v, inputs)
+	key, ofKey := newKeyEncoder(v)
+	header, ofHeader := newKeyEncoder(catalog.Values{"key_format": v["header_format"]})
+	err = errors.Join(err, ofKey, ofHeader, catalog.CheckFields("headers", v.Texts("headers"), inputs))
+	for _, option := range []string{"key", "tombstone"} {
+		if v.Has(option) {
+			err = errors.Join(err, catalog.CheckFields(option, []string{v.Text(option)}, inputs))
+		}
+	}
+	if !v.Has("key") && (v.Has("tombstone") || key.format != asText) {
+		err = errors.Join(err, errors.New("the options key_format and tombstone need the option key"))
+	}
+	return &recordEncoder{v, value, key, header}, err
+}
+
+// encode returns the record for a tuple.
+func (e *recordEncoder) encode(ctx context.Context, t *gstorm.Tuple) (*kgo.Record, error) {
+	r := &kgo.Record{Topic: e.values.Text("topic")}
+	tombstone, err := e.isTombstone(t)
+	if err != nil {
+		return nil, fmt.Errorf("option tombstone: %w", err)
+	}
+	if !tombstone {
+		if r.Value, err = e.value.Append(ctx, []byte{}, t); err != nil { // with nil, an empty message would be a tombstone
+			return nil, err
+		}
+	}
+	if name := e.values.Text("key"); name != "" {
+		if r.Key, err = e.key.encode(ctx, t, name); err != nil {
+			return nil, fmt.Errorf("the key can't be written as %s, which the option key_format says: %w", e.key.format, err)
+		}
+	}
+	for _, name := range e.values.Texts("headers") {
+		value, err := e.header.encode(ctx, t, name)
+		if err != nil {
+			return nil, fmt.Errorf("the header %q can't be written as %s, which the option header_format says: %w", name, e.header.format, err)
+		}
+		r.Headers = append(r.Headers, kgo.RecordHeader{Key: name, Value: value})
+	}
+	return r, nil
+}
+
+// isTombstone reports whether the field of the option tombstone is true.
+func (e *recordEncoder) isTombstone(t *gstorm.Tuple) (bool, error) {
+	name := e.values.Text("tombstone")
+	if name == "" {
+		return false, nil
+	}
+	if value, err := t.Value(name); err != nil || value == nil {
+		return false, err
+	}
+	return t.Bool(name)
+}
