@@ -24,22 +24,21 @@ func spoutDefinition() catalog.Definition {
 		Details: "The tasks divide the partitions among themselves; new topics and partitions are found within 30 seconds. The metric `lag` says how many messages are not handled yet. Only messages of committed transactions are read. If `metadata` has `key` or `headers`, a message whose key or header does not have its format is invalid; the stream `errors` has that key or header as a binary value.",
 		Options: slices.Concat(connectionOptions(), []catalog.Option{
 			{Name: "topics", Type: catalog.Texts, Required: true, Doc: "names of topics, or one pattern between slashes, such as `/orders-.*/`"},
-			{Name: "group", Type: catalog.Text, Doc: "name by which Kafka keeps what was handled; without it, those of topology and component with a `-` between them. Consumers of other programs must not use it at the same time"},
-			broker.StartOption("where to begin if the group has handled nothing yet: at the `first` message, or at `new` ones"),
+			{Name: "group", Type: catalog.Text, Doc: "name by which Kafka keeps what was handled; without it, those of topology and component with a `-` between them. Other runs and programs must not use it at the same time: the log warns of that within about a minute"},
+			broker.StartOption("where to begin in a topic for which the group has no offsets: at the `first` message, or at `new` ones. The group stores that offset at once. Partitions that are added later are read from their first message"),
 			{Name: "stop_at_end", Type: catalog.Truth, Default: false, Doc: "finish when all that was there at the start is read"},
 			broker.MetadataOption(fields, ". `timestamp` is in milliseconds since 1970. With `tombstone`, a message without a value is emitted with `tombstone` true and null in the fields of the value; without it, it is read as an empty message"),
 			{Name: "header_format", Type: catalog.Text, Default: asText, Choices: []string{asText, asBytes}, Doc: "format of the values in the field `headers`: `text`, or `bytes`, as for `format`"},
 		}, keyOptions(), codec.Options()),
 		Streams: codec.Streams(", then those of `metadata`"),
-		Promise: broker.Promise + broker.LogPromise + broker.GapPromise,
+		Promise: broker.Promise + broker.LogPromise + broker.GapPromise +
+			" Also without `--state`, it is such an error if unread messages are removed during a run, or a topic is deleted and created again. Without `--state`, messages that were removed between two runs are reported as lost, and a topic that was created again between them counts as a new one, because Kafka deletes its offsets with it. All offsets are committed every 10 seconds, so they don't expire during a run.",
 		Example: `{brokers: "k1:9092", topics: orders, format: json, fields: [user, amount]}`,
 		Make: func(v catalog.Values, _ []gstorm.Fields) (catalog.Made, error) {
 			pattern, err := topics(v)
 			records, ofRecords := newRecordDecoder(v)
 			err = errors.Join(err, ofRecords, checkConnection(v))
-			made, wrong := broker.Make(v, v.Texts("metadata"), func() broker.Client {
-				return &client{values: v, pattern: pattern, records: records}
-			})
+			made, wrong := broker.Make(v, v.Texts("metadata"), func() broker.Client { return newClient(v, pattern, records) })
 			return made, errors.Join(err, wrong)
 		},
 	}

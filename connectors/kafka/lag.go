@@ -60,14 +60,9 @@ func (c *client) Reachable() bool {
 func (c *client) Unhandled() (names []string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.interrupted != nil {
-		return slices.Clone(c.interrupted)
-	}
-	for _, numbers := range c.partitions {
-		for _, p := range numbers {
-			if p.lag() > 0 && (p.end < 0 || p.resume() < p.end) {
-				names = append(names, p.name)
-			}
+	for p := range c.all {
+		if p.lag() > 0 && (p.end < 0 || p.resume() < p.end) {
+			names = append(names, p.name)
 		}
 	}
 	return names
