@@ -1,6 +1,7 @@
 package amqp
 
 import (
+	"fmt"
 	"net"
 	"os/exec"
 	"strings"
@@ -13,6 +14,9 @@ import (
 	"github.com/gstorm/gstorm/internal/porttest"
 )
 
+// mostBytes is the size of the largest message that the server takes.
+const mostBytes = 1 << 20
+
 // server starts RabbitMQ and returns a channel.
 func server(t *testing.T) (*amqp091.Channel, connectortest.Server) {
 	t.Helper()
@@ -22,6 +26,7 @@ func server(t *testing.T) (*amqp091.Channel, connectortest.Server) {
 			"RABBITMQ_NODE_IP_ADDRESS=127.0.0.1", "RABBITMQ_NODE_PORT=" + port, "RABBITMQ_DIST_PORT=" + distribution, "RABBITMQ_NODENAME=test" + port + "@localhost",
 			"ERL_EPMD_PORT=" + mapper(t, s.Folder), "RABBITMQ_MNESIA_BASE=" + s.Folder, "RABBITMQ_LOG_BASE=" + s.Folder, "RABBITMQ_ENABLED_PLUGINS_FILE=" + s.Folder + "/plugins",
 			"RABBITMQ_PID_FILE=" + s.Folder + "/pid", "HOME=" + s.Folder, "RABBITMQ_CONF_ENV_FILE=" + s.Folder + "/none",
+			fmt.Sprint("RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS=-rabbit max_message_size ", mostBytes),
 		}
 	})
 	var conn *amqp091.Connection
@@ -101,7 +106,7 @@ func TestRabbitMQ(t *testing.T) {
 					}
 					for range queue.Messages {
 						m := <-messages
-						if again := strings.Contains(m.MessageId, "/") && seen[m.MessageId]; !again { // without a group, the ID is only a number
+						if again := strings.Contains(m.MessageId, "/") && seen[m.MessageId]; !again {
 							texts = append(texts, connectortest.First(t, m.Body))
 						}
 						seen[m.MessageId] = true
@@ -141,6 +146,7 @@ func TestRabbitMQ(t *testing.T) {
 		}
 		connectortest.Close(t, spout)
 	})
+	t.Run("messages", func(t *testing.T) { messages(t, channel, at(s.Address)) })
 	t.Run("mistakes are named", func(t *testing.T) {
 		for _, c := range []struct{ url, want string }{
 			{"amqp://guest:" + connectortest.WrongSecret + "@" + s.Address, "refuses the user or password"},

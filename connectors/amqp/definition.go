@@ -1,6 +1,7 @@
 package amqp
 
 import (
+	"crypto/rand"
 	"errors"
 	"slices"
 	"strings"
@@ -24,13 +25,13 @@ func Definitions() []catalog.Definition {
 func spoutDefinition() catalog.Definition {
 	return catalog.Definition{
 		Name: "amqp", Kind: gstorm.SpoutKind, Doc: "reads messages from a queue of RabbitMQ (AMQP 0.9.1)",
-		Details: "The tasks share the queue.",
+		Details: "The tasks share the queue. AMQP does not tell a consumer of messages that expired or that a full queue dropped: give the queue a dead letter exchange to keep them.",
 		Options: slices.Concat(connectionOptions(), []catalog.Option{
 			{Name: "queue", Type: catalog.Text, Required: true, Doc: "name of the queue"},
-			{Name: "exchange", Type: catalog.Text, Doc: "create the queue if there is none, as a durable one, and bind it to this exchange"},
-			{Name: "routing_keys", Type: catalog.Texts, Doc: "keys to bind it by, such as `orders.*`; without it, `#`, which all messages have"},
+			{Name: "exchange", Type: catalog.Text, Doc: "create the queue if there is none, as a durable one, and bind it to this exchange. An existing queue keeps its type and arguments"},
+			{Name: "routing_keys", Type: catalog.Texts, Doc: "keys to bind it by, such as `orders.*`; without it, `#` and the name of the queue: a topic exchange then sends all messages, and a direct exchange those with that name as their key. Keys of earlier runs stay bound until you unbind them"},
 			{Name: "prefetch", Type: catalog.Integer, Default: 1000, Least: 1, Doc: "how many messages each task may have that are not handled yet"},
-			broker.MetadataOption(fields, ". `timestamp` is in milliseconds since 1970"),
+			broker.MetadataOption(fields, ". `timestamp` is in milliseconds since 1970. A string that is not UTF-8 is emitted as a binary value, which is a string in base64 in JSON"),
 		}, codec.Options()),
 		Streams: codec.Streams(", then those of `metadata`"),
 		Promise: broker.Promise + " A lost connection is a restart too.",
@@ -49,7 +50,7 @@ func spoutDefinition() catalog.Definition {
 func boltDefinition() catalog.Definition {
 	return catalog.Definition{
 		Name: "amqp", Kind: gstorm.BoltKind, Doc: "publishes each tuple as a message to RabbitMQ (AMQP 0.9.1)",
-		Details: "Messages are persistent. One that no queue takes fails.",
+		Details: "Messages are persistent, and each has a `message_id` of its own. A message fails alone if no queue takes it, a full queue rejects it, or it is too large for the server.",
 		Options: slices.Concat(connectionOptions(), []catalog.Option{
 			{Name: "exchange", Type: catalog.Text, Default: "", Doc: "name of the exchange; without it, messages go to the queue that `routing_key` names"},
 			{Name: "routing_key", Type: catalog.Text, Required: true, Doc: "routing key, in which `{name}` stands for the value of a field"},
@@ -60,7 +61,7 @@ func boltDefinition() catalog.Definition {
 			encoder, err := codec.NewEncoder(v, inputs)
 			key, wrong := broker.ParseTemplate("routing_key", v.Text("routing_key"), inputs)
 			return catalog.Made{NewBolt: func() gstorm.Bolt {
-				return broker.NewSink(&writer{connection: connection{values: v}, key: key, encoder: encoder})
+				return broker.NewSink(&writer{connection: connection{values: v}, key: key, encoder: encoder, own: gstorm.Commit{Writer: rand.Text()}})
 			}}.Guarantees(gstorm.AtLeastOnce), errors.Join(err, wrong, checkConnection(v))
 		},
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"time"
+	"unicode/utf8"
 
 	"github.com/rabbitmq/amqp091-go"
 
@@ -39,12 +40,12 @@ func (q *queue) Connect(ctx context.Context, task *gstorm.TaskContext) error {
 	}
 	name := q.values.Text("queue")
 	if exchange := q.values.Text("exchange"); exchange != "" {
-		if _, err := q.channel.QueueDeclare(name, true, false, false, false, nil); err != nil {
+		if err := q.declare(name); err != nil {
 			return explain(fmt.Errorf("queue %q: %w", name, err))
 		}
 		keys := q.values.Texts("routing_keys")
 		if len(keys) == 0 {
-			keys = []string{"#"}
+			keys = []string{"#", name} // to a direct exchange, # is no pattern
 		}
 		for _, key := range keys {
 			if err := q.channel.QueueBind(name, key, exchange, false, nil); err != nil {
@@ -59,6 +60,20 @@ func (q *queue) Connect(ctx context.Context, task *gstorm.TaskContext) error {
 	var err error
 	q.arrived, err = q.channel.Consume(name, "", false, false, false, false, nil)
 	return explain(err)
+}
+
+// declare creates the queue if there is none. The server refuses to declare an existing one with other arguments than it has.
+func (q *queue) declare(name string) error {
+	_, err := q.channel.QueueDeclarePassive(name, true, false, false, false, nil)
+	var answer *amqp091.Error
+	if !errors.As(err, &answer) || answer.Code != amqp091.NotFound {
+		return err
+	}
+	if q.channel, err = q.conn.Channel(); err != nil { // the error has closed it
+		return err
+	}
+	_, err = q.channel.QueueDeclare(name, true, false, false, false, nil)
+	return err
 }
 
 // Receive implements broker.Client.
@@ -103,43 +118,59 @@ func (q *queue) ended() error {
 func (q *queue) message(d amqp091.Delivery) broker.Message {
 	names := q.values.Texts("metadata")
 	values := make([]any, len(names))
+	var err error
 	for i, name := range names {
 		switch name {
 		case "exchange":
-			values[i] = d.Exchange
+			values[i] = exact(d.Exchange)
 		case "routing_key":
-			values[i] = d.RoutingKey
+			values[i] = exact(d.RoutingKey)
 		case "message_id":
-			values[i] = d.MessageId
+			values[i] = exact(d.MessageId)
 		case "timestamp":
 			if !d.Timestamp.IsZero() {
 				values[i] = d.Timestamp.UnixMilli()
 			}
 		case "headers":
-			values[i] = headers(d.Headers)
+			values[i], err = headers(d.Headers)
 		}
 	}
-	return broker.Message{Data: d.Body, Place: delivery{q.values.Text("queue"), d.DeliveryTag, d.Acknowledger}, Extra: values}
+	if d.Body == nil { // with an error, nil would mean that the message is lost
+		d.Body = []byte{}
+	}
+	return broker.Message{Data: d.Body, Err: err, Place: delivery{q.values.Text("queue"), d.DeliveryTag, d.Acknowledger}, Extra: values}
 }
 
-// headers returns the headers of a message as the value of a field. Values that tuples can't have become texts.
-func headers(table amqp091.Table) any {
-	all := make(map[string]any, len(table))
+// exact returns a string that is UTF-8 as it is, and any other as bytes, because JSON would change it.
+func exact(s string) any {
+	if utf8.ValidString(s) {
+		return s
+	}
+	return []byte(s)
+}
+
+// headers returns the headers of a message as the value of a field, also with an error. Values that tuples can't have become texts.
+func headers(table amqp091.Table) (all map[string]any, err error) {
+	all = make(map[string]any, len(table))
 	for name, value := range table {
+		if !utf8.ValidString(name) {
+			err = fmt.Errorf("the name of the header %q is not UTF-8: remove headers from the option metadata", name)
+			continue
+		}
 		switch value := value.(type) {
-		case nil, string, bool, int64, float64:
+		case nil, bool, int64, float64:
 			all[name] = value
 		case int32:
 			all[name] = int64(value)
 		case []byte:
-			all[name] = broker.Text(value)
+			all[name] = exact(string(value))
 		case time.Time:
 			all[name] = value.UnixMilli()
 		default:
-			all[name] = fmt.Sprint(value)
+			all[name] = exact(fmt.Sprint(value))
 		}
 	}
-	return all
+	return all, err
 }
 
 // Settle implements broker.Client. What came by a lost connection can't be settled: the server sends it again.
