@@ -28,7 +28,9 @@ func Definitions() []catalog.Definition {
 func spoutDefinition() catalog.Definition {
 	return catalog.Definition{
 		Name: "redis", Kind: gstorm.SpoutKind, Doc: "reads a stream, a list or a channel of Redis",
-		Details: "An entry of a stream is a JSON object of its fields, whose values are texts; with `value`, the message is that field alone. Exactly one of `stream`, `list` and `channel` is given. The tasks share a stream or a list; of a channel only the first one reads. Needs Redis 6.2 or later.",
+		Details: "An entry of a stream is a JSON object of its fields, whose values are texts; with `value`, the message is that field alone. Exactly one of `stream`, `list` and `channel` is given. The tasks share a stream or a list; of a channel only the first one reads. An entry that is not valid UTF-8 is an invalid message, unless `value` and `format: bytes` read it. " +
+			"A changed key or number of tasks takes effect: the tasks take over what former tasks have not handled. A second run with the same group waits until the first one ends, or 3 seconds after its crash; the key `KEY:GROUP:TASK:owner` is the lease. Runs that read a stream with `--state` need none. " +
+			"Needs Redis 6.2 or later. A Redis Cluster with several shards is refused, except for channels.",
 		Options: slices.Concat([]catalog.Option{
 			urlOption,
 			{Name: "stream", Type: catalog.Text, Doc: "key of a stream, which is read by a consumer group"},
@@ -41,14 +43,15 @@ func spoutDefinition() catalog.Definition {
 		}, codec.Options()),
 		Streams: codec.Streams(""),
 		Promise: "Streams and lists: " + strings.ToLower(broker.Promise[:1]) + broker.Promise[1:] + " Channels: at most once, because Redis sends a message only to those who listen at that moment." +
-			broker.LogPromise + " That holds for streams, which only the first task reads then." + broker.GapPromise,
+			broker.LogPromise + " That holds for streams, which only the first task reads then." + broker.GapPromise +
+			" That is checked with each read, and needs Redis 7. Without `--state`, trimming of unread entries is the same error, except in a stream on which XDEL was ever used, and so is a stream that is deleted during the run.",
 		Example: `{url: "redis://localhost", stream: orders, format: json, fields: [user, amount]}`,
 		Make: func(v catalog.Values, _ []gstorm.Fields) (catalog.Made, error) {
 			err := checkURL(v)
 			var client func() broker.Client
 			sources := 0
 			for name, given := range map[string]func() broker.Client{
-				"stream":  func() broker.Client { return &stream{connection: connection{values: v}} },
+				"stream":  func() broker.Client { return &stream{connection: connection{values: v}, key: v.Text("stream")} },
 				"list":    func() broker.Client { return &list{connection: connection{values: v}} },
 				"channel": func() broker.Client { return &channel{connection: connection{values: v}} },
 			} {
@@ -75,7 +78,7 @@ func spoutDefinition() catalog.Definition {
 func boltDefinition() catalog.Definition {
 	return catalog.Definition{
 		Name: "redis", Kind: gstorm.BoltKind, Doc: "runs a command of Redis for each tuple",
-		Details: "In each part of the command, `{name}` stands for the value of a field: a text as it is, null as an empty text, anything else as JSON; `{{` is a brace. A value is always one part of the command, or of one, whatever is in it. Examples: `[XADD, totals, '*', user, '{user}', sum, '{sum}']`, `[RPUSH, queue, '{line}']`, `[PUBLISH, news, '{text}']`, `[HINCRBY, counts, '{word}', '1']`.",
+		Details: "In each part of the command, `{name}` stands for the value of a field: a string or bytes as they are, null as an empty text, anything else as JSON; `{{` is a brace. A value is always one part of the command, or of one, whatever is in it. Examples: `[XADD, totals, '*', user, '{user}', sum, '{sum}']`, `[RPUSH, queue, '{line}']`, `[PUBLISH, news, '{text}']`, `[HINCRBY, counts, '{word}', '1']`. A Redis Cluster with several shards is refused, except for `PUBLISH` without `--state`.",
 		Options: []catalog.Option{
 			urlOption,
 			{Name: "command", Type: catalog.Texts, Required: true, Doc: "the command's name and arguments"},

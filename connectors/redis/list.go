@@ -43,6 +43,9 @@ func (l *list) Connect(ctx context.Context, task *gstorm.TaskContext) error {
 	if err := l.connection.open(ctx, task); err != nil {
 		return err
 	}
+	if err := l.acquire(ctx, l.values.Text("list")); err != nil {
+		return err
+	}
 	own := l.own(task.Index)
 	if err := l.inherit(ctx, own); err != nil {
 		return err
@@ -83,6 +86,9 @@ func (l *list) inherit(ctx context.Context, own string) error {
 
 // Receive implements broker.Client.
 func (l *list) Receive(ctx context.Context) ([]broker.Message, error) {
+	if err := l.held(); err != nil {
+		return nil, err
+	}
 	values := l.again
 	if len(values) == 0 {
 		var err error
@@ -131,8 +137,8 @@ func (l *list) take(ctx context.Context) ([]string, error) {
 
 // Settle implements broker.Client.
 func (l *list) Settle(ctx context.Context, handled []fmt.Stringer) error {
-	if len(handled) == 0 {
-		return nil
+	if err := l.renew(ctx); err != nil || len(handled) == 0 {
+		return err
 	}
 	if err := l.mend(ctx); err != nil {
 		return err

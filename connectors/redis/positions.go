@@ -3,11 +3,7 @@ package redis
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
-	"slices"
-	"strconv"
-	"strings"
 	"sync"
 
 	"github.com/gomodule/redigo/redis"
@@ -15,164 +11,142 @@ import (
 	"github.com/gstorm/gstorm/connectors/broker"
 )
 
-// none is the id before that of the first entry.
-const none = "0-0"
-
 // log is what a stream needs if positions are stored. The first task then reads the stream without its group, because the group would give
 // entries again that are in the state already. The group is only told how far the task is.
 type log struct {
-	begun  bool // stream.before is known
-	marked bool // Receive has said where it begins
+	at       offset // of the last entry that was received; without an ID: not known yet
+	marked   bool   // Receive has said where it begins
+	accepted string // id of the last deleted entry whose loss the user has accepted
 
 	mu      sync.Mutex // guards entries
-	entries broker.Sequence[string]
+	entries broker.Sequence[offset]
 }
 
 // Position implements broker.Log.
-func (s *stream) Position(at fmt.Stringer) any { return at.(entry).id }
+func (s *stream) Position(at fmt.Stringer) any { return at.(entry).offset }
 
 // Seek implements broker.Log.
-func (s *stream) Seek(positions map[string]json.RawMessage) (err error) {
-	s.log.begun, err = broker.ReadPosition(positions, s.values.Text("stream"), &s.before)
+func (s *stream) Seek(positions map[string]json.RawMessage) error {
+	s.log.at.Count = unknown
+	if json.Unmarshal(positions[s.key], &s.log.at.ID) == nil { // earlier versions stored only the id
+		return nil
+	}
+	_, err := broker.ReadPosition(positions, s.key, &s.log.at)
 	return err
 }
 
-// goOn finds where to go on, and checks that nothing is missing there.
-func (s *stream) goOn(ctx context.Context) error {
-	if s.task.Index > 0 {
-		return nil
-	}
-	if !s.log.begun {
-		at, err := s.reached(ctx)
-		s.before, s.log.begun = at, err == nil
-		return err
-	}
-	return s.check(ctx)
-}
-
-// check returns an error if entries behind the last one that was read are gone, unless the user accepts that.
-func (s *stream) check(ctx context.Context) error {
-	key := s.values.Text("stream")
-	about, err := properties(s.do(ctx, s.reader, "XINFO", "STREAM", key))
+// reached returns the offset up to which the group has handled all.
+func (s *stream) reached(ctx context.Context) (offset, error) {
+	pending, err := redis.Values(s.do(ctx, s.reader, "XPENDING", s.key, s.group))
 	if err != nil {
-		return err
+		return offset{}, err
 	}
-	last, deleted := about["last-generated-id"], about["max-deleted-entry-id"] // by XDEL; Redis 6 does not tell
+	first, err := redis.String(pending[1], nil) // after their number
+	if err != nil {                             // there are none
+		return s.groupOffset(s.do(ctx, s.reader, "XINFO", "GROUPS", s.key))
+	}
+	before, err := s.entries(s.do(ctx, s.reader, "XREVRANGE", s.key, "("+first, "-", "COUNT", 1))
 	switch {
-	case compare(last, s.before) < 0:
-		return s.beginAnew(fmt.Sprintf("the stream was read up to entry %s, and now ends at %s, because it was created anew", s.before, last))
-	case compare(deleted, s.before) > 0:
-		return broker.Gap(s.task, key, fmt.Sprintf("the entry %s was removed before it was read (XDEL)", deleted))
-	case last == s.before || deleted == s.before || deleted == "" || s.before == none:
-		return nil
+	case err != nil:
+		return offset{}, err
+	case len(before) == 0:
+		return offset{none, unknown}, nil
 	}
-	found, err := redis.Values(s.do(ctx, s.reader, "XRANGE", key, s.before, s.before))
-	if err != nil || len(found) > 0 {
-		return err
-	}
-	return s.beginAnew(fmt.Sprintf("the stream was read up to entry %s, and was trimmed behind it (XTRIM or MAXLEN)", s.before))
+	return before[0].Place.(entry).offset, nil
 }
 
-// beginAnew goes on with the first entry that is left, if the user accepts what is lost.
-func (s *stream) beginAnew(lost string) error {
-	err := broker.Gap(s.task, s.values.Text("stream"), lost)
-	if err == nil {
-		s.before = none
-	}
-	return err
-}
-
-// reached returns the id of the entry up to which the group has handled all.
-func (s *stream) reached(ctx context.Context) (string, error) {
-	key := s.values.Text("stream")
-	pending, err := redis.Values(s.do(ctx, s.reader, "XPENDING", key, s.group))
-	if err != nil {
-		return "", err
-	}
-	if first, err := redis.String(pending[1], nil); err == nil { // after their number; nil: there are none
-		before, err := redis.Values(s.do(ctx, s.reader, "XREVRANGE", key, "("+first, "-", "COUNT", 1))
-		if err != nil || len(before) == 0 {
-			return none, err
-		}
-		about, err := redis.Values(before[0], nil)
-		if err != nil {
-			return "", err
-		}
-		return redis.String(about[0], nil)
-	}
-	groups, err := redis.Values(s.do(ctx, s.reader, "XINFO", "GROUPS", key))
-	if err != nil {
-		return "", err
-	}
-	for _, g := range groups {
-		if about, err := properties(g, nil); err != nil || about["name"] == s.group {
-			return about["last-delivered-id"], err
-		}
-	}
-	return "", errors.New("the group was removed just now")
-}
-
-// begin returns a mark for the place where the first task begins. Other tasks wait until ctx ends.
-func (s *stream) begin(ctx context.Context) ([]broker.Message, error) {
+// follow returns the entries after the offset, or a mark for an offset that has changed without an entry. Only the first task reads.
+func (s *stream) follow(ctx context.Context) ([]broker.Message, error) {
 	if s.task.Index > 0 {
 		<-ctx.Done()
 		return nil, ctx.Err()
 	}
-	if s.log.marked {
-		return nil, nil
+	if !s.log.marked {
+		if _, err := s.do(ctx, s.reader, "XGROUP", s.setID(s.log.at)...); err != nil { // it may not have been told
+			return nil, err
+		}
+		s.log.marked = true
+		return []broker.Message{{Place: entry{s.key, s.log.at}, Part: s.key, Mark: true}}, nil
 	}
-	key := s.values.Text("stream")
-	if _, err := s.do(ctx, s.reader, "XGROUP", "SETID", key, s.group, s.before); err != nil { // it may not have been told
-		return nil, err
-	}
-	s.log.marked = true
-	return []broker.Message{{Place: entry{key, s.before}, Part: key, Mark: true}}, nil
-}
-
-func (l *log) receive(messages []broker.Message) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	for _, m := range messages {
-		l.entries.Receive(m.Place.(entry).id)
-	}
-}
-
-// handle returns the id of the entry up to which all were handled; "": there is none.
-func (l *log) handle(handled []fmt.Stringer) string {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	for _, at := range handled {
-		l.entries.Handle(at.(entry).id)
-	}
-	at, _ := l.entries.Reached()
-	return at
-}
-
-// properties returns the texts of an answer that has names and values in turn.
-func properties(answer any, err error) (map[string]string, error) {
-	list, err := redis.Values(answer, err)
+	answers, err := s.atomically(ctx, []any{"XINFO", "STREAM", s.key}, []any{"XREAD", "COUNT", atOnce, "STREAMS", s.key, s.log.at.ID})
 	if err != nil {
 		return nil, err
 	}
-	texts := map[string]string{}
-	for i := 0; i+1 < len(list); i += 2 {
-		name, err := redis.String(list[i], nil)
-		if err != nil {
-			return nil, err
-		}
-		if text, ok := list[i+1].([]byte); ok {
-			texts[name] = string(text)
-		}
+	now, err := parseExtent(answers[0], nil)
+	if err != nil {
+		return nil, err
 	}
-	return texts, nil
+	if err := s.check(now); err != nil || !s.log.marked {
+		return nil, err
+	}
+	messages, err := s.read(answers[1], nil)
+	if err != nil {
+		return nil, err
+	}
+	s.log.receive(messages, now)
+	if len(messages) == 0 && s.log.marked {
+		return nil, s.await(ctx, s.log.at.ID)
+	}
+	return messages, nil
 }
 
-// compare compares the ids of two entries, such as 1700000000000-1. An empty one is the lowest.
-func compare(a, b string) int { return slices.Compare(numbers(a), numbers(b)) }
+// check returns an error if entries after the offset are gone. If the user accepts that, it moves the offset to what is left.
+func (s *stream) check(now extent) error {
+	at := s.log.at
+	lost := now.replaced(at)
+	switch {
+	case lost != "":
+	case compare(now.deleted, at.ID) > 0:
+		if now.deleted == s.log.accepted {
+			return nil
+		}
+		s.log.accepted = now.deleted
+		return broker.Gap(s.task, s.key, fmt.Sprintf("the entry %s was removed before it was read (XDEL)", now.deleted))
+	case at.Count == unknown && now.trimmed(at.ID) && at.ID != none && at.ID != now.last && at.ID != now.deleted:
+		lost = fmt.Sprintf("the stream was read up to entry %s, and was trimmed beyond it (XTRIM or MAXLEN), so unread entries may be gone", at.ID)
+	default:
+		lost = now.gap(at)
+	}
+	if lost == "" {
+		return nil
+	}
+	s.log.at, s.log.marked = offset{none, unknown}, false
+	return broker.Gap(s.task, s.key, lost)
+}
 
-func numbers(id string) []uint64 {
-	milliseconds, count, _ := strings.Cut(id, "-")
-	first, _ := strconv.ParseUint(milliseconds, 10, 64) // Redis writes nothing else
-	second, _ := strconv.ParseUint(count, 10, 64)
-	return []uint64{first, second}
+// receive moves the offset past entries that were read together with now, and gives them their counts.
+func (l *log) receive(messages []broker.Message, now extent) {
+	n := l.at.Count
+	switch {
+	case now.added == unknown:
+	case len(messages) == 0 && l.at.ID == now.last:
+		l.marked, n = n == now.added, now.added
+	case compare(now.deleted, l.at.ID) > 0:
+		n = unknown
+	case now.trimmed(l.at.ID):
+		n = now.removed
+	case len(messages) < atOnce: // they reach to the end
+		n = now.added - int64(len(messages))
+	}
+	l.at.Count = n
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for i, m := range messages {
+		e := m.Place.(entry)
+		if n != unknown {
+			e.Count = n + int64(i) + 1
+		}
+		messages[i].Place, l.at = e, e.offset
+		l.entries.Receive(e.offset)
+	}
+}
+
+// handle returns the offset up to which all entries were handled. ok is false if there is none.
+func (l *log) handle(handled []fmt.Stringer) (at offset, ok bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, at := range handled {
+		l.entries.Handle(at.(entry).offset)
+	}
+	return l.entries.Reached()
 }

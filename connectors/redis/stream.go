@@ -5,8 +5,8 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"strconv"
-	"strings"
+	"slices"
+	"unicode/utf8"
 
 	"github.com/gomodule/redigo/redis"
 
@@ -15,118 +15,93 @@ import (
 )
 
 // entry is an entry of a stream.
-type entry struct{ key, id string }
-
-// String implements fmt.Stringer.
-func (e entry) String() string { return fmt.Sprintf("stream %s, entry %s", e.key, e.id) }
-
-// stream reads a stream. It implements broker.Log: see positions.go.
-type stream struct {
-	connection
-	before string      // id of the last entry that was read again after Connect; ">": only new entries are left
-	open   broker.Held // ids of entries
-	log    log
+type entry struct {
+	key string
+	offset
 }
 
-// consumer returns the name of a task's consumer.
-func consumer(task int) string { return "task-" + strconv.Itoa(task) }
+// String implements fmt.Stringer.
+func (e entry) String() string { return fmt.Sprintf("stream %s, entry %s", e.key, e.ID) }
+
+// stream reads a stream, by a consumer group (group.go) or from a stored offset (positions.go). It implements broker.Log.
+type stream struct {
+	connection
+	key    string
+	joined bool             // the group has existed in this run
+	before string           // id of the last entry that was read again after Connect; ">": only new entries are left
+	lost   []broker.Message // entries of former tasks that were trimmed
+	open   broker.Held      // ids of entries
+	log    log
+
+	noScripts bool // the user may not run storeCount
+}
 
 // Connect implements broker.Client.
-func (s *stream) Connect(ctx context.Context, task *gstorm.TaskContext) error {
+func (s *stream) Connect(ctx context.Context, task *gstorm.TaskContext) (err error) {
 	if err := s.connection.open(ctx, task); err != nil {
 		return err
 	}
-	start := "0"
-	if s.values.Text("start") == broker.StartNew {
-		start = "$"
+	if !task.Commits { // runs with stored offsets do not share pending entries
+		if err := s.acquire(ctx, s.key); err != nil {
+			return err
+		}
 	}
-	_, err := s.do(ctx, s.reader, "XGROUP", "CREATE", s.values.Text("stream"), s.group, start, "MKSTREAM")
-	if err != nil && !strings.Contains(err.Error(), "BUSYGROUP") { // there is one already
+	if err := s.join(ctx); err != nil {
 		return err
 	}
-	if task.Commits {
-		return s.goOn(ctx)
+	s.joined = true
+	if !task.Commits {
+		s.before = "0"
+		return s.inherit(ctx)
 	}
-	s.before = "0"
-	return s.inherit(ctx)
-}
-
-// inherit takes over the entries of tasks that no longer exist.
-func (s *stream) inherit(ctx context.Context) error {
-	key := s.values.Text("stream")
-	consumers, err := redis.Values(s.do(ctx, s.reader, "XINFO", "CONSUMERS", key, s.group))
-	if err != nil {
-		return err
+	if s.log.at.ID == "" {
+		s.log.at, err = s.reached(ctx)
 	}
-	for _, c := range consumers {
-		about, err := redis.Values(c, nil)
-		if err != nil || len(about) < 2 {
-			return fmt.Errorf("the answer of XINFO CONSUMERS is not understood: %w", err)
-		}
-		name, err := redis.String(about[1], nil) // after the word name
-		if err != nil {
-			return err
-		}
-		index, err := strconv.Atoi(strings.TrimPrefix(name, "task-"))
-		if err != nil || index < s.task.Tasks || index%s.task.Tasks != s.task.Index {
-			continue
-		}
-		if err := s.take(ctx, key, name); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// take takes over the entries of a consumer.
-func (s *stream) take(ctx context.Context, key, from string) error {
-	for {
-		entries, err := redis.Values(s.do(ctx, s.reader, "XPENDING", key, s.group, "-", "+", atOnce, from))
-		if err != nil || len(entries) == 0 {
-			return err
-		}
-		claim := []any{key, s.group, consumer(s.task.Index), 0}
-		for _, e := range entries {
-			about, err := redis.Values(e, nil)
-			if err != nil {
-				return err
-			}
-			claim = append(claim, about[0])
-		}
-		if _, err := s.do(ctx, s.reader, "XCLAIM", append(claim, "JUSTID")...); err != nil {
-			return err
-		}
-	}
+	return err
 }
 
 // Receive implements broker.Client.
 func (s *stream) Receive(ctx context.Context) ([]broker.Message, error) {
-	key := s.values.Text("stream")
-	command, arguments := "XREADGROUP", []any{"GROUP", s.group, consumer(s.task.Index)}
 	if s.task.Commits {
-		if mark, err := s.begin(ctx); mark != nil || err != nil {
-			return mark, err
-		}
-		command, arguments = "XREAD", nil
+		return s.follow(ctx)
 	}
-	streams, err := redis.Values(redis.DoContext(s.reader, ctx, command, append(arguments, "COUNT", atOnce, "BLOCK", 0, "STREAMS", key, s.before)...))
+	if err := s.held(); err != nil {
+		return nil, err
+	}
+	messages, err := s.consume(ctx)
+	return slices.DeleteFunc(messages, func(m broker.Message) bool { return !s.open.Take(m.Place.(entry).ID) }), err
+}
+
+// await waits a short time for an entry after an id. It consumes nothing, because a blocking read can't check for a gap atomically.
+func (s *stream) await(ctx context.Context, after string) error {
+	_, err := s.do(ctx, s.reader, "XREAD", "COUNT", 1, "BLOCK", wait.Milliseconds(), "STREAMS", s.key, after)
+	return err
+}
+
+// read returns the messages in the answer of XREAD or XREADGROUP.
+func (s *stream) read(answer any, err error) ([]broker.Message, error) {
+	if answer == nil {
+		return nil, err
+	}
+	streams, err := redis.Values(answer, err)
 	if err != nil {
-		return nil, explain(err)
+		return nil, err
 	}
 	first, err := redis.Values(streams[0], nil)
 	if err != nil {
 		return nil, err
 	}
-	entries, err := redis.Values(first[1], nil) // after the key
+	return s.entries(first[1], nil) // after the key
+}
+
+// entries returns the messages of a list of entries.
+func (s *stream) entries(answer any, err error) ([]broker.Message, error) {
+	entries, err := redis.Values(answer, err)
 	if err != nil {
 		return nil, err
 	}
-	if s.before != ">" && len(entries) == 0 {
-		s.before = ">"
-		return nil, nil
-	}
-	messages := make([]broker.Message, 0, len(entries))
-	for _, e := range entries {
+	messages := make([]broker.Message, len(entries))
+	for i, e := range entries {
 		about, err := redis.Values(e, nil)
 		if err != nil {
 			return nil, err
@@ -135,22 +110,14 @@ func (s *stream) Receive(ctx context.Context) ([]broker.Message, error) {
 		if err != nil {
 			return nil, err
 		}
-		if s.before != ">" {
-			s.before = id
-		}
-		if s.open.Take(id) {
-			messages = append(messages, s.message(entry{key, id}, about[1]))
-		}
-	}
-	if s.task.Commits {
-		s.log.receive(messages)
+		messages[i] = s.message(id, about[1])
 	}
 	return messages, nil
 }
 
 // message returns the message of an entry with its fields and values.
-func (s *stream) message(e entry, content any) broker.Message {
-	m := broker.Message{Place: e, Part: e.key}
+func (s *stream) message(id string, content any) broker.Message {
+	m := broker.Message{Place: entry{s.key, offset{id, unknown}}, Part: s.key}
 	if content == nil {
 		m.Err = errors.New("it was removed from the stream before it was handled (XTRIM, MAXLEN or XDEL)")
 		return m
@@ -163,6 +130,11 @@ func (s *stream) message(e entry, content any) broker.Message {
 	field := s.values.Text("value")
 	if field == "" {
 		m.Data, m.Err = json.Marshal(values)
+		for name, value := range values {
+			if !utf8.ValidString(name) || !utf8.ValidString(value) { // JSON has U+FFFD instead
+				m.Err = fmt.Errorf("the field %q is not valid UTF-8: read it with the options value and format: bytes", name)
+			}
+		}
 		return m
 	}
 	text, ok := values[field]
@@ -174,29 +146,32 @@ func (s *stream) message(e entry, content any) broker.Message {
 
 // Settle implements broker.Client.
 func (s *stream) Settle(ctx context.Context, handled []fmt.Stringer) error {
-	if len(handled) == 0 {
-		return nil
+	if err := s.renew(ctx); err != nil || len(handled) == 0 {
+		return err
 	}
 	if err := s.mend(ctx); err != nil {
 		return err
 	}
-	command, arguments := "XACK", []any{s.values.Text("stream"), s.group}
 	if s.task.Commits {
-		reached := s.log.handle(handled)
-		if reached == "" {
+		reached, ok := s.log.handle(handled)
+		if !ok {
 			return nil
 		}
-		command, arguments = "XGROUP", []any{"SETID", s.values.Text("stream"), s.group, reached}
-	} else {
-		for _, at := range handled {
-			arguments = append(arguments, at.(entry).id)
+		_, err := s.do(ctx, s.writer, "XGROUP", s.setID(reached)...)
+		if errors.Is(err, errNoGroup) { // the checkpoint has the offset, and follow notices a deleted stream
+			return nil
 		}
+		return err
 	}
-	if _, err := s.do(ctx, s.writer, command, arguments...); err != nil {
+	arguments := []any{s.key, s.group}
+	for _, at := range handled {
+		arguments = append(arguments, at.(entry).ID)
+	}
+	if _, err := s.do(ctx, s.writer, "XACK", arguments...); err != nil {
 		return err
 	}
 	for _, at := range handled {
-		s.open.Release(at.(entry).id)
+		s.open.Release(at.(entry).ID)
 	}
 	return nil
 }

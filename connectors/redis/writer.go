@@ -20,10 +20,12 @@ type writer struct {
 }
 
 // Connect implements broker.Writer.
-func (w *writer) Connect(ctx context.Context, _ *gstorm.TaskContext) (err error) {
-	_ = w.Close() // it has failed
-	w.writer, err = w.dial(ctx)
-	return err
+func (w *writer) Connect(ctx context.Context, task *gstorm.TaskContext) (err error) {
+	w.disconnect()                                                                                                              // it has failed
+	if w.writer, err = w.dial(ctx); err != nil || strings.EqualFold(w.values.Texts("command")[0], "PUBLISH") && !task.Commits { // it has no key
+		return err
+	}
+	return w.refuseCluster(ctx)
 }
 
 // Write implements broker.Writer.
