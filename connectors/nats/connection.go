@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
@@ -93,6 +94,7 @@ var advice = []struct {
 	{nats.ErrSecureConnRequired, "the server only takes encrypted connections: set tls: true"},
 	{nats.ErrSecureConnWanted, "the server does not encrypt connections: remove tls: true"},
 	{jetstream.ErrStreamNotFound, "there is no such stream: create it, or correct its name"},
+	{jetstream.ErrConsumerMultipleFilterSubjectsNotSupported, "a server before 2.10 filters a stream by one subject only: give one in the option subjects, or upgrade the server"},
 	{jetstream.ErrJetStreamNotEnabled, "the server has no JetStream: start it with -js"},
 	{jetstream.ErrJetStreamNotEnabledForAccount, "the user's account has no JetStream"},
 }
@@ -107,11 +109,31 @@ func explain(err error) error {
 	return err
 }
 
-// headers returns the headers of a message as the value of a field.
-func headers(h nats.Header) any {
-	all := make(map[string]any, len(h))
-	for name := range h {
-		all[name] = h.Get(name)
+// metadata returns the values of the option metadata. about is nil without a stream. The error says that one of them is not valid UTF-8.
+func (c *connection) metadata(subject string, header nats.Header, about *jetstream.MsgMetadata) (values []any, err error) {
+	names := c.values.Texts("metadata")
+	values = make([]any, len(names))
+	for i, name := range names {
+		switch {
+		case name == "subject":
+			if values[i] = subject; !utf8.ValidString(subject) {
+				err = fmt.Errorf("the subject %q is not valid UTF-8: remove subject from the option metadata to read the message", subject)
+			}
+		case name == "headers":
+			all := make(map[string]any, len(header))
+			for key := range header {
+				value := header.Get(key)
+				if all[key] = value; !utf8.ValidString(key) || !utf8.ValidString(value) {
+					err = fmt.Errorf("the header %q is not valid UTF-8: remove headers from the option metadata to read the message", key)
+				}
+			}
+			values[i] = all
+		case about == nil:
+		case name == "sequence":
+			values[i] = int64(about.Sequence.Stream)
+		case name == "timestamp":
+			values[i] = about.Timestamp.UnixMilli()
+		}
 	}
-	return all
+	return values, err
 }

@@ -16,7 +16,7 @@ import (
 const forgetAfter = 5 * time.Minute
 
 // log is what a stream needs if positions are stored. The first task then reads all messages in order, by a consumer without acks that begins
-// at stream.next. If a message does not arrive, another consumer begins there.
+// after stream.at. If a message does not arrive, another consumer begins there.
 type log struct {
 	received   uint64 // messages of the consumer
 	reconnects uint64 // of the connection when the consumer began
@@ -32,83 +32,61 @@ func (l *log) follows(about *jetstream.MsgMetadata) bool {
 }
 
 // Position implements broker.Log.
-func (s *stream) Position(at fmt.Stringer) any { return at.(stored).sequence }
+func (s *stream) Position(at fmt.Stringer) any { return at.(stored).offset }
 
 // Seek implements broker.Log.
-func (s *stream) Seek(positions map[string]json.RawMessage) error {
-	known, err := broker.ReadPosition(positions, s.values.Text("stream"), &s.next)
-	if known {
-		s.next++
+func (s *stream) Seek(positions map[string]json.RawMessage) (err error) {
+	if s.resumes = json.Unmarshal(positions[s.name], &s.at.Sequence) == nil; !s.resumes { // earlier versions stored only the sequence
+		s.resumes, err = broker.ReadPosition(positions, s.name, &s.at)
 	}
 	return err
 }
 
-// goOn creates a consumer that begins behind the last message that was received. read is false if the stream removes messages that were
-// handled, so that it can't be read again.
-func (s *stream) goOn(ctx context.Context, js jetstream.JetStream) (read bool, err error) {
-	name := s.values.Text("stream")
-	source, err := js.Stream(ctx, name)
-	if err != nil {
-		return false, explain(fmt.Errorf("stream %q: %w", name, err))
-	}
-	about := source.CachedInfo()
-	if about.Config.Retention != jetstream.LimitsPolicy {
-		return false, nil
-	}
+// resume creates a consumer that begins after the last message that was received.
+func (s *stream) resume(ctx context.Context, source jetstream.Stream) error {
 	if s.log == nil {
 		s.log = &log{}
 	}
 	if s.task.Index > 0 {
-		return true, nil
+		return nil
 	}
-	if s.next == 0 {
-		s.next, err = s.start(ctx, source)
-	} else {
-		err = s.check(about.State)
+	now, before := source.CachedInfo(), s.at
+	replaced, err := s.recognize(now)
+	switch {
+	case err != nil:
+	case !s.resumes:
+		s.at.Sequence, err = s.start(ctx, source)
+	case !replaced && !s.watch.filtered:
+		err = s.removed(s.at.Sequence+1, now.State.FirstSeq)
 	}
 	if err != nil {
-		return false, err
+		return err
 	}
+	// What is removed before the first read of a stream's backlog is no gap.
+	s.watch.begun = s.resumes && s.at.Sequence == before.Sequence && s.at.Sequence+1 >= now.State.FirstSeq || s.at.Sequence >= now.State.LastSeq
+	s.at.Sequence = max(s.at.Sequence+1, now.State.FirstSeq) - 1
+	s.watch.last.Stream, s.resumes = s.at.Sequence, true
 	config := jetstream.ConsumerConfig{
-		AckPolicy: jetstream.AckNonePolicy, InactiveThreshold: forgetAfter, DeliverPolicy: jetstream.DeliverByStartSequencePolicy, OptStartSeq: s.next,
+		AckPolicy: jetstream.AckNonePolicy, InactiveThreshold: forgetAfter, DeliverPolicy: jetstream.DeliverByStartSequencePolicy, OptStartSeq: s.at.Sequence + 1,
 	}
 	s.filter(&config)
-	s.log.received, s.log.broken, s.log.reconnects = 0, false, s.conn.Stats().Reconnects
+	*s.log = log{reconnects: s.conn.Stats().Reconnects}
 	s.consumer, err = source.CreateConsumer(ctx, config)
-	return true, explain(err)
+	return explain(err)
 }
 
-// start returns the number of the message at which the group goes on.
+// start returns the sequence after which a run without a stored offset begins.
 func (s *stream) start(ctx context.Context, source jetstream.Stream) (uint64, error) {
-	state := source.CachedInfo().State
 	group, err := source.Consumer(ctx, s.group)
 	switch {
 	case err == nil:
-		return max(group.CachedInfo().AckFloor.Stream+1, state.FirstSeq), nil
+		return group.CachedInfo().AckFloor.Stream, nil
 	case !errors.Is(err, jetstream.ErrConsumerNotFound):
 		return 0, explain(err)
 	case s.values.Text("start") == broker.StartNew:
-		return state.LastSeq + 1, nil
+		return source.CachedInfo().State.LastSeq, nil
 	}
-	return max(state.FirstSeq, 1), nil
-}
-
-// check returns an error if messages behind the last one that was read are gone, unless the user accepts that. Those of other subjects may be.
-func (s *stream) check(now jetstream.StreamState) error {
-	lost := ""
-	switch {
-	case s.next > now.LastSeq+1:
-		lost = fmt.Sprintf("the stream was read up to message %d, and now ends at %d, because it was created anew", s.next-1, now.LastSeq)
-	case s.next < now.FirstSeq && !s.values.Has("subjects"):
-		lost = fmt.Sprintf("the messages from %d to %d were removed before they were read (by the limits of the stream)", s.next, now.FirstSeq-1)
-	default:
-		return nil
-	}
-	err := broker.Gap(s.task, s.values.Text("stream"), lost)
-	if err == nil {
-		s.next = max(now.FirstSeq, 1)
-	}
-	return err
+	return 0, nil
 }
 
 // begin returns a mark for the place where the first task begins, and an error if the consumer has lost messages. Other tasks wait until ctx
@@ -120,8 +98,7 @@ func (s *stream) begin(ctx context.Context) ([]broker.Message, error) {
 		return nil, ctx.Err()
 	case !s.log.marked:
 		s.log.marked = true
-		name := s.values.Text("stream")
-		return []broker.Message{{Place: stored{name, s.next - 1}, Part: name, Mark: true}}, nil
+		return []broker.Message{{Place: stored{s.name, s.at}, Part: s.name, Mark: true}}, nil
 	case s.log.broken || s.conn.Stats().Reconnects != s.log.reconnects:
 		return nil, errors.New("messages may be lost with a connection")
 	}

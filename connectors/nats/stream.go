@@ -1,9 +1,11 @@
 package nats
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"maps"
 	"slices"
 	"sync"
@@ -29,55 +31,51 @@ const (
 
 // stored is a message of a stream.
 type stored struct {
-	stream   string
-	sequence uint64
+	stream string
+	offset
 }
 
 // String implements fmt.Stringer.
-func (s stored) String() string { return fmt.Sprintf("stream %s, message %d", s.stream, s.sequence) }
+func (s stored) String() string { return fmt.Sprintf("stream %s, message %d", s.stream, s.Sequence) }
 
 // stream reads a stream of JetStream by a consumer that all tasks share. It implements broker.Log: see positions.go.
 type stream struct {
 	connection
+	name     string
+	js       jetstream.JetStream
 	consumer jetstream.Consumer
-	log      *log // nil: the consumer keeps the position
-	next     uint64
+	log      *log   // nil: the consumer keeps the position
+	at       offset // of the last message that was received; without log, it has no sequence
+	resumes  bool   // at is known, with log
+	watch    watch
 
 	mu   sync.Mutex // guards all below
-	open map[uint64]jetstream.Msg
+	open map[offset]jetstream.Msg
 	told time.Time // when the server was told last that the messages are still open
 }
 
 // Connect implements broker.Client.
-func (s *stream) Connect(ctx context.Context, task *gstorm.TaskContext) error {
+func (s *stream) Connect(ctx context.Context, task *gstorm.TaskContext) (err error) {
 	if err := s.connection.open(task); err != nil {
 		return err
 	}
-	js, err := jetstream.New(s.conn)
-	if err != nil {
+	if s.js, err = jetstream.New(s.conn); err != nil {
 		return err
 	}
-	if task.Commits {
-		if read, err := s.goOn(ctx, js); read || err != nil {
-			return err
-		}
+	source, err := s.inspect(ctx)
+	switch {
+	case err != nil && !task.Commits && s.denied():
+		task.Logger.Warn("gaps are not noticed, because the user may not read the state of the stream", slog.Any("error", s.conn.LastError()))
+		return s.join(ctx, nil)
+	case err != nil:
+		return err
+	case task.Commits && source.CachedInfo().Config.Retention == jetstream.LimitsPolicy: // others remove what was handled
+		return s.resume(ctx, source)
 	}
-	name := s.values.Text("stream")
-	config := jetstream.ConsumerConfig{
-		Durable: s.group, AckPolicy: jetstream.AckExplicitPolicy, AckWait: ackWait, MaxAckPending: mostOpen,
+	if s.log == nil {
+		s.at.Sequence = 0 // the consumer has the offset, not the checkpoint
 	}
-	s.filter(&config)
-	if s.values.Text("start") == broker.StartNew {
-		config.DeliverPolicy = jetstream.DeliverNewPolicy
-	}
-	s.consumer, err = js.Consumer(ctx, name, s.group)
-	if errors.Is(err, jetstream.ErrConsumerNotFound) {
-		s.consumer, err = js.CreateOrUpdateConsumer(ctx, name, config) // another task may have been faster, with the same configuration
-	}
-	if err != nil {
-		return explain(fmt.Errorf("stream %q: %w", name, err))
-	}
-	return nil
+	return s.join(ctx, source.CachedInfo())
 }
 
 // filter has a consumer get the subjects of the option.
@@ -99,7 +97,7 @@ func (s *stream) Receive(ctx context.Context) ([]broker.Message, error) {
 	if err != nil {
 		return nil, explain(err)
 	}
-	messages, err := s.read(waiting)
+	messages, err := s.read(ctx, waiting)
 	if len(messages) > 0 || err != nil || ctx.Err() != nil {
 		return messages, err
 	}
@@ -107,64 +105,67 @@ func (s *stream) Receive(ctx context.Context) ([]broker.Message, error) {
 	if err != nil {
 		return nil, explain(err)
 	}
-	return s.read(next)
+	if messages, err = s.read(ctx, next); len(messages) > 0 || err != nil {
+		return messages, err
+	}
+	return nil, s.checkIdle(ctx)
+}
+
+// delivery is a message of a consumer.
+type delivery struct {
+	jetstream.Msg
+	about *jetstream.MsgMetadata
 }
 
 // read returns the messages of a batch that are not open already.
-func (s *stream) read(batch jetstream.MessageBatch) ([]broker.Message, error) {
-	var messages []broker.Message
-	lag := uint64(0)
+func (s *stream) read(ctx context.Context, batch jetstream.MessageBatch) ([]broker.Message, error) {
+	var all []delivery
 	for m := range batch.Messages() {
 		about, err := m.Metadata()
 		if err != nil {
-			return messages, err
+			return nil, err
 		}
+		if s.log != nil && !s.log.follows(about) {
+			break // Receive connects anew
+		}
+		all = append(all, delivery{m, about})
+	}
+	if len(all) == 0 {
+		return nil, explain(batch.Error())
+	}
+	if err := s.checkBatch(ctx, all); err != nil {
+		for i := 0; s.log == nil && i < len(all); i++ {
+			_ = all[i].Nak() // without it they come after ackWait
+		}
+		return nil, err
+	}
+	messages := make([]broker.Message, 0, len(all))
+	for _, d := range all {
+		at := offset{d.about.Sequence.Stream, d.about.Timestamp.UnixNano(), s.at.Created}
+		s.at.Time = at.Time
 		if s.log != nil {
-			if !s.log.follows(about) {
-				return messages, nil // Receive connects anew
-			}
-			s.next = about.Sequence.Stream + 1
-		} else if !s.take(about.Sequence.Stream, m) {
+			s.at = at
+		} else if !s.take(at, d.Msg) {
 			continue
 		}
-		messages = append(messages, broker.Message{Data: m.Data(), Place: stored{about.Stream, about.Sequence.Stream}, Extra: s.metadata(m, about), Part: about.Stream})
-		lag = about.NumPending
+		m := broker.Message{Data: d.Data(), Place: stored{s.name, at}, Part: s.name}
+		m.Extra, m.Err = s.metadata(d.Subject(), d.Headers(), d.about)
+		messages = append(messages, m)
 	}
-	if len(messages) > 0 {
-		s.task.Metrics.Set("lag", int64(lag))
-		return messages, nil
-	}
-	return nil, explain(batch.Error())
+	s.task.Metrics.Set("lag", int64(all[len(all)-1].about.NumPending))
+	return messages, nil
 }
 
 // take notes a message, and reports whether it was not open already. The server repeats one if it has not heard of it for too long.
-func (s *stream) take(sequence uint64, m jetstream.Msg) bool {
+func (s *stream) take(at offset, m jetstream.Msg) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.open == nil {
-		s.open = map[uint64]jetstream.Msg{}
+		s.open = map[offset]jetstream.Msg{}
 	}
-	_, known := s.open[sequence]
-	s.open[sequence] = m
+	_, known := s.open[at]
+	s.open[at] = m
 	return !known
-}
-
-func (s *stream) metadata(m jetstream.Msg, about *jetstream.MsgMetadata) []any {
-	names := s.values.Texts("metadata")
-	values := make([]any, len(names))
-	for i, name := range names {
-		switch name {
-		case "subject":
-			values[i] = m.Subject()
-		case "sequence":
-			values[i] = int64(about.Sequence.Stream)
-		case "timestamp":
-			values[i] = about.Timestamp.UnixMilli()
-		case "headers":
-			values[i] = headers(m.Headers())
-		}
-	}
-	return values
 }
 
 // Settle implements broker.Client.
@@ -175,7 +176,7 @@ func (s *stream) Settle(_ context.Context, handled []fmt.Stringer) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, at := range handled {
-		if err := s.open[at.(stored).sequence].Ack(); err != nil && !errors.Is(err, jetstream.ErrMsgAlreadyAckd) {
+		if err := s.open[at.(stored).offset].Ack(); err != nil && !errors.Is(err, jetstream.ErrMsgAlreadyAckd) {
 			return fmt.Errorf("%s: %w", at, err)
 		}
 	}
@@ -194,7 +195,7 @@ func (s *stream) Settle(_ context.Context, handled []fmt.Stringer) error {
 		return err
 	}
 	for _, at := range handled { // not earlier: the server repeats what it has not heard of
-		delete(s.open, at.(stored).sequence)
+		delete(s.open, at.(stored).offset)
 	}
 	return nil
 }
@@ -203,10 +204,11 @@ func (s *stream) Settle(_ context.Context, handled []fmt.Stringer) error {
 func (s *stream) Close() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for _, sequence := range slices.Sorted(maps.Keys(s.open)) { // they come again in the order in which they are given back
-		_ = s.open[sequence].Nak() // without it they come after ackWait
+	// They come again in the order in which they are given back.
+	for _, at := range slices.SortedFunc(maps.Keys(s.open), func(a, b offset) int { return cmp.Compare(a.Sequence, b.Sequence) }) {
+		_ = s.open[at].Nak() // without it they come after ackWait
 	}
-	if len(s.open) > 0 {
+	if s.conn != nil && s.conn.IsConnected() {
 		_ = s.conn.FlushTimeout(wait)
 	}
 	return s.connection.Close()

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/nats-io/nats.go"
@@ -25,22 +26,34 @@ func (p published) String() string { return fmt.Sprintf("subject %s, message %d"
 type subjects struct {
 	connection
 	arrived       chan *nats.Msg
+	stop          context.CancelFunc // ends the handlers of the subscriptions; nil: there are none
 	subscriptions []*nats.Subscription
 	received      int64
-	dropped       int // messages that came faster than they were handled
+	dropped       int // messages that were reported as lost
 }
 
 // Connect implements broker.Client.
-func (s *subjects) Connect(_ context.Context, task *gstorm.TaskContext) error {
+func (s *subjects) Connect(ctx context.Context, task *gstorm.TaskContext) error {
 	if s.conn != nil && !s.conn.IsClosed() {
 		return nil // subscriptions outlive a lost connection
 	}
 	if err := s.open(task); err != nil {
 		return err
 	}
-	s.arrived, s.subscriptions, s.dropped = make(chan *nats.Msg, atOnce), nil, 0
+	if s.stop != nil {
+		s.stop()
+	}
+	ctx, s.stop = context.WithCancel(ctx)
+	arrived := make(chan *nats.Msg, atOnce)
+	s.arrived, s.subscriptions, s.dropped = arrived, nil, 0
+	handle := func(m *nats.Msg) { // while it blocks, the library buffers up to its default limits
+		select {
+		case arrived <- m:
+		case <-ctx.Done():
+		}
+	}
 	for _, subject := range s.values.Texts("subjects") {
-		subscription, err := s.conn.ChanQueueSubscribe(subject, s.group, s.arrived)
+		subscription, err := s.conn.QueueSubscribe(subject, s.group, handle)
 		if err != nil {
 			return broker.Permanent(fmt.Errorf("option subjects: %q: %w", subject, err))
 		}
@@ -58,7 +71,7 @@ func (s *subjects) Receive(ctx context.Context) ([]broker.Message, error) {
 	case m := <-s.arrived:
 		messages = append(messages, s.message(m))
 	case <-every.C:
-		return nil, s.failure()
+		return s.lost(), s.failure()
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
@@ -79,34 +92,28 @@ func (s *subjects) failure() error {
 	return nil
 }
 
-// lost returns a message about those that the client has dropped since the last call.
+var errDropped = errors.New("a message was dropped, because the client's buffer was full; a stream of JetStream would keep it")
+
+// lost returns a message for each one that the client has dropped and that was not reported yet, up to a limit.
 func (s *subjects) lost() []broker.Message {
 	dropped := 0
 	for _, subscription := range s.subscriptions {
-		n, _ := subscription.Dropped() // the error is that it was closed
-		dropped += n
+		if n, err := subscription.Dropped(); err == nil { // otherwise it was closed
+			dropped += n
+		}
 	}
-	if dropped == s.dropped {
+	if dropped <= s.dropped {
 		return nil
 	}
-	err := fmt.Errorf("%d messages were dropped, because they came faster than they were handled; a stream of JetStream would keep them", dropped-s.dropped)
-	s.dropped = dropped
-	return []broker.Message{{Place: published{"of this component", s.received}, Err: err}}
+	n := min(dropped-s.dropped, nats.DefaultMaxChanLen)
+	s.dropped += n
+	return slices.Repeat([]broker.Message{{Place: published{"of this component", s.received}, Err: errDropped}}, n)
 }
 
 func (s *subjects) message(m *nats.Msg) broker.Message {
 	s.received++
-	names := s.values.Texts("metadata")
-	values := make([]any, len(names))
-	for i, name := range names {
-		switch name {
-		case "subject":
-			values[i] = m.Subject
-		case "headers":
-			values[i] = headers(m.Header)
-		}
-	}
-	return broker.Message{Data: m.Data, Place: published{m.Subject, s.received}, Extra: values}
+	values, err := s.metadata(m.Subject, m.Header, nil)
+	return broker.Message{Data: m.Data, Place: published{m.Subject, s.received}, Extra: values, Err: err}
 }
 
 // Settle implements broker.Client. NATS does not want to know.
