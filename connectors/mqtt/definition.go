@@ -41,7 +41,10 @@ func checkConnection(v catalog.Values) error {
 func spoutDefinition() catalog.Definition {
 	return catalog.Definition{
 		Name: "mqtt", Kind: gstorm.SpoutKind, Doc: "reads messages from a broker of MQTT 5",
-		Details: "The broker keeps messages for a day while the topology does not run. Several tasks share them by a shared subscription.",
+		Details: "The broker keeps messages for a day while the topology does not run. Several tasks share them by a shared subscription. A retained message is emitted once, when a topic is first subscribed to, and not with several tasks. " +
+			"Each task has a session with the client id `GROUP-TASK`, from 0; no other client may have an id of that form. With fewer tasks, the sessions of former ones are drained and deleted. " +
+			"Changed `topics` take effect: queued messages of other topics are skipped, and an old subscription is removed when a message arrives through it. Until then, a message that old and new topics select can come twice. " +
+			"Two runs with one group disconnect each other, which ends at least one of them with an error.",
 		Options: slices.Concat(connectionOptions(), []catalog.Option{
 			{Name: "topics", Type: catalog.Texts, Required: true, Doc: "topics, such as `sensors/+/temperature`"},
 			{Name: "qos", Type: catalog.Integer, Default: 1, Doc: "quality of service: 0 or 1"},
@@ -49,14 +52,14 @@ func spoutDefinition() catalog.Definition {
 			broker.MetadataOption(fields, ""),
 		}, codec.Options()),
 		Streams: codec.Streams(", then those of `metadata`"),
-		Promise: broker.Promise + " A lost connection is a restart too. With `qos: 0`, what is under way at a restart is lost.",
+		Promise: broker.Promise + " A lost connection is a restart too. With `qos: 0`, what is under way at a restart is lost. MQTT does not report messages that the broker drops from a full queue or with an expired session.",
 		Example: `{url: "mqtt://localhost", topics: "sensors/#", format: json, fields: [celsius]}`,
 		Make: func(v catalog.Values, _ []gstorm.Fields) (catalog.Made, error) {
 			err := checkConnection(v)
 			if v.Int("qos") > 1 {
 				err = errors.Join(err, errors.New("option qos must be 0 or 1"))
 			}
-			made, wrong := broker.Make(v, v.Texts("metadata"), func() broker.Client { return &subscription{connection: connection{values: v}} })
+			made, wrong := broker.Make(v, v.Texts("metadata"), func() broker.Client { return &subscription{values: v} })
 			if v.Int("qos") == 0 {
 				made = made.Guarantees(gstorm.AtMostOnce)
 			}
@@ -72,7 +75,7 @@ func boltDefinition() catalog.Definition {
 			{Name: "topic", Type: catalog.Text, Required: true, Doc: "topic, in which `{name}` stands for the value of a field; a `/`, `+` or `#` in a value is written as `%2F`, `%2B` or `%23`"},
 			{Name: "retain", Type: catalog.Truth, Default: false, Doc: "the broker keeps the last message of each topic for new subscribers"},
 		}, codec.EncoderOptions()),
-		Promise: "At least once. Acks a tuple when the broker has its message (quality of service 1). In a run with `--state`, messages are sent when their [state](state.md) is committed, and one that comes again has the same user property `message_id`, so that subscribers can leave it out.",
+		Promise: "At least once. Acks a tuple when the broker has its message (quality of service 1). A message that is too large, has a control character or invalid UTF-8 in its topic, or that the broker refuses, fails alone. In a run with `--state`, messages are sent when their [state](state.md) is committed, and one that comes again has the same user property `message_id`, so that subscribers can leave it out.",
 		Example: `{url: "mqtt://localhost", topic: "counts/{word}", format: json}`,
 		Make: func(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) {
 			encoder, err := codec.NewEncoder(v, inputs)

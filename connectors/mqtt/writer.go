@@ -4,7 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
+	"math"
 	"strings"
+	"sync"
+	"sync/atomic"
+	"unicode"
+	"unicode/utf8"
 
 	"github.com/eclipse/paho.golang/autopaho"
 	"github.com/eclipse/paho.golang/paho"
@@ -22,11 +28,45 @@ type writer struct {
 	connection
 	topic   *broker.Template
 	encoder *codec.Encoder
+	up      chan struct{} // closed after the first connection
+	largest atomic.Uint32 // size of the largest packet that the broker takes; 0: no limit
 }
 
 // Connect implements broker.Writer.
 func (w *writer) Connect(ctx context.Context, _ *gstorm.TaskContext) error {
-	return w.open(ctx, "", func(c *autopaho.ClientConfig) { c.CleanStartOnInitialConnection = true })
+	err := w.open(ctx, "", func(c *autopaho.ClientConfig) {
+		c.CleanStartOnInitialConnection = true
+		w.up = make(chan struct{})
+		first := sync.OnceFunc(func() { close(w.up) })
+		c.OnConnectionUp = func(_ *autopaho.ConnectionManager, answer *paho.Connack) {
+			w.largest.Store(0)
+			if p := answer.Properties; p != nil && p.MaximumPacketSize != nil {
+				w.largest.Store(*p.MaximumPacketSize)
+			}
+			first()
+		}
+	})
+	if err == nil {
+		<-w.up // the library reports the connection just before it calls OnConnectionUp
+	}
+	return err
+}
+
+// check returns an error for a message for which the broker would close the connection, which fails all messages after it too.
+func (w *writer) check(m *paho.Publish) error {
+	switch {
+	case m.Topic == "":
+		return errors.New("the topic is empty")
+	case len(m.Topic) > math.MaxUint16:
+		return fmt.Errorf("a topic of %d bytes is longer than MQTT allows (%d)", len(m.Topic), math.MaxUint16)
+	case !utf8.ValidString(m.Topic) || strings.ContainsFunc(m.Topic, func(r rune) bool { return unicode.In(r, unicode.Cc, unicode.Noncharacter_Code_Point) }):
+		return fmt.Errorf("the topic %q has a control character or is not valid UTF-8", m.Topic)
+	}
+	size, err := m.Packet().WriteTo(io.Discard)
+	if limit := int64(w.largest.Load()); err == nil && limit > 0 && size > limit {
+		return fmt.Errorf("a message of %d bytes is larger than the broker takes (%d, its maximum packet size)", size, limit)
+	}
+	return err
 }
 
 // escapes are for values in topics.
@@ -37,9 +77,6 @@ func (w *writer) Write(ctx context.Context, c gstorm.Commit, tuples []*gstorm.Tu
 	messages := make([]*paho.Publish, len(tuples)) // nil: the tuple has failed
 	failed, err := broker.Prepare(tuples, func(i int, t *gstorm.Tuple) error {
 		topic, err := w.topic.Fill(t, escapes.Replace)
-		if err == nil && topic == "" {
-			err = errors.New("the topic is empty")
-		}
 		if err != nil {
 			return err
 		}
@@ -47,10 +84,14 @@ func (w *writer) Write(ctx context.Context, c gstorm.Commit, tuples []*gstorm.Tu
 		if err != nil {
 			return err
 		}
-		messages[i] = &paho.Publish{QoS: 1, Topic: topic, Payload: payload, Retain: w.values.Bool("retain")}
+		m := &paho.Publish{QoS: 1, Topic: topic, Payload: payload, Retain: w.values.Bool("retain")}
 		if id := broker.MessageID(c, i); id != "" {
-			messages[i].Properties = &paho.PublishProperties{User: paho.UserProperties{{Key: idProperty, Value: id}}}
+			m.Properties = &paho.PublishProperties{User: paho.UserProperties{{Key: idProperty, Value: id}}}
 		}
+		if err := w.check(m); err != nil {
+			return err
+		}
+		messages[i] = m
 		return nil
 	})
 	if err != nil {
