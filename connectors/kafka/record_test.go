@@ -236,3 +236,28 @@ func TestKeyOptionsThatDoNotFit(t *testing.T) {
 		}
 	}
 }
+
+func TestARegistryFaultConsumesNoKey(t *testing.T) {
+	registry := httptest.NewServer(http.NotFoundHandler())
+	defer registry.Close()
+	c, client := cluster(t)
+	topic := createTopic(t, c.ListenAddrs()[0], client, nil)
+	check(t, topic.write(map[string]any{"key": "key"}, []any{"v", []byte("\x00\x00\x00\x00\x07\x02a")}))
+	spout := topic.spout(map[string]any{"metadata": "key", "key_format": "avro", "registry": registry.URL, "on_error": "skip", "group": "g"})
+	connectortest.SpoutFails(t, spout, "check the option registry")
+	topic.has(map[string]any{"group": "g", "format": "json", "fields": "value"}, []any{"v"})
+}
+
+func TestTheBoltWritesToATopicThatWasCreatedAgain(t *testing.T) {
+	c, client := cluster(t)
+	topic := createTopic(t, c.ListenAddrs()[0], client, nil)
+	bolt := topic.bolt(map[string]any{"format": "text"})
+	connectortest.Open(t, bolt)
+	defer connectortest.Close(t, bolt)
+	connectortest.Execute(t, bolt, tuples([]any{"old"})...)
+	recreate(t, c, topic.name)
+	if bolt.Execute(t.Context(), tuples([]any{"new"})[0], nil) != nil { // the first attempt notices it
+		connectortest.Execute(t, bolt, tuples([]any{"new"})...)
+	}
+	topic.has(nil, []any{"new"})
+}
