@@ -115,11 +115,11 @@ func (f *files) Close() error {
 
 // open opens a file where the last run has left it.
 func (f *files) open(name string) (*tail, error) {
-	t, err := newTail(name, 0, f.limits, false)
+	t, err := newTail(name, f.limits)
 	if err != nil {
 		return nil, err
 	}
-	if _, err := t.returnTo(f.begun[name], f.task, f.limits); err != nil {
+	if err := t.returnTo(f.begun[name], f.task, f.limits); err != nil {
 		return nil, errors.Join(err, t.close())
 	}
 	return t, nil

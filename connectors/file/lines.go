@@ -24,8 +24,11 @@ func following() []catalog.Option {
 	}
 }
 
+// rotations describes how followed files are identified, for the documentation.
+const rotations = " A followed file is identified by its inode and a fingerprint of what was read, so its lines come once when it is renamed, copied and truncated (`copytruncate`), or compressed. Rotated files with names such as `app.log.1`, `app.log-20261231` and `app.log.2.gz` need not match `path`: the spout reads what it has missed in them, but not those that existed when it first started. It can't notice a file that came and went while the topology was stopped, nor lines that `copytruncate` drops between copy and truncation. If a file is truncated while it is known to have unread lines, and there is no copy, they count as lost; with `--state` that is an error, as for a file that is gone. A task reads rotated files before the current one. Files with the same first record are read by the same task."
+
 // unreadable describes which files can be read, for the documentation.
-const unreadable = "Files in gzip and zstd format are decompressed, whatever their names are. Lines end with LF or CR LF, or with CR if a whole file has neither. The last line needs no line break, except with `follow`. With `follow`, compressed files are read when they have not changed for four checks. Byte-order marks decide the encoding and are removed. The metric `invalid_utf8_lines` counts lines with invalid text."
+const unreadable = "Files in gzip and zstd format are decompressed, whatever their names are. Lines end with LF or CR LF, or with CR if a whole file has neither. The last line needs no line break, except with `follow` in a file that is not compressed. With `follow`, compressed files are read when they have not changed for four checks. Byte-order marks decide the encoding and are removed. The metric `invalid_utf8_lines` counts lines with invalid text." + rotations
 
 // readFiles returns the constructor of the source of each task.
 func readFiles(v catalog.Values, l line.Limits) (func() source, error) {

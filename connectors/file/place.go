@@ -7,10 +7,7 @@ import (
 	"fmt"
 	"hash/crc32"
 	"io"
-	"os"
-	"path/filepath"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/gstorm/gstorm"
@@ -23,7 +20,7 @@ type place struct {
 	Line   int64  `json:"line"`           // number of that line
 	Size   int64  `json:"size,omitempty"` // the size of the file when it was read to its end; 0: more may follow
 	Begin  uint32 `json:"begin"`          // checksum of the beginning, which tells whether it is still the same file
-	Name   string `json:"name,omitempty"` // of a followed file, whose position has the name of its inode
+	Name   string `json:"name,omitempty"` // of a followed file
 }
 
 // source is a line.Source that can go back.
@@ -78,17 +75,17 @@ func (s *spout) BeginAt(time.Time) error {
 
 // Part implements gstorm.Partitioned.
 func (s followingSpout) Part() string {
-	if f := s.files; f.turn < len(f.tails) {
-		return f.tails[f.turn].part
+	if f := s.files; f.turn < len(f.files) {
+		return f.files[f.turn].id
 	}
 	return ""
 }
 
 // Unread implements gstorm.Partitioned.
 func (s followingSpout) Unread() (parts []string) {
-	for _, t := range s.files.tails {
-		if !t.dry {
-			parts = append(parts, t.part)
+	for _, file := range s.files.files {
+		if file.tail != nil && !file.tail.dry {
+			parts = append(parts, file.id)
 		}
 	}
 	return parts
@@ -112,9 +109,14 @@ func (p place) gap(task *gstorm.TaskContext, name, why string) error {
 	return task.Missing(fmt.Sprintf("%s was read up to line %d (byte %d), and %s: what followed there is missing", name, p.Line, p.Offset, why))
 }
 
+// reached returns where the tail is, without the checksum.
+func (t *tail) reached() place {
+	return place{Offset: t.behind.End, Line: t.behind.Number + int64(strings.Count(t.behind.Text, "\n")), Size: t.ended}
+}
+
 // place returns where the tail is.
 func (t *tail) place() (place, error) {
-	p := place{Offset: t.behind.End, Line: t.behind.Number + int64(strings.Count(t.behind.Text, "\n")), Size: t.ended}
+	p := t.reached()
 	var err error
 	p.Begin, err = t.beginning(p.Offset)
 	return p, err
@@ -137,33 +139,26 @@ func (t *tail) beginning(offset int64) (uint32, error) {
 	return t.sum, nil
 }
 
-// was reports whether a place is in the tail's file, and not in another one that had its name or inode.
-func (t *tail) was(p place) (bool, error) {
+// returnTo resumes at a place, and returns an error if what followed there is missing. If the user accepts that, the tail stays at the
+// beginning of another file.
+func (t *tail) returnTo(p place, task *gstorm.TaskContext, l line.Limits) error {
 	begin, err := t.beginning(p.Offset)
-	return begin == p.Begin, err
+	switch {
+	case err != nil:
+		return err
+	case begin == p.Begin:
+		if err := t.resume(p, l); !errors.Is(err, io.EOF) {
+			return err
+		}
+		return p.gap(task, t.name, fmt.Sprintf("now has only %d bytes", t.behind.End))
+	case t.info.Size() < min(p.Offset, longestBeginning):
+		return p.gap(task, t.name, fmt.Sprintf("now has only %d bytes", t.info.Size()))
+	}
+	return p.gap(task, t.name, "is another file now")
 }
 
-// returnTo goes on at a place, and returns an error if what followed there is missing. same is false if the user accepts that, and the tail is
-// still at the beginning of another file.
-func (t *tail) returnTo(p place, task *gstorm.TaskContext, l line.Limits) (same bool, err error) {
-	if same, err = t.was(p); err != nil {
-		return false, err
-	}
-	if same {
-		return true, t.resume(p, task, l)
-	}
-	info, err := t.file.Stat()
-	if err != nil {
-		return false, err
-	}
-	if info.Size() < min(p.Offset, longestBeginning) {
-		return false, p.gap(task, t.name, fmt.Sprintf("now has only %d bytes", info.Size()))
-	}
-	return false, p.gap(task, t.name, "is another file now")
-}
-
-// resume goes on at a place in the tail's file. The tail must be at the beginning.
-func (t *tail) resume(p place, task *gstorm.TaskContext, l line.Limits) error {
+// resume continues at a place in the tail's file, or returns io.EOF if the file ends before it. The tail must be at the beginning.
+func (t *tail) resume(p place, l line.Limits) error {
 	if p.Offset == 0 {
 		return nil
 	}
@@ -186,15 +181,12 @@ func (t *tail) resume(p place, task *gstorm.TaskContext, l line.Limits) error {
 	for err == nil && t.behind.End < p.Offset {
 		_, err = t.read()
 	}
-	if errors.Is(err, io.EOF) {
-		return p.gap(task, t.name, fmt.Sprintf("now has only %d bytes", t.behind.End))
-	}
 	return err
 }
 
-// read returns the next line: the last one may have no line break, unless the file is followed.
+// read returns the next line: the last one may have no line break, unless the file can grow.
 func (t *tail) read() (line.Line, error) {
-	if t.grows {
+	if t.content != nil && !t.packed {
 		return t.next()
 	}
 	return t.last()
@@ -211,14 +203,15 @@ func (t *tail) plain(l line.Limits) bool {
 // jump goes on at a place without reading all that is before it. Only the first line is read again, because it may be the header of a table, or
 // begin a list. To the Cutter, the place then follows the first line.
 func (t *tail) jump(p place, l line.Limits) error {
-	if _, err := t.file.Seek(p.Offset, io.SeekStart); err != nil {
+	var rest io.ReadSeeker = t.file
+	if t.content != nil {
+		rest = t.content
+	}
+	if _, err := rest.Seek(p.Offset, io.SeekStart); err != nil {
 		return err
 	}
-	first, err := t.place()
-	if err != nil {
-		return err
-	}
-	t.Cutter = line.Cut(t.name, &spliced{io.NewSectionReader(t.file, 0, first.Offset), t.file}, l)
+	first := t.reached()
+	t.Cutter = line.Cut(t.name, &spliced{io.NewSectionReader(t.file, 0, first.Offset), rest}, l)
 	if _, err := t.read(); err != nil {
 		return err
 	}
@@ -239,24 +232,4 @@ func (s *spliced) Read(p []byte) (int, error) {
 		s.first = nil
 	}
 	return s.rest.Read(p)
-}
-
-// inodeOf returns the number that a file keeps when it is renamed; 0: the system has none.
-func inodeOf(info os.FileInfo) uint64 {
-	if stat, ok := info.Sys().(*syscall.Stat_t); ok {
-		return stat.Ino
-	}
-	return 0
-}
-
-// renamed returns the present name of a followed file; "": it is no longer in its folder.
-func (p place) renamed(inode uint64) string {
-	folder := filepath.Dir(p.Name)
-	entries, _ := os.ReadDir(folder) // a folder that is gone has no files
-	for _, e := range entries {
-		if info, err := e.Info(); err == nil && inodeOf(info) == inode {
-			return filepath.Join(folder, e.Name())
-		}
-	}
-	return ""
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"os"
 	"time"
 
@@ -14,19 +15,18 @@ import (
 // tail reads the lines of one file, which may be compressed.
 type tail struct {
 	line.Cutter
-	name   string
-	life   int
-	file   *os.File
-	info   os.FileInfo // identifies the file
-	part   string      // name of its position, if it is followed
-	packed bool        // compressed, so it is read only once
-	base   int64       // what is added to the offsets of the Cutter, if it did not begin with the file
-	lines  int64       // what is added to its line numbers
-	behind struct {    // the last line that was returned
+	name    string
+	life    int
+	file    *os.File
+	info    os.FileInfo // identifies the file
+	content *content    // reads a followed file; nil: it is not followed
+	packed  bool        // compressed, so it is read only once
+	base    int64       // what is added to the offsets of the Cutter, if it did not begin with the file
+	lines   int64       // what is added to its line numbers
+	behind  struct {    // the last line that was returned
 		End, Number int64
 		Text        string
 	}
-	grows  bool      // the file is followed
 	dry    bool      // it had no more lines at the last look
 	summed int64     // how many bytes sum is of
 	sum    uint32    // see beginning
@@ -34,62 +34,54 @@ type tail struct {
 	left   time.Time // of a followed file: when it was found without its name; zero: it has its name
 }
 
-// cutLife is added to the life of a file each time that it is truncated, so that no two lines have the same position.
-const cutLife = 1 << 32
-
-// newTail opens a file at its beginning or its end.
-func newTail(name string, life int, l line.Limits, atEnd bool) (*tail, error) {
+// newTail opens a file that is not followed.
+func newTail(name string, l line.Limits) (*tail, error) {
 	file, err := os.Open(name)
 	if err != nil {
 		return nil, err
 	}
-	t := &tail{name: name, life: life, file: file}
-	if err := t.begin(l, atEnd); err != nil {
-		return nil, errors.Join(fmt.Errorf("read %s: %w", name, err), file.Close())
+	return (&tail{name: name, file: file}).begin(l)
+}
+
+// followTail opens a file that is followed.
+func followTail(e *entry, life int, l line.Limits) (*tail, error) {
+	file, err := e.open()
+	if err != nil {
+		return nil, err
 	}
+	return (&tail{name: e.name, life: life, file: file, content: &content{file: file}}).begin(l)
+}
+
+// begin prepares to read from the beginning. It closes the file after an error.
+func (t *tail) begin(l line.Limits) (_ *tail, err error) {
+	var from io.Reader
+	if t.info, err = t.file.Stat(); err == nil && t.info.IsDir() {
+		err = errors.New("it is a directory")
+	}
+	if from = t.file; t.content != nil { // descriptors of the same file can share their offset
+		from = io.NewSectionReader(t.file, 0, math.MaxInt64)
+	}
+	if err == nil {
+		from, t.packed, err = codec.Decompress(from)
+	}
+	if err != nil {
+		return nil, errors.Join(fmt.Errorf("read %s: %w", t.name, err), t.close())
+	}
+	if t.content != nil {
+		if t.packed {
+			t.content.decompressed = from
+		}
+		from = t.content
+	}
+	t.Cutter = line.Cut(t.name, from, l)
 	return t, nil
 }
 
-// reopen opens the file of the same name from its beginning.
-func (t *tail) reopen(l line.Limits) error {
-	next, err := newTail(t.name, t.life+cutLife, l, false)
-	if err != nil {
-		return err
-	}
-	err = t.close()
-	*t = *next
+// skipAll continues at the end of a followed file that is not compressed.
+func (t *tail) skipAll(l line.Limits) (err error) {
+	t.base, err = t.content.Seek(t.info.Size(), io.SeekStart)
+	t.behind.End, t.Cutter = t.base, line.Cut(t.name, t.content, l)
 	return err
-}
-
-func (t *tail) begin(l line.Limits, atEnd bool) error {
-	var err error
-	if t.info, err = t.file.Stat(); err != nil {
-		return err
-	}
-	if t.info.IsDir() {
-		return errors.New("it is a directory")
-	}
-	var from io.Reader = t.file
-	if atEnd {
-		if t.base, err = t.file.Seek(0, io.SeekEnd); err != nil {
-			return err
-		}
-		t.behind.End = t.base
-	} else {
-		if from, t.packed, err = codec.Decompress(t.file); err != nil {
-			return err
-		}
-	}
-	t.Cutter = line.Cut(t.name, from, l)
-	return nil
-}
-
-// size returns how many bytes of the file were read.
-func (t *tail) size() int64 {
-	if t.packed {
-		return 0 // the size of the decompressed text can not be compared with that of the file
-	}
-	return t.base + t.Consumed()
 }
 
 // next returns the next complete line, or io.EOF if there is none at the moment.

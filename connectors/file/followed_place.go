@@ -1,0 +1,146 @@
+package file
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// pathsPosition is the name of the position that has the option path. It also shows that a run has begun, if there was no file.
+const pathsPosition = "paths"
+
+// followedPlace is the stored offset in a followed file, and what identifies the file.
+type followedPlace struct {
+	place
+	Inode       uint64      `json:"inode"`              // 0: the file was truncated
+	Key         uint32      `json:"key"`                // checksum of its first record
+	Fingerprint fingerprint `json:"fingerprint"`        // zero in the positions of earlier versions, which have Begin instead
+	Finished    bool        `json:"finished,omitempty"` // it is only kept to recognize the file and its copies
+}
+
+// place returns the current place in the file.
+func (s *followedFile) place() followedPlace {
+	p := s.followedPlace
+	if s.tail != nil {
+		p.place, p.Fingerprint = s.tail.reached(), s.tail.content.fingerprint()
+		p.Name = s.Name
+	}
+	return p
+}
+
+// Positions returns the places in the task's files; nil for those that are gone.
+func (f *followed) Positions() (_ map[string]json.RawMessage, err error) {
+	for _, s := range f.files {
+		if f.positions[s.id], err = json.Marshal(s.place()); err != nil {
+			return nil, err
+		}
+	}
+	if f.task.Commits && f.task.Index == 0 {
+		f.positions[pathsPosition], err = json.Marshal(f.patterns)
+	}
+	return f.positions, err
+}
+
+// Seek resumes at the places of the last run. Files that are new since then are read from their beginning.
+func (f *followed) Seek(positions map[string]json.RawMessage) error {
+	if len(positions) == 0 {
+		return nil
+	}
+	first := start{resumes: true}
+	var files []*followedFile
+	for _, id := range slices.Sorted(maps.Keys(positions)) {
+		s := &followedFile{id: id}
+		var patterns []string
+		var err error
+		switch kind, number, _ := strings.Cut(id, " "); {
+		case positions[id] == nil:
+			continue
+		case id == pathsPosition:
+			err = json.Unmarshal(positions[id], &patterns)
+			first.skipRotated = first.skipRotated || !slices.Equal(patterns, f.patterns)
+		case kind == "inode" || kind == "file":
+			s.Inode, _ = strconv.ParseUint(number, 10, 64) // only earlier versions have it in the name
+			err = json.Unmarshal(positions[id], &s.followedPlace)
+			first.skipRotated = first.skipRotated || s.Fingerprint.Length == 0 // they kept no record of rotated files
+			files, first.renamed = append(files, s), append(first.renamed, s.currentName())
+		default:
+			return fmt.Errorf("the position %q is not of a followed file: start without the former state, or without follow", id)
+		}
+		if err != nil {
+			return fmt.Errorf("the position in %s is %s, which is none: %w", id, positions[id], err)
+		}
+	}
+	for _, s := range f.files {
+		s.close()
+	}
+	if err := f.rekey(files, first.renamed); err != nil {
+		return err
+	}
+	f.files = slices.DeleteFunc(files, func(s *followedFile) bool { return !f.owns(s.Key) })
+	return f.poll(first)
+}
+
+// rekey gives places the keys that their files have now. Earlier versions stored none, and options can change the first record.
+func (f *followed) rekey(files []*followedFile, renamed []string) (err error) {
+	if f.listing, err = f.listing.list(f.patterns, renamed); err != nil {
+		return err
+	}
+	byInode := map[uint64][]*entry{}
+	for id, e := range f.listing.byID {
+		byInode[id.inode] = append(byInode[id.inode], e)
+	}
+	for _, s := range files {
+		for _, e := range byInode[s.Inode] {
+			if err := errors.Join(e.probe(f.limits), s.rekey(e)); err != nil {
+				return err
+			}
+		}
+		if s.Fingerprint.Length == 0 { // its file is gone, so it must match nothing
+			s.Fingerprint.Length, s.Finished = -1, s.Offset == 0
+		}
+	}
+	return nil
+}
+
+// rekey takes the key of an entry with the same inode, if that is still the same file.
+func (p *followedPlace) rekey(e *entry) error {
+	earlier := p.Fingerprint.Length == 0
+	if e.start.Length == 0 || e.key == p.Key && !earlier {
+		return nil
+	}
+	stored, in := p.Fingerprint, *e
+	if earlier { // Begin is of the bytes as they are stored
+		stored, in.compressed = fingerprint{Length: min(p.Offset, longestBeginning), First: p.Begin, Last: p.Begin}, false
+		if e.compressed {
+			stored.Length = min(stored.Length, e.info.Size())
+		}
+	}
+	same, err := in.has(stored)
+	if same {
+		if p.Key = e.key; earlier {
+			p.Fingerprint = e.start
+		}
+	}
+	return err
+}
+
+// currentName returns the name that the file's inode has now; "": it is no longer in its directory.
+func (p followedPlace) currentName() string {
+	if info, err := os.Stat(p.Name); err == nil && idOf(info).inode == p.Inode {
+		return p.Name
+	}
+	directory := filepath.Dir(p.Name)
+	entries, _ := os.ReadDir(directory) // a directory that is gone has no files
+	for _, e := range entries {
+		if info, err := e.Info(); err == nil && idOf(info).inode == p.Inode {
+			return filepath.Join(directory, e.Name())
+		}
+	}
+	return ""
+}

@@ -1,0 +1,131 @@
+package file
+
+import (
+	"cmp"
+	"os"
+	"slices"
+	"time"
+)
+
+// identify finds the closed files among unknown entries. Stronger evidence comes first, because short files can be equal by chance.
+func (f *followed) identify(unknown []*entry) error {
+	if len(unknown) == 0 {
+		return nil
+	}
+	byKey := map[uint32][]*entry{}
+	for _, e := range unknown {
+		byKey[e.key] = append(byKey[e.key], e)
+	}
+	files := slices.SortedStableFunc(slices.Values(f.files), func(a, b *followedFile) int { return cmp.Compare(b.Fingerprint.Length, a.Fingerprint.Length) })
+	for _, is := range []func(*followedFile, *entry) (bool, error){sameFile, replacement, fullCopy, shortCopy} {
+		for _, s := range files {
+			for _, e := range byKey[s.Key] {
+				if e.taken || s.entry != nil {
+					continue
+				}
+				found, err := is(s, e)
+				if found && err == nil {
+					err = f.attach(s, e)
+				}
+				if err != nil {
+					return err
+				}
+			}
+		}
+	}
+	return nil
+}
+
+// sameFile reports whether an entry is the file itself, under any name.
+func sameFile(s *followedFile, e *entry) (bool, error) {
+	switch {
+	case s.tail != nil || s.Inode != idOf(e.info).inode:
+		return false, nil
+	case (s.Finished || e.compressed) && s.Size == e.info.Size(): // spares decompressing it
+		return true, nil
+	}
+	return e.has(s.Fingerprint)
+}
+
+// replacement reports whether an entry has replaced an open file and has all its content, as after rsync. If so, it closes the file.
+func replacement(s *followedFile, e *entry) (bool, error) {
+	if s.tail == nil || s.tail.packed || e.compressed || !s.tail.content.fingerprint().strong() {
+		return false, nil
+	}
+	info, err := s.tail.file.Stat()
+	if err != nil || !unlinked(info) || info.Size() > e.info.Size() {
+		return false, err
+	}
+	found, err := e.has(s.tail.content.fingerprint())
+	if found {
+		s.close()
+	}
+	return found, err
+}
+
+// fullCopy reports whether an entry has all that was read of a file. For a short file, its name must also fit.
+func fullCopy(s *followedFile, e *entry) (bool, error) {
+	if s.tail != nil || !s.Fingerprint.strong() && !derived(e.name, s.Name) {
+		return false, nil
+	}
+	return e.has(s.Fingerprint)
+}
+
+// shortCopy reports whether an entry is a copy from before the last lines of a file were written. If so, it shortens the fingerprint.
+func shortCopy(s *followedFile, e *entry) (bool, error) {
+	if s.tail != nil || e.original != s && !(derived(e.name, s.Name) && s.truncated()) {
+		return false, nil
+	}
+	whole, err := e.fingerprint()
+	if err != nil || !s.Fingerprint.extends(whole) {
+		return false, err
+	}
+	s.Fingerprint = whole
+	return true, nil
+}
+
+// truncated reports whether a file that was not found has lost its content, and not its name.
+func (p followedPlace) truncated() bool {
+	info, err := os.Stat(p.Name)
+	return p.Inode == 0 || err == nil && idOf(info).inode == p.Inode
+}
+
+// copied reports whether an entry is a copy of a file that still exists, as during copytruncate or compression.
+func (f *followed) copied(e *entry) (bool, error) {
+	for _, s := range f.files {
+		if s.Key != e.key || !derived(e.name, s.Name) {
+			continue
+		}
+		if s.tail == nil && s.entry == nil { // the next poll looks for it, or forgets it
+			return true, nil
+		}
+		whole, err := e.fingerprint()
+		if err != nil {
+			return false, err
+		}
+		if e.matched && !e.compressed && !whole.strong() && time.Since(e.since) > lingering {
+			return false, nil // no truncation has followed, so the files are equal by chance
+		}
+		if copied, err := s.beginsWith(whole); copied || err != nil {
+			e.original = s
+			return copied, err
+		}
+		if s.tail != nil { // the comparison says nothing if the original was just truncated
+			if err := s.tail.content.verify(); s.tail.content.truncated || err != nil {
+				return true, err
+			}
+		}
+	}
+	return false, nil
+}
+
+// beginsWith reports whether the file is uncompressed and begins with the prefix of a fingerprint.
+func (s *followedFile) beginsWith(p fingerprint) (bool, error) {
+	switch {
+	case s.tail != nil && !s.tail.packed:
+		return p.in(s.tail.file, false)
+	case s.tail == nil && !s.entry.compressed:
+		return s.entry.has(p)
+	}
+	return false, nil
+}

@@ -1,0 +1,197 @@
+package file
+
+import (
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"io"
+	"io/fs"
+	"math"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/gstorm/gstorm/connectors/line"
+)
+
+// rotationSuffix matches what log rotation adds to a name: a number or a date, and the extension of a compressed file.
+var rotationSuffix = regexp.MustCompile(`(\.\d+|[._-]\d{4}[\d._:T-]*)?(\.gz|\.zst)?$`)
+
+// unrotated returns the name that a file had before its rotation.
+func unrotated(name string) string { return name[:rotationSuffix.FindStringIndex(name)[0]] }
+
+// derived reports whether a name looks like that of a copy, as app.log.1, app.log.2.gz and app-old.log do for app.log.
+func derived(name, original string) bool {
+	base, root := filepath.Base(name), unrotated(filepath.Base(original))
+	rest, ok := strings.CutPrefix(base, strings.TrimSuffix(root, filepath.Ext(root)))
+	return ok && name != original && base != root && strings.IndexAny(rest, "._-") == 0
+}
+
+// fileID identifies a file, whatever its name and content are.
+type fileID struct{ device, inode uint64 }
+
+func idOf(info os.FileInfo) fileID {
+	if stat, ok := info.Sys().(*syscall.Stat_t); ok {
+		return fileID{uint64(stat.Dev), stat.Ino} //nolint:unconvert // its type depends on the system
+	}
+	return fileID{}
+}
+
+// unlinked reports whether an open file has no name any more.
+func unlinked(info os.FileInfo) bool {
+	stat, ok := info.Sys().(*syscall.Stat_t)
+	return ok && stat.Nlink == 0
+}
+
+// unchanged reports whether nothing was written to a file between two calls of Stat.
+func unchanged(a, b os.FileInfo) bool { return a.Size() == b.Size() && a.ModTime().Equal(b.ModTime()) }
+
+// entry is a file that a poll has found. It is used again by the next poll if the file has not changed.
+type entry struct {
+	name    string
+	info    os.FileInfo
+	held    *os.File  // of the watcher; nil: the file is opened by its name
+	matched bool      // it matches the patterns; otherwise it is a rotated file
+	taken   bool      // this poll has identified it
+	polls   int       // how many polls have found it unchanged
+	since   time.Time // time of the first of them
+
+	probed     bool
+	compressed bool
+	key        uint32        // checksum of its first record
+	start      fingerprint   // covers that record; zero: there is none yet
+	whole      fingerprint   // zero: not computed yet
+	original   *followedFile // the file of which it is known to be a copy
+}
+
+// listing has the files that a poll has found.
+type listing struct {
+	entries []*entry // in the order of the patterns and names
+	byID    map[fileID]*entry
+}
+
+// list returns the files that match the patterns, their rotated files, and those of the other names. l is the previous listing.
+func (l listing) list(patterns, others []string) (listing, error) {
+	next := listing{byID: map[fileID]*entry{}}
+	for _, pattern := range patterns {
+		if err := next.addMatches(pattern, l); err != nil {
+			return l, err
+		}
+		longer, _ := filepath.Glob(pattern + "?*") // a name that is not a valid pattern has no matches
+		for _, name := range longer {
+			if ok, _ := filepath.Match(filepath.Clean(pattern), filepath.Clean(unrotated(name))); ok {
+				others = append(others, name)
+			}
+		}
+	}
+	for _, name := range others {
+		_ = next.add(name, false, l) // the user has not asked for this file
+	}
+	return next, nil
+}
+
+func (l *listing) addMatches(pattern string, previous listing) error {
+	names, err := matches(pattern)
+	for _, name := range names {
+		if err := l.add(name, true, previous); err != nil {
+			return fmt.Errorf("follow a file: %w", err)
+		}
+	}
+	return err
+}
+
+func (l *listing) add(name string, matched bool, previous listing) error {
+	info, err := os.Stat(name)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil || !info.Mode().IsRegular() || l.byID[idOf(info)] != nil {
+		return err
+	}
+	e := previous.byID[idOf(info)]
+	if e == nil || e.held != nil || e.matched != matched || !unchanged(e.info, info) {
+		e = &entry{info: info, since: time.Now()}
+	}
+	e.name, e.matched, e.taken = name, matched, false
+	e.polls++
+	l.entries, l.byID[idOf(info)] = append(l.entries, e), e
+	return nil
+}
+
+// open opens the file. The error is fs.ErrNotExist if it was renamed since the poll.
+func (e *entry) open() (*os.File, error) {
+	if e.held != nil {
+		return duplicate(e.held)
+	}
+	file, err := os.Open(e.name)
+	if err != nil {
+		return nil, err
+	}
+	info, err := file.Stat()
+	if err == nil && !os.SameFile(info, e.info) {
+		err = fs.ErrNotExist
+	}
+	if err != nil {
+		return nil, errors.Join(err, file.Close())
+	}
+	return file, nil
+}
+
+// probe reads the first record, if the file has a complete one.
+func (e *entry) probe(l line.Limits) error {
+	if e.probed = e.probed || e.info.Size() == 0; e.probed {
+		return nil
+	}
+	old := time.Since(e.since) > lingering
+	var first line.Line
+	t, err := followTail(e, 0, l)
+	if err == nil {
+		defer func() { _ = t.close() }() // it was only read
+		if e.compressed = t.packed; old && !e.matched {
+			first, err = t.last()
+		} else {
+			first, err = t.read()
+		}
+	}
+	switch {
+	case err == nil:
+		e.probed, e.key, e.start = true, crc32.ChecksumIEEE([]byte(first.Text)), t.content.fingerprint()
+	case errors.Is(err, io.EOF):
+		e.probed = old
+	case errors.Is(err, fs.ErrNotExist), errors.Is(err, io.ErrUnexpectedEOF) && !old: // it is being renamed or compressed
+	case errors.Is(err, line.ErrLong): // an error only if the record is not skipped
+		e.probed, e.start = true, t.content.fingerprint()
+	case e.matched:
+		return err
+	default:
+		e.probed = true
+	}
+	return nil
+}
+
+// has reports whether the file begins with the prefix of a fingerprint.
+func (e *entry) has(p fingerprint) (bool, error) {
+	file, err := e.open()
+	if err != nil {
+		return false, err
+	}
+	defer func() { _ = file.Close() }() // it was only read
+	return p.in(file, e.compressed)
+}
+
+// fingerprint returns the fingerprint of the whole file.
+func (e *entry) fingerprint() (fingerprint, error) {
+	if e.whole.Length > 0 {
+		return e.whole, nil
+	}
+	file, err := e.open()
+	if err != nil {
+		return fingerprint{}, err
+	}
+	defer func() { _ = file.Close() }() // it was only read
+	e.whole, err = fingerprintOf(file, e.compressed, math.MaxInt64)
+	return e.whole, err
+}
