@@ -6,9 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"net/http"
 	"net/url"
-	"strconv"
 	"strings"
 	"time"
 
@@ -27,6 +27,8 @@ const (
 	longestPause = 30 * time.Second
 	// quoted is how many bytes of an answer an error shows.
 	quoted = 200
+	// invalidMetric counts the answers in which invalid bytes were replaced.
+	invalidMetric = "invalid_utf8_answers"
 )
 
 // client is a bolt that sends requests.
@@ -37,6 +39,8 @@ type client struct {
 	url     *broker.Template
 	headers map[string]*broker.Template
 	http    http.Client
+	task    *gstorm.TaskContext
+	invalid int64 // see invalidMetric
 }
 
 // answer is what a server has answered.
@@ -44,6 +48,12 @@ type answer struct {
 	status int
 	body   string
 	again  time.Duration // when to send the request again; 0: the server does not say
+}
+
+// Open implements gstorm.Opener.
+func (c *client) Open(_ context.Context, task *gstorm.TaskContext) error {
+	c.task = task
+	return nil
 }
 
 // Execute implements gstorm.Bolt.
@@ -127,8 +137,27 @@ func (c *client) send(ctx context.Context, t *gstorm.Tuple, key string) (answer,
 	if len(body) > limit {
 		return answer{}, fmt.Errorf("%w: the answer is longer than %d bytes (option max_bytes)", errRequest, limit)
 	}
-	seconds, _ := strconv.Atoi(response.Header.Get("Retry-After")) // 0 if it is a date, which is rare
-	return answer{response.StatusCode, broker.Text(body), time.Duration(seconds) * time.Second}, nil
+	if location := response.Header.Get("Location"); response.StatusCode == http.StatusFound && location != "" {
+		location, _, _ = strings.Cut(location, "?") // the query can have a token
+		return answer{}, fmt.Errorf("%w: the server answers with 302 Found, a redirect to %q that does not say whether it has handled the %s: set the option url to the final address",
+			errRequest, short(location), r.Method)
+	}
+	text, ok := bodyText(body, response.Header)
+	if !ok && response.StatusCode/100 == 2 {
+		c.noteInvalid(r.URL.Host)
+	}
+	return answer{response.StatusCode, text, retryAfter(response.Header)}, nil
+}
+
+// noteInvalid reports an answer with invalid text. Its tuple does not fail, because the request was handled and would be sent again.
+func (c *client) noteInvalid(host string) {
+	if c.invalid++; c.task == nil {
+		return
+	}
+	c.task.Metrics.Set(invalidMetric, c.invalid)
+	if c.invalid == 1 {
+		c.task.Logger.Warn("an answer is not valid text, so its body has U+FFFD for invalid bytes; the metric "+invalidMetric+" counts such answers", slog.String("host", host))
+	}
 }
 
 func (c *client) request(ctx context.Context, t *gstorm.Tuple) (*http.Request, error) {

@@ -26,14 +26,14 @@ var requestFields = []string{"path", "query", "headers", "remote"}
 func serverDefinition() catalog.Definition {
 	return catalog.Definition{
 		Name: "http", Kind: gstorm.SpoutKind, Doc: "takes messages by HTTP: the body of each POST request",
-		Details: "A request is answered when its message is handled: with 200, or with 500 if a component has failed it. The client then has to send it again. Other answers: 400 if the body is invalid, 401 without the token, 413 if it is too long, 429 if too many requests are waiting, 504 after `timeout`. With several tasks, each listens at a port of its own: `listen` is that of the first one, and the next ones follow.",
+		Details: "A request is answered when its message is handled: with 200, or with 500 if a component has failed it. The client then has to send it again. A body may have `Content-Encoding: gzip`. Other answers: 400 if the body is invalid or a field of `metadata` is not UTF-8, 401 without the token, 413 if the body is too long, 415 for another compression, 429 if too many requests are waiting, 504 after `timeout`. With several tasks, each listens at a port of its own: `listen` is that of the first one, and the next ones follow.",
 		Options: slices.Concat([]catalog.Option{
 			{Name: "listen", Type: catalog.Text, Required: true, Doc: "address, such as `127.0.0.1:8080`, or `:8080` for all of the machine"},
 			{Name: "path", Type: catalog.Text, Default: "/", Doc: "path of the requests; one that ends with `/` also takes those below it"},
-			{Name: "token", Type: catalog.Text, Doc: "requests need the header `Authorization: Bearer TOKEN`, for example `$secret:HOOK_TOKEN`"},
+			{Name: "token", Type: catalog.Text, Doc: "requests need the header `Authorization: Bearer TOKEN`, for example `$secret:HOOK_TOKEN`. That header is then not emitted"},
 			{Name: "pending", Type: catalog.Integer, Default: 1000, Least: 1, Doc: "how many requests may wait for their answers in each task"},
 			{Name: "timeout", Type: catalog.Seconds, Default: 30, Doc: "after what time a request is answered although its message is not handled"},
-			{Name: "max_bytes", Type: catalog.Size, Default: "10MB", Least: 1, Doc: "maximum length of a body"},
+			{Name: "max_bytes", Type: catalog.Size, Default: "10MB", Least: 1, Doc: "maximum length of a body, also after decompression"},
 			{Name: "tls_cert", Type: catalog.Text, Doc: "PEM file with the certificate, for HTTPS"},
 			{Name: "tls_key", Type: catalog.Text, Doc: "PEM file with its key, for example `$secretfile:NAME`"},
 			broker.MetadataOption(requestFields, ""),
@@ -75,7 +75,7 @@ var eventFields = []string{"event", "id"}
 func eventsDefinition() catalog.Definition {
 	return catalog.Definition{
 		Name: "server_sent_events", Kind: gstorm.SpoutKind, Doc: "reads a stream of server-sent events (`text/event-stream`)",
-		Details: "After a lost connection it goes on behind the last event, if the server gives events an id. Only the first task reads.",
+		Details: "After a lost connection it goes on behind the last event, if the server gives events an id. It first waits as long as `retry:` or `Retry-After` says, up to an hour. A redirect to another server does not get `headers`. Only the first task reads.",
 		Options: slices.Concat([]catalog.Option{
 			{Name: "url", Type: catalog.Text, Required: true, Doc: "address of the stream"},
 			{Name: "headers", Type: catalog.Variable, Doc: "headers of the request, such as `{Authorization: \"Bearer $secret:TOKEN\"}`"},
@@ -85,7 +85,7 @@ func eventsDefinition() catalog.Definition {
 		Promise: "Failed events are emitted again from memory until they are acked. After a restart it begins with new events.",
 		Example: `{url: "https://stream.wikimedia.org/v2/stream/recentchange", format: json, fields: [title, user]}`,
 		Make: func(v catalog.Values, _ []gstorm.Fields) (catalog.Made, error) {
-			made, err := broker.Make(v, v.Texts("metadata"), func() broker.Client { return &events{values: v} })
+			made, err := broker.Make(v, v.Texts("metadata"), func() broker.Client { return newEvents(v) })
 			return made.Guarantees(gstorm.AtMostOnce), errors.Join(checkURL(v.Text("url")), err)
 		},
 	}
@@ -94,7 +94,7 @@ func eventsDefinition() catalog.Definition {
 func clientDefinition() catalog.Definition {
 	return catalog.Definition{
 		Name: "http", Kind: gstorm.BoltKind, Doc: "sends an HTTP request for each tuple, and emits the answer",
-		Details: "In `url` and `headers`, `{name}` stands for the value of a field, and `{{` is a brace. In the URL, values are escaped, so that each stays in its place; a URL that is only a field, `{url}`, is taken as it is. A request without an answer, or answered with 408, 429 or 5xx, is sent again, after the time that the server asks for. Each task sends one request at a time: raise the component's parallelism for more.",
+		Details: "In `url` and `headers`, `{name}` stands for the value of a field, and `{{` is a brace. In the URL, values are escaped, so that each stays in its place; a URL that is only a field, `{url}`, is taken as it is. A request without an answer, or answered with 408, 429 or 5xx, is sent again, after the time that `Retry-After` asks for, up to 30 seconds. The redirects 301, 307 and 308 are followed with the same method and body, and 303 with GET. 302 is followed only for GET, and fails the tuple otherwise. A redirect to another server does not get `headers`, except `Accept`, `Content-Type` and `User-Agent`. An answer that is not UTF-8 is converted from the charset of its `Content-Type`. Bytes that are still invalid become U+FFFD; that is logged, and counted in the metric `invalid_utf8_answers`. Each task sends one request at a time: raise the component's parallelism for more.",
 		Options: slices.Concat([]catalog.Option{
 			{Name: "url", Type: catalog.Text, Required: true, Doc: "where to send the request, such as `https://example.org/users/{user}`"},
 			{Name: "method", Type: catalog.Text, Default: "POST", Choices: []string{"GET", "POST", "PUT", "PATCH", "DELETE"}, Doc: "method; the body is the tuple, but for GET and DELETE"},
@@ -110,7 +110,7 @@ func clientDefinition() catalog.Definition {
 		Example: `{url: "https://example.org/hook", format: json}`,
 		Make: func(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) {
 			encoder, err := codec.NewEncoder(v, inputs)
-			c := &client{values: v, encoder: encoder, headers: map[string]*broker.Template{}, http: http.Client{Timeout: v.Duration("timeout")}}
+			c := &client{values: v, encoder: encoder, headers: map[string]*broker.Template{}, http: http.Client{Timeout: v.Duration("timeout"), CheckRedirect: redirects(v.Variables("headers"))}}
 			var wrong error
 			if c.url, wrong = broker.ParseTemplate("url", v.Text("url"), inputs); wrong == nil && !c.url.Alone() {
 				wrong = checkURL(v.Text("url"))

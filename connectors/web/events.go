@@ -8,7 +8,10 @@ import (
 	"io"
 	"mime"
 	"net/http"
+	"strconv"
 	"strings"
+	"time"
+	"unicode/utf8"
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/broker"
@@ -17,6 +20,9 @@ import (
 
 // longestLine limits the length of a line of an event.
 const longestLine = 16 << 20
+
+// longestRetry limits how long a server can make the spout wait before it connects again.
+const longestRetry = time.Hour
 
 // event is the place of an event.
 type event struct {
@@ -36,6 +42,13 @@ type events struct {
 	begun    bool   // a line of the connection was read
 	lastID   string // of the last whole event
 	received int64
+	http     http.Client
+	retry    time.Duration // the wait before each new connection, from the field retry
+	after    time.Duration // the wait before the next one, from Retry-After
+}
+
+func newEvents(v catalog.Values) *events {
+	return &events{values: v, http: http.Client{CheckRedirect: redirects(v.Variables("headers"))}}
 }
 
 // Connect implements broker.Client.
@@ -44,6 +57,10 @@ func (e *events) Connect(ctx context.Context, task *gstorm.TaskContext) error {
 		return nil
 	}
 	_ = e.Close() // it has failed
+	if err := broker.Wait(ctx, min(max(e.retry, e.after), longestRetry)); err != nil {
+		return err
+	}
+	e.after = 0
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, e.values.Text("url"), nil)
 	if err != nil {
 		return broker.Permanent(err)
@@ -56,7 +73,7 @@ func (e *events) Connect(ctx context.Context, task *gstorm.TaskContext) error {
 	for name, value := range e.values.Variables("headers") {
 		r.Header.Set(name, value)
 	}
-	response, err := http.DefaultClient.Do(r)
+	response, err := e.http.Do(r)
 	if err != nil {
 		return err
 	}
@@ -66,6 +83,7 @@ func (e *events) Connect(ctx context.Context, task *gstorm.TaskContext) error {
 	case response.StatusCode == http.StatusNoContent:
 		return gstorm.ErrFinished // so a server says that there will be no more
 	case response.StatusCode >= 500 || response.StatusCode == http.StatusTooManyRequests:
+		e.after = retryAfter(response.Header)
 		return fmt.Errorf("the server answers with %s", response.Status)
 	case response.StatusCode != http.StatusOK:
 		return broker.Permanent(fmt.Errorf("the server answers with %s", response.Status))
@@ -96,7 +114,8 @@ func (e *events) Receive(ctx context.Context) ([]broker.Message, error) {
 				continue
 			}
 			e.received++
-			return []broker.Message{{Data: []byte(strings.Join(data, "\n")), Place: event{e.values.Text("url"), e.received}, Extra: e.metadata(kind)}}, nil
+			extra, err := e.metadata(kind)
+			return []broker.Message{{Data: []byte(strings.Join(data, "\n")), Place: event{e.values.Text("url"), e.received}, Extra: extra, Err: err}}, nil
 		}
 		name, value, _ := strings.Cut(line, ":")
 		value = strings.TrimPrefix(value, " ")
@@ -105,6 +124,10 @@ func (e *events) Receive(ctx context.Context) ([]broker.Message, error) {
 			data = append(data, value)
 		case "event":
 			kind = value
+		case "retry":
+			if milliseconds, err := strconv.ParseUint(value, 10, 32); err == nil {
+				e.retry = time.Duration(milliseconds) * time.Millisecond
+			}
 		case "id":
 			if !strings.ContainsRune(value, 0) {
 				id = value
@@ -119,18 +142,19 @@ func (e *events) Receive(ctx context.Context) ([]broker.Message, error) {
 	return nil, errors.New("the server has ended the stream")
 }
 
-func (e *events) metadata(kind string) []any {
-	names := e.values.Texts("metadata")
-	values := make([]any, len(names))
-	for i, name := range names {
-		switch name {
-		case "event":
-			values[i] = kind
-		case "id":
-			values[i] = e.lastID
+// metadata returns the values of the option metadata. After an error they are still valid text, for the stream errors.
+func (e *events) metadata(kind string) (values []any, err error) {
+	for _, name := range e.values.Texts("metadata") {
+		value := kind
+		if name == "id" {
+			value = e.lastID
 		}
+		if !utf8.ValidString(value) {
+			value, err = strings.ToValidUTF8(value, "\uFFFD"), fmt.Errorf("%w: %s", errMetadata, name)
+		}
+		values = append(values, value)
 	}
-	return values
+	return values, err
 }
 
 // Settle implements broker.Client. The server does not want to know.

@@ -1,6 +1,7 @@
 package web
 
 import (
+	"compress/gzip"
 	"context"
 	"crypto/subtle"
 	"errors"
@@ -13,9 +14,9 @@ import (
 	"strings"
 	"sync"
 	"time"
+	"unicode/utf8"
 
 	"github.com/gstorm/gstorm"
-	"github.com/gstorm/gstorm/connectors/broker"
 	"github.com/gstorm/gstorm/connectors/catalog"
 	"github.com/gstorm/gstorm/connectors/codec"
 )
@@ -31,6 +32,12 @@ const (
 
 // errFailed is the answer to a request whose message has failed.
 var errFailed = errors.New("a component could not handle the message; send it again")
+
+// errMetadata is the error for a value of the option metadata that can't be a string.
+var errMetadata = errors.New("a field of the option metadata is not UTF-8")
+
+// errCompression is the error for a Content-Encoding that the spout can't decompress.
+var errCompression = errors.New("send the body with Content-Encoding: gzip, or uncompressed")
 
 // request is a request that waits for its answer.
 type request struct {
@@ -101,11 +108,15 @@ func (s *server) handle(w http.ResponseWriter, r *http.Request) {
 			return
 		}
 	}
-	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, int64(s.values.Int("max_bytes"))))
+	body, err := s.body(w, r)
 	var long *http.MaxBytesError
 	switch {
 	case errors.As(err, &long):
 		http.Error(w, fmt.Sprintf("the body is longer than %d bytes (option max_bytes)", long.Limit), http.StatusRequestEntityTooLarge)
+		return
+	case errors.Is(err, errCompression):
+		w.Header().Set("Accept-Encoding", "gzip")
+		http.Error(w, err.Error(), http.StatusUnsupportedMediaType)
 		return
 	case err != nil:
 		http.Error(w, err.Error(), http.StatusBadRequest)
@@ -119,11 +130,32 @@ func (s *server) handle(w http.ResponseWriter, r *http.Request) {
 	if len(rows) == 0 {
 		return
 	}
-	extra := s.metadata(r)
+	extra, err := s.metadata(r)
+	if err != nil {
+		http.Error(w, err.Error(), http.StatusBadRequest)
+		return
+	}
 	for i := range rows {
 		rows[i] = append(rows[i], extra...)
 	}
 	s.wait(r.Context(), w, &request{rows: rows, open: len(rows), done: make(chan error, 1)})
+}
+
+// body returns the decompressed body of a request.
+func (s *server) body(w http.ResponseWriter, r *http.Request) ([]byte, error) {
+	limit := int64(s.values.Int("max_bytes"))
+	body := http.MaxBytesReader(w, r.Body, limit)
+	switch strings.ToLower(r.Header.Get("Content-Encoding")) {
+	case "gzip", "x-gzip":
+		decompressed, err := gzip.NewReader(body)
+		if err != nil {
+			return nil, fmt.Errorf("decompress the body: %w", err)
+		}
+		body = http.MaxBytesReader(w, decompressed, limit)
+	case "br", "compress", "deflate", "zstd": // other values are ignored, because some clients put a charset there
+		return nil, errCompression
+	}
+	return io.ReadAll(body)
 }
 
 // wait passes a request to the spout and answers it.
@@ -148,33 +180,46 @@ func (s *server) wait(ctx context.Context, w http.ResponseWriter, r *request) {
 	}
 }
 
-func (s *server) metadata(r *http.Request) []any {
+// metadata returns the values of the option metadata.
+func (s *server) metadata(r *http.Request) ([]any, error) {
 	names := s.values.Texts("metadata")
 	values := make([]any, len(names))
 	for i, name := range names {
+		valid := true
 		switch name {
 		case "path":
-			values[i] = r.URL.Path
+			values[i], valid = r.URL.Path, utf8.ValidString(r.URL.Path)
 		case "query":
-			values[i] = firsts(r.URL.Query())
+			values[i], valid = firsts(r.URL.Query())
 		case "headers":
-			values[i] = firsts(r.Header)
+			headers := r.Header.Clone()
+			if s.values.Text("token") != "" {
+				headers.Del("Authorization")
+			}
+			values[i], valid = firsts(headers)
 		case "remote":
 			values[i], _, _ = net.SplitHostPort(r.RemoteAddr)
 		}
-	}
-	return values
-}
-
-// firsts returns the first value of each name, without bytes that are no text.
-func firsts(all map[string][]string) any {
-	values := make(map[string]any, len(all))
-	for name, list := range all {
-		if len(list) > 0 {
-			values[broker.Text([]byte(name))] = broker.Text([]byte(list[0]))
+		if !valid {
+			return nil, fmt.Errorf("%w: %s", errMetadata, name)
 		}
 	}
-	return values
+	return values, nil
+}
+
+// firsts returns the first value of each name, and whether all of that is UTF-8.
+func firsts(all map[string][]string) (values map[string]any, valid bool) {
+	values = make(map[string]any, len(all))
+	for name, list := range all {
+		if len(list) == 0 {
+			continue
+		}
+		if !utf8.ValidString(name) || !utf8.ValidString(list[0]) {
+			return nil, false
+		}
+		values[name] = list[0]
+	}
+	return values, true
 }
 
 // Next emits the message of a request. It implements gstorm.Spout.
