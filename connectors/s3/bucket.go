@@ -1,9 +1,7 @@
 package s3
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -29,8 +27,8 @@ const (
 	storeEvery = 5 * time.Second
 	// objectEnd is the End of a position behind all rows of its object.
 	objectEnd = 1 << 62
-	// noSuchKey is the code of the service's error for a missing object.
-	noSuchKey = "NoSuchKey"
+	// listAtOnce is how many names are kept of a listing. S3 returns as many for one request.
+	listAtOnce = 1000
 )
 
 // position is behind a row of an object.
@@ -54,17 +52,39 @@ type bucket struct {
 	decoder *codec.Decoder
 	client  *minio.Client
 	task    *gstorm.TaskContext
-	file    string        // name of the object with the position
-	sought  bool          // Seek has set last
-	mark    bool          // Receive has to say where it begins
-	last    position      // behind what was received
-	object  *minio.Object // nil: none is open
-	rows    *codec.Rows   // of the object; nil: next opens one
+	file    string          // name of the object with the position
+	sought  *storedPosition // from Seek; nil: the group has the position
+	begun   bool            // last is valid
+	mark    bool            // Receive has to say where it begins
+	last    position        // behind what was received
+	listed  []string        // names of the next objects
+	object  *download       // nil: none is open
+	rows    *codec.Rows     // of the object; nil: next opens one
+	line    int64           // number of its last row
 
-	mu      sync.Mutex // guards all below
-	handled broker.Sequence[position]
-	stored  position
-	at      time.Time // when it was stored
+	mu       sync.Mutex // guards all below
+	handled  broker.Sequence[position]
+	stored   position
+	at       time.Time // when it was stored
+	readOnly bool      // the key may not store it
+}
+
+// download reads an object, and tells errors of the service from those of the content.
+type download struct {
+	*minio.Object
+	failed bool
+}
+
+// Read implements io.Reader.
+func (d *download) Read(p []byte) (int, error) {
+	n, err := d.Object.Read(p)
+	if err == nil || err == io.EOF { //nolint:errorlint // a wrapped one is a closed connection
+		return n, err
+	}
+	if d.failed = true; errors.Is(err, io.EOF) { // callers would take it for the end of the object
+		err = fmt.Errorf("%s: %w", err.Error(), io.ErrUnexpectedEOF)
+	}
+	return n, err
 }
 
 // Connect implements broker.Client.
@@ -73,70 +93,26 @@ func (b *bucket) Connect(ctx context.Context, task *gstorm.TaskContext) error {
 		return broker.Permanent(errors.New("only one task can read a bucket: set the component's parallelism to 1"))
 	}
 	b.leave() // it goes on behind the last row that was received
-	if b.client != nil {
+	if b.begun {
 		return nil
 	}
-	client, err := connect(ctx, b.values)
-	if err != nil {
+	var err error
+	if b.client, err = connect(ctx, b.values); err != nil && code(err) != accessDenied { // a key for one prefix may not ask for the bucket
 		return err
 	}
-	group := b.values.Text("group")
-	if group == "" {
-		group = task.Topology + "-" + task.Component
-	}
-	b.file = folder + group
-	if err := b.begin(ctx, client); err != nil {
+	b.task, b.file = task, folder+broker.Group(b.values, task)
+	if err := b.begin(ctx); err != nil {
 		return err
 	}
-	b.client, b.task, b.mark = client, task, task.Commits
+	b.begun, b.mark = true, task.Commits
 	return nil
 }
 
-// Position implements broker.Log.
-func (b *bucket) Position(at fmt.Stringer) any { return at.(row).position }
-
-// Seek implements broker.Log.
-func (b *bucket) Seek(positions map[string]json.RawMessage) (err error) {
-	if b.sought, err = broker.ReadPosition(positions, b.values.Text("bucket"), &b.last); b.last.Object != "" {
-		b.handled.Receive(b.last) // the group may not have been told
-		b.handled.Handle(b.last)
-	}
-	return err
-}
-
-// begin finds where to go on.
-func (b *bucket) begin(ctx context.Context, client *minio.Client) error {
-	if b.sought {
-		return nil
-	}
-	object, err := client.GetObject(ctx, b.values.Text("bucket"), b.file, minio.GetObjectOptions{})
-	if err != nil {
-		return explain(err)
-	}
-	defer func() { _ = object.Close() }() // it was read
-	text, err := io.ReadAll(object)
-	if err == nil {
-		return json.Unmarshal(text, &b.last)
-	}
-	if minio.ToErrorResponse(err).Code != noSuchKey {
-		return explain(err)
-	}
-	if b.values.Text("start") == startNew {
-		for name, err := range b.names(ctx, client) {
-			if err != nil {
-				return err
-			}
-			b.last = position{Object: name, End: objectEnd}
-		}
-	}
-	return nil
-}
-
-// names returns the names of the objects behind the last one, in order.
-func (b *bucket) names(ctx context.Context, client *minio.Client) func(yield func(string, error) bool) {
+// names returns the names of the objects after one, in order.
+func (b *bucket) names(ctx context.Context, after string) func(yield func(string, error) bool) {
 	return func(yield func(string, error) bool) {
 		ctx, cancel := context.WithCancel(ctx)
-		list := client.ListObjects(ctx, b.values.Text("bucket"), minio.ListObjectsOptions{Prefix: b.values.Text("prefix"), StartAfter: b.last.Object, Recursive: true})
+		list := b.client.ListObjects(ctx, b.values.Text("bucket"), minio.ListObjectsOptions{Prefix: b.values.Text("prefix"), StartAfter: after, Recursive: true})
 		defer func() {
 			cancel()
 			for range list { // so the library's goroutine ends
@@ -161,29 +137,22 @@ func (b *bucket) Receive(ctx context.Context) ([]broker.Message, error) {
 		b.mark = false
 		return []broker.Message{{Place: row{position: b.last}, Part: part, Mark: true}}, nil
 	}
+	var err error
 	if b.rows == nil {
-		found, err := b.next(ctx)
-		if err != nil {
-			return nil, err
-		}
-		if !found {
+		var found bool
+		if found, err = b.next(ctx); err == nil && !found {
 			return nil, b.wait(ctx)
 		}
 	}
 	var messages []broker.Message
 	var at row
-	last, ended := b.last, false // b.last stays at an error, so that no row is left out
-	for len(messages) < atOnce && !ended {
-		r, err := b.rows.Next()
-		switch {
-		case errors.Is(err, io.EOF):
-			ended = true
-			continue
-		case errors.Is(err, line.ErrLong):
-			return nil, broker.Permanent(err)
-		case err != nil:
-			return nil, err
+	last := b.last // b.last stays at an error, so that no row is left out
+	for len(messages) < atOnce && err == nil {
+		var r codec.Row
+		if r, err = b.rows.Next(); err != nil {
+			break
 		}
+		b.line = r.Number
 		last.End = r.End
 		at = row{last, r.Number}
 		m := broker.Message{Values: r.Values, Place: at, Extra: b.metadata(at), Part: part}
@@ -192,8 +161,18 @@ func (b *bucket) Receive(ctx context.Context) ([]broker.Message, error) {
 		}
 		messages = append(messages, m)
 	}
+	switch {
+	case err == nil, errors.Is(err, io.EOF) && b.rows != nil:
+	case broker.IsPermanent(err), b.object == nil, b.object.failed && code(err) != archived:
+		return nil, err
+	case errors.Is(err, line.ErrLong), b.values.Text("on_error") == "fail":
+		return nil, broker.Permanent(err)
+	default: // reading it again would not help
+		at = row{last, b.line + 1}
+		messages = append(messages, broker.Message{Part: part, Err: fmt.Errorf("the rest of the object can't be read: %w", err)})
+	}
 	b.last = last
-	if ended { // the last row is the place behind the whole object, which may be removed now
+	if err != nil { // the last row is the place behind the whole object, which may be removed now
 		b.last.End = objectEnd
 		b.leave()
 		at.position = b.last
@@ -221,10 +200,10 @@ func (b *bucket) next(ctx context.Context) (found bool, err error) {
 			b.last = position{Object: name}
 		}
 		err := b.enter(ctx)
-		var missing minio.ErrorResponse
-		if !errors.As(err, &missing) || missing.Code != noSuchKey {
+		if code(err) != noSuchKey {
 			return true, err
 		}
+		b.leave()
 		if b.last.End > 0 && b.task.Commits {
 			if err := b.gap("is gone now"); err != nil {
 				return false, err
@@ -236,18 +215,31 @@ func (b *bucket) next(ctx context.Context) (found bool, err error) {
 
 // following returns the name of the object behind the last one; "": there is none.
 func (b *bucket) following(ctx context.Context) (string, error) {
-	for name, err := range b.names(ctx, b.client) {
-		return name, err
+	if len(b.listed) == 0 {
+		for name, err := range b.names(ctx, b.last.Object) {
+			if err != nil {
+				return "", err
+			}
+			if b.listed = append(b.listed, name); len(b.listed) == listAtOnce {
+				break
+			}
+		}
 	}
-	return "", nil
+	if len(b.listed) == 0 {
+		return "", nil
+	}
+	name := b.listed[0]
+	b.listed = b.listed[1:]
+	return name, nil
 }
 
 // enter opens the object of the position, and goes to it.
 func (b *bucket) enter(ctx context.Context) error {
-	var err error
-	if b.object, err = b.client.GetObject(ctx, b.values.Text("bucket"), b.last.Object, minio.GetObjectOptions{}); err != nil {
+	object, err := b.client.GetObject(ctx, b.values.Text("bucket"), b.last.Object, minio.GetObjectOptions{})
+	if err != nil {
 		return explain(err)
 	}
+	b.object, b.line = &download{Object: object}, 0
 	if b.rows, err = b.decoder.Read("object "+b.last.Object, b.object); err != nil || b.last.End == 0 {
 		return explain(err)
 	}
@@ -292,40 +284,10 @@ func (b *bucket) metadata(at row) []any {
 	return values
 }
 
-// Settle implements broker.Client.
-func (b *bucket) Settle(ctx context.Context, handled []fmt.Stringer) error {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	for _, at := range handled {
-		b.handled.Handle(at.(row).position)
-	}
-	if time.Since(b.at) < storeEvery {
-		return nil
-	}
-	return b.store(ctx)
-}
-
-// store stores up to where all was handled.
-func (b *bucket) store(ctx context.Context) error {
-	reached, ok := b.handled.Reached()
-	if !ok || reached == b.stored {
-		return nil
-	}
-	text, err := json.Marshal(reached)
-	if err != nil {
-		return err
-	}
-	if _, err := b.client.PutObject(ctx, b.values.Text("bucket"), b.file, bytes.NewReader(text), int64(len(text)), minio.PutObjectOptions{ContentType: "application/json"}); err != nil {
-		return explain(err)
-	}
-	b.stored, b.at = reached, time.Now()
-	return nil
-}
-
 // Close implements broker.Client.
 func (b *bucket) Close() error {
 	b.leave()
-	if b.client == nil {
+	if !b.begun {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), storeEvery)

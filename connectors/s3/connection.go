@@ -37,7 +37,7 @@ func checkConnection(v catalog.Values) error {
 	return nil
 }
 
-// connect returns a client for a bucket that exists.
+// connect returns a client for a bucket that exists. If the service does not answer whether it exists, it returns both a client and an error.
 func connect(ctx context.Context, v catalog.Values) (*minio.Client, error) {
 	u, err := url.Parse(v.Text("url"))
 	if err != nil {
@@ -53,7 +53,7 @@ func connect(ctx context.Context, v catalog.Values) (*minio.Client, error) {
 	}
 	found, err := client.BucketExists(ctx, v.Text("bucket"))
 	if err != nil {
-		return nil, explain(err)
+		return client, explain(err)
 	}
 	if !found {
 		return nil, broker.Permanent(fmt.Errorf("option bucket: there is no bucket %q", v.Text("bucket")))
@@ -61,14 +61,26 @@ func connect(ctx context.Context, v catalog.Values) (*minio.Client, error) {
 	return client, nil
 }
 
-// explain marks an error of the service if waiting does not mend it.
-func explain(err error) error {
+// Codes of the service's errors.
+const (
+	noSuchKey    = "NoSuchKey"
+	accessDenied = "AccessDenied"
+	archived     = "InvalidObjectState" // the object must be restored before it can be read
+)
+
+// code returns the code of the service's error; "": it is another error.
+func code(err error) string {
 	var answer minio.ErrorResponse
 	errors.As(err, &answer)
-	switch answer.Code {
+	return answer.Code
+}
+
+// explain marks an error of the service if waiting does not mend it.
+func explain(err error) error {
+	switch code(err) {
 	case "InvalidAccessKeyId", "SignatureDoesNotMatch":
 		return broker.Permanent(fmt.Errorf("the service refuses the options access_key and secret_key: %w", err))
-	case "AccessDenied":
+	case accessDenied:
 		return broker.Permanent(fmt.Errorf("the access key has no right to do so: %w", err))
 	case "NoSuchBucket", "AuthorizationHeaderMalformed", "InvalidBucketName":
 		return broker.Permanent(err)

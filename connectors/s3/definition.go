@@ -24,9 +24,9 @@ var fields = []string{"object", "line"}
 func spoutDefinition() catalog.Definition {
 	return catalog.Definition{
 		Name: "s3", Kind: gstorm.SpoutKind, Doc: "reads the rows of the objects in a bucket of S3, and of new ones as they come",
-		Details: "Objects are read in the order of their names, and a new one is only seen if its name comes after those that were read, as with names that begin with the date. Objects packed with gzip or zstd are unpacked. What was handled is kept in the object `.gstorm/GROUP` of the bucket. Only one task can read a bucket.",
+		Details: "Objects are read in the order of their names, and a new one is only seen if its name comes after those that were listed, as with names that begin with the date. Objects packed with gzip or zstd are unpacked. An object that is damaged, such as a truncated `.gz`, or archived is reported and counts as one loss; its readable rows are emitted, and the next object is read. With `on_error: fail` it ends the topology. The offset is stored in the object `.gstorm/GROUP` of the bucket, from the start. A key that may not write it needs `--state`. Only one task can read a bucket.",
 		Options: slices.Concat(connectionOptions(), []catalog.Option{
-			{Name: "prefix", Type: catalog.Text, Doc: "read only objects whose names begin so"},
+			{Name: "prefix", Type: catalog.Text, Doc: "read only objects whose names begin so. After a change, an unrelated prefix is read from its first object. A longer or shorter one continues at the offset, and a shorter one is refused if it adds objects before it"},
 			{Name: "group", Type: catalog.Text, Doc: "name by which the position is kept; without it, those of topology and component with a `-` between them"},
 			broker.StartOption("where a new group begins: at the `first` object, or at `new` ones"),
 			{Name: "every", Type: catalog.Seconds, Default: 10, Doc: "how often to look for new objects"},
@@ -59,7 +59,7 @@ func boltDefinition() catalog.Definition {
 			{Name: "gzip", Type: catalog.Truth, Default: true, Doc: "pack objects with gzip"},
 		}, codec.RowOptions()),
 		Promise: "At least once. Acks tuples when their object is stored. An object is stored as a whole or not at all." +
-			broker.WriterPromise + ": an object has what was committed together, up to 10,000 tuples, whatever `every` and `max_bytes` are. Objects whose names begin with `.gstorm/commits/` have what was written.",
+			broker.WriterPromise + ": an object has what was committed together, up to 10,000 tuples, whatever `every` and `max_bytes` are; raise `gstorm.commit.secs` for fewer objects. Objects whose names begin with `.gstorm/commits/` have what was written.",
 		Example: `{url: "https://s3.eu-central-1.amazonaws.com", bucket: archive, prefix: "counts/", format: json}`,
 		Make: func(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) {
 			encoder, err := codec.NewRowEncoder(v, inputs)

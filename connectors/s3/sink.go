@@ -37,7 +37,7 @@ func (s *sink) Open(ctx context.Context, task *gstorm.TaskContext) error {
 	if err == nil && ok && s.values.Duration("every") >= timeout {
 		return fmt.Errorf("option every (%s) must be less than %s (%s), or all tuples time out", s.values.Duration("every"), gstorm.TopologyMessageTimeout, timeout)
 	}
-	if s.client, err = connect(ctx, s.values); err != nil && !broker.IsPermanent(err) {
+	if err = s.connect(ctx); err != nil && !broker.IsPermanent(err) {
 		return nil // it is tried again for each object
 	}
 	return err
@@ -127,9 +127,13 @@ func (s *sink) store(ctx context.Context, name string, text []byte) error {
 	return nil
 }
 
-func (s *sink) connect(ctx context.Context) (err error) {
-	if s.client == nil {
-		s.client, err = connect(ctx, s.values)
+func (s *sink) connect(ctx context.Context) error {
+	if s.client != nil {
+		return nil
+	}
+	client, err := connect(ctx, s.values)
+	if err == nil {
+		s.client = client
 	}
 	return err
 }
