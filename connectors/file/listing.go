@@ -35,7 +35,7 @@ type fileID struct{ device, inode uint64 }
 
 func idOf(info os.FileInfo) fileID {
 	if stat, ok := info.Sys().(*syscall.Stat_t); ok {
-		return fileID{uint64(stat.Dev), stat.Ino} //nolint:unconvert // its type depends on the system
+		return fileID{uint64(stat.Dev), stat.Ino} // its type depends on the system
 	}
 	return fileID{}
 }

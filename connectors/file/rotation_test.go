@@ -21,7 +21,7 @@ import (
 
 // rotator writes and rotates app.log on a virtual clock, while the tasks of a spout follow it.
 type rotator struct {
-	follower
+	*follower
 	options   map[string]any
 	tasks     int
 	lines     int  // how many lines log writes
@@ -34,7 +34,7 @@ type rotator struct {
 
 func rotate(t *testing.T, r rotator, pattern string, test func(r *rotator)) {
 	synctest.Test(t, func(t *testing.T) {
-		r.T, r.dir, r.positions = t, t.TempDir(), connectortest.Positions{}
+		r.follower, r.positions = &follower{T: t, dir: t.TempDir()}, connectortest.Positions{}
 		r.options = map[string]any{"path": r.path(pattern), "follow": true, "poll": 1}
 		defer r.stop()
 		test(&r)

@@ -78,7 +78,7 @@ type download struct {
 // Read implements io.Reader.
 func (d *download) Read(p []byte) (int, error) {
 	n, err := d.Object.Read(p)
-	if err == nil || err == io.EOF { //nolint:errorlint // a wrapped one is a closed connection
+	if err == nil || err == io.EOF { // a wrapped one is a closed connection
 		return n, err
 	}
 	if d.failed = true; errors.Is(err, io.EOF) { // callers would take it for the end of the object
