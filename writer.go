@@ -3,6 +3,7 @@ package gstorm
 import (
 	"context"
 	"fmt"
+	"time"
 )
 
 // Commit names a group of tuples that a Writer writes. If something dies while a group is written, the same tuples come again under the same
@@ -24,6 +25,15 @@ type Writer interface {
 	// TupleErrors name the tuples that were refused; the others were written. The refused ones come again in a later group. If the host dies, all
 	// groups of the last commit come again, in order. For a group that was written before, Write writes nothing, and returns the same TupleErrors.
 	Write(ctx context.Context, c Commit, tuples []*Tuple, out *Collector) error
+}
+
+// GroupSizer is implemented by a Writer that wants few, large groups, such as one that writes objects to a bucket. Its tuples wait in
+// checkpoints until a group is old or large enough, or the run ends.
+type GroupSizer interface {
+	Writer
+	// GroupSize returns the age and the size, as stored in a checkpoint, from which on a group is written. A size above 32 MB counts
+	// as that. It is called before Open.
+	GroupSize() (age time.Duration, bytes int)
 }
 
 // WriterSuffix follows the ID of a writer in the ID of the built-in bolt that keeps its tuples.

@@ -197,6 +197,9 @@ func (c *committer) settle(ctx context.Context, stage int, store bool) bool {
 		return false
 	}
 	if !c.isEnding() {
+		for _, b := range c.writing.bolts {
+			b.outbox.hurry()
+		}
 		close(c.ending)
 	}
 	s := stageEnd{stage, store, make(chan struct{})}

@@ -29,16 +29,17 @@ type outbox struct {
 	index     int    // of the task
 	most      int    // tuples in a group
 
-	mu      sync.Mutex // guards all below
-	own     *sender    // nil before name is called
-	senders []*sender  // also those of former tasks and folders, whose groups this task writes
-	next    []*group   // tuples since the last commit
-	sealed  []*group   // of the last commit, in order; without those that were written
-	usual   groupSize  // that the next groups will probably have
-	ready   bool       // that commit is decided
-	letters []string   // IDs of the dead letters among the tuples since the last commit
-	gone    []string   // of those in sealed
-	trouble string     // why the last call of the writer has failed; "": it has not
+	mu       sync.Mutex // guards all below
+	own      *sender    // nil before name is called
+	senders  []*sender  // also those of former tasks and folders, whose groups this task writes
+	next     []*group   // tuples since the last commit
+	sealed   []*group   // of the last commit, in order; without those that were written
+	usual    groupSize  // that the next groups will probably have
+	ready    bool       // that commit is decided
+	letters  []string   // IDs of the dead letters among the tuples since the last commit
+	gone     []string   // of those in sealed
+	batching batching
+	trouble  string // why the last call of the writer has failed; "": it has not
 
 	decided chan struct{} // holds one element when groups have become ready
 	room    chan struct{} // holds one element when the last group was written
@@ -108,6 +109,11 @@ func (o *outbox) restore(change *state.Change) error {
 	}
 	o.mu.Lock()
 	defer o.mu.Unlock()
+	if value.Open && len(value.Groups) == 1 {
+		g, err := readGroup(value.Groups[0])
+		o.batching.parts = append(o.batching.parts, part{change.Key, g})
+		return err
+	}
 	s := o.sender(names[0])
 	s.next, s.changed = value.Next, len(value.Groups) > 0
 	for i, text := range value.Groups {
@@ -166,6 +172,7 @@ func (o *outbox) seal(now int64, add func(state.Change)) {
 	if len(o.next) > 0 {
 		o.usual = o.next[0].size()
 	}
+	o.batch(now, add)
 	for _, g := range o.next {
 		g.commit = gstorm.Commit{Writer: o.own.name, Number: o.own.next}
 		o.own.next++

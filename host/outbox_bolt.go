@@ -33,6 +33,10 @@ type writerBolt struct {
 func newWriterBolt(b *nativeBolt, writer gstorm.Writer, t *tracker) *writerBolt {
 	w := &writerBolt{nativeBolt: b, writer: writer, tracker: t}
 	w.outbox = newOutbox(b.component.ID, b.worker.plan.Tasks[b.id-1].Index, b.worker.commits.writing.wrote)
+	if sizer, ok := writer.(gstorm.GroupSizer); ok {
+		age, bytes := sizer.GroupSize()
+		w.outbox.batching = batching{age: age.Milliseconds(), bytes: min(bytes, mostKept)}
+	}
 	b.memory.outbox = w.outbox
 	b.worker.commits.writing.bolts = append(b.worker.commits.writing.bolts, w)
 	return w

@@ -88,6 +88,19 @@ func (g *group) add(t *gstorm.Tuple, failures int) error {
 	return nil
 }
 
+// append adds the tuples of another group.
+func (g *group) append(other *group) {
+	source := int32(0)
+	for i, r := range other.rows {
+		if i == 0 || r.source != other.rows[i-1].source {
+			source = g.from(other.sources[r.source])
+		}
+		g.separate()
+		g.text = append(g.text, other.text[r.from:r.to]...)
+		g.rows = append(g.rows, row{source, r.failures, len(g.text) - (r.to - r.from), len(g.text)})
+	}
+}
+
 func (g *group) separate() {
 	if len(g.text) > 0 {
 		g.text = append(g.text, ',')

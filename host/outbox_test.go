@@ -216,6 +216,44 @@ func TestTheEndOfARunIsWritten(t *testing.T) {
 	}
 }
 
+// sized is a writer that wants a group each ten seconds.
+type sized struct{ writeFunc }
+
+func (sized) GroupSize() (time.Duration, int) { return 10 * time.Second, 1 << 20 }
+
+// The tuples of many checkpoints are one group. A run that is cut in between loses and repeats none, and keeps their order.
+func TestGroupsByAge(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, groups := newStore(t), map[gstorm.Commit]bool{}
+		var written []int64
+		for _, cut := range []time.Duration{15500 * time.Millisecond, 3500 * time.Millisecond, time.Hour} {
+			b := gstorm.NewBuilder("writing")
+			b.Spout("numbers", func() gstorm.Spout { return &span{to: 400} }).Output("default", "at", "n").Set(gstorm.TopologyMaxSpoutPending, 1)
+			b.BoltFunc("slow", func(_ context.Context, t *gstorm.Tuple, out *gstorm.Collector) error {
+				time.Sleep(100 * time.Millisecond) // virtual
+				out.Emit(t.Values...)
+				return nil
+			}).Output("default", "at", "n").From("numbers", "", gstorm.Shuffle)
+			b.Bolt("save", func() gstorm.Bolt {
+				return sized{func(c gstorm.Commit, tuples []*gstorm.Tuple, _ *gstorm.Collector) error {
+					if !groups[c] {
+						groups[c], written = true, append(written, numbersOf(tuples)...)
+					}
+					return nil
+				}}
+			}).Set(gstorm.Writes, true).From("slow", "", gstorm.Shuffle)
+			ctx, cancel := context.WithTimeout(t.Context(), cut)
+			if err := s.worker(t, b).Run(ctx); (err == nil) != (cut == time.Hour) {
+				t.Errorf("the run ends with %v", err)
+			}
+			cancel()
+		}
+		if len(written) != 400 || !slices.IsSorted(written) || len(slices.Compact(written)) != 400 || len(groups) > 7 || strings.Contains(s.String(), "open") {
+			t.Errorf("%d groups with %v, and this is stored:\n%s", len(groups), written, s)
+		}
+	})
+}
+
 // If the other system is down, the log says what a commit waits for, the run ends with an error, and the next one writes the rest.
 func TestTheSystemOfAWriterIsDown(t *testing.T) {
 	for _, asked := range []bool{false, true} {

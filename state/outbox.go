@@ -23,4 +23,6 @@ type Waiting struct {
 	Next   uint64            `json:"next"`   // number of the next group; those in Groups have the ones before it
 	Tuples int               `json:"tuples"` // in all groups
 	Groups []json.RawMessage `json:"groups"`
+	// Open says that the only group is a part of one that later checkpoints add to (gstorm.GroupSizer).
+	Open bool `json:"open,omitempty"`
 }

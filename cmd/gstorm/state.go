@@ -203,7 +203,7 @@ type waitingSum struct {
 func waitingIn(c *state.Change) *waitingSum {
 	var names []string
 	var w state.Waiting
-	if c.State != state.Outbox || json.Unmarshal([]byte(c.Key), &names) != nil || len(names) != 1 || json.Unmarshal(c.Value, &w) != nil || w.Tuples == 0 {
+	if c.State != state.Outbox || json.Unmarshal([]byte(c.Key), &names) != nil || len(names) != 1 || json.Unmarshal(c.Value, &w) != nil || w.Tuples == 0 || w.Open {
 		return nil
 	}
 	return &waitingSum{c.Component, names[0], w.Next - uint64(len(w.Groups)), len(w.Groups), w.Tuples}

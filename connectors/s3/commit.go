@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"time"
 
 	"github.com/minio/minio-go/v7"
 
@@ -20,6 +21,11 @@ const marks = folder + "commits/"
 type mark struct {
 	Number uint64 `json:"number"`
 	Object string `json:"object"`
+}
+
+// GroupSize implements gstorm.GroupSizer.
+func (s *sink) GroupSize() (age time.Duration, bytes int) {
+	return s.values.Duration("every"), s.values.Int("max_bytes")
 }
 
 // Write implements gstorm.Writer. Each group is an object.

@@ -54,12 +54,12 @@ func boltDefinition() catalog.Definition {
 		Details: "Each task writes an object when it has enough rows or time has passed. Names are `PREFIX2026/12/31/235959.123456789-TASK.gz`, in UTC.",
 		Options: slices.Concat(connectionOptions(), []catalog.Option{
 			{Name: "prefix", Type: catalog.Text, Doc: "beginning of the names, such as `totals/`"},
-			{Name: "every", Type: catalog.Seconds, Default: 10, Doc: "longest time before an object is written. It must be less than `topology.message.timeout.secs`"},
+			{Name: "every", Type: catalog.Seconds, Default: 10, Doc: "longest time before an object is written. Without `--state` it must be less than `topology.message.timeout.secs`"},
 			{Name: "max_bytes", Type: catalog.Size, Default: "64MB", Least: 1, Doc: "length of the rows after which an object is written"},
 			{Name: "gzip", Type: catalog.Truth, Default: true, Doc: "pack objects with gzip"},
 		}, codec.RowOptions()),
 		Promise: "At least once. Acks tuples when their object is stored. An object is stored as a whole or not at all." +
-			broker.WriterPromise + ": an object has what was committed together, up to 10,000 tuples, whatever `every` and `max_bytes` are; raise `gstorm.commit.secs` for fewer objects. Objects whose names begin with `.gstorm/commits/` have what was written.",
+			broker.WriterPromise + ": tuples wait in the state until the first checkpoint after `every`, or until they take `max_bytes` there, at most 32 MB. Objects whose names begin with `.gstorm/commits/` have what was written.",
 		Example: `{url: "https://s3.eu-central-1.amazonaws.com", bucket: archive, prefix: "counts/", format: json}`,
 		Make: func(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) {
 			encoder, err := codec.NewRowEncoder(v, inputs)

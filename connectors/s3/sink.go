@@ -34,7 +34,7 @@ type sink struct {
 func (s *sink) Open(ctx context.Context, task *gstorm.TaskContext) error {
 	s.task = task
 	timeout, ok, err := task.Config.Seconds(gstorm.TopologyMessageTimeout)
-	if err == nil && ok && s.values.Duration("every") >= timeout {
+	if err == nil && ok && !task.Commits && s.values.Duration("every") >= timeout {
 		return fmt.Errorf("option every (%s) must be less than %s (%s), or all tuples time out", s.values.Duration("every"), gstorm.TopologyMessageTimeout, timeout)
 	}
 	if err = s.connect(ctx); err != nil && !broker.IsPermanent(err) {
