@@ -85,7 +85,9 @@ func (r *Row) readChange(key []string, t *gstorm.Tuple) error {
 			r.Unchanged = append(r.Unchanged, name)
 		}
 	}
-	if r.Operation == Truncate {
+	if r.Operation == Truncate && old != nil {
+		return fmt.Errorf("only the partition %v was truncated, and its rows are unknown: delete them from the copy, and drop this dead letter", old["partition"])
+	} else if r.Operation == Truncate {
 		return nil
 	}
 	var after []any

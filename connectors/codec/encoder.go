@@ -50,8 +50,6 @@ type Encoder struct {
 func NewEncoder(v catalog.Values, inputs []gstorm.Fields) (*Encoder, error) {
 	e, err := newEncoder(v, inputs)
 	switch e.format {
-	case "json", "list":
-		e.line = checkingText(e.line)
 	case "text", "bytes":
 		e.line = e.appendOnly
 		for _, input := range inputs {
@@ -77,6 +75,9 @@ func NewRowEncoder(v catalog.Values, inputs []gstorm.Fields) (*Encoder, error) {
 func newEncoder(v catalog.Values, inputs []gstorm.Fields) (*Encoder, error) {
 	e := &Encoder{format: v.Text("format"), fields: v.Texts("fields"), line: line.FormatOf(v.Text("format"))}
 	wrong := catalog.CheckFields("fields", e.fields, inputs)
+	if e.format == "json" || e.format == "list" {
+		e.line = checkingText(e.line)
+	}
 	if e.format != "csv" {
 		if v.Has("separator") || v.Bool("formulas") {
 			wrong = errors.Join(wrong, errors.New("the options separator and formulas need format csv"))

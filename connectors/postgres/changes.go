@@ -247,6 +247,9 @@ func (c *changes) read(ctx context.Context, data []byte) (ended bool, messages [
 		messages, err = c.take(ctx, m.RelationID, broker.Delete, m.OldTuple, m.OldTuple)
 	case *pglogrepl.TruncateMessage:
 		for _, id := range m.RelationIDs {
+			if err := c.notePartial(ctx, id, m.RelationIDs); err != nil {
+				return false, messages, err
+			}
 			more, err := c.take(ctx, id, broker.Truncate, nil, nil)
 			if messages = append(messages, more...); err != nil {
 				return false, messages, err

@@ -181,6 +181,24 @@ func testPublications(t *testing.T, conn *pgconn.PgConn, s connectortest.Server)
 	dropSlot(t, conn, "feed")
 }
 
+// A truncate of one partition must not empty a whole copy.
+func testPartitions(t *testing.T, conn *pgconn.PgConn, s connectortest.Server) {
+	run(t, conn, `CREATE TABLE parted (id int PRIMARY KEY) PARTITION BY RANGE (id); CREATE TABLE low PARTITION OF parted FOR VALUES FROM (0) TO (10);
+		CREATE TABLE high PARTITION OF parted DEFAULT; CREATE TABLE parted_copy (LIKE parted INCLUDING ALL); INSERT INTO parted VALUES (1), (11)`)
+	spout := connectortest.NewSpout(t, changesDefinition(), map[string]any{"url": at(s.Address), "tables": "parted", "group": "parted", "start": "first", "metadata": []string{"operation", "old"}})
+	connectortest.Open(t, spout)
+	changes := take(t, spout, first(2))
+	run(t, conn, `TRUNCATE parted; INSERT INTO parted VALUES (12); TRUNCATE low`)
+	changes = append(changes, take(t, spout, first(4))...)
+	connectortest.Close(t, spout)
+	dropSlot(t, conn, "parted")
+	err := write(t, map[string]any{"url": at(s.Address), "table": "parted_copy", "upsert": "id", "changes": true}, gstorm.Fields{"value", "operation", "old"}, changes...)
+	if failed, _ := err.(gstorm.TupleErrors); len(failed) != 1 || !strings.Contains(fmt.Sprint(failed[5]), "only the partition low") {
+		t.Error(err)
+	}
+	sameRows(t, conn, "parted", "parted_copy")
+}
+
 func testPolling(t *testing.T, conn *pgconn.PgConn, s connectortest.Server) {
 	run(t, conn, `CREATE TABLE cached (id bigint GENERATED ALWAYS AS IDENTITY (CACHE 20) PRIMARY KEY); CREATE TABLE random (id uuid PRIMARY KEY DEFAULT gen_random_uuid());
 		CREATE TABLE ordered (id uuid PRIMARY KEY); INSERT INTO ordered VALUES ('0190f3a0-0000-7000-8000-000000000001');

@@ -116,6 +116,7 @@ func TestPostgres(t *testing.T) {
 	t.Run("a table is copied", func(t *testing.T) { testCopy(t, conn, s) })
 	t.Run("both spouts have the same types", func(t *testing.T) { testTypes(t, conn, s) })
 	t.Run("values fit their columns", func(t *testing.T) { testTypedColumns(t, conn, s) })
+	t.Run("partitions", func(t *testing.T) { testPartitions(t, conn, s) })
 	t.Run("publications", func(t *testing.T) { testPublications(t, conn, s) })
 	t.Run("polling is exact or refuses", func(t *testing.T) { testPolling(t, conn, s) })
 	t.Run("mistakes are named", func(t *testing.T) { testMistakes(t, conn, s) })

@@ -62,6 +62,7 @@ func (r *record) json() []byte {
 type published struct {
 	name    string
 	columns []column
+	partial bool      // its last truncate has left other partitions of root alone
 	root    *relation // of the option tables, which is this table or has it as a partition; nil: none
 }
 
@@ -83,6 +84,17 @@ func (c *changes) describe(ctx context.Context, m *pglogrepl.RelationMessage) (p
 		}
 	}
 	return p, nil
+}
+
+// notePartial sets published.partial for one of the tables of a truncate.
+func (c *changes) notePartial(ctx context.Context, id uint32, all []uint32) error {
+	p := c.published[id]
+	if p == nil || p.root == nil {
+		return nil
+	}
+	parts, err := query(ctx, c.db, withChildren+"SELECT oid FROM tree JOIN pg_class USING (oid) WHERE relkind = 'r'", p.root.name)
+	p.partial = slices.ContainsFunc(parts, func(part [][]byte) bool { return !slices.Contains(all, number(part[0])) })
+	return err
 }
 
 // record returns a row of the table. old has the long values that are not in it, with REPLICA IDENTITY FULL.
@@ -148,7 +160,7 @@ func (c *changes) take(ctx context.Context, id uint32, operation string, after, 
 		return nil, err
 	}
 	at.segments = c.sent.segments.without(func(s segment) bool {
-		return at.at > s.Until || operation == broker.Truncate && !copied && p.root != nil && s.Table == p.root.name
+		return at.at > s.Until || operation == broker.Truncate && !p.partial && !copied && p.root != nil && s.Table == p.root.name
 	})
 	committed := c.begun.CommitTime.UnixMilli()
 	if halfSent := at.at == c.sent.at && at.number == c.sent.number; split && !oldCopied && !halfSent {
@@ -158,6 +170,10 @@ func (c *changes) take(ctx context.Context, id uint32, operation string, after, 
 	}
 	if copied {
 		return messages, nil
+	}
+	if operation == broker.Truncate && p.partial {
+		partition := record{columns: []column{{name: "partition", dataType: &dataType{}}}, values: [][]byte{[]byte(p.name)}}
+		return append(messages, c.message(at, operation, committed, row, &partition)), nil
 	}
 	if before == nil || split {
 		return append(messages, c.message(at, operation, committed, row, nil)), nil

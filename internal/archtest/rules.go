@@ -208,7 +208,7 @@ var rules = []rule{
 		"it only decides whether something may be logged"},
 	{"internal/textfile/...", "... external !golang.org/x/text/...",
 		"it decodes text; what the text means doesn't matter"},
-	{"... !internal/textfile !cluster/blob !examples/...", "golang.org/x/text/...",
+	{"... !internal/textfile !cluster/blob !connectors/web !examples/...", "golang.org/x/text/...",
 		"only these packages need other encodings, and other forms of the same characters in file names"},
 	{"internal/replacefile/...", "... external",
 		"it writes a file, whatever the content is"},
