@@ -203,7 +203,8 @@ fuzz: ## fuzz what reads bytes, and sessions: FUZZ=FOLDER:TARGET, each for FUZZT
 .PHONY: test-servers
 test-servers: ## kill servers under load again and again, and test with a real Kafka: 10 minutes
 	@scripts/setup servers libraries >/dev/null
-	GSTORM_TEST_KAFKA=$$(scripts/setup-libraries kafka)/kafka/lib GSTORM_TEST_KILLS=60 $(GO) test -count=1 -p 1 -timeout 60m ./connectors/...
+	GSTORM_TEST_KAFKA=$$(scripts/setup-libraries kafka)/kafka/lib GSTORM_TEST_KILLS=60 scripts/go test -vet=off -count=1 -p 4 -timeout 60m \
+		-exec 'env -u GOGC -u GOMEMLIMIT' ./connectors/...
 
 .PHONY: soak
 soak: ## let components misbehave for SOAK, and see that nothing is lost or grows

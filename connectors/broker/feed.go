@@ -55,7 +55,8 @@ type feed struct {
 	timer     *time.Timer    // of next
 	cancel    context.CancelFunc
 	running   sync.WaitGroup
-	reachable atomic.Bool // the last call of Connect or Receive has not failed
+	end       func() error // calls finish once
+	reachable atomic.Bool  // the last call of Connect or Receive has not failed
 
 	mu      sync.Mutex     // guards all below
 	handled []fmt.Stringer // places of messages
@@ -67,6 +68,7 @@ type feed struct {
 
 func begin(ctx context.Context, c Client, task *gstorm.TaskContext) *feed {
 	f := &feed{client: c, task: task, arrived: make(chan []Message, 1), timer: time.NewTimer(0)}
+	f.end = sync.OnceValue(f.finish)
 	ctx, f.cancel = context.WithCancel(ctx)
 	f.running.Go(func() { f.receive(ctx) })
 	f.running.Go(func() { f.settleAll(ctx) })
@@ -200,8 +202,8 @@ func (f *feed) settleNow(ctx context.Context) error {
 	return nil
 }
 
-// end ends both goroutines, settles what is left, and disconnects.
-func (f *feed) end() error {
+// finish ends both goroutines, settles what is left, and disconnects.
+func (f *feed) finish() error {
 	f.cancel()
 	f.running.Wait()
 	ctx, cancel := context.WithTimeout(context.Background(), endLimit)

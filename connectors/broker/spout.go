@@ -2,6 +2,7 @@ package broker
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -86,6 +87,14 @@ func (s *Spout) Open(ctx context.Context, task *gstorm.TaskContext) error {
 
 // Next emits the tuples of one message. It implements gstorm.Spout.
 func (s *Spout) Next(ctx context.Context, out *gstorm.SpoutCollector) error {
+	err := s.next(ctx, out)
+	if err != nil && ctx.Err() == nil && !errors.Is(err, gstorm.ErrFinished) {
+		_ = s.feed.end() // the topology fails, so the host calls no Close. What was handled is settled, and leases are released
+	}
+	return err
+}
+
+func (s *Spout) next(ctx context.Context, out *gstorm.SpoutCollector) error {
 	if len(s.failed) > 0 {
 		r := s.failed[0]
 		s.failed, s.part = s.failed[1:], ""
