@@ -122,7 +122,7 @@ func check(t *testing.T, r *rand.Rand, folder string) {
 	j := newJob(r, c.Checkpoints)
 	t.Logf("job %s\nconditions %s", text(j), text(c))
 	results, late := &sink{slow: c.SlowSink, written: map[gstorm.Commit]bool{}}, &sink{written: map[gstorm.Commit]bool{}}
-	run := &runner{T: t, conditions: c, random: r, letters: filepath.Join(folder, "letters"), store: &hosttest.Commits{}}
+	run := &runner{T: t, conditions: c, random: r, folder: folder, store: &hosttest.Commits{}}
 	var lost int
 	for _, interruption := range append(slices.Clone(c.Interruptions), "") {
 		lost = run.life(j.topology(c, r, results, late), interruption)
@@ -163,16 +163,20 @@ func same(t *testing.T, what string, want, got []string) {
 type runner struct {
 	*testing.T
 	*conditions
-	random  *rand.Rand
-	letters string // path
-	store   *hosttest.Commits
+	random *rand.Rand
+	folder string
+	store  *hosttest.Commits
 }
 
 // deadLetters returns the ids of the rows that are dead letters. After a kill a row can be one twice.
 func (r *runner) deadLetters() (ids []string) {
-	list := deadletters.At(r.letters)
-	letters, _, err := list.All()
-	r.must(errors.Join(err, list.Close()))
+	var letters []deadletters.Letter
+	for worker := range r.Workers {
+		list := r.lettersOf(worker)
+		own, _, err := list.All()
+		r.must(errors.Join(err, list.Close()))
+		letters = append(letters, own...)
+	}
 	for _, l := range letters {
 		id, _, _ := strings.Cut(string(l.Values[1:]), ",")
 		if r.Workers == 1 && len(r.Interruptions) == 0 && l.Message != `"rows, line `+id+`"` {
@@ -183,6 +187,11 @@ func (r *runner) deadLetters() (ids []string) {
 		}
 	}
 	return ids
+}
+
+// lettersOf returns a worker's own list. With a common one, a worker could wait for the file's lock while the virtual clock stands still.
+func (r *runner) lettersOf(worker int) *deadletters.List {
+	return deadletters.At(filepath.Join(r.folder, strconv.Itoa(worker)))
 }
 
 func (r *runner) must(err error) {
@@ -211,7 +220,7 @@ func (r *runner) workers(topology *gstorm.Topology) (workers []*launch.Worker) {
 	for _, self := range peers {
 		slices.Sort(self.Tasks)
 		o := launch.Options{Logger: log, Secrets: secrets.Given(func(string) string { return "" }, ""), MissingSecret: secrets.HowToGive}
-		o.Letters = func(string) (*deadletters.List, error) { return deadletters.At(r.letters), nil }
+		o.Letters = func(string) (*deadletters.List, error) { return r.lettersOf(self.Worker), nil }
 		if r.Checkpoints {
 			o.State = func(string) (host.Commits, error) { return r.store, nil }
 		}
