@@ -122,6 +122,14 @@ func (g *guard) attend(proc *os.Process) {
 	g.log.Warn("guard process died, started another", "pid", proc.Pid)
 }
 
+// await waits until the guard process knows which folders to remove.
+func (g *guard) await() {
+	if g != nil {
+		g.mu.Lock()
+		defer g.mu.Unlock()
+	}
+}
+
 func (g *guard) add(pgid int) {
 	if g == nil {
 		return

@@ -80,8 +80,10 @@ func NewLauncher(o LauncherOptions) (*Launcher, error) {
 	m := newMarks()
 	l := &Launcher{
 		options: o, pidDir: dir, marks: m, starts: newStarts(), guard: startGuard(o.Guard, []string{dir, o.Remove}, m.all(), o.Hold, o.Logger), oom: newOOMWatch("/"),
-		work: make(chan func()), live: make(map[*Process]struct{}), storm: stormVariables(dir, o.Libraries, o.Logger),
+		work: make(chan func()), live: make(map[*Process]struct{}),
 	}
+	l.guard.await() // otherwise a kill would leave the files behind that are written now
+	l.storm = stormVariables(dir, o.Libraries, o.Logger)
 	l.thread.Go(l.startOnOneThread)
 	return l, nil
 }
