@@ -80,10 +80,9 @@ func NewLauncher(o LauncherOptions) (*Launcher, error) {
 	m := newMarks()
 	l := &Launcher{
 		options: o, pidDir: dir, marks: m, starts: newStarts(), guard: startGuard(o.Guard, []string{dir, o.Remove}, m.all(), o.Hold, o.Logger), oom: newOOMWatch("/"),
-		work: make(chan func()), live: make(map[*Process]struct{}),
+		work: make(chan func()), live: make(map[*Process]struct{}), storm: stormVariables(dir, o.Libraries, o.Logger),
 	}
-	l.guard.await() // otherwise a kill would leave the files behind that are written now
-	l.storm = stormVariables(dir, o.Libraries, o.Logger)
+	l.guard.await() // otherwise a kill could leave behind what the first start writes to dir
 	l.thread.Go(l.startOnOneThread)
 	return l, nil
 }

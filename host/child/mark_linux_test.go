@@ -5,7 +5,9 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"runtime"
 	"strconv"
+	"strings"
 	"testing"
 )
 
@@ -60,7 +62,13 @@ func marked(t *testing.T, variable string) (int, <-chan struct{}) {
 	t.Helper()
 	cmd := exec.Command("sleep", "600")
 	cmd.Env = append(os.Environ(), variable)
-	return background(t, cmd)
+	pid, ended := background(t, cmd)
+	for { // Start can return before the kernel has set up the new program's environment
+		if environ, err := os.ReadFile(fmt.Sprintf("/proc/%d/environ", pid)); err != nil || strings.Contains(string(environ), variable) {
+			return pid, ended
+		}
+		runtime.Gosched()
+	}
 }
 
 func TestOnlyTheMarkedAreKilled(t *testing.T) {
