@@ -150,7 +150,7 @@ func openFiles(t *testing.T) (files []string) {
 func comesTrue(so func() bool) bool {
 	look := time.NewTicker(20 * time.Millisecond)
 	defer look.Stop()
-	for limit := time.After(10 * time.Second); !so(); {
+	for limit := time.After(patience); !so(); {
 		select {
 		case <-look.C:
 		case <-limit:

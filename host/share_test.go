@@ -6,10 +6,12 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"math"
 	"math/rand/v2"
 	"net"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -140,7 +142,7 @@ func (c *crew) startAll() {
 // await waits for a progress.
 func (m *member) await(t *testing.T, want func(host.Progress) bool) {
 	t.Helper()
-	limit := time.After(30 * time.Second)
+	limit := time.After(patience)
 	for {
 		p, changed := m.worker.Progress()
 		if want(p) {
@@ -186,6 +188,9 @@ type tally struct {
 	failed int
 	seen   map[int]int
 	closed []string
+
+	emitted atomic.Int64 // distinct numbers
+	enough  atomic.Bool  // tells the spout to emit no new numbers
 }
 
 func newTally() *tally { return &tally{acked: map[int]int{}, seen: map[int]int{}} }
@@ -208,8 +213,9 @@ func (s *numbers) Next(_ context.Context, out *gstorm.SpoutCollector) error {
 	switch {
 	case len(s.again) > 0:
 		n, s.again = s.again[0], s.again[1:]
-	case s.next < s.n:
+	case s.next < s.n && !s.tally.enough.Load():
 		s.next++
+		s.tally.emitted.Add(1)
 	default:
 		return gstorm.ErrFinished
 	}
@@ -229,6 +235,7 @@ func chain(n int, y *tally) func() *gstorm.Builder {
 	return func() *gstorm.Builder {
 		b := gstorm.NewBuilder("chain")
 		b.Set(gstorm.TopologyMaxSpoutPending, 500)
+		b.Set(gstorm.TopologyMessageTimeout, 3600) // so that no timeout hides a lost tree
 		b.Spout("numbers", func() gstorm.Spout { return &numbers{n: n, tally: y} }).Output("default", "n", "filling")
 		b.Bolt("double", func() gstorm.Bolt {
 			return boltFunc(func(_ context.Context, t *gstorm.Tuple, out *gstorm.Collector) error {
@@ -351,16 +358,15 @@ func (b *brittle) Write(p []byte) (int, error) {
 
 // TestAWorkerThatDiesIsReplaced: what it had is emitted again at once, not when its time is up.
 func TestAWorkerThatDiesIsReplaced(t *testing.T) {
-	const n = 100_000
 	y := newTally()
-	c := newCrew(t, chain(n, y), []int{3}, []int{1, 4}, []int{2, 5})
+	c := newCrew(t, chain(math.MaxInt, y), []int{3}, []int{1, 4}, []int{2, 5})
 	c.startAll()
 	for kills := range 6 {
 		number := 1 + kills%2
 		before := 0
 		y.note(func() { before = len(y.acked) })
 		if !comesTrue(func() (more bool) {
-			y.note(func() { more = len(y.acked) >= min(before+2000, n) })
+			y.note(func() { more = len(y.acked) >= before+1000 })
 			return more
 		}) {
 			t.Fatal("nothing goes on")
@@ -369,11 +375,12 @@ func TestAWorkerThatDiesIsReplaced(t *testing.T) {
 		c.start(number)
 		c.members[number].worker.Begin()
 	}
+	y.enough.Store(true)
 	for _, m := range c.members {
 		m.await(t, func(p host.Progress) bool { return p.Finished })
 	}
 	c.drain()
-	y.check(t, n, false)
+	y.check(t, int(y.emitted.Load()), false)
 	if y.failed == 0 {
 		t.Error("nothing had to be emitted again: the test tests nothing")
 	}

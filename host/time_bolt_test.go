@@ -290,7 +290,7 @@ func TestWindowsOverSeveralWorkers(t *testing.T) {
 	for range 9 { // the last one closes when its spouts are idle or end
 		select {
 		case <-h.seen:
-		case <-time.After(30 * time.Second):
+		case <-time.After(patience):
 			t.Fatalf("only these windows have closed: %v", h.windows)
 		}
 	}
