@@ -201,7 +201,7 @@ fuzz: ## fuzz what reads bytes, and sessions: FUZZ=FOLDER:TARGET, each for FUZZT
 	done
 
 .PHONY: test-servers
-test-servers: ## kill servers under load again and again, and test with a real Kafka: 10 minutes
+test-servers: ## kill servers under load again and again, and test with a real Kafka: 12 minutes
 	@scripts/setup servers libraries >/dev/null
 	GSTORM_TEST_KAFKA=$$(scripts/setup-libraries kafka)/kafka/lib GSTORM_TEST_KILLS=15 scripts/go test -vet=off -count=1 -p 4 -timeout 60m \
 		-exec 'env -u GOGC -u GOMEMLIMIT' ./connectors/...

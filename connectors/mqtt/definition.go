@@ -52,7 +52,7 @@ func spoutDefinition() catalog.Definition {
 			broker.MetadataOption(fields, ""),
 		}, codec.Options()),
 		Streams: codec.Streams(", then those of `metadata`"),
-		Promise: broker.Promise + " A lost connection is a restart too. With `qos: 0`, what is under way at a restart is lost. MQTT does not report messages that the broker drops from a full queue or with an expired session.",
+		Promise: broker.Promise + " A lost connection is a restart too. With `qos: 0`, messages in flight at a restart are lost. MQTT does not report messages that the broker drops from a full queue or with an expired session.",
 		Example: `{url: "mqtt://localhost", topics: "sensors/#", format: json, fields: [celsius]}`,
 		Make: func(v catalog.Values, _ []gstorm.Fields) (catalog.Made, error) {
 			err := checkConnection(v)

@@ -106,7 +106,7 @@ func (s *session) ack(m paho.PublishReceived) {
 	s.open.Add(-1)
 }
 
-// limitOpen tells the broker how many messages may be under way.
+// limitOpen tells the broker how many messages may be in flight.
 func limitOpen(c *paho.Connect, _ *url.URL) (*paho.Connect, error) {
 	if c.Properties == nil {
 		c.Properties = &paho.ConnectProperties{}

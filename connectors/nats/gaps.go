@@ -23,13 +23,13 @@ type offset struct {
 func (o offset) replaced(now *jetstream.StreamInfo) string {
 	switch {
 	case o.Sequence > now.State.LastSeq:
-		return fmt.Sprintf("the stream was read up to message %d, and now ends at %d, because it was created anew", o.Sequence, now.State.LastSeq)
+		return fmt.Sprintf("the stream was read up to message %d, and now ends at %d, because it was created again", o.Sequence, now.State.LastSeq)
 	case o.Created == 0 || o.Created == now.Created.UnixNano():
 		return ""
 	case now.State.Msgs > 0 && now.State.FirstTime.UnixNano() <= o.Time: // it was restored from a backup, with its messages
 		return ""
 	}
-	return "the stream was deleted and created anew"
+	return "the stream was deleted and created again"
 }
 
 // watch notices messages that the server skips. A consumer numbers its deliveries, to whichever task they go, so the sequence of the stream

@@ -119,15 +119,15 @@ func TestAStreamThatIsCreatedAgain(t *testing.T) {
 		s.send("a")
 		r := s.begin(p)
 		r.Want("a")
-		mend := proxy.Cut() // so that the spout does not see the time without a stream
+		restore := proxy.Cut() // so that the spout does not see the time without a stream
 		must(t, js.DeleteStream(t.Context(), name(t)))
 		create(t, js)
 		s.send("b", "c")
-		mend()
-		r.Fails("deleted and created anew", "--accept-loss")
+		restore()
+		r.Fails("deleted and created again", "--accept-loss")
 		if p != nil {
 			r.End()
-			connectortest.SpoutGap(t, func() gstorm.Spout { return s.spout() }, p, "deleted and created anew", "b")
+			connectortest.SpoutGap(t, func() gstorm.Spout { return s.spout() }, p, "deleted and created again", "b")
 		}
 	})
 }

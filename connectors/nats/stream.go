@@ -126,7 +126,7 @@ func (s *stream) read(ctx context.Context, batch jetstream.MessageBatch) ([]brok
 			return nil, err
 		}
 		if s.log != nil && !s.log.follows(about) {
-			break // Receive connects anew
+			break // Receive reconnects
 		}
 		all = append(all, delivery{m, about})
 	}

@@ -56,7 +56,7 @@ type changes struct {
 	slot     string
 	foreign  bool // the publication is not the spout's own, and may have other tables
 	known    bool // the slot has existed
-	opened   bool // it is known where to go on
+	opened   bool // the offset to resume from is known
 	marked   bool // Receive has said where it begins
 	db       *pgconn.PgConn
 	tables   []*relation

@@ -85,7 +85,7 @@ func (c *changes) prepare(ctx context.Context, task *gstorm.TaskContext) error {
 // withChildren begins a query in which tree has the table $1, its partitions and the tables that inherit from it.
 const withChildren = `WITH RECURSIVE tree(oid) AS (SELECT $1::regclass::oid UNION SELECT inhrelid FROM pg_inherits JOIN tree ON inhparent = tree.oid) `
 
-// publish makes the publication of the tables, unless somebody else owns it. marked reports whether it has the comment slotMade.
+// publish makes the publication of the tables, unless another role owns it. marked reports whether it has the comment slotMade.
 func (c *changes) publish(ctx context.Context, task *gstorm.TaskContext) (marked bool, err error) {
 	known, err := one(ctx, c.db, `SELECT obj_description(oid, 'pg_publication'), puballtables OR NOT pg_has_role(pubowner, 'USAGE'), pubupdate,
 		(SELECT count(*) FROM pg_publication_rel WHERE prpubid = p.oid) FROM pg_publication p WHERE pubname = $1`, c.slot)

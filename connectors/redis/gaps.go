@@ -65,9 +65,9 @@ func (e extent) gap(at offset) string {
 func (e extent) replaced(at offset) string {
 	switch {
 	case compare(e.last, at.ID) < 0:
-		return fmt.Sprintf("the stream was read up to entry %s, and now ends at %s, because it was created anew", at.ID, e.last)
+		return fmt.Sprintf("the stream was read up to entry %s, and now ends at %s, because it was created again", at.ID, e.last)
 	case e.added != unknown && (e.added < at.Count || e.trimmed(at.ID) && e.removed < at.Count):
-		return fmt.Sprintf("the stream was read up to entry %s, and was then deleted and created anew", at.ID)
+		return fmt.Sprintf("the stream was read up to entry %s, and was then deleted and created again", at.ID)
 	}
 	return ""
 }

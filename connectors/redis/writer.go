@@ -21,8 +21,9 @@ type writer struct {
 
 // Connect implements broker.Writer.
 func (w *writer) Connect(ctx context.Context, task *gstorm.TaskContext) (err error) {
-	w.disconnect()                                                                                                              // it has failed
-	if w.writer, err = w.dial(ctx); err != nil || strings.EqualFold(w.values.Texts("command")[0], "PUBLISH") && !task.Commits { // it has no key
+	w.disconnect() // it has failed
+	keyless := strings.EqualFold(w.values.Texts("command")[0], "PUBLISH") && !task.Commits
+	if w.writer, err = w.dial(ctx); err != nil || keyless {
 		return err
 	}
 	return w.refuseCluster(ctx)

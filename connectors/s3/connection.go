@@ -75,7 +75,7 @@ func code(err error) string {
 	return answer.Code
 }
 
-// explain marks an error of the service if waiting does not mend it.
+// explain marks an error of the service that a retry does not fix.
 func explain(err error) error {
 	switch code(err) {
 	case "InvalidAccessKeyId", "SignatureDoesNotMatch":

@@ -75,7 +75,7 @@ var eventFields = []string{"event", "id"}
 func eventsDefinition() catalog.Definition {
 	return catalog.Definition{
 		Name: "server_sent_events", Kind: gstorm.SpoutKind, Doc: "reads a stream of server-sent events (`text/event-stream`)",
-		Details: "After a lost connection it goes on behind the last event, if the server gives events an id. It first waits as long as `retry:` or `Retry-After` says, up to an hour. A redirect to another server does not get `headers`. Only the first task reads.",
+		Details: "After a lost connection it resumes after the last event, if the server gives events an id. It first waits as long as `retry:` or `Retry-After` says, up to an hour. A redirect to another server does not get `headers`. Only the first task reads.",
 		Options: slices.Concat([]catalog.Option{
 			{Name: "url", Type: catalog.Text, Required: true, Doc: "address of the stream"},
 			{Name: "headers", Type: catalog.Variable, Doc: "headers of the request, such as `{Authorization: \"Bearer $secret:TOKEN\"}`"},
