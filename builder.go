@@ -80,7 +80,7 @@ func (b *Builder) ShellBolt(id string, command ...string) *Declarer {
 	return b.declare(Component{ID: id, Kind: BoltKind, Implementation: Implementation{Type: ShellImplementation, Command: command}})
 }
 
-// BuiltinSpout declares one of gstorm's built-in spouts by its name and options; see docs/builtins.md. It declares its own
+// BuiltinSpout declares one of gstorm's built-in spouts by its name and options; see docs/reference/builtins.md. It declares its own
 // outputs; Output can rename their fields.
 func (b *Builder) BuiltinSpout(id, name string, options map[string]any) *Declarer {
 	return b.declare(Component{ID: id, Kind: SpoutKind, Implementation: Implementation{Type: BuiltinImplementation, Name: name, Options: options}})
@@ -95,7 +95,7 @@ func (b *Builder) BuiltinBolt(id, name string, options map[string]any) *Declarer
 //
 //	SELECT user, count(*) AS n FROM logins WHERE ok = false GROUP BY user WINDOW 10m HAVING n > 5 INTO alerts
 //
-// Others subscribe to its results by the name behind INTO. docs/queries.md explains queries.
+// Others subscribe to its results by the name behind INTO. docs/guides/sql.md explains queries.
 func (b *Builder) Query(text string) *Builder {
 	b.topology.Queries = append(b.topology.Queries, Query{Text: text, At: caller(2)})
 	return b
@@ -149,7 +149,7 @@ func (d *Declarer) Set(key string, value any) *Declarer {
 }
 
 // EventTime sets the field of a spout's tuples that has their time, and how much older than the latest tuple before it a tuple may be.
-// docs/windows.md explains both.
+// docs/concepts/windows.md explains both.
 func (d *Declarer) EventTime(field string, lag time.Duration) *Declarer {
 	return d.Set(TimeField, field).Set(TimeLag, lag.Seconds())
 }

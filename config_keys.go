@@ -1,7 +1,7 @@
 package gstorm
 
 // Storm's configuration keys that gstorm uses, with the names of org.apache.storm.Config. What a key means, its default and its
-// limits are in the table in config_table.go, and in docs/config.md, which is made from it.
+// limits are in the table in config_table.go, and in docs/reference/configuration.md, which is made from it.
 const (
 	TopologyName                = "topology.name"
 	TopologyDebug               = "topology.debug"

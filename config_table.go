@@ -7,7 +7,7 @@ import (
 )
 
 // configKey describes a configuration key that gstorm reads. Validate checks values by it, and `make docs` writes it into
-// docs/config.md and spec/topology.schema.json.
+// docs/reference/configuration.md and spec/topology.schema.json.
 type configKey struct {
 	name         string
 	topologyOnly bool // the key has no effect in the configuration of a component
@@ -18,7 +18,7 @@ type configKey struct {
 	meaning      string // Markdown, without a full stop at the end
 }
 
-// keySection is a part of the table with a title of its own in docs/config.md.
+// keySection is a part of the table with a title of its own in docs/reference/configuration.md.
 type keySection struct {
 	title, about string
 	keys         []configKey
@@ -45,55 +45,55 @@ var keySections = []keySection{
 		{name: TopologySpoutWaitMillis, takes: atLeast(0), defaultValue: 1, passed: true,
 			meaning: "first wait after a call in which a spout emitted nothing; it grows to 50 ms"},
 		{name: RetryMax, takes: atLeast(0), defaultValue: 0,
-			meaning: "failures in a row after which a message becomes a [dead letter](dead-letters.md); 0: never"},
+			meaning: "failures in a row after which a message becomes a [dead letter](docs/guides/dead-letters.md); 0: never"},
 		{name: RetryPause, takes: amount, defaultValue: 0.1,
 			meaning: "seconds before a spout is told that a message has failed for the second time in a row; it doubles with each failure, up to 10; 0: none"},
 		{name: RetryDeadLetters, takes: atLeast(1), defaultValue: 10_000,
 			meaning: "dead letters that a topology keeps on one machine"},
 		{name: TraceRate, takes: between(0, MaxTraceRate), defaultValue: 1,
-			meaning: "[traces](traces.md) per second and spout task"},
+			meaning: "[traces](docs/operate/traces.md) per second and spout task"},
 	}},
-	{title: "Time", about: "[Windows](windows.md) go by the time of events.", keys: []configKey{
+	{title: "Time", about: "[Windows](docs/concepts/windows.md) go by the time of events.", keys: []configKey{
 		{name: TimeField, takes: name, unset: "none",
 			meaning: "field of a spout's tuples that has their time: seconds or milliseconds since 1970, or a text such as `2026-01-31T12:00:00Z`. `meta.at` is a nested field, `date, time` are two. Without it, a tuple has the time of its emission"},
-		{name: TimeFormat, takes: name, unset: "[recognized](windows.md#timestamps)",
+		{name: TimeFormat, takes: name, unset: "[recognized](docs/concepts/windows.md#timestamps)",
 			meaning: "format of that field: directives of strptime, such as `%d.%m.%Y %H:%M`, or the unit of a number, such as `milliseconds`"},
 		{name: TimeZone, takes: name, unset: "UTC",
 			meaning: "time zone of event times without an offset, such as `Europe/Berlin`"},
 		{name: TimeStatic, takes: boolean, defaultValue: false,
-			meaning: "true: the spout is a [lookup table](joins.md#with-a-table) whose tuples hold from the beginning. Joins wait until it has finished, or is idle"},
+			meaning: "true: the spout is a [lookup table](docs/guides/joins.md#with-a-table) whose tuples hold from the beginning. Joins wait until it has finished, or is idle"},
 		{name: TimeLag, takes: amount, defaultValue: 0,
 			meaning: "how many seconds older than the latest tuple before it a spout's tuple may be"},
 		{name: TimeIdle, takes: secondsAboveZero, defaultValue: 30,
 			meaning: "seconds without a tuple after which windows do not wait for a spout's task"},
 		{name: TimeAhead, takes: amount, defaultValue: 600,
-			meaning: "how many seconds a spout's tuples may be ahead of those of the slowest spout, see [windows](windows.md#reading-a-backlog); 0: no limit"},
+			meaning: "how many seconds a spout's tuples may be ahead of those of the slowest spout, see [windows](docs/concepts/windows.md#reading-a-backlog); 0: no limit"},
 		{name: Windows, takes: options, unset: "none",
 			meaning: "gives a bolt all tuples of a window at once: the options of the built-in `window`, such as `{length: 60}`. The tuples are in the field `tuples`"},
 		{name: ToldTime, takes: boolean, defaultValue: false,
 			meaning: "true: the bolt, in Go, is told how far time is. Built-in windows set it"},
 	}},
-	{title: "Functions", about: "[Functions](functions.md) answer calls from outside.", keys: []configKey{
+	{title: "Functions", about: "[Functions](docs/guides/functions.md) answer calls from outside.", keys: []configKey{
 		{name: FunctionName, takes: name, unset: "none",
 			meaning: "name of the function whose calls a spout, in Go, takes. The built-in `drpc` sets it"},
 		{name: ToldCalls, takes: boolean, defaultValue: false,
 			meaning: "true: the bolt, in Go, is told when all tuples of a call have come. Built-in windows by call set it"},
 	}},
-	{title: "State", about: "[State](state.md) lives longer than the process of its component.", keys: []configKey{
+	{title: "State", about: "[State](docs/concepts/state.md) lives longer than the process of its component.", keys: []configKey{
 		{name: States, takes: options, unset: "none",
 			meaning: "declares the states of a bolt, such as `{items: {}, seen: {ttl: 7200}}`; the libraries set it. `ttl`: seconds after which a value that is not written is forgotten"},
 		{name: Timers, takes: boolean, defaultValue: false,
-			meaning: "true: the bolt uses [timers](state.md#timers); the libraries set it"},
+			meaning: "true: the bolt uses [timers](docs/concepts/state.md#timers); the libraries set it"},
 		{name: Positions, takes: boolean, defaultValue: false,
 			meaning: "true: the spout can go on where an earlier process or run was; the libraries set it"},
 		{name: Writes, takes: boolean, defaultValue: false,
-			meaning: "true: the bolt is a [writer](state.md#writers), which gets its tuples in groups with names; the libraries set it"},
+			meaning: "true: the bolt is a [writer](docs/concepts/state.md#writers), which gets its tuples in groups with names; the libraries set it"},
 		{name: Guarantee, takes: oneOf(AtLeastOnce, AtMostOnce), unset: "none",
 			meaning: "the strongest guarantee that a connector allows, for `gstorm validate`; built-in connectors set it"},
 		{name: StateOf, takes: name, unset: "none",
 			meaning: "component whose state the bolt, in Go, reads. The built-in `state_query` sets it"},
 		{name: StateNames, takes: options, unset: "those of the states",
-			meaning: "names by which [views](views.md) show the states of a bolt, such as `{value: n}`; the libraries set it for flows"},
+			meaning: "names by which [views](docs/guides/views.md) show the states of a bolt, such as `{value: n}`; the libraries set it for flows"},
 		{name: StateCache, takes: atLeast(1), defaultValue: 100_000,
 			meaning: "number of keys whose state a bolt's process keeps"},
 		{name: CommitEvery, takes: secondsAboveZero, defaultValue: 1, topologyOnly: true,
@@ -105,7 +105,7 @@ var keySections = []keySection{
 		{name: Spouts, takes: options, unset: "none", topologyOnly: true,
 			meaning: "puts built-in spouts in the place of others, see `gstorm run --spout`: `{tweets: {builtin: json_lines, options: {path: archive.json}}}`"},
 		{name: First, takes: options, unset: "none", topologyOnly: true,
-			meaning: "has spouts read an archive before their own source, see [the past and the present](past-and-present.md): an object as for `gstorm.spouts`"},
+			meaning: "has spouts read an archive before their own source, see [the past and the present](docs/guides/backfill.md): an object as for `gstorm.spouts`"},
 		{name: FirstWrites, takes: boolean, defaultValue: false, topologyOnly: true,
 			meaning: "true: writers also write what comes of these archives"},
 	}},
@@ -123,7 +123,7 @@ var keySections = []keySection{
 		{name: RestartMax, takes: atLeast(0), defaultValue: 5, passed: true,
 			meaning: "deaths in a row without any work done that end the topology; 0: no limit"},
 		{name: TopologyEnvironment, takes: variables, passed: true,
-			meaning: "environment variables for the processes; for passwords see [secrets](secrets.md)"},
+			meaning: "environment variables for the processes; for passwords see [secrets](docs/operate/secrets.md)"},
 		{name: PluginEnv, takes: texts,
 			meaning: "variables of gstorm's environment that components in Go get besides `PATH`, `HOME` and similar; `\"*\"`: all"},
 		{name: RubyYJIT, takes: oneOf("auto", "always", "never"), defaultValue: "auto",
@@ -136,7 +136,7 @@ var keySections = []keySection{
 			meaning: "logs each message that fails, with the cause"},
 	}},
 	{title: "Components with Storm's own protocol", about: "These keys are for components that do not use gstorm's libraries. " +
-		"[protocol.md](../spec/protocol.md) has the reasons.", keys: []configKey{
+		"[protocol.md](spec/protocol.md) has the reasons.", keys: []configKey{
 		{name: Acks, takes: boolean, defaultValue: true,
 			meaning: "false: the bolt never acks, so gstorm acks each tuple once the bolt has handled it"},
 		{name: Activate, takes: oneOf("auto", "always", "never"), defaultValue: "auto",

@@ -92,6 +92,9 @@ func sourceOfAll(t *testing.T) []byte {
 	return all.Bytes()
 }
 
+// fromRoot converts the links of the table, which start at the root of the repository, into links from the page.
+var fromRoot = strings.NewReplacer("](docs/", "](../", "](spec/", "](../../spec/")
+
 func TestMakeDocsConfigPage(t *testing.T) {
 	var page strings.Builder
 	for _, section := range keySections {
@@ -109,7 +112,7 @@ func TestMakeDocsConfigPage(t *testing.T) {
 		}
 	}
 	page.WriteByte('\n')
-	generated.Part(t, "docs/config.md", "keys", page.String())
+	generated.Part(t, "docs/reference/configuration.md", "keys", fromRoot.Replace(page.String()))
 }
 
 // shownDefault returns the text of the default's cell: its value, or what it means that there is none.

@@ -11,7 +11,7 @@ import (
 //	tweets := b.Spout("tweets", newTweets).Output("default", "user", "text").Flow()
 //	tweets.FlatMap(tags, "tag").GroupBy("tag").SlidingWindow(10*time.Minute, time.Minute).Count("n").Top(10, "n").To(b.Bolt("report", newReport))
 //
-// Steps that follow each other without a grouping are one bolt. docs/flows.md explains flows. Builder.Topology makes components of the steps, and
+// Steps that follow each other without a grouping are one bolt. docs/guides/flows.md explains flows. Builder.Topology makes components of the steps, and
 // reports mistakes.
 type Flow struct {
 	builder *Builder
@@ -24,7 +24,7 @@ func (d *Declarer) Flow() *Flow {
 	return d.builder.flow(&flowNode{declared: d, at: d.component().At})
 }
 
-// DRPC begins a flow with the calls of a function, whose arguments are the fields; without fields there is one, args. docs/functions.md explains
+// DRPC begins a flow with the calls of a function, whose arguments are the fields; without fields there is one, args. docs/guides/functions.md explains
 // functions, and the built-in spout drpc has more options: BuiltinSpout(...).Flow().
 func (b *Builder) DRPC(function string, fields ...string) *Flow {
 	if len(fields) == 0 {

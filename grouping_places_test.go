@@ -68,7 +68,7 @@ func TestMakeDocsGroupings(t *testing.T) {
 			g.name, g.receives, ruby, python, javascript, g.constant, strings.ToUpper(string(g.name)), args)
 	}
 	table.WriteByte('\n')
-	generated.Part(t, "docs/languages.md", "groupings", table.String())
+	generated.Part(t, "docs/concepts/topologies.md", "groupings", table.String())
 }
 
 // TestMakeDocsGroupingSchema writes the groupings into the schema of a topology.

@@ -11,7 +11,7 @@ import (
 // WindowSuffix follows the ID of a component in the ID of the built-in bolt that makes its windows.
 const WindowSuffix = ".window"
 
-// Window says which tuples a bolt gets together. One of Length, Gap, Tuples and Call is set. docs/windows.md explains them.
+// Window says which tuples a bolt gets together. One of Length, Gap, Tuples and Call is set. docs/concepts/windows.md explains them.
 type Window struct {
 	Length      time.Duration // of each window
 	Slide       time.Duration // from the start of one window to the start of the next; 0: they follow each other

@@ -137,7 +137,7 @@ func TestBinaries(t *testing.T) {
 
 // TestTheUnitIsThatOfTheDocs checks that the unit in the documentation is the one that is deployed.
 func TestTheUnitIsThatOfTheDocs(t *testing.T) {
-	docs, err := os.ReadFile("../../docs/gstorm-agent.service")
+	docs, err := os.ReadFile("../../docs/operate/gstorm-agent.service")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -36,7 +36,7 @@ const (
 	containerConfig = "/etc/gstorm"
 )
 
-// imageUser is the user id and group id of agents in the image that docs/deploy.md describes.
+// imageUser is the user id and group id of agents in the image that docs/operate/deploy.md describes.
 const imageUser = 10001
 
 // secret is a file with a key in a manifest.

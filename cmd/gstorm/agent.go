@@ -31,15 +31,15 @@ restarted or upgraded, as long as another agent answers them.
 
    gstorm agent --dev                                           a cluster of one agent for experiments; its data is temporary
    gstorm agent --data DIR --bootstrap                          the first agent of a cluster, reachable from this machine only
-   gstorm agent --data DIR --bind 10.0.0.1 --join 10.0.0.2      one of several agents; docs/cluster-security.md says what
+   gstorm agent --data DIR --bind 10.0.0.1 --join 10.0.0.2      one of several agents; docs/operate/security.md says what
                                                                 to prepare first
-   gstorm agent --config /etc/gstorm/agent.yaml                 settings from a file; docs/agent.yaml is an example
+   gstorm agent --config /etc/gstorm/agent.yaml                 settings from a file; docs/operate/agent.yaml is an example
 
 Settings can also be given by the environment variables in brackets, and in the config file by the names of the flags. On SIGHUP the
 agent reloads the config file.
 
 If most voters of a cluster are lost for good, a remaining agent can recover it: stop that agent, run the same command once
-with --recover, and start the agent as usual. See docs/disaster-recovery.md.`,
+with --recover, and start the agent as usual. See docs/operate/disaster-recovery.md.`,
 		Flags: append(settingFlags(), &cli.BoolFlag{
 			Name: "recover", Usage: "make this agent the only voter of its cluster, after the majority was lost for good, and exit", DisableDefaultText: true,
 		}),

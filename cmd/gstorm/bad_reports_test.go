@@ -9,7 +9,7 @@ import (
 )
 
 // manual is the page whose messages are those of the tests' runs.
-const manual = "../../docs/when-a-component-misbehaves.md"
+const manual = "../../docs/operate/troubleshooting.md"
 
 // fenced is a block of the manual that shows what gstorm writes: its first line says at which fault, by the name of a test.
 var fenced = regexp.MustCompile("(?ms)^```text fault=\"([^\"\n]+)\"\n(.*?)^```$")

@@ -13,14 +13,14 @@ import (
 	"github.com/gstorm/gstorm/cluster/settings"
 )
 
-// TestTheCommandsOfClusterSecurity does what docs/cluster-security.md says for the first machine: docs/agent.yaml must name
+// TestTheCommandsOfClusterSecurity does what docs/operate/security.md says for the first machine: docs/operate/agent.yaml must name
 // what comes of it, and that must do for an agent.
 func TestTheCommandsOfClusterSecurity(t *testing.T) {
-	page, err := os.ReadFile("../../docs/cluster-security.md")
+	page, err := os.ReadFile("../../docs/operate/security.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	sample, err := filepath.Abs("../../docs/agent.yaml")
+	sample, err := filepath.Abs("../../docs/operate/agent.yaml")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -16,7 +16,7 @@ import (
 func TestMakeDocsCommands(t *testing.T) {
 	app := (&program{stdout: io.Discard, stderr: io.Discard, getenv: func(string) string { return "" }}).app()
 	table := "\n| command | | options |\n|---|---|---|\n" + commandRows("gstorm", app.Commands) + "\n"
-	generated.Part(t, "../../docs/commands.md", "all commands", table)
+	generated.Part(t, "../../docs/reference/commands.md", "all commands", table)
 }
 
 // commandRows returns a row for each command and each of its subcommands.

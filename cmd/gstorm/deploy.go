@@ -27,7 +27,7 @@ func (p *program) deployCommand() *cli.Command {
 	wait := &cli.DurationFlag{Name: "wait", Value: time.Minute, Usage: "wait at most `TIME` for agents to join, and for workers to move"}
 	return p.command(cli.Command{
 		Name: "deploy", Usage: "set up a cluster on machines that ssh reaches, or write manifests for one", ArgsUsage: "up|down|status|render",
-		Description: `The file names the machines and their settings; docs/deploy.md describes it. This is enough for a cluster of three agents.
+		Description: `The file names the machines and their settings; docs/operate/deploy.md describes it. This is enough for a cluster of three agents.
 Certificates, a gossip key and a token are created once and stored in a folder next to the file:
 
    hosts: [10.0.0.1, 10.0.0.2, 10.0.0.3]
@@ -93,7 +93,7 @@ func (p *program) deployFile(c *cli.Context, needHosts bool) (*deploy.File, erro
 	path := c.Path("file")
 	text, err := os.ReadFile(path)
 	if err != nil {
-		return nil, &invalidError{fmt.Errorf("%w: -f names the file that describes the cluster (docs/deploy.md)", err)}
+		return nil, &invalidError{fmt.Errorf("%w: -f names the file that describes the cluster (docs/operate/deploy.md)", err)}
 	}
 	return deploy.Read(path, text, resolve, needHosts)
 }

@@ -54,9 +54,9 @@ func TestManifestsSayWhatAgentsUnderstand(t *testing.T) {
 	}
 }
 
-// TestTheFileOfTheDocs reads the cluster.yaml that docs/deploy.md shows.
+// TestTheFileOfTheDocs reads the cluster.yaml that docs/operate/deploy.md shows.
 func TestTheFileOfTheDocs(t *testing.T) {
-	page, err := os.ReadFile("../../docs/deploy.md")
+	page, err := os.ReadFile("../../docs/operate/deploy.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -163,7 +163,7 @@ type dashboardQuery struct{ panel, expr string }
 // labelValues is how a dashboard asks for the values of a variable.
 var labelValues = regexp.MustCompile(`^label_values\((.*), (\w+)\)$`)
 
-// dashboardQueries are all that docs/grafana.json asks, with all of everything chosen.
+// dashboardQueries are all that docs/operate/grafana.json asks, with all of everything chosen.
 func dashboardQueries(t *testing.T) (queries []dashboardQuery) {
 	t.Helper()
 	type panel struct {
@@ -180,7 +180,7 @@ func dashboardQueries(t *testing.T) (queries []dashboardQuery) {
 			}
 		}
 	}
-	readJSON(t, "../../docs/grafana.json", &dashboard)
+	readJSON(t, "../../docs/operate/grafana.json", &dashboard)
 	chosen := strings.NewReplacer("$__rate_interval", "1m", "$job", ".*", "$cluster", ".*", "$topology", ".*", "$component", ".*")
 	for _, v := range dashboard.Templating.List {
 		if v.Type != "query" {

@@ -31,7 +31,7 @@ func (p *program) queryCommand() *cli.Command {
 	return p.command(cli.Command{
 		Name: "query", Usage: "ask a running topology: add, drop, list, resume and explain queries", ArgsUsage: "NAME [add|drop|list|resume|explain] [QUERY...] | test QUERY [FILE...]",
 		Description: `A query runs in the topology until it is dropped, and outlives restarts and upgrades. The topology needs the built-in bolt queries.
-docs/standing-queries.md explains both.
+docs/guides/standing-queries.md explains both.
 
    gstorm query shop add "SELECT user, count(*) AS n FROM logins WHERE ok = false GROUP BY user WINDOW 10m HAVING n > 5 INTO alerts"
    gstorm query shop add alerts.sql              the queries of a file, with ; between them; - is stdin

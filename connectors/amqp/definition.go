@@ -55,7 +55,7 @@ func boltDefinition() catalog.Definition {
 			{Name: "exchange", Type: catalog.Text, Default: "", Doc: "name of the exchange; without it, messages go to the queue that `routing_key` names"},
 			{Name: "routing_key", Type: catalog.Text, Required: true, Doc: "routing key, in which `{name}` stands for the value of a field"},
 		}, codec.EncoderOptions()),
-		Promise: "At least once. Acks tuples when the server has confirmed their messages. In a run with `--state`, messages are sent when their [state](state.md) is committed, and one that comes again has the same `message_id`, so that consumers can leave it out.",
+		Promise: "At least once. Acks tuples when the server has confirmed their messages. In a run with `--state`, messages are sent when their [state](docs/concepts/state.md) is committed, and one that comes again has the same `message_id`, so that consumers can leave it out.",
 		Example: `{url: "amqp://localhost", routing_key: totals, format: json}`,
 		Make: func(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) {
 			encoder, err := codec.NewEncoder(v, inputs)

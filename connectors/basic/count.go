@@ -26,7 +26,7 @@ func countDefinition() catalog.Definition {
 			{Name: "every", Type: catalog.Seconds, Doc: "emit the changed counts at this interval, and at the end, instead of every count"},
 		},
 		Streams: []catalog.Stream{{Name: "default", Fields: "those of `by`, then that of `count_as`", Doc: "each new count; with `every`, the changed counts, in the order of their first change"}},
-		Promise: "Counts are [state](state.md): they begin with 0 at each start, except in a run with `--state`. Without state in the topology, a replayed tuple is counted again. Without `every` each emitted count is anchored to its tuple. With `every`, tuples are acked when they are counted, and the emitted counts are not replayed.",
+		Promise: "Counts are [state](docs/concepts/state.md): they begin with 0 at each start, except in a run with `--state`. Without state in the topology, a replayed tuple is counted again. Without `every` each emitted count is anchored to its tuple. With `every`, tuples are acked when they are counted, and the emitted counts are not replayed.",
 		Example: "by: word",
 		Make: func(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) {
 			by, as, every := v.Texts("by"), v.Text("count_as"), v.Duration("every")

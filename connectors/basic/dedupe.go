@@ -23,7 +23,7 @@ func dedupeDefinition() catalog.Definition {
 			{Name: "within", Type: catalog.Seconds, Default: 3600, Doc: "how long after a tuple was emitted equal ones are dropped"},
 		},
 		Streams: []catalog.Stream{{Name: "default", Fields: "those of the input", Doc: "the first tuples"}},
-		Promise: "What has come is [state](state.md), so it outlives a run with `--state`. A tuple that fails in a later bolt is given to that bolt again, " +
+		Promise: "What has come is [state](docs/concepts/state.md), so it outlives a run with `--state`. A tuple that fails in a later bolt is given to that bolt again, " +
 			"so it is not lost here as its own duplicate.",
 		Example: "{by: word, within: 600}",
 		Make: func(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) {

@@ -26,7 +26,7 @@ func filterDefinition() catalog.Definition {
 			{Name: "default", Fields: "those of the input", Doc: "tuples for which the expression is true"},
 			{Name: "rejected", Fields: "those of the input", Doc: "the other tuples, with the option `rejected`"},
 		},
-		Promise: atOnce + " Tuples that are not emitted are acked. A tuple for which the expression can't be computed becomes a [dead letter](dead-letters.md#bad-tuples).",
+		Promise: atOnce + " Tuples that are not emitted are acked. A tuple for which the expression can't be computed becomes a [dead letter](docs/guides/dead-letters.md#bad-tuples).",
 		Example: "when: count > 3",
 		Make: func(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) {
 			when, err := expression.Condition(v.Text("when"), inputs)

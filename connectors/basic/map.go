@@ -18,7 +18,7 @@ func mapDefinition() catalog.Definition {
 			{Name: "fields", Type: catalog.Named, Required: true, Doc: "the new fields in order, each with its expression, such as `[{word: lower(word)}, {twice: 2 * count}]`"},
 		},
 		Streams: []catalog.Stream{{Name: "default", Fields: "the names in `fields`", Doc: "one tuple for each tuple of the input"}},
-		Promise: atOnce + " A tuple for which an expression can't be computed becomes a [dead letter](dead-letters.md#bad-tuples).",
+		Promise: atOnce + " A tuple for which an expression can't be computed becomes a [dead letter](docs/guides/dead-letters.md#bad-tuples).",
 		Example: "fields: [{word: lower(word)}, {twice: 2 * count}]",
 		Make: func(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) {
 			var names []string

@@ -11,7 +11,7 @@ import (
 func stateQueryDefinition() catalog.Definition {
 	return catalog.Definition{
 		Name: "state_query", Kind: gstorm.BoltKind, Doc: "adds to each tuple what another component remembers of its key",
-		Details: "The other component is a bolt with [state](state.md), or a `count`. Subscribe with a grouping by the same values as it has, because these are the key. " +
+		Details: "The other component is a bolt with [state](docs/concepts/state.md), or a `count`. Subscribe with a grouping by the same values as it has, because these are the key. " +
 			"The bolt has as many tasks as the other component, and runs beside them: an answer needs no other process, and does not wait for the tuples that the component still has to handle.",
 		Options: []catalog.Option{
 			{Name: "of", Type: catalog.Text, Required: true, Doc: "ID of the other component"},

@@ -56,7 +56,7 @@ func (r *try) told() string {
 	return string(text)
 }
 
-// TestWhatIsTold is the form that docs/boards.md promises to who reads it, and asks of others who write it.
+// TestWhatIsTold is the form that docs/guides/boards.md promises to who reads it, and asks of others who write it.
 func TestWhatIsTold(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := open(t, map[string]any{"title": "Words", "key": "word", "value": []any{"count", "share"}, "top": 2, "forget": 60})

@@ -112,7 +112,7 @@ func (b *bolt) Tick(context.Context, *gstorm.Collector) error {
 // Close implements gstorm.Closer.
 func (b *bolt) Close(ctx context.Context, out *gstorm.Collector) error { return b.Tick(ctx, out) }
 
-// tell reports the board as docs/boards.md describes it.
+// tell reports the board as docs/guides/boards.md describes it.
 func (b *bolt) tell(now time.Time) {
 	rows := b.sheet.Rows(now)
 	told := map[string]any{"title": b.title, "show": texts(b.show), "columns": texts(b.columns)}

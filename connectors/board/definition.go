@@ -1,5 +1,5 @@
 // Package board has the built-in bolt that shows its tuples on gstorm's page, as a live table or chart.
-// docs/boards.md describes the format, which any component can use.
+// docs/guides/boards.md describes the format, which any component can use.
 package board
 
 import (
@@ -23,7 +23,7 @@ const (
 func Definitions() []catalog.Definition {
 	return []catalog.Definition{{
 		Name: "board", Kind: gstorm.BoltKind, Doc: "shows its tuples on gstorm's web page, as a live table or chart",
-		Details: "[boards.md](boards.md) shows what boards look like. Everybody who can read gstorm's page can see them. With several tasks, subscribe with the fields grouping on the field of `key`; the page combines the rows of all tasks.",
+		Details: "[boards.md](docs/guides/boards.md) shows what boards look like. Everybody who can read gstorm's page can see them. With several tasks, subscribe with the fields grouping on the field of `key`; the page combines the rows of all tasks.",
 		Options: []catalog.Option{
 			{Name: "title", Type: catalog.Text, Doc: "title of the board; without it, the component's id"},
 			{Name: "show", Type: catalog.Texts, Doc: "one or several of `bars`, `stream` (the numbers over the last ten minutes) and `table`; without it, `bars` and `stream`, or `table` with `keep: last`"},

@@ -14,7 +14,7 @@ import (
 )
 
 // WriterPromise follows the promise of a bolt that writes the groups of commits once.
-const WriterPromise = " In a run with `--state`, each tuple is written exactly once, when its [state](state.md) is committed"
+const WriterPromise = " In a run with `--state`, each tuple is written exactly once, when its [state](docs/concepts/state.md) is committed"
 
 // writeLimit limits how long a sink waits for its server.
 const writeLimit = 30 * time.Second

@@ -20,7 +20,7 @@ const patience = 20 * time.Millisecond
 const Promise = "At least once. Failed messages are emitted again from memory. The server is told ten times a second which ones were handled, and sends the others again after a restart."
 
 // LogPromise follows Promise for those that read a Log.
-const LogPromise = " In a run with `--state`, each message changes [state](state.md) exactly once: the position is stored with it, and the next run goes on there."
+const LogPromise = " In a run with `--state`, each message changes [state](docs/concepts/state.md) exactly once: the position is stored with it, and the next run goes on there."
 
 // GapPromise follows LogPromise for those that notice what is missing behind a position.
 const GapPromise = " If what follows the position was removed, that is an error, unless `--accept-loss` says to go on with what is left."

@@ -29,7 +29,7 @@ func TestMakeDocsBuiltins(t *testing.T) {
 		}
 	}
 	page.WriteByte('\n')
-	generated.Part(t, "../../docs/builtins.md", "components", page.String())
+	generated.Part(t, "../../docs/reference/builtins.md", "components", page.String())
 }
 
 // TestAllPackagesAreListed: the definitions of each package with components are in All or in package servers.

@@ -19,7 +19,7 @@ import (
 func (c Catalog) history() catalog.Definition {
 	return catalog.Definition{
 		Name: gstorm.HistorySpout, Kind: gstorm.SpoutKind, Doc: "reads an archive to its end, and then goes on with a live source from there",
-		Details: "`gstorm run --first` and `gstorm submit --first` put it in the place of the live source: [the past and the present](past-and-present.md). " +
+		Details: "`gstorm run --first` and `gstorm submit --first` put it in the place of the live source: [the past and the present](docs/guides/backfill.md). " +
 			"What the live source has from before the last time in the archive is left out. It has to keep everything since then: followed files, kafka, streams of nats and redis, and tables of postgres do.",
 		Options: []catalog.Option{
 			{Name: "sources", Type: catalog.Mappings, Required: true, Doc: "the archive, and then the live source: two spouts as `{builtin: NAME, options: {...}}`, with the same fields"},

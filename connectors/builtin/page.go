@@ -9,7 +9,7 @@ import (
 	"github.com/gstorm/gstorm/connectors/catalog"
 )
 
-// Markdown returns the section of a component in docs/builtins.md.
+// Markdown returns the section of a component in docs/reference/builtins.md.
 func Markdown(d *catalog.Definition) string {
 	var b strings.Builder
 	_, _ = fmt.Fprintf(&b, "### %s\n\nThe %s `%s` %s.\n", d.Name, d.Kind, d.Name, d.Doc)

@@ -1,5 +1,5 @@
 // Package catalog describes built-in components: name, options with types, output streams and delivery guarantees.
-// The definition is used to check topologies, to write docs/builtins.md, and to create the component.
+// The definition is used to check topologies, to write docs/reference/builtins.md, and to create the component.
 package catalog
 
 import (

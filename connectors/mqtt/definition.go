@@ -75,7 +75,7 @@ func boltDefinition() catalog.Definition {
 			{Name: "topic", Type: catalog.Text, Required: true, Doc: "topic, in which `{name}` stands for the value of a field; a `/`, `+` or `#` in a value is written as `%2F`, `%2B` or `%23`"},
 			{Name: "retain", Type: catalog.Truth, Default: false, Doc: "the broker keeps the last message of each topic for new subscribers"},
 		}, codec.EncoderOptions()),
-		Promise: "At least once. Acks a tuple when the broker has its message (quality of service 1). A message that is too large, has a control character or invalid UTF-8 in its topic, or that the broker refuses, fails alone. In a run with `--state`, messages are sent when their [state](state.md) is committed, and one that comes again has the same user property `message_id`, so that subscribers can leave it out.",
+		Promise: "At least once. Acks a tuple when the broker has its message (quality of service 1). A message that is too large, has a control character or invalid UTF-8 in its topic, or that the broker refuses, fails alone. In a run with `--state`, messages are sent when their [state](docs/concepts/state.md) is committed, and one that comes again has the same user property `message_id`, so that subscribers can leave it out.",
 		Example: `{url: "mqtt://localhost", topic: "counts/{word}", format: json}`,
 		Make: func(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) {
 			encoder, err := codec.NewEncoder(v, inputs)

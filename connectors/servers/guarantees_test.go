@@ -18,7 +18,7 @@ import (
 // The manual has a row for each connector. It promises exactly-once for the spouts that have offsets and the bolts that are writers,
 // which are those that the kit holds to it, and otherwise what gstorm validate does.
 func TestTheManualHasTheGuaranteeOfEachConnector(t *testing.T) {
-	manual, err := os.ReadFile("../../docs/connectors.md")
+	manual, err := os.ReadFile("../../docs/guides/connectors.md")
 	if err != nil {
 		t.Fatal(err)
 	}

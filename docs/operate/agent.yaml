@@ -1,5 +1,5 @@
 # Settings of a gstorm agent, for gstorm agent --config FILE. The values are for the first agent of the cluster of three in
-# docs/cluster-security.md; the others differ in bind. Each setting is also a flag and an environment variable: flags override
+# docs/operate/security.md; the others differ in bind. Each setting is also a flag and an environment variable: flags override
 # variables, which override this file. Relative paths start at the agent's working directory. The agent reads settings marked
 # SIGHUP again when it gets that signal (systemctl reload gstorm-agent); the others need a restart.
 

@@ -1,5 +1,5 @@
-// Package exposition has the metrics for Prometheus: the counts of topologies in its text format. docs/metrics.md lists them, and
-// docs/grafana.json shows them.
+// Package exposition has the metrics for Prometheus: the counts of topologies in its text format. docs/reference/metrics.md lists them, and
+// docs/operate/grafana.json shows them.
 package exposition
 
 import (

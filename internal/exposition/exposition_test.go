@@ -206,7 +206,7 @@ func families(t *testing.T) map[string]bool {
 }
 
 func TestTheDashboardShowsWhatThereIs(t *testing.T) {
-	text, err := os.ReadFile("../../docs/grafana.json")
+	text, err := os.ReadFile("../../docs/operate/grafana.json")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -254,7 +254,7 @@ func queries(v any) (list []string) {
 }
 
 func TestThePageNamesEveryMetric(t *testing.T) {
-	text, err := os.ReadFile("../../docs/metrics.md")
+	text, err := os.ReadFile("../../docs/reference/metrics.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -265,7 +265,7 @@ func TestThePageNamesEveryMetric(t *testing.T) {
 	there := families(t)
 	there["gstorm_build_info"] = true
 	if diff := cmp.Diff(slices.Sorted(maps.Keys(there)), slices.Sorted(maps.Keys(named))); diff != "" {
-		t.Errorf("docs/metrics.md (-there +named):\n%s", diff)
+		t.Errorf("docs/reference/metrics.md (-there +named):\n%s", diff)
 	}
 }
 

@@ -1,5 +1,5 @@
 // Package boards makes boards, which are live tables and charts, of what the tasks of components report as the metric Metric.
-// docs/boards.md describes the form of that. The package also keeps the boards of the last ten minutes. It is a pure core. Whatever a
+// docs/guides/boards.md describes the form of that. The package also keeps the boards of the last ten minutes. It is a pure core. Whatever a
 // component reports, the result is bounded and can be shown.
 package boards
 

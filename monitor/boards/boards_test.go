@@ -136,9 +136,9 @@ func TestThePastIsBounded(t *testing.T) {
 	}
 }
 
-// TestTheDocumentedBoard: what docs/boards.md says that a board is, is one.
+// TestTheDocumentedBoard: what docs/guides/boards.md says that a board is, is one.
 func TestTheDocumentedBoard(t *testing.T) {
-	text, err := os.ReadFile("../../docs/boards.md")
+	text, err := os.ReadFile("../../docs/guides/boards.md")
 	if err != nil {
 		t.Fatal(err)
 	}

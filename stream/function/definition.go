@@ -20,7 +20,7 @@ func Definitions() []catalog.Definition {
 
 func callsDefinition() catalog.Definition {
 	return catalog.Definition{
-		Name: "drpc", Kind: gstorm.SpoutKind, Doc: "takes the calls of a [function](functions.md) and emits each as a tuple",
+		Name: "drpc", Kind: gstorm.SpoutKind, Doc: "takes the calls of a [function](docs/guides/functions.md) and emits each as a tuple",
 		Details: "`POST /drpc/FUNCTION` with the fields as a JSON object calls the function, and so do Storm's `GET /drpc/FUNCTION/ARGUMENTS` and `gstorm call`. The answer has all tuples that reach `return` because of the call.",
 		Options: []catalog.Option{
 			{Name: "function", Type: catalog.Text, Required: true, Doc: "name by which it is called"},

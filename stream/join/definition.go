@@ -16,7 +16,7 @@ import (
 func Definition() catalog.Definition {
 	return catalog.Definition{
 		Name: "join", Kind: gstorm.BoltKind, Doc: "puts together tuples of several streams that have equal values in some fields",
-		Details: "Tuples are taken in the order of their [times](windows.md#what-time-it-is), whichever stream is faster; [joins.md](joins.md) has examples. " +
+		Details: "Tuples are taken in the order of their [times](docs/concepts/windows.md#what-time-it-is), whichever stream is faster; [joins.md](docs/guides/joins.md) has examples. " +
 			"Subscribe to all streams with the fields grouping on the fields of `on`.",
 		Options: []catalog.Option{
 			{Name: "on", Type: catalog.Texts, Required: true, Doc: "fields that all streams have; tuples with equal values of them belong together. A null equals nothing"},
@@ -31,7 +31,7 @@ func Definition() catalog.Definition {
 				Doc: "one tuple for each combination"},
 			{Name: late.Stream, Fields: "`side`, and `tuple` with the fields by name", Doc: "tuples that came after their time"},
 		},
-		Promise: "Tuples are acked when the bolt has them, and kept as [state](state.md) as long as they can find others. What it emits is emitted again until it is handled. " +
+		Promise: "Tuples are acked when the bolt has them, and kept as [state](docs/concepts/state.md) as long as they can find others. What it emits is emitted again until it is handled. " +
 			"If a worker dies, its tuples are lost, unless checkpoints are on (`gstorm run --state`, or any cluster): then it resumes from the last one.",
 		Example: "{on: word, within: 600}",
 		Make:    makeJoin,

@@ -17,7 +17,7 @@ import (
 func Definition() catalog.Definition {
 	return catalog.Definition{
 		Name: "match", Kind: gstorm.BoltKind, Doc: "finds patterns over time, such as three failed logins and then a payment",
-		Details: "Tuples are taken in the order of their [times](windows.md#what-time-it-is), whichever stream is faster; [patterns.md](patterns.md) has examples. " +
+		Details: "Tuples are taken in the order of their [times](docs/concepts/windows.md#what-time-it-is), whichever stream is faster; [patterns.md](docs/guides/patterns.md) has examples. " +
 			"Subscribe to all streams with the fields grouping on the fields of `by`.\n\nThe options of a step:\n\n" + described(stepOptions),
 		Options: []catalog.Option{
 			{Name: "by", Type: catalog.Texts, Required: true, Doc: "fields that all streams have; a pattern is looked for among tuples with equal values of them"},
@@ -30,8 +30,8 @@ func Definition() catalog.Definition {
 			{Name: "default", Fields: "the names in `fields`", Doc: "one tuple for each match"},
 			{Name: late.Stream, Fields: "`side`, and `tuple` with the fields by name", Doc: "tuples that came after their time"},
 		},
-		Promise: "Tuples are acked when the bolt has them, and kept as [state](state.md) as long as they can be a part of a match. What it emits is emitted again until it is handled. " +
-			"If a worker dies, its tuples are lost, unless checkpoints are on (`gstorm run --state`, or any cluster): then it resumes from the last one. A tuple for which a condition can't be computed becomes a [dead letter](dead-letters.md#bad-tuples).",
+		Promise: "Tuples are acked when the bolt has them, and kept as [state](docs/concepts/state.md) as long as they can be a part of a match. What it emits is emitted again until it is handled. " +
+			"If a worker dies, its tuples are lost, unless checkpoints are on (`gstorm run --state`, or any cluster): then it resumes from the last one. A tuple for which a condition can't be computed becomes a [dead letter](docs/guides/dead-letters.md#bad-tuples).",
 		Example: "{by: word, within: 600, steps: [{name: a, when: count == 1, least: 3}, {name: b, when: count > 5}], fields: [{word: b.word}, {count: b.count}]}",
 		Make:    makeMatch,
 	}

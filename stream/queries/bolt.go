@@ -18,7 +18,7 @@ var answerFields = gstorm.Fields{"query", "time", "answer"}
 func Definition() catalog.Definition {
 	return catalog.Definition{
 		Name: "queries", Kind: gstorm.BoltKind, Doc: "runs queries that are added and dropped while the topology runs",
-		Details: "[standing-queries.md](standing-queries.md) explains them. Without inputs, the queries can read every stream of the topology that does not come of their own answers. " +
+		Details: "[standing-queries.md](docs/guides/standing-queries.md) explains them. Without inputs, the queries can read every stream of the topology that does not come of their own answers. " +
 			"A topology has one such bolt, and that has one task.",
 		Options: []catalog.Option{
 			{Name: "streams", Type: catalog.Named, Doc: "streams for the answers, each with its fields, such as `[{alerts: [user, ip]}]`. `INTO alerts` sends the answers of a query there"},
@@ -28,7 +28,7 @@ func Definition() catalog.Definition {
 			{Name: "the names in `streams`", Fields: "as in the option", Doc: "the answers of queries with this name behind INTO"},
 		},
 		Promise: "Tuples are acked when the queries have them. Answers are emitted again until they are handled. If a worker dies, what the queries remember is lost, " +
-			"unless the topology keeps its [state](state.md): then they go on with it. A tuple that a query can't handle counts as a failure of the query, and not of the tuple.",
+			"unless the topology keeps its [state](docs/concepts/state.md): then they go on with it. A tuple that a query can't handle counts as a failure of the query, and not of the tuple.",
 		Example: "{streams: [{large: [word, count]}]}",
 		Make:    makeQueries,
 	}

@@ -2,5 +2,5 @@
 //
 // A query becomes the same built-in components as one in a topology (package stream/sql), but they call each other instead of having tasks. The
 // bolt finds the queries that need a tuple in tables of the constants in their conditions, so a thousand alerts for a thousand users cost little
-// more than one. A query that fails again and again, or takes too much, is suspended alone. docs/standing-queries.md describes it for users.
+// more than one. A query that fails again and again, or takes too much, is suspended alone. docs/guides/standing-queries.md describes it for users.
 package queries

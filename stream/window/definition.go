@@ -23,7 +23,7 @@ const (
 func Definition() catalog.Definition {
 	return catalog.Definition{
 		Name: "window", Kind: gstorm.BoltKind, Doc: "puts tuples into windows of time and emits the aggregates of each window when it closes",
-		Details: "Windows go by the [time of events](windows.md). Aggregates are `count()`, `sum(e)`, `min(e)`, `max(e)`, `mean(e)`, `first(e)`, `last(e)`, " +
+		Details: "Windows go by the [time of events](docs/concepts/windows.md). Aggregates are `count()`, `sum(e)`, `min(e)`, `max(e)`, `mean(e)`, `first(e)`, `last(e)`, " +
 			"`list(e)`, `distinct(e)` (how many different values) and `top(e, n)` (the `n` most frequent values, each with its number), where `e` is an expression " +
 			"as in `filter`. They can be parts of a larger expression, such as `round(100 * sum(failed) / count())`, which is null if one of them is. With several tasks, subscribe with the fields grouping on the fields of `by`.",
 		Options: []catalog.Option{
@@ -33,7 +33,7 @@ func Definition() catalog.Definition {
 			{Name: "offset", Type: catalog.Seconds, Doc: "how much later windows with `length` or `calendar` start, such as 21600 for days that start at 06:00"},
 			{Name: "gap", Type: catalog.Seconds, Doc: "instead of `length`: sessions, which end when there was no tuple for this time"},
 			{Name: "tuples", Type: catalog.Integer, Doc: "instead of `length`: windows of this number of tuples"},
-			{Name: "call", Type: catalog.Truth, Doc: "instead of `length`: a window for each call of a [function](functions.md), with all tuples that came of it"},
+			{Name: "call", Type: catalog.Truth, Doc: "instead of `length`: a window for each call of a [function](docs/guides/functions.md), with all tuples that came of it"},
 			{Name: "by", Type: catalog.Texts, Doc: "tuples with equal values of these fields have windows of their own. With `[window_start, window_end]` it puts together what another `window` emitted for the same window"},
 			{Name: "zone", Type: catalog.Text, Doc: "time zone in which days begin, such as `Europe/Berlin`, for windows of whole days or by the calendar; also of the times in the output"},
 			{Name: "fields", Type: catalog.Named, Doc: "the aggregates, such as `[{n: count()}, {pages: \"top(url, 3)\"}]`; without it, the tuples themselves"},

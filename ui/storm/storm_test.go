@@ -13,13 +13,13 @@ import (
 	"github.com/gstorm/gstorm/ui/uitest"
 )
 
-// aboutStorm is the text of docs/storm-rest.md before the table.
+// aboutStorm is the text of docs/reference/storm-rest.md before the table.
 const aboutStorm = `# Storm's REST
 
 ` + "`gstorm run --ui`" + ` and every agent (unless it has ` + "`ui: false`" + `) answer the REST of Storm's UI under ` + "`/api/v1`" + `, so exporters, dashboards and
 ` + "`sparse stats`" + ` continue to work. Answers have all fields of Storm 2.8, with the same types. A test compares them with
-[a table](../ui/storm/testdata/storm-rest.txt) made from Storm's source, and writes this page (` + "`make docs`" + `).
-[openapi.json](../ui/openapi.json) has the parameters.
+[a table](../../ui/storm/testdata/storm-rest.txt) made from Storm's source, and writes this page (` + "`make docs`" + `).
+[openapi.json](../../ui/openapi.json) has the parameters.
 
 The differences:
 
@@ -155,7 +155,7 @@ func TestMakeDocsStormsREST(t *testing.T) {
 		}
 		fmt.Fprintf(&document, "| `%s %s` | %s |\n", r.method, r.path, ours)
 	}
-	generated.File(t, "../../docs/storm-rest.md", document.String())
+	generated.File(t, "../../docs/reference/storm-rest.md", document.String())
 }
 
 func TestWhatStormTells(t *testing.T) {

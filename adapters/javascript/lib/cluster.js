@@ -26,7 +26,7 @@ class Cluster {
   }
 
   /**
-   * Calls a function of a topology, see docs/functions.md. Resolves to the answer, a text.
+   * Calls a function of a topology, see docs/guides/functions.md. Resolves to the answer, a text.
    * @param {string} name
    * @param {string} [text] its argument, or JSON with all of them
    */

@@ -457,9 +457,9 @@ export interface TopologyBuilder {
   bolt(id: string, bolt: Bolt | Foreign, options?: ComponentOptions): BoltDefinition;
   /** Adds a spout, and begins a flow with its tuples. */
   stream(id: string, spout: Spout | Foreign, options?: ComponentOptions): Flow;
-  /** Begins a flow with the calls of a function, whose arguments are the fields. docs/functions.md explains functions. */
+  /** Begins a flow with the calls of a function, whose arguments are the fields. docs/guides/functions.md explains functions. */
   drpc(name: string, ...fields: Fields[]): Flow;
-  /** Adds a query over the streams of the topology; see docs/queries.md. */
+  /** Adds a query over the streams of the topology; see docs/guides/sql.md. */
   query(text: string): this;
   configure(settings: Settings): this;
 }

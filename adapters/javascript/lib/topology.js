@@ -83,7 +83,7 @@ class Builder {
 
   /**
    * Adds a query over the streams of the topology: t.query('SELECT user FROM logins WHERE ok = false INTO alerts'). Bolts subscribe to its
-   * results by the name behind INTO. docs/queries.md explains queries.
+   * results by the name behind INTO. docs/guides/sql.md explains queries.
    * @param {string} text
    */
   query(text) {

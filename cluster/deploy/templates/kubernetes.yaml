@@ -1,5 +1,5 @@
 # The cluster {{.Cluster}} on Kubernetes, written by gstorm deploy render k8s. The pods need an image that has gstorm
-# and everything that the components of topologies need (docs/deploy.md says how to make one).
+# and everything that the components of topologies need (docs/operate/deploy.md says how to make one).
 {{- if and .Secrets (not .With)}}
 #
 # The agents need the secret {{.Name}}-keys with{{range .Secrets}} {{.Name}}{{end}}.

@@ -1,6 +1,6 @@
 # The cluster {{.Cluster}} under Nomad, written by gstorm deploy render nomad: one agent on each of {{.Replicas}} clients.
 {{- if eq .Driver "docker"}}
-# The image needs gstorm and everything that the components of topologies need (docs/deploy.md says how to make one). Each
+# The image needs gstorm and everything that the components of topologies need (docs/operate/deploy.md says how to make one). Each
 # client needs a host volume gstorm-data, which the image's user {{.User}} can write to.
 {{- else}}
 # Each client needs {{.Paths.Binary}}, everything that the components of topologies need, and the plugin raw_exec.

@@ -1,5 +1,5 @@
 # The cluster words on Kubernetes, written by gstorm deploy render k8s. The pods need an image that has gstorm
-# and everything that the components of topologies need (docs/deploy.md says how to make one).
+# and everything that the components of topologies need (docs/operate/deploy.md says how to make one).
 #
 # The agents need the secret gstorm-words-keys with ca.pem cert.pem gossip.key key.pem tokens.
 # This manifest does not have the secret, so applying it doesn't change the keys. gstorm deploy render k8s --with-secrets adds it.

@@ -1,5 +1,5 @@
 # The cluster words under Nomad, written by gstorm deploy render nomad: one agent on each of 3 clients.
-# The image needs gstorm and everything that the components of topologies need (docs/deploy.md says how to make one). Each
+# The image needs gstorm and everything that the components of topologies need (docs/operate/deploy.md says how to make one). Each
 # client needs a host volume gstorm-data, which the image's user 10001 can write to.
 #
 # The keys come from the variable nomad/jobs/gstorm-words, whose items are ca_pem cert_pem gossip_key key_pem tokens.

@@ -16,7 +16,7 @@ def stream(source: type[Component] | Spec) -> Flow:
 
 
 def drpc(function: str, *fields: str) -> Flow:
-    """Begins a flow with the calls of a function, whose arguments are the fields: drpc("seen", "user"). docs/functions.md
+    """Begins a flow with the calls of a function, whose arguments are the fields: drpc("seen", "user"). docs/guides/functions.md
     explains functions."""
     from gostorm.builtin import Builtin
 

@@ -13,7 +13,7 @@ _waiting: list[dict[str, Any]] = []
 
 def query(text: str) -> None:
     """Adds a query to the topology in whose class it is called: query("SELECT user FROM logins WHERE ok = false INTO alerts").
-    Bolts subscribe to its results by the name behind INTO. docs/queries.md explains queries."""
+    Bolts subscribe to its results by the name behind INTO. docs/guides/sql.md explains queries."""
     if not isinstance(text, str):
         raise TypeError(f"A query is a string.  Given: {text!r}")
     at = Position.of_caller()

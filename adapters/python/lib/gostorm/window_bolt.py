@@ -12,7 +12,7 @@ if TYPE_CHECKING:
     from gostorm.tuple import Tuple
 
 WINDOW_CONFIG = "gstorm.window"
-CALL: Literal["call"] = "call"  # the length of windows that have all tuples of a call of a function: docs/functions.md
+CALL: Literal["call"] = "call"  # the length of windows that have all tuples of a call of a function: docs/guides/functions.md
 
 
 class WindowTuple(dict):  # type: ignore[type-arg]

@@ -54,8 +54,8 @@ module Gstorm
 
       # Defines a handler that replaces on_receive. It is called with each window when it closes, and all of its tuples:
       # on_window(length: 60, slide: 10) { |window, tuples| ... }. If it raises, it gets the same window again. Options, times
-      # in seconds: length, slide, gap (sessions), tuples (a number of them), by (fields), zone. docs/windows.md explains them. With
-      # call: true a window has all tuples that came of a call of a function, see docs/functions.md.
+      # in seconds: length, slide, gap (sessions), tuples (a number of them), by (fields), zone. docs/concepts/windows.md explains them. With
+      # call: true a window has all tuples that came of a call of a function, see docs/guides/functions.md.
       def on_window(method_name = nil, **options, &block)
         include(Windowing)
         @window = options

@@ -19,7 +19,7 @@ module Gstorm
     def activate(name) = call("activate", "name" => name.to_s)
     def deactivate(name) = call("deactivate", "name" => name.to_s)
 
-    # Calls a function of the topology, see docs/functions.md. Returns the answer, a text.
+    # Calls a function of the topology, see docs/guides/functions.md. Returns the answer, a text.
     def execute(function, arguments = "")
       @control.call("execute", "name" => function.to_s, "arguments" => arguments.to_s).to_s
     end

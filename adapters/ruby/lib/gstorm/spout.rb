@@ -53,7 +53,7 @@ module Gstorm
       end
 
       # Says which field has the time of a tuple, and how many seconds older than the latest tuple before it one may be.
-      # Without it a tuple has the time of its emission. docs/windows.md explains both.
+      # Without it a tuple has the time of its emission. docs/concepts/windows.md explains both.
       def event_time(field, lag: 0)
         @event_time = ConfigKeys.event_time(field, lag)
       end

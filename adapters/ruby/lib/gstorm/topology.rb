@@ -48,7 +48,7 @@ module Gstorm
         Flow.new(@flows, [Edge.new(@flows.add(NamedNode.new(@flows.declare(:spout, spout, options, &block), [])))])
       end
 
-      # Begins a flow with the calls of a function, whose arguments are the fields: drpc(:seen, :user). docs/functions.md explains functions.
+      # Begins a flow with the calls of a function, whose arguments are the fields: drpc(:seen, :user). docs/guides/functions.md explains functions.
       def drpc(function, *fields)
         fields = fields.empty? ? ["args"] : fields.flatten.map(&:to_s)
         stream(Builtin["drpc", function: function.to_s, fields: fields], id: function) { output_fields(*fields) }
@@ -65,7 +65,7 @@ module Gstorm
       end
 
       # Adds a query over the streams of the topology: query "SELECT user FROM logins WHERE ok = false INTO alerts". Bolts
-      # subscribe to its results by the name behind INTO: from :alerts. docs/queries.md explains queries.
+      # subscribe to its results by the name behind INTO: from :alerts. docs/guides/sql.md explains queries.
       def query(text)
         register
         queries << { "text" => text.to_str, "at" => Position.of_caller.to_h }

@@ -5,7 +5,7 @@ require "red_storm/dsl/topology"
 module RedStorm
   module DSL
     # RedStorm's function: a chain of bolts. The first gets the id of a call and its argument; each passes the id on as its first field, and
-    # the answer is the second field of the last. The function has the topology's name. docs/functions.md
+    # the answer is the second field of the last. The function has the topology's name. docs/guides/functions.md
     class DRPCTopology < Topology
       # A bolt of the chain. Its input is the bolt before it.
       class InputBoltDefinition < BoltDefinition
