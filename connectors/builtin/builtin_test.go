@@ -11,26 +11,10 @@ import (
 	"github.com/gstorm/gstorm/adapters/flux"
 	"github.com/gstorm/gstorm/connectors/catalog"
 	"github.com/gstorm/gstorm/connectors/servers"
-	"github.com/gstorm/gstorm/internal/generated"
 )
 
 // whole is the catalog of the program gstorm.
 func whole() Catalog { return All().With(servers.Definitions()...) }
-
-// TestMakeDocsBuiltins writes a section for each component, from its definition.
-func TestMakeDocsBuiltins(t *testing.T) {
-	var page strings.Builder
-	for _, kind := range []gstorm.Kind{gstorm.SpoutKind, gstorm.BoltKind} {
-		page.WriteString("\n## " + strings.ToUpper(string(kind[:1])) + string(kind[1:]) + "s\n")
-		for _, d := range whole() {
-			if d.Kind == kind {
-				page.WriteString("\n" + Markdown(&d))
-			}
-		}
-	}
-	page.WriteByte('\n')
-	generated.Part(t, "../../docs/reference/builtins.md", "components", page.String())
-}
 
 // TestAllPackagesAreListed: the definitions of each package with components are in All or in package servers.
 func TestAllPackagesAreListed(t *testing.T) {

@@ -9,10 +9,10 @@ import (
 	"github.com/gstorm/gstorm/connectors/catalog"
 )
 
-// Markdown returns the section of a component in docs/reference/builtins.md.
+// Markdown returns the reference page of a component, for a directory below docs/reference.
 func Markdown(d *catalog.Definition) string {
 	var b strings.Builder
-	_, _ = fmt.Fprintf(&b, "### %s\n\nThe %s `%s` %s.\n", d.Name, d.Kind, d.Name, d.Doc)
+	_, _ = fmt.Fprintf(&b, "# `%s` %s\n\nThe %s `%s` %s.\n", d.Name, d.Kind, d.Kind, d.Name, d.Doc)
 	if d.Details != "" {
 		b.WriteString("\n" + d.Details + "\n")
 	}
@@ -20,21 +20,22 @@ func Markdown(d *catalog.Definition) string {
 		_, _ = fmt.Fprintf(&b, "\n```yaml\n- id: it\n  builtin: %s\n  options: %s\n```\n", d.Name, flow(d.Example))
 	}
 	if len(d.Options) > 0 {
-		b.WriteString("\n| option | type | default | |\n|---|---|---|---|\n")
+		b.WriteString("\n## Options\n\n| option | type | default | description |\n|---|---|---|---|\n")
 		for _, o := range d.Options {
 			_, _ = fmt.Fprintf(&b, "| `%s` | %s | %s | %s |\n", o.Name, o.Type, code(standard(o)), cell(explained(o)))
 		}
 	}
+	b.WriteString("\n## Output\n")
 	if len(d.Streams) > 0 {
-		b.WriteString("\n| stream | fields | |\n|---|---|---|\n")
+		b.WriteString("\n| stream | fields | description |\n|---|---|---|\n")
 		for _, s := range d.Streams {
 			_, _ = fmt.Fprintf(&b, "| %s | %s | %s |\n", s.Name, cell(s.Fields), cell(s.Doc))
 		}
 	} else {
 		b.WriteString("\nIt emits nothing.\n")
 	}
-	_, _ = fmt.Fprintf(&b, "\n**Delivery.** %s\n", d.Promise)
-	return b.String()
+	_, _ = fmt.Fprintf(&b, "\n## Delivery\n\n%s\n\n[All built-in components](../builtins.md)\n", d.Promise)
+	return strings.ReplaceAll(b.String(), "](docs/", "](../../")
 }
 
 // Text returns the description of a component for a terminal.
