@@ -1,5 +1,5 @@
-// Package apitest compares the public interface with a file that describes it. So every change of the interface also changes that
-// file, which reviewers notice. It also checks that every public name is documented.
+// Package apitest guards the Go API. Its tests check that every importable package still has all [Features] of the releases, and
+// that the packages for users are documented and equal their [Summary] in a file, so that reviewers notice each change.
 package apitest
 
 import (

@@ -12,8 +12,6 @@ import (
 // public are the folders of the packages that other programs import.
 var public = []string{"", "local", "gstormtest", "plugin", "connectors/connectortest"}
 
-const module = "github.com/gstorm/gstorm"
-
 // TestPublicAPI compares the public interface with testdata/api.txt. UPDATE_API=1 updates the file.
 func TestPublicAPI(t *testing.T) {
 	var all strings.Builder
