@@ -20,7 +20,7 @@ linters:
         # These end the process that has described a topology. Nothing depends on how it ends.
         - (github.com/gstorm/gstorm/adapters.Session).Close
         - (*github.com/gstorm/gstorm/adapters.Description).Close
-        - (*github.com/gstorm/gstorm/internal/launch.Loaded).Close
+        - (*github.com/gstorm/gstorm/internal/load/launch.Loaded).Close
         # Validate reports the same problems.
         - (*github.com/gstorm/gstorm.Topology).SettleBuiltins
   exclusions:

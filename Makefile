@@ -5,10 +5,10 @@ export GO
 # The profile by which the compiler optimises releases and benchmarks. Named default.pgo, it would make every build compile everything twice.
 PROFILE := cmd/gstorm/release.pgo
 FUZZTIME ?= 60s
-FUZZ ?= multilang:FuzzReader multilang:FuzzCanonical multilang:FuzzPacked internal/packed:FuzzRow multilang/msgpack:FuzzReader multilang/msgpack:FuzzRoundTrip \
+FUZZ ?= multilang:FuzzReader multilang:FuzzCanonical multilang:FuzzPacked internal/value/packed:FuzzRow multilang/msgpack:FuzzReader multilang/msgpack:FuzzRoundTrip \
 	host/transfer:FuzzReadBatch host/transfer:FuzzReadUpdates host/transfer:FuzzReadFrame cluster/fsm:FuzzDecode cluster/consensus:FuzzDecodeLog cluster/blob:FuzzUnpack \
 	cluster/identity:FuzzParseKeys cluster/identity:FuzzParseTokens cluster/settings:FuzzLoad cluster/deploy:FuzzRead cluster/logs:FuzzLine cluster/logs:FuzzRecord \
-	host:FuzzSession host/route:FuzzHash state:FuzzKey state/disk:FuzzRead .:FuzzReadTopology .:FuzzDecodeValues adapters/flux:FuzzLoad connectors/line:FuzzSplitter connectors/line:FuzzRecords internal/textfile:FuzzText stream/sql:FuzzQueries
+	host:FuzzSession host/route:FuzzHash state:FuzzKey state/disk:FuzzRead .:FuzzReadTopology .:FuzzDecodeValues adapters/flux:FuzzLoad connectors/line:FuzzSplitter connectors/line:FuzzRecords internal/sys/textfile:FuzzText stream/sql:FuzzQueries
 SOAK ?= 1h
 CHAOS ?= 1h
 
@@ -93,7 +93,7 @@ test-examples: gstorm ## run the examples and compare what they print
 	@scripts/setup ruby python node
 	@for check in examples/*/check; do echo "$$check"; scripts/go-env $$check || exit 1; done
 
-# Tests whose names begin with TestMakeDocs compare the generated files; with UPDATE_DOCS they write them (internal/generated).
+# Tests whose names begin with TestMakeDocs compare the generated files; with UPDATE_DOCS they write them (internal/testkit/generated).
 .PHONY: docs
 docs: ## write the generated pages, tables and schemas
 	UPDATE_DOCS=1 scripts/go test -vet=off -count=1 -run '^TestMakeDocs' \

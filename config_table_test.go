@@ -16,7 +16,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/gstorm/gstorm/internal/generated"
+	"github.com/gstorm/gstorm/internal/testkit/generated"
 )
 
 // TestEveryConfigurationKeyHasItsPlaces names what is missing for a key: an entry in the table, or code that reads it.

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"strings"
 
-	"github.com/gstorm/gstorm/internal/jsontext"
+	"github.com/gstorm/gstorm/internal/value/jsontext"
 )
 
 // decodeValues parses a JSON array of values.

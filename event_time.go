@@ -5,7 +5,7 @@ import (
 	"math"
 	"time"
 
-	"github.com/gstorm/gstorm/internal/eventtime"
+	"github.com/gstorm/gstorm/internal/value/eventtime"
 )
 
 // TimeBolt is implemented by bolts that keep tuples until their time has come, such as windows. The bolt must have the setting

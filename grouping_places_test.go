@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/gstorm/gstorm/internal/generated"
+	"github.com/gstorm/gstorm/internal/testkit/generated"
 )
 
 // groupingPlaces are the files that need something for each grouping, with what they must contain. TestEveryGroupingIsRouted, in

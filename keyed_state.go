@@ -8,7 +8,7 @@ import (
 	"reflect"
 	"time"
 
-	"github.com/gstorm/gstorm/internal/cell"
+	"github.com/gstorm/gstorm/internal/gosdk/cell"
 )
 
 // State is a value that a bolt in Go keeps for each key. The key has the values by which the bolt is grouped: it needs the grouping

@@ -3,7 +3,7 @@ package gstorm
 import (
 	"slices"
 
-	"github.com/gstorm/gstorm/internal/eventtime"
+	"github.com/gstorm/gstorm/internal/value/eventtime"
 )
 
 // settleTables sets TimeStatic for each file without event times that is only used as the table of joins. With the time of their

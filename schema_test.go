@@ -6,7 +6,7 @@ import (
 
 	"github.com/cockroachdb/datadriven"
 	"github.com/gstorm/gstorm"
-	"github.com/gstorm/gstorm/internal/schematest"
+	"github.com/gstorm/gstorm/internal/testkit/schematest"
 	"github.com/gstorm/gstorm/spec"
 )
 

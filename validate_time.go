@@ -1,6 +1,6 @@
 package gstorm
 
-import "github.com/gstorm/gstorm/internal/eventtime"
+import "github.com/gstorm/gstorm/internal/value/eventtime"
 
 // time reports components with settings about time that cannot work.
 func (v *validation) time() {

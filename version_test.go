@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/gstorm/gstorm/internal/generated"
+	"github.com/gstorm/gstorm/internal/testkit/generated"
 )
 
 // TestMakeDocsVersion writes the version of VERSION into the libraries' files, without what follows a hyphen.

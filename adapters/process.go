@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/gstorm/gstorm/internal/procgroup"
+	"github.com/gstorm/gstorm/internal/sys/procgroup"
 )
 
 // leftovers is how long the pipes of a process that has ended are still read. Only a process that it has left behind,

@@ -11,7 +11,7 @@ import (
 	"testing/synctest"
 
 	"github.com/gstorm/gstorm"
-	"github.com/gstorm/gstorm/internal/trial"
+	"github.com/gstorm/gstorm/internal/load/trial"
 	"github.com/gstorm/gstorm/local"
 )
 

@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 
 	"github.com/gstorm/gstorm"
-	"github.com/gstorm/gstorm/internal/stats"
+	"github.com/gstorm/gstorm/internal/observe/stats"
 )
 
 // backfill publishes the progress of a gstorm.Backfiller as the metric stats.BackfillMetric.

@@ -12,8 +12,8 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host"
 	"github.com/gstorm/gstorm/host/hosttest"
-	"github.com/gstorm/gstorm/internal/plan"
-	"github.com/gstorm/gstorm/internal/stats"
+	"github.com/gstorm/gstorm/internal/load/plan"
+	"github.com/gstorm/gstorm/internal/observe/stats"
 )
 
 // TestASpoutThatIsHeldBackDoesNotHang: one call of a spout brings more than its consumer, which takes its time, has room

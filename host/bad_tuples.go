@@ -10,9 +10,9 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/acker"
 	"github.com/gstorm/gstorm/host/transfer"
-	"github.com/gstorm/gstorm/internal/badtuple"
-	"github.com/gstorm/gstorm/internal/deadletters"
-	"github.com/gstorm/gstorm/internal/packed"
+	"github.com/gstorm/gstorm/internal/service/deadletters"
+	"github.com/gstorm/gstorm/internal/value/badtuple"
+	"github.com/gstorm/gstorm/internal/value/packed"
 )
 
 // A tuple that a built-in bolt can never handle (package badtuple) becomes a dead letter of that bolt, and its tree is acked. So

@@ -8,8 +8,8 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host"
-	"github.com/gstorm/gstorm/internal/plan"
-	"github.com/gstorm/gstorm/internal/traces"
+	"github.com/gstorm/gstorm/internal/load/plan"
+	"github.com/gstorm/gstorm/internal/observe/traces"
 )
 
 // BenchmarkTraces is BenchmarkWordCount, with acking, where nothing is traced, at the usual rate, and at a hundred trees a

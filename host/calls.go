@@ -13,7 +13,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/acker"
 	"github.com/gstorm/gstorm/host/transfer"
-	"github.com/gstorm/gstorm/internal/functions"
+	"github.com/gstorm/gstorm/internal/service/functions"
 )
 
 // errCallerLeft is the cause of the failure of a call that nobody waits for.

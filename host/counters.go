@@ -9,8 +9,8 @@ import (
 
 	"github.com/gstorm/gstorm/host/acker"
 	"github.com/gstorm/gstorm/host/transfer"
-	"github.com/gstorm/gstorm/internal/latency"
-	"github.com/gstorm/gstorm/internal/stats"
+	"github.com/gstorm/gstorm/internal/observe/latency"
+	"github.com/gstorm/gstorm/internal/observe/stats"
 )
 
 // counters are the counts of one task that belong to no stream (emit.Stream) and no input (intake.Input). They are exact, and any

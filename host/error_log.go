@@ -7,8 +7,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/gstorm/gstorm/internal/guard"
-	"github.com/gstorm/gstorm/internal/stats"
+	"github.com/gstorm/gstorm/internal/gosdk/guard"
+	"github.com/gstorm/gstorm/internal/observe/stats"
 )
 
 // keepErrors is how many errors of one component a summary shows.

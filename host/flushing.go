@@ -4,7 +4,7 @@ import (
 	"context"
 	"sync/atomic"
 
-	"github.com/gstorm/gstorm/internal/guard"
+	"github.com/gstorm/gstorm/internal/gosdk/guard"
 )
 
 // flushing has a bolt that gathers tuples handle them, because a commit waits for them.

@@ -18,8 +18,8 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/builtin"
 	"github.com/gstorm/gstorm/host"
-	"github.com/gstorm/gstorm/internal/functions"
-	"github.com/gstorm/gstorm/internal/plan"
+	"github.com/gstorm/gstorm/internal/load/plan"
+	"github.com/gstorm/gstorm/internal/service/functions"
 )
 
 // served is a topology with functions.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/gstorm/gstorm/host/child"
 	"github.com/gstorm/gstorm/host/hosttest"
-	"github.com/gstorm/gstorm/internal/stats"
+	"github.com/gstorm/gstorm/internal/observe/stats"
 )
 
 // check checks what there is when the run has ended.

@@ -9,7 +9,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/gstorm/gstorm/internal/stats"
+	"github.com/gstorm/gstorm/internal/observe/stats"
 )
 
 // sayWaitsAfter is how long a commit waits before snapshots say for what.

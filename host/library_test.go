@@ -16,8 +16,8 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host"
-	"github.com/gstorm/gstorm/internal/plan"
-	"github.com/gstorm/gstorm/internal/stats"
+	"github.com/gstorm/gstorm/internal/load/plan"
+	"github.com/gstorm/gstorm/internal/observe/stats"
 	libs "github.com/gstorm/gstorm/spec/libraries"
 )
 

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/gstorm/gstorm"
-	"github.com/gstorm/gstorm/internal/guard"
-	"github.com/gstorm/gstorm/internal/plan"
+	"github.com/gstorm/gstorm/internal/gosdk/guard"
+	"github.com/gstorm/gstorm/internal/load/plan"
 	"github.com/gstorm/gstorm/multilang"
 	"github.com/gstorm/gstorm/state"
 	"github.com/gstorm/gstorm/state/selection"

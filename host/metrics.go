@@ -10,7 +10,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/gstorm/gstorm/internal/stats"
+	"github.com/gstorm/gstorm/internal/observe/stats"
 )
 
 // metrics keeps the last value of each metric that a component has reported, or the sum for metrics that count, by task. Metrics

@@ -7,7 +7,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/acker"
 	"github.com/gstorm/gstorm/host/transfer"
-	"github.com/gstorm/gstorm/internal/guard"
+	"github.com/gstorm/gstorm/internal/gosdk/guard"
 )
 
 // batchScratch is memory for a call with a batch, kept for the next call.

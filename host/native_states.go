@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/gstorm/gstorm/internal/cell"
+	"github.com/gstorm/gstorm/internal/gosdk/cell"
 	"github.com/gstorm/gstorm/state"
 )
 

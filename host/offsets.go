@@ -6,7 +6,7 @@ import (
 	"sync"
 
 	"github.com/gstorm/gstorm"
-	"github.com/gstorm/gstorm/internal/guard"
+	"github.com/gstorm/gstorm/internal/gosdk/guard"
 )
 
 // offsets supplies the offsets of a spout in Go for checkpoints. The last checkpoint of a run is taken after the spout was closed,

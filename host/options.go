@@ -9,11 +9,11 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/child"
-	"github.com/gstorm/gstorm/internal/deadletters"
-	"github.com/gstorm/gstorm/internal/loglevel"
-	"github.com/gstorm/gstorm/internal/plan"
-	"github.com/gstorm/gstorm/internal/secrets"
-	"github.com/gstorm/gstorm/internal/standing"
+	"github.com/gstorm/gstorm/internal/load/plan"
+	"github.com/gstorm/gstorm/internal/load/secrets"
+	"github.com/gstorm/gstorm/internal/observe/loglevel"
+	"github.com/gstorm/gstorm/internal/service/deadletters"
+	"github.com/gstorm/gstorm/internal/service/standing"
 	"github.com/gstorm/gstorm/multilang"
 	"github.com/gstorm/gstorm/state"
 )

@@ -9,7 +9,7 @@ import (
 	"sync"
 
 	"github.com/gstorm/gstorm"
-	"github.com/gstorm/gstorm/internal/plan"
+	"github.com/gstorm/gstorm/internal/load/plan"
 	"github.com/gstorm/gstorm/state"
 )
 

@@ -12,7 +12,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/acker"
 	"github.com/gstorm/gstorm/host/emit"
-	"github.com/gstorm/gstorm/internal/guard"
+	"github.com/gstorm/gstorm/internal/gosdk/guard"
 )
 
 // unwrittenMetric is how many tuples of the last commit a writer's task has not written yet.

@@ -8,7 +8,7 @@ import (
 	"strconv"
 
 	"github.com/gstorm/gstorm"
-	"github.com/gstorm/gstorm/internal/packed"
+	"github.com/gstorm/gstorm/internal/value/packed"
 )
 
 const (

@@ -6,8 +6,8 @@ import (
 	"strconv"
 
 	"github.com/gstorm/gstorm"
-	"github.com/gstorm/gstorm/internal/badtuple"
-	"github.com/gstorm/gstorm/internal/deadletters"
+	"github.com/gstorm/gstorm/internal/service/deadletters"
+	"github.com/gstorm/gstorm/internal/value/badtuple"
 )
 
 // refuse puts tuples of a group that could not be written into the next one. Those that have failed as often as they may become dead letters

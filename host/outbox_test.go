@@ -20,9 +20,9 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host"
 	"github.com/gstorm/gstorm/host/hosttest"
-	"github.com/gstorm/gstorm/internal/deadletters"
-	"github.com/gstorm/gstorm/internal/plan"
-	"github.com/gstorm/gstorm/internal/stats"
+	"github.com/gstorm/gstorm/internal/load/plan"
+	"github.com/gstorm/gstorm/internal/observe/stats"
+	"github.com/gstorm/gstorm/internal/service/deadletters"
 )
 
 // table is another system: it has what writers have written, and for each of them the number of the last group.

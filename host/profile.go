@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/gstorm/gstorm/internal/stats"
+	"github.com/gstorm/gstorm/internal/observe/stats"
 	"github.com/gstorm/gstorm/multilang"
 )
 

@@ -8,9 +8,9 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/acker"
-	"github.com/gstorm/gstorm/internal/deadletters"
-	"github.com/gstorm/gstorm/internal/packed"
-	"github.com/gstorm/gstorm/internal/stats"
+	"github.com/gstorm/gstorm/internal/observe/stats"
+	"github.com/gstorm/gstorm/internal/service/deadletters"
+	"github.com/gstorm/gstorm/internal/value/packed"
 )
 
 const (

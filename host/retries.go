@@ -16,8 +16,8 @@ import (
 	"github.com/gstorm/gstorm/host/retry"
 	"github.com/gstorm/gstorm/host/tap"
 	"github.com/gstorm/gstorm/host/trace"
-	"github.com/gstorm/gstorm/internal/deadletters"
-	"github.com/gstorm/gstorm/internal/packed"
+	"github.com/gstorm/gstorm/internal/service/deadletters"
+	"github.com/gstorm/gstorm/internal/value/packed"
 )
 
 const (

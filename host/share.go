@@ -14,7 +14,7 @@ import (
 	"github.com/gstorm/gstorm/host/intake"
 	"github.com/gstorm/gstorm/host/progress"
 	"github.com/gstorm/gstorm/host/transfer"
-	"github.com/gstorm/gstorm/internal/plan"
+	"github.com/gstorm/gstorm/internal/load/plan"
 )
 
 // Share is a worker's part of a topology that several workers run together. Such a worker waits for the others: its spouts begin

@@ -11,9 +11,9 @@ import (
 
 	"github.com/gstorm/gstorm/host/route"
 	"github.com/gstorm/gstorm/host/session"
-	"github.com/gstorm/gstorm/internal/latency"
-	"github.com/gstorm/gstorm/internal/plan"
-	"github.com/gstorm/gstorm/internal/stats"
+	"github.com/gstorm/gstorm/internal/load/plan"
+	"github.com/gstorm/gstorm/internal/observe/latency"
+	"github.com/gstorm/gstorm/internal/observe/stats"
 )
 
 // status is the state of the run as a whole.

@@ -7,9 +7,9 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/intake"
-	"github.com/gstorm/gstorm/internal/latency"
-	"github.com/gstorm/gstorm/internal/plan"
-	"github.com/gstorm/gstorm/internal/stats"
+	"github.com/gstorm/gstorm/internal/load/plan"
+	"github.com/gstorm/gstorm/internal/observe/latency"
+	"github.com/gstorm/gstorm/internal/observe/stats"
 )
 
 // addComponent adds a component with its tasks, streams and edges. It reads every count once, so that the sums are always

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/gstorm/gstorm/host/progress"
-	"github.com/gstorm/gstorm/internal/stats"
+	"github.com/gstorm/gstorm/internal/observe/stats"
 )
 
 // earliest is the first day of year 1, in ms since 1970. JSON has no times before that.

@@ -9,7 +9,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/acker"
 	"github.com/gstorm/gstorm/host/route"
-	"github.com/gstorm/gstorm/internal/eventtime"
+	"github.com/gstorm/gstorm/internal/value/eventtime"
 )
 
 const (

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/gstorm/gstorm"
-	"github.com/gstorm/gstorm/internal/cell"
+	"github.com/gstorm/gstorm/internal/gosdk/cell"
 )
 
 // stateReader reads the state of the task of another component that has the same keys (gstorm.Collector.Kept).

@@ -12,7 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/gstorm/gstorm"
-	"github.com/gstorm/gstorm/internal/stats"
+	"github.com/gstorm/gstorm/internal/observe/stats"
 )
 
 // disagreements are the sums in a snapshot that are not those of their parts: it has none, at any moment of any run.

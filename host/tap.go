@@ -13,7 +13,7 @@ import (
 	"github.com/gstorm/gstorm/host/emit"
 	"github.com/gstorm/gstorm/host/route"
 	"github.com/gstorm/gstorm/host/tap"
-	"github.com/gstorm/gstorm/internal/stats"
+	"github.com/gstorm/gstorm/internal/observe/stats"
 )
 
 const (

@@ -11,9 +11,9 @@ import (
 	"github.com/gstorm/gstorm/host/intake"
 	"github.com/gstorm/gstorm/host/stopwatch"
 	"github.com/gstorm/gstorm/host/transfer"
-	"github.com/gstorm/gstorm/internal/background"
-	"github.com/gstorm/gstorm/internal/plan"
-	"github.com/gstorm/gstorm/internal/stats"
+	"github.com/gstorm/gstorm/internal/gosdk/background"
+	"github.com/gstorm/gstorm/internal/load/plan"
+	"github.com/gstorm/gstorm/internal/observe/stats"
 )
 
 // taskState is a task's state; the package comment shows the transitions.

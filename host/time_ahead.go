@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/gstorm/gstorm/host/progress"
-	"github.com/gstorm/gstorm/internal/plan"
+	"github.com/gstorm/gstorm/internal/load/plan"
 )
 
 // freeTuples is how many tuples a spout may emit while it is too far ahead in time. So few need little memory, and sources with long

@@ -22,9 +22,9 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host"
 	"github.com/gstorm/gstorm/host/hosttest"
-	"github.com/gstorm/gstorm/internal/deadletters"
-	"github.com/gstorm/gstorm/internal/plan"
-	"github.com/gstorm/gstorm/internal/stats"
+	"github.com/gstorm/gstorm/internal/load/plan"
+	"github.com/gstorm/gstorm/internal/observe/stats"
+	"github.com/gstorm/gstorm/internal/service/deadletters"
 )
 
 // event is something that happened at a time, in ms.

@@ -16,8 +16,8 @@ import (
 	"github.com/gstorm/gstorm/host/acker"
 	"github.com/gstorm/gstorm/host/progress"
 	"github.com/gstorm/gstorm/host/transfer"
-	"github.com/gstorm/gstorm/internal/keys"
-	"github.com/gstorm/gstorm/internal/timercall"
+	"github.com/gstorm/gstorm/internal/gosdk/timercall"
+	"github.com/gstorm/gstorm/internal/value/keys"
 	"github.com/gstorm/gstorm/multilang"
 	"github.com/gstorm/gstorm/state"
 )

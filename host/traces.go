@@ -7,7 +7,7 @@ import (
 	"github.com/gstorm/gstorm/host/acker"
 	"github.com/gstorm/gstorm/host/tap"
 	"github.com/gstorm/gstorm/host/trace"
-	"github.com/gstorm/gstorm/internal/stats"
+	"github.com/gstorm/gstorm/internal/observe/stats"
 )
 
 // longestMessage limits how much of a message's ID a trace shows, in bytes.

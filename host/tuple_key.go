@@ -5,8 +5,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/gstorm/gstorm"
-	"github.com/gstorm/gstorm/internal/jsontext"
-	"github.com/gstorm/gstorm/internal/timercall"
+	"github.com/gstorm/gstorm/internal/gosdk/timercall"
+	"github.com/gstorm/gstorm/internal/value/jsontext"
 	"github.com/gstorm/gstorm/multilang"
 	"github.com/gstorm/gstorm/state"
 )

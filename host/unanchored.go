@@ -5,7 +5,7 @@ import (
 	"sync"
 
 	"github.com/gstorm/gstorm"
-	"github.com/gstorm/gstorm/internal/plan"
+	"github.com/gstorm/gstorm/internal/load/plan"
 )
 
 // unanchoredText tells how to anchor in the libraries that do not do so by themselves.

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/gstorm/gstorm/internal/stats"
+	"github.com/gstorm/gstorm/internal/observe/stats"
 )
 
 // unanswered counts the tuples of trees that components had not answered when they ended.

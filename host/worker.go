@@ -19,10 +19,10 @@ import (
 	"github.com/gstorm/gstorm/host/stopwatch"
 	"github.com/gstorm/gstorm/host/trace"
 	"github.com/gstorm/gstorm/host/transfer"
-	"github.com/gstorm/gstorm/internal/plan"
-	"github.com/gstorm/gstorm/internal/standing"
-	"github.com/gstorm/gstorm/internal/stats"
-	"github.com/gstorm/gstorm/internal/timercall"
+	"github.com/gstorm/gstorm/internal/gosdk/timercall"
+	"github.com/gstorm/gstorm/internal/load/plan"
+	"github.com/gstorm/gstorm/internal/observe/stats"
+	"github.com/gstorm/gstorm/internal/service/standing"
 )
 
 // Worker runs the tasks of one plan. Run is called once; all other methods may be called from any goroutine, also before

@@ -6,7 +6,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/adapters"
-	"github.com/gstorm/gstorm/internal/launch"
+	"github.com/gstorm/gstorm/internal/load/launch"
 	"github.com/gstorm/gstorm/stream/sql"
 )
 

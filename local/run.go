@@ -21,11 +21,11 @@ import (
 	"github.com/gstorm/gstorm/adapters"
 	"github.com/gstorm/gstorm/connectors/builtin"
 	"github.com/gstorm/gstorm/connectors/catalog"
-	"github.com/gstorm/gstorm/internal/deadletters"
-	"github.com/gstorm/gstorm/internal/launch"
-	"github.com/gstorm/gstorm/internal/plan"
-	"github.com/gstorm/gstorm/internal/secrets"
-	"github.com/gstorm/gstorm/internal/stats"
+	"github.com/gstorm/gstorm/internal/load/launch"
+	"github.com/gstorm/gstorm/internal/load/plan"
+	"github.com/gstorm/gstorm/internal/load/secrets"
+	"github.com/gstorm/gstorm/internal/observe/stats"
+	"github.com/gstorm/gstorm/internal/service/deadletters"
 )
 
 // Options configure a run. The zero value is valid.

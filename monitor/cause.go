@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/gstorm/gstorm"
-	"github.com/gstorm/gstorm/internal/stats"
+	"github.com/gstorm/gstorm/internal/observe/stats"
 )
 
 // Cause is why tuples of a component fail, or its processes die: all errors with the same CauseID.

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/gstorm/gstorm/internal/timeseries"
+	"github.com/gstorm/gstorm/internal/observe/timeseries"
 )
 
 // The pace at which counts are collected.

@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"github.com/gstorm/gstorm"
-	"github.com/gstorm/gstorm/internal/plan"
-	"github.com/gstorm/gstorm/internal/secrets"
-	"github.com/gstorm/gstorm/internal/stats"
+	"github.com/gstorm/gstorm/internal/load/plan"
+	"github.com/gstorm/gstorm/internal/load/secrets"
+	"github.com/gstorm/gstorm/internal/observe/stats"
 )
 
 // ComponentView is a component in the document of its topology.

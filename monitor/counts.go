@@ -3,7 +3,7 @@ package monitor
 import (
 	"time"
 
-	"github.com/gstorm/gstorm/internal/stats"
+	"github.com/gstorm/gstorm/internal/observe/stats"
 )
 
 // counts are cumulative. The difference of two is what was counted between them.

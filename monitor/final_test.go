@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/gstorm/gstorm/internal/stats"
+	"github.com/gstorm/gstorm/internal/observe/stats"
 	"github.com/gstorm/gstorm/monitor"
 	"github.com/gstorm/gstorm/monitor/monitortest"
 )

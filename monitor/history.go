@@ -5,7 +5,7 @@ import (
 	"sort"
 	"time"
 
-	"github.com/gstorm/gstorm/internal/stats"
+	"github.com/gstorm/gstorm/internal/observe/stats"
 )
 
 // resolutions are those in which the past of a topology is kept, the finest first.

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/gstorm/gstorm/internal/timeseries"
+	"github.com/gstorm/gstorm/internal/observe/timeseries"
 )
 
 // The past that a node has kept is merged into the history. The merged history has a frame for each moment that either has. Its counts

@@ -3,8 +3,8 @@ package monitor
 import (
 	"time"
 
-	"github.com/gstorm/gstorm/internal/plan"
-	"github.com/gstorm/gstorm/internal/stats"
+	"github.com/gstorm/gstorm/internal/load/plan"
+	"github.com/gstorm/gstorm/internal/observe/stats"
 )
 
 // Judge gives the advice about a run to those who have no Monitor, such as the live table of gstorm run. One goroutine uses it.

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/gstorm/gstorm/internal/stats"
+	"github.com/gstorm/gstorm/internal/observe/stats"
 )
 
 func TestPartsOfTheLatencyAreOfTheLastTenSeconds(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"unicode/utf8"
 
-	"github.com/gstorm/gstorm/internal/logattrs"
+	"github.com/gstorm/gstorm/internal/observe/logattrs"
 )
 
 // Lines keeps the last lines of the log of a run in memory, because a run writes no log files. Its methods may be called from any

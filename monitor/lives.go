@@ -4,8 +4,8 @@ import (
 	"maps"
 	"time"
 
-	"github.com/gstorm/gstorm/internal/stats"
-	"github.com/gstorm/gstorm/internal/timeseries"
+	"github.com/gstorm/gstorm/internal/observe/stats"
+	"github.com/gstorm/gstorm/internal/observe/timeseries"
 )
 
 // NodeSums are what the workers of a node have counted for a topology, over all their lives.

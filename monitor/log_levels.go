@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/gstorm/gstorm/internal/loglevel"
+	"github.com/gstorm/gstorm/internal/observe/loglevel"
 )
 
 // LogLevels keeps the levels from which on components log. Its methods get topologies that Source.Look has returned. The message of

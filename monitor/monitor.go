@@ -7,8 +7,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/gstorm/gstorm/internal/stats"
-	"github.com/gstorm/gstorm/internal/timeseries"
+	"github.com/gstorm/gstorm/internal/observe/stats"
+	"github.com/gstorm/gstorm/internal/observe/timeseries"
 )
 
 // Options configure a Monitor. Source, Logger and Every must be set.

@@ -3,7 +3,7 @@ package monitor
 import (
 	"time"
 
-	"github.com/gstorm/gstorm/internal/stats"
+	"github.com/gstorm/gstorm/internal/observe/stats"
 )
 
 // Overview is the document about everything: what is wrong now, the nodes and the topologies.

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/gstorm/gstorm/internal/stats"
+	"github.com/gstorm/gstorm/internal/observe/stats"
 )
 
 // Reading is what is known of one topology at one moment. Other packages make documents of their own form from it. It is valid only

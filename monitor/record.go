@@ -3,7 +3,7 @@ package monitor
 import (
 	"time"
 
-	"github.com/gstorm/gstorm/internal/stats"
+	"github.com/gstorm/gstorm/internal/observe/stats"
 	"github.com/gstorm/gstorm/monitor/boards"
 )
 

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/gstorm/gstorm"
-	"github.com/gstorm/gstorm/internal/plan"
-	"github.com/gstorm/gstorm/internal/stats"
+	"github.com/gstorm/gstorm/internal/load/plan"
+	"github.com/gstorm/gstorm/internal/observe/stats"
 )
 
 // Restarter replaces the process of a task without losing tuples. The topology is one that Source.Look has returned, and the task has a

@@ -2,8 +2,8 @@ package monitor
 
 import (
 	"github.com/gstorm/gstorm"
-	"github.com/gstorm/gstorm/internal/plan"
-	"github.com/gstorm/gstorm/internal/stats"
+	"github.com/gstorm/gstorm/internal/load/plan"
+	"github.com/gstorm/gstorm/internal/observe/stats"
 )
 
 // TapFields returns the fields that r.Where can name, for each stream that r is about.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/gstorm/gstorm/internal/stats"
+	"github.com/gstorm/gstorm/internal/observe/stats"
 )
 
 const (

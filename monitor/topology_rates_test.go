@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/gstorm/gstorm/internal/stats"
+	"github.com/gstorm/gstorm/internal/observe/stats"
 )
 
 // What comes in is what spouts emit, beside what all components do.

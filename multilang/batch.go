@@ -5,8 +5,8 @@ import (
 	"errors"
 	"strconv"
 
-	"github.com/gstorm/gstorm/internal/jsontext"
-	"github.com/gstorm/gstorm/internal/packed"
+	"github.com/gstorm/gstorm/internal/value/jsontext"
+	"github.com/gstorm/gstorm/internal/value/packed"
 )
 
 // maxBatchParts limits the tuples, the changed states, and the acks and fails, of one frame. Otherwise a frame of many empty tuples could

@@ -5,7 +5,7 @@ import (
 	"unicode/utf16"
 	"unicode/utf8"
 
-	"github.com/gstorm/gstorm/internal/jsontext"
+	"github.com/gstorm/gstorm/internal/value/jsontext"
 )
 
 // Canonical appends a JSON text in the form in which this package writes it: valid, ASCII, on one line, with numbers

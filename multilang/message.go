@@ -1,6 +1,6 @@
 package multilang
 
-import "github.com/gstorm/gstorm/internal/packed"
+import "github.com/gstorm/gstorm/internal/value/packed"
 
 // Message is one message from a component. Reader.Next fills it. Command decides which fields are set; the others are
 // zero. Byte slices stay valid, but must not be changed. They keep all data in memory that was read together with

@@ -4,7 +4,7 @@ import (
 	"math"
 	"strconv"
 
-	"github.com/gstorm/gstorm/internal/packed"
+	"github.com/gstorm/gstorm/internal/value/packed"
 )
 
 // packedDecoder returns the steps of packed batches as the equivalent messages.

@@ -7,7 +7,7 @@ import (
 	"io"
 	"slices"
 
-	"github.com/gstorm/gstorm/internal/packed"
+	"github.com/gstorm/gstorm/internal/value/packed"
 )
 
 // Packed frames and text frames may be mixed. A packed frame consists of packedMark, with which no text begins, the

@@ -11,7 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
 
-	"github.com/gstorm/gstorm/internal/packed"
+	"github.com/gstorm/gstorm/internal/value/packed"
 )
 
 // scalar makes some value; package packed has the rest.

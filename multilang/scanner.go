@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"unicode/utf16"
 
-	"github.com/gstorm/gstorm/internal/jsontext"
+	"github.com/gstorm/gstorm/internal/value/jsontext"
 )
 
 // maxDepth is the maximum nesting of values. The JSON parsers of Python and Ruby have lower limits.

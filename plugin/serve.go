@@ -12,9 +12,9 @@ import (
 	"github.com/hashicorp/go-plugin"
 
 	"github.com/gstorm/gstorm"
-	"github.com/gstorm/gstorm/internal/gcfloor"
-	"github.com/gstorm/gstorm/internal/gotask"
-	"github.com/gstorm/gstorm/internal/pluginrpc"
+	"github.com/gstorm/gstorm/internal/gosdk/gotask"
+	"github.com/gstorm/gstorm/internal/gosdk/pluginrpc"
+	"github.com/gstorm/gstorm/internal/sys/gcfloor"
 )
 
 // serve runs one task until gstorm closes the connection. It returns the exit code.

@@ -11,7 +11,7 @@ import (
 	"unicode/utf16"
 	"unicode/utf8"
 
-	"github.com/gstorm/gstorm/internal/jsontext"
+	"github.com/gstorm/gstorm/internal/value/jsontext"
 )
 
 // maxDepth limits how deep lists and objects in a key may be nested, as groupings do.

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/gstorm/gstorm"
-	"github.com/gstorm/gstorm/internal/stats"
+	"github.com/gstorm/gstorm/internal/observe/stats"
 	"github.com/gstorm/gstorm/ui/uitest"
 )
 

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/gstorm/gstorm/internal/generated"
+	"github.com/gstorm/gstorm/internal/testkit/generated"
 	"github.com/gstorm/gstorm/monitor/operations"
 	"github.com/gstorm/gstorm/ui"
 	"github.com/gstorm/gstorm/ui/uitest"

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/gstorm/gstorm/internal/stats"
-	"github.com/gstorm/gstorm/internal/traces"
+	"github.com/gstorm/gstorm/internal/observe/stats"
+	"github.com/gstorm/gstorm/internal/observe/traces"
 	"github.com/gstorm/gstorm/monitor"
 	"github.com/gstorm/gstorm/monitor/monitortest"
 	"github.com/gstorm/gstorm/ui/uitest"

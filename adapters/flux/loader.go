@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 
 	"github.com/gstorm/gstorm"
-	"github.com/gstorm/gstorm/internal/textfile"
+	"github.com/gstorm/gstorm/internal/sys/textfile"
 )
 
 // MaxSize is the maximum size of a file in bytes, before and after substitution.

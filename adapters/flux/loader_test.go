@@ -13,7 +13,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/adapters/flux"
 	"github.com/gstorm/gstorm/connectors/builtin"
-	"github.com/gstorm/gstorm/internal/schematest"
+	"github.com/gstorm/gstorm/internal/testkit/schematest"
 	"github.com/gstorm/gstorm/spec"
 )
 

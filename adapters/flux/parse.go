@@ -12,7 +12,7 @@ import (
 	"github.com/goccy/go-yaml/token"
 
 	"github.com/gstorm/gstorm"
-	"github.com/gstorm/gstorm/internal/textfile"
+	"github.com/gstorm/gstorm/internal/sys/textfile"
 )
 
 // maxAliased is the maximum number of nodes that the aliases of a document may expand to. No topology needs as many, but ten lines with

@@ -10,7 +10,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/gstorm/gstorm"
-	"github.com/gstorm/gstorm/internal/textfile"
+	"github.com/gstorm/gstorm/internal/sys/textfile"
 )
 
 // ReadProperties reads a .properties file. Java reads such files as Latin-1, but editors write UTF-8 today. So a file is read as UTF-8,

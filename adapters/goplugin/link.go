@@ -18,7 +18,7 @@ import (
 	"github.com/hashicorp/go-plugin/runner"
 
 	"github.com/gstorm/gstorm/host/child"
-	"github.com/gstorm/gstorm/internal/pluginrpc"
+	"github.com/gstorm/gstorm/internal/gosdk/pluginrpc"
 )
 
 // link starts a program and connects to it. Package host/child starts and watches the process, as for all languages.

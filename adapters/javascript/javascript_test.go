@@ -15,7 +15,7 @@ import (
 
 	"github.com/gstorm/gstorm/adapters"
 	"github.com/gstorm/gstorm/adapters/adapterstest"
-	"github.com/gstorm/gstorm/internal/porttest"
+	"github.com/gstorm/gstorm/internal/testkit/porttest"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/gstorm/gstorm/adapters"
-	"github.com/gstorm/gstorm/internal/textfile"
+	"github.com/gstorm/gstorm/internal/sys/textfile"
 )
 
 // interpreter is a Python, with the reason for choosing it in words that can follow its path.

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gstorm/gstorm/internal/eventtime"
+	"github.com/gstorm/gstorm/internal/value/eventtime"
 	"github.com/gstorm/gstorm/stream/sql"
 )
 

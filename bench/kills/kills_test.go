@@ -23,8 +23,8 @@ import (
 
 	"github.com/gstorm/gstorm/bench/measure"
 	"github.com/gstorm/gstorm/connectors/connectortest"
-	"github.com/gstorm/gstorm/internal/porttest"
-	"github.com/gstorm/gstorm/internal/programtest"
+	"github.com/gstorm/gstorm/internal/testkit/porttest"
+	"github.com/gstorm/gstorm/internal/testkit/programtest"
 )
 
 // The input: so many sentences, so many of them a second.

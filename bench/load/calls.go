@@ -11,7 +11,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/bench/measure"
 	"github.com/gstorm/gstorm/bench/native"
-	"github.com/gstorm/gstorm/internal/functions"
+	"github.com/gstorm/gstorm/internal/service/functions"
 )
 
 // distinct declares a function that returns how many different words a sentence has. Its stages are those of Storm's example ReachTopology:

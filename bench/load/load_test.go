@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/gstorm/gstorm/bench/measure"
-	"github.com/gstorm/gstorm/internal/launch"
+	"github.com/gstorm/gstorm/internal/load/launch"
 	"github.com/gstorm/gstorm/spec/libraries"
 )
 

@@ -17,7 +17,7 @@ import (
 
 	"github.com/gstorm/gstorm/bench/measure"
 	"github.com/gstorm/gstorm/host/child"
-	"github.com/gstorm/gstorm/internal/launch"
+	"github.com/gstorm/gstorm/internal/load/launch"
 )
 
 func main() {

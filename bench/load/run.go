@@ -19,10 +19,10 @@ import (
 	"github.com/gstorm/gstorm/bench/measure"
 	"github.com/gstorm/gstorm/connectors/builtin"
 	"github.com/gstorm/gstorm/host"
-	"github.com/gstorm/gstorm/internal/launch"
-	"github.com/gstorm/gstorm/internal/plan"
-	"github.com/gstorm/gstorm/internal/secrets"
-	"github.com/gstorm/gstorm/internal/stats"
+	"github.com/gstorm/gstorm/internal/load/launch"
+	"github.com/gstorm/gstorm/internal/load/plan"
+	"github.com/gstorm/gstorm/internal/load/secrets"
+	"github.com/gstorm/gstorm/internal/observe/stats"
 )
 
 // quarters is the number of parts into which the measured time is divided.

@@ -23,8 +23,8 @@ import (
 	"github.com/gstorm/gstorm/cluster/keeper"
 	"github.com/gstorm/gstorm/cluster/port"
 	"github.com/gstorm/gstorm/cluster/process"
-	"github.com/gstorm/gstorm/internal/loglimit"
-	"github.com/gstorm/gstorm/internal/timeseries"
+	"github.com/gstorm/gstorm/internal/observe/loglimit"
+	"github.com/gstorm/gstorm/internal/observe/timeseries"
 )
 
 // protocol and oldest are the newest and the oldest version of the cluster's protocol that this agent supports. The version

@@ -13,7 +13,7 @@ import (
 	"sync"
 
 	"github.com/gstorm/gstorm/cluster/gossip"
-	"github.com/gstorm/gstorm/internal/replacefile"
+	"github.com/gstorm/gstorm/internal/sys/replacefile"
 )
 
 // clusterFile is the file cluster.json of a data folder, which says to which cluster the folder belongs. Two clusters may have

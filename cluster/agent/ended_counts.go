@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/gstorm/gstorm/cluster/statistics"
-	"github.com/gstorm/gstorm/internal/replacefile"
-	"github.com/gstorm/gstorm/internal/stats"
+	"github.com/gstorm/gstorm/internal/observe/stats"
+	"github.com/gstorm/gstorm/internal/sys/replacefile"
 )
 
 // endedCounts are the sums of what the ended workers of this node have counted, by topology. They are kept in a file, because

@@ -15,7 +15,7 @@ import (
 
 	"github.com/gstorm/gstorm/cluster/api"
 	"github.com/gstorm/gstorm/cluster/fsm"
-	"github.com/gstorm/gstorm/internal/functions"
+	"github.com/gstorm/gstorm/internal/service/functions"
 )
 
 const (

@@ -11,8 +11,8 @@ import (
 	"net/http"
 	"net/url"
 
-	"github.com/gstorm/gstorm/internal/functions"
-	"github.com/gstorm/gstorm/internal/functions/distributedrpc"
+	"github.com/gstorm/gstorm/internal/service/functions"
+	"github.com/gstorm/gstorm/internal/service/functions/distributedrpc"
 )
 
 // serveThrift answers the calls of Storm's Thrift clients until ctx ends, if the agent has an address for them.

@@ -17,8 +17,8 @@ import (
 	"github.com/gstorm/gstorm/cluster/blob"
 	"github.com/gstorm/gstorm/cluster/fsm"
 	"github.com/gstorm/gstorm/cluster/message"
-	"github.com/gstorm/gstorm/internal/diskspace"
-	"github.com/gstorm/gstorm/internal/stats"
+	"github.com/gstorm/gstorm/internal/observe/stats"
+	"github.com/gstorm/gstorm/internal/sys/diskspace"
 	"github.com/gstorm/gstorm/monitor/operations"
 )
 

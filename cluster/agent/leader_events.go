@@ -11,7 +11,7 @@ import (
 
 	"github.com/gstorm/gstorm/cluster/fsm"
 	"github.com/gstorm/gstorm/cluster/leader"
-	"github.com/gstorm/gstorm/internal/events"
+	"github.com/gstorm/gstorm/internal/observe/events"
 	"github.com/gstorm/gstorm/monitor"
 )
 

@@ -13,10 +13,10 @@ import (
 	"github.com/gstorm/gstorm/cluster/gossip"
 	"github.com/gstorm/gstorm/cluster/leader"
 	"github.com/gstorm/gstorm/cluster/message"
-	"github.com/gstorm/gstorm/internal/clock"
-	"github.com/gstorm/gstorm/internal/diskspace"
-	"github.com/gstorm/gstorm/internal/events"
-	"github.com/gstorm/gstorm/internal/pace"
+	"github.com/gstorm/gstorm/internal/observe/events"
+	"github.com/gstorm/gstorm/internal/sys/clock"
+	"github.com/gstorm/gstorm/internal/sys/diskspace"
+	"github.com/gstorm/gstorm/internal/sys/pace"
 )
 
 // leaderLoop does the leader's work while this agent is the leader.

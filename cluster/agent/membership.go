@@ -13,7 +13,7 @@ import (
 	"github.com/gstorm/gstorm/cluster/api"
 	"github.com/gstorm/gstorm/cluster/consensus"
 	"github.com/gstorm/gstorm/cluster/gossip"
-	"github.com/gstorm/gstorm/internal/pace"
+	"github.com/gstorm/gstorm/internal/sys/pace"
 )
 
 // meta returns what the agent tells the others about itself by gossip.

@@ -10,8 +10,8 @@ import (
 
 	"github.com/gstorm/gstorm/cluster/process"
 	"github.com/gstorm/gstorm/cluster/statistics"
-	"github.com/gstorm/gstorm/internal/diskspace"
-	"github.com/gstorm/gstorm/internal/exposition"
+	"github.com/gstorm/gstorm/internal/observe/exposition"
+	"github.com/gstorm/gstorm/internal/sys/diskspace"
 )
 
 // metrics answers with what the workers of this node have counted. A scraper that asks all agents gets each count once.

@@ -25,8 +25,8 @@ import (
 	"github.com/gstorm/gstorm/cluster/logs"
 	"github.com/gstorm/gstorm/cluster/message"
 	"github.com/gstorm/gstorm/cluster/process"
-	"github.com/gstorm/gstorm/internal/diskspace"
-	"github.com/gstorm/gstorm/internal/replacefile"
+	"github.com/gstorm/gstorm/internal/sys/diskspace"
+	"github.com/gstorm/gstorm/internal/sys/replacefile"
 )
 
 // Spec is the content of spec.json in a worker's folder: everything that the worker needs to know to run.

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/gstorm/gstorm/cluster/api"
-	"github.com/gstorm/gstorm/internal/deadletters"
+	"github.com/gstorm/gstorm/internal/service/deadletters"
 )
 
 // numberIn returns a number in the query of another agent's request, or 0 if there is none.

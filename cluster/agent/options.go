@@ -16,9 +16,9 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/cluster/api"
-	"github.com/gstorm/gstorm/internal/replacefile"
-	"github.com/gstorm/gstorm/internal/traces"
-	"github.com/gstorm/gstorm/internal/views"
+	"github.com/gstorm/gstorm/internal/observe/traces"
+	"github.com/gstorm/gstorm/internal/service/views"
+	"github.com/gstorm/gstorm/internal/sys/replacefile"
 )
 
 // Options configure an Agent. The fields up to Logger are required.

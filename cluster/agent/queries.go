@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/gstorm/gstorm/cluster/fsm"
-	"github.com/gstorm/gstorm/internal/standing"
+	"github.com/gstorm/gstorm/internal/service/standing"
 	"github.com/gstorm/gstorm/monitor"
 )
 

@@ -12,8 +12,8 @@ import (
 
 	"github.com/gstorm/gstorm/cluster/api"
 	"github.com/gstorm/gstorm/cluster/fsm"
-	"github.com/gstorm/gstorm/internal/standing"
-	"github.com/gstorm/gstorm/internal/stats"
+	"github.com/gstorm/gstorm/internal/observe/stats"
+	"github.com/gstorm/gstorm/internal/service/standing"
 	"github.com/gstorm/gstorm/monitor"
 	"github.com/gstorm/gstorm/monitor/operations"
 )

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/gstorm/gstorm/internal/stats"
+	"github.com/gstorm/gstorm/internal/observe/stats"
 	"github.com/gstorm/gstorm/monitor/operations"
 )
 

@@ -17,7 +17,7 @@ import (
 	"github.com/gstorm/gstorm/cluster/consensus"
 	"github.com/gstorm/gstorm/cluster/gossip"
 	"github.com/gstorm/gstorm/cluster/process"
-	"github.com/gstorm/gstorm/internal/replacefile"
+	"github.com/gstorm/gstorm/internal/sys/replacefile"
 )
 
 // Recovery describes what a recovered cluster starts with.

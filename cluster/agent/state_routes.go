@@ -17,7 +17,7 @@ import (
 	"github.com/gstorm/gstorm/cluster/consensus"
 	"github.com/gstorm/gstorm/cluster/fsm"
 	"github.com/gstorm/gstorm/cluster/keeper"
-	"github.com/gstorm/gstorm/internal/pace"
+	"github.com/gstorm/gstorm/internal/sys/pace"
 	"github.com/gstorm/gstorm/state/selection"
 )
 

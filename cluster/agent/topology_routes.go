@@ -19,8 +19,8 @@ import (
 	"github.com/gstorm/gstorm/cluster/gossip"
 	"github.com/gstorm/gstorm/cluster/leader"
 	"github.com/gstorm/gstorm/cluster/statistics"
-	"github.com/gstorm/gstorm/internal/clock"
-	"github.com/gstorm/gstorm/internal/stats"
+	"github.com/gstorm/gstorm/internal/observe/stats"
+	"github.com/gstorm/gstorm/internal/sys/clock"
 	"github.com/gstorm/gstorm/monitor"
 )
 

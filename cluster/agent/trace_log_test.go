@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/gstorm/gstorm/cluster/api"
-	"github.com/gstorm/gstorm/internal/stats"
+	"github.com/gstorm/gstorm/internal/observe/stats"
 )
 
 // TestATraceLogIsReadByMarks checks that each entry is read once, also in steps, that only the newest entries are kept, and that

@@ -9,7 +9,7 @@ import (
 	"github.com/gstorm/gstorm/cluster/blob"
 	"github.com/gstorm/gstorm/cluster/control"
 	"github.com/gstorm/gstorm/cluster/fsm"
-	"github.com/gstorm/gstorm/internal/clock"
+	"github.com/gstorm/gstorm/internal/sys/clock"
 )
 
 // postTrial answers with what a submission or an upgrade would do. Nothing is changed: the command is applied to a copy of the

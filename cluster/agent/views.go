@@ -15,9 +15,9 @@ import (
 	"github.com/gstorm/gstorm/cluster/api"
 	"github.com/gstorm/gstorm/cluster/fsm"
 	"github.com/gstorm/gstorm/cluster/gossip"
-	"github.com/gstorm/gstorm/internal/functions"
-	"github.com/gstorm/gstorm/internal/plan"
-	"github.com/gstorm/gstorm/internal/views"
+	"github.com/gstorm/gstorm/internal/load/plan"
+	"github.com/gstorm/gstorm/internal/service/functions"
+	"github.com/gstorm/gstorm/internal/service/views"
 )
 
 // viewTables are the states in memory from which this node answers. A node has the tables of all views whose state is on its disk.

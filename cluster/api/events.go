@@ -4,7 +4,7 @@ import (
 	"context"
 	"io"
 
-	"github.com/gstorm/gstorm/internal/events"
+	"github.com/gstorm/gstorm/internal/observe/events"
 )
 
 // Events returns events of the cluster, one JSON object per line (events.Event). The caller closes the result. If the query

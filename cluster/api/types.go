@@ -6,9 +6,9 @@ import (
 	"github.com/gstorm/gstorm/cluster/diff"
 	"github.com/gstorm/gstorm/cluster/fsm"
 	"github.com/gstorm/gstorm/cluster/statistics"
-	"github.com/gstorm/gstorm/internal/diskspace"
-	"github.com/gstorm/gstorm/internal/stats"
-	"github.com/gstorm/gstorm/internal/timeseries"
+	"github.com/gstorm/gstorm/internal/observe/stats"
+	"github.com/gstorm/gstorm/internal/observe/timeseries"
+	"github.com/gstorm/gstorm/internal/sys/diskspace"
 )
 
 // Member is an agent, as gossip and the log know it.

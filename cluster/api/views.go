@@ -6,7 +6,7 @@ import (
 	"net/url"
 	"strconv"
 
-	"github.com/gstorm/gstorm/internal/views"
+	"github.com/gstorm/gstorm/internal/service/views"
 )
 
 // ViewTarget is what a view is to show.

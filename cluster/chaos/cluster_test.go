@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/gstorm/gstorm/cluster/api"
-	"github.com/gstorm/gstorm/internal/programtest"
+	"github.com/gstorm/gstorm/internal/testkit/programtest"
 )
 
 var long = flag.Bool("long", false, "also run the tests that take minutes, or measure")

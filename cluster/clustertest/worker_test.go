@@ -9,8 +9,8 @@ import (
 	"github.com/gstorm/gstorm/cluster/fsm"
 	"github.com/gstorm/gstorm/cluster/message"
 	"github.com/gstorm/gstorm/cluster/worker/leaseclient"
-	"github.com/gstorm/gstorm/internal/loglevel"
-	"github.com/gstorm/gstorm/internal/standing"
+	"github.com/gstorm/gstorm/internal/observe/loglevel"
+	"github.com/gstorm/gstorm/internal/service/standing"
 )
 
 // process is one process of a worker. It talks to the leader with the real code. Its work only takes some time.

@@ -17,7 +17,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/cluster/fsm"
-	"github.com/gstorm/gstorm/internal/diskspace"
+	"github.com/gstorm/gstorm/internal/sys/diskspace"
 )
 
 const (

@@ -15,7 +15,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/gstorm/gstorm/cluster/fsm"
-	"github.com/gstorm/gstorm/internal/porttest"
+	"github.com/gstorm/gstorm/internal/testkit/porttest"
 )
 
 // member is a member of a cluster in this process.

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/gstorm/gstorm/internal/replacefile"
+	"github.com/gstorm/gstorm/internal/sys/replacefile"
 )
 
 // The files in Bundle.Notes.

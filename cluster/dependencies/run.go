@@ -10,7 +10,7 @@ import (
 	"runtime"
 	"time"
 
-	"github.com/gstorm/gstorm/internal/procgroup"
+	"github.com/gstorm/gstorm/internal/sys/procgroup"
 )
 
 // leftovers is how long the output of a command is read after its end. The wait is necessary only if a process has left the group

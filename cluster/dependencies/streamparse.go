@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/gstorm/gstorm/internal/textfile"
+	"github.com/gstorm/gstorm/internal/sys/textfile"
 )
 
 const projectFile = "config.json"

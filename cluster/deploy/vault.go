@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/gstorm/gstorm/cluster/identity"
-	"github.com/gstorm/gstorm/internal/textfile"
+	"github.com/gstorm/gstorm/internal/sys/textfile"
 )
 
 // ownToken is the name of the token that deploy itself uses. It has the role admin.

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/gstorm/gstorm/internal/events"
+	"github.com/gstorm/gstorm/internal/observe/events"
 )
 
 // Command is a change of the state. The commands are the types of this package that have an apply method.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/gstorm/gstorm/internal/stats"
+	"github.com/gstorm/gstorm/internal/observe/stats"
 )
 
 // How says how a topology has ended.

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gstorm/gstorm/internal/events"
-	"github.com/gstorm/gstorm/internal/stats"
+	"github.com/gstorm/gstorm/internal/observe/events"
+	"github.com/gstorm/gstorm/internal/observe/stats"
 )
 
 // Somebody stands for a user whose name is not known.

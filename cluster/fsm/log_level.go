@@ -3,7 +3,7 @@ package fsm
 import (
 	"time"
 
-	"github.com/gstorm/gstorm/internal/loglevel"
+	"github.com/gstorm/gstorm/internal/observe/loglevel"
 )
 
 // SetLogLevel sets the level from which a component of a topology logs, or resets it. It is part of the replicated state because

@@ -3,7 +3,7 @@ package fsm
 import (
 	"strings"
 
-	"github.com/gstorm/gstorm/internal/standing"
+	"github.com/gstorm/gstorm/internal/service/standing"
 )
 
 // ChangeQueries changes the standing queries of a topology. The added ones get the command's index in the log as their number.

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gstorm/gstorm/internal/events"
+	"github.com/gstorm/gstorm/internal/observe/events"
 )
 
 // skipped is how many ids, epochs and shapes are left out when a cluster continues from an old state: they may have been used

@@ -13,7 +13,7 @@ import (
 
 	"github.com/cockroachdb/datadriven"
 
-	"github.com/gstorm/gstorm/internal/standing"
+	"github.com/gstorm/gstorm/internal/service/standing"
 )
 
 // TestScripts has these commands:

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/gstorm/gstorm/internal/events"
+	"github.com/gstorm/gstorm/internal/observe/events"
 )
 
 // State is the replicated state. The zero value is the state of a new cluster. Only one goroutine at a time may apply commands.

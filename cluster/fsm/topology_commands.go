@@ -5,7 +5,7 @@ import (
 	"maps"
 	"time"
 
-	"github.com/gstorm/gstorm/internal/stats"
+	"github.com/gstorm/gstorm/internal/observe/stats"
 )
 
 // Submit adds a topology. It gets the id NAME-N. Its name must not be in use.

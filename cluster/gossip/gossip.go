@@ -17,8 +17,8 @@ import (
 
 	"github.com/hashicorp/memberlist"
 
-	"github.com/gstorm/gstorm/internal/loglimit"
-	"github.com/gstorm/gstorm/internal/replacefile"
+	"github.com/gstorm/gstorm/internal/observe/loglimit"
+	"github.com/gstorm/gstorm/internal/sys/replacefile"
 )
 
 const (

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/gstorm/gstorm/internal/loglimit"
+	"github.com/gstorm/gstorm/internal/observe/loglimit"
 )
 
 // logWriter receives the log lines of memberlist, such as "2026/01/02 15:04:05 [WARN] memberlist: text".

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/gstorm/gstorm/internal/loglimit"
+	"github.com/gstorm/gstorm/internal/observe/loglimit"
 )
 
 // A broken connection is not taken for an agent of another cluster, and it is no error if the other agent has ended.

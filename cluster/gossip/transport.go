@@ -14,7 +14,7 @@ import (
 
 	"github.com/hashicorp/memberlist"
 
-	"github.com/gstorm/gstorm/internal/loglimit"
+	"github.com/gstorm/gstorm/internal/observe/loglimit"
 )
 
 // handshakeTimeout is how long a handshake may take.

@@ -13,7 +13,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/gstorm/gstorm/internal/textfile"
+	"github.com/gstorm/gstorm/internal/sys/textfile"
 )
 
 // Files are the paths of a member's PEM files.

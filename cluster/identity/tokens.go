@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gstorm/gstorm/internal/textfile"
+	"github.com/gstorm/gstorm/internal/sys/textfile"
 )
 
 // Tokens are the tokens of a file. Its methods may be called from any goroutine. Changes of the file take effect at the next

@@ -8,7 +8,7 @@ import (
 	"github.com/gstorm/gstorm/cluster/control"
 	"github.com/gstorm/gstorm/cluster/fsm"
 	"github.com/gstorm/gstorm/cluster/message"
-	"github.com/gstorm/gstorm/internal/diskspace"
+	"github.com/gstorm/gstorm/internal/sys/diskspace"
 )
 
 // TestAWorkerThatCantStartIsTriedElsewhere checks that a worker moves after three failed starts, and that its node is tried again

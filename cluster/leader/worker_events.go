@@ -8,7 +8,7 @@ import (
 
 	"github.com/gstorm/gstorm/cluster/fsm"
 	"github.com/gstorm/gstorm/cluster/message"
-	"github.com/gstorm/gstorm/internal/events"
+	"github.com/gstorm/gstorm/internal/observe/events"
 )
 
 // WorkerEvents returns what has happened to a node's workers since its last report. It must be called before Report takes the new

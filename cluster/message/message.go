@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/gstorm/gstorm/cluster/fsm"
-	"github.com/gstorm/gstorm/internal/diskspace"
+	"github.com/gstorm/gstorm/internal/sys/diskspace"
 )
 
 // Question is sent by a worker to get its next lease. The worker sends it every AskEvery, and whenever something in it has

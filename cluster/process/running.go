@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/gstorm/gstorm/internal/procgroup"
+	"github.com/gstorm/gstorm/internal/sys/procgroup"
 )
 
 // running is a process that has not been seen to end.

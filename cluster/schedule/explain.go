@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/gstorm/gstorm/internal/stats"
+	"github.com/gstorm/gstorm/internal/observe/stats"
 )
 
 // explain returns why tasks of a component have no place, and what would help.

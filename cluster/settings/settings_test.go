@@ -12,7 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 
-	"github.com/gstorm/gstorm/internal/generated"
+	"github.com/gstorm/gstorm/internal/testkit/generated"
 )
 
 // sources returns the sources of settings on a machine called node1 with two processors: flags (name, value), variables

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/gstorm/gstorm/internal/stats"
+	"github.com/gstorm/gstorm/internal/observe/stats"
 )
 
 // sumTasks merges the parts of each task and sorts the tasks by component in the order of index, then by id. A task that has

@@ -9,8 +9,8 @@ import (
 
 	"github.com/HdrHistogram/hdrhistogram-go"
 
-	"github.com/gstorm/gstorm/internal/latency"
-	"github.com/gstorm/gstorm/internal/stats"
+	"github.com/gstorm/gstorm/internal/observe/latency"
+	"github.com/gstorm/gstorm/internal/observe/stats"
 )
 
 // Part is what one worker has counted.

@@ -8,7 +8,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/gstorm/gstorm/cluster/statistics"
-	"github.com/gstorm/gstorm/internal/stats"
+	"github.com/gstorm/gstorm/internal/observe/stats"
 )
 
 func TestSumTellsTasksStreamsAndEdgesOfAllWorkers(t *testing.T) {

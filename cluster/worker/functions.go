@@ -14,7 +14,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/cluster/api"
-	"github.com/gstorm/gstorm/internal/functions"
+	"github.com/gstorm/gstorm/internal/service/functions"
 )
 
 const (

@@ -9,8 +9,8 @@ import (
 	"github.com/gstorm/gstorm/cluster/worker/leaseclient"
 	"github.com/gstorm/gstorm/host"
 	"github.com/gstorm/gstorm/host/transfer"
-	"github.com/gstorm/gstorm/internal/loglevel"
-	"github.com/gstorm/gstorm/internal/standing"
+	"github.com/gstorm/gstorm/internal/observe/loglevel"
+	"github.com/gstorm/gstorm/internal/service/standing"
 )
 
 // leased is the host's worker as a leaseclient.Worker.

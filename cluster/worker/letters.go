@@ -1,6 +1,6 @@
 package worker
 
-import "github.com/gstorm/gstorm/internal/deadletters"
+import "github.com/gstorm/gstorm/internal/service/deadletters"
 
 // letters returns the dead-letter list of a topology on this node. It is nil if the worker was ordered by an older agent,
 // which keeps no dead letters.

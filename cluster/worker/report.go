@@ -9,7 +9,7 @@ import (
 	"github.com/gstorm/gstorm/cluster/api"
 	"github.com/gstorm/gstorm/cluster/statistics"
 	"github.com/gstorm/gstorm/host"
-	"github.com/gstorm/gstorm/internal/pace"
+	"github.com/gstorm/gstorm/internal/sys/pace"
 )
 
 const (

@@ -29,10 +29,10 @@ import (
 	"github.com/gstorm/gstorm/host"
 	"github.com/gstorm/gstorm/host/child"
 	"github.com/gstorm/gstorm/host/transfer"
-	"github.com/gstorm/gstorm/internal/launch"
-	"github.com/gstorm/gstorm/internal/loglevel"
-	"github.com/gstorm/gstorm/internal/standing"
-	"github.com/gstorm/gstorm/internal/stats"
+	"github.com/gstorm/gstorm/internal/load/launch"
+	"github.com/gstorm/gstorm/internal/observe/loglevel"
+	"github.com/gstorm/gstorm/internal/observe/stats"
+	"github.com/gstorm/gstorm/internal/service/standing"
 )
 
 // Run runs the worker that an agent has ordered. folder is the worker's folder, with the agent.Spec in spec.json. Run returns nil when the

@@ -19,7 +19,7 @@ import (
 	"github.com/gstorm/gstorm/cluster/message"
 	"github.com/gstorm/gstorm/connectors/builtin"
 	"github.com/gstorm/gstorm/host/hosttest"
-	"github.com/gstorm/gstorm/internal/launch"
+	"github.com/gstorm/gstorm/internal/load/launch"
 )
 
 // TestMain makes the test binary its own guard, as gstorm is.

@@ -17,9 +17,9 @@ import (
 	"github.com/gstorm/gstorm/cluster/agent"
 	"github.com/gstorm/gstorm/cluster/credentials"
 	"github.com/gstorm/gstorm/cluster/settings"
-	"github.com/gstorm/gstorm/internal/otlp"
-	"github.com/gstorm/gstorm/internal/tapfilter"
-	"github.com/gstorm/gstorm/internal/terminal"
+	"github.com/gstorm/gstorm/internal/cli/terminal"
+	"github.com/gstorm/gstorm/internal/observe/otlp"
+	"github.com/gstorm/gstorm/internal/observe/tapfilter"
 )
 
 func (p *program) agentCommand() *cli.Command {

@@ -14,8 +14,8 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/cluster/agent"
 	"github.com/gstorm/gstorm/cluster/settings"
-	"github.com/gstorm/gstorm/internal/otlp"
-	"github.com/gstorm/gstorm/internal/traces"
+	"github.com/gstorm/gstorm/internal/observe/otlp"
+	"github.com/gstorm/gstorm/internal/observe/traces"
 )
 
 // endSignals returns the signals that end an agent. Without a config file SIGHUP is one of them: there is nothing to

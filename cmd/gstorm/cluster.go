@@ -16,7 +16,7 @@ import (
 	"github.com/gstorm/gstorm/cluster/api"
 	"github.com/gstorm/gstorm/cluster/identity"
 	"github.com/gstorm/gstorm/cluster/settings"
-	"github.com/gstorm/gstorm/internal/terminal"
+	"github.com/gstorm/gstorm/internal/cli/terminal"
 )
 
 // defaultAgent is the agent's address if no flag or variable names one.

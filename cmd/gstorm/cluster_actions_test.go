@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/gstorm/gstorm/internal/stats"
+	"github.com/gstorm/gstorm/internal/observe/stats"
 )
 
 // testTheActionsOnACluster: tasks get other processes on whichever node they are, and log from the level that they are told, those

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/gstorm/gstorm/cluster/api"
-	"github.com/gstorm/gstorm/internal/events"
+	"github.com/gstorm/gstorm/internal/observe/events"
 )
 
 // TestEventsSayWhy: an operator sees who has changed what, and why workers have moved, also where the agent that decided it is lost. Who

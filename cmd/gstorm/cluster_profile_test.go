@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/gstorm/gstorm/internal/stats"
+	"github.com/gstorm/gstorm/internal/observe/stats"
 )
 
 // TestWhereTheTimeOfAComponentGoes: the samples of a component that runs in a cluster name its functions with file and line.

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/gstorm/gstorm/cluster/identity"
-	"github.com/gstorm/gstorm/internal/porttest"
+	"github.com/gstorm/gstorm/internal/testkit/porttest"
 )
 
 // node is an agent's process, whose log can be read while it runs.

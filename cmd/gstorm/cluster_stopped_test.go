@@ -10,7 +10,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/gstorm/gstorm/internal/launch"
+	"github.com/gstorm/gstorm/internal/load/launch"
 )
 
 // childrenOf are the components' processes of a worker.

@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"github.com/gstorm/gstorm/cluster/api"
-	"github.com/gstorm/gstorm/internal/pace"
-	"github.com/gstorm/gstorm/internal/porttest"
+	"github.com/gstorm/gstorm/internal/sys/pace"
+	"github.com/gstorm/gstorm/internal/testkit/porttest"
 )
 
 // testCluster is agents on this machine, each a process with a data folder of its own, as on machines of their own.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/gstorm/gstorm/internal/generated"
+	"github.com/gstorm/gstorm/internal/testkit/generated"
 )
 
 // TestMakeDocsCommands writes the table of all commands with the names of their options.

@@ -9,9 +9,9 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/gstorm/gstorm/internal/stats"
-	"github.com/gstorm/gstorm/internal/textfile"
-	tuples "github.com/gstorm/gstorm/internal/trial"
+	tuples "github.com/gstorm/gstorm/internal/load/trial"
+	"github.com/gstorm/gstorm/internal/observe/stats"
+	"github.com/gstorm/gstorm/internal/sys/textfile"
 )
 
 func (p *program) completeCommand() *cli.Command {

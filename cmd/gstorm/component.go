@@ -12,10 +12,10 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/gstorm/gstorm"
-	"github.com/gstorm/gstorm/internal/launch"
-	"github.com/gstorm/gstorm/internal/run"
-	"github.com/gstorm/gstorm/internal/textfile"
-	tuples "github.com/gstorm/gstorm/internal/trial"
+	"github.com/gstorm/gstorm/internal/cli/run"
+	"github.com/gstorm/gstorm/internal/load/launch"
+	tuples "github.com/gstorm/gstorm/internal/load/trial"
+	"github.com/gstorm/gstorm/internal/sys/textfile"
 )
 
 func (p *program) componentCommand() *cli.Command {

@@ -13,7 +13,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/gstorm/gstorm/internal/stats"
+	"github.com/gstorm/gstorm/internal/observe/stats"
 )
 
 // misbehaviour is a run of testdata/misbehave/bolts.yaml or spouts.yaml, in which the component faulty does what fault

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/gstorm/gstorm/internal/stats"
+	"github.com/gstorm/gstorm/internal/observe/stats"
 	testlibraries "github.com/gstorm/gstorm/spec/libraries"
 )
 

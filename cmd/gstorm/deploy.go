@@ -19,7 +19,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/cluster/deploy"
-	"github.com/gstorm/gstorm/internal/terminal"
+	"github.com/gstorm/gstorm/internal/cli/terminal"
 )
 
 func (p *program) deployCommand() *cli.Command {

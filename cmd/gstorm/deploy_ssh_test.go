@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/gstorm/gstorm/cluster/deploy"
-	"github.com/gstorm/gstorm/internal/porttest"
+	"github.com/gstorm/gstorm/internal/testkit/porttest"
 	testlibraries "github.com/gstorm/gstorm/spec/libraries"
 )
 

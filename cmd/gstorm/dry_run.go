@@ -14,7 +14,7 @@ import (
 
 	"github.com/gstorm/gstorm/cluster/api"
 	"github.com/gstorm/gstorm/cluster/blob"
-	"github.com/gstorm/gstorm/internal/terminal"
+	"github.com/gstorm/gstorm/internal/cli/terminal"
 )
 
 // errNotNow ends a --dry-run if the cluster would reject the topology or has no free slot for it.

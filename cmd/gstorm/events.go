@@ -16,8 +16,8 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/gstorm/gstorm/cluster/api"
-	"github.com/gstorm/gstorm/internal/events"
-	"github.com/gstorm/gstorm/internal/terminal"
+	"github.com/gstorm/gstorm/internal/cli/terminal"
+	"github.com/gstorm/gstorm/internal/observe/events"
 )
 
 func (p *program) eventsCommand() *cli.Command {

@@ -19,12 +19,12 @@ import (
 	"github.com/gstorm/gstorm/adapters/ruby"
 	"github.com/gstorm/gstorm/cluster/blob"
 	"github.com/gstorm/gstorm/connectors/builtin"
-	"github.com/gstorm/gstorm/internal/launch"
-	"github.com/gstorm/gstorm/internal/secrets"
+	"github.com/gstorm/gstorm/internal/cli/terminal"
+	"github.com/gstorm/gstorm/internal/load/launch"
+	"github.com/gstorm/gstorm/internal/load/secrets"
 	"github.com/gstorm/gstorm/internal/storm/export"
 	"github.com/gstorm/gstorm/internal/storm/nimbus"
 	stormnode "github.com/gstorm/gstorm/internal/storm/node"
-	"github.com/gstorm/gstorm/internal/terminal"
 )
 
 // bridgeProgram is the name of the program that runs components on Apache Storm. make build puts it beside gstorm.

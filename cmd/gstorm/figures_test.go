@@ -11,7 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/gstorm/gstorm/cluster/api"
-	"github.com/gstorm/gstorm/internal/stats"
+	"github.com/gstorm/gstorm/internal/observe/stats"
 	"github.com/gstorm/gstorm/monitor"
 	testlibraries "github.com/gstorm/gstorm/spec/libraries"
 )

@@ -7,8 +7,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/gstorm/gstorm/internal/graph"
-	"github.com/gstorm/gstorm/internal/terminal"
+	"github.com/gstorm/gstorm/internal/cli/terminal"
+	"github.com/gstorm/gstorm/internal/load/graph"
 )
 
 func (p *program) graphCommand() *cli.Command {

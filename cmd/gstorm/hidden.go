@@ -7,7 +7,7 @@ import (
 
 	"github.com/gstorm/gstorm/cluster/worker"
 	"github.com/gstorm/gstorm/host/child"
-	"github.com/gstorm/gstorm/internal/launch"
+	"github.com/gstorm/gstorm/internal/load/launch"
 )
 
 // workerName is the hidden subcommand that an agent starts for each worker of its node.

@@ -11,9 +11,9 @@ import (
 	"github.com/gstorm/gstorm/adapters"
 	"github.com/gstorm/gstorm/connectors/builtin"
 	"github.com/gstorm/gstorm/connectors/servers"
-	"github.com/gstorm/gstorm/internal/launch"
-	"github.com/gstorm/gstorm/internal/reaper"
-	"github.com/gstorm/gstorm/internal/terminal"
+	"github.com/gstorm/gstorm/internal/cli/terminal"
+	"github.com/gstorm/gstorm/internal/load/launch"
+	"github.com/gstorm/gstorm/internal/sys/reaper"
 )
 
 func main() {

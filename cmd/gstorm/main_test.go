@@ -24,7 +24,7 @@ import (
 	"github.com/gstorm/gstorm/adapters/ruby"
 	"github.com/gstorm/gstorm/adapters/sqlfile"
 	"github.com/gstorm/gstorm/connectors/builtin"
-	"github.com/gstorm/gstorm/internal/porttest"
+	"github.com/gstorm/gstorm/internal/testkit/porttest"
 )
 
 // TestMain makes the test binary two commands for scripts: gstorm as it is shipped, and gstorm-test, which also opens

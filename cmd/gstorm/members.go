@@ -7,7 +7,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/gstorm/gstorm/cluster/api"
-	"github.com/gstorm/gstorm/internal/diskspace"
+	"github.com/gstorm/gstorm/internal/sys/diskspace"
 )
 
 func (p *program) membersCommand() *cli.Command {

@@ -9,8 +9,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/gstorm/gstorm/internal/scaffold"
-	"github.com/gstorm/gstorm/internal/terminal"
+	"github.com/gstorm/gstorm/internal/cli/scaffold"
+	"github.com/gstorm/gstorm/internal/cli/terminal"
 )
 
 func (p *program) newCommand() *cli.Command {

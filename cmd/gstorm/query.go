@@ -17,9 +17,9 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/cluster/api"
 	"github.com/gstorm/gstorm/cluster/deploy"
-	"github.com/gstorm/gstorm/internal/standing"
-	"github.com/gstorm/gstorm/internal/terminal"
-	"github.com/gstorm/gstorm/internal/textfile"
+	"github.com/gstorm/gstorm/internal/cli/terminal"
+	"github.com/gstorm/gstorm/internal/service/standing"
+	"github.com/gstorm/gstorm/internal/sys/textfile"
 	"github.com/gstorm/gstorm/monitor/operations"
 	"github.com/gstorm/gstorm/stream/sql"
 )

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/gstorm/gstorm/internal/porttest"
+	"github.com/gstorm/gstorm/internal/testkit/porttest"
 	"github.com/gstorm/gstorm/monitor/operations"
 )
 

@@ -15,11 +15,11 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/adapters"
 	"github.com/gstorm/gstorm/adapters/sqlfile"
-	"github.com/gstorm/gstorm/internal/launch"
-	"github.com/gstorm/gstorm/internal/run"
-	"github.com/gstorm/gstorm/internal/secrets"
-	"github.com/gstorm/gstorm/internal/stats"
-	"github.com/gstorm/gstorm/internal/terminal"
+	"github.com/gstorm/gstorm/internal/cli/run"
+	"github.com/gstorm/gstorm/internal/cli/terminal"
+	"github.com/gstorm/gstorm/internal/load/launch"
+	"github.com/gstorm/gstorm/internal/load/secrets"
+	"github.com/gstorm/gstorm/internal/observe/stats"
 )
 
 // testQuery runs a query, or those of a file, over files, and prints the answers.

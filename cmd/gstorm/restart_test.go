@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"github.com/gstorm/gstorm/cluster/api"
-	"github.com/gstorm/gstorm/internal/stats"
+	"github.com/gstorm/gstorm/internal/observe/stats"
 	"github.com/gstorm/gstorm/monitor"
 )
 

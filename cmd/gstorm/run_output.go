@@ -6,9 +6,9 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/gstorm/gstorm/internal/launch"
-	"github.com/gstorm/gstorm/internal/stats"
-	"github.com/gstorm/gstorm/internal/terminal"
+	"github.com/gstorm/gstorm/internal/cli/terminal"
+	"github.com/gstorm/gstorm/internal/load/launch"
+	"github.com/gstorm/gstorm/internal/observe/stats"
 )
 
 // runOutput prints the messages of `gstorm run` between runs, and each run's summary. It implements run.Output.

@@ -14,7 +14,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/gstorm/gstorm/internal/stats"
+	"github.com/gstorm/gstorm/internal/observe/stats"
 )
 
 // soakReport is what a soak has found, as report.json.

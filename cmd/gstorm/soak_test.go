@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/gstorm/gstorm/internal/stats"
+	"github.com/gstorm/gstorm/internal/observe/stats"
 )
 
 const (

@@ -15,9 +15,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/gstorm/gstorm/internal/porttest"
-	"github.com/gstorm/gstorm/internal/programtest"
 	"github.com/gstorm/gstorm/internal/storm/nimbus"
+	"github.com/gstorm/gstorm/internal/testkit/porttest"
+	"github.com/gstorm/gstorm/internal/testkit/programtest"
 	testlibraries "github.com/gstorm/gstorm/spec/libraries"
 )
 

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/gstorm/gstorm/internal/stats"
+	"github.com/gstorm/gstorm/internal/observe/stats"
 )
 
 // TestTheTuplesOfARun: whoever asks the page of a run sees its tuples, until they hang up.

@@ -12,7 +12,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/adapters"
-	"github.com/gstorm/gstorm/internal/launch"
+	"github.com/gstorm/gstorm/internal/load/launch"
 )
 
 // topologyFlags are the flags of every subcommand that takes a topology's file.

@@ -21,7 +21,7 @@ import (
 	wire "go.opentelemetry.io/proto/otlp/trace/v1"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/gstorm/gstorm/internal/traces"
+	"github.com/gstorm/gstorm/internal/observe/traces"
 	"github.com/gstorm/gstorm/monitor"
 	testlibraries "github.com/gstorm/gstorm/spec/libraries"
 )

@@ -17,8 +17,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/gstorm/gstorm/internal/programtest"
-	"github.com/gstorm/gstorm/internal/stats"
+	"github.com/gstorm/gstorm/internal/observe/stats"
+	"github.com/gstorm/gstorm/internal/testkit/programtest"
 )
 
 const exampleText = "../../examples/01-word-count/harbour.txt"

@@ -7,7 +7,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/catalog"
-	"github.com/gstorm/gstorm/internal/keys"
+	"github.com/gstorm/gstorm/internal/value/keys"
 )
 
 // The operations of change data capture, and the values of its field operation.

@@ -10,7 +10,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/catalog"
 	"github.com/gstorm/gstorm/connectors/codec"
-	"github.com/gstorm/gstorm/internal/badtuple"
+	"github.com/gstorm/gstorm/internal/value/badtuple"
 )
 
 // WriterPromise follows the promise of a bolt that writes the groups of commits once.

@@ -12,7 +12,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/catalog"
-	"github.com/gstorm/gstorm/internal/eventtime"
+	"github.com/gstorm/gstorm/internal/value/eventtime"
 )
 
 // history is the definition of the spout that reads an archive and then a live source, which are other spouts of the catalog.

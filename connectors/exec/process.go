@@ -18,7 +18,7 @@ import (
 
 	"github.com/gstorm/gstorm/connectors/catalog"
 	"github.com/gstorm/gstorm/connectors/line"
-	"github.com/gstorm/gstorm/internal/procgroup"
+	"github.com/gstorm/gstorm/internal/sys/procgroup"
 )
 
 // command describes what to run, and how.

@@ -21,7 +21,7 @@ import (
 	"github.com/expr-lang/expr/vm"
 
 	"github.com/gstorm/gstorm"
-	"github.com/gstorm/gstorm/internal/badtuple"
+	"github.com/gstorm/gstorm/internal/value/badtuple"
 )
 
 // Expression is a compiled expression over the fields of a tuple. Any goroutine may use it.

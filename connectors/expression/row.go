@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/gstorm/gstorm"
-	"github.com/gstorm/gstorm/internal/badtuple"
+	"github.com/gstorm/gstorm/internal/value/badtuple"
 )
 
 // Row computes expressions for one tuple. It decodes the tuple's fields once, when the first expression needs them.

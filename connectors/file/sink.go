@@ -13,7 +13,7 @@ import (
 	"github.com/gstorm/gstorm/connectors/broker"
 	"github.com/gstorm/gstorm/connectors/catalog"
 	"github.com/gstorm/gstorm/connectors/codec"
-	"github.com/gstorm/gstorm/internal/badtuple"
+	"github.com/gstorm/gstorm/internal/value/badtuple"
 )
 
 func sinkDefinition() catalog.Definition {

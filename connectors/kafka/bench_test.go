@@ -15,7 +15,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/connectortest"
-	"github.com/gstorm/gstorm/internal/gcfloor"
+	"github.com/gstorm/gstorm/internal/sys/gcfloor"
 )
 
 // BenchmarkSpout reads messages of 100 bytes by the client library alone and by the spout, from a cluster within this process or the one

@@ -7,7 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/gstorm/gstorm/connectors/connectortest"
-	"github.com/gstorm/gstorm/internal/porttest"
+	"github.com/gstorm/gstorm/internal/testkit/porttest"
 )
 
 // server starts a real Kafka, whose jars are in the folder GSTORM_TEST_KAFKA. Its clients reach it by the proxy. At the address closed it wants a password.

@@ -3,7 +3,7 @@ package line
 import (
 	"io"
 
-	"github.com/gstorm/gstorm/internal/textfile"
+	"github.com/gstorm/gstorm/internal/sys/textfile"
 )
 
 // Cutter splits a text into lines or records. It does not set the file of a Line.

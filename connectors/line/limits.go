@@ -9,7 +9,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/catalog"
-	"github.com/gstorm/gstorm/internal/textfile"
+	"github.com/gstorm/gstorm/internal/sys/textfile"
 )
 
 // bufferBytes is how much of a file is read at a time.

@@ -8,7 +8,7 @@ import (
 	"io"
 	"slices"
 
-	"github.com/gstorm/gstorm/internal/textfile"
+	"github.com/gstorm/gstorm/internal/sys/textfile"
 )
 
 // rescans limits how often a text may be scanned, on average. Otherwise the time for a text that opens a bracket in

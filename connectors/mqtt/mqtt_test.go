@@ -14,7 +14,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/catalog"
 	"github.com/gstorm/gstorm/connectors/connectortest"
-	"github.com/gstorm/gstorm/internal/porttest"
+	"github.com/gstorm/gstorm/internal/testkit/porttest"
 )
 
 func server(t *testing.T) connectortest.Server {

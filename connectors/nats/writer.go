@@ -15,7 +15,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/broker"
 	"github.com/gstorm/gstorm/connectors/codec"
-	"github.com/gstorm/gstorm/internal/badtuple"
+	"github.com/gstorm/gstorm/internal/value/badtuple"
 )
 
 // writer publishes messages. It implements broker.Writer.

@@ -11,7 +11,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/broker"
 	"github.com/gstorm/gstorm/connectors/connectortest"
-	"github.com/gstorm/gstorm/internal/porttest"
+	"github.com/gstorm/gstorm/internal/testkit/porttest"
 )
 
 // server starts a server and returns a client for it.

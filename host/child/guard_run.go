@@ -14,7 +14,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/gstorm/gstorm/internal/clock"
+	"github.com/gstorm/gstorm/internal/sys/clock"
 )
 
 // The first byte of each line from the host to the guard.
@@ -24,7 +24,7 @@ const (
 	removeMark = "=" // a folder is to be removed at the end
 	markMark   = "~" // the prefix of the marks in the environment of all children (see markEnv)
 	hostMark   = "^" // the host's process
-	holdMark   = "@" // until when the host and its children may run (see Hold), in nanoseconds of internal/clock
+	holdMark   = "@" // until when the host and its children may run (see Hold), in nanoseconds of internal/sys/clock
 )
 
 // RunGuard is the whole work of a guard process. The host tells it through a pipe, which nobody else has open, which process

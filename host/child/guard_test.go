@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/gstorm/gstorm/internal/clock"
+	"github.com/gstorm/gstorm/internal/sys/clock"
 )
 
 // sleeper starts a process that leads its own group, and returns its pid and its end.

@@ -18,7 +18,7 @@ type Hold struct {
 	guard atomic.Pointer[guard]
 }
 
-// Until sets the limit, in the time of internal/clock. It may be called at any time from any goroutine.
+// Until sets the limit, in the time of internal/sys/clock. It may be called at any time from any goroutine.
 func (h *Hold) Until(t time.Duration) {
 	h.until.Store(int64(t))
 	if g := h.guard.Load(); g != nil {

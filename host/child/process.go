@@ -14,7 +14,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/gstorm/gstorm/internal/packed"
+	"github.com/gstorm/gstorm/internal/value/packed"
 	"github.com/gstorm/gstorm/multilang"
 	"github.com/gstorm/gstorm/multilang/msgpack"
 )

@@ -7,7 +7,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/gstorm/gstorm/internal/procgroup"
+	"github.com/gstorm/gstorm/internal/sys/procgroup"
 )
 
 // exit is how a process ended.

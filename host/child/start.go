@@ -7,7 +7,7 @@ import (
 	"os"
 	"sync"
 
-	"github.com/gstorm/gstorm/internal/procgroup"
+	"github.com/gstorm/gstorm/internal/sys/procgroup"
 	"github.com/gstorm/gstorm/multilang"
 )
 

@@ -10,7 +10,7 @@ import (
 	"github.com/gstorm/gstorm/host/route"
 	"github.com/gstorm/gstorm/host/trace"
 	"github.com/gstorm/gstorm/host/transfer"
-	"github.com/gstorm/gstorm/internal/plan"
+	"github.com/gstorm/gstorm/internal/load/plan"
 	"github.com/gstorm/gstorm/multilang"
 )
 

@@ -6,7 +6,7 @@ import (
 	"github.com/gstorm/gstorm/host/intake"
 	"github.com/gstorm/gstorm/host/route"
 	"github.com/gstorm/gstorm/host/transfer"
-	"github.com/gstorm/gstorm/internal/packed"
+	"github.com/gstorm/gstorm/internal/value/packed"
 )
 
 // TakesRows returns the arity of the tuples on a stream if SendRows can send them, otherwise 0. It cannot if a consumer does not

@@ -19,8 +19,8 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host"
 	"github.com/gstorm/gstorm/host/child"
-	"github.com/gstorm/gstorm/internal/loglevel"
-	"github.com/gstorm/gstorm/internal/plan"
+	"github.com/gstorm/gstorm/internal/load/plan"
+	"github.com/gstorm/gstorm/internal/observe/loglevel"
 )
 
 // RunScript plays a script against one worker on a virtual clock. After each command it waits until nothing more happens

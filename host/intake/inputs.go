@@ -7,8 +7,8 @@ import (
 	"sync/atomic"
 
 	"github.com/gstorm/gstorm"
-	"github.com/gstorm/gstorm/internal/plan"
-	"github.com/gstorm/gstorm/internal/stats"
+	"github.com/gstorm/gstorm/internal/load/plan"
+	"github.com/gstorm/gstorm/internal/observe/stats"
 )
 
 // Inputs count the tuples that a bolt's task receives, by input. The goroutine that hands tuples over calls Of and

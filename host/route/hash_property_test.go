@@ -9,7 +9,7 @@ import (
 	"testing"
 	"unicode/utf16"
 
-	"github.com/gstorm/gstorm/internal/plan"
+	"github.com/gstorm/gstorm/internal/load/plan"
 	"pgregory.net/rapid"
 )
 

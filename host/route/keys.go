@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/gstorm/gstorm"
-	"github.com/gstorm/gstorm/internal/packed"
+	"github.com/gstorm/gstorm/internal/value/packed"
 )
 
 // keys hashes the fields that any consumer of a stream groups by, each once per tuple.

@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"github.com/gstorm/gstorm"
-	"github.com/gstorm/gstorm/internal/packed"
-	"github.com/gstorm/gstorm/internal/plan"
+	"github.com/gstorm/gstorm/internal/load/plan"
+	"github.com/gstorm/gstorm/internal/value/packed"
 )
 
 // Target is a task that receives a tuple.

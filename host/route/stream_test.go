@@ -9,8 +9,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/gstorm/gstorm"
-	"github.com/gstorm/gstorm/internal/packed"
-	"github.com/gstorm/gstorm/internal/plan"
+	"github.com/gstorm/gstorm/internal/load/plan"
+	"github.com/gstorm/gstorm/internal/value/packed"
 	"pgregory.net/rapid"
 )
 

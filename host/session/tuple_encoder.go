@@ -2,7 +2,7 @@ package session
 
 import (
 	"github.com/gstorm/gstorm"
-	"github.com/gstorm/gstorm/internal/packed"
+	"github.com/gstorm/gstorm/internal/value/packed"
 	"github.com/gstorm/gstorm/multilang"
 )
 

@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"github.com/gstorm/gstorm"
-	"github.com/gstorm/gstorm/internal/stats"
+	"github.com/gstorm/gstorm/internal/observe/stats"
 )
 
 // Text returns values as a JSON array. A value that JSON cannot express appears as a string: NaN and the infinities by name,

@@ -13,8 +13,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/gstorm/gstorm"
-	"github.com/gstorm/gstorm/internal/packed"
-	"github.com/gstorm/gstorm/internal/stats"
+	"github.com/gstorm/gstorm/internal/observe/stats"
+	"github.com/gstorm/gstorm/internal/value/packed"
 )
 
 func TestAnAllowanceIsKeptToTheLetter(t *testing.T) {

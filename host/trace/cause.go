@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/gstorm/gstorm/host/acker"
-	"github.com/gstorm/gstorm/internal/stats"
+	"github.com/gstorm/gstorm/internal/observe/stats"
 )
 
 // longestCause limits the result of CauseText, in bytes.

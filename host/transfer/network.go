@@ -16,7 +16,7 @@ import (
 	"github.com/gstorm/gstorm/host/acker"
 	"github.com/gstorm/gstorm/host/progress"
 	"github.com/gstorm/gstorm/host/stopwatch"
-	"github.com/gstorm/gstorm/internal/loglimit"
+	"github.com/gstorm/gstorm/internal/observe/loglimit"
 )
 
 // Peer is one process of another worker of the topology.

@@ -3,7 +3,7 @@ package operations
 import (
 	"context"
 
-	"github.com/gstorm/gstorm/internal/loglevel"
+	"github.com/gstorm/gstorm/internal/observe/loglevel"
 	"github.com/gstorm/gstorm/monitor"
 )
 

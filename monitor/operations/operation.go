@@ -10,9 +10,9 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/gstorm/gstorm/internal/standing"
-	"github.com/gstorm/gstorm/internal/stats"
-	"github.com/gstorm/gstorm/internal/traces"
+	"github.com/gstorm/gstorm/internal/observe/stats"
+	"github.com/gstorm/gstorm/internal/observe/traces"
+	"github.com/gstorm/gstorm/internal/service/standing"
 	"github.com/gstorm/gstorm/monitor"
 )
 

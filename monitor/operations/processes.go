@@ -10,7 +10,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/gstorm/gstorm/internal/processes"
+	"github.com/gstorm/gstorm/internal/sys/processes"
 	"github.com/gstorm/gstorm/monitor"
 )
 

@@ -6,8 +6,8 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/gstorm/gstorm/internal/otlp"
-	"github.com/gstorm/gstorm/internal/traces"
+	"github.com/gstorm/gstorm/internal/observe/otlp"
+	"github.com/gstorm/gstorm/internal/observe/traces"
 	"github.com/gstorm/gstorm/monitor"
 )
 

@@ -11,7 +11,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/catalog"
-	"github.com/gstorm/gstorm/internal/keys"
+	"github.com/gstorm/gstorm/internal/value/keys"
 	"github.com/gstorm/gstorm/stream/late"
 	"github.com/gstorm/gstorm/stream/saved"
 )

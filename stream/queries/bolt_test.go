@@ -16,8 +16,8 @@ import (
 	"github.com/cockroachdb/datadriven"
 
 	"github.com/gstorm/gstorm"
-	"github.com/gstorm/gstorm/internal/gcfloor"
-	"github.com/gstorm/gstorm/internal/standing"
+	"github.com/gstorm/gstorm/internal/service/standing"
+	"github.com/gstorm/gstorm/internal/sys/gcfloor"
 	"github.com/gstorm/gstorm/stream/queries"
 )
 

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/gstorm/gstorm"
-	"github.com/gstorm/gstorm/internal/standing"
+	"github.com/gstorm/gstorm/internal/service/standing"
 	"github.com/gstorm/gstorm/stream/late"
 )
 

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/gstorm/gstorm"
-	"github.com/gstorm/gstorm/internal/standing"
+	"github.com/gstorm/gstorm/internal/service/standing"
 )
 
 // shapes are queries that have components together if only their constants differ.

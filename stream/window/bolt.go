@@ -13,8 +13,8 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/expression"
-	"github.com/gstorm/gstorm/internal/badtuple"
-	"github.com/gstorm/gstorm/internal/keys"
+	"github.com/gstorm/gstorm/internal/value/badtuple"
+	"github.com/gstorm/gstorm/internal/value/keys"
 	"github.com/gstorm/gstorm/stream/late"
 )
 

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"time"
 
-	"github.com/gstorm/gstorm/internal/eventtime"
+	"github.com/gstorm/gstorm/internal/value/eventtime"
 )
 
 // calendar numbers the days, weeks or months since 1970.

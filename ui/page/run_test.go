@@ -13,7 +13,7 @@ import (
 	"github.com/chromedp/cdproto/cdp"
 	"github.com/chromedp/cdproto/heapprofiler"
 
-	"github.com/gstorm/gstorm/internal/programtest"
+	"github.com/gstorm/gstorm/internal/testkit/programtest"
 	"github.com/gstorm/gstorm/spec/libraries"
 )
 

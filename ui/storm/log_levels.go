@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/gstorm/gstorm/internal/loglevel"
+	"github.com/gstorm/gstorm/internal/observe/loglevel"
 	"github.com/gstorm/gstorm/monitor"
 )
 

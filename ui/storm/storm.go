@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gstorm/gstorm/internal/stats"
+	"github.com/gstorm/gstorm/internal/observe/stats"
 	"github.com/gstorm/gstorm/monitor"
 	"github.com/gstorm/gstorm/ui"
 )

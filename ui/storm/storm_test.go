@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/gstorm/gstorm/internal/generated"
+	"github.com/gstorm/gstorm/internal/testkit/generated"
 	"github.com/gstorm/gstorm/ui/uitest"
 )
 

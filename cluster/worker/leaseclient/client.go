@@ -14,10 +14,10 @@ import (
 
 	"github.com/gstorm/gstorm/cluster/fsm"
 	"github.com/gstorm/gstorm/cluster/message"
-	"github.com/gstorm/gstorm/internal/clock"
-	"github.com/gstorm/gstorm/internal/loglevel"
-	"github.com/gstorm/gstorm/internal/pace"
-	"github.com/gstorm/gstorm/internal/standing"
+	"github.com/gstorm/gstorm/internal/observe/loglevel"
+	"github.com/gstorm/gstorm/internal/service/standing"
+	"github.com/gstorm/gstorm/internal/sys/clock"
+	"github.com/gstorm/gstorm/internal/sys/pace"
 )
 
 // Worker runs tasks. Except for Run, the methods are called from one goroutine, also before Run and after it has returned. They must not

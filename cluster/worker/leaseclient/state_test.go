@@ -8,8 +8,8 @@ import (
 
 	"github.com/gstorm/gstorm/cluster/fsm"
 	"github.com/gstorm/gstorm/cluster/message"
-	"github.com/gstorm/gstorm/internal/loglevel"
-	"github.com/gstorm/gstorm/internal/standing"
+	"github.com/gstorm/gstorm/internal/observe/loglevel"
+	"github.com/gstorm/gstorm/internal/service/standing"
 )
 
 // recorder is a worker that notes what it is told.

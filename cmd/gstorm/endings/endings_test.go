@@ -18,7 +18,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/gstorm/gstorm/internal/programtest"
+	"github.com/gstorm/gstorm/internal/testkit/programtest"
 )
 
 var (

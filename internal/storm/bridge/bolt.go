@@ -10,7 +10,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/acker"
 	"github.com/gstorm/gstorm/host/progress"
-	"github.com/gstorm/gstorm/internal/packed"
+	"github.com/gstorm/gstorm/internal/value/packed"
 	"github.com/gstorm/gstorm/multilang"
 )
 

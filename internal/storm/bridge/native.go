@@ -7,7 +7,7 @@ import (
 	"io"
 
 	"github.com/gstorm/gstorm"
-	"github.com/gstorm/gstorm/internal/gotask"
+	"github.com/gstorm/gstorm/internal/gosdk/gotask"
 	"github.com/gstorm/gstorm/multilang"
 )
 

@@ -9,7 +9,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/acker"
 	"github.com/gstorm/gstorm/host/progress"
-	"github.com/gstorm/gstorm/internal/eventtime"
+	"github.com/gstorm/gstorm/internal/value/eventtime"
 )
 
 // TimeField is the last field of all streams of a topology in which a component has to know the time of its tuples. It has that of the spout's

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/gstorm/gstorm"
-	"github.com/gstorm/gstorm/internal/packed"
+	"github.com/gstorm/gstorm/internal/value/packed"
 )
 
 // appendTyped appends the values of a tuple, which are JSON text, with the Go types that they had before Storm.

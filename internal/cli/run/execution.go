@@ -1,0 +1,298 @@
+package run
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/adapters"
+	"github.com/gstorm/gstorm/host"
+	"github.com/gstorm/gstorm/internal/cli/terminal"
+	"github.com/gstorm/gstorm/internal/load/launch"
+	"github.com/gstorm/gstorm/internal/load/plan"
+	"github.com/gstorm/gstorm/internal/load/secrets"
+	"github.com/gstorm/gstorm/internal/observe/stats"
+	"github.com/gstorm/gstorm/monitor"
+)
+
+// Execution is one run of a topology in this process: a worker, the live table, the file's code after submission, and what may end the run.
+type Execution struct {
+	plan    *plan.Plan
+	worker  *launch.Worker
+	session adapters.Session
+	judge   *monitor.Judge // for the live table
+	options ExecutionOptions
+
+	cut context.CancelFunc // ends the run at once; set by Run
+
+	watcher  *watcher       // brings changes of files; nil: none
+	adopted  *launch.Loaded // the files that were loaded after a change; used by the watcher's goroutine
+	replaced bool           // the run ends because a changed topology takes its place; set by the watcher's goroutine
+	asked    atomic.Bool    // the user has asked for the end
+
+	wasCut bool  // the run was cut on purpose; set by Run
+	driver error // the failure of the file's code after submission; set by drive, read when that has returned
+
+	file   string      // to show
+	active atomic.Bool // the spouts may emit
+
+	mu       sync.Mutex  // guards all below
+	kill     *time.Timer // cuts the run when the wait of a kill is over; nil: none
+	deadline time.Time   // when the drain gives up; zero: the run does not drain
+}
+
+// DriverError says that the file's code after submission has failed.
+type DriverError struct{ Cause error }
+
+// Error returns the text of the cause.
+func (e *DriverError) Error() string {
+	return "the code that the file runs after submission failed:\n" + e.Cause.Error()
+}
+
+// Unwrap returns the cause.
+func (e *DriverError) Unwrap() error { return e.Cause }
+
+// New plans a loaded topology and prepares its run. If the topology is the cause, the error is a *launch.InvalidError.
+func New(l *launch.Loaded, o ExecutionOptions) (*Execution, error) {
+	built, err := plan.Build(l.Topology, l.Request.Name, l.Settings)
+	if err != nil {
+		return nil, &launch.InvalidError{Cause: err}
+	}
+	e := &Execution{plan: built, session: l.Session, options: o, file: l.Request.File}
+	e.active.Store(built.Active)
+	e.judge = monitor.NewJudge(built)
+	e.worker, err = launch.New(context.Background(), l, built, launch.Options{
+		Logger: o.Logger, Levels: o.levels, Queries: o.queries, Dedicated: true, DrainLimit: o.DrainLimit, HowToCut: "a second Ctrl-C cuts it",
+		Secrets: o.Secrets, MissingSecret: secrets.HowToGive + ", or name a file with a line %[1]s=VALUE by --secrets",
+		Letters: o.letters, State: o.state, Print: o.Print, Observe: o.Observe, Traces: o.traces != nil,
+	})
+	if err != nil {
+		return nil, err
+	}
+	return e, nil
+}
+
+// Snapshot returns the counts. It may be called at any time, also after the end.
+func (e *Execution) Snapshot() stats.Snapshot { return e.worker.Snapshot() }
+
+// adopt makes the worker start further tasks from files that were loaded after a change. The Execution then owns l.
+func (e *Execution) adopt(l *launch.Loaded) error {
+	before := e.adopted
+	e.worker.Adopt(l)
+	e.adopted = l
+	if before == nil {
+		return nil
+	}
+	return before.Close()
+}
+
+// release closes the files that adopt was given. The run must have ended.
+func (e *Execution) release() error {
+	if e.adopted == nil {
+		return nil
+	}
+	return e.adopted.Close()
+}
+
+// Run runs the topology to its end and returns nil if that was on purpose. The first of the signals ends the run in order, the second at
+// once. It may be called once.
+func (e *Execution) Run(ctx context.Context, signals <-chan os.Signal) error {
+	ctx, e.cut = context.WithCancel(ctx)
+	defer e.cut()
+	err := e.beside(ctx, signals)
+	e.mu.Lock()
+	if e.kill != nil {
+		e.kill.Stop()
+	}
+	e.mu.Unlock()
+	switch {
+	case errors.Is(err, host.ErrCut):
+		e.wasCut = true
+		err = nil // the user has asked for it
+	case err == nil && e.driver != nil:
+		err = e.driver
+	}
+	return err
+}
+
+// lost returns an error if tuples were lost, unless the run was cut on purpose.
+func (e *Execution) lost() error {
+	s := e.worker.Snapshot()
+	if loss := s.Loss(); loss != "" && !e.wasCut {
+		return errors.New(loss)
+	}
+	return nil
+}
+
+// beside runs the worker, and everything that goes on beside it. All of that has ended when it returns, even in a panic.
+func (e *Execution) beside(ctx context.Context, signals <-chan os.Signal) error {
+	company, end := context.WithCancel(ctx)
+	var group sync.WaitGroup
+	defer group.Wait()
+	defer end()
+	group.Go(func() { e.options.Screen.Show(company, e.view) })
+	group.Go(func() { e.watch(company, signals) })
+	if !e.options.Undriven {
+		group.Go(func() { e.drive(company) })
+	}
+	group.Go(func() { e.options.traces.run(company, e.worker) })
+	group.Go(func() { e.sayStart(company) })
+	return e.worker.Run(ctx)
+}
+
+// startWait is how long a start may take before its progress is shown. The next line follows after twice the time, and so on.
+const startWait = 10 * time.Second
+
+// sayStart shows the progress of the start if that takes long.
+func (e *Execution) sayStart(ctx context.Context) {
+	for wait := startWait; ; wait *= 2 {
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(wait):
+		}
+		s := e.worker.Snapshot()
+		if s.State != stats.Starting {
+			return
+		}
+		e.options.say("starting, " + s.Reason)
+	}
+}
+
+// sameRequest is how long after a signal another one belongs to it: timeout(1) signals the process and then its whole group, which
+// the process is in.
+const sameRequest = 20 * time.Millisecond
+
+// ignoreRepeated drops the signals that belong to the one before. Without it, the second signal of timeout would cut the run.
+func ignoreRepeated(ctx context.Context, signals <-chan os.Signal) {
+	timer := time.NewTimer(sameRequest)
+	defer timer.Stop()
+	for {
+		select {
+		case <-signals:
+		case <-timer.C:
+			return
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// watch ends the run when its time is up or a signal comes: the first drains, the second cuts. Until then it handles changes of files.
+func (e *Execution) watch(ctx context.Context, signals <-chan os.Signal) {
+	var over <-chan time.Time
+	if e.options.Limit > 0 {
+		timer := time.NewTimer(e.options.Limit)
+		defer timer.Stop()
+		over = timer.C
+	}
+	interrupted := false
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case files := <-e.watcher.changes():
+			e.replaced = e.replaced || e.watcher.changed(ctx, e, files)
+		case <-over:
+			e.asked.Store(true)
+			e.drain(fmt.Sprintf("its time of %v is over", e.options.Limit), "")
+		case s := <-signals:
+			if interrupted {
+				e.options.say("cut: what was pending is lost")
+				e.cut()
+				return
+			}
+			interrupted = true
+			ignoreRepeated(ctx, signals)
+			e.asked.Store(true)
+			if !e.drain(signalName(s), "; again to cut") {
+				e.options.say(signalName(s) + ": draining already; again to cut")
+			}
+		}
+	}
+}
+
+func signalName(s os.Signal) string {
+	if s == syscall.SIGINT {
+		return "interrupted"
+	}
+	return "told to terminate"
+}
+
+// drive runs the file's code after submission. Its failure ends the topology.
+func (e *Execution) drive(ctx context.Context) {
+	err := e.session.Drive(ctx, &control{e})
+	if err == nil || ctx.Err() != nil {
+		return
+	}
+	e.driver = &DriverError{err}
+	e.drain("the code after submission failed", "")
+}
+
+// drain begins to end the run in order and tells the user, with a hint. It returns false if the run drains already.
+func (e *Execution) drain(reason, hint string) bool {
+	e.mu.Lock()
+	first := e.deadline.IsZero()
+	if first {
+		e.deadline = time.Now().Add(e.drainLimit())
+	}
+	e.mu.Unlock()
+	if first {
+		e.options.say(fmt.Sprintf("%s: draining, for up to %v%s", reason, e.drainLimit(), hint))
+		e.worker.Drain(reason)
+	}
+	return first
+}
+
+// draining reports whether the run is ending.
+func (e *Execution) draining() bool {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return !e.deadline.IsZero()
+}
+
+// cutAfter cuts the run after a time. Only the first call has an effect.
+func (e *Execution) cutAfter(wait time.Duration) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if e.kill == nil {
+		e.kill = time.AfterFunc(wait, e.cut)
+	}
+}
+
+// activate lets the spouts emit, or stops them.
+func (e *Execution) activate(active bool) {
+	e.active.Store(active)
+	if active {
+		e.worker.Activate()
+	} else {
+		e.worker.Deactivate()
+	}
+}
+
+// drainLimit returns how long the worker waits for pending trees.
+func (e *Execution) drainLimit() time.Duration {
+	if e.options.DrainLimit > 0 {
+		return e.options.DrainLimit
+	}
+	timeout, _, _ := e.plan.Config.Seconds(gstorm.TopologyMessageTimeout) // Validate has checked it
+	return timeout
+}
+
+// view returns what the live table shows.
+func (e *Execution) view() terminal.View {
+	v := terminal.View{Snapshot: e.worker.Snapshot()}
+	v.Advice = e.judge.Advise(time.Now(), v.Snapshot)
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if !e.deadline.IsZero() {
+		v.DrainLeft = max(time.Until(e.deadline), 0)
+	}
+	return v
+}

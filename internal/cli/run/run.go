@@ -1,0 +1,183 @@
+// Package run runs topologies on this machine, as `gstorm run` does: once, or with Options.Watch again and again while their files change;
+// with a live table and a web page if that is asked for. An Execution is one run, also for commands that test components.
+package run
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"sync/atomic"
+	"time"
+
+	"github.com/gstorm/gstorm/host"
+	"github.com/gstorm/gstorm/internal/load/launch"
+	"github.com/gstorm/gstorm/internal/observe/otlp"
+	"github.com/gstorm/gstorm/internal/service/deadletters"
+	"github.com/gstorm/gstorm/internal/service/standing"
+	"github.com/gstorm/gstorm/internal/service/views"
+	"github.com/gstorm/gstorm/state/disk"
+)
+
+// Run runs a topology to its end. The error is nil if the run has ended on purpose and everything was handled, a gstorm.Problems or a
+// *launch.InvalidError if the topology could not begin, and a *DriverError if the file's own code has failed.
+func Run(ctx context.Context, o Options) error {
+	r := &runner{options: o, log: o.Logger}
+	r.views = &runViews{runner: r, tables: map[string]*views.Table{}}
+	if o.State != "" {
+		r.options.state = r.openState
+		defer r.closeState()
+	}
+	if err := r.loadQueries(); err != nil {
+		return err
+	}
+	defer func() {
+		r.functions.close()
+		r.thrift.close()
+	}()
+	all := func(ctx context.Context) error { return r.exporting(ctx, r.all) }
+	if o.Page != "" {
+		return r.withPage(ctx, o.Page, func(ctx context.Context) error { return r.stay(ctx, all(ctx)) })
+	}
+	return all(ctx)
+}
+
+// ShownError is an error that the user has seen already.
+type ShownError struct{ Cause error }
+
+// Error returns the text of the cause.
+func (e *ShownError) Error() string { return e.Cause.Error() }
+
+// Unwrap returns the cause.
+func (e *ShownError) Unwrap() error { return e.Cause }
+
+// stay shows how a run has ended on its page, until a signal comes. It returns at once if the user has asked for the end, and if nobody could
+// look: there is no terminal, and no page is open. err is that of the run.
+func (r *runner) stay(ctx context.Context, err error) error {
+	if !r.page.endedByItself() || !r.options.Stay && !r.page.monitor.Watched() {
+		return err
+	}
+	if err != nil {
+		r.options.Output.Failed(err)
+		err = &ShownError{err}
+	}
+	r.options.say("the run has ended; its page stays until Ctrl-C")
+	look := time.NewTicker(5 * time.Second)
+	defer look.Stop()
+	for {
+		select {
+		case <-r.options.Signals:
+			return err
+		case <-ctx.Done():
+			return err
+		case <-look.C:
+			if !r.options.Stay && !r.page.monitor.Watched() {
+				return err
+			}
+		}
+	}
+}
+
+// runner makes the runs of one call of Run: one, or with Options.Watch as many as the changes of files need.
+type runner struct {
+	options   Options
+	log       *slog.Logger // also writes to the page
+	page      *page        // nil: none
+	caller    caller
+	views     *runViews
+	queries   standing.Registry
+	functions *functionServer // nil: there is none
+	thrift    *thriftServer   // nil: there is none
+	exporter  *otlp.Exporter  // of traces; nil: none
+	state     *disk.Store     // nil: none is open
+	stateOf   string          // the name of the topology whose state it is
+
+	unprinted atomic.Pointer[error] // the first error of writing what components print to stdout; nil: none
+}
+
+func (r *runner) all(ctx context.Context) error {
+	if r.options.Watch {
+		return r.watch(ctx)
+	}
+	_, err := r.once(ctx, nil)
+	return err
+}
+
+// once loads the file and runs its topology to the end. It returns nil for the Execution if there was none. w may change what runs; nil:
+// nothing does.
+func (r *runner) once(ctx context.Context, w *watcher) (*Execution, error) {
+	started := r.caller.begin()
+	defer started()
+	load := r.load
+	if w != nil {
+		load = w.load
+	}
+	l, err := load(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer l.Close()
+	if err := l.Invalid(); err != nil {
+		return nil, err
+	}
+	r.options.Output.Loaded(l)
+	if err := r.debug(ctx, l); err != nil {
+		return nil, err
+	}
+	if err := r.serveFunctions(l.Topology); err != nil {
+		return nil, err
+	}
+	if err := r.options.Output.Begin(); err != nil {
+		return nil, err
+	}
+	o := r.options.ExecutionOptions
+	o.Logger, o.Print = r.log, r.print
+	o.letters, o.traces, o.levels, o.queries = deadletters.OfRun, r.newTraces(), r.page.logLevels(), &r.queries
+	e, err := New(l, o)
+	if err != nil {
+		return nil, errors.Join(err, r.options.Output.End(nil))
+	}
+	if w != nil {
+		w.topology, e.watcher = l.Topology, w
+	}
+	r.page.show(e)
+	r.caller.current.Store(e)
+	r.views.show(e.plan)
+	started()
+	failure := e.Run(ctx, r.options.Signals)
+	if failure == nil || errors.Is(failure, host.ErrAborted) {
+		failure = errors.Join(failure, e.lost())
+	}
+	if lost := r.unprinted.Swap(nil); lost != nil && failure == nil {
+		failure = fmt.Errorf("what components print was lost: %w", *lost)
+	}
+	r.caller.current.Store(nil)
+	r.views.show(nil)
+	r.page.end(e, failure)
+	e.tellLetters()
+	if err := e.release(); err != nil && failure == nil {
+		failure = err
+	}
+	end := e.Snapshot()
+	if err := r.options.Output.End(&end); err != nil && failure == nil {
+		failure = err
+	}
+	return e, failure
+}
+
+func (r *runner) load(ctx context.Context) (*launch.Loaded, error) {
+	return r.options.Load(ctx, r.log, r.printLine)
+}
+
+// print shows a line that a component has printed.
+func (r *runner) print(component string, task int, line string) {
+	r.printLine(line)
+	r.page.printed(component, task, line)
+}
+
+// printLine writes a line to stdout. The first failure is logged at once, because a run may never end.
+func (r *runner) printLine(line string) {
+	if err := r.options.Screen.Print(line); err != nil && r.unprinted.CompareAndSwap(nil, &err) {
+		r.log.Error("stdout cannot be written; what components print is lost", "error", err)
+	}
+}

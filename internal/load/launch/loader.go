@@ -1,0 +1,134 @@
+package launch
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/adapters"
+	fluxadapter "github.com/gstorm/gstorm/adapters/flux"
+	"github.com/gstorm/gstorm/adapters/goplugin"
+	"github.com/gstorm/gstorm/adapters/javascript"
+	"github.com/gstorm/gstorm/adapters/python"
+	"github.com/gstorm/gstorm/adapters/ruby"
+	"github.com/gstorm/gstorm/adapters/sqlfile"
+	"github.com/gstorm/gstorm/internal/load/secrets"
+	"github.com/gstorm/gstorm/stream/sql"
+)
+
+// Adapters returns the adapters of all languages that gstorm supports.
+func Adapters() []adapters.Adapter {
+	return []adapters.Adapter{ruby.Adapter{}, python.Adapter{}, javascript.Adapter{}, goplugin.Adapter{}, fluxadapter.Adapter{}, sqlfile.Adapter{}}
+}
+
+// Builtins are the built-in components that a topology can name. builtin.Catalog implements it.
+type Builtins interface {
+	// Outline is a gstorm.Builtins.
+	Outline(kind gstorm.Kind, impl *gstorm.Implementation, inputs []gstorm.Fields) (gstorm.Outline, error)
+	// New returns the constructor of a component: spout or bolt, depending on kind.
+	New(kind gstorm.Kind, impl *gstorm.Implementation) (spout func() gstorm.Spout, bolt func() gstorm.Bolt, err error)
+}
+
+// Loader loads topologies. Both fields must be set.
+type Loader struct {
+	Adapters []adapters.Adapter
+	Builtins Builtins
+}
+
+// Selection names a topology and changes its configuration.
+type Selection struct {
+	Request  adapters.Request
+	Settings gstorm.Config // override the configuration of the file
+}
+
+// Loaded is a topology that was loaded, and its open files. The caller closes it after the last task has ended.
+type Loaded struct {
+	Selection
+	Session  adapters.Session
+	Topology *gstorm.Topology           // with the name and the settings of the Selection
+	Problems gstorm.Problems            // all errors and warnings
+	Launches map[string]adapters.Launch // how to start the tasks of a component, by its ID
+
+	builtins Builtins
+}
+
+// InterruptedError says that the context ended while a file was loaded.
+type InterruptedError struct{ File string }
+
+// Error returns the message for the user.
+func (e *InterruptedError) Error() string { return "interrupted while loading " + e.File }
+
+// Load loads the topology of a file and validates it. The error is a gstorm.Problems if the file does not describe a topology, and an
+// *InterruptedError if ctx ended before it was loaded. A topology with mistakes is no error: see Loaded.Invalid.
+func (l Loader) Load(ctx context.Context, s Selection) (*Loaded, error) {
+	session, err := adapters.Open(ctx, s.Request, l.Adapters)
+	if ctx.Err() != nil && err != nil {
+		return nil, &InterruptedError{s.Request.File}
+	}
+	if err != nil {
+		return nil, err
+	}
+	return l.inspect(session, s), nil
+}
+
+// Take does the same for a topology that a program has built. It opens the files that components come from, and changes t. r.File
+// is not used.
+func (l Loader) Take(ctx context.Context, t *gstorm.Topology, r adapters.Request) (*Loaded, error) {
+	session, err := adapters.OpenBuilt(ctx, t, r, l.Adapters)
+	if err != nil {
+		return nil, err
+	}
+	return l.inspect(session, Selection{Request: r}), nil
+}
+
+// inspect completes and validates the topology of a session.
+func (l Loader) inspect(session adapters.Session, s Selection) *Loaded {
+	t := session.Topology()
+	t.Config = t.Config.Merge(s.Settings)
+	t.ReplaceSpouts(l.Builtins.Outline)
+	queries := sql.Settle(t, l.Builtins.Outline)
+	launches, problems := adapters.Launches(session, s.Request.Logger) // after Merge, because they may depend on the configuration
+	if s.Request.Name != "" {
+		t.Name = s.Request.Name
+	}
+	t.SettleBuiltins(l.Builtins.Outline)
+	whole := *t // t keeps only the problems that the file's process has reported
+	_, references := secrets.Check(t)
+	whole.Problems = slices.Concat(whole.Problems, queries, problems, references)
+	return &Loaded{
+		Selection: s, Session: session, Topology: t, Problems: whole.Validate(l.Builtins.Outline), Launches: launches, builtins: l.Builtins,
+	}
+}
+
+// Invalid returns all problems if one of them is an error, else nil: the topology can run.
+func (l *Loaded) Invalid() error {
+	if len(l.Problems.Errors()) > 0 {
+		return l.Problems
+	}
+	return nil
+}
+
+// Choice returns a line for the user that says which of several topologies in the file was loaded. It is empty if the file has only
+// one, or the request named the class.
+func (l *Loaded) Choice() string {
+	if len(l.Topology.Classes) < 2 || l.Request.Class != "" {
+		return ""
+	}
+	return fmt.Sprintf("%s: holds %d topologies (%s), taking %s; -c CLASS takes another", l.Request.File,
+		len(l.Topology.Classes), strings.Join(l.Topology.Classes, ", "), l.Topology.Class)
+}
+
+// Extension returns the extension of a file in lower case. It identifies the file's language. For a directory, which is a Go package, it is .go.
+func Extension(file string) string {
+	if info, err := os.Stat(file); err == nil && info.IsDir() {
+		return ".go"
+	}
+	return strings.ToLower(filepath.Ext(file))
+}
+
+// Close ends the processes that have loaded the files and removes what they need on disk.
+func (l *Loaded) Close() error { return l.Session.Close() }

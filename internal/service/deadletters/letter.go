@@ -1,0 +1,46 @@
+package deadletters
+
+import (
+	"encoding/json"
+	"time"
+
+	"github.com/gstorm/gstorm/internal/observe/stats"
+)
+
+// Letter is a tuple that could not be processed, with everything that is known about it. A spout has emitted it, or a bolt with
+// windows as a result, or a writer could not write it, or it is the call of a bolt for a timer. Values has its values as a JSON array. For components in Go, Packed has the values in gstorm's own format,
+// which is used for a replay.
+type Letter struct {
+	ID        string             `json:"id"`
+	Component string             `json:"component"` // id of the spout, or of the bolt with the windows, or of the writer
+	Task      int                `json:"task"`
+	Stream    string             `json:"stream"`           // of a writer: that by which the tuple came, see InputStream
+	Direct    int                `json:"direct,omitempty"` // the task that the tuple was emitted to directly; 0: chosen by the groupings
+	Message   string             `json:"message"`          // message id as JSON, possibly shortened; of a result its time; of a bad tuple its source position
+	Time      int64              `json:"time,omitempty"`   // event time of a result, in ms since 1970
+	Fields    []string           `json:"fields"`
+	Values    json.RawMessage    `json:"values"`
+	Packed    []byte             `json:"packed,omitempty"`
+	Failures  uint64             `json:"failures"`
+	First     time.Time          `json:"first"`
+	Last      time.Time          `json:"last"`
+	Cause     stats.FailureCause `json:"cause"`
+	Replays   int                `json:"replays,omitempty"`
+	Asked     bool               `json:"asked,omitempty"` // it has to be replayed
+}
+
+// Show returns the letter in a form for people.
+func (l *Letter) Show() stats.DeadLetter {
+	shown := stats.DeadLetter{
+		ID: l.ID, Component: l.Component, Task: l.Task, Stream: l.Stream, Message: l.Message, Fields: l.Fields, Failures: l.Failures,
+		First: l.First, Last: l.Last, Cause: l.Cause, CauseID: l.Cause.ID(), State: stats.LetterWaiting, Replays: l.Replays,
+	}
+	if shown.Fields == nil {
+		shown.Fields = []string{}
+	}
+	if l.Asked {
+		shown.State = stats.LetterReplaying
+	}
+	shown.Values, shown.More, _ = stats.ShowValues(l.Values, l.Fields) // the values are always a valid array
+	return shown
+}
