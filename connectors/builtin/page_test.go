@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/gstorm/gstorm/connectors/catalog"
-	"github.com/gstorm/gstorm/internal/generated"
+	"github.com/gstorm/gstorm/internal/testkit/generated"
 )
 
 const reference = "../../docs/reference"
