@@ -25,6 +25,7 @@ import (
 	"github.com/gstorm/gstorm/cluster/logs"
 	"github.com/gstorm/gstorm/cluster/message"
 	"github.com/gstorm/gstorm/cluster/process"
+	"github.com/gstorm/gstorm/internal/sys/backoff"
 	"github.com/gstorm/gstorm/internal/sys/diskspace"
 	"github.com/gstorm/gstorm/internal/sys/replacefile"
 )
@@ -334,7 +335,7 @@ func (n *node) prepare(ctx context.Context, key order) {
 	n.ready[key] = p
 	n.preparing.Go(func() {
 		defer cancel()
-		for wait := time.Second; ; wait = min(2*wait, 30*time.Second) {
+		for failures := 1; ; failures++ {
 			err := n.try(ctx, key, p)
 			if err == nil || ctx.Err() != nil {
 				break
@@ -344,10 +345,8 @@ func (n *node) prepare(ctx context.Context, key order) {
 				p.doing, p.problem, p.stuck = "trying again soon", err.Error(), errors.As(err, new(gstorm.Problems))
 				p.tries++
 			})
-			select {
-			case <-ctx.Done():
+			if backoff.Sleep(ctx, backoff.Policy{First: time.Second, Max: 30 * time.Second}.Delay(failures)) != nil {
 				return
-			case <-time.After(wait):
 			}
 		}
 		n.updateWorkers()

@@ -7,6 +7,8 @@ import (
 	"math/rand/v2"
 	"slices"
 	"time"
+
+	"github.com/gstorm/gstorm/internal/sys/backoff"
 )
 
 const (
@@ -34,7 +36,7 @@ func (g *Gossip) Run(ctx context.Context) error {
 				level = slog.LevelWarn
 			}
 			g.log.Log(ctx, level, "this agent could not join any other agent; trying again", "error", err)
-			wait = min(2*wait, maxRejoin)
+			wait = backoff.Policy{First: minRejoin, Max: maxRejoin}.Next(wait)
 		} else {
 			wait = minRejoin
 		}

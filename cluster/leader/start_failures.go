@@ -11,6 +11,7 @@ import (
 	"github.com/gstorm/gstorm/cluster/fsm"
 	"github.com/gstorm/gstorm/cluster/lease"
 	"github.com/gstorm/gstorm/cluster/message"
+	"github.com/gstorm/gstorm/internal/sys/backoff"
 )
 
 const (
@@ -91,8 +92,8 @@ func (f *startFailures) report(now time.Duration, node string, of *fsm.Topology,
 	if now < a.until || a.times > 0 && a.last == ended {
 		return
 	}
-	a.until = now + min(avoidFor<<min(a.times, 10), avoidLongest)
 	a.times++
+	a.until = now + backoff.Policy{First: avoidFor, Max: avoidLongest}.Delay(a.times)
 	a.last, a.why = ended, why(r)
 }
 

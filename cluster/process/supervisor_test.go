@@ -274,7 +274,7 @@ func TestHostileIDsAreRefused(t *testing.T) {
 }
 
 func TestBackoff(t *testing.T) {
-	b := backoff{first: time.Second, longest: 30 * time.Second, steady: time.Minute}
+	b := restartDelay{first: time.Second, longest: 30 * time.Second, steady: time.Minute}
 	var waits []string
 	for range 8 {
 		waits = append(waits, b.ended(time.Second).String())

@@ -23,7 +23,7 @@ type worker struct {
 	told     time.Time // when the process was last told to end; zero if it was not
 	due      time.Time // earliest time for the next start or write
 	removal  time.Time // earliest time for removing the folder
-	backoff  backoff
+	backoff  restartDelay
 	failed   bool // the last process ended by itself
 	restarts int
 	exit     string
@@ -33,7 +33,7 @@ func newWorker(o *Options, k key) *worker {
 	return &worker{
 		key: k, options: o, root: o.Folder, folder: filepath.Join(o.Folder, k.name()),
 		log:     o.Logger.With(slog.String("topology", k.topology), slog.Int("worker", k.worker)),
-		backoff: backoff{first: o.FirstRestart, longest: o.LongestRestart, steady: o.Steady},
+		backoff: restartDelay{first: o.FirstRestart, longest: o.LongestRestart, steady: o.Steady},
 	}
 }
 

@@ -3,13 +3,12 @@ package broker
 import (
 	"context"
 	"time"
+
+	"github.com/gstorm/gstorm/internal/sys/backoff"
 )
 
-const (
-	// firstPause is the wait after the first failure. It doubles with each one, up to lastPause.
-	firstPause = 100 * time.Millisecond
-	lastPause  = time.Second
-)
+// retryBackoff is the wait after failed calls.
+var retryBackoff = backoff.Policy{First: 100 * time.Millisecond, Max: time.Second}
 
 // Pause is the wait between failed calls to a server, so that a server in trouble is not called thousands of times. The zero value
 // is ready.
@@ -20,8 +19,8 @@ type Pause struct {
 
 // Failed records that a call has failed. A call that succeeds resets the Pause to its zero value.
 func (p *Pause) Failed() {
-	p.until = time.Now().Add(min(firstPause<<min(p.failures, 10), lastPause))
 	p.failures++
+	p.until = time.Now().Add(retryBackoff.Delay(p.failures))
 }
 
 // Wait waits until the next call may be made, or ctx ends.
@@ -33,13 +32,4 @@ func (p *Pause) Wait(ctx context.Context) error {
 }
 
 // Wait waits for a time, or until ctx ends, whose error it then returns.
-func Wait(ctx context.Context, d time.Duration) error {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
-}
+func Wait(ctx context.Context, d time.Duration) error { return backoff.Sleep(ctx, d) }

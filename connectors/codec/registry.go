@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/sr"
+
+	"github.com/gstorm/gstorm/internal/sys/backoff"
 )
 
 // How often a registry that does not answer is asked for a schema, and the pause after the first time. Each pause is twice as long as the
@@ -37,7 +39,7 @@ func unavailable(err error) error {
 // patiently asks a registry again if it does not answer or has an error of its own. Each error wraps ErrRegistry, unless the registry says
 // that it does not have the schema. Only its error code says so: proxies and wrong paths answer with the status 404 too.
 func patiently(ctx context.Context, ask func() (sr.SubjectSchema, error)) (sr.SubjectSchema, error) {
-	for pause, n := firstPause, 1; ; pause, n = 2*pause, n+1 {
+	for n := 1; ; n++ {
 		found, err := ask()
 		var answer *sr.ResponseError
 		switch {
@@ -55,12 +57,7 @@ func patiently(ctx context.Context, ask func() (sr.SubjectSchema, error)) (sr.Su
 				return found, unavailable(fmt.Errorf("%w: check the option registry", err))
 			}
 		}
-		if n == attempts {
-			return found, unavailable(err)
-		}
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
+		if n == attempts || backoff.Sleep(ctx, backoff.Policy{First: firstPause, Max: answerLimit}.Delay(n)) != nil {
 			return found, unavailable(err)
 		}
 	}

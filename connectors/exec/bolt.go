@@ -17,6 +17,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/catalog"
 	"github.com/gstorm/gstorm/connectors/line"
+	"github.com/gstorm/gstorm/internal/sys/backoff"
 )
 
 func boltDefinition() catalog.Definition {
@@ -143,12 +144,8 @@ func (b *bolt) ready(ctx context.Context) error {
 		return nil
 	}
 	if b.useless > 0 {
-		pause := time.NewTimer(min(firstPause<<min(b.useless-1, 10), longestPause))
-		defer pause.Stop()
-		select {
-		case <-pause.C:
-		case <-ctx.Done():
-			return ctx.Err()
+		if err := backoff.Sleep(ctx, backoff.Policy{First: firstPause, Max: longestPause}.Delay(b.useless)); err != nil {
+			return err
 		}
 	}
 	if err := b.start(ctx); err != nil {

@@ -18,6 +18,7 @@ import (
 	"github.com/gstorm/gstorm/connectors/broker"
 	"github.com/gstorm/gstorm/connectors/catalog"
 	"github.com/gstorm/gstorm/connectors/codec"
+	"github.com/gstorm/gstorm/internal/sys/backoff"
 )
 
 const (
@@ -95,7 +96,8 @@ func (c *client) ask(ctx context.Context, t *gstorm.Tuple, key string) ([]any, e
 		if !temporary {
 			return nil, err
 		}
-		if try >= c.values.Int("tries") || broker.Wait(ctx, min(max(a.again, firstPause<<min(try-1, 10)), longestPause)) != nil {
+		delay := max(min(a.again, longestPause), backoff.Policy{First: firstPause, Max: longestPause}.Delay(try))
+		if try >= c.values.Int("tries") || broker.Wait(ctx, delay) != nil {
 			return nil, &temporaryError{err}
 		}
 	}

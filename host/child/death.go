@@ -1,6 +1,7 @@
 package child
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 )
@@ -97,13 +98,13 @@ func (d *Death) Report() string {
 	entry(&b, "hint", d.Hint)
 	entry(&b, "it reported", d.Reported)
 	entry(&b, "command", shellLine(d.Command))
-	entry(&b, "directory", or(d.Dir, "that of gstorm"))
+	entry(&b, "directory", cmp.Or(d.Dir, "that of gstorm"))
 	if d.Phase == PhaseStart {
 		return b.String()
 	}
-	entry(&b, "last message to it", or(d.LastIn, "none but the handshake"))
-	entry(&b, "last message from it", or(d.LastOut, "none"))
-	entry(&b, "end of its stderr", or(strings.Join(d.StderrTail, "\n"), "empty"))
+	entry(&b, "last message to it", cmp.Or(d.LastIn, "none but the handshake"))
+	entry(&b, "last message from it", cmp.Or(d.LastOut, "none"))
+	entry(&b, "end of its stderr", cmp.Or(strings.Join(d.StderrTail, "\n"), "empty"))
 	return b.String()
 }
 

@@ -1,6 +1,7 @@
 package child
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -98,7 +99,7 @@ func (b *Birth) Command() []string { return b.spec.Command }
 // link starts a child and connects to it.
 func (l *Launcher) link(ctx context.Context, s Spec, begun *start) (*Process, error) {
 	b := &Birth{launcher: l, spec: s, begun: begun}
-	if limit := or(s.StartTimeout, DefaultStartTimeout); limit > 0 {
+	if limit := cmp.Or(s.StartTimeout, DefaultStartTimeout); limit > 0 {
 		defer whenLate(limit, b.process, func() {
 			b.Kill(fmt.Sprintf("no connection to it within %s of its start (limit: gstorm.start.timeout.secs)", limit))
 		})()
@@ -123,7 +124,7 @@ func (l *Launcher) link(ctx context.Context, s Spec, begun *start) (*Process, er
 	_ = p.stdout.Close()
 	l.forget(p)
 	death := p.Death()
-	death.Reason = or(death.Reason, err.Error()) // it may have ended before it could be killed for that reason
+	death.Reason = cmp.Or(death.Reason, err.Error()) // it may have ended before it could be killed for that reason
 	return nil, death
 }
 

@@ -1,6 +1,7 @@
 package child
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 )
@@ -78,7 +79,7 @@ type Liveness struct {
 
 // NewLiveness returns a Liveness with a limit; 0: DefaultSilenceLimit, below 0: off.
 func NewLiveness(limit time.Duration) *Liveness {
-	return &Liveness{Limit: or(limit, DefaultSilenceLimit)}
+	return &Liveness{Limit: cmp.Or(limit, DefaultSilenceLimit)}
 }
 
 // Check evaluates the child's state. The reason is for people and only set for Hung.

@@ -1,6 +1,7 @@
 package child
 
 import (
+	stdcmp "cmp"
 	"strings"
 	"testing"
 	"time"
@@ -60,7 +61,7 @@ func TestRestartsHoldTheirBounds(t *testing.T) {
 			if row++; progressed {
 				row = 0
 			}
-			limit := or(r.Max, DefaultMaxRestarts)
+			limit := stdcmp.Or(r.Max, DefaultMaxRestarts)
 			if want := limit > 0 && row >= limit; open != want || r.Fruitless() != row {
 				t.Fatalf("%d fruitless deaths in a row (it says %d): open %v, want %v", row, r.Fruitless(), open, want)
 			}

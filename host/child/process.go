@@ -2,6 +2,7 @@ package child
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -117,7 +118,7 @@ func (p *Process) receivedAll(cause error) error {
 	p.mu.Unlock()
 	if errors.Is(cause, multilang.ErrFrameTooLarge) {
 		p.Kill(fmt.Sprintf("a message from it is larger than the limit (%d MiB): send a reference to large data instead of the data",
-			or(p.spec.MaxFrame, DefaultMaxFrame)>>20))
+			cmp.Or(p.spec.MaxFrame, DefaultMaxFrame)>>20))
 	}
 	if errors.Is(cause, packed.ErrMalformed) {
 		p.Kill("it sent an invalid packed frame")
@@ -234,7 +235,7 @@ func (p *Process) Stop(ctx context.Context) *Death {
 
 // waitDone waits for the end of the child for one grace period.
 func (p *Process) waitDone(ctx context.Context) bool {
-	grace := time.NewTimer(max(or(p.spec.StopGrace, DefaultStopGrace), 0))
+	grace := time.NewTimer(max(cmp.Or(p.spec.StopGrace, DefaultStopGrace), 0))
 	defer grace.Stop()
 	select {
 	case <-p.done:

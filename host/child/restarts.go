@@ -1,6 +1,11 @@
 package child
 
-import "time"
+import (
+	"cmp"
+	"time"
+
+	"github.com/gstorm/gstorm/internal/sys/backoff"
+)
 
 // Defaults of Restarts.
 const (
@@ -30,15 +35,15 @@ type Restarts struct {
 // shortens the wait by up to a half, so that tasks that died together do not start together. An open breaker stays open until a
 // death after progress, or one that comes after the time Forget.
 func (r *Restarts) Died(now time.Time, progressed bool, jitter float64) (wait time.Duration, open bool) {
-	if progressed || now.Sub(r.last) >= or(r.Forget, DefaultForgetRestarts) {
+	if progressed || now.Sub(r.last) >= cmp.Or(r.Forget, DefaultForgetRestarts) {
 		r.fruitless = 0
 	}
 	r.last = now
-	nominal := r.nominal()
+	nominal := backoff.Policy{First: cmp.Or(r.First, DefaultFirstRestart), Max: cmp.Or(r.Longest, DefaultLongestRestart)}.Delay(r.fruitless + 1)
 	if !progressed {
 		r.fruitless++
 	}
-	if limit := or(r.Max, DefaultMaxRestarts); limit > 0 && r.fruitless >= limit {
+	if limit := cmp.Or(r.Max, DefaultMaxRestarts); limit > 0 && r.fruitless >= limit {
 		return 0, true
 	}
 	return nominal/2 + time.Duration(jitter*float64(nominal/2)), false
@@ -46,24 +51,3 @@ func (r *Restarts) Died(now time.Time, progressed bool, jitter float64) (wait ti
 
 // Fruitless returns the number of fruitless deaths in a row, for messages.
 func (r *Restarts) Fruitless() int { return r.fruitless }
-
-// nominal doubles step by step instead of shifting, which would overflow after some fifty deaths.
-func (r *Restarts) nominal() time.Duration {
-	wait, longest := or(r.First, DefaultFirstRestart), or(r.Longest, DefaultLongestRestart)
-	for range r.fruitless {
-		if wait >= longest {
-			break
-		}
-		wait *= 2
-	}
-	return min(wait, longest)
-}
-
-// or returns v, or the default if v is zero.
-func or[T comparable](v, def T) T {
-	var zero T
-	if v == zero {
-		return def
-	}
-	return v
-}

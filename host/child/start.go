@@ -1,6 +1,7 @@
 package child
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -149,7 +150,7 @@ func (p *Process) shakeHands(ctx context.Context) error {
 		p.Kill(fmt.Sprintf("its configuration can not be written as JSON: %v", err))
 		return p.receivedAll(nil)
 	}
-	if limit := or(p.spec.StartTimeout, DefaultStartTimeout); limit > 0 {
+	if limit := cmp.Or(p.spec.StartTimeout, DefaultStartTimeout); limit > 0 {
 		defer whenLate(limit, func() *Process { return p }, func() {
 			p.abandon(fmt.Sprintf("no pid message within %s of its start (limit: gstorm.start.timeout.secs)", limit), true)
 		})()

@@ -1,6 +1,7 @@
 package child
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"strings"
@@ -23,7 +24,7 @@ const serializerKey = "gstorm.serializer"
 
 // newReader returns a reader for the messages on a child's stdout.
 func newReader(out io.Reader, s *Spec, onNoise func(line []byte)) *multilang.Reader {
-	o := multilang.ReaderOptions{MaxFrame: or(s.MaxFrame, DefaultMaxFrame), OnNoise: onNoise}
+	o := multilang.ReaderOptions{MaxFrame: cmp.Or(s.MaxFrame, DefaultMaxFrame), OnNoise: onNoise}
 	if s.Wire == MessagePack {
 		out = msgpack.NewReader(out, o)
 	}

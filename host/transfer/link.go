@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/gstorm/gstorm/host/stopwatch"
+	"github.com/gstorm/gstorm/internal/sys/backoff"
 )
 
 // link sends frames to one process of a peer. Each frame arrives once and in order, even if connections break. When the process
@@ -203,11 +204,8 @@ func (l *link) run(ctx context.Context) {
 		} else if wait >= sayFrom {
 			l.log.Warn("another worker can't be reached; trying again", "error", err, slog.Duration("in", wait))
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(wait):
-		}
-		wait = min(2*wait, maxRetry)
+		_ = backoff.Sleep(ctx, wait) // the loop checks ctx
+		wait = backoff.Policy{First: minRetry, Max: maxRetry}.Next(wait)
 	}
 }
 

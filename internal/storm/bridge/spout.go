@@ -9,6 +9,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/progress"
+	"github.com/gstorm/gstorm/internal/sys/backoff"
 	"github.com/gstorm/gstorm/multilang"
 )
 
@@ -310,7 +311,7 @@ func (s *spout) drive(conn Conn, synced, dead <-chan struct{}) (ordered bool) {
 		timer := time.NewTimer(pause)
 		select {
 		case <-timer.C:
-			pause = min(2*pause, longestPause)
+			pause = backoff.Policy{First: shortestPause, Max: longestPause}.Next(pause)
 		case <-s.change:
 		case <-dead:
 			timer.Stop()

@@ -9,6 +9,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/acker"
 	"github.com/gstorm/gstorm/host/progress"
+	"github.com/gstorm/gstorm/internal/sys/backoff"
 	"github.com/gstorm/gstorm/internal/value/eventtime"
 )
 
@@ -90,11 +91,8 @@ func (c *component) withTime(stream string, values []byte, at int64) []byte {
 	return appendTime(values, at)
 }
 
-const (
-	// marksEvery is the minimum time between two marks of a spout. It doubles with each failure in a row, up to mostDoubled times.
-	marksEvery  = 100 * time.Millisecond
-	mostDoubled = 7
-)
+// marksEvery is the minimum time between two marks of a spout. It doubles with each failure in a row.
+var marksEvery = backoff.Policy{First: 100 * time.Millisecond, Max: 12800 * time.Millisecond}
 
 // spoutTime is how far the time of a spout is. It has one Mark under way at a time.
 type spoutTime struct {
@@ -202,7 +200,7 @@ func (t *spoutTime) next(finished bool) (mark *Mark) {
 		return nil
 	}
 	now := time.Now()
-	if pause := marksEvery << min(t.failed, mostDoubled); now.Sub(t.sent) < pause && (!finished || t.failed > 0) {
+	if now.Sub(t.sent) < marksEvery.Delay(t.failed+1) && (!finished || t.failed > 0) {
 		return nil
 	}
 	idle := !t.empty.IsZero() && now.Sub(t.empty) >= t.patience

@@ -15,6 +15,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/acker"
 	"github.com/gstorm/gstorm/internal/service/functions"
+	"github.com/gstorm/gstorm/internal/sys/backoff"
 )
 
 const (
@@ -95,11 +96,8 @@ func (f *function) fetch(ctx context.Context, s *server) {
 			f.log.Warn("no calls: " + err.Error())
 			pause = brokenPause
 		}
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
-		}
-		pause = min(2*pause, longestPause)
+		_ = backoff.Sleep(ctx, pause) // the loop checks ctx
+		pause = backoff.Policy{First: shortestPause, Max: longestPause}.Next(pause)
 	}
 }
 
