@@ -309,3 +309,11 @@ func (p *Process) atPhase() Phase {
 	defer p.mu.Unlock()
 	return p.phase
 }
+
+// Usage is the resources that a process uses.
+type Usage struct {
+	CPU    time.Duration // processor time since its start; it stays known when the process has ended
+	Memory uint64        // resident, in bytes
+	// Threads of the process; 0: not known, or it has ended.
+	Threads int
+}

@@ -1,0 +1,24 @@
+//go:build unix && !linux
+
+package child
+
+import "os"
+
+// CPUTime is unknown on this system.
+func (p *Process) CPUTime() (CPUTime, bool) { return CPUTime{}, false }
+
+// Usage is unknown on this system.
+func (p *Process) Usage() Usage { return Usage{} }
+
+// computes returns known = false, because the state of a process is unknown on this system.
+func computes(int) (busy, known bool) { return false, false }
+
+// runnableThreads returns known = false, because the number is unknown on this system.
+func runnableThreads() (threads int, known bool) { return 0, false }
+
+// killMarked does nothing, because this system does not show the environment of other processes. Components that have
+// become daemons keep running.
+func killMarked(string) (n int, first string) { return 0, "" }
+
+// widen does nothing, because only Linux can enlarge a pipe.
+func widen(*os.File) {}
