@@ -127,7 +127,7 @@ lint-scripts: ## ShellCheck for the shell scripts, yamllint for the YAML files
 	@scripts/setup shellcheck yamllint
 	git ls-files -z | xargs -0 awk 'FNR == 1 && /^#!.*[\/ ](ba)?sh$$/ {print FILENAME} {nextfile}' | xargs shellcheck -S warning
 	shellcheck -S warning -s sh -e SC2154 cluster/deploy/scripts/*.sh
-	shellcheck -S warning -s bash cmd/gstorm/completion/gstorm.bash
+	shellcheck -S warning -s bash internal/cli/app/completion/gstorm.bash
 	git ls-files -z '*.yaml' '*.yml' ':!cluster/deploy/templates' | xargs -0 yamllint -s -d '{extends: relaxed, rules: {line-length: disable}}'
 
 .PHONY: lint-ruby
@@ -191,7 +191,7 @@ profile: bench-setup ## record what the compiler optimises releases by: cmd/gsto
 bench-micro: ## measure parts: hot path, start, memory, throughput
 	@scripts/setup ruby
 	$(GO) test -run '^$$' -bench . -benchmem ./multilang ./host/acker ./host/progress ./host/route ./host/transfer ./stream/window
-	$(PROFILED_BUILD) $(GO) test -run '^$$' -bench . -benchtime 5x ./cmd/gstorm
+	$(PROFILED_BUILD) $(GO) test -run '^$$' -bench . -benchtime 5x -p 1 ./e2e/...
 
 .PHONY: fuzz
 fuzz: ## fuzz what reads bytes, and sessions: FUZZ=FOLDER:TARGET, each for FUZZTIME
@@ -211,7 +211,7 @@ soak: ## let components misbehave for SOAK, and see that nothing is lost or grow
 	@scripts/setup libraries >/dev/null
 	rm -rf bin/soak
 	SOAK=$(SOAK) SOAK_DIR=$(CURDIR)/bin/soak GSTORM_TEST_LIBRARIES=$$(scripts/setup-libraries) \
-		$(GO) test -count=1 -timeout 0 -v -run '^Test(Soak|CountsAreExact)$$' ./cmd/gstorm
+		$(GO) test -count=1 -timeout 0 -v -run '^Test(Soak|CountsAreExact)$$' ./e2e/faults
 
 .PHONY: chaos
 chaos: ## lose machines, networks and disks of whole clusters, for 30 minutes and then CHAOS; needs root. CHAOS_LOGS=DIR keeps the logs

@@ -5,7 +5,7 @@ const { test } = require('node:test');
 const { Describing } = require('./support/describing');
 const { Host, tuples } = require('./support/host');
 
-// How flows become components, and mistakes in them. cmd/gstorm/flows_test.go runs them.
+// How flows become components, and mistakes in them. e2e/cli/flows_test.go runs them.
 
 const HEAD = `import { bolt, builtin, spout, topology } from 'gstorm';
 const posts = spout(['user', 'text'], () => {});

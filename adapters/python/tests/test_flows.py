@@ -1,4 +1,4 @@
-"""Flows: how they become components, and mistakes in them. cmd/gstorm/flows_test.go runs them."""
+"""Flows: how they become components, and mistakes in them. e2e/cli/flows_test.go runs them."""
 from __future__ import annotations
 
 HEAD = """

@@ -2,7 +2,7 @@
 
 require "test_helper"
 
-# How flows become components, and mistakes in them. cmd/gstorm/flows_test.go runs them.
+# How flows become components, and mistakes in them. e2e/cli/flows_test.go runs them.
 class FlowTest < Minitest::Test
   include TopologySource
 

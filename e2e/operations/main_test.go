@@ -1,0 +1,14 @@
+// Package operations tests what users do with a running topology, in a run and on a cluster: metrics, traces, taps, queries,
+// functions, dead letters and restarts.
+package operations
+
+import (
+	"testing"
+
+	"github.com/gstorm/gstorm/e2e/internal/harness"
+)
+
+func TestMain(m *testing.M) {
+	harness.SetParallel()
+	m.Run()
+}

@@ -1,0 +1,101 @@
+// Package app assembles the commands of gstorm, runs a command line, and turns its error into an exit code.
+package app
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/connectors/builtin"
+	"github.com/gstorm/gstorm/connectors/catalog"
+	"github.com/gstorm/gstorm/internal/cli/cluster"
+	"github.com/gstorm/gstorm/internal/cli/command"
+	"github.com/gstorm/gstorm/internal/cli/data"
+	"github.com/gstorm/gstorm/internal/cli/deploy"
+	"github.com/gstorm/gstorm/internal/cli/develop"
+	"github.com/gstorm/gstorm/internal/cli/inspect"
+	"github.com/gstorm/gstorm/internal/cli/security"
+	"github.com/gstorm/gstorm/internal/cli/source"
+	"github.com/gstorm/gstorm/internal/cli/storm"
+	"github.com/gstorm/gstorm/internal/cli/topologies"
+	"github.com/gstorm/gstorm/internal/load/launch"
+	"github.com/gstorm/gstorm/internal/sys/reaper"
+)
+
+const about = `gstorm runs Storm topologies whose spouts and bolts are written in Ruby, Python or JavaScript, or in anything that
+speaks Storm's multilang protocol: no JVM, no ZooKeeper, nothing to configure. Every task is a process of its own. No tuple
+that a reliable spout emitted is lost silently, and every error names the file, line, component and tuple.
+
+   gstorm new ruby word_count                   create a project: a topology and its test
+   gstorm run word_count.rb -- a.txt b.txt      run it until every spout has finished, with two arguments of its own
+   gstorm run word_count.py --for 10s           run a topology in Python for at most ten seconds
+   gstorm run word_count.js --watch             run a topology in JavaScript and restart what you edit
+   gstorm run word_count.yaml --for 10s         run a topology of Storm's Flux whose components are scripts
+   gstorm validate word_count.rb                list all mistakes in a topology
+   gstorm graph word_count.rb --format mermaid  draw a topology
+   gstorm builtins                              list the built-in spouts and bolts
+   gstorm help run                              show the help of a command
+
+Exit codes: 0 finished or stopped on purpose, 1 the topology failed or lost tuples, 2 invalid use or topology.`
+
+// Main runs the command line of this process, with all adapters and built-in components, and returns the exit code. more are
+// additional built-in components.
+func Main(more ...catalog.Definition) int {
+	if code, ran := reaper.Run(); ran {
+		return code
+	}
+	env := &command.Env{Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, Getenv: os.Getenv}
+	return Run(context.Background(), &source.Loader{Env: env, Adapters: launch.Adapters(), Builtins: builtin.All().With(more...)}, os.Args)
+}
+
+// Run runs a command line in the environment of loader, and returns the exit code. args[0] is the program's name.
+func Run(ctx context.Context, loader *source.Loader, args []string) int {
+	app := newApp(loader)
+	args, loader.Env.Arguments = arrange(app, args)
+	err := app.RunContext(ctx, args)
+	report(loader.Env, err)
+	return exitCode(err)
+}
+
+// newApp returns the command line.
+func newApp(loader *source.Loader) *cli.App {
+	env := loader.Env
+	return &cli.App{
+		Name: "gstorm", HelpName: "gstorm", Usage: "Storm topologies from one file", Description: about,
+		UsageText: "gstorm COMMAND [options] FILE [-- ARGUMENTS OF THE TOPOLOGY]",
+		Version:   gstorm.Version(),
+		Commands: slices.Concat(
+			develop.Commands(loader, func(err error) { report(env, err) }), topologies.Commands(loader), inspect.Commands(env), data.Commands(loader),
+			cluster.Commands(loader), deploy.Commands(env), security.Commands(env), storm.Commands(loader), []*cli.Command{versionCommand(env), completionCommand(env)},
+		),
+		Action: noCommand, OnUsageError: command.OnUsageError,
+		Reader: env.Stdin, Writer: env.Stdout, ErrWriter: env.Stderr,
+		EnableBashCompletion: true, DisableSliceFlagSeparator: true,
+		// Run returns the exit code. Without this handler cli would end the process.
+		ExitErrHandler: func(*cli.Context, error) {},
+	}
+}
+
+// noCommand handles a command line without a known subcommand.
+func noCommand(c *cli.Context) error {
+	if name := c.Args().First(); name != "" {
+		return unknownCommand(c, name)
+	}
+	return cli.ShowAppHelp(c)
+}
+
+func unknownCommand(c *cli.Context, name string) error {
+	if filepath.Ext(name) != "" {
+		return command.Usagef(c, "there is no command %q, did you mean gstorm run %s?", name, name)
+	}
+	var known []string
+	for _, command := range c.App.VisibleCommands() {
+		known = append(known, command.Name)
+	}
+	return command.Usagef(c, "there is no command %q, but %s", name, strings.Join(known, ", "))
+}

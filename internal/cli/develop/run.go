@@ -1,0 +1,162 @@
+package develop
+
+import (
+	"context"
+	"log/slog"
+	"os"
+	"os/signal"
+	"syscall"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/gstorm/gstorm/internal/cli/command"
+	"github.com/gstorm/gstorm/internal/cli/run"
+	"github.com/gstorm/gstorm/internal/cli/source"
+	"github.com/gstorm/gstorm/internal/cli/terminal"
+	"github.com/gstorm/gstorm/internal/load/launch"
+	"github.com/gstorm/gstorm/internal/load/secrets"
+	"github.com/gstorm/gstorm/internal/observe/otlp"
+)
+
+func (g *group) runCommand() *cli.Command {
+	return command.New(cli.Command{
+		Name: "run", Usage: "run a topology on this machine", ArgsUsage: "FILE [-- ARGUMENTS]",
+		Description: `Loads the file, checks the topology, and starts a process for every task. The run ends
+
+   - when every spout has reported that it is finished, and every tuple has been handled;
+   - after the time of --for, or at Ctrl-C or SIGTERM: the spouts stop, and gstorm waits for pending tuple trees, at most
+     for the time of --drain-limit. A second Ctrl-C ends everything at once;
+   - when code that the file runs after submission shuts it down (RedStorm's on_submit).
+
+A spout that never reports that it is finished runs for ever: use --for, or Ctrl-C.
+
+With --watch, gstorm applies your edits during the run. Components whose code has changed get new processes, after the old ones have
+handled their tuples. If the topology itself has changed, it is drained and started again. If a file has mistakes, they are shown and
+the old version keeps running. After the run has ended, the next change starts it again.
+
+What the components print goes to stdout. Everything else (log lines, the live table on a terminal, the summary) goes to
+stderr. Arguments after -- are passed to the topology.
+
+With --ui a web page shows the run at http://127.0.0.1:7777, or at the given address (--ui :0 chooses a free port): rates, the
+graph, errors, logs and bottlenecks. It can stop the spouts and end the run. Storm's REST API is served under /api/v1. If the run ends
+by itself, the page shows how and why until Ctrl-C; without a terminal it does so while somebody looks at it.
+
+If the topology has functions (the built-in spout drpc), the run says where they are called: gstorm call, or curl.
+
+With --state DIR, bolts find their state again in the next run, and spouts go on where they were. gstorm state DIR shows what is there.
+
+   gstorm run word_count.rb -- a.txt b.txt
+   gstorm run word_count.rb --for 10s --set topology.max.spout.pending=100
+   gstorm run word_count.rb --watch
+   gstorm run word_count.rb --summary none --summary-file counts.json > words.txt`,
+		Flags: append(source.Flags(), runFlags()...), Action: g.run,
+	})
+}
+
+func runFlags() []cli.Flag {
+	return []cli.Flag{
+		&cli.DurationFlag{Name: "for", Usage: "stop the spouts after `TIME` (10s, 1m30s), handle pending tuples, and end", DefaultText: "no limit"},
+		&cli.BoolFlag{Name: "until-finished", Usage: "run until every spout has finished; this is the default", DisableDefaultText: true},
+		&cli.DurationFlag{Name: "drain-limit", Usage: "wait at most `TIME` for pending trees at the end", DefaultText: "the topology's message timeout"},
+		&cli.StringFlag{Name: "log-level", Value: "info", Usage: "show log lines of `LEVEL` and above: debug, info, warn, error"},
+		&cli.StringFlag{Name: "summary", Value: "text", Usage: "show the summary at the end as `FORM`: text on stderr, json on stdout, or none"},
+		&cli.PathFlag{Name: "summary-file", Usage: "also write the summary as JSON into `FILE`"},
+		&cli.StringFlag{Name: "debug", Usage: "start `COMPONENT` with one task that waits for a debugger of its language; timeouts are off"},
+		&cli.IntFlag{Name: "debug-port", Value: 9229, Usage: "`PORT` on 127.0.0.1 where the component waits for the debugger"},
+		&cli.PathFlag{Name: "secrets", Usage: "read the topology's secrets from `FILE`, with lines NAME=VALUE", DefaultText: "from variables GSTORM_SECRET_NAME"},
+		&cli.PathFlag{Name: "state", Usage: "keep the topology's state in the folder `DIR`; the next run with it goes on from there", DefaultText: "state ends with the run"},
+		source.AcceptLossFlag(),
+		&cli.PathFlag{Name: "cpuprofile", Usage: "write a CPU profile of gstorm itself, for go tool pprof, to `FILE`"},
+		&cli.PathFlag{Name: "memprofile", Usage: "write a memory profile of gstorm itself to `FILE` at the end"},
+		&cli.BoolFlag{Name: "watch", Usage: "restart what changes when a file in FILE's folder or below is saved; no tuples are lost", DisableDefaultText: true},
+		&cli.StringFlag{Name: "ui", Usage: "show the run on a web page at `ADDR`, which is optional; other machines can't reach the default", DefaultText: command.PageAddress},
+		&cli.StringFlag{Name: "drpc", Usage: "take the calls of functions at `ADDR` (Storm's port is 3774)", DefaultText: "the page's address"},
+		&cli.StringFlag{Name: "drpc-thrift", Usage: "take the calls of Storm's Thrift clients, such as its DRPCClient, at `ADDR` (Storm's port is 3772)", DefaultText: "none are taken"},
+		&cli.StringFlag{Name: "otlp", Usage: "send traces to the OpenTelemetry collector at `URL` (http://127.0.0.1:4318)", DefaultText: "OTEL_EXPORTER_OTLP_ENDPOINT"},
+		&cli.BoolFlag{Name: "no-table", Usage: "show no live table, only log lines", DisableDefaultText: true},
+	}
+}
+
+// executionOptions reads the flags that run shares with component and complete.
+func (g *group) executionOptions(c *cli.Context) run.ExecutionOptions {
+	return run.ExecutionOptions{
+		Limit: c.Duration("for"), DrainLimit: c.Duration("drain-limit"), Secrets: secrets.Given(g.env.Getenv, c.Path("secrets")),
+	}
+}
+
+// logLevel reads the flag --log-level.
+func logLevel(c *cli.Context) (level slog.Level, err error) {
+	if err := level.UnmarshalText([]byte(c.String("log-level"))); err != nil {
+		return level, command.Usagef(c, "--log-level is %q, expected debug, info, warn or error", c.String("log-level"))
+	}
+	return level, nil
+}
+
+// runOptions reads the flags of run, except those for the output.
+func (g *group) runOptions(c *cli.Context) (o run.Options, err error) {
+	o = run.Options{
+		ExecutionOptions: g.executionOptions(c), Watch: c.Bool("watch"), Debug: c.String("debug"), DebugPort: c.Int("debug-port"), State: c.Path("state"), Builtins: g.loader.Builtins.Outline, NewBuiltin: g.loader.Builtins.New,
+		Export: otlp.Wanted(c.String("otlp"), g.env.Getenv) != "", Collector: c.String("otlp"),
+	}
+	for _, name := range []string{"for", "drain-limit"} {
+		if c.IsSet(name) && c.Duration(name) <= 0 {
+			return o, command.Usagef(c, "--%s is %v, it must be more than 0", name, c.Duration(name))
+		}
+	}
+	if c.IsSet("for") && c.Bool("until-finished") {
+		return o, command.Usagef(c, "--for and --until-finished exclude each other")
+	}
+	if o.LogLevel, err = logLevel(c); err != nil {
+		return o, err
+	}
+	o.UsualAddress = command.PageAddress
+	for _, flag := range []struct {
+		name    string
+		address *string
+	}{{"ui", &o.Page}, {"drpc", &o.Functions}, {"drpc-thrift", &o.Thrift}} {
+		if !c.IsSet(flag.name) {
+			continue
+		}
+		if *flag.address, err = command.ListenAddress(c.String(flag.name)); err != nil {
+			return o, command.Usagef(c, "--%s is %q, expected HOST:PORT or :PORT: %v", flag.name, c.String(flag.name), err)
+		}
+	}
+	if o.Collector != "" {
+		if err := otlp.CheckURL(o.Collector); err != nil {
+			return o, command.Usagef(c, "--otlp: %v", err)
+		}
+	}
+	return o, nil
+}
+
+// run is `gstorm run`.
+func (g *group) run(c *cli.Context) error {
+	s, err := g.loader.Selected(c)
+	if err != nil {
+		return err
+	}
+	o, err := g.runOptions(c)
+	if err != nil {
+		return err
+	}
+	out, err := g.newRunOutput(c)
+	if err != nil {
+		return err
+	}
+	signals, resized := make(chan os.Signal, 2), make(chan os.Signal, 1)
+	signal.Notify(signals, syscall.SIGINT, syscall.SIGTERM)
+	defer signal.Stop(signals)
+	signal.Notify(resized, syscall.SIGWINCH)
+	defer signal.Stop(resized)
+	tty := terminal.Detect(g.env.Stdout, g.env.Stderr, g.env.Getenv)
+	tty.Resized, tty.Table = resized, tty.Table && !c.Bool("no-table")
+	out.tty = tty
+	o.Screen = terminal.NewScreen(tty)
+	o.Logger = slog.New(terminal.NewHandler(o.Screen.Log(), o.LogLevel, tty.Colour))
+	o.Stay = tty.Size != nil
+	o.File, o.Signals, o.Output = s.Request.File, signals, out
+	o.Load = func(ctx context.Context, log *slog.Logger, print func(string)) (*launch.Loaded, error) {
+		return g.loader.Load(ctx, s, log, print)
+	}
+	return profiles{cpu: c.Path("cpuprofile"), memory: c.Path("memprofile")}.around(func() error { return run.Run(c.Context, o) })
+}

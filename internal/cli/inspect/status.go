@@ -1,0 +1,156 @@
+package inspect
+
+import (
+	"context"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/gstorm/gstorm/cluster/api"
+	"github.com/gstorm/gstorm/internal/cli/command"
+	"github.com/gstorm/gstorm/internal/cli/terminal"
+	"github.com/gstorm/gstorm/monitor"
+)
+
+func (g *group) statusCommand() *cli.Command {
+	return command.New(cli.Command{
+		Name: "status", Usage: "show the state, workers, counts and errors of a topology", ArgsUsage: "NAME",
+		Description: `Shows a topology's state, where its workers run, their counts, the last errors, and what keeps workers
+from running. For a topology that has ended, it shows who ended it, its counts and last errors, as long as the cluster remembers it; NAME may then be its id.`,
+		Flags: command.ClusterFlags(
+			&cli.BoolFlag{Name: "links", Usage: "also show the traffic between workers", DisableDefaultText: true},
+			command.JSONFlag(),
+		),
+		Action: command.Asked([]string{"NAME"}, g.status),
+	})
+}
+
+func (g *group) status(c *cli.Context, ask *api.Client) error {
+	get := ask.Topology
+	if c.Bool("links") {
+		get = ask.TopologyLinks
+	}
+	s, err := get(c.Context, c.Args().First())
+	if err != nil {
+		return err
+	}
+	if c.Bool("json") {
+		return g.env.PrintJSON(s)
+	}
+	if err := g.writeStatus(&s); err != nil || s.End != nil {
+		return err
+	}
+	return g.writeAdvice(c.Context, ask, s.Name)
+}
+
+// writeAdvice prints what is wrong with a topology and what to do about it, as the web page says it.
+func (g *group) writeAdvice(ctx context.Context, ask *api.Client, name string) error {
+	document, err := documentOf(ctx, ask, terminal.Place{Topology: name})
+	if err != nil {
+		return fmt.Errorf("no advice: %w", err)
+	}
+	return terminal.WriteAdvice(g.env.Stdout, document.(*monitor.TopologyView).Advice, terminal.Detect(g.env.Stdout, g.env.Stdout, g.env.Getenv).SummaryStyle())
+}
+
+// writeStatus prints the status of a topology.
+func (g *group) writeStatus(s *api.TopologyStatus) error {
+	if s.End != nil {
+		g.env.WriteEnd(&s.Topology)
+		if len(s.Stats.Components) == 0 {
+			return nil
+		}
+		return terminal.WriteSummary(g.env.Stdout, s.Stats, terminal.Detect(g.env.Stdout, g.env.Stdout, g.env.Getenv).SummaryStyle())
+	}
+	_, _ = fmt.Fprintf(g.env.Stdout, "%s (%s), %s, version %d, submitted %s ago%s: %s\n",
+		terminal.Escape(s.Name), terminal.Escape(s.ID), s.Status, s.Version, command.Age(s.Submitted), command.By(s.By), terminal.Escape(s.State))
+	for _, problem := range s.Problems {
+		_, _ = fmt.Fprintln(g.env.Stdout, "problem: "+terminal.Escape(problem))
+	}
+	for _, line := range s.Stats.Backfills() {
+		_, _ = fmt.Fprintln(g.env.Stdout, "backfill: "+terminal.Escape(line))
+	}
+	if line := terminal.Commit(s.Stats.Commit, time.Now()); line != "" {
+		if waits := s.Stats.Commit.WaitsFor; waits != "" {
+			line += fmt.Sprintf("; the next one has waited %s for %s", command.Age(s.Stats.Commit.Since), waits)
+		}
+		_, _ = fmt.Fprintln(g.env.Stdout, terminal.Escape(line))
+	}
+	if len(s.Missing) > 0 {
+		_, _ = fmt.Fprintln(g.env.Stdout, "missing from the counts: workers on "+terminal.Escape(strings.Join(s.Missing, ", "))+", which do not answer")
+	}
+	rows := [][]string{{"WORKER", "NODE", "STATE", "PID", "RESTARTS", "TASKS"}}
+	for _, w := range s.Nodes {
+		rows = append(rows, []string{strconv.Itoa(w.ID), w.NodeName, workerState(&w), pid(w.PID), strconv.Itoa(w.Restarts), ranges(w.Tasks)})
+	}
+	if len(rows) > 1 {
+		_, _ = fmt.Fprintln(g.env.Stdout)
+		if err := g.env.PrintTable(rows); err != nil {
+			return err
+		}
+	}
+	if err := g.writeLinks(s.Links); err != nil || len(s.Stats.Components) == 0 {
+		return err
+	}
+	style := terminal.Detect(g.env.Stdout, g.env.Stdout, g.env.Getenv).SummaryStyle()
+	return terminal.WriteSummary(g.env.Stdout, s.Stats, style)
+}
+
+// writeLinks prints the traffic between workers.
+func (g *group) writeLinks(links []api.Link) error {
+	if len(links) == 0 {
+		return nil
+	}
+	_, _ = fmt.Fprintln(g.env.Stdout)
+	rows := [][]string{{"FROM", "TO", "TUPLES", "LOST", "FRAMES", "BYTES", "COMPRESSED", "CONNECTIONS", "REPEATED", "WAITS", "WAITING"}}
+	for _, l := range links {
+		n := func(n uint64) string { return strconv.FormatUint(n, 10) }
+		compressed := "-"
+		if l.Plain > 0 {
+			compressed = fmt.Sprintf("%.0f%%", 100*float64(l.Bytes)/float64(l.Plain))
+		}
+		rows = append(rows, []string{
+			strconv.Itoa(l.From), strconv.Itoa(l.To), n(l.Tuples), n(l.Lost), n(l.Frames), n(l.Bytes), compressed, n(l.Connections), n(l.Repeated), n(l.Waits), n(l.Waiting),
+		})
+	}
+	return g.env.PrintTable(rows)
+}
+
+func workerState(w *api.Worker) string {
+	switch {
+	case w.Ready:
+		return "running"
+	case w.Running:
+		return "starting"
+	case w.Doing != "":
+		return w.Doing
+	}
+	return "not running"
+}
+
+func pid(n int) string {
+	if n == 0 {
+		return "-"
+	}
+	return strconv.Itoa(n)
+}
+
+// ranges formats ascending numbers in short form: 1-3, 7.
+func ranges(list []int) string {
+	var parts []string
+	for i := 0; i < len(list); {
+		j := i
+		for j+1 < len(list) && list[j+1] == list[j]+1 {
+			j++
+		}
+		part := strconv.Itoa(list[i])
+		if j > i {
+			part += "-" + strconv.Itoa(list[j])
+		}
+		parts = append(parts, part)
+		i = j + 1
+	}
+	return strings.Join(parts, ", ")
+}

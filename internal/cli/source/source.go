@@ -1,0 +1,124 @@
+// Package source selects, loads and packs the topology that a command line names.
+package source
+
+import (
+	"context"
+	"log/slog"
+	"os/signal"
+	"regexp"
+	"strings"
+	"syscall"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/adapters"
+	"github.com/gstorm/gstorm/connectors/builtin"
+	"github.com/gstorm/gstorm/internal/cli/command"
+	"github.com/gstorm/gstorm/internal/load/launch"
+)
+
+// Loader loads topologies for commands, and prints their problems.
+type Loader struct {
+	Env      *command.Env
+	Adapters []adapters.Adapter
+	Builtins builtin.Catalog
+}
+
+// Flags are the flags of every subcommand that takes a topology's file.
+func Flags() []cli.Flag {
+	return []cli.Flag{
+		&cli.StringFlag{Name: "class", Aliases: []string{"c"}, Usage: "use the topology `CLASS`, if the file has several", DefaultText: "the last one"},
+		&cli.StringFlag{Name: "sha256", Usage: "start the program FILE only if its SHA-256 is `HEX`"},
+		&cli.StringFlag{Name: "name", Usage: "change the topology's name to `NAME`", DefaultText: "its own name"},
+		&cli.StringFlag{Name: "env", Aliases: []string{"e"}, Value: "local", Usage: "tell the file that it will run in `ENV`: local, cluster, or another name that the file knows, such as streamparse's prod"},
+		&cli.StringSliceFlag{Name: "set", Aliases: []string{"o"}, Usage: "override a configuration key of the file: `KEY=VALUE`, repeatable; the value is JSON or text"},
+		&cli.StringSliceFlag{Name: "spout", Usage: "put a built-in spout in the place of another, for example to read an archive: `ID=NAME OPTION=VALUE...`, repeatable"},
+		&cli.StringSliceFlag{Name: "first", Usage: "have a spout read an archive, and then go on with its own source from there: `ID=NAME OPTION=VALUE...`, repeatable"},
+		&cli.BoolFlag{Name: "write", Usage: "with --first: writers also write what comes of the archive", DisableDefaultText: true},
+		&cli.PathFlag{Name: "filter", Usage: "replace ${key} in a YAML file by values from the properties `FILE`"},
+		&cli.BoolFlag{Name: "env-filter", Usage: "replace ${ENV-NAME} in a YAML file by the environment variable NAME", DisableDefaultText: true},
+	}
+}
+
+// AcceptLossFlag is a flag of the commands that run a topology.
+func AcceptLossFlag() cli.Flag {
+	return &cli.BoolFlag{Name: "accept-loss", Usage: "if a source has dropped what follows the stored position of a spout, go on with what is left", DisableDefaultText: true}
+}
+
+// environmentName matches the valid names of environments.
+var environmentName = regexp.MustCompile(`^[\pL\pN_-]+$`)
+
+// Selected reads the flags and the operand FILE.
+func (ld *Loader) Selected(c *cli.Context) (launch.Selection, error) {
+	s, _, err := ld.SelectedWith(c)
+	return s, err
+}
+
+// SelectedWith reads the flags, the operand FILE, and the operands after it, whose names are given.
+func (ld *Loader) SelectedWith(c *cli.Context, names ...string) (launch.Selection, []string, error) {
+	operands := c.Args().Slice()
+	if missing := append([]string{"FILE"}, names...); len(operands) < len(missing) {
+		return launch.Selection{}, nil, command.Usagef(c, "%s is missing", missing[len(operands)])
+	}
+	if rest := operands[1+len(names):]; len(rest) > 0 {
+		what := strings.Join(append([]string{"FILE"}, names...), " and one ")
+		return launch.Selection{}, nil, command.Usagef(c, "one %s is expected, unexpected argument %q; the topology's own arguments follow after --", what, rest[0])
+	}
+	s, err := ld.Flagged(c, operands[0])
+	return s, operands[1:], err
+}
+
+// Flagged reads the flags that select and configure a file's topology.
+func (ld *Loader) Flagged(c *cli.Context, file string) (launch.Selection, error) {
+	s := launch.Selection{Settings: gstorm.Config{}, Request: adapters.Request{
+		File: file, Class: c.String("class"), Name: c.String("name"), Env: c.String("env"), Args: ld.Env.Arguments,
+		Filter: c.Path("filter"), EnvFilter: c.Bool("env-filter"), SHA256: c.String("sha256"),
+	}}
+	if !environmentName.MatchString(s.Request.Env) {
+		return launch.Selection{}, command.Usagef(c, "--env is %q, expected local, cluster, or another name of letters, digits, - and _", s.Request.Env)
+	}
+	for _, text := range c.StringSlice("set") {
+		key, value, err := gstorm.ParseSetting(text)
+		if err != nil {
+			return launch.Selection{}, command.Usagef(c, "--set: %v", err)
+		}
+		s.Settings[key] = value
+	}
+	if c.Bool("accept-loss") {
+		s.Settings[gstorm.AcceptLoss] = true
+	}
+	for flag, setting := range map[string]string{"spout": gstorm.Spouts, "first": gstorm.First} {
+		spouts := map[string]any{}
+		for _, text := range c.StringSlice(flag) {
+			id, by, err := gstorm.ParseSpout(text)
+			if err != nil {
+				return launch.Selection{}, command.Usagef(c, "--%s: %v", flag, err)
+			}
+			spouts[id] = by
+		}
+		if len(spouts) > 0 {
+			s.Settings[setting] = spouts
+		}
+	}
+	if c.Bool("write") {
+		if !c.IsSet("first") {
+			return launch.Selection{}, command.Usagef(c, "--write needs --first")
+		}
+		s.Settings[gstorm.FirstWrites] = true
+	}
+	return s, nil
+}
+
+// Load loads and validates the topology that the flags have selected (launch.Loader). Ctrl-C interrupts it.
+func (ld *Loader) Load(ctx context.Context, s launch.Selection, log *slog.Logger, print func(string)) (*launch.Loaded, error) {
+	ctx, stop := signal.NotifyContext(ctx, syscall.SIGINT, syscall.SIGTERM)
+	defer stop()
+	s.Request.Logger, s.Request.Print = log, print
+	return ld.Launcher().Load(ctx, s)
+}
+
+// Launcher returns the loader that starts topologies, which has no output of its own.
+func (ld *Loader) Launcher() launch.Loader {
+	return launch.Loader{Adapters: ld.Adapters, Builtins: ld.Builtins}
+}

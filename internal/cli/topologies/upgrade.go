@@ -1,0 +1,154 @@
+package topologies
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/gstorm/gstorm/cluster/api"
+	"github.com/gstorm/gstorm/internal/cli/command"
+	"github.com/gstorm/gstorm/internal/cli/source"
+)
+
+func (g *group) upgradeCommand() *cli.Command {
+	return command.New(cli.Command{
+		Name: "upgrade", Usage: "replace a running topology by a new version", ArgsUsage: "NAME FILE|DIR [-- ARGUMENTS]",
+		Description: `Checks the new version before anything changes. Then pending tuples are handled, at most for the time of -w, and the
+new version starts. If it does not run within the time of --check, or if one of its components or workers dies within the time of --trial
+after that, the previous version is started again, and the command fails.
+
+With --dry-run nothing is sent and nothing changes: see gstorm submit.`,
+		Flags: append(command.ClusterFlags(command.WaitFlag("before the change"),
+			&cli.DurationFlag{Name: "check", Value: time.Minute, Usage: "roll back if the new version does not run within `TIME`"},
+			&cli.DurationFlag{Name: "trial", Value: 10 * time.Second, Usage: "roll back if a component or worker of the new version dies within `TIME` after its start"},
+			&cli.StringFlag{Name: "env", Aliases: []string{"e"}, Value: "cluster", Usage: "tell the file that it will run in `ENV`"},
+			&cli.PathFlag{Name: "root", Usage: "send the files of `DIR`", DefaultText: "the file's folder"},
+			source.AcceptLossFlag(),
+			dryRunFlag(),
+		), slices.DeleteFunc(source.Flags(), func(f cli.Flag) bool { return f.Names()[0] == "env" || f.Names()[0] == "name" })...),
+		Action: g.upgrade,
+	})
+}
+
+// upgrade is `gstorm upgrade`.
+func (g *group) upgrade(c *cli.Context) error {
+	if c.NArg() != 2 {
+		return command.Usagef(c, "expected NAME and FILE, got %d arguments", c.NArg())
+	}
+	ask, err := command.Client(c)
+	if err != nil {
+		return err
+	}
+	how, err := command.Change(c)
+	if err != nil {
+		return err
+	}
+	name := c.Args().First()
+	s, err := g.loader.Flagged(c, c.Args().Get(1))
+	if err != nil {
+		return err
+	}
+	s.Request.Name = name
+	k, err := g.loader.Pack(c, s, true)
+	if err != nil {
+		return err
+	}
+	defer k.Close()
+	if c.Bool("dry-run") {
+		return g.tryOut(c, ask, k, true)
+	}
+	if err := g.deliver(c.Context, ask, k); err != nil {
+		return err
+	}
+	how.Source = &k.Source
+	if err := ask.Do(c.Context, name, "upgrade", how); err != nil {
+		return err
+	}
+	failed := g.awaitRunning(c.Context, ask, name, c.Duration("check"))
+	if failed == nil {
+		failed = g.watchTrial(c.Context, ask, name, c.Duration("trial"))
+	}
+	if failed == nil {
+		return nil
+	}
+	_, _ = fmt.Fprintf(g.env.Stderr, "gstorm: %v\ngstorm: rolling back to the previous version\n", failed)
+	if err := ask.Do(c.Context, name, "rollback", api.Change{TakeBack: true, By: command.Who()}); err != nil {
+		return errors.Join(failed, err)
+	}
+	return errors.Join(fmt.Errorf("%s was not upgraded: %w", name, failed), g.awaitRunning(c.Context, ask, name, c.Duration("check")))
+}
+
+// watchTrial watches a topology that has just started for the time of trial. It returns an error if a part of the
+// topology dies.
+func (g *group) watchTrial(ctx context.Context, ask *api.Client, name string, trial time.Duration) error {
+	ctx, cancel := context.WithTimeoutCause(ctx, trial, errTooLong)
+	defer cancel()
+	err := command.Poll(ctx, func() (bool, error) {
+		s, err := ask.Topology(ctx, name)
+		if err != nil {
+			return false, err
+		}
+		return false, died(&s)
+	})
+	if ctx.Err() != nil && errors.Is(context.Cause(ctx), errTooLong) {
+		return nil
+	}
+	return err
+}
+
+// died returns an error for the first worker or component that has died since the workers started, or nil.
+func died(s *api.TopologyStatus) error {
+	for i := range s.Nodes {
+		if w := &s.Nodes[i]; w.Problem != "" {
+			return fmt.Errorf("%s: worker %d at %s has ended: %s", s.Name, w.ID, w.NodeName, w.Problem)
+		}
+	}
+	for i := range s.Stats.Components {
+		if c := &s.Stats.Components[i]; c.Restarts > 0 {
+			why := ""
+			for _, e := range s.Stats.Errors {
+				if e.Component == c.ID {
+					why = ": " + e.Message
+				}
+			}
+			return fmt.Errorf("%s: component %q has died%s", s.Name, c.ID, why)
+		}
+	}
+	return nil
+}
+
+func (g *group) rollbackCommand() *cli.Command {
+	return command.New(cli.Command{
+		Name: "rollback", Usage: "run a previous version of a topology", ArgsUsage: "NAME",
+		Description: `Without --to this is the version before the last upgrade; a second rollback returns to the upgraded version. With --to it is any
+version that gstorm history NAME lists, even if the topology was killed meanwhile.
+
+Pending tuples are handled, at most for the time of -w, and the other version starts. The command waits until it runs.
+
+   gstorm rollback word_count --to 3`,
+		Flags: command.ClusterFlags(&cli.IntFlag{Name: "to", Usage: "run version `N` again", DefaultText: "the version before the last upgrade"}, command.WaitFlag("before the change")),
+		Action: command.Asked([]string{"NAME"}, func(c *cli.Context, ask *api.Client) error {
+			how, err := command.Change(c)
+			if err != nil {
+				return err
+			}
+			name := c.Args().First()
+			if how.To = c.Int("to"); c.IsSet("to") {
+				if how.To < 1 {
+					return command.Usagef(c, "--to is %d, expected the number of a version: gstorm history %s lists them", how.To, name)
+				}
+				if _, err := ask.Versions(c.Context, name); err != nil { // fails also if the agents are too old for versions
+					return err
+				}
+			}
+			if err := ask.Do(c.Context, name, "rollback", how); err != nil {
+				return err
+			}
+			return g.awaitRunning(c.Context, ask, name, startTimeout)
+		}),
+	})
+}
