@@ -12,7 +12,7 @@ import (
 func gateDefinition() catalog.Definition {
 	return catalog.Definition{
 		Name: "gate", Kind: gstorm.BoltKind, Doc: "drops tuples until other components have said that their live part begins, and then passes them on",
-		Details: "`gstorm run --first` and `gstorm submit --first` put it before [writers](docs/concepts/state.md#writers), which so write nothing that comes of an archive. Its first input is that of the tuples. The others are the streams `live` of the spouts that read an archive.",
+		Details: "`gstorm run --first` and `gstorm submit --first` put it before [writers](docs/concepts/transactional-sinks.md), which so write nothing that comes of an archive. Its first input is that of the tuples. The others are the streams `live` of the spouts that read an archive.",
 		Options: []catalog.Option{{Name: "opened_by", Type: catalog.Texts, Required: true, Doc: "IDs of these components"}},
 		Streams: []catalog.Stream{{Name: "default", Fields: "those of the first input", Doc: "the tuples behind the archive"}},
 		Promise: "What it emits is anchored to the tuple, which is acked right after the emit. Whether it is open is [state](docs/concepts/state.md).",

@@ -37,7 +37,7 @@ var changeFields = []string{"operation", "table", "timestamp", "old", "unchanged
 func changesDefinition() catalog.Definition {
 	return catalog.Definition{
 		Name: "postgres_changes", Kind: gstorm.SpoutKind, Doc: "reads all changes of PostgreSQL tables: new, changed and deleted rows",
-		Details: "It reads by logical replication: the server needs `wal_level = logical`, and the user the right `REPLICATION`. With `start: first` it begins with a [snapshot](docs/guides/connectors.md#copying-a-table) of the tables. Values are as those of the spout `postgres`. " +
+		Details: "It reads by logical replication: the server needs `wal_level = logical`, and the user the right `REPLICATION`. With `start: first` it begins with a [snapshot](docs/guides/change-data-capture.md) of the tables. Values are as those of the spout `postgres`. " +
 			"Of a deleted row only the columns of its key come, unless the table has `REPLICA IDENTITY FULL`. Of a table without a primary key or replica identity only inserts can be read. " +
 			"The server keeps its log until the changes are handled, also while the topology does not run. When it will never run again, free the log with `SELECT pg_drop_replication_slot('GROUP')`. Only one task can read changes.",
 		Options: slices.Concat([]catalog.Option{

@@ -16,7 +16,7 @@ import (
 func Definition() catalog.Definition {
 	return catalog.Definition{
 		Name: "join", Kind: gstorm.BoltKind, Doc: "puts together tuples of several streams that have equal values in some fields",
-		Details: "Tuples are taken in the order of their [times](docs/concepts/windows.md#what-time-it-is), whichever stream is faster; [joins.md](docs/guides/joins.md) has examples. " +
+		Details: "Tuples are taken in the order of their [times](docs/concepts/watermarks.md), whichever stream is faster; [joins.md](docs/guides/joins.md) has examples. " +
 			"Subscribe to all streams with the fields grouping on the fields of `on`.",
 		Options: []catalog.Option{
 			{Name: "on", Type: catalog.Texts, Required: true, Doc: "fields that all streams have; tuples with equal values of them belong together. A null equals nothing"},

@@ -17,7 +17,7 @@ import (
 func Definition() catalog.Definition {
 	return catalog.Definition{
 		Name: "match", Kind: gstorm.BoltKind, Doc: "finds patterns over time, such as three failed logins and then a payment",
-		Details: "Tuples are taken in the order of their [times](docs/concepts/windows.md#what-time-it-is), whichever stream is faster; [patterns.md](docs/guides/patterns.md) has examples. " +
+		Details: "Tuples are taken in the order of their [times](docs/concepts/watermarks.md), whichever stream is faster; [patterns.md](docs/guides/patterns.md) has examples. " +
 			"Subscribe to all streams with the fields grouping on the fields of `by`.\n\nThe options of a step:\n\n" + described(stepOptions),
 		Options: []catalog.Option{
 			{Name: "by", Type: catalog.Texts, Required: true, Doc: "fields that all streams have; a pattern is looked for among tuples with equal values of them"},
@@ -42,7 +42,7 @@ var stepOptions = []catalog.Option{
 	{Name: "name", Type: catalog.Text, Doc: "what later steps and `fields` call the last tuple that the step has taken"},
 	{Name: "from", Type: catalog.Text, Doc: "the component whose tuples the step takes; not needed if there is only one input"},
 	{Name: "stream", Type: catalog.Text, Doc: "the stream of the component, if it is not the default one"},
-	{Name: "when", Type: catalog.Text, Doc: "an expression that must be true, as in [filter](#filter); `l.ip` is a field of the step `l` before"},
+	{Name: "when", Type: catalog.Text, Doc: "an expression that must be true, as in [filter](docs/reference/bolts/filter.md); `l.ip` is a field of the step `l` before"},
 	{Name: "any", Type: catalog.Mappings, Doc: "instead of `from` and `when`: a list of alternatives with the options above"},
 	{Name: "least", Type: catalog.Integer, Least: 1, Doc: "how many tuples the step takes at least (1); the last step takes no more"},
 	{Name: "most", Type: catalog.Integer, Doc: "how many it takes at most, 0 for any number; without it there is no limit if `least` is set, else it is 1"},

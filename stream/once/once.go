@@ -20,7 +20,7 @@ import (
 func Definition() catalog.Definition {
 	return catalog.Definition{
 		Name: "once", Kind: gstorm.BoltKind, Doc: "emits one tuple of each key in a time, such as one alert per user and hour",
-		Details: "It goes by the [time of events](docs/concepts/windows.md#what-time-it-is). `dedupe` goes by the clock. With several tasks, subscribe with the fields grouping on the fields of `by`.",
+		Details: "It goes by the [time of events](docs/concepts/watermarks.md). `dedupe` goes by the clock. With several tasks, subscribe with the fields grouping on the fields of `by`.",
 		Options: []catalog.Option{
 			{Name: "within", Type: catalog.Seconds, Required: true, Least: 0.001, Doc: "how long after a tuple was emitted others with the same key are dropped"},
 			{Name: "by", Type: catalog.Texts, Doc: "fields whose values are the key; without it, all tuples have the same key"},

@@ -17,7 +17,7 @@ import (
 func Definition() catalog.Definition {
 	return catalog.Definition{
 		Name: "outbox", Kind: gstorm.BoltKind, Doc: "gives the bolt behind it tuples in groups with names, so that it can write each group once",
-		Details: "gstorm puts it before each [writer](docs/concepts/state.md#writers) by itself. `tuples` is a list with the fields of each tuple. A group that comes again has the same " +
+		Details: "gstorm puts it before each [writer](docs/concepts/transactional-sinks.md) by itself. `tuples` is a list with the fields of each tuple. A group that comes again has the same " +
 			"`writer` and `number`. With `--state`, the next group comes when the last one is handled.",
 		Streams: []catalog.Stream{{Name: "default", Fields: "`writer`, `number`, `tuples`", Doc: "a group"}},
 		Promise: "With `--state`, tuples are acked when they are stored, and come until their group is handled. Otherwise a tuple is acked when its group is.",
