@@ -27,22 +27,6 @@ import (
 	"github.com/gstorm/gstorm/internal/sys/reaper"
 )
 
-const about = `gstorm runs Storm topologies whose spouts and bolts are written in Ruby, Python or JavaScript, or in anything that
-speaks Storm's multilang protocol: no JVM, no ZooKeeper, nothing to configure. Every task is a process of its own. No tuple
-that a reliable spout emitted is lost silently, and every error names the file, line, component and tuple.
-
-   gstorm new ruby word_count                   create a project: a topology and its test
-   gstorm run word_count.rb -- a.txt b.txt      run it until every spout has finished, with two arguments of its own
-   gstorm run word_count.py --for 10s           run a topology in Python for at most ten seconds
-   gstorm run word_count.js --watch             run a topology in JavaScript and restart what you edit
-   gstorm run word_count.yaml --for 10s         run a topology of Storm's Flux whose components are scripts
-   gstorm validate word_count.rb                list all mistakes in a topology
-   gstorm graph word_count.rb --format mermaid  draw a topology
-   gstorm builtins                              list the built-in spouts and bolts
-   gstorm help run                              show the help of a command
-
-Exit codes: 0 finished or stopped on purpose, 1 the topology failed or lost tuples, 2 invalid use or topology.`
-
 // Main runs the command line of this process, with all adapters and built-in components, and returns the exit code. more are
 // additional built-in components.
 func Main(more ...catalog.Definition) int {
@@ -66,13 +50,18 @@ func Run(ctx context.Context, loader *source.Loader, args []string) int {
 func newApp(loader *source.Loader) *cli.App {
 	env := loader.Env
 	return &cli.App{
-		Name: "gstorm", HelpName: "gstorm", Usage: "Storm topologies from one file", Description: about,
-		UsageText: "gstorm COMMAND [options] FILE [-- ARGUMENTS OF THE TOPOLOGY]",
+		Name: "gstorm", HelpName: "gstorm", Usage: "Storm topologies from one file",
 		Version:   gstorm.Version(),
 		Commands: slices.Concat(
-			develop.Commands(loader, func(err error) { report(env, err) }), topologies.Commands(loader), inspect.Commands(env), data.Commands(loader),
-			cluster.Commands(loader), deploy.Commands(env), security.Commands(env), storm.Commands(loader), []*cli.Command{versionCommand(env), completionCommand(env)},
+			under("Develop on this machine", develop.Commands(loader, func(err error) { report(env, err) })),
+			under("Manage topologies on a cluster", topologies.Commands(loader)),
+			under("Monitor and debug", inspect.Commands(env)),
+			under("Read state and results", data.Commands(loader)),
+			under("Operate a cluster", deploy.Commands(env), cluster.Commands(loader)),
+			under("Secure a cluster", security.Commands(env)),
+			under("Other commands", storm.Commands(loader), []*cli.Command{completionCommand(env), versionCommand(env)}),
 		),
+		CustomAppHelpTemplate: help,
 		Action: noCommand, OnUsageError: command.OnUsageError,
 		Reader: env.Stdin, Writer: env.Stdout, ErrWriter: env.Stderr,
 		EnableBashCompletion: true, DisableSliceFlagSeparator: true,

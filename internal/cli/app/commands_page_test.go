@@ -13,11 +13,18 @@ import (
 	"github.com/gstorm/gstorm/internal/testkit/generated"
 )
 
-// TestMakeDocsCommands writes the table of all commands with the names of their options.
+// TestMakeDocsCommands writes a table for each heading of the help: its commands with the names of their options.
 func TestMakeDocsCommands(t *testing.T) {
 	app := newApp(&source.Loader{Env: &command.Env{}})
-	table := "\n| command | | options |\n|---|---|---|\n" + commandRows("gstorm", app.Commands) + "\n"
-	generated.Part(t, "../../../docs/reference/commands.md", "all commands", table)
+	table, heading := "", ""
+	for i, c := range app.Commands {
+		if c.Category != heading {
+			heading = c.Category
+			table += "\n### " + heading + "\n\n| command | | options |\n|---|---|---|\n"
+		}
+		table += commandRows("gstorm", app.Commands[i:i+1])
+	}
+	generated.Part(t, "../../../docs/reference/commands.md", "all commands", table+"\n")
 }
 
 // commandRows returns a row for each command and each of its subcommands.
