@@ -96,13 +96,13 @@ func advise(v *TopologyView) []Advice {
 		a.component(&v.Components[i])
 	}
 	if c := v.Commit; c != nil && c.WaitsFor != "" && v.Now.Sub(c.Since) >= longCommit {
-		a.add(Advice{Severity: Warn, Message: fmt.Sprintf("a commit has waited %.0f s for %s", v.Now.Sub(c.Since).Seconds(), c.WaitsFor), Advice: "what the topology remembers is not stored until then"})
+		a.add(Advice{Severity: Warn, Message: fmt.Sprintf("a checkpoint has waited %.0f s for %s", v.Now.Sub(c.Since).Seconds(), c.WaitsFor), Advice: "state is not checkpointed until then"})
 	}
 	if c := v.Commit; c != nil && c.Fault != "" {
 		a.fault(c)
 	}
 	if n := v.DeadLetters; n > 0 {
-		a.add(Advice{Severity: Warn, Message: stats.Quantity(n, "tuple") + " failed too often: now dead letters", Advice: "replay them when the cause is mended, or drop them", Page: "dead-letters"})
+		a.add(Advice{Severity: Warn, Message: stats.Quantity(n, "tuple") + " failed too often: now dead letters", Advice: "replay them when the cause is fixed, or drop them", Page: "dead-letters"})
 	}
 	for _, progress := range v.backfills {
 		a.add(Advice{Severity: Warn, Message: progress, Advice: "its results and views are incomplete until the backfill is done"})
@@ -115,11 +115,11 @@ func advise(v *TopologyView) []Advice {
 // fault adds that commits can't be stored.
 func (a *adviser) fault(c *stats.Commit) {
 	one := Advice{
-		Severity: Bad, Message: "what the topology remembers can't be stored: " + c.Fault, Detail: "for " + age(a.Now.Sub(c.Since)),
+		Severity: Bad, Message: "the topology's state can't be checkpointed: " + c.Fault, Detail: "for " + age(a.Now.Sub(c.Since)),
 		Advice: "nothing is lost while it runs; gstorm tries again every second",
 	}
 	if c.Full {
-		one.Advice = "make room there; it goes on by itself then, and nothing is lost while it runs"
+		one.Advice = "free some disk space; checkpoints then resume by themselves, and nothing is lost while it runs"
 	}
 	a.add(one)
 }
@@ -216,13 +216,13 @@ func (a *adviser) causes() {
 func (a *adviser) against(c *Cause) string {
 	switch {
 	case c.Ended != "":
-		return "gstorm starts its process again, and failed tuples are emitted again; its errors have the whole report"
+		return "gstorm starts its process again, and failed tuples are replayed; its errors have the whole report"
 	case !c.tuples || a.Rates.Failed == 0:
 		return ""
 	case a.retries:
-		return "tuples that fail too often become dead letters: mend the cause, then replay them"
+		return "tuples that fail too often become dead letters: fix the cause, then replay them"
 	}
-	return "mend the cause; until then these tuples come again and again, unless gstorm.retry.max puts them aside"
+	return "fix the cause; until then these tuples are replayed without end, unless gstorm.retry.max makes them dead letters"
 }
 
 // stuck adds components whose process does not return from a call.
@@ -234,7 +234,7 @@ func (a *adviser) stuck() {
 		}
 		a.explained[c.ID], a.slow = true, c.ID
 		a.add(Advice{
-			Severity: Bad, Component: c.ID, Message: fmt.Sprintf("%s does not go on: task %d has been in one call for %s", c.ID, c.stuckTask, age(time.Duration(c.Stuck*float64(time.Second)))),
+			Severity: Bad, Component: c.ID, Message: fmt.Sprintf("%s is stuck: task %d has been in one call for %s", c.ID, c.stuckTask, age(time.Duration(c.Stuck*float64(time.Second)))),
 			Detail: waitFor(c), Advice: "see what it waits for; after topology.subprocess.timeout.secs it gets a new process",
 		})
 	}
@@ -298,7 +298,7 @@ func (a *adviser) component(c *ComponentView) {
 	if c.Lost > 0 {
 		a.add(Advice{
 			Severity: Warn, Component: c.ID, Message: fmt.Sprintf("%s has lost %s", c.ID, stats.Quantity(int(c.Lost), "tuple")), Detail: c.lostReason,
-			Advice: "they will not be sent again: use a spout that emits failed tuples again",
+			Advice: "they will not be replayed: use a spout that replays failed tuples",
 		})
 	}
 	if c.Rates.Failed > 0 && !a.explains(c) {
@@ -346,7 +346,7 @@ func (a *adviser) waits(c *ComponentView) {
 			Detail: stats.Quantity(int(c.InFlight), "tuple") + " pending", Advice: why,
 		})
 	case c.Held > heldShare:
-		a.add(Advice{Severity: Info, Component: c.ID, Message: fmt.Sprintf("full queues hold %s back %.0f %% of the time", c.ID, 100*c.Held), Advice: why})
+		a.add(Advice{Severity: Info, Component: c.ID, Message: fmt.Sprintf("backpressure from full queues blocks %s %.0f %% of the time", c.ID, 100*c.Held), Advice: why})
 	}
 }
 
@@ -362,6 +362,6 @@ func (a *adviser) trees() {
 		})
 	}
 	if a.timeout > 0 && a.Latency.P99 > slowShare*a.timeout*1000 {
-		a.add(Advice{Severity: Warn, Message: fmt.Sprintf("the slowest tuples take %.1f s of the %.0f s allowed", a.Latency.P99/1000, a.timeout), Advice: "slower ones time out, and are emitted again"})
+		a.add(Advice{Severity: Warn, Message: fmt.Sprintf("the slowest tuples take %.1f s of the %.0f s allowed", a.Latency.P99/1000, a.timeout), Advice: "slower ones time out, and are replayed"})
 	}
 }

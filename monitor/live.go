@@ -109,7 +109,7 @@ func (m *Monitor) publish(c *Cluster) {
 		if err != nil {
 			var e *Error
 			if !errors.As(err, &e) || e.Kind != NotFound {
-				m.options.Logger.Error("a document can't be made", "error", err)
+				m.options.Logger.Error("an API response can't be built", "error", err)
 				continue
 			}
 			d, last = encode("gone", e), true
@@ -130,7 +130,7 @@ func (m *Monitor) send(t Topic, d Document, last bool) {
 			}
 		default:
 			close(s.dropped)
-			m.options.Logger.Debug("a page that did not keep up was disconnected", slog.String("topology", t.Topology))
+			m.options.Logger.Debug("a client of the web UI that did not keep up was disconnected", slog.String("topology", t.Topology))
 			delete(m.subscribers[t], s)
 		}
 	}
@@ -175,7 +175,7 @@ func (m *Monitor) document(c *Cluster, topic Topic) (Document, error) {
 func encode(name string, v any) Document {
 	text, err := json.Marshal(v)
 	if err != nil { // a number that JSON can't express
-		return Document{"problem", []byte(`{"kind":"failed","error":"the document can't be written"}`)}
+		return Document{"problem", []byte(`{"kind":"failed","error":"the response can't be written"}`)}
 	}
 	return Document{name, text}
 }

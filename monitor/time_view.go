@@ -24,7 +24,7 @@ type TimeView struct {
 	Still     float64   `json:"still_seconds"`  // how long ago Reached last changed
 	Component string    `json:"component"`      // the component that time waits for; "": none
 	Task      int       `json:"task"`           // its task; 0: none
-	Reason    string    `json:"reason"`         // continues a sentence that begins with "time"
+	Reason    string    `json:"reason"`         // continues a sentence that begins with "the watermark"
 	Stuck     bool      `json:"stuck"`          // time has not gone on for half a minute, though not all spouts are idle
 
 	severity, advice string // of the advice that is given if Stuck is set
@@ -58,7 +58,7 @@ func viewTime(r *record, id string) *TimeView {
 	case v.Reached.IsZero():
 		v.Reason = "begins with the first tuple"
 	default:
-		v.Reason = "goes on with the clock, because the spouts are idle"
+		v.Reason = "advances with the clock, because the spouts are idle"
 	}
 	return v
 }
@@ -110,7 +110,7 @@ func (v *TimeView) explain(r *record, told *stats.Task, now time.Time) {
 		v.Reason = fmt.Sprintf("waits for %s, which has had no tuple for %s", name, ago(of.Empty))
 		v.severity, v.advice = Info, "after gstorm.time.idle.secs without a tuple it is no longer waited for"
 	case v.Still < noticeable.Seconds():
-		v.Reason = "goes on with the tuples of " + name
+		v.Reason = "advances with the tuples of " + name
 	case of.Reached.IsZero():
 		v.Reason = fmt.Sprintf("waits for %s, which has emitted nothing with a time yet", name)
 		v.advice = "see whether its tuples have a time in the field gstorm.time.field"
@@ -169,6 +169,6 @@ func unanswered(r *record, id string) (found *stats.Task) {
 func adviseTime(c *ComponentView, add func(severity, component, advice, format string, args ...any)) {
 	if t := c.Time; t != nil && t.Stuck {
 		still := time.Duration(t.Still * float64(time.Second)).Round(time.Second)
-		add(t.severity, t.Component, t.advice, "time at %s has not gone on for %s: it %s", c.ID, still, t.Reason)
+		add(t.severity, t.Component, t.advice, "the watermark at %s has not advanced for %s: it %s", c.ID, still, t.Reason)
 	}
 }

@@ -43,17 +43,17 @@ func TestWhatTimeWaitsFor(t *testing.T) {
 		at                    string // the component that time waits for
 		advice                string // severity and beginning of the message; "": none
 	}{
-		"it goes on":      {stats.TaskTime{Reached: ago(50)}, stats.TaskTime{}, waits(moving), "", "goes on with the tuples of posts (task 4)", "posts", ""},
-		"a bolt hangs":    {stats.TaskTime{Open: 3, Since: ago(49)}, stats.TaskTime{Unanswered: ago(48)}, waits(stuck), "", "waits for 3 tuples of posts (task 4), the first from 49s ago; enrich (task 2) has had one for 48s without an answer", "enrich", "warn time at hourly has not gone on for 45s: it waits for 3 tuples of posts"},
+		"it goes on":      {stats.TaskTime{Reached: ago(50)}, stats.TaskTime{}, waits(moving), "", "advances with the tuples of posts (task 4)", "posts", ""},
+		"a bolt hangs":    {stats.TaskTime{Open: 3, Since: ago(49)}, stats.TaskTime{Unanswered: ago(48)}, waits(stuck), "", "waits for 3 tuples of posts (task 4), the first from 49s ago; enrich (task 2) has had one for 48s without an answer", "enrich", "warn the watermark at hourly has not advanced for 45s: it waits for 3 tuples of posts"},
 		"a slow tree":     {stats.TaskTime{Open: 1, Since: ago(4)}, stats.TaskTime{}, waits(ago(3)), "", "waits for 1 tuple of posts (task 4), the first from 4s ago", "posts", ""},
-		"failed tuples":   {stats.TaskTime{Failed: 2, Since: ago(70)}, stats.TaskTime{}, waits(stuck), "", "waits for posts (task 4) to emit 2 failed tuples again, the first from 1m10s ago", "posts", "warn time at hourly"},
-		"a spout hangs":   {stats.TaskTime{Reached: ago(50), Asked: ago(40)}, stats.TaskTime{}, waits(stuck), "", "waits for posts (task 4), which has not returned from next_tuple for 40s", "posts", "warn time at hourly"},
-		"no tuples":       {stats.TaskTime{Reached: ago(50), Empty: ago(20)}, stats.TaskTime{}, waits(stuck), "", "waits for posts (task 4), which has had no tuple for 20s", "posts", "info time at hourly"},
-		"no times":        {stats.TaskTime{}, stats.TaskTime{}, stats.TaskTime{Moved: stuck, WaitsFor: id("posts")}, "", "waits for posts (task 4), which has emitted nothing with a time yet", "posts", "warn time at hourly"},
-		"an old source":   {stats.TaskTime{Reached: ago(50)}, stats.TaskTime{}, waits(stuck), "", "waits for posts (task 4), whose newest tuple, less gstorm.time.lag.secs, is from then", "posts", "warn time at hourly"},
-		"a spout starts":  {stats.TaskTime{}, stats.TaskTime{}, waits(stuck), stats.Starting, "waits for posts (task 4), whose state is starting", "posts", "warn time at hourly"},
-		"a worker is out": {stats.TaskTime{}, stats.TaskTime{}, waits(stuck), "gone", "waits for posts (task 4), of which nothing is known now", "posts", "warn time at hourly"},
-		"all are idle":    {stats.TaskTime{}, stats.TaskTime{}, stats.TaskTime{Reached: ago(30), Moved: moving}, "", "goes on with the clock, because the spouts are idle", "", ""},
+		"failed tuples":   {stats.TaskTime{Failed: 2, Since: ago(70)}, stats.TaskTime{}, waits(stuck), "", "waits for posts (task 4) to emit 2 failed tuples again, the first from 1m10s ago", "posts", "warn the watermark at hourly"},
+		"a spout hangs":   {stats.TaskTime{Reached: ago(50), Asked: ago(40)}, stats.TaskTime{}, waits(stuck), "", "waits for posts (task 4), which has not returned from next_tuple for 40s", "posts", "warn the watermark at hourly"},
+		"no tuples":       {stats.TaskTime{Reached: ago(50), Empty: ago(20)}, stats.TaskTime{}, waits(stuck), "", "waits for posts (task 4), which has had no tuple for 20s", "posts", "info the watermark at hourly"},
+		"no times":        {stats.TaskTime{}, stats.TaskTime{}, stats.TaskTime{Moved: stuck, WaitsFor: id("posts")}, "", "waits for posts (task 4), which has emitted nothing with a time yet", "posts", "warn the watermark at hourly"},
+		"an old source":   {stats.TaskTime{Reached: ago(50)}, stats.TaskTime{}, waits(stuck), "", "waits for posts (task 4), whose newest tuple, less gstorm.time.lag.secs, is from then", "posts", "warn the watermark at hourly"},
+		"a spout starts":  {stats.TaskTime{}, stats.TaskTime{}, waits(stuck), stats.Starting, "waits for posts (task 4), whose state is starting", "posts", "warn the watermark at hourly"},
+		"a worker is out": {stats.TaskTime{}, stats.TaskTime{}, waits(stuck), "gone", "waits for posts (task 4), of which nothing is known now", "posts", "warn the watermark at hourly"},
+		"all are idle":    {stats.TaskTime{}, stats.TaskTime{}, stats.TaskTime{Reached: ago(30), Moved: moving}, "", "advances with the clock, because the spouts are idle", "", ""},
 		"nothing came":    {stats.TaskTime{}, stats.TaskTime{}, stats.TaskTime{Moved: stuck}, "", "begins with the first tuple", "", ""},
 		"the end":         {stats.TaskTime{Ended: true}, stats.TaskTime{}, stats.TaskTime{Ended: true, Moved: stuck}, "", "is over, because the spouts have finished", "", ""},
 	} {
@@ -85,7 +85,7 @@ func TestWhatTimeWaitsFor(t *testing.T) {
 		}
 		advice := ""
 		for _, a := range v.Advice {
-			if strings.Contains(a.Message, "time at hourly") {
+			if strings.Contains(a.Message, "the watermark at hourly") {
 				advice = a.Severity + " " + a.Message
 			}
 		}

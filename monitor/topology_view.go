@@ -154,7 +154,7 @@ func viewTopology(r *record, kind string, now time.Time, role string) *TopologyV
 		DeadLetters: s.DeadLetters, known: causesOf(s.Errors), Workers: listed(t.Workers), Errors: listed(s.Errors), Config: configured(t), Boards: boardLinks(r), End: t.End, problems: t.Problems, missing: r.missing, restarted: map[string]uint64{},
 	}
 	if len(s.Components) == 0 {
-		v.Unknown = "no worker has told its counts yet"
+		v.Unknown = "no worker has reported its counts yet"
 		if t.End != nil {
 			v.Unknown = "its last counts were lost with its workers"
 		}

@@ -101,7 +101,7 @@ func New(o Options) (a *Agent, err error) {
 	// anything.
 	a.processes, err = process.Open(a.processOptions())
 	if held, ok := errors.AsType[*process.HeldError](err); ok {
-		return a, fmt.Errorf("another agent, process %d, runs with the data folder %s: each agent needs one of its own (setting data)", held.PID, o.Data)
+		return a, fmt.Errorf("another agent, process %d, runs with the data directory %s: each agent needs one of its own (setting data)", held.PID, o.Data)
 	}
 	if err != nil {
 		return a, err

@@ -42,7 +42,7 @@ func openClusterFile(data, name string) (*clusterFile, error) {
 		return nil, err
 	}
 	if f.record.Name != name {
-		return nil, fmt.Errorf("the data folder %s belongs to the cluster %q, but the agent is configured for %q: give it another folder (setting data), or set cluster to %[2]s",
+		return nil, fmt.Errorf("the data directory %s belongs to the cluster %q, but the agent is configured for %q: give it another directory (setting data), or set cluster to %[2]s",
 			data, f.record.Name, name)
 	}
 	return f, nil
@@ -59,7 +59,7 @@ func readClusterFile(data string) (*clusterFile, error) {
 		err = json.Unmarshal(text, &f.record)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("the file that names the data folder's cluster can't be read: %s: %w", f.path, err)
+		return nil, fmt.Errorf("the file that names the data directory's cluster can't be read: %s: %w", f.path, err)
 	}
 	return f, nil
 }
@@ -107,7 +107,7 @@ func (a *Agent) adoptClusterID() {
 	}
 	if err := a.clusterFile.save(id); err != nil {
 		if a.logLimit.Allow("cluster id") {
-			a.log.Error("the id of the cluster can't be written to the data folder", "error", err)
+			a.log.Error("the id of the cluster can't be written to the data directory", "error", err)
 		}
 		return
 	}

@@ -91,7 +91,7 @@ func (a *Agent) answerOf(r *http.Request, function string, body []byte) (*http.R
 			}
 		}
 		if here || time.Since(began) > callPatience {
-			return nil, functions.Errorf(http.StatusServiceUnavailable, "no worker takes calls of %s at the moment", function)
+			return nil, functions.Errorf(http.StatusServiceUnavailable, "no worker accepts calls of %s at the moment", function)
 		}
 		select {
 		case <-time.After(callAgain):

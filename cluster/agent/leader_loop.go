@@ -36,7 +36,7 @@ func newLeaderLoop(a *Agent) *leaderLoop {
 }
 
 // errNoLeader is the answer of an agent that does not lead, or that has not finished taking over.
-var errNoLeader = &api.Error{Kind: api.NoLeader, Message: "the cluster has no leader at the moment: a majority of its voters must be there"}
+var errNoLeader = &api.Error{Kind: api.NoLeader, Message: "the cluster has no leader at the moment: it needs a quorum of its voters"}
 
 // run does the leader's work whenever this agent is elected, until ctx ends.
 func (l *leaderLoop) run(ctx context.Context) error {

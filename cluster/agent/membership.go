@@ -79,7 +79,7 @@ func (a *Agent) publishMeta(ctx context.Context) error {
 		if m := a.meta(); m != told {
 			told = m
 			if err := a.gossip.SetMeta(m); err != nil {
-				a.log.Warn("the other agents could not be told about a change of this agent", "error", err)
+				a.log.Warn("the other agents could not be notified of a change of this agent", "error", err)
 			}
 		}
 	}

@@ -229,11 +229,11 @@ func (n *node) updateDisk() {
 	n.disk = diskspace.Of(n.options.Data)
 	switch {
 	case n.disk.Full() && !before.Full():
-		n.log.Error("the disk is full: no new workers are placed here as long as other nodes have room", slog.String("folder", n.options.Data), slog.String("free", n.disk.String()))
+		n.log.Error("the disk is full: no new workers are placed here as long as other nodes have free slots", slog.String("folder", n.options.Data), slog.String("free", n.disk.String()))
 	case n.disk.Low() && !before.Low():
 		n.log.Warn("the disk will soon be full", slog.String("folder", n.options.Data), slog.String("free", n.disk.String()))
 	case !n.disk.Low() && before.Low():
-		n.log.Info("there is room on the disk again", slog.String("free", n.disk.String()))
+		n.log.Info("the disk has free space again", slog.String("free", n.disk.String()))
 	}
 }
 

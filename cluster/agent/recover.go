@@ -42,7 +42,7 @@ func (e *NeedlessError) Error() string {
 func Recover(ctx context.Context, o Options, by string) (*Recovery, error) {
 	id, err := os.ReadFile(nodeFile(o.Data))
 	if err != nil {
-		return nil, fmt.Errorf("%s is not the data folder of an agent: %w", o.Data, err)
+		return nil, fmt.Errorf("%s is not the data directory of an agent: %w", o.Data, err)
 	}
 	processes, err := process.Open(process.Options{Folder: filepath.Join(o.Data, "workers"), Command: o.Worker, Logger: o.Logger})
 	if held, ok := errors.AsType[*process.HeldError](err); ok {

@@ -79,7 +79,7 @@ func (a *Agent) tellLeftBehind(ctx context.Context) error {
 		case address := <-a.behind:
 			limited, cancel := context.WithTimeout(ctx, askNodes)
 			if err := a.at(address).ReportLeftBehind(limited, api.LeftBehind{Cluster: a.clusterFile.id()}); err != nil {
-				a.log.Debug("an agent can't be told that the cluster was recovered without it", slog.String("address", address), "error", err)
+				a.log.Debug("an agent can't be notified that the cluster was recovered without it", slog.String("address", address), "error", err)
 			}
 			cancel()
 		}

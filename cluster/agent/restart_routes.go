@@ -39,7 +39,7 @@ func (p *page) restart(ctx context.Context, t *monitor.Topology, task int) error
 	ctx, cancel := context.WithTimeout(ctx, askNodes)
 	defer cancel()
 	if err := p.at(node.Address).NodeRestart(ctx, t.ID, wanted); err != nil {
-		return monitor.Errorf(monitor.Conflict, "node %s, which has task %d, can't be told: %v", node.Name, task, err)
+		return monitor.Errorf(monitor.Conflict, "node %s, which has task %d, can't be notified: %v", node.Name, task, err)
 	}
 	return nil
 }

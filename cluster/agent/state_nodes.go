@@ -92,7 +92,7 @@ func (n *stateNodes) find(node string) (address string, changed <-chan struct{},
 			return m.Meta.Address, changed, nil
 		}
 	}
-	return "", nil, fmt.Errorf("the agent of node %s is not there", n.agentInfo(node).Name)
+	return "", nil, fmt.Errorf("the agent of node %s is not reachable", n.agentInfo(node).Name)
 }
 
 // Commit implements keeper.Cluster.

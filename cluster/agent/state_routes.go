@@ -155,7 +155,7 @@ func (a *Agent) putCommit(w http.ResponseWriter, r *http.Request) error {
 	after, err := strconv.ParseUint(query.Get("after"), 10, 64)
 	number, err2 := strconv.ParseUint(query.Get("number"), 10, 64)
 	if err = errors.Join(err, err2); err != nil || number <= after {
-		return &api.Error{Kind: api.Invalid, Message: fmt.Sprintf("a commit needs the numbers after and number: %v", err)}
+		return &api.Error{Kind: api.Invalid, Message: fmt.Sprintf("a checkpoint needs the numbers after and number: %v", err)}
 	}
 	changes, err := readChanges(r)
 	if err != nil {
@@ -280,7 +280,7 @@ func (a *Agent) acceptLoss(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	a.log.Warn("the last commits of a topology are lost, and it goes on without them", slog.String("topology", t.Name), slog.Uint64("lost", api.CommitCount(left.Lost)),
+	a.log.Warn("the last checkpoints of a topology are lost, and it resumes without them", slog.String("topology", t.Name), slog.Uint64("lost", api.CommitCount(left.Lost)),
 		slog.Uint64("has", api.CommitCount(left.Has)), slog.String("node", left.Node))
 	return a.answer(w, api.Left(*left))
 }

@@ -175,7 +175,7 @@ func (a *Agent) readView(w http.ResponseWriter, r *http.Request) error {
 					return nil
 				}
 			}
-			functions.Refuse(w, functions.Errorf(http.StatusServiceUnavailable, "topology %s waits for its state: no node that has it is there", t.Name))
+			functions.Refuse(w, functions.Errorf(http.StatusServiceUnavailable, "topology %s waits for its state: no node that has it is reachable", t.Name))
 			return nil
 		}
 	}

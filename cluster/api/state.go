@@ -100,7 +100,7 @@ func (c *Client) readState(ctx context.Context, path string) (io.ReadCloser, uin
 	number, err := strconv.ParseUint(response.Header.Get(CommitHeader), 10, 64)
 	if err != nil {
 		_ = response.Body.Close()
-		return nil, 0, fmt.Errorf("the agent's answer has no number of a commit: %w", err)
+		return nil, 0, fmt.Errorf("the agent's answer has no checkpoint number: %w", err)
 	}
 	return response.Body, number, nil
 }

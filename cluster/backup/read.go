@@ -27,7 +27,7 @@ func invalid(format string, args ...any) error {
 }
 
 var (
-	errCutShort = &InvalidError{"the backup is cut short: copy it again, or take another one"}
+	errCutShort = &InvalidError{"the backup is truncated: copy it again, or take another one"}
 	errDamaged  = &InvalidError{"the backup is damaged, its checksums do not match: copy it again, or take another one"}
 	errForeign  = &InvalidError{"this is not a backup of gstorm"}
 )

@@ -131,7 +131,7 @@ func (p *packer) leaveOut(name string) error {
 		}
 	}
 	p.warn(name, "it is left out, because a virtual environment works only where it was made",
-		"a requirements.txt beside the topology says how to make it again: pip freeze > requirements.txt")
+		"a requirements.txt next to the topology says how to make it again: pip freeze > requirements.txt")
 	return fs.SkipDir
 }
 
@@ -174,7 +174,7 @@ func (p *packer) link(file, name string) error {
 	}
 	target = filepath.ToSlash(target)
 	if !inside(name, target) {
-		return fmt.Errorf("the link leads out of the folder, to %s: put a copy in its place, or name it in %s", target, IgnoreFile)
+		return fmt.Errorf("the link leads out of the directory, to %s: put a copy in its place, or name it in %s", target, IgnoreFile)
 	}
 	return p.tar.WriteHeader(&tar.Header{Typeflag: tar.TypeSymlink, Name: name, Linkname: target, Mode: 0o777})
 }

@@ -190,8 +190,8 @@ func TestTheSameFilesAreTheSameBundle(t *testing.T) {
 
 func TestWhatCanNotBePacked(t *testing.T) {
 	for want, files := range map[string]string{
-		"in/x can't be packed: the link leads out of the folder, to ../../etc": "-- in/x --\n-> ../../etc\n",
-		"x can't be packed: the link leads out of the folder, to /etc/passwd":  "-- x --\n-> /etc/passwd\n",
+		"in/x can't be packed: the link leads out of the directory, to ../../etc": "-- in/x --\n-> ../../etc\n",
+		"x can't be packed: the link leads out of the directory, to /etc/passwd":  "-- x --\n-> /etc/passwd\n",
 		"there are no files in": "-- .git/x --\n",
 	} {
 		if _, err := Pack(write(t, files), new(bytes.Buffer)); err == nil || !strings.Contains(err.Error(), want) {
@@ -210,7 +210,7 @@ func TestWhatCanNotBePacked(t *testing.T) {
 func TestWarnings(t *testing.T) {
 	const environment = "-- t/.venv/pyvenv.cfg --\nx\n"
 	const left = "t/.venv: warning: it is left out, because a virtual environment works only where it was made " +
-		"(a requirements.txt beside the topology says how to make it again: pip freeze > requirements.txt)"
+		"(a requirements.txt next to the topology says how to make it again: pip freeze > requirements.txt)"
 	for name, c := range map[string]struct{ files, want string }{
 		"nothing to say":                           {"-- a --\n", ""},
 		"an environment":                           {"-- a --\n" + environment, left},

@@ -36,7 +36,7 @@ type CorruptError struct{ Want, Got Hash }
 
 // Error names both hashes.
 func (e *CorruptError) Error() string {
-	return fmt.Sprintf("the bundle has the hash %s, not %s: it was changed or cut short on its way", e.Got, e.Want)
+	return fmt.Sprintf("the bundle has the hash %s, not %s: it was changed or truncated in transit", e.Got, e.Want)
 }
 
 // Store stores bundles in a folder. Its methods may be called from any goroutine, but only one process at a time may use the

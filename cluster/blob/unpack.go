@@ -93,7 +93,7 @@ func (u *unpacker) entry(h *tar.Header, content io.Reader) error {
 	}
 	name := filepath.FromSlash(h.Name)
 	if !filepath.IsLocal(name) || path.Clean(h.Name) != h.Name {
-		return errors.New("the name leads out of the folder, or is not in its simplest form")
+		return errors.New("the name leads out of the directory, or is not in its simplest form")
 	}
 	if err := u.folder(filepath.Dir(name)); err != nil {
 		return err
@@ -103,7 +103,7 @@ func (u *unpacker) entry(h *tar.Header, content io.Reader) error {
 		return u.file(h, name, content)
 	case tar.TypeSymlink:
 		if !inside(h.Name, h.Linkname) {
-			return fmt.Errorf("the link leads out of the folder, to %q", h.Linkname)
+			return fmt.Errorf("the link leads out of the directory, to %q", h.Linkname)
 		}
 		return u.root.Symlink(filepath.FromSlash(h.Linkname), name)
 	}
@@ -120,7 +120,7 @@ func (u *unpacker) folder(name string) error {
 	}
 	err := u.root.Mkdir(name, 0o755)
 	if errors.Is(err, fs.ErrExist) {
-		err = errors.New("a parent of it is not a folder")
+		err = errors.New("a parent of it is not a directory")
 	}
 	u.folders[name] = err == nil
 	return err

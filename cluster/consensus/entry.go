@@ -37,7 +37,7 @@ func encodeLog(l *raft.Log) []byte {
 	return b
 }
 
-var errCutShort = errors.New("it is cut short")
+var errCutShort = errors.New("it is truncated")
 
 // decodeLog reads an entry that encodeLog has written. It keeps no reference to b.
 func decodeLog(b []byte, l *raft.Log) error {

@@ -81,7 +81,7 @@ type NotLeaderError struct {
 // Error names the leader.
 func (e *NotLeaderError) Error() string {
 	if e.Leader.ID == "" {
-		return "the cluster has no leader at the moment: a majority of its voters must be there"
+		return "the cluster has no leader at the moment: it needs a quorum of its voters"
 	}
 	return fmt.Sprintf("the leader is %s at %s", e.Leader.ID, e.Leader.Address)
 }

@@ -232,7 +232,7 @@ func TestOneGrows(t *testing.T) {
 	all[0].end()
 	eventually(t, "end of the leadership", func() bool { return second.Leader().ID == "" })
 	err := second.Apply(&fsm.Kill{Name: "alone"})
-	if other := new(NotLeaderError); !errors.As(err, &other) || !strings.Contains(err.Error(), "a majority") {
+	if other := new(NotLeaderError); !errors.As(err, &other) || !strings.Contains(err.Error(), "a quorum") {
 		t.Errorf("one of two: %v", err)
 	}
 	all[0].start(t)

@@ -36,7 +36,7 @@ func openStore(path string) (*store, error) {
 	db, err := bolt.Open(path, 0o600, &bolt.Options{Timeout: lockWait})
 	switch {
 	case errors.Is(err, bolterrors.ErrTimeout):
-		return nil, fmt.Errorf("%s is in use: does another agent run with the same data folder?", path)
+		return nil, fmt.Errorf("%s is in use: does another agent run with the same data directory?", path)
 	case err != nil:
 		return nil, fmt.Errorf("%s can't be opened: %w", path, err)
 	}

@@ -65,7 +65,7 @@ func (f finder) spec(file string) (string, error) {
 	name := path.Base(filepath.ToSlash(file))
 	spec := path.Join(config.Specs, strings.TrimSuffix(name, path.Ext(name))+".txt")
 	if !filepath.IsLocal(filepath.FromSlash(spec)) {
-		return "", problem(projectFile, "virtualenv_specs is "+config.Specs+", which is not in the project", "name a folder of the project")
+		return "", problem(projectFile, "virtualenv_specs is "+config.Specs+", which is not in the project", "name a directory of the project")
 	}
 	there, err := f.complete(&Step{Lock: spec})
 	if err != nil || !there {

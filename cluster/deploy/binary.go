@@ -107,10 +107,10 @@ func (b *Binaries) For(os, machine string) (*Binary, error) {
 	case os != "Linux":
 		return nil, fmt.Errorf("it runs %s: agents are deployed to Linux", os)
 	case m.arch == "":
-		return nil, fmt.Errorf("there is no gstorm for its processor, %s", machine)
+		return nil, fmt.Errorf("there is no gstorm for its architecture, %s", machine)
 	case found != nil:
 		return found, nil
 	}
-	return nil, fmt.Errorf("its processor is %s, but there is no gstorm program for that: build one with CGO_ENABLED=0 GOOS=linux GOARCH=%[1]s go build -o gstorm-%[1]s ./cmd/gstorm, "+
+	return nil, fmt.Errorf("its architecture is %s, but there is no gstorm program for that: build one with CGO_ENABLED=0 GOOS=linux GOARCH=%[1]s go build -o gstorm-%[1]s ./cmd/gstorm, "+
 		"and set binary: {%[1]s: gstorm-%[1]s} in %s", m.arch, b.file)
 }

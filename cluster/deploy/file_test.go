@@ -121,7 +121,7 @@ func TestWhatIsWrongWithAFile(t *testing.T) {
 		{"hosts: ['-oProxyCommand=x']", `:1: error: the address "-oProxyCommand=x" is neither`},
 		{"hosts: ['10.0.0.1; reboot']", `is neither the name of a host nor an IP address`},
 		{"ssh: {user: -l}\nhosts: [10.0.0.1]", `:1: error: user is "-l", which can't be the name of a user`},
-		{"ssh: {port: ssh}\nhosts: [10.0.0.1]", `:1: error: port is "ssh": expected a whole number from 1 to 65535`},
+		{"ssh: {port: ssh}\nhosts: [10.0.0.1]", `:1: error: port is "ssh": expected an integer from 1 to 65535`},
 		{"paths: {data: data}\nhosts: [10.0.0.1]", `:1: error: data is "data": expected a full path`},
 		{"paths: {data: /var/lib/../..}\nhosts: [10.0.0.1]", `expected a full path`},
 		{"paths: {data: \"/x y\"}\nhosts: [10.0.0.1]", `expected a full path`},

@@ -72,7 +72,7 @@ func (h *Host) Place(l Login) (p Place, err error) {
 	if p.Systemd {
 		for _, hidden := range []string{"/home/", "/root/", "/etc/", "/usr/", "/boot/"} {
 			if strings.HasPrefix(h.Paths.Data, hidden) {
-				return p, fmt.Errorf("paths: {data: %s} is in %s, where the systemd unit allows no writing: use another folder, such as /var/lib/gstorm", h.Paths.Data, strings.TrimSuffix(hidden, "/"))
+				return p, fmt.Errorf("paths: {data: %s} is in %s, where the systemd unit allows no writing: use another directory, such as /var/lib/gstorm", h.Paths.Data, strings.TrimSuffix(hidden, "/"))
 			}
 		}
 	}

@@ -122,7 +122,7 @@ func TestBinaries(t *testing.T) {
 	if got, err := b.For("Linux", "x86_64"); err != nil || got.Arch != "amd64" {
 		t.Errorf("%v, %v", got, err)
 	}
-	for machine, want := range map[string]string{"aarch64": "GOARCH=arm64 go build -o gstorm-arm64 ./cmd/gstorm, and set binary: {arm64: gstorm-arm64} in words.yaml", "vax": "no gstorm for its processor, vax"} {
+	for machine, want := range map[string]string{"aarch64": "GOARCH=arm64 go build -o gstorm-arm64 ./cmd/gstorm, and set binary: {arm64: gstorm-arm64} in words.yaml", "vax": "no gstorm for its architecture, vax"} {
 		if _, err := b.For("Linux", machine); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v", err)
 		}

@@ -189,7 +189,7 @@ func (d *Deployment) prune(ctx context.Context, machines []*machine, h *Host) er
 	member := find(list, h.Name)
 	if member.Status == alive {
 		d.Say("%s: moving its workers to other hosts", h.Name)
-		limited, cancel := context.WithTimeoutCause(ctx, d.Wait, fmt.Errorf("it still has workers after %v: do the other hosts have room for them?", d.Wait))
+		limited, cancel := context.WithTimeoutCause(ctx, d.Wait, fmt.Errorf("it still has workers after %v: do the other hosts have free slots for them?", d.Wait))
 		_, err := d.ask(limited, machines[i], "", h.Name)
 		cancel()
 		if err != nil {

@@ -204,7 +204,7 @@ func (v *value) number(wrong *problems, what string, least, most, otherwise int)
 	text := v.string(wrong, what, strconv.Itoa(otherwise))
 	n, err := strconv.Atoi(text)
 	if err != nil || v != nil && (n < least || n > most) {
-		wrong.addf(v.at, "%s is %q: expected a whole number from %d to %d", what, text, least, most)
+		wrong.addf(v.at, "%s is %q: expected an integer from %d to %d", what, text, least, most)
 		return otherwise
 	}
 	return n

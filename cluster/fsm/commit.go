@@ -33,7 +33,7 @@ type BehindError struct{ Topology string }
 
 // Error names the topology.
 func (e *BehindError) Error() string {
-	return fmt.Sprintf("topology %q: another commit has followed the one that this one comes after", e.Topology)
+	return fmt.Sprintf("topology %q: the checkpoint that this one follows is no longer the last one", e.Topology)
 }
 
 func (c *Commit) name() string { return "commit" }
@@ -50,7 +50,7 @@ func (c *Commit) apply(s *State) error {
 	case c.Number == 0:
 		return nil
 	case before == nil:
-		return &ConflictError{fmt.Sprintf("topology %q makes no commits", c.Topology)}
+		return &ConflictError{fmt.Sprintf("topology %q takes no checkpoints", c.Topology)}
 	}
 	after := *before
 	switch {

@@ -171,7 +171,7 @@ func (c *Rollback) apply(s *State) error {
 	case err != nil:
 		return err
 	case t.Previous == nil:
-		return &ConflictError{fmt.Sprintf("topology %q was never upgraded: there is nothing to go back to", c.Name)}
+		return &ConflictError{fmt.Sprintf("topology %q was never upgraded: there is no version to roll back to", c.Name)}
 	}
 	to := t.run(*t.Previous, c.Until)
 	if c.TakeBack {

@@ -76,6 +76,6 @@ func (c conflicts) NotifyConflict(existing, other *memberlist.Node) {
 	if !c.logLimit.Allow("conflict " + existing.Name + " " + other.Address()) {
 		return
 	}
-	c.log.Error("two agents have the same id: the second is ignored. Was a data folder copied? Each agent needs one of its own",
+	c.log.Error("two agents have the same id: the second is ignored. Was a data directory copied? Each agent needs one of its own",
 		slog.String("id", existing.Name), slog.String("first", existing.Address()), slog.String("second", other.Address()))
 }

@@ -160,7 +160,7 @@ func (g *Gossip) leave() error {
 	last.Leaving = true
 	err := g.tell(last)
 	if err = errors.Join(err, g.list.Leave(leaveTimeout)); err != nil {
-		g.log.Warn("the other agents could not be told that this agent leaves", "error", err)
+		g.log.Warn("the other agents could not be notified that this agent leaves", "error", err)
 	}
 	return g.list.Shutdown()
 }

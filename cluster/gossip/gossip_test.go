@@ -206,12 +206,12 @@ func TestStrangersStayOutside(t *testing.T) {
 		"certificates":      {func(_, s *Options) { s.Secure = true }, "it has certificates, and the cluster has none", false},
 		"an older protocol": {func(i, _ *Options) { i.Meta.Protocol, i.Meta.Oldest = 3, 2 }, "with protocol 1, and the cluster is gstorm 1 with protocols 2 to 3", false},
 		"a newer protocol":  {func(_, s *Options) { s.Meta.Protocol, s.Meta.Oldest = 3, 2 }, "with protocols 2 to 3, and the cluster is gstorm 1 with protocol 1", false},
-		"another's data":    {func(i, s *Options) { i.Meta.Cluster, s.Meta.Cluster = "one", "other" }, "its data folder belongs to another cluster", false},
+		"another's data":    {func(i, s *Options) { i.Meta.Cluster, s.Meta.Cluster = "one", "other" }, "its data directory belongs to another cluster", false},
 		"a voter's data": {func(i, s *Options) {
 			i.Meta.Cluster, s.Meta.Cluster, s.Meta.Logs = "one", "other", true
-		}, "its data folder belongs to another cluster", true},
+		}, "its data directory belongs to another cluster", true},
 		"the same name": {func(_, s *Options) { s.Meta.Name = "host of inside" }, `has the same name, \"host of inside\": give it another name`, true},
-		"the same id":   {func(_, s *Options) { s.ID = "inside" }, "has the same id: was a data folder copied?", true},
+		"the same id":   {func(_, s *Options) { s.ID = "inside" }, "has the same id: was a data directory copied?", true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -154,7 +154,7 @@ func (g *Gossip) check(it *handshake) *Refusal {
 		switch same := m.ID == it.ID; {
 		case m.Status != Alive:
 		case same && m.Gossip != it.Gossip:
-			return refuse(TakenID, "another running agent, at %s, has the same id: was a data folder copied? Each agent needs one of its own", m.Gossip)
+			return refuse(TakenID, "another running agent, at %s, has the same id: was a data directory copied? Each agent needs one of its own", m.Gossip)
 		case !same && m.Meta.Name == it.Announcement.Name:
 			return refuse(TakenName, "another running agent, at %s, has the same name, %q: give it another name (setting name), unless the other agent is about to stop", m.Gossip, it.Announcement.Name)
 		}
@@ -177,7 +177,7 @@ func checkMeta(own, other Meta, cluster string) *Refusal {
 	case Succeeds(other.Cluster, own.Cluster):
 		return refuse(Recovered, "the agent that it asks still belongs to the cluster before the recovery; that agent will join the recovered cluster by itself")
 	case other.Cluster != "" && own.Cluster != "" && other.Cluster != own.Cluster:
-		return refuse(OtherData, "its data folder belongs to another cluster, which is also called %q: start it with an empty one, or give it the addresses of its own cluster", cluster)
+		return refuse(OtherData, "its data directory belongs to another cluster, which is also called %q: start it with an empty one, or give it the addresses of its own cluster", cluster)
 	}
 	return nil
 }

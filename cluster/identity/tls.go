@@ -255,7 +255,7 @@ func (t *TLS) Remind() {
 		left := e.cert.NotAfter.Sub(now)
 		switch {
 		case left <= 0:
-			t.log.Error("a certificate has expired: nobody accepts it any more", "file", e.file, "ended", Day(e.cert.NotAfter))
+			t.log.Error("a certificate has expired: agents and clients no longer accept it", "file", e.file, "ended", Day(e.cert.NotAfter))
 		case endsSoon(e.cert, now):
 			t.log.Warn("a certificate expires soon: renew it", "file", e.file, "ends", Day(e.cert.NotAfter))
 		}

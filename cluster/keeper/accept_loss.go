@@ -24,12 +24,12 @@ func (k *Keeper) AcceptLoss(ctx context.Context, topology string, number uint64)
 		return nil, err
 	}
 	if kept == nil || kept.Number == 0 {
-		return nil, &fsm.ConflictError{Reason: "the topology has no commit that could be lost"}
+		return nil, &fsm.ConflictError{Reason: "the topology has no checkpoint that could be lost"}
 	}
 	commits := k.commits(ctx, topology)
 	for _, node := range kept.Nodes {
 		if commits[node] >= kept.Number {
-			return nil, &fsm.ConflictError{Reason: fmt.Sprintf("nothing is lost: node %s has the last commit", k.options.Cluster.Name(node))}
+			return nil, &fsm.ConflictError{Reason: fmt.Sprintf("nothing is lost: node %s has the last checkpoint", k.options.Cluster.Name(node))}
 		}
 	}
 	left, node := &Left{Lost: kept.Number}, k.options.Node

@@ -92,7 +92,7 @@ type held struct {
 }
 
 // ErrNotHere says that the node does not have the last commit of a topology.
-var ErrNotHere = errors.New("this node does not have the last commit")
+var ErrNotHere = errors.New("this node does not have the last checkpoint")
 
 var errClosed = errors.New("the agent ends")
 

@@ -104,7 +104,7 @@ func (k *Keeper) absent(topology string, kept *fsm.Kept) error {
 	for _, node := range kept.Nodes {
 		nodes = append(nodes, k.options.Cluster.Name(node))
 	}
-	return fmt.Errorf("the topology waits for its state, which only these nodes have: %s. If they are lost for good, gstorm state %s --accept-loss has it go on with an older commit, or without state",
+	return fmt.Errorf("the topology waits for its state, which only these nodes have: %s. If they are lost permanently, gstorm state %s --accept-loss resumes it from an older checkpoint, or without state",
 		strings.Join(nodes, ", "), topology[:max(strings.LastIndexByte(topology, '-'), 0)])
 }
 

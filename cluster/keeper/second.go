@@ -107,7 +107,7 @@ func (k *Keeper) joined(h *held) {
 func (k *Keeper) lose(h *held, err error) {
 	s := &h.second
 	if !s.alone {
-		k.options.Logger.Warn("the state of a topology is on no second node: if this one is lost, the topology can't go on", slog.String("topology", h.topology),
+		k.options.Logger.Warn("the state of a topology is on no second node: if this one is lost, the topology can't resume", slog.String("topology", h.topology),
 			slog.String("second", s.node), "error", err)
 	}
 	if s.backlog != nil {
@@ -152,7 +152,7 @@ func (k *Keeper) copyAll(ctx context.Context, h *held, node string, missing *bac
 	}
 	c := &fsm.Commit{Topology: h.topology, After: before, Number: last, Nodes: []string{k.options.Node, node}}
 	if err := k.options.Cluster.Decide(k.ctx, c); err != nil {
-		k.options.Logger.Debug("a second node has the state, and counts from the next commit on", slog.String("topology", h.topology), "error", err)
+		k.options.Logger.Debug("a second node has the state, and is a replica from the next checkpoint on", slog.String("topology", h.topology), "error", err)
 	}
 }
 

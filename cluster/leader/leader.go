@@ -91,7 +91,7 @@ func (l *Leader) Ask(arrived time.Duration, s *fsm.State, q *message.Question) m
 		}
 	}
 	if q.Running && a.End == "" && t.Status == fsm.Killed && keepsState(s, t) && l.done(t.ID) {
-		a.End = "the other workers have ended the topology in order"
+		a.End = "the other workers have ended the topology gracefully"
 	}
 	if q.Ready {
 		l.failures.ready(lease.Worker{Topology: q.Topology, ID: q.Worker})

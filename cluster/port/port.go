@@ -163,7 +163,7 @@ func explain(err error) error {
 		if plain.Conn != nil {
 			tellPlainly(plain.Conn)
 		}
-		return errors.New("it does not use TLS, but this agent has certificates: give certificates to all agents, or to none (settings ca, cert and key; --ca for people)")
+		return errors.New("it does not use TLS, but this agent has certificates: give certificates to all agents, or to none (settings ca, cert and key; --ca for users)")
 	case errors.As(err, &unknown):
 		return fmt.Errorf("its certificate was not issued by this agent's authority (setting ca): %w", err)
 	case strings.Contains(err.Error(), "remote error: tls:"):

@@ -148,7 +148,7 @@ func (s *Supervisor) find() error {
 func (s *Supervisor) findWorker(entry fs.DirEntry) error {
 	k, ok := keyOf(entry.Name())
 	if !ok || !entry.IsDir() {
-		return errors.New("it is not a folder with the name TOPOLOGY-WORKER")
+		return errors.New("it is not a directory with the name TOPOLOGY-WORKER")
 	}
 	w := newWorker(&s.options, k)
 	spec, err := os.ReadFile(filepath.Join(w.folder, specName))

@@ -66,7 +66,7 @@ func TestWantedAgainWhileItEnds(t *testing.T) {
 	}
 	a.want()
 	a.until("it is told", func(all []State) bool { return len(all) == 1 && all[0].Ending })
-	a.log.waitFor(t, "told to end")
+	a.log.waitFor(t, "asked to terminate")
 	a.want(wanted("words-1", 1, runs))
 	if err := syscall.Kill(first, syscall.SIGCONT); err != nil {
 		t.Fatal(err)

@@ -155,7 +155,7 @@ func (w *worker) leave(now time.Time) bool {
 	}
 	if err != nil {
 		w.removal = now.Add(w.options.LongestRestart)
-		w.log.Error("the folder of a worker that has ended can't be removed", slog.Any("error", err))
+		w.log.Error("the directory of a worker that has ended can't be removed", slog.Any("error", err))
 	}
 	return false
 }
@@ -166,7 +166,7 @@ func (w *worker) end(now time.Time) {
 	case w.told.IsZero():
 		if w.process.terminate() {
 			w.told = now
-			w.log.Info("worker process is told to end", slog.Int("pid", w.process.pid()))
+			w.log.Info("worker process is asked to terminate", slog.Int("pid", w.process.pid()))
 		}
 	case now.Sub(w.told) >= w.options.Grace:
 		w.told = now

@@ -79,7 +79,7 @@ func (s *Settings) checkCluster(wrong *problems) {
 			wrong.addf("%s needs loopback addresses, but %s is %s and %s is %s: remove %s, or these addresses", s.told("dev"), said("bind"), s.Bind, said("gossip"), s.Gossip, find("dev").Flag())
 		}
 	} else if s.Data == "" {
-		wrong.addf("%s is missing: name the folder for the agent's data, or use %s to try things out", said("data"), said("dev"))
+		wrong.addf("%s is missing: name the directory for the agent's data, or use %s to try things out", said("data"), said("dev"))
 	}
 	if s.Bootstrap && s.Expect != 0 {
 		wrong.addf("%s and %s can't be combined: the first starts a cluster with one agent, the second with several. Remove one of them", s.told("bootstrap"), s.told("expect"))
@@ -157,5 +157,5 @@ func (s *Settings) checkSecurity(wrong *problems) {
 	}
 	need(some, "certificates", said("ca")+", "+said("cert")+" and "+said("key"), "made by gstorm tls")
 	need(s.GossipKey, "a key for the gossip", said("gossip-key"), "made by gstorm keygen")
-	need(s.Tokens, "tokens for people", said("tokens"), "made by gstorm token new")
+	need(s.Tokens, "tokens for users", said("tokens"), "made by gstorm token new")
 }

@@ -154,7 +154,7 @@ func scalar(text, end string) (value, rest string, err error) {
 	case '"':
 		value, rest, ok := strings.Cut(text[1:], `"`)
 		if !ok || strings.Contains(value, `\`) {
-			return "", "", errors.New(`a text that begins with " must end with " and must not contain \: use '...' for that`)
+			return "", "", errors.New(`a string that begins with " must end with " and must not contain \: use '...' for that`)
 		}
 		return value, rest, nil
 	}
@@ -174,7 +174,7 @@ func quoted(text string) (value, rest string, err error) {
 	for {
 		part, after, ok := strings.Cut(text, "'")
 		if !ok {
-			return "", "", errors.New("a text that begins with ' must end with '")
+			return "", "", errors.New("a string that begins with ' must end with '")
 		}
 		value += part
 		if !strings.HasPrefix(after, "'") {

@@ -137,7 +137,7 @@ func set(to any, values []string) error {
 		}
 	case *int:
 		if *to, err = strconv.Atoi(text); err != nil {
-			return fmt.Errorf("%q is not a whole number", text)
+			return fmt.Errorf("%q is not an integer", text)
 		}
 	case *time.Duration:
 		if *to, err = time.ParseDuration(text); err != nil {

@@ -164,7 +164,7 @@ const mistakes = `
 --data=/d --bind=10.0.0.1
 	bind (--bind, GSTORM_BIND; from --bind) is 10.0.0.1:7760, which other machines can reach, so the agent needs certificates: set ca (--ca, GSTORM_CA), cert (--cert, GSTORM_CERT) and key (--key, GSTORM_KEY) (made by gstorm tls), or allow everybody everything by insecure (--insecure, GSTORM_INSECURE)
 	so the agent needs a key for the gossip: set gossip-key (--gossip-key, GSTORM_GOSSIP_KEY) (made by gstorm keygen)
-	so the agent needs tokens for people: set tokens (--tokens, GSTORM_TOKENS) (made by gstorm token new)
+	so the agent needs tokens for users: set tokens (--tokens, GSTORM_TOKENS) (made by gstorm token new)
 --data=/d --bind=10.0.0.1 --tokens=t --gossip-key=g
 	so the agent needs certificates
 --data=/d --gossip=10.0.0.1
@@ -219,8 +219,8 @@ const mistakes = `
 	join (--join, GSTORM_JOIN; from --join) has :7761, which has no host
 --voters=few --expect=1.5 --dev=yes --cpu=NaN
 	dev (--dev, GSTORM_DEV; from --dev): "yes" is neither true nor false
-	expect (--expect, GSTORM_EXPECT; from --expect): "1.5" is not a whole number
-	voters (--voters, GSTORM_VOTERS; from --voters): "few" is not a whole number
+	expect (--expect, GSTORM_EXPECT; from --expect): "1.5" is not an integer
+	voters (--voters, GSTORM_VOTERS; from --voters): "few" is not an integer
 	cpu (--cpu, GSTORM_CPU; from --cpu): "NaN" is not a number
 `
 

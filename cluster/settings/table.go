@@ -14,8 +14,8 @@ type Kind string
 // The kinds.
 const (
 	Switch Kind = "true or false"
-	Text   Kind = "a text"
-	Number Kind = "a whole number"
+	Text   Kind = "a string"
+	Number Kind = "an integer"
 	Amount Kind = "a number"
 	Time   Kind = "a time such as 72h or 30m"
 	List   Kind = "a list" // a flag is repeated for each item; commas separate items in all sources
@@ -99,9 +99,9 @@ var table = []Setting{
 
 	{Name: "cluster", Value: "NAME", Default: identity.DefaultCluster, Usage: "`NAME` of the cluster; agents of other clusters are rejected",
 		at: func(s *Settings) any { return &s.Cluster }},
-	{Name: "name", Value: "NAME", example: "node1", Usage: "`NAME` of this agent, for people (default: the machine's name)",
+	{Name: "name", Value: "NAME", example: "node1", Usage: "`NAME` of this agent, as commands and the web UI show it (default: the machine's name)",
 		at: func(s *Settings) any { return &s.Name }},
-	{Name: "slots", live: true, Value: "N", example: "4", Usage: "run at most `N` workers; 0: none (default: the number of processors, at least 4)",
+	{Name: "slots", live: true, Value: "N", example: "4", Usage: "run at most `N` workers; 0: none (default: the number of CPUs, at least 4)",
 		at: func(s *Settings) any { return &s.Slots }},
 	{Name: "cpu", live: true, Value: "PERCENT", example: "400", Usage: "`PERCENT` of one core that tasks may request in total; 400 is four cores (default: no limit)",
 		at: func(s *Settings) any { return &s.CPU }},
@@ -114,9 +114,9 @@ var table = []Setting{
 		at: func(s *Settings) any { return &s.KeepLogs }},
 	{Name: "keep-logs-mb", live: true, Value: "MB", Default: "4096", Usage: "keep at most `MB` of topologies' log files. The oldest are removed first, except files in use",
 		at: func(s *Settings) any { return &s.KeepLogsMB }},
-	{Name: "keep-ended", live: true, Value: "TIME", Default: "720h", Usage: "remember how topologies have ended for `TIME`. Must be the same for all agents",
+	{Name: "keep-ended", live: true, Value: "TIME", Default: "720h", Usage: "keep the records of ended topologies for `TIME`. Must be the same for all agents",
 		at: func(s *Settings) any { return &s.KeepEnded }},
-	{Name: "most-ended", live: true, Value: "N", Default: "100", Usage: "remember the last `N` topologies that have ended, at most 1000. Must be the same for all agents",
+	{Name: "most-ended", live: true, Value: "N", Default: "100", Usage: "keep the records of the last `N` ended topologies, at most 1000. Must be the same for all agents",
 		at: func(s *Settings) any { return &s.MostEnded }},
 	{Name: "reap", live: true, Value: "TIME", Default: "72h", Usage: "forget nodes that have been silent for `TIME`. Must be the same for all agents",
 		at: func(s *Settings) any { return &s.Reap }},
@@ -137,10 +137,10 @@ var table = []Setting{
 	{Name: "insecure", Usage: "run without certificates, gossip key or tokens even if others can reach the agent. Anybody who can may run programs on all machines of the cluster",
 		at: func(s *Settings) any { return &s.Insecure }},
 
-	{Name: "ui", Default: "true", Usage: "serve the web page and Storm's REST API at --bind, for the role read",
+	{Name: "ui", Default: "true", Usage: "serve the web UI and Storm's REST API at --bind, for the role read",
 		at: func(s *Settings) any { return &s.UI }},
 	{Name: "drpc-thrift", Value: "ADDR", example: "127.0.0.1:3772",
-		Usage: "take the calls of functions from Storm's Thrift clients, such as its DRPCClient, at `ADDR`, IP:PORT or :PORT. They have no token: everybody who can reach the address can call functions",
+		Usage: "accept the calls of functions from Storm's Thrift clients, such as its DRPCClient, at `ADDR`, IP:PORT or :PORT. They have no token: anyone who can reach the address can call functions",
 		at:    func(s *Settings) any { return &s.Thrift }},
 	{Name: "otlp", Value: "URL", example: "http://127.0.0.1:4318",
 		Usage: "send traces of topologies to the OpenTelemetry collector at `URL` (default: OTEL_EXPORTER_OTLP_ENDPOINT). Must be the same for all agents, because the leader sends them",

@@ -98,7 +98,7 @@ type worker struct {
 }
 
 // toldToEnd is the reason when a worker ends because of a signal.
-const toldToEnd = "the worker was told to terminate"
+const toldToEnd = "the worker received a signal to terminate"
 
 func (w *worker) run(ctx context.Context) error {
 	terminated := make(chan os.Signal, 1)
@@ -137,7 +137,7 @@ func (w *worker) run(ctx context.Context) error {
 		if !errors.Is(err, host.ErrAnew) || ctx.Err() != nil || w.told.Load() {
 			return err
 		}
-		w.log.Info("the worker begins again", slog.String("because", err.Error()))
+		w.log.Info("the worker restarts", slog.String("because", err.Error()))
 	}
 }
 
@@ -241,7 +241,7 @@ func (w *worker) make(ctx context.Context, life string, t *fsm.Topology, tasks [
 		Print: func(component string, task int, line string) {
 			prints.Info(line, slog.String("component", component), slog.Int("task", task), slog.String("stream", "stdout"))
 		},
-		Letters: w.letters, HowToCut: "gstorm kill -w 0 " + t.Name + " cuts it",
+		Letters: w.letters, HowToCut: "gstorm kill -w 0 " + t.Name + " aborts it",
 		Share: &host.Share{
 			Tasks: tasks, Topology: t.ID, Shape: t.Placement.Shape, Listener: listener,
 			Self:     transfer.Peer{Worker: w.spec.Worker, Life: life, Address: w.listener.Addr().String(), Tasks: tasks},
@@ -257,6 +257,6 @@ func (w *worker) make(ctx context.Context, life string, t *fsm.Topology, tasks [
 	if w.told.Load() { // when there was no worker, or the one before had ended
 		running.Leave(toldToEnd)
 	}
-	w.log.Info("the worker begins", slog.Any("tasks", tasks), slog.Int("pid", os.Getpid()), slog.String("address", w.listener.Addr().String()))
+	w.log.Info("the worker starts", slog.Any("tasks", tasks), slog.Int("pid", os.Getpid()), slog.String("address", w.listener.Addr().String()))
 	return &leased{running.Worker, w}, nil
 }

@@ -49,11 +49,11 @@ expect: 3
 # --cluster NAME, GSTORM_CLUSTER
 # cluster: gstorm
 
-# NAME of this agent, for people (default: the machine's name).
+# NAME of this agent, as commands and the web UI show it (default: the machine's name).
 # --name NAME, GSTORM_NAME
 # name: node1
 
-# Run at most N workers; 0: none (default: the number of processors, at least 4).
+# Run at most N workers; 0: none (default: the number of CPUs, at least 4).
 # --slots N, GSTORM_SLOTS, SIGHUP
 # slots: 4
 
@@ -77,11 +77,11 @@ expect: 3
 # --keep-logs-mb MB, GSTORM_KEEP_LOGS_MB, SIGHUP
 # keep-logs-mb: 4096
 
-# Remember how topologies have ended for TIME. Must be the same for all agents.
+# Keep the records of ended topologies for TIME. Must be the same for all agents.
 # --keep-ended TIME, GSTORM_KEEP_ENDED, SIGHUP
 # keep-ended: 720h
 
-# Remember the last N topologies that have ended, at most 1000. Must be the same for all agents.
+# Keep the records of the last N ended topologies, at most 1000. Must be the same for all agents.
 # --most-ended N, GSTORM_MOST_ENDED, SIGHUP
 # most-ended: 100
 
@@ -119,12 +119,12 @@ tokens: /etc/gstorm/tokens
 # --insecure, GSTORM_INSECURE
 # insecure: true
 
-# Serve the web page and Storm's REST API at --bind, for the role read.
+# Serve the web UI and Storm's REST API at --bind, for the role read.
 # --ui, GSTORM_UI
 # ui: true
 
-# Take the calls of functions from Storm's Thrift clients, such as its DRPCClient, at ADDR, IP:PORT or :PORT. They have
-# no token: everybody who can reach the address can call functions.
+# Accept the calls of functions from Storm's Thrift clients, such as its DRPCClient, at ADDR, IP:PORT or :PORT. They
+# have no token: anyone who can reach the address can call functions.
 # --drpc-thrift ADDR, GSTORM_DRPC_THRIFT
 # drpc-thrift: 127.0.0.1:3772
 

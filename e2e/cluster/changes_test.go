@@ -71,7 +71,7 @@ func TestAClusterIsChangedWhileItRuns(t *testing.T) {
 	if s := c.Status("numbers"); err == nil || !strings.Contains(stderr, "numbers was not upgraded: ") || !strings.Contains(stderr, "no disk") || s.Version != 3 || s.State != "running" {
 		t.Errorf("%v: %s%+v", err, stderr, s)
 	}
-	if _, stderr, err := c.Run("rollback", "numbers"); err == nil || !strings.Contains(stderr, "there is nothing to go back to") {
+	if _, stderr, err := c.Run("rollback", "numbers"); err == nil || !strings.Contains(stderr, "there is no version to roll back to") {
 		t.Errorf("what was no good can be gone back to: %v: %s", err, stderr)
 	}
 	if stdout, stderr, err := upgrade(crewWith(t, "parallelism: 3", "parallelism: 1"), "1s"); err != nil {

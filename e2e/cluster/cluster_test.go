@@ -32,7 +32,7 @@ func TestATopologyOfAClusterIsLookedAfter(t *testing.T) {
 	if err := c.JSON(&s, "status", "numbers"); err != nil || s.Version != 2 || s.State != "running" || s.Tasks != 8 {
 		t.Errorf("%v: %+v", err, s.Topology)
 	}
-	if text := c.Must("logs", "numbers"); !strings.Contains(text, "the worker begins") {
+	if text := c.Must("logs", "numbers"); !strings.Contains(text, "the worker starts") {
 		t.Errorf("the log is %s", text)
 	}
 	if _, stderr, err := c.Run("rebalance", "numbers", "-e", "nobody=4"); err == nil || !strings.Contains(stderr, `no component "nobody", but`) {

@@ -65,7 +65,7 @@ func TestWhatBecameOfATopology(t *testing.T) {
 	if text := c.Must("status", "broken"); !strings.Contains(text, "no disk") || !strings.Contains(text, "component") {
 		t.Errorf("its status is %s", text)
 	}
-	if text := c.Must("logs", "numbers"); !strings.Contains(text, "the worker begins") {
+	if text := c.Must("logs", "numbers"); !strings.Contains(text, "the worker starts") {
 		t.Errorf("the log is %s", text)
 	}
 	if text := c.Must("list"); !strings.Contains(text, "no topology runs") {

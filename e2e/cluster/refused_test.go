@@ -178,7 +178,7 @@ func TestWhoIsNotLetIntoACluster(t *testing.T) {
 		n.mustFail("this agent can't join the cluster: a at " + a.gossip + " refuses it, because " + tc.reason)
 		a.until("WARN", "an agent that wants to join was refused", "name="+name, tc.reason[:20])
 	}
-	startNode(t, "folder", a.data).mustFail(fmt.Sprintf("another agent, process %d, runs with the data folder %s", a.cmd.Process.Pid, a.data))
+	startNode(t, "folder", a.data).mustFail(fmt.Sprintf("another agent, process %d, runs with the data directory %s", a.cmd.Process.Pid, a.data))
 	startNode(t, "moved", other.data, "--cluster", "elsewhere").mustFail(`belongs to the cluster "gstorm", but the agent is configured for "elsewhere"`)
 
 	twin := startNode(t, "a", "", "--join", a.gossip)
@@ -186,8 +186,8 @@ func TestWhoIsNotLetIntoACluster(t *testing.T) {
 	a.until("WARN", "an agent that wants to join was refused", "name=a", "has the same name")
 	// It keeps a log, which may be needed where it belongs.
 	moved := startNode(t, "moved", other.data, "--join", a.gossip)
-	moved.until("WARN", "this agent could not join any other agent; trying again", "its data folder belongs to another cluster")
-	a.until("WARN", "an agent that wants to join was refused", "name=moved", "its data folder belongs to another cluster")
+	moved.until("WARN", "this agent could not join any other agent; trying again", "its data directory belongs to another cluster")
+	a.until("WARN", "an agent that wants to join was refused", "name=moved", "its data directory belongs to another cluster")
 
 	// Another version of gstorm, or what is no member's and would be.
 	for _, spoken := range []string{"", "7-8 9.9.9"} {

@@ -168,7 +168,7 @@ func processesTable(answer json.RawMessage) (rows [][]string, remarks []string, 
 		return nil, nil, err
 	}
 	if len(all.Missing) > 0 {
-		remarks = append(remarks, "no answer for all tasks from: "+strings.Join(all.Missing, ", ")+" (gstorm members shows whether they are there, and their versions)")
+		remarks = append(remarks, "no answer for all tasks from: "+strings.Join(all.Missing, ", ")+" (gstorm members shows whether they are alive, and their versions)")
 	}
 	if len(all.Processes) == 0 {
 		return nil, append(remarks, "there are no processes"), nil

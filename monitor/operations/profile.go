@@ -15,7 +15,7 @@ import (
 var ShowProfile = Operation{
 	Route: "GET components/{component}/profile", Role: monitor.Operate,
 	Doc: Doc{
-		Summary:    "Where the time of a component goes, to the line. Its tasks take samples for ten seconds after each request, so ask again every second or two: each answer has all samples since the first request.",
+		Summary:    "The time that a component spends in each function and line. Its tasks take samples for ten seconds after each request, so ask again every second or two: each answer has all samples since the first request.",
 		Parameters: []Parameter{{Name: "component", Description: "The component's id.", Kind: Text}}, Answer: `{"component", "samples", "stacks": [{"frames", "samples"}], "problems"}`,
 	},
 	Do: answerProfile, Name: "profile", Question: profileQuestion,

@@ -30,17 +30,17 @@ const (
 const querySchema = `{"type": "object", "properties": {
 	"name": {"type": "string"}, "text": {"type": "string"}, "added": {"type": "string", "format": "date-time"}, "by": {"type": "string"}, "number": {"type": "integer", "description": "Another one when the query was changed."},
 	"status": {"type": ["object", "null"], "description": "What it has done since it was started; null: its worker does not answer.", "properties": {
-		"state": {"type": "string", "description": "waits (for the next commit), runs or suspended"}, "reason": {"type": "string", "description": "Why it is suspended."},
+		"state": {"type": "string", "description": "waits (for the next checkpoint), runs or suspended"}, "reason": {"type": "string", "description": "Why it is suspended."},
 		"tuples": {"type": "integer", "description": "Tuples that it was given."}, "answers": {"type": "integer"}, "failures": {"type": "integer"}, "failure": {"type": "string", "description": "The last one."},
-		"seconds": {"type": "number", "description": "Processor time, estimated from a sample."}, "keys": {"type": "integer", "description": "Keys of which it remembers something."},
-		"last": {"type": "string", "description": "The last answer as JSON, for the role operate."}, "answered": {"type": "string", "format": "date-time", "description": "The time of the event of the last answer."}}}}}`
+		"seconds": {"type": "number", "description": "CPU time, estimated from a sample."}, "keys": {"type": "integer", "description": "Keys for which it has state."},
+		"last": {"type": "string", "description": "The last answer as JSON, for the role operate."}, "answered": {"type": "string", "format": "date-time", "description": "The event time of the last answer."}}}}}`
 
 // ListQueries returns the standing queries of a topology, as QueryList.
 var ListQueries = Operation{
 	Route: "GET queries", Role: monitor.Read, Name: "queries", Question: queriesQuestion, Do: answerQueries,
 	Doc: Doc{
 		Summary: "The standing queries of a topology, and what they have done.", Remark: "The last answers are only for the role operate.",
-		Parameters: []Parameter{{Name: "follow", Description: "true: the answer goes on, with a line of the same form whenever something has changed. It has the queries that have done something, and the names of dropped ones as gone.", Kind: Switch}},
+		Parameters: []Parameter{{Name: "follow", Description: "true: the response continues, with a line of the same form whenever something has changed. It has the queries that have done something, and the names of dropped ones as gone.", Kind: Switch}},
 		Answer:     "The queries by name.", Schema: `{"type": "object", "properties": {"queries": {"type": "array", "items": ` + querySchema + `}}}`,
 	},
 }
@@ -139,11 +139,11 @@ var ChangeQueries = Operation{
 	Route: "POST queries", Role: monitor.Operate, Do: changeQueries,
 	Doc: Doc{
 		Summary: "Adds standing queries to a topology, changes them, drops them or resumes suspended ones.",
-		Remark:  "If one query has a mistake, nothing is changed. A changed or resumed query begins anew.",
+		Remark:  "If one query has an error, nothing is changed. A changed or resumed query restarts without state.",
 		Largest: mostChanged,
 		Body: `{"type": "object", "properties": {
 			"add": {"type": "array", "items": {"type": "object", "required": ["text"], "properties": {
-				"name": {"type": "string", "description": "If there is a query of this name, it is changed. Empty: the name behind INTO, with a number if it is taken."}, "text": {"type": "string"}}}},
+				"name": {"type": "string", "description": "If there is a query of this name, it is changed. Empty: the name after INTO, with a number if it is taken."}, "text": {"type": "string"}}}},
 			"drop": {"type": "array", "items": {"type": "string"}, "description": "Names."},
 			"resume": {"type": "array", "items": {"type": "string"}, "description": "Names of suspended queries."}}}`,
 		Answer: "What was done with each query.", Schema: `{"type": "array", "items": {"type": "object", "properties": {

@@ -284,7 +284,7 @@ func TestHowFarTimeIs(t *testing.T) {
 	b := open(t, pagetest.Failing)
 	for _, view := range [][]string{{"topology", "orders"}, {"topology", "orders", "component", "sessions"}} {
 		b.visit(view...)
-		b.wait("[...document.querySelectorAll('section:not([hidden]) td')].some(d => d.textContent === 'time goes on with the tuples of clicks (task 5)')")
+		b.wait("[...document.querySelectorAll('section:not([hidden]) td')].some(d => d.textContent === 'time advances with the tuples of clicks (task 5)')")
 	}
 	b.visit("topology", "orders", "component", "fraud")
 	b.wait("document.querySelector('[aria-label=Time]').closest('section').hidden")

@@ -12,7 +12,7 @@ fi
 if [ "$(id -u)" = 0 ]; then chown "0:$(if [ "$open" = yes ]; then echo 0; else id -g "$user"; fi)" "$new"; fi
 chmod "$mode" "$new"
 if [ "$try" = yes ] && ! "$new" version >/dev/null; then
-	echo "this gstorm binary does not run on the machine: is it for its processor, and built with CGO_ENABLED=0?" >&2
+	echo "this gstorm binary does not run on the machine: is it for its architecture, and built with CGO_ENABLED=0?" >&2
 	exit 1
 fi
 mv -f "$new" "$path"

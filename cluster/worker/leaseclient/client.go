@@ -67,7 +67,7 @@ type Client struct {
 }
 
 // ErrLeaseLost is the error of a worker that was cut because its lease was not renewed.
-var ErrLeaseLost = errors.New("the worker was cut, because its lease was not renewed and its tasks may start elsewhere")
+var ErrLeaseLost = errors.New("the worker was aborted, because its lease was not renewed and its tasks may start elsewhere")
 
 // UnplacedError says that the worker is no longer part of the topology. Its agent must not start it again unless it is ordered anew.
 type UnplacedError struct{ Reason string }
@@ -301,6 +301,6 @@ func (c *Client) over(err error) {
 		q.Failed = failed.Error()
 	}
 	if r := c.ask(context.Background(), q); r.err != nil {
-		c.log.Info("the leader could not be told that the worker has ended; it finds out when the lease runs out", "error", r.err)
+		c.log.Info("the leader could not be notified that the worker has ended; it finds out when the lease expires", "error", r.err)
 	}
 }

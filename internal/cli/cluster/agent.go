@@ -26,7 +26,7 @@ import (
 func (g *group) agentCommand() *cli.Command {
 	return command.New(cli.Command{
 		Name: "agent", Usage: "run an agent, which is a node of a cluster",
-		Description: `Runs until it is told to terminate. The agent finds the other agents by gossip, serves requests, and keeps this node's workers
+		Description: `Runs until Ctrl-C or SIGTERM. The agent finds the other agents by gossip, serves requests, and keeps this node's workers
 running. Some of the agents store the cluster's replicated log; one of them is the leader. Workers continue while their agent is
 restarted or upgraded, as long as another agent answers them.
 
@@ -39,10 +39,10 @@ restarted or upgraded, as long as another agent answers them.
 Settings can also be given by the environment variables in brackets, and in the config file by the names of the flags. On SIGHUP the
 agent reloads the config file.
 
-If most voters of a cluster are lost for good, a remaining agent can recover it: stop that agent, run the same command once
+If a cluster has permanently lost its quorum, a remaining agent can recover it: stop that agent, run the same command once
 with --recover, and start the agent as usual. See docs/operate/disaster-recovery.md.`,
 		Flags: append(settingFlags(), &cli.BoolFlag{
-			Name: "recover", Usage: "make this agent the only voter of its cluster, after the majority was lost for good, and exit", DisableDefaultText: true,
+			Name: "recover", Usage: "make this agent the only voter of its cluster, after the quorum was lost permanently, and exit", DisableDefaultText: true,
 		}),
 		Action: g.agent,
 	})

@@ -116,14 +116,14 @@ func (g *group) restoreCommand() *cli.Command {
 	return command.New(cli.Command{
 		Name: "restore", Usage: "run the topologies of a backup on a cluster", ArgsUsage: "FILE",
 		Description: `Submits all topologies of a backup made by gstorm backup, with their versions and numbers of tasks. They start again: tuples that
-were pending when the backup was made are emitted again only by spouts that remember their position.
+were pending when the backup was made are emitted again only by spouts that store their offset.
 
 The cluster may be a new one or the one of the backup. If topologies run there, --replace is needed: topologies that are also in the backup
 are changed to the backup's version, and all others are killed.
 
    gstorm restore cluster.backup`,
 		Flags: command.ClusterFlags(
-			&cli.BoolFlag{Name: "replace", Usage: "replace the topologies that run", DisableDefaultText: true}, command.WaitFlag("to come to rest"),
+			&cli.BoolFlag{Name: "replace", Usage: "replace the topologies that run", DisableDefaultText: true}, command.WaitFlag("before the change"),
 			&cli.BoolFlag{Name: "without-secrets", Usage: "leave out secrets that are encrypted with a key that the cluster does not have", DisableDefaultText: true},
 		),
 		Action: command.Asked([]string{"FILE"}, g.restore),

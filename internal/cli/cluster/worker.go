@@ -9,7 +9,7 @@ import (
 
 func (g *group) workerCommand() *cli.Command {
 	return command.New(cli.Command{
-		Name: command.WorkerName, Hidden: true, Usage: "internal: runs tasks of a topology for an agent", ArgsUsage: "FOLDER",
+		Name: command.WorkerName, Hidden: true, Usage: "internal: runs tasks of a topology for an agent", ArgsUsage: "DIR",
 		Action: func(c *cli.Context) error {
 			return worker.Run(c.Context, c.Args().First(), g.loader.Launcher())
 		},

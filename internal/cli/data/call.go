@@ -14,7 +14,7 @@ import (
 func (g *group) callCommand() *cli.Command {
 	return command.New(cli.Command{
 		Name: "call", Usage: "call a function of a topology, and print the answer", ArgsUsage: "FUNCTION [ARGUMENTS]",
-		Description: `Calls a function: a topology that has the built-in spout drpc. The arguments are a JSON object with the function's fields, or a text if it
+		Description: `Calls a function: a topology that has the built-in spout drpc. The arguments are a JSON object with the function's fields, or a string if it
 has a single field.
 
    gstorm call reach http://example.org --run

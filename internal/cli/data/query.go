@@ -37,14 +37,14 @@ docs/guides/standing-queries.md explains both.
    gstorm query shop add "SELECT user, count(*) AS n FROM logins WHERE ok = false GROUP BY user WINDOW 10m HAVING n > 5 INTO alerts"
    gstorm query shop add alerts.sql              the queries of a file, with ; between them; - is stdin
    gstorm query shop                             list them, and what they have done
-   gstorm query shop explain alerts              what runs, and what it costs; also for a text
+   gstorm query shop explain alerts              what runs, and what it costs; also for SQL that is not added
    gstorm query shop drop alerts
    gstorm query shop resume alerts               start a query again that was suspended
    gstorm query shop add --run "SELECT ..."      ask what gstorm run --ui runs on this machine
    gstorm query test "SELECT user FROM logins WHERE ok = false" logins.json      answers for the tuples of files, at once and without a topology
 
-The name of a query is the one behind INTO, unless --name gives another. Adding a query under the name of another one changes that. It then begins anew.`,
-		Flags:  command.ClusterFlags(command.RunFlag(), &cli.StringFlag{Name: "name", Usage: "the `NAME` of the query to add or to change", DefaultText: "the one behind INTO"}, command.JSONFlag()),
+The name of a query is the one after INTO, unless --name gives another. Adding a query under the name of another one changes that. It then restarts without state.`,
+		Flags:  command.ClusterFlags(command.RunFlag(), &cli.StringFlag{Name: "name", Usage: "the `NAME` of the query to add or to change", DefaultText: "the one after INTO"}, command.JSONFlag()),
 		Action: g.query,
 	})
 }
@@ -218,7 +218,7 @@ func (g *group) listQueries(c *cli.Context, ask *api.Client, topology string) er
 		_, err := fmt.Fprintln(g.env.Stdout, "there are no queries")
 		return err
 	}
-	rows := [][]string{{"QUERY", "STATE", "TUPLES", "ANSWERS", "FAILED", "PROCESSOR", "LAST ANSWER"}}
+	rows := [][]string{{"QUERY", "STATE", "TUPLES", "ANSWERS", "FAILED", "CPU TIME", "LAST ANSWER"}}
 	var remarks []string
 	for _, q := range list.Queries {
 		s := q.Status
@@ -273,7 +273,7 @@ func (g *group) explainQuery(c *cli.Context, ask *api.Client, topology, query st
 		rows = append(rows, []string{"costs", "it does not run yet"})
 	} else {
 		each := time.Duration(s.Seconds * float64(time.Second) / float64(max(s.Tuples, 1)))
-		rows = append(rows, []string{"costs", fmt.Sprintf("%v for each of %d tuples; it remembers something of %d keys", each.Round(10*time.Nanosecond), s.Tuples, s.Keys)})
+		rows = append(rows, []string{"costs", fmt.Sprintf("%v for each of %d tuples; it has state for %d keys", each.Round(10*time.Nanosecond), s.Tuples, s.Keys)})
 		if s.Reason != "" {
 			rows = append(rows, []string{s.State, s.Reason})
 		}

@@ -39,7 +39,7 @@ func (g *group) writeState(of *storedState, out io.Writer) error {
 	if err = cmp.Or(err, buffered.Flush()); err != nil {
 		return err
 	}
-	_, err = fmt.Fprintf(g.env.Stderr, "%d values of commit %d exported\n", values, number)
+	_, err = fmt.Fprintf(g.env.Stderr, "%d values of checkpoint %d exported\n", values, number)
 	return err
 }
 

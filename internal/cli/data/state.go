@@ -26,25 +26,25 @@ import (
 
 func (g *group) stateCommand() *cli.Command {
 	return command.New(cli.Command{
-		Name: "state", Usage: "show what a topology remembers", ArgsUsage: "DIR|NAME [COMPONENT [KEY]]",
-		Description: `Shows the components of a topology, the values of one COMPONENT, or those of one KEY, as of the last commit. The topology may run
-meanwhile. It is in the folder DIR of gstorm run --state, or has this NAME in the cluster.
+		Name: "state", Usage: "show a topology's state; export or import a savepoint", ArgsUsage: "DIR|NAME [COMPONENT [KEY]]",
+		Description: `Shows the components of a topology, the values of one COMPONENT, or those of one KEY, as of the last checkpoint. The topology may run
+meanwhile. It is in the directory DIR of gstorm run --state, or has this NAME in the cluster.
 
    gstorm state kept                         how many values each component has
    gstorm state kept cart                    the values of the bolt cart
    gstorm state kept cart u1                 those of the key u1; with several fields: '["u1",2]'
-   gstorm state kept --export state.jsonl    write all values into a file, one JSON object a line
-   gstorm state new --import state.jsonl     fill a new folder from such a file; - is stdin
+   gstorm state kept --export state.jsonl    write a savepoint: all values, one JSON object a line
+   gstorm state new --import state.jsonl     fill a new directory from a savepoint; - is stdin
    gstorm state carts --topology --import state.jsonl    the same for a topology of the cluster that was submitted with --inactive
-   gstorm state carts --accept-loss          go on with an older commit, because all nodes with the last one are lost for good
+   gstorm state carts --accept-loss          resume from an older checkpoint, because all nodes with the last one are lost
 
-An import checks all lines before the folder gets a value. A topology with another name can go on with an imported state.`,
+An import checks all lines before the directory gets a value. A topology with another name can resume from an imported savepoint.`,
 		Flags: command.ClusterFlags(
 			command.JSONFlag(),
-			&cli.BoolFlag{Name: "topology", Usage: "the first argument is the NAME of a topology, also if there is such a folder", DisableDefaultText: true},
-			&cli.PathFlag{Name: "export", Usage: "write all values into `FILE`; - is stdout"},
-			&cli.PathFlag{Name: "import", Usage: "fill DIR or NAME, which must not have state yet, with the values in `FILE`; - is stdin"},
-			&cli.BoolFlag{Name: "accept-loss", Usage: "if all nodes with the last commit of NAME are lost for good, go on with the latest one that is left", DisableDefaultText: true},
+			&cli.BoolFlag{Name: "topology", Usage: "the first argument is the NAME of a topology, also if there is such a directory", DisableDefaultText: true},
+			&cli.PathFlag{Name: "export", Usage: "write a savepoint with all values to `FILE`; - is stdout"},
+			&cli.PathFlag{Name: "import", Usage: "fill DIR or NAME, which must not have state yet, from the savepoint `FILE`; - is stdin"},
+			&cli.BoolFlag{Name: "accept-loss", Usage: "if all nodes with the last checkpoint of NAME are lost permanently, resume from the latest one that is left", DisableDefaultText: true},
 		),
 		Action: g.state,
 	})
@@ -104,11 +104,11 @@ func (g *group) acceptLoss(c *cli.Context) error {
 	if c.Bool("json") {
 		return g.env.PrintJSON(left)
 	}
-	with := "begins without state, because no node has any"
+	with := "restarts without state, because no node has any"
 	if left.Has > 0 {
-		with = fmt.Sprintf("goes on with commit %d, which node %s has", api.CommitCount(left.Has), left.Node)
+		with = fmt.Sprintf("resumes from checkpoint %d, which node %s has", api.CommitCount(left.Has), left.Node)
 	}
-	_, err = fmt.Fprintf(g.env.Stdout, "%s %s; the last commit was %d\n", terminal.Escape(name), terminal.Escape(with), api.CommitCount(left.Lost))
+	_, err = fmt.Fprintf(g.env.Stdout, "%s %s; the last checkpoint was %d\n", terminal.Escape(name), terminal.Escape(with), api.CommitCount(left.Lost))
 	return err
 }
 
@@ -149,7 +149,7 @@ func (g *group) stateOf(c *cli.Context, isNew bool) (*storedState, error) {
 func readTopology(ctx context.Context, ask *api.Client, name string, f func(*state.Change) error) (topology string, number uint64, err error) {
 	from, number, err := ask.TopologyState(ctx, name)
 	if errors.As(err, new(*api.UnreachableError)) {
-		return "", 0, fmt.Errorf("there is no folder %s, and no cluster that could have a topology %[1]s: %w", name, err)
+		return "", 0, fmt.Errorf("there is no directory %s, and no cluster that could have a topology %[1]s: %w", name, err)
 	}
 	if err != nil {
 		return "", 0, err
@@ -258,7 +258,7 @@ func (g *group) showStates(c *cli.Context, of *storedState) error {
 			return err
 		}
 	}
-	_, err = fmt.Fprintf(g.env.Stderr, "commit %d of %s\n", number, cmp.Or(topology, "an import"))
+	_, err = fmt.Fprintf(g.env.Stderr, "checkpoint %d of %s\n", number, cmp.Or(topology, "an import"))
 	return err
 }
 

@@ -19,12 +19,12 @@ import (
 
 func (g *group) viewCommand() *cli.Command {
 	return command.New(cli.Command{
-		Name: "view", Usage: "name what a component remembers, so that others can read it", ArgsUsage: "[NAME [TOPOLOGY/COMPONENT]] | diff A B",
+		Name: "view", Usage: "publish a component's state under a name, and read it", ArgsUsage: "[NAME [TOPOLOGY/COMPONENT]] | diff A B",
 		Description: `A view is a name for the state of a component. Programs read by the name, and need not know which topology computes it:
 curl http://127.0.0.1:7760/views/trends/KEY
 
    gstorm view                                  list the views
-   gstorm view trends trends-2/counts           from now on, trends shows what counts of the topology trends-2 remembers
+   gstorm view trends trends-2/counts           from now on, trends shows the state of counts in the topology trends-2
    gstorm view trends --back                    show again what it has shown before
    gstorm view trends                           print what it shows
    gstorm view diff trends trends-2/counts      what differs between two views, or states
@@ -188,7 +188,7 @@ func (g *group) showView(c *cli.Context, ask *api.Client, name string) error {
 		}
 	}
 	if len(list) == 0 {
-		_, err := fmt.Fprintln(g.env.Stderr, "there is nothing")
+		_, err := fmt.Fprintln(g.env.Stderr, "there are no rows")
 		return err
 	}
 	if err := g.env.PrintTable(rows); err != nil || !more {

@@ -29,7 +29,7 @@ func (g *group) deployCommand() *cli.Command {
 	return command.New(cli.Command{
 		Name: "deploy", Usage: "set up a cluster on machines that ssh reaches, or write manifests for one", ArgsUsage: "up|down|status|render",
 		Description: `The file names the machines and their settings; docs/operate/deploy.md describes it. This is enough for a cluster of three agents.
-Certificates, a gossip key and a token are created once and stored in a folder next to the file:
+Certificates, a gossip key and a token are created once and stored in a directory next to the file:
 
    hosts: [10.0.0.1, 10.0.0.2, 10.0.0.3]
 
@@ -147,7 +147,7 @@ func (g *group) deployUp(c *cli.Context) error {
 	}
 	defer done()
 	if len(v.Made) > 0 {
-		d.Say("created %s in %s: keep that folder, and keep it private", strings.Join(v.Made, ", "), v.Folder)
+		d.Say("created %s in %s: keep that directory, and keep it private", strings.Join(v.Made, ", "), v.Folder)
 	}
 	rows, failed := d.Up(ctx, binaries, c.Args().Slice(), c.Bool("prune"))
 	if err := g.printRows(rows, true); err != nil {
@@ -243,7 +243,7 @@ func (g *group) printRows(rows []deploy.Row, did bool) error {
 
 // renderCommand is `gstorm deploy render`.
 func (g *group) renderCommand(file cli.Flag) *cli.Command {
-	secrets := &cli.BoolFlag{Name: "with-secrets", Usage: "include the keys in the manifest, and create missing ones; whoever reads the manifest can join the cluster", DisableDefaultText: true}
+	secrets := &cli.BoolFlag{Name: "with-secrets", Usage: "include the keys in the manifest, and create missing ones; anyone who reads the manifest can join the cluster", DisableDefaultText: true}
 	replicas := &cli.IntFlag{Name: "replicas", Usage: "number of agents: `N`", DefaultText: "as many as the file has hosts, or voters"}
 	image := &cli.StringFlag{Name: "image", Value: "gstorm:" + gstorm.Version(), Usage: "`NAME` of the container image, which you have to build"}
 	return command.New(cli.Command{

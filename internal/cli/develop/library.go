@@ -22,8 +22,8 @@ func libraries() map[string]adapters.Library {
 
 func (g *group) libraryCommand() *cli.Command {
 	return command.New(cli.Command{
-		Name: "library", Usage: "print the folder of a language's library", ArgsUsage: "LANGUAGE",
-		Description: `gstorm contains its libraries, so topologies need nothing installed. This prints the folder of the library for
+		Name: "library", Usage: "print the directory of a language's library", ArgsUsage: "LANGUAGE",
+		Description: `gstorm contains its libraries, so topologies need nothing installed. This prints the directory of the library for
 LANGUAGE (` + strings.Join(known(), ", ") + `), for programs that run without gstorm: tests, consoles, editors.
 
    ruby -I "$(gstorm library ruby)" test/word_count_test.rb

@@ -17,8 +17,8 @@ import (
 func (g *group) newCommand() *cli.Command {
 	return command.New(cli.Command{
 		Name: "new", Usage: "create a small project: a topology with a test", ArgsUsage: "LANGUAGE NAME",
-		Description: fmt.Sprintf(`Creates the folder NAME with a topology of that name in LANGUAGE (%s), a test of it, and a README. It needs
-only gstorm and the language itself. An existing folder is not changed.
+		Description: fmt.Sprintf(`Creates the directory NAME with a topology of that name in LANGUAGE (%s), a test of it, and a README. It needs
+only gstorm and the language itself. An existing directory is not changed.
 
    gstorm new ruby word_count
    gstorm run word_count/word_count.rb`, strings.Join(scaffold.Languages(), ", ")),

@@ -28,22 +28,23 @@ func (g *group) runCommand() *cli.Command {
      for the time of --drain-limit. A second Ctrl-C ends everything at once;
    - when code that the file runs after submission shuts it down (RedStorm's on_submit).
 
-A spout that never reports that it is finished runs for ever: use --for, or Ctrl-C.
+A spout that never reports that it is finished runs forever: use --for, or Ctrl-C.
 
 With --watch, gstorm applies your edits during the run. Components whose code has changed get new processes, after the old ones have
-handled their tuples. If the topology itself has changed, it is drained and started again. If a file has mistakes, they are shown and
+handled their tuples. If the topology itself has changed, it is drained and started again. If a file has errors, they are shown and
 the old version keeps running. After the run has ended, the next change starts it again.
 
 What the components print goes to stdout. Everything else (log lines, the live table on a terminal, the summary) goes to
 stderr. Arguments after -- are passed to the topology.
 
-With --ui a web page shows the run at http://127.0.0.1:7777, or at the given address (--ui :0 chooses a free port): rates, the
+With --ui the web UI shows the run at http://127.0.0.1:7777, or at the given address (--ui :0 chooses a free port): rates, the
 graph, errors, logs and bottlenecks. It can stop the spouts and end the run. Storm's REST API is served under /api/v1. If the run ends
-by itself, the page shows how and why until Ctrl-C; without a terminal it does so while somebody looks at it.
+by itself, the web UI shows how and why until Ctrl-C; without a terminal, only while a browser has it open.
 
 If the topology has functions (the built-in spout drpc), the run says where they are called: gstorm call, or curl.
 
-With --state DIR, bolts find their state again in the next run, and spouts go on where they were. gstorm state DIR shows what is there.
+With --state DIR, the run writes checkpoints to DIR. The next run restores the state of the bolts from the last checkpoint, and its
+spouts resume from their offsets. gstorm state DIR shows the state.
 
    gstorm run word_count.rb -- a.txt b.txt
    gstorm run word_count.rb --for 10s --set topology.max.spout.pending=100
@@ -64,14 +65,14 @@ func runFlags() []cli.Flag {
 		&cli.StringFlag{Name: "debug", Usage: "start `COMPONENT` with one task that waits for a debugger of its language; timeouts are off"},
 		&cli.IntFlag{Name: "debug-port", Value: 9229, Usage: "`PORT` on 127.0.0.1 where the component waits for the debugger"},
 		&cli.PathFlag{Name: "secrets", Usage: "read the topology's secrets from `FILE`, with lines NAME=VALUE", DefaultText: "from variables GSTORM_SECRET_NAME"},
-		&cli.PathFlag{Name: "state", Usage: "keep the topology's state in the folder `DIR`; the next run with it goes on from there", DefaultText: "state ends with the run"},
+		&cli.PathFlag{Name: "state", Usage: "checkpoint the topology's state in the directory `DIR`; the next run with it resumes from the last checkpoint", DefaultText: "state ends with the run"},
 		source.AcceptLossFlag(),
 		&cli.PathFlag{Name: "cpuprofile", Usage: "write a CPU profile of gstorm itself, for go tool pprof, to `FILE`"},
 		&cli.PathFlag{Name: "memprofile", Usage: "write a memory profile of gstorm itself to `FILE` at the end"},
-		&cli.BoolFlag{Name: "watch", Usage: "restart what changes when a file in FILE's folder or below is saved; no tuples are lost", DisableDefaultText: true},
-		&cli.StringFlag{Name: "ui", Usage: "show the run on a web page at `ADDR`, which is optional; other machines can't reach the default", DefaultText: command.PageAddress},
-		&cli.StringFlag{Name: "drpc", Usage: "take the calls of functions at `ADDR` (Storm's port is 3774)", DefaultText: "the page's address"},
-		&cli.StringFlag{Name: "drpc-thrift", Usage: "take the calls of Storm's Thrift clients, such as its DRPCClient, at `ADDR` (Storm's port is 3772)", DefaultText: "none are taken"},
+		&cli.BoolFlag{Name: "watch", Usage: "restart what changes when a file in FILE's directory or below is saved; no tuples are lost", DisableDefaultText: true},
+		&cli.StringFlag{Name: "ui", Usage: "serve the web UI at `ADDR`, which is optional; other machines can't reach the default", DefaultText: command.PageAddress},
+		&cli.StringFlag{Name: "drpc", Usage: "accept the calls of functions at `ADDR` (Storm's port is 3774)", DefaultText: "the address of the web UI"},
+		&cli.StringFlag{Name: "drpc-thrift", Usage: "accept the calls of Storm's Thrift clients, such as its DRPCClient, at `ADDR` (Storm's port is 3772)", DefaultText: "none"},
 		&cli.StringFlag{Name: "otlp", Usage: "send traces to the OpenTelemetry collector at `URL` (http://127.0.0.1:4318)", DefaultText: "OTEL_EXPORTER_OTLP_ENDPOINT"},
 		&cli.BoolFlag{Name: "no-table", Usage: "show no live table, only log lines", DisableDefaultText: true},
 	}

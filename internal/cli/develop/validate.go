@@ -23,7 +23,7 @@ their number. The exit code is 2 if there is an error, but not for warnings.
 
    gstorm validate word_count.rb
    gstorm validate word_count.rb --json | jq '.problems[] | .at.line'`,
-		Flags:  append(source.Flags(), &cli.BoolFlag{Name: "json", Usage: "print one JSON document: file, ok, topology, components, tasks, promise, problems", DisableDefaultText: true}),
+		Flags:  append(source.Flags(), &cli.BoolFlag{Name: "json", Usage: "print one JSON object: file, ok, topology, components, tasks, promise, problems", DisableDefaultText: true}),
 		Action: g.validate,
 	})
 }

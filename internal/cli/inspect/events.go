@@ -28,19 +28,19 @@ func (g *group) eventsCommand() *cli.Command {
 	}
 	return command.New(cli.Command{
 		Name: "events", Usage: "show the events of a cluster, and who changed what", ArgsUsage: "[NAME]",
-		Description: `Shows changes by people and decisions of the cluster with their reasons, the oldest first. With -f it also shows new events, until
+		Description: `Shows changes by users and decisions of the cluster with their reasons, the oldest first. With -f it also shows new events, until
 Ctrl-C. With NAME it shows only events of that topology.
 
    gstorm events --since 2h --until 1h
    gstorm events word_count --by anna
    gstorm events -f --kind node-lost --kind place
 
-The cluster keeps the last 1000 changes by people and the last 2000 of its own events. Events that repeat within ten minutes are shown
+The cluster keeps the last 1000 changes by users and the last 2000 of its own events. Events that repeat within ten minutes are shown
 once, with a count. The kinds are:
 ` + kinds.String(),
 		Flags: command.ClusterFlags(
 			&cli.BoolFlag{Name: "follow", Aliases: []string{"f"}, Usage: "also show new events as they happen", DisableDefaultText: true},
-			&cli.StringFlag{Name: "by", Usage: "only changes by people with `TEXT` in their name"},
+			&cli.StringFlag{Name: "by", Usage: "only changes by users with `TEXT` in their name"},
 			&cli.StringFlag{Name: "node", Usage: "only events of the node `NAME`"},
 			&cli.StringSliceFlag{Name: "kind", Usage: "only events of this `KIND`; repeatable"},
 			&cli.StringFlag{Name: "contains", Usage: "only events that contain `TEXT`; case is ignored"},

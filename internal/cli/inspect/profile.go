@@ -16,7 +16,7 @@ import (
 
 func (g *group) profileCommand() *cli.Command {
 	return command.New(cli.Command{
-		Name: "profile", Usage: "show where the time of a component goes, to the line", ArgsUsage: "NAME COMPONENT",
+		Name: "profile", Usage: "profile a component: show the time spent in each function and line", ArgsUsage: "NAME COMPONENT",
 		Description: `Samples the processes of a component, in any language, while the command runs. It shows the calls below each other, with their share of
 the samples. In Ruby, Python and Go a sample also counts while a handler waits; in JavaScript only while it computes.
 

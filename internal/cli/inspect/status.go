@@ -19,7 +19,7 @@ func (g *group) statusCommand() *cli.Command {
 	return command.New(cli.Command{
 		Name: "status", Usage: "show the state, workers, counts and errors of a topology", ArgsUsage: "NAME",
 		Description: `Shows a topology's state, where its workers run, their counts, the last errors, and what keeps workers
-from running. For a topology that has ended, it shows who ended it, its counts and last errors, as long as the cluster remembers it; NAME may then be its id.`,
+from running. For a topology that has ended, it shows who ended it, its counts and last errors, as long as the cluster keeps its record; NAME may then be its id.`,
 		Flags: command.ClusterFlags(
 			&cli.BoolFlag{Name: "links", Usage: "also show the traffic between workers", DisableDefaultText: true},
 			command.JSONFlag(),

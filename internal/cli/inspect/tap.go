@@ -35,7 +35,7 @@ stream it is evaluated for a sample only (up to 2,000 tuples per second of each 
    gstorm tap word_count count --where 'word == "storm" && count > 10' --for 1m
    gstorm tap word_count split default --rate 100 --json | jq .tuple.values
 
-The web page of gstorm run --ui shows the same for its topology.`,
+The web UI of gstorm run --ui shows the same for its topology.`,
 		Flags: command.ClusterFlags(
 			&cli.StringFlag{Name: "where", Usage: "only tuples for which `EXPRESSION` is true", DefaultText: "all"},
 			&cli.IntFlag{Name: "rate", Value: stats.DefaultTapRate, Usage: fmt.Sprintf("at most `N` tuples per second of each worker, up to %d", stats.MaxTapRate)},

@@ -24,7 +24,7 @@ func (g *group) topCommand() *cli.Command {
 	return command.New(cli.Command{
 		Name: "top", Usage: "watch a cluster, a topology or a run in the full terminal", ArgsUsage: "[NAME]",
 		Description: `Shows the problems, topologies and nodes of a cluster; or a topology's components, its bottleneck with advice,
-and the last errors; or a component's tasks. The numbers are those of the web page. ? shows the keys. Without
+and the last errors; or a component's tasks. The numbers are those of the web UI. ? shows the keys. Without
 a terminal, or with --once, it prints the current state and exits.
 
    gstorm top                             the cluster of the agent on this machine

@@ -68,7 +68,7 @@ func New(l *launch.Loaded, o ExecutionOptions) (*Execution, error) {
 	e.active.Store(built.Active)
 	e.judge = monitor.NewJudge(built)
 	e.worker, err = launch.New(context.Background(), l, built, launch.Options{
-		Logger: o.Logger, Levels: o.levels, Queries: o.queries, Dedicated: true, DrainLimit: o.DrainLimit, HowToCut: "a second Ctrl-C cuts it",
+		Logger: o.Logger, Levels: o.levels, Queries: o.queries, Dedicated: true, DrainLimit: o.DrainLimit, HowToCut: "a second Ctrl-C aborts it",
 		Secrets: o.Secrets, MissingSecret: secrets.HowToGive + ", or name a file with a line %[1]s=VALUE by --secrets",
 		Letters: o.letters, State: o.state, Print: o.Print, Observe: o.Observe, Traces: o.traces != nil,
 	})
@@ -204,15 +204,15 @@ func (e *Execution) watch(ctx context.Context, signals <-chan os.Signal) {
 			e.drain(fmt.Sprintf("its time of %v is over", e.options.Limit), "")
 		case s := <-signals:
 			if interrupted {
-				e.options.say("cut: what was pending is lost")
+				e.options.say("aborted: pending tuples are lost")
 				e.cut()
 				return
 			}
 			interrupted = true
 			ignoreRepeated(ctx, signals)
 			e.asked.Store(true)
-			if !e.drain(signalName(s), "; again to cut") {
-				e.options.say(signalName(s) + ": draining already; again to cut")
+			if !e.drain(signalName(s), "; again to abort") {
+				e.options.say(signalName(s) + ": draining already; again to abort")
 			}
 		}
 	}
@@ -222,7 +222,7 @@ func signalName(s os.Signal) string {
 	if s == syscall.SIGINT {
 		return "interrupted"
 	}
-	return "told to terminate"
+	return "termination requested"
 }
 
 // drive runs the file's code after submission. Its failure ends the topology.

@@ -95,7 +95,7 @@ func (r *runner) serveFunctions(t *gstorm.Topology) error {
 // warnOfCallers says that other machines can call functions, if they can reach the address.
 func (r *runner) warnOfCallers(address net.Addr) {
 	if !address.(*net.TCPAddr).IP.IsLoopback() {
-		r.options.say(fmt.Sprintf("everybody who can reach %s can call functions: there is no password", address))
+		r.options.say(fmt.Sprintf("anyone who can reach %s can call functions: there is no password", address))
 	}
 }
 

@@ -52,7 +52,7 @@ type page struct {
 func (r *runner) openPage(address string) (*page, error) {
 	listener, err := net.Listen("tcp", address)
 	if errors.Is(err, syscall.EADDRINUSE) {
-		return nil, fmt.Errorf("--ui: %s is taken, perhaps by another gstorm; use --ui :0 for a free port: %w", address, err)
+		return nil, fmt.Errorf("--ui: %s is in use, perhaps by another gstorm; use --ui :0 for a free port: %w", address, err)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("--ui: %w", err)
@@ -90,7 +90,7 @@ func (p *page) announce(say func(string)) {
 	address := p.listener.Addr().(*net.TCPAddr)
 	say("the page of this run is at http://" + address.String() + "/")
 	if !address.IP.IsLoopback() {
-		say("everybody who can reach this address can see the run and end it: there is no password")
+		say("anyone who can reach this address can see the run and end it: there is no password")
 	}
 }
 
@@ -109,7 +109,7 @@ func (p *page) run(ctx context.Context, log *slog.Logger) {
 	group.Go(func() { p.monitor.Run(ctx) })
 	group.Go(func() { p.monitor.RunRestarts(ctx) })
 	if err := server.Serve(p.listener); ctx.Err() == nil {
-		log.Error("the web page can no longer be served", "error", err)
+		log.Error("the web UI can no longer be served", "error", err)
 	}
 }
 
@@ -251,7 +251,7 @@ func (p *page) Change(_ context.Context, t *monitor.Topology, action string, c m
 		e.activate(action == monitor.Activate)
 	case monitor.Kill:
 		e.asked.Store(true)
-		e.drain("killed from its page", "")
+		e.drain("killed from the web UI", "")
 		if c.Wait >= 0 {
 			e.cutAfter(time.Duration(c.Wait * float64(time.Second)))
 		}

@@ -61,7 +61,7 @@ func (r *runner) stay(ctx context.Context, err error) error {
 		r.options.Output.Failed(err)
 		err = &ShownError{err}
 	}
-	r.options.say("the run has ended; its page stays until Ctrl-C")
+	r.options.say("the run has ended; its web UI stays until Ctrl-C")
 	look := time.NewTicker(5 * time.Second)
 	defer look.Stop()
 	for {

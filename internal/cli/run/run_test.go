@@ -212,7 +212,7 @@ func TestThePortOfThePageIsTaken(t *testing.T) {
 	out := &recorder{}
 	o, _, _ := prepare(t, numbers, out)
 	o.Page = listener.Addr().String()
-	if err := Run(t.Context(), o); err == nil || !strings.Contains(err.Error(), "is taken, perhaps by another gstorm; use --ui :0") || out.loaded > 0 {
+	if err := Run(t.Context(), o); err == nil || !strings.Contains(err.Error(), "is in use, perhaps by another gstorm; use --ui :0") || out.loaded > 0 {
 		t.Errorf("%v, %+v", err, out)
 	}
 }

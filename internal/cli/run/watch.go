@@ -181,7 +181,7 @@ func fileNames(files []string) string {
 
 // mistaken tells the user why the saved files do not run.
 func (w *watcher) mistaken(e *Execution, what string, err error) {
-	e.options.say(what + " has mistakes; the old version keeps running:")
+	e.options.say(what + " has errors; the old version keeps running:")
 	w.tell(err)
 }
 

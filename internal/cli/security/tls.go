@@ -39,13 +39,13 @@ and clients, and all have the same name, which the setting peer-name contains.`,
 			}),
 			command.New(cli.Command{
 				Name: "cert", Usage: "create the certificate of one machine", ArgsUsage: "NAME [NAME OR ADDRESS...]",
-				Description: `Creates a certificate for an agent and its workers, with its key and the authority's certificate, in a folder named
+				Description: `Creates a certificate for an agent and its workers, with its key and the authority's certificate, in a directory named
 after the first NAME. Agents and workers accept the certificate at any address. Browsers and other programs check the
 name or address that they connect to, so give all of them. An existing certificate is kept, unless it expires
 soon: then it is replaced. Agents load a new certificate without a restart.`,
 				Flags: []cli.Flag{
 					dir,
-					&cli.StringFlag{Name: "out", Usage: "write to `FOLDER` instead of DIR/NAME"},
+					&cli.StringFlag{Name: "out", Usage: "write to `PATH` instead of DIR/NAME"},
 					&cli.IntFlag{Name: "days", Value: 365, Usage: "the certificate is valid for `N` days, at most as long as the authority"},
 					&cli.BoolFlag{Name: "renew", Usage: "replace an existing certificate"},
 				},
@@ -92,7 +92,7 @@ func (g *group) tlsAuthority(c *cli.Context) error {
 		return fmt.Errorf("write the authority: %w", err)
 	}
 	return g.env.Printf(`%s      the authority of the cluster %s, valid until %s: all agents and their clients need it
-%s  its key: whoever has it can add members to the cluster, so keep it here and copy it to no agent
+%s  its key: anyone who has it can add members to the cluster, so keep it here and copy it to no agent
 `, filepath.Join(dir, identity.CAFile), ca.Cluster, identity.Day(ca.Ends()), filepath.Join(dir, identity.CAKeyFile))
 }
 

@@ -172,7 +172,7 @@ func builtOnNodes(s adapters.Session, file string) (warnings gstorm.Problems) {
 		warnings = append(warnings, gstorm.Problem{
 			Severity: gstorm.Warning, At: c.At,
 			Message: fmt.Sprintf("%s %q is Go source (%s): every node that runs it has to compile it, and needs Go", c.Kind, c.ID, cmp.Or(c.Implementation.File, file)),
-			Hint:    "build it here (go build) and name the program in place of its source, if the nodes have the same system and processor",
+			Hint:    "build it here (go build) and name the program in place of its source, if the nodes have the same operating system and architecture",
 		})
 	}
 	return warnings

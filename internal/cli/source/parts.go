@@ -25,7 +25,7 @@ func notSent(t *gstorm.Topology, file, root string, sent *blob.Summary) (problem
 		case err != nil:
 			problems = append(problems, gstorm.Problem{
 				Severity: gstorm.Error, At: c.At,
-				Message: fmt.Sprintf("%s %q is in %s, which is outside of %s, the folder that is sent to the cluster", c.Kind, c.ID, c.Implementation.File, root),
+				Message: fmt.Sprintf("%s %q is in %s, which is outside of %s, the directory that is sent to the cluster", c.Kind, c.ID, c.Implementation.File, root),
 				Hint:    "submit it with --root " + folderOf(root, t, file),
 			})
 		case !packs(sent, inside):

@@ -32,10 +32,10 @@ func Flags() []cli.Flag {
 		&cli.StringFlag{Name: "sha256", Usage: "start the program FILE only if its SHA-256 is `HEX`"},
 		&cli.StringFlag{Name: "name", Usage: "change the topology's name to `NAME`", DefaultText: "its own name"},
 		&cli.StringFlag{Name: "env", Aliases: []string{"e"}, Value: "local", Usage: "tell the file that it will run in `ENV`: local, cluster, or another name that the file knows, such as streamparse's prod"},
-		&cli.StringSliceFlag{Name: "set", Aliases: []string{"o"}, Usage: "override a configuration key of the file: `KEY=VALUE`, repeatable; the value is JSON or text"},
-		&cli.StringSliceFlag{Name: "spout", Usage: "put a built-in spout in the place of another, for example to read an archive: `ID=NAME OPTION=VALUE...`, repeatable"},
-		&cli.StringSliceFlag{Name: "first", Usage: "have a spout read an archive, and then go on with its own source from there: `ID=NAME OPTION=VALUE...`, repeatable"},
-		&cli.BoolFlag{Name: "write", Usage: "with --first: writers also write what comes of the archive", DisableDefaultText: true},
+		&cli.StringSliceFlag{Name: "set", Aliases: []string{"o"}, Usage: "override a configuration key of the file: `KEY=VALUE`, repeatable; the value is JSON or a string"},
+		&cli.StringSliceFlag{Name: "spout", Usage: "replace a spout by a built-in one, for example for a backfill: `ID=NAME OPTION=VALUE...`, repeatable"},
+		&cli.StringSliceFlag{Name: "first", Usage: "backfill a spout from a built-in one, and then continue with its own source: `ID=NAME OPTION=VALUE...`, repeatable"},
+		&cli.BoolFlag{Name: "write", Usage: "with --first: transactional sinks also write the results of the backfill", DisableDefaultText: true},
 		&cli.PathFlag{Name: "filter", Usage: "replace ${key} in a YAML file by values from the properties `FILE`"},
 		&cli.BoolFlag{Name: "env-filter", Usage: "replace ${ENV-NAME} in a YAML file by the environment variable NAME", DisableDefaultText: true},
 	}
@@ -43,7 +43,7 @@ func Flags() []cli.Flag {
 
 // AcceptLossFlag is a flag of the commands that run a topology.
 func AcceptLossFlag() cli.Flag {
-	return &cli.BoolFlag{Name: "accept-loss", Usage: "if a source has dropped what follows the stored position of a spout, go on with what is left", DisableDefaultText: true}
+	return &cli.BoolFlag{Name: "accept-loss", Usage: "if a source has dropped the records after a spout's stored offset, resume from the oldest one that is left", DisableDefaultText: true}
 }
 
 // environmentName matches the valid names of environments.

@@ -37,7 +37,7 @@ func (g *group) exportCommand() *cli.Command {
 		Name: "export", Usage: "write a topology in the form of another engine", ArgsUsage: "storm",
 		Subcommands: []*cli.Command{command.New(cli.Command{
 			Name: "storm", Usage: "write a topology as a jar for Apache Storm", ArgsUsage: "FILE [-- ARGUMENTS]",
-			Description: `Writes a jar with the topology, the files of its folder, gstorm's libraries and a small program that runs the components. Storm 2 runs it:
+			Description: `Writes a jar with the topology, the files of its directory, gstorm's libraries and a small program that runs the components. Storm 2 runs it:
 
    gstorm export storm word_count.rb -o words.jar
    storm jar words.jar gstorm.Submit
@@ -45,7 +45,7 @@ func (g *group) exportCommand() *cli.Command {
 Without Java on this machine, gstorm submit --storm NIMBUS:6627 word_count.rb does both. What can't run on Storm is an error with its line.`,
 			Flags: append([]cli.Flag{
 				&cli.PathFlag{Name: "output", Aliases: []string{"o"}, Usage: "write the jar to `FILE`", DefaultText: "the topology's name with .jar"},
-				&cli.PathFlag{Name: "root", Usage: "export the files of `DIR`, which must contain the topology's file", DefaultText: "the file's folder"},
+				&cli.PathFlag{Name: "root", Usage: "export the files of `DIR`, which must contain the topology's file", DefaultText: "the file's directory"},
 				BridgeFlag(),
 			}, withoutShort(source.Flags(), "o")...),
 			Action: g.exportStorm,
@@ -65,7 +65,7 @@ func withoutShort(flags []cli.Flag, short string) []cli.Flag {
 }
 
 func BridgeFlag() cli.Flag {
-	return &cli.PathFlag{Name: "bridge", Usage: "run the components on Storm with the program `FILE`, for example one for other processors", DefaultText: bridgeProgram + " beside gstorm, or gstorm itself"}
+	return &cli.PathFlag{Name: "bridge", Usage: "run the components on Storm with the program `FILE`, for example one for another architecture", DefaultText: bridgeProgram + " next to gstorm, or gstorm itself"}
 }
 
 // nodeCommand is the hidden subcommand by which gstorm does the work of gstorm-bridge.

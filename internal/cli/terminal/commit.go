@@ -13,9 +13,9 @@ func Commit(c *stats.Commit, now time.Time) string {
 	case c == nil:
 		return ""
 	case c.Number == 0:
-		return "no commit yet"
+		return "no checkpoint yet"
 	}
-	text := fmt.Sprintf("commit %s %s ago, took %s", thousands(c.Number), elapsed(max(0, now.Sub(c.At).Seconds())), elapsed(c.Took))
+	text := fmt.Sprintf("checkpoint %s %s ago, took %s", thousands(c.Number), elapsed(max(0, now.Sub(c.At).Seconds())), elapsed(c.Took))
 	if c.Bytes > 0 {
 		text += ", state " + memory(c.Bytes)
 	}

@@ -199,13 +199,13 @@ var helpLines = []string{
 	"p, space             pause or continue",
 	"q, Ctrl-C            quit",
 	"",
-	"All numbers are the same as on the web page. Rates and shares are of the last 10 s.",
+	"All numbers are the same as on the web UI. Rates and shares are of the last 10 s.",
 	"in/s is the number of tuples that spouts emit. queue, pipe and child are the mean",
 	"times that a tuple spends in a bolt's queue, waiting for the bolt, and in the bolt.",
 	"busy is the share of time in which a task was working, and held the share in which",
-	"it had to wait because queues after it were full, each of the task with the highest",
+	"backpressure from full queues blocked it, each of the task with the highest",
 	"value. ! marks what has a problem, red or yellow; that comes first.",
-	"behind is how far the time of a window is behind the clock; open it to see why.",
+	"behind is how far a component's watermark lags the clock; open it to see why.",
 }
 
 func (t *Top) drawHelp(room, lines int) []string {

@@ -26,7 +26,7 @@ func (t *Top) component(v *monitor.ComponentDetail, room int) (head []string, pa
 	}
 	head = append(head, flowing(figures, room)...)
 	if v.Time != nil {
-		head = append(head, wrap("time "+reached(v.Time)+": it "+v.Time.Reason, room, 2)...)
+		head = append(head, wrap("watermark "+reached(v.Time)+": it "+v.Time.Reason, room, 2)...)
 	}
 	streams := part{least: 3, rank: 2}
 	for _, in := range v.Inputs {

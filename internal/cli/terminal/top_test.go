@@ -112,7 +112,7 @@ func TestTopShowsHowFarTimeIs(t *testing.T) {
 	d.Time = &monitor.TimeView{Reached: noon.Add(-75 * time.Second), Behind: 75, Stuck: true, Component: "parse", Task: 4,
 		Reason: "waits for 3 tuples of lines (task 1), the first from 1m14s ago; parse (task 4) has had one for 1m13s without an answer"}
 	golden(t, "top_time", drawnAt(Place{Topology: "word_count"}, v)+drawnAt(Place{"word_count", "split"}, d))
-	for text, at := range map[string]*monitor.TimeView{"time ended: it is over": {Ended: true, Reason: "is over"}, "time unknown: it begins": {Reason: "begins"}} {
+	for text, at := range map[string]*monitor.TimeView{"watermark ended: it is over": {Ended: true, Reason: "is over"}, "watermark unknown: it begins": {Reason: "begins"}} {
 		d.Time = at
 		if drawn := drawnAt(Place{"word_count", "split"}, d); !strings.Contains(drawn, text) {
 			t.Errorf("no %q in %s", text, drawn)

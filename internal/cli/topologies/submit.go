@@ -23,7 +23,7 @@ import (
 func (g *group) submitCommand() *cli.Command {
 	return command.New(cli.Command{
 		Name: "submit", Usage: "run a topology on a cluster", ArgsUsage: "FILE|DIR [-- ARGUMENTS]",
-		Description: `Loads the file, checks the topology, sends the files of its folder to the cluster, and returns when the topology runs there.
+		Description: `Loads the file, checks the topology, sends the files of its directory to the cluster, and returns when the topology runs there.
 Files that .gstormignore names are not sent, and neither are packages that a lock file lists, because each node installs them itself.
 The topology runs until gstorm kill, or until all its spouts have finished. With --wait the command waits for
 that end, and its exit code is 0 only if the topology has finished, not if it was killed or has failed. With --timeout the exit
@@ -32,7 +32,7 @@ code is 3 when the time is over; a topology that was submitted by then keeps run
 With --dry-run nothing is sent and nothing changes. The command shows which files would be sent, where the topology would run, and
 how it differs from the running topology of that name. The exit code is 1 if the cluster would reject it, or has no free slot for it.
 
-DIR is a streamparse project, a Go package, or any folder with one topology. For Go, the cluster gets the compiled
+DIR is a streamparse project, a Go package, or any directory with one topology. For Go, the cluster gets the compiled
 program.
 
    gstorm submit word_count.rb -- a.txt
@@ -46,7 +46,7 @@ program.
 func submitFlags() []cli.Flag {
 	return []cli.Flag{
 		&cli.StringFlag{Name: "env", Aliases: []string{"e"}, Value: "cluster", Usage: "tell the file that it will run in `ENV`: cluster, or another name that the file knows, such as streamparse's prod"},
-		&cli.PathFlag{Name: "root", Usage: "send the files of `DIR`, which must contain the topology's file", DefaultText: "the file's folder"},
+		&cli.PathFlag{Name: "root", Usage: "send the files of `DIR`, which must contain the topology's file", DefaultText: "the file's directory"},
 		&cli.BoolFlag{Name: "inactive", Usage: "submit the topology with paused spouts, until gstorm activate", DisableDefaultText: true},
 		&cli.StringFlag{Name: "storm", Usage: "run the topology on Apache Storm instead, whose Nimbus is at `HOST:PORT`"},
 		storm.BridgeFlag(),

@@ -18,15 +18,15 @@ func (g *group) upgradeCommand() *cli.Command {
 	return command.New(cli.Command{
 		Name: "upgrade", Usage: "replace a running topology by a new version", ArgsUsage: "NAME FILE|DIR [-- ARGUMENTS]",
 		Description: `Checks the new version before anything changes. Then pending tuples are handled, at most for the time of -w, and the
-new version starts. If it does not run within the time of --check, or if one of its components or workers dies within the time of --trial
+new version starts. If it does not run within the time of --check, or if one of its components or workers crashes within the time of --trial
 after that, the previous version is started again, and the command fails.
 
 With --dry-run nothing is sent and nothing changes: see gstorm submit.`,
 		Flags: append(command.ClusterFlags(command.WaitFlag("before the change"),
 			&cli.DurationFlag{Name: "check", Value: time.Minute, Usage: "roll back if the new version does not run within `TIME`"},
-			&cli.DurationFlag{Name: "trial", Value: 10 * time.Second, Usage: "roll back if a component or worker of the new version dies within `TIME` after its start"},
+			&cli.DurationFlag{Name: "trial", Value: 10 * time.Second, Usage: "roll back if a component or worker of the new version crashes within `TIME` after its start"},
 			&cli.StringFlag{Name: "env", Aliases: []string{"e"}, Value: "cluster", Usage: "tell the file that it will run in `ENV`"},
-			&cli.PathFlag{Name: "root", Usage: "send the files of `DIR`", DefaultText: "the file's folder"},
+			&cli.PathFlag{Name: "root", Usage: "send the files of `DIR`", DefaultText: "the file's directory"},
 			source.AcceptLossFlag(),
 			dryRunFlag(),
 		), slices.DeleteFunc(source.Flags(), func(f cli.Flag) bool { return f.Names()[0] == "env" || f.Names()[0] == "name" })...),
@@ -115,7 +115,7 @@ func died(s *api.TopologyStatus) error {
 					why = ": " + e.Message
 				}
 			}
-			return fmt.Errorf("%s: component %q has died%s", s.Name, c.ID, why)
+			return fmt.Errorf("%s: component %q has crashed%s", s.Name, c.ID, why)
 		}
 	}
 	return nil

@@ -150,7 +150,7 @@ func (w *Watcher) add(dir string, files map[string]bool) error {
 		case watched[path]:
 			return nil
 		case len(watched) >= mostFolders:
-			problem = fmt.Errorf("it has more than %d folders", mostFolders)
+			problem = fmt.Errorf("it has more than %d directories", mostFolders)
 			return nil
 		}
 		watched[path] = true

@@ -55,7 +55,7 @@ var orders = []part{
 	{id: "kafka-orders", kind: "spout", tasks: 3, rate: 1210, capacity: .98, held: .71, p50: 840, p99: 4200},
 	{id: "clicks", kind: "spout", tasks: 2, rate: 5300, capacity: .35, p50: 12, p99: 61},
 	{id: "parse", kind: "bolt", tasks: 4, rate: 1210, capacity: .52, held: .64, p50: .9, p99: 4.4, from: []string{"kafka-orders"}, grouping: "shuffle", queue: 880},
-	{id: "sessions", kind: "bolt", tasks: 4, rate: 5300, capacity: .41, p50: .6, p99: 3.1, from: []string{"clicks"}, grouping: "fields(user)", queue: 20, time: "goes on with the tuples of clicks (task 5)"},
+	{id: "sessions", kind: "bolt", tasks: 4, rate: 5300, capacity: .41, p50: .6, p99: 3.1, from: []string{"clicks"}, grouping: "fields(user)", queue: 20, time: "advances with the tuples of clicks (task 5)"},
 	{id: "enrich", kind: "bolt", tasks: 2, rate: 1190, capacity: .97, p50: 1.6, p99: 38, from: []string{"parse", "sessions"}, grouping: "fields(customer)", queue: 2048},
 	{id: "fraud", kind: "bolt", tasks: 2, rate: 1188, capacity: .58, p50: .7, p99: 12, errors: 318, restarts: 4, from: []string{"enrich"}, grouping: "shuffle", queue: 9},
 	{id: "totals", kind: "bolt", tasks: 2, rate: 1188, capacity: .22, p50: .2, p99: 1.2, from: []string{"enrich"}, grouping: "fields(shop)", queue: 2},
@@ -126,11 +126,11 @@ func advice(scenario, topology string, list []part) []doc {
 	case scenario == Failing && topology == "orders":
 		return []doc{
 			{"severity": "bad", "component": "fraud", "message": "fraud: undefined method 'score' for nil (NoMethodError) at fraud.rb:31", "detail": "314 tuples, first 7 min ago, last 12 s ago",
-				"advice": "tuples that fail too often become dead letters: mend the cause, then replay them", "cause": doc{"reason": "undefined method 'score' for nil (NoMethodError)"}},
+				"advice": "tuples that fail too often become dead letters: fix the cause, then replay them", "cause": doc{"reason": "undefined method 'score' for nil (NoMethodError)"}},
 			{"severity": "bad", "component": "enrich", "message": "enrich is too slow: busy 97 % of the time", "detail": "it handles 1,190 tuples/s, and 1,700 would come if it did not hold them up; 2048 tuples waiting",
 				"advice": "set enrich to 4 tasks", "cure": doc{"component": "enrich", "tasks": 4, "how": "gstorm rebalance orders -e enrich=4"}},
-			{"severity": "warn", "component": "", "message": "7 tuples failed too often: now dead letters", "advice": "replay them when the cause is mended, or drop them", "page": "dead-letters"},
-			{"severity": "info", "component": "kafka-orders", "message": "full queues hold kafka-orders back 71 % of the time", "advice": "it waits for enrich"},
+			{"severity": "warn", "component": "", "message": "7 tuples failed too often: now dead letters", "advice": "replay them when the cause is fixed, or drop them", "page": "dead-letters"},
+			{"severity": "info", "component": "kafka-orders", "message": "backpressure from full queues blocks kafka-orders 71 % of the time", "advice": "it waits for enrich"},
 		}
 	case scenario == Many:
 		return []doc{{"severity": "warn", "component": list[150].id, "message": "step-150 is too slow: busy 99 % of the time", "advice": "set step-150 to 6 tasks", "cure": doc{"component": list[150].id, "tasks": 6, "how": "parallelism: 6 in wide.rb:160"}}}
