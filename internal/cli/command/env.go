@@ -119,3 +119,15 @@ func By(who string) string {
 	}
 	return " by " + terminal.Escape(who)
 }
+
+// Style returns the style of summaries on stdout.
+func (env *Env) Style() terminal.SummaryStyle {
+	return terminal.Detect(env.Stdout, env.Stdout, env.Getenv).SummaryStyle()
+}
+
+// Note writes a line to stderr, with control characters escaped. It writes nothing if line is empty.
+func (env *Env) Note(line string) {
+	if line != "" {
+		_, _ = fmt.Fprintln(env.Stderr, terminal.Escape(line))
+	}
+}

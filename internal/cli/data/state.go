@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -295,7 +296,7 @@ func (g *group) showState(c *cli.Context, of *storedState) error {
 	case err != nil:
 		return err
 	case !components[component]:
-		return fmt.Errorf("there is no state of component %q in %s, but of %s", component, of.name, cmp.Or(strings.Join(sortedKeys(components), ", "), "none"))
+		return fmt.Errorf("there is no state of component %q in %s, but of %s", component, of.name, cmp.Or(strings.Join(slices.Sorted(maps.Keys(components)), ", "), "none"))
 	case found == 0:
 		return fmt.Errorf("component %q has no state of the key %s", component, key)
 	case c.Bool("json"):
@@ -315,15 +316,6 @@ func (g *group) showState(c *cli.Context, of *storedState) error {
 	}
 	_, err = fmt.Fprintf(g.env.Stderr, "showing %d of %d values; --json shows all\n", shownValues, found)
 	return err
-}
-
-func sortedKeys(set map[string]bool) []string {
-	var all []string
-	for name := range set {
-		all = append(all, name)
-	}
-	slices.Sort(all)
-	return all
 }
 
 // keysFor returns the keys that a user may mean: u1 is the key ["u1"], 7 is [7] or ["7"], and both can be names of positions.

@@ -2,6 +2,7 @@ package data
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -43,7 +44,7 @@ func (g *group) view(c *cli.Context, ask *api.Client) error {
 	name, to := c.Args().First(), c.Args().Get(1)
 	switch {
 	case name == "diff" && c.NArg() == 3:
-		return firstError(g.warnOfBackfill(c, ask, to, c.Args().Get(2)), g.diffViews(c, ask, to, c.Args().Get(2)))
+		return cmp.Or(g.warnOfBackfill(c, ask, to, c.Args().Get(2)), g.diffViews(c, ask, to, c.Args().Get(2)))
 	case name == "diff":
 		return command.Usagef(c, "diff needs two views, or states as TOPOLOGY/COMPONENT")
 	case c.NArg() == 3:
@@ -79,7 +80,7 @@ func (g *group) view(c *cli.Context, ask *api.Client) error {
 		return err
 	}
 	_, err := fmt.Fprintf(g.env.Stderr, "%s shows %s\n", name, to)
-	return firstError(err, g.warnOfBackfill(c, ask, to))
+	return cmp.Or(err, g.warnOfBackfill(c, ask, to))
 }
 
 // warnOfBackfill warns of each view, or state as TOPOLOGY/COMPONENT, whose topology is still reading its archive.
@@ -165,7 +166,7 @@ func (g *group) showView(c *cli.Context, ask *api.Client, name string) error {
 		return !more
 	})
 	if err != nil || failed != nil || c.Bool("json") {
-		return command.WithHint(c, firstError(err, failed))
+		return command.WithHint(c, cmp.Or(err, failed))
 	}
 	var columns []string
 	rows := [][]string{nil}
@@ -196,15 +197,6 @@ func (g *group) showView(c *cli.Context, ask *api.Client, name string) error {
 	}
 	_, err = fmt.Fprintf(g.env.Stderr, "showing %d rows; --json shows all, --prefix some\n", shownValues)
 	return err
-}
-
-func firstError(errs ...error) error {
-	for _, err := range errs {
-		if err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 // membersOf returns the members of a JSON object in their order.
@@ -298,7 +290,7 @@ func (g *group) diffViews(c *cli.Context, ask *api.Client, a, b string) error {
 		}
 		return nil
 	}
-	err := firstError(ofA.next(), ofB.next())
+	err := cmp.Or(ofA.next(), ofB.next())
 	for ; err == nil && (ofA.more || ofB.more); keys++ {
 		var d difference
 		order := 0
@@ -316,7 +308,7 @@ func (g *group) diffViews(c *cli.Context, ask *api.Client, a, b string) error {
 		}
 		if order >= 0 {
 			d.Key, d.B = ofB.key, ofB.row
-			err = firstError(err, ofB.next())
+			err = cmp.Or(err, ofB.next())
 		}
 		if err == nil && !bytes.Equal(d.A, d.B) {
 			err = note(d)

@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/signal"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"syscall"
@@ -156,20 +157,10 @@ func (g *group) deployUp(c *cli.Context) error {
 	if failed != nil {
 		return failed
 	}
-	if changed(rows) {
+	if slices.ContainsFunc(rows, func(r deploy.Row) bool { return r.Changed }) {
 		return g.env.Printf("\nTo use the cluster from here, if the port is reachable:\n\n    %s\n", strings.Join(v.Hints(f.Addresses()), "\n    "))
 	}
 	return g.env.Printf("\nnothing had to be done: everything is as described in %s\n", f.Path)
-}
-
-// changed reports whether a host was changed.
-func changed(rows []deploy.Row) bool {
-	for _, r := range rows {
-		if r.Changed {
-			return true
-		}
-	}
-	return false
 }
 
 // deployDown is `gstorm deploy down`.

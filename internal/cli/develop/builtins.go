@@ -59,8 +59,5 @@ func (g *group) showBuiltin(c *cli.Context, name string) error {
 	if len(shown) == 0 {
 		return command.Usagef(c, "%v", g.loader.Builtins.Missing(name))
 	}
-	if _, err := fmt.Fprint(g.env.Stdout, strings.Join(shown, "\n")); err != nil {
-		return fmt.Errorf("print: %w", err)
-	}
-	return nil
+	return g.env.Printf("%s", strings.Join(shown, "\n"))
 }

@@ -1,15 +1,10 @@
 package develop
 
 import (
-	"encoding/json"
-	"fmt"
-	"io"
-
 	"github.com/urfave/cli/v2"
 
 	"github.com/gstorm/gstorm/internal/cli/command"
 	"github.com/gstorm/gstorm/internal/cli/source"
-	"github.com/gstorm/gstorm/internal/cli/terminal"
 )
 
 func (g *group) describeCommand() *cli.Command {
@@ -35,26 +30,13 @@ func (g *group) describe(c *cli.Context) error {
 		return err
 	}
 	defer l.Close()
-	if err := writeJSON(g.env.Stdout, l.Topology); err != nil {
+	if err := g.env.PrintJSON(l.Topology); err != nil {
 		return err
 	}
 	if err := l.Invalid(); err != nil {
 		return err
 	}
 	g.env.Complain(l.Problems)
-	if line := l.Choice(); line != "" {
-		_, _ = fmt.Fprintln(g.env.Stderr, terminal.Escape(line))
-	}
-	return nil
-}
-
-// writeJSON writes one indented document.
-func writeJSON(w io.Writer, v any) error {
-	e := json.NewEncoder(w)
-	e.SetEscapeHTML(false)
-	e.SetIndent("", "  ")
-	if err := e.Encode(v); err != nil {
-		return fmt.Errorf("write JSON: %w", err)
-	}
+	g.env.Note(l.Choice())
 	return nil
 }

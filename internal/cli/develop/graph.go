@@ -1,7 +1,6 @@
 package develop
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
@@ -9,7 +8,6 @@ import (
 
 	"github.com/gstorm/gstorm/internal/cli/command"
 	"github.com/gstorm/gstorm/internal/cli/source"
-	"github.com/gstorm/gstorm/internal/cli/terminal"
 	"github.com/gstorm/gstorm/internal/load/graph"
 )
 
@@ -44,8 +42,6 @@ func (g *group) graph(c *cli.Context) error {
 	if err := l.Invalid(); err != nil {
 		return err
 	}
-	if line := l.Choice(); line != "" {
-		_, _ = fmt.Fprintln(g.env.Stderr, terminal.Escape(line))
-	}
+	g.env.Note(l.Choice())
 	return graph.Render(g.env.Stdout, l.Topology, format)
 }

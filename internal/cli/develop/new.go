@@ -11,7 +11,6 @@ import (
 
 	"github.com/gstorm/gstorm/internal/cli/command"
 	"github.com/gstorm/gstorm/internal/cli/scaffold"
-	"github.com/gstorm/gstorm/internal/cli/terminal"
 )
 
 func (g *group) newCommand() *cli.Command {
@@ -58,8 +57,5 @@ func (g *group) newProject(c *cli.Context) error {
 	for _, command := range project.Commands() {
 		fmt.Fprintf(&text, "    %s\n", command)
 	}
-	if _, err := fmt.Fprint(g.env.Stdout, terminal.Escape(text.String())); err != nil {
-		return fmt.Errorf("print: %w", err)
-	}
-	return nil
+	return g.env.Printf("%s", text.String())
 }

@@ -34,9 +34,7 @@ func (g *group) newRunOutput(c *cli.Context) (*runOutput, error) {
 // Loaded implements run.Output.
 func (o *runOutput) Loaded(l *launch.Loaded) {
 	o.env.Complain(l.Problems)
-	if line := l.Choice(); line != "" {
-		_, _ = fmt.Fprintln(o.env.Stderr, terminal.Escape(line))
-	}
+	o.env.Note(l.Choice())
 }
 
 // Begin implements run.Output. It creates the summary file before the run, so that a wrong path is reported at once.

@@ -52,7 +52,7 @@ func (g *group) validate(c *cli.Context) error {
 		return err
 	}
 	if c.Bool("json") {
-		err = writeJSON(g.env.Stdout, v)
+		err = g.env.PrintJSON(v)
 	} else {
 		_, err = fmt.Fprintln(g.env.Stdout, terminal.Escape(v.String()))
 	}

@@ -190,7 +190,7 @@ func (g *group) errorsCommand() *cli.Command {
 			if len(s.Stats.Errors) == 0 && len(s.Problems) == 0 {
 				_, _ = fmt.Fprintln(g.env.Stdout, "no errors")
 			}
-			return terminal.WriteErrors(g.env.Stdout, s.Stats.Errors, terminal.Detect(g.env.Stdout, g.env.Stdout, g.env.Getenv).SummaryStyle())
+			return terminal.WriteErrors(g.env.Stdout, s.Stats.Errors, g.env.Style())
 		}),
 	})
 }

@@ -52,7 +52,7 @@ func (g *group) writeAdvice(ctx context.Context, ask *api.Client, name string) e
 	if err != nil {
 		return fmt.Errorf("no advice: %w", err)
 	}
-	return terminal.WriteAdvice(g.env.Stdout, document.(*monitor.TopologyView).Advice, terminal.Detect(g.env.Stdout, g.env.Stdout, g.env.Getenv).SummaryStyle())
+	return terminal.WriteAdvice(g.env.Stdout, document.(*monitor.TopologyView).Advice, g.env.Style())
 }
 
 // writeStatus prints the status of a topology.
@@ -62,7 +62,7 @@ func (g *group) writeStatus(s *api.TopologyStatus) error {
 		if len(s.Stats.Components) == 0 {
 			return nil
 		}
-		return terminal.WriteSummary(g.env.Stdout, s.Stats, terminal.Detect(g.env.Stdout, g.env.Stdout, g.env.Getenv).SummaryStyle())
+		return terminal.WriteSummary(g.env.Stdout, s.Stats, g.env.Style())
 	}
 	_, _ = fmt.Fprintf(g.env.Stdout, "%s (%s), %s, version %d, submitted %s ago%s: %s\n",
 		terminal.Escape(s.Name), terminal.Escape(s.ID), s.Status, s.Version, command.Age(s.Submitted), command.By(s.By), terminal.Escape(s.State))
@@ -94,7 +94,7 @@ func (g *group) writeStatus(s *api.TopologyStatus) error {
 	if err := g.writeLinks(s.Links); err != nil || len(s.Stats.Components) == 0 {
 		return err
 	}
-	style := terminal.Detect(g.env.Stdout, g.env.Stdout, g.env.Getenv).SummaryStyle()
+	style := g.env.Style()
 	return terminal.WriteSummary(g.env.Stdout, s.Stats, style)
 }
 

@@ -66,7 +66,7 @@ func (g *group) top(c *cli.Context, ask *api.Client) error {
 	}
 	screen := terminal.DetectFullScreen(g.env.Stdin, g.env.Stdout, g.env.Getenv)
 	if screen == nil || c.Bool("once") {
-		return terminal.WriteTop(g.env.Stdout, at, first, terminal.Detect(g.env.Stdout, g.env.Stdout, g.env.Getenv).SummaryStyle())
+		return terminal.WriteTop(g.env.Stdout, at, first, g.env.Style())
 	}
 	resized := make(chan os.Signal, 1)
 	signal.Notify(resized, syscall.SIGWINCH)

@@ -19,7 +19,6 @@ import (
 	"github.com/gstorm/gstorm/cluster/blob"
 	"github.com/gstorm/gstorm/cluster/fsm"
 	"github.com/gstorm/gstorm/internal/cli/command"
-	"github.com/gstorm/gstorm/internal/cli/terminal"
 	"github.com/gstorm/gstorm/internal/load/launch"
 )
 
@@ -90,9 +89,7 @@ func (ld *Loader) fill(k *Packed, s launch.Selection, root string) error {
 		return err
 	}
 	ld.Env.Complain(k.Problems)
-	if line := k.Choice(); line != "" {
-		_, _ = fmt.Fprintln(ld.Env.Stderr, terminal.Escape(line))
-	}
+	ld.Env.Note(k.Choice())
 	file := s.Request.File
 	if compiled, ok := k.Session.(adapters.Compiled); ok {
 		if root != "" {
