@@ -26,5 +26,5 @@ func (b *backfill) publish() {
 	}
 	b.published = &now
 	text, _ := json.Marshal(now) // numbers and a bool always encode
-	b.task.worker.metrics.set(metricKey{b.task.component.ID, b.task.id, stats.BackfillMetric}, text, false)
+	b.task.setMetric(stats.BackfillMetric, text, false)
 }

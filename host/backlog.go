@@ -21,6 +21,7 @@ func (b *backlog) fetch(t *tracker) []acker.Outcome[message] {
 	return b.list[before:]
 }
 
+// len returns the number of entries.
 func (b *backlog) len() int { return len(b.list) - b.taken }
 
 // take removes the n oldest entries. They are valid until the next fetch.

@@ -4,7 +4,7 @@ import "testing"
 
 // TestBacklog takes and fetches in turn: what comes out is what went in, in its order, and memory does not grow.
 func TestBacklog(t *testing.T) {
-	tr := newTracker(1, settings{}, func() int64 { return 0 }, 1)
+	tr := newTracker(1, 0, func() int64 { return 0 }, 1)
 	var b backlog
 	begun, taken := 0, 0
 	for round := range 1000 {

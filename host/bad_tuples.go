@@ -3,8 +3,6 @@ package host
 import (
 	"context"
 	"encoding/json"
-	"fmt"
-	"strconv"
 	"time"
 
 	"github.com/gstorm/gstorm"
@@ -12,7 +10,6 @@ import (
 	"github.com/gstorm/gstorm/host/transfer"
 	"github.com/gstorm/gstorm/internal/service/deadletters"
 	"github.com/gstorm/gstorm/internal/value/badtuple"
-	"github.com/gstorm/gstorm/internal/value/packed"
 )
 
 // A tuple that a built-in bolt can never handle (package badtuple) becomes a dead letter of that bolt, and its tree is acked. So
@@ -25,11 +22,11 @@ func (b *nativeBolt) reject(t *gstorm.Tuple, lineage *acker.Lineage, err error) 
 		return false
 	}
 	cause := b.causeOf(err)
-	if b.retries == nil || b.retries.list == nil {
+	if b.letters == nil || b.letters.list == nil {
 		b.lose(1, lossReason(cause))
 		return true
 	}
-	letter, invalid := b.inputLetter(t, lineage.Time(), cause)
+	letter, invalid := b.letters.inputLetter(t, lineage.Time(), cause)
 	if invalid != nil {
 		b.lose(1, lossReason(cause))
 		return true
@@ -37,76 +34,17 @@ func (b *nativeBolt) reject(t *gstorm.Tuple, lineage *acker.Lineage, err error) 
 	if position := b.worker.positionOf(lineage); position != "" {
 		letter.Message = quoted(position)
 	}
-	if b.retries.put([]*deadletters.Letter{letter}, "the tuple is retried instead") == 0 {
+	if b.letters.put([]*deadletters.Letter{letter}, "the tuple is retried instead") == 0 {
 		return false
 	}
-	b.countRejected(cause.Reason)
+	b.letters.countRejected(cause.Reason)
 	return true
-}
-
-// positionOf returns where the first tuple of a tree is in its source; "": unknown. Only the spout's worker knows more than the task.
-func (w *Worker) positionOf(lineage *acker.Lineage) string {
-	for e := range lineage.Edges() {
-		id := e.Root.Task()
-		if t := w.trackers[id]; t != nil {
-			return t.position(e.Root)
-		}
-		if c := w.plan.Component(w.plan.Tasks[id-1].Component); c.Kind == gstorm.SpoutKind {
-			return fmt.Sprintf("spout %s, task %d", c.ID, id)
-		}
-	}
-	return ""
 }
 
 // quoted returns a text as JSON.
 func quoted(text string) string {
 	encoded, _ := json.Marshal(text) // a string can always be encoded
 	return string(encoded)
-}
-
-// countRejected counts a bad tuple that is now a dead letter. It is missing from the results, so it counts as lost, unless the
-// user has asked for dead letters.
-func (t *task) countRejected(reason string) {
-	if t.retries.max == 0 {
-		t.lose(1, "made a dead letter of each tuple that it can't handle: "+summaryLine(reason))
-	}
-}
-
-// inputLetter returns the dead letter of a tuple that the task has received. at is its event time; 0: it has none.
-func (t *task) inputLetter(tuple *gstorm.Tuple, at int64, cause *acker.Cause) (*deadletters.Letter, error) {
-	kept := keptTuple{json: tuple.JSON, packed: tuple.Packed}
-	var err error
-	if kept.json == nil && kept.packed == nil {
-		if kept.packed, err = pack(tuple.Values); err != nil {
-			return nil, err
-		}
-	}
-	text, err := kept.text()
-	now, message := time.Now(), "null"
-	if at != 0 {
-		message = strconv.Quote(time.UnixMilli(at).UTC().Format(time.RFC3339Nano))
-	}
-	return &deadletters.Letter{
-		Component: t.component.ID, Task: t.id, Stream: deadletters.InputStream(tuple.Source.Component, tuple.Source.Stream), Message: message, Time: at,
-		Fields: tuple.Source.Fields, Values: text, Packed: kept.packed, Failures: 1, First: now, Last: now, Cause: causeOf(acker.Failed, cause),
-	}, err
-}
-
-// inputOf returns the tuple of a dead letter that the task had received; nil: the letter is of no input of its component.
-func (t *task) inputOf(l *deadletters.Letter) *gstorm.Tuple {
-	for _, in := range t.component.Inputs {
-		if deadletters.InputStream(in.From, in.StreamID()) != l.Stream {
-			continue
-		}
-		tuple := &gstorm.Tuple{Source: &gstorm.Source{Component: in.From, Stream: in.StreamID(), Task: l.Task, Fields: l.Fields}, JSON: l.Values}
-		if l.Packed != nil {
-			if values, err := packed.Values(l.Packed); err == nil {
-				tuple.JSON, tuple.Values = nil, values
-			}
-		}
-		return tuple
-	}
-	return nil
 }
 
 // isReplay reports whether a tuple that the bolt has received is a dead letter of its own.
@@ -137,14 +75,14 @@ func (b *nativeBolt) settleTrees(ctx context.Context) {
 	}
 	tracker := b.worker.trackers[b.id]
 	for _, o := range tracker.outcomes(nil) {
-		b.retries.replayed(&o, time.Now())
+		b.letters.replayed(&o, time.Now())
 	}
-	for b.worker.ticks() && b.retries.waiting() {
-		l, ok := b.retries.next()
+	for b.worker.commits.started() && b.letters.waiting() {
+		l, ok := b.letters.next()
 		if !ok {
 			return
 		}
-		if t := b.inputOf(&l); t != nil {
+		if t := b.letters.inputOf(&l); t != nil {
 			b.replayInput(ctx, &l, t)
 		}
 	}
@@ -153,7 +91,7 @@ func (b *nativeBolt) settleTrees(ctx context.Context) {
 // awaitReplays waits at the end until the waiting dead letters are replayed. The others stay on the list.
 func (b *nativeBolt) awaitReplays(ctx context.Context) {
 	tracker := b.worker.trackers[b.id]
-	if tracker == nil || !b.replaysInputs() || b.memory.outbox != nil || b.worker.draining() && b.worker.commits != nil {
+	if tracker == nil || !b.replaysInputs() || b.memory.outbox != nil || b.worker.ends.draining() && b.worker.commits != nil {
 		return
 	}
 	limit := b.endLimit()
@@ -171,9 +109,4 @@ func (b *nativeBolt) awaitReplays(ctx context.Context) {
 			return
 		}
 	}
-}
-
-// replaysInputs reports whether the task can have dead letters of tuples that it has received, whatever gstorm.retry.max is.
-func (t *task) replaysInputs() bool {
-	return t.worker.options.Letters != nil && deadletters.Rejects(t.component)
 }

@@ -104,7 +104,7 @@ func (s *boltSession) feed(ctx context.Context) error {
 			return nil
 		case <-s.wake:
 		case <-tick:
-			if s.worker.ticks() {
+			if s.worker.commits.started() {
 				s.tick()
 			}
 		case <-s.queue.Ready():

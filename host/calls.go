@@ -19,8 +19,30 @@ import (
 // errCallerLeft is the cause of the failure of a call that nobody waits for.
 var errCallerLeft = errors.New("the caller has left")
 
-// Call implements functions.Caller, for the functions that have a task in this worker.
-func (w *Worker) Call(ctx context.Context, request *functions.Call) error {
+// functionSet is the functions that have tasks in one worker. Any goroutine may use it once the tasks are added.
+type functionSet struct {
+	moves     moves
+	env       *env
+	functions map[string][]*function // by name
+}
+
+// newFunctionSet returns an empty set. self is the worker's number in a cluster.
+func newFunctionSet(tasks *env, self int) *functionSet {
+	s := &functionSet{env: tasks, functions: map[string][]*function{}}
+	s.moves.set, s.moves.self = s, self
+	return s
+}
+
+// add returns the function that runs a task which takes calls.
+func (w *functionSet) add(t *task, spec *gstorm.Function) func(context.Context) error {
+	f := newFunction(t, newSpoutLoop(t), spec)
+	f.moves = &w.moves
+	w.functions[spec.Name] = append(w.functions[spec.Name], f)
+	return f.run
+}
+
+// Call implements functions.Caller.
+func (w *functionSet) Call(ctx context.Context, request *functions.Call) error {
 	tasks := w.functions[request.Function]
 	if len(tasks) == 0 {
 		return w.noFunction(request.Function)
@@ -60,7 +82,7 @@ func (w *Worker) Call(ctx context.Context, request *functions.Call) error {
 	}
 }
 
-func (w *Worker) noFunction(name string) error {
+func (w *functionSet) noFunction(name string) error {
 	known := slices.Sorted(maps.Keys(w.functions))
 	near := gstorm.Nearest(name, known)
 	switch {
@@ -83,43 +105,8 @@ func (f *function) late(c *call) error {
 	return functions.Errorf(http.StatusGatewayTimeout, "%s was not answered within %v (option timeout): %s", f.spec.Name, f.spec.Timeout, why)
 }
 
-// Call implements gstorm.CallSink.
-func (s *nativeSink) Call() (gstorm.Call, error) {
-	at := int64(0)
-	for _, a := range s.anchors {
-		at = acker.Later(at, a.Lineage.Time())
-	}
-	switch {
-	case !acker.IsCall(at):
-		return 0, gstorm.ErrNoCall
-	case at == acker.SeveralCalls:
-		return 0, gstorm.ErrSeveralCalls
-	}
-	return gstorm.Call(at), nil
-}
-
-// Answer implements gstorm.CallSink.
-func (s *nativeSink) Answer(t *gstorm.Tuple) error {
-	call, err := s.Call()
-	if err != nil {
-		return err
-	}
-	task := acker.CallTask(int64(call))
-	if own := s.worker.tasks[task]; own != nil {
-		return s.worker.answer(own, int64(call), t)
-	}
-	// The tuple goes to the task of the function as if the component before had sent it there. It has the lineage of this one, so that the
-	// call fails if it can't be sent.
-	b := transfer.NewBatch([]transfer.Delivery{{Tuple: *t, Lineage: *s.anchors[0].Lineage}}, 0)
-	b.From = t.Source.Task
-	if !s.worker.share.network.Put(task, b, true, nil) {
-		return errors.New("the worker ends")
-	}
-	return nil
-}
-
 // answer adds a tuple to the answer of a call that a task of this worker has begun.
-func (w *Worker) answer(t *task, call int64, tuple *gstorm.Tuple) error {
+func (w *functionSet) answer(t *task, call int64, tuple *gstorm.Tuple) error {
 	for _, f := range w.functions[t.component.Function()] {
 		if f.task == t {
 			return f.answer(call, tuple)
@@ -129,7 +116,7 @@ func (w *Worker) answer(t *task, call int64, tuple *gstorm.Tuple) error {
 }
 
 // receiveAnswers adds tuples of another worker to the answers of their calls.
-func (w *Worker) receiveAnswers(t *task, b *transfer.Batch) error {
+func (w *functionSet) receiveAnswers(t *task, b *transfer.Batch) error {
 	for i := range b.Deliveries {
 		if err := w.answer(t, b.Deliveries[i].Lineage.Time(), &b.Deliveries[i].Tuple); err != nil {
 			return err
@@ -160,5 +147,21 @@ func (b callBolt) Execute(ctx context.Context, t *gstorm.Tuple, out *gstorm.Coll
 	b.DropCalls(func(c gstorm.Call) bool {
 		return acker.CallTask(int64(c)) == t.Source.Task && (int64(c) < oldest || int64(c) > newest)
 	})
+	return nil
+}
+
+// send adds a tuple of a tree to the answer of a call, which any worker may have begun.
+func (w *functionSet) send(call int64, t *gstorm.Tuple, lineage *acker.Lineage) error {
+	task := acker.CallTask(call)
+	if own := w.env.tasks[task]; own != nil {
+		return w.answer(own, call, t)
+	}
+	// The tuple goes to the task of the function as if the component before had sent it there. It has the lineage of this one, so that the
+	// call fails if it can't be sent.
+	b := transfer.NewBatch([]transfer.Delivery{{Tuple: *t, Lineage: *lineage}}, 0)
+	b.From = t.Source.Task
+	if !w.env.network.Put(task, b, true, nil) {
+		return errors.New("the worker ends")
+	}
 	return nil
 }

@@ -18,11 +18,6 @@ type childBolt struct {
 	tuple  gstorm.Tuple  // the one that is being written
 }
 
-func newChildBolt(t *task) *childBolt {
-	t.inFlight = intake.NewInFlight(t.settings.messageTimeout, t.busy)
-	return &childBolt{childTask: newChildTask(t), cursor: t.newCursor()}
-}
-
 // run starts one process after the other until the task ends or must not be restarted.
 func (b *childBolt) run(ctx context.Context) error {
 	defer b.abandon()
@@ -112,4 +107,12 @@ func (b *childBolt) unanswered(s *childSession, reason string) *acker.Cause {
 		c.Unanswered, c.Death = false, cutWithThem
 	}
 	return c
+}
+
+// abandon gives up the tuples that a bolt's process, or its task, had begun with when it ended.
+func (b *childBolt) abandon() {
+	b.dropRest(&b.cursor)
+	b.memory.timers.abandon()
+	b.drop(b.repeatedLineages(), cutWithThem)
+	b.drop(b.inFlight.Unhandled(!b.inputs.NeverAnswered()), cutWithThem)
 }

@@ -46,3 +46,8 @@ func (s *childSession) route(m *multilang.Message, t *gstorm.Tuple) (targets []r
 	}
 	return targets, told, ""
 }
+
+// taskIDs returns the task IDs of the targets.
+func taskIDs(targets []route.Target) []int32 {
+	return session.AppendIDs(make([]int32, 0, len(targets)), targets)
+}

@@ -22,10 +22,6 @@ type childSpout struct {
 	positions bool // the last process has told positions
 }
 
-func newChildSpout(t *task, loop *spoutLoop) *childSpout {
-	return &childSpout{childTask: newChildTask(t), loop: loop}
-}
-
 // run starts one process after the other until the spout has finished, or the task ends or must not be restarted.
 func (c *childSpout) run(ctx context.Context) error {
 	defer c.enter(stopped)

@@ -5,36 +5,74 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"sync"
 	"sync/atomic"
 	"time"
 
-	"github.com/gstorm/gstorm"
-	"github.com/gstorm/gstorm/host/acker"
 	"github.com/gstorm/gstorm/host/commit"
+	"github.com/gstorm/gstorm/host/transfer"
 	"github.com/gstorm/gstorm/state"
 )
 
-const (
-	// soonest is the shortest time between two commits, however much spouts wait for them.
-	soonest = 100 * time.Millisecond
-	// longestLook limits the time between two looks whether anything is under way.
-	longestLook = 5 * time.Millisecond
-	// logRestAfter is how long a commit waits before the log says for what.
-	logRestAfter = 10 * time.Second
-	// mostHeld is how many acks a spout's task holds back before it is not asked for more tuples.
-	mostHeld = 1 << 20
-	// fewestPending is how many trees a spout's task may always have between two commits.
-	fewestPending = 64
-)
+// soonest is the shortest time between two checkpoints, however much spouts wait for them.
+const soonest = 100 * time.Millisecond
 
-// committer stores what the topology remembers (Options.Commits). A commit is of one moment at which nothing is under way. So state, windows and
-// positions always fit together, and a run that begins with them gives what this one would have given. Package commit explains the steps, and
-// orders them for all workers of the topology; follow carries them out.
+// commitStore is where the checkpoints of a topology are stored. Its methods are called by one goroutine at a time. All workers of a topology call Load, and
+// one of them Commit.
+type commitStore interface {
+	// Load calls f with every value of the last checkpoint, and returns its number; 0: there was none. The change and its Value
+	// only have to be valid during the call.
+	Load(f func(*state.Change) error) (number uint64, err error)
+	// Commit stores changes. When it returns nil they survive the end of the machine. It returns ErrAnew if another process has committed since
+	// Load. After another error it is called again with the same number and changes.
+	Commit(number uint64, changes []state.Change) error
+}
+
+// commitTasks is what a coordinator needs of the tasks of its worker. It calls the methods one at a time.
+type commitTasks interface {
+	// Restore gives a stored value to its tasks, before they run. known is false if the topology has no place for it.
+	Restore(change *state.Change) (known bool, err error)
+	// Freeze keeps the tasks from changing state until release is called, if no tuple is in flight. Otherwise it returns a task
+	// that is busy, and a function that describes its work.
+	Freeze() (release func(), busy *reporter, work func() string)
+	// AskToFlush asks bolts that batch tuples to handle them. It is called repeatedly while a checkpoint waits.
+	AskToFlush()
+	// Moved returns a number that grows when a task handles or emits a tuple.
+	Moved() uint64
+	// StartLimit starts the limit for a wait on all tasks at the end of the run.
+	StartLimit() *endLimit
+	// Seal calls add with all changes since its last call, while the tasks are frozen. now is in milliseconds since 1970.
+	Seal(now int64, add func(state.Change)) error
+	// LimitPending adapts how many trees spouts may have, given the time since the last checkpoint and the configured interval.
+	LimitPending(since, interval time.Duration)
+	// Completed is called when a checkpoint is stored, so that spouts get their acks.
+	Completed()
+}
+
+// commitOptions configure a coordinator.
+type commitOptions struct {
+	kept  commitStore
+	every time.Duration // the interval between checkpoints
+	tasks commitTasks
+	sinks *sinkSet
+	time  *timekeeper // nil: there are no watermarks
+	ends  *runEnd
+	log   *slog.Logger
+	ready <-chan struct{} // closed when all bolts of this worker are ready
+
+	network    *transfer.Network // nil: this worker runs the whole topology, and the fields below are not used
+	self       transfer.Peer
+	peersReady <-chan struct{} // closed when the bolts of the other workers are ready
+}
+
+// committer takes the checkpoints of one worker. A checkpoint is of one moment at which no tuple is in flight. So state, windows and
+// offsets always fit together, and a run that resumes from them gives what this one would have given. Package commit explains the
+// steps, and orders them for all workers of the topology; follow carries them out.
+//
+// A run without checkpoints has a nil coordinator. Its gate is always open, and it has always started.
 type committer struct {
-	worker *Worker
-	kept   Commits
+	commitOptions
 	group  *commitGroup
-	every  time.Duration
 	ended  chan struct{} // closed when there are no more commits
 	wanted chan struct{} // holds one element when somebody only waits for a commit
 	ending chan struct{} // closed by the first call of settle
@@ -55,21 +93,25 @@ type committer struct {
 	sealedAt time.Time     // when the last commit was sealed
 	number   uint64        // of the last stored record
 	changes  []state.Change
-	writing  writing
 	last     lastCommit
 }
 
-func newCommitter(w *Worker) (*committer, error) {
-	c := &committer{worker: w, gate: newGate(), kept: w.options.Commits, wanted: make(chan struct{}, 1), writing: newWriting(), ending: make(chan struct{}), stages: make(chan stageEnd), ended: make(chan struct{}), sealedAt: time.Now()}
-	told := make(chan struct{})
-	c.told.Store(&told)
-	var err error
-	c.every, _, err = w.plan.Config.WithDefaults().Seconds(gstorm.CommitEvery)
-	return c, err
+// newCommitter returns a coordinator whose gate is closed until the workers start together.
+func newCommitter(o commitOptions) *committer {
+	c := &committer{
+		commitOptions: o, gate: newGate(), sealedAt: time.Now(),
+		wanted: make(chan struct{}, 1), ending: make(chan struct{}), stages: make(chan stageEnd), ended: make(chan struct{}),
+	}
+	c.told.Store(new(make(chan struct{})))
+	c.pause()
+	return c
 }
 
-// load gives the tasks what they had at the last commit.
+// load restores the tasks from the last checkpoint. It is called once, before they run.
 func (c *committer) load() error {
+	if c == nil {
+		return nil
+	}
 	unknown := map[string]int{}
 	folder := ""
 	number, err := c.kept.Load(func(change *state.Change) error {
@@ -77,7 +119,7 @@ func (c *committer) load() error {
 			folder = string(change.Value)
 			return nil
 		}
-		known, err := c.worker.restore(change)
+		known, err := c.tasks.Restore(change)
 		if !known {
 			unknown[change.Component]++
 		}
@@ -87,14 +129,11 @@ func (c *committer) load() error {
 		return err
 	}
 	c.number = number
-	c.nameWriters(folder)
-	c.group = newCommitGroup(c.worker, number)
-	c.pause() // until the workers begin together
-	if c.worker.time != nil {
-		c.worker.time.stop()
-	}
+	c.changes = c.sinks.name(folder)
+	c.group = newCommitGroup(&c.commitOptions, number)
+	c.time.stop()
 	for component, values := range unknown {
-		c.worker.log.Warn("the topology no longer has this component, or its state: the values are kept, and not used. If it has another name now, "+
+		c.log.Warn("the topology no longer has this component, or its state: the values are kept, and not used. If it has another name now, "+
 			"gstorm state --export and --import can give it the values", slog.String("component", component), slog.Int("values", values))
 	}
 	return nil
@@ -107,8 +146,23 @@ type stageEnd struct {
 	may    chan struct{} // closed when it may end
 }
 
-// run takes part in the commits until ctx ends, or the last one was made.
-func (c *committer) run(ctx context.Context) {
+// run takes checkpoints until ctx ends. If the run can't continue it calls fail, which must cancel ctx.
+func (c *committer) run(ctx context.Context, fail func(error)) {
+	if c == nil {
+		return
+	}
+	var loop sync.WaitGroup
+	defer loop.Wait()
+	loop.Go(func() { c.loop(ctx) })
+	select {
+	case err := <-c.group.broken:
+		fail(err)
+	case <-ctx.Done():
+	}
+}
+
+// loop takes part in the checkpoints until ctx ends, or the last one was taken.
+func (c *committer) loop(ctx context.Context) {
 	defer close(c.ended)
 	defer c.release()
 	if !c.mayBegin(ctx) {
@@ -126,7 +180,8 @@ func (c *committer) run(ctx context.Context) {
 			if c.failing {
 				c.write() // what the last commit has left
 			}
-			c.stage, c.writing.rounds = s, 0
+			c.stage = s
+			c.sinks.beginStage()
 			c.group.ask(commit.Message{Step: commit.Finish, Stage: s.number, More: s.store})
 		case <-next.C:
 			c.due()
@@ -146,29 +201,26 @@ func (c *committer) run(ctx context.Context) {
 // release lets spouts go on that wait for a commit, so that they can end. If the workers have not begun together, what these spouts emit must not
 // reach the others, because those may begin with other processes, and would count it twice.
 func (c *committer) release() {
-	if c.worker.share != nil && !c.begun.Load() {
-		c.worker.share.network.Close()
+	if c.network != nil && !c.begun.Load() {
+		c.network.Close()
 	}
 	c.goOn()
 }
 
-// ticks reports whether bolts get ticks. What they emit then must not reach workers that may still begin with others.
-func (w *Worker) ticks() bool { return w.commits == nil || w.commits.begun.Load() }
-
 // mayBegin waits until the workers may begin. It returns false if they end before, and have nothing of an earlier run to write.
 func (c *committer) mayBegin(ctx context.Context) bool {
-	waits, ending := []chan struct{}{c.worker.allReady}, c.ending
-	if c.worker.share != nil {
-		waits = append(waits, c.worker.share.begun)
+	waits, ending := []<-chan struct{}{c.ready}, c.ending
+	if c.network != nil {
+		waits = append(waits, c.peersReady)
 		if c.number > 0 {
-			ending = c.worker.share.leave
+			ending = c.ends.left
 		}
 	}
 	for _, ready := range waits {
 		select {
 		case <-ready:
 		case <-ending:
-			return c.worker.share == nil
+			return c.network == nil
 		case <-ctx.Done():
 			return false
 		}
@@ -190,16 +242,14 @@ func (c *committer) due() {
 	})
 }
 
-// settle is called before a stage of bolts ends, from 1, and with 0 behind the last one. It waits until all workers are there. With store set,
-// everything that the bolts have emitted is then stored, and written by writers. It returns false if there are no more commits.
+// settle is called before a stage of bolts ends, from 1, and with 0 after the last one. It waits until all workers are there. With store set,
+// everything that the bolts have emitted is then stored, and written by sinks. It returns false if there are no more checkpoints.
 func (c *committer) settle(ctx context.Context, stage int, store bool) bool {
-	if c == nil || c.worker.leavesOthers() {
+	if c == nil || c.leavesOthers() {
 		return false
 	}
 	if !c.isEnding() {
-		for _, b := range c.writing.bolts {
-			b.outbox.hurry()
-		}
+		c.sinks.endBatching()
 		close(c.ending)
 	}
 	s := stageEnd{stage, store, make(chan struct{})}
@@ -219,17 +269,7 @@ func (c *committer) settle(ctx context.Context, stage int, store bool) bool {
 	return false
 }
 
-// isEnding reports whether settle was called.
-func (c *committer) isEnding() bool {
-	select {
-	case <-c.ending:
-		return true
-	default:
-		return false
-	}
-}
-
-// store waits until all that the worker has done so far is stored. It returns early if ctx or the commits end.
+// store blocks until a checkpoint has all that the worker has done so far. It returns early if ctx or the checkpoints end.
 func (c *committer) store(ctx context.Context) {
 	if c == nil {
 		return
@@ -258,236 +298,61 @@ func (c *committer) problem() error {
 		return nil
 	case c.failing:
 		return fmt.Errorf("the run has ended, and its last changes of state (%d values) could not be stored: the next run begins before them", len(c.changes))
-	case c.unwritten() != nil:
-		return c.unwritten()
-	case !c.finished && !c.worker.leavesOthers():
+	case c.sinks.unwritten() != nil:
+		return c.sinks.unwritten()
+	case !c.finished && !c.leavesOthers():
 		return errors.New("the run has ended before every tuple was handled: the next run gets them again, because it goes on from the last commit")
 	}
 	return nil
 }
 
-// enter waits while a commit keeps trees from beginning, and leave must follow when they have begun. The same goroutine must not call enter
-// twice without leave. For nil both do nothing.
+// enter blocks while a checkpoint has paused the spouts. leave must follow when the caller has begun its trees. The same goroutine
+// must not call enter twice without leave.
 func (c *committer) enter() {
 	if c != nil {
 		c.gate.enter()
 	}
 }
 
+// tryEnter is enter, but returns false instead of blocking.
+func (c *committer) tryEnter() bool { return c == nil || c.gate.tryEnter() }
+
+// leave ends what enter or tryEnter has begun.
 func (c *committer) leave() {
 	if c != nil {
 		c.gate.leave()
 	}
 }
 
-// want asks for a commit, because somebody only waits for that.
+// started reports whether the workers have started together. Before that, bolts must not emit by themselves, such as for ticks,
+// because other workers may still restart.
+func (c *committer) started() bool { return c == nil || c.begun.Load() }
+
+// isEnding reports whether the stages of bolts have begun to end.
+func (c *committer) isEnding() bool { return closed(c.ending) }
+
+// leavesOthers reports whether the worker leaves others that continue. They restart from the last checkpoint, without it.
+func (c *committer) leavesOthers() bool { return c.ends.leaving() && !c.group.alone() }
+
+// setPeers sets the workers of the topology, which has so many tasks, and connects the network with them. If one of the earlier
+// ones is gone, the run fails with ErrAnew.
+func (c *committer) setPeers(peers []transfer.Peer, tasks int) {
+	c.group.setPeers(peers, tasks, c.ends.leaving(), c.network.SetPeers)
+}
+
+// peersAreReady says that all workers are ready and know each other, again after each change of the peers.
+func (c *committer) peersAreReady() {
+	if c != nil {
+		c.group.beginAgain()
+	}
+}
+
+// receive handles a message of another worker's coordinator.
+func (c *committer) receive(from transfer.Peer, text []byte) {
+	if c != nil {
+		c.group.receive(from, text)
+	}
+}
+
+// want asks for a checkpoint before the interval is over, because the caller waits for it.
 func (c *committer) want() { signal(c.wanted) }
-
-// errOverdue prevents commits after the drain limit, because bolts then give up tuples. The next run has to get those again.
-var errOverdue = errors.New("the drain limit is over")
-
-// rest waits until nothing is under way, and then keeps bolts in Go from doing anything until release is called.
-func (c *committer) rest(ctx context.Context) (release func(), err error) {
-	began, logged := time.Now(), false
-	var limit *endLimit // nil until the run ends
-	for look := 50 * time.Microsecond; ; look = min(2*look, longestLook) {
-		if limit == nil && (c.worker.draining() || c.isEnding()) {
-			limit = c.worker.newEndLimit(c.worker.leaveLimit(), c.worker.own...)
-			defer limit.stop()
-		}
-		if limit != nil && limit.isExpired() {
-			c.worker.overdue.Store(true)
-		}
-		if c.worker.overdue.Load() {
-			return nil, errOverdue
-		}
-		release, busy := c.worker.atRest()
-		if busy == nil && (c.worker.share == nil || c.worker.share.network.Flushed()) {
-			return release, nil
-		}
-		for _, t := range c.worker.own {
-			t.askToFlush()
-		}
-		c.last.waits(func() string {
-			if busy == nil {
-				return "another worker has not got what was sent to it"
-			}
-			return busy.component.ID + ": " + busy.underWay()
-		})
-		if busy == nil {
-			release()
-		} else if took := time.Since(began); took > logRestAfter && !logged {
-			logged = true
-			busy.log.Warn(fmt.Sprintf("a commit has waited %s for this component: %s", took.Round(time.Second), busy.underWay()))
-		}
-		wait := time.NewTimer(look)
-		select {
-		case <-wait.C:
-		case <-ctx.Done():
-			wait.Stop()
-			return nil, ctx.Err()
-		}
-	}
-}
-
-// seal gathers what has changed. After an error the checkpoint must not be written: it would lack an offset or a value.
-func (c *committer) seal() error {
-	now := time.Now()
-	for _, t := range c.worker.own {
-		add := func(change state.Change) {
-			change.Component = t.component.ID
-			c.changes = append(c.changes, change)
-		}
-		if err := t.memory.changes(now.UnixMilli(), add); err != nil {
-			cause := fmt.Errorf("%s task %d: a checkpoint can't be taken, so the next run resumes from the one before: %w", c.worker.describe(t.component.ID), t.id, err)
-			return &FailedError{Component: t.component.ID, Task: t.id, Cause: cause}
-		}
-		t.noteEnd(now.UnixMilli(), add)
-	}
-	if c.worker.time != nil && len(c.changes) > 0 { // time alone is no reason to write
-		c.worker.time.changes(now.UnixMilli(), func(change state.Change) { c.changes = append(c.changes, change) })
-	}
-	for _, l := range c.worker.loops {
-		l.setRate(now.Sub(c.sealedAt))
-	}
-	c.sealedAt, c.awaited = now, false
-	c.last.sealed(now)
-	c.sealed.Add(1)
-	return nil
-}
-
-// write stores the changes. If that fails, they stay, and the next commit begins with them.
-func (c *committer) write() {
-	if len(c.changes) > 0 {
-		if err := c.kept.Commit(c.number+1, c.changes); err != nil {
-			if !c.failing {
-				c.worker.log.Error("the state can't be stored; gstorm tries again, and spouts hear of no acks until then", slog.Any("error", err))
-			}
-			c.failing = true
-			c.last.failed(err)
-			// The next run or worker goes on from the last commit. If the whole topology ends, the cluster limits how long this one may try again.
-			c.group.failed(err, c.isEnding() && (c.worker.share == nil || c.worker.share.leaving()))
-			return
-		}
-		c.number++
-		c.forget()
-	}
-	if c.failing {
-		c.failing = false
-		c.worker.log.Info("the state is stored again")
-	}
-	c.group.done(commit.Message{Step: commit.Write})
-}
-
-// forget drops the changes, because they are stored, or another worker stores them.
-func (c *committer) forget() {
-	clear(c.changes) // do not keep the values alive
-	c.changes = c.changes[:0]
-}
-
-// tell has spouts hear of the acks that the last commit has the effects of.
-func (c *committer) tell() {
-	c.decided.Store(c.sealed.Load())
-	next := make(chan struct{})
-	close(*c.told.Swap(&next))
-	c.noteStored()
-	c.decideWriters()
-	for _, l := range c.worker.loops {
-		l.tracker.signal()
-	}
-	if c.awaited {
-		c.want()
-	}
-}
-
-// moved returns a number that has grown if a task has handled or emitted something.
-func (w *Worker) moved() (n uint64) {
-	for _, t := range w.own {
-		n += t.out.Emitted()
-		if t.inputs != nil {
-			n += t.inputs.Progress()
-		}
-	}
-	return n
-}
-
-// atRest returns nil and how to let bolts in Go go on if nothing is under way. Otherwise it returns a task that has something to do.
-func (w *Worker) atRest() (release func(), busy *task) {
-	locked := 0
-	if w.time != nil {
-		w.time.mu.Lock() // so that all tasks of a bolt have been told the same time
-	}
-	release = func() {
-		for _, t := range w.own[:locked] {
-			t.acting.Unlock()
-		}
-		if w.time != nil {
-			w.time.mu.Unlock()
-		}
-	}
-	for _, t := range w.own {
-		if !t.acting.TryLock() {
-			release()
-			return nil, t
-		}
-		locked++
-	}
-	for _, t := range w.own {
-		if t.hasWork() {
-			release()
-			return nil, t
-		}
-	}
-	return release, nil
-}
-
-// hasWork reports whether a task has tuples that are not handled, or trees that are not complete.
-func (t *task) hasWork() bool {
-	if t.queue != nil && (t.queue.Len() > 0 || t.repeats.len() > 0 || t.inFlight.Waiting() && !t.inputs.NeverAnswered()) {
-		return true
-	}
-	tracker := t.worker.trackers[t.id]
-	return tracker != nil && (tracker.pending() > 0 || t.results.waiting())
-}
-
-// underWay describes what hasWork has found.
-func (t *task) underWay() string {
-	switch {
-	case t.queue == nil:
-		return fmt.Sprintf("it has emitted %d tuples that are not handled yet", t.worker.trackers[t.id].pending())
-	case t.repeats.len() > 0:
-		return fmt.Sprintf("it has failed %d tuples, which it gets again until it handles them; %s gives them up", t.repeats.len(), gstorm.RetryMax)
-	}
-	return fmt.Sprintf("it has %d tuples to handle", t.queue.Len()+t.inFlight.Len())
-}
-
-// uncommitted are trees that were acked, and whose effects are not stored yet, if anybody is to hear of them. The zero value is empty.
-type uncommitted struct {
-	ends  []acker.Outcome[message]
-	after []uint64 // for each, the commit that stores its effects
-}
-
-// exchange puts away the acked ones of some ended trees, and returns the others together with those that are committed by now.
-func (u *uncommitted) exchange(c *committer, ends []acker.Outcome[message]) []acker.Outcome[message] {
-	sealed, decided := c.sealed.Load(), c.decided.Load()
-	var now []acker.Outcome[message]
-	for i := range ends {
-		if ends[i].Kind == acker.Acked && !ends[i].Owner.silent() {
-			u.ends, u.after = append(u.ends, ends[i]), append(u.after, sealed+1)
-		} else {
-			now = append(now, ends[i])
-		}
-	}
-	n := 0
-	for n < len(u.after) && u.after[n] <= decided {
-		n++
-	}
-	if n == 0 {
-		return now
-	}
-	now = append(now, u.ends[:n]...)
-	rest := copy(u.ends, u.ends[n:])
-	clear(u.ends[rest:]) // do not keep the IDs alive
-	u.ends, u.after = u.ends[:rest], append(u.after[:0], u.after[n:]...)
-	return now
-}

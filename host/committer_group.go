@@ -1,12 +1,10 @@
 package host
 
 import (
-	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
-	"math"
 	"slices"
 	"sync"
 
@@ -14,10 +12,6 @@ import (
 	"github.com/gstorm/gstorm/host/transfer"
 	"github.com/gstorm/gstorm/state"
 )
-
-// ErrAnew is the error of a run that has to begin again with the last commit, because another worker of the topology has ended. Commits can
-// return it, too.
-var ErrAnew = commit.ErrAnew
 
 // commitGroup connects a committer with those of the other workers. A worker that runs the whole topology is a group of its own.
 type commitGroup struct {
@@ -35,13 +29,13 @@ type commitGroup struct {
 	changes []state.Change // of other workers, for the current commit
 }
 
-func newCommitGroup(w *Worker, began uint64) *commitGroup {
-	g := &commitGroup{log: w.log, todo: make(chan struct{}, 1), broken: make(chan error, 1)}
-	if w.share != nil {
-		g.network, g.self = w.share.network, memberOf(w.share.options.Self)
+func newCommitGroup(o *commitOptions, began uint64) *commitGroup {
+	g := &commitGroup{log: o.log, network: o.network, todo: make(chan struct{}, 1), broken: make(chan error, 1)}
+	if o.network != nil {
+		g.self = memberOf(o.self)
 	}
 	g.core = commit.New(g.self, began)
-	if w.share == nil {
+	if o.network == nil {
 		g.post(g.core.SetMembers([]commit.Member{g.self}, true))
 	}
 	return g
@@ -80,7 +74,7 @@ func (g *commitGroup) take(from commit.Member, m commit.Message) ([]commit.Lette
 // failed is called when the changes can't be stored. ending says that nobody will try again.
 func (g *commitGroup) failed(err error, ending bool) {
 	switch {
-	case errors.Is(err, ErrAnew):
+	case errors.Is(err, commit.ErrAnew):
 		g.fail(err)
 	case ending:
 		g.do((*commit.Group).Fail)
@@ -204,7 +198,7 @@ func (g *commitGroup) tell(to commit.Member, text []byte) {
 func (g *commitGroup) receive(from transfer.Peer, text []byte) {
 	if err := g.read(from, text); err != nil {
 		g.log.Error("another worker sends an invalid message about a commit", slog.Int("peer", from.Worker), "error", err)
-		g.fail(ErrAnew)
+		g.fail(commit.ErrAnew)
 	}
 }
 
@@ -260,132 +254,4 @@ func (g *commitGroup) takeChanges() []state.Change {
 	changes := g.changes
 	g.changes = nil
 	return changes
-}
-
-// follow carries out the orders of the leading worker. It returns false if there are no more commits.
-func (c *committer) follow(ctx context.Context) bool {
-	for {
-		switch order := c.group.next(); order.Step {
-		case 0:
-			return true
-		case commit.Settle:
-			written := !c.worker.overdue.Load() && c.awaitWriters(ctx)
-			if !written && (ctx.Err() != nil || c.worker.leavesOthers()) {
-				return false // the others begin again without this worker
-			}
-			c.group.done(commit.Message{Step: order.Step, Stop: !written})
-		case commit.Pause:
-			c.last.pause()
-			c.pause()
-			c.group.done(commit.Message{Step: order.Step, Times: c.times()})
-		case commit.Rest:
-			if c.worker.time != nil {
-				c.worker.time.agree(order.Times)
-			}
-			release, err := c.rest(ctx)
-			if errors.Is(err, errOverdue) {
-				c.group.done(commit.Message{Step: order.Step, Stop: true})
-				continue
-			} else if err != nil {
-				return false
-			}
-			release()
-			moved := c.worker.moved()
-			c.group.done(commit.Message{Step: order.Step, Moved: moved != c.moved && !c.group.alone()})
-			c.moved = moved
-		case commit.Seal:
-			release, err := c.rest(ctx) // nothing is under way, but a bolt may handle a tick
-			if errors.Is(err, errOverdue) {
-				c.group.done(commit.Message{Step: order.Step, Stop: true})
-				continue
-			} else if err != nil {
-				return false
-			}
-			err = c.seal()
-			release()
-			if err != nil {
-				c.group.fail(err)
-				<-ctx.Done() // the spouts stay paused
-				return false
-			}
-			if c.group.giveChanges(c.changes) {
-				c.forget()
-			}
-			c.group.done(commit.Message{Step: order.Step, More: c.moreToWrite()})
-		case commit.Go:
-			c.begun.Store(true)
-			c.goOn()
-			c.last.goesOn()
-		case commit.Write:
-			c.changes = append(c.changes, c.group.takeChanges()...)
-			c.write()
-		case commit.Tell:
-			c.tell()
-		case commit.Proceed:
-			close(c.stage.may)
-		case commit.End:
-			c.finished = !order.Stop
-			return false
-		case commit.Want:
-			c.want()
-		}
-	}
-}
-
-func (c *committer) pause() {
-	if !c.paused {
-		c.gate.close()
-		c.paused = true
-	}
-}
-
-func (c *committer) goOn() {
-	if c.paused {
-		c.gate.open()
-		c.paused = false
-	}
-	if c.worker.time != nil {
-		c.worker.time.goOn()
-	}
-}
-
-// times returns how far time is at the bolts, and stops it until all workers go on. Alone, no other worker can know another time.
-func (c *committer) times() map[string]int64 {
-	if c.worker.time == nil || c.group.alone() {
-		return nil
-	}
-	return c.worker.time.stop()
-}
-
-// stop keeps bolts from being told another time, and returns what they were told.
-func (k *timekeeper) stop() map[string]int64 {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	k.stopped = true
-	times := map[string]int64{}
-	for i := range k.bolts {
-		if b := &k.bolts[i]; b.last != math.MinInt64 {
-			times[b.task.component.ID] = b.last
-		}
-	}
-	return times
-}
-
-// agree tells bolts the times that the workers have agreed on: a state belongs to one time.
-func (k *timekeeper) agree(times map[string]int64) {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	for i := range k.bolts {
-		b := &k.bolts[i]
-		if to, ok := times[b.task.component.ID]; ok {
-			b.last = to
-			b.tell(to)
-		}
-	}
-}
-
-func (k *timekeeper) goOn() {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	k.stopped = false
 }

@@ -38,7 +38,7 @@ func (w *Worker) logEndBlockers(ctx context.Context) {
 		}
 		now := w.clock()
 		for _, t := range w.own {
-			h, before := t.endBlocker(now), seen[t.id]
+			h, before := w.endBlocker(t, now), seen[t.id]
 			switch {
 			case h.since != 0:
 			case before.what == h.what && before.progress == h.progress:
@@ -47,7 +47,8 @@ func (w *Worker) logEndBlockers(ctx context.Context) {
 				h.since = now
 			}
 			seen[t.id] = h
-			if h.what != "" && h.what != told[t.id] && now-h.since >= logBlockerAfter && !w.pastDeadline() {
+			left, limited := w.ends.remaining() // after the deadline, what is aborted is logged elsewhere
+			if h.what != "" && h.what != told[t.id] && now-h.since >= logBlockerAfter && (!limited || left > 0) {
 				told[t.id] = h.what
 				w.logEndBlocker(t, h.what, now-h.since)
 			}
@@ -55,16 +56,10 @@ func (w *Worker) logEndBlockers(ctx context.Context) {
 	}
 }
 
-// pastDeadline reports whether the current step of the drain has passed its deadline. What is cut off is then logged elsewhere.
-func (w *Worker) pastDeadline() bool {
-	until := w.deadline.Load()
-	return until > 0 && time.Now().UnixNano() >= until
-}
-
 func (w *Worker) logEndBlocker(t *task, what string, took time.Duration) {
 	text := fmt.Sprintf("the end waits for this component: %s for %s", what, took.Round(100*time.Millisecond))
-	if until := w.deadline.Load(); until > 0 {
-		text += fmt.Sprintf(", and is waited for up to %s more", time.Until(time.Unix(0, until)).Round(time.Second))
+	if left, limited := w.ends.remaining(); limited {
+		text += fmt.Sprintf(", and is waited for up to %s more", left.Round(time.Second))
 	}
 	if w.options.HowToCut != "" {
 		text += "; " + w.options.HowToCut
@@ -77,15 +72,15 @@ func (w *Worker) logEndBlocker(t *task, what string, took time.Duration) {
 }
 
 // endBlocker returns how the task keeps the run from ending. now is the time of Worker.clock.
-func (t *task) endBlocker(now time.Duration) endBlocker {
-	state, s := taskState(t.state.Load()), t.session.Load()
+func (w *Worker) endBlocker(t *task, now time.Duration) endBlocker {
+	state, s := t.status(), w.children[t.id].inspect()
 	switch {
-	case state == stopped, state != draining && !t.ending() && !t.worker.draining():
+	case state == stopped, state != draining && !t.ending() && !w.ends.draining():
 		return endBlocker{}
 	case state == starting:
 		return endBlocker{what: "it has been starting"}
-	case s != nil && s.inputClosed.Load():
-		return endBlocker{what: s.endingState()}
+	case s.closing != "":
+		return endBlocker{what: s.closing}
 	case t.component.Kind == gstorm.SpoutKind && state != draining:
 		if began := t.called.Load(); began != 0 {
 			return endBlocker{what: "it has been in next_tuple", since: time.Duration(began)}
@@ -96,22 +91,10 @@ func (t *task) endBlocker(now time.Duration) endBlocker {
 			return endBlocker{what: "it has waited for " + names}
 		}
 		return endBlocker{what: "it has been closing"}
-	case s != nil && s.busy.Load() > 0:
-		return endBlocker{what: "it has been in a handler", since: now - time.Duration(s.busy.Load())}
+	case s.busy > 0:
+		return endBlocker{what: "it has been in a handler", since: now - s.busy}
 	case t.inFlight != nil && (t.busy.Running() || t.inFlight.Len() > 0):
 		return endBlocker{what: "it has answered none of its tuples", progress: t.inputs.Progress()}
 	}
 	return endBlocker{}
-}
-
-// endingState describes what a child does after its input was closed.
-func (s *childSession) endingState() string {
-	awaits := s.awaiting.Load()
-	switch {
-	case awaits == nil:
-		return "it has been closing"
-	case *awaits != "":
-		return "it has closed, and has waited for " + *awaits
-	}
-	return "it has ended, but its process has not"
 }

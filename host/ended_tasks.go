@@ -13,8 +13,8 @@ import (
 
 // noteEnd calls add if the last commit does not know whether the component has ended. Writers end last, and emit nothing then.
 func (t *task) noteEnd(now int64, add func(state.Change)) {
-	ended := t.memory.outbox == nil && t.worker.forgotten.Load() && t.over()
-	if ended == t.memory.ended || t.worker.plan.Tasks[t.id-1].Index > 0 { // a commit is made before all tasks of a component end, or behind that
+	ended := t.memory.outbox == nil && t.worker.ends.forgotten() && t.over()
+	if ended == t.memory.ended || t.index > 0 { // a commit is made before all tasks of a component end, or behind that
 		return
 	}
 	t.memory.ended = ended
@@ -26,19 +26,12 @@ func (t *task) noteEnd(now int64, add func(state.Change)) {
 }
 
 // over reports whether the task has ended.
-func (t *task) over() bool {
-	select {
-	case <-t.done:
-		return true
-	default:
-		return false
-	}
-}
+func (t *task) over() bool { return closed(t.done) }
 
-// lifeOf returns what runs a task: nothing if it has ended before, in the same end of the topology.
-func (w *Worker) lifeOf(t *task) func(context.Context) error {
-	if !t.memory.ended || !w.forgotten.Load() || !w.draining() {
-		return w.runs[t.id]
+// lifeOf returns run, which runs a task, or a substitute if the task has ended before, in the same end of the topology.
+func (w *env) lifeOf(t *task, run func(context.Context) error) func(context.Context) error {
+	if !t.memory.ended || !w.ends.forgotten() || !w.ends.draining() {
+		return run
 	}
 	return func(context.Context) error {
 		t.enter(stopped)

@@ -1,13 +1,14 @@
 package host
 
 import (
-	"context"
+	"fmt"
 	"log/slog"
 	"slices"
 	"sync"
 	"time"
 
-	"github.com/gstorm/gstorm/internal/gosdk/guard"
+	"github.com/gstorm/gstorm/internal/load/plan"
+	"github.com/gstorm/gstorm/internal/load/secrets"
 	"github.com/gstorm/gstorm/internal/observe/stats"
 )
 
@@ -17,7 +18,11 @@ const keepErrors = 10
 // errorLog receives all errors of components. It counts them, keeps the last ones for the summary, and logs at most as many as
 // the configuration allows (Storm: topology.max.error.report.per.interval).
 type errorLog struct {
-	log *slog.Logger
+	metrics metrics
+
+	log     *slog.Logger
+	plan    *plan.Plan
+	secrets *secrets.Store
 
 	mu     sync.Mutex // guards all below
 	byComp map[string]*componentErrors
@@ -37,44 +42,12 @@ type keptError struct {
 	cause string // its CauseID
 }
 
-func newErrorLog(log *slog.Logger) *errorLog {
-	return &errorLog{log: log, byComp: map[string]*componentErrors{}}
+// newErrorLog returns an empty log for the tasks of a plan. It hides the secrets of a store, which may be nil.
+func newErrorLog(log *slog.Logger, p *plan.Plan, store *secrets.Store) *errorLog {
+	return &errorLog{log: log, plan: p, secrets: store, byComp: map[string]*componentErrors{}}
 }
 
-// report records an error of a task's component.
-func (l *errorLog) report(t *task, e stats.ComponentError) {
-	t.count.errors.Add(1)
-	e.Message = t.hide(e.Message)
-	if e.Lost > 0 {
-		t.lose(e.Lost, "reported: "+withPosition(reasonOf(e.Message, e.File, e.Line), e.File, e.Line))
-	}
-	if e.Reason == "" {
-		e.Reason = reasonOf(e.Message, e.File, e.Line)
-	}
-	now := time.Now()
-	e.Component, e.Task, e.Time, e.Last, e.Count = t.component.ID, t.id, now, now, 1
-	if show, withheld := l.keep(t, e); show {
-		attrs := []slog.Attr{slog.String("component", e.Component), slog.Int("task", e.Task)}
-		if e.PID != 0 {
-			attrs = append(attrs, slog.Int("pid", e.PID))
-		}
-		if e.File != "" {
-			attrs = append(attrs, slog.String("file", e.File), slog.Int("line", e.Line))
-		}
-		if e.Tuple != "" {
-			attrs = append(attrs, slog.String("tuple", e.Tuple))
-		}
-		if e.Lost > 0 {
-			attrs = append(attrs, slog.Uint64("lost", e.Lost))
-		}
-		if withheld > 0 {
-			attrs = append(attrs, slog.Int("withheld", withheld))
-		}
-		l.log.LogAttrs(context.Background(), slog.LevelError, e.Message, attrs...)
-	}
-}
-
-func (l *errorLog) keep(t *task, e stats.ComponentError) (show bool, withheld int) {
+func (l *errorLog) keep(t *reporter, e stats.ComponentError) (show bool, withheld int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	c := l.component(e.Component)
@@ -87,10 +60,10 @@ func (l *errorLog) keep(t *task, e stats.ComponentError) (show bool, withheld in
 		c.kept = slices.Delete(c.kept, 0, 1)
 	}
 	c.kept = append(c.kept, kept)
-	if e.Time.Sub(c.window) >= t.settings.errorInterval {
+	if e.Time.Sub(c.window) >= t.errorInterval {
 		c.window, c.logged = e.Time, 0
 	}
-	if c.logged >= t.settings.maxErrors {
+	if c.logged >= t.maxErrors {
 		c.withheld++
 		return false, 0
 	}
@@ -140,12 +113,11 @@ func (l *errorLog) errors(component string) (list []stats.ComponentError) {
 	return list
 }
 
-// failed reports an error of a Go component.
-func (t *task) failed(err error, where string) { t.failedWith(err, where, 0) }
-
-// failedWith reports an error of a Go component that has lost the given number of tuples or records.
-func (t *task) failedWith(err error, where string, lost uint64) {
-	record := stats.ComponentError{Message: where + err.Error(), Lost: lost}
-	record.File, record.Line = guard.Position(err)
-	t.worker.errors.report(t, record)
+// describe returns a component's name with its kind.
+func (l *errorLog) describe(component string) string {
+	kind := "component"
+	if c := l.plan.Component(component); c != nil {
+		kind = string(c.Kind)
+	}
+	return fmt.Sprintf("%s %q", kind, component)
 }

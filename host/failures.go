@@ -1,9 +1,6 @@
 package host
 
 import (
-	"encoding/json"
-	"fmt"
-	"slices"
 	"sync"
 	"time"
 
@@ -42,85 +39,14 @@ func (f *failures) died(key string) {
 	f.log.Died(key)
 }
 
-// key returns the key that identifies a message.
-func (m *message) key() string {
-	if m.raw != nil {
-		return retry.Key("", m.raw)
-	}
-	return retry.Key("go ", fmt.Appendf(nil, "%T %#v", m.value, m.value)) // formatted, because the value may not be comparable and so no map key
+// noteFailure records a tree that was not acked, and whose message is never emitted again.
+func (r *retries) noteFailure(o *acker.Outcome[message], now time.Time) {
+	r.failures.note(o.Owner.key(), o, now)
 }
 
-// text returns the message's ID as JSON, shortened if it is long.
-func (m *message) text() string {
-	text := m.raw
-	if text == nil {
-		var err error
-		if text, err = json.Marshal(m.value); err != nil {
-			text, _ = json.Marshal(fmt.Sprint(m.value)) // text can always be encoded
-		}
-	}
-	return stats.Beginning(text, stats.MostOfValue)
-}
-
-// recordOutcomes records ended trees before the spout is told of them. A message that has failed for the last time is acked to
-// the spout, because it is on the dead-letter list by then.
-func (l *spoutLoop) recordOutcomes(ends []acker.Outcome[message]) {
-	now := time.Now()
-	l.count.took(ends)
-	for i := range ends {
-		o := &ends[i]
-		l.note(o)
-		switch {
-		case l.function != nil:
-			if o.Kind != acker.Acked {
-				l.failures.note(o.Owner.key(), o, now)
-			}
-		case o.Owner.replay():
-			l.retries.replayed(o, now)
-		case o.Owner.silent() && !(o.Owner.kept != nil && o.Cause != nil && o.Cause.GivenUp > 0):
-			if o.Kind == acker.Failed {
-				l.loseMessage(failureReason{o.Kind, o.Cause})
-			}
-		case o.Kind != acker.Acked && (l.isCurrent(o) || o.Owner.silent()):
-			key := l.retries.failed(o, now, l.exited && !l.crashed)
-			l.failures.note(key, o, now)
-		}
-	}
-	letters := 0
-	for _, d := range l.retries.storeLetters() {
-		letters++
-		d.end.Kind = acker.Acked
-		l.failures.died(d.failures.Key)
-		l.retries.awaited.emitted(&d.end.Owner) // the dead letter replaces the message
-	}
-	if l.exited {
-		for i := range ends {
-			if o := &ends[i]; o.Kind != acker.Acked && l.isCurrent(o) && !o.Owner.replay() && !o.Owner.silent() {
-				l.lost++
-			}
-		}
-	}
-	l.tracker.forget(letters)
-}
-
-// isCurrent reports whether a failure says something about the tuple. If the process that emitted it has died, it does not: the
-// next process is not told, and emits what it wants to.
-func (l *spoutLoop) isCurrent(o *acker.Outcome[message]) bool {
-	return o.Owner.generation == l.generation
-}
-
-// Failures returns the failed messages of this worker's spout tasks, newest first, at most the given number.
-func (w *Worker) Failures(most int) stats.Failures {
-	all := stats.Failures{Failures: []stats.Failure{}}
-	for _, l := range w.loops {
-		l.failures.add(&all, l.task, most)
-	}
-	slices.SortStableFunc(all.Failures, func(a, b stats.Failure) int { return b.Last.Compare(a.Last) })
-	all.Failures = all.Failures[:min(most, len(all.Failures))]
-	return all
-}
-
-func (f *failures) add(to *stats.Failures, t *task, most int) {
+// addFailures adds the task's failed messages to a list: the causes of all, and the details of the newest ones. Any goroutine may call it.
+func (r *retries) addFailures(to *stats.Failures, most int) {
+	f := &r.failures
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	to.Total += f.log.Total()
@@ -136,7 +62,7 @@ func (f *failures) add(to *stats.Failures, t *task, most int) {
 			kind = stats.TimedOut
 		}
 		shown := stats.Failure{
-			Message: e.Tuple.message, Component: t.component.ID, Task: t.id, Times: e.Times, First: e.First, Last: e.Last,
+			Message: e.Tuple.message, Component: r.component.ID, Task: r.id, Times: e.Times, First: e.First, Last: e.Last,
 			Kind: kind, Cause: cause, CauseID: cause.ID(), Dead: e.Dead,
 		}
 		if s := e.Tuple.source; s != nil {
@@ -147,21 +73,4 @@ func (f *failures) add(to *stats.Failures, t *task, most int) {
 		}
 		to.Failures = append(to.Failures, shown)
 	}
-}
-
-// causeOf returns a failure's cause for people.
-func causeOf(kind acker.Kind, c *acker.Cause) stats.FailureCause {
-	if c == nil {
-		reason := "unknown cause"
-		if kind == acker.TimedOut {
-			reason = "it was not handled within the message timeout"
-		}
-		return stats.FailureCause{Reason: reason}
-	}
-	shown := stats.FailureCause{Component: c.Component, Task: c.Task, PID: c.PID, Tuple: c.Tuple, File: c.File, Line: c.Line, Reason: c.Reason}
-	if c.Stderr != "" {
-		shown.Reason += ": " + c.Stderr
-	}
-	shown.Reason = summaryLine(shown.Reason)
-	return shown
 }

@@ -1,11 +1,6 @@
 package host
 
-import (
-	"context"
-	"sync/atomic"
-
-	"github.com/gstorm/gstorm/internal/gosdk/guard"
-)
+import "sync/atomic"
 
 // flushing has a bolt that gathers tuples handle them, because a commit waits for them.
 type flushing struct {
@@ -34,16 +29,4 @@ func (t *task) askToFlush() {
 		t.wakeUp()
 	}
 	f.newest = newest
-}
-
-// flushHeld calls the gstorm.Flusher if it is to be told.
-func (b *nativeBolt) flushHeld(ctx context.Context) {
-	if !b.flushing.take() {
-		return
-	}
-	b.sink.beginOther()
-	if err := guard.Call(func() error { return b.flusher.Flush(ctx, b.collector) }); err != nil {
-		b.failed(err, "flush: ")
-	}
-	b.sink.gathered.Settle()
 }

@@ -37,6 +37,7 @@ type function struct {
 	*task
 	loop   *spoutLoop
 	spec   *gstorm.Function
+	moves  *moves
 	stages [][]route.Target
 	source *gstorm.Source // of callStream
 	came   chan struct{}  // holds one element when there are new calls
@@ -62,12 +63,6 @@ type call struct {
 	news   chan struct{} // holds one element when there are more rows, or the call is over
 }
 
-// callStage is the ID of the message that begins a tree of a call.
-type callStage struct {
-	Call  int64 `json:"call"`
-	Stage int   `json:"stage"` // how many stages have ended before
-}
-
 func newFunction(t *task, loop *spoutLoop, spec *gstorm.Function) *function {
 	f := &function{
 		task: t, loop: loop, spec: spec, came: make(chan struct{}, 1), open: map[int64]*call{}, last: acker.NewCall(t.id, rand.Uint64()>>1),
@@ -80,7 +75,7 @@ func newFunction(t *task, loop *spoutLoop, spec *gstorm.Function) *function {
 		}
 		f.stages = append(f.stages, targets)
 	}
-	loop.function = f
+	loop.calls = f.came
 	return f
 }
 
@@ -143,7 +138,7 @@ func (f *function) accept(values gstorm.Values) (*call, error) {
 	if f.refuses != "" || f.ending() {
 		return nil, functions.Errorf(http.StatusServiceUnavailable, "%s", cmp.Or(f.refuses, "the topology is ending"))
 	}
-	if s := f.worker.share; s != nil && s.moves.paused.Load() {
+	if f.moves.paused.Load() {
 		return nil, functions.Errorf(http.StatusServiceUnavailable, "tasks of the topology are moving to another worker")
 	}
 	if len(f.open) >= f.spec.Pending {
@@ -269,7 +264,7 @@ func (f *function) failure(o *acker.Outcome[message]) error {
 	case c.Component == "":
 		return functions.Errorf(http.StatusInternalServerError, "%s", c.Reason)
 	}
-	e := functions.Errorf(http.StatusInternalServerError, "%s", f.hide(f.worker.describe(c.Component)+" "+lossReason(c)))
+	e := functions.Errorf(http.StatusInternalServerError, "%s", f.hide(f.errors.describe(c.Component)+" "+lossReason(c)))
 	e.Component, e.Task, e.File, e.Line = c.Component, c.Task, c.File, c.Line
 	return e
 }
@@ -388,19 +383,11 @@ func (f *function) waitsFor(number int64) (components []string) {
 			continue
 		}
 		has := func(l acker.Lineage) bool { return l.Time() == number }
-		found := slices.ContainsFunc(t.inFlight.Unhandled(true), has) || slices.ContainsFunc(t.repeats.lineages(), has)
+		found := slices.ContainsFunc(t.inFlight.Unhandled(true), has) || slices.ContainsFunc(t.repeatedLineages(), has)
 		t.queue.Each(func(b *transfer.Batch) { found = found || slices.ContainsFunc(b.Lineages(), has) })
 		if found || inProcess(t.component) && t.busy.Running() {
 			components = append(components, t.component.ID)
 		}
 	}
 	return components
-}
-
-// calls returns the channel that wakes the loop when there are new calls; nil: the spout takes none.
-func (f *function) calls() <-chan struct{} {
-	if f == nil {
-		return nil
-	}
-	return f.came
 }

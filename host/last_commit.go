@@ -61,7 +61,7 @@ func (c *lastCommit) failed(err error) {
 	c.known.Fault, c.known.Full = full.Error(), errors.As(full, new(*FullError))
 }
 
-// FullError is the error of Commits if a disk has no more room.
+// FullError is the error of a store if a disk has no more room.
 type FullError struct {
 	Disk string // such as "the disk with kept"; "": Err names it
 	Err  error
@@ -108,7 +108,7 @@ func (c *lastCommit) stored(number, bytes uint64) {
 	c.begun = time.Time{}
 }
 
-// lastCommit returns what snapshots say about commits; nil: the run makes none.
+// lastCommit returns the statistics of the last checkpoint; nil: the run takes none.
 func (c *committer) lastCommit() *stats.Commit {
 	if c == nil {
 		return nil
@@ -119,9 +119,9 @@ func (c *committer) lastCommit() *stats.Commit {
 	return &known
 }
 
-// CommitsStored is an optional interface of Commits, for what snapshots say.
-type CommitsStored interface {
-	// Stored returns how many commits there were, and the size of what is stored in bytes; 0: not known.
+// storeSizer is an optional interface of a store, for statistics.
+type storeSizer interface {
+	// Stored returns how many checkpoints there were, and the size of what is stored in bytes; 0: not known.
 	Stored() (commits, bytes uint64)
 }
 
@@ -132,7 +132,7 @@ func (c *committer) noteStored() {
 		return
 	}
 	number, bytes := c.number, uint64(0)
-	if s, ok := c.kept.(CommitsStored); ok {
+	if s, ok := c.kept.(storeSizer); ok {
 		number, bytes = s.Stored()
 	}
 	c.last.stored(number, bytes)

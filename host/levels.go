@@ -3,8 +3,6 @@ package host
 import (
 	"context"
 	"time"
-
-	"github.com/gstorm/gstorm/multilang"
 )
 
 // watchLevels tells the tasks' processes their log levels whenever these change, until ctx ends.
@@ -25,23 +23,4 @@ func (w *Worker) watchLevels(ctx context.Context) {
 		case <-over:
 		}
 	}
-}
-
-// setLevel sets the log level of the task's component, by name; "": the component's own.
-func (t *task) setLevel(name string) {
-	if before := t.level.Swap(&name); before != nil && *before == name {
-		return
-	}
-	t.wakeUp()
-}
-
-// appendLevel appends the command that sets the child's log level, unless the child has it already. The goroutine that writes to
-// the child calls it.
-func (s *childSession) appendLevel(dst []byte) []byte {
-	name := s.task.level.Load()
-	if name == nil || *name == s.level || !s.p.Extension().Has(multilang.FeatureLevel) {
-		return dst
-	}
-	s.level = *name
-	return multilang.AppendLevel(dst, s.level)
 }

@@ -11,11 +11,11 @@ import (
 	"time"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/gosdk/cell"
 	"github.com/gstorm/gstorm/internal/gosdk/guard"
 	"github.com/gstorm/gstorm/internal/load/plan"
 	"github.com/gstorm/gstorm/multilang"
 	"github.com/gstorm/gstorm/state"
-	"github.com/gstorm/gstorm/state/selection"
 )
 
 // memory is what a task remembers: a bolt's states by key, what a gstorm.Keeper keeps, or where a spout is in its source. It outlives the
@@ -193,83 +193,6 @@ func (m *memory) moved(name string, at json.RawMessage, now int64, add func(stat
 	add(state.Change{Key: name, Value: at, Written: now})
 }
 
-// restore gives the tasks of a component a stored value. known is false if the topology has no place for it.
-func (w *Worker) restore(change *state.Change) (known bool, err error) {
-	c := w.plan.Component(change.Component)
-	if change.State == state.Outbox {
-		if o, waits := w.outboxFor(c, change); o != nil || !waits {
-			return true, o.restore(change)
-		}
-	}
-	if c == nil || change.Value == nil {
-		return c != nil, nil
-	}
-	if change.State == state.Time {
-		if w.time == nil {
-			return true, nil
-		}
-		return true, w.time.restore(change)
-	}
-	if change.State == state.Ended {
-		for _, id := range c.TaskIDs {
-			if w.has(id) {
-				w.tasks[id].memory.ended = true
-			}
-		}
-		return true, nil
-	}
-	if c.Kind == gstorm.SpoutKind {
-		return true, w.restorePosition(c, change)
-	}
-	owners := c.TaskIDs
-	if change.Key != selection.NoKey || len(c.GroupedBy()) == 0 {
-		owner, err := selection.Owner(c, change)
-		if err != nil {
-			return true, fmt.Errorf("component %q: the stored key %s is damaged: %w", c.ID, change.Key, err)
-		}
-		owners = []int{owner}
-	}
-	for _, owner := range owners {
-		if !w.has(owner) {
-			continue
-		}
-		m := w.tasks[owner].memory
-		switch {
-		case change.State == "":
-			kept := *change
-			kept.Value = slices.Clone(change.Value)
-			m.stored = append(m.stored, kept)
-		case change.State == gstorm.Timers && m.timers != nil:
-			return true, m.timers.load(change)
-		case change.State == state.Deferred && m.timers != nil:
-			return true, m.timers.loadDeferred(change)
-		case !slices.Contains(m.names, change.State):
-			return false, nil
-		default:
-			m.table.Load(change)
-		}
-	}
-	return true, nil
-}
-
-func (w *Worker) restorePosition(c *plan.Component, change *state.Change) error {
-	if index, err := strconv.Atoi(change.Key); !inProcess(c) && (err != nil || index >= len(c.TaskIDs)) {
-		return fmt.Errorf("spout %q had more tasks when its positions were stored: start it with at least %d, because the positions of %s can't be given to others",
-			c.ID, index+1, strconv.Quote(change.Key))
-	}
-	for _, id := range c.TaskIDs {
-		if !w.has(id) {
-			continue
-		}
-		m := w.tasks[id].memory
-		if m.positions == nil {
-			m.positions = map[string]json.RawMessage{}
-		}
-		m.positions[change.Key] = slices.Clone(change.Value)
-	}
-	return nil
-}
-
 // resume gives a component in Go what it had at the last commit. It is called after Open.
 func (m *memory) resume(component any) error {
 	if spout, ok := component.(gstorm.Positioned); ok {
@@ -292,4 +215,18 @@ func (m *memory) resume(component any) error {
 	}
 	m.stored = nil
 	return nil
+}
+
+// text returns the JSON text of a state; nil: it has no value. It holds the lock for it, because the bolt uses the memory of values again.
+func (m *memory) text(name string, key []byte) (json.RawMessage, error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	switch value := m.table.Get(name, key, time.Now().UnixMilli()).(type) {
+	case nil:
+		return nil, nil
+	case json.RawMessage:
+		return value, nil
+	default:
+		return cell.Marshal(value)
+	}
 }

@@ -23,7 +23,8 @@ const askEvery = 5 * time.Millisecond
 // repeated. So a worker that leaves asks all workers with functions to take no new calls, and ends its bolts when the open ones are answered.
 // They take calls again when every task has a worker that stays. Until then, agents keep the new calls waiting.
 type moves struct {
-	worker *Worker
+	set    *functionSet
+	self   int         // number of this worker
 	paused atomic.Bool // functions take no calls
 
 	mu       sync.Mutex // guards all below
@@ -38,14 +39,13 @@ func (m *moves) setPeers(peers []transfer.Peer) {
 	defer m.mu.Unlock()
 	m.peers = slices.Clone(peers)
 	m.leaving = slices.DeleteFunc(m.leaving, func(p transfer.Peer) bool { return !slices.ContainsFunc(peers, p.Same) })
-	self := m.worker.options.Share
-	placed := len(self.Tasks)
+	placed := len(m.set.env.own)
 	for _, p := range peers {
-		if p.Worker != self.Self.Worker {
+		if p.Worker != m.self {
 			placed += len(p.Tasks)
 		}
 	}
-	if len(m.leaving) == 0 && placed >= len(m.worker.plan.Tasks) {
+	if len(m.leaving) == 0 && placed >= len(m.set.env.plan.Tasks) {
 		m.paused.Store(false)
 	}
 }
@@ -54,8 +54,8 @@ func (m *moves) setPeers(peers []transfer.Peer) {
 func (m *moves) receive(from transfer.Peer, text []byte) bool {
 	switch string(text) {
 	case leavingText:
-		if m.pause(from) && m.worker.openCalls() == 0 {
-			m.worker.share.network.Tell(from, []byte(answeredText))
+		if m.pause(from) && m.set.openCalls() == 0 {
+			m.set.env.network.Tell(from, []byte(answeredText))
 		}
 	case answeredText:
 		m.mu.Lock()
@@ -87,7 +87,7 @@ func (m *moves) awaitCalls(ctx context.Context) {
 	defer ask.Stop()
 	for open := m.unanswered(); len(open) > 0; open = m.unanswered() {
 		for _, p := range open {
-			m.worker.share.network.Tell(p, []byte(leavingText))
+			m.set.env.network.Tell(p, []byte(leavingText))
 		}
 		select {
 		case <-ask.C:
@@ -101,12 +101,12 @@ func (m *moves) awaitCalls(ctx context.Context) {
 func (m *moves) unanswered() (list []transfer.Peer) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	plan := m.worker.plan
+	plan := m.set.env.plan
 	isFunction := func(task int) bool {
 		return task >= 1 && task <= len(plan.Tasks) && plan.Component(plan.Tasks[task-1].Component).Function() != ""
 	}
 	for _, p := range m.peers {
-		if p.Worker != m.worker.options.Share.Self.Worker && slices.ContainsFunc(p.Tasks, isFunction) && !slices.ContainsFunc(m.answered, p.Same) {
+		if p.Worker != m.self && slices.ContainsFunc(p.Tasks, isFunction) && !slices.ContainsFunc(m.answered, p.Same) {
 			list = append(list, p)
 		}
 	}
@@ -114,7 +114,7 @@ func (m *moves) unanswered() (list []transfer.Peer) {
 }
 
 // openCalls returns how many calls of this worker's functions are not answered.
-func (w *Worker) openCalls() (n int) {
+func (w *functionSet) openCalls() (n int) {
 	for _, tasks := range w.functions {
 		for _, f := range tasks {
 			n += f.pending()

@@ -76,7 +76,7 @@ func (c *stateCall) settleShared(m *memory) {
 	defer m.mu.Unlock()
 	c.write(m.now)
 	for _, t := range c.timers {
-		if id := (timerID{t.name, string(c.key.bytes())}); t.deleted {
+		if id := (timerID{name: t.name, key: string(c.key.bytes())}); t.deleted {
 			m.timers.delete(id, m.now)
 		} else {
 			m.timers.set(id, t.at, m.now)

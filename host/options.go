@@ -9,13 +9,12 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/child"
+	"github.com/gstorm/gstorm/host/commit"
 	"github.com/gstorm/gstorm/internal/load/plan"
 	"github.com/gstorm/gstorm/internal/load/secrets"
 	"github.com/gstorm/gstorm/internal/observe/loglevel"
 	"github.com/gstorm/gstorm/internal/service/deadletters"
 	"github.com/gstorm/gstorm/internal/service/standing"
-	"github.com/gstorm/gstorm/multilang"
-	"github.com/gstorm/gstorm/state"
 )
 
 // Options configure a Worker. Plan and Logger are required; Launch, if the plan has components that run as processes; Builtin, if
@@ -69,54 +68,6 @@ type Options struct {
 	Share *Share
 }
 
-// Commits is where the state of a topology is kept. Its methods are called by one goroutine at a time. All workers of a topology call Load, and
-// one of them Commit.
-type Commits interface {
-	// Load calls f with every value of the last commit, and returns the number of that commit; 0: there was none. The change and its Value
-	// only have to be valid during the call.
-	Load(f func(*state.Change) error) (number uint64, err error)
-	// Commit stores changes. When it returns nil they survive the end of the machine. It returns ErrAnew if another process has committed since
-	// Load. After another error it is called again with the same number and changes.
-	Commit(number uint64, changes []state.Change) error
-}
-
-// Launch says how the tasks of a component are started as processes; see child.Spec.
-type Launch struct {
-	Command []string
-	Dir     string
-	Env     map[string]string
-	Inherit func(variable string) bool
-	Link    child.Link
-	// Packed: the processes exchange packed values (multilang.FeaturePacked), as components in Go do.
-	Packed bool
-}
-
-// Starter starts children. Close stops the remaining ones.
-type Starter interface {
-	Start(ctx context.Context, s child.Spec) (Process, error)
-	Close() error
-}
-
-// Process is a started child that has answered the handshake. child.Process documents the methods.
-type Process interface {
-	Recv(m *multilang.Message) error
-	Buffered() bool
-	Linger()
-	Write(frames []byte) error
-	TryWrite(frames []byte) bool
-	Extension() *multilang.Extension
-	PID() int
-	CloseInput() error
-	Stop(ctx context.Context) *child.Death
-	Kill(reason string)
-	Done() <-chan struct{}
-	Death() *child.Death
-	LastHeard() time.Time
-	CPUTime() (child.CPUTime, bool)
-	Usage() child.Usage
-	Reported(text, file string, line int)
-}
-
 // launcher adapts child.Launcher to Starter.
 type launcher struct{ *child.Launcher }
 
@@ -134,38 +85,24 @@ var ErrCut = errors.New("the run was cut short")
 // ErrAborted is in the error of a run at whose end of input a bolt made no progress for the drain limit.
 var ErrAborted = errors.New("aborted")
 
-// FailedError says that the topology could not continue, because a component's task died too often in a row or could not be
-// started. It wraps a *child.Death if a process died.
-type FailedError struct {
-	Component string
-	Task      int
-	Cause     error
-	// the topology must not be started again, because gstorm.restart is never
-	Final bool
-}
-
-// Error returns the text of the cause, which names component and task.
-func (e *FailedError) Error() string {
-	return "the topology failed: " + e.Cause.Error()
-}
-
-// Unwrap returns the cause.
-func (e *FailedError) Unwrap() error { return e.Cause }
-
-// inProcess reports whether a component is Go code in this process.
-func inProcess(c *plan.Component) bool {
-	t := c.Implementation.Type
-	return t == gstorm.NativeImplementation || t == gstorm.BuiltinImplementation
-}
-
-// takesValues reports whether a component receives Go values or packed values instead of JSON.
-func takesValues(c *plan.Component, o *Options) bool {
-	if inProcess(c) {
-		return true
+// drainLimit returns DrainLimit, or its default.
+func (o *Options) drainLimit() time.Duration {
+	if o.DrainLimit > 0 {
+		return o.DrainLimit
 	}
-	if o.Launch == nil {
-		return false
+	if d, ok, err := o.Plan.Config.Seconds(gstorm.TopologyMessageTimeout); err == nil && ok {
+		return d
 	}
-	launch, err := o.Launch(c)
-	return err == nil && launch.Packed
+	return 30 * time.Second
 }
+
+// Commits is where the checkpoints of a topology are stored. Load passes the values of the last one, and Commit stores the changes
+// for the next one, or returns ErrAnew if another process has done so.
+type Commits = commitStore
+
+// CommitsStored is an optional interface of Commits, for snapshots: Stored returns the number of checkpoints and their size in bytes.
+type CommitsStored = storeSizer
+
+// ErrAnew is the error of a run that has to restart from the last checkpoint, because another worker of the topology has ended.
+// Commits can return it, too.
+var ErrAnew = commit.ErrAnew

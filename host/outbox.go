@@ -9,7 +9,6 @@ import (
 	"sync"
 
 	"github.com/gstorm/gstorm"
-	"github.com/gstorm/gstorm/internal/load/plan"
 	"github.com/gstorm/gstorm/state"
 )
 
@@ -79,19 +78,6 @@ func (o *outbox) sender(name string) *sender {
 	s := &sender{name: name, next: 1}
 	o.senders = append(o.senders, s)
 	return s
-}
-
-// outboxFor returns the outbox that gets a stored value; nil: there is none. waits reports whether the value has tuples to be written.
-func (w *Worker) outboxFor(c *plan.Component, change *state.Change) (o *outbox, waits bool) {
-	var value state.Waiting
-	if c != nil && c.Kind == gstorm.BoltKind {
-		t := w.tasks[c.TaskIDs[taskOf(change.Key, len(c.TaskIDs))]]
-		if t == nil {
-			return nil, false // another worker has it
-		}
-		o = t.memory.outbox
-	}
-	return o, json.Unmarshal(change.Value, &value) != nil || value.Tuples > 0
 }
 
 // restore takes over what a task of the writer had at the last commit. It does nothing for nil.

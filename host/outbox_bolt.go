@@ -13,6 +13,7 @@ import (
 	"github.com/gstorm/gstorm/host/acker"
 	"github.com/gstorm/gstorm/host/emit"
 	"github.com/gstorm/gstorm/internal/gosdk/guard"
+	"github.com/gstorm/gstorm/internal/sys/backoff"
 )
 
 // unwrittenMetric is how many tuples of the last commit a writer's task has not written yet.
@@ -32,14 +33,29 @@ type writerBolt struct {
 
 func newWriterBolt(b *nativeBolt, writer gstorm.Writer, t *tracker) *writerBolt {
 	w := &writerBolt{nativeBolt: b, writer: writer, tracker: t}
-	w.outbox = newOutbox(b.component.ID, b.worker.plan.Tasks[b.id-1].Index, b.worker.commits.writing.wrote)
-	if sizer, ok := writer.(gstorm.GroupSizer); ok {
-		age, bytes := sizer.GroupSize()
-		w.outbox.batching = batching{age: age.Milliseconds(), bytes: min(bytes, mostKept)}
-	}
+	w.outbox = b.worker.sinks.add(b.reporter, w, writer)
 	b.memory.outbox = w.outbox
-	b.worker.commits.writing.bolts = append(b.worker.commits.writing.bolts, w)
 	return w
+}
+
+// Stored implements sinkTask.
+func (b *writerBolt) Stored(letters []string) {
+	b.replayed(letters)
+	b.measure()
+}
+
+// ConsumersFail implements sinkTask.
+func (b *writerBolt) ConsumersFail() bool {
+	for _, consumers := range b.component.Consumers {
+		for _, c := range consumers {
+			for _, id := range b.worker.plan.Component(c.Component).TaskIDs {
+				if t := b.worker.tasks[id]; t != nil && t.repeats.len() > 0 { // nil: it is in another worker
+					return true
+				}
+			}
+		}
+	}
+	return false
 }
 
 // run is the whole life of the task.
@@ -156,11 +172,7 @@ func (b *writerBolt) write(ctx context.Context) {
 		}
 		b.outbox.failed(why)
 		failures++
-		pause := time.NewTimer(retryPause(failures))
-		select {
-		case <-pause.C:
-		case <-ctx.Done():
-			pause.Stop()
+		if backoff.Sleep(ctx, retryPause(failures)) != nil {
 			return
 		}
 	}
@@ -169,7 +181,7 @@ func (b *writerBolt) write(ctx context.Context) {
 // measure sets unwrittenMetric.
 func (b *writerBolt) measure() {
 	tuples, _ := b.outbox.waiting()
-	b.worker.metrics.set(metricKey{b.component.ID, b.id, unwrittenMetric}, strconv.AppendInt(nil, int64(tuples), 10), false)
+	b.setMetric(unwrittenMetric, strconv.AppendInt(nil, int64(tuples), 10), false)
 }
 
 // settle returns nil if the writer does not have to write the group again. err is that of writeGroup.
@@ -179,9 +191,9 @@ func (b *writerBolt) settle(g *group, err error) error {
 	switch {
 	case errors.As(err, &refused):
 		return b.refuse(g, refused, 0)
-	case errors.As(err, &given) && given.cause.GivenUp > 0 && b.retries.max > 0:
+	case errors.As(err, &given) && given.cause.GivenUp > 0 && b.letters.max > 0:
 		refused = gstorm.TupleErrors{}
-		for i := range g.rows {
+		for i := range g.len() {
 			refused[i] = err
 		}
 		return b.refuse(g, refused, given.cause.GivenUp)

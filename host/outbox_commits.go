@@ -9,103 +9,145 @@ import (
 	"strings"
 	"time"
 
+	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/observe/stats"
 	"github.com/gstorm/gstorm/state"
 )
 
-// writing is what a committer has to do with writers.
-type writing struct {
-	bolts   []*writerBolt
+const (
+	// remindAfter is how long a checkpoint waits for a sink before that is logged.
+	remindAfter = 10 * time.Second
+	// failureInterval is how often a checkpoint that waits checks whether the sink fails.
+	failureInterval = 250 * time.Millisecond
+)
+
+// sinkTask is what checkpoints need of the task that writes an outbox.
+type sinkTask interface {
+	// Stored is called when a checkpoint is complete, with the IDs of the replayed dead letters that it has stored in the outbox.
+	Stored(letters []string)
+	// Stopped reports whether the task has ended.
+	Stopped() bool
+	// ConsumersFail reports whether a bolt that writes what the task emits has failed tuples.
+	ConsumersFail() bool
+}
+
+// sinkSet is the transactional sinks of one worker. The coordinator of checkpoints calls its methods, unless they say otherwise.
+type sinkSet struct {
+	ends    *runEnd
+	members []sinkMember
 	wrote   chan struct{} // holds one element when a group was written
 	hurried chan struct{} // closed by hurry
 	givenUp bool          // the run ends, and there was a group that could not be written
-	rounds  int           // commits since the last call of settle that had tuples for writers
+	rounds  int           // checkpoints since the last call of beginStage that had tuples for sinks
 }
 
-func newWriting() writing {
-	return writing{wrote: make(chan struct{}, 1), hurried: make(chan struct{})}
+type sinkMember struct {
+	outbox   *outbox
+	reporter *reporter
+	task     sinkTask
 }
 
-// nameWriters gives the writers the name of the topology's state, as JSON. Without one it gets a new one, which no other topology has.
-func (c *committer) nameWriters(folder string) {
-	if len(c.writing.bolts) == 0 {
-		return
+// newSinkSet returns an empty set.
+func newSinkSet(ends *runEnd) *sinkSet {
+	return &sinkSet{ends: ends, wrote: make(chan struct{}, 1), hurried: make(chan struct{})}
+}
+
+// add returns the outbox for a task that runs writer. It is called before the run starts.
+func (s *sinkSet) add(r *reporter, task sinkTask, writer gstorm.Writer) *outbox {
+	o := newOutbox(r.component.ID, r.index, s.wrote)
+	if sizer, ok := writer.(gstorm.GroupSizer); ok {
+		age, bytes := sizer.GroupSize()
+		o.batching = batching{age: age.Milliseconds(), bytes: min(bytes, mostKept)}
+	}
+	s.members = append(s.members, sinkMember{o, r, task})
+	return o
+}
+
+// name gives the outboxes the stored ID of the topology's state, which is JSON. If there is none, it makes one that no other topology
+// has, and returns the change that stores it.
+func (s *sinkSet) name(stored string) (changes []state.Change) {
+	if len(s.members) == 0 {
+		return nil
 	}
 	var name string
-	if err := json.Unmarshal([]byte(folder), &name); err != nil || name == "" {
+	if err := json.Unmarshal([]byte(stored), &name); err != nil || name == "" {
 		const letters = "abcdefghijkmnpqrstuvwxyz23456789"
 		for range 10 {
 			name += string(letters[rand.IntN(len(letters))]) // not by Options.Seed, which several topologies may have
 		}
-		c.changes = append(c.changes, state.Change{Key: state.FolderID, Value: json.RawMessage(`"` + name + `"`), Written: time.Now().UnixMilli()})
+		changes = append(changes, state.Change{Key: state.FolderID, Value: json.RawMessage(`"` + name + `"`), Written: time.Now().UnixMilli()})
 	}
-	for _, b := range c.writing.bolts {
-		b.outbox.name(name)
+	for _, m := range s.members {
+		m.outbox.name(name)
+	}
+	return changes
+}
+
+// decide lets the sinks write what the last checkpoint has for them.
+func (s *sinkSet) decide() {
+	for _, m := range s.members {
+		m.task.Stored(m.outbox.decide())
 	}
 }
 
-// decideWriters lets the writers write what the last commit has for them.
-func (c *committer) decideWriters() {
-	for _, b := range c.writing.bolts {
-		b.replayed(b.outbox.decide())
-		b.measure()
-	}
-}
-
-// writes returns a writer that has not written all of the last commit; nil: there is none.
-func (c *committer) writes() *writerBolt {
-	for _, b := range c.writing.bolts {
-		if b.outbox.busy() {
-			return b
+// writing returns a sink that has not written all of the last checkpoint; nil: there is none.
+func (s *sinkSet) writing() *sinkMember {
+	for i := range s.members {
+		if s.members[i].outbox.busy() {
+			return &s.members[i]
 		}
 	}
 	return nil
 }
 
-// awaitWriters waits until everything of the last commit is written. It returns false if that is not to be expected: ctx or the writer has
-// ended, or the run ends and a writer fails again and again. A slow one has as much time as it needs, unless somebody has asked for the end.
-func (c *committer) awaitWriters(ctx context.Context) bool {
-	if c.writes() == nil {
+// busy reports whether a sink has not written all of the last checkpoint.
+func (s *sinkSet) busy() bool { return s.writing() != nil }
+
+// await blocks until everything of the last checkpoint is written. It returns false if that is not to be expected: ctx or the sink has
+// ended, or the run ends and a sink keeps failing. A slow one has as much time as it needs, unless a drain was requested. Meanwhile
+// it calls waits now and then, with a function that describes the wait.
+func (s *sinkSet) await(ctx context.Context, waits func(what func() string)) bool {
+	if !s.busy() {
 		return true
 	}
-	c.last.begin()
-	remind := time.NewTimer(logRestAfter)
+	remind := time.NewTimer(remindAfter)
 	defer remind.Stop()
 	limit := time.NewTimer(time.Hour)
 	limit.Stop()
-	look := time.NewTicker(blockerInterval)
+	look := time.NewTicker(failureInterval)
 	defer look.Stop()
-	hurried, failing := c.writing.hurried, false
-	for began := time.Now(); !c.writing.givenUp; {
-		b := c.writes()
-		if b == nil {
+	hurried, failing := s.hurried, false
+	for began := time.Now(); !s.givenUp; {
+		m := s.writing()
+		if m == nil {
 			return true
 		}
-		if taskState(b.state.Load()) == stopped {
+		if m.task.Stopped() {
 			return false // the next run writes what has come at its end
 		}
 		select {
 		case <-look.C:
-			failing = failing || b.failing()
-			c.last.waits(func() string {
-				tuples, why := b.trouble()
-				return strings.TrimSuffix(fmt.Sprintf("%s: it has %s to write (%s)", b.outbox.component, stats.Quantity(tuples, "tuple"), why), " ()")
+			_, why := m.outbox.waiting()
+			failing = failing || why != "" || m.task.ConsumersFail()
+			waits(func() string {
+				tuples, why := m.trouble()
+				return strings.TrimSuffix(fmt.Sprintf("%s: it has %s to write (%s)", m.outbox.component, stats.Quantity(tuples, "tuple"), why), " ()")
 			})
-		case <-c.writing.wrote:
+		case <-s.wrote:
 			failing = false
 			if hurried == nil {
-				limit.Reset(c.worker.leaveLimit())
+				limit.Reset(s.ends.leaveLimit())
 			}
 		case <-hurried:
 			hurried = nil
-			limit.Reset(c.worker.leaveLimit())
+			limit.Reset(s.ends.leaveLimit())
 		case <-limit.C:
-			c.writing.givenUp = failing || c.worker.draining()
-			limit.Reset(c.worker.leaveLimit())
+			s.givenUp = failing || s.ends.draining()
+			limit.Reset(s.ends.leaveLimit())
 		case <-remind.C:
 			remind.Reset(time.Minute)
-			tuples, why := b.trouble()
-			b.log.Warn(fmt.Sprintf("a commit has waited %s for this writer, which has %s to write", time.Since(began).Round(time.Second), stats.Quantity(tuples, "tuple")), slog.String("error", why))
+			tuples, why := m.trouble()
+			m.reporter.log.Warn(fmt.Sprintf("a commit has waited %s for this writer, which has %s to write", time.Since(began).Round(time.Second), stats.Quantity(tuples, "tuple")), slog.String("error", why))
 		case <-ctx.Done():
 			return false
 		}
@@ -113,12 +155,12 @@ func (c *committer) awaitWriters(ctx context.Context) bool {
 	return false
 }
 
-// trouble returns how many tuples the writer has not written although it was to, and the last error; "": there was none.
-func (b *writerBolt) trouble() (tuples int, why string) {
-	tuples, why = b.outbox.waiting()
-	for _, consumers := range b.component.Consumers { // they write what an outbox before them emits
+// trouble returns how many tuples the sink has not written although it was to, and the last error; "": there was none.
+func (m *sinkMember) trouble() (tuples int, why string) {
+	tuples, why = m.outbox.waiting()
+	for _, consumers := range m.reporter.component.Consumers { // they write what an outbox before them emits
 		for _, c := range consumers {
-			if errors := b.worker.errors.errors(c.Component); why == "" && len(errors) > 0 {
+			if errors := m.reporter.errors.errors(c.Component); why == "" && len(errors) > 0 {
 				why = errors[len(errors)-1].Message
 			}
 		}
@@ -126,57 +168,43 @@ func (b *writerBolt) trouble() (tuples int, why string) {
 	return tuples, summaryLine(why)
 }
 
-// failing reports whether the last call of the writer has failed, or of a bolt that writes what this one emits.
-func (b *writerBolt) failing() bool {
-	if _, why := b.outbox.waiting(); why != "" {
-		return true
-	}
-	for _, consumers := range b.component.Consumers {
-		for _, c := range consumers {
-			for _, id := range b.worker.plan.Component(c.Component).TaskIDs {
-				if t := b.worker.tasks[id]; t != nil && t.repeats.len() > 0 { // nil: it is in another worker
-					return true
-				}
-			}
-		}
-	}
-	return false
-}
+// hurry says that the run ends, so that await does not block for ever. The worker calls it once.
+func (s *sinkSet) hurry() { close(s.hurried) }
 
-// hurry says that the run ends, so that awaitWriters does not wait for ever. It does nothing for nil.
-func (c *committer) hurry() {
-	if c != nil {
-		close(c.writing.hurried)
+// endBatching has the next checkpoints hand over all tuples, also to sinks that want larger groups. Any goroutine may call it.
+func (s *sinkSet) endBatching() {
+	for _, m := range s.members {
+		m.outbox.hurry()
 	}
 }
 
-// moreToWrite reports whether another commit has to follow at the end, because the one that was just sealed has tuples for writers. Tuples that
-// they refuse again and again are left.
-func (c *committer) moreToWrite() bool {
-	if c.writes() == nil {
+// beginStage records that another stage of bolts is about to end.
+func (s *sinkSet) beginStage() { s.rounds = 0 }
+
+// moreToWrite reports whether another checkpoint has to follow at the end, because the one that was just sealed has tuples for sinks.
+// Tuples that they keep refusing while the run is ending are left.
+func (s *sinkSet) moreToWrite(ending bool) bool {
+	if !s.busy() {
 		return false
 	}
-	if c.isEnding() {
-		c.writing.rounds++
+	if ending {
+		s.rounds++
 	}
-	return c.writing.rounds < lastFailures
+	return s.rounds < lastFailures
 }
 
-// unwritten returns an error if the run has ended, and writers have left something to the next one.
-func (c *committer) unwritten() error {
-	if c == nil {
-		return nil
-	}
-	for _, b := range c.writing.bolts {
-		if tuples, why := b.trouble(); tuples > 0 {
+// unwritten returns an error if sinks have tuples left. It is called when the run has ended.
+func (s *sinkSet) unwritten() error {
+	for _, m := range s.members {
+		if tuples, why := m.trouble(); tuples > 0 {
 			if why != "" {
 				why = " (" + why + ")"
 			}
 			left := "the next run writes what is left first"
-			if c.worker.forgotten.Load() {
+			if s.ends.forgotten() {
 				left = "what is left is lost, because the topology has ended"
 			}
-			return fmt.Errorf("bolt %q has not written %s%s: %s", b.outbox.component, stats.Quantity(tuples, "tuple"), why, left)
+			return fmt.Errorf("bolt %q has not written %s%s: %s", m.outbox.component, stats.Quantity(tuples, "tuple"), why, left)
 		}
 	}
 	return nil

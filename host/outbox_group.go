@@ -52,6 +52,12 @@ func newGroup(s groupSize) *group {
 	return &group{text: make([]byte, 0, s.text+s.text/8), rows: make([]row, 0, s.rows+s.rows/8)}
 }
 
+// len returns the number of tuples.
+func (g *group) len() int { return len(g.rows) }
+
+// failures returns how often the sink has refused a tuple.
+func (g *group) failures(tuple int) int { return int(g.rows[tuple].failures) }
+
 func (g *group) size() groupSize { return groupSize{len(g.rows), len(g.text)} }
 
 func (g *group) full(most int) bool { return len(g.rows) >= most || len(g.text) >= groupBytes }

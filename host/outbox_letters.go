@@ -19,13 +19,13 @@ func (b *writerBolt) refuse(g *group, refused gstorm.TupleErrors, givenUp int) e
 	}
 	var letters []*deadletters.Letter
 	var last []int // their tuples
-	keep := func(i int) { err = errors.Join(err, b.outbox.keep(tuples[i], int(g.rows[i].failures)+1, "")) }
+	keep := func(i int) { err = errors.Join(err, b.outbox.keep(tuples[i], g.failures(i)+1, "")) }
 	for i, t := range tuples {
-		switch failures := max(givenUp, int(g.rows[i].failures)+1); {
+		switch failures := max(givenUp, g.failures(i)+1); {
 		case refused[i] == nil:
-		case badtuple.Is(refused[i]) && b.retries.list == nil:
+		case badtuple.Is(refused[i]) && b.letters.list == nil:
 			b.lose(1, lossReason(b.causeOf(refused[i])))
-		case badtuple.Is(refused[i]), b.retries.max > 0 && failures >= b.retries.max:
+		case badtuple.Is(refused[i]), exhausted(failures, b.letters.max, false):
 			letter, invalid := b.letter(g, t, failures, refused[i])
 			if invalid != nil {
 				return invalid
@@ -36,9 +36,9 @@ func (b *writerBolt) refuse(g *group, refused gstorm.TupleErrors, givenUp int) e
 		}
 	}
 	if len(letters) > 0 {
-		stored := b.retries.put(letters, "the writer gets the tuple again instead")
+		stored := b.letters.put(letters, "the writer gets the tuple again instead")
 		for _, letter := range letters[:stored] {
-			b.countRejected(letter.Cause.Reason)
+			b.letters.countRejected(letter.Cause.Reason)
 		}
 		for _, i := range last[stored:] {
 			keep(i)
@@ -49,7 +49,7 @@ func (b *writerBolt) refuse(g *group, refused gstorm.TupleErrors, givenUp int) e
 
 // letter returns the dead letter of a tuple. Its stream is named with the component that has emitted the tuple.
 func (b *writerBolt) letter(g *group, t *gstorm.Tuple, failures int, why error) (*deadletters.Letter, error) {
-	letter, err := b.inputLetter(t, 0, b.causeOf(why))
+	letter, err := b.letters.inputLetter(t, 0, b.causeOf(why))
 	if err != nil {
 		return nil, err
 	}
@@ -59,8 +59,8 @@ func (b *writerBolt) letter(g *group, t *gstorm.Tuple, failures int, why error) 
 
 // replay puts the dead letters that are to be replayed into the next group.
 func (b *writerBolt) replay() {
-	for b.retries.waiting() {
-		l, ok := b.retries.next()
+	for b.letters.waiting() {
+		l, ok := b.letters.next()
 		if !ok {
 			return
 		}
@@ -85,9 +85,6 @@ func (b *writerBolt) replayed(ids []string) {
 		return
 	}
 	b.log.Info("dead letters are written again", slog.Int("letters", len(ids)), slog.String("first", ids[0]))
-	b.retries.replays.mu.Lock()
-	b.retries.replays.acked = append(b.retries.replays.acked, ids...)
-	b.retries.replays.mu.Unlock()
-	b.retries.drop()
+	b.letters.acked(ids...)
 	b.tracker.signal() // there may be more
 }

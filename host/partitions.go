@@ -11,7 +11,7 @@ import (
 const partitionsEvery = 10
 
 // partitions moves the time of a spout's task by the slowest partition of its source, instead of by its latest tuple. The spout's
-// goroutine uses it. All methods do nothing for nil.
+// goroutine uses it.
 type partitions struct {
 	spout   gstorm.Partitioned
 	remote  gstorm.Remote // nil: the source is always reachable
@@ -22,7 +22,7 @@ type partitions struct {
 }
 
 // newPartitions returns nil unless the spout has partitions, and times that somebody goes by. It is called before the task runs.
-func newPartitions(l *spoutLoop, spout gstorm.Spout) *partitions {
+func newPartitions(l *spoutTime, spout gstorm.Spout) *partitions {
 	partitioned, ok := spout.(gstorm.Partitioned)
 	if !ok || l.tracker.origin == nil || !l.tracker.fields {
 		return nil
@@ -31,18 +31,19 @@ func newPartitions(l *spoutLoop, spout gstorm.Spout) *partitions {
 	if l.watermarks != nil {
 		l.watermarks.partition = partitioned.Part
 	}
-	return &partitions{spout: partitioned, remote: l.remote, tracker: l.tracker, parts: progress.NewParts(l.settings.timeIdle.Milliseconds())}
+	return &partitions{spout: partitioned, remote: l.remote, tracker: l.tracker, parts: progress.NewParts(l.config.idle.Milliseconds())}
 }
 
 // note records a tuple that the spout has just emitted. at is its event time, 0 if it has none; now is the tracker's time.
-func (p *partitions) note(at, now int64) {
-	if p != nil && at != 0 {
+func (l *spoutTime) note(at, now int64) {
+	if p := l.partitions; p != nil && at != 0 {
 		p.parts.Note(p.spout.Part(), at, p.tracker.present(now))
 	}
 }
 
-// advance moves the time. It is called between two calls of the spout.
-func (p *partitions) advance() {
+// advance moves the watermark to that of the slowest partition. It is called between two calls of the spout.
+func (l *spoutTime) advance() {
+	p := l.partitions
 	if p == nil {
 		return
 	}

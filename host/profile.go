@@ -2,13 +2,11 @@ package host
 
 import (
 	"encoding/json"
-	"fmt"
 	"slices"
 	"sync"
 	"time"
 
 	"github.com/gstorm/gstorm/internal/observe/stats"
-	"github.com/gstorm/gstorm/multilang"
 )
 
 const (
@@ -70,37 +68,4 @@ func (p *profile) take() bool {
 	wanted := p.wanted
 	p.wanted = false
 	return wanted
-}
-
-// appendProfile appends the command that has the child take samples, if somebody wants some. The goroutine that writes to the child calls it.
-func (s *childSession) appendProfile(dst []byte) []byte {
-	if !s.p.Extension().Has(multilang.FeatureProfile) || !s.task.profile.take() {
-		return dst
-	}
-	return multilang.AppendProfile(dst, profileFor)
-}
-
-// Profile returns where the time of a component's tasks on this worker has gone since somebody began to ask, and has samples taken for ten
-// more seconds.
-func (w *Worker) Profile(component string) stats.Profile {
-	all := stats.Profile{Component: component}
-	now := time.Now()
-	for _, t := range w.own {
-		if t.component.ID != component {
-			continue
-		}
-		one := t.profile.ask(now)
-		one.Component = component
-		switch s := t.session.Load(); {
-		case inProcess(t.component):
-			one.Problems = []string{fmt.Sprintf("task %d runs within gstorm and not in a process of its own, so it can't be sampled", t.id)}
-		case s == nil: // it starts
-		case !s.p.Extension().Has(multilang.FeatureProfile):
-			one.Problems = []string{fmt.Sprintf("the library of task %d can't take samples: gstorm's own libraries can, from this version on", t.id)}
-		default:
-			t.wakeUp()
-		}
-		all.Add(&one)
-	}
-	return all
 }

@@ -6,11 +6,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/acker"
 	"github.com/gstorm/gstorm/internal/observe/stats"
 	"github.com/gstorm/gstorm/internal/service/deadletters"
-	"github.com/gstorm/gstorm/internal/value/packed"
 )
 
 const (
@@ -30,18 +28,8 @@ type replays struct {
 	ends    int             // number of replays that have ended
 }
 
-// replaying returns the tasks of this worker that emit dead letters again.
-func (w *Worker) replaying() (tasks []*retries) {
-	for _, t := range w.own {
-		if t.retries != nil && t.retries.replaying {
-			tasks = append(tasks, t.retries)
-		}
-	}
-	return tasks
-}
-
 // watchLetters finds the letters that tasks are to replay, until ctx ends.
-func (w *Worker) watchLetters(ctx context.Context, tasks []*retries) {
+func watchLetters(ctx context.Context, tasks []*letterBox) {
 	if len(tasks) == 0 {
 		return
 	}
@@ -52,21 +40,21 @@ func (w *Worker) watchLetters(ctx context.Context, tasks []*retries) {
 		case <-ctx.Done():
 			return
 		case <-every.C:
-			w.findLetters(tasks)
+			findLetters(tasks)
 		}
 	}
 }
 
 // findLetters tells tasks which letters they are to replay.
-func (w *Worker) findLetters(tasks []*retries) {
-	if len(tasks) > 0 && w.options.Letters.Changed() {
+func findLetters(tasks []*letterBox) {
+	if len(tasks) > 0 && tasks[0].list.Changed() {
 		ends := make([]int, len(tasks))
 		for i, r := range tasks {
 			ends[i] = r.replays.count()
 		}
-		all, _, err := w.options.Letters.All()
+		all, _, err := tasks[0].list.All()
 		if err != nil {
-			w.log.Error("the dead letters can't be read", "error", err)
+			tasks[0].errors.log.Error("the dead letters can't be read", "error", err)
 		}
 		for i, r := range tasks {
 			r.want(all, ends[i])
@@ -75,7 +63,7 @@ func (w *Worker) findLetters(tasks []*retries) {
 	for _, r := range tasks {
 		r.drop()
 		if r.waiting() {
-			w.trackers[r.id].signal()
+			r.wake()
 		}
 	}
 }
@@ -88,7 +76,7 @@ func (p *replays) count() int {
 
 // want sets the letters to be replayed. all was read when ends replays had ended; if another one has ended since, all is
 // outdated, and the changed list is read again soon.
-func (r *retries) want(all []deadletters.Letter, ends int) {
+func (r *letterBox) want(all []deadletters.Letter, ends int) {
 	r.replays.mu.Lock()
 	defer r.replays.mu.Unlock()
 	r.replays.waiting = nil
@@ -105,7 +93,7 @@ func (r *retries) want(all []deadletters.Letter, ends int) {
 
 // drop removes the letters whose trees were acked. If that fails it is tried again later, and they are not replayed in the
 // meantime.
-func (r *retries) drop() {
+func (r *letterBox) drop() {
 	r.replays.mu.Lock()
 	acked := r.replays.acked
 	r.replays.acked = nil
@@ -128,8 +116,8 @@ func (r *retries) drop() {
 }
 
 // waiting reports whether letters are waiting to be emitted.
-func (r *retries) waiting() bool {
-	if !r.replaying {
+func (r *letterBox) waiting() bool {
+	if !r.replaying() {
 		return false
 	}
 	r.replays.mu.Lock()
@@ -138,7 +126,7 @@ func (r *retries) waiting() bool {
 }
 
 // next returns the next letter to be emitted, unless there is none or too many are pending.
-func (r *retries) next() (l deadletters.Letter, ok bool) {
+func (r *letterBox) next() (l deadletters.Letter, ok bool) {
 	r.replays.mu.Lock()
 	defer r.replays.mu.Unlock()
 	if len(r.replays.waiting) == 0 || len(r.replays.begun) >= replaysAtOnce {
@@ -152,77 +140,30 @@ func (r *retries) next() (l deadletters.Letter, ok bool) {
 	return l, true
 }
 
-// replay emits waiting letters. If the component is emitting right now it does nothing and is called again later.
-func (l *spoutLoop) replay() {
-	if !l.retries.waiting() || !l.active || l.replaced || l.ending() || !l.retries.emitting.TryLock() {
-		return
-	}
-	defer l.retries.emitting.Unlock()
-	if c := l.worker.commits; c != nil {
-		if !c.gate.tryEnter() {
-			return // the loop comes again
-		}
-		defer c.leave()
-	}
-	for {
-		letter, ok := l.retries.next()
-		if !ok {
-			break
-		}
-		l.emitAgain(&letter)
-	}
-	l.out.Flush()
-}
-
-func (l *spoutLoop) emitAgain(letter *deadletters.Letter) {
-	t := gstorm.Tuple{JSON: letter.Values, Packed: letter.Packed}
-	var values gstorm.Values
-	var err error
-	if t.Packed != nil {
-		t.JSON = nil
-		values, err = packed.Values(t.Packed)
-		if inProcess(l.component) {
-			t.Packed, t.Values = nil, values // as it was emitted
-		}
-	} else {
-		values, err = (&gstorm.Tuple{JSON: t.JSON, Source: &gstorm.Source{Component: letter.Component}}).Decode()
-	}
-	owner := message{generation: l.generation, kept: &keptTuple{letter: letter.ID}}
-	targets, fault := l.out.Route(letter.Stream, letter.Direct, &t, len(values))
-	if err == nil {
-		err = fault
-	}
-	if err != nil {
-		l.refuse(owner, 0, err.Error())
-		return
-	}
-	at, err := l.eventTime(&t)
-	if err != nil {
-		l.refuse(owner, 0, err.Error())
-		return
-	}
-	l.send(owner, &t, targets, at)
-}
-
 // replayed records the end of a letter's tree.
-func (r *retries) replayed(o *acker.Outcome[message], now time.Time) {
+func (r *letterBox) replayed(o *acker.Outcome[message], now time.Time) {
 	id := o.Owner.kept.letter
 	if o.Kind == acker.Acked {
 		r.log.Info("a dead letter was replayed and acked", slog.String("letter", id))
-		r.replays.mu.Lock()
-		r.replays.acked = append(r.replays.acked, id)
-		r.replays.mu.Unlock()
-		r.drop()
+		r.acked(id)
 		return
 	}
 	cause := causeOf(o.Kind, o.Cause)
 	if err := r.list.Failed(id, now, cause); err != nil {
 		r.log.Error("that the replay of a dead letter has failed can't be written", slog.String("letter", id), slog.Any("error", err))
-		return // it is not replayed again before the task starts anew
+		return // it is not replayed again before the task restarts
 	}
 	r.log.Warn("the replay of a dead letter has failed", slog.String("letter", id), slog.String("cause", cause.Reason))
 	r.replays.mu.Lock()
 	defer r.replays.mu.Unlock()
 	delete(r.replays.begun, id)
 	r.replays.ends++
+}
+
+// acked removes letters whose replay has succeeded.
+func (r *letterBox) acked(ids ...string) {
+	r.replays.mu.Lock()
+	r.replays.acked = append(r.replays.acked, ids...)
+	r.replays.mu.Unlock()
+	r.drop()
 }

@@ -125,3 +125,28 @@ func summaryLine(text string) string {
 	}
 	return stats.Beginning([]byte(strings.TrimSpace(line)), longestReason)
 }
+
+// lossReason returns the cause of a failure as the rest of a sentence that begins with the component's name.
+func lossReason(c *acker.Cause) string {
+	if c.Death != "" {
+		return c.Death
+	}
+	return "failed: " + withPosition(c.Reason, c.File, c.Line)
+}
+
+// causeOf returns a failure's cause for people.
+func causeOf(kind acker.Kind, c *acker.Cause) stats.FailureCause {
+	if c == nil {
+		reason := "unknown cause"
+		if kind == acker.TimedOut {
+			reason = "it was not handled within the message timeout"
+		}
+		return stats.FailureCause{Reason: reason}
+	}
+	shown := stats.FailureCause{Component: c.Component, Task: c.Task, PID: c.PID, Tuple: c.Tuple, File: c.File, Line: c.Line, Reason: c.Reason}
+	if c.Stderr != "" {
+		shown.Reason += ": " + c.Stderr
+	}
+	shown.Reason = summaryLine(shown.Reason)
+	return shown
+}

@@ -35,18 +35,23 @@ func (w *Worker) Run(ctx context.Context) error {
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	replaying := w.replaying()
-	w.findLetters(replaying) // before the first task can have ended
+	var replaying []*letterBox
+	for _, t := range w.own {
+		if t.letters.replaying() {
+			replaying = append(replaying, t.letters)
+		}
+	}
+	findLetters(replaying) // before the first task can have ended
 	var owned sync.WaitGroup
 	for _, t := range w.own {
-		life := w.lifeOf(t)
+		life := w.lifeOf(t, w.runs[t.id])
 		owned.Go(func() {
 			defer close(t.done)
 			if err := life(ctx); err != nil && ctx.Err() == nil {
 				t.broken.Store(true)
 				cancel(err) // one task that cannot continue ends the topology
 			}
-			if tr := w.trackers[t.id]; tr != nil && !w.share.leaving() && !w.continues() {
+			if tr := w.trackers[t.id]; tr != nil && !w.ends.leaving() && !w.ends.continues() {
 				tr.finishTime()
 			}
 			t.busy.Stop() // still running if the task was cut with tuples in flight
@@ -61,26 +66,15 @@ func (w *Worker) Run(ctx context.Context) error {
 		for _, l := range w.loops {
 			<-l.done
 		}
-		if ctx.Err() == nil && !w.draining() && w.share != nil { // otherwise they were cut or told to end, or one of them failed
+		if ctx.Err() == nil && !w.ends.draining() && w.share != nil { // otherwise they were cut or told to end, or one of them failed
 			w.commits.store(ctx) // or workers that begin again would not know that the spouts have finished
 			w.share.finished()
 		}
 	})
 	owned.Go(func() { w.expire(ctx) })
-	owned.Go(func() { w.watchLetters(ctx, replaying) })
-	if w.time != nil {
-		owned.Go(func() { w.time.run(ctx) })
-	}
-	if w.commits != nil {
-		owned.Go(func() { w.commits.run(ctx) })
-		owned.Go(func() {
-			select {
-			case err := <-w.commits.group.broken:
-				cancel(err)
-			case <-ctx.Done():
-			}
-		})
-	}
+	owned.Go(func() { watchLetters(ctx, replaying) })
+	owned.Go(func() { w.time.run(ctx) })
+	owned.Go(func() { w.commits.run(ctx, cancel) })
 	if w.options.Threads {
 		owned.Go(func() { w.adaptThreads(ctx) })
 	}
@@ -88,7 +82,7 @@ func (w *Worker) Run(ctx context.Context) error {
 		owned.Go(func() { w.watchLevels(ctx) })
 	}
 	if w.share != nil {
-		owned.Go(func() { w.share.network.Run(ctx) })
+		owned.Go(func() { w.network.Run(ctx) })
 	}
 	if w.supervise(ctx, spouts) {
 		w.share.flush(ctx)
@@ -139,21 +133,21 @@ func (w *Worker) supervise(ctx context.Context, spouts <-chan struct{}) bool {
 	case <-finished:
 	case <-stalled:
 		w.endSpouts()
-	case <-w.drain:
+	case <-w.ends.requested:
 		w.endSpouts()
-		limit := time.NewTimer(w.drainLimit())
+		limit := time.NewTimer(w.ends.drainLimit())
 		defer limit.Stop()
-		w.setDeadline(w.drainLimit())
-		if w.share.leaving() {
+		w.ends.setDeadline(w.ends.drainLimit())
+		if w.ends.leaving() {
 			limited, cancel := context.WithTimeout(ctx, leaveWithin)
-			w.share.moves.awaitCalls(limited)
+			w.functions.moves.awaitCalls(limited)
 			cancel()
 		}
 		select {
 		case <-spouts:
 		case <-stalled:
 		case <-limit.C:
-			w.overdue.Store(true)
+			w.ends.overdue.Store(true)
 		case <-ctx.Done():
 			return false
 		}
@@ -164,7 +158,7 @@ func (w *Worker) supervise(ctx context.Context, spouts <-chan struct{}) bool {
 		return false // the last spout has ended because the topology failed
 	}
 	w.setStatus(stats.Draining, "")
-	w.commits.hurry()
+	w.sinks.hurry()
 	ended := w.endBolts(ctx)
 	w.awaitSpouts(ctx, spouts)
 	w.commits.settle(ctx, 0, true)
@@ -174,18 +168,11 @@ func (w *Worker) supervise(ctx context.Context, spouts <-chan struct{}) bool {
 	return ctx.Err() == nil
 }
 
-// continues reports whether the run was told to end, and the next one will go on with its state. Windows then stay open.
-func (w *Worker) continues() bool { return w.commits != nil && w.draining() && !w.forgotten.Load() }
-
 // Forget says that no other run goes on with the state, because the topology ends for good. It is called before Drain. finished says that it
 // does so because all its spouts have finished.
 func (w *Worker) Forget(finished bool) {
-	w.finished.Store(finished)
-	w.forgotten.Store(true)
+	w.ends.forget(finished)
 }
-
-// setDeadline sets the deadline of the current step of the drain.
-func (w *Worker) setDeadline(limit time.Duration) { w.deadline.Store(time.Now().Add(limit).UnixNano()) }
 
 // endSpouts tells the spouts to emit nothing more and to end when their trees have ended.
 func (w *Worker) endSpouts() {
@@ -198,7 +185,7 @@ func (w *Worker) endSpouts() {
 // that no bolt has answered fail now.
 func (w *Worker) awaitSpouts(ctx context.Context, spouts <-chan struct{}) {
 	wait := stopGrace
-	if w.overdue.Load() {
+	if w.ends.overdue.Load() {
 		wait = time.Second // they have already had the whole drain limit
 	} else if w.share == nil {
 		for _, l := range w.loops {
@@ -232,7 +219,7 @@ func (w *Worker) endBolts(ctx context.Context) bool {
 			}
 		}
 		// What spouts have emitted is stored first if others go on with it. Writers write while the bolts behind them can still get what they emit.
-		store := number == 0 && (w.share != nil || w.continues()) || slices.ContainsFunc(ending, func(t *task) bool { return t.memory.outbox != nil })
+		store := number == 0 && (w.share != nil || w.ends.continues()) || slices.ContainsFunc(ending, func(t *task) bool { return t.memory.outbox != nil })
 		if !w.commits.settle(ctx, number+1, store) && !w.share.await(ctx, number) {
 			return false
 		}
@@ -255,8 +242,8 @@ func (w *Worker) endBolts(ctx context.Context) bool {
 // waitEnded waits until tasks that were told to end have ended. Their own goroutines stop child processes within the limit. Go
 // code that does not return is abandoned, and its tuples are cut.
 func (w *Worker) waitEnded(ctx context.Context, tasks []*task) bool {
-	wait := w.leaveLimit()
-	w.setDeadline(wait)
+	wait := w.ends.leaveLimit()
+	w.ends.setDeadline(wait)
 	if slices.ContainsFunc(tasks, func(t *task) bool { return !inProcess(t.component) }) {
 		wait += 3 * stopGrace // for the steps of Process.Stop
 	}
@@ -270,11 +257,11 @@ func (w *Worker) waitEnded(ctx context.Context, tasks []*task) bool {
 			return false
 		case <-limit.expired:
 			t.log.Warn("component does not end, it is cut")
-			if w.atEndOfInput() { // nobody has asked for this end
+			if w.ends.atEndOfInput() { // nobody has asked for this end
 				w.aborted = fmt.Errorf("%s did not end within the drain limit of %s and was %w: what it and the bolts after it emit at their end may be missing",
-					w.describe(t.component.ID), w.leaveLimit(), ErrAborted)
+					w.errors.describe(t.component.ID), w.ends.leaveLimit(), ErrAborted)
 			}
-			w.overdue.Store(true)
+			w.ends.overdue.Store(true)
 			return false
 		}
 	}
@@ -297,7 +284,7 @@ func feedsBack(c *plan.Component) bool {
 func (w *Worker) waitIdle(ctx context.Context, tasks []*task) {
 	look := time.NewTicker(idleLook)
 	defer look.Stop()
-	limit := w.newEndLimit(w.leaveLimit(), tasks...)
+	limit := w.newEndLimit(w.ends.leaveLimit(), tasks...)
 	defer limit.stop()
 	var before uint64
 	for still := 0; still < idleLooks; {
@@ -323,8 +310,7 @@ func (w *Worker) waitIdle(ctx context.Context, tasks []*task) {
 
 // expire ends the trees whose timeout has passed.
 func (w *Worker) expire(ctx context.Context) {
-	tick := clamp(w.shortestTimeout()/16, 10*time.Millisecond, time.Second)
-	ticker := time.NewTicker(tick)
+	ticker := time.NewTicker(expiryInterval(w.shortestTimeout()))
 	defer ticker.Stop()
 	for {
 		select {
@@ -357,12 +343,12 @@ func (w *Worker) conclude(cause, closeErr error) error {
 	switch {
 	case errors.Is(cause, errDone):
 		w.setEnded()
-		if w.continues() || w.share.leaving() { // the next run emits it
+		if w.ends.continues() || w.ends.leaving() { // the next run emits it
 			w.aborted = nil
 		}
 		closeErr = errors.Join(closeErr, w.aborted)
-		if w.forgotten.Load() {
-			return errors.Join(closeErr, w.commits.unwritten())
+		if w.ends.forgotten() {
+			return errors.Join(closeErr, w.sinks.unwritten())
 		}
 		return errors.Join(closeErr, w.commits.problem())
 	case errors.Is(cause, ErrAnew):
@@ -383,20 +369,7 @@ func (w *Worker) conclude(cause, closeErr error) error {
 // in the order of the flow. It returns at once; Run returns when the drain is done. The reason appears in the summary. Only the
 // first call counts.
 func (w *Worker) Drain(reason string) {
-	w.drainOnce.Do(func() {
-		w.setStatus(stats.Draining, reason)
-		close(w.drain)
-	})
-}
-
-// draining reports whether Drain was called.
-func (w *Worker) draining() bool {
-	select {
-	case <-w.drain:
-		return true
-	default:
-		return false
-	}
+	w.ends.request(func() { w.setStatus(stats.Draining, reason) })
 }
 
 // Activate lets the spouts emit. Acks and fails are delivered in either case.
@@ -418,84 +391,11 @@ func (w *Worker) command(active bool) {
 	}
 }
 
-// ready records that a bolt task can take tuples for the first time.
-func (w *Worker) ready(t *task) {
-	t.up.Store(true)
-	w.readyOnce[t.id].Do(func() {
-		if w.unready.Add(-1) == 0 {
-			w.begin()
-		}
-	})
-}
-
-// tasksUp is how many tasks have been ready.
-func (w *Worker) tasksUp() (n int) {
-	for _, t := range w.own {
-		if t.up.Load() {
-			n++
-		}
-	}
-	return n
-}
-
-// begun reports whether every bolt has been ready.
-func (w *Worker) begun() bool {
-	select {
-	case <-w.allReady:
-		return true
-	default:
-		return false
-	}
-}
-
 // begin starts the spouts, because every bolt is ready. Earlier tuples would only wait in the queues.
 func (w *Worker) begin() {
 	w.setStatus(stats.Running, "")
 	close(w.allReady)
 	w.share.ready()
-}
-
-// whenReady waits until a spout may begin. It returns early when the spout is told to end (nil), or when gone or ctx has ended.
-func (w *Worker) whenReady(ctx context.Context, t *task, gone <-chan struct{}) error {
-	t.up.Store(true)
-	waits := []chan struct{}{w.allReady}
-	if w.share != nil {
-		waits = append(waits, w.share.begun) // the bolts of the other workers
-	}
-	for _, ready := range waits {
-		select {
-		case <-ready:
-		case <-t.end:
-			return nil
-		case <-gone:
-			return errGone
-		case <-ctx.Done():
-			return ctx.Err()
-		}
-	}
-	return nil
-}
-
-// drainLimit returns how long pending trees are waited for.
-func (w *Worker) drainLimit() time.Duration {
-	if w.share.leaving() {
-		return leaveWithin
-	}
-	if w.options.DrainLimit > 0 {
-		return w.options.DrainLimit
-	}
-	if d, ok, err := w.plan.Config.Seconds(gstorm.TopologyMessageTimeout); err == nil && ok {
-		return d
-	}
-	return 30 * time.Second
-}
-
-// leaveLimit returns how long a component may take to end by itself.
-func (w *Worker) leaveLimit() time.Duration {
-	if w.overdue.Load() {
-		return min(w.drainLimit(), stopGrace)
-	}
-	return w.drainLimit()
 }
 
 func formatPending(n uint64) string {

@@ -36,12 +36,8 @@ type settings struct {
 	errorInterval  time.Duration
 	maxErrors      int
 	debug          bool
-	traceRate      int               // traced trees per second
-	eventTime      *eventtime.Reader // nil: tuples have the time of their emission
-	timeStatic     bool
-	timeLag        time.Duration
-	timeIdle       time.Duration
-	timeAhead      time.Duration // 0: no limit
+	traceRate      int // traced trees per second
+	time           timeConfig
 	environment    map[string]string
 }
 
@@ -73,10 +69,7 @@ func readSettings(c gstorm.Config) (settings, error) {
 		idsUsed:       r.bool(gstorm.TaskIDsUsed),
 		answerLimit:   r.seconds(gstorm.ActivateTimeout),
 		silence:       r.seconds(gstorm.SupervisorWorkerTimeout),
-		timeStatic:    r.bool(gstorm.TimeStatic),
-		timeLag:       r.seconds(gstorm.TimeLag),
-		timeIdle:      r.seconds(gstorm.TimeIdle),
-		timeAhead:     r.seconds(gstorm.TimeAhead),
+		time:          timeConfig{static: r.bool(gstorm.TimeStatic), lag: r.seconds(gstorm.TimeLag), idle: r.seconds(gstorm.TimeIdle), ahead: r.seconds(gstorm.TimeAhead)},
 	}
 	if c[gstorm.TopologySubprocessTimeout] != nil { // it comes first, as in Storm's ShellBolt
 		s.silence = r.seconds(gstorm.TopologySubprocessTimeout)
@@ -96,7 +89,7 @@ func readSettings(c gstorm.Config) (settings, error) {
 	}
 	var err error
 	if field := r.word(gstorm.TimeField); field != "" {
-		if s.eventTime, err = eventtime.NewReader(field, r.word(gstorm.TimeFormat), r.word(gstorm.TimeZone)); err != nil {
+		if s.time.reader, err = eventtime.NewReader(field, r.word(gstorm.TimeFormat), r.word(gstorm.TimeZone)); err != nil {
 			return s, err
 		}
 	}

@@ -45,15 +45,11 @@ type Progress struct {
 type share struct {
 	worker  *Worker
 	options *Share
-	network *transfer.Network
 	streams map[string][]string // stream IDs by component; their positions are the numbers on the wire
 	sources map[int][]*gstorm.Source
-	moves   moves
 
-	begin     sync.Once
-	begun     chan struct{} // closed by Begin
-	leaveOnce sync.Once
-	leave     chan struct{} // closed by Leave
+	begin sync.Once
+	begun chan struct{} // closed by Begin
 
 	mu       sync.Mutex // guards all below
 	progress Progress
@@ -64,7 +60,7 @@ type share struct {
 func newShare(w *Worker, o *Share) *share {
 	s := &share{
 		worker: w, options: o, streams: map[string][]string{}, sources: map[int][]*gstorm.Source{},
-		begun: make(chan struct{}), leave: make(chan struct{}), changed: make(chan struct{}), moves: moves{worker: w},
+		begun: make(chan struct{}), changed: make(chan struct{}),
 	}
 	for i := range w.plan.Components {
 		c := &w.plan.Components[i]
@@ -79,7 +75,8 @@ func newShare(w *Worker, o *Share) *share {
 		}
 	}
 	s.progress.Stages = len(w.plan.Stages())
-	s.network = transfer.NewNetwork(transfer.NetworkOptions{
+	w.peersReady = s.begun
+	w.network = transfer.NewNetwork(transfer.NetworkOptions{
 		Topology: o.Topology, Shape: o.Shape, Self: o.Self, Listener: o.Listener, Dial: o.Dial, Logger: w.log, Local: s,
 	})
 	return s
@@ -99,23 +96,21 @@ func (o *Share) check(p *plan.Plan) error {
 // fail, because that worker may have had tuples of them. With Options.Commits the run ends with ErrAnew instead.
 func (w *Worker) SetPeers(peers []transfer.Peer) {
 	if w.commits == nil {
-		w.share.network.SetPeers(peers)
+		w.network.SetPeers(peers)
 	} else {
-		w.commits.group.setPeers(peers, len(w.plan.Tasks), w.share.leaving(), w.share.network.SetPeers)
+		w.commits.setPeers(peers, len(w.plan.Tasks))
 	}
-	w.share.moves.setPeers(peers) // last, because calls that begin before the open trees have failed would fail with them
+	w.functions.moves.setPeers(peers) // last, because calls that begin before the open trees have failed would fail with them
 }
 
 // Links returns the counts of what was sent to each other worker, by worker number.
-func (w *Worker) Links() map[int]transfer.LinkCounts { return w.share.network.Counts() }
+func (w *Worker) Links() map[int]transfer.LinkCounts { return w.network.Counts() }
 
 // Begin starts the spouts once this worker's own bolts are ready. The caller makes sure that the other workers' bolts are, and that all workers know
 // each other. With Options.Commits it calls Begin again when that is so after a change of the peers.
 func (w *Worker) Begin() {
 	w.share.begin.Do(func() { close(w.share.begun) })
-	if w.commits != nil {
-		w.commits.group.beginAgain()
-	}
+	w.commits.peersAreReady()
 }
 
 // EndStage sets the number of stages that have ended in all workers. If this worker drains, its next stage may then end.
@@ -126,29 +121,9 @@ func (w *Worker) EndStage(ended int) {
 // Leave is Drain for a worker whose tasks continue on another worker: it handles what it has and ends without waiting for the
 // stages of the others. It only waits for their open calls of functions.
 func (w *Worker) Leave(reason string) {
-	w.share.leaveOnce.Do(func() { close(w.share.leave) })
+	w.ends.leave()
 	w.Drain(reason)
 }
-
-// leaveWithin limits how long a leaving worker waits for pending trees and calls, because no other worker can take over its tasks before it
-// ends.
-const leaveWithin = 3 * time.Second
-
-// leaving reports whether Leave was called.
-func (s *share) leaving() bool {
-	if s == nil {
-		return false
-	}
-	select {
-	case <-s.leave:
-		return true
-	default:
-		return false
-	}
-}
-
-// leavesOthers reports whether the worker was told to leave others that go on. They begin again at the last commit, without it.
-func (w *Worker) leavesOthers() bool { return w.share.leaving() && !w.commits.group.alone() }
 
 // Progress returns how far the worker has got, and a channel that is closed when that changes.
 func (w *Worker) Progress() (Progress, <-chan struct{}) {
@@ -203,7 +178,7 @@ func (s *share) await(ctx context.Context, stage int) bool {
 		}
 		select {
 		case <-changed:
-		case <-s.leave:
+		case <-s.worker.ends.left:
 			return true
 		case <-ctx.Done():
 			return false
@@ -231,7 +206,7 @@ func (s *share) flush(ctx context.Context) {
 	defer cancel()
 	look := time.NewTicker(5 * time.Millisecond)
 	defer look.Stop()
-	for !s.network.Flushed() {
+	for !s.worker.network.Flushed() {
 		select {
 		case <-look.C:
 		case <-ctx.Done():
@@ -263,7 +238,7 @@ func (s *share) Deliver(id int, b *transfer.Batch) {
 		if t := s.worker.tasks[id]; t != nil && t.queue != nil && t.queue.Put(b, 0, true, nil) {
 			return
 		} else if t != nil && t.component.Function() != "" {
-			if err := s.worker.receiveAnswers(t, b); err != nil {
+			if err := s.worker.functions.receiveAnswers(t, b); err != nil {
 				s.Lost(b.Lineages(), &acker.Cause{Component: t.component.ID, Task: id, Reason: err.Error()})
 			}
 			b.Release()
@@ -290,15 +265,13 @@ func (s *share) Apply(updates []acker.Update) {
 
 // Times implements transfer.Local.
 func (s *share) Times(reports []progress.Report) {
-	if s.worker.time != nil {
-		s.worker.time.receive(reports)
-	}
+	s.worker.time.receive(reports)
 }
 
 // Told implements transfer.Local.
 func (s *share) Told(from transfer.Peer, text []byte) {
-	if !s.moves.receive(from, text) && s.worker.commits != nil {
-		s.worker.commits.group.receive(from, text)
+	if !s.worker.functions.moves.receive(from, text) {
+		s.worker.commits.receive(from, text)
 	}
 }
 

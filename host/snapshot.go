@@ -4,13 +4,10 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strconv"
 	"time"
 
 	"github.com/HdrHistogram/hdrhistogram-go"
 
-	"github.com/gstorm/gstorm/host/route"
-	"github.com/gstorm/gstorm/host/session"
 	"github.com/gstorm/gstorm/internal/load/plan"
 	"github.com/gstorm/gstorm/internal/observe/latency"
 	"github.com/gstorm/gstorm/internal/observe/stats"
@@ -53,7 +50,7 @@ func (w *Worker) setEnded() {
 	if text := w.unanswered.String(); text != "" {
 		w.status.reason += "; " + text
 	}
-	if w.overdue.Load() && pending > 0 {
+	if w.ends.overdue.Load() && pending > 0 {
 		w.status.reason += "; " + formatPending(pending)
 	}
 }
@@ -72,7 +69,7 @@ func (w *Worker) Snapshot() stats.Snapshot {
 	}
 	s := stats.Snapshot{
 		Topology: w.plan.Topology, State: status.state, Reason: status.reason,
-		Started: w.started, Seconds: now.Sub(w.started).Seconds(), Commit: w.commits.lastCommit(), Metrics: w.metrics.list(),
+		Started: w.started, Seconds: now.Sub(w.started).Seconds(), Commit: w.commits.lastCommit(), Metrics: w.errors.metrics.list(),
 		Tasks: []stats.Task{}, Streams: []stats.Stream{}, Edges: []stats.Edge{},
 	}
 	order := make([]*plan.Component, 0, len(w.plan.Components))
@@ -88,6 +85,13 @@ func (w *Worker) Snapshot() stats.Snapshot {
 	}
 	if w.time != nil {
 		w.time.addTo(s.Tasks)
+		for _, shown := range s.Tasks {
+			if t := w.tasks[shown.ID]; t.inFlight != nil {
+				shown.Time.Unanswered = t.inFlight.Oldest()
+			} else if called := t.called.Load(); called != 0 {
+				shown.Time.Asked = w.started.Add(time.Duration(called))
+			}
+		}
 	}
 	slices.SortStableFunc(s.Errors, func(a, b stats.ComponentError) int { return a.Latest().Compare(b.Latest()) })
 	if w.options.Letters != nil {
@@ -116,9 +120,41 @@ func (w *Worker) Latencies() map[string]*hdrhistogram.Histogram {
 	return all
 }
 
-// taskIDs returns the task IDs of the targets.
-func taskIDs(targets []route.Target) []int32 {
-	return session.AppendIDs(make([]int32, 0, len(targets)), targets)
+// Failures returns the failed messages of this worker's spout tasks, newest first, at most the given number.
+func (w *Worker) Failures(most int) stats.Failures {
+	all := stats.Failures{Failures: []stats.Failure{}}
+	for _, l := range w.loops {
+		l.retries.addFailures(&all, most)
+	}
+	slices.SortStableFunc(all.Failures, func(a, b stats.Failure) int { return b.Last.Compare(a.Last) })
+	all.Failures = all.Failures[:min(most, len(all.Failures))]
+	return all
 }
 
-func formatID(id uint64) string { return strconv.FormatUint(id, 10) }
+// Profile returns where the time of a component's tasks on this worker has gone since somebody began to ask, and has samples taken for ten
+// more seconds.
+func (w *Worker) Profile(component string) stats.Profile {
+	all := stats.Profile{Component: component}
+	now := time.Now()
+	for _, t := range w.own {
+		if t.component.ID != component {
+			continue
+		}
+		one := t.profile.ask(now)
+		one.Component = component
+		switch s := w.children[t.id].inspect(); {
+		case inProcess(t.component):
+			one.Problems = []string{fmt.Sprintf("task %d runs within gstorm and not in a process of its own, so it can't be sampled", t.id)}
+		case !s.started: // it starts
+		case !s.profiles:
+			one.Problems = []string{fmt.Sprintf("the library of task %d can't take samples: gstorm's own libraries can, from this version on", t.id)}
+		default:
+			t.wakeUp()
+		}
+		all.Add(&one)
+	}
+	return all
+}
+
+// TakeTraces returns the events of traced trees since the last call; nothing without Options.Traces.
+func (w *Worker) TakeTraces() []stats.TraceEvent { return w.traces.Take(time.Now()) }

@@ -11,21 +11,19 @@ import (
 // earliest is the first day of year 1, in ms since 1970. JSON has no times before that.
 const earliest = -62135510400_000
 
-// addTo adds to tasks of this worker how far time is there, and what keeps it from going on.
+// addTo adds to the statistics of tasks their watermarks, and what holds these back.
 func (k *timekeeper) addTo(tasks []stats.Task) {
 	times := make(map[int]*stats.TaskTime, len(tasks))
 	for i := range tasks {
-		t := &tasks[i]
-		t.Time = &stats.TaskTime{}
-		times[t.ID] = t.Time
-		if f := k.worker.tasks[t.ID].inFlight; f != nil {
-			t.Time.Unanswered = f.Oldest()
-		}
+		tasks[i].Time = &stats.TaskTime{}
+		times[tasks[i].ID] = tasks[i].Time
 	}
-	for _, l := range k.worker.loops {
-		t := times[l.id]
+	for _, l := range k.spouts {
+		t := times[l.task.id]
 		setReached(t, l.tracker.describeTime(t))
-		t.Empty, t.Asked = k.worker.moment(l.emptySince.Load()), k.worker.moment(l.called.Load())
+		if empty := l.emptySince.Load(); empty != 0 {
+			t.Empty = k.started.Add(time.Duration(empty))
+		}
 	}
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -38,17 +36,6 @@ func (k *timekeeper) addTo(tasks []stats.Task) {
 	}
 }
 
-// describeTime sets which trees the time of the task waits for, and returns its low time.
-func (t *tracker) describeTime(to *stats.TaskTime) (low int64) {
-	t.lock()
-	defer t.unlock()
-	open, failed, since := t.origin.Oldest()
-	if to.Open, to.Failed = open, failed; open+failed > 0 {
-		to.Since = time.UnixMilli(since)
-	}
-	return t.origin.Low()
-}
-
 func setReached(t *stats.TaskTime, reached int64) {
 	switch reached {
 	case math.MinInt64: // not known yet
@@ -57,12 +44,4 @@ func setReached(t *stats.TaskTime, reached int64) {
 	default:
 		t.Reached = time.UnixMilli(max(reached, earliest)).UTC()
 	}
-}
-
-// moment returns a time of Worker.clock as a time of day; 0: none.
-func (w *Worker) moment(clock int64) time.Time {
-	if clock == 0 {
-		return time.Time{}
-	}
-	return w.started.Add(time.Duration(clock))
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/acker"
 	"github.com/gstorm/gstorm/host/route"
-	"github.com/gstorm/gstorm/internal/value/eventtime"
+	"github.com/gstorm/gstorm/internal/sys/backoff"
 )
 
 const (
@@ -20,6 +20,12 @@ const (
 	// timedPending is the default limit of pending trees for a spout whose event time is used. The watermark waits for the oldest
 	// tree, and windows and joins hold all that is newer.
 	timedPending = 4_000
+	// mostPostponed is how many failures may wait for their delay before the spout is not asked for tuples any more.
+	mostPostponed = 1000
+	// mostHeld is how many acks may wait for a checkpoint before the spout is not asked for tuples any more.
+	mostHeld = 1 << 20
+	// fewestPending is how many trees a spout's task may always have between two checkpoints.
+	fewestPending = 64
 )
 
 // spoutDriver connects the spout loop to a component. The loop calls it from one goroutine, and every call returns when the
@@ -51,42 +57,48 @@ type spoutLoop struct {
 	exited     bool // its process has ended in order, so nobody is left to be told
 	crashed    bool // its process has not ended in order, so its source does not know of acks that it was not told
 	lost       uint64
-	replaced   bool             // another process is to replace the current one
-	generation int32            // childSession.generation of the current process; 0 for Go code
-	waiting    atomic.Bool      // it only waits for trees to end
-	emptySince atomic.Int64     // since when the spout has had no tuple, by the worker's clock; 0: it had one the last time
-	heldBack   atomic.Bool      // it is not asked for tuples, because it is too far ahead of other spouts
-	freeFrom   uint64           // how many tuples it had emitted when it was not too far ahead the last time; used by setAhead
-	function   *function        // nil: the spout takes no calls
-	remote     gstorm.Remote    // nil: the source is always reachable
-	partitions *partitions      // nil: each tuple moves the watermark
-	watermarks *tupleWatermarks // nil: tuples have none
+	replaced   bool  // another process is to replace the current one
+	generation int32 // childSession.generation of the current process; 0 for Go code
+	time       *spoutTime
+	calls      <-chan struct{} // yields when a function has new calls; nil: the spout is no function
 	backlog    backlog
-	postponed  postponed
-	failures   failures
-	held       uncommitted  // acked, but not told yet
-	limit      atomic.Int64 // how many trees may be open if the configuration has no limit; 0: any number
-	ended      uint64       // number of its trees that had ended at the last commit
-	recent     int64        // the tracker's time during a burst, at most 2 ms old; 0: the clock has to be read
+	postponed  *delayQueue[acker.Outcome[message]] // failures that the spout is not notified of yet
+	held       uncommitted                         // acked, but not told yet
+	limit      atomic.Int64                        // how many trees may be open if the configuration has no limit; 0: any number
+	ended      uint64                              // number of its trees that had ended at the last commit
+	recent     int64                               // the tracker's time during a burst, at most 2 ms old; 0: the clock has to be read
 }
 
-func newSpoutLoop(t *task, tr *tracker, active bool) *spoutLoop {
-	l := &spoutLoop{task: t, tracker: tr, commands: make(chan bool, 1), active: active, failures: newFailures()}
-	l.watermarks = newTupleWatermarks(l)
+// newSpoutLoop returns the loop of a spout's task.
+func newSpoutLoop(t *task) *spoutLoop {
+	tr := t.worker.trackers[t.id]
+	l := &spoutLoop{task: t, tracker: tr, commands: make(chan bool, 1), active: t.worker.plan.Active, postponed: newDelayQueue[acker.Outcome[message]]()}
+	l.time = t.worker.time.addSpout(t.reporter, l, tr, t.settings.time)
+	t.retries = newRetries(t.letters, t.worker.whole)
+	t.worker.loops = append(t.worker.loops, l)
 	if t.worker.commits != nil {
 		l.limit.Store(4 * fewestPending)
-	} else if t.worker.time != nil && t.settings.eventTime != nil {
+	} else if t.worker.time != nil && t.settings.time.reader != nil {
 		l.limit.Store(timedPending)
 	}
 	return l
 }
 
+// Emitted implements timedSpout.
+func (l *spoutLoop) Emitted() uint64 { return l.out.Emitted() }
+
+// Resumes implements timedSpout.
+func (l *spoutLoop) Resumes() bool { return l.memory.position() != nil }
+
+// HasOffsets implements timedSpout.
+func (l *spoutLoop) HasOffsets() bool { return len(l.memory.positions) > 0 }
+
 // setRate limits the open trees to what the topology has handled in half of the time since the last commit, because the next commit waits
 // for all of them.
-func (l *spoutLoop) setRate(since time.Duration) {
+func (l *spoutLoop) setRate(since, interval time.Duration) {
 	counts, _ := l.tracker.counts()
 	ended := counts.Acked + counts.Failed
-	half := l.worker.commits.every.Seconds() / 2
+	half := interval.Seconds() / 2
 	l.limit.Store(max(fewestPending, l.limit.Load()/2, int64(float64(ended-l.ended)/since.Seconds()*half)))
 	l.ended = ended
 }
@@ -116,7 +128,7 @@ func (l *spoutLoop) run(ctx context.Context, d spoutDriver) error {
 		n := l.room(d.credit())
 		if n == 0 {
 			if !l.active {
-				l.setEmpty(true)
+				l.time.setEmpty(true)
 			}
 			if err := d.deliver(ctx); err != nil {
 				return err
@@ -142,13 +154,13 @@ func (l *spoutLoop) run(ctx context.Context, d spoutDriver) error {
 		}
 		d.flush()
 		l.finished = finished
-		l.setEmpty(!emitted && !l.expectsTuples())
+		l.time.polled(emitted)
 		if emitted || finished {
 			idle = 0
 			continue
 		}
 		l.awaitsCommit()
-		idle = min(max(2*idle, l.settings.idleWait), maxIdleWait)
+		idle = backoff.Policy{First: l.settings.idleWait, Max: maxIdleWait}.Next(idle)
 		if err := l.wait(ctx, d, idle); err != nil {
 			return err
 		}
@@ -166,45 +178,10 @@ func (l *spoutLoop) send(m message, t *gstorm.Tuple, targets []route.Target, at 
 		l.out.Send(t, targets, nil)
 		return now
 	}
-	l.out.Lineages = l.tracker.openMarked(now, m, at, l.watermarks.next(&m, at, now), len(targets), l.out.Lineages[:0])
+	l.out.Lineages = l.tracker.openMarked(now, m, at, l.time.watermark(&m, at, now), len(targets), l.out.Lineages[:0])
 	l.traceBegun(&m, t, l.out.Lineages)
 	l.out.Send(t, targets, l.out.Lineages)
 	return now
-}
-
-// eventTime returns the event time of a tuple that the spout emits; 0: the present.
-func (l *spoutLoop) eventTime(t *gstorm.Tuple) (int64, error) {
-	if l.settings.timeStatic {
-		return eventtime.Beginning, nil
-	}
-	r := l.settings.eventTime
-	if l.tracker.origin == nil || r == nil || t.Source == nil || !r.In(t.Source.Fields) {
-		return 0, nil
-	}
-	at, err := r.Read(t.Source.Fields, t)
-	if err != nil {
-		return 0, err
-	}
-	if at == 0 {
-		at = 1 // 0 is the present, and a millisecond makes no difference
-	}
-	return at, nil
-}
-
-// expectsTuples reports whether a spout that has returned no tuple may have some all the same: its source is unreachable, or has lag.
-func (l *spoutLoop) expectsTuples() bool {
-	return l.tracker.origin != nil && (l.remote != nil && !l.remote.Reachable() || l.partitions != nil && l.partitions.lagging)
-}
-
-// setEmpty records whether the spout had no tuple.
-func (l *spoutLoop) setEmpty(empty bool) {
-	if !empty {
-		if l.emptySince.Load() != 0 {
-			l.emptySince.Store(0)
-		}
-	} else if l.tracker.origin != nil {
-		l.emptySince.CompareAndSwap(0, max(int64(l.worker.clock()), 1))
-	}
 }
 
 // refuse fails a message whose tuple cannot be sent. pid is the process that emitted it; 0: this one.
@@ -219,35 +196,16 @@ func (l *spoutLoop) drop(m message) { l.tracker.open(m, 0, 0, nil) }
 
 // over reports whether nothing is left to do: no new tuples are wanted or available, and every tree has ended.
 func (l *spoutLoop) over() bool {
-	return (l.finished && !(l.active && l.retries.waiting()) || l.ending() || l.replaced) && l.tracker.pending() == 0 && len(l.postponed.list) == 0 && !l.collect() && !l.awaitsCommit()
+	return (l.finished && !(l.active && l.retries.waiting()) || l.ending() || l.replaced) && l.tracker.pending() == 0 && l.postponed.len() == 0 && !l.collect() && !l.awaitsCommit()
 }
 
 // awaitsCommit reports whether trees were acked whose effects are not stored yet. It asks for a commit then.
 func (l *spoutLoop) awaitsCommit() bool {
-	if len(l.held.ends) == 0 {
+	if l.held.len() == 0 {
 		return false
 	}
 	l.worker.commits.want()
 	return true
-}
-
-// takeEnds removes ended trees from the backlog, about n at most, that can be acted on. Acks have to wait until their effects are stored.
-func (l *spoutLoop) takeEnds(n int) []acker.Outcome[message] {
-	ends := l.backlog.take(min(l.backlog.len(), n))
-	if l.worker.commits == nil || l.function != nil || len(l.held.ends) == 0 && !anyAckIsTold(ends) {
-		return ends
-	}
-	return l.held.exchange(l.worker.commits, ends)
-}
-
-// anyAckIsTold reports whether somebody will hear that one of the trees was acked.
-func anyAckIsTold(ends []acker.Outcome[message]) bool {
-	for i := range ends {
-		if o := &ends[i]; o.Kind == acker.Acked && !o.Owner.silent() {
-			return true
-		}
-	}
-	return false
 }
 
 // handleRequests carries out requests: to replace the process when its trees have ended, to activate or to deactivate.
@@ -267,14 +225,14 @@ func (l *spoutLoop) handleRequests(ctx context.Context, d spoutDriver) error {
 
 // room returns how many tuples the spout may be asked for now, at most most.
 func (l *spoutLoop) room(most int) int {
-	if !l.active || l.finished || l.replaced || l.heldBack.Load() || l.ending() {
+	if !l.active || l.finished || l.replaced || l.time.heldBack.Load() || l.ending() {
 		return 0
 	}
-	if l.function != nil {
+	if l.calls != nil {
 		return most // the function itself limits the calls
 	}
-	later := len(l.postponed.list)
-	if later >= mostPostponed || len(l.held.ends) >= mostHeld && l.awaitsCommit() {
+	later := l.postponed.len()
+	if later >= mostPostponed || l.held.len() >= mostHeld && l.awaitsCommit() {
 		return 0
 	}
 	limit := l.settings.maxPending
@@ -289,17 +247,14 @@ func (l *spoutLoop) room(most int) int {
 
 // atLimit reports whether the spout is not asked for tuples because too many trees are open.
 func (l *spoutLoop) atLimit() bool {
-	return l.active && !l.finished && !l.replaced && !l.heldBack.Load() && !l.ending() && l.settings.maxPending > 0 &&
-		l.tracker.pending()+len(l.postponed.list) >= l.settings.maxPending
+	return l.active && !l.finished && !l.replaced && !l.time.heldBack.Load() && !l.ending() && l.settings.maxPending > 0 &&
+		l.tracker.pending()+l.postponed.len() >= l.settings.maxPending
 }
 
 // wait waits for the end of a tree, a command, the end of the session, or limit (0: none).
 func (l *spoutLoop) wait(ctx context.Context, d spoutDriver, limit time.Duration) error {
 	if l.backlog.len() > 0 {
 		return nil // there are more ended trees than were told at once
-	}
-	if next := l.postponed.next(time.Now()); next > 0 && (limit == 0 || next < limit) {
-		limit = next
 	}
 	var timeout <-chan time.Time
 	if limit > 0 {
@@ -313,16 +268,17 @@ func (l *spoutLoop) wait(ctx context.Context, d spoutDriver, limit time.Duration
 	}
 	l.busy.Stop()
 	defer l.busy.Start()
-	if limit == 0 && (l.finished || l.ending()) {
+	if limit == 0 && l.postponed.len() == 0 && (l.finished || l.ending()) {
 		l.setWaiting()
-		defer l.waiting.Store(false)
+		defer l.time.waiting.Store(false)
 	}
 	l.tracker.beginWait()
 	defer l.tracker.endWait()
 	select {
 	case <-l.tracker.wake:
-	case <-l.function.calls():
+	case <-l.calls:
 	case <-timeout:
+	case <-l.postponed.ready():
 	case <-end:
 	case <-l.replacing:
 		l.replaced = true
@@ -338,14 +294,14 @@ func (l *spoutLoop) wait(ctx context.Context, d spoutDriver, limit time.Duration
 
 // setWaiting records that the spout only waits for trees to end.
 func (l *spoutLoop) setWaiting() {
-	l.waiting.Store(true)
+	l.time.waiting.Store(true)
 	signal(l.worker.spoutWaiting)
 }
 
 // gone returns a channel that is closed when the session has broken; nil for components in Go, which cannot vanish.
 func (l *spoutLoop) gone(d spoutDriver) <-chan struct{} {
-	if p, ok := d.(interface{ gone() <-chan struct{} }); ok {
-		return p.gone()
+	if p, ok := d.(interface{ Gone() <-chan struct{} }); ok {
+		return p.Gone()
 	}
 	return nil
 }
@@ -359,85 +315,6 @@ func (l *spoutLoop) activate(ctx context.Context, d spoutDriver, on bool) error 
 		return d.activate(ctx)
 	}
 	return d.deactivate(ctx)
-}
-
-// tell tells the spout of ended trees, some at a time.
-func (l *spoutLoop) tell(ctx context.Context, d spoutDriver) error {
-	l.collect()
-	// at least as many as may end until the next call, or the backlog would grow for ever
-	ends := l.takeEnds(max(outcomesAtOnce, 2*d.credit()))
-	n := len(ends)
-	l.recordOutcomes(ends)
-	for i := range ends {
-		o := &ends[i]
-		if o.Owner.generation != l.generation || o.Owner.replay() || o.Owner.silent() {
-			continue // another process emitted it, or the host did, or it has no ID
-		}
-		if pause := l.settings.pauseAfter(o); pause > 0 {
-			l.postponed.add(time.Now().Add(pause), o)
-			continue
-		}
-		if err := l.tellOne(ctx, d, o); err != nil {
-			return err
-		}
-	}
-	told, err := l.tellPostponed(ctx, d)
-	if err != nil {
-		return err
-	}
-	if n > 0 || told {
-		d.flush()
-	}
-	if len(l.postponed.list) == 0 && l.backlog.len() == 0 {
-		l.tracker.told()
-	}
-	return nil
-}
-
-func (l *spoutLoop) tellOne(ctx context.Context, d spoutDriver, o *acker.Outcome[message]) error {
-	if o.Kind != acker.Acked {
-		l.finished = false // it may want to emit the message again
-	}
-	return d.tell(ctx, o)
-}
-
-// tellPostponed tells the spout of the failures whose pause is over, and of all if it will not be told later. told is false if there were
-// none.
-func (l *spoutLoop) tellPostponed(ctx context.Context, d spoutDriver) (told bool, err error) {
-	if len(l.postponed.list) == 0 {
-		return false, nil
-	}
-	for now := time.Now(); ; {
-		o, ok := l.postponed.take(now, l.ending() || l.replaced)
-		if !ok {
-			return told, nil
-		}
-		if o.Owner.generation != l.generation {
-			continue // its process has died
-		}
-		told = true
-		if err := l.tellOne(ctx, d, &o); err != nil {
-			return told, err
-		}
-	}
-}
-
-// collect fetches the ended trees. It reports whether the spout has to be told of any.
-func (l *spoutLoop) collect() bool {
-	l.awaitRetries(l.backlog.fetch(l.tracker)) // before the spout is told, because the next process may emit failed messages right away
-	return l.backlog.len() > 0
-}
-
-// note traces and logs the end of a tree.
-func (l *spoutLoop) note(o *acker.Outcome[message]) {
-	l.tracker.ended(o)
-	if o.Root.Traced() {
-		l.traceEnded(o)
-	}
-	if o.Kind != acker.Acked && l.settings.debug {
-		l.log.LogAttrs(context.Background(), slog.LevelDebug, "tree "+o.Kind.String(), slog.String("root", o.Root.String()),
-			slog.String("message", string(o.Owner.raw)), slog.String("cause", o.Cause.String()))
-	}
 }
 
 // await waits for the trees of a spout whose process has ended in order. Nobody is told of their ends.

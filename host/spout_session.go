@@ -183,7 +183,7 @@ func (s *spoutSession) emit(m *multilang.Message, effect multilang.Effect) {
 		s.childSession.out.Send(t, targets, nil)
 		return
 	}
-	at, err := s.loop.eventTime(t)
+	at, err := s.loop.time.eventTime(t)
 	if err != nil {
 		s.reportLost(s.p.PID(), err.Error())
 		s.loop.drop(owner)
@@ -241,7 +241,8 @@ func (s *spoutSession) owes() bool {
 	return outstanding
 }
 
-func (s *spoutSession) gone() <-chan struct{} { return s.p.Done() }
+// Gone returns a channel that is closed when the process has ended.
+func (s *spoutSession) Gone() <-chan struct{} { return s.p.Done() }
 
 // flush does nothing: the reader flushes.
 func (s *spoutSession) flush() {}

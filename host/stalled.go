@@ -8,9 +8,6 @@ import (
 	"github.com/gstorm/gstorm"
 )
 
-// idleTicks is how many ticks a bolt gets in which it can still answer tuples that it has kept.
-const idleTicks = 3
-
 // watchStalled closes found when the spouts only wait for trees that no bolt works on, because a bolt never answers its tuples.
 // Otherwise the run would go on until their timeout.
 func (w *Worker) watchStalled(ctx context.Context, found chan<- struct{}) {
@@ -44,7 +41,7 @@ func (w *Worker) watchStalled(ctx context.Context, found chan<- struct{}) {
 
 // spoutsIdle reports whether every spout only waits for trees to end.
 func (w *Worker) spoutsIdle() bool {
-	return !slices.ContainsFunc(w.loops, func(l *spoutLoop) bool { return !l.waiting.Load() })
+	return !slices.ContainsFunc(w.loops, func(l *spoutLoop) bool { return !l.time.waiting.Load() })
 }
 
 // boltsIdle reports whether no bolt works on anything. moved grows whenever a tuple is handed over, acked or emitted. Bolts whose
@@ -59,26 +56,4 @@ func (w *Worker) boltsIdle() (moved uint64, idle bool) {
 		idle = t.inactive() && idle
 	}
 	return moved, idle
-}
-
-// inactive reports whether a bolt works on nothing.
-func (t *task) inactive() bool {
-	switch {
-	case taskState(t.state.Load()) == starting, t.queue.Len() > 0, t.repeats.len() > 0:
-		return false
-	case inProcess(t.component):
-		return t.inFlight.Len() == 0 && !t.busy.Running() // a held tuple may be answered at any time
-	}
-	ticks := 0
-	if t.settings.tick > 0 {
-		ticks = idleTicks
-	}
-	if t.inFlight.Abandoned(ticks) {
-		return true
-	}
-	if t.inFlight.NeedsHeartbeat() { // further heartbeats are sent after each second of silence
-		t.heartbeatWanted.Store(true)
-		t.wakeUp()
-	}
-	return false
 }

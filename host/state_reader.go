@@ -4,10 +4,8 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"time"
 
 	"github.com/gstorm/gstorm"
-	"github.com/gstorm/gstorm/internal/gosdk/cell"
 )
 
 // stateReader reads the state of the task of another component that has the same keys (gstorm.Collector.Kept).
@@ -18,12 +16,13 @@ type stateReader struct {
 }
 
 // readState returns how a task reads the state of another component; nil: it reads none.
-func (w *Worker) readState(t *task) (*stateReader, error) {
+func readState(t *task) (*stateReader, error) {
+	w := t.worker
 	of := w.plan.Component(t.component.ReadsStateOf())
 	if of == nil {
 		return nil, nil
 	}
-	beside := w.tasks[of.TaskIDs[w.plan.Tasks[t.id-1].Index]]
+	beside := w.tasks[of.TaskIDs[t.index]]
 	if beside == nil { // the leader of the cluster is older, and does not place them together
 		return nil, fmt.Errorf("bolt %q reads the state of %q, which is in another worker: all agents have to run this version of gstorm, or a later one", t.component.ID, of.ID)
 	}
@@ -69,20 +68,6 @@ func (r *stateReader) read(b *nativeBolt, name string) (any, error) {
 		return nil, err
 	}
 	return decoded(text)
-}
-
-// text returns the JSON text of a state; nil: it has no value. It holds the lock for it, because the bolt uses the memory of values again.
-func (m *memory) text(name string, key []byte) (json.RawMessage, error) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	switch value := m.table.Get(name, key, time.Now().UnixMilli()).(type) {
-	case nil:
-		return nil, nil
-	case json.RawMessage:
-		return value, nil
-	default:
-		return cell.Marshal(value)
-	}
 }
 
 // decoded returns a value as tuples from other processes have it.

@@ -196,7 +196,7 @@ func (t *openTap) run(ctx context.Context) {
 	defer close(t.lines)
 	defer t.worker.taps.remove(t)
 	// often enough to spread the samples over time, and rarely enough to cost nothing
-	allow := time.NewTicker(clamp(time.Second/time.Duration(2*t.request.Rate), 10*time.Millisecond, 100*time.Millisecond))
+	allow := time.NewTicker(min(max(time.Second/time.Duration(2*t.request.Rate), 10*time.Millisecond), 100*time.Millisecond))
 	defer allow.Stop()
 	tell := time.NewTicker(tapTells)
 	defer tell.Stop()

@@ -2,7 +2,6 @@ package host
 
 import (
 	"fmt"
-	"log/slog"
 	"sync"
 	"sync/atomic"
 
@@ -12,8 +11,7 @@ import (
 	"github.com/gstorm/gstorm/host/stopwatch"
 	"github.com/gstorm/gstorm/host/transfer"
 	"github.com/gstorm/gstorm/internal/gosdk/background"
-	"github.com/gstorm/gstorm/internal/load/plan"
-	"github.com/gstorm/gstorm/internal/observe/stats"
+	"github.com/gstorm/gstorm/internal/service/deadletters"
 )
 
 // taskState is a task's state; the package comment shows the transitions.
@@ -33,38 +31,36 @@ var transitions = map[taskState][]taskState{
 	draining: {starting, stopped},
 }
 
+// String returns the name of the state in statistics.
 func (s taskState) String() string {
 	return [...]string{"starting", "running", "draining", "stopped"}[s]
 }
 
 // task is the common part of all tasks.
 type task struct {
-	worker          *Worker
-	id              int
-	component       *plan.Component
+	*reporter
+	worker          *env
 	settings        settings
-	log             *slog.Logger
-	count           *counters
 	queue           *transfer.Queue // nil for spouts
 	inputs          *intake.Inputs  // nil for spouts
 	out             *emit.Emitter
-	retries         *retries // nil for bolts, but for those that are told the time
+	letters         *letterBox // nil: the task begins no trees
+	retries         *retries   // nil for bolts
 	memory          *memory
 	profile         profile
-	acting          sync.Mutex // held by a bolt in Go while it does something, and by the committer while it seals
-	results         *timeBolt  // nil for all but bolts that are told the time
-	unanchored      func()     // see Worker.unanchoredBy
+	acting          sync.Mutex  // held by a bolt in Go while it does something, and by the committer while it seals
+	unfinished      func() bool // reports whether a bolt with windows has results or a watermark to handle; nil for others
+	unanchored      func()      // see unanchoredBy
 	answers         *intake.Answers
-	inFlight        *intake.InFlight // nil for spouts
-	repeats         *repeats         // nil for spouts, and where failed tuples fail their trees
-	busy            *stopwatch.Watch // runs while the task is working; see stats.Task
-	held            *stopwatch.Watch // runs while emitted tuples wait for room in queues
-	limited         *stopwatch.Watch // runs while a spout has as many open trees as it may have
+	inFlight        *intake.InFlight               // nil for spouts
+	repeats         *delayQueue[transfer.Delivery] // nil for spouts, and where failed tuples fail their trees
+	busy            *stopwatch.Watch               // runs while the task is working; see stats.Task
+	held            *stopwatch.Watch               // runs while emitted tuples wait for room in queues
+	limited         *stopwatch.Watch               // runs while a spout has as many open trees as it may have
 	process         taskProcess
-	session         atomic.Pointer[childSession] // session of the newest process; nil: there was none yet
-	background      *background.Group            // background work of a Go component; nil before it is opened
-	called          atomic.Int64                 // when the spout's current call began, by the worker's clock; 0: it is in none
-	slowCalls       atomic.Uint64                // successful calls of a bolt in Go that took slowTuple or longer
+	background      *background.Group // background work of a Go component; nil before it is opened
+	called          atomic.Int64      // when the spout's current call began, by the worker's clock; 0: it is in none
+	slowCalls       atomic.Uint64     // successful calls of a bolt in Go that took slowTuple or longer
 	state           atomic.Int32
 	up              atomic.Bool            // it has been ready once
 	broken          atomic.Bool            // the topology failed because of this task
@@ -75,11 +71,12 @@ type task struct {
 	heartbeatWanted atomic.Bool            // a heartbeat is wanted, to find out whether the bolt's process is still working
 	level           atomic.Pointer[string] // log level of the component; nil or "": its own
 	flushing        flushing
+	readyOnce       sync.Once
 }
 
 // enter changes the task's state. It panics for a change that the table does not allow, which is a bug.
 func (t *task) enter(next taskState) {
-	now := taskState(t.state.Load())
+	now := t.status()
 	for _, allowed := range transitions[now] {
 		if allowed == next {
 			t.state.Store(int32(next))
@@ -91,18 +88,29 @@ func (t *task) enter(next taskState) {
 	}
 }
 
+// status returns the task's state.
+func (t *task) status() taskState { return taskState(t.state.Load()) }
+
+// Stopped reports whether the task has ended.
+func (t *task) Stopped() bool { return t.status() == stopped }
+
+// beginsTrees returns the tracker of the task. The first call, before the task runs, creates it and the task's dead letters.
+func (t *task) beginsTrees() *tracker {
+	w := t.worker
+	if w.trackers[t.id] == nil {
+		w.trackers[t.id] = newTracker(t.id, t.settings.messageTimeout, w.now, w.seed)
+		t.letters = newLetterBox(t.reporter, letterOptions{
+			list: w.letters, capacity: t.settings.deadLetters, max: t.settings.retryMax, rejects: t.replaysInputs(), home: t.home, wake: w.trackers[t.id].signal,
+		})
+	}
+	return w.trackers[t.id]
+}
+
 // wakeUp has the task's goroutine look whether there is something to do.
 func (t *task) wakeUp() { signal(t.wake) }
 
 // ending reports whether the task was told to end.
-func (t *task) ending() bool {
-	select {
-	case <-t.end:
-		return true
-	default:
-		return false
-	}
-}
+func (t *task) ending() bool { return closed(t.end) }
 
 // newAnswers returns a collection of answers of the task for one goroutine.
 func (t *task) newAnswers() *intake.Answers {
@@ -120,20 +128,18 @@ func (t *task) newCursor() intake.Cursor {
 // dropRest gives up the tuples of a batch that were not handed over, because the task was cut.
 func (t *task) dropRest(c *intake.Cursor) { t.drop(c.Rest(), cutWithThem) }
 
-// cause returns the cause of a failure at this task.
-func (t *task) cause(reason string) *acker.Cause {
-	return &acker.Cause{Component: t.component.ID, Task: t.id, Reason: reason}
+// replace asks the task to replace its process, unless that is already asked for.
+func (t *task) replace() { signal(t.replacing) }
+
+// setLevel sets the log level of the task's component, by name; "": the component's own.
+func (t *task) setLevel(name string) {
+	if before := t.level.Swap(&name); before != nil && *before == name {
+		return
+	}
+	t.wakeUp()
 }
 
-// hide returns a text without the topology's secrets.
-func (t *task) hide(text string) string { return t.worker.options.Secrets.Hide(text) }
-
-// reportLost is report for an error that loses a tuple.
-func (t *task) reportLost(pid int, message string) {
-	t.worker.errors.report(t, stats.ComponentError{PID: pid, Message: message, Lost: 1})
-}
-
-// report records an error of the component that the host has found.
-func (t *task) report(pid int, message string) {
-	t.worker.errors.report(t, stats.ComponentError{PID: pid, Message: message})
+// replaysInputs reports whether the task can have dead letters of tuples that it has received, whatever gstorm.retry.max is.
+func (t *task) replaysInputs() bool {
+	return t.worker.letters != nil && deadletters.Rejects(t.component)
 }

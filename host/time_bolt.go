@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"log/slog"
 	"math"
-	"slices"
-	"strconv"
 	"sync/atomic"
 	"time"
 
@@ -20,9 +18,6 @@ import (
 	"github.com/gstorm/gstorm/internal/value/packed"
 )
 
-// lastFailures is how often in a row a result may fail when the run ends.
-const lastFailures = 5
-
 // collectEvery is after how many new results the ended trees are collected.
 const collectEvery = 1024
 
@@ -33,14 +28,13 @@ type timeBolt struct {
 	*nativeBolt
 	bolt        gstorm.TimeBolt
 	tracker     *tracker
-	reached     atomic.Int64  // the watermark
-	moved       chan struct{} // holds one element when reached has changed
-	advanced    int64         // what the bolt was told last
-	again       []*result     // failed, to be emitted again
-	retry       *time.Timer   // runs while there are failed results
+	reached     atomic.Int64         // the watermark
+	moved       chan struct{}        // holds one element when reached has changed
+	advanced    int64                // what the bolt was told last
+	again       *delayQueue[*result] // failed, to be emitted again
 	ends        []acker.Outcome[message]
 	uncollected int  // new results since the last call of collect
-	ending      bool // the run ends, and only results are left
+	closing     bool // the run ends, and only results are left
 }
 
 // result is a tuple that the bolt has emitted outside of a tree.
@@ -59,9 +53,8 @@ type result struct {
 }
 
 func newTimeBolt(b *nativeBolt, bolt gstorm.TimeBolt, t *tracker) *timeBolt {
-	tb := &timeBolt{nativeBolt: b, bolt: bolt, tracker: t, moved: make(chan struct{}, 1), advanced: math.MinInt64, retry: time.NewTimer(time.Hour)}
+	tb := &timeBolt{nativeBolt: b, bolt: bolt, tracker: t, moved: make(chan struct{}, 1), advanced: math.MinInt64, again: newDelayQueue[*result]()}
 	tb.reached.Store(math.MinInt64)
-	tb.retry.Stop()
 	t.ceiling, t.exact = math.MinInt64, true
 	return tb
 }
@@ -127,11 +120,12 @@ func (b *timeBolt) emit(r *result) {
 func (b *timeBolt) collect() {
 	b.uncollected = 0
 	b.ends = b.tracker.outcomes(b.ends[:0])
-	now, failed := time.Now(), false
+	now := time.Now()
+	var failed []*result
 	for i := range b.ends {
 		switch o := &b.ends[i]; {
 		case o.Owner.replay():
-			b.retries.replayed(o, now)
+			b.letters.replayed(o, now)
 		case o.Kind != acker.Acked:
 			r := o.Owner.value.(*result)
 			if r.failures == 0 {
@@ -140,69 +134,46 @@ func (b *timeBolt) collect() {
 			r.failures++
 			r.due = now.Add(retryPause(r.failures))
 			r.last, r.cause = now, causeOf(o.Kind, o.Cause)
-			b.again = append(b.again, r)
-			failed = true
+			failed = append(failed, r)
 		}
 	}
 	clear(b.ends) // do not keep the values alive
-	if failed {
-		b.giveUp()
-	}
+	b.retry(failed)
 }
 
 // settle is collect, and then emits dead letters and the failed results that are due.
 func (b *timeBolt) settle(ctx context.Context) {
 	b.collect()
 	b.replay(ctx)
-	now := time.Now()
-	var next time.Time
-	waiting := b.again[:0]
-	for _, r := range b.again {
-		if !r.due.After(now) {
-			b.emit(r)
-			continue
-		}
-		if next.IsZero() || r.due.Before(next) {
-			next = r.due
-		}
-		waiting = append(waiting, r)
-	}
-	clear(b.again[len(waiting):])
-	b.again = waiting
-	if !next.IsZero() {
-		b.retry.Reset(next.Sub(now))
+	for _, r := range b.again.take(false) {
+		b.emit(r)
 	}
 }
 
-// giveUp ends the results that have failed too often. They become dead letters (gstorm.retry.max). Those for which there is no place
-// are emitted again, and are lost when the run ends.
-func (b *timeBolt) giveUp() {
-	most := b.retries.max
-	if b.ending && (most == 0 || most > lastFailures) {
-		most = lastFailures
-	}
+// retry schedules failed results to be emitted again. Those that have failed too often become dead letters (gstorm.retry.max). If
+// there is no place for them they are scheduled too, or are lost when the run ends.
+func (b *timeBolt) retry(failed []*result) {
 	var givenUp []*result
-	b.again = slices.DeleteFunc(b.again, func(r *result) bool {
-		if most == 0 || r.failures < most {
-			return false
+	for _, r := range failed {
+		if exhausted(r.failures, b.letters.max, b.closing) {
+			givenUp = append(givenUp, r)
+		} else {
+			b.again.add(r, r.due)
 		}
-		givenUp = append(givenUp, r)
-		return true
-	})
-	if len(givenUp) == 0 {
-		return
 	}
 	left := b.storeLetters(givenUp)
-	if b.ending {
-		b.lose(uint64(len(left)), fmt.Sprintf("emitted results that failed %d times", most))
-	} else {
-		b.again = append(b.again, left...)
+	if b.closing {
+		b.lose(uint64(len(left)), fmt.Sprintf("emitted results that failed %d times", min(cmp.Or(b.letters.max, lastFailures), lastFailures)))
+		return
+	}
+	for _, r := range left {
+		b.again.add(r, r.due)
 	}
 }
 
 // storeLetters makes dead letters of results. It returns those for which there is no place.
 func (b *timeBolt) storeLetters(results []*result) (left []*result) {
-	if b.retries.max == 0 {
+	if b.letters.max == 0 || len(results) == 0 {
 		return results
 	}
 	var letters []*deadletters.Letter
@@ -210,45 +181,37 @@ func (b *timeBolt) storeLetters(results []*result) (left []*result) {
 	for _, r := range results {
 		letter, err := b.letter(r)
 		if err != nil {
-			b.retries.logProblem("a result has failed, and can't become a dead letter, because its values can't be encoded", slog.Any("error", err))
+			b.letters.logProblem("a result has failed, and can't become a dead letter, because its values can't be encoded", slog.Any("error", err))
 			left = append(left, r)
 			continue
 		}
 		letters, stored = append(letters, letter), append(stored, r)
 	}
-	n := b.retries.put(letters, "the result is emitted again instead")
+	n := b.letters.put(letters, "the result is emitted again instead")
 	b.tracker.forget(n)
 	return append(left, stored[n:]...)
 }
 
 // letter returns the dead letter of a result.
 func (b *timeBolt) letter(r *result) (*deadletters.Letter, error) {
-	kept := keptTuple{}
-	var err error
-	if kept.packed, err = pack(r.values); err != nil {
-		return nil, err
-	}
-	text, err := kept.text()
+	stream := cmp.Or(r.stream, gstorm.DefaultStream)
+	letter, err := b.letters.letter(stream, b.component.Outputs[stream].Fields, &gstorm.Tuple{Values: r.values}, r.at, r.cause)
 	if err != nil {
 		return nil, err
 	}
-	stream := cmp.Or(r.stream, gstorm.DefaultStream)
-	return &deadletters.Letter{
-		Component: b.component.ID, Task: b.id, Stream: stream, Direct: r.task, Fields: b.component.Outputs[stream].Fields,
-		Message: strconv.Quote(time.UnixMilli(r.at).UTC().Format(time.RFC3339Nano)), Time: r.at, Values: text, Packed: kept.packed,
-		Failures: uint64(r.failures), First: r.first, Last: r.last, Cause: r.cause,
-	}, nil
+	letter.Direct, letter.Failures, letter.First, letter.Last = r.task, uint64(r.failures), r.first, r.last
+	return letter, nil
 }
 
 // replay emits the dead letters that are to be replayed.
 func (b *timeBolt) replay(ctx context.Context) {
-	for b.worker.ticks() && b.retries.waiting() {
-		l, ok := b.retries.next()
+	for b.worker.commits.started() && b.letters.waiting() {
+		l, ok := b.letters.next()
 		if !ok {
 			return
 		}
-		if t := b.inputOf(&l); t != nil {
-			if !b.ending { // otherwise the bolt is closed, and the letter waits for the next run
+		if t := b.letters.inputOf(&l); t != nil {
+			if !b.closing { // otherwise the bolt is closed, and the letter waits for the next run
 				b.replayInput(ctx, &l, t)
 			}
 			continue
@@ -266,7 +229,7 @@ func (b *timeBolt) replay(ctx context.Context) {
 // waiting reports whether there are results that were not handled, or failed, or a watermark that the running bolt has not
 // been told. The caller holds acting.
 func (b *timeBolt) waiting() bool {
-	return b != nil && (len(b.again)+b.tracker.unsettled() > 0 || b.reached.Load() > b.advanced && !b.over())
+	return b.again.len()+b.tracker.unsettled() > 0 || b.reached.Load() > b.advanced && !b.over()
 }
 
 // awaitResults waits at the end until all results are handled, up to the limit, and counts those that are not as lost.
@@ -275,20 +238,20 @@ func (b *timeBolt) awaitResults(ctx context.Context) {
 	defer limit.stop()
 	b.tracker.beginWait()
 	defer b.tracker.endWait()
-	b.ending = true
-	b.giveUp()
+	b.closing = true
+	b.retry(b.again.take(true))
 	for {
 		b.settle(ctx)
 		b.flush()
-		open := b.tracker.unsettled() + len(b.again)
+		open := b.tracker.unsettled() + b.again.len()
 		if open == 0 {
 			return
 		}
 		select {
 		case <-b.tracker.wake:
-		case <-b.retry.C:
+		case <-b.again.ready():
 		case <-limit.expired:
-			b.abortResults(open, fmt.Sprintf("emitted results that were not handled within %s", b.worker.leaveLimit()))
+			b.abortResults(open, fmt.Sprintf("emitted results that were not handled within %s", b.worker.ends.leaveLimit()))
 			return
 		case <-ctx.Done():
 			b.abort(ctx)
@@ -299,10 +262,10 @@ func (b *timeBolt) awaitResults(ctx context.Context) {
 
 // abort counts the results that are lost because the run was aborted at the drain limit, including those of open windows.
 func (b *timeBolt) abort(ctx context.Context) {
-	if b == nil || !b.worker.overdue.Load() || b.worker.continues() {
+	if b == nil || !b.worker.ends.overdue.Load() || b.worker.ends.continues() {
 		return
 	}
 	b.advance(ctx, progress.End)
 	b.collect()
-	b.abortResults(b.tracker.unsettled()+len(b.again), abortedResults)
+	b.abortResults(b.tracker.unsettled()+b.again.len(), abortedResults)
 }

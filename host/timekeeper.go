@@ -3,11 +3,13 @@ package host
 import (
 	"context"
 	"math"
+	"slices"
 	"strconv"
 	"sync"
 	"time"
 
 	"github.com/gstorm/gstorm/host/progress"
+	"github.com/gstorm/gstorm/internal/load/plan"
 	"github.com/gstorm/gstorm/state"
 )
 
@@ -21,9 +23,13 @@ const (
 	behindMetric = "time_behind_secs"
 )
 
-// timekeeper tells the time bolts of this worker how far time is, and the other workers how far it is at the tasks of this one.
+// timekeeper delivers watermarks to the bolts of one worker, and exchanges the progress of tasks with the other workers. It is nil in a
+// topology without windows or timers; the methods for checkpoints and reports then do nothing.
 type timekeeper struct {
-	worker *Worker
+	plan    *plan.Plan
+	started time.Time
+	send    func([]progress.Report) // to the other workers; nil: there are none
+	spouts  []*spoutTime
 
 	mu      sync.Mutex // guards all below
 	bolts   []toldBolt
@@ -34,7 +40,7 @@ type timekeeper struct {
 
 // toldBolt is a bolt with the clock of all that is before it.
 type toldBolt struct {
-	task    *task
+	task    *reporter
 	tracker *tracker
 	tell    func(reached int64)
 	clock   *progress.Clock
@@ -44,24 +50,46 @@ type toldBolt struct {
 	stored  int64     // what the last commit has of last
 }
 
-func newTimekeeper(w *Worker) *timekeeper {
-	return &timekeeper{worker: w, told: map[int]progress.Report{}, spreads: newSpreads(w.plan)}
+// newTimekeeper returns nil if no component of the plan needs watermarks. started is when the clock of the trackers was 0. send passes
+// reports to the other workers; nil: there are none.
+func newTimekeeper(p *plan.Plan, started time.Time, send func([]progress.Report)) *timekeeper {
+	if !p.Timed() {
+		return nil
+	}
+	k := &timekeeper{plan: p, started: started, send: send, told: map[int]progress.Report{}}
+	for i := range p.Components {
+		if c := &p.Components[i]; c.ToldTime() {
+			k.spreads = append(k.spreads, progress.NewSpread(p.SpoutsBefore(c.ID), time.Now().UnixMilli()))
+		}
+	}
+	return k
 }
 
-// add has a bolt's task told how far time is.
-func (k *timekeeper) add(t *task, tell func(reached int64)) {
-	clock := progress.NewClock(k.worker.plan.Origins(t.component.ID))
-	k.bolts = append(k.bolts, toldBolt{task: t, tracker: k.worker.trackers[t.id], tell: tell, clock: clock, last: math.MinInt64, reached: math.MinInt64, moved: time.Now()})
+// track has the tracker of a task follow the event times of its trees. It does nothing for nil.
+func (k *timekeeper) track(t *tracker, config timeConfig, bolt bool) {
+	if k != nil {
+		t.origin, t.epoch = progress.NewOrigin(config.lag.Milliseconds()), k.started.UnixMilli()
+		t.fields, t.patient = config.reader != nil || config.static || bolt, bolt
+	}
 }
 
-// changes calls add with how far time is at the bolts, if that has changed. The caller holds the lock.
+// add registers a bolt's task. tell gets its watermarks, with the lock held.
+func (k *timekeeper) add(t *reporter, trees *tracker, tell func(reached int64)) {
+	clock := progress.NewClock(k.plan.Origins(t.component.ID))
+	k.bolts = append(k.bolts, toldBolt{task: t, tracker: trees, tell: tell, clock: clock, last: math.MinInt64, reached: math.MinInt64, moved: time.Now()})
+}
+
+// changes calls add with the watermarks that have changed. The caller holds the lock.
 func (k *timekeeper) changes(now int64, add func(state.Change)) {
-	for _, l := range k.worker.loops {
+	if k == nil {
+		return
+	}
+	for _, l := range k.spouts {
 		l.watermarks.changes(now, add)
 	}
 	for i := range k.bolts {
 		b := &k.bolts[i]
-		if k.worker.plan.Tasks[b.task.id-1].Index > 0 || b.last == b.stored || b.last == math.MinInt64 || b.last == progress.End {
+		if b.task.index > 0 || b.last == b.stored || b.last == math.MinInt64 || b.last == progress.End {
 			continue // all tasks are told the same
 		}
 		b.stored = b.last
@@ -69,13 +97,16 @@ func (k *timekeeper) changes(now int64, add func(state.Change)) {
 	}
 }
 
-// restore takes over how far time was at a bolt at the last commit.
+// restore loads a watermark of the last checkpoint.
 func (k *timekeeper) restore(change *state.Change) error {
+	if k == nil {
+		return nil
+	}
 	at, err := strconv.ParseInt(string(change.Value), 10, 64)
 	if err != nil {
 		return err
 	}
-	for _, l := range k.worker.loops {
+	for _, l := range k.spouts {
 		l.watermarks.restore(change, at)
 	}
 	for i := range k.bolts {
@@ -87,8 +118,11 @@ func (k *timekeeper) restore(change *state.Change) error {
 	return nil
 }
 
-// run tells the time until ctx ends.
+// run delivers watermarks until ctx ends.
 func (k *timekeeper) run(ctx context.Context) {
+	if k == nil {
+		return
+	}
 	every := time.NewTicker(timeInterval)
 	defer every.Stop()
 	for n := 0; ; n++ {
@@ -99,7 +133,7 @@ func (k *timekeeper) run(ctx context.Context) {
 		}
 		reports := k.reports()
 		k.receive(reports)
-		if k.worker.share != nil {
+		if k.send != nil {
 			k.share(reports, n%reportAllEvery == 0)
 		}
 		k.tell(n%reportAllEvery == 0)
@@ -109,7 +143,7 @@ func (k *timekeeper) run(ctx context.Context) {
 
 // reports returns how far time is at the tasks of this worker.
 func (k *timekeeper) reports() (list []progress.Report) {
-	for _, l := range k.worker.loops {
+	for _, l := range k.spouts {
 		list = append(list, l.reportTime())
 	}
 	for i := range k.bolts {
@@ -118,8 +152,11 @@ func (k *timekeeper) reports() (list []progress.Report) {
 	return list
 }
 
-// receive takes over reports, also those of other workers.
+// receive applies the reports of tasks, also those of other workers.
 func (k *timekeeper) receive(reports []progress.Report) {
+	if k == nil {
+		return
+	}
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	for _, b := range k.bolts {
@@ -144,7 +181,7 @@ func (k *timekeeper) share(reports []progress.Report, all bool) {
 		}
 	}
 	if len(changed) > 0 {
-		k.worker.share.network.Times(changed)
+		k.send(changed)
 	}
 }
 
@@ -165,19 +202,90 @@ func (k *timekeeper) tell(measure bool) {
 			b.tell(reached)
 		}
 		if measure && reached != math.MinInt64 && reached != progress.End {
-			key := metricKey{b.task.component.ID, b.task.id, behindMetric}
-			k.worker.metrics.set(key, strconv.AppendInt(nil, max(0, now-reached)/1000, 10), false)
+			b.task.setMetric(behindMetric, strconv.AppendInt(nil, max(0, now-reached)/1000, 10), false)
 		}
 	}
 }
 
-// reportTime returns how far time is at a spout's task.
-func (l *spoutLoop) reportTime() progress.Report {
-	empty := l.emptySince.Load()
-	idle := empty != 0 && l.worker.clock()-time.Duration(empty) >= l.settings.timeIdle
-	report := l.tracker.reportTime(idle)
-	if l.waiting.Load() { // it emits nothing more
-		report.Reached = progress.End
+// holdBack holds back the spouts of this worker that are too far ahead of the slowest one (gstorm.time.ahead.secs): windows would
+// have to keep all that they emit.
+func (k *timekeeper) holdBack() {
+	now := time.Now().UnixMilli()
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	for _, r := range k.spreads {
+		r.Measure(now)
 	}
-	return report
+	for _, l := range k.spouts {
+		limit := l.config.ahead.Milliseconds()
+		l.setAhead(limit > 0 && slices.ContainsFunc(k.spreads, func(r *progress.Spread) bool { return r.Ahead(l.task.id, limit) }))
+	}
+}
+
+// stop suspends the delivery of watermarks, and returns the last one of each bolt.
+func (k *timekeeper) stop() map[string]int64 {
+	if k == nil {
+		return nil
+	}
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	k.stopped = true
+	times := map[string]int64{}
+	for i := range k.bolts {
+		if b := &k.bolts[i]; b.last != math.MinInt64 {
+			times[b.task.component.ID] = b.last
+		}
+	}
+	return times
+}
+
+// agree delivers the watermarks that the workers have agreed on for a checkpoint.
+func (k *timekeeper) agree(times map[string]int64) {
+	if k == nil {
+		return
+	}
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	for i := range k.bolts {
+		b := &k.bolts[i]
+		if to, ok := times[b.task.component.ID]; ok {
+			b.last = to
+			b.tell(to)
+		}
+	}
+}
+
+// goOn resumes the delivery of watermarks.
+func (k *timekeeper) goOn() {
+	if k == nil {
+		return
+	}
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	k.stopped = false
+}
+
+// lock blocks the delivery of watermarks until unlock is called, so that all tasks of a bolt have the same one.
+func (k *timekeeper) lock() {
+	if k != nil {
+		k.mu.Lock()
+	}
+}
+
+// unlock ends what lock has begun.
+func (k *timekeeper) unlock() {
+	if k != nil {
+		k.mu.Unlock()
+	}
+}
+
+// lastWatermark returns the latest watermark of this worker's spouts upstream of a bolt. A run can end before the bolt has got it.
+func (k *timekeeper) lastWatermark(bolt string) int64 {
+	last, before := int64(math.MinInt64), k.plan.SpoutsBefore(bolt)
+	for _, l := range k.spouts {
+		if l.watermarks != nil && slices.Contains(before, l.task.id) {
+			last = max(last, l.tracker.watermark())
+		}
+	}
+	return last
 }

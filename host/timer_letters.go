@@ -3,8 +3,6 @@ package host
 import (
 	"cmp"
 	"fmt"
-	"strconv"
-	"time"
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/acker"
@@ -19,45 +17,43 @@ import (
 // storeLetters makes dead letters of calls that have failed for good. It returns how many of them, the first ones, are on disk. All are written
 // at once, because timers and commits wait meanwhile.
 func (s *timers) storeLetters(failed []acker.Outcome[message]) int {
-	if len(failed) == 0 || s.task.retries.max == 0 {
+	if len(failed) == 0 || s.task.letters.max == 0 {
 		return 0
 	}
-	letters, now := make([]*deadletters.Letter, len(failed)), time.Now()
+	var letters []*deadletters.Letter
 	for i := range failed {
-		o, failures := &failed[i], 1
-		if o.Cause != nil {
-			failures = max(failures, o.Cause.GivenUp)
-		}
+		o := &failed[i]
+		var letter *deadletters.Letter
+		var err error
 		if d, deferred := o.Owner.value.(*deferredTuple); deferred {
-			letter, err := s.task.inputLetter(&d.tuple, d.at, o.Cause)
-			if err != nil {
-				letters = letters[:i]
-				break
-			}
-			letter.Failures, letters[i] = uint64(failures), letter
-			continue
+			letter, err = s.task.letters.inputLetter(&d.tuple, d.at, o.Cause)
+		} else {
+			at, _ := o.Owner.value.(int64)
+			letter, err = s.task.letters.letter(gstorm.TimerStream, timercall.Fields, &gstorm.Tuple{JSON: o.Owner.kept.json}, at, causeOf(o.Kind, o.Cause))
 		}
-		at, _ := o.Owner.value.(int64)
-		letters[i] = &deadletters.Letter{
-			Component: s.task.component.ID, Task: s.task.id, Stream: gstorm.TimerStream, Message: strconv.Quote(time.UnixMilli(at).UTC().Format(time.RFC3339Nano)), Time: at,
-			Fields: timercall.Fields, Values: o.Owner.kept.json, Failures: uint64(failures), First: now, Last: now, Cause: causeOf(o.Kind, o.Cause),
+		if err != nil {
+			break
 		}
+		if o.Cause != nil {
+			letter.Failures = uint64(max(1, o.Cause.GivenUp))
+		}
+		letters = append(letters, letter)
 	}
-	return s.task.retries.put(letters, "calls for timers are lost")
+	return s.task.letters.put(letters, "calls for timers are lost")
 }
 
 // replay appends the calls that were dead letters, and are to be replayed.
 func (s *timers) replay(list []transfer.Delivery) []transfer.Delivery {
-	for s.task.retries.waiting() {
-		l, ok := s.task.retries.next()
+	for s.task.letters.waiting() {
+		l, ok := s.task.letters.next()
 		if !ok {
 			break
 		}
 		owner := message{value: l.Time, kept: &keptTuple{letter: l.ID}}
 		call := gstorm.Tuple{Source: timerSource, JSON: l.Values}
 		task, err := s.task.ownerOfTimer(&call)
-		if input := s.task.inputOf(&l); input != nil { // it was deferred
-			call, task, err = *input, s.task.retries.home(&l), nil
+		if input := s.task.letters.inputOf(&l); input != nil { // it was deferred
+			call, task, err = *input, s.task.home(&l), nil
 		}
 		if err != nil || task != s.task.id {
 			s.tracker.refuse(owner, s.task.cause(fmt.Sprint(cmp.Or(err, fmt.Errorf("the key of the timer belongs to task %d now, in another worker", task)))))
@@ -75,19 +71,19 @@ func (t *task) ownerOfTimer(call *gstorm.Tuple) (int, error) {
 }
 
 // home returns which task of the component replays a letter. A timer's call belongs to the task that has its key.
-func (r *retries) home(l *deadletters.Letter) int {
-	if r.memory.timers != nil && l.Stream == gstorm.TimerStream {
-		if task, err := r.ownerOfTimer(&gstorm.Tuple{JSON: l.Values}); err == nil && r.worker.has(task) {
+func (t *task) home(l *deadletters.Letter) int {
+	if t.memory.timers != nil && l.Stream == gstorm.TimerStream {
+		if task, err := t.ownerOfTimer(&gstorm.Tuple{JSON: l.Values}); err == nil && t.worker.has(task) {
 			return task
 		}
 	}
-	if by := r.component.GroupedBy(); len(by) > 0 && len(r.component.TaskIDs) > 1 && r.memory.outbox == nil {
-		if t := r.inputOf(l); t != nil { // its key may belong to another task than when it failed
-			key, err := (&keys.Reader{Fields: by}).Read(t)
-			if task, wrong := selection.Owner(r.component, &state.Change{Key: string(key)}); err == nil && wrong == nil {
+	if by := t.component.GroupedBy(); len(by) > 0 && len(t.component.TaskIDs) > 1 && t.memory.outbox == nil {
+		if tuple := t.letters.inputOf(l); tuple != nil { // its key may belong to another task than when it failed
+			key, err := (&keys.Reader{Fields: by}).Read(tuple)
+			if task, wrong := selection.Owner(t.component, &state.Change{Key: string(key)}); err == nil && wrong == nil {
 				return task
 			}
 		}
 	}
-	return deadletters.Home(l, r.component.TaskIDs)
+	return deadletters.Home(l, t.component.TaskIDs)
 }

@@ -241,7 +241,7 @@ func (s *timers) abandon() {
 	s.task.memory.mu.Lock()
 	deferred := s.deferred
 	s.task.memory.mu.Unlock()
-	if w := s.task.worker; deferred > 0 && (w.commits == nil || w.forgotten.Load()) {
+	if w := s.task.worker; deferred > 0 && (w.commits == nil || w.ends.forgotten()) {
 		s.task.lose(uint64(deferred), "ended with tuples that waited for a timer of their key")
 	}
 }

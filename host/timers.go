@@ -197,14 +197,14 @@ func (s *timers) tell(reached int64) {
 	}
 	horizon := reached
 	if reached == progress.End {
-		horizon = s.lastWatermark()
+		horizon = s.task.worker.time.lastWatermark(s.task.component.ID)
 	}
 	memory := s.task.memory
 	memory.mu.Lock()
 	defer memory.mu.Unlock()
 	s.horizon = max(s.horizon, horizon)
 	if reached == progress.End && !s.timeEnds() {
-		if s.task.worker.continues() {
+		if s.task.worker.ends.continues() {
 			return
 		}
 		reached = s.horizon // no tuple is left deferred
@@ -219,27 +219,14 @@ func (s *timers) tell(reached int64) {
 	} else {
 		s.tracker.reach(s.reached)
 	}
-	if s.task.retries.waiting() {
+	if s.task.letters.waiting() {
 		s.task.wakeUp()
 	}
 }
 
-// lastWatermark returns the latest watermark of this worker's spouts before the bolt. A run can be over before the bolt was told it.
-func (s *timers) lastWatermark() int64 {
-	w, last := s.task.worker, int64(math.MinInt64)
-	before := w.plan.SpoutsBefore(s.task.component.ID)
-	for _, l := range w.loops {
-		if l.watermarks != nil && slices.Contains(before, l.id) {
-			last = max(last, l.tracker.watermark())
-		}
-	}
-	return last
-}
-
 // timeEnds reports whether time ends when there are no more tuples.
 func (s *timers) timeEnds() bool {
-	w := s.task.worker
-	return (!w.draining() || w.finished.Load()) && !w.share.leaving()
+	return s.task.worker.ends.atEndOfInput() && !s.task.worker.ends.leaving()
 }
 
 // finish calls all timers, if the run ends because there are no more tuples.
@@ -265,7 +252,7 @@ func (s *timers) left() bool { return s != nil && (s.hasRest.Load() || s.hasCall
 
 // hasCalls reports whether takeCalls has something to do.
 func (s *timers) hasCalls() bool {
-	return (s.due.Load() || s.unsettled.Load() || s.task.retries.waiting()) && !s.stored()
+	return (s.due.Load() || s.unsettled.Load() || s.task.letters.waiting()) && !s.stored()
 }
 
 // unanswered reports whether the component has tuples whose effects on timers are not known yet.
@@ -314,7 +301,7 @@ func (s *timers) takeCalls() *transfer.Batch {
 	for t, most := s.next(), len(list)+transfer.BatchSize; t != nil && !taken[t.key] && len(list) < most; t = s.next() {
 		taken[t.key] = true // a call can change the other timers of its key
 		call, owner := t.tuple(), message{}
-		if s.task.retries.max > 0 { // it may become a dead letter
+		if s.task.letters.max > 0 { // it may become a dead letter
 			owner = message{value: t.at, kept: &keptTuple{json: call.JSON}}
 		}
 		lineages := s.tracker.openMarked(s.tracker.now(), owner, t.at, t.at, 1, nil)
@@ -334,7 +321,9 @@ func (s *timers) takeCalls() *transfer.Batch {
 }
 
 // stored reports whether the last commit of a run was begun that the next one will go on with. That one calls the timers.
-func (s *timers) stored() bool { return s.task.worker.continues() && s.task.worker.commits.isEnding() }
+func (s *timers) stored() bool {
+	return s.task.worker.ends.continues() && s.task.worker.commits.isEnding()
+}
 
 // tuple returns what the component gets for the timer.
 func (t *timer) tuple() gstorm.Tuple {
@@ -414,7 +403,7 @@ func (s *timers) settle() {
 	for i := range s.ends {
 		switch o := &s.ends[i]; {
 		case o.Owner.replay():
-			s.task.retries.replayed(o, time.Now())
+			s.task.letters.replayed(o, time.Now())
 		case o.Kind != acker.Acked:
 			failed = append(failed, *o)
 		}
@@ -423,7 +412,7 @@ func (s *timers) settle() {
 	for i := range lost {
 		why := "it was not handled in time"
 		if cause := lost[i].Cause; cause != nil {
-			why = s.task.worker.describe(cause.Component) + " " + lossReason(cause)
+			why = s.task.errors.describe(cause.Component) + " " + lossReason(cause)
 		}
 		s.task.lose(1, "had a timer, and what has come of it is lost: "+why)
 	}
@@ -443,10 +432,10 @@ func (s *timers) await(ctx context.Context) {
 		select {
 		case <-s.tracker.wake:
 		case <-limit.expired:
-			s.task.abortResults(s.tracker.pending(), fmt.Sprintf("had timers whose results were not handled within %s", s.task.worker.leaveLimit()))
+			s.task.abortResults(s.tracker.pending(), fmt.Sprintf("had timers whose results were not handled within %s", s.task.worker.ends.leaveLimit()))
 			return
 		case <-ctx.Done():
-			if s.task.worker.overdue.Load() {
+			if s.task.worker.ends.overdue.Load() {
 				s.task.abortResults(s.tracker.pending(), abortedResults)
 			}
 			return

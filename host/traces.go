@@ -13,9 +13,6 @@ import (
 // longestMessage limits how much of a message's ID a trace shows, in bytes.
 const longestMessage = 1 << 10
 
-// TakeTraces returns the events of traced trees since the last call; nothing without Options.Traces.
-func (w *Worker) TakeTraces() []stats.TraceEvent { return w.traces.Take(time.Now()) }
-
 // traceBegun records that a tree was opened, if it is traced.
 func (t *task) traceBegun(m *message, tuple *gstorm.Tuple, lineages []acker.Lineage) {
 	if t.worker.traces == nil || len(lineages) == 0 || !lineages[0].Traced() {

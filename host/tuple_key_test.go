@@ -21,7 +21,7 @@ func TestKeysOfTuplesAreCanonical(t *testing.T) {
 	source := &gstorm.Source{Component: "from", Stream: gstorm.DefaultStream, Fields: gstorm.Fields{"a", "b", "c"}}
 	rapid.Check(t, func(t *rapid.T) {
 		fields := gstorm.Fields(rapid.SampledFrom([][]string{{"b"}, {"c", "a"}, {"a"}, nil}).Draw(t, "fields"))
-		b := &nativeBolt{task: &task{component: &plan.Component{Component: gstorm.Component{Inputs: []gstorm.Input{{From: "from", Fields: fields}}}}}}
+		b := &nativeBolt{task: &task{reporter: &reporter{component: &plan.Component{Component: gstorm.Component{Inputs: []gstorm.Input{{From: "from", Fields: fields}}}}}}}
 		var key tupleKey
 		for range 3 { // the memory of the last key is used again
 			values := gstorm.Values(rapid.SliceOfN(value, 3, 3).Draw(t, "values"))

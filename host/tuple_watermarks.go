@@ -13,42 +13,43 @@ import (
 // tupleWatermarks gives the tuples of a spout's task their watermarks (progress.Marks). It is used by the goroutine that emits, and
 // by the committer while that is outside of the gate. All methods do nothing for nil.
 type tupleWatermarks struct {
-	loop       *spoutLoop
+	of         *spoutTime
 	marks      *progress.Marks
 	partition  func() string // of the tuple that is being emitted; nil: the task has only one
 	generation int32         // of the process whose tuples marks has seen
 }
 
 // newTupleWatermarks returns nil unless the spout has event times that a bolt depends on.
-func newTupleWatermarks(l *spoutLoop) *tupleWatermarks {
-	if l.tracker.origin == nil || l.settings.eventTime == nil || l.settings.timeStatic {
+func newTupleWatermarks(l *spoutTime) *tupleWatermarks {
+	if l.tracker.origin == nil || l.config.reader == nil || l.config.static {
 		return nil
 	}
-	return &tupleWatermarks{loop: l, marks: progress.NewMarks(l.settings.timeLag.Milliseconds())}
+	return &tupleWatermarks{of: l, marks: progress.NewMarks(l.config.lag.Milliseconds())}
 }
 
-// next records the tuple of a message and returns its watermark; 0: it has none. now is the tracker's time.
-func (w *tupleWatermarks) next(m *message, at, now int64) int64 {
+// watermark records the tuple of a message and returns its watermark; 0: it has none. now is the tracker's time.
+func (l *spoutTime) watermark(m *message, at, now int64) int64 {
+	w := l.watermarks
 	if w == nil || at == 0 || acker.IsCall(at) || m.replay() {
 		return 0
 	}
 	if m.generation != w.generation {
-		if w.generation = m.generation; w.loop.memory.position() == nil { // the new process may begin anywhere
-			w.marks = progress.NewMarks(w.loop.settings.timeLag.Milliseconds())
+		if w.generation = m.generation; !w.of.spout.Resumes() { // the new process may begin anywhere
+			w.marks = progress.NewMarks(w.of.config.lag.Milliseconds())
 		}
 	}
 	partition := ""
 	if w.partition != nil {
 		partition = w.partition()
 	}
-	return w.marks.Note(partition, at, w.loop.tracker.present(now))
+	return w.marks.Note(partition, at, w.of.tracker.present(now))
 }
 
 // key returns the key of a partition in a checkpoint. A task's only partition has no name, and is another one if the number of
 // tasks changes.
 func (w *tupleWatermarks) key(partition string) string {
 	if partition == "" {
-		return fmt.Sprintf("[%s,%d]", w.loop.memory.name, len(w.loop.component.TaskIDs))
+		return fmt.Sprintf("[%d,%d]", w.of.task.index, len(w.of.task.component.TaskIDs))
 	}
 	key, _ := json.Marshal([]string{partition}) // strings can always be encoded
 	return string(key)
@@ -56,17 +57,17 @@ func (w *tupleWatermarks) key(partition string) string {
 
 // changes calls add with the partitions that have advanced. A spout without offsets does not resume where it was, and stores none.
 func (w *tupleWatermarks) changes(now int64, add func(state.Change)) {
-	if w == nil || len(w.loop.memory.positions) == 0 {
+	if w == nil || !w.of.spout.HasOffsets() {
 		return
 	}
 	w.marks.Changes(func(partition string, latest int64) {
-		add(state.Change{Component: w.loop.component.ID, State: state.Time, Key: w.key(partition), Value: strconv.AppendInt(nil, latest, 10), Written: now})
+		add(state.Change{Component: w.of.task.component.ID, State: state.Time, Key: w.key(partition), Value: strconv.AppendInt(nil, latest, 10), Written: now})
 	})
 }
 
 // restore takes a value that changes has given at any task of the spout.
 func (w *tupleWatermarks) restore(change *state.Change, latest int64) {
-	if w == nil || change.Component != w.loop.component.ID {
+	if w == nil || change.Component != w.of.task.component.ID {
 		return
 	}
 	var name []string

@@ -19,7 +19,7 @@ const (
 
 // unanchoredBy returns a function to be called when a component emits a tuple without an anchor, for all of its tasks. The first call
 // says so in the log. It returns nil if that does no harm.
-func (w *Worker) unanchoredBy(c *plan.Component) func() {
+func (w *env) unanchoredBy(c *plan.Component) func() {
 	what := ""
 	switch {
 	case c.Kind != gstorm.BoltKind:

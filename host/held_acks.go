@@ -1,0 +1,51 @@
+package host
+
+import "github.com/gstorm/gstorm/host/acker"
+
+// uncommitted are the acks that a spout does not get yet, because no checkpoint has the effects of their trees. The zero value is empty.
+type uncommitted struct {
+	ends  []acker.Outcome[message]
+	after []uint64 // for each, the checkpoint that stores its effects
+}
+
+// exchange holds the acks among some outcomes, and returns the others together with the acks whose checkpoint is complete by now.
+// Without a coordinator it holds nothing.
+func (u *uncommitted) exchange(c *committer, ends []acker.Outcome[message]) []acker.Outcome[message] {
+	if c == nil || len(u.ends) == 0 && !anyAckIsTold(ends) {
+		return ends
+	}
+	sealed, decided := c.sealed.Load(), c.decided.Load()
+	var now []acker.Outcome[message]
+	for i := range ends {
+		if ends[i].Kind == acker.Acked && !ends[i].Owner.silent() {
+			u.ends, u.after = append(u.ends, ends[i]), append(u.after, sealed+1)
+		} else {
+			now = append(now, ends[i])
+		}
+	}
+	n := 0
+	for n < len(u.after) && u.after[n] <= decided {
+		n++
+	}
+	if n == 0 {
+		return now
+	}
+	now = append(now, u.ends[:n]...)
+	rest := copy(u.ends, u.ends[n:])
+	clear(u.ends[rest:]) // do not keep the IDs alive
+	u.ends, u.after = u.ends[:rest], append(u.after[:0], u.after[n:]...)
+	return now
+}
+
+// anyAckIsTold reports whether somebody will hear that one of the trees was acked.
+func anyAckIsTold(ends []acker.Outcome[message]) bool {
+	for i := range ends {
+		if o := &ends[i]; o.Kind == acker.Acked && !o.Owner.silent() {
+			return true
+		}
+	}
+	return false
+}
+
+// len returns the number of held acks.
+func (u *uncommitted) len() int { return len(u.ends) }

@@ -1,0 +1,36 @@
+package host
+
+import (
+	"time"
+
+	"github.com/gstorm/gstorm/host/acker"
+	"github.com/gstorm/gstorm/internal/sys/backoff"
+)
+
+const (
+	// lastFailures is how often in a row a tuple may fail while the run ends.
+	lastFailures = 5
+	// maxDelay limits the delay before a redelivery.
+	maxDelay = 10 * time.Second
+)
+
+// retryPause returns the delay before a bolt or a sink gets a tuple again, or a result is emitted again, after a number of
+// consecutive failures.
+func retryPause(failures int) time.Duration {
+	return backoff.Policy{First: 100 * time.Millisecond, Max: maxDelay}.Delay(failures)
+}
+
+// spoutPause returns the delay before a spout is notified of an outcome. A database that is down would otherwise get the same
+// tuples thousands of times a second. A message's first failure has no delay, and its second one has first.
+func spoutPause(first time.Duration, o *acker.Outcome[message]) time.Duration {
+	if o.Kind == acker.Acked || o.Owner.kept == nil {
+		return 0
+	}
+	return backoff.Policy{First: first, Max: maxDelay}.Delay(int(o.Owner.kept.failures.Times))
+}
+
+// exhausted reports whether a tuple has no attempt left after a number of consecutive failures. limit is gstorm.retry.max; 0: none.
+// ending says that the run ends, and can't wait long.
+func exhausted(failures, limit int, ending bool) bool {
+	return limit > 0 && failures >= limit || ending && failures >= lastFailures
+}
