@@ -125,31 +125,6 @@ func (w *functionSet) receiveAnswers(t *task, b *transfer.Batch) error {
 	return nil
 }
 
-// callBolt passes tuples to a bolt, and tells it of calls when a tuple of callStream comes.
-type callBolt struct{ gstorm.CallBolt }
-
-// Execute implements gstorm.Bolt.
-func (b callBolt) Execute(ctx context.Context, t *gstorm.Tuple, out *gstorm.Collector) error {
-	if t.Source.Stream != callStream || t.Source.Component != gstorm.SystemComponent {
-		return b.CallBolt.Execute(ctx, t, out)
-	}
-	if call, err := out.Call(); err == nil {
-		return b.EndCall(ctx, call, out)
-	}
-	oldest, err := t.Int("oldest")
-	if err != nil {
-		return err
-	}
-	newest, err := t.Int("newest")
-	if err != nil {
-		return err
-	}
-	b.DropCalls(func(c gstorm.Call) bool {
-		return acker.CallTask(int64(c)) == t.Source.Task && (int64(c) < oldest || int64(c) > newest)
-	})
-	return nil
-}
-
 // send adds a tuple of a tree to the answer of a call, which any worker may have begun.
 func (w *functionSet) send(call int64, t *gstorm.Tuple, lineage *acker.Lineage) error {
 	task := acker.CallTask(call)

@@ -19,11 +19,6 @@ import (
 	"github.com/gstorm/gstorm/multilang"
 )
 
-// callStream is the stream of the system component by which the host tells a gstorm.CallBolt of calls. A tuple of a call's tree says that
-// all tuples of the call have come. A tuple without a tree has the numbers of the oldest and the newest open call of a function's task:
-// all its other calls are over.
-const callStream = "__call"
-
 // dropAfter is how long after a failed call tasks are told to drop its tuples. Most of these have come by then.
 const dropAfter = time.Second
 

@@ -130,3 +130,8 @@ func pack(values gstorm.Values) ([]byte, error) {
 	_, length := binary.Uvarint(row)
 	return row[length:], nil
 }
+
+// callStream is the stream of the system component by which the host tells a gstorm.CallBolt of calls. A tuple of a call's tree says that
+// all tuples of the call have come. A tuple without a tree has the numbers of the oldest and the newest open call of a function's task:
+// all its other calls are over.
+const callStream = "__call"

@@ -42,7 +42,7 @@ func runBolt(t *task, bolt gstorm.Bolt) (_ func(context.Context) error, err erro
 		if !ok || b.batches != nil {
 			return nil, fmt.Errorf("bolt %q has the setting %s, but does not implement gstorm.CallBolt, or is a gstorm.BatchBolt", t.component.ID, gstorm.ToldCalls)
 		}
-		b.handler = callBolt{CallBolt: called}
+		b.handler = callBolt{called}
 	}
 	if _, ok := bolt.(gstorm.Keeper); ok {
 		t.worker.holder = t.component.ID

@@ -1,6 +1,8 @@
 package host
 
 import (
+	"context"
+
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/acker"
 )
@@ -27,4 +29,29 @@ func (s *nativeSink) Answer(t *gstorm.Tuple) error {
 		return err
 	}
 	return s.worker.answer(int64(call), t, s.anchors[0].Lineage)
+}
+
+// callBolt passes tuples to a bolt, and tells it of calls when a tuple of callStream comes.
+type callBolt struct{ gstorm.CallBolt }
+
+// Execute implements gstorm.Bolt.
+func (b callBolt) Execute(ctx context.Context, t *gstorm.Tuple, out *gstorm.Collector) error {
+	if t.Source.Stream != callStream || t.Source.Component != gstorm.SystemComponent {
+		return b.CallBolt.Execute(ctx, t, out)
+	}
+	if call, err := out.Call(); err == nil {
+		return b.EndCall(ctx, call, out)
+	}
+	oldest, err := t.Int("oldest")
+	if err != nil {
+		return err
+	}
+	newest, err := t.Int("newest")
+	if err != nil {
+		return err
+	}
+	b.DropCalls(func(c gstorm.Call) bool {
+		return acker.CallTask(int64(c)) == t.Source.Task && (int64(c) < oldest || int64(c) > newest)
+	})
+	return nil
 }

@@ -15,12 +15,9 @@ import (
 	"github.com/gstorm/gstorm/internal/observe/stats"
 )
 
-const (
-	// idleLook and idleLooks define when a cycle is idle: when nothing has moved for that many checks. There is no other sign
-	// that the tuples of a cycle have stopped going round.
-	idleLook  = 20 * time.Millisecond
-	idleLooks = 5
-)
+// idleLooks defines when a cycle is idle: when nothing has moved for that many checks. There is no other sign that the tuples of a
+// cycle have stopped going round.
+const idleLooks = 5
 
 // errDone ends the context of a run that has ended in order.
 var errDone = errors.New("the run has ended")

@@ -7,6 +7,8 @@ import (
 )
 
 const (
+	// idleLook is the time between two checks whether components have become idle.
+	idleLook = 20 * time.Millisecond
 	// stopGrace limits each step of stopping a child process.
 	stopGrace = 5 * time.Second
 	// leaveWithin limits how long a leaving worker waits for pending trees and calls, because no other worker can take over its tasks

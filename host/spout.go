@@ -2,6 +2,7 @@ package host
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"sync/atomic"
 	"time"
@@ -340,3 +341,9 @@ func (l *spoutLoop) await(ctx context.Context) error {
 	}
 	return nil
 }
+
+// maxCredit limits how many tuples a spout is asked for at once. More would save nothing, and acks wait meanwhile.
+const maxCredit = 256
+
+// errGone ends the loop of a session whose child has died; the child's death has the reason.
+var errGone = errors.New("the component has ended")

@@ -15,12 +15,6 @@ import (
 	"github.com/gstorm/gstorm/multilang"
 )
 
-// maxCredit limits how many tuples a spout is asked for at once. More would save nothing, and acks wait meanwhile.
-const maxCredit = 256
-
-// errGone ends the loop of a session whose child has died; the child's death has the reason.
-var errGone = errors.New("the component has ended")
-
 // spoutSession is one process of a spout's task. The spout loop writes commands and waits for their sync, receive reads, and
 // watch detects hanging. It implements spoutDriver.
 type spoutSession struct {
