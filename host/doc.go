@@ -27,7 +27,7 @@
 // Where bolts have state, a tuple has its whole effect or none: a component gets again what it has failed or died with (repeats.go), and
 // the host keeps what it remembers (memory.go). With Options.Commits the next run goes on from there (committer.go).
 //
-// The states of a task (taskState):
+// The states of a task (State):
 //
 //	starting ----> running ----> draining ----> stopped
 //	   ^  \           |  \          |              ^

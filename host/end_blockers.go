@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/host/internal/task"
 )
 
 const (
@@ -36,9 +37,9 @@ func (w *Worker) logEndBlockers(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		}
-		now := w.clock()
-		for _, t := range w.own {
-			h, before := w.endBlocker(t, now), seen[t.id]
+		now := w.env.Clock()
+		for _, t := range w.env.Own {
+			h, before := w.endBlocker(t, now), seen[t.ID]
 			switch {
 			case h.since != 0:
 			case before.what == h.what && before.progress == h.progress:
@@ -46,55 +47,55 @@ func (w *Worker) logEndBlockers(ctx context.Context) {
 			default:
 				h.since = now
 			}
-			seen[t.id] = h
-			left, limited := w.ends.remaining() // after the deadline, what is aborted is logged elsewhere
-			if h.what != "" && h.what != told[t.id] && now-h.since >= logBlockerAfter && (!limited || left > 0) {
-				told[t.id] = h.what
+			seen[t.ID] = h
+			left, limited := w.env.Drain.Remaining() // after the deadline, what is aborted is logged elsewhere
+			if h.what != "" && h.what != told[t.ID] && now-h.since >= logBlockerAfter && (!limited || left > 0) {
+				told[t.ID] = h.what
 				w.logEndBlocker(t, h.what, now-h.since)
 			}
 		}
 	}
 }
 
-func (w *Worker) logEndBlocker(t *task, what string, took time.Duration) {
+func (w *Worker) logEndBlocker(t *task.Task, what string, took time.Duration) {
 	text := fmt.Sprintf("the end waits for this component: %s for %s", what, took.Round(100*time.Millisecond))
-	if left, limited := w.ends.remaining(); limited {
+	if left, limited := w.env.Drain.Remaining(); limited {
 		text += fmt.Sprintf(", and is waited for up to %s more", left.Round(time.Second))
 	}
 	if w.options.HowToCut != "" {
 		text += "; " + w.options.HowToCut
 	}
 	var attrs []slog.Attr
-	if pid, _, _ := t.process.current(); pid != 0 {
+	if pid, _, _ := t.Process.Current(); pid != 0 {
 		attrs = append(attrs, slog.Int("pid", pid))
 	}
-	t.log.LogAttrs(context.Background(), slog.LevelWarn, text, attrs...)
+	t.Log.LogAttrs(context.Background(), slog.LevelWarn, text, attrs...)
 }
 
 // endBlocker returns how the task keeps the run from ending. now is the time of Worker.clock.
-func (w *Worker) endBlocker(t *task, now time.Duration) endBlocker {
-	state, s := t.status(), w.children[t.id].inspect()
+func (w *Worker) endBlocker(t *task.Task, now time.Duration) endBlocker {
+	state, s := t.Status(), w.children[t.ID].Inspect()
 	switch {
-	case state == stopped, state != draining && !t.ending() && !w.ends.draining():
+	case state == task.Stopped, state != task.Draining && !t.Ending() && !w.env.Drain.Draining():
 		return endBlocker{}
-	case state == starting:
+	case state == task.Starting:
 		return endBlocker{what: "it has been starting"}
-	case s.closing != "":
-		return endBlocker{what: s.closing}
-	case t.component.Kind == gstorm.SpoutKind && state != draining:
-		if began := t.called.Load(); began != 0 {
+	case s.Closing != "":
+		return endBlocker{what: s.Closing}
+	case t.Component.Kind == gstorm.SpoutKind && state != task.Draining:
+		if began := t.Called.Load(); began != 0 {
 			return endBlocker{what: "it has been in next_tuple", since: time.Duration(began)}
 		}
 		return endBlocker{} // it waits for bolts
-	case state == draining && inProcess(t.component) && !t.busy.Running():
-		if names := t.background.Names(); names != "" {
+	case state == task.Draining && task.InProcess(t.Component) && !t.Busy.Running():
+		if names := t.Background.Names(); names != "" {
 			return endBlocker{what: "it has waited for " + names}
 		}
 		return endBlocker{what: "it has been closing"}
-	case s.busy > 0:
-		return endBlocker{what: "it has been in a handler", since: now - s.busy}
-	case t.inFlight != nil && (t.busy.Running() || t.inFlight.Len() > 0):
-		return endBlocker{what: "it has answered none of its tuples", progress: t.inputs.Progress()}
+	case s.Busy > 0:
+		return endBlocker{what: "it has been in a handler", since: now - s.Busy}
+	case t.InFlight != nil && (t.Busy.Running() || t.InFlight.Len() > 0):
+		return endBlocker{what: "it has answered none of its tuples", progress: t.Inputs.Progress()}
 	}
 	return endBlocker{}
 }

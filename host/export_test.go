@@ -1,10 +1,14 @@
 package host
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/gstorm/gstorm/host/internal/watermark"
+)
 
 // SetFreeTuples makes spouts wait for slower ones after so few tuples, until the test has ended.
 func SetFreeTuples(t *testing.T, n uint64) {
-	before := freeTuples
-	freeTuples = n
-	t.Cleanup(func() { freeTuples = before })
+	before := watermark.FreeTuples
+	watermark.FreeTuples = n
+	t.Cleanup(func() { watermark.FreeTuples = before })
 }

@@ -9,8 +9,8 @@ import (
 func (w *Worker) watchLevels(ctx context.Context) {
 	for {
 		changed, wait := w.options.Levels.Next()
-		for _, t := range w.own {
-			t.setLevel(w.options.Levels.Of(t.component.ID))
+		for _, t := range w.env.Own {
+			t.SetLevel(w.options.Levels.Of(t.Component.ID))
 		}
 		var over <-chan time.Time
 		if wait > 0 {

@@ -10,6 +10,8 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/child"
 	"github.com/gstorm/gstorm/host/commit"
+	"github.com/gstorm/gstorm/host/internal/checkpoint"
+	"github.com/gstorm/gstorm/host/internal/task"
 	"github.com/gstorm/gstorm/internal/load/plan"
 	"github.com/gstorm/gstorm/internal/load/secrets"
 	"github.com/gstorm/gstorm/internal/observe/loglevel"
@@ -85,7 +87,7 @@ var ErrCut = errors.New("the run was cut short")
 // ErrAborted is in the error of a run at whose end of input a bolt made no progress for the drain limit.
 var ErrAborted = errors.New("aborted")
 
-// drainLimit returns DrainLimit, or its default.
+// TreeLimit returns DrainLimit, or its default.
 func (o *Options) drainLimit() time.Duration {
 	if o.DrainLimit > 0 {
 		return o.DrainLimit
@@ -98,11 +100,27 @@ func (o *Options) drainLimit() time.Duration {
 
 // Commits is where the checkpoints of a topology are stored. Load passes the values of the last one, and Commit stores the changes
 // for the next one, or returns ErrAnew if another process has done so.
-type Commits = commitStore
+type Commits = checkpoint.Store
 
 // CommitsStored is an optional interface of Commits, for snapshots: Stored returns the number of checkpoints and their size in bytes.
-type CommitsStored = storeSizer
+type CommitsStored = checkpoint.Sizer
 
 // ErrAnew is the error of a run that has to restart from the last checkpoint, because another worker of the topology has ended.
 // Commits can return it, too.
 var ErrAnew = commit.ErrAnew
+
+// FullError is the error of Commits if a disk is full. Its field Disk names the disk, and Err is the error of the file system.
+type FullError = checkpoint.FullError
+
+// Launch says how the tasks of a component are started as processes; see child.Spec.
+type Launch = task.Launch
+
+// Starter starts child processes, and stops the remaining ones when it is closed.
+type Starter = task.Starter
+
+// Process is a started child that has answered the handshake. child.Process documents the methods.
+type Process = task.Process
+
+// FailedError says that the topology could not continue, because the Task of a Component died too often in a row or could not be
+// started. It wraps a *child.Death if a process died. With Final set, the topology must not be started again.
+type FailedError = task.FailedError

@@ -3,6 +3,8 @@ package host
 import (
 	"fmt"
 	"slices"
+
+	"github.com/gstorm/gstorm/host/internal/task"
 )
 
 // RestartError says why a task's process cannot be replaced.
@@ -23,15 +25,15 @@ func (e *RestartError) Error() string {
 // Restart replaces the processes of all tasks of the components, as RestartTask does. Components in Go and unknown ones are
 // ignored.
 func (w *Worker) Restart(components ...string) {
-	for _, t := range w.own {
-		if slices.Contains(components, t.component.ID) && !inProcess(t.component) {
-			t.replace()
+	for _, t := range w.env.Own {
+		if slices.Contains(components, t.Component.ID) && !task.InProcess(t.Component) {
+			t.Replace()
 		}
 	}
 }
 
 // Runs reports whether this worker runs a task.
-func (w *Worker) Runs(task int) bool { return w.has(task) }
+func (w *Worker) Runs(task int) bool { return w.env.Has(task) }
 
 // RestartTask replaces the process of a task of this worker, so that it loads its file again. A bolt's process first handles what
 // it was given; a spout's pending trees end first. A bolt's queue is left for the next process, and tuples that the old one has
@@ -41,18 +43,18 @@ func (w *Worker) RestartTask(id int) error {
 	if !w.Runs(id) {
 		return &RestartError{Task: id, Reason: "does not run here"}
 	}
-	t := w.tasks[id]
-	refuse := func(reason string) error { return &RestartError{t.component.ID, id, reason} }
+	t := w.env.Tasks[id]
+	refuse := func(reason string) error { return &RestartError{t.Component.ID, id, reason} }
 	switch {
-	case inProcess(t.component):
+	case task.InProcess(t.Component):
 		return refuse("it is Go code inside of gstorm, and has no process of its own that another one could replace")
-	case t.status() == stopped:
+	case t.Status() == task.Stopped:
 		return refuse("it has ended")
-	case w.ends.draining() || t.ending():
+	case w.env.Drain.Draining() || t.Ending():
 		return refuse("the topology is coming to its end")
 	}
-	if t.status() != starting { // otherwise a new process is starting anyway
-		t.replace()
+	if t.Status() != task.Starting { // otherwise a new process is starting anyway
+		t.Replace()
 	}
 	return nil
 }

@@ -11,6 +11,10 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/acker"
 	"github.com/gstorm/gstorm/host/child"
+	"github.com/gstorm/gstorm/host/internal/drain"
+	"github.com/gstorm/gstorm/host/internal/redelivery"
+	"github.com/gstorm/gstorm/host/internal/task"
+	"github.com/gstorm/gstorm/host/internal/tree"
 	"github.com/gstorm/gstorm/internal/load/plan"
 	"github.com/gstorm/gstorm/internal/observe/stats"
 )
@@ -32,46 +36,46 @@ func (w *Worker) Run(ctx context.Context) error {
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	var replaying []*letterBox
-	for _, t := range w.own {
-		if t.letters.replaying() {
-			replaying = append(replaying, t.letters)
+	var replaying []*redelivery.DeadLetters
+	for _, t := range w.env.Own {
+		if t.Letters.Replaying() {
+			replaying = append(replaying, t.Letters)
 		}
 	}
-	findLetters(replaying) // before the first task can have ended
+	redelivery.FindReplays(replaying) // before the first task can have ended
 	var owned sync.WaitGroup
-	for _, t := range w.own {
-		life := w.lifeOf(t, w.runs[t.id])
+	for _, t := range w.env.Own {
+		life := w.env.LifeOf(t, w.runs[t.ID])
 		owned.Go(func() {
-			defer close(t.done)
+			defer close(t.Done)
 			if err := life(ctx); err != nil && ctx.Err() == nil {
-				t.broken.Store(true)
+				t.Broken.Store(true)
 				cancel(err) // one task that cannot continue ends the topology
 			}
-			if tr := w.trackers[t.id]; tr != nil && !w.ends.leaving() && !w.ends.continues() {
-				tr.finishTime()
+			if tr := w.env.Trackers[t.ID]; tr != nil && !w.env.Drain.Leaving() && !w.env.Drain.Resumes() {
+				tr.FinishTime()
 			}
-			t.busy.Stop() // still running if the task was cut with tuples in flight
-			if t.queue != nil {
-				t.queue.Close()
+			t.Busy.Stop() // still running if the task was cut with tuples in flight
+			if t.Queue != nil {
+				t.Queue.Close()
 			}
 		})
 	}
 	spouts := make(chan struct{}) // closed when all spouts have ended
 	owned.Go(func() {
 		defer close(spouts)
-		for _, l := range w.loops {
-			<-l.done
+		for _, l := range w.env.Loops {
+			<-l.Done
 		}
-		if ctx.Err() == nil && !w.ends.draining() && w.share != nil { // otherwise they were cut or told to end, or one of them failed
-			w.commits.store(ctx) // or workers that begin again would not know that the spouts have finished
+		if ctx.Err() == nil && !w.env.Drain.Draining() && w.share != nil { // otherwise they were cut or told to end, or one of them failed
+			w.env.Checkpoints.Await(ctx) // or workers that begin again would not know that the spouts have finished
 			w.share.finished()
 		}
 	})
 	owned.Go(func() { w.expire(ctx) })
-	owned.Go(func() { watchLetters(ctx, replaying) })
-	owned.Go(func() { w.time.run(ctx) })
-	owned.Go(func() { w.commits.run(ctx, cancel) })
+	owned.Go(func() { redelivery.WatchReplays(ctx, replaying) })
+	owned.Go(func() { w.env.Watermarks.Run(ctx) })
+	owned.Go(func() { w.env.Checkpoints.Run(ctx, cancel) })
 	if w.options.Threads {
 		owned.Go(func() { w.adaptThreads(ctx) })
 	}
@@ -79,34 +83,34 @@ func (w *Worker) Run(ctx context.Context) error {
 		owned.Go(func() { w.watchLevels(ctx) })
 	}
 	if w.share != nil {
-		owned.Go(func() { w.network.Run(ctx) })
+		owned.Go(func() { w.env.Network.Run(ctx) })
 	}
 	if w.supervise(ctx, spouts) {
 		w.share.flush(ctx)
 		cancel(errDone)
 	}
 	<-ctx.Done()
-	for _, t := range w.own {
-		if t.queue != nil {
-			t.queue.Close() // nobody may wait for room in the queue of a task that has ended
+	for _, t := range w.env.Own {
+		if t.Queue != nil {
+			t.Queue.Close() // nobody may wait for room in the queue of a task that has ended
 		}
 	}
-	closeErr := w.starter.Close()
+	closeErr := w.env.Starter.Close()
 	owned.Wait()
-	w.countLost()
+	w.env.CountLost()
 	return w.conclude(context.Cause(ctx), closeErr)
 }
 
 func (w *Worker) openStarter() error {
-	if w.starter != nil {
+	if w.env.Starter != nil {
 		return nil
 	}
-	l, err := child.NewLauncher(child.LauncherOptions{Logger: w.log, Print: w.options.Print, Guard: w.options.Guard, Hold: w.options.Hold, Libraries: w.options.Libraries,
+	l, err := child.NewLauncher(child.LauncherOptions{Logger: w.env.Log, Print: w.options.Print, Guard: w.options.Guard, Hold: w.options.Hold, Libraries: w.options.Libraries,
 		Remove: w.options.Secrets.Folder()})
 	if err != nil {
 		return err
 	}
-	w.starter = launcher{l}
+	w.env.Starter = launcher{l}
 	return nil
 }
 
@@ -130,21 +134,21 @@ func (w *Worker) supervise(ctx context.Context, spouts <-chan struct{}) bool {
 	case <-finished:
 	case <-stalled:
 		w.endSpouts()
-	case <-w.ends.requested:
+	case <-w.env.Drain.Requested:
 		w.endSpouts()
-		limit := time.NewTimer(w.ends.drainLimit())
+		limit := time.NewTimer(w.env.Drain.TreeLimit())
 		defer limit.Stop()
-		w.ends.setDeadline(w.ends.drainLimit())
-		if w.ends.leaving() {
-			limited, cancel := context.WithTimeout(ctx, leaveWithin)
-			w.functions.moves.awaitCalls(limited)
+		w.env.Drain.SetDeadline(w.env.Drain.TreeLimit())
+		if w.env.Drain.Leaving() {
+			limited, cancel := context.WithTimeout(ctx, drain.LeaveWithin)
+			w.functions.Moves.AwaitCalls(limited)
 			cancel()
 		}
 		select {
 		case <-spouts:
 		case <-stalled:
 		case <-limit.C:
-			w.ends.overdue.Store(true)
+			w.env.Drain.Overdue.Store(true)
 		case <-ctx.Done():
 			return false
 		}
@@ -155,12 +159,12 @@ func (w *Worker) supervise(ctx context.Context, spouts <-chan struct{}) bool {
 		return false // the last spout has ended because the topology failed
 	}
 	w.setStatus(stats.Draining, "")
-	w.sinks.hurry()
+	w.env.Sinks.Hurry()
 	ended := w.endBolts(ctx)
 	w.awaitSpouts(ctx, spouts)
-	w.commits.settle(ctx, 0, true)
+	w.env.Checkpoints.EndStage(ctx, 0, true)
 	if ended && ctx.Err() == nil { // a run that begins again, or was cut, has not stored and written the rest
-		w.share.ended(len(w.plan.Stages())) // the cluster may forget the topology
+		w.share.ended(len(w.env.Plan.Stages())) // the cluster may forget the topology
 	}
 	return ctx.Err() == nil
 }
@@ -168,25 +172,25 @@ func (w *Worker) supervise(ctx context.Context, spouts <-chan struct{}) bool {
 // Forget says that no other run goes on with the state, because the topology ends for good. It is called before Drain. finished says that it
 // does so because all its spouts have finished.
 func (w *Worker) Forget(finished bool) {
-	w.ends.forget(finished)
+	w.env.Drain.Forget(finished)
 }
 
 // endSpouts tells the spouts to emit nothing more and to end when their trees have ended.
 func (w *Worker) endSpouts() {
-	for _, l := range w.loops {
-		close(l.end)
+	for _, l := range w.env.Loops {
+		close(l.End)
 	}
 }
 
 // awaitSpouts waits until the spouts that were waiting for trees have been told of their ends and have ended themselves. Trees
 // that no bolt has answered fail now.
 func (w *Worker) awaitSpouts(ctx context.Context, spouts <-chan struct{}) {
-	wait := stopGrace
-	if w.ends.overdue.Load() {
+	wait := drain.StopGrace
+	if w.env.Drain.Overdue.Load() {
 		wait = time.Second // they have already had the whole drain limit
 	} else if w.share == nil {
-		for _, l := range w.loops {
-			l.tracker.failAll(&acker.Cause{Reason: "every bolt has ended, and the tuple was not handled"})
+		for _, l := range w.env.Loops {
+			l.Tracker.FailAll(&acker.Cause{Reason: "every bolt has ended, and the tuple was not handled"})
 		}
 	}
 	limit := time.NewTimer(wait)
@@ -201,30 +205,30 @@ func (w *Worker) awaitSpouts(ctx context.Context, spouts <-chan struct{}) {
 // endBolts ends the bolts stage by stage. Each handles what it has, may emit a last time, and ends before the bolts that it feeds
 // are told to. It returns false if it gives up before.
 func (w *Worker) endBolts(ctx context.Context) bool {
-	stages := w.plan.Stages()
+	stages := w.env.Plan.Stages()
 	for number, stage := range stages {
-		var ending []*task
+		var ending []*task.Task
 		feedback := false
 		for _, c := range stage {
 			feedback = feedback || feedsBack(c)
 			if c.Kind == gstorm.BoltKind {
 				for _, id := range c.TaskIDs {
-					if t := w.tasks[id]; t != nil {
+					if t := w.env.Tasks[id]; t != nil {
 						ending = append(ending, t)
 					}
 				}
 			}
 		}
 		// What spouts have emitted is stored first if others go on with it. Writers write while the bolts behind them can still get what they emit.
-		store := number == 0 && (w.share != nil || w.ends.continues()) || slices.ContainsFunc(ending, func(t *task) bool { return t.memory.outbox != nil })
-		if !w.commits.settle(ctx, number+1, store) && !w.share.await(ctx, number) {
+		store := number == 0 && (w.share != nil || w.env.Drain.Resumes()) || slices.ContainsFunc(ending, func(t *task.Task) bool { return t.Memory.Outbox != nil })
+		if !w.env.Checkpoints.EndStage(ctx, number+1, store) && !w.share.await(ctx, number) {
 			return false
 		}
 		if feedback {
 			w.waitIdle(ctx, ending)
 		}
 		for _, t := range ending {
-			close(t.end)
+			close(t.End)
 		}
 		if !w.waitEnded(ctx, ending) {
 			return false
@@ -238,27 +242,27 @@ func (w *Worker) endBolts(ctx context.Context) bool {
 
 // waitEnded waits until tasks that were told to end have ended. Their own goroutines stop child processes within the limit. Go
 // code that does not return is abandoned, and its tuples are cut.
-func (w *Worker) waitEnded(ctx context.Context, tasks []*task) bool {
-	wait := w.ends.leaveLimit()
-	w.ends.setDeadline(wait)
-	if slices.ContainsFunc(tasks, func(t *task) bool { return !inProcess(t.component) }) {
-		wait += 3 * stopGrace // for the steps of Process.Stop
+func (w *Worker) waitEnded(ctx context.Context, tasks []*task.Task) bool {
+	wait := w.env.Drain.EndLimit()
+	w.env.Drain.SetDeadline(wait)
+	if slices.ContainsFunc(tasks, func(t *task.Task) bool { return !task.InProcess(t.Component) }) {
+		wait += 3 * drain.StopGrace // for the steps of Process.Stop
 	}
 	// The tasks' own limits expire first, so that they can report what they abort.
-	limit := w.newEndLimit(wait+wait/progressChecks+time.Second, tasks...)
-	defer limit.stop()
+	limit := w.env.NewEndLimit(wait+wait/drain.ProgressChecks+time.Second, tasks...)
+	defer limit.Stop()
 	for _, t := range tasks {
 		select {
-		case <-t.done:
+		case <-t.Done:
 		case <-ctx.Done():
 			return false
-		case <-limit.expired:
-			t.log.Warn("component does not end, it is cut")
-			if w.ends.atEndOfInput() { // nobody has asked for this end
+		case <-limit.Expired:
+			t.Log.Warn("component does not end, it is cut")
+			if w.env.Drain.AtEndOfInput() { // nobody has asked for this end
 				w.aborted = fmt.Errorf("%s did not end within the drain limit of %s and was %w: what it and the bolts after it emit at their end may be missing",
-					w.errors.describe(t.component.ID), w.ends.leaveLimit(), ErrAborted)
+					w.env.Reports.Describe(t.Component.ID), w.env.Drain.EndLimit(), ErrAborted)
 			}
-			w.ends.overdue.Store(true)
+			w.env.Drain.Overdue.Store(true)
 			return false
 		}
 	}
@@ -277,25 +281,25 @@ func feedsBack(c *plan.Component) bool {
 	return false
 }
 
-// waitIdle waits until nothing moves among the tasks any more, or until their endLimit expires.
-func (w *Worker) waitIdle(ctx context.Context, tasks []*task) {
-	look := time.NewTicker(idleLook)
+// waitIdle waits until nothing moves among the tasks any more, or until their Limit expires.
+func (w *Worker) waitIdle(ctx context.Context, tasks []*task.Task) {
+	look := time.NewTicker(drain.PollInterval)
 	defer look.Stop()
-	limit := w.newEndLimit(w.ends.leaveLimit(), tasks...)
-	defer limit.stop()
+	limit := w.env.NewEndLimit(w.env.Drain.EndLimit(), tasks...)
+	defer limit.Stop()
 	var before uint64
 	for still := 0; still < idleLooks; {
 		select {
 		case <-ctx.Done():
 			return
-		case <-limit.expired:
+		case <-limit.Expired:
 			return
 		case <-look.C:
 		}
 		moved, waiting := uint64(0), 0
 		for _, t := range tasks {
-			moved += t.inputs.Progress() + t.out.Emitted()
-			waiting += t.queue.Len()
+			moved += t.Inputs.Progress() + t.Out.Emitted()
+			waiting += t.Queue.Len()
 		}
 		if moved != before || waiting > 0 {
 			before, still = moved, 0
@@ -307,16 +311,16 @@ func (w *Worker) waitIdle(ctx context.Context, tasks []*task) {
 
 // expire ends the trees whose timeout has passed.
 func (w *Worker) expire(ctx context.Context) {
-	ticker := time.NewTicker(expiryInterval(w.shortestTimeout()))
+	ticker := time.NewTicker(tree.ExpiryInterval(w.shortestTimeout()))
 	defer ticker.Stop()
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case <-ticker.C:
-			for _, t := range w.trackers {
+			for _, t := range w.env.Trackers {
 				if t != nil {
-					t.advance()
+					t.Advance()
 				}
 			}
 		}
@@ -325,8 +329,8 @@ func (w *Worker) expire(ctx context.Context) {
 
 func (w *Worker) shortestTimeout() time.Duration {
 	shortest := time.Hour
-	for _, l := range w.loops {
-		if t := l.settings.messageTimeout; t > 0 {
+	for _, l := range w.env.Loops {
+		if t := l.Settings.MessageTimeout; t > 0 {
 			shortest = min(shortest, t)
 		}
 	}
@@ -336,18 +340,18 @@ func (w *Worker) shortestTimeout() time.Duration {
 // conclude sets the final status of the run and returns its error. cause is why the run's context has ended.
 func (w *Worker) conclude(cause, closeErr error) error {
 	cause = w.options.Secrets.Error(cause)
-	var failed *FailedError
+	var failed *task.FailedError
 	switch {
 	case errors.Is(cause, errDone):
 		w.setEnded()
-		if w.ends.continues() || w.ends.leaving() { // the next run emits it
+		if w.env.Drain.Resumes() || w.env.Drain.Leaving() { // the next run emits it
 			w.aborted = nil
 		}
 		closeErr = errors.Join(closeErr, w.aborted)
-		if w.ends.forgotten() {
-			return errors.Join(closeErr, w.sinks.unwritten())
+		if w.env.Drain.Forgotten() {
+			return errors.Join(closeErr, w.env.Sinks.Unwritten())
 		}
-		return errors.Join(closeErr, w.commits.problem())
+		return errors.Join(closeErr, w.env.Checkpoints.Err())
 	case errors.Is(cause, ErrAnew):
 		w.setStatus(stats.Stopped, cause.Error())
 		return errors.Join(cause, closeErr)
@@ -366,7 +370,7 @@ func (w *Worker) conclude(cause, closeErr error) error {
 // in the order of the flow. It returns at once; Run returns when the drain is done. The reason appears in the summary. Only the
 // first call counts.
 func (w *Worker) Drain(reason string) {
-	w.ends.request(func() { w.setStatus(stats.Draining, reason) })
+	w.env.Drain.Request(func() { w.setStatus(stats.Draining, reason) })
 }
 
 // Activate lets the spouts emit. Acks and fails are delivered in either case.
@@ -376,13 +380,13 @@ func (w *Worker) Activate() { w.command(true) }
 func (w *Worker) Deactivate() { w.command(false) }
 
 func (w *Worker) command(active bool) {
-	for _, l := range w.loops {
+	for _, l := range w.env.Loops {
 		select { // only the newest command counts
-		case <-l.commands:
+		case <-l.Commands:
 		default:
 		}
 		select {
-		case l.commands <- active:
+		case l.Commands <- active:
 		default:
 		}
 	}
@@ -391,7 +395,7 @@ func (w *Worker) command(active bool) {
 // begin starts the spouts, because every bolt is ready. Earlier tuples would only wait in the queues.
 func (w *Worker) begin() {
 	w.setStatus(stats.Running, "")
-	close(w.allReady)
+	close(w.env.AllReady)
 	w.share.ready()
 }
 

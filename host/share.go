@@ -12,6 +12,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/acker"
 	"github.com/gstorm/gstorm/host/intake"
+	"github.com/gstorm/gstorm/host/internal/function"
 	"github.com/gstorm/gstorm/host/progress"
 	"github.com/gstorm/gstorm/host/transfer"
 	"github.com/gstorm/gstorm/internal/load/plan"
@@ -62,22 +63,22 @@ func newShare(w *Worker, o *Share) *share {
 		worker: w, options: o, streams: map[string][]string{}, sources: map[int][]*gstorm.Source{},
 		begun: make(chan struct{}), changed: make(chan struct{}),
 	}
-	for i := range w.plan.Components {
-		c := &w.plan.Components[i]
+	for i := range w.env.Plan.Components {
+		c := &w.env.Plan.Components[i]
 		s.streams[c.ID] = c.StreamIDs()
 		for _, task := range c.TaskIDs {
 			for _, stream := range s.streams[c.ID] {
 				s.sources[task] = append(s.sources[task], &gstorm.Source{Component: c.ID, Stream: stream, Task: task, Fields: c.Outputs[stream].Fields})
 			}
 			if c.Function() != "" { // behind its own streams
-				s.sources[task] = append(s.sources[task], callSource(task))
+				s.sources[task] = append(s.sources[task], function.Source(task))
 			}
 		}
 	}
-	s.progress.Stages = len(w.plan.Stages())
-	w.peersReady = s.begun
-	w.network = transfer.NewNetwork(transfer.NetworkOptions{
-		Topology: o.Topology, Shape: o.Shape, Self: o.Self, Listener: o.Listener, Dial: o.Dial, Logger: w.log, Local: s,
+	s.progress.Stages = len(w.env.Plan.Stages())
+	w.env.PeersReady = s.begun
+	w.env.Network = transfer.NewNetwork(transfer.NetworkOptions{
+		Topology: o.Topology, Shape: o.Shape, Self: o.Self, Listener: o.Listener, Dial: o.Dial, Logger: w.env.Log, Local: s,
 	})
 	return s
 }
@@ -95,22 +96,22 @@ func (o *Share) check(p *plan.Plan) error {
 // SetPeers sets the other workers of the topology. When one of the earlier peers is gone, all open trees of this worker's spouts
 // fail, because that worker may have had tuples of them. With Options.Commits the run ends with ErrAnew instead.
 func (w *Worker) SetPeers(peers []transfer.Peer) {
-	if w.commits == nil {
-		w.network.SetPeers(peers)
+	if w.env.Checkpoints == nil {
+		w.env.Network.SetPeers(peers)
 	} else {
-		w.commits.setPeers(peers, len(w.plan.Tasks))
+		w.env.Checkpoints.SetPeers(peers, len(w.env.Plan.Tasks))
 	}
-	w.functions.moves.setPeers(peers) // last, because calls that begin before the open trees have failed would fail with them
+	w.functions.Moves.SetPeers(peers) // last, because calls that begin before the open trees have failed would fail with them
 }
 
 // Links returns the counts of what was sent to each other worker, by worker number.
-func (w *Worker) Links() map[int]transfer.LinkCounts { return w.network.Counts() }
+func (w *Worker) Links() map[int]transfer.LinkCounts { return w.env.Network.Counts() }
 
 // Begin starts the spouts once this worker's own bolts are ready. The caller makes sure that the other workers' bolts are, and that all workers know
 // each other. With Options.Commits it calls Begin again when that is so after a change of the peers.
 func (w *Worker) Begin() {
 	w.share.begin.Do(func() { close(w.share.begun) })
-	w.commits.peersAreReady()
+	w.env.Checkpoints.PeersAreReady()
 }
 
 // EndStage sets the number of stages that have ended in all workers. If this worker drains, its next stage may then end.
@@ -121,7 +122,7 @@ func (w *Worker) EndStage(ended int) {
 // Leave is Drain for a worker whose tasks continue on another worker: it handles what it has and ends without waiting for the
 // stages of the others. It only waits for their open calls of functions.
 func (w *Worker) Leave(reason string) {
-	w.ends.leave()
+	w.env.Drain.Leave()
 	w.Drain(reason)
 }
 
@@ -131,7 +132,7 @@ func (w *Worker) Progress() (Progress, <-chan struct{}) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	p := s.progress
-	p.Up = w.tasksUp()
+	p.Up = w.env.TasksUp()
 	return p, s.changed
 }
 
@@ -178,7 +179,7 @@ func (s *share) await(ctx context.Context, stage int) bool {
 		}
 		select {
 		case <-changed:
-		case <-s.worker.ends.left:
+		case <-s.worker.env.Drain.Left:
 			return true
 		case <-ctx.Done():
 			return false
@@ -206,7 +207,7 @@ func (s *share) flush(ctx context.Context) {
 	defer cancel()
 	look := time.NewTicker(5 * time.Millisecond)
 	defer look.Stop()
-	for !s.worker.network.Flushed() {
+	for !s.worker.env.Network.Flushed() {
 		select {
 		case <-look.C:
 		case <-ctx.Done():
@@ -233,13 +234,13 @@ func (s *share) Source(task, stream int) *gstorm.Source {
 
 // Deliver implements transfer.Local. Tuples for a task that is not here or has ended fail, so that their trees end at once.
 func (s *share) Deliver(id int, b *transfer.Batch) {
-	b.Epoch = s.worker.plan.Epoch
-	if id < len(s.worker.tasks) {
-		if t := s.worker.tasks[id]; t != nil && t.queue != nil && t.queue.Put(b, 0, true, nil) {
+	b.Epoch = s.worker.env.Plan.Epoch
+	if id < len(s.worker.env.Tasks) {
+		if t := s.worker.env.Tasks[id]; t != nil && t.Queue != nil && t.Queue.Put(b, 0, true, nil) {
 			return
-		} else if t != nil && t.component.Function() != "" {
-			if err := s.worker.functions.receiveAnswers(t, b); err != nil {
-				s.Lost(b.Lineages(), &acker.Cause{Component: t.component.ID, Task: id, Reason: err.Error()})
+		} else if t != nil && t.Component.Function() != "" {
+			if err := s.worker.functions.ReceiveAnswers(t, b); err != nil {
+				s.Lost(b.Lineages(), &acker.Cause{Component: t.Component.ID, Task: id, Reason: err.Error()})
 			}
 			b.Release()
 			return
@@ -256,8 +257,8 @@ func (s *share) Apply(updates []acker.Update) {
 		for n < len(updates) && updates[n].Root.Task() == task {
 			n++
 		}
-		if task < len(s.worker.trackers) && s.worker.trackers[task] != nil {
-			s.worker.trackers[task].apply(updates[:n])
+		if task < len(s.worker.env.Trackers) && s.worker.env.Trackers[task] != nil {
+			s.worker.env.Trackers[task].Apply(updates[:n])
 		}
 		updates = updates[n:]
 	}
@@ -265,19 +266,19 @@ func (s *share) Apply(updates []acker.Update) {
 
 // Times implements transfer.Local.
 func (s *share) Times(reports []progress.Report) {
-	s.worker.time.receive(reports)
+	s.worker.env.Watermarks.Receive(reports)
 }
 
 // Told implements transfer.Local.
 func (s *share) Told(from transfer.Peer, text []byte) {
-	if !s.worker.functions.moves.receive(from, text) {
-		s.worker.commits.receive(from, text)
+	if !s.worker.functions.Moves.Receive(from, text) {
+		s.worker.env.Checkpoints.Receive(from, text)
 	}
 }
 
 // Lost implements transfer.Local.
 func (s *share) Lost(lineages []acker.Lineage, cause *acker.Cause) {
-	a := intake.NewAnswers(intake.AnswersOptions{Update: s.worker.update, Tasks: len(s.worker.plan.Tasks), Traces: s.worker.traces})
+	a := intake.NewAnswers(intake.AnswersOptions{Update: s.worker.env.Update, Tasks: len(s.worker.env.Plan.Tasks), Traces: s.worker.env.Traces})
 	for i := range lineages {
 		a.GiveUp(nil, &lineages[i], cause)
 	}
@@ -286,11 +287,11 @@ func (s *share) Lost(lineages []acker.Lineage, cause *acker.Cause) {
 
 // Ended implements transfer.Local. All open trees fail, since it is unknown which of them had tuples in the ended worker.
 func (s *share) Ended(p transfer.Peer) {
-	s.worker.log.Warn("another worker has ended; all trees that may have tuples there fail", slog.Int("peer", p.Worker))
+	s.worker.env.Log.Warn("another worker has ended; all trees that may have tuples there fail", slog.Int("peer", p.Worker))
 	cause := &acker.Cause{Reason: fmt.Sprintf("worker %d ended, and may have had tuples of the tree", p.Worker)}
-	for _, t := range s.worker.trackers {
+	for _, t := range s.worker.env.Trackers {
 		if t != nil {
-			t.failAll(cause)
+			t.FailAll(cause)
 		}
 	}
 }

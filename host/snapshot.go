@@ -8,6 +8,7 @@ import (
 
 	"github.com/HdrHistogram/hdrhistogram-go"
 
+	"github.com/gstorm/gstorm/host/internal/task"
 	"github.com/gstorm/gstorm/internal/load/plan"
 	"github.com/gstorm/gstorm/internal/observe/latency"
 	"github.com/gstorm/gstorm/internal/observe/stats"
@@ -47,10 +48,10 @@ func (w *Worker) setEnded() {
 	if w.status.reason == "" {
 		w.status.state, w.status.reason = stats.Finished, "every spout has finished"
 	}
-	if text := w.unanswered.String(); text != "" {
+	if text := w.env.Unanswered.String(); text != "" {
 		w.status.reason += "; " + text
 	}
-	if w.ends.overdue.Load() && pending > 0 {
+	if w.env.Drain.Overdue.Load() && pending > 0 {
 		w.status.reason += "; " + formatPending(pending)
 	}
 }
@@ -61,35 +62,35 @@ func (w *Worker) Snapshot() stats.Snapshot {
 	status := w.status
 	w.mu.Unlock()
 	if status.state == stats.Starting {
-		status.reason = fmt.Sprintf("%d of %d tasks are ready", w.tasksUp(), len(w.own))
+		status.reason = fmt.Sprintf("%d of %d tasks are ready", w.env.TasksUp(), len(w.env.Own))
 	}
 	now := status.ended
 	if now.IsZero() {
 		now = time.Now()
 	}
 	s := stats.Snapshot{
-		Topology: w.plan.Topology, State: status.state, Reason: status.reason,
-		Started: w.started, Seconds: now.Sub(w.started).Seconds(), Commit: w.commits.lastCommit(), Metrics: w.errors.metrics.list(),
+		Topology: w.env.Plan.Topology, State: status.state, Reason: status.reason,
+		Started: w.env.Started, Seconds: now.Sub(w.env.Started).Seconds(), Commit: w.env.Checkpoints.Stats(), Metrics: w.env.Reports.Metrics.List(),
 		Tasks: []stats.Task{}, Streams: []stats.Stream{}, Edges: []stats.Edge{},
 	}
-	order := make([]*plan.Component, 0, len(w.plan.Components))
-	for i := range w.plan.Components {
-		order = append(order, &w.plan.Components[i])
+	order := make([]*plan.Component, 0, len(w.env.Plan.Components))
+	for i := range w.env.Plan.Components {
+		order = append(order, &w.env.Plan.Components[i])
 	}
 	slices.SortStableFunc(order, func(a, b *plan.Component) int { return cmp.Compare(a.Stage, b.Stage) })
 	took := latency.New()
 	for _, c := range order {
 		took.Reset()
 		w.addComponent(&s, c, took)
-		s.Errors = append(s.Errors, w.errors.errors(c.ID)...)
+		s.Errors = append(s.Errors, w.env.Reports.Errors(c.ID)...)
 	}
-	if w.time != nil {
-		w.time.addTo(s.Tasks)
+	if w.env.Watermarks != nil {
+		w.env.Watermarks.AddTo(s.Tasks)
 		for _, shown := range s.Tasks {
-			if t := w.tasks[shown.ID]; t.inFlight != nil {
-				shown.Time.Unanswered = t.inFlight.Oldest()
-			} else if called := t.called.Load(); called != 0 {
-				shown.Time.Asked = w.started.Add(time.Duration(called))
+			if t := w.env.Tasks[shown.ID]; t.InFlight != nil {
+				shown.Time.Unanswered = t.InFlight.Oldest()
+			} else if called := t.Called.Load(); called != 0 {
+				shown.Time.Asked = w.env.Started.Add(time.Duration(called))
 			}
 		}
 	}
@@ -102,8 +103,8 @@ func (w *Worker) Snapshot() stats.Snapshot {
 
 // pending returns how many trees are open.
 func (w *Worker) pending() (n uint64) {
-	for _, l := range w.loops {
-		n += uint64(l.tracker.pending())
+	for _, l := range w.env.Loops {
+		n += uint64(l.Tracker.Pending())
 	}
 	return n
 }
@@ -111,11 +112,11 @@ func (w *Worker) pending() (n uint64) {
 // Latencies returns the histograms behind the snapshot's latencies, by component, in microseconds.
 func (w *Worker) Latencies() map[string]*hdrhistogram.Histogram {
 	all := map[string]*hdrhistogram.Histogram{}
-	for _, t := range w.own {
-		if all[t.component.ID] == nil {
-			all[t.component.ID] = latency.New()
+	for _, t := range w.env.Own {
+		if all[t.Component.ID] == nil {
+			all[t.Component.ID] = latency.New()
 		}
-		t.count.mergeLatency(all[t.component.ID])
+		t.Count.MergeLatency(all[t.Component.ID])
 	}
 	return all
 }
@@ -123,8 +124,8 @@ func (w *Worker) Latencies() map[string]*hdrhistogram.Histogram {
 // Failures returns the failed messages of this worker's spout tasks, newest first, at most the given number.
 func (w *Worker) Failures(most int) stats.Failures {
 	all := stats.Failures{Failures: []stats.Failure{}}
-	for _, l := range w.loops {
-		l.retries.addFailures(&all, most)
+	for _, l := range w.env.Loops {
+		l.Messages.AddFailures(&all, most)
 	}
 	slices.SortStableFunc(all.Failures, func(a, b stats.Failure) int { return b.Last.Compare(a.Last) })
 	all.Failures = all.Failures[:min(most, len(all.Failures))]
@@ -136,20 +137,20 @@ func (w *Worker) Failures(most int) stats.Failures {
 func (w *Worker) Profile(component string) stats.Profile {
 	all := stats.Profile{Component: component}
 	now := time.Now()
-	for _, t := range w.own {
-		if t.component.ID != component {
+	for _, t := range w.env.Own {
+		if t.Component.ID != component {
 			continue
 		}
-		one := t.profile.ask(now)
+		one := t.Profile.Ask(now)
 		one.Component = component
-		switch s := w.children[t.id].inspect(); {
-		case inProcess(t.component):
-			one.Problems = []string{fmt.Sprintf("task %d runs within gstorm and not in a process of its own, so it can't be sampled", t.id)}
-		case !s.started: // it starts
-		case !s.profiles:
-			one.Problems = []string{fmt.Sprintf("the library of task %d can't take samples: gstorm's own libraries can, from this version on", t.id)}
+		switch s := w.children[t.ID].Inspect(); {
+		case task.InProcess(t.Component):
+			one.Problems = []string{fmt.Sprintf("task %d runs within gstorm and not in a process of its own, so it can't be sampled", t.ID)}
+		case !s.Started: // it starts
+		case !s.Profiles:
+			one.Problems = []string{fmt.Sprintf("the library of task %d can't take samples: gstorm's own libraries can, from this version on", t.ID)}
 		default:
-			t.wakeUp()
+			t.WakeUp()
 		}
 		all.Add(&one)
 	}
@@ -157,4 +158,4 @@ func (w *Worker) Profile(component string) stats.Profile {
 }
 
 // TakeTraces returns the events of traced trees since the last call; nothing without Options.Traces.
-func (w *Worker) TakeTraces() []stats.TraceEvent { return w.traces.Take(time.Now()) }
+func (w *Worker) TakeTraces() []stats.TraceEvent { return w.env.Traces.Take(time.Now()) }

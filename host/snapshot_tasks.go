@@ -7,6 +7,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/intake"
+	"github.com/gstorm/gstorm/host/internal/task"
 	"github.com/gstorm/gstorm/internal/load/plan"
 	"github.com/gstorm/gstorm/internal/observe/latency"
 	"github.com/gstorm/gstorm/internal/observe/stats"
@@ -16,29 +17,29 @@ import (
 // consistent. took is an empty histogram that the caller reuses for all components, because it is large.
 func (w *Worker) addComponent(s *stats.Snapshot, c *plan.Component, took *hdrhistogram.Histogram) {
 	sum := stats.Component{ID: c.ID, Kind: string(c.Kind)}
-	streams := streamsOf(c)
+	streams := task.StreamsOf(c)
 	var edges []stats.Edge
 	if c.Kind == gstorm.BoltKind {
 		edges = intake.InputsOf(c)
 	}
 	for _, id := range c.TaskIDs {
-		t := w.tasks[id]
+		t := w.env.Tasks[id]
 		if t == nil {
 			continue
 		}
-		task := t.stats(streams, edges)
-		if stuck := w.children[id].inspect().stuck; stuck >= leastStuck {
+		task := t.Stats(streams, edges)
+		if stuck := w.children[id].Inspect().Stuck; stuck >= leastStuck {
 			task.Stuck = stuck.Seconds()
 		}
 		if c.Kind == gstorm.SpoutKind {
 			w.addTrees(&s.Trees, &task)
 		}
-		t.count.mergeLatency(took)
+		t.Count.MergeLatency(took)
 		s.Tasks = append(s.Tasks, task)
 		sum.Add(&task)
 	}
 	sum.Latency = latency.Of(took)
-	sum.LostReason = w.errors.lossReason(c.ID)
+	sum.LostReason = w.env.Reports.LossReason(c.ID)
 	s.Components = append(s.Components, sum)
 	for _, stream := range streams {
 		if len(c.Outputs) > 0 || stream.Emitted > 0 {
@@ -54,7 +55,7 @@ func (w *Worker) addComponent(s *stats.Snapshot, c *plan.Component, took *hdrhis
 
 // addTrees adds the counts of a spout task's ledger to the trees and to the task.
 func (w *Worker) addTrees(trees *stats.Trees, task *stats.Task) {
-	c, pending := w.trackers[task.ID].counts()
+	c, pending := w.env.Trackers[task.ID].Counts()
 	task.Acked, task.Failed, task.InFlight = c.Acked, c.Failed+c.TimedOut, uint64(pending)
 	trees.Emitted += c.Opened
 	trees.Acked += c.Acked

@@ -11,6 +11,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/acker"
 	"github.com/gstorm/gstorm/host/emit"
+	"github.com/gstorm/gstorm/host/internal/task"
 	"github.com/gstorm/gstorm/host/route"
 	"github.com/gstorm/gstorm/host/tap"
 	"github.com/gstorm/gstorm/internal/observe/stats"
@@ -101,7 +102,7 @@ func (w *Worker) Tap(ctx context.Context, r stats.TapRequest, match func(*gstorm
 
 // tapped returns the requested streams of this worker's tasks.
 func (w *Worker) tapped(r stats.TapRequest) (streams []*emit.Stream, err error) {
-	c := w.plan.Component(r.Component)
+	c := w.env.Plan.Component(r.Component)
 	if c == nil {
 		return nil, &TapsError{fmt.Sprintf("there is no component %q", r.Component)}
 	}
@@ -109,7 +110,7 @@ func (w *Worker) tapped(r stats.TapRequest) (streams []*emit.Stream, err error) 
 		return nil, &TapsError{fmt.Sprintf("component %q has no task %d", r.Component, r.Task)}
 	}
 	var wanted []string
-	for _, s := range streamsOf(c) {
+	for _, s := range task.StreamsOf(c) {
 		if r.Stream == "" || r.Stream == s.Stream {
 			wanted = append(wanted, s.Stream)
 		}
@@ -117,12 +118,12 @@ func (w *Worker) tapped(r stats.TapRequest) (streams []*emit.Stream, err error) 
 	if wanted == nil {
 		return nil, &TapsError{fmt.Sprintf("component %q has no stream %q", r.Component, r.Stream)}
 	}
-	for _, t := range w.own {
-		if t.component != c || r.Task != 0 && r.Task != t.id {
+	for _, t := range w.env.Own {
+		if t.Component != c || r.Task != 0 && r.Task != t.ID {
 			continue
 		}
 		for _, id := range wanted {
-			streams = append(streams, t.out.Stream(id))
+			streams = append(streams, t.Out.Stream(id))
 		}
 	}
 	return streams, nil

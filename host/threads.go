@@ -7,6 +7,8 @@ import (
 	"runtime"
 	"syscall"
 	"time"
+
+	"github.com/gstorm/gstorm/host/internal/process"
 )
 
 const (
@@ -32,9 +34,9 @@ func (w *Worker) adaptThreads(ctx context.Context) {
 	}
 	cores := runtime.GOMAXPROCS(0)
 	defer runtime.SetDefaultGOMAXPROCS()
-	look := time.NewTicker(watchEvery)
+	look := time.NewTicker(process.WatchEvery)
 	defer look.Stop()
-	var own coreLoad
+	var own process.CoreLoad
 	current, before := cores, cores
 	for {
 		select {
@@ -42,7 +44,7 @@ func (w *Worker) adaptThreads(ctx context.Context) {
 			return
 		case <-look.C:
 		}
-		wanted := threads(cores, w.childrenLoad(), own.cores(ownCPUTime(), time.Now()))
+		wanted := threads(cores, w.childrenLoad(), own.Cores(ownCPUTime(), time.Now()))
 		if wanted == before && wanted != current { // twice in a row
 			runtime.GOMAXPROCS(wanted)
 			current = wanted
@@ -53,8 +55,8 @@ func (w *Worker) adaptThreads(ctx context.Context) {
 
 // childrenLoad returns how many cores the child processes have used lately.
 func (w *Worker) childrenLoad() (cores float64) {
-	for _, t := range w.own {
-		cores += w.children[t.id].inspect().load
+	for _, t := range w.env.Own {
+		cores += w.children[t.ID].Inspect().Load
 	}
 	return cores
 }

@@ -19,7 +19,7 @@ func TestChildrenKeepTheirCoresUnlessTheHostNeedsThem(t *testing.T) {
 
 func TestLoadIsThatSinceTheLastLook(t *testing.T) {
 	start := time.Now()
-	var l coreLoad
+	var l process.CoreLoad
 	for i, look := range []struct {
 		used time.Duration
 		want float64
@@ -28,7 +28,7 @@ func TestLoadIsThatSinceTheLastLook(t *testing.T) {
 		{5750 * time.Millisecond, 0.75},
 		{6 * time.Second, 0.25},
 	} {
-		if got := l.cores(look.used, start.Add(time.Duration(i)*time.Second)); got != look.want {
+		if got := l.Cores(look.used, start.Add(time.Duration(i)*time.Second)); got != look.want {
 			t.Errorf("look %d: %v cores", i, got)
 		}
 	}

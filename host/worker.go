@@ -10,6 +10,16 @@ import (
 	"time"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/host/internal/checkpoint"
+	"github.com/gstorm/gstorm/host/internal/drain"
+	"github.com/gstorm/gstorm/host/internal/function"
+	"github.com/gstorm/gstorm/host/internal/native"
+	"github.com/gstorm/gstorm/host/internal/process"
+	"github.com/gstorm/gstorm/host/internal/report"
+	"github.com/gstorm/gstorm/host/internal/sink"
+	"github.com/gstorm/gstorm/host/internal/task"
+	"github.com/gstorm/gstorm/host/internal/tree"
+	"github.com/gstorm/gstorm/host/internal/watermark"
 	"github.com/gstorm/gstorm/host/progress"
 	"github.com/gstorm/gstorm/host/trace"
 	"github.com/gstorm/gstorm/host/transfer"
@@ -22,11 +32,11 @@ import (
 // Worker runs the tasks of one plan. Run is called once; all other methods may be called from any goroutine, also before
 // and after Run.
 type Worker struct {
-	*env
+	env       *task.Env
 	options   Options
 	runs      []func(context.Context) error // by task ID
-	children  []*childTask                  // by task ID; nil for tasks in this process
-	functions *functionSet
+	children  []*process.Child              // by task ID; nil for tasks in this process
+	functions *function.Set
 	share     *share // nil: this worker runs the whole topology
 	aborted   error  // says which bolt was aborted at the drain limit; only Run uses it
 	taps      taps
@@ -45,14 +55,14 @@ func New(o Options) (*Worker, error) {
 		o.Logger = slog.New(o.Secrets.Handler(o.Logger.Handler()))
 	}
 	n, log := len(o.Plan.Tasks)+1, o.Logger.With(slog.String("topology", o.Plan.Topology))
-	w := &Worker{options: o, runs: make([]func(context.Context) error, n), children: make([]*childTask, n), over: make(chan struct{})}
-	w.env = &env{
-		plan: o.Plan, log: log, errors: newErrorLog(log, o.Plan, o.Secrets), ends: newRunEnd(o.drainLimit(), o.Commits != nil), started: time.Now(),
-		seed: o.Seed, starter: o.Starter, launch: o.Launch, secrets: o.Secrets, queries: o.Queries, letters: o.Letters,
-		tasks: make([]*task, n), trackers: make([]*tracker, n), allReady: make(chan struct{}), onReady: w.begin, spoutWaiting: make(chan struct{}, 1),
+	w := &Worker{options: o, runs: make([]func(context.Context) error, n), children: make([]*process.Child, n), over: make(chan struct{})}
+	w.env = &task.Env{
+		Plan: o.Plan, Log: log, Reports: report.NewLog(log, o.Plan, o.Secrets), Drain: drain.New(o.drainLimit(), o.Commits != nil), Started: time.Now(),
+		Seed: o.Seed, Starter: o.Starter, Launch: o.Launch, Secrets: o.Secrets, Queries: o.Queries, Letters: o.Letters,
+		Tasks: make([]*task.Task, n), Trackers: make([]*tree.Tracker, n), AllReady: make(chan struct{}), OnReady: w.begin, SpoutWaiting: make(chan struct{}, 1),
 	}
 	if o.Traces {
-		w.traces = trace.NewRecorder()
+		w.env.Traces = trace.NewRecorder()
 	}
 	w.status.state = stats.Starting
 	var self transfer.Peer
@@ -62,20 +72,20 @@ func New(o Options) (*Worker, error) {
 			return nil, err
 		}
 		w.share = newShare(w, o.Share)
-		self, sendReports = o.Share.Self, w.network.Times
+		self, sendReports = o.Share.Self, w.env.Network.Times
 	}
-	w.time, w.functions = newTimekeeper(o.Plan, w.started, sendReports), newFunctionSet(w.env, self.Worker)
-	w.answer = w.functions.send
+	w.env.Watermarks, w.functions = watermark.NewKeeper(o.Plan, w.env.Started, sendReports), function.NewSet(w.env, self.Worker)
+	w.env.Answer = w.functions.Send
 	if err := w.chooseMode(self); err != nil {
 		return nil, err
 	}
 	if err := w.build(); err != nil {
 		return nil, err
 	}
-	if err := w.commits.load(); err != nil {
+	if err := w.env.Checkpoints.Load(); err != nil {
 		return nil, err
 	}
-	if w.unready.Load() == 0 {
+	if w.env.Unready.Load() == 0 {
 		w.begin()
 	}
 	return w, nil
@@ -83,15 +93,15 @@ func New(o Options) (*Worker, error) {
 
 // chooseMode decides whether the run is plain, stateful or checkpointed.
 func (w *Worker) chooseMode(self transfer.Peer) error {
-	w.sinks = newSinkSet(w.ends)
+	w.env.Sinks = sink.NewSet(w.env.Drain)
 	if w.options.Commits == nil {
-		w.whole = slices.ContainsFunc(w.plan.Components, func(c plan.Component) bool { return c.Config[gstorm.States] != nil })
+		w.env.Atomic = slices.ContainsFunc(w.env.Plan.Components, func(c plan.Component) bool { return c.Config[gstorm.States] != nil })
 		return nil
 	}
-	every, _, err := w.plan.Config.WithDefaults().Seconds(gstorm.CommitEvery)
-	w.whole, w.commits = true, newCommitter(commitOptions{
-		kept: w.options.Commits, every: every, tasks: w.env, sinks: w.sinks, time: w.time, ends: w.ends, log: w.log, ready: w.allReady,
-		network: w.network, self: self, peersReady: w.peersReady,
+	every, _, err := w.env.Plan.Config.WithDefaults().Seconds(gstorm.CommitEvery)
+	w.env.Atomic, w.env.Checkpoints = true, checkpoint.New(checkpoint.Options{
+		Store: w.options.Commits, Interval: every, Tasks: w.env, Sinks: w.env.Sinks, Watermarks: w.env.Watermarks, Drain: w.env.Drain, Log: w.env.Log, Ready: w.env.AllReady,
+		Network: w.env.Network, Self: self, PeersReady: w.env.PeersReady,
 	})
 	return err
 }
@@ -99,19 +109,19 @@ func (w *Worker) chooseMode(self transfer.Peer) error {
 // build creates the tasks.
 func (w *Worker) build() error {
 	runs := func(id int) bool { return w.options.Share == nil || slices.Contains(w.options.Share.Tasks, id) }
-	for _, planned := range w.plan.Tasks {
+	for _, planned := range w.env.Plan.Tasks {
 		if planned.Index > 0 {
 			continue
 		}
-		if err := w.addTasks(w.plan.Component(planned.Component), runs); err != nil {
+		if err := w.env.AddTasks(w.env.Plan.Component(planned.Component), runs); err != nil {
 			return err
 		}
 	}
-	w.connect(w.options.Observe)
-	for _, t := range w.own {
+	w.env.Connect(w.options.Observe)
+	for _, t := range w.env.Own {
 		if levels := w.options.Levels; levels != nil {
-			t.log = levels.Logger(t.log, t.component.ID)
-			t.setLevel(levels.Of(t.component.ID))
+			t.Log = levels.Logger(t.Log, t.Component.ID)
+			t.SetLevel(levels.Of(t.Component.ID))
 		}
 		if err := w.implement(t); err != nil {
 			return err
@@ -121,31 +131,31 @@ func (w *Worker) build() error {
 }
 
 // implement chooses the code that runs a task.
-func (w *Worker) implement(t *task) (err error) {
-	impl := t.component.Implementation
+func (w *Worker) implement(t *task.Task) (err error) {
+	impl := t.Component.Implementation
 	newSpout, newBolt := impl.NewSpout, impl.NewBolt
 	if impl.Type == gstorm.BuiltinImplementation && w.options.Builtin != nil {
 		if impl.Options, err = w.options.Secrets.Options(impl.Options); err == nil {
-			newSpout, newBolt, err = w.options.Builtin(t.component.Kind, &impl)
+			newSpout, newBolt, err = w.options.Builtin(t.Component.Kind, &impl)
 		}
 		if err != nil {
-			return fmt.Errorf("%s %q: %w", t.component.Kind, t.component.ID, err)
+			return fmt.Errorf("%s %q: %w", t.Component.Kind, t.Component.ID, err)
 		}
 	}
-	switch spout := t.component.Kind == gstorm.SpoutKind; {
-	case !inProcess(t.component):
-		w.children[t.id], w.runs[t.id] = newChildTask(t)
+	switch spout := t.Component.Kind == gstorm.SpoutKind; {
+	case !task.InProcess(t.Component):
+		w.children[t.ID], w.runs[t.ID] = process.New(t)
 	case spout && newSpout != nil:
 		made := newSpout()
 		if spec, ok := made.(*gstorm.Function); ok {
-			w.runs[t.id] = w.functions.add(t, spec)
+			w.runs[t.ID] = w.functions.Add(t, spec)
 		} else {
-			w.runs[t.id] = runSpout(t, made)
+			w.runs[t.ID] = native.Spout(t, made)
 		}
 	case !spout && newBolt != nil:
-		w.runs[t.id], err = runBolt(t, newBolt())
+		w.runs[t.ID], err = native.Bolt(t, newBolt())
 	default:
-		err = fmt.Errorf("%s %q: there is no built-in %q", t.component.Kind, t.component.ID, impl.Name)
+		err = fmt.Errorf("%s %q: there is no built-in %q", t.Component.Kind, t.Component.ID, impl.Name)
 	}
 	return err
 }
@@ -159,4 +169,4 @@ func (w *Worker) Call(ctx context.Context, request *functions.Call) error {
 func (w *Worker) Queries() []standing.Status { return w.options.Queries.Statuses() }
 
 // Plan returns the plan that the worker runs its part of.
-func (w *Worker) Plan() *plan.Plan { return w.plan }
+func (w *Worker) Plan() *plan.Plan { return w.env.Plan }

@@ -1,0 +1,363 @@
+package checkpoint
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/gstorm/gstorm/host/commit"
+	"github.com/gstorm/gstorm/host/internal/drain"
+	"github.com/gstorm/gstorm/host/internal/notify"
+	"github.com/gstorm/gstorm/host/internal/report"
+	"github.com/gstorm/gstorm/host/internal/sink"
+	"github.com/gstorm/gstorm/host/internal/watermark"
+	"github.com/gstorm/gstorm/host/transfer"
+	"github.com/gstorm/gstorm/state"
+)
+
+// soonest is the shortest time between two checkpoints, however much spouts wait for them.
+const soonest = 100 * time.Millisecond
+
+// Store is where the checkpoints of a topology are stored. Its methods are called by one goroutine at a time. All workers of a topology call Load, and
+// one of them Commit.
+type Store interface {
+	// Load calls f with every value of the last checkpoint, and returns its number; 0: there was none. The change and its Value
+	// only have to be valid during the call.
+	Load(f func(*state.Change) error) (number uint64, err error)
+	// Commit stores changes. When it returns nil they survive the end of the machine. It returns ErrAnew if another process has committed since
+	// Load. After another error it is called again with the same number and changes.
+	Commit(number uint64, changes []state.Change) error
+}
+
+// Tasks is what a coordinator needs of the tasks of its worker. It calls the methods one at a time.
+type Tasks interface {
+	// Restore gives a stored value to its tasks, before they run. known is false if the topology has no place for it.
+	Restore(change *state.Change) (known bool, err error)
+	// Freeze keeps the tasks from changing state until release is called, if no tuple is in flight. Otherwise it returns a task
+	// that is busy, and a function that describes its work.
+	Freeze() (release func(), busy *report.Reporter, work func() string)
+	// AskToFlush asks bolts that batch tuples to handle them. It is called repeatedly while a checkpoint waits.
+	AskToFlush()
+	// Moved returns a number that grows when a task handles or emits a tuple.
+	Moved() uint64
+	// StartLimit starts the limit for a wait on all tasks at the end of the run.
+	StartLimit() *drain.Limit
+	// Seal calls add with all changes since its last call, while the tasks are frozen. now is in milliseconds since 1970.
+	Seal(now int64, add func(state.Change)) error
+	// LimitPending adapts how many trees spouts may have, given the time since the last checkpoint and the configured interval.
+	LimitPending(since, interval time.Duration)
+	// Completed is called when a checkpoint is stored, so that spouts get their acks.
+	Completed()
+}
+
+// Options configure a coordinator.
+type Options struct {
+	Store      Store
+	Interval   time.Duration // the interval between checkpoints
+	Tasks      Tasks
+	Sinks      *sink.Set
+	Watermarks *watermark.Keeper // nil: there are no watermarks
+	Drain      *drain.State
+	Log        *slog.Logger
+	Ready      <-chan struct{} // closed when all bolts of this worker are ready
+
+	Network    *transfer.Network // nil: this worker runs the whole topology, and the fields below are not used
+	Self       transfer.Peer
+	PeersReady <-chan struct{} // closed when the bolts of the other workers are ready
+}
+
+// Coordinator takes the checkpoints of one worker. A checkpoint is of one moment at which no tuple is in flight. So state, windows and
+// offsets always fit together, and a run that resumes from them gives what this one would have given. Package commit explains the
+// steps, and orders them for all workers of the topology; follow carries them out.
+//
+// A run without checkpoints has a nil coordinator. Its gate is always open, and it has always started.
+type Coordinator struct {
+	Options
+	group  *group
+	ended  chan struct{} // closed when there are no more commits
+	wanted chan struct{} // holds one element when somebody only waits for a commit
+	ending chan struct{} // closed by the first call of settle
+	stages chan stageEnd
+	told   atomic.Pointer[chan struct{}] // closed when the next commit is stored
+
+	// gate is entered by whoever begins trees, and closed from commit.Pause to commit.Go.
+	gate     *gate
+	sealed   atomic.Uint64 // number of commits that were sealed in this run
+	decided  atomic.Uint64 // number of those that are stored
+	begun    atomic.Bool   // the workers have begun together
+	paused   bool          // this worker has closed the gate
+	awaited  bool          // somebody waits for the next commit
+	failing  bool          // the last write has failed
+	finished bool          // every tuple was handled, and the last commit was made
+	moved    uint64        // Worker.moved when nothing was under way the last time
+	stage    stageEnd      // the last one
+	sealedAt time.Time     // when the last commit was sealed
+	number   uint64        // of the last stored record
+	changes  []state.Change
+	last     statistics
+}
+
+// New returns a coordinator whose gate is closed until the workers start together.
+func New(o Options) *Coordinator {
+	c := &Coordinator{
+		Options: o, gate: newGate(), sealedAt: time.Now(),
+		wanted: make(chan struct{}, 1), ending: make(chan struct{}), stages: make(chan stageEnd), ended: make(chan struct{}),
+	}
+	c.told.Store(new(make(chan struct{})))
+	c.pause()
+	return c
+}
+
+// Load restores the tasks from the last checkpoint. It is called once, before they run.
+func (c *Coordinator) Load() error {
+	if c == nil {
+		return nil
+	}
+	unknown := map[string]int{}
+	folder := ""
+	number, err := c.Store.Load(func(change *state.Change) error {
+		if change.Component == "" { // it is about the state itself
+			folder = string(change.Value)
+			return nil
+		}
+		known, err := c.Tasks.Restore(change)
+		if !known {
+			unknown[change.Component]++
+		}
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	c.number = number
+	c.changes = c.Sinks.Name(folder)
+	c.group = newGroup(&c.Options, number)
+	c.Watermarks.Suspend()
+	for component, values := range unknown {
+		c.Log.Warn("the topology no longer has this component, or its state: the values are kept, and not used. If it has another name now, "+
+			"gstorm state --export and --import can give it the values", slog.String("component", component), slog.Int("values", values))
+	}
+	return nil
+}
+
+// stageEnd says that a stage of bolts is to end, see committer.settle.
+type stageEnd struct {
+	number int
+	store  bool
+	may    chan struct{} // closed when it may end
+}
+
+// Run takes checkpoints until ctx ends. If the run can't continue it calls fail, which must cancel ctx.
+func (c *Coordinator) Run(ctx context.Context, fail func(error)) {
+	if c == nil {
+		return
+	}
+	var loop sync.WaitGroup
+	defer loop.Wait()
+	loop.Go(func() { c.loop(ctx) })
+	select {
+	case err := <-c.group.broken:
+		fail(err)
+	case <-ctx.Done():
+	}
+}
+
+// loop takes part in the checkpoints until ctx ends, or the last one was taken.
+func (c *Coordinator) loop(ctx context.Context) {
+	defer close(c.ended)
+	defer c.release()
+	if !c.mayBegin(ctx) {
+		return
+	}
+	c.group.begin()
+	next := time.NewTimer(c.Interval)
+	defer next.Stop()
+	for c.follow(ctx) {
+		select {
+		case <-ctx.Done():
+			return
+		case <-c.group.todo:
+		case s := <-c.stages:
+			if c.failing {
+				c.write() // what the last commit has left
+			}
+			c.stage = s
+			c.Sinks.BeginStage()
+			c.group.ask(commit.Message{Step: commit.Finish, Stage: s.number, More: s.store})
+		case <-next.C:
+			c.due()
+			next.Reset(c.Interval)
+		case <-c.wanted:
+			c.awaited = true
+			if wait := soonest - time.Since(c.sealedAt); wait > 0 {
+				next.Reset(wait)
+				continue
+			}
+			c.due()
+			next.Reset(c.Interval)
+		}
+	}
+}
+
+// release lets spouts go on that wait for a commit, so that they can end. If the workers have not begun together, what these spouts emit must not
+// reach the others, because those may begin with other processes, and would count it twice.
+func (c *Coordinator) release() {
+	if c.Network != nil && !c.begun.Load() {
+		c.Network.Close()
+	}
+	c.resume()
+}
+
+// mayBegin waits until the workers may begin. It returns false if they end before, and have nothing of an earlier run to write.
+func (c *Coordinator) mayBegin(ctx context.Context) bool {
+	waits, ending := []<-chan struct{}{c.Ready}, c.ending
+	if c.Network != nil {
+		waits = append(waits, c.PeersReady)
+		if c.number > 0 {
+			ending = c.Drain.Left
+		}
+	}
+	for _, ready := range waits {
+		select {
+		case <-ready:
+		case <-ending:
+			return c.Network == nil
+		case <-ctx.Done():
+			return false
+		}
+	}
+	return true
+}
+
+// due begins a commit, unless one is being made. If another worker leads, it asks for a commit that somebody waits for.
+func (c *Coordinator) due() {
+	if c.failing {
+		c.write()
+		return
+	}
+	c.group.do(func(core *commit.Group) []commit.Letter {
+		if c.awaited && !core.Leads() {
+			return core.Ask(commit.Message{Step: commit.Want})
+		}
+		return core.Due()
+	})
+}
+
+// EndStage is called before a stage of bolts ends, from 1, and with 0 after the last one. It waits until all workers are there. With store set,
+// everything that the bolts have emitted is then stored, and written by sinks. It returns false if there are no more checkpoints.
+func (c *Coordinator) EndStage(ctx context.Context, stage int, store bool) bool {
+	if c == nil || c.leavesOthers() {
+		return false
+	}
+	if !c.IsEnding() {
+		c.Sinks.EndBatching()
+		close(c.ending)
+	}
+	s := stageEnd{stage, store, make(chan struct{})}
+	select {
+	case c.stages <- s:
+	case <-c.ended:
+		return false
+	case <-ctx.Done():
+		return false
+	}
+	select {
+	case <-s.may:
+		return true
+	case <-c.ended:
+	case <-ctx.Done():
+	}
+	return false
+}
+
+// Await blocks until a checkpoint has all that the worker has done so far. It returns early if ctx or the checkpoints end.
+func (c *Coordinator) Await(ctx context.Context) {
+	if c == nil {
+		return
+	}
+	next := c.sealed.Load() + 1
+	for {
+		told := *c.told.Load()
+		if c.decided.Load() >= next {
+			return
+		}
+		c.Request()
+		select {
+		case <-told:
+		case <-c.ended:
+			return
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// Err returns an error if the run has ended with changes that are not stored.
+func (c *Coordinator) Err() error {
+	switch {
+	case c == nil:
+		return nil
+	case c.failing:
+		return fmt.Errorf("the run has ended, and its last changes of state (%d values) could not be stored: the next run begins before them", len(c.changes))
+	case c.Sinks.Unwritten() != nil:
+		return c.Sinks.Unwritten()
+	case !c.finished && !c.leavesOthers():
+		return errors.New("the run has ended before every tuple was handled: the next run gets them again, because it goes on from the last commit")
+	}
+	return nil
+}
+
+// Enter blocks while a checkpoint has paused the spouts. leave must follow when the caller has begun its trees. The same goroutine
+// must not call enter twice without leave.
+func (c *Coordinator) Enter() {
+	if c != nil {
+		c.gate.enter()
+	}
+}
+
+// TryEnter is enter, but returns false instead of blocking.
+func (c *Coordinator) TryEnter() bool { return c == nil || c.gate.tryEnter() }
+
+// Leave ends what enter or TryEnter has begun.
+func (c *Coordinator) Leave() {
+	if c != nil {
+		c.gate.leave()
+	}
+}
+
+// Started reports whether the workers have started together. Before that, bolts must not emit by themselves, such as for ticks,
+// because other workers may still restart.
+func (c *Coordinator) Started() bool { return c == nil || c.begun.Load() }
+
+// IsEnding reports whether the stages of bolts have begun to end.
+func (c *Coordinator) IsEnding() bool { return notify.Closed(c.ending) }
+
+// leavesOthers reports whether the worker leaves others that continue. They restart from the last checkpoint, without it.
+func (c *Coordinator) leavesOthers() bool { return c.Drain.Leaving() && !c.group.alone() }
+
+// SetPeers sets the workers of the topology, which has so many tasks, and connects the network with them. If one of the earlier
+// ones is gone, the run fails with ErrAnew.
+func (c *Coordinator) SetPeers(peers []transfer.Peer, tasks int) {
+	c.group.setPeers(peers, tasks, c.Drain.Leaving(), c.Network.SetPeers)
+}
+
+// PeersAreReady says that all workers are ready and know each other, again after each change of the peers.
+func (c *Coordinator) PeersAreReady() {
+	if c != nil {
+		c.group.beginAgain()
+	}
+}
+
+// Receive handles a message of another worker's coordinator.
+func (c *Coordinator) Receive(from transfer.Peer, text []byte) {
+	if c != nil {
+		c.group.receive(from, text)
+	}
+}
+
+// Request asks for a checkpoint before the interval is over, because the caller waits for it.
+func (c *Coordinator) Request() { notify.Send(c.wanted) }

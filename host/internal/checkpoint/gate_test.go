@@ -1,0 +1,39 @@
+package checkpoint
+
+import (
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+// Nobody is inside while the gate is closed, everybody gets in afterwards, and the virtual clock goes on while either side waits.
+func TestNobodyIsInsideAClosedGate(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g := newGate()
+		var inside atomic.Int64
+		var all sync.WaitGroup
+		for range 4 {
+			all.Go(func() {
+				for i := range 500 {
+					g.enter()
+					inside.Add(1)
+					time.Sleep(time.Duration(i%3) * time.Millisecond)
+					inside.Add(-1)
+					g.leave()
+				}
+			})
+		}
+		for i := range 500 {
+			g.close()
+			time.Sleep(time.Duration(i%2) * time.Millisecond)
+			if n := inside.Load(); n != 0 || g.tryEnter() {
+				t.Errorf("%d are inside the closed gate, or one more gets in", n)
+			}
+			g.open()
+			time.Sleep(time.Duration(i%3) * time.Millisecond)
+		}
+		all.Wait()
+	})
+}

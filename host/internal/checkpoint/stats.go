@@ -1,0 +1,139 @@
+package checkpoint
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"path/filepath"
+	"sync"
+	"syscall"
+	"time"
+
+	"github.com/gstorm/gstorm/internal/observe/stats"
+)
+
+// sayWaitsAfter is how long a commit waits before snapshots say for what.
+const sayWaitsAfter = time.Second
+
+// statistics is what snapshots say about commits. The committer changes it.
+type statistics struct {
+	mu     sync.Mutex // guards all below
+	known  stats.Commit
+	next   stats.Commit
+	begun  time.Time // when the next commit began to wait, first of all for writers; zero: it has not
+	paused time.Time // when it made spouts wait
+}
+
+// begin notes that a commit has begun, unless that is known.
+func (c *statistics) begin() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.begun.IsZero() {
+		c.begun, c.next = time.Now(), stats.Commit{}
+	}
+}
+
+// pause notes that spouts have to wait for the commit.
+func (c *statistics) pause() {
+	c.begin()
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.paused = time.Now()
+}
+
+// waits notes for what the current commit waits. what is only called if that takes long.
+func (c *statistics) waits(what func() string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if time.Since(c.begun) >= sayWaitsAfter {
+		c.known.Since, c.known.WaitsFor = c.begun, what()
+	}
+}
+
+// failed notes that the current commit can't be stored.
+func (c *statistics) failed(err error) {
+	full := fullDisk(err)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.known.Fault == "" {
+		c.known.Since = time.Now()
+	}
+	c.known.Fault, c.known.Full = full.Error(), errors.As(full, new(*FullError))
+}
+
+// FullError is the error of a store if a disk has no more room.
+type FullError struct {
+	Disk string // such as "the disk with kept"; "": Err names it
+	Err  error
+}
+
+// Error names the disk.
+func (e *FullError) Error() string {
+	if e.Disk == "" {
+		return e.Err.Error()
+	}
+	return fmt.Sprintf("%s is full (%v)", e.Disk, e.Err)
+}
+
+// Unwrap returns the error of the file system.
+func (e *FullError) Unwrap() error { return e.Err }
+
+// fullDisk makes a FullError of an error about a file for which there is no room. It returns others as they are.
+func fullDisk(err error) error {
+	var file *fs.PathError
+	if errors.As(err, new(*FullError)) || !errors.As(err, &file) || !errors.Is(err, syscall.ENOSPC) && !errors.Is(err, syscall.EDQUOT) {
+		return err
+	}
+	return &FullError{"the disk with " + filepath.Dir(file.Path), file.Err}
+}
+
+func (c *statistics) sealed(at time.Time) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.next.At, c.known.WaitsFor, c.known.Since = at, "", time.Time{}
+}
+
+func (c *statistics) goesOn() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.next.Paused = time.Since(c.paused).Seconds()
+}
+
+// stored notes that the current commit counts. number is 0 if another worker has stored it.
+func (c *statistics) stored(number, bytes uint64) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.known = c.next
+	c.known.Number, c.known.Bytes, c.known.Took = number, bytes, time.Since(c.paused).Seconds()
+	c.begun = time.Time{}
+}
+
+// Stats returns the statistics of the last checkpoint; nil: the run takes none.
+func (c *Coordinator) Stats() *stats.Commit {
+	if c == nil {
+		return nil
+	}
+	c.last.mu.Lock()
+	defer c.last.mu.Unlock()
+	known := c.last.known
+	return &known
+}
+
+// Sizer is an optional interface of a store, for statistics.
+type Sizer interface {
+	// Stored returns how many checkpoints there were, and the size of what is stored in bytes; 0: not known.
+	Stored() (commits, bytes uint64)
+}
+
+// noteStored notes that the current commit counts.
+func (c *Coordinator) noteStored() {
+	if !c.group.leads() {
+		c.last.stored(0, 0)
+		return
+	}
+	number, bytes := c.number, uint64(0)
+	if s, ok := c.Store.(Sizer); ok {
+		number, bytes = s.Stored()
+	}
+	c.last.stored(number, bytes)
+}

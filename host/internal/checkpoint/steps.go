@@ -1,0 +1,210 @@
+package checkpoint
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"time"
+
+	"github.com/gstorm/gstorm/host/commit"
+	"github.com/gstorm/gstorm/host/internal/drain"
+	"github.com/gstorm/gstorm/internal/sys/backoff"
+	"github.com/gstorm/gstorm/state"
+)
+
+// logRestAfter is how long a checkpoint waits for a component before that is logged.
+const logRestAfter = 10 * time.Second
+
+// restPolling is the time between two checks whether tuples are in flight.
+var restPolling = backoff.Policy{First: 50 * time.Microsecond, Max: 5 * time.Millisecond}
+
+// follow carries out the orders of the leading worker. It returns false if there are no more commits.
+func (c *Coordinator) follow(ctx context.Context) bool {
+	for {
+		switch order := c.group.next(); order.Step {
+		case 0:
+			return true
+		case commit.Settle:
+			if c.Sinks.Busy() && !c.Drain.Overdue.Load() {
+				c.last.begin()
+			}
+			written := !c.Drain.Overdue.Load() && c.Sinks.Await(ctx, c.last.waits)
+			if !written && (ctx.Err() != nil || c.leavesOthers()) {
+				return false // the others begin again without this worker
+			}
+			c.group.done(commit.Message{Step: order.Step, Stop: !written})
+		case commit.Pause:
+			c.last.pause()
+			c.pause()
+			var watermarks map[string]int64
+			if !c.group.alone() { // other workers may have later ones
+				watermarks = c.Watermarks.Suspend()
+			}
+			c.group.done(commit.Message{Step: order.Step, Times: watermarks})
+		case commit.Rest:
+			c.Watermarks.Agree(order.Times)
+			release, err := c.rest(ctx)
+			if errors.Is(err, errOverdue) {
+				c.group.done(commit.Message{Step: order.Step, Stop: true})
+				continue
+			} else if err != nil {
+				return false
+			}
+			release()
+			moved := c.Tasks.Moved()
+			c.group.done(commit.Message{Step: order.Step, Moved: moved != c.moved && !c.group.alone()})
+			c.moved = moved
+		case commit.Seal:
+			release, err := c.rest(ctx) // nothing is under way, but a bolt may handle a tick
+			if errors.Is(err, errOverdue) {
+				c.group.done(commit.Message{Step: order.Step, Stop: true})
+				continue
+			} else if err != nil {
+				return false
+			}
+			err = c.seal()
+			release()
+			if err != nil {
+				c.group.fail(err)
+				<-ctx.Done() // the spouts stay paused
+				return false
+			}
+			if c.group.giveChanges(c.changes) {
+				c.forget()
+			}
+			c.group.done(commit.Message{Step: order.Step, More: c.Sinks.MoreToWrite(c.IsEnding())})
+		case commit.Go:
+			c.begun.Store(true)
+			c.resume()
+			c.last.goesOn()
+		case commit.Write:
+			c.changes = append(c.changes, c.group.takeChanges()...)
+			c.write()
+		case commit.Tell:
+			c.tell()
+		case commit.Proceed:
+			close(c.stage.may)
+		case commit.End:
+			c.finished = !order.Stop
+			return false
+		case commit.Want:
+			c.Request()
+		}
+	}
+}
+
+func (c *Coordinator) pause() {
+	if !c.paused {
+		c.gate.close()
+		c.paused = true
+	}
+}
+
+func (c *Coordinator) resume() {
+	if c.paused {
+		c.gate.open()
+		c.paused = false
+	}
+	c.Watermarks.Resume()
+}
+
+// errOverdue prevents commits after the drain limit, because bolts then give up tuples. The next run has to get those again.
+var errOverdue = errors.New("the drain limit is over")
+
+// rest waits until nothing is under way, and then keeps bolts in Go from doing anything until release is called.
+func (c *Coordinator) rest(ctx context.Context) (release func(), err error) {
+	began, logged := time.Now(), false
+	var limit *drain.Limit // nil until the run ends
+	for look := 1; ; look++ {
+		if limit == nil && (c.Drain.Draining() || c.IsEnding()) {
+			limit = c.Tasks.StartLimit()
+			defer limit.Stop()
+		}
+		if limit != nil && limit.IsExpired() {
+			c.Drain.Overdue.Store(true)
+		}
+		if c.Drain.Overdue.Load() {
+			return nil, errOverdue
+		}
+		release, busy, work := c.Tasks.Freeze()
+		if busy == nil && (c.Network == nil || c.Network.Flushed()) {
+			return release, nil
+		}
+		c.Tasks.AskToFlush()
+		c.last.waits(func() string {
+			if busy == nil {
+				return "another worker has not got what was sent to it"
+			}
+			return busy.Component.ID + ": " + work()
+		})
+		if busy == nil {
+			release()
+		} else if took := time.Since(began); took > logRestAfter && !logged {
+			logged = true
+			busy.Log.Warn(fmt.Sprintf("a commit has waited %s for this component: %s", took.Round(time.Second), work()))
+		}
+		if err := backoff.Sleep(ctx, restPolling.Delay(look)); err != nil {
+			return nil, err
+		}
+	}
+}
+
+// seal gathers what has changed. After an error the checkpoint must not be written: it would lack an offset or a value.
+func (c *Coordinator) seal() error {
+	now := time.Now()
+	add := func(change state.Change) { c.changes = append(c.changes, change) }
+	if err := c.Tasks.Seal(now.UnixMilli(), add); err != nil {
+		return err
+	}
+	if len(c.changes) > 0 { // watermarks alone are no reason to write
+		c.Watermarks.Changes(now.UnixMilli(), add)
+	}
+	c.Tasks.LimitPending(now.Sub(c.sealedAt), c.Interval)
+	c.sealedAt, c.awaited = now, false
+	c.last.sealed(now)
+	c.sealed.Add(1)
+	return nil
+}
+
+// write stores the changes. If that fails, they stay, and the next commit begins with them.
+func (c *Coordinator) write() {
+	if len(c.changes) > 0 {
+		if err := c.Store.Commit(c.number+1, c.changes); err != nil {
+			if !c.failing {
+				c.Log.Error("the state can't be stored; gstorm tries again, and spouts hear of no acks until then", slog.Any("error", err))
+			}
+			c.failing = true
+			c.last.failed(err)
+			// The next run or worker goes on from the last commit. If the whole topology ends, the cluster limits how long this one may try again.
+			c.group.failed(err, c.IsEnding() && (c.Network == nil || c.Drain.Leaving()))
+			return
+		}
+		c.number++
+		c.forget()
+	}
+	if c.failing {
+		c.failing = false
+		c.Log.Info("the state is stored again")
+	}
+	c.group.done(commit.Message{Step: commit.Write})
+}
+
+// forget drops the changes, because they are stored, or another worker stores them.
+func (c *Coordinator) forget() {
+	clear(c.changes) // do not keep the values alive
+	c.changes = c.changes[:0]
+}
+
+// tell has spouts hear of the acks that the last commit has the effects of.
+func (c *Coordinator) tell() {
+	c.decided.Store(c.sealed.Load())
+	next := make(chan struct{})
+	close(*c.told.Swap(&next))
+	c.noteStored()
+	c.Sinks.Decide()
+	c.Tasks.Completed()
+	if c.awaited {
+		c.Request()
+	}
+}

@@ -1,0 +1,96 @@
+package drain
+
+import (
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/gstorm/gstorm/host/internal/notify"
+)
+
+const (
+	// PollInterval is the time between two checks whether components have become idle.
+	PollInterval = 20 * time.Millisecond
+	// StopGrace limits each step of stopping a child process.
+	StopGrace = 5 * time.Second
+	// LeaveWithin limits how long a leaving worker waits for pending trees and calls, because no other worker can take over its tasks
+	// before it ends.
+	LeaveWithin = 3 * time.Second
+)
+
+// State is why a run ends, and how long that may take. Any goroutine may use it.
+type State struct {
+	Requested chan struct{} // closed by request
+	Left      chan struct{} // closed by leave
+	Overdue   atomic.Bool   // the drain has taken longer than its limit
+
+	limit       time.Duration
+	checkpoints bool
+	requestOnce sync.Once
+	leaveOnce   sync.Once
+	discarded   atomic.Bool  // forget was called
+	finished    atomic.Bool  // because all spouts of the topology have finished
+	deadline    atomic.Int64 // of the current step of the drain, in ns since 1970; 0: none
+}
+
+// New returns the state of a run that is not draining yet. limit is the drain limit.
+func New(limit time.Duration, checkpoints bool) *State {
+	return &State{limit: limit, checkpoints: checkpoints, Requested: make(chan struct{}), Left: make(chan struct{})}
+}
+
+// Request calls first and starts the drain. Later calls do nothing.
+func (e *State) Request(first func()) {
+	e.requestOnce.Do(func() {
+		first()
+		close(e.Requested)
+	})
+}
+
+// Draining reports whether a drain was requested.
+func (e *State) Draining() bool { return notify.Closed(e.Requested) }
+
+// Leave records that the worker's tasks move to another worker. It is called before the drain is requested.
+func (e *State) Leave() { e.leaveOnce.Do(func() { close(e.Left) }) }
+
+// Leaving reports whether the worker's tasks move to another worker.
+func (e *State) Leaving() bool { return notify.Closed(e.Left) }
+
+// Forget records that the topology ends for good; with finished set, because all its spouts have finished.
+func (e *State) Forget(finished bool) {
+	e.finished.Store(finished)
+	e.discarded.Store(true)
+}
+
+// Forgotten reports whether the topology ends for good, so that no later run resumes from its state.
+func (e *State) Forgotten() bool { return e.discarded.Load() }
+
+// Resumes reports whether the run is draining, and the next one resumes from its last checkpoint. Windows then stay open.
+func (e *State) Resumes() bool { return e.checkpoints && e.Draining() && !e.Forgotten() }
+
+// AtEndOfInput reports whether the run ends, if it does, because all spouts have finished and not on request.
+func (e *State) AtEndOfInput() bool { return !e.Draining() || e.finished.Load() && !e.Leaving() }
+
+// TreeLimit returns how long the run waits for pending trees.
+func (e *State) TreeLimit() time.Duration {
+	if e.Leaving() {
+		return LeaveWithin
+	}
+	return e.limit
+}
+
+// EndLimit returns how long a component may take to end by itself.
+func (e *State) EndLimit() time.Duration {
+	if e.Overdue.Load() {
+		return min(e.TreeLimit(), StopGrace)
+	}
+	return e.TreeLimit()
+}
+
+// SetDeadline sets the deadline of the current step of the drain, for the log.
+func (e *State) SetDeadline(limit time.Duration) { e.deadline.Store(time.Now().Add(limit).UnixNano()) }
+
+// Remaining returns the time until that deadline. ok is false if there is none.
+func (e *State) Remaining() (left time.Duration, ok bool) {
+	until := e.deadline.Load()
+	return time.Until(time.Unix(0, until)), until > 0
+}

@@ -1,0 +1,114 @@
+package native
+
+import (
+	"context"
+	"encoding/json"
+	"time"
+
+	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/host/acker"
+	"github.com/gstorm/gstorm/host/internal/report"
+	"github.com/gstorm/gstorm/host/internal/tree"
+	"github.com/gstorm/gstorm/host/transfer"
+	"github.com/gstorm/gstorm/internal/service/deadletters"
+	"github.com/gstorm/gstorm/internal/value/badtuple"
+)
+
+// A tuple that a built-in bolt can never handle (package badtuple) becomes a dead letter of that bolt, and its tree is acked. So
+// its spout does not emit it again, and other consumers of the same tuple get it once. A replay gives it to that bolt alone.
+
+// reject makes a dead letter of a tuple that has failed with a permanent error. It returns false if the tuple has to fail as any
+// other: the error is not permanent, a caller waits for it, it is a replay, or the letter can't be stored.
+func (b *nativeBolt) reject(t *gstorm.Tuple, lineage *acker.Lineage, err error) bool {
+	if !badtuple.Is(err) || acker.IsCall(lineage.Time()) || b.isReplay(lineage) {
+		return false
+	}
+	cause := b.causeOf(err)
+	if b.Letters == nil || b.Letters.List == nil {
+		b.Lose(1, report.LossReason(cause))
+		return true
+	}
+	letter, invalid := b.Letters.InputLetter(t, lineage.Time(), cause)
+	if invalid != nil {
+		b.Lose(1, report.LossReason(cause))
+		return true
+	}
+	if position := b.Env.PositionOf(lineage); position != "" {
+		letter.Message = quoted(position)
+	}
+	if b.Letters.Put([]*deadletters.Letter{letter}, "the tuple is retried instead") == 0 {
+		return false
+	}
+	b.Letters.CountRejected(cause.Reason)
+	return true
+}
+
+// quoted returns a text as JSON.
+func quoted(text string) string {
+	encoded, _ := json.Marshal(text) // a string can always be encoded
+	return string(encoded)
+}
+
+// isReplay reports whether a tuple that the bolt has received is a dead letter of its own.
+func (b *nativeBolt) isReplay(lineage *acker.Lineage) bool {
+	for e := range lineage.Edges() {
+		return e.Root.Task() == b.ID
+	}
+	return false
+}
+
+// replayInput hands the tuple of a dead letter to the bolt, as the root of a tree.
+func (b *nativeBolt) replayInput(ctx context.Context, l *deadletters.Letter, t *gstorm.Tuple) {
+	lineages := b.Env.Trackers[b.ID].Open(tree.Message{Kept: &tree.Kept{Letter: l.ID}}, l.Time, 1, nil)
+	batch := transfer.NewBatch([]transfer.Delivery{{Tuple: *t, Lineage: lineages[0]}}, b.Env.Now())
+	if b.batches != nil {
+		b.handleBatch(ctx, batch)
+	} else {
+		b.handle(ctx, batch)
+	}
+	b.cursor.Release()
+}
+
+// settleTrees handles the ends of the trees that the bolt has begun, and replays the dead letters that are waiting.
+func (b *nativeBolt) settleTrees(ctx context.Context) {
+	if b.time != nil {
+		b.time.settle(ctx)
+		return
+	}
+	tracker := b.Env.Trackers[b.ID]
+	for _, o := range tracker.Outcomes(nil) {
+		b.Letters.Replayed(&o, time.Now())
+	}
+	for b.Env.Checkpoints.Started() && b.Letters.Waiting() {
+		l, ok := b.Letters.Next()
+		if !ok {
+			return
+		}
+		if t := b.Letters.InputOf(&l); t != nil {
+			b.replayInput(ctx, &l, t)
+		}
+	}
+}
+
+// awaitReplays waits at the end until the waiting dead letters are replayed. The others stay on the list.
+func (b *nativeBolt) awaitReplays(ctx context.Context) {
+	tracker := b.Env.Trackers[b.ID]
+	if tracker == nil || !b.ReplaysInputs() || b.Memory.Outbox != nil || b.Env.Drain.Draining() && b.Env.Checkpoints != nil {
+		return
+	}
+	limit := b.EndLimit()
+	defer limit.Stop()
+	for {
+		b.act(func() { b.settleTrees(ctx) })
+		if b.time != nil || tracker.Unsettled() == 0 { // a bolt with windows waits for all its trees later
+			return
+		}
+		select {
+		case <-tracker.Wake:
+		case <-limit.Expired:
+			return
+		case <-ctx.Done():
+			return
+		}
+	}
+}

@@ -1,0 +1,423 @@
+package native
+
+import (
+	"context"
+	"time"
+
+	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/host/acker"
+	"github.com/gstorm/gstorm/host/intake"
+	"github.com/gstorm/gstorm/host/internal/redelivery"
+	"github.com/gstorm/gstorm/host/internal/report"
+	"github.com/gstorm/gstorm/host/internal/task"
+	"github.com/gstorm/gstorm/host/progress"
+	"github.com/gstorm/gstorm/host/transfer"
+	"github.com/gstorm/gstorm/internal/gosdk/guard"
+)
+
+// Several tuples of a batch share one time measurement, because reading the clock costs as much as a small bolt. Storm does the same
+// (topology.stats.sample.rate). All counts are exact.
+const (
+	timedOneIn = 16
+	// After a call that took less than quickTuple, it is one in quickOneIn.
+	quickTuple = 500 * time.Nanosecond
+	quickOneIn = 64
+	// After a call that took slowTuple or longer, the next one is measured too. Such a call counts as progress at once, because
+	// its ack is only sent with the whole batch.
+	slowTuple = 10 * time.Millisecond
+)
+
+// nativeBolt is a bolt task whose component is Go code in this process.
+type nativeBolt struct {
+	*task.Task
+	bolt      gstorm.Bolt
+	handler   gstorm.Bolt      // gets the tuples: bolt itself, or what calls it for more than tuples (callBolt, timers)
+	batches   gstorm.BatchBolt // nil: the bolt takes one tuple at a time
+	sink      nativeSink
+	collector *gstorm.Collector
+	late      *intake.LateAnswers
+	scratch   batchScratch
+	cursor    intake.Cursor
+	tuple     gstorm.Tuple     // the current one; unused with batches
+	part      partOutcome      // of the current part; unused with batches
+	untimed   int              // how many of the next tuples of the batch share the last measurement
+	time      *timeBolt        // nil: the bolt is not told the time
+	flusher   gstorm.Flusher   // nil: the bolt holds no tuples, or can't be asked for them
+	ticks     <-chan time.Time // nil: the bolt gets no ticks
+}
+
+func newNativeBolt(t *task.Task, bolt gstorm.Bolt) *nativeBolt {
+	t.InFlight = intake.NewInFlight(t.Settings.MessageTimeout, nil) // for held tuples
+	late := intake.NewLateAnswers()
+	b := &nativeBolt{Task: t, bolt: bolt, handler: bolt, sink: nativeSink{Task: t, late: late}, late: late, cursor: t.NewCursor()}
+	b.sink.bolt, b.sink.whole.on, b.sink.whole.states = b, t.Redeliveries != nil, newStateCall(t.Memory)
+	b.collector = gstorm.NewCollector(&b.sink)
+	b.batches, _ = bolt.(gstorm.BatchBolt)
+	b.flusher, _ = bolt.(gstorm.Flusher)
+	t.Flushing.Possible.Store(b.flusher != nil)
+	return b
+}
+
+// run is the whole life of the task.
+func (b *nativeBolt) run(ctx context.Context) error { return b.live(ctx, b.serve) }
+
+// live opens the bolt, and has serve handle what comes until the task ends.
+func (b *nativeBolt) live(ctx context.Context, serve func(context.Context) error) error {
+	b.Process.Begin(nil)
+	defer b.Process.End()
+	defer b.Enter(task.Stopped)
+	if err := b.Open(ctx, b.bolt); err != nil {
+		return err
+	}
+	b.Enter(task.Running)
+	b.Env.Ready(b.Task)
+	return serve(ctx)
+}
+
+// serve handles what comes until the task ends.
+func (b *nativeBolt) serve(ctx context.Context) error {
+	defer func() { b.Drop(b.RedeliveryLineages(), task.AbortedInput) }()
+	defer b.Memory.Timers.Abandon()
+	if b.Settings.Tick > 0 {
+		ticker := time.NewTicker(b.Settings.Tick)
+		defer ticker.Stop()
+		b.ticks = ticker.C
+	}
+	var moved, results <-chan struct{}
+	var retry <-chan time.Time
+	if b.time != nil {
+		moved, retry = b.time.moved, b.time.again.Ready()
+	}
+	if tracker := b.Env.Trackers[b.ID]; b.time != nil || b.ReplaysInputs() {
+		results = tracker.Wake
+		tracker.BeginWait() // for the whole life: bolts then update the ledger or signal wake
+		defer tracker.EndWait()
+	}
+	for {
+		select {
+		case <-ctx.Done():
+			b.time.abort(ctx)
+			return ctx.Err()
+		case <-b.ticks:
+			b.act(func() { b.tick(ctx) })
+		case <-b.Queue.Ready():
+			b.act(func() { b.work(ctx) })
+		case <-b.Redeliveries.Ready():
+			b.act(func() { b.work(ctx) })
+		case <-b.Wake:
+			b.act(func() {
+				b.work(ctx)
+				b.flushHeld(ctx)
+			})
+		case <-b.End:
+			b.Enter(task.Draining)
+			b.act(func() {
+				b.work(ctx)
+				b.Memory.Timers.Finish()
+				b.work(ctx)
+			})
+			b.awaitReplays(ctx)
+			return b.finish(ctx)
+		case <-b.late.Wake:
+			b.act(func() {})
+		case <-moved:
+			b.act(func() { b.time.advance(ctx, b.time.reached.Load()) })
+		case <-results:
+			b.act(func() { b.settleTrees(ctx) })
+		case <-retry:
+			b.act(func() { b.settleTrees(ctx) })
+		}
+	}
+}
+
+// act calls f, but not while a commit is sealed, and sends what comes of it.
+func (b *nativeBolt) act(f func()) {
+	b.Acting.Lock()
+	defer b.Acting.Unlock()
+	f()
+	b.answerHeld()
+	b.flush()
+}
+
+// keepTime handles a tick or a new time that has come while there are tuples. A bolt that is the bottleneck always has some.
+func (b *nativeBolt) keepTime(ctx context.Context) {
+	if b.ticks != nil {
+		select {
+		case <-b.ticks:
+			b.tick(ctx)
+		default:
+		}
+	}
+	if b.time != nil && len(b.time.moved) > 0 {
+		<-b.time.moved
+		b.time.advance(ctx, b.time.reached.Load())
+	}
+}
+
+func (b *nativeBolt) flush() {
+	b.Out.Flush()
+	b.Answers.Flush()
+}
+
+// work handles the tuples in the queue.
+func (b *nativeBolt) work(ctx context.Context) {
+	batch := b.TakeBatch(b.Ending())
+	if batch == nil {
+		return
+	}
+	b.Busy.Start()
+	defer b.Busy.Stop()
+	for ; batch != nil && ctx.Err() == nil; batch = b.TakeBatch(b.Ending()) {
+		if b.Memory.Table != nil {
+			b.Memory.Now = time.Now().UnixMilli()
+		}
+		if b.batches != nil {
+			b.handleBatch(ctx, batch)
+		} else {
+			b.handle(ctx, batch)
+		}
+		b.cursor.Release()
+		b.answerHeld()
+		b.flush()
+		b.keepTime(ctx)
+	}
+	if batch != nil {
+		b.cursor.Begin(batch)
+		b.DropRest(&b.cursor)
+	}
+}
+
+// partOutcome is how the calls with the tuples of a part have ended so far. The part is answered when all have ended.
+type partOutcome struct {
+	open   bool // there is a part that was not answered yet
+	acked  int  // number of tuples that neither failed nor are held
+	failed bool // a tuple has failed, and with it the part's edge
+}
+
+// handle hands over tuples one by one. An error or a panic fails a tuple, otherwise it is acked; the tuples of a part are acked
+// together. It stops when the task's context ends.
+func (b *nativeBolt) handle(ctx context.Context, batch *transfer.Batch) {
+	b.cursor.Begin(batch)
+	b.untimed = 0
+	for (b.part.open || !b.cursor.Finished()) && ctx.Err() == nil {
+		err := guard.Call(func() error {
+			b.handleRest(ctx)
+			return nil
+		})
+		if err != nil { // a panic
+			b.fail(err)
+		}
+	}
+	b.sink.gathered.Settle()
+	if b.part.open { // cut within a part
+		b.Answers.CountAcked(b.cursor.Input, b.part.acked)
+	}
+	b.DropRest(&b.cursor)
+	b.Inputs.PublishExecuted()
+	b.part, b.tuple = partOutcome{}, gstorm.Tuple{} // do not keep the values alive
+}
+
+// handleRest hands over the rest of the batch, unless the task's context ends.
+func (b *nativeBolt) handleRest(ctx context.Context) {
+	c := &b.cursor
+	for b.part.open || c.NextPart(0) {
+		if !b.part.open {
+			b.part = partOutcome{open: true}
+			b.sink.beginPart(c.Input, c.Lineage, c.Tuples)
+		}
+		for c.Left > 0 {
+			if ctx.Err() != nil { // before each tuple: a call with an ended context may do nothing, and its tuple would be acked
+				return
+			}
+			c.Next(&b.tuple)
+			switch err := b.execute(ctx); {
+			case err != nil:
+				b.fail(err)
+			case b.sink.held == 0:
+				b.part.acked++
+			}
+		}
+		b.answerPart()
+	}
+}
+
+// execute has the component handle the current tuple.
+func (b *nativeBolt) execute(ctx context.Context) error {
+	b.answerHeld() // held tuples that the last call has answered must not be anchors of this one
+	b.sink.next()
+	if b.untimed > 0 {
+		b.untimed--
+		return b.sink.outcome(b.handler.Execute(ctx, &b.tuple, b.collector))
+	}
+	return b.executeTimed(ctx)
+}
+
+// executeTimed is execute for a tuple whose time also counts for the next ones.
+func (b *nativeBolt) executeTimed(ctx context.Context) error {
+	c := &b.cursor
+	start := b.Env.Clock()
+	err := b.handler.Execute(ctx, &b.tuple, b.collector)
+	each, these := b.Env.Clock()-start, timedOneIn
+	if each < quickTuple {
+		these = quickOneIn
+	} else if each >= slowTuple {
+		these = 1
+		if err == nil && !c.Input.Tick {
+			b.SlowCalls.Add(1)
+		}
+	}
+	these = min(these, c.Batch.Len()-c.Handed+1)
+	b.untimed = these - 1
+	if c.Input.Tick {
+		b.Count.Handled(each, these, 0, 0)
+	} else {
+		// the others waited for those before them
+		b.Count.Handled(each, these, report.QueuedFor(c.Batch, start)+each*time.Duration(these-1)/2, these)
+	}
+	return b.sink.outcome(err)
+}
+
+// answerPart acks the current part, unless one of its tuples has failed or its only one is held.
+func (b *nativeBolt) answerPart() {
+	b.sink.next()
+	b.sink.gathered.Settle()
+	if err := b.sink.err; err != nil && b.Redeliveries != nil { // the calls have had their effect
+		b.sink.Lost(err)
+	} else if err != nil { // an emit of one of the calls was refused
+		b.part.acked = max(b.part.acked-1, 0)
+		b.fail(err)
+	}
+	if b.part.failed || b.sink.part.kept {
+		b.Answers.CountAcked(b.cursor.Input, b.part.acked)
+	} else {
+		b.Answers.Ack(b.cursor.Input, b.part.acked, b.cursor.Lineage, b.sink.part.acc)
+	}
+	b.part.open = false
+}
+
+// fail fails the current tuple, held or not, whose call has ended with an error.
+func (b *nativeBolt) fail(err error) {
+	b.sink.whole.end(&b.sink, err) // after a panic, this has not been done
+	b.Failed(err, "")
+	cause := b.causeOf(err)
+	if held := b.sink.held; held != 0 {
+		b.InFlight.Answer(held, held, func(_ uint64, t *intake.Tuple) {
+			if b.Redeliveries != nil {
+				b.FailTuple(t, cause)
+			}
+		})
+		if b.Redeliveries != nil {
+			return
+		}
+	}
+	if b.sink.held == 0 && b.reject(&b.tuple, b.cursor.Lineage, err) {
+		b.cursor.Input.CountFailed()
+		return
+	}
+	if b.Redeliveries != nil && b.postpone(b.current(), b.cursor.Input, b.sink.anchors, cause) {
+		return
+	}
+	b.Answers.Fail(b.cursor.Input, b.cursor.Lineage, cause)
+	b.part.failed = true
+}
+
+// current returns the current tuple as the component can get it again.
+func (b *nativeBolt) current() transfer.Delivery {
+	return transfer.Delivery{Tuple: b.tuple, Failures: b.cursor.Batch.Failures(b.cursor.Part)}
+}
+
+// postpone has the component get a tuple again that it has failed. The tuple goes on in an edge below its anchors, so that these can be
+// acked. It returns false if the tuple fails for good.
+func (b *nativeBolt) postpone(d transfer.Delivery, by *intake.Input, anchors []acker.Anchor, cause *acker.Cause) bool {
+	if by.Tick || acker.IsCall(anchors[0].Lineage.Time()) || b.ReplaysInputs() && b.isReplay(anchors[0].Lineage) { // the failure is reported
+		return false
+	}
+	if d.Failures++; b.FailedOften(d.Failures) {
+		if !b.Ending() {
+			cause.GivenUp = d.Failures
+		}
+		return false
+	}
+	by.CountFailed()
+	d.Lineage = acker.Extend(anchors, b.Out.Random)
+	b.Redeliver(d, redelivery.Delay(d.Failures))
+	return true
+}
+
+// CauseOf returns the cause of a failure for an error of the component.
+func (b *nativeBolt) causeOf(err error) *acker.Cause {
+	cause := b.Cause(b.Hide(err.Error()))
+	cause.File, cause.Line = guard.Position(err)
+	return cause
+}
+
+// answerHeld answers the held tuples that the bolt has answered.
+func (b *nativeBolt) answerHeld() {
+	if !b.late.Some() {
+		return
+	}
+	for _, a := range b.late.Take() {
+		var cause *acker.Cause
+		if a.Err != nil {
+			cause = b.causeOf(a.Err)
+		}
+		b.InFlight.Answer(a.ID, a.ID, func(_ uint64, f *intake.Tuple) {
+			if cause == nil {
+				b.Answers.Answer(f, nil)
+			} else {
+				b.FailTuple(f, cause)
+			}
+		})
+	}
+}
+
+// finish closes the bolt. Tuples that it still holds afterwards fail.
+func (b *nativeBolt) finish(ctx context.Context) error {
+	if b.time != nil {
+		if !b.Env.Drain.Resumes() {
+			b.time.advance(ctx, progress.End)
+		}
+		defer b.time.awaitResults(ctx)
+	}
+	defer b.Memory.Timers.Await(ctx)
+	err := b.sink.close(ctx, b.bolt, b.collector)
+	b.AwaitBackground(ctx, b.late.Wake, func() {
+		b.answerHeld()
+		b.flush()
+	})
+	b.answerHeld()
+	b.Out.Flush()
+	b.Answers.GiveUpAll(b.InFlight, b.Cause("the bolt ended and still held it"))
+	return err
+}
+
+func (b *nativeBolt) tick(ctx context.Context) {
+	if !b.Env.Checkpoints.Started() {
+		return
+	}
+	ticker, ok := b.bolt.(gstorm.Ticker)
+	if !ok {
+		b.handle(ctx, &transfer.Batch{Deliveries: []transfer.Delivery{{Tuple: gstorm.Tuple{
+			Source: &gstorm.Source{Component: gstorm.SystemComponent, Stream: gstorm.TickStream, Task: gstorm.SystemTask, Fields: gstorm.Fields{"rate_secs"}},
+			Values: gstorm.Values{b.Settings.TickSecs},
+		}}}})
+		return
+	}
+	b.sink.beginOther()
+	if err := guard.Call(func() error { return ticker.Tick(ctx, b.collector) }); err != nil {
+		b.Failed(err, "tick: ")
+	}
+	b.sink.gathered.Settle()
+}
+
+// flushHeld calls the gstorm.Flusher if it is to be told.
+func (b *nativeBolt) flushHeld(ctx context.Context) {
+	if !b.Flushing.Take() {
+		return
+	}
+	b.sink.beginOther()
+	if err := guard.Call(func() error { return b.flusher.Flush(ctx, b.collector) }); err != nil {
+		b.Failed(err, "flush: ")
+	}
+	b.sink.gathered.Settle()
+}

@@ -1,0 +1,58 @@
+package native
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/host/internal/task"
+	"github.com/gstorm/gstorm/internal/gosdk/timercall"
+)
+
+// Spout returns the function that runs a spout in Go as a task.
+func Spout(t *task.Task, spout gstorm.Spout) func(context.Context) error {
+	return newNativeSpout(t, task.NewSpoutLoop(t), spout).run
+}
+
+// Bolt returns the function that runs a bolt in Go as a task. It fails if the bolt lacks an interface that its settings need.
+func Bolt(t *task.Task, bolt gstorm.Bolt) (_ func(context.Context) error, err error) {
+	b := newNativeBolt(t, bolt)
+	t.Memory.Teller, _ = bolt.(gstorm.Teller)
+	if b.sink.reads, err = readState(t); err != nil {
+		return nil, err
+	}
+	if t.Memory.Timers != nil {
+		if b.handler, err = timercall.Bolt(bolt); err == nil && b.batches != nil {
+			err = errors.New("a bolt with timers can't have the method ExecuteBatch")
+		}
+		if err != nil {
+			return nil, fmt.Errorf("bolt %q: %w", t.Component.ID, err)
+		}
+	} else if t.Component.ToldTime() {
+		timed, ok := bolt.(gstorm.TimeBolt)
+		if !ok {
+			return nil, fmt.Errorf("bolt %q has the setting %s, but does not implement gstorm.TimeBolt", t.Component.ID, gstorm.ToldTime)
+		}
+		b.time = newTimeBolt(b, timed, t.BeginsTrees())
+		b.sink.time, t.Unfinished = b.time, b.time.waiting
+		t.Env.Watermarks.AddBolt(t.Reporter, b.time.tracker, b.time.tell)
+	}
+	if t.Component.ToldCalls() {
+		called, ok := bolt.(gstorm.CallBolt)
+		if !ok || b.batches != nil {
+			return nil, fmt.Errorf("bolt %q has the setting %s, but does not implement gstorm.CallBolt, or is a gstorm.BatchBolt", t.Component.ID, gstorm.ToldCalls)
+		}
+		b.handler = callBolt{called}
+	}
+	if _, ok := bolt.(gstorm.Keeper); ok {
+		t.Env.Holder = t.Component.ID
+	}
+	if t.ReplaysInputs() {
+		t.BeginsTrees()
+	}
+	if writer, ok := bolt.(gstorm.Writer); ok && t.Env.Checkpoints != nil {
+		return newWriterBolt(b, writer, t.BeginsTrees()).run, nil
+	}
+	return b.run, nil
+}

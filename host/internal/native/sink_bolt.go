@@ -1,0 +1,277 @@
+package native
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+	"sync"
+	"time"
+
+	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/host/acker"
+	"github.com/gstorm/gstorm/host/emit"
+	"github.com/gstorm/gstorm/host/internal/redelivery"
+	"github.com/gstorm/gstorm/host/internal/report"
+	"github.com/gstorm/gstorm/host/internal/sink"
+	"github.com/gstorm/gstorm/host/internal/task"
+	"github.com/gstorm/gstorm/host/internal/tree"
+	"github.com/gstorm/gstorm/internal/gosdk/guard"
+	"github.com/gstorm/gstorm/internal/sys/backoff"
+)
+
+// unwrittenMetric is how many tuples of the last commit a writer's task has not written yet.
+const unwrittenMetric = "unwritten_tuples"
+
+// writerBolt is the task of a gstorm.Writer in a run that commits. One goroutine keeps the tuples that come, and acks them. Another one has
+// the groups written. What the writer emits for a group begins trees: the group counts as written when they are handled.
+type writerBolt struct {
+	*nativeBolt
+	writer  gstorm.Writer
+	outbox  *sink.Outbox
+	tracker *tree.Tracker // of the trees that the writer begins
+
+	calls   sync.Mutex    // held during calls of the writer, because they come one at a time; guards all below and the emitter
+	emitted []emit.Routed // by the current call
+}
+
+func newWriterBolt(b *nativeBolt, writer gstorm.Writer, t *tree.Tracker) *writerBolt {
+	w := &writerBolt{nativeBolt: b, writer: writer, tracker: t}
+	w.outbox = b.Env.Sinks.Add(b.Reporter, w, writer)
+	b.Memory.Outbox = w.outbox
+	return w
+}
+
+// Stored implements Task.
+func (b *writerBolt) Stored(letters []string) {
+	b.replayed(letters)
+	b.measure()
+}
+
+// ConsumersFail implements Task.
+func (b *writerBolt) ConsumersFail() bool {
+	for _, consumers := range b.Component.Consumers {
+		for _, c := range consumers {
+			for _, id := range b.Env.Plan.Component(c.Component).TaskIDs {
+				if t := b.Env.Tasks[id]; t != nil && t.Redeliveries.Len() > 0 { // nil: it is in another worker
+					return true
+				}
+			}
+		}
+	}
+	return false
+}
+
+// run is the whole life of the task.
+func (b *writerBolt) run(ctx context.Context) error {
+	b.replay() // before the run can end
+	return b.live(ctx, b.keepAll)
+}
+
+// keepAll keeps what comes, and has it written, until the task ends.
+func (b *writerBolt) keepAll(ctx context.Context) error {
+	if b.Settings.Tick > 0 {
+		ticker := time.NewTicker(b.Settings.Tick)
+		defer ticker.Stop()
+		b.ticks = ticker.C
+	}
+	writing, stop := context.WithCancel(ctx)
+	var writer sync.WaitGroup
+	defer writer.Wait()
+	defer stop()
+	writer.Go(func() { b.write(writing) })
+	for {
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-b.ticks:
+			b.tick(ctx)
+		case <-b.Queue.Ready():
+			b.keep(ctx)
+		case <-b.outbox.Room:
+			b.keep(ctx)
+		case <-b.End:
+			b.Enter(task.Draining)
+			stop()
+			writer.Wait()
+			b.keep(ctx)
+			return b.finish(ctx)
+		}
+	}
+}
+
+// tick calls the writer at a tick, unless another call has not returned.
+func (b *writerBolt) tick(ctx context.Context) {
+	if b.calls.TryLock() {
+		defer b.calls.Unlock()
+		b.act(func() { b.nativeBolt.tick(ctx) })
+	}
+}
+
+// keep puts the tuples of the queue into the outbox.
+func (b *writerBolt) keep(ctx context.Context) {
+	b.Acting.Lock() // no commit between a tuple and its ack
+	defer b.Acting.Unlock()
+	c := &b.cursor
+	for ctx.Err() == nil {
+		large, full := b.outbox.Large()
+		if large {
+			b.Env.Checkpoints.Request()
+		}
+		if full {
+			return
+		}
+		batch := b.Queue.Take()
+		if batch == nil {
+			return
+		}
+		start := b.Env.Clock()
+		c.Begin(batch)
+		for c.NextPart(0) {
+			for c.Next(&b.tuple) {
+				if err := b.outbox.Keep(&b.tuple, 0, ""); err != nil { // it would fail for ever
+					b.FailedWith(fmt.Errorf("the tuple can't be kept until it is written: %w", err), "", 1)
+				}
+			}
+			b.Answers.Ack(c.Input, c.Tuples, c.Lineage, 0)
+		}
+		b.Inputs.PublishExecuted()
+		b.Count.Handled(b.Env.Clock()-start, batch.Len(), report.QueuedFor(batch, start), batch.Len())
+		c.Release()
+		b.Answers.Flush()
+	}
+}
+
+// write has the groups written until ctx ends.
+func (b *writerBolt) write(ctx context.Context) {
+	b.tracker.BeginWait()
+	defer b.tracker.EndWait()
+	for failures := 0; ; {
+		b.replay()
+		g := b.outbox.First()
+		if g == nil {
+			select {
+			case <-b.outbox.Decided:
+				continue
+			case <-b.tracker.Wake: // there are dead letters
+				continue
+			case <-ctx.Done():
+				return
+			}
+		}
+		err := b.writeGroup(ctx, g)
+		if ctx.Err() != nil {
+			return
+		}
+		why := ""
+		if err != nil {
+			b.Failed(err, "")
+			why = b.Hide(err.Error())
+		}
+		if err = b.settle(g, err); err == nil {
+			b.outbox.Written(why)
+			b.measure()
+			failures = 0
+			continue
+		}
+		b.outbox.Failed(why)
+		failures++
+		if backoff.Sleep(ctx, redelivery.Delay(failures)) != nil {
+			return
+		}
+	}
+}
+
+// measure sets unwrittenMetric.
+func (b *writerBolt) measure() {
+	tuples, _ := b.outbox.Waiting()
+	b.SetMetric(unwrittenMetric, strconv.AppendInt(nil, int64(tuples), 10), false)
+}
+
+// settle returns nil if the writer does not have to write the group again. err is that of writeGroup.
+func (b *writerBolt) settle(g *sink.Group, err error) error {
+	var refused gstorm.TupleErrors
+	var given *unhandledError
+	switch {
+	case errors.As(err, &refused):
+		return b.refuse(g, refused, 0)
+	case errors.As(err, &given) && given.cause.GivenUp > 0 && b.Letters.Max > 0:
+		refused = gstorm.TupleErrors{}
+		for i := range g.Len() {
+			refused[i] = err
+		}
+		return b.refuse(g, refused, given.cause.GivenUp)
+	}
+	return err
+}
+
+// writeGroup has the writer write a group, and waits until all that it emits is handled. A gstorm.TupleErrors has the tuples that the writer
+// has refused: all others are written.
+func (b *writerBolt) writeGroup(ctx context.Context, g *sink.Group) error {
+	tuples, err := g.Tuples()
+	if err != nil {
+		return err
+	}
+	b.calls.Lock()
+	defer b.calls.Unlock()
+	b.Busy.Start()
+	b.sink.beginOther()
+	b.sink.writer = b
+	err = guard.Call(func() error { return b.writer.Write(ctx, g.Commit, tuples, b.collector) })
+	b.sink.gathered.Settle()
+	b.sink.writer = nil
+	err = b.sink.outcome(err)
+	b.Busy.Stop()
+	written := err == nil || errors.As(err, new(gstorm.TupleErrors))
+	for i := range b.emitted {
+		if written {
+			b.Out.SendFirst(&b.emitted[i], func(targets int) []acker.Lineage {
+				b.Out.Lineages = b.tracker.Open(tree.Message{Value: g}, 0, targets, b.Out.Lineages[:0])
+				return b.Out.Lineages
+			})
+		}
+	}
+	clear(b.emitted) // do not keep the values alive
+	b.emitted = b.emitted[:0]
+	b.Out.Flush()
+	if !written {
+		return err
+	}
+	return cmp.Or(b.awaitEmitted(ctx), err)
+}
+
+// emit keeps a tuple that the writer emits until its call has returned.
+func (b *writerBolt) emit(stream string, task int, values gstorm.Values) {
+	targets, err := b.sink.route(stream, task, values)
+	if err != nil {
+		b.sink.refuse(err)
+		return
+	}
+	b.emitted = append(b.emitted, b.Out.Keep(&b.sink.tuple, targets))
+}
+
+// awaitEmitted waits until the trees of a group have ended. The error says why one of them has failed.
+func (b *writerBolt) awaitEmitted(ctx context.Context) (err error) {
+	for {
+		open := b.tracker.Pending()
+		for _, o := range b.tracker.Outcomes(nil) {
+			if o.Kind != acker.Acked {
+				err = &unhandledError{cmp.Or(o.Cause, &acker.Cause{Component: b.Component.ID, Task: b.ID, Reason: o.Kind.String()})}
+			}
+		}
+		if open == 0 {
+			return err
+		}
+		select {
+		case <-b.tracker.Wake:
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+}
+
+// unhandledError says that a tuple that the writer has emitted was not handled.
+type unhandledError struct{ cause *acker.Cause }
+
+func (e *unhandledError) Error() string { return e.cause.String() }

@@ -1,0 +1,93 @@
+package native
+
+import (
+	"errors"
+	"log/slog"
+	"strconv"
+
+	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/host/internal/redelivery"
+	"github.com/gstorm/gstorm/host/internal/report"
+	"github.com/gstorm/gstorm/host/internal/sink"
+	"github.com/gstorm/gstorm/internal/service/deadletters"
+	"github.com/gstorm/gstorm/internal/value/badtuple"
+)
+
+// refuse puts tuples of a group that could not be written into the next one. Those that have failed as often as they may become dead letters
+// (gstorm.retry.max). givenUp is how often something else than the writer has failed the group for the last time; 0: it has not.
+func (b *writerBolt) refuse(g *sink.Group, refused gstorm.TupleErrors, givenUp int) error {
+	tuples, err := g.Tuples()
+	if err != nil {
+		return err
+	}
+	var letters []*deadletters.Letter
+	var last []int // their tuples
+	keep := func(i int) { err = errors.Join(err, b.outbox.Keep(tuples[i], g.Failures(i)+1, "")) }
+	for i, t := range tuples {
+		switch failures := max(givenUp, g.Failures(i)+1); {
+		case refused[i] == nil:
+		case badtuple.Is(refused[i]) && b.Letters.List == nil:
+			b.Lose(1, report.LossReason(b.causeOf(refused[i])))
+		case badtuple.Is(refused[i]), redelivery.Exhausted(failures, b.Letters.Max, false):
+			letter, invalid := b.letter(g, t, failures, refused[i])
+			if invalid != nil {
+				return invalid
+			}
+			letters, last = append(letters, letter), append(last, i)
+		default:
+			keep(i)
+		}
+	}
+	if len(letters) > 0 {
+		stored := b.Letters.Put(letters, "the writer gets the tuple again instead")
+		for _, letter := range letters[:stored] {
+			b.Letters.CountRejected(letter.Cause.Reason)
+		}
+		for _, i := range last[stored:] {
+			keep(i)
+		}
+	}
+	return err
+}
+
+// letter returns the dead letter of a tuple. Its stream is named with the component that has emitted the tuple.
+func (b *writerBolt) letter(g *sink.Group, t *gstorm.Tuple, failures int, why error) (*deadletters.Letter, error) {
+	letter, err := b.Letters.InputLetter(t, 0, b.causeOf(why))
+	if err != nil {
+		return nil, err
+	}
+	letter.Message, letter.Failures = strconv.Quote(g.Commit.String()), uint64(failures)
+	return letter, nil
+}
+
+// replay puts the dead letters that are to be replayed into the next group.
+func (b *writerBolt) replay() {
+	for b.Letters.Waiting() {
+		l, ok := b.Letters.Next()
+		if !ok {
+			return
+		}
+		t := &gstorm.Tuple{Source: &gstorm.Source{Stream: l.Stream, Task: l.Task, Fields: l.Fields}, JSON: l.Values}
+		for _, in := range b.Component.Inputs {
+			if deadletters.InputStream(in.From, in.StreamID()) == l.Stream {
+				t.Source.Component, t.Source.Stream = in.From, in.StreamID()
+			}
+		}
+		if l.Packed != nil {
+			t.JSON, t.Packed = nil, l.Packed
+		}
+		if err := b.outbox.Keep(t, 0, l.ID); err != nil {
+			b.Failed(err, "dead letter "+l.ID+": ")
+		}
+	}
+}
+
+// replayed removes dead letters that are stored among the tuples to be written.
+func (b *writerBolt) replayed(ids []string) {
+	if len(ids) == 0 {
+		return
+	}
+	b.Log.Info("dead letters are written again", slog.Int("letters", len(ids)), slog.String("first", ids[0]))
+	b.Letters.Acked(ids...)
+	b.tracker.Signal() // there may be more
+}

@@ -1,0 +1,307 @@
+package native
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/host/acker"
+	"github.com/gstorm/gstorm/host/internal/task"
+	"github.com/gstorm/gstorm/host/internal/tree"
+	"github.com/gstorm/gstorm/host/route"
+	"github.com/gstorm/gstorm/internal/gosdk/guard"
+)
+
+// nativeTurn is how long a Go spout is called repeatedly before it is told of ended trees.
+const nativeTurn = 200 * time.Microsecond
+
+// nativeSpout is a spout task whose component is Go code in this process. It implements SpoutDriver.
+type nativeSpout struct {
+	*task.Task
+	loop  *task.SpoutLoop
+	spout gstorm.Spout
+	sink  nativeSpoutSink
+	out   *gstorm.SpoutCollector
+
+	backfill *backfill // nil: the spout reads no archive first
+}
+
+func newNativeSpout(t *task.Task, loop *task.SpoutLoop, spout gstorm.Spout) *nativeSpout {
+	s := &nativeSpout{Task: t, loop: loop, spout: spout}
+	if b, ok := spout.(gstorm.Backfiller); ok {
+		s.backfill = &backfill{task: t, spout: b}
+	}
+	loop.Time.SetSource(spout)
+	s.sink = nativeSpoutSink{nativeSink: nativeSink{Task: t}, loop: loop, burst: burst{out: t.Out}}
+	s.sink.lines, _ = spout.(lineReader)
+	s.out = gstorm.NewSpoutCollector(&s.sink)
+	return s
+}
+
+// run is the whole life of the task.
+func (s *nativeSpout) run(ctx context.Context) error {
+	s.Process.Begin(nil)
+	defer s.Process.End()
+	defer s.Enter(task.Stopped)
+	if err := s.Open(ctx, s.spout); err != nil {
+		return err
+	}
+	if err := s.Env.WhenReady(ctx, s.Task, nil); err != nil {
+		return err
+	}
+	s.Enter(task.Running)
+	s.backfill.publish()
+	s.warnOfVolatileData()
+	if err := s.loop.Run(ctx, s); err != nil {
+		if ctx.Err() != nil {
+			return ctx.Err()
+		}
+		return &task.FailedError{Component: s.Component.ID, Task: s.ID, Cause: fmt.Errorf("component %q task %d: %w", s.Component.ID, s.ID, err)}
+	}
+	s.Enter(task.Draining)
+	s.Memory.Offsets.Freeze()
+	defer s.AwaitBackground(ctx, nil, nil)
+	return s.sink.close(ctx, s.spout, gstorm.NewCollector(&s.sink.nativeSink))
+}
+
+// warnOfVolatileData warns if the spout acks messages to a server although their effects are only in memory.
+func (s *nativeSpout) warnOfVolatileData() {
+	_, remote := s.spout.(gstorm.Remote)
+	if w := s.Env; remote && s.backfill == nil && w.Checkpoints == nil && w.Holder != "" && s.ID == s.Component.TaskIDs[0] {
+		s.Log.Warn(fmt.Sprintf("messages are acked to the server while bolt %q holds their data only in memory, so a crash loses it: run with --state DIR", w.Holder))
+	}
+}
+
+func (s *nativeSpout) Activate(ctx context.Context) error {
+	return s.switched(func(a gstorm.Activator) error { return a.Activate(ctx) })
+}
+
+func (s *nativeSpout) Deactivate(ctx context.Context) error {
+	return s.switched(func(a gstorm.Activator) error { return a.Deactivate(ctx) })
+}
+
+// switched calls tell if the spout implements gstorm.Activator.
+func (s *nativeSpout) switched(tell func(gstorm.Activator) error) error {
+	a, ok := s.spout.(gstorm.Activator)
+	if !ok {
+		return nil
+	}
+	return guard.Call(func() error { return tell(a) })
+}
+
+func (s *nativeSpout) Credit() int { return task.MaxCredit }
+
+// Next calls the spout until it has emitted n tuples or has none, but at most for nativeTurn, because ended trees wait. Except
+// in a burst, the tuples of each call are sent at once, because the next call may take long.
+func (s *nativeSpout) Next(ctx context.Context, n int) (emitted, finished bool, err error) {
+	s.sink.beginOther()
+	err = guard.Call(func() error {
+		err := s.turn(ctx, n)
+		s.loop.Time.Advance()
+		s.backfill.publish()
+		return err
+	})
+	finished = errors.Is(err, gstorm.ErrFinished)
+	if finished {
+		err = nil
+	}
+	return s.sink.emits > 0, finished, err
+}
+
+// turn calls the spout again and again, as next says.
+func (s *nativeSpout) turn(ctx context.Context, n int) error {
+	begin := s.loop.Tracker.Now()
+	b := &s.sink.burst
+	if b.quick >= burstAfter {
+		return s.turnOfBurst(ctx, n, begin)
+	}
+	for last := begin; ; {
+		before := s.sink.emits
+		s.sink.opened = 0
+		if err := s.call(ctx); err != nil || s.sink.emits == before {
+			b.quick = 0
+			return err
+		}
+		now := s.sink.opened
+		if now == 0 { // what it emits is not tracked
+			now = s.loop.Tracker.Now()
+		}
+		if b.quick++; now-last > quickCall {
+			b.quick = 0
+		}
+		last = now
+		s.Task.Out.FlushAt(now)
+		if s.turnIsOver(ctx, n, now-begin) {
+			return nil
+		}
+	}
+}
+
+// turnIsOver reports whether a turn for n tuples ends after so many microseconds.
+func (s *nativeSpout) turnIsOver(ctx context.Context, n int, took int64) bool {
+	return s.sink.emits >= n || took >= nativeTurn.Microseconds() || s.Ending() || ctx.Err() != nil
+}
+
+// turnOfBurst is turn for a spout whose calls have been quick.
+func (s *nativeSpout) turnOfBurst(ctx context.Context, n int, begin int64) error {
+	b := &s.sink.burst
+	b.begin()
+	defer func() {
+		b.end()
+		s.loop.Recent = 0
+	}()
+	for last := begin; ; {
+		if s.loop.Tracker.Origin == nil { // otherwise a tuple could get a time that bolts have been told is over
+			s.loop.Recent = last
+		}
+		for calls := 0; calls == 0 || calls < burstCalls && s.sink.emits < n && b.watched.Load(); calls++ {
+			before := s.sink.emits
+			if err := s.call(ctx); err != nil || s.sink.emits == before {
+				b.quick = 0
+				return err
+			}
+		}
+		now := s.loop.Tracker.Now()
+		b.flush(now)
+		if now-last > burstCalls*quickCall || !b.watched.Load() {
+			b.quick = 0
+			return nil
+		}
+		if last = now; s.turnIsOver(ctx, n, now-begin) {
+			return nil
+		}
+	}
+}
+
+// call calls the spout once. What a spout with positions emits in a call belongs to one commit, as its position does.
+func (s *nativeSpout) call(ctx context.Context) error {
+	if s.Memory.Offsets == nil {
+		return s.spout.Next(ctx, s.out)
+	}
+	s.Env.Checkpoints.Enter()
+	defer s.Env.Checkpoints.Leave()
+	return s.spout.Next(ctx, s.out)
+}
+
+func (s *nativeSpout) Notify(_ context.Context, o *acker.Outcome[tree.Message]) error {
+	listener, ok := s.spout.(gstorm.Acknowledger)
+	if !ok {
+		return nil
+	}
+	return guard.Call(func() error {
+		if o.Kind == acker.Acked {
+			listener.Ack(o.Owner.Value)
+		} else {
+			listener.Fail(o.Owner.Value)
+		}
+		return nil
+	})
+}
+
+// Deliver does nothing: tell has already told the spout.
+func (s *nativeSpout) Deliver(context.Context) error { return nil }
+
+func (s *nativeSpout) Flush() { s.Task.Out.Flush() }
+
+// lineReader is implemented by spouts that read files.
+type lineReader interface {
+	// Line returns where the tuple that is being emitted begins; number 0: unknown.
+	Line() (file string, number int64)
+}
+
+// nativeSpoutSink receives the emits of a Go spout.
+type nativeSpoutSink struct {
+	nativeSink
+	loop   *task.SpoutLoop
+	opened int64 // when the last tree was opened, by the tracker's clock
+	burst  burst
+	lines  lineReader // nil: the spout is none
+	file   *string    // of the last tuple, shared by the messages of its file
+}
+
+// lockBurst is called before the emitter is used during a burst. burst.unlock must follow.
+func (s *nativeSpoutSink) lockBurst() {
+	s.burst.mu.Lock()
+	if !s.burst.watched.Load() { // the call has taken long
+		s.loop.Recent = 0
+	}
+}
+
+// EmitID implements gstorm.SpoutSink. Without commits it has no defer, which would cost each tuple time.
+func (s *nativeSpoutSink) EmitID(id any, stream string, values gstorm.Values) {
+	if s.Env.Checkpoints == nil || s.Memory.Offsets != nil {
+		s.emitID(id, stream, values)
+		return
+	}
+	s.Env.Checkpoints.Enter()
+	defer s.Env.Checkpoints.Leave()
+	s.emitID(id, stream, values)
+}
+
+func (s *nativeSpoutSink) emitID(id any, stream string, values gstorm.Values) {
+	if s.burst.on {
+		s.lockBurst()
+		defer s.burst.unlock()
+	}
+	targets, err := s.route(stream, 0, values)
+	owner := tree.Message{Value: id, Source: s.tuple.Source}
+	s.Messages.Keep(&owner, &s.tuple, 0)
+	if err != nil {
+		s.Failed(err, "")
+		s.loop.Refuse(owner, 0, err.Error())
+		return
+	}
+	s.send(owner, targets)
+}
+
+// Emit implements gstorm.Sink. Where bolts are told the time, or get failed tuples again, tuples without an ID have trees too.
+func (s *nativeSpoutSink) Emit(stream string, task int, values gstorm.Values) {
+	tracked := s.loop.Tracker.Origin != nil || s.Env.Atomic
+	if tracked && s.Memory.Offsets == nil {
+		s.Env.Checkpoints.Enter()
+		defer s.Env.Checkpoints.Leave()
+	}
+	if s.burst.on {
+		s.lockBurst()
+		defer s.burst.unlock()
+	}
+	if !tracked {
+		s.nativeSink.Emit(stream, task, values)
+		return
+	}
+	targets, err := s.route(stream, task, values)
+	if err != nil {
+		s.refuse(err)
+		return
+	}
+	owner := tree.Message{Source: s.tuple.Source}
+	s.Messages.KeepSilent(&owner, &s.tuple, task)
+	s.send(owner, targets)
+}
+
+// Lost implements gstorm.LossSink. A spout that has rejected a row is not idle, so it is called again without a pause.
+func (s *nativeSpoutSink) Lost(err error) {
+	s.emits++
+	s.nativeSink.Lost(err)
+}
+
+func (s *nativeSpoutSink) send(m tree.Message, targets []route.Target) {
+	at, err := s.loop.Time.EventTime(&s.tuple)
+	if err != nil {
+		s.Lost(err)
+		s.loop.Drop(m)
+		return
+	}
+	if s.lines != nil {
+		if file, number := s.lines.Line(); number > 0 {
+			if s.file == nil || *s.file != file {
+				s.file = new(file)
+			}
+			m.File, m.Line = s.file, number
+		}
+	}
+	s.opened = s.loop.Send(m, &s.tuple, targets, at)
+	s.loop.Time.Note(at, s.opened)
+}

@@ -1,0 +1,119 @@
+package process
+
+import (
+	"context"
+	"errors"
+	"math"
+	"time"
+
+	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/host/acker"
+	"github.com/gstorm/gstorm/host/intake"
+	"github.com/gstorm/gstorm/host/internal/task"
+)
+
+// childBolt is a bolt task whose component is a child process.
+type childBolt struct {
+	*Child
+	cursor intake.Cursor // a batch that one process has begun is continued by the next one
+	tuple  gstorm.Tuple  // the one that is being written
+}
+
+// run starts one process after the other until the task ends or must not be restarted.
+func (b *childBolt) run(ctx context.Context) error {
+	defer b.abandon()
+	for {
+		b.Enter(task.Starting)
+		b.Answers.SetBefore(time.Time{})
+		s, err := b.startUnlessEnding(ctx, b.idle)
+		if errors.Is(err, errNotNeeded) {
+			b.Enter(task.Stopped)
+			return nil
+		}
+		if err == nil {
+			b.Enter(task.Running)
+			b.Env.Ready(b.Task)
+			err = newBoltSession(s, b).serve(ctx)
+			b.Process.End()
+		}
+		if ctx.Err() != nil {
+			b.Enter(task.Stopped)
+			return ctx.Err()
+		}
+		if errors.As(err, new(*task.FailedError)) { // another start would not help
+			b.Enter(task.Stopped)
+			return err
+		}
+		if err == nil {
+			b.Memory.Timers.Await(ctx)
+			b.Env.Unanswered.Add(b.Component.ID, b.InFlight.Tracked())
+			b.Answers.GiveUpAll(b.InFlight, b.unanswered(s, "it ended and had never answered the tuple"))
+			b.Enter(task.Stopped)
+			return nil
+		}
+		if errors.Is(err, errReplaced) {
+			b.giveUp(b.unanswered(s, "its process was replaced before it had answered"))
+			continue
+		}
+		failing := b.InFlight.Len()
+		if b.Redeliveries != nil {
+			failing = 0
+		}
+		cause := b.died(err, failing)
+		if b.Inputs.NeverAnswered() {
+			handled := b.Cause(err.Error())
+			handled.Unanswered = true
+			b.InFlight.AnswerHandled(func(f *intake.Tuple) { b.Answers.GiveUp(f.Input, &f.Lineage, handled) })
+		}
+		b.giveUp(cause)
+		if b.Settings.Restart && b.Ending() && b.idle() { // nothing is left for another process
+			b.Enter(task.Stopped)
+			return nil
+		}
+		if err := b.awaitRestart(ctx, s != nil && s.progress.Load(), err); err != nil {
+			b.Enter(task.Stopped)
+			return err
+		}
+	}
+}
+
+// giveUp leaves the tuples that a process had not answered to the next one, or fails them. A death only counts against the oldest, which
+// the process has most likely died of.
+func (b *childBolt) giveUp(cause *acker.Cause) {
+	oldest := cause.Death != ""
+	b.InFlight.AnswerBefore(math.MaxUint64, func(t *intake.Tuple) {
+		if !b.Again(b.Answers, t, oldest) {
+			why := *cause
+			if oldest && t.Again != nil && !b.Ending() {
+				why.GivenUp = t.Again.Failures
+			}
+			b.Answers.GiveUp(t.Input, &t.Lineage, &why)
+		}
+		oldest = oldest && t.Input.Tick
+	})
+	b.Answers.Flush()
+}
+
+// idle reports whether no tuple waits for the task's process. It is only valid while there is no process.
+func (b *childBolt) idle() bool {
+	return b.cursor.Batch == nil && b.Queue.Len() == 0 && b.Redeliveries.Len() == 0 && b.Memory.Timers.Idle()
+}
+
+// unanswered returns why tuples fail that a process left unanswered when it was told to end. It has handled them, unless it had
+// to be killed first.
+func (b *childBolt) unanswered(s *childSession, reason string) *acker.Cause {
+	c := b.Cause(reason)
+	c.Unanswered = true
+	if s.p.Death().Signal != "" && !b.InFlight.Handled() {
+		c.Unanswered, c.Death = false, task.AbortedInput
+	}
+	return c
+}
+
+// abandon gives up the tuples that a bolt's process, or its task, had begun with when it ended.
+func (b *childBolt) abandon() {
+	b.DropRest(&b.cursor)
+	b.Memory.Timers.Abandon()
+	b.Drop(b.RedeliveryLineages(), task.AbortedInput)
+	b.Drop(b.InFlight.Unhandled(!b.Inputs.NeverAnswered()), task.AbortedInput)
+}

@@ -1,0 +1,571 @@
+package process
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"sync"
+	"time"
+
+	"github.com/gstorm/gstorm/host/acker"
+	"github.com/gstorm/gstorm/host/child"
+	"github.com/gstorm/gstorm/host/intake"
+	"github.com/gstorm/gstorm/host/internal/drain"
+	"github.com/gstorm/gstorm/host/internal/report"
+	"github.com/gstorm/gstorm/host/internal/task"
+	"github.com/gstorm/gstorm/host/route"
+	"github.com/gstorm/gstorm/host/session"
+	"github.com/gstorm/gstorm/host/transfer"
+	"github.com/gstorm/gstorm/multilang"
+)
+
+// writeBytes is how many bytes are gathered for one write to a child while more is waiting.
+const writeBytes = 32 << 10
+
+// waitsForIDs is the number of emits in a row without a following message after which a child counts as one that waits for task
+// IDs.
+const waitsForIDs = 16
+
+// boltSession is one process of a bolt's task. Three goroutines serve it: serve writes, receive reads, and watch detects hanging.
+type boltSession struct {
+	*childSession
+	bolt *childBolt
+	out  []byte // frames for the next write
+	// frames encodes tuples into out.
+	frames session.TupleEncoder
+	added  []intake.Tuple      // tuples in out that record has not entered in InFlight yet
+	copies []transfer.Delivery // memory for the next values of intake.Tuple.Again
+	// replaced is set when another process will replace this one, which then gets no more tuples.
+	replaced bool
+	last     bool // the next write is the last one
+
+	heartbeats session.Heartbeats
+	ids        []int32 // scratch memory of the reader
+	waits      int     // used by the reader: number of emits in a row that no further message followed
+	times      report.AnswerTimes
+
+	writing sync.Mutex // held from taking the urgent frames until they are written, to keep their order
+
+	mu        sync.Mutex // guards the two below
+	urgent    []byte     // task IDs in the order of the emits; they are written before tuples
+	heartbeat bool       // a heartbeat is due
+}
+
+func newBoltSession(s *childSession, b *childBolt) *boltSession {
+	bs := &boltSession{childSession: s, bolt: b, times: report.AnswerTimes{Count: s.Count}}
+	bs.frames.Batches = s.p.Extension().Has(multilang.FeatureBatch)
+	bs.frames.Packed = s.p.Extension().Has(multilang.FeaturePacked)
+	bs.Flushing.Possible.Store(s.p.Extension().Has(multilang.FeatureFlush))
+	bs.WakeUp() // to send the current log level
+	return bs
+}
+
+// errReplaced ends the session of a process that another one will replace.
+var errReplaced = errors.New("the component's process was replaced")
+
+// serve writes to the child until the task ends (nil), the child dies (its *child.Death), or it is to be replaced (errReplaced).
+func (s *boltSession) serve(ctx context.Context) error {
+	var readers sync.WaitGroup
+	readers.Go(func() { s.receive(s.handle, s.reply) })
+	readers.Go(func() { s.watch(s.askHeartbeat, func() bool { return true }) })
+	err := s.feed(ctx)
+	if err != nil {
+		s.p.Kill(err.Error())
+	}
+	readers.Wait()
+	if ctx.Err() != nil {
+		return ctx.Err()
+	}
+	death := s.p.Death()
+	if !s.replaced && !s.Ending() || death.Phase != child.PhaseStop {
+		return death
+	}
+	if s.exitedEarly(death) {
+		return death
+	}
+	s.reportEnd(death)
+	if s.replaced {
+		return errReplaced
+	}
+	return nil
+}
+
+// feed writes urgent frames first, then ticks, then tuples. It returns nil when the child has ended for any reason.
+func (s *boltSession) feed(ctx context.Context) error {
+	var tick <-chan time.Time
+	if s.Settings.Tick > 0 {
+		ticker := time.NewTicker(s.Settings.Tick)
+		defer ticker.Stop()
+		tick = ticker.C
+	}
+	for {
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-s.p.Done():
+			return nil
+		case <-s.Wake:
+		case <-tick:
+			if s.Env.Checkpoints.Started() {
+				s.tick()
+			}
+		case <-s.Queue.Ready():
+		case <-s.Redeliveries.Ready():
+		case <-s.End:
+			return s.finish(ctx)
+		case <-s.Replacing:
+			s.replaced = true
+			return s.finish(ctx)
+		}
+		if !s.write() {
+			<-s.p.Done()
+			return nil
+		}
+	}
+}
+
+// write sends everything that is waiting. It returns false when the child no longer reads.
+func (s *boltSession) write() bool {
+	for {
+		wrote, more, err := s.writeOnce()
+		switch {
+		case err != nil:
+			return false
+		case !wrote, !more && (s.replaced || s.Queue.Len() == 0):
+			return true
+		}
+	}
+}
+
+// writeOnce sends up to writeBytes. more reports whether something is left.
+func (s *boltSession) writeOnce() (wrote, more bool, err error) {
+	s.writing.Lock()
+	defer s.writing.Unlock()
+	s.out = s.takeUrgent(s.out)
+	more = s.fill()
+	s.askIfRead()
+	if len(s.out) == 0 {
+		return false, more, nil
+	}
+	err = s.p.Write(s.out)
+	s.out = s.out[:0]
+	return true, more, err
+}
+
+// fill moves tuples from the queue into the next write, up to writeBytes, and reports whether it stopped for that limit. A
+// process that is about to be replaced gets nothing more: the queue is left for its successor, because under load it might never
+// become empty.
+func (s *boltSession) fill() (more bool) {
+	if s.replaced || s.lifetime.expired.Load() && !s.last {
+		return false
+	}
+	defer func() { s.out = s.frames.End(s.out) }()
+	c := &s.bolt.cursor
+	for len(s.out) < writeBytes {
+		if c.Batch == nil {
+			if batch := s.TakeBatch(s.last); batch != nil {
+				c.Begin(batch)
+			} else {
+				return false
+			}
+		}
+		now := time.Now()
+		begin, enough := c.Handed, false // enough: this process gets no more tuples
+		for id := s.InFlight.NextID(); !c.Finished() && len(s.out) < writeBytes && !enough; id++ {
+			s.add(id, now)
+			enough = s.countTuple() && !s.last
+		}
+		s.record()
+		s.Inputs.PublishExecuted()
+		s.Count.Waited(report.QueuedFor(c.Batch, now.Sub(s.Env.Started)), c.Handed-begin)
+		if c.Finished() {
+			c.Release()
+		}
+		if enough {
+			return false
+		}
+	}
+	return true
+}
+
+// add appends the next tuple of the batch to the next write, with the ID that it will get in flight. A tuple that cannot be encoded for the child fails.
+func (s *boltSession) add(id uint64, now time.Time) {
+	c, t := &s.bolt.cursor, &s.bolt.tuple
+	if !c.Next(t) {
+		c.NextPart(s.p.PID())
+		c.Next(t)
+	}
+	s.added = append(s.added, intake.Tuple{Lineage: *c.Lineage, Input: c.Input, Since: now})
+	if s.Redeliveries != nil {
+		if len(s.copies) == 0 {
+			s.copies = make([]transfer.Delivery, c.Batch.Len()-c.Handed+1)
+		}
+		s.copies[0] = transfer.Delivery{Tuple: *t, Failures: c.Batch.Failures(c.Part)}
+		s.added[len(s.added)-1].Again, s.copies = &s.copies[0], s.copies[1:]
+	}
+	var err error
+	if s.out, err = s.frames.Add(s.out, id, t); err == nil {
+		return
+	}
+	s.out = s.frames.End(s.out) // because the IDs within a frame are consecutive
+	reason := fmt.Sprintf("a tuple of %s can't be given to another process: %v", t.Source.Component, err)
+	s.Report(s.p.PID(), reason)
+	s.record()
+	answers := s.NewAnswers() // the task's own answers belong to the reader
+	s.InFlight.Answer(id, id, func(id uint64, f *intake.Tuple) { answers.Answer(f, s.cause(id, reason)) })
+	answers.Flush()
+}
+
+// record enters the added tuples in the table of those in flight. Its lock is taken once for all, because the reader needs it too.
+func (s *boltSession) record() {
+	s.InFlight.Add(s.added...)
+	clear(s.added) // do not keep the values alive
+	s.added = s.added[:0]
+}
+
+func (s *boltSession) tick() {
+	id := s.InFlight.Add(intake.Tuple{Input: s.Inputs.Ticks(), Since: time.Now()})
+	s.out = multilang.AppendTick(s.out, id, s.Settings.TickSecs)
+}
+
+// finish writes what is left in the queue, unless another process will take it, and then closes the child's input. Libraries that
+// collect batches until the next ticks get these ticks: pystorm's BatchingBolt needs two.
+func (s *boltSession) finish(ctx context.Context) error {
+	s.Enter(task.Draining)
+	s.last = true
+	delivered := s.write()
+	if timers := s.Memory.Timers; delivered && timers != nil && !s.replaced {
+		limit := s.EndLimit()
+		s.awaitHandlers(ctx, limit) // they can set timers
+		limit.Stop()
+		timers.Finish()
+		delivered = s.write()
+	}
+	if delivered && s.Settings.Tick > 0 && s.p.Extension() == nil {
+		s.tick()
+		s.tick()
+		delivered = s.write()
+	}
+	if delivered {
+		limit := s.EndLimit()
+		defer limit.Stop()
+		if s.p.Extension() == nil || s.Memory.Table != nil { // its questions for states can't be answered later
+			s.awaitHandlers(ctx, limit)
+		}
+		s.stop(ctx, limit)
+	}
+	<-s.p.Done()
+	return nil
+}
+
+// awaitHandlers waits until a child that speaks the classic protocol has handled everything that was written, as its acks or its
+// answer to a heartbeat show. Its input must not be closed earlier: if it then exited in the middle of its work, that would look
+// like an orderly end.
+func (s *boltSession) awaitHandlers(ctx context.Context, limit *drain.Limit) {
+	if !s.InFlight.Handled() {
+		s.askHeartbeat()
+	}
+	look := time.NewTicker(drain.PollInterval)
+	defer look.Stop()
+	for !s.handled() {
+		select {
+		case <-s.Wake: // task IDs and heartbeats
+			if !s.write() {
+				return
+			}
+		case <-look.C:
+		case <-limit.Expired:
+			return
+		case <-s.p.Done():
+			return
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// handled reports whether the child has handled everything that was written, and all timers and repeated tuples that come of it.
+func (s *boltSession) handled() bool {
+	timers := s.Memory.Timers
+	return s.InFlight.Handled() && (timers == nil || s.replaced || !timers.Left() && s.Redeliveries.Len() == 0)
+}
+
+// askHeartbeat asks the writer to send a heartbeat.
+func (s *boltSession) askHeartbeat() {
+	s.mu.Lock()
+	s.heartbeat = true
+	s.mu.Unlock()
+	s.WakeUp()
+}
+
+func (s *boltSession) takeUrgent(dst []byte) []byte {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	dst = append(s.appendProfile(s.appendLevel(dst)), s.urgent...)
+	s.urgent = s.urgent[:0]
+	if s.heartbeat || s.HeartbeatWanted.Swap(false) && (s.p.Extension().Has(multilang.FeatureEnd) || s.singleThreaded()) {
+		s.heartbeat = false
+		dst = s.appendHeartbeat(dst)
+	}
+	if s.Flushing.Take() {
+		dst = multilang.AppendFlush(dst)
+	}
+	return dst
+}
+
+func (s *boltSession) appendHeartbeat(dst []byte) []byte {
+	s.sent.Store(time.Now().UnixNano())
+	id := s.InFlight.HeartbeatID()
+	s.heartbeats.Sent(id)
+	return multilang.AppendHeartbeat(dst, id)
+}
+
+// askIfRead appends a heartbeat after the tuples of a bolt that does not ack. One unanswered heartbeat is enough, except at the
+// end.
+func (s *boltSession) askIfRead() {
+	if !s.Settings.Acks && s.InFlight.Len() > 0 && (s.last || !s.heartbeats.Waiting()) {
+		s.out = s.appendHeartbeat(s.out)
+	}
+}
+
+// heartbeatAnswered handles the answer to a heartbeat: the bolt has read everything before it. If the bolt never acks, the host
+// acks these tuples now.
+func (s *boltSession) heartbeatAnswered(m *multilang.Message) {
+	until, ok := s.heartbeats.Answered()
+	if !ok || m.Busy > 0 { // it may be working on any of the tuples
+		return
+	}
+	s.InFlight.SetHandled(until, m.Idle || s.singleThreaded())
+	if m.Idle {
+		s.worksOn.Store(false)
+	}
+	if s.p.Extension() == nil {
+		s.WakeUp() // for awaitHandlers
+	}
+	if s.Settings.Acks {
+		return
+	}
+	now := time.Now()
+	s.InFlight.AnswerBefore(until, func(f *intake.Tuple) { s.ack(f, now) })
+	s.times.Record()
+	s.Answers.SetBefore(now)
+	if s.InFlight.Len() > 0 && !s.heartbeats.Waiting() {
+		s.WakeUp() // for tuples that were written since
+	}
+}
+
+// singleThreaded reports whether the child speaks the classic protocol and has one thread. Such a child has finished its work
+// whenever it reads its input.
+func (s *boltSession) singleThreaded() bool {
+	return s.p.Extension() == nil && s.p.Usage().Threads == 1
+}
+
+func (s *boltSession) handle(m *multilang.Message) {
+	if s.handleCommon(m) {
+		return
+	}
+	switch m.Command {
+	case multilang.Emit:
+		if m.Tuples <= 1 {
+			s.emit(m)
+		} else {
+			s.emitAll(m)
+		}
+	case multilang.Ack, multilang.Fail:
+		s.answer(m)
+	case multilang.Get:
+		s.answerGet(m)
+	case multilang.Put:
+		if err := s.Memory.Put(m); err != nil {
+			s.ReportLost(s.p.PID(), err.Error())
+		}
+	case multilang.Timer:
+		if err := s.Memory.Timers.Change(m, s.InFlight.Time(m.TupleID)); err != nil {
+			s.ReportLost(s.p.PID(), err.Error())
+		}
+	case multilang.Sync:
+		s.busy.Store(int64(m.Busy * float64(time.Second)))
+		s.heartbeatAnswered(m)
+	default:
+		s.warn("a bolt can't say "+m.Command.String(), slog.String("command", m.Command.String()))
+	}
+}
+
+// emit answers with task IDs if the child waits for them, and then sends the tuple. The order matters, because sending can block.
+func (s *boltSession) emit(m *multilang.Message) {
+	s.progress.set()
+	t := s.tuple(m)
+	targets, told, fault := s.route(m, t)
+	if asks(m) {
+		s.answerEmit(targets, told)
+	}
+	if fault != "" {
+		// the tuples that it was anchored to fail, because this one is lost
+		if s.failAnchors(m, fault) {
+			s.Report(s.p.PID(), fault)
+		} else {
+			s.ReportLost(s.p.PID(), fault)
+		}
+		return
+	}
+	var lineages []acker.Lineage
+	if len(m.Anchors) > 0 {
+		var unknown int
+		if lineages, unknown = s.childSession.Out.AnchorInFlight(s.InFlight, m.Anchors, len(targets)); unknown > 0 {
+			s.warn("emit anchored to tuples that are over or unknown", slog.Int("anchors", unknown))
+		}
+	}
+	if m.BadAnchors > 0 {
+		s.warn("emit anchored to ids that no tuple has", slog.Int("anchors", m.BadAnchors))
+	} else if len(m.Anchors) == 0 {
+		s.NoteUnanchored()
+	}
+	s.childSession.Out.Send(t, targets, lineages)
+}
+
+// emitAll sends the tuples of a message with several, as many as possible at once.
+func (s *boltSession) emitAll(m *multilang.Message) {
+	rows := m.Rows
+	if m.Task == 0 {
+		sent := s.childSession.Out.SendEncoded(m.Stream, rows, m.Tuples, m.Arity, s.InFlight, m.Anchors)
+		if sent > 0 && len(m.Anchors) == 0 {
+			s.NoteUnanchored()
+		}
+		if sent == m.Tuples {
+			s.progress.set()
+			return
+		}
+		for range sent {
+			rows.Next()
+		}
+	}
+	for rows.More() {
+		if row := rows.Next(); rows.JSON {
+			m.Tuple = row
+		} else {
+			m.Packed = row
+		}
+		s.emit(m)
+	}
+}
+
+// answerGet sends the states of keys.
+func (s *boltSession) answerGet(m *multilang.Message) {
+	values, err := s.Memory.Get(m)
+	if err != nil {
+		s.warn(err.Error())
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.urgent = multilang.AppendStates(s.urgent, values)
+}
+
+// answerEmit sends the task IDs of an emit unless the child knows them already, and those of later emits when it is time. If the
+// child has sent more messages already, it does not wait, and the answer can go out together with others.
+func (s *boltSession) answerEmit(targets []route.Target, told bool) {
+	if told && !s.idsAhead.Low() {
+		return
+	}
+	s.mu.Lock()
+	if !told {
+		s.ids = session.AppendIDs(s.ids[:0], targets)
+		s.urgent = multilang.AppendTaskIDs(s.urgent, s.ids)
+	}
+	if s.idsAhead.Low() {
+		s.urgent, _ = s.idsAhead.Append(s.urgent, 0)
+	}
+	s.mu.Unlock()
+	switch {
+	case s.p.Buffered():
+		s.waits = 0
+	case s.replyNow():
+		// the child has sent nothing after its emits, as a library does that waits for task IDs
+		if s.waits++; s.waits > waitsForIDs && s.idsAhead == nil {
+			s.p.Linger()
+		}
+	default:
+		s.WakeUp()
+	}
+}
+
+// reply sends urgent frames at once if the child accepts them without blocking. Otherwise the writer sends them, because the
+// child may itself be blocked until the reader reads on.
+func (s *boltSession) reply() {
+	if !s.replyNow() {
+		s.WakeUp()
+	}
+}
+
+func (s *boltSession) replyNow() (all bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if len(s.urgent) == 0 {
+		return true
+	}
+	if !s.writing.TryLock() {
+		return false
+	}
+	defer s.writing.Unlock()
+	if !s.p.TryWrite(s.urgent) {
+		return false
+	}
+	s.urgent = s.urgent[:0]
+	return true
+}
+
+// failAnchors fails the tuples that an emit was anchored to. It returns false if no spout hears of any of them.
+func (s *boltSession) failAnchors(m *multilang.Message, reason string) (any bool) {
+	for _, id := range m.Anchors {
+		s.InFlight.Answer(id, id, func(id uint64, f *intake.Tuple) {
+			any = any || !f.Input.Tick
+			s.FailTuple(f, s.cause(id, reason))
+		})
+	}
+	return any
+}
+
+func (s *boltSession) answer(m *multilang.Message) {
+	s.busy.Store(0)
+	s.reported.Answered = true
+	var over, unknown uint64
+	now := time.Now()
+	if !m.TupleIDOK {
+		unknown = 1
+	} else if m.Command == multilang.Ack {
+		over, unknown = s.InFlight.Answer(m.TupleID, m.LastID, func(_ uint64, f *intake.Tuple) { s.ack(f, now) })
+	} else {
+		over, unknown = s.InFlight.Answer(m.TupleID, m.LastID, func(id uint64, f *intake.Tuple) { s.fail(id, f, now) })
+	}
+	s.times.Record()
+	s.Answers.SetBefore(now)
+	if timers := s.Memory.Timers; timers != nil && (timers.Left() || s.Ending()) && !s.InFlight.Waiting() {
+		s.WakeUp() // the writer waits for this: see timers.take
+	}
+	if unknown > 0 {
+		s.warn(m.Command.String()+" of a tuple that the task never got", slog.String("tuple", tupleID(m)))
+	}
+	if over > 0 {
+		// answered twice, or forgotten after its timeout: the first answer counts
+		s.warn(m.Command.String()+" of a tuple that is over", slog.String("tuple", tupleID(m)))
+	}
+}
+
+func (s *boltSession) ack(f *intake.Tuple, now time.Time) {
+	s.progress.set()
+	s.times.Add(f.Since, now)
+	s.Answers.Answer(f, nil)
+}
+
+func (s *boltSession) fail(id uint64, f *intake.Tuple, now time.Time) {
+	s.times.Add(f.Since, now)
+	cause := s.cause(id, "the component failed the tuple")
+	s.reported.Explain(id, cause)
+	s.FailTuple(f, cause)
+}
+
+func (s *boltSession) cause(tuple uint64, reason string) *acker.Cause {
+	c := s.Task.Cause(reason)
+	c.PID, c.Tuple = s.p.PID(), formatID(tuple)
+	return c
+}

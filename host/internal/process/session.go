@@ -1,0 +1,274 @@
+package process
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"log/slog"
+	"math"
+	"strconv"
+	"sync/atomic"
+	"time"
+
+	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/host/child"
+	"github.com/gstorm/gstorm/host/internal/drain"
+	"github.com/gstorm/gstorm/host/internal/task"
+	"github.com/gstorm/gstorm/host/session"
+	"github.com/gstorm/gstorm/internal/observe/stats"
+	"github.com/gstorm/gstorm/multilang"
+)
+
+// WatchEvery is the interval at which a child is checked for hanging.
+const WatchEvery = time.Second
+
+// childSession is one process of a task and what is known about it. Child.start creates it.
+type childSession struct {
+	*Child
+	p           task.Process
+	generation  int // number of this start of the task, from 1
+	started     time.Time
+	initialized onceFlag               // it has sent a message other than its PID and logs
+	progress    onceFlag               // it has emitted or acked something, so its death does not count towards the restart limit
+	failed      atomic.Bool            // it has reported an error
+	handling    atomic.Bool            // the reader is handling a message and reads no others, so silence means nothing
+	inputClosed atomic.Bool            // its input was closed
+	worksOn     atomic.Bool            // it works in the background on tuples that it has acked
+	ended       atomic.Bool            // it has said that it exits in order
+	awaiting    atomic.Pointer[string] // what it waits for before it exits, "": nothing; nil: it has not reported that
+	stuck       atomic.Int64           // how long its process has been in one call, or has not answered, in ns
+	busy        atomic.Int64           // how long its current handler has been running, in ns; 0: unknown
+	load        atomic.Uint64          // how many cores the process has used lately, as the bits of a float64
+	sent        atomic.Int64           // when the last heartbeat was written, in ns since 1970
+	lifetime    lifetime
+	level       string // log level that the child was last told
+	faults      int    // number of messages that were invalid; warnings about them are throttled
+
+	emitted    gstorm.Tuple          // used by the reader: the tuple that is being emitted
+	idsAhead   *session.TaskIDsAhead // used by the reader; nil: the child gets task IDs after each emit
+	keepsEarly bool                  // the child's library keeps input that comes before it is asked for
+}
+
+// onceFlag is a flag that is never cleared. Setting it again only costs a read.
+type onceFlag struct{ atomic.Bool }
+
+func (o *onceFlag) set() {
+	if !o.Load() {
+		o.Store(true)
+	}
+}
+
+// stop asks the child to end by closing its input, waits up to a limit for it to finish its work, and then stops it.
+func (s *childSession) stop(ctx context.Context, limit *drain.Limit) {
+	s.inputClosed.Store(true)
+	if err := s.p.CloseInput(); err != nil {
+		s.Log.Debug("close input", slog.Any("error", err))
+	}
+	select {
+	case <-s.p.Done():
+	case <-ctx.Done():
+	case <-limit.Expired:
+		s.Log.Warn("component does not end, it is stopped", slog.Int("pid", s.p.PID()), slog.Duration("limit", s.Env.Drain.EndLimit()))
+		_ = s.p.Stop(ctx) // Recv returns the same
+	}
+}
+
+// exitedEarly reports whether a child that was told to end exited before its library had ended in order, because user code made
+// it exit.
+func (s *childSession) exitedEarly(death *child.Death) bool {
+	if !s.p.Extension().Has(multilang.FeatureEnd) || s.ended.Load() {
+		return false // other libraries do not say when they end
+	}
+	if death.ExitCode == 0 && death.Signal == "" {
+		death.Hint = cmp.Or(death.Hint, "it left before it had ended in order: "+child.ExitHint)
+	}
+	return true
+}
+
+// reportEnd reports an end that was asked for and went wrong; nothing is lost with it. Exit codes of libraries that only know the
+// classic protocol mean nothing, because they exit with any code when their input ends.
+func (s *childSession) reportEnd(death *child.Death) {
+	if s.exitedEarly(death) || death.Signal != "" || death.ExitCode != 0 && s.p.Extension() != nil {
+		s.died(death, 0)
+	}
+}
+
+// receive handles the child's messages until there are no more. Whenever no further message is in memory, it sends what they have
+// led to: first what the child waits for (reply), then emitted tuples and answers.
+func (s *childSession) receive(handle func(*multilang.Message), reply func()) {
+	var m multilang.Message
+	for {
+		err := s.p.Recv(&m)
+		if err != nil && !s.isBadMessage(err) {
+			break
+		}
+		if !s.handling.Load() {
+			s.handling.Store(true) // while this message waits for room in a queue, the child is not the one who is silent
+		}
+		if err == nil {
+			m.Msg = s.Hide(m.Msg)
+			handle(&m)
+			if m.Command != multilang.Pid && m.Command != multilang.Log {
+				s.initialized.set()
+			}
+			if m.Alike > 0 {
+				continue // the next message is in memory
+			}
+		}
+		if !s.p.Buffered() {
+			reply()
+			s.flush()
+		}
+		s.handling.Store(false)
+	}
+	s.flush()
+}
+
+// handleCommon handles the messages that both spouts and bolts may send. It reports whether the message was one of them.
+func (s *childSession) handleCommon(m *multilang.Message) bool {
+	switch m.Command {
+	case multilang.Pid:
+	case multilang.Log:
+		s.Log.LogAttrs(context.Background(), level(m.Level), m.Msg, slog.Int("pid", s.p.PID()), slog.String("stream", "log"))
+	case multilang.Error:
+		if s.inputClosed.Load() && s.p.Extension() == nil {
+			// storm.py and storm.rb report the end of their input as an error
+			s.Log.Debug("error after the end of its input", slog.String("error", m.Msg))
+			return true
+		}
+		s.failed.Store(true)
+		s.p.Reported(m.Msg, m.File, m.Line)
+		s.reported.Add(m)
+		s.ReportError(stats.ComponentError{
+			PID: s.p.PID(), Message: m.Msg, File: m.File, Line: m.Line, Tuple: tupleID(m), Lost: m.Lost,
+		})
+	case multilang.Background:
+		s.worksOn.Store(!m.Idle)
+	case multilang.End:
+		s.awaiting.Store(&m.Msg)
+		s.ended.Store(m.Msg == "")
+	case multilang.Profile:
+		if !s.Task.Profile.Add(m.Params) {
+			s.warn("samples that can't be read")
+		}
+	case multilang.Metrics:
+		// the examples of Storm count with rpcMetrics of storm.py, which cannot say so in the message
+		s.SetMetric(m.Name, m.Params, m.Counts || s.keepsEarly)
+	case multilang.Unknown:
+		s.warn("unknown command", slog.String("command", m.Name))
+	default:
+		return false
+	}
+	return true
+}
+
+// warn logs a mistake in the child's messages: the first five, then less and less often.
+func (s *childSession) warn(text string, attrs ...slog.Attr) {
+	s.faults++
+	if s.faults&(s.faults-1) == 0 || s.faults <= 5 { // 1 to 5, then each power of two
+		attrs = append(attrs, slog.Int("pid", s.p.PID()), slog.Int("faults", s.faults))
+		s.Log.LogAttrs(context.Background(), slog.LevelWarn, text, attrs...)
+	}
+}
+
+// isBadMessage handles an error of Recv. It reports whether the session can continue.
+func (s *childSession) isBadMessage(err error) bool {
+	var frame *multilang.FrameError
+	if !errors.As(err, &frame) {
+		return false
+	}
+	s.warn("not a message: "+frame.Cause.Error(), slog.String("text", frame.Text))
+	return true
+}
+
+// flush sends the emitted tuples and the answers.
+func (s *childSession) flush() {
+	s.Messages.Lock()
+	s.Out.Flush()
+	s.Messages.Unlock()
+	s.Answers.Flush()
+}
+
+// watch kills the child when it hangs. It returns when the process has ended. heartbeat asks the writer for a heartbeat; nil for
+// spouts, whose protocol has none. owes reports whether the child has anything to answer.
+func (s *childSession) watch(heartbeat func(), owes func() bool) {
+	liveness := child.NewLiveness(s.Settings.Silence)
+	ticker := time.NewTicker(WatchEvery)
+	defer ticker.Stop()
+	var used CoreLoad
+	defer s.load.Store(0)
+	defer s.stuck.Store(0)
+	for {
+		select {
+		case <-s.p.Done():
+			return
+		case <-ticker.C:
+		}
+		s.checkAge()
+		if !s.Env.Begun() {
+			continue // there are no tuples yet, and hundreds of heartbeats would take the processors from those that start
+		}
+		cpu, known := s.p.CPUTime()
+		if known {
+			s.load.Store(math.Float64bits(used.Cores(cpu.Used, time.Now())))
+		}
+		verdict, reason := liveness.Check(child.Vitals{
+			Now: time.Now(), Heard: s.p.LastHeard(), Sent: time.Unix(0, s.sent.Load()),
+			Paused: s.handling.Load() || !owes(), Busy: time.Duration(s.busy.Load()), CPU: cpu, CPUKnown: known,
+		})
+		s.stuck.Store(int64(max(time.Duration(s.busy.Load()), liveness.Silence())))
+		switch {
+		case verdict == child.Hung && !s.initializing():
+			s.p.Kill(reason)
+		case verdict == child.SendHeartbeat && heartbeat != nil:
+			heartbeat()
+		}
+	}
+}
+
+// initializing reports whether the child may still be initializing user code, which most libraries do after they have sent their
+// PID. This may take as long as a start, not only as long as a silence.
+func (s *childSession) initializing() bool {
+	limit := s.Settings.StartTimeout
+	cpu, _ := s.p.CPUTime()
+	return !s.initialized.Load() && (limit < 0 || cpu.Own(time.Since(s.started)) < limit)
+}
+
+// invalid returns the message for a value that cannot be encoded, with its field.
+func (s *childSession) invalid(m *multilang.Message) string {
+	return s.Out.FieldName(m.Stream, m.Invalid.Field) + " of an emit on stream \"" + m.Stream + "\": " + m.Invalid.Error()
+}
+
+// tuple returns the tuple of an emit. It is valid until the next call.
+func (s *childSession) tuple(m *multilang.Message) *gstorm.Tuple {
+	t := &s.emitted
+	t.Source, t.Values, t.JSON, t.Packed = nil, nil, m.Tuple, m.Packed
+	return t
+}
+
+func level(l multilang.Level) slog.Level {
+	switch l {
+	case multilang.LevelTrace:
+		return slog.LevelDebug - 4
+	case multilang.LevelDebug:
+		return slog.LevelDebug
+	case multilang.LevelWarn:
+		return slog.LevelWarn
+	case multilang.LevelError:
+		return slog.LevelError
+	}
+	return slog.LevelInfo
+}
+
+// tupleID returns the ID of the tuple that a message is about, for people; "" if it is about none.
+func tupleID(m *multilang.Message) string {
+	switch {
+	case m.TupleIDOK && m.LastID > m.TupleID:
+		return formatID(m.TupleID) + " to " + formatID(m.LastID)
+	case m.TupleIDOK:
+		return formatID(m.TupleID)
+	}
+	return string(m.ID)
+}
+
+func formatID(id uint64) string { return strconv.FormatUint(id, 10) }

@@ -1,0 +1,128 @@
+package redelivery
+
+import (
+	"errors"
+	"log/slog"
+	"strconv"
+	"time"
+
+	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/host/acker"
+	"github.com/gstorm/gstorm/host/internal/report"
+	"github.com/gstorm/gstorm/host/internal/tree"
+	"github.com/gstorm/gstorm/internal/observe/stats"
+	"github.com/gstorm/gstorm/internal/service/deadletters"
+	"github.com/gstorm/gstorm/internal/value/packed"
+)
+
+// problemInterval is the minimum time between log messages about dead letters that cannot be stored.
+const problemInterval = time.Minute
+
+// DeadLetters stores the dead letters of one task, and hands it those that are to be replayed. Unless they say otherwise, its methods are
+// called by the task.
+type DeadLetters struct {
+	*report.Reporter
+	DeadLetterOptions
+	lastLogged time.Time // last log message about letters that cannot be stored
+	replays    replays
+}
+
+// DeadLetterOptions configure the dead letters of a task.
+type DeadLetterOptions struct {
+	List     *deadletters.List // nil: there is no place for dead letters
+	Capacity int               // of the list
+	Max      int               // consecutive failures that make a dead letter; 0: no number does
+	Rejects  bool              // the task makes dead letters of bad tuples, whatever that number is
+	// Home returns the task that replays a letter of the component.
+	Home func(*deadletters.Letter) int
+	// Wake tells the task that letters are waiting to be replayed.
+	Wake func()
+}
+
+// NewDeadLetters returns the dead letters of a task.
+func NewDeadLetters(task *report.Reporter, o DeadLetterOptions) *DeadLetters {
+	if o.Max > 0 && o.List == nil {
+		task.Log.Warn(gstorm.RetryMax + " has no effect: there is no place for dead letters here")
+		o.Max = 0
+	}
+	return &DeadLetters{Reporter: task, DeadLetterOptions: o}
+}
+
+// Replaying reports whether the task can have dead letters.
+func (r *DeadLetters) Replaying() bool { return r != nil && (r.Max > 0 || r.Rejects) }
+
+// Letter returns the dead letter of a tuple that has just failed for the first time. at is its event time; 0: it has none. The error
+// is about values that can't be encoded.
+func (r *DeadLetters) Letter(stream string, fields gstorm.Fields, t *gstorm.Tuple, at int64, cause stats.FailureCause) (_ *deadletters.Letter, err error) {
+	kept := tree.Kept{JSON: t.JSON, Packed: t.Packed}
+	if kept.JSON == nil && kept.Packed == nil {
+		if kept.Packed, err = tree.Pack(t.Values); err != nil {
+			return nil, err
+		}
+	}
+	text, err := kept.Text()
+	now, message := time.Now(), "null"
+	if at != 0 {
+		message = strconv.Quote(time.UnixMilli(at).UTC().Format(time.RFC3339Nano))
+	}
+	return &deadletters.Letter{
+		Component: r.Component.ID, Task: r.ID, Stream: stream, Message: message, Time: at,
+		Fields: fields, Values: text, Packed: kept.Packed, Failures: 1, First: now, Last: now, Cause: cause,
+	}, err
+}
+
+// InputLetter is letter for a tuple that the task has received.
+func (r *DeadLetters) InputLetter(t *gstorm.Tuple, at int64, cause *acker.Cause) (*deadletters.Letter, error) {
+	return r.Letter(deadletters.InputStream(t.Source.Component, t.Source.Stream), t.Source.Fields, t, at, report.CauseOf(acker.Failed, cause))
+}
+
+// Put writes letters to the list and returns how many are on disk. otherwise says what happens to the others.
+func (r *DeadLetters) Put(list []*deadletters.Letter, otherwise string) int {
+	n, err := r.List.Put(r.Capacity, list...)
+	if err != nil {
+		text := "a dead letter can't be written; " + otherwise
+		if errors.As(err, new(*deadletters.FullError)) {
+			text = "the dead-letter list is full; " + otherwise + "; gstorm dead-letters replays or drops letters"
+		}
+		r.LogProblem(text, slog.Any("error", err), slog.Int("letters", len(list)-n))
+	}
+	if n > 0 {
+		first := list[0]
+		r.Log.Warn("failed tuples are now dead letters", slog.Int("letters", n), slog.String("first", first.ID),
+			slog.String("message", first.Message), slog.Uint64("failures", first.Failures), slog.String("cause", first.Cause.Reason))
+	}
+	return n
+}
+
+// LogProblem logs that letters cannot be stored, at most once per problemInterval.
+func (r *DeadLetters) LogProblem(text string, attrs ...any) {
+	if now := time.Now(); now.Sub(r.lastLogged) >= problemInterval {
+		r.lastLogged = now
+		r.Log.Error(text, attrs...)
+	}
+}
+
+// InputOf returns the tuple of a dead letter that the task had received; nil: the letter is of no input of its component.
+func (r *DeadLetters) InputOf(l *deadletters.Letter) *gstorm.Tuple {
+	for _, in := range r.Component.Inputs {
+		if deadletters.InputStream(in.From, in.StreamID()) != l.Stream {
+			continue
+		}
+		tuple := &gstorm.Tuple{Source: &gstorm.Source{Component: in.From, Stream: in.StreamID(), Task: l.Task, Fields: l.Fields}, JSON: l.Values}
+		if l.Packed != nil {
+			if values, err := packed.Values(l.Packed); err == nil {
+				tuple.JSON, tuple.Values = nil, values
+			}
+		}
+		return tuple
+	}
+	return nil
+}
+
+// CountRejected counts a bad tuple that is now a dead letter. It is missing from the results, so it counts as lost, unless the
+// user has asked for dead letters.
+func (r *DeadLetters) CountRejected(reason string) {
+	if r.Max == 0 {
+		r.Lose(1, "made a dead letter of each tuple that it can't handle: "+report.SummaryLine(reason))
+	}
+}

@@ -1,0 +1,123 @@
+package report
+
+import (
+	"fmt"
+	"log/slog"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/gstorm/gstorm/internal/load/plan"
+	"github.com/gstorm/gstorm/internal/load/secrets"
+	"github.com/gstorm/gstorm/internal/observe/stats"
+)
+
+// keepErrors is how many errors of one component a summary shows.
+const keepErrors = 10
+
+// Log receives all errors of components. It counts them, keeps the last ones for the summary, and logs at most as many as
+// the configuration allows (Storm: topology.max.error.report.per.interval).
+type Log struct {
+	Metrics Metrics
+
+	Logger  *slog.Logger
+	plan    *plan.Plan
+	secrets *secrets.Store
+
+	mu     sync.Mutex // guards all below
+	byComp map[string]*componentErrors
+}
+
+type componentErrors struct {
+	lost     string      // reason of the first loss; "": nothing was lost
+	kept     []keptError // one of each cause, in the order of their latest occurrences
+	window   time.Time   // start of the current interval
+	logged   int         // number of logged errors in this interval
+	withheld int
+}
+
+// keptError is the newest error of a cause, with the counts of all of them.
+type keptError struct {
+	stats.ComponentError
+	cause string // its CauseID
+}
+
+// NewLog returns an empty log for the tasks of a plan. It hides the secrets of a store, which may be nil.
+func NewLog(log *slog.Logger, p *plan.Plan, store *secrets.Store) *Log {
+	return &Log{Logger: log, plan: p, secrets: store, byComp: map[string]*componentErrors{}}
+}
+
+func (l *Log) keep(t *Reporter, e stats.ComponentError) (show bool, withheld int) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	c := l.component(e.Component)
+	kept := keptError{e, e.CauseID()}
+	if at := slices.IndexFunc(c.kept, func(k keptError) bool { return k.cause == kept.cause }); at >= 0 {
+		before := &c.kept[at]
+		kept.Time, kept.Count, kept.Lost = before.Time, before.Count+1, before.Lost+e.Lost
+		c.kept = slices.Delete(c.kept, at, at+1)
+	} else if len(c.kept) == keepErrors {
+		c.kept = slices.Delete(c.kept, 0, 1)
+	}
+	c.kept = append(c.kept, kept)
+	if e.Time.Sub(c.window) >= t.errorInterval {
+		c.window, c.logged = e.Time, 0
+	}
+	if c.logged >= t.maxErrors {
+		c.withheld++
+		return false, 0
+	}
+	c.logged++
+	withheld, c.withheld = c.withheld, 0
+	return true, withheld
+}
+
+// component returns the entry of a component. mu is held.
+func (l *Log) component(component string) *componentErrors {
+	c := l.byComp[component]
+	if c == nil {
+		c = &componentErrors{}
+		l.byComp[component] = c
+	}
+	return c
+}
+
+// addLoss records why a component has lost something. The first reason is kept.
+func (l *Log) addLoss(component, why string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if c := l.component(component); c.lost == "" {
+		c.lost = why
+	}
+}
+
+// LossReason returns why a component has lost something; "": it has not.
+func (l *Log) LossReason(component string) string {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if c := l.byComp[component]; c != nil {
+		return c.lost
+	}
+	return ""
+}
+
+// Errors returns the kept errors of one component, the latest last.
+func (l *Log) Errors(component string) (list []stats.ComponentError) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if c := l.byComp[component]; c != nil {
+		for i := range c.kept {
+			list = append(list, c.kept[i].ComponentError)
+		}
+	}
+	return list
+}
+
+// Describe returns a component's name with its kind.
+func (l *Log) Describe(component string) string {
+	kind := "component"
+	if c := l.plan.Component(component); c != nil {
+		kind = string(c.Kind)
+	}
+	return fmt.Sprintf("%s %q", kind, component)
+}

@@ -1,0 +1,111 @@
+package report
+
+import (
+	"context"
+	"log/slog"
+	"time"
+
+	"github.com/gstorm/gstorm/host/acker"
+	"github.com/gstorm/gstorm/internal/gosdk/guard"
+	"github.com/gstorm/gstorm/internal/load/plan"
+	"github.com/gstorm/gstorm/internal/observe/stats"
+)
+
+// Reporter identifies a task, and records its errors, losses and metrics. It is all that most parts of the host know of a task.
+// Any goroutine may use it.
+type Reporter struct {
+	ID        int
+	Index     int // among the tasks of its component
+	Component *plan.Component
+	Log       *slog.Logger
+	Count     *Counters
+	Reports   *Log // of the worker
+
+	errorInterval time.Duration
+	maxErrors     int
+}
+
+// NewReporter returns the reporter of a task. At most maxErrors errors of its component are logged in an interval.
+func (l *Log) NewReporter(id, maxErrors int, interval time.Duration) *Reporter {
+	planned := l.plan.Tasks[id-1]
+	return &Reporter{
+		ID: id, Index: planned.Index, Component: l.plan.Component(planned.Component), Count: newCounters(), Reports: l,
+		Log: l.Logger.With(slog.String("component", planned.Component), slog.Int("task", id)), errorInterval: interval, maxErrors: maxErrors,
+	}
+}
+
+// SetMetric sets a metric of the task to a JSON value. With adds set, a number is added to the previous one.
+func (t *Reporter) SetMetric(name string, value []byte, adds bool) {
+	t.Reports.Metrics.set(metricKey{t.Component.ID, t.ID, name}, value, adds)
+}
+
+// Cause returns the cause of a failure at this task.
+func (t *Reporter) Cause(reason string) *acker.Cause {
+	return &acker.Cause{Component: t.Component.ID, Task: t.ID, Reason: reason}
+}
+
+// Hide returns a text without the topology's secrets.
+func (t *Reporter) Hide(text string) string { return t.Reports.secrets.Hide(text) }
+
+// ReportLost is report for an error that loses a tuple.
+func (t *Reporter) ReportLost(pid int, message string) {
+	t.ReportError(stats.ComponentError{PID: pid, Message: message, Lost: 1})
+}
+
+// Report records an error of the component that the host has found.
+func (t *Reporter) Report(pid int, message string) {
+	t.ReportError(stats.ComponentError{PID: pid, Message: message})
+}
+
+// Lose counts tuples that nobody has handled and nobody will send again. why is the rest of a sentence that begins with the
+// component's name; only a component's first reason is kept.
+func (t *Reporter) Lose(n uint64, why string) {
+	if n == 0 {
+		return
+	}
+	t.Count.Lost.Add(n)
+	t.Reports.addLoss(t.Component.ID, why)
+}
+
+// Failed reports an error of a Go component.
+func (t *Reporter) Failed(err error, where string) { t.FailedWith(err, where, 0) }
+
+// FailedWith reports an error of a Go component that has lost the given number of tuples or records.
+func (t *Reporter) FailedWith(err error, where string, lost uint64) {
+	record := stats.ComponentError{Message: where + err.Error(), Lost: lost}
+	record.File, record.Line = guard.Position(err)
+	t.ReportError(record)
+}
+
+// ReportError records an error of a task's component.
+func (t *Reporter) ReportError(e stats.ComponentError) {
+	t.Count.Errors.Add(1)
+	e.Message = t.Hide(e.Message)
+	if e.Lost > 0 {
+		t.Lose(e.Lost, "reported: "+withPosition(reasonOf(e.Message, e.File, e.Line), e.File, e.Line))
+	}
+	if e.Reason == "" {
+		e.Reason = reasonOf(e.Message, e.File, e.Line)
+	}
+	now := time.Now()
+	e.Component, e.Task, e.Time, e.Last, e.Count = t.Component.ID, t.ID, now, now, 1
+	if show, withheld := t.Reports.keep(t, e); show {
+		attrs := []slog.Attr{slog.String("component", e.Component), slog.Int("task", e.Task)}
+		if e.PID != 0 {
+			attrs = append(attrs, slog.Int("pid", e.PID))
+		}
+		if e.File != "" {
+			attrs = append(attrs, slog.String("file", e.File), slog.Int("line", e.Line))
+		}
+		if e.Tuple != "" {
+			attrs = append(attrs, slog.String("tuple", e.Tuple))
+		}
+		if e.Lost > 0 {
+			attrs = append(attrs, slog.Uint64("lost", e.Lost))
+		}
+		if withheld > 0 {
+			attrs = append(attrs, slog.Int("withheld", withheld))
+		}
+		t.Reports.Logger.LogAttrs(context.Background(), slog.LevelError, e.Message, attrs...)
+	}
+}

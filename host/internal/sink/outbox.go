@@ -1,0 +1,273 @@
+package sink
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+
+	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/host/internal/notify"
+	"github.com/gstorm/gstorm/state"
+)
+
+// mostKept is how many bytes of tuples an outbox takes between two commits while those of the last one are not written.
+const mostKept = 32 << 20
+
+// Outbox keeps the tuples of a writer's task until they are written:
+//
+//	keep     a tuple comes, and can be acked
+//	seal     a commit stores the tuples that came since the last one, as groups with names
+//	decide   the commit counts, so the groups can be written, one after the other
+//	written  the first group is written; the next commit stores that
+//
+// What comes meanwhile is for the next commit, which is only sealed when all groups are written. Any goroutine may use an outbox.
+type Outbox struct {
+	component string // of the writer, as names have it
+	index     int    // of the task
+	most      int    // tuples in a group
+
+	mu       sync.Mutex // guards all below
+	own      *sender    // nil before name is called
+	senders  []*sender  // also those of former tasks and folders, whose groups this task writes
+	next     []*Group   // tuples since the last commit
+	sealed   []*Group   // of the last commit, in order; without those that were written
+	usual    groupSize  // that the next groups will probably have
+	ready    bool       // that commit is decided
+	letters  []string   // IDs of the dead letters among the tuples since the last commit
+	gone     []string   // of those in sealed
+	batching batching
+	trouble  string // why the last call of the writer has failed; "": it has not
+
+	Decided chan struct{} // holds one element when groups have become ready
+	Room    chan struct{} // holds one element when the last group was written
+	wrote   chan struct{} // holds one element when a group was written; the committer has it
+}
+
+// sender is a name under which groups are written.
+type sender struct {
+	name    string
+	next    uint64 // number of the next group
+	changed bool   // the state has groups of it, or a number that is no longer needed
+}
+
+func newOutbox(component string, index int, wrote chan struct{}) *Outbox {
+	return &Outbox{component: strings.TrimSuffix(component, gstorm.WriterSuffix), index: index, most: groupTuples, Decided: make(chan struct{}, 1), Room: make(chan struct{}, 1), wrote: wrote}
+}
+
+// name sets the name of the topology's state, after everything was restored.
+func (o *Outbox) name(folder string) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.own = o.sender(fmt.Sprintf("%s/%s/%d", folder, o.component, o.index))
+	for _, s := range o.senders {
+		s.changed = s.changed || !strings.HasPrefix(s.name, folder+"/")
+	}
+	o.ready = true
+	o.wake()
+}
+
+// sender returns the sender with a name.
+func (o *Outbox) sender(name string) *sender {
+	for _, s := range o.senders {
+		if s.name == name {
+			return s
+		}
+	}
+	s := &sender{name: name, next: 1}
+	o.senders = append(o.senders, s)
+	return s
+}
+
+// Restore takes over what a task of the writer had at the last commit. It does nothing for nil.
+func (o *Outbox) Restore(change *state.Change) error {
+	if o == nil {
+		return nil
+	}
+	var names []string
+	var value state.Waiting
+	if err := json.Unmarshal([]byte(change.Key), &names); err != nil || len(names) != 1 {
+		return fmt.Errorf("%s is no name of a writer", change.Key)
+	}
+	if err := json.Unmarshal(change.Value, &value); err != nil {
+		return err
+	}
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if value.Open && len(value.Groups) == 1 {
+		g, err := readGroup(value.Groups[0])
+		o.batching.parts = append(o.batching.parts, part{change.Key, g})
+		return err
+	}
+	s := o.sender(names[0])
+	s.next, s.changed = value.Next, len(value.Groups) > 0
+	for i, text := range value.Groups {
+		g, err := readGroup(text)
+		if err != nil {
+			return fmt.Errorf("group %d: %w", i, err)
+		}
+		g.Commit = gstorm.Commit{Writer: s.name, Number: value.Next - uint64(len(value.Groups)-i)}
+		o.sealed = append(o.sealed, g)
+	}
+	return nil
+}
+
+// TaskOf returns the index of the task that gets what another run has stored under a writer's name, which ends with the index that the task
+// had then.
+func TaskOf(key string, tasks int) int {
+	digits := strings.TrimSuffix(key[strings.LastIndexByte(key, '/')+1:], `"]`)
+	index, _ := strconv.Atoi(digits) // any task can write it
+	return max(index, 0) % tasks
+}
+
+// Keep adds a tuple. The error is about a value that can't be stored. letter is the ID of the dead letter that the tuple was; "": none.
+func (o *Outbox) Keep(t *gstorm.Tuple, failures int, letter string) error {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if len(o.next) == 0 || o.next[len(o.next)-1].full(o.most) {
+		o.next = append(o.next, newGroup(o.usual))
+	}
+	if err := o.next[len(o.next)-1].add(t, failures); err != nil {
+		return err
+	}
+	if letter != "" {
+		o.letters = append(o.letters, letter)
+	}
+	return nil
+}
+
+// Large reports whether the tuples since the last commit need so much memory that there should be another commit. full says that it has to wait
+// for the writer, so the task must not take more.
+func (o *Outbox) Large() (large, full bool) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	size := 0
+	for _, g := range o.next {
+		size += len(g.text)
+	}
+	large = size >= mostKept
+	return large, large && len(o.sealed) > 0
+}
+
+// Seal calls add with what has changed since the last commit.
+func (o *Outbox) Seal(now int64, add func(state.Change)) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.next = slices.DeleteFunc(o.next, func(g *Group) bool { return len(g.rows) == 0 })
+	if len(o.next) > 0 {
+		o.usual = o.next[0].size()
+	}
+	o.batch(now, add)
+	for _, g := range o.next {
+		g.Commit = gstorm.Commit{Writer: o.own.name, Number: o.own.next}
+		o.own.next++
+		o.own.changed = true
+	}
+	o.sealed, o.next, o.ready = append(o.sealed, o.next...), nil, false
+	o.gone, o.letters = o.letters, nil
+	for _, s := range o.senders {
+		if !s.changed {
+			continue
+		}
+		value, groups := o.valueOf(s)
+		if s.changed = groups > 0; groups == 0 && !strings.HasPrefix(s.name, o.folder()) {
+			value = nil // nobody uses this name again
+		}
+		add(state.Change{State: state.Outbox, Key: `["` + s.name + `"]`, Value: value, Written: now})
+	}
+}
+
+// folder returns how the names begin that belong to the topology's state.
+func (o *Outbox) folder() string {
+	folder, _, _ := strings.Cut(o.own.name, "/")
+	return folder + "/"
+}
+
+// valueOf returns what the state has of a sender (state.Waiting), and how many groups.
+func (o *Outbox) valueOf(s *sender) (value json.RawMessage, groups int) {
+	var list []byte
+	tuples := 0
+	for _, g := range o.sealed {
+		if g.Commit.Writer != s.name {
+			continue
+		}
+		if groups++; groups > 1 {
+			list = append(list, ',')
+		}
+		list = append(append(append(list, '['), g.text...), ']')
+		tuples += len(g.rows)
+	}
+	value = fmt.Appendf(nil, `{"next":%d,"tuples":%d,"groups":[`, s.next, tuples)
+	return append(append(value, list...), "]}"...), groups
+}
+
+// decide lets the groups of the last commit be written. It returns the dead letters that the state has now.
+func (o *Outbox) decide() (letters []string) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.ready = true
+	o.wake()
+	letters, o.gone = o.gone, nil
+	return letters
+}
+
+func (o *Outbox) wake() {
+	if len(o.sealed) > 0 {
+		notify.Send(o.Decided)
+	}
+}
+
+// First returns the group that is to be written; nil: there is none now.
+func (o *Outbox) First() *Group {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if !o.ready || len(o.sealed) == 0 {
+		return nil
+	}
+	return o.sealed[0]
+}
+
+// Written removes the first group, because it is written, but for the tuples that come again. why is the reason for these; "": there are none.
+func (o *Outbox) Written(why string) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.sealed[0], o.trouble = nil, why
+	o.sealed = o.sealed[1:]
+	if len(o.sealed) == 0 {
+		notify.Send(o.Room)
+	}
+	notify.Send(o.wrote)
+}
+
+// Failed notes why the first group can't be written.
+func (o *Outbox) Failed(why string) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.trouble = why
+}
+
+// busy reports whether there are groups of the last commit that are not written.
+func (o *Outbox) busy() bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return len(o.sealed) > 0
+}
+
+// Waiting returns how many tuples are not written although they were to be, and why; "": nothing has failed.
+func (o *Outbox) Waiting() (tuples int, why string) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	for _, g := range o.sealed {
+		tuples += len(g.rows)
+	}
+	for _, g := range o.next {
+		for _, r := range g.rows {
+			if r.failures > 0 {
+				tuples++
+			}
+		}
+	}
+	return tuples, o.trouble
+}

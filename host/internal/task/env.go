@@ -1,0 +1,226 @@
+package task
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"math/rand/v2"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/host/acker"
+	"github.com/gstorm/gstorm/host/emit"
+	"github.com/gstorm/gstorm/host/intake"
+	"github.com/gstorm/gstorm/host/internal/checkpoint"
+	"github.com/gstorm/gstorm/host/internal/drain"
+	"github.com/gstorm/gstorm/host/internal/notify"
+	"github.com/gstorm/gstorm/host/internal/redelivery"
+	"github.com/gstorm/gstorm/host/internal/report"
+	"github.com/gstorm/gstorm/host/internal/sink"
+	"github.com/gstorm/gstorm/host/internal/tree"
+	"github.com/gstorm/gstorm/host/internal/watermark"
+	"github.com/gstorm/gstorm/host/stopwatch"
+	"github.com/gstorm/gstorm/host/trace"
+	"github.com/gstorm/gstorm/host/transfer"
+	"github.com/gstorm/gstorm/internal/load/plan"
+	"github.com/gstorm/gstorm/internal/load/secrets"
+	"github.com/gstorm/gstorm/internal/service/deadletters"
+	"github.com/gstorm/gstorm/internal/service/standing"
+)
+
+// Env is what the tasks of one worker share. The worker sets its fields before it adds tasks, and they do not change while tasks run.
+type Env struct {
+	Plan    *plan.Plan
+	Log     *slog.Logger
+	Reports *report.Log
+	Drain   *drain.State
+	Started time.Time
+	Seed    uint64
+	Starter Starter
+	Launch  func(c *plan.Component) (Launch, error)
+	Secrets *secrets.Store
+	Queries *standing.Registry
+	Letters *deadletters.List // nil: there is no place for dead letters
+	Traces  *trace.Recorder   // nil: tracing is off
+	// Answer adds a tuple of a tree to the answer of a function's call.
+	Answer func(call int64, t *gstorm.Tuple, lineage *acker.Lineage) error
+
+	// The mode of the run. Without whole, a failed tuple fails its tree. With it, a tuple's effects are atomic, and its bolt gets it
+	// again. With commits, which implies whole, the next run resumes from a checkpoint.
+	Atomic      bool
+	Checkpoints *checkpoint.Coordinator // nil: there are no checkpoints
+	Sinks       *sink.Set               // empty without checkpoints
+	Watermarks  *watermark.Keeper       // nil: no component needs watermarks
+
+	Network    *transfer.Network // nil: this worker runs the whole topology
+	PeersReady <-chan struct{}   // closed when the bolts of the other workers are ready; nil: there are none
+	AllReady   chan struct{}     // closed by OnReady
+	OnReady    func()            // called once, when every bolt task has been ready
+	Unready    atomic.Int64      // number of bolt tasks that have not been ready yet
+
+	Tasks    []*Task         // by task ID; nil for [0] and for tasks of other workers
+	Own      []*Task         // the tasks that are not nil, in order of their IDs
+	Trackers []*tree.Tracker // by task ID; nil for bolts, but for those that begin trees: windows, timers, sinks, and replays of bad tuples
+	Loops    []*SpoutLoop
+	Holder   string // ID of a bolt in Go that holds data of acked tuples; "": there is none
+
+	SpoutWaiting chan struct{} // holds one element when a spout has nothing left to do but wait for trees
+	Unanswered   report.Unanswered
+	dropped      dropped
+}
+
+// AddTasks adds the tasks of a component for which runs returns true. Components are added in the order of their tasks.
+func (w *Env) AddTasks(c *plan.Component, runs func(task int) bool) error {
+	ids := slices.DeleteFunc(slices.Clone(c.TaskIDs), func(id int) bool { return !runs(id) })
+	if len(ids) == 0 {
+		return nil
+	}
+	s, err := readSettings(c.Config)
+	if err != nil {
+		return fmt.Errorf("component %q: %w", c.ID, err)
+	}
+	if w.Atomic {
+		s.acking = true
+		if w.Network == nil || w.Checkpoints != nil { // otherwise tuples can be lost with another worker
+			s.MessageTimeout = 0
+		}
+	}
+	unanchored := w.unanchoredBy(c)
+	for _, id := range ids {
+		t := &Task{
+			Reporter: w.Reports.NewReporter(id, s.maxErrors, s.errorInterval), Env: w, Settings: s, unanchored: unanchored,
+			Busy: stopwatch.New(), held: stopwatch.New(), limited: stopwatch.New(), End: make(chan struct{}), Done: make(chan struct{}),
+			Replacing: make(chan struct{}, 1), Wake: make(chan struct{}, 1),
+		}
+		t.Memory = newMemory(c, t.Index)
+		w.Tasks[id], w.Own = t, append(w.Own, t)
+		if c.Kind == gstorm.BoltKind {
+			t.prepareInput()
+		}
+		if c.Kind == gstorm.SpoutKind || c.ToldTime() {
+			trees := t.BeginsTrees()
+			w.Watermarks.Track(trees, s.time, c.Kind == gstorm.BoltKind)
+			if w.Traces != nil && c.Kind == gstorm.SpoutKind {
+				trees.Sample = trace.NewSampler(s.traceRate, rand.IntN)
+			}
+		}
+	}
+	return nil
+}
+
+// prepareInput creates the queue of a bolt's task. The other workers are told when it becomes full or has room again.
+func (t *Task) prepareInput() {
+	w := t.Env
+	t.Inputs, t.Queue = intake.NewInputs(t.Component), transfer.NewQueue(t.Settings.queueTuples, t.Settings.queueBytes)
+	t.Queue.Time(w.Now)
+	if w.Network != nil {
+		t.Queue.Watch(func(full bool) { w.Network.Full(t.ID, full) })
+	}
+	if w.Atomic {
+		t.Redeliveries = redelivery.NewQueue[transfer.Delivery]()
+	}
+	w.Unready.Add(1)
+}
+
+// Connect gives each task its emitter and its timers, after all tasks were added. observe is as emit.Options.Observe.
+func (w *Env) Connect(observe func(*gstorm.Tuple)) {
+	queues, goCode := make([]*transfer.Queue, len(w.Tasks)), make([]bool, len(w.Tasks))
+	for _, t := range w.Own {
+		queues[t.ID], goCode[t.ID] = t.Queue, t.Queue != nil && InProcess(t.Component) && !t.Component.HasTimers() // timers defer single tuples
+	}
+	for _, t := range w.Own {
+		t.Answers = t.NewAnswers()
+		outbox := transfer.NewOutbox(t.ID, w.Plan.Epoch, queues, w.Network, t.held)
+		outbox.Dropped, outbox.TakesRuns = w.undeliverable, goCode
+		t.Out = emit.New(emit.Options{
+			Plan: w.Plan, Component: t.Component, Task: t.ID, Outbox: outbox, Seed: w.Seed, Local: w.Has, Observe: observe,
+			Traces: w.Traces, TakesValues: w.takesValues,
+		})
+		if t.Component.HasTimers() {
+			t.Memory.Timers, t.Memory.Shared = newTimers(t, w.Trackers[t.ID]), true
+			w.Watermarks.AddBolt(t.Reporter, w.Trackers[t.ID], t.Memory.Timers.tell)
+		}
+	}
+}
+
+// Has reports whether the worker runs a task.
+func (w *Env) Has(task int) bool { return task > 0 && task < len(w.Tasks) && w.Tasks[task] != nil }
+
+// Ready records that a bolt task can take tuples for the first time.
+func (w *Env) Ready(t *Task) {
+	t.up.Store(true)
+	t.readyOnce.Do(func() {
+		if w.Unready.Add(-1) == 0 {
+			w.OnReady()
+		}
+	})
+}
+
+// TasksUp is how many tasks have been ready.
+func (w *Env) TasksUp() (n int) {
+	for _, t := range w.Own {
+		if t.up.Load() {
+			n++
+		}
+	}
+	return n
+}
+
+// Begun reports whether every bolt has been ready.
+func (w *Env) Begun() bool { return notify.Closed(w.AllReady) }
+
+// WhenReady waits until a spout may begin. It returns early when the spout is told to end (nil), or when gone or ctx has ended.
+func (w *Env) WhenReady(ctx context.Context, t *Task, gone <-chan struct{}) error {
+	t.up.Store(true)
+	waits := []<-chan struct{}{w.AllReady}
+	if w.PeersReady != nil {
+		waits = append(waits, w.PeersReady) // the bolts of the other workers
+	}
+	for _, ready := range waits {
+		select {
+		case <-ready:
+		case <-t.End:
+			return nil
+		case <-gone:
+			return ErrGone
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+	return nil
+}
+
+// Update sends the answers to tuples to the ledger of the spout's task, which may be in another worker.
+func (w *Env) Update(task int, updates []acker.Update) {
+	if t := w.Trackers[task]; t != nil {
+		t.Apply(updates)
+	} else if w.Network != nil {
+		w.Network.Update(task, updates)
+	}
+}
+
+// Now returns the time of the ledgers and queues, in microseconds since the worker began.
+func (w *Env) Now() int64 { return w.Clock().Microseconds() }
+
+// Clock returns the time since the worker began. It costs half as much as time.Now.
+func (w *Env) Clock() time.Duration { return time.Since(w.Started) }
+
+// InProcess reports whether a component is Go code in this process.
+func InProcess(c *plan.Component) bool {
+	t := c.Implementation.Type
+	return t == gstorm.NativeImplementation || t == gstorm.BuiltinImplementation
+}
+
+// takesValues reports whether a component receives Go values or packed values instead of JSON.
+func (w *Env) takesValues(c *plan.Component) bool {
+	if InProcess(c) {
+		return true
+	}
+	if w.Launch == nil {
+		return false
+	}
+	launch, err := w.Launch(c)
+	return err == nil && launch.Packed
+}

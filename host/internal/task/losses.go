@@ -1,0 +1,114 @@
+package task
+
+import (
+	"fmt"
+	"sync"
+
+	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/host/acker"
+	"github.com/gstorm/gstorm/host/transfer"
+)
+
+// AbortedInput is the reason for losing tuples that a task had taken from its queue when the run was cut.
+const AbortedInput = "was cut before it had handled them"
+
+// AbortedResults is the reason for losing the results of windows and timers when the run is aborted.
+const AbortedResults = "had results that were not handled when the run was aborted at the drain limit"
+
+// AbortResults gives up results of windows or timers at the drain limit. No checkpoint follows, because it would lack them. If
+// another run resumes from the last one, they are not lost.
+func (t *Task) AbortResults(n int, why string) {
+	if t.Env.Checkpoints != nil && n > 0 {
+		t.Env.Drain.Overdue.Store(true)
+	}
+	if !t.Env.Drain.Resumes() {
+		t.Lose(uint64(n), why)
+	}
+}
+
+// dropped are the trees of tuples that were dropped because their task had ended.
+type dropped struct {
+	mu    sync.Mutex // guards trees
+	trees map[acker.Root]*acker.Cause
+}
+
+// Drop gives up tuples that the task will never handle. Tuples of a tree only count as lost if the tree does not end otherwise.
+func (t *Task) Drop(tuples []acker.Lineage, why string) {
+	var cause *acker.Cause
+	untracked := uint64(0)
+	for i := range tuples {
+		if !tuples[i].Tracked() {
+			untracked++
+			continue
+		}
+		if cause == nil {
+			cause = t.Cause("")
+			cause.Death = why
+		}
+		t.Env.dropped.add(&tuples[i], cause)
+	}
+	t.Lose(untracked, why)
+}
+
+func (d *dropped) add(l *acker.Lineage, cause *acker.Cause) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.trees == nil {
+		d.trees = map[acker.Root]*acker.Cause{}
+	}
+	for e := range l.Edges() {
+		d.trees[e.Root] = cause
+	}
+}
+
+// undeliverable is called with tuples for a task that has ended.
+func (w *Env) undeliverable(task int, left *transfer.Batch) {
+	if t := w.Tasks[task]; t != nil { // the workers of other tasks count these themselves
+		t.Drop(left.Lineages(), "had ended before they came")
+	}
+}
+
+// CountLost counts what is left when all tasks of a run have ended: tuples in queues, and failed messages that were not emitted
+// again. An open tree alone does not count, because a bolt may handle tuples and never answer them.
+func (w *Env) CountLost() {
+	why := "ended with them in its queue"
+	if w.Drain.Overdue.Load() {
+		why = "had them in its queue at the drain limit"
+	}
+	silent := false
+	for _, t := range w.Own {
+		if t.Queue != nil {
+			t.Queue.Each(func(left *transfer.Batch) { t.Drop(left.Lineages(), why) })
+			silent = silent || t.Inputs.NeverAnswered()
+		}
+	}
+	if w.Drain.Leaving() {
+		return // the spouts continue on another worker
+	}
+	for _, l := range w.Loops {
+		if l.Calls != nil {
+			continue // its callers were told
+		}
+		l.Collect()
+		for root, cause := range w.dropped.trees {
+			if root.Task() == l.ID && l.Tracker.Has(root) {
+				l.Messages.LoseMessage(acker.Failed, cause)
+			}
+		}
+		l.Messages.LoseAwaited(silent)
+	}
+}
+
+// PositionOf returns where the first tuple of a tree is in its source; "": unknown. Only the spout's worker knows more than the task.
+func (w *Env) PositionOf(lineage *acker.Lineage) string {
+	for e := range lineage.Edges() {
+		id := e.Root.Task()
+		if t := w.Trackers[id]; t != nil {
+			return t.Position(e.Root)
+		}
+		if c := w.Plan.Component(w.Plan.Tasks[id-1].Component); c.Kind == gstorm.SpoutKind {
+			return fmt.Sprintf("spout %s, task %d", c.ID, id)
+		}
+	}
+	return ""
+}

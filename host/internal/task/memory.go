@@ -1,0 +1,233 @@
+package task
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"sync"
+	"time"
+
+	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/host/internal/sink"
+	"github.com/gstorm/gstorm/internal/gosdk/cell"
+	"github.com/gstorm/gstorm/internal/gosdk/guard"
+	"github.com/gstorm/gstorm/internal/load/plan"
+	"github.com/gstorm/gstorm/multilang"
+	"github.com/gstorm/gstorm/state"
+)
+
+// Memory is what a task remembers: a bolt's states by key, what a gstorm.Keeper keeps, or where a spout is in its source. It outlives the
+// task's processes, and with a committer the run.
+type Memory struct {
+	name string // of the position of a child process
+
+	Names  []string // of the states, sorted
+	Timers *Timers  // nil: the component has none
+
+	// Shared is set if timers or another component use table during the calls of its bolt. Otherwise a bolt in Go writes to table without mu:
+	// only commits use it too, and they hold task.acting. It is set before the tasks run.
+	Shared bool
+
+	Mutex sync.Mutex   // guards table, key and timers
+	Table *state.Table // nil: the component declares no state
+	key   []byte       // scratch memory
+	Now   int64        // when a bolt in Go began its current batch, in milliseconds since 1970
+
+	Teller gstorm.Teller // what others read of a bolt without a table; nil: nothing
+	keeper gstorm.Keeper // nil: the bolt is none, or its tasks do not have the keys for themselves
+	keyed  bool          // a key belongs to one task
+
+	// positions are where a spout's source is, by name. A child process has one position, whose name is the number of the task. The goroutine
+	// that holds committer.gate uses them, or the spout's loop before it runs.
+	positions map[string]json.RawMessage
+	Offset    json.RawMessage // the position of a child process; nil: it has told none
+	Offsets   *Offsets        // nil: the spout is a child process, or has no positions
+	stored    []state.Change  // of the last commit, for keeper; nil after the start
+	Outbox    *sink.Outbox    // nil: the component is no gstorm.Writer, or nothing is committed
+	ended     bool            // the last commit says that the component has ended, see task.noteEnd
+}
+
+// newMemory returns the memory of a new task.
+func newMemory(c *plan.Component, index int) *Memory {
+	m := &Memory{name: strconv.Itoa(index), keyed: hasKeys(c)}
+	declared, ok := c.Config[gstorm.States].(map[string]any)
+	if !ok || c.Kind != gstorm.BoltKind {
+		return m
+	}
+	ttl := map[string]time.Duration{}
+	for name, options := range declared {
+		ttl[name] = 0
+		if o, ok := options.(map[string]any); ok && o["ttl"] != nil {
+			d, _, _ := gstorm.Config(o).Seconds("ttl") // Validate has checked it
+			ttl[name] = d
+		}
+	}
+	m.Names = slices.Sorted(maps.Keys(ttl))
+	if c.HasTimers() {
+		ttl[gstorm.Timers], ttl[state.Deferred] = 0, 0
+	}
+	m.Table = state.NewTable(ttl)
+	return m
+}
+
+// hasKeys reports whether all tuples of a key come to one task of a component.
+func hasKeys(c *plan.Component) bool {
+	return len(c.TaskIDs) == 1 || !slices.ContainsFunc(c.Inputs, func(in gstorm.Input) bool {
+		return in.Grouping != gstorm.FieldsGrouping && in.Grouping != gstorm.Global
+	})
+}
+
+// StateFeature returns the feature of the protocol that a child process is offered because of state and commits; "": none.
+func (t *Task) StateFeature() string {
+	switch {
+	case t.Memory.Table != nil:
+		return multilang.FeatureState
+	case t.Component.Kind == gstorm.BoltKind && t.Env.Checkpoints != nil:
+		return multilang.FeatureFlush
+	case t.Component.Kind == gstorm.SpoutKind && t.Env.Atomic:
+		return multilang.FeaturePosition
+	}
+	return ""
+}
+
+// Get returns the states of the keys that a child process asks for.
+func (m *Memory) Get(asked *multilang.Message) ([][]multilang.StateValue, error) {
+	var keys []json.RawMessage
+	if err := json.Unmarshal(asked.Params, &keys); err != nil {
+		return nil, fmt.Errorf("a get without keys: %w", err)
+	}
+	now := time.Now().UnixMilli()
+	values := make([][]multilang.StateValue, len(keys))
+	m.Mutex.Lock()
+	defer m.Mutex.Unlock()
+	for i, text := range keys {
+		key, err := state.Key(m.key[:0], text)
+		if err != nil {
+			return values, fmt.Errorf("a get of the key %s: %w", text, err)
+		}
+		m.key = key
+		for _, name := range m.Names {
+			if value, ok := m.Table.Get(name, key, now).(json.RawMessage); ok {
+				values[i] = append(values[i], multilang.StateValue{State: name, Value: value})
+			}
+		}
+	}
+	return values, nil
+}
+
+// Put stores a state that a child process has changed.
+func (m *Memory) Put(changed *multilang.Message) error {
+	if changed.Invalid != nil {
+		return fmt.Errorf("state %q: %w", changed.Name, changed.Invalid)
+	}
+	m.Mutex.Lock()
+	defer m.Mutex.Unlock()
+	key, err := state.Key(m.key[:0], changed.ID)
+	if err != nil {
+		return fmt.Errorf("state %q: the key %s: %w", changed.Name, changed.ID, err)
+	}
+	m.key = key
+	if !slices.Contains(m.Names, changed.Name) {
+		return fmt.Errorf("state %q is not declared", changed.Name)
+	}
+	var value any
+	if changed.Tuple != nil {
+		value = json.RawMessage(changed.Tuple)
+	}
+	m.Table.Put(changed.Name, key, value, time.Now().UnixMilli())
+	return nil
+}
+
+// ResumeOffset returns where a child process is to go on; nil: where it begins.
+func (m *Memory) ResumeOffset() json.RawMessage {
+	if m.Offset != nil {
+		return m.Offset
+	}
+	return m.positions[m.name]
+}
+
+// changes calls add with all that has changed since the last call.
+func (m *Memory) changes(now int64, add func(state.Change)) error {
+	if m.Outbox != nil {
+		m.Outbox.Seal(now, add)
+	}
+	if m.Offsets != nil {
+		positions, err := m.Offsets.positions()
+		if err != nil {
+			return fmt.Errorf("positions: %w", err)
+		}
+		for name, at := range positions {
+			m.moved(name, at, now, add)
+		}
+	}
+	if m.Offset != nil {
+		m.moved(m.name, m.Offset, now, add)
+	}
+	if m.keeper != nil {
+		err := guard.Call(func() error {
+			return m.keeper.SaveState(func(key string, value json.RawMessage) { add(state.Change{Key: key, Value: value, Written: now}) })
+		})
+		if err != nil {
+			return err
+		}
+	}
+	m.Mutex.Lock()
+	defer m.Mutex.Unlock()
+	if m.Table == nil {
+		return nil
+	}
+	return m.Table.Changes(now, add)
+}
+
+// moved adds a position, unless it is as before.
+func (m *Memory) moved(name string, at json.RawMessage, now int64, add func(state.Change)) {
+	if bytes.Equal(m.positions[name], at) {
+		return
+	}
+	if m.positions == nil {
+		m.positions = map[string]json.RawMessage{}
+	}
+	m.positions[name] = at
+	add(state.Change{Key: name, Value: at, Written: now})
+}
+
+// resume gives a component in Go what it had at the last commit. It is called after Open.
+func (m *Memory) resume(component any) error {
+	if spout, ok := component.(gstorm.Positioned); ok {
+		m.Offsets = &Offsets{spout: spout}
+		if len(m.positions) > 0 {
+			if err := guard.Call(func() error { return spout.Seek(m.positions) }); err != nil {
+				return fmt.Errorf("go on where the last run has ended: %w", err)
+			}
+		}
+	}
+	if m.keeper, _ = component.(gstorm.Keeper); m.keeper == nil || !m.keyed {
+		m.keeper = nil
+		return nil
+	}
+	for i := range m.stored {
+		c := &m.stored[i]
+		if err := guard.Call(func() error { return m.keeper.RestoreState(c.Key, c.Value) }); err != nil {
+			return fmt.Errorf("restore the state of key %s: %w", c.Key, err)
+		}
+	}
+	m.stored = nil
+	return nil
+}
+
+// Text returns the JSON text of a state; nil: it has no value. It holds the lock for it, because the bolt uses the memory of values again.
+func (m *Memory) Text(name string, key []byte) (json.RawMessage, error) {
+	m.Mutex.Lock()
+	defer m.Mutex.Unlock()
+	switch value := m.Table.Get(name, key, time.Now().UnixMilli()).(type) {
+	case nil:
+		return nil, nil
+	case json.RawMessage:
+		return value, nil
+	default:
+		return cell.Marshal(value)
+	}
+}

@@ -1,0 +1,109 @@
+package task
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/host/internal/report"
+	"github.com/gstorm/gstorm/internal/gosdk/background"
+	"github.com/gstorm/gstorm/internal/gosdk/guard"
+	"github.com/gstorm/gstorm/internal/load/plan"
+	"github.com/gstorm/gstorm/internal/service/standing"
+	"github.com/gstorm/gstorm/multilang"
+)
+
+// Open calls the component's Open method, if it has one.
+func (t *Task) Open(ctx context.Context, component any) error {
+	t.Acting.Lock() // no commit before it has what it had
+	defer t.Acting.Unlock()
+	t.Background = background.New(ctx, func(err error) { t.FailedWith(err, "", 1) })
+	if runner, ok := component.(standing.Runner); ok {
+		runner.Serve(t.Env.Queries)
+	}
+	opener, ok := component.(gstorm.Opener)
+	if !ok {
+		return t.resume(component)
+	}
+	_, config, err := t.Env.Secrets.Process(nil, t.Component.Config)
+	if err != nil {
+		return &FailedError{Component: t.Component.ID, Task: t.ID, Cause: fmt.Errorf("component %q task %d: %w", t.Component.ID, t.ID, err)}
+	}
+	err = guard.Call(func() error {
+		return opener.Open(ctx, &gstorm.TaskContext{
+			Topology: t.Env.Plan.Topology, Component: t.Component.ID,
+			Task: t.ID, Index: t.Index, Tasks: len(t.Component.TaskIDs),
+			Subscribers: subscribers(t.Component), Sources: sources(t.Env.Plan, t.Component), GroupedBy: t.Component.GroupedBy(), Commits: t.Env.Checkpoints != nil, Config: config, Logger: t.Log, Metrics: taskMetrics{t.Reporter}, Background: t.Background,
+		})
+	})
+	if err != nil {
+		return &FailedError{Component: t.Component.ID, Task: t.ID, Cause: fmt.Errorf("component %q task %d: open: %w", t.Component.ID, t.ID, err)}
+	}
+	return t.resume(component)
+}
+
+// resume gives a component in Go what it had at the last commit.
+func (t *Task) resume(component any) error {
+	if t.Env.Checkpoints == nil {
+		return nil
+	}
+	if err := t.Memory.resume(component); err != nil {
+		return &FailedError{Component: t.Component.ID, Task: t.ID, Cause: fmt.Errorf("component %q task %d: %w", t.Component.ID, t.ID, err)}
+	}
+	return nil
+}
+
+// sources returns the streams that a component subscribes to.
+func sources(p *plan.Plan, of *plan.Component) []gstorm.Source {
+	all := make([]gstorm.Source, len(of.Inputs))
+	for i, in := range of.Inputs {
+		all[i] = gstorm.Source{Component: in.From, Stream: in.StreamID(), Fields: p.Component(in.From).Outputs[in.StreamID()].Fields}
+	}
+	return all
+}
+
+// subscribers returns the components that receive each stream of a component.
+func subscribers(of *plan.Component) map[string][]string {
+	all := map[string][]string{}
+	for stream, consumers := range of.Consumers {
+		for _, c := range consumers {
+			all[stream] = append(all[stream], c.Component)
+		}
+	}
+	return all
+}
+
+// taskMetrics implements gstorm.Metrics for a task.
+type taskMetrics struct{ task *report.Reporter }
+
+// Set implements gstorm.Metrics.
+func (m taskMetrics) Set(name string, value any) {
+	text, err := multilang.AppendValues(nil, []any{value})
+	if err != nil {
+		m.task.Failed(fmt.Errorf("metric %q: %w", name, err), "")
+		return
+	}
+	m.task.SetMetric(name, text[1:len(text)-1], false)
+}
+
+// AwaitBackground waits for the background work of a closed Go component, up to the limit, and reports what it cuts off. When
+// late yields, answerHeld handles the answers to held tuples; late is nil if there are none.
+func (t *Task) AwaitBackground(ctx context.Context, late <-chan struct{}, answerHeld func()) {
+	limit := t.EndLimit()
+	defer limit.Stop()
+	for idle := t.Background.Idle(); ; {
+		select {
+		case <-idle:
+			return
+		case <-late:
+			answerHeld()
+			continue
+		case <-limit.Expired:
+		case <-ctx.Done():
+		}
+		if lost, err := t.Background.Cut(); err != nil {
+			t.FailedWith(err, "", lost)
+		}
+		return
+	}
+}

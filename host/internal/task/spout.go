@@ -1,0 +1,354 @@
+package task
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"sync/atomic"
+	"time"
+
+	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/host/acker"
+	"github.com/gstorm/gstorm/host/internal/checkpoint"
+	"github.com/gstorm/gstorm/host/internal/notify"
+	"github.com/gstorm/gstorm/host/internal/redelivery"
+	"github.com/gstorm/gstorm/host/internal/tree"
+	"github.com/gstorm/gstorm/host/internal/watermark"
+	"github.com/gstorm/gstorm/host/route"
+	"github.com/gstorm/gstorm/internal/sys/backoff"
+)
+
+const (
+	// maxIdleWait is the longest wait of an idle spout before it is asked again.
+	maxIdleWait = 50 * time.Millisecond
+	// outcomesAtOnce is how many ended trees the spout is told of before it is asked for tuples again.
+	outcomesAtOnce = 128
+	// timedPending is the default limit of pending trees for a spout whose event time is used. The watermark waits for the oldest
+	// tree, and windows and joins hold all that is newer.
+	timedPending = 4_000
+	// mostPostponed is how many failures may wait for their delay before the spout is not asked for tuples any more.
+	mostPostponed = 1000
+	// mostHeld is how many acks may wait for a checkpoint before the spout is not asked for tuples any more.
+	mostHeld = 1 << 20
+	// fewestPending is how many trees a spout's task may always have between two checkpoints.
+	fewestPending = 64
+)
+
+// SpoutDriver connects the spout loop to a component. The loop calls it from one goroutine, and every call returns when the
+// component has answered. An error ends the session.
+type SpoutDriver interface {
+	Activate(ctx context.Context) error
+	Deactivate(ctx context.Context) error
+	// Credit returns how many tuples the spout can be asked for at once.
+	Credit() int
+	// Next lets the spout emit up to n tuples; a spout that emits several at once may exceed that. emitted is false if it had
+	// none. finished is true if it will never have any more, unless a message fails.
+	Next(ctx context.Context, n int) (emitted, finished bool, err error)
+	// Notify reports the end of a tree. The component hears of it at once, or with the next call of deliver or next.
+	Notify(ctx context.Context, o *acker.Outcome[tree.Message]) error
+	// Deliver sends what tell has only gathered.
+	Deliver(ctx context.Context) error
+	// Flush sends the emitted tuples.
+	Flush()
+}
+
+// SpoutLoop asks a spout for tuples and tells it which trees have ended. It survives the sessions of a child, because trees may
+// end while the child restarts.
+type SpoutLoop struct {
+	*Task
+	Tracker    *tree.Tracker
+	Commands   chan bool // true: activate, false: deactivate
+	active     bool
+	Finished   bool // the spout has said that it has no more tuples
+	exited     bool // its process has ended in order, so nobody is left to be told
+	Crashed    bool // its process has not ended in order, so its source does not know of acks that it was not told
+	lost       uint64
+	Replaced   bool  // another process is to replace the current one
+	Generation int32 // childSession.generation of the current process; 0 for Go code
+	Time       *watermark.Spout
+	Calls      <-chan struct{} // yields when a function has new calls; nil: the spout is no function
+	backlog    tree.Backlog
+	postponed  *redelivery.Queue[acker.Outcome[tree.Message]] // failures that the spout is not notified of yet
+	held       checkpoint.HeldAcks                            // acked, but not told yet
+	limit      atomic.Int64                                   // how many trees may be open if the configuration has no limit; 0: any number
+	ended      uint64                                         // number of its trees that had ended at the last commit
+	Recent     int64                                          // the tracker's time during a burst, at most 2 ms old; 0: the clock has to be read
+}
+
+// NewSpoutLoop returns the loop of a spout's task.
+func NewSpoutLoop(t *Task) *SpoutLoop {
+	tr := t.Env.Trackers[t.ID]
+	l := &SpoutLoop{Task: t, Tracker: tr, Commands: make(chan bool, 1), active: t.Env.Plan.Active, postponed: redelivery.NewQueue[acker.Outcome[tree.Message]]()}
+	l.Time = t.Env.Watermarks.AddSpout(t.Reporter, l, tr, t.Settings.time)
+	t.Messages = redelivery.NewMessages(t.Letters, t.Env.Atomic)
+	t.Env.Loops = append(t.Env.Loops, l)
+	if t.Env.Checkpoints != nil {
+		l.limit.Store(4 * fewestPending)
+	} else if t.Env.Watermarks != nil && t.Settings.time.Reader != nil {
+		l.limit.Store(timedPending)
+	}
+	return l
+}
+
+// Emitted implements SpoutTask.
+func (l *SpoutLoop) Emitted() uint64 { return l.Out.Emitted() }
+
+// Resumes implements SpoutTask.
+func (l *SpoutLoop) Resumes() bool { return l.Memory.ResumeOffset() != nil }
+
+// HasOffsets implements SpoutTask.
+func (l *SpoutLoop) HasOffsets() bool { return len(l.Memory.positions) > 0 }
+
+// setRate limits the open trees to what the topology has handled in half of the time since the last commit, because the next commit waits
+// for all of them.
+func (l *SpoutLoop) setRate(since, interval time.Duration) {
+	counts, _ := l.Tracker.Counts()
+	ended := counts.Acked + counts.Failed
+	half := interval.Seconds() / 2
+	l.limit.Store(max(fewestPending, l.limit.Load()/2, int64(float64(ended-l.ended)/since.Seconds()*half)))
+	l.ended = ended
+}
+
+// Run serves one session. It returns nil when the spout has finished and all its trees have ended, or when the task is told to
+// end, and an error when the session breaks.
+func (l *SpoutLoop) Run(ctx context.Context, d SpoutDriver) error {
+	l.Busy.Start()
+	defer l.Busy.Stop()
+	if l.active {
+		if err := d.Activate(ctx); err != nil {
+			return err
+		}
+	}
+	idle := time.Duration(0)
+	for {
+		if err := l.tell(ctx, d); err != nil {
+			return err
+		}
+		if err := l.handleRequests(ctx, d); err != nil {
+			return err
+		}
+		if err := ctx.Err(); err != nil {
+			return err // a Go spout that always has tuples and ignores its context never waits
+		}
+		l.replay()
+		n := l.room(d.Credit())
+		if n == 0 {
+			if !l.active {
+				l.Time.SetEmpty(true)
+			}
+			if err := d.Deliver(ctx); err != nil {
+				return err
+			}
+			if l.over() {
+				return nil
+			}
+			if l.atLimit() {
+				l.limited.Start()
+			}
+			err := l.wait(ctx, d, 0)
+			l.limited.Stop()
+			if err != nil {
+				return err
+			}
+			continue
+		}
+		l.Called.Store(max(int64(l.Env.Clock()), 1))
+		emitted, finished, err := d.Next(ctx, n)
+		l.Called.Store(0)
+		if err != nil {
+			return err
+		}
+		d.Flush()
+		l.Finished = finished
+		l.Time.Polled(emitted)
+		if emitted || finished {
+			idle = 0
+			continue
+		}
+		l.awaitsCommit()
+		idle = backoff.Policy{First: l.Settings.idleWait, Max: maxIdleWait}.Next(idle)
+		if err := l.wait(ctx, d, idle); err != nil {
+			return err
+		}
+	}
+}
+
+// Send sends the tuple of a message to its targets and opens its tree. It returns the time. The spout's own emits and replays of
+// dead letters use it. at is the result of EventTime.
+func (l *SpoutLoop) Send(m tree.Message, t *gstorm.Tuple, targets []route.Target, at int64) (now int64) {
+	if now = l.Recent; now == 0 {
+		now = l.Tracker.Now()
+	}
+	if !l.Settings.acking { // without ackers a tuple counts as handled when it is sent
+		l.Tracker.OpenMarked(now, m, at, 0, 0, nil)
+		l.Out.Send(t, targets, nil)
+		return now
+	}
+	l.Out.Lineages = l.Tracker.OpenMarked(now, m, at, l.Time.Watermark(&m, at, now), len(targets), l.Out.Lineages[:0])
+	l.TraceBegun(&m, t, l.Out.Lineages)
+	l.Out.Send(t, targets, l.Out.Lineages)
+	return now
+}
+
+// Refuse fails a message whose tuple cannot be sent. pid is the process that emitted it; 0: this one.
+func (l *SpoutLoop) Refuse(m tree.Message, pid int, reason string) {
+	cause := l.Cause(reason)
+	cause.PID = pid
+	l.Tracker.Refuse(m, cause)
+}
+
+// Drop acks a message whose tuple is lost. It would fail for ever if the spout emitted it again.
+func (l *SpoutLoop) Drop(m tree.Message) { l.Tracker.Open(m, 0, 0, nil) }
+
+// over reports whether nothing is left to do: no new tuples are wanted or available, and every tree has ended.
+func (l *SpoutLoop) over() bool {
+	return (l.Finished && !(l.active && l.Messages.Waiting()) || l.Ending() || l.Replaced) && l.Tracker.Pending() == 0 && l.postponed.Len() == 0 && !l.Collect() && !l.awaitsCommit()
+}
+
+// awaitsCommit reports whether trees were acked whose effects are not stored yet. It asks for a commit then.
+func (l *SpoutLoop) awaitsCommit() bool {
+	if l.held.Len() == 0 {
+		return false
+	}
+	l.Env.Checkpoints.Request()
+	return true
+}
+
+// handleRequests carries out requests: to replace the process when its trees have ended, to activate or to deactivate.
+func (l *SpoutLoop) handleRequests(ctx context.Context, d SpoutDriver) error {
+	select {
+	case <-l.Replacing:
+		l.Replaced = true
+	default:
+	}
+	select {
+	case on := <-l.Commands:
+		return l.activate(ctx, d, on)
+	default:
+		return nil
+	}
+}
+
+// room returns how many tuples the spout may be asked for now, at most most.
+func (l *SpoutLoop) room(most int) int {
+	if !l.active || l.Finished || l.Replaced || l.Time.HeldBack.Load() || l.Ending() {
+		return 0
+	}
+	if l.Calls != nil {
+		return most // the function itself limits the calls
+	}
+	later := l.postponed.Len()
+	if later >= mostPostponed || l.held.Len() >= mostHeld && l.awaitsCommit() {
+		return 0
+	}
+	limit := l.Settings.maxPending
+	if limit == 0 {
+		limit = int(l.limit.Load())
+	}
+	if limit == 0 {
+		return most
+	}
+	return min(most, max(0, limit-l.Tracker.Pending()-later))
+}
+
+// atLimit reports whether the spout is not asked for tuples because too many trees are open.
+func (l *SpoutLoop) atLimit() bool {
+	return l.active && !l.Finished && !l.Replaced && !l.Time.HeldBack.Load() && !l.Ending() && l.Settings.maxPending > 0 &&
+		l.Tracker.Pending()+l.postponed.Len() >= l.Settings.maxPending
+}
+
+// wait waits for the end of a tree, a command, the end of the session, or limit (0: none).
+func (l *SpoutLoop) wait(ctx context.Context, d SpoutDriver, limit time.Duration) error {
+	if l.backlog.Len() > 0 {
+		return nil // there are more ended trees than were told at once
+	}
+	var timeout <-chan time.Time
+	if limit > 0 {
+		timer := time.NewTimer(limit)
+		defer timer.Stop()
+		timeout = timer.C
+	}
+	end := l.End
+	if l.Ending() {
+		end = nil // known already; only trees are waited for now
+	}
+	l.Busy.Stop()
+	defer l.Busy.Start()
+	if limit == 0 && l.postponed.Len() == 0 && (l.Finished || l.Ending()) {
+		l.setWaiting()
+		defer l.Time.Waiting.Store(false)
+	}
+	l.Tracker.BeginWait()
+	defer l.Tracker.EndWait()
+	select {
+	case <-l.Tracker.Wake:
+	case <-l.Calls:
+	case <-timeout:
+	case <-l.postponed.Ready():
+	case <-end:
+	case <-l.Replacing:
+		l.Replaced = true
+	case <-l.gone(d):
+		return ErrGone
+	case on := <-l.Commands:
+		return l.activate(ctx, d, on)
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+	return nil
+}
+
+// setWaiting records that the spout only waits for trees to end.
+func (l *SpoutLoop) setWaiting() {
+	l.Time.Waiting.Store(true)
+	notify.Send(l.Env.SpoutWaiting)
+}
+
+// gone returns a channel that is closed when the session has broken; nil for components in Go, which cannot vanish.
+func (l *SpoutLoop) gone(d SpoutDriver) <-chan struct{} {
+	if p, ok := d.(interface{ Gone() <-chan struct{} }); ok {
+		return p.Gone()
+	}
+	return nil
+}
+
+func (l *SpoutLoop) activate(ctx context.Context, d SpoutDriver, on bool) error {
+	if l.active == on {
+		return nil
+	}
+	l.active = on
+	if on {
+		return d.Activate(ctx)
+	}
+	return d.Deactivate(ctx)
+}
+
+// Await waits for the trees of a spout whose process has ended in order. Nobody is told of their ends.
+func (l *SpoutLoop) Await(ctx context.Context) error {
+	l.exited = true
+	l.setWaiting()
+	l.Tracker.BeginWait()
+	defer l.Tracker.EndWait()
+	for {
+		l.Collect()
+		l.recordOutcomes(l.takeEnds(l.backlog.Len()))
+		if l.Tracker.Pending() == 0 && !l.Collect() && !l.awaitsCommit() {
+			break
+		}
+		select {
+		case <-l.Tracker.Wake:
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+	if l.lost > 0 {
+		l.Log.Warn("trees failed after the spout had ended, so that nothing could be replayed", slog.Uint64("trees", l.lost))
+	}
+	return nil
+}
+
+// MaxCredit limits how many tuples a spout is asked for at once. More would save nothing, and acks wait meanwhile.
+const MaxCredit = 256
+
+// ErrGone ends the loop of a session whose child has died; the child's death has the reason.
+var ErrGone = errors.New("the component has ended")

@@ -1,0 +1,188 @@
+package task
+
+import (
+	"context"
+	"log/slog"
+	"time"
+
+	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/host/acker"
+	"github.com/gstorm/gstorm/host/internal/redelivery"
+	"github.com/gstorm/gstorm/host/internal/tree"
+	"github.com/gstorm/gstorm/internal/service/deadletters"
+	"github.com/gstorm/gstorm/internal/value/packed"
+)
+
+// Collect fetches the ended trees. It reports whether the spout has to be told of any.
+func (l *SpoutLoop) Collect() bool {
+	if ends := l.backlog.Fetch(l.Tracker); l.Calls == nil { // otherwise the callers are notified of failures
+		l.Messages.AwaitRetries(ends) // before the spout is told, because the next process may emit failed messages right away
+	}
+	return l.backlog.Len() > 0
+}
+
+// takeEnds removes ended trees from the backlog, about n at most, that can be acted on. Acks have to wait until their effects are stored.
+func (l *SpoutLoop) takeEnds(n int) []acker.Outcome[tree.Message] {
+	ends := l.backlog.Take(min(l.backlog.Len(), n))
+	if l.Calls != nil {
+		return ends
+	}
+	return l.held.Exchange(l.Env.Checkpoints, ends)
+}
+
+// tell tells the spout of ended trees, some at a time.
+func (l *SpoutLoop) tell(ctx context.Context, d SpoutDriver) error {
+	l.Collect()
+	// at least as many as may end until the next call, or the backlog would grow for ever
+	ends := l.takeEnds(max(outcomesAtOnce, 2*d.Credit()))
+	n := len(ends)
+	l.recordOutcomes(ends)
+	for i := range ends {
+		o := &ends[i]
+		if o.Owner.Generation != l.Generation || o.Owner.Replay() || o.Owner.Silent() {
+			continue // another process emitted it, or the host did, or it has no ID
+		}
+		if pause := redelivery.SpoutDelay(l.Settings.retryPause, o); pause > 0 {
+			l.postponed.Add(*o, time.Now().Add(pause))
+			continue
+		}
+		if err := l.tellOne(ctx, d, o); err != nil {
+			return err
+		}
+	}
+	told, err := l.tellPostponed(ctx, d)
+	if err != nil {
+		return err
+	}
+	if n > 0 || told {
+		d.Flush()
+	}
+	if l.postponed.Len() == 0 && l.backlog.Len() == 0 {
+		l.Tracker.Notified()
+	}
+	return nil
+}
+
+func (l *SpoutLoop) tellOne(ctx context.Context, d SpoutDriver, o *acker.Outcome[tree.Message]) error {
+	if o.Kind != acker.Acked {
+		l.Finished = false // it may want to emit the message again
+	}
+	return d.Notify(ctx, o)
+}
+
+// tellPostponed tells the spout of the failures whose pause is over, and of all if it will not be told later. told is false if there were
+// none.
+func (l *SpoutLoop) tellPostponed(ctx context.Context, d SpoutDriver) (told bool, err error) {
+	for _, o := range l.postponed.Take(l.Ending() || l.Replaced) {
+		if o.Owner.Generation != l.Generation {
+			continue // its process has died
+		}
+		told = true
+		if err := l.tellOne(ctx, d, &o); err != nil {
+			return told, err
+		}
+	}
+	return told, nil
+}
+
+// note traces and logs the end of a tree.
+func (l *SpoutLoop) note(o *acker.Outcome[tree.Message]) {
+	l.Tracker.Ended(o)
+	if o.Root.Traced() {
+		l.traceEnded(o)
+	}
+	if o.Kind != acker.Acked && l.Settings.debug {
+		l.Log.LogAttrs(context.Background(), slog.LevelDebug, "tree "+o.Kind.String(), slog.String("root", o.Root.String()),
+			slog.String("message", string(o.Owner.Raw)), slog.String("cause", o.Cause.String()))
+	}
+}
+
+// recordOutcomes records ended trees before the spout is told of them. A message that has failed for the last time is acked to
+// the spout, because it is on the dead-letter list by then.
+func (l *SpoutLoop) recordOutcomes(ends []acker.Outcome[tree.Message]) {
+	now := time.Now()
+	l.Count.Took(ends)
+	for i := range ends {
+		o := &ends[i]
+		l.note(o)
+		switch {
+		case l.Calls != nil:
+			if o.Kind != acker.Acked {
+				l.Messages.NoteFailure(o, now)
+			}
+		case o.Owner.Replay():
+			l.Messages.Replayed(o, now)
+		case o.Owner.Silent() && !(o.Owner.Kept != nil && o.Cause != nil && o.Cause.GivenUp > 0):
+			if o.Kind == acker.Failed {
+				l.Messages.LoseMessage(o.Kind, o.Cause)
+			}
+		case o.Kind != acker.Acked && (l.isCurrent(o) || o.Owner.Silent()):
+			l.Messages.Failed(o, now, l.exited && !l.Crashed)
+		}
+	}
+	letters := l.Messages.StoreLetters()
+	if l.exited {
+		for i := range ends {
+			if o := &ends[i]; o.Kind != acker.Acked && l.isCurrent(o) && !o.Owner.Replay() && !o.Owner.Silent() {
+				l.lost++
+			}
+		}
+	}
+	l.Tracker.Forget(letters)
+}
+
+// isCurrent reports whether a failure says something about the tuple. If the process that emitted it has died, it does not: the
+// next process is not told, and emits what it wants to.
+func (l *SpoutLoop) isCurrent(o *acker.Outcome[tree.Message]) bool {
+	return o.Owner.Generation == l.Generation
+}
+
+// replay emits waiting letters. If the component is emitting right now it does nothing and is called again later.
+func (l *SpoutLoop) replay() {
+	if !l.Messages.Waiting() || !l.active || l.Replaced || l.Ending() || !l.Messages.TryLock() {
+		return
+	}
+	defer l.Messages.Unlock()
+	if !l.Env.Checkpoints.TryEnter() {
+		return // the loop comes again
+	}
+	defer l.Env.Checkpoints.Leave()
+	for {
+		letter, ok := l.Messages.Next()
+		if !ok {
+			break
+		}
+		l.emitAgain(&letter)
+	}
+	l.Out.Flush()
+}
+
+func (l *SpoutLoop) emitAgain(letter *deadletters.Letter) {
+	t := gstorm.Tuple{JSON: letter.Values, Packed: letter.Packed}
+	var values gstorm.Values
+	var err error
+	if t.Packed != nil {
+		t.JSON = nil
+		values, err = packed.Values(t.Packed)
+		if InProcess(l.Component) {
+			t.Packed, t.Values = nil, values // as it was emitted
+		}
+	} else {
+		values, err = (&gstorm.Tuple{JSON: t.JSON, Source: &gstorm.Source{Component: letter.Component}}).Decode()
+	}
+	owner := tree.Message{Generation: l.Generation, Kept: &tree.Kept{Letter: letter.ID}}
+	targets, fault := l.Out.Route(letter.Stream, letter.Direct, &t, len(values))
+	if err == nil {
+		err = fault
+	}
+	if err != nil {
+		l.Refuse(owner, 0, err.Error())
+		return
+	}
+	at, err := l.Time.EventTime(&t)
+	if err != nil {
+		l.Refuse(owner, 0, err.Error())
+		return
+	}
+	l.Send(owner, &t, targets, at)
+}

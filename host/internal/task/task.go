@@ -1,0 +1,149 @@
+package task
+
+import (
+	"fmt"
+	"sync"
+	"sync/atomic"
+
+	"github.com/gstorm/gstorm/host/acker"
+	"github.com/gstorm/gstorm/host/emit"
+	"github.com/gstorm/gstorm/host/intake"
+	"github.com/gstorm/gstorm/host/internal/notify"
+	"github.com/gstorm/gstorm/host/internal/redelivery"
+	"github.com/gstorm/gstorm/host/internal/report"
+	"github.com/gstorm/gstorm/host/internal/tree"
+	"github.com/gstorm/gstorm/host/stopwatch"
+	"github.com/gstorm/gstorm/host/transfer"
+	"github.com/gstorm/gstorm/internal/gosdk/background"
+	"github.com/gstorm/gstorm/internal/service/deadletters"
+)
+
+// State is a task's state; the package comment shows the transitions.
+type State int32
+
+const (
+	Starting State = iota
+	Running
+	Draining
+	Stopped
+)
+
+// transitions are the allowed changes of a task's state.
+var transitions = map[State][]State{
+	Starting: {Running, Stopped},
+	Running:  {Starting, Draining, Stopped},
+	Draining: {Starting, Stopped},
+}
+
+// String returns the name of the state in statistics.
+func (s State) String() string {
+	return [...]string{"starting", "running", "draining", "stopped"}[s]
+}
+
+// Task is the common part of all tasks.
+type Task struct {
+	*report.Reporter
+	Env             *Env
+	Settings        Settings
+	Queue           *transfer.Queue // nil for spouts
+	Inputs          *intake.Inputs  // nil for spouts
+	Out             *emit.Emitter
+	Letters         *redelivery.DeadLetters // nil: the task begins no trees
+	Messages        *redelivery.Messages    // nil for bolts
+	Memory          *Memory
+	Profile         report.Profile
+	Acting          sync.Mutex  // held by a bolt in Go while it does something, and by the committer while it seals
+	Unfinished      func() bool // reports whether a bolt with windows has results or a watermark to handle; nil for others
+	unanchored      func()      // see unanchoredBy
+	Answers         *intake.Answers
+	InFlight        *intake.InFlight                     // nil for spouts
+	Redeliveries    *redelivery.Queue[transfer.Delivery] // nil for spouts, and where failed tuples fail their trees
+	Busy            *stopwatch.Watch                     // runs while the task is working; see stats.Task
+	held            *stopwatch.Watch                     // runs while emitted tuples wait for room in queues
+	limited         *stopwatch.Watch                     // runs while a spout has as many open trees as it may have
+	Process         CurrentProcess
+	Background      *background.Group // background work of a Go component; nil before it is opened
+	Called          atomic.Int64      // when the spout's current call began, by the worker's clock; 0: it is in none
+	SlowCalls       atomic.Uint64     // successful calls of a bolt in Go that took slowTuple or longer
+	state           atomic.Int32
+	up              atomic.Bool            // it has been ready once
+	Broken          atomic.Bool            // the topology failed because of this task
+	Done            chan struct{}          // closed when the task has ended
+	End             chan struct{}          // closed when the task is told to end; a bolt first handles its queue
+	Replacing       chan struct{}          // holds one element when the task's process is to be replaced
+	Wake            chan struct{}          // holds one element when a bolt has to be written something, or has timers to be called for
+	HeartbeatWanted atomic.Bool            // a heartbeat is wanted, to find out whether the bolt's process is still working
+	Level           atomic.Pointer[string] // log level of the component; nil or "": its own
+	Flushing        Flushing
+	readyOnce       sync.Once
+}
+
+// Enter changes the task's state. It panics for a change that the table does not allow, which is a bug.
+func (t *Task) Enter(next State) {
+	now := t.Status()
+	for _, allowed := range transitions[now] {
+		if allowed == next {
+			t.state.Store(int32(next))
+			return
+		}
+	}
+	if now != next {
+		panic(fmt.Sprintf("host: task %d goes from %s to %s", t.ID, now, next))
+	}
+}
+
+// Status returns the task's state.
+func (t *Task) Status() State { return State(t.state.Load()) }
+
+// Stopped reports whether the task has ended.
+func (t *Task) Stopped() bool { return t.Status() == Stopped }
+
+// BeginsTrees returns the tracker of the task. The first call, before the task runs, creates it and the task's dead letters.
+func (t *Task) BeginsTrees() *tree.Tracker {
+	w := t.Env
+	if w.Trackers[t.ID] == nil {
+		w.Trackers[t.ID] = tree.NewTracker(t.ID, t.Settings.MessageTimeout, w.Now, w.Seed)
+		t.Letters = redelivery.NewDeadLetters(t.Reporter, redelivery.DeadLetterOptions{
+			List: w.Letters, Capacity: t.Settings.deadLetters, Max: t.Settings.retryMax, Rejects: t.ReplaysInputs(), Home: t.home, Wake: w.Trackers[t.ID].Signal,
+		})
+	}
+	return w.Trackers[t.ID]
+}
+
+// WakeUp has the task's goroutine look whether there is something to do.
+func (t *Task) WakeUp() { notify.Send(t.Wake) }
+
+// Ending reports whether the task was told to end.
+func (t *Task) Ending() bool { return notify.Closed(t.End) }
+
+// NewAnswers returns a collection of answers of the task for one goroutine.
+func (t *Task) NewAnswers() *intake.Answers {
+	return intake.NewAnswers(intake.AnswersOptions{
+		Update: t.Env.Update, Tasks: len(t.Env.Plan.Tasks), Inputs: t.Inputs, Traces: t.Env.Traces,
+		Lost: func(c *acker.Cause) { t.Lose(1, report.LossReason(c)) },
+	})
+}
+
+// NewCursor returns the cursor by which the task's component gets its tuples.
+func (t *Task) NewCursor() intake.Cursor {
+	return intake.NewCursor(t.Inputs, t.Component.ID, t.ID, t.Env.Traces)
+}
+
+// DropRest gives up the tuples of a batch that were not handed over, because the task was cut.
+func (t *Task) DropRest(c *intake.Cursor) { t.Drop(c.Rest(), AbortedInput) }
+
+// Replace asks the task to replace its process, unless that is already asked for.
+func (t *Task) Replace() { notify.Send(t.Replacing) }
+
+// SetLevel sets the log level of the task's component, by name; "": the component's own.
+func (t *Task) SetLevel(name string) {
+	if before := t.Level.Swap(&name); before != nil && *before == name {
+		return
+	}
+	t.WakeUp()
+}
+
+// ReplaysInputs reports whether the task can have dead letters of tuples that it has received, whatever gstorm.retry.max is.
+func (t *Task) ReplaysInputs() bool {
+	return t.Env.Letters != nil && deadletters.Rejects(t.Component)
+}

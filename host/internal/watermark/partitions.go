@@ -1,0 +1,61 @@
+package watermark
+
+import (
+	"math"
+
+	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/host/internal/tree"
+	"github.com/gstorm/gstorm/host/progress"
+)
+
+// partitionsEvery is how often a spout is asked for its unread partitions, in milliseconds. There may be thousands of them.
+const partitionsEvery = 10
+
+// partitions moves the time of a spout's task by the slowest partition of its source, instead of by its latest tuple. The spout's
+// goroutine uses it.
+type partitions struct {
+	spout   gstorm.Partitioned
+	remote  gstorm.Remote // nil: the source is always reachable
+	lagging bool          // a partition had unread tuples when the spout was last asked
+	tracker *tree.Tracker
+	parts   *progress.Parts
+	asked   int64 // when the spout was last asked, in milliseconds since 1970
+}
+
+// newPartitions returns nil unless the spout has partitions, and times that somebody goes by. It is called before the task runs.
+func newPartitions(l *Spout, spout gstorm.Spout) *partitions {
+	partitioned, ok := spout.(gstorm.Partitioned)
+	if !ok || l.tracker.Origin == nil || !l.tracker.Fields {
+		return nil
+	}
+	l.tracker.Ceiling = math.MinInt64
+	if l.watermarks != nil {
+		l.watermarks.partition = partitioned.Part
+	}
+	return &partitions{spout: partitioned, remote: l.remote, tracker: l.tracker, parts: progress.NewParts(l.config.Idle.Milliseconds())}
+}
+
+// Note records a tuple that the spout has just emitted. at is its event time, 0 if it has none; now is the tracker's time.
+func (l *Spout) Note(at, now int64) {
+	if p := l.partitions; p != nil && at != 0 {
+		p.parts.Note(p.spout.Part(), at, p.tracker.Present(now))
+	}
+}
+
+// Advance moves the watermark to that of the slowest partition. It is called between two calls of the spout.
+func (l *Spout) Advance() {
+	p := l.partitions
+	if p == nil {
+		return
+	}
+	if now := p.tracker.Present(p.tracker.Now()); now-p.asked >= partitionsEvery {
+		p.asked = now
+		if p.remote != nil && !p.remote.Reachable() {
+			p.parts.Unreachable(now)
+			return // it may have partitions that it has not read yet
+		}
+		unread := p.spout.Unread()
+		p.lagging = len(unread) > 0
+		p.tracker.Reach(p.parts.Reached(unread, now))
+	}
+}

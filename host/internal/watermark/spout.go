@@ -1,0 +1,130 @@
+package watermark
+
+import (
+	"sync/atomic"
+	"time"
+
+	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/host/internal/report"
+	"github.com/gstorm/gstorm/host/internal/tree"
+	"github.com/gstorm/gstorm/host/progress"
+	"github.com/gstorm/gstorm/internal/value/eventtime"
+)
+
+// Config is what a component's configuration says about event time.
+type Config struct {
+	Reader *eventtime.Reader // nil: tuples have the time of their emission
+	Static bool              // gstorm.TimeStatic
+	Lag    time.Duration
+	Idle   time.Duration
+	Ahead  time.Duration // 0: no limit
+}
+
+// SpoutTask is what watermarks need of a spout's task.
+type SpoutTask interface {
+	// Emitted returns how many tuples it has emitted. Any goroutine may call it.
+	Emitted() uint64
+	// Resumes reports whether its next process continues at the offset of the last one.
+	Resumes() bool
+	// HasOffsets reports whether checkpoints store offsets of it.
+	HasOffsets() bool
+}
+
+// Spout gives the tuples of a spout's task their event times and watermarks, and derives the watermark of the task. The goroutine
+// that emits calls its methods.
+type Spout struct {
+	Waiting  atomic.Bool // the spout emits nothing more, and only waits for trees to end
+	HeldBack atomic.Bool // it must not be asked for tuples, because it is too far ahead of other spouts
+
+	task       *report.Reporter
+	spout      SpoutTask
+	tracker    *tree.Tracker
+	config     Config
+	started    time.Time
+	emptySince atomic.Int64     // since when the spout has had no tuple, as a duration since started; 0: it had one the last time
+	freeFrom   uint64           // how many tuples it had emitted when it was last not too far ahead
+	remote     gstorm.Remote    // nil: the source is always reachable
+	partitions *partitions      // nil: each tuple moves the watermark
+	watermarks *tupleWatermarks // nil: tuples have none
+}
+
+// AddSpout registers a spout's task. If k is nil, the result gives no watermarks.
+func (k *Keeper) AddSpout(task *report.Reporter, spout SpoutTask, t *tree.Tracker, config Config) *Spout {
+	l := &Spout{task: task, spout: spout, tracker: t, config: config}
+	if k != nil {
+		l.started, l.watermarks = k.started, newTupleWatermarks(l)
+		k.spouts = append(k.spouts, l)
+	}
+	return l
+}
+
+// SetSource has the watermark follow the partitions and outages that a spout in Go reports. It is called before the task runs.
+func (l *Spout) SetSource(spout gstorm.Spout) {
+	l.remote, _ = spout.(gstorm.Remote)
+	l.partitions = newPartitions(l, spout)
+}
+
+// Polled records whether the spout has emitted a tuple when it was asked.
+func (l *Spout) Polled(emitted bool) { l.SetEmpty(!emitted && !l.expectsTuples()) }
+
+// EventTime returns the event time of a tuple that the spout emits; 0: the present.
+func (l *Spout) EventTime(t *gstorm.Tuple) (int64, error) {
+	if l.config.Static {
+		return eventtime.Beginning, nil
+	}
+	r := l.config.Reader
+	if l.tracker.Origin == nil || r == nil || t.Source == nil || !r.In(t.Source.Fields) {
+		return 0, nil
+	}
+	at, err := r.Read(t.Source.Fields, t)
+	if err != nil {
+		return 0, err
+	}
+	if at == 0 {
+		at = 1 // 0 is the present, and a millisecond makes no difference
+	}
+	return at, nil
+}
+
+// expectsTuples reports whether a spout that has returned no tuple may have some all the same: its source is unreachable, or has lag.
+func (l *Spout) expectsTuples() bool {
+	return l.tracker.Origin != nil && (l.remote != nil && !l.remote.Reachable() || l.partitions != nil && l.partitions.lagging)
+}
+
+// SetEmpty records whether the spout had no tuple.
+func (l *Spout) SetEmpty(empty bool) {
+	if !empty {
+		if l.emptySince.Load() != 0 {
+			l.emptySince.Store(0)
+		}
+	} else if l.tracker.Origin != nil {
+		l.emptySince.CompareAndSwap(0, max(int64(time.Since(l.started)), 1))
+	}
+}
+
+// ReportTime returns the watermark of the task.
+func (l *Spout) reportTime() progress.Report {
+	empty := l.emptySince.Load()
+	idle := empty != 0 && time.Since(l.started)-time.Duration(empty) >= l.config.Idle
+	report := l.tracker.ReportTime(idle)
+	if l.Waiting.Load() { // it emits nothing more
+		report.Reached = progress.End
+	}
+	return report
+}
+
+// FreeTuples is how many tuples a spout may emit while it is too far ahead in time. So few need little memory, and sources with long
+// times between their tuples would otherwise wait for each other all the time. It is a variable for tests.
+var FreeTuples uint64 = 10_000
+
+// setAhead records whether the spout is too far ahead. Only the timekeeper calls it.
+func (l *Spout) setAhead(ahead bool) {
+	emitted := l.spout.Emitted()
+	if !ahead {
+		l.freeFrom = emitted
+	}
+	held := emitted-l.freeFrom >= FreeTuples
+	if l.HeldBack.Swap(held) && !held {
+		l.tracker.Signal()
+	}
+}

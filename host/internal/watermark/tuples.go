@@ -1,0 +1,80 @@
+package watermark
+
+import (
+	"encoding/json"
+	"fmt"
+	"strconv"
+
+	"github.com/gstorm/gstorm/host/acker"
+	"github.com/gstorm/gstorm/host/internal/tree"
+	"github.com/gstorm/gstorm/host/progress"
+	"github.com/gstorm/gstorm/state"
+)
+
+// tupleWatermarks gives the tuples of a spout's task their watermarks (progress.Marks). It is used by the goroutine that emits, and
+// by the committer while that is outside of the gate. All methods do nothing for nil.
+type tupleWatermarks struct {
+	of         *Spout
+	marks      *progress.Marks
+	partition  func() string // of the tuple that is being emitted; nil: the task has only one
+	generation int32         // of the process whose tuples marks has seen
+}
+
+// newTupleWatermarks returns nil unless the spout has event times that a bolt depends on.
+func newTupleWatermarks(l *Spout) *tupleWatermarks {
+	if l.tracker.Origin == nil || l.config.Reader == nil || l.config.Static {
+		return nil
+	}
+	return &tupleWatermarks{of: l, marks: progress.NewMarks(l.config.Lag.Milliseconds())}
+}
+
+// Watermark records the tuple of a message and returns its watermark; 0: it has none. now is the tracker's time.
+func (l *Spout) Watermark(m *tree.Message, at, now int64) int64 {
+	w := l.watermarks
+	if w == nil || at == 0 || acker.IsCall(at) || m.Replay() {
+		return 0
+	}
+	if m.Generation != w.generation {
+		if w.generation = m.Generation; !w.of.spout.Resumes() { // the new process may begin anywhere
+			w.marks = progress.NewMarks(w.of.config.Lag.Milliseconds())
+		}
+	}
+	partition := ""
+	if w.partition != nil {
+		partition = w.partition()
+	}
+	return w.marks.Note(partition, at, w.of.tracker.Present(now))
+}
+
+// key returns the key of a partition in a checkpoint. A task's only partition has no name, and is another one if the number of
+// tasks changes.
+func (w *tupleWatermarks) key(partition string) string {
+	if partition == "" {
+		return fmt.Sprintf("[%d,%d]", w.of.task.Index, len(w.of.task.Component.TaskIDs))
+	}
+	key, _ := json.Marshal([]string{partition}) // strings can always be encoded
+	return string(key)
+}
+
+// changes calls add with the partitions that have advanced. A spout without offsets does not resume where it was, and stores none.
+func (w *tupleWatermarks) changes(now int64, add func(state.Change)) {
+	if w == nil || !w.of.spout.HasOffsets() {
+		return
+	}
+	w.marks.Changes(func(partition string, latest int64) {
+		add(state.Change{Component: w.of.task.Component.ID, State: state.Time, Key: w.key(partition), Value: strconv.AppendInt(nil, latest, 10), Written: now})
+	})
+}
+
+// restore takes a value that changes has given at any task of the spout.
+func (w *tupleWatermarks) restore(change *state.Change, latest int64) {
+	if w == nil || change.Component != w.of.task.Component.ID {
+		return
+	}
+	var name []string
+	if change.Key == w.key("") {
+		w.marks.Resume("", latest)
+	} else if json.Unmarshal([]byte(change.Key), &name) == nil && len(name) == 1 {
+		w.marks.Resume(name[0], latest)
+	}
+}
