@@ -20,21 +20,8 @@
 //	intake    from a queue to the component, and its answers
 //	acker     the ledger of a spout's task
 //
-// This package has what starts and waits: tasks whose components are child processes (child_*.go, bolt_session.go,
-// spout_session.go) or Go code (native_*.go), the loop that both kinds of spouts share (spout.go), and the run as a whole
-// (run.go).
+// This package builds the tasks, chooses the mode of the run, and starts and drains them. The rest is in internal: task, native and
+// process run components; checkpoint, watermark, sink and redelivery are what they use. ARCHITECTURE.md has the map.
 //
-// Where bolts have state, a tuple has its whole effect or none: a component gets again what it has failed or died with (repeats.go), and
-// the host keeps what it remembers (memory.go). With Options.Commits the next run goes on from there (committer.go).
-//
-// The states of a task (State):
-//
-//	starting ----> running ----> draining ----> stopped
-//	   ^  \           |  \          |              ^
-//	   |   \          |   `---------|--------------+   cut, or the topology failed
-//	   |    `---------+-------------'                  its process died: its tuples failed, it starts again
-//	   `--------------'
-//
-// Worker.Run owns and waits for one goroutine per task and the clock. A task with a child process owns the goroutines that read
-// from it, write to it and watch it. Package child owns the pipes.
+// Worker.Run owns and waits for one goroutine per task, and for those of watermarks and checkpoints.
 package host

@@ -72,7 +72,7 @@ func (w *Worker) logEndBlocker(t *task.Task, what string, took time.Duration) {
 	t.Log.LogAttrs(context.Background(), slog.LevelWarn, text, attrs...)
 }
 
-// endBlocker returns how the task keeps the run from ending. now is the time of Worker.clock.
+// endBlocker returns how the task keeps the run from ending. now is the time of Env.Clock.
 func (w *Worker) endBlocker(t *task.Task, now time.Duration) endBlocker {
 	state, s := t.Status(), w.children[t.ID].Inspect()
 	switch {

@@ -1,3 +1,5 @@
+// Package checkpoint takes the checkpoints of one worker, together with the other workers of its topology. It carries out the steps that
+// the pure core commit orders, and knows the worker's tasks by [Tasks]. Tasks use the gate of the [Coordinator], and [HeldAcks].
 package checkpoint
 
 import (
@@ -78,24 +80,24 @@ type Options struct {
 type Coordinator struct {
 	Options
 	group  *group
-	ended  chan struct{} // closed when there are no more commits
-	wanted chan struct{} // holds one element when somebody only waits for a commit
+	ended  chan struct{} // closed when there are no more checkpoints
+	wanted chan struct{} // holds one element when a caller waits for a checkpoint
 	ending chan struct{} // closed by the first call of settle
 	stages chan stageEnd
-	told   atomic.Pointer[chan struct{}] // closed when the next commit is stored
+	told   atomic.Pointer[chan struct{}] // closed when the next checkpoint is stored
 
 	// gate is entered by whoever begins trees, and closed from commit.Pause to commit.Go.
 	gate     *gate
-	sealed   atomic.Uint64 // number of commits that were sealed in this run
+	sealed   atomic.Uint64 // number of checkpoints that were sealed in this run
 	decided  atomic.Uint64 // number of those that are stored
 	begun    atomic.Bool   // the workers have begun together
 	paused   bool          // this worker has closed the gate
-	awaited  bool          // somebody waits for the next commit
+	awaited  bool          // a caller waits for the next checkpoint
 	failing  bool          // the last write has failed
-	finished bool          // every tuple was handled, and the last commit was made
-	moved    uint64        // Worker.moved when nothing was under way the last time
+	finished bool          // every tuple was handled, and the last checkpoint was made
+	moved    uint64        // Tasks.Moved when no tuple was in flight the last time
 	stage    stageEnd      // the last one
-	sealedAt time.Time     // when the last commit was sealed
+	sealedAt time.Time     // when the last checkpoint was sealed
 	number   uint64        // of the last stored record
 	changes  []state.Change
 	last     statistics
@@ -144,7 +146,7 @@ func (c *Coordinator) Load() error {
 	return nil
 }
 
-// stageEnd says that a stage of bolts is to end, see committer.settle.
+// stageEnd says that a stage of bolts is to end, see EndStage.
 type stageEnd struct {
 	number int
 	store  bool
@@ -183,7 +185,7 @@ func (c *Coordinator) loop(ctx context.Context) {
 		case <-c.group.todo:
 		case s := <-c.stages:
 			if c.failing {
-				c.write() // what the last commit has left
+				c.write() // what the last checkpoint has left
 			}
 			c.stage = s
 			c.Sinks.BeginStage()
@@ -203,7 +205,7 @@ func (c *Coordinator) loop(ctx context.Context) {
 	}
 }
 
-// release lets spouts go on that wait for a commit, so that they can end. If the workers have not begun together, what these spouts emit must not
+// release lets spouts continue that wait for a checkpoint, so that they can end. If the workers have not begun together, what these spouts emit must not
 // reach the others, because those may begin with other processes, and would count it twice.
 func (c *Coordinator) release() {
 	if c.Network != nil && !c.begun.Load() {
@@ -233,7 +235,7 @@ func (c *Coordinator) mayBegin(ctx context.Context) bool {
 	return true
 }
 
-// due begins a commit, unless one is being made. If another worker leads, it asks for a commit that somebody waits for.
+// due begins a checkpoint, unless one is being made. If another worker leads, it asks for a checkpoint that a caller waits for.
 func (c *Coordinator) due() {
 	if c.failing {
 		c.write()

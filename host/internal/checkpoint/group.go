@@ -14,20 +14,20 @@ import (
 	"github.com/gstorm/gstorm/state"
 )
 
-// group connects a committer with those of the other workers. A worker that runs the whole topology is a group of its own.
+// group connects a coordinator with those of the other workers. A worker that runs the whole topology is a group of its own.
 type group struct {
 	self    commit.Member
 	network *transfer.Network // nil: there are no other workers
 	log     *slog.Logger
 	todo    chan struct{} // holds an element when there may be orders
-	broken  chan error    // holds why the run can't go on
+	broken  chan error    // holds why the run can't continue
 
 	mu      sync.Mutex // guards all below
 	core    *commit.Group
 	started bool // begin was called
 	peers   []transfer.Peer
 	orders  []commit.Message
-	changes []state.Change // of other workers, for the current commit
+	changes []state.Change // of other workers, for the current checkpoint
 }
 
 func newGroup(o *Options, began uint64) *group {
@@ -90,7 +90,7 @@ func (g *group) fail(err error) {
 	}
 }
 
-// do calls f with the core, and sends what comes of it.
+// do calls f with the core, and sends the resulting messages.
 func (g *group) do(f func(*commit.Group) []commit.Letter) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -133,7 +133,7 @@ func (g *group) next() (m commit.Message) {
 	return m
 }
 
-// leads reports whether this worker stores the commits.
+// leads reports whether this worker stores the checkpoints.
 func (g *group) leads() bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -147,7 +147,7 @@ func (g *group) alone() bool {
 	return g.core.Alone()
 }
 
-// SetPeers tells the group who runs the topology, which has so many tasks. connect connects the worker with them. A process that can't go on
+// setPeers tells the group who runs the topology, which has so many tasks. connect connects the worker with them. A process that can't continue
 // is not connected with new ones, which must not get tuples of its run. leaving says that it only has to end.
 func (g *group) setPeers(peers []transfer.Peer, tasks int, leaving bool, connect func([]transfer.Peer)) {
 	g.mu.Lock()
@@ -169,7 +169,7 @@ func (g *group) setPeers(peers []transfer.Peer, tasks int, leaving bool, connect
 	g.post(letters, nil)
 }
 
-// The texts that workers send each other begin with one of these, and go on with a commit.Message as JSON, or with packed changes.
+// The texts that workers send each other begin with one of these, and continue with a commit.Message as JSON, or with packed changes.
 const (
 	messageKind = 'm'
 	changesKind = 'c'

@@ -40,7 +40,7 @@ func (u *HeldAcks) Exchange(c *Coordinator, ends []acker.Outcome[tree.Message]) 
 	return now
 }
 
-// anyAckIsTold reports whether somebody will hear that one of the trees was acked.
+// anyAckIsTold reports whether the spout gets the ack of any of the trees.
 func anyAckIsTold(ends []acker.Outcome[tree.Message]) bool {
 	for i := range ends {
 		if o := &ends[i]; o.Kind == acker.Acked && !o.Owner.Silent() {

@@ -12,19 +12,19 @@ import (
 	"github.com/gstorm/gstorm/internal/observe/stats"
 )
 
-// sayWaitsAfter is how long a commit waits before snapshots say for what.
+// sayWaitsAfter is how long a checkpoint waits before snapshots say for what.
 const sayWaitsAfter = time.Second
 
-// statistics is what snapshots say about commits. The committer changes it.
+// statistics is what snapshots say about checkpoints. The coordinator changes it.
 type statistics struct {
 	mu     sync.Mutex // guards all below
 	known  stats.Commit
 	next   stats.Commit
-	begun  time.Time // when the next commit began to wait, first of all for writers; zero: it has not
+	begun  time.Time // when the next checkpoint began to wait, first of all for sinks; zero: it has not
 	paused time.Time // when it made spouts wait
 }
 
-// begin notes that a commit has begun, unless that is known.
+// begin notes that a checkpoint has begun, unless that is known.
 func (c *statistics) begin() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -33,7 +33,7 @@ func (c *statistics) begin() {
 	}
 }
 
-// pause notes that spouts have to wait for the commit.
+// pause notes that spouts have to wait for the checkpoint.
 func (c *statistics) pause() {
 	c.begin()
 	c.mu.Lock()
@@ -41,7 +41,7 @@ func (c *statistics) pause() {
 	c.paused = time.Now()
 }
 
-// waits notes for what the current commit waits. what is only called if that takes long.
+// waits notes for what the current checkpoint waits. what is only called if that takes long.
 func (c *statistics) waits(what func() string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -50,7 +50,7 @@ func (c *statistics) waits(what func() string) {
 	}
 }
 
-// failed notes that the current commit can't be stored.
+// failed notes that the current checkpoint can't be stored.
 func (c *statistics) failed(err error) {
 	full := fullDisk(err)
 	c.mu.Lock()
@@ -99,7 +99,7 @@ func (c *statistics) goesOn() {
 	c.next.Paused = time.Since(c.paused).Seconds()
 }
 
-// stored notes that the current commit counts. number is 0 if another worker has stored it.
+// stored notes that the current checkpoint counts. number is 0 if another worker has stored it.
 func (c *statistics) stored(number, bytes uint64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -125,7 +125,7 @@ type Sizer interface {
 	Stored() (commits, bytes uint64)
 }
 
-// noteStored notes that the current commit counts.
+// noteStored notes that the current checkpoint counts.
 func (c *Coordinator) noteStored() {
 	if !c.group.leads() {
 		c.last.stored(0, 0)

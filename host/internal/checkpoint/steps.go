@@ -19,7 +19,7 @@ const logRestAfter = 10 * time.Second
 // restPolling is the time between two checks whether tuples are in flight.
 var restPolling = backoff.Policy{First: 50 * time.Microsecond, Max: 5 * time.Millisecond}
 
-// follow carries out the orders of the leading worker. It returns false if there are no more commits.
+// follow carries out the orders of the leading worker. It returns false if there are no more checkpoints.
 func (c *Coordinator) follow(ctx context.Context) bool {
 	for {
 		switch order := c.group.next(); order.Step {
@@ -56,7 +56,7 @@ func (c *Coordinator) follow(ctx context.Context) bool {
 			c.group.done(commit.Message{Step: order.Step, Moved: moved != c.moved && !c.group.alone()})
 			c.moved = moved
 		case commit.Seal:
-			release, err := c.rest(ctx) // nothing is under way, but a bolt may handle a tick
+			release, err := c.rest(ctx) // no tuple is in flight, but a bolt may handle a tick
 			if errors.Is(err, errOverdue) {
 				c.group.done(commit.Message{Step: order.Step, Stop: true})
 				continue
@@ -109,10 +109,10 @@ func (c *Coordinator) resume() {
 	c.Watermarks.Resume()
 }
 
-// errOverdue prevents commits after the drain limit, because bolts then give up tuples. The next run has to get those again.
+// errOverdue prevents checkpoints after the drain limit, because bolts then give up tuples. The next run has to get those again.
 var errOverdue = errors.New("the drain limit is over")
 
-// rest waits until nothing is under way, and then keeps bolts in Go from doing anything until release is called.
+// rest waits until no tuple is in flight, and then keeps bolts in Go from doing anything until release is called.
 func (c *Coordinator) rest(ctx context.Context) (release func(), err error) {
 	began, logged := time.Now(), false
 	var limit *drain.Limit // nil until the run ends
@@ -167,7 +167,7 @@ func (c *Coordinator) seal() error {
 	return nil
 }
 
-// write stores the changes. If that fails, they stay, and the next commit begins with them.
+// write stores the changes. If that fails, they stay, and the next checkpoint begins with them.
 func (c *Coordinator) write() {
 	if len(c.changes) > 0 {
 		if err := c.Store.Commit(c.number+1, c.changes); err != nil {
@@ -176,7 +176,7 @@ func (c *Coordinator) write() {
 			}
 			c.failing = true
 			c.last.failed(err)
-			// The next run or worker goes on from the last commit. If the whole topology ends, the cluster limits how long this one may try again.
+			// The next run or worker continues from the last checkpoint. If the whole topology ends, the cluster limits how long this one may try again.
 			c.group.failed(err, c.IsEnding() && (c.Network == nil || c.Drain.Leaving()))
 			return
 		}
@@ -196,7 +196,7 @@ func (c *Coordinator) forget() {
 	c.changes = c.changes[:0]
 }
 
-// tell has spouts hear of the acks that the last commit has the effects of.
+// tell releases the acks and the sinks' tuples that have waited for the last checkpoint.
 func (c *Coordinator) tell() {
 	c.decided.Store(c.sealed.Load())
 	next := make(chan struct{})

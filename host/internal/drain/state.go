@@ -1,3 +1,4 @@
+// Package drain has the state of a run's end, which all parts of the host share: why it ends, and how long each wait may take.
 package drain
 
 import (

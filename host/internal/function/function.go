@@ -1,3 +1,4 @@
+// Package function runs the tasks that take the calls of functions (DRPC), and collects the answers from all workers.
 package function
 
 import (
@@ -28,10 +29,10 @@ const dropAfter = time.Second
 
 // function is a spout task that takes the calls of a gstorm.Function. It implements SpoutDriver.
 //
-// A call has one tree after the other. The first has the tuple of the call and all that comes of it. When it has ended, the tasks of the
+// A call has one tree after the other. The first has the tuple of the call and all that derives from it. When it has ended, the tasks of the
 // first stage (plan.CallStages) have all tuples that they will get. The tuples that tell them so begin the second tree, to which belongs
 // what they emit then, and so on. When the last tree has ended, the answer is complete: a tuple of it arrives before the ack of the tuple
-// that it comes of.
+// that it derives from.
 type function struct {
 	*task.Task
 	loop   *task.SpoutLoop
@@ -116,6 +117,7 @@ func (f *function) refuse(reason string, all bool) {
 	f.waiting = nil
 }
 
+// Activate implements task.SpoutDriver.
 func (f *function) Activate(context.Context) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -123,11 +125,13 @@ func (f *function) Activate(context.Context) error {
 	return nil
 }
 
+// Deactivate implements task.SpoutDriver.
 func (f *function) Deactivate(context.Context) error {
 	f.refuse("the topology is not active", false)
 	return nil
 }
 
+// Credit implements task.SpoutDriver.
 func (f *function) Credit() int { return task.MaxCredit }
 
 // accept takes a call.
@@ -196,7 +200,7 @@ func (f *function) endStage(c *call, stage int) {
 	f.Env.Checkpoints.Enter()
 	defer f.Env.Checkpoints.Leave()
 	targets, t := f.stages[stage], gstorm.Tuple{Source: f.source, Values: gstorm.Values{}}
-	m := tree.Message{Value: tree.CallStage{c.number, stage + 1}, Source: f.source}
+	m := tree.Message{Value: tree.CallStage{Call: c.number, Stage: stage + 1}, Source: f.source}
 	f.Out.Lineages = f.loop.Tracker.Open(m, c.number, len(targets), f.Out.Lineages[:0])
 	f.TraceBegun(&m, &t, f.Out.Lineages)
 	f.Out.SendAside(&t, targets, f.Out.Lineages)
@@ -220,7 +224,7 @@ func (f *function) begun(c *call, targets int) {
 	}
 }
 
-// Notify goes on with the call whose tree has ended.
+// Notify continues with the call whose tree has ended.
 func (f *function) Notify(_ context.Context, o *acker.Outcome[tree.Message]) error {
 	at := o.Owner.Value.(tree.CallStage)
 	f.mu.Lock()
@@ -248,8 +252,10 @@ func (f *function) missing(c *call) error {
 	return functions.Errorf(http.StatusInternalServerError, "there is no result: no tuple that comes of the call, and is anchored to those that it comes of, has reached ReturnResults")
 }
 
+// Deliver implements task.SpoutDriver.
 func (f *function) Deliver(context.Context) error { return nil }
 
+// Flush implements task.SpoutDriver.
 func (f *function) Flush() { f.Out.Flush() }
 
 // failure returns the answer to a call whose tree has not been acked.

@@ -10,7 +10,7 @@ import (
 	"github.com/gstorm/gstorm/host/transfer"
 )
 
-// The texts by which a worker that leaves waits for the calls of other workers. Those about commits begin with other letters.
+// The texts by which a worker that leaves waits for the calls of other workers. Those about checkpoints begin with other letters.
 const (
 	leavingText  = "leaving"
 	answeredText = "answered"

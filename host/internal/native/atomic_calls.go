@@ -12,7 +12,7 @@ import (
 // emitted for a held tuple goes out at once. The zero value holds nothing back.
 type wholeCalls struct {
 	on     bool
-	before int           // how many of the gathered tuples come of earlier calls
+	before int           // how many of the gathered tuples derive from earlier calls
 	later  []emit.Routed // emitted by the current call, in order; the gathered tuples follow them
 	states stateCall
 

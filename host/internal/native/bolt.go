@@ -41,7 +41,7 @@ type nativeBolt struct {
 	tuple     gstorm.Tuple     // the current one; unused with batches
 	part      partOutcome      // of the current part; unused with batches
 	untimed   int              // how many of the next tuples of the batch share the last measurement
-	time      *timeBolt        // nil: the bolt is not told the time
+	time      *timeBolt        // nil: the bolt is not given watermarks
 	flusher   gstorm.Flusher   // nil: the bolt holds no tuples, or can't be asked for them
 	ticks     <-chan time.Time // nil: the bolt gets no ticks
 }
@@ -130,7 +130,7 @@ func (b *nativeBolt) serve(ctx context.Context) error {
 	}
 }
 
-// act calls f, but not while a commit is sealed, and sends what comes of it.
+// act calls f, but not while a checkpoint is sealed, and sends its emits and answers.
 func (b *nativeBolt) act(f func()) {
 	b.Acting.Lock()
 	defer b.Acting.Unlock()
@@ -326,7 +326,7 @@ func (b *nativeBolt) current() transfer.Delivery {
 	return transfer.Delivery{Tuple: b.tuple, Failures: b.cursor.Batch.Failures(b.cursor.Part)}
 }
 
-// postpone has the component get a tuple again that it has failed. The tuple goes on in an edge below its anchors, so that these can be
+// postpone has the component get a tuple again that it has failed. The tuple continues in an edge below its anchors, so that these can be
 // acked. It returns false if the tuple fails for good.
 func (b *nativeBolt) postpone(d transfer.Delivery, by *intake.Input, anchors []acker.Anchor, cause *acker.Cause) bool {
 	if by.Tick || acker.IsCall(anchors[0].Lineage.Time()) || b.ReplaysInputs() && b.isReplay(anchors[0].Lineage) { // the failure is reported

@@ -15,7 +15,7 @@ const (
 	burstAfter = 256
 	// burstCalls is how many calls of a burst share one flush and one look at the clock.
 	burstCalls = 32
-	// burstWatch is how often the timer looks whether a burst goes on. A tuple waits for at most twice that.
+	// burstWatch is how often the timer looks whether a burst continues. A tuple waits for at most twice that.
 	burstWatch = time.Millisecond
 )
 

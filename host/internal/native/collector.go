@@ -19,7 +19,7 @@ import (
 // errOver is the error of an emit whose anchor was answered before.
 var errOver = errors.New("emit anchored to a held tuple that is over")
 
-// errNotTold is the error of an EmitAt in a bolt that is not told the time.
+// errNotTold is the error of an EmitAt in a bolt that is not given watermarks.
 var errNotTold = errors.New("EmitAt in a bolt without the setting " + gstorm.ToldTime)
 
 // nativeSink receives the emits of a Go component. Emits during a call are anchored to the tuples of that call.
@@ -41,7 +41,7 @@ type nativeSink struct {
 	whole    wholeCalls    // of bolts whose failed tuples come again
 
 	bolt   *nativeBolt         // nil for spouts
-	time   *timeBolt           // nil: the bolt is not told the time
+	time   *timeBolt           // nil: the bolt is not given watermarks
 	reads  *stateReader        // nil: the bolt reads no state of another component
 	writer *writerBolt         // set during gstorm.Writer.Write
 	late   *intake.LateAnswers // nil for spouts

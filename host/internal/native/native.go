@@ -1,3 +1,4 @@
+// Package native runs components that are Go code in this process: spouts, bolts, bolts with windows, and transactional sinks.
 package native
 
 import (

@@ -21,18 +21,18 @@ import (
 	"github.com/gstorm/gstorm/internal/sys/backoff"
 )
 
-// unwrittenMetric is how many tuples of the last commit a writer's task has not written yet.
+// unwrittenMetric is how many tuples of the last checkpoint a sink's task has not written yet.
 const unwrittenMetric = "unwritten_tuples"
 
-// writerBolt is the task of a gstorm.Writer in a run that commits. One goroutine keeps the tuples that come, and acks them. Another one has
-// the groups written. What the writer emits for a group begins trees: the group counts as written when they are handled.
+// writerBolt is the task of a gstorm.Writer in a run with checkpoints. One goroutine keeps the tuples that come, and acks them. Another one has
+// the groups written. What the sink emits for a group begins trees: the group counts as written when they are handled.
 type writerBolt struct {
 	*nativeBolt
 	writer  gstorm.Writer
 	outbox  *sink.Outbox
-	tracker *tree.Tracker // of the trees that the writer begins
+	tracker *tree.Tracker // of the trees that the sink begins
 
-	calls   sync.Mutex    // held during calls of the writer, because they come one at a time; guards all below and the emitter
+	calls   sync.Mutex    // held during calls of the sink, because they come one at a time; guards all below and the emitter
 	emitted []emit.Routed // by the current call
 }
 
@@ -43,13 +43,13 @@ func newWriterBolt(b *nativeBolt, writer gstorm.Writer, t *tree.Tracker) *writer
 	return w
 }
 
-// Stored implements Task.
+// Stored implements sink.Task.
 func (b *writerBolt) Stored(letters []string) {
 	b.replayed(letters)
 	b.measure()
 }
 
-// ConsumersFail implements Task.
+// ConsumersFail implements sink.Task.
 func (b *writerBolt) ConsumersFail() bool {
 	for _, consumers := range b.Component.Consumers {
 		for _, c := range consumers {
@@ -101,7 +101,7 @@ func (b *writerBolt) keepAll(ctx context.Context) error {
 	}
 }
 
-// tick calls the writer at a tick, unless another call has not returned.
+// tick calls the sink at a tick, unless another call has not returned.
 func (b *writerBolt) tick(ctx context.Context) {
 	if b.calls.TryLock() {
 		defer b.calls.Unlock()
@@ -111,7 +111,7 @@ func (b *writerBolt) tick(ctx context.Context) {
 
 // keep puts the tuples of the queue into the outbox.
 func (b *writerBolt) keep(ctx context.Context) {
-	b.Acting.Lock() // no commit between a tuple and its ack
+	b.Acting.Lock() // no checkpoint between a tuple and its ack
 	defer b.Acting.Unlock()
 	c := &b.cursor
 	for ctx.Err() == nil {
@@ -189,7 +189,7 @@ func (b *writerBolt) measure() {
 	b.SetMetric(unwrittenMetric, strconv.AppendInt(nil, int64(tuples), 10), false)
 }
 
-// settle returns nil if the writer does not have to write the group again. err is that of writeGroup.
+// settle returns nil if the sink does not have to write the group again. err is that of writeGroup.
 func (b *writerBolt) settle(g *sink.Group, err error) error {
 	var refused gstorm.TupleErrors
 	var given *unhandledError
@@ -206,7 +206,7 @@ func (b *writerBolt) settle(g *sink.Group, err error) error {
 	return err
 }
 
-// writeGroup has the writer write a group, and waits until all that it emits is handled. A gstorm.TupleErrors has the tuples that the writer
+// writeGroup has the sink write a group, and waits until all that it emits is handled. A gstorm.TupleErrors has the tuples that the sink
 // has refused: all others are written.
 func (b *writerBolt) writeGroup(ctx context.Context, g *sink.Group) error {
 	tuples, err := g.Tuples()
@@ -241,7 +241,7 @@ func (b *writerBolt) writeGroup(ctx context.Context, g *sink.Group) error {
 	return cmp.Or(b.awaitEmitted(ctx), err)
 }
 
-// emit keeps a tuple that the writer emits until its call has returned.
+// emit keeps a tuple that the sink emits until its call has returned.
 func (b *writerBolt) emit(stream string, task int, values gstorm.Values) {
 	targets, err := b.sink.route(stream, task, values)
 	if err != nil {
@@ -271,7 +271,7 @@ func (b *writerBolt) awaitEmitted(ctx context.Context) (err error) {
 	}
 }
 
-// unhandledError says that a tuple that the writer has emitted was not handled.
+// unhandledError says that a tuple that the sink has emitted was not handled.
 type unhandledError struct{ cause *acker.Cause }
 
 func (e *unhandledError) Error() string { return e.cause.String() }

@@ -74,10 +74,12 @@ func (s *nativeSpout) warnOfVolatileData() {
 	}
 }
 
+// Activate implements task.SpoutDriver.
 func (s *nativeSpout) Activate(ctx context.Context) error {
 	return s.switched(func(a gstorm.Activator) error { return a.Activate(ctx) })
 }
 
+// Deactivate implements task.SpoutDriver.
 func (s *nativeSpout) Deactivate(ctx context.Context) error {
 	return s.switched(func(a gstorm.Activator) error { return a.Deactivate(ctx) })
 }
@@ -91,6 +93,7 @@ func (s *nativeSpout) switched(tell func(gstorm.Activator) error) error {
 	return guard.Call(func() error { return tell(a) })
 }
 
+// Credit implements task.SpoutDriver.
 func (s *nativeSpout) Credit() int { return task.MaxCredit }
 
 // Next calls the spout until it has emitted n tuples or has none, but at most for nativeTurn, because ended trees wait. Except
@@ -175,7 +178,7 @@ func (s *nativeSpout) turnOfBurst(ctx context.Context, n int, begin int64) error
 	}
 }
 
-// call calls the spout once. What a spout with positions emits in a call belongs to one commit, as its position does.
+// call calls the spout once. What a spout with offsets emits in a call belongs to one checkpoint, as its offset does.
 func (s *nativeSpout) call(ctx context.Context) error {
 	if s.Memory.Offsets == nil {
 		return s.spout.Next(ctx, s.out)
@@ -185,6 +188,7 @@ func (s *nativeSpout) call(ctx context.Context) error {
 	return s.spout.Next(ctx, s.out)
 }
 
+// Notify implements task.SpoutDriver.
 func (s *nativeSpout) Notify(_ context.Context, o *acker.Outcome[tree.Message]) error {
 	listener, ok := s.spout.(gstorm.Acknowledger)
 	if !ok {
@@ -203,6 +207,7 @@ func (s *nativeSpout) Notify(_ context.Context, o *acker.Outcome[tree.Message]) 
 // Deliver does nothing: tell has already told the spout.
 func (s *nativeSpout) Deliver(context.Context) error { return nil }
 
+// Flush implements task.SpoutDriver.
 func (s *nativeSpout) Flush() { s.Task.Out.Flush() }
 
 // lineReader is implemented by spouts that read files.
@@ -229,7 +234,7 @@ func (s *nativeSpoutSink) lockBurst() {
 	}
 }
 
-// EmitID implements gstorm.SpoutSink. Without commits it has no defer, which would cost each tuple time.
+// EmitID implements gstorm.SpoutSink. Without checkpoints it has no defer, which would cost each tuple time.
 func (s *nativeSpoutSink) EmitID(id any, stream string, values gstorm.Values) {
 	if s.Env.Checkpoints == nil || s.Memory.Offsets != nil {
 		s.emitID(id, stream, values)
@@ -256,7 +261,7 @@ func (s *nativeSpoutSink) emitID(id any, stream string, values gstorm.Values) {
 	s.send(owner, targets)
 }
 
-// Emit implements gstorm.Sink. Where bolts are told the time, or get failed tuples again, tuples without an ID have trees too.
+// Emit implements gstorm.Sink. Where bolts are given watermarks, or get failed tuples again, tuples without an ID have trees too.
 func (s *nativeSpoutSink) Emit(stream string, task int, values gstorm.Values) {
 	tracked := s.loop.Tracker.Origin != nil || s.Env.Atomic
 	if tracked && s.Memory.Offsets == nil {

@@ -26,9 +26,9 @@ import (
 // collectEvery is after how many new results the ended trees are collected.
 const collectEvery = 1024
 
-// timeBolt is the part of a bolt in Go that is told how far time is (gstorm.TimeBolt). Each tuple that the bolt emits outside of a
-// tree begins one of its own, and is emitted again until it is handled: nobody else could do so, because the tuples that it comes of
-// were acked. Only the timekeeper uses reached and moved from another goroutine than the bolt's.
+// timeBolt is the part of a bolt in Go that is given watermarks (gstorm.TimeBolt). Each tuple that the bolt emits outside of a
+// tree begins one of its own, and is emitted again until it is handled: nobody else could do so, because the tuples that it derives from
+// were acked. Only the Keeper uses reached and moved from another goroutine than the bolt's.
 type timeBolt struct {
 	*nativeBolt
 	bolt        gstorm.TimeBolt
@@ -64,7 +64,7 @@ func newTimeBolt(b *nativeBolt, bolt gstorm.TimeBolt, t *tree.Tracker) *timeBolt
 	return tb
 }
 
-// tell is called by the timekeeper, which holds its mutex. Time that other workers have agreed on can be ahead of the own clock.
+// tell is called by the Keeper, which holds its mutex. Time that other workers have agreed on can be ahead of the own clock.
 func (b *timeBolt) tell(reached int64) {
 	if reached <= b.reached.Load() {
 		return
@@ -73,7 +73,7 @@ func (b *timeBolt) tell(reached int64) {
 	notify.Send(b.moved)
 }
 
-// advance tells the bolt how far time is.
+// advance delivers the watermark.
 func (b *timeBolt) advance(ctx context.Context, to int64) {
 	if to <= b.advanced {
 		return

@@ -1,3 +1,4 @@
+// Package notify has two operations on channels that carry no values.
 package notify
 
 // Send puts an element into a channel with a capacity of one, unless it has one already. The receiver then checks for work.

@@ -285,7 +285,7 @@ func (s *boltSession) awaitHandlers(ctx context.Context, limit *drain.Limit) {
 	}
 }
 
-// handled reports whether the child has handled everything that was written, and all timers and repeated tuples that come of it.
+// handled reports whether the child has handled everything that was written, and all timers and repeated tuples that derive from it.
 func (s *boltSession) handled() bool {
 	timers := s.Memory.Timers
 	return s.InFlight.Handled() && (timers == nil || s.replaced || !timers.Left() && s.Redeliveries.Len() == 0)
@@ -514,7 +514,7 @@ func (s *boltSession) replyNow() (all bool) {
 	return true
 }
 
-// failAnchors fails the tuples that an emit was anchored to. It returns false if no spout hears of any of them.
+// failAnchors fails the tuples that an emit was anchored to. It returns false if no spout is notified of any of them.
 func (s *boltSession) failAnchors(m *multilang.Message, reason string) (any bool) {
 	for _, id := range m.Anchors {
 		s.InFlight.Answer(id, id, func(id uint64, f *intake.Tuple) {

@@ -20,7 +20,7 @@ type childSpout struct {
 	loop *task.SpoutLoop
 	// answering belongs to the program, so it survives restarts.
 	answering session.AnsweredCommands
-	positions bool // the last process has told positions
+	positions bool // the last process has told offsets
 }
 
 // run starts one process after the other until the spout has finished, or the task ends or must not be restarted.
@@ -47,7 +47,7 @@ func (c *childSpout) run(ctx context.Context) error {
 		case err == nil, errors.Is(err, errSpoutExited):
 			return c.loop.Await(ctx) // its last emits are still on their way
 		}
-		if c.positions { // the next process goes on behind what the topology has
+		if c.positions { // the next process resumes at the last offset
 			c.died(err, 0)
 		} else {
 			c.loop.Tracker.Restart(c.died(err, c.loop.Tracker.Pending()))

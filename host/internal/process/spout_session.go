@@ -28,7 +28,7 @@ type spoutSession struct {
 	answering *session.AnsweredCommands // used by the loop
 	batches   bool                      // the child supports batches
 	positions bool                      // the child tells where its source is
-	inside    bool                      // used by the reader: commits wait for it
+	inside    bool                      // used by the reader: checkpoints wait for it
 	ahead     *session.CommandsAhead    // used by the loop; nil: the child gets one command at a time, or batches
 	acks      [][]byte                  // used by the loop: message IDs that tell has gathered
 	fails     [][]byte                  // used by the loop: the same for fails
@@ -116,7 +116,7 @@ func (s *spoutSession) handle(m *multilang.Message) {
 	}
 }
 
-// enter keeps commits from being made until leave is called, because a position belongs to the same commit as the tuples before it.
+// enter keeps checkpoints from being made until leave is called, because an offset belongs to the same checkpoint as the tuples before it.
 func (s *spoutSession) enter() {
 	if !s.inside {
 		s.inside = true
@@ -131,7 +131,7 @@ func (s *spoutSession) leave() {
 	}
 }
 
-// seek tells the process where to go on, if an earlier one or an earlier run has told a position.
+// seek tells the process where to continue, if an earlier one or an earlier run has told an offset.
 func (s *spoutSession) seek(ctx context.Context) error {
 	at := s.Memory.ResumeOffset()
 	switch {
@@ -243,6 +243,7 @@ func (s *spoutSession) Gone() <-chan struct{} { return s.p.Done() }
 // Flush does nothing: the reader flushes.
 func (s *spoutSession) Flush() {}
 
+// Activate implements task.SpoutDriver.
 func (s *spoutSession) Activate(ctx context.Context) error {
 	if s.Settings.Activate == "never" {
 		return nil
@@ -250,6 +251,7 @@ func (s *spoutSession) Activate(ctx context.Context) error {
 	return s.command(ctx, multilang.ActivateFrame, multilang.AppendActivate(s.frame[:0]))
 }
 
+// Deactivate implements task.SpoutDriver.
 func (s *spoutSession) Deactivate(ctx context.Context) error {
 	if s.Settings.Activate == "never" {
 		return nil
@@ -257,6 +259,7 @@ func (s *spoutSession) Deactivate(ctx context.Context) error {
 	return s.command(ctx, multilang.DeactivateFrame, multilang.AppendDeactivate(s.frame[:0]))
 }
 
+// Credit implements task.SpoutDriver.
 func (s *spoutSession) Credit() int {
 	switch {
 	case s.batches:
@@ -267,6 +270,7 @@ func (s *spoutSession) Credit() int {
 	return 1
 }
 
+// Next implements task.SpoutDriver.
 func (s *spoutSession) Next(ctx context.Context, n int) (emitted, finished bool, err error) {
 	s.mu.Lock()
 	s.emits, s.faults = 0, 0
@@ -296,6 +300,7 @@ func (s *spoutSession) Next(ctx context.Context, n int) (emitted, finished bool,
 	return emits > 0, finished, nil
 }
 
+// Notify implements task.SpoutDriver.
 func (s *spoutSession) Notify(ctx context.Context, o *acker.Outcome[tree.Message]) error {
 	switch acked := o.Kind == acker.Acked; {
 	case s.gathers() && acked:
@@ -313,6 +318,7 @@ func (s *spoutSession) Notify(ctx context.Context, o *acker.Outcome[tree.Message
 // gathers reports whether tell only gathers what the next frames will send.
 func (s *spoutSession) gathers() bool { return s.batches || s.ahead != nil }
 
+// Deliver implements task.SpoutDriver.
 func (s *spoutSession) Deliver(ctx context.Context) error {
 	switch {
 	case len(s.acks)+len(s.fails) == 0:

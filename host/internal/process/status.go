@@ -82,7 +82,7 @@ func (s *childSession) appendLevel(dst []byte) []byte {
 	return multilang.AppendLevel(dst, s.level)
 }
 
-// appendProfile appends the command that has the child take samples, if somebody wants some. The goroutine that writes to the child calls it.
+// appendProfile appends the command that has the child take samples, if a caller wants some. The goroutine that writes to the child calls it.
 func (s *childSession) appendProfile(dst []byte) []byte {
 	if !s.p.Extension().Has(multilang.FeatureProfile) || !s.Task.Profile.Take() {
 		return dst

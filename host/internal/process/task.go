@@ -1,3 +1,5 @@
+// Package process runs components that are child processes: it starts and restarts them, and speaks the multilang protocol with each one.
+// A task owns the goroutines that read from its process, write to it and watch it. Package child owns the pipes.
 package process
 
 import (

@@ -10,7 +10,7 @@ import (
 	"github.com/gstorm/gstorm/host/retry"
 )
 
-// maxAwaitedRetries limits how many failed messages a spout's task remembers until they are emitted again. If there are more, the
+// maxAwaitedRetries limits how many failed messages a spout's task keeps until they are emitted again. If there are more, the
 // oldest count as lost.
 const maxAwaitedRetries = 100_000
 

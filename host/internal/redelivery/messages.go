@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	// maxFailureCounts limits for how many messages a task remembers the number of failures until they are emitted again.
+	// maxFailureCounts limits for how many messages a task keeps the number of failures until they are emitted again.
 	maxFailureCounts = 100_000
 	// keepAfterFailure is how long after a failure tuples are kept, so that later failures can be recognised by their values.
 	keepAfterFailure = time.Minute

@@ -12,7 +12,7 @@ import (
 	"github.com/gstorm/gstorm/multilang"
 )
 
-// maxReportedErrors is how many reported errors are remembered until the component fails the tuples that they are about. A
+// maxReportedErrors is how many reported errors are kept until the component fails the tuples that they are about. A
 // library sends the error right before the fail; in a batch several errors may come first.
 const maxReportedErrors = 64
 

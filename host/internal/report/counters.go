@@ -55,7 +55,7 @@ func (c *Counters) record(d time.Duration, n int) {
 	_ = c.latency.RecordValues(us, int64(n)) // us is always within the histogram's range
 }
 
-// QueuedFor returns the mean time that a batch's tuples spent in the queue. now is the time of Worker.clock.
+// QueuedFor returns the mean time that a batch's tuples spent in the queue. now is the time of Env.Clock.
 func QueuedFor(b *transfer.Batch, now time.Duration) time.Duration {
 	return max(now-time.Duration(b.Queued())*time.Microsecond, 0)
 }

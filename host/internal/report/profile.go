@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	// ProfileSeconds is for how many seconds a component takes samples after each request. While somebody looks, requests come more often.
+	// ProfileSeconds is for how many seconds a component takes samples after each request. While a caller looks, requests come more often.
 	ProfileSeconds = 10
 	// mostStacks limits how many different stacks of a task are kept, and longestFrame the bytes of a frame.
 	mostStacks, longestFrame = 5000, 300
@@ -19,12 +19,12 @@ const (
 // Profile has the samples of a task's component. Any goroutine may use it.
 type Profile struct {
 	mu     sync.Mutex // guards all below
-	asked  time.Time  // when somebody has asked last
+	asked  time.Time  // when a caller has asked last
 	wanted bool       // the process has to be told
 	taken  stats.Profile
 }
 
-// Ask returns the samples since somebody began to ask, and has more taken.
+// Ask returns the samples since a caller began to ask, and has more taken.
 func (p *Profile) Ask(now time.Time) stats.Profile {
 	p.mu.Lock()
 	defer p.mu.Unlock()

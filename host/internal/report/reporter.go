@@ -1,3 +1,4 @@
+// Package report records what tasks report about themselves: errors, losses, latencies, metrics and profiles.
 package report
 
 import (

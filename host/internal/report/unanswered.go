@@ -15,6 +15,7 @@ type Unanswered struct {
 	byComponent map[string]int // number of tuples
 }
 
+// Add counts tuples of a component.
 func (u *Unanswered) Add(component string, tuples int) {
 	if tuples == 0 {
 		return

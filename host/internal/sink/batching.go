@@ -10,7 +10,7 @@ import (
 )
 
 // batching lets the tuples of several checkpoints become one group, for a gstorm.GroupSizer. Each checkpoint stores what has come since
-// the one before as a part. A part looks like the group of another folder's writer, so earlier versions would write it by itself.
+// the one before as a part. A part looks like the group of another folder's sink, so earlier versions would write it by itself.
 type batching struct {
 	age   int64 // in milliseconds; 0: each checkpoint has groups of its own
 	bytes int

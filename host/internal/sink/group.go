@@ -12,13 +12,13 @@ import (
 )
 
 const (
-	// groupTuples is how many tuples a writer gets together at most.
+	// groupTuples is how many tuples a sink gets together at most.
 	groupTuples = 10_000
 	// groupBytes is the size from which on a group takes no more tuples.
 	groupBytes = 4 << 20
 )
 
-// Group is tuples that a writer gets together. Its text has them as they are stored, the elements of a JSON array: an object is the source of
+// Group is tuples that a sink gets together. Its text has them as they are stored, the elements of a JSON array: an object is the source of
 // the tuples behind it, a number says that they have an earlier source again, an array has the values of a tuple, and a string has those of a
 // tuple from Go, packed and in base64, because they keep their types.
 type Group struct {
@@ -32,7 +32,7 @@ type Group struct {
 // row is the place of a tuple in the text of its group. It has no pointers, which the garbage collector would have to follow.
 type row struct {
 	source   int32 // its place in group.sources
-	failures int32 // how often the writer has refused it
+	failures int32 // how often the sink has refused it
 	from, to int
 }
 

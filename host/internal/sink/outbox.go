@@ -1,3 +1,6 @@
+// Package sink has the outboxes of transactional sinks (gstorm.Writer). An [Outbox] holds the tuples of one task from their ack until
+// they are written; checkpoints store them meanwhile, in groups whose names let the sink skip duplicates. A [Set] is what checkpoints
+// need of all outboxes of a worker. It knows a task by [Task].
 package sink
 
 import (
@@ -13,37 +16,37 @@ import (
 	"github.com/gstorm/gstorm/state"
 )
 
-// mostKept is how many bytes of tuples an outbox takes between two commits while those of the last one are not written.
+// mostKept is how many bytes of tuples an outbox takes between two checkpoints while those of the last one are not written.
 const mostKept = 32 << 20
 
-// Outbox keeps the tuples of a writer's task until they are written:
+// Outbox keeps the tuples of a sink's task until they are written:
 //
 //	keep     a tuple comes, and can be acked
 //	seal     a commit stores the tuples that came since the last one, as groups with names
 //	decide   the commit counts, so the groups can be written, one after the other
 //	written  the first group is written; the next commit stores that
 //
-// What comes meanwhile is for the next commit, which is only sealed when all groups are written. Any goroutine may use an outbox.
+// What comes meanwhile is for the next checkpoint, which is only sealed when all groups are written. Any goroutine may use an outbox.
 type Outbox struct {
-	component string // of the writer, as names have it
+	component string // of the sink, as names have it
 	index     int    // of the task
 	most      int    // tuples in a group
 
 	mu       sync.Mutex // guards all below
 	own      *sender    // nil before name is called
 	senders  []*sender  // also those of former tasks and folders, whose groups this task writes
-	next     []*Group   // tuples since the last commit
-	sealed   []*Group   // of the last commit, in order; without those that were written
+	next     []*Group   // tuples since the last checkpoint
+	sealed   []*Group   // of the last checkpoint, in order; without those that were written
 	usual    groupSize  // that the next groups will probably have
-	ready    bool       // that commit is decided
-	letters  []string   // IDs of the dead letters among the tuples since the last commit
+	ready    bool       // that checkpoint is decided
+	letters  []string   // IDs of the dead letters among the tuples since the last checkpoint
 	gone     []string   // of those in sealed
 	batching batching
-	trouble  string // why the last call of the writer has failed; "": it has not
+	trouble  string // why the last call of the sink has failed; "": it has not
 
 	Decided chan struct{} // holds one element when groups have become ready
 	Room    chan struct{} // holds one element when the last group was written
-	wrote   chan struct{} // holds one element when a group was written; the committer has it
+	wrote   chan struct{} // holds one element when a group was written; the coordinator has it
 }
 
 // sender is a name under which groups are written.
@@ -81,7 +84,7 @@ func (o *Outbox) sender(name string) *sender {
 	return s
 }
 
-// Restore takes over what a task of the writer had at the last commit. It does nothing for nil.
+// Restore takes over what a task of the sink had at the last checkpoint. It does nothing for nil.
 func (o *Outbox) Restore(change *state.Change) error {
 	if o == nil {
 		return nil
@@ -114,7 +117,7 @@ func (o *Outbox) Restore(change *state.Change) error {
 	return nil
 }
 
-// TaskOf returns the index of the task that gets what another run has stored under a writer's name, which ends with the index that the task
+// TaskOf returns the index of the task that gets what another run has stored under a sink's name, which ends with the index that the task
 // had then.
 func TaskOf(key string, tasks int) int {
 	digits := strings.TrimSuffix(key[strings.LastIndexByte(key, '/')+1:], `"]`)
@@ -138,8 +141,8 @@ func (o *Outbox) Keep(t *gstorm.Tuple, failures int, letter string) error {
 	return nil
 }
 
-// Large reports whether the tuples since the last commit need so much memory that there should be another commit. full says that it has to wait
-// for the writer, so the task must not take more.
+// Large reports whether the tuples since the last checkpoint need so much memory that there should be another checkpoint. full says that it has to wait
+// for the sink, so the task must not take more.
 func (o *Outbox) Large() (large, full bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -151,7 +154,7 @@ func (o *Outbox) Large() (large, full bool) {
 	return large, large && len(o.sealed) > 0
 }
 
-// Seal calls add with what has changed since the last commit.
+// Seal calls add with what has changed since the last checkpoint.
 func (o *Outbox) Seal(now int64, add func(state.Change)) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -203,7 +206,7 @@ func (o *Outbox) valueOf(s *sender) (value json.RawMessage, groups int) {
 	return append(append(value, list...), "]}"...), groups
 }
 
-// decide lets the groups of the last commit be written. It returns the dead letters that the state has now.
+// decide lets the groups of the last checkpoint be written. It returns the dead letters that the state has now.
 func (o *Outbox) decide() (letters []string) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -248,7 +251,7 @@ func (o *Outbox) Failed(why string) {
 	o.trouble = why
 }
 
-// busy reports whether there are groups of the last commit that are not written.
+// busy reports whether there are groups of the last checkpoint that are not written.
 func (o *Outbox) busy() bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()

@@ -55,7 +55,7 @@ func NewSet(ends *drain.State) *Set {
 	return &Set{ends: ends, wrote: make(chan struct{}, 1), hurried: make(chan struct{})}
 }
 
-// Add returns the outbox for a task that runs writer. It is called before the run starts.
+// Add returns the outbox for a task that runs sink. It is called before the run starts.
 func (s *Set) Add(r *report.Reporter, task Task, writer gstorm.Writer) *Outbox {
 	o := newOutbox(r.Component.ID, r.Index, s.wrote)
 	if sizer, ok := writer.(gstorm.GroupSizer); ok {

@@ -16,7 +16,7 @@ import (
 	"github.com/gstorm/gstorm/state/selection"
 )
 
-// Freeze implements Tasks.
+// Freeze implements checkpoint.Tasks.
 func (w *Env) Freeze() (release func(), busy *report.Reporter, work func() string) {
 	locked := 0
 	w.Watermarks.Lock()
@@ -62,14 +62,14 @@ func (t *Task) underWay() string {
 	return fmt.Sprintf("it has %d tuples to handle", t.Queue.Len()+t.InFlight.Len())
 }
 
-// AskToFlush implements Tasks.
+// AskToFlush implements checkpoint.Tasks.
 func (w *Env) AskToFlush() {
 	for _, t := range w.Own {
 		t.askToFlush()
 	}
 }
 
-// Moved implements Tasks.
+// Moved implements checkpoint.Tasks.
 func (w *Env) Moved() (n uint64) {
 	for _, t := range w.Own {
 		n += t.Out.Emitted()
@@ -80,10 +80,10 @@ func (w *Env) Moved() (n uint64) {
 	return n
 }
 
-// StartLimit implements Tasks.
+// StartLimit implements checkpoint.Tasks.
 func (w *Env) StartLimit() *drain.Limit { return w.NewEndLimit(w.Drain.EndLimit(), w.Own...) }
 
-// Seal implements Tasks.
+// Seal implements checkpoint.Tasks.
 func (w *Env) Seal(now int64, changed func(state.Change)) error {
 	for _, t := range w.Own {
 		add := func(change state.Change) {
@@ -99,14 +99,14 @@ func (w *Env) Seal(now int64, changed func(state.Change)) error {
 	return nil
 }
 
-// LimitPending implements Tasks.
+// LimitPending implements checkpoint.Tasks.
 func (w *Env) LimitPending(since, interval time.Duration) {
 	for _, l := range w.Loops {
 		l.setRate(since, interval)
 	}
 }
 
-// Completed implements Tasks.
+// Completed implements checkpoint.Tasks.
 func (w *Env) Completed() {
 	for _, l := range w.Loops {
 		l.Tracker.Signal()
@@ -126,7 +126,7 @@ func (w *Env) outboxFor(c *plan.Component, change *state.Change) (o *sink.Outbox
 	return o, json.Unmarshal(change.Value, &value) != nil || value.Tuples > 0
 }
 
-// Restore implements Tasks.
+// Restore implements checkpoint.Tasks.
 func (w *Env) Restore(change *state.Change) (known bool, err error) {
 	c := w.Plan.Component(change.Component)
 	if change.State == state.Outbox {

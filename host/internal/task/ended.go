@@ -9,13 +9,13 @@ import (
 	"github.com/gstorm/gstorm/state"
 )
 
-// When a topology ends for good, its commits say which components have ended (state.Ended). If a worker dies meanwhile, all begin again with the
-// last commit, but without these: they would emit again what they emit at their end.
+// When a topology ends for good, its checkpoints say which components have ended (state.Ended). If a worker dies meanwhile, all begin again with the
+// last checkpoint, but without these: they would emit again what they emit at their end.
 
-// noteEnd calls add if the last commit does not know whether the component has ended. Writers end last, and emit nothing then.
+// noteEnd calls add if the last checkpoint does not know whether the component has ended. Writers end last, and emit nothing then.
 func (t *Task) noteEnd(now int64, add func(state.Change)) {
 	ended := t.Memory.Outbox == nil && t.Env.Drain.Forgotten() && t.Over()
-	if ended == t.Memory.ended || t.Index > 0 { // a commit is made before all tasks of a component end, or behind that
+	if ended == t.Memory.ended || t.Index > 0 { // a checkpoint is made before all tasks of a component end, or behind that
 		return
 	}
 	t.Memory.ended = ended

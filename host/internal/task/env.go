@@ -47,8 +47,8 @@ type Env struct {
 	// Answer adds a tuple of a tree to the answer of a function's call.
 	Answer func(call int64, t *gstorm.Tuple, lineage *acker.Lineage) error
 
-	// The mode of the run. Without whole, a failed tuple fails its tree. With it, a tuple's effects are atomic, and its bolt gets it
-	// again. With commits, which implies whole, the next run resumes from a checkpoint.
+	// The mode of the run. Without Atomic, a failed tuple fails its tree. With it, a tuple's effects are atomic, and its bolt gets it
+	// again. With Checkpoints, which implies Atomic, the next run resumes from a checkpoint.
 	Atomic      bool
 	Checkpoints *checkpoint.Coordinator // nil: there are no checkpoints
 	Sinks       *sink.Set               // empty without checkpoints

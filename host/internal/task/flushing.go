@@ -2,12 +2,12 @@ package task
 
 import "sync/atomic"
 
-// Flushing has a bolt that gathers tuples handle them, because a commit waits for them.
+// Flushing has a bolt that gathers tuples handle them, because a checkpoint waits for them.
 type Flushing struct {
 	Possible atomic.Bool // the component can do that
 	wanted   atomic.Bool
 
-	// Only the committer uses these.
+	// Only the coordinator uses these.
 	newest uint64 // InFlight.Newest at the last look
 	told   uint64 // and when the bolt was told last
 }
@@ -15,7 +15,7 @@ type Flushing struct {
 // Take reports whether the bolt is to be told now.
 func (f *Flushing) Take() bool { return f.wanted.Load() && f.wanted.Swap(false) && f.Possible.Load() }
 
-// askToFlush is called at each look of a commit that waits. The bolt is told when nothing has come to it since the last look, so that it handles
+// askToFlush is called at each look of a checkpoint that waits. The bolt is told when nothing has come to it since the last look, so that it handles
 // much at once, and again when more has come.
 func (t *Task) askToFlush() {
 	f := &t.Flushing

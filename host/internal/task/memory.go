@@ -19,16 +19,16 @@ import (
 	"github.com/gstorm/gstorm/state"
 )
 
-// Memory is what a task remembers: a bolt's states by key, what a gstorm.Keeper keeps, or where a spout is in its source. It outlives the
-// task's processes, and with a committer the run.
+// Memory is the state of a task: a bolt's states by key, what a gstorm.Keeper keeps, or where a spout is in its source. It outlives the
+// task's processes, and with checkpoints the run.
 type Memory struct {
-	name string // of the position of a child process
+	name string // of the offset of a child process
 
 	Names  []string // of the states, sorted
 	Timers *Timers  // nil: the component has none
 
 	// Shared is set if timers or another component use table during the calls of its bolt. Otherwise a bolt in Go writes to table without mu:
-	// only commits use it too, and they hold task.acting. It is set before the tasks run.
+	// only checkpoints use it too, and they hold Task.Acting. It is set before the tasks run.
 	Shared bool
 
 	Mutex sync.Mutex   // guards table, key and timers
@@ -40,14 +40,14 @@ type Memory struct {
 	keeper gstorm.Keeper // nil: the bolt is none, or its tasks do not have the keys for themselves
 	keyed  bool          // a key belongs to one task
 
-	// positions are where a spout's source is, by name. A child process has one position, whose name is the number of the task. The goroutine
-	// that holds committer.gate uses them, or the spout's loop before it runs.
+	// positions are where a spout's source is, by name. A child process has one offset, whose name is the number of the task. The goroutine
+	// that holds the gate of checkpoints uses them, or the spout's loop before it runs.
 	positions map[string]json.RawMessage
-	Offset    json.RawMessage // the position of a child process; nil: it has told none
-	Offsets   *Offsets        // nil: the spout is a child process, or has no positions
-	stored    []state.Change  // of the last commit, for keeper; nil after the start
-	Outbox    *sink.Outbox    // nil: the component is no gstorm.Writer, or nothing is committed
-	ended     bool            // the last commit says that the component has ended, see task.noteEnd
+	Offset    json.RawMessage // the offset of a child process; nil: it has told none
+	Offsets   *Offsets        // nil: the spout is a child process, or has no offsets
+	stored    []state.Change  // of the last checkpoint, for keeper; nil after the start
+	Outbox    *sink.Outbox    // nil: the component is no gstorm.Writer, or nothing is checkpointed
+	ended     bool            // the last checkpoint says that the component has ended, see noteEnd
 }
 
 // newMemory returns the memory of a new task.
@@ -80,7 +80,7 @@ func hasKeys(c *plan.Component) bool {
 	})
 }
 
-// StateFeature returns the feature of the protocol that a child process is offered because of state and commits; "": none.
+// StateFeature returns the feature of the protocol that a child process is offered because of state and checkpoints; "": none.
 func (t *Task) StateFeature() string {
 	switch {
 	case t.Memory.Table != nil:
@@ -141,7 +141,7 @@ func (m *Memory) Put(changed *multilang.Message) error {
 	return nil
 }
 
-// ResumeOffset returns where a child process is to go on; nil: where it begins.
+// ResumeOffset returns where a child process is to continue; nil: where it begins.
 func (m *Memory) ResumeOffset() json.RawMessage {
 	if m.Offset != nil {
 		return m.Offset
@@ -182,7 +182,7 @@ func (m *Memory) changes(now int64, add func(state.Change)) error {
 	return m.Table.Changes(now, add)
 }
 
-// moved adds a position, unless it is as before.
+// moved adds an offset, unless it is as before.
 func (m *Memory) moved(name string, at json.RawMessage, now int64, add func(state.Change)) {
 	if bytes.Equal(m.positions[name], at) {
 		return
@@ -194,7 +194,7 @@ func (m *Memory) moved(name string, at json.RawMessage, now int64, add func(stat
 	add(state.Change{Key: name, Value: at, Written: now})
 }
 
-// resume gives a component in Go what it had at the last commit. It is called after Open.
+// resume gives a component in Go what it had at the last checkpoint. It is called after Open.
 func (m *Memory) resume(component any) error {
 	if spout, ok := component.(gstorm.Positioned); ok {
 		m.Offsets = &Offsets{spout: spout}

@@ -15,7 +15,7 @@ import (
 
 // Open calls the component's Open method, if it has one.
 func (t *Task) Open(ctx context.Context, component any) error {
-	t.Acting.Lock() // no commit before it has what it had
+	t.Acting.Lock() // no checkpoint before it has what it had
 	defer t.Acting.Unlock()
 	t.Background = background.New(ctx, func(err error) { t.FailedWith(err, "", 1) })
 	if runner, ok := component.(standing.Runner); ok {
@@ -42,7 +42,7 @@ func (t *Task) Open(ctx context.Context, component any) error {
 	return t.resume(component)
 }
 
-// resume gives a component in Go what it had at the last commit.
+// resume gives a component in Go what it had at the last checkpoint.
 func (t *Task) resume(component any) error {
 	if t.Env.Checkpoints == nil {
 		return nil

@@ -44,9 +44,9 @@ type SpoutDriver interface {
 	// Next lets the spout emit up to n tuples; a spout that emits several at once may exceed that. emitted is false if it had
 	// none. finished is true if it will never have any more, unless a message fails.
 	Next(ctx context.Context, n int) (emitted, finished bool, err error)
-	// Notify reports the end of a tree. The component hears of it at once, or with the next call of deliver or next.
+	// Notify reports the end of a tree. The component is notified of it at once, or with the next call of Deliver or Next.
 	Notify(ctx context.Context, o *acker.Outcome[tree.Message]) error
-	// Deliver sends what tell has only gathered.
+	// Deliver sends what Notify has only gathered.
 	Deliver(ctx context.Context) error
 	// Flush sends the emitted tuples.
 	Flush()
@@ -71,7 +71,7 @@ type SpoutLoop struct {
 	postponed  *redelivery.Queue[acker.Outcome[tree.Message]] // failures that the spout is not notified of yet
 	held       checkpoint.HeldAcks                            // acked, but not told yet
 	limit      atomic.Int64                                   // how many trees may be open if the configuration has no limit; 0: any number
-	ended      uint64                                         // number of its trees that had ended at the last commit
+	ended      uint64                                         // number of its trees that had ended at the last checkpoint
 	Recent     int64                                          // the tracker's time during a burst, at most 2 ms old; 0: the clock has to be read
 }
 
@@ -90,16 +90,16 @@ func NewSpoutLoop(t *Task) *SpoutLoop {
 	return l
 }
 
-// Emitted implements SpoutTask.
+// Emitted implements watermark.SpoutTask.
 func (l *SpoutLoop) Emitted() uint64 { return l.Out.Emitted() }
 
-// Resumes implements SpoutTask.
+// Resumes implements watermark.SpoutTask.
 func (l *SpoutLoop) Resumes() bool { return l.Memory.ResumeOffset() != nil }
 
-// HasOffsets implements SpoutTask.
+// HasOffsets implements watermark.SpoutTask.
 func (l *SpoutLoop) HasOffsets() bool { return len(l.Memory.positions) > 0 }
 
-// setRate limits the open trees to what the topology has handled in half of the time since the last commit, because the next commit waits
+// setRate limits the open trees to what the topology has handled in half of the time since the last checkpoint, because the next checkpoint waits
 // for all of them.
 func (l *SpoutLoop) setRate(since, interval time.Duration) {
 	counts, _ := l.Tracker.Counts()
@@ -205,7 +205,7 @@ func (l *SpoutLoop) over() bool {
 	return (l.Finished && !(l.active && l.Messages.Waiting()) || l.Ending() || l.Replaced) && l.Tracker.Pending() == 0 && l.postponed.Len() == 0 && !l.Collect() && !l.awaitsCommit()
 }
 
-// awaitsCommit reports whether trees were acked whose effects are not stored yet. It asks for a commit then.
+// awaitsCommit reports whether trees were acked whose effects are not stored yet. It asks for a checkpoint then.
 func (l *SpoutLoop) awaitsCommit() bool {
 	if l.held.Len() == 0 {
 		return false

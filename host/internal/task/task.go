@@ -21,6 +21,7 @@ import (
 // State is a task's state; the package comment shows the transitions.
 type State int32
 
+// The states of a task.
 const (
 	Starting State = iota
 	Running
@@ -52,7 +53,7 @@ type Task struct {
 	Messages        *redelivery.Messages    // nil for bolts
 	Memory          *Memory
 	Profile         report.Profile
-	Acting          sync.Mutex  // held by a bolt in Go while it does something, and by the committer while it seals
+	Acting          sync.Mutex  // held by a bolt in Go while it does something, and by the coordinator while it seals
 	Unfinished      func() bool // reports whether a bolt with windows has results or a watermark to handle; nil for others
 	unanchored      func()      // see unanchoredBy
 	Answers         *intake.Answers

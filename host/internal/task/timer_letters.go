@@ -17,7 +17,7 @@ import (
 )
 
 // StoreLetters makes dead letters of calls that have failed for good. It returns how many of them, the first ones, are on disk. All are written
-// at once, because timers and commits wait meanwhile.
+// at once, because timers and checkpoints wait meanwhile.
 func (s *Timers) storeLetters(failed []acker.Outcome[tree.Message]) int {
 	if len(failed) == 0 || s.task.Letters.Max == 0 {
 		return 0

@@ -24,7 +24,7 @@ import (
 	"github.com/gstorm/gstorm/state"
 )
 
-// Timers are the timers of a bolt's task (gstorm.Timer). They are a state of the task's memory, so they outlive processes and are committed.
+// Timers are the timers of a bolt's task (gstorm.Timer). They are a state of the task's memory, so they outlive processes and are checkpointed.
 // When the time of a timer has come, it leaves the memory, and the component gets a tuple for it, which begins a tree. nil: the component
 // has none.
 type Timers struct {
@@ -38,7 +38,7 @@ type Timers struct {
 
 	// The lock of the task's memory guards all below.
 	waiting timerHeap
-	reached int64            // how far time is
+	reached int64            // the watermark
 	called  map[TimerID]bool // at the end of time, the timers that were called there; nil before
 	ends    []acker.Outcome[tree.Message]
 
@@ -48,16 +48,17 @@ type Timers struct {
 	isTouched map[string]bool
 }
 
+// TimerID identifies a timer by its name and its canonical key.
 type TimerID struct{ Name, Key string }
 
 type timer struct {
 	TimerID
 	at    int64 // when it is due, in milliseconds since 1970
 	place int   // in the heap; notWaiting: it is in none
-	order int64 // in the heap: at, or an earlier time, because most timers are set anew before they are due
+	order int64 // in the heap: at, or an earlier time, because most timers are set again before they are due
 }
 
-// notWaiting is the place of a timer that is not called unless it is set anew: its call has failed and is repeated, or time has ended.
+// notWaiting is the place of a timer that is not called unless it is set again: its call has failed and is repeated, or time has ended.
 const notWaiting = -1
 
 // keyTimers are the timers of a key, and a value of the state gstorm.Timers.
@@ -192,7 +193,7 @@ func (s *Timers) next() *timer {
 	return nil
 }
 
-// tell says how far time is. Only a source that has ended by itself ends time: a run that is told to end leaves the timers that are not due.
+// tell delivers the watermark. Only a source that has ended by itself ends time: a run that is told to end leaves the timers that are not due.
 func (s *Timers) tell(reached int64) {
 	if reached == math.MinInt64 {
 		return
@@ -291,7 +292,7 @@ func (s *Timers) take() *transfer.Batch {
 // takeCalls returns deferred tuples that no timer blocks, and tuples for the timers whose time has come; nil: there are none.
 func (s *Timers) takeCalls() *transfer.Batch {
 	if !InProcess(s.task.Component) {
-		s.task.Acting.Lock() // no tree begins while a commit is sealed
+		s.task.Acting.Lock() // no tree begins while a checkpoint is sealed
 		defer s.task.Acting.Unlock()
 	}
 	now := time.Now().UnixMilli()
@@ -322,7 +323,7 @@ func (s *Timers) takeCalls() *transfer.Batch {
 	return transfer.NewBatch(list, s.task.Env.Now())
 }
 
-// stored reports whether the last commit of a run was begun that the next one will go on with. That one calls the timers.
+// stored reports whether the last checkpoint of a run was begun that the next one will continue with. That one calls the timers.
 func (s *Timers) stored() bool {
 	return s.task.Env.Drain.Resumes() && s.task.Env.Checkpoints.IsEnding()
 }
@@ -421,7 +422,7 @@ func (s *Timers) settle() {
 	clear(s.ends) // do not keep the causes alive
 }
 
-// Await waits until all that has come of the timers is handled, up to the limit.
+// Await waits until all that derives from the timers is handled, up to the limit.
 func (s *Timers) Await(ctx context.Context) {
 	if s == nil {
 		return

@@ -1,3 +1,5 @@
+// Package tree tracks the tuple trees that one task begins: their messages, their acks and timeouts, and the event times that they hold back.
+// It puts a lock and a clock around the pure cores acker and progress.
 package tree
 
 import (
@@ -32,7 +34,7 @@ type Tracker struct {
 	seq     uint64
 	random  *rand.PCG
 	Sample  *trace.Sampler   // nil: no tree is traced
-	Origin  *progress.Origin // how far time is here; nil: nobody wants to know
+	Origin  *progress.Origin // the watermark; nil: nobody wants to know
 	Fields  bool             // times come from a field (gstorm.time.field); tuples without it do not move time
 	settled int              // how many of the ledger's ended trees the origin has been told of
 	Epoch   int64            // when now was 0, in ms since 1970
@@ -218,7 +220,7 @@ func (t *Tracker) FinishTime() {
 	t.Origin.Finish()
 }
 
-// ReportTime returns how far time is. idle says that there has been no tuple for a while.
+// ReportTime returns the watermark. idle says that there has been no tuple for a while.
 func (t *Tracker) ReportTime(idle bool) progress.Report {
 	t.lock()
 	defer t.unlock()

@@ -1,3 +1,5 @@
+// Package watermark gives tuples their event times and watermarks ([Spout]), and delivers to each bolt the lowest watermark of all tasks
+// upstream ([Keeper]). It puts locks and a clock around the pure core progress, and knows a task by its tracker and by [SpoutTask].
 package watermark
 
 import (
@@ -16,7 +18,7 @@ import (
 )
 
 const (
-	// timeInterval is how often bolts are told how far time is.
+	// timeInterval is how often bolts are given watermarks.
 	timeInterval = 50 * time.Millisecond
 	// reportAllEvery is after how many intervals the other workers get all reports, not only changed ones, because new workers need
 	// them, and the metric behindMetric is set.
@@ -47,9 +49,9 @@ type boltClock struct {
 	tell    func(reached int64)
 	clock   *progress.Clock
 	last    int64     // what the bolt was told last
-	reached int64     // how far time was when it was looked at last
+	reached int64     // the watermark at the last check
 	moved   time.Time // when that was another time than before
-	stored  int64     // what the last commit has of last
+	stored  int64     // what the last checkpoint has of last
 }
 
 // NewKeeper returns nil if no component of the plan needs watermarks. started is when the clock of the trackers was 0. send passes
@@ -143,7 +145,7 @@ func (k *Keeper) Run(ctx context.Context) {
 	}
 }
 
-// reports returns how far time is at the tasks of this worker.
+// reports returns the watermark of the tasks of this worker.
 func (k *Keeper) reports() (list []progress.Report) {
 	for _, l := range k.spouts {
 		list = append(list, l.reportTime())
@@ -187,7 +189,7 @@ func (k *Keeper) share(reports []progress.Report, all bool) {
 	}
 }
 
-// tell tells the bolts how far time is. With measure set, it also sets behindMetric.
+// tell delivers the watermark. With measure set, it also sets behindMetric.
 func (k *Keeper) tell(measure bool) {
 	clock := time.Now()
 	now := clock.UnixMilli()

@@ -22,7 +22,7 @@ type partitions struct {
 	asked   int64 // when the spout was last asked, in milliseconds since 1970
 }
 
-// newPartitions returns nil unless the spout has partitions, and times that somebody goes by. It is called before the task runs.
+// newPartitions returns nil unless the spout has partitions, and event times that a bolt depends on. It is called before the task runs.
 func newPartitions(l *Spout, spout gstorm.Spout) *partitions {
 	partitioned, ok := spout.(gstorm.Partitioned)
 	if !ok || l.tracker.Origin == nil || !l.tracker.Fields {

@@ -117,7 +117,7 @@ func (l *Spout) reportTime() progress.Report {
 // times between their tuples would otherwise wait for each other all the time. It is a variable for tests.
 var FreeTuples uint64 = 10_000
 
-// setAhead records whether the spout is too far ahead. Only the timekeeper calls it.
+// setAhead records whether the spout is too far ahead. Only the Keeper calls it.
 func (l *Spout) setAhead(ahead bool) {
 	emitted := l.spout.Emitted()
 	if !ahead {

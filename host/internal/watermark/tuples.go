@@ -12,7 +12,7 @@ import (
 )
 
 // tupleWatermarks gives the tuples of a spout's task their watermarks (progress.Marks). It is used by the goroutine that emits, and
-// by the committer while that is outside of the gate. All methods do nothing for nil.
+// by the coordinator while that is outside of the gate. All methods do nothing for nil.
 type tupleWatermarks struct {
 	of         *Spout
 	marks      *progress.Marks

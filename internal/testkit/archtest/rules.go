@@ -32,6 +32,11 @@ var rules = []rule{
 
 	{"host/...", "... !host/... !multilang/... !internal/value/badtuple !internal/value/eventtime !internal/value/keys !internal/observe/loglevel !internal/load/plan !internal/observe/stats !internal/observe/latency !internal/sys/procgroup !internal/gosdk/guard !internal/gosdk/background !internal/value/packed !internal/gosdk/gather !internal/gosdk/cell !internal/value/jsontext !internal/sys/clock !internal/observe/loglimit !internal/load/secrets !internal/service/deadletters !internal/service/functions !internal/gosdk/timercall !internal/service/standing !state !state/selection !. !internal/sys/backoff",
 		"a host runs the plan that it is given, whether that came from a file or from a cluster"},
+	{"host/internal/checkpoint host/internal/watermark host/internal/sink host/internal/redelivery host/internal/report host/internal/tree host/internal/drain",
+		"host/internal/task host/internal/native host/internal/process host/internal/function host/emit host/intake host/session",
+		"they know tasks only by small interfaces of their own"},
+	{"host/internal/native host/internal/process host/internal/function", "host/internal/native host/internal/process host/internal/function",
+		"what different kinds of tasks have in common is in package task"},
 	{"host/acker/...", "... external",
 		"pure logic: it computes with ids"},
 	{"host/progress/...", "... external",
