@@ -286,7 +286,7 @@ func endWhileDown(t *testing.T, asked bool) {
 	if err == nil || !strings.Contains(err.Error(), `bolt "save" has not written 1000 tuples (connection refused): the next run writes what is left first`) {
 		t.Errorf("the end: %v", err)
 	}
-	if !strings.Contains(s.log.String(), `for this writer, which has 1000 tuples to write`) {
+	if !strings.Contains(s.log.String(), `for this sink, which has 1000 tuples to write`) {
 		t.Errorf("the log does not say what the commit waits for:\n%s", &s.log)
 	}
 	down = false

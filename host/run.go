@@ -257,7 +257,7 @@ func (w *Worker) waitEnded(ctx context.Context, tasks []*task.Task) bool {
 		case <-ctx.Done():
 			return false
 		case <-limit.Expired:
-			t.Log.Warn("component does not end, it is cut")
+			t.Log.Warn("component does not end, it is aborted")
 			if w.env.Drain.AtEndOfInput() { // nobody has asked for this end
 				w.aborted = fmt.Errorf("%s did not end within the drain limit of %s and was %w: what it and the bolts after it emit at their end may be missing",
 					w.env.Reports.Describe(t.Component.ID), w.env.Drain.EndLimit(), ErrAborted)

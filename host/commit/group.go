@@ -60,7 +60,7 @@ type Letter struct {
 }
 
 // ErrAnew says that the process can't go on with what it knows, and has to begin again with the last commit.
-var ErrAnew = errors.New("another process of the topology has ended: all begin again at the last commit")
+var ErrAnew = errors.New("another process of the topology has ended: all workers restart from the last checkpoint")
 
 // Group is what one worker knows of its group.
 type Group struct {

@@ -308,7 +308,7 @@ func (c *Coordinator) Err() error {
 	case c.Sinks.Unwritten() != nil:
 		return c.Sinks.Unwritten()
 	case !c.finished && !c.leavesOthers():
-		return errors.New("the run has ended before every tuple was handled: the next run gets them again, because it goes on from the last commit")
+		return errors.New("the run has ended before every tuple was handled: the next run gets them again, because it resumes from the last checkpoint")
 	}
 	return nil
 }

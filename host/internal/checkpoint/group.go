@@ -198,7 +198,7 @@ func (g *group) tell(to commit.Member, text []byte) {
 // receive handles a text of another worker.
 func (g *group) receive(from transfer.Peer, text []byte) {
 	if err := g.read(from, text); err != nil {
-		g.log.Error("another worker sends an invalid message about a commit", slog.Int("peer", from.Worker), "error", err)
+		g.log.Error("another worker sends an invalid message about a checkpoint", slog.Int("peer", from.Worker), "error", err)
 		g.fail(commit.ErrAnew)
 	}
 }

@@ -142,7 +142,7 @@ func (c *Coordinator) rest(ctx context.Context) (release func(), err error) {
 			release()
 		} else if took := time.Since(began); took > logRestAfter && !logged {
 			logged = true
-			busy.Log.Warn(fmt.Sprintf("a commit has waited %s for this component: %s", took.Round(time.Second), work()))
+			busy.Log.Warn(fmt.Sprintf("a checkpoint has waited %s for this component: %s", took.Round(time.Second), work()))
 		}
 		if err := backoff.Sleep(ctx, restPolling.Delay(look)); err != nil {
 			return nil, err
@@ -172,7 +172,7 @@ func (c *Coordinator) write() {
 	if len(c.changes) > 0 {
 		if err := c.Store.Commit(c.number+1, c.changes); err != nil {
 			if !c.failing {
-				c.Log.Error("the state can't be stored; gstorm tries again, and spouts hear of no acks until then", slog.Any("error", err))
+				c.Log.Error("the state can't be stored; gstorm tries again, and spouts get no acks until then", slog.Any("error", err))
 			}
 			c.failing = true
 			c.last.failed(err)

@@ -249,7 +249,7 @@ func (f *function) missing(c *call) error {
 	if f.spec.ReturnInfo == "" || c.bytes > 0 {
 		return nil
 	}
-	return functions.Errorf(http.StatusInternalServerError, "there is no result: no tuple that comes of the call, and is anchored to those that it comes of, has reached ReturnResults")
+	return functions.Errorf(http.StatusInternalServerError, "there is no result: no tuple that is anchored to the call has reached ReturnResults")
 }
 
 // Deliver implements task.SpoutDriver.
@@ -265,7 +265,7 @@ func (f *function) failure(o *acker.Outcome[tree.Message]) error {
 	case o.Kind == acker.TimedOut:
 		return functions.Errorf(http.StatusGatewayTimeout, "it was not answered within the message timeout (%s)", gstorm.TopologyMessageTimeout)
 	case c == nil:
-		return functions.Errorf(http.StatusInternalServerError, "a component has failed, and nobody knows why")
+		return functions.Errorf(http.StatusInternalServerError, "a component has failed for an unknown reason")
 	case c.Component == "":
 		return functions.Errorf(http.StatusInternalServerError, "%s", c.Reason)
 	}

@@ -39,7 +39,7 @@ func (b *writerBolt) refuse(g *sink.Group, refused gstorm.TupleErrors, givenUp i
 		}
 	}
 	if len(letters) > 0 {
-		stored := b.Letters.Put(letters, "the writer gets the tuple again instead")
+		stored := b.Letters.Put(letters, "the sink gets the tuple again instead")
 		for _, letter := range letters[:stored] {
 			b.Letters.CountRejected(letter.Cause.Reason)
 		}

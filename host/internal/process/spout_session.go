@@ -138,7 +138,7 @@ func (s *spoutSession) seek(ctx context.Context) error {
 	case at == nil:
 		return nil
 	case !s.positions:
-		s.Log.Warn("the spout no longer tells positions, so it begins where it begins, and not where it was")
+		s.Log.Warn("the spout no longer reports offsets, so it does not resume at the stored one")
 		return nil
 	}
 	return s.command(ctx, multilang.SeekFrame, multilang.AppendSeek(s.frame[:0], at))

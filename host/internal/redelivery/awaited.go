@@ -81,7 +81,7 @@ func (r *Messages) LoseMessage(kind acker.Kind, c *acker.Cause) {
 	why := "it was not handled within the message timeout"
 	switch {
 	case c == nil && kind != acker.TimedOut:
-		why = "nobody knows why"
+		why = "the cause is unknown"
 	case c == nil:
 	case c.Component == "":
 		why = c.Reason

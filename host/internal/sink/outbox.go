@@ -92,7 +92,7 @@ func (o *Outbox) Restore(change *state.Change) error {
 	var names []string
 	var value state.Waiting
 	if err := json.Unmarshal([]byte(change.Key), &names); err != nil || len(names) != 1 {
-		return fmt.Errorf("%s is no name of a writer", change.Key)
+		return fmt.Errorf("%s is not the name of a sink", change.Key)
 	}
 	if err := json.Unmarshal(change.Value, &value); err != nil {
 		return err

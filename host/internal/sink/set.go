@@ -150,7 +150,7 @@ func (s *Set) Await(ctx context.Context, waits func(what func() string)) bool {
 		case <-remind.C:
 			remind.Reset(time.Minute)
 			tuples, why := m.trouble()
-			m.reporter.Log.Warn(fmt.Sprintf("a commit has waited %s for this writer, which has %s to write", time.Since(began).Round(time.Second), stats.Quantity(tuples, "tuple")), slog.String("error", why))
+			m.reporter.Log.Warn(fmt.Sprintf("a checkpoint has waited %s for this sink, which has %s to write", time.Since(began).Round(time.Second), stats.Quantity(tuples, "tuple")), slog.String("error", why))
 		case <-ctx.Done():
 			return false
 		}

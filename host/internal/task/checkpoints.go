@@ -184,7 +184,7 @@ func (w *Env) Restore(change *state.Change) (known bool, err error) {
 
 func (w *Env) restorePosition(c *plan.Component, change *state.Change) error {
 	if index, err := strconv.Atoi(change.Key); !InProcess(c) && (err != nil || index >= len(c.TaskIDs)) {
-		return fmt.Errorf("spout %q had more tasks when its positions were stored: start it with at least %d, because the positions of %s can't be given to others",
+		return fmt.Errorf("spout %q had more tasks when its offsets were stored: start it with at least %d, because the offsets of %s can't be given to others",
 			c.ID, index+1, strconv.Quote(change.Key))
 	}
 	for _, id := range c.TaskIDs {

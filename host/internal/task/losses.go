@@ -10,7 +10,7 @@ import (
 )
 
 // AbortedInput is the reason for losing tuples that a task had taken from its queue when the run was cut.
-const AbortedInput = "was cut before it had handled them"
+const AbortedInput = "was aborted before it had handled them"
 
 // AbortedResults is the reason for losing the results of windows and timers when the run is aborted.
 const AbortedResults = "had results that were not handled when the run was aborted at the drain limit"

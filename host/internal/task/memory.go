@@ -200,7 +200,7 @@ func (m *Memory) resume(component any) error {
 		m.Offsets = &Offsets{spout: spout}
 		if len(m.positions) > 0 {
 			if err := guard.Call(func() error { return spout.Seek(m.positions) }); err != nil {
-				return fmt.Errorf("go on where the last run has ended: %w", err)
+				return fmt.Errorf("seek to the stored offsets: %w", err)
 			}
 		}
 	}

@@ -417,7 +417,7 @@ func (s *Timers) settle() {
 		if cause := lost[i].Cause; cause != nil {
 			why = s.task.Reports.Describe(cause.Component) + " " + report.LossReason(cause)
 		}
-		s.task.Lose(1, "had a timer, and what has come of it is lost: "+why)
+		s.task.Lose(1, "had a timer whose results are lost: "+why)
 	}
 	clear(s.ends) // do not keep the causes alive
 }

@@ -9,11 +9,11 @@ import (
 )
 
 // unanchoredText tells how to anchor in the libraries that do not do so by themselves.
-const unanchoredText = "Anchor them to the tuple that they come of: on_receive(anchor: true) in RedStorm, emit(values, anchors=[tuple]) in storm.py"
+const unanchoredText = "Anchor them to their input tuple: on_receive(anchor: true) in RedStorm, emit(values, anchors=[tuple]) in storm.py"
 
 // What tuples without an anchor lack, in a topology with windows and in one with functions.
 const (
-	withoutTime = "this component emits tuples without an anchor: they have the time of their emission, and the windows behind it do not wait for them. "
+	withoutTime = "this component emits tuples without an anchor: they have the time of their emission, and the windows downstream do not wait for them. "
 	withoutCall = "this component emits tuples without an anchor: they are missing in the answers of functions. "
 )
 
