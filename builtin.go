@@ -3,6 +3,10 @@ package gstorm
 import (
 	"fmt"
 	"maps"
+	"slices"
+	"strings"
+
+	"github.com/gstorm/gstorm/internal/value/eventtime"
 )
 
 // Outline is what a built-in component declares once its options and inputs are known.
@@ -188,4 +192,184 @@ func each(err error) []error {
 		return joined.Unwrap()
 	}
 	return []error{err}
+}
+
+// settleJoins gives each built-in join and match the option sides with the names of its inputs, unless it has the option. A side has the ID
+// of its component, and that of its stream if the bolt gets several streams of the component, or for match if it is not the default one.
+func (t *Topology) settleJoins() {
+	for i := range t.Components {
+		c := &t.Components[i]
+		if c.Implementation.Type != BuiltinImplementation || c.Implementation.Name != "join" && c.Implementation.Name != "match" || c.Implementation.Options["sides"] != nil {
+			continue
+		}
+		streams := map[string]int{}
+		for _, in := range c.Inputs {
+			streams[in.From]++
+		}
+		sides := make([]any, len(c.Inputs))
+		for i, in := range c.Inputs {
+			if sides[i] = in.From; streams[in.From] > 1 || c.Implementation.Name == "match" && in.StreamID() != DefaultStream {
+				sides[i] = in.From + "." + in.StreamID()
+			}
+		}
+		options := maps.Clone(c.Implementation.Options)
+		if options == nil {
+			options = map[string]any{}
+		}
+		options["sides"] = sides
+		c.Implementation.Options = options
+	}
+}
+
+// QueriesBuiltin is the name of the built-in bolt that runs queries which are added while the topology runs.
+const QueriesBuiltin = "queries"
+
+// RunsQueries reports whether the component is the built-in bolt queries.
+func (c *Component) RunsQueries() bool {
+	return c.Implementation.Type == BuiltinImplementation && c.Implementation.Name == QueriesBuiltin
+}
+
+// settleQueries subscribes a bolt queries without inputs to the streams that do not come of its own answers. Of built-in components it takes only
+// the default streams: others, such as those of late tuples, mean something to their component when somebody subscribes.
+func (t *Topology) settleQueries(s *settling) {
+	at := slices.IndexFunc(t.Components, func(c Component) bool { return c.RunsQueries() && len(c.Inputs) == 0 })
+	if at < 0 {
+		return
+	}
+	queries := &t.Components[at]
+	queries.Kind = BoltKind // in Python a component without inputs is a spout
+	below := t.below(queries.ID)
+	for i := range t.Components {
+		c := &t.Components[i]
+		if below[c.ID] || strings.Contains(c.ID, ".") { // the IDs of what gstorm puts before others have a dot
+			continue
+		}
+		s.settle(c)
+		for _, id := range c.StreamIDs() {
+			if stream := c.Outputs[id]; !stream.Direct && len(stream.Fields) > 0 && (id == DefaultStream || c.Implementation.Type != BuiltinImplementation) {
+				queries.Inputs = append(queries.Inputs, Input{From: c.ID, Stream: id, Grouping: Global, At: queries.At})
+			}
+		}
+	}
+}
+
+// below returns a component and all that get tuples which come of its own.
+func (t *Topology) below(id string) map[string]bool {
+	found := map[string]bool{id: true}
+	for more := true; more; {
+		more = false
+		for _, c := range t.Components {
+			if !found[c.ID] && slices.ContainsFunc(c.Inputs, func(in Input) bool { return found[in.From] }) {
+				found[c.ID], more = true, true
+			}
+		}
+	}
+	return found
+}
+
+// queries reports a second bolt queries, and one with several tasks.
+func (v *validation) queries() {
+	first := ""
+	for i := range v.t.Components {
+		switch c := &v.t.Components[i]; {
+		case !c.RunsQueries():
+		case first != "":
+			v.errorf(c.At, "bolt %q: the topology has a bolt %q already that runs queries", c.ID, first)
+		case c.TaskCount() > 1:
+			v.errorf(c.At, "bolt %q has %d tasks: queries run together in one", c.ID, c.TaskCount())
+		default:
+			first = c.ID
+		}
+	}
+}
+
+// settleTables sets TimeStatic for each file without event times that is only used as the table of joins. With the time of their
+// emission, its rows would hold for no event of the past, and for others by chance.
+func (t *Topology) settleTables() {
+	for i := range t.Components {
+		if c := &t.Components[i]; c.readsFileOnce() && !t.hasEventTime(c) && t.onlyFeedsTables(c.ID, map[string]bool{}) {
+			c.Config = Config{TimeStatic: true}.Merge(c.Config)
+		}
+	}
+}
+
+// lookupTable warns of a file without event times that is the table of a join, but that settleTables can't make static.
+func (v *validation) lookupTable(c *Component) {
+	if !c.readsFileOnce() || v.t.hasEventTime(c) || c.Config[TimeStatic] != nil {
+		return
+	}
+	if tables, others := v.t.timedConsumers(c.ID, map[string]bool{}); tables > 0 && others > 0 {
+		v.warnf(c.At, "spout %q is the table of a join and also feeds windows, patterns or timers, so its rows hold only from when they are read: give the table a spout of its own", c.ID)
+	}
+}
+
+// readsFileOnce reports whether a component is a built-in spout that ends with its files.
+func (c *Component) readsFileOnce() bool {
+	impl := &c.Implementation
+	return c.Kind == SpoutKind && impl.Type == BuiltinImplementation && slices.Contains([]string{"csv", "json_lines", "lines"}, impl.Name) &&
+		impl.Options["follow"] != true && impl.Options["path"] != "-"
+}
+
+// hasEventTime reports whether one of a spout's streams has the field with the event time.
+func (t *Topology) hasEventTime(c *Component) bool {
+	field, _ := t.Config.Merge(c.Config)[TimeField].(string)
+	r, err := eventtime.NewReader(field, "", "")
+	for _, stream := range c.Outputs {
+		if err == nil && field != "" && r.In(stream.Fields) {
+			return true
+		}
+	}
+	return false
+}
+
+// onlyFeedsTables reports whether the tuples of a component reach the table of a join, and nothing else that depends on their time.
+func (t *Topology) onlyFeedsTables(id string, seen map[string]bool) bool {
+	tables, others := t.timedConsumers(id, seen)
+	return tables > 0 && others == 0
+}
+
+// timedConsumers counts the first inputs behind a component that depend on event time.
+func (t *Topology) timedConsumers(id string, seen map[string]bool) (tables, others int) {
+	seen[id] = true
+	for i := range t.Components {
+		c := &t.Components[i]
+		for side, in := range c.Inputs {
+			switch {
+			case in.From != id:
+			case c.isTable(side):
+				tables++
+			case c.Config[ToldTime] == true || c.HasTimers():
+				others++
+			case !seen[c.ID]:
+				moreTables, moreOthers := t.timedConsumers(c.ID, seen)
+				tables, others = tables+moreTables, others+moreOthers
+			}
+		}
+	}
+	return tables, others
+}
+
+// isTable reports whether an input of a component is the table of a built-in join.
+func (c *Component) isTable(side int) bool {
+	if c.Implementation.Type != BuiltinImplementation || c.Implementation.Name != "join" {
+		return false
+	}
+	sides := namesIn(c.Implementation.Options["sides"])
+	return side < len(sides) && slices.Contains(namesIn(c.Implementation.Options["table"]), sides[side])
+}
+
+// namesIn returns the names in an option that takes one or a list.
+func namesIn(option any) (names []string) {
+	switch option := option.(type) {
+	case string:
+		return []string{option}
+	case []string:
+		return option
+	case []any:
+		for _, element := range option {
+			name, _ := element.(string)
+			names = append(names, name)
+		}
+	}
+	return names
 }

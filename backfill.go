@@ -5,8 +5,116 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 )
+
+// ReplaceSpouts puts built-in spouts in the place of those that the setting Spouts names, for example to run a topology over an archive. The
+// ID, the declared streams and the other settings stay, so nothing else in the topology changes. Those that the setting First names read an
+// archive before their own source. It is called before SettleBuiltins. Mistakes are added to the topology's problems.
+func (t *Topology) ReplaceSpouts(builtins Builtins) {
+	others, _ := t.Config[Spouts].(map[string]any) // Validate reports other types
+	for _, id := range slices.Sorted(maps.Keys(others)) {
+		if err := t.replaceSpout(id, others[id], builtins); err != nil {
+			t.Problems = append(t.Problems, Problem{Severity: Error, Message: fmt.Sprintf("%s: spout %q: %v", Spouts, id, err)})
+		}
+	}
+	t.readArchives(builtins)
+}
+
+func (t *Topology) replaceSpout(id string, by any, builtins Builtins) error {
+	c, err := t.spout(id)
+	if err != nil {
+		return err
+	}
+	next, err := builtinSpout(by)
+	if err != nil {
+		return err
+	}
+	next.withFields(c.Outputs[DefaultStream].Fields, builtins)
+	c.Implementation, c.Class, c.At = next.Implementation, "", Position{}
+	c.Config = maps.Clone(c.Config)
+	delete(c.Config, Positions) // which the built-in spout declares itself
+	return nil
+}
+
+// spout returns the spout with an ID.
+func (t *Topology) spout(id string) (*Component, error) {
+	var spouts []string
+	for i := range t.Components {
+		if c := &t.Components[i]; c.Kind == SpoutKind {
+			if c.ID == id {
+				return c, nil
+			}
+			spouts = append(spouts, c.ID)
+		}
+	}
+	return nil, fmt.Errorf("the topology has no such spout, only %s", orNone(spouts))
+}
+
+// otherSpout is a built-in spout that a setting describes.
+type otherSpout struct{ Implementation }
+
+func builtinSpout(by any) (*otherSpout, error) {
+	description, _ := by.(map[string]any)
+	name, isText := description["builtin"].(string)
+	options, isMap := description["options"].(map[string]any)
+	if !isText || !isMap && description["options"] != nil {
+		return nil, fmt.Errorf("%v is not of the form {builtin: json_lines, options: {path: archive.json}}", by)
+	}
+	return &otherSpout{Implementation{Type: BuiltinImplementation, Name: name, Options: options}}, nil
+}
+
+// withFields tells the spout which fields to emit, if it can be told and the user has not.
+func (s *otherSpout) withFields(fields Fields, builtins Builtins) {
+	if len(fields) == 0 || s.Options["fields"] != nil {
+		return
+	}
+	same := s.Implementation
+	same.Options = maps.Clone(s.Options)
+	if same.Options == nil {
+		same.Options = map[string]any{}
+	}
+	same.Options["fields"] = []any(anyOf(fields))
+	if _, err := builtins(SpoutKind, &same, nil); err == nil {
+		s.Implementation = same
+	}
+}
+
+func anyOf(texts []string) []any {
+	list := make([]any, len(texts))
+	for i, text := range texts {
+		list[i] = text
+	}
+	return list
+}
+
+// ParseSpout reads what replaces a spout, as a member of the setting Spouts. The text is ID=NAME and the options, either as KEY=VALUE, separated
+// by spaces, or as one JSON object: "tweets=json_lines path=archive/*.gz".
+func ParseSpout(text string) (id string, by map[string]any, err error) {
+	id, rest, found := strings.Cut(text, "=")
+	name, rest, _ := strings.Cut(strings.TrimSpace(rest), " ")
+	if id = strings.TrimSpace(id); !found || id == "" || name == "" || strings.ContainsAny(name, "={") {
+		return "", nil, fmt.Errorf("%q is not of the form ID=NAME OPTION=VALUE, such as \"tweets=json_lines path=archive/*.gz\"", text)
+	}
+	options := map[string]any{}
+	if rest = strings.TrimSpace(rest); strings.HasPrefix(rest, "{") {
+		_, value, err := ParseSetting("options=" + rest)
+		object, isMap := value.(map[string]any)
+		if err != nil || !isMap {
+			return "", nil, fmt.Errorf("the options of %q are no JSON object: %s", name, rest)
+		}
+		options, rest = object, ""
+	}
+	for _, option := range strings.Fields(rest) {
+		key, value, err := ParseSetting(option)
+		if err != nil {
+			return "", nil, fmt.Errorf("the option %q of %q is not of the form OPTION=VALUE; if a value has spaces, write all options as a JSON object", option, name)
+		}
+		options[key] = value
+	}
+	return id, map[string]any{"builtin": name, "options": options}, nil
+}
 
 const (
 	// HistorySpout is the built-in spout that reads an archive, and then a live source from there.
