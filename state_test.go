@@ -118,7 +118,7 @@ func TestStatesThatCanNotBeStored(t *testing.T) {
 		switch {
 		case want == "" && len(problems) > 0, want != "" && len(problems) != 1:
 			t.Errorf("%v, expected %q", problems, want)
-		case want != "" && (problems[0].Message != `bolt "cart": `+want || problems[0].At.File != "keyed_state_test.go" || problems[0].At.Line == 0):
+		case want != "" && (problems[0].Message != `bolt "cart": `+want || problems[0].At.File != "state_test.go" || problems[0].At.Line == 0):
 			t.Errorf("%v, expected %q", problems, want)
 		}
 	}

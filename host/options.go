@@ -17,6 +17,7 @@ import (
 	"github.com/gstorm/gstorm/internal/observe/loglevel"
 	"github.com/gstorm/gstorm/internal/service/deadletters"
 	"github.com/gstorm/gstorm/internal/service/standing"
+	"github.com/gstorm/gstorm/state"
 )
 
 // Options configure a Worker. Plan and Logger are required; Launch, if the plan has components that run as processes; Builtin, if
@@ -98,9 +99,17 @@ func (o *Options) drainLimit() time.Duration {
 	return 30 * time.Second
 }
 
-// Commits is where the checkpoints of a topology are stored. Load passes the values of the last one, and Commit stores the changes
-// for the next one, or returns ErrAnew if another process has done so.
-type Commits = checkpoint.Store
+
+// Commits is where the checkpoints of a topology are stored. Its methods are called by one goroutine at a time. All workers of a topology
+// call Load, and one of them Commit.
+type Commits interface {
+	// Load calls f with every value of the last checkpoint, and returns its number; 0: there was none. The change and its Value only have
+	// to be valid during the call.
+	Load(f func(*state.Change) error) (number uint64, err error)
+	// Commit stores changes. When it returns nil they survive the end of the machine. It returns ErrAnew if another process has committed since
+	// Load. After another error it is called again with the same number and changes.
+	Commit(number uint64, changes []state.Change) error
+}
 
 // CommitsStored is an optional interface of Commits, for snapshots: Stored returns the number of checkpoints and their size in bytes.
 type CommitsStored = checkpoint.Sizer

@@ -24,14 +24,9 @@ import (
 // soonest is the shortest time between two checkpoints, however much spouts wait for them.
 const soonest = 100 * time.Millisecond
 
-// Store is where the checkpoints of a topology are stored. Its methods are called by one goroutine at a time. All workers of a topology call Load, and
-// one of them Commit.
+// Store is where the checkpoints of a topology are stored. host.Commits documents the methods.
 type Store interface {
-	// Load calls f with every value of the last checkpoint, and returns its number; 0: there was none. The change and its Value
-	// only have to be valid during the call.
 	Load(f func(*state.Change) error) (number uint64, err error)
-	// Commit stores changes. When it returns nil they survive the end of the machine. It returns ErrAnew if another process has committed since
-	// Load. After another error it is called again with the same number and changes.
 	Commit(number uint64, changes []state.Change) error
 }
 

@@ -11,7 +11,7 @@ import (
 // variable, function, type, field and method, with its type. The lines are sorted.
 //
 // A program that compiled against an earlier version still compiles if all features of that version are still there. Types of
-// the module are written without their package, so a type may move if an alias stays behind. An interface is one feature with
+// the module are written without their package, so a type may move if it keeps its name and leaves an alias. An interface is one feature with
 // all its methods, because a new method breaks its implementations.
 func Features(p *types.Package) []string {
 	var lines []string
