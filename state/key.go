@@ -4,11 +4,9 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"io"
 	"slices"
 	"strconv"
 	"strings"
-	"unicode/utf16"
 	"unicode/utf8"
 
 	"github.com/gstorm/gstorm/internal/value/jsontext"
@@ -26,31 +24,30 @@ func Key(dst, text []byte) ([]byte, error) {
 	if len(text) > 3 && text[0] == '[' && text[1] == '"' && string(text[2+jsontext.Plain(text[2:]):]) == `"]` {
 		return append(dst, text...), nil // most keys are one short text
 	}
-	w := writer{text: text, out: dst}
-	w.space()
-	if w.peek() != '[' {
+	w := writer{Scanner: jsontext.Scanner{Text: text}, out: dst}
+	w.Space()
+	if w.Peek() != '[' {
 		return dst, errors.New("a key is a JSON array, such as [\"u1\"]")
 	}
 	if err := w.list(1); err != nil {
 		return dst, err
 	}
-	if w.space(); w.at < len(text) {
-		return dst, w.unexpected()
+	if w.Space(); w.At < len(text) {
+		return dst, w.Unexpected()
 	}
 	return w.out, nil
 }
 
-// writer reads JSON text from at on, and appends the canonical form of its values to out.
+// writer reads JSON text from At on, and appends the canonical form of its values to out.
 type writer struct {
-	text []byte
-	at   int
-	out  []byte
+	jsontext.Scanner
+	out []byte
 }
 
 // value writes one value, which is depth levels deep.
 func (w *writer) value(depth int) error {
-	w.space()
-	switch c := w.peek(); {
+	w.Space()
+	switch c := w.Peek(); {
 	case c == '"':
 		return w.string()
 	case c == '-' || isDigit(c):
@@ -66,7 +63,7 @@ func (w *writer) value(depth int) error {
 	case c == 'n':
 		return w.literal("null")
 	}
-	return w.unexpected()
+	return w.Unexpected()
 }
 
 func (w *writer) list(depth int) error {
@@ -100,13 +97,13 @@ func (w *writer) object(depth int) error {
 			w.sort(begin, ends)
 			return nil
 		}
-		if w.space(); w.peek() != '"' {
-			return w.unexpected()
+		if w.Space(); w.Peek() != '"' {
+			return w.Unexpected()
 		}
 		if err := w.string(); err != nil {
 			return err
 		}
-		w.space()
+		w.Space()
 		if err := w.literal(":"); err != nil {
 			return err
 		}
@@ -136,8 +133,8 @@ func (w *writer) sort(begin int, ends []int) {
 // next moves to the next element of a list or object, over a comma if it is not the first one. It returns true if it has found the
 // closing bracket instead.
 func (w *writer) next(end byte, first bool) (bool, error) {
-	w.space()
-	switch c := w.peek(); {
+	w.Space()
+	switch c := w.Peek(); {
 	case c == end:
 		w.take()
 		return true, nil
@@ -147,36 +144,36 @@ func (w *writer) next(end byte, first bool) (bool, error) {
 		w.take()
 		return false, nil
 	}
-	return false, w.unexpected()
+	return false, w.Unexpected()
 }
 
 // string writes everything as it is that may stand in a JSON string.
 func (w *writer) string() error {
-	for w.take(); w.at < len(w.text); {
-		n := jsontext.Plain(w.text[w.at:])
-		w.out = append(w.out, w.text[w.at:w.at+n]...)
-		if w.at += n; w.at == len(w.text) {
+	for w.take(); w.At < len(w.Text); {
+		n := jsontext.Plain(w.Text[w.At:])
+		w.out = append(w.out, w.Text[w.At:w.At+n]...)
+		if w.At += n; w.At == len(w.Text) {
 			break
 		}
-		switch c := w.text[w.at]; {
+		switch c := w.Text[w.At]; {
 		case c == '"':
 			w.take()
 			return nil
 		case c == '\\':
-			r, err := w.escape()
+			r, err := w.Escape()
 			if err != nil {
 				return err
 			}
 			w.rune(r)
 		case c < ' ':
-			return w.unexpected()
+			return w.Unexpected()
 		default:
-			r, size := utf8.DecodeRune(w.text[w.at:])
+			r, size := utf8.DecodeRune(w.Text[w.At:])
 			w.out = utf8.AppendRune(w.out, r)
-			w.at += size
+			w.At += size
 		}
 	}
-	return w.unexpected()
+	return w.Unexpected()
 }
 
 // escaped and escapes are the characters with a short escape sequence, and the letters of these.
@@ -195,89 +192,20 @@ func (w *writer) rune(r rune) {
 	}
 }
 
-// escape reads an escape sequence, or two if they are the surrogates of one code point. It returns U+FFFD if they are no code point.
-func (w *writer) escape() (rune, error) {
-	w.at++
-	c := w.peek()
-	if c != 'u' {
-		i := strings.IndexByte(escapes, c)
-		if i < 0 {
-			return 0, w.unexpected()
-		}
-		w.at++
-		return rune(escaped[i]), nil
-	}
-	w.at++
-	r, err := w.hex()
-	if err != nil || !utf16.IsSurrogate(r) {
-		return r, err
-	}
-	if low := (writer{text: w.text, at: w.at + 2}); bytes.HasPrefix(w.text[w.at:], []byte(`\u`)) {
-		l, err := low.hex()
-		if pair := utf16.DecodeRune(r, l); err == nil && pair != utf8.RuneError {
-			w.at = low.at
-			return pair, nil
-		}
-	}
-	return utf8.RuneError, nil
-}
-
-// hex reads four hexadecimal digits.
-func (w *writer) hex() (rune, error) {
-	var r rune
-	for range 4 {
-		c := w.peek()
-		switch {
-		case isDigit(c):
-			c -= '0'
-		case 'a' <= c && c <= 'f':
-			c -= 'a' - 10
-		case 'A' <= c && c <= 'F':
-			c -= 'A' - 10
-		default:
-			return 0, w.unexpected()
-		}
-		r = r<<4 | rune(c)
-		w.at++
-	}
-	return r, nil
-}
-
-func (w *writer) space() {
-	for w.at < len(w.text) && (w.text[w.at] == ' ' || w.text[w.at] == '\t' || w.text[w.at] == '\n' || w.text[w.at] == '\r') {
-		w.at++
-	}
-}
-
-// peek returns the next byte, or 0 at the end.
-func (w *writer) peek() byte {
-	if w.at >= len(w.text) {
-		return 0
-	}
-	return w.text[w.at]
-}
-
 // take copies the next byte.
 func (w *writer) take() {
-	w.out = append(w.out, w.text[w.at])
-	w.at++
+	w.out = append(w.out, w.Text[w.At])
+	w.At++
 }
 
 func (w *writer) literal(want string) error {
 	for i := range len(want) {
-		if w.peek() != want[i] {
-			return w.unexpected()
+		if w.Peek() != want[i] {
+			return w.Unexpected()
 		}
 		w.take()
 	}
 	return nil
-}
-
-func (w *writer) unexpected() error {
-	if w.at >= len(w.text) {
-		return fmt.Errorf("JSON text: %w", io.ErrUnexpectedEOF)
-	}
-	return fmt.Errorf("JSON text: unexpected %q at byte %d", w.text[w.at], w.at)
 }
 
 func isDigit(c byte) bool { return '0' <= c && c <= '9' }
@@ -293,26 +221,26 @@ const (
 // number writes a number by its value: 1, 1.0 and 10e-1 are the same. It never computes that value, which can be 1e400.
 func (w *writer) number() error {
 	begin := len(w.out)
-	if w.peek() == '-' {
+	if w.Peek() == '-' {
 		w.take()
 	}
 	first := len(w.out)
-	if w.peek() == '0' {
-		w.at++
+	if w.Peek() == '0' {
+		w.At++
 	} else if w.digits() == 0 {
-		return w.unexpected()
+		return w.Unexpected()
 	}
-	c := w.peek()
+	c := w.Peek()
 	if c != '.' && c != 'e' && c != 'E' && first < len(w.out) && len(w.out)-first <= longNumber {
 		return nil // an integer without a leading zero
 	}
 	power := 0
 	if c == '.' {
-		w.at++
+		w.At++
 		if power = -w.digits(); power == 0 {
-			return w.unexpected()
+			return w.Unexpected()
 		}
-		c = w.peek()
+		c = w.Peek()
 	}
 	if c == 'e' || c == 'E' {
 		exponent, err := w.exponent()
@@ -349,26 +277,26 @@ func (w *writer) scale(first, power int) {
 
 // digits copies digits and returns their number.
 func (w *writer) digits() int {
-	begin := w.at
-	for isDigit(w.peek()) {
-		w.at++
+	begin := w.At
+	for isDigit(w.Peek()) {
+		w.At++
 	}
-	w.out = append(w.out, w.text[begin:w.at]...)
-	return w.at - begin
+	w.out = append(w.out, w.Text[begin:w.At]...)
+	return w.At - begin
 }
 
 func (w *writer) exponent() (int, error) {
-	w.at++
-	sign := w.peek()
+	w.At++
+	sign := w.Peek()
 	if sign == '-' || sign == '+' {
-		w.at++
+		w.At++
 	}
-	if !isDigit(w.peek()) {
-		return 0, w.unexpected()
+	if !isDigit(w.Peek()) {
+		return 0, w.Unexpected()
 	}
 	n := 0
-	for ; isDigit(w.peek()); w.at++ {
-		n = min(n*10+int(w.text[w.at]-'0'), exponentMax)
+	for ; isDigit(w.Peek()); w.At++ {
+		n = min(n*10+int(w.Text[w.At]-'0'), exponentMax)
 	}
 	if sign == '-' {
 		return -n, nil

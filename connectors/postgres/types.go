@@ -12,6 +12,7 @@ import (
 	"github.com/jackc/pgx/v5/pgtype"
 
 	"github.com/gstorm/gstorm/connectors/broker"
+	"github.com/gstorm/gstorm/internal/value/eventtime"
 	"github.com/gstorm/gstorm/stream/saved"
 )
 
@@ -176,11 +177,8 @@ func fromEpoch(text string) string {
 	if _, err := time.Parse("20060102", text); !isNumber || err == nil {
 		return text
 	}
-	size, _ := new(big.Rat).Abs(n).Float64()
-	unit := time.Second
-	for limit := 1e11; size >= limit && unit > time.Nanosecond; limit *= 1000 {
-		unit /= 1000
-	}
+	size, _ := n.Float64()
+	unit := eventtime.UnitOf(size)
 	micros, fits := new(big.Int).SetString(n.Mul(n, big.NewRat(int64(unit), 1000)).FloatString(0), 10)
 	if !fits || !micros.IsInt64() {
 		return text

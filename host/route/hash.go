@@ -1,5 +1,7 @@
 package route
 
+import "github.com/gstorm/gstorm/internal/value/jsontext"
+
 // The hash is FNV-1a over the bytes of a scalar, with a different start value for each kind of value. The result is
 // mixed, because the low bits of FNV are poor. Lists and maps combine the hashes of their elements. Changing any of
 // these numbers moves every key to another task; see TestHashIsStable.
@@ -22,14 +24,14 @@ const maxDepth = 10_000
 // Hash returns the canonical hash of a JSON text. It returns an error if the text is not exactly one JSON value, or
 // is nested deeper than 10,000 levels. It allocates no memory.
 func Hash(json []byte) (uint64, error) {
-	s := scanner{text: json}
+	s := scanner{jsontext.Scanner{Text: json}}
 	h, err := s.hash(0)
 	if err != nil {
 		return 0, err
 	}
-	s.space()
-	if s.at < len(s.text) {
-		return 0, s.unexpected()
+	s.Space()
+	if s.At < len(s.Text) {
+		return 0, s.Unexpected()
 	}
 	return h, nil
 }

@@ -9,8 +9,10 @@ import (
 	"testing"
 	"unicode/utf16"
 
-	"github.com/gstorm/gstorm/internal/load/plan"
 	"pgregory.net/rapid"
+
+	"github.com/gstorm/gstorm/internal/load/plan"
+	"github.com/gstorm/gstorm/internal/value/jsontext"
 )
 
 // values draws what JSON can carry, as Go values that decoding with UseNumber gives.
@@ -214,10 +216,10 @@ func FuzzHash(f *testing.F) {
 		var k keys
 		k.add([]int{2, 0})
 		k.hashText(text)
-		s := scanner{text: text}
+		s := scanner{jsontext.Scanner{Text: text}}
 		if s.skip() == nil && err == nil {
-			if s.space(); s.at != len(text) {
-				t.Fatalf("skip(%q) ended at %d", text, s.at)
+			if s.Space(); s.At != len(text) {
+				t.Fatalf("skip(%q) ended at %d", text, s.At)
 			}
 		}
 		if err != nil || repeatsKey(text) {

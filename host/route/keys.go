@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/value/jsontext"
 	"github.com/gstorm/gstorm/internal/value/packed"
 )
 
@@ -158,7 +159,7 @@ func hashable(values gstorm.Values, position int) *keyError {
 
 // hashText reads the text of a JSON array up to the last value that is needed.
 func (k *keys) hashText(text []byte) *keyError {
-	s := scanner{text: text}
+	s := scanner{jsontext.Scanner{Text: text}}
 	slot := 0
 	for at := 0; slot < len(k.positions); at++ {
 		position := k.positions[slot]

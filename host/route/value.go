@@ -7,6 +7,8 @@ import (
 	"math"
 	"strconv"
 	"unicode/utf8"
+
+	"github.com/gstorm/gstorm/internal/value/jsontext"
 )
 
 var errTooDeep = errors.New("nested deeper than 10000 levels")
@@ -84,16 +86,16 @@ func hashFloat(f float64, bits int) (uint64, error) {
 
 // hashDecimal hashes a text that is known to be a number.
 func hashDecimal(text []byte) uint64 {
-	s := scanner{text: text}
+	s := scanner{jsontext.Scanner{Text: text}}
 	h, _ := s.number()
 	return h
 }
 
 func hashNumber(n json.Number) (uint64, error) {
 	var buf [64]byte
-	s := scanner{text: append(buf[:0], n...)}
+	s := scanner{jsontext.Scanner{Text: append(buf[:0], n...)}}
 	h, err := s.number()
-	if err != nil || s.at < len(s.text) {
+	if err != nil || s.At < len(s.Text) {
 		return 0, fmt.Errorf("json.Number %q is not a number", string(n))
 	}
 	return h, nil

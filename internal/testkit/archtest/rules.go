@@ -43,7 +43,7 @@ var rules = []rule{
 		"pure logic: it computes with times"},
 	{"host/commit/...", "... external",
 		"pure logic: it gets messages and returns messages"},
-	{"host/route/...", "... external !internal/load/plan !internal/value/packed !.",
+	{"host/route/...", "... external !internal/value/jsontext !internal/load/plan !internal/value/packed !.",
 		"pure logic: it gets values and returns tasks"},
 	{"host/tap/...", "... external !internal/observe/stats !.",
 		"pure logic: it selects tuples for taps and limits what they show"},

@@ -87,7 +87,7 @@ func (f *Format) number(text string) (int64, error) {
 	x, err := strconv.ParseFloat(text, 64)
 	unit := f.unit
 	if unit == 0 {
-		unit = unitOf(x)
+		unit = UnitOf(x)
 	}
 	// Rounding to microseconds first keeps 0.001, which float64 stores as a little less, in its millisecond.
 	at := math.Floor(math.Round(x*float64(unit)/1e3) / 1e3)
@@ -97,8 +97,8 @@ func (f *Format) number(text string) (int64, error) {
 	return int64(at), nil
 }
 
-// unitOf guesses the unit of a number. Seconds have up to 11 digits, until the year 5138, and each smaller unit has three more.
-func unitOf(n float64) time.Duration {
+// UnitOf guesses the unit of a number. Seconds have up to 11 digits, until the year 5138, and each smaller unit has three more.
+func UnitOf(n float64) time.Duration {
 	switch size := math.Abs(n); {
 	case size < 1e11:
 		return time.Second
@@ -113,7 +113,7 @@ func unitOf(n float64) time.Duration {
 // sinceEpoch converts a number of units; 0: its size tells the unit.
 func sinceEpoch(n int64, unit time.Duration) int64 {
 	if unit == 0 {
-		unit = unitOf(float64(n))
+		unit = UnitOf(float64(n))
 	}
 	if unit == time.Second {
 		return n * 1000
