@@ -6,169 +6,126 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
-	"net/http"
 	"os"
 	"path/filepath"
 	"sync"
-	"sync/atomic"
-	"time"
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/gstorm/gstorm/cluster/api"
-	"github.com/gstorm/gstorm/cluster/blob"
-	"github.com/gstorm/gstorm/cluster/consensus"
-	"github.com/gstorm/gstorm/cluster/gossip"
-	"github.com/gstorm/gstorm/cluster/identity"
-	"github.com/gstorm/gstorm/cluster/keeper"
+	"github.com/gstorm/gstorm/cluster/agent/internal/bundles"
+	"github.com/gstorm/gstorm/cluster/agent/internal/calls"
+	"github.com/gstorm/gstorm/cluster/agent/internal/leading"
+	"github.com/gstorm/gstorm/cluster/agent/internal/member"
+	"github.com/gstorm/gstorm/cluster/agent/internal/node"
+	"github.com/gstorm/gstorm/cluster/agent/internal/page"
+	"github.com/gstorm/gstorm/cluster/agent/internal/reports"
+	"github.com/gstorm/gstorm/cluster/agent/internal/server"
+	"github.com/gstorm/gstorm/cluster/agent/internal/states"
+	"github.com/gstorm/gstorm/cluster/agent/internal/topologies"
+	"github.com/gstorm/gstorm/cluster/agent/internal/tracing"
+	"github.com/gstorm/gstorm/cluster/agent/internal/vault"
 	"github.com/gstorm/gstorm/cluster/port"
 	"github.com/gstorm/gstorm/cluster/process"
 	"github.com/gstorm/gstorm/internal/observe/loglimit"
-	"github.com/gstorm/gstorm/internal/observe/timeseries"
-)
-
-// protocol and oldest are the newest and the oldest version of the cluster's protocol that this agent supports. The version
-// covers gossip (gossip.Meta), requests (api.CheckProtocol), and the replicated log with its contents. It is increased when an agent
-// or worker that does not know of a change would do something wrong.
-const (
-	protocol = api.Newest
-	oldest   = api.Oldest
 )
 
 // Agent is the part of a cluster that runs on one machine. Create it with New, then call Run.
 type Agent struct {
 	options Options
-	limits  atomic.Pointer[Limits]
-	id      string
-	address string
-	log     *slog.Logger
 
-	port         *port.Port
-	gossip       *gossip.Gossip
-	consensus    *consensus.Log
-	bundles      *blob.Store
-	processes    *process.Supervisor
-	leaderLoop   *leaderLoop
-	node         *node
-	http         *http.Client
-	leader       *api.Client // asks the leader, which may be this agent itself
-	counts       workerCounts
-	began        time.Time
-	history      *timeseries.Store
-	taps         nodeTaps
-	traced       traceLog
-	traces       *clusterTraces
-	restarts     nodeRestarts
-	questions    nodeQuestions
-	clusterFile  *clusterFile
-	behind       chan string           // addresses of agents to tell that the cluster was recovered without them
-	left         chan *LeftBehindError // holds an error when the cluster was recovered without this agent
-	logLimit     loglimit.Limiter
-	plans        plans
-	states       *keeper.Keeper
-	views        *viewTables
-	fingerprints bundleFingerprints
-	page         *page
-	vault        *identity.Vault // seals secrets; nil if the cluster has no key
+	processes *process.Supervisor
+	member    *member.Member
+	port      *port.Port
+	traces    *tracing.Traces
+	reports   *reports.Reports
+	states    *states.States
+	calls     *calls.Router
+	node      *node.Node
+	loop      *leading.Loop
+	page      *page.Page
+	server    *server.Server
 
 	closers []func() error
 }
 
 // New opens the agent's data folder and starts to listen. The caller calls Run, or Close if the agent is not to run.
 func New(o Options) (a *Agent, err error) {
-	a = &Agent{options: o, log: o.Logger, address: o.Address, behind: make(chan string, 8), left: make(chan *LeftBehindError, 1)}
-	a.SetLimits(o.Limits)
-	transport := o.Security.transport()
-	a.http = &http.Client{Transport: transport}
-	a.closers = append(a.closers, func() error { return unlessClosed(o.Listen.Close()) }, func() error { transport.CloseIdleConnections(); return nil })
+	a = &Agent{options: o, closers: []func() error{func() error { return unlessClosed(o.Listen.Close()) }}}
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, a.Close())
 		}
 	}()
-	if a.address == "" {
-		a.address = o.Listen.Addr().String()
+	if o.Address == "" {
+		a.options.Address = o.Listen.Addr().String()
 	}
 	// Workers have working directories of their own, so paths must be absolute.
 	if a.options.Data, err = filepath.Abs(o.Data); err != nil {
 		return a, err
 	}
-	o.Data = a.options.Data
-	if err := os.MkdirAll(o.Data, 0o700); err != nil {
+	if err := os.MkdirAll(a.options.Data, 0o700); err != nil {
 		return a, err
 	}
 	// The workers' folder has a lock. If two agents use the same data folder, the second one ends here, before it has changed
 	// anything.
-	a.processes, err = process.Open(a.processOptions())
+	a.processes, err = process.Open(a.options.processOptions())
 	if held, ok := errors.AsType[*process.HeldError](err); ok {
-		return a, fmt.Errorf("another agent, process %d, runs with the data directory %s: each agent needs one of its own (setting data)", held.PID, o.Data)
+		return a, fmt.Errorf("another agent, process %d, runs with the data directory %s: each agent needs one of its own (setting data)", held.PID, a.options.Data)
 	}
 	if err != nil {
 		return a, err
 	}
 	a.closers = append(a.closers, func() error { a.processes.Close(); return nil })
-	if a.id, err = readID(o.Data); err != nil {
-		return a, err
+	return a, a.assemble()
+}
+
+// assemble creates the parts of an agent whose data directory is locked.
+func (a *Agent) assemble() error {
+	o := &a.options
+	me, err := member.New(member.Config{
+		Data: o.Data, Cluster: o.Cluster, Name: o.Name, Version: o.Version, Address: o.Address,
+		Join: o.Join, Bootstrap: o.Bootstrap, Expect: o.Expect, Security: o.Security, Log: o.Logger,
+	})
+	if err != nil {
+		return err
 	}
-	if a.clusterFile, err = openClusterFile(o.Data, o.Cluster); err != nil {
-		return a, err
+	a.member, a.closers = me, append(a.closers, me.Close)
+	me.SetLimits(o.Limits)
+	files, err := bundles.Open(me)
+	if err != nil {
+		return err
 	}
-	if a.bundles, err = blob.OpenStore(filepath.Join(o.Data, "bundles"), blob.DefaultLimits); err != nil {
-		return a, err
+	secrets, err := vault.New(me)
+	if err != nil {
+		return err
 	}
-	if len(o.Security.Keys) > 0 {
-		if a.vault, err = identity.NewVault(o.Security.Keys); err != nil {
-			return a, err
-		}
-	}
-	a.began, a.counts.ended = time.Now(), openEndedCounts(o.Data, a.log)
-	a.history = timeseries.NewStore(filepath.Join(o.Data, "past"), maxHistoryBytes)
+	a.traces = tracing.New(me, o.Traced)
+	a.reports = reports.New(me, a.processes, a.traces)
 	a.port = port.New(o.Listen, o.Security.Server, o.Security.Member, func(from net.Addr, err error) {
-		if a.logLimit.Allow("port " + loglimit.Host(from) + " " + err.Error()) {
-			a.log.Warn("a connection was refused", slog.String("from", from.String()), "error", err)
+		if me.LogLimit.Allow("port " + loglimit.Host(from) + " " + err.Error()) {
+			me.Log.Warn("a connection was refused", slog.String("from", from.String()), "error", err)
 		}
 	})
-	a.consensus, err = consensus.Open(consensus.Options{
-		ID: a.id, Folder: filepath.Join(o.Data, "log"), Listener: a.port.Log(), Address: a.address, Logger: o.Logger, AgentInfo: a.agentInfo,
-		Dial: func(ctx context.Context, address string) (net.Conn, error) {
-			conn, err := o.Security.Dial(ctx, address)
-			if err == nil {
-				err = port.Begin(ctx, conn)
-			}
-			if errors.As(err, new(*port.RefusedError)) && a.logLimit.Allow("log "+address+" "+err.Error()) {
-				a.log.Warn("another agent refuses this agent's connections for the cluster's log; trying again", slog.String("address", address), "error", err)
-			}
-			if err != nil && conn != nil {
-				err = errors.Join(err, conn.Close())
-			}
-			return conn, err
-		},
-	})
-	if err != nil {
-		return a, fmt.Errorf("the cluster's log: %w", err)
+	if err := me.Open(a.port.Log(), o.Gossip, o.AdvertiseGossip); err != nil {
+		return err
 	}
-	a.closers = append(a.closers, a.consensus.Close)
-	a.gossip, err = gossip.New(gossip.Options{
-		ID: a.id, Cluster: o.Cluster, Meta: a.meta(), Bind: o.Gossip, Advertise: o.AdvertiseGossip, Join: o.Join,
-		Peers: filepath.Join(o.Data, "peers.json"), Keys: o.Security.Keys, Secure: o.Security.Server != nil,
-		Logger: o.Logger, LeftBehind: a.noteLeftBehind,
-	})
-	if err != nil {
-		return a, err
+	a.states = states.New(me, o.Builtins, o.NewBuiltin)
+	a.closers = append(a.closers, a.states.Close)
+	a.calls = calls.New(me, a.reports)
+	a.node = node.New(me, a.processes, files, a.reports, o.Credentials)
+	a.loop = leading.New(me, a.reports, secrets, o.UI)
+	changes := topologies.New(me, a.loop, files, a.reports, secrets, o.Builtins)
+	a.page = page.New(page.Options{Member: me, Loop: a.loop, Topologies: changes, Reports: a.reports, Traces: a.traces, UI: o.UI, CheckWhere: o.CheckWhere})
+	a.server = server.New(me, a.loop, o.UI, me.Routes(), files.Routes(), a.traces.Routes(), a.reports.Routes(), a.node.Routes(), a.loop.Routes(), changes.Routes(),
+		a.page.Routes(), secrets.Routes(), a.calls.Routes(), a.states.Routes())
+	return nil
+}
+
+// SetLimits replaces the limits. It may be called from any goroutine.
+func (a *Agent) SetLimits(l Limits) {
+	if a.member != nil { // New returns the Agent also with an error
+		a.member.SetLimits(l)
 	}
-	a.closers = append(a.closers, a.gossip.Close)
-	a.leader = a.client(func() []string {
-		if address, _ := a.leaderAddress(); address != "" {
-			return []string{address}
-		}
-		return nil
-	})
-	a.openStates()
-	a.leaderLoop = newLeaderLoop(a)
-	a.node = newNode(a)
-	a.page = newPage(a)
-	a.traces = &clusterTraces{agent: a}
-	return a, nil
 }
 
 // unlessClosed returns the error of closing a listener, or nil if the listener was closed before, as Run does.
@@ -189,24 +146,9 @@ func (a *Agent) Close() error {
 	return failed
 }
 
-// remindEvery is how often Security.Remind is called.
-const remindEvery = time.Hour
-
-func (a *Agent) remind(ctx context.Context) error {
-	remind := a.options.Security.Remind
-	for remind != nil && ctx.Err() == nil {
-		remind()
-		select {
-		case <-ctx.Done():
-		case <-time.After(remindEvery):
-		}
-	}
-	return nil
-}
-
 // EndWorkers ends all workers of the node. It is for an agent that does not come back, and is called after Run has returned.
 func (a *Agent) EndWorkers(ctx context.Context) error {
-	processes, err := process.Open(a.processOptions())
+	processes, err := process.Open(a.options.processOptions())
 	if err != nil {
 		return err
 	}
@@ -231,23 +173,24 @@ func (a *Agent) EndWorkers(ctx context.Context) error {
 	}
 }
 
-func (a *Agent) processOptions() process.Options {
-	return process.Options{Folder: filepath.Join(a.options.Data, "workers"), Command: a.options.Worker, Logger: a.log}
+func (o *Options) processOptions() process.Options {
+	return process.Options{Folder: filepath.Join(o.Data, "workers"), Command: o.Worker, Logger: o.Logger}
 }
 
 // Address returns the address at which the agent takes requests.
-func (a *Agent) Address() string { return a.address }
+func (a *Agent) Address() string { return a.options.Address }
 
 // Run takes part in the cluster until ctx ends. Then it tells the other agents that it leaves; its workers keep running. It is
 // called once. The error is a *LeftBehindError if the cluster was recovered without this agent.
 func (a *Agent) Run(ctx context.Context) error {
+	me := a.member
 	defer func() {
 		if err := a.Close(); err != nil {
-			a.log.Warn("the agent's data could not be closed", "error", err)
+			me.Log.Warn("the agent's data could not be closed", "error", err)
 		}
 	}()
-	a.log.Info("the agent has started", slog.String("node", a.options.Name), slog.String("id", a.id), slog.String("address", a.address),
-		slog.String("gossip", a.gossip.Address()), slog.String("cluster", a.options.Cluster))
+	me.Log.Info("the agent has started", slog.String("node", me.Name), slog.String("id", me.ID), slog.String("address", me.Address),
+		slog.String("gossip", me.Gossip.Address()), slog.String("cluster", me.Cluster))
 	// The server and the port are stopped last, because other agents need them until this one has said that it leaves.
 	base, stop := context.WithCancel(context.WithoutCancel(ctx))
 	defer stop()
@@ -255,22 +198,22 @@ func (a *Agent) Run(ctx context.Context) error {
 	defer below.Wait()
 	failed := make(chan error, 2)
 	below.Go(func() { failed <- a.port.Run(base) })
-	below.Go(func() { failed <- a.serve(base) })
+	below.Go(func() { failed <- a.server.Serve(base, a.port.Requests()) })
 	group, ctx := errgroup.WithContext(ctx)
-	group.Go(func() error { return a.gossip.Run(ctx) })
+	group.Go(func() error { return me.Gossip.Run(ctx) })
 	group.Go(func() error { return a.processes.Run(ctx) })
-	group.Go(func() error { return a.leaderLoop.run(ctx) })
-	group.Go(func() error { return a.node.run(ctx) })
-	group.Go(func() error { return a.bootstrap(ctx) })
-	group.Go(func() error { return a.publishMeta(ctx) })
-	group.Go(func() error { return a.remind(ctx) })
-	group.Go(func() error { return a.tellLeftBehind(ctx) })
-	group.Go(func() error { return a.awaitLeftBehind(ctx) })
-	group.Go(func() error { return a.traces.run(ctx) })
-	group.Go(func() error { return a.runHistory(ctx) })
-	group.Go(func() error { return a.cleanStates(ctx) })
-	group.Go(func() error { return a.views.run(ctx) })
-	group.Go(func() error { return a.serveThrift(ctx) })
+	group.Go(func() error { return a.loop.Run(ctx, a.page.Monitor()) })
+	group.Go(func() error { return a.node.Run(ctx) })
+	group.Go(func() error { return me.StartCluster(ctx) })
+	group.Go(func() error { return me.PublishMeta(ctx) })
+	group.Go(func() error { return me.Remind(ctx) })
+	group.Go(func() error { return me.TellLeftBehind(ctx) })
+	group.Go(func() error { return me.AwaitLeftBehind(ctx) })
+	group.Go(func() error { return a.traces.Run(ctx) })
+	group.Go(func() error { return a.reports.RunHistory(ctx) })
+	group.Go(func() error { return a.states.CleanStates(ctx) })
+	group.Go(func() error { return a.states.RunViews(ctx) })
+	group.Go(func() error { return a.calls.ServeThrift(ctx, a.options.Thrift) })
 	group.Go(func() error {
 		select {
 		case err := <-failed:
@@ -278,8 +221,8 @@ func (a *Agent) Run(ctx context.Context) error {
 				err = errors.New("the agent's port was closed")
 			}
 			return err
-		case <-a.consensus.Failed():
-			return a.consensus.Err()
+		case <-me.Consensus.Failed():
+			return me.Consensus.Err()
 		case <-ctx.Done():
 			return nil
 		}

@@ -12,6 +12,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/gstorm/gstorm/cluster/agent/internal/datadir"
+	"github.com/gstorm/gstorm/cluster/agent/internal/member"
 	"github.com/gstorm/gstorm/cluster/api"
 	"github.com/gstorm/gstorm/cluster/blob"
 	"github.com/gstorm/gstorm/cluster/consensus"
@@ -40,11 +42,11 @@ func (e *NeedlessError) Error() string {
 // the options Recover needs Data, Cluster, Address, Worker, Logger and Security. by is the name of the user. The error is a
 // *NeedlessError if the cluster may be able to continue without a recovery.
 func Recover(ctx context.Context, o Options, by string) (*Recovery, error) {
-	id, err := os.ReadFile(nodeFile(o.Data))
+	id, err := os.ReadFile(datadir.NodeFile(o.Data))
 	if err != nil {
 		return nil, fmt.Errorf("%s is not the data directory of an agent: %w", o.Data, err)
 	}
-	processes, err := process.Open(process.Options{Folder: filepath.Join(o.Data, "workers"), Command: o.Worker, Logger: o.Logger})
+	processes, err := process.Open(o.processOptions())
 	if held, ok := errors.AsType[*process.HeldError](err); ok {
 		return nil, fmt.Errorf("the agent runs, as process %d: stop it first", held.PID)
 	}
@@ -52,7 +54,7 @@ func Recover(ctx context.Context, o Options, by string) (*Recovery, error) {
 		return nil, err
 	}
 	defer processes.Close()
-	file, err := openClusterFile(o.Data, o.Cluster)
+	file, err := datadir.OpenClusterFile(o.Data, o.Cluster)
 	if err != nil {
 		return nil, err
 	}
@@ -67,7 +69,7 @@ func Recover(ctx context.Context, o Options, by string) (*Recovery, error) {
 	if err := o.needless(ctx, string(id), saved); err != nil {
 		return nil, err
 	}
-	r := &Recovery{Last: saved.Last, Log: filepath.Join(o.Data, "log-"+file.id())}
+	r := &Recovery{Last: saved.Last, Log: filepath.Join(o.Data, "log-"+file.ID())}
 	if err := r.look(o.Data, saved); err != nil {
 		return nil, err
 	}
@@ -75,14 +77,14 @@ func Recover(ctx context.Context, o Options, by string) (*Recovery, error) {
 		return nil, err
 	}
 	// The id of the node is written last: until then the agent is not a member of the new log, and the recovery can be repeated.
-	self := consensus.Server{ID: newID(), Address: o.Address, Voter: true}
+	self := consensus.Server{ID: datadir.NewID(), Address: o.Address, Voter: true}
 	if err := consensus.Recover(folder, self, by, o.Logger); err != nil {
 		return nil, err
 	}
-	if err := file.save(gossip.Recovery(file.id(), strings.ToLower(rand.Text()[:4]))); err != nil {
+	if err := file.Save(gossip.Recovery(file.ID(), strings.ToLower(rand.Text()[:4]))); err != nil {
 		return nil, err
 	}
-	return r, replacefile.Write(nodeFile(o.Data), []byte(self.ID))
+	return r, replacefile.Write(datadir.NodeFile(o.Data), []byte(self.ID))
 }
 
 // keepLog copies the log. An existing copy is kept, because it was made before anything was changed.
@@ -160,7 +162,7 @@ func (o *Options) needless(ctx context.Context, self string, saved *consensus.Co
 
 // ask returns the health of the agents that answer.
 func (o *Options) ask(ctx context.Context, addresses map[string]string) map[string]api.Health {
-	ctx, cancel := context.WithTimeout(ctx, askNodes)
+	ctx, cancel := context.WithTimeout(ctx, member.AskNodes)
 	defer cancel()
 	there := map[string]api.Health{}
 	var mu sync.Mutex // guards there

@@ -46,7 +46,7 @@ func TestRejoinKeepsTheLog(t *testing.T) {
 		}
 	}
 	for range 2 { // it can be repeated
-		if err := Rejoin(data, &LeftBehindError{"old.1.aaaa"}, slog.New(slog.DiscardHandler)); err != nil {
+		if err := Rejoin(data, &LeftBehindError{Cluster: "old.1.aaaa"}, slog.New(slog.DiscardHandler)); err != nil {
 			t.Fatal(err)
 		}
 	}

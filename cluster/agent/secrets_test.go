@@ -36,7 +36,7 @@ func TestTheKeyOfSecretsChanges(t *testing.T) {
 		ended := make(chan error, 1)
 		go func() { ended <- a.Run(ctx) }()
 		for limit := time.After(time.Minute); !do(a); {
-			_, changed := a.consensus.State()
+			_, changed := a.member.Consensus.State()
 			select {
 			case <-changed:
 			case <-time.After(100 * time.Millisecond): // the state doesn't say whether the agent leads
@@ -50,14 +50,14 @@ func TestTheKeyOfSecretsChanges(t *testing.T) {
 		}
 	}
 	lead([][]byte{old}, func(a *Agent) bool {
-		return a.leader.SetSecret(t.Context(), "DB", api.SecretValue{Value: "hunter2", By: "alice"}) == nil
+		return a.member.Leader.SetSecret(t.Context(), "DB", api.SecretValue{Value: "hunter2", By: "alice"}) == nil
 	})
 	vault, err := identity.NewVault([][]byte{next})
 	if err != nil {
 		t.Fatal(err)
 	}
 	lead([][]byte{next, old}, func(a *Agent) bool {
-		state, _ := a.consensus.State()
+		state, _ := a.member.Consensus.State()
 		s := state.Secrets["DB"]
 		if s == nil || !vault.Current(s.Sealed) {
 			return false

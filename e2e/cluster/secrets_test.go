@@ -112,7 +112,7 @@ func TestReadersSeeNoSecrets(t *testing.T) {
 func documents(t *testing.T) (paths []string) {
 	t.Helper()
 	var files []string
-	for _, pattern := range []string{"../../cluster/agent/*.go", "../../ui/*.go", "../../ui/storm/*.go"} {
+	for _, pattern := range []string{"../../cluster/agent/internal/*/*.go", "../../ui/*.go", "../../ui/storm/*.go"} {
 		found, err := filepath.Glob(pattern)
 		if err != nil {
 			t.Fatal(err)

@@ -64,6 +64,7 @@ func withoutShort(flags []cli.Flag, short string) []cli.Flag {
 	return flags
 }
 
+// BridgeFlag returns the flag --bridge, which Submit reads.
 func BridgeFlag() cli.Flag {
 	return &cli.PathFlag{Name: "bridge", Usage: "run the components on Storm with the program `FILE`, for example one for another architecture", DefaultText: bridgeProgram + " next to gstorm, or gstorm itself"}
 }

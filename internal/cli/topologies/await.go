@@ -98,7 +98,7 @@ func obstacles(s *api.TopologyStatus) []string {
 	return list
 }
 
-// lateError reports that a topology has not reached a state in time. Its cause is errTooLong or errTimeout.
+// lateError reports that a topology has not reached a state in time. Its cause is errTooLong or command.ErrTimeout.
 type lateError struct {
 	message string
 	cause   error

@@ -1,0 +1,52 @@
+package server
+
+import (
+	"crypto/tls"
+	"net"
+	"net/http"
+	"slices"
+	"unicode/utf8"
+
+	"github.com/gstorm/gstorm/cluster/agent/internal/web"
+	"github.com/gstorm/gstorm/cluster/api"
+	"github.com/gstorm/gstorm/cluster/fsm"
+	"github.com/gstorm/gstorm/internal/observe/events"
+)
+
+// longestCaller is the maximum length in bytes of the name that a request gives, because events store it.
+const longestCaller = 100
+
+// callerOf returns who makes a request: the name of its token or certificate, or the name in api.CallerHeader if that is
+// accepted, or else the address that the request comes from.
+func (sv *Server) callerOf(r *http.Request, state *tls.ConnectionState) web.Caller {
+	c := web.Caller{Believed: true}
+	if who := sv.member.Security.Who; who != nil {
+		c.Name, c.Believed = who(r, state)
+	}
+	said := events.Text(r.Header.Get(api.CallerHeader))
+	if c.Believed && said != "" && len(said) <= longestCaller && utf8.ValidString(said) {
+		c.Name = said
+	}
+	if c.Name == "" {
+		host, _, _ := net.SplitHostPort(r.RemoteAddr)
+		c.Name = fsm.Somebody + " at " + host
+	}
+	return c
+}
+
+// roleOf returns the role of the sender of a request.
+func (sv *Server) roleOf(r *http.Request, state *tls.ConnectionState) string {
+	check := sv.member.Security.Check
+	if check == nil {
+		check = func(*http.Request, *tls.ConnectionState, string) error { return nil }
+	}
+	if told := r.Header.Get(web.RoleHeader); slices.Contains([]string{web.Read, web.Operate, web.Admin}, told) && check(r, state, web.Internal) == nil {
+		return told
+	}
+	for _, role := range []string{web.Admin, web.Operate} {
+		if check(r, state, role) == nil {
+			return role
+		}
+	}
+	return web.Read
+}
