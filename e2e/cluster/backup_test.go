@@ -56,7 +56,7 @@ func TestAClusterIsRestored(t *testing.T) {
 	if err := os.WriteFile(file, text[:len(text)/2], 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if _, stderr, err := c.Run("restore", "--replace", file); err == nil || !strings.Contains(stderr, "cut short") {
+	if _, stderr, err := c.Run("restore", "--replace", file); err == nil || !strings.Contains(stderr, "truncated") {
 		t.Errorf("half a backup: %v, %s", err, stderr)
 	}
 }
