@@ -3,7 +3,6 @@ package gstorm
 import (
 	"path/filepath"
 	"runtime"
-	"slices"
 	"time"
 )
 
@@ -11,7 +10,7 @@ import (
 // line of the call.
 type Builder struct {
 	topology Topology
-	steps    []*flowNode // of flows
+	calls    map[string]flowCall // the functions of the steps of flows, by Step.Key
 }
 
 // NewBuilder returns a Builder for a topology with that name.
@@ -111,9 +110,8 @@ func (b *Builder) declare(c Component) *Declarer {
 // Topology returns the topology as it was declared so far.
 func (b *Builder) Topology() *Topology {
 	t := b.topology
-	if len(b.steps) > 0 {
-		t.Components, t.Problems = slices.Clone(t.Components), slices.Clone(t.Problems)
-		t.addFlows(b.steps)
+	if len(t.Steps) > 0 {
+		b.addFlows(&t)
 	}
 	return &t
 }

@@ -31,10 +31,13 @@ func (t *Topology) SettleBuiltins(builtins Builtins) Problems {
 	t.settleWindows()
 	t.settleWriters()
 	t.settleJoins()
-	s := settling{byID: t.byID(), builtins: builtins, seen: map[*Component]bool{}}
+	s := settling{t: t, byID: t.byID(), builtins: builtins, seen: map[*Component]bool{}}
 	t.settleQueries(&s)
 	for i := range t.Components {
 		s.settle(&t.Components[i])
+	}
+	for i := range t.Components { // those whose outputs were known already
+		s.problems = append(s.problems, t.inferFields(&t.Components[i], s.byID)...)
 	}
 	t.settleTables()
 	t.settleReaders()
@@ -44,6 +47,7 @@ func (t *Topology) SettleBuiltins(builtins Builtins) Problems {
 
 // settling settles a component after its sources, because it may pass on their fields.
 type settling struct {
+	t        *Topology
 	byID     map[string]*Component
 	builtins Builtins
 	seen     map[*Component]bool
@@ -51,7 +55,8 @@ type settling struct {
 }
 
 func (s *settling) settle(c *Component) {
-	if c.Implementation.Type != BuiltinImplementation || s.seen[c] {
+	builtIn := c.Implementation.Type == BuiltinImplementation
+	if s.seen[c] || !builtIn && (len(c.Steps) == 0 || c.Outputs[DefaultStream].Fields != nil) {
 		return
 	}
 	s.seen[c] = true
@@ -59,6 +64,10 @@ func (s *settling) settle(c *Component) {
 		if source := s.byID[in.From]; source != nil {
 			s.settle(source)
 		}
+	}
+	s.problems = append(s.problems, s.t.inferFields(c, s.byID)...)
+	if !builtIn || c.lacksOptions() {
+		return
 	}
 	outline, err := s.builtins(c.Kind, &c.Implementation, inputFields(s.byID, c))
 	if err != nil {
@@ -100,7 +109,7 @@ func (v *validation) outline() {
 		changed = false
 		for i := range v.t.Components {
 			c := &v.t.Components[i]
-			if c.Implementation.Type == BuiltinImplementation && !v.vague[c.ID] && v.unclear(c) {
+			if !v.vague[c.ID] && (len(c.Steps) > 0 || c.Implementation.Type == BuiltinImplementation && v.unclear(c)) {
 				v.vague[c.ID], changed = true, true
 			}
 		}
@@ -130,6 +139,9 @@ func (v *validation) unclear(c *Component) bool {
 
 // builtin reports what is wrong with a built-in component.
 func (v *validation) builtin(c *Component) {
+	if c.lacksOptions() {
+		return
+	}
 	if v.builtins == nil {
 		v.errorf(c.At, "%s %q: there is no built-in %s %q", c.Kind, c.ID, c.Kind, c.Implementation.Name)
 		return

@@ -1,8 +1,10 @@
 package gstorm
 
 import (
+	"context"
 	"fmt"
-	"strings"
+	"slices"
+	"strconv"
 	"time"
 )
 
@@ -15,13 +17,19 @@ import (
 // reports mistakes.
 type Flow struct {
 	builder *Builder
-	edges   []flowEdge
-	window  *Window // that the next step aggregates
+	index   int // of its last step
 }
+
+// flowCall runs a step for a tuple. s is the step as it was planned. next takes the values of each resulting tuple.
+type flowCall func(s *Step, t *Tuple, out *Collector, next func(Values) error) error
 
 // Flow begins a flow with the tuples of the component's default stream.
 func (d *Declarer) Flow() *Flow {
-	return d.builder.flow(&flowNode{declared: d, at: d.component().At})
+	return d.builder.record(d.step("stream", d.component().At), nil)
+}
+
+func (d *Declarer) step(op string, at Position) Step {
+	return Step{Op: op, Component: d.component().ID, Options: map[string]any{"fixed_tasks": true}, At: at}
 }
 
 // DRPC begins a flow with the calls of a function, whose arguments are the fields; without fields there is one, args. docs/guides/functions.md explains
@@ -38,7 +46,7 @@ func (b *Builder) DRPC(function string, fields ...string) *Flow {
 
 // Map makes a tuple with these fields of each tuple. call returns their values.
 func (f *Flow) Map(call func(t *Tuple) (Values, error), fields ...string) *Flow {
-	return f.step("map", fields, call != nil, func(t *Tuple, _ *Collector, next func(Values) error) error {
+	return f.step("map", fields, call != nil, func(_ *Step, t *Tuple, _ *Collector, next func(Values) error) error {
 		values, err := call(t)
 		if err != nil {
 			return err
@@ -49,7 +57,7 @@ func (f *Flow) Map(call func(t *Tuple) (Values, error), fields ...string) *Flow 
 
 // FlatMap makes any number of tuples with these fields of each tuple: one with each call of emit.
 func (f *Flow) FlatMap(call func(t *Tuple, emit func(values ...any)) error, fields ...string) *Flow {
-	return f.step("flat_map", fields, call != nil, func(t *Tuple, _ *Collector, next func(Values) error) error {
+	return f.step("flat_map", fields, call != nil, func(_ *Step, t *Tuple, _ *Collector, next func(Values) error) error {
 		var failed error
 		err := call(t, func(values ...any) {
 			if failed == nil {
@@ -65,7 +73,7 @@ func (f *Flow) FlatMap(call func(t *Tuple, emit func(values ...any)) error, fiel
 
 // Each adds fields to each tuple. call returns their values.
 func (f *Flow) Each(call func(t *Tuple) (Values, error), fields ...string) *Flow {
-	return f.step("each", fields, call != nil, func(t *Tuple, _ *Collector, next func(Values) error) error {
+	return f.step("each", fields, call != nil, func(_ *Step, t *Tuple, _ *Collector, next func(Values) error) error {
 		before, err := t.Decode()
 		if err != nil {
 			return err
@@ -80,7 +88,7 @@ func (f *Flow) Each(call func(t *Tuple) (Values, error), fields ...string) *Flow
 
 // Filter keeps the tuples for which call returns true.
 func (f *Flow) Filter(call func(t *Tuple) (bool, error)) *Flow {
-	return f.step("filter", nil, call != nil, func(t *Tuple, _ *Collector, next func(Values) error) error {
+	return f.step("filter", nil, call != nil, func(_ *Step, t *Tuple, _ *Collector, next func(Values) error) error {
 		keep, err := call(t)
 		if err != nil || !keep {
 			return err
@@ -91,7 +99,7 @@ func (f *Flow) Filter(call func(t *Tuple) (bool, error)) *Flow {
 
 // Peek hands each tuple to call, and passes it on.
 func (f *Flow) Peek(call func(t *Tuple) error) *Flow {
-	return f.step("peek", nil, call != nil, func(t *Tuple, _ *Collector, next func(Values) error) error {
+	return f.step("peek", nil, call != nil, func(_ *Step, t *Tuple, _ *Collector, next func(Values) error) error {
 		if err := call(t); err != nil {
 			return err
 		}
@@ -109,7 +117,7 @@ func passOn(t *Tuple, next func(Values) error) error {
 
 // Project keeps only these fields.
 func (f *Flow) Project(fields ...string) *Flow {
-	return f.step("project", fields, true, func(t *Tuple, _ *Collector, next func(Values) error) error {
+	return f.step("project", fields, true, func(_ *Step, t *Tuple, _ *Collector, next func(Values) error) error {
 		values := make(Values, len(fields))
 		for i, name := range fields {
 			var err error
@@ -122,157 +130,115 @@ func (f *Flow) Project(fields ...string) *Flow {
 }
 
 // Merge puts the tuples of several flows with the same fields together.
-func (f *Flow) Merge(others ...*Flow) *Flow {
-	f.noWindow("Merge")
-	merged := &Flow{builder: f.builder, edges: f.edges[:len(f.edges):len(f.edges)]}
-	for _, other := range others {
-		merged.edges = append(merged.edges, other.edges...)
-	}
-	return merged
-}
+func (f *Flow) Merge(others ...*Flow) *Flow { return f.then(Step{Op: "merge"}, others...) }
 
 // GroupBy gives tuples with equal values of these fields to the same task, where the next step handles them as a group.
-func (f *Flow) GroupBy(fields ...string) *Flow { return f.grouped(FieldsGrouping, fields...) }
+func (f *Flow) GroupBy(fields ...string) *Flow { return f.then(Step{Op: "group_by", Fields: fields}) }
 
 // Shuffle divides the tuples evenly among the tasks of the next step.
-func (f *Flow) Shuffle() *Flow { return f.grouped(Shuffle) }
+func (f *Flow) Shuffle() *Flow { return f.then(Step{Op: "shuffle"}) }
 
 // Global gives all tuples to one task of the next step.
-func (f *Flow) Global() *Flow { return f.grouped(Global) }
+func (f *Flow) Global() *Flow { return f.then(Step{Op: "global"}) }
 
 // Broadcast gives each tuple to all tasks of the next step.
-func (f *Flow) Broadcast() *Flow { return f.grouped(All) }
+func (f *Flow) Broadcast() *Flow { return f.then(Step{Op: "broadcast"}) }
 
 // Parallelism sets the number of tasks of the last step, and of those that are in the same bolt.
 func (f *Flow) Parallelism(n int) *Flow {
-	for _, e := range f.edges {
-		if e.grouping != "" || f.window != nil {
-			f.builder.mistake(caller(2), "Parallelism is about the step before it: write it behind the next step")
-			break
-		}
-		e.node.parallelism = n
-	}
+	f.then(Step{Op: "parallelism", Options: map[string]any{"n": n}})
 	return f
 }
 
 // TumblingWindow has the next step aggregate the tuples of each length of time.
-func (f *Flow) TumblingWindow(length time.Duration) *Flow { return f.SlidingWindow(length, 0) }
+func (f *Flow) TumblingWindow(length time.Duration) *Flow {
+	return f.then(Step{Op: "window", Options: (&Window{Length: length}).options()})
+}
 
 // SlidingWindow has the next step aggregate the tuples of the last length of time, each time that slide has passed.
 func (f *Flow) SlidingWindow(length, slide time.Duration) *Flow {
-	return &Flow{builder: f.builder, edges: f.edges, window: &Window{Length: length, Slide: slide}}
+	return f.then(Step{Op: "window", Options: (&Window{Length: length, Slide: slide}).options()})
 }
 
 // Count counts the tuples of each window and group. Without a window, it emits each new count of a group.
-func (f *Flow) Count(name string) *Flow {
-	if f.window != nil {
-		return f.aggregated("count_"+name, name, "count()")
-	}
-	by := f.by()
-	return f.after(&flowNode{label: "count_" + name, inputs: f.keyed(), builtin: "count", options: map[string]any{"by": by, "count_as": name},
-		outputs: append(append(Fields{}, by...), name), at: caller(2)})
-}
+func (f *Flow) Count(name string) *Flow { return f.then(Step{Op: "count", Fields: Fields{name}}) }
 
 // Sum adds up the values of a field in each window and group. name is that of the sum.
 func (f *Flow) Sum(field, name string) *Flow {
-	return f.aggregated("sum_"+name, name, "sum("+field+")")
+	return f.then(Step{Op: "sum", Fields: Fields{name}, Options: map[string]any{"field": field}})
 }
 
 // Aggregate aggregates each window and group with the aggregates of the built-in bolt window. They follow their names:
 // Aggregate("ms", "mean(ms)", "urls", "top(url, 3)").
 func (f *Flow) Aggregate(namesAndAggregates ...string) *Flow {
-	label := "aggregate"
-	for i := 0; i < len(namesAndAggregates); i += 2 {
-		label += "_" + namesAndAggregates[i]
+	if len(namesAndAggregates)%2 != 0 {
+		f.builder.mistake(caller(2), "Aggregate takes pairs: a name, and its aggregate")
 	}
-	return f.aggregated(label, namesAndAggregates...)
+	var names Fields
+	var aggregates []any
+	for pair := range slices.Chunk(namesAndAggregates, 2) {
+		names, aggregates = append(names, pair[0]), append(aggregates, pair[len(pair)-1])
+	}
+	return f.then(Step{Op: "aggregate", Fields: names, Options: map[string]any{"aggregates": aggregates}})
 }
 
 // AggregateFunc aggregates each window and group with a function that gets its tuples and returns the values of these fields.
 func (f *Flow) AggregateFunc(call func(w *WindowTuples) (Values, error), fields ...string) *Flow {
-	by := f.by()
-	window := Window{}
-	if f.window == nil {
-		f.builder.mistake(caller(2), "AggregateFunc needs a window: TumblingWindow(time.Minute)")
-	} else {
-		window = *f.window
-	}
-	window.By = by
-	return f.after(&flowNode{label: labelOf("aggregate", fields), inputs: f.keyed(), kind: "aggregate", names: fields, by: by, window: &window, lacks: call == nil,
-		at: caller(2), run: func(t *Tuple, _ *Collector, next func(Values) error) error {
-			w, err := readWindow(t)
-			if err != nil {
-				return err
-			}
-			before, err := t.Decode()
-			if err != nil {
-				return err
-			}
-			values, err := call(w)
-			if err != nil {
-				return err
-			}
-			return next(append(before[:len(before)-1:len(before)-1], values...)) // the last value is the tuples
-		}})
+	return f.step("aggregate", fields, call != nil, func(_ *Step, t *Tuple, _ *Collector, next func(Values) error) error {
+		w, err := readWindow(t)
+		if err != nil {
+			return err
+		}
+		before, err := t.Decode()
+		if err != nil {
+			return err
+		}
+		values, err := call(w)
+		if err != nil {
+			return err
+		}
+		return next(append(before[:len(before)-1:len(before)-1], values...)) // the last value is the tuples
+	})
 }
 
 // Top makes a tuple of each window, whose field top has the n tuples with the largest values of a field, as lists. Behind an aggregate, these
 // are the groups of the same window.
 func (f *Flow) Top(n int, field string) *Flow {
-	window, keys := f.window, f.by()
-	if earlier := f.edges[0].node.window; window == nil && earlier != nil { // the groups of the windows before it, which emit every so much time
-		window = &Window{Length: earlier.Length}
-		if earlier.Slide != 0 {
-			window.Length = earlier.Slide
-		}
-		keys = append(Fields{"window_start", "window_end"}, keys...)
-	}
-	if window == nil {
-		f.builder.mistake(caller(2), "Top needs a window: TumblingWindow(time.Minute).Top(10, ...), or an aggregate of a window before it")
-		window = &Window{}
-	}
-	options := window.options()
-	options["by"] = keys
-	return f.after(&flowNode{label: "top_" + field, inputs: f.keyed(), builtin: "window", options: options, outputs: aggregateFields(keys, "top"),
-		window: window, most: n, largest: field, at: caller(2)})
+	return f.then(Step{Op: "top", Fields: Fields{field}, Options: map[string]any{"n": n}})
 }
 
 // PersistentAggregate keeps a value for each group of a flow, as a state of gstorm, and emits each new value. call gets the value, the zero
 // value of T at first, and the tuple, and returns the new value.
 func PersistentAggregate[T any](f *Flow, name string, call func(value T, t *Tuple) (T, error)) *Flow {
-	f.noWindow("PersistentAggregate")
-	by, kept := f.by(), State[T]{Name: "value"}
-	return f.after(&flowNode{label: "persistent_aggregate_" + name, inputs: f.keyed(), kind: "persistent_aggregate", names: Fields{name}, by: by, state: kept,
-		lacks: call == nil, at: caller(2), run: func(t *Tuple, out *Collector, next func(Values) error) error {
-			values := make(Values, len(by), len(by)+1)
-			for i, field := range by {
-				var err error
-				if values[i], err = t.Value(field); err != nil {
-					return err
-				}
-			}
-			value, err := call(kept.Get(out), t)
-			if err != nil {
+	if err := storable[T](); err != nil {
+		f.builder.mistake(caller(2), fmt.Sprintf("the value of %s can't be stored: %v", name, err))
+	}
+	kept := State[T]{Name: flowStateName}
+	return f.step("persistent_aggregate", Fields{name}, call != nil, func(s *Step, t *Tuple, out *Collector, next func(Values) error) error {
+		values := make(Values, len(s.By), len(s.By)+1)
+		for i, field := range s.By {
+			var err error
+			if values[i], err = t.Value(field); err != nil {
 				return err
 			}
-			kept.Set(out, value)
-			return next(append(values, value))
-		}})
+		}
+		value, err := call(kept.Get(out), t)
+		if err != nil {
+			return err
+		}
+		kept.Set(out, value)
+		return next(append(values, value))
+	})
 }
 
 // StateQuery adds a field to each tuple: what the last step of another flow remembers of its group, which is nil if there is nothing. That step is a
 // PersistentAggregate, a Count without a window, or a bolt with state. The tuples have to be grouped by the same values as there.
 func (f *Flow) StateQuery(of *Flow, name string) *Flow {
-	f.noWindow("StateQuery")
-	return f.after(&flowNode{label: "state_query_" + name, inputs: f.keyed(), builtin: "state_query", options: map[string]any{"field": name}, asks: of.edges[0].node,
-		names: Fields{name}, at: caller(2)})
+	return f.then(Step{Op: "state_query", Fields: Fields{name}}, of)
 }
 
 // Return adds the tuples to the answers of the calls that they come of; see Builder.DRPC.
-func (f *Flow) Return() *Flow {
-	f.noWindow("Return")
-	return f.after(&flowNode{label: "return", inputs: f.edges, builtin: "return", outputs: Fields{}, at: caller(2)})
-}
+func (f *Flow) Return() *Flow { return f.then(Step{Op: "return"}) }
 
 // Joining says which tuples of two flows belong together.
 type Joining struct {
@@ -284,87 +250,107 @@ type Joining struct {
 
 // Join joins the tuples with those of another flow.
 func (f *Flow) Join(other *Flow, how Joining) *Flow {
-	options := map[string]any{"on": how.On}
+	options := map[string]any{"table": how.Table, "left": how.Left}
 	if how.Within != 0 {
 		options["within"] = how.Within.Seconds()
 	}
-	if how.Left {
-		options["kind"] = "left"
-	}
-	if len(f.edges) != 1 || len(other.edges) != 1 {
-		f.builder.mistake(caller(2), "a merged flow can't be joined: put a step between Merge and Join")
-	}
-	inputs := []flowEdge{{f.edges[0].node, FieldsGrouping, how.On}, {other.edges[0].node, FieldsGrouping, how.On}}
-	return f.after(&flowNode{label: labelOf("join", how.On), inputs: inputs, builtin: "join", options: options, joins: &how, at: caller(2)})
+	return f.then(Step{Op: "join", Fields: how.On, Options: options}, other)
 }
 
 // To sends the tuples to a bolt, and returns the flow of what it emits.
-func (f *Flow) To(bolt *Declarer) *Flow {
-	f.noWindow("To")
-	return f.after(&flowNode{declared: bolt, inputs: f.edges, at: caller(2)})
+func (f *Flow) To(bolt *Declarer) *Flow { return f.then(bolt.step("to", Position{})) }
+
+// then records a step without a function. others are the flows in its arguments.
+func (f *Flow) then(s Step, others ...*Flow) *Flow {
+	s.From, s.At = []int{f.index}, caller(3)
+	for _, other := range others {
+		if other.builder != f.builder {
+			other = &Flow{index: -1} // the planner reports it
+		}
+		s.From = append(s.From, other.index)
+	}
+	return f.builder.record(s, nil)
 }
 
-func (f *Flow) after(n *flowNode) *Flow { return f.builder.flow(n) }
-
-// step adds a step that runs code. given reports whether it has its function.
-func (f *Flow) step(kind string, fields Fields, given bool, run flowCall) *Flow {
-	if f.window != nil {
-		f.builder.mistake(caller(3), fmt.Sprintf("%s can't follow a window: aggregate it first, for example with Count", kind))
+// step records a step that runs code. given reports whether it has its function.
+func (f *Flow) step(op string, fields Fields, given bool, run flowCall) *Flow {
+	if !given {
+		f.builder.mistake(caller(3), op+" needs a function")
 	}
-	return f.after(&flowNode{label: labelOf(kind, fields), inputs: f.edges, kind: kind, names: fields, lacks: !given, run: run, at: caller(3)})
+	return f.builder.record(Step{Op: op, From: []int{f.index}, Fields: fields, At: caller(3)}, run)
 }
 
-func labelOf(kind string, fields []string) string {
-	return strings.Join(append([]string{kind}, fields...), "_")
+// record adds a step, and returns the flow of its tuples.
+func (b *Builder) record(s Step, run flowCall) *Flow {
+	index := len(b.topology.Steps)
+	if run != nil {
+		if b.calls == nil {
+			b.calls = map[string]flowCall{}
+		}
+		s.Key = strconv.Itoa(index)
+		b.calls[s.Key] = run
+	}
+	b.topology.Steps = append(b.topology.Steps, s)
+	return &Flow{b, index}
 }
 
-func (f *Flow) grouped(g Grouping, fields ...string) *Flow {
-	flow := &Flow{builder: f.builder, window: f.window}
-	for _, e := range f.edges {
-		flow.edges = append(flow.edges, flowEdge{e.node, g, fields})
-	}
-	return flow
+func (b *Builder) mistake(at Position, message string) {
+	b.topology.Problems = append(b.topology.Problems, Problem{Severity: Error, Message: message, At: at})
 }
 
-// by returns the fields of GroupBy.
-func (f *Flow) by() Fields {
-	if f.edges[0].grouping == FieldsGrouping {
-		return f.edges[0].fields
+// addFlows replaces the steps of t, a copy of the builder's topology, by components.
+func (b *Builder) addFlows(t *Topology) {
+	t.Components, t.Problems = slices.Clone(t.Components), slices.Clone(t.Problems)
+	t.planFlows()
+	for i := len(b.topology.Components); i < len(t.Components); i++ {
+		c := &t.Components[i]
+		c.Tasks = 0 // as for all components of a Builder
+		if c.Implementation.Type != FileImplementation {
+			continue
+		}
+		steps := slices.Concat(c.Steps, c.Fused)
+		var calls []flowCall
+		for _, s := range steps {
+			calls = append(calls, b.calls[s.Key])
+		}
+		c.Implementation = Implementation{Type: NativeImplementation, NewBolt: func() Bolt { return &flowBolt{steps: steps, calls: calls} }}
 	}
-	return nil
 }
 
-// keyed returns the edges for a step that handles groups. Without GroupBy all tuples are one group.
-func (f *Flow) keyed() []flowEdge {
-	if len(f.by()) > 0 {
-		return f.edges
-	}
-	return f.grouped(Global).edges
+// flowBolt runs the steps of a flow that are one bolt.
+type flowBolt struct {
+	steps   []Step
+	calls   []flowCall
+	sources []*Source // of the tuples that each step makes
 }
 
-func (f *Flow) aggregated(label string, namesAndAggregates ...string) *Flow {
-	at, window := caller(3), f.window
-	if window == nil {
-		f.builder.mistake(at, "it needs a window: TumblingWindow(time.Minute), or PersistentAggregate without one")
-		window = &Window{}
+// Execute implements Bolt.
+func (b *flowBolt) Execute(_ context.Context, t *Tuple, out *Collector) error {
+	if b.sources == nil { // a program does not know the fields of built-in components before their first tuple
+		fields := Fields{}
+		if t.Source != nil {
+			fields = append(fields, t.Source.Fields...)
+		}
+		for _, s := range b.steps {
+			if fields = s.emits(fields); s.Emits != nil {
+				fields = s.Emits
+			}
+			b.sources = append(b.sources, &Source{Component: s.label(), Stream: DefaultStream, Fields: fields})
+		}
 	}
-	if len(namesAndAggregates)%2 != 0 {
-		f.builder.mistake(at, "Aggregate takes pairs: a name, and its aggregate")
-		namesAndAggregates = append(namesAndAggregates, "")
-	}
-	by, options := f.by(), window.options()
-	var names []string
-	var fields []any
-	for i := 0; i < len(namesAndAggregates); i += 2 {
-		names = append(names, namesAndAggregates[i])
-		fields = append(fields, map[string]any{namesAndAggregates[i]: namesAndAggregates[i+1]})
-	}
-	options["by"], options["fields"] = by, fields
-	return f.after(&flowNode{label: label, inputs: f.keyed(), builtin: "window", options: options, outputs: aggregateFields(by, names...), window: window, at: at})
+	return b.run(0, t, out)
 }
 
-func (f *Flow) noWindow(what string) {
-	if f.window != nil {
-		f.builder.mistake(caller(3), what+" can't follow a window: aggregate it first, for example with Count")
-	}
+func (b *flowBolt) run(i int, t *Tuple, out *Collector) error {
+	source := b.sources[i]
+	return b.calls[i](&b.steps[i], t, out, func(values Values) error {
+		if len(values) != len(source.Fields) {
+			return fmt.Errorf("%s made a tuple with %d values, its fields are %s", source.Component, len(values), source.Fields)
+		}
+		if i == len(b.steps)-1 {
+			out.Emit(values...)
+			return nil
+		}
+		return b.run(i+1, &Tuple{Source: source, Values: values}, out)
+	})
 }

@@ -46,20 +46,20 @@ func TestComponentsOfFlows(t *testing.T) {
 
 func TestMistakesInFlows(t *testing.T) {
 	for want, build := range map[string]func(*gstorm.Builder){
-		"project: there is no field txt, did you mean text?":          func(b *gstorm.Builder) { posts(b).Project("txt") },
-		"each: there is a field text already":                         func(b *gstorm.Builder) { posts(b).Each(same, "text") },
-		"map needs the names of its fields":                           func(b *gstorm.Builder) { posts(b).Map(same) },
-		"map needs a function":                                        func(b *gstorm.Builder) { posts(b).Map(nil, "a") },
-		"it needs a window: TumblingWindow(time.Minute)":              func(b *gstorm.Builder) { posts(b).Sum("text", "text") },
-		"Top needs a window":                                          func(b *gstorm.Builder) { posts(b).Top(3, "text") },
-		"top: there is no field txt, did you mean text?":              func(b *gstorm.Builder) { posts(b).TumblingWindow(time.Second).Top(3, "txt") },
-		"map can't follow a window":                                   func(b *gstorm.Builder) { posts(b).TumblingWindow(time.Second).Map(same, "n") },
-		"PersistentAggregate can't follow a window":                   func(b *gstorm.Builder) { gstorm.PersistentAggregate(posts(b).TumblingWindow(time.Second), "n", sizes) },
-		"Parallelism is about the step before it":                     func(b *gstorm.Builder) { posts(b).GroupBy("user").Parallelism(3) },
-		"Aggregate takes pairs":                                       func(b *gstorm.Builder) { posts(b).TumblingWindow(time.Second).Aggregate("n") },
-		"the merged flows have different fields: user, text; n":       func(b *gstorm.Builder) { p := posts(b); p.Merge(p.Map(same, "n")).Filter(all) },
-		"a merged flow can't be joined":                               func(b *gstorm.Builder) { p := posts(b); p.Join(p.Merge(p), gstorm.Joining{On: []string{"user"}}) },
-		`filter has to know the fields of "a": name them with Output`: func(b *gstorm.Builder) { b.BuiltinSpout("a", "lines", nil).Flow().Filter(all) },
+		"project: there is no field txt, did you mean text?":    func(b *gstorm.Builder) { posts(b).Project("txt") },
+		"each: there is a field text already":                   func(b *gstorm.Builder) { posts(b).Each(same, "text") },
+		"map needs the names of its fields":                     func(b *gstorm.Builder) { posts(b).Map(same) },
+		"map needs a function":                                  func(b *gstorm.Builder) { posts(b).Map(nil, "a") },
+		"sum needs a window":                                    func(b *gstorm.Builder) { posts(b).Sum("text", "text") },
+		"top needs a window":                                    func(b *gstorm.Builder) { posts(b).Top(3, "text") },
+		"top: there is no field txt, did you mean text?":        func(b *gstorm.Builder) { posts(b).TumblingWindow(time.Second).Top(3, "txt") },
+		"map can't follow a window":                             func(b *gstorm.Builder) { posts(b).TumblingWindow(time.Second).Map(same, "n") },
+		"persistent_aggregate can't follow a window":            func(b *gstorm.Builder) { gstorm.PersistentAggregate(posts(b).TumblingWindow(time.Second), "n", sizes) },
+		"parallelism is about the step before it":               func(b *gstorm.Builder) { posts(b).GroupBy("user").Parallelism(3) },
+		"Aggregate takes pairs":                                 func(b *gstorm.Builder) { posts(b).TumblingWindow(time.Second).Aggregate("n") },
+		"the merged flows have different fields: user, text; n": func(b *gstorm.Builder) { p := posts(b); p.Merge(p.Map(same, "n")).Filter(all) },
+		"a merged flow can't be joined":                         func(b *gstorm.Builder) { p := posts(b); p.Join(p.Merge(p), gstorm.Joining{On: []string{"user"}}) },
+		"join uses a flow of another topology":                  func(b *gstorm.Builder) { posts(b).Join(posts(gstorm.NewBuilder("other")), gstorm.Joining{}) },
 	} {
 		b := gstorm.NewBuilder("t")
 		build(b)
@@ -67,5 +67,22 @@ func TestMistakesInFlows(t *testing.T) {
 		if len(problems) != 1 || !strings.HasPrefix(problems[0].Message, want) || problems[0].At.File != "flow_test.go" {
 			t.Errorf("%v, want %q", problems, want)
 		}
+	}
+}
+
+// A topology must not run while the fields of a step are unknown.
+func TestUnknownFieldsInFlows(t *testing.T) {
+	b := gstorm.NewBuilder("t")
+	b.BuiltinSpout("lines", "lines", nil).Flow().Filter(all)
+	lines := func(gstorm.Kind, *gstorm.Implementation, []gstorm.Fields) (gstorm.Outline, error) {
+		return gstorm.Outline{Outputs: map[string]gstorm.Stream{"default": {Fields: gstorm.Fields{"line"}}}}, nil
+	}
+	topology := b.Topology()
+	if len(topology.Validate(lines).Errors()) == 0 {
+		t.Error("it is valid before SettleBuiltins")
+	}
+	topology.SettleBuiltins(lines)
+	if fields := topology.Component("lines.filter").Outputs["default"].Fields; fields.String() != "line" || len(topology.Validate(lines)) > 0 {
+		t.Errorf("fields %v, problems %v", fields, topology.Validate(lines))
 	}
 }

@@ -37,6 +37,8 @@ type Topology struct {
 	Config     Config      `json:"config,omitempty"`
 	Components []Component `json:"components"`
 	Queries    []Query     `json:"queries,omitempty"`
+	// Steps are the calls of the flow API that a library has recorded. ReadTopology and Builder.Topology replace them by components.
+	Steps []Step `json:"steps,omitempty"`
 	// Problems are the mistakes that the front end has found, before Validate.
 	Problems Problems `json:"problems,omitempty"`
 }
@@ -60,6 +62,10 @@ type Component struct {
 	Outputs        map[string]Stream `json:"outputs,omitempty"`
 	Inputs         []Input           `json:"inputs,omitempty"`
 	At             Position          `json:"at,omitzero"`
+	// Steps are the component's steps of a flow while the fields of its inputs are unknown. SettleBuiltins finds these fields.
+	Steps []Step `json:"steps,omitempty"`
+	// Fused are the steps that a task runs, once their fields are known.
+	Fused []Step `json:"-"`
 }
 
 // The types of Implementation.
@@ -190,8 +196,8 @@ func (t *Topology) nearestComponent(id string) string {
 	return fmt.Sprintf(" (components: %s)", orNone(ids))
 }
 
-// ReadTopology parses a topology description. Numbers in configurations keep their text. It fails if the text is no description
-// or has a later version; Validate checks the content.
+// ReadTopology parses a topology description and makes components of its flows. Numbers in configurations keep their text. It fails
+// if the text is no description or has a later version; Validate checks the content.
 func ReadTopology(r io.Reader) (*Topology, error) {
 	d := json.NewDecoder(r)
 	d.UseNumber()
@@ -201,6 +207,9 @@ func ReadTopology(r io.Reader) (*Topology, error) {
 	}
 	if t.Version != DescriptionVersion {
 		return nil, fmt.Errorf("topology description has version %d, this gstorm reads version %d", t.Version, DescriptionVersion)
+	}
+	if len(t.Steps) > 0 {
+		t.planFlows()
 	}
 	return &t, nil
 }

@@ -37,6 +37,7 @@ func (t *Topology) Validate(builtins Builtins) Problems {
 	v.state()
 	v.readers()
 	v.queries()
+	v.steps()
 	return v.problems.sorted()
 }
 
@@ -44,7 +45,7 @@ type validation struct {
 	t        *Topology
 	byID     map[string]*Component
 	builtins Builtins
-	vague    map[string]bool   // IDs of built-in components whose outputs are unknown
+	vague    map[string]bool   // IDs of components whose outputs are unknown
 	tellers  map[string]Fields // built-in components that are a Teller, with the fields of their keys
 	problems Problems
 }

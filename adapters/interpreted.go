@@ -2,6 +2,7 @@ package adapters
 
 import (
 	"context"
+	"encoding/json"
 	"path/filepath"
 	"slices"
 	"time"
@@ -11,6 +12,9 @@ import (
 
 // roleVariable is the variable that tells the user's file why it is loaded: describe or task.
 const roleVariable = "GSTORM_ROLE"
+
+// stepsVariable is the variable that tells a task which steps of a flow it runs; see spec/flows.md.
+const stepsVariable = "GSTORM_STEPS"
 
 // Interpreted opens files of languages with an interpreter and a Library. It starts the library's boot file with a
 // role, the file, and the options of Request:
@@ -61,7 +65,31 @@ func (i Interpreted) Open(ctx context.Context, r Request) (Session, error) {
 		library.Close()
 		return nil, err
 	}
+	if err := s.keepRequested(); err != nil {
+		_ = s.Close() // it returns nil
+		return nil, err
+	}
 	return s, nil
+}
+
+// keepRequested removes the components that Request.Components does not name. A library describes its whole topology if
+// a name can be the ID of a step, because only gstorm knows these IDs.
+func (s *interpretedSession) keepRequested() error {
+	if len(s.request.Components) == 0 {
+		return nil
+	}
+	t := s.Topology()
+	var kept []gstorm.Component
+	for _, name := range s.request.Components {
+		c, err := t.Lookup(name)
+		if err != nil {
+			return slices.Concat(t.Problems.Errors(), s.problem(err.Error(), ""))
+		}
+		c.Inputs = nil
+		kept = append(kept, *c)
+	}
+	t.Components, t.Queries = kept, nil
+	return nil
 }
 
 // interpretedSession is an open file.
@@ -79,7 +107,7 @@ func (s *interpretedSession) Launch(c *gstorm.Component) (Launch, error) {
 	if switches := s.interpreted.Switches; switches != nil {
 		command = append(slices.Clone(command), switches(s.Topology().Config.Merge(c.Config))...)
 	}
-	return Launch{Command: s.direct(s.commandBy(command, "task", "--component", c.ID)), Env: s.environment("task")}, nil
+	return Launch{Command: s.direct(s.commandBy(command, "task", "--component", c.ID)), Env: s.taskEnvironment(c)}, nil
 }
 
 // LaunchDebugged starts a task under the debugger of its language.
@@ -89,7 +117,7 @@ func (s *interpretedSession) LaunchDebugged(ctx context.Context, c *gstorm.Compo
 		return Launch{}, "", err
 	}
 	launch := Launch{
-		Command: s.direct(s.commandBy(command, "task", "--component", c.ID)), Env: s.environment("task"),
+		Command: s.direct(s.commandBy(command, "task", "--component", c.ID)), Env: s.taskEnvironment(c),
 	}
 	return launch, attach, nil
 }
@@ -133,6 +161,21 @@ func (s *interpretedSession) direct(argv []string) []string {
 		argv[at] = s.Description.program
 	}
 	return argv
+}
+
+// taskEnvironment returns the variables of a task of c.
+func (s *interpretedSession) taskEnvironment(c *gstorm.Component) map[string]string {
+	env := s.environment("task")
+	if len(c.Fused) == 0 {
+		return env
+	}
+	var steps []map[string]any
+	for _, step := range c.Fused {
+		steps = append(steps, map[string]any{"source": step.Source, "emits": step.Emits})
+	}
+	text, _ := json.Marshal(map[string]any{"last": c.Fused[len(c.Fused)-1].Key, "steps": steps}) // strings can always be encoded
+	env[stepsVariable] = string(text)
+	return env
 }
 
 func (s *interpretedSession) environment(role string) map[string]string {

@@ -164,7 +164,7 @@ func (p *part) settleOne(c *gstorm.Component) string {
 	if len(c.Outputs) == 0 {
 		c.Outputs = theirs.Outputs
 	}
-	c.Class = theirs.Class
+	c.Class, c.Steps, c.Fused = theirs.Class, theirs.Steps, theirs.Fused
 	c.Config = theirs.Config.Merge(c.Config)
 	if theirs.Implementation.Type != gstorm.FileImplementation {
 		c.Implementation = theirs.Implementation // a command, or one of gstorm's own, whose id in the other file it is
@@ -195,6 +195,7 @@ func (m *mixed) of(c *gstorm.Component) (Session, *gstorm.Component) {
 			if of.ID == c.ID && c.Implementation.File != "" {
 				theirs := *p.session.Topology().Component(c.Implementation.Component)
 				theirs.Config = m.Topology().Config.Merge(c.Config) // it runs here
+				theirs.Fused = c.Fused
 				return p.session, &theirs
 			}
 		}

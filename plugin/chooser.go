@@ -25,10 +25,14 @@ func withChoosers(t *gstorm.Topology) *gstorm.Topology {
 			if in.Grouping != gstorm.Custom || in.Chooser == nil || source == nil {
 				continue
 			}
-			if _, known := source.Outputs[in.StreamID()]; !known { // the streams of a component from another file are unknown here
+			_, known := source.Outputs[in.StreamID()]
+			if !known && len(source.Steps) == 0 { // the streams of a component from another file are unknown here
 				continue
 			}
 			between := chooserBolt(c, in, source)
+			if !known { // gstorm infers the fields of a flow, and of a step that passes them on
+				between.Steps = []gstorm.Step{{Op: "peek", At: in.At}}
+			}
 			whole.Components = append(whole.Components, between)
 			c = &whole.Components[i] // append may have moved the components
 			*in = gstorm.Input{From: between.ID, Grouping: gstorm.Direct, At: in.At}

@@ -102,7 +102,10 @@ func (r request) describe(c *gstorm.Component) {
 		c.Implementation = gstorm.Implementation{Type: gstorm.FileImplementation}
 	}
 	c.At = r.position(c.At)
-	c.Inputs = slices.Clone(c.Inputs)
+	c.Inputs, c.Steps = slices.Clone(c.Inputs), slices.Clone(c.Steps)
+	for i := range c.Steps {
+		c.Steps[i].At = r.position(c.Steps[i].At)
+	}
 	for i := range c.Inputs {
 		c.Inputs[i].At = r.position(c.Inputs[i].At)
 	}

@@ -86,7 +86,7 @@ func outputs(t *gstorm.Topology, builtins gstorm.Builtins) settled {
 	for changed := true; changed; {
 		changed = false
 		for _, c := range whole.Components {
-			if c.Implementation.Type == gstorm.BuiltinImplementation && !s.vague[c.ID] && slices.ContainsFunc(c.Inputs, func(in gstorm.Input) bool {
+			if (c.Implementation.Type == gstorm.BuiltinImplementation || len(c.Steps) > 0) && !s.vague[c.ID] && slices.ContainsFunc(c.Inputs, func(in gstorm.Input) bool {
 				return s.vague[in.From] || whole.Component(in.From) == nil
 			}) {
 				s.vague[c.ID], changed = true, true
@@ -119,6 +119,8 @@ func (s settled) fields(component, stream string) (gstorm.Fields, error) {
 		return out.Fields, nil
 	case s.vague[component]:
 		return nil, fmt.Errorf("the fields of %s depend on a query that could not be read", component)
+	case len(c.Steps) > 0:
+		return nil, fmt.Errorf("the fields of %s are unknown because of another error", component)
 	case len(c.Outputs) == 0:
 		return nil, fmt.Errorf("%s emits nothing", component)
 	case stream == gstorm.DefaultStream:

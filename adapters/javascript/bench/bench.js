@@ -38,6 +38,13 @@ const WORK = {
   stream: undefined,
 };
 
+// What gstorm tells the tasks of flows; see spec/flows.md.
+const WORD = { source: 'next', emits: ['word'] };
+const STEPS = {
+  'next.flat_map_word': { last: 'next flat_map word 1', steps: [WORD] },
+  'next.flat_map_word_filter_map_word': { last: 'next flat_map word filter map word 1', steps: [WORD, WORD, WORD] },
+};
+
 const PER_FRAME = 200;
 const FRAMES = 25; // per sample
 const SAMPLES = 32;
@@ -115,7 +122,8 @@ async function pull(task) {
 /** Returns the microseconds per tuple. */
 async function measure(work, library) {
   const boot = path.resolve(library, 'boot.js');
-  const task = spawn(process.execPath, [boot, 'task', TOPOLOGY, '--component', work]);
+  const env = { ...process.env, GSTORM_STEPS: JSON.stringify(STEPS[work]) };
+  const task = spawn(process.execPath, [boot, 'task', TOPOLOGY, '--component', work], { env });
   let errors = '';
   task.stderr.setEncoding('utf8').on('data', (text) => (errors += text));
   const closed = once(task, 'close');

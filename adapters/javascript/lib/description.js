@@ -4,7 +4,6 @@ const position = require('./position');
 const wire = require('./wire_values');
 
 /** @import { Options } from './boot/options' */
-/** @import { Definition } from './definition' */
 /** @import { Topology } from './topology' */
 
 const VERSION = 1;
@@ -30,6 +29,7 @@ function ofTopology(topology, options, { className, classes, driver }) {
     driver,
     config: JSON.parse(wire.dumpOne(topology.config, 'the config')),
     components: topology.components.map((definition) => definition.toJSON()),
+    steps: topology.steps,
     queries: topology.queries.length > 0 ? topology.queries : undefined,
     problems: [...new Set(topology.components.flatMap(({ component }) => component.warnings ?? []))],
   };
@@ -37,18 +37,18 @@ function ofTopology(topology, options, { className, classes, driver }) {
 
 /**
  * Returns the description of single components without a topology.
- * @param {Definition[]} definitions
- * @param {string[]} names the names that were asked for, which become the ids
+ * @param {ReturnType<typeof import('./file_components').select>} selected
  * @param {Pick<Options, 'file'>} options
  */
-function ofComponents(definitions, names, options) {
-  const components = definitions.map((definition, i) => ({ ...definition.toJSON(), id: names[i], inputs: [] }));
+function ofComponents({ definitions, steps }, options) {
+  const components = definitions.map((definition) => ({ ...definition.toJSON(), inputs: [] }));
   return {
     gstorm: VERSION,
     name: '',
     language: 'javascript',
     file: position.relative(options.file),
     components,
+    steps,
     problems: [],
   };
 }

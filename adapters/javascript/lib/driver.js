@@ -4,7 +4,7 @@ const { Cluster } = require('./cluster');
 const { Control } = require('./control');
 const { DefinitionError, ProblemsError } = require('./errors');
 const description = require('./description');
-const { find } = require('./file_components');
+const { select } = require('./file_components');
 const loadProblem = require('./load_problem');
 const { load } = require('./loading');
 const { PlainOutput } = require('./plain_output');
@@ -60,8 +60,7 @@ class Driver {
   #describe(chosen) {
     const { components } = this.#options;
     if (components.length > 0) {
-      const definitions = components.map((name) => find(name, this.#file, chosen?.topology));
-      this.#sendDescription(description.ofComponents(definitions, components, this.#options));
+      this.#sendDescription(description.ofComponents(select(components, this.#file, chosen?.topology), this.#options));
     } else {
       if (chosen === undefined) throw this.#file.missing();
       const classes = this.#file.topologies().map(([name]) => name);

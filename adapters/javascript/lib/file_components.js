@@ -21,7 +21,6 @@ function find(name, file, topology) {
   const component = file.component(name);
   if (component) return new Definition(component.kind, name, component, {}, undefined);
   const ids = topology?.components.map(({ id }) => id) ?? [];
-  if (name.includes('.') && ids.some((id) => id.includes('.'))) throw new ProblemsError([unknownStep(name, file)]);
   const known = ids.length > 0 ? `one of ${ids.join(', ')}, or ` : '';
   throw new ProblemsError([
     problem.error(`${position.relative(file.path)} has no component ${name}`, {
@@ -32,15 +31,36 @@ function find(name, file, topology) {
 }
 
 /**
- * @param {string} name
+ * Returns the components with these names. Only gstorm knows the ids of steps, which have a dot. If a name can be one, the result has all
+ * components of the topology, and its steps.
+ * @param {string[]} names
  * @param {TopologyFile} file
+ * @param {Topology} [topology]
  */
-function unknownStep(name, file) {
-  const had = `${position.relative(file.path)} has no step ${name} now, but had it when it was described`;
-  return problem.error(`${had}: every task loads the file again, and the flows have to be the same each time`, {
-    at: position.at(file.path, 1),
-    hint: 'do not let them depend on the time, chance, or what only one machine has',
-  });
+function select(names, file, topology) {
+  const steps = names.some((name) => name.includes('.')) ? topology?.steps : undefined;
+  if (topology && steps) names = [...new Set([...topology.components.map(({ id }) => id), ...names.filter((name) => !name.includes('.'))])];
+  return { definitions: names.map((name) => find(name, file, topology)), steps };
 }
 
-module.exports = { find };
+/**
+ * Returns a bolt of a flow. Throws a ProblemsError if the file no longer has it.
+ * @param {string} name
+ * @param {string} plan the JSON text by which gstorm names its steps
+ * @param {TopologyFile} file
+ * @param {Topology} [topology]
+ */
+function ofFlow(name, plan, file, topology) {
+  const { last, steps } = JSON.parse(plan);
+  const step = topology?.steps?.find(last);
+  if (step) return new Definition('bolt', name, require('./flow_bolt').boltOf(step, steps), {}, step.at);
+  const had = `${position.relative(file.path)} has no step ${name} now, but had it when it was described`;
+  throw new ProblemsError([
+    problem.error(`${had}: every task loads the file again, and the flows have to be the same each time`, {
+      at: position.at(file.path, 1),
+      hint: 'do not let them depend on the time, chance, or what only one machine has',
+    }),
+  ]);
+}
+
+module.exports = { find, ofFlow, select };

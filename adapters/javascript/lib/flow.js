@@ -1,10 +1,9 @@
 'use strict';
 
 const { DefinitionError } = require('./errors');
-const { BuiltinNode, JoinNode, NamedNode, StateQueryNode, StepNode, TopNode, aggregateFields } = require('./flow_nodes');
 
 /** @import { Definition } from './definition' */
-/** @import { Edge, Node, WindowOptions } from './flow_nodes' */
+/** @import { Call, Step, Steps } from './flow_steps' */
 /** @import { ComponentOptions } from './index' */
 
 /** @typedef {string | string[]} Names */
@@ -13,7 +12,7 @@ const { BuiltinNode, JoinNode, NamedNode, StateQueryNode, StepNode, TopNode, agg
 /**
  * What flows need of their topology.
  * @typedef {object} Plan
- * @property {Node[]} nodes in the order of their declaration
+ * @property {Steps} steps
  * @property {(id: string, bolt: unknown, options?: ComponentOptions) => Definition} bolt declares a bolt
  */
 
@@ -23,91 +22,78 @@ const { BuiltinNode, JoinNode, NamedNode, StateQueryNode, StepNode, TopNode, agg
  */
 class Flow {
   #plan;
-  #window;
+  #step;
 
   /**
    * @param {Plan} plan
-   * @param {Edge[]} edges
-   * @param {WindowOptions} [window] the options of the window that the next step aggregates
+   * @param {Step} step the last one
    */
-  constructor(plan, edges, window) {
+  constructor(plan, step) {
     this.#plan = plan;
-    this.edges = edges;
-    this.#window = window;
-  }
-
-  /**
-   * @param {Plan} plan
-   * @param {Definition} definition
-   */
-  static begin(plan, definition) {
-    return new Flow(plan, []).#after(new NamedNode(definition, []));
+    this.#step = step;
   }
 
   /** @type {(fields: Names, call: UserFunction) => Flow} */
   map(fields, call) {
-    return this.#step('map', fields, call);
+    return this.#code('map', fields, call);
   }
 
   /** @type {(fields: Names, call: UserFunction) => Flow} */
   flatMap(fields, call) {
-    return this.#step('flat_map', fields, call);
+    return this.#code('flat_map', fields, call);
   }
 
   /** @type {(fields: Names, call: UserFunction) => Flow} */
   each(fields, call) {
-    return this.#step('each', fields, call);
+    return this.#code('each', fields, call);
   }
 
   /** @param {UserFunction} call */
   filter(call) {
-    return this.#step('filter', [], call);
+    return this.#code('filter', [], call);
   }
 
   /** @param {UserFunction} call */
   peek(call) {
-    return this.#step('peek', [], call);
+    return this.#code('peek', [], call);
   }
 
   /** @param {Names[]} fields */
   project(...fields) {
-    return this.#step('project', fields.flat());
+    return this.#after({ op: 'project', names: fields.flat() });
   }
 
   /** @param {Flow[]} others */
   merge(...others) {
-    this.#noWindow('merge');
-    return new Flow(this.#plan, [this, ...others].flatMap(({ edges }) => edges));
+    return others.length === 0 ? this : this.#after({ op: 'merge' }, others);
   }
 
   /** @param {Names[]} fields */
   groupBy(...fields) {
-    return this.#grouped('fields', fields.flat());
+    return this.#after({ op: 'group_by', names: fields.flat() });
   }
 
   shuffle() {
-    return this.#grouped('shuffle');
+    return this.#after({ op: 'shuffle' });
   }
 
   global() {
-    return this.#grouped('global');
+    return this.#after({ op: 'global' });
   }
 
   broadcast() {
-    return this.#grouped('all');
+    return this.#after({ op: 'broadcast' });
   }
 
   /** @param {number} tasks */
   parallelism(tasks) {
-    if (this.#window || this.edges.some(({ grouping }) => grouping))
-      throw new DefinitionError('parallelism is about the step before it: write it behind the next step');
-    for (const { node } of this.edges) node.parallelism = tasks;
+    this.#after({ op: 'parallelism', options: { n: tasks ?? null } });
     return this;
   }
 
   /** @param {number} length */
   tumblingWindow(length) {
-    return new Flow(this.#plan, this.edges, { length });
+    return this.#after({ op: 'window', options: { length } });
   }
 
   /**
@@ -115,18 +101,16 @@ class Flow {
    * @param {number} slide
    */
   slidingWindow(length, slide) {
-    return new Flow(this.#plan, this.edges, { length, slide });
+    return this.#after({ op: 'window', options: { length, slide } });
   }
 
   count(name = 'count') {
-    if (this.#window) return this.#aggregated(`count_${name}`, { [name]: 'count()' });
-    const by = this.#by;
-    return this.#after(new BuiltinNode(`count_${name}`, this.#keyed, 'count', { by, count_as: name }, [...by, name]));
+    return this.#after({ op: 'count', names: [name] });
   }
 
   /** @param {string} field */
   sum(field, name = field) {
-    return this.#aggregated(`sum_${name}`, { [name]: `sum(${field})` });
+    return this.#after({ op: 'sum', names: [name], options: { field } });
   }
 
   /**
@@ -134,9 +118,8 @@ class Flow {
    * @param {UserFunction} [call]
    */
   aggregate(what, call) {
-    if (typeof what === 'object' && !Array.isArray(what)) return this.#aggregated(['aggregate', ...Object.keys(what)].join('_'), what);
-    const window = this.#required('aggregate');
-    return this.#after(new StepNode('aggregate', this.#keyed, what, call, { by: this.#by, window }));
+    if (typeof what !== 'object' || Array.isArray(what)) return this.#code('aggregate', what, call);
+    return this.#after({ op: 'aggregate', names: Object.keys(what), options: { aggregates: Object.values(what) } });
   }
 
   /**
@@ -144,15 +127,12 @@ class Flow {
    * @param {{ by: string }} options
    */
   top(n, { by }) {
-    if (!this.#window && !this.edges[0].node.window)
-      throw new DefinitionError('top needs a window: tumblingWindow(60).top(10, { by }), or an aggregate of a window before it');
-    return this.#after(new TopNode(n, by, this.#keyed, this.#window, this.#by));
+    return this.#after({ op: 'top', names: [by], options: { n } });
   }
 
   /** @type {(name: string, call: UserFunction) => Flow} */
   persistentAggregate(name, call) {
-    this.#noWindow('persistentAggregate');
-    return this.#after(new StepNode('persistent_aggregate', this.#keyed, name, call, { by: this.#by }));
+    return this.#code('persistent_aggregate', name, call);
   }
 
   /**
@@ -160,26 +140,20 @@ class Flow {
    * @param {string} name
    */
   stateQuery(other, name) {
-    this.#noWindow('stateQuery');
-    return this.#after(new StateQueryNode(this.#keyed, other.edges[0].node, name));
+    return this.#after({ op: 'state_query', names: [name] }, [other]);
   }
 
   return() {
-    this.#noWindow('return');
-    return this.#after(new BuiltinNode('return', this.edges, 'return', {}, []));
+    return this.#after({ op: 'return' });
   }
 
   /**
    * @param {Flow} other
    * @param {{ on: Names, within?: number, table?: boolean, left?: boolean }} options
    */
-  join(other, { on, ...options }) {
-    const sides = [this, other].map(({ edges }) => edges);
-    if (sides.some(({ length }) => length > 1))
-      throw new DefinitionError("a merged flow can't be joined: put a step between merge and join");
-    const fields = [on].flat();
-    const edges = sides.map(([{ node }]) => ({ node, grouping: 'fields', fields }));
-    return this.#after(new JoinNode(edges, fields, options));
+  join(other, { on, within, table, left }) {
+    const options = { within: within ?? null, table: Boolean(table), left: Boolean(left) };
+    return this.#after({ op: 'join', names: [on].flat(), options }, [other]);
   }
 
   /**
@@ -188,65 +162,28 @@ class Flow {
    * @param {ComponentOptions} [options]
    */
   to(id, bolt, options) {
-    this.#noWindow('to');
-    return this.#after(new NamedNode(this.#plan.bolt(id, bolt, options), this.edges));
-  }
-
-  /** The fields of groupBy. */
-  get #by() {
-    const [{ grouping, fields }] = this.edges;
-    return (grouping === 'fields' && fields) || [];
-  }
-
-  /** The edges for a step that handles groups. Without groupBy all tuples are one group. */
-  get #keyed() {
-    return this.#by.length > 0 ? this.edges : this.#grouped('global').edges;
-  }
-
-  /** @param {Node} node */
-  #after(node) {
-    this.#plan.nodes.push(node);
-    return new Flow(this.#plan, [{ node }]);
+    return this.#after({ op: 'to', definition: this.#plan.bolt(id, bolt, options) });
   }
 
   /**
-   * @param {string} kind
+   * @param {Call} call
+   * @param {Flow[]} others the flows in its arguments
+   */
+  #after(call, others = []) {
+    return new Flow(this.#plan, this.#plan.steps.add(call, [this, ...others].map((flow) => flow.#step)));
+  }
+
+  /**
+   * @param {string} op
    * @param {Names} fields
    * @param {UserFunction} [call]
    */
-  #step(kind, fields, call) {
-    this.#noWindow(kind);
-    return this.#after(new StepNode(kind, this.edges, fields, call));
-  }
-
-  /**
-   * @param {string} grouping
-   * @param {string[]} [fields]
-   */
-  #grouped(grouping, fields) {
-    return new Flow(this.#plan, this.edges.map(({ node }) => ({ node, grouping, fields })), this.#window);
-  }
-
-  /**
-   * @param {string} label
-   * @param {Record<string, string>} aggregates
-   */
-  #aggregated(label, aggregates) {
-    const [window, by] = [this.#required(label.split('_')[0]), this.#by];
-    const options = { ...window, by, fields: Object.entries(aggregates).map(([name, text]) => ({ [name]: text })) };
-    const fields = aggregateFields(by, Object.keys(aggregates));
-    return this.#after(new BuiltinNode(label, this.#keyed, 'window', options, fields, window));
-  }
-
-  /** @param {string} what */
-  #required(what) {
-    if (this.#window) return this.#window;
-    throw new DefinitionError(`${what} needs a window: tumblingWindow(60), or persistentAggregate without one`);
-  }
-
-  /** @param {string} what */
-  #noWindow(what) {
-    if (this.#window) throw new DefinitionError(`${what} can't follow a window: aggregate it first, for example with count()`);
+  #code(op, fields, call) {
+    const names = [fields].flat();
+    if (names.some((name) => typeof name !== 'string'))
+      throw new DefinitionError(`${op} needs the names of its fields first: 'word', or ['word', 'n']`);
+    if (typeof call !== 'function') throw new DefinitionError(`${op} needs a function`);
+    return this.#after({ op, names, call });
   }
 }
 

@@ -7,26 +7,31 @@ const { isThenable } = require('./thenable');
 const { classOf, fieldsOf, valuesOf } = require('./tuple');
 
 /** @import { BoltContext } from './index' */
-/** @import { StepNode } from './flow_nodes' */
+/** @import { Step } from './flow_steps' */
 /** @import { Tuple } from './tuple' */
 
+/**
+ * What gstorm says about a step: the fields of its results, and the name of the step before it.
+ * @typedef {{ emits: string[], source: string }} Plan
+ */
+/** @typedef {Step & Plan} PlannedStep */
 /** @typedef {unknown[]} Row */
 /** @typedef {(rows: Row[], ctx: BoltContext) => Row[] | Promise<Row[]>} Stage the result is a promise if the user's function returns one */
 
-const WINDOW_KEY = 'gstorm.window';
-
 /**
  * Returns the bolt that runs some steps of a flow. Each one makes rows of those of the step before.
- * @param {StepNode[]} steps
+ * @param {Step} last
+ * @param {Plan[]} planned
  */
-function boltOf(steps) {
-  const [{ kind, by, names, window }] = steps;
+function boltOf(last, planned) {
+  const recorded = [last];
+  while (recorded.length < planned.length) recorded.unshift(recorded[0].from[0]);
+  const steps = recorded.map((step, at) => ({ ...step, ...planned[at] }));
   /** @type {Map<object, Stage[]>} */
   const stages = new Map(); // by the prototype of the tuples, which those of a stream have in common
   return bolt({
-    outputs: steps[steps.length - 1].fields,
-    ...(kind === 'aggregate' && { config: { [WINDOW_KEY]: { ...window, ...(by.length > 0 && { by }) } } }),
-    ...(kind === 'persistent_aggregate' && { state: { value: () => null }, config: { 'gstorm.state.names': { value: names[0] } } }),
+    outputs: steps[steps.length - 1].emits,
+    ...(steps[0].op === 'persistent_aggregate' && { state: { value: () => null } }),
     process(/** @type {Tuple} */ tuple, /** @type {BoltContext} */ ctx) {
       const kind = Object.getPrototypeOf(tuple);
       let found = stages.get(kind);
@@ -74,40 +79,40 @@ function results(rows, call, next) {
 }
 
 /**
- * @param {StepNode[]} steps
+ * @param {PlannedStep[]} steps
  * @param {string[]} fields those of the tuples that come
  */
 function stagesOf(steps, fields) {
   return steps.map((step) => {
-    const stage = STAGES[step.kind](step, fields);
-    fields = step.fields ?? [];
+    const stage = STAGES[step.op](step, fields);
+    fields = step.emits;
     return stage;
   });
 }
 
 /**
  * Returns a function that calls that of a step with a row as a tuple. That of persistent_aggregate gets the value before it.
- * @param {StepNode} step
+ * @param {PlannedStep} step
  * @param {string[]} fields
  */
-function caller({ kind, call, inputs: [{ node }] }, fields) {
+function caller({ op, call, source: comp }, fields) {
   const Made = classOf(fields, fields.length, new Set(fields));
-  const source = { comp: node.label || node.root, stream: outputs.DEFAULT, task: 0 };
+  const source = { comp, stream: outputs.DEFAULT, task: 0 };
   const handler = /** @type {Function} */ (call);
-  if (kind === 'persistent_aggregate') return (/** @type {Row} */ row, /** @type {unknown} */ value = undefined) => handler(value, new Made(0, row, source));
+  if (op === 'persistent_aggregate') return (/** @type {Row} */ row, /** @type {unknown} */ value = undefined) => handler(value, new Made(0, row, source));
   return (/** @type {Row} */ row) => handler(new Made(0, row, source));
 }
 
 /**
  * Returns a function that makes a row of what the function of a step returns.
- * @param {StepNode} step
+ * @param {PlannedStep} step
  * @returns {(value: any) => Row}
  */
-function values({ kind, names }) {
+function values({ op, names }) {
   if (names.length === 1) return (value) => [value];
   return (value) => {
     if (Array.isArray(value) && value.length === names.length) return value;
-    throw new EmitError(`${kind} needs an array with the values of ${names.join(', ')}, not ${require('node:util').inspect(value)}`);
+    throw new EmitError(`${op} needs an array with the values of ${names.join(', ')}, not ${require('node:util').inspect(value)}`);
   };
 }
 
@@ -121,7 +126,7 @@ function elements(result) {
   return typeof result === 'object' && typeof result[Symbol.iterator] === 'function' ? result : [result];
 }
 
-/** @type {Record<string, (step: StepNode, fields: string[]) => Stage>} */
+/** @type {Record<string, (step: PlannedStep, fields: string[]) => Stage>} */
 const STAGES = {
   map(step, fields) {
     const [call, row] = [caller(step, fields), values(step)];
@@ -166,7 +171,7 @@ const STAGES = {
   },
   persistent_aggregate(step, fields) {
     const call = caller(step, fields);
-    const places = step.by.map((name) => fields.indexOf(name));
+    const places = step.emits.slice(0, -1).map((name) => fields.indexOf(name));
     return (rows, { state }) =>
       results(
         rows, // one row, because this is the first step of its bolt

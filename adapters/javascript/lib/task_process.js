@@ -2,7 +2,7 @@
 
 const { Background } = require('./background');
 const { ProblemsError } = require('./errors');
-const { find } = require('./file_components');
+const { find, ofFlow } = require('./file_components');
 const { load } = require('./loading');
 const log = require('./log');
 const { logPrints } = require('./printed_lines');
@@ -92,9 +92,11 @@ class TaskProcess {
   async #definition() {
     if (this.#mismatch) throw this.#mismatch;
     const [name] = this.#options.components;
+    const plan = process.env.GSTORM_STEPS;
+    delete process.env.GSTORM_STEPS;
     return new Promise((resolve, reject) => {
       /** @param {Topology} [topology] */
-      const found = (topology) => resolve(find(name, this.#file, topology));
+      const found = (topology) => resolve(plan ? ofFlow(name, plan, this.#file, topology) : find(name, this.#file, topology));
       load(this.#file, this.#options.env, (topology) => {
         found(topology);
         return new Promise(() => {}); // only the describing process runs the code after the submission

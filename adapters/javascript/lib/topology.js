@@ -11,7 +11,7 @@ const { isThenable } = require('./thenable');
 
 /** @import { Declarable } from './definition' */
 /** @import { ComponentOptions, Settings } from './index' */
-/** @import { Node } from './flow_nodes' */
+/** @import { Steps } from './flow_steps' */
 /** @import { Place } from './position' */
 
 /** @typedef {{ initialStatus?: 'active' | 'inactive' }} Options */
@@ -56,9 +56,9 @@ class Builder {
    */
   stream(id, spout, options) {
     const { Flow } = require('./flow');
-    const { nodes } = this.#topology;
-    const plan = { nodes, bolt: this.bolt.bind(this) };
-    return Flow.begin(plan, this.spout(id, spout, options));
+    const steps = (this.#topology.steps ??= new (require('./flow_steps').Steps)());
+    const first = steps.add({ op: 'stream', definition: this.spout(id, spout, options) }, []);
+    return new Flow({ steps, bolt: this.bolt.bind(this) }, first);
   }
 
   /**
@@ -142,10 +142,10 @@ class Topology {
     /** @type {Definition[]} */
     this.components = [];
     /**
-     * The steps of its flows.
-     * @type {Node[]}
+     * The steps of its flows, if it has any.
+     * @type {Steps | undefined}
      */
-    this.nodes = [];
+    this.steps = undefined;
     /** @type {{ text: string, at?: Place }[]} */
     this.queries = [];
     /** @type {Record<string, unknown>} */
@@ -177,10 +177,6 @@ function topology(name, build, options = {}) {
   const result = build(new Builder(made));
   if (isThenable(result))
     throw new DefinitionError(`the function of topology ${name} is async; await before it instead`);
-  if (made.nodes.length > 0) {
-    const { componentsOf } = require('./flow_nodes');
-    made.components.push(...componentsOf(made.nodes, made.components.map(({ id }) => id)));
-  }
   declared.push(made);
   return made;
 }

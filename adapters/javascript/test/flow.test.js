@@ -5,9 +5,9 @@ const { test } = require('node:test');
 const { Describing } = require('./support/describing');
 const { Host, tuples } = require('./support/host');
 
-// How flows become components, and mistakes in them. e2e/cli/flows_test.go runs them.
+// How flows are recorded, and how a task runs their steps. The tests of internal/load/launch check what gstorm makes of them.
 
-const HEAD = `import { bolt, builtin, spout, topology } from 'gstorm';
+const HEAD = `import { bolt, spout, topology } from 'gstorm';
 const posts = spout(['user', 'text'], () => {});
 const save = bolt([], () => {});
 export default topology('t', (t) => {
@@ -16,35 +16,57 @@ export default topology('t', (t) => {
 // The line of the first statement after the head.
 const FIRST = HEAD.split('\n').length;
 
-/** The ids of the components that a topology's function makes, each with those of its inputs. */
-async function components(t, body) {
-  const { topology } = await Describing.of(t, `${HEAD}${body}\n});\n`);
-  return Object.fromEntries(topology.components.map(({ id, inputs }) => [id, inputs.map(({ from }) => from)]));
+const source = (body) => `${HEAD}${body}\n});\n`;
+
+/** Starts a task of the last steps of a topology's function. emits: the fields of each. */
+async function task(t, body, emits, last) {
+  const { topology } = await Describing.of(t, source(body));
+  const plan = { last: last ?? topology.steps.at(-1).key, steps: emits.map((fields) => ({ source: 'posts', emits: fields })) };
+  return Host.task(t, source(body), {
+    component: 'posts.steps',
+    inputs: { posts: ['user', 'text'] },
+    outputs: { default: emits.at(-1) },
+    env: { GSTORM_STEPS: JSON.stringify(plan) },
+  });
 }
 
-test('steps are one bolt until others need their tuples', async (t) => {
-  const body = `const words = written.flatMap('word', (t) => t.text.split(' ')).filter((t) => t.word);
-  words.each('size', (t) => t.word.length).to('save', save);
-  words.project('word').to('save-2', save);`;
-  assert.deepEqual(await components(t, body), {
-    posts: [],
-    save: ['posts.each_size'],
-    'save-2': ['posts.project_word'],
-    'posts.flat_map_word_filter': ['posts'],
-    'posts.each_size': ['posts.flat_map_word_filter'],
-    'posts.project_word': ['posts.flat_map_word_filter'],
-  });
+test('each call is a step with its line', async (t) => {
+  const body = `const words = written.flatMap('word', (t) => t.text.split(' '));
+  words.groupBy('word').slidingWindow(60, 10).sum('n', 'total').to('save', save);
+  words.to('save-2', save, { tasks: 2 });`;
+  const { topology } = await Describing.of(t, source(body));
+  assert.deepEqual(topology.components.map(({ id }) => id), ['posts', 'save', 'save-2']);
+  const steps = topology.steps.map((s) => [s.op, s.from, s.fields, s.options, s.component, s.at.line - FIRST]);
+  assert.deepEqual(steps, [
+    ['stream', [], [], {}, 'posts', -1],
+    ['flat_map', [0], ['word'], {}, undefined, 0],
+    ['group_by', [1], ['word'], {}, undefined, 1],
+    ['window', [2], [], { length: 60, slide: 10 }, undefined, 1],
+    ['sum', [3], ['total'], { field: 'n' }, undefined, 1],
+    ['to', [4], [], {}, 'save', 1],
+    ['to', [1], [], { fixed_tasks: true }, 'save-2', 2],
+  ]);
+});
+
+test('a task finds its steps when the flows are in another order', async (t) => {
+  const body = `for (const who of process.env.GSTORM_ROLE === 'task' ? ['ann', 'bob'] : ['bob', 'ann'])
+    written.filter(({ user }) => user === who).map(who, ({ text }) => text);`;
+  const host = await task(t, body, [['user', 'text'], ['ann']]);
+  assert.deepEqual(tuples(await host.handle(['ann', 'a'], { from: 'posts' })), [['a']]);
+  assert.deepEqual(tuples(await host.handle(['bob', 'b'], { from: 'posts' })), []);
+});
+
+test('a step that the file no longer has', async (t) => {
+  const host = await task(t, "written.map('a', () => 1);", [['a']], 'gone');
+  assert.match((await host.takeUntil('error')).at(-1).msg, /has no step posts\.steps now, but had it when it was described/);
 });
 
 test('functions may be async', async (t) => {
   const body = `written.each('size', async ({ text }) => text.length).filter(async ({ size }) => size > 1)
   .flatMap('word', async ({ text }) => text.split(' ')).peek(async ({ word }) => { if (word === 'bad') throw new Error('no good'); })
   .map('word', ({ word }) => word.toUpperCase());`;
-  const host = await Host.task(t, `${HEAD}${body}\n});\n`, {
-    component: 'posts.each_size_filter_flat_map_word_peek_map_word',
-    inputs: { posts: ['user', 'text'] },
-    outputs: { default: ['word'] },
-  });
+  const sized = ['user', 'text', 'size'];
+  const host = await task(t, body, [sized, sized, ['word'], ['word'], ['word']]);
   const got = [];
   for (const text of ['a b', 'a', 'a bad b']) {
     const messages = await host.handle(['u', text], { from: 'posts' });
@@ -58,18 +80,8 @@ test('functions may be async', async (t) => {
 });
 
 for (const [line, message] of Object.entries({
-  "written.project('txt')": 'project: there is no field txt, did you mean text? (there are: user, text)',
-  "written.each('text', () => 1)": 'each: there is a field text already',
   'written.map(() => 1)': 'map needs the names of its fields first',
   "written.map('a')": 'map needs a function',
-  "written.sum('text')": 'sum needs a window: tumblingWindow(60)',
-  "written.top(3, { by: 'text' })": 'top needs a window',
-  "written.tumblingWindow(5).top(3, { by: 'txt' })": 'top: there is no field txt, did you mean text?',
-  "written.tumblingWindow(5).map('n', () => 1)": "map can't follow a window: aggregate it first",
-  "written.groupBy('user').parallelism(3)": 'parallelism is about the step before it',
-  "written.merge(written.map('n', () => 1)).filter(() => true)": 'the merged flows have different fields',
-  "t.stream('lines', builtin('lines', { path: 'a' })).filter(() => true)":
-    'filter has to know the fields of lines: name them with the option outputs',
 }))
   test(`a mistake has its line: ${line}`, async (t) => {
     const problem = await Describing.problem(t, `${HEAD}${line};\n});\n`);

@@ -1,5 +1,7 @@
-"""Flows: how they become components, and mistakes in them. e2e/cli/flows_test.go runs them."""
+"""How flows are recorded, and how a task runs their steps. The tests of internal/load/launch check what gstorm makes of them."""
 from __future__ import annotations
+
+import json
 
 HEAD = """
 from gostorm import Bolt, Builtin, Spout, Topology, stream
@@ -17,52 +19,60 @@ class T(Topology):
 FIRST = HEAD.count("\n") + 1
 
 
-def components(sources, body):
-    """Returns the ids of the components that a topology's body makes, each with those of its inputs."""
-    described = sources.describe(HEAD + body)
-    return {each["id"]: [source["from"] for source in each["inputs"]] for each in described.topology["components"]}
-
-
-def test_steps_are_one_bolt_until_others_need_their_tuples(sources):
-    assert components(sources, """
-    posts = stream(Posts)
-    words = posts.flat_map(str.split, "word").filter(bool)
-    words.each(len, "size").to(Save)
-    words.project("word").to(Save)
-""") == {"posts": [], "save": ["posts.each_size"], "save_2": ["posts.project_word"], "posts.flat_map_word_filter": ["posts"],
-         "posts.each_size": ["posts.flat_map_word_filter"], "posts.project_word": ["posts.flat_map_word_filter"]}
+def test_each_call_is_a_step_with_its_line(sources):
+    topology = sources.describe(HEAD + """\
+    words = stream(Posts).flat_map(lambda user, text: text.split(), "word")
+    words.group_by("word").sliding_window(60, 10).sum("n", "total").to(Save)
+    words.to(Save.spec(tasks=2)).parallelism({"local": 3})
+""").topology
+    steps = topology["steps"]
+    assert [(step["op"], step["from"], step["fields"], step["options"], step["at"]["line"] - FIRST) for step in steps] == [
+        ("stream", [], [], {}, 0), ("flat_map", [0], ["word"], {}, 0), ("group_by", [1], ["word"], {}, 1),
+        ("window", [2], [], {"length": 60, "slide": 10}, 1), ("sum", [3], ["total"], {"field": "n"}, 1), ("to", [4], [], {}, 1),
+        ("to", [1], [], {"fixed_tasks": True}, 2), ("parallelism", [6], [], {"n": 3}, 2)]
+    assert [step["component"] for step in steps if "component" in step] == ["posts", "save", "save_2"]
+    assert steps[1]["takes"]["fields"] == ["user", "text"]
 
 
 def test_components_keep_their_names(sources):
-    assert components(sources, """
+    topology = sources.describe(HEAD + """
     first = Posts.spec(par=2)
     stream(first).to(Save.spec(name="kept"))
     stream(Posts).to(Builtin.spec("log"))
-""") == {"first": [], "kept": ["first"], "posts": [], "log": ["posts"]}
+    grouped = stream(Posts).group_by("user")
+""").topology
+    assert [step["component"] for step in topology["steps"] if "component" in step] == ["first", "kept", "posts", "log", "grouped"]
+    assert {each["id"]: each["kind"] for each in topology["components"]} == {
+        "first": "spout", "kept": "bolt", "posts": "spout", "log": "bolt", "grouped": "spout"}
 
 
-def test_mistakes_have_their_line(sources):
+def test_wrong_arguments_have_their_line(sources):
     for line, message in {
-        'stream(Posts).project("txt")': "project: there is no field txt, did you mean text? (there are: user, text)",
-        'stream(Posts).each(len, "text")': "each: there is a field text already",
-        "stream(Posts).map(len)": 'map needs the names of its fields: map(function, "word")',
         'stream(Posts).map("text")': "map takes a function, and then the names of the fields, not 'text'",
-        'stream(Posts).sum("text")': "sum needs a window: tumbling_window(60)",
-        'stream(Posts).top(3, by="text")': "top needs a window",
-        'stream(Posts).tumbling_window(5).top(3, by="txt")': "top: there is no field txt, did you mean text?",
-        'stream(Posts).tumbling_window(5).map(len, "n")': "map can't follow a window: aggregate it first",
-        'stream(Posts).group_by("user").parallelism(3)': "parallelism is about the step before it",
-        'stream(Posts).filter(lambda txt, user: txt)': "the function takes txt, which the tuples don't have, did you mean text?",
-        'stream(Posts).merge(stream(Posts).map(len, "n")).to(Save).merge(stream(Posts)).filter(bool)': "the merged flows have different fields",
-        'stream(Builtin.spec("lines", path="a")).filter(bool)': "filter has to know the fields of lines: name them with outputs=[...]",
         "stream(5)": "a flow takes the class of a component or what its spec() returns, not 5",
     }.items():
         problem = sources.problem(f"{HEAD}    {line}\n")
         assert problem.startswith(f"topology.py:{FIRST}: error: {message}"), problem
 
 
-def test_a_step_that_another_load_of_the_file_does_not_have(sources):
-    body = '    import os\n    stream(Posts).map(len, "a" if os.environ["GSTORM_ROLE"] == "describe" else "b")\n'
-    problem = sources.problem(HEAD + body, "--component", "posts.map_c")
-    assert "topology.py has no step posts.map_c now, but had it when it was described" in problem
-    assert "the flows have to be the same each time" in problem
+def with_steps(sources, source, last):
+    plan = {"last": last, "steps": [{"source": "posts", "emits": ["user", "text"]}, {"source": "filter", "emits": ["ann"]}]}
+    return sources.task(source, "posts.filter_map_ann", inputs={"posts": ["user", "text"]}, outputs={"default": ["ann"]},
+                        env={"GSTORM_STEPS": json.dumps(plan)})
+
+
+def test_a_task_finds_its_steps_when_the_flows_are_in_another_order(sources):
+    source = HEAD + """
+    import os
+    posts = stream(Posts)
+    for who in ["ann", "bob"] if os.environ["GSTORM_ROLE"] == "task" else ["bob", "ann"]:
+        posts.filter(lambda user, who=who: user == who).map(lambda text: text, who)
+"""
+    host = with_steps(sources, source, sources.describe(source).topology["steps"][-1]["key"])
+    answers = [host.handle(*values, comp="posts") for values in (["ann", "a"], ["bob", "b"])]
+    assert [[message["tuple"] for message in messages if "tuple" in message] for messages in answers] == [[["a"]], []]
+
+
+def test_a_step_that_the_file_no_longer_has(sources):
+    host = with_steps(sources, HEAD + '    stream(Posts).map(len, "bob")\n', "gone")
+    assert "has no step posts.filter_map_ann now, but had it when it was described" in host.take_until("error")[-1]["msg"]

@@ -37,6 +37,13 @@ class Bench
     "positions" => ["positions", nil, 40_000]
   }.freeze
 
+  # What gstorm tells the tasks of flows; see spec/flows.md.
+  WORD = { source: "sentences", emits: ["word"] }.freeze
+  STEPS = {
+    "sentences.flat_map_word" => { last: "sentences flat_map word 1", steps: [WORD] },
+    "sentences.flat_map_word_filter_map_word" => { last: "sentences flat_map word filter map word 1", steps: [WORD] * 3 }
+  }.freeze
+
   PER_FRAME = 64
   PENDING = 1000
 
@@ -121,7 +128,7 @@ class Bench
   end
 
   def start(component, **pipes)
-    spawn(RbConfig.ruby, "--disable-gems", @boot, "task", TOPOLOGY, "--component", component, **pipes)
+    spawn({ "GSTORM_STEPS" => STEPS[component]&.to_json }, RbConfig.ruby, "--disable-gems", @boot, "task", TOPOLOGY, "--component", component, **pipes)
   end
 
   def wait(pid, errors)

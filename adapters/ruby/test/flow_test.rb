@@ -2,7 +2,7 @@
 
 require "test_helper"
 
-# How flows become components, and mistakes in them. e2e/cli/flows_test.go runs them.
+# How flows are recorded, and how a task runs their steps. The tests of internal/load/launch check what gstorm makes of them.
 class FlowTest < Minitest::Test
   include TopologySource
 
@@ -20,46 +20,49 @@ class FlowTest < Minitest::Test
   # The line of the first statement after the head.
   FIRST = HEAD.lines.size + 1
 
-  MISTAKES = {
-    "stream(Posts).project(:txt)" => "project: there is no field txt, did you mean text? (there are: user, text)",
-    "stream(Posts).each(:text) { 1 }" => "each: there is a field text already",
-    "stream(Posts).map { 1 }" => "map needs the names of its fields: map(:word)",
-    "stream(Posts).map(:a)" => "map needs a block",
-    "stream(Posts).sum(:text)" => "sum needs a window: tumbling_window(60)",
-    "stream(Posts).top(3, by: :text)" => "top needs a window",
-    "stream(Posts).tumbling_window(5).top(3, by: :txt)" => "top: there is no field txt, did you mean text?",
-    "stream(Posts).tumbling_window(5).map(:n) { 1 }" => "map can't follow a window: aggregate it first",
-    "stream(Posts).group_by(:user).parallelism(3)" => "parallelism is about the step before it",
-    "a = stream(Posts); a.merge(a.map(:n) { 1 }).filter { true }" => "the merged flows have different fields",
-    "stream(Builtin[\"lines\", path: \"a\"]).filter { true }" => "filter has to know the fields of lines: name them with output_fields"
-  }.freeze
-
-  # The ids of the components that a topology's body makes, each with those of its inputs.
-  def components(body)
-    described = describe("#{HEAD}#{body}\nend")
-    described.topology["components"].to_h { |each| [each["id"], each["inputs"].map { |input| input["from"] }] }
-  end
-
-  def test_steps_are_one_bolt_until_others_need_their_tuples
-    expected = { "posts" => [], "save" => ["posts.each_size"], "save_2" => ["posts.project_word"], "posts.flat_map_word_filter" => ["posts"],
-                 "posts.each_size" => ["posts.flat_map_word_filter"], "posts.project_word" => ["posts.flat_map_word_filter"] }
-    assert_equal expected, components(<<~RUBY)
-      words = stream(Posts).flat_map(:word) { |t| t.text.split }.filter(&:word)
-      words.each(:size) { |t| t.word.size }.to Save
-      words.project(:word).to Save
+  def test_each_call_is_a_step_with_its_line
+    topology = describe(HEAD + <<~RUBY).topology
+      words = stream(Posts).flat_map(:word) { |t| t.text.split }
+      words.group_by(:word).sliding_window(60, 10).sum(:n, :total).to Save
+      words.to Save, tasks: 2
+      end
     RUBY
+    assert_equal(%w[posts save save_2], topology["components"].map { |each| each["id"] })
+    steps = topology["steps"].map { |step| [*step.values_at("op", "from", "fields", "options", "component"), step["at"]["line"] - FIRST] }
+    assert_equal [["stream", [], [], {}, "posts", 0], ["flat_map", [0], ["word"], {}, nil, 0], ["group_by", [1], ["word"], {}, nil, 1],
+                  ["window", [2], [], { "length" => 60, "slide" => 10 }, nil, 1], ["sum", [3], ["total"], { "field" => "n" }, nil, 1],
+                  ["to", [4], [], {}, "save", 1], ["to", [1], [], { "fixed_tasks" => true }, "save_2", 2]], steps
   end
 
   def test_components_of_the_topology_can_begin_and_end_flows
-    assert_equal({ "first" => [], "kept" => ["first"] }, components(<<~RUBY))
-      stream(spout(Posts, id: :first, parallelism: 2)).to bolt(Save, id: :kept)
-    RUBY
+    topology = describe("#{HEAD}stream(spout(Posts, id: :first, parallelism: 2)).to bolt(Save, id: :kept)\nend").topology
+    assert_equal([%w[first kept]] * 2, [topology["components"].map { |each| each["id"] }, topology["steps"].map { |step| step["component"] }])
   end
 
-  def test_mistakes_have_their_line
-    MISTAKES.each do |line, message|
-      problem = problem("#{HEAD}#{line}\nend")
-      assert problem.start_with?("topology.rb:#{FIRST}: error: #{message}"), problem
+  def test_a_step_needs_its_block
+    assert_equal "topology.rb:#{FIRST}: error: map needs a block", problem("#{HEAD}stream(Posts).map(:a)\nend")
+  end
+
+  def test_a_task_finds_its_steps_when_the_flows_are_in_another_order
+    source = HEAD + <<~RUBY
+      posts = stream(Posts)
+      (Gstorm.role == :task ? %w[ann bob] : %w[bob ann]).each { |user| posts.filter { |t| t.user == user }.map(user, &:text) }
+      end
+    RUBY
+    with_steps(source, describe(source).topology["steps"].last["key"]) do |host|
+      assert_equal([[["a"]], []], [%w[ann a], %w[bob b]].map { |values| host.handle(*values, from: "posts").filter_map { |message| message["tuple"] } })
     end
+  end
+
+  def test_a_step_that_the_file_no_longer_has
+    with_steps("#{HEAD}stream(Posts).map(:bob, &:text)\nend", "gone") do |host|
+      assert_includes host.take_until("error").last["msg"], "has no step posts.filter_map_ann now, but had it when it was described"
+    end
+  end
+
+  def with_steps(source, last, &block)
+    plan = { last: last, steps: [{ source: "posts", emits: %w[user text] }, { source: "filter", emits: %w[ann] }] }
+    task(source, "posts.filter_map_ann", inputs: { "posts" => %w[user text] }, outputs: { "default" => %w[ann] },
+                                         env: { "GSTORM_STEPS" => JSON.generate(plan) }, &block)
   end
 end

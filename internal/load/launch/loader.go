@@ -91,12 +91,12 @@ func (l Loader) inspect(session adapters.Session, s Selection) *Loaded {
 	t.Config = t.Config.Merge(s.Settings)
 	t.ReplaceSpouts(l.Builtins.Outline)
 	queries := sql.Settle(t, l.Builtins.Outline)
-	launches, problems := adapters.Launches(session, s.Request.Logger) // after Merge, because they may depend on the configuration
 	if s.Request.Name != "" {
 		t.Name = s.Request.Name
 	}
 	t.SettleBuiltins(l.Builtins.Outline)
-	whole := *t // t keeps only the problems that the file's process has reported
+	launches, problems := adapters.Launches(session, s.Request.Logger) // they depend on the configuration and on the fields of flows
+	whole := *t                                                        // t keeps only the problems that the file's process has reported
 	_, references := secrets.Check(t)
 	whole.Problems = slices.Concat(whole.Problems, queries, problems, references)
 	return &Loaded{

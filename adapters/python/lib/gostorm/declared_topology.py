@@ -6,6 +6,7 @@ if TYPE_CHECKING:
     from typing import Any, Callable
 
     from gostorm.cluster import Cluster
+    from gostorm.flow_steps import Step
     from gostorm.position import Position
     from gostorm.project import Project
     from gostorm.spec import Spec
@@ -18,7 +19,7 @@ class DeclaredTopology:
     def __init__(self, name: str, class_name: str | None, specs: list[Spec], config: dict[str, Any] | None = None,
                  status: str = "active", at: Position | None = None,
                  on_submit: Callable[[str, Cluster], Any] | None = None, first_wins: bool = False,
-                 queries: list[dict[str, Any]] | None = None) -> None:
+                 queries: list[dict[str, Any]] | None = None, steps: list[Step] | None = None) -> None:
         self.name = name
         self.class_name = class_name
         self.specs = specs
@@ -28,6 +29,7 @@ class DeclaredTopology:
         self.on_submit = on_submit  # called once the topology runs
         self.first_wins = first_wins  # whether gstorm runs the first or the last topology of a file
         self.queries = queries  # in the form of the topology description
+        self.steps = steps or []  # of its flows
 
     @classmethod
     def of_class(cls, topology: type[Topology], file: str) -> DeclaredTopology:
@@ -36,7 +38,7 @@ class DeclaredTopology:
         on_submit = getattr(topology, "on_submit", None)
         return cls(topology.gostorm_name(file), topology.__name__, topology.specs, topology.config, status,
                    topology.gostorm_at, on_submit if callable(on_submit) else None, topology.gostorm_first_wins,
-                   topology.gostorm_queries)
+                   topology.gostorm_queries, topology.gostorm_steps)
 
     def spec(self, name: str) -> Spec | None:
         """Returns the component with an id."""

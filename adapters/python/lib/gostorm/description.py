@@ -29,4 +29,8 @@ def description(topology: DeclaredTopology, file: TopologyFile, env: str, name: 
         "queries": topology.queries or None,
         "problems": [problem.to_dict() for problem in component_problems(topology)],
     }
+    if topology.steps:
+        from gostorm.flow_steps import described as described_steps
+
+        described["steps"] = described_steps(topology.steps, environment)
     return {key: value for key, value in described.items() if value is not None}

@@ -4,15 +4,15 @@ from __future__ import annotations
 from gostorm.bolt import Bolt
 from gostorm.flow_code import last_function, process_of
 from gostorm.handler import Handler
+from gostorm.spec import Spec
 from gostorm.state import State
 from gostorm.tuple import Tuple
-from gostorm.window_bolt import WINDOW_CONFIG
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any, Callable, Sequence
 
-    from gostorm.flow_nodes import StepNode
+    from gostorm.flow_steps import Step
     from gostorm.session import Session
     from gostorm.task import Task
 
@@ -30,7 +30,7 @@ class FlowHandler(Handler):
 class FlowBolt(Bolt):
     """The steps of a flow, which become one function."""
 
-    gostorm_steps: list[StepNode] = []
+    gostorm_steps: list[Step] = []
 
     def initialize(self, conf: dict[str, Any], ctx: Any) -> None:
         [fields, *_] = ctx.all_source_fields()  # all sources have the same
@@ -61,13 +61,12 @@ class PersistentBolt(FlowBolt):
     value: State[Any] = State()
 
 
-def bolt_of(first: StepNode) -> type[FlowBolt]:
-    """Returns the class of the bolt that begins with a step."""
-    base = PersistentBolt if first.kind == "persistent_aggregate" else FlowBolt
-    config: dict[str, Any] = {}
-    if first.kind == "aggregate":
-        config[WINDOW_CONFIG] = {**(first.window or {}), **({"by": first.by} if first.by else {})}
-    if first.kind == "persistent_aggregate":
-        config["gstorm.state.names"] = {"value": first.names[0]}
-    made: Any = type(first.kind, (base,), {"gostorm_steps": first.bolt, "config": config})
-    return made  # type: ignore[no-any-return]
+def bolt_of(last: Step, planned: list[dict[str, Any]], name: str) -> Spec:
+    """Returns the bolt that ends with a step. planned: what gstorm says about each of its steps. name: its id."""
+    steps = [last]
+    while len(steps) < len(planned):
+        steps.insert(0, steps[0].inputs[0])
+    for step, plan in zip(steps, planned):
+        step.fields = plan["emits"]
+    base = PersistentBolt if steps[0].kind == "persistent_aggregate" else FlowBolt
+    return Spec(type(steps[0].kind, (base,), {"gostorm_steps": steps, "outputs": last.fields}), "bolt", name)

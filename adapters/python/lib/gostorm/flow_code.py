@@ -15,7 +15,6 @@ from types import AsyncGeneratorType, CoroutineType
 
 from gostorm.batch_frame import ROW
 from gostorm.errors import EmitError
-from gostorm.flow_nodes import field_parameters
 from gostorm.position import Position
 from gostorm.spelling import suggestion
 from gostorm.window_bolt import WindowTuple
@@ -24,7 +23,7 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any, Callable, Iterable, Sequence
 
-    from gostorm.flow_nodes import StepNode
+    from gostorm.flow_steps import Step
 
 _BATCH = """
 def batch(tuples, first):
@@ -82,7 +81,7 @@ def _reader(place: int) -> property:
     return property(lambda tup: tup._gostorm_row[place])
 
 
-def process_of(steps: Sequence[StepNode], fields: Sequence[str], bolt: Any) -> Callable[..., Any]:
+def process_of(steps: Sequence[Step], fields: Sequence[str], bolt: Any) -> Callable[..., Any]:
     """Returns a function that gets the values of these fields. It returns the tuple behind the last step, or yields several."""
     code = _Code(fields, bolt, depth=1)
     for step in steps:
@@ -91,7 +90,7 @@ def process_of(steps: Sequence[StepNode], fields: Sequence[str], bolt: Any) -> C
     return code.function("process", f"def process({', '.join(code.arguments)}):", *code.lines)
 
 
-def batch_of(steps: Sequence[StepNode], fields: Sequence[str], bolt: Any, names: dict[str, Any]) -> Callable[..., Any]:
+def batch_of(steps: Sequence[Step], fields: Sequence[str], bolt: Any, names: dict[str, Any]) -> Callable[..., Any]:
     """Returns a function that gets the tuples of a batch and the number of the first one, and does everything for them. Tuples of
     one field are given as their values. names: what it uses, see FlowTask."""
     code = _Code(fields, bolt, depth=4)
@@ -108,7 +107,7 @@ def batch_of(steps: Sequence[StepNode], fields: Sequence[str], bolt: Any, names:
     return code.function("batch", _BATCH.format(steps="\n".join(code.lines)))
 
 
-def last_function(steps: Sequence[StepNode]) -> Any:
+def last_function(steps: Sequence[Step]) -> Any:
     """Returns the function that made the tuples behind the last step."""
     return next((step.function for step in reversed(steps) if step.function is not None), None)
 
@@ -136,7 +135,7 @@ class _Code:
     def line(self, text: str) -> None:
         self.lines.append("    " * self._depth + text)
 
-    def add(self, step: StepNode) -> None:
+    def add(self, step: Step) -> None:
         """Adds a step."""
         function = self._named(step)
         if step.kind == "project":
@@ -147,7 +146,7 @@ class _Code:
         elif step.kind == "persistent_aggregate":
             value = self._variable()
             self.line(f"bolt.value = {value} = {self._call(step, function, 'bolt.value')}")
-            self.values = [*(self.values[self.fields.index(name)] for name in step.by), value]
+            self.values = [*(self.values[self.fields.index(name)] for name in step.fields[:-1]), value]
         elif step.kind == "flat_map":
             self._loop(step, self._call(step, function))
         elif step.kind == "filter":
@@ -157,9 +156,9 @@ class _Code:
         else:
             before = self.values if step.kind == "each" else []
             self.values = [*before, *self._assigned(step, self._call(step, function))]
-        self.fields = step.fields or []
+        self.fields = step.fields
 
-    def add_texts(self, step: StepNode) -> None:
+    def add_texts(self, step: Step) -> None:
         """Adds the last step, which is a flat_map with one field, and emits the tuples. A list of texts is emitted as a whole."""
         made = self._call(step, self._named(step))
         self._block(f"if type({made}) is not list or not emit_texts(number, {made}):")
@@ -181,7 +180,7 @@ class _Code:
         self._block("else:")
         return self.line(f"emit(number, [{value}])")
 
-    def _loop(self, step: StepNode, result: str) -> None:
+    def _loop(self, step: Step, result: str) -> None:
         """Begins a loop over what the function of a flat_map has returned."""
         if not self.loops and "begin" in self.names:
             self.line("row = begin(number)")
@@ -190,7 +189,7 @@ class _Code:
         self._block(f"for {each} in elements({result}):")
         self.values = [each] if len(step.names) == 1 else self._assigned(step, each)
 
-    def _named(self, step: StepNode) -> str:
+    def _named(self, step: Step) -> str:
         """Returns the name that the function of a step has in the code."""
         name = f"f{self._steps}"
         self._steps += 1
@@ -205,7 +204,7 @@ class _Code:
         self._variables += 1
         return f"v{self._variables - 1}"
 
-    def _assigned(self, step: StepNode, result: str) -> list[str]:
+    def _assigned(self, step: Step, result: str) -> list[str]:
         """Adds an assignment of what the function of a step returns to a variable for each of its fields."""
         made = [self._variable() for _ in step.names]
         if len(made) > 1:
@@ -215,9 +214,11 @@ class _Code:
         self.line(f"{', '.join(made)} = {result}")
         return made
 
-    def _call(self, step: StepNode, function: str, *before: str) -> str:
+    def _call(self, step: Step, function: str, *before: str) -> str:
         """Adds a call of a step's function, with its fields or with a tuple. Returns the variable with the result."""
-        names = field_parameters(step.function, self.fields, len(before))
+        names = step.parameters()
+        if len(names) == 1 and names[0] not in self.fields:  # the parameter gets the tuple
+            names = []
         values = [self.values[self.fields.index(name)] for name in names]
         if not names:
             tuple_type = f"Tuple{self._steps}"
@@ -240,7 +241,7 @@ def _awaited(bolt: Any, result: Any) -> Any:
     return loop.run(result) if type(result) is CoroutineType else loop.elements(result)
 
 
-def _several(step: StepNode) -> Callable[[Any], Any]:
+def _several(step: Step) -> Callable[[Any], Any]:
     """Returns a function that checks what the function of a step with several fields has returned."""
 
     def several(result: Any) -> Any:

@@ -65,7 +65,7 @@ class Spec:
     def to_dict(self, env: str) -> dict[str, Any]:
         """Returns the component in the form of the topology description. env: the environment that selects par. Raises
         ProblemsError."""
-        par = self._par_in(env)
+        par = par_in(self.par, env, self.name, self.at)
         config = {**self.class_config(), **self.config}
         described = {
             "id": self.name, "kind": self.kind, "class": self._class_name(), "run": self.implementation(),
@@ -102,16 +102,6 @@ class Spec:
     def _class_name(self) -> str | None:
         return self.component_cls.__name__  # type: ignore[no-any-return]
 
-    def _par_in(self, env: str) -> int:
-        if not isinstance(self.par, dict):
-            return int(self.par)
-        try:
-            return int(self.par[env])
-        except KeyError:
-            known = ", ".join(map(str, self.par)) or "none"
-            message = f"{self.name} has no par for the environment {env} (it has: {known})"
-            raise ProblemsError(Problem(message, at=self.at)) from None
-
     def _input(self, source: StreamId, grouping: Grouping) -> dict[str, Any]:
         written: dict[str, Any] = {"from": source.component_id, "stream": source.stream, "grouping": grouping.kind}
         if grouping.keys is not None:
@@ -119,6 +109,17 @@ class Spec:
         if self.at:
             written["at"] = self.at.to_dict()
         return written
+
+
+def par_in(par: Any, env: str, name: str | None, at: Position | None) -> int:
+    """Returns the number of tasks that par gives in an environment. name and at are for the message. Raises ProblemsError."""
+    if not isinstance(par, dict):
+        return int(par)
+    try:
+        return int(par[env])
+    except KeyError:
+        known = ", ".join(map(str, par)) or "none"
+        raise ProblemsError(Problem(f"{name} has no par for the environment {env} (it has: {known})", at=at)) from None
 
 
 def _checked_par(par: Any) -> Any:

@@ -64,9 +64,9 @@ class TaskProcess:
         attach_root(self._session)
 
     def _spec(self) -> Spec:
-        options = self._options
+        options, plan = self._options, os.environ.pop("GSTORM_STEPS", None)
         file = TopologyFile(options.file, options.class_name, options.components)
         if file.project:
             os.chdir(file.project.src)  # the working directory of a project's components in Storm
         file.load()
-        return next(spec for spec in file.topology().specs if spec.name == options.components[0])
+        return file.component(plan)

@@ -12,6 +12,8 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any, Mapping
 
+    from gostorm.flow_steps import Step
+
 
 class Topology:
     """A topology: a class whose attributes are components. The name of an attribute is the component's id.
@@ -31,14 +33,15 @@ class Topology:
     status = "active"  # or "inactive": in a cluster the spouts wait until the topology is activated
 
     gostorm_queries: list[dict[str, Any]] = []
-    specs: list[Spec] = []  # the components, in the order of their declaration
+    gostorm_steps: list[Step] = []  # of its flows; gstorm makes components of them
+    specs: list[Spec] = []  # the declared components, in their order
     gostorm_at: Position | None = None
     gostorm_first_wins = False  # whether gstorm runs the first or the last topology of a file
 
     def __init_subclass__(cls, **options: Any) -> None:
         super().__init_subclass__(**options)
         cls.gostorm_at = Position.of_caller()
-        flows = sys.modules.get("gostorm.flow_nodes")  # if it isn't loaded, there are no flows
+        flows = sys.modules.get("gostorm.flow_steps")  # if it isn't loaded, there are no flows
         if flows:
             flows.complete(cls)
         queries = sys.modules.get("gostorm.queries")  # if it isn't loaded, there are none

@@ -2,6 +2,7 @@
 from __future__ import annotations
 
 import copy
+import json
 import os
 import sys
 from importlib.machinery import ModuleSpec
@@ -64,8 +65,30 @@ class TopologyFile:
         if not self._components:
             assert chosen is not None
             return chosen
+        if chosen and chosen.steps and any("." in name for name in self._components):
+            # Only gstorm knows the ids of steps, so it gets the whole topology and selects the components.
+            names = [name for name in self._components if "." not in name and not chosen.spec(name)]
+            others = [self._without_inputs(name, chosen) for name in names]
+            return DeclaredTopology("", None, chosen.specs + others, steps=chosen.steps)
         specs = [self._without_inputs(name, chosen) for name in self._components]
         return DeclaredTopology("", None, specs, at=Position(self.path, 1))
+
+    def component(self, plan: str | None) -> Spec:
+        """Returns the component of a task. plan: the JSON text by which gstorm names the steps of a flow's bolt. Raises
+        ProblemsError."""
+        [name], chosen = self._components, self._chosen()
+        if not plan:
+            return self._without_inputs(name, chosen)
+        from gostorm.flow_bolt import bolt_of
+
+        planned = json.loads(plan)
+        for step in chosen.steps if chosen else ():
+            if step.key == planned["last"]:
+                return bolt_of(step, planned["steps"], name)
+        raise ProblemsError(Problem(
+            f"{self.path} has no step {name} now, but had it when it was described", at=chosen.at if chosen else None,
+            hint="every task loads the file again, and the flows have to be the same each time: do not let them depend on "
+                 "the time, chance, or what only one machine has"))
 
     def _search(self, folder: str) -> None:
         wanted = [*(self.project.paths() if self.project else []), folder, os.getcwd()]
@@ -118,11 +141,6 @@ class TopologyFile:
             spec = Spec(value, value._gostorm_kind, name=name)
             spec.at = Position(self.path, 1)
             return spec
-        if chosen and "." in name and any("." in (spec.name or "") for spec in chosen.specs):  # the ids of steps
-            raise ProblemsError(Problem(
-                f"{self.path} has no step {name} now, but had it when it was described", at=chosen.at,
-                hint="every task loads the file again, and the flows have to be the same each time: do not let them depend on "
-                     "the time, chance, or what only one machine has"))
         ids = "".join(f"{spec.name}, " for spec in chosen.specs) if chosen else ""
         hint = f"a component is {f'one of {ids}or ' if ids else ''}the class or function of a spout or bolt"
         raise ProblemsError(Problem(f"{self.path} has no component {name}", at=Position(self.path, 1), hint=hint))

@@ -61,6 +61,14 @@ COMPONENTS = {
     "Source": (STREAMPARSE, None, [], ["line"]),
 }
 
+# name: the key of the last step of a flow's bolt, and the number of its steps. gstorm tells them to the task; see spec/flows.md.
+STEPS = {
+    "sentences.flat_map_word": ("sentences flat_map word 1 in Words 3", 1),
+    "capitals.flat_map_word_filter_map_word": ("capitals flat_map word filter map word 1 in Steps 3", 3),
+    "capitals.map_sentence_size": ("capitals map sentence size 1 in Steps 3", 1),
+    "capitals.persistent_aggregate_n": ("capitals group_by line persistent_aggregate n 1 in Steps 3", 1),
+}
+
 
 def frames(name, count, pid):
     """Yields the input of the process: the handshake, then count frames."""
@@ -86,7 +94,11 @@ def micros(name, lib, count, python):
     """Runs one process, and returns its CPU time per tuple."""
     with tempfile.NamedTemporaryFile("r") as numbers:
         command = [python, os.path.join(HERE, "timed_task.py"), lib, numbers.name, "task", COMPONENTS[name][0], "--component", name]
-        process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.DEVNULL)
+        env = dict(os.environ)
+        if name in STEPS:
+            last, steps = STEPS[name]
+            env["GSTORM_STEPS"] = json.dumps({"last": last, "steps": [{"source": "source", "emits": COMPONENTS[name][3]}] * steps})
+        process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.DEVNULL, env=env)
         process.communicate(b"".join(json.dumps(frame, separators=(",", ":")).encode() + b"\nend\n"
                                      for frame in frames(name, count, process.pid)))
         if process.returncode:

@@ -10,11 +10,12 @@ module Gstorm
   class Description
     VERSION = 1
 
-    # Returns the description of single components, without a topology. names: the names by which they were asked for.
-    def self.of_components(definitions, names, warnings: [])
-      components = definitions.zip(names).map { |definition, name| definition.to_h.merge("id" => name, "inputs" => []) }
-      { "gstorm" => VERSION, "name" => "", "language" => "ruby", "file" => file, "components" => components,
-        "problems" => (warnings + definitions.flat_map(&:problems)).map(&:to_h) }
+    # Returns the description of single components, without a topology. definitions: by the names by which they were asked for. steps: those
+    # of flows, if gstorm has to make some of the components.
+    def self.of_components(definitions, steps: nil, warnings: [])
+      components = definitions.map { |name, definition| definition.to_h.merge("id" => name, "inputs" => []) }
+      { "gstorm" => VERSION, "name" => "", "language" => "ruby", "file" => file, "components" => components, "steps" => steps&.to_a,
+        "problems" => (warnings + definitions.values.flat_map(&:problems)).map(&:to_h) }.compact
     end
 
     # The path of the topology's file, as messages show it.
@@ -31,11 +32,12 @@ module Gstorm
       { "gstorm" => VERSION, "name" => @name, "language" => "ruby", "file" => self.class.file, "class" => @submission.clazz.name,
         "classes" => TopologyRegistry.classes.map(&:name), "status" => @submission.status, "driver" => @submission.driver,
         "config" => WireValues.convert(@submission.config, "config"), "components" => @submission.components.map(&:to_h),
-        **queries, "problems" => (@warnings + @submission.problems).map(&:to_h) }
+        **queries, **steps, "problems" => (@warnings + @submission.problems).map(&:to_h) }
     end
 
     private
 
+    def steps = @submission.flow_steps ? { "steps" => @submission.flow_steps.to_a } : {}
     def queries = @submission.queries.to_a.empty? ? {} : { "queries" => @submission.queries }
   end
 end

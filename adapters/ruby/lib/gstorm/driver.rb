@@ -62,9 +62,8 @@ module Gstorm
 
     # Describes the components that the command line names.
     def describe_components
-      components = FileComponents.new(@file, @options)
-      definitions = @options.components.map { |name| components.find(name) }
-      describe(Description.of_components(definitions, @options.components, warnings: @warnings))
+      definitions, steps = FileComponents.new(@file, @options).select(@options.components)
+      describe(Description.of_components(definitions, steps: steps, warnings: @warnings))
       0
     end
 

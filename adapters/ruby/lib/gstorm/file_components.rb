@@ -22,6 +22,22 @@ module Gstorm
       of_topology.find { |definition| definition.id == name } || of_class(name) or raise ProblemsError, unknown(name)
     end
 
+    # Returns the definitions of components by their names. Only gstorm knows the ids of steps, which have a dot. If a name can be one, the
+    # result has all components of the topology, and its steps.
+    def select(names)
+      steps = declared&.flow_steps if names.any? { |name| name.include?(".") }
+      names = of_topology.map(&:id) | names.grep_v(/\./) if steps
+      [names.to_h { |name| [name, find(name)] }, steps]
+    end
+
+    # Returns the definition of a bolt of a flow. plan: the JSON text by which gstorm names its steps. Raises ProblemsError.
+    def of_flow(name, plan)
+      require "gstorm/flow_bolt"
+      plan = JSON.parse(plan)
+      last = declared&.flow_steps&.[](plan["last"]) or raise ProblemsError, unknown_step(name)
+      BoltDefinition.new(FlowBolt.of(last, plan["steps"]), nil, name, 1, at: last.at)
+    end
+
     # Called by Launch. Nothing after the submission is run.
     def submit(submission)
       throw :submitted, submission
@@ -29,16 +45,17 @@ module Gstorm
 
     private
 
-    # The components of the topology, if the file has one. The block of configure isn't run, because only the describing
+    def of_topology = declared&.components || []
+
+    # The class or the Submission of the topology, if the file has one. The block of configure isn't run, because only the describing
     # process needs the configuration.
-    def of_topology
-      @of_topology ||= begin
+    def declared
+      @declared ||= begin
         clazz = @file.topology_if_any
-        if clazz.nil? then []
-        elsif clazz <= Topology && clazz.instance_method(:start).owner == Topology then clazz.components
+        if clazz.nil? || (clazz <= Topology && clazz.instance_method(:start).owner == Topology) then clazz
         else
           Launch.target = self
-          catch(:submitted) { Start.new(clazz, @options).run }.components
+          catch(:submitted) { Start.new(clazz, @options).run }
         end
       end
     end
@@ -56,8 +73,6 @@ module Gstorm
 
     def unknown(name)
       ids = of_topology.map(&:id)
-      return unknown_step(name) if name.include?(".") && ids.any? { |id| id.include?(".") }
-
       Problem.error("#{@options.file} has no component #{name}", at: Position.at(@options.file, 1),
                     hint: "a component is #{"one of #{ids.join(", ")}, or " unless ids.empty?}the class of a spout or bolt")
     end

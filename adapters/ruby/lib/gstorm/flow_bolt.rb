@@ -6,32 +6,26 @@ require "gstorm/flow_code"
 module Gstorm
   # Runs the steps of a flow that are one bolt.
   class FlowBolt < Bolt
+    # A step as gstorm has planned it. names: the fields in its arguments. fields: those of its results. source: the name of the step before it.
+    Step = Struct.new(:kind, :names, :block, :fields, :source)
+
     class << self
       attr_reader :steps, :name
 
-      # Returns the class of the bolt for steps.
-      def of(steps)
-        first = steps[0]
-        made = Class.new(self)
-        made.state(:value) if first.kind == :persistent_aggregate
-        made.take(steps)
-        made
+      # Returns the class of the bolt that ends with a recorded step. planned: what gstorm says about each of its steps.
+      def of(last, planned)
+        recorded = [last]
+        recorded.unshift(recorded[0].from[0]) while recorded.size < planned.size
+        steps = recorded.zip(planned).map { |step, plan| Step.new(step.op, step.names, step.block, plan["emits"], plan["source"]) }
+        Class.new(self).tap { |made| made.take(steps) }
       end
 
       def take(steps)
+        state(:value) if steps[0].kind == :persistent_aggregate
         @steps = steps
         @name = steps[0].kind.to_s
         output_fields(*steps.last.fields)
         @receive_options = receive_options.merge(emit: :each) if steps.last.fields.size == 1
-      end
-
-      def component_config(*)
-        first = steps&.first
-        return super.merge("gstorm.state.names" => { "value" => first.names[0] }) if first&.kind == :persistent_aggregate
-        return super unless first&.kind == :aggregate
-
-        window = first.by.empty? ? first.window : first.window.merge(by: first.by)
-        super.merge(Windowing::CONFIG => window)
       end
     end
 

@@ -58,7 +58,7 @@ module Gstorm
       when :flat_map then follow(step, repeated(step))
       when :aggregate then follow(step, @values[0...-1] + assigned(step, "#{object(step.block)}.call(windowed(#{@values.last}))"))
       when :persistent_aggregate
-        keys = step.by.map { |name| @values[@fields.index(name)] }
+        keys = step.fields[0...-1].map { |name| "t0[#{object(name)}]" } # by name, because merged flows may have other fields
         follow(step, keys + assigned(step, "self.value = #{object(step.block)}.call(value, #{tuple(step)})"))
       end
     end
@@ -76,8 +76,7 @@ module Gstorm
     def tuple(step)
       return @tuple if @tuple
 
-      before = step.inputs[0].node
-      made = object(Tuple.of(@fields).from(before.label.empty? ? before.root : before.label, Outputs::DEFAULT, nil))
+      made = object(Tuple.of(@fields).from(step.source, Outputs::DEFAULT, nil))
       @tuple = variable("t")
       @lines << "#{@tuple} = #{made}.make(0, #{row})"
       @tuple

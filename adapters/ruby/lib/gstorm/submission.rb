@@ -6,10 +6,10 @@ require "gstorm/problem"
 module Gstorm
   # A topology that is ready to be submitted: its components, and its configuration for one environment. driver: whether
   # there is code to run after the submission.
-  Submission = Struct.new(:name, :config, :components, :queries, :status, :driver, :clazz, keyword_init: true) do
+  Submission = Struct.new(:name, :config, :components, :queries, :flow_steps, :status, :driver, :clazz, keyword_init: true) do
     def self.of(clazz, env)
       new(name: clazz.topology_name, config: config_of(clazz, env), components: clazz.components, queries: clazz.queries,
-          status: status_of(clazz, env), driver: !clazz.submit_block.nil?, clazz: clazz)
+          flow_steps: clazz.flow_steps, status: status_of(clazz, env), driver: !clazz.submit_block.nil?, clazz: clazz)
     end
 
     def self.config_of(clazz, env)

@@ -47,9 +47,11 @@ module Gstorm
     private
 
     def definition_of_component
+      plan = ENV.delete("GSTORM_STEPS")
       file = TopologyFile.new(@options.file, @options.class_name)
       file.load
-      FileComponents.new(file, @options).find(@options.component)
+      components = FileComponents.new(file, @options)
+      plan ? components.of_flow(@options.component, plan) : components.find(@options.component)
     end
 
     def run_task(definition)

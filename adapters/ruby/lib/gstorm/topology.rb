@@ -44,8 +44,17 @@ module Gstorm
       # Begins a flow with the tuples of a spout: stream(Tweets, parallelism: 2). Options and block are those of spout. See Flow.
       def stream(spout, **options, &block)
         require "gstorm/flow"
-        @flows ||= FlowPlan.new(@components ||= []) { |kind, clazz, declared, body| __send__(kind, clazz, declared, &body) }
-        Flow.new(@flows, [Edge.new(@flows.add(NamedNode.new(@flows.declare(:spout, spout, options, &block), [])))])
+        @flow_steps ||= FlowSteps.new
+        Flow.new(self, @flow_steps.add(:stream, [], [], {}, definition: flow_component(:spout, spout, options, &block)))
+      end
+
+      # Returns the definition of a flow's spout or bolt, which the topology may have already. The second Save has the id save_2.
+      def flow_component(kind, component, options, &block)
+        return component if component.is_a?(Definition)
+
+        name = Input.id_of(component)
+        id = (1..).lazy.map { |number| number == 1 ? name : "#{name}_#{number}" }.find { |free| components.none? { |other| other.id == free } }
+        __send__(kind, component, { id: id }.merge(options), &block)
       end
 
       # Begins a flow with the calls of a function, whose arguments are the fields: drpc(:seen, :user). docs/guides/functions.md explains functions.
@@ -92,10 +101,8 @@ module Gstorm
 
       def log = @log ||= Logger.new(name)
 
-      def components
-        @flows&.complete
-        @components ||= []
-      end
+      # The declared spouts and bolts. gstorm adds those that it makes of the steps of flows.
+      def components = @components ||= []
 
       # The queries, in the form of the topology description.
       def queries = @queries ||= []
@@ -103,7 +110,7 @@ module Gstorm
       def spouts = components.grep(SpoutDefinition)
       def bolts = components.grep(BoltDefinition)
       def topology_name = @topology_name ||= ImplicitId.of(name)
-      attr_reader :configure_block, :submit_options_block, :submit_block
+      attr_reader :flow_steps, :configure_block, :submit_options_block, :submit_block
 
       private
 
@@ -119,7 +126,7 @@ module Gstorm
         definition = definition_class.new(clazz, options.fetch(:args) { args.first }, options.fetch(:id) { Input.id_of(clazz) },
                                           options.fetch(:parallelism, 1), tasks: options[:tasks], at: at)
         definition.instance_exec(&block) if block
-        (@components ||= []) << definition
+        components << definition
         definition
       end
 

@@ -27,7 +27,7 @@ class Topology(_Topology):
                 raise ValueError(f"Duplicate component name: {spec.name}")
             specs[spec.name] = spec
         for spec in cls.specs:
-            _check(spec, specs)
+            _check(spec, specs, any(step.spec is spec for step in cls.gostorm_steps))
         if not any(spec.kind == "spout" for spec in cls.specs):
             raise ValueError("A Topology requires at least one Spout")
 
@@ -36,9 +36,9 @@ class Topology(_Topology):
         return cls.gostorm_own_name() or os.path.splitext(os.path.basename(file))[0]
 
 
-def _check(spec: Spec, specs: dict[str | None, Spec]) -> None:
+def _check(spec: Spec, specs: dict[str | None, Spec], is_in_flow: bool) -> None:
     name = spec.component_cls.__name__
-    if spec.kind == "bolt" and not spec.inputs:
+    if spec.kind == "bolt" and not spec.inputs and not is_in_flow:
         raise ValueError(f'{name} "{spec.name}" requires at least one input, because it is a Bolt.')
     if spec.kind == "spout" and not spec.outputs and spec.knows_outputs():
         raise ValueError(f'{name} "{spec.name}" requires at least one output, because it is a Spout')

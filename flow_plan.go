@@ -1,0 +1,510 @@
+package gstorm
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// This file is the flow planner of all languages. It works in two passes. planFlows makes components of the recorded steps; their IDs do not
+// depend on fields. inferFields finds the fields of each bolt as soon as those of its inputs are known, which can be as late as SettleBuiltins.
+// The fields of built-in bolts are always those that the bolts declare themselves.
+
+// Step is one recorded call of the flow API of any language. spec/flows.md lists the operations and their options.
+type Step struct {
+	Op        string         `json:"op"`
+	From      []int          `json:"from,omitempty"`      // indexes of earlier steps: the flow that was called, then the flows in the arguments
+	Fields    Fields         `json:"fields,omitempty"`    // the fields in the arguments
+	Component string         `json:"component,omitempty"` // stream and to: the ID of the declared component
+	Options   map[string]any `json:"options,omitempty"`   // the other arguments
+	Key       string         `json:"key,omitempty"`       // the name by which a task finds the step in its file
+	// Layer is the position of the declaring class among the base classes of the topology. A subclass does not change their bolts.
+	Layer int         `json:"layer,omitempty"`
+	Takes *Parameters `json:"takes,omitempty"`
+	At    Position    `json:"at,omitzero"`
+
+	// The planner sets the following fields in the steps of a component.
+	By     Fields `json:"by,omitempty"`     // the fields of a group
+	Source string `json:"source,omitempty"` // the name of the step or component before it
+	Emits  Fields `json:"-"`                // the fields of its results
+}
+
+// label returns the step's part of an ID.
+func (s *Step) label() string { return strings.Join(append([]string{s.Op}, s.Fields...), "_") }
+
+// Parameters are the fields that a function of the user gets by the names of its parameters. All its inputs must have them.
+type Parameters struct {
+	Of     string   `json:"of"` // the function, as messages name it
+	Fields Fields   `json:"fields"`
+	At     Position `json:"at,omitzero"`
+}
+
+var (
+	windowTimes   = Fields{"window_start", "window_end"}
+	stepGroupings = map[string]Grouping{"group_by": FieldsGrouping, "shuffle": Shuffle, "global": Global, "broadcast": All}
+)
+
+// flowState is the result of a step: the tuples of some nodes, and the window that the next step aggregates.
+type flowState struct {
+	edges  []flowEdge
+	window map[string]any
+}
+
+// flowEdge is the tuples of a node, and how the next node gets them. Without a grouping both can be in the same bolt.
+type flowEdge struct {
+	node     *flowNode
+	grouping Grouping
+	fields   Fields
+}
+
+// flowNode is a step that handles tuples: a declared component, a built-in bolt, or code that a task runs.
+type flowNode struct {
+	Step
+	label       string // its part of the ID; "": a declared component
+	inputs      []flowEdge
+	builtin     string
+	options     map[string]any // of the built-in bolt
+	window      map[string]any // whose results it emits
+	reads       *flowNode      // whose state a state_query reads
+	parallelism int
+	followers   int
+	root        string      // the ID of the nearest declared component before it
+	id          string      // of its component
+	fused       []*flowNode // the nodes of the bolt that begins with it; nil: it is in the bolt of the node before it
+}
+
+func (n *flowNode) runsCode() bool { return n.label != "" && n.builtin == "" }
+
+// flowPlanner makes components of steps.
+type flowPlanner struct {
+	t     *Topology
+	nodes []*flowNode
+}
+
+// planFlows replaces the steps of the topology by components, and adds errors to its problems. Other topologies must not share its slices of
+// components and problems.
+func (t *Topology) planFlows() {
+	p := flowPlanner{t: t}
+	steps, states := t.Steps, []flowState{}
+	t.Steps = nil
+	for _, s := range steps {
+		var from []flowState
+		for _, i := range s.From {
+			if i >= 0 && i < len(states) {
+				from = append(from, states[i])
+			}
+		}
+		if len(from) != len(s.From) || len(from) == 0 && s.Op != "stream" || len(from) < 2 && (s.Op == "join" || s.Op == "state_query") {
+			p.errorf(s, "%s uses a flow of another topology", s.Op)
+			return
+		}
+		states = append(states, p.apply(s, from))
+	}
+	p.fuse()
+	p.define()
+	byID := t.byID()
+	for i := range t.Components { // a bolt of a flow comes after its sources
+		_ = t.inferFields(&t.Components[i], byID) // t.Problems has the error
+	}
+}
+
+func (p *flowPlanner) errorf(s Step, format string, args ...any) {
+	p.t.Problems = append(p.t.Problems, Problem{Severity: Error, Message: fmt.Sprintf(format, args...), At: s.At})
+}
+
+// apply returns the result of a step. from has the results of the steps that it names.
+func (p *flowPlanner) apply(s Step, from []flowState) flowState {
+	var f flowState
+	if len(from) > 0 {
+		f = from[0]
+	}
+	switch s.Op {
+	case "group_by", "shuffle", "global", "broadcast":
+		return flowState{f.grouped(stepGroupings[s.Op], s.Fields), f.window}
+	case "window":
+		return flowState{f.edges, merged(s.Options, nil)}
+	case "parallelism":
+		p.setParallelism(s, f)
+		return f
+	case "merge":
+		p.forbidWindow(s, f)
+		var edges []flowEdge
+		for _, other := range from {
+			edges = append(edges, other.edges...)
+		}
+		return flowState{edges: edges}
+	}
+	n := &flowNode{Step: s, label: s.label(), inputs: f.edges}
+	if len(s.Fields) == 0 && !slices.Contains([]string{"stream", "to", "filter", "peek", "return"}, s.Op) {
+		p.errorf(s, "%s needs the names of its fields", s.Op)
+		n.Fields = Fields{""}
+	}
+	p.describe(n, f, from)
+	for _, e := range n.inputs {
+		if e.node.Layer == n.Layer {
+			e.node.followers++
+		}
+	}
+	p.nodes = append(p.nodes, n)
+	return flowState{edges: []flowEdge{{node: n}}}
+}
+
+// describe sets what a node does with the tuples of f.
+func (p *flowPlanner) describe(n *flowNode, f flowState, from []flowState) {
+	switch n.Op {
+	case "count", "sum", "aggregate", "top":
+		n.inputs, n.By = f.keyed()
+		p.aggregate(n, f)
+		return
+	case "join":
+		p.join(n, f, from[1])
+		return
+	case "stream", "to":
+		n.label = ""
+	case "persistent_aggregate":
+		n.inputs, n.By = f.keyed()
+	case "state_query":
+		n.inputs, _ = f.keyed()
+		n.builtin, n.options, n.reads = n.Op, map[string]any{"field": n.Fields[0]}, from[1].edges[0].node
+	case "return":
+		n.builtin = n.Op
+	case "map", "flat_map", "each", "filter", "peek", "project":
+	default:
+		p.errorf(n.Step, "there is no step %q", n.Op)
+	}
+	p.forbidWindow(n.Step, f)
+}
+
+func (p *flowPlanner) forbidWindow(s Step, f flowState) {
+	if f.window != nil {
+		p.errorf(s, "%s can't follow a window: aggregate it first, for example with count", s.Op)
+	}
+}
+
+func (p *flowPlanner) setParallelism(s Step, f flowState) {
+	if f.window != nil || slices.ContainsFunc(f.edges, func(e flowEdge) bool { return e.grouping != "" }) {
+		p.errorf(s, "parallelism is about the step before it: write it after the next step")
+		return
+	}
+	number, err := strconv.Atoi(fmt.Sprint(s.Options["n"]))
+	if err != nil && s.Options["n"] != nil {
+		p.errorf(s, "parallelism has to be an integer, it is %v", s.Options["n"])
+	}
+	for _, e := range f.edges {
+		e.node.parallelism = number
+	}
+}
+
+// aggregate describes a count, sum, aggregate or top.
+func (p *flowPlanner) aggregate(n *flowNode, f flowState) {
+	n.window = f.window
+	if earlier := f.edges[0].node.window; n.Op == "top" && n.window == nil && earlier != nil {
+		// The groups of each earlier window arrive together, once per slide.
+		n.window = map[string]any{"length": earlier["length"]}
+		if earlier["slide"] != nil {
+			n.window["length"] = earlier["slide"]
+		}
+		n.By = slices.Concat(windowTimes, n.By)
+	}
+	n.builtin, n.options = "window", merged(n.window, nil)
+	if len(n.By) > 0 {
+		n.options["by"] = anyOf(n.By)
+	}
+	aggregates, builtIn := n.Options["aggregates"].([]any)
+	switch {
+	case n.window == nil && n.Op == "count":
+		n.builtin, n.options["count_as"] = "count", n.Fields[0]
+		return
+	case n.window == nil && n.Op == "top":
+		p.errorf(n.Step, "top needs a window: put a tumbling or sliding window before it, or an aggregate of one")
+	case n.window == nil:
+		p.errorf(n.Step, "%s needs a window: put a tumbling or sliding window before it, or use persistent_aggregate", n.Op)
+		n.builtin = "" // the built-in bolt would report the same
+	case n.Op == "count":
+		aggregates = []any{"count()"}
+	case n.Op == "sum":
+		aggregates = []any{fmt.Sprintf("sum(%v)", n.Options["field"])}
+	case n.Op == "aggregate" && !builtIn:
+		n.builtin = ""
+	}
+	var fields []any
+	for i := range min(len(aggregates), len(n.Fields)) {
+		fields = append(fields, map[string]any{n.Fields[i]: aggregates[i]})
+	}
+	if fields != nil {
+		n.options["fields"] = fields
+	}
+}
+
+func (p *flowPlanner) join(n *flowNode, left, right flowState) {
+	if len(left.edges) > 1 || len(right.edges) > 1 {
+		p.errorf(n.Step, "a merged flow can't be joined: put a step between merge and join")
+	}
+	n.inputs = []flowEdge{{left.edges[0].node, FieldsGrouping, n.Fields}, {right.edges[0].node, FieldsGrouping, n.Fields}}
+	n.builtin, n.options = "join", map[string]any{"on": anyOf(n.Fields)}
+	if within := n.Options["within"]; within != nil {
+		n.options["within"] = within
+	}
+	if n.Options["left"] == true {
+		n.options["kind"] = "left"
+	}
+}
+
+func (f flowState) grouped(g Grouping, fields Fields) (edges []flowEdge) {
+	for _, e := range f.edges {
+		edges = append(edges, flowEdge{e.node, g, fields})
+	}
+	return edges
+}
+
+// keyed returns the inputs of a step that handles groups, and the fields of a group. Without group_by all tuples are one group.
+func (f flowState) keyed() ([]flowEdge, Fields) {
+	if first := f.edges[0]; first.grouping == FieldsGrouping && len(first.fields) > 0 {
+		return f.edges, first.fields
+	}
+	return f.grouped(Global, nil), nil
+}
+
+// merged returns a new map with the entries of both; never nil.
+func merged(first, second map[string]any) map[string]any {
+	all := map[string]any{}
+	maps.Copy(all, first)
+	maps.Copy(all, second)
+	return all
+}
+
+// fuse puts nodes that run code into one bolt if only the next one gets their tuples, and gives each node the ID of its component. State is stored
+// under these IDs, so they must never change.
+func (p *flowPlanner) fuse() {
+	first := map[*flowNode]*flowNode{} // of each node's bolt
+	for _, n := range p.nodes {
+		first[n], n.root = n, n.Component
+		if n.label != "" {
+			e := n.inputs[0]
+			n.root, n.Source = e.node.root, cmp.Or(e.node.label, e.node.root)
+			if n.runsCode() && e.node.runsCode() && len(n.inputs) == 1 && e.grouping == "" && e.node.followers == 1 && e.node.Layer == n.Layer {
+				first[n] = first[e.node]
+			}
+		}
+		first[n].fused = append(first[n].fused, n)
+	}
+	taken := p.t.byID()
+	for _, n := range p.nodes {
+		if n.id = cmp.Or(first[n].id, n.Component); n.id != "" || n.label == "" {
+			continue
+		}
+		var labels []string
+		for _, step := range n.fused {
+			labels = append(labels, step.label)
+		}
+		id := n.root + "." + strings.Join(labels, "_")
+		n.id = id
+		for i := 2; taken[n.id] != nil; i++ {
+			n.id = fmt.Sprintf("%s_%d", id, i) // the second count is count_2
+		}
+		taken[n.id] = &Component{}
+	}
+}
+
+// define adds the components of the nodes, and the inputs of those that the user has declared.
+func (p *flowPlanner) define() {
+	for _, n := range p.nodes {
+		switch c := p.t.Component(n.id); {
+		case n.fused == nil:
+		case n.label != "":
+			p.t.Components = append(p.t.Components, n.component())
+		case c == nil:
+			p.errorf(n.Step, "%s: the topology has no component %q", n.Op, n.id)
+		default:
+			n.connect(c)
+		}
+	}
+}
+
+func (n *flowNode) subscriptions() (inputs []Input) {
+	for _, e := range n.inputs {
+		inputs = append(inputs, Input{From: e.node.id, Stream: DefaultStream, Grouping: cmp.Or(e.grouping, Shuffle), Fields: e.fields, At: n.At})
+	}
+	return inputs
+}
+
+// connect changes the declared component of the node.
+func (n *flowNode) connect(c *Component) {
+	if n.Op == "to" {
+		c.Inputs = slices.Concat(c.Inputs, n.subscriptions())
+	}
+	if n.Takes != nil {
+		c.Steps = []Step{n.Step}
+	}
+	if n.parallelism != 0 {
+		c.Parallelism = n.parallelism
+		if n.Options["fixed_tasks"] != true {
+			c.Tasks = n.parallelism
+		}
+	}
+}
+
+// component returns the bolt that begins with the node.
+func (n *flowNode) component() Component {
+	c := Component{ID: n.id, Kind: BoltKind, Parallelism: 1, Inputs: n.subscriptions(), At: n.At}
+	for _, step := range n.fused {
+		c.Parallelism = cmp.Or(step.parallelism, c.Parallelism)
+		if step.runsCode() || step.Op == "top" {
+			step.From = nil
+			c.Steps = append(c.Steps, step.Step)
+		}
+	}
+	c.Tasks = c.Parallelism
+	c.Implementation = Implementation{Type: BuiltinImplementation, Name: n.builtin, Options: n.options}
+	if n.runsCode() {
+		c.Class, c.Implementation = n.Op, Implementation{Type: FileImplementation}
+	}
+	switch {
+	case n.Op == "aggregate" && n.runsCode():
+		c.Config = Config{Windows: n.options}
+	case n.Op == "persistent_aggregate":
+		c.Config = Config{States: map[string]any{flowStateName: map[string]any{}}, StateNames: map[string]any{flowStateName: n.Fields[0]}}
+	case n.Op == "state_query":
+		n.options["of"] = n.reads.id
+	case n.Op == "join":
+		left, right := n.inputs[0].node.root, n.inputs[1].node.root
+		if left == right {
+			right += "_2"
+		}
+		n.options["sides"] = []any{left, right}
+		if n.Options["table"] == true {
+			n.options["table"] = right
+		}
+	}
+	return c
+}
+
+// flowStateName is the name of the state of a persistent_aggregate.
+const flowStateName = "value"
+
+// inferFields sets the output fields of a component with Steps. Once it has checked all steps against the fields of the inputs, it moves them to
+// Fused. It adds the first error to the topology's problems and returns it. After any error it does nothing, because more errors would only follow
+// from that one.
+func (t *Topology) inferFields(c *Component, byID map[string]*Component) Problems {
+	if len(c.Steps) == 0 || len(t.Problems.Errors()) > 0 {
+		return nil
+	}
+	inputs := make([]Fields, len(c.Inputs)) // nil: not known yet
+	for i, in := range c.Inputs {
+		if source := byID[in.From]; source != nil {
+			if stream, declared := source.Outputs[in.StreamID()]; declared && (stream.Fields != nil || len(source.Steps) == 0) {
+				inputs[i] = append(Fields{}, stream.Fields...)
+			}
+		}
+	}
+	steps, checked := slices.Clone(c.Steps), true
+	for i := range steps {
+		s := &steps[i]
+		var before Fields
+		if len(inputs) > 0 && !slices.ContainsFunc(inputs, func(f Fields) bool { return f == nil }) {
+			before = inputs[0]
+			if problem := s.check(inputs); problem != nil {
+				t.Problems = slices.Concat(t.Problems, problem)
+				return problem
+			}
+		} else if s.Takes != nil || s.Op == "project" || s.emits(nil) == nil {
+			checked = false
+		}
+		s.Emits = s.emits(before)
+		inputs = []Fields{s.Emits}
+	}
+	last := steps[len(steps)-1]
+	if stream := c.Outputs[DefaultStream]; last.Op != "to" && last.Op != "top" && last.Emits != nil && stream.Fields == nil {
+		stream.Fields = last.Emits
+		c.Outputs = map[string]Stream{DefaultStream: stream}
+	}
+	if !checked {
+		return nil
+	}
+	switch c.Steps = nil; last.Op {
+	case "to":
+	case "top":
+		rows := fmt.Sprintf(`sortBy(list([%s]), #[%d], "desc")`, last.Emits, last.Emits.Index(last.Fields[0]))
+		top := map[string]any{"top": fmt.Sprintf("take(%s, %v)", rows, last.Options["n"])}
+		c.Implementation.Options = merged(c.Implementation.Options, map[string]any{"fields": []any{top}})
+	default:
+		c.Fused = steps
+	}
+	return nil
+}
+
+// emits returns the fields that a step makes of the fields before it; for top, those of the rows in its list. It returns nil if it needs the fields
+// before it and these are nil.
+func (s *Step) emits(before Fields) Fields {
+	without := func(fields, others Fields) Fields { return slices.DeleteFunc(slices.Clone(fields), others.Contains) }
+	switch {
+	case s.Op == "map" || s.Op == "flat_map" || s.Op == "project":
+		return s.Fields
+	case s.Op == "aggregate":
+		return slices.Concat(s.By, without(windowTimes, s.By), s.Fields)
+	case s.Op == "persistent_aggregate":
+		return slices.Concat(s.By, s.Fields)
+	case before == nil:
+		return nil
+	case s.Op == "top":
+		return without(before, slices.Concat(windowTimes, s.By))
+	}
+	return append(slices.Clone(before), s.Fields...)
+}
+
+// check returns the first error of a step whose inputs have these fields, or nil.
+func (s *Step) check(inputs []Fields) Problems {
+	problem := func(at Position, format string, args ...any) Problems {
+		return Problems{{Severity: Error, Message: fmt.Sprintf(format, args...), At: at}}
+	}
+	// These steps find fields by their names in each input. A function with parameters gets them by their positions.
+	anyFields := s.Op == "to" || s.Op == "aggregate" || s.Op == "persistent_aggregate" && s.Takes == nil
+	for _, fields := range inputs {
+		if !anyFields && !slices.Equal(fields, inputs[0]) {
+			return problem(s.At, "the merged flows have different fields: %s; %s", inputs[0], fields)
+		}
+		if s.Takes == nil {
+			continue
+		}
+		for _, name := range s.Takes.Fields {
+			if !fields.Contains(name) {
+				return problem(cmp.Or(s.Takes.At, s.At), "%s takes %s, which the tuples don't have%s (they have: %s)", s.Takes.Of, name, didYouMean(name, fields), fields)
+			}
+		}
+	}
+	fields := inputs[0]
+	if s.Op == "top" {
+		fields = s.emits(fields)
+	}
+	for _, name := range s.Fields {
+		switch has := fields.Contains(name); {
+		case !has && (s.Op == "project" || s.Op == "top"):
+			return problem(s.At, "%s: there is no field %s%s (there are: %s)", s.Op, name, didYouMean(name, fields), fields)
+		case has && s.Op == "each":
+			return problem(s.At, "each: there is a field %s already; map makes tuples with other fields", name)
+		}
+	}
+	return nil
+}
+
+func didYouMean(name string, fields Fields) string {
+	if near := Nearest(name, fields); near != "" {
+		return ", did you mean " + near + "?"
+	}
+	return ""
+}
+
+// lacksOptions reports whether the component is the built-in bolt of a top whose options still wait for the fields of its inputs.
+func (c *Component) lacksOptions() bool { return len(c.Steps) > 0 && c.Steps[0].Op == "top" }
+
+// steps reports a step whose input fields were never found, unless another error explains that.
+func (v *validation) steps() {
+	for _, c := range v.t.Components {
+		if len(c.Steps) > 0 && c.Steps[0].Op != "to" && len(v.problems.Errors()) == 0 {
+			v.errorf(c.At, "bolt %q has to know the fields of its inputs: declare them as the outputs of the component before it", c.ID)
+		}
+	}
+}
