@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/gstorm/gstorm/internal/observe/stats"
+	"github.com/gstorm/gstorm/monitor/internal/cause"
 )
 
 // The severities, worst first.
@@ -115,7 +116,7 @@ func advise(v *TopologyView) []Advice {
 // fault adds that commits can't be stored.
 func (a *adviser) fault(c *stats.Commit) {
 	one := Advice{
-		Severity: Bad, Message: "the topology's state can't be checkpointed: " + c.Fault, Detail: "for " + age(a.Now.Sub(c.Since)),
+		Severity: Bad, Message: "the topology's state can't be checkpointed: " + c.Fault, Detail: "for " + cause.Age(a.Now.Sub(c.Since)),
 		Advice: "nothing is lost while it runs; gstorm tries again every second",
 	}
 	if c.Full {
@@ -145,13 +146,13 @@ func (a *adviser) end() {
 	if a.State == stats.Failed {
 		one := Advice{Severity: Bad, Message: "it has failed", Detail: a.Reason}
 		if len(causes) > 0 && causes[0].Ended != "" {
-			one.Component, one.Message, one.Cause = causes[0].Component, "it has failed: "+causes[0].title(), &causes[0]
+			one.Component, one.Message, one.Cause = causes[0].Component, "it has failed: "+cause.Title(&causes[0]), &causes[0]
 			causes = causes[1:]
 		}
 		a.add(one)
 	}
 	for _, c := range causes {
-		a.add(Advice{Severity: Warn, Component: c.Component, Message: c.title(), Detail: c.often(a.Now), Cause: &c})
+		a.add(Advice{Severity: Warn, Component: c.Component, Message: cause.Title(&c), Detail: cause.Often(&c, a.Now), Cause: &c})
 	}
 	for i := range a.Components {
 		if c := &a.Components[i]; c.Lost > 0 {
@@ -194,7 +195,7 @@ func (a *adviser) causes() {
 		since := a.Now.Sub(c.Last)
 		if since > current {
 			if old++; old <= mostOldCauses {
-				a.add(Advice{Severity: Info, Component: c.Component, Message: c.title(), Detail: c.often(a.Now), Cause: &c})
+				a.add(Advice{Severity: Info, Component: c.Component, Message: cause.Title(&c), Detail: cause.Often(&c, a.Now), Cause: &c})
 			}
 			if c.Ended != "" {
 				a.explained[c.Component] = true
@@ -205,7 +206,7 @@ func (a *adviser) causes() {
 		if named++; named > mostCauses {
 			continue
 		}
-		a.add(Advice{Severity: Bad, Component: c.Component, Message: c.title(), Detail: c.often(a.Now), Advice: a.against(&c), Cause: &c})
+		a.add(Advice{Severity: Bad, Component: c.Component, Message: cause.Title(&c), Detail: cause.Often(&c, a.Now), Advice: a.against(&c), Cause: &c})
 	}
 	if named > mostCauses {
 		a.add(Advice{Severity: Bad, Message: fmt.Sprintf("%s more", stats.Quantity(named-mostCauses, "cause")), Advice: "see the errors of the components"})
@@ -217,7 +218,7 @@ func (a *adviser) against(c *Cause) string {
 	switch {
 	case c.Ended != "":
 		return "gstorm starts its process again, and failed tuples are replayed; its errors have the whole report"
-	case !c.tuples || a.Rates.Failed == 0:
+	case !cause.FailsTuples(c) || a.Rates.Failed == 0:
 		return ""
 	case a.retries:
 		return "tuples that fail too often become dead letters: fix the cause, then replay them"
@@ -234,7 +235,7 @@ func (a *adviser) stuck() {
 		}
 		a.explained[c.ID], a.slow = true, c.ID
 		a.add(Advice{
-			Severity: Bad, Component: c.ID, Message: fmt.Sprintf("%s is stuck: task %d has been in one call for %s", c.ID, c.stuckTask, age(time.Duration(c.Stuck*float64(time.Second)))),
+			Severity: Bad, Component: c.ID, Message: fmt.Sprintf("%s is stuck: task %d has been in one call for %s", c.ID, c.stuckTask, cause.Age(time.Duration(c.Stuck*float64(time.Second)))),
 			Detail: waitFor(c), Advice: "see what it waits for; after topology.subprocess.timeout.secs it gets a new process",
 		})
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/observe/stats"
+	"github.com/gstorm/gstorm/monitor/internal/cause"
 )
 
 // written returns advice as lines: severity component: message (detail); what to do.
@@ -30,7 +31,7 @@ func TestAdvice(t *testing.T) {
 	slow := ComponentView{ID: "split", Kind: bolt, Tasks: 2, Capacity: 0.97, average: 0.95, busiest: 3, Rates: Rates{Executed: 200}, declared: gstorm.Position{File: "words.py", Line: 18}}
 	key := stats.ComponentError{Component: "price", Time: now.Add(-2 * time.Minute), Last: now.Add(-3 * time.Second), Reason: "KeyError: 'user16'", File: "raises.py", Line: 17, Tuple: "4", Count: 185}
 	death := stats.ComponentError{Component: "price", Time: now.Add(-time.Second), Last: now.Add(-time.Second), Reason: "fatal: the licence has expired", Ended: "exited with code 3", Count: 1}
-	errors := func(list ...stats.ComponentError) []Cause { return causesOf(list) }
+	errors := func(list ...stats.ComponentError) []Cause { return cause.Of(list) }
 	old := key
 	old.Last = now.Add(-10 * time.Minute)
 	byException := death
@@ -88,8 +89,8 @@ func TestAdvice(t *testing.T) {
 
 // TestCausesOfOlderWorkers: they do not tell reasons, nor when an error has occurred last.
 func TestCausesOfOlderWorkers(t *testing.T) {
-	list := causesOf([]stats.ComponentError{{Component: "price", Time: begin, Message: "raises.py:9: KeyError: 'a'\n\tat raises.py:9", File: "raises.py", Line: 9, Count: 2}})
-	if len(list) != 1 || list[0].title() != "price: KeyError: 'a' at raises.py:9" || !list[0].Last.Equal(begin) {
+	list := cause.Of([]stats.ComponentError{{Component: "price", Time: begin, Message: "raises.py:9: KeyError: 'a'\n\tat raises.py:9", File: "raises.py", Line: 9, Count: 2}})
+	if len(list) != 1 || cause.Title(&list[0]) != "price: KeyError: 'a' at raises.py:9" || !list[0].Last.Equal(begin) {
 		t.Errorf("%+v", list)
 	}
 }

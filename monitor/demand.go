@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"math"
 	"path/filepath"
+
+	"github.com/gstorm/gstorm/monitor/internal/cause"
 )
 
 // Cure is a change of a component's number of tasks that helps.
@@ -84,5 +86,5 @@ func perSecond(rate float64) string {
 	if rate < 10 {
 		return fmt.Sprintf("%.1f", rate)
 	}
-	return grouped(uint64(math.Round(rate)))
+	return cause.Grouped(uint64(math.Round(rate)))
 }

@@ -32,7 +32,7 @@ func (m *Monitor) SetLogLevel(ctx context.Context, t *Topology, c loglevel.Chang
 		}
 	}
 	if err := loglevel.Check(c.Level); err != nil {
-		return &Error{Invalid, err.Error()}
+		return &Error{Kind: Invalid, Message: err.Error()}
 	}
 	if !(c.Seconds >= 0 && c.Seconds <= longestLevel) {
 		return Errorf(Invalid, "seconds is %g: a number from 0 (until it is changed) to %d is expected", c.Seconds, longestLevel)

@@ -67,7 +67,7 @@ func (r *restarts) begin(key turnKey) error {
 	defer r.mu.Unlock()
 	switch {
 	case r.going[key]:
-		return &Error{Conflict, key.what + " is being restarted already, one task after the other"}
+		return &Error{Kind: Conflict, Message: key.what + " is being restarted already, one task after the other"}
 	case len(r.going) >= restartsAtOnce:
 		return Errorf(Conflict, "%d components are being restarted, which is as many as there may be at one time", restartsAtOnce)
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/load/plan"
 	"github.com/gstorm/gstorm/internal/observe/stats"
+	"github.com/gstorm/gstorm/monitor/internal/cause"
 )
 
 // Rates are counts per second, over the last 10 s.
@@ -151,7 +152,7 @@ func viewTopology(r *record, kind string, now time.Time, role string) *TopologyV
 		Uptime: r.uptime(now), File: t.File, Bundle: t.Bundle, Actions: actions(t, role, ofTopologies), Rates: topologyRates(r), Pending: s.Trees.Pending, Trees: s.Trees, Commit: s.Commit,
 		Latency:     topologyLatency(s),
 		Windows:     windowsOf(spans, total.topology, func(f *frame) counts { return f.topology.counts() }),
-		DeadLetters: s.DeadLetters, known: causesOf(s.Errors), Workers: listed(t.Workers), Errors: listed(s.Errors), Config: configured(t), Boards: boardLinks(r), End: t.End, problems: t.Problems, missing: r.missing, restarted: map[string]uint64{},
+		DeadLetters: s.DeadLetters, known: cause.Of(s.Errors), Workers: listed(t.Workers), Errors: listed(s.Errors), Config: configured(t), Boards: boardLinks(r), End: t.End, problems: t.Problems, missing: r.missing, restarted: map[string]uint64{},
 	}
 	if len(s.Components) == 0 {
 		v.Unknown = "no worker has reported its counts yet"

@@ -1,4 +1,5 @@
-package monitor
+// Package runlog has the lines of a topology's log, the queries for them, and the log of a run in memory. Package monitor exports them.
+package runlog
 
 import (
 	"context"

@@ -1,4 +1,5 @@
-package monitor
+// Package fault has the errors that requests to a run or a cluster are answered with. Package monitor exports them.
+package fault
 
 import (
 	"fmt"

@@ -1,10 +1,12 @@
-package monitor
+package runlog
 
 import (
 	"strings"
 	"testing"
 	"time"
 )
+
+var begin = time.Date(2024, 5, 6, 7, 0, 0, 0, time.UTC)
 
 func TestLinesAreSearched(t *testing.T) {
 	line := LogLine{Time: begin, Level: "WARN", Message: "Connection refused", Component: "split", Attributes: []Attribute{{"took", "3s"}}}

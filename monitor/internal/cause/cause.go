@@ -1,4 +1,5 @@
-package monitor
+// Package cause groups the errors of a component by their cause, and describes each group.
+package cause
 
 import (
 	"cmp"
@@ -26,8 +27,8 @@ type Cause struct {
 	tuples bool // the errors are about tuples
 }
 
-// causesOf groups the errors of components by their cause, the latest first.
-func causesOf(errors []stats.ComponentError) []Cause {
+// Of groups the errors of components by their cause, the latest first.
+func Of(errors []stats.ComponentError) []Cause {
 	var list []Cause
 	for i := range errors {
 		e := &errors[i]
@@ -73,8 +74,8 @@ func reasonOf(e *stats.ComponentError) string {
 // longestReason is how much of a reason a title has, in bytes. The errors of the component have all of it.
 const longestReason = 200
 
-// title names component, reason and place: "price: KeyError: 'user16' at raises.py:9".
-func (c *Cause) title() string {
+// Title names component, reason and place: "price: KeyError: 'user16' at raises.py:9".
+func Title(c *Cause) string {
 	text := c.Component + ": "
 	if c.Reason == "" {
 		text += cmp.Or(c.Ended, "an error without a message")
@@ -90,20 +91,20 @@ func (c *Cause) title() string {
 	return text
 }
 
-// often says how often it has happened, and when.
-func (c *Cause) often(now time.Time) string {
+// Often says how often a cause has happened, and when.
+func Often(c *Cause, now time.Time) string {
 	noun := "time"
 	if c.tuples && c.Ended == "" {
 		noun = "tuple"
 	}
 	if c.Count == 1 {
-		return "1 " + noun + ", " + age(now.Sub(c.Last)) + " ago"
+		return "1 " + noun + ", " + Age(now.Sub(c.Last)) + " ago"
 	}
-	return fmt.Sprintf("%s %ss, first %s ago, last %s ago", grouped(c.Count), noun, age(now.Sub(c.First)), age(now.Sub(c.Last)))
+	return fmt.Sprintf("%s %ss, first %s ago, last %s ago", Grouped(c.Count), noun, Age(now.Sub(c.First)), Age(now.Sub(c.Last)))
 }
 
-// age returns a duration in its largest unit: "3 s", "2 min", "5 h", "4 days".
-func age(d time.Duration) string {
+// Age returns a duration in its largest unit: "3 s", "2 min", "5 h", "4 days".
+func Age(d time.Duration) string {
 	switch d = max(d, 0); {
 	case d < time.Minute:
 		return fmt.Sprintf("%d s", int(d.Seconds()))
@@ -115,11 +116,14 @@ func age(d time.Duration) string {
 	return fmt.Sprintf("%d days", int(d.Hours()/24))
 }
 
-// grouped returns a number with commas: 12,345.
-func grouped(n uint64) string {
+// Grouped returns a number with commas: 12,345.
+func Grouped(n uint64) string {
 	text := fmt.Sprint(n)
 	for at := len(text) - 3; at > 0; at -= 3 {
 		text = text[:at] + "," + text[at:]
 	}
 	return text
 }
+
+// FailsTuples reports whether the errors of a cause are about tuples.
+func FailsTuples(c *Cause) bool { return c.tuples }

@@ -1,4 +1,4 @@
-package monitor
+package runlog
 
 import (
 	"encoding/json"
@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/gstorm/gstorm/monitor/internal/fault"
 )
 
 // LogLine is a line of the log of a topology.
@@ -56,25 +58,25 @@ type LineFilter struct {
 	Expressions []*regexp.Regexp // all must match somewhere in the line
 }
 
-// ReadLogQuery reads a LogQuery from its JSON. Fields that the JSON does not have are taken from otherwise. An error is an *Error.
+// ReadLogQuery reads a LogQuery from its JSON. Fields that the JSON does not have are taken from otherwise. An error is a *fault.Error.
 func ReadLogQuery(text string, otherwise LogQuery) (*LineFilter, error) {
 	f := &LineFilter{LogQuery: otherwise, Least: slog.LevelDebug}
 	if text != "" {
 		if err := json.Unmarshal([]byte(text), &f.LogQuery); err != nil {
-			return nil, Errorf(Invalid, "the query can't be read: %v", err)
+			return nil, fault.Errorf(fault.Invalid, "the query can't be read: %v", err)
 		}
 	}
 	switch {
 	case f.Last < 0 || f.Last > mostLines:
-		return nil, Errorf(Invalid, "last is %d: a number from 0 to %d is expected", f.Last, mostLines)
+		return nil, fault.Errorf(fault.Invalid, "last is %d: a number from 0 to %d is expected", f.Last, mostLines)
 	case f.Level != "" && f.Least.UnmarshalText([]byte(f.Level)) != nil:
-		return nil, Errorf(Invalid, "the level is %q: debug, info, warn or error is expected", f.Level)
+		return nil, fault.Errorf(fault.Invalid, "the level is %q: debug, info, warn or error is expected", f.Level)
 	case f.Follow && !f.Until.IsZero():
-		return nil, Errorf(Invalid, "lines are followed, or end at a time: not both")
+		return nil, fault.Errorf(fault.Invalid, "lines are followed, or end at a time: not both")
 	case !f.Until.IsZero() && f.Until.Before(f.Since):
-		return nil, Errorf(Invalid, "until (%s) is before since (%s)", f.Until.Format(time.RFC3339), f.Since.Format(time.RFC3339))
+		return nil, fault.Errorf(fault.Invalid, "until (%s) is before since (%s)", f.Until.Format(time.RFC3339), f.Since.Format(time.RFC3339))
 	case len(f.Contains) > longestMatch || len(f.Match) > longestMatch:
-		return nil, Errorf(Invalid, "contains or match has more than %d bytes", longestMatch)
+		return nil, fault.Errorf(fault.Invalid, "contains or match has more than %d bytes", longestMatch)
 	}
 	if f.Plain = f.Contains; f.IgnoreCase && f.Plain != "" {
 		f.Expressions, f.Plain = append(f.Expressions, regexp.MustCompile("(?i)"+regexp.QuoteMeta(f.Plain))), ""
@@ -82,7 +84,7 @@ func ReadLogQuery(text string, otherwise LogQuery) (*LineFilter, error) {
 	if f.Match != "" {
 		e, err := regexp.Compile(f.Match)
 		if err != nil {
-			return nil, Errorf(Invalid, "match: %v", err)
+			return nil, fault.Errorf(fault.Invalid, "match: %v", err)
 		}
 		f.Expressions = append(f.Expressions, e)
 	}
