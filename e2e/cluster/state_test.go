@@ -35,7 +35,7 @@ func (y *tallies) write(n int) {
 		text = fmt.Appendln(text, key, y.next)
 		sum := y.want[key]
 		count, total := sum.Count+1, sum.Sum+y.next
-		y.want[key] = harness.Tally{count, total, count, count, total}
+		y.want[key] = harness.Tally{Count: count, Sum: total, Changes: count, LastCount: count, LastSum: total}
 		y.next++
 	}
 	if _, err := file.Write(text); err != nil {

@@ -66,7 +66,7 @@ func (k *killedRun) write(n int) map[string]harness.Tally {
 		_, _ = fmt.Fprintln(&text, key, i)
 		sum := want[key]
 		count, total := sum.Count+1, sum.Sum+i
-		want[key] = harness.Tally{count, total, count, count, total}
+		want[key] = harness.Tally{Count: count, Sum: total, Changes: count, LastCount: count, LastSum: total}
 		k.tallies = append(k.tallies, fmt.Sprint(key, " ", count))
 	}
 	slices.Sort(k.tallies)

@@ -51,7 +51,7 @@ func newApp(loader *source.Loader) *cli.App {
 	env := loader.Env
 	return &cli.App{
 		Name: "gstorm", HelpName: "gstorm", Usage: "Storm topologies from one file",
-		Version:   gstorm.Version(),
+		Version: gstorm.Version(),
 		Commands: slices.Concat(
 			under("Develop on this machine", develop.Commands(loader, func(err error) { report(env, err) })),
 			under("Manage topologies on a cluster", topologies.Commands(loader)),
@@ -62,7 +62,7 @@ func newApp(loader *source.Loader) *cli.App {
 			under("Other commands", storm.Commands(loader), []*cli.Command{completionCommand(env), versionCommand(env)}),
 		),
 		CustomAppHelpTemplate: help,
-		Action: noCommand, OnUsageError: command.OnUsageError,
+		Action:                noCommand, OnUsageError: command.OnUsageError,
 		Reader: env.Stdin, Writer: env.Stdout, ErrWriter: env.Stderr,
 		EnableBashCompletion: true, DisableSliceFlagSeparator: true,
 		// Run returns the exit code. Without this handler cli would end the process.
