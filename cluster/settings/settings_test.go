@@ -268,7 +268,9 @@ func TestInsecureSaysSo(t *testing.T) {
 	}
 }
 
-func TestMakeDocsAgentYAML(t *testing.T) { generated.File(t, "../../docs/operate/agent.yaml", Sample()) }
+func TestMakeDocsAgentYAML(t *testing.T) {
+	generated.File(t, "../../docs/operate/agent.yaml", Sample())
+}
 
 func TestTheSampleIsValid(t *testing.T) {
 	text := Sample()
