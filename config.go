@@ -186,7 +186,7 @@ type keyValues struct {
 
 // Texts for keyValues.expected that errors of Config also use.
 const (
-	expectInteger   = "a whole number"
+	expectInteger   = "an integer"
 	expectNumber    = "a number"
 	expectBoolean   = "true or false"
 	expectSeconds   = "a number of seconds"

@@ -102,7 +102,7 @@ func TestMakeDocsConfigPage(t *testing.T) {
 		if section.about != "" {
 			page.WriteString(section.about + "\n\n")
 		}
-		page.WriteString("| key | value | default | |\n|---|---|---|---|\n")
+		page.WriteString("| key | value | default | description |\n|---|---|---|---|\n")
 		for _, k := range section.keys {
 			meaning := k.meaning
 			if k.topologyOnly {

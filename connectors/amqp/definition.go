@@ -24,17 +24,17 @@ func Definitions() []catalog.Definition {
 
 func spoutDefinition() catalog.Definition {
 	return catalog.Definition{
-		Name: "amqp", Kind: gstorm.SpoutKind, Doc: "reads messages from a queue of RabbitMQ (AMQP 0.9.1)",
-		Details: "The tasks share the queue. AMQP does not tell a consumer of messages that expired or that a full queue dropped: give the queue a dead letter exchange to keep them.",
+		Name: "amqp", Kind: gstorm.SpoutKind, Doc: "reads messages from a RabbitMQ queue (AMQP 0.9.1)",
+		Details: "The tasks share the queue. AMQP does not notify a consumer of messages that expired or that a full queue dropped: give the queue a dead letter exchange to keep them.",
 		Options: slices.Concat(connectionOptions(), []catalog.Option{
 			{Name: "queue", Type: catalog.Text, Required: true, Doc: "name of the queue"},
-			{Name: "exchange", Type: catalog.Text, Doc: "create the queue if there is none, as a durable one, and bind it to this exchange. An existing queue keeps its type and arguments"},
-			{Name: "routing_keys", Type: catalog.Texts, Doc: "keys to bind it by, such as `orders.*`; without it, `#` and the name of the queue: a topic exchange then sends all messages, and a direct exchange those with that name as their key. Keys of earlier runs stay bound until you unbind them"},
-			{Name: "prefetch", Type: catalog.Integer, Default: 1000, Least: 1, Doc: "how many messages each task may have that are not handled yet"},
+			{Name: "exchange", Type: catalog.Text, Doc: "create a durable queue if it does not exist, and bind it to this exchange. An existing queue keeps its type and arguments"},
+			{Name: "routing_keys", Type: catalog.Texts, Doc: "binding keys, such as `orders.*`; without it, `#` and the name of the queue: a topic exchange then sends all messages, and a direct exchange those with that name as their key. Keys of earlier runs stay bound until you unbind them"},
+			{Name: "prefetch", Type: catalog.Integer, Default: 1000, Least: 1, Doc: "maximum number of unacknowledged messages per task"},
 			broker.MetadataOption(fields, ". `timestamp` is in milliseconds since 1970. A string that is not UTF-8 is emitted as a binary value, which is a string in base64 in JSON"),
 		}, codec.Options()),
 		Streams: codec.Streams(", then those of `metadata`"),
-		Promise: broker.Promise + " A lost connection is a restart too.",
+		Promise: broker.Promise + " A lost connection has the same effect as a restart.",
 		Example: `{url: "amqp://localhost", queue: orders, format: json, fields: [user, amount]}`,
 		Make: func(v catalog.Values, _ []gstorm.Fields) (catalog.Made, error) {
 			err := checkConnection(v)
@@ -55,7 +55,7 @@ func boltDefinition() catalog.Definition {
 			{Name: "exchange", Type: catalog.Text, Default: "", Doc: "name of the exchange; without it, messages go to the queue that `routing_key` names"},
 			{Name: "routing_key", Type: catalog.Text, Required: true, Doc: "routing key, in which `{name}` stands for the value of a field"},
 		}, codec.EncoderOptions()),
-		Promise: "At least once. Acks tuples when the server has confirmed their messages. In a run with `--state`, messages are sent when their [state](docs/concepts/state.md) is committed, and one that comes again has the same `message_id`, so that consumers can leave it out.",
+		Promise: "At least once. Acks tuples when the server has confirmed their messages. With [checkpoints](docs/concepts/checkpoints.md), messages are sent after their checkpoint, and a repeated message has the same `message_id`, so that consumers can deduplicate.",
 		Example: `{url: "amqp://localhost", routing_key: totals, format: json}`,
 		Make: func(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) {
 			encoder, err := codec.NewEncoder(v, inputs)

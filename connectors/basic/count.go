@@ -26,7 +26,7 @@ func countDefinition() catalog.Definition {
 			{Name: "every", Type: catalog.Seconds, Doc: "emit the changed counts at this interval, and at the end, instead of every count"},
 		},
 		Streams: []catalog.Stream{{Name: "default", Fields: "those of `by`, then that of `count_as`", Doc: "each new count; with `every`, the changed counts, in the order of their first change"}},
-		Promise: "Counts are [state](docs/concepts/state.md): they begin with 0 at each start, except in a run with `--state`. Without state in the topology, a replayed tuple is counted again. Without `every` each emitted count is anchored to its tuple. With `every`, tuples are acked when they are counted, and the emitted counts are not replayed.",
+		Promise: "Counts are [state](docs/concepts/state.md): they start at 0 unless a checkpoint restores them. Without state in the topology, a replayed tuple is counted again. Without `every` each emitted count is anchored to its tuple. With `every`, tuples are acked when they are counted, and the emitted counts are not replayed.",
 		Example: "by: word",
 		Make: func(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) {
 			by, as, every := v.Texts("by"), v.Text("count_as"), v.Duration("every")
@@ -205,12 +205,12 @@ func (b *countBolt) RestoreState(key string, value json.RawMessage) error {
 	t := gstorm.Tuple{JSON: []byte(key), Source: &gstorm.Source{}}
 	values, err := t.Decode()
 	if err != nil || len(values) != len(b.by) {
-		return fmt.Errorf("the option by was another one when the count of %s was stored", key)
+		return fmt.Errorf("the option by has changed since the count of %s was stored", key)
 	}
 	text, due := bytes.CutPrefix(value, []byte("["))
 	n, err := strconv.Atoi(string(bytes.TrimSuffix(text, []byte("]"))))
 	if err != nil {
-		return fmt.Errorf("%s is no count", value)
+		return fmt.Errorf("%s is not a count", value)
 	}
 	g := &group{key: key, values: b.ordered(values), changed: due}
 	g.n.Store(int64(n))

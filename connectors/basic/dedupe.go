@@ -17,13 +17,13 @@ import (
 func dedupeDefinition() catalog.Definition {
 	return catalog.Definition{
 		Name: "dedupe", Kind: gstorm.BoltKind, Doc: "emits the first of several equal tuples, or of tuples with equal values of some fields",
-		Details: "With several tasks, subscribe with the fields grouping on fields of `by`. Otherwise equal tuples can come to different tasks, which both emit them.",
+		Details: "With several tasks, subscribe with the fields grouping on fields of `by`. Otherwise equal tuples can reach different tasks, which both emit them.",
 		Options: []catalog.Option{
 			{Name: "by", Type: catalog.Texts, Doc: "tuples with equal values of these fields are equal; without it, all fields count"},
 			{Name: "within", Type: catalog.Seconds, Default: 3600, Doc: "how long after a tuple was emitted equal ones are dropped"},
 		},
 		Streams: []catalog.Stream{{Name: "default", Fields: "those of the input", Doc: "the first tuples"}},
-		Promise: "What has come is [state](docs/concepts/state.md), so it outlives a run with `--state`. A tuple that fails in a later bolt is given to that bolt again, " +
+		Promise: "The keys seen so far are [state](docs/concepts/state.md), and are included in checkpoints. A tuple that fails in a later bolt is redelivered to that bolt, " +
 			"so it is not lost here as its own duplicate.",
 		Example: "{by: word, within: 600}",
 		Make: func(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) {
@@ -148,7 +148,7 @@ func (b *dedupeBolt) RestoreState(key string, value json.RawMessage) error {
 	key = b.stored.Restore(key)
 	at, err := strconv.ParseInt(string(value), 10, 64)
 	if err != nil {
-		return fmt.Errorf("%s is no time in milliseconds", value)
+		return fmt.Errorf("%s is not a time in milliseconds", value)
 	}
 	b.saves = true
 	b.emitted[key] = time.UnixMilli(at)

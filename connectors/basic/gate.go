@@ -11,10 +11,10 @@ import (
 
 func gateDefinition() catalog.Definition {
 	return catalog.Definition{
-		Name: "gate", Kind: gstorm.BoltKind, Doc: "drops tuples until other components have said that their live part begins, and then passes them on",
-		Details: "`gstorm run --first` and `gstorm submit --first` put it before [writers](docs/concepts/transactional-sinks.md), which so write nothing that comes of an archive. Its first input is that of the tuples. The others are the streams `live` of the spouts that read an archive.",
-		Options: []catalog.Option{{Name: "opened_by", Type: catalog.Texts, Required: true, Doc: "IDs of these components"}},
-		Streams: []catalog.Stream{{Name: "default", Fields: "those of the first input", Doc: "the tuples behind the archive"}},
+		Name: "gate", Kind: gstorm.BoltKind, Doc: "drops tuples during a backfill, and passes them on once the live stream has started",
+		Details: "`gstorm run --first` and `gstorm submit --first` put it before [transactional sinks](docs/concepts/transactional-sinks.md), so that these write nothing that derives from an archive. Its first input carries the tuples. The others are the streams `live` of the spouts that read an archive.",
+		Options: []catalog.Option{{Name: "opened_by", Type: catalog.Texts, Required: true, Doc: "IDs of the spouts that read an archive"}},
+		Streams: []catalog.Stream{{Name: "default", Fields: "those of the first input", Doc: "the tuples after the archive"}},
 		Promise: "What it emits is anchored to the tuple, which is acked right after the emit. Whether it is open is [state](docs/concepts/state.md).",
 		Example: "opened_by: tweets",
 		Make: func(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) {

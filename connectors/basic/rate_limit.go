@@ -23,7 +23,7 @@ func rateLimitDefinition() catalog.Definition {
 			{Name: "burst", Type: catalog.Integer, Default: 1, Least: 1, Doc: "tuples that each task may emit at once after a pause"},
 		},
 		Streams: []catalog.Stream{{Name: "default", Fields: "those of the input", Doc: "every tuple, in order"}},
-		Promise: atOnce + " While tuples wait, the components before it wait too, up to the spout.",
+		Promise: atOnce + " Waiting tuples cause backpressure, up to the spout.",
 		Example: "rate: 100",
 		Make: func(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) {
 			if v.Float("rate") <= 0 {

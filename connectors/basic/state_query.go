@@ -10,9 +10,9 @@ import (
 
 func stateQueryDefinition() catalog.Definition {
 	return catalog.Definition{
-		Name: "state_query", Kind: gstorm.BoltKind, Doc: "adds to each tuple what another component remembers of its key",
-		Details: "The other component is a bolt with [state](docs/concepts/state.md), or a `count`. Subscribe with a grouping by the same values as it has, because these are the key. " +
-			"The bolt has as many tasks as the other component, and runs beside them: an answer needs no other process, and does not wait for the tuples that the component still has to handle.",
+		Name: "state_query", Kind: gstorm.BoltKind, Doc: "adds another component's state for the tuple's key to each tuple",
+		Details: "The other component is a bolt with [state](docs/concepts/state.md), or a `count`. Group both by the same values, because these are the key. " +
+			"The bolt has as many tasks as the other component, and runs in the same workers: a lookup needs no other process, and does not wait for the tuples in that component's queue.",
 		Options: []catalog.Option{
 			{Name: "of", Type: catalog.Text, Required: true, Doc: "ID of the other component"},
 			{Name: "state", Type: catalog.Text, Doc: "name of the state, if the component has several"},

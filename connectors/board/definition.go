@@ -22,8 +22,8 @@ const (
 // Definitions returns the components of the package.
 func Definitions() []catalog.Definition {
 	return []catalog.Definition{{
-		Name: "board", Kind: gstorm.BoltKind, Doc: "shows its tuples on gstorm's web page, as a live table or chart",
-		Details: "[boards.md](docs/guides/boards.md) shows what boards look like. Everybody who can read gstorm's page can see them. With several tasks, subscribe with the fields grouping on the field of `key`; the page combines the rows of all tasks.",
+		Name: "board", Kind: gstorm.BoltKind, Doc: "shows its tuples in the web UI, as a live table or chart",
+		Details: "See [boards](docs/guides/boards.md) for examples. Anyone with read access to the web UI can see them. With several tasks, subscribe with the fields grouping on the field of `key`; the web UI merges the rows of all tasks.",
 		Options: []catalog.Option{
 			{Name: "title", Type: catalog.Text, Doc: "title of the board; without it, the component's id"},
 			{Name: "show", Type: catalog.Texts, Doc: "one or several of `bars`, `stream` (the numbers over the last ten minutes) and `table`; without it, `bars` and `stream`, or `table` with `keep: last`"},
@@ -35,7 +35,7 @@ func Definitions() []catalog.Definition {
 			{Name: "forget", Type: catalog.Seconds, Doc: "remove a row that was not updated for this time"},
 			{Name: "columns", Type: catalog.Texts, Doc: "titles of the columns; without it, the names of the fields"},
 		},
-		Promise: "Acks each tuple when the board has it. The board is kept in memory, begins empty at each start, and is updated at most once a second. A tuple fails if it lacks the fields, or has a text instead of a number.",
+		Promise: "Acks each tuple when the board has it. The board is kept in memory, begins empty at each start, and is updated at most once a second. A tuple fails if it lacks the fields, or has a string instead of a number.",
 		Example: "title: Words, key: word, value: count",
 		Make:    newBoard,
 	}}

@@ -64,7 +64,7 @@ func ReadPosition(positions map[string]json.RawMessage, part string, into any) (
 		return false, nil
 	}
 	if err := json.Unmarshal(position, into); err != nil {
-		return false, fmt.Errorf("the position of %s is %s, which is none: %w", part, position, err)
+		return false, fmt.Errorf("the offset of %s is %s, which is invalid: %w", part, position, err)
 	}
 	return true, nil
 }

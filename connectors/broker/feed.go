@@ -165,7 +165,7 @@ func (f *feed) settle(at fmt.Stringer) {
 func (f *feed) settleAll(ctx context.Context) {
 	every := time.NewTicker(settleEvery)
 	defer every.Stop()
-	t := trouble{what: "telling the server what was handled", log: f.task.Logger, begun: func() {}}
+	t := trouble{what: "acknowledging messages to the server", log: f.task.Logger, begun: func() {}}
 	for {
 		select {
 		case <-every.C:
@@ -210,7 +210,7 @@ func (f *feed) finish() error {
 	defer cancel()
 	err := f.settleNow(ctx)
 	if err != nil {
-		err = fmt.Errorf("%d handled messages will come again, because the server could not be told of them: %w", len(f.handled), err)
+		err = fmt.Errorf("%d processed messages will be redelivered, because they could not be acknowledged to the server: %w", len(f.handled), err)
 	}
 	return errors.Join(err, f.client.Close())
 }

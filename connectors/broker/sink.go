@@ -14,7 +14,7 @@ import (
 )
 
 // WriterPromise follows the promise of a bolt that writes the groups of commits once.
-const WriterPromise = " In a run with `--state`, each tuple is written exactly once, when its [state](docs/concepts/state.md) is committed"
+const WriterPromise = " With [checkpoints](docs/concepts/checkpoints.md), each tuple is written exactly once, after its checkpoint"
 
 // writeLimit limits how long a sink waits for its server.
 const writeLimit = 30 * time.Second
@@ -84,7 +84,7 @@ func (s *Sink) Open(ctx context.Context, task *gstorm.TaskContext) error {
 	if err == nil || IsPermanent(err) {
 		return err
 	}
-	task.Logger.Warn("the server can't be reached; tuples fail and come again until it can be", slog.Any("error", err))
+	task.Logger.Warn("the server can't be reached; tuples fail and are retried until it is back", slog.Any("error", err))
 	return nil
 }
 

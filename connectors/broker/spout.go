@@ -17,13 +17,13 @@ import (
 const patience = 20 * time.Millisecond
 
 // Promise is the delivery guarantee of all spouts of this package, for their documentation.
-const Promise = "At least once. Failed messages are emitted again from memory. The server is told ten times a second which ones were handled, and sends the others again after a restart."
+const Promise = "At least once. Failed messages are replayed from memory. Processed messages are acknowledged to the server ten times a second, and the server redelivers the others after a restart."
 
 // LogPromise follows Promise for those that read a Log.
-const LogPromise = " In a run with `--state`, each message changes [state](docs/concepts/state.md) exactly once: the position is stored with it, and the next run goes on there."
+const LogPromise = " With [checkpoints](docs/concepts/checkpoints.md), each message changes state exactly once: the offset is stored in the checkpoint, and the next run resumes there."
 
 // GapPromise follows LogPromise for those that notice what is missing behind a position.
-const GapPromise = " If what follows the position was removed, that is an error, unless `--accept-loss` says to go on with what is left."
+const GapPromise = " If data after the offset was deleted, that is an error, unless `--accept-loss` skips the gap."
 
 // Spout emits the messages of a client, and failed ones again. It keeps messages until they are acked.
 type Spout struct {

@@ -201,7 +201,7 @@ func TestTemplates(t *testing.T) {
 			t.Errorf("%q: %v %s", text, err, diff)
 		}
 	}
-	for text, want := range map[string]string{"{": "is no field", "{}": "is no field", "{usr}": `no field "usr"`} {
+	for text, want := range map[string]string{"{": "is not a field", "{}": "is not a field", "{usr}": `no field "usr"`} {
 		if _, err := ParseTemplate("url", text, inputs); err == nil || !strings.Contains(err.Error(), want) || !strings.Contains(err.Error(), "option url") {
 			t.Errorf("%q: %v, want %q", text, err, want)
 		}

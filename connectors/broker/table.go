@@ -15,8 +15,8 @@ import (
 func ColumnOptions() []catalog.Option {
 	return []catalog.Option{
 		{Name: "fields", Type: catalog.Texts, Doc: "write only these fields"},
-		{Name: "upsert", Type: catalog.Texts, Doc: "columns that identify a row, and have a unique index together: an existing row is changed instead of a new one written"},
-		{Name: "changes", Type: catalog.Truth, Default: false, Doc: "with `upsert`: the tuples are [changes](docs/guides/change-data-capture.md) of `postgres_changes`. Updates, deletes and truncates are applied by the fields `operation`, `old` and `unchanged`, which are no columns"},
+		{Name: "upsert", Type: catalog.Texts, Doc: "columns that identify a row, and have a unique index together: an existing row is updated instead of a new one inserted"},
+		{Name: "changes", Type: catalog.Truth, Default: false, Doc: "with `upsert`: the tuples are [changes](docs/guides/change-data-capture.md) of `postgres_changes`. Updates, deletes and truncates are applied by the fields `operation`, `old` and `unchanged`, which are not columns"},
 	}
 }
 
@@ -86,7 +86,7 @@ func ParseRefused(text string) error {
 	}
 	texts := map[int]string{}
 	if err := json.Unmarshal([]byte(text), &texts); err != nil {
-		return fmt.Errorf("the refused tuples of a group that was written before are unknown: %w", err)
+		return fmt.Errorf("the refused tuples of a batch that was written before are unknown: %w", err)
 	}
 	failed := gstorm.TupleErrors{}
 	for i, text := range texts {

@@ -34,7 +34,7 @@ func ParseTemplate(option, text string, inputs []gstorm.Fields) (*Template, erro
 		}
 		name, rest, closed := strings.Cut(text, "}")
 		if !closed || name == "" {
-			return nil, fmt.Errorf("option %s: %q is no field: write {name}, or {{ for a brace", option, "{"+text)
+			return nil, fmt.Errorf("option %s: %q is not a field: write {name}, or {{ for a brace", option, "{"+text)
 		}
 		t.texts, t.fields = append(t.texts, before.String()), append(t.fields, name)
 		before.Reset()

@@ -18,21 +18,21 @@ import (
 // history is the definition of the spout that reads an archive and then a live source, which are other spouts of the catalog.
 func (c Catalog) history() catalog.Definition {
 	return catalog.Definition{
-		Name: gstorm.HistorySpout, Kind: gstorm.SpoutKind, Doc: "reads an archive to its end, and then goes on with a live source from there",
-		Details: "`gstorm run --first` and `gstorm submit --first` put it in the place of the live source: [the past and the present](docs/guides/backfill.md). " +
-			"What the live source has from before the last time in the archive is left out. It has to keep everything since then: followed files, kafka, streams of nats and redis, and tables of postgres do.",
+		Name: gstorm.HistorySpout, Kind: gstorm.SpoutKind, Doc: "reads an archive, and then continues with a live source",
+		Details: "`gstorm run --first` and `gstorm submit --first` put it in place of the live source for a [backfill](docs/guides/backfill.md). " +
+			"Live tuples from before the archive's last timestamp are skipped. The live source must retain everything since then, as followed files, Kafka, NATS and Redis streams, and PostgreSQL tables do.",
 		Options: []catalog.Option{
 			{Name: "sources", Type: catalog.Mappings, Required: true, Doc: "the archive, and then the live source: two spouts as `{builtin: NAME, options: {...}}`, with the same fields"},
-			{Name: "time", Type: catalog.Text, Required: true, Doc: "the field with the time of a tuple, as for `gstorm.time.field`"},
+			{Name: "time", Type: catalog.Text, Required: true, Doc: "the event-time field, as for `gstorm.time.field`"},
 			{Name: "time_format", Type: catalog.Text, Doc: "the format of that field, as for `gstorm.time.format`"},
 			{Name: "time_zone", Type: catalog.Text, Doc: "the zone of times without an offset, as for `gstorm.time.zone`"},
-			{Name: "lag", Type: catalog.Seconds, Default: 0, Doc: "how much older than the latest tuple before it a tuple may be, as for `gstorm.time.lag.secs`"},
+			{Name: "lag", Type: catalog.Seconds, Default: 0, Doc: "how far tuples may be out of order, as for `gstorm.time.lag.secs`"},
 		},
 		Streams: []catalog.Stream{
 			{Name: "default", Fields: "those of both spouts", Doc: "the tuples of the archive, and then the live ones"},
 			{Name: gstorm.LiveStream, Fields: "`since`", Doc: "one tuple before the first live one, with the last time in the archive"},
 		},
-		Promise: "That of the two spouts. In a run with `--state`, and in a cluster that keeps the topology's state, it goes on in the archive or behind it, wherever it was.",
+		Promise: "The guarantees of the two spouts apply. With checkpoints it resumes where it was, in the archive or after it.",
 		Example: "{time: at, sources: [{builtin: json_lines, options: {path: a.json, fields: [at, user]}}, {builtin: json_lines, options: {path: b.json, fields: [at, user], follow: true}}]}",
 		Make:    c.makeHistory,
 	}
@@ -60,7 +60,7 @@ func (c Catalog) makeHistory(v catalog.Values, _ []gstorm.Fields) (catalog.Made,
 			continue
 		}
 		if rereads, ok := made[i].NewSpout().(gstorm.Rereader); i == 1 && (!ok || rereads.BeginAt(time.Time{}) != nil) {
-			errs = append(errs, fmt.Errorf("%s can't begin where the archive ends, because it does not keep what it has had: use a followed file, kafka, a stream of nats or redis, or a table of postgres", name))
+			errs = append(errs, fmt.Errorf("%s can't begin where the archive ends, because it does not retain its data: use a followed file, kafka, a stream of nats or redis, or a table of postgres", name))
 		}
 	}
 	if err := errors.Join(errs...); err != nil {
@@ -392,7 +392,7 @@ func (h *history) Seek(positions map[string]json.RawMessage) error {
 	at := stored{Stage: live, Until: never}
 	if text, ok := positions[ofArchive]; ok {
 		if err := json.Unmarshal(text, &at); err != nil {
-			return fmt.Errorf("the position %s: %w", text, err)
+			return fmt.Errorf("the offset %s: %w", text, err)
 		}
 	}
 	h.stage, h.overlap.until = at.Stage, at.Until

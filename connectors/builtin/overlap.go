@@ -185,7 +185,7 @@ func (o *overlap) restore(positions map[string]json.RawMessage, prefix string, l
 			p.number, err = strconv.Atoi(number)
 		}
 		if err != nil {
-			return fmt.Errorf("the position %s, %s: %w", name, text, err)
+			return fmt.Errorf("the offset %s, %s: %w", name, text, err)
 		}
 		o.next = max(o.next, p.number+1)
 		o.pieces = append(o.pieces, piece{number: p.number, Latest: p.Latest})

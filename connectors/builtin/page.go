@@ -1,6 +1,7 @@
 package builtin
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -22,7 +23,7 @@ func Markdown(d *catalog.Definition) string {
 	if len(d.Options) > 0 {
 		b.WriteString("\n## Options\n\n| option | type | default | description |\n|---|---|---|---|\n")
 		for _, o := range d.Options {
-			_, _ = fmt.Fprintf(&b, "| `%s` | %s | %s | %s |\n", o.Name, o.Type, code(standard(o)), cell(explained(o)))
+			_, _ = fmt.Fprintf(&b, "| `%s` | %s | %s | %s |\n", o.Name, typeName(o.Type), code(standard(o)), cell(explained(o)))
 		}
 	}
 	b.WriteString("\n## Output\n")
@@ -54,7 +55,7 @@ func Text(d *catalog.Definition) string {
 	}
 	b.WriteString("\n")
 	for _, o := range d.Options {
-		_, _ = fmt.Fprintf(&b, "  %s  (%s", o.Name, o.Type)
+		_, _ = fmt.Fprintf(&b, "  %s  (%s", o.Name, typeName(o.Type))
 		if value := standard(o); value != "" {
 			b.WriteString(", " + value)
 		}
@@ -70,6 +71,12 @@ func Text(d *catalog.Definition) string {
 	}
 	_, _ = fmt.Fprintf(&b, "\nDelivery: %s\n", d.Promise)
 	return strings.ReplaceAll(b.String(), "`", "")
+}
+
+// typeName returns the usual name of an option's type. The values of the exported constants are released, and stay as they are.
+func typeName(t catalog.Type) string {
+	usual := map[catalog.Type]string{catalog.Text: "string", catalog.Texts: "string or list", catalog.Integer: "integer", catalog.Truth: "boolean"}
+	return cmp.Or(usual[t], string(t))
 }
 
 // flow returns an example as a YAML mapping in one line.

@@ -99,7 +99,7 @@ func (o *Option) read(given any) (any, error) {
 	case Integer:
 		n, _, err := gstorm.Config{o.Name: given}.Int(o.Name)
 		if _, isText := given.(string); isText || err != nil {
-			return nil, errors.New("it must be a whole number")
+			return nil, errors.New("it must be an integer")
 		}
 		return n, o.least(float64(n))
 	case Size:
@@ -143,7 +143,7 @@ func (o *Option) least(n float64) error {
 func (o *Option) text(given any) (string, error) {
 	s, isText := given.(string)
 	if !isText {
-		return "", errors.New("it must be a text")
+		return "", errors.New("it must be a string")
 	}
 	if !o.allows(s) {
 		return "", fmt.Errorf("it must be %s", alternatives(o.Choices))
@@ -164,7 +164,7 @@ func alternatives(names []string) string {
 }
 
 func texts(given any) ([]string, error) {
-	wrong := errors.New("it must be a text or a list of texts")
+	wrong := errors.New("it must be a string or a list of strings")
 	switch given := given.(type) {
 	case string:
 		return []string{given}, nil
@@ -193,7 +193,7 @@ func nonEmpty[T any](list []T) error {
 func command(given any) ([]string, error) {
 	argv, err := texts(given)
 	if err != nil || argv[0] == "" {
-		return nil, errors.New("it must be a command: a list of a program and its arguments, or a text for the shell")
+		return nil, errors.New("it must be a command: a list of a program and its arguments, or a string for the shell")
 	}
 	if _, isText := given.(string); isText {
 		return []string{"sh", "-c", argv[0]}, nil
@@ -221,7 +221,7 @@ func number(given any) (float64, error) {
 
 // size reads a number of bytes.
 func size(given any) (int, error) {
-	wrong := errors.New("it must be a number of bytes, or a text such as 64MB")
+	wrong := errors.New("it must be a number of bytes, or a string such as 64MB")
 	text, isText := given.(string)
 	if !isText {
 		n, _, err := gstorm.Config{"n": given}.Int("n")
@@ -274,7 +274,7 @@ func variables(given any) (map[string]string, error) {
 	if own, isOwn := given.(map[string]string); isOwn {
 		return own, nil
 	}
-	wrong := errors.New("it must be a mapping of names to texts")
+	wrong := errors.New("it must be a mapping of names to strings")
 	mapping, isMap := given.(map[string]any)
 	if !isMap {
 		return nil, wrong

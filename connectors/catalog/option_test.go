@@ -16,7 +16,7 @@ func TestOptionsAreReadByTheirTypes(t *testing.T) {
 		want   any // an error's text as error
 	}{
 		{Option{Type: Text}, "a", "a"},
-		{Option{Type: Text}, 1, fmt.Errorf("it must be a text")},
+		{Option{Type: Text}, 1, fmt.Errorf("it must be a string")},
 		{Option{Type: Text, Choices: []string{"a"}}, "b", fmt.Errorf("it must be a")},
 		{Option{Type: Texts}, "a", []string{"a"}},
 		{Option{Type: Texts}, []any{"a", "b"}, []string{"a", "b"}},
@@ -29,8 +29,8 @@ func TestOptionsAreReadByTheirTypes(t *testing.T) {
 		{Option{Type: Integer}, json.Number("7"), 7},
 		{Option{Type: Integer}, int64(7), 7},
 		{Option{Type: Integer}, 7.0, 7},
-		{Option{Type: Integer}, 7.5, fmt.Errorf("it must be a whole number")},
-		{Option{Type: Integer}, "7", fmt.Errorf("it must be a whole number")},
+		{Option{Type: Integer}, 7.5, fmt.Errorf("it must be an integer")},
+		{Option{Type: Integer}, "7", fmt.Errorf("it must be an integer")},
 		{Option{Type: Integer}, -1, fmt.Errorf("it must be at least 0")},
 		{Option{Type: Number}, json.Number("0.5"), 0.5},
 		{Option{Type: Number}, 2, 2.0},
@@ -44,17 +44,17 @@ func TestOptionsAreReadByTheirTypes(t *testing.T) {
 		{Option{Type: Size}, "1 KiB", 1 << 10},
 		{Option{Type: Size}, "2g", 2 << 30},
 		{Option{Type: Size}, "100", 100},
-		{Option{Type: Size}, "12 apples", fmt.Errorf("it must be a number of bytes, or a text such as 64MB")},
-		{Option{Type: Size}, "9999999999999g", fmt.Errorf("it must be a number of bytes, or a text such as 64MB")},
-		{Option{Type: Size}, "", fmt.Errorf("it must be a number of bytes, or a text such as 64MB")},
+		{Option{Type: Size}, "12 apples", fmt.Errorf("it must be a number of bytes, or a string such as 64MB")},
+		{Option{Type: Size}, "9999999999999g", fmt.Errorf("it must be a number of bytes, or a string such as 64MB")},
+		{Option{Type: Size}, "", fmt.Errorf("it must be a number of bytes, or a string such as 64MB")},
 		{Option{Type: Truth}, true, true},
 		{Option{Type: Truth}, "yes", fmt.Errorf("it must be true or false")},
 		{Option{Type: Named}, []any{map[string]any{"b": 1}, map[string]any{"a": "x"}}, []Pair{{"b", 1}, {"a", "x"}}},
 		{Option{Type: Named}, []map[string]any{{"b": 1}}, []Pair{{"b", 1}}},
 		{Option{Type: Named}, []any{map[string]any{"b": 1, "a": 2}}, fmt.Errorf("it must be a list with one name and value in each item, such as [{a: 1}, {b: 2}]")},
 		{Option{Type: Variable}, map[string]any{"a": "b"}, map[string]string{"a": "b"}},
-		{Option{Type: Variable}, map[string]any{"a": 1}, fmt.Errorf("it must be a mapping of names to texts")},
-		{Option{Type: Variable}, "a", fmt.Errorf("it must be a mapping of names to texts")},
+		{Option{Type: Variable}, map[string]any{"a": 1}, fmt.Errorf("it must be a mapping of names to strings")},
+		{Option{Type: Variable}, "a", fmt.Errorf("it must be a mapping of names to strings")},
 	} {
 		got, err := test.option.read(test.given)
 		if want, isError := test.want.(error); isError {

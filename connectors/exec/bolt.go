@@ -33,7 +33,7 @@ func boltDefinition() catalog.Definition {
 			{Name: "timeout", Type: catalog.Seconds, Doc: "time limit for an answer, after which the command is killed; without it, `topology.message.timeout.secs`"},
 		}, line.LimitOptions()),
 		Streams: []catalog.Stream{{Name: "default", Fields: "`line`, or with `format: json` those of `fields`, or `value`", Doc: "each answer"}},
-		Promise: "Acks a tuple after its answer was emitted, anchored to the tuple. If the command dies, is too slow, or gives an invalid answer, the tuple fails, and the command is started again for the next tuple. The wait before the start grows while the command answers nothing. A replayed tuple is written to the command again.",
+		Promise: "Acks a tuple after its answer was emitted, anchored to the tuple. If the command exits, is too slow, or gives an invalid answer, the tuple fails, and the command is started again for the next tuple. The backoff grows while the command answers nothing. A replayed tuple is written to the command again.",
 		Example: "{command: [sed, -u, s/colour/color/g]}",
 		Make: func(v catalog.Values, _ []gstorm.Fields) (catalog.Made, error) {
 			command, err := newCommand(v)

@@ -259,7 +259,7 @@ func TestTheCommandsSurroundings(t *testing.T) {
 
 func TestMistakes(t *testing.T) {
 	for want, build := range map[string]func() error{
-		"option command is []: it must be a command: a list of a program and its arguments, or a text for the shell": func() error {
+		"option command is []: it must be a command: a list of a program and its arguments, or a string for the shell": func() error {
 			_, err := Definitions()[0].Build(map[string]any{"command": []any{}}, nil)
 			return err
 		},

@@ -44,7 +44,7 @@ func spoutDefinition() catalog.Definition {
 			{Name: "pause", Type: catalog.Seconds, Default: 1, Doc: "wait before the command is run again"},
 		}, line.LimitOptions()),
 		Streams: append([]catalog.Stream{{Name: "default", Fields: "`line`", Doc: "with `format: text`: each line without its line break"}}, jsonStreams()...),
-		Promise: "Failed lines are emitted again from memory until they are acked. If gstorm ends before that, they are lost unless the command writes them again.",
+		Promise: "Failed lines are replayed from memory until they are acked. If gstorm ends before that, they are lost unless the command writes them again.",
 		Example: "{command: [vmstat, -n, \"5\"]}",
 		Make: func(v catalog.Values, _ []gstorm.Fields) (catalog.Made, error) {
 			command, err := newCommand(v)

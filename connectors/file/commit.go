@@ -117,7 +117,7 @@ func (o *output) complete(c gstorm.Commit, m mark, header, lines []byte) error {
 	// The last line may have got its line break when the file was opened.
 	if n > 0 && bytes.HasPrefix(text, bytes.TrimSuffix(there, []byte("\n"))) {
 		if err := o.file.Truncate(m.At); err != nil {
-			return fmt.Errorf("remove a part of a group: %w", err)
+			return fmt.Errorf("remove a partial batch: %w", err)
 		}
 		o.size = m.At
 	}

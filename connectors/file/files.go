@@ -63,7 +63,7 @@ func inFolder(path string) string {
 func matches(pattern string) ([]string, error) {
 	if info, err := os.Stat(pattern); err == nil { // the name may have characters that are special in patterns
 		if info.IsDir() {
-			return nil, fmt.Errorf("path %q: it is a folder; a pattern for the files in it ends with /*", pattern)
+			return nil, fmt.Errorf("path %q: it is a directory; a pattern for the files in it ends with /*", pattern)
 		}
 		return []string{pattern}, nil
 	} else if !errors.Is(err, fs.ErrNotExist) {

@@ -70,10 +70,10 @@ func (f *followed) Seek(positions map[string]json.RawMessage) error {
 			first.skipRotated = first.skipRotated || s.Fingerprint.Length == 0 // they kept no record of rotated files
 			files, first.renamed = append(files, s), append(first.renamed, s.currentName())
 		default:
-			return fmt.Errorf("the position %q is not of a followed file: start without the former state, or without follow", id)
+			return fmt.Errorf("the offset %q is not of a followed file: start without the former state, or without follow", id)
 		}
 		if err != nil {
-			return fmt.Errorf("the position in %s is %s, which is none: %w", id, positions[id], err)
+			return fmt.Errorf("the offset in %s is %s, which is invalid: %w", id, positions[id], err)
 		}
 	}
 	for _, s := range f.files {

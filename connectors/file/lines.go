@@ -12,7 +12,7 @@ import (
 )
 
 // replay is the delivery text of spouts that read files.
-const replay = "Emits every line with its file and offset as message id, and failed lines again until they are acked. Unacked lines are kept in memory; `topology.max.spout.pending` limits their number. After a restart the spout begins with the first line again, except in a run with `--state`, which goes on where the last one has ended. A file that is gone or shorter then is an error, unless `--accept-loss` says to go on with what is left."
+const replay = "Emits every line with its file and offset as message id, and replays failed lines until they are acked. Unacked lines are kept in memory; `topology.max.spout.pending` limits their number. Without checkpoints, a restarted spout starts from the first line. With [checkpoints](docs/concepts/checkpoints.md), it resumes at the stored offset, and each line changes state exactly once. A file that is then missing or shorter is an error, unless `--accept-loss` skips the gap."
 
 // following returns the options of all spouts that read files.
 func following() []catalog.Option {
@@ -25,7 +25,7 @@ func following() []catalog.Option {
 }
 
 // rotations describes how followed files are identified, for the documentation.
-const rotations = " A followed file is identified by its inode and a fingerprint of what was read, so its lines come once when it is renamed, copied and truncated (`copytruncate`), or compressed. Rotated files with names such as `app.log.1`, `app.log-20261231` and `app.log.2.gz` need not match `path`: the spout reads what it has missed in them, but not those that existed when it first started. It can't notice a file that came and went while the topology was stopped, nor lines that `copytruncate` drops between copy and truncation. If a file is truncated while it is known to have unread lines, and there is no copy, they count as lost; with `--state` that is an error, as for a file that is gone. A task reads rotated files before the current one. Files with the same first record are read by the same task."
+const rotations = " A followed file is identified by its inode and a fingerprint of what was read, so its lines are read once when it is renamed, copied and truncated (`copytruncate`), or compressed. Rotated files with names such as `app.log.1`, `app.log-20261231` and `app.log.2.gz` need not match `path`: the spout reads what it has missed in them, but not those that existed when it first started. It can't notice a file that came and went while the topology was stopped, nor lines that `copytruncate` drops between copy and truncation. If a file is truncated while it is known to have unread lines, and there is no copy, they count as lost; with `--state` that is an error, as for a file that is gone. A task reads rotated files before the current one. Files with the same first record are read by the same task."
 
 // unreadable describes which files can be read, for the documentation.
 const unreadable = "Files in gzip and zstd format are decompressed, whatever their names are. Lines end with LF or CR LF, or with CR if a whole file has neither. The last line needs no line break, except with `follow` in a file that is not compressed. With `follow`, compressed files are read when they have not changed for four checks. Byte-order marks decide the encoding and are removed. The metric `invalid_utf8_lines` counts lines with invalid text." + rotations
@@ -54,7 +54,7 @@ func linesDefinition() catalog.Definition {
 		Name: "lines", Kind: gstorm.SpoutKind, Doc: "reads the lines of files", Details: unreadable,
 		Options: slices.Concat(following(), []catalog.Option{
 			{Name: "position", Type: catalog.Truth, Default: false, Doc: "also emit the fields `file` and `number`: the line's file and its number, counted from where reading began"},
-			{Name: "regex", Type: catalog.Text, Doc: "emit the named groups of this regular expression instead of the line: `(?<user>\\w+) logged (?<what>in|out)` gives the fields `user` and `what`, which are texts"},
+			{Name: "regex", Type: catalog.Text, Doc: "emit the named groups of this regular expression instead of the line: `(?<user>\\w+) logged (?<what>in|out)` gives the fields `user` and `what`, which are strings"},
 		}, line.LimitOptions()),
 		Streams: []catalog.Stream{
 			{Name: "default", Fields: "`line`, or the groups of `regex`; with `position` also `file` and `number`", Doc: "each line without its line break"},

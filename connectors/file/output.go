@@ -41,7 +41,7 @@ func (o *output) open() error {
 		return nil
 	}
 	if err := os.MkdirAll(filepath.Dir(o.path), 0o777); err != nil {
-		return fmt.Errorf("create the folder of an output: %w", err)
+		return fmt.Errorf("create the directory of an output: %w", err)
 	}
 	file, err := os.OpenFile(o.path, os.O_RDWR|os.O_CREATE|os.O_APPEND, 0o666)
 	if err != nil {

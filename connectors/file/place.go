@@ -97,7 +97,7 @@ func readPlaces(positions map[string]json.RawMessage) (map[string]place, error) 
 	for name, position := range positions {
 		var p place
 		if err := json.Unmarshal(position, &p); err != nil {
-			return nil, fmt.Errorf("the position in %s is %s, which is none: %w", name, position, err)
+			return nil, fmt.Errorf("the offset in %s is %s, which is invalid: %w", name, position, err)
 		}
 		places[name] = p
 	}

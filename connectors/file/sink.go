@@ -19,16 +19,16 @@ import (
 func sinkDefinition() catalog.Definition {
 	return catalog.Definition{
 		Name: "file", Kind: gstorm.BoltKind, Doc: "writes each tuple as a line to a file",
-		Details: "An existing file is appended to. A full file is renamed: `out.txt` becomes `out.txt.1`, or gets the next higher number. So is a table in CSV that has other columns than the tuples. With several tasks each task has its own file, with its number before the ending: `out-0.txt`, `out-1.txt`, and so on.",
+		Details: "An existing file is appended to. A full file is renamed: `out.txt` becomes `out.txt.1`, or gets the next higher number. So is a table in CSV that has other columns than the tuples. With several tasks each task has its own file, with its number before the extension: `out-0.txt`, `out-1.txt`, and so on.",
 		Options: slices.Concat([]catalog.Option{
-			{Name: "path", Type: catalog.Text, Required: true, Doc: "the file, relative to gstorm's working directory; a missing folder is created. `-` is the standard output of gstorm"},
+			{Name: "path", Type: catalog.Text, Required: true, Doc: "the file, relative to gstorm's working directory; a missing directory is created. `-` is the standard output of gstorm"},
 		}, codec.RowOptions(), []catalog.Option{
 			{Name: "sync", Type: catalog.Truth, Default: false, Doc: "ack tuples only when they are on the disk (fsync), so that they survive a crash of the machine"},
 			{Name: "max_bytes", Type: catalog.Size, Least: 1, Doc: "maximum size of a file; only a single line may exceed it"},
 			{Name: "max_age", Type: catalog.Seconds, Doc: "maximum age of a file. It is renamed before the next line is written, so a file without new lines stays"},
 		}),
 		Promise: "At least once. Acks tuples, several at a time if possible, when their lines were written to the operating system, or with `sync` to the disk. A line that could not be written completely is removed, and its tuple fails. Replayed tuples are written again." +
-			broker.WriterPromise + "; with `sync`, also if the machine crashes. The folder `.gstorm` beside the file has what was written. Lines that were committed together stay in one file, even if it exceeds `max_bytes`. The standard output gets lines as they come, at least once.",
+			broker.WriterPromise + "; with `sync`, also if the machine crashes. The directory `.gstorm` next to the file records what was written. The lines of one batch stay in one file, even if it exceeds `max_bytes`. The standard output gets lines as they come, at least once.",
 		Example: "{path: out/words.ndjson, format: json, max_bytes: 64MB}",
 		Make: func(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) {
 			if v.Text("path") == "" || strings.HasSuffix(v.Text("path"), "/") {

@@ -283,7 +283,7 @@ func TestFilesThatCannotBeRead(t *testing.T) {
 		"*.log":                     `path "*.log": there is no such file in DIR`,
 		filepath.Join(dir, "none"):  `path "DIR/none": there is no such file`,
 		filepath.Join(dir, "*.txt"): `path "DIR/*.txt": there is no such file`,
-		dir:                         `path "DIR": it is a folder; a pattern for the files in it ends with /*`,
+		dir:                         `path "DIR": it is a directory; a pattern for the files in it ends with /*`,
 	} {
 		s := build(t, gstorm.SpoutKind, "lines", map[string]any{"path": path}).NewSpout()
 		err := s.(gstorm.Opener).Open(t.Context(), connectortest.Task(t, 0, 1))

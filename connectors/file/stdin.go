@@ -17,7 +17,7 @@ func stdinDefinition() catalog.Definition {
 		Name: "stdin", Kind: gstorm.SpoutKind, Doc: "reads the lines of gstorm's standard input, and finishes at its end",
 		Options: line.LimitOptions(),
 		Streams: []catalog.Stream{{Name: "default", Fields: "`line`", Doc: "each line without its line break"}},
-		Promise: "Failed lines are emitted again from memory until they are acked. If gstorm ends before that, they are lost, because standard input can't be read again. Only the first task reads lines.",
+		Promise: "Failed lines are replayed from memory until they are acked. If gstorm ends before that, they are lost, because standard input can't be read again. Only the first task reads lines.",
 		Example: "{}",
 		Make: func(v catalog.Values, _ []gstorm.Fields) (catalog.Made, error) {
 			limits, err := line.NewLimits(v)

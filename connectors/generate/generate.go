@@ -16,8 +16,8 @@ import (
 func Definitions() []catalog.Definition {
 	return []catalog.Definition{{
 		Name: "generate", Kind: gstorm.SpoutKind, Doc: "generates tuples at a rate; the same seed gives the same tuples",
-		Details: "The value of a field is chosen from a list, or between the limits of a mapping `{min: 1, max: 6}` (a whole number if both limits are). `sequence` is the number of the tuple. " +
-			"A text can have earlier fields and `{sequence}` in braces, such as `user {id}`. Any other value is emitted as it is. " +
+		Details: "The value of a field is chosen from a list, or between the limits of a mapping `{min: 1, max: 6}` (an integer if both limits are). `sequence` is the number of the tuple. " +
+			"A string can have earlier fields and `{sequence}` in braces, such as `user {id}`. Any other value is emitted as it is. " +
 			"The n-th tuple depends only on the seed and n. Several tasks share the same tuples and the rate.",
 		Options: []catalog.Option{
 			{Name: "fields", Type: catalog.Named, Default: []any{map[string]any{"n": "sequence"}}, Doc: "the fields in order, each with its value"},
@@ -26,7 +26,7 @@ func Definitions() []catalog.Definition {
 			{Name: "seed", Type: catalog.Integer, Default: 1, Doc: "seed of the random choices"},
 		},
 		Streams: []catalog.Stream{{Name: "default", Fields: "the names in `fields`", Doc: "each tuple"}},
-		Promise: "Emits every tuple with a message id, and failed tuples again until they are acked. After a restart the spout begins with the first tuple again.",
+		Promise: "Emits every tuple with a message id, and replays failed tuples until they are acked. A restarted spout starts from the first tuple.",
 		Example: "{fields: [{id: sequence}, {word: [the, cow, jumped]}], count: 1000, rate: 100}",
 		Make:    made,
 	}}

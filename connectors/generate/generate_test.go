@@ -134,7 +134,7 @@ func TestMistakes(t *testing.T) {
 		`{"fields":[{"a":{"min":"0","max":1}}]}`:   "option fields, a: a mapping needs the number min, from -2^53 to 2^53",
 		`{"fields":[{"a":1},{"a":2}]}`:             `option fields is [{"a":1},{"a":2}]: it names "a" twice`,
 		`{"rate":0}`:                               "option rate must be more than 0",
-		`{"rate":"fast","count":1.5}`:              "option count is 1.5: it must be a whole number\noption rate is \"fast\": it must be a number",
+		`{"rate":"fast","count":1.5}`:              "option count is 1.5: it must be an integer\noption rate is \"fast\": it must be a number",
 	} {
 		if _, err := build(t, options); err == nil || err.Error() != want {
 			t.Errorf("%s:\n got %v\nwant %s", options, err, want)

@@ -28,10 +28,10 @@ const (
 // connectionOptions are the options of the spout and the bolt about the cluster.
 func connectionOptions() []catalog.Option {
 	return append([]catalog.Option{
-		{Name: "brokers", Type: catalog.Texts, Required: true, Doc: "addresses of one or more brokers, such as `k1:9092`; the others are found by them"},
+		{Name: "brokers", Type: catalog.Texts, Required: true, Doc: "addresses of one or more brokers, such as `k1:9092`; the others are discovered"},
 		{Name: "user", Type: catalog.Text, Doc: "name for SASL"},
 		{Name: "password", Type: catalog.Text, Doc: "password for SASL, for example `$secret:KAFKA_PASSWORD`"},
-		{Name: "sasl", Type: catalog.Text, Default: saslScram512, Choices: []string{saslPlain, saslScram256, saslScram512}, Doc: "how to log in, if `user` is given"},
+		{Name: "sasl", Type: catalog.Text, Default: saslScram512, Choices: []string{saslPlain, saslScram256, saslScram512}, Doc: "the SASL mechanism, if `user` is given"},
 	}, broker.TLSOptions()...)
 }
 
@@ -39,7 +39,7 @@ func connectionOptions() []catalog.Option {
 func checkConnection(v catalog.Values) error {
 	for _, address := range v.Texts("brokers") {
 		if strings.Contains(address, "://") || strings.TrimSpace(address) == "" {
-			return fmt.Errorf("option brokers: %q is no address; it must be like k1:9092", address)
+			return fmt.Errorf("option brokers: %q is not an address; it must be like k1:9092", address)
 		}
 	}
 	if v.Has("user") != v.Has("password") {

@@ -21,12 +21,12 @@ func Definitions() []catalog.Definition {
 func spoutDefinition() catalog.Definition {
 	return catalog.Definition{
 		Name: "kafka", Kind: gstorm.SpoutKind, Doc: "reads messages from Apache Kafka",
-		Details: "The tasks divide the partitions among themselves; new topics and partitions are found within 30 seconds. The metric `lag` says how many messages are not handled yet. Only messages of committed transactions are read. If `metadata` has `key` or `headers`, a message whose key or header does not have its format is invalid; the stream `errors` has that key or header as a binary value.",
+		Details: "The tasks divide the partitions among themselves; new topics and partitions are found within 30 seconds. The metric `lag` is the number of unprocessed messages. Only messages of committed transactions are read. If `metadata` has `key` or `headers`, a message whose key or header does not have its format is invalid; the stream `errors` has that key or header as a binary value.",
 		Options: slices.Concat(connectionOptions(), []catalog.Option{
 			{Name: "topics", Type: catalog.Texts, Required: true, Doc: "names of topics, or one pattern between slashes, such as `/orders-.*/`"},
-			{Name: "group", Type: catalog.Text, Doc: "name by which Kafka keeps what was handled; without it, those of topology and component with a `-` between them. Other runs and programs must not use it at the same time: the log warns of that within about a minute"},
+			{Name: "group", Type: catalog.Text, Doc: "the consumer group; the default is `TOPOLOGY-COMPONENT`. Other runs and programs must not use it at the same time: the log warns of that within about a minute"},
 			broker.StartOption("where to begin in a topic for which the group has no offsets: at the `first` message, or at `new` ones. The group stores that offset at once. Partitions that are added later are read from their first message"),
-			{Name: "stop_at_end", Type: catalog.Truth, Default: false, Doc: "finish when all that was there at the start is read"},
+			{Name: "stop_at_end", Type: catalog.Truth, Default: false, Doc: "finish at the offsets that were the latest at the start"},
 			broker.MetadataOption(fields, ". `timestamp` is in milliseconds since 1970. With `tombstone`, a message without a value is emitted with `tombstone` true and null in the fields of the value; without it, it is read as an empty message"),
 			{Name: "header_format", Type: catalog.Text, Default: asText, Choices: []string{asText, asBytes}, Doc: "format of the values in the field `headers`: `text`, or `bytes`, as for `format`"},
 		}, keyOptions(), codec.Options()),
@@ -56,12 +56,12 @@ func boltDefinition() catalog.Definition {
 			{Name: "tombstone", Type: catalog.Text, Doc: "field that is true if the message is a tombstone: it has no value, and deletes its key from a compacted topic"},
 			{Name: "max_message_bytes", Type: catalog.Size, Least: leastBatchBytes, Doc: "maximum size of a message or batch, up to 100MB; without it, `max.message.bytes` of the topic, or 1,000,012 bytes if the user has no right to describe the topic's configuration"},
 			{Name: "transactions", Type: catalog.Truth, Default: false, Doc: "write all waiting tuples in one transaction, so that consumers with `read_committed` see all of them or none"},
-			{Name: "timeout", Type: catalog.Seconds, Default: 30, Doc: "after this time without an answer of the cluster a tuple fails, and is written again when it comes again"},
+			{Name: "timeout", Type: catalog.Seconds, Default: 30, Doc: "time without a response from the cluster after which a tuple fails and is retried"},
 		}, keyOptions(), []catalog.Option{
 			{Name: "key_schema_subject", Type: catalog.Text, Doc: "with `key_format: avro` and `registry`: write keys by the latest schema of this subject; without it, the topic's name followed by `-key`"},
 		}, codec.EncoderOptions()),
-		Promise: "At least once. Acks a tuple when all replicas that are in sync have its message." + broker.WriterPromise +
-			", for consumers with `read_committed`. After a failure, the next run must begin within a week (`offsets.retention.minutes` of the cluster). If the cluster checks rights, the user also needs those to read the topic, and to read groups and write with transactions whose names begin with `gstorm/`.",
+		Promise: "At least once. Acks a tuple when all in-sync replicas have its message." + broker.WriterPromise +
+			", for consumers with `read_committed`. After a failure, the next run must begin within a week (`offsets.retention.minutes` of the cluster). If the cluster uses ACLs, the user also needs permission to read the topic, and to use groups and transactional ids that start with `gstorm/`.",
 		Example: `{brokers: "k1:9092", topic: totals, key: word, format: json}`,
 		Make: func(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) {
 			encoder, err := newRecordEncoder(v, inputs)

@@ -30,7 +30,7 @@ func CSVOptions() []catalog.Option {
 func TableOptions() []catalog.Option {
 	return []catalog.Option{
 		{Name: "header", Type: catalog.Truth, Default: true, Doc: "the first row has the names of the columns; otherwise `fields` has all of them, in order"},
-		{Name: "separator", Type: catalog.Text, Doc: "what is between cells: a character, several, or `tab`; without it, comma, semicolon, tab or `|`, whichever fits the header"},
+		{Name: "separator", Type: catalog.Text, Doc: "the delimiter: a character, several, or `tab`; without it, comma, semicolon, tab or `|`, whichever fits the header"},
 		{Name: "quotes", Type: catalog.Truth, Default: true, Doc: "cells can be in double quotes; with `false`, quotes are part of their text"},
 		{Name: "numbers", Type: catalog.Texts, Doc: "columns that have numbers; an empty cell gives null. All other columns are text, so that `007` stays as it is"},
 		{Name: "decimal", Type: catalog.Text, Choices: []string{point, comma}, Doc: "decimal sign of `numbers`; without it, `12,5` and `1.234,5` are understood too, but `1.234` is an error, because it can mean two numbers"},

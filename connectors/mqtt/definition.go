@@ -40,7 +40,7 @@ func checkConnection(v catalog.Values) error {
 
 func spoutDefinition() catalog.Definition {
 	return catalog.Definition{
-		Name: "mqtt", Kind: gstorm.SpoutKind, Doc: "reads messages from a broker of MQTT 5",
+		Name: "mqtt", Kind: gstorm.SpoutKind, Doc: "reads messages from an MQTT 5 broker",
 		Details: "The broker keeps messages for a day while the topology does not run. Several tasks share them by a shared subscription. A retained message is emitted once, when a topic is first subscribed to, and not with several tasks. " +
 			"Each task has a session with the client id `GROUP-TASK`, from 0; no other client may have an id of that form. With fewer tasks, the sessions of former ones are drained and deleted. " +
 			"Changed `topics` take effect: queued messages of other topics are skipped, and an old subscription is removed when a message arrives through it. Until then, a message that old and new topics select can come twice. " +
@@ -48,11 +48,11 @@ func spoutDefinition() catalog.Definition {
 		Options: slices.Concat(connectionOptions(), []catalog.Option{
 			{Name: "topics", Type: catalog.Texts, Required: true, Doc: "topics, such as `sensors/+/temperature`"},
 			{Name: "qos", Type: catalog.Integer, Default: 1, Doc: "quality of service: 0 or 1"},
-			{Name: "group", Type: catalog.Text, Doc: "name by which the broker knows the component; without it, those of topology and component with a `-` between them"},
+			{Name: "group", Type: catalog.Text, Doc: "the prefix of the client ids; the default is `TOPOLOGY-COMPONENT`"},
 			broker.MetadataOption(fields, ""),
 		}, codec.Options()),
 		Streams: codec.Streams(", then those of `metadata`"),
-		Promise: broker.Promise + " A lost connection is a restart too. With `qos: 0`, messages in flight at a restart are lost. MQTT does not report messages that the broker drops from a full queue or with an expired session.",
+		Promise: broker.Promise + " A lost connection has the same effect as a restart. With `qos: 0`, messages in flight at a restart are lost. MQTT does not report messages that the broker drops from a full queue or with an expired session.",
 		Example: `{url: "mqtt://localhost", topics: "sensors/#", format: json, fields: [celsius]}`,
 		Make: func(v catalog.Values, _ []gstorm.Fields) (catalog.Made, error) {
 			err := checkConnection(v)
@@ -70,12 +70,12 @@ func spoutDefinition() catalog.Definition {
 
 func boltDefinition() catalog.Definition {
 	return catalog.Definition{
-		Name: "mqtt", Kind: gstorm.BoltKind, Doc: "publishes each tuple as a message to a broker of MQTT 5",
+		Name: "mqtt", Kind: gstorm.BoltKind, Doc: "publishes each tuple as a message to an MQTT 5 broker",
 		Options: slices.Concat(connectionOptions(), []catalog.Option{
 			{Name: "topic", Type: catalog.Text, Required: true, Doc: "topic, in which `{name}` stands for the value of a field; a `/`, `+` or `#` in a value is written as `%2F`, `%2B` or `%23`"},
 			{Name: "retain", Type: catalog.Truth, Default: false, Doc: "the broker keeps the last message of each topic for new subscribers"},
 		}, codec.EncoderOptions()),
-		Promise: "At least once. Acks a tuple when the broker has its message (quality of service 1). A message that is too large, has a control character or invalid UTF-8 in its topic, or that the broker refuses, fails alone. In a run with `--state`, messages are sent when their [state](docs/concepts/state.md) is committed, and one that comes again has the same user property `message_id`, so that subscribers can leave it out.",
+		Promise: "At least once. Acks a tuple when the broker has its message (quality of service 1). A message that is too large, has a control character or invalid UTF-8 in its topic, or that the broker refuses, fails alone. With [checkpoints](docs/concepts/checkpoints.md), messages are sent after their checkpoint, and a repeated message has the same user property `message_id`, so that subscribers can deduplicate.",
 		Example: `{url: "mqtt://localhost", topic: "counts/{word}", format: json}`,
 		Make: func(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) {
 			encoder, err := codec.NewEncoder(v, inputs)

@@ -16,7 +16,7 @@ import (
 // startNew is a value of the option start.
 const startNew = broker.StartNew
 
-var urlOption = catalog.Option{Name: "url", Type: catalog.Text, Required: true, Doc: "the database, such as `postgres://user:$secret:DB_PASSWORD@host/name`. All that libpq knows can follow, for example `?sslmode=verify-full&sslrootcert=ca.pem`"}
+var urlOption = catalog.Option{Name: "url", Type: catalog.Text, Required: true, Doc: "the database, such as `postgres://user:$secret:DB_PASSWORD@host/name`. Any libpq parameter can follow, for example `?sslmode=verify-full&sslrootcert=ca.pem`"}
 
 // Definitions returns the components of the package.
 func Definitions() []catalog.Definition {
@@ -38,15 +38,15 @@ func changesDefinition() catalog.Definition {
 	return catalog.Definition{
 		Name: "postgres_changes", Kind: gstorm.SpoutKind, Doc: "reads all changes of PostgreSQL tables: new, changed and deleted rows",
 		Details: "It reads by logical replication: the server needs `wal_level = logical`, and the user the right `REPLICATION`. With `start: first` it begins with a [snapshot](docs/guides/change-data-capture.md) of the tables. Values are as those of the spout `postgres`. " +
-			"Of a deleted row only the columns of its key come, unless the table has `REPLICA IDENTITY FULL`. Of a table without a primary key or replica identity only inserts can be read. " +
-			"The server keeps its log until the changes are handled, also while the topology does not run. When it will never run again, free the log with `SELECT pg_drop_replication_slot('GROUP')`. Only one task can read changes.",
+			"A deleted row has only its key columns, unless the table has `REPLICA IDENTITY FULL`. Of a table without a primary key or replica identity only inserts can be read. " +
+			"The server keeps its log until the changes are processed, also while the topology does not run. When it will never run again, free the log with `SELECT pg_drop_replication_slot('GROUP')`. Only one task can read changes.",
 		Options: slices.Concat([]catalog.Option{
 			urlOption,
 			{Name: "tables", Type: catalog.Texts, Required: true, Doc: "names of the tables, also with their schemas"},
 			{Name: "group", Type: catalog.Text, Doc: "name of the replication slot and the publication, which the spout creates unless the tables' owner has; without it, `gstorm_TOPOLOGY_COMPONENT`"},
-			{Name: "start", Type: catalog.Text, Default: startNew, Choices: []string{"first", startNew}, Doc: "`first`: each table's rows come as inserts before its changes; `new`: only changes after the first start come"},
+			{Name: "start", Type: catalog.Text, Default: startNew, Choices: []string{"first", startNew}, Doc: "`first`: a snapshot of each table as inserts, then its changes; `new`: only the changes after the first start"},
 			broker.MetadataOption(changeFields, ". `operation` is `insert`, `update`, `delete` or `truncate`; `timestamp` is that of the commit, in milliseconds since 1970. "+
-				"`old` is the row before an update or delete, as far as the server sends it: all with `REPLICA IDENTITY FULL`, otherwise a key that changes. For a truncate that leaves other partitions alone it is `{\"partition\": NAME}`. Without `old`, an update of the key comes as a delete and an update. "+
+				"`old` is the row before an update or delete, as far as the server sends it: all with `REPLICA IDENTITY FULL`, otherwise a key that changes. For a truncate that leaves other partitions alone it is `{\"partition\": NAME}`. Without `old`, an update of the key is emitted as a delete and an update. "+
 				"`unchanged` lists the long (TOAST) values that an update has not sent. Without it they are missing in `value`, and for `fields` they are read from the table as it is now"),
 		}, rowOptions()),
 		Streams: []catalog.Stream{{Name: "default", Fields: "those of `fields`, or `value`, then those of `metadata`", Doc: "each change: the columns that `fields` names, or an object of all"},
@@ -65,14 +65,14 @@ func changesDefinition() catalog.Definition {
 func spoutDefinition() catalog.Definition {
 	return catalog.Definition{
 		Name: "postgres", Kind: gstorm.SpoutKind, Doc: "reads the new rows of a PostgreSQL table",
-		Details: "The rows are found by a column that grows, such as an `id` of the type `bigserial`. Rows of transactions that end in another order are not skipped: a row waits until all transactions that could bring one before it have ended. For that the key has to be taken in the transaction that inserts the row; sequences with `CACHE` and random UUIDs are refused. Changed and deleted rows are not seen. What was handled is kept in the table `gstorm_positions`, which the spout creates; with `--state` it also works without. Only one task can read a table.",
+		Details: "The rows are found by a column that grows, such as an `id` of the type `bigserial`. Rows of transactions that commit out of order are not skipped: a row waits until all transactions that could bring one before it have ended. For that the key has to be taken in the transaction that inserts the row; sequences with `CACHE` and random UUIDs are refused. Changed and deleted rows are not seen. The offset is stored in the table `gstorm_positions`, which the spout creates; with `--state` that table is optional. Only one task can read a table.",
 		Options: slices.Concat([]catalog.Option{
 			urlOption,
 			{Name: "table", Type: catalog.Text, Required: true, Doc: "name of the table, also with its schema"},
 			{Name: "key", Type: catalog.Text, Default: "id", Doc: "column that grows with each row and has a unique index"},
-			{Name: "group", Type: catalog.Text, Doc: "name by which the position is kept; without it, those of topology and component with a `-` between them"},
+			{Name: "group", Type: catalog.Text, Doc: "name under which the offset is stored; the default is `TOPOLOGY-COMPONENT`"},
 			broker.StartOption("where a new group begins: at the `first` row, or at `new` ones"),
-			{Name: "every", Type: catalog.Seconds, Default: 1, Doc: "how often to look for new rows"},
+			{Name: "every", Type: catalog.Seconds, Default: 1, Doc: "interval between polls for new rows"},
 		}, rowOptions()),
 		Streams: []catalog.Stream{{Name: "default", Fields: "those of `fields`, or `value`", Doc: "each row: the columns that `fields` names, or an object of all. Values are as PostgreSQL writes them in JSON"},
 			line.DescribeErrors("`message`, `error`", "invalid rows, with `on_error: emit`")},
@@ -99,8 +99,8 @@ func boltDefinition() catalog.Definition {
 			urlOption,
 			{Name: "table", Type: catalog.Text, Required: true, Doc: "name of the table, also with its schema"},
 		}, broker.ColumnOptions()...),
-		Promise: "At least once; with `upsert` a replayed tuple changes nothing. Acks tuples when their transaction is committed. A tuple that the table does not take, for example because of a constraint or a trigger, fails alone." +
-			broker.WriterPromise + ": the table `gstorm_commits`, which the bolt creates, has what was written.",
+		Promise: "At least once; with `upsert` a replayed tuple changes nothing. Acks tuples when their transaction is committed. A tuple that the table rejects, for example because of a constraint or a trigger, fails alone." +
+			broker.WriterPromise + ": the table `gstorm_commits`, which the bolt creates, records the written batches.",
 		Example: `{url: "postgres://localhost/shop", table: totals, upsert: word}`,
 		Make: func(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) {
 			return catalog.Made{NewBolt: func() gstorm.Bolt { return broker.NewSink(&writer{values: v}) }}, errors.Join(checkURL(v), broker.CheckColumns(v, inputs))

@@ -27,22 +27,22 @@ func Definitions() []catalog.Definition {
 
 func spoutDefinition() catalog.Definition {
 	return catalog.Definition{
-		Name: "redis", Kind: gstorm.SpoutKind, Doc: "reads a stream, a list or a channel of Redis",
-		Details: "An entry of a stream is a JSON object of its fields, whose values are texts; with `value`, the message is that field alone. Exactly one of `stream`, `list` and `channel` is given. The tasks share a stream or a list; of a channel only the first one reads. An entry that is not valid UTF-8 is an invalid message, unless `value` and `format: bytes` read it. " +
-			"A changed key or number of tasks takes effect: the tasks take over what former tasks have not handled. A second run with the same group waits until the first one ends, or 3 seconds after its crash; the key `KEY:GROUP:TASK:owner` is the lease. Runs that read a stream with `--state` need none. " +
+		Name: "redis", Kind: gstorm.SpoutKind, Doc: "reads a Redis stream, list or channel",
+		Details: "An entry of a stream is a JSON object of its fields, whose values are strings; with `value`, the message is that field alone. Exactly one of `stream`, `list` and `channel` is given. The tasks share a stream or a list; of a channel only the first one reads. An entry that is not valid UTF-8 is an invalid message, unless `value` and `format: bytes` read it. " +
+			"A changed key or number of tasks takes effect: the tasks take over the pending messages of former tasks. A second run with the same group waits until the first one ends, or 3 seconds after its crash; the key `KEY:GROUP:TASK:owner` is the lease. Runs that read a stream with `--state` need none. " +
 			"Needs Redis 6.2 or later. A Redis Cluster with several shards is refused, except for channels.",
 		Options: slices.Concat([]catalog.Option{
 			urlOption,
 			{Name: "stream", Type: catalog.Text, Doc: "key of a stream, which is read by a consumer group"},
-			{Name: "list", Type: catalog.Text, Doc: "key of a list, from which elements are taken. Until they are handled they are in lists of their own, `KEY:GROUP:TASK`"},
+			{Name: "list", Type: catalog.Text, Doc: "key of a list, from which elements are taken. Until they are processed they are kept in the lists `KEY:GROUP:TASK`"},
 			{Name: "channel", Type: catalog.Text, Doc: "name of a channel (pub/sub), or a pattern such as `orders.*`"},
-			{Name: "group", Type: catalog.Text, Doc: "name by which Redis keeps what was handled; without it, those of topology and component with a `-` between them"},
+			{Name: "group", Type: catalog.Text, Doc: "the consumer group; the default is `TOPOLOGY-COMPONENT`"},
 			broker.StartOption("where a new group begins to read a stream: at the `first` entry, or at `new` ones"),
 			{Name: "value", Type: catalog.Text, Doc: "field of a stream's entries that has the message"},
 			{Name: "side", Type: catalog.Text, Default: leftSide, Choices: []string{leftSide, rightSide}, Doc: "from which side of the list to take: `left` if producers use RPUSH, `right` if they use LPUSH"},
 		}, codec.Options()),
 		Streams: codec.Streams(""),
-		Promise: "Streams and lists: " + strings.ToLower(broker.Promise[:1]) + broker.Promise[1:] + " Channels: at most once, because Redis sends a message only to those who listen at that moment." +
+		Promise: "Streams and lists: " + strings.ToLower(broker.Promise[:1]) + broker.Promise[1:] + " Channels: at most once, because Redis sends a message only to current subscribers." +
 			broker.LogPromise + " That holds for streams, which only the first task reads then." + broker.GapPromise +
 			" That is checked with each read, and needs Redis 7. Without `--state`, trimming of unread entries is the same error, except in a stream on which XDEL was ever used, and so is a stream that is deleted during the run.",
 		Example: `{url: "redis://localhost", stream: orders, format: json, fields: [user, amount]}`,
@@ -77,14 +77,14 @@ func spoutDefinition() catalog.Definition {
 
 func boltDefinition() catalog.Definition {
 	return catalog.Definition{
-		Name: "redis", Kind: gstorm.BoltKind, Doc: "runs a command of Redis for each tuple",
-		Details: "In each part of the command, `{name}` stands for the value of a field: a string or bytes as they are, null as an empty text, anything else as JSON; `{{` is a brace. A value is always one part of the command, or of one, whatever is in it. Examples: `[XADD, totals, '*', user, '{user}', sum, '{sum}']`, `[RPUSH, queue, '{line}']`, `[PUBLISH, news, '{text}']`, `[HINCRBY, counts, '{word}', '1']`. A Redis Cluster with several shards is refused, except for `PUBLISH` without `--state`.",
+		Name: "redis", Kind: gstorm.BoltKind, Doc: "runs a Redis command for each tuple",
+		Details: "In each part of the command, `{name}` stands for the value of a field: a string or bytes as they are, null as an empty string, anything else as JSON; `{{` is a brace. A value is always one part of the command, or of one, whatever is in it. Examples: `[XADD, totals, '*', user, '{user}', sum, '{sum}']`, `[RPUSH, queue, '{line}']`, `[PUBLISH, news, '{text}']`, `[HINCRBY, counts, '{word}', '1']`. A Redis Cluster with several shards is refused, except for `PUBLISH` without `--state`.",
 		Options: []catalog.Option{
 			urlOption,
 			{Name: "command", Type: catalog.Texts, Required: true, Doc: "the command's name and arguments"},
 		},
 		Promise: "At least once. Acks tuples when Redis has run their commands; all waiting ones are sent at once. A tuple whose command is refused fails alone." +
-			broker.WriterPromise + ": the hash `gstorm_commits` has what was written. A command that runs a script, such as `EVAL`, is run at least once.",
+			broker.WriterPromise + ": the hash `gstorm_commits` records the written batches. A command that runs a script, such as `EVAL`, is run at least once.",
 		Example: `{url: "redis://localhost", command: [HSET, totals, "{word}", "{count}"]}`,
 		Make: func(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) {
 			err := checkURL(v)

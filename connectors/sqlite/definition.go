@@ -15,8 +15,8 @@ func Definitions() []catalog.Definition {
 			{Name: "path", Type: catalog.Text, Required: true, Doc: "the file, relative to gstorm's working directory"},
 			{Name: "table", Type: catalog.Text, Required: true, Doc: "name of the table"},
 		}, broker.ColumnOptions()...),
-		Promise: "At least once; with `upsert` a replayed tuple changes nothing. Acks tuples when their transaction is committed. A tuple that the table does not take, for example because of a constraint, fails alone." +
-			broker.WriterPromise + ": the table `gstorm_commits` in the same file has what was written.",
+		Promise: "At least once; with `upsert` a replayed tuple changes nothing. Acks tuples when their transaction is committed. A tuple that the table rejects, for example because of a constraint, fails alone." +
+			broker.WriterPromise + ": the table `gstorm_commits` in the same file records the written batches.",
 		Example: `{path: counts.db, table: counts, upsert: word}`,
 		Make: func(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) {
 			return catalog.Made{NewBolt: func() gstorm.Bolt { return broker.NewSink(&writer{values: v}) }}, broker.CheckColumns(v, inputs)

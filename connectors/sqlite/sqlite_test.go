@@ -99,7 +99,7 @@ func TestMistakesAreNamed(t *testing.T) {
 	if err := os.WriteFile(text, []byte(strings.Repeat("no database\n", 100)), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	for path, want := range map[string]string{text: "file is not a database", t.TempDir(): "is a folder"} {
+	for path, want := range map[string]string{text: "file is not a database", t.TempDir(): "is a directory"} {
 		bolt := connectortest.NewBolt(t, Definitions()[0], map[string]any{"path": path, "table": "t"})
 		if err := bolt.(gstorm.Opener).Open(t.Context(), connectortest.Task(t, 0, 1)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %q", path, err, want)

@@ -40,7 +40,7 @@ func (w *writer) Connect(ctx context.Context, task *gstorm.TaskContext) error {
 	_ = w.Close() // it has failed
 	path := w.values.Text("path")
 	if info, err := os.Stat(path); err == nil && info.IsDir() {
-		return broker.Permanent(fmt.Errorf("option path: %s is a folder", path))
+		return broker.Permanent(fmt.Errorf("option path: %s is a directory", path))
 	}
 	var err error
 	if w.db, err = sql.Open("sqlite", address(path)); err != nil {

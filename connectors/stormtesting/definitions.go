@@ -9,7 +9,7 @@ import (
 func Definitions() []catalog.Definition {
 	return []catalog.Definition{
 		{
-			Name: "TestWordSpout", Kind: gstorm.SpoutKind, Doc: "emits a random name ten times a second, for ever, like Storm's TestWordSpout",
+			Name: "TestWordSpout", Kind: gstorm.SpoutKind, Doc: "emits a random name ten times a second, forever, like Storm's TestWordSpout",
 			Streams: []catalog.Stream{{Name: "default", Fields: "`word`", Doc: "nathan, mike, jackson, golda or bertels"}},
 			Promise: "Emits without message ids, so nothing is replayed.",
 			Make: func(catalog.Values, []gstorm.Fields) (catalog.Made, error) {
@@ -24,7 +24,7 @@ func Definitions() []catalog.Definition {
 			},
 		},
 		{
-			Name: "TestWordCounter", Kind: gstorm.BoltKind, Doc: "counts tuples by their first value, a text, like Storm's TestWordCounter; `count` has more options",
+			Name: "TestWordCounter", Kind: gstorm.BoltKind, Doc: "counts tuples by their first value, a string, like Storm's TestWordCounter; `count` has more options",
 			Streams: []catalog.Stream{{Name: "default", Fields: "`word`, `count`", Doc: "each value with its count so far"}},
 			Promise: "Counts are kept in memory; each emitted count is anchored to its tuple. A replayed tuple is counted again.",
 			Make: func(catalog.Values, []gstorm.Fields) (catalog.Made, error) {

@@ -30,7 +30,7 @@ func (b *TestWordCounter) Execute(_ context.Context, t *gstorm.Tuple, out *gstor
 	}
 	word, isText := values[0].(string)
 	if !isText {
-		return fmt.Errorf("the first value of the tuple is %v, expected a text", values[0])
+		return fmt.Errorf("the first value of the tuple is %v, expected a string", values[0])
 	}
 	b.counts[word]++
 	out.Emit(word, b.counts[word])

@@ -25,21 +25,21 @@ var requestFields = []string{"path", "query", "headers", "remote"}
 
 func serverDefinition() catalog.Definition {
 	return catalog.Definition{
-		Name: "http", Kind: gstorm.SpoutKind, Doc: "takes messages by HTTP: the body of each POST request",
-		Details: "A request is answered when its message is handled: with 200, or with 500 if a component has failed it. The client then has to send it again. A body may have `Content-Encoding: gzip`. Other answers: 400 if the body is invalid or a field of `metadata` is not UTF-8, 401 without the token, 413 if the body is too long, 415 for another compression, 429 if too many requests are waiting, 504 after `timeout`. With several tasks, each listens at a port of its own: `listen` is that of the first one, and the next ones follow.",
+		Name: "http", Kind: gstorm.SpoutKind, Doc: "receives messages over HTTP: the body of each POST request",
+		Details: "A request is answered when its message has been processed: with 200, or with 500 if a component has failed it. The client then has to send it again. A body may have `Content-Encoding: gzip`. Other responses: 400 if the body is invalid or a field of `metadata` is not UTF-8, 401 without the token, 413 if the body is too long, 415 for another compression, 429 if too many requests are waiting, 504 after `timeout`. With several tasks, each listens at a port of its own: `listen` is that of the first one, and the next ones follow.",
 		Options: slices.Concat([]catalog.Option{
-			{Name: "listen", Type: catalog.Text, Required: true, Doc: "address, such as `127.0.0.1:8080`, or `:8080` for all of the machine"},
+			{Name: "listen", Type: catalog.Text, Required: true, Doc: "address, such as `127.0.0.1:8080`, or `:8080` for all interfaces"},
 			{Name: "path", Type: catalog.Text, Default: "/", Doc: "path of the requests; one that ends with `/` also takes those below it"},
 			{Name: "token", Type: catalog.Text, Doc: "requests need the header `Authorization: Bearer TOKEN`, for example `$secret:HOOK_TOKEN`. That header is then not emitted"},
-			{Name: "pending", Type: catalog.Integer, Default: 1000, Least: 1, Doc: "how many requests may wait for their answers in each task"},
-			{Name: "timeout", Type: catalog.Seconds, Default: 30, Doc: "after what time a request is answered although its message is not handled"},
+			{Name: "pending", Type: catalog.Integer, Default: 1000, Least: 1, Doc: "maximum number of pending requests per task"},
+			{Name: "timeout", Type: catalog.Seconds, Default: 30, Doc: "time after which a request is answered although its message has not been processed"},
 			{Name: "max_bytes", Type: catalog.Size, Default: "10MB", Least: 1, Doc: "maximum length of a body, also after decompression"},
 			{Name: "tls_cert", Type: catalog.Text, Doc: "PEM file with the certificate, for HTTPS"},
 			{Name: "tls_key", Type: catalog.Text, Doc: "PEM file with its key, for example `$secretfile:NAME`"},
 			broker.MetadataOption(requestFields, ""),
 		}, messageOptions()),
 		Streams: []catalog.Stream{{Name: "default", Fields: "those of `fields`, or `value`, then those of `metadata`", Doc: "each value or row of a body"}},
-		Promise: "The client knows: what was answered with 200 is handled. Nothing is emitted again.",
+		Promise: "At least once, if the client retries: status 200 means that the message was processed. The spout replays nothing.",
 		Example: `{listen: "127.0.0.1:8080", format: json, fields: [user, amount]}`,
 		Make: func(v catalog.Values, _ []gstorm.Fields) (catalog.Made, error) {
 			strict := maps.Clone(v)
@@ -82,7 +82,7 @@ func eventsDefinition() catalog.Definition {
 			broker.MetadataOption(eventFields, ""),
 		}, codec.Options()),
 		Streams: codec.Streams(", then those of `metadata`"),
-		Promise: "Failed events are emitted again from memory until they are acked. After a restart it begins with new events.",
+		Promise: "Failed events are replayed from memory until they are acked. After a restart it begins with new events.",
 		Example: `{url: "https://stream.wikimedia.org/v2/stream/recentchange", format: json, fields: [title, user]}`,
 		Make: func(v catalog.Values, _ []gstorm.Fields) (catalog.Made, error) {
 			made, err := broker.Make(v, v.Texts("metadata"), func() broker.Client { return newEvents(v) })
@@ -93,20 +93,20 @@ func eventsDefinition() catalog.Definition {
 
 func clientDefinition() catalog.Definition {
 	return catalog.Definition{
-		Name: "http", Kind: gstorm.BoltKind, Doc: "sends an HTTP request for each tuple, and emits the answer",
-		Details: "In `url` and `headers`, `{name}` stands for the value of a field, and `{{` is a brace. In the URL, values are escaped, so that each stays in its place; a URL that is only a field, `{url}`, is taken as it is. A request without an answer, or answered with 408, 429 or 5xx, is sent again, after the time that `Retry-After` asks for, up to 30 seconds. The redirects 301, 307 and 308 are followed with the same method and body, and 303 with GET. 302 is followed only for GET, and fails the tuple otherwise. A redirect to another server does not get `headers`, except `Accept`, `Content-Type` and `User-Agent`. An answer that is not UTF-8 is converted from the charset of its `Content-Type`. Bytes that are still invalid become U+FFFD; that is logged, and counted in the metric `invalid_utf8_answers`. Each task sends one request at a time: raise the component's parallelism for more.",
+		Name: "http", Kind: gstorm.BoltKind, Doc: "sends an HTTP request for each tuple, and emits the response",
+		Details: "In `url` and `headers`, `{name}` stands for the value of a field, and `{{` is a brace. In the URL, values are escaped, so that each stays in its place; a URL that is only a field, `{url}`, is taken as it is. A request without a response, or with status 408, 429 or 5xx, is retried, after the time that `Retry-After` asks for, up to 30 seconds. The redirects 301, 307 and 308 are followed with the same method and body, and 303 with GET. 302 is followed only for GET, and fails the tuple otherwise. A redirect to another server does not get `headers`, except `Accept`, `Content-Type` and `User-Agent`. A response that is not UTF-8 is converted from the charset of its `Content-Type`. Bytes that are still invalid become U+FFFD; that is logged, and counted in the metric `invalid_utf8_answers`. Each task sends one request at a time: raise the component's parallelism for more.",
 		Options: slices.Concat([]catalog.Option{
 			{Name: "url", Type: catalog.Text, Required: true, Doc: "where to send the request, such as `https://example.org/users/{user}`"},
-			{Name: "method", Type: catalog.Text, Default: "POST", Choices: []string{"GET", "POST", "PUT", "PATCH", "DELETE"}, Doc: "method; the body is the tuple, but for GET and DELETE"},
+			{Name: "method", Type: catalog.Text, Default: "POST", Choices: []string{"GET", "POST", "PUT", "PATCH", "DELETE"}, Doc: "method; the body is the tuple, except for GET and DELETE"},
 			{Name: "headers", Type: catalog.Variable, Doc: "headers of the request, such as `{Authorization: \"Bearer $secret:TOKEN\"}`"},
-			{Name: "keep", Type: catalog.Texts, Doc: "fields of the tuple to emit before those of the answer"},
-			{Name: "tries", Type: catalog.Integer, Default: 3, Least: 1, Doc: "how often to send a request before its tuple fails"},
-			{Name: "timeout", Type: catalog.Seconds, Default: 10, Doc: "how long to wait for each answer"},
+			{Name: "keep", Type: catalog.Texts, Doc: "fields of the tuple to emit before those of the response"},
+			{Name: "tries", Type: catalog.Integer, Default: 3, Least: 1, Doc: "number of attempts before its tuple fails"},
+			{Name: "timeout", Type: catalog.Seconds, Default: 10, Doc: "timeout of each request"},
 			{Name: "max_bytes", Type: catalog.Size, Default: "10MB", Least: 1, Doc: "maximum length of an answer"},
-			{Name: "committed", Type: catalog.Truth, Default: false, Doc: "with `gstorm run --state`: send requests only for what is committed, with the header `Idempotency-Key`. The answers come that much later"},
+			{Name: "committed", Type: catalog.Truth, Default: false, Doc: "with `gstorm run --state`: send each request only after its checkpoint, with the header `Idempotency-Key`. This delays the responses"},
 		}, codec.EncoderOptions()),
-		Streams: []catalog.Stream{{Name: "default", Fields: "those of `keep`, `status`, `body`", Doc: "each answer: the status code, and the body as a text"}},
-		Promise: "At least once. A tuple fails if the server answers with another status than 2xx. In a run with `--state`, and with `committed`, a request that comes again has the same `Idempotency-Key`, so that the server can leave it out.",
+		Streams: []catalog.Stream{{Name: "default", Fields: "those of `keep`, `status`, `body`", Doc: "each response: the status code, and the body as a string"}},
+		Promise: "At least once. A tuple fails if the server responds with a status other than 2xx. With checkpoints and `committed`, a repeated request has the same `Idempotency-Key`, so that the server can deduplicate.",
 		Example: `{url: "https://example.org/hook", format: json}`,
 		Make: func(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) {
 			encoder, err := codec.NewEncoder(v, inputs)

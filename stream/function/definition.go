@@ -25,14 +25,14 @@ func callsDefinition() catalog.Definition {
 		Options: []catalog.Option{
 			{Name: "function", Type: catalog.Text, Required: true, Doc: "name by which it is called"},
 			{Name: "fields", Type: catalog.Texts, Default: "args", Doc: "names of the arguments"},
-			{Name: "id", Type: catalog.Text, Doc: "name of a field before these, with a text that only this call has, as in Storm's `LinearDRPCTopologyBuilder`"},
-			{Name: "return_info", Type: catalog.Text, Doc: "name of a field behind these, which Storm's bolts pass on to `ReturnResults`. The answer is then the first value of the first tuple"},
-			{Name: "timeout", Type: catalog.Seconds, Default: 10, Doc: "after what time a call without an answer has failed"},
+			{Name: "id", Type: catalog.Text, Doc: "name of a field before these, with a unique id of the call, as in Storm's `LinearDRPCTopologyBuilder`"},
+			{Name: "return_info", Type: catalog.Text, Doc: "name of a field after these, which Storm's bolts pass on to `ReturnResults`. The answer is then the first value of the first tuple"},
+			{Name: "timeout", Type: catalog.Seconds, Default: 10, Doc: "timeout of a call"},
 			{Name: "pending", Type: catalog.Integer, Default: 128, Least: 1, Doc: "how many calls each task handles at a time; further ones are refused"},
 			{Name: "max_bytes", Type: catalog.Size, Default: "10MB", Least: 1, Doc: "maximum length of an answer"},
 		},
 		Streams: []catalog.Stream{{Name: "default", Fields: "that of `id`, those of `fields`, that of `return_info`", Doc: "each call"}},
-		Promise: "Each call is answered once. Its tuples are never emitted again: if one fails, the caller gets the error.",
+		Promise: "Each call is answered once. Its tuples are never replayed: if one fails, the caller gets the error.",
 		Example: "{function: reach, fields: [url]}",
 		Make: func(v catalog.Values, _ []gstorm.Fields) (catalog.Made, error) {
 			f := gstorm.Function{
@@ -67,9 +67,9 @@ func callsDefinition() catalog.Definition {
 
 func returnDefinition() catalog.Definition {
 	return catalog.Definition{
-		Name: "return", Kind: gstorm.BoltKind, Doc: "adds each tuple to the answer of the call that it comes of",
-		Details: "The tuples must come of a `drpc`, and be anchored to the tuples that they come of.",
-		Promise: "The answer is sent when everything that came of the call was handled.",
+		Name: "return", Kind: gstorm.BoltKind, Doc: "adds each tuple to the response of the call from which it derives",
+		Details: "The tuples must derive from a `drpc` spout, and every bolt in between must anchor them.",
+		Promise: "The response is sent when the call's tuple tree is complete.",
 		Example: "{}",
 		Make: func(catalog.Values, []gstorm.Fields) (catalog.Made, error) {
 			return catalog.Made{NewBolt: func() gstorm.Bolt { return answers{} }}, nil

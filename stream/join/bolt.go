@@ -175,10 +175,10 @@ func (b *bolt) RestoreState(key string, value json.RawMessage) error {
 	key = b.spellings.Restore(key)
 	if key == "[]" {
 		if err := json.Unmarshal(value, &b.stored); err != nil {
-			return fmt.Errorf("the stored time of the join can't be read: %w", err)
+			return fmt.Errorf("the stored watermark of the join can't be read: %w", err)
 		}
 		if now := b.now(); now.layout() != b.stored.layout() {
-			return fmt.Errorf("the stored tuples have the %s; the join has the %s now, and can't go on with them", b.stored.layout(), now.layout())
+			return fmt.Errorf("the stored tuples have the %s; the join has the %s now, and can't restore them", b.stored.layout(), now.layout())
 		}
 		b.reached = time.UnixMilli(b.stored.Time)
 		b.join.Resume(b.stored.Time)

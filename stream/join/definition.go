@@ -15,24 +15,24 @@ import (
 // Definition returns the built-in bolt join.
 func Definition() catalog.Definition {
 	return catalog.Definition{
-		Name: "join", Kind: gstorm.BoltKind, Doc: "puts together tuples of several streams that have equal values in some fields",
-		Details: "Tuples are taken in the order of their [times](docs/concepts/watermarks.md), whichever stream is faster; [joins.md](docs/guides/joins.md) has examples. " +
+		Name: "join", Kind: gstorm.BoltKind, Doc: "joins the tuples of several streams by key",
+		Details: "Tuples are processed in order of [event time](docs/concepts/watermarks.md), whichever stream is faster; [joins](docs/guides/joins.md) has examples. " +
 			"Subscribe to all streams with the fields grouping on the fields of `on`.",
 		Options: []catalog.Option{
-			{Name: "on", Type: catalog.Texts, Required: true, Doc: "fields that all streams have; tuples with equal values of them belong together. A null equals nothing"},
+			{Name: "on", Type: catalog.Texts, Required: true, Doc: "the key: fields that all streams have. A null equals nothing"},
 			{Name: "within", Type: catalog.Seconds, Doc: "join each tuple of the first stream with those of the others whose times differ by no more than this"},
 			{Name: "table", Type: catalog.Texts, Doc: "instead of `within`: these sides are tables, whose tuples each replace the one before. Each tuple of the other side is joined with what the tables have at its time"},
-			{Name: "kind", Type: catalog.Text, Default: "inner", Choices: []string{"inner", "left"}, Doc: "`left` also emits the tuples of the first stream, or of the one that is no table, for which there is no other; the missing fields are null"},
+			{Name: "kind", Type: catalog.Text, Default: "inner", Choices: []string{"inner", "left"}, Doc: "`left` also emits the tuples of the first stream, or of the one that is not a table, that have no match; the missing fields are null"},
 			{Name: "sides", Type: catalog.Texts, Doc: "names of the streams, in the order of the inputs; without it the IDs of their components"},
 			{Name: "side_keys", Type: catalog.Truth, Doc: "also emit the fields of `on` for each other side, last, with names such as `payments.id`. In a left join they are null where that side is missing"},
 		},
 		Streams: []catalog.Stream{
 			{Name: "default", Fields: "those of `on`, then the others of each stream; where several streams have a field, it is named by its side, such as `orders_at`",
 				Doc: "one tuple for each combination"},
-			{Name: late.Stream, Fields: "`side`, and `tuple` with the fields by name", Doc: "tuples that came after their time"},
+			{Name: late.Stream, Fields: "`side`, and `tuple` with the fields by name", Doc: "late tuples"},
 		},
-		Promise: "Tuples are acked when the bolt has them, and kept as [state](docs/concepts/state.md) as long as they can find others. What it emits is emitted again until it is handled. " +
-			"If a worker dies, its tuples are lost, unless checkpoints are on (`gstorm run --state`, or any cluster): then it resumes from the last one.",
+		Promise: "Tuples are acked when the bolt has them, and kept as [state](docs/concepts/state.md) as long as they can still match. Results are retried until they are acked. " +
+			"If a worker crashes, its tuples are lost, unless checkpoints are on (`gstorm run --state`, or any cluster): then it resumes from the last one.",
 		Example: "{on: word, within: 600}",
 		Make:    makeJoin,
 	}

@@ -272,7 +272,7 @@ func TestOtherSidesThanThoseOfTheStoredTuples(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.options["sides"] = []any{"s1", "s0"}
-	if err := s.start(1); err == nil || !strings.Contains(err.Error(), "can't go on with them") {
+	if err := s.start(1); err == nil || !strings.Contains(err.Error(), "can't restore them") {
 		t.Errorf("the error is %v", err)
 	}
 }

@@ -61,7 +61,7 @@ func (b *bolt) Open(_ context.Context, task *gstorm.TaskContext) error {
 		b.matcher.relations = b.relations
 	}
 	b.matcher.Refused = func(key string) {
-		b.out.Lost(fmt.Errorf("the key %s has %d open attempts, so a tuple begins no further one: shorten within, or narrow the first step", key, MostAttempts))
+		b.out.Lost(fmt.Errorf("the key %s has %d partial matches, so a tuple starts no new one: shorten within, or narrow the first step", key, MostAttempts))
 	}
 	b.output = gstorm.Source{Fields: b.textsOf(b.names)}
 	b.fields = map[string]any{}
@@ -231,7 +231,7 @@ func (b *bolt) RestoreState(key string, value json.RawMessage) error {
 	key = b.spellings.Restore(key)
 	if key == "[]" {
 		if err := json.Unmarshal(value, &b.stored); err != nil {
-			return fmt.Errorf("the stored time of the patterns can't be read: %w", err)
+			return fmt.Errorf("the stored watermark of the patterns can't be read: %w", err)
 		}
 		b.reached = time.UnixMilli(b.stored.Time)
 		b.matcher.Resume(b.stored.Time)

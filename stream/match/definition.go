@@ -16,22 +16,22 @@ import (
 // Definition returns the built-in bolt match.
 func Definition() catalog.Definition {
 	return catalog.Definition{
-		Name: "match", Kind: gstorm.BoltKind, Doc: "finds patterns over time, such as three failed logins and then a payment",
-		Details: "Tuples are taken in the order of their [times](docs/concepts/watermarks.md), whichever stream is faster; [patterns.md](docs/guides/patterns.md) has examples. " +
+		Name: "match", Kind: gstorm.BoltKind, Doc: "detects sequences of events, such as three failed logins and then a payment",
+		Details: "Tuples are processed in order of [event time](docs/concepts/watermarks.md), whichever stream is faster; [pattern matching](docs/guides/patterns.md) has examples. " +
 			"Subscribe to all streams with the fields grouping on the fields of `by`.\n\nThe options of a step:\n\n" + described(stepOptions),
 		Options: []catalog.Option{
-			{Name: "by", Type: catalog.Texts, Required: true, Doc: "fields that all streams have; a pattern is looked for among tuples with equal values of them"},
+			{Name: "by", Type: catalog.Texts, Required: true, Doc: "the key: fields that all streams have. A match consists of tuples with the same key"},
 			{Name: "within", Type: catalog.Seconds, Required: true, Doc: "the longest time from the first to the last tuple of a match"},
-			{Name: "steps", Type: catalog.Mappings, Required: true, Doc: "what comes after each other"},
+			{Name: "steps", Type: catalog.Mappings, Required: true, Doc: "the steps of the pattern, in order"},
 			{Name: "fields", Type: catalog.Named, Required: true, Doc: "the fields of the output in order, each with an expression over the names of the steps, such as `[{user: l.user}, {ip: p.ip}]`"},
 			{Name: "sides", Type: catalog.Texts, Doc: "names of the inputs for `from`, in their order; without it the IDs of their components, and `logins.failed` for another stream than the default one"},
 		},
 		Streams: []catalog.Stream{
 			{Name: "default", Fields: "the names in `fields`", Doc: "one tuple for each match"},
-			{Name: late.Stream, Fields: "`side`, and `tuple` with the fields by name", Doc: "tuples that came after their time"},
+			{Name: late.Stream, Fields: "`side`, and `tuple` with the fields by name", Doc: "late tuples"},
 		},
-		Promise: "Tuples are acked when the bolt has them, and kept as [state](docs/concepts/state.md) as long as they can be a part of a match. What it emits is emitted again until it is handled. " +
-			"If a worker dies, its tuples are lost, unless checkpoints are on (`gstorm run --state`, or any cluster): then it resumes from the last one. A tuple for which a condition can't be computed becomes a [dead letter](docs/guides/dead-letters.md#bad-tuples).",
+		Promise: "Tuples are acked when the bolt has them, and kept as [state](docs/concepts/state.md) as long as they can be a part of a match. Results are retried until they are acked. " +
+			"If a worker crashes, its tuples are lost, unless checkpoints are on (`gstorm run --state`, or any cluster): then it resumes from the last one. A tuple for which a condition can't be computed becomes a [dead letter](docs/guides/dead-letters.md#bad-tuples).",
 		Example: "{by: word, within: 600, steps: [{name: a, when: count == 1, least: 3}, {name: b, when: count > 5}], fields: [{word: b.word}, {count: b.count}]}",
 		Make:    makeMatch,
 	}

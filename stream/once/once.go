@@ -19,14 +19,14 @@ import (
 // Definition returns the built-in bolt once.
 func Definition() catalog.Definition {
 	return catalog.Definition{
-		Name: "once", Kind: gstorm.BoltKind, Doc: "emits one tuple of each key in a time, such as one alert per user and hour",
-		Details: "It goes by the [time of events](docs/concepts/watermarks.md). `dedupe` goes by the clock. With several tasks, subscribe with the fields grouping on the fields of `by`.",
+		Name: "once", Kind: gstorm.BoltKind, Doc: "emits at most one tuple per key and period, such as one alert per user and hour",
+		Details: "It uses [event time](docs/concepts/watermarks.md), whereas `dedupe` uses the clock. With several tasks, subscribe with the fields grouping on the fields of `by`.",
 		Options: []catalog.Option{
 			{Name: "within", Type: catalog.Seconds, Required: true, Least: 0.001, Doc: "how long after a tuple was emitted others with the same key are dropped"},
 			{Name: "by", Type: catalog.Texts, Doc: "fields whose values are the key; without it, all tuples have the same key"},
 		},
 		Streams: []catalog.Stream{{Name: "default", Fields: "those of the input", Doc: "the tuples that pass"}},
-		Promise: "Tuples are acked when the bolt has them. What it emits is emitted again until it is handled. When a key has passed is [state](docs/concepts/state.md).",
+		Promise: "Tuples are acked when the bolt has them. Results are retried until they are acked. The last time of each key is [state](docs/concepts/state.md).",
 		Example: "{by: word, within: 3600}",
 		Make:    makeOnce,
 	}

@@ -16,11 +16,11 @@ import (
 // Definition returns the built-in bolt outbox.
 func Definition() catalog.Definition {
 	return catalog.Definition{
-		Name: "outbox", Kind: gstorm.BoltKind, Doc: "gives the bolt behind it tuples in groups with names, so that it can write each group once",
-		Details: "gstorm puts it before each [writer](docs/concepts/transactional-sinks.md) by itself. `tuples` is a list with the fields of each tuple. A group that comes again has the same " +
-			"`writer` and `number`. With `--state`, the next group comes when the last one is handled.",
+		Name: "outbox", Kind: gstorm.BoltKind, Doc: "passes tuples to the next bolt in numbered batches, so that it can write each batch once",
+		Details: "gstorm puts it before each [transactional sink](docs/concepts/transactional-sinks.md) automatically. `tuples` is a list with the fields of each tuple. A repeated batch has the same " +
+			"`writer` and `number`. With `--state`, the next batch follows when the previous one is acked.",
 		Streams: []catalog.Stream{{Name: "default", Fields: "`writer`, `number`, `tuples`", Doc: "a group"}},
-		Promise: "With `--state`, tuples are acked when they are stored, and come until their group is handled. Otherwise a tuple is acked when its group is.",
+		Promise: "With `--state`, tuples are acked when they are stored, and their batch is retried until it is acked. Otherwise a tuple is acked together with its batch.",
 		Example: "{}",
 		Make: func(catalog.Values, []gstorm.Fields) (catalog.Made, error) {
 			return catalog.Made{Outline: catalog.OnDefault("writer", "number", "tuples"), NewBolt: func() gstorm.Bolt { return &bolt{} }}, nil

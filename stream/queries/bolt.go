@@ -18,17 +18,17 @@ var answerFields = gstorm.Fields{"query", "time", "answer"}
 func Definition() catalog.Definition {
 	return catalog.Definition{
 		Name: "queries", Kind: gstorm.BoltKind, Doc: "runs queries that are added and dropped while the topology runs",
-		Details: "[standing-queries.md](docs/guides/standing-queries.md) explains them. Without inputs, the queries can read every stream of the topology that does not come of their own answers. " +
+		Details: "See [standing queries](docs/guides/standing-queries.md). Without inputs, the queries can read every stream of the topology that does not derive from their own results. " +
 			"A topology has one such bolt, and that has one task.",
 		Options: []catalog.Option{
-			{Name: "streams", Type: catalog.Named, Doc: "streams for the answers, each with its fields, such as `[{alerts: [user, ip]}]`. `INTO alerts` sends the answers of a query there"},
+			{Name: "streams", Type: catalog.Named, Doc: "streams for the results, each with its fields, such as `[{alerts: [user, ip]}]`. `INTO alerts` sends the results of a query there"},
 		},
 		Streams: []catalog.Stream{
-			{Name: "default", Fields: "`query`, `time`, `answer`", Doc: "the answers of queries that have no INTO, or of all if there are no `streams`: the name of the query, the time of the event, and the fields by name"},
-			{Name: "the names in `streams`", Fields: "as in the option", Doc: "the answers of queries with this name behind INTO"},
+			{Name: "default", Fields: "`query`, `time`, `answer`", Doc: "the results of queries that have no INTO, or of all if there are no `streams`: the name of the query, the event time, and the fields by name"},
+			{Name: "the names in `streams`", Fields: "as in the option", Doc: "the results of queries with this name after INTO"},
 		},
-		Promise: "Tuples are acked when the queries have them. Answers are emitted again until they are handled. If a worker dies, what the queries remember is lost, " +
-			"unless the topology keeps its [state](docs/concepts/state.md): then they go on with it. A tuple that a query can't handle counts as a failure of the query, and not of the tuple.",
+		Promise: "Tuples are acked when the queries have them. Results are retried until they are acked. If a worker crashes, the state of the queries is lost, " +
+			"unless [checkpoints](docs/concepts/checkpoints.md) are on: then they resume from the last one. A tuple that a query can't handle counts as a failure of the query, and not of the tuple.",
 		Example: "{streams: [{large: [word, count]}]}",
 		Make:    makeQueries,
 	}

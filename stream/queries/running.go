@@ -164,7 +164,7 @@ func (r *running) judge(passed time.Duration) {
 		return
 	}
 	if r.chain.query == r && r.chain.keys() > mostKeys { // those of others are as many as their constants
-		r.suspend(fmt.Sprintf("it remembers something of more than %d keys: a shorter time, or fewer fields in GROUP BY or BY, would help", mostKeys))
+		r.suspend(fmt.Sprintf("it holds state for more than %d keys: a shorter time, or fewer fields in GROUP BY or BY, would help", mostKeys))
 		return
 	}
 	each := spent / time.Duration(max(tuples, 1))
@@ -173,7 +173,7 @@ func (r *running) judge(passed time.Duration) {
 		return
 	}
 	if r.heavy++; r.heavy == heavyTicks {
-		r.suspend(fmt.Sprintf("it took %v for each tuple, and more than half of a processor, for %d seconds", each.Round(time.Microsecond), heavyTicks))
+		r.suspend(fmt.Sprintf("it took %v for each tuple, and more than half of a CPU, for %d seconds", each.Round(time.Microsecond), heavyTicks))
 	}
 }
 

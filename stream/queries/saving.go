@@ -160,8 +160,8 @@ func (b *bolt) restart(r *running, because error) {
 	b.end(r)
 	fresh := b.start(context.Background(), r.Query)
 	fresh.anew, fresh.state = true, r.state
-	fresh.failure = "it has begun anew: " + because.Error()
-	b.task.Logger.Warn("a query begins anew, because the topology has changed", "query", r.Name, "error", because)
+	fresh.failure = "its state was reset: " + because.Error()
+	b.task.Logger.Warn("the state of a query is reset, because the topology has changed", "query", r.Name, "error", because)
 	b.queries[slices.Index(b.queries, r)] = fresh
 	b.named[r.Name] = fresh
 	b.stale = true

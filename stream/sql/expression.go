@@ -143,7 +143,7 @@ func (p *parser) comparison() *node {
 	case p.take("like"):
 		pattern := p.next()
 		if pattern.kind != text {
-			p.fail(pattern, "LIKE is followed by a text, such as LIKE 'a%%'")
+			p.fail(pattern, "LIKE is followed by a string, such as LIKE 'a%%'")
 		}
 		return &node{form: likeForm, op: pattern.text, args: []*node{left}, not: not, at: left.at}
 	case p.take("between"):
@@ -163,7 +163,7 @@ func (p *parser) comparison() *node {
 func (p *parser) sum() *node {
 	left := p.binary(p.product, map[string]string{"+": "+", "-": "-"})
 	if t := p.peek(); t.is("||") || t.is("&&") {
-		p.fail(t, "write OR, AND, or concat(a, b) to put texts together")
+		p.fail(t, "write OR, AND, or concat(a, b) to concatenate strings")
 	}
 	return left
 }
@@ -211,7 +211,7 @@ func (p *parser) operand() *node {
 	for p.take(".") {
 		member := p.next()
 		if member.kind != word && member.kind != quoted {
-			p.fail(member, "the name behind the dot is missing")
+			p.fail(member, "the name after the dot is missing")
 		}
 		n.parts = append(n.parts, member.text)
 	}

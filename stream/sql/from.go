@@ -23,7 +23,7 @@ func (p *parser) count() int {
 	t := p.next()
 	n, err := strconv.Atoi(t.text)
 	if err != nil || t.kind != number || n > maxCount {
-		p.fail(t, "a whole number up to %d is missing here", maxCount)
+		p.fail(t, "an integer up to %d is missing here", maxCount)
 	}
 	return n
 }
@@ -153,7 +153,7 @@ func (p *parser) source() source {
 	for p.take(".") {
 		part := p.next()
 		if part.kind != word && part.kind != quoted {
-			p.fail(part, "the name behind the dot is missing")
+			p.fail(part, "the name after the dot is missing")
 		}
 		s.names = append(s.names, part.text)
 	}
@@ -167,7 +167,7 @@ func (p *parser) named(s *source) {
 	if alias := p.peek(); alias.kind == word && !alias.among(follow) {
 		s.alias, s.aliasAt = p.next().text, alias.at
 	} else if named {
-		p.fail(alias, "the name behind AS is missing")
+		p.fail(alias, "the name after AS is missing")
 	}
 }
 

@@ -75,7 +75,7 @@ func (c *chain) sources(q *Query, streams Streams) {
 	for _, s := range q.steps {
 		in := c.find(s.choices[0].source, streams)
 		if slices.ContainsFunc(c.scope.inputs, func(other input) bool { return other.name == in.name }) {
-			c.failAt(in.at, "two streams have the name %s: write another one behind one of them", in.name)
+			c.failAt(in.at, "two streams have the name %s: add an alias to one of them", in.name)
 		}
 		if slices.ContainsFunc(c.scope.inputs, func(other input) bool { return other.component == in.component && other.stream == in.stream }) {
 			c.failAt(in.at, "%s is joined with itself: make a second stream of it with a query of its own", in.component)
@@ -324,7 +324,7 @@ func (w *windowed) aggregate(n *node) string {
 	case len(n.args) != want:
 		w.failAt(n.at, "%s has %s, not %d", n.op, argumentCount(want, want), len(n.args))
 	case name == "top" && (n.args[1].form != valueForm || strings.Trim(n.args[1].op, "0123456789") != ""):
-		w.failAt(n.args[1].at, "the second argument of top is a whole number: how many values it has")
+		w.failAt(n.args[1].at, "the second argument of top is an integer: how many values it has")
 	case name == "count" && n.distinct:
 		return "distinct(" + rows.value(n.args[0]) + ")"
 	case name == "count":

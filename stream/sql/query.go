@@ -201,7 +201,7 @@ func (p *parser) items() (items []item) {
 		if p.take("as") {
 			t := p.next()
 			if t.kind != word && t.kind != quoted {
-				p.fail(t, "the name behind AS is missing")
+				p.fail(t, "the name after AS is missing")
 			}
 			i.name = t.text
 		} else if i.value.form == nameForm {
@@ -381,7 +381,7 @@ func (p *parser) seconds() float64 {
 		for _, part := range parts.FindAllStringSubmatch(t.text, -1) {
 			size, known := units[strings.ToLower(part[2])]
 			if !known {
-				p.fail(t, "%q is no time: it has the units ms, s, m, h and d, such as 1h30m", t.text)
+				p.fail(t, "%q is not a duration: it has the units ms, s, m, h and d, such as 1h30m", t.text)
 			}
 			seconds += parseNumber(part[1]) * size
 		}

@@ -150,7 +150,7 @@ func (s *scope) unknown(parts []string, of int, quoted bool) string {
 		where = " in " + s.inputs[0].component
 	}
 	if quoted {
-		return fmt.Sprintf("there is no field %s%s; texts are in single quotes: '%s'", parts[0], where, parts[0])
+		return fmt.Sprintf("there is no field %s%s; strings are in single quotes: '%s'", parts[0], where, parts[0])
 	}
 	return fmt.Sprintf("there is no field %s%s%s", parts[0], where, meant(parts[0], names))
 }

@@ -147,7 +147,7 @@ func (p *parser) stream() (s Stream) {
 	p.expect("from", "STREAM "+s.Name+" is followed by FROM and a file or a built-in spout")
 	s.From = p.place()
 	if p.take("time") {
-		const missing = "TIME is followed by the field with the time of the event"
+		const missing = "TIME is followed by the event-time field"
 		for s.Time = p.name(missing); p.peek().is(".") || p.peek().is(","); {
 			s.Time += p.next().text + p.name(missing)
 		}

@@ -131,7 +131,7 @@ func unreadable(rest string) string {
 	case '\'', '"':
 		return fmt.Sprintf("the closing %c is missing", r)
 	case '‘', '’', '“', '”':
-		return "texts are in straight quotes: 'text'"
+		return "strings are in straight quotes: 'text'"
 	default:
 		return fmt.Sprintf("%q has no meaning here", r)
 	}

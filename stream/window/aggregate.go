@@ -204,7 +204,7 @@ func (ordered) check(v any) error {
 	case nil, int64, float64, string:
 		return nil
 	}
-	return fmt.Errorf("%s is neither a number nor a text", described(v))
+	return fmt.Errorf("%s is neither a number nor a string", described(v))
 }
 
 func (ordered) result(s *any) any { return *s }

@@ -186,7 +186,7 @@ func TestMistakesAreNamed(t *testing.T) {
 	for options, want := range map[string]string{
 		`{}`:                                                            "it needs one of the options length (such as 60 seconds), calendar (such as month), gap (for sessions), tuples (for a number of them) and call (for functions)",
 		`{"length": 60, "gap": 5}`:                                      "it needs one of the options length",
-		`{"tuples": 10, "slide": 1.5}`:                                  "option slide: with the option tuples it is a whole number of tuples",
+		`{"tuples": 10, "slide": 1.5}`:                                  "option slide: with the option tuples it is a number of tuples, without a fraction",
 		`{"tuples": 10, "slide": 20}`:                                   "option tuples: the slide must not be larger than the number of tuples",
 		`{"gap": 10, "slide": 5}`:                                       "option slide is not for sessions",
 		`{"length": 10, "slide": 20}`:                                   "option length: the slide must not be longer than the length",
@@ -196,11 +196,11 @@ func TestMistakesAreNamed(t *testing.T) {
 		`{"length": 60, "by": "pag"}`:                                   `option by: its input has no field "pag", did you mean "page"?`,
 		`{"length": 60, "zone": "Mars"}`:                                `option zone: there is no time zone "Mars"`,
 		`{"length": 60, "zone": "Asia/Tokyo", "slide": 30}`:             "",
-		`{"length": 60, "fields": [{"n": "avg(ms)"}]}`:                  `option fields, n: "avg(ms)" is no aggregate: one of count(), sum(e)`,
+		`{"length": 60, "fields": [{"n": "avg(ms)"}]}`:                  `option fields, n: "avg(ms)" is not an aggregate: one of count(), sum(e)`,
 		`{"length": 60, "fields": [{"n": "top(page)"}]}`:                "option fields, n: top needs how many values it has, such as top(url, 3)",
 		`{"length": 60, "fields": [{"n": "count(page)"}]}`:              "count() has nothing in its brackets",
 		`{"length": 60, "fields": [{"n": "sum(sm)"}]}`:                  "unknown name sm",
-		`{"length": 60, "fields": [{"n": "sum(ms"}]}`:                   `"sum(ms" is no aggregate`,
+		`{"length": 60, "fields": [{"n": "sum(ms"}]}`:                   `"sum(ms" is not an aggregate`,
 		`{"length": 60, "fields": [{"n": "2 * sum(ms) / cuont()"}]}`:    `the expression "2 * sum(ms) / cuont()", line 1, column 15: unknown name cuont`,
 		`{"length": 60, "by": "page", "fields": [{"page": "count()"}]}`: `there is a field "page" already`,
 	} {

@@ -22,29 +22,29 @@ const (
 // Definition returns the built-in bolt window.
 func Definition() catalog.Definition {
 	return catalog.Definition{
-		Name: "window", Kind: gstorm.BoltKind, Doc: "puts tuples into windows of time and emits the aggregates of each window when it closes",
-		Details: "Windows go by the [time of events](docs/concepts/windows.md). Aggregates are `count()`, `sum(e)`, `min(e)`, `max(e)`, `mean(e)`, `first(e)`, `last(e)`, " +
-			"`list(e)`, `distinct(e)` (how many different values) and `top(e, n)` (the `n` most frequent values, each with its number), where `e` is an expression " +
+		Name: "window", Kind: gstorm.BoltKind, Doc: "groups tuples into windows and emits the aggregates of each window when it closes",
+		Details: "[Windows](docs/concepts/windows.md) use event time. Aggregates are `count()`, `sum(e)`, `min(e)`, `max(e)`, `mean(e)`, `first(e)`, `last(e)`, " +
+			"`list(e)`, `distinct(e)` (the number of distinct values) and `top(e, n)` (the `n` most frequent values, each with its number), where `e` is an expression " +
 			"as in `filter`. They can be parts of a larger expression, such as `round(100 * sum(failed) / count())`, which is null if one of them is. With several tasks, subscribe with the fields grouping on the fields of `by`.",
 		Options: []catalog.Option{
 			{Name: "length", Type: catalog.Seconds, Doc: "length of each window"},
-			{Name: "slide", Type: catalog.Seconds, Doc: "time from the start of one window to the start of the next; without it they follow each other. With `tuples` it is a number of tuples"},
+			{Name: "slide", Type: catalog.Seconds, Doc: "time from the start of one window to the start of the next; without it, windows are tumbling. With `tuples` it is a number of tuples"},
 			{Name: "calendar", Type: catalog.Text, Choices: []string{"week", "month", "quarter", "year"}, Doc: "instead of `length`: windows by the calendar. Weeks start on Monday"},
 			{Name: "offset", Type: catalog.Seconds, Doc: "how much later windows with `length` or `calendar` start, such as 21600 for days that start at 06:00"},
 			{Name: "gap", Type: catalog.Seconds, Doc: "instead of `length`: sessions, which end when there was no tuple for this time"},
 			{Name: "tuples", Type: catalog.Integer, Doc: "instead of `length`: windows of this number of tuples"},
-			{Name: "call", Type: catalog.Truth, Doc: "instead of `length`: a window for each call of a [function](docs/guides/functions.md), with all tuples that came of it"},
-			{Name: "by", Type: catalog.Texts, Doc: "tuples with equal values of these fields have windows of their own. With `[window_start, window_end]` it puts together what another `window` emitted for the same window"},
+			{Name: "call", Type: catalog.Truth, Doc: "instead of `length`: a window for each call of a [function](docs/guides/functions.md), with all tuples that derive from it"},
+			{Name: "by", Type: catalog.Texts, Doc: "tuples with equal values of these fields have windows of their own. With `[window_start, window_end]` it merges what another `window` emitted for the same window"},
 			{Name: "zone", Type: catalog.Text, Doc: "time zone in which days begin, such as `Europe/Berlin`, for windows of whole days or by the calendar; also of the times in the output"},
 			{Name: "fields", Type: catalog.Named, Doc: "the aggregates, such as `[{n: count()}, {pages: \"top(url, 3)\"}]`; without it, the tuples themselves"},
 		},
 		Streams: []catalog.Stream{
 			{Name: "default", Fields: "those of `by`, `window_start`, `window_end` (not with `call`), then the names in `fields`, or `tuples`: a list with the fields of each tuple",
 				Doc: "one tuple for each window, and for each group if there is `by`"},
-			{Name: LateStream, Fields: "those of the input", Doc: "tuples that came after their windows had closed; only if all inputs have the same fields"},
+			{Name: LateStream, Fields: "those of the input", Doc: "late tuples; only if all inputs have the same fields"},
 		},
-		Promise: "Tuples are acked when they are in their windows, which are in gstorm's memory. The result of a window is emitted again until it is handled. " +
-			"The death of a component loses nothing. If a worker dies, its open windows are lost, unless checkpoints are on (`gstorm run --state`, or any cluster): then it resumes from the last one.",
+		Promise: "Tuples are acked when they are in their windows, which are in gstorm's memory. The result of a window is retried until it is acked. " +
+			"The crash of a component loses nothing. If a worker crashes, its open windows are lost, unless checkpoints are on (`gstorm run --state`, or any cluster): then it resumes from the last one.",
 		Example: "{length: 60, by: word, fields: [{n: count()}]}",
 		Make:    makeWindow,
 	}
@@ -153,7 +153,7 @@ func open(v catalog.Values, bounds Bounds, aggregates []Aggregate) (windows, err
 	case v.Has("gap") && v.Has("slide"):
 		return nil, errors.New("option slide is not for sessions")
 	case v.Has("tuples") && v.Duration("slide")%time.Second != 0:
-		return nil, errors.New("option slide: with the option tuples it is a whole number of tuples")
+		return nil, errors.New("option slide: with the option tuples it is a number of tuples, without a fraction")
 	case v.Has("gap"):
 		w, err := NewSessions(v.Duration("gap"), aggregates)
 		return named(w, "gap", err)

@@ -101,7 +101,7 @@ func (b *bolt) resume(value json.RawMessage) error {
 		return b.unreadable("[]", cmp.Or(err, saved.ErrMalformed))
 	}
 	if b.saved.Layout != b.layout {
-		return fmt.Errorf("the stored windows are those of the options %s; the bolt has the options %s now, and can't go on with them", b.saved.Layout, b.layout)
+		return fmt.Errorf("the stored windows are those of the options %s; the bolt has the options %s now, and can't restore them", b.saved.Layout, b.layout)
 	}
 	if at := time.UnixMilli(b.saved.Time); at.After(b.reached) { // owners can have stored different times
 		b.reached = at

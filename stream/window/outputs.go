@@ -97,7 +97,7 @@ func (c call) read(inputs []gstorm.Fields) (a Aggregate, value *expression.Expre
 			return a, nil, errors.New("top needs how many values it has, such as top(url, 3)")
 		}
 		if a.Most, err = strconv.Atoi(strings.TrimSpace(inner[comma+1:])); err != nil || a.Most < 1 {
-			return a, nil, fmt.Errorf("top needs a whole number after the comma, such as top(url, 3), not %q", strings.TrimSpace(inner[comma+1:]))
+			return a, nil, fmt.Errorf("top needs an integer after the comma, such as top(url, 3), not %q", strings.TrimSpace(inner[comma+1:]))
 		}
 		inner = inner[:comma]
 	}
@@ -109,7 +109,7 @@ func (c call) read(inputs []gstorm.Fields) (a Aggregate, value *expression.Expre
 // of the same length, so that errors name the right column.
 func (o *output) combine(text string, calls []call) error {
 	if len(calls) == 0 {
-		return fmt.Errorf("%q is no aggregate: one of %s", text, usage)
+		return fmt.Errorf("%q is not an aggregate: one of %s", text, usage)
 	}
 	if strings.TrimSpace(text) == strings.TrimSpace(text[calls[0].from:calls[0].to]) {
 		return nil

@@ -40,7 +40,7 @@ func TestDeadLetters(t *testing.T) {
 	b.click(".errors li:nth-child(3) [type=checkbox]")
 	b.wait("document.querySelector('[data-action=replay]').textContent === 'Replay 2'")
 	b.click("[data-action=replay]")
-	b.wait("[...document.querySelectorAll('.errors li')].filter(e => e.textContent.includes('being replayed')).length === 2 && document.querySelector('#said').textContent.startsWith('2 tuples are emitted anew')")
+	b.wait("[...document.querySelectorAll('.errors li')].filter(e => e.textContent.includes('being replayed')).length === 2 && document.querySelector('#said').textContent.startsWith('2 tuples are being replayed')")
 
 	b.fill("input[type=search]", "offset-88123")
 	b.wait("document.querySelectorAll('.errors li').length === 1 && document.querySelector('[data-action=drop]').disabled") // all would be more than is seen
@@ -75,7 +75,7 @@ func TestLevelsAndRestarts(t *testing.T) {
 	b := open(t, pagetest.Failing)
 	b.visit("topology", "orders", "component", "fraud")
 	b.click("[data-action=log_level]")
-	b.wait("document.querySelector('dialog').textContent.includes('None is set')")
+	b.wait("document.querySelector('dialog').textContent.includes('No level is set')")
 	b.click("dialog [type=submit]")
 	b.wait("!document.querySelector('dialog') && /^Log level: fraud: debug until \\d\\d:\\d\\d:\\d\\d$/.test(document.querySelector('.title .soft').textContent)")
 	b.click("[data-action=restart]")

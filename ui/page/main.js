@@ -144,7 +144,7 @@ function connection() {
     put(lost, h('strong', null, 'Connection lost, trying again.'), ' ', h('span', { 'aria-live': 'off' }),
       agents.length > 0 && h('span', { id: 'agents' }, ' Other agents show the same: ', agents.flatMap((a, i) => [i > 0 && ', ', h('a', { href: `${location.protocol}//${a.address}/${location.hash}` }, h('bdi', null, shown(a.name, 60)))])));
   }
-  text(lost.children[1], open.over ? 'gstorm run has ended; this is the last of it.' : at ? `These numbers are ${age((Date.now() - at) / 1000)} old.` : 'No numbers have come yet.');
+  text(lost.children[1], open.over ? 'gstorm run has ended; these are its final numbers.' : at ? `These numbers are ${age((Date.now() - at) / 1000)} old.` : 'No numbers have come yet.');
 }
 
 // theme is the switch: as the system has it, light, dark.

@@ -273,7 +273,7 @@ func TestTheLogIsFiltered(t *testing.T) {
 func TestTasksThatAreNoMore(t *testing.T) {
 	b := open(t, pagetest.Failing)
 	b.visit("topology", "orders", "component", "fraud")
-	b.wait("document.querySelector('main').textContent.includes('The totals are also of tasks that are no more: ')")
+	b.wait("document.querySelector('main').textContent.includes('The totals include tasks that no longer exist: ')")
 	b.visit("topology", "orders", "component", "kafka-orders")
 	b.wait("!document.querySelector('main').textContent.includes('tasks that are no more')")
 	b.check("tasks that are no more")
@@ -284,10 +284,10 @@ func TestHowFarTimeIs(t *testing.T) {
 	b := open(t, pagetest.Failing)
 	for _, view := range [][]string{{"topology", "orders"}, {"topology", "orders", "component", "sessions"}} {
 		b.visit(view...)
-		b.wait("[...document.querySelectorAll('section:not([hidden]) td')].some(d => d.textContent === 'time advances with the tuples of clicks (task 5)')")
+		b.wait("[...document.querySelectorAll('section:not([hidden]) td')].some(d => d.textContent === 'it advances with the tuples of clicks (task 5)')")
 	}
 	b.visit("topology", "orders", "component", "fraud")
-	b.wait("document.querySelector('[aria-label=Time]').closest('section').hidden")
+	b.wait("document.querySelector('[aria-label=Watermarks]').closest('section').hidden")
 	b.check("time")
 }
 

@@ -119,15 +119,15 @@ func TestReadersSeeNoTuples(t *testing.T) {
 	b := open(t, pagetest.Failing)
 	b.server.SetRole("read")
 	b.visit("topology", "orders", "component", "fraud")
-	b.wait("[...document.querySelectorAll('.empty')].some(e => e.checkVisibility() && e.textContent.includes('shown to those who may operate'))")
+	b.wait("[...document.querySelectorAll('.empty')].some(e => e.checkVisibility() && e.textContent.includes('require the role operate'))")
 	if got := b.eval("[...document.querySelectorAll('form.tools, .actions, td button')].filter(e => e.checkVisibility()).length"); got != "0" {
 		t.Errorf("a reader is offered %s things", got)
 	}
 	b.visit("topology", "orders", "trace", "3-17")
 	b.click(".waterfall tbody tr:nth-child(1)")
-	b.wait("document.querySelector('.span').textContent.includes('shown to those who may operate')")
+	b.wait("document.querySelector('.span').textContent.includes('require the role operate')")
 	b.visit("topology", "orders", "dead-letters")
-	b.wait("document.querySelectorAll('.errors li').length === 7 && document.querySelector('main').textContent.includes('shown to those who may operate')")
+	b.wait("document.querySelectorAll('.errors li').length === 7 && document.querySelector('main').textContent.includes('require the role operate')")
 	if got := b.eval("[...document.querySelectorAll('[type=checkbox], [data-action]')].filter(e => e.checkVisibility()).length"); got != "0" {
 		t.Errorf("a reader can mark or change %s things", got)
 	}

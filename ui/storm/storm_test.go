@@ -14,10 +14,10 @@ import (
 )
 
 // aboutStorm is the text of docs/reference/storm-rest.md before the table.
-const aboutStorm = `# Storm's REST
+const aboutStorm = `# Storm's REST API
 
-` + "`gstorm run --ui`" + ` and every agent (unless it has ` + "`ui: false`" + `) answer the REST of Storm's UI under ` + "`/api/v1`" + `, so exporters, dashboards and
-` + "`sparse stats`" + ` continue to work. Answers have all fields of Storm 2.8, with the same types. A test compares them with
+` + "`gstorm run --ui`" + ` and every agent (unless it has ` + "`ui: false`" + `) serve the REST API of Storm UI under ` + "`/api/v1`" + `, so exporters, dashboards and
+` + "`sparse stats`" + ` continue to work. Responses have all fields of Storm 2.8, with the same types. A test compares them with
 [a table](../../ui/storm/testdata/storm-rest.txt) made from Storm's source, and writes this page (` + "`make docs`" + `).
 [openapi.json](../../ui/openapi.json) has the parameters.
 
@@ -30,7 +30,7 @@ The differences:
   has the latency of the whole component. If a spout has several streams, acks and fails are only known for the spout, not for each stream.
 - capacity is the part of the last 10 s in which the busiest task was busy.
 - gstorm does not assign memory, CPU, generic resources, guarantees or replication. Their fields have the value that Storm gives if
-  nothing is set: 0, -1, "N/A" or an empty text.
+  nothing is set: 0, -1, "N/A" or an empty string.
 - metrics answers as Storm documents it. Storm 2 itself answers with the page of the topology.
 - In visualization, :transferred is null for tasks with several output streams, because tasks do not count them separately.
 - A topology is found by its name or its id. Errors have a fitting status (404, 400, 409), in Storm's form. Storm always answers 500.

@@ -199,7 +199,7 @@ var helpLines = []string{
 	"p, space             pause or continue",
 	"q, Ctrl-C            quit",
 	"",
-	"All numbers are the same as on the web UI. Rates and shares are of the last 10 s.",
+	"All numbers are the same as in the web UI. Rates and shares are of the last 10 s.",
 	"in/s is the number of tuples that spouts emit. queue, pipe and child are the mean",
 	"times that a tuple spends in a bolt's queue, waiting for the bolt, and in the bolt.",
 	"busy is the share of time in which a task was working, and held the share in which",

@@ -54,19 +54,19 @@ async function send(topology, verb, change, done, within = false) {
 
 // waitField asks for seconds; nothing means the topology's own message timeout, which the API writes as -1.
 export function waitField(hint) {
-  const input = h('input', { type: 'number', min: '0', max: '86400', step: 'any', inputmode: 'decimal', placeholder: 'as the message timeout' });
+  const input = h('input', { type: 'number', min: '0', max: '86400', step: 'any', inputmode: 'decimal', placeholder: 'default: message timeout' });
   return { input, element: field('Wait, in seconds', input, hint), value: () => input.value === '' ? -1 : Number(input.value) };
 }
 
 function kill(topology) {
   const typeable = topology.length <= 60 && /^[\x21-\x7e]+( [\x21-\x7e]+)*$/.test(topology);
   const word = typeable ? topology : 'kill';
-  const wait = waitField('So long it may finish what is under way.');
+  const wait = waitField('How long to wait for the tuples in flight.');
   const input = h('input', { type: 'text', autocomplete: 'off', autocapitalize: 'off', spellcheck: 'false' });
   return ask({
     title: ['Kill ', h('bdi', null, shown(topology, 60)), '?'],
     body: [
-      h('p', null, 'Its spouts stop, what is under way is waited for, then it is gone. This can’t be taken back.'),
+      h('p', null, 'Its spouts stop, the tuples in flight are drained, and the topology is removed. This can’t be undone.'),
       wait.element,
       field(`Type ${word} to confirm`, input),
     ],

@@ -6,7 +6,7 @@ import { topologyPath } from '../links.js';
 import { say } from '../say.js';
 import { ask, field } from './dialog.js';
 
-const levels = [['debug', 'debug: all there is'], ['info', 'info and above'], ['warn', 'warnings and errors'], ['error', 'errors only'], ['', 'as it was before']];
+const levels = [['debug', 'debug and above'], ['info', 'info and above'], ['warn', 'warnings and errors'], ['error', 'errors only'], ['', 'as it was before']];
 const times = [[600, '10 minutes'], [3600, 'an hour'], [86400, 'a day'], [0, 'until it is changed']];
 
 // spell says what is set, [] of nothing; component limits that to what a component has of it.
@@ -23,10 +23,10 @@ export async function level(topology, component, ids) {
   const which = h('select', null, options(levels, 'debug'));
   const long = h('select', null, options(times, 600));
   const now = h('p', { class: 'soft' });
-  get(path).then(({ levels: list }) => { now.textContent = spell(list, component).join('; ') || 'None is set: each logs as it was written to.'; }, (error) => { now.textContent = error.message; });
+  get(path).then(({ levels: list }) => { now.textContent = spell(list, component).join('; ') || 'No level is set: each component uses its default.'; }, (error) => { now.textContent = error.message; });
   return ask({
     title: component === undefined ? 'Log level' : ['Log level of ', h('bdi', null, shown(component, 60))],
-    body: [now, of && field('Component', of), field('Level', which, 'It reaches the component’s own processes, which then write no more, or no less, than that.'), field('For', long)],
+    body: [now, of && field('Component', of), field('Level', which, 'The component’s own processes also log at this level.'), field('For', long)],
     action: 'Set it',
     submit: async () => {
       const change = { component: component ?? of.value, level: which.value, seconds: which.value === '' ? 0 : Number(long.value) };

@@ -6,7 +6,7 @@ import { waitField } from './actions.js';
 // rebalance asks how many workers and tasks there are to be. Only what was changed is sent. wanted has numbers of tasks, by component, that
 // are filled in already.
 export function rebalance(topology, send, wanted = new Map()) {
-  const wait = waitField('So long what is under way may take before the tasks move.');
+  const wait = waitField('How long to wait for the tuples in flight before the tasks move.');
   const workers = topology.workers?.length ?? 0;
   const workersInput = h('input', { type: 'number', min: '1', max: '10000', value: workers || null, inputmode: 'numeric' });
   const rows = topology.components.map((c) => {
@@ -20,7 +20,7 @@ export function rebalance(topology, send, wanted = new Map()) {
   return ask({
     title: ['Rebalance ', h('bdi', null, shown(topology.name, 60))],
     body: [
-      h('p', null, 'Tasks are spread anew over the workers. While they move, spouts pause; nothing is lost.'),
+      h('p', null, 'Tasks are redistributed over the workers. While they move, spouts pause; nothing is lost.'),
       workers > 0 && field('Workers', workersInput),
       rows.length > 12 && filter,
       h('div', { class: 'scroll low', tabindex: '0', role: 'group', 'aria-label': 'Tasks by component' }, h('table', { class: 'form' },
@@ -35,7 +35,7 @@ export function rebalance(topology, send, wanted = new Map()) {
       const change = { wait: wait.value() };
       if (workers > 0 && Number(workersInput.value) !== workers) change.workers = Number(workersInput.value);
       if (Object.keys(parallelism).length > 0) change.parallelism = parallelism;
-      if (!change.workers && !change.parallelism) throw new Error('Nothing is changed: give it other numbers.');
+      if (!change.workers && !change.parallelism) throw new Error('Nothing would change: enter different numbers.');
       return send(change);
     },
   });

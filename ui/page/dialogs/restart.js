@@ -12,7 +12,7 @@ export function restart(topology, component, tasks, task) {
   return ask({
     title: [all ? 'Restart ' : `Restart task ${task} of `, h('bdi', null, shown(component, 60)), '?'],
     body: h('p', null, all && tasks > 1 ? `Its ${plural(tasks, 'task')} get new processes, one after the other, each` : 'It gets a new process,',
-      ' when it has handled what it has: no tuple is lost. What its process has in memory is.'),
+      ' after it has processed its tuples, so no tuple is lost. Variables that are not declared as state are lost.'),
     action: 'Restart',
     danger: true,
     submit: async () => {

@@ -7,14 +7,14 @@ export function askToken(refused) {
   return ask({
     title: refused ? 'Another token is needed' : 'A token is needed',
     body: [
-      h('p', null, refused ? 'The server does not accept the token of this tab.' : 'This gstorm answers only to those who show a token.'),
-      field('Token', input, 'It is kept until this tab is closed. “gstorm token” makes one.'),
+      h('p', null, refused ? 'The server does not accept the token of this tab.' : 'This server requires a token.'),
+      field('Token', input, 'It is kept until this tab is closed. “gstorm token new” creates one.'),
     ],
     action: 'Go on',
     closable: false,
     submit: () => {
       const value = input.value.trim();
-      if (!/^[\x21-\x7e]+$/.test(value)) throw new Error('A token has no blanks and only plain letters, digits and signs.');
+      if (!/^[\x21-\x7e]+$/.test(value)) throw new Error('A token has only ASCII letters, digits and punctuation, and no spaces.');
       return value;
     },
   });

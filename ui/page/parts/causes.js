@@ -26,7 +26,7 @@ function one(topology, first, verbs, act) {
   const place = cause.file ? ` at ${shown(cause.file, 200)}${cause.line ? `:${cause.line}` : ''}` : '';
   const element = h('li', null, number, h('div', null,
     cause.component && h('a', { href: componentLink(topology, cause.component) }, h('bdi', null, shown(cause.component, 60))), cause.component && ': ',
-    h('bdi', { class: 'message' }, clean(cause.reason || 'why is not known', 500), place), ' ', when),
+    h('bdi', { class: 'message' }, clean(cause.reason || 'cause unknown', 500), place), ' ', when),
   verbs.map(([verb, title]) => h('button', { type: 'button', class: verb === 'drop' ? 'danger' : null, 'data-cause': verb, onclick: (event) => verb === 'replay' ? busy(event.currentTarget, () => act(verb, now)) : act(verb, now) }, title)));
   return {
     element,

@@ -42,7 +42,7 @@ function loadPlotter() {
   plotter ??= new Promise((resolve, reject) => {
     document.head.append(h('script', { src: '/page/libraries/uplot/uPlot.iife.min.js', onload: () => resolve(window.uPlot), onerror: () => {
       plotter = null; // and again, the next time
-      reject(new Error('its drawing can’t be loaded'));
+      reject(new Error('the chart library can’t be loaded'));
     } }));
   });
   return plotter;
@@ -85,7 +85,7 @@ export function charts(topology, component, kind, uptime) {
       text(problem, '');
     } catch (error) {
       if (signal.aborted) return;
-      text(problem, `The history can’t be had: ${error.message}`);
+      text(problem, `The history can’t be loaded: ${error.message}`);
     }
     if (!ended && !signal.aborted) timer = setTimeout(load, Math.min(wait, 60000));
   }

@@ -8,13 +8,13 @@ const reached = (time) => time.ended ? 'ended' : moment(time.reached)?.toISOStri
 
 // eventTime makes the section. update(components) takes the components' documents, and hides the section if none of them is told the time.
 export function eventTime(topology) {
-  const rows = table({ label: 'Time', key: (c) => c.id, columns: [
+  const rows = table({ label: 'Watermarks', key: (c) => c.id, columns: [
     { title: 'Component', name: true, link: (c) => componentLink(topology, c.id), value: (c) => shown(c.id) },
-    { title: 'Reached', short: true, value: (c) => reached(c.time), hint: 'all tuples that are still to come are from this time or later' },
-    { title: 'Behind', number: true, value: (c) => c.time.reached ? age(c.time.behind_seconds) : '–', level: (c) => c.time.stuck ? 'warn' : null, hint: 'the clock' },
-    { title: 'Why', name: true, wide: true, value: (c) => shown(`time ${c.time.reason}`, 500) },
+    { title: 'Watermark', short: true, value: (c) => reached(c.time), hint: 'no older tuples are expected' },
+    { title: 'Behind', number: true, value: (c) => c.time.reached ? age(c.time.behind_seconds) : '–', level: (c) => c.time.stuck ? 'warn' : null, hint: 'distance of the watermark from the clock' },
+    { title: 'Why', name: true, wide: true, value: (c) => shown(`it ${c.time.reason}`, 500) },
   ] });
-  const element = section('Time', rows.element);
+  const element = section('Watermarks', rows.element);
   return {
     element,
     update(components) {

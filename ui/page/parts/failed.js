@@ -34,7 +34,7 @@ function one(topology, first, chosen, onchoose) {
   const times = h('span', { class: 'times' });
   const state = h('span');
   const cause = first.cause ?? {};
-  const reason = clean(cause.reason || (first.kind === 'timed_out' ? 'It was not acked in time.' : 'Why is not known.'), 20000);
+  const reason = clean(cause.reason || (first.kind === 'timed_out' ? 'It was not acked in time.' : 'The cause is unknown.'), 20000);
   const [head, ...rest] = reason.split('\n');
   const message = h('bdi', { class: 'message' }, head.slice(0, 1000));
   const place = cause.file ? `${shown(cause.file, 200)}${cause.line ? `:${cause.line}` : ''}` : '';

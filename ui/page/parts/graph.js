@@ -22,7 +22,7 @@ export function graph(topology) {
     h('div', { class: 'tools' }, filter, found, h('span', { class: 'push' }),
       button('Zoom out', '−', () => view.zoom(1 / 1.3)), button('Zoom in', '+', () => view.zoom(1.3)), button('Show all', 'Fit', () => view.again())),
     frame,
-    h('p', { class: 'key-line' }, h('span', null, h('i', { class: 'key-flow' }), 'thicker: more tuples'), h('span', null, h('i', { class: 'key-held' }), 'red: waits for a full queue'),
+    h('p', { class: 'key-line' }, h('span', null, h('i', { class: 'key-flow' }), 'thicker: more tuples'), h('span', null, h('i', { class: 'key-held' }), 'red: backpressure'),
       h('span', null, 'hold Ctrl to zoom by wheel')));
 
   let shape = ''; // what places depend on
@@ -160,7 +160,7 @@ function edge(first) {
       const width = 1.2 + 6 * Math.min(1, Math.log1p(e.rate || 0) / Math.log1p(Math.max(most, 1000)));
       path.style.strokeWidth = flow.style.strokeWidth = width.toFixed(1);
       text(label, e.rate > 0 ? `${rate(e.rate)}/s` : '');
-      text(hover, e.all.map((one) => `${shown(one.from)} → ${shown(one.to)}, stream ${shown(one.stream)}, ${shown(one.grouping)}: ${rate(one.rate)}/s${one.held >= 0.01 ? `, waits ${Math.round(one.held * 100)} % of the time` : ''}`).join('\n'));
+      text(hover, e.all.map((one) => `${shown(one.from)} → ${shown(one.to)}, stream ${shown(one.stream)}, ${shown(one.grouping)}: ${rate(one.rate)}/s${one.held >= 0.01 ? `, blocked ${Math.round(one.held * 100)} % of the time` : ''}`).join('\n'));
       if (drawn === points) return;
       drawn = points;
       const d = curve(points);

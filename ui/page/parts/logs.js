@@ -50,7 +50,7 @@ export function log(topology, component) {
       if (!signal.aborted) text(state, live.checked ? 'the log has ended' : list.childElementCount + waiting.length ? '' : 'no such lines');
     } catch (error) {
       if (signal.aborted) return;
-      text(state, `the log can’t be had: ${error.message}`);
+      text(state, `the log can’t be loaded: ${error.message}`);
       if (!error.status) later(3000);
     }
   }
@@ -82,7 +82,7 @@ export function log(topology, component) {
 
   restart();
   return {
-    element: h('div', null, h('div', { class: 'tools' }, contains, h('label', { title: 'a regular expression, as Go has them' }, pattern, ' expression'), level, of, since, h('label', null, live, ' follow'), state), pane),
+    element: h('div', null, h('div', { class: 'tools' }, contains, h('label', { title: 'a regular expression in Go’s syntax' }, pattern, ' expression'), level, of, since, h('label', null, live, ' follow'), state), pane),
     update(ids) {
       for (const id of ids) {
         if (![...of.options].some((o) => o.value === id)) of.append(h('option', { value: id }, shown(id, 60)));

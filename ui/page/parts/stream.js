@@ -99,7 +99,7 @@ export function stream({ colours, point }) {
     }
     write(edges, labels, width);
     ticks(x, to, span, width, height);
-    set(svg, 'aria-label', `How the first were in the last ${span / 60} ${span === 60 ? 'minute' : 'minutes'}; the table has the numbers.`);
+    set(svg, 'aria-label', `The top values over the last ${span / 60} ${span === 60 ? 'minute' : 'minutes'}; the table has the numbers.`);
     if (last && to > last && !still() && !document.hidden && to - last < 5000) {
       const shift = ((to - last) / 1000 / span) * width;
       for (const part of [moving, axis]) part.animate([{ transform: `translateX(${shift}px)` }, { transform: 'none' }], { duration: Math.min(1100, to - last), easing: 'linear' });

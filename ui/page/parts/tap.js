@@ -44,10 +44,10 @@ export function tap(topology, component) {
     text(state, 'no tuples yet');
     try {
       for await (const line of lines(`${topologyPath(topology, 'tap')}?${query}`, signal)) if (line) add(JSON.parse(line));
-      if (!signal.aborted) text(state, `${said()}; there is no more to see`);
+      if (!signal.aborted) text(state, `${said()}; the stream has ended`);
     } catch (error) {
       if (signal.aborted) return;
-      text(state, `the tuples can’t be had: ${clean(error.message)}`);
+      text(state, `the tuples can’t be loaded: ${clean(error.message)}`);
     }
     if (!signal.aborted) stop();
   }
@@ -89,7 +89,7 @@ export function tap(topology, component) {
     if (abort) text(state, said());
   }
 
-  const not = h('p', { class: 'empty', hidden: true }, 'Tuples are shown to those who may operate; your token is one for reading. What there is to read is how many they are: above.');
+  const not = h('p', { class: 'empty', hidden: true }, 'Tuples require the role operate, and your token has the role read. Their counts are shown above.');
   return {
     element: h('div', null, not, form, state, pane),
     update(streams, role) {

@@ -76,5 +76,5 @@ export function shares(list) {
 // said is a share in words.
 export const said = (component, part) => ({
   queue: `in ${component}’s queue`, pipe: `in the pipe to ${component}’s process`, child: `in ${component} itself`,
-  emit: `until ${component} had emitted`, rest: `until ${component} heard of its end`,
+  emit: `until ${component} had emitted`, rest: `until ${component} was notified of the result`,
 }[part]);

@@ -16,7 +16,7 @@ export function board({ topo, id }, frame) {
   const heading = h('h1', null, h('bdi', null, shown(id)));
   const facts = h('p', { class: 'facts' });
   const problem = h('p', { class: 'problem', role: 'status' });
-  const nothing = h('p', { class: 'empty' }, 'As soon as something comes, it shows here.');
+  const nothing = h('p', { class: 'empty' }, 'Data appears here as soon as it arrives.');
   const screen = h('button', { type: 'button', onclick: () => (document.fullscreenElement ? document.exitFullscreen() : element.requestFullscreen()).catch(() => {}) }, 'Full screen');
   screen.hidden = !document.fullscreenEnabled;
   const parts = h('div', { class: 'board-parts' });
@@ -95,7 +95,7 @@ export function board({ topo, id }, frame) {
       text(heading.firstChild, shown(b.title || id, 200));
       frame.title(b.title || id);
       const updated = moment(b.updated);
-      text(facts, [updated ? `changed ${age((moment(b.now) - updated) / 1000)} ago` : 'nothing has come yet', b.tasks === 0 && updated ? 'nobody tells of it now' : b.tasks > 1 && plural(b.tasks, 'task')].filter(Boolean).join(' · '));
+      text(facts, [updated ? `changed ${age((moment(b.now) - updated) / 1000)} ago` : 'no data yet', b.tasks === 0 && updated ? 'no task reports it now' : b.tasks > 1 && plural(b.tasks, 'task')].filter(Boolean).join(' · '));
       text(problem, clean(b.problem ?? '', 400));
       nothing.hidden = b.rows.length > 0;
       set(element, 'data-idle', b.tasks === 0);
@@ -108,7 +108,7 @@ export function board({ topo, id }, frame) {
     },
     refused: (why) => instead(element, `There is no board ${shown(id, 60)}`, why.message),
     gone() {
-      text(facts, 'It is no more. What you see is the last that was known of it.');
+      text(facts, 'It no longer exists. This is its last known status.');
       set(element, 'data-ended', true);
       back();
     },

@@ -48,7 +48,7 @@ function before(c) {
   const { emitted = 0, executed = 0, acked = 0, failed = 0 } = c.earlier ?? {};
   if (!emitted && !executed && !acked && !failed) return '';
   const what = [c.kind !== 'spout' && `${count(executed)} executed`, `${count(emitted)} emitted`, `${count(acked)} acked`, `${count(failed)} failed`].filter(Boolean);
-  return `The totals are also of tasks that are no more: ${what.join(', ')}.`;
+  return `The totals include tasks that no longer exist: ${what.join(', ')}.`;
 }
 
 export function component({ topo, id }, frame) {
@@ -140,10 +140,10 @@ export function component({ topo, id }, frame) {
       parts.apart.update(c);
       problems.update(c.errors);
     },
-    refused: (why) => instead(element, `There is nothing to see of ${shown(id, 60)}`, why.message),
+    refused: (why) => instead(element, `${shown(id, 60)} can’t be shown`, why.message),
     gone() {
       buttons.hidden = true;
-      verdict.update([], 'Its topology is no more. What you see is the last that was known of it.', 'warn');
+      verdict.update([], 'Its topology no longer exists. This is its last known status.', 'warn');
     },
     close() {
       parts?.history.close();

@@ -29,9 +29,9 @@ export function deadLetters({ topo }) {
   } });
   const replay = h('button', { type: 'button', 'data-action': 'replay', onclick: (event) => ids().length ? busy(event.currentTarget, () => act('replay', ids())) : act('replay', []) });
   const drop = h('button', { type: 'button', class: 'danger', 'data-action': 'drop', onclick: () => act('drop', ids()) });
-  const bar = h('div', { class: 'tools', role: 'group', 'aria-label': 'What is done with them', hidden: true }, h('label', null, every, ' all that are shown'), replay, drop);
-  const off = h('div', { class: 'start', hidden: true }, h('p', null, 'No tuple is put aside here: one that fails is the spout’s to emit anew, as often as it likes.'),
-    h('p', null, 'To have those put aside that have failed 5 times, set gstorm.retry.max in the topology’s file, or when it is started:'),
+  const bar = h('div', { class: 'tools', role: 'group', 'aria-label': 'Actions', hidden: true }, h('label', null, every, ' all that are shown'), replay, drop);
+  const off = h('div', { class: 'start', hidden: true }, h('p', null, 'Dead letters are turned off: failed tuples are retried without a limit.'),
+    h('p', null, 'To turn a tuple into a dead letter after 5 failures, set gstorm.retry.max in the topology’s file, or when it is started:'),
     h('p', null, command('gstorm run FILE --set gstorm.retry.max=5')));
   const list = failed(topo, { label: 'Dead letters', empty: 'None.', chosen, onchoose: () => show() });
   const note = h('p', { class: 'soft' });
@@ -56,9 +56,9 @@ export function deadLetters({ topo }) {
     text(replay, marked ? `Replay ${count(marked)}` : `Replay all ${count(total)}…`);
     text(drop, marked ? `Drop ${count(marked)}…` : `Drop all ${count(total)}…`);
     replay.disabled = drop.disabled = search.on() && marked === 0; // all would be more than one sees
-    text(note, [sums.max > 0 && `What has failed ${plural(sums.max, 'time')} comes here (gstorm.retry.max).`, sums.full && 'There is no room for more.',
-      sums.missing?.length > 0 && `Not asked could be ${shown(sums.missing.join(', '), 200)}: what is there is not shown.`, sums.damaged > 0 && `${plural(sums.damaged, 'line')} of their files can’t be read.`,
-      role === 'read' && letters.length > 0 && 'Their values are shown to those who may operate, who can replay and drop them, too.'].filter(Boolean).join(' '));
+    text(note, [sums.max > 0 && `A tuple that has failed ${plural(sums.max, 'time')} becomes a dead letter (gstorm.retry.max).`, sums.full && 'The dead-letter queue is full.',
+      sums.missing?.length > 0 && `Dead letters on unreachable nodes are not shown: ${shown(sums.missing.join(', '), 200)}.`, sums.damaged > 0 && `${plural(sums.damaged, 'line')} of their files can’t be read.`,
+      role === 'read' && letters.length > 0 && 'Their values, replays and drops require the role operate.'].filter(Boolean).join(' '));
   }
 
   // act does it to the letters with some ids, which may be those of causes, or, if there is none, to all. number is how many letters these are.
@@ -66,7 +66,7 @@ export function deadLetters({ topo }) {
     const send = async () => {
       const { done } = await (await post(topologyPath(topo, 'dead-letters', verb), some.length ? { ids: some } : { all: true })).json();
       chosen.clear();
-      say(verb === 'replay' ? `${plural(done, 'tuple is', 'tuples are')} emitted anew, and gone from here once acked.` : `${plural(done, 'tuple is', 'tuples are')} dropped.`);
+      say(verb === 'replay' ? `${plural(done, 'tuple is', 'tuples are')} being replayed, and will be removed once acked.` : `${plural(done, 'tuple is', 'tuples are')} dropped.`);
       await reader.again();
     };
     if (verb === 'replay' && some.length) {
@@ -79,8 +79,8 @@ export function deadLetters({ topo }) {
     }
     const tuples = some.length ? plural(number, 'tuple') : `all ${plural(total, 'tuple')}`;
     await ask(verb === 'replay'
-      ? { title: `Replay ${tuples}?`, body: h('p', null, 'Each is emitted anew, and gone from here once it is acked. What fails again stays.'), action: 'Replay', submit: send }
-      : { title: `Drop ${tuples}?`, body: h('p', null, 'They are gone then: nothing processes them any more. This can’t be taken back.'), action: 'Drop', danger: true, submit: send });
+      ? { title: `Replay ${tuples}?`, body: h('p', null, 'Each is emitted again, and removed once it is acked. A tuple that fails again stays here.'), action: 'Replay', submit: send }
+      : { title: `Drop ${tuples}?`, body: h('p', null, 'They are deleted and will never be processed. This can’t be undone.'), action: 'Drop', danger: true, submit: send });
   }
 
   const reader = poll(() => `${topologyPath(topo, 'dead-letters')}?last=${last}`, 2000, (found) => {

@@ -50,7 +50,7 @@ export function events({ topo }, frame) {
     } catch (error) {
       if (signal.aborted) return;
       ready();
-      text(state, `The events can’t be had: ${clean(error.message, 500)}`);
+      text(state, `The events can’t be loaded: ${clean(error.message, 500)}`);
     }
     if (!signal.aborted) timer = setTimeout(() => follow(signal), 1000);
   }
@@ -84,7 +84,7 @@ export function events({ topo }, frame) {
       frame.about(o);
       text(facts, `in the cluster ${shown(o.cluster || '', 60)}`);
     },
-    refused: (why) => instead(element, 'The events can’t be had', why.message),
+    refused: (why) => instead(element, 'The events can’t be loaded', why.message),
     close,
   };
 }

@@ -21,7 +21,7 @@ export function failures({ topo }) {
   const list = failed(topo, { label: 'Failed tuples', empty: 'None.' });
   const groups = causes(topo);
   const part = section('Failed tuples', groups.element, h('div', { class: 'tools' }, search.element, facts), problem, list.element,
-    h('p', { class: 'soft' }, 'What fails too often can be put aside: ', h('a', { href: pageLink(topo, 'dead-letters') }, 'dead letters'), '.'));
+    h('p', { class: 'soft' }, 'Tuples that fail too often can become ', h('a', { href: pageLink(topo, 'dead-letters') }, 'dead letters'), '.'));
   part.dataset.loading = '';
   const page = topologyPage(topo, 'failures', part);
   let sums = { total: 0, kept: 0 };

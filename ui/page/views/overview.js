@@ -23,7 +23,7 @@ const topologyColumns = [
   { title: 'In/s', number: true, value: (t) => rate(begun(t)), hint: 'tuples that its spouts emit' },
   { title: 'Acked/s', number: true, value: (t) => rate(t.rates?.acked) },
   { title: 'Failed/s', number: true, value: (t) => rate(t.rates?.failed), level: (t) => t.rates?.failed > 0 ? 'bad' : null },
-  { title: 'Pending', number: true, value: (t) => count(t.pending), hint: 'tuple trees that are under way' },
+  { title: 'Pending', number: true, value: (t) => count(t.pending), hint: 'tuple trees in flight' },
   { title: 'p50', number: true, value: (t) => ms(quantile(t.latency_ms, 'p50')), hint: 'half of the trees were complete in this time' },
   { title: 'p99', number: true, value: (t) => ms(quantile(t.latency_ms, 'p99')), hint: '99 of 100 trees were complete in this time' },
   { title: 'Components', number: true, value: (t) => count(t.components) },
@@ -37,7 +37,7 @@ const nodeLevel = (n) => n.status === 'alive' ? (n.draining ? 'warn' : 'good') :
 const nodeColumns = [
   { title: 'Node', name: true, value: (n) => shown(n.name || n.id) },
   { title: 'Status', level: nodeLevel, value: (n) => shown(n.status, 40) + (n.draining ? ', draining' : '') },
-  { title: 'Part', value: (n) => n.role === 'leader' ? '★ leader' : shown(n.role || '–', 40), hint: 'the leader decides where workers go; voters keep the log' },
+  { title: 'Role', value: (n) => n.role === 'leader' ? '★ leader' : shown(n.role || '–', 40), hint: 'the leader decides where workers go; voters keep the log' },
   { title: 'Workers', number: true, bar: (n) => n.slots ? n.workers / n.slots : 0, value: (n) => n.slots ? `${n.workers} of ${n.slots}` : count(n.workers) },
   { title: 'Disk free', number: true, level: (n) => ({ full: 'bad', low: 'warn' })[n.disk_level] ?? null, value: (n) => shown(n.disk || '–') },
   { title: 'Since', number: true, value: (n) => age((Date.now() - new Date(n.since)) / 1000) },
@@ -99,7 +99,7 @@ export function overview(_, frame) {
       });
       numbers.element.hidden = list.length === 0 && o.kind !== 'cluster';
     },
-    refused: (why) => instead(element, 'The overview can’t be had', why.message),
+    refused: (why) => instead(element, 'The overview can’t be loaded', why.message),
   };
 }
 
@@ -107,7 +107,7 @@ export function overview(_, frame) {
 function begin(kind) {
   return [
     h('h2', null, 'Start one'),
-    h('p', null, kind === 'cluster' ? 'From the folder of a topology, in any language:' : 'The topology of this gstorm has ended. To run another one:'),
+    h('p', null, kind === 'cluster' ? 'From the directory of a topology, in any language:' : 'The topology of this gstorm has ended. To run another one:'),
     h('p', null, command(kind === 'cluster' ? 'gstorm submit word_count.rb' : 'gstorm run --ui word_count.rb')),
     h('p', { class: 'soft' }, 'No topology yet? ', command('gstorm new my_stream'), ' writes one, with a test.'),
   ];

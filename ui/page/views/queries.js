@@ -26,8 +26,8 @@ function said({ status }) {
 
 const columns = (open) => [
   { title: 'Query', name: true, short: true, value: (q) => shown(q.name, 60), act: open }, { title: 'State', level, value: state },
-  { title: 'Tuples', number: true, hint: 'that it was given', value: (q) => count(q.status?.tuples ?? 0) }, { title: 'Answers', number: true, value: (q) => count(q.status?.answers ?? 0) },
-  { title: 'Failed', number: true, value: (q) => count(q.status?.failures ?? 0) }, { title: 'Last answer, or what is wrong', name: true, wide: true, level, value: said },
+  { title: 'Tuples', number: true, hint: 'that it was given', value: (q) => count(q.status?.tuples ?? 0) }, { title: 'Results', number: true, value: (q) => count(q.status?.answers ?? 0) },
+  { title: 'Failed', number: true, value: (q) => count(q.status?.failures ?? 0) }, { title: 'Last result or error', name: true, wide: true, level, value: said },
 ];
 
 export function queries({ topo }) {
@@ -47,7 +47,7 @@ export function queries({ topo }) {
     query.value = before;
     await ask({
       title: name ? ['Change ', h('bdi', null, shown(name, 60))] : 'Add a query', action: name ? 'Change it' : 'Add it',
-      body: [h('p', null, query), name && h('p', { class: 'soft' }, 'A changed query begins anew.')],
+      body: [h('p', null, query), name && h('p', { class: 'soft' }, 'Changing a query resets its state.')],
       submit: async () => {
         const [done] = await (await post(topologyPath(topo, 'queries'), { add: [{ name, text: query.value }] })).json();
         say(`${shown(done.name, 60)}: ${done.done}.`);

@@ -18,8 +18,8 @@ function boardPill(topo, { id }) {
 // commit is the last commit of a topology; null if its state is not stored.
 function commit({ commit: c, now }) {
   if (!c) return null;
-  if (!c.number) return 'no commit yet';
-  return `commit ${c.number} ${age((new Date(now) - new Date(c.at)) / 1000)} ago${c.bytes > 0 ? `, state ${bytes(c.bytes)}` : ''}`;
+  if (!c.number) return 'no checkpoint yet';
+  return `checkpoint ${c.number} ${age((new Date(now) - new Date(c.at)) / 1000)} ago${c.bytes > 0 ? `, state ${bytes(c.bytes)}` : ''}`;
 }
 
 // letters shows the number of dead letters on their tab.
@@ -39,7 +39,7 @@ export function topologyPage(topo, id, ...body) {
 export function topologyPageWith(topo, id, bar, ...body) {
   const facts = h('p', { class: 'facts' });
   const boards = h('nav', { class: 'board-links', 'aria-label': 'Boards', hidden: true });
-  const ended = h('p', { class: 'verdict', role: 'status', 'data-level': 'warn', hidden: true }, 'It is no more. What you see is the last that was known of it.');
+  const ended = h('p', { class: 'verdict', role: 'status', 'data-level': 'warn', hidden: true }, 'It no longer exists. This is its last known status.');
   const heading = h('bdi', null, shown(topo));
   const element = h('div', { class: 'view' });
   const nav = tabs(topo, id);
@@ -59,7 +59,7 @@ export function topologyPageWith(topo, id, bar, ...body) {
       boards.hidden = !t.boards?.length;
       keyed(boards, t.boards ?? [], (b) => b.id, (b) => boardPill(topo, b));
     },
-    refused: (why) => instead(element, `There is nothing to see of ${shown(topo, 60)}`, why.message),
+    refused: (why) => instead(element, `${shown(topo, 60)} can’t be shown`, why.message),
     gone() {
       bar.update({ actions: [] });
       set(element, 'data-ended', true);

@@ -52,7 +52,7 @@ function calm(t) {
   if (t.status === 'killed') return 'It is being killed.';
   if (t.end) return clean(`It was ${ending(t.end)} ${ago(t.end.at, Date.now())}, after ${age(t.uptime_seconds)}${[t.end.why, t.end.loss].filter(Boolean).map((why) => `: ${why}`).join('')}.`.replace(/^It was (?=f)/, 'It has '), 600);
   if (t.status === 'ended') return clean(`It has ended after ${age(t.uptime_seconds)}: ${t.reason || t.state}.`, 300);
-  if (t.unknown) return clean(`How it does is not known: ${t.unknown}.`, 300);
+  if (t.unknown) return clean(`Its status is unknown: ${t.unknown}.`, 300);
   if (t.state && t.state !== 'running') return clean(`It is ${t.state}${t.reason ? `: ${t.reason}` : ''}.`, 300);
   const p99 = quantile(t.latency_ms, 'p99');
   if (untracked(t)) return `It keeps up: ${rate(begun(t))} tuples per second. Nothing is acked, because its spouts emit without message ids.`;
@@ -99,11 +99,11 @@ export function topology({ topo }) {
   const verdict = health(topo, bar.cure);
   const numbers = figures([
     { key: 'emitted', label: 'In', hint: 'tuples that its spouts emit' }, { key: 'acked', label: 'Acked', hint: 'trees that were complete' }, { key: 'failed', label: 'Failed', hint: 'trees that failed or timed out' },
-    { key: 'pending', label: 'Pending', hint: 'trees under way' }, { key: 'p50', label: 'Latency p50', hint: 'half of the trees were complete in this time' }, { key: 'p99', label: 'Latency p99', hint: '99 of 100 trees were complete in this time' },
+    { key: 'pending', label: 'Pending', hint: 'trees in flight' }, { key: 'p50', label: 'Latency p50', hint: 'half of the trees were complete in this time' }, { key: 'p99', label: 'Latency p99', hint: '99 of 100 trees were complete in this time' },
   ]);
   const drawing = graph(topo);
   const components = table({ label: 'Components', columns: componentColumns(topo), key: (c) => c.id, level: (c) => c.ill ?? null, empty: 'It has no components yet.' });
-  const totals = table({ label: 'Components', columns: totalColumns(topo), key: (c) => c.id, level: (c) => c.ill ?? null, empty: 'What its components have done is not known.' });
+  const totals = table({ label: 'Components', columns: totalColumns(topo), key: (c) => c.id, level: (c) => c.ill ?? null, empty: 'The counts of its components are unknown.' });
   const times = eventTime(topo);
   const windows = table({ label: 'Windows', columns: windowColumns('transferred', 'complete_ms'), key: (w) => w.window });
   const workers = table({ label: 'Workers', columns: workerColumns, key: (w) => w.id, level: workerLevel });

@@ -30,7 +30,7 @@ function verdict(trace, list) {
     case 'failed': return `Failed after ${time}${trace.cause ? `: ${clean(trace.cause, 500)}` : '.'}`;
     case 'timed_out': return `Timed out after ${time}: ${open || clean(trace.cause, 500) || 'not all of its tuples were acked'}.`;
   }
-  return `Under way for ${time}${open ? `: ${open}` : ''}.`;
+  return `In flight for ${time}${open ? `: ${open}` : ''}.`;
 }
 
 export function trace({ topo, root }) {
@@ -80,9 +80,9 @@ export function trace({ topo, root }) {
     put(line, bar(pieces.map((p) => ({ ...p, hue: paint(p.component) })), Math.max(t.ms, 1e-9)));
     put(legend, list.slice(0, most).map((s) => h('li', null, hue(swatch(s.part), paint(s.component)), h('strong', null, ms(s.ms)), ` ${percent(s.ms / t.ms)} `, h('bdi', null, said(shown(s.component, 60), s.part)))),
       list.length > most && h('li', { class: 'soft' }, `and ${ms(list.slice(most).reduce((n, s) => n + s.ms, 0))} elsewhere`));
-    put(notes, t.spans.length > 1 && h('li', null, 'Tuples of a tree are under way at once. The time above is that of the longest chain of them, ◆ below.'),
+    put(notes, t.spans.length > 1 && h('li', null, 'The tuples of a tree are processed concurrently. The time above is that of the longest chain of them, ◆ below.'),
       t.dropped > 0 && h('li', null, `${plural(t.dropped, 'more tuple')} of this tree ${t.dropped === 1 ? 'was' : 'were'} not kept.`),
-      t.clocks_ms > 0 && h('li', null, `The machines’ clocks differ: times of some were moved by up to ${ms(t.clocks_ms)}, so that nothing takes less than no time.`),
+      t.clocks_ms > 0 && h('li', null, `The machines’ clocks differ: times of some were moved by up to ${ms(t.clocks_ms)}, so that no duration is negative.`),
       rows.left() > 0 && h('li', null, `${count(rows.left())} of its tuples are not shown here; the download has all.`));
   }, problem);
 

@@ -9,9 +9,9 @@ import { topologyPage } from './topology-page.js';
 
 const kinds = [['recent', 'Latest'], ['slowest', 'Slowest'], ['failed', 'Failed']];
 const none = {
-  recent: 'No tree has been followed yet. Some of those that spouts begin are, as soon as there are any.',
-  slowest: 'No tree has been followed to its end yet.',
-  failed: 'None of the trees that were followed has failed.',
+  recent: 'No traces yet. A sample of the tuple trees is traced as soon as spouts emit.',
+  slowest: 'No trace is complete yet.',
+  failed: 'No traced tree has failed.',
 };
 const last = 100;
 
@@ -45,8 +45,8 @@ export function traces({ topo, more }) {
     const all = found.traces ?? [];
     const longest = Math.max(1e-9, ...all.map((t) => t.ms || 0));
     list.update(all.map((t) => ({ ...t, longest })));
-    text(facts, found.rate > 0 ? `At most ${plural(found.rate, 'tree')} a second are followed: ${count(found.sampled)} since it began.`.replace('1 tree a second are', 'one tree a second is')
-      : 'No tree is followed: gstorm.trace.rate is 0.');
+    text(facts, found.rate > 0 ? `At most ${plural(found.rate, 'tree')} a second are traced: ${count(found.sampled)} since it began.`.replace('1 tree a second are', 'one tree a second is')
+      : 'Tracing is off: gstorm.trace.rate is 0.');
   }, problem);
   return { ...page, close: () => reader.close() };
 }
