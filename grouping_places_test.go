@@ -17,7 +17,7 @@ var groupingPlaces = []struct {
 	needs func(g groupingDefinition) string // "": nothing
 }{
 	{"host/route/doc.go", func(g groupingDefinition) string { return string(g.name) + ":" }},
-	{"adapters/ruby/lib/gstorm/input.rb", func(g groupingDefinition) string {
+	{"adapters/ruby/lib/gstorm/describe/input.rb", func(g groupingDefinition) string {
 		if g.fields {
 			return string(g.name) // in BY_FIELDS; all others are taken as they are written
 		}

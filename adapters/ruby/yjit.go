@@ -9,7 +9,7 @@ import (
 )
 
 // yjit configures Ruby's just-in-time compiler. From Ruby 3.3 on, the library turns it on in the process
-// (lib/gstorm/yjit.rb). In older versions the interpreter needs a switch.
+// (lib/gstorm/runtime/yjit.rb). In older versions the interpreter needs a switch.
 type yjit struct {
 	ruby adapters.Interpreter
 	path string

@@ -1,7 +1,7 @@
 # frozen_string_literal: true
 
 require "gstorm"
-require "gstorm/flow_bolt"
+require "gstorm/flows/flow_bolt"
 
 SENTENCES = File.readlines(File.join(__dir__, "../../../bench/components/sentences.txt"), chomp: true).freeze
 

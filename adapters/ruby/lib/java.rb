@@ -3,7 +3,7 @@
 # Replaces JRuby's `require "java"` as far as topologies need it: java_import and Java:: find the replacements for
 # Storm's classes. Any other Java class can be imported, and raises an error when it is used.
 
-require "gstorm/java_class"
+require "gstorm/describe/java_class"
 
 module Kernel
   remove_method :java_import if private_method_defined?(:java_import, false) # the one of gstorm/java_import

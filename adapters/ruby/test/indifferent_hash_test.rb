@@ -1,7 +1,7 @@
 # frozen_string_literal: true
 
 require "test_helper"
-require "gstorm/wire_values"
+require "gstorm/protocol/wire_values"
 
 class IndifferentHashTest < Minitest::Test
   def setup

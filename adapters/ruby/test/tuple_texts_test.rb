@@ -1,7 +1,7 @@
 # frozen_string_literal: true
 
 require "test_helper"
-require "gstorm/tuple_texts"
+require "gstorm/protocol/tuple_texts"
 
 class TupleTextsTest < Minitest::Test
   # Each of the steps emits one tuple. Texts are taken after every step, after every second step, and so on.

@@ -4,7 +4,7 @@ require "test_helper"
 require "bigdecimal"
 require "date"
 require "set"
-require "gstorm/wire_values"
+require "gstorm/protocol/wire_values"
 
 class WireValuesTest < Minitest::Test
   def there_and_back(value)

@@ -1,7 +1,7 @@
 # frozen_string_literal: true
 
 require "test_helper"
-require "gstorm/yjit"
+require "gstorm/runtime/yjit"
 
 # The configurations that turn on Ruby's compiler, in versions where the process itself can do that.
 class YjitTest < Minitest::Test

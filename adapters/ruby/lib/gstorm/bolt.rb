@@ -1,10 +1,10 @@
 # frozen_string_literal: true
 
-require "gstorm/batching"
-require "gstorm/bolt_collector"
+require "gstorm/runtime/batching"
+require "gstorm/runtime/bolt_collector"
 require "gstorm/component"
 require "gstorm/tuple"
-require "gstorm/windowing"
+require "gstorm/runtime/windowing"
 
 module Gstorm
   # A bolt. What on_receive returns or emits is anchored to the tuple that it was given. The tuple is acked when
@@ -73,7 +73,7 @@ module Gstorm
       # Defines a handler that a timer calls. Other handlers set the timer, which belongs to their key: timer :abandoned, after: 1800. The
       # handler has the key and its states, and can emit. If it raises an exception, it is called again. See Timers.
       def on_timer(name, method_name = nil, &block)
-        require "gstorm/timers"
+        require "gstorm/stateful/timers"
         keep_state
         unless self < Timers
           include(Timers)
@@ -103,7 +103,7 @@ module Gstorm
       private
 
       def keep_state
-        require "gstorm/stateful"
+        require "gstorm/stateful/stateful"
         return if self < Stateful
 
         include(Stateful)

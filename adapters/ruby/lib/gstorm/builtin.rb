@@ -1,8 +1,8 @@
 # frozen_string_literal: true
 
-require "gstorm/implicit_id"
-require "gstorm/outputs"
-require "gstorm/wire_values"
+require "gstorm/describe/implicit_id"
+require "gstorm/describe/outputs"
+require "gstorm/protocol/wire_values"
 
 module Gstorm
   # A component that is built into gstorm, with its options:

@@ -1,12 +1,12 @@
 # frozen_string_literal: true
 
-require "gstorm/component_class"
+require "gstorm/describe/component_class"
 require "gstorm/configurator"
-require "gstorm/declared_class"
-require "gstorm/hooks"
+require "gstorm/describe/declared_class"
+require "gstorm/runtime/hooks"
 require "gstorm/logger"
 require "gstorm/metrics"
-require "gstorm/outputs"
+require "gstorm/describe/outputs"
 
 module Gstorm
   # The common part of Gstorm::Spout and Gstorm::Bolt. Subclasses inherit everything that a class declares.

@@ -1,6 +1,6 @@
 # frozen_string_literal: true
 
-require "gstorm/outputs"
+require "gstorm/describe/outputs"
 require "gstorm/tuple"
 
 module Gstorm

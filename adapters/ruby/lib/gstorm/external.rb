@@ -1,7 +1,7 @@
 # frozen_string_literal: true
 
-require "gstorm/implicit_id"
-require "gstorm/outputs"
+require "gstorm/describe/implicit_id"
+require "gstorm/describe/outputs"
 
 module Gstorm
   # A component of another file, in Ruby or any other language that gstorm runs:

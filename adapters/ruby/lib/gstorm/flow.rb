@@ -1,7 +1,7 @@
 # frozen_string_literal: true
 
 require "gstorm/errors"
-require "gstorm/flow_steps"
+require "gstorm/flows/flow_steps"
 
 module Gstorm
   # The tuples of a spout or of a step. Each method returns the flow behind one more step.

@@ -1,6 +1,6 @@
 # frozen_string_literal: true
 
-require "gstorm/outputs"
+require "gstorm/describe/outputs"
 
 module Gstorm
   # A component that runs a command which speaks the multilang protocol.

@@ -1,9 +1,9 @@
 # frozen_string_literal: true
 
 require "gstorm/component"
-require "gstorm/config_keys"
-require "gstorm/source"
-require "gstorm/spout_collector"
+require "gstorm/describe/config_keys"
+require "gstorm/runtime/source"
+require "gstorm/runtime/spout_collector"
 
 module Gstorm
   # A spout. on_send is called repeatedly, and returns or emits the next tuples, or nil if there are none now.
@@ -122,7 +122,7 @@ module Gstorm
     def gstorm_collector(session, context)
       return SpoutCollector.new(session, context) unless session.feature?("position")
 
-      require "gstorm/positioned"
+      require "gstorm/stateful/positioned"
       extend(Positioned)
       PositionCollector.new(session, context)
     end

@@ -1,13 +1,13 @@
 # frozen_string_literal: true
 
 require "gstorm/builtin"
-require "gstorm/definition"
+require "gstorm/describe/definition"
 require "gstorm/errors"
 require "gstorm/external"
-require "gstorm/launch"
+require "gstorm/describe/launch"
 require "gstorm/logger"
-require "gstorm/position"
-require "gstorm/topology_registry"
+require "gstorm/diagnostics/position"
+require "gstorm/describe/topology_registry"
 
 module Gstorm
   # A topology. A subclass declares its spouts and bolts, and their connections.

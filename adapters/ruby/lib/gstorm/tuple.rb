@@ -1,6 +1,6 @@
 # frozen_string_literal: true
 
-require "gstorm/spelling"
+require "gstorm/diagnostics/spelling"
 
 module Gstorm
   # A tuple that a bolt has received. Its values can be read by name or position: t.word, t[:word], t["word"], t[0].

@@ -1,6 +1,6 @@
 # frozen_string_literal: true
 
-require "gstorm/topology_registry"
+require "gstorm/describe/topology_registry"
 
 module RedStorm
   # The topology that is started. A class may set itself here: RedStorm::Configuration.topology_class = self. The

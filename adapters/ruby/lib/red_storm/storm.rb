@@ -11,9 +11,9 @@ require "red_storm/storm/topology_builder"
 require "red_storm/storm/unavailable"
 require "red_storm/storm/utils"
 require "red_storm/storm/values"
-require "gstorm/java_tuple"
-require "gstorm/storm_bolt_collector"
-require "gstorm/storm_spout_collector"
+require "gstorm/runtime/java_tuple"
+require "gstorm/runtime/storm_bolt_collector"
+require "gstorm/runtime/storm_spout_collector"
 
 module RedStorm
   # Replacements for Storm's Java classes, with the same names.

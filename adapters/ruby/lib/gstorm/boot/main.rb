@@ -45,8 +45,8 @@ module Gstorm
       end
 
       def describe(options)
-        require "gstorm/driver"
-        require "gstorm/plain_output" if Streams.plain?
+        require "gstorm/describe/driver"
+        require "gstorm/describe/plain_output" if Streams.plain?
         control = Streams.plain? ? PlainOutput.new(Streams.output) : control_line
         return refuse(control) if @mismatch
 
@@ -54,12 +54,12 @@ module Gstorm
       end
 
       def control_line
-        require "gstorm/control"
+        require "gstorm/describe/control"
         Control.new(Streams.input, Streams.output)
       end
 
       def task(options)
-        require "gstorm/task_process"
+        require "gstorm/runtime/task_process"
         $stderr.sync = true
         session = Session.new(Streams.input, Streams.output)
         return TaskProcess.new(session, options, Streams.prints).run unless @mismatch

@@ -1,6 +1,6 @@
 # frozen_string_literal: true
 
-require "gstorm/native_bolt"
+require "gstorm/runtime/native_bolt"
 require "red_storm/dsl/component"
 
 module RedStorm

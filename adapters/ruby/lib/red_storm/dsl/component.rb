@@ -1,12 +1,12 @@
 # frozen_string_literal: true
 
-require "gstorm/component_class"
+require "gstorm/describe/component_class"
 require "gstorm/configurator"
-require "gstorm/declared_class"
-require "gstorm/hooks"
+require "gstorm/describe/declared_class"
+require "gstorm/runtime/hooks"
 require "gstorm/logger"
-require "gstorm/output_fields_declarer"
-require "gstorm/outputs"
+require "gstorm/describe/output_fields_declarer"
+require "gstorm/describe/outputs"
 require "java"
 require "red_storm/configurator"
 require "red_storm/storm"

@@ -1,5 +1,5 @@
 # frozen_string_literal: true
 
-require "gstorm/storm_bolt_collector"
+require "gstorm/runtime/storm_bolt_collector"
 
 OutputCollector = Gstorm::StormBoltCollector unless Object.const_defined?(:OutputCollector)

@@ -1,6 +1,6 @@
 # frozen_string_literal: true
 
-require "gstorm/native_spout"
+require "gstorm/runtime/native_spout"
 require "red_storm/dsl/component"
 
 module RedStorm

@@ -1,6 +1,6 @@
 # frozen_string_literal: true
 
-require "gstorm/config_keys"
+require "gstorm/describe/config_keys"
 
 module RedStorm
   module Storm

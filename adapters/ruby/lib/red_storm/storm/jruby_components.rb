@@ -1,9 +1,9 @@
 # frozen_string_literal: true
 
-require "gstorm/component_class"
-require "gstorm/declared_class"
-require "gstorm/native_class"
-require "gstorm/outputs"
+require "gstorm/describe/component_class"
+require "gstorm/describe/declared_class"
+require "gstorm/describe/native_class"
+require "gstorm/describe/outputs"
 require "gstorm/shell_component"
 
 module RedStorm

@@ -1,6 +1,6 @@
 # frozen_string_literal: true
 
-require "gstorm/launch"
+require "gstorm/describe/launch"
 
 module RedStorm
   module Storm

@@ -1,6 +1,6 @@
 # frozen_string_literal: true
 
-require "gstorm/submission"
+require "gstorm/describe/submission"
 
 module RedStorm
   module Storm

@@ -1,6 +1,6 @@
 # frozen_string_literal: true
 
-require "gstorm/java_tuple"
+require "gstorm/runtime/java_tuple"
 
 module RedStorm
   module Storm

@@ -1,7 +1,7 @@
 # frozen_string_literal: true
 
-require "gstorm/definition"
-require "gstorm/position"
+require "gstorm/describe/definition"
+require "gstorm/diagnostics/position"
 
 module RedStorm
   module Storm

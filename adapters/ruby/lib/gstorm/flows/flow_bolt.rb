@@ -1,0 +1,61 @@
+# frozen_string_literal: true
+
+require "gstorm/bolt"
+require "gstorm/flows/flow_code"
+
+module Gstorm
+  # Runs the steps of a flow that are one bolt.
+  class FlowBolt < Bolt
+    # A step as gstorm has planned it. names: the fields in its arguments. fields: those of its results. source: the name of the step before it.
+    Step = Struct.new(:kind, :names, :block, :fields, :source)
+
+    class << self
+      attr_reader :steps, :name
+
+      # Returns the class of the bolt that ends with a recorded step. planned: what gstorm says about each of its steps.
+      def of(last, planned)
+        recorded = [last]
+        recorded.unshift(recorded[0].from[0]) while recorded.size < planned.size
+        steps = recorded.zip(planned).map { |step, plan| Step.new(step.op, step.names, step.block, plan["emits"], plan["source"]) }
+        Class.new(self).tap { |made| made.take(steps) }
+      end
+
+      def take(steps)
+        state(:value) if steps[0].kind == :persistent_aggregate
+        @steps = steps
+        @name = steps[0].kind.to_s
+        output_fields(*steps.last.fields)
+        @receive_options = receive_options.merge(emit: :each) if steps.last.fields.size == 1
+      end
+    end
+
+    # Replaces itself by the method that FlowCode makes. The tuples of all sources have the same fields.
+    def on_receive(tuple)
+      code = FlowCode.new(self.class.steps, tuple.fields)
+      code.objects.each { |name, object| instance_variable_set(name, object) }
+      singleton_class.class_eval(code.source, __FILE__, __LINE__)
+      on_receive(tuple)
+    end
+
+    private
+
+    # Emits tuples for which BoltCollector#answer has no fast path.
+    def emit_output(output)
+      super(self.class.steps.last.fields.size == 1 ? output.map { |value| [value] } : output)
+    rescue EmitError => e
+      e.place = Position.of_method(self.class.steps.filter_map(&:block).last)
+      raise
+    end
+
+    # Returns what flat_map makes tuples of.
+    def elements(result)
+      case result
+      when Array then result
+      when nil then []
+      else result.is_a?(Enumerable) && !result.is_a?(Hash) && !result.is_a?(Struct) ? result.to_a : [result]
+      end
+    end
+
+    def windowed(tuples) = tuples.map { |tuple| Windowing.row(tuple) }
+  end
+end

@@ -1,0 +1,121 @@
+# frozen_string_literal: true
+
+require "gstorm/errors"
+require "gstorm/diagnostics/position"
+require "gstorm/tuple"
+require "gstorm/runtime/windowing"
+
+module Gstorm
+  # Makes one method of the steps of a flow. It has a variable for each value, and is made of source code, because a lambda for each step
+  # and an Array for each tuple between them would take twice the time. These are flat_map(:word), filter and map(:word):
+  #
+  #   def on_receive(t0)
+  #     rows = []
+  #     a1 = elements(@flow0.call(t0))
+  #     i1 = -1
+  #     while (i1 += 1) < a1.size
+  #       v1 = a1[i1]
+  #       t2 = @flow2.make(0, [v1])
+  #       next unless @flow1.call(t2)
+  #       v3 = @flow3.call(t2)
+  #       rows << v3
+  #     end
+  #     rows unless rows.empty?
+  #   end
+  #
+  # The method returns the tuples behind the last step: their values if they have one field, otherwise Arrays.
+  class FlowCode
+    # The objects that the method uses, by the names of its instance variables.
+    attr_reader :objects
+
+    # fields: those of the tuples that come.
+    def initialize(steps, fields)
+      @objects = {}
+      @lines = ["rows = []"]
+      @fields = fields
+      @values = fields.each_index.map { |place| "t0.values[#{place}]" }
+      @tuple = "t0"
+      @loops = 0
+      @variables = 0
+      steps.each { |step| add(step) }
+      @lines << "rows << #{@values.size == 1 ? @values[0] : row}" << ("end\n" * @loops) << "rows unless rows.empty?"
+    end
+
+    # The source text of the method on_receive.
+    def source = "def on_receive(t0)\n#{@lines.join("\n")}\nend"
+
+    private
+
+    def row = "[#{@values.join(", ")}]"
+
+    def add(step)
+      case step.kind
+      when :filter then @lines << "#{@loops.zero? ? "return" : "next"} unless #{call(step)}"
+      when :peek then @lines << call(step)
+      when :project then follow(step, step.names.map { |name| @values[@fields.index(name)] })
+      when :each then follow(step, @values + assigned(step, call(step)))
+      when :map then follow(step, assigned(step, call(step)))
+      when :flat_map then follow(step, repeated(step))
+      when :aggregate then follow(step, @values[0...-1] + assigned(step, "#{object(step.block)}.call(windowed(#{@values.last}))"))
+      when :persistent_aggregate
+        keys = step.fields[0...-1].map { |name| "t0[#{object(name)}]" } # by name, because merged flows may have other fields
+        follow(step, keys + assigned(step, "self.value = #{object(step.block)}.call(value, #{tuple(step)})"))
+      end
+    end
+
+    # Goes on with the tuples that a step makes.
+    def follow(step, values)
+      @fields = step.fields
+      @values = values
+      @tuple = nil
+    end
+
+    def call(step) = "#{object(step.block)}.call(#{tuple(step)})"
+
+    # Returns the variable with the current tuple, which steps that don't change it share.
+    def tuple(step)
+      return @tuple if @tuple
+
+      made = object(Tuple.of(@fields).from(step.source, Outputs::DEFAULT, nil))
+      @tuple = variable("t")
+      @lines << "#{@tuple} = #{made}.make(0, #{row})"
+      @tuple
+    end
+
+    # Begins a loop over what the block of a flat_map has returned. Returns the variables with the values of each tuple.
+    def repeated(step)
+      all = variable("a")
+      place = variable("i")
+      @lines << "#{all} = elements(#{call(step)})" << "#{place} = -1" << "while (#{place} += 1) < #{all}.size"
+      @loops += 1
+      assigned(step, "#{all}[#{place}]")
+    end
+
+    # Assigns the result of a block to a variable for each field of the step.
+    def assigned(step, result)
+      made = step.names.map { variable("v") }
+      result = "#{object(several(step))}.call(#{result})" if made.size > 1
+      @lines << "#{made.join(", ")} = #{result}"
+      made
+    end
+
+    def variable(kind) = "#{kind}#{@variables += 1}"
+
+    def object(object)
+      name = "@flow#{@objects.size}"
+      @objects[name] = object
+      name
+    end
+
+    # Returns a lambda that checks what the block of a step with several fields has returned.
+    def several(step)
+      lambda do |values|
+        return values if values.is_a?(Array) && values.size == step.names.size
+
+        error = EmitError.new("#{step.kind} needs an Array with the values of #{step.names.join(", ")}, not #{values.inspect}")
+        error.place = Position.of_method(step.block)
+        raise error
+      end
+    end
+  end
+end

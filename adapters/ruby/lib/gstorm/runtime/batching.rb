@@ -1,0 +1,65 @@
+# frozen_string_literal: true
+
+require "gstorm/runtime/thread_death"
+
+module Gstorm
+  # Makes a bolt with on_batch keep its tuples until the next tick, and then handle them group by group. What the
+  # handler returns or emits is anchored to all tuples of the group. They are acked when it returns and failed when it
+  # raises an exception; other groups are not affected. The last groups are handled at the end of the input.
+  module Batching
+    # Returns a Proc that returns the key of a tuple's group. by: the option of on_batch.
+    def self.key(by)
+      case by
+      when nil then ->(_tuple) {}
+      when Proc then by
+      when Array then ->(tuple) { by.map { |field| tuple[field] } }
+      else ->(tuple) { tuple[by] }
+      end
+    end
+
+    def gstorm_open(*)
+      @groups = {}
+      super
+    end
+
+    def gstorm_close
+      handle_groups
+      super
+    end
+
+    # Handles all groups now, because the host waits for them.
+    def gstorm_flush = handle_groups
+
+    private
+
+    def tick(tuple)
+      handle_groups
+      super
+    end
+
+    def handle(tuple)
+      (@groups[self.class.batch_key.call(tuple)] ||= []) << tuple
+    end
+
+    def handle_groups
+      groups = @groups
+      @groups = {}
+      groups.each { |key, tuples| handle_group(key, tuples) }
+    end
+
+    def handle_group(key, tuples)
+      @tuple = tuples
+      @emitted = false
+      output = on_batch(key, tuples)
+      emit_output(output) if output && @auto_emit && !@emitted
+      tuples.each { |tuple| ack(tuple) }
+    rescue StandardError, ScriptError, SystemStackError => e
+      raise if ThreadDeath.cause_of?(e, __FILE__)
+
+      @collector.report_error(e, tuples.one? ? tuples.first : nil)
+      tuples.each { |tuple| fail(tuple) }
+    ensure
+      @tuple = nil
+    end
+  end
+end

@@ -1,0 +1,91 @@
+# frozen_string_literal: true
+
+require "gstorm/runtime/collector"
+
+module Gstorm
+  # Emits, acks and fails tuples for a bolt.
+  class BoltCollector < Collector
+    def initialize(...)
+      super
+      @texts = @outbox.texts
+      @order = Mutex.new if @session.classic?
+    end
+
+    # anchors: a tuple, several, or nil. Bolt#emit describes the other arguments.
+    def emit_values(values, stream: nil, anchors: nil, task: nil, task_ids: false, optional: false)
+      in_order { write(stream, values, anchors && wire_ids(anchors), task: task, task_ids: task_ids, optional: optional) }
+    end
+
+    # The fast path for a tuple of one text on the default stream. It is anchored to the tuple that is being handled,
+    # which came in a batch and has this id. Returns false, without having done anything, if the caller has to use
+    # emit_values.
+    def emit_text(id, values)
+      text = values[0]
+      return false unless @arity == 1 && values.size == 1 && WireValues.bare_text?(text)
+
+      @outbox.flush_texts if @texts.emit(id, text) >= Outbox::LIMIT
+      true
+    end
+
+    # Emits what a handler has returned, as an Array of the values of each tuple.
+    def emit_rows(rows, stream: nil, anchors: nil)
+      in_order { write_rows(stream, rows, anchors && wire_ids(anchors)) }
+      nil
+    end
+
+    # The fast path after the handler of a tuple that came in a batch: emits the handler's output on the default stream,
+    # anchored to the tuple, and acks the tuple. output: nil or false to emit nothing. each: whether each element of the
+    # output is a tuple. Returns false, without having done anything, if the caller has to use emit_rows and ack.
+    def answer(id, tuple, output, each)
+      return false if tuple.settled
+
+      if output && each
+        return false unless @arity == 1 && output.is_a?(Array) && output.size.between?(1, MAX_ROWS) && (texts = WireValues.join_texts(output))
+
+        text = "[#{id},[\"#{texts}\"]]"
+      elsif output
+        rows = output.is_a?(Array) ? output : [output]
+        rows = [rows] unless rows[0].is_a?(Array)
+        return false unless @arity && rows.size <= MAX_ROWS && WireValues.plain_rows?(rows, @arity)
+
+        text = WireValues::PLAIN.generate([id, *rows])
+      end
+      tuple.settled = true
+      @outbox.answer(id, text)
+      true
+    end
+
+    # Only the first ack or fail of a tuple has an effect.
+    def ack(tuple)
+      in_order { settle(tuple) && @session.ack(tuple.wire_id) }
+      nil
+    end
+
+    def fail(tuple)
+      in_order { settle(tuple) && @session.fail(tuple.wire_id) }
+      nil
+    end
+
+    private
+
+    # Storm ends its worker if a tuple is anchored to one that was answered before. So with Storm no other thread may answer a tuple between
+    # the look at it and the emit. gstorm ignores such anchors.
+    def in_order(&) = @order ? @order.synchronize(&) : yield
+
+    # Returns false if the tuple was answered before.
+    def settle(tuple) = !tuple.settled && tuple.settled = true
+
+    def wire_ids(anchors)
+      return anchor?(anchors) ? anchors.wire_id : "[]" if anchors.is_a?(Tuple)
+
+      "[#{anchors.select { |tuple| anchor?(tuple) }.map(&:wire_id).join(",")}]"
+    end
+
+    def anchor?(tuple) = !tuple.tick? && !(@order && tuple.settled)
+
+    def message(anchors)
+      anchors = anchors.to_s
+      %(,"anchors":#{anchors.start_with?("[") ? anchors : "[#{anchors}]"})
+    end
+  end
+end

@@ -1,0 +1,134 @@
+# frozen_string_literal: true
+
+require "gstorm/errors"
+require "gstorm/describe/outputs"
+require "gstorm/diagnostics/spelling"
+require "gstorm/protocol/wire_values"
+
+module Gstorm
+  # Checks the tuples of a component against its declared streams, and sends them. Any thread may call it.
+  class Collector
+    # An output stream of the component. json_id: the JSON text of its name, nil for the default stream, which messages
+    # need not name. arity: the number of its fields, nil if unknown. consumed: whether any bolt subscribes to it.
+    Stream = Struct.new(:id, :json_id, :names, :arity, :declared, :consumed)
+
+    # The maximum number of returned tuples that are written together.
+    MAX_ROWS = 256
+
+    NONE = [].freeze
+
+    def initialize(session, context)
+      @session = session
+      @emitter = session # what gets the emits that don't ask for task ids
+      @outbox = session.outbox
+      @context = context
+      @streams = {}
+      @default = stream(Outputs::DEFAULT)
+      @arity = @default.arity if @default.arity&.positive? # nil turns the fast paths off
+      @batches = session.batches?
+      @emitted = 0
+    end
+
+    # The number of tuples that a spout has emitted.
+    attr_reader :emitted
+
+    # See Session#pace.
+    def pace = @session.pace
+
+    def metric(name, value, type) = @session.metric(name, value, type)
+
+    # Reports an error; the component continues. Storm's collectors have this method. tuple: the tuple that caused the
+    # error, if any.
+    def report_error(error, tuple = nil)
+      error = RuntimeError.new(error.to_s) unless error.is_a?(Exception)
+      @session.error(error, tuple)
+    end
+
+    # Reports an error by which a tuple is lost, because nobody will send it again. The component continues.
+    def lost(error) = @session.error(error, nil, lost: 1)
+
+    private
+
+    # Sends a tuple. head: the JSON text of its anchors or its id; message(head) makes it a part of a classic message.
+    # optional: ignores the tuple if it is for the default stream and the component declares none. This is used for
+    # return values of handlers: the last value of a bolt that only writes to a database is not meant as a tuple, and in
+    # Storm it reaches nobody either.
+    def write(stream_id, values, head, task: nil, task_ids: false, optional: false)
+      stream = stream_id ? stream(stream_id.to_s) : @default
+      return undeclared(stream, optional, task_ids) unless stream.declared
+
+      text = dump(stream, values)
+      task &&= Integer(task)
+      @emitted += 1
+      return write_classic(stream, text, head, task, task_ids) unless @batches && (task || !task_ids)
+
+      @emitter.emit(stream.json_id, task, head, text)
+      task_ids ? [task] : nil
+    end
+
+    # Sends the tuples that a handler has returned, with the same head. If one of them can't be sent, those before it
+    # are sent and an EmitError is raised.
+    def write_rows(stream_id, rows, head)
+      return rows.each_slice(MAX_ROWS) { |some| write_rows(stream_id, some, head) } if rows.size > MAX_ROWS
+
+      stream = stream_id ? stream(stream_id.to_s) : @default
+      text = WireValues.dump_rows(rows, stream.arity) if @batches && stream.arity&.positive?
+      return rows.each { |values| write(stream_id, values, head, optional: true) unless values == NONE } unless text
+
+      @emitter.emit(stream.json_id, nil, head, text)
+    end
+
+    def write_classic(stream, values, head, task, task_ids)
+      text = %({"command":"emit"#{message(head) if head},"tuple":#{values})
+      text << %(,"stream":#{stream.json_id}) if stream.json_id
+      return @session.ask_ids(text << ',"need_task_ids":true}') if task_ids && !task
+
+      text << %(,"task":#{task}) if task
+      @session.send_text(text << ',"need_task_ids":false}')
+      task_ids ? [task] : nil
+    end
+
+    def undeclared(stream, optional, task_ids)
+      raise EmitError, unknown(stream.id) unless optional && stream.equal?(@default)
+
+      task_ids ? NONE : nil
+    end
+
+    def dump(stream, values)
+      check(stream, values)
+      WireValues.dump(values, stream.names)
+    rescue EmitError => e
+      return JSON.generate(Array.new(values.size)) unless stream.consumed # nobody reads the values
+
+      raise EmitError, "component #{@context.component_id}, stream #{stream.id}: #{e.message}", e.backtrace, cause: nil
+    end
+
+    def check(stream, values)
+      raise EmitError, "a tuple has to be an Array of values, this is #{values.inspect[0, 40]}" unless values.is_a?(Array)
+      return if stream.arity.nil? || stream.arity == values.size || !stream.consumed
+
+      fields = @context.output_fields(stream.id).join(", ")
+      raise EmitError, "a tuple has #{values.size} values, the stream has #{stream.arity} fields (#{fields})"
+    end
+
+    def stream(id)
+      @streams[id] ||= make_stream(id)
+    end
+
+    def make_stream(id)
+      fields = @context.output_fields(id)
+      declared = !fields.nil? || !@context.outputs_known?
+      names = (fields || NONE).map { |name| "field #{name}" }
+      json_id = JSON.generate(id) unless id == Outputs::DEFAULT
+      Stream.new(id, json_id, names, fields&.size, declared, @context.consumed?(id))
+    end
+
+    def unknown(id)
+      declared = @context.output_streams
+      return "component #{@context.component_id} emits, but declares no output_fields" if declared.empty?
+
+      "component #{@context.component_id} has no stream #{id}#{Spelling.suggestion(id, declared)} " \
+        "(declared: #{declared.join(", ")})"
+    end
+  end
+end

@@ -1,0 +1,117 @@
+# frozen_string_literal: true
+
+require "gstorm/protocol/wire_values"
+
+module Gstorm
+  # The values of a bolt's states for one key, as its process knows them. Each value has the number of its state: see
+  # Stateful::Declarations#states.
+  class KeyStates
+    # Values that can only be changed by an assignment.
+    FIXED = [Integer, Float, TrueClass, FalseClass].freeze
+
+    # See StateCache#id.
+    attr_reader :id
+
+    # See Stateful#key.
+    attr_reader :key
+
+    # The key as JSON text.
+    attr_reader :json
+
+    # The values by number. nil: there is none.
+    attr_reader :values
+
+    # When the first of the values ends, by the monotonic clock; nil: never.
+    attr_reader :ends
+
+    # Whether a handler that may have changed the values has failed.
+    attr_accessor :forgotten
+
+    # states: those of the class. json: the Array of the values that are the key, as JSON text.
+    def initialize(states, id, key, json, values)
+      @states = states
+      @id = id
+      @key = key
+      @json = json
+      @values = values
+      @texts = [] # what the host has, as JSON texts, of values that handlers have read
+      @heads = []
+      @used = nil # the number of the first value that the current handler has assigned, or may have changed otherwise
+      @others = [] # the numbers of the other ones
+    end
+
+    # Returns a value. The block makes that of a new key. A handler can change an Array without assigning it, so its text is taken before.
+    def read(number)
+      value = @values[number]
+      if value.nil?
+        value = yield
+        write(number, value) unless value.nil?
+      elsif !FIXED.include?(value.class) && !used?(number)
+        text = @texts[number] || @states[number].text(value)
+        write(number, value)
+        @texts[number] = text
+      end
+      value
+    end
+
+    def write(number, value)
+      if @used.nil?
+        @used = number
+      elsif !used?(number)
+        @others << number
+      end
+      @texts[number] = nil
+      @values[number] = value
+    end
+
+    # Adds what the handler has changed to a list, as two elements: see Effects#puts. Most handlers assign a number to one state.
+    def add_changes(list)
+      number = @used or return list.push(nil, nil)
+      @used = nil
+      return list.push(false, all_changes(number)) unless @others.empty?
+
+      value = @values[number]
+      if value.is_a?(Integer) && !@states[number].ttl
+        list.push(@heads[number] || head(number), value)
+      else
+        list.push(*change(number) || [nil, nil])
+      end
+    end
+
+    # Says in how many seconds a value ends.
+    def end_after(secs, number)
+      @times ||= {}
+      @times[number] = Process.clock_gettime(Process::CLOCK_MONOTONIC) + secs
+      @ends = @times.values.min
+    end
+
+    private
+
+    def used?(number) = number == @used || @others.include?(number)
+
+    def all_changes(first)
+      numbers = [first, *@others]
+      @others.clear
+      numbers.flat_map { |number| change(number) || [] }
+    end
+
+    # The beginning of a change. The minus makes equal texts one object, which is faster as the key of a Hash.
+    def head(number) = @heads[number] ||= -"[\"#{@states[number].name}\",#{@json}"
+
+    # Returns a change as two elements, or nil if the value is still the same.
+    def change(number)
+      value = @values[number]
+      return [head(number), nil] if value.nil?
+
+      state = @states[number]
+      unless WireValues.plain_other?(value)
+        value = state.checked_text(value, key)
+        return if value == @texts[number]
+
+        @texts[number] = value
+      end
+      end_after(state.ttl, number) if state.ttl
+      [head(number), value]
+    end
+  end
+end

@@ -1,0 +1,32 @@
+# frozen_string_literal: true
+
+require "gstorm/runtime/bolt_collector"
+require "gstorm/stateful/effects"
+require "gstorm/stateful/state_cache"
+
+module Gstorm
+  # The collector of a bolt with state.
+  class StateCollector < BoltCollector
+    attr_reader :cache, :effects
+
+    # states: see Stateful::Declarations.
+    def initialize(session, context, states)
+      raise Error, "#{context.component_id} has state, which this host can't keep: run it with gstorm" unless session.feature?("state")
+
+      super(session, context)
+      @cache = StateCache.new(session, context, states)
+      @emitter = @outbox = @effects = Effects.new(@outbox)
+    end
+
+    # A tuple is acked when its handler returns.
+    def ack(tuple)
+      super unless tuple.equal?(@effects.tuple)
+    end
+
+    # A tuple fails when its handler returns: see Stateful#gstorm_execute_all.
+    def fail(tuple)
+      tuple.equal?(@effects.tuple) ? tuple.settled = true : super
+      nil
+    end
+  end
+end

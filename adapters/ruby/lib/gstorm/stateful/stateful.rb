@@ -1,0 +1,145 @@
+# frozen_string_literal: true
+
+require "gstorm/stateful/key_states"
+require "gstorm/stateful/state"
+require "gstorm/stateful/state_cache"
+require "gstorm/stateful/state_collector"
+
+module Gstorm
+  # What `state` makes of a bolt. gstorm keeps a value of each state for each key, and a key is what the bolt's tuples are grouped by.
+  #
+  # What a handler emits and changes takes effect when it returns, together with the ack of its tuple. If it raises an exception, nothing
+  # of that remains, and gstorm gives the tuple to the bolt again.
+  module Stateful
+    CONFIG = "gstorm.state"
+
+    NAME = /\A[[:alpha:]_][[:alnum:]_]*\z/
+
+    # The class methods of such bolts.
+    module Declarations
+      # The states of the class. The number of a state, by which its methods find the values, is its place here.
+      def states = inherited_from(:states, []) + (@states || [])
+      def component_config(*) = super.merge(CONFIG => states.to_h { |state| [state.name, state.config] })
+      def features = ["state"]
+
+      # A bolt with state handles one tuple after the other.
+      def mistakes
+        return super + [["#{name} has state and ack: false", "leave ack: false out: a tuple is acked when on_receive returns"]] unless receive_options[:ack]
+        return super if required_hook == :on_receive
+
+        super + [["#{name} has state and #{required_hook}", "use on_receive, or give the state to another bolt"]]
+      end
+
+      private
+
+      def declare_state(name, ttl, first)
+        check_state(name)
+        number = states.size
+        (@states ||= []) << State.new(name.name, ttl)
+        define_method(:"gstorm_first_#{name}", &first || -> {})
+        # A source with the name in it, because closures are slower. Most states are numbers.
+        class_eval(<<~RUBY, __FILE__, __LINE__ + 1)
+          def #{name}
+            states = @gstorm_states && Thread.current == @thread ? @gstorm_states : gstorm_states
+            value = states.values[#{number}]
+            value.is_a?(Integer) ? value : states.read(#{number}) { gstorm_first_#{name} }
+          end
+
+          def #{name}=(value)
+            states = @gstorm_states && Thread.current == @thread ? @gstorm_states : gstorm_states
+            states.write(#{number}, value)
+          end
+        RUBY
+      end
+
+      def check_state(name)
+        raise DefinitionError, "a state can't be called #{name.inspect}: use letters, digits and _" unless name.match?(NAME)
+        raise DefinitionError, "declare state #{name} before the subclasses of #{self}" unless subclasses.empty?
+        return unless method_defined?(name) || private_method_defined?(name) && !Kernel.private_method_defined?(name)
+
+        raise DefinitionError, "a state can't be called #{name}: #{self.name || "the bolt"} has a method of that name"
+      end
+    end
+
+    # The key of the tuple that is being handled: the value of the field that the bolt's tuples are grouped by, or an Array if there
+    # are several or none.
+    def key = gstorm_states.key
+
+    def gstorm_open(config, context, collector)
+      @gstorm_cache = collector.cache
+      @gstorm_effects = collector.effects
+      super
+    end
+
+    def gstorm_collector(session, context) = StateCollector.new(session, context, self.class.states)
+
+    # For a tuple in a frame of its own.
+    def gstorm_execute(tuple)
+      return super if tuple.tick?
+
+      gstorm_execute_all(tuple.class, Integer(tuple.id), [tuple.values]) { |error| raise error }
+    end
+
+    # Like that of Bolt. What comes of a tuple goes to @gstorm_effects, and takes effect when it is answered.
+    def gstorm_execute_all(tuples, first, rows)
+      timers = tuples.stream == Tuple::TIMER
+      keys = timers ? @gstorm_cache.take_keys(rows.map(&:last)) : @gstorm_cache.take(tuples, rows)
+      effects = @gstorm_effects
+      count = rows.size
+      i = look = 0
+      begin
+        while i < count
+          look += @collector.pace if i == look
+          id = first + i
+          @tuple = tuple = tuples.make(id, rows[i])
+          states = keys[i]
+          states = @gstorm_cache.current(states) if states.forgotten
+          i += 1
+          @gstorm_states = states
+          @emitted = false
+          effects.states = states
+          effects.tuple = tuple
+          output = timers ? gstorm_timer(tuple) : on_receive(tuple)
+          output = nil if @emitted || !@auto_emit
+          gstorm_finish_tuple(tuple, output) unless @gstorm_fast && @collector.answer(id, tuple, output, @gstorm_each)
+        end
+      rescue Exception => e # rubocop:disable Lint/RescueException -- the host needs to know the tuple in any case
+        undo(tuple) if @gstorm_effects.tuple
+        e.place ||= Hooks.place(self, :on_receive) if e.is_a?(StateError)
+        yield e, tuple
+        retry
+      ensure
+        @tuple = @gstorm_states = nil
+      end
+    end
+
+    private
+
+    # Emits what the handler has returned, and acks the tuple. For tuples that BoltCollector#answer doesn't answer.
+    def gstorm_finish_tuple(tuple, output)
+      if tuple.settled # the handler has called fail
+        undo(tuple)
+        return @collector.fail(tuple)
+      end
+      emit_output(output) if output
+      @gstorm_effects.answer(tuple.wire_id, nil)
+      tuple.settled = true
+    end
+
+    # Forgets what the handler of the tuple has done, so that the tuple can fail.
+    def undo(tuple)
+      @gstorm_effects.undo
+      @gstorm_cache.forget(@gstorm_states)
+      tuple.settled = false
+    end
+
+    # The states of the current key. Without a task, as in a unit test, the object has one value of each state.
+    def gstorm_states
+      states = @gstorm_states
+      return states if states && Thread.current == @thread
+      raise StateError, "state can only be used in on_receive and on_timer, and in the thread that calls them: only there it has a key" if @thread
+
+      @gstorm_states ||= KeyStates.new(self.class.states, nil, nil, "", [])
+    end
+  end
+end
