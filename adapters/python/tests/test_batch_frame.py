@@ -5,7 +5,7 @@ import json
 from threading import Thread
 
 import pytest
-from gostorm.batch_frame import LIMIT, BatchFrame
+from gostorm.protocol.batch_frame import LIMIT, BatchFrame
 from support.host import acks, emits
 
 

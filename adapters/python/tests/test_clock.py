@@ -4,8 +4,8 @@ from __future__ import annotations
 import os
 
 import pytest
-from gostorm import session as session_module
-from gostorm.session import FAST_HANDLERS, Session
+from gostorm.protocol import session as session_module
+from gostorm.protocol.session import FAST_HANDLERS, Session
 
 FAST, SLOW = 0.00001, 1.0
 

@@ -8,11 +8,12 @@ import tempfile
 from random import Random
 
 import pytest
-from gostorm import Bolt, Emit, ReliableSpout, Spout, Topology, spout_task, stream
-from gostorm.batch_frame import ROW
-from gostorm.collector import Collector
-from gostorm.session import Session
-from gostorm.spout_task import IDS
+from gostorm import Bolt, Emit, ReliableSpout, Spout, Topology, stream
+from gostorm.protocol.batch_frame import ROW
+from gostorm.protocol.session import Session
+from gostorm.runtime import spout_task
+from gostorm.runtime.collector import Collector
+from gostorm.runtime.spout_task import IDS
 from support.host import context, emits
 
 

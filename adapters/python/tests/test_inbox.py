@@ -2,7 +2,7 @@
 import os
 
 import pytest
-from gostorm.inbox import Inbox
+from gostorm.protocol.inbox import Inbox
 
 FRAMES = ['{"first":1,"batch":[["__heartbeat"]]}', '{"tuple":\n["é"]\n}', '{"first":2,"batch":[["end"]]}']
 

@@ -10,7 +10,7 @@ import sys
 
 import pytest
 from gostorm.errors import EmitError
-from gostorm.wire_values import dump, load
+from gostorm.protocol.wire_values import dump, load
 from support import streamparse
 
 

@@ -7,10 +7,10 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any, Hashable, Sequence
 
-    from gostorm.batch_task import BatchTask
-    from gostorm.handler import Handler
-    from gostorm.session import Session
-    from gostorm.task import Task
+    from gostorm.protocol.session import Session
+    from gostorm.runtime.batch_task import BatchTask
+    from gostorm.runtime.handler import Handler
+    from gostorm.runtime.task import Task
     from gostorm.tuple import Tuple
 
 
@@ -56,13 +56,13 @@ class BatchingBolt(Bolt):
 
     @classmethod
     def gostorm_handler(cls) -> Handler:
-        from gostorm.handler import Handler
+        from gostorm.runtime.handler import Handler
 
         return Handler(Bolt.process, is_method=True)
 
     @classmethod
     def gostorm_task(cls, session: Session) -> Task:
-        from gostorm.batch_task import BatchTask
+        from gostorm.runtime.batch_task import BatchTask
 
         return BatchTask(session)
 
@@ -79,6 +79,6 @@ class TicklessBatchingBolt(BatchingBolt):
 
     @classmethod
     def gostorm_task(cls, session: Session) -> Task:
-        from gostorm.batch_task import TimedBatchTask
+        from gostorm.runtime.batch_task import TimedBatchTask
 
         return TimedBatchTask(session)

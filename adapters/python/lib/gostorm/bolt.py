@@ -3,17 +3,17 @@ from __future__ import annotations
 
 from gostorm.component import Component, declared_states
 from gostorm.errors import StateError
-from gostorm.handler import Handler
+from gostorm.runtime.handler import Handler
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any, Sequence
 
-    from gostorm.bolt_task import BoltTask
-    from gostorm.session import Session
+    from gostorm.protocol.session import Session
+    from gostorm.runtime.bolt_task import BoltTask
+    from gostorm.runtime.task import Task
     from gostorm.spec import Inputs, Spec
-    from gostorm.state_table import Entry
-    from gostorm.task import Task
+    from gostorm.stateful.state_table import Entry
     from gostorm.tuple import Tuple
 
 TICK_CONFIG = "topology.tick.tuple.freq.secs"
@@ -151,14 +151,14 @@ class Bolt(Component):
     @classmethod
     def gostorm_task(cls, session: Session) -> Task:
         if cls.gostorm_features():
-            from gostorm.state_task import StateTask
+            from gostorm.stateful.state_task import StateTask
 
             return StateTask(session)
         if cls.gostorm_handler().is_async:
-            from gostorm.async_bolt_task import AsyncBoltTask
+            from gostorm.runtime.async_bolt_task import AsyncBoltTask
 
             return AsyncBoltTask(session)
-        from gostorm.bolt_task import BoltTask
+        from gostorm.runtime.bolt_task import BoltTask
 
         return BoltTask(session)
 

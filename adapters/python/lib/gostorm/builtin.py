@@ -2,8 +2,8 @@
 from __future__ import annotations
 
 from gostorm.component import Component
+from gostorm.protocol.wire_values import convert
 from gostorm.spec import Spec
-from gostorm.wire_values import convert
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:

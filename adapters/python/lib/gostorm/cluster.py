@@ -7,7 +7,7 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any, NoReturn
 
-    from gostorm.control import Control
+    from gostorm.describe.control import Control
 
 
 class Cluster:

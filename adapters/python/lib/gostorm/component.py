@@ -12,17 +12,17 @@ if TYPE_CHECKING:
     from typing import Any, Sequence
 
     from gostorm.context import Context
-    from gostorm.session import Session
+    from gostorm.protocol.session import Session
+    from gostorm.runtime.task import Task
     from gostorm.state import State
     from gostorm.stream import Stream
-    from gostorm.task import Task
 
 
 class _LazyLogger:
     """Creates a component's logger at first use, so that tasks without a logger don't import logging."""
 
     def __get__(self, component: Component | None, _: type) -> Any:
-        from gostorm.log import component_logger
+        from gostorm.diagnostics.log import component_logger
 
         return self if component is None else component_logger(component)
 

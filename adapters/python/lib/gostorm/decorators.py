@@ -39,8 +39,8 @@ def spout(outputs: Sequence[str | Stream] | None = None, reliable: bool = False,
     _check_outputs("spout", outputs)
 
     def make(function: Callable[..., Any]) -> type[Spout]:
-        from gostorm.handler import Handler
         from gostorm.reliable_spout import ReliableSpout
+        from gostorm.runtime.handler import Handler
 
         method = "each_tuple" if Handler(function, is_method=False).is_generator else "next_tuple"
         made: type[Spout] = _component(ReliableSpout if reliable else Spout, method, function, outputs, attributes)

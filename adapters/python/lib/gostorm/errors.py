@@ -3,7 +3,7 @@ from __future__ import annotations
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from gostorm.position import Position
+    from gostorm.diagnostics.position import Position
 
 
 class Error(Exception):

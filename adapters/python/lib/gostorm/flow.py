@@ -2,7 +2,7 @@
 from __future__ import annotations
 
 from gostorm.errors import DefinitionError
-from gostorm.flow_steps import Step
+from gostorm.flows.flow_steps import Step
 from gostorm.grouping import Grouping
 from gostorm.spec import Spec
 

@@ -2,7 +2,7 @@
 from __future__ import annotations
 
 from gostorm.component import Component
-from gostorm.problem import Problem, ProblemsError
+from gostorm.diagnostics.problem import Problem, ProblemsError
 from gostorm.spec import Spec
 
 TYPE_CHECKING = False

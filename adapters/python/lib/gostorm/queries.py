@@ -1,7 +1,7 @@
 """Queries over the streams of a topology."""
 from __future__ import annotations
 
-from gostorm.position import Position
+from gostorm.diagnostics.position import Position
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:

@@ -7,8 +7,8 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any, Sequence
 
-    from gostorm.session import Session
-    from gostorm.task import Task
+    from gostorm.protocol.session import Session
+    from gostorm.runtime.task import Task
 
 
 class ReliableSpout(Spout):
@@ -27,6 +27,6 @@ class ReliableSpout(Spout):
 
     @classmethod
     def gostorm_task(cls, session: Session) -> Task:
-        from gostorm.reliable_task import ReliableTask
+        from gostorm.runtime.reliable_task import ReliableTask
 
         return ReliableTask(session)

@@ -4,7 +4,7 @@ from __future__ import annotations
 import os
 
 from gostorm.component import Component
-from gostorm.position import START, relative
+from gostorm.diagnostics.position import START, relative
 from gostorm.spec import Spec
 
 TYPE_CHECKING = False

@@ -1,18 +1,18 @@
 """The declaration of components in a topology."""
 from __future__ import annotations
 
+from gostorm.diagnostics.position import Position
+from gostorm.diagnostics.problem import Problem, ProblemsError
 from gostorm.grouping import Grouping
-from gostorm.position import Position
-from gostorm.problem import Problem, ProblemsError
+from gostorm.protocol.wire_values import convert
 from gostorm.stream import DEFAULT, Stream, StreamId, declared_streams
-from gostorm.wire_values import convert
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any, Mapping, Sequence, Union
 
-    from gostorm.handler import Handler
-    from gostorm.session import Session
+    from gostorm.protocol.session import Session
+    from gostorm.runtime.handler import Handler
 
     Source = Union["Spec", StreamId, str, tuple[str, str]]
     Inputs = Union[None, Source, Sequence[Source], Mapping[Source, Grouping]]
@@ -162,7 +162,7 @@ def _source(source: Any, grouping: Any = None) -> StreamId:
         return StreamId(source)
     if isinstance(source, tuple) and len(source) == 2 and all(isinstance(part, str) for part in source):
         return StreamId(*source)
-    from gostorm.mistakes import advice
+    from gostorm.diagnostics.mistakes import advice
 
     if grouping is None:
         raise TypeError(f"Inputs must be ComponentSpec or GlobalStreamId objects.  Given: {source!r}{advice(source)}")

@@ -7,10 +7,10 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any, Sequence
 
-    from gostorm.session import Session
+    from gostorm.protocol.session import Session
+    from gostorm.runtime.spout_task import SpoutTask
+    from gostorm.runtime.task import Task
     from gostorm.spec import Spec
-    from gostorm.spout_task import SpoutTask
-    from gostorm.task import Task
 
 TIME_CONFIG = "gstorm.time.field"
 LAG_CONFIG = "gstorm.time.lag.secs"
@@ -116,7 +116,7 @@ class Spout(Component):
 
     @classmethod
     def gostorm_task(cls, session: Session) -> Task:
-        from gostorm.spout_task import SpoutTask
+        from gostorm.runtime.spout_task import SpoutTask
 
         return SpoutTask(session)
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 from typing import Any, Callable, Generic, TypeVar, overload
 
 from gostorm.errors import StateError
-from gostorm.kept_value import KeptValues
+from gostorm.stateful.kept_value import KeptValues
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:

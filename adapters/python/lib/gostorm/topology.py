@@ -4,15 +4,15 @@ from __future__ import annotations
 import re
 import sys
 
-from gostorm.mistakes import advice, attribute_lines
-from gostorm.position import Position
+from gostorm.diagnostics.mistakes import advice, attribute_lines
+from gostorm.diagnostics.position import Position
 from gostorm.spec import Spec
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any, Mapping
 
-    from gostorm.flow_steps import Step
+    from gostorm.flows.flow_steps import Step
 
 
 class Topology:
@@ -41,7 +41,7 @@ class Topology:
     def __init_subclass__(cls, **options: Any) -> None:
         super().__init_subclass__(**options)
         cls.gostorm_at = Position.of_caller()
-        flows = sys.modules.get("gostorm.flow_steps")  # if it isn't loaded, there are no flows
+        flows = sys.modules.get("gostorm.flows.flow_steps")  # if it isn't loaded, there are no flows
         if flows:
             flows.complete(cls)
         queries = sys.modules.get("gostorm.queries")  # if it isn't loaded, there are none
@@ -100,7 +100,7 @@ class Topology:
     def run(cls, seconds: float | None = None) -> None:
         """Runs this file with gstorm, for some seconds or until it has finished. For `if __name__ == "__main__"`. Does nothing if
         gstorm has loaded the file."""
-        from gostorm.runner import run
+        from gostorm.describe.runner import run
 
         run(cls, seconds)
 

@@ -69,7 +69,7 @@ class Tuple:
         return f"<Tuple {self.component}/{self.stream} {', '.join(values)}>"
 
     def _unknown(self, field: str) -> str:
-        from gostorm.spelling import suggestion
+        from gostorm.diagnostics.spelling import suggestion
 
         fields = self.fields
         source = f"from {self.component}, stream {self.stream}: {', '.join(fields)}"

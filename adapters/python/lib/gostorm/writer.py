@@ -4,7 +4,7 @@ from __future__ import annotations
 from typing import Any, NamedTuple
 
 from gostorm.bolt import Bolt
-from gostorm.handler import Handler
+from gostorm.runtime.handler import Handler
 from gostorm.window_bolt import WindowTuple
 
 TYPE_CHECKING = False

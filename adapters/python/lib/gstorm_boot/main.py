@@ -51,10 +51,10 @@ class Main:
         return mismatch
 
     def _describe(self, options: Options, mismatch: Mismatch | None) -> None:
-        from gostorm.control import Control
-        from gostorm.driver import Driver
-        from gostorm.plain_output import PlainOutput
-        from gostorm.process_end import end_describing
+        from gostorm.describe.control import Control
+        from gostorm.describe.driver import Driver
+        from gostorm.describe.plain_output import PlainOutput
+        from gostorm.runtime.process_end import end_describing
 
         streams = self._streams
         control = PlainOutput(streams.output) if streams.plain else Control(streams.input, streams.output)
@@ -62,14 +62,14 @@ class Main:
         end_describing(lambda: driver.report_mismatch(mismatch) if mismatch else driver.run())
 
     def _task(self, options: Options, mismatch: Mismatch | None) -> None:
-        from gostorm.process_end import end_task
-        from gostorm.session import Session
-        from gostorm.task_process import TaskProcess
+        from gostorm.protocol.session import Session
+        from gostorm.runtime.process_end import end_task
+        from gostorm.runtime.task_process import TaskProcess
 
         assert self._streams.input is not None
         session = Session(self._streams.input, self._streams.output)
         if self._streams.prints is not None:
-            from gostorm.printed_lines import PrintedLines
+            from gostorm.diagnostics.printed_lines import PrintedLines
 
             session.prints = PrintedLines(self._streams.prints, session)
             session.prints.start()

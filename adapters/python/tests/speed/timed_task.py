@@ -13,8 +13,8 @@ sys.path[0] = lib
 
 import boot  # noqa: E402
 import gstorm_boot  # noqa: E402, F401  before gostorm, which looks where it is
-from gostorm import spout_task  # noqa: E402
-from gostorm.session import Session  # noqa: E402
+from gostorm.protocol.session import Session  # noqa: E402
+from gostorm.runtime import spout_task  # noqa: E402
 
 take, times = Session.take, []
 

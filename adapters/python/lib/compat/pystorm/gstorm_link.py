@@ -12,14 +12,14 @@ from collections import deque
 from json.encoder import encode_basestring_ascii
 from time import monotonic
 
-from gostorm.batch_output import BatchOutput, fast_emit
-from gostorm.bolt_task import copy_flags
+from gostorm.protocol.batch_output import BatchOutput, fast_emit
+from gostorm.runtime.bolt_task import copy_flags
 from gostorm.errors import EmitError, Hangup
-from gostorm.session import LOG_LEVELS, Session
-from gostorm.spout_task import TURN_SECS, SpoutTask
-from gostorm.task import Task
-from gostorm.task_process import TaskProcess
-from gostorm.wire_values import dump
+from gostorm.protocol.session import LOG_LEVELS, Session
+from gostorm.runtime.spout_task import TURN_SECS, SpoutTask
+from gostorm.runtime.task import Task
+from gostorm.runtime.task_process import TaskProcess
+from gostorm.protocol.wire_values import dump
 
 from pystorm.exceptions import StormWentAwayError
 from pystorm.tuple import Tuple
@@ -409,7 +409,7 @@ def run_started_script(component: Component) -> None:
     another host, or if the component has streams of its own, returns, and pystorm's code continues."""
     if component._gostorm is not None or STARTED not in os.environ or not component.has_standard_streams:
         return
-    from gostorm.process_end import end_task
+    from gostorm.runtime.process_end import end_task
     from gstorm_boot.streams import Streams
 
     streams = Streams.take("task")

@@ -4,7 +4,7 @@ from __future__ import annotations
 from collections import Counter
 
 import gostorm
-from gostorm.each_tuple import is_end
+from gostorm.runtime.each_tuple import is_end
 
 from pystorm.component import Component
 from pystorm.gstorm_link import SpoutLink, link_of

@@ -1,0 +1,1 @@
+"""Loads a topology's file and describes it for gstorm."""

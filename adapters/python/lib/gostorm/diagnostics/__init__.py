@@ -1,0 +1,1 @@
+"""Errors, their positions, logs and profiles."""

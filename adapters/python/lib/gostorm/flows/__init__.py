@@ -1,0 +1,1 @@
+"""Records the steps of flows, and runs them."""

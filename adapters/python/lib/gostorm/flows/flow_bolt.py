@@ -1,0 +1,72 @@
+"""Runs the steps of a flow that are one bolt."""
+from __future__ import annotations
+
+from gostorm.bolt import Bolt
+from gostorm.flows.flow_code import last_function, process_of
+from gostorm.runtime.handler import Handler
+from gostorm.spec import Spec
+from gostorm.state import State
+from gostorm.tuple import Tuple
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import Any, Callable, Sequence
+
+    from gostorm.flows.flow_steps import Step
+    from gostorm.protocol.session import Session
+    from gostorm.runtime.task import Task
+
+
+class FlowHandler(Handler):
+    """Has the process of a FlowBolt called with the values of each tuple."""
+
+    def takes_values(self, call: Callable[..., Any], fields: Sequence[str]) -> bool:
+        return True
+
+    def caller(self, call: Callable[..., Any], fields: Sequence[str], source: str) -> Callable[[Tuple], Any]:
+        return lambda tup: call(*tup._gostorm_row)
+
+
+class FlowBolt(Bolt):
+    """The steps of a flow, which become one function."""
+
+    gostorm_steps: list[Step] = []
+
+    def initialize(self, conf: dict[str, Any], ctx: Any) -> None:
+        [fields, *_] = ctx.all_source_fields()  # all sources have the same
+        self.process = process_of(self.gostorm_steps, fields, self)  # type: ignore[method-assign]
+
+    def process(self, *values: Any) -> Any:
+        """initialize replaces it."""
+
+    def gostorm_origin(self) -> Any:
+        return last_function(self.gostorm_steps)
+
+    @classmethod
+    def gostorm_handler(cls) -> Handler:
+        return FlowHandler(FlowBolt.process, is_method=True)
+
+    @classmethod
+    def gostorm_task(cls, session: Session) -> Task:
+        if cls.gostorm_features():
+            return super().gostorm_task(session)
+        from gostorm.flows.flow_task import FlowTask
+
+        return FlowTask(session)
+
+
+class PersistentBolt(FlowBolt):
+    """The steps of a flow that begin with a persistent aggregate."""
+
+    value: State[Any] = State()
+
+
+def bolt_of(last: Step, planned: list[dict[str, Any]], name: str) -> Spec:
+    """Returns the bolt that ends with a step. planned: what gstorm says about each of its steps. name: its id."""
+    steps = [last]
+    while len(steps) < len(planned):
+        steps.insert(0, steps[0].inputs[0])
+    for step, plan in zip(steps, planned):
+        step.fields = plan["emits"]
+    base = PersistentBolt if steps[0].kind == "persistent_aggregate" else FlowBolt
+    return Spec(type(steps[0].kind, (base,), {"gostorm_steps": steps, "outputs": last.fields}), "bolt", name)

@@ -1,0 +1,263 @@
+"""Makes one function of the steps of a flow.
+
+It has a variable for each value, and is made of source code: a generator for each step would take twice the time. These are
+flat_map(split, "word"), filter(is_long) and map(upper, "word") for the field line:
+
+    def process(v0):
+        for v1 in elements(f0(v0)):
+            if f1(v1):
+                v2 = f2(v1)
+                yield [v2]
+"""
+from __future__ import annotations
+
+from types import AsyncGeneratorType, CoroutineType
+
+from gostorm.diagnostics.position import Position
+from gostorm.diagnostics.spelling import suggestion
+from gostorm.errors import EmitError
+from gostorm.protocol.batch_frame import ROW
+from gostorm.window_bolt import WindowTuple
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import Any, Callable, Iterable, Sequence
+
+    from gostorm.flows.flow_steps import Step
+
+_BATCH = """
+def batch(tuples, first):
+    number, values = first, None
+    try:
+        for number, values in enumerate(tuples, first):
+            if number >= session.clock_due:
+                session.read_clock(number)
+            try:
+{steps}
+                ack(number)
+            except Exception as error:
+                fail(error, number, values)
+    except BaseException:
+        stop(number, values)
+        raise
+"""
+
+
+class FlowTuple:
+    """A tuple as the functions of flows get it: t.word, t["word"], t[0]. It has no other attributes, so fields can have any
+    names."""
+
+    __slots__ = ("_gostorm_row",)
+
+    _gostorm_fields: list[str] = []
+
+    def __init__(self, row: Sequence[Any]) -> None:
+        self._gostorm_row = row
+
+    def __getitem__(self, key: str | int | slice) -> Any:
+        return getattr(self, key) if isinstance(key, str) else self._gostorm_row[key]
+
+    def __getattr__(self, name: str) -> Any:
+        fields = self._gostorm_fields
+        if name in fields:  # it is no Python name
+            return self._gostorm_row[fields.index(name)]
+        raise AttributeError(f"the tuple has no field {name}{suggestion(name, fields)} (it has: {', '.join(fields)})")
+
+    def __len__(self) -> int:
+        return len(self._gostorm_row)
+
+    def __repr__(self) -> str:
+        return f"<Tuple {', '.join(f'{name}={value!r}' for name, value in zip(self._gostorm_fields, self._gostorm_row))}>"
+
+
+def _tuple_type(fields: list[str]) -> type[FlowTuple]:
+    """Returns the type of tuples with these fields."""
+    readers = {name: _reader(place) for place, name in enumerate(fields) if name.isidentifier() and not name.startswith("_")}
+    made: Any = type("Tuple", (FlowTuple,), {**readers, "__slots__": (), "_gostorm_fields": fields})
+    return made  # type: ignore[no-any-return]
+
+
+def _reader(place: int) -> property:
+    return property(lambda tup: tup._gostorm_row[place])
+
+
+def process_of(steps: Sequence[Step], fields: Sequence[str], bolt: Any) -> Callable[..., Any]:
+    """Returns a function that gets the values of these fields. It returns the tuple behind the last step, or yields several."""
+    code = _Code(fields, bolt, depth=1)
+    for step in steps:
+        code.add(step)
+    code.line(f"{'yield' if code.loops else 'return'} [{', '.join(code.values)}]")
+    return code.function("process", f"def process({', '.join(code.arguments)}):", *code.lines)
+
+
+def batch_of(steps: Sequence[Step], fields: Sequence[str], bolt: Any, names: dict[str, Any]) -> Callable[..., Any]:
+    """Returns a function that gets the tuples of a batch and the number of the first one, and does everything for them. Tuples of
+    one field are given as their values. names: what it uses, see FlowTask."""
+    code = _Code(fields, bolt, depth=4)
+    code.names.update(names)
+    code.line(f"{', '.join(code.arguments)} = values")
+    *before, last = steps
+    for step in before:
+        code.add(step)
+    if last.kind == "flat_map" and len(last.names) == 1 and not code.loops:
+        code.add_texts(last)
+    else:
+        code.add(last)
+        code.emit()
+    return code.function("batch", _BATCH.format(steps="\n".join(code.lines)))
+
+
+def last_function(steps: Sequence[Step]) -> Any:
+    """Returns the function that made the tuples behind the last step."""
+    return next((step.function for step in reversed(steps) if step.function is not None), None)
+
+
+class _Code:
+    """The source code of steps. values: the variables with the values of the current tuple, in the order of its fields. names:
+    what the code uses."""
+
+    def __init__(self, fields: Sequence[str], bolt: Any, depth: int) -> None:
+        self.fields = list(fields)
+        self.arguments = self.values = [f"v{place}" for place in range(len(fields))]
+        self.names: dict[str, Any] = {"bolt": bolt, "elements": _elements, "WindowTuple": WindowTuple,
+                                      "asynchronous": (CoroutineType, AsyncGeneratorType), "awaited": _awaited}
+        self.lines: list[str] = []
+        self.loops = False  # whether there can be several tuples
+        self._depth = depth
+        self._variables = len(fields)
+        self._steps = 0
+
+    def function(self, name: str, *lines: str) -> Callable[..., Any]:
+        """Returns the function of this name, which the lines define."""
+        exec(compile("\n".join(lines), __file__, "exec"), self.names)
+        return self.names[name]  # type: ignore[no-any-return]
+
+    def line(self, text: str) -> None:
+        self.lines.append("    " * self._depth + text)
+
+    def add(self, step: Step) -> None:
+        """Adds a step."""
+        function = self._named(step)
+        if step.kind == "project":
+            self.values = [self.values[self.fields.index(name)] for name in step.names]
+        elif step.kind == "aggregate":
+            call = self._result(f"{function}([WindowTuple(fields) for fields in {self.values[-1]}])")
+            self.values = [*self.values[:-1], *self._assigned(step, call)]
+        elif step.kind == "persistent_aggregate":
+            value = self._variable()
+            self.line(f"bolt.value = {value} = {self._call(step, function, 'bolt.value')}")
+            self.values = [*(self.values[self.fields.index(name)] for name in step.fields[:-1]), value]
+        elif step.kind == "flat_map":
+            self._loop(step, self._call(step, function))
+        elif step.kind == "filter":
+            self._block(f"if {self._call(step, function)}:")
+        elif step.kind == "peek":
+            self._call(step, function)
+        else:
+            before = self.values if step.kind == "each" else []
+            self.values = [*before, *self._assigned(step, self._call(step, function))]
+        self.fields = step.fields
+
+    def add_texts(self, step: Step) -> None:
+        """Adds the last step, which is a flat_map with one field, and emits the tuples. A list of texts is emitted as a whole."""
+        made = self._call(step, self._named(step))
+        self._block(f"if type({made}) is not list or not emit_texts(number, {made}):")
+        self._loop(step, made)
+        self.emit()
+
+    def emit(self) -> None:
+        """Emits the current tuple."""
+        [value, *others] = self.values
+        if others:
+            return self.line(f"emit(number, [{', '.join(self.values)}])")
+        self._block(f"if type({value}) is str and (is_ascii({value}) or is_unicode({value})):")
+        if self.loops:
+            self.line(f"row.append({value})")
+            self.line(f"if len(row) >= {ROW}: row = begin_next(number)")
+        else:
+            self.line(f"emit_text(number, {value})")
+        self._depth -= 1
+        self._block("else:")
+        return self.line(f"emit(number, [{value}])")
+
+    def _loop(self, step: Step, result: str) -> None:
+        """Begins a loop over what the function of a flat_map has returned."""
+        if not self.loops and "begin" in self.names:
+            self.line("row = begin(number)")
+        self.loops = True
+        each = self._variable()
+        self._block(f"for {each} in elements({result}):")
+        self.values = [each] if len(step.names) == 1 else self._assigned(step, each)
+
+    def _named(self, step: Step) -> str:
+        """Returns the name that the function of a step has in the code."""
+        name = f"f{self._steps}"
+        self._steps += 1
+        self.names[name] = step.function
+        return name
+
+    def _block(self, head: str) -> None:
+        self.line(head)
+        self._depth += 1
+
+    def _variable(self) -> str:
+        self._variables += 1
+        return f"v{self._variables - 1}"
+
+    def _assigned(self, step: Step, result: str) -> list[str]:
+        """Adds an assignment of what the function of a step returns to a variable for each of its fields."""
+        made = [self._variable() for _ in step.names]
+        if len(made) > 1:
+            check = f"several{self._steps}"
+            self.names[check] = _several(step)
+            result = f"{check}({result})"
+        self.line(f"{', '.join(made)} = {result}")
+        return made
+
+    def _call(self, step: Step, function: str, *before: str) -> str:
+        """Adds a call of a step's function, with its fields or with a tuple. Returns the variable with the result."""
+        names = step.parameters()
+        if len(names) == 1 and names[0] not in self.fields:  # the parameter gets the tuple
+            names = []
+        values = [self.values[self.fields.index(name)] for name in names]
+        if not names:
+            tuple_type = f"Tuple{self._steps}"
+            self.names[tuple_type] = _tuple_type(self.fields)
+            values = [f"{tuple_type}([{', '.join(self.values)}])"]
+        return self._result(f"{function}({', '.join([*before, *values])})")
+
+    def _result(self, call: str) -> str:
+        """Adds a call, and returns the variable with its result. The result decides whether it is awaited, because a lambda can
+        return a coroutine too."""
+        result = self._variable()
+        self.line(f"{result} = {call}")
+        self.line(f"if type({result}) in asynchronous: {result} = awaited(bolt, {result})")
+        return result
+
+
+def _awaited(bolt: Any, result: Any) -> Any:
+    """Returns the result of a coroutine, or an iterator over an async generator."""
+    loop = bolt._gostorm.event_loop()
+    return loop.run(result) if type(result) is CoroutineType else loop.elements(result)
+
+
+def _several(step: Step) -> Callable[[Any], Any]:
+    """Returns a function that checks what the function of a step with several fields has returned."""
+
+    def several(result: Any) -> Any:
+        if isinstance(result, (list, tuple)) and len(result) == len(step.names):
+            return result
+        error = EmitError(f"{step.kind} needs a list with the values of {', '.join(step.names)}, not {result!r}")
+        error.at = Position.of_function(step.function)
+        raise error
+
+    return several
+
+
+def _elements(result: Any) -> Iterable[Any]:
+    """Returns what flat_map makes tuples of. A text is one value."""
+    if type(result) is list:
+        return result
+    if result is None:
+        return ()
+    return (result,) if isinstance(result, (str, bytes, dict)) or not hasattr(result, "__iter__") else result

@@ -1,0 +1,115 @@
+"""The recorded calls of flows. gstorm makes components of them; spec/flows.md has the protocol."""
+from __future__ import annotations
+
+from gostorm.diagnostics.position import Position
+from gostorm.protocol.wire_values import convert
+from gostorm.runtime.handler import Handler
+from gostorm.spec import par_in
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import Any, Callable, Sequence
+
+    from gostorm.spec import Spec
+    from gostorm.topology import Topology
+
+# The steps that no topology has yet. The next one that is declared gets them.
+waiting: list[Step] = []
+
+
+class Step:
+    """One call. inputs: the steps of the flow that was called and of those in the arguments. names: the fields in its arguments.
+    spec: the component of stream and to."""
+
+    def __init__(self, kind: str, inputs: Sequence[Step], names: Sequence[str] = (), options: dict[str, Any] | None = None,
+                 function: Callable[..., Any] | None = None, spec: Spec | None = None) -> None:
+        self.kind = kind
+        self.inputs = inputs
+        self.names = list(names)
+        self.options = options or {}
+        self.function = function
+        self.spec = spec
+        self.at = Position.of_caller()
+        self.path = ""  # the calls that lead to it
+        self.key = ""  # it does not depend on the order of unrelated calls
+        self.owner: type | None = None  # the topology that declares it
+        self.fields: list[str] = []  # of its results; gstorm tells them to the task that runs it
+        waiting.append(self)
+
+    def origin(self) -> Step:
+        """Returns the step that makes the tuples, before any grouping or window."""
+        return self.inputs[0].origin() if self.kind in ("group_by", "shuffle", "global", "broadcast", "window") else self
+
+    def parameters(self) -> list[str]:
+        """Returns the parameters of the function that get fields or the tuple."""
+        assert self.function is not None
+        return Handler(self.function, is_method=False).names[int(self.kind == "persistent_aggregate"):]
+
+    def takes(self) -> dict[str, Any] | None:
+        """Returns the fields that the parameters of its function or bolt need, in the form of the topology description."""
+        if self.function is not None and self.kind != "aggregate":
+            names = self.parameters()  # a single parameter gets the tuple if no field has its name
+            of, fields, at = "the function", names if len(names) > 1 else [], Position.of_function(self.function)
+        elif self.kind == "to" and self.spec and not self.spec.missing_method() and (handler := self.spec.handler()):
+            of, fields = self.spec.component_cls.__name__, handler.missing([])
+            at = Position(handler.file, handler.line) if handler.file else None
+            if not fields:
+                return None
+        else:
+            return None
+        return {"of": of, "fields": fields, **({"at": at.to_dict()} if at else {})}
+
+
+def described(steps: list[Step], env: str) -> list[dict[str, Any]]:
+    """Returns steps in the form of the topology description. env selects a parallelism. Raises ProblemsError."""
+    places = {step: place for place, step in enumerate(steps)}
+    layers = list(dict.fromkeys(step.owner for step in steps))
+    found = []
+    for step in steps:
+        spec, options = step.spec, step.options
+        if step.kind == "parallelism" and isinstance(options["n"], dict):
+            options = {"n": par_in(options["n"], env, "the step", step.at)}
+        elif spec and spec.tasks is not None:
+            options = {"fixed_tasks": True}
+        written = {
+            "op": step.kind, "from": [places.get(other, -1) for other in step.inputs],
+            "fields": list(map(str, step.names)), "options": convert(options, f"the options of {step.kind}"),
+            "component": spec and spec.name, "key": step.key, "layer": layers.index(step.owner),
+            "takes": step.takes(), "at": step.at and step.at.to_dict(),
+        }
+        found.append({key: value for key, value in written.items() if value is not None})
+    return found
+
+
+def complete(topology: type[Topology]) -> None:
+    """Gives a topology the steps that wait for one, after those of its base classes."""
+    bases = reversed(topology.__mro__[1:])
+    steps = [step for base in bases for step in vars(base).get("gostorm_steps", ()) if step.owner is base] + waiting
+    waiting.clear()
+    paths: dict[str, int] = {}
+    for step in steps:
+        if step.owner is None:
+            step.owner = topology
+            step.path = _name(topology, step) if step.spec else " ".join(map(str, [step.inputs[0].path, step.kind, *step.names]))
+            paths[step.path] = paths.get(step.path, 0) + 1
+            step.key = f"{step.path} {paths[step.path]} in {topology.__name__} {len(topology.__mro__)}"
+    topology.gostorm_steps = steps
+
+
+def _name(topology: type[Topology], step: Step) -> str:
+    """Returns the id of a step's component. One that is no attribute of the topology gets the name of its flow's attribute, or of
+    its class: the second Save is save_2."""
+    from gostorm.flow import Flow
+    from gostorm.topology import snake_case
+
+    spec = step.spec
+    assert spec is not None
+    name = next((name for name, value in vars(topology).items()
+                 if value is spec or isinstance(value, Flow) and step.kind == "stream" and value._step.origin() is step), None)
+    if name is None:
+        first = spec.name or getattr(spec, "builtin", None) or snake_case(spec.component_cls.__name__)
+        name, number = first, 2
+        while name in vars(topology):
+            name, number = f"{first}_{number}", number + 1
+    setattr(topology, name, spec)
+    return spec.name or name

@@ -1,0 +1,75 @@
+"""Runs the steps of flows."""
+from __future__ import annotations
+
+from gostorm.diagnostics.position import Position
+from gostorm.errors import EmitError
+from gostorm.flows.flow_code import batch_of
+from gostorm.runtime.bolt_task import BoltTask
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import Any, Callable
+
+    from gostorm.flows.flow_bolt import FlowBolt
+    from gostorm.tuple import Tuple
+
+
+class FlowTask(BoltTask):
+    """Has one function do everything for the tuples of a batch. This is possible because the functions of a flow can't emit and
+    ack by themselves."""
+
+    component: FlowBolt
+
+    def open(self) -> None:
+        super().open()
+        self._batch: Callable[[list[Any], int], None] | None = None
+        self._source: Any = None  # that of the current batch
+
+    def handle_batch(self, message: dict[str, Any]) -> None:
+        """See BoltTask.handle_batch."""
+        source, tuples = self.source(message), message["batch"]
+        is_text = bool(tuples) and type(tuples[0]) is str
+        if self._output is None or (source.arity != 1 if is_text else any(len(values) != source.arity for values in tuples)):
+            return super().handle_batch(message)
+        if source.arity == 1 and not is_text:
+            tuples = [value for value, in tuples]
+        if self._batch is None:
+            self._batch = self._made()
+        self._source = source
+        return self._batch(tuples, message["first"])
+
+    def _made(self) -> Callable[[list[Any], int], None]:
+        frame = self.session.outbox.frame
+        [fields, *_] = self.context.all_source_fields()
+        return batch_of(self.component.gostorm_steps, fields, self.component, {
+            "session": self.session, "ack": frame.acks.append, "fail": self._fail, "stop": self._stop, "emit": self._emit_values,
+            "emit_text": frame.emit_text, "emit_texts": frame.emit_texts, "begin": frame.begin, "begin_next": frame.begin_next,
+            "is_ascii": str.isascii, "is_unicode": _is_unicode,
+        })
+
+    def _emit_values(self, number: int, values: list[Any]) -> None:
+        if self._output is None or not self._output.emit(number, values):
+            self.collector.write(number, values, optional=True)
+
+    def _fail(self, error: Exception, number: int, values: Any) -> None:
+        self._handle_error(error, self._tuple(number, values))
+
+    def _handle_error(self, error: Exception, tup: Tuple) -> None:
+        if isinstance(error, EmitError):
+            error.at = error.at or Position.of_origin(self.component.gostorm_origin())
+        super()._handle_error(error, tup)
+
+    def _stop(self, number: int, values: Any) -> None:
+        """Notes the tuple whose handling an exception or a signal has ended."""
+        self._current = self._tuple(number, values)
+
+    def _tuple(self, number: int, values: Any) -> Tuple:
+        return self._source.numbered(number, [values] if self._source.arity == 1 else values or [])  # type: ignore[no-any-return]
+
+
+def _is_unicode(text: str) -> bool:
+    """Reports whether a text is valid Unicode."""
+    try:
+        return text.isprintable() or bool(text.encode())
+    except ValueError:
+        return False

@@ -1,0 +1,81 @@
+"""A frame that has all that came of a call of the component, or nothing."""
+from __future__ import annotations
+
+from itertools import chain
+
+from gostorm.protocol.batch_frame import LIMIT, NOBODY, BatchFrame, taken
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import Any, Callable
+
+    from gostorm.protocol.batch_frame import _Head
+
+
+class WholeFrame(BatchFrame):
+    """Holds back emits until finish is called. Only then take returns them, together with what finish was given.
+
+    finish extends finished once. So another thread that calls take gets all of it or nothing, without a lock. While is_running is
+    false, no call runs whose emits have to wait: take then returns them to the thread that adds.
+    """
+
+    results = 1  # the number of results that finish takes
+
+    def __init__(self, full: Callable[[], None], is_mine: Callable[[], bool]) -> None:
+        """is_mine: reports whether the current thread is the one that adds."""
+        super().__init__(full)
+        self.is_running = False
+        self._is_mine = is_mine
+        self.finished: list[Any] = []  # for each call of finish the emits, and then the results
+        self.finished_size = 0  # in characters
+
+    def emit(self, group: str, head: _Head, values: str) -> None:
+        if not self.rows:
+            self.begin(None)
+        super().emit(group, head, values)
+
+    def finish(self, *results: Any) -> None:
+        """Adds the emits since the last call, and results for the method more."""
+        self.finished += (self.cut(), *results)
+        if self.finished_size >= LIMIT:
+            self.full()
+
+    def has_emits(self) -> bool:
+        """Reports whether there are emits since the last call of finish."""
+        return any(row for _, row in self.rows)
+
+    def drop(self) -> None:
+        """Forgets the emits since the last call of finish."""
+        self.size = 0
+        self.cut()
+
+    def is_empty(self) -> bool:
+        return not (self.finished or self.fails or self._takes_all() and self.has_emits())
+
+    def take(self, sync: bool = False) -> str:
+        self.finished_size = 0
+        finished, fails = taken(self.finished), taken(self.fails)
+        width = 1 + self.results
+        rows = list(chain.from_iterable(finished[::width]))
+        if self._takes_all() and self.rows:
+            self.size = 0
+            rows += self._take_rows()
+        acks, more = self.more(*[finished[index::width] for index in range(1, width)]) if finished else ([], "")
+        return self.message(rows, fails, acks, more, sync)
+
+    def more(self, *results: list[Any]) -> tuple[list[int], str]:
+        """Returns what results add to a message: the acked tuples, and other keys and values as in BatchFrame.message. results: a
+        list for each of the results that finish was given."""
+        raise NotImplementedError
+
+    def _takes_all(self) -> bool:
+        return not self.is_running and self._is_mine()
+
+    def cut(self) -> list[Any]:
+        """Removes the emits since the last call and returns them, for finished. No caller may hold a row."""
+        rows = self.rows
+        self.rows = []  # the next emit begins a row
+        self.head = NOBODY
+        self.finished_size += self.size
+        self.size = 0
+        return rows

@@ -1,0 +1,1 @@
+"""Runs the component of a task."""

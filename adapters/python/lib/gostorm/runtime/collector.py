@@ -1,0 +1,115 @@
+"""Checks and writes the tuples that a component emits."""
+from __future__ import annotations
+
+import json
+from json.encoder import encode_basestring_ascii
+
+from gostorm.errors import EmitError
+from gostorm.protocol.batch_frame import DEFAULT_GROUP
+from gostorm.protocol.data_values import plain_data
+from gostorm.protocol.wire_values import dump
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import Any, Sequence
+
+    from gostorm.context import Context
+    from gostorm.protocol.session import Session
+
+DEFAULT = "default"
+
+
+class _OutputStream:
+    """One output stream of the component."""
+
+    def __init__(self, id: str, context: Context) -> None:
+        outputs = context.outputs()
+        fields = None if outputs is None else outputs.get(id)
+        self.id = id
+        self.fields = fields or []
+        self.arity = None if fields is None else len(fields)
+        self.is_word = self.arity == 1  # whether its tuples have one value
+        self.is_declared = fields is not None or outputs is None
+        self.is_consumed = context.is_consumed(id)
+        self.suffix = "" if id == DEFAULT else f',"stream":{json.dumps(id)}'
+        self.group = self.suffix[1:] + "," if self.suffix else DEFAULT_GROUP
+
+
+class Collector:
+    """Checks tuples against the declared streams and writes them. May be used from any thread.
+
+    key: the name of the ids in an emit message: "anchors" for a bolt, "id" for a spout.
+    """
+
+    def __init__(self, session: Session, context: Context, key: str) -> None:
+        self._session = session
+        self._outbox = session.outbox
+        self._frame = session.outbox.frame
+        self._key = key
+        self._context = context
+        self._streams: dict[str | None, _OutputStream] = {}  # None is the default stream, too
+
+    def write(self, ids: int | str | None, values: Sequence[Any], stream: str | None = None, task: int | None = None,
+              want_ids: bool = False, optional: bool = False) -> list[int] | None:
+        """Sends a tuple. ids: the anchors or the message id, as JSON text or a number. want_ids: whether to return the tasks that
+        got the tuple, which takes a round trip. optional: whether to drop the tuple if the default stream isn't declared. That is
+        so for results of handlers, because a bolt that only writes to a database may return a value by accident. Raises
+        EmitError.
+        """
+        output = self._streams.get(stream) or self._add(stream)
+        if output.is_word and type(values) is list and len(values) == 1 and type(values[0]) is str and values[0].isascii():
+            dumped = encode_basestring_ascii(values[0])  # the most frequent case, which needs no checks
+        elif output.is_declared:
+            dumped = self._dump(output, values)
+        elif optional and output.id == DEFAULT:
+            return None
+        else:
+            raise EmitError(self._unknown(output.id))
+        if self._outbox.is_batching_thread() and (task is not None or not want_ids):
+            if task is None:
+                self._frame.emit(output.group, ids, dumped)
+                return None
+            self._frame.emit(f'{output.group}"task":{int(task)},', ids, dumped)
+            return [task] if want_ids else None
+        head = "" if ids is None else f',"{self._key}":{ids}'
+        text = f'{{"command":"emit"{head},"tuple":[{dumped}]{output.suffix}'
+        if task is not None:
+            self._session.send_text(f'{text},"task":{int(task)},"need_task_ids":false}}')
+            return [task] if want_ids else None
+        if want_ids:
+            return self._session.ask_ids(text + ',"need_task_ids":true}')
+        self._session.send_text(text + ',"need_task_ids":false}')
+        return None
+
+    def fields(self) -> list[str] | None:
+        """Returns the fields of the default stream; None if it isn't declared or the host hasn't named them."""
+        output = self._streams.get(None) or self._add(None)
+        return None if output.arity is None else output.fields
+
+    def _add(self, stream: str | None) -> _OutputStream:
+        self._streams[stream] = made = _OutputStream(stream or DEFAULT, self._context)
+        return made
+
+    def _dump(self, output: _OutputStream, values: Sequence[Any]) -> str:
+        try:
+            if not isinstance(values, (list, tuple)) and hasattr(values, "dtype"):
+                values = plain_data(values)  # a row of an array or a table
+            if not isinstance(values, (list, tuple)):
+                raise EmitError(f"a tuple is a list of values, it can't be a {type(values).__name__}: {values!r:.100}")
+            if len(values) != output.arity and output.arity is not None and output.is_consumed:
+                raise EmitError(f"a tuple has {len(values)} values, the stream has {output.arity} fields "
+                                f"({', '.join(output.fields)})")
+            return dump(values, output.fields)
+        except EmitError as error:
+            if not output.is_consumed:  # no bolt gets the values
+                return json.dumps([None] * (len(values) if hasattr(values, "__len__") else 1))[1:-1]
+            raise EmitError(f"component {self._context.component_id}, stream {output.id}: {error}") from None
+
+    def _unknown(self, stream: str) -> str:
+        from gostorm.diagnostics.spelling import suggestion
+
+        component = self._context.component_id
+        declared = list(self._context.outputs() or ())
+        if not declared:
+            return f"component {component} emits, but declares no outputs"
+        return f"component {component} has no stream {stream}{suggestion(stream, declared)} (declared: {', '.join(declared)})"

@@ -1,0 +1,1 @@
+"""The state of bolts and the offsets of spouts."""

@@ -1,0 +1,174 @@
+"""The states that a task has in its memory."""
+from __future__ import annotations
+
+import json
+from collections import OrderedDict, deque
+from operator import itemgetter
+from time import monotonic
+
+from gostorm.protocol.wire_values import text_of, value_of
+from gostorm.state import FIXED
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import Any, Callable, Sequence
+
+    from gostorm.state import Key, State
+
+    Entry = tuple["Held", ...]  # the states of one key, in the order of their declaration
+
+FOREVER = float("inf")
+
+# Keys of these types are their own keys in a dict. Others are not: True == 1.
+_OWN_KEYS = {str, int}
+
+
+class Held:
+    """The value of one state for one key."""
+
+    __slots__ = ("state", "ttl", "key", "put", "value", "kept", "until", "is_used", "is_set")
+
+    def __init__(self, state: State[Any], key: Any, key_text: str) -> None:
+        self.state = state
+        self.ttl = state.ttl
+        self.key = key  # as user code gets it
+        self.put = f'["{state.name}",{key_text}'  # the beginning of a change in a message
+        self.value: Any = None  # None: there is none
+        self.kept: Any = None  # what the host has or will get: the value, or a tuple with its JSON text if it can change
+        self.until = FOREVER  # the time from which the host may have forgotten the value
+        self.is_used = False  # whether the handler has read or assigned the value
+        self.is_set = False
+
+    def to_keep(self) -> Any:
+        """Returns the value as it is to be kept. Raises StateError if JSON can't represent it."""
+        value, kind = self.value, type(self.value)
+        if kind is int or value is None or kind is str and value.isascii() or kind is float and value - value == 0:
+            return value
+        text = self.state.values.text(value, self.path)
+        return value if kind in FIXED else (text,)
+
+    def restore(self) -> None:
+        """Forgets what the handler has done to the value."""
+        self.value = value_of(self.kept[0]) if type(self.kept) is tuple else self.kept
+        self.is_used = self.is_set = False
+
+    def key_text(self) -> str:
+        """Returns the key as JSON text."""
+        return self.put[len(self.state.name) + 4:]
+
+    def path(self) -> str:
+        name, key = json.loads(self.put + "]")
+        return f"the state {name} of the key {json.dumps(key)}"
+
+
+def changes_of(entry: Entry) -> list[tuple[Held, Any]]:
+    """Returns what the handler has changed, each with the value as it is to be kept. Raises StateError."""
+    changes = []
+    for held in entry:
+        if held.is_used:
+            if held.is_set or held.value is not held.kept:
+                kept = held.to_keep()
+                if held.is_set or kept != held.kept:
+                    changes.append((held, kept))
+                held.is_set = False
+            held.is_used = False
+    for held, kept in changes:
+        held.kept = kept
+        if held.ttl is not None:
+            held.until = FOREVER if kept is None else monotonic() + held.ttl
+    return changes
+
+
+class StateTable:
+    """The entries of the keys that were used last. Others are asked for when a tuple needs them."""
+
+    def __init__(self, states: Sequence[State[Any]], size: int, ask: Callable[[list[str]], list[dict[str, Any]]]) -> None:
+        """size: the number of keys. ask: returns the values of keys that are given as JSON text."""
+        self._states = states
+        self._size = size
+        self._ask = ask
+        self._ends = any(state.ttl is not None for state in states)
+        self._entries: OrderedDict[Key, Entry] = OrderedDict()  # those that were used longest ago come first
+
+    def entries(self, keys: Sequence[Key]) -> list[Entry]:
+        """Returns the entries of keys."""
+        if self._ends:
+            self._forget_ended(keys)
+        entries = self._entries
+        try:
+            found = list(map(entries.__getitem__, keys))
+        except KeyError:
+            self._load([key for key in dict.fromkeys(keys) if key not in entries])
+            found = list(map(entries.__getitem__, keys))
+        if 2 * len(entries) > self._size:  # the order only matters when the cache is nearly full
+            deque(map(entries.move_to_end, keys), 0)
+        while len(entries) > self._size:
+            entries.popitem(last=False)
+        return found
+
+    def _load(self, keys: Sequence[Key]) -> None:
+        texts = [key_text(key) for key in keys]
+        for key, text, values in zip(keys, texts, self._ask(texts)):
+            self._entries[key] = self._entry(key, text, values)
+
+    def _entry(self, key: Key, text: str, values: dict[str, Any]) -> Entry:
+        parts = value_of(text)
+        entry = tuple([Held(state, parts[0] if len(parts) == 1 else parts, text) for state in self._states])
+        for held in entry if values else ():
+            value = held.value = values.get(held.state.name)
+            held.kept = value if type(value) in FIXED else (text_of(value, held.path),)
+            if value is not None and held.ttl is not None:
+                held.until = 0  # the host doesn't say how old the value is, so it is asked again for the next frame
+        return entry
+
+    def _forget_ended(self, keys: Sequence[Key]) -> None:
+        now = monotonic()
+        for key in set(keys):
+            if any(held.until <= now for held in self._entries.get(key, ())):
+                del self._entries[key]
+
+
+def keys_of(fields: Sequence[str], key_fields: Sequence[str]) -> Callable[[Sequence[Any]], Sequence[Key]]:
+    """Returns a function that returns the keys of tuples. fields: those of the tuples. key_fields: by which they are grouped. The
+    key of one field is its value, if that is a text or an integer. Other values have keys that are equal if the host takes them
+    for equal."""
+    if not key_fields:
+        return lambda rows: [()] * len(rows)
+    if len(key_fields) > 1:
+        take = itemgetter(*map(fields.index, key_fields))
+        return lambda rows: [tuple(map(_own_key, take(row))) for row in rows]
+    first = itemgetter(fields.index(key_fields[0]))
+
+    def keys(rows: Sequence[Any]) -> Sequence[Key]:
+        values = rows if type(rows[0]) is str else list(map(first, rows))
+        return values if _OWN_KEYS.issuperset(map(type, values)) else list(map(_own_key, values))
+
+    return keys
+
+
+def key_of(values: Sequence[Any]) -> Key:
+    """Returns the key that has these values."""
+    return _own_key(values[0]) if len(values) == 1 else tuple(map(_own_key, values))
+
+
+def key_text(key: Key) -> str:
+    """Returns a key as JSON text: an array of values."""
+    parts = key if type(key) is tuple and len(key) != 1 else (key,)
+    return f"[{','.join(part[0] if type(part) is tuple else json.dumps(part) for part in parts)}]"
+
+
+def _own_key(value: Any) -> Key:
+    if type(value) in _OWN_KEYS:
+        return value  # type: ignore[no-any-return]
+    if type(value) is float and value.is_integer():
+        return int(value)
+    return (json.dumps(_normal(json.loads(text_of(value, lambda: "the key"))), separators=(",", ":"), sort_keys=True),)
+
+
+def _normal(value: Any) -> Any:
+    """Returns a value in which numbers without a fraction are integers."""
+    if type(value) is float and value.is_integer():
+        return int(value)
+    if isinstance(value, list):
+        return [_normal(inner) for inner in value]
+    return {key: _normal(inner) for key, inner in value.items()} if isinstance(value, dict) else value

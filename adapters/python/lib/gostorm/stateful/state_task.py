@@ -1,0 +1,219 @@
+"""Runs bolts with states."""
+from __future__ import annotations
+
+from itertools import count
+
+from gostorm.component import declared_states
+from gostorm.errors import StateError
+from gostorm.protocol.batch_frame import LIMIT
+from gostorm.protocol.whole_frame import WholeFrame
+from gostorm.protocol.wire_values import text_of
+from gostorm.runtime.bolt_task import BoltTask, new_tuple
+from gostorm.state import State
+from gostorm.stateful.state_table import StateTable, changes_of, key_of, keys_of
+from gostorm.stream import DEFAULT
+from gostorm.tuple import Tuple
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import Any, Callable, Sequence
+
+    from gostorm.protocol.session import Session
+    from gostorm.state import Key
+    from gostorm.stateful.state_table import Entry
+
+CACHE_CONFIG = "gstorm.state.cache"
+CACHE_SIZE = 100_000
+TIMER_STREAM = "__timer"
+
+
+class StateFrame(WholeFrame):
+    """Sends what a tuple has changed together with its emits and its ack. The results are the tuple's number, what it has
+    changed, and the value as it is to be kept. A tuple with several changes has results for each; only the first have the number.
+    """
+
+    results = 3
+
+    def __init__(self, full: Callable[[], None], is_mine: Callable[[], bool]) -> None:
+        super().__init__(full, is_mine)
+        self._timers: list[tuple[str, str | None]] = []  # what the handler has set, as changes
+        self._has_timers = False
+
+    def timer(self, name: str, key: str, number: int, after: float | None) -> None:
+        """Sets or deletes a timer. key: as JSON text. number: the tuple from whose time after counts, in seconds."""
+        self._has_timers = True
+        self._timers.append((f"[{text_of(name, str)},{key}", None if after is None else f"{number},{round(after * 1000)}"))
+
+    def drop(self) -> None:
+        super().drop()
+        self._timers = []
+
+    def add(self, rows: Sequence[Any], number: int, entry: Entry) -> None:
+        """Adds what the handler of a tuple has emitted and changed. Raises StateError, and has added nothing then."""
+        changes: list[tuple[Any, Any]] = [*changes_of(entry), *self._timers]
+        self._timers = []
+        results = [rows, number, *(changes[0] if changes else (None, None))]
+        for change in changes[1:]:
+            results += (), None, *change
+        self.finished += results
+        self.finished_size += sum([len(kept[0]) for _, kept in changes if type(kept) is tuple])
+
+    def more(self, *results: list[Any]) -> tuple[list[int], str]:
+        numbers, states, values = results
+        last = dict(zip(states, values))  # is enough, because the host applies all of a message or nothing
+        last.pop(None, None)
+        timers = [held for held in last if type(held) is str] if self._has_timers else []
+        set_timers = [f"{head}]" if at is None else f"{head},{at}]" for head, at in [(head, last.pop(head)) for head in timers]]
+        puts = [f"{held.put},{kept}]" if type(kept) is int else f"{held.put}]" if kept is None else
+                f"{held.put},{kept[0] if type(kept) is tuple else text_of(kept, str)}]" for held, kept in last.items()]
+        lists = [f',"{key}":[{",".join(changes)}]' for key, changes in (("puts", puts), ("timers", set_timers)) if changes]
+        return [number for number in numbers if number is not None], "".join(lists)
+
+
+class StateTask(BoltTask):
+    """Handles one tuple after the other. What a handler emits and changes goes out with the ack of its tuple. If the handler
+    raises, nothing of it goes out, and the host gives the tuple to the component again."""
+
+    def __init__(self, session: Session) -> None:
+        outbox = session.outbox
+        self._frame = outbox.frame = StateFrame(outbox.flush, outbox.is_batching_thread)  # before others keep the old one
+        super().__init__(session)
+        self._is_refused = False  # whether the handler has called fail
+        self._keys: dict[Any, Callable[[Sequence[Any]], Sequence[Key]]] = {}
+
+    def open(self) -> None:
+        component, session = self.component, self.session
+        states = declared_states(type(component))
+        if not session.has("state"):
+            raise StateError(f"{type(component).__name__} has states, which only gstorm keeps: start it with gstorm run")
+        for name in states.keys() & vars(component).keys():
+            raise StateError(f"__init__ sets the state {name}, which belongs to the key of a tuple: only process can use it")
+        for index, (name, state) in enumerate(states.items()):
+            setattr(type(component), name, state.in_task(index, session.outbox.is_batching_thread))
+        has_timers = type(component).gostorm_has_timers()
+        held = list(states.values()) or [State()]  # a bolt that only has timers has a key, too
+        self._table = StateTable(held, int(session.config.get(CACHE_CONFIG) or CACHE_SIZE), session.ask_values)
+        self._has_one = len(states) == 1 and not has_timers and all(state.ttl is None for state in states.values())
+        super().open()
+
+    def handle_batch(self, message: dict[str, Any]) -> None:
+        """See BoltTask.handle_batch."""
+        session, component, frame, source = self.session, self.component, self._frame, self.source(message)
+        call, call_with_values, arity, tuple_type = source.call, source.call_with_values, source.arity, source.tuple_type
+        add, finished, has_one = frame.add, frame.finished, self._has_one
+        is_async = self.handler.is_async and source.stream != TIMER_STREAM
+        batch: Sequence[Any] = message["batch"]
+        if not batch:
+            return
+        entries = self._table.entries(self._keys_of(message)(batch))
+        is_text = type(batch[0]) is str
+        if is_text and (arity != 1 or call_with_values is None):
+            is_text, batch = False, [(text,) for text in batch]
+        number, values = 0, batch[0]
+        frame.is_running = True
+        try:
+            for number, values, entry in zip(count(message["first"]), batch, entries):
+                if number >= session.clock_due:
+                    session.read_clock(number)
+                self._anchor_ids = number
+                self._emitted = False
+                component._gostorm_entry = entry
+                try:
+                    if is_text:
+                        output = call_with_values(values)
+                    elif len(values) != arity:
+                        output = call(source.numbered(number, values))
+                    elif call_with_values is None:
+                        tup = new_tuple(tuple_type)  # from here as __init__, without the call
+                        tup._gostorm_first, tup._gostorm_row = values[0] if values else None, values
+                        tup.settled = False
+                        tup.number = number
+                        output = call(tup)
+                    else:
+                        output = call_with_values(*values)
+                    if is_async:
+                        output = self._result(output)
+                    if output is not None and not self._emitted:
+                        self.emit_output(output)
+                    if self._is_refused:
+                        self._refuse(number, entry)
+                        continue
+                    rows = () if output is None and not self._emitted else frame.cut()
+                    held = entry[0]
+                    value = held.value
+                    if not has_one or type(value) is not int:
+                        add(rows, number, entry)
+                    else:  # a counter, which takes much less time without the call
+                        held.is_used = held.is_set = False
+                        if value is held.kept:
+                            finished += rows, number, None, None
+                        else:
+                            held.kept = value
+                            finished += rows, number, held, value
+                    if frame.finished_size >= LIMIT:
+                        frame.full()
+                except Exception as error:
+                    self.anchor([])
+                    session.error(error, source.numbered(number, values))
+                    self._refuse(number, entry)
+                    self.exit_if_fatal(error)
+        except BaseException:
+            self._current = source.numbered(number, values)
+            raise
+        finally:
+            frame.drop()
+            frame.is_running = False
+            component._gostorm_entry = None
+            self._anchor_ids = None
+
+    def source(self, message: dict[str, Any]) -> Any:
+        """See BoltTask.source. The tuples that stand for timers have their names and keys."""
+        source = super().source(message)
+        if source.stream == TIMER_STREAM and source.arity != 2:
+            source.arity, source.call_with_values = 2, None
+            source.call = lambda tup: self.call(self.component.process_timer, tup.values[0])
+        return source
+
+    def set_timer(self, name: str, after: float | None) -> None:
+        """See Bolt.timer."""
+        entry = self.component._gostorm_entry
+        if entry is None or not isinstance(self._anchor_ids, int) or not self.session.outbox.is_batching_thread():
+            raise StateError(f"the timer {name} belongs to the key of a tuple, so only process and process_timer can set it")
+        self._frame.timer(name, entry[0].key_text(), self._anchor_ids, after)
+
+    def ack(self, tup: Tuple | str) -> None:
+        """Does nothing for tuples, because they are acked when their handler returns."""
+        if isinstance(tup, Tuple) and tup.is_tick():
+            super().ack(tup)
+
+    def fail(self, tup: Tuple | str) -> None:
+        """Has the tuple that is being handled fail when its handler returns."""
+        if isinstance(tup, Tuple) and tup.is_tick():
+            super().fail(tup)
+        elif self._frame.is_running and self.session.outbox.is_batching_thread():
+            self._is_refused = True
+
+    def _refuse(self, number: int, entry: Entry) -> None:
+        """Fails a tuple and forgets what its handler has done."""
+        self._is_refused = False
+        self._frame.drop()
+        for held in entry:
+            held.restore()
+        self._frame.fails.append(number)
+
+    def _result(self, output: Any) -> Any:
+        """Returns the result of an async handler."""
+        if hasattr(output, "__aiter__"):
+            return self.event_loop().elements(output)
+        return self.event_loop().run(output)
+
+    def _keys_of(self, message: dict[str, Any]) -> Callable[[Sequence[Any]], Sequence[Key]]:
+        """Returns the function that returns the keys of the message's tuples."""
+        place = message.get("comp") or "", message.get("stream") or DEFAULT
+        if place[1] == TIMER_STREAM:
+            return lambda rows: [key_of(key) for _, key in rows]
+        if place not in self._keys:
+            groupings = self.context.get("source->stream->grouping") or {}
+            key_fields = ((groupings.get(place[0]) or {}).get(place[1]) or {}).get("fields") or ()
+            self._keys[place] = keys_of(self.context.source_fields(*place) or (), key_fields)
+        return self._keys[place]
