@@ -29,7 +29,7 @@ var groupingPlaces = []struct {
 		}
 		return fmt.Sprintf("Grouping(%q)", g.name)
 	}},
-	{"adapters/javascript/lib/definition.js", func(g groupingDefinition) string { return fmt.Sprintf("(from, '%s', stream", g.name) }},
+	{"adapters/javascript/lib/describe/definition.js", func(g groupingDefinition) string { return fmt.Sprintf("(from, '%s', stream", g.name) }},
 	{"adapters/javascript/lib/index.d.ts", func(g groupingDefinition) string { return "  " + camelCase(g.name) + "(from: Source, " }},
 	{"spec/behaviours/05_topology.yaml", func(g groupingDefinition) string { return fmt.Sprintf(`"grouping":%q`, g.name) }},
 }

@@ -40,7 +40,7 @@ class BatchBolt extends Bolt {
   }
 
   get Runner() {
-    return require('./batch_runner').BatchRunner;
+    return require('./runtime/batch_runner').BatchRunner;
   }
 }
 

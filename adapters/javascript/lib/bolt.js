@@ -2,12 +2,12 @@
 
 const { Component } = require('./component');
 const { DefinitionError } = require('./errors');
-const states = require('./states');
+const states = require('./stateful/states');
 
-/** @import { BoltRunner } from './bolt_runner' */
+/** @import { BoltRunner } from './runtime/bolt_runner' */
 /** @import { UserSource } from './component' */
 /** @import { BoltHooks, BoltOptions, Outputs } from './index' */
-/** @import { Session } from './session' */
+/** @import { Session } from './protocol/session' */
 
 const TIMERS_KEY = 'gstorm.timers';
 
@@ -49,7 +49,7 @@ class Bolt extends Component {
 
   /** @returns {new (session: Session, bolt: any) => BoltRunner} */
   get Runner() {
-    return this.keepsState ? require('./state_runner').StateRunner : require('./bolt_runner').BoltRunner;
+    return this.keepsState ? require('./stateful/state_runner').StateRunner : require('./runtime/bolt_runner').BoltRunner;
   }
 
   get features() {

@@ -1,7 +1,7 @@
 'use strict';
 
 const { DefinitionError } = require('./errors');
-const wire = require('./wire_values');
+const wire = require('./protocol/wire_values');
 
 /**
  * Returns a component that is part of gstorm: t.spout('lines', builtin('lines', { path: 'posts.txt' })). `gstorm builtins` lists them with

@@ -1,6 +1,6 @@
 'use strict';
 
-/** @import { Control } from './control' */
+/** @import { Control } from './describe/control' */
 
 /** The run or cluster that a topology was submitted to. Each promise resolves when gstorm has carried out the command. */
 class Cluster {

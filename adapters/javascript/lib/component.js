@@ -1,14 +1,14 @@
 'use strict';
 
-const configKeys = require('./config_keys');
+const configKeys = require('./describe/config_keys');
 const { DefinitionError } = require('./errors');
-const outputs = require('./outputs');
-const position = require('./position');
-const { nearest } = require('./spelling');
+const outputs = require('./describe/outputs');
+const position = require('./diagnostics/position');
+const { nearest } = require('./diagnostics/spelling');
 
 /** @import { Outputs, Settings } from './index' */
-/** @import { Problem } from './problem' */
-/** @import { Session } from './session' */
+/** @import { Problem } from './diagnostics/problem' */
+/** @import { Session } from './protocol/session' */
 
 /** @typedef {Record<string, any>} Hooks the user's functions by name; their types are only known at run time */
 /** @typedef {(...args: any[]) => any} UserFunction */

@@ -4,7 +4,7 @@ const { log } = require('./log');
 const { Metrics } = require('./metrics');
 
 /** @import { Context as PublicContext } from './index' */
-/** @import { HostContext, Session } from './session' */
+/** @import { HostContext, Session } from './protocol/session' */
 
 /**
  * What a component knows about itself and its topology, and its log and metrics. The ctx objects that handlers get inherit from it.
@@ -37,7 +37,7 @@ class Context {
    * @param {(string | URL)[]} files
    */
   readLines(...files) {
-    return require('./read_lines').readLines(files);
+    return require('./runtime/read_lines').readLines(files);
   }
 }
 

@@ -1,7 +1,7 @@
 'use strict';
 
-/** @import { Place } from './position' */
-/** @import { Problem } from './problem' */
+/** @import { Place } from './diagnostics/position' */
+/** @import { Problem } from './diagnostics/problem' */
 
 // The user's line that called the library can be deep in the stack.
 const FRAMES = 50;

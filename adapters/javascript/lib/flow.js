@@ -2,8 +2,8 @@
 
 const { DefinitionError } = require('./errors');
 
-/** @import { Definition } from './definition' */
-/** @import { Call, Step, Steps } from './flow_steps' */
+/** @import { Definition } from './describe/definition' */
+/** @import { Call, Step, Steps } from './flows/flow_steps' */
 /** @import { ComponentOptions } from './index' */
 
 /** @typedef {string | string[]} Names */

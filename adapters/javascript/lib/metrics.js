@@ -1,6 +1,6 @@
 'use strict';
 
-/** @import { Session } from './session' */
+/** @import { Session } from './protocol/session' */
 
 /** ctx.metrics. Where Storm runs the component, the log has the values. */
 class Metrics {

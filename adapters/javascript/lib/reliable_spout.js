@@ -28,7 +28,7 @@ class ReliableSpout extends Spout {
   }
 
   get Runner() {
-    return require('./reliable_runner').ReliableRunner;
+    return require('./runtime/reliable_runner').ReliableRunner;
   }
 }
 

@@ -2,7 +2,7 @@
 
 const { setTimeout: sleep } = require('node:timers/promises');
 const { DefinitionError, GstormError } = require('./errors');
-const launch = require('./launch');
+const launch = require('./describe/launch');
 const { Topology } = require('./topology');
 
 /** @import { Cluster } from './cluster' */

@@ -3,8 +3,8 @@
 const fs = require('node:fs');
 const path = require('node:path');
 const { DefinitionError } = require('./errors');
-const outputs = require('./outputs');
-const position = require('./position');
+const outputs = require('./describe/outputs');
+const position = require('./diagnostics/position');
 
 /** @import { Outputs } from './index' */
 

@@ -2,7 +2,7 @@
 
 const { Component, isGenerator } = require('./component');
 const { DefinitionError } = require('./errors');
-const problem = require('./problem');
+const problem = require('./diagnostics/problem');
 
 /** @import { Hooks, UserSource } from './component' */
 /** @import { EventTime, Outputs, SpoutHooks, SpoutOptions } from './index' */
@@ -55,7 +55,7 @@ class Spout extends Component {
   }
 
   get Runner() {
-    return require('./spout_runner').SpoutRunner;
+    return require('./runtime/spout_runner').SpoutRunner;
   }
 }
 

@@ -1,18 +1,18 @@
 'use strict';
 
 const { builtin } = require('./builtin');
-const configKeys = require('./config_keys');
-const { Definition } = require('./definition');
+const configKeys = require('./describe/config_keys');
+const { Definition } = require('./describe/definition');
 const { DefinitionError } = require('./errors');
-const launch = require('./launch');
-const position = require('./position');
-const { suggestion } = require('./spelling');
-const { isThenable } = require('./thenable');
+const launch = require('./describe/launch');
+const position = require('./diagnostics/position');
+const { suggestion } = require('./diagnostics/spelling');
+const { isThenable } = require('./runtime/thenable');
 
-/** @import { Declarable } from './definition' */
+/** @import { Declarable } from './describe/definition' */
 /** @import { ComponentOptions, Settings } from './index' */
-/** @import { Steps } from './flow_steps' */
-/** @import { Place } from './position' */
+/** @import { Steps } from './flows/flow_steps' */
+/** @import { Place } from './diagnostics/position' */
 
 /** @typedef {{ initialStatus?: 'active' | 'inactive' }} Options */
 
@@ -56,7 +56,7 @@ class Builder {
    */
   stream(id, spout, options) {
     const { Flow } = require('./flow');
-    const steps = (this.#topology.steps ??= new (require('./flow_steps').Steps)());
+    const steps = (this.#topology.steps ??= new (require('./flows/flow_steps').Steps)());
     const first = steps.add({ op: 'stream', definition: this.spout(id, spout, options) }, []);
     return new Flow({ steps, bolt: this.bolt.bind(this) }, first);
   }

@@ -1,9 +1,9 @@
 'use strict';
 
-const { isMistake } = require('./missing_field');
-const { suggestion } = require('./spelling');
+const { isMistake } = require('./diagnostics/missing_field');
+const { suggestion } = require('./diagnostics/spelling');
 
-/** @import { Source } from './batch' */
+/** @import { Source } from './protocol/batch' */
 
 // The keys are symbols, because a field can have the name of any property of Tuple.
 const FIELDS = Symbol('fields');

@@ -2,7 +2,7 @@
 
 const { bolt } = require('./bolt');
 const { DefinitionError } = require('./errors');
-const states = require('./states');
+const states = require('./stateful/states');
 
 /** @import { BoltContext, Tuple, WriteHandler, WriterHooks, WriterOptions } from './index' */
 

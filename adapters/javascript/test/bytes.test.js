@@ -2,7 +2,7 @@
 
 const assert = require('node:assert/strict');
 const { test } = require('node:test');
-const { Bytes } = require('../lib/bytes');
+const { Bytes } = require('../lib/protocol/bytes');
 
 // How plain values are written in batches.
 

@@ -2,7 +2,7 @@
 
 const assert = require('node:assert/strict');
 const { test } = require('node:test');
-const { Frames } = require('../lib/frames');
+const { Frames } = require('../lib/protocol/frames');
 
 const TEXTS = [
   '{"a":1}',

@@ -2,7 +2,7 @@
 
 const assert = require('node:assert/strict');
 const { test } = require('node:test');
-const { MessageIds } = require('../lib/message_ids');
+const { MessageIds } = require('../lib/runtime/message_ids');
 
 test('ids come back once, in whichever order, also when some are pending for long', () => {
   const ids = new MessageIds();

@@ -3,7 +3,7 @@
 const assert = require('node:assert/strict');
 const { test } = require('node:test');
 const util = require('node:util');
-const { TupleMaker } = require('../lib/tuple_maker');
+const { TupleMaker } = require('../lib/runtime/tuple_maker');
 
 const maker = new TupleMaker({ 'source->stream->fields': { a: { default: ['word', 'n'], odd: ODD() } } });
 const make = (tuple, stream = 'default', comp = 'a') => maker.make('7', tuple, { comp, stream, task: 3 });

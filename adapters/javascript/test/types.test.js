@@ -4,7 +4,7 @@ const assert = require('node:assert/strict');
 const fs = require('node:fs');
 const path = require('node:path');
 const { test } = require('node:test');
-const { KEYS } = require('../lib/config_keys');
+const { KEYS } = require('../lib/describe/config_keys');
 const { Context } = require('../lib/context');
 
 const LIB = path.resolve(__dirname, '../lib');

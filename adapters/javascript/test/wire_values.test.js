@@ -3,7 +3,7 @@
 const assert = require('node:assert/strict');
 const { test } = require('node:test');
 const { EmitError } = require('../lib/errors');
-const wire = require('../lib/wire_values');
+const wire = require('../lib/protocol/wire_values');
 
 // How values travel.
 

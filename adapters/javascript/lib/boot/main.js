@@ -24,8 +24,8 @@ function run(argv, streams) {
   const library = (name) => require(path.join(root, 'lib', name));
   /** @type {(module?: string) => void} */
   const installImport = (module) => modules.installImport(root, module);
-  const file = new (library('topology_file').TopologyFile)(options, installImport);
-  const Process = options.mode === 'task' ? library('task_process').TaskProcess : library('driver').Driver;
+  const file = new (library('describe/topology_file').TopologyFile)(options, installImport);
+  const Process = options.mode === 'task' ? library('runtime/task_process').TaskProcess : library('describe/driver').Driver;
   new Process(streams, options, file, mismatch && mismatchError(library, mismatch)).run();
 }
 
@@ -45,9 +45,9 @@ function parsed(argv) {
  */
 function mismatchError(library, { theirs, ours, dir }) {
   const { ProblemsError } = library('errors');
-  const message = `the installed package gstorm ${theirs} (${library('position').relative(dir)}) doesn't fit gstorm ${ours}`;
+  const message = `the installed package gstorm ${theirs} (${library('diagnostics/position').relative(dir)}) doesn't fit gstorm ${ours}`;
   return new ProblemsError([
-    library('problem').error(message, { hint: `npm install gstorm@${ours}, or npm uninstall gstorm` }),
+    library('diagnostics/problem').error(message, { hint: `npm install gstorm@${ours}, or npm uninstall gstorm` }),
   ]);
 }
 

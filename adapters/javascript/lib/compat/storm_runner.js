@@ -1,12 +1,12 @@
 'use strict';
 
-const { BoltCollector } = require('../bolt_collector');
+const { BoltCollector } = require('../runtime/bolt_collector');
 const { Context } = require('../context');
-const { SpoutCollector } = require('../spout_collector');
+const { SpoutCollector } = require('../runtime/spout_collector');
 
-/** @import { Source } from '../batch' */
+/** @import { Source } from '../protocol/batch' */
 /** @import { Component, Hooks } from '../component' */
-/** @import { Session } from '../session' */
+/** @import { Session } from '../protocol/session' */
 
 /**
  * A message that a component of an older library sends to the host. Only an emit has a tuple, and what follows it here.

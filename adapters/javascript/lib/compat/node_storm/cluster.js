@@ -6,7 +6,7 @@ const { topology: declare } = require('../../topology');
 const { QPromise } = require('./promise');
 
 /** @import { Cluster } from '../../cluster' */
-/** @import { Definition } from '../../definition' */
+/** @import { Definition } from '../../describe/definition' */
 /** @import { Settings } from '../../index' */
 
 /** @typedef {{ definitions: Definition[] }} BuiltTopology the result of createTopology */

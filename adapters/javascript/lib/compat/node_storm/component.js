@@ -4,8 +4,8 @@ const { Stream } = require('node:stream');
 const { DefinitionError } = require('../../errors');
 const { createCollector } = require('./collector');
 
-/** @import { Streams } from '../../outputs' */
-/** @import { Session } from '../../session' */
+/** @import { Streams } from '../../describe/outputs' */
+/** @import { Session } from '../../protocol/session' */
 /** @import { TopologyContext } from './runner' */
 
 /**

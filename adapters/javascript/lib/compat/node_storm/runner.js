@@ -1,12 +1,12 @@
 'use strict';
 
-const { BoltCollector } = require('../../bolt_collector');
+const { BoltCollector } = require('../../runtime/bolt_collector');
 const { Context } = require('../../context');
 const { LEVELS } = require('../../log');
-const { SpoutCollector } = require('../../spout_collector');
+const { SpoutCollector } = require('../../runtime/spout_collector');
 
-/** @import { Source } from '../../batch' */
-/** @import { Session } from '../../session' */
+/** @import { Source } from '../../protocol/batch' */
+/** @import { Session } from '../../protocol/session' */
 /** @import { Sent } from '../storm_runner' */
 /** @import { NodeStormComponent } from './component' */
 

@@ -1,10 +1,10 @@
 'use strict';
 
-const { Definition } = require('../../definition');
+const { Definition } = require('../../describe/definition');
 const { DefinitionError } = require('../../errors');
-const position = require('../../position');
+const position = require('../../diagnostics/position');
 
-/** @import { Names } from '../../definition' */
+/** @import { Names } from '../../describe/definition' */
 /** @import { NodeStormComponent } from './component' */
 
 /** node-storm's topologybuilder(). */

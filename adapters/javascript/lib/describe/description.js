@@ -1,0 +1,56 @@
+'use strict';
+
+const position = require('../diagnostics/position');
+const wire = require('../protocol/wire_values');
+
+/** @import { Options } from '../boot/options' */
+/** @import { Topology } from '../topology' */
+
+const VERSION = 1;
+
+/**
+ * Returns the topology description, which has the same form for every language.
+ * @param {Topology} topology
+ * @param {Pick<Options, 'file' | 'name'>} options name: overrides the topology's own
+ * @param {object} facts
+ * @param {string} facts.className the name that selects this topology
+ * @param {string[]} facts.classes the names of all topologies in the file
+ * @param {boolean} facts.driver whether the file has code to run after the submission
+ */
+function ofTopology(topology, options, { className, classes, driver }) {
+  return {
+    gstorm: VERSION,
+    name: options.name ?? topology.name,
+    language: 'javascript',
+    file: position.relative(options.file),
+    class: className,
+    classes,
+    status: topology.status,
+    driver,
+    config: JSON.parse(wire.dumpOne(topology.config, 'the config')),
+    components: topology.components.map((definition) => definition.toJSON()),
+    steps: topology.steps,
+    queries: topology.queries.length > 0 ? topology.queries : undefined,
+    problems: [...new Set(topology.components.flatMap(({ component }) => component.warnings ?? []))],
+  };
+}
+
+/**
+ * Returns the description of single components without a topology.
+ * @param {ReturnType<typeof import('./file_components').select>} selected
+ * @param {Pick<Options, 'file'>} options
+ */
+function ofComponents({ definitions, steps }, options) {
+  const components = definitions.map((definition) => ({ ...definition.toJSON(), inputs: [] }));
+  return {
+    gstorm: VERSION,
+    name: '',
+    language: 'javascript',
+    file: position.relative(options.file),
+    components,
+    steps,
+    problems: [],
+  };
+}
+
+module.exports = { ofTopology, ofComponents };

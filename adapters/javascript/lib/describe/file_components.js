@@ -1,0 +1,66 @@
+'use strict';
+
+const { Definition } = require('./definition');
+const { ProblemsError } = require('../errors');
+const position = require('../diagnostics/position');
+const problem = require('../diagnostics/problem');
+
+/** @import { Topology } from '../topology' */
+/** @import { TopologyFile } from './topology_file' */
+
+/**
+ * Returns a component of a loaded file: the one with this id in the topology, or a spout or bolt that is exported under this name. Throws a
+ * ProblemsError if there is none.
+ * @param {string} name
+ * @param {TopologyFile} file
+ * @param {Topology} [topology]
+ */
+function find(name, file, topology) {
+  const definition = topology?.components.find(({ id }) => id === name);
+  if (definition) return definition;
+  const component = file.component(name);
+  if (component) return new Definition(component.kind, name, component, {}, undefined);
+  const ids = topology?.components.map(({ id }) => id) ?? [];
+  const known = ids.length > 0 ? `one of ${ids.join(', ')}, or ` : '';
+  throw new ProblemsError([
+    problem.error(`${position.relative(file.path)} has no component ${name}`, {
+      at: position.at(file.path, 1),
+      hint: `a component is ${known}an exported spout() or bolt()`,
+    }),
+  ]);
+}
+
+/**
+ * Returns the components with these names. Only gstorm knows the ids of steps, which have a dot. If a name can be one, the result has all
+ * components of the topology, and its steps.
+ * @param {string[]} names
+ * @param {TopologyFile} file
+ * @param {Topology} [topology]
+ */
+function select(names, file, topology) {
+  const steps = names.some((name) => name.includes('.')) ? topology?.steps : undefined;
+  if (topology && steps) names = [...new Set([...topology.components.map(({ id }) => id), ...names.filter((name) => !name.includes('.'))])];
+  return { definitions: names.map((name) => find(name, file, topology)), steps };
+}
+
+/**
+ * Returns a bolt of a flow. Throws a ProblemsError if the file no longer has it.
+ * @param {string} name
+ * @param {string} plan the JSON text by which gstorm names its steps
+ * @param {TopologyFile} file
+ * @param {Topology} [topology]
+ */
+function ofFlow(name, plan, file, topology) {
+  const { last, steps } = JSON.parse(plan);
+  const step = topology?.steps?.find(last);
+  if (step) return new Definition('bolt', name, require('../flows/flow_bolt').boltOf(step, steps), {}, step.at);
+  const had = `${position.relative(file.path)} has no step ${name} now, but had it when it was described`;
+  throw new ProblemsError([
+    problem.error(`${had}: every task loads the file again, and the flows have to be the same each time`, {
+      at: position.at(file.path, 1),
+      hint: 'do not let them depend on the time, chance, or what only one machine has',
+    }),
+  ]);
+}
+
+module.exports = { find, ofFlow, select };

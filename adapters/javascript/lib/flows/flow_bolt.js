@@ -1,0 +1,187 @@
+'use strict';
+
+const { bolt } = require('../bolt');
+const { EmitError } = require('../errors');
+const outputs = require('../describe/outputs');
+const { isThenable } = require('../runtime/thenable');
+const { classOf, fieldsOf, valuesOf } = require('../tuple');
+
+/** @import { BoltContext } from '../index' */
+/** @import { Step } from './flow_steps' */
+/** @import { Tuple } from '../tuple' */
+
+/**
+ * What gstorm says about a step: the fields of its results, and the name of the step before it.
+ * @typedef {{ emits: string[], source: string }} Plan
+ */
+/** @typedef {Step & Plan} PlannedStep */
+/** @typedef {unknown[]} Row */
+/** @typedef {(rows: Row[], ctx: BoltContext) => Row[] | Promise<Row[]>} Stage the result is a promise if the user's function returns one */
+
+/**
+ * Returns the bolt that runs some steps of a flow. Each one makes rows of those of the step before.
+ * @param {Step} last
+ * @param {Plan[]} planned
+ */
+function boltOf(last, planned) {
+  const recorded = [last];
+  while (recorded.length < planned.length) recorded.unshift(recorded[0].from[0]);
+  const steps = recorded.map((step, at) => ({ ...step, ...planned[at] }));
+  /** @type {Map<object, Stage[]>} */
+  const stages = new Map(); // by the prototype of the tuples, which those of a stream have in common
+  return bolt({
+    outputs: steps[steps.length - 1].emits,
+    ...(steps[0].op === 'persistent_aggregate' && { state: { value: () => null } }),
+    process(/** @type {Tuple} */ tuple, /** @type {BoltContext} */ ctx) {
+      const kind = Object.getPrototypeOf(tuple);
+      let found = stages.get(kind);
+      if (found === undefined) stages.set(kind, (found = stagesOf(steps, fieldsOf(tuple))));
+      return run(found, [valuesOf(tuple)], ctx);
+    },
+  });
+}
+
+/**
+ * Emits what stages make of rows. The result is a promise if a stage returns one.
+ * @param {Stage[]} stages
+ * @param {Row[]} rows
+ * @param {BoltContext} ctx
+ * @returns {void | Promise<void>}
+ */
+function run(stages, rows, ctx) {
+  for (let at = 0; at < stages.length; at++) {
+    const made = stages[at](rows, ctx);
+    if (isThenable(made)) return made.then((later) => run(stages.slice(at + 1), later, ctx));
+    rows = made;
+  }
+  if (rows.length === 0) return undefined;
+  const { emit } = ctx;
+  for (let i = 0; i < rows.length; i++) emit(rows[i]);
+  return undefined;
+}
+
+/**
+ * Calls a function with what the user's function returns for each row; when all of it has come, if there are promises. It uses a
+ * loop, as flat_map does, because a flow spends most of its time here, and functions such as flatMap take much longer.
+ * @param {Row[]} rows
+ * @param {(row: Row) => any} call
+ * @param {(results: any[]) => Row[]} next
+ */
+function results(rows, call, next) {
+  const all = [];
+  let isLater = false;
+  for (let i = 0; i < rows.length; i++) {
+    const made = call(rows[i]);
+    if (isThenable(made)) isLater = true;
+    all.push(made);
+  }
+  return isLater ? Promise.all(all).then(next) : next(all);
+}
+
+/**
+ * @param {PlannedStep[]} steps
+ * @param {string[]} fields those of the tuples that come
+ */
+function stagesOf(steps, fields) {
+  return steps.map((step) => {
+    const stage = STAGES[step.op](step, fields);
+    fields = step.emits;
+    return stage;
+  });
+}
+
+/**
+ * Returns a function that calls that of a step with a row as a tuple. That of persistent_aggregate gets the value before it.
+ * @param {PlannedStep} step
+ * @param {string[]} fields
+ */
+function caller({ op, call, source: comp }, fields) {
+  const Made = classOf(fields, fields.length, new Set(fields));
+  const source = { comp, stream: outputs.DEFAULT, task: 0 };
+  const handler = /** @type {Function} */ (call);
+  if (op === 'persistent_aggregate') return (/** @type {Row} */ row, /** @type {unknown} */ value = undefined) => handler(value, new Made(0, row, source));
+  return (/** @type {Row} */ row) => handler(new Made(0, row, source));
+}
+
+/**
+ * Returns a function that makes a row of what the function of a step returns.
+ * @param {PlannedStep} step
+ * @returns {(value: any) => Row}
+ */
+function values({ op, names }) {
+  if (names.length === 1) return (value) => [value];
+  return (value) => {
+    if (Array.isArray(value) && value.length === names.length) return value;
+    throw new EmitError(`${op} needs an array with the values of ${names.join(', ')}, not ${require('node:util').inspect(value)}`);
+  };
+}
+
+/**
+ * Returns what flatMap makes tuples of. A text is one value.
+ * @param {any} result
+ * @returns {Iterable<unknown>}
+ */
+function elements(result) {
+  if (result === undefined || result === null) return [];
+  return typeof result === 'object' && typeof result[Symbol.iterator] === 'function' ? result : [result];
+}
+
+/** @type {Record<string, (step: PlannedStep, fields: string[]) => Stage>} */
+const STAGES = {
+  map(step, fields) {
+    const [call, row] = [caller(step, fields), values(step)];
+    return (rows) => results(rows, call, (made) => made.map(row));
+  },
+  flat_map(step, fields) {
+    const [call, row] = [caller(step, fields), values(step)];
+    return (rows) => results(rows, call, (made) => {
+      const all = [];
+      for (let i = 0; i < made.length; i++) {
+        const found = elements(made[i]);
+        if (Array.isArray(found)) for (let j = 0; j < found.length; j++) all.push(row(found[j]));
+        else for (const value of found) all.push(row(value));
+      }
+      return all;
+    });
+  },
+  each(step, fields) {
+    const [call, row] = [caller(step, fields), values(step)];
+    return (rows) => results(rows, call, (made) => rows.map((each, at) => [...each, ...row(made[at])]));
+  },
+  filter(step, fields) {
+    const call = caller(step, fields);
+    return (rows) => results(rows, call, (made) => rows.filter((_, at) => made[at]));
+  },
+  peek(step, fields) {
+    const call = caller(step, fields);
+    return (rows) => results(rows, call, () => rows);
+  },
+  project({ names }, fields) {
+    const places = names.map((name) => fields.indexOf(name));
+    return (rows) => rows.map((each) => places.map((place) => each[place]));
+  },
+  aggregate(step) {
+    const row = values(step);
+    return (rows) =>
+      results(
+        rows,
+        (each) => /** @type {Function} */ (step.call)(each[each.length - 1]),
+        (made) => rows.map((each, at) => [...each.slice(0, -1), ...row(made[at])]),
+      );
+  },
+  persistent_aggregate(step, fields) {
+    const call = caller(step, fields);
+    const places = step.emits.slice(0, -1).map((name) => fields.indexOf(name));
+    return (rows, { state }) =>
+      results(
+        rows, // one row, because this is the first step of its bolt
+        (each) => call(each, state.value),
+        ([value]) => {
+          state.value = value;
+          return [[...places.map((place) => rows[0][place]), value]];
+        },
+      );
+  },
+};
+
+module.exports = { boltOf };

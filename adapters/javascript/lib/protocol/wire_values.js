@@ -1,0 +1,166 @@
+'use strict';
+
+const bigIntegers = require('./big_integers');
+const { EmitError } = require('../errors');
+
+// How JavaScript values are written as JSON, and read back.
+//
+//   BigInt             -> integer; an integer that a Number can't represent is read as a BigInt
+//   Date               -> ISO 8601 string           Map -> object         Set, typed arrays -> array
+//   Buffer, Uint8Array -> {"__b64": "..."}, which is read as a Buffer
+//   object with toJSON -> the result of toJSON; other objects -> their own properties, without undefined ones
+//
+// undefined, NaN, Infinity, functions, symbols, promises, errors and regular expressions are rejected with an EmitError.
+
+const MAX_DEPTH = 100;
+const BYTES_KEY = '__b64';
+
+// A string of ASCII characters that need no escape in JSON.
+const CLEAN = /^[ !#-[\]-~]*$/;
+
+/**
+ * Returns the values of a tuple as JSON text.
+ * @param {unknown[]} values
+ * @param {(i: number) => string} name returns a value's name for error messages
+ */
+function dump(values, name) {
+  let list = '';
+  for (let i = 0; i < values.length; i++) {
+    const value = values[i];
+    if (!isPlain(value)) return dumpEach(values, name);
+    list += i === 0 ? plain(value) : `,${plain(value)}`;
+  }
+  return `[${list}]`;
+}
+
+/**
+ * @param {unknown[]} values
+ * @param {(i: number) => string} name
+ */
+function dumpEach(values, name) {
+  return values.every(isPlain)
+    ? JSON.stringify(values) // an array with holes, which become null
+    : `[${values.map((value, i) => text(value, name(i), 0)).join(',')}]`;
+}
+
+/**
+ * Returns any value as JSON text.
+ * @param {unknown} value
+ * @param {string} path the value's name for error messages
+ */
+function dumpOne(value, path) {
+  return text(value, path, 0);
+}
+
+/**
+ * Parses a JSON text from the host.
+ * @param {string} text
+ */
+function load(text) {
+  const value = bigIntegers.possible(text) ? bigIntegers.parse(text) : JSON.parse(text);
+  return text.includes(BYTES_KEY) ? restore(value) : value;
+}
+
+/**
+ * Reports whether JSON.stringify writes the value without loss.
+ * @param {unknown} value
+ * @returns {value is string | boolean | number | null}
+ */
+function isPlain(value) {
+  switch (typeof value) {
+    case 'string':
+    case 'boolean':
+      return true;
+    case 'number':
+      return Number.isFinite(value);
+    default:
+      return value === null;
+  }
+}
+
+/**
+ * Does the same as JSON.stringify for a plain value. It is faster for most strings.
+ * @param {string | boolean | number | null} value
+ */
+function plain(value) {
+  return typeof value === 'string' && CLEAN.test(value) ? `"${value}"` : JSON.stringify(value);
+}
+
+/**
+ * @param {unknown} value
+ * @param {string} path
+ * @param {number} depth
+ * @returns {string}
+ */
+function text(value, path, depth) {
+  if (isPlain(value)) return plain(value);
+  if (depth > MAX_DEPTH) throw new EmitError(`${path} is nested deeper than ${MAX_DEPTH} levels`);
+  if (typeof value === 'bigint') return String(value);
+  if (typeof value === 'object' && value !== null) return textOfObject(value, path, depth);
+  throw new EmitError(`${path} is ${nameOf(value)}`);
+}
+
+/**
+ * @param {object} value
+ * @param {string} path
+ * @param {number} depth
+ */
+function textOfObject(value, path, depth) {
+  if (value instanceof Uint8Array)
+    return `{"${BYTES_KEY}":"${Buffer.from(value.buffer, value.byteOffset, value.length).toString('base64')}"}`;
+  if (value instanceof Date && Number.isNaN(value.getTime())) throw new EmitError(`${path} is an invalid Date`);
+  if ('toJSON' in value && typeof value.toJSON === 'function') return text(value.toJSON(), path, depth + 1);
+  if (isList(value)) return `[${Array.from(value, (v, i) => text(v, `${path}[${i}]`, depth + 1)).join(',')}]`;
+  if (isRejected(value)) throw new EmitError(`${path} is ${nameOf(value)}`);
+  const pairs = value instanceof Map ? [...value] : Object.entries(value).filter(([, v]) => v !== undefined);
+  return `{${pairs.map(([k, v]) => `${JSON.stringify(String(k))}:${text(v, `${path}.${String(k)}`, depth + 1)}`).join(',')}}`;
+}
+
+/**
+ * Reports whether a value is written as an array.
+ * @param {object} value
+ * @returns {value is Iterable<unknown>}
+ */
+function isList(value) {
+  return Array.isArray(value) || value instanceof Set || (ArrayBuffer.isView(value) && Symbol.iterator in value);
+}
+
+/** @param {object} value */
+function isRejected(value) {
+  return (
+    isPromise(value) ||
+    value instanceof Error ||
+    value instanceof RegExp ||
+    value instanceof ArrayBuffer ||
+    value instanceof WeakMap ||
+    value instanceof WeakSet
+  );
+}
+
+/** @param {object} value */
+function isPromise(value) {
+  return 'then' in value && typeof value.then === 'function';
+}
+
+/** @param {unknown} value */
+function nameOf(value) {
+  if (typeof value === 'number') return `${value}, which JSON has no number for`;
+  if (value === undefined || value === null) return 'undefined';
+  if (typeof value === 'object' && isPromise(value)) return 'a Promise: await it first';
+  const type = typeof value === 'object' ? value.constructor.name : typeof value;
+  return `a ${type}, which can't be sent: give it toJSON, or emit its parts`;
+}
+
+/**
+ * Replaces the objects that stand for bytes by Buffers.
+ * @param {any} value what JSON.parse has returned
+ */
+function restore(value) {
+  if (typeof value !== 'object' || value === null) return value;
+  if (typeof value[BYTES_KEY] === 'string' && Object.keys(value).length === 1)
+    return Buffer.from(value[BYTES_KEY], 'base64');
+  for (const key of Object.keys(value)) value[key] = restore(value[key]);
+  return value;
+}
+
+module.exports = { CLEAN, dump, dumpOne, isPlain, load };

@@ -1,0 +1,111 @@
+'use strict';
+
+const { Slot } = require('../protocol/slot');
+const { TIMER_STREAM, TupleKeys } = require('./tuple_keys');
+
+/** @import { Source } from '../protocol/batch' */
+/** @import { Session } from '../protocol/session' */
+/** @import { State } from './states' */
+
+const LIMIT_KEY = 'gstorm.state.cache';
+const LIMIT = 100_000;
+
+/** What the process has of one key. */
+class Entry {
+  /** @type {Slot[]} */
+  slots = []; // in the order of the states; set when the host has answered
+
+  /** @param {unknown[]} key */
+  constructor(key) {
+    /** The key as JSON text. */
+    this.key = TupleKeys.text(key);
+    /** The key as handlers get it. */
+    this.value = key.length === 1 ? key[0] : key;
+  }
+}
+
+/** Keeps the values of the keys that were used last, so that the host is not asked for them again. */
+class KeyCache {
+  #session;
+  #states;
+  #keys;
+  #limit;
+  /** @type {Map<string, Entry>} */
+  #entries = new Map();
+  /** @type {unknown[][] | undefined} */
+  #rows; // of the current frame
+  /** @type {Entry[]} */
+  #ahead = []; // the entry of each row
+  #next = 0;
+
+  /**
+   * @param {Session} session
+   * @param {State[]} states
+   */
+  constructor(session, states) {
+    this.#session = session;
+    this.#states = states;
+    this.#keys = new TupleKeys(session.context);
+    this.#limit = session.config[LIMIT_KEY] ?? LIMIT;
+  }
+
+  /**
+   * Gets the values of all keys of a frame. Returns a promise if the host has to be asked for some; then it is called again.
+   * @param {unknown[][]} rows
+   * @param {Source} source
+   */
+  load(rows, source) {
+    if (rows === this.#rows) return undefined;
+    this.#rows = rows;
+    this.#next = 0;
+    /** @type {Entry[]} */
+    const missing = [];
+    const isTimer = source.stream === TIMER_STREAM; // the values are a name and a key
+    this.#ahead = rows.map((values) => this.#find(isTimer ? /** @type {unknown[]} */ (values[1]) : values, source, missing));
+    this.#trim();
+    return missing.length > 0 ? this.#ask(missing) : undefined;
+  }
+
+  /** Returns the entry of the next row of the frame. */
+  next() {
+    return this.#ahead[this.#next++];
+  }
+
+  /**
+   * @param {unknown[]} values of a tuple, or of the key of a timer
+   * @param {Source} source
+   * @param {Entry[]} missing gets the entry if it is new
+   */
+  #find(values, source, missing) {
+    const id = this.#keys.idOf(values, source);
+    let entry = this.#entries.get(id);
+    if (entry === undefined) {
+      entry = new Entry(this.#keys.of(values, source));
+      missing.push(entry);
+      this.#entries.set(id, entry);
+    } else if (this.#entries.size >= this.#limit) {
+      // The order of the map decides what is removed. As long as there is room, it does not matter.
+      this.#entries.delete(id);
+      this.#entries.set(id, entry);
+    }
+    return entry;
+  }
+
+  /** Removes the entries that were not used for the longest time. Their changes have been sent before the host is asked for them again. */
+  #trim() {
+    for (const id of this.#entries.keys()) {
+      if (this.#entries.size <= this.#limit) return;
+      this.#entries.delete(id);
+    }
+  }
+
+  /** @param {Entry[]} entries */
+  async #ask(entries) {
+    const found = await this.#session.valuesOf(entries.map(({ key }) => key));
+    entries.forEach((entry, i) => {
+      entry.slots = this.#states.map((state) => new Slot(state, entry, found[i][state.name]));
+    });
+  }
+}
+
+module.exports = { Entry, KeyCache };

@@ -1,0 +1,108 @@
+'use strict';
+
+const { StateError } = require('../errors');
+const { suggestion } = require('../diagnostics/spelling');
+
+/** @import { Entry } from './key_cache' */
+/** @import { StateChanges } from './state_changes' */
+/** @import { State } from './states' */
+
+// Names that Node and await look up in any object.
+const ASKED = ['then', 'toJSON'];
+
+/**
+ * What a handler gets as ctx.state. The functions that are no names of states belong to the class.
+ * @typedef {Record<string, any>} Access
+ * @typedef {object} AccessStatic
+ * @property {(access: Access) => unknown} keyOf
+ * @property {(access: Access) => string} textOf
+ * @property {(access: Access) => void} end
+ * @typedef {AccessStatic & (new (entry: Entry) => Access)} AccessClass
+ */
+
+/**
+ * Makes the class of the objects that handlers get as ctx.state. It has a property for each state. Other names are errors.
+ * @param {State[]} states
+ * @param {StateChanges} changes
+ * @returns {AccessClass}
+ */
+function accessClass(states, changes) {
+  class States {
+    #entry;
+    #isOver = false;
+
+    /** @param {Entry} entry */
+    constructor(entry) {
+      this.#entry = entry;
+    }
+
+    // These are functions, because a state can have any name.
+
+    /** @param {States} access */
+    static keyOf(access) {
+      return access.#entry.value;
+    }
+
+    /**
+     * Returns the key as JSON text.
+     * @param {States} access
+     */
+    static textOf(access) {
+      return States.#entryOf(access).key;
+    }
+
+    /**
+     * To be called when the handler has ended.
+     * @param {States} access
+     */
+    static end(access) {
+      access.#isOver = true;
+    }
+
+    /**
+     * @param {States} access
+     * @param {number} index
+     */
+    static slot(access, index) {
+      return States.#entryOf(access).slots[index];
+    }
+
+    /** @param {States} access */
+    static #entryOf(access) {
+      if (access.#isOver) throw new StateError('the handler of the tuple has ended, so its state can not be used any more');
+      return access.#entry;
+    }
+  }
+  const { slot } = States;
+  states.forEach(({ name }, i) => {
+    Object.defineProperty(States.prototype, name, {
+      get() {
+        return changes.read(slot(this, i));
+      },
+      set(value) {
+        changes.write(slot(this, i), value);
+      },
+      enumerable: true,
+    });
+  });
+  const names = states.map(({ name }) => name);
+  Object.setPrototypeOf(States.prototype, new Proxy(Object.create(Object.prototype), unknownNames(names)));
+  return /** @type {any} */ (States);
+}
+
+/**
+ * @param {string[]} names of the states
+ * @returns {ProxyHandler<object>}
+ */
+function unknownNames(names) {
+  /** @param {string | symbol} name */
+  const refuse = (name) => {
+    throw new StateError(`the bolt has no state ${String(name)}${suggestion(String(name), names)} (declared: ${names.join(', ')})`);
+  };
+  return {
+    get: (base, name) => (typeof name === 'symbol' || name in base || ASKED.includes(name) ? Reflect.get(base, name) : refuse(name)),
+    set: (_, name) => refuse(name),
+  };
+}
+
+module.exports = { accessClass };

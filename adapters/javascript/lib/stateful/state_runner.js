@@ -1,0 +1,165 @@
+'use strict';
+
+const { BoltRunner } = require('../runtime/bolt_runner');
+const { StateError } = require('../errors');
+const { KeyCache } = require('./key_cache');
+const { returning } = require('../runtime/returning');
+const { accessClass } = require('./state_access');
+const { StateChanges } = require('./state_changes');
+const { StateCollector } = require('./state_collector');
+const { TIMER_STREAM } = require('./tuple_keys');
+
+/** @import { Source } from '../protocol/batch' */
+/** @import { Bolt } from '../bolt' */
+/** @import { Call } from '../runtime/bolt_runner' */
+/** @import { Hooks, UserFunction } from '../component' */
+/** @import { Context } from '../context' */
+/** @import { BoltContext } from '../index' */
+/** @import { Session } from '../protocol/session' */
+/** @import { Access } from './state_access' */
+/** @import { Tuple } from '../tuple' */
+
+/**
+ * Runs the hooks of a bolt that has state. What a handler has emitted and changed is sent with the ack of its tuple. If the handler fails,
+ * nothing of that remains, and the host gives the tuple to the bolt again.
+ */
+class StateRunner extends BoltRunner {
+  #cache;
+  #changes = new StateChanges();
+  #collector;
+  #States;
+  /** @type {Access | undefined} */
+  #access; // of the current handler
+
+  /**
+   * @param {Session} session
+   * @param {Bolt} bolt
+   */
+  constructor(session, bolt) {
+    super(session, bolt);
+    this.#cache = new KeyCache(session, bolt.states);
+    this.#collector = /** @type {StateCollector} */ (this.collector);
+    this.#States = accessClass(bolt.states, this.#changes);
+    this.Call = this.#callClass(this.Call);
+  }
+
+  /** @param {Context} context */
+  newCollector(context) {
+    return new StateCollector(this.session, context);
+  }
+
+  async open() {
+    if (!this.session.takes('state')) throw new StateError('the bolt has state, which only gstorm keeps');
+    await super.open();
+    if (this.bolt.hasTimers) this.hooks.process = this.#withTimers(this.hooks.process);
+  }
+
+  returningHandler() {
+    return returning(this.hooks, 'process', 1, this.bolt.tick, this.bolt.hasTimers && this.#timer);
+  }
+
+  get #timer() {
+    return this.bolt.timer ?? this.hooks.timer;
+  }
+
+  /**
+   * Returns a handler that also gets the tuples which stand for timers.
+   * @param {UserFunction} process
+   * @returns {UserFunction}
+   */
+  #withTimers(process) {
+    const timer = this.#timer;
+    return /** @this {Hooks} */ function (tuple, ctx) {
+      return tuple.stream === TIMER_STREAM ? timer.call(this, tuple[0], ctx) : process.call(this, tuple, ctx);
+    };
+  }
+
+  /**
+   * See KeyCache.load.
+   * @param {unknown[][]} rows
+   * @param {Source} source
+   */
+  load(rows, source) {
+    return this.#cache.load(rows, source);
+  }
+
+  /** @param {Tuple} tuple */
+  handle(tuple) {
+    this.#access = new this.#States(this.#cache.next());
+    this.#collector.begin(tuple);
+    return super.handle(tuple);
+  }
+
+  /**
+   * @param {Tuple} tuple
+   * @param {unknown} [result]
+   * @param {Call} [call]
+   */
+  handled(tuple, result, call) {
+    try {
+      this.#changes.check();
+    } catch (error) {
+      return this.failed(error, tuple);
+    }
+    super.handled(tuple, result, call);
+    this.#end();
+    this.#collector.commit(tuple, this.#changes);
+  }
+
+  /**
+   * @param {unknown} error
+   * @param {Tuple} tuple
+   */
+  failed(error, tuple) {
+    this.#end();
+    this.#changes.undo();
+    this.#collector.drop();
+    super.failed(error, tuple);
+  }
+
+  #end() {
+    if (this.#access) this.#States.end(this.#access);
+    this.#access = undefined;
+  }
+
+  /**
+   * Adds key and state to the ctx objects.
+   * @param {BoltRunner['Call']} Call
+   */
+  #callClass(Call) {
+    const { hasTimers } = this.bolt;
+    /** @type {(access: Access, name: string, options: { after: number | null } | null) => void} */
+    const setTimer = (access, name, options) => {
+      const timer = `[${JSON.stringify(String(name))},${States.textOf(access)}`;
+      const after = options?.after ?? null;
+      if (after !== null && !(after >= 0))
+        throw new StateError(`timer takes { after: seconds }, or null to delete the timer ${name}, and not ${after}`);
+      this.#changes.setTimer(after === null ? `${timer}]` : `${timer},${this.#collector.tupleId},${Math.round(1000 * after)}]`);
+    };
+    const current = () => this.#access;
+    const States = this.#States;
+    return class extends Call {
+      #access = current();
+
+      get key() {
+        if (this.#access) return States.keyOf(this.#access);
+        throw new StateError('there is a key only where a tuple is handled');
+      }
+
+      get state() {
+        if (this.#access) return this.#access;
+        throw new StateError('state belongs to a key, so it can be used only where a tuple is handled');
+      }
+
+      /** @returns {BoltContext['timer']} */
+      get timer() {
+        const access = this.#access;
+        if (!hasTimers) return super.timer;
+        if (access) return (name, options) => setTimer(access, name, options);
+        throw new StateError('timers belong to a key, so they can be set only where a tuple is handled');
+      }
+    };
+  }
+}
+
+module.exports = { StateRunner };
