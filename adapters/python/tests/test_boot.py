@@ -46,6 +46,13 @@ def test_an_installed_package_of_the_same_version_wins(sources, site):
     assert described.component("s")["at"] == {"file": "topology.py", "line": 9}
 
 
+def test_an_installed_package_with_an_earlier_layout_is_not_used(sources, site):
+    folder, env = site
+    install(folder)
+    shutil.rmtree(os.path.join(folder, "gostorm", "runtime"))
+    assert sources.describe(TOPOLOGY, env=env).topology["name"] == "t"
+
+
 def test_an_installed_package_of_another_version_is_an_error(sources, site):
     folder, env = site
     install(folder, "9.9.9")

@@ -20,6 +20,13 @@ class BootTest < Minitest::Test
     assert_equal "installed\n#{gem_home["GEM_HOME"]}/gems/gstorm-#{Gstorm::VERSION}/lib/gstorm/bolt.rb\n", described.stderr
   end
 
+  def test_an_installed_gem_with_an_earlier_layout_is_not_used
+    install_gstorm(Gstorm::VERSION) { |lib| FileUtils.remove_entry("#{lib}/gstorm/runtime") }
+    described = describe(TOPOLOGY, env: gem_home)
+
+    assert_equal "t", described.topology["name"], described.stderr
+  end
+
   def test_an_installed_gem_of_another_version_is_an_error
     install_gstorm("9.9.9")
 

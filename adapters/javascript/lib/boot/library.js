@@ -17,7 +17,8 @@ function select(file) {
   const installed = find(path.dirname(path.resolve(file)));
   if (installed === undefined) return { root: EMBEDDED };
   const [theirs, ours] = [readPackage(installed)?.version, readPackage(EMBEDDED)?.version ?? ''];
-  if (theirs === ours) return { root: installed };
+  // An earlier copy with the same version has its modules at other paths than those that main.js requires.
+  if (theirs === ours) return { root: fs.existsSync(path.join(installed, 'lib', 'runtime')) ? installed : EMBEDDED };
   return { root: EMBEDDED, mismatch: { theirs, ours, dir: installed } };
 }
 

@@ -23,7 +23,8 @@ class Library:
             ours = _version(self.embedded)
             if version != ours:
                 raise Mismatch(f"the installed package gostorm {version} doesn't fit gstorm {ours}")
-            return installed
+            # An earlier copy with the same version has its modules at other paths than those that Main imports.
+            return installed if os.path.isdir(os.path.join(installed, "gostorm", "runtime")) else self.embedded
         return self.embedded
 
 

@@ -21,7 +21,9 @@ module Gstorm
       class << self
         # Puts the selected copy first into the load path. Bundler must have set the load path before. Raises Mismatch.
         def select
-          $LOAD_PATH.unshift(directory)
+          lib = directory
+          # An earlier copy with the same version has its files at other paths than those that Main requires.
+          $LOAD_PATH.unshift(File.directory?("#{lib}/gstorm/runtime") ? lib : EMBEDDED)
         end
 
         private
