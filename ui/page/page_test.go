@@ -275,8 +275,8 @@ func TestTasksThatAreNoMore(t *testing.T) {
 	b.visit("topology", "orders", "component", "fraud")
 	b.wait("document.querySelector('main').textContent.includes('The totals include tasks that no longer exist: ')")
 	b.visit("topology", "orders", "component", "kafka-orders")
-	b.wait("!document.querySelector('main').textContent.includes('tasks that are no more')")
-	b.check("tasks that are no more")
+	b.wait("!document.querySelector('main').textContent.includes('tasks that no longer exist')")
+	b.check("tasks that no longer exist")
 }
 
 // TestHowFarTimeIs: the page says how far event time is at windows, and why. The section is hidden for components without windows.
@@ -352,7 +352,7 @@ func TestBackClosesADialog(t *testing.T) {
 	b.click("[data-action=rebalance]")
 	b.wait("document.querySelector('dialog[open]')")
 	b.click("dialog [type=submit]")
-	b.wait("document.querySelector('dialog .problem').textContent.startsWith('Nothing is changed')")
+	b.wait("document.querySelector('dialog .problem').textContent.startsWith('Nothing would change')")
 	b.eval("history.back()")
 	b.wait("!document.querySelector('dialog') && document.querySelector('.node')")
 	b.click("[data-action=kill]")
