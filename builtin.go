@@ -158,7 +158,7 @@ func (v *validation) builtin(c *Component) {
 		v.tellers[c.ID] = outline.Keeps
 	}
 	if writes, _, wrong := c.Config.Bool(Writes); err == nil && wrong == nil && writes && outline.Config[Writes] == nil {
-		v.warnf(c.At, "%s %q: the built-in %s is no writer, so %s has no effect", c.Kind, c.ID, c.Implementation.Name, Writes)
+		v.warnf(c.At, "%s %q: the built-in %s is not a transactional sink, so %s has no effect", c.Kind, c.ID, c.Implementation.Name, Writes)
 	}
 	v.problems = append(v.problems, builtinProblems(c, err)...)
 	if err == nil && !v.vague[c.ID] {

@@ -128,9 +128,9 @@ func (t *TaskContext) KeyFields(fields []string) (ordered []string, own bool) {
 // (AcceptLoss): Missing has logged it, and the spout goes on with what is left.
 func (t *TaskContext) Missing(what string) error {
 	if accepted, _ := t.Config[AcceptLoss].(bool); !accepted {
-		return fmt.Errorf("%s, so the spout can't go on where it was. If that is lost for good, --accept-loss has it go on with what is left", what)
+		return fmt.Errorf("%s, so the spout can't resume at its offset. If that is lost for good, --accept-loss has it go on with what is left", what)
 	}
-	t.Logger.Warn("a part of the source is lost, and the spout goes on behind it, because --accept-loss says so", slog.String("missing", what))
+	t.Logger.Warn("a part of the source is lost, and the spout resumes after it, because --accept-loss says so", slog.String("missing", what))
 	return nil
 }
 

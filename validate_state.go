@@ -35,7 +35,7 @@ func (v *validation) state() {
 		case v.byID[c.ID+WindowSuffix] != nil:
 			v.errorf(c.At, "bolt %q has state and windows: keep the state in a second bolt, which gets what this one emits", c.ID)
 		case v.byID[c.ID+WriterSuffix] != nil:
-			v.errorf(c.At, "bolt %q has state and is a writer: keep the state in a bolt before it", c.ID)
+			v.errorf(c.At, "bolt %q has state and is a transactional sink: keep the state in a bolt before it", c.ID)
 		default:
 			v.stateKey(c)
 		}
@@ -62,7 +62,7 @@ func (t *Topology) Uncounted() Problems {
 		c := &t.Components[i]
 		if c.Kind == SpoutKind && !t.positioned(c) {
 			found = append(found, Problem{Severity: Warning, At: c.At, Message: fmt.Sprintf(
-				"spout %q has no positions: after a crash, the state of the bolts may lack some of its tuples, or have them twice", c.ID)})
+				"spout %q has no offsets: after a crash, the state of the bolts may lack some of its tuples, or have them twice", c.ID)})
 		}
 	}
 	return found
@@ -93,12 +93,12 @@ func (t *Topology) Promise() string {
 		case c.Kind == BoltKind && c.Config[Guarantee] == AtLeastOnce:
 			why = "can repeat a write"
 		case c.Kind == SpoutKind && !t.positioned(c):
-			why = "has no positions"
+			why = "has no offsets"
 		case c.Kind == SpoutKind && t.inGo(c):
 			open = append(open, c.ID)
 			continue
 		case c.Kind == BoltKind && !heard[c.ID] && !c.KeepsState() && !c.writes(byID):
-			why = "is no writer"
+			why = "is not a transactional sink"
 		default:
 			continue
 		}
@@ -109,7 +109,7 @@ func (t *Topology) Promise() string {
 	}
 	switch {
 	case because == nil && len(open) > 0:
-		return "with --state: exactly once, if the spout in Go has positions (gstorm.Positioned): " + strings.Join(open, ", ")
+		return "with --state: exactly once, if the spout in Go has offsets (gstorm.Positioned): " + strings.Join(open, ", ")
 	case because == nil:
 		return "with --state: exactly once"
 	}

@@ -183,7 +183,7 @@ func (p *process) explained(err error) error {
 	case errors.As(err, &death):
 		return death
 	case strings.Contains(text, "incompatible API version"):
-		return errors.New("the program was built with a version of gstorm that this one can't speak with: build it anew")
+		return errors.New("the program was built with a version of gstorm that this one can't speak with: rebuild it")
 	case strings.Contains(text, "Unrecognized remote plugin message"), strings.Contains(text, "exited before we could connect"):
 		return errors.New("it has made no connection: its main has to call plugin.Main")
 	default:

@@ -148,7 +148,7 @@ func TestFilesBetweenTwoRuns(t *testing.T) {
 // What can't be read any more is named. If the user accepts the loss, the spout goes on with what is left, and the next run needs no more of that.
 func TestFilesThatDoNotFitTheirPositions(t *testing.T) {
 	for want, change := range map[string]func(path string) error{
-		"PATH was read up to line 2 (byte 8), and is gone now: what followed there is missing, so the spout can't go on where it was. If that is lost for good, --accept-loss": os.Remove,
+		"PATH was read up to line 2 (byte 8), and is gone now: what followed there is missing, so the spout can't resume at its offset. If that is lost for good, --accept-loss": os.Remove,
 		"PATH was read up to line 2 (byte 8), and is another file now":  func(path string) error { return os.WriteFile(path, []byte("other\nlines\n"), 0o600) },
 		"PATH was read up to line 2 (byte 8), and now has only 4 bytes": func(path string) error { return os.Truncate(path, 4) },
 	} {

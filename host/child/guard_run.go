@@ -113,7 +113,7 @@ func (k *keeper) look() {
 	}
 	k.until = 0
 	k.killGroups()
-	_, _ = fmt.Fprintln(k.words, "killed by its guard: it did not extend its time limit, because it was stopped or got no processor time or memory")
+	_, _ = fmt.Fprintln(k.words, "killed by its guard: it did not extend its time limit, because it was stopped or got no CPU time or memory")
 	if k.host > 1 && os.Getppid() == k.host { // it is alive, so its PID was not reused
 		_ = syscall.Kill(k.host, syscall.SIGKILL)
 	}

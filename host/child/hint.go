@@ -65,7 +65,7 @@ var signalHints = map[string]string{
 	"SIGABRT": "it aborted itself, because native code detected an internal error; its stderr may have the reason",
 	"SIGILL":  "it contains native code for another processor",
 	"SIGPIPE": "it wrote to a pipe whose reader has ended, such as a program that it had started",
-	"SIGXCPU": "it used up its limit of processor time (ulimit -t)",
+	"SIGXCPU": "it used up its limit of CPU time (ulimit -t)",
 }
 
 // clue is a pattern for a line on stderr that shows the cause. In advice, $1 is what was missing.

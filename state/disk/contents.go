@@ -138,7 +138,7 @@ type missingError struct {
 }
 
 func (e *missingError) Error() string {
-	return fmt.Sprintf("a file of the state is missing: there is no record of commit %d, with which %s goes on", e.number, e.log)
+	return fmt.Sprintf("a file of the state is missing: there is no record of checkpoint %d, with which %s continues", e.number, e.log)
 }
 
 // index reads the logs. It finds the last commit and the last change of each key. A commit that a crash has cut is not counted.

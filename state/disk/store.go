@@ -34,7 +34,7 @@ type TopologyError struct{ Dir, Has, Wanted string }
 
 // Error names both topologies.
 func (e *TopologyError) Error() string {
-	return fmt.Sprintf("%s has the state of topology %q, not of %q: each topology needs a folder of its own", e.Dir, e.Has, e.Wanted)
+	return fmt.Sprintf("%s has the state of topology %q, not of %q: each topology needs a directory of its own", e.Dir, e.Has, e.Wanted)
 }
 
 // Open opens the state of a topology, and locks its folder until Close. It creates the folder if there is none. The error is a
@@ -133,7 +133,7 @@ func (s *Store) CommitPacked(number uint64, changes []byte) error {
 func (s *Store) commit(number uint64, content []byte) error {
 	f := s.files
 	if number <= f.number {
-		return fmt.Errorf("commit %d can't follow commit %d", number, f.number)
+		return fmt.Errorf("checkpoint %d can't follow checkpoint %d", number, f.number)
 	}
 	if s.torn {
 		log := f.logs[len(f.logs)-1]
@@ -268,7 +268,7 @@ func Import(dir string, each func(add func(*state.Change) error) error) (err err
 	}
 	defer func() { err = errors.Join(err, files.close()) }()
 	if files.base != nil || len(files.logs) > 0 {
-		return fmt.Errorf("%s has state already: an import needs a new folder", dir)
+		return fmt.Errorf("%s has state already: an import needs a new directory", dir)
 	}
 	seen := map[id]bool{}
 	base, err := writeBase(d, 1, "", func(add func(*state.Change) error) error {

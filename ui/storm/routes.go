@@ -48,7 +48,7 @@ func Routes(u *ui.Server, m *monitor.Monitor) map[string]ui.Route {
 		`{"type": "object", "properties": {"namedLoggerLevels": {"type": "object"}}}`)
 	post("/topology/{id}/activate", "Lets the spouts emit again.", s.change(monitor.Activate), "")
 	post("/topology/{id}/deactivate", "Pauses the spouts.", s.change(monitor.Deactivate), "")
-	post("/topology/{id}/rebalance/{wait}", "Places a topology anew, also with another number of workers or tasks.", s.change(monitor.Rebalance), `{"$ref": "#/components/schemas/Rebalance"}`)
+	post("/topology/{id}/rebalance/{wait}", "Places a topology again, also with another number of workers or tasks.", s.change(monitor.Rebalance), `{"$ref": "#/components/schemas/Rebalance"}`)
 	post("/topology/{id}/kill/{wait}", "Ends a topology.", s.change(monitor.Kill), "")
 	post("/topology/{id}/debug/{action}/{percent}", "Samples of tuples, which are not supported.", s.debug, "")
 	post("/topology/{id}/component/{component}/debug/{action}/{percent}", "Samples of a component's tuples, which are not supported.", s.debug, "")

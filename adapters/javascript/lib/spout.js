@@ -30,7 +30,7 @@ class Spout extends Component {
     if (this.hasPositions) this.config = { [POSITIONS_KEY]: true, ...this.config };
     // Only a warning, because the function may be a helper.
     if (position !== seek)
-      this.warnings.push(problem.warning('the spout has one of position and seek: to go on where an earlier process was, it needs both', this.at));
+      this.warnings.push(problem.warning('the spout has one of position and seek: to resume where an earlier process was, it needs both', this.at));
     if (settings.eventTime !== undefined) this.config = { ...timeSettings(settings.eventTime), ...this.config };
   }
 

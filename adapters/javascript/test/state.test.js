@@ -201,7 +201,7 @@ test('what does not go together is found when the file is loaded', async (t) => 
   for (const [bolt, message] of Object.entries(cases))
     assert.equal(await Describing.problem(t, boltSource(bolt)), `topology.mjs:3: error: ${message}`);
   const half = await Describing.of(t, spoutSource('spout({ next() {}, position() {} })'));
-  const message = 'the spout has one of position and seek: to go on where an earlier process was, it needs both';
+  const message = 'the spout has one of position and seek: to resume where an earlier process was, it needs both';
   assert.deepEqual(half.topology.problems, [{ severity: 'warning', message, at: { file: 'topology.mjs', line: 3 } }]);
 });
 

@@ -50,7 +50,7 @@ func (s *spoutTask) handle(ctx context.Context, f *frame) error {
 		}
 	case "seek":
 		if err := s.seek(c.Position); err != nil {
-			return fmt.Errorf("go on where the spout was before: %w", err)
+			return fmt.Errorf("seek to the stored offsets: %w", err)
 		}
 	case "activate":
 		if err := s.switched(func(a gstorm.Activator) error { return a.Activate(ctx) }); err != nil {

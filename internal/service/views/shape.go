@@ -37,7 +37,7 @@ type declared struct {
 }
 
 // ErrNoState is the error of NewShape for components that remember nothing that can be read.
-var ErrNoState = errors.New("it remembers nothing that can be read: a bolt that declares state is needed, a count or a window")
+var ErrNoState = errors.New("it has no state that can be read: a bolt that declares state is needed, a count or a window")
 
 // NewShape returns how the state of a component reads.
 func NewShape(c *plan.Component, outline gstorm.Builtins, builtin Builtin) (*Shape, error) {

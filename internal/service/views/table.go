@@ -193,7 +193,7 @@ func (t *Table) apply(before *snapshot, ready []record) *snapshot {
 			return nil
 		})
 		if err != nil { // the store has checked it
-			t.log.Error("a commit can't be read for views", "error", err)
+			t.log.Error("a checkpoint can't be read for views", "error", err)
 		}
 		next.number = r.number
 	}

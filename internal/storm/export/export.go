@@ -112,7 +112,7 @@ func (e *exporter) component(c *gstorm.Component) {
 			n.Dir, err = e.inside(dir)
 		}
 		if err != nil {
-			e.errorf(c.At, "%s %q runs in %s, which is outside of %s, the folder that Storm gets", c.Kind, c.ID, dir, e.Root)
+			e.errorf(c.At, "%s %q runs in %s, which is outside of %s, the directory that Storm gets", c.Kind, c.ID, dir, e.Root)
 		}
 		n.Command, n.Env, n.Storm = command.Argv, command.Env, true
 		n.MessagePack = e.packs(c)
@@ -178,7 +178,7 @@ func (e *exporter) movedOption(c *gstorm.Component, name string, value any) any 
 			return inside
 		}
 		if exists(file) {
-			e.warnf(c.At, "%s %q uses %s, which is outside of %s, the folder that Storm gets: it has to be on Storm's machines", c.Kind, c.ID, file, e.Root)
+			e.warnf(c.At, "%s %q uses %s, which is outside of %s, the directory that Storm gets: it has to be on Storm's machines", c.Kind, c.ID, file, e.Root)
 		}
 	}
 	return value

@@ -95,7 +95,7 @@ class Source {
     } catch (error) {
       if (error instanceof EmitError || seen.length === 0 || taken.length < seen.length) throw error;
     }
-    throw new EmitError('what follows in stream is lost: begun anew after an error, it yields the same again', { cause });
+    throw new EmitError('what follows in stream is lost: restarted after an error, it yields the same again', { cause });
   }
 
   /** @param {Item[]} taken at least one */
