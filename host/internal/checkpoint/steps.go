@@ -38,7 +38,7 @@ func (c *Coordinator) follow(ctx context.Context) bool {
 			c.last.pause()
 			c.pause()
 			var watermarks map[string]int64
-			if !c.group.alone() { // other workers may have later ones
+			if !c.group.alone() || c.holdsWatermarks() { // other workers may have later ones
 				watermarks = c.Watermarks.Suspend()
 			}
 			c.group.done(commit.Message{Step: order.Step, Times: watermarks})
@@ -106,8 +106,14 @@ func (c *Coordinator) resume() {
 		c.gate.open()
 		c.paused = false
 	}
-	c.Watermarks.Resume()
+	if !c.holdsWatermarks() {
+		c.Watermarks.Resume()
+	}
 }
+
+// holdsWatermarks reports whether bolts get no later watermarks, because they are about to end and the next run resumes. A task that
+// has ended could not follow the others of its bolt, and the stored watermark would be past windows that it has not emitted.
+func (c *Coordinator) holdsWatermarks() bool { return c.IsEnding() && c.Drain.Resumes() }
 
 // errOverdue prevents checkpoints after the drain limit, because bolts then give up tuples. The next run has to get those again.
 var errOverdue = errors.New("the drain limit is over")

@@ -106,9 +106,17 @@ func (s *sink) write(_ context.Context, c gstorm.Commit, tuples []*gstorm.Tuple)
 	return nil
 }
 
+// stopsBetweenWatermarks is the seed of a job that is stopped just when its watermark advances. In one run of three, some tasks of
+// its window have ended by then and others have not.
+const stopsBetweenWatermarks = 337
+
 // TestResultsEqualTheModel: each row is in the results, late or a dead letter exactly as the model says, whatever the conditions are.
 func TestResultsEqualTheModel(t *testing.T) {
+	seeds := slices.Repeat([]int{stopsBetweenWatermarks}, 10)
 	for seed := 1; seed <= *jobs; seed++ {
+		seeds = append(seeds, seed)
+	}
+	for _, seed := range seeds {
 		t.Run(strconv.Itoa(seed), func(t *testing.T) {
 			t.Parallel()
 			folder := t.TempDir()
