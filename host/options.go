@@ -99,7 +99,6 @@ func (o *Options) drainLimit() time.Duration {
 	return 30 * time.Second
 }
 
-
 // Commits is where the checkpoints of a topology are stored. Its methods are called by one goroutine at a time. All workers of a topology
 // call Load, and one of them Commit.
 type Commits interface {

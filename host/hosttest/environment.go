@@ -26,7 +26,7 @@ import (
 // RunScript plays a script against one worker on a virtual clock. After each command it waits until nothing more happens
 // at the current time, and prints what the children received and the host logged. The commands:
 //
-//	topology [key=value ...] [unanswered=COMMAND] [batches] [classic]
+//	topology [key=value ...] [unanswered=COMMAND] [batches] [order] [classic]
 //	                           input: one component a line: spout ID [STREAM:]FIELD,... or
 //	                           bolt ID[xTASKS] [state=NAME,... or timers] [[STREAM:]FIELD,...] < SOURCE[:STREAM] GROUPING [FIELD,...] ; more inputs.
 //	                           With the argument commits, the worker stores what it remembers
@@ -174,6 +174,9 @@ func (e *environment) start(d *datadriven.TestData) error {
 		switch arg.Key {
 		case "unanswered":
 			e.starter.Unanswered = arg.Vals
+			continue
+		case "order":
+			e.starter.Order = true
 			continue
 		case "batches":
 			e.starter.Batches = true

@@ -30,6 +30,8 @@ type Starter struct {
 	Classic bool
 	// Batches is set if processes accept batches of tuples, and may send them.
 	Batches bool
+	// Order is set if processes with Batches also accept multilang.FeatureOrder.
+	Order bool
 	// Ends is set if processes report that no work is left and that they end in order (multilang.FeatureEnd).
 	Ends bool
 	// MaxFrame is the longest message that is accepted from a process; 0: the multilang package's limit.
@@ -68,6 +70,9 @@ func (st *Starter) Start(_ context.Context, s child.Spec) (host.Process, error) 
 		switch {
 		case st.Batches:
 			accepted = `{"v":1,"features":["finished","busy","error_at","batch","level","state","position","flush"]}`
+			if st.Order {
+				accepted = strings.Replace(accepted, `"state"`, `"state","order"`, 1)
+			}
 			p.reader.Batches()
 		case st.Ends:
 			accepted = `{"v":1,"features":["finished","busy","error_at","level","end","profile"]}`

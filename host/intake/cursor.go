@@ -88,6 +88,9 @@ func (c *Cursor) Next(t *gstorm.Tuple) bool {
 	return true
 }
 
+// Uncount takes back that the last tuple of Next counts as executed, because the component gets it later.
+func (c *Cursor) Uncount() { c.Input.newExecuted-- }
+
 // Rest returns the lineages of the tuples that were not handed over, one for each tuple. Ticks are left out, because they carry
 // nothing that could be lost.
 func (c *Cursor) Rest() []acker.Lineage {

@@ -255,6 +255,19 @@ func (f *InFlight) Oldest() (since time.Time) {
 	return since
 }
 
+// OldestID returns the lowest ID of a tuple, not counting ticks; without tuples the next ID.
+func (f *InFlight) OldestID() uint64 {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	oldest := f.next
+	for e := range f.tuples.all {
+		if !e.Input.Tick {
+			oldest = min(oldest, e.id)
+		}
+	}
+	return oldest
+}
+
 // Unhandled returns the lineages of the remaining tuples. With returned set, they include tuples whose handlers have returned.
 func (f *InFlight) Unhandled(returned bool) (list []acker.Lineage) {
 	f.mu.Lock()

@@ -53,7 +53,7 @@ class Bolt extends Component {
   }
 
   get features() {
-    return this.keepsState ? ['state'] : [];
+    return this.keepsState ? ['state', 'order'] : [];
   }
 
   get keepsState() {

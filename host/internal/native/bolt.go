@@ -7,7 +7,6 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/acker"
 	"github.com/gstorm/gstorm/host/intake"
-	"github.com/gstorm/gstorm/host/internal/redelivery"
 	"github.com/gstorm/gstorm/host/internal/report"
 	"github.com/gstorm/gstorm/host/internal/task"
 	"github.com/gstorm/gstorm/host/progress"
@@ -53,6 +52,7 @@ func newNativeBolt(t *task.Task, bolt gstorm.Bolt) *nativeBolt {
 	b.sink.bolt, b.sink.whole.on, b.sink.whole.states = b, t.Redeliveries != nil, newStateCall(t.Memory)
 	b.collector = gstorm.NewCollector(&b.sink)
 	b.batches, _ = bolt.(gstorm.BatchBolt)
+	t.Ordered = t.Redeliveries != nil && b.batches == nil
 	b.flusher, _ = bolt.(gstorm.Flusher)
 	t.Flushing.Possible.Store(b.flusher != nil)
 	return b
@@ -230,6 +230,9 @@ func (b *nativeBolt) handleRest(ctx context.Context) {
 				return
 			}
 			c.Next(&b.tuple)
+			if b.Redeliveries.Blocking() && b.withhold() {
+				continue
+			}
 			switch err := b.execute(ctx); {
 			case err != nil:
 				b.fail(err)
@@ -239,6 +242,16 @@ func (b *nativeBolt) handleRest(ctx context.Context) {
 		}
 		b.answerPart()
 	}
+}
+
+// withhold keeps the current tuple from the component if its key is blocked, and reports whether it has. The tuple continues in an
+// edge of its own, so that its part can be acked.
+func (b *nativeBolt) withhold() bool {
+	if !b.Withhold(b.current(), func() acker.Lineage { return acker.Extend(b.sink.anchors, b.Out.Random) }) {
+		return false
+	}
+	b.cursor.Uncount()
+	return true
 }
 
 // execute has the component handle the current tuple.
@@ -303,7 +316,7 @@ func (b *nativeBolt) fail(err error) {
 	if held := b.sink.held; held != 0 {
 		b.InFlight.Answer(held, held, func(_ uint64, t *intake.Tuple) {
 			if b.Redeliveries != nil {
-				b.FailTuple(t, cause)
+				b.FailTuple(t, cause, 0)
 			}
 		})
 		if b.Redeliveries != nil {
@@ -340,7 +353,7 @@ func (b *nativeBolt) postpone(d transfer.Delivery, by *intake.Input, anchors []a
 	}
 	by.CountFailed()
 	d.Lineage = acker.Extend(anchors, b.Out.Random)
-	b.Redeliver(d, redelivery.Delay(d.Failures))
+	b.Redeliver(d)
 	return true
 }
 
@@ -365,7 +378,7 @@ func (b *nativeBolt) answerHeld() {
 			if cause == nil {
 				b.Answers.Answer(f, nil)
 			} else {
-				b.FailTuple(f, cause)
+				b.FailTuple(f, cause, 0)
 			}
 		})
 	}

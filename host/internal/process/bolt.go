@@ -82,7 +82,7 @@ func (b *childBolt) run(ctx context.Context) error {
 func (b *childBolt) giveUp(cause *acker.Cause) {
 	oldest := cause.Death != ""
 	b.InFlight.AnswerBefore(math.MaxUint64, func(t *intake.Tuple) {
-		if !b.Again(b.Answers, t, oldest) {
+		if !b.Again(t, oldest) {
 			why := *cause
 			if oldest && t.Again != nil && !b.Ending() {
 				why.GivenUp = t.Again.Failures

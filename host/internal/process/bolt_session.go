@@ -39,6 +39,7 @@ type boltSession struct {
 	// replaced is set when another process will replace this one, which then gets no more tuples.
 	replaced bool
 	last     bool // the next write is the last one
+	returns  bool // after a failure, the process returns the later tuples of the key unhandled
 
 	heartbeats session.Heartbeats
 	ids        []int32 // scratch memory of the reader
@@ -55,6 +56,7 @@ type boltSession struct {
 func newBoltSession(s *childSession, b *childBolt) *boltSession {
 	bs := &boltSession{childSession: s, bolt: b, times: report.AnswerTimes{Count: s.Count}}
 	bs.frames.Batches = s.p.Extension().Has(multilang.FeatureBatch)
+	bs.returns = s.p.Extension().Has(multilang.FeatureOrder)
 	bs.frames.Packed = s.p.Extension().Has(multilang.FeaturePacked)
 	bs.Flushing.Possible.Store(s.p.Extension().Has(multilang.FeatureFlush))
 	bs.WakeUp() // to send the current log level
@@ -172,9 +174,11 @@ func (s *boltSession) fill() (more bool) {
 		}
 		now := time.Now()
 		begin, enough := c.Handed, false // enough: this process gets no more tuples
-		for id := s.InFlight.NextID(); !c.Finished() && len(s.out) < writeBytes && !enough; id++ {
-			s.add(id, now)
-			enough = s.countTuple() && !s.last
+		for id := s.InFlight.NextID(); !c.Finished() && len(s.out) < writeBytes && !enough; {
+			if s.add(id, now) {
+				id++
+				enough = s.countTuple() && !s.last
+			}
 		}
 		s.record()
 		s.Inputs.PublishExecuted()
@@ -190,11 +194,16 @@ func (s *boltSession) fill() (more bool) {
 }
 
 // add appends the next tuple of the batch to the next write, with the ID that it will get in flight. A tuple that cannot be encoded for the child fails.
-func (s *boltSession) add(id uint64, now time.Time) {
+// It returns false if the tuple has to wait for a failed one, and has not used the ID.
+func (s *boltSession) add(id uint64, now time.Time) bool {
 	c, t := &s.bolt.cursor, &s.bolt.tuple
 	if !c.Next(t) {
 		c.NextPart(s.p.PID())
 		c.Next(t)
+	}
+	if s.Redeliveries.Blocking() && s.Withhold(transfer.Delivery{Tuple: *t, Failures: c.Batch.Failures(c.Part)}, func() acker.Lineage { return *c.Lineage }) {
+		c.Uncount()
+		return false
 	}
 	s.added = append(s.added, intake.Tuple{Lineage: *c.Lineage, Input: c.Input, Since: now})
 	if s.Redeliveries != nil {
@@ -206,7 +215,7 @@ func (s *boltSession) add(id uint64, now time.Time) {
 	}
 	var err error
 	if s.out, err = s.frames.Add(s.out, id, t); err == nil {
-		return
+		return true
 	}
 	s.out = s.frames.End(s.out) // because the IDs within a frame are consecutive
 	reason := fmt.Sprintf("a tuple of %s can't be given to another process: %v", t.Source.Component, err)
@@ -215,6 +224,7 @@ func (s *boltSession) add(id uint64, now time.Time) {
 	answers := s.NewAnswers() // the task's own answers belong to the reader
 	s.InFlight.Answer(id, id, func(id uint64, f *intake.Tuple) { answers.Answer(f, s.cause(id, reason)) })
 	answers.Flush()
+	return true
 }
 
 // record enters the added tuples in the table of those in flight. Its lock is taken once for all, because the reader needs it too.
@@ -288,7 +298,7 @@ func (s *boltSession) awaitHandlers(ctx context.Context, limit *drain.Limit) {
 // handled reports whether the child has handled everything that was written, and all timers and repeated tuples that derive from it.
 func (s *boltSession) handled() bool {
 	timers := s.Memory.Timers
-	return s.InFlight.Handled() && (timers == nil || s.replaced || !timers.Left() && s.Redeliveries.Len() == 0)
+	return s.InFlight.Handled() && (timers == nil && !s.returns || s.replaced || !timers.Left() && s.Redeliveries.Empty())
 }
 
 // askHeartbeat asks the writer to send a heartbeat.
@@ -307,6 +317,11 @@ func (s *boltSession) takeUrgent(dst []byte) []byte {
 	if s.heartbeat || s.HeartbeatWanted.Swap(false) && (s.p.Extension().Has(multilang.FeatureEnd) || s.singleThreaded()) {
 		s.heartbeat = false
 		dst = s.appendHeartbeat(dst)
+	}
+	if !s.Redeliveries.Empty() {
+		if id := s.Redeliveries.Fence(s.InFlight.NextID()); id != 0 && s.returns {
+			dst = multilang.AppendResume(dst, id)
+		}
 	}
 	if s.Flushing.Take() {
 		dst = multilang.AppendFlush(dst)
@@ -519,7 +534,7 @@ func (s *boltSession) failAnchors(m *multilang.Message, reason string) (any bool
 	for _, id := range m.Anchors {
 		s.InFlight.Answer(id, id, func(id uint64, f *intake.Tuple) {
 			any = any || !f.Input.Tick
-			s.FailTuple(f, s.cause(id, reason))
+			s.FailTuple(f, s.cause(id, reason), 0)
 		})
 	}
 	return any
@@ -542,6 +557,9 @@ func (s *boltSession) answer(m *multilang.Message) {
 	if timers := s.Memory.Timers; timers != nil && (timers.Left() || s.Ending()) && !s.InFlight.Waiting() {
 		s.WakeUp() // the writer waits for this: see timers.take
 	}
+	if s.returns && !s.Redeliveries.Empty() {
+		s.WakeUp() // to fence blocked keys, or to release them
+	}
 	if unknown > 0 {
 		s.warn(m.Command.String()+" of a tuple that the task never got", slog.String("tuple", tupleID(m)))
 	}
@@ -561,7 +579,10 @@ func (s *boltSession) fail(id uint64, f *intake.Tuple, now time.Time) {
 	s.times.Add(f.Since, now)
 	cause := s.cause(id, "the component failed the tuple")
 	s.reported.Explain(id, cause)
-	s.FailTuple(f, cause)
+	if !s.returns {
+		id = 0
+	}
+	s.FailTuple(f, cause, id)
 }
 
 func (s *boltSession) cause(tuple uint64, reason string) *acker.Cause {

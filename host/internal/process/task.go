@@ -126,6 +126,9 @@ func (c *Child) spec() (child.Spec, error) {
 	if feature := c.StateFeature(); feature != "" {
 		greeting.Extension = greeting.Extension.With(feature)
 	}
+	if c.Ordered {
+		greeting.Extension = greeting.Extension.With(multilang.FeatureOrder)
+	}
 	return child.Spec{
 		Component: c.Component.ID, Task: c.ID,
 		Command: launch.Command, Dir: launch.Dir, Env: env, Inherit: launch.Inherit, Link: launch.Link, Wire: c.wire(),

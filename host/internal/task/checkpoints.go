@@ -57,7 +57,7 @@ func (t *Task) underWay() string {
 	case t.Queue == nil:
 		return fmt.Sprintf("it has emitted %d tuples that are not handled yet", t.Env.Trackers[t.ID].Pending())
 	case t.Redeliveries.Len() > 0:
-		return fmt.Sprintf("it has failed %d tuples, which it gets again until it handles them; %s gives them up", t.Redeliveries.Len(), gstorm.RetryMax)
+		return fmt.Sprintf("%d tuples have failed or wait behind a failed one of their key; it gets them again until it handles them, or %s gives them up", t.Redeliveries.Len(), gstorm.RetryMax)
 	}
 	return fmt.Sprintf("it has %d tuples to handle", t.Queue.Len()+t.InFlight.Len())
 }

@@ -119,7 +119,7 @@ func (t *Task) prepareInput() {
 		t.Queue.Watch(func(full bool) { w.Network.Full(t.ID, full) })
 	}
 	if w.Atomic {
-		t.Redeliveries = redelivery.NewQueue[transfer.Delivery]()
+		t.Redeliveries, t.Ordered = redelivery.NewTuples(), t.Memory.Table != nil
 	}
 	w.Unready.Add(1)
 }

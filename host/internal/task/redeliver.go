@@ -1,12 +1,15 @@
 package task
 
 import (
+	"sync"
 	"time"
 
+	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/acker"
 	"github.com/gstorm/gstorm/host/intake"
 	"github.com/gstorm/gstorm/host/internal/redelivery"
 	"github.com/gstorm/gstorm/host/transfer"
+	"github.com/gstorm/gstorm/internal/value/keys"
 )
 
 // RedeliveryLineages returns the lineages of the tuples that wait for redelivery.
@@ -17,13 +20,23 @@ func (t *Task) RedeliveryLineages() (list []acker.Lineage) {
 	return list
 }
 
-// TakeBatch returns the repeated tuples that are due, or else the calls for timers, or the oldest batch in the queue; nil: there is
-// none of that.
+// fewestWaiting is how many tuples may wait behind failed ones however small the task's queue is.
+const fewestWaiting = 1024
+
+// TakeBatch returns the redeliveries that are due, or with all set those with any delay; or else the calls for timers, or the oldest
+// batch in the queue. nil: there is none of that, or as many tuples wait for blocked keys as the queue may have.
 func (t *Task) TakeBatch(all bool) *transfer.Batch {
 	timers := t.Memory.Timers
-	if due := t.Redeliveries.Take(all); due != nil {
-		if batch := timers.repeat(transfer.NewBatch(due, t.Env.Now())); batch != nil {
-			return batch
+	if !t.Redeliveries.Empty() {
+		due := t.Redeliveries.Take(all, t.InFlight.OldestID())
+		timers.unblock(due.Keys, due.Unadmitted)
+		if due.Tuples != nil {
+			if batch := timers.repeat(transfer.NewBatch(due.Tuples, t.Env.Now())); batch != nil {
+				return batch
+			}
+		}
+		if !all && t.Redeliveries.Blocking() && t.Redeliveries.Exceeds(max(t.Settings.queueTuples, fewestWaiting), t.Settings.queueBytes) {
+			return nil // backpressure
 		}
 	}
 	if timers != nil {
@@ -32,19 +45,29 @@ func (t *Task) TakeBatch(all bool) *transfer.Batch {
 	return t.Queue.Take()
 }
 
-// FailTuple answers a tuple in flight that its component has failed.
-func (t *Task) FailTuple(f *intake.Tuple, cause *acker.Cause) {
-	if f.Again == nil || f.Input.Tick || acker.IsCall(f.Lineage.Time()) {
+// FailTuple answers a tuple in flight that its component has failed. id is its ID if the component returns the later tuples of its
+// key (multilang.FeatureOrder), in which case the tuple may be one of these; otherwise 0.
+func (t *Task) FailTuple(f *intake.Tuple, cause *acker.Cause, id uint64) {
+	if f.Again == nil || f.Input.Tick {
 		t.Answers.Answer(f, cause)
 		return
 	}
-	f.Input.CountFailed()
-	if !t.Again(t.Answers, f, true) {
-		if !t.Ending() {
-			cause.GivenUp = f.Again.Failures
-		}
-		t.Answers.GiveUp(f.Input, &f.Lineage, cause)
+	key := t.KeyOf(f.Again.Tuple)
+	if id != 0 && t.Redeliveries.Blocks(key) {
+		t.redeliver(key, t.Answers.Postpone(f, t.Out.Random), 0, id)
+		return
 	}
+	f.Input.CountFailed()
+	if t.again(f, key, true, id) {
+		return
+	}
+	if id != 0 { // the tuples that the process returns must not be overtaken either
+		t.Redeliveries.Add(key, nil, time.Now(), id)
+	}
+	if !t.Ending() {
+		cause.GivenUp = f.Again.Failures
+	}
+	t.Answers.GiveUp(f.Input, &f.Lineage, cause)
 }
 
 // FailedOften reports whether a tuple that its component has now failed once more must not be given to it again (gstorm.retry.max).
@@ -52,10 +75,14 @@ func (t *Task) FailedOften(failures int) bool {
 	return t.Ending() && t.Memory.Timers == nil || redelivery.Exhausted(failures, t.Settings.retryMax, t.Ending())
 }
 
-// Again has the component get a tuple again that was in flight. failed says that the component has failed it. It returns false if the
-// tuple can't be given to it again.
-func (t *Task) Again(answers *intake.Answers, f *intake.Tuple, failed bool) bool {
-	if f.Again == nil || f.Input.Tick || acker.IsCall(f.Lineage.Time()) {
+// Again has the next process get a tuple that the last one has not answered. failed says that this counts as a failure of the tuple.
+// It returns false if the tuple can't be redelivered.
+func (t *Task) Again(f *intake.Tuple, failed bool) bool {
+	return f.Again != nil && !f.Input.Tick && t.again(f, t.KeyOf(f.Again.Tuple), failed, 0)
+}
+
+func (t *Task) again(f *intake.Tuple, key string, failed bool, id uint64) bool {
+	if acker.IsCall(f.Lineage.Time()) {
 		return false
 	}
 	delay := time.Duration(0)
@@ -65,12 +92,61 @@ func (t *Task) Again(answers *intake.Answers, f *intake.Tuple, failed bool) bool
 		}
 		delay = redelivery.Delay(f.Again.Failures)
 	}
-	t.Redeliver(answers.Postpone(f, t.Out.Random), delay)
+	t.redeliver(key, t.Answers.Postpone(f, t.Out.Random), delay, id)
 	return true
 }
 
-// Redeliver has the component get a tuple again after a delay.
-func (t *Task) Redeliver(d transfer.Delivery, delay time.Duration) {
+// Redeliver has a bolt in Go get a tuple again that it has failed.
+func (t *Task) Redeliver(d transfer.Delivery) {
+	t.redeliver(t.KeyOf(d.Tuple), d, redelivery.Delay(d.Failures), 0)
+}
+
+func (t *Task) redeliver(key string, d transfer.Delivery, delay time.Duration, id uint64) {
 	t.Memory.Timers.failed(&d.Tuple)
-	t.Redeliveries.Add(d, time.Now().Add(delay))
+	t.Redeliveries.Add(key, &d, time.Now().Add(delay), id)
+}
+
+// Withhold keeps a tuple from the component if its key is blocked, and reports whether it has. own returns the lineage that the tuple
+// then has. The goroutine that takes the task's batches calls it for each tuple, while Redeliveries.Blocking is true.
+func (t *Task) Withhold(d transfer.Delivery, own func() acker.Lineage) bool {
+	key := t.KeyOf(d.Tuple)
+	if !t.Redeliveries.Blocks(key) {
+		return false
+	}
+	d.Lineage = own()
+	t.Memory.Timers.failed(&d.Tuple)
+	return t.Redeliveries.Withhold(key, redelivery.Admitted, &d)
+}
+
+// keyReaders are the readers of a task's keys, by input; nil for an input whose tuples have none.
+type keyReaders struct {
+	mu      sync.Mutex // guards byInput, and the readers
+	byInput map[[2]string]*keys.Reader
+}
+
+// KeyOf returns the canonical key by which a tuple is kept in order. It is "" if the task is not Ordered, or the tuple has no key:
+// the bolt has neither state nor a fields grouping for it, or its values are invalid, which the component reports.
+func (t *Task) KeyOf(tuple gstorm.Tuple) string {
+	switch {
+	case !t.Ordered:
+		return ""
+	case tuple.Source == timerSource:
+		return t.Memory.Timers.id(&tuple).Key
+	}
+	t.keys.mu.Lock()
+	defer t.keys.mu.Unlock()
+	if t.keys.byInput == nil {
+		t.keys.byInput = map[[2]string]*keys.Reader{}
+		for _, in := range t.Component.Inputs {
+			if in.Grouping == gstorm.FieldsGrouping || t.Memory.Table != nil {
+				t.keys.byInput[[2]string{in.From, in.StreamID()}] = &keys.Reader{Fields: in.Fields}
+			}
+		}
+	}
+	r := t.keys.byInput[[2]string{tuple.Source.Component, tuple.Source.Stream}]
+	if r == nil {
+		return ""
+	}
+	text, _ := r.Read(&tuple) // there is no text after an error
+	return string(text)
 }

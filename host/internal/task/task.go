@@ -57,11 +57,13 @@ type Task struct {
 	Unfinished      func() bool // reports whether a bolt with windows has results or a watermark to handle; nil for others
 	unanchored      func()      // see unanchoredBy
 	Answers         *intake.Answers
-	InFlight        *intake.InFlight                     // nil for spouts
-	Redeliveries    *redelivery.Queue[transfer.Delivery] // nil for spouts, and where failed tuples fail their trees
-	Busy            *stopwatch.Watch                     // runs while the task is working; see stats.Task
-	held            *stopwatch.Watch                     // runs while emitted tuples wait for room in queues
-	limited         *stopwatch.Watch                     // runs while a spout has as many open trees as it may have
+	InFlight        *intake.InFlight   // nil for spouts
+	Redeliveries    *redelivery.Tuples // nil for spouts, and where failed tuples fail their trees
+	Ordered         bool               // a failed tuple holds back the later ones of its key; set before the task runs
+	keys            keyReaders
+	Busy            *stopwatch.Watch // runs while the task is working; see stats.Task
+	held            *stopwatch.Watch // runs while emitted tuples wait for room in queues
+	limited         *stopwatch.Watch // runs while a spout has as many open trees as it may have
 	Process         CurrentProcess
 	Background      *background.Group // background work of a Go component; nil before it is opened
 	Called          atomic.Int64      // when the spout's current call began, by the worker's clock; 0: it is in none

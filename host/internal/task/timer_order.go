@@ -1,6 +1,7 @@
 package task
 
 import (
+	"container/heap"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -10,9 +11,9 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/acker"
 	"github.com/gstorm/gstorm/host/intake"
+	"github.com/gstorm/gstorm/host/internal/redelivery"
 	"github.com/gstorm/gstorm/host/internal/tree"
 	"github.com/gstorm/gstorm/host/transfer"
-	"github.com/gstorm/gstorm/internal/value/keys"
 	"github.com/gstorm/gstorm/internal/value/packed"
 	"github.com/gstorm/gstorm/state"
 )
@@ -29,8 +30,7 @@ type timerOrder struct {
 	rest    *transfer.Batch  // from the queue, and not handed over completely; nil: there is none
 	done    int              // how many of its tuples were handed over or deferred
 	handed  map[string]int64 // keys with unanswered tuples, and the earliest event time among them
-	readers map[*gstorm.Source]*keys.Reader
-	answers *intake.Answers // those of the task can belong to another goroutine
+	answers *intake.Answers  // those of the task can belong to another goroutine
 }
 
 // deferredTuple is a tuple that waits for a timer of its key.
@@ -131,6 +131,10 @@ func (s *Timers) release(list []transfer.Delivery, taken map[string]bool, now in
 	for _, key := range keys {
 		delete(s.isTouched, key)
 		waiting := s.deferredOf(key)
+		if s.task.Redeliveries.Blocks(key) {
+			s.parked[key] = slices.Clip(s.parked[key]) // the entry holds back the watermark
+			continue
+		}
 		if len(waiting) == 0 || s.blocks(key, waiting[0].watermark) {
 			continue
 		}
@@ -148,22 +152,6 @@ func (s *Timers) release(list []transfer.Delivery, taken map[string]bool, now in
 	return list
 }
 
-// keyOf returns the key of a tuple. ok is false if it has none, which its component reports.
-func (s *Timers) keyOf(t gstorm.Tuple) (key string, ok bool) {
-	r := s.readers[t.Source]
-	if r == nil {
-		r = &keys.Reader{}
-		for _, in := range s.task.Component.Inputs {
-			if in.From == t.Source.Component && in.StreamID() == t.Source.Stream {
-				r.Fields = in.Fields
-			}
-		}
-		s.readers[t.Source] = r
-	}
-	text, err := r.Read(&t)
-	return string(text), err == nil
-}
-
 // admit returns the next tuples of rest that the component may get, and defers those that timers block; nil: there are none. It stops
 // at a tuple that an unanswered one could set such a timer for, and then leaves rest set.
 func (s *Timers) admit() *transfer.Batch {
@@ -173,11 +161,15 @@ func (s *Timers) admit() *transfer.Batch {
 	for ; s.done < len(batch.Deliveries); s.done++ {
 		d := &batch.Deliveries[s.done]
 		at, watermark := d.Lineage.Time(), d.Lineage.Watermark()
-		key, ok := "", false
-		if watermark != 0 {
-			key, ok = s.keyOf(d.Tuple)
+		key := ""
+		blocking := s.task.Redeliveries.Blocking()
+		if watermark != 0 || blocking {
+			key = s.task.KeyOf(d.Tuple)
 		}
-		if !ok {
+		if blocking && s.task.Redeliveries.Withhold(key, redelivery.Unadmitted, d) {
+			continue
+		}
+		if key == "" || watermark == 0 {
 			list = append(list, *d)
 			continue
 		}
@@ -210,6 +202,33 @@ func (s *Timers) admit() *transfer.Batch {
 		return nil
 	}
 	return transfer.NewBatch(list, queued)
+}
+
+// unblock resumes the timers and deferred tuples of keys that have waited for a failed tuple, and has their later tuples admitted
+// before all others. It does nothing for nil.
+func (s *Timers) unblock(keys []string, later []transfer.Delivery) {
+	if s == nil || len(keys) == 0 {
+		return
+	}
+	if len(later) > 0 {
+		if s.rest != nil {
+			later = append(later, s.rest.Deliveries[s.done:]...)
+		}
+		s.setRest(transfer.NewBatch(later, s.task.Env.Now()))
+	}
+	s.task.Memory.Mutex.Lock()
+	defer s.task.Memory.Mutex.Unlock()
+	for _, key := range keys {
+		for _, t := range s.parked[key] {
+			if t.place == notWaiting && slices.Contains(s.of(key), t) {
+				t.order = t.at
+				heap.Push(&s.waiting, t)
+			}
+		}
+		delete(s.parked, key)
+		s.touch(key)
+	}
+	s.next()
 }
 
 func (s *Timers) setRest(batch *transfer.Batch) {

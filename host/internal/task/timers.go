@@ -46,6 +46,7 @@ type Timers struct {
 	deferred  int      // number of deferred tuples
 	touched   []string // see touch
 	isTouched map[string]bool
+	parked    map[string][]*timer // keys that wait for a failed tuple and have due timers or deferred tuples, with these timers
 }
 
 // TimerID identifies a timer by its name and its canonical key.
@@ -78,8 +79,8 @@ var timerSource = &gstorm.Source{Component: gstorm.SystemComponent, Stream: gsto
 
 func newTimers(t *Task, tr *tree.Tracker) *Timers {
 	tr.Ceiling, tr.Final = math.MinInt64, true
-	order := timerOrder{handed: map[string]int64{}, readers: map[*gstorm.Source]*keys.Reader{}, answers: t.NewAnswers()}
-	return &Timers{task: t, tracker: tr, reached: math.MinInt64, horizon: math.MinInt64, isTouched: map[string]bool{}, timerOrder: order}
+	order := timerOrder{handed: map[string]int64{}, answers: t.NewAnswers()}
+	return &Timers{task: t, tracker: tr, reached: math.MinInt64, horizon: math.MinInt64, isTouched: map[string]bool{}, parked: map[string][]*timer{}, timerOrder: order}
 }
 
 // Change sets or deletes a timer, as a child process has said. of is the event time of the tuple that it counts from; 0: the present.
@@ -220,10 +221,17 @@ func (s *Timers) tell(reached int64) {
 	if s.next() != nil || s.unsettled.Load() {
 		s.task.WakeUp()
 	} else {
-		s.tracker.Reach(s.reached)
+		s.reach()
 	}
 	if s.task.Letters.Waiting() {
 		s.task.WakeUp()
+	}
+}
+
+// reach passes the watermark on, when no timer is due. The caller holds the lock.
+func (s *Timers) reach() {
+	if len(s.parked) == 0 {
+		s.tracker.Reach(s.reached)
 	}
 }
 
@@ -275,7 +283,7 @@ func (s *Timers) take() *transfer.Batch {
 		}
 		if s.rest == nil {
 			batch := s.task.Queue.Take()
-			if batch == nil || !hasWatermarks(batch) {
+			if batch == nil || !hasWatermarks(batch) && !s.task.Redeliveries.Blocking() {
 				return batch
 			}
 			s.setRest(batch)
@@ -302,6 +310,10 @@ func (s *Timers) takeCalls() *transfer.Batch {
 	taken := map[string]bool{}
 	list := s.release(nil, taken, now)
 	for t, most := s.next(), len(list)+transfer.BatchSize; t != nil && !taken[t.Key] && len(list) < most; t = s.next() {
+		if s.task.Redeliveries.Blocks(t.Key) {
+			s.parked[t.Key] = append(s.parked[t.Key], heap.Pop(&s.waiting).(*timer))
+			continue
+		}
 		taken[t.Key] = true // a call can change the other timers of its key
 		call, owner := t.tuple(), tree.Message{}
 		if s.task.Letters.Max > 0 { // it may become a dead letter
@@ -317,7 +329,7 @@ func (s *Timers) takeCalls() *transfer.Batch {
 	list = s.replay(list)
 	s.unsettled.Store(len(list) > 0)
 	if len(list) == 0 {
-		s.tracker.Reach(s.reached)
+		s.reach()
 		return nil
 	}
 	return transfer.NewBatch(list, s.task.Env.Now())
@@ -355,7 +367,8 @@ func (s *Timers) id(t *gstorm.Tuple) TimerID {
 	return id
 }
 
-// failed records that a call has failed and is repeated. The timer is in the memory again, so that tuples can change it meanwhile.
+// failed records that a call has failed and is repeated. The timer is in the memory again, because a library without
+// multilang.FeatureOrder can handle tuples that change it meanwhile.
 func (s *Timers) failed(t *gstorm.Tuple) {
 	if s == nil || t.Source != timerSource {
 		return

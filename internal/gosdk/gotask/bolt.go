@@ -3,6 +3,7 @@ package gotask
 import (
 	"context"
 	"errors"
+	"maps"
 	"sync"
 
 	"github.com/gstorm/gstorm"
@@ -25,6 +26,7 @@ type boltTask struct {
 	sources map[source]*gstorm.Source
 	batch   []gstorm.Tuple
 	call    multilang.PackedBatch // what comes of the current call of a bolt with state
+	blocked map[string]uint64     // keys whose tuples are returned unhandled, with the tuple that has failed; nil: gstorm does not want that
 }
 
 // source is the key of a gstorm.Source.
@@ -115,6 +117,9 @@ func (b *boltTask) declareStates() (err error) {
 	case b.sink.states.hasTimers:
 		b.called, err = timercall.Bolt(b.bolt)
 	}
+	if b.agree(multilang.FeatureOrder) { // an older gstorm does not offer it
+		b.blocked = map[string]uint64{}
+	}
 	return err
 }
 
@@ -126,6 +131,10 @@ func (b *boltTask) executeWhole(ctx context.Context) error {
 	}
 	for i := range b.batch {
 		id := b.tuples.First + uint64(i)
+		if len(b.blocked) > 0 && b.blocked[s.batch[i].key] != 0 {
+			b.out.add(func(p *multilang.PackedBatch) { p.Fail(id) })
+			continue
+		}
 		b.sink.beginCall(id)
 		s.begin(i)
 		b.sink.whole = &b.call
@@ -139,6 +148,9 @@ func (b *boltTask) executeWhole(ctx context.Context) error {
 		}
 		if err != nil {
 			b.call.Reset()
+			if b.blocked != nil {
+				b.blocked[s.batch[i].key] = id
+			}
 			b.fail(id, err)
 		} else {
 			b.call.Ack(id)
@@ -192,7 +204,7 @@ func (b *boltTask) executeAll(ctx context.Context) {
 	}
 }
 
-// single handles a tick, a tuple that came in a frame of its own, or a flush.
+// single handles a tick, a tuple that came in a frame of its own, a flush or a resume.
 func (b *boltTask) single(ctx context.Context, c *command) error {
 	if c.Command == flushCommand && b.flusher != nil {
 		b.callOther(func() error { return b.flusher.Flush(ctx, b.emitter) })
@@ -201,6 +213,10 @@ func (b *boltTask) single(ctx context.Context, c *command) error {
 	id, err := c.tupleID()
 	if err != nil {
 		return nil // not a tuple; there are no other commands for bolts
+	}
+	if c.Command == resumeCommand {
+		maps.DeleteFunc(b.blocked, func(_ string, failed uint64) bool { return failed <= id })
+		return nil
 	}
 	defer b.done.Add(1)
 	ticker, ok := b.bolt.(gstorm.Ticker)

@@ -36,8 +36,10 @@ type wire struct {
 }
 
 // begin begins a conversation with a component, past its handshake.
-func begin(t *testing.T, c gstorm.Component, conf map[string]any) *host {
+func begin(t *testing.T, c gstorm.Component, conf map[string]any, features ...string) *host {
 	t.Helper()
+	offer := multilang.OfferPacked().With(multilang.FeatureState).With(multilang.FeaturePosition).With(multilang.FeatureFlush)
+	offer.Features = append(offer.Features, features...)
 	in, to := io.Pipe()
 	from, out := io.Pipe()
 	h := &host{T: t, to: to, reader: multilang.NewReader(from, multilang.ReaderOptions{}), ended: make(chan error, 1)}
@@ -49,7 +51,7 @@ func begin(t *testing.T, c gstorm.Component, conf map[string]any) *host {
 		h.ended <- err
 	}()
 	greeting, err := multilang.AppendHandshake(nil, &multilang.Handshake{
-		PidDir: t.TempDir(), Conf: conf, Extension: multilang.OfferPacked().With(multilang.FeatureState).With(multilang.FeaturePosition).With(multilang.FeatureFlush),
+		PidDir: t.TempDir(), Conf: conf, Extension: offer,
 		Context: multilang.Context{
 			TaskID: 4, ComponentID: "subject", TaskComponents: map[int]string{1: "source", 3: "subject", 4: "subject", 5: "late"},
 			OutputFields:    map[string][]string{"default": {"x"}, "late": {"a", "b"}},

@@ -98,6 +98,9 @@ const (
 // flushCommand has a bolt answer the tuples that it holds.
 const flushCommand = "flush"
 
+// resumeCommand has a bolt with state handle the keys again whose tuples it has failed.
+const resumeCommand = "resume"
+
 // heartbeatStream is the stream of heartbeats.
 const heartbeatStream = "__heartbeat"
 

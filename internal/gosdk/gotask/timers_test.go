@@ -53,3 +53,18 @@ func TestBoltWithTimers(t *testing.T) {
 	h.acked(4, "emit default [gone é] for [4]", `put sum ["\u00e9"] `, `timer gone ["\u00e9"] 60000 after 4`)
 	h.end(nil)
 }
+
+func TestTuplesAfterAFailureAreReturnedUntilResume(t *testing.T) {
+	with := conf(100, sum)
+	with[gstorm.Timers] = true
+	h := begin(t, bolt(reminding{}), with, multilang.FeatureOrder)
+	h.hear("pid")
+	h.tuples(1, []any{"a", -1}, []any{"a", 2}, []any{"b", 3})
+	h.hear(`get [["a"],["b"]]`)
+	h.values("", "")
+	h.acked(3, "error on purpose of 1", `put sum ["b"] 3`, `timer gone ["b"] 3000 after 3`)
+	h.write(multilang.AppendResume(nil, 1))
+	h.tuples(4, []any{"a", 2})
+	h.acked(4, `put sum ["a"] 2`, `timer gone ["a"] 2000 after 4`)
+	h.end(nil)
+}

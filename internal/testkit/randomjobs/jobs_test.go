@@ -68,7 +68,7 @@ func newJob(r *rand.Rand, checkpoints bool) *job {
 	}
 	j.Lag = j.Step * pick[int64](r, 0, 0, 3, 10)
 	j.Disorder = pick(r, j.Lag, 30*j.Step)
-	if j.Before == "flaky" && op.ordered { // a retry is overtaken by later rows of its key
+	if j.Before == "flaky" && op.ordered && !checkpoints { // a row that its spout emits again is overtaken by later rows of its key
 		j.Before = "pass"
 	}
 	if j.Before == "flaky" && !checkpoints { // what a spout emits again is never late by its own watermark
@@ -221,9 +221,10 @@ func (j *job) once(r *rand.Rand) {
 
 func (j *job) timers(r *rand.Rand) {
 	after := j.steps(r, 1, 5, 40)
-	j.Options, j.want, j.columns = after, carts(j.good[0], after), []string{"k", "timer", "ids"}
+	flaky := r.IntN(2) == 0
+	j.Options, j.want, j.columns = options{"after": after, "flaky": flaky}, carts(j.good[0], after), []string{"k", "timer", "ids"}
 	j.declare = func(b *gstorm.Builder, _ []*gstorm.Declarer, tasks int) string {
-		b.Bolt("op", func() gstorm.Bolt { return cart(duration(after)) }).Parallelism(tasks).From("a_in", "", gstorm.FieldsGrouping, "k").
+		b.Bolt("op", func() gstorm.Bolt { return &flakyCart{cart: cart(duration(after)), flaky: flaky} }).Parallelism(tasks).From("a_in", "", gstorm.FieldsGrouping, "k").
 			State(cartIDs).Timers().Output("default", j.columns...)
 		return "op"
 	}
@@ -256,6 +257,28 @@ func (c cart) ExecuteTimer(_ context.Context, name string, key gstorm.Values, ou
 		reminder.Set(out, time.Duration(c)+time.Millisecond)
 	}
 	return nil
+}
+
+// flakyCart is a cart that, with flaky set, fails some rows and timers after it has handled them.
+type flakyCart struct {
+	cart
+	flaky bool
+	calls int
+}
+
+func (c *flakyCart) fail() error {
+	if c.calls++; c.flaky && c.calls%23 == 0 {
+		return errors.New("not now")
+	}
+	return nil
+}
+
+func (c *flakyCart) Execute(ctx context.Context, t *gstorm.Tuple, out *gstorm.Collector) error {
+	return errors.Join(c.cart.Execute(ctx, t, out), c.fail())
+}
+
+func (c *flakyCart) ExecuteTimer(ctx context.Context, name string, key gstorm.Values, out *gstorm.Collector) error {
+	return errors.Join(c.cart.ExecuteTimer(ctx, name, key, out), c.fail())
 }
 
 func pass(_ context.Context, t *gstorm.Tuple, out *gstorm.Collector) error {

@@ -15,6 +15,7 @@ const { Task } = require('./task');
  * @property {(rows: unknown[][], source: Source) => Promise<void> | undefined} [load] gets what the tuples of a frame need. If it returns a
  * promise, it is called again after that
  * @property {() => unknown} [flush] handles what the component gathers; the result is as that of execute
+ * @property {(id: number) => void} [resume] says that the host holds back the tuples that follow the failed ones up to an id
  */
 
 /**
@@ -45,7 +46,7 @@ class BoltTask extends Task {
     if (message instanceof Batch) return this.#handleBatch(message, isLast);
     this.session.betweenHandlers(isLast);
     if ('command' in message) {
-      const later = this.runner.flush?.(); // bolts get no other command
+      const later = message.command === 'resume' ? this.runner.resume?.(Number(message.id)) : this.runner.flush?.();
       if (later !== undefined) this.#follow(later);
     } else {
       this.#execute(message.id, message.tuple, message);

@@ -52,15 +52,19 @@ class StateCollector extends BoltCollector {
   ack() {}
 
   /**
-   * Ends the work on the current tuple. Sends what came of it, and its ack, unless it has failed.
+   * Ends the work on the current tuple. Sends what came of it, and its ack, unless it has failed: then it returns false.
    * @param {Tuple} tuple
    * @param {StateChanges} changes
    */
   commit(tuple, changes) {
     const emits = this.#end();
-    if (!settle(tuple)) return changes.undo();
+    if (!settle(tuple)) {
+      changes.undo();
+      return false;
+    }
     changes.keep(this.session);
     this.session.sendTogether(emits, { ack: /** @type {number} */ (idOf(tuple)) });
+    return true;
   }
 
   /** Ends the work on the current tuple, of which nothing is sent. */

@@ -2,6 +2,7 @@
 
 const { BoltRunner } = require('../runtime/bolt_runner');
 const { StateError } = require('../errors');
+const { idOf } = require('../tuple');
 const { KeyCache } = require('./key_cache');
 const { returning } = require('../runtime/returning');
 const { accessClass } = require('./state_access');
@@ -30,6 +31,9 @@ class StateRunner extends BoltRunner {
   #States;
   /** @type {Access | undefined} */
   #access; // of the current handler
+  #key = ''; // of the current handler, as JSON text
+  /** @type {Map<string, number>} */
+  #blocked = new Map(); // keys whose tuples go back unhandled, each with the tuple that has failed
 
   /**
    * @param {Session} session
@@ -85,7 +89,10 @@ class StateRunner extends BoltRunner {
 
   /** @param {Tuple} tuple */
   handle(tuple) {
-    this.#access = new this.#States(this.#cache.next());
+    const entry = this.#cache.next();
+    if (this.#blocked.size > 0 && this.#blocked.has(entry.key)) return this.#collector.fail(tuple);
+    this.#key = entry.key;
+    this.#access = new this.#States(entry);
     this.#collector.begin(tuple);
     return super.handle(tuple);
   }
@@ -103,7 +110,7 @@ class StateRunner extends BoltRunner {
     }
     super.handled(tuple, result, call);
     this.#end();
-    this.#collector.commit(tuple, this.#changes);
+    if (!this.#collector.commit(tuple, this.#changes)) this.#block(tuple);
   }
 
   /**
@@ -115,6 +122,20 @@ class StateRunner extends BoltRunner {
     this.#changes.undo();
     this.#collector.drop();
     super.failed(error, tuple);
+    this.#block(tuple);
+  }
+
+  /**
+   * See Executing.resume.
+   * @param {number} id
+   */
+  resume(id) {
+    for (const [key, failed] of this.#blocked) if (failed <= id) this.#blocked.delete(key);
+  }
+
+  /** @param {Tuple} tuple that has failed */
+  #block(tuple) {
+    if (this.session.takes('order')) this.#blocked.set(this.#key, Number(idOf(tuple)));
   }
 
   #end() {

@@ -79,6 +79,7 @@ class StateTask(BoltTask):
         self._frame = outbox.frame = StateFrame(outbox.flush, outbox.is_batching_thread)  # before others keep the old one
         super().__init__(session)
         self._is_refused = False  # whether the handler has called fail
+        self._blocked: dict[str, int] = {}  # keys whose tuples go back unhandled, each with the tuple that has failed
         self._keys: dict[Any, Callable[[Sequence[Any]], Sequence[Key]]] = {}
 
     def open(self) -> None:
@@ -96,11 +97,18 @@ class StateTask(BoltTask):
         self._has_one = len(states) == 1 and not has_timers and all(state.ttl is None for state in states.values())
         super().open()
 
+    def handle(self, message: dict[str, Any]) -> None:
+        """See BoltTask.handle. After resume, the host itself holds back the tuples that follow failed ones."""
+        if message.get("command") == "resume":
+            self._blocked = {key: failed for key, failed in self._blocked.items() if failed > message["id"]}
+        else:
+            super().handle(message)
+
     def handle_batch(self, message: dict[str, Any]) -> None:
         """See BoltTask.handle_batch."""
         session, component, frame, source = self.session, self.component, self._frame, self.source(message)
         call, call_with_values, arity, tuple_type = source.call, source.call_with_values, source.arity, source.tuple_type
-        add, finished, has_one = frame.add, frame.finished, self._has_one
+        add, finished, has_one, blocked = frame.add, frame.finished, self._has_one, self._blocked
         is_async = self.handler.is_async and source.stream != TIMER_STREAM
         batch: Sequence[Any] = message["batch"]
         if not batch:
@@ -113,6 +121,9 @@ class StateTask(BoltTask):
         frame.is_running = True
         try:
             for number, values, entry in zip(count(message["first"]), batch, entries):
+                if blocked and entry[0].key_text() in blocked:
+                    frame.fails.append(number)
+                    continue
                 if number >= session.clock_due:
                     session.read_clock(number)
                 self._anchor_ids = number
@@ -200,6 +211,8 @@ class StateTask(BoltTask):
         for held in entry:
             held.restore()
         self._frame.fails.append(number)
+        if self.session.has("order"):
+            self._blocked[entry[0].key_text()] = number
 
     def _result(self, output: Any) -> Any:
         """Returns the result of an async handler."""

@@ -18,6 +18,7 @@ module Gstorm
     def handle(message)
       return handle_batch(message) if message.key?("batch")
       return @component.gstorm_flush if message["command"] == "flush"
+      return @component.gstorm_resume(message["id"]) if message["command"] == "resume"
 
       values = message["tuple"] or return
       execute(tuple_class(message).make(message["id"], values))

@@ -18,6 +18,9 @@ module Gstorm
       @emitter = @outbox = @effects = Effects.new(@outbox)
     end
 
+    # Whether the host wants the tuples back that follow a failed one of their key.
+    def ordered? = @session.feature?("order")
+
     # A tuple is acked when its handler returns.
     def ack(tuple)
       super unless tuple.equal?(@effects.tuple)

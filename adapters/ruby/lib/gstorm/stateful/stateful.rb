@@ -20,7 +20,7 @@ module Gstorm
       # The states of the class. The number of a state, by which its methods find the values, is its place here.
       def states = inherited_from(:states, []) + (@states || [])
       def component_config(*) = super.merge(CONFIG => states.to_h { |state| [state.name, state.config] })
-      def features = ["state"]
+      def features = %w[state order]
 
       # A bolt with state handles one tuple after the other.
       def mistakes
@@ -68,10 +68,14 @@ module Gstorm
     def gstorm_open(config, context, collector)
       @gstorm_cache = collector.cache
       @gstorm_effects = collector.effects
+      @gstorm_blocked = collector.ordered? ? {} : nil # keys whose tuples go back unhandled, each with the tuple that has failed
       super
     end
 
     def gstorm_collector(session, context) = StateCollector.new(session, context, self.class.states)
+
+    # Called when the host itself holds back the tuples that follow the failed ones up to an id.
+    def gstorm_resume(id) = @gstorm_blocked.delete_if { |_, failed| failed <= id }
 
     # For a tuple in a frame of its own.
     def gstorm_execute(tuple)
@@ -85,6 +89,7 @@ module Gstorm
       timers = tuples.stream == Tuple::TIMER
       keys = timers ? @gstorm_cache.take_keys(rows.map(&:last)) : @gstorm_cache.take(tuples, rows)
       effects = @gstorm_effects
+      blocked = @gstorm_blocked || {}
       count = rows.size
       i = look = 0
       begin
@@ -93,8 +98,10 @@ module Gstorm
           id = first + i
           @tuple = tuple = tuples.make(id, rows[i])
           states = keys[i]
-          states = @gstorm_cache.current(states) if states.forgotten
           i += 1
+          next @collector.fail(tuple) if !blocked.empty? && blocked.key?(states.json)
+
+          states = @gstorm_cache.current(states) if states.forgotten
           @gstorm_states = states
           @emitted = false
           effects.states = states
@@ -130,6 +137,7 @@ module Gstorm
     def undo(tuple)
       @gstorm_effects.undo
       @gstorm_cache.forget(@gstorm_states)
+      @gstorm_blocked&.store(@gstorm_states.json, tuple.wire_id)
       tuple.settled = false
     end
 

@@ -1,0 +1,197 @@
+package redelivery
+
+import (
+	"math"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/gstorm/gstorm/host/transfer"
+)
+
+// Tuples are the tuples that one bolt task gets again, and those that wait behind them. A failed tuple blocks its key until it is
+// redelivered, so that later tuples of the key can't overtake it. Keys are canonical JSON; "" is no key, and blocks nothing.
+//
+// A child process may already have later tuples of the key when the host learns of the failure. It returns them unhandled
+// (multilang.FeatureOrder), and the key stays blocked until all of them are back: see Fence.
+//
+// Any goroutine may use Tuples. A nil value is empty.
+type Tuples struct {
+	delayed     *Queue[*lane]
+	size, bytes atomic.Int64
+	lanes       atomic.Int64 // some may have no tuples
+	blocking    atomic.Bool  // byKey is not empty
+
+	mu       sync.Mutex // guards all below, and the lanes
+	byKey    map[string]*lane
+	due      []*lane // their delay is over
+	unfenced []*lane
+	returned uint64 // the highest ID that Add has got since the last fence
+}
+
+// lane is tuples that are redelivered together, in the order of its lists.
+type lane struct {
+	key   string
+	lists [places][]transfer.Delivery
+	fence uint64 // the lane waits for the answers to all tuples with lower IDs
+}
+
+// Place is how far a tuple had come when its key was blocked. The further it had come, the older it is.
+type Place int
+
+// The places of a tuple.
+const (
+	handed     Place = iota // the component had it
+	Admitted                // it was about to be handed to the component
+	Unadmitted              // it was not yet ordered with the timers of its key
+	places
+)
+
+// Released is what was waiting, and no longer has to.
+type Released struct {
+	Tuples     []transfer.Delivery // for the component, in order
+	Unadmitted []transfer.Delivery // they come next, before the tuples of the task's queue
+	Keys       []string            // that are no longer blocked
+}
+
+// NewTuples returns an empty set.
+func NewTuples() *Tuples { return &Tuples{delayed: NewQueue[*lane](), byKey: map[string]*lane{}} }
+
+// Len returns the number of tuples.
+func (t *Tuples) Len() int {
+	if t == nil {
+		return 0
+	}
+	return int(t.size.Load())
+}
+
+// Empty reports whether there are neither tuples nor blocked keys.
+func (t *Tuples) Empty() bool { return t == nil || t.lanes.Load() == 0 }
+
+// Exceeds reports whether there are at least so many tuples, or bytes of encoded values.
+func (t *Tuples) Exceeds(tuples, bytes int) bool {
+	return t.Len() >= tuples || t.bytes.Load() >= int64(bytes)
+}
+
+// Ready returns a channel that yields when a delay may be over.
+func (t *Tuples) Ready() <-chan time.Time {
+	if t == nil {
+		return nil
+	}
+	return t.delayed.Ready()
+}
+
+// Blocking reports whether any key is blocked. It is cheap enough to be called for each tuple.
+func (t *Tuples) Blocking() bool { return t != nil && t.blocking.Load() }
+
+// Blocks reports whether a key is blocked.
+func (t *Tuples) Blocks(key string) bool {
+	if !t.Blocking() {
+		return false
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.byKey[key] != nil
+}
+
+// Add adds a tuple that the component had, and blocks its key until due. If the key is blocked already, the tuple waits with the
+// others. With a nil tuple it only blocks the key. id is that of the tuple in flight if its process now returns the later tuples of
+// the key; otherwise 0.
+func (t *Tuples) Add(key string, d *transfer.Delivery, due time.Time, id uint64) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.returned = max(t.returned, id)
+	l := t.byKey[key]
+	if l == nil {
+		l = &lane{key: key}
+		t.lanes.Add(1)
+		t.delayed.Add(l, due)
+		if key != "" {
+			t.byKey[key] = l
+			t.blocking.Store(true)
+		}
+	}
+	if id != 0 && l.fence == 0 {
+		l.fence, t.unfenced = math.MaxUint64, append(t.unfenced, l)
+	}
+	if d != nil {
+		t.append(l, handed, d)
+	}
+}
+
+// Withhold adds a tuple behind the others of its key. It returns false, and does nothing, if the key is not blocked.
+func (t *Tuples) Withhold(key string, place Place, d *transfer.Delivery) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	l := t.byKey[key]
+	if l != nil {
+		t.append(l, place, d)
+	}
+	return l != nil
+}
+
+func (t *Tuples) append(l *lane, place Place, d *transfer.Delivery) {
+	l.lists[place] = append(l.lists[place], *d)
+	t.count(d, 1)
+}
+
+func (t *Tuples) count(d *transfer.Delivery, sign int64) {
+	t.size.Add(sign)
+	t.bytes.Add(sign * int64(len(d.Tuple.JSON)+len(d.Tuple.Packed)))
+}
+
+// Fence records that no tuple of a key that is blocked now gets the ID next or a higher one. The goroutine that hands tuples to the
+// process calls it between two of them. It returns the highest ID that Add has got since the last call; 0: none. The process has to
+// be told of that ID before it gets another tuple, so that it stops returning the tuples of these keys.
+func (t *Tuples) Fence(next uint64) (returned uint64) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, l := range t.unfenced {
+		l.fence = next
+	}
+	returned, t.returned, t.unfenced = t.returned, 0, nil
+	return returned
+}
+
+// Take removes the tuples whose delay is over, or with all set those with any delay, unless the process may still return some of
+// their key. oldest is the lowest ID that a tuple in flight can have.
+func (t *Tuples) Take(all bool, oldest uint64) (r Released) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.due = slices.DeleteFunc(append(t.due, t.delayed.Take(all)...), func(l *lane) bool {
+		if oldest < l.fence {
+			return false
+		}
+		r.Tuples = append(append(r.Tuples, l.lists[handed]...), l.lists[Admitted]...)
+		r.Unadmitted = append(r.Unadmitted, l.lists[Unadmitted]...)
+		if l.key != "" {
+			r.Keys = append(r.Keys, l.key)
+			delete(t.byKey, l.key)
+		}
+		t.lanes.Add(-1)
+		return true
+	})
+	for _, list := range [][]transfer.Delivery{r.Tuples, r.Unadmitted} {
+		for i := range list {
+			t.count(&list[i], -1)
+		}
+	}
+	t.blocking.Store(len(t.byKey) > 0)
+	return r
+}
+
+// Values returns all tuples in no particular order, without removing them.
+func (t *Tuples) Values() (all []transfer.Delivery) {
+	if t.Empty() {
+		return nil
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, l := range append(t.delayed.Values(), t.due...) {
+		for _, list := range l.lists {
+			all = append(all, list...)
+		}
+	}
+	return all
+}
