@@ -70,8 +70,8 @@ func TestAFailedCallLeavesItsStateAsItWas(t *testing.T) {
 		}); err != nil {
 			t.Fatal(err)
 		}
-		// a and b failed twice each, and came again behind those that did not fail any more
-		want := map[string]string{"accounts[]": `{"Entries":["a","a","a","b","c"],"Sum":23058430092136939520}`, "last[]": `"c"`, "raw[]": "5"}
+		// each line failed twice when it first came, and held back the later ones
+		want := map[string]string{"accounts[]": `{"Entries":["a","b","a","c","a"],"Sum":23058430092136939520}`, "last[]": `"a"`, "raw[]": "5"}
 		if !reflect.DeepEqual(got, want) {
 			t.Errorf("%v, want %v", got, want)
 		}

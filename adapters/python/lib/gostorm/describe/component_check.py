@@ -31,8 +31,8 @@ def component_problems(topology: DeclaredTopology) -> Iterator[Problem]:
             if mistake:
                 yield Problem(mistake, at=spec.at)
         if len(positions) == 1:
-            message = f"{spec.component_cls.__name__} has the method {positions[0]}: to resume at its offset, a spout needs both " \
-                      "position and seek"
+            message = f"{spec.component_cls.__name__} has the method {positions[0]}: to resume at its offset, a spout needs " \
+                      "both position and seek"
             yield Problem(message, at=spec.at, severity="warning")  # the method may have another purpose
 
 
