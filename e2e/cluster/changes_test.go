@@ -152,6 +152,9 @@ func TestASecuredCluster(t *testing.T) {
 	c.StartAll()
 	const n = 1500
 	folder := t.TempDir()
+	if err := os.WriteFile(folder+".more", nil, 0o644); err != nil { // the topology must not finish before the checks
+		t.Fatal(err)
+	}
 	c.Must("submit", "../testdata/topology/crew.rb", "--name", "numbers", "--", fmt.Sprint(n), folder)
 	if s := c.Status("numbers"); s.Workers != 3 || s.State != "running" {
 		t.Errorf("%+v", s)
@@ -183,6 +186,9 @@ func TestASecuredCluster(t *testing.T) {
 	refused("--ca FILE", []string{"GSTORM_CA="}, "list")
 	rolesAreKept(c, file("tls", "n1", "ca.pem"), tokens)
 	callersAreKnown(c, file("tls", "n1", "ca.pem"), tokens["alice"])
+	if err := os.Remove(folder + ".more"); err != nil {
+		t.Fatal(err)
+	}
 	c.Until("the topology has finished", func() bool {
 		stdout, _, err := c.Run("list")
 		return err == nil && !strings.Contains(stdout, "numbers")

@@ -28,7 +28,7 @@ func TestSubmitSaysThatPackagesCantBeInstalled(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	_, stderr, err := c.Run("submit", filepath.Join(folder, "topologies", "wc.py"))
+	_, stderr, err := c.Run("submit", "--timeout", "10m", filepath.Join(folder, "topologies", "wc.py"))
 	if err == nil || !strings.Contains(stderr, "gstorm: wc does not run: node n1 can't prepare for it: virtualenvs/wc.txt: error: pip install -r virtualenvs/wc.txt failed") ||
 		!strings.Contains(stderr, "no-such-package==1") {
 		t.Errorf("%v: %s", err, stderr)

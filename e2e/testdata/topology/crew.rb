@@ -1,12 +1,14 @@
 # Emits the numbers from 1 to the first argument, at most 200 a second. Each is written to a file in the folder of the second
-# argument before it is acked.
+# argument before it is acked. More numbers follow while there is a file with the name of that folder and ".more".
 require "gstorm"
 
 class Numbers < Gstorm::ReliableSpout
   output_fields :n
 
   def each_tuple
-    1.upto(Integer(ARGV[0])) do |n|
+    1.step do |n|
+      break if n > Integer(ARGV[0]) && !File.exist?("#{ARGV[1]}.more")
+
       sleep 0.005
       yield n
     end
