@@ -92,6 +92,12 @@ func newCluster(t *testing.T, n int) []*member {
 	for _, m := range all[1:] {
 		byLeader(t, all, "member", func(leader *member) error { return leader.SetServer(m.server()) })
 	}
+	for _, m := range all { // a member does not vote for one that it does not know yet
+		eventually(t, "configuration", func() bool {
+			servers, err := m.Servers()
+			return err == nil && len(servers) == n
+		})
+	}
 	return all
 }
 
