@@ -15,8 +15,8 @@ import (
 	"time"
 )
 
-// startLimit limits how long a server may take to start.
-const startLimit = 2 * time.Minute
+// startLimit limits how long a server may take to start. RabbitMQ needs minutes on a busy machine.
+const startLimit = 10 * time.Minute
 
 // Server is a program that a test has started, such as a database. It ends with the test.
 type Server struct {
