@@ -241,8 +241,8 @@ func (c *Component) RunsQueries() bool {
 	return c.Implementation.Type == BuiltinImplementation && c.Implementation.Name == QueriesBuiltin
 }
 
-// settleQueries subscribes a bolt queries without inputs to the streams that do not come of its own answers. Of built-in components it takes only
-// the default streams: others, such as those of late tuples, mean something to their component when somebody subscribes.
+// settleQueries subscribes a bolt queries without inputs to the streams that do not derive from its own answers. Of built-in components it takes only
+// the default streams: others, such as those of late tuples, mean something to their component when they have a subscriber.
 func (t *Topology) settleQueries(s *settling) {
 	at := slices.IndexFunc(t.Components, func(c Component) bool { return c.RunsQueries() && len(c.Inputs) == 0 })
 	if at < 0 {
@@ -265,7 +265,7 @@ func (t *Topology) settleQueries(s *settling) {
 	}
 }
 
-// below returns a component and all that get tuples which come of its own.
+// below returns a component and all components downstream of it.
 func (t *Topology) below(id string) map[string]bool {
 	found := map[string]bool{id: true}
 	for more := true; more; {

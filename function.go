@@ -23,7 +23,7 @@ type Function struct {
 // Next implements Spout.
 func (f *Function) Next(context.Context, *SpoutCollector) error { return nil }
 
-// Call identifies a call of a Function. All tuples that come of a call have the same.
+// Call identifies a call of a Function. All tuples that derive from a call have the same one.
 type Call int64
 
 // Errors of Collector.Call.
@@ -45,13 +45,13 @@ type CallBolt interface {
 
 // CallSink is an optional interface of a BoltSink, for bolts that handle calls.
 type CallSink interface {
-	// Call returns the call that the current tuple comes of, or ErrNoCall or ErrSeveralCalls.
+	// Call returns the call that the current tuple derives from, or ErrNoCall or ErrSeveralCalls.
 	Call() (Call, error)
-	// Answer adds a tuple to the answer of the call that the current tuple comes of.
+	// Answer adds a tuple to the answer of the call that the current tuple derives from.
 	Answer(t *Tuple) error
 }
 
-// Call returns the call that the current tuple comes of, or ErrNoCall or ErrSeveralCalls.
+// Call returns the call that the current tuple derives from, or ErrNoCall or ErrSeveralCalls.
 func (c *Collector) Call() (Call, error) {
 	if sink, ok := c.sink.(CallSink); ok {
 		return sink.Call()
@@ -59,7 +59,7 @@ func (c *Collector) Call() (Call, error) {
 	return 0, ErrNoCall
 }
 
-// Answer adds a tuple to the answer of the call that the current tuple comes of. The errors are those of Call.
+// Answer adds a tuple to the answer of the call that the current tuple derives from. The errors are those of Call.
 func (c *Collector) Answer(t *Tuple) error {
 	if sink, ok := c.sink.(CallSink); ok {
 		return sink.Answer(t)

@@ -199,7 +199,7 @@ type KeptSink interface {
 	Kept(state string) (any, error)
 }
 
-// Kept returns what the component in the setting StateOf remembers of the key of the current tuple; nil: nothing. The key has the values by which
+// Kept returns the state that the component in the setting StateOf has for the key of the current tuple; nil: nothing. The key has the values by which
 // the tuple is grouped. state names one of several states; "" is the only one. The result has the types that values from other processes have.
 func (c *Collector) Kept(state string) (any, error) {
 	if sink, ok := c.sink.(KeptSink); ok {

@@ -132,7 +132,7 @@ func (w *Worker) Failures(most int) stats.Failures {
 	return all
 }
 
-// Profile returns where the time of a component's tasks on this worker has gone since somebody began to ask, and has samples taken for ten
+// Profile returns where the time of a component's tasks on this worker has gone since the first of the recent calls, and has samples taken for ten
 // more seconds.
 func (w *Worker) Profile(component string) stats.Profile {
 	all := stats.Profile{Component: component}

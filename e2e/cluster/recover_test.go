@@ -28,7 +28,7 @@ func recoverFrom(c *harness.Cluster, i int) (string, error) {
 	return string(text), err
 }
 
-// TestAClusterIsRecoveredFromOneVoter: where most voters are lost, one goes on alone. The others join it when they come back, even if they
+// TestAClusterIsRecoveredFromOneVoter: where most voters are lost, one continues alone. The others join it when they come back, even if they
 // were a cluster of their own meanwhile.
 func TestAClusterIsRecoveredFromOneVoter(t *testing.T) {
 	t.Parallel()

@@ -113,7 +113,7 @@ func killNowAndThen(dir, topology string, victims []string, over <-chan struct{}
 			if err != nil || !slices.Contains(victims, component) {
 				continue
 			}
-			os.Remove(file) // whatever comes of it: a process id is used once
+			os.Remove(file) // whatever the outcome: a process id is used once
 			if ours(pid, topology) && syscall.Kill(pid, syscall.SIGKILL) == nil {
 				killed++
 				break
