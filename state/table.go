@@ -75,16 +75,38 @@ func (t *Table) Decoded(state string, key []byte, value any) {
 // ttl; in a large table it finds them within 64 calls. If values can't be encoded, the error names the first one. They are left out,
 // so what is stored stays, and the others are added all the same. The changes have no Component.
 func (t *Table) Changes(now int64, add func(Change)) error {
+	t.Tidy(now)
+	return t.changes(add, (*Values).remove)
+}
+
+// ChangesInUse is Changes for a table that another goroutine reads meanwhile. Places stay valid, because nothing is removed before Tidy.
+func (t *Table) ChangesInUse(add func(Change)) error {
+	return t.changes(add, func(v *Values, i uint32) { v.reported = append(v.reported, i) })
+}
+
+// Tidy does what ChangesInUse leaves out: it frees the memory of deleted values, and deletes those that have ended by their ttl.
+func (t *Table) Tidy(now int64) {
+	for _, v := range t.states {
+		for _, i := range v.reported {
+			if e := v.at(i); e.kind == deleted && !e.changed {
+				v.remove(i)
+			}
+		}
+		v.reported = v.reported[:0]
+		v.sweep(now)
+	}
+}
+
+func (t *Table) changes(add func(Change), remove func(*Values, uint32)) error {
 	var failed error
 	failures := 0
 	for _, v := range t.states {
-		v.sweep(now)
 		for _, i := range v.changed {
 			e := v.at(i)
 			e.changed = false
 			c := Change{State: v.name, Key: e.key(), Written: e.written}
 			if e.kind == deleted {
-				v.remove(i)
+				remove(v, i)
 				add(c)
 				continue
 			}
@@ -140,13 +162,14 @@ type Values struct {
 	ttl  int64 // in milliseconds; 0: values have no end
 	seed maphash.Seed
 
-	heads   []uint32 // first entry of each bucket; the length is a power of two
-	chunks  []*chunk // all entries
-	used    uint32   // number of entries in chunks, free ones included
-	free    uint32   // first of the free entries
-	live    int      // number of values
-	changed []uint32 // entries to report
-	swept   uint32   // where the search for ended values goes on
+	heads    []uint32 // first entry of each bucket; the length is a power of two
+	chunks   []*chunk // all entries
+	used     uint32   // number of entries in chunks, free ones included
+	free     uint32   // first of the free entries
+	live     int      // number of values
+	changed  []uint32 // entries to report
+	reported []uint32 // entries of deleted values that ChangesInUse has reported
+	swept    uint32   // where the search for ended values goes on
 }
 
 // chunkSize is the number of entries that are allocated together.
@@ -194,7 +217,7 @@ func (v *Values) at(i uint32) *entry { return &v.chunks[(i-1)/chunkSize].entries
 
 func (v *Values) object(i uint32) *any { return &v.chunks[(i-1)/chunkSize].objects[(i-1)%chunkSize] }
 
-// Place is where the value of a key is. It is valid until the next call of Table.Changes. 0 is no place.
+// Place is where the value of a key is. It is valid until the next call of Table.Changes or Table.Tidy. 0 is no place.
 type Place uint32
 
 // Find returns the place of a key; 0: there is no value, and no deleted one that Table.Changes has not reported yet.

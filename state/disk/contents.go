@@ -79,6 +79,18 @@ func openContents(f folder) (*contents, error) {
 	return c, nil
 }
 
+// format returns the highest format of the files.
+func (c *contents) format() int {
+	format := 1
+	if c.base != nil {
+		format = c.base.format
+	}
+	for _, log := range c.logs {
+		format = max(format, log.format)
+	}
+	return format
+}
+
 // dropEmpty leaves out logs without a record, except for the first. The one before may have got the commits that belong behind them: if
 // the next log can't be made for sure, the last one goes on.
 func (c *contents) dropEmpty() {
@@ -271,6 +283,9 @@ func writeValues(p *part, number uint64, each func(add func(*state.Change) error
 		return p.append(e.end(number))
 	}
 	err := each(func(c *state.Change) error {
+		if err := p.raise(state.Format(c.State)); err != nil {
+			return err
+		}
 		if e.Add(c); len(e.Text) < baseRecord {
 			return nil
 		}

@@ -28,8 +28,8 @@ func (s stream) WriteAt(text []byte, _ int64) (int, error) { return s.to.Write(t
 func Copy(dir string, has func(*state.Change) bool, to io.Writer) (number uint64, err error) {
 	err = read(dir, new(buffer), func(files *contents) error {
 		number = files.number
-		p := &part{file: stream{to: to}}
-		if err := p.append(header(files.topology)); err != nil {
+		p := &part{file: stream{to: to}, format: state.NewestFormat} // the format of a stream can't be raised later
+		if err := p.append(header{files.format(), files.topology}.text()); err != nil {
 			return err
 		}
 		return writeValues(p, number, func(add func(*state.Change) error) error {
@@ -49,10 +49,11 @@ func Copy(dir string, has func(*state.Change) bool, to io.Writer) (number uint64
 func ReadCopy(from io.Reader, f func(*state.Change) error) (topology string, number uint64, err error) {
 	var b buffer
 	in := bufio.NewReaderSize(from, 1<<16)
-	topology, at, err := readLines(in, "the copy of a state")
+	h, at, err := readLines(in, "the copy of a state")
 	if err != nil {
 		return "", 0, err
 	}
+	topology = h.topology
 	for {
 		var head [headSize]byte
 		if _, err = io.ReadFull(in, head[:]); err != nil {

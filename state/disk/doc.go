@@ -4,7 +4,8 @@
 // begins, and the next base is made of these two in the background. So the folder has at most three times the size of the state, and
 // a crash at any moment leaves files that can be read.
 //
-// Each file begins with the line "gstorm-state 1" and a line with the name of the topology. A later format has another number there,
+// Each file begins with the line "gstorm-state 1" and a line with the name of the topology. The number is the format: it becomes 2 before
+// the file gets a value that needs it (state.Format), and nothing else differs. A later format has another number there,
 // followed by the version of gstorm that reads it. Then come records: the length of the content (8 bytes, the lowest first), the number
 // of the commit (8 bytes), a CRC-32C of both and the content (4 bytes), and the content. A commit is one record. A base has many,
 // and ends with an empty one.

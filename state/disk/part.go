@@ -2,17 +2,18 @@ package disk
 
 import (
 	"bufio"
-	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"strconv"
 	"strings"
+
+	"github.com/gstorm/gstorm/state"
 )
 
-// firstLine is how every file begins.
-const firstLine = "gstorm-state 1"
+// firstWord is how every file begins. The format follows.
+const firstWord = "gstorm-state "
 
 const (
 	baseSuffix = ".base"
@@ -25,8 +26,9 @@ type part struct {
 	file
 	name   string
 	number uint64 // the commit of a base, or the commit behind which a log begins
-	begin  int64  // of the records
-	size   int64  // up to the end of the last valid record
+	format int
+	begin  int64 // of the records
+	size   int64 // up to the end of the last valid record
 }
 
 // FormatError says that a later version of gstorm has written a file.
@@ -41,7 +43,7 @@ func (e *FormatError) Error() string {
 	if e.Needs != "" {
 		needs = "gstorm " + e.Needs
 	}
-	return fmt.Sprintf("%s has format %s, but this gstorm reads format 1: %s is needed", e.File, e.Format, needs)
+	return fmt.Sprintf("%s has format %s, but this gstorm reads formats 1 to %d: %s is needed", e.File, e.Format, state.NewestFormat, needs)
 }
 
 // split returns number and suffix of the name of a file. ok is false if it is not the name of a base or log.
@@ -60,46 +62,69 @@ func openPart(f folder, name string) (p *part, topology string, err error) {
 	}
 	p = &part{file: opened, name: name}
 	p.number, _, _ = split(name)
+	var h header
 	if p.size, err = opened.Size(); err == nil {
-		topology, p.begin, err = readHeader(opened, p.size, f.path(name))
+		h, p.begin, err = readHeader(opened, p.size, f.path(name))
 	}
 	if err != nil {
 		return nil, "", errors.Join(err, opened.Close())
 	}
-	return p, topology, nil
+	p.format = h.format
+	return p, h.topology, nil
 }
 
-func readHeader(file io.ReaderAt, size int64, path string) (topology string, begin int64, err error) {
+// header is the first lines of a file.
+type header struct {
+	format   int
+	topology string
+}
+
+func readHeader(file io.ReaderAt, size int64, path string) (h header, begin int64, err error) {
 	return readLines(bufio.NewReaderSize(io.NewSectionReader(file, 0, min(size, 1<<16)), 256), path)
 }
 
 // readLines reads the first lines, and returns how long they are.
-func readLines(in *bufio.Reader, path string) (topology string, length int64, err error) {
+func readLines(in *bufio.Reader, path string) (h header, length int64, err error) {
 	first, err := in.ReadString('\n')
 	if err != nil && !errors.Is(err, io.EOF) {
-		return "", 0, err
+		return h, 0, err
 	}
 	words := strings.Fields(first)
-	if len(words) < 2 || words[0] != "gstorm-state" {
-		return "", 0, fmt.Errorf("%s is not a file with gstorm's state", path)
+	if len(words) < 2 || words[0]+" " != firstWord {
+		return h, 0, fmt.Errorf("%s is not a file with gstorm's state", path)
 	}
-	if strings.TrimSuffix(first, "\n") != firstLine {
-		return "", 0, &FormatError{path, words[1], strings.Join(words[2:], " ")}
+	h.format, _ = strconv.Atoi(words[1])
+	if h.format < 1 || h.format > state.NewestFormat || strings.TrimSuffix(first, "\n") != firstWord+strconv.Itoa(h.format) {
+		return h, 0, &FormatError{path, words[1], strings.Join(words[2:], " ")}
 	}
 	second, err := in.ReadBytes('\n')
 	if err == nil {
-		err = json.Unmarshal(second, &topology)
+		err = json.Unmarshal(second, &h.topology)
 	}
 	if err != nil {
-		return "", 0, &DamagedError{path, int64(len(first)), errors.New("the name of the topology can't be read")}
+		return h, 0, &DamagedError{path, int64(len(first)), errors.New("the name of the topology can't be read")}
 	}
-	return topology, int64(len(first) + len(second)), nil
+	return h, int64(len(first) + len(second)), nil
 }
 
-// header returns the first lines of a file.
-func header(topology string) []byte {
-	name, _ := json.Marshal(topology) // a string has no errors
-	return bytes.Join([][]byte{[]byte(firstLine), name, nil}, []byte{'\n'})
+func (h header) text() []byte {
+	name, _ := json.Marshal(h.topology) // a string has no errors
+	return fmt.Appendf(nil, "%s%d\n%s\n", firstWord, h.format, name)
+}
+
+// raise changes the format of a file to one that can have the values of a state. It writes one byte, so a crash leaves a valid line.
+func (p *part) raise(format int) error {
+	if format <= p.format {
+		return nil
+	}
+	if _, err := p.WriteAt([]byte(strconv.Itoa(format)), int64(len(firstWord))); err != nil {
+		return err
+	}
+	if err := p.Sync(); err != nil {
+		return err
+	}
+	p.format = format
+	return nil
 }
 
 // createPart makes a file that is complete when its name appears. write appends its records.
@@ -109,8 +134,8 @@ func createPart(f folder, number uint64, suffix, topology string, write func(p *
 	if err != nil {
 		return nil, err
 	}
-	p := &part{file: created, name: name, number: number}
-	if err = p.append(header(topology)); err == nil {
+	p := &part{file: created, name: name, number: number, format: 1}
+	if err = p.append(header{p.format, topology}.text()); err == nil {
 		p.begin = p.size
 		err = write(p)
 	}

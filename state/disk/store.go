@@ -118,19 +118,27 @@ func (s *Store) Load(f func(*state.Change) error) (number uint64, err error) {
 // Commit stores changes. When it returns nil they survive the end of the machine. After an error nothing has changed, and the caller may
 // try again. number must be larger than that of the last commit.
 func (s *Store) Commit(number uint64, changes []state.Change) error {
-	return s.commit(number, state.Pack(changes))
+	format := 1
+	for i := range changes {
+		format = max(format, state.Format(changes[i].State))
+	}
+	return s.commit(number, state.Pack(changes), format)
 }
 
 // CommitPacked is Commit with the changes as a state.Packer has written them.
 func (s *Store) CommitPacked(number uint64, changes []byte) error {
-	if err := state.Unpack(changes, func(*state.Change, []byte) error { return nil }); err != nil {
+	format := 1
+	if err := state.Unpack(changes, func(c *state.Change, _ []byte) error {
+		format = max(format, state.Format(c.State))
+		return nil
+	}); err != nil {
 		return err // it would make the folder unreadable
 	}
-	return s.commit(number, changes)
+	return s.commit(number, changes, format)
 }
 
 // commit appends a record. The commits before it are final then, and can become a base.
-func (s *Store) commit(number uint64, content []byte) error {
+func (s *Store) commit(number uint64, content []byte, format int) error {
 	f := s.files
 	if number <= f.number {
 		return fmt.Errorf("checkpoint %d can't follow checkpoint %d", number, f.number)
@@ -144,6 +152,9 @@ func (s *Store) commit(number uint64, content []byte) error {
 	}
 	s.compact()
 	log := f.logs[len(f.logs)-1]
+	if err := log.raise(format); err != nil {
+		return err
+	}
 	size := log.size
 	head := headOf(number, content)
 	err := log.append(head[:])

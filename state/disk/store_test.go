@@ -128,7 +128,7 @@ func TestFoldersThatCannotBeUsed(t *testing.T) {
 		}
 	}
 	for text, want := range map[string]string{
-		"gstorm-state 2 1.4.0\nanything": "0.log has format 2, but this gstorm reads format 1: gstorm 1.4.0 is needed",
+		"gstorm-state 3 1.4.0\nanything": "0.log has format 3, but this gstorm reads formats 1 to 2: gstorm 1.4.0 is needed",
 		"gstorm-state 3\n":               "a newer gstorm is needed",
 		"2026-01-01 started\n":           "0.log is not a file with gstorm's state",
 		"":                               "0.log is not a file with gstorm's state",
@@ -239,7 +239,7 @@ func FuzzRead(f *testing.F) {
 		}
 		m := newMachine(nil)
 		m.steps, m.room = 1<<30, 1<<30
-		m.files["0.log"] = &memory{on: m, data: append(header("t"), text...)}
+		m.files["0.log"] = &memory{on: m, data: append(header{1, "t"}.text(), text...)}
 		s, err := open(m, "t")
 		if err != nil {
 			if !errors.As(err, new(*DamagedError)) {
@@ -300,5 +300,33 @@ func BenchmarkStore(b *testing.B) {
 	})
 	if err := s.Close(); err != nil {
 		b.Fatal(err)
+	}
+}
+
+// Earlier versions read a directory and its copies until it has values that they would lose. From then on its format is 2.
+func TestTheFormatRisesWithTheValues(t *testing.T) {
+	dir := t.TempDir()
+	s, err := Open(dir, "t")
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.small = 0 // each commit makes a base
+	for i, step := range []struct{ state, want string }{{"total", "1"}, {state.Carried, "2"}, {"total", "2"}, {"total", "2"}} {
+		change := state.Change{Component: "c", State: step.state, Key: "[0]", Value: []byte(strings.Repeat("1", 1000<<i))}
+		if err := s.CommitPacked(uint64(i+1), state.Pack([]state.Change{change})); err != nil {
+			t.Fatal(err)
+		}
+		s.finish(true)
+		var copied strings.Builder
+		if _, err := Copy(dir, nil, &copied); err != nil || !strings.HasPrefix(copied.String(), "gstorm-state "+step.want+"\n") {
+			t.Fatalf("after commit %d a copy begins with %.20q: %v", i+1, copied.String(), err)
+		}
+	}
+	if err := s.Close(); err != nil {
+		t.Fatal(err)
+	}
+	values := 0
+	if _, _, err := Read(dir, func(*state.Change) error { values++; return nil }); err != nil || values != 2 {
+		t.Errorf("%d values: %v", values, err)
 	}
 }

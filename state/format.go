@@ -1,0 +1,17 @@
+package state
+
+// Carried is the name of the state that has the tuples which a bolt had not answered at the checkpoint. The key [TASK] lists the chunks
+// of a task's tuples in their order, and [TASK,CHUNK] has one of them. TASK is the task's index.
+const Carried = "gstorm.carried"
+
+// NewestFormat is the highest format of stored state that this version reads.
+const NewestFormat = 2
+
+// Format returns the lowest format of stored state that can have values of a state. A version that only reads lower formats would
+// lose these values, so a store records the format before it stores one.
+func Format(state string) int {
+	if state == Carried {
+		return 2
+	}
+	return 1
+}
