@@ -157,7 +157,7 @@ func (s State[T]) sink(out *Collector) StateSink {
 	return sink
 }
 
-// AnyState is a State of any type.
+// AnyState is a State, ListState, MapState or SetState of any type.
 type AnyState interface {
 	declare() (name string, options map[string]any, err error)
 }

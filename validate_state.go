@@ -5,6 +5,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/gstorm/gstorm/internal/value/collection"
 )
 
 // The values of the key Guarantee.
@@ -142,9 +144,14 @@ func (v *validation) stateOptions(c *Component, name string, value any) {
 		v.errorf(c.At, "bolt %q: the state %q is declared with %v, not with options such as {ttl: 7200}", c.ID, name, value)
 	}
 	for _, option := range slices.Sorted(maps.Keys(options)) {
-		if option != "ttl" {
-			v.errorf(c.At, "bolt %q: the state %q has no option %q, only ttl", c.ID, name, option)
-		} else if !secondsAboveZero.fit(options, option) {
+		switch {
+		case option == collection.Option:
+			if !collection.KindOf(options).Valid() {
+				v.errorf(c.At, "bolt %q: the state %q: collection is %v, and has to be list, map or set", c.ID, name, options[option])
+			}
+		case option != "ttl":
+			v.errorf(c.At, "bolt %q: the state %q has no option %q, only ttl and collection", c.ID, name, option)
+		case !secondsAboveZero.fit(options, option):
 			v.errorf(c.At, "bolt %q: the state %q: %v", c.ID, name, Config(options).wrongValue(option, secondsAboveZero.expected))
 		}
 	}

@@ -85,6 +85,9 @@ func New(o Options) (*Worker, error) {
 	if err := w.env.Checkpoints.Load(); err != nil {
 		return nil, err
 	}
+	if err := w.env.FinishRestore(); err != nil {
+		return nil, err
+	}
 	if w.env.Unready.Load() == 0 {
 		w.begin()
 	}

@@ -137,6 +137,10 @@ type StateValue struct {
 	Value []byte // JSON text; nil: none
 }
 
+// ExpiresPrefix, followed by the name of a state, is the StateValue.State whose value says when that state expires, in milliseconds since 1970.
+// Only bolts with collections get it.
+const ExpiresPrefix = "gstorm.expires."
+
 // AppendStates appends the frame that answers a Get (FeatureState): the values of each of its keys, in their order. The answers are
 // written in the order of the gets, before tuples that wait.
 func AppendStates(dst []byte, keys [][]StateValue) []byte {

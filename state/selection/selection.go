@@ -54,7 +54,8 @@ func Of(p *plan.Plan, tasks []int) Selection {
 // Has reports whether a stored value is selected. A damaged key is, so that the worker can name it.
 func (s Selection) Has(change *state.Change) bool {
 	keys, ok := s[change.Component]
-	if !ok || change.Key == NoKey || !slices.Contains(keys.States, change.State) {
+	name, key := change.Declared()
+	if !ok || key == NoKey || !slices.Contains(keys.States, name) {
 		return true
 	}
 	group, err := groupOf(keys.Grouped, change)
@@ -90,7 +91,8 @@ func groupOf(grouped int, change *state.Change) (int, error) {
 	if grouped <= 0 {
 		return 0, nil
 	}
-	text := []byte(change.Key)
+	_, key := change.Declared()
+	text := []byte(key)
 	if change.State == "" {
 		var values []json.RawMessage
 		err := json.Unmarshal(text, &values)

@@ -44,7 +44,7 @@ func TestAWorkerGetsTheValuesOfItsTasks(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for name, key := range map[string]string{"items": "[%d]", gstorm.Timers: "[%d]", "": `[%d,"window"]`} {
+		for name, key := range map[string]string{"items": "[%d]", "gstorm.list.items": "[%d,-3]", gstorm.Timers: "[%d]", "": `[%d,"window"]`} {
 			change := &state.Change{Component: "cart", State: name, Key: fmt.Sprintf(key, user)}
 			if got := s.Has(change); got != slices.Contains(own, owner) {
 				t.Errorf("%+v of task %d: %v", change, owner, got)

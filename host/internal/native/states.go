@@ -15,6 +15,8 @@ type stateCall struct {
 	key    tupleKey
 	states []callState // those that the bolt declares
 	timers []changedTimer
+
+	collections []callCollection // they are not in states
 }
 
 // callState is a state of a Go bolt during a call.
@@ -45,6 +47,10 @@ type changedTimer struct {
 // newStateCall returns the states that a bolt declares, for its first call.
 func newStateCall(m *task.Memory) (c stateCall) {
 	for _, name := range m.Names {
+		if of := m.Collections[name]; of != nil {
+			c.collections = append(c.collections, callCollection{name: name, of: of})
+			continue
+		}
 		c.states = append(c.states, callState{name: name, values: m.Table.State(name)})
 	}
 	return c
@@ -58,6 +64,9 @@ func (c *stateCall) begin() {
 	c.known = false
 	for i := range c.states {
 		c.states[i].found, c.states[i].change = false, unchanged
+	}
+	for i := range c.collections {
+		c.collections[i].used = false
 	}
 	c.timers = c.timers[:0]
 }
@@ -75,6 +84,7 @@ func (c *stateCall) settle(m *task.Memory) {
 func (c *stateCall) settleShared(m *task.Memory) {
 	m.Mutex.Lock()
 	defer m.Mutex.Unlock()
+	c.writeCollections(m)
 	c.write(m.Now)
 	for _, t := range c.timers {
 		if id := (task.TimerID{Name: t.name, Key: string(c.key.bytes())}); t.deleted {
@@ -113,10 +123,12 @@ func (s *callState) write(key *tupleKey, now int64) {
 
 // Cell implements cell.Sink.
 func (s *nativeSink) Cell(name string) any {
-	switch of := s.stateOf(name); of.change {
-	case set:
+	switch of := s.plainState(name); {
+	case of == nil:
+		return nil
+	case of.change == set:
 		return of.next
-	case deleted:
+	case of.change == deleted:
 		return nil
 	default:
 		return of.values.At(of.place, s.Memory.Now)
@@ -132,6 +144,12 @@ func (s *nativeSink) Change(name string) *any {
 
 // State implements gstorm.StateSink.
 func (s *nativeSink) State(name string) any {
+	if s.plainState(name) == nil {
+		if text := s.Collection(name).Text(); text != nil {
+			return text
+		}
+		return nil
+	}
 	value := s.Cell(name)
 	if c, ok := value.(cell.Cell); ok {
 		return c.Copy()
@@ -150,7 +168,9 @@ func (s *nativeSink) SetState(name string, value any) {
 
 // StateDecoded implements gstorm.StateSink.
 func (s *nativeSink) StateDecoded(name string, value any) {
-	s.stateOf(name)
+	if s.plainState(name) == nil {
+		return
+	}
 	s.Memory.Mutex.Lock()
 	defer s.Memory.Mutex.Unlock()
 	s.Memory.Table.Decoded(name, s.whole.states.key.bytes(), value)
@@ -158,6 +178,15 @@ func (s *nativeSink) StateDecoded(name string, value any) {
 
 // stateOf returns a state for the key of the current tuple. It panics if there is no key, or if the bolt does not declare the state.
 func (s *nativeSink) stateOf(name string) *callState {
+	of := s.plainState(name)
+	if of == nil {
+		panic(fmt.Errorf("gstorm: state %q is a list, map or set, which State can't change", name))
+	}
+	return of
+}
+
+// plainState is stateOf, but returns nil for a collection.
+func (s *nativeSink) plainState(name string) *callState {
 	states := s.whole.states.states
 	for i := range states {
 		if of := &states[i]; of.name == name {
@@ -166,6 +195,9 @@ func (s *nativeSink) stateOf(name string) *callState {
 			}
 			return of
 		}
+	}
+	if s.Memory.Collections[name] != nil {
+		return nil
 	}
 	panic(fmt.Errorf("gstorm: the bolt does not declare the state %q", name))
 }

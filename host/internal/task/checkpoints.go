@@ -152,7 +152,8 @@ func (w *Env) Restore(change *state.Change) (known bool, err error) {
 		return true, w.restorePosition(c, change)
 	}
 	owners := c.TaskIDs
-	if change.Key != selection.NoKey || len(c.GroupedBy()) == 0 {
+	name, key := change.Declared()
+	if key != selection.NoKey || len(c.GroupedBy()) == 0 {
 		owner, err := selection.Owner(c, change)
 		if err != nil {
 			return true, fmt.Errorf("component %q: the stored key %s is damaged: %w", c.ID, change.Key, err)
@@ -173,10 +174,12 @@ func (w *Env) Restore(change *state.Change) (known bool, err error) {
 			return true, m.Timers.load(change)
 		case change.State == state.Deferred && m.Timers != nil:
 			return true, m.Timers.loadDeferred(change)
-		case !slices.Contains(m.Names, change.State):
+		case !slices.Contains(m.Names, name):
 			return false, nil
 		default:
-			m.Table.Load(change)
+			if err := m.loader.Load(change); err != nil {
+				return true, fmt.Errorf("component %q: %w", c.ID, err)
+			}
 		}
 	}
 	return true, nil

@@ -131,7 +131,7 @@ func (w *Env) Connect(observe func(*gstorm.Tuple)) {
 		queues[t.ID], goCode[t.ID] = t.Queue, t.Queue != nil && InProcess(t.Component) && !t.Component.HasTimers() // timers defer single tuples
 	}
 	for _, t := range w.Own {
-		t.Answers = t.NewAnswers()
+		t.Answers, t.Memory.oldestInFlight = t.NewAnswers(), func() time.Time { return t.InFlight.Oldest() }
 		outbox := transfer.NewOutbox(t.ID, w.Plan.Epoch, queues, w.Network, t.held)
 		outbox.Dropped, outbox.TakesRuns = w.undeliverable, goCode
 		t.Out = emit.New(emit.Options{

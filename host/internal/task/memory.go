@@ -36,6 +36,13 @@ type Memory struct {
 	key   []byte       // scratch memory
 	Now   int64        // when a bolt in Go began its current batch, in milliseconds since 1970
 
+	// Collections has the states that are lists, maps or sets, by name; nil: there are none. Mutex guards them and the fields below.
+	Collections    map[string]*state.Collections
+	loader         *state.Loader  // nil after the restore
+	obsolete       []state.Change // for the next checkpoint, see state.Loader.Finish
+	expired        int64          // when ExpireCollections last ran
+	oldestInFlight func() time.Time
+
 	Teller gstorm.Teller // what others read of a bolt without a table; nil: nothing
 	keeper gstorm.Keeper // nil: the bolt is none, or its tasks do not have the keys for themselves
 	keyed  bool          // a key belongs to one task
@@ -70,6 +77,7 @@ func newMemory(c *plan.Component, index int) *Memory {
 		ttl[gstorm.Timers], ttl[state.Deferred] = 0, 0
 	}
 	m.Table = state.NewTable(ttl)
+	m.declareCollections(declared, ttl)
 	return m
 }
 
@@ -114,6 +122,9 @@ func (m *Memory) Get(asked *multilang.Message) ([][]multilang.StateValue, error)
 				values[i] = append(values[i], multilang.StateValue{State: name, Value: value})
 			}
 		}
+		if m.Collections != nil {
+			values[i] = m.appendCollections(values[i], key, now)
+		}
 	}
 	return values, nil
 }
@@ -132,6 +143,11 @@ func (m *Memory) Put(changed *multilang.Message) error {
 	m.key = key
 	if !slices.Contains(m.Names, changed.Name) {
 		return fmt.Errorf("state %q is not declared", changed.Name)
+	}
+	if s := m.Collections[changed.Name]; s != nil {
+		now := time.Now().UnixMilli()
+		m.ExpireCollections(now)
+		return s.Put(key, changed.Tuple, now)
 	}
 	var value any
 	if changed.Tuple != nil {
@@ -179,6 +195,7 @@ func (m *Memory) changes(now int64, add func(state.Change)) error {
 	if m.Table == nil {
 		return nil
 	}
+	m.collectionChanges(now, add)
 	return m.Table.Changes(now, add)
 }
 
@@ -222,6 +239,10 @@ func (m *Memory) resume(component any) error {
 func (m *Memory) Text(name string, key []byte) (json.RawMessage, error) {
 	m.Mutex.Lock()
 	defer m.Mutex.Unlock()
+	if s := m.Collections[name]; s != nil {
+		text, _ := s.Text(key, time.Now().UnixMilli())
+		return text, nil
+	}
 	switch value := m.Table.Get(name, key, time.Now().UnixMilli()).(type) {
 	case nil:
 		return nil, nil

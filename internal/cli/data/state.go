@@ -128,7 +128,7 @@ func (g *group) stateOf(c *cli.Context, isNew bool) (*storedState, error) {
 	if !c.Bool("topology") && (err == nil || isNew || filepath.Base(name) != name) {
 		return &storedState{
 			name: name,
-			read: func(f func(*state.Change) error) (string, uint64, error) { return store.Read(name, aboutComponents(f)) },
+			read: assembled(func(f func(*state.Change) error) (string, uint64, error) { return store.Read(name, aboutComponents(f)) }),
 			fill: func(each func(add func(*state.Change) error) error) error { return store.Import(name, each) },
 		}, nil
 	}
@@ -138,13 +138,33 @@ func (g *group) stateOf(c *cli.Context, isNew bool) (*storedState, error) {
 	}
 	return &storedState{
 		name: name,
-		read: func(f func(*state.Change) error) (string, uint64, error) {
+		read: assembled(func(f func(*state.Change) error) (string, uint64, error) {
 			return readTopology(c.Context, ask, name, aboutComponents(f))
-		},
+		}),
 		fill: func(each func(add func(*state.Change) error) error) error {
 			return fillTopology(c.Context, ask, name, each)
 		},
 	}, nil
+}
+
+// stateReader calls f with each stored value.
+type stateReader = func(f func(*state.Change) error) (topology string, number uint64, err error)
+
+// assembled returns a reader that has each list, map and set as one value, after all others.
+func assembled(read stateReader) stateReader {
+	return func(f func(*state.Change) error) (string, uint64, error) {
+		var collections state.Assembler
+		topology, number, err := read(func(c *state.Change) error {
+			if collections.Add(c) {
+				return nil
+			}
+			return f(c)
+		})
+		if err != nil {
+			return topology, number, err
+		}
+		return topology, number, collections.Each(f)
+	}
 }
 
 func readTopology(ctx context.Context, ask *api.Client, name string, f func(*state.Change) error) (topology string, number uint64, err error) {

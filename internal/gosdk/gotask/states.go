@@ -10,6 +10,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/gosdk/cell"
 	"github.com/gstorm/gstorm/internal/gosdk/timercall"
+	"github.com/gstorm/gstorm/internal/value/collection"
 	"github.com/gstorm/gstorm/multilang"
 	"github.com/gstorm/gstorm/state"
 )
@@ -21,6 +22,7 @@ var errNoAnswer = errors.New("gstorm has closed the connection without sending t
 type states struct {
 	names     []string
 	ttls      []time.Duration // 0: values have no end
+	kinds     []collection.Kind
 	hasTimers bool
 	ask       func(keys []json.RawMessage) ([]map[string]json.RawMessage, error)
 
@@ -49,7 +51,7 @@ type keyState struct {
 	values []stateValue
 }
 
-// stateValue is a value: a json.RawMessage as it came from gstorm, or what it stands for.
+// stateValue is a value: a json.RawMessage as it came from gstorm, what it stands for, or a *keyCollection.
 type stateValue struct {
 	value any
 	ends  time.Time // zero: never
@@ -79,6 +81,7 @@ func newStates(config gstorm.Config, ask func([]json.RawMessage) ([]map[string]j
 			return nil, fmt.Errorf("state %q: %w", name, err)
 		}
 		s.names, s.ttls = append(s.names, name), append(s.ttls, ttl)
+		s.kinds = append(s.kinds, collection.KindOf(o))
 	}
 	s.now, s.changed = make([]stateValue, len(s.names)), make([]bool, len(s.names))
 	return s, nil
@@ -123,7 +126,11 @@ func (s *states) load(tuples []gstorm.Tuple, by gstorm.Fields) error {
 	for i, k := range missing {
 		k.values = make([]stateValue, len(s.names))
 		for n, name := range s.names {
-			if text, ok := answer[i][name]; ok {
+			if s.kinds[n] != "" {
+				if k.values[n].value, err = newKeyCollection(name, s.kinds[n], answer[i]); err != nil {
+					return err
+				}
+			} else if text, ok := answer[i][name]; ok {
 				k.values[n] = s.valueOf(n, text)
 			}
 		}
@@ -143,6 +150,11 @@ func (s *states) valueOf(n int, value any) stateValue {
 func (s *states) begin(n int) {
 	s.current = s.batch[n]
 	copy(s.now, s.current.values)
+	for i := range s.now {
+		if c, ok := s.now[i].value.(*keyCollection); ok {
+			c.draft = nil // of a call that has failed
+		}
+	}
 	clear(s.changed)
 	s.timers = s.timers[:0]
 }
@@ -165,6 +177,10 @@ func (s *states) end(batch *multilang.PackedBatch, tuple uint64) error {
 		if changed {
 			batch.Put(s.names[n], []byte(k.key), texts[n])
 			k.values[n] = s.now[n]
+		} else if c, ok := s.now[n].value.(*keyCollection); ok {
+			if edits := c.keep(s.ttls[n]); edits != nil {
+				batch.Put(s.names[n], []byte(k.key), edits)
+			}
 		}
 	}
 	for _, t := range s.timers {
@@ -195,6 +211,12 @@ func (s *states) index(name string) int {
 // State implements gstorm.StateSink.
 func (s *boltSink) State(name string) any {
 	now := &s.states.now[s.states.index(name)]
+	if c, ok := now.value.(*keyCollection); ok {
+		if text := c.use().Text(); text != nil {
+			return text
+		}
+		return nil
+	}
 	if !now.ends.IsZero() && !time.Now().Before(now.ends) {
 		return nil
 	}
@@ -204,13 +226,18 @@ func (s *boltSink) State(name string) any {
 // SetState implements gstorm.StateSink.
 func (s *boltSink) SetState(name string, value any) {
 	n := s.states.index(name)
+	if s.states.kinds[n] != "" {
+		panic(fmt.Errorf("gstorm: state %q is a list, map or set, which State can't change", name))
+	}
 	s.states.now[n], s.states.changed[n] = s.states.valueOf(n, value), true
 }
 
 // StateDecoded implements gstorm.StateSink.
 func (s *boltSink) StateDecoded(name string, value any) {
 	n := s.states.index(name)
-	s.states.now[n].value, s.states.current.values[n].value = value, value
+	if s.states.kinds[n] == "" {
+		s.states.now[n].value, s.states.current.values[n].value = value, value
+	}
 }
 
 // SetTimer implements gstorm.TimerSink.

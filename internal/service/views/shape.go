@@ -14,6 +14,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/load/plan"
+	"github.com/gstorm/gstorm/internal/value/collection"
 	"github.com/gstorm/gstorm/state"
 )
 
@@ -153,7 +154,7 @@ func (s *Shape) declared(key string, found []item) (json.RawMessage, error) {
 	}
 	any := false
 	now := time.Now().UnixMilli()
-	for _, i := range found {
+	for _, i := range joined(found) {
 		if d, known := s.states[i.state]; known && (d.ttl == 0 || now-i.written < d.ttl) {
 			row.add(d.name, i.value)
 			any = true
@@ -163,6 +164,23 @@ func (s *Shape) declared(key string, found []item) (json.RawMessage, error) {
 		return nil, nil
 	}
 	return row.end(), nil
+}
+
+// joined returns the sorted items of a key with the entries of each collection as one item.
+func joined(found []item) (all []item) {
+	for len(found) > 0 {
+		whole := found[0]
+		var entries []collection.Stored
+		for ; len(found) > 0 && found[0].state == whole.state && found[0].kind == whole.kind; found = found[1:] {
+			entries = append(entries, collection.Stored{Position: found[0].position, Value: found[0].value})
+			whole.written = max(whole.written, found[0].written)
+		}
+		if whole.kind != "" {
+			whole.value = collection.Join(whole.kind, entries)
+		}
+		all = append(all, whole)
+	}
+	return all
 }
 
 // shown has a bolt of its own show what is stored of a key.

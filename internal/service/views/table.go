@@ -1,6 +1,7 @@
 package views
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/google/btree"
 
+	"github.com/gstorm/gstorm/internal/value/collection"
 	"github.com/gstorm/gstorm/state"
 )
 
@@ -56,6 +58,19 @@ type item struct {
 	key, state string // as in state.Change
 	value      json.RawMessage
 	written    int64
+
+	// For an entry of a collection, key and state are those of the collection.
+	kind     collection.Kind
+	position int64
+}
+
+// newItem returns a stored value with a copy of its text.
+func newItem(c *state.Change, key string) item {
+	i := item{key: key, state: c.State, value: append(json.RawMessage(nil), c.Value...), written: c.Written}
+	if e, ok := state.EntryOf(c.State, key); ok {
+		i.key, i.state, i.kind, i.position = e.Key, e.State, e.Kind, e.Position
+	}
+	return i
 }
 
 // less sorts by key without the bracket at the end, so that a key comes just before those that begin with its values: [7], [7,1], [70].
@@ -63,7 +78,7 @@ func (i item) less(other item) bool {
 	if i.key != other.key {
 		return strings.TrimSuffix(i.key, "]") < strings.TrimSuffix(other.key, "]")
 	}
-	return i.state < other.state
+	return cmp.Or(cmp.Compare(i.state, other.state), cmp.Compare(i.kind, other.kind), cmp.Compare(i.position, other.position)) < 0
 }
 
 // degree of the trees: larger nodes are copied more often than necessary, smaller ones need more memory.
@@ -124,7 +139,7 @@ func (t *Table) run() {
 	items := btree.NewG(degree, item.less)
 	number, err := t.load(func(c *state.Change) error {
 		if c.Component == t.component && t.over.Err() == nil {
-			items.ReplaceOrInsert(item{strings.Clone(c.Key), c.State, append(json.RawMessage(nil), c.Value...), c.Written})
+			items.ReplaceOrInsert(newItem(c, strings.Clone(c.Key)))
 		}
 		return t.over.Err()
 	})
@@ -183,7 +198,7 @@ func (t *Table) apply(before *snapshot, ready []record) *snapshot {
 			if c.Component != t.component {
 				return nil
 			}
-			i := item{string(key), c.State, append(json.RawMessage(nil), c.Value...), c.Written}
+			i := newItem(c, string(key))
 			if c.Value == nil {
 				next.items.Delete(i)
 			} else {

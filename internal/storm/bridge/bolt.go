@@ -342,7 +342,9 @@ func (b *bolt) handle(conn Conn, m *multilang.Message) {
 	case multilang.Get:
 		b.write(conn, b.states.answer(m))
 	case multilang.Put:
-		b.states.put(m)
+		if err := b.states.change(m); err != nil {
+			b.storm.fault(err.Error())
+		}
 	case multilang.Timer:
 		b.mu.Lock()
 		defer b.mu.Unlock()
