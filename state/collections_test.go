@@ -328,7 +328,7 @@ func TestAnAssemblerHasACollectionAsOneValue(t *testing.T) {
 		{State: "gstorm.list.l", Key: `[[1,2],0]`, Value: []byte(`null`)}, {State: "gstorm.list.l", Key: `[[1,2],-1]`, Value: []byte(`"a"`)},
 		{State: gstorm.Timers, Key: `["u",1]`, Value: []byte(`1`)},
 	} {
-		if a.Add(&c) == (c.State == gstorm.Timers) {
+		if isEntry := c.State != gstorm.Timers; a.Add(&c) != isEntry || (state.Format(c.State) == 2) != isEntry {
 			t.Errorf("%+v", c)
 		}
 	}

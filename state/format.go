@@ -10,7 +10,7 @@ const NewestFormat = 2
 // Format returns the lowest format of stored state that can have values of a state. A version that only reads lower formats would
 // lose these values, so a store records the format before it stores one.
 func Format(state string) int {
-	if state == Carried {
+	if kind, _ := CollectionOf(state); state == Carried || kind != "" {
 		return 2
 	}
 	return 1
