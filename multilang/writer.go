@@ -196,7 +196,7 @@ func AppendProfile(dst []byte, seconds int) []byte {
 // AppendFlush appends the frame that has a bolt handle the tuples that it gathers (FeatureFlush). It is not answered.
 func AppendFlush(dst []byte) []byte { return append(dst, `{"command":"flush"}`+frameEnd...) }
 
-// AppendResume appends the frame after which a bolt no longer returns tuples because of its failures up to the tuple id (FeatureOrder).
+// AppendResume appends the frame after which a bolt no longer returns tuples because of its failure of the tuple id (FeatureOrder).
 // It is not answered.
 func AppendResume(dst []byte, id uint64) []byte {
 	return appendCommand(dst, "resume", strconv.FormatUint(id, 10))

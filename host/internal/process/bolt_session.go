@@ -319,8 +319,10 @@ func (s *boltSession) takeUrgent(dst []byte) []byte {
 		dst = s.appendHeartbeat(dst)
 	}
 	if !s.Redeliveries.Empty() {
-		if id := s.Redeliveries.Fence(s.InFlight.NextID()); id != 0 && s.returns {
-			dst = multilang.AppendResume(dst, id)
+		for _, id := range s.Redeliveries.Fence(s.InFlight.NextID()) {
+			if s.returns {
+				dst = multilang.AppendResume(dst, id)
+			}
 		}
 	}
 	if s.Flushing.Take() {

@@ -27,7 +27,7 @@ type Tuples struct {
 	byKey    map[string]*lane
 	due      []*lane // their delay is over
 	unfenced []*lane
-	returned uint64 // the highest ID that Add has got since the last fence
+	failed   []uint64 // for each of these, the ID of the tuple whose failure has blocked the key
 }
 
 // lane is tuples that are redelivered together, in the order of its lists.
@@ -101,7 +101,6 @@ func (t *Tuples) Blocks(key string) bool {
 func (t *Tuples) Add(key string, d *transfer.Delivery, due time.Time, id uint64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.returned = max(t.returned, id)
 	l := t.byKey[key]
 	if l == nil {
 		l = &lane{key: key}
@@ -113,7 +112,7 @@ func (t *Tuples) Add(key string, d *transfer.Delivery, due time.Time, id uint64)
 		}
 	}
 	if id != 0 && l.fence == 0 {
-		l.fence, t.unfenced = math.MaxUint64, append(t.unfenced, l)
+		l.fence, t.unfenced, t.failed = math.MaxUint64, append(t.unfenced, l), append(t.failed, id)
 	}
 	if d != nil {
 		t.append(l, handed, d)
@@ -142,16 +141,16 @@ func (t *Tuples) count(d *transfer.Delivery, sign int64) {
 }
 
 // Fence records that no tuple of a key that is blocked now gets the ID next or a higher one. The goroutine that hands tuples to the
-// process calls it between two of them. It returns the highest ID that Add has got since the last call; 0: none. The process has to
-// be told of that ID before it gets another tuple, so that it stops returning the tuples of these keys.
-func (t *Tuples) Fence(next uint64) (returned uint64) {
+// process calls it between two of them. It returns the IDs of the tuples whose failures have blocked keys since the last call. The
+// process has to be told of each before it gets another tuple, so that it stops returning the tuples of these keys.
+func (t *Tuples) Fence(next uint64) (failed []uint64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for _, l := range t.unfenced {
 		l.fence = next
 	}
-	returned, t.returned, t.unfenced = t.returned, 0, nil
-	return returned
+	failed, t.failed, t.unfenced = t.failed, nil, nil
+	return failed
 }
 
 // Take removes the tuples whose delay is over, or with all set those with any delay, unless the process may still return some of
