@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"sync"
 	"time"
 )
 
@@ -147,6 +148,14 @@ func (f *Flow) Broadcast() *Flow { return f.then(Step{Op: "broadcast"}) }
 // Parallelism sets the number of tasks of the last step, and of those that are in the same bolt.
 func (f *Flow) Parallelism(n int) *Flow {
 	f.then(Step{Op: "parallelism", Options: map[string]any{"n": n}})
+	return f
+}
+
+// Concurrency lets each task of the last step, and of those that are in the same bolt, call their functions for up to n tuples at once,
+// from as many goroutines. With ordered set, results are emitted in the order in which the tuples arrived. A bolt with a PersistentAggregate
+// keeps the order by key instead.
+func (f *Flow) Concurrency(n int, ordered bool) *Flow {
+	f.then(Step{Op: "concurrency", Options: map[string]any{"n": n, "ordered": ordered}})
 	return f
 }
 
@@ -322,11 +331,12 @@ type flowBolt struct {
 	steps   []Step
 	calls   []flowCall
 	sources []*Source // of the tuples that each step makes
+	prepare sync.Once // of sources, because calls may be concurrent
 }
 
 // Execute implements Bolt.
 func (b *flowBolt) Execute(_ context.Context, t *Tuple, out *Collector) error {
-	if b.sources == nil { // a program does not know the fields of built-in components before their first tuple
+	b.prepare.Do(func() { // a program does not know the fields of built-in components before their first tuple
 		fields := Fields{}
 		if t.Source != nil {
 			fields = append(fields, t.Source.Fields...)
@@ -337,7 +347,7 @@ func (b *flowBolt) Execute(_ context.Context, t *Tuple, out *Collector) error {
 			}
 			b.sources = append(b.sources, &Source{Component: s.label(), Stream: DefaultStream, Fields: fields})
 		}
-	}
+	})
 	return b.run(0, t, out)
 }
 

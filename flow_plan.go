@@ -70,6 +70,7 @@ type flowNode struct {
 	window      map[string]any // whose results it emits
 	reads       *flowNode      // whose state a state_query reads
 	parallelism int
+	concurrency Config // the settings of its bolt that a step concurrency has made
 	followers   int
 	root        string      // the ID of the nearest declared component before it
 	id          string      // of its component
@@ -128,6 +129,9 @@ func (p *flowPlanner) apply(s Step, from []flowState) flowState {
 		return flowState{f.edges, merged(s.Options, nil)}
 	case "parallelism":
 		p.setParallelism(s, f)
+		return f
+	case "concurrency":
+		p.setConcurrency(s, f)
 		return f
 	case "merge":
 		p.forbidWindow(s, f)
@@ -195,6 +199,21 @@ func (p *flowPlanner) setParallelism(s Step, f flowState) {
 	}
 	for _, e := range f.edges {
 		e.node.parallelism = number
+	}
+}
+
+func (p *flowPlanner) setConcurrency(s Step, f flowState) {
+	if f.window != nil || slices.ContainsFunc(f.edges, func(e flowEdge) bool { return e.grouping != "" || !e.node.runsCode() }) {
+		p.errorf(s, "concurrency is about the step before it, which has to have a function: write it after a step such as map")
+		return
+	}
+	number, err := strconv.Atoi(fmt.Sprint(s.Options["n"]))
+	if err != nil || number < 1 {
+		p.errorf(s, "concurrency has to be an integer of at least 1, it is %v", s.Options["n"])
+		return
+	}
+	for _, e := range f.edges {
+		e.node.concurrency = Config{Concurrency: number, ConcurrencyOrdered: s.Options["ordered"] != false}
 	}
 }
 
@@ -378,6 +397,14 @@ func (n *flowNode) component() Component {
 		if n.Options["table"] == true {
 			n.options["table"] = right
 		}
+	}
+	for _, step := range n.fused {
+		if step.concurrency != nil {
+			c.Config = merged(c.Config, step.concurrency)
+		}
+	}
+	if c.KeepsState() {
+		delete(c.Config, ConcurrencyOrdered) // its results are in order by key, so that a slow key does not delay the others
 	}
 	return c
 }

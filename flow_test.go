@@ -44,22 +44,52 @@ func TestComponentsOfFlows(t *testing.T) {
 	}
 }
 
+// Stored state is found by the ID of its bolt, so concurrency can be added to a flow that has run before.
+func TestConcurrencyChangesOnlyTheSettingsOfABolt(t *testing.T) {
+	b := gstorm.NewBuilder("t")
+	words := posts(b).Map(same, "word").Concurrency(8, true).Filter(all)
+	gstorm.PersistentAggregate(words.GroupBy("word"), "n", sizes).Filter(all).Concurrency(4, true)
+	got := map[string][2]any{}
+	for _, c := range b.Topology().Components[1:] {
+		got[c.ID] = [2]any{c.Config[gstorm.Concurrency], c.Config[gstorm.ConcurrencyOrdered]}
+	}
+	want := map[string][2]any{"posts.map_word_filter": {8, true}, "posts.persistent_aggregate_n_filter": {4, nil}}
+	if diff := cmp.Diff(want, got); diff != "" {
+		t.Errorf("-want +got:\n%s", diff)
+	}
+}
+
+func TestConcurrencyIsOnlyForBolts(t *testing.T) {
+	b := gstorm.NewBuilder("t")
+	b.Spout("posts", nil).Concurrency(2)
+	topology := b.Topology()
+	topology.Config = gstorm.Config{gstorm.Concurrency: 2}
+	problems := topology.Validate(nil).Error()
+	for _, want := range []string{`spout "posts" has the setting gstorm.concurrency`, "gstorm.concurrency is set for the whole topology"} {
+		if !strings.Contains(problems, want) {
+			t.Errorf("%s\nlacks %q", problems, want)
+		}
+	}
+}
+
 func TestMistakesInFlows(t *testing.T) {
 	for want, build := range map[string]func(*gstorm.Builder){
-		"project: there is no field txt, did you mean text?":    func(b *gstorm.Builder) { posts(b).Project("txt") },
-		"each: there is a field text already":                   func(b *gstorm.Builder) { posts(b).Each(same, "text") },
-		"map needs the names of its fields":                     func(b *gstorm.Builder) { posts(b).Map(same) },
-		"map needs a function":                                  func(b *gstorm.Builder) { posts(b).Map(nil, "a") },
-		"sum needs a window":                                    func(b *gstorm.Builder) { posts(b).Sum("text", "text") },
-		"top needs a window":                                    func(b *gstorm.Builder) { posts(b).Top(3, "text") },
-		"top: there is no field txt, did you mean text?":        func(b *gstorm.Builder) { posts(b).TumblingWindow(time.Second).Top(3, "txt") },
-		"map can't follow a window":                             func(b *gstorm.Builder) { posts(b).TumblingWindow(time.Second).Map(same, "n") },
-		"persistent_aggregate can't follow a window":            func(b *gstorm.Builder) { gstorm.PersistentAggregate(posts(b).TumblingWindow(time.Second), "n", sizes) },
-		"parallelism is about the step before it":               func(b *gstorm.Builder) { posts(b).GroupBy("user").Parallelism(3) },
-		"Aggregate takes pairs":                                 func(b *gstorm.Builder) { posts(b).TumblingWindow(time.Second).Aggregate("n") },
-		"the merged flows have different fields: user, text; n": func(b *gstorm.Builder) { p := posts(b); p.Merge(p.Map(same, "n")).Filter(all) },
-		"a merged flow can't be joined":                         func(b *gstorm.Builder) { p := posts(b); p.Join(p.Merge(p), gstorm.Joining{On: []string{"user"}}) },
-		"join uses a flow of another topology":                  func(b *gstorm.Builder) { posts(b).Join(posts(gstorm.NewBuilder("other")), gstorm.Joining{}) },
+		"project: there is no field txt, did you mean text?":      func(b *gstorm.Builder) { posts(b).Project("txt") },
+		"each: there is a field text already":                     func(b *gstorm.Builder) { posts(b).Each(same, "text") },
+		"map needs the names of its fields":                       func(b *gstorm.Builder) { posts(b).Map(same) },
+		"map needs a function":                                    func(b *gstorm.Builder) { posts(b).Map(nil, "a") },
+		"sum needs a window":                                      func(b *gstorm.Builder) { posts(b).Sum("text", "text") },
+		"top needs a window":                                      func(b *gstorm.Builder) { posts(b).Top(3, "text") },
+		"top: there is no field txt, did you mean text?":          func(b *gstorm.Builder) { posts(b).TumblingWindow(time.Second).Top(3, "txt") },
+		"map can't follow a window":                               func(b *gstorm.Builder) { posts(b).TumblingWindow(time.Second).Map(same, "n") },
+		"persistent_aggregate can't follow a window":              func(b *gstorm.Builder) { gstorm.PersistentAggregate(posts(b).TumblingWindow(time.Second), "n", sizes) },
+		"parallelism is about the step before it":                 func(b *gstorm.Builder) { posts(b).GroupBy("user").Parallelism(3) },
+		"concurrency is about the step before it":                 func(b *gstorm.Builder) { posts(b).Count("n").Concurrency(3, true) },
+		"concurrency has to be an integer of at least 1, it is 0": func(b *gstorm.Builder) { posts(b).Filter(all).Concurrency(0, true) },
+		"Aggregate takes pairs":                                   func(b *gstorm.Builder) { posts(b).TumblingWindow(time.Second).Aggregate("n") },
+		"the merged flows have different fields: user, text; n":   func(b *gstorm.Builder) { p := posts(b); p.Merge(p.Map(same, "n")).Filter(all) },
+		"a merged flow can't be joined":                           func(b *gstorm.Builder) { p := posts(b); p.Join(p.Merge(p), gstorm.Joining{On: []string{"user"}}) },
+		"join uses a flow of another topology":                    func(b *gstorm.Builder) { posts(b).Join(posts(gstorm.NewBuilder("other")), gstorm.Joining{}) },
 	} {
 		b := gstorm.NewBuilder("t")
 		build(b)

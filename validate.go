@@ -35,6 +35,7 @@ func (t *Topology) Validate(builtins Builtins) Problems {
 	v.time()
 	v.calls()
 	v.state()
+	v.concurrency()
 	v.readers()
 	v.queries()
 	v.steps()

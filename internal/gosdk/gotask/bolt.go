@@ -52,6 +52,23 @@ func (b *boltTask) handle(ctx context.Context, f *frame) error {
 	if f.tuples == nil {
 		return b.single(ctx, &f.command)
 	}
+	if err := b.readBatch(f); err != nil {
+		return err
+	}
+	switch {
+	case len(b.batch) == 0: // the first tuple could not be packed
+	case b.sink.states != nil:
+		return b.executeWhole(ctx)
+	case b.batches != nil:
+		b.executeAll(ctx)
+	default:
+		b.executeEach(ctx)
+	}
+	return nil
+}
+
+// readBatch sets batch to the tuples of a frame.
+func (b *boltTask) readBatch(f *frame) error {
 	if err := b.tuples.Read(f.tuples); err != nil {
 		return err
 	}
@@ -70,15 +87,6 @@ func (b *boltTask) handle(ctx context.Context, f *frame) error {
 			t.JSON, t.Packed = text, nil
 		}
 		b.batch = append(b.batch, t)
-	}
-	switch {
-	case len(b.batch) == 0: // the first tuple could not be packed
-	case b.sink.states != nil:
-		return b.executeWhole(ctx)
-	case b.batches != nil:
-		b.executeAll(ctx)
-	default:
-		b.executeEach(ctx)
 	}
 	return nil
 }
@@ -327,6 +335,9 @@ func (s *boltSink) emit(stream string, task int, anchors []uint64, values gstorm
 
 // Hold implements gstorm.BoltSink.
 func (s *boltSink) Hold() (id uint64, answer func(error)) {
+	if s.whole != nil && s.states == nil {
+		panic("gstorm: Hold in a bolt with concurrency, where a tuple is answered at the end of its call")
+	}
 	if s.whole != nil {
 		panic("gstorm: Hold in a bolt with state, where a tuple is answered at the end of its call")
 	}

@@ -46,6 +46,7 @@ type conversation struct {
 	done       atomic.Uint64                     // number of finished calls of the component
 	calling    atomic.Bool                       // a call is running
 	profile    profile
+	concurrent *concurrentBolt // nil: only the component's goroutine calls the component
 
 	code any // the user's component; nil: not created yet
 
@@ -93,7 +94,11 @@ func Run(ctx context.Context, s io.ReadWriter, component *gstorm.Component) erro
 	if err := b.declareStates(); err != nil {
 		return c.failed(err, 0)
 	}
-	return c.run(ctx, b)
+	r, err := withConcurrency(b)
+	if err != nil {
+		return c.failed(err, 0)
+	}
+	return c.run(ctx, r)
 }
 
 // runner is the component of a task.
@@ -134,6 +139,11 @@ func (c *conversation) run(ctx context.Context, r runner) error {
 				return c.failed(err, 0)
 			}
 			c.out.flushIfOld()
+		}
+		if c.concurrent != nil {
+			if err := c.concurrent.awaitRoom(ctx); err != nil {
+				return c.failed(err, 0)
+			}
 		}
 		if c.waiting.empty() {
 			c.out.flush()
@@ -256,6 +266,9 @@ func (c *conversation) read() error {
 
 // answerHeartbeat answers a heartbeat. busy is how long the current call has been running.
 func (c *conversation) answerHeartbeat(busy time.Duration) {
+	if c.concurrent != nil {
+		busy = max(busy, c.concurrent.oldestCall())
+	}
 	sync := map[string]any{"command": "sync"}
 	if busy > 0 {
 		sync["busy"] = busy.Seconds()
@@ -306,7 +319,9 @@ func (c *conversation) check(stream string, values gstorm.Values) (skip bool, er
 	case len(fields) != len(values):
 		return false, guard.AtCall(fmt.Errorf("emit of %d values on stream %q, which has %d fields (%s)", len(values), stream, len(fields), fields))
 	}
-	c.stream, c.fields = stream, len(fields)
+	if c.concurrent == nil {
+		c.stream, c.fields = stream, len(fields)
+	}
 	return false, nil
 }
 

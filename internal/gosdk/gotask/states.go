@@ -25,6 +25,7 @@ type states struct {
 	kinds     []collection.Kind
 	hasTimers bool
 	ask       func(keys []json.RawMessage) ([]map[string]json.RawMessage, error)
+	inUse     func(key []byte) *keyState // returns a key that concurrent calls use, which must not be loaded again; may be nil
 
 	// Keys move to young when they are used. When half of what the cache may have is young, the others are forgotten.
 	young, old map[string]*keyState
@@ -101,7 +102,10 @@ func (s *states) load(tuples []gstorm.Tuple, by gstorm.Fields) error {
 		}
 		k := s.young[string(s.key)]
 		if k == nil {
-			if k = s.old[string(s.key)]; k == nil {
+			if k = s.old[string(s.key)]; k == nil && s.inUse != nil {
+				k = s.inUse(s.key)
+			}
+			if k == nil {
 				k = &keyState{key: string(s.key)}
 				missing = append(missing, k)
 			}

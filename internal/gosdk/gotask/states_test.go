@@ -104,7 +104,9 @@ func (h *host) acked(last uint64, want ...string) (failed []uint64) {
 			continue
 		}
 		if h.m.Command == multilang.Fail {
-			failed = append(failed, h.m.TupleID)
+			for id := h.m.TupleID; id <= h.m.LastID; id++ {
+				failed = append(failed, id)
+			}
 			continue
 		}
 		if len(want) == 0 || heard(&h.m) != want[0] {
