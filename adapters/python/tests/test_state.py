@@ -14,8 +14,8 @@ OFFER = {"v": 1, "features": [*BATCHES["features"], "state"]}
 class Keeper:
     """A task, and the values of its states by name and key. It gives failed tuples to the task again."""
 
-    def __init__(self, sources, body, head="", fields=("user", "item"), keys=("user",), values=None, **options):
-        source = (f"{textwrap.dedent(head)}\nfrom gostorm import Bolt, State, Topology\nclass B(Bolt):\n    outputs = ['x']\n"
+    def __init__(self, sources, body, head="", fields=("user", "item"), keys=("user",), values=None, base="Bolt", **options):
+        source = (f"{textwrap.dedent(head)}\nfrom gostorm import {base}, State, Topology\nclass B({base}):\n    outputs = ['x']\n"
                   f"{textwrap.indent(textwrap.dedent(body), '    ')}\nclass T(Topology):\n    b = B.spec(inputs=['source'])\n")
         self.host = sources.task(source, "b", **{"inputs": {"source": list(fields)}, "outputs": {"default": ["x"]}, "keys": keys,
                                                  "offer": OFFER, **options})
@@ -434,10 +434,9 @@ def test_the_declaration(sources):
 
 @pytest.mark.parametrize("body, message", [
     ("class B(Spout):\n    n = State()\n    def next_tuple(self): pass", "B has the state n, but only bolts have states"),
-    ("class B(BatchingBolt):\n    n = State()\n    def process_batch(self, key, tups): pass", "B has the state n, but handles many tuples at once: give the state to a Bolt before or behind it"),
+    ("class B(BatchingBolt):\n    n = State()\n    def process_batch(self, key, tups): pass\n    def group_key(self, tup): pass", "B has the state n, so each batch has the tuples of one key of its grouping: remove group_key"),
     ("class B(WindowBolt):\n    n = State()\n    length = 1\n    def process_window(self, window, tups): pass", "B has the state n, but handles many tuples at once"),
     ("class B(Writer):\n    n = State()\n    def write(self, tups, commit): pass", "B has the state n, but handles many tuples at once"),
-    ("class B(Bolt):\n    n = State()\n    async def process(self, tup): pass", "B has the state n, so it can handle only one tuple at a time: set concurrency = 1"),
     ("class B(Bolt):\n    n = State()\n    auto_ack = False\n    def process(self, tup): pass", "remove auto_ack = False"),
     ("class B(Bolt):\n    log = State()\n    def process(self, tup): pass", "B has the state log, but log has a meaning in all bolts: give it another name"),
 ])

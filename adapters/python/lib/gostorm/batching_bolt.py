@@ -27,6 +27,8 @@ class BatchingBolt(Bolt):
 
             def process_batch(self, key, tups):
                 self.db.insert(key, [tup["row"] for tup in tups])
+
+    With states, a group is the tuples of one key of the bolt's grouping, and process_batch has the states of that key.
     """
 
     tick_secs: float | None = 1
@@ -48,7 +50,7 @@ class BatchingBolt(Bolt):
 
     @classmethod
     def gostorm_features(cls) -> Sequence[str]:
-        return ("flush",)
+        return super().gostorm_features() or ("flush",)
 
     @classmethod
     def gostorm_missing_method(cls) -> str | None:
@@ -62,6 +64,10 @@ class BatchingBolt(Bolt):
 
     @classmethod
     def gostorm_task(cls, session: Session) -> Task:
+        if "state" in cls.gostorm_features():
+            from gostorm.stateful.keyed_batch_task import KeyedBatchTask
+
+            return KeyedBatchTask(session)
         from gostorm.runtime.batch_task import BatchTask
 
         return BatchTask(session)
@@ -79,6 +85,8 @@ class TicklessBatchingBolt(BatchingBolt):
 
     @classmethod
     def gostorm_task(cls, session: Session) -> Task:
+        if "state" in cls.gostorm_features():
+            return super().gostorm_task(session)
         from gostorm.runtime.batch_task import TimedBatchTask
 
         return TimedBatchTask(session)

@@ -19,6 +19,7 @@ if TYPE_CHECKING:
 TICK_CONFIG = "topology.tick.tuple.freq.secs"
 STATE_CONFIG = "gstorm.state"
 TIMERS_CONFIG = "gstorm.timers"
+CONCURRENCY_CONFIG = "gstorm.concurrency"
 
 
 class _Key:
@@ -47,7 +48,7 @@ class Bolt(Component):
                 self.emit([tup["word"], self.n[tup["word"]]])
 
     Parameters of process that have the name of a field get its value: def process(self, word). An async process runs for up to
-    `concurrency` tuples at a time.
+    `concurrency` tuples at a time; in a bolt with states, for one tuple of a key at a time, in the order of arrival.
     """
 
     auto_anchor = True
@@ -118,6 +119,10 @@ class Bolt(Component):
         """Returns the method of the user whose result is emitted, for error messages."""
         return self.process
 
+    def gostorm_concurrency(self, session: Session) -> int:
+        """Returns how many calls of an async handler may be in flight."""
+        return max(1, session.config.get(CONCURRENCY_CONFIG) or self.concurrency)
+
     @staticmethod
     def is_tick(tup: Tuple) -> bool:
         return tup.is_tick()
@@ -150,11 +155,16 @@ class Bolt(Component):
 
     @classmethod
     def gostorm_task(cls, session: Session) -> Task:
+        is_async = cls.gostorm_handler().is_async
+        if cls.gostorm_features() and is_async and (session.config.get(CONCURRENCY_CONFIG) or cls.concurrency) != 1:
+            from gostorm.stateful.keyed_task import KeyedTask
+
+            return KeyedTask(session)
         if cls.gostorm_features():
             from gostorm.stateful.state_task import StateTask
 
             return StateTask(session)
-        if cls.gostorm_handler().is_async:
+        if is_async:
             from gostorm.runtime.async_bolt_task import AsyncBoltTask
 
             return AsyncBoltTask(session)

@@ -77,6 +77,13 @@ class Flow:
         self._after("parallelism", n=par)
         return self
 
+    def concurrency(self, n: int, ordered: bool = True) -> Flow:
+        """Lets each task of the last step, and of those in the same bolt, wait for async functions for up to n tuples at a time.
+        ordered: whether results are emitted in the order in which the tuples arrived. A bolt with a persistent_aggregate keeps
+        the order by key instead."""
+        self._after("concurrency", n=n, ordered=bool(ordered))
+        return self
+
     def tumbling_window(self, length: float) -> Flow:
         """Has the next step aggregate the tuples of each so many seconds."""
         return self._after("window", length=length)

@@ -16,12 +16,14 @@ def state_mistake(component: type[Any], states: Sequence[str]) -> str | None:
     its = f"{component.__name__} has {f'the state {states[0]}' if states else 'timers'}"
     if not issubclass(component, Bolt):
         return f"{its}, but only bolts have states"
-    if issubclass(component, (BatchingBolt, WindowBolt, Writer)):
+    if issubclass(component, (WindowBolt, Writer)):
         return f"{its}, but handles many tuples at once: give {'the state' if states else 'them'} to a Bolt before or behind it"
     if not component._gostorm_emits_returned:
         return f"{its}, but is a bolt of streamparse: derive it from gostorm's Bolt"
-    if component.gostorm_handler().is_async and component.concurrency != 1:
-        return f"{its}, so it can handle only one tuple at a time: set concurrency = 1"
+    if issubclass(component, BatchingBolt) and component.gostorm_has_timers():  # they only fire when all tuples are answered
+        return f"{component.__name__} has timers, but handles many tuples at once: give them to a Bolt before or behind it"
+    if issubclass(component, BatchingBolt) and component.group_key is not BatchingBolt.group_key:
+        return f"{its}, so each batch has the tuples of one key of its grouping: remove group_key"
     for option in ("auto_ack", "auto_fail"):
         if not getattr(component, option):
             return f"{its}, so a tuple is acked when process returns and fails when it raises: remove {option} = False"

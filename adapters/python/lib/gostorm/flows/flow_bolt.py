@@ -1,7 +1,7 @@
 """Runs the steps of a flow that are one bolt."""
 from __future__ import annotations
 
-from gostorm.bolt import Bolt
+from gostorm.bolt import CONCURRENCY_CONFIG, Bolt
 from gostorm.flows.flow_code import last_function, process_of
 from gostorm.runtime.handler import Handler
 from gostorm.spec import Spec
@@ -15,6 +15,8 @@ if TYPE_CHECKING:
     from gostorm.flows.flow_steps import Step
     from gostorm.protocol.session import Session
     from gostorm.runtime.task import Task
+
+ORDERED_CONFIG = "gstorm.concurrency.ordered"
 
 
 class FlowHandler(Handler):
@@ -34,7 +36,12 @@ class FlowBolt(Bolt):
 
     def initialize(self, conf: dict[str, Any], ctx: Any) -> None:
         [fields, *_] = ctx.all_source_fields()  # all sources have the same
-        self.process = process_of(self.gostorm_steps, fields, self)  # type: ignore[method-assign]
+        process = process_of(self.gostorm_steps, fields, self, _is_concurrent(conf))
+        if _is_concurrent(conf) and conf.get(ORDERED_CONFIG):
+            from gostorm.flows.arrival_order import in_arrival_order
+
+            process = in_arrival_order(process)
+        self.process = process  # type: ignore[method-assign]
 
     def process(self, *values: Any) -> Any:
         """initialize replaces it."""
@@ -48,6 +55,11 @@ class FlowBolt(Bolt):
 
     @classmethod
     def gostorm_task(cls, session: Session) -> Task:
+        if _is_concurrent(session.config):
+            from gostorm.runtime.async_bolt_task import AsyncBoltTask
+            from gostorm.stateful.keyed_task import KeyedTask
+
+            return KeyedTask(session) if cls.gostorm_features() else AsyncBoltTask(session)
         if cls.gostorm_features():
             return super().gostorm_task(session)
         from gostorm.flows.flow_task import FlowTask
@@ -59,6 +71,10 @@ class PersistentBolt(FlowBolt):
     """The steps of a flow that begin with a persistent aggregate."""
 
     value: State[Any] = State()
+
+
+def _is_concurrent(config: dict[str, Any]) -> bool:
+    return bool(config.get(CONCURRENCY_CONFIG, 1) != 1)
 
 
 def bolt_of(last: Step, planned: list[dict[str, Any]], name: str) -> Spec:

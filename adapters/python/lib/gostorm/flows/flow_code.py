@@ -81,13 +81,15 @@ def _reader(place: int) -> property:
     return property(lambda tup: tup._gostorm_row[place])
 
 
-def process_of(steps: Sequence[Step], fields: Sequence[str], bolt: Any) -> Callable[..., Any]:
-    """Returns a function that gets the values of these fields. It returns the tuple behind the last step, or yields several."""
+def process_of(steps: Sequence[Step], fields: Sequence[str], bolt: Any, is_async: bool = False) -> Callable[..., Any]:
+    """Returns a function that gets the values of these fields. It returns the tuple behind the last step, or yields several. With
+    is_async it is an async generator."""
     code = _Code(fields, bolt, depth=1)
+    code.is_async = is_async
     for step in steps:
         code.add(step)
-    code.line(f"{'yield' if code.loops else 'return'} [{', '.join(code.values)}]")
-    return code.function("process", f"def process({', '.join(code.arguments)}):", *code.lines)
+    code.line(f"{'yield' if code.loops or is_async else 'return'} [{', '.join(code.values)}]")
+    return code.function("process", f"{'async ' * is_async}def process({', '.join(code.arguments)}):", *code.lines)
 
 
 def batch_of(steps: Sequence[Step], fields: Sequence[str], bolt: Any, names: dict[str, Any]) -> Callable[..., Any]:
@@ -120,8 +122,10 @@ class _Code:
         self.fields = list(fields)
         self.arguments = self.values = [f"v{place}" for place in range(len(fields))]
         self.names: dict[str, Any] = {"bolt": bolt, "elements": _elements, "WindowTuple": WindowTuple,
-                                      "asynchronous": (CoroutineType, AsyncGeneratorType), "awaited": _awaited}
+                                      "asynchronous": (CoroutineType, AsyncGeneratorType), "awaited": _awaited,
+                                      "resolved": _resolved}
         self.lines: list[str] = []
+        self.is_async = False  # whether the code is that of an async function
         self.loops = False  # whether there can be several tuples
         self._depth = depth
         self._variables = len(fields)
@@ -231,7 +235,8 @@ class _Code:
         return a coroutine too."""
         result = self._variable()
         self.line(f"{result} = {call}")
-        self.line(f"if type({result}) in asynchronous: {result} = awaited(bolt, {result})")
+        awaited = f"await resolved({result})" if self.is_async else f"awaited(bolt, {result})"
+        self.line(f"if type({result}) in asynchronous: {result} = {awaited}")
         return result
 
 
@@ -239,6 +244,11 @@ def _awaited(bolt: Any, result: Any) -> Any:
     """Returns the result of a coroutine, or an iterator over an async generator."""
     loop = bolt._gostorm.event_loop()
     return loop.run(result) if type(result) is CoroutineType else loop.elements(result)
+
+
+async def _resolved(result: Any) -> Any:
+    """Returns the result of a coroutine, or the elements of an async generator."""
+    return await result if type(result) is CoroutineType else [each async for each in result]
 
 
 def _several(step: Step) -> Callable[[Any], Any]:

@@ -31,6 +31,7 @@ class Inbox:
     def __init__(self, descriptor: int, on_heartbeat: Callable[[], None], on_level: Callable[[str], None]) -> None:
         self.messages: deque[str] = deque()
         self.ended = False
+        self.is_paused = False  # whether the task has enough tuples, so that the monitor thread reads no more
         self.descriptor = descriptor
         self._on_heartbeat = on_heartbeat
         self._on_level = on_level
@@ -78,10 +79,14 @@ class Inbox:
         return self._values.popleft() if self._values else None
 
     def watch(self, after: Callable[[], None]) -> None:
-        """Runs the monitor thread: reads what is available while no other thread reads, and then calls after. Never returns."""
+        """Runs the monitor thread: reads what is available while no other thread reads, and then calls after. While the input
+        is paused, it sends heartbeats without being asked. Never returns."""
         while True:
             sleep(MONITOR_SECS)
-            self.poll()
+            if self.is_paused:
+                self._on_heartbeat()
+            else:
+                self.poll()
             after()
 
     def poll(self) -> None:

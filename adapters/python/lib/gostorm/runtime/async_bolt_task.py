@@ -78,7 +78,7 @@ class AsyncBoltTask(BoltTask):
 
     async def _work(self) -> None:
         self._running: dict[asyncio.Future[None], float] = {}  # the start time of each running handler, oldest first
-        loop, limit = asyncio.get_running_loop(), max(1, self.component.concurrency)
+        loop, limit = asyncio.get_running_loop(), self.component.gostorm_concurrency(self.session)
         while True:
             message = await self._take()
             if message is None:

@@ -43,8 +43,8 @@ class Collector:
 
     def __init__(self, session: Session, context: Context, key: str) -> None:
         self._session = session
-        self._outbox = session.outbox
         self._frame = session.outbox.frame
+        self.uses_frame = session.outbox.is_batching_thread  # reports whether an emit of the current thread goes into the frame
         self._key = key
         self._context = context
         self._streams: dict[str | None, _OutputStream] = {}  # None is the default stream, too
@@ -65,7 +65,7 @@ class Collector:
             return None
         else:
             raise EmitError(self._unknown(output.id))
-        if self._outbox.is_batching_thread() and (task is not None or not want_ids):
+        if self.uses_frame() and (task is not None or not want_ids):
             if task is None:
                 self._frame.emit(output.group, ids, dumped)
                 return None

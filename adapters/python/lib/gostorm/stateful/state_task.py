@@ -48,13 +48,16 @@ class StateFrame(WholeFrame):
         super().drop()
         self._timers = []
 
-    def add(self, rows: Sequence[Any], number: int, entry: Entry) -> None:
-        """Adds what the handler of a tuple has emitted and changed. Raises StateError, and has added nothing then."""
+    def add(self, rows: Sequence[Any], number: int, entry: Entry, others: Sequence[int] = ()) -> None:
+        """Adds what the handler of a tuple has emitted and changed. others: further tuples that it has handled. Raises
+        StateError, and has added nothing then."""
         changes: list[tuple[Any, Any]] = [*changes_of(entry), *self._timers]
         self._timers = []
         results = [rows, number, *(changes[0] if changes else (None, None))]
         for change in changes[1:]:
             results += (), None, *change
+        for other in others:
+            results += (), other, None, None
         self.finished += results
         self.finished_size += sum([len(kept[0]) for _, kept in changes if type(kept) is tuple])
 
@@ -74,9 +77,11 @@ class StateTask(BoltTask):
     """Handles one tuple after the other. What a handler emits and changes goes out with the ack of its tuple. If the handler
     raises, nothing of it goes out, and the host gives the tuple to the component again."""
 
+    frame_type = StateFrame
+
     def __init__(self, session: Session) -> None:
         outbox = session.outbox
-        self._frame = outbox.frame = StateFrame(outbox.flush, outbox.is_batching_thread)  # before others keep the old one
+        self._frame = outbox.frame = self.frame_type(outbox.flush, outbox.is_batching_thread)  # before others keep the old one
         super().__init__(session)
         self._is_refused = False  # whether the handler has called fail
         self._blocked: dict[str, int] = {}  # keys whose tuples go back unhandled, each with the tuple that has failed

@@ -1,0 +1,48 @@
+"""Runs batching bolts with states."""
+from __future__ import annotations
+
+from gostorm.batching_bolt import TicklessBatchingBolt
+from gostorm.stateful.keyed_task import KeyedTask
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import Any
+
+    from gostorm.batching_bolt import BatchingBolt
+    from gostorm.stateful.lanes import Call
+    from gostorm.tuple import Tuple
+
+
+class KeyedBatchTask(KeyedTask):
+    """Collects the tuples of each key, and has the bolt process them with the states of that key: after some ticks or seconds,
+    when too many tuples wait, and at the end of the input."""
+
+    component: BatchingBolt
+
+    def work(self) -> None:
+        self._ticks = 0
+        if isinstance(self.component, TicklessBatchingBolt):
+            self._process_every(self.component.secs_between_batches)
+        super().work()
+
+    def gathers(self) -> bool:
+        return True
+
+    def invoke(self, call: Call) -> Any:
+        return self.component.process_batch(self.component.key, list(call.tuples))
+
+    def tick(self, tup: Tuple) -> None:
+        self._ticks += 1
+        if self._ticks >= self.component.ticks_between_batches:
+            self._ticks = 0
+            self.lanes.close_all()
+        self.ack(tup)
+
+    def process_batches(self) -> None:
+        """Has the bolt process all collected tuples soon."""
+        self.lanes.close_all()
+        self.wake()
+
+    def _process_every(self, seconds: float) -> None:
+        self.process_batches()
+        self.event_loop().loop.call_later(seconds, self._process_every, seconds)
