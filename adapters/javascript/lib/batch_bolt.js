@@ -10,7 +10,7 @@ const { DefinitionError } = require('./errors');
  * A bolt that collects tuples and handles them every few seconds, group by group. Tuples that the handler of a group
  * emits are anchored to all tuples of the group. These are acked when the handler has returned, or its promise is
  * resolved, and fail when it throws or is rejected; other groups are not affected. The last groups are handled at the
- * end of the input.
+ * end of the input. With state, a group is the tuples of one key of the bolt's grouping, and the handler has the state of that key.
  */
 class BatchBolt extends Bolt {
   /**
@@ -19,6 +19,10 @@ class BatchBolt extends Bolt {
    */
   constructor(source, settings) {
     super(source, settings);
+    if (this.hasTimers) throw new DefinitionError('a batchBolt can not have timers: use bolt, whose handler gets one tuple');
+    if (this.keepsState && settings.key !== undefined)
+      throw new DefinitionError('a batchBolt with state gets the tuples of one key of its grouping in each batch: leave out key');
+    if (this.keepsState) this.concurrency = settings.concurrency ?? Infinity; // as without state, all groups are handled at once
     this.key = keyFunction(settings.key);
     this.tickEvery(settings.every);
   }
@@ -31,12 +35,8 @@ class BatchBolt extends Bolt {
     return { names: ['batch'], lacking: 'the bolt has no function batch(key, tuples, ctx)' };
   }
 
-  get stateless() {
-    return 'a batchBolt can not have state, which belongs to one key: use bolt, whose handler gets one tuple';
-  }
-
   get features() {
-    return ['flush'];
+    return this.keepsState ? super.features : ['flush'];
   }
 
   get Runner() {

@@ -10,6 +10,7 @@ const states = require('./stateful/states');
 /** @import { Session } from './protocol/session' */
 
 const TIMERS_KEY = 'gstorm.timers';
+const CONCURRENCY_KEY = 'gstorm.concurrency';
 
 /** @typedef {BoltOptions & { outputs?: Outputs }} BoltSettings */
 
@@ -52,6 +53,28 @@ class Bolt extends Component {
     return this.keepsState ? require('./stateful/state_runner').StateRunner : require('./runtime/bolt_runner').BoltRunner;
   }
 
+  /** @param {Session} session */
+  newRunner(session) {
+    return this.isKeyed(session.config) ? new (require('./stateful/keyed_runner').KeyedRunner)(session, this) : super.newRunner(session);
+  }
+
+  /**
+   * Returns how many handlers may be running.
+   * @param {Record<string, any>} config of the task
+   * @returns {number}
+   */
+  concurrencyIn(config) {
+    return config[CONCURRENCY_KEY] ?? this.concurrency;
+  }
+
+  /**
+   * Reports whether the bolt has state and unanswered tuples of several keys at a time.
+   * @param {Record<string, any>} config of the task
+   */
+  isKeyed(config) {
+    return this.keepsState && (this.handlerName === 'batch' || this.concurrencyIn(config) > 1);
+  }
+
   get features() {
     return this.keepsState ? ['state', 'order'] : [];
   }
@@ -65,7 +88,6 @@ class Bolt extends Component {
    * @returns {string | undefined}
    */
   get stateless() {
-    if (this.concurrency > 1) return 'a bolt with state handles one tuple after the other: leave out concurrency';
     return this.manual ? 'a bolt with state acks each tuple when its handler has returned: leave out manual' : undefined;
   }
 

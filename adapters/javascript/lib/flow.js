@@ -91,6 +91,12 @@ class Flow {
     return this;
   }
 
+  /** @type {(tuples: number, options?: { ordered?: boolean }) => Flow} */
+  concurrency(tuples, { ordered = true } = {}) {
+    this.#after({ op: 'concurrency', options: { n: Number.isFinite(tuples) ? tuples : String(tuples), ordered: Boolean(ordered) } });
+    return this;
+  }
+
   /** @param {number} length */
   tumblingWindow(length) {
     return this.#after({ op: 'window', options: { length } });

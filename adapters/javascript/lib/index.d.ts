@@ -161,7 +161,7 @@ export interface BoltOptions {
   tick?: number | [secs: number, handler: BoltHook];
   /** Tuples are not acked automatically. */
   manual?: boolean;
-  /** How many tuples are handled at a time. The default is 1. */
+  /** How many tuples are handled at a time; with state, one of each key, in the order of arrival. The default is 1. */
   concurrency?: number;
   config?: Settings;
 }
@@ -215,7 +215,7 @@ export interface BatchOptions extends BoltOptions {
   outputs?: Outputs;
   /** Seconds between batches. */
   every: number;
-  /** One or several fields, or a function that returns a tuple's key. Without it, all tuples are one group with the key null. */
+  /** One or several fields, or a function that returns a tuple's key. Without it, all tuples are one group with the key null. Not with `state`. */
   key?: string | string[] | ((tuple: Tuple) => unknown);
 }
 
@@ -404,6 +404,11 @@ export interface Flow {
   broadcast(): Flow;
   /** Sets the number of tasks of the last step, and of those that are in the same bolt. */
   parallelism(tasks: number): Flow;
+  /**
+   * Lets each task of the last step, and of those in the same bolt, wait for promises for so many tuples at a time. Unless `ordered` is false,
+   * results are emitted in the order in which the tuples arrived. A bolt with a persistentAggregate keeps the order by key instead.
+   */
+  concurrency(tuples: number, options?: { ordered?: boolean }): Flow;
   /** Has the next step aggregate the tuples of each so many seconds. */
   tumblingWindow(length: number): Flow;
   /** Has the next step aggregate the tuples of the last `length` seconds, every `slide` seconds. */

@@ -19,11 +19,12 @@ const FIRST = HEAD.split('\n').length;
 const source = (body) => `${HEAD}${body}\n});\n`;
 
 /** Starts a task of the last steps of a topology's function. emits: the fields of each. */
-async function task(t, body, emits, last) {
+async function task(t, body, emits, last, conf = {}) {
   const { topology } = await Describing.of(t, source(body));
   const plan = { last: last ?? topology.steps.at(-1).key, steps: emits.map((fields) => ({ source: 'posts', emits: fields })) };
   return Host.task(t, source(body), {
     component: 'posts.steps',
+    conf,
     inputs: { posts: ['user', 'text'] },
     outputs: { default: emits.at(-1) },
     env: { GSTORM_STEPS: JSON.stringify(plan) },
@@ -78,6 +79,23 @@ test('functions may be async', async (t) => {
     [[], 'fail'],
   ]);
 });
+
+for (const ordered of [true, false])
+  test(`concurrent steps, ordered: ${ordered}`, async (t) => {
+    const body = `let open; const gate = new Promise((resolve) => (open = resolve));
+    written.map('x', async ({ text }) => {
+      if (text === 'slow') await gate;
+      if (text === 'bad') throw new Error('no good');
+      if (text === 'fast') setImmediate(open);
+      return text;
+    }).concurrency(3, { ordered: ${ordered} });`;
+    const [, step, { options }] = (await Describing.of(t, source(body))).topology.steps;
+    assert.deepEqual(options, { n: 3, ordered });
+    const host = await task(t, body, [['x']], step.key, { 'gstorm.concurrency': 3, 'gstorm.concurrency.ordered': ordered });
+    for (const text of ['slow', 'bad', 'fast']) host.write({ id: text, comp: 'posts', stream: 'default', task: 1, tuple: ['u', text] });
+    const messages = [...(await host.takeUntil('emit')), ...(await host.takeUntil('emit'))];
+    assert.deepEqual(tuples(messages).flat(), ordered ? ['slow', 'fast'] : ['fast', 'slow']);
+  });
 
 for (const [line, message] of Object.entries({
   'written.map(() => 1)': 'map needs the names of its fields first',

@@ -188,10 +188,9 @@ test('a bolt says in its configuration which states it has', async (t) => {
 test('what does not go together is found when the file is loaded', async (t) => {
   const state = 'state: { n: () => 0 }';
   const cases = {
-    [`bolt([], (t) => {}, { ${state}, concurrency: 2 })`]: 'a bolt with state handles one tuple after the other: leave out concurrency',
     [`bolt([], (t) => {}, { ${state}, manual: true })`]: 'a bolt with state acks each tuple when its handler has returned: leave out manual',
-    [`batchBolt({ every: 1, ${state} }, (key, tuples) => {})`]:
-      'a batchBolt can not have state, which belongs to one key: use bolt, whose handler gets one tuple',
+    [`batchBolt({ every: 1, key: 'n', ${state} }, (key, tuples) => {})`]:
+      'a batchBolt with state gets the tuples of one key of its grouping in each batch: leave out key',
     [`windowBolt({ length: 1, ${state} }, () => {})`]: 'a windowBolt can not have state: let it emit to a bolt that has',
     'bolt([], (t) => {}, { state: { n: () => 0, m: 0 } })':
       'state m has to be a function that returns the value of a new key, or { ttl: seconds, make: function }',

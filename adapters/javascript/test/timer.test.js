@@ -58,7 +58,7 @@ test('the declaration', () => {
   assert.deepEqual(bolt({ ...hooks, state: {} }).config, { 'gstorm.state': {}, 'gstorm.timers': true });
   assert.deepEqual(bolt(['x'], () => () => {}, { timer() {}, state: { n: () => 0 } }).config, { 'gstorm.state': { n: {} }, 'gstorm.timers': true });
   assert.deepEqual(bolt(hooks).config, {}); // a helper of that name
-  assert.throws(() => batchBolt({ every: 1, batch() {}, timer() {}, state: {} }), /a batchBolt can not have state/);
+  assert.throws(() => batchBolt({ every: 1, batch() {}, timer() {}, state: {} }), /a batchBolt can not have timers/);
 });
 
 test('a timer that can not be set is an error', async (t) => {

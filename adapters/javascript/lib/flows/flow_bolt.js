@@ -18,6 +18,8 @@ const { classOf, fieldsOf, valuesOf } = require('../tuple');
 /** @typedef {unknown[]} Row */
 /** @typedef {(rows: Row[], ctx: BoltContext) => Row[] | Promise<Row[]>} Stage the result is a promise if the user's function returns one */
 
+const ORDERED_KEY = 'gstorm.concurrency.ordered';
+
 /**
  * Returns the bolt that runs some steps of a flow. Each one makes rows of those of the step before.
  * @param {Step} last
@@ -29,14 +31,18 @@ function boltOf(last, planned) {
   const steps = recorded.map((step, at) => ({ ...step, ...planned[at] }));
   /** @type {Map<object, Stage[]>} */
   const stages = new Map(); // by the prototype of the tuples, which those of a stream have in common
+  let runStages = run;
   return bolt({
     outputs: steps[steps.length - 1].emits,
     ...(steps[0].op === 'persistent_aggregate' && { state: { value: () => null } }),
+    prepare(/** @type {BoltContext} */ { conf }) {
+      if (conf[ORDERED_KEY]) runStages = inArrivalOrder();
+    },
     process(/** @type {Tuple} */ tuple, /** @type {BoltContext} */ ctx) {
       const kind = Object.getPrototypeOf(tuple);
       let found = stages.get(kind);
       if (found === undefined) stages.set(kind, (found = stagesOf(steps, fieldsOf(tuple))));
-      return run(found, [valuesOf(tuple)], ctx);
+      return runStages(found, [valuesOf(tuple)], ctx);
     },
   });
 }
@@ -58,6 +64,21 @@ function run(stages, rows, ctx) {
   const { emit } = ctx;
   for (let i = 0; i < rows.length; i++) emit(rows[i]);
   return undefined;
+}
+
+/**
+ * Returns a function that does what run does, but emits only after its earlier calls have ended.
+ * @returns {typeof run}
+ */
+function inArrivalOrder() {
+  /** @type {Promise<unknown>} */
+  let last = Promise.resolve();
+  return async (stages, rows, ctx) => {
+    const earlier = last;
+    const own = (async () => run([...stages, (made) => earlier.then(() => made)], rows, ctx))();
+    last = own.catch(() => earlier);
+    return own;
+  };
 }
 
 /**

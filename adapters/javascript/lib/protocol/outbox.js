@@ -127,13 +127,14 @@ class Outbox {
   /**
    * Adds emits and what belongs to them to the batch, so that all of it is in one frame.
    * @param {HeldEmit | undefined} first the first emit
-   * @param {{ ack?: number, position?: string }} others see BatchFrame
+   * @param {{ ack?: number, acks?: number[], position?: string }} others see BatchFrame
    */
-  together(first, { ack, position }) {
+  together(first, { ack, acks, position }) {
     if (!this.#buffering) this.#begin();
     for (let emit = first; emit !== undefined; emit = emit.next) this.#batch.emit(emit.stream, emit.task, emit.head, emit.values);
     if (position !== undefined) this.#batch.position = position;
     if (ack !== undefined && !this.#batch.ackNext(ack)) this.#batch.ack(ack);
+    if (acks !== undefined) for (const id of acks) if (!this.#batch.ackNext(id)) this.#batch.ack(id);
     this.#limit();
   }
 

@@ -32,6 +32,7 @@ const EMIT = Symbol('emit');
  */
 class BoltRunner {
   #warned = false;
+  #concurrency;
 
   /**
    * @param {Session} session
@@ -40,6 +41,7 @@ class BoltRunner {
   constructor(session, bolt) {
     this.session = session;
     this.bolt = bolt;
+    this.#concurrency = bolt.concurrencyIn(session.config);
     const context = new Context(session);
     this.collector = this.newCollector(context);
     this.Call = callClass(context, this.collector);
@@ -60,7 +62,7 @@ class BoltRunner {
 
   /** How many calls of execute may be running. */
   get concurrency() {
-    return this.bolt.concurrency;
+    return this.#concurrency;
   }
 
   /** Called before all others. */

@@ -83,7 +83,8 @@ class TaskProcess {
 
   /** @param {Definition} definition */
   #newTask({ kind, component }) {
-    const Task = kind === 'spout' ? require('./spout_task').SpoutTask : require('./bolt_task').BoltTask;
+    let Task = kind === 'spout' ? require('./spout_task').SpoutTask : require('./bolt_task').BoltTask;
+    if (/** @type {any} */ (component).isKeyed?.(this.#session.config)) Task = require('../stateful/keyed_task').KeyedTask;
     // The component has newRunner, since it is of this file, and makes the runner for its kind.
     return new Task(this.#session, /** @type {any} */ (component), this.#services, this.#background);
   }

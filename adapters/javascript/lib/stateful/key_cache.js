@@ -30,6 +30,7 @@ class KeyCache {
   #states;
   #keys;
   #limit;
+  #inUse;
   /** @type {Map<string, Entry>} */
   #entries = new Map();
   /** @type {unknown[][] | undefined} */
@@ -41,8 +42,10 @@ class KeyCache {
   /**
    * @param {Session} session
    * @param {State[]} states
+   * @param {(key: string) => Entry | undefined} [inUse] returns the entry of a key with unanswered tuples, which is not loaded again
    */
-  constructor(session, states) {
+  constructor(session, states, inUse = () => undefined) {
+    this.#inUse = inUse;
     this.#session = session;
     this.#states = states;
     this.#keys = new TupleKeys(session.context);
@@ -80,8 +83,9 @@ class KeyCache {
     const id = this.#keys.idOf(values, source);
     let entry = this.#entries.get(id);
     if (entry === undefined) {
-      entry = new Entry(this.#keys.of(values, source));
-      missing.push(entry);
+      const made = new Entry(this.#keys.of(values, source));
+      entry = this.#inUse(made.key) ?? made;
+      if (entry === made) missing.push(entry);
       this.#entries.set(id, entry);
     } else if (this.#entries.size >= this.#limit) {
       // The order of the map decides what is removed. As long as there is room, it does not matter.

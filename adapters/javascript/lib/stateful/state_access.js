@@ -17,23 +17,27 @@ const ASKED = ['then', 'toJSON'];
  * @property {(access: Access) => unknown} keyOf
  * @property {(access: Access) => string} textOf
  * @property {(access: Access) => void} end
- * @typedef {AccessStatic & (new (entry: Entry) => Access)} AccessClass
+ * @typedef {AccessStatic & (new (entry: Entry, changes: StateChanges) => Access)} AccessClass
  */
 
 /**
  * Makes the class of the objects that handlers get as ctx.state. It has a property for each state. Other names are errors.
  * @param {State[]} states
- * @param {StateChanges} changes
  * @returns {AccessClass}
  */
-function accessClass(states, changes) {
+function accessClass(states) {
   class States {
     #entry;
+    #changes;
     #isOver = false;
 
-    /** @param {Entry} entry */
-    constructor(entry) {
+    /**
+     * @param {Entry} entry
+     * @param {StateChanges} changes of the handler
+     */
+    constructor(entry, changes) {
       this.#entry = entry;
+      this.#changes = changes;
     }
 
     // These are functions, because a state can have any name.
@@ -68,19 +72,24 @@ function accessClass(states, changes) {
     }
 
     /** @param {States} access */
+    static changesOf(access) {
+      return access.#changes;
+    }
+
+    /** @param {States} access */
     static #entryOf(access) {
       if (access.#isOver) throw new StateError('the handler of the tuple has ended, so its state can not be used any more');
       return access.#entry;
     }
   }
-  const { slot } = States;
+  const { slot, changesOf } = States;
   states.forEach(({ name }, i) => {
     Object.defineProperty(States.prototype, name, {
       get() {
-        return changes.read(slot(this, i));
+        return changesOf(this).read(slot(this, i));
       },
       set(value) {
-        changes.write(slot(this, i), value);
+        changesOf(this).write(slot(this, i), value);
       },
       enumerable: true,
     });

@@ -6,6 +6,7 @@ const { idOf } = require('../tuple');
 const { KeyCache } = require('./key_cache');
 const { returning } = require('../runtime/returning');
 const { accessClass } = require('./state_access');
+const { stateCallClass } = require('./state_call');
 const { StateChanges } = require('./state_changes');
 const { StateCollector } = require('./state_collector');
 const { TIMER_STREAM } = require('./tuple_keys');
@@ -15,7 +16,6 @@ const { TIMER_STREAM } = require('./tuple_keys');
 /** @import { Call } from '../runtime/bolt_runner' */
 /** @import { Hooks, UserFunction } from '../component' */
 /** @import { Context } from '../context' */
-/** @import { BoltContext } from '../index' */
 /** @import { Session } from '../protocol/session' */
 /** @import { Access } from './state_access' */
 /** @import { Tuple } from '../tuple' */
@@ -43,8 +43,10 @@ class StateRunner extends BoltRunner {
     super(session, bolt);
     this.#cache = new KeyCache(session, bolt.states);
     this.#collector = /** @type {StateCollector} */ (this.collector);
-    this.#States = accessClass(bolt.states, this.#changes);
-    this.Call = this.#callClass(this.Call);
+    this.#States = accessClass(bolt.states);
+    this.Call = stateCallClass(this.Call, this.#States, bolt.hasTimers, () => this.#access, (_, timer) =>
+      this.#changes.setTimer(timer(this.#collector.tupleId)),
+    );
   }
 
   /** @param {Context} context */
@@ -92,7 +94,7 @@ class StateRunner extends BoltRunner {
     const entry = this.#cache.next();
     if (this.#blocked.size > 0 && this.#blocked.has(entry.key)) return this.#collector.fail(tuple);
     this.#key = entry.key;
-    this.#access = new this.#States(entry);
+    this.#access = new this.#States(entry, this.#changes);
     this.#collector.begin(tuple);
     return super.handle(tuple);
   }
@@ -141,45 +143,6 @@ class StateRunner extends BoltRunner {
   #end() {
     if (this.#access) this.#States.end(this.#access);
     this.#access = undefined;
-  }
-
-  /**
-   * Adds key and state to the ctx objects.
-   * @param {BoltRunner['Call']} Call
-   */
-  #callClass(Call) {
-    const { hasTimers } = this.bolt;
-    /** @type {(access: Access, name: string, options: { after: number | null } | null) => void} */
-    const setTimer = (access, name, options) => {
-      const timer = `[${JSON.stringify(String(name))},${States.textOf(access)}`;
-      const after = options?.after ?? null;
-      if (after !== null && !(after >= 0))
-        throw new StateError(`timer takes { after: seconds }, or null to delete the timer ${name}, and not ${after}`);
-      this.#changes.setTimer(after === null ? `${timer}]` : `${timer},${this.#collector.tupleId},${Math.round(1000 * after)}]`);
-    };
-    const current = () => this.#access;
-    const States = this.#States;
-    return class extends Call {
-      #access = current();
-
-      get key() {
-        if (this.#access) return States.keyOf(this.#access);
-        throw new StateError('there is a key only where a tuple is handled');
-      }
-
-      get state() {
-        if (this.#access) return this.#access;
-        throw new StateError('state belongs to a key, so it can be used only where a tuple is handled');
-      }
-
-      /** @returns {BoltContext['timer']} */
-      get timer() {
-        const access = this.#access;
-        if (!hasTimers) return super.timer;
-        if (access) return (name, options) => setTimer(access, name, options);
-        throw new StateError('timers belong to a key, so they can be set only where a tuple is handled');
-      }
-    };
   }
 }
 
