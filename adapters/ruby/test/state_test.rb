@@ -257,7 +257,8 @@ class StateTest < Minitest::Test
   end
 
   def test_mistakes
-    { "on_batch(every: 1) { |_, _| }" => /B has state and on_batch/, "on_window(length: 1) { |_, _| }" => /B has state and on_window/,
+    { "on_batch(every: 1, by: :n) { |_, _| }" => /B has state and on_batch with by/, "on_window(length: 1) { |_, _| }" => /B has state and on_window/,
+      "on_batch(every: 1) { |_, _| }\non_timer(:x) {}" => /B has on_timer and on_batch/,
       "on_receive(ack: false) { |_| }" => /B has state and ack: false: leave ack: false out/ }.each do |handler, message|
       described = describe("require 'gstorm'\nclass B < Gstorm::Bolt\nstate :n\n#{handler}\nend\nclass T < Gstorm::Topology\nbolt B\nend")
       assert_match(message, text(described.topology["problems"].first))

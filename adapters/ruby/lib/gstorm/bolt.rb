@@ -21,6 +21,8 @@ module Gstorm
 
     RECEIVE_OPTIONS = { emit: true, ack: true, anchor: true, stream: nil }.freeze
     TICK_CONFIG = "topology.tick.tuple.freq.secs"
+    CONCURRENCY_CONFIG = "gstorm.concurrency"
+    CONCURRENCY_MISTAKE = ["has concurrency and answers tuples after their handler", "leave out ack: false, or on_batch without state"].freeze
 
     class << self
       # Defines the handler: on_receive { |tuple| ... }, on_receive :method, or def on_receive(tuple). Its return value
@@ -44,11 +46,12 @@ module Gstorm
 
       # Defines a handler that replaces on_receive. It is called every so many seconds for each group of the tuples that
       # came since then. by: a field, several fields, or a Proc that returns the key of a tuple's group. Without it all
-      # tuples are one group, whose key is nil. See Batching.
+      # tuples are one group, whose key is nil. With state, the groups are the keys of the bolt's grouping. See Batching.
       def on_batch(method_name = nil, every:, by: nil, &block)
         include(Batching)
         @tick_secs = every
         @batch_key = Batching.key(by)
+        @batch_by = !by.nil?
         implement(:on_batch, 2, method_name, &block)
       end
 
@@ -82,7 +85,23 @@ module Gstorm
         declare_timer(name.to_sym, method_name, &block)
       end
 
+      # Lets each task run the handler for so many tuples at a time, each in a thread of its own, so that it can wait for other systems. What
+      # a call emits takes effect when it returns. A bolt with state gets one tuple of a key at a time, in the order of arrival. Instance
+      # variables are shared by all threads. See ThreadRunner.
+      def concurrency(threads)
+        raise ArgumentError, "concurrency takes an Integer of at least 1, and not #{threads.inspect}" unless threads.is_a?(Integer) && threads >= 1
+
+        @gstorm_threads = threads
+      end
+
+      def gstorm_threads = @gstorm_threads || inherited_from(:gstorm_threads, nil)
+
+      # Whether the handler can run in threads.
+      def gstorm_concurrent? = receive_options[:ack] && !features.include?("flush")
+      def mistakes = gstorm_threads.to_i > 1 && !gstorm_concurrent? ? super + [["#{name} #{CONCURRENCY_MISTAKE[0]}", CONCURRENCY_MISTAKE[1]]] : super
       def batch_key = @batch_key || inherited_from(:batch_key, nil)
+
+      def batch_by? = @batch_by.nil? ? inherited_from(:batch_by?, false) : @batch_by
 
       def receive_options
         @receive_options || inherited_from(:receive_options, RECEIVE_OPTIONS)
@@ -90,7 +109,7 @@ module Gstorm
 
       def tick_secs = @tick_secs || inherited_from(:tick_secs, nil)
       def window_options = @window || inherited_from(:window_options, nil)
-      def component_config(*) = { TICK_CONFIG => tick_secs, Windowing::CONFIG => window_options }.compact.merge(super)
+      def component_config(*) = { TICK_CONFIG => tick_secs, Windowing::CONFIG => window_options, CONCURRENCY_CONFIG => gstorm_threads }.compact.merge(super)
       def kind = "bolt"
       def features = self < Batching ? ["flush"] : super
 

@@ -56,6 +56,10 @@ module Gstorm
     # Sets the number of tasks of the last step, and of those that are in the same bolt.
     def parallelism(number) = tap { after(:parallelism, [], { n: number }) }
 
+    # Lets each task of the last step, and of those in the same bolt, run their blocks in so many threads. ordered: whether results are
+    # emitted in the order in which the tuples arrived. A bolt with a persistent_aggregate keeps the order by key instead.
+    def concurrency(threads, ordered: true) = tap { after(:concurrency, [], { n: threads, ordered: ordered ? true : false }) }
+
     # Has the next step aggregate the tuples of each so many seconds.
     def tumbling_window(length) = after(:window, [], { length: length })
 

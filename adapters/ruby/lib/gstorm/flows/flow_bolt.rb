@@ -9,6 +9,9 @@ module Gstorm
     # A step as gstorm has planned it. names: the fields in its arguments. fields: those of its results. source: the name of the step before it.
     Step = Struct.new(:kind, :names, :block, :fields, :source)
 
+    # Held while on_receive is replaced, because several threads may call it first.
+    REPLACING = Mutex.new
+
     class << self
       attr_reader :steps, :name
 
@@ -31,9 +34,13 @@ module Gstorm
 
     # Replaces itself by the method that FlowCode makes. The tuples of all sources have the same fields.
     def on_receive(tuple)
-      code = FlowCode.new(self.class.steps, tuple.fields)
-      code.objects.each { |name, object| instance_variable_set(name, object) }
-      singleton_class.class_eval(code.source, __FILE__, __LINE__)
+      REPLACING.synchronize do
+        next if singleton_class.method_defined?(:on_receive, false)
+
+        code = FlowCode.new(self.class.steps, tuple.fields)
+        code.objects.each { |name, object| instance_variable_set(name, object) }
+        singleton_class.class_eval(code.source, __FILE__, __LINE__)
+      end
       on_receive(tuple)
     end
 

@@ -1,5 +1,6 @@
 # frozen_string_literal: true
 
+require "io/wait"
 require "json"
 
 module Gstorm
@@ -44,6 +45,16 @@ module Gstorm
       @messages.pop
     end
 
+    # Waits until there is a message, the input has ended, or another IO is readable. It may return earlier. While the input is paused,
+    # nothing is read, and heartbeats are sent without being asked for.
+    def wait(other, paused:)
+      @paused = paused && !@ended
+      return other.wait_readable if paused || @ended && !any?
+
+      @reading.synchronize { read(block: false) if !any? && !@ended && IO.select([@io, other])[0].include?(@io) }
+      Thread.pass # to a thread that waits for task ids
+    end
+
     # Whether take would return at once.
     def any? = !@messages.empty?
     def ended? = @ended
@@ -69,7 +80,7 @@ module Gstorm
       Thread.new do
         loop do
           sleep POLL_SECS
-          poll
+          @paused ? @on_heartbeat.call : poll
           yield
         end
       end.tap { |thread| thread.name = "gstorm input" }

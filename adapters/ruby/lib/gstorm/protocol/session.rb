@@ -21,6 +21,12 @@ module Gstorm
     # Writes to the host. Collectors use it directly, because they do so for each tuple.
     attr_reader :outbox
 
+    # Reads from the host.
+    attr_reader :inbox
+
+    # When the oldest running handler was called, for a task that runs several; nil if none is running.
+    attr_writer :busy_since
+
     # The component's configuration and context as the host has sent them. Both are nil before the handshake.
     attr_reader :config, :context
 

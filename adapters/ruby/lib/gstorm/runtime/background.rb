@@ -121,7 +121,7 @@ module Gstorm
       private
 
       # Whether the current thread runs handlers, or was started for one.
-      def for_handler? = Thread.current.equal?(@handlers) || WorkerThread.of(Thread.current)&.for_handler?
+      def for_handler? = Thread.current.equal?(@handlers) || Thread.current.thread_variable?(:gstorm_call) || WorkerThread.of(Thread.current)&.for_handler?
 
       def name(thread) = (WorkerThread.of(thread) || thread.name || "process #{thread.pid}").to_s
 

@@ -15,6 +15,17 @@ module Gstorm
       @session.handles { component.gstorm_tuple } if @by_frame
     end
 
+    def work
+      return super unless @component.is_a?(Bolt)
+
+      threads = @session.config[Bolt::CONCURRENCY_CONFIG] || @component.class.gstorm_threads || 1
+      return super unless threads > 1 || @component.is_a?(Batching) && @collector.respond_to?(:cache)
+
+      require "gstorm/runtime/thread_runner"
+      @session.handles { nil }
+      ThreadRunner.new(@session, @component, @collector, threads) { |message| tuple_class(message) }.run { |tick| execute(tick) }
+    end
+
     def handle(message)
       return handle_batch(message) if message.key?("batch")
       return @component.gstorm_flush if message["command"] == "flush"

@@ -67,6 +67,16 @@ module Gstorm
       @tuple = nil
     end
 
+    # Acks the tuples of a Lanes::Call, with its emits, changes and timers. Raises a StateError, and has added nothing then.
+    def answer_call(call)
+      call.lane.states.add_changes(@changes)
+      @tuple = call.tuples.last
+      call.timers.each { |arguments| timer(*arguments) }
+      add_timers if @timers
+      @emits.concat(call.emits)
+      answer_all(@tuple.wire_id, nil, call.tuples[0...-1])
+    end
+
     def any? = !@texts.empty?
 
     # The number of complete tuples.
@@ -122,11 +132,12 @@ module Gstorm
       text
     end
 
-    # Acks a tuple that does not follow the last one, or has other emits.
-    def answer_all(id, text)
+    # Acks a tuple that does not follow the last one, or has other emits. earlier: more tuples of the same call.
+    def answer_all(id, text, earlier = nil)
       @outbox.together do |batch|
         @emits.each { |stream, task, anchors, rows| batch.emit(stream, task, anchors, rows) }
         put(batch, @changes.shift(2))
+        earlier&.each { |tuple| batch.ack(tuple.wire_id) }
         batch.answer(id, id, [text].compact)
         @last = @taken = id
       end

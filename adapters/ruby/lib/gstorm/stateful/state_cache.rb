@@ -14,6 +14,9 @@ module Gstorm
     # The id of a key that has several fields or none: see take. It equals no value of a single field.
     Several = Struct.new(:key)
 
+    # See Lanes#by_id. Their states are in use, and so are not loaded again.
+    attr_writer :lanes
+
     # states: see Stateful::Declarations.
     def initialize(session, context, states)
       @session = session
@@ -58,6 +61,7 @@ module Gstorm
         ids = rows.map { |row| id(row, fields) }
         found = find(ids)
         unless found.all?
+          ids.each { |id| @keys[@lanes[id].id] = @lanes[id].states if @lanes.key?(id) } if @lanes
           ask(ids.uniq.reject { |id| @keys.key?(id) })
           found = @keys.values_at(*ids)
         end

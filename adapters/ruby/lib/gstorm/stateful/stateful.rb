@@ -22,10 +22,12 @@ module Gstorm
       def component_config(*) = super.merge(CONFIG => states.to_h { |state| [state.name, state.config] })
       def features = %w[state order]
 
-      # A bolt with state handles one tuple after the other.
+      # A bolt with state answers its tuples when their handler returns, and each call is about one key.
       def mistakes
         return super + [["#{name} has state and ack: false", "leave ack: false out: a tuple is acked when on_receive returns"]] unless receive_options[:ack]
-        return super if required_hook == :on_receive
+        return super + [["#{name} has state and on_batch with by:", "leave by: out: each batch has the tuples of one key of the grouping"]] if batch_by?
+        return super + [["#{name} has on_timer and on_batch", "use on_receive, or give the timer to another bolt"]] if self < Batching && respond_to?(:timers)
+        return super if %i[on_receive on_batch].include?(required_hook)
 
         super + [["#{name} has state and #{required_hook}", "use on_receive, or give the state to another bolt"]]
       end
