@@ -46,6 +46,8 @@ type behaviour struct {
 	// states. States are what it has of an earlier process: JSON arrays of state, key and value.
 	Grouping []string `yaml:"grouping"`
 	States   []string `yaml:"states"`
+	// Order: the host of a bolt with state also offers order by key.
+	Order bool `yaml:"order"`
 	// Batches: the host takes batches from a spout, and with them positions.
 	Batches bool `yaml:"batches"`
 	// Opening "manual" leaves the handshake, the pid and a spout's activate to the steps.
@@ -83,6 +85,9 @@ func (b *behaviour) setting() setting {
 	}
 	if b.inBatches() {
 		at.grouping, at.features = b.Grouping, batchFeatures(b.Kind, true)
+	}
+	if b.Order {
+		at.features = append(at.features, "order")
 	}
 	return at
 }

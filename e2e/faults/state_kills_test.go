@@ -31,7 +31,7 @@ func TestNumbersCountOnceWhateverIsKilled(t *testing.T) {
 			t.Skipf("this machine has no %s", interpreter)
 		}
 	}
-	k := &killedRun{T: t, numbers: filepath.Join(t.TempDir(), "numbers"), state: filepath.Join(t.TempDir(), "state")}
+	k := &killedRun{T: t, file: "../testdata/topology/tallied.rb", numbers: filepath.Join(t.TempDir(), "numbers"), state: filepath.Join(t.TempDir(), "state")}
 	want := k.write(50_000)
 	for wait := time.Second; !k.ends(rand.N(wait)); wait += wait / 4 {
 		k.kill()
@@ -48,6 +48,7 @@ func TestNumbersCountOnceWhateverIsKilled(t *testing.T) {
 // killedRun is `gstorm run --state`, again and again.
 type killedRun struct {
 	*testing.T
+	file             string // the topology
 	numbers, state   string // the input, and the folder of the state
 	gstorm           string
 	cmd              *exec.Cmd // nil: it does not run
@@ -86,7 +87,7 @@ func (k *killedRun) ends(within time.Duration) bool {
 			k.Fatal(err)
 		}
 		k.log.Reset()
-		k.cmd = exec.Command(k.gstorm, "run", "../testdata/topology/tallied.rb", "--state", k.state, "--summary", "none", "--", k.numbers)
+		k.cmd = exec.Command(k.gstorm, "run", k.file, "--state", k.state, "--summary", "none", "--", k.numbers)
 		k.cmd.Stderr = &k.log
 		k.ended = make(chan error, 1)
 		if err := k.cmd.Start(); err != nil {

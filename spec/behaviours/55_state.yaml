@@ -619,3 +619,91 @@ behaviours:
     const half = spout({ position: () => 1, next() {} });
     export default topology('words', (t) => { t.spout('half', half); });
   problem: seek
+
+- id: state-concurrent
+  title: a concurrent bolt with state handles other keys while a call waits, and the tuples of one key in their order
+  why: A slow call holds up only its own key.
+  kind: bolt
+  grouping: [word]
+  order: true
+  ruby: |
+    class Subject < Gstorm::Bolt
+      output_fields :x
+      concurrency 4
+      state(:total) { 0 }
+      on_init { @gate = Queue.new }
+      on_receive do |t|
+        before = total
+        @gate.pop if t.n == 100
+        @gate.close if t.n == 0
+        self.total = before + t.n
+        nil
+      end
+    end
+  python: |
+    import asyncio
+    from gostorm import State
+    class Subject(Bolt):
+        concurrency = 4
+        total = State(int)
+        async def initialize(self, conf, ctx):
+            self.gate = asyncio.Event()
+        async def process(self, n):
+            before = self.total
+            if n == 100:
+                await self.gate.wait()
+            if n == 0:
+                self.gate.set()
+            self.total = before + n
+  javascript: |
+    let open;
+    const gate = new Promise((resolve) => (open = resolve));
+    const subject = bolt({
+      concurrency: 4, state: { total: () => 0 },
+      async process({ n }, { state }) {
+        const before = state.total;
+        if (n === 100) await gate;
+        if (n === 0) open();
+        state.total = before + n;
+      },
+    });
+  steps:
+  - send: '{"first":1,"comp":"source","stream":"default","task":3,"batch":[["a",100],["a",1],["b",5]]}'
+  - expect: '{"command":"put","state":"total","key":["b"],"value":5}'
+  - expect: '{"command":"ack","id":3}'
+  - send: '{"first":4,"comp":"source","stream":"default","task":3,"batch":[["b",0]]}'
+  - until: '{"command":"put","state":"total","key":["a"],"value":101}'
+  - until: '{"command":"ack","id":2}'
+  - send: '{"first":5,"comp":"source","stream":"default","task":3,"batch":[["b",1]]}'
+  - until: '{"command":"ack","id":5}'
+
+- id: state-batching
+  title: a batching bolt with state gets the tuples of each key together, with the state of that key
+  why: One call of another system for many tuples, and exactly-once state.
+  kind: bolt
+  grouping: [word]
+  order: true
+  ruby: |
+    class Subject < Gstorm::Bolt
+      state(:total) { 0 }
+      on_batch(every: 2) { |_, tuples| self.total += tuples.sum(&:n) }
+    end
+  python: |
+    from gostorm import State
+    class Subject(BatchingBolt):
+        total = State(int)
+        def process_batch(self, key, tups):
+            self.total += sum(tup.n for tup in tups)
+  javascript: |
+    const subject = batchBolt({ every: 2, state: { total: () => 0 } }, (key, tuples, { state }) => {
+      for (const { n } of tuples) state.total += n;
+    });
+  outputs: {}
+  steps:
+  - send: '{"first":1,"comp":"source","stream":"default","task":3,"batch":[["a",1],["a",2]]}'
+  - send: '{"id":"3","comp":"__system","stream":"__tick","task":-1,"tuple":[2]}'
+  - all:
+    - '{"command":"put","state":"total","key":["a"],"value":3}'
+    - '{"command":"ack","id":1}'
+    - '{"command":"ack","id":2}'
+    - '{"command":"ack","id":"3"}'

@@ -1,0 +1,37 @@
+// Running balances by an async bolt, a batching bolt and a flow, which fail at random. The argument is the input.
+const { setTimeout } = require('node:timers/promises');
+const { batchBolt, bolt, builtin, topology } = require('gstorm');
+
+const input = process.argv[2];
+const booked = (balance, amount) => (balance + amount >= 0 ? balance + amount : balance);
+
+async function call() {
+  await setTimeout(Math.random() * 5);
+  if (Math.random() < 0.01) throw new Error('on purpose');
+}
+
+const shared = { outputs: ['account', 'balance'], state: { balance: () => 0 } };
+
+const account = bolt({
+  ...shared,
+  concurrency: 8,
+  async process({ amount }, { key, state, emit }) {
+    emit([key, (state.balance = booked(state.balance, amount))]);
+    await call();
+  },
+});
+
+const batches = batchBolt({ ...shared, every: 0.1 }, async (key, tuples, { state, emit }) => {
+  for (const { amount } of tuples) emit([key, (state.balance = booked(state.balance, amount))]);
+  await call();
+});
+
+module.exports = topology('balances', (t) => {
+  t.configure({ 'gstorm.state.cache': 5, 'gstorm.commit.secs': 0.2 });
+  const save = (flow, name) => flow.to(`save_${name}`, builtin('file', { path: `${input}.${name}` }));
+  const bookings = t.stream('bookings', builtin('json_lines', { path: input, fields: ['account', 'amount'] })).groupBy('account');
+  save(bookings.to('account', account), 'bolt');
+  save(bookings.to('batches', batches), 'batches');
+  const book = (balance, { amount }) => call().then(() => booked(balance ?? 0, amount));
+  save(bookings.persistentAggregate('balance', book).concurrency(8), 'flow');
+});
