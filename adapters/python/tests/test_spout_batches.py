@@ -6,8 +6,10 @@ import textwrap
 from support.host import BATCHES, emits, merged
 
 
-def spout(sources, text, **options):
+def spout(sources, text, turn_secs=60, **options):
+    """turn_secs: after how long the library ends a batch by itself; on a busy machine its own 5 ms can pass in any call."""
     head = "from gostorm import Emit, ReliableSpout, Spout, Topology, spout\n"
+    head += f"import gostorm.runtime.spout_task; gostorm.runtime.spout_task.TURN_SECS = {turn_secs}\n"
     text = head + textwrap.dedent(text) + "\nclass T(Topology):\n    s = S.spec()\n"
     return sources.task(text, "s", **{"outputs": {"default": ["x"]}, "offer": BATCHES, **options})
 
@@ -54,7 +56,7 @@ def test_the_sync_is_in_the_last_batch(sources):
 
 
 def test_it_does_not_go_on_for_ever(sources):
-    host = spout(sources, "import time\nclass S(Spout):\n    def next_tuple(self): time.sleep(0.002); return 1\n")
+    host = spout(sources, "import time\nclass S(Spout):\n    def next_tuple(self): time.sleep(0.002); return 1\n", turn_secs=0.005)
     assert 1 <= len(values(ask(host, 1000))) < 100
 
 
