@@ -125,6 +125,7 @@ func (l *league) enter(worker int, m *member) {
 	}
 	for _, m := range l.members {
 		if m != nil {
+			m.worker.AllowCarrying(true)
 			m.worker.SetPeers(peers)
 		}
 	}
@@ -241,7 +242,7 @@ func TestWorkersThatDieGoOnAtTheLastCommit(t *testing.T) {
 // TestWorkersEndTogether: what they know when they are told to end is in the last commit.
 func TestWorkersEndTogether(t *testing.T) {
 	t.Parallel()
-	const tasks, each = 2, 100_000
+	const tasks, each = 2, 1 << 32
 	l := newLeague(t, 3, &hosttest.Commits{}, func() *gstorm.Topology { return sumsTopology(tasks, each, keyOf) })
 	l.lead(0, 0, func() bool { return l.store.Number() > 2 })
 	l.drain(0, 0)

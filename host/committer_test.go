@@ -180,7 +180,7 @@ func TestACutRunGoesOnWhereItWas(t *testing.T) {
 	}
 }
 
-// TestTheNextRunGetsWhatWasNotHandled: a bolt fails a tuple until the drain limit is over. The next run begins before that tuple.
+// TestTheNextRunGetsWhatWasNotHandled: a bolt fails a tuple until the drain limit is over. The last checkpoint carries that tuple.
 func TestTheNextRunGetsWhatWasNotHandled(t *testing.T) {
 	const each, bad = 1000, 700
 	store := &hosttest.Commits{}
@@ -192,8 +192,8 @@ func TestTheNextRunGetsWhatWasNotHandled(t *testing.T) {
 		}
 		return keyOf(ctx, t, out)
 	}))
-	if err := w.Run(t.Context()); err == nil || !strings.Contains(err.Error(), "the next run gets them again") {
-		t.Errorf("the run with the bad tuple: %v", err)
+	if err := w.Run(t.Context()); err != nil || !strings.HasSuffix(w.Snapshot().Reason, "the last checkpoint has 1 tuple for the next run") {
+		t.Errorf("the run with the bad tuple: %v, %s", err, w.Snapshot().Reason)
 	}
 	if err := newCommittingWorker(t, store, sumsTopology(1, each, keyOf)).Run(t.Context()); err != nil {
 		t.Fatal(err)

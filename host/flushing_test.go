@@ -31,10 +31,10 @@ func (g *gatherer) Flush(_ context.Context, out *gstorm.Collector) error {
 
 func (g *gatherer) Close(ctx context.Context, out *gstorm.Collector) error { return g.Flush(ctx, out) }
 
-// A commit asks bolts for the tuples that they hold, one after the other, and need not wait for them otherwise.
+// Each checkpoint asks bolts for the tuples that they hold.
 func TestBoltsThatHoldTuplesAreAskedForThem(t *testing.T) {
 	b := gstorm.NewBuilder("held")
-	b.Spout("numbers", func() gstorm.Spout { return &span{to: 1 << 40} }).Output("default", "at", "n")
+	b.Spout("numbers", func() gstorm.Spout { return &span{to: 1 << 40} }).Output("default", "at", "n").Set(gstorm.TopologyMaxSpoutPending, 1000)
 	b.Bolt("first", func() gstorm.Bolt { return &gatherer{} }).Output("default", "key", "n").From("numbers", "", gstorm.Shuffle)
 	b.Bolt("second", func() gstorm.Bolt { return &gatherer{} }).Parallelism(2).Output("default", "key", "n").From("first", "", gstorm.Shuffle)
 	b.Bolt("sums", newSums).From("second", "", gstorm.FieldsGrouping, "key")

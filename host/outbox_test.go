@@ -354,8 +354,8 @@ func TestAWriterHoldsTheTopology(t *testing.T) {
 			if n := emitted.Load(); n == 0 || n > 1500 {
 				t.Errorf("%d tuples were emitted while nothing could be written, want at most 1500", n)
 			}
-			if c := w.Snapshot().Commit; !strings.HasPrefix(c.WaitsFor, "save: it has ") || !strings.Contains(c.WaitsFor, "connection refused") || time.Since(c.Since) < 50*time.Second {
-				t.Errorf("the next commit waits since %v for %q", c.Since, c.WaitsFor)
+			if c := w.Snapshot().Commit; c.WaitsFor != "" || time.Since(c.At) > 2*time.Second || c.Written > 0 {
+				t.Errorf("checkpoints neither wait for the sink nor store its tuples again: %+v", c)
 			}
 			up.Store(true)
 		})
@@ -450,7 +450,7 @@ func TestAWriterEmits(t *testing.T) {
 	})
 }
 
-// If a bolt gives up what a writer has emitted for a group, the tuples of the group become dead letters, and the next group follows.
+// If a bolt gives up what a writer has emitted for a group, that becomes a dead letter of the bolt, and the next group follows.
 func TestAGroupThatIsGivenUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, tries := newStore(t), 0
@@ -465,7 +465,7 @@ func TestAGroupThatIsGivenUp(t *testing.T) {
 		if err := s.worker(t, b).Run(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		if all, _, err := s.letters.All(); err != nil || len(all) != 3 || all[0].Failures != 3 || tries != 3 {
+		if all, _, err := s.letters.All(); err != nil || len(all) != 1 || all[0].Component != "refuses" || all[0].Failures != 3 || tries != 3 {
 			t.Errorf("%v after %d tries: %+v", err, tries, all)
 		}
 	})

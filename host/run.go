@@ -15,7 +15,6 @@ import (
 	"github.com/gstorm/gstorm/host/internal/redelivery"
 	"github.com/gstorm/gstorm/host/internal/task"
 	"github.com/gstorm/gstorm/host/internal/tree"
-	"github.com/gstorm/gstorm/internal/load/plan"
 	"github.com/gstorm/gstorm/internal/observe/stats"
 )
 
@@ -67,6 +66,7 @@ func (w *Worker) Run(ctx context.Context) error {
 		for _, l := range w.env.Loops {
 			<-l.Done
 		}
+		w.env.AwaitRestored(ctx)
 		if ctx.Err() == nil && !w.env.Drain.Draining() && w.share != nil { // otherwise they were cut or told to end, or one of them failed
 			w.env.Checkpoints.Await(ctx) // or workers that begin again would not know that the spouts have finished
 			w.share.finished()
@@ -136,9 +136,12 @@ func (w *Worker) supervise(ctx context.Context, spouts <-chan struct{}) bool {
 		w.endSpouts()
 	case <-w.env.Drain.Requested:
 		w.endSpouts()
-		limit := time.NewTimer(w.env.Drain.TreeLimit())
+		wait, carries := w.env.Drain.TreeLimit(), w.env.Checkpoints.MayCarry()
+		if w.env.Drain.SetDeadline(wait); carries {
+			wait = min(wait, w.env.Drain.UntilCarrying())
+		}
+		limit := time.NewTimer(wait)
 		defer limit.Stop()
-		w.env.Drain.SetDeadline(w.env.Drain.TreeLimit())
 		if w.env.Drain.Leaving() {
 			limited, cancel := context.WithTimeout(ctx, drain.LeaveWithin)
 			w.functions.Moves.AwaitCalls(limited)
@@ -148,7 +151,9 @@ func (w *Worker) supervise(ctx context.Context, spouts <-chan struct{}) bool {
 		case <-spouts:
 		case <-stalled:
 		case <-limit.C:
-			w.env.Drain.Overdue.Store(true)
+			if !carries {
+				w.env.Drain.Overdue.Store(true)
+			}
 		case <-ctx.Done():
 			return false
 		}
@@ -169,6 +174,10 @@ func (w *Worker) supervise(ctx context.Context, spouts <-chan struct{}) bool {
 	return ctx.Err() == nil
 }
 
+// AwaitTuples has a run with checkpoints finish its tuples when it is drained, up to the drain limit, because the next run may not take
+// them. It is called before Drain.
+func (w *Worker) AwaitTuples() { w.env.Drain.AwaitTuples() }
+
 // Forget says that no other run goes on with the state, because the topology ends for good. It is called before Drain. finished says that it
 // does so because all its spouts have finished.
 func (w *Worker) Forget(finished bool) {
@@ -188,7 +197,7 @@ func (w *Worker) awaitSpouts(ctx context.Context, spouts <-chan struct{}) {
 	wait := drain.StopGrace
 	if w.env.Drain.Overdue.Load() {
 		wait = time.Second // they have already had the whole drain limit
-	} else if w.share == nil {
+	} else if w.share == nil && !w.env.Drain.IsCarried() {
 		for _, l := range w.env.Loops {
 			l.Tracker.FailAll(&acker.Cause{Reason: "every bolt has ended, and the tuple was not handled"})
 		}
@@ -210,7 +219,7 @@ func (w *Worker) endBolts(ctx context.Context) bool {
 		var ending []*task.Task
 		feedback := false
 		for _, c := range stage {
-			feedback = feedback || feedsBack(c)
+			feedback = feedback || c.FeedsBack()
 			if c.Kind == gstorm.BoltKind {
 				for _, id := range c.TaskIDs {
 					if t := w.env.Tasks[id]; t != nil {
@@ -221,7 +230,11 @@ func (w *Worker) endBolts(ctx context.Context) bool {
 		}
 		// What spouts have emitted is stored first if others go on with it. Writers write while the bolts behind them can still get what they emit.
 		store := number == 0 && (w.share != nil || w.env.Drain.Resumes()) || slices.ContainsFunc(ending, func(t *task.Task) bool { return t.Memory.Outbox != nil })
-		if !w.env.Checkpoints.EndStage(ctx, number+1, store) && !w.share.await(ctx, number) {
+		proceeds := w.env.Checkpoints.EndStage(ctx, number+1, store)
+		if w.env.Drain.IsCarried() {
+			return w.endCarried(ctx)
+		}
+		if !proceeds && !w.share.await(ctx, number) {
 			return false
 		}
 		if feedback {
@@ -238,6 +251,24 @@ func (w *Worker) endBolts(ctx context.Context) bool {
 		}
 	}
 	return true
+}
+
+// endCarried ends all bolts at once, because the last checkpoint has their tuples. Go code that does not return in time is abandoned.
+func (w *Worker) endCarried(ctx context.Context) bool {
+	limited, cancel := context.WithTimeout(ctx, drain.StopGrace+time.Second)
+	defer cancel()
+	for _, t := range w.env.Own {
+		if t.Queue != nil {
+			close(t.End)
+		}
+	}
+	for _, t := range w.env.Own {
+		select {
+		case <-t.Done:
+		case <-limited.Done():
+		}
+	}
+	return ctx.Err() == nil
 }
 
 // waitEnded waits until tasks that were told to end have ended. Their own goroutines stop child processes within the limit. Go
@@ -267,18 +298,6 @@ func (w *Worker) waitEnded(ctx context.Context, tasks []*task.Task) bool {
 		}
 	}
 	return true
-}
-
-// feedsBack reports whether a component is part of a cycle.
-func feedsBack(c *plan.Component) bool {
-	for _, consumers := range c.Consumers {
-		for _, consumer := range consumers {
-			if consumer.Feedback {
-				return true
-			}
-		}
-	}
-	return false
 }
 
 // waitIdle waits until nothing moves among the tasks any more, or until their Limit expires.
@@ -367,7 +386,8 @@ func (w *Worker) conclude(cause, closeErr error) error {
 }
 
 // Drain ends the run in order: spouts are asked for no more tuples, pending trees get up to the drain limit, then the bolts end
-// in the order of the flow. It returns at once; Run returns when the drain is done. The reason appears in the summary. Only the
+// in the order of the flow. If the next run resumes from a checkpoint, they get a second unless Options.DrainLimit is set, and the last
+// checkpoint carries what is left. It returns at once; Run returns when the drain is done. The reason appears in the summary. Only the
 // first call counts.
 func (w *Worker) Drain(reason string) {
 	w.env.Drain.Request(func() { w.setStatus(stats.Draining, reason) })

@@ -114,6 +114,10 @@ func (w *Worker) Begin() {
 	w.env.Checkpoints.PeersAreReady()
 }
 
+// AllowCarrying lets checkpoints carry unanswered tuples, which needs state format 2. The caller makes sure that all who may have to read the
+// state know that format. Until then, and while a worker of an earlier version is among the peers, checkpoints wait for all tuples.
+func (w *Worker) AllowCarrying(allowed bool) { w.env.Checkpoints.AllowCarrying(allowed) }
+
 // EndStage sets the number of stages that have ended in all workers. If this worker drains, its next stage may then end.
 func (w *Worker) EndStage(ended int) {
 	w.share.change(func() { w.share.mayEnd = max(w.share.mayEnd, ended) })
@@ -257,8 +261,8 @@ func (s *share) Apply(updates []acker.Update) {
 		for n < len(updates) && updates[n].Root.Task() == task {
 			n++
 		}
-		if task < len(s.worker.env.Trackers) && s.worker.env.Trackers[task] != nil {
-			s.worker.env.Trackers[task].Apply(updates[:n])
+		if s.worker.env.Has(task) {
+			s.worker.env.Apply(task, updates[:n])
 		}
 		updates = updates[n:]
 	}

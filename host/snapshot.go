@@ -51,6 +51,9 @@ func (w *Worker) setEnded() {
 	if text := w.env.Unanswered.String(); text != "" {
 		w.status.reason += "; " + text
 	}
+	if c := w.env.Checkpoints.Stats(); w.env.Drain.IsCarried() && c.Carried > 0 {
+		w.status.reason += "; the last checkpoint has " + stats.Quantity(int(c.Carried), "tuple") + " for the next run"
+	}
 	if w.env.Drain.Overdue.Load() && pending > 0 {
 		w.status.reason += "; " + formatPending(pending)
 	}

@@ -61,6 +61,9 @@ func New(o Options) (*Worker, error) {
 		Seed: o.Seed, Starter: o.Starter, Launch: o.Launch, Secrets: o.Secrets, Queries: o.Queries, Letters: o.Letters,
 		Tasks: make([]*task.Task, n), Trackers: make([]*tree.Tracker, n), AllReady: make(chan struct{}), OnReady: w.begin, SpoutWaiting: make(chan struct{}, 1),
 	}
+	if o.DrainLimit > 0 {
+		w.AwaitTuples()
+	}
 	if o.Traces {
 		w.env.Traces = trace.NewRecorder()
 	}

@@ -12,9 +12,9 @@ import (
 // Newest and Oldest are the newest and the oldest version of the protocol between agents, workers and programs that this gstorm
 // supports.
 //
-// Versions 2 to 5 added commands of the replicated log that older agents do not know (fsm.Protocol).
+// Versions 2 to 5 added commands of the replicated log that older agents do not know (fsm.Protocol). Version 6 reads state format 2.
 const (
-	Newest = 5
+	Newest = 6
 	Oldest = 1
 )
 

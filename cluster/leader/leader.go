@@ -96,7 +96,7 @@ func (l *Leader) Ask(arrived time.Duration, s *fsm.State, q *message.Question) m
 	if q.Ready {
 		l.failures.ready(lease.Worker{Topology: q.Topology, ID: q.Worker})
 	}
-	a.Lease = message.LeaseLength
+	a.Lease, a.Carry = message.LeaseLength, allCarry(s)
 	g := l.note(q)
 	is := g.progressOf(t)
 	a.Ended, a.Revision = is.ended, q.Peers
@@ -108,6 +108,19 @@ func (l *Leader) Ask(arrived time.Duration, s *fsm.State, q *message.Question) m
 		}
 	}
 	return a
+}
+
+// carryingProtocol is the protocol from which on agents and their workers read checkpoints that carry tuples.
+const carryingProtocol = 6
+
+// allCarry reports whether every node could resume from a checkpoint that carries tuples.
+func allCarry(s *fsm.State) bool {
+	for _, n := range s.Nodes {
+		if n.Protocol < carryingProtocol {
+			return false
+		}
+	}
+	return true
 }
 
 // noteEnd notes that a worker of a killed topology has ended in order.

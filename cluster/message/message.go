@@ -57,6 +57,8 @@ type Answer struct {
 	Topology *fsm.Topology `json:"topology,omitempty"` // set if the worker knows another epoch
 	// Begin reports that every worker is ready and knows the others, so that spouts may start.
 	Begin bool `json:"begin,omitempty"`
+	// Carry reports that all nodes read state format 2, so that checkpoints may carry tuples.
+	Carry bool `json:"carry,omitempty"`
 	// Ended is how many stages have ended in every worker of a topology that is being drained.
 	Ended int    `json:"ended,omitempty"`
 	Peers []Peer `json:"peers,omitempty"` // set if the worker uses another revision

@@ -16,7 +16,8 @@ import (
 // leased is the host's worker as a leaseclient.Worker.
 type leased struct {
 	*host.Worker
-	of *worker
+	of      *worker
+	expects bool // Expect was called
 }
 
 // Run implements leaseclient.Worker. It sends a last report before the leader hears of the end.

@@ -258,5 +258,5 @@ func (w *worker) make(ctx context.Context, life string, t *fsm.Topology, tasks [
 		running.Leave(toldToEnd)
 	}
 	w.log.Info("the worker starts", slog.Any("tasks", tasks), slog.Int("pid", os.Getpid()), slog.String("address", w.listener.Addr().String()))
-	return &leased{running.Worker, w}, nil
+	return &leased{Worker: running.Worker, of: w}, nil
 }

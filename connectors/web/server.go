@@ -241,6 +241,9 @@ func (s *server) Next(ctx context.Context, out *gstorm.SpoutCollector) error {
 	return nil
 }
 
+// AnswersCallers has the host ack a message when its tree is complete, and not as soon as a checkpoint has its tuples.
+func (s *server) AnswersCallers() {}
+
 // Ack implements gstorm.Acknowledger.
 func (s *server) Ack(id any) { s.answer(id.(uint64), nil) }
 

@@ -213,6 +213,15 @@ func (l *Ledger[O]) Owner(r Root) (owner O, ok bool) {
 	return owner, false
 }
 
+// Owners yields the open roots in no particular order, each with its owner, which the caller may change.
+func (l *Ledger[O]) Owners(yield func(Root, *O) bool) {
+	for i := range l.entries {
+		if e := &l.entries[i]; e.root != 0 && !yield(e.root, &e.owner) {
+			return
+		}
+	}
+}
+
 // Len returns the number of open roots.
 func (l *Ledger[O]) Len() int { return l.open }
 

@@ -217,6 +217,12 @@ func (p *Process) CloseInput() error {
 	return p.in.end()
 }
 
+// Terminate closes the child's input and sends SIGTERM to its group at once, for a child whose current work is not needed.
+func (p *Process) Terminate() {
+	_ = p.CloseInput() // as in Stop
+	p.signal(syscall.SIGTERM)
+}
+
 // Stop ends the child in steps: it closes its input, sends SIGTERM to its group, and then SIGKILL. It waits for Spec.StopGrace
 // after each step. If ctx ends, SIGKILL follows at once. Recv must still be called meanwhile, because a child that cannot write
 // its output cannot end by itself. Stop returns how the child has ended, never nil.

@@ -23,6 +23,7 @@ const (
 	Want    // somebody only waits for a commit
 	Finish  // the member ends, and waits until what it has is stored and written
 	Proceed // it is: the next stage of bolts may end
+	Gather  // between Go and Write, if the commit carries tuples
 )
 
 // Member is one process of a worker.
@@ -51,6 +52,13 @@ type Message struct {
 	// Times say how far time is at each bolt that is told so: what a member has told its tasks (Pause, done), or what all have to tell them
 	// (Rest).
 	Times map[string]int64 `json:"times,omitempty"`
+	// Carry says that the sender can carry tuples (Join, done), that another run may finish its tuples (Finish), that the commit carries
+	// them (Settle to Gather), that the sender has stored some (Gather, done), and that the last commit has some (End).
+	Carry bool `json:"carry,omitempty"`
+	// Busy says that the sender can't be stored at this moment, so the commit is attempted again. It belongs to Rest and Gather, done.
+	Busy bool `json:"busy,omitempty"`
+	// Throttle says that this lasts until tuples are answered (with Busy), and that spouts have to pause therefore (Settle).
+	Throttle bool `json:"throttle,omitempty"`
 }
 
 // Letter is a message with its receiver, which may be the sender.
@@ -67,13 +75,14 @@ type Group struct {
 	self  Member
 	began uint64 // the commit that the process has begun with
 
-	members []Member // sorted: the first one leads
-	whole   bool     // the members have all tasks of the topology
-	ready   bool     // Begin was called since the members have changed
-	joined  bool     // what the members do from now on depends on each other
-	ended   bool     // there are no more commits
-	broken  bool     // the process has to begin again
-	asked   *Message // a Join that came before its members were known here
+	members  []Member // sorted: the first one leads
+	whole    bool     // the members have all tasks of the topology
+	ready    bool     // Begin was called since the members have changed
+	joined   bool     // what the members do from now on depends on each other
+	ended    bool     // there are no more commits
+	broken   bool     // the process has to begin again
+	mayCarry bool     // see AllowCarrying
+	asked    *Message // a Join that came before its members were known here
 
 	finishing *Message // a Finish that waits until the group has begun; nil: there is none
 
@@ -87,7 +96,17 @@ type Group struct {
 	more     bool               // the current commit has tuples for writers, which the next one will know to be written
 	moved    bool               // a member has not rested since all have done so the last time
 	rests    int                // how often all have rested for the current commit
+
+	carriers  int  // members that can carry tuples
+	carry     bool // the current commit does
+	carried   bool // and has some
+	busy      bool // a member can't be stored in the current attempt
+	throttle  bool // and has to have tuples answered first
+	throttles int  // attempts for the current commit that have failed for that reason
 }
+
+// patientAttempts is how often a commit is attempted before spouts pause for it. Most tuples that can't be carried are answered at once.
+const patientAttempts = 3
 
 // mostRests limits how often the members rest for a commit, because bolts may emit at every tick.
 const mostRests = 50
@@ -96,6 +115,10 @@ const mostRests = 50
 func New(self Member, began uint64) *Group {
 	return &Group{self: self, began: began, finished: map[Member]Message{}}
 }
+
+// AllowCarrying lets the next commits carry tuples, if this worker leads and all members can. Without it, commits wait until no tuple is
+// in flight, as those of earlier versions do.
+func (g *Group) AllowCarrying(allowed bool) { g.mayCarry = allowed }
 
 // Leads reports whether this worker leads the group.
 func (g *Group) Leads() bool { return len(g.members) > 0 && g.members[0] == g.self }
@@ -145,6 +168,7 @@ func (g *Group) join() []Letter {
 	if !g.ready || !g.whole || g.joined || g.ended || g.broken || g.step != 0 || !g.Leads() {
 		return nil
 	}
+	g.carriers = 0
 	return g.order(Message{Step: Join, Number: g.began, Members: g.members})
 }
 
@@ -160,8 +184,22 @@ func (g *Group) begin() []Letter {
 	if !g.joined || g.step != 0 || g.ended || g.broken || !g.Leads() {
 		return nil
 	}
-	g.times, g.more, g.moved, g.rests = nil, false, false, 0
-	return g.order(Message{Step: Settle})
+	g.carry, g.throttles, g.throttle = g.mayCarry && g.carriers == len(g.members), 0, false
+	if len(g.finished) == len(g.members) {
+		for _, m := range g.finished {
+			g.carry = g.carry && m.Carry
+		}
+	}
+	return g.attempt()
+}
+
+// attempt begins the current commit, or begins it again.
+func (g *Group) attempt() []Letter {
+	if g.throttle {
+		g.throttles++
+	}
+	g.times, g.more, g.moved, g.rests, g.carried, g.busy, g.throttle = nil, false, false, 0, false, false, false
+	return g.order(Message{Step: Settle, Carry: g.carry, Throttle: g.throttles >= patientAttempts})
 }
 
 // Ask returns a request to the leading worker: Want or Finish. A Finish waits until the group has begun.
@@ -187,7 +225,7 @@ func (g *Group) Done(m Message) []Letter {
 func (g *Group) Fail() []Letter { return g.order(Message{Step: End, Stop: true}) }
 
 // Receive takes a message. do is what the worker has to do now; its Step is 0 if there is nothing. The caller calls Done after a Settle,
-// Pause, Rest, Seal and Write. Want asks it to call Due soon. The error is ErrAnew if this process knows less than another one.
+// Pause, Rest, Seal, Gather and Write. Want asks it to call Due soon. The error is ErrAnew if this process knows less than another one.
 func (g *Group) Receive(from Member, m Message) (letters []Letter, do Message, err error) {
 	switch {
 	case g.ended, g.broken: // the others must not commit without what a missing one knew
@@ -216,7 +254,7 @@ func (g *Group) receiveOrder(from Member, m Message) (letters []Letter, do Messa
 		return nil, do, ErrAnew
 	default:
 		g.joined = g.joined || !g.Leads() // others may send tuples before the next order comes, but none before the leading worker says so
-		letters = []Letter{{from, Message{Step: Join, Done: true, Number: g.began}}}
+		letters = []Letter{{from, Message{Step: Join, Done: true, Number: g.began, Carry: true}}}
 		if g.finishing != nil && !g.Leads() {
 			letters = append(letters, Letter{from, *g.finishing})
 		}
@@ -254,6 +292,10 @@ func (g *Group) receiveDone(from Member, m *Message) ([]Letter, error) {
 		return g.order(Message{Step: End, Stop: true}), nil
 	}
 	g.more, g.moved = g.more || m.More, g.moved || m.Moved
+	g.busy, g.throttle, g.carried = g.busy || m.Busy, g.throttle || m.Throttle, g.carried || m.Step == Gather && m.Carry
+	if m.Step == Join && m.Carry {
+		g.carriers++
+	}
 	if delete(g.left, from); len(g.left) > 0 {
 		return nil, nil
 	}
@@ -271,27 +313,45 @@ func (g *Group) next() []Letter {
 		letters := g.order(Message{Step: Go})
 		return append(letters, g.finish()...)
 	case Settle:
-		return g.order(Message{Step: Pause})
+		return g.order(Message{Step: Pause, Carry: g.carry})
 	case Pause:
-		return g.order(Message{Step: Rest, Times: maps.Clone(g.times)})
+		return g.order(Message{Step: Rest, Times: maps.Clone(g.times), Carry: g.carry})
 	case Rest:
+		if g.busy {
+			return append(g.order(Message{Step: Go}), g.attempt()...)
+		}
 		if g.rests++; g.moved && g.rests < mostRests {
 			g.moved = false
 			return g.order(Message{Step: Rest, Times: maps.Clone(g.times)})
 		}
-		return g.order(Message{Step: Seal})
+		return g.order(Message{Step: Seal, Carry: g.carry})
 	case Seal:
 		letters := g.order(Message{Step: Go})
-		g.step, g.left = Write, map[Member]bool{g.self: true}
-		return append(letters, Letter{g.self, Message{Step: Write}})
+		if g.carry {
+			return append(letters, g.order(Message{Step: Gather, Carry: true})...)
+		}
+		return append(letters, g.write())
+	case Gather:
+		if g.busy {
+			return g.attempt()
+		}
+		return []Letter{g.write()}
 	case Write:
 		letters := g.order(Message{Step: Tell})
+		if g.last && !g.more && g.carried {
+			return append(letters, g.order(Message{Step: End, Carry: true})...)
+		}
 		if g.last && !g.more {
 			return append(letters, g.proceed()...)
 		}
 		return append(letters, g.finish()...)
 	}
 	return nil
+}
+
+func (g *Group) write() Letter {
+	g.step, g.left = Write, map[Member]bool{g.self: true}
+	return Letter{g.self, Message{Step: Write}}
 }
 
 // finish begins a commit if all members wait for it, or lets them go on if none of them needs one.
@@ -328,7 +388,7 @@ func (g *Group) proceed() []Letter {
 // order returns an order for all members. Only the steps that bring the next one wait for answers.
 func (g *Group) order(m Message) (letters []Letter) {
 	g.step, g.left = 0, nil
-	if m.Step <= Seal {
+	if m.Step <= Seal || m.Step == Gather {
 		g.step, g.left = m.Step, map[Member]bool{}
 	}
 	for _, to := range g.members {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/acker"
+	"github.com/gstorm/gstorm/host/intake"
 	"github.com/gstorm/gstorm/host/route"
 	"github.com/gstorm/gstorm/host/trace"
 	"github.com/gstorm/gstorm/host/transfer"
@@ -197,6 +198,13 @@ func (e *Emitter) SendRouted(r *Routed, anchors []acker.Anchor) {
 	e.Send(&r.tuple, r.targets, e.Anchor(anchors, len(r.targets)))
 }
 
+// SendAnchored is Send for a kept tuple, with tuples in flight as its anchors.
+func (e *Emitter) SendAnchored(r *Routed, tuples *intake.InFlight, anchors []uint64) {
+	e.routed = r.stream
+	lineages, _ := e.AnchorInFlight(tuples, anchors, len(r.targets))
+	e.Send(&r.tuple, r.targets, lineages)
+}
+
 // SendFirst is Send for a kept tuple that begins a tree. open returns the lineages for a number of targets.
 func (e *Emitter) SendFirst(r *Routed, open func(targets int) []acker.Lineage) {
 	e.routed = r.stream
@@ -224,6 +232,9 @@ func (e *Emitter) FlushAt(now int64) {
 	e.publish()
 	e.outbox.Flush(now)
 }
+
+// AwaitRoom is transfer.Outbox.AwaitRoom.
+func (e *Emitter) AwaitRoom(stop func() bool) { e.outbox.AwaitRoom(stop) }
 
 // Push is Flush for a few tuples that must not wait for room in a queue.
 func (e *Emitter) Push() {

@@ -25,8 +25,10 @@ type Tuple struct {
 	Input   *Input    // by which it came
 	// Again is what the component gets if it fails the tuple or dies with it; nil: nothing. Its lineage is not set.
 	Again *transfer.Delivery
-	acc   uint64 // XOR of the edges that were emitted from it
-	id    uint64
+	// Partial is set if a part of its effects was applied before it came into the table.
+	Partial bool
+	acc     uint64 // XOR of the edges that were emitted from it
+	id      uint64
 }
 
 // InFlight is the table of the unanswered tuples of one task's component, by ID. It may be used by any goroutine: for child
@@ -233,6 +235,55 @@ func (f *InFlight) Has(ids []uint64) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return !slices.ContainsFunc(ids, func(id uint64) bool { return f.tuples.get(id) == nil })
+}
+
+// Redeliverable reports whether all of the given tuples are in the table, and come again if they fail. Ticks and calls do not.
+func (f *InFlight) Redeliverable(ids []uint64) bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return !slices.ContainsFunc(ids, func(id uint64) bool {
+		e := f.tuples.get(id)
+		return e == nil || e.Again == nil || e.Input.Tick || acker.IsCall(e.Lineage.Time())
+	})
+}
+
+// Partial reports whether an unanswered tuple has had effects, which it would have again if its component got it again.
+func (f *InFlight) Partial() bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	for e := range f.tuples.all {
+		if !e.Input.Tick && (e.Partial || e.acc != 0) {
+			return true
+		}
+	}
+	return false
+}
+
+// Deliveries returns the tuples that their component can get again, oldest first, with their lineages.
+func (f *InFlight) Deliveries() []transfer.Delivery {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	list := make([]transfer.Delivery, 0, f.counted)
+	add := func(e *Tuple) {
+		if e != nil && e.Again != nil && !e.Input.Tick {
+			list = append(list, transfer.Delivery{Tuple: e.Again.Tuple, Lineage: e.Lineage})
+		}
+	}
+	recent := f.next - min(f.next, uint64(len(f.tuples.places))) // most tuples are among these, and need no sorting
+	var older []uint64
+	for e := range f.tuples.all {
+		if e.id < recent {
+			older = append(older, e.id)
+		}
+	}
+	slices.Sort(older)
+	for _, id := range older {
+		add(f.tuples.get(id))
+	}
+	for id := max(recent, f.oldest); id < f.next; id++ {
+		add(f.tuples.get(id))
+	}
+	return list
 }
 
 // AnswerHandled is Answer for the tuples whose handlers have returned, oldest first.

@@ -30,6 +30,12 @@ func NewClock(tasks []int) *Clock {
 	return c
 }
 
+// Add adds an origin. Time does not move before it has reported.
+func (c *Clock) Add(task int) {
+	c.places[task] = len(c.origins)
+	c.origins = append(c.origins, Report{Task: task, Low: math.MinInt64})
+}
+
 // Set records the newest report of an origin. Others than the clock's are ignored.
 func (c *Clock) Set(r Report) {
 	if i, known := c.places[r.Task]; known {

@@ -76,11 +76,15 @@ func newLink(p Peer, o *NetworkOptions) *link {
 	return l
 }
 
-// wait waits until there is room for tuples to a task. It returns false if the link is closed.
-func (l *link) wait(task int, held *stopwatch.Watch) bool {
+// wait waits until there is room for tuples to a task, or until interrupted returns true (nil: never), which forced reports. open is false
+// if the link is closed.
+func (l *link) wait(task int, held *stopwatch.Watch, interrupted func() bool) (open, forced bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for waited := false; (l.bytes >= l.options.Window || l.full[task]) && !l.closed; waited = true {
+		if forced = interrupted != nil && interrupted(); forced {
+			break
+		}
 		if !waited {
 			l.counts.Waits++
 			held.Start()
@@ -88,7 +92,7 @@ func (l *link) wait(task int, held *stopwatch.Watch) bool {
 		l.room.Wait()
 	}
 	held.Stop()
-	return !l.closed
+	return !l.closed, forced
 }
 
 // put takes over a frame, which had plain bytes before compression. It returns false if the link is closed; the frame then still

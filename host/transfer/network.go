@@ -203,23 +203,42 @@ func (n *Network) lose(l *link) {
 // and while no worker has the task; with feedback only for the last. held (may be nil) runs while it waits. It returns false if
 // the Network is closed.
 func (n *Network) Put(task int, b *Batch, feedback bool, held *stopwatch.Watch) bool {
+	ok, _ := n.put(task, b, feedback, held, nil)
+	return ok
+}
+
+// put is Put with the interruption of Queue.put.
+func (n *Network) put(task int, b *Batch, feedback bool, held *stopwatch.Watch, interrupted func() bool) (ok, forced bool) {
 	var frame []byte
 	plain := 0
 	for {
 		l := n.link(task, held)
 		if l == nil {
-			return false
+			return false, false
 		}
-		if !feedback && !l.wait(task, held) {
-			continue // the peer's process has ended; another one gets the task
+		if !feedback {
+			if ok, forced = l.wait(task, held, interrupted); !ok {
+				continue // the peer's process has ended; another one gets the task
+			}
 		}
 		if !l.watermarks.Load() && b.unmark() || frame == nil {
 			frame, plain = n.seal(task, b)
 		}
 		if l.put(frame, plain, len(b.Deliveries)) {
 			b.Release()
-			return true
+			return true, forced
 		}
+	}
+}
+
+// Interrupt has the outboxes that wait for room check whether they are to stop waiting; see Outbox.Interrupted.
+func (n *Network) Interrupt() {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	for _, l := range n.out {
+		l.mu.Lock()
+		l.room.Broadcast()
+		l.mu.Unlock()
 	}
 }
 

@@ -36,23 +36,25 @@ func NewQueue(limit, maxBytes int) *Queue {
 // cycle, where waiting could last for ever. It returns false if the queue is closed; the batch then still belongs to the caller.
 // held (may be nil) runs while Put waits. at is the time by the queue's clock if the caller has just read it, otherwise 0.
 func (q *Queue) Put(b *Batch, at int64, feedback bool, held *stopwatch.Watch) bool {
+	ok, _ := q.put(b, at, feedback, held, nil)
+	return ok
+}
+
+// put is Put, but stops waiting when interrupted returns true; nil: never. forced reports that the queue was full then.
+func (q *Queue) put(b *Batch, at int64, feedback bool, held *stopwatch.Watch, interrupted func() bool) (ok, forced bool) {
 	if at == 0 && q.now != nil {
 		at = q.now()
 	}
 	q.mu.Lock()
 	if !feedback && q.full() {
-		held.Start()
-		for q.full() && !q.closed {
-			q.space.Wait()
-		}
-		held.Stop()
+		forced = !q.wait(held, interrupted)
 		if q.now != nil {
 			at = q.now() // the time of waiting does not count as time in the queue
 		}
 	}
 	if q.closed {
 		q.mu.Unlock()
-		return false
+		return false, false
 	}
 	b.queued = at
 	q.tuples += b.Len()
@@ -71,7 +73,27 @@ func (q *Queue) Put(b *Batch, at int64, feedback bool, held *stopwatch.Watch) bo
 	case q.ready <- struct{}{}:
 	default:
 	}
+	return true, forced
+}
+
+// wait waits until the queue has room or is closed. It returns false if it is interrupted before. The caller holds the lock.
+func (q *Queue) wait(held *stopwatch.Watch, interrupted func() bool) bool {
+	held.Start()
+	defer held.Stop()
+	for q.full() && !q.closed {
+		if interrupted != nil && interrupted() {
+			return false
+		}
+		q.space.Wait()
+	}
 	return true
+}
+
+// Interrupt has the outboxes that wait for room check whether they are to stop waiting; see Outbox.Interrupted.
+func (q *Queue) Interrupt() {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.space.Broadcast()
 }
 
 func (q *Queue) full() bool { return q.tuples >= q.limit || q.bytes >= q.maxBytes }

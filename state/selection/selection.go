@@ -71,6 +71,15 @@ func Owner(c *plan.Component, change *state.Change) (task int, err error) {
 	return taskOf(c, group), err
 }
 
+// TaskOf returns the task that gets the tuples with a canonical key by a fields grouping.
+func TaskOf(c *plan.Component, key []byte) (task int, err error) {
+	if len(c.TaskIDs) == 1 {
+		return c.TaskIDs[0], nil
+	}
+	hash, err := route.Hash(key)
+	return c.Table[hash%plan.KeyGroups], err
+}
+
 // grouped returns how many values of a key choose the task.
 func grouped(c *plan.Component) int {
 	if len(c.TaskIDs) == 1 {

@@ -1,6 +1,7 @@
 package leaseclient
 
 import (
+	"encoding/json"
 	"time"
 
 	"github.com/gstorm/gstorm/cluster/fsm"
@@ -14,10 +15,20 @@ type State struct {
 	// Question is the next question. The caller must not change it.
 	Question message.Question
 	topology *fsm.Topology
+	runs     json.RawMessage // the description of the version that the worker runs
 	holder   lease.Holder
 	worker   Worker // nil: it has not begun
 	making   bool   // the worker is being made
 	active   bool   // as the worker was told last
+}
+
+// Carrier is a Worker whose checkpoints can carry unanswered tuples.
+type Carrier interface {
+	// AllowCarrying says whether all nodes could resume from such a checkpoint.
+	AllowCarrying(allowed bool)
+	// Expect is called before Drain with the descriptions of the next version and of the running one. If the next one can't take the
+	// tuples of the running one, the worker has to finish them.
+	Expect(next, former json.RawMessage)
 }
 
 // Step is what the caller does after an answer.
@@ -34,7 +45,7 @@ const (
 // NewState returns the State of a worker's new process. life is a random name of the process. t is the topology when the worker was
 // ordered.
 func NewState(t *fsm.Topology, worker int, node, address, life string, pid int) *State {
-	return &State{topology: t, Question: message.Question{
+	return &State{topology: t, runs: t.Source.Description, Question: message.Question{
 		Topology: t.ID, Worker: worker, Node: node, Life: life, PID: pid, Address: address,
 		Shape: t.Placement.Shape, Epoch: t.Placement.Epoch, Tasks: tasks(t, worker),
 	}}
@@ -60,7 +71,7 @@ func (s *State) Answered(asked, now time.Duration, a *message.Answer) Step {
 	if a.Topology != nil {
 		s.topology, s.Question.Epoch = a.Topology, a.Topology.Placement.Epoch
 		if s.worker == nil && !s.making {
-			s.Question.Tasks = tasks(a.Topology, s.Question.Worker)
+			s.Question.Tasks, s.runs = tasks(a.Topology, s.Question.Worker), a.Topology.Source.Description
 		}
 	}
 	switch {
@@ -115,10 +126,17 @@ func (s *State) tell(a *message.Answer) (next Step) {
 			s.worker.Deactivate()
 		}
 	}
+	carrier, carries := s.worker.(Carrier)
+	if carries {
+		carrier.AllowCarrying(a.Carry)
+	}
 	if a.Begin {
 		s.worker.Begin()
 	}
 	if s.topology.Resting() {
+		if carries {
+			carrier.Expect(s.topology.Source.Description, s.runs)
+		}
 		s.worker.Drain(restReason(s.topology), endingOf(s.topology))
 	}
 	s.worker.EndStage(a.Ended)

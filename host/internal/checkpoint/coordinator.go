@@ -1,5 +1,5 @@
 // Package checkpoint takes the checkpoints of one worker, together with the other workers of its topology. It carries out the steps that
-// the pure core commit orders, and knows the worker's tasks by [Tasks]. Tasks use the gate of the [Coordinator], and [HeldAcks].
+// the pure core commit orders, and knows the worker's tasks by [Tasks]. Tasks use their [Gate], and [HeldAcks].
 package checkpoint
 
 import (
@@ -34,21 +34,40 @@ type Store interface {
 type Tasks interface {
 	// Restore gives a stored value to its tasks, before they run. known is false if the topology has no place for it.
 	Restore(change *state.Change) (known bool, err error)
-	// Freeze keeps the tasks from changing state until release is called, if no tuple is in flight. Otherwise it returns a task
-	// that is busy, and a function that describes its work.
-	Freeze() (release func(), busy *report.Reporter, work func() string)
+	// Restored is called after the last stored value. The error says that carried tuples do not fit the topology.
+	Restored() error
+	// Begin is called when the workers have started together.
+	Begin()
+	// Busy returns a task that has tuples or open trees; nil: there is none.
+	Busy() *Obstacle
+	// Interrupt has the tasks that wait for room in queues check whether their gates are closed.
+	Interrupt()
+	// Prepare has the stopped tasks handle the watermarks that they have got. It returns one that can't be stored now, or nil.
+	Prepare() *Obstacle
 	// AskToFlush asks bolts that batch tuples to handle them. It is called repeatedly while a checkpoint waits.
 	AskToFlush()
 	// Moved returns a number that grows when a task handles or emits a tuple.
 	Moved() uint64
 	// StartLimit starts the limit for a wait on all tasks at the end of the run.
 	StartLimit() *drain.Limit
-	// Seal calls add with all changes since its last call, while the tasks are frozen. now is in milliseconds since 1970.
-	Seal(now int64, add func(state.Change)) error
-	// LimitPending adapts how many trees spouts may have, given the time since the last checkpoint and the configured interval.
-	LimitPending(since, interval time.Duration)
+	// Seal calls add with all changes since its last call, while the tasks are stopped. now is in milliseconds since 1970. With carry
+	// set, it notes their unanswered tuples; otherwise there are none. number counts the checkpoints of the run.
+	Seal(number uint64, now int64, carry bool, add func(state.Change)) (Gather, error)
+	// LimitPending adapts how many trees spouts may have, given the time since the last checkpoint, the configured interval, and whether
+	// the checkpoint had to wait for tuples.
+	LimitPending(since, interval time.Duration, waited bool)
 	// Completed is called when a checkpoint is stored, so that spouts get their acks.
 	Completed()
+}
+
+// Gather calls add with the changes that store the tuples which Tasks.Seal has noted, and returns their number. The tasks may run meanwhile.
+// After an obstacle the checkpoint must not be written before another one was sealed.
+type Gather func(add func(state.Change)) (tuples int, _ *Obstacle)
+
+// Obstacle is a task that keeps a checkpoint from being taken.
+type Obstacle struct {
+	Task *report.Reporter
+	Why  string
 }
 
 // Options configure a coordinator.
@@ -67,11 +86,11 @@ type Options struct {
 	PeersReady <-chan struct{} // closed when the bolts of the other workers are ready
 }
 
-// Coordinator takes the checkpoints of one worker. A checkpoint is of one moment at which no tuple is in flight. So state, windows and
-// offsets always fit together, and a run that resumes from them gives what this one would have given. Package commit explains the
+// Coordinator takes the checkpoints of one worker. A checkpoint is what the tasks hold at one moment: state, windows, offsets, and the
+// tuples that are not answered. So a run that resumes from it gives what this one would have given. Package commit explains the
 // steps, and orders them for all workers of the topology; follow carries them out.
 //
-// A run without checkpoints has a nil coordinator. Its gate is always open, and it has always started.
+// A run without checkpoints has a nil coordinator. Its gates are nil, and it has always started.
 type Coordinator struct {
 	Options
 	group  *group
@@ -81,32 +100,46 @@ type Coordinator struct {
 	stages chan stageEnd
 	told   atomic.Pointer[chan struct{}] // closed when the next checkpoint is stored
 
-	// gate is entered by whoever begins trees, and closed from commit.Pause to commit.Go.
-	gate     *gate
-	sealed   atomic.Uint64 // number of checkpoints that were sealed in this run
-	decided  atomic.Uint64 // number of those that are stored
-	begun    atomic.Bool   // the workers have begun together
-	paused   bool          // this worker has closed the gate
-	awaited  bool          // a caller waits for the next checkpoint
-	failing  bool          // the last write has failed
-	finished bool          // every tuple was handled, and the last checkpoint was made
-	moved    uint64        // Tasks.Moved when no tuple was in flight the last time
-	stage    stageEnd      // the last one
-	sealedAt time.Time     // when the last checkpoint was sealed
-	number   uint64        // of the last stored record
-	changes  []state.Change
-	last     statistics
+	gates     []*Gate // of all tasks; those of spouts are closed until the workers start together
+	attempts  attempts
+	allowed   atomic.Bool   // see AllowCarrying
+	throttled atomic.Bool   // see Throttled
+	waited    bool          // the current checkpoint has had to pause the spouts
+	logged    bool          // the log says what it waits for
+	sealed    atomic.Uint64 // number of checkpoints that were sealed in this run
+	decided   atomic.Uint64 // number of those that are stored
+	begun     atomic.Bool   // the workers have begun together
+	awaited   bool          // a caller waits for the next checkpoint
+	failing   bool          // the last write has failed
+	finished  bool          // every tuple was handled, and the last checkpoint was made
+	moved     uint64        // Tasks.Moved when no tuple was in flight the last time
+	stage     stageEnd      // the last one
+	sealedAt  time.Time     // when the last checkpoint was sealed
+	number    uint64        // of the last stored record
+	changes   []state.Change
+	last      statistics
 }
 
-// New returns a coordinator whose gate is closed until the workers start together.
+// New returns a coordinator without tasks.
 func New(o Options) *Coordinator {
 	c := &Coordinator{
-		Options: o, gate: newGate(), sealedAt: time.Now(),
+		Options: o, sealedAt: time.Now(),
 		wanted: make(chan struct{}, 1), ending: make(chan struct{}), stages: make(chan stageEnd), ended: make(chan struct{}),
 	}
 	c.told.Store(new(make(chan struct{})))
-	c.pause()
 	return c
+}
+
+// NewGate returns the gate of a task. It is called before Load. The gate of a spout is closed until the workers start together.
+func (c *Coordinator) NewGate(task *report.Reporter, spout bool) *Gate {
+	if c == nil {
+		return nil
+	}
+	g := newGate(task, spout)
+	if c.gates = append(c.gates, g); spout {
+		g.close()
+	}
+	return g
 }
 
 // Load restores the tasks from the last checkpoint. It is called once, before they run.
@@ -127,12 +160,16 @@ func (c *Coordinator) Load() error {
 		}
 		return err
 	})
+	if err == nil {
+		err = c.Tasks.Restored()
+	}
 	if err != nil {
 		return err
 	}
 	c.number = number
 	c.changes = c.Sinks.Name(folder)
 	c.group = newGroup(&c.Options, number)
+	c.AllowCarrying(c.Network == nil)
 	c.Watermarks.Suspend()
 	for component, values := range unknown {
 		c.Log.Warn("the topology no longer has this component, or its state: the values are kept, and not used. If it has another name now, "+
@@ -184,7 +221,7 @@ func (c *Coordinator) loop(ctx context.Context) {
 			}
 			c.stage = s
 			c.Sinks.BeginStage()
-			c.group.ask(commit.Message{Step: commit.Finish, Stage: s.number, More: s.store})
+			c.group.ask(commit.Message{Step: commit.Finish, Stage: s.number, More: s.store, Carry: s.number == 1 && c.Drain.Resumes()})
 		case <-next.C:
 			c.due()
 			next.Reset(c.Interval)
@@ -206,6 +243,7 @@ func (c *Coordinator) release() {
 	if c.Network != nil && !c.begun.Load() {
 		c.Network.Close()
 	}
+	c.endAttempts()
 	c.resume()
 }
 
@@ -308,23 +346,24 @@ func (c *Coordinator) Err() error {
 	return nil
 }
 
-// Enter blocks while a checkpoint has paused the spouts. leave must follow when the caller has begun its trees. The same goroutine
-// must not call enter twice without leave.
-func (c *Coordinator) Enter() {
+// AllowCarrying lets checkpoints carry tuples, if all workers can. A worker that runs the whole topology needs no call. Any goroutine may call it.
+func (c *Coordinator) AllowCarrying(allowed bool) {
 	if c != nil {
-		c.gate.enter()
+		c.group.do(func(core *commit.Group) []commit.Letter {
+			core.AllowCarrying(allowed)
+			c.allowed.Store(allowed)
+			return nil
+		})
 	}
 }
 
-// TryEnter is enter, but returns false instead of blocking.
-func (c *Coordinator) TryEnter() bool { return c == nil || c.gate.tryEnter() }
-
-// Leave ends what enter or TryEnter has begun.
-func (c *Coordinator) Leave() {
-	if c != nil {
-		c.gate.leave()
-	}
+// MayCarry reports whether the last checkpoint of a run that is stopping is expected to carry tuples.
+func (c *Coordinator) MayCarry() bool {
+	return c != nil && c.allowed.Load() && c.Drain.Resumes() && !c.leavesOthers()
 }
+
+// Throttled reports whether spouts must not be asked for tuples, because a checkpoint waits for some that it can't carry.
+func (c *Coordinator) Throttled() bool { return c != nil && c.throttled.Load() }
 
 // Started reports whether the workers have started together. Before that, bolts must not emit by themselves, such as for ticks,
 // because other workers may still restart.

@@ -1,6 +1,9 @@
 package checkpoint
 
 import (
+	"sync"
+	"sync/atomic"
+
 	"github.com/gstorm/gstorm/host/acker"
 	"github.com/gstorm/gstorm/host/internal/tree"
 )
@@ -9,6 +12,40 @@ import (
 type HeldAcks struct {
 	ends  []acker.Outcome[tree.Message]
 	after []uint64 // for each, the checkpoint that stores its effects
+
+	mu      sync.Mutex // guards carried
+	carried []carriedAcks
+	some    atomic.Bool // carried is not empty
+}
+
+// carriedAcks are the acks of the open trees that a checkpoint has carried.
+type carriedAcks struct {
+	checkpoint uint64
+	acks       []acker.Outcome[tree.Message]
+}
+
+// Carry adds the acks of trees that the checkpoint with a number carries. Any goroutine may call it.
+func (u *HeldAcks) Carry(checkpoint uint64, acks []acker.Outcome[tree.Message]) {
+	if len(acks) > 0 {
+		u.mu.Lock()
+		defer u.mu.Unlock()
+		u.carried = append(u.carried, carriedAcks{checkpoint, acks})
+		u.some.Store(true)
+	}
+}
+
+// Carried removes and returns those of these acks whose checkpoint is complete.
+func (u *HeldAcks) Carried(c *Coordinator) (acks []acker.Outcome[tree.Message]) {
+	if !u.some.Load() {
+		return nil
+	}
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	for len(u.carried) > 0 && u.carried[0].checkpoint <= c.decided.Load() {
+		acks, u.carried = append(acks, u.carried[0].acks...), u.carried[1:]
+	}
+	u.some.Store(len(u.carried) > 0)
+	return acks
 }
 
 // Exchange holds the acks among some outcomes, and returns the others together with the acks whose checkpoint is complete by now.
@@ -20,7 +57,7 @@ func (u *HeldAcks) Exchange(c *Coordinator, ends []acker.Outcome[tree.Message]) 
 	sealed, decided := c.sealed.Load(), c.decided.Load()
 	var now []acker.Outcome[tree.Message]
 	for i := range ends {
-		if ends[i].Kind == acker.Acked && !ends[i].Owner.Silent() {
+		if isTold(&ends[i]) {
 			u.ends, u.after = append(u.ends, ends[i]), append(u.after, sealed+1)
 		} else {
 			now = append(now, ends[i])
@@ -43,12 +80,19 @@ func (u *HeldAcks) Exchange(c *Coordinator, ends []acker.Outcome[tree.Message]) 
 // anyAckIsTold reports whether the spout gets the ack of any of the trees.
 func anyAckIsTold(ends []acker.Outcome[tree.Message]) bool {
 	for i := range ends {
-		if o := &ends[i]; o.Kind == acker.Acked && !o.Owner.Silent() {
+		if isTold(&ends[i]) {
 			return true
 		}
 	}
 	return false
 }
 
-// Len returns the number of held acks.
+func isTold(o *acker.Outcome[tree.Message]) bool {
+	return o.Kind == acker.Acked && !o.Owner.Silent() && !o.Owner.Carried && !o.Owner.Replay()
+}
+
+// Len returns the number of held acks of ended trees.
 func (u *HeldAcks) Len() int { return len(u.ends) }
+
+// Empty reports whether no acks are held, not even those of carried trees.
+func (u *HeldAcks) Empty() bool { return len(u.ends) == 0 && !u.some.Load() }

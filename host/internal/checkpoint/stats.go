@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/gstorm/gstorm/internal/observe/stats"
+	"github.com/gstorm/gstorm/state"
 )
 
 // sayWaitsAfter is how long a checkpoint waits before snapshots say for what.
@@ -41,13 +42,14 @@ func (c *statistics) pause() {
 	c.paused = time.Now()
 }
 
-// waits notes for what the current checkpoint waits. what is only called if that takes long.
-func (c *statistics) waits(what func() string) {
+// waits notes for what the current checkpoint waits. what is only called if that takes long. It returns how long it has waited.
+func (c *statistics) waits(what func() string) time.Duration {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if time.Since(c.begun) >= sayWaitsAfter {
 		c.known.Since, c.known.WaitsFor = c.begun, what()
 	}
+	return time.Since(c.begun)
 }
 
 // failed notes that the current checkpoint can't be stored.
@@ -91,6 +93,17 @@ func (c *statistics) sealed(at time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.next.At, c.known.WaitsFor, c.known.Since = at, "", time.Time{}
+}
+
+// carries notes what the current checkpoint has of this worker.
+func (c *statistics) carries(tuples int, changes []state.Change) {
+	size := 0
+	for i := range changes {
+		size += len(changes[i].Key) + len(changes[i].Value)
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.next.Carried, c.next.Written = uint64(tuples), uint64(size)
 }
 
 func (c *statistics) goesOn() {

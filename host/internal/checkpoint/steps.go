@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"time"
 
 	"github.com/gstorm/gstorm/host/commit"
@@ -22,21 +23,28 @@ var restPolling = backoff.Policy{First: 50 * time.Microsecond, Max: 5 * time.Mil
 // follow carries out the orders of the leading worker. It returns false if there are no more checkpoints.
 func (c *Coordinator) follow(ctx context.Context) bool {
 	for {
-		switch order := c.group.next(); order.Step {
+		order := c.group.next()
+		if order.Carry && order.Step != commit.End {
+			if !c.carry(ctx, order) {
+				return false
+			}
+			continue
+		}
+		switch order.Step {
 		case 0:
 			return true
 		case commit.Settle:
 			if c.Sinks.Busy() && !c.Drain.Overdue.Load() {
 				c.last.begin()
 			}
-			written := !c.Drain.Overdue.Load() && c.Sinks.Await(ctx, c.last.waits)
+			written := !c.Drain.Overdue.Load() && c.Sinks.Await(ctx, false, c.last.waits)
 			if !written && (ctx.Err() != nil || c.leavesOthers()) {
 				return false // the others begin again without this worker
 			}
 			c.group.done(commit.Message{Step: order.Step, Stop: !written})
 		case commit.Pause:
 			c.last.pause()
-			c.pause()
+			c.pause(ctx)
 			var watermarks map[string]int64
 			if !c.group.alone() || c.holdsWatermarks() { // other workers may have later ones
 				watermarks = c.Watermarks.Suspend()
@@ -63,19 +71,23 @@ func (c *Coordinator) follow(ctx context.Context) bool {
 			} else if err != nil {
 				return false
 			}
-			err = c.seal()
+			gather, err := c.seal(false)
 			release()
 			if err != nil {
 				c.group.fail(err)
 				<-ctx.Done() // the spouts stay paused
 				return false
 			}
+			gather(c.add) // it only deletes the tuples of an earlier checkpoint
+			c.last.carries(0, c.changes)
 			if c.group.giveChanges(c.changes) {
 				c.forget()
 			}
 			c.group.done(commit.Message{Step: order.Step, More: c.Sinks.MoreToWrite(c.IsEnding())})
 		case commit.Go:
-			c.begun.Store(true)
+			if !c.begun.Swap(true) {
+				c.Tasks.Begin()
+			}
 			c.resume()
 			c.last.goesOn()
 		case commit.Write:
@@ -86,7 +98,10 @@ func (c *Coordinator) follow(ctx context.Context) bool {
 		case commit.Proceed:
 			close(c.stage.may)
 		case commit.End:
-			c.finished = !order.Stop
+			if c.finished = !order.Stop; order.Carry {
+				c.Drain.Carry()
+				c.Tasks.Interrupt()
+			}
 			return false
 		case commit.Want:
 			c.Request()
@@ -94,17 +109,18 @@ func (c *Coordinator) follow(ctx context.Context) bool {
 	}
 }
 
-func (c *Coordinator) pause() {
-	if !c.paused {
-		c.gate.close()
-		c.paused = true
+// pause stops the spouts, for a checkpoint that carries nothing.
+func (c *Coordinator) pause(ctx context.Context) {
+	c.waited = true
+	spouts := slices.DeleteFunc(slices.Clone(c.gates), func(g *Gate) bool { return !g.spout })
+	for c.stop(spouts); len(spouts) > 0 && ctx.Err() == nil && !c.Drain.Overdue.Load(); {
+		spouts = c.awaitEmpty(ctx, spouts, slowAfter)
 	}
 }
 
 func (c *Coordinator) resume() {
-	if c.paused {
-		c.gate.open()
-		c.paused = false
+	for _, g := range c.gates {
+		g.open()
 	}
 	if !c.holdsWatermarks() {
 		c.Watermarks.Resume()
@@ -118,59 +134,84 @@ func (c *Coordinator) holdsWatermarks() bool { return c.IsEnding() && c.Drain.Re
 // errOverdue prevents checkpoints after the drain limit, because bolts then give up tuples. The next run has to get those again.
 var errOverdue = errors.New("the drain limit is over")
 
-// rest waits until no tuple is in flight, and then keeps bolts in Go from doing anything until release is called.
+// unconfirmed is what a checkpoint waits for while tuples are between workers.
+const unconfirmed = "another worker has not got what was sent to it"
+
+// overdue reports whether the drain limit is over. It starts the limit when the run ends; the caller must stop it.
+func (c *Coordinator) overdue(limit **drain.Limit) bool {
+	if *limit == nil && (c.Drain.Draining() || c.IsEnding()) {
+		*limit = c.Tasks.StartLimit()
+	}
+	if *limit != nil && (*limit).IsExpired() {
+		c.Drain.Overdue.Store(true)
+	}
+	return c.Drain.Overdue.Load()
+}
+
+// rest waits until no tuple is in flight, and then keeps the bolts from doing anything until release is called.
 func (c *Coordinator) rest(ctx context.Context) (release func(), err error) {
-	began, logged := time.Now(), false
-	var limit *drain.Limit // nil until the run ends
-	for look := 1; ; look++ {
-		if limit == nil && (c.Drain.Draining() || c.IsEnding()) {
-			limit = c.Tasks.StartLimit()
-			defer limit.Stop()
+	var limit *drain.Limit
+	defer func() {
+		if limit != nil {
+			limit.Stop()
 		}
-		if limit != nil && limit.IsExpired() {
-			c.Drain.Overdue.Store(true)
+	}()
+	release = func() {
+		for _, g := range c.gates {
+			if !g.spout {
+				g.open()
+			}
 		}
-		if c.Drain.Overdue.Load() {
-			return nil, errOverdue
-		}
-		release, busy, work := c.Tasks.Freeze()
-		if busy == nil && (c.Network == nil || c.Network.Flushed()) {
+		c.Watermarks.Unlock()
+	}
+	for look := 1; !c.overdue(&limit); look++ {
+		c.Watermarks.Lock()
+		var busy *Obstacle
+		if i := slices.IndexFunc(c.gates, func(g *Gate) bool { return !g.closeIfEmpty() }); i >= 0 {
+			busy = &Obstacle{c.gates[i].task, "it handles tuples"}
+		} else if busy = c.Tasks.Busy(); busy == nil && (c.Network == nil || c.Network.Flushed()) {
 			return release, nil
 		}
+		release()
 		c.Tasks.AskToFlush()
-		c.last.waits(func() string {
-			if busy == nil {
-				return "another worker has not got what was sent to it"
-			}
-			return busy.Component.ID + ": " + work()
-		})
 		if busy == nil {
-			release()
-		} else if took := time.Since(began); took > logRestAfter && !logged {
-			logged = true
-			busy.Log.Warn(fmt.Sprintf("a checkpoint has waited %s for this component: %s", took.Round(time.Second), work()))
+			c.last.waits(func() string { return unconfirmed })
+		} else {
+			c.waitsFor(busy)
 		}
 		if err := backoff.Sleep(ctx, restPolling.Delay(look)); err != nil {
 			return nil, err
 		}
 	}
+	return nil, errOverdue
 }
 
+// waitsFor tells snapshots, and after a while the log, what the current checkpoint waits for.
+func (c *Coordinator) waitsFor(o *Obstacle) {
+	took := c.last.waits(func() string { return o.Task.Component.ID + ": " + o.Why })
+	if took > logRestAfter && !c.logged {
+		c.logged = true
+		o.Task.Log.Warn(fmt.Sprintf("a checkpoint has waited %s for this component: %s", took.Round(time.Second), o.Why))
+	}
+}
+
+func (c *Coordinator) add(change state.Change) { c.changes = append(c.changes, change) }
+
 // seal gathers what has changed. After an error the checkpoint must not be written: it would lack an offset or a value.
-func (c *Coordinator) seal() error {
+func (c *Coordinator) seal(carry bool) (Gather, error) {
 	now := time.Now()
-	add := func(change state.Change) { c.changes = append(c.changes, change) }
-	if err := c.Tasks.Seal(now.UnixMilli(), add); err != nil {
-		return err
+	gather, err := c.Tasks.Seal(c.sealed.Load()+1, now.UnixMilli(), carry, c.add)
+	if err != nil {
+		return nil, err
 	}
 	if len(c.changes) > 0 { // watermarks alone are no reason to write
-		c.Watermarks.Changes(now.UnixMilli(), add)
+		c.Watermarks.Changes(now.UnixMilli(), c.add)
 	}
-	c.Tasks.LimitPending(now.Sub(c.sealedAt), c.Interval)
+	c.Tasks.LimitPending(now.Sub(c.sealedAt), c.Interval, c.waited)
 	c.sealedAt, c.awaited = now, false
 	c.last.sealed(now)
 	c.sealed.Add(1)
-	return nil
+	return gather, nil
 }
 
 // write stores the changes. If that fails, they stay, and the next checkpoint begins with them.
@@ -208,6 +249,7 @@ func (c *Coordinator) tell() {
 	next := make(chan struct{})
 	close(*c.told.Swap(&next))
 	c.noteStored()
+	c.endAttempts()
 	c.Sinks.Decide()
 	c.Tasks.Completed()
 	if c.awaited {

@@ -17,18 +17,25 @@ const (
 	// LeaveWithin limits how long a leaving worker waits for pending trees and calls, because no other worker can take over its tasks
 	// before it ends.
 	LeaveWithin = 3 * time.Second
+	// CarryAfter is how long a stopping run waits for tuples before its last checkpoint carries them. Most runs have none left by then,
+	// so that the next one can be of a topology with other bolts and fields.
+	CarryAfter = time.Second
 )
 
 // State is why a run ends, and how long that may take. Any goroutine may use it.
 type State struct {
 	Requested chan struct{} // closed by request
 	Left      chan struct{} // closed by leave
+	Carried   chan struct{} // closed by Carry
 	Overdue   atomic.Bool   // the drain has taken longer than its limit
 
 	limit       time.Duration
 	checkpoints bool
 	requestOnce sync.Once
 	leaveOnce   sync.Once
+	carried     atomic.Bool
+	requested   atomic.Int64 // when Request was called, in ns since 1970
+	patient     atomic.Bool  // see AwaitTuples
 	discarded   atomic.Bool  // forget was called
 	finished    atomic.Bool  // because all spouts of the topology have finished
 	deadline    atomic.Int64 // of the current step of the drain, in ns since 1970; 0: none
@@ -36,13 +43,14 @@ type State struct {
 
 // New returns the state of a run that is not draining yet. limit is the drain limit.
 func New(limit time.Duration, checkpoints bool) *State {
-	return &State{limit: limit, checkpoints: checkpoints, Requested: make(chan struct{}), Left: make(chan struct{})}
+	return &State{limit: limit, checkpoints: checkpoints, Requested: make(chan struct{}), Left: make(chan struct{}), Carried: make(chan struct{})}
 }
 
 // Request calls first and starts the drain. Later calls do nothing.
 func (e *State) Request(first func()) {
 	e.requestOnce.Do(func() {
 		first()
+		e.requested.Store(time.Now().UnixNano())
 		close(e.Requested)
 	})
 }
@@ -68,6 +76,28 @@ func (e *State) Forgotten() bool { return e.discarded.Load() }
 // Resumes reports whether the run is draining, and the next one resumes from its last checkpoint. Windows then stay open.
 func (e *State) Resumes() bool { return e.checkpoints && e.Draining() && !e.Forgotten() }
 
+// AwaitTuples has a run that resumes wait for its tuples up to the drain limit, instead of CarryAfter.
+func (e *State) AwaitTuples() { e.patient.Store(true) }
+
+// UntilCarrying returns how much longer a run that resumes waits for its tuples.
+func (e *State) UntilCarrying() time.Duration {
+	wait := min(CarryAfter, e.limit)
+	if e.patient.Load() {
+		wait = e.limit
+	}
+	return wait - time.Since(time.Unix(0, e.requested.Load()))
+}
+
+// Carry records that the last checkpoint is stored, with tuples that the next run finishes. Nothing that happens from now on counts.
+func (e *State) Carry() {
+	if !e.carried.Swap(true) {
+		close(e.Carried)
+	}
+}
+
+// IsCarried reports whether Carry was called.
+func (e *State) IsCarried() bool { return e.carried.Load() }
+
 // AtEndOfInput reports whether the run ends, if it does, because all spouts have finished and not on request.
 func (e *State) AtEndOfInput() bool { return !e.Draining() || e.finished.Load() && !e.Leaving() }
 
@@ -81,7 +111,7 @@ func (e *State) TreeLimit() time.Duration {
 
 // EndLimit returns how long a component may take to end by itself.
 func (e *State) EndLimit() time.Duration {
-	if e.Overdue.Load() {
+	if e.Overdue.Load() || e.IsCarried() {
 		return min(e.TreeLimit(), StopGrace)
 	}
 	return e.TreeLimit()

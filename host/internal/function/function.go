@@ -189,22 +189,30 @@ func (f *function) begin(c *call) {
 		f.finish(c, functions.Errorf(http.StatusBadRequest, "the arguments can't be sent: %v", err))
 		return
 	}
-	f.Env.Checkpoints.Enter()
-	defer f.Env.Checkpoints.Leave()
+	f.EnterGate()
+	defer f.leaveGate()
 	f.loop.Send(tree.Message{Value: tree.CallStage{Call: c.number}, Source: t.Source}, &t, targets, c.number)
 	f.begun(c, len(targets))
 }
 
 // endStage tells the tasks of a stage that they have all tuples of a call.
 func (f *function) endStage(c *call, stage int) {
-	f.Env.Checkpoints.Enter()
-	defer f.Env.Checkpoints.Leave()
+	f.EnterGate()
+	defer f.leaveGate()
 	targets, t := f.stages[stage], gstorm.Tuple{Source: f.source, Values: gstorm.Values{}}
 	m := tree.Message{Value: tree.CallStage{Call: c.number, Stage: stage + 1}, Source: f.source}
 	f.Out.Lineages = f.loop.Tracker.Open(m, c.number, len(targets), f.Out.Lineages[:0])
 	f.TraceBegun(&m, &t, f.Out.Lineages)
 	f.Out.SendAside(&t, targets, f.Out.Lineages)
 	f.begun(c, len(targets))
+}
+
+// leaveGate sends the tuples of a new tree, so that a checkpoint has all of them or none.
+func (f *function) leaveGate() {
+	if f.Gate != nil {
+		f.Out.Flush()
+		f.Gate.Leave()
+	}
 }
 
 // begun records the tree that was just begun for a call.

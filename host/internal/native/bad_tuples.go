@@ -2,8 +2,6 @@ package native
 
 import (
 	"context"
-	"encoding/json"
-	"time"
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/acker"
@@ -28,13 +26,10 @@ func (b *nativeBolt) reject(t *gstorm.Tuple, lineage *acker.Lineage, err error) 
 		b.Lose(1, report.LossReason(cause))
 		return true
 	}
-	letter, invalid := b.Letters.InputLetter(t, lineage.Time(), cause)
+	letter, invalid := b.InputLetter(t, lineage, cause)
 	if invalid != nil {
 		b.Lose(1, report.LossReason(cause))
 		return true
-	}
-	if position := b.Env.PositionOf(lineage); position != "" {
-		letter.Message = quoted(position)
 	}
 	if b.Letters.Put([]*deadletters.Letter{letter}, "the tuple is retried instead") == 0 {
 		return false
@@ -43,16 +38,16 @@ func (b *nativeBolt) reject(t *gstorm.Tuple, lineage *acker.Lineage, err error) 
 	return true
 }
 
-// quoted returns a text as JSON.
-func quoted(text string) string {
-	encoded, _ := json.Marshal(text) // a string can always be encoded
-	return string(encoded)
-}
+// replays reports whether the bolt's own loop replays the dead letters of its inputs. Timers do that themselves.
+func (b *nativeBolt) replays() bool { return b.ReplaysInputs() && b.Memory.Timers == nil }
 
-// isReplay reports whether a tuple that the bolt has received is a dead letter of its own.
+// isReplay reports whether a tuple that the bolt has received is a dead letter of its own that is still on the list.
 func (b *nativeBolt) isReplay(lineage *acker.Lineage) bool {
 	for e := range lineage.Edges() {
-		return e.Root.Task() == b.ID
+		if tracker := b.Env.Trackers[b.ID]; tracker != nil && e.Root.Task() == b.ID {
+			m := tracker.Owner(e.Root)
+			return m.Replay() && !m.Carried
+		}
 	}
 	return false
 }
@@ -75,10 +70,7 @@ func (b *nativeBolt) settleTrees(ctx context.Context) {
 		b.time.settle(ctx)
 		return
 	}
-	tracker := b.Env.Trackers[b.ID]
-	for _, o := range tracker.Outcomes(nil) {
-		b.Letters.Replayed(&o, time.Now())
-	}
+	b.SettleReplays()
 	for b.Env.Checkpoints.Started() && b.Letters.Waiting() {
 		l, ok := b.Letters.Next()
 		if !ok {
@@ -93,7 +85,7 @@ func (b *nativeBolt) settleTrees(ctx context.Context) {
 // awaitReplays waits at the end until the waiting dead letters are replayed. The others stay on the list.
 func (b *nativeBolt) awaitReplays(ctx context.Context) {
 	tracker := b.Env.Trackers[b.ID]
-	if tracker == nil || !b.ReplaysInputs() || b.Memory.Outbox != nil || b.Env.Drain.Draining() && b.Env.Checkpoints != nil {
+	if tracker == nil || !b.replays() || b.Memory.Outbox != nil || b.Env.Drain.Draining() && b.Env.Checkpoints != nil {
 		return
 	}
 	limit := b.EndLimit()

@@ -37,7 +37,11 @@ func (b *nativeBolt) handleBatch(ctx context.Context, batch *transfer.Batch) {
 	}
 	b.sink.beginCall(s.anchors)
 	start := b.Env.Clock()
+	if b.Gate != nil && b.time == nil {
+		b.stepOut(batch.Len())
+	}
 	err := guard.Call(func() error { return b.batches.ExecuteBatch(ctx, s.tuples, b.collector) })
+	b.stepIn()
 	b.sink.gathered.Settle()
 	err = b.sink.outcome(err)
 	b.Count.Handled(b.Env.Clock()-start, batch.Len(), report.QueuedFor(batch, start), batch.Len())

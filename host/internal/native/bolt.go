@@ -43,12 +43,20 @@ type nativeBolt struct {
 	time      *timeBolt        // nil: the bolt is not given watermarks
 	flusher   gstorm.Flusher   // nil: the bolt holds no tuples, or can't be asked for them
 	ticks     <-chan time.Time // nil: the bolt gets no ticks
+
+	pace          pace
+	keeps         bool // its calls can change what checkpoints store
+	interruptible bool // a checkpoint can be taken during a call
+	outside       bool // the current call has left the gate; see stepOut
 }
 
 func newNativeBolt(t *task.Task, bolt gstorm.Bolt) *nativeBolt {
 	t.InFlight = intake.NewInFlight(t.Settings.MessageTimeout, nil) // for held tuples
 	late := intake.NewLateAnswers()
-	b := &nativeBolt{Task: t, bolt: bolt, handler: bolt, sink: nativeSink{Task: t, late: late}, late: late, cursor: t.NewCursor()}
+	b := &nativeBolt{Task: t, bolt: bolt, handler: bolt, sink: nativeSink{Task: t, late: late}, late: late}
+	t.UseCursor(&b.cursor)
+	_, keeps := bolt.(gstorm.Keeper)
+	b.keeps, b.interruptible = keeps || t.Memory.Table != nil, !keeps
 	b.sink.bolt, b.sink.whole.on, b.sink.whole.states = b, t.Redeliveries != nil, newStateCall(t.Memory)
 	b.collector = gstorm.NewCollector(&b.sink)
 	b.batches, _ = bolt.(gstorm.BatchBolt)
@@ -69,6 +77,9 @@ func (b *nativeBolt) live(ctx context.Context, serve func(context.Context) error
 	if err := b.Open(ctx, b.bolt); err != nil {
 		return err
 	}
+	if b.time != nil {
+		b.time.ctx = ctx
+	}
 	b.Enter(task.Running)
 	b.Env.Ready(b.Task)
 	return serve(ctx)
@@ -88,7 +99,7 @@ func (b *nativeBolt) serve(ctx context.Context) error {
 	if b.time != nil {
 		moved, retry = b.time.moved, b.time.again.Ready()
 	}
-	if tracker := b.Env.Trackers[b.ID]; b.time != nil || b.ReplaysInputs() {
+	if tracker := b.Env.Trackers[b.ID]; b.time != nil || b.replays() {
 		results = tracker.Wake
 		tracker.BeginWait() // for the whole life: bolts then update the ledger or signal wake
 		defer tracker.EndWait()
@@ -132,8 +143,8 @@ func (b *nativeBolt) serve(ctx context.Context) error {
 
 // act calls f, but not while a checkpoint is sealed, and sends its emits and answers.
 func (b *nativeBolt) act(f func()) {
-	b.Acting.Lock()
-	defer b.Acting.Unlock()
+	b.EnterGate()
+	defer b.Gate.Leave()
 	f()
 	b.answerHeld()
 	b.flush()
@@ -180,6 +191,11 @@ func (b *nativeBolt) work(ctx context.Context) {
 		b.answerHeld()
 		b.flush()
 		b.keepTime(ctx)
+		if b.Gate != nil { // a checkpoint may be waiting
+			b.flush()
+			b.Gate.Leave()
+			b.EnterGate()
+		}
 	}
 	if batch != nil {
 		b.cursor.Begin(batch)
@@ -205,6 +221,7 @@ func (b *nativeBolt) handle(ctx context.Context, batch *transfer.Batch) {
 			return nil
 		})
 		if err != nil { // a panic
+			b.stepIn()
 			b.fail(err)
 		}
 	}
@@ -257,9 +274,9 @@ func (b *nativeBolt) withhold() bool {
 // execute has the component handle the current tuple.
 func (b *nativeBolt) execute(ctx context.Context) error {
 	b.answerHeld() // held tuples that the last call has answered must not be anchors of this one
-	b.sink.next()
 	if b.untimed > 0 {
 		b.untimed--
+		b.sink.next()
 		return b.sink.outcome(b.handler.Execute(ctx, &b.tuple, b.collector))
 	}
 	return b.executeTimed(ctx)
@@ -269,8 +286,20 @@ func (b *nativeBolt) execute(ctx context.Context) error {
 func (b *nativeBolt) executeTimed(ctx context.Context) error {
 	c := &b.cursor
 	start := b.Env.Clock()
+	slow := b.isSlow(start)
+	if slow {
+		if b.Env.Drain.IsCarried() {
+			return nil // the next run handles the tuple
+		}
+		b.sendGathered()
+		b.stepOut(1)
+		start = b.Env.Clock()
+	}
+	b.sink.next()
 	err := b.handler.Execute(ctx, &b.tuple, b.collector)
 	each, these := b.Env.Clock()-start, timedOneIn
+	b.stepIn()
+	b.pace.measured(each)
 	if each < quickTuple {
 		these = quickOneIn
 	} else if each >= slowTuple {
@@ -278,6 +307,9 @@ func (b *nativeBolt) executeTimed(ctx context.Context) error {
 		if err == nil && !c.Input.Tick {
 			b.SlowCalls.Add(1)
 		}
+	}
+	if slow || b.Gate != nil && b.pace.last {
+		these = 1
 	}
 	these = min(these, c.Batch.Len()-c.Handed+1)
 	b.untimed = these - 1
@@ -288,6 +320,14 @@ func (b *nativeBolt) executeTimed(ctx context.Context) error {
 		b.Count.Handled(each, these, report.QueuedFor(c.Batch, start)+each*time.Duration(these-1)/2, these)
 	}
 	return b.sink.outcome(err)
+}
+
+// sendGathered sends what the calls before the current one have emitted.
+func (b *nativeBolt) sendGathered() {
+	b.sink.next()
+	if b.sink.gathered.Settle(); b.sink.err != nil { // the calls have had their effect
+		b.sink.Lost(b.sink.err)
+	}
 }
 
 // answerPart acks the current part, unless one of its tuples has failed or its only one is held.
@@ -342,7 +382,7 @@ func (b *nativeBolt) current() transfer.Delivery {
 // postpone has the component get a tuple again that it has failed. The tuple continues in an edge below its anchors, so that these can be
 // acked. It returns false if the tuple fails for good.
 func (b *nativeBolt) postpone(d transfer.Delivery, by *intake.Input, anchors []acker.Anchor, cause *acker.Cause) bool {
-	if by.Tick || acker.IsCall(anchors[0].Lineage.Time()) || b.ReplaysInputs() && b.isReplay(anchors[0].Lineage) { // the failure is reported
+	if by.Tick || acker.IsCall(anchors[0].Lineage.Time()) || b.replays() && b.isReplay(anchors[0].Lineage) { // the failure is reported
 		return false
 	}
 	if d.Failures++; b.FailedOften(d.Failures) {
@@ -353,7 +393,7 @@ func (b *nativeBolt) postpone(d transfer.Delivery, by *intake.Input, anchors []a
 	}
 	by.CountFailed()
 	d.Lineage = acker.Extend(anchors, b.Out.Random)
-	b.Redeliver(d)
+	b.Redeliver(d, cause)
 	return true
 }
 
@@ -390,7 +430,9 @@ func (b *nativeBolt) finish(ctx context.Context) error {
 		if !b.Env.Drain.Resumes() {
 			b.time.advance(ctx, progress.End)
 		}
-		defer b.time.awaitResults(ctx)
+		if !b.Env.Drain.IsCarried() {
+			defer b.time.awaitResults(ctx)
+		}
 	}
 	defer b.Memory.Timers.Await(ctx)
 	err := b.sink.close(ctx, b.bolt, b.collector)
@@ -416,21 +458,25 @@ func (b *nativeBolt) tick(ctx context.Context) {
 		}}}})
 		return
 	}
+	b.callOther("tick: ", func() error { return ticker.Tick(ctx, b.collector) })
+}
+
+// callOther makes a call that is about no tuple. Checkpoints can be taken until it emits.
+func (b *nativeBolt) callOther(where string, call func() error) {
 	b.sink.beginOther()
-	if err := guard.Call(func() error { return ticker.Tick(ctx, b.collector) }); err != nil {
-		b.Failed(err, "tick: ")
+	if b.Gate != nil && b.interruptible && b.time == nil {
+		b.stepOut(0)
+	}
+	err := guard.Call(call)
+	if b.stepIn(); err != nil {
+		b.Failed(err, where)
 	}
 	b.sink.gathered.Settle()
 }
 
 // flushHeld calls the gstorm.Flusher if it is to be told.
 func (b *nativeBolt) flushHeld(ctx context.Context) {
-	if !b.Flushing.Take() {
-		return
+	if b.Flushing.Take() {
+		b.callOther("flush: ", func() error { return b.flusher.Flush(ctx, b.collector) })
 	}
-	b.sink.beginOther()
-	if err := guard.Call(func() error { return b.flusher.Flush(ctx, b.collector) }); err != nil {
-		b.Failed(err, "flush: ")
-	}
-	b.sink.gathered.Settle()
 }

@@ -90,7 +90,7 @@ func (s *nativeSink) Emit(stream string, task int, values gstorm.Values) {
 			s.writer.emit(stream, task, values)
 			return
 		}
-		s.NoteUnanchored()
+		s.unanchored()
 	}
 	targets, err := s.route(stream, task, values)
 	if err != nil {
@@ -101,6 +101,7 @@ func (s *nativeSink) Emit(stream string, task int, values gstorm.Values) {
 		s.whole.later = append(s.whole.later, s.Out.Keep(&s.tuple, targets))
 		return
 	}
+	s.bolt.stepIn()
 	var lineages []acker.Lineage
 	switch {
 	case s.held != 0:
@@ -118,8 +119,9 @@ func (s *nativeSink) EmitAnchored(held []uint64, stream string, task int, values
 		s.refuse(err)
 		return
 	}
+	s.bolt.stepIn()
 	if len(held) == 0 {
-		s.NoteUnanchored()
+		s.unanchored()
 		s.Out.Send(&s.tuple, targets, nil)
 		return
 	}
@@ -129,6 +131,11 @@ func (s *nativeSink) EmitAnchored(held []uint64, stream string, task int, values
 	}
 	lineages, _ := s.Out.AnchorInFlight(s.InFlight, held, len(targets))
 	s.Out.Send(&s.tuple, targets, lineages)
+}
+
+func (s *nativeSink) unanchored() {
+	s.NoteUnanchored()
+	s.NoteLoose()
 }
 
 // EventTime implements gstorm.TimeSink.
@@ -168,6 +175,8 @@ func (s *nativeSink) Hold() (id uint64, answer func(error)) {
 	if len(s.anchors) != 1 || &s.anchors[0] != &s.part.anchors[0] || s.held != 0 {
 		return 0, nil // a batch is answered as a whole, even a batch of one
 	}
+	s.bolt.stepIn()
+	partial := s.bolt.keeps || len(s.whole.later) > 0
 	s.whole.release(s)
 	lineage, acc := *s.anchors[0].Lineage, s.part.acc
 	if s.part.alone {
@@ -175,7 +184,7 @@ func (s *nativeSink) Hold() (id uint64, answer func(error)) {
 	} else { // the part's edge is answered with the other tuples, so this one gets an edge of its own below it
 		lineage, acc = acker.Extend(s.anchors, s.Out.Random), 0
 	}
-	held := intake.Tuple{Lineage: lineage, Input: s.part.input, Since: time.Now()}
+	held := intake.Tuple{Lineage: lineage, Input: s.part.input, Since: time.Now(), Partial: partial}
 	if s.Redeliveries != nil {
 		held.Again = new(s.bolt.current())
 	}
@@ -221,10 +230,11 @@ func (s *nativeSink) take() {
 func (s *nativeSink) send(stream string, rows gstorm.Values, n int) {
 	arity := len(rows) / n
 	if s.sharesEdges() {
+		s.bolt.stepIn()
 		sent := s.Out.SendRows(stream, rows, n, s.anchors)
 		s.emits += sent
 		if sent > 0 && len(s.anchors) == 0 {
-			s.NoteUnanchored()
+			s.unanchored()
 		}
 		rows, n = rows[sent*arity:], n-sent
 	}

@@ -13,11 +13,13 @@ import (
 
 // Spout returns the function that runs a spout in Go as a task.
 func Spout(t *task.Task, spout gstorm.Spout) func(context.Context) error {
+	t.AwaitsOpen()
 	return newNativeSpout(t, task.NewSpoutLoop(t), spout).run
 }
 
 // Bolt returns the function that runs a bolt in Go as a task. It fails if the bolt lacks an interface that its settings need.
 func Bolt(t *task.Task, bolt gstorm.Bolt) (_ func(context.Context) error, err error) {
+	t.AwaitsOpen()
 	b := newNativeBolt(t, bolt)
 	t.Memory.Teller, _ = bolt.(gstorm.Teller)
 	if b.sink.reads, err = readState(t); err != nil {
@@ -36,7 +38,7 @@ func Bolt(t *task.Task, bolt gstorm.Bolt) (_ func(context.Context) error, err er
 			return nil, fmt.Errorf("bolt %q has the setting %s, but does not implement gstorm.TimeBolt", t.Component.ID, gstorm.ToldTime)
 		}
 		b.time = newTimeBolt(b, timed, t.BeginsTrees())
-		b.sink.time, t.Unfinished = b.time, b.time.waiting
+		b.sink.time, t.Unfinished, t.Settle = b.time, b.time.waiting, b.time.catchUp
 		t.Env.Watermarks.AddBolt(t.Reporter, b.time.tracker, b.time.tell)
 	}
 	if t.Component.ToldCalls() {

@@ -34,12 +34,22 @@ type writerBolt struct {
 
 	calls   sync.Mutex    // held during calls of the sink, because they come one at a time; guards all below and the emitter
 	emitted []emit.Routed // by the current call
+
+	emitting bool // changed inside the gate: tuples were emitted for a group that does not count as written yet
 }
 
 func newWriterBolt(b *nativeBolt, writer gstorm.Writer, t *tree.Tracker) *writerBolt {
 	w := &writerBolt{nativeBolt: b, writer: writer, tracker: t}
 	w.outbox = b.Env.Sinks.Add(b.Reporter, w, writer)
-	b.Memory.Outbox = w.outbox
+	b.Memory.Outbox, b.interruptible = w.outbox, false
+	if !b.Env.OnlyWritesGroups(b.Component) {
+		b.Settle = func() string {
+			if w.emitting {
+				return "it has emitted tuples for a batch that are not handled yet"
+			}
+			return ""
+		}
+	}
 	return w
 }
 
@@ -89,6 +99,8 @@ func (b *writerBolt) keepAll(ctx context.Context) error {
 			b.tick(ctx)
 		case <-b.Queue.Ready():
 			b.keep(ctx)
+		case <-b.Wake:
+			b.keep(ctx)
 		case <-b.outbox.Room:
 			b.keep(ctx)
 		case <-b.End:
@@ -111,36 +123,40 @@ func (b *writerBolt) tick(ctx context.Context) {
 
 // keep puts the tuples of the queue into the outbox.
 func (b *writerBolt) keep(ctx context.Context) {
-	b.Acting.Lock() // no checkpoint between a tuple and its ack
-	defer b.Acting.Unlock()
-	c := &b.cursor
-	for ctx.Err() == nil {
-		large, full := b.outbox.Large()
-		if large {
-			b.Env.Checkpoints.Request()
-		}
-		if full {
-			return
-		}
-		batch := b.Queue.Take()
-		if batch == nil {
-			return
-		}
-		start := b.Env.Clock()
-		c.Begin(batch)
-		for c.NextPart(0) {
-			for c.Next(&b.tuple) {
-				if err := b.outbox.Keep(&b.tuple, 0, ""); err != nil { // it would fail for ever
-					b.FailedWith(fmt.Errorf("the tuple can't be kept until it is written: %w", err), "", 1)
-				}
-			}
-			b.Answers.Ack(c.Input, c.Tuples, c.Lineage, 0)
-		}
-		b.Inputs.PublishExecuted()
-		b.Count.Handled(b.Env.Clock()-start, batch.Len(), report.QueuedFor(batch, start), batch.Len())
-		c.Release()
-		b.Answers.Flush()
+	for ctx.Err() == nil && b.keepBatch() {
 	}
+}
+
+// keepBatch puts the next batch into the outbox. It returns false if there is none, or no room.
+func (b *writerBolt) keepBatch() bool {
+	b.Gate.Enter()
+	defer b.Gate.Leave()
+	large, full := b.outbox.Large()
+	if large {
+		b.Env.Checkpoints.Request()
+	}
+	if full || !b.Env.Checkpoints.Started() || b.Env.Drain.IsCarried() {
+		return false
+	}
+	batch := b.Queue.Take()
+	if batch == nil {
+		return false
+	}
+	start, c := b.Env.Clock(), &b.cursor
+	c.Begin(batch)
+	for c.NextPart(0) {
+		for c.Next(&b.tuple) {
+			if err := b.outbox.Keep(&b.tuple, 0, ""); err != nil { // it would fail for ever
+				b.FailedWith(fmt.Errorf("the tuple can't be kept until it is written: %w", err), "", 1)
+			}
+		}
+		b.Answers.Ack(c.Input, c.Tuples, c.Lineage, 0)
+	}
+	b.Inputs.PublishExecuted()
+	b.Count.Handled(b.Env.Clock()-start, batch.Len(), report.QueuedFor(batch, start), batch.Len())
+	c.Release()
+	b.Answers.Flush()
+	return true
 }
 
 // write has the groups written until ctx ends.
@@ -169,8 +185,7 @@ func (b *writerBolt) write(ctx context.Context) {
 			b.Failed(err, "")
 			why = b.Hide(err.Error())
 		}
-		if err = b.settle(g, err); err == nil {
-			b.outbox.Written(why)
+		if b.conclude(g, err, why) {
 			b.measure()
 			failures = 0
 			continue
@@ -181,6 +196,20 @@ func (b *writerBolt) write(ctx context.Context) {
 			return
 		}
 	}
+}
+
+// conclude removes a group from the outbox, and keeps its refused tuples, unless the sink has to write it again. err is that of writeGroup.
+func (b *writerBolt) conclude(g *sink.Group, err error, why string) (written bool) {
+	b.Gate.Enter()
+	defer b.Gate.Leave()
+	b.emitting = false
+	if b.settle(g, err) != nil {
+		return false
+	}
+	if b.outbox.Written(why) {
+		b.Env.Checkpoints.Request()
+	}
+	return true
 }
 
 // measure sets unwrittenMetric.
@@ -224,6 +253,8 @@ func (b *writerBolt) writeGroup(ctx context.Context, g *sink.Group) error {
 	err = b.sink.outcome(err)
 	b.Busy.Stop()
 	written := err == nil || errors.As(err, new(gstorm.TupleErrors))
+	b.Gate.Enter()
+	b.emitting = written && len(b.emitted) > 0
 	for i := range b.emitted {
 		if written {
 			b.Out.SendFirst(&b.emitted[i], func(targets int) []acker.Lineage {
@@ -235,6 +266,7 @@ func (b *writerBolt) writeGroup(ctx context.Context, g *sink.Group) error {
 	clear(b.emitted) // do not keep the values alive
 	b.emitted = b.emitted[:0]
 	b.Out.Flush()
+	b.Gate.Leave()
 	if !written {
 		return err
 	}

@@ -33,6 +33,7 @@ func newNativeSpout(t *task.Task, loop *task.SpoutLoop, spout gstorm.Spout) *nat
 	if b, ok := spout.(gstorm.Backfiller); ok {
 		s.backfill = &backfill{task: t, spout: b}
 	}
+	_, loop.AcksAtEnd = spout.(answerer)
 	loop.Time.SetSource(spout)
 	s.sink = nativeSpoutSink{nativeSink: nativeSink{Task: t}, loop: loop, burst: burst{out: t.Out}}
 	s.sink.lines, _ = spout.(lineReader)
@@ -99,6 +100,10 @@ func (s *nativeSpout) Credit() int { return task.MaxCredit }
 // Next calls the spout until it has emitted n tuples or has none, but at most for nativeTurn, because ended trees wait. Except
 // in a burst, the tuples of each call are sent at once, because the next call may take long.
 func (s *nativeSpout) Next(ctx context.Context, n int) (emitted, finished bool, err error) {
+	if s.Memory.Offsets != nil { // what it emits belongs to one checkpoint, as its offsets do
+		s.EnterGate()
+		defer s.sink.leaveGate()
+	}
 	s.sink.beginOther()
 	err = guard.Call(func() error {
 		err := s.turn(ctx, n)
@@ -117,13 +122,13 @@ func (s *nativeSpout) Next(ctx context.Context, n int) (emitted, finished bool, 
 func (s *nativeSpout) turn(ctx context.Context, n int) error {
 	begin := s.loop.Tracker.Now()
 	b := &s.sink.burst
-	if b.quick >= burstAfter {
+	if b.quick >= burstAfter && (s.Gate == nil || s.Memory.Offsets != nil) { // otherwise each tuple is sent by itself
 		return s.turnOfBurst(ctx, n, begin)
 	}
 	for last := begin; ; {
 		before := s.sink.emits
 		s.sink.opened = 0
-		if err := s.call(ctx); err != nil || s.sink.emits == before {
+		if err := s.spout.Next(ctx, s.out); err != nil || s.sink.emits == before {
 			b.quick = 0
 			return err
 		}
@@ -161,7 +166,7 @@ func (s *nativeSpout) turnOfBurst(ctx context.Context, n int, begin int64) error
 		}
 		for calls := 0; calls == 0 || calls < burstCalls && s.sink.emits < n && b.watched.Load(); calls++ {
 			before := s.sink.emits
-			if err := s.call(ctx); err != nil || s.sink.emits == before {
+			if err := s.spout.Next(ctx, s.out); err != nil || s.sink.emits == before {
 				b.quick = 0
 				return err
 			}
@@ -176,16 +181,6 @@ func (s *nativeSpout) turnOfBurst(ctx context.Context, n int, begin int64) error
 			return nil
 		}
 	}
-}
-
-// call calls the spout once. What a spout with offsets emits in a call belongs to one checkpoint, as its offset does.
-func (s *nativeSpout) call(ctx context.Context) error {
-	if s.Memory.Offsets == nil {
-		return s.spout.Next(ctx, s.out)
-	}
-	s.Env.Checkpoints.Enter()
-	defer s.Env.Checkpoints.Leave()
-	return s.spout.Next(ctx, s.out)
 }
 
 // Notify implements task.SpoutDriver.
@@ -209,6 +204,9 @@ func (s *nativeSpout) Deliver(context.Context) error { return nil }
 
 // Flush implements task.SpoutDriver.
 func (s *nativeSpout) Flush() { s.Task.Out.Flush() }
+
+// answerer is implemented by spouts that answer a caller when a tree is acked.
+type answerer interface{ AnswersCallers() }
 
 // lineReader is implemented by spouts that read files.
 type lineReader interface {
@@ -240,9 +238,15 @@ func (s *nativeSpoutSink) EmitID(id any, stream string, values gstorm.Values) {
 		s.emitID(id, stream, values)
 		return
 	}
-	s.Env.Checkpoints.Enter()
-	defer s.Env.Checkpoints.Leave()
+	s.EnterGate()
+	defer s.leaveGate()
 	s.emitID(id, stream, values)
+}
+
+// leaveGate sends what the spout has emitted, and lets checkpoints in.
+func (s *nativeSpoutSink) leaveGate() {
+	s.Out.Flush()
+	s.Gate.Leave()
 }
 
 func (s *nativeSpoutSink) emitID(id any, stream string, values gstorm.Values) {
@@ -264,9 +268,9 @@ func (s *nativeSpoutSink) emitID(id any, stream string, values gstorm.Values) {
 // Emit implements gstorm.Sink. Where bolts are given watermarks, or get failed tuples again, tuples without an ID have trees too.
 func (s *nativeSpoutSink) Emit(stream string, task int, values gstorm.Values) {
 	tracked := s.loop.Tracker.Origin != nil || s.Env.Atomic
-	if tracked && s.Memory.Offsets == nil {
-		s.Env.Checkpoints.Enter()
-		defer s.Env.Checkpoints.Leave()
+	if s.Gate != nil && s.Memory.Offsets == nil {
+		s.EnterGate()
+		defer s.leaveGate()
 	}
 	if s.burst.on {
 		s.lockBurst()

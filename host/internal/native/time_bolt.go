@@ -38,8 +38,9 @@ type timeBolt struct {
 	advanced    int64                      // what the bolt was told last
 	again       *redelivery.Queue[*result] // failed, to be emitted again
 	ends        []acker.Outcome[tree.Message]
-	uncollected int  // new results since the last call of collect
-	closing     bool // the run ends, and only results are left
+	uncollected int             // new results since the last call of collect
+	ctx         context.Context // of the task, for calls that a checkpoint makes
+	closing     bool            // the run ends, and only results are left
 }
 
 // result is a tuple that the bolt has emitted outside of a tree.
@@ -131,7 +132,7 @@ func (b *timeBolt) collect() {
 		switch o := &b.ends[i]; {
 		case o.Owner.Replay():
 			b.Letters.Replayed(o, now)
-		case o.Kind != acker.Acked:
+		case o.Kind != acker.Acked && !b.Env.Drain.IsCarried():
 			r := o.Owner.Value.(*result)
 			if r.failures == 0 {
 				r.first = now
@@ -232,9 +233,21 @@ func (b *timeBolt) replay(ctx context.Context) {
 }
 
 // waiting reports whether there are results that were not handled, or failed, or a watermark that the running bolt has not
-// been told. The caller holds acting.
+// been told. The task is stopped.
 func (b *timeBolt) waiting() bool {
 	return b.again.Len()+b.tracker.Unsettled() > 0 || b.reached.Load() > b.advanced && !b.Over()
+}
+
+// catchUp gives a stopped bolt its watermark, because all its tasks must have the same one in a checkpoint. It is task.Task.Settle.
+func (b *timeBolt) catchUp() (obstacle string) {
+	if b.Status() == task.Running {
+		b.advance(b.ctx, b.reached.Load())
+		b.flush()
+	}
+	if b.collect(); b.again.Len() > 0 {
+		return fmt.Sprintf("%d of its results have failed", b.again.Len())
+	}
+	return ""
 }
 
 // awaitResults waits at the end until all results are handled, up to the limit, and counts those that are not as lost.

@@ -46,7 +46,9 @@ func (b *childBolt) run(ctx context.Context) error {
 		}
 		if err == nil {
 			b.Memory.Timers.Await(ctx)
-			b.Env.Unanswered.Add(b.Component.ID, b.InFlight.Tracked())
+			if !b.Env.Drain.IsCarried() {
+				b.Env.Unanswered.Add(b.Component.ID, b.InFlight.Tracked())
+			}
 			b.Answers.GiveUpAll(b.InFlight, b.unanswered(s, "it ended and had never answered the tuple"))
 			b.Enter(task.Stopped)
 			return nil
@@ -60,7 +62,7 @@ func (b *childBolt) run(ctx context.Context) error {
 			failing = 0
 		}
 		cause := b.died(err, failing)
-		if b.Inputs.NeverAnswered() {
+		if b.Inputs.NeverAnswered() && b.Gate == nil { // with checkpoints its emits were held, and are gone
 			handled := b.Cause(err.Error())
 			handled.Unanswered = true
 			b.InFlight.AnswerHandled(func(f *intake.Tuple) { b.Answers.GiveUp(f.Input, &f.Lineage, handled) })
@@ -80,9 +82,15 @@ func (b *childBolt) run(ctx context.Context) error {
 // giveUp leaves the tuples that a process had not answered to the next one, or fails them. A death only counts against the oldest, which
 // the process has most likely died of.
 func (b *childBolt) giveUp(cause *acker.Cause) {
+	b.Gate.Enter()
+	defer b.Gate.Leave()
 	oldest := cause.Death != ""
 	b.InFlight.AnswerBefore(math.MaxUint64, func(t *intake.Tuple) {
-		if !b.Again(t, oldest) {
+		var failure *acker.Cause
+		if oldest {
+			failure = cause
+		}
+		if !b.Again(t, failure) {
 			why := *cause
 			if oldest && t.Again != nil && !b.Ending() {
 				why.GivenUp = t.Again.Failures
@@ -96,7 +104,7 @@ func (b *childBolt) giveUp(cause *acker.Cause) {
 
 // idle reports whether no tuple waits for the task's process. It is only valid while there is no process.
 func (b *childBolt) idle() bool {
-	return b.cursor.Batch == nil && b.Queue.Len() == 0 && b.Redeliveries.Len() == 0 && b.Memory.Timers.Idle()
+	return b.Env.Drain.IsCarried() || b.cursor.Batch == nil && b.Queue.Len() == 0 && b.Redeliveries.Len() == 0 && b.Memory.Timers.Idle()
 }
 
 // unanswered returns why tuples fail that a process left unanswered when it was told to end. It has handled them, unless it had

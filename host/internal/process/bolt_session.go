@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"math"
 	"sync"
 	"time"
 
@@ -41,6 +42,12 @@ type boltSession struct {
 	last     bool // the next write is the last one
 	returns  bool // after a failure, the process returns the later tuples of the key unhandled
 
+	holds  bool // emits wait for the ack of their anchor; the reader uses this and the next four
+	held   heldEmits
+	heard  time.Time         // when the messages that are being handled came; zero: not known
+	anchor [1]uint64         // scratch memory
+	late   multilang.Message // the same
+
 	heartbeats session.Heartbeats
 	ids        []int32 // scratch memory of the reader
 	waits      int     // used by the reader: number of emits in a row that no further message followed
@@ -59,6 +66,8 @@ func newBoltSession(s *childSession, b *childBolt) *boltSession {
 	bs.returns = s.p.Extension().Has(multilang.FeatureOrder)
 	bs.frames.Packed = s.p.Extension().Has(multilang.FeaturePacked)
 	bs.Flushing.Possible.Store(s.p.Extension().Has(multilang.FeatureFlush))
+	// A library with state sends all effects of a tuple in one frame, and in a cycle the ack may wait for what derives from the emit.
+	bs.holds = s.Redeliveries != nil && s.Memory.Table == nil && s.Settings.Acks && !s.Component.FeedsBack()
 	bs.WakeUp() // to send the current log level
 	return bs
 }
@@ -69,7 +78,8 @@ var errReplaced = errors.New("the component's process was replaced")
 // serve writes to the child until the task ends (nil), the child dies (its *child.Death), or it is to be replaced (errReplaced).
 func (s *boltSession) serve(ctx context.Context) error {
 	var readers sync.WaitGroup
-	readers.Go(func() { s.receive(s.handle, s.reply) })
+	readers.Go(func() { s.receive(s.handleInside, s.replyInside) })
+	readers.Go(s.stopIfCarried)
 	readers.Go(func() { s.watch(s.askHeartbeat, func() bool { return true }) })
 	err := s.feed(ctx)
 	if err != nil {
@@ -78,6 +88,9 @@ func (s *boltSession) serve(ctx context.Context) error {
 	readers.Wait()
 	if ctx.Err() != nil {
 		return ctx.Err()
+	}
+	if s.Env.Drain.IsCarried() {
+		return nil
 	}
 	death := s.p.Death()
 	if !s.replaced && !s.Ending() || death.Phase != child.PhaseStop {
@@ -90,7 +103,43 @@ func (s *boltSession) serve(ctx context.Context) error {
 	if s.replaced {
 		return errReplaced
 	}
+	s.enter()
+	s.release(0, math.MaxUint64) // nobody gets their anchors again
+	s.flush()
 	return nil
+}
+
+// stopIfCarried ends a process that still works on tuples when the last checkpoint has them. It returns when the process has ended.
+func (s *boltSession) stopIfCarried() {
+	select {
+	case <-s.p.Done():
+		return
+	case <-s.Env.Drain.Carried:
+	}
+	if p, ok := s.p.(interface{ Terminate() }); ok && s.InFlight.Waiting() {
+		p.Terminate()
+	}
+	limit := time.NewTimer(drain.StopGrace)
+	defer limit.Stop()
+	select {
+	case <-s.p.Done():
+	case <-limit.C:
+		s.p.Kill("it did not end after the last checkpoint")
+	}
+}
+
+// handleInside handles a message inside the gate, which the reader leaves when it has no more messages in memory. So a checkpoint
+// has all of a frame or nothing.
+func (s *boltSession) handleInside(m *multilang.Message) {
+	s.enter()
+	s.handle(m)
+}
+
+func (s *boltSession) replyInside() {
+	if s.inside {
+		s.releaseOld()
+	}
+	s.reply()
 }
 
 // feed writes urgent frames first, then ticks, then tuples. It returns nil when the child has ended for any reason.
@@ -159,9 +208,11 @@ func (s *boltSession) writeOnce() (wrote, more bool, err error) {
 // process that is about to be replaced gets nothing more: the queue is left for its successor, because under load it might never
 // become empty.
 func (s *boltSession) fill() (more bool) {
-	if s.replaced || s.lifetime.expired.Load() && !s.last {
+	if s.replaced || s.lifetime.expired.Load() && !s.last || s.Env.Drain.IsCarried() {
 		return false
 	}
+	s.Gate.Enter()
+	defer s.Gate.Leave()
 	defer func() { s.out = s.frames.End(s.out) }()
 	c := &s.bolt.cursor
 	for len(s.out) < writeBytes {
@@ -298,7 +349,7 @@ func (s *boltSession) awaitHandlers(ctx context.Context, limit *drain.Limit) {
 // handled reports whether the child has handled everything that was written, and all timers and repeated tuples that derive from it.
 func (s *boltSession) handled() bool {
 	timers := s.Memory.Timers
-	return s.InFlight.Handled() && (timers == nil && !s.returns || s.replaced || !timers.Left() && s.Redeliveries.Empty())
+	return s.Env.Drain.IsCarried() || s.InFlight.Handled() && (timers == nil && !s.returns || s.replaced || !timers.Left() && s.Redeliveries.Empty())
 }
 
 // askHeartbeat asks the writer to send a heartbeat.
@@ -357,6 +408,9 @@ func (s *boltSession) heartbeatAnswered(m *multilang.Message) {
 	if m.Idle {
 		s.worksOn.Store(false)
 	}
+	if m.Idle || s.singleThreaded() {
+		s.release(0, until) // nothing works on these tuples, so their acks may never come
+	}
 	if s.p.Extension() == nil {
 		s.WakeUp() // for awaitHandlers
 	}
@@ -384,11 +438,7 @@ func (s *boltSession) handle(m *multilang.Message) {
 	}
 	switch m.Command {
 	case multilang.Emit:
-		if m.Tuples <= 1 {
-			s.emit(m)
-		} else {
-			s.emitAll(m)
-		}
+		s.handleEmit(m)
 	case multilang.Ack, multilang.Fail:
 		s.answer(m)
 	case multilang.Get:
@@ -406,64 +456,6 @@ func (s *boltSession) handle(m *multilang.Message) {
 		s.heartbeatAnswered(m)
 	default:
 		s.warn("a bolt can't say "+m.Command.String(), slog.String("command", m.Command.String()))
-	}
-}
-
-// emit answers with task IDs if the child waits for them, and then sends the tuple. The order matters, because sending can block.
-func (s *boltSession) emit(m *multilang.Message) {
-	s.progress.set()
-	t := s.tuple(m)
-	targets, told, fault := s.route(m, t)
-	if asks(m) {
-		s.answerEmit(targets, told)
-	}
-	if fault != "" {
-		// the tuples that it was anchored to fail, because this one is lost
-		if s.failAnchors(m, fault) {
-			s.Report(s.p.PID(), fault)
-		} else {
-			s.ReportLost(s.p.PID(), fault)
-		}
-		return
-	}
-	var lineages []acker.Lineage
-	if len(m.Anchors) > 0 {
-		var unknown int
-		if lineages, unknown = s.childSession.Out.AnchorInFlight(s.InFlight, m.Anchors, len(targets)); unknown > 0 {
-			s.warn("emit anchored to tuples that are over or unknown", slog.Int("anchors", unknown))
-		}
-	}
-	if m.BadAnchors > 0 {
-		s.warn("emit anchored to ids that no tuple has", slog.Int("anchors", m.BadAnchors))
-	} else if len(m.Anchors) == 0 {
-		s.NoteUnanchored()
-	}
-	s.childSession.Out.Send(t, targets, lineages)
-}
-
-// emitAll sends the tuples of a message with several, as many as possible at once.
-func (s *boltSession) emitAll(m *multilang.Message) {
-	rows := m.Rows
-	if m.Task == 0 {
-		sent := s.childSession.Out.SendEncoded(m.Stream, rows, m.Tuples, m.Arity, s.InFlight, m.Anchors)
-		if sent > 0 && len(m.Anchors) == 0 {
-			s.NoteUnanchored()
-		}
-		if sent == m.Tuples {
-			s.progress.set()
-			return
-		}
-		for range sent {
-			rows.Next()
-		}
-	}
-	for rows.More() {
-		if row := rows.Next(); rows.JSON {
-			m.Tuple = row
-		} else {
-			m.Packed = row
-		}
-		s.emit(m)
 	}
 }
 
@@ -534,6 +526,9 @@ func (s *boltSession) replyNow() (all bool) {
 // failAnchors fails the tuples that an emit was anchored to. It returns false if no spout is notified of any of them.
 func (s *boltSession) failAnchors(m *multilang.Message, reason string) (any bool) {
 	for _, id := range m.Anchors {
+		if m != &s.late { // otherwise they are being released
+			s.discard(id, id)
+		}
 		s.InFlight.Answer(id, id, func(id uint64, f *intake.Tuple) {
 			any = any || !f.Input.Tick
 			s.FailTuple(f, s.cause(id, reason), 0)
@@ -550,8 +545,10 @@ func (s *boltSession) answer(m *multilang.Message) {
 	if !m.TupleIDOK {
 		unknown = 1
 	} else if m.Command == multilang.Ack {
+		s.release(m.TupleID, m.LastID)
 		over, unknown = s.InFlight.Answer(m.TupleID, m.LastID, func(_ uint64, f *intake.Tuple) { s.ack(f, now) })
 	} else {
+		s.discard(m.TupleID, m.LastID)
 		over, unknown = s.InFlight.Answer(m.TupleID, m.LastID, func(id uint64, f *intake.Tuple) { s.fail(id, f, now) })
 	}
 	s.times.Record()

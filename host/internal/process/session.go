@@ -44,6 +44,7 @@ type childSession struct {
 	level       string // log level that the child was last told
 	faults      int    // number of messages that were invalid; warnings about them are throttled
 
+	inside     bool                  // used by the reader: it is inside the gate
 	emitted    gstorm.Tuple          // used by the reader: the tuple that is being emitted
 	idsAhead   *session.TaskIDsAhead // used by the reader; nil: the child gets task IDs after each emit
 	keepsEarly bool                  // the child's library keeps input that comes before it is asked for
@@ -181,8 +182,21 @@ func (s *childSession) isBadMessage(err error) bool {
 	return true
 }
 
-// flush sends the emitted tuples and the answers.
+// enter has the reader enter the gate of checkpoints, unless it is inside. It stays there until the next flush.
+func (s *childSession) enter() {
+	if !s.inside {
+		s.inside = true
+		s.EnterGate()
+	}
+}
+
+// flush sends the emitted tuples and the answers, and leaves the gate.
 func (s *childSession) flush() {
+	if !s.inside {
+		return
+	}
+	defer s.Gate.Leave()
+	s.inside = false
 	s.Messages.Lock()
 	s.Out.Flush()
 	s.Messages.Unlock()

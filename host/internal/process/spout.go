@@ -75,12 +75,9 @@ func (c *childSpout) session(ctx context.Context, s *childSession) error {
 	}
 	var readers sync.WaitGroup
 	err := ss.begin()
-	ss.leave()
+	s.flush()
 	if err == nil {
-		readers.Go(func() {
-			defer ss.leave()
-			ss.receive(ss.handle, ss.leave)
-		})
+		readers.Go(func() { ss.receive(ss.handle, func() {}) })
 		readers.Go(func() { ss.watch(nil, ss.owes) })
 		err = c.Env.WhenReady(ctx, c.Task, s.p.Done())
 	}

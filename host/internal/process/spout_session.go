@@ -28,7 +28,6 @@ type spoutSession struct {
 	answering *session.AnsweredCommands // used by the loop
 	batches   bool                      // the child supports batches
 	positions bool                      // the child tells where its source is
-	inside    bool                      // used by the reader: checkpoints wait for it
 	ahead     *session.CommandsAhead    // used by the loop; nil: the child gets one command at a time, or batches
 	acks      [][]byte                  // used by the loop: message IDs that tell has gathered
 	fails     [][]byte                  // used by the loop: the same for fails
@@ -64,7 +63,6 @@ func (s *spoutSession) begin() error {
 		s.reply(tasks)
 	}
 	s.early = nil
-	s.childSession.flush()
 	return nil
 }
 
@@ -100,9 +98,8 @@ func (s *spoutSession) handle(m *multilang.Message) {
 		return
 	}
 	if m.Command == multilang.Position {
-		s.enter()
+		s.enter() // an offset belongs to the same checkpoint as the tuples before it
 		s.Memory.Offset = bytes.Clone(m.Params)
-		s.leave()
 		return
 	}
 	if m.Command != multilang.Emit {
@@ -111,24 +108,6 @@ func (s *spoutSession) handle(m *multilang.Message) {
 	}
 	s.enter()
 	s.emit(m, effect)
-	if !s.positions {
-		s.leave()
-	}
-}
-
-// enter keeps checkpoints from being made until leave is called, because an offset belongs to the same checkpoint as the tuples before it.
-func (s *spoutSession) enter() {
-	if !s.inside {
-		s.inside = true
-		s.Env.Checkpoints.Enter()
-	}
-}
-
-func (s *spoutSession) leave() {
-	if s.inside {
-		s.inside = false
-		s.Env.Checkpoints.Leave()
-	}
 }
 
 // seek tells the process where to continue, if an earlier one or an earlier run has told an offset.

@@ -40,7 +40,9 @@ func New(t *task.Task) (*Child, func(context.Context) error) {
 		return c, (&childSpout{Child: c, loop: task.NewSpoutLoop(t)}).run
 	}
 	t.InFlight = intake.NewInFlight(t.Settings.MessageTimeout, t.Busy)
-	return c, (&childBolt{Child: c, cursor: t.NewCursor()}).run
+	b := &childBolt{Child: c}
+	t.UseCursor(&b.cursor)
+	return c, b.run
 }
 
 // errNotNeeded ends the start of a process that would have nothing to do.

@@ -37,6 +37,8 @@ type DeadLetterOptions struct {
 	Home func(*deadletters.Letter) int
 	// Wake tells the task that letters are waiting to be replayed.
 	Wake func()
+	// Checkpoint asks for a checkpoint; nil: the run takes none.
+	Checkpoint func()
 }
 
 // NewDeadLetters returns the dead letters of a task.

@@ -21,13 +21,14 @@ const (
 )
 
 // replays are dead letters that a task emits again. The list itself says which ones, so a request survives the program that
-// made it and the worker. A letter stays on the list until its tree is acked.
+// made it and the worker. A letter stays on the list until its tree is acked, or with checkpoints until one has its tuple or its effects.
 type replays struct {
-	mu      sync.Mutex // guards all below
-	waiting []deadletters.Letter
-	begun   map[string]bool // emitted letters whose end is not on the list yet
-	acked   []string        // letters to be removed from the list
-	ends    int             // number of replays that have ended
+	mu               sync.Mutex // guards all below
+	waiting          []deadletters.Letter
+	begun            map[string]bool // emitted letters whose end is not on the list yet
+	acked            []string        // letters to be removed from the list
+	unsealed, sealed []string        // letters to be removed with the next checkpoint, and with the current one
+	ends             int             // number of replays that have ended
 }
 
 // WatchReplays finds the letters that tasks are to replay, until ctx ends.
@@ -147,7 +148,21 @@ func (r *DeadLetters) Replayed(o *acker.Outcome[tree.Message], now time.Time) {
 	id := o.Owner.Kept.Letter
 	if o.Kind == acker.Acked {
 		r.Log.Info("a dead letter was replayed and acked", slog.String("letter", id))
+	}
+	switch {
+	case o.Owner.Carried && o.Kind != acker.Acked:
+		r.Lose(1, "had replayed a dead letter whose tuple "+report.LossReason(o.Cause))
+		return
+	case o.Owner.Carried:
+		return
+	case o.Kind == acker.Acked && r.Checkpoint == nil:
 		r.Acked(id)
+		return
+	case o.Kind == acker.Acked:
+		r.replays.mu.Lock()
+		r.replays.unsealed = append(r.replays.unsealed, id)
+		r.replays.mu.Unlock()
+		r.Checkpoint()
 		return
 	}
 	cause := report.CauseOf(o.Kind, o.Cause)
@@ -160,6 +175,37 @@ func (r *DeadLetters) Replayed(o *acker.Outcome[tree.Message], now time.Time) {
 	defer r.replays.mu.Unlock()
 	delete(r.replays.begun, id)
 	r.replays.ends++
+}
+
+// Seal is called by a checkpoint, which has the effects of the replays that were acked, and carries the open trees of the others.
+// It does nothing for nil.
+func (r *DeadLetters) Seal(trees *tree.Tracker) {
+	if r == nil {
+		return
+	}
+	r.replays.mu.Lock()
+	defer r.replays.mu.Unlock()
+	r.replays.sealed, r.replays.unsealed = append(r.replays.sealed, r.replays.unsealed...), nil
+	if len(r.replays.begun) > 0 {
+		for _, o := range trees.Carry((*tree.Message).Replay) {
+			r.replays.sealed = append(r.replays.sealed, o.Owner.Kept.Letter)
+		}
+	}
+}
+
+// Completed is called when that checkpoint is stored, and removes these letters. It does nothing for nil.
+func (r *DeadLetters) Completed() {
+	if r == nil {
+		return
+	}
+	r.replays.mu.Lock()
+	sealed := r.replays.sealed
+	r.replays.sealed = nil
+	r.replays.mu.Unlock()
+	if len(sealed) > 0 {
+		r.Acked(sealed...)
+		r.Wake()
+	}
 }
 
 // Acked removes letters whose replay has succeeded.

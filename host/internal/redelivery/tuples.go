@@ -1,12 +1,14 @@
 package redelivery
 
 import (
+	"cmp"
 	"math"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/gstorm/gstorm/host/acker"
 	"github.com/gstorm/gstorm/host/transfer"
 )
 
@@ -28,13 +30,16 @@ type Tuples struct {
 	due      []*lane // their delay is over
 	unfenced []*lane
 	failed   []uint64 // for each of these, the ID of the tuple whose failure has blocked the key
+	made     uint64   // number of lanes so far
 }
 
 // lane is tuples that are redelivered together, in the order of its lists.
 type lane struct {
-	key   string
-	lists [places][]transfer.Delivery
-	fence uint64 // the lane waits for the answers to all tuples with lower IDs
+	key    string
+	number uint64 // later lanes have higher ones
+	lists  [places][]transfer.Delivery
+	cause  *acker.Cause // why the first tuple has failed; nil: it has not
+	fence  uint64       // the lane waits for the answers to all tuples with lower IDs
 }
 
 // Place is how far a tuple had come when its key was blocked. The further it had come, the older it is.
@@ -42,7 +47,7 @@ type Place int
 
 // The places of a tuple.
 const (
-	handed     Place = iota // the component had it
+	Handed     Place = iota // the component had it
 	Admitted                // it was about to be handed to the component
 	Unadmitted              // it was not yet ordered with the timers of its key
 	places
@@ -53,6 +58,25 @@ type Released struct {
 	Tuples     []transfer.Delivery // for the component, in order
 	Unadmitted []transfer.Delivery // they come next, before the tuples of the task's queue
 	Keys       []string            // that are no longer blocked
+	Failed     []Failed            // those of Tuples that had blocked the others
+}
+
+// Failed is a tuple that its component has failed.
+type Failed struct {
+	transfer.Delivery
+	Key    string
+	Cause  *acker.Cause // of the last failure
+	Behind int          // number of tuples of its key that wait for it
+	Index  int          // in Released.Tuples
+}
+
+// failed returns the first tuple of a lane; ok is false if it has not failed.
+func (l *lane) failed() (f Failed, ok bool) {
+	if l.cause == nil {
+		return f, false
+	}
+	behind := len(l.lists[Handed]) + len(l.lists[Admitted]) + len(l.lists[Unadmitted]) - 1
+	return Failed{Delivery: l.lists[Handed][0], Key: l.key, Cause: l.cause, Behind: behind}, true
 }
 
 // NewTuples returns an empty set.
@@ -97,13 +121,14 @@ func (t *Tuples) Blocks(key string) bool {
 
 // Add adds a tuple that the component had, and blocks its key until due. If the key is blocked already, the tuple waits with the
 // others. With a nil tuple it only blocks the key. id is that of the tuple in flight if its process now returns the later tuples of
-// the key; otherwise 0.
-func (t *Tuples) Add(key string, d *transfer.Delivery, due time.Time, id uint64) {
+// the key; otherwise 0. cause is why it has failed; nil: it has not.
+func (t *Tuples) Add(key string, d *transfer.Delivery, due time.Time, id uint64, cause *acker.Cause) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	l := t.byKey[key]
 	if l == nil {
-		l = &lane{key: key}
+		t.made++
+		l = &lane{key: key, number: t.made}
 		t.lanes.Add(1)
 		t.delayed.Add(l, due)
 		if key != "" {
@@ -115,8 +140,24 @@ func (t *Tuples) Add(key string, d *transfer.Delivery, due time.Time, id uint64)
 		l.fence, t.unfenced, t.failed = math.MaxUint64, append(t.unfenced, l), append(t.failed, id)
 	}
 	if d != nil {
-		t.append(l, handed, d)
+		if len(l.lists[Handed]) == 0 {
+			l.cause = cause
+		}
+		t.append(l, Handed, d)
 	}
+}
+
+// Restore adds tuples that are due at once, in their order. It is called before the task runs.
+func (t *Tuples) Restore(list []transfer.Delivery) {
+	if len(list) == 0 {
+		return
+	}
+	l := &lane{}
+	for i := range list {
+		t.append(l, Handed, &list[i])
+	}
+	t.lanes.Add(1)
+	t.due = append(t.due, l)
 }
 
 // Withhold adds a tuple behind the others of its key. It returns false, and does nothing, if the key is not blocked.
@@ -162,7 +203,11 @@ func (t *Tuples) Take(all bool, oldest uint64) (r Released) {
 		if oldest < l.fence {
 			return false
 		}
-		r.Tuples = append(append(r.Tuples, l.lists[handed]...), l.lists[Admitted]...)
+		if f, ok := l.failed(); ok {
+			f.Index = len(r.Tuples)
+			r.Failed = append(r.Failed, f)
+		}
+		r.Tuples = append(append(r.Tuples, l.lists[Handed]...), l.lists[Admitted]...)
 		r.Unadmitted = append(r.Unadmitted, l.lists[Unadmitted]...)
 		if l.key != "" {
 			r.Keys = append(r.Keys, l.key)
@@ -180,17 +225,44 @@ func (t *Tuples) Take(all bool, oldest uint64) (r Released) {
 	return r
 }
 
+// Lists returns all tuples by their places, in order within each key, without removing them. Nobody changes the lists later.
+func (t *Tuples) Lists() (lists [places][][]transfer.Delivery) {
+	t.each(func(l *lane) {
+		for place, list := range l.lists {
+			if len(list) > 0 {
+				lists[place] = append(lists[place], list)
+			}
+		}
+	})
+	return lists
+}
+
 // Values returns all tuples in no particular order, without removing them.
 func (t *Tuples) Values() (all []transfer.Delivery) {
+	t.each(func(l *lane) { all = append(all, slices.Concat(l.lists[:]...)...) })
+	return all
+}
+
+// Failed returns the tuples that wait for another attempt after a failure.
+func (t *Tuples) Failed() (all []Failed) {
+	t.each(func(l *lane) {
+		if f, ok := l.failed(); ok {
+			all = append(all, f)
+		}
+	})
+	return all
+}
+
+// each calls f with all lanes, oldest first.
+func (t *Tuples) each(f func(*lane)) {
 	if t.Empty() {
-		return nil
+		return
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	for _, l := range append(t.delayed.Values(), t.due...) {
-		for _, list := range l.lists {
-			all = append(all, list...)
-		}
+	lanes := append(t.delayed.Values(), t.due...)
+	slices.SortFunc(lanes, func(a, b *lane) int { return cmp.Compare(a.number, b.number) })
+	for _, l := range lanes {
+		f(l)
 	}
-	return all
 }

@@ -5,19 +5,24 @@ import (
 	"crypto/rand"
 	"fmt"
 	"slices"
+	"strconv"
+	"strings"
 
 	"github.com/gstorm/gstorm/state"
 )
 
-// batching lets the tuples of several checkpoints become one group, for a gstorm.GroupSizer. Each checkpoint stores what has come since
-// the one before as a part. A part looks like the group of another folder's sink, so earlier versions would write it by itself.
+// batching holds the tuples that are stored and have no name yet: those behind groups that the sink has not written, and those that
+// become one group with the tuples of later checkpoints, for a gstorm.GroupSizer. Each checkpoint stores what has come since the one before as
+// parts, once. A part looks like the group of another folder's sink, so earlier versions would write it by itself.
 type batching struct {
-	age   int64 // in milliseconds; 0: each checkpoint has groups of its own
-	bytes int
-	parts []part
-	size  int   // of the parts
-	since int64 // when the first part was stored, in milliseconds since 1970; 0: by an earlier run
-	hurry bool  // the run ends
+	age     int64 // in milliseconds; 0: each checkpoint has groups of its own
+	bytes   int
+	parts   []part
+	size    int   // of the parts
+	since   int64 // when the first part was stored, in milliseconds since 1970; 0: by an earlier run
+	stamp   int64 // with which the newest key begins; it only grows, because keys are the order of the parts
+	backlog bool  // the parts are due, and wait for the sink
+	hurry   bool  // the run ends
 }
 
 // part is a group that is stored, and has no name yet.
@@ -26,41 +31,64 @@ type part struct {
 	*Group
 }
 
-// batch stores the tuples since the last checkpoint as parts. When the parts are old or large enough, it makes one group of them
-// instead. The caller holds the lock.
+func (b *batching) add(p part) {
+	b.parts = append(b.parts, p)
+	b.size += len(p.Text())
+}
+
+// sort orders the parts of an earlier run, which are restored in any order.
+func (b *batching) sort() {
+	slices.SortFunc(b.parts, func(x, y part) int { return cmp.Compare(x.key, y.key) })
+	if len(b.parts) > 0 {
+		stamp, _, _ := strings.Cut(strings.TrimPrefix(b.parts[len(b.parts)-1].key, `["`), ".")
+		b.stamp, _ = strconv.ParseInt(stamp, 10, 64) // any order will do for a key that is none of ours
+	}
+}
+
+// batch leaves in o.next the groups that get a name with this checkpoint, and stores the other new tuples as parts. The caller holds the lock.
 func (o *Outbox) batch(now int64, add func(state.Change)) {
 	b := &o.batching
 	if len(b.parts) == 0 {
 		b.since = now
 	}
 	for _, g := range o.next {
-		b.size += len(g.text)
+		b.add(part{Group: g})
 	}
-	if now-b.since < b.age && b.size < b.bytes && !b.hurry {
-		for _, g := range o.next {
-			key := fmt.Sprintf(`["%013d.%06d.%s/%s/%d"]`, b.since, len(b.parts), rand.Text()[:8], o.component, o.index)
-			value := fmt.Appendf(nil, `{"next":2,"tuples":%d,"open":true,"groups":[[%s]]}`, len(g.rows), g.text)
-			add(state.Change{State: state.Outbox, Key: key, Value: value, Written: now})
-			b.parts = append(b.parts, part{key, g})
+	o.next = nil
+	due := now-b.since >= b.age || b.size >= b.bytes || b.hurry
+	if due && len(o.sealed) == 0 {
+		o.release(now, add)
+	}
+	b.backlog, b.stamp = due && len(b.parts) > 0, max(now, b.stamp+1)
+	for i := range b.parts {
+		if p := &b.parts[i]; p.key == "" {
+			p.key = fmt.Sprintf(`["%013d.%06d.%s/%s/%d"]`, b.stamp, i, rand.Text()[:8], o.component, o.index)
+			value := fmt.Appendf(nil, `{"next":2,"tuples":%d,"open":true,"groups":[[%s]]}`, p.Len(), p.Text())
+			add(state.Change{State: state.Outbox, Key: p.key, Value: value, Written: now})
 		}
-		o.next = nil
-		return
 	}
-	if b.size = 0; b.age == 0 && len(b.parts) == 0 {
-		return
-	}
-	slices.SortFunc(b.parts, func(x, y part) int { return cmp.Compare(x.key, y.key) }) // they are restored in any order
-	whole := &Group{}
+}
+
+// release makes groups of the oldest parts. It takes only groupBytes of a backlog, because each checkpoint stores the unwritten groups
+// again while the sink works through them.
+func (o *Outbox) release(now int64, add func(state.Change)) {
+	b := &o.batching
+	taken, size := 0, 0
 	for _, p := range b.parts {
-		add(state.Change{State: state.Outbox, Key: p.key, Written: now})
-		whole.append(p.Group)
+		if p.key != "" && size >= groupBytes && b.age == 0 && !b.hurry {
+			break
+		}
+		if p.key != "" {
+			add(state.Change{State: state.Outbox, Key: p.key, Written: now})
+		}
+		if last := len(o.next) - 1; last >= 0 && (b.age > 0 || o.next[last].Len()+p.Len() <= o.most && !o.next[last].full(o.most)) {
+			o.next[last].Append(p.List)
+		} else {
+			o.next = append(o.next, p.Group)
+		}
+		taken, size = taken+1, size+len(p.Text())
 	}
-	for _, g := range o.next {
-		whole.append(g)
-	}
-	if b.parts, o.next = nil, nil; len(whole.rows) > 0 {
-		o.next = []*Group{whole}
-	}
+	b.parts, b.size = slices.Delete(b.parts, 0, taken), b.size-size
 }
 
 // hurry has the next checkpoints keep no parts.

@@ -13,10 +13,11 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/internal/notify"
+	"github.com/gstorm/gstorm/host/internal/stored"
 	"github.com/gstorm/gstorm/state"
 )
 
-// mostKept is how many bytes of tuples an outbox takes between two checkpoints while those of the last one are not written.
+// mostKept is how many bytes of tuples an outbox takes behind groups that are not written.
 const mostKept = 32 << 20
 
 // Outbox keeps the tuples of a sink's task until they are written:
@@ -26,26 +27,26 @@ const mostKept = 32 << 20
 //	decide   the commit counts, so the groups can be written, one after the other
 //	written  the first group is written; the next commit stores that
 //
-// What comes meanwhile is for the next checkpoint, which is only sealed when all groups are written. Any goroutine may use an outbox.
+// A checkpoint does not wait for the sink. While groups are left, it stores new tuples as parts, which get their names later. Any goroutine may use an outbox.
 type Outbox struct {
 	component string // of the sink, as names have it
 	index     int    // of the task
 	most      int    // tuples in a group
 
-	mu       sync.Mutex // guards all below
-	own      *sender    // nil before name is called
-	senders  []*sender  // also those of former tasks and folders, whose groups this task writes
-	next     []*Group   // tuples since the last checkpoint
-	sealed   []*Group   // of the last checkpoint, in order; without those that were written
-	usual    groupSize  // that the next groups will probably have
-	ready    bool       // that checkpoint is decided
-	letters  []string   // IDs of the dead letters among the tuples since the last checkpoint
-	gone     []string   // of those in sealed
+	mu       sync.Mutex  // guards all below
+	own      *sender     // nil before name is called
+	senders  []*sender   // also those of former tasks and folders, whose groups this task writes
+	next     []*Group    // tuples since the last checkpoint
+	sealed   []*Group    // of the last checkpoint, in order; without those that were written
+	usual    stored.Size // that the next groups will probably have
+	ready    int         // how many of these belong to a decided checkpoint
+	letters  []string    // IDs of the dead letters among the tuples since the last checkpoint
+	gone     []string    // of those in sealed
 	batching batching
 	trouble  string // why the last call of the sink has failed; "": it has not
 
 	Decided chan struct{} // holds one element when groups have become ready
-	Room    chan struct{} // holds one element when the last group was written
+	Room    chan struct{} // holds one element when the outbox may no longer be full
 	wrote   chan struct{} // holds one element when a group was written; the coordinator has it
 }
 
@@ -53,7 +54,7 @@ type Outbox struct {
 type sender struct {
 	name    string
 	next    uint64 // number of the next group
-	changed bool   // the state has groups of it, or a number that is no longer needed
+	changed bool   // the state has other groups of it, or a number that is no longer needed
 }
 
 func newOutbox(component string, index int, wrote chan struct{}) *Outbox {
@@ -68,7 +69,8 @@ func (o *Outbox) name(folder string) {
 	for _, s := range o.senders {
 		s.changed = s.changed || !strings.HasPrefix(s.name, folder+"/")
 	}
-	o.ready = true
+	o.batching.sort()
+	o.ready = len(o.sealed)
 	o.wake()
 }
 
@@ -101,11 +103,13 @@ func (o *Outbox) Restore(change *state.Change) error {
 	defer o.mu.Unlock()
 	if value.Open && len(value.Groups) == 1 {
 		g, err := readGroup(value.Groups[0])
-		o.batching.parts = append(o.batching.parts, part{change.Key, g})
+		if err == nil {
+			o.batching.add(part{change.Key, g})
+		}
 		return err
 	}
 	s := o.sender(names[0])
-	s.next, s.changed = value.Next, len(value.Groups) > 0
+	s.next = value.Next
 	for i, text := range value.Groups {
 		g, err := readGroup(text)
 		if err != nil {
@@ -130,9 +134,9 @@ func (o *Outbox) Keep(t *gstorm.Tuple, failures int, letter string) error {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if len(o.next) == 0 || o.next[len(o.next)-1].full(o.most) {
-		o.next = append(o.next, newGroup(o.usual))
+		o.next = append(o.next, &Group{List: stored.NewList(o.usual)})
 	}
-	if err := o.next[len(o.next)-1].add(t, failures); err != nil {
+	if err := o.next[len(o.next)-1].Add(t, failures); err != nil {
 		return err
 	}
 	if letter != "" {
@@ -141,26 +145,25 @@ func (o *Outbox) Keep(t *gstorm.Tuple, failures int, letter string) error {
 	return nil
 }
 
-// Large reports whether the tuples since the last checkpoint need so much memory that there should be another checkpoint. full says that it has to wait
-// for the sink, so the task must not take more.
+// Large reports whether the tuples since the last checkpoint need so much memory that there should be another checkpoint. full says that the sink is too
+// far behind, so the task must not take more.
 func (o *Outbox) Large() (large, full bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	size := 0
 	for _, g := range o.next {
-		size += len(g.text)
+		size += len(g.Text())
 	}
-	large = size >= mostKept
-	return large, large && len(o.sealed) > 0
+	return size >= mostKept, size+o.batching.size >= mostKept && (len(o.sealed) > 0 || o.batching.backlog)
 }
 
 // Seal calls add with what has changed since the last checkpoint.
 func (o *Outbox) Seal(now int64, add func(state.Change)) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	o.next = slices.DeleteFunc(o.next, func(g *Group) bool { return len(g.rows) == 0 })
+	o.next = slices.DeleteFunc(o.next, func(g *Group) bool { return g.Len() == 0 })
 	if len(o.next) > 0 {
-		o.usual = o.next[0].size()
+		o.usual = o.next[0].Size()
 	}
 	o.batch(now, add)
 	for _, g := range o.next {
@@ -168,14 +171,15 @@ func (o *Outbox) Seal(now int64, add func(state.Change)) {
 		o.own.next++
 		o.own.changed = true
 	}
-	o.sealed, o.next, o.ready = append(o.sealed, o.next...), nil, false
-	o.gone, o.letters = o.letters, nil
+	o.sealed, o.next = append(o.sealed, o.next...), nil
+	o.gone, o.letters = append(o.gone, o.letters...), nil
+	notify.Send(o.Room)
 	for _, s := range o.senders {
 		if !s.changed {
 			continue
 		}
 		value, groups := o.valueOf(s)
-		if s.changed = groups > 0; groups == 0 && !strings.HasPrefix(s.name, o.folder()) {
+		if s.changed = false; groups == 0 && !strings.HasPrefix(s.name, o.folder()) {
 			value = nil // nobody uses this name again
 		}
 		add(state.Change{State: state.Outbox, Key: `["` + s.name + `"]`, Value: value, Written: now})
@@ -199,8 +203,8 @@ func (o *Outbox) valueOf(s *sender) (value json.RawMessage, groups int) {
 		if groups++; groups > 1 {
 			list = append(list, ',')
 		}
-		list = append(append(append(list, '['), g.text...), ']')
-		tuples += len(g.rows)
+		list = append(append(append(list, '['), g.Text()...), ']')
+		tuples += g.Len()
 	}
 	value = fmt.Appendf(nil, `{"next":%d,"tuples":%d,"groups":[`, s.next, tuples)
 	return append(append(value, list...), "]}"...), groups
@@ -210,7 +214,7 @@ func (o *Outbox) valueOf(s *sender) (value json.RawMessage, groups int) {
 func (o *Outbox) decide() (letters []string) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	o.ready = true
+	o.ready = len(o.sealed)
 	o.wake()
 	letters, o.gone = o.gone, nil
 	return letters
@@ -226,22 +230,25 @@ func (o *Outbox) wake() {
 func (o *Outbox) First() *Group {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if !o.ready || len(o.sealed) == 0 {
+	if o.ready == 0 {
 		return nil
 	}
 	return o.sealed[0]
 }
 
 // Written removes the first group, because it is written, but for the tuples that come again. why is the reason for these; "": there are none.
-func (o *Outbox) Written(why string) {
+// behind reports that the tuples which have piled up meanwhile only wait for a checkpoint now.
+func (o *Outbox) Written(why string) (behind bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
+	o.sender(o.sealed[0].Commit.Writer).changed = true
 	o.sealed[0], o.trouble = nil, why
-	o.sealed = o.sealed[1:]
+	o.sealed, o.ready = o.sealed[1:], o.ready-1
 	if len(o.sealed) == 0 {
 		notify.Send(o.Room)
 	}
 	notify.Send(o.wrote)
+	return len(o.sealed) == 0 && o.batching.backlog
 }
 
 // Failed notes why the first group can't be written.
@@ -258,18 +265,30 @@ func (o *Outbox) busy() bool {
 	return len(o.sealed) > 0
 }
 
+// behind reports whether there are tuples of the last checkpoint that are not written, with or without a name.
+func (o *Outbox) behind() bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return len(o.sealed) > 0 || o.batching.backlog
+}
+
 // Waiting returns how many tuples are not written although they were to be, and why; "": nothing has failed.
 func (o *Outbox) Waiting() (tuples int, why string) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	for _, g := range o.sealed {
-		tuples += len(g.rows)
+		tuples += g.Len()
 	}
 	for _, g := range o.next {
-		for _, r := range g.rows {
-			if r.failures > 0 {
+		for i := range g.Len() {
+			if g.Failures(i) > 0 {
 				tuples++
 			}
+		}
+	}
+	if o.batching.backlog {
+		for _, p := range o.batching.parts {
+			tuples += p.Len()
 		}
 	}
 	return tuples, o.trouble

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"time"
 
@@ -103,13 +104,18 @@ func (s *Set) writing() *member {
 	return nil
 }
 
+// Behind reports whether a sink has not written all tuples of the last checkpoint, including those that have no name yet.
+func (s *Set) Behind() bool {
+	return slices.ContainsFunc(s.members, func(m member) bool { return m.outbox.behind() })
+}
+
 // Busy reports whether a sink has not written all of the last checkpoint.
 func (s *Set) Busy() bool { return s.writing() != nil }
 
 // Await blocks until everything of the last checkpoint is written. It returns false if that is not to be expected: ctx or the sink has
 // ended, or the run ends and a sink keeps failing. A slow one has as much time as it needs, unless a drain was requested. Meanwhile
-// it calls waits now and then, with a function that describes the wait.
-func (s *Set) Await(ctx context.Context, waits func(what func() string)) bool {
+// it calls waits now and then, with a function that describes the wait. With carry set, a failing sink is waited for no longer than tuples are.
+func (s *Set) Await(ctx context.Context, carry bool, waits func(what func() string) time.Duration) bool {
 	if !s.Busy() {
 		return true
 	}
@@ -132,6 +138,7 @@ func (s *Set) Await(ctx context.Context, waits func(what func() string)) bool {
 		case <-look.C:
 			_, why := m.outbox.Waiting()
 			failing = failing || why != "" || m.task.ConsumersFail()
+			s.givenUp = carry && failing && s.ends.UntilCarrying() <= 0
 			waits(func() string {
 				tuples, why := m.trouble()
 				return strings.TrimSuffix(fmt.Sprintf("%s: it has %s to write (%s)", m.outbox.component, stats.Quantity(tuples, "tuple"), why), " ()")
@@ -187,7 +194,7 @@ func (s *Set) BeginStage() { s.rounds = 0 }
 // MoreToWrite reports whether another checkpoint has to follow at the end, because the one that was just sealed has tuples for sinks.
 // Tuples that they keep refusing while the run is ending are left.
 func (s *Set) MoreToWrite(ending bool) bool {
-	if !s.Busy() {
+	if !s.Behind() || s.givenUp {
 		return false
 	}
 	if ending {

@@ -8,51 +8,63 @@ import (
 	"time"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/host/internal/checkpoint"
 	"github.com/gstorm/gstorm/host/internal/drain"
-	"github.com/gstorm/gstorm/host/internal/report"
 	"github.com/gstorm/gstorm/host/internal/sink"
 	"github.com/gstorm/gstorm/internal/load/plan"
 	"github.com/gstorm/gstorm/state"
 	"github.com/gstorm/gstorm/state/selection"
 )
 
-// Freeze implements checkpoint.Tasks.
-func (w *Env) Freeze() (release func(), busy *report.Reporter, work func() string) {
-	locked := 0
-	w.Watermarks.Lock()
-	release = func() {
-		for _, t := range w.Own[:locked] {
-			t.Acting.Unlock()
-		}
-		w.Watermarks.Unlock()
-	}
+// limitedFor is for how many checkpoints the spouts stay limited after one has had to wait for tuples.
+const limitedFor = 60
+
+// Begin implements checkpoint.Tasks.
+func (w *Env) Begin() {
 	for _, t := range w.Own {
-		if !t.Acting.TryLock() {
-			release()
-			return nil, t.Reporter, t.underWay
-		}
-		locked++
+		t.WakeUp()
 	}
-	for _, t := range w.Own {
-		if t.hasWork() {
-			release()
-			return nil, t.Reporter, t.underWay
-		}
-	}
-	return release, nil, nil
 }
 
-// hasWork reports whether a task has tuples that are not handled, or trees that are not complete.
+// Busy implements checkpoint.Tasks.
+func (w *Env) Busy() *checkpoint.Obstacle {
+	for _, t := range w.Own {
+		if t.hasWork() {
+			return &checkpoint.Obstacle{Task: t.Reporter, Why: t.describeWork()}
+		}
+	}
+	return nil
+}
+
+// Interrupt implements checkpoint.Tasks.
+func (w *Env) Interrupt() {
+	for _, t := range w.Own {
+		if t.Queue != nil {
+			t.Queue.Interrupt()
+		}
+	}
+	if w.Network != nil {
+		w.Network.Interrupt()
+	}
+}
+
+// hasTuples reports whether a bolt has tuples that it has not answered.
+func (t *Task) hasTuples() bool {
+	return t.Queue.Len() > 0 || t.Redeliveries.Len() > 0 || t.InFlight.Waiting() && !t.Inputs.NeverAnswered() ||
+		t.Memory.Timers != nil && t.Memory.Timers.hasRest.Load() || t.Gate.Closed() && t.Cursor.Batch != nil && t.Cursor.Handed-t.InCall < t.Cursor.Batch.Len()
+}
+
+// hasWork reports whether a task has tuples that are not handled, or trees that are not complete. It only knows all of a stopped task.
 func (t *Task) hasWork() bool {
-	if t.Queue != nil && (t.Queue.Len() > 0 || t.Redeliveries.Len() > 0 || t.InFlight.Waiting() && !t.Inputs.NeverAnswered()) {
+	if t.opening.Load() && !t.Over() || t.Queue != nil && t.hasTuples() || !t.restored.ended() {
 		return true
 	}
 	tracker := t.Env.Trackers[t.ID]
-	return tracker != nil && (tracker.Pending() > 0 || t.Unfinished != nil && t.Unfinished())
+	return tracker != nil && (tracker.Pending() > 0 || t.Unfinished != nil && t.Gate.Closed() && t.Unfinished())
 }
 
-// underWay describes what hasWork has found.
-func (t *Task) underWay() string {
+// describeWork describes what hasWork has found.
+func (t *Task) describeWork() string {
 	switch {
 	case t.Queue == nil:
 		return fmt.Sprintf("it has emitted %d tuples that are not handled yet", t.Env.Trackers[t.ID].Pending())
@@ -84,30 +96,60 @@ func (w *Env) Moved() (n uint64) {
 func (w *Env) StartLimit() *drain.Limit { return w.NewEndLimit(w.Drain.EndLimit(), w.Own...) }
 
 // Seal implements checkpoint.Tasks.
-func (w *Env) Seal(now int64, changed func(state.Change)) error {
-	for _, t := range w.Own {
+func (w *Env) Seal(number uint64, now int64, carry bool, changed func(state.Change)) (checkpoint.Gather, error) {
+	tuples := make([]unanswered, len(w.Own))
+	for i, t := range w.Own {
 		add := func(change state.Change) {
 			change.Component = t.Component.ID
 			changed(change)
 		}
 		if err := t.Memory.changes(now, add); err != nil {
 			cause := fmt.Errorf("%s task %d: a checkpoint can't be taken, so the next run resumes from the one before: %w", w.Reports.Describe(t.Component.ID), t.ID, err)
-			return &FailedError{Component: t.Component.ID, Task: t.ID, Cause: cause}
+			return nil, &FailedError{Component: t.Component.ID, Task: t.ID, Cause: cause}
 		}
 		t.noteEnd(now, add)
+		if t.Queue != nil && t.Letters != nil && !InProcess(t.Component) && t.Memory.Timers == nil {
+			t.SettleReplays()
+		}
+		t.Letters.Seal(w.Trackers[t.ID])
+		if carry && t.Queue != nil {
+			tuples[i] = t.unanswered()
+		}
 	}
-	return nil
+	for _, l := range w.Loops {
+		l.carry(number)
+	}
+	return func(add func(state.Change)) (all int, _ *checkpoint.Obstacle) {
+		for i, t := range w.Own {
+			if t.Queue != nil {
+				n, obstacle := t.gather(tuples[i], now, add)
+				if all += n; obstacle != nil {
+					return 0, obstacle
+				}
+			}
+		}
+		return all, nil
+	}, nil
 }
 
 // LimitPending implements checkpoint.Tasks.
-func (w *Env) LimitPending(since, interval time.Duration) {
+func (w *Env) LimitPending(since, interval time.Duration, waited bool) {
+	if w.limitedFor = max(0, w.limitedFor-1); waited {
+		w.limitedFor = limitedFor
+	}
 	for _, l := range w.Loops {
-		l.setRate(since, interval)
+		l.setRate(since, interval, w.limitedFor > 0)
 	}
 }
 
 // Completed implements checkpoint.Tasks.
 func (w *Env) Completed() {
+	for _, t := range w.Own {
+		t.Letters.Completed()
+		if t.Flushing.Possible.Load() && t.InFlight.Waiting() {
+			t.flush()
+		}
+	}
 	for _, l := range w.Loops {
 		l.Tracker.Signal()
 	}
@@ -128,6 +170,9 @@ func (w *Env) outboxFor(c *plan.Component, change *state.Change) (o *sink.Outbox
 
 // Restore implements checkpoint.Tasks.
 func (w *Env) Restore(change *state.Change) (known bool, err error) {
+	if change.State == state.Carried {
+		return true, w.loadCarried(change)
+	}
 	c := w.Plan.Component(change.Component)
 	if change.State == state.Outbox {
 		if o, waits := w.outboxFor(c, change); o != nil || !waits {

@@ -61,7 +61,9 @@ func (m *Memory) collectionChanges(now int64, add func(state.Change)) {
 		add(c)
 	}
 	m.obsolete = nil
-	m.ExpireCollections(now)
+	if !m.InUse { // otherwise the current call may have read one that expires now
+		m.ExpireCollections(now)
+	}
 	for _, s := range m.Collections {
 		s.Changes(now, add)
 	}

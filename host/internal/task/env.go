@@ -19,6 +19,7 @@ import (
 	"github.com/gstorm/gstorm/host/internal/redelivery"
 	"github.com/gstorm/gstorm/host/internal/report"
 	"github.com/gstorm/gstorm/host/internal/sink"
+	"github.com/gstorm/gstorm/host/internal/stored"
 	"github.com/gstorm/gstorm/host/internal/tree"
 	"github.com/gstorm/gstorm/host/internal/watermark"
 	"github.com/gstorm/gstorm/host/stopwatch"
@@ -69,6 +70,9 @@ type Env struct {
 	SpoutWaiting chan struct{} // holds one element when a spout has nothing left to do but wait for trees
 	Unanswered   report.Unanswered
 	dropped      dropped
+	former       map[string]*stored.Former // by bolt: the tuples of the last checkpoint, until Restored is called
+	isCarried    func() bool               // Drain.IsCarried
+	limitedFor   int                       // for how many more checkpoints LimitPending limits the spouts
 }
 
 // AddTasks adds the tasks of a component for which runs returns true. Components are added in the order of their tasks.
@@ -94,10 +98,13 @@ func (w *Env) AddTasks(c *plan.Component, runs func(task int) bool) error {
 			Busy: stopwatch.New(), held: stopwatch.New(), limited: stopwatch.New(), End: make(chan struct{}), Done: make(chan struct{}),
 			Replacing: make(chan struct{}, 1), Wake: make(chan struct{}, 1),
 		}
-		t.Memory = newMemory(c, t.Index)
+		t.Memory, t.Gate = newMemory(c, t.Index), w.Checkpoints.NewGate(t.Reporter, c.Kind == gstorm.SpoutKind)
 		w.Tasks[id], w.Own = t, append(w.Own, t)
 		if c.Kind == gstorm.BoltKind {
 			t.prepareInput()
+		}
+		if t.keepsLetters() {
+			t.BeginsTrees()
 		}
 		if c.Kind == gstorm.SpoutKind || c.ToldTime() {
 			trees := t.BeginsTrees()
@@ -113,7 +120,7 @@ func (w *Env) AddTasks(c *plan.Component, runs func(task int) bool) error {
 // prepareInput creates the queue of a bolt's task. The other workers are told when it becomes full or has room again.
 func (t *Task) prepareInput() {
 	w := t.Env
-	t.Inputs, t.Queue = intake.NewInputs(t.Component), transfer.NewQueue(t.Settings.queueTuples, t.Settings.queueBytes)
+	t.Inputs, t.Queue = intake.NewInputs(t.Component), transfer.NewQueue(t.Settings.queueTuples, t.Settings.QueueBytes)
 	t.Queue.Time(w.Now)
 	if w.Network != nil {
 		t.Queue.Watch(func(full bool) { w.Network.Full(t.ID, full) })
@@ -121,7 +128,24 @@ func (t *Task) prepareInput() {
 	if w.Atomic {
 		t.Redeliveries, t.Ordered = redelivery.NewTuples(), t.Memory.Table != nil
 	}
+	t.chunks = stored.NewChunks(t.Index)
+	t.writesGroups = w.writesGroups(t.Component)
 	w.Unready.Add(1)
+}
+
+// writesGroups reports whether a component is the process of a sink: it has no state, and only gets the groups of an outbox.
+func (w *Env) writesGroups(c *plan.Component) bool {
+	if InProcess(c) || len(c.Inputs) != 1 || c.Config[gstorm.States] != nil {
+		return false
+	}
+	from := w.Plan.Component(c.Inputs[0].From)
+	return from != nil && from.Implementation.Type == gstorm.BuiltinImplementation && from.Implementation.Name == "outbox"
+}
+
+// OnlyWritesGroups reports whether what a sink emits reaches nothing but the process that writes it. A group that such a process gets
+// twice has no other effect than one that it gets once.
+func (w *Env) OnlyWritesGroups(c *plan.Component) bool {
+	return !w.Plan.LeadsTo(c.ID, func(to *plan.Component) bool { return !w.writesGroups(to) || to.Inputs[0].From != c.ID })
 }
 
 // Connect gives each task its emitter and its timers, after all tasks were added. observe is as emit.Options.Observe.
@@ -130,10 +154,14 @@ func (w *Env) Connect(observe func(*gstorm.Tuple)) {
 	for _, t := range w.Own {
 		queues[t.ID], goCode[t.ID] = t.Queue, t.Queue != nil && InProcess(t.Component) && !t.Component.HasTimers() // timers defer single tuples
 	}
+	w.isCarried, w.limitedFor = w.Drain.IsCarried, 1
 	for _, t := range w.Own {
 		t.Answers, t.Memory.oldestInFlight = t.NewAnswers(), func() time.Time { return t.InFlight.Oldest() }
 		outbox := transfer.NewOutbox(t.ID, w.Plan.Epoch, queues, w.Network, t.held)
 		outbox.Dropped, outbox.TakesRuns = w.undeliverable, goCode
+		if t.Gate != nil {
+			outbox.Interrupted = func() bool { return t.Gate.Closed() || w.Drain.IsCarried() }
+		}
 		t.Out = emit.New(emit.Options{
 			Plan: w.Plan, Component: t.Component, Task: t.ID, Outbox: outbox, Seed: w.Seed, Local: w.Has, Observe: observe,
 			Traces: w.Traces, TakesValues: w.takesValues,
@@ -194,10 +222,23 @@ func (w *Env) WhenReady(ctx context.Context, t *Task, gone <-chan struct{}) erro
 
 // Update sends the answers to tuples to the ledger of the spout's task, which may be in another worker.
 func (w *Env) Update(task int, updates []acker.Update) {
+	if w.Has(task) {
+		w.Apply(task, updates)
+	} else if w.Network != nil && !w.Drain.IsCarried() {
+		w.Network.Update(task, updates)
+	}
+}
+
+// Apply applies answers to the trees of a task of this worker. After the last checkpoint of a run, they are dropped.
+func (w *Env) Apply(task int, updates []acker.Update) {
+	if w.Drain.IsCarried() {
+		return
+	}
+	if t := w.Tasks[task]; t.restored != nil && !t.restored.ended() {
+		t.restored.apply(t, updates)
+	}
 	if t := w.Trackers[task]; t != nil {
 		t.Apply(updates)
-	} else if w.Network != nil {
-		w.Network.Update(task, updates)
 	}
 }
 

@@ -2,7 +2,7 @@ package task
 
 import "sync/atomic"
 
-// Flushing has a bolt that gathers tuples handle them, because a checkpoint waits for them.
+// Flushing has a bolt that gathers tuples handle them, because a checkpoint has had to carry them, or waits for them.
 type Flushing struct {
 	Possible atomic.Bool // the component can do that
 	wanted   atomic.Bool
@@ -25,8 +25,12 @@ func (t *Task) askToFlush() {
 	newest := t.InFlight.Newest()
 	if newest != 0 && newest == f.newest && newest != f.told {
 		f.told = newest
-		f.wanted.Store(true)
-		t.WakeUp()
+		t.flush()
 	}
 	f.newest = newest
+}
+
+func (t *Task) flush() {
+	t.Flushing.wanted.Store(true)
+	t.WakeUp()
 }

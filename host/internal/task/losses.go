@@ -18,7 +18,7 @@ const AbortedResults = "had results that were not handled when the run was abort
 // AbortResults gives up results of windows or timers at the drain limit. No checkpoint follows, because it would lack them. If
 // another run resumes from the last one, they are not lost.
 func (t *Task) AbortResults(n int, why string) {
-	if t.Env.Checkpoints != nil && n > 0 {
+	if t.Env.Checkpoints != nil && n > 0 && !t.Env.Drain.IsCarried() {
 		t.Env.Drain.Overdue.Store(true)
 	}
 	if !t.Env.Drain.Resumes() {
@@ -34,6 +34,9 @@ type dropped struct {
 
 // Drop gives up tuples that the task will never handle. Tuples of a tree only count as lost if the tree does not end otherwise.
 func (t *Task) Drop(tuples []acker.Lineage, why string) {
+	if t.Env.Drain.IsCarried() {
+		return
+	}
 	var cause *acker.Cause
 	untracked := uint64(0)
 	for i := range tuples {
@@ -82,8 +85,8 @@ func (w *Env) CountLost() {
 			silent = silent || t.Inputs.NeverAnswered()
 		}
 	}
-	if w.Drain.Leaving() {
-		return // the spouts continue on another worker
+	if w.Drain.Leaving() || w.Drain.IsCarried() {
+		return // the spouts continue on another worker, or in the next run
 	}
 	for _, l := range w.Loops {
 		if l.Calls != nil {

@@ -28,8 +28,11 @@ type Memory struct {
 	Timers *Timers  // nil: the component has none
 
 	// Shared is set if timers or another component use table during the calls of its bolt. Otherwise a bolt in Go writes to table without mu:
-	// only checkpoints use it too, and they hold Task.Acting. It is set before the tasks run.
+	// only checkpoints use it too, and they close Task.Gate. It is set before the tasks run.
 	Shared bool
+	// InUse is set while a bolt in Go reads table outside of its gate.
+	InUse  bool
+	untidy bool // a checkpoint was taken then
 
 	Mutex sync.Mutex   // guards table, key and timers
 	Table *state.Table // nil: the component declares no state
@@ -196,7 +199,20 @@ func (m *Memory) changes(now int64, add func(state.Change)) error {
 		return nil
 	}
 	m.collectionChanges(now, add)
+	if m.untidy = m.InUse; m.InUse {
+		return m.Table.ChangesInUse(add)
+	}
 	return m.Table.Changes(now, add)
+}
+
+// Tidy does what the last checkpoint has left out, if it was taken during a call of the bolt. The bolt calls it between two calls.
+func (m *Memory) Tidy() {
+	if m.untidy {
+		m.Mutex.Lock()
+		defer m.Mutex.Unlock()
+		m.untidy = false
+		m.Table.Tidy(time.Now().UnixMilli())
+	}
 }
 
 // moved adds an offset, unless it is as before.

@@ -13,10 +13,12 @@ import (
 	"github.com/gstorm/gstorm/multilang"
 )
 
+// AwaitsOpen keeps checkpoints from being taken until Open has given the component what it had. It is called before the task runs.
+func (t *Task) AwaitsOpen() { t.opening.Store(true) }
+
 // Open calls the component's Open method, if it has one.
 func (t *Task) Open(ctx context.Context, component any) error {
-	t.Acting.Lock() // no checkpoint before it has what it had
-	defer t.Acting.Unlock()
+	defer t.opening.Store(false)
 	t.Background = background.New(ctx, func(err error) { t.FailedWith(err, "", 1) })
 	if runner, ok := component.(standing.Runner); ok {
 		runner.Serve(t.Env.Queries)

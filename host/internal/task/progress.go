@@ -33,7 +33,8 @@ func progressOf(tasks []*Task) (n uint64) {
 		if tracker := t.Env.Trackers[t.ID]; tracker != nil && t.Component.Kind == gstorm.BoltKind {
 			counts, _ := tracker.Counts()
 			n += counts.Acked // it emits failed results again
-		} else if t.Ending() {
+		}
+		if t.Ending() && (t.Queue == nil || !t.Component.ToldTime() && t.Memory.Outbox == nil) {
 			n += t.Out.Emitted()
 		}
 	}

@@ -26,21 +26,29 @@ const fewestWaiting = 1024
 // TakeBatch returns the redeliveries that are due, or with all set those with any delay; or else the calls for timers, or the oldest
 // batch in the queue. nil: there is none of that, or as many tuples wait for blocked keys as the queue may have.
 func (t *Task) TakeBatch(all bool) *transfer.Batch {
+	if !t.Env.Checkpoints.Started() || t.Env.Drain.IsCarried() {
+		return nil // tuples of the last checkpoint wait for the other workers, or for the next run
+	}
 	timers := t.Memory.Timers
 	if !t.Redeliveries.Empty() {
 		due := t.Redeliveries.Take(all, t.InFlight.OldestID())
 		timers.unblock(due.Keys, due.Unadmitted)
-		if due.Tuples != nil {
-			if batch := timers.repeat(transfer.NewBatch(due.Tuples, t.Env.Now())); batch != nil {
+		if tuples := t.giveUp(&due); len(tuples) > 0 {
+			if batch := timers.repeat(transfer.NewBatch(tuples, t.Env.Now())); batch != nil {
 				return batch
 			}
 		}
-		if !all && t.Redeliveries.Blocking() && t.Redeliveries.Exceeds(max(t.Settings.queueTuples, fewestWaiting), t.Settings.queueBytes) {
+		if !all && t.Redeliveries.Blocking() && t.Redeliveries.Exceeds(max(t.Settings.queueTuples, fewestWaiting), t.Settings.QueueBytes) {
 			return nil // backpressure
 		}
 	}
 	if timers != nil {
 		return timers.take()
+	}
+	if t.Letters != nil && !InProcess(t.Component) {
+		if batch := t.replayInputs(); batch != nil {
+			return batch
+		}
 	}
 	return t.Queue.Take()
 }
@@ -54,15 +62,15 @@ func (t *Task) FailTuple(f *intake.Tuple, cause *acker.Cause, id uint64) {
 	}
 	key := t.KeyOf(f.Again.Tuple)
 	if id != 0 && t.Redeliveries.Blocks(key) {
-		t.redeliver(key, t.Answers.Postpone(f, t.Out.Random), 0, id)
+		t.redeliver(key, t.Answers.Postpone(f, t.Out.Random), nil, id)
 		return
 	}
 	f.Input.CountFailed()
-	if t.again(f, key, true, id) {
+	if t.again(f, key, cause, id) {
 		return
 	}
 	if id != 0 { // the tuples that the process returns must not be overtaken either
-		t.Redeliveries.Add(key, nil, time.Now(), id)
+		t.Redeliveries.Add(key, nil, time.Now(), id, nil)
 	}
 	if !t.Ending() {
 		cause.GivenUp = f.Again.Failures
@@ -70,40 +78,47 @@ func (t *Task) FailTuple(f *intake.Tuple, cause *acker.Cause, id uint64) {
 	t.Answers.GiveUp(f.Input, &f.Lineage, cause)
 }
 
-// FailedOften reports whether a tuple that its component has now failed once more must not be given to it again (gstorm.retry.max).
+// FailedOften reports whether a tuple that its component has now failed once more has to fail its tree (gstorm.retry.max).
 func (t *Task) FailedOften(failures int) bool {
-	return t.Ending() && t.Memory.Timers == nil || redelivery.Exhausted(failures, t.Settings.retryMax, t.Ending())
+	limit := t.Settings.retryMax
+	if t.keepsLetters() {
+		limit = 0 // see giveUp
+	}
+	return t.Ending() && t.Memory.Timers == nil || redelivery.Exhausted(failures, limit, t.Ending())
 }
 
-// Again has the next process get a tuple that the last one has not answered. failed says that this counts as a failure of the tuple.
+// Again has the next process get a tuple that the last one has not answered. With a cause, that counts as a failure of the tuple.
 // It returns false if the tuple can't be redelivered.
-func (t *Task) Again(f *intake.Tuple, failed bool) bool {
-	return f.Again != nil && !f.Input.Tick && t.again(f, t.KeyOf(f.Again.Tuple), failed, 0)
+func (t *Task) Again(f *intake.Tuple, cause *acker.Cause) bool {
+	return f.Again != nil && !f.Input.Tick && t.again(f, t.KeyOf(f.Again.Tuple), cause, 0)
 }
 
-func (t *Task) again(f *intake.Tuple, key string, failed bool, id uint64) bool {
+func (t *Task) again(f *intake.Tuple, key string, cause *acker.Cause, id uint64) bool {
 	if acker.IsCall(f.Lineage.Time()) {
 		return false
 	}
-	delay := time.Duration(0)
-	if failed {
+	if cause != nil {
 		if f.Again.Failures++; t.FailedOften(f.Again.Failures) {
 			return false
 		}
-		delay = redelivery.Delay(f.Again.Failures)
 	}
-	t.redeliver(key, t.Answers.Postpone(f, t.Out.Random), delay, id)
+	t.redeliver(key, t.Answers.Postpone(f, t.Out.Random), cause, id)
 	return true
 }
 
 // Redeliver has a bolt in Go get a tuple again that it has failed.
-func (t *Task) Redeliver(d transfer.Delivery) {
-	t.redeliver(t.KeyOf(d.Tuple), d, redelivery.Delay(d.Failures), 0)
+func (t *Task) Redeliver(d transfer.Delivery, cause *acker.Cause) {
+	t.redeliver(t.KeyOf(d.Tuple), d, cause, 0)
 }
 
-func (t *Task) redeliver(key string, d transfer.Delivery, delay time.Duration, id uint64) {
+// redeliver has the component get a tuple again. cause is why it has failed; nil: it has not.
+func (t *Task) redeliver(key string, d transfer.Delivery, cause *acker.Cause, id uint64) {
+	due := time.Now()
+	if cause != nil {
+		due = due.Add(t.retryDelay(d.Failures))
+	}
 	t.Memory.Timers.failed(&d.Tuple)
-	t.Redeliveries.Add(key, &d, time.Now().Add(delay), id)
+	t.Redeliveries.Add(key, &d, due, id, cause)
 }
 
 // Withhold keeps a tuple from the component if its key is blocked, and reports whether it has. own returns the lineage that the tuple
@@ -131,7 +146,7 @@ func (t *Task) KeyOf(tuple gstorm.Tuple) string {
 	case !t.Ordered:
 		return ""
 	case tuple.Source == timerSource:
-		return t.Memory.Timers.id(&tuple).Key
+		return timerOf(&tuple).Key
 	}
 	t.keys.mu.Lock()
 	defer t.keys.mu.Unlock()

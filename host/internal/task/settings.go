@@ -32,7 +32,7 @@ type Settings struct {
 	Serializer     string        // gstorm.JSONSerializer or gstorm.MessagePackSerializer
 	AnswerLimit    time.Duration // for commands other than next
 	queueTuples    int
-	queueBytes     int
+	QueueBytes     int
 	idleWait       time.Duration
 	errorInterval  time.Duration
 	maxErrors      int
@@ -57,7 +57,7 @@ func readSettings(c gstorm.Config) (Settings, error) {
 		retryPause:    r.seconds(gstorm.RetryPause),
 		deadLetters:   r.int(gstorm.RetryDeadLetters),
 		queueTuples:   r.int(gstorm.TopologyReceiveBuffer),
-		queueBytes:    r.int(gstorm.ReceiveBufferBytes),
+		QueueBytes:    r.int(gstorm.ReceiveBufferBytes),
 		idleWait:      time.Duration(r.int(gstorm.TopologySpoutWaitMillis)) * time.Millisecond,
 		errorInterval: r.seconds(gstorm.TopologyErrorInterval),
 		maxErrors:     r.int(gstorm.TopologyMaxErrorPerInterval),

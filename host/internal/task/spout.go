@@ -30,7 +30,9 @@ const (
 	mostPostponed = 1000
 	// mostHeld is how many acks may wait for a checkpoint before the spout is not asked for tuples any more.
 	mostHeld = 1 << 20
-	// fewestPending is how many trees a spout's task may always have between two checkpoints.
+	// mostCarried is the default limit of pending trees with checkpoints. Queues are full long before, unless a bolt never answers.
+	mostCarried = 1 << 18
+	// fewestPending is how many trees a spout's task may always have while checkpoints wait for them.
 	fewestPending = 64
 )
 
@@ -63,6 +65,7 @@ type SpoutLoop struct {
 	exited     bool // its process has ended in order, so nobody is left to be told
 	Crashed    bool // its process has not ended in order, so its source does not know of acks that it was not told
 	lost       uint64
+	AcksAtEnd  bool  // it answers a caller with each ack, so that must wait for the end of the tree
 	Replaced   bool  // another process is to replace the current one
 	Generation int32 // childSession.generation of the current process; 0 for Go code
 	Time       *watermark.Spout
@@ -82,10 +85,8 @@ func NewSpoutLoop(t *Task) *SpoutLoop {
 	l.Time = t.Env.Watermarks.AddSpout(t.Reporter, l, tr, t.Settings.time)
 	t.Messages = redelivery.NewMessages(t.Letters, t.Env.Atomic)
 	t.Env.Loops = append(t.Env.Loops, l)
-	if t.Env.Checkpoints != nil {
-		l.limit.Store(4 * fewestPending)
-	} else if t.Env.Watermarks != nil && t.Settings.time.Reader != nil {
-		l.limit.Store(timedPending)
+	if l.limit.Store(l.usualLimit()); t.Env.Checkpoints != nil {
+		l.limit.Store(4 * fewestPending) // until the first checkpoint has shown that it need not wait
 	}
 	return l
 }
@@ -99,13 +100,39 @@ func (l *SpoutLoop) Resumes() bool { return l.Memory.ResumeOffset() != nil }
 // HasOffsets implements watermark.SpoutTask.
 func (l *SpoutLoop) HasOffsets() bool { return len(l.Memory.positions) > 0 }
 
-// setRate limits the open trees to what the topology has handled in half of the time since the last checkpoint, because the next checkpoint waits
-// for all of them.
-func (l *SpoutLoop) setRate(since, interval time.Duration) {
+// usualLimit returns how many trees may be open if neither the configuration nor checkpoints limit them; 0: any number.
+func (l *SpoutLoop) usualLimit() int64 {
+	switch {
+	case l.Env.Watermarks != nil && l.Settings.time.Reader != nil:
+		return timedPending
+	case l.Env.Checkpoints != nil:
+		return mostCarried
+	}
+	return 0
+}
+
+// carry has the spout get the acks of its open trees with a checkpoint, if it has no offsets. The run finishes these trees even
+// after a restart, and the source would send their messages again.
+func (l *SpoutLoop) carry(checkpoint uint64) {
+	if l.Calls == nil && !l.AcksAtEnd && l.Memory.Offsets == nil && l.Memory.Offset == nil {
+		l.held.Carry(checkpoint, l.Tracker.Carry(func(m *tree.Message) bool { return !m.Silent() && !m.Replay() }))
+	}
+}
+
+// setRate sets the limit of open trees. If checkpoints have to wait for all of them (limited), it is what the topology has handled in half
+// of the time since the last one.
+func (l *SpoutLoop) setRate(since, interval time.Duration, limited bool) {
 	counts, _ := l.Tracker.Counts()
 	ended := counts.Acked + counts.Failed
 	half := interval.Seconds() / 2
-	l.limit.Store(max(fewestPending, l.limit.Load()/2, int64(float64(ended-l.ended)/since.Seconds()*half)))
+	limit, before := l.usualLimit(), l.limit.Load()
+	if limited {
+		if before == limit {
+			before = 0
+		}
+		limit = min(limit-1, max(fewestPending, before/2, int64(float64(ended-l.ended)/since.Seconds()*half)))
+	}
+	l.limit.Store(limit)
 	l.ended = ended
 }
 
@@ -123,6 +150,9 @@ func (l *SpoutLoop) Run(ctx context.Context, d SpoutDriver) error {
 	for {
 		if err := l.tell(ctx, d); err != nil {
 			return err
+		}
+		if l.Env.Drain.IsCarried() {
+			return l.tellLast(ctx, d)
 		}
 		if err := l.handleRequests(ctx, d); err != nil {
 			return err
@@ -207,7 +237,7 @@ func (l *SpoutLoop) over() bool {
 
 // awaitsCommit reports whether trees were acked whose effects are not stored yet. It asks for a checkpoint then.
 func (l *SpoutLoop) awaitsCommit() bool {
-	if l.held.Len() == 0 {
+	if l.held.Empty() {
 		return false
 	}
 	l.Env.Checkpoints.Request()
@@ -231,7 +261,7 @@ func (l *SpoutLoop) handleRequests(ctx context.Context, d SpoutDriver) error {
 
 // room returns how many tuples the spout may be asked for now, at most most.
 func (l *SpoutLoop) room(most int) int {
-	if !l.active || l.Finished || l.Replaced || l.Time.HeldBack.Load() || l.Ending() {
+	if !l.active || l.Finished || l.Replaced || l.Time.HeldBack.Load() || l.Ending() || l.Env.Checkpoints.Throttled() {
 		return 0
 	}
 	if l.Calls != nil {
@@ -286,6 +316,7 @@ func (l *SpoutLoop) wait(ctx context.Context, d SpoutDriver, limit time.Duration
 	case <-timeout:
 	case <-l.postponed.Ready():
 	case <-end:
+	case <-l.Env.Drain.Carried:
 	case <-l.Replacing:
 		l.Replaced = true
 	case <-l.gone(d):
@@ -332,11 +363,14 @@ func (l *SpoutLoop) Await(ctx context.Context) error {
 	for {
 		l.Collect()
 		l.recordOutcomes(l.takeEnds(l.backlog.Len()))
+		l.held.Carried(l.Env.Checkpoints)
 		if l.Tracker.Pending() == 0 && !l.Collect() && !l.awaitsCommit() {
 			break
 		}
 		select {
 		case <-l.Tracker.Wake:
+		case <-l.Env.Drain.Carried:
+			return nil
 		case <-ctx.Done():
 			return ctx.Err()
 		}

@@ -32,15 +32,23 @@ func (l *SpoutLoop) takeEnds(n int) []acker.Outcome[tree.Message] {
 
 // tell tells the spout of ended trees, some at a time.
 func (l *SpoutLoop) tell(ctx context.Context, d SpoutDriver) error {
+	carried := l.held.Carried(l.Env.Checkpoints)
+	for i := range carried {
+		if o := &carried[i]; l.isCurrent(o) {
+			if err := d.Notify(ctx, o); err != nil {
+				return err
+			}
+		}
+	}
 	l.Collect()
 	// at least as many as may end until the next call, or the backlog would grow for ever
 	ends := l.takeEnds(max(outcomesAtOnce, 2*d.Credit()))
-	n := len(ends)
+	n := len(ends) + len(carried)
 	l.recordOutcomes(ends)
 	for i := range ends {
 		o := &ends[i]
-		if o.Owner.Generation != l.Generation || o.Owner.Replay() || o.Owner.Silent() {
-			continue // another process emitted it, or the host did, or it has no ID
+		if o.Owner.Generation != l.Generation || o.Owner.Replay() || o.Owner.Silent() || o.Owner.Carried {
+			continue // another process emitted it, or the host did, or it has no ID, or it was acked
 		}
 		if pause := redelivery.SpoutDelay(l.Settings.retryPause, o); pause > 0 {
 			l.postponed.Add(*o, time.Now().Add(pause))
@@ -61,6 +69,14 @@ func (l *SpoutLoop) tell(ctx context.Context, d SpoutDriver) error {
 		l.Tracker.Notified()
 	}
 	return nil
+}
+
+// tellLast tells the spout of the acks that the last checkpoint of the run has released.
+func (l *SpoutLoop) tellLast(ctx context.Context, d SpoutDriver) error {
+	if err := l.tell(ctx, d); err != nil {
+		return err
+	}
+	return d.Deliver(ctx)
 }
 
 func (l *SpoutLoop) tellOne(ctx context.Context, d SpoutDriver, o *acker.Outcome[tree.Message]) error {
@@ -112,6 +128,10 @@ func (l *SpoutLoop) recordOutcomes(ends []acker.Outcome[tree.Message]) {
 			}
 		case o.Owner.Replay():
 			l.Messages.Replayed(o, now)
+		case o.Owner.Carried:
+			if o.Kind == acker.Failed && o.Cause.Component != l.Component.ID { // if the spout has died, the tuples continue all the same
+				l.Messages.LoseMessage(o.Kind, o.Cause)
+			}
 		case o.Owner.Silent() && !(o.Owner.Kept != nil && o.Cause != nil && o.Cause.GivenUp > 0):
 			if o.Kind == acker.Failed {
 				l.Messages.LoseMessage(o.Kind, o.Cause)
@@ -143,10 +163,10 @@ func (l *SpoutLoop) replay() {
 		return
 	}
 	defer l.Messages.Unlock()
-	if !l.Env.Checkpoints.TryEnter() {
+	if !l.Gate.TryEnter() {
 		return // the loop comes again
 	}
-	defer l.Env.Checkpoints.Leave()
+	defer l.Gate.Leave()
 	for {
 		letter, ok := l.Messages.Next()
 		if !ok {

@@ -8,9 +8,11 @@ import (
 	"github.com/gstorm/gstorm/host/acker"
 	"github.com/gstorm/gstorm/host/emit"
 	"github.com/gstorm/gstorm/host/intake"
+	"github.com/gstorm/gstorm/host/internal/checkpoint"
 	"github.com/gstorm/gstorm/host/internal/notify"
 	"github.com/gstorm/gstorm/host/internal/redelivery"
 	"github.com/gstorm/gstorm/host/internal/report"
+	"github.com/gstorm/gstorm/host/internal/stored"
 	"github.com/gstorm/gstorm/host/internal/tree"
 	"github.com/gstorm/gstorm/host/stopwatch"
 	"github.com/gstorm/gstorm/host/transfer"
@@ -44,18 +46,30 @@ func (s State) String() string {
 // Task is the common part of all tasks.
 type Task struct {
 	*report.Reporter
-	Env             *Env
-	Settings        Settings
-	Queue           *transfer.Queue // nil for spouts
-	Inputs          *intake.Inputs  // nil for spouts
-	Out             *emit.Emitter
-	Letters         *redelivery.DeadLetters // nil: the task begins no trees
-	Messages        *redelivery.Messages    // nil for bolts
-	Memory          *Memory
-	Profile         report.Profile
-	Acting          sync.Mutex  // held by a bolt in Go while it does something, and by the coordinator while it seals
-	Unfinished      func() bool // reports whether a bolt with windows has results or a watermark to handle; nil for others
-	unanchored      func()      // see unanchoredBy
+	Env        *Env
+	Settings   Settings
+	Queue      *transfer.Queue // nil for spouts
+	Inputs     *intake.Inputs  // nil for spouts
+	Out        *emit.Emitter
+	Letters    *redelivery.DeadLetters // nil: the task begins no trees
+	Messages   *redelivery.Messages    // nil for bolts
+	Memory     *Memory
+	Profile    report.Profile
+	Gate       *checkpoint.Gate // nil: there are no checkpoints
+	Unfinished func() bool      // reports whether a bolt with windows has results or a watermark to handle; nil for others
+	// Settle is called by a checkpoint while the task is stopped. It returns why the task can't be stored now; "": it can. nil: it always can.
+	Settle          func() string
+	Cursor          *intake.Cursor // by which the component gets its tuples; nil for spouts
+	InCall          int            // how many of the tuples that the cursor has handed over are in a call of Go code that lets checkpoints in
+	opening         atomic.Bool    // Open has not returned
+	loose           atomic.Bool    // see NoteLoose
+	writesGroups    bool           // the component is the process of a sink, and only gets the groups of its outbox
+	chunks          *stored.Chunks // only checkpoints use this and the next
+	unencodable     string         // why the last checkpoint could not store its tuples; "": it could
+	carried         atomic.Int64   // number of its tuples in the last checkpoint
+	restored        *restoredTree  // nil: it has no tuples of an earlier run
+	skips           skips
+	unanchored      func() // see unanchoredBy
 	Answers         *intake.Answers
 	InFlight        *intake.InFlight   // nil for spouts
 	Redeliveries    *redelivery.Tuples // nil for spouts, and where failed tuples fail their trees
@@ -106,11 +120,34 @@ func (t *Task) BeginsTrees() *tree.Tracker {
 	w := t.Env
 	if w.Trackers[t.ID] == nil {
 		w.Trackers[t.ID] = tree.NewTracker(t.ID, t.Settings.MessageTimeout, w.Now, w.Seed)
+		var checkpoint func()
+		if w.Checkpoints != nil {
+			checkpoint = w.Checkpoints.Request
+		}
 		t.Letters = redelivery.NewDeadLetters(t.Reporter, redelivery.DeadLetterOptions{
-			List: w.Letters, Capacity: t.Settings.deadLetters, Max: t.Settings.retryMax, Rejects: t.ReplaysInputs(), Home: t.home, Wake: w.Trackers[t.ID].Signal,
+			List: w.Letters, Capacity: t.Settings.deadLetters, Max: t.Settings.retryMax, Rejects: t.ReplaysInputs(), Home: t.home, Checkpoint: checkpoint,
+			Wake: func() {
+				w.Trackers[t.ID].Signal()
+				t.WakeUp()
+			},
 		})
 	}
 	return w.Trackers[t.ID]
+}
+
+// EnterGate enters the gate in order to emit. It first waits for the room that the task's last emits have not waited for.
+func (t *Task) EnterGate() {
+	if t.Gate != nil {
+		t.Out.AwaitRoom(t.Env.isCarried)
+		t.Gate.Enter()
+	}
+}
+
+// NoteLoose records that the bolt has emitted a tuple that may derive from any of its unanswered ones. Checkpoints can't carry those.
+func (t *Task) NoteLoose() {
+	if !t.loose.Load() {
+		t.loose.Store(true)
+	}
 }
 
 // WakeUp has the task's goroutine look whether there is something to do.
@@ -123,13 +160,17 @@ func (t *Task) Ending() bool { return notify.Closed(t.End) }
 func (t *Task) NewAnswers() *intake.Answers {
 	return intake.NewAnswers(intake.AnswersOptions{
 		Update: t.Env.Update, Tasks: len(t.Env.Plan.Tasks), Inputs: t.Inputs, Traces: t.Env.Traces,
-		Lost: func(c *acker.Cause) { t.Lose(1, report.LossReason(c)) },
+		Lost: func(c *acker.Cause) {
+			if !t.Env.Drain.IsCarried() {
+				t.Lose(1, report.LossReason(c))
+			}
+		},
 	})
 }
 
-// NewCursor returns the cursor by which the task's component gets its tuples.
-func (t *Task) NewCursor() intake.Cursor {
-	return intake.NewCursor(t.Inputs, t.Component.ID, t.ID, t.Env.Traces)
+// UseCursor makes c the cursor by which the task's component gets its tuples.
+func (t *Task) UseCursor(c *intake.Cursor) {
+	*c, t.Cursor = intake.NewCursor(t.Inputs, t.Component.ID, t.ID, t.Env.Traces), c
 }
 
 // DropRest gives up the tuples of a batch that were not handed over, because the task was cut.
@@ -148,5 +189,5 @@ func (t *Task) SetLevel(name string) {
 
 // ReplaysInputs reports whether the task can have dead letters of tuples that it has received, whatever gstorm.retry.max is.
 func (t *Task) ReplaysInputs() bool {
-	return t.Env.Letters != nil && deadletters.Rejects(t.Component)
+	return t.Env.Letters != nil && deadletters.Rejects(t.Component) || t.keepsLetters()
 }

@@ -69,7 +69,7 @@ func (s *Timers) replay(list []transfer.Delivery) []transfer.Delivery {
 
 // ownerOfTimer returns the task that has the key of a timer's call.
 func (t *Task) ownerOfTimer(call *gstorm.Tuple) (int, error) {
-	return selection.Owner(t.Component, &state.Change{State: gstorm.Timers, Key: t.Memory.Timers.id(call).Key})
+	return selection.Owner(t.Component, &state.Change{State: gstorm.Timers, Key: timerOf(call).Key})
 }
 
 // home returns which task of the component replays a letter. A timer's call belongs to the task that has its key.

@@ -62,6 +62,9 @@ type timer struct {
 // notWaiting is the place of a timer that is not called unless it is set again: its call has failed and is repeated, or time has ended.
 const notWaiting = -1
 
+// repeated is the time of a timer whose call has failed and is repeated. A checkpoint carries the call.
+const repeated = math.MinInt64
+
 // keyTimers are the timers of a key, and a value of the state gstorm.Timers.
 type keyTimers []*timer
 
@@ -169,9 +172,10 @@ func (s *Timers) load(change *state.Change) error {
 	}
 	var list keyTimers
 	for name, at := range times {
-		t := &timer{TimerID: TimerID{name, change.Key}, at: at, order: at}
-		list = append(list, t)
-		heap.Push(&s.waiting, t)
+		t := &timer{TimerID: TimerID{name, change.Key}, at: at, order: at, place: notWaiting}
+		if list = append(list, t); at != repeated {
+			heap.Push(&s.waiting, t)
+		}
 	}
 	table := s.task.Memory.Table
 	table.Load(change)
@@ -299,10 +303,6 @@ func (s *Timers) take() *transfer.Batch {
 
 // takeCalls returns deferred tuples that no timer blocks, and tuples for the timers whose time has come; nil: there are none.
 func (s *Timers) takeCalls() *transfer.Batch {
-	if !InProcess(s.task.Component) {
-		s.task.Acting.Lock() // no tree begins while a checkpoint is sealed
-		defer s.task.Acting.Unlock()
-	}
 	now := time.Now().UnixMilli()
 	memory := s.task.Memory
 	memory.Mutex.Lock()
@@ -356,8 +356,8 @@ func (t *timer) tuple() gstorm.Tuple {
 	return gstorm.Tuple{Source: timerSource, JSON: text}
 }
 
-// id returns the timer that a tuple stands for.
-func (s *Timers) id(t *gstorm.Tuple) TimerID {
+// timerOf returns the timer that a tuple stands for.
+func timerOf(t *gstorm.Tuple) TimerID {
 	var parts []json.RawMessage
 	var id TimerID
 	if json.Unmarshal(t.JSON, &parts) == nil && len(parts) == 2 && json.Unmarshal(parts[0], &id.Name) == nil {
@@ -373,13 +373,26 @@ func (s *Timers) failed(t *gstorm.Tuple) {
 	if s == nil || t.Source != timerSource {
 		return
 	}
-	id := s.id(t)
+	id := timerOf(t)
 	memory := s.task.Memory
 	memory.Mutex.Lock()
 	defer memory.Mutex.Unlock()
 	if list := s.of(id.Key); list.index(id.Name) < 0 {
-		list = append(list, &timer{TimerID: id, place: notWaiting})
+		list = append(list, &timer{TimerID: id, at: repeated, place: notWaiting})
 		memory.Table.Put(gstorm.Timers, []byte(id.Key), list, time.Now().UnixMilli())
+	}
+}
+
+// givenUp ends what failed has begun, because the call is a dead letter now.
+func (s *Timers) givenUp(t *gstorm.Tuple) {
+	if s == nil || t.Source != timerSource {
+		return
+	}
+	id := timerOf(t)
+	s.task.Memory.Mutex.Lock()
+	defer s.task.Memory.Mutex.Unlock()
+	if list := s.of(id.Key); slices.ContainsFunc(list, func(t *timer) bool { return t.Name == id.Name && t.at == repeated }) {
+		s.Delete(id, time.Now().UnixMilli())
 	}
 }
 
@@ -395,7 +408,7 @@ func (s *Timers) repeat(batch *transfer.Batch) *transfer.Batch {
 		if d.Tuple.Source != timerSource {
 			return false
 		}
-		id := s.id(&d.Tuple)
+		id := timerOf(&d.Tuple)
 		list := s.of(id.Key)
 		if i := list.index(id.Name); i >= 0 && list[i].place == notWaiting {
 			s.Delete(id, now)
@@ -437,7 +450,7 @@ func (s *Timers) settle() {
 
 // Await waits until all that derives from the timers is handled, up to the limit.
 func (s *Timers) Await(ctx context.Context) {
-	if s == nil {
+	if s == nil || s.task.Env.Drain.IsCarried() {
 		return
 	}
 	limit := s.task.EndLimit()

@@ -25,6 +25,7 @@ type Message struct {
 	// Content is a hash that recognises a child's message by its values; 0: not needed
 	Content trace.Content
 	Again   bool // it is known to have failed before
+	Carried bool // a checkpoint has its open tree, and it is acked with that checkpoint instead of at the end of the tree
 
 	File   *string        // that the tuple was read from; nil: none, or unknown
 	Line   int64          // in that file

@@ -167,7 +167,7 @@ func (t *Tracker) settleTimes() {
 		if t.Patient && o.Kind == acker.Acked && o.Age > t.timeout/8 {
 			t.backlogUntil = t.Now() + t.timeout
 		}
-		if o.Kind == acker.Acked || o.Owner.Silent() || o.Owner.Replay() || o.Owner.called() || t.Final {
+		if o.Kind == acker.Acked || o.Owner.Silent() || o.Owner.Carried || o.Owner.Replay() || o.Owner.called() || t.Final {
 			t.Origin.Ended(o.Owner.span)
 		} else {
 			t.Origin.Failed(o.Owner.span)
@@ -365,11 +365,30 @@ func (t *Tracker) Has(root acker.Root) bool {
 	return t.ledger.Has(root)
 }
 
+// Owner returns the message of an open tree; the zero value if there is none.
+func (t *Tracker) Owner(root acker.Root) Message {
+	t.lock()
+	defer t.unlock()
+	m, _ := t.ledger.Owner(root)
+	return m
+}
+
+// Carry sets Message.Carried for the open trees that are chosen and do not have it yet, and returns acks for them.
+func (t *Tracker) Carry(chosen func(*Message) bool) (acks []acker.Outcome[Message]) {
+	t.lock()
+	defer t.unlock()
+	for root, m := range t.ledger.Owners {
+		if !m.Carried && chosen(m) {
+			acks = append(acks, acker.Outcome[Message]{Root: root, Owner: *m, Kind: acker.Acked})
+			m.Carried = true
+		}
+	}
+	return acks
+}
+
 // Position returns where the tuple of an open tree is in its source; "": unknown.
 func (t *Tracker) Position(root acker.Root) string {
-	t.lock()
-	m, _ := t.ledger.Owner(root)
-	t.unlock()
+	m := t.Owner(root)
 	switch placed, isPlaced := m.Value.(interface{ Place() string }); {
 	case m.Source == nil || m.called():
 		return ""

@@ -34,6 +34,7 @@ type Keeper struct {
 	started time.Time
 	send    func([]progress.Report) // to the other workers; nil: there are none
 	spouts  []*Spout
+	holds   []func() progress.Report // see Hold
 
 	mu      sync.Mutex // guards all below
 	bolts   []boltClock
@@ -122,6 +123,29 @@ func (k *Keeper) Restore(change *state.Change) error {
 	return nil
 }
 
+// Hold holds back the watermark of a bolt, and of all bolts downstream, until one of its tasks has handled the tuples that the last
+// checkpoint has carried, and all that derives from them. done reports that; nil: the task is in another worker, which reports it.
+// All workers call Hold for the same tasks, before they run.
+func (k *Keeper) Hold(bolt string, task int, done func() bool) {
+	if k == nil {
+		return
+	}
+	origin := task + len(k.plan.Tasks) // the task itself may be an origin, too
+	for _, b := range k.bolts {
+		if id := b.task.Component.ID; id == bolt || k.plan.LeadsTo(bolt, func(c *plan.Component) bool { return c.ID == id }) {
+			b.clock.Add(origin)
+		}
+	}
+	if done != nil {
+		k.holds = append(k.holds, func() progress.Report {
+			if done() {
+				return progress.Report{Task: origin, Low: progress.End, Idle: true}
+			}
+			return progress.Report{Task: origin, Low: math.MinInt64}
+		})
+	}
+}
+
 // Run delivers watermarks until ctx ends.
 func (k *Keeper) Run(ctx context.Context) {
 	if k == nil {
@@ -152,6 +176,9 @@ func (k *Keeper) reports() (list []progress.Report) {
 	}
 	for i := range k.bolts {
 		list = append(list, k.bolts[i].tracker.ReportTime(false))
+	}
+	for _, report := range k.holds {
+		list = append(list, report())
 	}
 	return list
 }

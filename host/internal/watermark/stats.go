@@ -33,6 +33,9 @@ func (k *Keeper) AddTo(tasks []stats.Task) {
 		b.tracker.DescribeTime(t)
 		setReached(t, b.reached)
 		t.Moved, t.WaitsFor = b.moved, b.clock.WaitsFor()
+		if tasks := len(k.plan.Tasks); t.WaitsFor > tasks { // see Hold
+			t.WaitsFor -= tasks
+		}
 	}
 }
 

@@ -29,11 +29,15 @@ func (p *page) Letters(_ context.Context, name string, t *monitor.Topology, most
 	}
 	limit, room := 0, 0
 	if e != nil {
-		limit, room = deadletters.OutlineOf(e.plan).Bounds()
+		limit, room = e.outline().Bounds()
 	}
 	all, err := list.Show(most, room)
 	all.Max = limit
 	return &all, err
+}
+
+func (e *execution) outline() deadletters.Outline {
+	return deadletters.OutlineOfRun(e.plan, e.options.State != "")
 }
 
 // Replay implements operations.Retries.
@@ -42,7 +46,7 @@ func (p *page) Replay(_ context.Context, name string, t *monitor.Topology, c sta
 	if err != nil || e == nil {
 		return 0, err
 	}
-	n, err := list.Ask(c, deadletters.OutlineOf(e.plan).Misfit)
+	n, err := list.Ask(c, e.outline().Misfit)
 	if misfit, ok := errors.AsType[*deadletters.MisfitError](err); ok {
 		err = &monitor.Error{Kind: monitor.Conflict, Message: misfit.Error()}
 	}

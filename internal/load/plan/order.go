@@ -41,6 +41,18 @@ func (p *Plan) order() {
 	}
 }
 
+// FeedsBack reports whether a component emits into a cycle that it is part of.
+func (c *Component) FeedsBack() bool {
+	for _, consumers := range c.Consumers {
+		for _, consumer := range consumers {
+			if consumer.Feedback {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 // Stages returns the components in the order in which they end, grouped by stage.
 func (p *Plan) Stages() [][]*Component {
 	var stages [][]*Component

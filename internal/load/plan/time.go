@@ -19,14 +19,17 @@ func (p *Plan) Timed() bool {
 }
 
 // LeadsToTimed reports whether tuples of a component lead to one that is told how far time is.
-func (p *Plan) LeadsToTimed(id string) bool {
+func (p *Plan) LeadsToTimed(id string) bool { return p.LeadsTo(id, (*Component).ToldTime) }
+
+// LeadsTo reports whether the tuples of a component, or what derives from them, reach one for which is returns true.
+func (p *Plan) LeadsTo(id string, is func(*Component) bool) bool {
 	seen := map[string]bool{}
 	var leads func(id string) bool
 	leads = func(id string) bool {
 		seen[id] = true
 		for _, consumers := range p.Component(id).Consumers {
 			for _, c := range consumers {
-				if p.Component(c.Component).ToldTime() || !seen[c.Component] && leads(c.Component) {
+				if is(p.Component(c.Component)) || !seen[c.Component] && leads(c.Component) {
 					return true
 				}
 			}

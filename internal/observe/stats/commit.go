@@ -4,11 +4,13 @@ import "time"
 
 // Commit is the last commit of a topology whose state is stored.
 type Commit struct {
-	Number uint64    `json:"number"`         // counts the commits since the topology has its state; 0: there was none yet
-	At     time.Time `json:"at,omitzero"`    // the moment whose state it has
-	Paused float64   `json:"paused_seconds"` // how long spouts had to wait for it
-	Took   float64   `json:"took_seconds"`   // from the moment at which spouts had to wait until it was stored
-	Bytes  uint64    `json:"bytes"`          // size of the files of the state; 0: not known
+	Number  uint64    `json:"number"`                   // counts the commits since the topology has its state; 0: there was none yet
+	At      time.Time `json:"at,omitzero"`              // the moment whose state it has
+	Paused  float64   `json:"paused_seconds"`           // how long spouts had to wait for it
+	Took    float64   `json:"took_seconds"`             // from the moment at which spouts had to wait until it was stored
+	Bytes   uint64    `json:"bytes"`                    // size of the files of the state; 0: not known
+	Written uint64    `json:"written_bytes,omitempty"`  // size of its keys and values
+	Carried uint64    `json:"carried_tuples,omitempty"` // number of unanswered tuples in it
 	// Since and WaitsFor say since when and for what the next commit waits. They are empty if it does not, or not for long.
 	Since    time.Time `json:"since,omitzero"`
 	WaitsFor string    `json:"waits_for,omitempty"`

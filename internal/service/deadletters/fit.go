@@ -22,15 +22,19 @@ type Source struct {
 }
 
 // OutlineOf returns the outline of a plan.
-func OutlineOf(p *plan.Plan) Outline {
+func OutlineOf(p *plan.Plan) Outline { return OutlineOfRun(p, p.Commits()) }
+
+// OutlineOfRun returns the outline of a plan that runs with checkpoints, or without.
+func OutlineOfRun(p *plan.Plan, checkpoints bool) Outline {
 	o := Outline{}
 	for i := range p.Components {
 		c := &p.Components[i]
 		writes, _, _ := c.Config.Bool(gstorm.Writes)
-		if c.Kind != gstorm.SpoutKind && !c.ToldTime() && !writes && !Rejects(c) {
+		rejects := Rejects(c) || c.Kind == gstorm.BoltKind && checkpoints // with checkpoints, each bolt has the letters of its inputs
+		if c.Kind != gstorm.SpoutKind && !c.ToldTime() && !writes && !rejects {
 			continue
 		}
-		s := Source{Rejects: Rejects(c), Tasks: c.TaskIDs, Streams: map[string]int{}}
+		s := Source{Rejects: rejects, Tasks: c.TaskIDs, Streams: map[string]int{}}
 		config := c.Config.WithDefaults()
 		s.Max, _, _ = config.Int(gstorm.RetryMax) // Validate has seen that they are numbers
 		s.Most, _, _ = config.Int(gstorm.RetryDeadLetters)

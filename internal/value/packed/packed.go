@@ -215,6 +215,26 @@ func appendRare(dst []byte, v any) ([]byte, error) {
 	return appendText(append(dst, tagJSON), text), nil
 }
 
+// KeepsTypes returns a *ValueError for the first value that Values would give back with another type, because it is packed as JSON.
+func KeepsTypes(values []any) error {
+	for _, v := range values {
+		var err error
+		switch v := v.(type) {
+		case nil, string, int, int64, float64, bool, json.Number, []byte, int8, int16, int32, uint, uint8, uint16, uint32, uint64, float32:
+		case []any:
+			err = KeepsTypes(v)
+		case map[string]any:
+			err = KeepsTypes(slices.Collect(maps.Values(v)))
+		default:
+			err = &ValueError{Type: fmt.Sprintf("%T", v), Reason: "it would come back with another type"}
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // pathKey formats a key of a map as part of a path.
 func pathKey(key string) string {
 	for _, c := range key {

@@ -1,0 +1,56 @@
+package worker
+
+import (
+	"bytes"
+	"encoding/json"
+	"slices"
+
+	"github.com/gstorm/gstorm"
+)
+
+// Expect implements leaseclient.Carrier.
+func (l *leased) Expect(next, former json.RawMessage) {
+	if !l.expects && !takesTuples(next, former) {
+		l.AwaitTuples()
+	}
+	l.expects = true
+}
+
+// takesTuples reports whether the next version of a topology has every input of the former one, with the same fields. Both are descriptions.
+func takesTuples(next, former json.RawMessage) bool {
+	if bytes.Equal(next, former) {
+		return true
+	}
+	has, ok := inputsOf(next)
+	needs, known := inputsOf(former)
+	for input, fields := range needs {
+		now, found := has[input]
+		ok = ok && found && slices.Equal(now, fields)
+	}
+	return ok && known
+}
+
+// inputsOf returns the fields of a topology's inputs, by bolt, sender and stream. Timers count as an input.
+func inputsOf(description json.RawMessage) (inputs map[[3]string]gstorm.Fields, ok bool) {
+	var t gstorm.Topology
+	if json.Unmarshal(description, &t) != nil {
+		return nil, false
+	}
+	outputs := map[[2]string]gstorm.Fields{}
+	for i := range t.Components {
+		for id, stream := range t.Components[i].Outputs {
+			outputs[[2]string{t.Components[i].ID, id}] = stream.Fields
+		}
+	}
+	inputs = map[[3]string]gstorm.Fields{}
+	for i := range t.Components {
+		c := &t.Components[i]
+		for _, in := range c.Inputs {
+			inputs[[3]string{c.ID, in.From, in.StreamID()}] = outputs[[2]string{in.From, in.StreamID()}]
+		}
+		if timers, _, _ := c.Config.Bool(gstorm.Timers); timers {
+			inputs[[3]string{c.ID, gstorm.SystemComponent, gstorm.TimerStream}] = nil
+		}
+	}
+	return inputs, true
+}

@@ -1,0 +1,222 @@
+package stored
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"hash/maphash"
+	"maps"
+	"slices"
+	"strconv"
+
+	"github.com/gstorm/gstorm/host/acker"
+	"github.com/gstorm/gstorm/host/transfer"
+	"github.com/gstorm/gstorm/state"
+)
+
+const (
+	// chunkTuples is the mean number of tuples in a chunk.
+	chunkTuples = 256
+	// chunkBytes is the size from which on a chunk takes no more tuples.
+	chunkBytes = 256 << 10
+	// ownChunk is the size from which on a tuple has a chunk of its own, so that it is written once however its neighbours change.
+	ownChunk = 4 << 10
+)
+
+// Chunks are the unanswered tuples of one task, as checkpoints have stored them (state.Carried). Where a chunk ends depends on its last
+// tuple alone. So tuples that stay give the same chunks again, and a checkpoint only writes the chunks that have changed.
+type Chunks struct {
+	task  int // its index
+	seed  maphash.Seed
+	ids   map[string]int // of the stored chunks, by their values
+	next  int
+	index string   // the stored one; "": there is none
+	stale []string // keys of an earlier run
+}
+
+// index is the value that lists the chunks of a task.
+type index struct {
+	Admitted int   `json:"admitted"` // number of the first tuples, which come before the timers that are due
+	Chunks   []int `json:"chunks"`
+}
+
+// chunk is the value of a chunk.
+type chunk struct {
+	Tuples json.RawMessage `json:"tuples"` // a List
+	Times  []int64         `json:"times"`  // event time and watermark of each tuple, as the differences to those of the tuple before
+}
+
+// NewChunks returns the chunks of the task with an index. None is stored.
+func NewChunks(task int) *Chunks { return &Chunks{task: task, seed: maphash.MakeSeed()} }
+
+// Next is the tuples of a task for the next checkpoint.
+type Next struct {
+	of            *Chunks
+	values        []string
+	list          *List
+	times         []byte
+	at, watermark int64 // of the last tuple in list
+	tuples        int
+	admitted      int
+}
+
+// Next begins the tuples for the next checkpoint.
+func (c *Chunks) Next() *Next { return &Next{of: c, list: &List{}} }
+
+// Len returns the number of tuples.
+func (n *Next) Len() int { return n.tuples }
+
+// Admitted says that the tuples so far come before the timers that are due.
+func (n *Next) Admitted() { n.admitted = n.tuples }
+
+// Add adds a tuple. The error is about a value that can't be encoded.
+func (n *Next) Add(d *transfer.Delivery) error {
+	if err := n.list.Add(&d.Tuple, 0); err != nil {
+		return err
+	}
+	text := n.list.last()
+	if len(text) >= ownChunk && n.list.Len() > 1 {
+		n.list.dropLast()
+		n.cut()
+		return n.Add(d)
+	}
+	at, watermark := d.Lineage.Time(), d.Lineage.Watermark()
+	n.times = strconv.AppendInt(append(n.times, ','), at-n.at, 10)
+	n.times = strconv.AppendInt(append(n.times, ','), watermark-n.watermark, 10)
+	n.at, n.watermark = at, watermark
+	n.tuples++
+	if len(text) >= ownChunk || len(n.list.text) >= chunkBytes || maphash.Bytes(n.of.seed, text)%chunkTuples == 0 && n.list.Len() >= chunkTuples/8 {
+		n.cut()
+	}
+	return nil
+}
+
+func (n *Next) cut() {
+	if n.list.Len() > 0 {
+		n.values = append(n.values, `{"tuples":[`+string(n.list.text)+`],"times":[`+string(n.times[1:])+`]}`)
+	}
+	n.list.reset()
+	n.times, n.at, n.watermark = n.times[:0], 0, 0
+}
+
+// Store calls add with the changes that replace the stored tuples by these. The changes have no Component.
+func (n *Next) Store(now int64, add func(state.Change)) {
+	n.cut()
+	c := n.of
+	change := func(key string, value []byte) {
+		add(state.Change{State: state.Carried, Key: key, Value: value, Written: now})
+	}
+	for _, key := range c.stale {
+		change(key, nil)
+	}
+	ids, listed := make(map[string]int, len(n.values)), index{Admitted: n.admitted}
+	for _, value := range n.values {
+		id, ok := ids[value]
+		if !ok {
+			id, ok = c.ids[value]
+		}
+		if !ok {
+			c.next++
+			id = c.next
+			change(fmt.Sprintf("[%d,%d]", c.task, id), []byte(value))
+		}
+		ids[value], listed.Chunks = id, append(listed.Chunks, id)
+	}
+	for value, id := range c.ids {
+		if _, stays := ids[value]; !stays {
+			change(fmt.Sprintf("[%d,%d]", c.task, id), nil)
+		}
+	}
+	var text []byte
+	if len(listed.Chunks) > 0 {
+		text, _ = json.Marshal(listed) // numbers can always be encoded
+	}
+	if string(text) != c.index {
+		change(fmt.Sprintf("[%d]", c.task), text)
+	}
+	c.ids, c.index, c.stale = ids, string(text), nil
+}
+
+// Former is the tuples that an earlier run has stored for one component. The zero value is empty.
+type Former struct {
+	values map[[2]int][]byte // by task and chunk; chunk 0 is the index
+}
+
+// Load takes a stored value.
+func (f *Former) Load(change *state.Change) error {
+	var key []int
+	if err := json.Unmarshal([]byte(change.Key), &key); err != nil || len(key) == 0 || len(key) > 2 || key[0] < 0 {
+		return fmt.Errorf("%s is not the key of stored tuples", change.Key)
+	}
+	if f.values == nil {
+		f.values = map[[2]int][]byte{}
+	}
+	f.values[[2]int(append(key, 0))] = slices.Clone(change.Value)
+	return nil
+}
+
+// Replace has the first checkpoint of one of so many tasks delete its share of the values. Each key belongs to the task that may use it again.
+func (f *Former) Replace(c *Chunks, tasks int) {
+	for key := range f.values {
+		switch {
+		case key[0]%tasks != c.task:
+		case key[1] == 0 && key[0] == c.task:
+			c.index = "former"
+		case key[1] == 0:
+			c.stale = append(c.stale, fmt.Sprintf("[%d]", key[0]))
+		default:
+			c.stale, c.next = append(c.stale, fmt.Sprintf("[%d,%d]", key[0], key[1])), max(c.next, key[1])
+		}
+	}
+}
+
+// Each calls do with all tuples, each with the index of the task that had it, and in the order of that task. Their lineages have only times.
+func (f *Former) Each(do func(task int, admitted bool, d transfer.Delivery) error) error {
+	for _, key := range slices.SortedFunc(maps.Keys(f.values), func(a, b [2]int) int { return a[0] - b[0] }) {
+		if key[1] != 0 {
+			continue
+		}
+		var listed index
+		if err := json.Unmarshal(f.values[key], &listed); err != nil {
+			return fmt.Errorf("the list of stored tuples [%d] is damaged: %w", key[0], err)
+		}
+		for _, id := range listed.Chunks {
+			tuples, err := readChunk(f.values[[2]int{key[0], id}])
+			if err != nil {
+				return fmt.Errorf("the stored tuples [%d,%d] are damaged: %w", key[0], id, err)
+			}
+			for _, d := range tuples {
+				if err := do(key[0], listed.Admitted > 0, d); err != nil {
+					return err
+				}
+				listed.Admitted--
+			}
+		}
+	}
+	return nil
+}
+
+func readChunk(value []byte) ([]transfer.Delivery, error) {
+	var c chunk
+	if err := json.Unmarshal(value, &c); err != nil {
+		return nil, err
+	}
+	list, err := ReadList(c.Tuples)
+	if err != nil {
+		return nil, err
+	}
+	tuples, err := list.Tuples()
+	if err != nil {
+		return nil, err
+	}
+	if len(c.Times) != 2*len(tuples) {
+		return nil, errors.New("the number of times differs from that of the tuples")
+	}
+	deliveries := make([]transfer.Delivery, len(tuples))
+	var at, watermark int64
+	for i, t := range tuples {
+		at, watermark = at+c.Times[2*i], watermark+c.Times[2*i+1]
+		deliveries[i] = transfer.Delivery{Tuple: *t, Lineage: acker.Lineage{}.At(at).Marked(watermark)}
+	}
+	return deliveries, nil
+}

@@ -1,0 +1,116 @@
+package task
+
+import (
+	"encoding/json"
+	"slices"
+	"time"
+
+	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/host/acker"
+	"github.com/gstorm/gstorm/host/internal/redelivery"
+	"github.com/gstorm/gstorm/host/internal/report"
+	"github.com/gstorm/gstorm/host/internal/tree"
+	"github.com/gstorm/gstorm/host/transfer"
+	"github.com/gstorm/gstorm/internal/gosdk/timercall"
+	"github.com/gstorm/gstorm/internal/service/deadletters"
+)
+
+// With checkpoints, a tuple that has failed too often becomes a dead letter of its bolt, and is replayed to that bolt alone. Its spout
+// may be of an earlier run, and the other bolts of its tree have had their effects. It stays in the task until the letter is on disk.
+
+// keepsLetters reports whether the task makes the dead letters of the tuples that it fails. Those of a sink's process are the outbox's.
+func (t *Task) keepsLetters() bool {
+	return t.Queue != nil && t.Env.Checkpoints != nil && t.Env.Letters != nil && !t.writesGroups
+}
+
+// retryDelay returns the delay before the task looks at a tuple again that has failed so often.
+func (t *Task) retryDelay(failures int) time.Duration {
+	if failures == t.Settings.retryMax {
+		return 0 // it becomes a dead letter then
+	}
+	return redelivery.Delay(failures)
+}
+
+// giveUp makes dead letters of the released tuples that are not to be attempted again, and returns the others. Their trees continue
+// without them. A tuple whose letter can't be stored is attempted again.
+func (t *Task) giveUp(due *redelivery.Released) []transfer.Delivery {
+	var letters []*deadletters.Letter
+	var indexes []int
+	for i := range due.Failed {
+		f := &due.Failed[i]
+		if !t.keepsLetters() || !redelivery.Exhausted(f.Failures, t.Settings.retryMax, false) && !t.skips.has(f) {
+			continue
+		}
+		letter, err := t.letterOf(f)
+		if err != nil {
+			t.Letters.LogProblem("a tuple has failed, and can't become a dead letter, because its values can't be encoded; it is retried", "error", err)
+			continue
+		}
+		letters, indexes = append(letters, letter), append(indexes, f.Index)
+	}
+	if len(letters) == 0 {
+		return due.Tuples
+	}
+	answers := t.NewAnswers() // the task's own may belong to another goroutine
+	defer answers.Flush()
+	for _, i := range indexes[:t.Letters.Put(letters, "the tuple is retried instead")] {
+		d := &due.Tuples[i]
+		t.Memory.Timers.givenUp(&d.Tuple)
+		answers.Ack(nil, 0, &d.Lineage, 0)
+		d.Tuple.Source = nil
+	}
+	return slices.DeleteFunc(due.Tuples, func(d transfer.Delivery) bool { return d.Tuple.Source == nil })
+}
+
+func (t *Task) letterOf(f *redelivery.Failed) (letter *deadletters.Letter, err error) {
+	if f.Tuple.Source == timerSource {
+		letter, err = t.Letters.Letter(gstorm.TimerStream, timercall.Fields, &f.Tuple, f.Lineage.Time(), report.CauseOf(acker.Failed, f.Cause))
+	} else {
+		letter, err = t.InputLetter(&f.Tuple, &f.Lineage, f.Cause)
+	}
+	if err == nil {
+		letter.Failures = uint64(f.Failures)
+	}
+	return letter, err
+}
+
+// InputLetter returns the dead letter of a tuple that the task has received. It names the tuple's place in its source, if that is known.
+func (t *Task) InputLetter(tuple *gstorm.Tuple, lineage *acker.Lineage, cause *acker.Cause) (*deadletters.Letter, error) {
+	letter, err := t.Letters.InputLetter(tuple, lineage.Time(), cause)
+	if position := t.Env.PositionOf(lineage); err == nil && position != "" {
+		letter.Message = quoted(position)
+	}
+	return letter, err
+}
+
+// replayInputs returns the dead letters that a process without timers is to get again; nil: there are none.
+func (t *Task) replayInputs() *transfer.Batch {
+	var list []transfer.Delivery
+	for t.Letters.Waiting() {
+		l, ok := t.Letters.Next()
+		if !ok {
+			break
+		}
+		if tuple := t.Letters.InputOf(&l); tuple != nil {
+			lineages := t.Env.Trackers[t.ID].Open(tree.Message{Kept: &tree.Kept{Letter: l.ID}}, l.Time, 1, nil)
+			list = append(list, transfer.Delivery{Tuple: *tuple, Lineage: lineages[0]})
+		}
+	}
+	if list == nil {
+		return nil
+	}
+	return transfer.NewBatch(list, t.Env.Now())
+}
+
+// SettleReplays records the ends of the trees of a task that begins no others than those of replays.
+func (t *Task) SettleReplays() {
+	for _, o := range t.Env.Trackers[t.ID].Outcomes(nil) {
+		t.Letters.Replayed(&o, time.Now())
+	}
+}
+
+// quoted returns a text as JSON.
+func quoted(text string) string {
+	encoded, _ := json.Marshal(text) // a string can always be encoded
+	return string(encoded)
+}
