@@ -306,17 +306,13 @@ func (f *InFlight) Oldest() (since time.Time) {
 	return since
 }
 
-// OldestID returns the lowest ID of a tuple, not counting ticks; without tuples the next ID.
-func (f *InFlight) OldestID() uint64 {
+// Each calls do with all tuples and ticks, in no particular order. do must neither use the table nor keep e.
+func (f *InFlight) Each(do func(id uint64, e *Tuple)) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	oldest := f.next
 	for e := range f.tuples.all {
-		if !e.Input.Tick {
-			oldest = min(oldest, e.id)
-		}
+		do(e.id, e)
 	}
-	return oldest
 }
 
 // Unhandled returns the lineages of the remaining tuples. With returned set, they include tuples whose handlers have returned.

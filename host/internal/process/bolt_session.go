@@ -370,7 +370,7 @@ func (s *boltSession) takeUrgent(dst []byte) []byte {
 		dst = s.appendHeartbeat(dst)
 	}
 	if !s.Redeliveries.Empty() {
-		for _, id := range s.Redeliveries.Fence(s.InFlight.NextID()) {
+		for _, id := range s.Redeliveries.Fence(s.BlockedInFlight) {
 			if s.returns {
 				dst = multilang.AppendResume(dst, id)
 			}

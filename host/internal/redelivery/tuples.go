@@ -2,7 +2,6 @@ package redelivery
 
 import (
 	"cmp"
-	"math"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -35,11 +34,13 @@ type Tuples struct {
 
 // lane is tuples that are redelivered together, in the order of its lists.
 type lane struct {
-	key    string
-	number uint64 // later lanes have higher ones
-	lists  [places][]transfer.Delivery
-	cause  *acker.Cause // why the first tuple has failed; nil: it has not
-	fence  uint64       // the lane waits for the answers to all tuples with lower IDs
+	key     string
+	number  uint64 // later lanes have higher ones
+	lists   [places][]transfer.Delivery
+	cause   *acker.Cause // why the first tuple has failed; nil: it has not
+	returns bool         // the process returns the later tuples of the key
+	fenced  bool         // the process was told, or need not be
+	awaited []uint64     // IDs of the tuples of the key that the process may still return
 }
 
 // Place is how far a tuple had come when its key was blocked. The further it had come, the older it is.
@@ -128,7 +129,7 @@ func (t *Tuples) Add(key string, d *transfer.Delivery, due time.Time, id uint64,
 	l := t.byKey[key]
 	if l == nil {
 		t.made++
-		l = &lane{key: key, number: t.made}
+		l = &lane{key: key, number: t.made, fenced: true}
 		t.lanes.Add(1)
 		t.delayed.Add(l, due)
 		if key != "" {
@@ -136,8 +137,8 @@ func (t *Tuples) Add(key string, d *transfer.Delivery, due time.Time, id uint64,
 			t.blocking.Store(true)
 		}
 	}
-	if id != 0 && l.fence == 0 {
-		l.fence, t.unfenced, t.failed = math.MaxUint64, append(t.unfenced, l), append(t.failed, id)
+	if id != 0 && !l.returns {
+		l.returns, l.fenced, t.unfenced, t.failed = true, false, append(t.unfenced, l), append(t.failed, id)
 	}
 	if d != nil {
 		if len(l.lists[Handed]) == 0 {
@@ -152,7 +153,7 @@ func (t *Tuples) Restore(list []transfer.Delivery) {
 	if len(list) == 0 {
 		return
 	}
-	l := &lane{}
+	l := &lane{fenced: true}
 	for i := range list {
 		t.append(l, Handed, &list[i])
 	}
@@ -181,26 +182,42 @@ func (t *Tuples) count(d *transfer.Delivery, sign int64) {
 	t.bytes.Add(sign * int64(len(d.Tuple.JSON)+len(d.Tuple.Packed)))
 }
 
-// Fence records that no tuple of a key that is blocked now gets the ID next or a higher one. The goroutine that hands tuples to the
-// process calls it between two of them. It returns the IDs of the tuples whose failures have blocked keys since the last call. The
-// process has to be told of each before it gets another tuple, so that it stops returning the tuples of these keys.
-func (t *Tuples) Fence(next uint64) (failed []uint64) {
+// Fence records which tuples of the keys that are blocked now the process may still return: inFlight returns their IDs by key. The
+// goroutine that hands tuples to the process calls it between two of them. It returns the IDs of the tuples whose failures have blocked keys
+// since the last call. The process has to be told of each before it gets another tuple, so that it stops returning the tuples of these keys.
+func (t *Tuples) Fence(inFlight func() map[string][]uint64) (failed []uint64) {
+	t.mu.Lock()
+	lanes, failed := t.unfenced, t.failed
+	t.unfenced, t.failed = nil, nil
+	t.mu.Unlock()
+	if len(lanes) == 0 {
+		return nil
+	}
+	ids := inFlight() // without the lock, because Add is called with that of the tuples in flight
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	for _, l := range t.unfenced {
-		l.fence = next
+	for _, l := range lanes {
+		l.fenced, l.awaited = true, ids[l.key]
 	}
-	failed, t.failed, t.unfenced = t.failed, nil, nil
 	return failed
 }
 
 // Take removes the tuples whose delay is over, or with all set those with any delay, unless the process may still return some of
-// their key. oldest is the lowest ID that a tuple in flight can have.
-func (t *Tuples) Take(all bool, oldest uint64) (r Released) {
+// their key. inFlight reports whether the tuple with an ID is unanswered. The goroutine that calls Fence calls it.
+func (t *Tuples) Take(all bool, inFlight func(id uint64) bool) (r Released) {
+	t.mu.Lock()
+	t.due = append(t.due, t.delayed.Take(all)...)
+	due := t.due
+	t.mu.Unlock()
+	for _, l := range due {
+		for len(l.awaited) > 0 && !inFlight(l.awaited[0]) {
+			l.awaited = l.awaited[1:]
+		}
+	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.due = slices.DeleteFunc(append(t.due, t.delayed.Take(all)...), func(l *lane) bool {
-		if oldest < l.fence {
+	t.due = slices.DeleteFunc(t.due, func(l *lane) bool {
+		if !l.fenced || len(l.awaited) > 0 {
 			return false
 		}
 		if f, ok := l.failed(); ok {

@@ -31,7 +31,7 @@ func (t *Task) TakeBatch(all bool) *transfer.Batch {
 	}
 	timers := t.Memory.Timers
 	if !t.Redeliveries.Empty() {
-		due := t.Redeliveries.Take(all, t.InFlight.OldestID())
+		due := t.Redeliveries.Take(all, func(id uint64) bool { return t.InFlight.Has([]uint64{id}) })
 		timers.unblock(due.Keys, due.Unadmitted)
 		if tuples := t.giveUp(&due); len(tuples) > 0 {
 			if batch := timers.repeat(transfer.NewBatch(tuples, t.Env.Now())); batch != nil {
@@ -51,6 +51,19 @@ func (t *Task) TakeBatch(all bool) *transfer.Batch {
 		}
 	}
 	return t.Queue.Take()
+}
+
+// BlockedInFlight returns the IDs of the unanswered tuples whose keys are blocked, by key.
+func (t *Task) BlockedInFlight() map[string][]uint64 {
+	ids := map[string][]uint64{}
+	t.InFlight.Each(func(id uint64, f *intake.Tuple) {
+		if f.Again != nil && !f.Input.Tick {
+			if key := t.KeyOf(f.Again.Tuple); t.Redeliveries.Blocks(key) {
+				ids[key] = append(ids[key], id)
+			}
+		}
+	})
+	return ids
 }
 
 // FailTuple answers a tuple in flight that its component has failed. id is its ID if the component returns the later tuples of its
