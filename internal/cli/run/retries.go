@@ -36,8 +36,8 @@ func (p *page) Letters(_ context.Context, name string, t *monitor.Topology, most
 	return &all, err
 }
 
-func (e *execution) outline() deadletters.Outline {
-	return deadletters.OutlineOfRun(e.plan, e.options.State != "")
+func (e *Execution) outline() deadletters.Outline {
+	return deadletters.OutlineOfRun(e.plan, e.options.state != nil)
 }
 
 // Replay implements operations.Retries.
