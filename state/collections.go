@@ -46,8 +46,16 @@ func (s *Collections) Get(key []byte, now int64) *Collection {
 	return nil
 }
 
-// Text returns the collection of a key as JSON, and when it expires; 0: never. text is nil if Get returns nil.
-func (s *Collections) Text(key []byte, now int64) (text json.RawMessage, expires int64) {
+// Text returns the collection of a key as a JSON array or object; nil if Get returns nil.
+func (s *Collections) Text(key []byte, now int64) json.RawMessage {
+	if c := s.Get(key, now); c != nil {
+		return c.Text()
+	}
+	return nil
+}
+
+// Copy returns the collection of a key as a process gets it, and when it expires; 0: never. text is nil if Get returns nil.
+func (s *Collections) Copy(key []byte, now int64) (text json.RawMessage, expires int64) {
 	c := s.Get(key, now)
 	if c == nil {
 		return nil, 0
@@ -55,7 +63,7 @@ func (s *Collections) Text(key []byte, now int64) (text json.RawMessage, expires
 	if s.ttl > 0 {
 		expires = c.written + s.ttl
 	}
-	return c.Text(), expires
+	return c.Copy(), expires
 }
 
 // Put applies the edits in the value of a put. Also see Edit.

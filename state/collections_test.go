@@ -93,8 +93,7 @@ func (k *task) text() string {
 		text, _ := k.table.Get("s", key, k.now).(json.RawMessage)
 		return string(text)
 	}
-	text, _ := k.of.Text(key, k.now)
-	return string(text)
+	return string(k.of.Text(key, k.now))
 }
 
 func (k *task) Collection(string) *collection.Draft { return &k.draft }
@@ -187,7 +186,8 @@ func (m *model) changeList(op int, r *rand.Rand, out *gstorm.Collector) {
 	}
 }
 
-// Calls, some of which fail, change a collection. Checkpoints and restarts come between them. Every other call sends its edits as a process does.
+// Calls, some of which fail, change a collection. Checkpoints and restarts come between them.
+// Every other call has a copy and sends its edits, as a process does.
 func TestCollectionsBehaveLikeThoseOfGo(t *testing.T) {
 	for seed := range uint64(90) {
 		kind := []collection.Kind{collection.List, collection.Map, collection.Set}[seed%3]
@@ -195,8 +195,13 @@ func TestCollectionsBehaveLikeThoseOfGo(t *testing.T) {
 		out, kept := gstorm.NewCollector(k), model{values: map[string]int{}}
 		for call := range 200 {
 			var base *collection.Collection
-			if read := k.of.Get(key, 0); read != nil {
+			if read := k.of.Get(key, 0); read != nil && call%2 == 1 {
 				base = read.Collection
+			} else if read != nil {
+				var err error
+				if base, err = collection.FromCopy(kind, read.Copy()); err != nil {
+					t.Fatal(err)
+				}
 			}
 			k.draft.Begin(kind, base)
 			m := model{slices.Clone(kept.order), maps.Clone(kept.values)}
@@ -304,7 +309,7 @@ func TestACollectionExpiresAfterItsLastEdit(t *testing.T) {
 	k.put(`[[0,1]]`)
 	k.checkpoint()
 	k.restart(collection.List, time.Second)
-	if text, expires := k.of.Text(key, 1899); string(text) != `["b"]` || expires != 1900 {
+	if text, expires := k.of.Copy(key, 1899); string(text) != `["b"]` || expires != 1900 {
 		t.Errorf("%s until %d", text, expires)
 	}
 	read := k.of.Get(key, 1899)

@@ -43,7 +43,7 @@ func (m *Memory) appendCollections(values []multilang.StateValue, key []byte, no
 		var expires int64
 		if s := m.Collections[name]; s != nil {
 			v := multilang.StateValue{State: name}
-			v.Value, expires = s.Text(key, now)
+			v.Value, expires = s.Copy(key, now)
 			values = append(values, v)
 		} else if plain := m.Table.State(name); plain.At(plain.Find(key), now) != nil {
 			expires = plain.Expires(plain.Find(key))

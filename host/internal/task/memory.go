@@ -256,8 +256,7 @@ func (m *Memory) Text(name string, key []byte) (json.RawMessage, error) {
 	m.Mutex.Lock()
 	defer m.Mutex.Unlock()
 	if s := m.Collections[name]; s != nil {
-		text, _ := s.Text(key, time.Now().UnixMilli())
-		return text, nil
+		return s.Text(key, time.Now().UnixMilli()), nil
 	}
 	switch value := m.Table.Get(name, key, time.Now().UnixMilli()).(type) {
 	case nil:

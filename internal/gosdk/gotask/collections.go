@@ -19,15 +19,14 @@ type keyCollection struct {
 
 // newKeyCollection returns the collection of a state in the host's answer for a key.
 func newKeyCollection(name string, kind collection.Kind, answer map[string]json.RawMessage) (*keyCollection, error) {
-	c := &keyCollection{Collection: collection.New(kind), kind: kind}
+	copied, err := collection.FromCopy(kind, answer[name])
+	if err != nil {
+		return nil, fmt.Errorf("state %q: %w", name, err)
+	}
+	c := &keyCollection{Collection: copied, kind: kind}
 	var expires int64
 	if json.Unmarshal(answer[multilang.ExpiresPrefix+name], &expires) == nil {
 		c.expires = time.UnixMilli(expires)
-	}
-	if text := answer[name]; text != nil {
-		if err := c.Fill(text); err != nil {
-			return nil, fmt.Errorf("state %q: %w", name, err)
-		}
 	}
 	return c, nil
 }

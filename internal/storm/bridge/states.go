@@ -107,7 +107,7 @@ func (s *states) answer(m *multilang.Message) []byte {
 			}
 		}
 		for name, of := range s.collections {
-			text, expires := of.Text(key, time.Now().UnixMilli())
+			text, expires := of.Copy(key, time.Now().UnixMilli())
 			if answers[i] = append(answers[i], multilang.StateValue{State: name, Value: text}); expires > 0 {
 				answers[i] = append(answers[i], expiry(name, expires))
 			}

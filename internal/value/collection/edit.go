@@ -83,6 +83,29 @@ func (e *Edit) parse(kind Kind, parts []json.RawMessage) (err error) {
 	return err
 }
 
+// Copy returns the collection as a process gets it: like Text, but a map is an array of pairs, because not every language keeps the order of
+// an object's members.
+func (c *Collection) Copy() json.RawMessage {
+	if c.kind != Map {
+		return c.Text()
+	}
+	edits := make([]Edit, 0, c.Len())
+	for e := range c.entries() {
+		edits = append(edits, Edit{Name: e.name, Value: e.value})
+	}
+	return EditsText(Map, edits)
+}
+
+// FromCopy returns the collection that Copy has written. nil is an empty one.
+func FromCopy(kind Kind, text json.RawMessage) (*Collection, error) {
+	c := New(kind)
+	if text != nil && kind != Map {
+		return c, c.Fill(text)
+	}
+	edits, err := ParseEdits(kind, text)
+	return c, errors.Join(err, c.Apply(edits))
+}
+
 // EditsText returns the text that ParseEdits reads.
 func EditsText(kind Kind, edits []Edit) []byte {
 	text := []byte{'['}

@@ -28,6 +28,7 @@ if TYPE_CHECKING:
     from gostorm.reliable_spout import ReliableSpout
     from gostorm.shell import ShellBolt, ShellSpout
     from gostorm.state import State
+    from gostorm.state_collections import ListState, MapState, SetState
     from gostorm.tuple import Tuple
     from gostorm.window_bolt import CALL, WindowBolt
     from gostorm.writer import Writer
@@ -36,7 +37,7 @@ __all__ = [
     "CALL", "BatchingBolt", "Bolt", "Builtin", "DefinitionError", "Emit", "EmitError", "Error", "External", "Grouping",
     "JavaBolt", "JavaSpout", "NotAvailableError", "ReliableSpout", "ShellBolt", "ShellSpout", "Spout", "State", "StateError",
     "Stream", "TicklessBatchingBolt", "Topology", "Tuple", "WindowBolt", "Writer", "bolt", "drpc", "query", "spout",
-    "stream", "__version__",
+    "stream", "ListState", "MapState", "SetState", "__version__",
 ]
 
 # Names that few topologies need. Their modules are loaded at first use.
@@ -44,7 +45,7 @@ _LAZY = {
     "BatchingBolt": "batching_bolt", "TicklessBatchingBolt": "batching_bolt", "Builtin": "builtin", "External": "external",
     "JavaBolt": "java", "JavaSpout": "java", "ReliableSpout": "reliable_spout", "ShellBolt": "shell", "ShellSpout": "shell",
     "State": "state", "Tuple": "tuple", "WindowBolt": "window_bolt", "CALL": "window_bolt", "Writer": "writer",
-    "query": "queries",
+    "query": "queries", "ListState": "state_collections", "MapState": "state_collections", "SetState": "state_collections",
 }
 
 

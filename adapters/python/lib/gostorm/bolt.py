@@ -130,7 +130,7 @@ class Bolt(Component):
     @classmethod
     def gostorm_config(cls) -> dict[str, Any]:
         ticks = {} if cls.tick_secs is None else {TICK_CONFIG: cls.tick_secs}
-        states = {name: {} if state.ttl is None else {"ttl": state.ttl} for name, state in declared_states(cls).items()}
+        states = {name: state.options() for name, state in declared_states(cls).items()}
         timers = {TIMERS_CONFIG: True} if cls.gostorm_has_timers() else {}
         return {**ticks, **({STATE_CONFIG: states} if states or timers else {}), **timers, **super().gostorm_config()}
 

@@ -4,6 +4,8 @@ from __future__ import annotations
 from typing import Any, Callable, Generic, TypeVar, overload
 
 from gostorm.errors import StateError
+from gostorm.protocol.wire_values import value_of
+from gostorm.stateful.conversion import conversion_of, is_convertible
 from gostorm.stateful.kept_value import KeptValues
 
 TYPE_CHECKING = False
@@ -33,9 +35,17 @@ class State(Generic[T]):
     gstorm keeps the values, so they outlive the process. They have to be JSON: text, numbers, booleans, lists, and dicts with
     strings as keys. None or `del self.items` deletes the value.
 
+    of: the class of the values, if they are not JSON; default: make. It is a dataclass, whose annotations say how its fields are
+    converted, or has a method to_state and a class method from_state. For large collections see ListState, MapState and SetState.
+
     If process raises, what it has changed is forgotten, and it gets the same tuple again. Other methods and threads can't use
     states. On an object that no gstorm runs, as in a unit test, a state is an attribute like any other.
     """
+
+    collection: str | None = None  # its kind, if it is stored entry by entry
+
+    @overload
+    def __init__(self: State[Any], *, of: type, ttl: float | None = None) -> None: ...
 
     @overload
     def __init__(self: State[Any], make: None = None, ttl: float | None = None) -> None: ...
@@ -47,15 +57,16 @@ class State(Generic[T]):
     def __init__(self: State[dict[str, Any]], make: type[dict[Any, Any]], ttl: float | None = None) -> None: ...
 
     @overload
-    def __init__(self, make: Callable[[], T], ttl: float | None = None) -> None: ...
+    def __init__(self, make: Callable[[], T], ttl: float | None = None, *, of: type[T] | None = None) -> None: ...
 
-    def __init__(self, make: Any = None, ttl: float | None = None) -> None:
+    def __init__(self, make: Any = None, ttl: float | None = None, *, of: Any = None) -> None:
         if make is not None and not callable(make):
             raise TypeError(f"State takes a function that makes the value of a new key, such as State(lambda: {make!r})")
         self.make = make or _none
         self.ttl = ttl
         self.name = ""
         self.values = KeptValues()
+        self.conversion = conversion_of(make if of is None and is_convertible(make) else of)
 
     def __set_name__(self, owner: type, name: str) -> None:
         self.name = name
@@ -80,21 +91,40 @@ class State(Generic[T]):
     def __delete__(self, bolt: Any) -> None:
         self.__set__(bolt, None)
 
+    def options(self) -> dict[str, Any]:
+        """Returns the declaration for the host."""
+        return {name: value for name, value in (("ttl", self.ttl), ("collection", self.collection)) if value is not None}
+
+    def text(self, value: Any, path: Callable[[], str]) -> str:
+        """Returns a value, or that of a collection's entry, as JSON text. path: see KeptValues.text. Raises StateError."""
+        try:
+            data = value if self.conversion is None else self.conversion.dump(value)
+        except Exception as error:
+            raise StateError(f"{path()} can't be stored: {type(error).__name__}: {error}") from error
+        return self.values.text(data, path)
+
+    def value(self, text: str, path: Callable[[], str]) -> Any:
+        """Returns the value that text has written. Raises StateError."""
+        try:
+            return value_of(text) if self.conversion is None else self.conversion.load(value_of(text))
+        except Exception as error:
+            raise StateError(f"{path()} can't be read from {text:.100}: {type(error).__name__}: {error}") from error
+
     def in_task(self, index: int, is_handling: Callable[[], bool]) -> property:
         """Returns the attribute that takes the place of this one in the class of a task's component. It is a property, because
         Python calls its functions faster than the methods above. index: among the component's states. is_handling: reports
         whether the current thread handles tuples."""
-        make = self.make
+        make, is_converted = self.make, self.conversion is not None
 
         def get(bolt: Any) -> Any:
             entry = bolt._gostorm_entry
             if entry is None or not is_handling():
                 return self.__get__(bolt, type(bolt))
             held = entry[index]
-            held.is_used = True
             value = held.value
             if value is None:
-                value = held.value = make()
+                value = held.value = held.stored() if is_converted and held.kept and not held.is_set else make()
+            held.is_used = True
             return value
 
         def put(bolt: Any, value: Any) -> None:

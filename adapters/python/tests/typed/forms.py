@@ -2,6 +2,7 @@
 from __future__ import annotations
 
 import asyncio
+from dataclasses import dataclass
 from typing import Any, AsyncIterator, Iterator
 
 from gostorm import (
@@ -11,7 +12,10 @@ from gostorm import (
     Emit,
     External,
     Grouping,
+    ListState,
+    MapState,
     ReliableSpout,
+    SetState,
     ShellBolt,
     ShellSpout,
     Spout,
@@ -102,6 +106,11 @@ class D5(Bolt):
         return word
 
 
+@dataclass
+class Total:
+    n: int = 0
+
+
 class D6(Bolt):
     outputs = ["user", "items"]
     items = State(list, ttl=7200)
@@ -110,6 +119,11 @@ class D6(Bolt):
     last = State()
     names = State[list[str]](list)
     pair = State(lambda: [0, 0])
+    total = State(Total)
+    best: State[Total | None] = State(of=Total)
+    history = ListState(ttl=60)
+    totals = MapState(Total, default=Total)
+    seen = SetState()
 
     def process(self, tup: Tuple) -> None:
         self.items.append(tup.item)
@@ -118,6 +132,10 @@ class D6(Bolt):
         self.last = tup.item
         self.names.append("a")
         self.pair[0] += 1
+        self.total.n += self.totals["a"].n + (self.best.n if self.best else 0)
+        self.history.append(tup.item)
+        self.history = self.history[-10:]
+        self.seen.add(1)
         self.emit([self.key, len(self.items)])
         del self.items
         self.n = None

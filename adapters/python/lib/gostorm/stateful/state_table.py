@@ -3,8 +3,9 @@ from __future__ import annotations
 
 import json
 from collections import OrderedDict, deque
+from functools import partial
 from operator import itemgetter
-from time import monotonic
+from time import monotonic, time
 
 from gostorm.protocol.wire_values import text_of, value_of
 from gostorm.state import FIXED
@@ -18,6 +19,7 @@ if TYPE_CHECKING:
     Entry = tuple["Held", ...]  # the states of one key, in the order of their declaration
 
 FOREVER = float("inf")
+EXPIRES = "gstorm.expires."  # before the name of a state in the values from the host
 
 # Keys of these types are their own keys in a dict. Others are not: True == 1.
 _OWN_KEYS = {str, int}
@@ -39,6 +41,14 @@ class Held:
         self.is_used = False  # whether the handler has read or assigned the value
         self.is_set = False
 
+    def load(self, values: dict[str, Any]) -> None:
+        """Takes the value from those that the host has for the key."""
+        value = self.value = values.get(self.state.name)
+        self.kept = value if type(value) in FIXED else (text_of(value, self.path),)
+        if value is not None and self.ttl is not None:
+            expires = values.get(EXPIRES + self.state.name)  # without it, the host is asked again for the next frame
+            self.until = 0 if expires is None else monotonic() + expires / 1000 - time()
+
     def to_keep(self) -> Any:
         """Returns the value as it is to be kept. Raises StateError if JSON can't represent it."""
         value, kind = self.value, type(self.value)
@@ -57,16 +67,68 @@ class Held:
         return self.put[len(self.state.name) + 4:]
 
     def path(self) -> str:
-        name, key = json.loads(self.put + "]")
-        return f"the state {name} of the key {json.dumps(key)}"
+        return _path(self.put)
 
 
-def changes_of(entry: Entry) -> list[tuple[Held, Any]]:
+class HeldObject(Held):
+    """The value of a state with a conversion. It is converted when a handler uses it, so that an error only fails that tuple."""
+
+    __slots__ = ()
+
+    def load(self, values: dict[str, Any]) -> None:
+        super().load(values)
+        self.kept, self.value = None if self.value is None else (text_of(self.value, self.path),), None
+
+    def stored(self) -> Any:
+        """Returns what the host has."""
+        return self.state.value(self.kept[0], self.path)
+
+    def to_keep(self) -> Any:
+        return None if self.value is None else (self.state.text(self.value, self.path),)
+
+    def restore(self) -> None:
+        self.value = None
+        self.is_used = self.is_set = False
+
+
+class HeldCollection(Held):
+    """A list, map or set. The value is a Stored."""
+
+    __slots__ = ()
+
+    def load(self, values: dict[str, Any]) -> None:
+        state: Any = self.state
+        expires = values.get(EXPIRES + state.name)
+        self.value = state.stored(state, partial(_path, self.put), values.get(state.name), expires and expires / 1000)
+
+    def restore(self) -> None:
+        self.value.restore()
+        self.is_used = False
+
+
+class Edits:
+    """Stands for a HeldCollection in one change. A frame has only the last change of a Held, but needs all edits."""
+
+    __slots__ = ("put",)
+
+    def __init__(self, put: str) -> None:
+        self.put = put
+
+
+def _path(put: str) -> str:
+    name, key = json.loads(put + "]")
+    return f"the state {name} of the key {json.dumps(key)}"
+
+
+def changes_of(entry: Entry) -> list[tuple[Any, Any]]:
     """Returns what the handler has changed, each with the value as it is to be kept. Raises StateError."""
-    changes = []
+    changes: list[tuple[Any, Any]] = []
+    edited: tuple[tuple[Held, str], ...] = ()
     for held in entry:
         if held.is_used:
-            if held.is_set or held.value is not held.kept:
+            if type(held) is HeldCollection:
+                edited += ((held, held.value.edits()),)
+            elif held.is_set or held.value is not held.kept:
                 kept = held.to_keep()
                 if held.is_set or kept != held.kept:
                     changes.append((held, kept))
@@ -76,6 +138,10 @@ def changes_of(entry: Entry) -> list[tuple[Held, Any]]:
         held.kept = kept
         if held.ttl is not None:
             held.until = FOREVER if kept is None else monotonic() + held.ttl
+    for held, edits in edited:
+        held.value.keep(bool(edits))
+        if edits:
+            changes.append((Edits(held.put), (edits,)))
     return changes
 
 
@@ -85,6 +151,7 @@ class StateTable:
     def __init__(self, states: Sequence[State[Any]], size: int, ask: Callable[[list[str]], list[dict[str, Any]]]) -> None:
         """size: the number of keys. ask: returns the values of keys that are given as JSON text."""
         self._states = states
+        self._types = [HeldCollection if state.collection else HeldObject if state.conversion else Held for state in states]
         self._size = size
         self._ask = ask
         self._ends = any(state.ttl is not None for state in states)
@@ -113,12 +180,11 @@ class StateTable:
 
     def _entry(self, key: Key, text: str, values: dict[str, Any]) -> Entry:
         parts = value_of(text)
-        entry = tuple([Held(state, parts[0] if len(parts) == 1 else parts, text) for state in self._states])
-        for held in entry if values else ():
-            value = held.value = values.get(held.state.name)
-            held.kept = value if type(value) in FIXED else (text_of(value, held.path),)
-            if value is not None and held.ttl is not None:
-                held.until = 0  # the host doesn't say how old the value is, so it is asked again for the next frame
+        shown = parts[0] if len(parts) == 1 else parts
+        entry = tuple([kind(state, shown, text) for kind, state in zip(self._types, self._states)])
+        for held in entry:
+            if values or type(held) is HeldCollection:
+                held.load(values)
         return entry
 
     def _forget_ended(self, keys: Sequence[Key]) -> None:

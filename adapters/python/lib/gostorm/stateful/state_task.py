@@ -99,7 +99,7 @@ class StateTask(BoltTask):
         has_timers = type(component).gostorm_has_timers()
         held = list(states.values()) or [State()]  # a bolt that only has timers has a key, too
         self._table = StateTable(held, int(session.config.get(CACHE_CONFIG) or CACHE_SIZE), session.ask_values)
-        self._has_one = len(states) == 1 and not has_timers and all(state.ttl is None for state in states.values())
+        self._has_one = len(states) == 1 and not has_timers and held[0].ttl is None and held[0].conversion is None
         super().open()
 
     def handle(self, message: dict[str, Any]) -> None:

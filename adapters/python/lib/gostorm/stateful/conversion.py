@@ -1,0 +1,134 @@
+"""Converts the objects of a state's class to JSON values and back."""
+from __future__ import annotations
+
+from functools import cache
+from typing import Any, Callable, NamedTuple, Union, get_args, get_origin, get_type_hints
+
+from gostorm.protocol.data_values import type_name
+
+
+class Conversion(NamedTuple):
+    """Two functions that raise for what does not fit."""
+
+    dump: Callable[[Any], Any]
+    load: Callable[[Any], Any]
+
+
+_SAME = Conversion(lambda value: value, lambda data: data)
+_JSON = (str, int, float, bool, bytes, list, dict)
+
+# Classes by name, so that their modules need not be imported.
+_ISO = ("datetime.datetime", "datetime.date", "datetime.time")
+_TEXT = ("decimal.Decimal", "uuid.UUID")
+_SEQUENCES = ("builtins.list", "builtins.tuple", "builtins.set", "builtins.frozenset", "collections.deque")
+
+
+def is_convertible(of: Any) -> bool:
+    """Reports whether of is a dataclass, or a class that declares its conversion."""
+    return isinstance(of, type) and any(hasattr(of, name) for name in ("__dataclass_fields__", "to_state", "from_state"))
+
+
+def conversion_of(of: Any) -> Conversion | None:
+    """Returns the conversion for the option `of` of a state; None: it needs none. Raises TypeError if there is none."""
+    found = _SAME if of is None else _conversion(of)
+    if found is _SAME and of is not None and (get_origin(of) or of) not in _JSON:
+        raise TypeError(f"a state can't store {getattr(of, '__name__', of)}: use a dataclass, or give the class a method "
+                        "to_state and a class method from_state")
+    return None if found is _SAME else found
+
+
+def _conversion(hint: Any) -> Conversion:
+    """Returns the conversion for a type annotation. Values of other types than it knows have to be JSON."""
+    cls, args = get_origin(hint) or hint, get_args(hint)
+    name = f"{getattr(cls, '__module__', '')}.{getattr(cls, '__name__', '')}"
+    if cls is Union or name == "types.UnionType":
+        others = [arg for arg in args if arg is not type(None)]
+        return _optional(_conversion(others[0])) if len(others) == 1 else _SAME
+    if name in _SEQUENCES:
+        return _sequence(cls, args)
+    if cls is dict and args:
+        return _mapping(args[0], _conversion(args[1]))
+    if not isinstance(cls, type):
+        return _SAME
+    of: Any = cls
+    if hasattr(of, "to_state") != hasattr(of, "from_state"):
+        raise TypeError(f"{of.__name__} needs both the method to_state and the class method from_state")
+    if hasattr(of, "to_state"):
+        return Conversion(lambda value: _checked(value, of, isinstance(value, of)).to_state(), of.from_state)
+    if hasattr(of, "__dataclass_fields__"):
+        return Conversion(lambda value: _dump_fields(of, value), lambda data: _load_fields(of, data))
+    if name in _ISO:
+        return Conversion(lambda value: _checked(value, of, type(value) is of).isoformat(), of.fromisoformat)
+    if name in _TEXT:
+        return Conversion(lambda value: str(_checked(value, of, type(value) is of)), of)
+    if hasattr(of, "__members__"):  # an Enum
+        return Conversion(lambda value: _checked(value, of, type(value) is of).value, of)
+    return _SAME
+
+
+def _checked(value: Any, cls: type, fits: bool) -> Any:
+    if not fits:
+        raise TypeError(f"{value!r:.100} is of type {type_name(value)}, and not {cls.__name__}")
+    return value
+
+
+def _optional(inner: Conversion) -> Conversion:
+    if inner is _SAME:
+        return _SAME
+    return Conversion(lambda value: None if value is None else inner.dump(value),
+                      lambda data: None if data is None else inner.load(data))
+
+
+def _sequence(cls: Any, args: tuple[Any, ...]) -> Conversion:
+    inner = [_conversion(arg) for arg in args if arg is not ...] or [_SAME]
+    if cls is list and inner[0] is _SAME:
+        return _SAME
+
+    def pairs(values: Any) -> Any:
+        if len(inner) > 1 and len(values) != len(inner):
+            raise ValueError(f"{values!r:.100} does not have {len(inner)} elements")
+        return zip(inner * len(values), values)
+
+    def dump(values: Any) -> Any:
+        if getattr(values, "maxlen", None) is not None:
+            raise ValueError("the maxlen of a deque is not stored: use to_state and from_state")
+        return [each.dump(value) for each, value in pairs(_checked(values, cls, type(values) is cls))]
+
+    def load(data: Any) -> Any:
+        return cls([each.load(value) for each, value in pairs(_checked(data, list, type(data) is list))])
+
+    return Conversion(dump, load)
+
+
+def _mapping(keys: Any, inner: Conversion) -> Conversion:
+    key = Conversion(lambda name: str(_checked(name, int, type(name) is int)), int) if keys is int else _conversion(keys)
+    if key is _SAME and inner is _SAME:
+        return _SAME
+    return Conversion(lambda values: {key.dump(name): inner.dump(value) for name, value in values.items()},
+                      lambda data: {key.load(name): inner.load(value) for name, value in data.items()})
+
+
+@cache
+def _fields(cls: Any) -> dict[str, tuple[bool, Conversion]]:
+    """Returns for each field of a dataclass whether __init__ takes it, and its conversion. It is called at the first use, when
+    the names in the annotations exist."""
+    from dataclasses import fields
+
+    hints = get_type_hints(cls)
+    return {field.name: (field.init, _optional(_conversion(hints[field.name]))) for field in fields(cls)}
+
+
+def _dump_fields(cls: Any, value: Any) -> dict[str, Any]:
+    _checked(value, cls, type(value) is cls)
+    return {name: conversion.dump(getattr(value, name)) for name, (_, conversion) in _fields(cls).items()}
+
+
+def _load_fields(cls: Any, data: Any) -> Any:
+    fields = _fields(cls)
+    for name in _checked(data, dict, type(data) is dict).keys() - fields.keys():
+        raise ValueError(f"{cls.__name__} has no field {name}: keep the field, or convert old values in from_state")
+    values = {name: fields[name][1].load(value) for name, value in data.items()}
+    made = cls(**{name: value for name, value in values.items() if fields[name][0]})
+    for name, value in values.items():
+        object.__setattr__(made, name, value)  # also undoes what __post_init__ has changed a second time
+    return made
