@@ -68,9 +68,29 @@ module Gstorm
       # Declares a state: a value for each key, which gstorm keeps. Handlers use it like an attribute: self.n += 1. The key is what the
       # bolt is grouped by: from Words, fields: :word. The block returns the value of a new key; without it that is nil, and nil
       # deletes a value. ttl: the seconds after which a value that isn't written is forgotten. See Stateful.
-      def state(name, ttl: nil, &first)
+      # of: the class of the values, if they are not JSON: see Conversion.
+      def state(name, ttl: nil, of: nil, &first)
         keep_state
-        declare_state(name.to_sym, ttl, first)
+        declare_state(State.new(name.to_s, ttl, of), first)
+      end
+
+      # Declares a state that reads like an Array and is stored item by item, so that an update costs the same whatever its length. An
+      # assignment replaces the items. ttl: the seconds after its last change at which the whole list expires. of: see state.
+      def list_state(name, ttl: nil, of: nil)
+        keep_state
+        declare_collection(State.new(name.to_s, ttl, of, :list))
+      end
+
+      # Like list_state, for a Hash whose keys are Strings. The block returns the value of a missing key, which is then added.
+      def map_state(name, ttl: nil, of: nil, &default)
+        keep_state
+        declare_collection(State.new(name.to_s, ttl, of, :map, default))
+      end
+
+      # Like list_state, for a Set of Strings and Integers.
+      def set_state(name, ttl: nil)
+        keep_state
+        declare_collection(State.new(name.to_s, ttl, nil, :set))
       end
 
       # Defines a handler that a timer calls. Other handlers set the timer, which belongs to their key: timer :abandoned, after: 1800. The

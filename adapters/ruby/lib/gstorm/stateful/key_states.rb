@@ -9,6 +9,12 @@ module Gstorm
     # Values that can only be changed by an assignment.
     FIXED = [Integer, Float, TrueClass, FalseClass].freeze
 
+    # Precedes the name of a state in the values from the host.
+    EXPIRES = "gstorm.expires."
+
+    # A value from the host that State#load has not converted yet. That is done for a handler, so that an error only fails its tuple.
+    Unconverted = Struct.new(:data)
+
     # See StateCache#id.
     attr_reader :id
 
@@ -40,9 +46,31 @@ module Gstorm
       @others = [] # the numbers of the other ones
     end
 
+    # Takes the values that the host has, by name. fresh: see StateCache::FRESH.
+    def load(values, fresh)
+      @states.each_with_index do |state, number|
+        value = values[state.name]
+        next if value.nil?
+
+        expires = state.ttl && values["#{EXPIRES}#{state.name}"]&.fdiv(1000)
+        next @values[number] = state.collection.new(state, key, value, expires) if state.collection
+
+        @values[number] = state.conversion ? Unconverted.new(value) : value
+        end_after(expires ? expires - Time.now.to_f : state.ttl * fresh, number) if state.ttl
+      end
+    end
+
+    # Returns a list, map or set, see Stored.
+    def collection(number)
+      stored = @values[number] ||= @states[number].collection.new(@states[number], key, [], nil)
+      write(number, stored.gstorm_begin) unless used?(number)
+      stored
+    end
+
     # Returns a value. The block makes that of a new key. A handler can change an Array without assigning it, so its text is taken before.
     def read(number)
       value = @values[number]
+      value = @values[number] = @states[number].load(value.data, key) if value.is_a?(Unconverted)
       if value.nil?
         value = yield
         write(number, value) unless value.nil?
@@ -71,7 +99,7 @@ module Gstorm
       return list.push(false, all_changes(number)) unless @others.empty?
 
       value = @values[number]
-      if value.is_a?(Integer) && !@states[number].ttl
+      if value.is_a?(Integer) && @states[number].bare
         list.push(@heads[number] || head(number), value)
       else
         list.push(*change(number) || [nil, nil])
@@ -104,7 +132,9 @@ module Gstorm
       return [head(number), nil] if value.nil?
 
       state = @states[number]
-      unless WireValues.plain_other?(value)
+      return value.gstorm_change(head(number)) if state.collection
+
+      if state.conversion || !WireValues.plain_other?(value)
         value = state.checked_text(value, key)
         return if value == @texts[number]
 

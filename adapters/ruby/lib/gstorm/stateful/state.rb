@@ -2,6 +2,7 @@
 
 require "json"
 require "gstorm/errors"
+require "gstorm/stateful/conversion"
 
 module Gstorm
   # A state that a bolt has declared. gstorm keeps its values as JSON.
@@ -15,22 +16,46 @@ module Gstorm
     # ttl: after how many seconds without a write a value ends; nil: never.
     attr_reader :name, :ttl
 
-    def initialize(name, ttl)
+    # conversion: a Conversion, or nil. bare: whether it has neither that nor a ttl.
+    attr_reader :conversion, :bare
+
+    # collection: the subclass of Stored, or nil. default: a Proc that returns the value of a map's missing key, or nil.
+    attr_reader :collection, :default
+
+    # of: the class of the values. kind: :list, :map or :set for a collection.
+    def initialize(name, ttl, of = nil, kind = nil, default = nil)
       @name = name
       @ttl = ttl
+      @conversion = of && Conversion.new(of, name)
+      @bare = !ttl && !of
+      @kind = kind
+      require "gstorm/stateful/stored_#{kind}" if kind
+      @collection = kind && Gstorm.const_get("Stored#{kind.capitalize}")
+      @default = default
       @checked = 0
       @json = JSON::State.new(max_nesting: MAX_DEPTH)
     end
 
     # Its options, as the configuration has them.
-    def config = { "ttl" => @ttl }.compact
+    def config = { "ttl" => @ttl, "collection" => @kind&.name }.compact
 
     # Returns a value as JSON text.
-    def text(value) = @json.generate(value)
+    def text(value) = @json.generate(@conversion ? @conversion.dump(value) : value)
+
+    # Returns the value that data from JSON stands for. Raises a StateError if its class refuses it. key: see Stateful#key.
+    def load(data, key)
+      @conversion ? @conversion.load(data) : data
+    rescue StandardError => e
+      raise error(key, "can't be read from #{shown(data)}: #{e.message[0, 2 * MAX_SHOWN]}")
+    end
+
+    # Returns a StateError that names the state and the key.
+    def error(key, message) = StateError.new("state #{@name} of key #{shown(key)} #{message}")
 
     # Like text, but raises a StateError if JSON has no form for the value, or if another value comes back from it, as for a Symbol. key:
     # see Stateful#key.
     def checked_text(value, key)
+      value = converted(value, key) if @conversion
       text = @json.generate(value)
       check(value, text, key) if @checked < CHECKED
       text
@@ -41,13 +66,22 @@ module Gstorm
 
     private
 
+    def converted(value, key)
+      @conversion.dump(value)
+    rescue StandardError => e
+      raise StateError, "#{intro(value, key)}: #{e.message[0, 2 * MAX_SHOWN]}"
+    end
+
     def check(value, text, key)
       @checked += 1
       back = JSON.parse(text, max_nesting: false)
-      raise StateError, "#{intro(value, key)}: as JSON it becomes #{shown(back)}" unless back == value
+      return if back == value
+
+      advice = ": declare the state with of: #{value.class}" if Conversion.possible?(value.class)
+      raise StateError, "#{intro(value, key)}: as JSON it becomes #{shown(back)}#{advice}"
     end
 
-    def intro(value, key) = "state #{@name} of key #{shown(key)} can't be #{shown(value)}"
+    def intro(value, key) = "state #{@name} of key #{shown(key)} can't #{@kind ? "have" : "be"} #{shown(value)}"
 
     def shown(value)
       text = value.inspect

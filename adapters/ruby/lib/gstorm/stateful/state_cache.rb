@@ -91,8 +91,8 @@ module Gstorm
       keys = ids.map { |id| JSON.generate(id.is_a?(Several) ? id.key : [id]) }
       ids.zip(keys, @session.states(keys)).map do |id, key, values|
         id = id.dup.freeze if id.is_a?(String) # the tuple has the same object
-        states = KeyStates.new(@states, id, id.is_a?(Several) ? id.key : id, key, @states.map { |state| values[state.name] })
-        @states.each_with_index { |state, i| states.end_after(state.ttl * FRESH, i) if state.ttl && states.values[i] } if @some_end
+        states = KeyStates.new(@states, id, id.is_a?(Several) ? id.key : id, key, [])
+        states.load(values, FRESH)
         @keys[id] = states
       end
     end

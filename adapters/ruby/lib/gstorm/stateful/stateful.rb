@@ -34,10 +34,22 @@ module Gstorm
 
       private
 
-      def declare_state(name, ttl, first)
-        check_state(name)
-        number = states.size
-        (@states ||= []) << State.new(name.name, ttl)
+      # Returns the number of the state.
+      def add_state(state)
+        check_state(state.name.to_sym)
+        (@states ||= []) << state
+        states.size - 1
+      end
+
+      def declare_collection(state)
+        number = add_state(state)
+        define_method(state.name) { gstorm_states.collection(number) }
+        define_method(:"#{state.name}=") { |values| gstorm_states.collection(number).replace(values) }
+      end
+
+      def declare_state(state, first)
+        name = state.name
+        number = add_state(state)
         define_method(:"gstorm_first_#{name}", &first || -> {})
         # A source with the name in it, because closures are slower. Most states are numbers.
         class_eval(<<~RUBY, __FILE__, __LINE__ + 1)
