@@ -150,7 +150,27 @@ export interface BoltHooks {
 }
 
 /** A function that returns the value of a new key, or that function and after how many seconds without a write a value is forgotten. */
-export type StateDeclaration = (() => unknown) | { ttl?: number; make?: () => unknown };
+export type StateDeclaration = (() => unknown) | { ttl?: number; make?: () => unknown; of?: StateClass; collection?: 'list' | 'map' | 'set' };
+
+/** A class whose objects can be the values of a state. toState returns a value that JSON can express, and fromState gets it back. */
+export interface StateClass {
+  new (...args: any[]): { toState(): unknown };
+  fromState(data: any): unknown;
+}
+
+export interface CollectionOptions {
+  /** The seconds after its last change at which the whole collection expires. */
+  ttl?: number;
+  /** The class of the values, if they are not JSON. */
+  of?: StateClass;
+}
+
+/** Declares a state that reads like an Array and is stored item by item, so that an update costs the same whatever its length. */
+export function listState(options?: CollectionOptions): StateDeclaration;
+/** Declares a state that reads like a Map with strings as keys, and is stored entry by entry. */
+export function mapState(options?: CollectionOptions): StateDeclaration;
+/** Declares a state that reads like a Set of strings and integers, and is stored member by member. */
+export function setState(options?: { ttl?: number }): StateDeclaration;
 
 export interface BoltOptions {
   /** The states of the bolt, which gstorm keeps for each key. The bolt needs the grouping fields or global. */

@@ -6,6 +6,7 @@ const { batchBolt } = require('./batch_bolt');
 const { bolt } = require('./bolt');
 const { builtin } = require('./builtin');
 const { external } = require('./external');
+const { listState, mapState, setState } = require('./stateful/states');
 const { log } = require('./log');
 const { reliableSpout } = require('./reliable_spout');
 const { run, submit } = require('./run');
@@ -16,7 +17,10 @@ const { windowBolt } = require('./window_bolt');
 const { writer } = require('./writer');
 
 // Node finds the names for import only if they are written as a list like this one.
-module.exports = { batchBolt, bolt, builtin, external, log, reliableSpout, run, shell, spout, submit, topology, windowBolt, writer };
+module.exports = {
+  batchBolt, bolt, builtin, external, listState, log, mapState, reliableSpout, run, setState, shell, spout, submit, topology,
+  windowBolt, writer,
+};
 
 /**
  * Makes the type checker compare the exports with index.d.ts.

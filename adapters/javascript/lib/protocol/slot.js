@@ -12,7 +12,10 @@ const NUMBER_LENGTH = 8;
  * The value of one state of one key. It is also what BatchFrame takes as a put: the value that the last successful handler has left.
  */
 class Slot {
-  /** The value as handlers see it; undefined if there is none. */
+  /**
+   * The value as handlers see it; undefined if there is none.
+   * @type {unknown}
+   */
   value;
   /**
    * The JSON text of the value before the current handler. Values that can't be changed in place have none.
@@ -40,13 +43,15 @@ class Slot {
     this.entry = entry;
     this.value = this.#before = value;
     this.#end = this.#newEnd();
+    if (state.of && value !== undefined) [this.text, this.value] = [wire.dumpOne(value, state.name), undefined];
   }
 
   /** To be called before a handler uses the value. */
   begin() {
-    this.isUsed = true;
     if (this.#end < Infinity && this.#end < Date.now()) this.value = this.#before = this.text = undefined;
     if (this.text === undefined && !isFixed(this.value)) this.text = wire.dumpOne(this.value, this.state.name);
+    if (this.value === undefined && this.text !== undefined) this.value = this.state.values.load(this.text, this.entry.key);
+    this.isUsed = true;
   }
 
   /** To be called when the handler has succeeded. Returns whether it has changed the value. */
@@ -63,7 +68,7 @@ class Slot {
   /** Makes the value what it was before the handler. */
   undo() {
     this.isUsed = this.isChanged = false;
-    this.value = this.text === undefined ? this.#before : wire.load(this.text);
+    this.value = this.text === undefined ? this.#before : undefined; // begin reads the text
   }
 
   get json() {

@@ -1,5 +1,6 @@
 'use strict';
 
+const { CollectionSlot } = require('./collection_slot');
 const { Slot } = require('../protocol/slot');
 const { TIMER_STREAM, TupleKeys } = require('./tuple_keys');
 
@@ -107,7 +108,9 @@ class KeyCache {
   async #ask(entries) {
     const found = await this.#session.valuesOf(entries.map(({ key }) => key));
     entries.forEach((entry, i) => {
-      entry.slots = this.#states.map((state) => new Slot(state, entry, found[i][state.name]));
+      entry.slots = this.#states.map((state) =>
+        state.collection ? new CollectionSlot(state, entry, found[i]) : new Slot(state, entry, found[i][state.name]),
+      );
     });
   }
 }

@@ -1,8 +1,7 @@
 'use strict';
 
-const { EmitError, StateError } = require('../errors');
+const { CollectionSlot } = require('./collection_slot');
 const { isFixed } = require('../protocol/slot');
-const wire = require('../protocol/wire_values');
 
 /** @import { Session } from '../protocol/session' */
 /** @import { Slot } from '../protocol/slot' */
@@ -39,6 +38,7 @@ class StateChanges {
    */
   write(slot, value) {
     if (!slot.isUsed) this.#use(slot);
+    if (slot instanceof CollectionSlot) return slot.replace(value);
     slot.isChanged = true;
     slot.value = value ?? undefined;
   }
@@ -46,8 +46,12 @@ class StateChanges {
   /** Finds the values that were changed in place. Throws a StateError if JSON can't express a value. */
   check() {
     for (const slot of this.#used) {
-      if (isFixed(slot.value)) continue;
-      slot.next = textOf(slot);
+      if (isFixed(slot.value) && (slot.value === undefined || slot.state.of === undefined)) continue;
+      if (slot instanceof CollectionSlot) {
+        slot.check();
+        continue;
+      }
+      slot.next = slot.state.values.dump(slot.value, slot.entry.key, slot.text);
       if (slot.next !== slot.text) slot.isChanged = true;
     }
   }
@@ -79,40 +83,6 @@ class StateChanges {
     slot.begin();
     this.#used.push(slot);
   }
-}
-
-/**
- * Returns a value as JSON text.
- * @param {Slot} slot
- */
-function textOf({ value, text: before, state, entry }) {
-  let text;
-  try {
-    text = wire.dumpOne(value, state.name);
-  } catch (error) {
-    if (!(error instanceof EmitError)) throw error;
-    throw new StateError(`state ${state.name} of key ${entry.key}: ${error.message}`);
-  }
-  if (text === before || state.unchecked === 0) return text;
-  state.unchecked -= 1;
-  if (isSame(value, wire.load(text))) return text;
-  throw new StateError(
-    `state ${state.name} of key ${entry.key}: ${require('node:util').inspect(value)} would come back as ${text}. ` +
-      'It is kept as JSON: use texts, numbers, booleans, arrays and plain objects',
-  );
-}
-
-/**
- * Reports whether a value is the same after it was written as JSON and read.
- * @param {any} value
- * @param {any} back
- * @returns {boolean}
- */
-function isSame(value, back) {
-  if (typeof value !== 'object' || value === null) return value === back;
-  if (value instanceof Uint8Array) return back instanceof Uint8Array;
-  if (typeof back !== 'object' || back === null || Object.getPrototypeOf(value) !== Object.getPrototypeOf(back)) return false;
-  return Object.keys(value).every((name) => value[name] === undefined || isSame(value[name], back[name]));
 }
 
 module.exports = { StateChanges };

@@ -2,8 +2,9 @@
 
 const { DefinitionError } = require('../errors');
 const { suggestion } = require('../diagnostics/spelling');
+const { StateValues } = require('./state_values');
 
-/** @import { StateDeclaration } from '../index' */
+/** @import { CollectionOptions, StateClass, StateDeclaration } from '../index' */
 
 /**
  * A state of a bolt.
@@ -12,12 +13,14 @@ const { suggestion } = require('../diagnostics/spelling');
  * @property {string} json the name as JSON text
  * @property {number} [ttl] the number of seconds without a write after which a value is forgotten
  * @property {() => unknown} make returns the value of a new key; null for none
- * @property {number} unchecked how many more values are read back, to find those that JSON changes
+ * @property {'list' | 'map' | 'set'} [collection] its kind, if it is stored entry by entry
+ * @property {StateClass} [of] the class of its values, or of those of its entries
+ * @property {StateValues} values
  */
 
 const CONFIG_KEY = 'gstorm.state';
-const OPTIONS = ['ttl', 'make'];
-const CHECKED = 100;
+const OPTIONS = ['ttl', 'make', 'of', 'collection'];
+const COLLECTIONS = ['list', 'map', 'set'];
 
 /**
  * Returns the states that a bolt declares. An object that declares none is not an error, because a bolt may have a helper of this name.
@@ -34,7 +37,8 @@ function parse(declared) {
  * @param {State[]} states
  */
 function config(states) {
-  return { [CONFIG_KEY]: Object.fromEntries(states.map(({ name, ttl }) => [name, ttl === undefined ? {} : { ttl }])) };
+  const options = states.map(({ name, ttl, collection }) => [name, { ...(ttl && { ttl }), ...(collection && { collection }) }]);
+  return { [CONFIG_KEY]: Object.fromEntries(options) };
 }
 
 /**
@@ -48,10 +52,16 @@ function parseOne(name, state) {
   if (typeof state === 'function') return parseOne(name, { make: state });
   const unknown = Object.keys(state).find((option) => !OPTIONS.includes(option));
   if (unknown !== undefined) throw new DefinitionError(`unknown option ${unknown} of state ${name}${suggestion(unknown, OPTIONS)}`);
-  const { ttl, make = () => null } = state;
+  const { ttl, make = () => null, of, collection } = state;
   if (ttl !== undefined && !(ttl > 0)) throw new DefinitionError(`the ttl of state ${name} has to be a number of seconds, it is ${ttl}`);
   if (typeof make !== 'function') throw new DefinitionError(`make of state ${name} has to be a function`);
-  return { name, json: JSON.stringify(name), ttl, make, unchecked: CHECKED };
+  if (collection !== undefined && !COLLECTIONS.includes(collection))
+    throw new DefinitionError(`collection of state ${name} has to be list, map or set, it is ${collection}`);
+  if (collection && state.make) throw new DefinitionError(`state ${name} is a ${collection}, which begins empty: leave out make`);
+  if (collection === 'set' && of) throw new DefinitionError(`state ${name} is a set, which has only strings and integers: leave out of`);
+  if (of !== undefined && !(typeof of?.fromState === 'function' && typeof of.prototype?.toState === 'function'))
+    throw new DefinitionError(`state ${name}: the option of takes a class with a method toState and a static method fromState`);
+  return { name, json: JSON.stringify(name), ttl, make, of, collection, values: new StateValues(name, of) };
 }
 
 /** @param {unknown} state */
@@ -59,4 +69,13 @@ function isDeclaration(state) {
   return typeof state === 'function' || (typeof state === 'object' && state !== null && OPTIONS.some((option) => option in state));
 }
 
-module.exports = { parse, config };
+/** @param {CollectionOptions} [options] */
+const listState = (options) => ({ ...options, collection: /** @type {const} */ ('list') });
+
+/** @param {CollectionOptions} [options] */
+const mapState = (options) => ({ ...options, collection: /** @type {const} */ ('map') });
+
+/** @param {{ ttl?: number }} [options] */
+const setState = (options) => ({ ...options, collection: /** @type {const} */ ('set') });
+
+module.exports = { parse, config, listState, mapState, setState };
