@@ -25,5 +25,7 @@ func main() {
 	b.Bolt("Split", func() gstorm.Bolt { return native.Split{} }).Output("default", "word")
 	b.Bolt("Count", func() gstorm.Bolt { return native.NewCount() }).Output("default", "word", "count")
 	b.Bolt("Pass", func() gstorm.Bolt { return native.Pass{} }).Output("default", "sentence")
+	b.BoltFunc("UpdateList", native.UpdateList).State(native.List)
+	b.BoltFunc("UpdateMap", native.UpdateMap).State(native.Map)
 	plugin.Main(b.Topology())
 }

@@ -1,6 +1,6 @@
 // The components of the word count on gstorm's own library.
 import { readFileSync } from 'node:fs';
-import { bolt, spout } from 'gstorm';
+import { bolt, listState, mapState, spout } from 'gstorm';
 
 const sentences = readFileSync(new URL('sentences.txt', import.meta.url), 'utf8').trim().split('\n');
 
@@ -32,6 +32,22 @@ export const Count = bolt(['word', 'count'], () => {
 
 // Counts the words, and keeps the counts as state.
 export const KeptCount = bolt({ state: { count: () => 0 }, process: (_, { state }) => { state.count += 1; } });
+
+// Keeps the last names in a list.
+export const UpdateList = bolt({
+  state: { entries: listState() },
+  process({ name, size }, { state: { entries } }) {
+    if (entries.push(name) > size) entries.shift();
+  },
+});
+
+// Counts the names in a map.
+export const UpdateMap = bolt({
+  state: { entries: mapState() },
+  process({ name }, { state: { entries } }) {
+    entries.set(name, (entries.get(name) ?? 0) + 1);
+  },
+});
 
 // Hands on what it gets.
 export const Pass = bolt(['sentence'], ({ sentence }, { emit }) => emit([sentence]));

@@ -2,7 +2,7 @@
 import os
 from collections import Counter
 
-from gostorm import Bolt, Spout, State, bolt
+from gostorm import Bolt, ListState, MapState, Spout, State, bolt
 
 with open(os.path.join(os.path.dirname(__file__), "sentences.txt"), encoding="utf-8") as file:
     SENTENCES = file.read().splitlines()
@@ -61,6 +61,26 @@ class KeptCount(Bolt):
 
     def process(self, word):
         self.count += 1
+
+
+class UpdateList(Bolt):
+    """Keeps the last names in a list."""
+
+    entries = ListState()
+
+    def process(self, name, size):
+        self.entries.append(name)
+        if len(self.entries) > size:
+            self.entries.popleft()
+
+
+class UpdateMap(Bolt):
+    """Counts the names in a map."""
+
+    entries = MapState(default=int)
+
+    def process(self, name, size):
+        self.entries[name] += 1
 
 
 @bolt(outputs=["sentence"])

@@ -35,6 +35,18 @@ class KeptCount < Gstorm::Bolt
   on_receive(emit: false) { |_| self.count += 1 }
 end
 
+# Keeps the last names in a list.
+class UpdateList < Gstorm::Bolt
+  list_state :names
+  on_receive(emit: false) { |t| names.shift if names.push(t[0]).size > t[1] }
+end
+
+# Counts the names in a map.
+class UpdateMap < Gstorm::Bolt
+  map_state(:counts) { 0 }
+  on_receive(emit: false) { |t| counts[t[0]] += 1 }
+end
+
 # Hands on what it gets.
 class Pass < Gstorm::Bolt
   output_fields :sentence

@@ -46,6 +46,8 @@ func TestEveryShapeIsMeasuredAndChecked(t *testing.T) {
 		"large sentences": {"-shape", "chain", "-size", "10000"},
 		"state":           {"-state", t.TempDir(), "-counts", "2"},
 		"large state":     {"-state", t.TempDir(), "-shape", "latest", "-keys", "50", "-size", "10000"},
+		"a list":          {"-state", t.TempDir(), "-shape", "list", "-keys", "50"},
+		"a map":           {"-state", t.TempDir(), "-shape", "map", "-keys", "50"},
 		"function":        {"-shape", "function"},
 		"held back":       {"-shape", "chain", "-hold", "-set", "topology.max.spout.pending=20000"},
 	} {

@@ -35,7 +35,7 @@ func readOptions(arguments []string) (options, error) {
 		gstorm.TopologyMaxSpoutPending: 1000, gstorm.TopologyAckerExecutors: 1,
 	}}
 	flags := flag.NewFlagSet("load", flag.ContinueOnError)
-	flags.StringVar(&o.shape, "shape", words, "the topology: `words` (spout, split, count), windows (the same, counted by windows of event time), chain or fan (a spout and bolts that pass on what they get)")
+	flags.StringVar(&o.shape, "shape", words, "the topology: `words` (spout, split, count), windows (the same, counted by windows of event time), chain or fan (a spout and bolts that pass on what they get), list or map (the bolt of -count updates a collection of -keys entries)")
 	flags.StringVar(&o.spout, "spout", inProcess, "what the spout is: native, go (as a plugin), rb, py, js, storm.rb, storm.py, storm.js, pystorm, or `FILE:NAME`")
 	flags.StringVar(&o.split, "split", inProcess, "the same of the split bolt, or of the bolts of a chain or fan")
 	flags.StringVar(&o.count, "count", inProcess, "the same of the count bolt")

@@ -74,6 +74,10 @@ func newTopology(o options) (*topology, error) {
 		if err := t.wordCount(b); err != nil {
 			return nil, err
 		}
+	case listShape, mapShape:
+		if err := t.collectionBolt(b); err != nil {
+			return nil, err
+		}
 	case chain, fan:
 		t.passes(b)
 	default:
@@ -99,6 +103,8 @@ func (t *topology) declareSpout(b *gstorm.Builder) {
 		spout(func(s *sentences) gstorm.Spout { return &dated{sentences: s, behind: t.behind} }, "sentence", "at").EventTime("at", 0)
 	case t.shape == keeping:
 		spout(func(s *sentences) gstorm.Spout { return keyed{placed{s}, uint64(t.keys)} }, "key", "sentence")
+	case t.updatesCollection():
+		spout(func(s *sentences) gstorm.Spout { return names{placed{s}, t.keys} }, "name", "size")
 	case t.state != "":
 		spout(func(s *sentences) gstorm.Spout { return placed{s} }, "sentence")
 	default:
@@ -169,6 +175,10 @@ func (t *topology) implement(c *gstorm.Component) error {
 		kind, name = t.count, "KeptCount"
 	case c.ID == "count":
 		kind, name = t.count, "Count"
+	case c.ID == listShape:
+		kind, name = t.count, "UpdateList"
+	case c.ID == mapShape:
+		kind, name = t.count, "UpdateMap"
 	case strings.HasPrefix(c.ID, passing):
 		kind, name = t.split, "Pass"
 	}
@@ -209,6 +219,9 @@ func (t *topology) spoutID() string {
 // check compares the counts with the emitted sentences.
 func (t *topology) check(end *stats.Snapshot, k *kept) (counted uint64, err error) {
 	emitted := component(end, t.spoutID()).Emitted
+	if t.updatesCollection() {
+		return emitted, t.checkCollection(emitted, k)
+	}
 	if k != nil {
 		counts, sentences, err := k.conclude()
 		switch {
