@@ -77,6 +77,19 @@ func TestComponentsInRuby(t *testing.T) {
 	}
 }
 
+func TestCollectionsInEachLanguage(t *testing.T) {
+	for language, program := range map[string]string{"rb": "ruby", "py": "python3", "js": "node"} {
+		t.Run(language, func(t *testing.T) {
+			libraries.Programs(t, program)
+			for _, shape := range []string{listShape, mapShape} {
+				if r, code := loaded(t, "-state", t.TempDir(), "-shape", shape, "-keys", "50", "-count", language); code != 0 || r.Counted < 50 {
+					t.Errorf("%s: exit code %d, %+v", shape, code, r)
+				}
+			}
+		})
+	}
+}
+
 func TestWrongCountsAreAnError(t *testing.T) {
 	libraries.Programs(t, "ruby")
 	r, code := loaded(t, "-split", "testdata/forgetful.rb:Split")
