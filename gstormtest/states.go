@@ -12,7 +12,7 @@ import (
 )
 
 // State returns the value that a state of a bolt in Go (gstorm.State) has for a key after the run, or nil. The key has the values of the fields
-// by which the bolt is grouped.
+// by which the bolt is grouped. A list, map or set is a json.RawMessage.
 func (r Result) State(component, state string, key ...any) any {
 	return r.states[component+" "+state+" "+keyText(key)]
 }

@@ -57,7 +57,7 @@ class StateCollectionsTest < Minitest::Test
   OPERATIONS = {
     [:list_state, Array] => [
       "c << v", "c.push(1, v, nil)", "c.unshift(v, 2)", "c.concat([v], [3])", "c.pop", "c.shift", "c.pop(j)", "c.shift(j)", "c.first(j) + c.last(j)",
-      "[c[i], c.first, c.last]", "[c[i, j], c[i..j], c[..i]]", "c[i] = v", "c[i, j] = [v]", "c.insert(i, v)", "c.delete_at(i)", "c.delete(v)",
+      "[c[i], c.first, c.last]", "[c[i, j], c[i..j], c[..i], c[j...i], c[i..], c[j, i]]", "c[i] = v", "c[i, j] = [v]", "c.insert(i, v)", "c.delete_at(i)", "c.delete(v)",
       "c[i] << j if c[i].is_a?(Array)", "c.pop.then { |x| x << :no if x.is_a?(Array) }", "c.each { |x| x << 1 if x.is_a?(Array) }", "c.reverse!",
       "c.sort_by! { |x| x.to_json }", "c.reject!.with_index { |_, n| n == j }", "c.uniq!", "[c.include?(v), c + [1], c.index(v), [*c], c == [], c.any?]",
       "c.clear if i.zero?", "c.replace(c.last(9))"

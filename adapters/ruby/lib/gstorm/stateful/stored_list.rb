@@ -19,14 +19,16 @@ module Gstorm
       return at(arguments[0]) if arguments in [Integer]
       return copy[*arguments] unless arguments in [Range] | [Integer, Integer]
 
-      items = @data[*arguments] or return
-      from = (arguments in [Range]) ? arguments[0].begin || 0 : arguments[0]
-      items.each_index.map { |i| at((from.negative? ? from + size : from) + i) }
+      from, count = (arguments in [Range => range]) ? [range.begin || 0, nil] : arguments
+      from += size if from.negative?
+      return unless from.between?(0, size) && !count&.negative?
+
+      Array.new((count || end_of(range) - from).clamp(0, size - from)) { |i| at(from + i) }
     end
     alias slice []
 
     def first(count = nil) = count ? take(count) : at(0)
-    def last(count = nil) = count ? self[size - @data.last(count).size, count] : at(-1)
+    def last(count = nil) = count ? Array.new([count, size].min) { |i| at(-1 - i) }.reverse : at(-1)
     def include?(value) = any? { |each| each == value }
 
     def []=(*arguments)
@@ -63,6 +65,13 @@ module Gstorm
     def data_of(values) = values.map { |value| loaded(value) }
     def add_all(values) = splice(0, 0, values)
     def edit_of(index, text) = "[#{index},1,#{text}]"
+
+    # The index after a range. A slice of @data would share its memory, and the next change would copy all items.
+    def end_of(range)
+      return size unless range.end
+
+      (range.end.negative? ? range.end + size : range.end) + (range.exclude_end? ? 0 : 1)
+    end
 
     def splice(index, count, values)
       return self if count.zero? && values.empty?
