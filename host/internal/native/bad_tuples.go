@@ -56,6 +56,10 @@ func (b *nativeBolt) isReplay(lineage *acker.Lineage) bool {
 func (b *nativeBolt) replayInput(ctx context.Context, l *deadletters.Letter, t *gstorm.Tuple) {
 	lineages := b.Env.Trackers[b.ID].Open(tree.Message{Kept: &tree.Kept{Letter: l.ID}}, l.Time, 1, nil)
 	batch := transfer.NewBatch([]transfer.Delivery{{Tuple: *t, Lineage: lineages[0]}}, b.Env.Now())
+	if b.concurrent != nil {
+		b.concurrent.admit(batch)
+		return
+	}
 	if b.batches != nil {
 		b.handleBatch(ctx, batch)
 	} else {

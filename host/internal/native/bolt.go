@@ -44,6 +44,7 @@ type nativeBolt struct {
 	flusher   gstorm.Flusher   // nil: the bolt holds no tuples, or can't be asked for them
 	ticks     <-chan time.Time // nil: the bolt gets no ticks
 
+	concurrent    *concurrentBolt // nil: the bolt gets one call at a time
 	pace          pace
 	keeps         bool // its calls can change what checkpoints store
 	interruptible bool // a checkpoint can be taken during a call

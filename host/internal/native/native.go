@@ -54,6 +54,13 @@ func Bolt(t *task.Task, bolt gstorm.Bolt) (_ func(context.Context) error, err er
 	if t.ReplaysInputs() {
 		t.BeginsTrees()
 	}
+	if task.Concurrency(t.Component) > 1 {
+		c, err := newConcurrentBolt(b)
+		if err != nil {
+			return nil, err
+		}
+		return c.run, nil
+	}
 	if writer, ok := bolt.(gstorm.Writer); ok && t.Env.Checkpoints != nil {
 		return newWriterBolt(b, writer, t.BeginsTrees()).run, nil
 	}

@@ -152,7 +152,7 @@ func (w *Env) OnlyWritesGroups(c *plan.Component) bool {
 func (w *Env) Connect(observe func(*gstorm.Tuple)) {
 	queues, goCode := make([]*transfer.Queue, len(w.Tasks)), make([]bool, len(w.Tasks))
 	for _, t := range w.Own {
-		queues[t.ID], goCode[t.ID] = t.Queue, t.Queue != nil && InProcess(t.Component) && !t.Component.HasTimers() // timers defer single tuples
+		queues[t.ID], goCode[t.ID] = t.Queue, t.Queue != nil && InProcess(t.Component) && !t.Component.HasTimers() && Concurrency(t.Component) == 1 // timers and concurrent calls take single tuples
 	}
 	w.isCarried, w.limitedFor = w.Drain.IsCarried, 1
 	for _, t := range w.Own {
@@ -252,6 +252,12 @@ func (w *Env) Clock() time.Duration { return time.Since(w.Started) }
 func InProcess(c *plan.Component) bool {
 	t := c.Implementation.Type
 	return t == gstorm.NativeImplementation || t == gstorm.BuiltinImplementation
+}
+
+// Concurrency returns how many calls a task of a component has in flight at most, as far as its settings say.
+func Concurrency(c *plan.Component) int {
+	n, _, _ := c.Config.Int(gstorm.Concurrency) // Validate has checked it
+	return max(n, 1)
 }
 
 // takesValues reports whether a component receives Go values or packed values instead of JSON.

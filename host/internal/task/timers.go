@@ -35,6 +35,7 @@ type Timers struct {
 	unsettled atomic.Bool
 	hasRest   atomic.Bool // see timerOrder.rest
 	timerOrder
+	answersLater bool // the component gets more tuples before it has answered the last one
 
 	// The lock of the task's memory guards all below.
 	waiting timerHeap
@@ -83,7 +84,8 @@ var timerSource = &gstorm.Source{Component: gstorm.SystemComponent, Stream: gsto
 func newTimers(t *Task, tr *tree.Tracker) *Timers {
 	tr.Ceiling, tr.Final = math.MinInt64, true
 	order := timerOrder{handed: map[string]int64{}, answers: t.NewAnswers()}
-	return &Timers{task: t, tracker: tr, reached: math.MinInt64, horizon: math.MinInt64, isTouched: map[string]bool{}, parked: map[string][]*timer{}, timerOrder: order}
+	return &Timers{task: t, tracker: tr, reached: math.MinInt64, horizon: math.MinInt64, isTouched: map[string]bool{}, parked: map[string][]*timer{}, timerOrder: order,
+		answersLater: !InProcess(t.Component) || Concurrency(t.Component) > 1}
 }
 
 // Change sets or deletes a timer, as a child process has said. of is the event time of the tuple that it counts from; 0: the present.
@@ -271,7 +273,7 @@ func (s *Timers) hasCalls() bool {
 }
 
 // unanswered reports whether the component has tuples whose effects on timers are not known yet.
-func (s *Timers) unanswered() bool { return !InProcess(s.task.Component) && s.task.InFlight.Waiting() }
+func (s *Timers) unanswered() bool { return s.answersLater && s.task.InFlight.Waiting() }
 
 // take returns the next calls for timers, or else tuples of the queue; nil: there are none, or the component must answer all it has
 // before it gets more. Otherwise a tuple that it has could change a timer of its key, which would be called all the same.
