@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"math"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/gstorm/gstorm/host/acker"
@@ -23,6 +24,10 @@ import (
 
 // writeBytes is how many bytes are gathered for one write to a child while more is waiting.
 const writeBytes = 32 << 10
+
+// mostUnanswered is how many tuples a process with state gets besides those of its concurrent calls. It is above the number that the
+// libraries let wait for their keys.
+const mostUnanswered = 16 << 10
 
 // waitsForIDs is the number of emits in a row without a following message after which a child counts as one that waits for task
 // IDs.
@@ -48,6 +53,9 @@ type boltSession struct {
 	anchor [1]uint64         // scratch memory
 	late   multilang.Message // the same
 
+	mostInFlight int         // see hasEnough; 0: no limit
+	full         atomic.Bool // the writer waits for an answer because of that
+
 	heartbeats session.Heartbeats
 	ids        []int32 // scratch memory of the reader
 	waits      int     // used by the reader: number of emits in a row that no further message followed
@@ -65,6 +73,9 @@ func newBoltSession(s *childSession, b *childBolt) *boltSession {
 	bs.frames.Batches = s.p.Extension().Has(multilang.FeatureBatch)
 	bs.returns = s.p.Extension().Has(multilang.FeatureOrder)
 	bs.frames.Packed = s.p.Extension().Has(multilang.FeaturePacked)
+	if calls := task.Concurrency(s.Component); bs.returns && (calls > 1 || !bs.frames.Packed) { // a sequential bolt in Go is too fast for it
+		bs.mostInFlight = mostUnanswered + calls
+	}
 	bs.Flushing.Possible.Store(s.p.Extension().Has(multilang.FeatureFlush))
 	// A library with state sends all effects of a tuple in one frame, and in a cycle the ack may wait for what derives from the emit.
 	bs.holds = s.Redeliveries != nil && s.Memory.Table == nil && s.Settings.Acks && !s.Component.FeedsBack()
@@ -217,6 +228,9 @@ func (s *boltSession) fill() (more bool) {
 	c := &s.bolt.cursor
 	for len(s.out) < writeBytes {
 		if c.Batch == nil {
+			if s.hasEnough() {
+				return false
+			}
 			if batch := s.TakeBatch(s.last); batch != nil {
 				c.Begin(batch)
 			} else {
@@ -242,6 +256,16 @@ func (s *boltSession) fill() (more bool) {
 		}
 	}
 	return true
+}
+
+// hasEnough reports whether a process with state has so many unanswered tuples that it gets no more. The pipe does not limit them,
+// because the process reads all that is ahead of the answer to each get.
+func (s *boltSession) hasEnough() bool {
+	if s.mostInFlight == 0 || s.last || s.InFlight.Len() < s.mostInFlight {
+		return false
+	}
+	s.full.Store(true) // before the second look, so that no answer is missed
+	return s.InFlight.Len() >= s.mostInFlight
 }
 
 // add appends the next tuple of the batch to the next write, with the ID that it will get in flight. A tuple that cannot be encoded for the child fails.
@@ -556,8 +580,8 @@ func (s *boltSession) answer(m *multilang.Message) {
 	if timers := s.Memory.Timers; timers != nil && (timers.Left() || s.Ending()) && !s.InFlight.Waiting() {
 		s.WakeUp() // the writer waits for this: see timers.take
 	}
-	if s.returns && !s.Redeliveries.Empty() {
-		s.WakeUp() // to fence blocked keys, or to release them
+	if s.full.Load() && s.full.Swap(false) || s.returns && !s.Redeliveries.Empty() {
+		s.WakeUp() // to send more, to fence blocked keys, or to release them
 	}
 	if unknown > 0 {
 		s.warn(m.Command.String()+" of a tuple that the task never got", slog.String("tuple", tupleID(m)))
