@@ -83,10 +83,15 @@ func TestAFailureReturnsTheTuplesOfItsKeyUntilItsOwnResume(t *testing.T) {
 	h.hear("error on purpose of 3", "fail 3")
 	close(g.gates[-1])
 	h.hear("error on purpose of 1")
+	for h.m.Command != multilang.Fail || h.m.LastID != 2 { // 1 and 2 may fail in one message, or in two
+		if err := h.reader.Next(&h.m); err != nil || h.m.Command != multilang.Fail {
+			t.Fatalf("it says %q (%v), expected a fail", heard(&h.m), err)
+		}
+	}
 	h.write(multilang.AppendResume(nil, 3))
 	h.tuples(4, []any{"a", 7}, []any{"b", 8})
 	failed := h.acked(5, "emit default [8] for [5]", `put sum ["b"] 8`)
-	if fmt.Sprint(failed) != "[1 2 4]" {
+	if fmt.Sprint(failed) != "[4]" {
 		t.Errorf("%v failed", failed)
 	}
 	h.write(multilang.AppendResume(nil, 1))

@@ -1,6 +1,6 @@
 // Running balances by an async bolt, a batching bolt and a flow, which fail at random. The argument is the input.
 const { setTimeout } = require('node:timers/promises');
-const { batchBolt, bolt, builtin, topology } = require('gstorm');
+const { batchBolt, bolt, builtin, listState, topology } = require('gstorm');
 
 const input = process.argv[2];
 const booked = (balance, amount) => (balance + amount >= 0 ? balance + amount : balance);
@@ -10,18 +10,21 @@ async function call() {
   if (Math.random() < 0.01) throw new Error('on purpose');
 }
 
-const shared = { outputs: ['account', 'balance'], state: { balance: () => 0 } };
+const outputs = ['account', 'balance'];
+const sum = (amounts) => [...amounts].reduce((a, b) => a + b, 0);
 
 const account = bolt({
-  ...shared,
+  outputs,
+  state: { amounts: listState() },
   concurrency: 8,
-  async process({ amount }, { key, state, emit }) {
-    emit([key, (state.balance = booked(state.balance, amount))]);
+  async process({ amount }, { key, state: { amounts }, emit }) {
+    amounts.push(booked(sum(amounts), amount) - sum(amounts));
+    emit([key, sum(amounts)]);
     await call();
   },
 });
 
-const batches = batchBolt({ ...shared, every: 0.1 }, async (key, tuples, { state, emit }) => {
+const batches = batchBolt({ outputs, state: { balance: () => 0 }, every: 0.1 }, async (key, tuples, { state, emit }) => {
   for (const { amount } of tuples) emit([key, (state.balance = booked(state.balance, amount))]);
   await call();
 });

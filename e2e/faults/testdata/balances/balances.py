@@ -3,7 +3,7 @@ import asyncio
 import random
 import sys
 
-from gostorm import BatchingBolt, Bolt, Builtin, State, Topology, stream
+from gostorm import BatchingBolt, Bolt, Builtin, ListState, State, Topology, stream
 
 
 def booked(balance, amount):
@@ -19,11 +19,12 @@ async def call():
 class Account(Bolt):
     outputs = ["account", "balance"]
     concurrency = 8
-    balance = State(int)
+    amounts = ListState()
 
     async def process(self, account, amount):
-        self.balance = booked(self.balance, amount)
-        self.emit([account, self.balance])
+        before = sum(self.amounts)
+        self.amounts.append(booked(before, amount) - before)
+        self.emit([account, sum(self.amounts)])
         await call()
 
 

@@ -11,9 +11,10 @@ end
 class Account < Gstorm::Bolt
   output_fields :account, :balance
   concurrency 8
-  state(:balance) { 0 }
+  list_state :amounts
   on_receive do |t|
-    emit key, self.balance = booked(balance, t.amount)
+    amounts << booked(amounts.sum, t.amount) - amounts.sum
+    emit key, amounts.sum
     call_out
   end
 end
