@@ -463,13 +463,13 @@ behaviours:
     {"topology":{"components":[{"id":"cart","config":{"gstorm.state":{"items":{"ttl":7200},"last":{"ttl":"$absent"}}}}]}}
 
 - id: state-batch
-  title: a bolt can't have state and handle batches
-  why: The tuples of a batch have many keys.
+  title: a batching bolt with state can't group its tuples by a key of its own
+  why: The tuples of such a batch would have the states of many keys.
   ruby: |
     require "gstorm"
     class Odd < Gstorm::Bolt
       state(:total) { 0 }
-      on_batch(every: 2) { nil }
+      on_batch(every: 2, by: :n) { nil }
     end
     class Words < Gstorm::Topology
       bolt(Odd) { from "source", fields: :word }
@@ -478,13 +478,15 @@ behaviours:
     from gostorm import BatchingBolt, Grouping, State, Topology
     class Odd(BatchingBolt):
         total = State(int)
+        def group_key(self, tup):
+            return tup.n
         def process_batch(self, key, tups):
             pass
     class Words(Topology):
         odd = Odd.spec(inputs={"source": Grouping.fields("word")})
   javascript: |
     import { batchBolt, topology } from 'gstorm';
-    const odd = batchBolt({ every: 2, state: { total: () => 0 } }, (key, tuples) => {});
+    const odd = batchBolt({ every: 2, key: 'n', state: { total: () => 0 } }, (key, tuples) => {});
     export default topology('words', (t) => { t.bolt('odd', odd).fields('source', 'word'); });
   problem: state
 
