@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/gstorm/gstorm"
@@ -37,12 +38,16 @@ var operators = []operator{
 	{name: "timers", inputs: 1, ordered: true, prompt: true, timed: true, make: (*job).timers},
 }
 
+// balance is an operator of the jobs with delays.
+var balance = operator{name: "balance", inputs: 1, ordered: true, prompt: true, timed: true, make: (*job).balance}
+
 // job is a topology with its data, and what the model expects of it.
 type job struct {
 	Operator string
 	Options  any    // of the operator, for the report of a failure
 	Form     string // builtin, sql or flow
 	Before   string // the step before the operator: "", "pass" or "flaky"
+	Delay    string // a step before and after the operator: "", "slow", "async", "holding" or "stuck"
 	Total    int64  // length of the windows that count the operator's results; 0: none
 	shape
 
@@ -59,9 +64,13 @@ type job struct {
 
 var inputs = []string{"a_in", "b_in"}
 
-func newJob(r *rand.Rand, checkpoints bool) *job {
-	op := pick(r, operators...)
-	j := &job{Operator: op.name, Form: "builtin", Before: pick(r, "", "pass", "flaky")}
+// newJob returns a random job. With delays, checkpoints find tuples in flight.
+func newJob(r *rand.Rand, checkpoints, delays bool) *job {
+	op, delay := pick(r, operators...), ""
+	if delays {
+		op, delay = pick(r, op, op, op, balance), pick(r, "slow", "async", "holding", "stuck")
+	}
+	j := &job{Operator: op.name, Form: "builtin", Before: pick(r, "", "pass", "flaky"), Delay: delay}
 	j.Step, j.Bad, j.ByKey = 1000, r.IntN(3) == 0, op.ordered || r.IntN(2) == 0
 	if op.name == "days" {
 		j.Step = 1800_000
@@ -224,8 +233,32 @@ func (j *job) timers(r *rand.Rand) {
 	flaky := r.IntN(2) == 0
 	j.Options, j.want, j.columns = options{"after": after, "flaky": flaky}, carts(j.good[0], after), []string{"k", "timer", "ids"}
 	j.declare = func(b *gstorm.Builder, _ []*gstorm.Declarer, tasks int) string {
-		b.Bolt("op", func() gstorm.Bolt { return &flakyCart{cart: cart(duration(after)), flaky: flaky} }).Parallelism(tasks).From("a_in", "", gstorm.FieldsGrouping, "k").
+		b.Bolt("op", func() gstorm.Bolt {
+			return &flakyCart{cart: cart(duration(after)), flaky: flaky, slow: j.Delay == "slow"}
+		}).Parallelism(tasks).From("a_in", "", gstorm.FieldsGrouping, "k").
 			State(cartIDs).Timers().Output("default", j.columns...)
+		return "op"
+	}
+}
+
+// balance emits each row with a sum that depends on all earlier rows of its key, and on their order.
+func (j *job) balance(r *rand.Rand) {
+	flaky, concurrency := r.IntN(2) == 0, pick(r, 1, 8)
+	j.Options, j.want, j.columns = options{"flaky": flaky, "concurrency": concurrency}, balances(j.good[0]), []string{"id", "balance"}
+	j.declare = func(b *gstorm.Builder, _ []*gstorm.Declarer, tasks int) string {
+		var calls atomic.Int64
+		d := b.BoltFunc("op", func(_ context.Context, t *gstorm.Tuple, out *gstorm.Collector) error {
+			id, err := t.Int("id")
+			cartIDs.Set(out, (3*cartIDs.Get(out)+id)%1_000_003)
+			out.Emit(id, cartIDs.Get(out))
+			if wait(id); flaky && calls.Add(1)%23 == 0 {
+				return errors.New("not now")
+			}
+			return err
+		}).Parallelism(tasks).From("a_in", "", gstorm.FieldsGrouping, "k").State(cartIDs).Output("default", j.columns...)
+		if concurrency > 1 {
+			d.Concurrency(concurrency)
+		}
 		return "op"
 	}
 }
@@ -262,11 +295,14 @@ func (c cart) ExecuteTimer(_ context.Context, name string, key gstorm.Values, ou
 // flakyCart is a cart that, with flaky set, fails some rows and timers after it has handled them.
 type flakyCart struct {
 	cart
-	flaky bool
-	calls int
+	flaky, slow bool
+	calls       int
 }
 
 func (c *flakyCart) fail() error {
+	if c.slow {
+		wait(int64(c.calls))
+	}
 	if c.calls++; c.flaky && c.calls%23 == 0 {
 		return errors.New("not now")
 	}
@@ -326,6 +362,9 @@ func (j *job) topology(c *conditions, r *rand.Rand, results, late *sink) *gstorm
 		if j.Before != "" {
 			step(b.BoltFunc(id+"_before", map[string]gstorm.BoltFunc{"pass": pass, "flaky": flaky()}[j.Before]).Output("default", fields...), id+"_before")
 		}
+		if j.Delay != "" {
+			step(delaying(b, id+"_delay", j.Delay, j.ByKey).Output("default", fields...), id+"_delay")
+		}
 		from = append(from, step(b.BuiltinBolt(inputs[i], "filter", options{"when": "v == nil or v >= 0"}), inputs[i]))
 	}
 	last := j.declare(b, from, tasks())
@@ -333,6 +372,10 @@ func (j *job) topology(c *conditions, r *rand.Rand, results, late *sink) *gstorm
 		b.WriterFunc("late", late.write).From(last, "late", gstorm.Shuffle)
 	}
 	results.columns = j.columns
+	if j.Delay != "" {
+		delaying(b, "after", j.Delay, false, j.columns...).Parallelism(tasks()).Output("default", j.columns...).From(last, "", gstorm.Shuffle)
+		last = "after"
+	}
 	if j.Total > 0 {
 		b.BuiltinBolt("total", "window", options{"length": seconds(j.Total), "fields": []any{options{"n": "count()"}}}).From(last, "", gstorm.Global)
 		last, results.columns = "total", []string{"window_start", "n"}

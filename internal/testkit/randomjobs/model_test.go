@@ -275,3 +275,14 @@ func perPeriod(results []result, length int64) (totals []result) {
 	}
 	return totals
 }
+
+func balances(rows []row) (o outcome) {
+	for _, group := range byKey(rows) {
+		sum := 0
+		for _, r := range group {
+			sum = (3*sum + r.id) % 1_000_003
+			o.emit(r.at, r.id, sum)
+		}
+	}
+	return o
+}

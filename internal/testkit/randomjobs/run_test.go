@@ -41,6 +41,7 @@ type conditions struct {
 	Queue         int // tuples in a queue, and pending trees; 0: the defaults
 	SlowSink      bool
 	Checkpoints   bool
+	Carrying      bool     // otherwise several workers take checkpoints as with agents of an earlier version
 	Interruptions []string // "stop" or "kill". The parallelism changes with each
 	feed
 }
@@ -120,14 +121,16 @@ func TestResultsEqualTheModel(t *testing.T) {
 		t.Run(strconv.Itoa(seed), func(t *testing.T) {
 			t.Parallel()
 			folder := t.TempDir()
-			synctest.Test(t, func(t *testing.T) { check(t, rand.New(rand.NewPCG(uint64(seed), 0)), folder) })
+			synctest.Test(t, func(t *testing.T) { check(t, seed, folder) })
 		})
 	}
 }
 
-func check(t *testing.T, r *rand.Rand, folder string) {
+func check(t *testing.T, seed int, folder string) {
+	r := rand.New(rand.NewPCG(uint64(seed), 0))
 	c := newConditions(r)
-	j := newJob(r, c.Checkpoints)
+	c.Carrying = seed%4 != stopsBetweenWatermarks%4
+	j := newJob(r, c.Checkpoints, c.Checkpoints && seed%2 == 0)
 	t.Logf("job %s\nconditions %s", text(j), text(c))
 	results, late := &sink{slow: c.SlowSink, written: map[gstorm.Commit]bool{}}, &sink{written: map[gstorm.Commit]bool{}}
 	run := &runner{T: t, conditions: c, random: r, folder: folder, store: &hosttest.Commits{}}
@@ -241,6 +244,7 @@ func (r *runner) workers(topology *gstorm.Topology) (workers []*launch.Worker) {
 	}
 	for _, w := range workers {
 		if r.Workers > 1 {
+			w.AllowCarrying(r.Carrying)
 			w.SetPeers(peers)
 		}
 	}
