@@ -166,13 +166,20 @@ func newStore(t *testing.T) *store {
 	return &store{Commits: &hosttest.Commits{}, letters: deadletters.At(filepath.Join(t.TempDir(), "letters"))}
 }
 
-func (s *store) worker(t *testing.T, b *gstorm.Builder) *host.Worker {
+func (s *store) options(t *testing.T, topology *gstorm.Topology) host.Options {
 	t.Helper()
-	p, err := plan.Build(b.Topology(), "", nil)
+	p, err := plan.Build(topology, "", nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	w, err := host.New(host.Options{Plan: p, Logger: slog.New(slog.NewTextHandler(&s.log, nil)), Commits: s.Commits, Letters: s.letters, DrainLimit: 30 * time.Second})
+	return host.Options{Plan: p, Logger: slog.New(slog.NewTextHandler(&s.log, nil)), Commits: s.Commits, Letters: s.letters}
+}
+
+func (s *store) worker(t *testing.T, b *gstorm.Builder) *host.Worker {
+	t.Helper()
+	o := s.options(t, b.Topology())
+	o.DrainLimit = 30 * time.Second
+	w, err := host.New(o)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -62,7 +62,7 @@ func (b *childBolt) run(ctx context.Context) error {
 			failing = 0
 		}
 		cause := b.died(err, failing)
-		if b.Inputs.NeverAnswered() && b.Gate == nil { // with checkpoints its emits were held, and are gone
+		if b.Inputs.NeverAnswered() && b.Redeliveries == nil { // otherwise their effects are gone with the process
 			handled := b.Cause(err.Error())
 			handled.Unanswered = true
 			b.InFlight.AnswerHandled(func(f *intake.Tuple) { b.Answers.GiveUp(f.Input, &f.Lineage, handled) })
