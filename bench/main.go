@@ -38,13 +38,13 @@ type options struct {
 	json    string
 	output  string
 	list    bool
+	quick   bool
 	scale   bool // measure how gstorm scales, instead of comparing
 }
 
 func readOptions(arguments []string) (options, error) {
 	var o options
 	var rows, peers string
-	var quick bool
 	flags := flag.NewFlagSet("bench", flag.ContinueOnError)
 	flags.StringVar(&rows, "rows", "", "only comparisons whose name matches the `EXPRESSION`")
 	flags.StringVar(&peers, "peers", strings.Join([]string{pipe, storm, flink, pyflink, bytewax, connect}, ","), "compare with these, separated by commas; gstorm itself always runs")
@@ -52,7 +52,7 @@ func readOptions(arguments []string) (options, error) {
 	flags.DurationVar(&o.warm, "warm", 3*time.Second, "how long a side runs before it is measured")
 	flags.DurationVar(&o.seconds, "measure", 3*time.Second, "how long it is measured")
 	flags.DurationVar(&o.jvmWarm, "jvm-warm", 15*time.Second, "how long a side on a JVM runs before it is measured")
-	flags.BoolVar(&quick, "quick", false, "no JVM, one round, and little time for each side")
+	flags.BoolVar(&o.quick, "quick", false, "no JVM, one round, and little time for each side")
 	flags.StringVar(&o.json, "json", "", "also write all results as JSON into `FILE`")
 	flags.StringVar(&o.output, "output", "bin/bench", "a `FOLDER` for what is built")
 	flags.BoolVar(&o.list, "list", false, "only name the comparisons")
@@ -63,7 +63,7 @@ func readOptions(arguments []string) (options, error) {
 	if flags.NArg() > 0 {
 		return o, fmt.Errorf("%q is one argument too many", flags.Arg(0))
 	}
-	if quick {
+	if o.quick {
 		peers, o.rounds, o.warm, o.seconds = strings.Join([]string{pipe, bytewax}, ","), 1, 500*time.Millisecond, 1500*time.Millisecond
 	}
 	if o.scale {
@@ -115,15 +115,15 @@ func command(ctx context.Context, arguments []string, stdout, stderr io.Writer) 
 // choose returns the rows that the options select. If nothing is left to compare with, each figure of gstorm appears
 // once, alone.
 func choose(o options) []row {
-	peers := map[string]string{}
+	peers, long := map[string]string{}, map[string]bool{}
 	for _, s := range sides() {
-		peers[s.name] = s.peer
+		peers[s.name], long[s.name] = s.peer, s.long
 	}
 	type figureOf struct{ side, figure string }
 	shown := map[figureOf]bool{}
 	var chosen []row
 	for _, r := range rows() {
-		if !o.rows.MatchString(r.title()) {
+		if !o.rows.MatchString(r.title()) || o.quick && long[r.ours] {
 			continue
 		}
 		r.theirs = slices.DeleteFunc(r.theirs, func(side string) bool { return !slices.Contains(o.peers, peers[side]) })

@@ -27,6 +27,7 @@ type side struct {
 	name  string
 	peer  string
 	needs []string // what has to be on the machine, see kit
+	long  bool     // it takes half a minute, whatever the options say
 	// command is how it is started.
 	command func(k *kit, t times) (invocation, error)
 }
@@ -118,11 +119,16 @@ func stormProgram(name, class string, arguments ...string) side {
 
 // flinkWith returns a side with Flink's local cluster.
 func flinkWith(name string, arguments ...string) side {
+	return flinkProgram(name, "FlinkWordCount", arguments...)
+}
+
+// flinkProgram is flinkWith for any of Flink's programs.
+func flinkProgram(name, class string, arguments ...string) side {
 	return side{name: name, peer: flink, needs: []string{flink}, command: func(k *kit, t times) (invocation, error) {
 		options := []string{"--add-opens=java.base/java.lang=ALL-UNNAMED", "--add-opens=java.base/java.util=ALL-UNNAMED",
 			"--add-opens=java.base/java.time=ALL-UNNAMED"}
 		own := append([]string{"checkpoints=" + k.scratch + "/checkpoints"}, arguments...)
-		return invocation{argv: jvm(k, flink, "bench.FlinkWordCount", t, options, own)}, nil
+		return invocation{argv: jvm(k, flink, "bench."+class, t, options, own)}, nil
 	}}
 }
 

@@ -80,7 +80,7 @@ func sides() []side {
 		load("py flow", needed["py"], "-shape", "flow"), bytewaxWith("bytewax", 1000),
 		load("windows in py", needed["py"], "-shape", "windows", "-spout", "py", "-split", "py"), bytewaxWith("bytewax, windows", 1000, "windows"),
 		connectWith("Redpanda Connect", 10))
-	all = append(all, collectionSides()...)
+	all = append(append(all, collectionSides()...), slowCallSides()...)
 	for _, library := range []string{"storm.rb", "storm.py"} {
 		all = append(all,
 			load(library+", ids awaited", needed[library], "-split", library, "-set", idsAwaited),

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"os"
+	"slices"
 	"testing"
 
 	"github.com/gstorm/gstorm/bench/measure"
@@ -48,6 +49,7 @@ func TestEveryShapeIsMeasuredAndChecked(t *testing.T) {
 		"large state":     {"-state", t.TempDir(), "-shape", "latest", "-keys", "50", "-size", "10000"},
 		"a list":          {"-state", t.TempDir(), "-shape", "list", "-keys", "50"},
 		"a map":           {"-state", t.TempDir(), "-shape", "map", "-keys", "50"},
+		"slow calls":      {"-state", t.TempDir(), "-shape", "calls", "-rate", "1000", "-call", "5ms", "-poison", "-pauses"},
 		"function":        {"-shape", "function"},
 		"held back":       {"-shape", "chain", "-hold", "-set", "topology.max.spout.pending=20000"},
 	} {
@@ -59,7 +61,7 @@ func TestEveryShapeIsMeasuredAndChecked(t *testing.T) {
 			if r.Sentences <= 0 || r.Slowest > r.Fastest || r.Tuples <= 0 || r.Start <= 0 || r.CPU <= 0 || r.Emitted == 0 || r.Counted == 0 {
 				t.Errorf("%+v", r)
 			}
-			if (name == "at a rate" || name == "function") != (r.P50 > 0 && r.P50 <= r.P99) || (name == "held back") != (r.TreeBytes > 0) {
+			if (slices.Contains(arguments, "-rate") || name == "function") != (r.P50 > 0 && r.P50 <= r.P99) || (name == "held back") != (r.TreeBytes > 0) {
 				t.Errorf("%+v", r)
 			}
 			if name == "word count" && r.Counted < uint64(float64(r.Emitted-5)*five/5) {

@@ -21,6 +21,8 @@ type options struct {
 	window, slide       time.Duration
 	behind              time.Duration
 	rate                int
+	call, outlier       time.Duration
+	poison, notesPauses bool
 	warm, measured      time.Duration
 	begun               time.Time
 	state               string // the folder for the state's own folder; "": none is kept
@@ -35,7 +37,7 @@ func readOptions(arguments []string) (options, error) {
 		gstorm.TopologyMaxSpoutPending: 1000, gstorm.TopologyAckerExecutors: 1,
 	}}
 	flags := flag.NewFlagSet("load", flag.ContinueOnError)
-	flags.StringVar(&o.shape, "shape", words, "the topology: `words` (spout, split, count), windows (the same, counted by windows of event time), chain or fan (a spout and bolts that pass on what they get), list or map (the bolt of -count updates a collection of -keys entries)")
+	flags.StringVar(&o.shape, "shape", words, "the topology: `words` (spout, split, count), windows (the same, counted by windows of event time), chain or fan (a spout and bolts that pass on what they get), list or map (the bolt of -count updates a collection of -keys entries), calls (a bolt with state that waits for another system, at -rate)")
 	flags.StringVar(&o.spout, "spout", inProcess, "what the spout is: native, go (as a plugin), rb, py, js, storm.rb, storm.py, storm.js, pystorm, or `FILE:NAME`")
 	flags.StringVar(&o.split, "split", inProcess, "the same of the split bolt, or of the bolts of a chain or fan")
 	flags.StringVar(&o.count, "count", inProcess, "the same of the count bolt")
@@ -51,6 +53,10 @@ func readOptions(arguments []string) (options, error) {
 	flags.StringVar(&o.state, "state", "", "let the count bolt keep its counts as state, or the bolt of a chain the last sentence of each of -keys keys, and commit them to a new folder in `FOLDER`, which is removed in the end")
 	flags.BoolVar(&o.hold, "hold", false, "take no tuple before as many trees are pending as may be, and say what memory one takes")
 	flags.IntVar(&o.rate, "rate", 0, "emit so many `SENTENCES` a second, and measure the latency; 0: as fast as it goes")
+	flags.DurationVar(&o.call, "call", 0, "how long a call of the shape calls takes")
+	flags.DurationVar(&o.outlier, "outlier", 0, "how long one in 1,000 of these calls takes")
+	flags.BoolVar(&o.poison, "poison", false, "let one of these calls fail again and again")
+	flags.BoolVar(&o.notesPauses, "pauses", false, "measure how long checkpoints stop the tasks")
 	flags.DurationVar(&o.warm, "warm", time.Second, "how long to run before anything is measured")
 	flags.DurationVar(&o.measured, "measure", 4*time.Second, "how long to measure")
 	flags.Func("begun", "when this process was started, in `MILLISECONDS` since 1970; now, unless given", func(text string) error {
@@ -84,6 +90,12 @@ func readOptions(arguments []string) (options, error) {
 	}
 	if o.shape == windowed && (o.rate > 0 || o.count != inProcess) {
 		return o, fmt.Errorf("windows are counted in this process, and without a rate")
+	}
+	if o.shape == slowCalls {
+		if o.rate == 0 {
+			return o, fmt.Errorf("the shape calls needs -rate")
+		}
+		delete(o.config, gstorm.TopologyMaxSpoutPending)
 	}
 	if o.hold {
 		if o.shape != chain {

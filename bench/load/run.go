@@ -34,6 +34,7 @@ type load struct {
 	worker *launch.Worker
 	kept   *kept // nil: no state is kept
 	heap   int64 // before the run
+	pauses pauses
 	result measure.Result
 }
 
@@ -63,6 +64,7 @@ func run(ctx context.Context, o options, log *slog.Logger) (measure.Result, erro
 	if err := measure(ctx, ended); err != nil {
 		return l.result, err
 	}
+	l.measuredAll.Store(true)
 	l.worker.Drain("measured")
 	if err := <-ended; err != nil {
 		return l.result, err
@@ -159,7 +161,7 @@ func (l *load) measureQuarters(ended <-chan error) error {
 	first := l.look()
 	last, rates := first, make([]float64, quarters)
 	for i := range rates {
-		if err := wait(ended, l.measured/quarters); err != nil {
+		if err := l.waitNoting(ended, l.measured/quarters); err != nil {
 			return err
 		}
 		now := l.look()
@@ -238,6 +240,9 @@ func heap() int64 {
 func (l *load) conclude() error {
 	if l.shape == function {
 		return nil // each answer was checked
+	}
+	if l.shape == slowCalls {
+		return l.concludeSlowCalls()
 	}
 	end := l.worker.Snapshot()
 	r := &l.result

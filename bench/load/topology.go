@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"sync/atomic"
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/bench/measure"
@@ -42,6 +43,9 @@ type topology struct {
 	*gstorm.Topology
 	text measure.Text
 	gate chan struct{} // closed when held bolts may begin
+
+	calls       callTimes
+	measuredAll atomic.Bool // slow and failing calls succeed at once, so that the run can end
 }
 
 func newTopology(o options) (*topology, error) {
@@ -63,8 +67,12 @@ func newTopology(o options) (*topology, error) {
 	for key, value := range o.config {
 		b.Set(key, value)
 	}
-	t.declareSpout(b)
+	if o.shape != slowCalls {
+		t.declareSpout(b)
+	}
 	switch o.shape {
+	case slowCalls:
+		t.declareSlowCalls(b)
 	case flow:
 	case function:
 		distinct(b)

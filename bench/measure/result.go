@@ -25,6 +25,10 @@ type Result struct {
 	P99  float64 `json:"p99_ms"`
 	P999 float64 `json:"p999_ms"`
 
+	// The pause is how long a checkpoint stops the tasks, if that was measured.
+	PauseP50 float64 `json:"pause_p50_ms,omitempty"`
+	PauseP99 float64 `json:"pause_p99_ms,omitempty"`
+
 	// TreeBytes is the heap memory of a pending tree with its tuple, if that was measured.
 	TreeBytes float64 `json:"tree_bytes"`
 
