@@ -54,8 +54,8 @@ type Ticker interface {
 	Tick(ctx context.Context, out *Collector) error
 }
 
-// Flusher is implemented by bolts that hold tuples to handle many together (Collector.Hold). Flush is called when a commit waits for them
-// (gstorm run --state): the bolt handles and answers now what it holds. Without it, the commit waits until the bolt does so by itself.
+// Flusher is implemented by bolts that hold tuples to handle many together (Collector.Hold). Flush is called after each checkpoint
+// (gstorm run --state), and when one waits for these tuples: the bolt handles and answers now what it holds.
 type Flusher interface {
 	Flush(ctx context.Context, out *Collector) error
 }

@@ -25,7 +25,8 @@ func (g *group) runCommand() *cli.Command {
 
    - when every spout has reported that it is finished, and every tuple has been handled;
    - after the time of --for, or at Ctrl-C or SIGTERM: the spouts stop, and gstorm waits for pending tuple trees, at most
-     for the time of --drain-limit. A second Ctrl-C ends everything at once;
+     for the time of --drain-limit. With --state and without that flag it waits a second, and the next run finishes
+     the rest. A second Ctrl-C ends everything at once;
    - when code that the file runs after submission shuts it down (RedStorm's on_submit).
 
 A spout that never reports that it is finished runs forever: use --for, or Ctrl-C.
