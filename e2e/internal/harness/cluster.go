@@ -80,9 +80,9 @@ func (c *Cluster) Leader() int {
 // Cluster is agents on this machine, each a process with a data folder of its own, as on machines of their own.
 type Cluster struct {
 	testing.TB
-	gstorm string
-	Agents []*Agent
-	Env    []string // of commands
+	Program string // that agents and commands run from now on
+	Agents  []*Agent
+	Env     []string // of commands
 }
 
 // Agent is an agent of a Cluster. Cmd is nil while it does not run.
@@ -115,7 +115,7 @@ func NewAgents(t testing.TB, n int) *Cluster {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c := &Cluster{TB: t, gstorm: gstorm}
+	c := &Cluster{TB: t, Program: gstorm}
 	for range n {
 		c.Agents = append(c.Agents, &Agent{Data: filepath.Join(t.TempDir(), "data"), Address: porttest.Address(t), Gossip: porttest.Address(t)})
 	}
@@ -148,7 +148,7 @@ func (c *Cluster) StartAll() {
 func (c *Cluster) Start(i int) {
 	c.Helper()
 	a := c.Agents[i]
-	a.Cmd = exec.Command(c.gstorm, "agent", "--data", a.Data, "--name", fmt.Sprint("n", i+1), "--bind", a.Address, "--gossip", a.Gossip)
+	a.Cmd = exec.Command(c.Program, "agent", "--data", a.Data, "--name", fmt.Sprint("n", i+1), "--bind", a.Address, "--gossip", a.Gossip)
 	if len(c.Agents) == 1 {
 		a.Cmd.Args = append(a.Cmd.Args, "--bootstrap")
 	} else {
@@ -204,7 +204,7 @@ func (c *Cluster) stop() {
 
 // Command is a command against any agent that runs.
 func (c *Cluster) Command(args ...string) *exec.Cmd {
-	cmd := exec.Command(c.gstorm, args...)
+	cmd := exec.Command(c.Program, args...)
 	var addresses []string
 	for _, a := range c.Agents {
 		if a.Cmd != nil {
