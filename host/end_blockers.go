@@ -37,6 +37,9 @@ func (w *Worker) logEndBlockers(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		}
+		if w.env.Drain.IsCarried() || w.env.Checkpoints.MayCarry() && w.env.Drain.CarriesSoon() {
+			continue
+		}
 		now := w.env.Clock()
 		for _, t := range w.env.Own {
 			h, before := w.endBlocker(t, now), seen[t.ID]

@@ -88,6 +88,9 @@ func (e *State) UntilCarrying() time.Duration {
 	return wait - time.Since(time.Unix(0, e.requested.Load()))
 }
 
+// CarriesSoon reports whether a run that resumes does not wait for its tuples, and its last checkpoint is not late.
+func (e *State) CarriesSoon() bool { return !e.patient.Load() && e.UntilCarrying() > -CarryAfter }
+
 // Carry records that the last checkpoint is stored, with tuples that the next run finishes. Nothing that happens from now on counts.
 func (e *State) Carry() {
 	if !e.carried.Swap(true) {

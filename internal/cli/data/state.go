@@ -232,7 +232,7 @@ func waitingIn(c *state.Change) *waitingSum {
 // aboutComponents leaves out what is only about the folder, how far time was, and who had ended.
 func aboutComponents(f func(*state.Change) error) func(*state.Change) error {
 	return func(c *state.Change) error {
-		if c.Component == "" || c.State == state.Time || c.State == state.Ended || c.State == state.Carried {
+		if c.Component == "" || c.State == state.Time || c.State == state.Ended {
 			return nil
 		}
 		return f(c)

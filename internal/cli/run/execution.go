@@ -244,7 +244,11 @@ func (e *Execution) drain(reason, hint string) bool {
 	}
 	e.mu.Unlock()
 	if first {
-		e.options.say(fmt.Sprintf("%s: draining, for up to %v%s", reason, e.drainLimit(), hint))
+		how := fmt.Sprintf("draining, for up to %v", e.drainLimit())
+		if e.options.state != nil && e.options.DrainLimit == 0 {
+			how = "stopping with a last checkpoint"
+		}
+		e.options.say(reason + ": " + how + hint)
 		e.worker.Drain(reason)
 	}
 	return first
