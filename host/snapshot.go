@@ -75,6 +75,7 @@ func (w *Worker) Snapshot() stats.Snapshot {
 		Topology: w.env.Plan.Topology, State: status.state, Reason: status.reason,
 		Started: w.env.Started, Seconds: now.Sub(w.env.Started).Seconds(), Commit: w.env.Checkpoints.Stats(), Metrics: w.env.Reports.Metrics.List(),
 		Tasks: []stats.Task{}, Streams: []stats.Stream{}, Edges: []stats.Edge{},
+		Checkpoints: w.env.Checkpoints.Recent(), Sinks: w.env.Sinks.Stats(), Stuck: w.stuck(),
 	}
 	order := make([]*plan.Component, 0, len(w.env.Plan.Components))
 	for i := range w.env.Plan.Components {
@@ -85,6 +86,7 @@ func (w *Worker) Snapshot() stats.Snapshot {
 	for _, c := range order {
 		took.Reset()
 		w.addComponent(&s, c, took)
+		w.addState(&s, c)
 		s.Errors = append(s.Errors, w.env.Reports.Errors(c.ID)...)
 	}
 	if w.env.Watermarks != nil {
@@ -124,14 +126,17 @@ func (w *Worker) Latencies() map[string]*hdrhistogram.Histogram {
 	return all
 }
 
-// Failures returns the failed messages of this worker's spout tasks, newest first, at most the given number.
+// Failures returns the stuck tuples of this worker's bolt tasks and the failed messages of its spout tasks, at most the given number.
 func (w *Worker) Failures(most int) stats.Failures {
 	all := stats.Failures{Failures: []stats.Failure{}}
 	for _, l := range w.env.Loops {
 		l.Messages.AddFailures(&all, most)
 	}
-	slices.SortStableFunc(all.Failures, func(a, b stats.Failure) int { return b.Last.Compare(a.Last) })
-	all.Failures = all.Failures[:min(most, len(all.Failures))]
+	for _, t := range w.env.Own {
+		list, sum := t.StuckTuples()
+		all.Failures, all.Stuck = append(all.Failures, list...), all.Stuck+max(sum.Tuples, len(list))
+	}
+	all.Trim(most)
 	return all
 }
 

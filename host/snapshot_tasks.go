@@ -53,6 +53,20 @@ func (w *Worker) addComponent(s *stats.Snapshot, c *plan.Component, took *hdrhis
 	}
 }
 
+// addState adds what the last checkpoint has of a bolt, if a checkpoint has had its state, or the last one has its tuples.
+func (w *Worker) addState(s *stats.Snapshot, c *plan.Component) {
+	values, bytes, known := w.env.Checkpoints.StateSize(c.ID)
+	state, here := stats.State{Component: c.ID, Values: values, Bytes: bytes}, false
+	for _, id := range c.TaskIDs {
+		if t := w.env.Tasks[id]; t != nil {
+			state.Carried, here = state.Carried+t.Carried(), true
+		}
+	}
+	if c.Kind == gstorm.BoltKind && here && (known || state.Carried > 0) {
+		s.States = append(s.States, state)
+	}
+}
+
 // addTrees adds the counts of a spout task's ledger to the trees and to the task.
 func (w *Worker) addTrees(trees *stats.Trees, task *stats.Task) {
 	c, pending := w.env.Trackers[task.ID].Counts()

@@ -40,7 +40,7 @@ func Sum(parts []Part) (sum stats.Snapshot, err error) {
 		sum.Seconds = max(sum.Seconds, s.Seconds)
 		sum.State = slowest(sum.State, s.State)
 		addTrees(&sum.Trees, &s.Trees)
-		sum.Commit = sum.Commit.Later(s.Commit)
+		addCheckpoints(&sum, s)
 		for i := range s.Components {
 			c := &s.Components[i]
 			at, known := index[c.ID]
@@ -83,10 +83,30 @@ func Sum(parts []Part) (sum stats.Snapshot, err error) {
 	sum.Streams = sumStreams(sum.Streams, index)
 	sum.Edges = sumEdges(sum.Edges, index)
 	slices.SortStableFunc(sum.Errors, func(a, b stats.ComponentError) int { return a.Latest().Compare(b.Latest()) })
+	for i := range sum.Sinks {
+		sum.Sinks[i].Explain(sum.Errors) // its process may be in another worker than its outbox
+	}
 	slices.SortStableFunc(sum.Metrics, func(a, b stats.Metric) int {
 		return cmp.Or(cmp.Compare(a.Component, b.Component), cmp.Compare(a.Task, b.Task), cmp.Compare(a.Name, b.Name))
 	})
 	return sum, err
+}
+
+// addCheckpoints adds what a worker knows of checkpoints, and of what they carry.
+func addCheckpoints(sum, s *stats.Snapshot) {
+	sum.Commit = sum.Commit.Later(s.Commit)
+	for _, c := range s.Checkpoints {
+		sum.Checkpoints = stats.AddCheckpoint(sum.Checkpoints, c)
+	}
+	for _, state := range s.States {
+		sum.States = stats.AddState(sum.States, state)
+	}
+	for _, sink := range s.Sinks {
+		sum.Sinks = stats.AddSink(sum.Sinks, sink)
+	}
+	for _, stuck := range s.Stuck {
+		sum.Stuck = stats.AddStuck(sum.Stuck, stuck)
+	}
 }
 
 // states are the states of a run. The sum of several parts has the state that comes first here.

@@ -154,6 +154,7 @@ func (c *Coordinator) Load() error {
 			folder = string(change.Value)
 			return nil
 		}
+		c.last.measure(*change)
 		known, err := c.Tasks.Restore(change)
 		if !known {
 			unknown[change.Component]++

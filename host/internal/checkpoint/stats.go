@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io/fs"
 	"path/filepath"
+	"slices"
 	"sync"
 	"syscall"
 	"time"
@@ -18,7 +19,13 @@ const sayWaitsAfter = time.Second
 
 // statistics is what snapshots say about checkpoints. The coordinator changes it.
 type statistics struct {
+	firstOwn int // index in Coordinator.changes of the first one that the last seal has added; only the coordinator uses it
+
+	sizesMu sync.Mutex            // guards sizes
+	sizes   map[string]*stateSize // by component
+
 	mu     sync.Mutex // guards all below
+	recent []stats.Checkpoint
 	known  stats.Commit
 	next   stats.Commit
 	begun  time.Time // when the next checkpoint began to wait, first of all for sinks; zero: it has not
@@ -97,6 +104,7 @@ func (c *statistics) sealed(at time.Time) {
 
 // carries notes what the current checkpoint has of this worker.
 func (c *statistics) carries(tuples int, changes []state.Change) {
+	c.measure(changes[c.firstOwn:]...) // earlier ones were measured, or are of other workers
 	size := 0
 	for i := range changes {
 		size += len(changes[i].Key) + len(changes[i].Value)
@@ -113,12 +121,27 @@ func (c *statistics) goesOn() {
 }
 
 // stored notes that the current checkpoint counts. number is 0 if another worker has stored it.
-func (c *statistics) stored(number, bytes uint64) {
+func (c *statistics) stored(round, number, bytes uint64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	wrote := number > c.known.Number || number == 0 && c.next.Written+c.next.Carried > 0
 	c.known = c.next
 	c.known.Number, c.known.Bytes, c.known.Took = number, bytes, time.Since(c.paused).Seconds()
 	c.begun = time.Time{}
+	if k := &c.known; wrote {
+		one := stats.Checkpoint{Round: round, Number: number, At: k.At, Paused: k.Paused, Took: k.Took, Written: k.Written, Carried: k.Carried}
+		c.recent = append(c.recent[max(0, len(c.recent)-stats.KeptCheckpoints+1):], one)
+	}
+}
+
+// Recent returns this worker's parts of the last checkpoints that have stored something, the oldest first.
+func (c *Coordinator) Recent() []stats.Checkpoint {
+	if c == nil {
+		return nil
+	}
+	c.last.mu.Lock()
+	defer c.last.mu.Unlock()
+	return slices.Clone(c.last.recent)
 }
 
 // Stats returns the statistics of the last checkpoint; nil: the run takes none.
@@ -141,12 +164,12 @@ type Sizer interface {
 // noteStored notes that the current checkpoint counts.
 func (c *Coordinator) noteStored() {
 	if !c.group.leads() {
-		c.last.stored(0, 0)
+		c.last.stored(c.sealed.Load(), 0, 0)
 		return
 	}
 	number, bytes := c.number, uint64(0)
 	if s, ok := c.Store.(Sizer); ok {
 		number, bytes = s.Stored()
 	}
-	c.last.stored(number, bytes)
+	c.last.stored(c.sealed.Load(), number, bytes)
 }

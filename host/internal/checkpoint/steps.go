@@ -200,6 +200,7 @@ func (c *Coordinator) add(change state.Change) { c.changes = append(c.changes, c
 // seal gathers what has changed. After an error the checkpoint must not be written: it would lack an offset or a value.
 func (c *Coordinator) seal(carry bool) (Gather, error) {
 	now := time.Now()
+	c.last.firstOwn = len(c.changes)
 	gather, err := c.Tasks.Seal(c.sealed.Load()+1, now.UnixMilli(), carry, c.add)
 	if err != nil {
 		return nil, err

@@ -61,6 +61,19 @@ func (q *Queue[T]) Add(value T, due time.Time) {
 	q.changed()
 }
 
+// Hurry makes the values due for which chosen returns true.
+func (q *Queue[T]) Hurry(chosen func(T) bool) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	for i, now := 0, time.Now(); i < len(q.entries); i++ {
+		if e := &q.entries[i]; e.due.After(now) && chosen(e.value) {
+			e.due = now
+		}
+	}
+	heap.Init(&q.entries)
+	q.changed()
+}
+
 // Take removes the values that are due, or with all set every value, and returns them in order.
 func (q *Queue[T]) Take(all bool) (values []T) {
 	if q.Len() == 0 {

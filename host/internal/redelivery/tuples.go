@@ -270,6 +270,16 @@ func (t *Tuples) Failed() (all []Failed) {
 	return all
 }
 
+// Hurry ends the delay of the failed tuples for which chosen returns true.
+func (t *Tuples) Hurry(chosen func(*Failed) bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.delayed.Hurry(func(l *lane) bool {
+		f, ok := l.failed()
+		return ok && chosen(&f)
+	})
+}
+
 // each calls f with all lanes, oldest first.
 func (t *Tuples) each(f func(*lane)) {
 	if t.Empty() {

@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/internal/notify"
@@ -43,7 +44,8 @@ type Outbox struct {
 	letters  []string    // IDs of the dead letters among the tuples since the last checkpoint
 	gone     []string    // of those in sealed
 	batching batching
-	trouble  string // why the last call of the sink has failed; "": it has not
+	trouble  string    // why the last call of the sink has failed; "": it has not
+	stalled  time.Time // see stats.Sink.Since
 
 	Decided chan struct{} // holds one element when groups have become ready
 	Room    chan struct{} // holds one element when the outbox may no longer be full
@@ -244,6 +246,9 @@ func (o *Outbox) Written(why string) (behind bool) {
 	o.sender(o.sealed[0].Commit.Writer).changed = true
 	o.sealed[0], o.trouble = nil, why
 	o.sealed, o.ready = o.sealed[1:], o.ready-1
+	if why == "" {
+		o.stalled = time.Time{}
+	}
 	if len(o.sealed) == 0 {
 		notify.Send(o.Room)
 	}

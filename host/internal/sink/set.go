@@ -168,6 +168,7 @@ func (s *Set) Await(ctx context.Context, carry bool, waits func(what func() stri
 // trouble returns how many tuples the sink has not written although it was to, and the last error; "": there was none.
 func (m *member) trouble() (tuples int, why string) {
 	tuples, why = m.outbox.Waiting()
+	why = strings.Join(strings.Fields(why), " ")               // drivers put the reason on a later line
 	for _, consumers := range m.reporter.Component.Consumers { // they write what an outbox before them emits
 		for _, c := range consumers {
 			if errors := m.reporter.Reports.Errors(c.Component); why == "" && len(errors) > 0 {

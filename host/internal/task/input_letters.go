@@ -36,14 +36,16 @@ func (t *Task) retryDelay(failures int) time.Duration {
 func (t *Task) giveUp(due *redelivery.Released) []transfer.Delivery {
 	var letters []*deadletters.Letter
 	var indexes []int
+	skipped := t.stuck.release(due)
 	for i := range due.Failed {
 		f := &due.Failed[i]
-		if !t.keepsLetters() || !redelivery.Exhausted(f.Failures, t.Settings.retryMax, false) && !t.skips.has(f) {
+		if !t.keepsLetters() || !redelivery.Exhausted(f.Failures, t.Settings.retryMax, false) && skipped[f.Index] == nil {
 			continue
 		}
 		letter, err := t.letterOf(f)
 		if err != nil {
 			t.Letters.LogProblem("a tuple has failed, and can't become a dead letter, because its values can't be encoded; it is retried", "error", err)
+			t.stuck.conclude(skipped[f.Index], "", "its values can't be encoded: "+t.Hide(err.Error()))
 			continue
 		}
 		letters, indexes = append(letters, letter), append(indexes, f.Index)
@@ -53,7 +55,12 @@ func (t *Task) giveUp(due *redelivery.Released) []transfer.Delivery {
 	}
 	answers := t.NewAnswers() // the task's own may belong to another goroutine
 	defer answers.Flush()
-	for _, i := range indexes[:t.Letters.Put(letters, "the tuple is retried instead")] {
+	stored := t.Letters.Put(letters, "the tuple is retried instead")
+	for _, i := range indexes[stored:] {
+		t.stuck.conclude(skipped[i], "", "the dead-letter list is full or can't be written; the log says which")
+	}
+	for n, i := range indexes[:stored] {
+		t.stuck.conclude(skipped[i], letters[n].ID, "")
 		d := &due.Tuples[i]
 		t.Memory.Timers.givenUp(&d.Tuple)
 		answers.Ack(nil, 0, &d.Lineage, 0)

@@ -23,9 +23,18 @@ func (t *Task) RedeliveryLineages() (list []acker.Lineage) {
 // fewestWaiting is how many tuples may wait behind failed ones however small the task's queue is.
 const fewestWaiting = 1024
 
+// mostWaiting returns how many tuples may wait for blocked keys.
+func (t *Task) mostWaiting() int { return max(t.Settings.queueTuples, fewestWaiting) }
+
+// blocksAll reports whether so many tuples wait for blocked keys that the task takes no more.
+func (t *Task) blocksAll() bool {
+	return t.Redeliveries.Blocking() && t.Redeliveries.Exceeds(t.mostWaiting(), t.Settings.QueueBytes)
+}
+
 // TakeBatch returns the redeliveries that are due, or with all set those with any delay; or else the calls for timers, or the oldest
 // batch in the queue. nil: there is none of that, or as many tuples wait for blocked keys as the queue may have.
 func (t *Task) TakeBatch(all bool) *transfer.Batch {
+	t.stuck.handedOver()
 	if !t.Env.Checkpoints.Started() || t.Env.Drain.IsCarried() {
 		return nil // tuples of the last checkpoint wait for the other workers, or for the next run
 	}
@@ -38,7 +47,7 @@ func (t *Task) TakeBatch(all bool) *transfer.Batch {
 				return batch
 			}
 		}
-		if !all && t.Redeliveries.Blocking() && t.Redeliveries.Exceeds(max(t.Settings.queueTuples, fewestWaiting), t.Settings.QueueBytes) {
+		if !all && t.blocksAll() {
 			return nil // backpressure
 		}
 	}
@@ -127,7 +136,7 @@ func (t *Task) Redeliver(d transfer.Delivery, cause *acker.Cause) {
 // redeliver has the component get a tuple again. cause is why it has failed; nil: it has not.
 func (t *Task) redeliver(key string, d transfer.Delivery, cause *acker.Cause, id uint64) {
 	due := time.Now()
-	if cause != nil {
+	if skipped := t.noteRedelivery(key, &d, cause); cause != nil && !skipped {
 		due = due.Add(t.retryDelay(d.Failures))
 	}
 	t.Memory.Timers.failed(&d.Tuple)

@@ -43,6 +43,9 @@ func (t *Task) Stats(streams []stats.Stream, edges []stats.Edge) stats.Task {
 	return s
 }
 
+// Carried returns how many of the task's tuples the last checkpoint has.
+func (t *Task) Carried() uint64 { return uint64(t.carried.Load()) }
+
 // StreamsOf returns the streams that a component's emits are counted by, without counts: the declared ones, or the default stream
 // if there are none.
 func StreamsOf(c *plan.Component) (list []stats.Stream) {

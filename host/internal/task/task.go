@@ -68,7 +68,7 @@ type Task struct {
 	unencodable     string         // why the last checkpoint could not store its tuples; "": it could
 	carried         atomic.Int64   // number of its tuples in the last checkpoint
 	restored        *restoredTree  // nil: it has no tuples of an earlier run
-	skips           skips
+	stuck           stuckTuples
 	unanchored      func() // see unanchoredBy
 	Answers         *intake.Answers
 	InFlight        *intake.InFlight   // nil for spouts

@@ -12,21 +12,23 @@ const KeptFailures = 1000
 const (
 	FailedTuple = "failed"    // a component has failed it, or has died with it
 	TimedOut    = "timed_out" // it was not answered in time
+	StuckTuple  = "stuck"     // a bolt keeps failing it, and gstorm redelivers it to that bolt
 )
 
-// Failures are messages of spouts whose trees have failed, the newest first.
+// Failures are the stuck tuples of bolts, the oldest first, and then the messages of spouts whose trees have failed, the newest first.
 type Failures struct {
-	Total    uint64    `json:"total"` // number of failed trees since the start
-	Kept     int       `json:"kept"`  // number of remembered messages
+	Total    uint64    `json:"total"`           // number of failed trees since the start
+	Kept     int       `json:"kept"`            // number of remembered messages
+	Stuck    int       `json:"stuck,omitempty"` // number of stuck tuples
 	Failures []Failure `json:"failures"`
 	// Causes groups all remembered messages by the cause of their last failure, for the latest 100 causes. Workers of older versions have none.
 	Causes []CauseGroup `json:"causes,omitempty"`
 }
 
-// Failure describes a message that has failed once or more. Message and Values are user data, which needs permission to see.
+// Failure describes a message that has failed once or more, or a stuck tuple. Message and Values are user data, which needs permission to see.
 type Failure struct {
 	Message   string       `json:"message,omitempty"` // message id as JSON
-	Component string       `json:"component"`         // id of the spout
+	Component string       `json:"component"`         // id of the spout, or of the bolt that is stuck
 	Task      int          `json:"task"`
 	Stream    string       `json:"stream"`
 	Node      string       `json:"node,omitempty"`
@@ -39,6 +41,12 @@ type Failure struct {
 	More      int          `json:"more,omitempty"` // number of values that are not shown, because there are too many
 	CauseID   string       `json:"cause_id,omitempty"`
 	Dead      bool         `json:"dead"` // it is on the dead-letter list, and the spout got an ack
+
+	// Of a StuckTuple, whose Stream is "SENDER:STREAM" and whose First is when it became stuck:
+	ID      string `json:"id,omitempty"`      // stays the same until its worker restarts
+	Key     string `json:"key,omitempty"`     // as in Stuck
+	Waiting int    `json:"waiting,omitempty"` // number of later tuples of its key that wait for it
+	Refusal string `json:"refusal,omitempty"` // why it can't be given up; "": it can
 }
 
 // FailureCause says where and why a tree has failed, as far as that is known.
@@ -102,6 +110,7 @@ type LetterChoice struct {
 func (f *Failures) Add(others Failures, node string, most int) {
 	f.Total += others.Total
 	f.Kept += others.Kept
+	f.Stuck += others.Stuck
 	for _, o := range others.Failures {
 		o.Node = node
 		f.Failures = append(f.Failures, o)
@@ -109,7 +118,22 @@ func (f *Failures) Add(others Failures, node string, most int) {
 	for _, g := range others.Causes {
 		f.Causes = AddCause(f.Causes, g)
 	}
-	slices.SortStableFunc(f.Failures, func(a, b Failure) int { return b.Last.Compare(a.Last) })
+	f.Trim(most)
+}
+
+// Trim sorts the failures, and keeps the first ones, at most the given number.
+func (f *Failures) Trim(most int) {
+	slices.SortStableFunc(f.Failures, func(a, b Failure) int {
+		switch {
+		case a.Kind == StuckTuple && b.Kind == StuckTuple:
+			return a.First.Compare(b.First)
+		case a.Kind == StuckTuple:
+			return -1
+		case b.Kind == StuckTuple:
+			return 1
+		}
+		return b.Last.Compare(a.Last)
+	})
 	f.Failures = f.Failures[:min(most, len(f.Failures))]
 }
 

@@ -37,6 +37,11 @@ type Snapshot struct {
 	Metrics []Metric `json:"metrics,omitempty"`
 	// DeadLetters is the number of the topology's dead letters on the machine of the worker. All workers of a machine have the same.
 	DeadLetters int `json:"dead_letters,omitempty"`
+	// Checkpoints are the last ones that have stored something, the oldest first.
+	Checkpoints []Checkpoint `json:"checkpoints,omitempty"`
+	States      []State      `json:"states,omitempty"` // of the bolts that checkpoints have had something of
+	Sinks       []Sink       `json:"sinks,omitempty"`  // all transactional sinks, if the run takes checkpoints
+	Stuck       []Stuck      `json:"stuck,omitempty"`  // of the bolts that have stuck tuples
 }
 
 // Trees counts the tuple trees of all spouts. Emitted is always the sum of the others except Late.
