@@ -66,6 +66,7 @@ const (
 	current       = time.Minute // a cause counts as a problem for this long after its last error
 	mostCauses    = 5           // that are named
 	mostOldCauses = 2           // that are no problem any more
+	longestError  = 2000        // bytes of a sink's error
 	hangs         = 10.0        // seconds in one call that are worth a warning
 )
 
@@ -90,6 +91,8 @@ func advise(v *TopologyView) []Advice {
 		return a.list
 	}
 	a.cluster()
+	a.stuckTuples()
+	a.sinks()
 	a.causes()
 	a.stuck()
 	a.busy()
@@ -111,6 +114,53 @@ func advise(v *TopologyView) []Advice {
 	a.trees()
 	sortWorst(a.list, func(a Advice) string { return a.Severity })
 	return a.list
+}
+
+// stuckTuples adds the bolts that keep failing a tuple.
+func (a *adviser) stuckTuples() {
+	for i := range a.Stuck {
+		s := &a.Stuck[i]
+		if a.Now.Sub(s.Since) < stats.ReportAfter {
+			continue
+		}
+		a.explained[s.Component] = true
+		one := Advice{
+			Severity: Bad, Component: s.Component, Message: s.String(), Page: "failures",
+			Detail: fmt.Sprintf("%s, for %s: %s", stats.Quantity(s.Attempts, "attempt"), cause.Age(a.Now.Sub(s.Since)), s.Reason),
+			Advice: "fix the cause, or set gstorm.retry.max to make such tuples dead letters",
+		}
+		if s.Refusal == "" {
+			one.Advice = fmt.Sprintf("fix the cause, or send it to the dead letters: gstorm failed %s give-up ID; gstorm.retry.max does that automatically", a.Name)
+		}
+		if s.Waiting > 0 {
+			one.Detail = stats.Quantity(s.Waiting, "later tuple") + " waiting; " + one.Detail
+			a.slow = cmp.Or(a.slow, "the stuck key "+s.Key+" of "+s.Component)
+		}
+		a.add(one)
+	}
+}
+
+// sinks adds the transactional sinks that are behind.
+func (a *adviser) sinks() {
+	for i := range a.Sinks {
+		s := &a.Sinks[i]
+		if !s.Behind(a.Now) {
+			continue
+		}
+		one := Advice{
+			Severity: Warn, Component: s.Component, Message: s.String(), Page: "checkpoints", Detail: "no write has failed",
+			Advice: "nothing is lost; check why the system that it writes to is slow",
+		}
+		if s.Error != "" {
+			a.explained[s.Component] = true
+			one.Severity, one.Detail = Bad, fmt.Sprintf("for %s: %s", cause.Age(a.Now.Sub(s.Since)), stats.Beginning([]byte(s.Error), longestError))
+			one.Advice = "fix the cause; checkpoints keep the tuples, and gstorm retries the write"
+		}
+		if s.Full {
+			a.slow = cmp.Or(a.slow, "the sink "+s.Component)
+		}
+		a.add(one)
+	}
 }
 
 // fault adds that commits can't be stored.
@@ -192,6 +242,9 @@ func (a *adviser) cluster() {
 func (a *adviser) causes() {
 	named, old := 0, 0
 	for _, c := range a.known {
+		if slices.ContainsFunc(a.Stuck, func(s stats.Stuck) bool { return s.Component == c.Component }) {
+			cause.Retried(&c)
+		}
 		since := a.Now.Sub(c.Last)
 		if since > current {
 			if old++; old <= mostOldCauses {

@@ -60,6 +60,18 @@ func TestAdvice(t *testing.T) {
 			"bad split: split is too slow: busy 97 % of the time (it handles 200 tuples/s, and more would come than 8 tasks can handle); set split to 8 tasks: gstorm rebalance words -e split=8"},
 		"a full disk": {TopologyView{Commit: &stats.Commit{Since: now.Add(-time.Minute), Fault: "the disk with kept is full (no space left on device)", Full: true}},
 			"bad : the topology's state can't be checkpointed: the disk with kept is full (no space left on device) (for 1 min); free some disk space; checkpoints then resume by themselves, and nothing is lost while it runs"},
+		"a stuck key that causes backpressure": {TopologyView{
+			Name: "shop", Components: []ComponentView{{ID: "s", Kind: spout, Held: 0.8}},
+			Stuck: []stats.Stuck{{Component: "total", Tuples: 1, Waiting: 2000, Full: true, Key: `["ann"]`, Attempts: 12, Reason: "no", Since: now.Add(-time.Minute)}}},
+			`bad total: total is stuck on a tuple with the key ["ann"], which causes backpressure for all keys (2000 later tuples waiting; 12 attempts, for 1 min: no); ` +
+				"fix the cause, or send it to the dead letters: gstorm failed shop give-up ID; gstorm.retry.max does that automatically\n" +
+				`info s: backpressure from full queues blocks s 80 % of the time; it waits for the stuck key ["ann"] of total`},
+		"stuck tuples that can't be given up": {TopologyView{Stuck: []stats.Stuck{{Component: "total", Tuples: 2, Attempts: 12, Reason: "no", Since: now.Add(-time.Minute), Refusal: "no checkpoints"}}},
+			"bad total: total is stuck on 2 tuples (12 attempts, for 1 min: no); fix the cause, or set gstorm.retry.max to make such tuples dead letters"},
+		"a short stall is no problem": {TopologyView{Stuck: []stats.Stuck{{Component: "total", Tuples: 1, Since: now}}, Sinks: []stats.Sink{{Component: "save", Unwritten: 9, Since: now}}}, ""},
+		"a sink that is down": {TopologyView{Components: []ComponentView{{ID: "s", Kind: spout, Held: 0.8}}, Sinks: []stats.Sink{{Component: "save", Unwritten: 900, Since: now.Add(-time.Minute), Error: "refused", Full: true}}},
+			"bad save: the sink save has not written 900 tuples; its outbox is full, which causes backpressure (for 1 min: refused); fix the cause; checkpoints keep the tuples, and gstorm retries the write\n" +
+				"info s: backpressure from full queues blocks s 80 % of the time; it waits for the sink save"},
 		"a busy spout is none": {TopologyView{Components: []ComponentView{{ID: "s", Kind: spout, Tasks: 1, Capacity: 1}}}, ""},
 		"one task gets most": {TopologyView{Components: []ComponentView{{ID: "c", Kind: bolt, Tasks: 4, Capacity: 0.9, average: 0.25, busiest: 7}}},
 			"warn c: task 7 of c is busy 90 % of the time, all its tasks on average 25 %; more tasks do not help: its grouping gives one of them most of the tuples"},

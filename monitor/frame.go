@@ -12,6 +12,7 @@ func (f *frame) plus(o *frame) frame {
 	return frame{
 		f.at, f.topology.plus(&o.topology),
 		both(f.components, o.components, (*point).plus), both(f.streams, o.streams, (*flow).plus), both(f.edges, o.edges, (*flow).plus),
+		f.checkpoint,
 	}
 }
 
@@ -20,6 +21,7 @@ func (f *frame) minus(o *frame) frame {
 	return frame{
 		f.at, f.topology.minus(&o.topology),
 		both(f.components, o.components, (*point).minus), both(f.streams, o.streams, (*flow).minus), both(f.edges, o.edges, (*flow).minus),
+		f.checkpoint,
 	}
 }
 
@@ -109,6 +111,7 @@ func (f *frame) towards(o *frame, share float64) frame {
 		both(f.components, o.components, func(x, y *point) point { return x.towards(y, share) }),
 		both(f.streams, o.streams, func(x, y *flow) flow { return x.towards(y, share) }),
 		both(f.edges, o.edges, func(x, y *flow) flow { return x.towards(y, share) }),
+		f.checkpoint,
 	}
 }
 
@@ -119,7 +122,7 @@ func (f *frame) known(known bool) frame {
 	}
 	var nothing frame
 	all := f.plus(&nothing)
-	all.topology = pointOf(all.topology.counts())
+	all.topology, all.checkpoint = pointOf(all.topology.counts()), checkpointPoint{}
 	for i := range all.components {
 		all.components[i] = pointOf(all.components[i].counts())
 	}

@@ -2,6 +2,7 @@ package monitor
 
 import (
 	"math"
+	"slices"
 	"sort"
 	"time"
 
@@ -34,6 +35,48 @@ type frame struct {
 	components []point
 	streams    []flow
 	edges      []flow
+	checkpoint checkpointPoint
+}
+
+// checkpointPoint has the duration and size of the last checkpoint at a moment, and what sinks have not written. Nodes do not keep these.
+type checkpointPoint struct {
+	known                           bool
+	took, pause, written, unwritten float32
+	states                          []float32 // bytes, by the index of the component; NaN: it has no state
+}
+
+func (h *history) checkpointOf(s *stats.Snapshot) (p checkpointPoint) {
+	if c := s.Commit; c != nil && c.Number > 0 {
+		p = checkpointPoint{known: true, took: float32(c.Took * 1000), pause: float32(c.Paused * 1000), written: float32(c.Written)}
+	}
+	for i := range s.Sinks {
+		p.unwritten += float32(s.Sinks[i].Unwritten)
+	}
+	if len(s.States) > 0 {
+		p.states = slices.Repeat([]float32{float32(math.NaN())}, len(h.components))
+	}
+	for _, state := range s.States {
+		if at, known := h.components[state.Component]; known {
+			p.states[at] = float32(state.Bytes)
+		}
+	}
+	return p
+}
+
+// checkpointSeries returns the values of a moment by the names of their series, for a component or for the topology ("").
+func (h *history) checkpointSeries(p *checkpointPoint, component string) map[string]float64 {
+	values := map[string]float64{}
+	if component == "" && p.known {
+		values["checkpoint_ms"], values["checkpoint_pause_ms"] = float64(p.took), float64(p.pause)
+		values["checkpoint_bytes"], values["unwritten"] = float64(p.written), float64(p.unwritten)
+	}
+	own, known := h.components[component]
+	for at, size := range p.states {
+		if (component == "" || known && at == own) && !math.IsNaN(float64(size)) {
+			values["state_bytes"] += float64(size)
+		}
+	}
+	return values
 }
 
 // point has the cumulative counts of a component, and its latencies, capacity and queues at that moment.
@@ -97,6 +140,7 @@ func (h *history) add(t *totals, s *stats.Snapshot, capacity map[string]float64)
 	for key, c := range t.edges {
 		f.edges = put(f.edges, place(h.edges, key), flow{c.executed, c.acked, c.failed})
 	}
+	f.checkpoint = h.checkpointOf(s)
 	h.keep(f)
 }
 
@@ -277,6 +321,12 @@ func (h *history) series(component string, now time.Time, since time.Duration, p
 			"emitted": float64(d.emitted) / seconds, "acked": float64(d.acked) / seconds, "failed": float64(d.failed) / seconds, "executed": float64(d.executed) / seconds,
 			"p50": float64(later.p50), "p99": float64(later.p99), "queue": float64(later.queue), "pending": float64(later.pending), "capacity": float64(later.capacity),
 		} {
+			all.Series[name][i] = &value
+		}
+		for name, value := range h.checkpointSeries(&frames[b].checkpoint, component) {
+			if all.Series[name] == nil {
+				all.Series[name] = make([]*float64, n)
+			}
 			all.Series[name][i] = &value
 		}
 	}

@@ -201,3 +201,29 @@ func TestRatesCapacityAndHistory(t *testing.T) {
 		t.Errorf("a mean of %g ms, want 2", mean)
 	}
 }
+
+func TestHistoryOfStateAndCheckpoints(t *testing.T) {
+	r := newRecord()
+	for second := 1; second <= 3; second++ {
+		s := snapshotAt(float64(second), 1)
+		s.Components = append(s.Components, stats.Component{ID: "other", Kind: bolt}, stats.Component{ID: "stateless", Kind: bolt})
+		s.Commit = &stats.Commit{Number: 1, Took: 0.25, Written: 64}
+		s.States = []stats.State{{Component: "b", Bytes: uint64(100 * second)}, {Component: "other", Bytes: 7}}
+		r.take(begin.Add(time.Duration(second)*time.Second), s, nil)
+	}
+	for _, c := range []struct {
+		component, series string
+		want              []float64
+	}{
+		{"b", "state_bytes", []float64{200, 300}}, {"", "state_bytes", []float64{207, 307}}, {"stateless", "state_bytes", nil},
+		{"", "checkpoint_ms", []float64{250, 250}}, {"", "checkpoint_bytes", []float64{64, 64}},
+	} {
+		var got []float64
+		for _, v := range r.history.series(c.component, r.now().at, 2*time.Second, 2).Series[c.series] {
+			got = append(got, *v)
+		}
+		if !slices.Equal(got, c.want) {
+			t.Errorf("%s of %q: %v, want %v", c.series, c.component, got, c.want)
+		}
+	}
+}

@@ -37,6 +37,9 @@ func TestFailuresAndDeadLetters(t *testing.T) {
 		{"words/dead-letters/drop", `{}`, 400, `say which`},
 		{"words/dead-letters/drop", `{"all":true,"ids":["l1"]}`, 400, `say which`},
 		{"words/dead-letters/drop", `{"al":true}`, 400, `can't be read`},
+		{"words/failures/give-up", `{}`, 400, `say which`},
+		{"words/failures/give-up", `{"ids":["s1"]}`, 404, `there is no stuck tuple`},
+		{"words/failures/give-up", `{"all":true}`, 200, `{"tuples":[]}`},
 		{"wrods/dead-letters/drop", `{"ids":["l1"]}`, 404, `did you mean`},
 	} {
 		if status, text := server.Ask(t, http.MethodPost, base+c.path, c.body); status != c.status || !strings.Contains(text, c.want) {

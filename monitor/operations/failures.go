@@ -8,13 +8,14 @@ import (
 	"github.com/gstorm/gstorm/monitor"
 )
 
-// Failures returns the newest failed messages of the spouts, as stats.Failures. With the role read a client sees which failed and why. Values and
-// the ids of messages are data, and need the role operate.
+// Failures returns the stuck tuples of the bolts and the newest failed messages of the spouts, as stats.Failures. With the role read a client
+// sees which failed and why. Values and the ids of messages are data, and need the role operate.
 var Failures = Operation{
 	Route: "GET failures", Role: monitor.Read,
 	Doc: Doc{
-		Summary: "Messages of spouts whose trees have failed or timed out, the newest first: how often, where and why, and the values if they are known.",
-		Remark:  dataRemark, Parameters: []Parameter{lastParameter}, Answer: `{"total", "kept", "failures": […]}`,
+		Summary: "Tuples that a bolt is stuck on, the oldest first, then messages of spouts whose trees have failed or timed out, the newest first: " +
+			"how often, where and why, and the values if they are known.",
+		Remark: dataRemark, Parameters: []Parameter{lastParameter}, Answer: `{"total", "kept", "stuck", "failures": […]}`,
 	},
 	Do: answerFailures, Name: "failures", Question: failuresQuestion,
 }

@@ -20,7 +20,7 @@ import (
 func Table() []*Operation {
 	return []*Operation{
 		&Activate, &Deactivate, &Rebalance, &Kill, &RestartTask, &RestartComponent, &LogLevels, &SetLogLevel,
-		&Logs, &Tap, &ListTraces, &ShowTrace, &ExportTrace, &Failures, &DeadLetters, &ReplayLetters, &DropLetters, &ListProcesses, &ShowProfile,
+		&Logs, &Tap, &ListTraces, &ShowTrace, &ExportTrace, &Failures, &GiveUp, &DeadLetters, &ReplayLetters, &DropLetters, &ListProcesses, &ShowProfile,
 		&ListQueries, &ChangeQueries, &ExplainQuery,
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -23,17 +24,31 @@ func lastFlag() cli.Flag {
 
 func (g *group) failedCommand() *cli.Command {
 	return command.New(cli.Command{
-		Name: "failed", Usage: "list the failed messages of a topology, with their causes", ArgsUsage: "NAME",
-		Description: `Lists spouts' messages whose tuple trees have failed or timed out since the topology started, the newest first: how often each has
+		Name: "failed", Usage: "list stuck tuples and failed messages, or give stuck tuples up", ArgsUsage: "NAME [give-up ID...]",
+		Description: `Lists the tuples that a bolt is stuck on, with their key, attempts and values. With state or checkpoints, gstorm redelivers a failed
+tuple to its bolt, and the later tuples of its key wait. give-up makes a dead letter of it, so that they continue.
+
+Also lists spouts' messages whose tuple trees have failed or timed out since the topology started, the newest first: how often each has
 failed, the component that failed it, the file and line if they are known, and the values. The values are shown if the spout's task had
 another failure within the minute before, or if gstorm.retry.max is set. Each task of a spout keeps the last 1,000 failed messages.
 
    gstorm failed word_count
-   gstorm failed word_count --run         for the gstorm run --ui on this machine`,
+   gstorm failed word_count --run         for the gstorm run --ui on this machine
+   gstorm failed word_count give-up 5d1c07e2b9a4`,
 		Flags: command.ClusterFlags(
-			command.RunFlag(), lastFlag(), command.JSONFlag(),
+			command.RunFlag(), &cli.BoolFlag{Name: "all", Usage: "give up all stuck tuples", DisableDefaultText: true}, lastFlag(), command.JSONFlag(),
 		),
-		Action: command.Asked([]string{"NAME"}, g.failed),
+		Action: func(c *cli.Context) error {
+			switch what := c.Args().Get(1); {
+			case what == "give-up":
+				return g.giveUp(c)
+			case what != "":
+				return command.Usagef(c, "unexpected argument %q: the only action is give-up", what)
+			case c.Bool("all"):
+				return command.Usagef(c, "--all belongs to give-up")
+			}
+			return command.Asked([]string{"NAME"}, g.failed)(c)
+		},
 	})
 }
 
@@ -46,10 +61,14 @@ func (g *group) failed(c *cli.Context, ask *api.Client) error {
 	if c.Bool("json") {
 		return g.env.PrintJSON(all)
 	}
-	if all.Total == 0 {
+	if all.Total+uint64(all.Stuck) == 0 {
 		_, err := fmt.Fprintln(g.env.Stderr, "no message has failed")
 		return err
 	}
+	if err := g.printStuck(c.Args().First(), &all); err != nil || all.Total == 0 {
+		return err
+	}
+	all.Failures = slices.DeleteFunc(all.Failures, func(f stats.Failure) bool { return f.Kind == stats.StuckTuple })
 	rows := [][]string{{"last", "spout", "times", "where", "why", "message", "values"}}
 	for i := range all.Failures {
 		f := &all.Failures[i]

@@ -12,6 +12,7 @@ import (
 	"github.com/gstorm/gstorm/cluster/api"
 	"github.com/gstorm/gstorm/internal/cli/command"
 	"github.com/gstorm/gstorm/internal/cli/terminal"
+	"github.com/gstorm/gstorm/internal/observe/stats"
 	"github.com/gstorm/gstorm/monitor"
 )
 
@@ -19,8 +20,11 @@ func (g *group) statusCommand() *cli.Command {
 	return command.New(cli.Command{
 		Name: "status", Usage: "show the state, workers, counts and errors of a topology", ArgsUsage: "NAME",
 		Description: `Shows a topology's state, where its workers run, their counts, the last errors, and what keeps workers
-from running. For a topology that has ended, it shows who ended it, its counts and last errors, as long as the cluster keeps its record; NAME may then be its id.`,
+from running. For a topology that has ended, it shows who ended it, its counts and last errors, as long as the cluster keeps its record; NAME may then be its id.
+If it takes checkpoints, it also shows the last ones, the state of each bolt, and what each sink has not written. For a gstorm run --ui
+it shows only that, and the advice.`,
 		Flags: command.ClusterFlags(
+			command.RunFlag(),
 			&cli.BoolFlag{Name: "links", Usage: "also show the traffic between workers", DisableDefaultText: true},
 			command.JSONFlag(),
 		),
@@ -29,6 +33,9 @@ from running. For a topology that has ended, it shows who ended it, its counts a
 }
 
 func (g *group) status(c *cli.Context, ask *api.Client) error {
+	if c.IsSet("run") {
+		return g.statusOfRun(c, ask)
+	}
 	get := ask.Topology
 	if c.Bool("links") {
 		get = ask.TopologyLinks
@@ -44,6 +51,44 @@ func (g *group) status(c *cli.Context, ask *api.Client) error {
 		return err
 	}
 	return g.writeAdvice(c.Context, ask, s.Name)
+}
+
+// statusOfRun is `gstorm status --run`. A run has no workers and no placement, so this is the document of its web UI.
+func (g *group) statusOfRun(c *cli.Context, ask *api.Client) error {
+	document, err := documentOf(c.Context, ask, terminal.Place{Topology: c.Args().First()})
+	if err != nil {
+		return command.WithHint(c, err)
+	}
+	if c.Bool("json") {
+		return g.env.PrintJSON(document)
+	}
+	v := document.(*monitor.TopologyView)
+	_, _ = fmt.Fprintln(g.env.Stdout, terminal.Escape(v.Name+": "+v.State))
+	if line := terminal.Commit(v.Commit, v.Now); line != "" {
+		_, _ = fmt.Fprintln(g.env.Stdout, line)
+	}
+	if err := g.writeCheckpoints(&stats.Snapshot{Checkpoints: v.Checkpoints, States: v.States, Sinks: v.Sinks}); err != nil {
+		return err
+	}
+	return terminal.WriteAdvice(g.env.Stdout, v.Advice, g.env.Style())
+}
+
+// writeCheckpoints prints the last checkpoints, the states of the bolts, and the sinks with their whole errors.
+func (g *group) writeCheckpoints(s *stats.Snapshot) error {
+	for _, rows := range terminal.CheckpointTables(s, time.Now()) {
+		_, _ = fmt.Fprintln(g.env.Stdout)
+		if err := g.env.PrintTable(rows); err != nil {
+			return err
+		}
+	}
+	for i := range s.Sinks {
+		if sink := &s.Sinks[i]; sink.Error != "" {
+			for line := range strings.Lines(sink.Component + ": " + sink.Error) {
+				_, _ = fmt.Fprintln(g.env.Stdout, "  "+terminal.Escape(strings.TrimRight(line, "\n")))
+			}
+		}
+	}
+	return nil
 }
 
 // writeAdvice prints what is wrong with a topology and what to do about it, as the web page says it.
@@ -90,6 +135,9 @@ func (g *group) writeStatus(s *api.TopologyStatus) error {
 		if err := g.env.PrintTable(rows); err != nil {
 			return err
 		}
+	}
+	if err := g.writeCheckpoints(&s.Stats); err != nil {
+		return err
 	}
 	if err := g.writeLinks(s.Links); err != nil || len(s.Stats.Components) == 0 {
 		return err

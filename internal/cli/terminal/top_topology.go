@@ -99,6 +99,22 @@ func componentColumns(v *monitor.TopologyView) []column[*monitor.ComponentView] 
 		columns = append(columns, column[view]{title: "behind", width: 6,
 			value: func(c view) string { return behind(c.Time) }, style: func(c view) style { return stuck(c.Time) }})
 	}
+	if len(v.States) > 0 {
+		columns = append(columns, column[view]{title: "state", width: 6, value: func(c view) string {
+			if at := slices.IndexFunc(v.States, func(s stats.State) bool { return s.Component == c.ID }); at >= 0 {
+				return byteSize(v.States[at].Bytes)
+			}
+			return "-"
+		}})
+	}
+	if len(v.Sinks) > 0 {
+		columns = append(columns, column[view]{title: "unwritten", width: 9, value: func(c view) string {
+			if at := slices.IndexFunc(v.Sinks, func(s stats.Sink) bool { return s.Component == c.ID }); at >= 0 {
+				return short(uint64(v.Sinks[at].Unwritten))
+			}
+			return "-"
+		}})
+	}
 	return columns
 }
 
@@ -121,7 +137,7 @@ func stuck(t *monitor.TimeView) style {
 	return plain
 }
 
-var componentDropped = []string{"memory", "p50 ms", "cpu", "ack/s", "tasks", "restarts", "held", "emit/s", "p99 ms", "errors", "queue", "fail/s", "busy", "behind", "exec/s"}
+var componentDropped = []string{"memory", "p50 ms", "cpu", "ack/s", "tasks", "restarts", "held", "state", "unwritten", "emit/s", "p99 ms", "errors", "queue", "fail/s", "busy", "behind", "exec/s"}
 
 func executedRate(kind string, r *monitor.Rates) string {
 	if kind == string(gstorm.SpoutKind) {

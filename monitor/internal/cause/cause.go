@@ -103,6 +103,9 @@ func Often(c *Cause, now time.Time) string {
 	return fmt.Sprintf("%s %ss, first %s ago, last %s ago", Grouped(c.Count), noun, Age(now.Sub(c.First)), Age(now.Sub(c.Last)))
 }
 
+// Retried records that the errors of a cause are attempts at the same tuples, so that Often does not count them as tuples.
+func Retried(c *Cause) { c.tuples = false }
+
 // Age returns a duration in its largest unit: "3 s", "2 min", "5 h", "4 days".
 func Age(d time.Duration) string {
 	switch d = max(d, 0); {
