@@ -18,6 +18,7 @@ const views = {
   traces: async () => (await import('./views/traces.js')).traces,
   failures: async () => (await import('./views/failures.js')).failures,
   'dead-letters': async () => (await import('./views/dead-letters.js')).deadLetters,
+  checkpoints: async () => (await import('./views/checkpoints.js')).checkpoints,
   queries: async () => (await import('./views/queries.js')).queries,
   log: async () => (await import('./views/log.js')).topologyLog,
   events: async () => (await import('./views/events.js')).events,

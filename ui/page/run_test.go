@@ -21,11 +21,17 @@ import (
 func startBusy(t *testing.T) string {
 	t.Helper()
 	libraries.Programs(t, "ruby")
+	return startRun(t, "testdata/busy.rb")
+}
+
+// startRun starts gstorm run --ui with more arguments. It returns where its page is.
+func startRun(t *testing.T, args ...string) string {
+	t.Helper()
 	gstorm, err := programtest.Gstorm()
 	if err != nil {
 		t.Fatal(err)
 	}
-	cmd := exec.Command(gstorm, "run", "testdata/busy.rb", "--ui", ":0", "--summary", "none")
+	cmd := exec.Command(gstorm, append([]string{"run", "--ui", ":0", "--summary", "none"}, args...)...)
 	stderr, err := cmd.StderrPipe()
 	if err != nil {
 		t.Fatal(err)

@@ -1,7 +1,7 @@
 // How it was: charts of a topology's or a component's history, with one cursor for all.
 import { h, keyed, put, set, text } from '../dom.js';
 import { get } from '../api.js';
-import { clean, clock, count, moment, ms, name as shown, percent, rate } from '../format.js';
+import { bytes, clean, clock, count, moment, ms, name as shown, percent, rate } from '../format.js';
 import { topologyPath } from '../links.js';
 
 const ranges = [[600, '10 min', '10m'], [10800, '3 h', '3h'], [86400, '1 d', '1d'], [0, 'all', 'all']];
@@ -18,6 +18,7 @@ function choose(range) {
 }
 const points = 240;
 const per = (n) => n == null ? '–' : `${rate(n)}/s`;
+const size = (n) => n === 0 ? '0 B' : bytes(n);
 const line = (key, label, colour, write) => ({ key, label, colour, write });
 
 const kinds = {
@@ -33,6 +34,14 @@ const kinds = {
     { title: 'Capacity', most: 1, series: [line('capacity', 'capacity', '--c1', percent)] },
     { title: 'Queue', series: [line('queue', 'queue', '--c1', count)] },
     { title: 'Failed', series: [line('failed', 'failed', '--bad', per)] },
+    { title: 'State', optional: true, series: [line('state_bytes', 'state', '--c1', size)] },
+  ],
+  checkpoints: [
+    { title: 'Duration', series: [line('checkpoint_ms', 'duration', '--c1', ms)] },
+    { title: 'Pause', series: [line('checkpoint_pause_ms', 'pause', '--c3', ms)] },
+    { title: 'Checkpoint size', series: [line('checkpoint_bytes', 'written', '--c1', size)] },
+    { title: 'State of all bolts', optional: true, series: [line('state_bytes', 'state', '--c1', size)] },
+    { title: 'Unwritten tuples', series: [line('unwritten', 'unwritten', '--c1', count)] },
   ],
 };
 
@@ -48,7 +57,7 @@ function loadPlotter() {
   return plotter;
 }
 
-// charts makes them; kind is "spout" (what a topology has, too) or "bolt". uptime() is for the range of all. close() ends it.
+// charts makes them; kind is "spout" (what a topology has, too), "bolt" or "checkpoints". uptime() is for the range of all. close() ends it.
 export function charts(topology, component, kind, uptime) {
   let [since] = chosen = wanted();
   if (chosen !== ranges[0]) choose(chosen); // the address may not have it yet
@@ -119,7 +128,8 @@ function colour(name) {
   return value;
 }
 
-function chart({ title, series, most }) {
+// chart makes one; an optional one is hidden while it has no values.
+function chart({ title, series, most, optional }) {
   const values = series.map(() => h('span', { class: 'value' }));
   const legend = h('figcaption', null, h('strong', null, title), series.map((one, i) => {
     const swatch = h('i', { 'aria-hidden': 'true' });
@@ -128,7 +138,7 @@ function chart({ title, series, most }) {
   }), h('time', { class: 'soft' }));
   const space = h('div', { class: 'plot', role: 'img' });
   const empty = h('p', { class: 'empty' }, 'Nothing yet. Numbers come a few seconds after the start.');
-  const element = h('figure', null, legend, space, empty);
+  const element = h('figure', { hidden: optional }, legend, space, empty);
   let plot = null;
   let data = null;
   let range = 600;
@@ -207,6 +217,7 @@ function chart({ title, series, most }) {
       const length = Math.max(0, ...lists.map((l) => l.length));
       data = [Array.from({ length }, (_, i) => from + i * (past.step || 1)), ...lists.map((l) => Array.from({ length }, (_, i) => l[i] ?? null))];
       const some = lists.some((l) => l.some((n) => n != null));
+      element.hidden = Boolean(optional) && !some;
       empty.hidden = some;
       space.hidden = !some;
       if (!some) return;

@@ -7,6 +7,7 @@ export const pages = [
   { id: 'traces', title: 'Traces' },
   { id: 'failures', title: 'Failed tuples' },
   { id: 'dead-letters', title: 'Dead letters' },
+  { id: 'checkpoints', title: 'Checkpoints', of: 'checkpoints' }, // where it takes some
   { id: 'queries', title: 'Queries', of: 'queries' }, // where the built-in bolt runs them
   { id: 'log', title: 'Log' },
   { id: 'events', title: 'Events', of: 'cluster' }, // a run has none

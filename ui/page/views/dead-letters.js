@@ -89,7 +89,7 @@ export function deadLetters({ topo }) {
     letters = found.letters ?? [];
     total = Math.max(found.total || 0, letters.length);
     for (const id of chosen) if (!letters.some((l) => l.id === id)) chosen.delete(id);
-    off.hidden = found.max > 0;
+    off.hidden = found.max > 0 || letters.length > 0;
     search.element.hidden = facts.hidden = list.element.hidden = !(found.max > 0) && letters.length === 0;
     show();
   }, problem);

@@ -7,7 +7,7 @@ import { tabs } from '../parts/pages.js';
 import { instead } from './frame.js';
 
 // ofRunning are the pages that a topology has only while it runs.
-const ofRunning = ['traces', 'failures', 'queries'];
+const ofRunning = ['traces', 'failures', 'checkpoints', 'queries'];
 
 // boardPill leads to a board.
 function boardPill(topo, { id }) {
@@ -22,9 +22,9 @@ function commit({ commit: c, now }) {
   return `checkpoint ${c.number} ${age((new Date(now) - new Date(c.at)) / 1000)} ago${c.bytes > 0 ? `, state ${bytes(c.bytes)}` : ''}`;
 }
 
-// letters shows the number of dead letters on their tab.
-function letters(nav, n) {
-  const link = nav.querySelector('[data-page=dead-letters]');
+// badge shows a number on a tab.
+function badge(nav, page, n) {
+  const link = nav.querySelector(`[data-page=${page}]`);
   if (!link.lastElementChild) link.append(' ', h('b', { class: 'number-of' }));
   text(link.lastElementChild, n > 0 ? count(n) : '');
 }
@@ -52,10 +52,11 @@ export function topologyPageWith(topo, id, bar, ...body) {
         .filter(Boolean).map((part) => shown(part, 200)).join(' · '));
       bar.update(t);
       set(element, 'data-ended', t.status === 'ended');
-      const has = [t.kind, ...(t.components ?? []).map((c) => c.command)];
+      const has = [t.kind, t.commit && 'checkpoints', ...(t.components ?? []).map((c) => c.command)];
       for (const a of nav.querySelectorAll('[data-of]')) a.parentNode.hidden = !has.includes(a.dataset.of);
       for (const page of ofRunning) nav.querySelector(`[data-page=${page}]`).parentNode.hidden ||= Boolean(t.end);
-      letters(nav, t.dead_letters);
+      badge(nav, 'dead-letters', t.dead_letters);
+      badge(nav, 'failures', (t.stuck ?? []).reduce((n, s) => n + s.tuples, 0));
       boards.hidden = !t.boards?.length;
       keyed(boards, t.boards ?? [], (b) => b.id, (b) => boardPill(topo, b));
     },
