@@ -32,6 +32,7 @@ func (e *exposed) topology() {
 		e.send(commitPaused, c.Paused)
 		e.send(stateBytes, float64(c.Bytes))
 	}
+	e.checkpointed()
 	for i := range s.Components {
 		e.component(&s.Components[i])
 	}
@@ -50,6 +51,32 @@ func (e *exposed) topology() {
 		e.send(edgeFailed, float64(edge.Failed), edge.Component, edge.Source, edge.Stream)
 	}
 	e.reported(s.Metrics)
+}
+
+// checkpointed sends the sizes of what checkpoints store.
+func (e *exposed) checkpointed() {
+	s := &e.Stats
+	if c := s.Commit; c != nil && !c.At.IsZero() {
+		e.send(commitWritten, float64(c.Written))
+	}
+	for _, state := range s.States {
+		e.send(stateSize, float64(state.Bytes), state.Component)
+		e.send(stateValues, float64(state.Values), state.Component)
+		e.send(carried, float64(state.Carried), state.Component)
+	}
+	for _, stuck := range s.Stuck {
+		e.send(stuckTuples, float64(stuck.Tuples), stuck.Component)
+		e.send(stuckWaiting, float64(stuck.Waiting), stuck.Component)
+		e.send(stuckSince, float64(stuck.Since.UnixMilli())/1000, stuck.Component)
+	}
+	for _, sink := range s.Sinks {
+		failing := 0.0
+		if sink.Error != "" {
+			failing = 1
+		}
+		e.send(unwritten, float64(sink.Unwritten), sink.Component)
+		e.send(sinkFailing, failing, sink.Component)
+	}
 }
 
 func (e *exposed) component(c *stats.Component) {

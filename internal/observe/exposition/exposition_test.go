@@ -27,7 +27,10 @@ func topology() exposition.Topology {
 	latency := stats.Latency{Count: 4, Mean: 250, P50: 200, P99: 500, Max: 600}
 	return exposition.Topology{Stats: stats.Snapshot{
 		Topology: "wc", State: stats.Running, Started: began, Trees: stats.Trees{Emitted: 10, Acked: 7, Failed: 1, TimedOut: 1, Pending: 1, Late: 2},
-		Commit: &stats.Commit{Number: 812, At: began.Add(time.Hour), Paused: 0.25, Took: 0.5, Bytes: 4096},
+		Commit: &stats.Commit{Number: 812, At: began.Add(time.Hour), Paused: 0.25, Took: 0.5, Bytes: 4096, Written: 512},
+		States: []stats.State{{Component: "count", Values: 7, Bytes: 70, Carried: 3}},
+		Sinks:  []stats.Sink{{Component: "count", Unwritten: 40, Error: "refused"}},
+		Stuck:  []stats.Stuck{{Component: "count", Tuples: 1, Waiting: 2, Since: began}},
 		Components: []stats.Component{
 			{ID: "lines", Kind: "spout", Tasks: 1, Emitted: 10, Transferred: 10, Acked: 7, Failed: 2, InFlight: 1, Latency: latency},
 			{ID: "count", Kind: "bolt", Tasks: 1, Executed: 9, Acked: 8, Failed: 1, Queue: 3, Restarts: 2, Errors: 5, Lost: 4},

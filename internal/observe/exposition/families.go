@@ -35,8 +35,8 @@ var (
 	treesPending    = gauge("topology_trees_pending", "Trees that have not ended.")
 	commitNumber    = gauge("topology_commits", "Commits since the topology has its state.")
 	commitTime      = gauge("topology_last_commit_time_seconds", "The moment whose state the last checkpoint has, in seconds since 1970.")
-	commitTook      = gauge("topology_last_commit_duration_seconds", "Time from when spouts had to wait for the last checkpoint until it was stored.")
-	commitPaused    = gauge("topology_last_commit_pause_seconds", "How long spouts had to wait for the last checkpoint.")
+	commitTook      = gauge("topology_last_commit_duration_seconds", "Time from the start of the last checkpoint's pause until it was stored.")
+	commitPaused    = gauge("topology_last_commit_pause_seconds", "How long the last checkpoint paused the data path.")
 	stateBytes      = gauge("topology_state_bytes", "Size of the files with the state of the topology; 0 if it is not known.")
 	metricsLeftOut  = gauge("topology_reported_metrics_left_out", "Values reported by components that are left out here, because there are too many.")
 	streamEmitted   = counter("stream_emitted_total", "Tuples emitted on a stream.", "component", "stream")
@@ -44,6 +44,19 @@ var (
 	edgeExecuted    = counter("edge_executed_total", "Tuples that a bolt has received from one of its inputs.", "component", "source", "stream")
 	edgeAcked       = counter("edge_acked_total", "Tuples from one of its inputs that a bolt has acked.", "component", "source", "stream")
 	edgeFailed      = counter("edge_failed_total", "Tuples from one of its inputs that a bolt has failed.", "component", "source", "stream")
+)
+
+// Metrics of what checkpoints store. Each node reports the part of its workers.
+var (
+	commitWritten = gauge("topology_last_commit_written_bytes", "Size of the keys and values that the last checkpoint wrote.")
+	stateSize     = gauge("component_state_bytes", "Size of the keys and values of a bolt's state at the last checkpoint; an estimate for a large state.", "component")
+	stateValues   = gauge("component_state_values", "Values in a bolt's state at the last checkpoint; an estimate for a large state.", "component")
+	carried       = gauge("component_carried_tuples", "Unanswered tuples of a bolt in the last checkpoint.", "component")
+	stuckTuples   = gauge("component_stuck_tuples", "Tuples that a bolt has failed at least twice, and that are still retried.", "component")
+	stuckWaiting  = gauge("component_stuck_waiting_tuples", "Tuples that wait for a stuck tuple of their key.", "component")
+	stuckSince    = gauge("component_stuck_start_time_seconds", "When the oldest stuck tuple of a bolt became stuck, in seconds since 1970.", "component")
+	unwritten     = gauge("component_unwritten_tuples", "Checkpointed tuples that a transactional sink has not written.", "component")
+	sinkFailing   = gauge("component_sink_failing", "1 if the last write of a transactional sink has failed, otherwise 0.", "component")
 )
 
 // counts are the metrics that both components and tasks have.
