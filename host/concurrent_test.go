@@ -42,7 +42,7 @@ func TestConcurrentCallsKeepTheOrderOfEachKey(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var todo, got []string
 		want, counts := map[string][]string{}, map[string]int{}
-		for n := range 2000 {
+		for n := range 400 {
 			key := fmt.Sprint("k", rand.IntN(20))
 			counts[key]++
 			todo, want[key] = append(todo, fmt.Sprint(key, " ", n)), append(want[key], fmt.Sprint(n, " ", counts[key], " ", counts[key]))

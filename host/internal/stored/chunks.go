@@ -99,6 +99,27 @@ func (n *Next) cut() {
 	n.times, n.at, n.watermark = n.times[:0], 0, 0
 }
 
+// Part is tuples in their stored form. The zero value is empty.
+type Part struct {
+	values []string
+	tuples int
+}
+
+// Part calls add, which adds tuples, and returns these for Repeat.
+func (n *Next) Part(add func() error) (Part, error) {
+	n.cut()
+	values, tuples := len(n.values), n.tuples
+	err := add()
+	n.cut()
+	return Part{slices.Clone(n.values[values:]), n.tuples - tuples}, err
+}
+
+// Repeat adds the tuples of a part again, without encoding them.
+func (n *Next) Repeat(p Part) {
+	n.cut()
+	n.values, n.tuples = append(n.values, p.values...), n.tuples+p.tuples
+}
+
 // Store calls add with the changes that replace the stored tuples by these. The changes have no Component.
 func (n *Next) Store(now int64, add func(state.Change)) {
 	n.cut()

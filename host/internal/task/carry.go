@@ -17,7 +17,21 @@ import (
 // unanswered are the tuples of a task at the moment of a checkpoint, in the order in which its component has to get them again.
 type unanswered struct {
 	admitted []iter.Seq[transfer.Delivery] // they were ordered with the task's timers already
+	taken    []iter.Seq[transfer.Delivery] // from the queue, and not ordered with the timers yet
 	queued   []iter.Seq[transfer.Delivery]
+	batches  []pinned // of queued
+}
+
+// pinned identifies the tuples of a batch in a queue, because the memory of a pinned batch is not used again.
+type pinned struct {
+	batch  *transfer.Batch
+	tuples int
+}
+
+// storedQueue is a task's queue in the last checkpoint. That of a stuck task is not encoded again.
+type storedQueue struct {
+	batches []pinned
+	part    stored.Part
 }
 
 // Prepare implements checkpoint.Tasks.
@@ -63,11 +77,13 @@ func (t *Task) unanswered() (u unanswered) {
 	if c := t.Cursor; c.Batch != nil {
 		u.admitted = append(u.admitted, c.Batch.Pin(c.Handed-t.InCall))
 	}
-	add(&u.queued, lanes[redelivery.Unadmitted]...)
+	add(&u.taken, lanes[redelivery.Unadmitted]...)
 	if s := t.Memory.Timers; s != nil && s.rest != nil {
-		u.queued = append(u.queued, s.rest.Pin(s.done))
+		u.taken = append(u.taken, s.rest.Pin(s.done))
 	}
-	t.Queue.Each(func(b *transfer.Batch) { u.queued = append(u.queued, b.Pin(0)) })
+	t.Queue.Each(func(b *transfer.Batch) {
+		u.queued, u.batches = append(u.queued, b.Pin(0)), append(u.batches, pinned{b, b.Len()})
+	})
 	return u
 }
 
@@ -76,7 +92,10 @@ func (t *Task) gather(u unanswered, now int64, add func(state.Change)) (int, *ch
 	next := t.chunks.Next()
 	err := t.encode(u.admitted, next)
 	if next.Admitted(); err == nil {
-		err = t.encode(u.queued, next)
+		err = t.encode(u.taken, next)
+	}
+	if err == nil {
+		err = t.encodeQueue(u, next)
 	}
 	if err != nil {
 		t.unencodable = err.Error()
@@ -89,6 +108,18 @@ func (t *Task) gather(u unanswered, now int64, add func(state.Change)) (int, *ch
 	t.unencodable = ""
 	t.carried.Store(int64(next.Len()))
 	return next.Len(), nil
+}
+
+func (t *Task) encodeQueue(u unanswered, to *stored.Next) error {
+	if slices.Equal(u.batches, t.queued.batches) {
+		to.Repeat(t.queued.part)
+		return nil
+	}
+	part, err := to.Part(func() error { return t.encode(u.queued, to) })
+	if err == nil {
+		t.queued = storedQueue{u.batches, part}
+	}
+	return err
 }
 
 func (t *Task) encode(lists []iter.Seq[transfer.Delivery], to *stored.Next) error {

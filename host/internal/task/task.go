@@ -64,10 +64,11 @@ type Task struct {
 	opening         atomic.Bool    // Open has not returned
 	loose           atomic.Bool    // see NoteLoose
 	writesGroups    bool           // the component is the process of a sink, and only gets the groups of its outbox
-	chunks          *stored.Chunks // only checkpoints use this and the next
-	unencodable     string         // why the last checkpoint could not store its tuples; "": it could
-	carried         atomic.Int64   // number of its tuples in the last checkpoint
-	restored        *restoredTree  // nil: it has no tuples of an earlier run
+	chunks          *stored.Chunks // only checkpoints use this and the next two
+	queued          storedQueue
+	unencodable     string        // why the last checkpoint could not store its tuples; "": it could
+	carried         atomic.Int64  // number of its tuples in the last checkpoint
+	restored        *restoredTree // nil: it has no tuples of an earlier run
 	stuck           stuckTuples
 	unanchored      func() // see unanchoredBy
 	Answers         *intake.Answers
