@@ -1,0 +1,66 @@
+package process
+
+import (
+	"time"
+
+	"github.com/gstorm/gstorm/host/intake"
+	"github.com/gstorm/gstorm/multilang"
+)
+
+// askHeartbeat asks the writer to send a heartbeat.
+func (s *boltSession) askHeartbeat() {
+	s.mu.Lock()
+	s.heartbeat = true
+	s.mu.Unlock()
+	s.WakeUp()
+}
+
+func (s *boltSession) appendHeartbeat(dst []byte) []byte {
+	s.sent.Store(time.Now().UnixNano())
+	id := s.InFlight.HeartbeatID()
+	s.heartbeats.Sent(id)
+	return multilang.AppendHeartbeat(dst, id)
+}
+
+// askIfRead appends a heartbeat after the tuples of a bolt that does not ack. One unanswered heartbeat is enough, except at the
+// end.
+func (s *boltSession) askIfRead() {
+	if !s.Settings.Acks && s.InFlight.Len() > 0 && (s.last || !s.heartbeats.Waiting()) {
+		s.out = s.appendHeartbeat(s.out)
+	}
+}
+
+// heartbeatAnswered handles the answer to a heartbeat: the bolt has read everything before it. If the bolt never acks, the host
+// acks these tuples now.
+func (s *boltSession) heartbeatAnswered(m *multilang.Message) {
+	until, ok := s.heartbeats.Answered()
+	if !ok || m.Busy > 0 { // it may be working on any of the tuples
+		return
+	}
+	s.InFlight.SetHandled(until, m.Idle || s.singleThreaded())
+	if m.Idle {
+		s.worksOn.Store(false)
+	}
+	if m.Idle || s.singleThreaded() {
+		s.release(0, until) // nothing works on these tuples, so their acks may never come
+	}
+	if s.p.Extension() == nil {
+		s.WakeUp() // for awaitHandlers
+	}
+	if s.Settings.Acks {
+		return
+	}
+	now := time.Now()
+	s.InFlight.AnswerBefore(until, func(f *intake.Tuple) { s.ack(f, now) })
+	s.times.Record()
+	s.Answers.SetBefore(now)
+	if s.InFlight.Len() > 0 && !s.heartbeats.Waiting() {
+		s.WakeUp() // for tuples that were written since
+	}
+}
+
+// singleThreaded reports whether the child speaks the classic protocol and has one thread. Such a child has finished its work
+// whenever it reads its input.
+func (s *boltSession) singleThreaded() bool {
+	return s.p.Extension() == nil && s.p.Usage().Threads == 1
+}
