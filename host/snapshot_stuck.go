@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/host/internal/drain"
 	"github.com/gstorm/gstorm/internal/observe/stats"
 )
 
@@ -36,7 +37,9 @@ func (w *Worker) GiveUp(ids []string) []stats.GivenUp {
 	for _, t := range w.env.Own {
 		t.RequestGiveUp(wanted)
 	}
-	for limit := time.Now().Add(awaitGiveUp); ; time.Sleep(10 * time.Millisecond) {
+	look := time.NewTicker(drain.PollInterval)
+	defer look.Stop()
+	for limit := time.Now().Add(awaitGiveUp); ; <-look.C {
 		var list []stats.GivenUp
 		pending := false
 		for _, t := range w.env.Own {
