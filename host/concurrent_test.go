@@ -63,7 +63,7 @@ func TestConcurrentCallsKeepTheOrderOfEachKey(t *testing.T) {
 			count.Set(out, count.Get(out)+1)
 			seen.Append(out, "x")
 			out.Emit(t.Values[0], t.Values[1], count.Get(out), seen.Len(out))
-			time.Sleep(rand.N(time.Second))
+			after(rand.N(time.Second))
 			if rand.IntN(10) == 0 {
 				return errors.New("on purpose")
 			}
@@ -131,7 +131,7 @@ func TestConcurrentStepsAreOrderedOrNot(t *testing.T) {
 			b := gstorm.NewBuilder("t")
 			keyedLines(b, "a 3s", "b 1s", "c 2s").Global().Peek(func(t *gstorm.Tuple) error {
 				wait, err := time.ParseDuration(t.Values[1].(string))
-				time.Sleep(wait)
+				after(wait)
 				return err
 			}).Concurrency(3, ordered).To(collectInto(b, &got))
 			if err := newCommittingWorker(t, &hosttest.Commits{}, b.Topology()).Run(t.Context()); err != nil || !slices.Equal(got, want) {
@@ -145,7 +145,7 @@ func TestConcurrentStepsAreOrderedOrNot(t *testing.T) {
 type timed struct{ count gstorm.State[int] }
 
 func (b timed) Execute(_ context.Context, _ *gstorm.Tuple, out *gstorm.Collector) error {
-	time.Sleep(time.Second)
+	after(time.Second)
 	b.count.Set(out, b.count.Get(out)+1)
 	gstorm.Timer{Name: "idle"}.Set(out, time.Hour)
 	return nil

@@ -37,8 +37,7 @@ func (p *paced) Next(_ context.Context, out *gstorm.SpoutCollector) error {
 	}
 	due := p.began.Add(time.Duration(p.next) * time.Second / time.Duration(p.options.rate))
 	if early := time.Until(due); early > 0 {
-		pause(min(early, time.Millisecond))
-		return nil
+		pause(early)
 	}
 	key := p.next % callKeys
 	if p.options.special(p.next) {
@@ -69,7 +68,7 @@ type callTimes struct {
 // declareSlowCalls declares the topology.
 func (t *topology) declareSlowCalls(b *gstorm.Builder) {
 	t.calls.latency = hdrhistogram.New(1, longest, 4)
-	b.Spout("spout", func() gstorm.Spout { return &paced{options: &t.options} }).Output("default", "key", "due").Set(gstorm.TopologySpoutWaitMillis, 1)
+	b.Spout("spout", func() gstorm.Spout { return &paced{options: &t.options} }).Output("default", "key", "due")
 	b.BoltFunc("call", t.callSystem).State(callCount).Concurrency(1000).Output("default", "key", "due").From("spout", "", gstorm.FieldsGrouping, "key")
 	b.BoltFunc("done", func(_ context.Context, tuple *gstorm.Tuple, _ *gstorm.Collector) error {
 		key, err := tuple.Int("key")

@@ -43,7 +43,8 @@ public final class FlinkSlowCalls {
         environment.enableCheckpointing(1000, CheckpointingMode.EXACTLY_ONCE);
         DataStream<Tuple2<String, Long>> numbers = environment
             .fromSource(new DataGeneratorSource<>(Object::toString, Long.MAX_VALUE, Types.STRING), WatermarkStrategy.noWatermarks(), "numbers")
-            .map(new Functions.Pace(options.number("rate", 100))).returns(Types.TUPLE(Types.STRING, Types.LONG));
+            .map(new Functions.Pace(options.number("rate", 100))).returns(Types.TUPLE(Types.STRING, Types.LONG))
+            .disableChaining(); // it waits in its thread, which must not be the one that takes the answers
         Call call = new Call(options.seconds("call", 0), options.seconds("outlier", 0), Boolean.parseBoolean(options.text("poison", "false")));
         AsyncDataStream.unorderedWait(numbers, call, 1, TimeUnit.HOURS, 1000).returns(Types.TUPLE(Types.LONG, Types.LONG))
             .keyBy(number -> number.f0)
