@@ -447,3 +447,26 @@ func TestEachSafeguardIsNeeded(t *testing.T) {
 		t.Logf("history %d fails without the rule: %s", seed, without)
 	}
 }
+
+// A member may wait for its tuples in a commit that is the last one. In another one it could wait for the stopped tasks of a member
+// that does not know of the end yet.
+func TestOnlyACommitThatAllWaitForIsTheLast(t *testing.T) {
+	for finished, want := range []bool{false, false, true} {
+		g := commit.New(member(0), 0)
+		g.AllowCarrying(true)
+		_, _ = g.SetMembers([]commit.Member{member(0), member(1)}, true)
+		letters := g.Begin()
+		for id := range 2 {
+			_, _, _ = g.Receive(member(id), commit.Message{Step: commit.Join, Done: true, Carry: true})
+		}
+		for id := range finished {
+			letters, _, _ = g.Receive(member(id), commit.Message{Step: commit.Finish, Done: true, Stage: 1, More: true, Carry: true})
+		}
+		if !want {
+			letters = g.Due()
+		}
+		if len(letters) != 2 || letters[0].Step != commit.Settle || !letters[0].Carry || letters[0].Last != want {
+			t.Errorf("when %d members have finished: %+v", finished, letters)
+		}
+	}
+}

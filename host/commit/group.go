@@ -55,6 +55,8 @@ type Message struct {
 	// Carry says that the sender can carry tuples (Join, done), that another run may finish its tuples (Finish), that the commit carries
 	// them (Settle to Gather), that the sender has stored some (Gather, done), and that the last commit has some (End).
 	Carry bool `json:"carry,omitempty"`
+	// Last says that all members have finished, and only wait for the commit. It belongs to Settle.
+	Last bool `json:"last,omitempty"`
 	// Busy says that the sender can't be stored at this moment, so the commit is attempted again. It belongs to Rest and Gather, done.
 	Busy bool `json:"busy,omitempty"`
 	// Throttle says that this lasts until tuples are answered (with Busy), and that spouts have to pause therefore (Settle).
@@ -99,6 +101,7 @@ type Group struct {
 
 	carriers  int  // members that can carry tuples
 	carry     bool // the current commit does
+	finishes  bool // all members wait for it
 	carried   bool // and has some
 	busy      bool // a member can't be stored in the current attempt
 	throttle  bool // and has to have tuples answered first
@@ -185,7 +188,7 @@ func (g *Group) begin() []Letter {
 		return nil
 	}
 	g.carry, g.throttles, g.throttle = g.mayCarry && g.carriers == len(g.members), 0, false
-	if len(g.finished) == len(g.members) {
+	if g.finishes = len(g.finished) == len(g.members); g.finishes {
 		for _, m := range g.finished {
 			g.carry = g.carry && m.Carry
 		}
@@ -199,7 +202,7 @@ func (g *Group) attempt() []Letter {
 		g.throttles++
 	}
 	g.times, g.more, g.moved, g.rests, g.carried, g.busy, g.throttle = nil, false, false, 0, false, false, false
-	return g.order(Message{Step: Settle, Carry: g.carry, Throttle: g.throttles >= patientAttempts})
+	return g.order(Message{Step: Settle, Carry: g.carry, Throttle: g.throttles >= patientAttempts, Last: g.finishes})
 }
 
 // Ask returns a request to the leading worker: Want or Finish. A Finish waits until the group has begun.

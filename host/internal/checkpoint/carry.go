@@ -36,7 +36,7 @@ func (c *Coordinator) carry(ctx context.Context, order commit.Message) bool {
 	done := commit.Message{Step: order.Step}
 	switch order.Step {
 	case commit.Settle:
-		err := c.prepare(ctx, order.Throttle)
+		err := c.prepare(ctx, order.Throttle, order.Last)
 		if done.Stop = errors.Is(err, errOverdue); err != nil && !done.Stop {
 			return false
 		}
@@ -70,10 +70,11 @@ func (c *Coordinator) carry(ctx context.Context, order commit.Message) bool {
 }
 
 // prepare waits until an attempt can succeed, and stops the slow tasks. All others continue meanwhile.
-func (c *Coordinator) prepare(ctx context.Context, throttle bool) error {
+func (c *Coordinator) prepare(ctx context.Context, throttle, last bool) error {
 	a := &c.attempts
 	c.last.begin()
-	if a.failed++; a.failed == 1 && c.IsEnding() {
+	if a.failed++; a.failed == 1 && last {
+		a.slow = nil // other workers may wait for what these tasks do
 		c.awaitIdle(ctx)
 	}
 	if throttle {
