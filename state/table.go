@@ -169,7 +169,7 @@ type Values struct {
 	live     int      // number of values
 	changed  []uint32 // entries to report
 	reported []uint32 // entries of deleted values that ChangesInUse has reported
-	swept    uint32   // where the search for ended values goes on
+	swept    uint32   // where the sweep for expired values resumes
 }
 
 // chunkSize is the number of entries that are allocated together.

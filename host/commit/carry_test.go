@@ -305,7 +305,7 @@ func (w *worker) write() {
 		maps.Copy(w.values, r.values)
 		w.carried[id] = r.carried
 		for _, n := range r.acks {
-			w.acked[n] = true // a crash before the broker hears of it would repeat the message, as delivery is at-least-once
+			w.acked[n] = true // a crash before the broker gets the ack would repeat the message, as delivery is at-least-once
 		}
 	}
 	w.number, w.records = w.number+1, nil

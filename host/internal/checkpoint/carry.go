@@ -15,7 +15,7 @@ const (
 	// patience is how long a checkpoint waits for a task while all others are stopped. After that it lets them continue, and stops that
 	// task first.
 	patience = 10 * time.Millisecond
-	// slowAfter is after how long a task learns that a checkpoint waits for it (Gate.Slow).
+	// slowAfter is how long a checkpoint waits for a task before it sets Gate.Slow.
 	slowAfter = 250 * time.Millisecond
 )
 
@@ -31,7 +31,7 @@ type attempts struct {
 	gather   Gather       // of the current attempt
 }
 
-// carry carries out a step of a checkpoint that carries tuples. It returns false if ctx has ended, or the run can't continue.
+// carry executes a step of a checkpoint that carries tuples. It returns false if ctx has ended, or the run can't continue.
 func (c *Coordinator) carry(ctx context.Context, order commit.Message) bool {
 	done := commit.Message{Step: order.Step}
 	switch order.Step {
@@ -143,7 +143,7 @@ func (c *Coordinator) freeze(ctx context.Context) bool {
 	return true
 }
 
-// stop closes gates, and has those inside stop waiting for room in queues.
+// stop closes gates, and interrupts the tasks that are blocked on a full queue.
 func (c *Coordinator) stop(gates []*Gate) {
 	for _, g := range gates {
 		g.close()

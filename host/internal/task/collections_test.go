@@ -25,7 +25,7 @@ func TestAnExpiredCollectionWaitsForTheTuplesInFlight(t *testing.T) {
 			if text, err := m.Text("l", key); string(text) != want || err != nil {
 				t.Errorf("%s, %v, want %s", text, err, want)
 			}
-			time.Sleep(time.Minute) // of the test's own clock
+			time.Sleep(time.Minute) // advances synctest's fake clock past the ttl; no real time passes
 			stored := 0
 			m.collectionChanges(time.Now().UnixMilli(), func(c state.Change) {
 				if c.Value == nil {

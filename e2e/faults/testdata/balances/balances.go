@@ -19,7 +19,7 @@ func book(balance int64, t *gstorm.Tuple) (int64, error) {
 	if balance+amount >= 0 {
 		balance += amount
 	}
-	time.Sleep(rand.N(5 * time.Millisecond))
+	time.Sleep(rand.N(5 * time.Millisecond)) // simulates a remote call, so that concurrent tuples finish out of order
 	if rand.N(100) == 0 {
 		err = errors.New("on purpose")
 	}
