@@ -165,11 +165,14 @@ func (c *Cluster) Start(i int) {
 }
 
 // Workers are the worker processes of a node.
-func (a *Agent) Workers() (pids []int) {
+func (a *Agent) Workers() []int { return processesWith(command.WorkerName + "\x00" + a.Data + "/") }
+
+// processesWith returns the processes whose command line contains a string.
+func processesWith(arguments string) (pids []int) {
 	files, _ := filepath.Glob("/proc/[0-9]*/cmdline")
 	for _, file := range files {
 		text, err := os.ReadFile(file)
-		if err == nil && strings.Contains(string(text), command.WorkerName+"\x00"+a.Data+"/") {
+		if err == nil && strings.Contains(string(text), arguments) {
 			var pid int
 			if _, err := fmt.Sscan(filepath.Base(filepath.Dir(file)), &pid); err == nil {
 				pids = append(pids, pid)
@@ -179,13 +182,15 @@ func (a *Agent) Workers() (pids []int) {
 	return pids
 }
 
-// Kill takes a machine away: its agent and its workers, without a word.
+// Kill takes a machine away: its agent and its workers, without a word. It returns when they have exited.
 func (c *Cluster) Kill(i int) {
 	a := c.Agents[i]
-	workers := a.Workers()
-	_ = a.Cmd.Process.Kill()
-	for _, pid := range workers {
-		_ = syscall.Kill(pid, syscall.SIGKILL)
+	// The agent may be starting a worker, which has the agent's command line until it calls exec.
+	left := func() []int { return append(processesWith("agent\x00--data\x00"+a.Data+"\x00"), a.Workers()...) }
+	for pids := append([]int{a.Cmd.Process.Pid}, left()...); len(pids) > 0; pids = left() {
+		for _, pid := range pids {
+			_ = syscall.Kill(pid, syscall.SIGKILL)
+		}
 	}
 	_ = a.Cmd.Wait()
 	a.Cmd = nil
