@@ -4,13 +4,17 @@ package state
 // of a task's tuples in their order, and [TASK,CHUNK] has one of them. TASK is the task's index.
 const Carried = "gstorm.carried"
 
+// Version is the name of the state that has the versions of a bolt's declared states. The key is ["NAME"], and the value an integer above 1.
+// A state without such a value has version 1.
+const Version = "gstorm.version"
+
 // NewestFormat is the highest format of stored state that this version reads.
 const NewestFormat = 2
 
 // Format returns the lowest format of stored state that can have values of a state. A version that only reads lower formats would
-// lose these values, so a store records the format before it stores one.
+// lose these values, or misread migrated ones, so a store records the format before it stores one.
 func Format(state string) int {
-	if kind, _ := CollectionOf(state); state == Carried || kind != "" {
+	if kind, _ := CollectionOf(state); state == Carried || state == Version || kind != "" {
 		return 2
 	}
 	return 1
