@@ -151,6 +151,12 @@ func (f *Flow) Parallelism(n int) *Flow {
 	return f
 }
 
+// Name makes name the ID of the last step's bolt, under which its state is stored. The ID then stays the same when other steps change.
+func (f *Flow) Name(name string) *Flow {
+	f.then(Step{Op: "name", Options: map[string]any{"name": name}})
+	return f
+}
+
 // Concurrency lets each task of the last step, and of those that are in the same bolt, call their functions for up to n tuples at once,
 // from as many goroutines. With ordered set, results are emitted in the order in which the tuples arrived. A bolt with a PersistentAggregate
 // keeps the order by key instead.

@@ -64,6 +64,7 @@ type flowEdge struct {
 type flowNode struct {
 	Step
 	label       string // its part of the ID; "": a declared component
+	name        string // the ID that the user has chosen for its component; "": none
 	inputs      []flowEdge
 	builtin     string
 	options     map[string]any // of the built-in bolt
@@ -83,12 +84,13 @@ func (n *flowNode) runsCode() bool { return n.label != "" && n.builtin == "" }
 type flowPlanner struct {
 	t     *Topology
 	nodes []*flowNode
+	names map[string]*flowNode // the nodes that have a name
 }
 
 // planFlows replaces the steps of the topology by components, and adds errors to its problems. Other topologies must not share its slices of
 // components and problems.
 func (t *Topology) planFlows() {
-	p := flowPlanner{t: t}
+	p := flowPlanner{t: t, names: map[string]*flowNode{}}
 	steps, states := t.Steps, []flowState{}
 	t.Steps = nil
 	for _, s := range steps {
@@ -132,6 +134,9 @@ func (p *flowPlanner) apply(s Step, from []flowState) flowState {
 		return f
 	case "concurrency":
 		p.setConcurrency(s, f)
+		return f
+	case "name":
+		p.setName(s, f)
 		return f
 	case "merge":
 		p.forbidWindow(s, f)
@@ -296,7 +301,7 @@ func merged(first, second map[string]any) map[string]any {
 }
 
 // fuse puts nodes that run code into one bolt if only the next one gets their tuples, and gives each node the ID of its component. State is stored
-// under these IDs, so they must never change.
+// under these IDs, so they must never change. A bolt with a named node has that name, so two of them are never in one bolt.
 func (p *flowPlanner) fuse() {
 	first := map[*flowNode]*flowNode{} // of each node's bolt
 	for _, n := range p.nodes {
@@ -304,13 +309,18 @@ func (p *flowPlanner) fuse() {
 		if n.label != "" {
 			e := n.inputs[0]
 			n.root, n.Source = e.node.root, cmp.Or(e.node.label, e.node.root)
-			if n.runsCode() && e.node.runsCode() && len(n.inputs) == 1 && e.grouping == "" && e.node.followers == 1 && e.node.Layer == n.Layer {
+			if n.runsCode() && e.node.runsCode() && len(n.inputs) == 1 && e.grouping == "" && e.node.followers == 1 && e.node.Layer == n.Layer &&
+				(n.name == "" || first[e.node].id == "") {
 				first[n] = first[e.node]
 			}
 		}
+		first[n].id = cmp.Or(first[n].id, n.name)
 		first[n].fused = append(first[n].fused, n)
 	}
 	taken := p.t.byID()
+	for name := range p.names {
+		taken[name] = &Component{}
+	}
 	for _, n := range p.nodes {
 		if n.id = cmp.Or(first[n].id, n.Component); n.id != "" || n.label == "" {
 			continue

@@ -59,6 +59,33 @@ func TestConcurrencyChangesOnlyTheSettingsOfABolt(t *testing.T) {
 	}
 }
 
+func TestNamesAreTheIDsOfBolts(t *testing.T) {
+	for want, build := range map[string]func(*gstorm.Flow){
+		"total": func(f *gstorm.Flow) { gstorm.PersistentAggregate(f, "n", sizes).Name("total").Filter(all) },
+		"long":  func(f *gstorm.Flow) { f.Map(same, "word").Filter(all).Name("long").Project("word") },
+		"words long": func(f *gstorm.Flow) {
+			f.Map(same, "word").Name("words").Filter(all).Filter(all).Name("long").Filter(all)
+		},
+		"added posts.count_n":           func(f *gstorm.Flow) { f.Count("n").Name("added"); f.Count("n") },
+		"posts.count_n_2 posts.count_n": func(f *gstorm.Flow) { f.Count("n"); f.Count("n").Name("posts.count_n") },
+		"n posts.state_query_seen":      func(f *gstorm.Flow) { f.StateQuery(f.Count("n").Name("n"), "seen") },
+	} {
+		b := gstorm.NewBuilder("t")
+		build(posts(b))
+		topology := b.Topology()
+		var ids []string
+		for _, c := range topology.Components[1:] {
+			ids = append(ids, c.ID)
+			if topology.Component(c.Inputs[0].From) == nil {
+				t.Errorf("%s has the unknown source %s", c.ID, c.Inputs[0].From)
+			}
+		}
+		if got := strings.Join(ids, " "); got != want || len(topology.Problems) > 0 {
+			t.Errorf("the bolts are %q, want %q; problems: %v", got, want, topology.Problems)
+		}
+	}
+}
+
 func TestConcurrencyIsOnlyForBolts(t *testing.T) {
 	b := gstorm.NewBuilder("t")
 	b.Spout("posts", nil).Concurrency(2)
@@ -86,6 +113,15 @@ func TestMistakesInFlows(t *testing.T) {
 		"parallelism is about the step before it":                 func(b *gstorm.Builder) { posts(b).GroupBy("user").Parallelism(3) },
 		"concurrency is about the step before it":                 func(b *gstorm.Builder) { posts(b).Count("n").Concurrency(3, true) },
 		"concurrency has to be an integer of at least 1, it is 0": func(b *gstorm.Builder) { posts(b).Filter(all).Concurrency(0, true) },
+		"name is about the step before it":                        func(b *gstorm.Builder) { posts(b).Filter(all).GroupBy("user").Name("a") },
+		"name is about one step":                                  func(b *gstorm.Builder) { p := posts(b); p.Filter(all).Merge(p).Name("a") },
+		`name is for steps, and the component "posts"`:            func(b *gstorm.Builder) { posts(b).Name("a") },
+		"name needs a string that is not empty":                   func(b *gstorm.Builder) { posts(b).Count("n").Name("") },
+		`the name "a b" can only have letters`:                    func(b *gstorm.Builder) { posts(b).Count("n").Name("a b") },
+		`the name "posts.window" is reserved`:                     func(b *gstorm.Builder) { posts(b).Count("n").Name("posts.window") },
+		`the name "posts" is the id of a component`:               func(b *gstorm.Builder) { posts(b).Count("n").Name("posts") },
+		`the step has the name "a" already`:                       func(b *gstorm.Builder) { posts(b).Count("n").Name("a").Name("b") },
+		`two steps have the name "a"`:                             func(b *gstorm.Builder) { posts(b).Count("n").Name("a").Filter(all).Name("a") },
 		"Aggregate takes pairs":                                   func(b *gstorm.Builder) { posts(b).TumblingWindow(time.Second).Aggregate("n") },
 		"the merged flows have different fields: user, text; n":   func(b *gstorm.Builder) { p := posts(b); p.Merge(p.Map(same, "n")).Filter(all) },
 		"a merged flow can't be joined":                           func(b *gstorm.Builder) { p := posts(b); p.Join(p.Merge(p), gstorm.Joining{On: []string{"user"}}) },

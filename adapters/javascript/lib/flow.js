@@ -91,6 +91,12 @@ class Flow {
     return this;
   }
 
+  /** @param {string} name */
+  name(name) {
+    this.#after({ op: 'name', options: { name: name ?? null } });
+    return this;
+  }
+
   /** @type {(tuples: number, options?: { ordered?: boolean }) => Flow} */
   concurrency(tuples, { ordered = true } = {}) {
     this.#after({ op: 'concurrency', options: { n: Number.isFinite(tuples) ? tuples : String(tuples), ordered: Boolean(ordered) } });

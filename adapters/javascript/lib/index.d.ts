@@ -424,6 +424,8 @@ export interface Flow {
   broadcast(): Flow;
   /** Sets the number of tasks of the last step, and of those that are in the same bolt. */
   parallelism(tasks: number): Flow;
+  /** Makes this the id of the last step's bolt, under which its state is stored. The id then stays the same when other steps change. */
+  name(name: string): Flow;
   /**
    * Lets each task of the last step, and of those in the same bolt, wait for promises for so many tuples at a time. Unless `ordered` is false,
    * results are emitted in the order in which the tuples arrived. A bolt with a persistentAggregate keeps the order by key instead.

@@ -31,15 +31,17 @@ function find(name, file, topology) {
 }
 
 /**
- * Returns the components with these names. Only gstorm knows the ids of steps, which have a dot. If a name can be one, the result has all
- * components of the topology, and its steps.
+ * Returns the components with these names. Only gstorm knows the ids of steps, which have a dot unless the step is named. If a name can
+ * be one, the result has all components of the topology, and its steps.
  * @param {string[]} names
  * @param {TopologyFile} file
  * @param {Topology} [topology]
  */
 function select(names, file, topology) {
-  const steps = names.some((name) => name.includes('.')) ? topology?.steps : undefined;
-  if (topology && steps) names = [...new Set([...topology.components.map(({ id }) => id), ...names.filter((name) => !name.includes('.'))])];
+  const ofSteps = names.filter((name) => name.includes('.') || topology?.steps?.hasName(name));
+  const steps = ofSteps.length > 0 ? topology?.steps : undefined;
+  if (topology && steps)
+    names = [...new Set([...topology.components.map(({ id }) => id), ...names.filter((name) => !ofSteps.includes(name))])];
   return { definitions: names.map((name) => find(name, file, topology)), steps };
 }
 

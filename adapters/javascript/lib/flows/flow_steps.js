@@ -46,6 +46,14 @@ class Steps {
     return this.#steps.find((step) => step.key === key);
   }
 
+  /**
+   * Reports whether a step has this name.
+   * @param {string} name
+   */
+  hasName(name) {
+    return this.#steps.some(({ op, options }) => op === 'name' && options?.name === name);
+  }
+
   /** Returns the steps as the topology description has them. */
   toJSON() {
     return this.#steps.map(({ op, from, names, options = {}, definition, key, at }) => ({

@@ -77,6 +77,12 @@ class Flow:
         self._after("parallelism", n=par)
         return self
 
+    def name(self, name: str) -> Flow:
+        """Makes this the id of the last step's bolt, under which its state is stored. The id then stays the same when other
+        steps change."""
+        self._after("name", name=name)
+        return self
+
     def concurrency(self, n: int, ordered: bool = True) -> Flow:
         """Lets each task of the last step, and of those in the same bolt, wait for async functions for up to n tuples at a time.
         ordered: whether results are emitted in the order in which the tuples arrived. A bolt with a persistent_aggregate keeps

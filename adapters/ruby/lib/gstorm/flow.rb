@@ -56,6 +56,9 @@ module Gstorm
     # Sets the number of tasks of the last step, and of those that are in the same bolt.
     def parallelism(number) = tap { after(:parallelism, [], { n: number }) }
 
+    # Makes this the id of the last step's bolt, under which its state is stored. The id then stays the same when other steps change.
+    def name(name) = tap { after(:name, [], { name: name }) }
+
     # Lets each task of the last step, and of those in the same bolt, run their blocks in so many threads. ordered: whether results are
     # emitted in the order in which the tuples arrived. A bolt with a persistent_aggregate keeps the order by key instead.
     def concurrency(threads, ordered: true) = tap { after(:concurrency, [], { n: threads, ordered: ordered ? true : false }) }

@@ -82,7 +82,7 @@ func main() {
 		line, err := t.String("line")
 		return gstorm.Values{strings.ToUpper(line)}, err
 	}, "line")
-	cities := gstorm.PersistentAggregate(people.GroupBy("user"), "city", func(_ string, t *gstorm.Tuple) (string, error) { return t.String("city") }).Parallelism(2)
+	cities := gstorm.PersistentAggregate(people.GroupBy("user"), "city", func(_ string, t *gstorm.Tuple) (string, error) { return t.String("city") }).Name("cities").Parallelism(2)
 	b.DRPC("where", "who").GroupBy("who").StateQuery(cities, "city").Return()
 	again.GroupBy("text").StateQuery(words.GroupBy("word").Count("n"), "n").Filter(func(t *gstorm.Tuple) (bool, error) {
 		n, err := t.Value("n")

@@ -25,6 +25,7 @@ module.exports = topology('flows', (t) => {
   const cities = people
     .groupBy('user')
     .persistentAggregate('city', (city, t) => t.city)
+    .name('cities')
     .parallelism(2);
   t.drpc('where', 'who').groupBy('who').stateQuery(cities, 'city').return();
   again

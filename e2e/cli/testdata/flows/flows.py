@@ -37,7 +37,7 @@ class Flows(Topology):
     written.map(lambda user, text: [user, len(text)], "user", "size").each(lambda t: t.size * 2, "twice").peek(print).project("twice", "user")
     by_user = written.merge(again).group_by("user")
     by_user.persistent_aggregate(lambda n, t: (n or 0) + 1, "n").filter(lambda n: n > 1).to(lines).map(lambda line: line.upper(), "line")
-    cities = people.group_by("user").persistent_aggregate(lambda city, t: t.city, "city").parallelism(2)
+    cities = people.group_by("user").persistent_aggregate(lambda city, t: t.city, "city").name("cities").parallelism(2)
     drpc("where", "who").group_by("who").state_query(cities, "city").return_()
     again.group_by("text").state_query(words.group_by("word").count("n"), "n").filter(lambda n: n is None)
     by_user.tumbling_window(60).aggregate(longest, "longest").map(lambda t: t.longest, "text")

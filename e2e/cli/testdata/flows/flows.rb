@@ -27,7 +27,7 @@ class Flows < Gstorm::Topology
   written.map(:user, :size) { |t| [t.user, t.text.size] }.each(:twice) { |t| t.size * 2 }.peek { |t| puts t }.project(:twice, :user)
   by_user = written.merge(again).group_by(:user)
   by_user.persistent_aggregate(:n) { |n, _t| n.to_i + 1 }.filter { |t| t.n > 1 }.to(Lines).map(:line) { |t| t.line.upcase }
-  cities = people.group_by(:user).persistent_aggregate(:city) { |_city, t| t.city }.parallelism(2)
+  cities = people.group_by(:user).persistent_aggregate(:city) { |_city, t| t.city }.name(:cities).parallelism(2)
   drpc(:where, :who).group_by(:who).state_query(cities, :city).return
   again.group_by(:text).state_query(words.group_by(:word).count(:n), :n).filter { |t| t.n.nil? }
   by_user.tumbling_window(60).aggregate(:longest) { |posts| posts.map(&:text).max_by(&:size) }.map(:text, &:longest)

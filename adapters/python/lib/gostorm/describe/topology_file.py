@@ -65,9 +65,11 @@ class TopologyFile:
         if not self._components:
             assert chosen is not None
             return chosen
-        if chosen and chosen.steps and any("." in name for name in self._components):
+        named = [step.options["name"] for step in chosen.steps if step.kind == "name"] if chosen else []
+        of_steps = [name for name in self._components if "." in name or name in named]
+        if chosen and chosen.steps and of_steps:
             # Only gstorm knows the ids of steps, so it gets the whole topology and selects the components.
-            names = [name for name in self._components if "." not in name and not chosen.spec(name)]
+            names = [name for name in self._components if name not in of_steps and not chosen.spec(name)]
             others = [self._without_inputs(name, chosen) for name in names]
             return DeclaredTopology("", None, chosen.specs + others, steps=chosen.steps)
         specs = [self._without_inputs(name, chosen) for name in self._components]

@@ -22,11 +22,12 @@ module Gstorm
       of_topology.find { |definition| definition.id == name } || of_class(name) or raise ProblemsError, unknown(name)
     end
 
-    # Returns the definitions of components by their names. Only gstorm knows the ids of steps, which have a dot. If a name can be one, the
-    # result has all components of the topology, and its steps.
+    # Returns the definitions of components by their names. Only gstorm knows the ids of steps, which have a dot unless the step is named. If a
+    # name can be one, the result has all components of the topology, and its steps.
     def select(names)
-      steps = declared&.flow_steps if names.any? { |name| name.include?(".") }
-      names = of_topology.map(&:id) | names.grep_v(/\./) if steps
+      of_steps = names.select { |name| name.include?(".") || declared&.flow_steps&.named?(name) }
+      steps = declared&.flow_steps if of_steps.any?
+      names = of_topology.map(&:id) | (names - of_steps) if steps
       [names.to_h { |name| [name, find(name)] }, steps]
     end
 

@@ -40,6 +40,9 @@ module Gstorm
     # Returns the step with a key, or nil.
     def [](key) = @steps.find { |step| step.key == key }
 
+    # Whether a step has this name.
+    def named?(name) = @steps.any? { |step| step.op == :name && step.options["name"] == name }
+
     # The steps in the form of the topology description.
     def to_a
       places = @steps.each_with_index.to_h
