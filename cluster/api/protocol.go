@@ -13,8 +13,9 @@ import (
 // supports.
 //
 // Versions 2 to 5 added commands of the replicated log that older agents do not know (fsm.Protocol). Version 6 reads state format 2.
+// Version 7 has savepoints.
 const (
-	Newest = 6
+	Newest = 7
 	Oldest = 1
 )
 

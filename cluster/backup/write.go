@@ -37,9 +37,7 @@ func Write(w io.Writer, sum Summary, s *fsm.State, list []Bundle) error {
 		return err
 	}
 	var state bytes.Buffer
-	s = s.Clone()
-	s.Commits = nil // what they are about is not in the backup
-	if _, err := s.WriteTo(&state); err != nil {
+	if _, err := s.WithoutState().WriteTo(&state); err != nil {
 		return err
 	}
 	if err := errors.Join(out.file(summaryFile, int64(len(text)), bytes.NewReader(text)), out.file(stateFile, int64(state.Len()), &state)); err != nil {

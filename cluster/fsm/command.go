@@ -28,6 +28,7 @@ var commands = map[int][]Command{
 	3: {&Commit{}},
 	4: {&SetView{}, &RemoveView{}},
 	5: {&ChangeQueries{}},
+	7: {&BeginSavepoint{}, &CompleteSavepoint{}, &DeleteSavepoint{}, &Transitioned{}},
 }
 
 // kind is a command's type and the protocol that introduced it.
@@ -52,6 +53,9 @@ var known = func() map[string]kind {
 func Protocol(c Command) int {
 	if e, ok := c.(*Entry); ok {
 		c = e.Command
+	}
+	if needsSavepoints(c) {
+		c = &Transitioned{}
 	}
 	if r, ok := c.(*Restore); ok && slices.ContainsFunc(r.Topologies, func(t Topology) bool { return len(t.Queries) > 0 }) {
 		c = &ChangeQueries{} // older agents would lose them

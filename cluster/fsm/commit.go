@@ -39,7 +39,7 @@ func (e *BehindError) Error() string {
 func (c *Commit) name() string { return "commit" }
 
 func (c *Commit) apply(s *State) error {
-	if _, err := s.ByID(c.Topology); err != nil {
+	if _, err := s.ByID(c.Topology); err != nil && s.Savepoints[c.Topology] == nil {
 		return err
 	}
 	before := s.Commits[c.Topology]

@@ -23,6 +23,8 @@ type Ending struct {
 	How How    `json:"how"`
 	Why string `json:"why,omitempty"` // the reason, if it failed
 	By  string `json:"by,omitempty"`  // the user who killed it
+	// Suspend ends the workers as an upgrade does: windows stay open and timers stay set, for a run that resumes from the savepoint.
+	Suspend bool `json:"suspend,omitempty"`
 }
 
 // String returns the reason in words.

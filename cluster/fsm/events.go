@@ -17,8 +17,9 @@ const Somebody = "somebody"
 
 // subject is the topology or node that a command changes, as it was before the command.
 type subject struct {
-	topology *Topology
-	node     *Node
+	topology  *Topology
+	node      *Node
+	savepoint *Savepoint // nil also for an incomplete one
 }
 
 // subject returns the topology or node that a command is about to change, if its event depends on the old value.
@@ -36,6 +37,12 @@ func (s *State) subject(c Command) subject {
 		return subject{topology: s.Topologies[c.Name]}
 	case *Remove:
 		return subject{topology: s.Topologies[c.Name]}
+	case *Transitioned:
+		t, _ := s.ByID(c.Topology)
+		return subject{topology: t}
+	case *DeleteSavepoint:
+		p, _ := s.Savepoint(c.ID)
+		return subject{savepoint: p}
 	case *AddNode:
 		return subject{node: s.Nodes[c.Node.ID]}
 	case *RemoveNode:
@@ -71,6 +78,8 @@ func (s *State) eventOf(e *Entry, before subject) *events.Event {
 	switch c := e.Command.(type) {
 	case *Commit:
 		return nil
+	case *BeginSavepoint, *CompleteSavepoint, *DeleteSavepoint, *Transitioned:
+		return s.savepointEvent(e, before)
 	case *Submit:
 		return &events.Event{Kind: events.Submit, By: by, Topology: c.Name, Message: c.Source.File + asVersion(cmp.Or(c.Again, s.sameAs(c.Name, 1)))}
 	case *SetStatus:

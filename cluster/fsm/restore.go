@@ -29,6 +29,8 @@ type Restore struct {
 	Until      time.Time            `json:"until"`                // until when running topologies may finish their tuples
 	At         time.Time            `json:"at"`
 	By         string               `json:"by,omitempty"`
+	// Transitions are those of Topologies, by name.
+	Transitions map[string]*Transition `json:"transitions,omitempty"`
 }
 
 // RestoreBegin is applied once for a backup, before its topologies.
@@ -98,7 +100,7 @@ func (c *Restore) name() string { return "restore" }
 func (c *Restore) apply(s *State) error {
 	for i := range c.Topologies {
 		t := &c.Topologies[i]
-		if err := t.Status.settable(); err != nil {
+		if err := cmp.Or(t.Status.settable(), s.checkTransition(c.Transitions[t.Name])); err != nil {
 			return err
 		}
 		if is := s.Topologies[t.Name]; is != nil && is.Status == Killed {
@@ -170,6 +172,7 @@ func (c *Restore) restore(s *State, from *Topology) {
 		}
 	}
 	t.Status, t.Workers, t.Parallelism, t.LogLevels, t.Queries = from.Status, from.Workers, from.Parallelism, from.LogLevels, from.Queries
+	t.Transition = t.Transition.then(c.Transitions[t.Name])
 	s.run(t, c.At, c.By)
 }
 

@@ -192,6 +192,7 @@ func show(s *State) string {
 	for _, id := range slices.Sorted(maps.Keys(s.Commits)) {
 		fmt.Fprintf(&out, "commit %d of %s on %v, from shape %d on\n", s.Commits[id].Number, id, s.Commits[id].Nodes, s.Commits[id].Shape)
 	}
+	out.WriteString(showSavepoints(s))
 	for _, name := range slices.Sorted(maps.Keys(s.Views)) {
 		v := s.Views[name]
 		fmt.Fprintf(&out, "view %s shows %s since %s by=%s before=%s\n", name, v.Of(), v.Set.Format("15:04:05"), v.By, v.Before)
@@ -238,7 +239,7 @@ func TestALargeBackupIsRestoredInParts(t *testing.T) {
 // Data of another version must not be misinterpreted.
 func TestForeignSnapshotsAndCommands(t *testing.T) {
 	for text, want := range map[string]string{
-		`{"gstorm_state":5,"state":{}}`: "has format 5, this gstorm reads 1 to 4",
+		`{"gstorm_state":6,"state":{}}`: "has format 6, this gstorm reads 1 to 5",
 		`{"gstorm_state":1}`:            "has format 1",
 		`{}`:                            "has format 0",
 		`not JSON`:                      "can't be read",

@@ -30,6 +30,8 @@ type State struct {
 	// Commits say where the state of topologies is, by topology ID. They are apart from Topologies, because they change every second, and the
 	// leader decides anew when a topology has changed.
 	Commits map[string]*Kept `json:"commits,omitempty"`
+	// Savepoints are the savepoints by ID. Commits has an entry for each complete one, too.
+	Savepoints map[string]*Savepoint `json:"savepoints,omitempty"`
 	// Views are names for what components remember.
 	Views map[string]*View `json:"views,omitempty"`
 	// Events are the latest events. Nothing else in the state may depend on them, because versions without events drop them.
@@ -91,17 +93,19 @@ func (s *State) Clone() *State {
 	c := *s
 	c.Topologies, c.Nodes = maps.Clone(s.Topologies), maps.Clone(s.Nodes)
 	c.Versions, c.Secrets, c.Commits, c.Views = maps.Clone(s.Versions), maps.Clone(s.Secrets), maps.Clone(s.Commits), maps.Clone(s.Views)
+	c.Savepoints = maps.Clone(s.Savepoints)
 	return &c
 }
 
 // The format is written at the beginning of a snapshot. It is increased when an older gstorm would lose something of the rest. Snapshots
-// without commits keep format 1, those without views format 2, and those without standing queries format 3, so that older agents of the cluster can
-// read them.
+// without commits keep format 1, those without views format 2, those without standing queries format 3, and those without savepoints
+// format 4, so that older agents of the cluster can read them.
 const (
-	snapshotFormat = 1
-	commitsFormat  = 2
-	viewsFormat    = 3
-	queriesFormat  = 4
+	snapshotFormat   = 1
+	commitsFormat    = 2
+	viewsFormat      = 3
+	queriesFormat    = 4
+	savepointsFormat = 5
 )
 
 type snapshot struct {
@@ -123,6 +127,9 @@ func (s *State) WriteTo(w io.Writer) (int64, error) {
 			format = queriesFormat
 		}
 	}
+	if s.hasSavepoints() {
+		format = savepointsFormat
+	}
 	text, err := json.Marshal(snapshot{format, s})
 	if err != nil {
 		return 0, err
@@ -137,9 +144,9 @@ func ReadState(r io.Reader) (*State, error) {
 	if err := json.NewDecoder(r).Decode(&s); err != nil {
 		return nil, fmt.Errorf("the snapshot of the cluster's state can't be read: %w", err)
 	}
-	if s.Format < snapshotFormat || s.Format > queriesFormat || s.State == nil {
+	if s.Format < snapshotFormat || s.Format > savepointsFormat || s.State == nil {
 		return nil, fmt.Errorf("the snapshot of the cluster's state has format %d, this gstorm reads %d to %d: install the version that has written it, or a newer one",
-			s.Format, snapshotFormat, queriesFormat)
+			s.Format, snapshotFormat, savepointsFormat)
 	}
 	return s.State, nil
 }

@@ -49,6 +49,8 @@ type Topology struct {
 	// Queries are the standing queries, by name.
 	Queries   []standing.Query `json:"queries,omitempty"`
 	Placement Placement        `json:"placement"`
+	// Transition is set while workers wait for a savepoint to be taken or restored.
+	Transition *Transition `json:"transition,omitempty"`
 }
 
 // Source is what a topology runs.

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"time"
@@ -19,6 +20,8 @@ type Submit struct {
 	Version int `json:"version,omitempty"`
 	// Again is the earlier version that the user runs again; 0: none, or an older leader did not write it. Only the event depends on it.
 	Again int `json:"again,omitempty"`
+	// Transition names the savepoint that the topology starts from; nil: it starts without state.
+	Transition *Transition `json:"transition,omitempty"`
 }
 
 func (c *Submit) name() string { return "submit" }
@@ -30,13 +33,13 @@ func (c *Submit) apply(s *State) error {
 		}
 		return &ConflictError{fmt.Sprintf("topology %q runs already: kill it first, upgrade it, or use another name", c.Name)}
 	}
-	if err := c.Status.settable(); err != nil {
+	if err := cmp.Or(c.Status.settable(), s.checkTransition(c.Transition)); err != nil {
 		return err
 	}
 	s.Submitted++
 	s.run(&Topology{
 		Name: c.Name, ID: fmt.Sprintf("%s-%d", c.Name, s.Submitted), Status: c.Status, Submitted: c.At, By: c.By,
-		Source: c.Source, Version: max(c.Version, 1), Shape: 1, Placement: Placement{NextWorker: 1},
+		Source: c.Source, Version: max(c.Version, 1), Shape: 1, Placement: Placement{NextWorker: 1}, Transition: c.Transition,
 	}, c.At, c.By)
 	return nil
 }
@@ -140,6 +143,8 @@ type Upgrade struct {
 	At     time.Time `json:"at,omitzero"`
 	By     string    `json:"by,omitempty"`
 	Again  int       `json:"again,omitempty"` // as in Submit
+	// Transition is done between the two versions; nil: nothing is.
+	Transition *Transition `json:"transition,omitempty"`
 }
 
 func (c *Upgrade) name() string { return "upgrade" }
@@ -149,7 +154,12 @@ func (c *Upgrade) apply(s *State) error {
 	if err != nil {
 		return err
 	}
-	s.run(t.run(c.Source, c.Until), c.At, c.By)
+	if err := s.checkTransition(c.Transition); err != nil {
+		return err
+	}
+	to := t.run(c.Source, c.Until)
+	to.Transition = t.Transition.then(c.Transition)
+	s.run(to, c.At, c.By)
 	return nil
 }
 
@@ -161,6 +171,8 @@ type Rollback struct {
 	By    string    `json:"by,omitempty"`
 	// TakeBack undoes the upgrade completely, because it has failed: there is no rollback to its source.
 	TakeBack bool `json:"take_back,omitempty"`
+	// Transition is as in Upgrade.
+	Transition *Transition `json:"transition,omitempty"`
 }
 
 func (c *Rollback) name() string { return "rollback" }
@@ -173,7 +185,11 @@ func (c *Rollback) apply(s *State) error {
 	case t.Previous == nil:
 		return &ConflictError{fmt.Sprintf("topology %q was never upgraded: there is no version to roll back to", c.Name)}
 	}
+	if err := s.checkTransition(c.Transition); err != nil {
+		return err
+	}
 	to := t.run(*t.Previous, c.Until)
+	to.Transition = t.Transition.then(c.Transition)
 	if c.TakeBack {
 		to.Previous, to.Earlier = t.Earlier, nil
 	}
@@ -230,6 +246,9 @@ type Remove struct {
 	// Keep is how many ended topologies are remembered, and Since is when they must have ended. Without them, the last 100 are remembered.
 	Keep  int       `json:"keep,omitempty"`
 	Since time.Time `json:"since,omitzero"`
+	// Save keeps the last checkpoint as a savepoint with the topology's ID, until Expires; zero: for ever.
+	Save    bool      `json:"save,omitempty"`
+	Expires time.Time `json:"expires,omitzero"`
 }
 
 func (c *Remove) name() string { return "remove" }
@@ -244,7 +263,9 @@ func (c *Remove) apply(s *State) error {
 	}
 	s.addEnded(t, c)
 	delete(s.Topologies, c.Name)
-	delete(s.Commits, c.ID)
+	if !s.leave(t, c) {
+		delete(s.Commits, c.ID)
+	}
 	return nil
 }
 

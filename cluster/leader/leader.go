@@ -82,6 +82,9 @@ func (l *Leader) Ask(arrived time.Duration, s *fsm.State, q *message.Question) m
 	case t.Resting() && !l.resumes(s, t):
 		a.Refused = "the topology is being drained"
 		return a
+	case t.Transition != nil:
+		a.Refused = "a savepoint of the topology is being taken or restored"
+		return a
 	case q.Ticket == 0:
 		a.Ticket, a.Refused = l.next(), "the worker has to ask again with its ticket"
 		return a

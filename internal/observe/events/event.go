@@ -43,6 +43,7 @@ const (
 	RemoveNode  = "remove-node"
 	Secret      = "secret"
 	View        = "view"
+	Savepoint   = "savepoint"
 	Restore     = "restore"
 	Recover     = "recover"
 
@@ -78,6 +79,7 @@ var Kinds = []struct{ Name, Meaning string }{
 	{RemoveNode, "a node was removed"},
 	{Secret, "a secret was set or removed"},
 	{View, "a view was set or removed"},
+	{Savepoint, "a savepoint was taken, restored or deleted"},
 	{Restore, "a backup was restored"},
 	{Recover, "the cluster continues with one voter, after it had lost the others"},
 	{Place, "workers were placed or moved"},

@@ -129,7 +129,7 @@ func (l *Loop) stateOf(id string) (s api.StateOf, err error) {
 		return s, web.ErrNoLeader
 	}
 	state, _ := l.member.Consensus.State()
-	if _, err := state.ByID(id); err != nil {
+	if !state.Keeps(id) {
 		return api.StateOf{Ended: true}, nil
 	}
 	return api.StateOf{Kept: state.Commits[id]}, nil
