@@ -13,7 +13,7 @@ import (
 // supports.
 //
 // Versions 2 to 5 added commands of the replicated log that older agents do not know (fsm.Protocol). Version 6 reads state format 2.
-// Version 7 has savepoints.
+// Version 7 has savepoints, and moves replicas.
 const (
 	Newest = 7
 	Oldest = 1

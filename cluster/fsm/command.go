@@ -60,6 +60,9 @@ func Protocol(c Command) int {
 	if r, ok := c.(*Restore); ok && slices.ContainsFunc(r.Topologies, func(t Topology) bool { return len(t.Queries) > 0 }) {
 		c = &ChangeQueries{} // older agents would lose them
 	}
+	if commit, ok := c.(*Commit); ok && commit.Only {
+		return replicasProtocol
+	}
 	return known[c.name()].protocol
 }
 

@@ -26,7 +26,12 @@ type Commit struct {
 	Number   uint64   `json:"number,omitempty"` // 0: workers make commits from Shape on
 	Nodes    []string `json:"nodes,omitempty"`
 	Shape    uint64   `json:"shape,omitempty"`
+	// Only says that Nodes replace the holders of the commit Number, which must be the last one.
+	Only bool `json:"only,omitempty"`
 }
+
+// replicasProtocol is the protocol that introduced Commit.Only. Older agents would ignore the field, and get another state.
+const replicasProtocol = 7
 
 // BehindError says that a commit does not follow the last one.
 type BehindError struct{ Topology string }
@@ -54,6 +59,10 @@ func (c *Commit) apply(s *State) error {
 	}
 	after := *before
 	switch {
+	case c.Only && (c.Number != before.Number || len(c.Nodes) == 0):
+		return &BehindError{c.Topology}
+	case c.Only:
+		after.Nodes = c.Nodes
 	case c.Number == before.Number: // more nodes have it, or the answer to the same command was lost
 		after.Nodes = slices.Clone(before.Nodes)
 		for _, node := range c.Nodes {

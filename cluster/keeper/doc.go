@@ -7,6 +7,9 @@
 //
 // A second node that lacks the commits before gets a whole copy. Until it has that and the commits that came meanwhile, they count on one node.
 //
+// The leader moves replicas with Replicate, also when no commits come. The former holders get the commits until the new one has caught up, and
+// Clean removes their copies later.
+//
 // If a node is not sure whether its last commit was decided, because an answer was lost, it tries to have it decided before anybody reads the
 // state. That is right whoever has sent the commit: it is complete, and follows the last one that counts, or the command is refused.
 package keeper

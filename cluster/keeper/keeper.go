@@ -8,7 +8,6 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
-	"strings"
 	"sync"
 	"time"
 
@@ -50,18 +49,21 @@ type Selection struct {
 	Text string // the same for another node
 }
 
-// Options configure a Keeper. All but CopyWithin are required.
+// Options configure a Keeper. All but CopyWithin and StaleAfter are required.
 type Options struct {
 	Folder  string // DIR/state
 	Node    string // id of this node
 	Cluster Cluster
 	Logger  *slog.Logger
 	// Stored is told of each commit that this node has written to its disk, before anybody knows whether it counts, and Replaced of each state that
-	// was replaced by a copy. Both must return soon, and may be nil.
+	// was replaced by a copy, or removed as stale. Both must return soon, and may be nil.
 	Stored   func(topology string, number uint64, changes []byte)
 	Replaced func(topology string)
 	// CopyWithin limits how long a small commit waits for the second node; a large one has state.TimeFor more. 0: 5 s.
 	CopyWithin time.Duration
+	// StaleAfter is how long Clean leaves a copy that is no replica after its last use, because the command that makes it one may be in flight.
+	// 0: 30 s.
+	StaleAfter time.Duration
 }
 
 // Keeper has the states on one node. Its methods may be called from any goroutine.
@@ -83,12 +85,13 @@ type held struct {
 
 	// making is held while this node makes a commit or the copy for a second node, and is taken before mu. Other nodes are asked without mu: two nodes
 	// that make commits at the same time send them to each other, and would wait for each other.
-	making sync.Mutex
-	second second // guarded by making
+	making    sync.Mutex
+	followers followers // guarded by making
 
 	mu     sync.Mutex  // guards all below
 	store  *disk.Store // nil: not open
 	closed bool        // the Keeper is
+	used   time.Time   // when it was last written, or reported to a node that may name this one as a holder
 }
 
 // ErrNotHere says that the node does not have the last commit of a topology.
@@ -100,6 +103,9 @@ var errClosed = errors.New("the agent ends")
 func New(o Options) *Keeper {
 	if o.CopyWithin == 0 {
 		o.CopyWithin = 5 * time.Second
+	}
+	if o.StaleAfter == 0 {
+		o.StaleAfter = 30 * time.Second
 	}
 	k := &Keeper{options: o, held: map[string]*held{}, lead: map[string]string{}}
 	k.ctx, k.cancel = context.WithCancel(context.Background())
@@ -135,7 +141,7 @@ func (k *Keeper) of(topology string) (*held, error) {
 		return nil, errClosed
 	}
 	if h == nil {
-		h = &held{topology: topology, dir: filepath.Join(k.options.Folder, topology)}
+		h = &held{topology: topology, dir: filepath.Join(k.options.Folder, topology), used: time.Now()}
 		k.held[topology] = h
 	}
 	return h, nil
@@ -180,13 +186,13 @@ func (k *Keeper) Commit(ctx context.Context, r *Record) error {
 	if err := k.follows(ctx, h, r); err != nil {
 		return err
 	}
-	nodes := []string{k.options.Node}
-	copied := make(chan string, 1)
+	if err := k.choose(ctx, h, r); err != nil {
+		return err
+	}
+	copied := make(chan []string, 1)
 	go func() { copied <- k.copyRecord(ctx, h, r) }()
 	stored, err := k.append(h, r)
-	if second := <-copied; second != "" {
-		nodes = append(nodes, second)
-	}
+	nodes := append([]string{k.options.Node}, <-copied...)
 	if err != nil {
 		return err
 	}
@@ -230,6 +236,7 @@ func (k *Keeper) append(h *held, r *Record) (stored uint64, err error) {
 	default:
 		return 0, ErrNotHere
 	}
+	h.used = time.Now()
 	_, stored = h.store.Stored()
 	return stored, nil
 }
@@ -244,7 +251,7 @@ func (k *Keeper) Append(r *Record) error {
 	return err
 }
 
-// Replace replaces the state of a topology here by a copy.
+// Replace replaces the state of a topology here by a copy. It refuses if this node holds a replica of the last commit.
 func (k *Keeper) Replace(topology string, from io.Reader) error {
 	h, err := k.of(topology)
 	if err != nil {
@@ -257,11 +264,15 @@ func (k *Keeper) Replace(topology string, from io.Reader) error {
 	if h.closed {
 		return errClosed
 	}
-	h.second = second{} // the other node makes the commits now
+	if err := k.mayReplace(h); err != nil {
+		return err
+	}
+	h.followers.reset() // the other node makes the commits now
 	if err := h.close(); err != nil {
 		return err
 	}
 	_, err = disk.Receive(h.dir, from)
+	h.used = time.Now()
 	if k.options.Replaced != nil {
 		k.options.Replaced(topology)
 	}
@@ -309,6 +320,7 @@ func (k *Keeper) Last(topology string) (uint64, error) {
 	} else if err != nil {
 		return 0, err
 	}
+	h.used = time.Now()
 	number, _ := h.store.Last()
 	return number, nil
 }
@@ -338,41 +350,4 @@ func (k *Keeper) settle(ctx context.Context, h *held) (*fsm.Kept, error) {
 		return &fsm.Kept{Shape: kept.Shape, Number: number, Nodes: []string{k.options.Node}}, err
 	}
 	return nil, ErrNotHere
-}
-
-// Clean removes the states of topologies that have ended.
-func (k *Keeper) Clean(ctx context.Context) {
-	entries, err := os.ReadDir(k.options.Folder)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		k.options.Logger.Warn("the states of topologies can't be listed", "error", err)
-	}
-	for _, entry := range entries {
-		id, _, _ := strings.Cut(entry.Name(), ".") // behind the id is what an interrupted copy has left
-		h, err := k.of(id)
-		if err != nil {
-			continue
-		}
-		if _, err := k.options.Cluster.Kept(ctx, h.topology); !errors.As(err, new(*fsm.NotFoundError)) {
-			continue
-		}
-		if err := k.remove(h); err != nil {
-			k.options.Logger.Warn("the state of a topology that has ended can't be removed", slog.String("topology", h.topology), "error", err)
-		}
-	}
-}
-
-func (k *Keeper) remove(h *held) error {
-	h.making.Lock()
-	defer h.making.Unlock()
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	h.second = second{}
-	if err := errors.Join(h.close(), disk.Remove(h.dir)); err != nil {
-		return err
-	}
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	delete(k.held, h.topology)
-	delete(k.lead, h.topology)
-	return nil
 }

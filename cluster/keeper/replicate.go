@@ -1,0 +1,120 @@
+package keeper
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+
+	"github.com/gstorm/gstorm/cluster/fsm"
+)
+
+// Replicate puts the last commit of a state on some nodes, and then has the log name these as its only holders. This node must have the commit,
+// or the error is ErrNotHere; it need not be among the nodes. Commits continue meanwhile, and go to the former holders until the end. If ctx ends,
+// the copies continue, and a later call waits for them.
+//
+// Without nodes, Replicate has the log name the holder of a state in a recovered cluster, which may be any node.
+func (k *Keeper) Replicate(ctx context.Context, topology string, nodes []string) error {
+	if len(nodes) == 0 {
+		return k.Read(ctx, topology, Selection{}, func(uint64) {}, io.Discard)
+	}
+	h, err := k.of(topology)
+	if err != nil {
+		return err
+	}
+	for _, begin := range []bool{true, false} {
+		// A node takes long to open a large state. It does that now, while no commit waits. An error comes again below.
+		_, _ = k.Last(topology)
+		for _, node := range k.notHere(nodes) {
+			_, _ = k.options.Cluster.Last(ctx, node, topology)
+		}
+		copies, err := k.switchTo(ctx, h, nodes, begin)
+		if err != nil || len(copies) == 0 {
+			return err
+		}
+		for _, f := range copies {
+			select {
+			case <-f.copied:
+			case <-ctx.Done():
+				return ctx.Err()
+			}
+			if f.err != nil {
+				return fmt.Errorf("the copy to %s failed: %w", k.options.Cluster.Name(f.node), f.err)
+			}
+		}
+	}
+	return nil
+}
+
+func (k *Keeper) notHere(nodes []string) []string {
+	return slices.DeleteFunc(slices.Clone(nodes), func(node string) bool { return node == k.options.Node })
+}
+
+// switchTo makes some nodes the only holders of a state if all have its last commit. Otherwise it returns the copies to wait for, or an
+// error if it must not begin any.
+func (k *Keeper) switchTo(ctx context.Context, h *held, nodes []string, begin bool) (copies []*follower, err error) {
+	h.making.Lock()
+	defer h.making.Unlock()
+	ctx, cancel := context.WithTimeout(ctx, k.options.CopyWithin)
+	defer cancel()
+	h.mu.Lock()
+	kept, err := k.settle(ctx, h)
+	h.mu.Unlock()
+	if err != nil {
+		return nil, err
+	}
+	others := k.notHere(nodes)
+	for _, node := range others {
+		last, err := uint64(0), error(nil)
+		f := h.followers.find(node)
+		if f == nil || f.backlog == nil {
+			last, err = k.options.Cluster.Last(ctx, node, h.topology)
+		}
+		switch {
+		case err != nil:
+			return nil, fmt.Errorf("%s: %w", k.options.Cluster.Name(node), err)
+		case last == kept.Number, holds(kept, node, last):
+			continue
+		case !begin:
+			return nil, fmt.Errorf("the copy on %s has not caught up with the checkpoints", k.options.Cluster.Name(node))
+		case f == nil || f.backlog == nil:
+			if f, err = k.beginCopy(h, node); err != nil {
+				return nil, err
+			}
+		}
+		copies = append(copies, f)
+	}
+	if len(copies) > 0 {
+		return copies, nil
+	}
+	if len(others) < len(nodes) {
+		nodes = append([]string{k.options.Node}, others...) // the first holder is the one that receives the commits
+	}
+	h.followers.keep(func(*follower) bool { return false }) // the next commit finds the holders in the log
+	return nil, k.options.Cluster.Decide(ctx, &fsm.Commit{Topology: h.topology, After: kept.Number, Number: kept.Number, Nodes: nodes, Only: true})
+}
+
+// holds reports whether a node whose last commit has a number is a holder according to the log, and really has that commit. It may have a later
+// one that is not decided yet.
+func holds(kept *fsm.Kept, node string, last uint64) bool {
+	return last >= kept.Number && slices.Contains(kept.Nodes, node)
+}
+
+// mayReplace returns an error if the state here must not be replaced by a copy, because it is a replica of the last commit. The sender is behind
+// then, or will be told so. h.mu is held.
+func (k *Keeper) mayReplace(h *held) error {
+	if h.open(false) != nil {
+		return nil //nolint:nilerr // there is no state, or it is damaged
+	}
+	ctx, cancel := context.WithTimeout(k.ctx, k.options.CopyWithin)
+	defer cancel()
+	kept, err := k.options.Cluster.Kept(ctx, h.topology)
+	if err != nil && !errors.As(err, new(*fsm.NotFoundError)) {
+		return err
+	}
+	if last, _ := h.store.Last(); kept != nil && holds(kept, k.options.Node, last) {
+		return errors.New("the node has the last checkpoint already")
+	}
+	return nil
+}
