@@ -180,8 +180,9 @@ func (o *Options) processOptions() process.Options {
 // Address returns the address at which the agent takes requests.
 func (a *Agent) Address() string { return a.options.Address }
 
-// Run takes part in the cluster until ctx ends. Then it tells the other agents that it leaves; its workers keep running. It is
-// called once. The error is a *LeftBehindError if the cluster was recovered without this agent.
+// Run takes part in the cluster until ctx ends. Then it hands over what Options.HandOver says, and tells the other agents that it
+// leaves; workers that it still has keep running. It is called once.
+// The error is a *LeftBehindError if the cluster was recovered without this agent.
 func (a *Agent) Run(ctx context.Context) error {
 	me := a.member
 	defer func() {
@@ -199,7 +200,19 @@ func (a *Agent) Run(ctx context.Context) error {
 	failed := make(chan error, 2)
 	below.Go(func() { failed <- a.port.Run(base) })
 	below.Go(func() { failed <- a.server.Serve(base, a.port.Requests()) })
-	group, ctx := errgroup.WithContext(ctx)
+	asked := ctx.Done()
+	running, end := context.WithCancel(base)
+	defer end()
+	group, ctx := errgroup.WithContext(running)
+	group.Go(func() error {
+		defer end()
+		select {
+		case <-asked:
+			a.node.Stop(ctx, a.options.HandOver, a.options.StopWithin, a.options.StopNow)
+		case <-ctx.Done():
+		}
+		return nil
+	})
 	group.Go(func() error { return me.Gossip.Run(ctx) })
 	group.Go(func() error { return a.processes.Run(ctx) })
 	group.Go(func() error { return a.loop.Run(ctx, a.page.Monitor()) })

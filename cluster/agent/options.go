@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"log/slog"
 	"net"
+	"time"
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/cluster/agent/internal/member"
@@ -33,6 +34,12 @@ type Options struct {
 	Expect    int
 
 	Limits // the initial limits
+
+	// HandOver makes the agent move its workers and replicas to other nodes before it stops. Without it, it only waits for the replicas that no
+	// other running node has. StopWithin limits both waits; 0: it does not wait. Closing StopNow ends them; it may be nil.
+	HandOver   bool
+	StopWithin time.Duration
+	StopNow    <-chan struct{}
 
 	// Builtins are the components that workers have built in, or nil.
 	Builtins gstorm.Builtins

@@ -19,6 +19,8 @@ import (
 type StateOf struct {
 	Ended bool      `json:"ended,omitempty"` // there is no such topology any more
 	Kept  *fsm.Kept `json:"kept,omitempty"`  // nil: its workers make no commits
+	// Shunned are the ids of the nodes that should get no new replicas, because they are being drained or stopped.
+	Shunned []string `json:"shunned,omitempty"`
 }
 
 // Commit is a commit of a topology, named by its ID. The Changes are as a state.Packer has written them.

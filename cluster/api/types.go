@@ -156,6 +156,8 @@ type TopologyStatus struct {
 	Stats   stats.Snapshot `json:"stats"`
 	Missing []string       `json:"missing,omitempty"` // nodes whose counts could not be read
 	Links   []Link         `json:"links,omitempty"`   // only if the request asks for them
+	// Replicas say where the last checkpoint is stored.
+	Replicas []Replica `json:"replicas,omitempty"`
 }
 
 // Worker is a worker of a topology.

@@ -15,6 +15,8 @@ type View struct {
 	Now   time.Time  // the time of day, for times in the state
 	// Alive reports whether a node, named by its id, has reported lately.
 	Alive func(node string) bool
+	// Leaves reports whether a node's agent hands over its workers before it stops. It may be nil.
+	Leaves func(node string) bool
 	// Running reports whether a worker may be running.
 	Running func(topology string, worker int) bool
 	// Rested reports whether a topology, named by its id, is known to be drained: no tuple of it is being processed.
@@ -188,7 +190,7 @@ func nodes(v View) (list []schedule.Node) {
 			continue
 		}
 		list = append(list, schedule.Node{
-			ID: id, Slots: n.Slots, CPU: n.CPU, Memory: n.Memory, Tags: n.Tags, Draining: n.Draining, Closed: is,
+			ID: id, Slots: n.Slots, CPU: n.CPU, Memory: n.Memory, Tags: n.Tags, Draining: n.Draining || v.leaves(id), Closed: is,
 		})
 	}
 	return list

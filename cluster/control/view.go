@@ -37,6 +37,9 @@ func (v *View) replaces(t *fsm.Topology) bool {
 	return t.Status == fsm.Killed && slices.ContainsFunc(t.Placement.Workers, func(w fsm.Worker) bool { return v.gone(t, &w) }) && v.Resumes(t)
 }
 
+// leaves reports whether the workers of a node have to move although it is not drained.
+func (v *View) leaves(node string) bool { return v.Leaves != nil && v.Leaves(node) }
+
 // silent returns the nodes that do not report, and for each whether a worker that is placed there may be running.
 func (v *View) silent() map[string]bool {
 	var all map[string]bool
@@ -75,6 +78,11 @@ func look(v View) (facts []fact) {
 			facts = append(facts, fact{id, "silent"})
 		} else {
 			facts = append(facts, fact{id, "gone"})
+		}
+	}
+	for id := range v.State.Nodes {
+		if v.leaves(id) {
+			facts = append(facts, fact{id, "leaves"})
 		}
 	}
 	for _, t := range v.State.Topologies {

@@ -178,7 +178,7 @@ func (d *Deployment) leftovers(ctx context.Context, machines []*machine, prune b
 	return nil
 }
 
-// prune removes a host from the cluster. First its workers move to other hosts. Then everything that was deployed is removed,
+// prune removes a host from the cluster. First its workers and its replicas of state move to other hosts. Then everything that was deployed is removed,
 // because it includes the keys of a member. Finally the cluster forgets the node.
 func (d *Deployment) prune(ctx context.Context, machines []*machine, h *Host) error {
 	list, err := d.membersBy(ctx, machines)
@@ -187,10 +187,11 @@ func (d *Deployment) prune(ctx context.Context, machines []*machine, h *Host) er
 	}
 	i := slices.IndexFunc(machines, func(m *machine) bool { return m.err == nil && m.facts.Running })
 	member := find(list, h.Name)
-	if member.Status == alive {
-		d.Say("%s: moving its workers to other hosts", h.Name)
-		limited, cancel := context.WithTimeoutCause(ctx, d.Wait, fmt.Errorf("it still has workers after %v: do the other hosts have free slots for them?", d.Wait))
-		_, err := d.ask(limited, machines[i], "", h.Name)
+	if member.Name != "" { // also if its agent is down: the drain fails if its disk has the last replica of a state
+		d.Say("%s: moving its workers and state to other hosts", h.Name)
+		limited, cancel := context.WithTimeoutCause(ctx, d.Wait, fmt.Errorf(
+			"it still has workers or state after %v, and was not changed: gstorm drain %s shows what is left; run this again when that has ended", d.Wait, h.Name))
+		_, err := d.ask(limited, machines[i], "", member.ID)
 		cancel()
 		if err != nil {
 			return err

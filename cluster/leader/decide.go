@@ -2,6 +2,7 @@ package leader
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"time"
 
@@ -24,7 +25,8 @@ func (l *Leader) Decide(now time.Duration, wall time.Time, s *fsm.State) control
 func (l *Leader) View(now time.Duration, wall time.Time, s *fsm.State) control.View {
 	return control.View{
 		State: s, Now: wall,
-		Alive: func(id string) bool { return l.Alive(now, id) },
+		Alive:  func(id string) bool { return l.Alive(now, id) },
+		Leaves: func(id string) bool { return l.leaves(now, id) },
 		Running: func(topology string, worker int) bool {
 			return l.table.Running(now, lease.Worker{Topology: topology, ID: worker})
 		},
@@ -139,6 +141,7 @@ func (l *Leader) forget(now time.Duration, s *fsm.State) {
 			delete(l.failed, id)
 		}
 	}
+	maps.DeleteFunc(l.handovers, func(_ string, h *handover) bool { return now >= h.until })
 	l.failures.forget(s)
 	l.forgets = l.table.Forget(now)
 	for id, n := range l.nodes {

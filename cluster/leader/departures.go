@@ -20,7 +20,7 @@ type AbsentNodes struct {
 const leftFor = time.Minute
 
 // Departures returns commands that mark the nodes that no longer report as lost, and remove those that won't come back. A node
-// with workers in the state is not removed before these were placed elsewhere.
+// with workers in the state is not removed before these were placed elsewhere, and neither is the last holder of a state.
 func (l *Leader) Departures(now time.Duration, wall time.Time, s *fsm.State, absent AbsentNodes) (commands []fsm.Command) {
 	used := map[string]bool{}
 	for _, t := range s.Topologies {
@@ -39,7 +39,9 @@ func (l *Leader) Departures(now time.Duration, wall time.Time, s *fsm.State, abs
 			commands = append(commands, &fsm.LoseNode{ID: id, At: wall.UTC(), Stopped: absent.Stopped[id]})
 		case used[id]:
 		case absent.Reap > 0 && silent >= absent.Reap, absent.Left[id] && silent >= leftFor:
-			commands = append(commands, &fsm.RemoveNode{ID: id})
+			if len(l.Replicas(now, s, absent.Stopped).LastHeld(id)) == 0 {
+				commands = append(commands, &fsm.RemoveNode{ID: id})
+			}
 		}
 	}
 	return commands

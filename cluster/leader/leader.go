@@ -23,9 +23,10 @@ type Leader struct {
 	forgets time.Duration // the earliest time at which something can be forgotten
 	// number is the last number that was given out, as a ticket or as the revision of a topology's peers. Its upper half is the
 	// term, so that no two leaders give out the same number, and later leaders give out higher ones.
-	number   uint64
-	failures *startFailures
-	failed   map[string]string // why topologies can't continue, by id, as their workers have reported
+	number    uint64
+	failures  *startFailures
+	failed    map[string]string    // why topologies can't continue, by id, as their workers have reported
+	handovers map[string]*handover // by topology id
 }
 
 // node is the last report of an agent.
@@ -45,6 +46,7 @@ func New(elected time.Duration, term uint64, s *fsm.State) *Leader {
 	return &Leader{
 		elected: elected, table: table, control: control.New(),
 		groups: map[string]*group{}, nodes: map[string]*node{}, orders: newOrders(), number: term << 32, failures: newStartFailures(), failed: map[string]string{},
+		handovers: map[string]*handover{},
 	}
 }
 
@@ -67,7 +69,10 @@ func (l *Leader) Ask(arrived time.Duration, s *fsm.State, q *message.Question) m
 	if q.Epoch != t.Placement.Epoch {
 		a.Topology = t
 	}
-	a.End = misplaced(t, q)
+	if a.End = misplaced(t, q); a.End != "" && l.lingers(arrived, s, t, q) {
+		a.End = ""
+	}
+	a.Hurry = l.hurries(arrived, q)
 	switch {
 	case l.superseded(q):
 		return message.Answer{End: "the worker has been started again"}
@@ -256,7 +261,9 @@ func (l *Leader) Report(arrived time.Duration, s *fsm.State, r *message.Report) 
 // revision are the same, and those with a higher revision are newer, also if different leaders have given them.
 func (l *Leader) Orders(s *fsm.State, node string) message.Orders {
 	l.orders.follow(s)
-	return l.orders.of(node)
+	o := l.orders.of(node)
+	o.Linger = l.vacates(s, node)
+	return o
 }
 
 // Alive reports whether a node has reported lately. A new leader treats all nodes as alive until they have had time to report.

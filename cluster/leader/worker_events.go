@@ -55,6 +55,11 @@ func (l *Leader) WhyMoved(now time.Duration, s *fsm.State, c *fsm.Place) string 
 			}
 		}
 	}
+	for _, w := range t.Placement.Workers {
+		if n := s.Nodes[w.Node]; n != nil && !n.Draining && l.leaves(now, w.Node) {
+			return "the agent of " + n.Name + " is stopping"
+		}
+	}
 	return ""
 }
 

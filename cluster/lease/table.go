@@ -45,6 +45,9 @@ func (t *Table) Sure(now time.Duration, topology string) bool {
 	return now >= t.sure || !t.before(topology)
 }
 
+// SureOfAll reports whether Sure holds for every topology.
+func (t *Table) SureOfAll(now time.Duration) bool { return now >= t.sure }
+
 // Renew notes that a running worker has asked for its next lease, which the leader is going to grant. arrived is when the
 // question arrived, and shape is the topology's shape that the tasks belong to.
 func (t *Table) Renew(arrived time.Duration, w Worker, shape uint64, tasks []int) {

@@ -64,6 +64,8 @@ type Answer struct {
 	Peers []Peer `json:"peers,omitempty"` // set if the worker uses another revision
 	// Revision is the revision of the peers.
 	Revision uint64 `json:"revision,omitempty"`
+	// Hurry reports that tasks are being handed over, so that the worker asks again after HurryEvery.
+	Hurry bool `json:"hurry,omitempty"`
 }
 
 // Peer is a worker that holds a lease.
@@ -87,7 +89,18 @@ type Report struct {
 	// Revision is that of the orders that the agent has. The leader may delay its answer for HoldFor while there are no other
 	// orders, unless Revision is 0.
 	Revision uint64 `json:"revision,omitempty"`
+	// Stop is set when the agent is about to stop.
+	Stop Stop `json:"stop,omitempty"`
 }
+
+// Stop says how an agent stops.
+type Stop string
+
+// The ways to stop.
+const (
+	Returns   Stop = "returns"    // its workers continue, and its replicas stay unless no other holder is running
+	HandsOver Stop = "hands-over" // its workers and replicas move to other nodes first
+)
 
 // WorkerReport is the state of a worker's process.
 type WorkerReport struct {
@@ -111,6 +124,9 @@ type WorkerReport struct {
 type Orders struct {
 	Revision uint64  `json:"revision"`
 	Workers  []Order `json:"workers,omitempty"`
+	// Linger reports that the node is being vacated: the leader ends the workers without an order when their successors are ready, and the agent
+	// does so only after LingerFor. It may differ between orders of the same revision.
+	Linger bool `json:"linger,omitempty"`
 }
 
 // Order is for one worker. The agent ends workers for which it has no order.
@@ -128,6 +144,10 @@ const (
 	LeaseLength = 3 * time.Second
 	// AskEvery is how often a worker asks for a lease.
 	AskEvery = 500 * time.Millisecond
+	// HurryEvery replaces AskEvery while tasks are being handed over.
+	HurryEvery = 20 * time.Millisecond
+	// LingerFor is how long a worker on a node that is being vacated waits for its successors at most.
+	LingerFor = 20 * time.Second
 	// ReportEvery is how often an agent reports.
 	ReportEvery = time.Second
 	// HoldFor is how long the answer to a report may be delayed.
@@ -139,5 +159,5 @@ const (
 
 // Same reports whether two reports say the same about the node and its workers.
 func (r *Report) Same(other *Report) bool {
-	return r.Node.Same(&other.Node) && r.Broken == other.Broken && r.Disk.Low() == other.Disk.Low() && r.Disk.Full() == other.Disk.Full() && slices.Equal(r.Workers, other.Workers)
+	return r.Node.Same(&other.Node) && r.Broken == other.Broken && r.Stop == other.Stop && r.Disk.Low() == other.Disk.Low() && r.Disk.Full() == other.Disk.Full() && slices.Equal(r.Workers, other.Workers)
 }

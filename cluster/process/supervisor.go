@@ -85,6 +85,7 @@ type Supervisor struct {
 
 	mu      sync.Mutex     // guards all below
 	wanted  map[key][]byte // replaced as a whole; nil until Want is called
+	linger  time.Duration  // see Linger
 	up      map[key]bool   // workers that have started, see Up
 	states  []State
 	changed chan struct{} // closed when states changes
@@ -217,6 +218,13 @@ func (s *Supervisor) Want(all []Wanted) error {
 	return refused
 }
 
+// Linger sets how long a worker that is no longer wanted may run before it is told to end. The default is 0.
+func (s *Supervisor) Linger(d time.Duration) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.linger = d
+}
+
 // Up says that a worker has started, so that another one may start.
 func (s *Supervisor) Up(topology string, worker int) {
 	k := key{topology, worker}
@@ -263,7 +271,7 @@ func (s *Supervisor) States() ([]State, <-chan struct{}) {
 // step starts and ends workers as necessary.
 func (s *Supervisor) step(now time.Time) {
 	s.mu.Lock()
-	wanted := s.wanted
+	wanted, linger := s.wanted, s.linger
 	s.mu.Unlock()
 	for k := range wanted {
 		if s.workers[k] == nil {
@@ -286,7 +294,7 @@ func (s *Supervisor) step(now time.Time) {
 				starting++
 			}
 			w.want(now, spec)
-		} else if w.leave(now) {
+		} else if w.leave(now, linger) {
 			delete(s.workers, k)
 			s.forget(k)
 		}

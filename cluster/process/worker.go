@@ -21,6 +21,7 @@ type worker struct {
 	process  running
 	from     int64     // where the output of the process begins
 	told     time.Time // when the process was last told to end; zero if it was not
+	unwanted time.Time // since when it is not wanted; zero if it is
 	due      time.Time // earliest time for the next start or write
 	removal  time.Time // earliest time for removing the folder
 	backoff  restartDelay
@@ -57,7 +58,7 @@ func (w *worker) look(now time.Time) {
 	if !ended {
 		return
 	}
-	pid, ran, told := w.process.pid(), now.Sub(w.process.started()), !w.told.IsZero()
+	pid, ran, told := w.process.pid(), now.Sub(w.process.started()), !w.told.IsZero() || !w.unwanted.IsZero()
 	w.process, w.told = nil, time.Time{}
 	if found, _ := w.adopt(); found { // the process has ended because another one has the lock; an error will be found again at the next start
 		return
@@ -81,6 +82,7 @@ func (w *worker) fail(now time.Time, ran time.Duration) {
 
 // want makes the worker run with a spec. A worker that was told to end has to end before it is started again.
 func (w *worker) want(now time.Time, spec []byte) {
+	w.unwanted = time.Time{}
 	switch {
 	case !w.told.IsZero():
 		w.end(now)
@@ -138,10 +140,15 @@ func (w *worker) start(spec []byte) (err error) {
 	return nil
 }
 
-// leave ends the worker and removes its folder. It returns true when that is done.
-func (w *worker) leave(now time.Time) bool {
+// leave ends the worker and removes its folder. It returns true when that is done. The process has linger to end by itself.
+func (w *worker) leave(now time.Time, linger time.Duration) bool {
+	if w.unwanted.IsZero() {
+		w.unwanted = now
+	}
 	if w.process != nil {
-		w.end(now)
+		if now.Sub(w.unwanted) >= linger || !w.told.IsZero() {
+			w.end(now)
+		}
 		return false
 	}
 	if now.Before(w.removal) {

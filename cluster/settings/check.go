@@ -116,6 +116,9 @@ func (s *Settings) checkNode(wrong *problems) {
 			wrong.addf("%s is %v: expected at least a minute", s.told(name), d)
 		}
 	}
+	if s.StopWithin < 0 {
+		wrong.addf("%s is %v: expected 0 or more", s.told("stop-within"), s.StopWithin)
+	}
 	if u, err := url.Parse(s.OTLP); s.OTLP != "" && (err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "") {
 		wrong.addf("%s is %q: expected the URL of a collector, such as http://127.0.0.1:4318", s.told("otlp"), s.OTLP)
 	}
@@ -130,6 +133,7 @@ func (s *Settings) checkNode(wrong *problems) {
 			wrong.addf("%s is %q: expected one of %s", s.told(name), value, strings.Join(of, ", "))
 		}
 	}
+	choose("on-stop", s.OnStop, "auto", "keep", "hand-over")
 	choose("log-level", s.LogLevel, "debug", "info", "warn", "error")
 	choose("log-format", s.LogFormat, "text", "json")
 }

@@ -38,6 +38,9 @@ type Settings struct {
 	MostEnded  int
 	Reap       time.Duration // how long a node is remembered after its last report
 
+	OnStop     string        // auto, keep or hand-over: what becomes of the workers when the agent stops
+	StopWithin time.Duration // how long a stopping agent waits for other nodes to take over
+
 	CA, Cert, Key string // files; either all are set or none
 	PeerName      string // the name in the certificates of all members
 	GossipKey     string // a file

@@ -121,6 +121,12 @@ var table = []Setting{
 	{Name: "reap", live: true, Value: "TIME", Default: "72h", Usage: "forget nodes that have been silent for `TIME`. Must be the same for all agents",
 		at: func(s *Settings) any { return &s.Reap }},
 
+	{Name: "on-stop", Value: "MODE", Default: "auto",
+		Usage: "`MODE` of a graceful stop. keep: the workers continue, for a restart in place. hand-over: workers and replicas move to other nodes first. auto: hand-over if the agent is the main process of a container, else keep",
+		at:    func(s *Settings) any { return &s.OnStop }},
+	{Name: "stop-within", Value: "TIME", Default: "45s", Usage: "at a graceful stop, wait at most `TIME` for other nodes to take over workers and replicas",
+		at: func(s *Settings) any { return &s.StopWithin }},
+
 	{Name: "ca", Value: "FILE", sample: "/etc/gstorm/ca.pem", Usage: "trust certificates that an authority in `FILE` has signed (gstorm tls ca, or your own)",
 		at: func(s *Settings) any { return &s.CA }},
 	{Name: "cert", Value: "FILE", sample: "/etc/gstorm/cert.pem", Usage: "`FILE` with the certificate of this agent (gstorm tls cert)",

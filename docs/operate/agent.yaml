@@ -89,6 +89,15 @@ expect: 3
 # --reap TIME, GSTORM_REAP, SIGHUP
 # reap: 72h
 
+# MODE of a graceful stop. keep: the workers continue, for a restart in place. hand-over: workers and replicas move to
+# other nodes first. auto: hand-over if the agent is the main process of a container, else keep.
+# --on-stop MODE, GSTORM_ON_STOP
+# on-stop: auto
+
+# At a graceful stop, wait at most TIME for other nodes to take over workers and replicas.
+# --stop-within TIME, GSTORM_STOP_WITHIN
+# stop-within: 45s
+
 # Trust certificates that an authority in FILE has signed (gstorm tls ca, or your own).
 # --ca FILE, GSTORM_CA
 ca: /etc/gstorm/ca.pem

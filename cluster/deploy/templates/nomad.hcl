@@ -87,6 +87,11 @@ job "{{.Name}}" {
       driver       = "{{.Driver}}"
       kill_timeout = "60s"
 
+      # Workers end with their task, so they move to other clients first, and so does the state.
+      env {
+        GSTORM_ON_STOP = "hand-over"
+      }
+
       config {
 {{- if eq .Driver "docker"}}
         image        = {{quote .Image}}

@@ -88,6 +88,8 @@ spec:
             - "--tokens=/etc/gstorm/tokens"
             - "--log-format=json"
           env:
+            # Workers end with their pod, so they move to other pods first, and so does the state.
+            - {name: GSTORM_ON_STOP, value: hand-over}
             - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
           ports:

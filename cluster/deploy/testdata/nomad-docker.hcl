@@ -79,6 +79,11 @@ job "gstorm-words" {
       driver       = "docker"
       kill_timeout = "60s"
 
+      # Workers end with their task, so they move to other clients first, and so does the state.
+      env {
+        GSTORM_ON_STOP = "hand-over"
+      }
+
       config {
         image        = "gstorm:1"
         network_mode = "host"

@@ -73,6 +73,11 @@ job "gstorm-words" {
       driver       = "raw_exec"
       kill_timeout = "60s"
 
+      # Workers end with their task, so they move to other clients first, and so does the state.
+      env {
+        GSTORM_ON_STOP = "hand-over"
+      }
+
       config {
         command = "/usr/local/bin/gstorm"
         args = [

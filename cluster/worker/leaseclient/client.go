@@ -116,6 +116,14 @@ type reply struct {
 	err    error
 }
 
+// wait returns the time until the next question, which is usual unless the leader asks for haste.
+func (r *reply) wait(usual time.Duration) time.Duration {
+	if r.err == nil && r.answer.Hurry {
+		return message.HurryEvery
+	}
+	return usual
+}
+
 // Run asks for a lease, runs the worker while the lease is valid, and returns when the worker has ended: nil if that was in order, an
 // *UnplacedError if the worker is no longer part of the topology, ErrLeaseLost if it was cut.
 func (c *Client) Run(ctx context.Context) error {
@@ -164,7 +172,7 @@ func (c *Client) apply(ctx context.Context) (*message.Answer, error) {
 		select {
 		case <-ctx.Done():
 		case <-c.now:
-		case <-time.After(retryAfter):
+		case <-time.After(r.wait(retryAfter)):
 		}
 	}
 }
@@ -275,7 +283,7 @@ func (c *Client) serve(ctx context.Context) error {
 			case Again:
 				due = true
 			}
-			next.Reset(pace.Of(message.AskEvery))
+			next.Reset(r.wait(pace.Of(message.AskEvery)))
 		case <-look.C:
 			switch c.state.Look(clock.Now()) {
 			case Expired:

@@ -7,7 +7,6 @@ import (
 	"io"
 	"log/slog"
 	"os"
-	"os/signal"
 	"runtime"
 	"sync"
 
@@ -21,6 +20,7 @@ import (
 	"github.com/gstorm/gstorm/internal/cli/terminal"
 	"github.com/gstorm/gstorm/internal/observe/otlp"
 	"github.com/gstorm/gstorm/internal/observe/tapfilter"
+	"github.com/gstorm/gstorm/internal/sys/reaper"
 )
 
 func (g *group) agentCommand() *cli.Command {
@@ -28,7 +28,8 @@ func (g *group) agentCommand() *cli.Command {
 		Name: "agent", Usage: "run an agent, which is a node of a cluster",
 		Description: `Runs until Ctrl-C or SIGTERM. The agent finds the other agents by gossip, serves requests, and keeps this node's workers
 running. Some of the agents store the cluster's replicated log; one of them is the leader. Workers continue while their agent is
-restarted or upgraded, as long as another agent answers them.
+restarted or upgraded, as long as another agent answers them. With --on-stop hand-over, and in a container, the agent moves its
+workers and its replicas of state to other nodes before it stops. A second signal stops it at once.
 
    gstorm agent --dev                                           a cluster of one agent for experiments; its data is temporary
    gstorm agent --data DIR --bootstrap                          the first agent of a cluster, reachable from this machine only
@@ -99,7 +100,7 @@ func (g *group) agent(c *cli.Context) error {
 	if c.Bool("recover") {
 		return g.recoverCluster(c, s)
 	}
-	ctx, stop := signal.NotifyContext(c.Context, endSignals(s)...)
+	ctx, now, stop := notifyTwice(c.Context, endSignals(s))
 	defer stop()
 	if s.Dev && s.Data == "" {
 		if s.Data, err = os.MkdirTemp("", "gstorm-dev-"); err != nil {
@@ -107,7 +108,7 @@ func (g *group) agent(c *cli.Context) error {
 		}
 		defer func() { _ = os.RemoveAll(s.Data) }()
 	}
-	r := &agentRun{env: g.env, options: g.agentOptions, settings: s, read: func() (*settings.Settings, error) { return g.agentSettings(c) }}
+	r := &agentRun{env: g.env, options: g.agentOptions, settings: s, now: now, read: func() (*settings.Settings, error) { return g.agentSettings(c) }}
 	r.level.Set(s.Level())
 	r.log = slog.New(g.agentHandler(s, &r.level))
 	if otlp.Wanted(s.OTLP, g.env.Getenv) != "" {
@@ -147,6 +148,7 @@ func (g *group) agentOptions(s *settings.Settings, log *slog.Logger) (agent.Opti
 		Data: s.Data, Gossip: s.Gossip, Cluster: s.Cluster, Name: s.Name, Version: gstorm.Version(),
 		Worker: []string{self, command.WorkerName}, Logger: log, Address: s.Advertise, AdvertiseGossip: s.AdvertiseGossip, Join: s.Join, Thrift: s.Thrift,
 		Bootstrap: s.Bootstrap || s.Dev, Expect: s.Expect, Limits: limits(s),
+		HandOver: s.OnStop == "hand-over" || s.OnStop == "auto" && reaper.Supervised(), StopWithin: s.StopWithin,
 		Builtins: g.loader.Builtins.Outline, NewBuiltin: g.loader.Builtins.New, CheckWhere: tapfilter.Check, UI: s.UI, Security: security, Credentials: shown,
 	}, err
 }

@@ -29,6 +29,30 @@ func endSignals(s *settings.Settings) []os.Signal {
 	return list
 }
 
+// notifyTwice returns a context that ends at the first of some signals, and a channel that is closed at the second. The caller calls stop.
+func notifyTwice(parent context.Context, signals []os.Signal) (ctx context.Context, second <-chan struct{}, stop func()) {
+	received, again, stopped := make(chan os.Signal, 2), make(chan struct{}), make(chan struct{})
+	signal.Notify(received, signals...)
+	ctx, cancel := context.WithCancel(parent)
+	var waiting sync.WaitGroup
+	waiting.Go(func() {
+		for _, then := range []func(){cancel, func() { close(again) }} {
+			select {
+			case <-received:
+				then()
+			case <-stopped:
+				return
+			}
+		}
+	})
+	return ctx, again, sync.OnceFunc(func() {
+		signal.Stop(received)
+		close(stopped)
+		cancel()
+		waiting.Wait()
+	})
+}
+
 // agentRun is a running agent.
 type agentRun struct {
 	env      *command.Env
@@ -37,6 +61,7 @@ type agentRun struct {
 	level    slog.LevelVar
 	exporter *otlp.Exporter // of traces; nil: traces are not exported
 	read     func() (*settings.Settings, error)
+	now      <-chan struct{} // closed when the agent has to stop without waiting
 
 	mu       sync.Mutex // guards the fields below
 	settings *settings.Settings
@@ -78,6 +103,7 @@ func (r *agentRun) open() (*agent.Agent, error) {
 	if err != nil {
 		return nil, err
 	}
+	o.StopNow = r.now
 	if r.exporter != nil {
 		o.Traced = func(topology string, t *traces.Trace) {
 			r.exporter.Add(otlp.Of{Topology: topology, Cluster: s.Cluster, Version: gstorm.Version()}, t)

@@ -2,7 +2,9 @@ package cluster
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/urfave/cli/v2"
 
@@ -13,11 +15,12 @@ import (
 
 func (g *group) drainCommand() *cli.Command {
 	return command.New(cli.Command{
-		Name: "drain", Usage: "move all workers off a node, before maintenance", ArgsUsage: "NODE",
-		Description: `The node's workers move to other nodes, and it gets no new ones until --undo. NODE is its name or id, as gstorm members
-shows it. The command waits until no worker runs there.`,
+		Name: "drain", Usage: "move all workers and state off a node, before maintenance", ArgsUsage: "NODE",
+		Description: `The node's workers and its replicas of state move to other nodes, and it gets no new ones until --undo. NODE is its name
+or id, as gstorm members shows it. The command waits until no worker runs there and other nodes have the state. It fails if a state
+would be on no other node, and warns if it would be on only one.`,
 		Flags: command.ClusterFlags(
-			&cli.BoolFlag{Name: "undo", Usage: "let the node take workers again", DisableDefaultText: true},
+			&cli.BoolFlag{Name: "undo", Usage: "let the node take workers and state again", DisableDefaultText: true},
 			&cli.BoolFlag{Name: "forget", Usage: "then remove the node from the cluster, if it is down and will not come back", DisableDefaultText: true},
 		),
 		Action: command.Asked([]string{"NODE"}, g.drain),
@@ -33,10 +36,14 @@ func (g *group) drain(c *cli.Context, ask *api.Client) error {
 		_, _ = fmt.Fprintf(g.env.Stdout, "%s takes workers again\n", node)
 		return nil
 	}
-	if err := g.awaitDrained(c.Context, ask, node); err != nil {
+	left, err := g.awaitDrained(c.Context, ask, node)
+	if err != nil {
 		return err
 	}
 	_, _ = fmt.Fprintf(g.env.Stdout, "%s has no workers any more\n", node)
+	if err := g.checkStates(node, left); err != nil {
+		return err
+	}
 	if !c.Bool("forget") {
 		return nil
 	}
@@ -47,38 +54,78 @@ func (g *group) drain(c *cli.Context, ask *api.Client) error {
 	return nil
 }
 
-// awaitDrained waits until a node has no workers. Meanwhile it prints how many are left, and the problems that keep
-// topologies from moving.
-func (g *group) awaitDrained(ctx context.Context, ask *api.Client, node string) error {
-	printed := ""
-	return command.Poll(ctx, func() (bool, error) {
-		m, err := ask.Members(ctx)
+// awaitDrained waits until a node has no workers, and none of its replicas is moving. It returns the states that still depend on the node.
+// Meanwhile it prints what is left, and the problems that keep it from moving.
+func (g *group) awaitDrained(ctx context.Context, ask *api.Client, node string) (left []api.HeldState, err error) {
+	printed := map[string]bool{}
+	err = command.Poll(ctx, func() (bool, error) {
+		h, err := handover(ctx, ask, node)
 		if err != nil {
 			return false, err
 		}
-		left := 0
-		for _, member := range m.Members {
-			if member.ID == node || member.Name == node {
-				left += max(member.Workers, member.Running)
+		left = h.States
+		lines, err := pending(ctx, ask, node, &h)
+		for _, line := range lines {
+			if !printed[line] {
+				printed[line] = true
+				_, _ = fmt.Fprintln(g.env.Stderr, "gstorm: "+terminal.Escape(line))
 			}
 		}
-		if left == 0 {
-			return true, nil
-		}
-		list, err := ask.Topologies(ctx)
-		if err != nil {
-			return false, err
-		}
-		text := fmt.Sprintf("gstorm: %s: %d workers are left\n", node, left)
-		for _, t := range list {
-			for _, problem := range t.Problems {
-				text += fmt.Sprintf("gstorm: %s: %s\n", t.Name, problem)
-			}
-		}
-		if text != printed {
-			printed = text
-			_, _ = fmt.Fprint(g.env.Stderr, terminal.Escape(text))
-		}
-		return false, nil
+		return len(lines) == 0 && err == nil, err
 	})
+	return left, err
+}
+
+// handover returns what still depends on a node. A leader that is older than handovers only knows its workers.
+func handover(ctx context.Context, ask *api.Client, node string) (api.Handover, error) {
+	h, err := ask.Handover(ctx, node)
+	if e, ok := errors.AsType[*api.Error](err); !ok || e.Kind != api.NotFound {
+		return h, err
+	}
+	m, err := ask.Members(ctx)
+	for _, member := range m.Members {
+		if member.ID == node || member.Name == node {
+			h.Workers += max(member.Workers, member.Running)
+		}
+	}
+	return h, err
+}
+
+// pending returns a line for each thing that a drain waits for, and for each problem that delays it.
+func pending(ctx context.Context, ask *api.Client, node string, h *api.Handover) (lines []string, err error) {
+	for _, s := range h.States {
+		switch {
+		case s.Moving && s.Problem != "":
+			lines = append(lines, fmt.Sprintf("%s: the state of %s could not be copied, trying again: %s", node, s.Name, s.Problem))
+		case s.Moving:
+			lines = append(lines, fmt.Sprintf("%s: the state of %s is being copied to another node", node, s.Name))
+		}
+	}
+	if h.Workers == 0 {
+		return lines, nil
+	}
+	lines = append(lines, fmt.Sprintf("%s: %d workers are left", node, h.Workers))
+	list, err := ask.Topologies(ctx)
+	for _, t := range list {
+		for _, problem := range t.Problems {
+			lines = append(lines, t.Name+": "+problem)
+		}
+	}
+	return lines, err
+}
+
+// checkStates warns of the states that have one replica without a drained node. It returns an error if any has none.
+func (g *group) checkStates(node string, left []api.HeldState) error {
+	var stranded []string
+	for _, s := range left {
+		if s.Others == 0 {
+			stranded = append(stranded, s.Name+": "+s.Problem)
+			continue
+		}
+		_, _ = fmt.Fprintln(g.env.Stderr, terminal.Escape(fmt.Sprintf("gstorm: warning: without %s, the state of %s has only one replica: %s", node, s.Name, s.Problem)))
+	}
+	if len(stranded) > 0 {
+		return fmt.Errorf("%s has state that could not be moved to another node: keep its data directory\n%s", node, strings.Join(stranded, "\n"))
+	}
+	return nil
 }

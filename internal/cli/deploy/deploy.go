@@ -26,7 +26,7 @@ import (
 
 func (g *group) deployCommand() *cli.Command {
 	file := &cli.PathFlag{Name: "file", Aliases: []string{"f"}, Value: "cluster.yaml", Usage: "`FILE` that describes the cluster"}
-	wait := &cli.DurationFlag{Name: "wait", Value: time.Minute, Usage: "wait at most `TIME` for agents to join, and for workers to move"}
+	wait := &cli.DurationFlag{Name: "wait", Value: time.Minute, Usage: "wait at most `TIME` for agents to join, and for workers and state to move"}
 	return command.New(cli.Command{
 		Name: "deploy", Usage: "set up a cluster on machines that ssh reaches, or write manifests for one", ArgsUsage: "up|down|status|render",
 		Description: `The file names the machines and their settings; docs/operate/deploy.md describes it. This is enough for a cluster of three agents.

@@ -21,8 +21,8 @@ func (g *group) statusCommand() *cli.Command {
 		Name: "status", Usage: "show the state, workers, counts and errors of a topology", ArgsUsage: "NAME",
 		Description: `Shows a topology's state, where its workers run, their counts, the last errors, and what keeps workers
 from running. For a topology that has ended, it shows who ended it, its counts and last errors, as long as the cluster keeps its record; NAME may then be its id.
-If it takes checkpoints, it also shows the last ones, the state of each bolt, and what each sink has not written. For a gstorm run --ui
-it shows only that, and the advice.`,
+If it takes checkpoints, it also shows the last ones, the nodes with their replicas, the state of each bolt, and what each sink has not written.
+For a gstorm run --ui it shows only checkpoints, states and sinks, and the advice.`,
 		Flags: command.ClusterFlags(
 			command.RunFlag(),
 			&cli.BoolFlag{Name: "links", Usage: "also show the traffic between workers", DisableDefaultText: true},
@@ -123,6 +123,9 @@ func (g *group) writeStatus(s *api.TopologyStatus) error {
 		}
 		_, _ = fmt.Fprintln(g.env.Stdout, terminal.Escape(line))
 	}
+	if len(s.Replicas) > 0 {
+		_, _ = fmt.Fprintln(g.env.Stdout, "replicas of the state: "+terminal.Escape(replicas(s.Replicas)))
+	}
 	if len(s.Missing) > 0 {
 		_, _ = fmt.Fprintln(g.env.Stdout, "missing from the counts: workers on "+terminal.Escape(strings.Join(s.Missing, ", "))+", which do not answer")
 	}
@@ -164,6 +167,18 @@ func (g *group) writeLinks(links []api.Link) error {
 		})
 	}
 	return g.env.PrintTable(rows)
+}
+
+// replicas lists nodes by name, each with its state unless that is ok.
+func replicas(list []api.Replica) string {
+	var parts []string
+	for _, r := range list {
+		if r.State != "ok" {
+			r.NodeName += " (" + r.State + ")"
+		}
+		parts = append(parts, r.NodeName)
+	}
+	return strings.Join(parts, ", ")
 }
 
 func workerState(w *api.Worker) string {

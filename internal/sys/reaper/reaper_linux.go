@@ -5,6 +5,8 @@ import (
 	"os"
 	"os/exec"
 	"os/signal"
+	"slices"
+	"strings"
 	"syscall"
 
 	"golang.org/x/term"
@@ -69,4 +71,13 @@ func exitCode(s syscall.WaitStatus) int {
 		return 128 + int(s.Signal())
 	}
 	return s.ExitStatus()
+}
+
+// Supervised reports whether Run has started this process. Its end then ends all other processes of the container.
+func Supervised() bool {
+	if os.Getppid() != 1 {
+		return false
+	}
+	command, err := os.ReadFile("/proc/1/cmdline")
+	return err == nil && slices.Equal(strings.Split(strings.TrimSuffix(string(command), "\x00"), "\x00")[1:], os.Args[1:])
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/gstorm/gstorm/cluster/agent/internal/web"
 	"github.com/gstorm/gstorm/cluster/consensus"
 	"github.com/gstorm/gstorm/cluster/fsm"
+	"github.com/gstorm/gstorm/cluster/internal/replicas"
 	"github.com/gstorm/gstorm/cluster/leader"
 	"github.com/gstorm/gstorm/internal/observe/events"
 	"github.com/gstorm/gstorm/internal/sys/clock"
@@ -35,6 +36,7 @@ type Loop struct {
 
 	mu       sync.Mutex // guards all below
 	leader   *leader.Leader
+	mover    replicas.Mover
 	problems map[string][]string // by topology, as the last decision found them
 	noted    []events.Event      // events that are not in the log yet
 }
@@ -49,6 +51,8 @@ func (l *Loop) Routes() map[string]web.Route {
 	return map[string]web.Route{
 		"GET /v1/members":                  {Role: web.Read, Leader: true, Handle: l.getMembers},
 		"POST /v1/nodes/{node}/drain":      {Role: web.Admin, Leader: true, Handle: l.drainNode},
+		"GET /v1/nodes/{node}/handover":    {Role: web.Read, Leader: true, Handle: l.getHandover},
+		"GET /v1/internal/handover/{node}": {Role: web.Internal, Leader: true, Handle: l.getHandover},
 		"DELETE /v1/nodes/{node}":          {Role: web.Admin, Leader: true, Handle: l.removeNode},
 		"POST /v1/internal/ask":            {Role: web.Internal, Leader: true, Handle: l.postQuestion},
 		"POST /v1/internal/report":         {Role: web.Internal, Leader: true, Handle: l.postReport},
@@ -144,6 +148,7 @@ func (l *Loop) lead(ctx context.Context) {
 	state, _ := l.member.Consensus.State()
 	l.mu.Lock()
 	l.leader, l.problems = leader.New(clock.Now(), l.member.Consensus.Term(), state), nil
+	l.mover = replicas.Mover{}
 	l.note(l.leads(state))
 	l.mu.Unlock()
 	l.member.Log.Info("this agent leads the cluster")
@@ -157,6 +162,7 @@ func (l *Loop) lead(ctx context.Context) {
 	var showing sync.WaitGroup
 	defer showing.Wait()
 	showing.Go(func() { l.monitor.RunRestarts(ctx) })
+	showing.Go(func() { l.moveReplicas(ctx) })
 	if l.ui {
 		showing.Go(func() { l.monitor.Run(ctx) })
 	}

@@ -230,7 +230,8 @@ func (l *Loop) drainNode(w http.ResponseWriter, r *http.Request) error {
 	return web.Done(w, l.member.Apply(web.By(r.Context(), ""), &fsm.DrainNode{ID: id, Draining: d.Draining}))
 }
 
-// removeNode removes a node that will not come back. A running agent would add its node again at once, so that is an error.
+// removeNode removes a node that will not come back. A running agent would add its node again at once, so that is an error. So is the
+// removal of the last holder of a state.
 func (l *Loop) removeNode(w http.ResponseWriter, r *http.Request) error {
 	state, _ := l.member.Consensus.State()
 	id, err := nodeID(state, r.PathValue("node"))
@@ -239,6 +240,9 @@ func (l *Loop) removeNode(w http.ResponseWriter, r *http.Request) error {
 	}
 	if l.alive(id) {
 		return &fsm.ConflictError{Reason: fmt.Sprintf("the agent of node %q is running: stop it before you remove the node", state.Nodes[id].Name)}
+	}
+	if err := l.checkNotLast(state, id); err != nil {
+		return err
 	}
 	return web.Done(w, l.member.Apply(web.By(r.Context(), ""), &fsm.RemoveNode{ID: id}))
 }

@@ -132,5 +132,5 @@ func (l *Loop) stateOf(id string) (s api.StateOf, err error) {
 	if !state.Keeps(id) {
 		return api.StateOf{Ended: true}, nil
 	}
-	return api.StateOf{Kept: state.Commits[id]}, nil
+	return api.StateOf{Kept: state.Commits[id], Shunned: l.shunned(state)}, nil
 }

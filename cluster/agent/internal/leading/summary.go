@@ -62,6 +62,7 @@ func (l *Loop) Summary(state *fsm.State, t *fsm.Topology) api.TopologyStatus {
 	}
 	s.Problems = append(s.Problems, l.disks(state, t)...)
 	s.Problems = append(s.Problems, avoided(state, l.leader.Avoided(clock.Now(), t))...)
+	l.addReplicas(state, &s)
 	s.State = describe(t, &s, ready, up)
 	return s
 }

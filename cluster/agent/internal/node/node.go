@@ -60,6 +60,7 @@ type Node struct {
 
 	mu     sync.Mutex // guards all below
 	orders message.Orders
+	stop   message.Stop
 	ready  map[order]*preparation
 }
 
@@ -197,7 +198,7 @@ func (n *Node) buildReport(states []process.State) *message.Report {
 	n.updateDisk()
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	r := &message.Report{Node: n.describe(), Revision: n.orders.Revision, Applied: n.member.Consensus.Applied(), Broken: broken, Disk: n.disk}
+	r := &message.Report{Node: n.describe(), Revision: n.orders.Revision, Applied: n.member.Consensus.Applied(), Broken: broken, Disk: n.disk, Stop: n.stop}
 	seen := map[string]bool{}
 	for _, s := range states {
 		seen[fmt.Sprint(s.Topology, " ", s.Worker)] = true
@@ -247,6 +248,11 @@ func (n *Node) logFault() (fault string) {
 
 // applyOrders carries out the leader's orders.
 func (n *Node) applyOrders(ctx context.Context, o message.Orders) {
+	linger := time.Duration(0)
+	if o.Linger {
+		linger = message.LingerFor
+	}
+	n.processes.Linger(linger)
 	n.mu.Lock()
 	same := o.Revision == n.orders.Revision
 	n.orders = o

@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
-	"hash/fnv"
 	"io"
 	"slices"
 	"sync"
@@ -14,15 +12,26 @@ import (
 	"github.com/gstorm/gstorm/cluster/api"
 	"github.com/gstorm/gstorm/cluster/fsm"
 	"github.com/gstorm/gstorm/cluster/gossip"
+	"github.com/gstorm/gstorm/cluster/internal/replicas"
 	"github.com/gstorm/gstorm/cluster/keeper"
 )
 
 // stateNodes are the leader and the other nodes, for a keeper.Keeper.
-type stateNodes struct{ member *member.Member }
+type stateNodes struct {
+	member *member.Member
+
+	mu      sync.Mutex // guards shunned
+	shunned []string   // as the leader said last
+}
 
 // Kept implements keeper.Cluster.
 func (n *stateNodes) Kept(ctx context.Context, topology string) (*fsm.Kept, error) {
 	s, err := n.member.Leader.StateOf(ctx, topology)
+	if err == nil && !s.Ended {
+		n.mu.Lock()
+		n.shunned = s.Shunned
+		n.mu.Unlock()
+	}
 	if err == nil && s.Ended {
 		err = &fsm.NotFoundError{Kind: "topology", Name: topology}
 	}
@@ -38,63 +47,25 @@ func (n *stateNodes) Decide(ctx context.Context, c *fsm.Commit) error {
 	return err
 }
 
-// Others implements keeper.Cluster. The order is another one for each topology, so that their copies are spread over the nodes.
+// Others implements keeper.Cluster. Nodes that are being vacated come last.
 func (n *stateNodes) Others(topology string) []string {
-	weights := map[string]uint64{}
 	var others []string
 	members, _ := n.member.Gossip.Members()
 	for _, m := range members {
 		if m.ID == n.member.ID || m.Status != gossip.Alive || m.Meta.Protocol < fsm.Protocol(&fsm.Commit{}) {
 			continue
 		}
-		sum := fnv.New64a()
-		_, _ = sum.Write([]byte(topology + " " + m.ID))
-		weights[m.ID] = sum.Sum64()
 		others = append(others, m.ID)
 	}
-	slices.SortFunc(others, func(a, b string) int { return cmp.Compare(weights[a], weights[b]) })
+	replicas.Rank(topology, others)
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	slices.SortStableFunc(others, func(a, b string) int { return cmp.Compare(slices.Index(n.shunned, a), slices.Index(n.shunned, b)) })
 	return others
 }
 
 // Name implements keeper.Cluster.
 func (n *stateNodes) Name(node string) string { return cmp.Or(n.member.AgentInfo(node).Name, node) }
-
-// ask calls f with a client for the agent of a node. The request ends when the node is lost: a machine without power closes no connection, and a
-// large state has no time limit.
-func (n *stateNodes) ask(ctx context.Context, node string, f func(context.Context, *api.Client) error) error {
-	address, changed, err := n.find(node)
-	if err != nil {
-		return err
-	}
-	var watching sync.WaitGroup
-	defer watching.Wait()
-	ctx, cancel := context.WithCancelCause(ctx)
-	defer cancel(nil)
-	watching.Go(func() {
-		var lost error
-		for lost == nil {
-			select {
-			case <-changed:
-				_, changed, lost = n.find(node)
-			case <-ctx.Done():
-				return
-			}
-		}
-		cancel(lost)
-	})
-	return f(ctx, n.member.At(address))
-}
-
-// find returns the address of a node's agent, and a channel that is closed when that may have changed.
-func (n *stateNodes) find(node string) (address string, changed <-chan struct{}, err error) {
-	members, changed := n.member.Gossip.Members()
-	for _, m := range members {
-		if m.ID == node && m.Status == gossip.Alive {
-			return m.Meta.Address, changed, nil
-		}
-	}
-	return "", nil, fmt.Errorf("the agent of node %s is not reachable", n.member.AgentInfo(node).Name)
-}
 
 // Commit implements keeper.Cluster.
 func (n *stateNodes) Commit(ctx context.Context, node string, r *keeper.Record) error {
@@ -108,7 +79,7 @@ func (n *stateNodes) Append(ctx context.Context, node string, r *keeper.Record) 
 
 func (n *stateNodes) put(ctx context.Context, node, at string, r *keeper.Record) error {
 	commit := api.Commit(*r)
-	err := n.ask(ctx, node, func(ctx context.Context, client *api.Client) error { return client.PutCommit(ctx, at, &commit) })
+	err := n.member.Ask(ctx, node, func(ctx context.Context, client *api.Client) error { return client.PutCommit(ctx, at, &commit) })
 	if at == api.ThisNode {
 		r.Stored = commit.Stored
 	}
@@ -117,7 +88,7 @@ func (n *stateNodes) put(ctx context.Context, node, at string, r *keeper.Record)
 
 // Copy implements keeper.Cluster.
 func (n *stateNodes) Copy(ctx context.Context, node, topology string, of keeper.Selection, found func(uint64), to io.Writer) error {
-	return n.ask(ctx, node, func(ctx context.Context, client *api.Client) error {
+	return n.member.Ask(ctx, node, func(ctx context.Context, client *api.Client) error {
 		from, number, err := client.State(ctx, api.ThisNode, topology, of.Text)
 		if err != nil {
 			return asStateError(topology, err)
@@ -130,7 +101,7 @@ func (n *stateNodes) Copy(ctx context.Context, node, topology string, of keeper.
 
 // Last implements keeper.Cluster.
 func (n *stateNodes) Last(ctx context.Context, node, topology string) (number uint64, err error) {
-	err = n.ask(ctx, node, func(ctx context.Context, client *api.Client) (err error) {
+	err = n.member.Ask(ctx, node, func(ctx context.Context, client *api.Client) (err error) {
 		number, err = client.LastCommit(ctx, topology)
 		return err
 	})
@@ -139,5 +110,5 @@ func (n *stateNodes) Last(ctx context.Context, node, topology string) (number ui
 
 // Replace implements keeper.Cluster.
 func (n *stateNodes) Replace(ctx context.Context, node, topology string, from io.Reader) error {
-	return n.ask(ctx, node, func(ctx context.Context, client *api.Client) error { return client.ReplaceState(ctx, topology, from) })
+	return n.member.Ask(ctx, node, func(ctx context.Context, client *api.Client) error { return client.ReplaceState(ctx, topology, from) })
 }

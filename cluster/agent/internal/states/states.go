@@ -38,7 +38,8 @@ type States struct {
 func New(me *member.Member, builtins gstorm.Builtins, newBuiltin views.Builtin) *States {
 	v := &viewTables{member: me, builtins: builtins, newBuiltin: newBuiltin, open: map[stateID]*viewTable{}}
 	v.keeper = keeper.New(keeper.Options{
-		Folder: filepath.Join(me.Data, "state"), Node: me.ID, Cluster: &stateNodes{me}, Logger: me.Log, Stored: v.stored, Replaced: v.replaced,
+		Folder: filepath.Join(me.Data, "state"), Node: me.ID, Cluster: &stateNodes{member: me}, Logger: me.Log, Stored: v.stored, Replaced: v.replaced,
+		StaleAfter: pace.Of(staleAfter),
 	})
 	return &States{member: me, keeper: v.keeper, views: v}
 }
@@ -60,6 +61,7 @@ func (st *States) Routes() map[string]web.Route {
 		"PUT /v1/internal/state/{id}":      {Role: web.Internal, Handle: st.putCommit},
 		"GET /v1/internal/state/{id}/last": {Role: web.Internal, Handle: st.getLastCommit},
 		"PUT /v1/internal/state/{id}/copy": {Role: web.Internal, Handle: st.putStateCopy},
+		"POST /v1/internal/replicas/{id}":  {Role: web.Internal, Handle: st.postReplicas},
 	}
 	maps.Copy(all, st.views.viewRoutes())
 	return all
@@ -68,7 +70,10 @@ func (st *States) Routes() map[string]web.Route {
 // cleanStatesEvery is how often the states of topologies that have ended are removed.
 const cleanStatesEvery = 10 * time.Second
 
-// CleanStates removes the states of topologies that have ended, until ctx ends.
+// staleAfter is keeper.Options.StaleAfter.
+const staleAfter = 30 * time.Second
+
+// CleanStates removes stale copies and the states of topologies that have ended, until ctx ends.
 func (st *States) CleanStates(ctx context.Context) error {
 	for {
 		st.keeper.Clean(ctx)
@@ -87,6 +92,10 @@ func (st *States) postCommit(w http.ResponseWriter, r *http.Request) error {
 		return &api.Error{Kind: api.Invalid, Message: err.Error()}
 	}
 	err := st.member.Apply("", c)
+	if c.Only && errors.As(err, new(*consensus.OutdatedError)) { // the former holders stay in the log, beside the new ones
+		c.Only = false
+		err = st.member.Apply("", c)
+	}
 	if errors.As(err, new(*consensus.OutdatedError)) {
 		return &api.Error{Kind: api.Failed, Message: err.Error()}
 	}
@@ -185,6 +194,18 @@ func (st *States) putStateCopy(w http.ResponseWriter, r *http.Request) error {
 	}
 	w.WriteHeader(http.StatusNoContent)
 	return nil
+}
+
+// postReplicas moves the replicas of a state that this node has to the nodes in the request.
+func (st *States) postReplicas(w http.ResponseWriter, r *http.Request) error {
+	var nodes []string
+	if err := web.Decode(r, &nodes); err != nil {
+		return err
+	}
+	if err := st.keeper.Replicate(r.Context(), r.PathValue("id"), nodes); err != nil {
+		return &api.Error{Kind: api.Conflict, Message: err.Error()} // the leader logs it, and tries again
+	}
+	return web.Done(w, nil)
 }
 
 // stateError returns an error of a keeper.Keeper in the form that asStateError reads.
