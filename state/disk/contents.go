@@ -20,6 +20,7 @@ type contents struct {
 	logs     []*part  // in the order of their commits
 	obsolete []string // other files, which a crash has left behind
 
+	end    uint64 // the commit at which the directory is frozen, see Link; 0: it is not
 	number uint64 // of the last commit; set by index, as before
 	before uint64 // of the commit before, or the same if that is part of the base
 	hash   *hasher
@@ -58,6 +59,9 @@ func openContents(f folder) (*contents, error) {
 		return nil, err
 	}
 	c := &contents{folder: f, hash: newHasher()}
+	if err := c.readEnd(names); err != nil {
+		return nil, err
+	}
 	for _, name := range names {
 		if number, suffix, ok := split(name); ok && suffix == baseSuffix {
 			c.number = max(c.number, number)
@@ -114,7 +118,7 @@ func (c *contents) open(name string) error {
 	} else {
 		c.logs = append(c.logs, p)
 	}
-	if c.topology != "" && topology != "" && topology != c.topology {
+	if c.end == 0 && c.topology != "" && topology != "" && topology != c.topology {
 		return fmt.Errorf("%s has the state of topology %q, and another file that of %q", c.folder.path(name), topology, c.topology)
 	}
 	c.topology = cmp.Or(c.topology, topology)
@@ -169,8 +173,9 @@ func (c *contents) index() error {
 		r := newReader(log, cmp.Or(c.buffer, new(buffer)))
 		for {
 			at := r.at
-			content, err := r.next()
+			content, err := c.next(r)
 			if errors.Is(err, io.EOF) {
+				log.size = at
 				break
 			}
 			if err == nil && r.number <= c.number {
@@ -200,7 +205,7 @@ func (c *contents) index() error {
 		}
 	}
 	c.latest = latest
-	return nil
+	return c.checkEnd()
 }
 
 // each calls f with every value. The change is valid during the call, its texts for ever.

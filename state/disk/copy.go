@@ -8,6 +8,7 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"slices"
 	"strconv"
 
 	"github.com/gstorm/gstorm/state"
@@ -42,6 +43,30 @@ func Copy(dir string, has func(*state.Change) bool, to io.Writer) (number uint64
 		})
 	})
 	return number, err
+}
+
+// WriteCopy writes the values that each gives to add as a copy of the commit with a number.
+func WriteCopy(to io.Writer, topology string, number uint64, each func(add func(*state.Change) error) error) error {
+	p := &part{file: stream{to: to}, format: state.NewestFormat}
+	if err := p.append(header{p.format, topology}.text()); err != nil {
+		return err
+	}
+	return writeValues(p, number, each)
+}
+
+// View calls f with the last commit of a directory, also while a process uses it. each calls its argument with every value, which is only
+// valid during that call.
+func View(dir string, f func(topology string, number uint64, each func(func(*state.Change) error) error) error) error {
+	return read(dir, new(buffer), func(files *contents) error { return f(files.topology, files.number, files.each) })
+}
+
+// Has reports whether a directory has files of a state.
+func Has(dir string) bool {
+	entries, _ := os.ReadDir(dir) // whoever opens it gets the error
+	return slices.ContainsFunc(entries, func(entry fs.DirEntry) bool {
+		_, _, ok := split(entry.Name())
+		return ok
+	})
 }
 
 // ReadCopy calls f with every value of a copy. It returns the name of the topology and the number of the commit. The change and its Value are

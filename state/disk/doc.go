@@ -4,6 +4,8 @@
 // begins, and the next base is made of these two in the background. So the folder has at most three times the size of the state, and
 // a crash at any moment leaves files that can be read.
 //
+// The directory of a savepoint shares these files with that of its topology, and has a file N.end: only the commits up to N count (Link).
+//
 // Each file begins with the line "gstorm-state 1" and a line with the name of the topology. The number is the format: it becomes 2 before
 // the file gets a value that needs it (state.Format), and nothing else differs. A later format has another number there,
 // followed by the version of gstorm that reads it. Then come records: the length of the content (8 bytes, the lowest first), the number

@@ -78,6 +78,10 @@ func (s *Store) prepare(topology string) error {
 			return err
 		}
 	}
+	if f.end > 0 {
+		f.latest = nil // it is large, and no commit will drop it
+		return nil
+	}
 	s.torn = true // perhaps
 	if len(f.logs) > 0 {
 		return nil
@@ -140,6 +144,9 @@ func (s *Store) CommitPacked(number uint64, changes []byte) error {
 // commit appends a record. The commits before it are final then, and can become a base.
 func (s *Store) commit(number uint64, content []byte, format int) error {
 	f := s.files
+	if f.end > 0 {
+		return fmt.Errorf("%s is a savepoint, and takes no checkpoints", f.folder.path(""))
+	}
 	if number <= f.number {
 		return fmt.Errorf("checkpoint %d can't follow checkpoint %d", number, f.number)
 	}
