@@ -1,0 +1,40 @@
+package savepoint
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/gstorm/gstorm/internal/load/plan"
+	"github.com/gstorm/gstorm/state"
+)
+
+// Resumable returns the values with which a run starts from a savepoint. They lack the prefix of batch ids, so the run makes a new one:
+// other runs may have continued from the same checkpoint, and used the next ids for other tuples. Unwritten batches keep their ids.
+func Resumable(values Values) Values {
+	return func(f func(*state.Change) error) error {
+		return values(func(c *state.Change) error {
+			if c.Component == "" && c.Key == state.FolderID || c.State == state.Ended {
+				return nil
+			}
+			return f(c)
+		})
+	}
+}
+
+// Check reads all values of a savepoint, which errors call name, and returns an error if a plan can't start from them.
+func Check(_ *plan.Plan, _ string, values Values) error {
+	return values(func(*state.Change) error { return nil })
+}
+
+// Notice tells the user what a run that starts from the savepoint means for sinks and sources.
+func (h *Header) Notice() string {
+	notice := fmt.Sprintf("savepoint %s is from %s: sinks write again, with new batch ids, whatever a run has written since, and sources without offsets do not replay their input since",
+		h.ID, h.At.Local().Format(time.DateTime))
+	if h.Last {
+		notice = fmt.Sprintf("savepoint %s is the last checkpoint of %s: transactional sinks stay exactly-once, unless another run has resumed from it", h.ID, h.Topology)
+	}
+	if h.Flushed {
+		notice += ". If windows were open when that topology ended, they were emitted then, and their later tuples give a second result"
+	}
+	return notice
+}
