@@ -138,6 +138,7 @@ type Change struct {
 	Workers     int            `json:"workers,omitempty"`     // of Rebalance; 0: as before
 	Parallelism map[string]int `json:"parallelism,omitempty"` // of Rebalance: tasks by component
 	By          string         `json:"by,omitempty"`          // the user who caused it
+	Suspend     bool           `json:"suspend,omitempty"`     // of Kill in a cluster: windows stay open, for a run that resumes from the savepoint
 }
 
 // listed returns a list that is not nil, because an empty list is [] in documents, and not null.

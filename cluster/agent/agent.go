@@ -114,7 +114,7 @@ func (a *Agent) assemble() error {
 	a.calls = calls.New(me, a.reports)
 	a.node = node.New(me, a.processes, files, a.reports, o.Credentials)
 	a.loop = leading.New(me, a.reports, secrets, o.UI)
-	changes := topologies.New(me, a.loop, files, a.reports, secrets, o.Builtins)
+	changes := topologies.New(me, a.loop, files, a.reports, secrets, a.states, o.Builtins)
 	a.page = page.New(page.Options{Member: me, Loop: a.loop, Topologies: changes, Reports: a.reports, Traces: a.traces, UI: o.UI, CheckWhere: o.CheckWhere})
 	a.server = server.New(me, a.loop, o.UI, me.Routes(), files.Routes(), a.traces.Routes(), a.reports.Routes(), a.node.Routes(), a.loop.Routes(), changes.Routes(),
 		a.page.Routes(), secrets.Routes(), a.calls.Routes(), a.states.Routes())
@@ -226,6 +226,7 @@ func (a *Agent) Run(ctx context.Context) error {
 	group.Go(func() error { return a.reports.RunHistory(ctx) })
 	group.Go(func() error { return a.states.CleanStates(ctx) })
 	group.Go(func() error { return a.states.RunViews(ctx) })
+	group.Go(func() error { return a.states.RunSavepoints(ctx, a.loop) })
 	group.Go(func() error { return a.calls.ServeThrift(ctx, a.options.Thrift) })
 	group.Go(func() error {
 		select {

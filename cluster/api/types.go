@@ -68,6 +68,8 @@ type Submission struct {
 	Source   fsm.Source `json:"source"`
 	Inactive bool       `json:"inactive,omitempty"`
 	By       string     `json:"by,omitempty"`
+	// Savepoint is the ID of the savepoint that the topology starts from; "": it starts without state.
+	Savepoint string `json:"savepoint,omitempty"`
 }
 
 // Change has the parameters of an action on a topology.
@@ -80,6 +82,8 @@ type Change struct {
 	By          string         `json:"by,omitempty"`          // the user who caused it
 	TakeBack    bool           `json:"take_back,omitempty"`   // for rollback: the upgrade has failed and is undone, so there is no rollback to it
 	To          int            `json:"to,omitempty"`          // for rollback: the version to run again; 0: the one before
+	WithState   bool           `json:"with_state,omitempty"`  // for rollback: return to the savepoint that the version has left
+	Suspend     bool           `json:"suspend,omitempty"`     // for kill: see fsm.Ending
 }
 
 // Version is a version that ran under a topology's name.
@@ -134,7 +138,8 @@ type Topology struct {
 	Tasks      int        `json:"tasks"`
 	Components int        `json:"components"`
 	Problems   []string   `json:"problems,omitempty"`
-	End        *End       `json:"end,omitempty"` // set if it has ended
+	End        *End       `json:"end,omitempty"`      // set if it has ended
+	Stateful   bool       `json:"stateful,omitempty"` // it runs, and has a checkpoint
 }
 
 // Ended is the status of a topology that has ended.

@@ -36,7 +36,12 @@ var (
 // of it; if keep is nil, bundles are only checked. Bundles may be damaged until Read returns without an error. The error is an
 // *InvalidError if the file is not a valid backup.
 func Read(r io.Reader, keep func(hash string, from io.Reader) error) (*Summary, *fsm.State, error) {
-	in := &reader{tar: tar.NewReader(r), keep: keep}
+	return ReadWithStates(r, keep, nil)
+}
+
+// ReadWithStates is Read, and passes the savepoint of each topology to keepState in the same way, with the topology's name.
+func ReadWithStates(r io.Reader, keep, keepState func(name string, from io.Reader) error) (*Summary, *fsm.State, error) {
+	in := &reader{tar: tar.NewReader(r), keep: keep, keepState: keepState}
 	for !in.whole {
 		if err := in.next(); err != nil {
 			return nil, nil, err
@@ -46,13 +51,14 @@ func Read(r io.Reader, keep func(hash string, from io.Reader) error) (*Summary, 
 }
 
 type reader struct {
-	tar     *tar.Reader
-	keep    func(hash string, from io.Reader) error
-	summary *Summary
-	text    []byte // content of state.json; it is parsed after the checksums were compared
-	state   *fsm.State
-	sums    bytes.Buffer // the expected content of SHA256SUMS
-	whole   bool
+	tar       *tar.Reader
+	keep      func(hash string, from io.Reader) error
+	keepState func(topology string, from io.Reader) error
+	summary   *Summary
+	text      []byte // content of state.json; it is parsed after the checksums were compared
+	state     *fsm.State
+	sums      bytes.Buffer // the expected content of SHA256SUMS
+	whole     bool
 }
 
 // next reads the next file.
@@ -94,6 +100,7 @@ func (r *reader) explain(err error) error {
 
 func (r *reader) file(name string, from io.Reader) error {
 	hash, isBundle := strings.CutPrefix(name, bundles)
+	topology, isState := strings.CutPrefix(name, states)
 	switch {
 	case name == summaryFile && r.summary == nil:
 		return r.readSummary(from)
@@ -106,6 +113,11 @@ func (r *reader) file(name string, from io.Reader) error {
 			return nil
 		}
 		return r.keep(strings.TrimSuffix(hash, bundleEnd), from)
+	case isState && strings.HasSuffix(topology, stateEnd):
+		if r.keepState == nil {
+			return nil
+		}
+		return r.keepState(strings.TrimSuffix(topology, stateEnd), from)
 	}
 	return invalid("the backup has a file %q, which this gstorm does not know: install the version that has written it, or a newer one", name)
 }

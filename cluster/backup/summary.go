@@ -8,9 +8,12 @@ import (
 	"github.com/gstorm/gstorm/cluster/fsm"
 )
 
-// Format is the version of the format that Write writes, and the newest one that Read reads. It has to be increased when an older
-// gstorm would restore a new backup incorrectly.
-const Format = 1
+// Format is the newest version of the format that is written and read. It has to be increased when an older gstorm would restore a new
+// backup incorrectly.
+const Format = 2
+
+// statelessFormat is the format of a backup without states, which older versions read, too.
+const statelessFormat = 1
 
 // Summary describes the content of a backup.
 type Summary struct {
@@ -24,6 +27,8 @@ type Summary struct {
 	Secrets []string `json:"secrets,omitempty"`
 	// Missing are the hashes of bundles that no agent had when the backup was made.
 	Missing []string `json:"missing,omitempty"`
+	// States are the names of the topologies whose state is included.
+	States []string `json:"states,omitempty"`
 }
 
 // Topology is a topology in a backup.
@@ -38,7 +43,7 @@ type Topology struct {
 
 // Summarize returns the summary of a state. The caller sets Cluster, At, Version and Missing.
 func Summarize(s *fsm.State) Summary {
-	sum := Summary{Format: Format, Revision: s.Revision, Topologies: []Topology{}, Secrets: slices.Sorted(maps.Keys(s.Secrets))}
+	sum := Summary{Format: statelessFormat, Revision: s.Revision, Topologies: []Topology{}, Secrets: slices.Sorted(maps.Keys(s.Secrets))}
 	for _, t := range s.Sorted() {
 		sum.Topologies = append(sum.Topologies, Topology{
 			Name: t.Name, ID: t.ID, Status: t.Status, Version: t.Version, File: t.Source.File, Bundle: t.Source.Bundle,

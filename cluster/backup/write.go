@@ -20,6 +20,8 @@ const (
 	sumsFile    = "SHA256SUMS"
 	bundles     = "bundles/"
 	bundleEnd   = ".tar.gz"
+	states      = "states/"
+	stateEnd    = ".savepoint"
 )
 
 // Bundle has the packed files of a topology.
@@ -29,8 +31,22 @@ type Bundle struct {
 	Open func() (io.ReadCloser, error)
 }
 
-// Write writes a backup.
+// State is the savepoint of a topology.
+type State struct {
+	Topology string // name
+	Open     func() (from io.ReadCloser, size int64, err error)
+}
+
+// Write writes a backup without states.
 func Write(w io.Writer, sum Summary, s *fsm.State, list []Bundle) error {
+	return WriteWithStates(w, sum, s, list, nil)
+}
+
+// WriteWithStates writes a backup. It sets the States of the summary, and opens one state at a time.
+func WriteWithStates(w io.Writer, sum Summary, s *fsm.State, list []Bundle, saved []State) error {
+	for _, each := range saved {
+		sum.Format, sum.States = Format, append(sum.States, each.Topology)
+	}
 	out := &writer{tar: tar.NewWriter(w), at: sum.At}
 	text, err := json.MarshalIndent(sum, "", "  ")
 	if err != nil {
@@ -46,6 +62,11 @@ func Write(w io.Writer, sum Summary, s *fsm.State, list []Bundle) error {
 	for _, b := range list {
 		if err := out.bundle(b); err != nil {
 			return fmt.Errorf("bundle %s: %w", b.Hash, err)
+		}
+	}
+	for _, each := range saved {
+		if err := out.state(each); err != nil {
+			return fmt.Errorf("the state of %s: %w", each.Topology, err)
 		}
 	}
 	sums := out.sums
@@ -80,4 +101,12 @@ func (w *writer) bundle(b Bundle) (err error) {
 	}
 	defer func() { err = errors.Join(err, from.Close()) }()
 	return w.file(bundles+b.Hash+bundleEnd, b.Size, from)
+}
+
+func (w *writer) state(s State) error {
+	from, size, err := s.Open()
+	if err != nil {
+		return err
+	}
+	return errors.Join(w.file(states+s.Topology+stateEnd, size, from), from.Close())
 }

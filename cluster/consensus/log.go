@@ -166,8 +166,8 @@ func (e *OutdatedError) Error() string {
 	return "agents of the cluster are too old for this: " + strings.Join(names, ", ") + "; upgrade them to gstorm " + gstorm.Version() + " first"
 }
 
-// understood returns an *OutdatedError if a member of the log does not know a command.
-func (l *Log) understood(c fsm.Command) error {
+// Understood returns an *OutdatedError if a member of the log does not know a command.
+func (l *Log) Understood(c fsm.Command) error {
 	needed := fsm.Protocol(c)
 	if l.agentInfo == nil || needed <= 1 {
 		return nil
@@ -193,7 +193,7 @@ func (l *Log) understood(c fsm.Command) error {
 // the error is a *NotLeaderError. Errors of package fsm and an *OutdatedError mean that the command has changed nothing. After
 // any other error the command may have been applied, or may still be applied later.
 func (l *Log) Apply(c fsm.Command) error {
-	if err := l.understood(c); err != nil {
+	if err := l.Understood(c); err != nil {
 		return err
 	}
 	text, err := fsm.Encode(c)

@@ -11,15 +11,19 @@ import (
 // Savepoint is a checkpoint that is kept apart from its topology. Its ID names its directory on the nodes and its entry in
 // State.Commits, as the ID of a topology does. Until that entry exists, the savepoint is incomplete.
 type Savepoint struct {
-	ID       string    `json:"id"`
-	Topology string    `json:"topology"`          // name
-	Version  int       `json:"version,omitempty"` // of the topology; 0: it ran elsewhere
-	Reason   Reason    `json:"reason"`
-	At       time.Time `json:"at"`
-	Expires  time.Time `json:"expires,omitzero"` // zero: never
-	By       string    `json:"by,omitempty"`     // the user who caused it
+	ID       string `json:"id"`
+	Topology string `json:"topology"` // name
+	// TopologyID and Version are those of the topology. They are empty if it ran elsewhere.
+	TopologyID string    `json:"topology_id,omitempty"`
+	Version    int       `json:"version,omitempty"`
+	Reason     Reason    `json:"reason"`
+	At         time.Time `json:"at"`
+	Expires    time.Time `json:"expires,omitzero"` // zero: never
+	By         string    `json:"by,omitempty"`     // the user who caused it
 	// Last reports that no run has continued from this checkpoint, as far as the cluster knows.
 	Last bool `json:"last,omitempty"`
+	// Flushed reports that the topology has emitted its open windows before the checkpoint, because it ended.
+	Flushed bool `json:"flushed,omitempty"`
 	// Resumed is the version that was last started from the savepoint; nil: none was.
 	Resumed *Resumed `json:"resumed,omitempty"`
 }
@@ -80,10 +84,10 @@ func (s *State) SavepointsOf(name string) (list []*Savepoint) {
 	return list
 }
 
-// LeftBy returns the savepoint of the last checkpoint of a version of a name, or nil if there is none.
-func (s *State) LeftBy(name string, version int) *Savepoint {
-	for _, p := range slices.Backward(s.SavepointsOf(name)) {
-		if p.Version == version && p.automatic() {
+// LeftBy returns the savepoint of the last checkpoint of a version of the topology with an ID, or nil if there is none.
+func (s *State) LeftBy(id string, version int) *Savepoint {
+	for _, p := range slices.Backward(s.SavepointsOf("")) {
+		if p.TopologyID == id && p.Version == version && p.automatic() {
 			return p
 		}
 	}
@@ -152,15 +156,25 @@ func (s *State) leave(t *Topology, c *Remove) bool {
 	if !c.Save || !s.HasCheckpoint(t.ID) {
 		return false
 	}
-	p := &Savepoint{ID: t.ID, Topology: t.Name, Version: t.Version, Reason: Reason(ByKill), At: c.At, Expires: c.Expires, Last: true}
+	p := &Savepoint{ID: t.ID, Topology: t.Name, TopologyID: t.ID, Version: t.Version, Reason: Reason(ByKill), At: c.At, Expires: c.Expires, Last: true}
 	if t.Ending != nil {
 		p.Reason, p.By = Reason(t.Ending.How), t.Ending.By
 	}
+	p.Flushed = t.Ending == nil || !t.Ending.Suspend && t.Ending.How != Failed
 	if t.Transition != nil && t.Transition.Save > 0 {
 		p.Version = t.Transition.Save // later versions never ran
 	}
 	s.putSavepoint(p)
 	return true
+}
+
+// supersede notes that a name runs again, so that its sinks get more than its savepoints know of.
+func (s *State) supersede(name string) {
+	for _, p := range s.SavepointsOf(name) {
+		earlier := *p
+		earlier.Last = false
+		s.putSavepoint(&earlier)
+	}
 }
 
 // checkTransition returns an error if a transition, which may be nil, can't be carried out.

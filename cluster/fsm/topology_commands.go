@@ -36,6 +36,7 @@ func (c *Submit) apply(s *State) error {
 	if err := cmp.Or(c.Status.settable(), s.checkTransition(c.Transition)); err != nil {
 		return err
 	}
+	s.supersede(c.Name)
 	s.Submitted++
 	s.run(&Topology{
 		Name: c.Name, ID: fmt.Sprintf("%s-%d", c.Name, s.Submitted), Status: c.Status, Submitted: c.At, By: c.By,

@@ -253,6 +253,11 @@ func (k *Keeper) Append(r *Record) error {
 
 // Replace replaces the state of a topology here by a copy. It refuses if this node holds a replica of the last commit.
 func (k *Keeper) Replace(topology string, from io.Reader) error {
+	return k.replace(topology, from, k.mayReplace)
+}
+
+// replace is Replace, unless may returns an error.
+func (k *Keeper) replace(topology string, from io.Reader, may func(*held) error) error {
 	h, err := k.of(topology)
 	if err != nil {
 		return err
@@ -264,7 +269,7 @@ func (k *Keeper) Replace(topology string, from io.Reader) error {
 	if h.closed {
 		return errClosed
 	}
-	if err := k.mayReplace(h); err != nil {
+	if err := may(h); err != nil {
 		return err
 	}
 	h.followers.reset() // the other node makes the commits now

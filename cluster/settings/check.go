@@ -111,7 +111,7 @@ func (s *Settings) checkNode(wrong *problems) {
 			wrong.addf("%s is %g: expected a number of at least 0", s.told(name), amount)
 		}
 	}
-	for _, name := range []string{"keep-logs", "keep-ended", "reap"} {
+	for _, name := range []string{"keep-logs", "keep-ended", "keep-savepoints", "reap"} {
 		if d := *find(name).at(s).(*time.Duration); d < time.Minute {
 			wrong.addf("%s is %v: expected at least a minute", s.told(name), d)
 		}

@@ -36,7 +36,9 @@ type Settings struct {
 	KeepLogsMB int
 	KeepEnded  time.Duration // how long a topology is remembered after its end
 	MostEnded  int
-	Reap       time.Duration // how long a node is remembered after its last report
+	// KeepSavepoints is how long savepoints are kept that the cluster takes by itself.
+	KeepSavepoints time.Duration
+	Reap           time.Duration // how long a node is remembered after its last report
 
 	OnStop     string        // auto, keep or hand-over: what becomes of the workers when the agent stops
 	StopWithin time.Duration // how long a stopping agent waits for other nodes to take over

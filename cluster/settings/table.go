@@ -118,6 +118,8 @@ var table = []Setting{
 		at: func(s *Settings) any { return &s.KeepEnded }},
 	{Name: "most-ended", live: true, Value: "N", Default: "100", Usage: "keep the records of the last `N` ended topologies, at most 1000. Must be the same for all agents",
 		at: func(s *Settings) any { return &s.MostEnded }},
+	{Name: "keep-savepoints", live: true, Value: "TIME", Default: "168h", Usage: "keep the savepoints that kill and upgrade leave for `TIME`. Must be the same for all agents",
+		at: func(s *Settings) any { return &s.KeepSavepoints }},
 	{Name: "reap", live: true, Value: "TIME", Default: "72h", Usage: "forget nodes that have been silent for `TIME`. Must be the same for all agents",
 		at: func(s *Settings) any { return &s.Reap }},
 

@@ -35,7 +35,7 @@ func (l *leased) Run(ctx context.Context) error {
 
 // Drain implements leaseclient.Worker.
 func (l *leased) Drain(reason string, ending *fsm.Ending) {
-	if ending != nil {
+	if ending != nil && !ending.Suspend {
 		l.Forget(ending.How == fsm.Finished)
 	}
 	l.Worker.Drain(reason)

@@ -85,6 +85,10 @@ expect: 3
 # --most-ended N, GSTORM_MOST_ENDED, SIGHUP
 # most-ended: 100
 
+# Keep the savepoints that kill and upgrade leave for TIME. Must be the same for all agents.
+# --keep-savepoints TIME, GSTORM_KEEP_SAVEPOINTS, SIGHUP
+# keep-savepoints: 168h
+
 # Forget nodes that have been silent for TIME. Must be the same for all agents.
 # --reap TIME, GSTORM_REAP, SIGHUP
 # reap: 72h

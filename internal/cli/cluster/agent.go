@@ -157,6 +157,7 @@ func (g *group) agentOptions(s *settings.Settings, log *slog.Logger) (agent.Opti
 func limits(s *settings.Settings) agent.Limits {
 	return agent.Limits{
 		Voters: s.Voters, Slots: s.Slots, CPU: s.CPU, Memory: s.Memory, Tags: s.Tags, KeepLogs: s.KeepLogs, KeepLogsMB: s.KeepLogsMB, KeepEnded: s.KeepEnded, MostEnded: s.MostEnded, Reap: s.Reap,
+		KeepSavepoints: s.KeepSavepoints,
 	}
 }
 

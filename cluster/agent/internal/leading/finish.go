@@ -19,6 +19,9 @@ func (l *Loop) finish(ctx context.Context, state *fsm.State, c *fsm.Remove) {
 	if limits.KeepEnded > 0 {
 		c.Since = c.At.Add(-limits.KeepEnded)
 	}
+	if state.HasCheckpoint(c.ID) && l.member.CanSave() {
+		c.Save, c.Expires = true, l.member.SavepointExpiry()
+	}
 	t := state.Topologies[c.Name]
 	if t == nil || t.ID != c.ID || len(t.Placement.Last) == 0 {
 		return // it never had a worker, or an older agent has forgotten where they were

@@ -38,6 +38,7 @@ type Loop struct {
 	leader   *leader.Leader
 	mover    replicas.Mover
 	problems map[string][]string // by topology, as the last decision found them
+	blocked  map[string]string   // why transitions have failed, by topology
 	noted    []events.Event      // events that are not in the log yet
 }
 

@@ -27,6 +27,10 @@ func (l *Loop) Summary(state *fsm.State, t *fsm.Topology) api.TopologyStatus {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	s.Problems = slices.Clone(l.problems[t.Name])
+	s.Stateful = state.HasCheckpoint(t.ID)
+	if why := l.blocked[t.Name]; why != "" && t.Transition != nil {
+		s.Problems = append(s.Problems, why)
+	}
 	if l.leader == nil {
 		return s
 	}
@@ -118,6 +122,8 @@ func describe(t *fsm.Topology, s *api.TopologyStatus, ready, up int) string {
 		return "ending"
 	case t.Resting():
 		return "finishing its tuples before it restarts with other tasks or another program"
+	case t.Transition != nil && t.Transition.From != "" && !t.Transition.IfNeeded:
+		return "restoring savepoint " + t.Transition.From
 	case s.Workers == 0:
 		return "waiting to be placed"
 	case ready < s.Workers && up > 0:

@@ -164,6 +164,8 @@ type Limits struct {
 	// leader apply.
 	KeepEnded time.Duration
 	MostEnded int
+	// KeepSavepoints is how long savepoints are kept that the cluster takes by itself; 0: for ever. The limit of the leader applies.
+	KeepSavepoints time.Duration
 	// Reap is how long a lost node is remembered; 0: for ever.
 	Reap time.Duration
 }

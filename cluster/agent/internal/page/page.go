@@ -242,5 +242,5 @@ func (p *Page) recentNodes(t *fsm.Topology) (nodes []string) {
 
 // Change implements monitor.Source.
 func (p *Page) Change(ctx context.Context, t *monitor.Topology, action string, c monitor.Change) error {
-	return web.PageError(p.Topologies.Change(ctx, t.Name, action, &api.Change{Wait: c.Wait, Workers: c.Workers, Parallelism: c.Parallelism, By: c.By}))
+	return web.PageError(p.Topologies.Change(ctx, t.Name, action, &api.Change{Wait: c.Wait, Workers: c.Workers, Parallelism: c.Parallelism, By: c.By, Suspend: c.Suspend}))
 }

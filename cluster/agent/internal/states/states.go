@@ -64,6 +64,7 @@ func (st *States) Routes() map[string]web.Route {
 		"POST /v1/internal/replicas/{id}":  {Role: web.Internal, Handle: st.postReplicas},
 	}
 	maps.Copy(all, st.views.viewRoutes())
+	maps.Copy(all, st.savepointRoutes())
 	return all
 }
 

@@ -22,7 +22,7 @@ import (
 	"github.com/gstorm/gstorm/cluster/fsm"
 )
 
-// getBackup answers with a backup of the cluster.
+// getBackup answers with a backup of the cluster, which has the states of its topologies if the path ends with /state.
 func (ts *Topologies) getBackup(w http.ResponseWriter, r *http.Request) error {
 	if err := ts.member.Consensus.Barrier(); err != nil {
 		return err
@@ -35,8 +35,12 @@ func (ts *Topologies) getBackup(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	sum.Missing = missing
+	var states []backup.State
+	if strings.HasSuffix(r.URL.Path, "/state") {
+		states = ts.statesOf(r.Context(), state, &sum)
+	}
 	w.Header().Set("Content-Type", "application/x-tar")
-	if err := backup.Write(w, sum, state, bundles); err != nil {
+	if err := backup.WriteWithStates(w, sum, state, bundles, states); err != nil {
 		ts.member.Log.Warn("a backup could not be completed", "error", err)
 		panic(http.ErrAbortHandler) // otherwise the client would take the part that it has for a complete backup
 	}
@@ -70,14 +74,25 @@ func (ts *Topologies) bundlesOf(ctx context.Context, state *fsm.State) (bundles 
 }
 
 // putBackup restores a backup. Nothing is changed before the whole backup was read and checked.
-func (ts *Topologies) putBackup(w http.ResponseWriter, r *http.Request) error {
+func (ts *Topologies) putBackup(w http.ResponseWriter, r *http.Request) (err error) {
 	query := r.URL.Query()
 	seconds, err := strconv.ParseFloat(cmp.Or(query.Get("wait"), "-1"), 64)
 	if err != nil {
 		return &api.Error{Kind: api.Invalid, Message: fmt.Sprintf("wait is %q: seconds are expected", query.Get("wait"))}
 	}
-	sum, saved, err := backup.Read(r.Body, func(hash string, from io.Reader) error {
+	by, imported := web.By(r.Context(), query.Get("by")), map[string]string{}
+	defer func() {
+		if err != nil {
+			for _, id := range imported {
+				ts.states.Discard(id)
+			}
+		}
+	}()
+	sum, saved, err := backup.ReadWithStates(r.Body, func(hash string, from io.Reader) error {
 		_, err := ts.bundles.Put(from, blob.Hash(hash))
+		return err
+	}, func(name string, from io.Reader) (err error) {
+		imported[name], err = ts.states.Import(from, "of "+name+" in the backup", by)
 		return err
 	})
 	if errors.As(err, new(*backup.InvalidError)) {
@@ -93,7 +108,11 @@ func (ts *Topologies) putBackup(w http.ResponseWriter, r *http.Request) error {
 	if err := ts.checkBackup(r.Context(), saved); err != nil {
 		return err
 	}
-	restored, err := ts.restore(saved, query.Get("replace") == "true", web.By(r.Context(), query.Get("by")), seconds)
+	transitions, err := ts.restoring(r.Context(), saved, imported, by)
+	if err != nil {
+		return err
+	}
+	restored, err := ts.restore(saved, transitions, query.Get("replace") == "true", by, seconds)
 	if err != nil {
 		return err
 	}
@@ -102,7 +121,7 @@ func (ts *Topologies) putBackup(w http.ResponseWriter, r *http.Request) error {
 }
 
 // restore makes the cluster run the topologies of a backup, and returns their names.
-func (ts *Topologies) restore(saved *fsm.State, replace bool, who string, seconds float64) ([]string, error) {
+func (ts *Topologies) restore(saved *fsm.State, transitions map[string]*fsm.Transition, replace bool, who string, seconds float64) ([]string, error) {
 	state, _ := ts.member.Consensus.State()
 	now := time.Now().UTC()
 	until := now
@@ -113,7 +132,7 @@ func (ts *Topologies) restore(saved *fsm.State, replace bool, who string, second
 	}
 	restored := []string{}
 	for _, c := range fsm.NewRestore(saved, state) {
-		c.Until, c.At, c.By = until, now, who
+		c.Until, c.At, c.By, c.Transitions = until, now, who, transitions
 		if c.Begin != nil {
 			c.Begin.Replace = replace
 		}

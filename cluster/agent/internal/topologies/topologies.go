@@ -13,6 +13,7 @@ import (
 	"github.com/gstorm/gstorm/cluster/agent/internal/leading"
 	"github.com/gstorm/gstorm/cluster/agent/internal/member"
 	"github.com/gstorm/gstorm/cluster/agent/internal/reports"
+	"github.com/gstorm/gstorm/cluster/agent/internal/states"
 	"github.com/gstorm/gstorm/cluster/agent/internal/vault"
 	"github.com/gstorm/gstorm/cluster/agent/internal/web"
 	"github.com/gstorm/gstorm/cluster/api"
@@ -28,12 +29,13 @@ type Topologies struct {
 	bundles  *bundles.Bundles
 	reports  *reports.Reports
 	vault    *vault.Vault
+	states   *states.States
 	builtins gstorm.Builtins
 }
 
 // New returns the topologies of a member's cluster. builtins are the components that they may name.
-func New(me *member.Member, l *leading.Loop, bs *bundles.Bundles, rs *reports.Reports, vt *vault.Vault, builtins gstorm.Builtins) *Topologies {
-	return &Topologies{member: me, loop: l, bundles: bs, reports: rs, vault: vt, builtins: builtins}
+func New(me *member.Member, l *leading.Loop, bs *bundles.Bundles, rs *reports.Reports, vt *vault.Vault, st *states.States, builtins gstorm.Builtins) *Topologies {
+	return &Topologies{member: me, loop: l, bundles: bs, reports: rs, vault: vt, states: st, builtins: builtins}
 }
 
 // Routes returns the routes of this package, by pattern.
@@ -46,6 +48,7 @@ func (ts *Topologies) Routes() map[string]web.Route {
 		"GET /v1/topologies/{name}/versions":  {Role: web.Read, Leader: true, Handle: ts.getVersions},
 		"POST /v1/trials":                     {Role: web.Operate, Leader: true, Handle: ts.postTrial},
 		"GET /v1/backup":                      {Role: web.Admin, Leader: true, Handle: ts.getBackup},
+		"GET /v1/backup/state":                {Role: web.Admin, Leader: true, Handle: ts.getBackup},
 		"PUT /v1/backup":                      {Role: web.Admin, Leader: true, Handle: ts.putBackup},
 	}
 }
@@ -98,10 +101,16 @@ func (ts *Topologies) postTopology(w http.ResponseWriter, r *http.Request) error
 		status = fsm.Inactive
 	}
 	s.By = web.By(r.Context(), s.By)
+	submit := &fsm.Submit{Name: s.Name, Source: s.Source, By: s.By, Status: status}
+	if s.Savepoint != "" {
+		var err error
+		if submit.Transition, err = ts.startingFrom(r.Context(), s.Savepoint, s.Name, &s.Source, s.By); err != nil {
+			return err
+		}
+	}
 	state, _ := ts.member.Consensus.State()
-	if err := ts.member.Apply(s.By, &fsm.Submit{
-		Name: s.Name, Source: s.Source, At: time.Now().UTC(), By: s.By, Status: status, Version: state.NextVersion(s.Name),
-	}); err != nil {
+	submit.At, submit.Version = time.Now().UTC(), state.NextVersion(s.Name)
+	if err := ts.member.Apply(s.By, submit); err != nil {
 		return err
 	}
 	state, _ = ts.member.Consensus.State()
@@ -179,7 +188,7 @@ func (ts *Topologies) Change(ctx context.Context, name, action string, c *api.Ch
 	var command fsm.Command
 	switch action {
 	case "kill":
-		command = &fsm.Kill{Name: name, Until: until, Ending: fsm.Ending{How: fsm.ByKill, By: c.By}}
+		command = &fsm.Kill{Name: name, Until: until, Ending: fsm.Ending{How: fsm.ByKill, By: c.By, Suspend: c.Suspend}}
 	case "activate":
 		command = &fsm.SetStatus{Name: name, Status: fsm.Active}
 	case "deactivate":
@@ -196,17 +205,11 @@ func (ts *Topologies) Change(ctx context.Context, name, action string, c *api.Ch
 		if err := ts.check(ctx, name, c.Source); err != nil {
 			return err
 		}
-		command = &fsm.Upgrade{Name: name, Source: *c.Source, Until: until, At: now, By: c.By}
+		command = &fsm.Upgrade{Name: name, Source: *c.Source, Until: until, At: now, By: c.By, Transition: ts.saving(state, t, c.By)}
 	case "rollback":
-		if c.To != 0 {
-			source, err := ts.versionSource(ctx, state, name, c.To)
-			if err != nil {
-				return err
-			}
-			command = &fsm.Upgrade{Name: name, Source: *source, Until: until, At: now, By: c.By, Again: c.To}
-			break
+		if command, err = ts.rollback(ctx, state, t, c); err != nil {
+			return err
 		}
-		command = &fsm.Rollback{Name: name, Until: until, At: now, By: c.By, TakeBack: c.TakeBack}
 	default:
 		return &api.Error{Kind: api.NotFound, Message: fmt.Sprintf("there is no action %q for a topology", action)}
 	}

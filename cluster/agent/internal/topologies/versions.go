@@ -60,6 +60,26 @@ func (ts *Topologies) versionSource(ctx context.Context, state *fsm.State, name 
 	return &source, ts.check(ctx, name, &source)
 }
 
+// rollback returns the command that has a topology run an earlier version.
+func (ts *Topologies) rollback(ctx context.Context, state *fsm.State, t *fsm.Topology, c *api.Change) (_ fsm.Command, err error) {
+	var source *fsm.Source
+	if c.To != 0 {
+		if source, err = ts.versionSource(ctx, state, t.Name, c.To); err != nil {
+			return nil, err
+		}
+	}
+	next, err := ts.rollingBack(ctx, state, t.Name, c)
+	if err != nil {
+		return nil, err
+	}
+	now := time.Now().UTC()
+	until := now.Add(wait(t, c.Wait))
+	if source != nil {
+		return &fsm.Upgrade{Name: t.Name, Source: *source, Until: until, At: now, By: c.By, Again: c.To, Transition: next}, nil
+	}
+	return &fsm.Rollback{Name: t.Name, Until: until, At: now, By: c.By, TakeBack: c.TakeBack, Transition: next}, nil
+}
+
 // resubmit submits a version of a topology that has ended.
 func (ts *Topologies) resubmit(ctx context.Context, state *fsm.State, name string, c *api.Change) error {
 	if c.To == 0 {
@@ -69,5 +89,11 @@ func (ts *Topologies) resubmit(ctx context.Context, state *fsm.State, name strin
 	if err != nil {
 		return err
 	}
-	return ts.member.Apply(c.By, &fsm.Submit{Name: name, Source: *source, At: time.Now().UTC(), By: c.By, Status: fsm.Active, Version: state.NextVersion(name), Again: c.To})
+	next, err := ts.rollingBack(ctx, state, name, c)
+	if err != nil {
+		return err
+	}
+	return ts.member.Apply(c.By, &fsm.Submit{
+		Name: name, Source: *source, At: time.Now().UTC(), By: c.By, Status: fsm.Active, Version: state.NextVersion(name), Again: c.To, Transition: next,
+	})
 }

@@ -1,0 +1,39 @@
+package leading
+
+import (
+	"strings"
+	"time"
+
+	"github.com/gstorm/gstorm/cluster/fsm"
+	"github.com/gstorm/gstorm/internal/sys/clock"
+)
+
+// Idle reports whether this agent leads, and no worker of a topology can be running.
+func (l *Loop) Idle(t *fsm.Topology) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.leader == nil {
+		return false
+	}
+	running := l.leader.View(clock.Now(), time.Time{}, nil).Running
+	for worker := range t.Placement.NextWorker {
+		if running(t.ID, worker) {
+			return false
+		}
+	}
+	return true
+}
+
+// Blocked shows why the transition of a topology has failed, among its problems; nil: it has not.
+func (l *Loop) Blocked(t *fsm.Topology, why error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if why == nil {
+		delete(l.blocked, t.Name)
+		return
+	}
+	if l.blocked == nil {
+		l.blocked = map[string]string{}
+	}
+	l.blocked[t.Name] = strings.ReplaceAll(why.Error(), "\n", "; ")
+}

@@ -1,0 +1,127 @@
+package states
+
+import (
+	"fmt"
+	"log/slog"
+	"net/http"
+	"time"
+
+	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/cluster/agent/internal/web"
+	"github.com/gstorm/gstorm/cluster/api"
+	"github.com/gstorm/gstorm/cluster/fsm"
+)
+
+func (st *States) savepointRoutes() map[string]web.Route {
+	return map[string]web.Route{
+		"GET /v1/savepoints":           {Role: web.Read, Leader: true, Handle: st.getSavepoints},
+		"POST /v1/savepoints":          {Role: web.Operate, Leader: true, Handle: st.postSavepoint},
+		"PUT /v1/savepoints":           {Role: web.Operate, Leader: true, Handle: st.putSavepoint},
+		"GET /v1/savepoints/{id}":      {Role: web.Read, Leader: true, Handle: st.getSavepoint},
+		"DELETE /v1/savepoints/{id}":   {Role: web.Operate, Leader: true, Handle: st.deleteSavepoint},
+		"GET /v1/savepoints/{id}/file": {Role: web.Operate, Leader: true, Handle: st.getSavepointFile},
+		"POST /v1/internal/forks":      {Role: web.Internal, Handle: st.postFork},
+	}
+}
+
+// Savepoint returns the savepoint with an ID. The error is for the user.
+func (st *States) Savepoint(id string) (*api.Savepoint, error) {
+	now, _ := st.member.Consensus.State()
+	p, err := now.Savepoint(id)
+	if err != nil {
+		return nil, fmt.Errorf("%w: it may have expired; gstorm savepoint list shows all", err)
+	}
+	described := st.describe(now, p)
+	return &described, nil
+}
+
+func (st *States) answerSavepoint(w http.ResponseWriter, id string) error {
+	p, err := st.Savepoint(id)
+	if err != nil {
+		return err
+	}
+	return web.Answer(w, p)
+}
+
+func (st *States) getSavepoint(w http.ResponseWriter, r *http.Request) error {
+	return st.answerSavepoint(w, r.PathValue("id"))
+}
+
+func (st *States) getSavepoints(w http.ResponseWriter, r *http.Request) error {
+	now, _ := st.member.Consensus.State()
+	list := []api.Savepoint{}
+	for _, p := range now.SavepointsOf(r.URL.Query().Get("topology")) {
+		list = append(list, st.describe(now, p))
+	}
+	return web.Answer(w, list)
+}
+
+// postSavepoint takes a savepoint of a topology that runs.
+func (st *States) postSavepoint(w http.ResponseWriter, r *http.Request) error {
+	var asked api.SavepointRequest
+	if err := web.Decode(r, &asked); err != nil {
+		return err
+	}
+	now, _ := st.member.Consensus.State()
+	t, err := now.Topology(asked.Topology)
+	switch {
+	case err != nil:
+		return web.WithKnownNames(err, now)
+	case asked.Keep < 0 || asked.Keep > 1e9:
+		return &api.Error{Kind: api.Invalid, Message: fmt.Sprintf("keep is %v: expected 0 to 1000000000 seconds", asked.Keep)}
+	case t.Transition != nil:
+		return &fsm.ConflictError{Reason: fmt.Sprintf("topology %q is changing its version or state: try again when it runs", t.Name)}
+	case !now.HasCheckpoint(t.ID):
+		return &fsm.ConflictError{Reason: fmt.Sprintf("topology %q has no checkpoint: it has just started, or no bolt declares state and %s is not set", t.Name, gstorm.CommitEvery)}
+	}
+	p := &fsm.Savepoint{Reason: fsm.Requested, Version: t.Version, By: web.By(r.Context(), "")}
+	if asked.Keep > 0 {
+		p.Expires = time.Now().UTC().Add(time.Duration(asked.Keep * float64(time.Second)))
+	}
+	if err := st.take(r.Context(), t, p); err != nil {
+		return err
+	}
+	return st.answerSavepoint(w, p.ID)
+}
+
+func (st *States) putSavepoint(w http.ResponseWriter, r *http.Request) error {
+	id, err := st.Import(r.Body, "in the request", web.By(r.Context(), ""))
+	if err != nil {
+		return err
+	}
+	return st.answerSavepoint(w, id)
+}
+
+func (st *States) deleteSavepoint(w http.ResponseWriter, r *http.Request) error {
+	p, err := st.Savepoint(r.PathValue("id"))
+	if err != nil {
+		return err
+	}
+	return web.Done(w, st.member.Apply(web.By(r.Context(), ""), &fsm.DeleteSavepoint{ID: p.ID}))
+}
+
+func (st *States) getSavepointFile(w http.ResponseWriter, r *http.Request) error {
+	p, err := st.Savepoint(r.PathValue("id"))
+	if err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/octet-stream")
+	if err := st.Export(r.Context(), p.ID, p.Header(), w); err != nil {
+		st.member.Log.Warn("a savepoint could not be sent completely", slog.String("savepoint", p.ID), "error", err)
+		_ = http.NewResponseController(w).Flush() // the client then reports an incomplete file, not a missing agent
+		panic(http.ErrAbortHandler)
+	}
+	return nil
+}
+
+func (st *States) postFork(w http.ResponseWriter, r *http.Request) error {
+	var f api.Fork
+	if err := web.Decode(r, &f); err != nil {
+		return err
+	}
+	number, err := st.keeper.Fork(r.Context(), f.Topology, f.Savepoint, f.Number)
+	if err != nil {
+		return stateError(st.member.DiskFull(err))
+	}
+	return web.Answer(w, number)
+}
