@@ -11,6 +11,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/gstorm/gstorm/cluster/api"
 	"github.com/gstorm/gstorm/e2e/internal/harness"
 )
 
@@ -67,7 +68,7 @@ func (y *tallies) complete() bool {
 }
 
 // TestStateOutlivesWorkersAndMachines kills workers, agents and machines. Each number counts once all the same, also after the topology has got
-// other workers, other tasks and other files. Its end leaves no files.
+// other workers, other tasks and other files. Its end leaves no files but those of its savepoints.
 func TestStateOutlivesWorkersAndMachines(t *testing.T) {
 	harness.NeedsProc(t, "find the workers of a node")
 	t.Parallel()
@@ -115,6 +116,13 @@ func TestStateOutlivesWorkersAndMachines(t *testing.T) {
 		y.Until(fmt.Sprintf("the numbers behind %v are counted", change), y.complete)
 	}
 	y.Must("kill", "tallied", "-w", "0")
+	var saved []api.Savepoint
+	if err := y.JSON(&saved, "savepoint", "list", "tallied"); err != nil || len(saved) != 2 {
+		t.Fatalf("the upgrade and the kill have left %+v (%v)", saved, err)
+	}
+	for i := range saved {
+		y.Must("savepoint", "delete", saved[i].ID)
+	}
 	y.Until("no node has files of its state", func() bool {
 		left := 0
 		for _, a := range y.Agents {

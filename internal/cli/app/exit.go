@@ -11,6 +11,7 @@ import (
 	"github.com/gstorm/gstorm/internal/cli/run"
 	"github.com/gstorm/gstorm/internal/cli/terminal"
 	"github.com/gstorm/gstorm/internal/load/launch"
+	"github.com/gstorm/gstorm/internal/service/savepoint"
 )
 
 // report prints the error that ended a command.
@@ -38,7 +39,7 @@ func exitCode(err error) int {
 	case errors.As(err, new(cli.ExitCoder)): // by cli, for help on an unknown command
 		return command.ExitInvalid
 	case errors.Is(err, command.ErrShown), errors.As(err, new(gstorm.Problems)), errors.As(err, new(*command.UsageError)), errors.As(err, new(*command.InvalidError)),
-		errors.As(err, new(*launch.InvalidError)):
+		errors.As(err, new(*launch.InvalidError)), errors.As(err, new(*savepoint.InvalidError)):
 		return command.ExitInvalid
 	}
 	return command.ExitFailed

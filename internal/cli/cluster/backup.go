@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -17,25 +16,29 @@ import (
 	"github.com/gstorm/gstorm/cluster/backup"
 	"github.com/gstorm/gstorm/cluster/fsm"
 	"github.com/gstorm/gstorm/internal/cli/command"
+	"github.com/gstorm/gstorm/internal/service/savepoint"
 )
 
 func (g *group) backupCommand() *cli.Command {
 	return command.New(cli.Command{
 		Name: "backup", Usage: "save the state of a cluster to a file", ArgsUsage: "FILE",
 		Description: `Writes the topologies of the cluster, with their files and settings, to FILE. The cluster keeps running. gstorm restore restores them.
-The backup does not contain logs, tuples, or what topologies have written to other systems.
+With --with-state the backup also has a savepoint of each topology. It does not contain logs, or what topologies have written to other systems.
 
 Keep FILE private: it contains settings and files of topologies unencrypted. It is a tar archive.
 
-   gstorm backup cluster.backup
+   gstorm backup cluster.backup --with-state
    gstorm backup --show cluster.backup`,
-		Flags: command.ClusterFlags(command.JSONFlag(), &cli.BoolFlag{Name: "show", Usage: "only check FILE and show its content, without asking a cluster", DisableDefaultText: true}),
+		Flags: command.ClusterFlags(command.JSONFlag(),
+			&cli.BoolFlag{Name: "with-state", Usage: "include the last checkpoint of each topology, from which gstorm restore resumes it", DisableDefaultText: true},
+			&cli.BoolFlag{Name: "show", Usage: "only check FILE and show its content, without asking a cluster", DisableDefaultText: true},
+		),
 		Action: command.Asked([]string{"FILE"}, func(c *cli.Context, ask *api.Client) error {
 			get := saveBackup
 			if c.Bool("show") {
-				get = func(_ context.Context, _ *api.Client, file string) (*backup.Summary, error) { return readBackup(file) }
+				get = func(_ *cli.Context, _ *api.Client, file string) (*backup.Summary, error) { return readBackup(file) }
 			}
-			sum, err := get(c.Context, ask, c.Args().First())
+			sum, err := get(c, ask, c.Args().First())
 			if err != nil {
 				return err
 			}
@@ -45,8 +48,12 @@ Keep FILE private: it contains settings and files of topologies unencrypted. It 
 }
 
 // saveBackup writes a backup to a file. If it fails, the file is not changed.
-func saveBackup(ctx context.Context, ask *api.Client, file string) (*backup.Summary, error) {
-	body, err := ask.Backup(ctx)
+func saveBackup(c *cli.Context, ask *api.Client, file string) (*backup.Summary, error) {
+	get := ask.Backup
+	if c.Bool("with-state") {
+		get = ask.BackupWithState
+	}
+	body, err := get(c.Context)
 	if err != nil {
 		return nil, err
 	}
@@ -97,6 +104,9 @@ func (g *group) showBackup(c *cli.Context, sum *backup.Summary) error {
 		rows = [][]string{{"no topology ran"}}
 	}
 	g.warnOfMissing(sum)
+	if len(sum.States) > 0 {
+		defer g.env.Note("the backup has the state of " + strings.Join(sum.States, ", "))
+	}
 	if err := g.env.PrintTable(rows); err != nil || len(sum.Secrets) == 0 {
 		return err
 	}
@@ -115,8 +125,9 @@ func (g *group) warnOfMissing(sum *backup.Summary) {
 func (g *group) restoreCommand() *cli.Command {
 	return command.New(cli.Command{
 		Name: "restore", Usage: "run the topologies of a backup on a cluster", ArgsUsage: "FILE",
-		Description: `Submits all topologies of a backup made by gstorm backup, with their versions and numbers of tasks. They start again: tuples that
-were pending when the backup was made are emitted again only by spouts that store their offset.
+		Description: `Submits all topologies of a backup made by gstorm backup, with their versions and numbers of tasks. If the backup was made
+--with-state, they resume from that state, and their sinks write again what they have written since. Otherwise new topologies start without
+state, and those that run keep theirs.
 
 The cluster may be a new one or the one of the backup. If topologies run there, --replace is needed: topologies that are also in the backup
 are changed to the backup's version, and all others are killed.
@@ -166,6 +177,9 @@ func (g *group) restore(c *cli.Context, ask *api.Client) error {
 	g.warnOfMissing(sum)
 	for _, name := range done.Locked {
 		_, _ = fmt.Fprintf(g.env.Stderr, "gstorm: the secret %s was left out: gstorm secret set %[1]s\n", name)
+	}
+	for _, name := range sum.States {
+		g.env.Note((&savepoint.Header{ID: "of " + name, At: sum.At}).Notice())
 	}
 	if len(done.Topologies) == 0 {
 		return g.env.Printf("the backup has no topology to run\n")

@@ -18,6 +18,6 @@ type group struct {
 func Commands(loader *source.Loader) []*cli.Command {
 	g := &group{loader.Env, loader}
 	return []*cli.Command{
-		g.stateCommand(), g.viewCommand(), g.queryCommand(), g.callCommand(),
+		g.stateCommand(), g.savepointCommand(), g.viewCommand(), g.queryCommand(), g.callCommand(),
 	}
 }

@@ -21,43 +21,36 @@ import (
 	"github.com/gstorm/gstorm/internal/cli/command"
 	"github.com/gstorm/gstorm/internal/cli/terminal"
 	"github.com/gstorm/gstorm/internal/observe/stats"
+	"github.com/gstorm/gstorm/internal/service/savepoint"
 	"github.com/gstorm/gstorm/state"
 	store "github.com/gstorm/gstorm/state/disk"
 )
 
 func (g *group) stateCommand() *cli.Command {
 	return command.New(cli.Command{
-		Name: "state", Usage: "show a topology's state; export or import a savepoint", ArgsUsage: "DIR|NAME [COMPONENT [KEY]]",
+		Name: "state", Usage: "show a topology's state; export or import it as JSON", ArgsUsage: "DIR|NAME [COMPONENT [KEY]]",
 		Description: `Shows the components of a topology, the values of one COMPONENT, or those of one KEY, as of the last checkpoint. The topology may run
 meanwhile. It is in the directory DIR of gstorm run --state, or has this NAME in the cluster.
 
    gstorm state kept                         how many values each component has
    gstorm state kept cart                    the values of the bolt cart
    gstorm state kept cart u1                 those of the key u1; with several fields: '["u1",2]'
-   gstorm state kept --export state.jsonl    write a savepoint: all values, one JSON object a line
-   gstorm state new --import state.jsonl     fill a new directory from a savepoint; - is stdin
+   gstorm state kept --export state.jsonl    write all values, one JSON object a line
+   gstorm state new --import state.jsonl     fill a new directory from an export; - is stdin
    gstorm state carts --topology --import state.jsonl    the same for a topology of the cluster that was submitted with --inactive
    gstorm state carts --accept-loss          resume from an older checkpoint, because all nodes with the last one are lost
 
-An import checks all lines before the directory gets a value. A topology with another name can resume from an imported savepoint.`,
+An import checks all lines before the directory gets a value. A topology with another name can resume from an import. To keep or move
+state unchanged, use gstorm savepoint.`,
 		Flags: command.ClusterFlags(
 			command.JSONFlag(),
 			&cli.BoolFlag{Name: "topology", Usage: "the first argument is the NAME of a topology, also if there is such a directory", DisableDefaultText: true},
-			&cli.PathFlag{Name: "export", Usage: "write a savepoint with all values to `FILE`; - is stdout"},
-			&cli.PathFlag{Name: "import", Usage: "fill DIR or NAME, which must not have state yet, from the savepoint `FILE`; - is stdin"},
+			&cli.PathFlag{Name: "export", Usage: "write all values as lines of JSON to `FILE`; - is stdout"},
+			&cli.PathFlag{Name: "import", Usage: "fill DIR or NAME, which must not have state yet, from the export `FILE`; - is stdin"},
 			&cli.BoolFlag{Name: "accept-loss", Usage: "if all nodes with the last checkpoint of NAME are lost permanently, resume from the latest one that is left", DisableDefaultText: true},
 		),
 		Action: g.state,
 	})
-}
-
-// stateValue is a value as a line of JSON.
-type stateValue struct {
-	Component string          `json:"component"`
-	State     string          `json:"state,omitempty"`
-	Key       json.RawMessage `json:"key"` // an array, or the name of a position as a text
-	Value     json.RawMessage `json:"value"`
-	Written   int64           `json:"written,omitempty"` // in ms since 1970; 0: now
 }
 
 // state is `gstorm state`.
@@ -186,16 +179,10 @@ func readTopology(ctx context.Context, ask *api.Client, name string, f func(*sta
 
 func fillTopology(ctx context.Context, ask *api.Client, name string, each func(add func(*state.Change) error) error) error {
 	var p state.Packer
-	seen := map[[3]string]bool{}
-	if err := each(func(c *state.Change) error {
-		id := [3]string{c.Component, c.State, c.Key}
-		if seen[id] {
-			return errors.New("this value is there twice")
-		}
-		seen[id] = true
+	if err := each(savepoint.Once(func(c *state.Change) error {
 		p.Add(c)
 		return nil
-	}); err != nil {
+	})); err != nil {
 		return err
 	}
 	return ask.PutTopologyState(ctx, name, p.Text)
@@ -294,7 +281,7 @@ const (
 func (g *group) showState(c *cli.Context, of *storedState) error {
 	component, key := c.Args().Get(1), c.Args().Get(2)
 	keys := keysFor(key)
-	var shown []stateValue
+	var shown []savepoint.Line
 	found := 0
 	components := map[string]bool{}
 	lines := g.env.JSONLines()
@@ -322,7 +309,9 @@ func (g *group) showState(c *cli.Context, of *storedState) error {
 	case c.Bool("json"):
 		return nil
 	}
-	slices.SortFunc(shown, func(a, b stateValue) int { return cmp.Or(bytes.Compare(a.Key, b.Key), cmp.Compare(a.State, b.State)) })
+	slices.SortFunc(shown, func(a, b savepoint.Line) int {
+		return cmp.Or(bytes.Compare(a.Key, b.Key), cmp.Compare(a.State, b.State))
+	})
 	rows := [][]string{{"key", "state", "written", "value"}}
 	for _, v := range shown {
 		text := string(v.Value)
@@ -350,10 +339,10 @@ func keysFor(text string) []string {
 	return keys
 }
 
-func asValue(c *state.Change) stateValue {
+func asValue(c *state.Change) savepoint.Line {
 	key := []byte(c.Key)
 	if own, err := state.Key(nil, key); err != nil || !bytes.Equal(own, key) {
 		key, _ = json.Marshal(c.Key) // the name of a position
 	}
-	return stateValue{c.Component, c.State, key, c.Value, c.Written}
+	return savepoint.Line{Component: c.Component, State: c.State, Key: key, Value: c.Value, Written: c.Written}
 }

@@ -67,6 +67,7 @@ func runFlags() []cli.Flag {
 		&cli.IntFlag{Name: "debug-port", Value: 9229, Usage: "`PORT` on 127.0.0.1 where the component waits for the debugger"},
 		&cli.PathFlag{Name: "secrets", Usage: "read the topology's secrets from `FILE`, with lines NAME=VALUE", DefaultText: "from variables GSTORM_SECRET_NAME"},
 		&cli.PathFlag{Name: "state", Usage: "checkpoint the topology's state in the directory `DIR`; the next run with it resumes from the last checkpoint", DefaultText: "state ends with the run"},
+		&cli.StringFlag{Name: "from-savepoint", Usage: "start the new directory of --state from the savepoint in `FILE`; the same command line later resumes from its last checkpoint"},
 		source.AcceptLossFlag(),
 		&cli.PathFlag{Name: "cpuprofile", Usage: "write a CPU profile of gstorm itself, for go tool pprof, to `FILE`"},
 		&cli.PathFlag{Name: "memprofile", Usage: "write a memory profile of gstorm itself to `FILE` at the end"},
@@ -104,6 +105,9 @@ func (g *group) runOptions(c *cli.Context) (o run.Options, err error) {
 		if c.IsSet(name) && c.Duration(name) <= 0 {
 			return o, command.Usagef(c, "--%s is %v, it must be more than 0", name, c.Duration(name))
 		}
+	}
+	if o.Savepoint = c.String("from-savepoint"); c.IsSet("from-savepoint") && (o.Savepoint == "" || o.State == "") {
+		return o, command.Usagef(c, "--from-savepoint needs the file of a savepoint, and --state with a new directory for the checkpoints that follow")
 	}
 	if c.IsSet("for") && c.Bool("until-finished") {
 		return o, command.Usagef(c, "--for and --until-finished exclude each other")

@@ -31,6 +31,8 @@ type Options struct {
 	Signals <-chan os.Signal // the first ends the run in order, the second at once
 	Output  Output
 
+	// Savepoint is the file or ID of the savepoint from which State starts, if it has no state yet. "": none.
+	Savepoint string
 	// Watch makes Run restart what changes when files are saved, until a signal comes.
 	Watch bool
 	// Debug is the ID of a component that waits for a debugger on the port DebugPort of 127.0.0.1. "": none.

@@ -121,6 +121,9 @@ func (r *runner) once(ctx context.Context, w *watcher) (*Execution, error) {
 		return nil, err
 	}
 	r.options.Output.Loaded(l)
+	if err := r.startFromSavepoint(l); err != nil {
+		return nil, err
+	}
 	if err := r.debug(ctx, l); err != nil {
 		return nil, err
 	}

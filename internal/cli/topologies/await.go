@@ -134,6 +134,7 @@ func (g *group) awaitEnd(ctx context.Context, ask *api.Client, t *api.Topology) 
 		}
 		if s.End != nil {
 			g.env.WriteEnd(&s.Topology)
+			_ = g.tellKilled(ctx, ask, &s.Topology) // how it has ended matters more
 			return true, ended(&s.Topology)
 		}
 		text := fmt.Sprintf("gstorm: %s: %s\n", t.Name, strings.Join(append([]string{s.State}, obstacles(&s)...), "; "))

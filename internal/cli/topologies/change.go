@@ -19,9 +19,13 @@ func (g *group) killCommand() *cli.Command {
 	kill := command.New(cli.Command{
 		Name: "kill", Usage: "end a topology", ArgsUsage: "NAME",
 		Description: `The spouts stop, pending tuples are handled, and the bolts end in the order of the flow. The topology ends as soon as nothing is
-left to do, at the latest after the time of -w; tuples that are still pending then are dropped. The command waits for the end.`,
+left to do, at the latest after the time of -w; tuples that are still pending then are dropped. The command waits for the end.
+
+The last checkpoint is kept as a savepoint, for the time of the agents' setting keep-savepoints. To resume from it later, use --suspend:
+otherwise open windows are emitted at the end, with the tuples that they have by then.`,
 		Flags: command.ClusterFlags(
 			command.WaitFlag("before they are dropped"), &cli.BoolFlag{Name: "no-wait", Usage: "do not wait for the end", DisableDefaultText: true},
+			&cli.BoolFlag{Name: "suspend", Usage: "keep open windows, timers and pending tuples in the savepoint, as an upgrade does", DisableDefaultText: true},
 			&cli.StringFlag{Name: "storm", Usage: "end a topology of Apache Storm, whose Nimbus is at `HOST:PORT`, and do not wait"},
 		),
 		Action: command.Asked([]string{"NAME"}, func(c *cli.Context, ask *api.Client) error {
@@ -30,18 +34,26 @@ left to do, at the latest after the time of -w; tuples that are still pending th
 				return err
 			}
 			name := c.Args().First()
+			before, err := listed(c.Context, ask, name)
+			if err != nil {
+				return err
+			}
+			how.Suspend = c.Bool("suspend")
 			if err := ask.Operate(c.Context, &operations.Kill, name, nil, how, nil); err != nil {
 				return err
 			}
 			if c.Bool("no-wait") {
 				_, _ = fmt.Fprintf(g.env.Stdout, "%s is being killed\n", name)
+				if before.Stateful {
+					g.env.Note(fmt.Sprintf("when it has ended, gstorm savepoint list %s shows the savepoint with its state", name))
+				}
 				return nil
 			}
 			if err := command.Poll(c.Context, func() (bool, error) { return gone(c.Context, ask, name) }); err != nil {
 				return err
 			}
 			_, _ = fmt.Fprintf(g.env.Stdout, "%s has ended\n", name)
-			return nil
+			return g.tellKilled(c.Context, ask, &before)
 		}),
 	})
 	ofCluster := kill.Action
@@ -56,16 +68,19 @@ left to do, at the latest after the time of -w; tuples that are still pending th
 
 // gone reports whether the cluster no longer lists the topology.
 func gone(ctx context.Context, ask *api.Client, name string) (bool, error) {
+	t, err := listed(ctx, ask, name)
+	return err == nil && t.ID == "", err
+}
+
+// listed returns the topology with a name or an id as the cluster lists it, or the zero value.
+func listed(ctx context.Context, ask *api.Client, name string) (api.Topology, error) {
 	list, err := ask.Topologies(ctx)
-	if err != nil {
-		return false, err
-	}
 	for _, t := range list {
-		if t.Name == name {
-			return false, nil
+		if t.Name == name || t.ID == name {
+			return t, nil
 		}
 	}
-	return true, nil
+	return api.Topology{}, err
 }
 
 func (g *group) activateCommand() *cli.Command {

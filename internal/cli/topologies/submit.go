@@ -37,6 +37,7 @@ program.
 
    gstorm submit word_count.rb -- a.txt
    gstorm submit word_count.py --name wc --set topology.workers=3
+   gstorm submit word_count.rb --from-savepoint word_count-17
    gstorm submit word_count.rb --dry-run`,
 		Flags:  append(command.ClusterFlags(submitFlags()...), slices.DeleteFunc(source.Flags(), func(f cli.Flag) bool { return f.Names()[0] == "env" })...),
 		Action: g.submit,
@@ -48,6 +49,7 @@ func submitFlags() []cli.Flag {
 		&cli.StringFlag{Name: "env", Aliases: []string{"e"}, Value: "cluster", Usage: "tell the file that it will run in `ENV`: cluster, or another name that the file knows, such as streamparse's prod"},
 		&cli.PathFlag{Name: "root", Usage: "send the files of `DIR`, which must contain the topology's file", DefaultText: "the file's directory"},
 		&cli.BoolFlag{Name: "inactive", Usage: "submit the topology with paused spouts, until gstorm activate", DisableDefaultText: true},
+		&cli.StringFlag{Name: "from-savepoint", Usage: "start from the state and offsets of `SAVEPOINT`: a file, or an ID of gstorm savepoint list"},
 		&cli.StringFlag{Name: "storm", Usage: "run the topology on Apache Storm instead, whose Nimbus is at `HOST:PORT`"},
 		storm.BridgeFlag(),
 		&cli.BoolFlag{Name: "wait", Usage: "wait until the topology ends, and fail unless it has finished without losing tuples", DisableDefaultText: true},
@@ -72,6 +74,9 @@ func (g *group) submit(c *cli.Context) error {
 	}
 	if c.Bool("wait") && c.Bool("dry-run") {
 		return command.Usagef(c, "--wait and --dry-run exclude each other: a dry run starts no topology")
+	}
+	if c.IsSet("storm") && c.IsSet("from-savepoint") {
+		return command.Usagef(c, "--from-savepoint and --storm exclude each other: Apache Storm has no savepoints")
 	}
 	if c.IsSet("storm") {
 		return storm.Submit(c, g.loader)
@@ -104,7 +109,14 @@ func (g *group) submit(c *cli.Context) error {
 		return err
 	}
 	defer k.Close()
+	from, err := g.originOf(c, ask, k)
+	if err != nil {
+		return err
+	}
 	if c.Bool("dry-run") {
+		if from != nil {
+			g.env.Note(from.Notice())
+		}
 		return g.tryOut(c, ask, k, false)
 	}
 	if err := g.deliver(c.Context, ask, k); errors.Is(err, command.ErrTimeout) {
@@ -113,9 +125,9 @@ func (g *group) submit(c *cli.Context) error {
 		return err
 	}
 	name := k.Topology.Name
-	t, err := ask.Submit(c.Context, api.Submission{
+	t, err := g.submitFrom(c.Context, ask, api.Submission{
 		Name: name, Source: k.Source, By: command.Who(), Inactive: c.Bool("inactive") || k.Topology.Status == "inactive",
-	})
+	}, from)
 	if errors.Is(err, command.ErrTimeout) {
 		return command.Timeout(fmt.Errorf("%w; gstorm status %s says whether it was submitted", err, name))
 	}

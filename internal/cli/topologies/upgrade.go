@@ -21,6 +21,9 @@ func (g *group) upgradeCommand() *cli.Command {
 new version starts. If it does not run within the time of --check, or if one of its components or workers crashes within the time of --trial
 after that, the previous version is started again, and the command fails.
 
+The last checkpoint of the previous version is kept as a savepoint. After a failure that version continues with the current state
+if it can read that, and otherwise returns to the savepoint.
+
 With --dry-run nothing is sent and nothing changes: see gstorm submit.`,
 		Flags: append(command.ClusterFlags(command.WaitFlag("before the change"),
 			&cli.DurationFlag{Name: "check", Value: time.Minute, Usage: "roll back if the new version does not run within `TIME`"},
@@ -73,13 +76,21 @@ func (g *group) upgrade(c *cli.Context) error {
 		failed = g.watchTrial(c.Context, ask, name, c.Duration("trial"))
 	}
 	if failed == nil {
+		g.tellChanged(c.Context, ask, name)
 		return nil
 	}
 	_, _ = fmt.Fprintf(g.env.Stderr, "gstorm: %v\ngstorm: rolling back to the previous version\n", failed)
 	if err := ask.Do(c.Context, name, "rollback", api.Change{TakeBack: true, By: command.Who()}); err != nil {
 		return errors.Join(failed, err)
 	}
-	return errors.Join(fmt.Errorf("%s was not upgraded: %w", name, failed), g.awaitRunning(c.Context, ask, name, c.Duration("check")))
+	return errors.Join(fmt.Errorf("%s was not upgraded: %w", name, failed), g.awaitChanged(c.Context, ask, name, c.Duration("check")))
+}
+
+// awaitChanged waits until a topology runs after a rollback, and says what has become of its state.
+func (g *group) awaitChanged(ctx context.Context, ask *api.Client, name string, limit time.Duration) error {
+	err := g.awaitRunning(ctx, ask, name, limit)
+	g.tellChanged(ctx, ask, name)
+	return err
 }
 
 // watchTrial watches a topology that has just started for the time of trial. It returns an error if a part of the
@@ -129,8 +140,16 @@ version that gstorm history NAME lists, even if the topology was killed meanwhil
 
 Pending tuples are handled, at most for the time of -w, and the other version starts. The command waits until it runs.
 
-   gstorm rollback word_count --to 3`,
-		Flags: command.ClusterFlags(&cli.IntFlag{Name: "to", Usage: "run version `N` again", DefaultText: "the version before the last upgrade"}, command.WaitFlag("before the change")),
+The other version continues with the current state. With --with-state it returns to its own last checkpoint instead, which was kept
+as a savepoint: spouts replay their input since then, and sinks write its results again. The current state becomes a savepoint, too.
+
+   gstorm rollback word_count --to 3
+   gstorm rollback word_count --with-state`,
+		Flags: command.ClusterFlags(
+			&cli.IntFlag{Name: "to", Usage: "run version `N` again", DefaultText: "the version before the last upgrade"},
+			&cli.BoolFlag{Name: "with-state", Usage: "also return to the state and offsets that the version had at its end", DisableDefaultText: true},
+			command.WaitFlag("before the change"),
+		),
 		Action: command.Asked([]string{"NAME"}, func(c *cli.Context, ask *api.Client) error {
 			how, err := command.Change(c)
 			if err != nil {
@@ -145,10 +164,13 @@ Pending tuples are handled, at most for the time of -w, and the other version st
 					return err
 				}
 			}
+			if how.WithState = c.Bool("with-state"); !how.WithState && how.To > 0 {
+				g.warnOfEmptyStart(c.Context, ask, name)
+			}
 			if err := ask.Do(c.Context, name, "rollback", how); err != nil {
 				return err
 			}
-			return g.awaitRunning(c.Context, ask, name, startTimeout)
+			return g.awaitChanged(c.Context, ask, name, startTimeout)
 		}),
 	})
 }

@@ -1,0 +1,160 @@
+package topologies
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"sync"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/gstorm/gstorm/cluster/api"
+	"github.com/gstorm/gstorm/cluster/control"
+	"github.com/gstorm/gstorm/cluster/fsm"
+	"github.com/gstorm/gstorm/internal/cli/command"
+	"github.com/gstorm/gstorm/internal/cli/source"
+	"github.com/gstorm/gstorm/internal/service/savepoint"
+)
+
+// origin is the savepoint of submit --from-savepoint.
+type origin struct {
+	*savepoint.Header
+	file savepoint.Values // nil: the cluster has it
+}
+
+// originOf returns the savepoint that a submission starts from, or nil if it starts without state. It checks a file completely; the
+// cluster checks a savepoint of its own when it gets the submission, so that is only done here for a dry run.
+func (g *group) originOf(c *cli.Context, ask *api.Client, k *source.Packed) (*origin, error) {
+	from := c.String("from-savepoint")
+	if !c.IsSet("from-savepoint") {
+		g.warnOfEmptyStart(c.Context, ask, k.Topology.Name)
+		return nil, nil
+	}
+	if from == "" {
+		return nil, command.Usagef(c, "--from-savepoint is empty, expected a file or an ID")
+	}
+	p, err := control.Plan(&fsm.Topology{Name: k.Topology.Name, Source: k.Source})
+	if err != nil {
+		return nil, err
+	}
+	if _, err := os.Stat(from); err == nil {
+		h, values, err := savepoint.Open(from)
+		if err != nil {
+			return nil, err
+		}
+		return &origin{h, values}, savepoint.Check(p, from, values)
+	}
+	kept, err := ask.Savepoint(c.Context, from)
+	if err != nil {
+		return nil, fmt.Errorf("there is no file %s, and %w", from, err)
+	}
+	if !c.Bool("dry-run") {
+		return &origin{Header: kept.Header()}, nil
+	}
+	body, err := ask.ExportSavepoint(c.Context, from)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = body.Close() }()
+	h, values, err := savepoint.Read(body, from)
+	if err != nil {
+		return nil, err
+	}
+	return &origin{Header: h}, savepoint.Check(p, from, values)
+}
+
+// submitFrom submits a topology that starts from a savepoint, which may be nil.
+func (g *group) submitFrom(ctx context.Context, ask *api.Client, s api.Submission, from *origin) (t api.Topology, err error) {
+	if from == nil {
+		return ask.Submit(ctx, s)
+	}
+	if s.Savepoint = from.ID; from.file != nil {
+		if s.Savepoint, err = upload(ctx, ask, from); err != nil {
+			return t, err
+		}
+	}
+	if t, err = ask.Submit(ctx, s); err == nil {
+		g.env.Note(from.Notice())
+	} else if from.file != nil {
+		_ = ask.DeleteSavepoint(ctx, s.Savepoint) // otherwise it expires
+	}
+	return t, err
+}
+
+// upload gives the cluster a savepoint that is in a file, and returns its ID there.
+func upload(ctx context.Context, ask *api.Client, from *origin) (id string, err error) {
+	var writing sync.WaitGroup
+	defer writing.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	p, err := ask.ImportSavepoint(ctx, func() (io.Reader, error) {
+		body, to := io.Pipe()
+		context.AfterFunc(ctx, func() { _ = body.Close() })
+		writing.Go(func() { _ = to.CloseWithError(savepoint.Write(to, from.Header, from.file)) })
+		return body, nil
+	})
+	return p.ID, err
+}
+
+// savepointsOf returns the savepoints of a name, the newest first. Agents that are too old have none.
+func savepointsOf(ctx context.Context, ask *api.Client, name string) ([]api.Savepoint, error) {
+	list, err := ask.Savepoints(ctx, name)
+	if e, ok := errors.AsType[*api.Error](err); ok && e.Kind == api.NotFound {
+		return nil, nil
+	}
+	slices.Reverse(list)
+	return list, err
+}
+
+// warnOfEmptyStart warns if a name that was killed or has failed is about to run without the state that it has left.
+func (g *group) warnOfEmptyStart(ctx context.Context, ask *api.Client, name string) {
+	list, _ := savepointsOf(ctx, ask, name) // the submission reports a cluster that does not answer
+	at := slices.IndexFunc(list, func(p api.Savepoint) bool { return p.ID == p.TopologyID })
+	if at < 0 || list[at].Reason == fsm.Reason(fsm.Finished) {
+		return
+	}
+	if t, err := ask.Topology(ctx, name); err == nil && t.End == nil {
+		return // the name is in use
+	}
+	p := &list[at]
+	g.env.Note(fmt.Sprintf("warning: %s starts without state, but its sources may have moved on: what the earlier run has consumed is not counted again. "+
+		"That run's state is savepoint %s, kept %s. To resume from it: gstorm kill %[1]s, then gstorm submit FILE --from-savepoint %[2]s", name, p.ID, p.Until()))
+}
+
+// tellKilled says what has become of the state of a topology that has ended. before is the topology before the kill.
+func (g *group) tellKilled(ctx context.Context, ask *api.Client, before *api.Topology) error {
+	list, err := savepointsOf(ctx, ask, before.Name)
+	if err != nil {
+		return err
+	}
+	if at := slices.IndexFunc(list, func(p api.Savepoint) bool { return p.ID == before.ID }); at >= 0 {
+		g.env.Note(fmt.Sprintf("its state is kept as savepoint %s %s: gstorm submit FILE --from-savepoint %[1]s resumes from it", before.ID, list[at].Until()))
+	} else if before.Stateful {
+		g.env.Note("warning: its state is deleted, because some agents are too old for savepoints")
+	}
+	return nil
+}
+
+// tellChanged says which savepoints the last upgrade or rollback of a topology has left and restored. The change has succeeded, so a failure
+// is only noted.
+func (g *group) tellChanged(ctx context.Context, ask *api.Client, name string) {
+	t, err := ask.Topology(ctx, name)
+	var list []api.Savepoint
+	if err == nil {
+		list, err = savepointsOf(ctx, ask, name)
+	}
+	if err != nil {
+		g.env.Note(fmt.Sprintf("the savepoints can't be listed: %v", err))
+	}
+	for i := range list {
+		p := &list[i]
+		if p.Resumed != nil && *p.Resumed == (fsm.Resumed{ID: t.ID, Version: t.Version}) {
+			g.env.Note(fmt.Sprintf("%s is back at the state of version %d; %s", name, p.Version, p.Header().Notice()))
+		} else if p.TopologyID == t.ID && p.Version == t.Version-1 && p.Reason == fsm.Upgraded {
+			g.env.Note(fmt.Sprintf("the state of version %d is kept as savepoint %s %s: gstorm rollback %s --to %[1]d --with-state returns to it", p.Version, p.ID, p.Until(), name))
+		}
+	}
+}
