@@ -66,7 +66,7 @@ function kill(topology) {
   return ask({
     title: ['Kill ', h('bdi', null, shown(topology, 60)), '?'],
     body: [
-      h('p', null, 'Its spouts stop, the tuples in flight are drained, and the topology is removed. This can’t be undone.'),
+      h('p', null, 'Its spouts stop, the tuples in flight are drained, and the topology is removed. This can’t be undone. A cluster keeps its state as a savepoint for some time.'),
       wait.element,
       field(`Type ${word} to confirm`, input),
     ],
