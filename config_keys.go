@@ -134,6 +134,8 @@ const (
 	// Timers says that a bolt uses timers. It needs the setting States, too, which can be empty. gstorm's libraries set both; in Go,
 	// Declarer.Timers does.
 	Timers = "gstorm.timers"
+	// StateEdits lists which stored states are renamed, reset or dropped when the topology starts (gstorm run --rename-state).
+	StateEdits = "gstorm.state.edits"
 	// Positions says that a spout can go on where an earlier process or run was. gstorm's libraries and built-in spouts set it.
 	Positions = "gstorm.positions"
 	// Writes says that a bolt gets its tuples in groups with names, to write them to another system. The built-in bolt outbox makes them.

@@ -113,6 +113,9 @@ type Commits interface {
 // CommitsStored is an optional interface of Commits, for snapshots: Stored returns the number of checkpoints and their size in bytes.
 type CommitsStored = checkpoint.Sizer
 
+// CommitsPending is an optional interface of Commits: if Pending returns true, Commit is called at the next checkpoint even without changes.
+type CommitsPending = checkpoint.Pender
+
 // ErrAnew is the error of a run that has to restart from the last checkpoint, because another worker of the topology has ended.
 // Commits can return it, too.
 var ErrAnew = commit.ErrAnew

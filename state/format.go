@@ -8,6 +8,10 @@ const Carried = "gstorm.carried"
 // A state without such a value has version 1.
 const Version = "gstorm.version"
 
+// Description is the Component of the value that describes what the other values mean. Its key is []. Versions of gstorm that do not know it
+// take it for the state of a component that the topology no longer has, and keep it.
+const Description = "gstorm.description"
+
 // NewestFormat is the highest format of stored state that this version reads.
 const NewestFormat = 2
 

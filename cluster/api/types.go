@@ -117,11 +117,30 @@ type Outlook struct {
 	// Held reports whether the cluster has the bundle already.
 	Held    bool          `json:"held,omitempty"`
 	Changes []diff.Change `json:"changes,omitempty"` // compared with Now
+	// State is what an upgrade would do with the stored state; nil: there is none, or the agent is older than the feature.
+	State *StatePlan `json:"state,omitempty"`
 	// Workers say where it would run. It is empty if the topology would have to wait.
 	Workers []Worker `json:"workers,omitempty"`
 	// Components has the tasks of each component, by component id.
 	Components map[string][]int `json:"components,omitempty"`
 	Problems   []string         `json:"problems,omitempty"` // why it would wait, or not get everything that it asks for
+}
+
+// StatePlan says what a version of a topology does with the stored state.
+type StatePlan struct {
+	States   []StateChange `json:"states"`
+	Warnings []string      `json:"warnings,omitempty"`
+	Refusals []string      `json:"refusals,omitempty"` // why the version must not start, each with the flags that resolve it
+}
+
+// StateChange says what happens to one state.
+type StateChange struct {
+	State   string `json:"state"`
+	Plan    string `json:"plan"`           // kept, new, moved, orphaned, reset, dropped or refused
+	From    string `json:"from,omitempty"` // the stored name, if it is another one
+	Values  uint64 `json:"values"`
+	Bytes   uint64 `json:"bytes"`
+	Details string `json:"details,omitempty"`
 }
 
 // Topology is a topology in a list.

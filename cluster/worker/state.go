@@ -56,8 +56,11 @@ func (w *worker) state(ctx context.Context, t *fsm.Topology, p *plan.Plan, tasks
 }
 
 // Load implements host.Commits.
-func (c *commits) Load(f func(*state.Change) error) (uint64, error) {
-	own, err := json.Marshal(c.own)
+func (c *commits) Load(f func(*state.Change) error) (uint64, error) { return c.LoadSelected(c.own, f) }
+
+// LoadSelected implements launch.Selective.
+func (c *commits) LoadSelected(of selection.Selection, f func(*state.Change) error) (uint64, error) {
+	own, err := json.Marshal(of)
 	if err != nil {
 		return 0, err
 	}

@@ -144,7 +144,7 @@ func (b *bolt) SaveState(put func(key string, value json.RawMessage)) error {
 		put(key, nil)
 	}
 	b.obsolete = nil
-	if now := b.now(); b.first && !b.reached.IsZero() && now.Time != b.stored.Time {
+	if now := b.now(); b.first && !b.reached.IsZero() && (now.Time != b.stored.Time || b.stored.Sides == nil) {
 		value, err := json.Marshal(now)
 		if err != nil {
 			return err
@@ -177,7 +177,7 @@ func (b *bolt) RestoreState(key string, value json.RawMessage) error {
 		if err := json.Unmarshal(value, &b.stored); err != nil {
 			return fmt.Errorf("the stored watermark of the join can't be read: %w", err)
 		}
-		if now := b.now(); now.layout() != b.stored.layout() {
+		if now := b.now(); b.stored.Sides != nil && now.layout() != b.stored.layout() { // converted values have none
 			return fmt.Errorf("the stored tuples have the %s; the join has the %s now, and can't restore them", b.stored.layout(), now.layout())
 		}
 		b.reached = time.UnixMilli(b.stored.Time)

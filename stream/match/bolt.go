@@ -240,7 +240,7 @@ func (b *bolt) RestoreState(key string, value json.RawMessage) error {
 	stored := savedKey{State: &State{}}
 	err := json.Unmarshal(value, &stored)
 	switch {
-	case err == nil && stored.Layout != b.layout:
+	case err == nil && stored.Layout != "" && stored.Layout != b.layout: // converted values have none
 		b.matcher.Drop(key)
 		return nil
 	case err == nil:

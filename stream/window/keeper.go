@@ -15,7 +15,7 @@ import (
 // savedTime is what belongs to no key. The first task saves it under the key [], since time is the same for all tasks.
 type savedTime struct {
 	Time   int64  `json:"time"`   // how far time was, in milliseconds
-	Layout string `json:"layout"` // the options on which the form of the saved windows depends
+	Layout string `json:"layout"` // the options on which the form of the saved windows depends; "": they were converted
 }
 
 // SaveState saves the windows that have changed, each under its key and numbers of its own. It implements gstorm.Keeper.
@@ -100,7 +100,7 @@ func (b *bolt) resume(value json.RawMessage) error {
 	if err := json.Unmarshal(value, &b.saved); err != nil || !isTime(b.saved.Time) {
 		return b.unreadable("[]", cmp.Or(err, saved.ErrMalformed))
 	}
-	if b.saved.Layout != b.layout {
+	if b.saved.Layout != "" && b.saved.Layout != b.layout {
 		return fmt.Errorf("the stored windows are those of the options %s; the bolt has the options %s now, and can't restore them", b.saved.Layout, b.layout)
 	}
 	if at := time.UnixMilli(b.saved.Time); at.After(b.reached) { // owners can have stored different times

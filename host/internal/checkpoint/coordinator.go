@@ -30,6 +30,9 @@ type Store interface {
 	Commit(number uint64, changes []state.Change) error
 }
 
+// Pender is an optional interface of a store. host.CommitsPending documents it.
+type Pender interface{ Pending() bool }
+
 // Tasks is what a coordinator needs of the tasks of its worker. It calls the methods one at a time.
 type Tasks interface {
 	// Restore gives a stored value to its tasks, before they run. known is false if the topology has no place for it.
@@ -173,8 +176,7 @@ func (c *Coordinator) Load() error {
 	c.AllowCarrying(c.Network == nil)
 	c.Watermarks.Suspend()
 	for component, values := range unknown {
-		c.Log.Warn("the topology no longer has this component, or its state: the values are kept, and not used. If it has another name now, "+
-			"gstorm state --export and --import can give it the values", slog.String("component", component), slog.Int("values", values))
+		c.Log.Warn("the topology no longer has this component, or its state: the values are kept, and not used", slog.String("component", component), slog.Int("values", values))
 	}
 	return nil
 }

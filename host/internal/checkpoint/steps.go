@@ -217,7 +217,7 @@ func (c *Coordinator) seal(carry bool) (Gather, error) {
 
 // write stores the changes. If that fails, they stay, and the next checkpoint begins with them.
 func (c *Coordinator) write() {
-	if len(c.changes) > 0 {
+	if p, ok := c.Store.(Pender); len(c.changes) > 0 || ok && p.Pending() {
 		if err := c.Store.Commit(c.number+1, c.changes); err != nil {
 			if !c.failing {
 				c.Log.Error("the state can't be stored; gstorm tries again, and spouts get no acks until then", slog.Any("error", err))

@@ -229,6 +229,9 @@ func aboutComponents(f func(*state.Change) error) func(*state.Change) error {
 func (g *group) showStates(c *cli.Context, of *storedState) error {
 	sums, waiting := map[[2]string]*stateSum{}, []*waitingSum{}
 	topology, number, err := of.read(func(c *state.Change) error {
+		if c.Component == state.Description {
+			return nil
+		}
 		if w := waitingIn(c); w != nil {
 			waiting = append(waiting, w)
 		}
@@ -286,7 +289,9 @@ func (g *group) showState(c *cli.Context, of *storedState) error {
 	components := map[string]bool{}
 	lines := g.env.JSONLines()
 	_, _, err := of.read(func(change *state.Change) error {
-		components[change.Component] = true
+		if change.Component != state.Description || component == state.Description {
+			components[change.Component] = true
+		}
 		if change.Component != component || key != "" && !slices.Contains(keys, change.Key) {
 			return nil
 		}

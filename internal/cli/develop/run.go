@@ -51,7 +51,7 @@ spouts resume from their offsets. gstorm state DIR shows the state.
    gstorm run word_count.rb --for 10s --set topology.max.spout.pending=100
    gstorm run word_count.rb --watch
    gstorm run word_count.rb --summary none --summary-file counts.json > words.txt`,
-		Flags: append(source.Flags(), runFlags()...), Action: g.run,
+		Flags: append(append(source.Flags(), runFlags()...), source.StateFlags()...), Action: g.run,
 	})
 }
 

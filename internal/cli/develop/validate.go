@@ -3,6 +3,7 @@ package develop
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/urfave/cli/v2"
@@ -11,8 +12,12 @@ import (
 	"github.com/gstorm/gstorm/internal/cli/command"
 	"github.com/gstorm/gstorm/internal/cli/source"
 	"github.com/gstorm/gstorm/internal/cli/terminal"
+	"github.com/gstorm/gstorm/internal/load/evolve"
 	"github.com/gstorm/gstorm/internal/load/launch"
+	"github.com/gstorm/gstorm/internal/load/plan"
 	"github.com/gstorm/gstorm/internal/observe/stats"
+	"github.com/gstorm/gstorm/state"
+	"github.com/gstorm/gstorm/state/disk"
 )
 
 func (g *group) validateCommand() *cli.Command {
@@ -21,9 +26,16 @@ func (g *group) validateCommand() *cli.Command {
 		Description: `Loads the file without starting a task, and prints all problems at once, one a line, with file and line; then a line with
 their number. The exit code is 2 if there is an error, but not for warnings.
 
+With --state it also prints what a run would do with each stored state: keep it, move it, start it empty or leave it unused. State that
+the run would misread is an error. Nothing changes, and the topology may run meanwhile.
+
    gstorm validate word_count.rb
+   gstorm validate word_count.rb --state kept
    gstorm validate word_count.rb --json | jq '.problems[] | .at.line'`,
-		Flags:  append(source.Flags(), &cli.BoolFlag{Name: "json", Usage: "print one JSON object: file, ok, topology, components, tasks, promise, problems", DisableDefaultText: true}),
+		Flags: slices.Concat(source.Flags(), []cli.Flag{
+			&cli.PathFlag{Name: "state", Usage: "check the topology against the checkpoint in `DIR`, and print the plan"},
+			&cli.BoolFlag{Name: "json", Usage: "print one JSON object: file, ok, topology, components, tasks, promise, problems, states", DisableDefaultText: true},
+		}, source.StateFlags()),
 		Action: g.validate,
 	})
 }
@@ -37,6 +49,7 @@ type verdict struct {
 	Tasks      int             `json:"tasks"`
 	Promise    string          `json:"promise,omitempty"`
 	Problems   gstorm.Problems `json:"problems"`
+	States     []evolve.Row    `json:"states,omitzero"`
 
 	spouts int
 	choice string
@@ -53,7 +66,7 @@ func (g *group) validate(c *cli.Context) error {
 	}
 	if c.Bool("json") {
 		err = g.env.PrintJSON(v)
-	} else {
+	} else if err = g.loader.PrintStatePlan(v.States); err == nil {
 		_, err = fmt.Fprintln(g.env.Stdout, terminal.Escape(v.String()))
 	}
 	if err == nil && !v.OK {
@@ -74,7 +87,12 @@ func (g *group) judge(c *cli.Context, s launch.Selection) (*verdict, error) {
 	}
 	defer l.Close()
 	v.Problems = append(append(v.Problems, l.Problems...), l.Topology.Uncounted()...)
-	v.OK = l.Invalid() == nil
+	if dir := c.Path("state"); dir != "" && l.Invalid() == nil {
+		if err := v.planState(l.Topology, dir); err != nil {
+			return nil, command.Invalid(err)
+		}
+	}
+	v.OK = len(v.Problems.Errors()) == 0
 	v.Topology, v.Components, v.choice = l.Topology.Name, len(l.Topology.Components), l.Choice()
 	if v.OK {
 		v.Promise = l.Topology.Promise()
@@ -87,6 +105,32 @@ func (g *group) judge(c *cli.Context, s launch.Selection) (*verdict, error) {
 		}
 	}
 	return v, nil
+}
+
+// planState adds what a run would do with the checkpoint in a directory.
+func (v *verdict) planState(t *gstorm.Topology, dir string) error {
+	version, err := plan.Build(t, "", nil)
+	if err != nil {
+		return err
+	}
+	p, err := evolve.Check(version, func(visit func(*state.Change) error) error {
+		name, _, err := disk.Read(dir, visit)
+		if name != "" && name != t.Name {
+			return &disk.TopologyError{Dir: dir, Has: name, Wanted: t.Name}
+		}
+		return err
+	})
+	if err != nil {
+		return fmt.Errorf("--state: %w", err)
+	}
+	v.States = p.Rows
+	for _, warning := range p.Warnings {
+		v.Problems = append(v.Problems, gstorm.Problem{Severity: gstorm.Warning, Message: warning})
+	}
+	for _, refusal := range p.Refusals {
+		v.Problems = append(v.Problems, gstorm.Problem{Severity: gstorm.Error, Message: refusal})
+	}
+	return nil
 }
 
 // String returns a line for each problem, and a summary.

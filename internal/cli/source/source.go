@@ -8,6 +8,7 @@ import (
 	"regexp"
 	"strings"
 	"syscall"
+	"time"
 
 	"github.com/urfave/cli/v2"
 
@@ -15,6 +16,7 @@ import (
 	"github.com/gstorm/gstorm/adapters"
 	"github.com/gstorm/gstorm/connectors/builtin"
 	"github.com/gstorm/gstorm/internal/cli/command"
+	"github.com/gstorm/gstorm/internal/load/evolve"
 	"github.com/gstorm/gstorm/internal/load/launch"
 )
 
@@ -44,6 +46,33 @@ func Flags() []cli.Flag {
 // AcceptLossFlag is a flag of the commands that run a topology.
 func AcceptLossFlag() cli.Flag {
 	return &cli.BoolFlag{Name: "accept-loss", Usage: "if a source has dropped the records after a spout's stored offset, resume from the oldest one that is left", DisableDefaultText: true}
+}
+
+// StateFlags are the flags of the commands that start a topology on stored state, or show what that would do.
+func StateFlags() []cli.Flag {
+	return []cli.Flag{
+		&cli.StringSliceFlag{Name: "rename-state", Usage: "give the stored state of a component, or COMPONENT/STATE, to another one: `OLD=NEW`, repeatable"},
+		&cli.StringSliceFlag{Name: "reset-state", Usage: "start the stored state `NAME` empty, once: COMPONENT or COMPONENT/STATE, repeatable"},
+		&cli.StringSliceFlag{Name: "drop-state", Usage: "delete the stored state `NAME`, which the topology no longer uses; repeatable"},
+	}
+}
+
+// stateEdits returns what StateFlags say, as the setting gstorm.StateEdits. A cluster keeps the settings with each version, so their edits get a stamp.
+func stateEdits(c *cli.Context) (edits []any, err error) {
+	stamp := ""
+	if c.Command.Name == "submit" || c.Command.Name == "upgrade" {
+		stamp = time.Now().UTC().Format("2006-01-02T15:04:05.000Z")
+	}
+	for _, verb := range []string{evolve.Rename, evolve.Reset, evolve.Drop} {
+		for _, operand := range c.StringSlice(verb + "-state") {
+			edit, err := evolve.Edit(verb, operand, stamp)
+			if err != nil {
+				return nil, command.Usagef(c, "%v", err)
+			}
+			edits = append(edits, edit)
+		}
+	}
+	return edits, nil
 }
 
 // environmentName matches the valid names of environments.
@@ -87,6 +116,11 @@ func (ld *Loader) Flagged(c *cli.Context, file string) (launch.Selection, error)
 	}
 	if c.Bool("accept-loss") {
 		s.Settings[gstorm.AcceptLoss] = true
+	}
+	if edits, err := stateEdits(c); err != nil {
+		return launch.Selection{}, err
+	} else if edits != nil {
+		s.Settings[gstorm.StateEdits] = edits
 	}
 	for flag, setting := range map[string]string{"spout": gstorm.Spouts, "first": gstorm.First} {
 		spouts := map[string]any{}

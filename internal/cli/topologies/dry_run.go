@@ -3,6 +3,7 @@ package topologies
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"maps"
@@ -16,6 +17,7 @@ import (
 	"github.com/gstorm/gstorm/cluster/blob"
 	"github.com/gstorm/gstorm/internal/cli/source"
 	"github.com/gstorm/gstorm/internal/cli/terminal"
+	"github.com/gstorm/gstorm/internal/load/evolve"
 )
 
 // errNotNow ends a --dry-run if the cluster would reject the topology or has no free slot for it.
@@ -36,6 +38,12 @@ func (g *group) tryOut(c *cli.Context, ask *api.Client, k *source.Packed, upgrad
 	}
 	g.writeSent(k, o.Held)
 	g.writeOutlook(k.Topology.Name, &o)
+	if o.State != nil {
+		_, _ = fmt.Fprintln(g.env.Stdout)
+	}
+	if err := g.showState(o.State); err != nil {
+		return err
+	}
 	switch {
 	case o.Refused != "":
 		return fmt.Errorf("%w: %s", errNotNow, o.Refused)
@@ -43,6 +51,36 @@ func (g *group) tryOut(c *cli.Context, ask *api.Client, k *source.Packed, upgrad
 		return fmt.Errorf("%w: %s would wait for a free slot", errNotNow, k.Topology.Name)
 	}
 	return nil
+}
+
+// checkState is the part of --dry-run that is about state, before an upgrade. It prints the plan unless all states are kept.
+func (g *group) checkState(ctx context.Context, ask *api.Client, k *source.Packed) error {
+	o, err := ask.Try(ctx, api.Trial{Submission: api.Submission{Name: k.Topology.Name, Source: k.Source}, Upgrade: true})
+	if err != nil || o.State == nil {
+		return nil //nolint:nilerr // the upgrade reports it, and agents that know no trials still take upgrades
+	}
+	if !slices.ContainsFunc(o.State.States, func(s api.StateChange) bool { return s.Plan != evolve.IsKept }) {
+		o.State.States = nil
+	}
+	return g.showState(o.State)
+}
+
+// showState prints a plan, which may be nil, and returns its refusals as an error.
+func (g *group) showState(shown *api.StatePlan) error {
+	if shown == nil {
+		return nil
+	}
+	p := evolve.Plan{Refusals: shown.Refusals}
+	for _, s := range shown.States {
+		p.Rows = append(p.Rows, evolve.Row(s))
+	}
+	if err := g.loader.PrintStatePlan(p.Rows); err != nil {
+		return err
+	}
+	for _, warning := range shown.Warnings {
+		_, _ = fmt.Fprintln(g.env.Stderr, "gstorm: warning: "+terminal.Escape(warning))
+	}
+	return p.Err()
 }
 
 // mostNames is the maximum number of lines in a list of files.

@@ -39,7 +39,7 @@ program.
    gstorm submit word_count.py --name wc --set topology.workers=3
    gstorm submit word_count.rb --from-savepoint word_count-17
    gstorm submit word_count.rb --dry-run`,
-		Flags:  append(command.ClusterFlags(submitFlags()...), slices.DeleteFunc(source.Flags(), func(f cli.Flag) bool { return f.Names()[0] == "env" })...),
+		Flags:  append(command.ClusterFlags(submitFlags()...), slices.DeleteFunc(append(source.Flags(), source.StateFlags()...), func(f cli.Flag) bool { return f.Names()[0] == "env" })...),
 		Action: g.submit,
 	})
 }

@@ -32,7 +32,7 @@ With --dry-run nothing is sent and nothing changes: see gstorm submit.`,
 			&cli.PathFlag{Name: "root", Usage: "send the files of `DIR`", DefaultText: "the file's directory"},
 			source.AcceptLossFlag(),
 			dryRunFlag(),
-		), slices.DeleteFunc(source.Flags(), func(f cli.Flag) bool { return f.Names()[0] == "env" || f.Names()[0] == "name" })...),
+		), slices.DeleteFunc(append(source.Flags(), source.StateFlags()...), func(f cli.Flag) bool { return f.Names()[0] == "env" || f.Names()[0] == "name" })...),
 		Action: g.upgrade,
 	})
 }
@@ -63,6 +63,9 @@ func (g *group) upgrade(c *cli.Context) error {
 	defer k.Close()
 	if c.Bool("dry-run") {
 		return g.tryOut(c, ask, k, true)
+	}
+	if err := g.checkState(c.Context, ask, k); err != nil {
+		return err
 	}
 	if err := g.deliver(c.Context, ask, k); err != nil {
 		return err

@@ -92,6 +92,9 @@ func New(ctx context.Context, l *Loaded, p *plan.Plan, o Options) (*Worker, erro
 			return nil, &InvalidError{err}
 		}
 	}
+	if commits != nil {
+		commits = newEvolving(commits, p, &o)
+	}
 	w.Secrets, err = secrets.Open(ctx, secrets.Options{Plan: p, Logger: o.Logger, Source: o.Secrets, Missing: o.MissingSecret})
 	if err != nil {
 		return nil, &InvalidError{err}

@@ -95,6 +95,7 @@ type feed struct {
 	emitted   atomic.Int64
 	interrupt atomic.Int64 // after how many emitted rows reached is signalled
 	reached   chan struct{}
+	endless   atomic.Bool // sources do not finish, so that windows stay open
 }
 
 // source is a spout's task that reads some partitions. It emits failed rows again.
@@ -129,10 +130,10 @@ func (s *source) Next(_ context.Context, out *gstorm.SpoutCollector) error {
 		return nil
 	}
 	unread := s.unread()
-	if len(unread) == 0 {
+	if len(unread) == 0 && !s.feed.endless.Load() {
 		return gstorm.ErrFinished
 	}
-	if time.Now().Before(s.until) {
+	if len(unread) == 0 || time.Now().Before(s.until) {
 		return nil
 	}
 	p := pick(s.random, unread[0], pick(s.random, unread...)) // one partition is ahead of the others

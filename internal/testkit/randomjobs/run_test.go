@@ -26,6 +26,7 @@ import (
 	"github.com/gstorm/gstorm/host"
 	"github.com/gstorm/gstorm/host/hosttest"
 	"github.com/gstorm/gstorm/host/transfer"
+	"github.com/gstorm/gstorm/internal/load/evolve"
 	"github.com/gstorm/gstorm/internal/load/launch"
 	"github.com/gstorm/gstorm/internal/load/plan"
 	"github.com/gstorm/gstorm/internal/load/secrets"
@@ -177,6 +178,9 @@ type runner struct {
 	random *rand.Rand
 	folder string
 	store  *hosttest.Commits
+
+	edited  bool                 // the topology may have changed
+	refused *evolve.RefusedError // why the last life has not started
 }
 
 // deadLetters returns the ids of the rows that are dead letters. After a kill a row can be one twice.
@@ -211,10 +215,10 @@ func (r *runner) must(err error) {
 	}
 }
 
-// workers makes the workers of a topology, which know each other.
+// workers makes the workers of a topology, which know each other. It returns none if the stored state does not fit, and sets refused.
 func (r *runner) workers(topology *gstorm.Topology) (workers []*launch.Worker) {
 	log := slog.New(slog.NewTextHandler(r.Output(), &slog.HandlerOptions{Level: slog.LevelError}))
-	topology.Config = r.config()
+	topology.Config = r.config().Merge(topology.Config)
 	loaded, err := launch.Loader{Builtins: builtin.All()}.Take(r.Context(), topology, adapters.Request{Logger: log})
 	r.must(err)
 	r.must(loaded.Invalid())
@@ -239,6 +243,9 @@ func (r *runner) workers(topology *gstorm.Topology) (workers []*launch.Worker) {
 			o.Share = &host.Share{Tasks: self.Tasks, Topology: "job-1", Shape: 1, Self: self, Listener: ports[self.Address], Dial: ports.dial, Stranger: func() {}}
 		}
 		w, err := launch.New(r.Context(), loaded, p, o)
+		if r.refused = nil; r.edited && errors.As(err, &r.refused) {
+			return nil
+		}
 		r.must(err)
 		workers = append(workers, w)
 	}
@@ -261,6 +268,9 @@ func (r *runner) life(topology *gstorm.Topology, interruption string) (lost int)
 	ctx, kill := context.WithCancel(r.Context())
 	defer kill()
 	workers := r.workers(topology)
+	if workers == nil {
+		return 0
+	}
 	var running sync.WaitGroup
 	for _, w := range workers {
 		running.Go(func() {
@@ -276,6 +286,9 @@ func (r *runner) life(topology *gstorm.Topology, interruption string) (lost int)
 		close(ended)
 	}()
 	var due <-chan time.Time
+	if r.endless.Load() {
+		due = time.After(idle / 2) // before a source without rows counts as idle
+	}
 	look, limit, ending := time.NewTicker(20*time.Millisecond), time.After(time.Hour), false
 	for runs := true; runs; {
 		select {

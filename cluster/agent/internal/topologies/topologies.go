@@ -205,6 +205,9 @@ func (ts *Topologies) Change(ctx context.Context, name, action string, c *api.Ch
 		if err := ts.check(ctx, name, c.Source); err != nil {
 			return err
 		}
+		if err := ts.states.Refusal(ctx, t, c.Source); err != nil {
+			return err
+		}
 		command = &fsm.Upgrade{Name: name, Source: *c.Source, Until: until, At: now, By: c.By, Transition: ts.saving(state, t, c.By)}
 	case "rollback":
 		if command, err = ts.rollback(ctx, state, t, c); err != nil {

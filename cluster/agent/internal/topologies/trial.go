@@ -53,6 +53,9 @@ func (ts *Topologies) postTrial(w http.ResponseWriter, r *http.Request) error {
 			return err
 		}
 	}
+	if before != nil && t.Upgrade {
+		o.State = ts.states.Outlook(r.Context(), before, &t.Source)
+	}
 	if err := ts.loop.Preview(supposed, t.Name, &o); err != nil {
 		return err
 	}

@@ -1,6 +1,7 @@
 package topologies
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/http"
@@ -66,6 +67,11 @@ func (ts *Topologies) rollback(ctx context.Context, state *fsm.State, t *fsm.Top
 	if c.To != 0 {
 		if source, err = ts.versionSource(ctx, state, t.Name, c.To); err != nil {
 			return nil, err
+		}
+	}
+	if target := cmp.Or(source, t.Previous); target != nil && !c.WithState && !c.TakeBack {
+		if err := ts.states.Refusal(ctx, t, target); err != nil {
+			return nil, fmt.Errorf("%w\ngstorm rollback --with-state returns to the state that the version had; the other flags are those of gstorm upgrade", err)
 		}
 	}
 	next, err := ts.rollingBack(ctx, state, t.Name, c)

@@ -1,0 +1,53 @@
+package states
+
+import (
+	"context"
+
+	"github.com/gstorm/gstorm/cluster/api"
+	"github.com/gstorm/gstorm/cluster/control"
+	"github.com/gstorm/gstorm/cluster/fsm"
+	"github.com/gstorm/gstorm/internal/load/evolve"
+)
+
+// plan returns what another source would do with the state of a running topology; nil: it has no state.
+func (st *States) plan(ctx context.Context, t *fsm.Topology, source *fsm.Source) (*evolve.Plan, error) {
+	if state, _ := st.member.Consensus.State(); !state.HasCheckpoint(t.ID) {
+		return nil, nil
+	}
+	next := *t
+	next.Source = *source
+	version, err := control.Plan(&next)
+	if err != nil {
+		return nil, err
+	}
+	var stored evolve.Inventory
+	if err := st.keeper.Each(ctx, t.ID, stored.Add); err != nil {
+		return nil, err
+	}
+	return evolve.MakeLive(&stored, version)
+}
+
+// Outlook returns what another source would do with the state of a running topology; nil: it has no state. If the state can't be read, a warning says so.
+func (st *States) Outlook(ctx context.Context, t *fsm.Topology, source *fsm.Source) *api.StatePlan {
+	p, err := st.plan(ctx, t, source)
+	switch {
+	case err != nil:
+		return &api.StatePlan{Warnings: []string{"the stored state can't be checked until the new version starts: " + err.Error()}}
+	case p == nil:
+		return nil
+	}
+	shown := &api.StatePlan{Warnings: p.Warnings, Refusals: p.Refusals}
+	for _, row := range p.Rows {
+		shown.States = append(shown.States, api.StateChange(row))
+	}
+	return shown
+}
+
+// Refusal returns a conflict if another source would misread the state of a running topology. State that can't be read is no reason to refuse
+// a change that may be its repair: workers check it again.
+func (st *States) Refusal(ctx context.Context, t *fsm.Topology, source *fsm.Source) error {
+	if p, _ := st.plan(ctx, t, source); p != nil && p.Err() != nil {
+		return &fsm.ConflictError{Reason: p.Err().Error()}
+	}
+	return nil
+}

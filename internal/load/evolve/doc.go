@@ -1,0 +1,12 @@
+// Package evolve matches stored state against a new version of its topology. It does no input or output.
+//
+// Each checkpoint has a description of the topology that wrote it (state.Description): for each component what its state means, and
+// where it is in the graph. Values are stored by component id, but ids can be generated, so they only identify a component together
+// with its description.
+//
+//	Inventory  what is stored: the description, and the size of each state
+//	Make       pairs the stored components with those of the new version (match.go), and decides about each state (decide.go)
+//	Plan       the result for the user, and the conversion of each stored value (convert.go)
+//
+// State without a description is matched by id.
+package evolve

@@ -1,0 +1,190 @@
+package evolve
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/gstorm/gstorm/internal/load/plan"
+	"github.com/gstorm/gstorm/state"
+	"github.com/gstorm/gstorm/state/selection"
+)
+
+// What happens to a state: the values of Row.Plan.
+const (
+	IsKept     = "kept"
+	IsNew      = "new"      // it starts empty
+	IsMoved    = "moved"    // it is kept under another name
+	IsOrphaned = "orphaned" // it stays in the checkpoints, and is not used
+	IsReset    = "reset"    // its values are deleted, and it starts empty
+	IsDropped  = "dropped"  // its values are deleted
+	IsRefused  = "refused"  // the new version must not start
+)
+
+// Row says what happens to one state.
+type Row struct {
+	// State is its name in the new version, or the stored one if it has none there: COMPONENT, or COMPONENT/STATE.
+	State   string `json:"state"`
+	Plan    string `json:"plan"`
+	From    string `json:"from,omitempty"` // the stored name, if it is another one
+	Values  uint64 `json:"values"`         // that are stored
+	Bytes   uint64 `json:"bytes"`          // of their keys and values
+	Details string `json:"details,omitempty"`
+}
+
+// Plan is what a version of a topology does with stored state.
+type Plan struct {
+	Rows     []Row    `json:"states"`             // sorted by name
+	Warnings []string `json:"warnings,omitempty"` // what the user should know although the version may start
+	Refusals []string `json:"refusals,omitempty"` // why it must not, each with the flags that resolve it
+
+	description json.RawMessage
+	current     bool                 // the stored description is the same
+	routes      map[string]*transfer // by stored component
+	ids         map[string]string    // the new id of each stored component that has one
+	foreign     bool
+}
+
+// RefusedError says that a version of a topology would misread stored state, or count input again.
+type RefusedError struct{ Reasons []string }
+
+// Error has a line for each reason.
+func (e *RefusedError) Error() string {
+	return "the topology does not fit its stored state, which is unchanged:\n  " + strings.Join(e.Reasons, "\n  ")
+}
+
+// Err returns a *RefusedError if the version must not start.
+func (p *Plan) Err() error {
+	if len(p.Refusals) == 0 {
+		return nil
+	}
+	return &RefusedError{p.Refusals}
+}
+
+// Foreign reports whether there is stored state, and the version uses none of it: it is probably that of another topology.
+func (p *Plan) Foreign() bool { return p.foreign }
+
+// Description returns the value to store with the state, once it is converted. current says that it is stored already.
+func (p *Plan) Description() (value state.Change, current bool) {
+	return state.Change{Component: state.Description, Key: selection.NoKey, Value: p.description}, p.current
+}
+
+// Make returns the plan of a version for the state of a stopped topology. The setting gstorm.StateEdits has the user's edits; the error
+// is about its form.
+func Make(inv *Inventory, p *plan.Plan) (*Plan, error) { return makePlan(inv, p, false) }
+
+// MakeLive is Make for a topology that runs until the change. States that are empty now may have values by then, and tuples in flight are
+// finished first.
+func MakeLive(inv *Inventory, p *plan.Plan) (*Plan, error) { return makePlan(inv, p, true) }
+
+// Check returns the plan of a version for the values that read visits.
+func Check(p *plan.Plan, read func(visit func(*state.Change) error) error) (*Plan, error) {
+	var inv Inventory
+	if err := read(inv.Add); err != nil {
+		return nil, err
+	}
+	return Make(&inv, p)
+}
+
+func makePlan(inv *Inventory, p *plan.Plan, live bool) (*Plan, error) {
+	edits, err := editsOf(p.Config)
+	if err != nil {
+		return nil, err
+	}
+	before := cmp.Or(inv.description, &description{})
+	pending := slices.DeleteFunc(slices.Clone(edits), func(e edit) bool { return slices.Contains(before.Done, e.key) })
+	if inv.description == nil && len(inv.components) == 0 {
+		pending = nil // a first run has nothing to edit
+	}
+	made, parts := decide(inv, p, pending, live)
+	for _, e := range edits {
+		if made.Err() != nil && !e.stamped && slices.Contains(before.Done, e.key) { // the same command line after another change
+			if again, with := decide(inv, p, append(slices.Clone(pending), e), live); len(again.Refusals) < len(made.Refusals) {
+				made, parts, pending = again, with, append(pending, e)
+			}
+		}
+	}
+	made.description = encode(description{format, parts, doneAfter(before.Done, edits)})
+	made.current = bytes.Equal(made.description, encode(before)) && len(pending) == 0
+	return made, nil
+}
+
+// Unchanged reports whether a version has the components that the stored description has, and no edits to apply. Its plan then does not depend
+// on the values of the states that it declares, which need not be in the inventory.
+func (inv *Inventory) Unchanged(p *plan.Plan) bool {
+	edits, err := editsOf(p.Config)
+	if inv.description == nil || err != nil || slices.ContainsFunc(edits, func(e edit) bool { return !slices.Contains(inv.description.Done, e.key) }) {
+		return false
+	}
+	return inv.describes(describe(p)) && !slices.ContainsFunc(p.Components, func(c plan.Component) bool { return inv.needsMigration(&c) })
+}
+
+// describes reports whether the stored description has exactly these parts in use.
+func (inv *Inventory) describes(fresh []*part) bool {
+	var stored []part
+	for _, o := range cmp.Or(inv.description, &description{}).Parts {
+		if !o.Unused {
+			stored = append(stored, *o)
+			stored[len(stored)-1].Was = ""
+		}
+	}
+	return bytes.Equal(encode(stored), encode(fresh))
+}
+
+func (inv *Inventory) needsMigration(c *plan.Component) bool {
+	h := cmp.Or(inv.components[c.ID], &holdings{})
+	return slices.ContainsFunc(declaredStates(c), func(name string) bool { return c.StateVersion(name) != max(h.versions[name], 1) })
+}
+
+// storedParts returns copies of the described parts, and a part for each component that is stored without a description. fresh are the new parts.
+func (inv *Inventory) storedParts(fresh []*part) (parts []*part) {
+	described := map[string]bool{}
+	for _, o := range cmp.Or(inv.description, &description{}).Parts {
+		parts, described[o.ID] = append(parts, new(*o)), true
+	}
+	for _, id := range slices.Sorted(maps.Keys(inv.components)) {
+		if described[id] {
+			continue
+		}
+		o := &part{ID: id, Name: nameIn(id), Kind: unknownKind}
+		if n := find(fresh, id); n != nil {
+			o = new(*n)
+		} else if inv.components[id].offsets {
+			o.Kind = spoutKind
+		}
+		o.of, o.assumed = nil, true
+		parts = append(parts, o)
+	}
+	return parts
+}
+
+func find(parts []*part, id string) *part {
+	if i := slices.IndexFunc(parts, func(d *part) bool { return d.ID == id }); i >= 0 {
+		return parts[i]
+	}
+	return nil
+}
+
+// twins returns a warning for each group of unnamed states that only their order tells apart.
+func twins(fresh []*part) (warnings []string) {
+	groups := map[string][]string{}
+	for _, n := range fresh {
+		if n.Name == "" && n.stateful() && (n.Opaque || !n.Builtin) {
+			same := *n
+			same.ID = ""
+			key := string(encode(same))
+			groups[key] = append(groups[key], n.ID)
+		}
+	}
+	for _, ids := range groups {
+		if len(ids) > 1 {
+			warnings = append(warnings, fmt.Sprintf("%s differ only in code, so reordering them would swap their states: give them names", strings.Join(ids, " and ")))
+		}
+	}
+	slices.Sort(warnings)
+	return warnings
+}

@@ -1,0 +1,182 @@
+package launch
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"log/slog"
+	"slices"
+	"time"
+
+	"github.com/gstorm/gstorm/host"
+	"github.com/gstorm/gstorm/internal/load/evolve"
+	"github.com/gstorm/gstorm/internal/load/plan"
+	"github.com/gstorm/gstorm/state"
+	"github.com/gstorm/gstorm/state/selection"
+)
+
+// Selective is an optional interface of host.Commits whose Load only reads the values of the worker's own tasks.
+type Selective interface {
+	// LoadSelected is Load for another selection.
+	LoadSelected(of selection.Selection, f func(*state.Change) error) (number uint64, err error)
+}
+
+// evolving is a host.Commits that gives a version of a topology the state of an earlier one. Values are converted as they are loaded, and the first
+// checkpoint stores the conversion. So a version that does not start leaves the state as it was.
+type evolving struct {
+	host.Commits
+	version *plan.Plan
+	own     selection.Selection
+	log     *slog.Logger // nil: another worker logs the plan
+
+	plan     *evolve.Plan
+	loaded   uint64         // the number of the checkpoint for which the plan was made
+	last     uint64         // that of the last checkpoint which this worker has stored
+	pending  bool           // the description is not stored yet
+	converts bool           // the plan was made of all values, and may change them
+	first    []state.Change // what the first checkpoint adds; nil: it is not computed yet
+}
+
+func newEvolving(commits host.Commits, p *plan.Plan, o *Options) *evolving {
+	e := &evolving{Commits: commits, version: p, log: o.Logger}
+	if o.Share != nil {
+		if e.own = selection.Of(p, o.Share.Tasks); !slices.Contains(o.Share.Tasks, 1) {
+			e.log = nil
+		}
+	}
+	return e
+}
+
+// read loads a selection of the values, or more.
+func (e *evolving) read(of selection.Selection, f func(*state.Change) error) (uint64, error) {
+	if s, ok := e.Commits.(Selective); ok {
+		return s.LoadSelected(of, f)
+	}
+	return e.Commits.Load(f)
+}
+
+// reread is read for the checkpoint of the plan.
+func (e *evolving) reread(of selection.Selection, f func(*state.Change) error) error {
+	number, err := e.read(of, f)
+	if err == nil && number != e.loaded {
+		return fmt.Errorf("%w: another worker has stored a checkpoint while this one read the state", host.ErrAnew)
+	}
+	return err
+}
+
+// Load implements host.Commits. The error is an *evolve.RefusedError if the state does not fit.
+func (e *evolving) Load(f func(*state.Change) error) (uint64, error) {
+	if err := e.makePlan(); err != nil {
+		return 0, err
+	}
+	of := e.own
+	if e.converts {
+		of = nil // keys and components may change
+	}
+	var failed error
+	err := e.reread(of, func(c *state.Change) error {
+		return cmp.Or(e.plan.Convert(c, func(next *state.Change, used bool) {
+			if used && failed == nil && (!e.converts || e.own.Has(next)) {
+				failed = f(next)
+			}
+		}), failed)
+	})
+	return e.loaded, err
+}
+
+func (e *evolving) makePlan() (err error) {
+	inv := &evolve.Inventory{}
+	if e.loaded, err = e.read(selection.Of(e.version, nil), inv.Add); err != nil {
+		return err
+	}
+	e.converts = !inv.Unchanged(e.version)
+	if _, partial := e.Commits.(Selective); partial && e.converts {
+		inv = &evolve.Inventory{}
+		if e.loaded, err = e.read(nil, inv.Add); err != nil {
+			return err
+		}
+	}
+	if e.plan, err = evolve.Make(inv, e.version); err != nil {
+		return err
+	}
+	if err := e.plan.Err(); err != nil {
+		return err
+	}
+	_, current := e.plan.Description()
+	if e.pending = !current; e.log != nil {
+		e.logPlan()
+	}
+	return nil
+}
+
+func (e *evolving) logPlan() {
+	for _, r := range e.plan.Rows {
+		if e.loaded == 0 || r.Plan == evolve.IsKept || r.Plan == evolve.IsOrphaned { // an orphan has a warning
+			continue
+		}
+		attrs := []any{slog.String("state", r.State), slog.String("plan", r.Plan), slog.Uint64("values", r.Values), slog.String("details", r.Details)}
+		if r.From != "" {
+			attrs = append(attrs, slog.String("from", r.From))
+		}
+		e.log.Info("the topology has changed", attrs...)
+	}
+	for _, warning := range e.plan.Warnings {
+		e.log.Warn(warning)
+	}
+}
+
+// Pending implements host.CommitsPending. Without a checkpoint the description waits for the first value, so that state can still be imported.
+func (e *evolving) Pending() bool { return e.pending && e.loaded > 0 }
+
+// Commit implements host.Commits.
+func (e *evolving) Commit(number uint64, changes []state.Change) error {
+	if e.pending && e.first == nil {
+		first, err := e.conversion()
+		if err != nil {
+			return err
+		}
+		e.first = first
+	}
+	if e.pending {
+		changes = slices.Concat(e.first, changes)
+	}
+	if err := e.Commits.Commit(number, changes); err != nil {
+		return err
+	}
+	e.pending, e.first, e.last = false, nil, number
+	return nil
+}
+
+// conversion returns the changes that make the stored state that of the plan. Only the worker that stores checkpoints needs them, so it reads the
+// state once more. Deletions come first, because a moved value may take the place of another one.
+func (e *evolving) conversion() (changes []state.Change, err error) {
+	description, _ := e.plan.Description()
+	description.Written = time.Now().UnixMilli()
+	puts := []state.Change{description}
+	if e.loaded == 0 {
+		return puts, nil
+	}
+	err = e.reread(nil, func(c *state.Change) error {
+		stays := c.Component == state.Description
+		err := e.plan.Convert(c, func(next *state.Change, _ bool) {
+			same := next.Component == c.Component && next.State == c.State && next.Key == c.Key
+			if stays = stays || same; !same || !bytes.Equal(next.Value, c.Value) {
+				puts = append(puts, *next)
+				puts[len(puts)-1].Value = slices.Clone(next.Value)
+			}
+		})
+		if !stays {
+			changes = append(changes, state.Change{Component: c.Component, State: c.State, Key: c.Key, Written: description.Written})
+		}
+		return err
+	})
+	return append(changes, puts...), err
+}
+
+// Stored implements host.CommitsStored.
+func (e *evolving) Stored() (commits, bytes uint64) {
+	if s, ok := e.Commits.(host.CommitsStored); ok {
+		return s.Stored()
+	}
+	return max(e.last, e.loaded), 0
+}

@@ -1,0 +1,154 @@
+package window
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/connectors/catalog"
+	"github.com/gstorm/gstorm/stream/saved"
+)
+
+// Output is a field that the built-in bolt window computes.
+type Output struct {
+	Name string `json:"name"`
+	// Aggregates are those from which it is computed, such as sum(cents), in the order in which they are stored. They leave out what only
+	// concerns the result, which is the number after the comma of top.
+	Aggregates []string `json:"of"`
+}
+
+// Outputs returns the fields that the built-in bolt window computes with valid options.
+func Outputs(options map[string]any) (outputs []Output) {
+	d := Definition()
+	var fields []catalog.Pair
+	d.Make = func(v catalog.Values, _ []gstorm.Fields) (catalog.Made, error) {
+		fields = v.Named("fields")
+		return catalog.Made{}, nil
+	}
+	if _, err := d.Build(options, nil); err != nil || fields == nil {
+		return []Output{{tuplesField, []string{string(List) + "(*)"}}}
+	}
+	for _, f := range fields {
+		o := Output{Name: f.Name}
+		for _, c := range callsIn(fmt.Sprint(f.Value)) {
+			if comma := strings.LastIndexByte(c.inner, ','); c.kind == Top && comma >= 0 {
+				c.inner = c.inner[:comma]
+			}
+			o.Aggregates = append(o.Aggregates, fmt.Sprintf("%s(%s)", c.kind, strings.TrimSpace(c.inner)))
+		}
+		outputs = append(outputs, o)
+	}
+	return outputs
+}
+
+// Conversion makes the stored values of the built-in bolt window those of a bolt with the same windows and other aggregates.
+type Conversion struct {
+	Keys              int  // number of fields in the option by
+	Sessions, Counted bool // it has the option gap, or tuples
+	Stored, New       []Output
+	From              []int // for each aggregate of New, which one of Stored it continues; -1: it starts empty
+}
+
+// Convert calls put with the values that replace a stored one.
+func (c Conversion) Convert(key string, value json.RawMessage, put func(key string, value json.RawMessage)) error {
+	if key == "[]" {
+		var at savedTime
+		if err := json.Unmarshal(value, &at); err != nil {
+			return err
+		}
+		put(key, fmt.Appendf(nil, `{"time":%d}`, at.Time))
+		return nil
+	}
+	var name, elements []json.RawMessage
+	if json.Unmarshal([]byte(key), &name) != nil || json.Unmarshal(value, &elements) != nil || len(name) <= c.Keys {
+		return saved.ErrMalformed
+	}
+	var err error
+	switch numbers := name[c.Keys:]; {
+	case len(numbers) == 2 && string(numbers[0]) == strconv.FormatInt(deferredNumber, 10):
+		value, err = c.deferred(elements)
+	case c.Counted:
+		value, err = c.samples(elements)
+	case len(numbers) == 3: // a part of one aggregate
+		for i, place := range c.From {
+			if strconv.Itoa(place) == string(numbers[1]) {
+				put(string(saved.List(slices.Concat(name[:c.Keys+1], []json.RawMessage{strconv.AppendInt(nil, int64(i), 10), numbers[2]}))), value)
+			}
+		}
+		return nil
+	default:
+		value, err = c.row(value)
+	}
+	if err == nil {
+		put(key, value)
+	}
+	return err
+}
+
+func (c Conversion) row(value json.RawMessage) (json.RawMessage, error) {
+	stored, err := newTable(aggregatesOf(c.Stored))
+	if err != nil {
+		return nil, err
+	}
+	next, err := newTable(aggregatesOf(c.New))
+	if err != nil {
+		return nil, err
+	}
+	in := &reader{}
+	if in.elements, err = elementsOf(value); err != nil {
+		return nil, err
+	}
+	var head []int64
+	if c.Sessions {
+		head = []int64{in.whole(), in.whole()}
+	}
+	if err := stored.load(0, nil, in); err != nil {
+		return nil, err
+	}
+	for i, place := range c.From {
+		if place >= 0 {
+			next[i] = stored[place]
+		}
+	}
+	out := &saver{put: func(_ string, row json.RawMessage) { value = row }}
+	err = next.save(out, name{}, 0, false, head...) // the aggregates that are stored in parts are empty here, and write nothing
+	return value, err
+}
+
+func aggregatesOf(outputs []Output) (list []Aggregate) {
+	for _, o := range outputs {
+		for _, text := range o.Aggregates {
+			kind, _, _ := strings.Cut(text, "(")
+			list = append(list, Aggregate{Kind: Kind(kind)})
+		}
+	}
+	return list
+}
+
+// samples converts a part of a window of a number of tuples: a number, and then the time and the values of each tuple.
+func (c Conversion) samples(elements []json.RawMessage) (json.RawMessage, error) {
+	width := 1 + len(aggregatesOf(c.Stored))
+	if (len(elements)-1)%width != 0 {
+		return nil, saved.ErrMalformed
+	}
+	next := elements[:1:1]
+	for sample := range slices.Chunk(elements[1:], width) {
+		next = append(append(next, sample[0]), saved.Pick(sample[1:], c.From)...)
+	}
+	return saved.List(next), nil
+}
+
+// deferred converts a deferred tuple: its time, its watermark, and a pair of the values for the aggregates and the tuple.
+func (c Conversion) deferred(elements []json.RawMessage) (json.RawMessage, error) {
+	var pair [2]json.RawMessage
+	var values []json.RawMessage
+	if len(elements) != 3 || json.Unmarshal(elements[2], &pair) != nil || json.Unmarshal(pair[0], &values) != nil || len(values) != len(aggregatesOf(c.Stored)) {
+		return nil, saved.ErrMalformed
+	}
+	pair[0] = saved.List(saved.Pick(values, c.From))
+	elements[2] = saved.List(pair[:])
+	return saved.List(elements), nil
+}
