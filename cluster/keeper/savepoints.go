@@ -48,19 +48,27 @@ func (k *Keeper) forkable(ctx context.Context, h *held, number uint64) (uint64, 
 
 // Each calls f with every value of a topology or savepoint, wherever it is stored. The change is only valid during the call.
 func (k *Keeper) Each(ctx context.Context, id string, f func(*state.Change) error) error {
-	empty := false
-	return piped(
+	var decided, read uint64
+	err := piped(
 		func(to io.Writer) error {
-			err := k.Read(ctx, id, Selection{}, func(number uint64) { empty = number == 0 }, to)
-			if err == nil && empty {
+			begun := false
+			err := k.Read(ctx, id, Selection{}, func(number uint64) { decided, begun = number, true }, to)
+			if joined, ok := err.(interface{ Unwrap() []error }); ok && !begun && len(joined.Unwrap()) > 1 {
+				return joined.Unwrap()[0] // without the advice for a topology that waits
+			}
+			if err == nil && decided == 0 {
 				return disk.WriteCopy(to, id, 0, func(func(*state.Change) error) error { return nil })
 			}
 			return err
 		},
-		func(from io.Reader) error {
-			_, _, err := disk.ReadCopy(from, f)
+		func(from io.Reader) (err error) {
+			_, read, err = disk.ReadCopy(from, f)
 			return err
 		})
+	if err == nil && read < decided { // a damaged end of a log looks like a commit that a crash has cut
+		return errors.New("its last checkpoint is damaged")
+	}
+	return err
 }
 
 // Fill replaces what this node has under an ID by the values that each gives to add, as the commit with a number, even if that
