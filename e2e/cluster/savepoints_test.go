@@ -133,6 +133,36 @@ func TestARollbackReturnsToTheState(t *testing.T) {
 	b.written("1 21 11 111 221")
 }
 
+// TestAFailedUpgradeIsUndoneWithItsState: the former version gets its savepoint only if the failed one has destroyed state that it needs.
+func TestAFailedUpgradeIsUndoneWithItsState(t *testing.T) {
+	t.Parallel()
+	b := newBalance(t, 1)
+	b.book(1)
+	b.Must(b.of("works", "submit", "--name", "money")...)
+	b.written("1")
+	// fail has a version write a balance and then crash, and returns what the upgrade says.
+	fail := func(version int, written string, flags ...string) string {
+		said := make(chan string, 1)
+		go func() {
+			said <- fails(b.Cluster, 1, b.of("dies", append([]string{"upgrade", "money", "--trial", "5m", "-w", "1"}, flags...)...)...)
+		}()
+		b.Until("the new version runs", func() bool {
+			s := b.Status("money")
+			return s.Version == version && s.State == "running"
+		})
+		b.book(10)
+		b.written(written)
+		b.book(7)
+		return <-said
+	}
+	if said := fail(2, "1 11"); strings.Contains(said, "is back at the state") {
+		t.Errorf("the state is replaced although it fits:\n%s", said)
+	}
+	b.written("1 11 18")
+	expect(t, fail(4, "1 11 18 10", "--reset-state", "book"), "money is back at the state of version 3", "sinks write again")
+	b.written("1 11 18 10 28 35")
+}
+
 // TestStateMovesToAnotherCluster, as a savepoint and in a backup. A damaged file changes nothing.
 func TestStateMovesToAnotherCluster(t *testing.T) {
 	t.Parallel()

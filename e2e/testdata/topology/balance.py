@@ -4,6 +4,7 @@
     fails    can't book the amount 13
     doubles  books twice the amount
     crashes  exits when it starts
+    dies     exits at the amount 7
 """
 import os
 import sys
@@ -41,12 +42,14 @@ class Book(Bolt):
     def process(self, account, amount):
         if MODE == "fails" and amount == 13:
             raise ValueError("unlucky")
+        if MODE == "dies" and amount == 7:
+            os._exit(1)
         self.balance += amount * (2 if MODE == "doubles" else 1)
         return [self.balance]
 
 
 class Balance(Topology):
-    config = {"gstorm.commit.secs": 0.1}
+    config = {"gstorm.commit.secs": 0.1, "gstorm.restart.max": 0}
     amounts = Amounts.spec()
     book = Book.spec(inputs={amounts: Grouping.fields("account")})
     out = Builtin.spec("file", inputs=[book], path=DIRECTORY + "/out", format="text")

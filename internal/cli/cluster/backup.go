@@ -66,7 +66,7 @@ func saveBackup(c *cli.Context, ask *api.Client, file string) (*backup.Summary, 
 	defer func() { _ = os.Remove(partial) }() // fails if it was renamed; otherwise it is incomplete
 	_, err = io.Copy(out, body)
 	if err = errors.Join(err, out.Sync(), out.Close()); err != nil {
-		return nil, fmt.Errorf("the backup could not be written completely: %w", err)
+		return nil, fmt.Errorf("the backup could not be written completely: %w; if the agent has stopped sending it, the leader's log has the reason", err)
 	}
 	sum, err := readBackup(partial)
 	if err != nil {
@@ -179,7 +179,7 @@ func (g *group) restore(c *cli.Context, ask *api.Client) error {
 		_, _ = fmt.Fprintf(g.env.Stderr, "gstorm: the secret %s was left out: gstorm secret set %[1]s\n", name)
 	}
 	for _, name := range sum.States {
-		g.env.Note((&savepoint.Header{ID: "of " + name, At: sum.At}).Notice())
+		g.env.Note("gstorm: " + (&savepoint.Header{ID: "of " + name, At: sum.At}).Notice())
 	}
 	if len(done.Topologies) == 0 {
 		return g.env.Printf("the backup has no topology to run\n")

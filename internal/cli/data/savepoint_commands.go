@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -130,6 +131,9 @@ func exportSavepoint(ctx context.Context, ask *api.Client, id, path string) erro
 	h, values, err := savepoint.Read(from, id)
 	if err == nil {
 		err = savepoint.WriteFile(path, h, values)
+	}
+	if errors.Is(err, io.ErrUnexpectedEOF) {
+		err = errors.New("the cluster has stopped sending it; the leader's log has the reason")
 	}
 	if err != nil {
 		return fmt.Errorf("savepoint %s is not exported: %w", id, err)

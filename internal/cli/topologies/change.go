@@ -45,7 +45,7 @@ otherwise open windows are emitted at the end, with the tuples that they have by
 			if c.Bool("no-wait") {
 				_, _ = fmt.Fprintf(g.env.Stdout, "%s is being killed\n", name)
 				if before.Stateful {
-					g.env.Note(fmt.Sprintf("when it has ended, gstorm savepoint list %s shows the savepoint with its state", name))
+					g.env.Note(fmt.Sprintf("gstorm: when it has ended, gstorm savepoint list %s shows the savepoint with its state", name))
 				}
 				return nil
 			}

@@ -16,6 +16,7 @@ import (
 	"github.com/gstorm/gstorm/cluster/fsm"
 	"github.com/gstorm/gstorm/internal/cli/command"
 	"github.com/gstorm/gstorm/internal/cli/source"
+	"github.com/gstorm/gstorm/internal/load/evolve"
 	"github.com/gstorm/gstorm/internal/service/savepoint"
 )
 
@@ -23,6 +24,7 @@ import (
 type origin struct {
 	*savepoint.Header
 	file savepoint.Values // nil: the cluster has it
+	plan *evolve.Plan     // nil: only the cluster knows it
 }
 
 // originOf returns the savepoint that a submission starts from, or nil if it starts without state. It checks a file completely; the
@@ -45,7 +47,8 @@ func (g *group) originOf(c *cli.Context, ask *api.Client, k *source.Packed) (*or
 		if err != nil {
 			return nil, err
 		}
-		return &origin{h, values}, savepoint.Check(p, from, values)
+		fit, err := savepoint.Check(p, from, values)
+		return &origin{h, values, fit}, err
 	}
 	kept, err := ask.Savepoint(c.Context, from)
 	if err != nil {
@@ -63,7 +66,24 @@ func (g *group) originOf(c *cli.Context, ask *api.Client, k *source.Packed) (*or
 	if err != nil {
 		return nil, err
 	}
-	return &origin{Header: h}, savepoint.Check(p, from, values)
+	fit, err := savepoint.Check(p, from, values)
+	return &origin{Header: h, plan: fit}, err
+}
+
+// showOrigin is the part of --dry-run that is about the savepoint, which may be nil.
+func (g *group) showOrigin(from *origin) error {
+	if from == nil {
+		return nil
+	}
+	g.tellOrigin(from, from.plan.Warnings)
+	return g.loader.PrintStatePlan(from.plan.Rows)
+}
+
+func (g *group) tellOrigin(from *origin, warnings []string) {
+	g.env.Note("gstorm: " + from.Notice())
+	for _, warning := range warnings {
+		g.env.Note("gstorm: warning: " + warning)
+	}
 }
 
 // submitFrom submits a topology that starts from a savepoint, which may be nil.
@@ -77,7 +97,7 @@ func (g *group) submitFrom(ctx context.Context, ask *api.Client, s api.Submissio
 		}
 	}
 	if t, err = ask.Submit(ctx, s); err == nil {
-		g.env.Note(from.Notice())
+		g.tellOrigin(from, t.Warnings)
 	} else if from.file != nil {
 		_ = ask.DeleteSavepoint(ctx, s.Savepoint) // otherwise it expires
 	}
@@ -120,7 +140,7 @@ func (g *group) warnOfEmptyStart(ctx context.Context, ask *api.Client, name stri
 		return // the name is in use
 	}
 	p := &list[at]
-	g.env.Note(fmt.Sprintf("warning: %s starts without state, but its sources may have moved on: what the earlier run has consumed is not counted again. "+
+	g.env.Note(fmt.Sprintf("gstorm: warning: %s starts without state, but its sources may have moved on: what the earlier run has consumed is not counted again. "+
 		"That run's state is savepoint %s, kept %s. To resume from it: gstorm kill %[1]s, then gstorm submit FILE --from-savepoint %[2]s", name, p.ID, p.Until()))
 }
 
@@ -131,9 +151,9 @@ func (g *group) tellKilled(ctx context.Context, ask *api.Client, before *api.Top
 		return err
 	}
 	if at := slices.IndexFunc(list, func(p api.Savepoint) bool { return p.ID == before.ID }); at >= 0 {
-		g.env.Note(fmt.Sprintf("its state is kept as savepoint %s %s: gstorm submit FILE --from-savepoint %[1]s resumes from it", before.ID, list[at].Until()))
+		g.env.Note(fmt.Sprintf("gstorm: its state is kept as savepoint %s %s: gstorm submit FILE --from-savepoint %[1]s resumes from it", before.ID, list[at].Until()))
 	} else if before.Stateful {
-		g.env.Note("warning: its state is deleted, because some agents are too old for savepoints")
+		g.env.Note("gstorm: warning: its state is deleted, because some agents are too old for savepoints")
 	}
 	return nil
 }
@@ -147,14 +167,14 @@ func (g *group) tellChanged(ctx context.Context, ask *api.Client, name string) {
 		list, err = savepointsOf(ctx, ask, name)
 	}
 	if err != nil {
-		g.env.Note(fmt.Sprintf("the savepoints can't be listed: %v", err))
+		g.env.Note(fmt.Sprintf("gstorm: the savepoints can't be listed: %v", err))
 	}
 	for i := range list {
 		p := &list[i]
 		if p.Resumed != nil && *p.Resumed == (fsm.Resumed{ID: t.ID, Version: t.Version}) {
-			g.env.Note(fmt.Sprintf("%s is back at the state of version %d; %s", name, p.Version, p.Header().Notice()))
+			g.env.Note(fmt.Sprintf("gstorm: %s is back at the state of version %d; %s", name, p.Version, p.Header().Notice()))
 		} else if p.TopologyID == t.ID && p.Version == t.Version-1 && p.Reason == fsm.Upgraded {
-			g.env.Note(fmt.Sprintf("the state of version %d is kept as savepoint %s %s: gstorm rollback %s --to %[1]d --with-state returns to it", p.Version, p.ID, p.Until(), name))
+			g.env.Note(fmt.Sprintf("gstorm: the state of version %d is kept as savepoint %s %s: gstorm rollback %s --to %[1]d --with-state returns to it", p.Version, p.ID, p.Until(), name))
 		}
 	}
 }

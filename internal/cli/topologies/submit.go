@@ -114,8 +114,8 @@ func (g *group) submit(c *cli.Context) error {
 		return err
 	}
 	if c.Bool("dry-run") {
-		if from != nil {
-			g.env.Note(from.Notice())
+		if err := g.showOrigin(from); err != nil {
+			return err
 		}
 		return g.tryOut(c, ask, k, false)
 	}

@@ -98,7 +98,7 @@ func (d Directory) Start(from string, p *plan.Plan) (notice string, err error) {
 		}
 		return fmt.Sprintf("%s was started from savepoint %s before: the run resumes from its last checkpoint. To go back to the savepoint, use a new directory", d, h.ID), nil
 	}
-	if err := Check(p, from, values); err != nil {
+	if _, err := Check(p, from, values); err != nil {
 		return "", err
 	}
 	if err := os.MkdirAll(string(d), 0o700); err != nil {

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/gstorm/gstorm/internal/load/plan"
 	"github.com/gstorm/gstorm/state"
 )
 
@@ -19,11 +18,6 @@ func Resumable(values Values) Values {
 			return f(c)
 		})
 	}
-}
-
-// Check reads all values of a savepoint, which errors call name, and returns an error if a plan can't start from them.
-func Check(_ *plan.Plan, _ string, values Values) error {
-	return values(func(*state.Change) error { return nil })
 }
 
 // Notice tells the user what a run that starts from the savepoint means for sinks and sources.

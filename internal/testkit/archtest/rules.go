@@ -203,7 +203,7 @@ var rules = []rule{
 		"pure logic: it gets stored values and a plan, and returns what becomes of the values"},
 	{"internal/service/views", "... external !internal/value/collection !internal/service/functions !internal/load/plan !state !github.com/google/btree !.",
 		"it reads what is stored; who stores it doesn't matter"},
-	{"internal/service/savepoint", "... external !internal/load/plan !internal/sys/replacefile !state !state/disk",
+	{"internal/service/savepoint", "... external !internal/load/evolve !internal/load/plan !internal/sys/replacefile !state !state/disk !.",
 		"runs, agents and the command line share the file; where its values come from doesn't matter"},
 	{"internal/service/standing", "... external",
 		"plain data that hosts, clusters and programs share"},

@@ -106,7 +106,7 @@ func (st *States) getSavepointFile(w http.ResponseWriter, r *http.Request) error
 		return err
 	}
 	w.Header().Set("Content-Type", "application/octet-stream")
-	if err := st.Export(r.Context(), p.ID, p.Header(), w); err != nil {
+	if err := st.export(r.Context(), p.ID, w); err != nil {
 		st.member.Log.Warn("a savepoint could not be sent completely", slog.String("savepoint", p.ID), "error", err)
 		_ = http.NewResponseController(w).Flush() // the client then reports an incomplete file, not a missing agent
 		panic(http.ErrAbortHandler)

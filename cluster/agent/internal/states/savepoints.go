@@ -112,9 +112,27 @@ func asInvalid(err error) error {
 	return err
 }
 
-// Export writes the last checkpoint of the topology or savepoint with an ID as a file.
-func (st *States) Export(ctx context.Context, id string, h *savepoint.Header, to io.Writer) error {
-	return savepoint.Write(to, h, st.Values(ctx, id))
+// export writes a savepoint as a file.
+func (st *States) export(ctx context.Context, id string, to io.Writer) error {
+	p, err := st.Savepoint(id)
+	if err != nil {
+		return err
+	}
+	return savepoint.Write(to, p.Header(), st.Values(ctx, id))
+}
+
+// Export writes the state from which a topology would continue as the file of a savepoint. Only the leader can.
+func (st *States) Export(ctx context.Context, t *fsm.Topology, to io.Writer) error {
+	if t.Transition != nil && t.Transition.From != "" {
+		return st.export(ctx, t.Transition.From, to)
+	}
+	// The topology's own directory may end with a checkpoint that is never committed.
+	p := &fsm.Savepoint{Reason: fsm.Requested, Version: t.Version, Expires: time.Now().UTC().Add(abandonedAfter)}
+	if err := st.take(ctx, t, p); err != nil {
+		return err
+	}
+	defer st.Discard(p.ID)
+	return st.export(ctx, p.ID, to)
 }
 
 // Values returns the values of the topology or savepoint with an ID.

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/gstorm/gstorm/cluster/api"
+	"github.com/gstorm/gstorm/cluster/control"
 	"github.com/gstorm/gstorm/cluster/fsm"
 	"github.com/gstorm/gstorm/internal/service/savepoint"
 	"github.com/gstorm/gstorm/internal/sys/pace"
@@ -115,18 +116,31 @@ func (st *States) transition(ctx context.Context, t *fsm.Topology) error {
 
 // needsSavepoint reports whether the transition of a topology has to replace its state.
 func (st *States) needsSavepoint(ctx context.Context, t *fsm.Topology) (bool, error) {
-	if next := t.Transition; next.From == "" || !next.IfNeeded {
+	next := t.Transition
+	if next.From == "" || !next.IfNeeded {
 		return next.From != "", nil
 	}
-	p, err := st.member.Plans.Of(t)
+	// The state of the failed version is read from its savepoint, because an earlier attempt may have begun to replace it.
+	now, _ := st.member.Consensus.State()
+	failed, left := now.LeftBy(t.ID, next.Save), now.Commits[next.From]
+	if failed == nil || left == nil || now.Commits[failed.ID].Number == left.Number {
+		return false, nil // it has stored no checkpoint
+	}
+	version, err := st.member.Plans.Of(t)
 	if err != nil {
 		return false, err
 	}
-	err = savepoint.Check(p, t.ID, st.Values(ctx, t.ID))
-	if errors.As(err, new(*savepoint.InvalidError)) {
-		return true, nil
+	ran := *t
+	for _, v := range now.VersionsOf(t.Name) {
+		if v.Number == next.Save {
+			ran.Source = v.Source
+		}
 	}
-	return false, err
+	later, err := control.Plan(&ran)
+	if err != nil {
+		return false, err
+	}
+	return savepoint.Needed(version, later, st.Values(ctx, next.From), st.Values(ctx, failed.ID))
 }
 
 // restore makes the savepoint that a topology starts from its next checkpoint. Other nodes get it like any state that they lack.

@@ -37,7 +37,10 @@ func (ts *Topologies) getBackup(w http.ResponseWriter, r *http.Request) error {
 	sum.Missing = missing
 	var states []backup.State
 	if strings.HasSuffix(r.URL.Path, "/state") {
-		states = ts.statesOf(r.Context(), state, &sum)
+		if err := ts.member.Outdated(&fsm.BeginSavepoint{}); err != nil {
+			return err
+		}
+		states = ts.statesOf(r.Context(), state)
 	}
 	w.Header().Set("Content-Type", "application/x-tar")
 	if err := backup.WriteWithStates(w, sum, state, bundles, states); err != nil {

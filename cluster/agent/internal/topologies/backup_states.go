@@ -7,36 +7,31 @@ import (
 	"io"
 	"os"
 
-	"github.com/gstorm/gstorm/cluster/api"
 	"github.com/gstorm/gstorm/cluster/backup"
 	"github.com/gstorm/gstorm/cluster/fsm"
-	"github.com/gstorm/gstorm/internal/service/savepoint"
 )
 
 // statesOf returns the states for a backup: the last checkpoint of each topology that a restore would run.
-func (ts *Topologies) statesOf(ctx context.Context, state *fsm.State, sum *backup.Summary) (list []backup.State) {
+func (ts *Topologies) statesOf(ctx context.Context, state *fsm.State) (list []backup.State) {
 	for _, t := range state.Sorted() {
-		id := t.ID
-		if next := t.Transition; next != nil && next.From != "" {
-			id = next.From // its own state may not fit its source
+		if t.Status != fsm.Killed && (state.HasCheckpoint(t.ID) || t.Transition != nil && t.Transition.From != "") {
+			list = append(list, backup.State{Topology: t.Name, Open: func() (io.ReadCloser, int64, error) { return ts.spool(ctx, t) }})
 		}
-		if t.Status == fsm.Killed || !state.HasCheckpoint(id) {
-			continue
-		}
-		h := &savepoint.Header{ID: savepoint.NewID(t.Name), Topology: t.Name, Checkpoint: api.CommitCount(state.Commits[id].Number), At: sum.At}
-		list = append(list, backup.State{Topology: t.Name, Open: func() (io.ReadCloser, int64, error) { return ts.spool(ctx, id, h) }})
 	}
 	return list
 }
 
 // spool writes a savepoint to a file without a name, because an archive needs the size before the content.
-func (ts *Topologies) spool(ctx context.Context, id string, h *savepoint.Header) (_ io.ReadCloser, size int64, err error) {
+func (ts *Topologies) spool(ctx context.Context, t *fsm.Topology) (_ io.ReadCloser, size int64, err error) {
 	file, err := os.CreateTemp(ts.member.Data, "backup-")
 	if err != nil {
 		return nil, 0, err
 	}
 	if err = os.Remove(file.Name()); err == nil {
-		err = ts.states.Export(ctx, id, h, file)
+		err = ts.states.Export(ctx, t, file)
+	}
+	if now, _ := ts.member.Consensus.State(); err == nil && (now.Topologies[t.Name] == nil || now.Topologies[t.Name].Version != t.Version) {
+		err = errors.New("the topology was changed during the backup") // the state may not fit the version in the backup
 	}
 	if err == nil {
 		size, err = file.Seek(0, io.SeekCurrent)
@@ -58,7 +53,7 @@ func (ts *Topologies) restoring(ctx context.Context, saved *fsm.State, imported 
 		next := ts.saving(state, state.Topologies[name], by)
 		if id := imported[name]; id != "" {
 			var err error
-			if next, err = ts.startingFrom(ctx, id, name, &t.Source, by); err != nil {
+			if next, _, err = ts.startingFrom(ctx, id, name, &t.Source, by); err != nil {
 				return nil, fmt.Errorf("the state of %s in the backup: %w", name, err)
 			}
 		}

@@ -25,33 +25,33 @@ func (ts *Topologies) saving(state *fsm.State, t *fsm.Topology, by string) *fsm.
 
 // startingFrom returns the transition that runs a source under a name from a savepoint. It reads all of the savepoint, and fails if that
 // is damaged or does not fit.
-func (ts *Topologies) startingFrom(ctx context.Context, id, name string, source *fsm.Source, by string) (*fsm.Transition, error) {
+func (ts *Topologies) startingFrom(ctx context.Context, id, name string, source *fsm.Source, by string) (_ *fsm.Transition, warnings []string, _ error) {
 	if _, err := ts.states.Savepoint(id); err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	if err := ts.member.Outdated(&fsm.Transitioned{}); err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	p, err := control.Plan(&fsm.Topology{Name: name, Source: *source})
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	if !p.Commits() {
-		return nil, &fsm.ConflictError{Reason: fmt.Sprintf("topology %q keeps no state, so it can't start from a savepoint: none of its bolts declares any, and %s is not set", name, gstorm.CommitEvery)}
+		return nil, nil, &fsm.ConflictError{Reason: fmt.Sprintf("topology %q keeps no state, so it can't start from a savepoint: none of its bolts declares any, and %s is not set", name, gstorm.CommitEvery)}
 	}
-	err = savepoint.Check(p, id, ts.states.Values(ctx, id))
+	fit, err := savepoint.Check(p, id, ts.states.Values(ctx, id))
 	if errors.As(err, new(*savepoint.InvalidError)) {
-		return nil, &api.Error{Kind: api.Invalid, Message: err.Error()}
+		return nil, nil, &api.Error{Kind: api.Invalid, Message: err.Error()}
 	}
 	if err != nil {
-		return nil, fmt.Errorf("savepoint %s can't be read: %w", id, err)
+		return nil, nil, fmt.Errorf("savepoint %s can't be read: %w", id, err)
 	}
 	state, _ := ts.member.Consensus.State()
 	next := &fsm.Transition{From: id, By: by}
 	if save := ts.saving(state, state.Topologies[name], by); save != nil {
 		next.Save = save.Save
 	}
-	return next, nil
+	return next, fit.Warnings, nil
 }
 
 // rollingBack returns the transition of a rollback, which may be nil. The topology may have ended.
@@ -66,7 +66,8 @@ func (ts *Topologies) rollingBack(ctx context.Context, state *fsm.State, name st
 	case c.WithState && left == nil:
 		return nil, &fsm.ConflictError{Reason: fmt.Sprintf("topology %q has no savepoint of that version, and nothing was changed: gstorm savepoint list %[1]s shows which versions have one", name)}
 	case c.WithState:
-		return ts.startingFrom(ctx, left.ID, name, &target.Source, c.By)
+		next, _, err := ts.startingFrom(ctx, left.ID, name, &target.Source, c.By)
+		return next, err
 	}
 	next := ts.saving(state, t, c.By)
 	if next != nil && left != nil && c.TakeBack {

@@ -102,9 +102,10 @@ func (ts *Topologies) postTopology(w http.ResponseWriter, r *http.Request) error
 	}
 	s.By = web.By(r.Context(), s.By)
 	submit := &fsm.Submit{Name: s.Name, Source: s.Source, By: s.By, Status: status}
+	var warnings []string
 	if s.Savepoint != "" {
 		var err error
-		if submit.Transition, err = ts.startingFrom(r.Context(), s.Savepoint, s.Name, &s.Source, s.By); err != nil {
+		if submit.Transition, warnings, err = ts.startingFrom(r.Context(), s.Savepoint, s.Name, &s.Source, s.By); err != nil {
 			return err
 		}
 	}
@@ -118,7 +119,9 @@ func (ts *Topologies) postTopology(w http.ResponseWriter, r *http.Request) error
 	if err != nil {
 		return err
 	}
-	return web.Answer(w, ts.loop.Summary(state, t).Topology)
+	submitted := ts.loop.Summary(state, t).Topology
+	submitted.Warnings = warnings
+	return web.Answer(w, submitted)
 }
 
 // check returns an error if a topology can't run. It copies the topology's bundle to all agents that keep the log.
