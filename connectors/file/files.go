@@ -21,6 +21,7 @@ type files struct {
 	patterns []string
 	limits   line.Limits
 	task     *gstorm.TaskContext
+	all      []string                   // the files of all tasks, sorted
 	names    []string                   // remaining files, in order
 	now      *tail                      // current file; nil: none
 	begun    map[string]place           // where the last run was, by file
@@ -41,10 +42,10 @@ func (f *files) Open(_ context.Context, task *gstorm.TaskContext) error {
 		f.names = append(f.names, names...)
 	}
 	slices.Sort(f.names)
-	all := slices.Compact(f.names)
+	f.all = slices.Compact(f.names)
 	f.names, f.read = nil, map[string]json.RawMessage{}
-	for i := task.Index; i < len(all); i += max(task.Tasks, 1) {
-		f.names = append(f.names, all[i])
+	for i := task.Index; i < len(f.all); i += max(task.Tasks, 1) {
+		f.names = append(f.names, f.all[i])
 	}
 	return nil
 }
@@ -144,6 +145,10 @@ func (f *files) Positions() (map[string]json.RawMessage, error) {
 	if err != nil {
 		return nil, err
 	}
+	if at.End, err = ending(f.now.file, at.Offset); err != nil {
+		return nil, err
+	}
+	at.File = idOf(f.now.info).inode
 	f.read[f.now.name], err = json.Marshal(at)
 	return f.read, err
 }
@@ -151,6 +156,9 @@ func (f *files) Positions() (map[string]json.RawMessage, error) {
 // Seek goes on where the last run was.
 func (f *files) Seek(positions map[string]json.RawMessage) (err error) {
 	if f.begun, err = readPlaces(positions); err != nil {
+		return err
+	}
+	if err := f.followRenames(); err != nil {
 		return err
 	}
 	for name, at := range f.begun {

@@ -21,6 +21,10 @@ type place struct {
 	Size   int64  `json:"size,omitempty"` // the size of the file when it was read to its end; 0: more may follow
 	Begin  uint32 `json:"begin"`          // checksum of the beginning, which tells whether it is still the same file
 	Name   string `json:"name,omitempty"` // of a followed file
+
+	// These recognize a file that is not followed under another name.
+	File uint64 `json:"file,omitempty"` // its inode
+	End  uint32 `json:"end,omitempty"`  // checksum of the bytes before the offset
 }
 
 // source is a line.Source that can go back.

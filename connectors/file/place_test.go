@@ -7,6 +7,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -267,4 +268,48 @@ func TestOldFollowedFilesMayBeGone(t *testing.T) {
 			t.Errorf("when they are gone: %v, %v, %s", got, err, s)
 		}
 	})
+}
+
+func TestAFileUnderAnotherNameIsNotReadAgain(t *testing.T) {
+	for name, c := range map[string]struct {
+		change func(dir string) error
+		old    bool // the offset is one of 089dad12
+		path   string
+		want   []string
+	}{
+		"moved":            {func(dir string) error { return os.Rename(dir+"/a", dir+"/b") }, false, "/b", []string{"two"}},
+		"another spelling": {func(string) error { return nil }, true, "/./a", []string{"two"}},
+		"a copy":           {func(dir string) error { return os.WriteFile(dir+"/b", []byte("one\n"), 0o600) }, false, "/b", []string{"one", "two"}},
+		"the inode is used again": {func(dir string) error {
+			return errors.Join(os.Rename(dir+"/a", dir+"/b"), os.WriteFile(dir+"/b", []byte("new\n"), 0o600))
+		}, false, "/b", []string{"new", "two"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			dir, s := t.TempDir(), stored{}
+			read := func(path string, index int) []connectortest.Emission {
+				got, err := s.run(t, build(t, gstorm.SpoutKind, "lines", map[string]any{"path": path}).NewSpout(), -1, index, 2)
+				if err != nil {
+					t.Fatal(err)
+				}
+				return got
+			}
+			first := write(t, dir, "a", "one\n")
+			if read(first, 0); c.old {
+				s[first] = regexp.MustCompile(`,"file".*`).ReplaceAll(s[first], []byte("}"))
+			}
+			if err := c.change(dir); err != nil {
+				t.Fatal(err)
+			}
+			add(t, dir+c.path, "two\n")
+			var got []string
+			for _, index := range []int{1, 0, 0} {
+				for _, e := range read(dir+c.path, index) {
+					got = append(got, fmt.Sprint(e.Values[0]))
+				}
+			}
+			if diff := cmp.Diff(c.want, got); diff != "" {
+				t.Errorf("(-want +got):\n%s", diff)
+			}
+		})
+	}
 }
