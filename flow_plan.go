@@ -300,8 +300,8 @@ func merged(first, second map[string]any) map[string]any {
 	return all
 }
 
-// fuse puts nodes that run code into one bolt if only the next one gets their tuples, and gives each node the ID of its component. State is stored
-// under these IDs, so they must never change. A bolt with a named node has that name, so two of them are never in one bolt.
+// fuse puts nodes that run code into one bolt if only the next one gets their tuples, and gives each node the ID of its component. State without
+// a description is matched by these IDs, so they must never change. A bolt with a named node has that name, so two of them are never in one bolt.
 func (p *flowPlanner) fuse() {
 	first := map[*flowNode]*flowNode{} // of each node's bolt
 	for _, n := range p.nodes {

@@ -5,7 +5,10 @@ import (
 	"fmt"
 	"io/fs"
 
+	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host"
+	"github.com/gstorm/gstorm/internal/load/evolve"
+	"github.com/gstorm/gstorm/internal/load/plan"
 	"github.com/gstorm/gstorm/state/disk"
 )
 
@@ -24,6 +27,24 @@ func (r *runner) openState(topology string) (host.Commits, error) {
 	}
 	r.state, r.stateOf = opened, topology
 	return r.views.follow(opened), nil
+}
+
+// stateRefusal returns why an edited topology must not replace the one that runs on the state. Its start reports all other errors.
+func (r *runner) stateRefusal(t *gstorm.Topology) error {
+	if r.state == nil {
+		return nil
+	}
+	var stored evolve.Inventory
+	version, err := plan.Build(t, "", nil)
+	if err == nil {
+		_, _, err = disk.Read(r.options.State, stored.Add)
+	}
+	if err == nil {
+		if p, err := evolve.MakeLive(&stored, version); err == nil {
+			return p.Err()
+		}
+	}
+	return nil
 }
 
 func (r *runner) closeState() {

@@ -138,6 +138,9 @@ func (w *watcher) changed(ctx context.Context, e *Execution, files []string) (re
 		e.worker.Restart(affected...)
 		return false
 	}
+	if err == nil {
+		err = w.runner.stateRefusal(l.Topology)
+	}
 	if closeErr := l.Close(); closeErr != nil {
 		e.options.say(closeErr.Error())
 	}

@@ -24,7 +24,10 @@ after that, the previous version is started again, and the command fails.
 The last checkpoint of the previous version is kept as a savepoint. After a failure that version continues with the current state
 if it can read that, and otherwise returns to the savepoint.
 
-With --dry-run nothing is sent and nothing changes: see gstorm submit.`,
+State follows its meaning, not the ids of components. A version that would misread it, or count input again, is refused while the
+old one runs, and the error has the flag that resolves it.
+
+With --dry-run nothing is sent and nothing changes. It prints what gstorm submit --dry-run does, and what would happen to each state.`,
 		Flags: append(command.ClusterFlags(command.WaitFlag("before the change"),
 			&cli.DurationFlag{Name: "check", Value: time.Minute, Usage: "roll back if the new version does not run within `TIME`"},
 			&cli.DurationFlag{Name: "trial", Value: 10 * time.Second, Usage: "roll back if a component or worker of the new version crashes within `TIME` after its start"},

@@ -191,7 +191,7 @@ func (d *deciding) fail(format string, args ...any) {
 
 func (d *deciding) refuse(r ref, s size, format string, args ...any) {
 	d.fail(format, args...)
-	d.addRow(Row{State: r.String(), Plan: IsRefused, Values: s.values, Bytes: s.bytes})
+	d.addRow(Row{State: r.String(), Plan: IsRefused, Values: s.values, Bytes: s.bytes, Details: "see the error"})
 }
 
 func (d *deciding) addRow(r Row) { d.Rows = append(d.Rows, r) }

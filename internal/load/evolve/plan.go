@@ -68,6 +68,12 @@ func (p *Plan) Err() error {
 // Foreign reports whether there is stored state, and the version uses none of it: it is probably that of another topology.
 func (p *Plan) Foreign() bool { return p.foreign }
 
+// Moved returns the id that a stored component has in the version, if that is another one.
+func (p *Plan) Moved(component string) (id string, moved bool) {
+	id, known := p.ids[component]
+	return id, known && id != component
+}
+
 // Description returns the value to store with the state, once it is converted. current says that it is stored already.
 func (p *Plan) Description() (value state.Change, current bool) {
 	return state.Change{Component: state.Description, Key: selection.NoKey, Value: p.description}, p.current

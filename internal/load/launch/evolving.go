@@ -5,12 +5,14 @@ import (
 	"cmp"
 	"fmt"
 	"log/slog"
+	"maps"
 	"slices"
 	"time"
 
 	"github.com/gstorm/gstorm/host"
 	"github.com/gstorm/gstorm/internal/load/evolve"
 	"github.com/gstorm/gstorm/internal/load/plan"
+	"github.com/gstorm/gstorm/internal/service/deadletters"
 	"github.com/gstorm/gstorm/state"
 	"github.com/gstorm/gstorm/state/selection"
 )
@@ -27,7 +29,9 @@ type evolving struct {
 	host.Commits
 	version *plan.Plan
 	own     selection.Selection
-	log     *slog.Logger // nil: another worker logs the plan
+	log     *slog.Logger
+	leads   bool              // this worker logs the plan
+	letters *deadletters.List // nil: there are none
 
 	plan     *evolve.Plan
 	loaded   uint64         // the number of the checkpoint for which the plan was made
@@ -37,12 +41,10 @@ type evolving struct {
 	first    []state.Change // what the first checkpoint adds; nil: it is not computed yet
 }
 
-func newEvolving(commits host.Commits, p *plan.Plan, o *Options) *evolving {
-	e := &evolving{Commits: commits, version: p, log: o.Logger}
+func newEvolving(commits host.Commits, p *plan.Plan, letters *deadletters.List, o *Options) *evolving {
+	e := &evolving{Commits: commits, version: p, log: o.Logger, leads: true, letters: letters}
 	if o.Share != nil {
-		if e.own = selection.Of(p, o.Share.Tasks); !slices.Contains(o.Share.Tasks, 1) {
-			e.log = nil
-		}
+		e.own, e.leads = selection.Of(p, o.Share.Tasks), slices.Contains(o.Share.Tasks, 1)
 	}
 	return e
 }
@@ -103,10 +105,28 @@ func (e *evolving) makePlan() (err error) {
 		return err
 	}
 	_, current := e.plan.Description()
-	if e.pending = !current; e.log != nil {
+	if e.pending = !current; e.leads {
 		e.logPlan()
 	}
+	if e.pending && e.letters != nil {
+		e.warnOfLetters()
+	}
 	return nil
+}
+
+// warnOfLetters names the dead letters of components that have another id now. The list is not a part of checkpoints, so it can't move with them.
+func (e *evolving) warnOfLetters() {
+	letters, _, _ := e.letters.All() // the host reports a list that can't be read
+	counts := map[string]int{}
+	for i := range letters {
+		counts[letters[i].Component]++
+	}
+	for _, component := range slices.Sorted(maps.Keys(counts)) {
+		if id, moved := e.plan.Moved(component); moved {
+			e.log.Warn("dead letters have the former id of their component: replay them with the former version, because this one would refuse them or give them to another bolt",
+				slog.String("component", id), slog.String("former", component), slog.Int("letters", counts[component]))
+		}
+	}
 }
 
 func (e *evolving) logPlan() {

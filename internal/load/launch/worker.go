@@ -93,7 +93,7 @@ func New(ctx context.Context, l *Loaded, p *plan.Plan, o Options) (*Worker, erro
 		}
 	}
 	if commits != nil {
-		commits = newEvolving(commits, p, &o)
+		commits = newEvolving(commits, p, w.Letters, &o)
 	}
 	w.Secrets, err = secrets.Open(ctx, secrets.Options{Plan: p, Logger: o.Logger, Source: o.Secrets, Missing: o.MissingSecret})
 	if err != nil {

@@ -2,6 +2,9 @@ package states
 
 import (
 	"context"
+	"fmt"
+	"maps"
+	"slices"
 
 	"github.com/gstorm/gstorm/cluster/api"
 	"github.com/gstorm/gstorm/cluster/control"
@@ -37,6 +40,12 @@ func (st *States) Outlook(ctx context.Context, t *fsm.Topology, source *fsm.Sour
 		return nil
 	}
 	shown := &api.StatePlan{Warnings: p.Warnings, Refusals: p.Refusals}
+	state, _ := st.member.Consensus.State()
+	for _, name := range slices.Sorted(maps.Keys(state.Views)) {
+		if id, moved := p.Moved(state.Views[name].Component); moved && state.Views[name].Topology == t.Name {
+			shown.Warnings = append(shown.Warnings, fmt.Sprintf("the state of view %s gets another id: after the upgrade, run gstorm view %[1]s %s/%s", name, t.Name, id))
+		}
+	}
 	for _, row := range p.Rows {
 		shown.States = append(shown.States, api.StateChange(row))
 	}
