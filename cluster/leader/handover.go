@@ -9,8 +9,13 @@ import (
 	"github.com/gstorm/gstorm/cluster/message"
 )
 
-// hurryFor is how long the workers of a topology ask more often after one of them was told to make way for its successor.
-const hurryFor = 3 * time.Second
+const (
+	// resumeWithin is how long a handover lasts at most after a worker was told to make way for its successors.
+	resumeWithin = 30 * time.Second
+	// hurryEvery is how often the workers of a handover ask. It applies to hurriedAtOnce handovers; with more they ask less often, so that
+	// they do not overload the leader.
+	hurryEvery, hurriedAtOnce = 20 * time.Millisecond, 4
+)
 
 // handover is the move of a topology's workers off a node that is being vacated. Those workers continue until their successors have loaded the
 // program and ask for their leases, so that the topology pauses only while its tasks restart.
@@ -18,7 +23,8 @@ type handover struct {
 	epoch uint64        // of the placement with the successors
 	began time.Duration // when a worker first asked that has no place in it
 	asked map[int]bool  // the workers of that placement that know it, and know to ask often
-	until time.Duration // the workers ask often until then
+	begun map[int]bool  // those of them that were told to begin
+	until time.Duration // when the handover is given up
 }
 
 // leaves reports whether a node's agent hands over its workers before it stops. Under a new leader that begins only when their successors could
@@ -41,7 +47,7 @@ func (l *Leader) Shunned(s *fsm.State) []string {
 
 // lingers reports whether a running worker that has lost its place continues for now, because its successors are not ready.
 func (l *Leader) lingers(now time.Duration, s *fsm.State, t *fsm.Topology, q *message.Question) bool {
-	if !q.Running || q.Shape != t.Placement.Shape || t.Resting() || !l.vacates(s, q.Node) ||
+	if !q.Running || q.Shape != t.Placement.Shape || t.Resting() || len(t.Placement.Workers) == 0 || !l.vacates(s, q.Node) ||
 		slices.ContainsFunc(t.Placement.Workers, func(w fsm.Worker) bool { return w.ID == q.Worker }) {
 		return false
 	}
@@ -51,29 +57,42 @@ func (l *Leader) lingers(now time.Duration, s *fsm.State, t *fsm.Topology, q *me
 		l.handovers[t.ID] = h
 	}
 	if h.epoch != t.Placement.Epoch {
-		h.epoch, h.asked = t.Placement.Epoch, map[int]bool{}
+		h.epoch, h.asked, h.begun = t.Placement.Epoch, map[int]bool{}, map[int]bool{}
 	}
-	h.until = now + hurryFor
-	waits := slices.ContainsFunc(t.Placement.Workers, func(w fsm.Worker) bool { return !h.asked[w.ID] })
-	return now-h.began < message.LingerFor && (waits || !l.table.Sure(now, t.ID))
+	h.until = now + resumeWithin
+	return now-h.began < message.LingerFor && (!all(t, h.asked) || !l.table.Sure(now, t.ID))
 }
 
-// hurries reports whether a worker should ask often, because its topology is being handed over.
-func (l *Leader) hurries(now time.Duration, q *message.Question) bool {
+// all reports whether a set has the ids of all workers of a topology.
+func all(t *fsm.Topology, set map[int]bool) bool {
+	return !slices.ContainsFunc(t.Placement.Workers, func(w fsm.Worker) bool { return !set[w.ID] })
+}
+
+// hurry returns how soon a worker should ask again because its topology is being handed over, or 0.
+func (l *Leader) hurry(now time.Duration, q *message.Question) time.Duration {
 	h := l.handovers[q.Topology]
 	if h == nil || now >= h.until {
-		return false
+		return 0
 	}
 	if q.Epoch == h.epoch {
 		h.asked[q.Worker] = true
 	}
-	return true
+	return hurryEvery * time.Duration(1+(len(l.handovers)-1)/hurriedAtOnce)
 }
 
-// Resuming returns the sorted names of the topologies whose workers were handed over, and have not all started yet.
+// noteBegin notes whether a worker is told to begin. A handover ends when all workers were.
+func (l *Leader) noteBegin(t *fsm.Topology, worker int, begin bool) {
+	if h := l.handovers[t.ID]; h != nil && len(t.Placement.Workers) > 0 {
+		if h.begun[worker] = begin; all(t, h.begun) {
+			delete(l.handovers, t.ID)
+		}
+	}
+}
+
+// Resuming returns the sorted names of the topologies whose workers are being handed over, and have not all begun yet.
 func (l *Leader) Resuming(s *fsm.State) (names []string) {
 	for _, t := range s.Sorted() {
-		if g := l.groups[t.ID]; l.handovers[t.ID] != nil && len(t.Placement.Workers) > 0 && (g == nil || !g.progressOf(t).whole) {
+		if l.handovers[t.ID] != nil && len(t.Placement.Workers) > 0 && !t.Resting() {
 			names = append(names, t.Name)
 		}
 	}

@@ -72,7 +72,7 @@ func (l *Leader) Ask(arrived time.Duration, s *fsm.State, q *message.Question) m
 	if a.End = misplaced(t, q); a.End != "" && l.lingers(arrived, s, t, q) {
 		a.End = ""
 	}
-	a.Hurry = l.hurries(arrived, q)
+	a.Hurry = l.hurry(arrived, q)
 	switch {
 	case l.superseded(q):
 		return message.Answer{End: "the worker has been started again"}
@@ -115,6 +115,7 @@ func (l *Leader) Ask(arrived time.Duration, s *fsm.State, q *message.Question) m
 			a.Peers = g.peers()
 		}
 	}
+	l.noteBegin(t, q.Worker, a.Begin)
 	return a
 }
 

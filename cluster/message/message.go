@@ -64,8 +64,8 @@ type Answer struct {
 	Peers []Peer `json:"peers,omitempty"` // set if the worker uses another revision
 	// Revision is the revision of the peers.
 	Revision uint64 `json:"revision,omitempty"`
-	// Hurry reports that tasks are being handed over, so that the worker asks again after HurryEvery.
-	Hurry bool `json:"hurry,omitempty"`
+	// Hurry is set while tasks are being handed over: the worker asks again after this time at the latest.
+	Hurry time.Duration `json:"hurry,omitempty"`
 }
 
 // Peer is a worker that holds a lease.
@@ -144,8 +144,6 @@ const (
 	LeaseLength = 3 * time.Second
 	// AskEvery is how often a worker asks for a lease.
 	AskEvery = 500 * time.Millisecond
-	// HurryEvery replaces AskEvery while tasks are being handed over.
-	HurryEvery = 20 * time.Millisecond
 	// LingerFor is how long a worker on a node that is being vacated waits for its successors at most.
 	LingerFor = 20 * time.Second
 	// ReportEvery is how often an agent reports.

@@ -118,8 +118,8 @@ type reply struct {
 
 // wait returns the time until the next question, which is usual unless the leader asks for haste.
 func (r *reply) wait(usual time.Duration) time.Duration {
-	if r.err == nil && r.answer.Hurry {
-		return message.HurryEvery
+	if r.err == nil && r.answer.Hurry > 0 {
+		return min(usual, r.answer.Hurry)
 	}
 	return usual
 }
