@@ -95,6 +95,9 @@ func (k *Keeper) followHolders(ctx context.Context, h *held, r *Record) error {
 		return nil
 	}
 	kept, err := k.options.Cluster.Kept(ctx, h.topology)
+	if errors.As(err, new(*fsm.NotFoundError)) {
+		return &fsm.BehindError{Topology: h.topology}
+	}
 	if err != nil || kept == nil {
 		return err // without a leader the commit could not be decided either
 	}

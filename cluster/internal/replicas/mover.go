@@ -98,7 +98,7 @@ func (m *Mover) Progress(id string) (to []string, problem string) {
 type Duty struct {
 	ID     string
 	Others int  // the number of staying nodes that hold it too
-	Moving bool // that number is going to increase, or is not known yet
+	Moving bool // a move is going to improve on that, or the number is not known yet
 }
 
 // Duties returns the states that still depend on a node that is not Staying. It may leave when none of them is Moving, and loses no state if
@@ -112,12 +112,16 @@ func (m *Mover) Duties(v *View, node string) (list []Duty) {
 			}
 			continue
 		}
-		others := len(v.with(without(holders, node), Staying))
-		if !slices.Contains(holders, node) || others >= Wanted {
+		if !slices.Contains(holders, node) {
 			continue
 		}
+		others := len(v.with(without(holders, node), Staying))
 		move, ok := v.move(id, 0)
-		list = append(list, Duty{ID: id, Others: others, Moving: !v.Settled || ok && len(v.with(move.To, Staying)) > others})
+		// As long as the log names the node, it may be the only one to get the next checkpoint.
+		moving := !v.Settled || ok && (len(v.with(move.To, Staying)) > others || !slices.Contains(move.To, node))
+		if moving || others < Wanted {
+			list = append(list, Duty{ID: id, Others: others, Moving: moving})
+		}
 	}
 	return list
 }

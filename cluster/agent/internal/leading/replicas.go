@@ -124,6 +124,9 @@ func (l *Loop) addReplicas(state *fsm.State, s *api.TopologyStatus) {
 
 // getHandover answers with what still depends on a node.
 func (l *Loop) getHandover(w http.ResponseWriter, r *http.Request) error {
+	if l.verify.wait() != nil { // a former leader may not know of later checkpoints
+		return web.ErrNoLeader
+	}
 	state, _ := l.member.Consensus.State()
 	id, err := nodeID(state, r.PathValue("node"))
 	if err != nil {
