@@ -16,6 +16,8 @@ type agent struct {
 	hint       string // the leader, as far as known
 	revision   uint64 // of the orders
 	ordered    bool
+	linger     bool // as in the last orders
+	stop       message.Stop
 	orders     map[key]order
 	restarts   map[key]*restart
 	pids       map[key]int // of the last process of each worker
@@ -35,6 +37,7 @@ type restart struct {
 	problem  string // how the last process ended, or why it could not start; "": first start
 	due      time.Duration
 	started  time.Duration
+	awaited  bool // a step is scheduled for it
 }
 
 // The times of the supervisor. The real one is slower.
@@ -77,7 +80,7 @@ func (a *agent) reportAgain() {
 
 // report sends a report about the node to the leader, and follows the orders in the answer.
 func (a *agent) report() {
-	r := &message.Report{Node: a.m.node, Revision: a.revision}
+	r := &message.Report{Node: a.m.node, Revision: a.revision, Stop: a.stop}
 	keys := map[key]bool{}
 	for k := range a.m.workers {
 		keys[k] = true
@@ -120,6 +123,7 @@ func (a *agent) report() {
 
 // obey makes the ordered workers run, and no others.
 func (a *agent) obey(o message.Orders, s *fsm.State) {
+	a.linger = o.Linger
 	if a.ordered && o.Revision == a.revision {
 		return
 	}
@@ -140,8 +144,13 @@ func (a *agent) step() {
 		return
 	}
 	for _, k := range sortedKeys(a.m.workers) {
-		if _, ok := a.orders[k]; !ok {
-			a.terminate(a.m.workers[k])
+		p := a.m.workers[k]
+		switch _, ordered := a.orders[k]; {
+		case ordered:
+		case a.linger:
+			a.after(message.LingerFor, func() { a.terminate(p) })
+		default:
+			a.terminate(p)
 		}
 	}
 	for _, k := range sortedKeys(a.orders) {
@@ -154,7 +163,7 @@ func (a *agent) step() {
 			a.restarts[k] = r
 		}
 		if now := a.clock(); now < r.due {
-			a.after(r.due-now+time.Millisecond, a.step)
+			a.stepWhenDue(r)
 			continue
 		}
 		if r.started = a.clock(); r.problem != "" {
@@ -163,12 +172,24 @@ func (a *agent) step() {
 		if a.m.disk.full { // the folder of the worker can't be written
 			a.w.tell("%s: %s/%d can't start", a.m.id, k.topology, k.worker)
 			r.fail(r.started, "no space left on device")
-			a.after(max(r.due-r.started, 0)+time.Millisecond, a.step)
+			a.stepWhenDue(r)
 			a.after(0, a.report)
 			continue
 		}
 		a.m.start(a.orders[k])
 	}
+}
+
+// stepWhenDue schedules a step for a restart. There is at most one, because with several waiting workers their number would grow exponentially.
+func (a *agent) stepWhenDue(r *restart) {
+	if r.awaited {
+		return
+	}
+	r.awaited = true
+	a.after(max(r.due-a.clock(), 0)+time.Millisecond, func() {
+		r.awaited = false
+		a.step()
+	})
 }
 
 // fail delays the next start.

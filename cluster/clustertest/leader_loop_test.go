@@ -7,6 +7,7 @@ import (
 
 	"github.com/gstorm/gstorm/cluster/control"
 	"github.com/gstorm/gstorm/cluster/fsm"
+	"github.com/gstorm/gstorm/cluster/internal/replicas"
 	"github.com/gstorm/gstorm/cluster/leader"
 	"github.com/gstorm/gstorm/cluster/message"
 )
@@ -16,6 +17,7 @@ import (
 type leaderLoop struct {
 	a         *agent
 	leader    *leader.Leader
+	mover     replicas.Mover
 	term      uint64
 	open      bool
 	asked     []asked // wait until it is confirmed that this agent still leads
@@ -51,6 +53,9 @@ func (a *agent) stopLeading() {
 func (d *leaderLoop) tick() {
 	if d.open {
 		d.decide()
+		if s := d.a.w.storage; s != nil {
+			s.lookAfter(d)
+		}
 		d.a.after(decideEvery, d.tick)
 	}
 }

@@ -33,7 +33,7 @@ type key struct {
 func (w *world) addMachine() *machine {
 	w.made++
 	m := &machine{w: w, id: fmt.Sprintf("n%d", w.made), clock: newClock(w), disk: &disk{}, workers: map[key]*process{}}
-	m.node = fsm.Node{ID: m.id, Name: m.id, Slots: 10, Version: "1"}
+	m.node = fsm.Node{ID: m.id, Name: m.id, Slots: 10, Version: "1", Protocol: fsm.Protocol(&fsm.Commit{Only: true})}
 	w.machines = append(w.machines, m)
 	return m
 }

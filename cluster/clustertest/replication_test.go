@@ -73,7 +73,7 @@ func (r *member) appended(from string, term uint64, entries []entry, commit, rou
 		r.heard = r.a.clock()
 		r.a.hint = from
 		if r.full {
-			entries = entries[:r.commit]
+			entries = entries[:min(r.commit, uint64(len(entries)))] // a late message may have fewer
 		}
 		r.take(entries)
 		r.commit = max(r.commit, min(commit, uint64(len(entries))))

@@ -1,8 +1,8 @@
 package clustertest
 
 import (
+	"errors"
 	"flag"
-	"fmt"
 	"runtime"
 	"strings"
 	"sync"
@@ -63,13 +63,20 @@ const (
 	quiet     = 4 * time.Second   // and then nothing may change for this time
 )
 
+// catch turns a violation into an error. It is deferred.
+func catch(err *error) {
+	switch v := recover().(type) {
+	case nil:
+	case violation:
+		*err = errors.New(v.what)
+	default:
+		panic(v)
+	}
+}
+
 // play simulates the history of a seed.
 func play(seed uint64, out *lines, sum *totals) (err error) {
-	defer func() {
-		if v, ok := recover().(violation); ok {
-			err = fmt.Errorf("%s", v.what)
-		}
-	}()
+	defer catch(&err)
 	w := newWorld(seed, out)
 	w.begin()
 	w.run(w.between(10*time.Second, 50*time.Second))
@@ -112,10 +119,18 @@ func play(seed uint64, out *lines, sum *totals) (err error) {
 	return nil
 }
 
-// begin creates a cluster.
+// begin creates a cluster, its users and its faults.
 func (w *world) begin() {
-	w.truth.voters = pick(w, []int{1, 3, 3, 3, 5})
-	for range 3 + w.IntN(5) {
+	voters := pick(w, []int{1, 3, 3, 3, 5})
+	w.found(3+w.IntN(5), voters)
+	w.after(w.between(0, 3*time.Second), w.want)
+	w.after(w.between(0, 5*time.Second), w.trouble)
+}
+
+// found creates a cluster.
+func (w *world) found(machines, voters int) {
+	w.truth.voters = voters
+	for range machines {
 		w.addMachine()
 	}
 	n := 1
@@ -132,6 +147,4 @@ func (w *world) begin() {
 	for _, m := range w.machines {
 		w.after(w.between(0, time.Second), m.startAgent)
 	}
-	w.after(w.between(0, 3*time.Second), w.want)
-	w.after(w.between(0, 5*time.Second), w.trouble)
 }

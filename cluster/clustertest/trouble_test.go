@@ -32,9 +32,13 @@ func (w *world) trouble() {
 			w.after(w.between(500*time.Millisecond, 12*time.Second), m.boot)
 		}
 	case 7:
-		m.lose()
+		if w.storage == nil { // otherwise the operator decides which disks are lost
+			m.lose()
+		}
 	case 9:
-		m.fill()
+		if w.storage == nil {
+			m.fill()
+		}
 	case 8: // the leader has faults more often
 		for _, m := range w.machines {
 			if m.agent != nil && m.agent.leaderLoop != nil {
@@ -76,6 +80,13 @@ func (m *machine) lose() {
 	if !m.dispensable() {
 		return
 	}
+	m.destroy()
+	w.after(w.between(0, 5*time.Second), func() { w.addMachine().startAgent() })
+}
+
+// destroy takes a machine and its disk away.
+func (m *machine) destroy() {
+	w := m.w
 	w.tell("%s is lost with its disk", m.id)
 	if !m.down {
 		m.crash()
@@ -86,7 +97,6 @@ func (m *machine) lose() {
 			w.machines = append(w.machines[:i:i], w.machines[i+1:]...)
 		}
 	}
-	w.after(w.between(0, 5*time.Second), func() { w.addMachine().startAgent() })
 }
 
 // dispensable reports whether a majority of the voters can write without this machine, whichever member's view of the voters is

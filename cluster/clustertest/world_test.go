@@ -21,6 +21,7 @@ type world struct {
 	healing  bool                 // no more faults
 	made     int                  // number of machines created
 	truth    truth
+	storage  *storage // nil: topologies have no state
 }
 
 // character has the parameters of a history.
