@@ -91,9 +91,18 @@ type Topology struct {
 	File, Bundle string
 	Plan         *plan.Plan // nil: it is not known
 	Workers      []Worker
+	Replicas     []Replica
 	Problems     []string
 	Actions      []string // that are possible now, for a client whose role allows them
 	End          *End     // how it has ended; nil: it has not, or it was a run
+}
+
+// Replica is a node that stores the last checkpoint of a topology, or is receiving it.
+type Replica struct {
+	Node     string `json:"node"` // id
+	NodeName string `json:"node_name"`
+	// State is ok, copying (not a replica yet), draining, stopping or unreachable.
+	State string `json:"state"`
 }
 
 // End says how a topology of a cluster has ended.

@@ -76,7 +76,8 @@ type TopologyView struct {
 	Errors     []stats.ComponentError `json:"errors"`
 	Config     map[string]any         `json:"config"`
 	Boards     []BoardLink            `json:"boards"`
-	End        *End                   `json:"end,omitempty"` // nil: the topology of a cluster runs, or it is a run
+	End        *End                   `json:"end,omitempty"`      // nil: the topology of a cluster runs, or it is a run
+	Replicas   []Replica              `json:"replicas,omitempty"` // only in a cluster
 
 	// These are as in stats.Snapshot.
 	Checkpoints []stats.Checkpoint `json:"checkpoints,omitempty"`
@@ -156,7 +157,7 @@ func viewTopology(r *record, kind string, now time.Time, role string) *TopologyV
 	v := &TopologyView{
 		Name: t.Name, ID: t.ID, Kind: kind, Role: role, Now: now, Status: t.Status, State: t.State, Reason: cmp.Or(t.Reason, s.Reason), Version: t.Version,
 		Uptime: r.uptime(now), File: t.File, Bundle: t.Bundle, Actions: actions(t, role, ofTopologies), Rates: topologyRates(r), Pending: s.Trees.Pending, Trees: s.Trees, Commit: s.Commit,
-		Checkpoints: s.LastCheckpoints(), States: s.States, Sinks: s.Sinks, Stuck: s.Stuck,
+		Checkpoints: s.LastCheckpoints(), States: s.States, Sinks: s.Sinks, Stuck: s.Stuck, Replicas: t.Replicas,
 		Latency:     topologyLatency(s),
 		Windows:     windowsOf(spans, total.topology, func(f *frame) counts { return f.topology.counts() }),
 		DeadLetters: s.DeadLetters, known: cause.Of(s.Errors), Workers: listed(t.Workers), Errors: listed(s.Errors), Config: configured(t), Boards: boardLinks(r), End: t.End, problems: t.Problems, missing: r.missing, restarted: map[string]uint64{},

@@ -4,15 +4,12 @@ import (
 	"context"
 	"net/http"
 	"net/url"
+
+	"github.com/gstorm/gstorm/monitor"
 )
 
 // Replica is a node that stores the last checkpoint of a topology, or is receiving it.
-type Replica struct {
-	Node     string `json:"node"` // id
-	NodeName string `json:"node_name"`
-	// State is ok, copying (not a replica yet), draining, stopping or unreachable.
-	State string `json:"state"`
-}
+type Replica = monitor.Replica
 
 // Handover says what still depends on a node that is being drained or stopped.
 type Handover struct {

@@ -42,12 +42,16 @@ export function checkpoints({ topo }) {
     component('Bolt'), { title: 'Size', number: true, value: (s) => size(s.bytes), hint: 'keys and values; an estimate for a large state' },
     { title: 'Values', number: true, value: (s) => count(s.values) }, carried,
   ] });
+  const replicas = table({ label: 'Replicas', key: (r) => r.node, level: (r) => r.state === 'unreachable' ? 'bad' : null, columns: [
+    { title: 'Node', name: true, value: (r) => shown(r.node_name) }, { title: 'Status', value: (r) => r.state },
+  ] });
+  const replicasPart = section('Replicas', replicas.element);
   const history = charts(topo, undefined, 'checkpoints', () => uptime);
   const sinksPart = section('Sinks', sinks.element, errors);
   const parts = [section('State by component', states.element, h('p', { class: 'soft' }, 'The page of a bolt has a chart of its state over time.')), section('History', history.element), section('Last checkpoints', last.element)];
-  for (const part of [sinksPart, ...parts]) part.hidden = true;
+  for (const part of [sinksPart, replicasPart, ...parts]) part.hidden = true;
   const off = h('p', { class: 'empty', hidden: true }, 'This topology takes no checkpoints. gstorm run takes them with --state.');
-  const page = topologyPage(topo, 'checkpoints', off, sinksPart, ...parts);
+  const page = topologyPage(topo, 'checkpoints', off, sinksPart, replicasPart, ...parts);
 
   return {
     ...page,
@@ -57,6 +61,8 @@ export function checkpoints({ topo }) {
       set(off, 'hidden', Boolean(t.commit));
       for (const part of parts) set(part, 'hidden', !t.commit);
       set(sinksPart, 'hidden', !t.sinks?.length);
+      set(replicasPart, 'hidden', !t.replicas?.length);
+      replicas.update(t.replicas ?? []);
       sinks.update(t.sinks ?? []);
       const failing = (t.sinks ?? []).filter((s) => s.error);
       keyed(errors, failing, (s) => s.component, sinkError);
