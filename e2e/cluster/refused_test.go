@@ -190,7 +190,7 @@ func TestWhoIsNotLetIntoACluster(t *testing.T) {
 	a.until("WARN", "an agent that wants to join was refused", "name=moved", "its data directory belongs to another cluster")
 
 	// Another version of gstorm, or what is no member's and would be.
-	for _, spoken := range []string{"", "7-8 9.9.9"} {
+	for _, spoken := range []string{"", "70-80 9.9.9"} {
 		r, err := http.NewRequestWithContext(t.Context(), http.MethodPost, "http://"+a.address+"/v1/internal/report", strings.NewReader("{}"))
 		if err != nil {
 			t.Fatal(err)
@@ -205,7 +205,7 @@ func TestWhoIsNotLetIntoACluster(t *testing.T) {
 			t.Errorf("%q: %s, %v", spoken, answer, err)
 		}
 	}
-	a.until("WARN", "a request was refused", "the client is gstorm 9.9.9, which speaks protocol 7-8")
+	a.until("WARN", "a request was refused", "the client is gstorm 9.9.9, which speaks protocol 70-80")
 
 	if n := a.count("an agent that wants to join was refused", "name=a"); n != 1 {
 		t.Errorf("it is said %d times that the twin was refused:\n%s", n, a.text())
