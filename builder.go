@@ -9,8 +9,9 @@ import (
 // Builder makes a Topology in Go. Its methods may be called in any order. Topology.Validate reports mistakes with the Go file and
 // line of the call.
 type Builder struct {
-	topology Topology
-	calls    map[string]flowCall // the functions of the steps of flows, by Step.Key
+	topology   Topology
+	calls      map[string]flowCall          // the functions of the steps of flows, by Step.Key
+	migrations map[string]map[int]Migration // those of persistent aggregates, by Step.Key
 }
 
 // NewBuilder returns a Builder for a topology with that name.

@@ -129,7 +129,8 @@ const (
 	// ToldCalls says that a bolt in Go implements CallBolt. The built-in windows by call set it.
 	ToldCalls = "gstorm.call.told"
 	// States declares the states of a bolt: an object with a member for each. Its options are ttl, the seconds after which a value that is
-	// not written is forgotten, and collection: list, map or set. gstorm's libraries set it; in Go, Declarer.State does.
+	// not written is forgotten, collection (list, map or set), version, and migrate, the versions from which it has a migration.
+	// gstorm's libraries set it; in Go, Declarer.State does.
 	States = "gstorm.state"
 	// Timers says that a bolt uses timers. It needs the setting States, too, which can be empty. gstorm's libraries set both; in Go,
 	// Declarer.Timers does.

@@ -85,7 +85,7 @@ var keySections = []keySection{
 	}},
 	{title: "State", about: "[State](docs/concepts/state.md) survives a crash of its component's process.", keys: []configKey{
 		{name: States, takes: options, unset: "none",
-			meaning: "declares the states of a bolt, such as `{items: {}, seen: {ttl: 7200}}`; the libraries set it. `ttl`: seconds after its last write at which a value expires. `collection`: list, map or set, for a state that is stored entry by entry"},
+			meaning: "declares the states of a bolt, such as `{items: {}, seen: {ttl: 7200}}`; the libraries set it. `ttl`: seconds after its last write at which a value expires. `collection`: list, map or set, for a state that is stored entry by entry. `version`, `migrate`: its version, and the versions from which it has a [migration](docs/concepts/state.md#migrations)"},
 		{name: Timers, takes: boolean, defaultValue: false,
 			meaning: "true: the bolt uses [timers](docs/concepts/timers.md); the libraries set it"},
 		{name: Positions, takes: boolean, defaultValue: false,

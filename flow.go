@@ -18,7 +18,8 @@ import (
 // reports mistakes.
 type Flow struct {
 	builder *Builder
-	index   int // of its last step
+	index   int      // of its last step
+	state   AnyState // of that step; nil: it is no PersistentAggregate
 }
 
 // flowCall runs a step for a tuple. s is the step as it was planned. next takes the values of each resulting tuple.
@@ -229,7 +230,7 @@ func PersistentAggregate[T any](f *Flow, name string, call func(value T, t *Tupl
 		f.builder.mistake(caller(2), fmt.Sprintf("the value of %s can't be stored: %v", name, err))
 	}
 	kept := State[T]{Name: flowStateName}
-	return f.step("persistent_aggregate", Fields{name}, call != nil, func(s *Step, t *Tuple, out *Collector, next func(Values) error) error {
+	after := f.step("persistent_aggregate", Fields{name}, call != nil, func(s *Step, t *Tuple, out *Collector, next func(Values) error) error {
 		values := make(Values, len(s.By), len(s.By)+1)
 		for i, field := range s.By {
 			var err error
@@ -244,6 +245,8 @@ func PersistentAggregate[T any](f *Flow, name string, call func(value T, t *Tupl
 		kept.Set(out, value)
 		return next(append(values, value))
 	})
+	after.state = kept
+	return after
 }
 
 // StateQuery adds a field to each tuple: what the last step of another flow remembers of its group, which is nil if there is nothing. That step is a
@@ -306,7 +309,7 @@ func (b *Builder) record(s Step, run flowCall) *Flow {
 		b.calls[s.Key] = run
 	}
 	b.topology.Steps = append(b.topology.Steps, s)
-	return &Flow{b, index}
+	return &Flow{builder: b, index: index}
 }
 
 func (b *Builder) mistake(at Position, message string) {
@@ -329,6 +332,9 @@ func (b *Builder) addFlows(t *Topology) {
 			calls = append(calls, b.calls[s.Key])
 		}
 		c.Implementation = Implementation{Type: NativeImplementation, NewBolt: func() Bolt { return &flowBolt{steps: steps, calls: calls} }}
+		if migrations := b.migrations[steps[0].Key]; migrations != nil {
+			c.Implementation.Migrations = map[string]map[int]Migration{flowStateName: migrations}
+		}
 	}
 }
 

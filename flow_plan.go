@@ -395,7 +395,7 @@ func (n *flowNode) component() Component {
 	case n.Op == "aggregate" && n.runsCode():
 		c.Config = Config{Windows: n.options}
 	case n.Op == "persistent_aggregate":
-		c.Config = Config{States: map[string]any{flowStateName: map[string]any{}}, StateNames: map[string]any{flowStateName: n.Fields[0]}}
+		c.Config = Config{States: map[string]any{flowStateName: merged(n.Options, nil)}, StateNames: map[string]any{flowStateName: n.Fields[0]}}
 	case n.Op == "state_query":
 		n.options["of"] = n.reads.id
 	case n.Op == "join":

@@ -122,6 +122,7 @@ func TestMistakesInFlows(t *testing.T) {
 		`the name "posts" is the id of a component`:               func(b *gstorm.Builder) { posts(b).Count("n").Name("posts") },
 		`the step has the name "a" already`:                       func(b *gstorm.Builder) { posts(b).Count("n").Name("a").Name("b") },
 		`two steps have the name "a"`:                             func(b *gstorm.Builder) { posts(b).Count("n").Name("a").Filter(all).Name("a") },
+		"Versioned is about the step before it":                   func(b *gstorm.Builder) { posts(b).Count("n").Versioned(2) },
 		"Aggregate takes pairs":                                   func(b *gstorm.Builder) { posts(b).TumblingWindow(time.Second).Aggregate("n") },
 		"the merged flows have different fields: user, text; n":   func(b *gstorm.Builder) { p := posts(b); p.Merge(p.Map(same, "n")).Filter(all) },
 		"a merged flow can't be joined":                           func(b *gstorm.Builder) { p := posts(b); p.Join(p.Merge(p), gstorm.Joining{On: []string{"user"}}) },

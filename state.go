@@ -160,6 +160,8 @@ func (s State[T]) sink(out *Collector) StateSink {
 // AnyState is a State, ListState, MapState or SetState of any type.
 type AnyState interface {
 	declare() (name string, options map[string]any, err error)
+	// fits returns an error unless the JSON text of a whole value or collection has the type of the state.
+	fits(text json.RawMessage) error
 }
 
 func (s State[T]) declare() (name string, options map[string]any, err error) {
@@ -184,6 +186,9 @@ func (d *Declarer) State(states ...AnyState) *Declarer {
 		name, options, err := s.declare()
 		if err != nil {
 			problem("bolt %q: the state %q can't be stored: %v", d.component().ID, name, err)
+		}
+		if err := d.declareVersion(s, name, options); err != nil {
+			problem("bolt %q: the state %q: %v", d.component().ID, name, err)
 		}
 		if _, twice := declared[name]; twice {
 			problem("bolt %q declares the state %q twice", d.component().ID, name)

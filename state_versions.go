@@ -1,6 +1,10 @@
 package gstorm
 
-import "fmt"
+import (
+	"fmt"
+	"maps"
+	"slices"
+)
 
 // The options of a state in the setting States that are about its versions.
 const (
@@ -16,7 +20,7 @@ func (c *Component) StateVersion(state string) int {
 
 // CheckStateVersion returns nil if the component can read the values of one of its states that were stored with a version: it declares that version,
 // or a later one and all migrations that lead to it. Otherwise the error is for the user, and names the component, the state and the fix.
-// A state without stored values needs no migrations, so callers do not ask about an earlier version of it.
+// A state without stored values needs no migrations, so callers do not ask about it.
 func (c *Component) CheckStateVersion(state string, stored int) error {
 	declared := c.StateVersion(state)
 	if stored > declared {
@@ -51,4 +55,23 @@ func migratedVersions(options Config) (versions map[int]bool, ok bool) {
 		versions[from] = true
 	}
 	return versions, isList || options[migrateOption] == nil
+}
+
+// stateVersions reports a version or migrations of a state that can't work.
+func (v *validation) stateVersions(c *Component, name string) {
+	options := c.stateDeclaration(name)
+	if version, set, err := options.Int(versionOption); err != nil || set && version < 1 {
+		v.errorf(c.At, "bolt %q: the version of the state %q has to be an integer of at least 1, it is %v", c.ID, name, options[versionOption])
+		return
+	}
+	versions, ok := migratedVersions(options)
+	if !ok {
+		v.errorf(c.At, "bolt %q: the state %q: migrate is %v, and has to be a list of versions", c.ID, name, options[migrateOption])
+	}
+	for _, from := range slices.Sorted(maps.Keys(versions)) {
+		if declared := c.StateVersion(name); from < 1 || from >= declared {
+			v.errorf(c.At, "bolt %q: the state %q has version %d and a migration from version %d: a migration has the number of the version that it reads, "+
+				"which is at least 1 and below the version of the state", c.ID, name, declared, from)
+		}
+	}
 }

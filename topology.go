@@ -91,6 +91,8 @@ type Implementation struct {
 	// NewSpout and NewBolt create the component of one task if Type is native. One of the two is set.
 	NewSpout func() Spout `json:"-"`
 	NewBolt  func() Bolt  `json:"-"`
+	// Migrations are those of a native bolt, by the name of the state and the version that they read.
+	Migrations map[string]map[int]Migration `json:"-"`
 }
 
 // Input is a subscription of a bolt.

@@ -32,6 +32,7 @@ func (v *validation) state() {
 		}
 		for _, name := range slices.Sorted(maps.Keys(declared)) {
 			v.stateOptions(c, name, declared[name])
+			v.stateVersions(c, name)
 		}
 		switch {
 		case v.byID[c.ID+WindowSuffix] != nil:
@@ -149,8 +150,9 @@ func (v *validation) stateOptions(c *Component, name string, value any) {
 			if !collection.KindOf(options).Valid() {
 				v.errorf(c.At, "bolt %q: the state %q: collection is %v, and has to be list, map or set", c.ID, name, options[option])
 			}
+		case option == versionOption || option == migrateOption:
 		case option != "ttl":
-			v.errorf(c.At, "bolt %q: the state %q has no option %q, only ttl and collection", c.ID, name, option)
+			v.errorf(c.At, "bolt %q: the state %q has no option %q, only ttl, collection, version and migrate", c.ID, name, option)
 		case !secondsAboveZero.fit(options, option):
 			v.errorf(c.At, "bolt %q: the state %q: %v", c.ID, name, Config(options).wrongValue(option, secondsAboveZero.expected))
 		}

@@ -35,6 +35,15 @@ func (w *Worker) Run(ctx context.Context) error {
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
+	var owned sync.WaitGroup
+	if w.share != nil {
+		owned.Go(func() { w.env.Network.Run(ctx) })
+	}
+	if err := w.migrate(ctx); err != nil {
+		cancel(err)
+		owned.Wait()
+		return w.abandon(err)
+	}
 	var replaying []*redelivery.DeadLetters
 	for _, t := range w.env.Own {
 		if t.Letters.Replaying() {
@@ -42,7 +51,6 @@ func (w *Worker) Run(ctx context.Context) error {
 		}
 	}
 	redelivery.FindReplays(replaying) // before the first task can have ended
-	var owned sync.WaitGroup
 	for _, t := range w.env.Own {
 		life := w.env.LifeOf(t, w.runs[t.ID])
 		owned.Go(func() {
@@ -82,9 +90,6 @@ func (w *Worker) Run(ctx context.Context) error {
 	}
 	if w.options.Levels != nil {
 		owned.Go(func() { w.watchLevels(ctx) })
-	}
-	if w.share != nil {
-		owned.Go(func() { w.env.Network.Run(ctx) })
 	}
 	if w.supervise(ctx, spouts) {
 		w.share.flush(ctx)

@@ -40,6 +40,10 @@ type Progress struct {
 	Ended    int  // in a drain: number of stages in which every task of the worker has ended
 	Stages   int  // number of stages of the topology
 	Up       int  // number of tasks that have been ready once; a change does not close the channel of Worker.Progress
+	// Migrated is the number of stored values that migrations have converted; a change does not close that channel either.
+	Migrated uint64
+	// Refusal says why the stored state can't be migrated. The worker then never becomes ready, and waits until it is drained.
+	Refusal string
 }
 
 // share is the state of a worker that has a Share.
@@ -136,7 +140,7 @@ func (w *Worker) Progress() (Progress, <-chan struct{}) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	p := s.progress
-	p.Up = w.env.TasksUp()
+	p.Up, p.Migrated = w.env.TasksUp(), w.env.Migrated.Load()
 	return p, s.changed
 }
 

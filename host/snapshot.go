@@ -66,6 +66,9 @@ func (w *Worker) Snapshot() stats.Snapshot {
 	w.mu.Unlock()
 	if status.state == stats.Starting {
 		status.reason = fmt.Sprintf("%d of %d tasks are ready", w.env.TasksUp(), len(w.env.Own))
+		if n := w.env.Migrated.Load(); n > 0 {
+			status.reason += fmt.Sprintf(", %s of state migrated", stats.Quantity(int(n), "value"))
+		}
 	}
 	now := status.ended
 	if now.IsZero() {

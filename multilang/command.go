@@ -25,9 +25,10 @@ const (
 	Position // where a spout's source is behind what it has emitted
 	Timer    // a bolt has set or deleted a timer of a key
 	Profile  // samples of where the component's time went, in Message.Params
+	Migrated // the new values for a frame of AppendMigrate, in Message.Params; File and Line are those of the function
 )
 
-var commandNames = [...]string{"unknown", "pid", "emit", "ack", "fail", "log", "error", "metrics", "sync", "finished", "background", "end", "get", "put", "position", "timer", "profile"}
+var commandNames = [...]string{"unknown", "pid", "emit", "ack", "fail", "log", "error", "metrics", "sync", "finished", "background", "end", "get", "put", "position", "timer", "profile", "migrated"}
 
 // String returns the command as it is written on the wire, or "pid" and "unknown".
 func (c Command) String() string {

@@ -57,6 +57,7 @@ const (
 	keyTimers
 	keyPosition
 	keyKeys
+	keyNew
 	numKeys
 )
 
@@ -64,7 +65,7 @@ var keys = map[string]key{
 	"command": keyCommand, "pid": keyPid, "id": keyID, "stream": keyStream, "task": keyTask, "tuple": keyTuple,
 	"anchors": keyAnchors, "need_task_ids": keyNeedTaskIDs, "msg": keyMsg, "level": keyLevel, "name": keyName,
 	"params": keyParams, extensionKey: keyExtension, "busy": keyBusy, "idle": keyIdle, "class": keyClass, "file": keyFile, "line": keyLine, "lost": keyLost, "type": keyType,
-	"emits": keyEmits, "fails": keyFails, "acks": keyAcks, "sync": keySync, "puts": keyPuts, "timers": keyTimers, "position": keyPosition, "keys": keyKeys,
+	"emits": keyEmits, "fails": keyFails, "acks": keyAcks, "sync": keySync, "puts": keyPuts, "timers": keyTimers, "position": keyPosition, "keys": keyKeys, "new": keyNew,
 }
 
 // part is the text of one value of a message, as the scanner has found it. The zero part is a missing value or null.
@@ -212,6 +213,8 @@ func (d *decoder) fill(m *Message) {
 	case "profile":
 		m.Command = Profile
 		m.Params = d.raw(m, keyParams, "params")
+	case "migrated":
+		d.migrated(m)
 	case "get":
 		m.Command = Get
 		m.Params = d.raw(m, keyKeys, "keys")

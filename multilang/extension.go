@@ -25,6 +25,7 @@ const (
 	FeatureProfile  = "profile"  // the host has the component sample where its time goes
 	FeaturePosition = "position" // a spout says where its source is, and can go back there
 	FeatureFlush    = "flush"    // a bolt that gathers tuples handles them when the host asks for it
+	FeatureMigrate  = "migrate"  // the process only converts stored values to the next version of their state, and runs no bolt
 )
 
 // Extension is what a host offers in the handshake, or what host and component have agreed on. A nil *Extension is

@@ -155,13 +155,21 @@ func (s *Collections) Changes(now int64, add func(Change)) {
 	})
 }
 
-// takeOver adds the collection that a stored array or object stands for. All its entries count as changed.
+// takeOver is fill for a value that was stored with another declaration.
 func (s *Collections) takeOver(key string, text json.RawMessage, written int64) error {
+	if err := s.fill(key, text, written); err != nil {
+		return fmt.Errorf("state %q is declared as a %s, but the stored value of key %s can't be one: %w. Declare the state as before, or give it another name",
+			s.name, s.kind, key, err)
+	}
+	return nil
+}
+
+// fill adds the collection that an array or object stands for. All its entries count as changed.
+func (s *Collections) fill(key string, text json.RawMessage, written int64) error {
 	c := s.newCollection(key)
 	c.written = written
 	if err := c.Fill(text); err != nil {
-		return fmt.Errorf("state %q is declared as a %s, but the stored value of key %s can't be one: %w. Declare the state as before, or give it another name",
-			s.name, s.kind, key, err)
+		return err
 	}
 	if c.Len() == 0 {
 		s.remove(c)
@@ -191,6 +199,7 @@ type Loader struct {
 	Collections map[string]*Collections // by the name of the state
 
 	entries  Assembler
+	deferred []Change // plain values of collections: only after the last value is it known whether they need a Migration
 	obsolete []Change
 }
 
@@ -199,18 +208,23 @@ func (l *Loader) Load(c *Change) error {
 	if l.entries.Add(c) {
 		return nil
 	}
-	s := l.Collections[c.State]
-	if s == nil {
+	if l.Collections[c.State] == nil {
 		l.Table.Load(c)
 		return nil
 	}
 	l.obsolete = append(l.obsolete, Change{State: c.State, Key: c.Key, Written: c.Written})
-	return s.takeOver(c.Key, c.Value, c.Written)
+	l.deferred = append(l.deferred, Change{State: c.State, Key: c.Key, Value: slices.Clone(c.Value), Written: c.Written})
+	return nil
 }
 
 // Finish is called after the last value. It returns the deletions of what was converted, which have to be in the same checkpoint as the next
 // changes of the states.
 func (l *Loader) Finish() (obsolete []Change, err error) {
+	for _, c := range l.deferred {
+		if err := l.Collections[c.State].takeOver(c.Key, c.Value, c.Written); err != nil {
+			return nil, err
+		}
+	}
 	for _, a := range l.entries.all {
 		if err := l.restore(a); err != nil {
 			return nil, err
@@ -232,15 +246,20 @@ func (l *Loader) restore(a *assembled) error {
 		s.add(&Collection{Collection: c, key: a.key, written: a.written})
 		return nil
 	}
-	name := entryState(a.kind, a.state)
-	for _, e := range a.entries {
-		l.obsolete = append(l.obsolete, Change{State: name, Key: entryKey(a.key, e.Position), Written: a.written})
-	}
+	l.discard(a)
 	if s != nil {
 		return s.takeOver(a.key, a.text(), a.written)
 	}
 	l.Table.Put(a.state, []byte(a.key), a.text(), a.written)
 	return nil
+}
+
+// discard deletes the stored entries of a collection.
+func (l *Loader) discard(a *assembled) {
+	name := entryState(a.kind, a.state)
+	for _, e := range a.entries {
+		l.obsolete = append(l.obsolete, Change{State: name, Key: entryKey(a.key, e.Position), Written: a.written})
+	}
 }
 
 // Expires returns when the value at a place expires; 0: never, or there is none.

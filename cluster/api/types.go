@@ -199,6 +199,10 @@ type Worker struct {
 	Doing    string `json:"doing,omitempty"`
 	Problem  string `json:"problem,omitempty"`
 	Stuck    bool   `json:"stuck,omitempty"` // only a user can solve the problem
+	// Migrated is the number of stored values that the worker has converted to a new version of their state.
+	Migrated uint64 `json:"migrated,omitempty"`
+	// Refusal says why the worker can't migrate its state. It does not start until the topology is upgraded or rolled back.
+	Refusal string `json:"refusal,omitempty"`
 }
 
 // Drain says whether to start or to stop draining a node.

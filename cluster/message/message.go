@@ -36,11 +36,13 @@ type Question struct {
 
 // Progress is how far a worker is (host.Progress).
 type Progress struct {
-	Ready    bool `json:"ready,omitempty"`
-	Finished bool `json:"finished,omitempty"`
-	Ended    int  `json:"ended,omitempty"`
-	Stages   int  `json:"stages,omitempty"`
-	Up       int  `json:"up,omitempty"`
+	Ready    bool   `json:"ready,omitempty"`
+	Finished bool   `json:"finished,omitempty"`
+	Ended    int    `json:"ended,omitempty"`
+	Stages   int    `json:"stages,omitempty"`
+	Up       int    `json:"up,omitempty"`
+	Migrated uint64 `json:"migrated,omitempty"`
+	Refusal  string `json:"refusal,omitempty"`
 }
 
 // Answer is the leader's answer to a Question.

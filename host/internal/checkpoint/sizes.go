@@ -76,7 +76,7 @@ func (c *statistics) measure(changes ...state.Change) {
 	for i := range changes {
 		change := &changes[i]
 		switch change.State {
-		case state.Outbox, state.Carried, state.Time, state.Ended:
+		case state.Outbox, state.Carried, state.Time, state.Version, state.Ended:
 			continue
 		}
 		if size == nil || change.Component != component {

@@ -185,6 +185,9 @@ func (w *Env) Restore(change *state.Change) (known bool, err error) {
 	if change.State == state.Time {
 		return true, w.Watermarks.Restore(change)
 	}
+	if change.State == state.Version {
+		return true, w.restoreVersion(c, change)
+	}
 	if change.State == state.Ended {
 		for _, id := range c.TaskIDs {
 			if w.Has(id) {

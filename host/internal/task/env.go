@@ -60,6 +60,7 @@ type Env struct {
 	AllReady   chan struct{}     // closed by OnReady
 	OnReady    func()            // called once, when every bolt task has been ready
 	Unready    atomic.Int64      // number of bolt tasks that have not been ready yet
+	Migrated   atomic.Uint64     // number of values that migrations have converted
 
 	Tasks    []*Task         // by task ID; nil for [0] and for tasks of other workers
 	Own      []*Task         // the tasks that are not nil, in order of their IDs

@@ -42,9 +42,12 @@ type Memory struct {
 	// Collections has the states that are lists, maps or sets, by name; nil: there are none. Mutex guards them and the fields below.
 	Collections    map[string]*state.Collections
 	loader         *state.Loader  // nil after the restore
-	obsolete       []state.Change // for the next checkpoint, see state.Loader.Finish
+	obsolete       []state.Change // for the next checkpoint, see state.Loader.Finish; also the new versions
 	expired        int64          // when ExpireCollections last ran
 	oldestInFlight func() time.Time
+
+	versions map[string]int // the stored ones, by the name of the state
+	outdated []outdated     // what Migrate has to convert
 
 	Teller gstorm.Teller // what others read of a bolt without a table; nil: nothing
 	keeper gstorm.Keeper // nil: the bolt is none, or its tasks do not have the keys for themselves
@@ -81,6 +84,7 @@ func newMemory(c *plan.Component, index int) *Memory {
 	}
 	m.Table = state.NewTable(ttl)
 	m.declareCollections(declared, ttl)
+	m.versions = map[string]int{}
 	return m
 }
 

@@ -193,8 +193,9 @@ type stateSum struct {
 	Component string `json:"component"`
 	State     string `json:"state"`
 	Values    int    `json:"values"`
-	Bytes     int    `json:"bytes"`   // of keys and values
-	Written   int64  `json:"written"` // the last time, in ms since 1970
+	Bytes     int    `json:"bytes"`             // of keys and values
+	Written   int64  `json:"written"`           // the last time, in ms since 1970
+	Version   int    `json:"version,omitempty"` // absent: 1
 }
 
 // waitingSum is what gstorm state shows of the tuples that a writer has not written.
@@ -228,9 +229,15 @@ func aboutComponents(f func(*state.Change) error) func(*state.Change) error {
 
 func (g *group) showStates(c *cli.Context, of *storedState) error {
 	sums, waiting := map[[2]string]*stateSum{}, []*waitingSum{}
+	versions := map[[2]string]int{}
 	topology, number, err := of.read(func(c *state.Change) error {
 		if c.Component == state.Description {
 			return nil
+		}
+		if c.State == state.Version {
+			name, version, err := state.ReadVersion(c)
+			versions[[2]string{c.Component, name}] = version
+			return err
 		}
 		if w := waitingIn(c); w != nil {
 			waiting = append(waiting, w)
@@ -247,7 +254,8 @@ func (g *group) showStates(c *cli.Context, of *storedState) error {
 		return err
 	}
 	all := []*stateSum{}
-	for _, s := range sums {
+	for id, s := range sums {
+		s.Version = versions[id]
 		all = append(all, s)
 	}
 	slices.SortFunc(all, func(a, b *stateSum) int {
@@ -258,7 +266,11 @@ func (g *group) showStates(c *cli.Context, of *storedState) error {
 	}
 	rows := [][]string{{"component", "state", "values", "bytes", "written"}}
 	for _, s := range all {
-		rows = append(rows, []string{s.Component, cmp.Or(s.State, "-"), strconv.Itoa(s.Values), strconv.Itoa(s.Bytes), command.Age(time.UnixMilli(s.Written)) + " ago"})
+		name := cmp.Or(s.State, "-")
+		if s.Version > 1 {
+			name += fmt.Sprintf(" (version %d)", s.Version)
+		}
+		rows = append(rows, []string{s.Component, name, strconv.Itoa(s.Values), strconv.Itoa(s.Bytes), command.Age(time.UnixMilli(s.Written)) + " ago"})
 	}
 	if err := g.env.PrintTable(rows); err != nil {
 		return err
@@ -292,7 +304,7 @@ func (g *group) showState(c *cli.Context, of *storedState) error {
 		if change.Component != state.Description || component == state.Description {
 			components[change.Component] = true
 		}
-		if change.Component != component || key != "" && !slices.Contains(keys, change.Key) {
+		if change.Component != component || key != "" && (!slices.Contains(keys, change.Key) || change.State == state.Version) {
 			return nil
 		}
 		found++

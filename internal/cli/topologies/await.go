@@ -1,6 +1,7 @@
 package topologies
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -45,10 +46,13 @@ func (g *group) awaitWorkers(ctx context.Context, ask *api.Client, name string, 
 }
 
 // awaitRunning waits until a topology runs, and prints its state and problems meanwhile. It returns an error after
-// limit, or at once if a node can't prepare the worker without help.
+// limit, or at once if a node can't prepare the worker without help or a migration fails. The limit begins again while migrations make progress.
 func (g *group) awaitRunning(ctx context.Context, ask *api.Client, name string, limit time.Duration) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, limit, errTooLong)
-	defer cancel()
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	late := time.AfterFunc(limit, func() { cancel(errTooLong) })
+	defer late.Stop()
+	var migrated uint64 // the most so far, because a worker that restarts counts from 0
 	state, problems := "", []string(nil)
 	var told time.Time
 	err := command.Poll(ctx, func() (bool, error) {
@@ -65,6 +69,12 @@ func (g *group) awaitRunning(ctx context.Context, ask *api.Client, name string, 
 				told = time.Now()
 				_, _ = fmt.Fprintf(g.env.Stderr, "gstorm: %s: %s\n", name, state)
 			}
+		}
+		if n, refusal := migrations(&s); refusal != "" {
+			return true, fmt.Errorf("%s does not run: %s", name, refusal)
+		} else if n > migrated {
+			migrated = n
+			late.Reset(limit)
 		}
 		if stuck := slices.IndexFunc(s.Nodes, func(w api.Worker) bool { return w.Stuck }); stuck >= 0 {
 			w := &s.Nodes[stuck]
@@ -84,6 +94,14 @@ func (g *group) awaitRunning(ctx context.Context, ask *api.Client, name string, 
 		return &lateError{fmt.Sprintf("%s does not run after %v: %s; see gstorm status %s", name, limit, strings.Join(append([]string{state}, problems...), "; "), name), err}
 	}
 	return err
+}
+
+// migrations returns how many values the workers of a topology have migrated, and why one of them can't; "": all can.
+func migrations(s *api.TopologyStatus) (values uint64, refusal string) {
+	for i := range s.Nodes {
+		values, refusal = values+s.Nodes[i].Migrated, cmp.Or(refusal, s.Nodes[i].Refusal)
+	}
+	return values, refusal
 }
 
 // obstacles returns what a topology waits for: its problems, and what nodes do before its workers start.

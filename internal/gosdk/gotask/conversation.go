@@ -74,6 +74,9 @@ func Run(ctx context.Context, s io.ReadWriter, component *gstorm.Component) erro
 	if c.agreed = multilang.OfferPacked().Agree(c.shaken.Extension); !c.agreed.Has(multilang.FeaturePacked) {
 		return errOtherVersion
 	}
+	if c.agree(multilang.FeatureMigrate) {
+		return c.migrate(component.Implementation.Migrations)
+	}
 	c.task = c.shaken.task()
 	c.task.Logger, c.task.Metrics = slog.New(&handler{out: c.out}), metrics{c.out}
 	c.profile.send = func(stacks []sampled) {

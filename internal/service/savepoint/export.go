@@ -71,7 +71,13 @@ func readLine(line []byte, now int64) (*state.Change, error) {
 		}
 		name = string(key)
 	}
-	return &state.Change{Component: v.Component, State: v.State, Key: name, Value: v.Value, Written: cmp.Or(v.Written, now)}, nil
+	change := &state.Change{Component: v.Component, State: v.State, Key: name, Value: v.Value, Written: cmp.Or(v.Written, now)}
+	if v.State == state.Version {
+		if _, _, err := state.ReadVersion(change); err != nil {
+			return nil, err
+		}
+	}
+	return change, nil
 }
 
 // Once returns a function that calls f, or fails if it has had a value of the same component, state and key before.

@@ -84,7 +84,7 @@ func (s *Shape) keyOf(stored string) (key string, ok bool) {
 
 // ofItem is keyOf for what is stored. What the host keeps beside the state of a gstorm.Shower belongs to no key.
 func (s *Shape) ofItem(i item) (key string, ok bool) {
-	if s.states == nil && i.state != "" {
+	if s.states == nil && i.state != "" || i.state == state.Version {
 		return "", false
 	}
 	return s.keyOf(i.key)

@@ -43,6 +43,10 @@ func (l *Loop) Summary(state *fsm.State, t *fsm.Topology) api.TopologyStatus {
 		if q, ok := l.leader.Worker(t.ID, w.ID); ok {
 			entry.Running, entry.Ready, entry.PID, entry.Address = true, q.Ready, q.PID, q.Address
 			s.Running++
+			if entry.Migrated = q.Migrated; q.Refusal != "" && !t.Resting() {
+				entry.Refusal = q.Refusal
+				s.Problems = append(s.Problems, fmt.Sprintf("worker %d at %s does not start: %s", w.ID, entry.NodeName, q.Refusal))
+			}
 			if q.Ready {
 				ready++
 				up += len(w.Tasks)
@@ -126,6 +130,10 @@ func describe(t *fsm.Topology, s *api.TopologyStatus, ready, up int) string {
 		return "restoring savepoint " + t.Transition.From
 	case s.Workers == 0:
 		return "waiting to be placed"
+	case slices.ContainsFunc(s.Nodes, func(w api.Worker) bool { return w.Refusal != "" }):
+		return "not starting, because its state can't be migrated"
+	case slices.ContainsFunc(s.Nodes, func(w api.Worker) bool { return w.Migrated > 0 && !w.Ready }):
+		return "starting, migrating its state"
 	case ready < s.Workers && up > 0:
 		return fmt.Sprintf("starting, %d of %d tasks are ready", up, s.Tasks)
 	case ready < s.Workers:
