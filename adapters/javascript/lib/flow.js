@@ -1,10 +1,11 @@
 'use strict';
 
 const { DefinitionError } = require('./errors');
+const { versionOptions } = require('./stateful/states');
 
 /** @import { Definition } from './describe/definition' */
 /** @import { Call, Step, Steps } from './flows/flow_steps' */
-/** @import { ComponentOptions } from './index' */
+/** @import { ComponentOptions, VersionOptions } from './index' */
 
 /** @typedef {string | string[]} Names */
 /** @typedef {(...args: any[]) => unknown} UserFunction */
@@ -142,9 +143,13 @@ class Flow {
     return this.#after({ op: 'top', names: [by], options: { n } });
   }
 
-  /** @type {(name: string, call: UserFunction) => Flow} */
-  persistentAggregate(name, call) {
-    return this.#code('persistent_aggregate', name, call);
+  /** @type {(name: string, call: UserFunction, options?: VersionOptions) => Flow} */
+  persistentAggregate(name, call, { version, migrate, ...others } = {}) {
+    const [unknown] = Object.keys(others);
+    if (unknown) throw new DefinitionError(`unknown option ${unknown} of persistentAggregate, which has version and migrate`);
+    const flow = this.#code('persistent_aggregate', name, call);
+    Object.assign(flow.#step, { options: versionOptions({ version, migrate }), versions: { version, migrate } });
+    return flow;
   }
 
   /**

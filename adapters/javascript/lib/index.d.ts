@@ -150,7 +150,19 @@ export interface BoltHooks {
 }
 
 /** A function that returns the value of a new key, or that function and after how many seconds without a write a value is forgotten. */
-export type StateDeclaration = (() => unknown) | { ttl?: number; make?: () => unknown; of?: StateClass; collection?: 'list' | 'map' | 'set' };
+export type StateDeclaration =
+  | (() => unknown)
+  | ({ ttl?: number; make?: () => unknown; of?: StateClass; collection?: 'list' | 'map' | 'set' } & VersionOptions);
+
+export interface VersionOptions {
+  /** The version of the state's values. The default is 1. */
+  version?: number;
+  /**
+   * For each earlier version, a function that converts a stored value to the next version. It gets the JSON value, for a list or set an
+   * array, and for a map an object. It returns the new value or a promise of it; null deletes the value.
+   */
+  migrate?: Record<number, (old: any) => unknown>;
+}
 
 /** A class whose objects can be the values of a state. toState returns a value that JSON can express, and fromState gets it back. */
 export interface StateClass {
@@ -158,7 +170,7 @@ export interface StateClass {
   fromState(data: any): unknown;
 }
 
-export interface CollectionOptions {
+export interface CollectionOptions extends VersionOptions {
   /** The seconds after its last change at which the whole collection expires. */
   ttl?: number;
   /** The class of the values, if they are not JSON. */
@@ -170,7 +182,7 @@ export function listState(options?: CollectionOptions): StateDeclaration;
 /** Declares a state that reads like a Map with strings as keys, and is stored entry by entry. */
 export function mapState(options?: CollectionOptions): StateDeclaration;
 /** Declares a state that reads like a Set of strings and integers, and is stored member by member. */
-export function setState(options?: { ttl?: number }): StateDeclaration;
+export function setState(options?: { ttl?: number } & VersionOptions): StateDeclaration;
 
 export interface BoltOptions {
   /** The states of the bolt, which gstorm keeps for each key. The bolt needs the grouping fields or global. */
@@ -452,7 +464,7 @@ export interface Flow {
    * Keeps a value for each group, as a state of gstorm, and emits each new value. The function gets the value, null at first, and the tuple,
    * and returns the new value.
    */
-  persistentAggregate(name: string, call: (value: any, tuple: Tuple) => unknown): Flow;
+  persistentAggregate(name: string, call: (value: any, tuple: Tuple) => unknown, options?: VersionOptions): Flow;
   /**
    * Adds a field to each tuple: what the last step of another flow remembers of its group, null if there is nothing. That step is a
    * persistentAggregate, a count without a window, or a bolt with state. The tuples have to be grouped by the same values as there.

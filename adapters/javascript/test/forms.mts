@@ -54,7 +54,7 @@ const forms = [
   bolt(['x'], (t) => t.x, { tick: [1, ({ metrics }) => metrics.gauge('y', 3)], config: { debug: true } }),
   bolt({
     outputs: ['user', 'items'],
-    state: { items: () => [], seen: { ttl: 7200, make: () => 0 }, last: { ttl: 1 } },
+    state: { items: () => [], seen: { ttl: 7200, make: () => 0 }, last: { ttl: 1, version: 2, migrate: { 1: (old) => [old] } } },
     process({ item }, { key, state, emit }) {
       state.items.push(item);
       state.last = null;

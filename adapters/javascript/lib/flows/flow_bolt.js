@@ -32,9 +32,9 @@ function boltOf(last, planned) {
   /** @type {Map<object, Stage[]>} */
   const stages = new Map(); // by the prototype of the tuples, which those of a stream have in common
   let runStages = run;
-  return bolt({
+  const made = bolt({
     outputs: steps[steps.length - 1].emits,
-    ...(steps[0].op === 'persistent_aggregate' && { state: { value: () => null } }),
+    ...(steps[0].op === 'persistent_aggregate' && { state: { value: { make: () => null, ...steps[0].versions } } }),
     prepare(/** @type {BoltContext} */ { conf }) {
       if (conf[ORDERED_KEY]) runStages = inArrivalOrder();
     },
@@ -45,6 +45,8 @@ function boltOf(last, planned) {
       return runStages(found, [valuesOf(tuple)], ctx);
     },
   });
+  for (const state of made.states) state.at = steps[0].at;
+  return made;
 }
 
 /**

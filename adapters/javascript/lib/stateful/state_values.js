@@ -90,4 +90,4 @@ function isSame(value, back) {
   return Object.keys(value).every((name) => value[name] === undefined || isSame(value[name], back[name]));
 }
 
-module.exports = { StateValues, inspect };
+module.exports = { StateValues, inspect, isSame };

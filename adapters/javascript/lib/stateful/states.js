@@ -1,10 +1,12 @@
 'use strict';
 
 const { DefinitionError } = require('../errors');
+const position = require('../diagnostics/position');
 const { suggestion } = require('../diagnostics/spelling');
 const { StateValues } = require('./state_values');
 
-/** @import { CollectionOptions, StateClass, StateDeclaration } from '../index' */
+/** @import { CollectionOptions, StateClass, StateDeclaration, VersionOptions } from '../index' */
+/** @import { Place } from '../diagnostics/position' */
 
 /**
  * A state of a bolt.
@@ -16,10 +18,13 @@ const { StateValues } = require('./state_values');
  * @property {'list' | 'map' | 'set'} [collection] its kind, if it is stored entry by entry
  * @property {StateClass} [of] the class of its values, or of those of its entries
  * @property {StateValues} values
+ * @property {number} [version]
+ * @property {Record<number, (old: any) => unknown>} migrate the functions that convert a value, by the version that they read
+ * @property {Place} [at] where it is declared, if it has a version
  */
 
 const CONFIG_KEY = 'gstorm.state';
-const OPTIONS = ['ttl', 'make', 'of', 'collection'];
+const OPTIONS = ['ttl', 'make', 'of', 'collection', 'version', 'migrate'];
 const COLLECTIONS = ['list', 'map', 'set'];
 
 /**
@@ -37,8 +42,23 @@ function parse(declared) {
  * @param {State[]} states
  */
 function config(states) {
-  const options = states.map(({ name, ttl, collection }) => [name, { ...(ttl && { ttl }), ...(collection && { collection }) }]);
+  const options = states.map(({ name, ttl, collection, version, migrate }) => [
+    name,
+    { ...(ttl && { ttl }), ...(collection && { collection }), ...versionOptions({ version, migrate }) },
+  ]);
   return { [CONFIG_KEY]: Object.fromEntries(options) };
+}
+
+/**
+ * Returns the options that declare a version to gstorm, which checks the numbers. Throws a DefinitionError.
+ * @param {VersionOptions} options
+ */
+function versionOptions({ version, migrate = {} }) {
+  const isObject = typeof migrate === 'object' && migrate !== null && Object.getPrototypeOf(migrate) === Object.prototype;
+  if (!isObject || Object.entries(migrate).some(([from, call]) => !/^\d+$/.test(from) || typeof call !== 'function'))
+    throw new DefinitionError('migrate takes an object with a function for each earlier version: migrate: { 1: (old) => ... }');
+  const versions = Object.keys(migrate).map(Number);
+  return { ...(version !== undefined && { version }), ...(versions.length > 0 && { migrate: versions }) };
 }
 
 /**
@@ -52,7 +72,7 @@ function parseOne(name, state) {
   if (typeof state === 'function') return parseOne(name, { make: state });
   const unknown = Object.keys(state).find((option) => !OPTIONS.includes(option));
   if (unknown !== undefined) throw new DefinitionError(`unknown option ${unknown} of state ${name}${suggestion(unknown, OPTIONS)}`);
-  const { ttl, make = () => null, of, collection } = state;
+  const { ttl, make = () => null, of, collection, version, migrate = {} } = state;
   if (ttl !== undefined && !(ttl > 0)) throw new DefinitionError(`the ttl of state ${name} has to be a number of seconds, it is ${ttl}`);
   if (typeof make !== 'function') throw new DefinitionError(`make of state ${name} has to be a function`);
   if (collection !== undefined && !COLLECTIONS.includes(collection))
@@ -61,7 +81,8 @@ function parseOne(name, state) {
   if (collection === 'set' && of) throw new DefinitionError(`state ${name} is a set, which has only strings and integers: leave out of`);
   if (of !== undefined && !(typeof of?.fromState === 'function' && typeof of.prototype?.toState === 'function'))
     throw new DefinitionError(`state ${name}: the option of takes a class with a method toState and a static method fromState`);
-  return { name, json: JSON.stringify(name), ttl, make, of, collection, values: new StateValues(name, of) };
+  const at = version === undefined ? undefined : position.ofCaller();
+  return { name, json: JSON.stringify(name), ttl, make, of, collection, values: new StateValues(name, of), version, migrate, at };
 }
 
 /** @param {unknown} state */
@@ -75,7 +96,7 @@ const listState = (options) => ({ ...options, collection: /** @type {const} */ (
 /** @param {CollectionOptions} [options] */
 const mapState = (options) => ({ ...options, collection: /** @type {const} */ ('map') });
 
-/** @param {{ ttl?: number }} [options] */
+/** @param {{ ttl?: number } & VersionOptions} [options] */
 const setState = (options) => ({ ...options, collection: /** @type {const} */ ('set') });
 
-module.exports = { parse, config, listState, mapState, setState };
+module.exports = { parse, config, versionOptions, listState, mapState, setState };

@@ -11,6 +11,7 @@ if TYPE_CHECKING:
     from typing import Any, Callable, Sequence
 
     from gostorm.component import Component
+    from gostorm.state import Migrations
 
 
 class Flow:
@@ -119,10 +120,15 @@ class Flow:
         Behind an aggregate, these are the groups of the same window."""
         return self._after("top", [by], n=n)
 
-    def persistent_aggregate(self, function: Callable[..., Any], name: str) -> Flow:
+    def persistent_aggregate(self, function: Callable[..., Any], name: str, *, version: int | None = None,
+                             migrate: Migrations | None = None) -> Flow:
         """Keeps a value for each group, as a state of gstorm, and emits each new value. The function gets the value, None at
-        first, and the tuple, and returns the new value."""
-        return self._code("persistent_aggregate", function, [name])
+        first, and the tuple, and returns the new value. version, migrate: see State."""
+        from gostorm.state import version_options
+
+        flow = self._code("persistent_aggregate", function, [name])
+        flow._step.options, flow._step.migrate = version_options(version, migrate), migrate
+        return flow
 
     def state_query(self, other: Flow, name: str) -> Flow:
         """Adds a field to each tuple: what the last step of another flow remembers of its group, None if there is nothing. That

@@ -92,7 +92,12 @@ class Spec:
 
     def run(self, session: Session) -> int:
         """Runs a task of the component, from the handshake to the end, and returns the exit status."""
-        session.shake_hands(self.component_cls.gostorm_features())
+        session.shake_hands((*self.component_cls.gostorm_features(), "migrate"))
+        if session.has("migrate"):
+            from gostorm.state import states_of
+            from gostorm.stateful.migration_task import run_migrations
+
+            return run_migrations(session, states_of(self.component_cls))
         return self.component_cls.gostorm_task(session).run(self.new_component)  # type: ignore[no-any-return]
 
     def implementation(self) -> dict[str, Any]:

@@ -1,7 +1,7 @@
 """What bolts remember by key."""
 from __future__ import annotations
 
-from typing import Any, Callable, Generic, TypeVar, overload
+from typing import Any, Callable, Generic, Mapping, TypeVar, get_origin, overload
 
 from gostorm.errors import StateError
 from gostorm.protocol.wire_values import value_of
@@ -15,6 +15,9 @@ if TYPE_CHECKING:
     Key = Union[str, int, tuple[Any, ...]]
 
 T = TypeVar("T")
+
+# Functions that convert a stored value to the next version, by the version that they read.
+Migrations = Mapping[int, Callable[[Any], Any]]
 
 # Types whose values can't be changed, and come back as they were.
 FIXED = frozenset((str, int, float, bool, type(None)))
@@ -38,6 +41,9 @@ class State(Generic[T]):
     of: the class of the values, if they are not JSON; default: make. It is a dataclass, whose annotations say how its fields are
     converted, or has a method to_state and a class method from_state. For large collections see ListState, MapState and SetState.
 
+    version, migrate: the version of the values (default: 1), and for each earlier one a function that converts a stored value
+    to the next version: State(Total, version=2, migrate={1: lambda cents: Total(cents)}).
+
     If process raises, what it has changed is forgotten, and it gets the same tuple again. Other methods and threads can't use
     states. On an object that no gstorm runs, as in a unit test, a state is an attribute like any other.
     """
@@ -45,28 +51,36 @@ class State(Generic[T]):
     collection: str | None = None  # its kind, if it is stored entry by entry
 
     @overload
-    def __init__(self: State[Any], *, of: type, ttl: float | None = None) -> None: ...
+    def __init__(self: State[Any], *, of: type, ttl: float | None = None,
+                 version: int | None = None, migrate: Migrations | None = None) -> None: ...
 
     @overload
-    def __init__(self: State[Any], make: None = None, ttl: float | None = None) -> None: ...
+    def __init__(self: State[Any], make: None = None, ttl: float | None = None, *,
+                 version: int | None = None, migrate: Migrations | None = None) -> None: ...
 
     @overload
-    def __init__(self: State[list[Any]], make: type[list[Any]], ttl: float | None = None) -> None: ...
+    def __init__(self: State[list[Any]], make: type[list[Any]], ttl: float | None = None, *,
+                 version: int | None = None, migrate: Migrations | None = None) -> None: ...
 
     @overload
-    def __init__(self: State[dict[str, Any]], make: type[dict[Any, Any]], ttl: float | None = None) -> None: ...
+    def __init__(self: State[dict[str, Any]], make: type[dict[Any, Any]], ttl: float | None = None, *,
+                 version: int | None = None, migrate: Migrations | None = None) -> None: ...
 
     @overload
-    def __init__(self, make: Callable[[], T], ttl: float | None = None, *, of: type[T] | None = None) -> None: ...
+    def __init__(self, make: Callable[[], T], ttl: float | None = None, *, of: type[T] | None = None,
+                 version: int | None = None, migrate: Migrations | None = None) -> None: ...
 
-    def __init__(self, make: Any = None, ttl: float | None = None, *, of: Any = None) -> None:
+    def __init__(self, make: Any = None, ttl: float | None = None, *, of: Any = None,
+                 version: int | None = None, migrate: Migrations | None = None) -> None:
         if make is not None and not callable(make):
             raise TypeError(f"State takes a function that makes the value of a new key, such as State(lambda: {make!r})")
         self.make = make or _none
         self.ttl = ttl
         self.name = ""
         self.values = KeptValues()
-        self.conversion = conversion_of(make if of is None and is_convertible(make) else of)
+        self._declare_class(make if of is None and is_convertible(make) else of)
+        self.version, self.migrate = version, migrate or {}
+        self._version_options = version_options(version, migrate)
 
     def __set_name__(self, owner: type, name: str) -> None:
         self.name = name
@@ -93,7 +107,8 @@ class State(Generic[T]):
 
     def options(self) -> dict[str, Any]:
         """Returns the declaration for the host."""
-        return {name: value for name, value in (("ttl", self.ttl), ("collection", self.collection)) if value is not None}
+        options = {"ttl": self.ttl, "collection": self.collection, **self._version_options}
+        return {name: value for name, value in options.items() if value is not None}
 
     def text(self, value: Any, path: Callable[[], str]) -> str:
         """Returns a value, or that of a collection's entry, as JSON text. path: see KeptValues.text. Raises StateError."""
@@ -138,12 +153,24 @@ class State(Generic[T]):
 
         return property(get, put, lambda bolt: put(bolt, None))
 
+    def _declare_class(self, of: Any) -> None:
+        self.of: Any = get_origin(of) or of
+        self.conversion = conversion_of(of)
+
     def _outside(self, bolt: Any) -> dict[str, Any]:
         """Returns the attributes of a bolt that no task runs. Raises a StateError for all others."""
         if bolt._gostorm is not None:
             raise StateError(f"the state {self.name} belongs to the key of a tuple, so only process can use it")
         attributes: dict[str, Any] = vars(bolt)
         return attributes
+
+
+def version_options(version: int | None, migrate: Migrations | None) -> dict[str, Any]:
+    """Returns the options that declare a version to gstorm, which checks the numbers. Raises TypeError."""
+    given: Any = {} if migrate is None else migrate
+    if not isinstance(given, Mapping) or not all(type(old) is int and callable(function) for old, function in given.items()):
+        raise TypeError("migrate takes a dict with a function for each earlier version: migrate={1: lambda old: ...}")
+    return {**({} if version is None else {"version": version}), **({"migrate": sorted(given)} if given else {})}
 
 
 def states_of(component: type) -> dict[str, State[Any]]:

@@ -3,8 +3,8 @@ from __future__ import annotations
 
 from typing import Any, Callable, ClassVar, TypeVar, overload
 
-from gostorm.state import State
-from gostorm.stateful.conversion import conversion_of, is_convertible
+from gostorm.state import Migrations, State
+from gostorm.stateful.conversion import is_convertible
 from gostorm.stateful.stored import Stored
 from gostorm.stateful.stored_list import StoredList
 from gostorm.stateful.stored_map import StoredMap, StoredSet
@@ -20,9 +20,9 @@ class CollectionState(State[C]):
     stored: ClassVar[type[Stored]]
     default: Callable[[], Any] | None = None
 
-    def __init__(self, of: Any, ttl: float | None) -> None:
-        super().__init__(self._unattached, ttl)
-        self.conversion = conversion_of(of)
+    def __init__(self, of: Any, ttl: float | None, version: int | None = None, migrate: Migrations | None = None) -> None:
+        super().__init__(self._unattached, ttl, version=version, migrate=migrate)
+        self._declare_class(of)
 
     def __set__(self, bolt: Any, value: Any) -> None:
         self.__get__(bolt, type(bolt)).replace(value)
@@ -58,46 +58,53 @@ class ListState(CollectionState[StoredList[T]]):
                 self.items.append(tup.item)
 
     of: the class of the items, see State. ttl: the seconds after its last change at which the whole list expires.
+    version, migrate: see State. A migration gets the whole list.
     """
 
     collection, stored = "list", StoredList
 
     @overload
-    def __init__(self: ListState[Any], of: None = None, *, ttl: float | None = None) -> None: ...
+    def __init__(self: ListState[Any], of: None = None, *, ttl: float | None = None,
+                 version: int | None = None, migrate: Migrations | None = None) -> None: ...
 
     @overload
-    def __init__(self, of: type[T], *, ttl: float | None = None) -> None: ...
+    def __init__(self, of: type[T], *, ttl: float | None = None,
+                 version: int | None = None, migrate: Migrations | None = None) -> None: ...
 
-    def __init__(self, of: Any = None, *, ttl: float | None = None) -> None:
-        super().__init__(of, ttl)
+    def __init__(self, of: Any = None, *, ttl: float | None = None,
+                 version: int | None = None, migrate: Migrations | None = None) -> None:
+        super().__init__(of, ttl, version, migrate)
 
 
 class MapState(CollectionState[StoredMap[T]]):
     """A dict for each key. Its own keys are strings.
 
-    default: called for the value of a missing key, as in a defaultdict: MapState(default=int). of, ttl: see ListState.
+    default: called for the value of a missing key, as in a defaultdict: MapState(default=int). The others: see ListState.
     """
 
     collection, stored = "map", StoredMap
 
     @overload
     def __init__(self: MapState[Any], of: None = None, *, default: Callable[[], Any] | None = None,
-                 ttl: float | None = None) -> None: ...
+                 ttl: float | None = None, version: int | None = None, migrate: Migrations | None = None) -> None: ...
 
     @overload
-    def __init__(self, of: type[T], *, default: Callable[[], T] | None = None, ttl: float | None = None) -> None: ...
+    def __init__(self, of: type[T], *, default: Callable[[], T] | None = None, ttl: float | None = None,
+                 version: int | None = None, migrate: Migrations | None = None) -> None: ...
 
-    def __init__(self, of: Any = None, *, default: Any = None, ttl: float | None = None) -> None:
+    def __init__(self, of: Any = None, *, default: Any = None, ttl: float | None = None,
+                 version: int | None = None, migrate: Migrations | None = None) -> None:
         if default is not None and not callable(default):
             raise TypeError(f"default takes a function that makes the value of a missing key, such as lambda: {default!r}")
-        super().__init__(default if of is None and is_convertible(default) else of, ttl)
+        super().__init__(default if of is None and is_convertible(default) else of, ttl, version, migrate)
         self.default = default
 
 
 class SetState(CollectionState[StoredSet]):
-    """A set of strings and integers for each key, in the order of insertion. ttl: see ListState."""
+    """A set of strings and integers for each key, in the order of insertion. The options: see ListState."""
 
     collection, stored = "set", StoredSet
 
-    def __init__(self, *, ttl: float | None = None) -> None:
-        super().__init__(None, ttl)
+    def __init__(self, *, ttl: float | None = None,
+                 version: int | None = None, migrate: Migrations | None = None) -> None:
+        super().__init__(None, ttl, version, migrate)

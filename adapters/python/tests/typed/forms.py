@@ -124,6 +124,8 @@ class D6(Bolt):
     history = ListState(ttl=60)
     totals = MapState(Total, default=Total)
     seen = SetState()
+    versioned = State(Total, version=2, migrate={1: lambda old: Total()})
+    tags = SetState(version=2, migrate={1: str.split})
 
     def process(self, tup: Tuple) -> None:
         self.items.append(tup.item)

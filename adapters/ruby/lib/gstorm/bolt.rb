@@ -69,28 +69,30 @@ module Gstorm
       # bolt is grouped by: from Words, fields: :word. The block returns the value of a new key; without it that is nil, and nil
       # deletes a value. ttl: the seconds after which a value that isn't written is forgotten. See Stateful.
       # of: the class of the values, if they are not JSON: see Conversion.
-      def state(name, ttl: nil, of: nil, &first)
+      # version, migrate: the version of the values, and for each earlier one a lambda that converts a stored value to the next version:
+      # state :total, version: 2, migrate: { 1 => ->(cents) { { "cents" => cents } } }.
+      def state(name, ttl: nil, of: nil, version: nil, migrate: {}, &first)
         keep_state
-        declare_state(State.new(name.to_s, ttl, of), first)
+        declare_state(State.new(name.to_s, ttl, of).versioned(version: version, migrate: migrate), first)
       end
 
       # Declares a state that reads like an Array and is stored item by item, so that an update costs the same whatever its length. An
-      # assignment replaces the items. ttl: the seconds after its last change at which the whole list expires. of: see state.
-      def list_state(name, ttl: nil, of: nil)
+      # assignment replaces the items. ttl: the seconds after its last change at which the whole list expires. The others: see state.
+      def list_state(name, ttl: nil, of: nil, version: nil, migrate: {})
         keep_state
-        declare_collection(State.new(name.to_s, ttl, of, :list))
+        declare_collection(State.new(name.to_s, ttl, of, :list).versioned(version: version, migrate: migrate))
       end
 
       # Like list_state, for a Hash whose keys are Strings. The block returns the value of a missing key, which is then added.
-      def map_state(name, ttl: nil, of: nil, &default)
+      def map_state(name, ttl: nil, of: nil, version: nil, migrate: {}, &default)
         keep_state
-        declare_collection(State.new(name.to_s, ttl, of, :map, default))
+        declare_collection(State.new(name.to_s, ttl, of, :map, default).versioned(version: version, migrate: migrate))
       end
 
       # Like list_state, for a Set of Strings and Integers.
-      def set_state(name, ttl: nil)
+      def set_state(name, ttl: nil, version: nil, migrate: {})
         keep_state
-        declare_collection(State.new(name.to_s, ttl, nil, :set))
+        declare_collection(State.new(name.to_s, ttl, nil, :set).versioned(version: version, migrate: migrate))
       end
 
       # Defines a handler that a timer calls. Other handlers set the timer, which belongs to their key: timer :abandoned, after: 1800. The

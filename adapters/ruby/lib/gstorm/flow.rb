@@ -86,8 +86,13 @@ module Gstorm
     def top(number, by:) = after(:top, [by], { n: number })
 
     # Keeps a value for each group, as a state of gstorm, and emits each new value. The block gets the value, nil at first, and the tuple,
-    # and returns the new value.
-    def persistent_aggregate(name, &block) = code(:persistent_aggregate, [name], block)
+    # and returns the new value. version, migrate: see Bolt.state.
+    def persistent_aggregate(name, version: nil, migrate: {}, &block)
+      require "gstorm/stateful/state"
+      flow = code(:persistent_aggregate, [name], block, State.version_options(version, migrate))
+      flow.step.versions = { version: version, migrate: migrate }
+      flow
+    end
 
     # Adds a field to each tuple: what the last step of another flow remembers of its group, nil if there is nothing. That step is a
     # persistent_aggregate, a count without a window, or a bolt with state. The tuples have to be grouped by the same values as there.
@@ -119,10 +124,10 @@ module Gstorm
       Flow.new(@topology, @topology.flow_steps.add(op, from, fields, options, definition: definition, &block))
     end
 
-    def code(op, fields, block)
+    def code(op, fields, block, options = {})
       raise DefinitionError, "#{op} needs a block" unless block
 
-      after(op, fields, &block)
+      after(op, fields, options, &block)
     end
   end
 end

@@ -85,4 +85,7 @@ def bolt_of(last: Step, planned: list[dict[str, Any]], name: str) -> Spec:
     for step, plan in zip(steps, planned):
         step.fields = plan["emits"]
     base = PersistentBolt if steps[0].kind == "persistent_aggregate" else FlowBolt
-    return Spec(type(steps[0].kind, (base,), {"gostorm_steps": steps, "outputs": last.fields}), "bolt", name)
+    attributes: dict[str, Any] = {"gostorm_steps": steps, "outputs": last.fields}
+    if base is PersistentBolt:
+        attributes["value"] = State(version=steps[0].options.get("version"), migrate=steps[0].migrate)
+    return Spec(type(steps[0].kind, (base,), attributes), "bolt", name)

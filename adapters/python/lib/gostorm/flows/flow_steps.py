@@ -11,6 +11,7 @@ if TYPE_CHECKING:
     from typing import Any, Callable, Sequence
 
     from gostorm.spec import Spec
+    from gostorm.state import Migrations
     from gostorm.topology import Topology
 
 # The steps that no topology has yet. The next one that is declared gets them.
@@ -29,6 +30,7 @@ class Step:
         self.options = options or {}
         self.function = function
         self.spec = spec
+        self.migrate: Migrations | None = None  # of the state of a persistent_aggregate
         self.at = Position.of_caller()
         self.path = ""  # the calls that lead to it
         self.key = ""  # it does not depend on the order of unrelated calls

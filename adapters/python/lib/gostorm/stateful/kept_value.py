@@ -21,15 +21,24 @@ class KeptValues:
 
     def text(self, value: Any, path: Callable[[], str]) -> str:
         """Returns a value as JSON text. path: returns what has the value, for errors. Raises StateError."""
-        try:
-            text = text_of(value, path)
-        except EmitError as error:
-            raise StateError(str(error)) from None
         if self._checks:
             self._checks -= 1
-            for difference in _differences(value, value_of(text), ""):
-                raise StateError(f"{path()}{difference}; gstorm keeps it as JSON")
-        return text
+            return checked_text(value, path)
+        try:
+            return text_of(value, path)
+        except EmitError as error:
+            raise StateError(str(error)) from None
+
+
+def checked_text(value: Any, path: Callable[[], str]) -> str:
+    """Does what KeptValues.text does, and always reads the value back."""
+    try:
+        text = text_of(value, path)
+    except EmitError as error:
+        raise StateError(str(error)) from None
+    for difference in _differences(value, value_of(text), ""):
+        raise StateError(f"{path()}{difference}; gstorm keeps it as JSON")
+    return text
 
 
 def _differences(value: Any, back: Any, place: str) -> Iterator[str]:

@@ -20,11 +20,11 @@ module Gstorm
         recorded = [last]
         recorded.unshift(recorded[0].from[0]) while recorded.size < planned.size
         steps = recorded.zip(planned).map { |step, plan| Step.new(step.op, step.names, step.block, plan["emits"], plan["source"]) }
-        Class.new(self).tap { |made| made.take(steps) }
+        Class.new(self).tap { |made| made.take(steps, recorded[0].versions) }
       end
 
-      def take(steps)
-        state(:value) if steps[0].kind == :persistent_aggregate
+      def take(steps, versions = {})
+        state(:value, **versions) if steps[0].kind == :persistent_aggregate
         @steps = steps
         @name = steps[0].kind.to_s
         output_fields(*steps.last.fields)

@@ -7,10 +7,10 @@ module Gstorm
   # The recorded calls of a topology's flows. gstorm makes components of them; spec/flows.md has the protocol.
   class FlowSteps
     # One call. from: the steps of the flow that was called and of those in the arguments. definition: the component of stream and to.
-    # path: the calls that lead to it.
+    # path: the calls that lead to it. versions: the options of the state of a persistent_aggregate.
     class Step
       attr_reader :op, :from, :names, :options, :definition, :block, :at, :path
-      attr_accessor :key
+      attr_accessor :key, :versions
 
       def initialize(op, from, names, options, definition: nil, &block)
         @op = op

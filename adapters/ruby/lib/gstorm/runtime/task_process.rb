@@ -34,12 +34,12 @@ module Gstorm
       rescue ScriptError, StandardError, SystemStackError => e
         failure = e
       end
-      @session.handshake(failure ? [] : definition.features)
+      @session.handshake(failure ? [] : definition.features + ["migrate"])
       return fail_with(failure) if failure
 
       Yjit.start(@session.config)
       prepare_exits
-      run_task(definition)
+      @session.feature?("migrate") ? run_migrations(definition) : run_task(definition)
     rescue Hangup
       0
     end
@@ -52,6 +52,11 @@ module Gstorm
       file.load
       components = FileComponents.new(file, @options)
       plan ? components.of_flow(@options.component, plan) : components.find(@options.component)
+    end
+
+    def run_migrations(definition)
+      require "gstorm/stateful/migration_task"
+      MigrationTask.new(@session, definition.clazz.states).run
     end
 
     def run_task(definition)

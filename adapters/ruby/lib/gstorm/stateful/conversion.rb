@@ -21,6 +21,9 @@ module Gstorm
       @declared = Conversion.declared?(of)
     end
 
+    # Whether a value is an object of the class.
+    def of?(value) = value.is_a?(@of)
+
     # Raises a TypeError for an object of another class.
     def dump(value)
       raise TypeError, "it is no #{@of}" unless @declared ? value.is_a?(@of) : value.instance_of?(@of)

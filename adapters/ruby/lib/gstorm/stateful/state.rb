@@ -22,6 +22,18 @@ module Gstorm
     # collection: the subclass of Stored, or nil. default: a Proc that returns the value of a map's missing key, or nil.
     attr_reader :collection, :default
 
+    # version: nil for 1. migrations: what converts a value to the next version, by the version that it reads.
+    attr_reader :version, :migrations
+
+    # Returns the options that declare a version to gstorm, which checks the numbers. Raises a DefinitionError.
+    def self.version_options(version, migrate)
+      unless migrate.is_a?(Hash) && migrate.all? { |from, migration| from.is_a?(Integer) && migration.respond_to?(:call) }
+        raise DefinitionError, "migrate takes a Hash with a lambda for each earlier version: migrate: { 1 => ->(old) { ... } }"
+      end
+
+      { "version" => version, "migrate" => (migrate.keys.sort if migrate.any?) }.compact
+    end
+
     # of: the class of the values. kind: :list, :map or :set for a collection.
     def initialize(name, ttl, of = nil, kind = nil, default = nil)
       @name = name
@@ -33,11 +45,20 @@ module Gstorm
       @collection = kind && Gstorm.const_get("Stored#{kind.capitalize}")
       @default = default
       @checked = 0
+      versioned
       @json = JSON::State.new(max_nesting: MAX_DEPTH)
     end
 
+    # Gives the state a version and migrations, and returns it.
+    def versioned(version: nil, migrate: {})
+      @version_options = State.version_options(version, migrate)
+      @version = version
+      @migrations = migrate
+      self
+    end
+
     # Its options, as the configuration has them.
-    def config = { "ttl" => @ttl, "collection" => @kind&.name }.compact
+    def config = { "ttl" => @ttl, "collection" => @kind&.name, **@version_options }.compact
 
     # Returns a value as JSON text.
     def text(value) = @json.generate(@conversion ? @conversion.dump(value) : value)
