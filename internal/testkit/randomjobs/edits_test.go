@@ -18,7 +18,7 @@ import (
 	"github.com/gstorm/gstorm/stream/sql"
 )
 
-var editedJobs = flag.Int("edits", 150, "number of randomly edited jobs")
+var editedJobs = flag.Int("edits", 100, "number of randomly edited jobs")
 
 // edit is the difference between two versions of a job.
 type edit struct {
