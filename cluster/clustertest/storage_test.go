@@ -131,7 +131,7 @@ func (s *storage) checkpoint(t *fsm.Topology, worker *machine) {
 		return
 	}
 	s.number++
-	c := &fsm.Commit{Topology: t.ID, After: kept.Number, Number: s.number}
+	c := &fsm.Commit{Topology: t.ID, After: kept.Number, Number: s.number, ByHolder: true}
 	for _, m := range to {
 		if w.reaches(to[0], m) {
 			s.write(m, t.ID, s.number)

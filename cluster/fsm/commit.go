@@ -28,9 +28,13 @@ type Commit struct {
 	Shape    uint64   `json:"shape,omitempty"`
 	// Only says that Nodes replace the holders of the commit Number, which must be the last one.
 	Only bool `json:"only,omitempty"`
+	// ByHolder says that a new commit counts only if the first of Nodes holds the one before. Otherwise a commit that is in flight while the
+	// replicas move could put the state back on a node that may leave.
+	ByHolder bool `json:"by_holder,omitempty"`
 }
 
 // replicasProtocol is the protocol that introduced Commit.Only. Older agents would ignore the field, and get another state.
+// They ignore Commit.ByHolder too, so it has no effect while they may keep the log.
 const replicasProtocol = 7
 
 // BehindError says that a commit does not follow the last one.
@@ -70,6 +74,8 @@ func (c *Commit) apply(s *State) error {
 				after.Nodes = append(after.Nodes, node)
 			}
 		}
+	case c.ByHolder && s.Protocol >= replicasProtocol && len(before.Nodes) > 0 && len(c.Nodes) > 0 && !slices.Contains(before.Nodes, c.Nodes[0]):
+		return &BehindError{c.Topology}
 	case c.After == before.Number, len(before.Nodes) == 0 && c.Number > before.Number:
 		after.Number, after.Nodes = c.Number, c.Nodes
 	default:

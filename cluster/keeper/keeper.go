@@ -197,7 +197,7 @@ func (k *Keeper) Commit(ctx context.Context, r *Record) error {
 		return err
 	}
 	r.Stored = stored
-	return k.options.Cluster.Decide(ctx, &fsm.Commit{Topology: r.Topology, After: r.After, Number: r.Number, Nodes: nodes})
+	return k.options.Cluster.Decide(ctx, &fsm.Commit{Topology: r.Topology, After: r.After, Number: r.Number, Nodes: nodes, ByHolder: true})
 }
 
 // follows returns nil if a commit follows the last one that this node has, or is that one.
@@ -348,7 +348,7 @@ func (k *Keeper) settle(ctx context.Context, h *held) (*fsm.Kept, error) {
 	case number == kept.Number && !recovered:
 		return kept, nil
 	case number > before && before == kept.Number, recovered && number >= kept.Number:
-		err := k.options.Cluster.Decide(ctx, &fsm.Commit{Topology: h.topology, After: kept.Number, Number: number, Nodes: []string{k.options.Node}})
+		err := k.options.Cluster.Decide(ctx, &fsm.Commit{Topology: h.topology, After: kept.Number, Number: number, Nodes: []string{k.options.Node}, ByHolder: true})
 		if errors.As(err, new(*fsm.BehindError)) {
 			return nil, ErrNotHere
 		}

@@ -10,6 +10,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/gstorm/gstorm/cluster/fsm"
 )
 
 // started returns a topology whose first commit is on n1 and n2.
@@ -136,6 +138,21 @@ func TestANodeThatIsBehindOverwritesNoReplica(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestACommitInFlightDoesNotUndoAMove(t *testing.T) {
+	p := started(t, 3)
+	r := &Record{Topology: "carts-1", After: p.number, Number: p.number + 1}
+	if err := p.nodes["n1"].Append(r); err != nil { // its decision is delayed
+		t.Fatal(err)
+	}
+	p.replicate("n2", "n2", "n3")
+	p.stop("n2")
+	p.stop("n3")
+	if err := p.nodes["n1"].Commit(t.Context(), r); !errors.As(err, new(*fsm.BehindError)) {
+		t.Errorf("the commit of a former holder ends with %v", err)
+	}
+	p.wantHolders("after the late commit", "n2", "n3")
 }
 
 func TestAStaleCopyStaysUntilTwoHoldersConfirm(t *testing.T) {

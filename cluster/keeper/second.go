@@ -229,7 +229,7 @@ func (k *Keeper) copyAll(ctx context.Context, h *held, f *follower, missing *bac
 	}
 	limited, cancel := context.WithTimeout(ctx, k.options.CopyWithin)
 	defer cancel()
-	c := &fsm.Commit{Topology: h.topology, After: before, Number: last, Nodes: []string{k.options.Node, f.node}}
+	c := &fsm.Commit{Topology: h.topology, After: before, Number: last, Nodes: []string{k.options.Node, f.node}, ByHolder: true}
 	if err := k.options.Cluster.Decide(limited, c); err != nil {
 		k.options.Logger.Debug("a second node has the state, and is a replica from the next checkpoint on", slog.String("topology", h.topology), "error", err)
 	}
