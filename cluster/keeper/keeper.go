@@ -59,6 +59,8 @@ type Options struct {
 	// was replaced by a copy, or removed as stale. Both must return soon, and may be nil.
 	Stored   func(topology string, number uint64, changes []byte)
 	Replaced func(topology string)
+	// Shunned reports whether a node is being vacated, as of the last call of Cluster.Kept. It may be nil.
+	Shunned func(node string) bool
 	// CopyWithin limits how long a small commit waits for the second node; a large one has state.TimeFor more. 0: 5 s.
 	CopyWithin time.Duration
 	// StaleAfter is how long Clean leaves a copy that is no replica after its last use, because the command that makes it one may be in flight.

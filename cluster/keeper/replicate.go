@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"time"
 
 	"github.com/gstorm/gstorm/cluster/fsm"
 )
@@ -64,6 +65,7 @@ func (k *Keeper) switchTo(ctx context.Context, h *held, nodes []string, begin bo
 	if err != nil {
 		return nil, err
 	}
+	h.followers.at = time.Time{} // the next commit finds the holders in the log
 	others := k.notHere(nodes)
 	for _, node := range others {
 		last, err := uint64(0), error(nil)
@@ -91,7 +93,7 @@ func (k *Keeper) switchTo(ctx context.Context, h *held, nodes []string, begin bo
 	if len(others) < len(nodes) {
 		nodes = append([]string{k.options.Node}, others...) // the first holder is the one that receives the commits
 	}
-	h.followers.keep(func(*follower) bool { return false }) // the next commit finds the holders in the log
+	h.followers.keep(func(*follower) bool { return false })
 	return nil, k.options.Cluster.Decide(ctx, &fsm.Commit{Topology: h.topology, After: kept.Number, Number: kept.Number, Nodes: nodes, Only: true})
 }
 

@@ -72,13 +72,16 @@ func TestTheFormerHoldersGetTheCommitsUntilAMoveHasEnded(t *testing.T) {
 		p.mustCommit()
 		from := p.holders()[0]
 		stays := map[string]string{"n1": "n2", "n2": "n1"}[from]
+		p.replicate(from, "n1", "n2") // moves may follow each other without a commit
+		p.nodes[stays].options.Shunned = func(node string) bool { return node == from }
+		p.nodes[stays].lead = map[string]string{} // a worker starts there
 		p.copyEnds = make(chan struct{})
 		moved := make(chan error)
 		go func() { moved <- p.nodes[from].Replicate(t.Context(), "carts-1", []string{stays, "n3"}) }()
 		synctest.Wait()
 		for number := p.number; p.number < number+3; p.number++ {
 			p.history[p.number+1] = version{p.number, p.history[p.number].values}
-			if err := p.nodes[from].Store(t.Context(), &Record{Topology: "carts-1", After: p.number, Number: p.number + 1}); err != nil {
+			if err := p.nodes[stays].Store(t.Context(), &Record{Topology: "carts-1", After: p.number, Number: p.number + 1}); err != nil {
 				t.Fatal(err)
 			}
 			p.wantHolders("during the copy", "n1", "n2")

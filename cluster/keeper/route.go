@@ -31,8 +31,12 @@ func (k *Keeper) Store(ctx context.Context, r *Record) error {
 	case kept.Number == 0:
 		return k.commitAt(ctx, k.options.Node, r)
 	}
+	nodes := k.ownFirst(kept.Nodes)
+	if len(nodes) > 0 && k.options.Shunned != nil && k.options.Shunned(kept.Nodes[0]) {
+		nodes = kept.Nodes // it is copying the state to its successor, which catches up only with the commits that it receives
+	}
 	var failed error
-	for _, node := range k.ownFirst(kept.Nodes) {
+	for _, node := range nodes {
 		if node == last {
 			continue // it comes again with the next attempt
 		}

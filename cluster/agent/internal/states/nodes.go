@@ -64,6 +64,13 @@ func (n *stateNodes) Others(topology string) []string {
 	return others
 }
 
+// isShunned implements keeper.Options.Shunned.
+func (n *stateNodes) isShunned(node string) bool {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return slices.Contains(n.shunned, node)
+}
+
 // Name implements keeper.Cluster.
 func (n *stateNodes) Name(node string) string { return cmp.Or(n.member.AgentInfo(node).Name, node) }
 

@@ -37,9 +37,10 @@ type States struct {
 // New returns the states of a member. builtins and newBuiltin are those of agent.Options. The caller calls Close.
 func New(me *member.Member, builtins gstorm.Builtins, newBuiltin views.Builtin) *States {
 	v := &viewTables{member: me, builtins: builtins, newBuiltin: newBuiltin, open: map[stateID]*viewTable{}}
+	nodes := &stateNodes{member: me}
 	v.keeper = keeper.New(keeper.Options{
-		Folder: filepath.Join(me.Data, "state"), Node: me.ID, Cluster: &stateNodes{member: me}, Logger: me.Log, Stored: v.stored, Replaced: v.replaced,
-		StaleAfter: pace.Of(staleAfter),
+		Folder: filepath.Join(me.Data, "state"), Node: me.ID, Cluster: nodes, Logger: me.Log, Stored: v.stored, Replaced: v.replaced,
+		Shunned: nodes.isShunned, StaleAfter: pace.Of(staleAfter),
 	})
 	return &States{member: me, keeper: v.keeper, views: v}
 }
