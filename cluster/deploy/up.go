@@ -165,7 +165,7 @@ func (d *Deployment) leftovers(ctx context.Context, machines []*machine, prune b
 	}
 	for _, h := range left {
 		if !prune {
-			d.Say("%s (%s) is not in %s any more, and was not changed: --prune removes it from the cluster", h.Name, h.SSH.destination(h), d.File.Path)
+			d.Say("%s (%s) is not in %s any more, and nothing was deleted: --prune removes it from the cluster", h.Name, h.SSH.destination(h), d.File.Path)
 			continue
 		}
 		if err := d.prune(ctx, machines, h); err != nil {
@@ -191,7 +191,11 @@ func (d *Deployment) prune(ctx context.Context, machines []*machine, h *Host) er
 		d.Say("%s: moving its workers and state to other hosts", h.Name)
 		limited, cancel := context.WithTimeoutCause(ctx, d.Wait, fmt.Errorf(
 			"it still has workers or state after %v, and was not changed: gstorm drain %s shows what is left; run this again when that has ended", d.Wait, h.Name))
-		_, err := d.ask(limited, machines[i], "", member.ID)
+		node := h.Name
+		if len(slices.DeleteFunc(slices.Clone(list), func(m api.Member) bool { return m.Name != h.Name })) > 1 {
+			node = member.ID // the machine was set up again
+		}
+		_, err := d.ask(limited, machines[i], "", node)
 		cancel()
 		if err != nil {
 			return err

@@ -185,6 +185,13 @@ func (d *deployed) pid(i int) string {
 	return strings.TrimSpace(string(text))
 }
 
+// countedWords is a topology with state that needs no interpreter.
+const countedWords = `name: counts
+spouts: [{id: words, builtin: generate, options: {rate: 10, fields: [{word: {min: 1, max: 5}}]}}]
+bolts: [{id: count, builtin: count, options: {by: word}}]
+streams: [{from: words, to: count, grouping: {type: FIELDS, args: [word]}}]
+`
+
 // TestDeployBySSH takes a cluster through its life on hosts that a real sshd leads to.
 func TestDeployBySSH(t *testing.T) {
 	t.Parallel()
@@ -226,9 +233,19 @@ func TestDeployBySSH(t *testing.T) {
 	d.secret()
 
 	// What it says to people holds.
-	members := exec.Command("sh", "-c", hints(stdout)+"\n"+deploy.Quote(d.gstorm)+" members --json")
+	variables := hints(stdout)
+	members := exec.Command("sh", "-c", variables+"\n"+deploy.Quote(d.gstorm)+" members --json")
 	if out, err := members.CombinedOutput(); err != nil || !bytes.Contains(out, []byte(`"n2"`)) {
 		t.Errorf("%v: %s", err, out)
+	}
+
+	gstorm := func(arguments string) string {
+		t.Helper()
+		out, err := exec.Command("sh", "-c", variables+"\n"+deploy.Quote(d.gstorm)+" "+arguments).CombinedOutput()
+		if err != nil {
+			t.Fatalf("gstorm %s: %v\n%s", arguments, err, out)
+		}
+		return string(out)
 	}
 
 	// Only what has to be is started again.
@@ -248,8 +265,24 @@ func TestDeployBySSH(t *testing.T) {
 	d.write(1)
 	_, stderr = d.run(0, "up")
 	d.contains(stderr, "n2 (127.0.0.1:", "is not in "+d.file+" any more")
+
+	// It keeps its data as long as no other host can take its state.
+	counts := filepath.Join(t.TempDir(), "counts.yaml")
+	if err := os.WriteFile(counts, []byte(countedWords), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	gstorm("submit " + deploy.Quote(counts))
+	(&harness.Cluster{TB: t, Program: d.gstorm}).Until("there is a checkpoint", func() bool { return strings.Contains(gstorm("status counts"), "replicas of the state") })
+	gstorm("drain n1")
+	_, stderr = d.run(1, "up", "--prune")
+	d.contains(stderr, "n2 could not be removed", "no other node can take a replica")
+	if files, _ := filepath.Glob(filepath.Join(d.dir, "m2", "data", "state", "counts-*")); len(files) == 0 {
+		t.Error("n2 has no state")
+	}
+	gstorm("drain n1 --undo")
 	_, stderr = d.run(0, "up", "--prune")
 	d.contains(stderr, "n2: removed from the cluster")
+	d.contains(gstorm("state counts"), "checkpoint")
 	stdout, _ = d.run(0, "status")
 	d.contains(stdout, "running  alive   leader")
 
