@@ -157,13 +157,15 @@ func (l *Loop) handover(state *fsm.State, id string) (h api.Handover, err error)
 	v := l.replicas(state)
 	for _, d := range l.mover.Duties(v, id) {
 		held := api.HeldState{ID: d.ID, Name: stateName(state, d.ID), Others: d.Others, Moving: d.Moving}
-		switch holders := state.Commits[d.ID].Nodes; {
+		holders := state.Commits[d.ID].Nodes
+		outdated := slices.DeleteFunc(slices.Clone(holders), func(node string) bool { return !v.Nodes[node].Outdated })
+		switch {
 		case d.Moving:
 			_, held.Problem = l.mover.Progress(d.ID)
 		case !slices.ContainsFunc(holders, func(node string) bool { return v.Nodes[node].Runs() }):
 			held.Problem = "no node with it is reachable: " + wayOut(state, d.ID)
-		case slices.ContainsFunc(holders, func(node string) bool { return v.Nodes[node].Outdated }):
-			held.Problem = "the agents of " + nodeNames(state, holders) + " must be upgraded before they can move it"
+		case len(outdated) > 0:
+			held.Problem = "it can't move before gstorm is upgraded on " + nodeNames(state, outdated)
 		default:
 			held.Problem = "no other node can take a replica: add a node, free disk space, or undo a drain"
 		}
