@@ -19,7 +19,8 @@ func (l *Loop) finish(ctx context.Context, state *fsm.State, c *fsm.Remove) {
 	if limits.KeepEnded > 0 {
 		c.Since = c.At.Add(-limits.KeepEnded)
 	}
-	if state.HasCheckpoint(c.ID) && l.member.CanSave() {
+	// Older agents that do not keep the log are no obstacle: they ask the leader which directories they may remove.
+	if state.HasCheckpoint(c.ID) && l.member.Consensus.Understood(&fsm.Remove{Save: true}) == nil {
 		c.Save, c.Expires = true, l.member.SavepointExpiry()
 	}
 	t := state.Topologies[c.Name]

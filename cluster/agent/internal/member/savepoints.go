@@ -14,7 +14,7 @@ func (me *Member) SavepointExpiry() time.Time {
 	return time.Time{}
 }
 
-// CanSave reports whether all agents know savepoints. Until then, topologies end and change without them.
+// CanSave reports whether all agents know savepoints. Until then, topologies are upgraded without them.
 func (me *Member) CanSave() bool {
 	c := &fsm.Transitioned{}
 	return me.Outdated(c) == nil && me.Consensus.Understood(c) == nil
