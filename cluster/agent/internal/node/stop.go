@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log/slog"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/gstorm/gstorm/cluster/api"
@@ -39,8 +40,17 @@ func (n *Node) Stop(ctx context.Context, handOver bool, limit time.Duration, now
 	case n.changed <- struct{}{}:
 	default:
 	}
+	var watching sync.WaitGroup
+	defer watching.Wait()
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
+	watching.Go(func() {
+		select {
+		case <-now:
+			cancel()
+		case <-ctx.Done():
+		}
+	})
 	waits := ""
 	for heard := time.Now(); ctx.Err() == nil && time.Since(heard) < patience; {
 		asking, cancel := context.WithTimeout(ctx, patience)
@@ -61,8 +71,7 @@ func (n *Node) Stop(ctx context.Context, handOver bool, limit time.Duration, now
 		}
 		select {
 		case <-time.After(stopPolling):
-		case <-now:
-			patience = 0
+		case <-ctx.Done():
 		}
 	}
 	if handOver || waits != "" {
