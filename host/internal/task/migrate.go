@@ -151,7 +151,7 @@ func (m *migration) run(ctx context.Context) error {
 	}
 	m.values.Finish()
 	log.Info("the state is migrated; the next checkpoint stores it", slog.Int64("values", m.done.Load()), slog.Int("deleted", m.deleted),
-		slog.Duration("took", time.Since(began).Round(time.Millisecond)))
+		slog.String("took", time.Since(began).Round(time.Millisecond).String()))
 	return nil
 }
 
