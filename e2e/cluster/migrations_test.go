@@ -39,7 +39,9 @@ func TestAnUpgradeMigratesStateOrRollsBack(t *testing.T) {
 		return path
 	}
 	lines := write("lines", "a\nb\nc\nd\ne\nf\nf\n")
-	job := func(options string, tasks int) string { return write("job.rb", fmt.Sprintf(countingJob, options, tasks, lines)) }
+	job := func(options string, tasks int) string {
+		return write("job.rb", fmt.Sprintf(countingJob, options, tasks, lines))
+	}
 	has := func(unit int) func() bool {
 		return func() bool {
 			stdout, _, _ := c.Run("state", "job", "counts", "--topology", "--json")
