@@ -160,8 +160,6 @@ func (s State[T]) sink(out *Collector) StateSink {
 // AnyState is a State, ListState, MapState or SetState of any type.
 type AnyState interface {
 	declare() (name string, options map[string]any, err error)
-	// fits returns an error unless the JSON text of a whole value or collection has the type of the state.
-	fits(text json.RawMessage) error
 }
 
 func (s State[T]) declare() (name string, options map[string]any, err error) {

@@ -68,6 +68,12 @@ func decodeWhole[T any](text json.RawMessage) (value T, err error) {
 	return value, nil
 }
 
+// typedState is implemented by the states of this package.
+type typedState interface {
+	// fits returns an error unless the JSON text of a whole value or collection has the type of the state.
+	fits(text json.RawMessage) error
+}
+
 func fits[T any](text json.RawMessage) error {
 	_, err := decodeWhole[T](text)
 	return err
@@ -106,7 +112,9 @@ func (v versioned) addTo(options map[string]any) (map[int]Migration, error) {
 		case twice:
 			return nil, fmt.Errorf("there are two migrations from version %d", m.from)
 		case m.from+1 == v.version:
-			m.check = v.fits
+			if typed, ok := v.AnyState.(typedState); ok {
+				m.check = typed.fits
+			}
 		}
 		all[m.from] = m
 	}
