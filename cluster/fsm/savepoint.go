@@ -44,7 +44,7 @@ const (
 	Imported  Reason = "imported"  // from a file or a backup
 )
 
-// MostAutomatic is how many savepoints of a name are kept that no user has requested or imported.
+// MostAutomatic is how many savepoints of a name are kept for each reason, other than Requested and Imported.
 const MostAutomatic = 10
 
 // Transition is what has to be done with the state of a topology before another worker starts. The leader does it when no worker
@@ -99,7 +99,7 @@ func (p *Savepoint) automatic() bool { return p.Reason != Requested && p.Reason 
 // Expired returns the sorted IDs of the savepoints that are to be deleted at a time: those that have expired, and automatic ones beyond
 // MostAutomatic. It leaves out those that a topology is about to start from.
 func (s *State) Expired(now time.Time) []string {
-	expired, newer := map[string]bool{}, map[string]int{}
+	expired, newer := map[string]bool{}, map[[2]string]int{}
 	for id, p := range s.Savepoints {
 		if !p.Expires.IsZero() && !now.Before(p.Expires) {
 			expired[id] = true
@@ -109,7 +109,8 @@ func (s *State) Expired(now time.Time) []string {
 		if !p.automatic() {
 			continue
 		}
-		if newer[p.Topology]++; newer[p.Topology] > MostAutomatic {
+		group := [2]string{p.Topology, string(p.Reason)} // upgrades must not push out the savepoint of a kill
+		if newer[group]++; newer[group] > MostAutomatic {
 			expired[p.ID] = true
 		}
 	}

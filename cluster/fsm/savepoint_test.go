@@ -35,6 +35,7 @@ func TestWhichSavepointsExpire(t *testing.T) {
 		s.putKept(id, &Kept{Number: 1})
 	}
 	add("requested", "a", Requested, time.Time{})
+	add("killed", "a", Reason(ByKill), now.Add(time.Hour))
 	add("other name", "b", Upgraded, now.Add(time.Hour))
 	add("expired", "b", Upgraded, now)
 	add("in use", "b", Upgraded, now)

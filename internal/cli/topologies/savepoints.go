@@ -174,7 +174,11 @@ func (g *group) tellChanged(ctx context.Context, ask *api.Client, name string) {
 		if p.Resumed != nil && *p.Resumed == (fsm.Resumed{ID: t.ID, Version: t.Version}) {
 			g.env.Note(fmt.Sprintf("gstorm: %s is back at the state of version %d; %s", name, p.Version, p.Header().Notice()))
 		} else if p.TopologyID == t.ID && p.Version == t.Version-1 && p.Reason == fsm.Upgraded {
-			g.env.Note(fmt.Sprintf("gstorm: the state of version %d is kept as savepoint %s %s: gstorm rollback %s --to %[1]d --with-state returns to it", p.Version, p.ID, p.Until(), name))
+			g.env.Note(fmt.Sprintf("gstorm: the state of version %d is kept as savepoint %s %s, or for %d more changes: gstorm rollback %s --to %[1]d --with-state returns to it",
+				p.Version, p.ID, p.Until(), fsm.MostAutomatic-1, name))
 		}
+	}
+	if err == nil && t.Stateful && !slices.ContainsFunc(list, func(p api.Savepoint) bool { return p.TopologyID == t.ID && p.Reason == fsm.Upgraded }) {
+		g.env.Note("gstorm: there is no savepoint of the previous version: it had no checkpoint, or some agents are too old for savepoints")
 	}
 }
