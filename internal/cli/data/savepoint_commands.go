@@ -16,6 +16,7 @@ import (
 
 	"github.com/gstorm/gstorm/cluster/api"
 	"github.com/gstorm/gstorm/internal/cli/command"
+	"github.com/gstorm/gstorm/internal/service/bucket"
 	"github.com/gstorm/gstorm/internal/service/savepoint"
 )
 
@@ -25,7 +26,7 @@ func (g *group) savepointCommand() *cli.Command {
 		Name: "savepoint", Usage: "create, list, export and delete savepoints",
 		Description: `A savepoint is a checkpoint that is kept: the state of all bolts, the offsets of all spouts, and the tuples in flight. gstorm run and
 gstorm submit start from one with --from-savepoint, also under another name or on another cluster. gstorm kill and gstorm upgrade
-leave one by themselves. DIR is the directory of gstorm run --state, and NAME a topology of the cluster.
+leave one by themselves. DIR is the directory or the s3:// URL of gstorm run --state, and NAME a topology of the cluster.
 
    gstorm savepoint create carts
    gstorm savepoint create kept --output carts.savepoint
@@ -83,6 +84,12 @@ func (g *group) createSavepoint(c *cli.Context, ask *api.Client) error {
 		return command.Usagef(c, "--keep is for savepoints that a cluster keeps; a file stays until it is deleted")
 	case c.IsSet("keep") && keep <= 0:
 		return command.Usagef(c, "--keep is %v, it must be above 0", keep)
+	case bucket.IsURL(string(dir)):
+		h, err := savepoint.Prefix(dir).Create(c.Context, output)
+		if err != nil {
+			return err
+		}
+		return g.showCreated(c, savepointFile{h, cmp.Or(output, savepoint.Prefix(dir).Path(h.ID))})
 	case local:
 		h, err := dir.Create(output)
 		if err != nil {
@@ -171,14 +178,18 @@ func (g *group) listSavepoints(c *cli.Context, ask *api.Client) error {
 
 // listSavepointFiles lists the readable savepoints of a directory, and fails if there are others.
 func (g *group) listSavepointFiles(c *cli.Context, dir savepoint.Directory) error {
-	list, unread := dir.List()
+	read, fileOf := dir.List, dir.Path
+	if prefix := savepoint.Prefix(dir); bucket.IsURL(string(prefix)) {
+		read, fileOf = func() ([]*savepoint.Header, error) { return prefix.List(c.Context) }, prefix.Path
+	}
+	list, unread := read()
 	if len(list) == 0 && unread != nil {
 		return unread
 	}
 	files, rows := []savepointFile{}, [][]string{{"ID", "TOPOLOGY", "CHECKPOINT", "TAKEN", "FILE"}}
 	for _, h := range list {
-		files = append(files, savepointFile{h, dir.Path(h.ID)})
-		rows = append(rows, []string{h.ID, command.Dash(h.Topology), strconv.FormatUint(h.Checkpoint, 10), h.At.Local().Format(time.DateTime), dir.Path(h.ID)})
+		files = append(files, savepointFile{h, fileOf(h.ID)})
+		rows = append(rows, []string{h.ID, command.Dash(h.Topology), strconv.FormatUint(h.Checkpoint, 10), h.At.Local().Format(time.DateTime), fileOf(h.ID)})
 	}
 	if c.Bool("json") {
 		return errors.Join(g.env.PrintJSON(files), unread)
@@ -189,6 +200,9 @@ func (g *group) listSavepointFiles(c *cli.Context, dir savepoint.Directory) erro
 func deleteSavepoint(c *cli.Context, ask *api.Client) error {
 	if c.NArg() == 1 {
 		return ask.DeleteSavepoint(c.Context, c.Args().First())
+	}
+	if bucket.IsURL(c.Args().First()) {
+		return savepoint.Prefix(c.Args().First()).Delete(c.Context, c.Args().Get(1))
 	}
 	path, err := savepoint.Directory(c.Args().First()).Find(c.Args().Get(1))
 	if err != nil {

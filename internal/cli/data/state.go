@@ -21,6 +21,7 @@ import (
 	"github.com/gstorm/gstorm/internal/cli/command"
 	"github.com/gstorm/gstorm/internal/cli/terminal"
 	"github.com/gstorm/gstorm/internal/observe/stats"
+	"github.com/gstorm/gstorm/internal/service/bucket"
 	"github.com/gstorm/gstorm/internal/service/savepoint"
 	"github.com/gstorm/gstorm/state"
 	store "github.com/gstorm/gstorm/state/disk"
@@ -30,7 +31,7 @@ func (g *group) stateCommand() *cli.Command {
 	return command.New(cli.Command{
 		Name: "state", Usage: "show a topology's state; export or import it as JSON", ArgsUsage: "DIR|NAME [COMPONENT [KEY]]",
 		Description: `Shows the components of a topology, the values of one COMPONENT, or those of one KEY, as of the last checkpoint. The topology may run
-meanwhile. It is in the directory DIR of gstorm run --state, or has this NAME in the cluster.
+meanwhile. It is in the directory or s3:// URL DIR of gstorm run --state, or has this NAME in the cluster.
 
    gstorm state kept                         how many values each component has
    gstorm state kept cart                    the values of the bolt cart
@@ -121,8 +122,19 @@ func (g *group) stateOf(c *cli.Context, isNew bool) (*storedState, error) {
 	if !c.Bool("topology") && (err == nil || isNew || filepath.Base(name) != name) {
 		return &storedState{
 			name: name,
-			read: assembled(func(f func(*state.Change) error) (string, uint64, error) { return store.Read(name, aboutComponents(f)) }),
-			fill: func(each func(add func(*state.Change) error) error) error { return store.Import(name, each) },
+			read: assembled(func(f func(*state.Change) error) (topology string, number uint64, err error) {
+				err = bucket.WithDirectory(c.Context, name, func(dir string) (err error) {
+					topology, number, err = store.Read(dir, aboutComponents(f))
+					return err
+				})
+				return topology, number, err
+			}),
+			fill: func(each func(add func(*state.Change) error) error) error {
+				if bucket.IsURL(name) {
+					return command.Usagef(c, "--import does not write to a bucket: use gstorm run FILE --state %s --from-savepoint %s", name, c.Path("import"))
+				}
+				return store.Import(name, each)
+			},
 		}, nil
 	}
 	ask, err := command.Client(c)

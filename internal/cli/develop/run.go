@@ -16,6 +16,7 @@ import (
 	"github.com/gstorm/gstorm/internal/load/launch"
 	"github.com/gstorm/gstorm/internal/load/secrets"
 	"github.com/gstorm/gstorm/internal/observe/otlp"
+	"github.com/gstorm/gstorm/internal/service/bucket"
 )
 
 func (g *group) runCommand() *cli.Command {
@@ -66,7 +67,7 @@ func runFlags() []cli.Flag {
 		&cli.StringFlag{Name: "debug", Usage: "start `COMPONENT` with one task that waits for a debugger of its language; timeouts are off"},
 		&cli.IntFlag{Name: "debug-port", Value: 9229, Usage: "`PORT` on 127.0.0.1 where the component waits for the debugger"},
 		&cli.PathFlag{Name: "secrets", Usage: "read the topology's secrets from `FILE`, with lines NAME=VALUE", DefaultText: "from variables GSTORM_SECRET_NAME"},
-		&cli.PathFlag{Name: "state", Usage: "checkpoint the topology's state in the directory `DIR`; the next run with it resumes from the last checkpoint", DefaultText: "state ends with the run"},
+		&cli.PathFlag{Name: "state", Usage: "checkpoint the topology's state in the directory `DIR`, or at s3://BUCKET/PREFIX; the next run with it resumes from the last checkpoint", DefaultText: "state ends with the run"},
 		&cli.StringFlag{Name: "from-savepoint", Usage: "start the new directory of --state from the savepoint in `FILE`; the same command line later resumes from its last checkpoint"},
 		source.AcceptLossFlag(),
 		&cli.PathFlag{Name: "cpuprofile", Usage: "write a CPU profile of gstorm itself, for go tool pprof, to `FILE`"},
@@ -108,6 +109,9 @@ func (g *group) runOptions(c *cli.Context) (o run.Options, err error) {
 	}
 	if o.Savepoint = c.String("from-savepoint"); c.IsSet("from-savepoint") && (o.Savepoint == "" || o.State == "") {
 		return o, command.Usagef(c, "--from-savepoint needs the file of a savepoint, and --state with a new directory for the checkpoints that follow")
+	}
+	if o.Watch && bucket.IsURL(o.State) {
+		return o, command.Usagef(c, "--watch needs a directory as --state, not a bucket")
 	}
 	if c.IsSet("for") && c.Bool("until-finished") {
 		return o, command.Usagef(c, "--for and --until-finished exclude each other")

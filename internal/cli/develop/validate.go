@@ -16,6 +16,7 @@ import (
 	"github.com/gstorm/gstorm/internal/load/launch"
 	"github.com/gstorm/gstorm/internal/load/plan"
 	"github.com/gstorm/gstorm/internal/observe/stats"
+	"github.com/gstorm/gstorm/internal/service/bucket"
 	"github.com/gstorm/gstorm/state"
 	"github.com/gstorm/gstorm/state/disk"
 )
@@ -33,7 +34,7 @@ the run would misread is an error. Nothing changes, and the topology may run mea
    gstorm validate word_count.rb --state kept
    gstorm validate word_count.rb --json | jq '.problems[] | .at.line'`,
 		Flags: slices.Concat(source.Flags(), []cli.Flag{
-			&cli.PathFlag{Name: "state", Usage: "check the topology against the checkpoint in `DIR`, and print the plan"},
+			&cli.PathFlag{Name: "state", Usage: "check the topology against the checkpoint in `DIR` or at an s3:// URL, and print the plan"},
 			&cli.BoolFlag{Name: "json", Usage: "print one JSON object: file, ok, topology, components, tasks, promise, problems, states", DisableDefaultText: true},
 		}, source.StateFlags()),
 		Action: g.validate,
@@ -88,7 +89,7 @@ func (g *group) judge(c *cli.Context, s launch.Selection) (*verdict, error) {
 	defer l.Close()
 	v.Problems = append(append(v.Problems, l.Problems...), l.Topology.Uncounted()...)
 	if dir := c.Path("state"); dir != "" && l.Invalid() == nil {
-		if err := v.planState(l.Topology, dir); err != nil {
+		if err := bucket.WithDirectory(c.Context, dir, func(local string) error { return v.planState(l.Topology, local, dir) }); err != nil {
 			return nil, command.Invalid(err)
 		}
 	}
@@ -107,8 +108,8 @@ func (g *group) judge(c *cli.Context, s launch.Selection) (*verdict, error) {
 	return v, nil
 }
 
-// planState adds what a run would do with the checkpoint in a directory.
-func (v *verdict) planState(t *gstorm.Topology, dir string) error {
+// planState adds what a run would do with the checkpoint in a directory, which the user knows as place.
+func (v *verdict) planState(t *gstorm.Topology, dir, place string) error {
 	version, err := plan.Build(t, "", nil)
 	if err != nil {
 		return err
@@ -116,7 +117,7 @@ func (v *verdict) planState(t *gstorm.Topology, dir string) error {
 	p, err := evolve.Check(version, func(visit func(*state.Change) error) error {
 		name, _, err := disk.Read(dir, visit)
 		if name != "" && name != t.Name {
-			return &disk.TopologyError{Dir: dir, Has: name, Wanted: t.Name}
+			return &disk.TopologyError{Dir: place, Has: name, Wanted: t.Name}
 		}
 		return err
 	})

@@ -27,7 +27,7 @@ type Options struct {
 	// lines that it prints.
 	Load    func(ctx context.Context, log *slog.Logger, print func(line string)) (*launch.Loaded, error)
 	File    string           // the topology's file
-	State   string           // the folder where the topology's state is kept; "": state ends with the run
+	State   string           // the directory or s3:// URL where the topology's state is kept; "": state ends with the run
 	Signals <-chan os.Signal // the first ends the run in order, the second at once
 	Output  Output
 

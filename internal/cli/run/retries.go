@@ -17,7 +17,7 @@ func (p *page) letters(name string, t *monitor.Topology) (*deadletters.List, *Ex
 			return e.worker.Letters, e, nil
 		}
 	}
-	list, err := deadletters.OfRun(name)
+	list, err := p.views.runner.lettersOf(name)
 	return list, nil, err
 }
 
@@ -63,7 +63,7 @@ func (p *page) Drop(_ context.Context, name string, t *monitor.Topology, c stats
 }
 
 // tellLetters tells the user at the end of a run how many dead letters there are, if any.
-func (e *Execution) tellLetters() {
+func (e *Execution) tellLetters(in *remote) {
 	if e.worker.Letters == nil {
 		return
 	}
@@ -73,6 +73,9 @@ func (e *Execution) tellLetters() {
 		e.options.say("the dead letters can't be read: " + err.Error())
 	case len(all) > 0 || damaged > 0:
 		text := fmt.Sprintf("%d dead letters of %s are in %s: gstorm dead-letters %s --run lists them", len(all), e.plan.Topology, e.worker.Letters.Path(), e.plan.Topology)
+		if in != nil {
+			text = fmt.Sprintf("%d dead letters of %s are in %s: gstorm dead-letters %[2]s --run HOST:PORT lists those of a run with --ui", len(all), e.plan.Topology, in.url)
+		}
 		if damaged > 0 {
 			text += fmt.Sprintf("; %d lines of that file can't be read", damaged)
 		}

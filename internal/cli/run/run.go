@@ -13,7 +13,7 @@ import (
 	"github.com/gstorm/gstorm/host"
 	"github.com/gstorm/gstorm/internal/load/launch"
 	"github.com/gstorm/gstorm/internal/observe/otlp"
-	"github.com/gstorm/gstorm/internal/service/deadletters"
+	"github.com/gstorm/gstorm/internal/service/bucket"
 	"github.com/gstorm/gstorm/internal/service/standing"
 	"github.com/gstorm/gstorm/internal/service/views"
 	"github.com/gstorm/gstorm/state/disk"
@@ -24,6 +24,12 @@ import (
 func Run(ctx context.Context, o Options) error {
 	r := &runner{options: o, log: o.Logger}
 	r.views = &runViews{runner: r, tables: map[string]*views.Table{}}
+	if bucket.IsURL(o.State) {
+		if err := r.useBucket(); err != nil {
+			return err
+		}
+		defer r.leaveBucket()
+	}
 	if o.State != "" {
 		r.options.state = r.openState
 		defer r.closeState()
@@ -90,6 +96,7 @@ type runner struct {
 	thrift    *thriftServer   // nil: there is none
 	exporter  *otlp.Exporter  // of traces; nil: none
 	state     *disk.Store     // nil: none is open
+	remote    *remote         // nil: the state is not in a bucket
 	stateOf   string          // the name of the topology whose state it is
 
 	unprinted atomic.Pointer[error] // the first error of writing what components print to stdout; nil: none
@@ -100,6 +107,9 @@ func (r *runner) all(ctx context.Context) error {
 		return r.watch(ctx)
 	}
 	_, err := r.once(ctx, nil)
+	if unreleased := r.releaseBucket(); unreleased != nil {
+		r.log.Warn("the state can't be released, so the next run waits some seconds for it", "error", unreleased)
+	}
 	return err
 }
 
@@ -121,7 +131,10 @@ func (r *runner) once(ctx context.Context, w *watcher) (*Execution, error) {
 		return nil, err
 	}
 	r.options.Output.Loaded(l)
-	if err := r.startFromSavepoint(l); err != nil {
+	if err := r.acquireBucket(ctx, l.Topology.Name); err != nil {
+		return nil, err
+	}
+	if err := r.startFromSavepoint(ctx, l); err != nil {
 		return nil, err
 	}
 	if err := r.debug(ctx, l); err != nil {
@@ -135,7 +148,7 @@ func (r *runner) once(ctx context.Context, w *watcher) (*Execution, error) {
 	}
 	o := r.options.ExecutionOptions
 	o.Logger, o.Print = r.log, r.print
-	o.letters, o.traces, o.levels, o.queries = deadletters.OfRun, r.newTraces(), r.page.logLevels(), &r.queries
+	o.letters, o.traces, o.levels, o.queries = r.lettersOf, r.newTraces(), r.page.logLevels(), &r.queries
 	e, err := New(l, o)
 	if err != nil {
 		return nil, errors.Join(err, r.options.Output.End(nil))
@@ -157,7 +170,7 @@ func (r *runner) once(ctx context.Context, w *watcher) (*Execution, error) {
 	r.caller.current.Store(nil)
 	r.views.show(nil)
 	r.page.end(e, failure)
-	e.tellLetters()
+	e.tellLetters(r.remote)
 	if err := e.release(); err != nil && failure == nil {
 		failure = err
 	}

@@ -1,13 +1,16 @@
 package run
 
 import (
+	"context"
+	"errors"
+
 	"github.com/gstorm/gstorm/internal/load/launch"
 	"github.com/gstorm/gstorm/internal/load/plan"
 	"github.com/gstorm/gstorm/internal/service/savepoint"
 )
 
 // startFromSavepoint fills the directory of the state from Options.Savepoint, before the first run.
-func (r *runner) startFromSavepoint(l *launch.Loaded) error {
+func (r *runner) startFromSavepoint(ctx context.Context, l *launch.Loaded) error {
 	if r.options.Savepoint == "" {
 		return nil
 	}
@@ -15,11 +18,17 @@ func (r *runner) startFromSavepoint(l *launch.Loaded) error {
 	if err != nil {
 		return &launch.InvalidError{Cause: err}
 	}
-	notice, err := savepoint.Directory(r.options.State).Start(r.options.Savepoint, built)
-	if err != nil {
+	var notice string
+	err = savepoint.WithFile(ctx, r.options.Savepoint, func(file string) (err error) {
+		notice, err = savepoint.Directory(r.options.State).Start(file, built)
+		return err
+	})
+	if errors.As(err, new(*savepoint.InvalidError)) {
+		return &savepoint.InvalidError{Reason: r.shown(err.Error())}
+	} else if err != nil {
 		return err
 	}
 	r.options.Savepoint = ""
-	r.options.say(notice)
+	r.options.say(r.shown(notice))
 	return nil
 }

@@ -25,7 +25,10 @@ func (r *runner) openState(topology string) (host.Commits, error) {
 	if err != nil {
 		return nil, err
 	}
-	r.state, r.stateOf = opened, topology
+	if r.state, r.stateOf = opened, topology; r.remote != nil {
+		number, _ := opened.Last()
+		return &mirrored{r.views.follow(opened), r.remote.mirror}, r.remote.mirror.Begin(number)
+	}
 	return r.views.follow(opened), nil
 }
 

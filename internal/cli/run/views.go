@@ -7,7 +7,6 @@ import (
 	"sync"
 
 	"github.com/gstorm/gstorm"
-	"github.com/gstorm/gstorm/host"
 	"github.com/gstorm/gstorm/internal/load/plan"
 	"github.com/gstorm/gstorm/internal/service/functions"
 	"github.com/gstorm/gstorm/internal/service/views"
@@ -28,7 +27,7 @@ type runViews struct {
 }
 
 // follow returns the commits of a run, which the tables get, too.
-func (v *runViews) follow(c *disk.Store) host.Commits { return &followed{c, v} }
+func (v *runViews) follow(c *disk.Store) *followed { return &followed{c, v} }
 
 // followed is a host.Commits that tells the tables of each commit.
 type followed struct {

@@ -146,7 +146,10 @@ func (e *evolving) logPlan() {
 }
 
 // Pending implements host.CommitsPending. Without a checkpoint the description waits for the first value, so that state can still be imported.
-func (e *evolving) Pending() bool { return e.pending && e.loaded > 0 }
+func (e *evolving) Pending() bool {
+	store, ok := e.Commits.(host.CommitsPending)
+	return e.pending && e.loaded > 0 || ok && store.Pending()
+}
 
 // Commit implements host.Commits.
 func (e *evolving) Commit(number uint64, changes []state.Change) error {

@@ -21,8 +21,8 @@ type Directory string
 
 const suffix = ".savepoint"
 
-// originFile has the ID of the savepoint from which the state in the directory was started.
-const originFile = "from-savepoint"
+// OriginFile is the name of the file with the ID of the savepoint from which the state in the directory was started.
+const OriginFile = "from-savepoint"
 
 // Path returns the file of the savepoint with an ID.
 func (d Directory) Path(id string) string {
@@ -65,14 +65,22 @@ func (d Directory) List() ([]*Header, error) {
 			list = append(list, h)
 		}
 	}
-	slices.SortFunc(list, func(a, b *Header) int { return cmp.Or(a.At.Compare(b.At), cmp.Compare(a.ID, b.ID)) })
+	sortByAge(list)
 	return list, failed
+}
+
+func sortByAge(list []*Header) {
+	slices.SortFunc(list, func(a, b *Header) int { return cmp.Or(a.At.Compare(b.At), cmp.Compare(a.ID, b.ID)) })
+}
+
+func notFound(id, place string) error {
+	return &InvalidError{fmt.Sprintf("there is no savepoint %q in %s: gstorm savepoint list %[2]s lists them", id, place)}
 }
 
 // Find returns the file of the savepoint with an ID. The error says that there is none.
 func (d Directory) Find(id string) (string, error) {
 	if _, err := os.Stat(d.Path(id)); err != nil {
-		return "", &InvalidError{fmt.Sprintf("there is no savepoint %q in %s: gstorm savepoint list %[2]s lists them", id, d)}
+		return "", notFound(id, string(d))
 	}
 	return d.Path(id), nil
 }
@@ -91,7 +99,7 @@ func (d Directory) Start(from string, p *plan.Plan) (notice string, err error) {
 	if err != nil {
 		return "", err
 	}
-	origin := filepath.Join(string(d), originFile)
+	origin := filepath.Join(string(d), OriginFile)
 	if disk.Has(string(d)) {
 		if id, _ := os.ReadFile(origin); string(id) != h.ID { // without the file, it was started otherwise
 			return "", &InvalidError{fmt.Sprintf("%s has state already, and nothing was changed: to start from the savepoint, use a new directory: --state NEW --from-savepoint %s", d, path)}

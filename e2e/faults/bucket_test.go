@@ -1,0 +1,147 @@
+package faults
+
+import (
+	"bytes"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"sync/atomic"
+	"syscall"
+	"testing"
+
+	"github.com/johannesboyne/gofakes3"
+	"github.com/johannesboyne/gofakes3/backend/s3mem"
+
+	"github.com/gstorm/gstorm/e2e/internal/harness"
+	"github.com/gstorm/gstorm/internal/testkit/programtest"
+)
+
+const bucketJob = `name: counts
+config: {gstorm.commit.secs: 0.1}
+spouts:
+  - {id: rows, builtin: json_lines, options: {path: in, follow: true, poll: 0.05, fields: [n]}}
+bolts:
+  - {id: good, builtin: filter, options: {when: n >= 0}}
+  - {id: count, builtin: count}
+streams:
+  - {from: rows, to: good, grouping: {type: SHUFFLE}}
+  - {from: good, to: count, grouping: {type: GLOBAL}}
+`
+
+// TestStateInABucket: runs that share nothing but the input and the bucket count each row once, through a kill, an outage and a frozen run that
+// wakes up. Dead letters and savepoints are there, too.
+func TestStateInABucket(t *testing.T) {
+	harness.Slow(t, "two waits for a silent run")
+	t.Parallel()
+	program, err := programtest.Gstorm()
+	backend, dir := s3mem.New(), t.TempDir()
+	must := func(err error) {
+		if t.Helper(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	must(err)
+	must(backend.CreateBucket("state"))
+	var down atomic.Bool
+	var refused atomic.Int64
+	fake := gofakes3.New(backend).Server()
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if down.Load() {
+			refused.Add(1)
+			w.WriteHeader(http.StatusServiceUnavailable)
+			return
+		}
+		fake.ServeHTTP(w, r)
+	}))
+	t.Cleanup(server.Close)
+	must(os.WriteFile(filepath.Join(dir, "job.yaml"), []byte(bucketJob), 0o600))
+
+	command := func(args ...string) *exec.Cmd {
+		cmd := exec.Command(program, args...)
+		cmd.Dir, cmd.Env = dir, []string{
+			"HOME=" + t.TempDir(), "TMPDIR=" + t.TempDir(), "AWS_ENDPOINT_URL=" + server.URL, "AWS_REGION=eu-west-1",
+			"AWS_ACCESS_KEY_ID=dummy", "AWS_SECRET_ACCESS_KEY=dummy", "AWS_EC2_METADATA_DISABLED=true",
+		}
+		return cmd
+	}
+	says := func(args ...string) string {
+		out, _ := command(args...).CombinedOutput()
+		return string(out)
+	}
+	start := func(args ...string) (*exec.Cmd, *bytes.Buffer) {
+		cmd, log := command(append([]string{"run", "job.yaml", "--state"}, args...)...), &bytes.Buffer{}
+		cmd.Stderr = log
+		must(cmd.Start())
+		t.Cleanup(func() { _, _ = cmd.Process.Kill(), cmd.Wait() })
+		return cmd, log
+	}
+	const place = "s3://state/jobs/counts"
+	rows := 0
+	add := func(input string) {
+		file, err := os.OpenFile(filepath.Join(dir, "in"), os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
+		must(err)
+		for ; strings.Count(input, "\n") < 100; rows++ {
+			input += fmt.Sprintf("{\"n\":%d}\n", rows)
+		}
+		_, err = file.WriteString(input)
+		must(err)
+		must(file.Close())
+	}
+	counted := func(place string) {
+		t.Helper()
+		harness.WaitFor(t, func() bool {
+			return strings.Contains(says("state", place, "count", "--json"), fmt.Sprintf(`"value":%d,`, rows))
+		})
+	}
+
+	add("{\"n\":\"bad\"}\n")
+	killed, _ := start(place)
+	counted(place)
+	add("")
+	must(killed.Process.Kill())
+
+	frozen, frozenLog := start(place)
+	counted(place)
+	down.Store(true)
+	add("")
+	harness.WaitFor(t, func() bool { return refused.Load() > 6 })
+	down.Store(false)
+	counted(place)
+
+	must(frozen.Process.Signal(syscall.SIGSTOP))
+	add("")
+	last, lastLog := start(place)
+	counted(place)
+	must(frozen.Process.Signal(syscall.SIGCONT))
+	if err := frozen.Wait(); err == nil || !strings.Contains(frozenLog.String(), "has taken over the state in "+place) {
+		t.Errorf("the run that was frozen ends with %v:\n%s", err, frozenLog)
+	}
+
+	id := strings.Fields(says("savepoint", "create", place))
+	savepoint := place + "/savepoints/" + id[len(id)-1] + ".savepoint"
+	add("")
+	counted(place)
+	must(last.Process.Signal(syscall.SIGTERM))
+	if err := last.Wait(); err != nil || !strings.Contains(lastLog.String(), "dead letters of counts are in "+place) {
+		t.Errorf("the last run ends with %v:\n%s", err, lastLog)
+	}
+	start("s3://state/copy", "--from-savepoint", savepoint)
+	counted("s3://state/copy")
+
+	for _, c := range [][]string{
+		{savepoint, "savepoint", "list", place},
+		{"count  kept", "validate", "job.yaml", "--state", place},
+		{`has the state of topology "counts", not of "other"`, "run", "job.yaml", "--state", place, "--name", "other"},
+		{place + " has state already", "run", "job.yaml", "--state", place, "--from-savepoint", savepoint},
+		{"", "savepoint", "delete", place, id[len(id)-1]},
+		{"there is no savepoint " + savepoint, "run", "job.yaml", "--state", "s3://state/third", "--from-savepoint", savepoint},
+	} {
+		if out := says(c[1:]...); !strings.Contains(out, c[0]) {
+			t.Errorf("gstorm %s prints\n%s\nwithout %q", strings.Join(c[1:], " "), out, c[0])
+		}
+	}
+}

@@ -1,0 +1,179 @@
+package bucket
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/gstorm/gstorm/state"
+	"github.com/gstorm/gstorm/state/disk"
+)
+
+// logsAtOnce is how many logs are downloaded concurrently.
+const logsAtOnce = 16
+
+// WithDirectory calls f with a directory that has the last checkpoint of a place, which is a directory itself, or a URL. f must not change it.
+func WithDirectory(ctx context.Context, place string, f func(dir string) error) error {
+	if !IsURL(place) {
+		return f(place)
+	}
+	objects, err := Open(place)
+	if err != nil {
+		return err
+	}
+	temporary, err := os.MkdirTemp("", "gstorm-state-")
+	if err != nil {
+		return err
+	}
+	dir := filepath.Join(temporary, "state")
+	if err = Download(ctx, objects, dir); err == nil {
+		err = f(dir)
+	}
+	return errors.Join(err, os.RemoveAll(temporary))
+}
+
+// Download writes the last checkpoint into an empty directory, also while a run owns the state.
+func Download(ctx context.Context, objects Objects, dir string) error {
+	var before *head
+	var failed error
+	for {
+		h, _, err := readHead(ctx, objects)
+		switch {
+		case errors.Is(err, ErrMissing):
+			return fmt.Errorf("there is no state in %s", objects.URL(""))
+		case err != nil:
+			return err
+		case h.Number == 0:
+			return fmt.Errorf("%s has no checkpoint yet", objects.URL(""))
+		case before != nil && !slices.ContainsFunc(before.keys(), func(key string) bool { return !slices.Contains(h.keys(), key) }):
+			return failed
+		}
+		if before, failed = h, download(ctx, objects, h, dir); !errors.Is(failed, ErrMissing) { // the owner may have replaced the object
+			return failed
+		}
+		if err := disk.Remove(dir); err != nil {
+			return err
+		}
+	}
+}
+
+func download(ctx context.Context, objects Objects, h *head, dir string) error {
+	if h.Base != nil {
+		if err := read(ctx, objects, *h.Base, func(from io.Reader) error {
+			_, err := disk.Receive(dir, from)
+			return err
+		}); err != nil {
+			return err
+		}
+	}
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return err
+	}
+	for name, file := range h.Files {
+		text, err := readAll(ctx, objects, file)
+		if err == nil {
+			err = os.WriteFile(filepath.Join(dir, filepath.Base(name)), text, 0o600)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	if h.Number == 0 {
+		return nil
+	}
+	store, err := disk.Open(dir, h.Topology)
+	if err != nil {
+		return err
+	}
+	return errors.Join(replay(ctx, objects, h, store), store.Close())
+}
+
+// replay adds the records of a head to a store that has its base.
+func replay(ctx context.Context, objects Objects, h *head, store *disk.Store) error {
+	for logs := range slices.Chunk(h.Logs, logsAtOnce) {
+		texts := make([][]byte, len(logs))
+		var group errgroup.Group
+		for i, log := range logs {
+			group.Go(func() (err error) {
+				texts[i], err = readAll(ctx, objects, log)
+				return err
+			})
+		}
+		if err := group.Wait(); err != nil {
+			return err
+		}
+		if err := apply(store, texts...); err != nil {
+			return fmt.Errorf("%s: %w", objects.URL(logs[0].Key), err)
+		}
+	}
+	if err := apply(store, h.Tail); err != nil {
+		return fmt.Errorf("%s: %w", objects.URL(headKey), err)
+	}
+	if last, _ := store.Last(); last != h.Number {
+		return fmt.Errorf("%s names checkpoint %d, but its objects end with checkpoint %d", objects.URL(headKey), h.Number, last)
+	}
+	return nil
+}
+
+// apply stores records as one commit, because each commit waits for the disk.
+func apply(store *disk.Store, texts ...[]byte) error {
+	var merged state.Packer
+	stored, _ := store.Last()
+	last := stored
+	for _, text := range texts {
+		if err := eachRecord(text, func(number uint64, changes []byte) error {
+			if number <= stored {
+				return nil
+			}
+			if last++; number != last {
+				return fmt.Errorf("checkpoint %d is missing", last)
+			}
+			return state.Unpack(changes, func(c *state.Change, key []byte) error {
+				c.Key = string(key)
+				merged.Add(c)
+				return nil
+			})
+		}); err != nil {
+			return err
+		}
+	}
+	if last == stored {
+		return nil
+	}
+	return store.CommitPacked(last, merged.Text)
+}
+
+// read calls f with the content of an object, and then checks it.
+func read(ctx context.Context, objects Objects, o object, f func(io.Reader) error) error {
+	content, _, err := objects.Get(ctx, o.Key)
+	if errors.Is(err, ErrMissing) {
+		return fmt.Errorf("%w, and the last checkpoint needs it: restore it, or start under a new prefix from a savepoint", err)
+	}
+	if err != nil {
+		return err
+	}
+	got := object{Key: o.Key, Number: o.Number}
+	if err = errors.Join(f(io.TeeReader(content, &got)), content.Close()); err == nil && got != o {
+		err = errors.New("it is damaged: it has another size or checksum")
+	}
+	if err != nil {
+		return fmt.Errorf("%s: %w", objects.URL(o.Key), err)
+	}
+	return nil
+}
+
+func readAll(ctx context.Context, objects Objects, o object) ([]byte, error) {
+	var text bytes.Buffer
+	err := read(ctx, objects, o, func(from io.Reader) error {
+		_, err := text.ReadFrom(from)
+		return err
+	})
+	return text.Bytes(), err
+}

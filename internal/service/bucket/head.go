@@ -1,0 +1,120 @@
+package bucket
+
+import (
+	"context"
+	"encoding/binary"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"io"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+const (
+	headKey = "head"
+	dataDir = "checkpoints/"
+	// format is that of head and of the records. Bases have the formats of package disk.
+	format = 1
+)
+
+// head is the content of the object head. A value is not changed once it is written.
+type head struct {
+	Format   int    `json:"gstorm_bucket"`
+	Topology string `json:"topology"`
+	Owner    string `json:"owner,omitempty"` // differs between all runs; "": the last one has ended
+	Epoch    uint64 `json:"epoch"`           // counts the owners
+	// Writes counts the owner's attempts to write. So no two heads have the same content, from which their ETags may be computed.
+	Writes uint64 `json:"writes"`
+
+	Number uint64            `json:"checkpoint"` // the last one; 0: there is none
+	Base   *object           `json:"base,omitempty"`
+	Logs   []object          `json:"logs,omitempty"` // in order; the first may begin with records that the base has too
+	Tail   []byte            `json:"tail,omitempty"` // the records after those of the logs
+	Sum    uint32            `json:"tail_crc32c"`
+	Files  map[string]object `json:"files,omitempty"` // by name
+}
+
+// object is an object that head refers to.
+type object struct {
+	Key    string `json:"key"`
+	Number uint64 `json:"checkpoint,omitempty"` // the last one that it has
+	Size   int64  `json:"size"`
+	Sum    uint32 `json:"crc32c"`
+}
+
+var castagnoli = crc32.MakeTable(crc32.Castagnoli)
+
+// keys returns the keys of the objects that h refers to.
+func (h *head) keys() (keys []string) {
+	all := slices.Concat(h.Logs, slices.Collect(maps.Values(h.Files)))
+	if h.Base != nil {
+		all = append(all, *h.Base)
+	}
+	for _, o := range all {
+		keys = append(keys, o.Key)
+	}
+	return keys
+}
+
+// sizes returns the bytes of the base, and those of all records.
+func (h *head) sizes() (base, records int64) {
+	if h.Base != nil {
+		base = h.Base.Size
+	}
+	for _, log := range h.Logs {
+		records += log.Size
+	}
+	return base, records + int64(len(h.Tail))
+}
+
+// epochOf returns the epoch of the owner that has written an object. ok is false if the key is not one of this package.
+func epochOf(key string) (epoch uint64, ok bool) {
+	digits, _, found := strings.Cut(strings.TrimPrefix(key, dataDir), "-")
+	epoch, err := strconv.ParseUint(digits, 10, 64)
+	return epoch, found && err == nil && strings.HasPrefix(key, dataDir)
+}
+
+// readHead returns head and its ETag. The error is ErrMissing if there is none.
+func readHead(ctx context.Context, objects Objects) (*head, string, error) {
+	content, etag, err := objects.Get(ctx, headKey)
+	if err != nil {
+		return nil, "", err
+	}
+	text, err := io.ReadAll(content)
+	if err = errors.Join(err, content.Close()); err != nil {
+		return nil, "", fmt.Errorf("%s: %w", objects.URL(headKey), err)
+	}
+	h := &head{}
+	switch err := json.Unmarshal(text, h); {
+	case h.Format > format:
+		return nil, "", fmt.Errorf("%s has format %d, but this gstorm reads format %d: a newer gstorm is needed", objects.URL(headKey), h.Format, format)
+	case err != nil || h.Format < 1 || crc32.Checksum(h.Tail, castagnoli) != h.Sum:
+		return nil, "", fmt.Errorf("%s is damaged, or is not gstorm's: use another prefix, or restore an earlier version of the object", objects.URL(headKey))
+	}
+	return h, etag, nil
+}
+
+func appendRecord(records []byte, number uint64, changes []byte) []byte {
+	return append(binary.AppendUvarint(binary.AppendUvarint(slices.Clip(records), number), uint64(len(changes))), changes...)
+}
+
+// eachRecord calls f with the records of a log or a tail.
+func eachRecord(records []byte, f func(number uint64, changes []byte) error) error {
+	for len(records) > 0 {
+		number, n := binary.Uvarint(records)
+		length, m := binary.Uvarint(records[max(n, 0):])
+		if n <= 0 || m <= 0 || length > uint64(len(records)-n-m) {
+			return errors.New("a record is incomplete")
+		}
+		records = records[n+m:]
+		if err := f(number, records[:length]); err != nil {
+			return err
+		}
+		records = records[length:]
+	}
+	return nil
+}

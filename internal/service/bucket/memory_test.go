@@ -1,0 +1,93 @@
+package bucket
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"hash/crc64"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+)
+
+// memory is a store whose ETags depend only on the content, as in S3.
+type memory struct {
+	ignores string // a condition: Absent, or "match"
+
+	mu       sync.Mutex
+	objects  map[string][]byte
+	requests int
+}
+
+func newMemory() *memory { return &memory{objects: map[string][]byte{}} }
+
+func etagOf(text []byte) string { return fmt.Sprint(crc64.Checksum(text, crc64.MakeTable(crc64.ISO))) }
+
+func (m *memory) lock() (unlock func()) {
+	m.mu.Lock()
+	m.requests++
+	return m.mu.Unlock
+}
+
+func (m *memory) Get(_ context.Context, key string) (io.ReadCloser, string, error) {
+	defer m.lock()()
+	text, ok := m.objects[key]
+	if !ok {
+		return nil, "", fmt.Errorf("%s: %w", m.URL(key), ErrMissing)
+	}
+	return io.NopCloser(bytes.NewReader(text)), etagOf(text), nil
+}
+
+func (m *memory) Put(_ context.Context, key string, content io.Reader, _ int64, match string) (string, error) {
+	text, err := io.ReadAll(content)
+	if err != nil {
+		return "", err
+	}
+	defer m.lock()()
+	before, exists := m.objects[key]
+	if match == Absent && exists && m.ignores != Absent || match != Absent && match != "" && (!exists || etagOf(before) != match) && m.ignores != "match" {
+		return "", ErrCondition
+	}
+	m.objects[key] = text
+	return etagOf(text), nil
+}
+
+func (m *memory) Delete(_ context.Context, key string) error {
+	defer m.lock()()
+	delete(m.objects, key)
+	return nil
+}
+
+func (m *memory) List(_ context.Context, prefix string) ([]string, error) {
+	defer m.lock()()
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(m.objects)), func(key string) bool { return !strings.HasPrefix(key, prefix) }), nil
+}
+
+func (m *memory) URL(key string) string { return strings.TrimSuffix("s3://b/p/"+key, "/") }
+
+var errNetwork = errors.New("the network is down")
+
+// faulty is one run's connection to a store. fate decides about each write or deletion, which do carries out.
+type faulty struct {
+	*memory
+	fate func(do func() error) error
+}
+
+func (f *faulty) Put(ctx context.Context, key string, content io.Reader, size int64, match string) (etag string, err error) {
+	text, err := io.ReadAll(content)
+	if err != nil {
+		return "", err
+	}
+	err = f.fate(func() error {
+		_, err := f.memory.Put(ctx, key, bytes.NewReader(text), size, match)
+		return err
+	})
+	return etagOf(text), err
+}
+
+func (f *faulty) Delete(ctx context.Context, key string) error {
+	return f.fate(func() error { return f.memory.Delete(ctx, key) })
+}

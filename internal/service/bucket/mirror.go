@@ -1,0 +1,242 @@
+package bucket
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"log/slog"
+	"maps"
+	"os"
+	"path/filepath"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/gstorm/gstorm/state"
+	"github.com/gstorm/gstorm/state/disk"
+)
+
+const (
+	// requestWithin limits a small request.
+	requestWithin = 20 * time.Second
+	// smallLogs is the size up to which records are not replaced by a base, and mostLogs the number of logs from which on they are.
+	smallLogs = 4 << 20
+	mostLogs  = 1000
+	// retryBase is how long after a failed upload of a base the next one begins.
+	retryBase = time.Minute
+)
+
+// Options configure a Mirror. All fields are required.
+type Options struct {
+	Topology string
+	Dir      string   // an empty directory, for the checkpoints
+	Files    []string // the names of other files in it that are mirrored. They are never deleted
+	Logger   *slog.Logger
+}
+
+// Mirror owns the state in a bucket, and keeps it equal to a directory. One goroutine calls its methods at a time.
+type Mirror struct {
+	options Options
+	owner   *owner
+	ctx     context.Context // ends with Close
+	cancel  context.CancelFunc
+	beside  sync.WaitGroup
+	written atomic.Int64  // when head was last written, in ns since 1970
+	due     chan struct{} // holds one element when the records may need a new base
+
+	mu       sync.Mutex             // held from the upload of files until head has them
+	mirrored map[string]fs.FileInfo // what head has of each file
+}
+
+// Acquire makes this run the owner of the state, and downloads its last checkpoint. It waits until a former owner has ended or is silent. The caller
+// calls Close.
+func Acquire(ctx context.Context, objects Objects, o Options) (*Mirror, error) {
+	host, _ := os.Hostname() // it only helps to find the run
+	own, err := acquire(ctx, objects, fmt.Sprintf("%s/%d/%.10s", host, os.Getpid(), rand.Text()), o.Topology, o.Logger)
+	if err != nil {
+		return nil, err
+	}
+	m := &Mirror{options: o, owner: own, due: make(chan struct{}, 1)}
+	m.ctx, m.cancel = context.WithCancel(context.WithoutCancel(ctx))
+	m.beside.Go(m.beat)
+	if err := download(ctx, objects, own.known.Load(), o.Dir); err != nil {
+		return nil, errors.Join(err, m.Close())
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.mirrored = map[string]fs.FileInfo{}
+	for _, name := range o.Files {
+		m.mirrored[name], _ = os.Stat(filepath.Join(o.Dir, name))
+	}
+	m.beside.Go(m.compact)
+	return m, nil
+}
+
+// Begin is called once, when the directory is open, with the number of its last checkpoint. If the directory was filled from a savepoint, that
+// becomes the bucket's first checkpoint.
+func (m *Mirror) Begin(number uint64) error {
+	if number == 0 || m.owner.known.Load().Number > 0 {
+		return nil
+	}
+	return m.rebase()
+}
+
+// Commit stores a checkpoint, before the directory gets it. changes are as state.Pack returns them. The error is a *FencedError if another run owns the
+// state. After another error the caller tries again with the same arguments.
+func (m *Mirror) Commit(number uint64, changes []byte) error {
+	err := m.write(len(changes), func(ctx context.Context, files map[string]object) error {
+		return m.owner.commit(ctx, number, changes, files)
+	})
+	select {
+	case m.due <- struct{}{}:
+	default:
+	}
+	return err
+}
+
+// Fenced reports whether another run is known to own the state. Any goroutine may call it.
+func (m *Mirror) Fenced() bool { return m.owner.fenced.Load() != nil }
+
+// Close stores the files, and lets the next run start at once.
+func (m *Mirror) Close() error {
+	m.cancel()
+	m.beside.Wait()
+	if m.Fenced() {
+		return nil
+	}
+	m.ctx = context.WithoutCancel(m.ctx)
+	err := m.write(0, func(ctx context.Context, files map[string]object) error {
+		if err := m.owner.update(ctx, func(h *head) { h.setFiles(files); h.Owner = "" }); err != nil {
+			return err
+		}
+		_ = m.owner.collect(ctx) // the next owner deletes the rest
+		return nil
+	})
+	if errors.As(err, new(*FencedError)) {
+		return nil // that can be this very write, if its answer was lost
+	}
+	return err
+}
+
+// write uploads the files that have changed, and calls do, which writes them to head with so many bytes of its own. A dead letter is thus stored no
+// later than the checkpoint that has the ack of its tuple.
+func (m *Mirror) write(size int, do func(ctx context.Context, files map[string]object) error) error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	files, infos := map[string]object{}, map[string]fs.FileInfo{}
+	for name, before := range m.mirrored {
+		path := filepath.Join(m.options.Dir, name)
+		info, err := os.Stat(path)
+		if errors.Is(err, fs.ErrNotExist) || err == nil && before != nil && os.SameFile(info, before) && info.Size() == before.Size() && info.ModTime().Equal(before.ModTime()) {
+			continue
+		}
+		text, err := os.ReadFile(path)
+		if err != nil {
+			return err
+		}
+		ctx, cancel := m.within(len(text))
+		files[name], err = m.owner.upload(ctx, ".file", bytes.NewReader(text), int64(len(text)))
+		if cancel(); err != nil {
+			return err
+		}
+		infos[name] = info
+	}
+	ctx, cancel := m.within(size)
+	defer cancel()
+	if err := do(ctx, files); err != nil {
+		return err
+	}
+	maps.Copy(m.mirrored, infos)
+	m.written.Store(time.Now().UnixNano())
+	return nil
+}
+
+func (m *Mirror) within(size int) (context.Context, context.CancelFunc) {
+	return context.WithTimeout(m.ctx, requestWithin+10*state.TimeFor(size))
+}
+
+// beat writes head when no checkpoint has for a while, so that other runs see that the owner is alive, and the owner sees whether it is fenced.
+func (m *Mirror) beat() {
+	for wait, failing := heartbeat, false; !m.Fenced(); {
+		select {
+		case <-m.ctx.Done():
+			return
+		case <-time.After(wait):
+		}
+		if wait = heartbeat - time.Since(time.Unix(0, m.written.Load())); wait > 0 {
+			wait = min(wait, heartbeat)
+			continue
+		}
+		wait = heartbeat
+		err := m.touch()
+		if err != nil && !failing && m.ctx.Err() == nil && !m.Fenced() {
+			m.options.Logger.Warn("the bucket can't be written, so another run may take over the state", slog.Any("error", err))
+		}
+		failing = err != nil
+	}
+}
+
+func (m *Mirror) touch() error {
+	if !m.mu.TryLock() { // a large upload is in progress
+		ctx, cancel := m.within(0)
+		defer cancel()
+		return m.owner.update(ctx, func(*head) {})
+	}
+	m.mu.Unlock()
+	select {
+	case m.due <- struct{}{}: // for the files that this replaces
+	default:
+	}
+	return m.write(0, func(ctx context.Context, files map[string]object) error {
+		return m.owner.update(ctx, func(h *head) { h.setFiles(files) })
+	})
+}
+
+// compact replaces the records by a base when they have outgrown it, and deletes the objects that are no longer needed.
+func (m *Mirror) compact() {
+	err, next := m.owner.sweep(m.ctx), time.Time{}
+	for {
+		if err != nil && m.ctx.Err() == nil && !m.Fenced() && time.Now().After(next) {
+			m.options.Logger.Warn("the state in the bucket can't be compacted; nothing is lost", slog.Any("error", err))
+			next = time.Now().Add(retryBase)
+		}
+		select {
+		case <-m.ctx.Done():
+			return
+		case <-m.due:
+		}
+		h := m.owner.known.Load()
+		if base, records := h.sizes(); (records > max(base, smallLogs) || len(h.Logs) >= mostLogs) && time.Now().After(next) && m.hasLogs(h) {
+			err = cmp.Or(m.rebase(), m.owner.collect(m.ctx))
+		} else {
+			err = m.owner.collect(m.ctx)
+		}
+	}
+}
+
+// hasLogs reports whether the directory has a checkpoint that is at least as late as the first log, which a base would then replace.
+func (m *Mirror) hasLogs(h *head) bool { return len(h.Logs) > 0 && h.Logs[0].Number < h.Number }
+
+// rebase uploads the last checkpoint of the directory as a base.
+func (m *Mirror) rebase() error {
+	from, to := io.Pipe()
+	var copying sync.WaitGroup
+	var number uint64
+	copying.Go(func() {
+		var err error
+		number, err = disk.Copy(m.options.Dir, nil, to)
+		_ = to.CloseWithError(err)
+	})
+	base, err := m.owner.upload(m.ctx, ".base", from, -1)
+	_ = from.Close()
+	if copying.Wait(); err != nil {
+		return err
+	}
+	base.Number = number
+	return m.write(0, func(ctx context.Context, files map[string]object) error { return m.owner.rebase(ctx, base, files) })
+}

@@ -1,0 +1,193 @@
+package bucket
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"log/slog"
+	"maps"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/gstorm/gstorm/state"
+	"github.com/gstorm/gstorm/state/disk"
+)
+
+// running is a mirror with its directory, as gstorm run has them.
+type running struct {
+	*Mirror
+	t     *testing.T
+	store *disk.Store
+}
+
+func start(t *testing.T, objects Objects, topology string) (*running, error) {
+	t.Helper()
+	dir := filepath.Join(t.TempDir(), "state")
+	m, err := Acquire(t.Context(), objects, Options{Topology: topology, Dir: dir, Files: []string{"letters"}, Logger: slog.New(slog.DiscardHandler)})
+	if err != nil {
+		return nil, err
+	}
+	store, err := disk.Open(dir, topology)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _, _ = m.Close(), store.Close() })
+	return &running{m, t, store}, nil
+}
+
+func mustStart(t *testing.T, objects Objects) *running {
+	t.Helper()
+	r, err := start(t, objects, "job")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return r
+}
+
+func (r *running) put(key, value string) error {
+	last, _ := r.store.Last()
+	changes := state.Pack([]state.Change{{Component: "c", Key: key, Value: json.RawMessage(value)}})
+	if err := r.Commit(last+1, changes); err != nil {
+		return err
+	}
+	return r.store.CommitPacked(last+1, changes)
+}
+
+func (r *running) must(err error) {
+	if r.t.Helper(); err != nil {
+		r.t.Fatal(err)
+	}
+}
+
+func valuesIn(t *testing.T, dir string) map[string]string {
+	t.Helper()
+	values := map[string]string{}
+	if _, _, err := disk.Read(dir, func(c *state.Change) error {
+		values[c.Key] = string(c.Value)
+		return nil
+	}); err != nil {
+		t.Fatal(err)
+	}
+	return values
+}
+
+func TestTheNextRunHasAllAndTheBucketStaysSmall(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		objects, want := newMemory(), map[string]string{}
+		for round := range 3 {
+			began := time.Now()
+			r := mustStart(t, objects)
+			if waited := time.Since(began); waited > 0 {
+				t.Errorf("it has waited %v for a run that had ended", waited)
+			}
+			if text, _ := os.ReadFile(filepath.Join(r.options.Dir, "letters")); round > 0 && (string(text) != fmt.Sprint(round-1) || !maps.Equal(want, valuesIn(t, r.options.Dir))) {
+				t.Fatalf("run %d has other values, or the letters %q", round, text)
+			}
+			for i := range 150 {
+				key, value := fmt.Sprint(i%7), strings.Repeat(fmt.Sprint(1+round, i%10), 10+i%3*30_000)
+				want[key] = strings.ReplaceAll(value, " ", "")
+				r.must(r.put(key, want[key]))
+				synctest.Wait()
+			}
+			r.must(os.WriteFile(filepath.Join(r.options.Dir, "letters"), fmt.Append(nil, round), 0o600))
+			copied := filepath.Join(t.TempDir(), "copy")
+			if r.must(Download(t.Context(), objects, copied)); !maps.Equal(want, valuesIn(t, copied)) {
+				t.Error("a reader gets other values")
+			}
+			r.must(r.Close())
+		}
+		size := 0
+		for _, text := range objects.objects {
+			size += len(text)
+		}
+		if size > smallLogs+2<<20 {
+			t.Errorf("the bucket has %d bytes", size)
+		}
+	})
+}
+
+func TestASilentOwnerIsReplacedAndFenced(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		objects := newMemory()
+		var down atomic.Bool
+		first := mustStart(t, &faulty{objects, func(do func() error) error {
+			if down.Load() {
+				return errNetwork
+			}
+			return do()
+		}})
+		first.must(first.put("a", "1"))
+		if _, err := start(t, objects, "job"); err == nil || !strings.Contains(err.Error(), "is in use by the run "+first.owner.id) {
+			t.Fatalf("a second run beside an idle one: %v", err)
+		}
+		down.Store(true)
+		if err := first.put("a", "2"); !errors.Is(err, errNetwork) {
+			t.Fatal(err)
+		}
+		second := mustStart(t, objects)
+		second.must(second.put("b", "3"))
+		down.Store(false)
+		if err := first.put("a", "2"); !errors.As(err, new(*FencedError)) || !first.Fenced() {
+			t.Errorf("the former owner: %v", err)
+		}
+		first.must(first.Close())
+		second.must(second.put("c", "4"))
+		if got := valuesIn(t, second.options.Dir); !maps.Equal(got, map[string]string{"a": "1", "b": "3", "c": "4"}) {
+			t.Error(got)
+		}
+	})
+}
+
+// TestRequestsInAnHour has the figures of the manual.
+func TestRequestsInAnHour(t *testing.T) {
+	for size, want := range map[int]int{0: 1800, 1000: 3627} {
+		synctest.Test(t, func(t *testing.T) {
+			objects := newMemory()
+			r := mustStart(t, objects)
+			synctest.Wait()
+			before := objects.requests
+			for number, tick := uint64(1), time.Tick(time.Second); number <= 3600; number++ {
+				if <-tick; size > 0 {
+					r.must(r.Commit(number, make([]byte, size)))
+				}
+				synctest.Wait()
+			}
+			if got := objects.requests - before; got != want {
+				t.Errorf("checkpoints of %d bytes need %d requests, want %d", size, got, want)
+			}
+		})
+	}
+}
+
+func TestBadStoresAreLeftAsTheyAre(t *testing.T) {
+	const log = dataDir + "1-1.log"
+	for want, spoil := range map[string]func(m *memory){
+		"ignores the condition If-None-Match": func(m *memory) { m.ignores = Absent },
+		"ignores the condition If-Match":      func(m *memory) { m.ignores = "match" },
+		`has the state of topology "other"`: func(m *memory) {
+			m.objects[headKey] = []byte(strings.Replace(string(m.objects[headKey]), "job", "other", 1))
+		},
+		"s3://b/p/head is missing":        func(m *memory) { delete(m.objects, headKey) },
+		"s3://b/p/head is damaged":        func(m *memory) { m.objects[headKey] = []byte("{}") },
+		"a newer gstorm":                  func(m *memory) { m.objects[headKey] = []byte(`{"gstorm_bucket":2,"logs":7}`) },
+		log + ": there is no such object": func(m *memory) { delete(m.objects, log) },
+		log + ": it is damaged":           func(m *memory) { m.objects[log][99]++ },
+	} {
+		objects := newMemory()
+		r := mustStart(t, objects)
+		r.must(errors.Join(r.put("a", strings.Repeat("1", 200_000)), r.put("b", "2"), r.Close()))
+		spoil(objects)
+		before := maps.Clone(objects.objects)
+		if _, err := start(t, objects, "job"); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("the error is %v, and should have %q", err, want)
+		}
+		if h, _, err := readHead(t.Context(), objects); err == nil && h.Number != 2 || !maps.EqualFunc(before, objects.objects, func(a, b []byte) bool { return a[0] == '{' || string(a) == string(b) }) {
+			t.Errorf("%s: the objects have changed", want)
+		}
+	}
+}

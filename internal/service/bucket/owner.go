@@ -1,0 +1,205 @@
+package bucket
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"io"
+	"maps"
+	"slices"
+	"sync"
+	"sync/atomic"
+)
+
+// FencedError says that a run no longer owns its state. It must end.
+type FencedError struct {
+	URL   string
+	Owner string // "": not known
+}
+
+// Error names the new owner.
+func (e *FencedError) Error() string {
+	if e.Owner == "" {
+		return fmt.Sprintf("the state in %s was deleted, or another run has taken it over", e.URL)
+	}
+	return fmt.Sprintf("the run %s has taken over the state in %s, because this one could not reach the bucket or did not run for some seconds", e.Owner, e.URL)
+}
+
+// owner has the rules by which one run writes. It has no clock and starts no goroutine, and any goroutine may call it.
+type owner struct {
+	objects  Objects
+	id       string
+	mostTail int           // bytes of records in head
+	uploads  atomic.Uint64 // numbers the objects
+	known    atomic.Pointer[head]
+	fenced   atomic.Pointer[FencedError]
+
+	mu      sync.Mutex // held during a write of head, and guards all below
+	etag    string     // of known
+	writes  uint64
+	garbage []string // objects that head has referred to
+}
+
+// claim makes a run the owner if head is still the one with an ETag, or does not exist for Absent. The error is ErrCondition otherwise.
+func claim(ctx context.Context, objects Objects, id string, seen *head, etag string) (*owner, error) {
+	next := *seen
+	next.Format, next.Owner, next.Epoch = format, id, seen.Epoch+1
+	o := &owner{objects: objects, id: id, mostTail: 128 << 10, etag: etag}
+	o.known.Store(&next)
+	if err := o.update(ctx, func(*head) {}); errors.As(err, new(*FencedError)) {
+		return nil, ErrCondition
+	} else if err != nil {
+		return nil, err
+	}
+	return o, nil
+}
+
+// update replaces head by a changed copy. After an error the change may count nevertheless, so change must notice if it is called again with its own
+// result. It must not modify slices and maps.
+func (o *owner) update(ctx context.Context, change func(*head)) error {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	for attempt := 0; ; attempt++ {
+		if fenced := o.fenced.Load(); fenced != nil {
+			return fenced
+		}
+		next := *o.known.Load()
+		change(&next)
+		o.writes++
+		next.Writes, next.Sum = o.writes, crc32.Checksum(next.Tail, castagnoli)
+		text, err := json.Marshal(&next)
+		if err != nil {
+			return err
+		}
+		etag, err := o.objects.Put(ctx, headKey, bytes.NewReader(text), int64(len(text)), o.etag)
+		if err == nil {
+			o.adopt(&next, etag)
+			return nil
+		}
+		if !errors.Is(err, ErrCondition) || attempt == 2 {
+			return err
+		}
+		if err := o.reconcile(ctx); err != nil {
+			return err
+		}
+	}
+}
+
+// reconcile finds out who has replaced head. That can be an earlier write of this owner, whose answer was lost.
+func (o *owner) reconcile(ctx context.Context) error {
+	now, etag, err := readHead(ctx, o.objects)
+	switch {
+	case errors.Is(err, ErrMissing):
+		o.fenced.Store(&FencedError{URL: o.objects.URL("")})
+	case err != nil:
+		return err
+	case now.Owner != o.id:
+		o.fenced.Store(&FencedError{o.objects.URL(""), now.Owner})
+	default:
+		o.adopt(now, etag)
+	}
+	return nil
+}
+
+func (o *owner) adopt(next *head, etag string) {
+	before := o.known.Swap(next)
+	if o.etag = etag; before.Base != next.Base || !maps.Equal(before.Files, next.Files) {
+		kept := next.keys()
+		o.garbage = append(o.garbage, slices.DeleteFunc(before.keys(), func(key string) bool { return slices.Contains(kept, key) })...)
+	}
+}
+
+// upload writes an object under a key that was never used.
+func (o *owner) upload(ctx context.Context, suffix string, content io.Reader, size int64) (object, error) {
+	made := object{Key: fmt.Sprintf("%s%d-%d%s", dataDir, o.known.Load().Epoch, o.uploads.Add(1), suffix)}
+	if seekable, ok := content.(*bytes.Reader); ok { // the client can only retry such a reader
+		_, _ = seekable.WriteTo(&made)
+		_, _ = seekable.Seek(0, io.SeekStart)
+	} else {
+		content = io.TeeReader(content, &made)
+	}
+	_, err := o.objects.Put(ctx, made.Key, content, size, "")
+	return made, err
+}
+
+// Write adds to the size and the checksum of an object.
+func (o *object) Write(text []byte) (int, error) {
+	o.Size, o.Sum = o.Size+int64(len(text)), crc32.Update(o.Sum, castagnoli, text)
+	return len(text), nil
+}
+
+// commit stores the checkpoint after the last one, and replaces some files. After an error it is called again with the same checkpoint. One goroutine
+// calls it at a time.
+func (o *owner) commit(ctx context.Context, number uint64, changes []byte, files map[string]object) error {
+	known := o.known.Load()
+	if known.Number+1 != number && known.Number != number {
+		return fmt.Errorf("checkpoint %d can't follow checkpoint %d of %s", number, known.Number, o.objects.URL(""))
+	}
+	tail, logs := appendRecord(known.Tail, number, changes), []object(nil)
+	if len(tail) > o.mostTail && known.Number != number {
+		log, err := o.upload(ctx, ".log", bytes.NewReader(tail), int64(len(tail)))
+		if err != nil {
+			return err
+		}
+		log.Number = number
+		tail, logs = nil, []object{log}
+	}
+	return o.update(ctx, func(h *head) {
+		if h.setFiles(files); h.Number != number {
+			h.Number, h.Tail, h.Logs = number, tail, slices.Concat(h.Logs, logs)
+		}
+	})
+}
+
+func (h *head) setFiles(files map[string]object) {
+	if len(files) > 0 {
+		all := map[string]object{}
+		maps.Copy(all, h.Files)
+		maps.Copy(all, files)
+		h.Files = all
+	}
+}
+
+// rebase replaces the logs that a new base contains. The base of a state without checkpoints is its first one.
+func (o *owner) rebase(ctx context.Context, base object, files map[string]object) error {
+	return o.update(ctx, func(h *head) {
+		h.setFiles(files)
+		h.Base, h.Number = &base, max(h.Number, base.Number)
+		h.Logs = slices.DeleteFunc(slices.Clone(h.Logs), func(log object) bool { return log.Number <= base.Number })
+	})
+}
+
+// collect deletes the objects that head no longer refers to. Those that it can't delete are left to the next owner.
+func (o *owner) collect(ctx context.Context) error {
+	o.mu.Lock()
+	garbage := o.garbage
+	o.garbage = nil
+	o.mu.Unlock()
+	for _, key := range garbage {
+		if err := o.objects.Delete(ctx, key); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// sweep deletes what former owners have left. No head will refer to their objects unless this owner's does, so it is safe even if this owner is fenced.
+func (o *owner) sweep(ctx context.Context) error {
+	known := o.known.Load()
+	keys, err := o.objects.List(ctx, dataDir)
+	if err != nil {
+		return err
+	}
+	kept := known.keys()
+	for _, key := range keys {
+		if epoch, ours := epochOf(key); ours && epoch < known.Epoch && !slices.Contains(kept, key) {
+			if err := o.objects.Delete(ctx, key); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,119 @@
+package savepoint
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path"
+	"path/filepath"
+	"strings"
+
+	"github.com/gstorm/gstorm/internal/service/bucket"
+)
+
+// Prefix is the URL of gstorm run --state s3://BUCKET/PREFIX. It keeps savepoints as a Directory does.
+type Prefix string
+
+func keyOf(id string) string { return "savepoints/" + path.Base(id) + suffix }
+
+// Path returns the URL of the savepoint with an ID.
+func (p Prefix) Path(id string) string { return strings.TrimSuffix(string(p), "/") + "/" + keyOf(id) }
+
+// Create writes a savepoint of the last checkpoint, also while a run uses the state. file is where; "": to Path of its ID.
+func (p Prefix) Create(ctx context.Context, file string) (h *Header, err error) {
+	objects, err := bucket.Open(string(p))
+	if err != nil {
+		return nil, err
+	}
+	err = bucket.WithDirectory(ctx, string(p), func(dir string) (err error) {
+		if h, err = Directory(dir).Create(file); err != nil || file != "" {
+			return err
+		}
+		return reading(Directory(dir).Path(h.ID), func(made *os.File) error {
+			info, err := made.Stat()
+			if err == nil {
+				_, err = objects.Put(ctx, keyOf(h.ID), made, info.Size(), "")
+			}
+			return err
+		})
+	})
+	return h, err
+}
+
+// List is Directory.List.
+func (p Prefix) List(ctx context.Context) (list []*Header, failed error) {
+	objects, err := bucket.Open(string(p))
+	if err != nil {
+		return nil, err
+	}
+	keys, failed := objects.List(ctx, path.Dir(keyOf("any"))+"/")
+	for _, key := range keys {
+		id, ok := strings.CutSuffix(path.Base(key), suffix)
+		if !ok {
+			continue
+		}
+		content, _, err := objects.Get(ctx, key)
+		if err != nil {
+			return nil, err
+		}
+		h, _, err := Read(content, objects.URL(key))
+		if failed = errors.Join(failed, err, content.Close()); err == nil {
+			h.ID = id
+			list = append(list, h)
+		}
+	}
+	sortByAge(list)
+	return list, failed
+}
+
+// Delete deletes the savepoint with an ID. It is an error if there is none.
+func (p Prefix) Delete(ctx context.Context, id string) error {
+	objects, err := bucket.Open(string(p))
+	if err != nil {
+		return err
+	}
+	if keys, err := objects.List(ctx, keyOf(id)); err != nil {
+		return err
+	} else if len(keys) == 0 {
+		return notFound(id, string(p))
+	}
+	return objects.Delete(ctx, keyOf(id))
+}
+
+// WithFile calls f with a file that has a savepoint, which is a file itself, or the URL of an object.
+func WithFile(ctx context.Context, from string, f func(file string) error) error {
+	if !bucket.IsURL(from) {
+		return f(from)
+	}
+	dir, name := path.Split(from)
+	objects, err := bucket.Open(dir)
+	if err != nil {
+		return &InvalidError{err.Error()}
+	}
+	content, _, err := objects.Get(ctx, name)
+	if errors.Is(err, bucket.ErrMissing) {
+		return &InvalidError{fmt.Sprintf("there is no savepoint %s: gstorm savepoint list s3://BUCKET/PREFIX prints their URLs", from)}
+	} else if err != nil {
+		return err
+	}
+	defer func() { _ = content.Close() }()
+	temporary, err := os.MkdirTemp("", "gstorm-savepoint-")
+	if err != nil {
+		return err
+	}
+	defer func() { _ = os.RemoveAll(temporary) }()
+	file, err := os.Create(filepath.Join(temporary, name))
+	if err != nil {
+		return err
+	}
+	_, err = io.Copy(file, content)
+	if err = errors.Join(err, file.Close()); err != nil {
+		return fmt.Errorf("download %s: %w", from, err)
+	}
+	if err = f(file.Name()); errors.As(err, new(*InvalidError)) {
+		return &InvalidError{strings.ReplaceAll(err.Error(), file.Name(), from)}
+	}
+	return err
+}
