@@ -183,7 +183,7 @@ func (r *runner) halt(topology *gstorm.Topology) {
 
 // ownersOf returns the branch of each bolt.
 func ownersOf(v *version, t *gstorm.Topology) map[string]int {
-	sql.Settle(t, builtin.All().Outline)
+	_ = sql.Settle(t, builtin.All().Outline) // the run has validated the same topology
 	t.SettleBuiltins(builtin.All().Outline)
 	owners := map[string]int{}
 	for _, b := range v.Branches {
