@@ -66,7 +66,7 @@ class TaskProcess {
     }
     // Without a handshake the host is gone: nobody sends tuples or reads a report. What the file has opened, such as timers and
     // connections, would keep the process running.
-    if (!(await this.#connect([...definition.component.features, 'migrate']))) process.exit(0);
+    if (!(await this.#connect([...(definition.component.features ?? []), 'migrate']))) process.exit(0);
     if (session.takes('migrate'))
       return require('../stateful/migration_task').runMigrations(session, /** @type {any} */ (definition.component).states);
     process.off('uncaughtException', fail);
