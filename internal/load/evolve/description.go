@@ -47,6 +47,7 @@ type part struct {
 
 	// The meaning of its state.
 	Target     string          `json:"target,omitempty"` // what a built-in spout reads, or a sink writes
+	Group      string          `json:"group,omitempty"`  // the name under which a server knows a built-in spout
 	Offsets    bool            `json:"offsets,omitempty"`
 	Key        []string        `json:"key,omitempty"`   // the fields whose values begin its keys, in that order
 	Shape      string          `json:"shape,omitempty"` // the options without which its values can't be read
@@ -95,7 +96,7 @@ func partOf(p *plan.Plan, c *plan.Component) *part {
 	case c.Kind == gstorm.SpoutKind:
 		d.Kind = spoutKind
 		d.Offsets = c.Config[gstorm.Positions] == true || impl.Type == gstorm.NativeImplementation
-		d.describeSource(options)
+		d.describeSource(p, options)
 	case writes:
 		d.Kind, d.Key, d.Target = sinkKind, nil, targetOf(c, options)
 	case d.Builtin:
@@ -124,12 +125,16 @@ func plainOptions(options map[string]any) (plain map[string]any) {
 	return plain
 }
 
-func (d *part) describeSource(options map[string]any) {
+func (d *part) describeSource(p *plan.Plan, options map[string]any) {
 	if sources, _ := options["sources"].([]any); d.Class == gstorm.HistorySpout && len(sources) > 0 { // after a backfill the offsets are those of the live source
 		live, _ := sources[len(sources)-1].(map[string]any)
 		d.Class, _ = live["builtin"].(string)
 		d.Label, d.Offsets = d.Class, true
 		options, _ = live["options"].(map[string]any)
+	}
+	if d.Builtin && slices.Contains(grouped, d.Class) {
+		group, _ := options["group"].(string)
+		d.Group = cmp.Or(group, p.Topology+"-"+d.ID)
 	}
 	if d.Target = targetOf(d.of, options); options["follow"] == true {
 		d.Shape = "follow=true"

@@ -374,3 +374,38 @@ func TestADescriptionHasNoSecrets(t *testing.T) {
 		t.Error(text)
 	}
 }
+
+// connector returns the plan of a spout whose server is not linked here.
+func connector(t *testing.T, id, class, group string) *plan.Plan {
+	given := options{"url": "server://localhost"}
+	if group != "" {
+		given["group"] = group
+	}
+	p, err := plan.Build(&gstorm.Topology{Name: "job", Components: []gstorm.Component{{
+		ID: id, Kind: gstorm.SpoutKind, Config: gstorm.Config{gstorm.Positions: class != "mqtt"}, Implementation: gstorm.Implementation{Type: gstorm.BuiltinImplementation, Name: class, Options: given},
+	}}}, "", nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return p
+}
+
+func TestARenameChangesTheDefaultGroup(t *testing.T) {
+	for _, c := range []struct {
+		class, group         string
+		checkpoints, refused bool
+	}{
+		{"kafka", "", false, true}, {"kafka", "", true, false}, {"kafka", "job-pay", false, false}, {"kafka", "again", false, false}, {"mqtt", "", true, true},
+		{"postgres_changes", "", false, true}, {"postgres_changes", "", true, true}, {"postgres_changes", "job-pay", true, false},
+	} {
+		before, after := connector(t, "pay", c.class, ""), connector(t, "sales", c.class, c.group)
+		refusals := evolve.Regrouped(before, after, c.checkpoints)
+		if _, s := (store{}).run(t, before); c.checkpoints && c.class != "mqtt" {
+			p, _ := append(s, values(offset)...).run(t, after)
+			refusals = append(refusals, p.Refusals...)
+		}
+		if said := strings.Join(refusals, "\n"); strings.Contains(said, "set its option group to job-pay") != c.refused || len(refusals) > 1 {
+			t.Errorf("%+v: %q", c, said)
+		}
+	}
+}

@@ -10,6 +10,7 @@ import (
 	"github.com/gstorm/gstorm/cluster/control"
 	"github.com/gstorm/gstorm/cluster/fsm"
 	"github.com/gstorm/gstorm/internal/load/evolve"
+	"github.com/gstorm/gstorm/internal/load/plan"
 )
 
 // plan returns what another source would do with the state of a running topology; nil: it has no state.
@@ -17,9 +18,7 @@ func (st *States) plan(ctx context.Context, t *fsm.Topology, source *fsm.Source)
 	if state, _ := st.member.Consensus.State(); !state.HasCheckpoint(t.ID) {
 		return nil, nil
 	}
-	next := *t
-	next.Source = *source
-	version, err := control.Plan(&next)
+	version, err := planWith(t, source)
 	if err != nil {
 		return nil, err
 	}
@@ -30,6 +29,22 @@ func (st *States) plan(ctx context.Context, t *fsm.Topology, source *fsm.Source)
 	return evolve.MakeLive(&stored, version)
 }
 
+func planWith(t *fsm.Topology, source *fsm.Source) (*plan.Plan, error) {
+	next := *t
+	next.Source = *source
+	return control.Plan(&next)
+}
+
+// regrouped is evolve.Regrouped for an upgrade. Sources that can't be planned are reported elsewhere.
+func regrouped(t *fsm.Topology, source *fsm.Source, checkpoints bool) []string {
+	running, err := control.Plan(t)
+	next, nextErr := planWith(t, source)
+	if err != nil || nextErr != nil {
+		return nil
+	}
+	return evolve.Regrouped(running, next, checkpoints)
+}
+
 // Outlook returns what another source would do with the state of a running topology; nil: it has no state. If the state can't be read, a warning says so.
 func (st *States) Outlook(ctx context.Context, t *fsm.Topology, source *fsm.Source) *api.StatePlan {
 	p, err := st.plan(ctx, t, source)
@@ -37,9 +52,12 @@ func (st *States) Outlook(ctx context.Context, t *fsm.Topology, source *fsm.Sour
 	case err != nil:
 		return &api.StatePlan{Warnings: []string{"the stored state can't be checked until the new version starts: " + err.Error()}}
 	case p == nil:
+		if refusals := regrouped(t, source, false); refusals != nil {
+			return &api.StatePlan{Refusals: refusals}
+		}
 		return nil
 	}
-	shown := &api.StatePlan{Warnings: p.Warnings, Refusals: p.Refusals}
+	shown := &api.StatePlan{Warnings: p.Warnings, Refusals: append(p.Refusals, regrouped(t, source, true)...)}
 	state, _ := st.member.Consensus.State()
 	for _, name := range slices.Sorted(maps.Keys(state.Views)) {
 		if id, moved := p.Moved(state.Views[name].Component); moved && state.Views[name].Topology == t.Name {
