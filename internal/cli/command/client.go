@@ -143,7 +143,11 @@ func RunOrCluster(c *cli.Context) (*api.Client, error) {
 	if err != nil {
 		return nil, Usagef(c, "--run: %v", err)
 	}
-	return api.NewClient(address), nil
+	client := api.NewClient(address)
+	if token := c.String("token"); token != "" {
+		client.Authorize = func(r *http.Request) { r.Header.Set("Authorization", "Bearer "+token) }
+	}
+	return client, nil
 }
 
 // WithHint names the likely cause in the error if a run does not answer.

@@ -2,9 +2,12 @@ package develop
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"log/slog"
 	"os"
 	"os/signal"
+	"strings"
 	"syscall"
 
 	"github.com/urfave/cli/v2"
@@ -17,6 +20,7 @@ import (
 	"github.com/gstorm/gstorm/internal/load/secrets"
 	"github.com/gstorm/gstorm/internal/observe/otlp"
 	"github.com/gstorm/gstorm/internal/service/bucket"
+	"github.com/gstorm/gstorm/internal/sys/memlimit"
 )
 
 func (g *group) runCommand() *cli.Command {
@@ -62,6 +66,8 @@ func runFlags() []cli.Flag {
 		&cli.BoolFlag{Name: "until-finished", Usage: "run until every spout has finished; this is the default", DisableDefaultText: true},
 		&cli.DurationFlag{Name: "drain-limit", Usage: "wait at most `TIME` for pending trees at the end", DefaultText: "the topology's message timeout"},
 		&cli.StringFlag{Name: "log-level", Value: "info", Usage: "show log lines of `LEVEL` and above: debug, info, warn, error"},
+		&cli.StringFlag{Name: "log-format", Value: "text", Usage: "log as `FORMAT`: text on stderr, or json on stdout, with what components print and without a summary"},
+		&cli.PathFlag{Name: "termination-log", Usage: "if the run fails, also write the error to `FILE`, such as Kubernetes' /dev/termination-log"},
 		&cli.StringFlag{Name: "summary", Value: "text", Usage: "show the summary at the end as `FORM`: text on stderr, json on stdout, or none"},
 		&cli.PathFlag{Name: "summary-file", Usage: "also write the summary as JSON into `FILE`"},
 		&cli.StringFlag{Name: "debug", Usage: "start `COMPONENT` with one task that waits for a debugger of its language; timeouts are off"},
@@ -74,6 +80,7 @@ func runFlags() []cli.Flag {
 		&cli.PathFlag{Name: "memprofile", Usage: "write a memory profile of gstorm itself to `FILE` at the end"},
 		&cli.BoolFlag{Name: "watch", Usage: "restart what changes when a file in FILE's directory or below is saved; no tuples are lost", DisableDefaultText: true},
 		&cli.StringFlag{Name: "ui", Usage: "serve the web UI at `ADDR`, which is optional; other machines can't reach the default", DefaultText: command.PageAddress},
+		&cli.StringFlag{Name: "ui-token", EnvVars: []string{"GSTORM_UI_TOKEN"}, Usage: "require the token `SECRET` at the address of --ui, except for health checks", DefaultText: "none"},
 		&cli.StringFlag{Name: "drpc", Usage: "accept the calls of functions at `ADDR` (Storm's port is 3774)", DefaultText: "the address of the web UI"},
 		&cli.StringFlag{Name: "drpc-thrift", Usage: "accept the calls of Storm's Thrift clients, such as its DRPCClient, at `ADDR` (Storm's port is 3772)", DefaultText: "none"},
 		&cli.StringFlag{Name: "otlp", Usage: "send traces to the OpenTelemetry collector at `URL` (http://127.0.0.1:4318)", DefaultText: "OTEL_EXPORTER_OTLP_ENDPOINT"},
@@ -119,6 +126,12 @@ func (g *group) runOptions(c *cli.Context) (o run.Options, err error) {
 	if o.LogLevel, err = logLevel(c); err != nil {
 		return o, err
 	}
+	if format := c.String("log-format"); format != "text" && format != "json" {
+		return o, command.Usagef(c, "--log-format is %q, expected text or json", format)
+	}
+	if o.Token = strings.TrimSpace(c.String("ui-token")); c.IsSet("ui-token") && (o.Token == "" || strings.ContainsFunc(o.Token, func(r rune) bool { return r <= ' ' || r > '~' })) {
+		return o, command.Usagef(c, "--ui-token or GSTORM_UI_TOKEN needs ASCII letters, digits and punctuation, without spaces")
+	}
 	o.UsualAddress = command.PageAddress
 	for _, flag := range []struct {
 		name    string
@@ -141,6 +154,16 @@ func (g *group) runOptions(c *cli.Context) (o run.Options, err error) {
 
 // run is `gstorm run`.
 func (g *group) run(c *cli.Context) error {
+	err := g.runTopology(c)
+	if path := c.Path("termination-log"); err != nil && path != "" {
+		if unwritten := writeTermination(path, err); unwritten != nil {
+			g.env.Note(fmt.Sprintf("gstorm: --termination-log: %v", unwritten))
+		}
+	}
+	return err
+}
+
+func (g *group) runTopology(c *cli.Context) (err error) {
 	s, err := g.loader.Selected(c)
 	if err != nil {
 		return err
@@ -164,6 +187,23 @@ func (g *group) run(c *cli.Context) error {
 	o.Screen = terminal.NewScreen(tty)
 	o.Logger = slog.New(terminal.NewHandler(o.Screen.Log(), o.LogLevel, tty.Colour))
 	o.Stay = tty.Size != nil
+	if c.String("log-format") == "json" {
+		screen := terminal.NewScreen(terminal.Options{Out: g.env.Stdout, Err: g.env.Stderr})
+		o.Logger, o.Printed = jsonLogger(screen, o.LogLevel), jsonLogger(screen, slog.LevelInfo)
+		own := *g.env
+		own.Stderr = records{o.Printed}
+		o.Screen, out.env = terminal.NewScreen(terminal.Options{Out: own.Stdout, Err: own.Stderr}), &own
+		if out.report = func(err error) { o.Printed.Error(messageOf(err)) }; !c.IsSet("summary") {
+			out.form = "none"
+		}
+		defer func() {
+			if err != nil && !errors.As(err, new(*run.ShownError)) {
+				out.report(err)
+				err = &run.ShownError{Cause: err}
+			}
+		}()
+	}
+	memlimit.Follow()
 	o.File, o.Signals, o.Output = s.Request.File, signals, out
 	o.Load = func(ctx context.Context, log *slog.Logger, print func(string)) (*launch.Loaded, error) {
 		return g.loader.Load(ctx, s, log, print)

@@ -40,6 +40,10 @@ type Options struct {
 	DebugPort int
 	// Page is the address of the web page. "": there is none.
 	Page string
+	// Token is what clients of the page must send as a bearer token. "": none is needed.
+	Token string
+	// Printed logs the lines that components print. nil: they go to the standard output of Screen as they are.
+	Printed *slog.Logger
 	// Stay keeps the page after a run has ended by itself, until a signal comes. Without it the page stays only while somebody looks at it.
 	Stay bool
 	// Functions is an address at which functions are called, too. "": they are called at the page's, and without a page at UsualAddress,

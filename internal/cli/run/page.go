@@ -31,6 +31,7 @@ type page struct {
 	server   *ui.Server
 	lines    *monitor.Lines
 	host     string
+	token    string // see Options.Token
 	started  time.Time
 
 	mu     sync.Mutex // guards all below
@@ -61,7 +62,7 @@ func (r *runner) openPage(address string) (*page, error) {
 	if err != nil {
 		host = "localhost"
 	}
-	p := &page{listener: listener, lines: monitor.NewLines(host), caller: &r.caller, views: r.views, queries: &r.queries, stateDir: r.options.State, host: host, started: time.Now()}
+	p := &page{listener: listener, lines: monitor.NewLines(host), caller: &r.caller, views: r.views, queries: &r.queries, stateDir: r.options.State, host: host, token: r.options.Token, started: time.Now()}
 	p.monitor = monitor.New(monitor.Options{Source: p, Logger: r.log, Every: time.Second, Restart: p.restart, LogLevels: p})
 	p.server = ui.New(ui.Options{Monitor: p.monitor, Logger: r.log})
 	return p, nil
@@ -89,18 +90,18 @@ func (r *runner) withPage(ctx context.Context, address string, do func(ctx conte
 func (p *page) announce(say func(string)) {
 	address := p.listener.Addr().(*net.TCPAddr)
 	say("the page of this run is at http://" + address.String() + "/")
-	if !address.IP.IsLoopback() {
-		say("anyone who can reach this address can see the run and end it: there is no password")
+	if !address.IP.IsLoopback() && p.token == "" {
+		say("anyone who can reach this address can see the run and end it: there is no password without --ui-token")
 	}
 }
 
 // run serves requests until ctx ends.
 func (p *page) run(ctx context.Context, log *slog.Logger) {
 	server := &http.Server{
-		Handler: p.server.Mount(
+		Handler: p.server.Mount(p.healthRoutes(), p.protected(
 			p.server.Routes(), storm.Routes(p.server, p.monitor), p.server.OperationRoutes(p), p.caller.routes(), p.views.routes(), p.server.OnlyHere(ui.ProfileRoutes()),
 			map[string]ui.Route{"GET /metrics": {Role: monitor.Read, Handler: exposition.Handler(gstorm.Version(), p.metrics)}},
-		), ReadHeaderTimeout: 10 * time.Second, IdleTimeout: 2 * time.Minute,
+		)), ReadHeaderTimeout: 10 * time.Second, IdleTimeout: 2 * time.Minute,
 		ErrorLog: slog.NewLogLogger(log.Handler(), slog.LevelDebug), BaseContext: func(net.Listener) context.Context { return ctx },
 	}
 	var group sync.WaitGroup

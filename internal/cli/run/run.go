@@ -187,12 +187,20 @@ func (r *runner) load(ctx context.Context) (*launch.Loaded, error) {
 
 // print shows a line that a component has printed.
 func (r *runner) print(component string, task int, line string) {
-	r.printLine(line)
+	if r.options.Printed != nil {
+		r.options.Printed.Info(line, slog.String("stream", "stdout"), slog.String("component", component), slog.Int("task", task))
+	} else {
+		r.printLine(line)
+	}
 	r.page.printed(component, task, line)
 }
 
 // printLine writes a line to stdout. The first failure is logged at once, because a run may never end.
 func (r *runner) printLine(line string) {
+	if r.options.Printed != nil {
+		r.options.Printed.Info(line, slog.String("stream", "stdout"))
+		return
+	}
 	if err := r.options.Screen.Print(line); err != nil && r.unprinted.CompareAndSwap(nil, &err) {
 		r.log.Error("stdout cannot be written; what components print is lost", "error", err)
 	}
