@@ -73,6 +73,7 @@ func (r *runner) watch(ctx context.Context) error {
 	})
 	w := &watcher{runner: r, files: files}
 	for {
+		began := time.Now().Add(-clockTick)
 		e, err := r.once(ctx, w)
 		switch {
 		case e != nil && e.asked.Load():
@@ -82,15 +83,31 @@ func (r *runner) watch(ctx context.Context) error {
 		case err != nil:
 			r.options.Output.Failed(err)
 		}
+		ended := time.Now()
 		r.options.say("waiting for a change; Ctrl-C to end")
-		select {
-		case w.latest = <-files.Changes():
-		case <-r.options.Signals:
-			return nil
-		case <-ctx.Done():
-			return ctx.Err()
+		for w.latest = nil; len(w.latest) == 0; {
+			select {
+			case changed := <-files.Changes():
+				w.latest = slices.DeleteFunc(changed, func(file string) bool {
+					return sameFile(file, "/dev/stdout") || sameFile(file, "/dev/stderr") || e != nil && w.isOutput(file, began, ended)
+				})
+			case <-r.options.Signals:
+				return nil
+			case <-ctx.Done():
+				return ctx.Err()
+			}
 		}
 	}
+}
+
+// clockTick is how far the modification time of a file can be behind the clock.
+const clockTick = 20 * time.Millisecond
+
+// isOutput reports whether a file was last written during a run and is no code. If it started the next run, there would be no last one.
+func (w *watcher) isOutput(file string, began, ended time.Time) bool {
+	at := stampOf(file).at
+	_, causes := affected(w.topology, w.runner.options.File, []string{file})
+	return len(causes) == 0 && !at.Before(began) && !at.After(ended)
 }
 
 // changes returns the channel that receives the paths of changed files.
