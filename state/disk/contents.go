@@ -175,7 +175,9 @@ func (c *contents) index() error {
 			at := r.at
 			content, err := c.next(r)
 			if errors.Is(err, io.EOF) {
-				log.size = at
+				if c.end > 0 { // other logs end with their file, and their store reads the size while it compacts them
+					log.size = at
+				}
 				break
 			}
 			if err == nil && r.number <= c.number {
