@@ -120,7 +120,7 @@ func documents(t *testing.T) (paths []string) {
 		files = append(files, found...)
 	}
 	route := regexp.MustCompile(`"GET (/v1/[^"]+|/metrics)"|\bget\("(/[^"]+)"`)
-	values := strings.NewReplacer("{name}", "marked", "{id}", "marked", "{component}", "fails", "{owner}", "nobody", "{board}", "none", "{root}", "1-1", "{hash}", "none")
+	values := strings.NewReplacer("{name}", "marked", "{id}", "marked", "{component}", "fails", "{owner}", "nobody", "{board}", "none", "{root}", "1-1", "{hash}", "none", "{node}", "n1")
 	for _, file := range files {
 		text, err := os.ReadFile(file)
 		if err != nil {
