@@ -91,7 +91,10 @@ type Result struct {
 func (r *Result) OK() bool { return r.Status != Failed && r.Status != Unexpected }
 
 // caseLimit bounds a case altogether, so that a component that does not read can't hold up the runner.
-const caseLimit = 30 * time.Second
+const caseLimit = startLimit + 30*time.Second
+
+// startLimit is how long a component may take to start and to answer the handshake.
+const startLimit = time.Minute
 
 // Conform plays the host in all cases for components of the given kind, with a process for each, and hands over the
 // results in the order of the cases, each when it is there. An error is one of the runner, or ctx's; a component that can

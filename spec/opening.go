@@ -151,7 +151,8 @@ func (p *player) shakeHands() error {
 	if err := p.send(first); err != nil {
 		return err
 	}
-	frame, err := p.await(`{"pid":"$=pid"}`, time.After(p.c.limit(0)))
+	// This step includes the start of the interpreter, whose time depends on the machine's load and is not what a case tests.
+	frame, err := p.await(`{"pid":"$=pid"}`, time.After(max(p.c.limit(0), startLimit)))
 	if err != nil || !p.c.Batches {
 		return err
 	}
