@@ -64,6 +64,7 @@ type Gossip struct {
 	keyring *memberlist.Keyring
 	queue   *memberlist.TransmitLimitedQueue // departures to be sent
 	log     *slog.Logger
+	joining sync.Mutex // held during an attempt
 
 	mu           sync.Mutex // guards all below
 	members      map[string]Member

@@ -15,6 +15,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/gstorm/gstorm/internal/testkit/porttest"
 )
 
 // agent is an agent of a cluster in this process.
@@ -159,6 +161,42 @@ func TestTheyFindEachOther(t *testing.T) {
 	b = start(t, b.options)
 	a.waitUntil(t, "a alive", "b alive", "c left")
 	b.waitUntil(t, "a alive", "b alive")
+}
+
+// TestSyncConnectsGroupsThatHaveNotMet: each of two pairs knows another agent, so none of them looks for more.
+func TestSyncConnectsGroupsThatHaveNotMet(t *testing.T) {
+	t.Parallel()
+	joining := func(id string, addresses ...string) *agent {
+		o := options(id)
+		o.Join, o.usualProbes = addresses, true
+		return start(t, o)
+	}
+	late := options("c")
+	late.Bind, late.usualProbes = porttest.Address(t), true
+	b := joining("b", joining("a").Address(), late.Bind)
+	b.waitUntil(t, "a alive", "b alive")
+	b.Sync() // it returns after the attempt of Run
+	c := start(t, late)
+	joining("d", c.Address())
+	c.waitUntil(t, "c alive", "d alive")
+	b.Sync()
+	if members, _ := b.Members(); len(members) != 4 {
+		t.Errorf("after a sync, the members are %v", members)
+	}
+}
+
+func TestAnAgentThatFindsItselfLogsNoError(t *testing.T) {
+	t.Parallel()
+	o := options("a")
+	o.Bind = porttest.Address(t)
+	o.Join = []string{strings.Replace(o.Bind, "127.0.0.1", "[::ffff:127.0.0.1]", 1)} // like a name, it is not recognised before the handshake
+	a := start(t, o)
+	for range 20 {
+		a.Sync()
+	}
+	if err := a.stop(); err != nil || strings.Contains(a.log.String(), "ERROR") {
+		t.Errorf("%v, with the log\n%s", err, a.log)
+	}
 }
 
 // TestAllComeBack checks that agents remember the others, also if the agent that all have joined never comes back.

@@ -71,6 +71,21 @@ func (g *Gossip) rejoin() error {
 	return nil
 }
 
+// Sync exchanges the lists of members with each agent that is known or in Options.Join. Afterwards those that answer know this agent, and it knows
+// what they knew. Gossip alone takes some time for that, and never connects two groups that have not met.
+func (g *Gossip) Sync() {
+	addresses := slices.Clone(g.options.Join)
+	members, _ := g.Members()
+	for _, m := range members {
+		if m.Status == Alive {
+			addresses = append(addresses, m.Gossip)
+		}
+	}
+	if err := g.join(addresses); err != nil {
+		g.log.Debug("no other agent can be reached", "error", err) // Run reports it if that lasts
+	}
+}
+
 // lost returns the addresses of failed members.
 func (g *Gossip) lost() (addresses []string) {
 	members, _ := g.Members()
@@ -91,6 +106,8 @@ func (g *Gossip) join(addresses []string) error {
 	if len(addresses) == 0 {
 		return nil
 	}
+	g.joining.Lock()
+	defer g.joining.Unlock()
 	g.mu.Lock()
 	g.attempt = attempt{}
 	g.mu.Unlock()

@@ -128,6 +128,8 @@ func (t *transport) answer(conn net.Conn) (*bufio.Reader, error) {
 				slog.String("because", r.Reason))
 		}
 		err = errors.Join(errors.New(r.Reason), err)
+	} else if it.ID == g.options.ID { // a name in Join includes this agent, which closes the stream, and memberlist would log an error
+		err = errors.Join(errors.New("it is this agent itself"), err)
 	}
 	return from, errors.Join(err, conn.SetDeadline(time.Time{}))
 }

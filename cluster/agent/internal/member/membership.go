@@ -139,6 +139,10 @@ func missing(ctx context.Context, addresses, reached []string) (list []string) {
 
 // StartCluster starts a new cluster if the options ask for one, and returns. An agent that has belonged to a cluster never does,
 // because the other members may still exist.
+//
+// Of the expected agents, the one with the lowest id starts it. With more agents than expected, two can each be the lowest of those that they know.
+// So an agent must be the lowest after each of two syncs that are settleTime apart: the first makes it known, and by the second it has heard of any
+// agent that was faster.
 func (me *Member) StartCluster(ctx context.Context) error {
 	o := &me.Config
 	if me.logs() || me.clusterFile.ID() != "" || !o.Bootstrap && o.Expect == 0 {
@@ -147,8 +151,15 @@ func (me *Member) StartCluster(ctx context.Context) error {
 	look := time.NewTicker(settleTime / 5)
 	defer look.Stop()
 	logged := ""
+	var synced time.Time
+	confirmed := 0 // number of successive syncs after which the agent was the one to start
 	for since := time.Now(); ; {
 		members, _ := me.Gossip.Members()
+		syncs := o.Expect > 0 && time.Since(synced) >= settleTime
+		if syncs && len(members) > 1 { // an agent that is alone tries to join anyway
+			me.Gossip.Sync()
+			members, _ = me.Gossip.Members()
+		}
 		waiting, first := 0, true
 		for _, m := range members {
 			switch {
@@ -163,8 +174,15 @@ func (me *Member) StartCluster(ctx context.Context) error {
 				first = first && m.ID >= me.ID
 			}
 		}
+		if syncs {
+			synced = time.Now()
+			confirmed++
+		}
+		if waiting < o.Expect || !first {
+			confirmed = 0
+		}
 		connected := len(o.Join) == 0 || len(members) > 1 // otherwise no other agent was reached yet
-		if o.Bootstrap && (connected && time.Since(since) >= settleTime/5 || time.Since(since) >= 4*settleTime) || o.Expect > 0 && waiting >= o.Expect && first && time.Since(since) >= settleTime {
+		if o.Bootstrap && (connected && time.Since(since) >= settleTime/5 || time.Since(since) >= 4*settleTime) || confirmed >= 2 {
 			me.Log.Info("starting a new cluster")
 			return me.Consensus.Bootstrap(consensus.Server{ID: me.ID, Address: me.Address, Voter: true})
 		}
