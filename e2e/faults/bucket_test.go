@@ -32,49 +32,65 @@ streams:
   - {from: good, to: count, grouping: {type: GLOBAL}}
 `
 
-// TestStateInABucket: runs that share nothing but the input and the bucket count each row once, through a kill, an outage and a frozen run that
-// wakes up. Dead letters and savepoints are there, too.
-func TestStateInABucket(t *testing.T) {
-	harness.Slow(t, "two waits for a silent run")
-	t.Parallel()
+// bucketRuns starts gstorm in a directory, with an S3 server of the test's own and dummy keys.
+type bucketRuns struct {
+	*testing.T
+	program, dir, endpoint string
+	down                   atomic.Bool
+	refused                atomic.Int64
+}
+
+func newBucketRuns(t *testing.T) *bucketRuns {
 	program, err := programtest.Gstorm()
-	backend, dir := s3mem.New(), t.TempDir()
-	must := func(err error) {
-		if t.Helper(); err != nil {
-			t.Fatal(err)
-		}
-	}
-	must(err)
-	must(backend.CreateBucket("state"))
-	var down atomic.Bool
-	var refused atomic.Int64
+	b, backend := &bucketRuns{T: t, program: program, dir: t.TempDir()}, s3mem.New()
+	b.must(err)
+	b.must(backend.CreateBucket("state"))
 	fake := gofakes3.New(backend).Server()
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if down.Load() {
-			refused.Add(1)
+		if b.down.Load() {
+			b.refused.Add(1)
 			w.WriteHeader(http.StatusServiceUnavailable)
 			return
 		}
 		fake.ServeHTTP(w, r)
 	}))
 	t.Cleanup(server.Close)
-	must(os.WriteFile(filepath.Join(dir, "job.yaml"), []byte(bucketJob), 0o600))
+	b.endpoint = server.URL
+	return b
+}
 
-	command := func(args ...string) *exec.Cmd {
-		cmd := exec.Command(program, args...)
-		cmd.Dir, cmd.Env = dir, []string{
-			"HOME=" + t.TempDir(), "TMPDIR=" + t.TempDir(), "AWS_ENDPOINT_URL=" + server.URL, "AWS_REGION=eu-west-1",
-			"AWS_ACCESS_KEY_ID=dummy", "AWS_SECRET_ACCESS_KEY=dummy", "AWS_EC2_METADATA_DISABLED=true",
-		}
-		return cmd
+func (b *bucketRuns) must(err error) {
+	if b.Helper(); err != nil {
+		b.Fatal(err)
 	}
-	says := func(args ...string) string {
-		out, _ := command(args...).CombinedOutput()
-		return string(out)
+}
+
+func (b *bucketRuns) command(args ...string) *exec.Cmd {
+	cmd := exec.Command(b.program, args...)
+	cmd.Dir, cmd.Env = b.dir, []string{
+		"PATH=" + os.Getenv("PATH"), "HOME=" + b.TempDir(), "TMPDIR=" + b.TempDir(), "AWS_ENDPOINT_URL=" + b.endpoint, "AWS_REGION=eu-west-1",
+		"AWS_ACCESS_KEY_ID=dummy", "AWS_SECRET_ACCESS_KEY=dummy", "AWS_EC2_METADATA_DISABLED=true",
 	}
+	return cmd
+}
+
+func (b *bucketRuns) says(args ...string) string {
+	out, _ := b.command(args...).CombinedOutput()
+	return string(out)
+}
+
+// TestStateInABucket: runs that share nothing but the input and the bucket count each row once, through a kill, an outage and a frozen run that
+// wakes up. Dead letters and savepoints are there, too.
+func TestStateInABucket(t *testing.T) {
+	harness.Slow(t, "two waits for a silent run")
+	t.Parallel()
+	b := newBucketRuns(t)
+	must, command, says, dir, down, refused := b.must, b.command, b.says, b.dir, &b.down, &b.refused
+	must(os.WriteFile(filepath.Join(dir, "job.yaml"), []byte(bucketJob), 0o600))
+	temporary := t.TempDir()
 	start := func(args ...string) (*exec.Cmd, *bytes.Buffer) {
 		cmd, log := command(append([]string{"run", "job.yaml", "--state"}, args...)...), &bytes.Buffer{}
-		cmd.Stderr = log
+		cmd.Stderr, cmd.Env = log, append(cmd.Env, "TMPDIR="+temporary)
 		must(cmd.Start())
 		t.Cleanup(func() { _, _ = cmd.Process.Kill(), cmd.Wait() })
 		return cmd, log
@@ -128,6 +144,9 @@ func TestStateInABucket(t *testing.T) {
 	must(last.Process.Signal(syscall.SIGTERM))
 	if err := last.Wait(); err != nil || !strings.Contains(lastLog.String(), "dead letters of counts are in "+place) {
 		t.Errorf("the last run ends with %v:\n%s", err, lastLog)
+	}
+	if left, _ := filepath.Glob(filepath.Join(temporary, "gstorm-bucket-*")); len(left) > 0 {
+		t.Errorf("copies of the state are left: %v", left)
 	}
 	start("s3://state/copy", "--from-savepoint", savepoint)
 	counted("s3://state/copy")

@@ -9,6 +9,7 @@ import (
 	"os/signal"
 	"strings"
 	"syscall"
+	"time"
 
 	"github.com/urfave/cli/v2"
 
@@ -75,6 +76,8 @@ func runFlags() []cli.Flag {
 		&cli.PathFlag{Name: "secrets", Usage: "read the topology's secrets from `FILE`, with lines NAME=VALUE", DefaultText: "from variables GSTORM_SECRET_NAME"},
 		&cli.PathFlag{Name: "state", Usage: "checkpoint the topology's state in the directory `DIR`, or at s3://BUCKET/PREFIX; the next run with it resumes from the last checkpoint", DefaultText: "state ends with the run"},
 		&cli.StringFlag{Name: "from-savepoint", Usage: "start the new directory of --state from the savepoint in `FILE`; the same command line later resumes from its last checkpoint"},
+		&cli.StringFlag{Name: "handover", Usage: "take over the state in a bucket from a run with the same `NAME` while that runs, and stand by after handing over to another", DefaultText: "wait for the other run to end"},
+		&cli.DurationFlag{Name: "trial", Value: 5 * time.Second, Usage: "after a handover, give the state back if a component crashes or only fails within `TIME`"},
 		source.AcceptLossFlag(),
 		&cli.PathFlag{Name: "cpuprofile", Usage: "write a CPU profile of gstorm itself, for go tool pprof, to `FILE`"},
 		&cli.PathFlag{Name: "memprofile", Usage: "write a memory profile of gstorm itself to `FILE` at the end"},
@@ -119,6 +122,12 @@ func (g *group) runOptions(c *cli.Context) (o run.Options, err error) {
 	}
 	if o.Watch && bucket.IsURL(o.State) {
 		return o, command.Usagef(c, "--watch needs a directory as --state, not a bucket")
+	}
+	if o.Handover, o.Trial = c.String("handover"), c.Duration("trial"); c.IsSet("handover") && (o.Handover == "" || !bucket.IsURL(o.State)) {
+		return o, command.Usagef(c, "--handover needs a name, and --state s3://BUCKET/PREFIX")
+	}
+	if c.IsSet("trial") && (o.Handover == "" || o.Trial < 0) {
+		return o, command.Usagef(c, "--trial needs --handover, and a time of 0 or more")
 	}
 	if c.IsSet("for") && c.Bool("until-finished") {
 		return o, command.Usagef(c, "--for and --until-finished exclude each other")

@@ -40,7 +40,7 @@ type health struct {
 	Reason string `json:"reason,omitempty"`
 }
 
-// healthRoutes need no token. The first one fails unless the topology runs.
+// healthRoutes need no token. The first one fails unless the topology runs, here or in the run to which this one has handed over.
 func (p *page) healthRoutes() map[string]ui.Route {
 	answer := func(notReady int) ui.Route {
 		return ui.Route{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -56,6 +56,12 @@ func (p *page) healthRoutes() map[string]ui.Route {
 }
 
 func (p *page) health() health {
+	if p.standby != nil && p.standby.active() {
+		return health{Ready: true, Reason: "the run is a standby"}
+	}
+	if p.standby != nil && p.standby.onTrial.Load() {
+		return health{Reason: "the run has taken over, and is on trial"}
+	}
 	e := p.last()
 	if e == nil {
 		return health{Reason: "the topology is being loaded, or waits for its state"}

@@ -3,10 +3,12 @@ package run
 import (
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 	"sync"
+	"syscall"
 
 	"github.com/gstorm/gstorm/host"
 	"github.com/gstorm/gstorm/internal/load/launch"
@@ -24,7 +26,14 @@ type remote struct {
 	url       string
 	objects   bucket.Objects
 	temporary string
+	lock      *os.File       // of temporary
 	mirror    *bucket.Mirror // nil: the state is not acquired yet
+
+	trial   *trial  // of the current run; nil: it has none
+	changed bool    // the topology has other components than the stored state
+	asked   bool    // the current run ends for a handover
+	standby standby // see standBy
+	left    *left   // nil: no savepoint is due
 }
 
 // useBucket replaces the URL in Options.State by a directory. The caller calls leaveBucket.
@@ -33,17 +42,54 @@ func (r *runner) useBucket() error {
 	if err != nil {
 		return &launch.InvalidError{Cause: err}
 	}
-	temporary, err := os.MkdirTemp("", "gstorm-state-")
+	removeAbandoned()
+	temporary, err := os.MkdirTemp("", copyPrefix)
 	if err != nil {
 		return err
 	}
-	r.remote = &remote{url: r.options.State, objects: objects, temporary: temporary}
+	lock, err := lockCopy(temporary, 0)
+	if err != nil {
+		return errors.Join(err, os.Remove(temporary))
+	}
+	r.remote = &remote{url: r.options.State, objects: objects, temporary: temporary, lock: lock}
 	r.options.State = filepath.Join(temporary, "state")
 	return nil
 }
 
+// copyPrefix begins the names of the temporary directories of runs.
+const copyPrefix = "gstorm-bucket-"
+
+// lockCopy marks a temporary directory as used until the result is closed. flags are those of flock.
+func lockCopy(dir string, flags int) (*os.File, error) {
+	lock, err := os.OpenFile(dir, os.O_RDONLY|syscall.O_NOFOLLOW|syscall.O_DIRECTORY, 0)
+	if err != nil {
+		return nil, err
+	}
+	if err := syscall.Flock(int(lock.Fd()), syscall.LOCK_EX|flags); err != nil {
+		return nil, errors.Join(fmt.Errorf("lock %s: %w", dir, err), lock.Close())
+	}
+	return lock, nil
+}
+
+// removeAbandoned removes the copies of runs that were killed. A pod's volume outlasts its containers, so they would fill it.
+func removeAbandoned() {
+	entries, _ := os.ReadDir(os.TempDir()) // creating the run's own directory reports the error
+	for _, entry := range entries {
+		if !strings.HasPrefix(entry.Name(), copyPrefix) {
+			continue
+		}
+		dir := filepath.Join(os.TempDir(), entry.Name())
+		if lock, err := lockCopy(dir, syscall.LOCK_NB); err == nil {
+			if names, _ := lock.Readdirnames(1); len(names) > 0 { // an empty one may be about to be locked
+				_ = os.RemoveAll(dir) // the next run tries again
+			}
+			_ = lock.Close()
+		}
+	}
+}
+
 // acquireBucket makes the run the owner of the state, and downloads it. A signal ends the wait for another run.
-func (r *runner) acquireBucket(ctx context.Context, topology string) (err error) {
+func (r *runner) acquireBucket(ctx context.Context, l *launch.Loaded) (err error) {
 	if r.remote == nil {
 		return nil
 	}
@@ -58,8 +104,9 @@ func (r *runner) acquireBucket(ctx context.Context, topology string) (err error)
 		case <-ctx.Done():
 		}
 	})
+	hostname, _ := os.Hostname() // without one, runs count as those of one host
 	r.remote.mirror, err = bucket.Acquire(ctx, r.remote.objects, bucket.Options{
-		Topology: topology, Dir: r.options.State, Files: []string{lettersFile, queriesFile, savepoint.OriginFile}, Logger: r.log,
+		Host: hostname, Handover: r.handover(ctx, l), Topology: l.Topology.Name, Dir: r.options.State, Files: []string{lettersFile, queriesFile, savepoint.OriginFile}, Logger: r.log,
 	})
 	cancel()
 	if watching.Wait(); interrupted {
@@ -68,21 +115,27 @@ func (r *runner) acquireBucket(ctx context.Context, topology string) (err error)
 	if err != nil {
 		return err
 	}
+	r.tookOver()
 	return r.loadQueries()
 }
 
-// releaseBucket lets the next run have the state.
-func (r *runner) releaseBucket() error {
+// releaseBucket lets the next run have the state. failure is the error of this one.
+func (r *runner) releaseBucket(failure error) {
 	if r.remote == nil || r.remote.mirror == nil {
-		return nil
+		return
 	}
 	mirror := r.remote.mirror
-	r.remote.mirror = nil
-	return mirror.Close()
+	if r.remote.mirror = nil; failure != nil {
+		mirror.Fail(r.shown(failure.Error()))
+	}
+	if err := mirror.Close(); err != nil {
+		r.log.Warn("the state can't be released, so the next run waits some seconds for it", "error", err)
+	}
 }
 
 func (r *runner) leaveBucket() {
-	if err := os.RemoveAll(r.remote.temporary); err != nil {
+	r.remote.left.finish()
+	if err := errors.Join(os.RemoveAll(r.remote.temporary), r.remote.lock.Close()); err != nil {
 		r.log.Warn("the copy of the state can't be removed", "error", err)
 	}
 }
@@ -107,10 +160,14 @@ func (r *runner) shown(message string) string {
 type mirrored struct {
 	*followed
 	mirror *bucket.Mirror
+	trial  *trial
 }
 
 // Commit implements host.Commits.
 func (m *mirrored) Commit(number uint64, changes []state.Change) error {
+	if err := m.trial.admit(); err != nil {
+		return fencedError{err}
+	}
 	err := m.mirror.Commit(number, state.Pack(changes))
 	if errors.As(err, new(*bucket.FencedError)) {
 		return fencedError{err}

@@ -58,6 +58,9 @@ func (e *DriverError) Error() string {
 // Unwrap returns the cause.
 func (e *DriverError) Unwrap() error { return e.Cause }
 
+// missingSecret is launch.Options.MissingSecret.
+const missingSecret = secrets.HowToGive + ", or name a file with a line %[1]s=VALUE by --secrets"
+
 // New plans a loaded topology and prepares its run. If the topology is the cause, the error is a *launch.InvalidError.
 func New(l *launch.Loaded, o ExecutionOptions) (*Execution, error) {
 	built, err := plan.Build(l.Topology, l.Request.Name, l.Settings)
@@ -69,7 +72,7 @@ func New(l *launch.Loaded, o ExecutionOptions) (*Execution, error) {
 	e.judge = monitor.NewJudge(built)
 	e.worker, err = launch.New(context.Background(), l, built, launch.Options{
 		Logger: o.Logger, Levels: o.levels, Queries: o.queries, Dedicated: true, DrainLimit: o.DrainLimit, HowToCut: "a second Ctrl-C aborts it",
-		Secrets: o.Secrets, MissingSecret: secrets.HowToGive + ", or name a file with a line %[1]s=VALUE by --secrets",
+		Secrets: o.Secrets, MissingSecret: missingSecret,
 		Letters: o.letters, State: o.state, Print: o.Print, Observe: o.Observe, Traces: o.traces != nil,
 	})
 	if err != nil {
@@ -143,6 +146,9 @@ func (e *Execution) beside(ctx context.Context, signals <-chan os.Signal) error 
 	}
 	group.Go(func() { e.options.traces.run(company, e.worker) })
 	group.Go(func() { e.sayStart(company) })
+	if e.options.alongside != nil {
+		group.Go(func() { e.options.alongside(company, e) })
+	}
 	return e.worker.Run(ctx)
 }
 

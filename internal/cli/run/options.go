@@ -33,6 +33,10 @@ type Options struct {
 
 	// Savepoint is the file or ID of the savepoint from which State starts, if it has no state yet. "": none.
 	Savepoint string
+	// Handover names the runs that take a State in a bucket from each other while they run. "": this one waits for another to end.
+	Handover string
+	// Trial is how long a run must work after a handover before it is ready. If it fails in that time, it gives the state back.
+	Trial time.Duration
 	// Watch makes Run restart what changes when files are saved, until a signal comes.
 	Watch bool
 	// Debug is the ID of a component that waits for a debugger on the port DebugPort of 127.0.0.1. "": none.
@@ -92,6 +96,8 @@ type ExecutionOptions struct {
 	traces  *tracing                                         // nil: nothing is traced
 	levels  *loglevel.Levels                                 // nil: none can be set
 	queries *standing.Registry
+
+	alongside func(context.Context, *Execution) // runs concurrently until the context ends; nil: nothing
 }
 
 // say writes a line about the run itself, at every log level.

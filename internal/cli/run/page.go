@@ -33,6 +33,8 @@ type page struct {
 	host     string
 	token    string // see Options.Token
 	started  time.Time
+	standby  *standby        // nil: the run takes no part in handovers
+	toOwner  *http.Transport // of a standby
 
 	mu     sync.Mutex // guards all below
 	shown  *Execution // the last run; nil: there was none
@@ -63,6 +65,9 @@ func (r *runner) openPage(address string) (*page, error) {
 		host = "localhost"
 	}
 	p := &page{listener: listener, lines: monitor.NewLines(host), caller: &r.caller, views: r.views, queries: &r.queries, stateDir: r.options.State, host: host, token: r.options.Token, started: time.Now()}
+	if p.toOwner = (&http.Transport{DialContext: (&net.Dialer{Timeout: successorWithin}).DialContext, IdleConnTimeout: time.Minute, MaxIdleConnsPerHost: 64}); r.options.Handover != "" {
+		p.standby = &r.remote.standby
+	}
 	p.monitor = monitor.New(monitor.Options{Source: p, Logger: r.log, Every: time.Second, Restart: p.restart, LogLevels: p})
 	p.server = ui.New(ui.Options{Monitor: p.monitor, Logger: r.log})
 	return p, nil
@@ -98,14 +103,15 @@ func (p *page) announce(say func(string)) {
 // run serves requests until ctx ends.
 func (p *page) run(ctx context.Context, log *slog.Logger) {
 	server := &http.Server{
-		Handler: p.server.Mount(p.healthRoutes(), p.protected(
+		Handler: p.forwarding(p.server.Mount(p.healthRoutes(), p.protected(
 			p.server.Routes(), storm.Routes(p.server, p.monitor), p.server.OperationRoutes(p), p.caller.routes(), p.views.routes(), p.server.OnlyHere(ui.ProfileRoutes()),
 			map[string]ui.Route{"GET /metrics": {Role: monitor.Read, Handler: exposition.Handler(gstorm.Version(), p.metrics)}},
-		)), ReadHeaderTimeout: 10 * time.Second, IdleTimeout: 2 * time.Minute,
+		))), ReadHeaderTimeout: 10 * time.Second, IdleTimeout: 2 * time.Minute,
 		ErrorLog: slog.NewLogLogger(log.Handler(), slog.LevelDebug), BaseContext: func(net.Listener) context.Context { return ctx },
 	}
 	var group sync.WaitGroup
 	defer group.Wait()
+	defer p.toOwner.CloseIdleConnections()
 	defer context.AfterFunc(ctx, func() { _ = server.Close() })()
 	group.Go(func() { p.monitor.Run(ctx) })
 	group.Go(func() { p.monitor.RunRestarts(ctx) })

@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host"
 	"github.com/gstorm/gstorm/internal/load/launch"
 	"github.com/gstorm/gstorm/internal/observe/otlp"
@@ -106,11 +107,17 @@ func (r *runner) all(ctx context.Context) error {
 	if r.options.Watch {
 		return r.watch(ctx)
 	}
-	_, err := r.once(ctx, nil)
-	if unreleased := r.releaseBucket(); unreleased != nil {
-		r.log.Warn("the state can't be released, so the next run waits some seconds for it", "error", unreleased)
+	for {
+		e, err := r.once(ctx, nil)
+		r.releaseBucket(err)
+		if e == nil && r.standsBy() && errors.As(err, new(*launch.InterruptedError)) {
+			return nil
+		}
+		if e == nil || r.remote == nil || !r.remote.asked || e.asked.Load() || ctx.Err() != nil {
+			return err
+		}
+		r.standBy(e, err)
 	}
-	return err
 }
 
 // once loads the file and runs its topology to the end. It returns nil for the Execution if there was none. w may change what runs; nil:
@@ -130,8 +137,12 @@ func (r *runner) once(ctx context.Context, w *watcher) (*Execution, error) {
 	if err := l.Invalid(); err != nil {
 		return nil, err
 	}
+	if r.standsBy() { // they are applied, and the state forgets that when another version runs without them
+		delete(l.Settings, gstorm.StateEdits)
+		delete(l.Topology.Config, gstorm.StateEdits)
+	}
 	r.options.Output.Loaded(l)
-	if err := r.acquireBucket(ctx, l.Topology.Name); err != nil {
+	if err := r.acquireBucket(ctx, l); err != nil {
 		return nil, err
 	}
 	if err := r.startFromSavepoint(ctx, l); err != nil {
@@ -149,6 +160,9 @@ func (r *runner) once(ctx context.Context, w *watcher) (*Execution, error) {
 	o := r.options.ExecutionOptions
 	o.Logger, o.Print = r.log, r.print
 	o.letters, o.traces, o.levels, o.queries = r.lettersOf, r.newTraces(), r.page.logLevels(), &r.queries
+	if r.options.Handover != "" {
+		o.alongside = r.accompany
+	}
 	e, err := New(l, o)
 	if err != nil {
 		return nil, errors.Join(err, r.options.Output.End(nil))
@@ -161,6 +175,9 @@ func (r *runner) once(ctx context.Context, w *watcher) (*Execution, error) {
 	r.views.show(e.plan)
 	started()
 	failure := e.Run(ctx, r.options.Signals)
+	if r.remote != nil {
+		failure = r.remote.trial.conclude(failure)
+	}
 	if failure == nil || errors.Is(failure, host.ErrAborted) {
 		failure = errors.Join(failure, e.lost())
 	}

@@ -18,7 +18,13 @@ func (r *runner) openState(topology string) (host.Commits, error) {
 		return r.views.follow(r.state), nil
 	}
 	r.closeState()
-	opened, err := disk.Open(r.options.State, topology)
+	var opened *disk.Store
+	var err error
+	if r.remote != nil {
+		opened, err = r.remote.mirror.TakeStore()
+	} else {
+		opened, err = disk.Open(r.options.State, topology)
+	}
 	if errors.As(err, new(*fs.PathError)) {
 		return nil, fmt.Errorf("the state can't be kept in %s: %w", r.options.State, err)
 	}
@@ -27,7 +33,7 @@ func (r *runner) openState(topology string) (host.Commits, error) {
 	}
 	if r.state, r.stateOf = opened, topology; r.remote != nil {
 		number, _ := opened.Last()
-		return &mirrored{r.views.follow(opened), r.remote.mirror}, r.remote.mirror.Begin(number)
+		return &mirrored{r.views.follow(opened), r.remote.mirror, r.remote.trial}, r.remote.mirror.Begin(number)
 	}
 	return r.views.follow(opened), nil
 }

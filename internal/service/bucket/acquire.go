@@ -17,47 +17,111 @@ const (
 	silence   = 3 * heartbeat
 	// patience is how long a run waits for an owner that is alive. A platform gives the former run some time to end.
 	patience = time.Minute
-	// lookEvery is how often a run that waits reads head.
-	lookEvery = 250 * time.Millisecond
+	// lookEvery is how often a run that waits reads head. The topology is paused until a successor sees its turn, and a standby can wait for years.
+	lookEvery      = 250 * time.Millisecond
+	successorEvery = 25 * time.Millisecond
+	standbyEvery   = time.Second
 )
 
-// acquire makes a run the owner of a topology's state, once the former one has ended or is silent.
-func acquire(ctx context.Context, objects Objects, id, topology string, log *slog.Logger) (*owner, error) {
-	if err := probe(ctx, objects, id); err != nil {
-		return nil, err
-	}
-	seen, began, changed := "", time.Now(), time.Now()
-	for {
-		asked := time.Now()
-		h, etag, err := readHead(ctx, objects)
-		if errors.Is(err, ErrMissing) {
-			h, etag, err = &head{Topology: topology}, Absent, checkUnused(ctx, objects)
+// candidate is a run that waits to own the state.
+type candidate struct {
+	Options
+	objects Objects
+	id      string
+	copy    *follower
+
+	began   time.Time
+	etag    string    // of the last head that it has read; "": none, or the bucket has failed since
+	changed time.Time // when it first read that
+	waited  bool      // the log says so
+	checked bool      // Handover.Check has returned
+	drain   bool      // its result
+}
+
+// acquire makes the run the owner, once the former one has ended, is silent or has handed over. Meanwhile it follows the checkpoints.
+func (c *candidate) acquire(ctx context.Context) (*owner, error) {
+	if !c.Handover.Standby {
+		if err := probe(ctx, c.objects, c.id); err != nil {
+			return nil, err
 		}
+	}
+	c.began = time.Now()
+	for failing := false; ; {
+		o, wait, err := c.look(ctx)
 		switch {
-		case errors.Is(err, ErrCondition):
-			continue
-		case err != nil:
+		case o != nil:
+			return o, nil
+		case err == nil || errors.Is(err, ErrCondition):
+			failing = false
+		case !c.Handover.Standby || ctx.Err() != nil || errors.As(err, new(*refusal)):
 			return nil, err
-		case h.Topology != topology && h.Number > 0:
-			return nil, fmt.Errorf("%s has the state of topology %q, not of %q: each topology needs a prefix of its own", objects.URL(""), h.Topology, topology)
-		case h.Owner == "" || etag == seen && asked.Sub(changed) >= silence:
-			h.Topology = topology
-			if o, err := claim(ctx, objects, id, h, etag); !errors.Is(err, ErrCondition) {
-				return o, err
-			}
-		case etag == seen:
-		case time.Since(began) >= patience:
-			return nil, fmt.Errorf("the state in %s is in use by the run %s, and only one run can use it at a time: stop that one, or use another prefix", objects.URL(""), h.Owner)
 		default:
-			if seen == "" {
-				log.Info("waiting until the last run has ended or is silent", slog.String("state", objects.URL("")), slog.String("run", h.Owner))
+			if !failing {
+				c.Logger.Warn("the standby can't follow the state, and retries", slog.Any("error", err))
 			}
-			seen, changed = etag, time.Now()
+			c.etag, failing, wait = "", true, standbyEvery // the owner has probably had the same outage, so its silence counts from the end of it
 		}
-		if err := backoff.Sleep(ctx, lookEvery); err != nil {
+		if err := backoff.Sleep(ctx, wait); err != nil {
 			return nil, err
 		}
 	}
+}
+
+// refusal is an error that does not go away by waiting.
+type refusal struct{ error }
+
+func refuse(format string, args ...any) error { return &refusal{fmt.Errorf(format, args...)} }
+
+// look reads head and acts on it. It returns the owner, or when to look again.
+func (c *candidate) look(ctx context.Context) (*owner, time.Duration, error) {
+	limited, cancel := context.WithTimeout(ctx, requestWithin)
+	defer cancel()
+	asked := time.Now()
+	h, etag, err := readHead(limited, c.objects)
+	if errors.Is(err, ErrMissing) && c.Handover.Standby {
+		err = refuse("the state in %s was deleted", c.objects.URL(""))
+	} else if errors.Is(err, ErrMissing) {
+		h, etag, err = &head{Topology: c.Topology}, Absent, checkUnused(limited, c.objects)
+	}
+	if err == nil {
+		err = c.admit(h)
+	}
+	if err != nil {
+		return nil, 0, err
+	}
+	alive := c.etag != "" && etag != c.etag
+	if etag != c.etag {
+		c.etag, c.changed = etag, time.Now()
+	}
+	if max(asked.Sub(c.changed), 0) >= c.silenceFor(h) {
+		o, err := claim(limited, c.objects, c.id, c.succeed(h), etag)
+		return o, 0, err
+	}
+	grouped := c.Handover.Group != "" && h.Group == c.Handover.Group
+	if !grouped && alive && time.Since(c.began) >= patience {
+		return nil, 0, refuse("the state in %s is in use by the run %s, and only one run can use it at a time: stop that one, or use another prefix", c.objects.URL(""), h.Owner)
+	}
+	if !c.waited && !grouped {
+		c.Logger.Info("waiting until the last run has ended or is silent", slog.String("state", c.objects.URL("")), slog.String("run", h.Owner))
+	}
+	if c.waited = true; c.Handover.Seen != nil && grouped && h.Owner != "" {
+		c.Handover.Seen(h.Address, h.Trial == nil)
+	}
+	if grouped && c.checked && h.Owner != "" && h.Successor == nil && h.Trial == nil {
+		return nil, 0, ask(limited, c.objects, h, etag, Successor{c.id, c.drain})
+	}
+	if err := c.copy.retrying(ctx, h, c.copy.follow); err != nil {
+		return nil, 0, err
+	}
+	switch {
+	case grouped && !c.checked && !c.Handover.Standby:
+		return nil, 0, c.check(h)
+	case h.Successor != nil && h.Successor.ID == c.id:
+		return nil, successorEvery, nil
+	case c.Handover.Standby && h.Owner != "" && h.Trial == nil:
+		return nil, standbyEvery, nil
+	}
+	return nil, lookEvery, nil
 }
 
 // checkUnused returns an error if a prefix without head has checkpoints, which a new owner would delete. It is ErrCondition if head exists by now.

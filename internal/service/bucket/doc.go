@@ -11,6 +11,10 @@
 // epoch there, which fences the former owner: its next write fails. Safety therefore needs no clock. Time only decides when a silent owner is
 // replaced.
 //
+// For a handover, a run follows the checkpoints and then writes its name into head as the successor, also with If-Match. The owner takes a last
+// checkpoint, releases head and becomes a standby. The successor is on trial until it has shown that it works; if it ends before, the standby takes
+// the state back.
+//
 // A record is the number of a checkpoint and the length of its changes, both as uvarint, and the changes (state.Pack). Records stay in head until
 // they fill a log object, so a small checkpoint costs one request.
 package bucket

@@ -41,63 +41,115 @@ func WithDirectory(ctx context.Context, place string, f func(dir string) error) 
 
 // Download writes the last checkpoint into an empty directory, also while a run owns the state.
 func Download(ctx context.Context, objects Objects, dir string) error {
-	var before *head
-	var failed error
+	h, _, err := readHead(ctx, objects)
+	switch {
+	case errors.Is(err, ErrMissing):
+		return fmt.Errorf("there is no state in %s", objects.URL(""))
+	case err != nil:
+		return err
+	case h.Number == 0:
+		return fmt.Errorf("%s has no checkpoint yet", objects.URL(""))
+	}
+	f := &follower{objects: objects, dir: dir}
+	return errors.Join(f.retrying(ctx, h, f.complete), f.close())
+}
+
+// follower keeps a directory at the last checkpoint of the bucket, and only downloads what the directory lacks.
+type follower struct {
+	objects Objects
+	dir     string
+	store   *disk.Store // of dir; nil: it is not open
+	epoch   uint64      // of the last head
+}
+
+// retrying calls do with a head, and again with a later one if the owner has deleted an object meanwhile.
+func (f *follower) retrying(ctx context.Context, h *head, do func(context.Context, *head) error) error {
 	for {
-		h, _, err := readHead(ctx, objects)
-		switch {
-		case errors.Is(err, ErrMissing):
-			return fmt.Errorf("there is no state in %s", objects.URL(""))
-		case err != nil:
-			return err
-		case h.Number == 0:
-			return fmt.Errorf("%s has no checkpoint yet", objects.URL(""))
-		case before != nil && !slices.ContainsFunc(before.keys(), func(key string) bool { return !slices.Contains(h.keys(), key) }):
+		failed := do(ctx, h)
+		if !errors.Is(failed, ErrMissing) {
 			return failed
 		}
-		if before, failed = h, download(ctx, objects, h, dir); !errors.Is(failed, ErrMissing) { // the owner may have replaced the object
-			return failed
-		}
-		if err := disk.Remove(dir); err != nil {
+		next, _, err := readHead(ctx, f.objects)
+		if err != nil {
 			return err
 		}
+		if !slices.ContainsFunc(h.keys(), func(key string) bool { return !slices.Contains(next.keys(), key) }) {
+			return failed
+		}
+		h = next
 	}
 }
 
-func download(ctx context.Context, objects Objects, h *head, dir string) error {
-	if h.Base != nil {
-		if err := read(ctx, objects, *h.Base, func(from io.Reader) error {
-			_, err := disk.Receive(dir, from)
-			return err
-		}); err != nil {
+// follow adds the checkpoints of a head to the directory.
+func (f *follower) follow(ctx context.Context, h *head) (err error) {
+	if f.store == nil && disk.Has(f.dir) {
+		if f.store, err = disk.Open(f.dir, h.Topology); err != nil {
 			return err
 		}
 	}
-	if err := os.MkdirAll(dir, 0o700); err != nil {
+	if f.store != nil {
+		// A base has replaced the records that the directory lacks, or the bucket has another history now.
+		if last, _ := f.store.Last(); h.Base != nil && last < h.Base.Number || last > h.Number || h.Epoch < f.epoch {
+			if err := f.clear(); err != nil {
+				return err
+			}
+		}
+	}
+	if f.epoch = h.Epoch; h.Number == 0 {
+		return nil
+	}
+	if f.store == nil && h.Base != nil {
+		if err := read(ctx, f.objects, *h.Base, func(from io.Reader) error {
+			_, err := disk.Receive(f.dir, from)
+			return err
+		}); err != nil {
+			return errors.Join(err, f.clear())
+		}
+	}
+	if f.store == nil {
+		if f.store, err = disk.Open(f.dir, h.Topology); err != nil {
+			return err
+		}
+	}
+	return replay(ctx, f.objects, h, f.store)
+}
+
+// complete is follow, and also downloads the other files.
+func (f *follower) complete(ctx context.Context, h *head) error {
+	if err := f.follow(ctx, h); err != nil {
+		return err
+	}
+	if err := os.MkdirAll(f.dir, 0o700); err != nil {
 		return err
 	}
 	for name, file := range h.Files {
-		text, err := readAll(ctx, objects, file)
+		text, err := readAll(ctx, f.objects, file)
 		if err == nil {
-			err = os.WriteFile(filepath.Join(dir, filepath.Base(name)), text, 0o600)
+			err = os.WriteFile(filepath.Join(f.dir, filepath.Base(name)), text, 0o600)
 		}
 		if err != nil {
 			return err
 		}
 	}
-	if h.Number == 0 {
+	return nil
+}
+
+func (f *follower) clear() error { return errors.Join(f.close(), os.RemoveAll(f.dir)) }
+
+func (f *follower) close() error {
+	if f.store == nil {
 		return nil
 	}
-	store, err := disk.Open(dir, h.Topology)
-	if err != nil {
-		return err
-	}
-	return errors.Join(replay(ctx, objects, h, store), store.Close())
+	store := f.store
+	f.store = nil
+	return store.Close()
 }
 
 // replay adds the records of a head to a store that has its base.
 func replay(ctx context.Context, objects Objects, h *head, store *disk.Store) error {
-	for logs := range slices.Chunk(h.Logs, logsAtOnce) {
+	stored, _ := store.Last()
+	lacking := slices.DeleteFunc(slices.Clone(h.Logs), func(log object) bool { return log.Number <= stored })
+	for logs := range slices.Chunk(lacking, logsAtOnce) {
 		texts := make([][]byte, len(logs))
 		var group errgroup.Group
 		for i, log := range logs {

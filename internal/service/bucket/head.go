@@ -1,6 +1,7 @@
 package bucket
 
 import (
+	"bytes"
 	"context"
 	"encoding/binary"
 	"encoding/json"
@@ -29,6 +30,12 @@ type head struct {
 	Epoch    uint64 `json:"epoch"`           // counts the owners
 	// Writes counts the owner's attempts to write. So no two heads have the same content, from which their ETags may be computed.
 	Writes uint64 `json:"writes"`
+
+	Group     string     `json:"group,omitempty"`     // Handover.Group of the last owner
+	Address   string     `json:"address,omitempty"`   // Handover.Address of the owner
+	Successor *Successor `json:"successor,omitempty"` // the only field that another run than the owner writes
+	Trial     *trial     `json:"trial,omitempty"`     // the last owner has not passed it
+	Rejected  *trial     `json:"rejected,omitempty"`  // the last one that has failed
 
 	Number uint64            `json:"checkpoint"` // the last one; 0: there is none
 	Base   *object           `json:"base,omitempty"`
@@ -96,6 +103,16 @@ func readHead(ctx context.Context, objects Objects) (*head, string, error) {
 		return nil, "", fmt.Errorf("%s is damaged, or is not gstorm's: use another prefix, or restore an earlier version of the object", objects.URL(headKey))
 	}
 	return h, etag, nil
+}
+
+// writeHead sets the checksum of a head and writes it, if the object has an ETag. It returns the new one.
+func writeHead(ctx context.Context, objects Objects, h *head, etag string) (string, error) {
+	h.Sum = crc32.Checksum(h.Tail, castagnoli)
+	text, err := json.Marshal(h)
+	if err != nil {
+		return "", err
+	}
+	return objects.Put(ctx, headKey, bytes.NewReader(text), int64(len(text)), etag)
 }
 
 func appendRecord(records []byte, number uint64, changes []byte) []byte {

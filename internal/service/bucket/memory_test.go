@@ -5,12 +5,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"hash/crc64"
+	"hash/crc32"
 	"io"
 	"maps"
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 )
 
 // memory is a store whose ETags depend only on the content, as in S3.
@@ -24,7 +25,9 @@ type memory struct {
 
 func newMemory() *memory { return &memory{objects: map[string][]byte{}} }
 
-func etagOf(text []byte) string { return fmt.Sprint(crc64.Checksum(text, crc64.MakeTable(crc64.ISO))) }
+func etagOf(text []byte) string {
+	return fmt.Sprint(crc32.ChecksumIEEE(text), crc32.Checksum(text, castagnoli))
+}
 
 func (m *memory) lock() (unlock func()) {
 	m.mu.Lock()
@@ -90,4 +93,24 @@ func (f *faulty) Put(ctx context.Context, key string, content io.Reader, size in
 
 func (f *faulty) Delete(ctx context.Context, key string) error {
 	return f.fate(func() error { return f.memory.Delete(ctx, key) })
+}
+
+// interrupted is a store whose reads and writes all fail during an outage.
+type interrupted struct {
+	Objects
+	down atomic.Bool
+}
+
+func (i *interrupted) Get(ctx context.Context, key string) (io.ReadCloser, string, error) {
+	if i.down.Load() {
+		return nil, "", errNetwork
+	}
+	return i.Objects.Get(ctx, key)
+}
+
+func (i *interrupted) Put(ctx context.Context, key string, content io.Reader, size int64, match string) (string, error) {
+	if i.down.Load() {
+		return "", errNetwork
+	}
+	return i.Objects.Put(ctx, key, content, size, match)
 }

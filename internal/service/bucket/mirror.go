@@ -31,10 +31,12 @@ const (
 	retryBase = time.Minute
 )
 
-// Options configure a Mirror. All fields are required.
+// Options configure a Mirror. All fields but Handover are required.
 type Options struct {
 	Topology string
-	Dir      string   // an empty directory, for the checkpoints
+	Host     string // the name of the machine or container
+	Handover Handover
+	Dir      string   // for the checkpoints: an empty directory, or that of the run's last Mirror
 	Files    []string // the names of other files in it that are mirrored. They are never deleted
 	Logger   *slog.Logger
 }
@@ -48,23 +50,27 @@ type Mirror struct {
 	beside  sync.WaitGroup
 	written atomic.Int64  // when head was last written, in ns since 1970
 	due     chan struct{} // holds one element when the records may need a new base
+	store   *disk.Store   // see TakeStore
+	failure string        // see Fail
 
 	mu       sync.Mutex             // held from the upload of files until head has them
 	mirrored map[string]fs.FileInfo // what head has of each file
 }
 
-// Acquire makes this run the owner of the state, and downloads its last checkpoint. It waits until a former owner has ended or is silent. The caller
-// calls Close.
+// Acquire makes this run the owner of the state, and downloads its last checkpoint. It waits until a former owner has ended, is silent or has handed over.
+// The caller calls Close.
 func Acquire(ctx context.Context, objects Objects, o Options) (*Mirror, error) {
-	host, _ := os.Hostname() // it only helps to find the run
-	own, err := acquire(ctx, objects, fmt.Sprintf("%s/%d/%.10s", host, os.Getpid(), rand.Text()), o.Topology, o.Logger)
+	c := &candidate{Options: o, objects: objects, id: fmt.Sprintf("%s/%d/%.10s", o.Host, os.Getpid(), rand.Text()), copy: &follower{objects: objects, dir: o.Dir}}
+	own, err := c.acquire(ctx)
 	if err != nil {
-		return nil, err
+		return nil, errors.Join(err, c.copy.close())
 	}
 	m := &Mirror{options: o, owner: own, due: make(chan struct{}, 1)}
 	m.ctx, m.cancel = context.WithCancel(context.WithoutCancel(ctx))
 	m.beside.Go(m.beat)
-	if err := download(ctx, objects, own.known.Load(), o.Dir); err != nil {
+	err = c.copy.complete(ctx, own.known.Load())
+	if m.store = c.copy.store; err != nil {
+		m.Fail(err.Error())
 		return nil, errors.Join(err, m.Close())
 	}
 	m.mu.Lock()
@@ -75,6 +81,14 @@ func Acquire(ctx context.Context, objects Objects, o Options) (*Mirror, error) {
 	}
 	m.beside.Go(m.compact)
 	return m, nil
+}
+
+// TakeStore returns the open store of the directory, which the caller then closes. Opening it again would read all of it.
+func (m *Mirror) TakeStore() (store *disk.Store, err error) {
+	if store, m.store = m.store, nil; store != nil {
+		return store, nil
+	}
+	return disk.Open(m.options.Dir, m.options.Topology)
 }
 
 // Begin is called once, when the directory is open, with the number of its last checkpoint. If the directory was filled from a savepoint, that
@@ -89,7 +103,7 @@ func (m *Mirror) Begin(number uint64) error {
 // Commit stores a checkpoint, before the directory gets it. changes are as state.Pack returns them. The error is a *FencedError if another run owns the
 // state. After another error the caller tries again with the same arguments.
 func (m *Mirror) Commit(number uint64, changes []byte) error {
-	err := m.write(len(changes), func(ctx context.Context, files map[string]object) error {
+	err := m.write(len(changes), true, func(ctx context.Context, files map[string]object) error {
 		return m.owner.commit(ctx, number, changes, files)
 	})
 	select {
@@ -105,13 +119,16 @@ func (m *Mirror) Fenced() bool { return m.owner.fenced.Load() != nil }
 // Close stores the files, and lets the next run start at once.
 func (m *Mirror) Close() error {
 	m.cancel()
-	m.beside.Wait()
+	if m.beside.Wait(); m.store != nil {
+		_ = m.store.Close() // it is only a copy
+		m.store = nil
+	}
 	if m.Fenced() {
 		return nil
 	}
 	m.ctx = context.WithoutCancel(m.ctx)
-	err := m.write(0, func(ctx context.Context, files map[string]object) error {
-		if err := m.owner.update(ctx, func(h *head) { h.setFiles(files); h.Owner = "" }); err != nil {
+	err := m.write(0, !m.OnTrial(), func(ctx context.Context, files map[string]object) error {
+		if err := m.owner.update(ctx, func(h *head) { h.setFiles(files); m.release(h) }); err != nil {
 			return err
 		}
 		_ = m.owner.collect(ctx) // the next owner deletes the rest
@@ -125,14 +142,14 @@ func (m *Mirror) Close() error {
 
 // write uploads the files that have changed, and calls do, which writes them to head with so many bytes of its own. A dead letter is thus stored no
 // later than the checkpoint that has the ack of its tuple.
-func (m *Mirror) write(size int, do func(ctx context.Context, files map[string]object) error) error {
+func (m *Mirror) write(size int, withFiles bool, do func(ctx context.Context, files map[string]object) error) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	files, infos := map[string]object{}, map[string]fs.FileInfo{}
 	for name, before := range m.mirrored {
 		path := filepath.Join(m.options.Dir, name)
 		info, err := os.Stat(path)
-		if errors.Is(err, fs.ErrNotExist) || err == nil && before != nil && os.SameFile(info, before) && info.Size() == before.Size() && info.ModTime().Equal(before.ModTime()) {
+		if !withFiles || errors.Is(err, fs.ErrNotExist) || err == nil && before != nil && os.SameFile(info, before) && info.Size() == before.Size() && info.ModTime().Equal(before.ModTime()) {
 			continue
 		}
 		text, err := os.ReadFile(path)
@@ -192,7 +209,7 @@ func (m *Mirror) touch() error {
 	case m.due <- struct{}{}: // for the files that this replaces
 	default:
 	}
-	return m.write(0, func(ctx context.Context, files map[string]object) error {
+	return m.write(0, !m.OnTrial(), func(ctx context.Context, files map[string]object) error {
 		return m.owner.update(ctx, func(h *head) { h.setFiles(files) })
 	})
 }
@@ -238,5 +255,5 @@ func (m *Mirror) rebase() error {
 		return err
 	}
 	base.Number = number
-	return m.write(0, func(ctx context.Context, files map[string]object) error { return m.owner.rebase(ctx, base, files) })
+	return m.write(0, !m.OnTrial(), func(ctx context.Context, files map[string]object) error { return m.owner.rebase(ctx, base, files) })
 }

@@ -28,11 +28,11 @@ type running struct {
 func start(t *testing.T, objects Objects, topology string) (*running, error) {
 	t.Helper()
 	dir := filepath.Join(t.TempDir(), "state")
-	m, err := Acquire(t.Context(), objects, Options{Topology: topology, Dir: dir, Files: []string{"letters"}, Logger: slog.New(slog.DiscardHandler)})
+	m, err := Acquire(t.Context(), objects, Options{Topology: topology, Host: "host", Dir: dir, Files: []string{"letters"}, Logger: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		return nil, err
 	}
-	store, err := disk.Open(dir, topology)
+	store, err := m.TakeStore()
 	if err != nil {
 		t.Fatal(err)
 	}

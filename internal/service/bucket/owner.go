@@ -3,7 +3,6 @@ package bucket
 import (
 	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"hash/crc32"
@@ -36,6 +35,8 @@ type owner struct {
 	uploads  atomic.Uint64 // numbers the objects
 	known    atomic.Pointer[head]
 	fenced   atomic.Pointer[FencedError]
+	passed   atomic.Bool    // the next write of head ends the trial
+	asked    chan Successor // gets the first request for a handover
 
 	mu      sync.Mutex // held during a write of head, and guards all below
 	etag    string     // of known
@@ -47,7 +48,8 @@ type owner struct {
 func claim(ctx context.Context, objects Objects, id string, seen *head, etag string) (*owner, error) {
 	next := *seen
 	next.Format, next.Owner, next.Epoch = format, id, seen.Epoch+1
-	o := &owner{objects: objects, id: id, mostTail: 128 << 10, etag: etag}
+	next.Successor = nil
+	o := &owner{objects: objects, id: id, mostTail: 128 << 10, etag: etag, asked: make(chan Successor, 1)}
 	o.known.Store(&next)
 	if err := o.update(ctx, func(*head) {}); errors.As(err, new(*FencedError)) {
 		return nil, ErrCondition
@@ -67,14 +69,12 @@ func (o *owner) update(ctx context.Context, change func(*head)) error {
 			return fenced
 		}
 		next := *o.known.Load()
-		change(&next)
-		o.writes++
-		next.Writes, next.Sum = o.writes, crc32.Checksum(next.Tail, castagnoli)
-		text, err := json.Marshal(&next)
-		if err != nil {
-			return err
+		if change(&next); o.passed.Load() {
+			next.Trial = nil
 		}
-		etag, err := o.objects.Put(ctx, headKey, bytes.NewReader(text), int64(len(text)), o.etag)
+		o.writes++
+		next.Writes = o.writes
+		etag, err := writeHead(ctx, o.objects, &next, o.etag)
 		if err == nil {
 			o.adopt(&next, etag)
 			return nil
@@ -88,7 +88,7 @@ func (o *owner) update(ctx context.Context, change func(*head)) error {
 	}
 }
 
-// reconcile finds out who has replaced head. That can be an earlier write of this owner, whose answer was lost.
+// reconcile finds out who has replaced head. That can be an earlier write of this owner, whose answer was lost, or a request for a handover.
 func (o *owner) reconcile(ctx context.Context) error {
 	now, etag, err := readHead(ctx, o.objects)
 	switch {
@@ -106,6 +106,12 @@ func (o *owner) reconcile(ctx context.Context) error {
 
 func (o *owner) adopt(next *head, etag string) {
 	before := o.known.Swap(next)
+	if before.Successor == nil && next.Successor != nil {
+		select {
+		case o.asked <- *next.Successor:
+		default:
+		}
+	}
 	if o.etag = etag; before.Base != next.Base || !maps.Equal(before.Files, next.Files) {
 		kept := next.keys()
 		o.garbage = append(o.garbage, slices.DeleteFunc(before.keys(), func(key string) bool { return slices.Contains(kept, key) })...)

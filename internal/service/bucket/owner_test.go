@@ -105,6 +105,10 @@ func (h *history) step() {
 		i := h.random.IntN(len(h.late))
 		_ = h.late[i]()
 		h.late = slices.Delete(h.late, i, i+1)
+	case choice == 2: // a request for a handover is the one write of a run that is no owner
+		if seen, etag, err := readHead(h.Context(), h.store); err == nil {
+			_ = ask(h.Context(), &faulty{h.store, h.fate}, seen, etag, Successor{ID: fmt.Sprint(h.random.IntN(3))})
+		}
 	case choice == 1 || len(idle) == 0:
 		h.takeOver()
 	default:

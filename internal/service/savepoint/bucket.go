@@ -8,7 +8,9 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
+	"time"
 
 	"github.com/gstorm/gstorm/internal/service/bucket"
 )
@@ -31,15 +33,49 @@ func (p Prefix) Create(ctx context.Context, file string) (h *Header, err error) 
 		if h, err = Directory(dir).Create(file); err != nil || file != "" {
 			return err
 		}
-		return reading(Directory(dir).Path(h.ID), func(made *os.File) error {
-			info, err := made.Stat()
-			if err == nil {
-				_, err = objects.Put(ctx, keyOf(h.ID), made, info.Size(), "")
-			}
-			return err
-		})
+		return put(ctx, objects, Directory(dir).Path(h.ID), h.ID)
 	})
 	return h, err
+}
+
+func put(ctx context.Context, objects bucket.Objects, file, id string) error {
+	return reading(file, func(made *os.File) error {
+		info, err := made.Stat()
+		if err == nil {
+			_, err = objects.Put(ctx, keyOf(id), made, info.Size(), "")
+		}
+		return err
+	})
+}
+
+// mostHandovers is how many savepoints of handovers a prefix keeps.
+const mostHandovers = 10
+
+// KeepHandover stores the checkpoint of a directory as the savepoint of a handover, and deletes the oldest ones beyond ten. It returns the URL of the
+// savepoint if that is stored, also with an error.
+func (p Prefix) KeepHandover(ctx context.Context, d Directory) (url string, err error) {
+	objects, err := bucket.Open(string(p))
+	if err != nil {
+		return "", err
+	}
+	h, err := d.Create("")
+	if err != nil {
+		return "", err
+	}
+	const begin, layout = "handover-", "handover-20060102T150405Z"
+	id := h.At.Format(layout)
+	if err := put(ctx, objects, d.Path(h.ID), id); err != nil {
+		return "", err
+	}
+	keys, err := objects.List(ctx, strings.TrimSuffix(keyOf(begin), suffix))
+	keys = slices.DeleteFunc(keys, func(key string) bool { // a topology can have a name that begins like these IDs
+		_, err := time.Parse(layout, strings.TrimSuffix(path.Base(key), suffix))
+		return err != nil
+	})
+	for _, key := range keys[:max(len(keys)-mostHandovers, 0)] {
+		err = errors.Join(err, objects.Delete(ctx, key))
+	}
+	return p.Path(id), err
 }
 
 // List is Directory.List.

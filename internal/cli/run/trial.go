@@ -1,0 +1,138 @@
+package run
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/observe/stats"
+)
+
+// A component is broken if it has had trialErrors errors and no success, and still has none after trialGrace. The grace is for bad tuples that the
+// last checkpoint has carried, which come first.
+const (
+	trialErrors = 3
+	trialGrace  = time.Second
+)
+
+// errUntried ends a run whose checkpoints were held, and which is stopped before they are admitted.
+var errUntried = errors.New("the run was stopped during its trial, and has stored nothing")
+
+// trial decides whether a run works that has got its state by a handover. A nil trial has been passed.
+type trial struct {
+	length time.Duration
+	// holds says that no checkpoint is stored before the trial is passed: the former version might not be able to resume from it, or it would have the
+	// failures of a broken component.
+	holds   atomic.Bool
+	over    chan struct{} // closed when failure is final
+	failure error
+}
+
+func newTrial(length time.Duration, holds bool) *trial {
+	t := &trial{length: length, over: make(chan struct{})}
+	t.holds.Store(holds)
+	return t
+}
+
+// judge watches a run, and reports whether it has passed. It aborts one that fails, which loses nothing: the next run resumes from the last checkpoint.
+func (t *trial) judge(ctx context.Context, e *Execution) bool {
+	defer close(t.over)
+	look := time.NewTicker(100 * time.Millisecond)
+	defer look.Stop()
+	for began, healthy := time.Now(), time.Now(); t.length > 0; {
+		select {
+		case <-ctx.Done():
+			t.failure = errUntried
+			return false
+		case <-look.C:
+		}
+		s := e.worker.Snapshot()
+		if s.State == stats.Starting {
+			began = time.Now()
+		}
+		broken, crashed := brokenIn(&s)
+		if broken == "" {
+			healthy = time.Now()
+		} else {
+			t.holds.Store(true)
+		}
+		switch holds := t.holds.Load(); {
+		case crashed || time.Since(healthy) >= trialGrace:
+			t.failure = fmt.Errorf("this version has failed its trial, and gives the state back: %s (--trial 0 takes over regardless)", e.worker.Secrets.Hide(broken))
+		case holds && e.asked.Load():
+			t.failure = errUntried
+		case broken == "" && (time.Since(began) >= t.length || holds && allWork(&s)):
+			return true
+		default:
+			continue
+		}
+		e.cut()
+		return false
+	}
+	return true
+}
+
+// admit blocks until a checkpoint may be stored. The error says that it must not.
+func (t *trial) admit() error {
+	if t == nil || !t.holds.Load() {
+		return nil
+	}
+	<-t.over
+	return t.failure
+}
+
+// conclude returns the error of a run that has ended with err.
+func (t *trial) conclude(err error) error {
+	switch {
+	case t != nil && t.failure != nil && t.failure != errUntried:
+		return t.failure
+	case errors.Is(err, errUntried):
+		return nil
+	}
+	return err
+}
+
+// successes counts what a component has done without an error.
+func successes(c *stats.Component) uint64 {
+	if c.Kind == string(gstorm.SpoutKind) {
+		return c.Emitted
+	}
+	return c.Acked
+}
+
+func allWork(s *stats.Snapshot) bool {
+	return !slices.ContainsFunc(s.Components, func(c stats.Component) bool { return successes(&c) == 0 })
+}
+
+// brokenIn says which component has crashed, or else which one has only failed; "": none.
+func brokenIn(s *stats.Snapshot) (broken string, crashed bool) {
+	for _, c := range s.Components { // the last one counts, because a spout's failures are those of its bolts
+		if c.Restarts > 0 || slices.ContainsFunc(s.Tasks, func(t stats.Task) bool { return t.Component == c.ID && t.State == stats.Failed }) {
+			return describe(s, &c, "has crashed"), true
+		}
+		if successes(&c) == 0 && max(c.Errors, c.Failed) >= trialErrors {
+			broken = describe(s, &c, "only fails")
+		}
+	}
+	return broken, false
+}
+
+// describe returns what a component does, with its last error.
+func describe(s *stats.Snapshot, c *stats.Component, does string) string {
+	text := fmt.Sprintf("%s %q %s", c.Kind, c.ID, does)
+	for _, e := range slices.Backward(s.Errors) {
+		if e.Component != c.ID {
+			continue
+		}
+		if text += ": " + cmp.Or(e.Reason, e.Message); e.File != "" {
+			text += fmt.Sprintf(" (%s:%d)", e.File, e.Line)
+		}
+		break
+	}
+	return text
+}
