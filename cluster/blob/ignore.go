@@ -17,8 +17,11 @@ import (
 	"github.com/gstorm/gstorm/internal/sys/textfile"
 )
 
+// DeployDir is the directory into which gstorm deploy render writes the files of images. No bundle contains it.
+const DeployDir = ".gstorm-deploy"
+
 // alwaysIgnored are files that no topology needs.
-var alwaysIgnored = []string{".git", ".hg", ".svn", ".DS_Store", "__pycache__/", "*.pyc", ".pytest_cache/", ".idea/", ".vscode/", "*.swp"}
+var alwaysIgnored = []string{".git", ".hg", ".svn", ".DS_Store", "__pycache__/", "*.pyc", ".pytest_cache/", ".idea/", ".vscode/", "*.swp", DeployDir + "/"}
 
 // ignored matches the files that are not packed.
 type ignored struct {

@@ -77,13 +77,14 @@ func (f *File) Kubernetes(m Manifest, v *Vault) (string, error) {
 	values := f.common(containerConfig)
 	values["name"] = []string{"$(POD_NAME)"}
 	values["data"] = []string{containerData}
-	values["bind"] = []string{"$(POD_IP)"} // without a port, because it may be an IPv6 address
+	values["bind"] = []string{":" + settings.BindPort} // kubectl port-forward and exec use the pod's 127.0.0.1
+	values["gossip"] = []string{"$(POD_IP)"}           // without a port, because it may be an IPv6 address
 	values["advertise"] = []string{"$(POD_NAME)." + domain + ":" + settings.BindPort}
 	values["join"] = []string{domain}
 	if err := f.first(values, &m); err != nil {
 		return "", err
 	}
-	names := []string{name, "*." + name, domain, "*." + domain, domain + ".cluster.local", "*." + domain + ".cluster.local"}
+	names := []string{name, "*." + name, domain, "*." + domain, domain + ".cluster.local", "*." + domain + ".cluster.local", "localhost", "127.0.0.1"}
 	return f.render("kubernetes.yaml", values, m, v, "kubernetes", names, map[string]string{"$(POD_NAME)": "pod-0", "$(POD_IP)": "10.0.0.1"})
 }
 

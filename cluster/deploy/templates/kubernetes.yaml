@@ -94,6 +94,10 @@ spec:
           env:
             # Workers end with their pod, so they move to other pods first, and so does the state.
             - {name: GSTORM_ON_STOP, value: hand-over}
+{{- if eq .Scheme "HTTPS"}}
+            # For commands by kubectl exec.
+            - {name: GSTORM_CA, value: {{.Paths.Config}}/ca.pem}
+{{- end}}
             - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
           ports:

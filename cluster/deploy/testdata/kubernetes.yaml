@@ -73,7 +73,8 @@ spec:
           command: ["gstorm", "agent"]
           args:
             - "--data=/var/lib/gstorm"
-            - "--bind=$(POD_IP)"
+            - "--bind=:7760"
+            - "--gossip=$(POD_IP)"
             - "--advertise=$(POD_NAME).gstorm-words.storm.svc:7760"
             - "--join=gstorm-words.storm.svc"
             - "--expect=3"
@@ -90,6 +91,8 @@ spec:
           env:
             # Workers end with their pod, so they move to other pods first, and so does the state.
             - {name: GSTORM_ON_STOP, value: hand-over}
+            # For commands by kubectl exec.
+            - {name: GSTORM_CA, value: /etc/gstorm/ca.pem}
             - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
           ports:

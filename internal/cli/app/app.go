@@ -57,7 +57,7 @@ func newApp(loader *source.Loader) *cli.App {
 			under("Manage topologies on a cluster", topologies.Commands(loader)),
 			under("Monitor and debug", inspect.Commands(env)),
 			under("Read state and results", data.Commands(loader)),
-			under("Operate a cluster", deploy.Commands(env), cluster.Commands(loader)),
+			under("Operate a cluster", deploy.Commands(loader), cluster.Commands(loader)),
 			under("Secure a cluster", security.Commands(env)),
 			under("Other commands", storm.Commands(loader), []*cli.Command{completionCommand(env), versionCommand(env)}),
 		),

@@ -15,6 +15,7 @@ import (
 	"github.com/gstorm/gstorm/cluster/settings"
 	"github.com/gstorm/gstorm/internal/cli/command"
 	"github.com/gstorm/gstorm/internal/cli/deploy"
+	"github.com/gstorm/gstorm/internal/cli/source"
 )
 
 // TestManifestsSayWhatAgentsUnderstand gives the arguments of rendered manifests to the real flags of an agent.
@@ -30,7 +31,7 @@ func TestManifestsSayWhatAgentsUnderstand(t *testing.T) {
 		var out bytes.Buffer
 		env := &command.Env{Stdout: &out, Getenv: func(string) string { return "" }}
 		render := func(args ...string) error {
-			return (&cli.App{Commands: deploy.Commands(env)}).RunContext(t.Context(), append([]string{"gstorm", "deploy", "render"}, args...))
+			return (&cli.App{Commands: deploy.Commands(&source.Loader{Env: env})}).RunContext(t.Context(), append([]string{"gstorm", "deploy", "render"}, args...))
 		}
 		if err := render(append([]string{"-f", file}, words...)...); !errors.As(err, new(*command.UsageError)) {
 			t.Errorf("flags before the kind: %v", err)
@@ -50,7 +51,11 @@ func TestManifestsSayWhatAgentsUnderstand(t *testing.T) {
 		if err := app.RunContext(t.Context(), args); err != nil || s == nil {
 			t.Fatalf("%v: %v", args, err)
 		}
-		if s.Cluster != "words" || s.Expect != 3 || s.Slots != 8 || len(s.Tags) != 2 || !s.TLS() || s.GossipKey == "" || s.Tokens == "" || s.Bind != net.JoinHostPort(ip, "7760") || s.Gossip != net.JoinHostPort(ip, "7761") {
+		bind := net.JoinHostPort(ip, "7760")
+		if words[0] == "k8s" {
+			bind = ":7760" // kubectl port-forward uses the pod's 127.0.0.1
+		}
+		if s.Cluster != "words" || s.Expect != 3 || s.Slots != 8 || len(s.Tags) != 2 || !s.TLS() || s.GossipKey == "" || s.Tokens == "" || s.Bind != bind || s.Gossip != net.JoinHostPort(ip, "7761") {
 			t.Errorf("%v: %+v", args, s)
 		}
 	}

@@ -19,6 +19,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/cluster/blob"
 	"github.com/gstorm/gstorm/cluster/deploy"
 	"github.com/gstorm/gstorm/internal/cli/command"
 	"github.com/gstorm/gstorm/internal/cli/terminal"
@@ -28,7 +29,7 @@ func (g *group) deployCommand() *cli.Command {
 	file := &cli.PathFlag{Name: "file", Aliases: []string{"f"}, Value: "cluster.yaml", Usage: "`FILE` that describes the cluster"}
 	wait := &cli.DurationFlag{Name: "wait", Value: time.Minute, Usage: "wait at most `TIME` for agents to join, and for workers and state to move"}
 	return command.New(cli.Command{
-		Name: "deploy", Usage: "set up a cluster on machines that ssh reaches, or write manifests for one", ArgsUsage: "up|down|status|render",
+		Name: "deploy", Usage: "set up a cluster on machines that ssh reaches, or write manifests for a cluster or a topology", ArgsUsage: "up|down|status|render|install",
 		Description: `The file names the machines and their settings; docs/operate/deploy.md describes it. This is enough for a cluster of three agents.
 Certificates, a gossip key and a token are created once and stored in a directory next to the file:
 
@@ -69,8 +70,9 @@ With HOST the machines stop one after the other, and their workers move to other
 				Flags:       []cli.Flag{file}, Action: g.deployStatus,
 			}),
 			g.renderCommand(file),
+			g.installCommand(),
 		},
-		Action: func(c *cli.Context) error { return command.NotAny(c, "up, down, status, render") },
+		Action: func(c *cli.Context) error { return command.NotAny(c, "up, down, status, render, install") },
 	})
 }
 
@@ -235,19 +237,24 @@ func (g *group) printRows(rows []deploy.Row, did bool) error {
 // renderCommand is `gstorm deploy render`.
 func (g *group) renderCommand(file cli.Flag) *cli.Command {
 	secrets := &cli.BoolFlag{Name: "with-secrets", Usage: "include the keys in the manifest, and create missing ones; anyone who reads the manifest can join the cluster", DisableDefaultText: true}
-	replicas := &cli.IntFlag{Name: "replicas", Usage: "number of agents: `N`", DefaultText: "as many as the file has hosts, or voters"}
+	replicas := &cli.IntFlag{Name: "replicas", Usage: "number of agents, or of a topology's pods: `N`", DefaultText: "as many as the file has hosts, or voters; 1 pod"}
 	image := &cli.StringFlag{Name: "image", Value: "gstorm:" + gstorm.Version(), Usage: "`NAME` of the container image, which you have to build"}
 	return command.New(cli.Command{
-		Name: "render", Usage: "write a manifest of the cluster to stdout", ArgsUsage: "k8s|nomad",
+		Name: "render", Usage: "write a manifest of the cluster to stdout, or the image and manifest of a topology", ArgsUsage: "k8s|nomad",
 		Description: `The manifests use name, voters, agent and security of the file, and for Nomad also the hosts.`,
 		Subcommands: []*cli.Command{
 			command.New(cli.Command{
-				Name: "k8s", Usage: "a manifest for Kubernetes: a stateful set with services, claims and keys",
-				Flags: []cli.Flag{
+				Name: "k8s", Usage: "a manifest for Kubernetes: a Deployment of the topology in FILE, or a StatefulSet of agents", ArgsUsage: "[FILE]",
+				Description: `With FILE, it writes a Dockerfile with its files, a manifest and a Helm chart into ` + blob.DeployDir + `/NAME, and prints the commands
+that deploy them. If --image has no tag, the tag is a hash of the image's files. Without FILE, it writes the manifest of a cluster to stdout.
+
+   gstorm deploy render k8s orders.py --state s3://bucket/orders --image registry.example.com/orders
+   gstorm deploy render k8s -f cluster.yaml --image registry.example.com/gstorm:1`,
+				Flags: append([]cli.Flag{
 					file, secrets, replicas, image,
 					&cli.StringFlag{Name: "namespace", Value: "default", Usage: "`NAME` of the namespace"},
 					&cli.StringFlag{Name: "storage", Value: "10Gi", Usage: "`SIZE` of each agent's volume"},
-				},
+				}, topologyFlags()...),
 				Action: func(c *cli.Context) error { return g.render(c, (*deploy.File).Kubernetes) },
 			}),
 			command.New(cli.Command{
@@ -270,7 +277,7 @@ var (
 )
 
 func (g *group) render(c *cli.Context, of func(*deploy.File, deploy.Manifest, *deploy.Vault) (string, error)) error {
-	if c.NArg() > 0 {
+	if c.NArg() > 0 && c.Command.Name == "nomad" {
 		return command.Usagef(c, "unexpected argument %q", c.Args().First())
 	}
 	m := deploy.Manifest{
@@ -285,6 +292,14 @@ func (g *group) render(c *cli.Context, of func(*deploy.File, deploy.Manifest, *d
 		return command.Usagef(c, "--storage is %q: a size like 10Gi is expected", m.Storage)
 	case !nomad && !label.MatchString(m.Namespace):
 		return command.Usagef(c, "--namespace is %q, which is not a valid name for a namespace", m.Namespace)
+	}
+	if c.NArg() > 0 {
+		return g.renderTopology(c)
+	}
+	for _, flag := range topologyFlags() {
+		if name := flag.Names()[0]; slices.Contains(c.LocalFlagNames(), name) {
+			return command.Usagef(c, "--%s needs a topology's FILE", name)
+		}
 	}
 	f, err := deployFile(c, false)
 	if err != nil {

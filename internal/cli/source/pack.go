@@ -27,6 +27,7 @@ type Packed struct {
 	*launch.Loaded
 	Source fsm.Source
 	Bundle []byte
+	Root   string       // the directory that was packed; "": the bundle only has a compiled program
 	Files  blob.Summary // which files are in the bundle, and which were left out
 }
 
@@ -132,6 +133,7 @@ func (ld *Loader) fill(k *Packed, s launch.Selection, root string) error {
 	}
 	ld.Env.Complain(summary.Warnings)
 	if _, whole := k.Session.(adapters.Compiled); !whole {
+		k.Root = root
 		if missing := notSent(k.Topology, file, root, &summary); len(missing) > 0 {
 			return missing
 		}

@@ -57,10 +57,11 @@ func StateFlags() []cli.Flag {
 	}
 }
 
-// stateEdits returns what StateFlags say, as the setting gstorm.StateEdits. A cluster keeps the settings with each version, so their edits get a stamp.
+// stateEdits returns what StateFlags say, as the setting gstorm.StateEdits. A cluster and a Deployment keep the settings with each version, so their edits
+// get a stamp.
 func stateEdits(c *cli.Context) (edits []any, err error) {
 	stamp := ""
-	if c.Command.Name == "submit" || c.Command.Name == "upgrade" {
+	if c.Command.Name == "submit" || c.Command.Name == "upgrade" || c.Command.Name == "k8s" {
 		stamp = time.Now().UTC().Format("2006-01-02T15:04:05.000Z")
 	}
 	for _, verb := range []string{evolve.Rename, evolve.Reset, evolve.Drop} {

@@ -1,0 +1,280 @@
+package deploy
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"log/slog"
+	"maps"
+	"os"
+	"path"
+	"path/filepath"
+	"regexp"
+	"runtime"
+	"slices"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/cluster/blob"
+	"github.com/gstorm/gstorm/cluster/dependencies"
+	"github.com/gstorm/gstorm/cluster/deploy"
+	"github.com/gstorm/gstorm/internal/cli/command"
+	"github.com/gstorm/gstorm/internal/cli/deploy/workload"
+	"github.com/gstorm/gstorm/internal/cli/source"
+	"github.com/gstorm/gstorm/internal/load/secrets"
+	"github.com/gstorm/gstorm/internal/service/bucket"
+)
+
+// runFlags are the flags of render k8s FILE that the pods' gstorm run gets too.
+func runFlags() []cli.Flag {
+	return append(slices.DeleteFunc(source.Flags(), func(f cli.Flag) bool { return f.Names()[0] == "env" }),
+		&cli.StringFlag{Name: "env", Aliases: []string{"e"}, Value: "cluster", Usage: "tell the file that it will run in `ENV`"},
+		&cli.StringFlag{Name: "from-savepoint", Usage: "start the new prefix of --state from the savepoint at `URL`"},
+		source.AcceptLossFlag())
+}
+
+// topologyFlags are the flags of render k8s that need FILE.
+func topologyFlags() []cli.Flag {
+	return append([]cli.Flag{
+		&cli.StringFlag{Name: "state", Usage: "keep the state of FILE's topology at `s3://BUCKET/PREFIX`"},
+		&cli.StringFlag{Name: "cpu", Value: "1", Usage: "request `CORES` for each pod of the topology: 2, 500m"},
+		&cli.StringFlag{Name: "memory", Value: "1Gi", Usage: "request `SIZE` of memory for each pod of the topology, which is also its limit"},
+		&cli.StringFlag{Name: "base", Value: "debian:stable-slim", Usage: "build the topology's image on `IMAGE`, which must have apt-get; an interpreter that it has is used"},
+		&cli.StringSliceFlag{Name: "package", Usage: "install the Debian package `NAME` in the topology's image, repeatable"},
+		&cli.PathFlag{Name: "binary", Usage: "put the gstorm for Linux in `FILE` into the topology's image", DefaultText: "this program"},
+		&cli.PathFlag{Name: "root", Usage: "put the files of `DIR` into the image; it must contain the topology's file", DefaultText: "the file's directory"},
+	}, slices.Concat(runFlags(), source.StateFlags())...)
+}
+
+var (
+	cores       = regexp.MustCompile(`^([1-9][0-9]*m|[0-9]*\.?[0-9]+)$`)
+	memory      = regexp.MustCompile(`^[1-9][0-9]*(\.[0-9]+)?[MGT]i?$`)
+	imageName   = regexp.MustCompile(`^[a-zA-Z0-9][a-zA-Z0-9._/:@-]*$`)
+	packageName = regexp.MustCompile(`^[a-z0-9][a-zA-Z0-9+.:=~-]+$`)
+)
+
+func checkTopologyFlags(c *cli.Context) error {
+	for _, name := range []string{"file", "with-secrets", "storage"} {
+		if c.IsSet(name) {
+			return command.Usagef(c, "--%s is for a cluster of agents, and can't be used with a topology's FILE", name)
+		}
+	}
+	if i := slices.IndexFunc(c.StringSlice("package"), func(name string) bool { return !packageName.MatchString(name) }); i >= 0 {
+		return command.Usagef(c, "--package is %q: the name of one Debian package is expected", c.StringSlice("package")[i])
+	}
+	for _, name := range []string{"image", "base"} {
+		if !imageName.MatchString(c.String(name)) && c.IsSet(name) {
+			return command.Usagef(c, "--%s is %q, which is not the name of an image", name, c.String(name))
+		}
+	}
+	switch state := c.String("state"); {
+	case !bucket.IsURL(state) || strings.HasPrefix(state+"/", "s3:///"):
+		return command.Usagef(c, "a topology on Kubernetes needs --state s3://BUCKET/PREFIX, because its pods have no volume")
+	case c.IsSet("from-savepoint") && !bucket.IsURL(c.String("from-savepoint")):
+		return command.Usagef(c, "--from-savepoint needs a URL that the pods can read: s3://BUCKET/PREFIX/savepoints/ID.savepoint")
+	case !cores.MatchString(c.String("cpu")):
+		return command.Usagef(c, "--cpu is %q: a number of cores like 2 or 500m is expected", c.String("cpu"))
+	case !memory.MatchString(c.String("memory")):
+		return command.Usagef(c, "--memory is %q: a size like 512Mi or 2Gi is expected", c.String("memory"))
+	}
+	return nil
+}
+
+// renderTopology is `gstorm deploy render k8s FILE`.
+func (g *group) renderTopology(c *cli.Context) (err error) {
+	if err := checkTopologyFlags(c); err != nil {
+		return err
+	}
+	s, err := g.loader.Selected(c)
+	if err != nil {
+		return err
+	}
+	program, err := readProgram(c.Path("binary"))
+	if err != nil {
+		return command.Invalid(err)
+	}
+	s.Request.Static = true
+	k, err := g.loader.Pack(c, s, true)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, k.Close()) }()
+	image, err := imageOf(c, k)
+	if err != nil {
+		return command.Invalid(err)
+	}
+	dockerfile, err := image.Dockerfile()
+	if err != nil {
+		return err
+	}
+	d := &workload.Deployment{
+		Name: workload.NameOf(k.Topology.Name), State: c.String("state"), Args: runArguments(c, k), Replicas: max(c.Int("replicas"), 1), CPU: c.String("cpu"), Memory: c.String("memory"),
+	}
+	if c.IsSet("namespace") {
+		d.Namespace = c.String("namespace")
+	}
+	if d.Image = d.Name; c.IsSet("image") {
+		d.Image = c.String("image")
+	}
+	if !strings.ContainsAny(path.Base(d.Image), ":@") { // Kubernetes only rolls out an image whose name has changed
+		d.Image += fmt.Sprintf(":%.6x", sha256.Sum256(slices.Concat([]byte(dockerfile), k.Bundle, program)))
+	}
+	files, err := d.Files()
+	if err != nil {
+		return err
+	}
+	maps.Copy(files, map[string]string{"Dockerfile": dockerfile, "app.tar.gz": string(k.Bundle), "gstorm": string(program), ".gitignore": "*\n"})
+	dir := filepath.Join(blob.DeployDir, d.Name)
+	if err := writeFiles(dir, files); err != nil {
+		return err
+	}
+	return g.printSteps(dir, d, k)
+}
+
+// readProgram returns the content of a gstorm for Linux; of this one for "".
+func readProgram(file string) ([]byte, error) {
+	self, err := os.Executable()
+	if file = cmp.Or(file, self); file == "" {
+		return nil, err
+	}
+	text, err := os.ReadFile(file)
+	if err != nil {
+		return nil, fmt.Errorf("--binary: %w", err)
+	}
+	if _, err := deploy.ReadBinary(file); err != nil {
+		return nil, fmt.Errorf("%s is not a program for Linux: build gstorm with CGO_ENABLED=0 GOOS=linux go build ./cmd/gstorm, and name it by --binary", file)
+	}
+	return text, nil
+}
+
+func imageOf(c *cli.Context, k *source.Packed) (*workload.Image, error) {
+	image := &workload.Image{Base: c.String("base"), Packages: c.StringSlice("package"), File: k.Source.File}
+	if k.Root == "" && runtime.GOOS != "linux" {
+		return nil, errors.New("a topology in Go can only be rendered on Linux, because the image gets the program that is compiled here")
+	}
+	// The file is loaded in the pod even if all its components are built in.
+	image.Programs = []string{map[string]string{".py": "python3", ".rb": "ruby", ".js": "node", ".mjs": "node", ".cjs": "node", ".ts": "node", ".mts": "node"}[path.Ext(image.File)]}
+	for _, launch := range k.Launches {
+		image.Programs = append(image.Programs, launch.Command[:min(len(launch.Command), 1)]...)
+	}
+	if k.Root == "" {
+		return image, nil
+	}
+	steps, err := dependencies.Find(k.Root, image.File)
+	if err != nil {
+		return nil, err
+	}
+	for _, step := range steps {
+		image.Locks = append(image.Locks, step.Lock)
+	}
+	root, err := filepath.Abs(k.Root)
+	if err != nil {
+		return nil, err
+	}
+	image.Env, err = dependencies.Environment(root, image.File)
+	for i, variable := range image.Env {
+		image.Env[i] = strings.Replace(variable, "="+root, "="+workload.App, 1)
+	}
+	return image, err
+}
+
+// runArguments returns the arguments of gstorm run that select and configure the topology as the command line does.
+func runArguments(c *cli.Context, k *source.Packed) (args []string) {
+	for _, flag := range runFlags() {
+		name := flag.Names()[0]
+		values := []string{fmt.Sprint(c.Value(name))}
+		if _, repeatable := flag.(*cli.StringSliceFlag); repeatable {
+			values = c.StringSlice(name)
+		} else if name == "filter" {
+			values = []string{k.Source.Filter}
+		}
+		for _, value := range values {
+			if c.IsSet(name) || name == "env" {
+				args = append(args, "--"+name+"="+value)
+			}
+		}
+	}
+	if edits := k.Source.Settings[gstorm.StateEdits]; edits != nil { // they have stamps, so that a rollback to this version does not apply them again
+		text, _ := json.Marshal(edits) // they are strings
+		args = append(args, "--set="+gstorm.StateEdits+"="+string(text))
+	}
+	if args = append(args, "./"+k.Source.File); len(k.Source.Arguments) > 0 {
+		args = slices.Concat(args, []string{"--"}, k.Source.Arguments)
+	}
+	return args
+}
+
+func writeFiles(dir string, files map[string]string) error {
+	for name, text := range files {
+		file, mode := filepath.Join(dir, filepath.FromSlash(name)), os.FileMode(0o644)
+		if name == "gstorm" {
+			mode = 0o755
+		}
+		// The image keeps the mode, and its user is not the owner, so the umask must not apply.
+		if err := cmp.Or(os.MkdirAll(filepath.Dir(file), 0o755), os.WriteFile(file, []byte(text), mode), os.Chmod(file, mode)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (g *group) printSteps(dir string, d *workload.Deployment, k *source.Packed) error {
+	kubectl := "kubectl"
+	if d.Namespace != "" {
+		kubectl += " -n " + d.Namespace
+	}
+	keys := "--from-literal=GSTORM_UI_TOKEN=$(openssl rand -hex 16)"
+	uses, _ := secrets.Check(k.Topology) // validation has reported the problems
+	for _, name := range uses.Names {
+		keys += " \\\n        --from-literal=" + secrets.Variable + name + "=..."
+	}
+	return g.env.Printf(`%[1]s has the Dockerfile with its files, the manifest, and the same as a Helm chart.
+
+Create the pods' Secret once. Add the variables AWS_* to it, unless the pods get a role:
+
+    %[2]s create secret generic %[3]s %[4]s
+
+Then, and after each change:
+
+    docker build -t %[5]s %[1]s
+    docker push %[5]s
+    %[2]s apply -f %[1]s/manifest.yaml
+    %[2]s rollout status deployment/%[3]s
+`, dir, kubectl, d.Name, keys, d.Image)
+}
+
+// installCommand is `gstorm deploy install`.
+func (g *group) installCommand() *cli.Command {
+	return command.New(cli.Command{
+		Name: "install", Usage: "install what a topology's lock files name, while an image is built", ArgsUsage: "FILE",
+		Description: `Does in the current directory what an agent does with a bundle. The Dockerfile of gstorm deploy render k8s FILE calls it.
+It replaces .venv, vendor/bundle and node_modules.`,
+		Action: func(c *cli.Context) (err error) {
+			if c.NArg() != 1 {
+				return command.Usagef(c, "one FILE is expected")
+			}
+			dir, err := os.Getwd()
+			if err != nil {
+				return err
+			}
+			file, err := source.Relative(dir, c.Args().First())
+			if err == nil {
+				_, err = os.Stat(file)
+			}
+			if err != nil {
+				return command.Invalid(err)
+			}
+			notes, err := os.MkdirTemp("", "gstorm-install-")
+			if err != nil {
+				return err
+			}
+			defer func() { err = errors.Join(err, os.RemoveAll(notes)) }()
+			installer := dependencies.Installer{Log: slog.New(slog.NewTextHandler(g.env.Stderr, nil))}
+			return installer.Install(c.Context, dependencies.Bundle{Folder: dir, File: file, Notes: notes})
+		},
+	})
+}

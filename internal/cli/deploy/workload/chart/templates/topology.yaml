@@ -1,0 +1,97 @@
+{{- $name := .Release.Name -}}
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: {{quote $name}}
+{{- with .Values.namespace}}
+  namespace: {{quote .}}
+{{- end}}
+  labels: {app.kubernetes.io/name: gstorm-topology, app.kubernetes.io/instance: {{quote $name}}}
+  annotations: {{toJson .Values.serviceAccountAnnotations}}
+automountServiceAccountToken: false
+---
+# The web UI, the API, views and functions. They need the token GSTORM_UI_TOKEN.
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{quote $name}}
+{{- with .Values.namespace}}
+  namespace: {{quote .}}
+{{- end}}
+  labels: {app.kubernetes.io/name: gstorm-topology, app.kubernetes.io/instance: {{quote $name}}}
+spec:
+  selector: {app.kubernetes.io/name: gstorm-topology, app.kubernetes.io/instance: {{quote $name}}}
+  ports:
+    - {name: http, port: 7777, targetPort: http}
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: {{quote $name}}
+{{- with .Values.namespace}}
+  namespace: {{quote .}}
+{{- end}}
+  labels: {app.kubernetes.io/name: gstorm-topology, app.kubernetes.io/instance: {{quote $name}}}
+spec:
+  # One pod runs the topology. Any further ones are standbys.
+  replicas: {{.Values.replicas}}
+  # A new pod takes over from the old one, which stands by until the new one is ready.
+  strategy:
+    type: RollingUpdate
+    rollingUpdate: {maxSurge: 1, maxUnavailable: 0}
+  minReadySeconds: 5
+  selector:
+    matchLabels: {app.kubernetes.io/name: gstorm-topology, app.kubernetes.io/instance: {{quote $name}}}
+  template:
+    metadata:
+      labels: {app.kubernetes.io/name: gstorm-topology, app.kubernetes.io/instance: {{quote $name}}}
+      annotations: {{toJson .Values.podAnnotations}}
+    spec:
+      serviceAccountName: {{quote $name}}
+      # The environment variables that Kubernetes sets for services can look like settings of gstorm.
+      enableServiceLinks: false
+      terminationGracePeriodSeconds: {{.Values.terminationGracePeriodSeconds}}
+      imagePullSecrets: {{toJson .Values.imagePullSecrets}}
+      nodeSelector: {{toJson .Values.nodeSelector}}
+      tolerations: {{toJson .Values.tolerations}}
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 10001
+        runAsGroup: 10001
+        fsGroup: 10001
+        seccompProfile: {type: RuntimeDefault}
+      containers:
+        - name: topology
+          image: {{quote .Values.image}}
+          command: [gstorm, run]
+          args:
+            - {{print "--state=" .Values.state | replace "$" "$$" | quote}}
+            - {{print "--handover=" (or .Values.handover (print "$(POD_NAMESPACE)/" $name)) | quote}}
+            - {{print "--trial=" .Values.trial | quote}}
+            - --ui=0.0.0.0:7777
+            - --log-format=json
+            - --termination-log=/dev/termination-log
+{{- range .Values.args}}
+            - {{print . | replace "$" "$$" | quote}}
+{{- end}}
+          envFrom:
+            - secretRef: {name: {{quote (or .Values.secret $name)}}}
+          env:
+            - {name: POD_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
+            - {name: GSTORM_UI_TOKEN, valueFrom: {secretKeyRef: {name: {{quote (or .Values.secret $name)}}, key: GSTORM_UI_TOKEN}}}
+{{- range .Values.env}}
+            - {{toJson .}}
+{{- end}}
+          ports:
+            - {name: http, containerPort: 7777}
+          readinessProbe: {httpGet: {path: /v1/health, port: http}, periodSeconds: 1, timeoutSeconds: 3}
+          livenessProbe: {httpGet: {path: /v1/health/live, port: http}, periodSeconds: 20, timeoutSeconds: 10}
+          # A pod that is deleted or evicted works on for a moment, so that its replacement can take over by a handover.
+          lifecycle:
+            preStop: {exec: {command: [sleep, "10"]}}
+          resources: {{toJson .Values.resources}}
+          securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
+          volumeMounts:
+            - {name: tmp, mountPath: /tmp}
+      volumes:
+        - {name: tmp, emptyDir: {}}
