@@ -128,7 +128,7 @@ lint-scripts: ## ShellCheck for the shell scripts, yamllint for the YAML files
 	git ls-files -z | xargs -0 awk 'FNR == 1 && /^#!.*[\/ ](ba)?sh$$/ {print FILENAME} {nextfile}' | xargs shellcheck -S warning
 	shellcheck -S warning -s sh -e SC2154 cluster/deploy/scripts/*.sh
 	shellcheck -S warning -s bash internal/cli/app/completion/gstorm.bash
-	git ls-files -z '*.yaml' '*.yml' ':!cluster/deploy/templates' | xargs -0 yamllint -s -d '{extends: relaxed, rules: {line-length: disable}}'
+	git ls-files -z '*.yaml' '*.yml' ':!cluster/deploy/templates' ':!*/chart/templates/*' | xargs -0 yamllint -s -d '{extends: relaxed, rules: {line-length: disable}}'
 
 .PHONY: lint-ruby
 lint-ruby: ## RuboCop for the Ruby library
@@ -206,6 +206,11 @@ test-servers: ## kill servers under load again and again, and test with a real K
 	GSTORM_TEST_KAFKA=$$(scripts/setup-libraries kafka)/kafka/lib GSTORM_TEST_KILLS=15 scripts/go test -vet=off -count=1 -p 4 -timeout 60m \
 		-exec 'env -u GOGC -u GOMEMLIMIT' ./connectors/...
 	GSTORM_TEST_KAFKA=$$(scripts/setup-libraries kafka)/kafka/lib scripts/go test -vet=off -count=1 -timeout 20m -run '^TestBalances' ./e2e/cluster
+
+.PHONY: test-kubernetes
+test-kubernetes: ## build images and test them on a real Kubernetes with S3, Kafka and PostgreSQL: 10 minutes; needs root on Debian
+	@scripts/setup cc iproute servers libraries kubernetes >/dev/null
+	GSTORM_TEST_KUBERNETES=$$(scripts/setup-libraries kafka) scripts/go test -vet=off -count=1 -v -timeout 60m ./e2e/kubernetes $(TESTFLAGS)
 
 .PHONY: soak
 soak: ## let components misbehave for SOAK, and see that nothing is lost or grows
