@@ -78,6 +78,13 @@ func TestHandover(t *testing.T) {
 			t.Fatalf("the run ends with %v, and does not log %q", err, with)
 		}
 	}
+	healthIs := func(v *version, text string) {
+		t.Helper()
+		harness.WaitFor(t, func() bool {
+			_, body := v.get("/v1/health", "")
+			return strings.Contains(body, text)
+		})
+	}
 	b.add(0, 0)
 	first := b.version("first", bucketJob)
 	flows(first)
@@ -94,7 +101,7 @@ func TestHandover(t *testing.T) {
 	flows(first)
 
 	failing := b.version("failing", strings.Replace(bucketJob, "n >= 0", `'n >= "a"'`, 1), "--trial", "5m", "--set", "gstorm.retry.max=1")
-	harness.WaitFor(t, func() bool { return strings.Count(first.logged(), "standing by") == 2 })
+	healthIs(failing, "on trial")
 	flows(first)
 	fails(failing, `bolt "good" only fails`)
 	if letters := b.says("dead-letters", "counts", "--run", first.address, "--token", "secret"); !strings.Contains(letters, "no dead letters") {
@@ -118,7 +125,7 @@ func TestHandover(t *testing.T) {
 	b.must(second.Wait())
 	flows(first)
 	third := b.version("third", bucketJob, "--trial", "0s")
-	harness.WaitFor(t, func() bool { return strings.Count(first.logged(), "standing by") == 4 })
+	healthIs(third, `{"ready":true}`)
 	b.must(first.Process.Signal(syscall.SIGTERM))
 	b.must(first.Wait())
 	flows(third)
