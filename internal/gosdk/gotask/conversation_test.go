@@ -145,12 +145,28 @@ func heard(m *multilang.Message) string {
 	return b.String()
 }
 
-// hear reads the next messages and compares them.
+// hear reads the next messages and compares them. A range of acks or fails may come in parts, because a timer writes what has waited for
+// writeAfter, and on a busy machine that can be between two of them.
 func (h *host) hear(want ...string) {
 	h.Helper()
-	for _, want := range want {
+	next := func(want string) {
+		h.Helper()
 		if err := h.reader.Next(&h.m); err != nil {
 			h.Fatalf("%v instead of %q", err, want)
+		}
+	}
+	for _, want := range want {
+		next(want)
+		var command string
+		var first, last uint64
+		if n, _ := fmt.Sscanf(want, "%s %d-%d", &command, &first, &last); n == 3 && (command == "ack" || command == "fail") {
+			for h.m.Command.String() == command && h.m.TupleID == first && max(first, h.m.LastID) < last {
+				first = max(first, h.m.LastID) + 1
+				next(want)
+			}
+			if want = fmt.Sprintf("%s %d", command, first); last > first {
+				want += fmt.Sprintf("-%d", last)
+			}
 		}
 		if got := heard(&h.m); got != want {
 			h.Errorf("it says %q, expected %q", got, want)
@@ -327,10 +343,14 @@ func TestABoltThatIsBusyIsAlive(t *testing.T) {
 	}
 	close(release)
 	h.hear("ack 1")
-	h.write(multilang.AppendHeartbeat(nil, 3))
-	h.hear("sync")
-	if h.m.Busy > 0 {
-		t.Errorf("busy for %v s with nothing to do", h.m.Busy)
+	for { // the ack can be written a moment before its call counts as finished
+		h.write(multilang.AppendHeartbeat(nil, 3))
+		if h.hear("sync"); h.m.Busy == 0 {
+			break
+		}
+		if h.m.Busy > 30 {
+			t.Fatalf("busy for %v s with nothing to do", h.m.Busy)
+		}
 	}
 	h.end(nil)
 }
