@@ -48,12 +48,14 @@ func TestTableStaysBelowTheLines(t *testing.T) {
 		record(log.Handler(), slog.LevelInfo, "started", "component", "split", "task", 3)
 		s.Print("storm 42")
 		time.Sleep(flushEvery)
+		synctest.Wait() // a frame can be due at the same moment
 		look("after two lines", term)
 		for i := range 10 {
 			s.Print(fmt.Sprint("line ", i))
 		}
 		record(log.Handler(), slog.LevelError, strings.Repeat("a line that is longer than the terminal ", 4))
 		time.Sleep(time.Second)
+		synctest.Wait()
 		look("after many", term)
 	})
 	look("at the end", term)
