@@ -90,10 +90,11 @@ type held struct {
 	making    sync.Mutex
 	followers followers // guarded by making
 
-	mu     sync.Mutex  // guards all below
-	store  *disk.Store // nil: not open
-	closed bool        // the Keeper is
-	used   time.Time   // when it was last written, or reported to a node that may name this one as a holder
+	mu      sync.Mutex  // guards all below
+	store   *disk.Store // nil: not open
+	closed  bool        // the Keeper is
+	used    time.Time   // when it was last written, or reported to a node that may name this one as a holder
+	written time.Time   // when it last got a commit or a copy
 }
 
 // ErrNotHere says that the node does not have the last commit of a topology.
@@ -232,7 +233,7 @@ func (k *Keeper) append(h *held, r *Record) (stored uint64, err error) {
 		if err := h.store.CommitPacked(r.Number, r.Changes); err != nil {
 			return 0, err
 		}
-		if k.options.Stored != nil {
+		if h.written = time.Now(); k.options.Stored != nil {
 			k.options.Stored(r.Topology, r.Number, r.Changes)
 		}
 	default:
@@ -253,7 +254,7 @@ func (k *Keeper) Append(r *Record) error {
 	return err
 }
 
-// Replace replaces the state of a topology here by a copy. It refuses if this node holds a replica of the last commit.
+// Replace replaces the state of a topology here by a copy. It refuses if this node has the last commit, or one that may be about to count.
 func (k *Keeper) Replace(topology string, from io.Reader) error {
 	return k.replace(topology, from, k.mayReplace)
 }
@@ -279,7 +280,7 @@ func (k *Keeper) replace(topology string, from io.Reader, may func(*held) error)
 		return err
 	}
 	_, err = disk.Receive(h.dir, from)
-	h.used = time.Now()
+	h.used, h.written = time.Now(), time.Now()
 	if k.options.Replaced != nil {
 		k.options.Replaced(topology)
 	}

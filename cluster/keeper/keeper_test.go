@@ -258,6 +258,9 @@ func (p *topology) commit() bool {
 		next.values = map[string]string{}
 	}
 	number := p.number + 1 + uint64(rand.IntN(1000))
+	for p.history[number].values != nil { // no two commits have the same number
+		number++
+	}
 	var packer state.Packer
 	for range 1 + rand.IntN(3) {
 		key, value := fmt.Sprintf("[%d]", rand.IntN(9)), fmt.Sprint(rand.IntN(1000))

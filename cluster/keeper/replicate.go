@@ -103,8 +103,9 @@ func holds(kept *fsm.Kept, node string, last uint64) bool {
 	return last >= kept.Number && slices.Contains(kept.Nodes, node)
 }
 
-// mayReplace returns an error if the state here must not be replaced by a copy, because it is a replica of the last commit. The sender is behind
-// then, or will be told so. h.mu is held.
+// mayReplace returns an error if the state here must not be replaced by a copy, because it has the last commit, or one that may be about to count.
+// That applies also if the log does not name this node, because the command that does may be in flight. The sender is behind then, or needs no copy
+// at its next attempt. h.mu is held.
 func (k *Keeper) mayReplace(h *held) error {
 	if h.open(false) != nil {
 		return nil //nolint:nilerr // there is no state, or it is damaged
@@ -115,8 +116,12 @@ func (k *Keeper) mayReplace(h *held) error {
 	if err != nil && !errors.As(err, new(*fsm.NotFoundError)) {
 		return err
 	}
-	if last, _ := h.store.Last(); kept != nil && holds(kept, k.options.Node, last) {
+	switch last, _ := h.store.Last(); {
+	case kept == nil || last == 0:
+	case last == kept.Number, holds(kept, k.options.Node, last):
 		return errors.New("the node has the last checkpoint already")
+	case last > kept.Number && time.Since(h.written) < k.options.StaleAfter:
+		return errors.New("the node has a later checkpoint, which may be about to count")
 	}
 	return nil
 }

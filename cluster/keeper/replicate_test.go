@@ -1,6 +1,7 @@
 package keeper
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -188,6 +189,27 @@ func TestTheHolderIsFoundAfterARecovery(t *testing.T) {
 	p.wantHolders("after the search", "n1")
 }
 
+// TestALateCopyReplacesNoCommitThatMayCount: n3 gets a commit, and an older copy arrives before the log names n3 as a holder.
+func TestALateCopyReplacesNoCommitThatMayCount(t *testing.T) {
+	p := started(t, 3)
+	var late bytes.Buffer
+	err := p.nodes["n1"].Copy(t.Context(), "carts-1", Selection{}, func(uint64) {}, &late)
+	arrives := func() error { return p.nodes["n3"].Replace("carts-1", bytes.NewReader(late.Bytes())) }
+	r := &Record{Topology: "carts-1", After: p.number, Number: p.number + 1}
+	if err := errors.Join(err, arrives(), p.nodes["n3"].Append(r)); err != nil {
+		t.Fatal(err)
+	}
+	for _, when := range []string{"before", "after"} {
+		refused := arrives()
+		if last, err := p.nodes["n3"].Last("carts-1"); refused == nil || last != r.Number {
+			t.Fatalf("%s the decision, n3 has commit %d instead of %d: %v", when, last, r.Number, errors.Join(refused, err))
+		}
+		if err := p.nodes["n1"].Commit(t.Context(), r); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
 // TestNoMoveLosesACommit: while messages get lost, replicas move at random, concurrently with commits. Every holder has the last commit.
 func TestNoMoveLosesACommit(t *testing.T) {
 	for history := range 5 {
@@ -199,8 +221,8 @@ func TestNoMoveLosesACommit(t *testing.T) {
 			for range 60 {
 				nodes, from := p.up(), p.holders()
 				rand.Shuffle(len(nodes), func(i, j int) { nodes[i], nodes[j] = nodes[j], nodes[i] })
-				moved := make(chan error)
-				go func() { moved <- p.nodes[from[rand.IntN(len(from))]].Replicate(t.Context(), "carts-1", nodes[:2]) }()
+				moved, holder := make(chan error, 1), p.nodes[from[rand.IntN(len(from))]]
+				go func() { moved <- holder.Replicate(t.Context(), "carts-1", nodes[:2]) }()
 				for range rand.IntN(3) {
 					running = (running || p.load()) && p.commit()
 				}
