@@ -47,7 +47,7 @@ func TestAgents(t *testing.T) {
 		name := fmt.Sprint("tally", i)
 		n.run(program, "submit", "app/tally.yaml", "--name", name)
 		n.until(name+" has state", func() bool { return strings.Contains(state(name), `"value":2000,`) })
-		states[name] = state(name) // it has the time of writing, so it differs if the input is counted anew
+		states[name] = state(name) // it has the time of writing, so it differs if the input is counted again
 	}
 	for replicas := 4; replicas >= 3; replicas-- {
 		n.kubectl("scale", "statefulset/gstorm", "--replicas", fmt.Sprint(replicas))

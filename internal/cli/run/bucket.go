@@ -29,11 +29,11 @@ type remote struct {
 	lock      *os.File       // of temporary
 	mirror    *bucket.Mirror // nil: the state is not acquired yet
 
-	trial   *trial  // of the current run; nil: it has none
-	changed bool    // the topology has other components than the stored state
-	asked   bool    // the current run ends for a handover
-	standby standby // see standBy
-	left    *left   // nil: no savepoint is due
+	trial     *trial            // of the current run; nil: it has none
+	changed   bool              // the topology has other components than the stored state
+	asked     bool              // the current run ends for a handover
+	standby   standby           // see standBy
+	savepoint *pendingSavepoint // nil: no savepoint is due
 }
 
 // useBucket replaces the URL in Options.State by a directory. The caller calls leaveBucket.
@@ -134,7 +134,7 @@ func (r *runner) releaseBucket(failure error) {
 }
 
 func (r *runner) leaveBucket() {
-	r.remote.left.finish()
+	r.remote.savepoint.finish()
 	if err := errors.Join(os.RemoveAll(r.remote.temporary), r.remote.lock.Close()); err != nil {
 		r.log.Warn("the copy of the state can't be removed", "error", err)
 	}

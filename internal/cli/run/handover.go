@@ -29,7 +29,7 @@ func (r *runner) handover(ctx context.Context, l *launch.Loaded) bucket.Handover
 		},
 		Seen: func(address string, passed bool) {
 			if r.remote.standby.forwardTo(address); passed {
-				r.remote.left.upload()
+				r.remote.savepoint.upload()
 			}
 		},
 	}
@@ -66,7 +66,7 @@ func (r *runner) tookOver() {
 		r.options.say("no other run has the state: this one resumes from the last checkpoint")
 	}
 	r.remote.standby.end()
-	r.remote.left.cancel()
+	r.remote.savepoint.cancel()
 	if r.remote.trial, r.remote.asked = nil, false; r.remote.mirror.OnTrial() {
 		r.remote.trial = newTrial(r.options.Trial, r.remote.changed)
 	}
@@ -109,20 +109,20 @@ func (r *runner) standBy(e *Execution, failure error) {
 	e.asked.Store(true) // or the web UI would stay after a signal, as it does for a run that has ended by itself
 	number, _ := r.state.Last()
 	r.closeState()
-	if r.remote.left.finish(); number == 0 {
+	if r.remote.savepoint.finish(); number == 0 {
 		return
 	}
-	l := &left{runner: r, dir: filepath.Join(r.remote.temporary, "handed-over")}
+	l := &pendingSavepoint{runner: r, dir: filepath.Join(r.remote.temporary, "handed-over")}
 	if err := disk.Link(r.options.State, l.dir, e.plan.Topology, number); err != nil {
 		l.warn(err)
 		return
 	}
-	r.remote.left = l
+	r.remote.savepoint = l
 }
 
-// left is the last checkpoint before a handover. It becomes a savepoint unless the run takes the state back. The upload waits for the successor's
-// trial, so that a broken version leaves nothing. A nil left does nothing.
-type left struct {
+// pendingSavepoint is the last checkpoint before a handover. It becomes a savepoint unless the run takes the state back. The upload waits for the successor's
+// trial, so that a broken version leaves nothing. The methods of nil do nothing.
+type pendingSavepoint struct {
 	runner    *runner
 	dir       string
 	once      sync.Once
@@ -130,7 +130,7 @@ type left struct {
 }
 
 // upload begins the upload, unless upload or cancel was called before.
-func (l *left) upload() {
+func (l *pendingSavepoint) upload() {
 	if l == nil {
 		return
 	}
@@ -148,21 +148,21 @@ func (l *left) upload() {
 }
 
 // cancel removes the checkpoint, unless its upload has begun.
-func (l *left) cancel() {
+func (l *pendingSavepoint) cancel() {
 	if l != nil {
 		l.once.Do(func() { l.warn(os.RemoveAll(l.dir)) })
 	}
 }
 
 // finish returns when the savepoint is stored or cancelled.
-func (l *left) finish() {
+func (l *pendingSavepoint) finish() {
 	if l != nil {
 		l.upload()
 		l.uploading.Wait()
 	}
 }
 
-func (l *left) warn(err error) {
+func (l *pendingSavepoint) warn(err error) {
 	if err != nil {
 		l.runner.log.Warn("the savepoint of the handover has failed", "error", err)
 	}

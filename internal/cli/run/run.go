@@ -137,7 +137,7 @@ func (r *runner) once(ctx context.Context, w *watcher) (*Execution, error) {
 	if err := l.Invalid(); err != nil {
 		return nil, err
 	}
-	if r.standsBy() { // they are applied, and the state forgets that when another version runs without them
+	if r.standsBy() { // this run has applied its edits, and the successor's checkpoints may no longer record that
 		delete(l.Settings, gstorm.StateEdits)
 		delete(l.Topology.Config, gstorm.StateEdits)
 	}

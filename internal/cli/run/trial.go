@@ -23,7 +23,7 @@ const (
 // errUntried ends a run whose checkpoints were held, and which is stopped before they are admitted.
 var errUntried = errors.New("the run was stopped during its trial, and has stored nothing")
 
-// trial decides whether a run works that has got its state by a handover. A nil trial has been passed.
+// trial decides after a handover whether the new run works. A nil trial counts as passed.
 type trial struct {
 	length time.Duration
 	// holds says that no checkpoint is stored before the trial is passed: the former version might not be able to resume from it, or it would have the

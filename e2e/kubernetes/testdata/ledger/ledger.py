@@ -23,7 +23,7 @@ class Book(Bolt):
         import six  # noqa: F401 (only the image has it)
 
         if FAULT == "crash":
-            os._exit(3)
+            os._exit(3)  # a crash without an error report
 
     def process(self, id, account, amount, at):
         if FAULT == "raise":
