@@ -169,6 +169,17 @@ const (
 	Needs = "gstorm.needs"
 	// WorkersPerNode limits the workers of a topology on one node of a cluster; 0 (the default): no limit.
 	WorkersPerNode = "gstorm.workers.per.node"
+	// AutoscaleMax turns autoscaling on: it is the largest number of tasks that a component gets. In the configuration of the topology
+	// it applies to the bolts with the user's code and to Kafka spouts. See docs/operate/autoscaling.md.
+	AutoscaleMax = "gstorm.autoscale.max.tasks"
+	// AutoscaleMin is the smallest number of tasks that autoscaling gives a component; the default is 1.
+	AutoscaleMin = "gstorm.autoscale.min.tasks"
+	// AutoscaleGrow is within how many seconds an overloaded component gets more tasks.
+	AutoscaleGrow = "gstorm.autoscale.grow.secs"
+	// AutoscaleShrink is for how many seconds a component must have had too many tasks before it gets fewer.
+	AutoscaleShrink = "gstorm.autoscale.shrink.secs"
+	// AutoscaleCatchUp is within how many seconds a backlog should be processed. Autoscaling adds the tasks that this takes.
+	AutoscaleCatchUp = "gstorm.autoscale.catchup.secs"
 )
 
 // MaxTraceRate is the largest value of TraceRate.

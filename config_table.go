@@ -182,6 +182,18 @@ var keySections = []keySection{
 		{name: Needs, takes: texts,
 			meaning: "tags that a node must have"},
 	}},
+	{title: "Autoscaling", about: "[Autoscaling](docs/operate/autoscaling.md) is off unless a maximum is set.", keys: []configKey{
+		{name: AutoscaleMax, takes: between(1, MaxTasks), unset: "no autoscaling",
+			meaning: "largest number of tasks of a component. For the topology: of each bolt with your own code, and of each Kafka spout"},
+		{name: AutoscaleMin, takes: between(1, MaxTasks), defaultValue: 1,
+			meaning: "smallest number of tasks of a component that is scaled"},
+		{name: AutoscaleGrow, topologyOnly: true, takes: secondsAboveZero, defaultValue: 60,
+			meaning: "time within which an overloaded component gets more tasks; the load is measured four times in it"},
+		{name: AutoscaleShrink, topologyOnly: true, takes: secondsAboveZero, defaultValue: 600,
+			meaning: "time for which a component must have had too many tasks before it gets fewer"},
+		{name: AutoscaleCatchUp, topologyOnly: true, takes: secondsAboveZero, defaultValue: 300,
+			meaning: "time in which a backlog should be processed; a shorter one adds more tasks"},
+	}},
 }
 
 // configKeys are the keys of all sections by name.

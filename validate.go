@@ -36,6 +36,7 @@ func (t *Topology) Validate(builtins Builtins) Problems {
 	v.calls()
 	v.state()
 	v.concurrency()
+	v.autoscaling()
 	v.readers()
 	v.queries()
 	v.steps()

@@ -180,7 +180,8 @@ func (v *validation) stateKey(c *Component) {
 // kept warns of a built-in Keeper whose tasks don't have the keys for themselves, so that their state can't be stored. by are the fields
 // whose values begin its keys; nil: the bolt is no Keeper.
 func (v *validation) kept(c *Component, by Fields) {
-	if by == nil || c.TaskCount() < 2 {
+	most, _, _ := c.Config.Int(AutoscaleMax) // v.config reports values of other types
+	if by == nil || max(c.TaskCount(), most) < 2 {
 		return
 	}
 	grouped := c.GroupedBy()
@@ -188,6 +189,8 @@ func (v *validation) kept(c *Component, by Fields) {
 		switch {
 		case in.Grouping == FieldsGrouping && slices.Equal(in.Fields, grouped) && !slices.ContainsFunc(in.Fields, func(f string) bool { return !by.Contains(f) }):
 		case in.Grouping == Global && grouped == nil:
+		case most > 1:
+			v.errorf(in.At, "bolt %q can't have the setting %s: the grouping of the tuples from %q would give one of its keys to several tasks", c.ID, AutoscaleMax, in.From)
 		case len(by) == 0:
 			v.warnf(in.At, "bolt %q has %d tasks that each keep a state of their own, which can't be stored: use the grouping global", c.ID, c.TaskCount())
 		default:

@@ -21,7 +21,7 @@ func Definitions() []catalog.Definition {
 func spoutDefinition() catalog.Definition {
 	return catalog.Definition{
 		Name: "kafka", Kind: gstorm.SpoutKind, Doc: "reads messages from Apache Kafka",
-		Details: "The tasks divide the partitions among themselves; new topics and partitions are found within 30 seconds. The metric `lag` is the number of unprocessed messages. Only messages of committed transactions are read. If `metadata` has `key` or `headers`, a message whose key or header does not have its format is invalid; the stream `errors` has that key or header as a binary value.",
+		Details: "The tasks divide the partitions among themselves; new topics and partitions are found within 30 seconds. The metric `partitions` is how many a task reads, `arrived` how many messages they have from where it began, and `lag` is the number of unprocessed messages. Only messages of committed transactions are read. If `metadata` has `key` or `headers`, a message whose key or header does not have its format is invalid; the stream `errors` has that key or header as a binary value.",
 		Options: slices.Concat(connectionOptions(), []catalog.Option{
 			{Name: "topics", Type: catalog.Texts, Required: true, Doc: "names of topics, or one pattern between slashes, such as `/orders-.*/`"},
 			{Name: "group", Type: catalog.Text, Doc: "the consumer group; the default is `TOPOLOGY-COMPONENT`. Other runs and programs must not use it at the same time: the log warns of that within about a minute"},

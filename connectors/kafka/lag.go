@@ -25,7 +25,7 @@ func (c *client) measure(ctx context.Context) {
 	ends, _ := c.admin.ListEndOffsets(ctx, topics...) // the last known ends stay, and Receive reports what is wrong with the cluster
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	lag, all := int64(0), true
+	lag, arrived, partitions, all := int64(0), int64(0), 0, true
 	for topic, numbers := range c.partitions {
 		for number, p := range numbers {
 			if end, ok := ends.Lookup(topic, number); ok && end.Err == nil {
@@ -33,11 +33,13 @@ func (c *client) measure(ctx context.Context) {
 			} else {
 				all = false
 			}
-			lag += p.lag()
+			lag, arrived, partitions = lag+p.lag(), arrived+p.high-p.start, partitions+1
 		}
 	}
 	c.answer(all)
 	c.task.Metrics.Set("lag", lag)
+	c.task.Metrics.Set("arrived", arrived)
+	c.task.Metrics.Set("partitions", partitions)
 }
 
 // answer records whether the brokers have told where all partitions end.

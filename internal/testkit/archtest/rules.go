@@ -145,7 +145,7 @@ var rules = []rule{
 
 	{"cluster/keeper", "... external !cluster/fsm !state !state/disk",
 		"it stores commits and has them decided; who makes them doesn't matter"},
-	{"cluster/... !cluster/worker !cluster/keeper", "... !cluster/... !internal/load/evolve !monitor !monitor/operations !ui !ui/socket !ui/storm !internal/service/functions/... !internal/service/savepoint !internal/service/views !internal/sys/pace !internal/observe/events !internal/observe/exposition !internal/observe/loglevel !internal/service/standing !internal/observe/timeseries !internal/load/plan !internal/observe/stats !internal/observe/traces !internal/observe/latency !internal/sys/procgroup !internal/sys/replacefile !internal/sys/textfile !internal/sys/clock !internal/sys/diskspace !internal/observe/loglimit !internal/load/secrets !internal/service/deadletters !state !state/selection !. !internal/sys/backoff",
+	{"cluster/... !cluster/worker !cluster/keeper", "... !cluster/... !internal/load/autoscale !internal/load/evolve !monitor !monitor/operations !ui !ui/socket !ui/storm !internal/service/functions/... !internal/service/savepoint !internal/service/views !internal/sys/pace !internal/observe/events !internal/observe/exposition !internal/observe/loglevel !internal/service/standing !internal/observe/timeseries !internal/load/plan !internal/observe/stats !internal/observe/traces !internal/observe/latency !internal/sys/procgroup !internal/sys/replacefile !internal/sys/textfile !internal/sys/clock !internal/sys/diskspace !internal/observe/loglimit !internal/load/secrets !internal/service/deadletters !state !state/selection !. !internal/sys/backoff",
 		"the control plane decides which worker runs where; it never handles tuples"},
 	{"cluster/agent/internal/member", "cluster/agent/... !cluster/agent/internal/datadir !cluster/agent/internal/web",
 		"all parts of an agent build on it, so it knows none of them"},
@@ -201,6 +201,8 @@ var rules = []rule{
 		"plain data that hosts and clusters share"},
 	{"internal/load/evolve", "... external !internal/load/plan !internal/load/secrets !state !state/selection !stream/join !stream/match !stream/saved !stream/window !.",
 		"pure logic: it gets stored values and a plan, and returns what becomes of the values"},
+	{"internal/load/autoscale", "... external !internal/load/plan !internal/observe/stats !.",
+		"pure logic: it gets a plan and counts, and returns numbers of tasks"},
 	{"internal/service/views", "... external !internal/value/collection !internal/service/functions !internal/load/plan !state !github.com/google/btree !.",
 		"it reads what is stored; who stores it doesn't matter"},
 	{"internal/service/bucket", "... external !internal/sys/backoff !state !state/disk !github.com/minio/... !golang.org/x/sync/...",
