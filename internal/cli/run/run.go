@@ -99,6 +99,7 @@ type runner struct {
 	state     *disk.Store     // nil: none is open
 	remote    *remote         // nil: the state is not in a bucket
 	stateOf   string          // the name of the topology whose state it is
+	scaling   scaling
 
 	unprinted atomic.Pointer[error] // the first error of writing what components print to stdout; nil: none
 }
@@ -109,6 +110,9 @@ func (r *runner) all(ctx context.Context) error {
 	}
 	for {
 		e, err := r.once(ctx, nil)
+		if e != nil && err == nil && r.scaling.resumes {
+			continue
+		}
 		r.releaseBucket(err)
 		if e == nil && r.standsBy() && errors.As(err, new(*launch.InterruptedError)) {
 			return nil
@@ -142,8 +146,10 @@ func (r *runner) once(ctx context.Context, w *watcher) (*Execution, error) {
 		delete(l.Topology.Config, gstorm.StateEdits)
 	}
 	r.options.Output.Loaded(l)
-	if err := r.acquireBucket(ctx, l); err != nil {
-		return nil, err
+	if !r.scaling.resumes {
+		if err := r.acquireBucket(ctx, l); err != nil {
+			return nil, err
+		}
 	}
 	if err := r.startFromSavepoint(ctx, l); err != nil {
 		return nil, err
@@ -163,7 +169,11 @@ func (r *runner) once(ctx context.Context, w *watcher) (*Execution, error) {
 	if r.options.Handover != "" {
 		o.alongside = r.accompany
 	}
-	e, err := New(l, o)
+	var e *Execution
+	scaled, err := r.prepareScaling(l, &o)
+	if err == nil {
+		e, err = New(scaled, o)
+	}
 	if err != nil {
 		return nil, errors.Join(err, r.options.Output.End(nil))
 	}
@@ -190,6 +200,9 @@ func (r *runner) once(ctx context.Context, w *watcher) (*Execution, error) {
 	e.tellLetters(r.remote)
 	if err := e.release(); err != nil && failure == nil {
 		failure = err
+	}
+	if r.rescales(e, failure) {
+		return e, r.options.Output.End(nil)
 	}
 	end := e.Snapshot()
 	if err := r.options.Output.End(&end); err != nil && failure == nil {
