@@ -103,7 +103,7 @@ var keySections = []keySection{
 		{name: StateCache, takes: atLeast(1), defaultValue: 100_000,
 			meaning: "number of keys whose state a bolt's process caches"},
 		{name: CommitEvery, takes: secondsAboveZero, defaultValue: 1, topologyOnly: true,
-			meaning: "seconds between two [checkpoints](docs/concepts/checkpoints.md) of a run with `--state`, and in a cluster. If it is set, a cluster also checkpoints topologies in which no bolt declares state. `gstorm submit` sets it if a built-in bolt holds data"},
+			meaning: "seconds between two [checkpoints](docs/concepts/checkpoints.md) of a run with `--state`, and in a cluster. If it is set, a cluster also checkpoints topologies in which no bolt declares state. `gstorm submit` sets it if a built-in bolt holds data, and for autoscaling"},
 	}},
 	{title: "Sources", keys: []configKey{
 		{name: AcceptLoss, takes: boolean, defaultValue: false, passed: true,

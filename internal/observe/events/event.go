@@ -49,6 +49,7 @@ const (
 
 	// Decisions of the cluster, and what happens to it.
 	Place         = "place"
+	Autoscale     = "autoscale"
 	End           = "end"
 	NodeNew       = "node-new"
 	NodeChanged   = "node-changed"
@@ -82,6 +83,7 @@ var Kinds = []struct{ Name, Meaning string }{
 	{Savepoint, "a savepoint was taken, restored or deleted"},
 	{Restore, "a backup was restored"},
 	{Recover, "the cluster continues with one voter, after it had lost the others"},
+	{Autoscale, "autoscaling has changed a number of tasks, or says why it does not"},
 	{Place, "workers were placed or moved"},
 	{End, "a topology has ended or failed"},
 	{NodeNew, "an agent has joined"},

@@ -164,6 +164,7 @@ func (l *Loop) lead(ctx context.Context) {
 	defer showing.Wait()
 	showing.Go(func() { l.monitor.RunRestarts(ctx) })
 	showing.Go(func() { l.moveReplicas(ctx) })
+	showing.Go(func() { l.autoscale(ctx) })
 	if l.ui {
 		showing.Go(func() { l.monitor.Run(ctx) })
 	}

@@ -19,10 +19,10 @@ func (rs *Reports) metrics() web.Route {
 	handler := exposition.Handler(rs.member.Version, func(context.Context) ([]exposition.Topology, error) {
 		rs.ExpireCounts()
 		return rs.Counts.exposed(rs.member.Cluster, rs.member.Name, rs.awaitsCounts, rs.member.Log), nil
-	}, exposition.Node{
+	}, append(exposition.Node{
 		Cluster: rs.member.Cluster, Name: rs.member.Name, LostLines: rs.Counts.allLost,
 		Free: func() uint64 { return diskspace.Of(rs.member.Data).Free }, Size: func() uint64 { return diskspace.Of(rs.member.Data).Size },
-	}.Collectors()...)
+	}.Collectors(), exposition.Wants(rs.wants))...)
 	return web.Route{Role: web.Read, Handle: web.HandleBy(handler)}
 }
 

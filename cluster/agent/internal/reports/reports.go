@@ -5,6 +5,7 @@ package reports
 import (
 	"encoding/json"
 	"net/http"
+	"sync/atomic"
 	"time"
 
 	"path/filepath"
@@ -31,6 +32,7 @@ type Reports struct {
 	taps      nodeTaps
 	restarts  nodeRestarts
 	questions nodeQuestions
+	wanted    atomic.Value // a []exposition.Topology, see Want
 }
 
 // New reads the counts that are stored in the data directory. Trace events in reports go to traces.

@@ -20,6 +20,7 @@ import (
 	"github.com/gstorm/gstorm/cluster/blob"
 	"github.com/gstorm/gstorm/cluster/control"
 	"github.com/gstorm/gstorm/cluster/fsm"
+	"github.com/gstorm/gstorm/internal/load/autoscale"
 )
 
 // Topologies checks the requests of users, and turns them into commands of the replicated log.
@@ -254,6 +255,10 @@ func checkRebalance(t *fsm.Topology, c *api.Change) error {
 		}
 		if n < 1 {
 			return &api.Error{Kind: api.Invalid, Message: fmt.Sprintf("component %q can't have %d tasks", id, n)}
+		}
+		if least, most, scaled := autoscale.Bounds(p.Component(id)); scaled && (n < least || n > most) {
+			return &api.Error{Kind: api.Invalid, Message: fmt.Sprintf("autoscaling keeps component %q between %d and %d tasks: change %s or %s with gstorm upgrade",
+				id, least, most, gstorm.AutoscaleMin, gstorm.AutoscaleMax)}
 		}
 		if of := p.Component(id).ReadsStateOf(); of != "" {
 			return &api.Error{Kind: api.Invalid, Message: fmt.Sprintf("component %q has as many tasks as %q, whose state it reads: change those", id, of)}
