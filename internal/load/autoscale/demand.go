@@ -18,6 +18,7 @@ type demand struct {
 	cpu      float64 // CPU seconds for a tuple
 	busiest  float64 // share of the time in which its busiest task has worked
 	share    float64 // share of the tuples that go to one task at most; 1/tasks if they are evenly distributed
+	hottest  float64 // share, without the allowance for chance; 0: the tuples are not grouped by keys
 
 	partitions int // of a spout's source; 0: not known
 }
@@ -50,7 +51,8 @@ func (d *demand) overloaded() bool {
 
 // skewed reports whether one task gets at least hot times as many tuples as the others do on average.
 func (d *demand) skewed() bool {
-	return d.tasks > 1 && d.share >= hot*(1-d.share)/float64(d.tasks-1)
+	n := float64(d.tasks)
+	return d.share > 1/n && d.hottest >= hot*(1-d.hottest)/(n-1)
 }
 
 // measure returns the demand of each component between two readings.
@@ -126,6 +128,7 @@ func measureOne(c *plan.Component, from, to *reading) *demand {
 		d.busiest = max(d.busiest, min(t.useful(calls(c))/seconds, 1))
 		d.partitions += int(t.source[partitionsMetric])
 		if c.GroupedBy() != nil && sum.received > 0 {
+			d.hottest = max(d.hottest, t.received/sum.received)
 			d.share = max(d.share, (t.received-2*math.Sqrt(t.received))/sum.received) // less what chance explains
 		}
 	}

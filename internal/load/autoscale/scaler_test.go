@@ -4,6 +4,7 @@ import (
 	"maps"
 	"math"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -132,7 +133,7 @@ func TestRefusals(t *testing.T) {
 		says    string
 	}{
 		{autoscale.Maximum, pipeline(kafka, stage{tasks: 1, cost: 0.01, config: gstorm.Config{gstorm.AutoscaleMax: 3}}, sleeps), nil, 1, 3, "gstorm.autoscale.max.tasks is 3"},
-		{autoscale.HotKey, pipeline(kafka, stage{tasks: 2, cost: 0.01, hotKey: 0.8}, sleeps), nil, 1, 2, "gets 87 % of the tuples"},
+		{autoscale.HotKey, pipeline(kafka, stage{tasks: 2, cost: 0.01, hotKey: 0.8}, sleeps), nil, 1, 2, "gets 90 % of the tuples"},
 		{autoscale.Partitions, pipeline(stage{tasks: 1, cost: 0.01}, sleeps), func(m *model) { m.partitions = 4 }, 0, 4, "4 partitions"},
 		{autoscale.Processors, pipeline(kafka, stage{tasks: 1, cost: 0.01, cpu: 1}, sleeps), func(m *model) { m.processors = 4 }, 1, 3, "the topology has 4"},
 		{autoscale.Fixed, pipeline(kafka, stage{tasks: 1, cost: 0.01, config: gstorm.Config{gstorm.TopologyTasks: 1}}, sleeps), nil, 1, 1, "topology.tasks"},
@@ -150,6 +151,34 @@ func TestRefusals(t *testing.T) {
 				t.Errorf("steps: %v", m.steps)
 			}
 		})
+	}
+}
+
+func TestAHotKeyAmongFewTuples(t *testing.T) {
+	m := pipeline(kafka, stage{tasks: 2, cost: 0.5, hotKey: 0.85})
+	if m.run(3, 10*time.Minute); len(m.steps) > 0 || len(m.refusals) != 1 {
+		t.Errorf("steps: %v, refusals: %v", m.steps, m.refusals)
+	}
+}
+
+func TestValidation(t *testing.T) {
+	builtins := func(gstorm.Kind, *gstorm.Implementation, []gstorm.Fields) (gstorm.Outline, error) {
+		return gstorm.Outline{}, nil
+	}
+	for says, change := range map[string]func(spout, bolt *gstorm.Component){
+		"min.tasks is 5, which is more than": func(_, b *gstorm.Component) { b.Config = gstorm.Config{gstorm.AutoscaleMin: 5, gstorm.AutoscaleMax: 4} },
+		"expected an integer from 1":         func(_, b *gstorm.Component) { b.Config = gstorm.Config{gstorm.AutoscaleMax: 0} },
+		"only Kafka spouts": func(s, _ *gstorm.Component) {
+			s.Implementation.Name, s.Config = "lines", gstorm.Config{gstorm.AutoscaleMax: 4}
+		},
+		"autoscaling restarts it": func(_, _ *gstorm.Component) {},
+	} {
+		topology := pipeline(kafka, stage{tasks: 1}).topology()
+		change(&topology.Components[0], &topology.Components[1])
+		problems := topology.Validate(builtins)
+		if !slices.ContainsFunc(problems, func(p gstorm.Problem) bool { return strings.Contains(p.Message, says) }) {
+			t.Errorf("no problem says %q: %v", says, problems)
+		}
 	}
 }
 

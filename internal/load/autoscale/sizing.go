@@ -79,7 +79,7 @@ func (s *Scaler) sizeOf(c *plan.Component, d demand, now time.Time) *size {
 	}
 	if d.skewed() {
 		z.restrict(d.tasks, HotKey, "one of its %d tasks gets %.0f %% of the tuples, which suggests a hot key; group by more fields, or aggregate in two steps",
-			d.tasks, 100*d.share)
+			d.tasks, 100*d.hottest)
 	}
 	if m := s.components[c.ID]; now.Before(m.retry) {
 		z.restrict(d.tasks, NoHelp, "%s", m.futile)
