@@ -64,7 +64,7 @@ type Options struct {
 	// Starter starts the children; nil: real processes. Tests set doubles.
 	Starter Starter
 	// Letters stores dead letters; nil: there are none, and spouts are told of every failure.
-	Letters *deadletters.List
+	Letters deadletters.Store
 	// Commits keeps the state of the topology; nil: state lasts as long as the worker.
 	Commits Commits
 	// Share is the part of the topology that this worker runs; nil: all of it.

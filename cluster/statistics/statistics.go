@@ -148,3 +148,16 @@ func addComponent(sum, c *stats.Component) {
 func Encode(h *hdrhistogram.Histogram) ([]byte, error) {
 	return h.Encode(hdrhistogram.V2CompressedEncodingCookieBase)
 }
+
+// PartOf returns the Part of a worker with its counts, and its latencies by component.
+func PartOf(s stats.Snapshot, latencies map[string]*hdrhistogram.Histogram) (Part, error) {
+	part := Part{Stats: s, Latencies: map[string][]byte{}}
+	for id, h := range latencies {
+		text, err := Encode(h)
+		if err != nil {
+			return part, err
+		}
+		part.Latencies[id] = text
+	}
+	return part, nil
+}

@@ -67,7 +67,7 @@ func (w *worker) reportOnce(ctx context.Context) api.Wanted {
 	w.reporting.Lock() // reports must arrive in order
 	defer w.reporting.Unlock()
 	var wanted api.Wanted
-	part, err := partOf(r)
+	part, err := statistics.PartOf(r.Snapshot(), r.Latencies())
 	if err == nil {
 		ctx, cancel := context.WithTimeout(ctx, reportEvery)
 		defer cancel()
@@ -101,17 +101,4 @@ func (w *worker) links(r *host.Worker) (list []api.Link) {
 		})
 	}
 	return list
-}
-
-// partOf returns the counts of a worker, in the form in which agents add them up.
-func partOf(w *host.Worker) (statistics.Part, error) {
-	part := statistics.Part{Stats: w.Snapshot(), Latencies: map[string][]byte{}}
-	for id, h := range w.Latencies() {
-		text, err := statistics.Encode(h)
-		if err != nil {
-			return part, err
-		}
-		part.Latencies[id] = text
-	}
-	return part, nil
 }

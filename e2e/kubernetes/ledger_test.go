@@ -131,6 +131,15 @@ func (l *ledger) settle(replicas int) (pods []string) {
 	return pods
 }
 
+// workers waits until so many pods have tasks.
+func (l *ledger) workers(n int) {
+	l.Helper()
+	l.until(fmt.Sprint(n, " pods have tasks"), func() bool {
+		_, body := get("http://ledger."+strings.ToLower(l.Name())+".svc.cluster.local:7777/api/v1/topology/summary", token)
+		return strings.Contains(body, fmt.Sprintf(`"workersTotal":%d`, n))
+	})
+}
+
 func (l *ledger) apply(version string) {
 	l.kubectl("apply", "-f", filepath.Join(rendered(version), "manifest.yaml"))
 	l.settle(1)

@@ -6,6 +6,7 @@ import (
 	"io"
 	"net/http"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -89,6 +90,7 @@ func TestATopologyStaysExact(t *testing.T) {
 	l.step("a frozen owner", 1, func() {
 		owner := l.container(l.settle(1)[0])
 		l.kubectl("scale", "deployment/ledger", "--replicas", "2")
+		l.workers(2)
 		l.run("ctr", "-n", "k8s.io", "tasks", "pause", owner)
 		l.flows()
 		l.run("ctr", "-n", "k8s.io", "tasks", "resume", owner)
@@ -98,15 +100,29 @@ func TestATopologyStaysExact(t *testing.T) {
 	l.step("scaling to 3", 1, func() {
 		l.kubectl("scale", "deployment/ledger", "--replicas", "3")
 		l.settle(3)
+		l.workers(3)
 		answers(service)
 	})
-	l.step("an outage of the bucket", 1, func() {
+	l.step("a new image for 3 pods", 2, func() {
+		l.kubectl("apply", "-f", filepath.Join(rendered("2"), "manifest.yaml"))
+		l.settle(3)
+		l.workers(3)
+	})
+	l.step("a version that crashes in 3 pods", 2, func() {
+		l.kubectl("set", "env", "deployment/ledger", "FAULT=crash")
+		l.terminates("has failed its trial before")
+		l.flows()
+		l.kubectl("rollout", "undo", "deployment/ledger")
+		l.settle(3)
+		l.workers(3)
+	})
+	l.step("an outage of the bucket", 2, func() {
 		l.run("nft", "add table ip outage; add chain ip outage in { type filter hook input priority 0; }; add rule ip outage in tcp dport 8333 reject with tcp reset")
 		end := l.sent.Load() + 20*perSecond
 		l.until("20 s of bookings are sent", func() bool { return l.sent.Load() > end })
 		l.run("nft", "delete table ip outage")
 	})
-	l.step("scaling to 1", 1, func() {
+	l.step("scaling to 1", 2, func() {
 		l.kubectl("scale", "deployment/ledger", "--replicas", "1")
 		l.settle(1)
 	})
@@ -137,6 +153,29 @@ func TestPauses(t *testing.T) {
 		l.kubectl("delete", l.settle(1)[0])
 		l.settle(1)
 	})
-	l.step("a killed container", 2, func() { l.run("ctr", "-n", "k8s.io", "tasks", "kill", "-s", "KILL", l.container(l.settle(1)[0])) })
+	kill := func(pod string) { l.run("ctr", "-n", "k8s.io", "tasks", "kill", "-s", "KILL", l.container(pod)) }
+	l.step("a killed container", 2, func() { kill(l.settle(1)[0]) })
+	scale := func(replicas int) []string {
+		l.kubectl("scale", "deployment/ledger", "--replicas", fmt.Sprint(replicas))
+		defer l.workers(replicas)
+		return l.settle(replicas)
+	}
+	leader := l.settle(1)[0]
+	member := func() string { return slices.DeleteFunc(l.settle(3), func(pod string) bool { return pod == leader })[0] }
+	l.step("scaling from 1 to 3", 2, func() { scale(3) })
+	l.step("a deleted pod of 3", 2, func() {
+		l.kubectl("delete", member())
+		scale(3)
+	})
+	l.step("a killed member of 3", 2, func() {
+		kill(member())
+		l.flows()
+		scale(3)
+	})
+	l.step("a new image for 3 pods", 1, func() {
+		l.run("helm", "upgrade", "ledger", filepath.Join(rendered("1"), "chart"))
+		scale(3)
+	})
+	l.step("scaling from 3 to 1", 1, func() { scale(1) })
 	l.conclude()
 }

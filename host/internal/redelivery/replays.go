@@ -55,7 +55,7 @@ func FindReplays(tasks []*DeadLetters) {
 		for i, r := range tasks {
 			ends[i] = r.replays.count()
 		}
-		all, _, err := tasks[0].List.All()
+		all, err := tasks[0].List.Replays()
 		if err != nil {
 			tasks[0].Reports.Logger.Error("the dead letters can't be read", "error", err)
 		}
@@ -88,7 +88,7 @@ func (r *DeadLetters) want(all []deadletters.Letter, ends int) {
 	}
 	for i := range all {
 		l := &all[i]
-		if l.Asked && l.Component == r.Component.ID && r.Home(l) == r.ID && !r.replays.begun[l.ID] {
+		if l.Component == r.Component.ID && r.Home(l) == r.ID && !r.replays.begun[l.ID] {
 			r.replays.waiting = append(r.replays.waiting, *l)
 		}
 	}

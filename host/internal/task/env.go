@@ -43,7 +43,7 @@ type Env struct {
 	Launch  func(c *plan.Component) (Launch, error)
 	Secrets *secrets.Store
 	Queries *standing.Registry
-	Letters *deadletters.List // nil: there is no place for dead letters
+	Letters deadletters.Store // nil: there is no place for dead letters
 	Traces  *trace.Recorder   // nil: tracing is off
 	// Answer adds a tuple of a tree to the answer of a function's call.
 	Answer func(call int64, t *gstorm.Tuple, lineage *acker.Lineage) error

@@ -237,7 +237,7 @@ func (g *group) printRows(rows []deploy.Row, did bool) error {
 // renderCommand is `gstorm deploy render`.
 func (g *group) renderCommand(file cli.Flag) *cli.Command {
 	secrets := &cli.BoolFlag{Name: "with-secrets", Usage: "include the keys in the manifest, and create missing ones; anyone who reads the manifest can join the cluster", DisableDefaultText: true}
-	replicas := &cli.IntFlag{Name: "replicas", Usage: "number of agents, or of a topology's pods: `N`", DefaultText: "as many as the file has hosts, or voters; 1 pod"}
+	replicas := &cli.IntFlag{Name: "replicas", Usage: "number of agents, or of a topology's pods: `N`", DefaultText: "as many as the file has hosts, or voters; what kubectl scale has set, at first 1"}
 	image := &cli.StringFlag{Name: "image", Value: "gstorm:" + gstorm.Version(), Usage: "`NAME` of the container image, which you have to build"}
 	return command.New(cli.Command{
 		Name: "render", Usage: "write a manifest of the cluster to stdout, or the image and manifest of a topology", ArgsUsage: "k8s|nomad",

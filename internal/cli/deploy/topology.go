@@ -112,7 +112,7 @@ func (g *group) renderTopology(c *cli.Context) (err error) {
 		return err
 	}
 	d := &workload.Deployment{
-		Name: workload.NameOf(k.Topology.Name), State: c.String("state"), Args: runArguments(c, k), Replicas: max(c.Int("replicas"), 1), CPU: c.String("cpu"), Memory: c.String("memory"),
+		Name: workload.NameOf(k.Topology.Name), State: c.String("state"), Args: runArguments(c, k), Replicas: c.Int("replicas"), CPU: c.String("cpu"), Memory: c.String("memory"),
 	}
 	if c.IsSet("namespace") {
 		d.Namespace = c.String("namespace")

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"net/netip"
 	"os"
 	"os/signal"
 	"strings"
@@ -78,6 +79,9 @@ func runFlags() []cli.Flag {
 		&cli.StringFlag{Name: "from-savepoint", Usage: "start the new directory of --state from the savepoint in `FILE`; the same command line later resumes from its last checkpoint"},
 		&cli.StringFlag{Name: "handover", Usage: "take over the state in a bucket from a run with the same `NAME` while that runs, and stand by after handing over to another", DefaultText: "wait for the other run to end"},
 		&cli.DurationFlag{Name: "trial", Value: 5 * time.Second, Usage: "after a handover, give the state back if a component crashes or only fails within `TIME`"},
+		&cli.StringFlag{Name: "share", Usage: "share the tasks with the other runs of --handover that have the same `REVISION`, instead of taking over from them", DefaultText: "one run has all tasks"},
+		&cli.StringFlag{Name: "share-ip", Value: "127.0.0.1", Usage: "accept the runs of --share at the address `IP` of this machine, on free ports"},
+		&cli.DurationFlag{Name: "linger", Usage: "with --share, continue for up to `TIME` after SIGTERM, until another run replaces this one"},
 		source.AcceptLossFlag(),
 		&cli.PathFlag{Name: "cpuprofile", Usage: "write a CPU profile of gstorm itself, for go tool pprof, to `FILE`"},
 		&cli.PathFlag{Name: "memprofile", Usage: "write a memory profile of gstorm itself to `FILE` at the end"},
@@ -128,6 +132,13 @@ func (g *group) runOptions(c *cli.Context) (o run.Options, err error) {
 	}
 	if c.IsSet("trial") && (o.Handover == "" || o.Trial < 0) {
 		return o, command.Usagef(c, "--trial needs --handover, and a time of 0 or more")
+	}
+	o.Share, o.ShareIP, o.Linger = c.String("share"), c.String("share-ip"), c.Duration("linger")
+	if (c.IsSet("share") || c.IsSet("share-ip") || c.IsSet("linger")) && (o.Share == "" || o.Handover == "") {
+		return o, command.Usagef(c, "--share needs a revision and --handover, and --share-ip and --linger need --share")
+	}
+	if ip, err := netip.ParseAddr(o.ShareIP); o.Share != "" && (err != nil || ip.IsUnspecified()) {
+		return o, command.Usagef(c, "--share-ip is %q, expected the IP address at which the other runs reach this machine", o.ShareIP)
 	}
 	if c.IsSet("for") && c.Bool("until-finished") {
 		return o, command.Usagef(c, "--for and --until-finished exclude each other")

@@ -57,7 +57,10 @@ func (p *page) healthRoutes() map[string]ui.Route {
 
 func (p *page) health() health {
 	if p.standby != nil && p.standby.active() {
-		return health{Ready: true, Reason: "the run is a standby"}
+		if pod := p.standby.pod.Load(); pod != nil && pod.Problem() != "" {
+			return health{Reason: "the leader can't be joined: " + pod.Problem()}
+		}
+		return health{Ready: true, Reason: "the run is a standby, or works for another one"}
 	}
 	if p.standby != nil && p.standby.onTrial.Load() {
 		return health{Reason: "the run has taken over, and is on trial"}
@@ -66,7 +69,7 @@ func (p *page) health() health {
 	if e == nil {
 		return health{Reason: "the topology is being loaded, or waits for its state"}
 	}
-	if state := e.worker.Snapshot().State; state != stats.Running {
+	if state := e.tasks.Snapshot().State; state != stats.Running {
 		return health{Reason: "the topology's state is " + state}
 	}
 	return health{Ready: true}

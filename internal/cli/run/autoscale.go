@@ -34,21 +34,23 @@ type storedTasks struct {
 // scaling is what autoscaling keeps from one Execution to the next. While one runs, only its goroutine of autoscale uses it.
 type scaling struct {
 	scaler  autoscale.Scaler
-	cores   int       // of this process, before the host has lowered GOMAXPROCS
-	began   time.Time // when the first Execution since the last other kind of start was prepared
-	stepped bool      // the Execution ends for other numbers of tasks
-	resumes bool      // the next Execution continues the last one, and the run still owns the state
+	cores   int  // of this process, before the host has lowered GOMAXPROCS
+	stepped bool // the Execution ends for other numbers of tasks
 }
 
 // resources returns how many processors and workers the topology has.
-func (r *runner) resources() (processors float64, workers int) { return float64(r.scaling.cores), 1 }
+func (r *runner) resources() (processors float64, workers int) {
+	if r.sharing != nil {
+		return r.sharing.CPUs(), max(len(r.sharing.Hosts()), 1)
+	}
+	return float64(r.scaling.cores), 1
+}
 
 // prepareScaling returns a topology with the stored numbers of tasks, and adds autoscaling to the options of its Execution. It returns
 // l itself if autoscaling is off. The run must own the state.
 func (r *runner) prepareScaling(l *launch.Loaded, o *ExecutionOptions) (*launch.Loaded, error) {
 	s := &r.scaling
-	resumes := s.resumes
-	s.stepped, s.resumes = false, false
+	s.stepped = false
 	declared, err := plan.Build(l.Topology, l.Request.Name, l.Settings)
 	if err != nil || !autoscale.On(declared) {
 		return l, nil // New reports the error
@@ -63,13 +65,8 @@ func (r *runner) prepareScaling(l *launch.Loaded, o *ExecutionOptions) (*launch.
 	}
 	resized := *l
 	resized.Topology = autoscale.Resized(l.Topology, autoscale.Counts(declared, r.storedTasks()))
-	if resumes {
-		resized.Topology.Status = "active" // only an active topology is scaled
-		if o.Limit > 0 {
-			o.Limit = max(o.Limit-time.Since(s.began), time.Millisecond)
-		}
-	} else {
-		*s = scaling{cores: runtime.GOMAXPROCS(0), began: time.Now()}
+	if !r.resumes {
+		*s = scaling{cores: runtime.GOMAXPROCS(0)}
 	}
 	handover := o.alongside
 	o.alongside = func(ctx context.Context, e *Execution) {
@@ -144,15 +141,7 @@ func (r *runner) observe(e *Execution) bool {
 	return true
 }
 
-// rescales reports whether an Execution has ended only for a step of autoscaling, and prepares the next one if so. failure is its error.
+// rescales reports whether an Execution has ended only for a step of autoscaling. failure is its error.
 func (r *runner) rescales(e *Execution, failure error) bool {
-	if !r.scaling.stepped || failure != nil || e.asked.Load() || e.wasCut || r.remote != nil && r.remote.asked {
-		return false
-	}
-	r.scaling.resumes, e.replaced = true, true
-	if r.remote != nil {
-		r.remote.trial = nil // it was passed
-		r.closeState()       // only a state that openState opens is mirrored
-	}
-	return true
+	return r.scaling.stepped && failure == nil && !e.asked.Load() && !e.wasCut && (r.remote == nil || !r.remote.asked)
 }

@@ -1,6 +1,7 @@
 package run
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -29,11 +30,12 @@ type remote struct {
 	lock      *os.File       // of temporary
 	mirror    *bucket.Mirror // nil: the state is not acquired yet
 
-	trial     *trial            // of the current run; nil: it has none
-	changed   bool              // the topology has other components than the stored state
-	asked     bool              // the current run ends for a handover
-	standby   standby           // see standBy
-	savepoint *pendingSavepoint // nil: no savepoint is due
+	trial      *trial            // of the current run; nil: it has none
+	changed    bool              // the topology has other components than the stored state
+	asked      bool              // the current run ends for a handover
+	superseded bool              // another version has had the state after this one
+	standby    standby           // see standBy
+	savepoint  *pendingSavepoint // nil: no savepoint is due
 }
 
 // useBucket replaces the URL in Options.State by a directory. The caller calls leaveBucket.
@@ -93,27 +95,37 @@ func (r *runner) acquireBucket(ctx context.Context, l *launch.Loaded) (err error
 	if r.remote == nil {
 		return nil
 	}
+	if err := r.prepareMember(l); err != nil {
+		return err
+	}
+	outer := ctx
 	ctx, cancel := context.WithCancel(ctx)
 	var watching sync.WaitGroup
-	interrupted := false
+	var ended error
 	watching.Go(func() {
 		select {
 		case <-r.options.Signals:
-			interrupted = true
-			cancel()
+			r.stopMember(ctx)
+			ended = &launch.InterruptedError{File: r.remote.url}
+		case ended = <-r.sharing.failed():
 		case <-ctx.Done():
 		}
+		cancel()
 	})
 	hostname, _ := os.Hostname() // without one, runs count as those of one host
 	r.remote.mirror, err = bucket.Acquire(ctx, r.remote.objects, bucket.Options{
-		Host: hostname, Handover: r.handover(ctx, l), Topology: l.Topology.Name, Dir: r.options.State, Files: []string{lettersFile, queriesFile, savepoint.OriginFile}, Logger: r.log,
+		Host: hostname, Handover: r.handover(ctx, l), Topology: l.Topology.Name, Dir: r.options.State, Files: []string{lettersFile, queriesFile, tasksFile, savepoint.OriginFile}, Logger: r.log,
 	})
 	cancel()
-	if watching.Wait(); interrupted {
-		return &launch.InterruptedError{File: r.remote.url}
-	}
-	if err != nil {
+	watching.Wait()
+	if err = cmp.Or(ended, err); err != nil {
+		if r.sharing != nil {
+			r.sharing.Follow(nil, 0) // its worker uses l
+		}
 		return err
+	}
+	if r.sharing != nil {
+		r.sharing.Lead(outer, r.remote.mirror.Expected())
 	}
 	r.tookOver()
 	return r.loadQueries()
@@ -130,6 +142,9 @@ func (r *runner) releaseBucket(failure error) {
 	}
 	if err := mirror.Close(); err != nil {
 		r.log.Warn("the state can't be released, so the next run waits some seconds for it", "error", err)
+	}
+	if r.sharing != nil {
+		r.sharing.Resign()
 	}
 }
 

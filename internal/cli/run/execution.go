@@ -18,6 +18,7 @@ import (
 	"github.com/gstorm/gstorm/internal/load/plan"
 	"github.com/gstorm/gstorm/internal/load/secrets"
 	"github.com/gstorm/gstorm/internal/observe/stats"
+	"github.com/gstorm/gstorm/internal/service/pods"
 	"github.com/gstorm/gstorm/monitor"
 )
 
@@ -25,6 +26,8 @@ import (
 type Execution struct {
 	plan    *plan.Plan
 	worker  *launch.Worker
+	tasks   tasks       // worker, or round if that has other workers
+	round   *pods.Round // nil: the run shares no tasks
 	session adapters.Session
 	judge   *monitor.Judge // for the live table
 	options ExecutionOptions
@@ -45,6 +48,24 @@ type Execution struct {
 	mu       sync.Mutex  // guards all below
 	kill     *time.Timer // cuts the run when the wait of a kill is over; nil: none
 	deadline time.Time   // when the drain gives up; zero: the run does not drain
+}
+
+// tasks are all tasks of a topology. host.Worker documents the methods.
+type tasks interface {
+	Run(ctx context.Context) error
+	AwaitTuples()
+	Drain(reason string)
+	Activate()
+	Deactivate()
+	Snapshot() stats.Snapshot
+	RestartTask(task int) error
+	Tap(ctx context.Context, r stats.TapRequest, match func(*gstorm.Tuple) (bool, error)) (<-chan stats.TapLine, error)
+}
+
+// shared returns the round if other pods have tasks too, and otherwise nil.
+func (e *Execution) shared() *pods.Round {
+	round, _ := e.tasks.(*pods.Round)
+	return round
 }
 
 // DriverError says that the file's code after submission has failed.
@@ -68,21 +89,36 @@ func New(l *launch.Loaded, o ExecutionOptions) (*Execution, error) {
 		return nil, &launch.InvalidError{Cause: err}
 	}
 	e := &Execution{plan: built, session: l.Session, options: o, file: l.Request.File}
+	if o.active != nil {
+		built.Active = *o.active
+	}
 	e.active.Store(built.Active)
+	var share *host.Share
+	if o.divide != nil {
+		if e.round, err = o.divide(l, built); err != nil {
+			return nil, err
+		}
+		share = e.round.Share
+	}
 	e.judge = monitor.NewJudge(built)
 	e.worker, err = launch.New(context.Background(), l, built, launch.Options{
 		Logger: o.Logger, Levels: o.levels, Queries: o.queries, Dedicated: true, DrainLimit: o.DrainLimit, HowToCut: "a second Ctrl-C aborts it",
 		Secrets: o.Secrets, MissingSecret: missingSecret,
-		Letters: o.letters, State: o.state, Print: o.Print, Observe: o.Observe, Traces: o.traces != nil,
+		Letters: o.letters, State: o.state, Print: o.Print, Observe: o.Observe, Traces: o.traces != nil, Share: share,
 	})
 	if err != nil {
+		e.round.Close()
 		return nil, err
+	}
+	if e.tasks = e.worker; share != nil {
+		e.round.Adopt(e.worker.Worker)
+		e.tasks = e.round
 	}
 	return e, nil
 }
 
 // Snapshot returns the counts. It may be called at any time, also after the end.
-func (e *Execution) Snapshot() stats.Snapshot { return e.worker.Snapshot() }
+func (e *Execution) Snapshot() stats.Snapshot { return e.tasks.Snapshot() }
 
 // adopt makes the worker start further tasks from files that were loaded after a change. The Execution then owns l.
 func (e *Execution) adopt(l *launch.Loaded) error {
@@ -108,6 +144,7 @@ func (e *Execution) release() error {
 func (e *Execution) Run(ctx context.Context, signals <-chan os.Signal) error {
 	ctx, e.cut = context.WithCancel(ctx)
 	defer e.cut()
+	defer e.round.Close()
 	err := e.beside(ctx, signals)
 	e.mu.Lock()
 	if e.kill != nil {
@@ -126,7 +163,7 @@ func (e *Execution) Run(ctx context.Context, signals <-chan os.Signal) error {
 
 // lost returns an error if tuples were lost, unless the run was cut on purpose.
 func (e *Execution) lost() error {
-	s := e.worker.Snapshot()
+	s := e.tasks.Snapshot()
 	if loss := s.Loss(); loss != "" && !e.wasCut {
 		return errors.New(loss)
 	}
@@ -144,12 +181,12 @@ func (e *Execution) beside(ctx context.Context, signals <-chan os.Signal) error 
 	if !e.options.Undriven {
 		group.Go(func() { e.drive(company) })
 	}
-	group.Go(func() { e.options.traces.run(company, e.worker) })
+	group.Go(func() { e.options.traces.run(company, e.worker, e.shared()) })
 	group.Go(func() { e.sayStart(company) })
 	if e.options.alongside != nil {
 		group.Go(func() { e.options.alongside(company, e) })
 	}
-	return e.worker.Run(ctx)
+	return e.tasks.Run(ctx)
 }
 
 // startWait is how long a start may take before its progress is shown. The next line follows after twice the time, and so on.
@@ -163,7 +200,7 @@ func (e *Execution) sayStart(ctx context.Context) {
 			return
 		case <-time.After(wait):
 		}
-		s := e.worker.Snapshot()
+		s := e.tasks.Snapshot()
 		if s.State != stats.Starting {
 			return
 		}
@@ -255,7 +292,7 @@ func (e *Execution) drain(reason, hint string) bool {
 			how = "stopping with a last checkpoint"
 		}
 		e.options.say(reason + ": " + how + hint)
-		e.worker.Drain(reason)
+		e.tasks.Drain(reason)
 	}
 	return first
 }
@@ -280,9 +317,9 @@ func (e *Execution) cutAfter(wait time.Duration) {
 func (e *Execution) activate(active bool) {
 	e.active.Store(active)
 	if active {
-		e.worker.Activate()
+		e.tasks.Activate()
 	} else {
-		e.worker.Deactivate()
+		e.tasks.Deactivate()
 	}
 }
 
@@ -297,7 +334,7 @@ func (e *Execution) drainLimit() time.Duration {
 
 // view returns what the live table shows.
 func (e *Execution) view() terminal.View {
-	v := terminal.View{Snapshot: e.worker.Snapshot()}
+	v := terminal.View{Snapshot: e.tasks.Snapshot()}
 	v.Advice = e.judge.Advise(time.Now(), v.Snapshot)
 	e.mu.Lock()
 	defer e.mu.Unlock()

@@ -20,14 +20,18 @@ import (
 // handover returns how the run gets the state from another one of its group.
 func (r *runner) handover(ctx context.Context, l *launch.Loaded) bucket.Handover {
 	return bucket.Handover{
-		Group: r.options.Handover, Address: r.page.advertised(), Standby: r.standsBy(),
+		Group: r.options.Handover, Address: r.page.advertised(), Standby: r.standsBy(), Peers: r.sharing.peers(),
 		Check: func() (drain bool, err error) {
 			if r.remote.changed, err = r.check(ctx, l); err != nil {
 				return false, &launch.InvalidError{Cause: err}
 			}
 			return r.remote.changed, nil
 		},
-		Seen: func(address string, passed bool) {
+		Seen: func(address string, passed, related bool) {
+			if related && passed && !r.standsBy() {
+				r.remote.standby.begin()
+			}
+			r.remote.superseded = r.remote.superseded || !related && r.standsBy()
 			if r.remote.standby.forwardTo(address); passed {
 				r.remote.savepoint.upload()
 			}
@@ -73,7 +77,7 @@ func (r *runner) tookOver() {
 	r.remote.standby.onTrial.Store(r.remote.trial != nil)
 }
 
-// accompany judges the trial of a run, and then ends the run if another one asks for the state.
+// accompany judges the trial of a run, and then ends the run if another one asks for the state, or pods join or leave.
 func (r *runner) accompany(ctx context.Context, e *Execution) {
 	if r.remote.trial != nil {
 		if !r.remote.trial.judge(ctx, e) {
@@ -83,16 +87,20 @@ func (r *runner) accompany(ctx context.Context, e *Execution) {
 		r.remote.standby.onTrial.Store(false)
 		r.options.say("the handover is complete")
 	}
+	changed, end := e.awaitPods(ctx)
+	defer end()
 	select {
 	case <-ctx.Done():
+	case c := <-changed:
+		r.redivide(e, c)
 	case successor := <-r.remote.mirror.Asked():
 		if e.draining() {
 			return
 		}
 		if successor.Drain {
-			e.worker.AwaitTuples()
+			e.tasks.AwaitTuples()
 		}
-		r.remote.asked = true
+		r.remote.asked, r.remote.superseded = true, true
 		r.remote.standby.begin()
 		e.drain("handing over to "+successor.ID, "")
 	}

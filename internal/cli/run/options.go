@@ -11,10 +11,12 @@ import (
 	"github.com/gstorm/gstorm/host"
 	"github.com/gstorm/gstorm/internal/cli/terminal"
 	"github.com/gstorm/gstorm/internal/load/launch"
+	"github.com/gstorm/gstorm/internal/load/plan"
 	"github.com/gstorm/gstorm/internal/load/secrets"
 	"github.com/gstorm/gstorm/internal/observe/loglevel"
 	"github.com/gstorm/gstorm/internal/observe/stats"
 	"github.com/gstorm/gstorm/internal/service/deadletters"
+	"github.com/gstorm/gstorm/internal/service/pods"
 	"github.com/gstorm/gstorm/internal/service/standing"
 	"github.com/gstorm/gstorm/internal/service/views"
 )
@@ -37,6 +39,12 @@ type Options struct {
 	Handover string
 	// Trial is how long a run must work after a handover before it is ready. If it fails in that time, it gives the state back.
 	Trial time.Duration
+	// Share is the revision of the run: those with the same one and the same Handover share the tasks. "": it runs all tasks, or none.
+	Share string
+	// ShareIP is the address at which these runs reach this one.
+	ShareIP string
+	// Linger is how long such a run continues after SIGTERM, unless another one replaces it.
+	Linger time.Duration
 	// Watch makes Run restart what changes when files are saved, until a signal comes.
 	Watch bool
 	// Debug is the ID of a component that waits for a debugger on the port DebugPort of 127.0.0.1. "": none.
@@ -97,7 +105,9 @@ type ExecutionOptions struct {
 	levels  *loglevel.Levels                                 // nil: none can be set
 	queries *standing.Registry
 
-	alongside func(context.Context, *Execution) // runs concurrently until the context ends; nil: nothing
+	active    *bool                                                 // whether the spouts may emit at first; nil: as the topology says
+	divide    func(*launch.Loaded, *plan.Plan) (*pods.Round, error) // nil: there are no other pods
+	alongside func(context.Context, *Execution)                     // runs concurrently until the context ends; nil: nothing
 }
 
 // say writes a line about the run itself, at every log level.

@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/http"
 	"os"
+	"slices"
 	"sync"
 	"syscall"
 	"time"
@@ -137,7 +138,7 @@ func (p *page) end(e *Execution, failure error) {
 	if p == nil {
 		return
 	}
-	s := e.worker.Snapshot()
+	s := e.tasks.Snapshot()
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.ended, p.state, p.reason = true, s.State, s.Reason
@@ -193,6 +194,14 @@ func (p *page) Look() *monitor.Cluster {
 		c.Topologies = []monitor.Topology{p.topology(e)}
 	}
 	c.Nodes = []monitor.Node{node}
+	for _, t := range c.Topologies {
+		for _, w := range t.Workers {
+			if !slices.ContainsFunc(c.Nodes, func(n monitor.Node) bool { return n.ID == w.Node }) {
+				node.ID, node.Name, node.Address, node.Since, node.Role = w.Node, w.Node, w.Address, t.Submitted, ""
+				c.Nodes = append(c.Nodes, node)
+			}
+		}
+	}
 	return c
 }
 
@@ -206,6 +215,14 @@ func (p *page) topology(e *Execution) monitor.Topology {
 		w.TaskIDs = append(w.TaskIDs, task.ID)
 	}
 	t.Workers = []monitor.Worker{w}
+	if round := e.shared(); round != nil {
+		t.Workers = nil
+		for i, w := range round.Workers() {
+			t.Workers = append(t.Workers, monitor.Worker{
+				ID: i + 1, Node: w.Host, NodeName: w.Host, Address: w.Address, PID: w.PID, Tasks: len(w.Tasks), TaskIDs: w.Tasks, Running: true,
+			})
+		}
+	}
 	switch {
 	case p.ended:
 		t.Status, t.Actions, t.Workers = monitor.Ended, nil, nil
@@ -226,7 +243,7 @@ func (p *page) Counts(context.Context, *monitor.Topology) (stats.Snapshot, []mon
 	if e == nil {
 		return stats.Snapshot{}, nil, nil
 	}
-	s := e.worker.Snapshot()
+	s := e.tasks.Snapshot()
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if e == p.shown && !p.ended {
@@ -241,7 +258,7 @@ func (p *page) metrics(context.Context) ([]exposition.Topology, error) {
 	if e == nil {
 		return nil, nil
 	}
-	return []exposition.Topology{{Stats: e.worker.Snapshot()}}, nil
+	return []exposition.Topology{{Stats: e.tasks.Snapshot()}}, nil
 }
 
 // Change implements monitor.Source.

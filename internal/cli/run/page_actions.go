@@ -46,14 +46,14 @@ func (p *page) restart(_ context.Context, t *monitor.Topology, task int) error {
 	if err != nil {
 		return err
 	}
-	if err := e.worker.RestartTask(task); err != nil {
+	if err := e.tasks.RestartTask(task); err != nil {
 		return &monitor.Error{Kind: monitor.Conflict, Message: err.Error()}
 	}
 	return nil
 }
 
-// Ask implements operations.Backend. A run has one worker.
-func (p *page) Ask(_ context.Context, t *monitor.Topology, o *operations.Operation, arguments url.Values) ([]operations.Part, error) {
+// Ask implements operations.Backend.
+func (p *page) Ask(ctx context.Context, t *monitor.Topology, o *operations.Operation, arguments url.Values) ([]operations.Part, error) {
 	e := p.last() // also what has ended can be asked
 	if e == nil {
 		return nil, &monitor.Error{Kind: monitor.Conflict, Message: t.Name + " has ended"}
@@ -61,6 +61,9 @@ func (p *page) Ask(_ context.Context, t *monitor.Topology, o *operations.Operati
 	command, err := o.Question.Command([]url.Values{arguments})
 	if err != nil {
 		return nil, err
+	}
+	if round := e.shared(); round != nil {
+		return round.Ask(ctx, o, command)
 	}
 	answer, err := o.Question.Work(e.worker, command)
 	return []operations.Part{{Answer: answer}}, err
@@ -76,7 +79,7 @@ func (p *page) Tap(ctx context.Context, t *monitor.Topology, r stats.TapRequest)
 	if err != nil {
 		return nil, &monitor.Error{Kind: monitor.Invalid, Message: "where: " + err.Error()}
 	}
-	lines, err := e.worker.Tap(ctx, r, match)
+	lines, err := e.tasks.Tap(ctx, r, match)
 	if err != nil {
 		return nil, &monitor.Error{Kind: monitor.Conflict, Message: err.Error()}
 	}

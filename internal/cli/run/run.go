@@ -42,7 +42,9 @@ func Run(ctx context.Context, o Options) error {
 		r.functions.close()
 		r.thrift.close()
 	}()
-	all := func(ctx context.Context) error { return r.exporting(ctx, r.all) }
+	all := func(ctx context.Context) error {
+		return r.exporting(ctx, func(ctx context.Context) error { return r.withPod(ctx, r.all) })
+	}
 	if o.Page != "" {
 		return r.withPage(ctx, o.Page, func(ctx context.Context) error { return r.stay(ctx, all(ctx)) })
 	}
@@ -100,6 +102,12 @@ type runner struct {
 	remote    *remote         // nil: the state is not in a bucket
 	stateOf   string          // the name of the topology whose state it is
 	scaling   scaling
+	sharing   *sharing // nil: no other run shares the tasks
+
+	// The next Execution continues the last one with other tasks or pods, and the run still owns the state.
+	resumes bool
+	active  bool      // the spouts of the last one could emit
+	began   time.Time // when the first one was prepared
 
 	unprinted atomic.Pointer[error] // the first error of writing what components print to stdout; nil: none
 }
@@ -110,11 +118,8 @@ func (r *runner) all(ctx context.Context) error {
 	}
 	for {
 		e, err := r.once(ctx, nil)
-		if e != nil && err == nil && r.scaling.resumes {
-			continue
-		}
 		r.releaseBucket(err)
-		if e == nil && r.standsBy() && errors.As(err, new(*launch.InterruptedError)) {
+		if e == nil && (r.standsBy() || r.sharing != nil) && errors.As(err, new(*launch.InterruptedError)) {
 			return nil
 		}
 		if e == nil || r.remote == nil || !r.remote.asked || e.asked.Load() || ctx.Err() != nil {
@@ -141,15 +146,16 @@ func (r *runner) once(ctx context.Context, w *watcher) (*Execution, error) {
 	if err := l.Invalid(); err != nil {
 		return nil, err
 	}
-	if r.standsBy() { // this run has applied its edits, and the successor's checkpoints may no longer record that
-		delete(l.Settings, gstorm.StateEdits)
-		delete(l.Topology.Config, gstorm.StateEdits)
-	}
 	r.options.Output.Loaded(l)
-	if !r.scaling.resumes {
+	if !r.resumes {
 		if err := r.acquireBucket(ctx, l); err != nil {
 			return nil, err
 		}
+		r.began = time.Now()
+	}
+	if r.remote != nil && r.remote.superseded { // its edits were applied, and the successor's checkpoints may no longer record that
+		delete(l.Settings, gstorm.StateEdits)
+		delete(l.Topology.Config, gstorm.StateEdits)
 	}
 	if err := r.startFromSavepoint(ctx, l); err != nil {
 		return nil, err
@@ -160,6 +166,18 @@ func (r *runner) once(ctx context.Context, w *watcher) (*Execution, error) {
 	if err := r.serveFunctions(l.Topology); err != nil {
 		return nil, err
 	}
+	for {
+		e, err := r.execute(ctx, l, w, started)
+		if !r.resumes || err != nil || w != nil { // a watcher loads the files again
+			return e, err
+		}
+		started = r.caller.begin()
+	}
+}
+
+// execute runs a loaded topology until it ends, or until it must resume with other tasks or pods. It calls started when requests need not wait.
+func (r *runner) execute(ctx context.Context, l *launch.Loaded, w *watcher, started func()) (*Execution, error) {
+	defer started()
 	if err := r.options.Output.Begin(); err != nil {
 		return nil, err
 	}
@@ -169,9 +187,17 @@ func (r *runner) once(ctx context.Context, w *watcher) (*Execution, error) {
 	if r.options.Handover != "" {
 		o.alongside = r.accompany
 	}
+	if r.sharing != nil {
+		o.divide = r.divide
+	}
+	if r.resumes {
+		if o.active = &r.active; o.Limit > 0 {
+			o.Limit = max(o.Limit-time.Since(r.began), time.Millisecond)
+		}
+	}
 	var e *Execution
 	scaled, err := r.prepareScaling(l, &o)
-	if err == nil {
+	if r.resumes = false; err == nil {
 		e, err = New(scaled, o)
 	}
 	if err != nil {
@@ -196,14 +222,18 @@ func (r *runner) once(ctx context.Context, w *watcher) (*Execution, error) {
 	}
 	r.caller.current.Store(nil)
 	r.views.show(nil)
-	r.page.end(e, failure)
-	e.tellLetters(r.remote)
 	if err := e.release(); err != nil && failure == nil {
 		failure = err
 	}
-	if r.rescales(e, failure) {
+	if r.resumes, failure = r.redivides(ctx, e, failure); r.resumes || r.rescales(e, failure) {
+		r.resumes, r.active, e.replaced = true, e.active.Load(), true
+		if r.remote != nil {
+			r.remote.trial = nil // it was passed
+		}
 		return e, r.options.Output.End(nil)
 	}
+	r.page.end(e, failure)
+	e.tellLetters(r.remote)
 	end := e.Snapshot()
 	if err := r.options.Output.End(&end); err != nil && failure == nil {
 		failure = err

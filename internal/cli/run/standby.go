@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/gstorm/gstorm/internal/service/pods"
 	"github.com/gstorm/gstorm/monitor"
 	"github.com/gstorm/gstorm/ui"
 )
@@ -25,6 +26,7 @@ const (
 // Kubernetes would never finish a rollout that is undone, because it waits for the standby to be ready before it stops the owner.
 type standby struct {
 	onTrial atomic.Bool
+	pod     atomic.Pointer[pods.Pod] // nil: the run shares no tasks
 
 	mu      sync.Mutex    // guards all below
 	known   chan struct{} // closed when an owner was seen; nil: the run is no standby

@@ -15,7 +15,7 @@ import (
 // openState opens the state of a topology. It stays open from one run to the next, when changes of files start the topology again.
 func (r *runner) openState(topology string) (host.Commits, error) {
 	if r.state != nil && r.stateOf == topology {
-		return r.views.follow(r.state), nil
+		return r.commits(), nil
 	}
 	r.closeState()
 	var opened *disk.Store
@@ -33,9 +33,17 @@ func (r *runner) openState(topology string) (host.Commits, error) {
 	}
 	if r.state, r.stateOf = opened, topology; r.remote != nil {
 		number, _ := opened.Last()
-		return &mirrored{r.views.follow(opened), r.remote.mirror, r.remote.trial}, r.remote.mirror.Begin(number)
+		err = r.remote.mirror.Begin(number)
 	}
-	return r.views.follow(opened), nil
+	return r.commits(), err
+}
+
+// commits returns the open state for an Execution.
+func (r *runner) commits() host.Commits {
+	if r.remote != nil {
+		return &mirrored{r.views.follow(r.state), r.remote.mirror, r.remote.trial}
+	}
+	return r.views.follow(r.state)
 }
 
 // stateRefusal returns why an edited topology must not replace the one that runs on the state. Its start reports all other errors.

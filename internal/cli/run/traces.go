@@ -9,7 +9,9 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/load/launch"
 	"github.com/gstorm/gstorm/internal/observe/otlp"
+	"github.com/gstorm/gstorm/internal/observe/stats"
 	"github.com/gstorm/gstorm/internal/observe/traces"
+	"github.com/gstorm/gstorm/internal/service/pods"
 	"github.com/gstorm/gstorm/monitor"
 )
 
@@ -28,6 +30,7 @@ type tracing struct {
 
 	mu     sync.Mutex // guards worker, and is held while events are taken
 	worker *launch.Worker
+	round  *pods.Round // nil: there are no other workers
 }
 
 // newTraces returns the tracing for the next run, or nil if there is neither a page nor an exporter.
@@ -47,12 +50,12 @@ func (r *runner) newTraces() *tracing {
 }
 
 // run takes the events of a worker until ctx ends.
-func (t *tracing) run(ctx context.Context, w *launch.Worker) {
+func (t *tracing) run(ctx context.Context, w *launch.Worker, round *pods.Round) {
 	if t == nil {
 		return
 	}
 	t.mu.Lock()
-	t.worker = w
+	t.worker, t.round = w, round
 	t.mu.Unlock()
 	every := time.NewTicker(tracesEvery)
 	defer every.Stop()
@@ -74,6 +77,11 @@ func (t *tracing) take() {
 	defer t.mu.Unlock()
 	if t.worker != nil {
 		t.store.Add(t.place, t.worker.TakeTraces(), time.Now())
+	}
+	if t.round != nil {
+		t.round.TakeTraces(func(host string, worker int, events []stats.TraceEvent) {
+			t.store.Add(traces.Place{Node: host, Worker: worker}, events, time.Now())
+		})
 	}
 }
 

@@ -51,7 +51,7 @@ func (t *trial) judge(ctx context.Context, e *Execution) bool {
 			return false
 		case <-look.C:
 		}
-		s := e.worker.Snapshot()
+		s := e.tasks.Snapshot()
 		if s.State == stats.Starting {
 			began = time.Now()
 		}

@@ -40,6 +40,8 @@ type Options struct {
 	MissingSecret string
 	// Letters returns the dead-letter list of a topology. If it fails, the worker logs that and runs without. nil: there is no list.
 	Letters func(topology string) (*deadletters.List, error)
+	// SharedLetters takes the place of Letters, if another worker has the list.
+	SharedLetters deadletters.Store
 	// State returns where the state of a topology is kept. nil: state lasts as long as the worker.
 	State func(topology string) (host.Commits, error)
 
@@ -88,6 +90,10 @@ func New(ctx context.Context, l *Loaded, p *plan.Plan, o Options) (*Worker, erro
 			o.Logger.Warn("dead letters can't be stored", "error", err)
 		}
 	}
+	letters := o.SharedLetters
+	if w.Letters != nil {
+		letters = w.Letters
+	}
 	var commits host.Commits
 	if o.State != nil {
 		if commits, err = o.State(p.Topology); err != nil {
@@ -102,7 +108,7 @@ func New(ctx context.Context, l *Loaded, p *plan.Plan, o Options) (*Worker, erro
 		return nil, &InvalidError{err}
 	}
 	w.Worker, err = host.New(host.Options{
-		Plan: p, Logger: o.Logger, Levels: o.Levels, Queries: o.Queries, Secrets: w.Secrets, Letters: w.Letters, Commits: commits, Traces: o.Traces,
+		Plan: p, Logger: o.Logger, Levels: o.Levels, Queries: o.Queries, Secrets: w.Secrets, Letters: letters, Commits: commits, Traces: o.Traces,
 		Launch: w.launch, Builtin: l.builtins.New, Libraries: libraries(), Print: o.Print, Observe: o.Observe,
 		Guard: guard, Threads: o.Dedicated, Hold: o.Hold, Share: o.Share, DrainLimit: o.DrainLimit, HowToCut: o.HowToCut,
 	})

@@ -7,8 +7,6 @@ import (
 	"log/slog"
 	"strings"
 	"time"
-
-	"github.com/gstorm/gstorm/internal/sys/backoff"
 )
 
 const (
@@ -36,6 +34,10 @@ type candidate struct {
 	waited  bool      // the log says so
 	checked bool      // Handover.Check has returned
 	drain   bool      // its result
+
+	gatherer  string    // the key of the last head.Next that it has read
+	gathering time.Time // when it first read that
+	expects   int       // see Mirror.Expected
 }
 
 // acquire makes the run the owner, once the former one has ended, is silent or has handed over. Meanwhile it follows the checkpoints.
@@ -61,8 +63,15 @@ func (c *candidate) acquire(ctx context.Context) (*owner, error) {
 			}
 			c.etag, failing, wait = "", true, standbyEvery // the owner has probably had the same outage, so its silence counts from the end of it
 		}
-		if err := backoff.Sleep(ctx, wait); err != nil {
-			return nil, err
+		var wake <-chan struct{}
+		if c.Handover.Peers != nil {
+			wake = c.Handover.Peers.Wake()
+		}
+		select {
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		case <-wake:
+		case <-time.After(wait):
 		}
 	}
 }
@@ -94,6 +103,7 @@ func (c *candidate) look(ctx context.Context) (*owner, time.Duration, error) {
 		c.etag, c.changed = etag, time.Now()
 	}
 	if max(asked.Sub(c.changed), 0) >= c.silenceFor(h) {
+		c.expects = c.expected(h)
 		o, err := claim(limited, c.objects, c.id, c.succeed(h), etag)
 		return o, 0, err
 	}
@@ -104,17 +114,23 @@ func (c *candidate) look(ctx context.Context) (*owner, time.Duration, error) {
 	if !c.waited && !grouped {
 		c.Logger.Info("waiting until the last run has ended or is silent", slog.String("state", c.objects.URL("")), slog.String("run", h.Owner))
 	}
+	joins := grouped && h.Owner != "" && c.related(h.Leader)
+	c.Handover.Standby = c.Handover.Standby || joins && h.Trial == nil
 	if c.waited = true; c.Handover.Seen != nil && grouped && h.Owner != "" {
-		c.Handover.Seen(h.Address, h.Trial == nil)
+		c.Handover.Seen(h.Address, h.Trial == nil, joins)
 	}
-	if grouped && c.checked && h.Owner != "" && h.Successor == nil && h.Trial == nil {
-		return nil, 0, ask(limited, c.objects, h, etag, Successor{c.id, c.drain})
+	if grouped && c.checked && !c.Handover.Standby && h.Owner != "" && h.Successor == nil && h.Trial == nil {
+		if ready, err := c.gather(limited, h, etag); err != nil {
+			return nil, 0, err
+		} else if ready {
+			return nil, 0, ask(limited, c.objects, h, etag, Successor{c.id, c.drain})
+		}
 	}
 	if err := c.copy.retrying(ctx, h, c.copy.follow); err != nil {
 		return nil, 0, err
 	}
-	switch {
-	case grouped && !c.checked && !c.Handover.Standby:
+	switch c.tellPeers(h, grouped); {
+	case grouped && !joins && !c.checked && !c.Handover.Standby:
 		return nil, 0, c.check(h)
 	case h.Successor != nil && h.Successor.ID == c.id:
 		return nil, successorEvery, nil

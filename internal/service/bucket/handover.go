@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"log/slog"
+	"slices"
 	"time"
 )
 
@@ -17,8 +18,11 @@ type Handover struct {
 	Standby bool
 	// Check is called once before the run asks, when the directory has a recent checkpoint. An error ends the attempt. drain is for Successor.
 	Check func() (drain bool, err error)
-	// Seen is called repeatedly while the run waits, with the Address of the owner, and whether that has passed its trial. nil: not needed.
-	Seen func(address string, passed bool)
+	// Seen is called repeatedly while the run waits, with the Address of the owner, whether that has passed its trial, and whether it has this run's
+	// revision. A run that has seen both is a standby from then on. nil: not needed.
+	Seen func(address string, passed, related bool)
+	// Peers makes the run join an owner of its revision, instead of asking for the state. nil: it has no revision.
+	Peers Peers
 }
 
 // Successor is a run that has asked for the state.
@@ -30,8 +34,10 @@ type Successor struct {
 
 // trial is the time after a handover in which the new owner shows that it works.
 type trial struct {
-	Host    string `json:"host"`
-	Failure string `json:"failure,omitempty"` // "": it has not failed, or has crashed
+	Host     string   `json:"host"`
+	Revision string   `json:"revision,omitempty"`
+	Others   []string `json:"others,omitempty"`  // the hosts of the other runs of the revision that have been on trial
+	Failure  string   `json:"failure,omitempty"` // "": it has not failed, or has crashed
 }
 
 // ask writes a request for a handover into head, if that still has an ETag. The owner finds it when its next write fails.
@@ -50,7 +56,7 @@ func (c *candidate) admit(h *head) error {
 		return refuse("%s has the state of topology %q, not of %q: each topology needs a prefix of its own", url, h.Topology, c.Topology)
 	case own != "" && h.Group != "" && h.Group != own:
 		return refuse("the state in %s belongs to the deployment %q, not to %q: use another prefix, or --handover %[2]s if this one replaces it", url, h.Group, own)
-	case own != "" && h.Owner != "" && h.Rejected != nil && h.Rejected.Host == c.Host && !c.Handover.Standby:
+	case own != "" && h.Owner != "" && h.Rejected.includes(c) && !c.related(h.Leader) && !c.Handover.Standby:
 		// A platform restarts a container that has failed, and each attempt would pause the topology.
 		return refuse("%s has failed its trial before, so it does not take over again: %s. To try again, delete this pod or container",
 			c.Host, cmp.Or(h.Rejected.Failure, "it crashed or was killed"))
@@ -60,8 +66,8 @@ func (c *candidate) admit(h *head) error {
 
 // silenceFor returns how long a head must be unchanged before the run claims it.
 func (c *candidate) silenceFor(h *head) (wait time.Duration) {
-	if h.Trial != nil && h.Trial.Host == c.Host && !c.Handover.Standby {
-		wait = silence // the version that worked goes first
+	if wait = c.yields(h); h.Trial != nil && (h.Trial.includes(c) || c.related(h.Leader)) && !c.Handover.Standby {
+		wait += silence // the version that worked goes first
 	}
 	switch {
 	case h.Owner != "":
@@ -76,14 +82,21 @@ func (c *candidate) silenceFor(h *head) (wait time.Duration) {
 func (c *candidate) succeed(h *head) *head {
 	next := *h
 	next.Topology, next.Group, next.Address, next.Trial = c.Topology, c.Handover.Group, c.Handover.Address, nil
+	next.Leader, next.Next = c.contact(), nil
 	if h.Trial != nil {
 		next.Rejected = h.Trial
 	}
-	if next.Rejected != nil && next.Rejected.Host == c.Host { // versions that share a host can't be told apart
+	if next.Rejected.includes(c) { // versions that share a host can't be told apart
 		next.Rejected = nil
 	}
 	if h.Owner == "" && h.Successor != nil && h.Successor.ID == c.id {
-		next.Trial = &trial{Host: c.Host}
+		next.Trial = &trial{Host: c.Host, Revision: next.Leader.revision()}
+		if next.Leader != nil {
+			next.Trial.Others = c.Handover.Peers.Hosts()
+		}
+		if r := next.Rejected; next.Leader != nil && r != nil && r.Revision == next.Trial.Revision { // or two late runs would take turns for ever
+			next.Trial.Others = slices.Concat(next.Trial.Others, r.Others)
+		}
 	}
 	return &next
 }
@@ -113,7 +126,8 @@ func (m *Mirror) Fail(reason string) { m.failure = reason }
 // release changes a head so that it has no owner.
 func (m *Mirror) release(h *head) {
 	if h.Owner, h.Address = "", ""; h.Trial != nil && m.failure != "" {
-		h.Trial = &trial{h.Trial.Host, m.failure}
+		h.Trial = new(*h.Trial)
+		h.Trial.Failure = m.failure
 	} else {
 		h.Trial = nil
 	}

@@ -33,9 +33,13 @@ type head struct {
 
 	Group     string     `json:"group,omitempty"`     // Handover.Group of the last owner
 	Address   string     `json:"address,omitempty"`   // Handover.Address of the owner
-	Successor *Successor `json:"successor,omitempty"` // the only field that another run than the owner writes
+	Successor *Successor `json:"successor,omitempty"` // written by that run
 	Trial     *trial     `json:"trial,omitempty"`     // the last owner has not passed it
 	Rejected  *trial     `json:"rejected,omitempty"`  // the last one that has failed
+
+	Leader *Contact `json:"leader,omitempty"` // of the last owner; nil: it has no Peers
+	Runs   int      `json:"runs,omitempty"`   // the number of its Peers.Hosts
+	Next   *Contact `json:"next,omitempty"`   // written by a run that gathers its revision. Other runs than the owner write nothing else
 
 	Number uint64            `json:"checkpoint"` // the last one; 0: there is none
 	Base   *object           `json:"base,omitempty"`

@@ -43,15 +43,17 @@ type Options struct {
 
 // Mirror owns the state in a bucket, and keeps it equal to a directory. One goroutine calls its methods at a time.
 type Mirror struct {
-	options Options
-	owner   *owner
-	ctx     context.Context // ends with Close
-	cancel  context.CancelFunc
-	beside  sync.WaitGroup
-	written atomic.Int64  // when head was last written, in ns since 1970
-	due     chan struct{} // holds one element when the records may need a new base
-	store   *disk.Store   // see TakeStore
-	failure string        // see Fail
+	options  Options
+	owner    *owner
+	ctx      context.Context // ends with Close
+	cancel   context.CancelFunc
+	beside   sync.WaitGroup
+	written  atomic.Int64  // when head was last written, in ns since 1970
+	due      chan struct{} // holds one element when the records may need a new base
+	store    *disk.Store   // see TakeStore
+	failure  string        // see Fail
+	expected int           // see Expected
+	unsure   bool          // the last Commit has failed
 
 	mu       sync.Mutex             // held from the upload of files until head has them
 	mirrored map[string]fs.FileInfo // what head has of each file
@@ -65,7 +67,10 @@ func Acquire(ctx context.Context, objects Objects, o Options) (*Mirror, error) {
 	if err != nil {
 		return nil, errors.Join(err, c.copy.close())
 	}
-	m := &Mirror{options: o, owner: own, due: make(chan struct{}, 1)}
+	m := &Mirror{options: o, owner: own, due: make(chan struct{}, 1), expected: c.expects}
+	if peers := o.Handover.Peers; peers != nil {
+		own.runs = func() int { return len(peers.Hosts()) }
+	}
 	m.ctx, m.cancel = context.WithCancel(context.WithoutCancel(ctx))
 	m.beside.Go(m.beat)
 	err = c.copy.complete(ctx, own.known.Load())
@@ -106,6 +111,7 @@ func (m *Mirror) Commit(number uint64, changes []byte) error {
 	err := m.write(len(changes), true, func(ctx context.Context, files map[string]object) error {
 		return m.owner.commit(ctx, number, changes, files)
 	})
+	m.unsure = err != nil
 	select {
 	case m.due <- struct{}{}:
 	default:

@@ -37,6 +37,7 @@ type owner struct {
 	fenced   atomic.Pointer[FencedError]
 	passed   atomic.Bool    // the next write of head ends the trial
 	asked    chan Successor // gets the first request for a handover
+	runs     func() int     // returns head.Runs; nil: 0. It is set before other goroutines use the owner
 
 	mu      sync.Mutex // held during a write of head, and guards all below
 	etag    string     // of known
@@ -71,6 +72,9 @@ func (o *owner) update(ctx context.Context, change func(*head)) error {
 		next := *o.known.Load()
 		if change(&next); o.passed.Load() {
 			next.Trial = nil
+		}
+		if next.Runs = 0; o.runs != nil {
+			next.Runs = o.runs()
 		}
 		o.writes++
 		next.Writes = o.writes

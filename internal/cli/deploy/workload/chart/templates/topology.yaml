@@ -33,12 +33,13 @@ metadata:
 {{- end}}
   labels: {app.kubernetes.io/name: gstorm-topology, app.kubernetes.io/instance: {{quote $name}}}
 spec:
-  # One pod runs the topology. Any further ones are standbys.
+{{- if .Values.replicas}}
   replicas: {{.Values.replicas}}
-  # A new pod takes over from the old one, which stands by until the new one is ready.
+{{- end}}
+  # The new pods take over together from the old ones, which stand by until the new ones are ready.
   strategy:
     type: RollingUpdate
-    rollingUpdate: {maxSurge: 1, maxUnavailable: 0}
+    rollingUpdate: {maxSurge: 100%, maxUnavailable: 0}
   minReadySeconds: 5
   selector:
     matchLabels: {app.kubernetes.io/name: gstorm-topology, app.kubernetes.io/instance: {{quote $name}}}
@@ -68,6 +69,9 @@ spec:
             - {{print "--state=" .Values.state | replace "$" "$$" | quote}}
             - {{print "--handover=" (or .Values.handover (print "$(POD_NAMESPACE)/" $name)) | quote}}
             - {{print "--trial=" .Values.trial | quote}}
+            - --share=$(POD_REVISION)
+            - --share-ip=$(POD_IP)
+            - --linger=10s
             - --ui=0.0.0.0:7777
             - --log-format=json
             - --termination-log=/dev/termination-log
@@ -78,6 +82,8 @@ spec:
             - secretRef: {name: {{quote (or .Values.secret $name)}}}
           env:
             - {name: POD_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
+            - {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
+            - {name: POD_REVISION, valueFrom: {fieldRef: {fieldPath: "metadata.labels['pod-template-hash']"}}}
             - {name: GSTORM_UI_TOKEN, valueFrom: {secretKeyRef: {name: {{quote (or .Values.secret $name)}}, key: GSTORM_UI_TOKEN}}}
 {{- range .Values.env}}
             - {{toJson .}}
@@ -86,9 +92,6 @@ spec:
             - {name: http, containerPort: 7777}
           readinessProbe: {httpGet: {path: /v1/health, port: http}, periodSeconds: 1, timeoutSeconds: 3}
           livenessProbe: {httpGet: {path: /v1/health/live, port: http}, periodSeconds: 20, timeoutSeconds: 10}
-          # A pod that is deleted or evicted works on for a moment, so that its replacement can take over by a handover.
-          lifecycle:
-            preStop: {exec: {command: [sleep, "10"]}}
           resources: {{toJson .Values.resources}}
           securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
           volumeMounts:
