@@ -180,13 +180,11 @@ func TestRunsFinishTogether(t *testing.T) {
 	harness.Slow(t, "a division")
 	t.Parallel()
 	s := newSharedRuns(t)
-	job := strings.NewReplacer("follow: true, poll: 0.05, ", "", "name: counts", "name: counts\nstatus: inactive").Replace(sharedJob)
+	job := strings.Replace(sharedJob, "json_lines, options: {path: in, follow: true, poll: 0.05,", "exec, options: {command: 'until test -e go; do sleep 0.05; done; cat in', format: json,", 1)
 	a := s.version("a", job, "--share", "1")
 	b := s.version("b", job, "--share", "1")
 	harness.WaitFor(t, func() bool { return strings.Contains(a.logged()+b.logged(), "running a share") })
-	harness.WaitFor(t, func() bool {
-		return s.command("activate", "counts", "--run", a.address, "--token", "secret").Run() == nil
-	})
+	s.must(os.WriteFile(filepath.Join(s.dir, "go"), nil, 0o600))
 	s.must(errors.Join(a.Wait(), b.Wait()))
 	if got := s.says("state", "s3://state/counts", "count", "--json"); strings.Count(got, `"value":2,`) != 17 || strings.Count(got, `"value":1,`) != 6 {
 		t.Errorf("40 rows with 23 keys have given:\n%s", got)

@@ -161,7 +161,9 @@ func TestPauses(t *testing.T) {
 		return l.settle(replicas)
 	}
 	leader := l.settle(1)[0]
-	member := func() string { return slices.DeleteFunc(l.settle(3), func(pod string) bool { return pod == leader })[0] }
+	member := func() string {
+		return slices.DeleteFunc(l.settle(3), func(pod string) bool { return pod == leader })[0]
+	}
 	l.step("scaling from 1 to 3", 2, func() { scale(3) })
 	l.step("a deleted pod of 3", 2, func() {
 		l.kubectl("delete", member())

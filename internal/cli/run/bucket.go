@@ -107,7 +107,7 @@ func (r *runner) acquireBucket(ctx context.Context, l *launch.Loaded) (err error
 		case <-r.options.Signals:
 			r.stopMember(ctx)
 			ended = &launch.InterruptedError{File: r.remote.url}
-		case ended = <-r.sharing.failed():
+		case ended = <-r.sharing.ended():
 		case <-ctx.Done():
 		}
 		cancel()

@@ -43,6 +43,8 @@ type Options struct {
 	Share string
 	// ShareIP is the address at which these runs reach this one.
 	ShareIP string
+	// ShareCPUs is how many processors autoscaling counts for the run. 0: all that it can use.
+	ShareCPUs float64
 	// Linger is how long such a run continues after SIGTERM, unless another one replaces it.
 	Linger time.Duration
 	// Watch makes Run restart what changes when files are saved, until a signal comes.

@@ -38,7 +38,7 @@ func (r *runner) withPod(ctx context.Context, do func(ctx context.Context) error
 		levels = &loglevel.Levels{}
 	}
 	pod, err := pods.Start(pods.Options{
-		Revision: r.options.Share, Host: hostname, IP: r.options.ShareIP, Token: r.options.Token, Logger: r.log, Make: r.makeMember,
+		Revision: r.options.Share, Host: hostname, IP: r.options.ShareIP, CPUs: r.options.ShareCPUs, Token: r.options.Token, Logger: r.log, Make: r.makeMember,
 		Dir: r.options.State, Letters: filepath.Join(r.options.State, lettersFile), Levels: levels, Queries: &r.queries,
 	})
 	if err != nil {
@@ -91,12 +91,12 @@ func (s *sharing) peers() bucket.Peers {
 	return s.Pod
 }
 
-// failed returns a nil channel for nil.
-func (s *sharing) failed() <-chan error {
+// ended returns a nil channel for nil.
+func (s *sharing) ended() <-chan error {
 	if s == nil {
 		return nil
 	}
-	return s.Failed()
+	return s.Ended()
 }
 
 // prepareMember lets the run work for the owner while it waits for the state.

@@ -15,6 +15,7 @@ import (
 	"github.com/gstorm/gstorm/internal/load/launch"
 	"github.com/gstorm/gstorm/internal/observe/otlp"
 	"github.com/gstorm/gstorm/internal/service/bucket"
+	"github.com/gstorm/gstorm/internal/service/pods"
 	"github.com/gstorm/gstorm/internal/service/standing"
 	"github.com/gstorm/gstorm/internal/service/views"
 	"github.com/gstorm/gstorm/state/disk"
@@ -118,7 +119,13 @@ func (r *runner) all(ctx context.Context) error {
 	}
 	for {
 		e, err := r.once(ctx, nil)
-		r.releaseBucket(err)
+		if r.sharing != nil && e != nil && err == nil && !e.draining() {
+			r.sharing.Finish()
+		}
+		if r.releaseBucket(err); errors.Is(err, pods.ErrFinished) {
+			r.options.say(err.Error())
+			return nil
+		}
 		if e == nil && (r.standsBy() || r.sharing != nil) && errors.As(err, new(*launch.InterruptedError)) {
 			return nil
 		}

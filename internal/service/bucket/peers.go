@@ -125,10 +125,10 @@ func (c *candidate) expected(h *head) int {
 // Expected returns how many runs had the topology before this one became the owner, and have not left.
 func (m *Mirror) Expected() int { return m.expected }
 
-// Resync adds to the store of the directory a checkpoint whose Commit has failed, if it counts nevertheless. None can count later. The topology can
+// Resync adds to the store of the directory a checkpoint that it lacks, such as one that counts although its Commit has failed. None can count later. The topology can
 // then restart from the store. The error is a *FencedError if another run owns the state.
 func (m *Mirror) Resync(store *disk.Store) error {
-	if !m.unsure {
+	if last, _ := store.Last(); !m.unsure && last == m.owner.known.Load().Number {
 		return nil
 	}
 	return m.write(0, false, func(ctx context.Context, _ map[string]object) error {

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"net"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/hashicorp/yamux"
@@ -117,6 +118,17 @@ func (p *Pod) Lead(ctx context.Context, expected int) {
 	ctx, cancel := context.WithTimeout(ctx, rejoinWithin)
 	defer cancel()
 	p.await(ctx, func() bool { return len(p.staying())+1 >= expected })
+}
+
+// Finish ends the runs of the members, which would otherwise start a finished topology again. It is called before the state is released.
+func (p *Pod) Finish() {
+	var telling sync.WaitGroup
+	p.look(func() {
+		for _, m := range p.members {
+			telling.Go(func() { _, _ = call[bool](p.ctx, m.session, finishMethod, true) }) // like any later run, one that does not answer resumes at the end
+		}
+	})
+	telling.Wait()
 }
 
 // Resign is called when the run has released the state. It disconnects the members, which then look for the next owner.

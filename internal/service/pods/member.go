@@ -6,8 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"os"
-	"runtime"
 	"sync"
 	"time"
 
@@ -29,10 +27,6 @@ const (
 	// catchUpWithin is how long the topology waits for a member whose copy of the state is behind.
 	catchUpWithin = 30 * time.Second
 )
-
-func ownPresence(name string) presence {
-	return presence{Host: name, PID: os.Getpid(), CPUs: float64(runtime.GOMAXPROCS(0))}
-}
 
 // link is the connection of a member with its leader.
 type link struct {
@@ -121,7 +115,10 @@ func (l *link) serve(ctx context.Context) {
 			l.look(func() { told = l.presence })
 		}
 	})
-	handlers{workMethod: l.work, askMethod: answering(l.answer), restartMethod: answering(l.restart), tapMethod: l.tap}.serve(ctx, l.session)
+	handlers{
+		workMethod: l.work, askMethod: answering(l.answer), restartMethod: answering(l.restart), tapMethod: l.tap,
+		finishMethod: answering(func(bool) (bool, error) { l.quit(ErrFinished); return true, nil }),
+	}.serve(ctx, l.session)
 }
 
 // Stop has the leader move the tasks of a member at a checkpoint. It returns when they have ended, or ctx has.
@@ -130,8 +127,19 @@ func (p *Pod) Stop(ctx context.Context) {
 	p.await(ctx, func() bool { return !p.working })
 }
 
-// Failed receives the error of a member whose tasks can't run. Its run must end, or it would abort every round.
-func (p *Pod) Failed() <-chan error { return p.failed }
+// ErrFinished ends the run of a member, because all spouts of the topology have finished.
+var ErrFinished = errors.New("the topology has finished")
+
+// Ended receives why the run of a member must end: ErrFinished, or an error of its tasks, which would abort every round.
+func (p *Pod) Ended() <-chan error { return p.over }
+
+func (p *Pod) quit(err error) {
+	p.change(func() { p.presence.Leaving, p.presence.Stops = true, true })
+	select {
+	case p.over <- err:
+	default:
+	}
+}
 
 // work runs the tasks of a round.
 func (l *link) work(ctx context.Context, s *stream) {
@@ -153,11 +161,7 @@ func (l *link) work(ctx context.Context, s *stream) {
 	_ = s.send(last) // otherwise the leader has aborted the round
 	switch {
 	case last.Fatal:
-		select {
-		case l.failed <- err:
-		default:
-		}
-		l.change(func() { l.presence.Leaving, l.presence.Stops = true, true })
+		l.quit(err)
 	case errors.Is(err, errBehind):
 		l.end() // it joins again when it has caught up
 	}

@@ -1,12 +1,15 @@
 package pods
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"crypto/tls"
 	"fmt"
 	"log/slog"
 	"net"
+	"os"
+	"runtime"
 	"sync"
 
 	"github.com/gstorm/gstorm/host"
@@ -17,13 +20,14 @@ import (
 	"github.com/gstorm/gstorm/internal/service/standing"
 )
 
-// Options configure a Pod. All but Token must be set.
+// Options configure a Pod. All but Token and CPUs must be set.
 type Options struct {
 	Revision string
-	Host     string // the name of the machine or container
-	IP       string // at which the other pods reach this one, on any port
-	Token    string // a secret that all pods have
-	Dir      string // the copy of the state
+	Host     string  // the name of the machine or container
+	IP       string  // at which the other pods reach this one, on any port
+	Token    string  // a secret that all pods have
+	CPUs     float64 // how many processors it may use; 0: as many as Go does
+	Dir      string  // the copy of the state
 	// Letters is the path of the list of dead letters, and Levels and Queries are those of the topology, while the pod is the leader.
 	Letters string
 	Levels  *loglevel.Levels
@@ -53,7 +57,7 @@ type Pod struct {
 	cancel   context.CancelFunc
 	owned    sync.WaitGroup
 	wake     chan struct{}
-	failed   chan error
+	over     chan error
 
 	monitor
 	presence presence
@@ -79,7 +83,7 @@ type presence struct {
 
 // Start returns a Pod that accepts members. The caller calls Close.
 func Start(o Options) (*Pod, error) {
-	p := &Pod{options: o, presence: ownPresence(o.Host), wake: make(chan struct{}, 1), failed: make(chan error, 1)}
+	p := &Pod{options: o, presence: presence{Host: o.Host, PID: os.Getpid(), CPUs: cmp.Or(o.CPUs, float64(runtime.GOMAXPROCS(0)))}, wake: make(chan struct{}, 1), over: make(chan error, 1)}
 	var err error
 	if p.listener, err = p.listen(); err != nil {
 		return nil, err

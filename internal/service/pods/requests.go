@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"os"
 	"slices"
 	"sync"
 
@@ -25,7 +26,7 @@ type Worker struct {
 
 // Workers returns the workers by their numbers, from the leader's on.
 func (r *Round) Workers() []Worker {
-	list := []Worker{{r.pod.options.Host, r.peers[0].Address, ownPresence("").PID, r.peers[0].Tasks}}
+	list := []Worker{{r.pod.options.Host, r.peers[0].Address, os.Getpid(), r.peers[0].Tasks}}
 	for i, w := range r.others {
 		list = append(list, Worker{w.name, r.peers[i+1].Address, w.pid, r.peers[i+1].Tasks})
 	}

@@ -77,6 +77,7 @@ const (
 	workMethod    method = "work" // the member sends an address and gets an order; then it gets controls and sends statuses
 	askMethod     method = "ask"
 	restartMethod method = "restart"
+	finishMethod  method = "finish"
 	tapMethod     method = "tap" // a reply, and then the lines
 )
 

@@ -192,7 +192,7 @@ var rules = []rule{
 		"it makes documents about a run or a cluster, but must not depend on either; ui handles HTTP"},
 	{"monitor/boards", "... external !internal/observe/stats",
 		"pure logic: it makes boards from what components report"},
-	{"... !cluster/agent/... !cluster/api !cluster/worker !internal/cli/command !internal/cli/topologies !internal/cli/inspect !internal/cli/data !e2e/... !internal/cli/run !monitor/... !ui/... !internal/cli/terminal !internal/observe/tapfilter", "monitor/...",
+	{"... !cluster/agent/... !cluster/api !cluster/worker !internal/cli/command !internal/cli/topologies !internal/cli/inspect !internal/cli/data !e2e/... !internal/cli/run !internal/service/pods !monitor/... !ui/... !internal/cli/terminal !internal/observe/tapfilter", "monitor/...",
 		"only what runs topologies or shows them needs documents about them"},
 	{"ui/...", "... external !ui/... !monitor/... !internal/observe/loglevel !internal/load/plan !internal/observe/stats !internal/observe/traces !internal/observe/otlp !github.com/gorilla/websocket !.",
 		"it answers requests with the documents of monitor, whatever these are about"},

@@ -71,6 +71,7 @@ spec:
             - {{print "--trial=" .Values.trial | quote}}
             - --share=$(POD_REVISION)
             - --share-ip=$(POD_IP)
+            - --share-millicpu=$(POD_MILLICPU)
             - --linger=10s
             - --ui=0.0.0.0:7777
             - --log-format=json
@@ -83,6 +84,7 @@ spec:
           env:
             - {name: POD_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
             - {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
+            - {name: POD_MILLICPU, valueFrom: {resourceFieldRef: {resource: requests.cpu, divisor: 1m}}}
             - {name: POD_REVISION, valueFrom: {fieldRef: {fieldPath: "metadata.labels['pod-template-hash']"}}}
             - {name: GSTORM_UI_TOKEN, valueFrom: {secretKeyRef: {name: {{quote (or .Values.secret $name)}}, key: GSTORM_UI_TOKEN}}}
 {{- range .Values.env}}
