@@ -104,7 +104,7 @@ func buildImages() error {
 			return err
 		}
 		if err := command(dir, program, "deploy", "render", "k8s", "ledger.py", "--state", "s3://state/ledger", "--image", image, "--base", "localhost/debian",
-			"--cpu", "200m", "--memory", "6Gi", "--", brokers, database).Run(); err != nil {
+			"--cpu", "200m", "--memory", "2Gi", "--", brokers, database).Run(); err != nil {
 			return err
 		}
 		if err := build(image, rendered(version)); err != nil {

@@ -132,8 +132,11 @@ func TestATopologyStaysExact(t *testing.T) {
 // TestPauses installs the chart, and logs the pauses of the manual.
 func TestPauses(t *testing.T) {
 	l := newLedger(t)
+	install := func(version string) {
+		l.run("helm", "upgrade", "--install", "ledger", filepath.Join(rendered(version), "chart"), "--set", "resources.limits.memory=6Gi")
+	}
 	upgrade := func(version string) {
-		l.run("helm", "upgrade", "--install", "ledger", filepath.Join(rendered(version), "chart"))
+		install(version)
 		l.settle(1)
 	}
 	upgrade("1")
@@ -175,7 +178,7 @@ func TestPauses(t *testing.T) {
 		scale(3)
 	})
 	l.step("a new image for 3 pods", 1, func() {
-		l.run("helm", "upgrade", "ledger", filepath.Join(rendered("1"), "chart"))
+		install("1")
 		scale(3)
 	})
 	l.step("scaling from 3 to 1", 1, func() { scale(1) })
