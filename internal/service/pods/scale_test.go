@@ -63,13 +63,13 @@ func TestAPodWithAnotherTokenCannotJoin(t *testing.T) {
 	}
 }
 
-const description = `{"name":"wide","config":{"gstorm.commit.secs":1},"components":[
-{"id":"keys","kind":"spout","implementation":{"type":"builtin","name":"generate","options":{"rate":2000,"fields":[{"key":{"min":0,"max":9999}}]}}},
-{"id":"count","kind":"bolt","parallelism":%d,"implementation":{"type":"builtin","name":"count","options":{"by":"key"}},"inputs":[{"from":"keys","grouping":"fields","fields":["key"]}]}]}`
+const description = `{"gstorm":1,"name":"wide","config":{"gstorm.commit.secs":1},"components":[
+{"id":"keys","kind":"spout","run":{"type":"builtin","name":"generate","options":{"rate":2000}}},
+{"id":"count","kind":"bolt","parallelism":%d,"run":{"type":"builtin","name":"count","options":{"by":"n"}},"inputs":[{"from":"keys","grouping":"fields","fields":["n"]}]}]}`
 
-// BenchmarkCheckpoints runs many pods in one process, with real connections. An iteration is a checkpoint.
+// BenchmarkCheckpoints runs many pods in one process, with real connections: n pods need 2n² file descriptors. An iteration is a checkpoint.
 func BenchmarkCheckpoints(b *testing.B) {
-	for _, n := range []int{2, 20, 50, 200} {
+	for _, n := range []int{2, 20, 50, 80} {
 		b.Run(fmt.Sprint("pods=", n), func(b *testing.B) { checkpoints(b, n) })
 	}
 }
