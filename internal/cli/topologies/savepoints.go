@@ -29,8 +29,7 @@ type origin struct {
 
 // originOf returns the savepoint that a submission starts from, or nil if it starts without state. It checks a file completely; the
 // cluster checks a savepoint of its own when it gets the submission, so that is only done here for a dry run.
-func (g *group) originOf(c *cli.Context, ask *api.Client, k *source.Packed) (*origin, error) {
-	from := c.String("from-savepoint")
+func (g *group) originOf(c *cli.Context, ask *api.Client, k *source.Packed, from string) (*origin, error) {
 	if !c.IsSet("from-savepoint") {
 		g.warnOfEmptyStart(c.Context, ask, k.Topology.Name)
 		return nil, nil

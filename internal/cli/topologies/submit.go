@@ -17,6 +17,7 @@ import (
 	"github.com/gstorm/gstorm/internal/cli/source"
 	"github.com/gstorm/gstorm/internal/cli/storm"
 	"github.com/gstorm/gstorm/internal/cli/terminal"
+	"github.com/gstorm/gstorm/internal/service/savepoint"
 	"github.com/gstorm/gstorm/internal/load/secrets"
 )
 
@@ -49,7 +50,7 @@ func submitFlags() []cli.Flag {
 		&cli.StringFlag{Name: "env", Aliases: []string{"e"}, Value: "cluster", Usage: "tell the file that it will run in `ENV`: cluster, or another name that the file knows, such as streamparse's prod"},
 		&cli.PathFlag{Name: "root", Usage: "send the files of `DIR`, which must contain the topology's file", DefaultText: "the file's directory"},
 		&cli.BoolFlag{Name: "inactive", Usage: "submit the topology with paused spouts, until gstorm activate", DisableDefaultText: true},
-		&cli.StringFlag{Name: "from-savepoint", Usage: "start from the state and offsets of `SAVEPOINT`: a file, or an ID of gstorm savepoint list"},
+		&cli.StringFlag{Name: "from-savepoint", Usage: "start from the state and offsets of `SAVEPOINT`: a file, an s3:// URL, or an ID of gstorm savepoint list"},
 		&cli.StringFlag{Name: "storm", Usage: "run the topology on Apache Storm instead, whose Nimbus is at `HOST:PORT`"},
 		storm.BridgeFlag(),
 		&cli.BoolFlag{Name: "wait", Usage: "wait until the topology ends, and fail unless it has finished without losing tuples", DisableDefaultText: true},
@@ -109,7 +110,13 @@ func (g *group) submit(c *cli.Context) error {
 		return err
 	}
 	defer k.Close()
-	from, err := g.originOf(c, ask, k)
+	return savepoint.WithFile(c.Context, c.String("from-savepoint"), func(from string) error { return g.submitPacked(c, ask, k, from) })
+}
+
+// submitPacked submits a topology that is loaded. fileOrID is the value of --from-savepoint, with a URL replaced by the downloaded file.
+func (g *group) submitPacked(c *cli.Context, ask *api.Client, k *source.Packed, fileOrID string) error {
+	limit := c.Duration("timeout")
+	from, err := g.originOf(c, ask, k, fileOrID)
 	if err != nil {
 		return err
 	}
