@@ -37,6 +37,8 @@ type head struct {
 	Trial     *trial     `json:"trial,omitempty"`     // the last owner has not passed it
 	Rejected  *trial     `json:"rejected,omitempty"`  // the last one that has failed
 
+	Cluster *clusterClaim `json:"cluster,omitempty"` // see Writer
+
 	Number uint64            `json:"checkpoint"` // the last one; 0: there is none
 	Base   *object           `json:"base,omitempty"`
 	Logs   []object          `json:"logs,omitempty"` // in order; the first may begin with records that the base has too
