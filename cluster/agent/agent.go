@@ -8,6 +8,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync"
 
 	"golang.org/x/sync/errgroup"
@@ -84,7 +85,7 @@ func (a *Agent) assemble() error {
 	o := &a.options
 	me, err := member.New(member.Config{
 		Data: o.Data, Cluster: o.Cluster, Name: o.Name, Version: o.Version, Address: o.Address,
-		Join: o.Join, Bootstrap: o.Bootstrap, Expect: o.Expect, Security: o.Security, Log: o.Logger,
+		Join: o.Join, Bootstrap: o.Bootstrap, Expect: o.Expect, Security: o.Security, Log: o.Logger, State: strings.TrimRight(o.State, "/"),
 	})
 	if err != nil {
 		return err
@@ -227,6 +228,7 @@ func (a *Agent) Run(ctx context.Context) error {
 	group.Go(func() error { return a.states.CleanStates(ctx) })
 	group.Go(func() error { return a.states.RunViews(ctx) })
 	group.Go(func() error { return a.states.RunSavepoints(ctx, a.loop) })
+	group.Go(func() error { return a.states.RunBuckets(ctx, a.loop) })
 	group.Go(func() error { return a.calls.ServeThrift(ctx, a.options.Thrift) })
 	group.Go(func() error {
 		select {

@@ -52,6 +52,9 @@ type Options struct {
 	// calls it. It may be nil.
 	Traced func(topology string, t *traces.Trace)
 
+	// State is the s3:// URL under which the checkpoints of topologies are stored too; "": they are only on nodes.
+	State string
+
 	Thrift   string // the address at which Storm's Thrift clients call functions; "": they can't
 	UI       bool   // whether the agent serves the web page and Storm's REST API
 	Security Security

@@ -57,9 +57,15 @@ func (c *Client) StateOf(ctx context.Context, id string) (s StateOf, err error) 
 	return s, err
 }
 
-// Decide has the leader decide a commit. A *Error of the kind Conflict says that it doesn't count.
+// Decide has the leader decide a commit. A *Error of the kind Conflict says that it doesn't count. It sets commit.Bucket.
 func (c *Client) Decide(ctx context.Context, commit *fsm.Commit) error {
-	return c.do(ctx, http.MethodPost, "/v1/internal/commits", commit, nil)
+	return c.do(ctx, http.MethodPost, "/v1/internal/commits", commit, &commit.Bucket)
+}
+
+// OwnBucket makes the agent that is asked the writer of a topology's bucket, and returns when that has the commit of kept. A *Error of the kind Conflict
+// says that the claim has ended, and of the kind NotFound that the node does not have the state.
+func (c *Client) OwnBucket(ctx context.Context, id string, kept *fsm.Kept) error {
+	return c.do(ctx, http.MethodPost, "/v1/internal/buckets/"+url.PathEscape(id), kept, nil)
 }
 
 func statePath(id string, query url.Values) string {

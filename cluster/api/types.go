@@ -159,6 +159,7 @@ type Topology struct {
 	Problems   []string   `json:"problems,omitempty"`
 	End        *End       `json:"end,omitempty"`      // set if it has ended
 	Stateful   bool       `json:"stateful,omitempty"` // it runs, and has a checkpoint
+	Bucket     string     `json:"bucket,omitempty"`   // the URL of its checkpoints; "": they are only on nodes
 	Warnings   []string   `json:"warnings,omitempty"` // about the state of its savepoint; only in the answer to a submission
 }
 

@@ -114,7 +114,7 @@ func Read(path string, text []byte, resolve func(host string) (string, error), n
 
 func (r *reader) root(root *value, needHosts bool) {
 	f, here := r.file, gstorm.Position{File: r.file.Path}
-	keys := root.keys(&r.wrong, "the file", "name", "hosts", "ssh", "paths", "service", "run-as", "voters", "binary", "agent", "security")
+	keys := root.keys(&r.wrong, "the file", "name", "hosts", "ssh", "paths", "service", "run-as", "voters", "binary", "agent", "security", "state")
 	f.Name = keys["name"].string(&r.wrong, "name", identity.DefaultCluster)
 	if err := identity.CheckCluster(f.Name); err != nil {
 		r.wrong.addf(keys["name"].at, "name: %v", err)
@@ -130,6 +130,7 @@ func (r *reader) root(root *value, needHosts bool) {
 		Paths: r.paths(keys["paths"], Paths{Binary: "/usr/local/bin/gstorm", Config: "/etc/gstorm", Data: "/var/lib/gstorm"}),
 		agent: r.agent(keys["agent"], nil, "agent"),
 	}
+	all.agent = r.also(all.agent, "state", keys["state"])
 	f.agent = all.agent
 	hosts := keys["hosts"]
 	switch {
@@ -310,7 +311,7 @@ func (r *reader) token(v *value) TokenWish {
 // elsewhere are the agent's settings that follow from other keys of the file.
 var elsewhere = map[string]string{
 	"data": "paths: {data: DIR}", "voters": "voters", "cluster": "name", "name": "the host's name",
-	"join": "hosts", "bootstrap": "hosts", "expect": "hosts",
+	"join": "hosts", "bootstrap": "hosts", "expect": "hosts", "state": "state",
 }
 
 // agent reads settings of an agent, and adds them to those of all hosts.

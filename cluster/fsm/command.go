@@ -28,7 +28,7 @@ var commands = map[int][]Command{
 	3: {&Commit{}},
 	4: {&SetView{}, &RemoveView{}},
 	5: {&ChangeQueries{}},
-	7: {&BeginSavepoint{}, &CompleteSavepoint{}, &DeleteSavepoint{}, &Transitioned{}},
+	7: {&BeginSavepoint{}, &CompleteSavepoint{}, &DeleteSavepoint{}, &Transitioned{}, &SetBucket{}},
 }
 
 // kind is a command's type and the protocol that introduced it.

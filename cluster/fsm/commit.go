@@ -16,6 +16,8 @@ type Kept struct {
 	// Nodes are the nodes that have the commit on their disks. Without them, the cluster was recovered: the last decisions may be missing, and
 	// nodes have other IDs.
 	Nodes []string `json:"nodes,omitempty"`
+	// Bucket also has the checkpoints; nil: only the nodes have.
+	Bucket *Bucket `json:"bucket,omitempty"`
 }
 
 // Commit decides that a commit of a topology counts. The nodes have it on their disks. It is refused with a *BehindError if another commit has
@@ -31,6 +33,8 @@ type Commit struct {
 	// ByHolder says that a new commit counts only if the first of Nodes holds the one before. Otherwise a commit that is in flight while the
 	// replicas move could put the state back on a node that may leave.
 	ByHolder bool `json:"by_holder,omitempty"`
+	// Bucket is the leader's answer, and not a part of the command: where the commit has to be stored before it is acknowledged.
+	Bucket *Bucket `json:"-"`
 }
 
 // replicasProtocol is the protocol that introduced Commit.Only. Older agents would ignore the field, and get another state.
@@ -97,5 +101,8 @@ func (s *State) recoverCommits() {
 	s.Commits = maps.Clone(s.Commits)
 	for id, k := range s.Commits {
 		s.Commits[id] = &Kept{Shape: k.Shape, Number: k.Number}
+		if k.Bucket != nil { // it may have later checkpoints than the nodes that are left
+			s.Commits[id].Bucket = &Bucket{URL: k.Bucket.URL, From: k.Bucket.From}
+		}
 	}
 }

@@ -57,6 +57,8 @@ type Transition struct {
 	From string `json:"from,omitempty"`
 	// IfNeeded keeps the state in spite of From, if the topology can resume from it.
 	IfNeeded bool `json:"if_needed,omitempty"`
+	// Bucket is the URL of a prefix that the topology adopts first, with the state that is there; "": none.
+	Bucket string `json:"bucket,omitempty"`
 }
 
 // Keeps reports whether nodes have to keep the directory with an ID, because it belongs to a topology or a savepoint.
@@ -166,6 +168,9 @@ func (s *State) leave(t *Topology, c *Remove) bool {
 		p.Version = t.Transition.Save // later versions never ran
 	}
 	s.putSavepoint(p)
+	kept := *s.Commits[t.ID]
+	kept.Bucket = nil
+	s.putKept(t.ID, &kept)
 	return true
 }
 

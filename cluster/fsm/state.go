@@ -106,6 +106,7 @@ const (
 	viewsFormat      = 3
 	queriesFormat    = 4
 	savepointsFormat = 5
+	bucketsFormat    = 6 // only with a topology in a bucket
 )
 
 type snapshot struct {
@@ -130,6 +131,9 @@ func (s *State) WriteTo(w io.Writer) (int64, error) {
 	if s.hasSavepoints() {
 		format = savepointsFormat
 	}
+	if s.hasBuckets() {
+		format = bucketsFormat
+	}
 	text, err := json.Marshal(snapshot{format, s})
 	if err != nil {
 		return 0, err
@@ -144,9 +148,9 @@ func ReadState(r io.Reader) (*State, error) {
 	if err := json.NewDecoder(r).Decode(&s); err != nil {
 		return nil, fmt.Errorf("the snapshot of the cluster's state can't be read: %w", err)
 	}
-	if s.Format < snapshotFormat || s.Format > savepointsFormat || s.State == nil {
+	if s.Format < snapshotFormat || s.Format > bucketsFormat || s.State == nil {
 		return nil, fmt.Errorf("the snapshot of the cluster's state has format %d, this gstorm reads %d to %d: install the version that has written it, or a newer one",
-			s.Format, snapshotFormat, savepointsFormat)
+			s.Format, snapshotFormat, bucketsFormat)
 	}
 	return s.State, nil
 }

@@ -22,6 +22,8 @@ type Meta struct {
 	Logs bool `json:"r,omitempty"`
 	// Expect is how many agents it waits for before it starts a new cluster; 0: it does not wait.
 	Expect int `json:"e,omitempty"`
+	// State is a hash of its setting state; "": it has none.
+	State string `json:"s,omitempty"`
 }
 
 // announcement is what an agent sends to the others about itself.

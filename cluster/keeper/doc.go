@@ -7,6 +7,8 @@
 //
 // A second node that lacks the commits before gets a whole copy. Until it has that and the commits that came meanwhile, they count on one node.
 //
+// If the topology has a bucket, a decided commit is neither acknowledged nor read until that has it too (Options.Publish).
+//
 // The leader moves replicas with Replicate, also when no commits come. The former holders get the commits until the new one has caught up, and
 // Clean removes their copies later.
 //

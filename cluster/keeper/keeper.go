@@ -59,6 +59,8 @@ type Options struct {
 	// was replaced by a copy, or removed as stale. Both must return soon, and may be nil.
 	Stored   func(topology string, number uint64, changes []byte)
 	Replaced func(topology string)
+	// Publish returns nil when a bucket has a commit that is decided. It may be nil if no topology has a bucket.
+	Publish func(ctx context.Context, topology string, b *fsm.Bucket, number uint64) error
 	// Shunned reports whether a node is being vacated, as of the last call of Cluster.Kept. It may be nil.
 	Shunned func(node string) bool
 	// CopyWithin limits how long a small commit waits for the second node; a large one has state.TimeFor more. 0: 5 s.
@@ -111,6 +113,7 @@ func New(o Options) *Keeper {
 		o.StaleAfter = 30 * time.Second
 	}
 	k := &Keeper{options: o, held: map[string]*held{}, lead: map[string]string{}}
+	_ = os.RemoveAll(k.temporary()) // what a crash has left; the next start tries again
 	k.ctx, k.cancel = context.WithCancel(context.Background())
 	return k
 }
@@ -184,6 +187,15 @@ func (k *Keeper) Commit(ctx context.Context, r *Record) error {
 	// A worker that dies meanwhile must not keep the commit from the second node.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 3*k.copyWithin(r))
 	defer cancel()
+	c := &fsm.Commit{Topology: r.Topology, After: r.After, Number: r.Number, ByHolder: true}
+	if err := k.decide(ctx, h, r, c); err != nil || c.Bucket == nil {
+		return err
+	}
+	return k.options.Publish(ctx, r.Topology, c.Bucket, r.Number) // without h.making, so that replicas can move during an outage
+}
+
+// decide stores a commit on the nodes, adds them to its command, and has that applied.
+func (k *Keeper) decide(ctx context.Context, h *held, r *Record, c *fsm.Commit) error {
 	h.making.Lock()
 	defer h.making.Unlock()
 	if err := k.follows(ctx, h, r); err != nil {
@@ -199,8 +211,8 @@ func (k *Keeper) Commit(ctx context.Context, r *Record) error {
 	if err != nil {
 		return err
 	}
-	r.Stored = stored
-	return k.options.Cluster.Decide(ctx, &fsm.Commit{Topology: r.Topology, After: r.After, Number: r.Number, Nodes: nodes, ByHolder: true})
+	r.Stored, c.Nodes = stored, nodes
+	return k.options.Cluster.Decide(ctx, c)
 }
 
 // follows returns nil if a commit follows the last one that this node has, or is that one.
@@ -307,6 +319,9 @@ func (k *Keeper) Copy(ctx context.Context, topology string, of Selection, found 
 	h.mu.Lock()
 	kept, err := k.settle(ctx, h)
 	h.mu.Unlock()
+	if err == nil && kept.Bucket != nil { // the reader's sinks write what the commit has
+		err = k.options.Publish(ctx, topology, kept.Bucket, kept.Number)
+	}
 	if err != nil {
 		return err
 	}
@@ -355,7 +370,7 @@ func (k *Keeper) settle(ctx context.Context, h *held) (*fsm.Kept, error) {
 		if errors.As(err, new(*fsm.BehindError)) {
 			return nil, ErrNotHere
 		}
-		return &fsm.Kept{Shape: kept.Shape, Number: number, Nodes: []string{k.options.Node}}, err
+		return &fsm.Kept{Shape: kept.Shape, Number: number, Nodes: []string{k.options.Node}, Bucket: kept.Bucket}, err
 	}
 	return nil, ErrNotHere
 }

@@ -104,6 +104,9 @@ func (k *Keeper) Read(ctx context.Context, topology string, of Selection, found 
 
 // absent is the error if no node has the state. It comes last, because problems show the last line.
 func (k *Keeper) absent(topology string, kept *fsm.Kept) error {
+	if kept.Bucket != nil {
+		return fmt.Errorf("the topology waits until %s and a node with its state can be reached", kept.Bucket.URL)
+	}
 	var nodes []string
 	for _, node := range kept.Nodes {
 		nodes = append(nodes, k.options.Cluster.Name(node))

@@ -122,6 +122,9 @@ func (s *Settings) checkNode(wrong *problems) {
 	if u, err := url.Parse(s.OTLP); s.OTLP != "" && (err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "") {
 		wrong.addf("%s is %q: expected the URL of a collector, such as http://127.0.0.1:4318", s.told("otlp"), s.OTLP)
 	}
+	if u, err := url.Parse(s.State); s.State != "" && (err != nil || !strings.HasPrefix(s.State, "s3://") || u.Host == "") {
+		wrong.addf("%s is %q: expected s3://BUCKET/PREFIX", s.told("state"), s.State)
+	}
 	if s.KeepLogsMB < 1 {
 		wrong.addf("%s is %d: expected a number above 0", s.told("keep-logs-mb"), s.KeepLogsMB)
 	}

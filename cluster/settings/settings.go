@@ -15,6 +15,8 @@ type Settings struct {
 	Dev  bool
 	Data string // the folder for the agent's data; "" with Dev: a temporary folder
 
+	State string // the s3:// URL for checkpoints; "": they are only on nodes
+
 	Bind            string // IP:PORT or :PORT for requests and for the communication between agents
 	Gossip          string // IP:PORT or :PORT for gossip by TCP and UDP
 	Advertise       string // HOST:PORT at which others reach Bind

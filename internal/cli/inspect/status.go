@@ -126,6 +126,9 @@ func (g *group) writeStatus(s *api.TopologyStatus) error {
 	if len(s.Replicas) > 0 {
 		_, _ = fmt.Fprintln(g.env.Stdout, "replicas of the state: "+terminal.Escape(replicas(s.Replicas)))
 	}
+	if s.Bucket != "" {
+		_, _ = fmt.Fprintln(g.env.Stdout, "checkpoints in: "+terminal.Escape(s.Bucket))
+	}
 	if len(s.Missing) > 0 {
 		_, _ = fmt.Fprintln(g.env.Stdout, "missing from the counts: workers on "+terminal.Escape(strings.Join(s.Missing, ", "))+", which do not answer")
 	}

@@ -48,10 +48,11 @@ type Mirror struct {
 	ctx     context.Context // ends with Close
 	cancel  context.CancelFunc
 	beside  sync.WaitGroup
-	written atomic.Int64  // when head was last written, in ns since 1970
-	due     chan struct{} // holds one element when the records may need a new base
-	store   *disk.Store   // see TakeStore
-	failure string        // see Fail
+	written atomic.Int64                       // when head was last written, in ns since 1970
+	due     chan struct{}                      // holds one element when the records may need a new base
+	store   *disk.Store                        // see TakeStore
+	copyTo  func(to io.Writer) (uint64, error) // writes a base, and returns its number; nil: from Options.Dir
+	failure string                             // see Fail
 
 	mu       sync.Mutex             // held from the upload of files until head has them
 	mirrored map[string]fs.FileInfo // what head has of each file
@@ -246,7 +247,11 @@ func (m *Mirror) rebase() error {
 	var number uint64
 	copying.Go(func() {
 		var err error
-		number, err = disk.Copy(m.options.Dir, nil, to)
+		if m.copyTo != nil {
+			number, err = m.copyTo(to)
+		} else {
+			number, err = disk.Copy(m.options.Dir, nil, to)
+		}
 		_ = to.CloseWithError(err)
 	})
 	base, err := m.owner.upload(m.ctx, ".base", from, -1)

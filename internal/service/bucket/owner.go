@@ -154,7 +154,7 @@ func (o *owner) commit(ctx context.Context, number uint64, changes []byte, files
 		tail, logs = nil, []object{log}
 	}
 	return o.update(ctx, func(h *head) {
-		if h.setFiles(files); h.Number != number {
+		if h.setFiles(files); h.Number < number {
 			h.Number, h.Tail, h.Logs = number, tail, slices.Concat(h.Logs, logs)
 		}
 	})
@@ -172,7 +172,9 @@ func (h *head) setFiles(files map[string]object) {
 // rebase replaces the logs that a new base contains. The base of a state without checkpoints is its first one.
 func (o *owner) rebase(ctx context.Context, base object, files map[string]object) error {
 	return o.update(ctx, func(h *head) {
-		h.setFiles(files)
+		if h.setFiles(files); h.Base != nil && h.Base.Number > base.Number {
+			return // a later base has overtaken this one
+		}
 		h.Base, h.Number = &base, max(h.Number, base.Number)
 		h.Logs = slices.DeleteFunc(slices.Clone(h.Logs), func(log object) bool { return log.Number <= base.Number })
 	})

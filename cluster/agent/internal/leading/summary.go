@@ -28,6 +28,14 @@ func (l *Loop) Summary(state *fsm.State, t *fsm.Topology) api.TopologyStatus {
 	defer l.mu.Unlock()
 	s.Problems = slices.Clone(l.problems[t.Name])
 	s.Stateful = state.HasCheckpoint(t.ID)
+	if b := state.BucketOf(t.ID); b != nil {
+		s.Bucket = b.URL
+	} else if t.Transition != nil {
+		s.Bucket = t.Transition.Bucket
+	}
+	if why := l.blocked[t.ID+"/bucket"]; why != "" {
+		s.Problems = append(s.Problems, why)
+	}
 	if why := l.blocked[t.Name]; why != "" && t.Transition != nil {
 		s.Problems = append(s.Problems, why)
 	}

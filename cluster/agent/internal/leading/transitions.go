@@ -25,15 +25,20 @@ func (l *Loop) Idle(t *fsm.Topology) bool {
 }
 
 // Blocked shows why the transition of a topology has failed, among its problems; nil: it has not.
-func (l *Loop) Blocked(t *fsm.Topology, why error) {
+func (l *Loop) Blocked(t *fsm.Topology, why error) { l.block(t.Name, why) }
+
+// BucketFails shows why the bucket of a topology can't be used, among its problems; nil: it can.
+func (l *Loop) BucketFails(id string, why error) { l.block(id+"/bucket", why) }
+
+func (l *Loop) block(key string, why error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if why == nil {
-		delete(l.blocked, t.Name)
+		delete(l.blocked, key)
 		return
 	}
 	if l.blocked == nil {
 		l.blocked = map[string]string{}
 	}
-	l.blocked[t.Name] = strings.ReplaceAll(why.Error(), "\n", "; ")
+	l.blocked[key] = strings.ReplaceAll(why.Error(), "\n", "; ")
 }

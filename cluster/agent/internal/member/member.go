@@ -31,6 +31,7 @@ import (
 // Config describes a member. The fields mean the same as in agent.Options, but Data is absolute and Address is not empty.
 type Config struct {
 	Data, Cluster, Name, Version, Address string
+	State                                 string
 	Join                                  []string
 	Bootstrap                             bool
 	Expect                                int

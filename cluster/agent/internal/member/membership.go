@@ -20,6 +20,7 @@ import (
 func (me *Member) meta() gossip.Meta {
 	m := gossip.Meta{
 		Name: me.Name, Address: me.Address, Version: me.Version, Protocol: Protocol, Oldest: oldest, Cluster: me.clusterFile.ID(), Logs: me.logs(),
+		State: me.stateHash(),
 	}
 	if !m.Logs && m.Cluster == "" {
 		m.Expect = me.Expect

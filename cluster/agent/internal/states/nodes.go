@@ -52,7 +52,8 @@ func (n *stateNodes) Others(topology string) []string {
 	var others []string
 	members, _ := n.member.Gossip.Members()
 	for _, m := range members {
-		if m.ID == n.member.ID || m.Status != gossip.Alive || m.Meta.Protocol < fsm.Protocol(&fsm.Commit{}) {
+		if m.ID == n.member.ID || m.Status != gossip.Alive || m.Meta.Protocol < fsm.Protocol(&fsm.Commit{}) ||
+			n.member.State != "" && m.Meta.Protocol < fsm.Protocol(&fsm.SetBucket{}) {
 			continue
 		}
 		others = append(others, m.ID)

@@ -29,24 +29,34 @@ import (
 
 // States connects the keeper of this node with workers, users and the other nodes.
 type States struct {
-	member *member.Member
-	keeper *keeper.Keeper
-	views  *viewTables
+	member  *member.Member
+	keeper  *keeper.Keeper
+	views   *viewTables
+	writers *writers
 }
 
 // New returns the states of a member. builtins and newBuiltin are those of agent.Options. The caller calls Close.
 func New(me *member.Member, builtins gstorm.Builtins, newBuiltin views.Builtin) *States {
 	v := &viewTables{member: me, builtins: builtins, newBuiltin: newBuiltin, open: map[stateID]*viewTable{}}
 	nodes := &stateNodes{member: me}
+	ws := newWriters(me)
+	stored := func(topology string, number uint64, changes []byte) {
+		ws.stored(topology, number, changes)
+		v.stored(topology, number, changes)
+	}
 	v.keeper = keeper.New(keeper.Options{
-		Folder: filepath.Join(me.Data, "state"), Node: me.ID, Cluster: nodes, Logger: me.Log, Stored: v.stored, Replaced: v.replaced,
+		Folder: filepath.Join(me.Data, "state"), Node: me.ID, Cluster: nodes, Logger: me.Log, Stored: stored, Publish: ws.publish, Replaced: v.replaced,
 		Shunned: nodes.isShunned, StaleAfter: pace.Of(staleAfter),
 	})
-	return &States{member: me, keeper: v.keeper, views: v}
+	ws.keeper = v.keeper
+	return &States{member: me, keeper: v.keeper, views: v, writers: ws}
 }
 
 // Close closes the stored states.
-func (st *States) Close() error { return st.keeper.Close() }
+func (st *States) Close() error {
+	st.writers.close()
+	return st.keeper.Close()
+}
 
 // RunViews keeps the views up to date until ctx ends.
 func (st *States) RunViews(ctx context.Context) error { return st.views.run(ctx) }
@@ -62,6 +72,7 @@ func (st *States) Routes() map[string]web.Route {
 		"PUT /v1/internal/state/{id}":      {Role: web.Internal, Handle: st.putCommit},
 		"GET /v1/internal/state/{id}/last": {Role: web.Internal, Handle: st.getLastCommit},
 		"PUT /v1/internal/state/{id}/copy": {Role: web.Internal, Handle: st.putStateCopy},
+		"POST /v1/internal/buckets/{id}":   {Role: web.Internal, Handle: st.writers.postOwn},
 		"POST /v1/internal/replicas/{id}":  {Role: web.Internal, Handle: st.postReplicas},
 	}
 	maps.Copy(all, st.views.viewRoutes())
@@ -93,6 +104,9 @@ func (st *States) postCommit(w http.ResponseWriter, r *http.Request) error {
 	if err := json.NewDecoder(r.Body).Decode(c); err != nil {
 		return &api.Error{Kind: api.Invalid, Message: err.Error()}
 	}
+	if err := st.checkMaker(c); err != nil {
+		return err
+	}
 	err := st.member.Apply("", c)
 	if c.Only && errors.As(err, new(*consensus.OutdatedError)) { // the former holders stay in the log, beside the new ones
 		c.Only = false
@@ -103,6 +117,12 @@ func (st *States) postCommit(w http.ResponseWriter, r *http.Request) error {
 	}
 	if err != nil {
 		return err
+	}
+	if now, _ := st.member.Consensus.State(); now.BucketOf(c.Topology) != nil && c.Number > 0 {
+		if now.Commits[c.Topology].Number != c.Number { // the claim may be for another sequence of checkpoints
+			return &api.Error{Kind: api.Conflict, Message: (&fsm.BehindError{Topology: c.Topology}).Error()}
+		}
+		return web.Answer(w, now.BucketOf(c.Topology))
 	}
 	w.WriteHeader(http.StatusNoContent)
 	return nil
@@ -277,6 +297,15 @@ func (st *States) acceptLoss(w http.ResponseWriter, r *http.Request) error {
 	t, err := state.Topology(r.PathValue("name"))
 	if err != nil {
 		return err
+	}
+	if b := state.BucketOf(t.ID); b != nil {
+		found, err := look(r.Context(), b.URL)
+		if err != nil {
+			return err
+		}
+		if replaces(found, b) {
+			return &fsm.ConflictError{Reason: fmt.Sprintf("nothing is lost: the topology resumes from %s by itself when no node has its state", b.URL)}
+		}
 	}
 	last := uint64(0)
 	if kept := state.Commits[t.ID]; kept != nil {

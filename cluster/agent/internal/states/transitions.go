@@ -23,6 +23,8 @@ type Leader interface {
 	Idle(t *fsm.Topology) bool
 	// Blocked shows why the transition of a topology has failed; nil: it has not.
 	Blocked(t *fsm.Topology, why error)
+	// BucketFails shows why the bucket of the topology with an ID can't be used; nil: it can.
+	BucketFails(id string, why error)
 }
 
 const (
@@ -96,6 +98,9 @@ func (st *States) awaitTransition(ctx context.Context, leader Leader, id string)
 
 // transition carries out the transition of a topology without workers. It may be repeated after a failure at any point.
 func (st *States) transition(ctx context.Context, t *fsm.Topology) error {
+	if err := st.adoptFirst(ctx, t); err != nil {
+		return err
+	}
 	next := t.Transition
 	now, _ := st.member.Consensus.State()
 	if next.Save > 0 && now.HasCheckpoint(t.ID) && now.LeftBy(t.ID, next.Save) == nil {
@@ -106,7 +111,12 @@ func (st *States) transition(ctx context.Context, t *fsm.Topology) error {
 	}
 	restore, err := st.needsSavepoint(ctx, t)
 	if err == nil && restore {
-		err = st.restore(ctx, t)
+		if err = st.own(ctx, t.ID); err == nil {
+			err = st.restore(ctx, t)
+		}
+		if err == nil {
+			err = st.own(ctx, t.ID) // otherwise the loss of this node would undo the restore
+		}
 	}
 	if err != nil {
 		return fmt.Errorf("savepoint %s can't be restored: %w", next.From, err)

@@ -110,6 +110,9 @@ func (ts *Topologies) postTopology(w http.ResponseWriter, r *http.Request) error
 			return err
 		}
 	}
+	if err := ts.states.Adopting(r.Context(), s.Name, &s.Source, &submit.Transition); err != nil {
+		return err
+	}
 	state, _ := ts.member.Consensus.State()
 	submit.At, submit.Version = time.Now().UTC(), state.NextVersion(s.Name)
 	if err := ts.member.Apply(s.By, submit); err != nil {

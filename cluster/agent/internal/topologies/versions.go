@@ -99,6 +99,9 @@ func (ts *Topologies) resubmit(ctx context.Context, state *fsm.State, name strin
 	if err != nil {
 		return err
 	}
+	if err := ts.states.Adopting(ctx, name, source, &next); err != nil {
+		return err
+	}
 	return ts.member.Apply(c.By, &fsm.Submit{
 		Name: name, Source: *source, At: time.Now().UTC(), By: c.By, Status: fsm.Active, Version: state.NextVersion(name), Again: c.To, Transition: next,
 	})
