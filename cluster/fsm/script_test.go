@@ -239,7 +239,7 @@ func TestALargeBackupIsRestoredInParts(t *testing.T) {
 // Data of another version must not be misinterpreted.
 func TestForeignSnapshotsAndCommands(t *testing.T) {
 	for text, want := range map[string]string{
-		`{"gstorm_state":6,"state":{}}`: "has format 6, this gstorm reads 1 to 5",
+		`{"gstorm_state":7,"state":{}}`: "has format 7, this gstorm reads 1 to 6",
 		`{"gstorm_state":1}`:            "has format 1",
 		`{}`:                            "has format 0",
 		`not JSON`:                      "can't be read",

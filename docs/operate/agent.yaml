@@ -11,6 +11,11 @@
 # --data DIR, GSTORM_DATA
 data: /var/lib/gstorm
 
+# Also store the checkpoints of each topology under URL/NAME, s3://BUCKET/PREFIX, so that they outlast all nodes. Must
+# be the same for all agents.
+# --state URL, GSTORM_STATE
+# state: s3://bucket/prefix
+
 # Accept requests at ADDR: IP:PORT, IP, or :PORT for all addresses of the machine. If that is not a loopback address,
 # the agent needs certificates, a gossip key and tokens.
 # --bind ADDR, GSTORM_BIND
