@@ -241,7 +241,7 @@ func (g *group) renderCommand(file cli.Flag) *cli.Command {
 	image := &cli.StringFlag{Name: "image", Value: "gstorm:" + gstorm.Version(), Usage: "`NAME` of the container image, which you have to build"}
 	return command.New(cli.Command{
 		Name: "render", Usage: "write a manifest of the cluster to stdout, or the image and manifest of a topology", ArgsUsage: "k8s|nomad",
-		Description: `The manifests use name, voters, agent and security of the file, and for Nomad also the hosts.`,
+		Description: `The manifests use name, voters, state, agent and security of the file, and for Nomad also the hosts.`,
 		Subcommands: []*cli.Command{
 			command.New(cli.Command{
 				Name: "k8s", Usage: "a manifest for Kubernetes: a Deployment of the topology in FILE, or a StatefulSet of agents", ArgsUsage: "[FILE]",
