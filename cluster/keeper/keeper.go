@@ -1,6 +1,7 @@
 package keeper
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -366,11 +367,12 @@ func (k *Keeper) settle(ctx context.Context, h *held) (*fsm.Kept, error) {
 	case number == kept.Number && !recovered:
 		return kept, nil
 	case number > before && before == kept.Number, recovered && number >= kept.Number:
-		err := k.options.Cluster.Decide(ctx, &fsm.Commit{Topology: h.topology, After: kept.Number, Number: number, Nodes: []string{k.options.Node}, ByHolder: true})
+		c := &fsm.Commit{Topology: h.topology, After: kept.Number, Number: number, Nodes: []string{k.options.Node}, ByHolder: true}
+		err := k.options.Cluster.Decide(ctx, c)
 		if errors.As(err, new(*fsm.BehindError)) {
 			return nil, ErrNotHere
 		}
-		return &fsm.Kept{Shape: kept.Shape, Number: number, Nodes: []string{k.options.Node}, Bucket: kept.Bucket}, err
+		return &fsm.Kept{Shape: kept.Shape, Number: number, Nodes: c.Nodes, Bucket: cmp.Or(c.Bucket, kept.Bucket)}, err
 	}
 	return nil, ErrNotHere
 }
