@@ -34,6 +34,7 @@ type Member struct {
 type Members struct {
 	Cluster string   `json:"cluster"`
 	Members []Member `json:"members"`
+	State   string   `json:"state,omitempty"` // the leader's setting state; "": checkpoints are only on nodes
 }
 
 // Health is what an agent tells everybody about its state.

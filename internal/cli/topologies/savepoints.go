@@ -31,8 +31,11 @@ type origin struct {
 // cluster checks a savepoint of its own when it gets the submission, so that is only done here for a dry run.
 func (g *group) originOf(c *cli.Context, ask *api.Client, k *source.Packed, from string) (*origin, error) {
 	if !c.IsSet("from-savepoint") {
-		if c.Bool("dry-run") {
-			g.warnOfEmptyStart(c.Context, ask, k.Topology.Name)
+		name := k.Topology.Name
+		if m, _ := ask.Members(c.Context); m.State == "" { // the submission reports a cluster that does not answer
+			g.warnOfEmptyStart(c.Context, ask, name)
+		} else if c.Bool("dry-run") {
+			g.env.Note(fmt.Sprintf("gstorm: if %s takes checkpoints, they are in %s/%[1]s, and it resumes from the last one if there is any", name, m.State))
 		}
 		return nil, nil
 	}
@@ -92,8 +95,6 @@ func (g *group) submitFrom(ctx context.Context, ask *api.Client, s api.Submissio
 	if from == nil {
 		if t, err = ask.Submit(ctx, s); err == nil && t.Bucket != "" {
 			g.env.Note(fmt.Sprintf("gstorm: its checkpoints are in %s, and it resumes from the last one if there is any", t.Bucket))
-		} else if err == nil {
-			g.warnOfLeftState(ctx, ask, s.Name)
 		}
 		return t, err
 	}
@@ -137,17 +138,13 @@ func savepointsOf(ctx context.Context, ask *api.Client, name string) ([]api.Save
 
 // warnOfEmptyStart warns if a name that was killed or has failed is about to run without the state that it has left.
 func (g *group) warnOfEmptyStart(ctx context.Context, ask *api.Client, name string) {
-	if t, err := ask.Topology(ctx, name); err != nil || t.End != nil { // otherwise the name is in use
-		g.warnOfLeftState(ctx, ask, name)
-	}
-}
-
-// warnOfLeftState is warnOfEmptyStart for a name that is free, or has just been submitted.
-func (g *group) warnOfLeftState(ctx context.Context, ask *api.Client, name string) {
 	list, _ := savepointsOf(ctx, ask, name) // the submission reports a cluster that does not answer
 	at := slices.IndexFunc(list, func(p api.Savepoint) bool { return p.ID == p.TopologyID })
 	if at < 0 || list[at].Reason == fsm.Reason(fsm.Finished) {
 		return
+	}
+	if t, err := ask.Topology(ctx, name); err == nil && t.End == nil {
+		return // the name is in use
 	}
 	p := &list[at]
 	g.env.Note(fmt.Sprintf("gstorm: warning: %s starts without state, but its sources may have moved on: what the earlier run has consumed is not counted again. "+

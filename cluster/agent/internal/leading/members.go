@@ -170,7 +170,7 @@ func (l *Loop) Members(state *fsm.State) api.Members {
 		}
 	}
 	running, disks := l.running(), l.allDisks(state)
-	m := api.Members{Cluster: l.member.Cluster, Members: slices.DeleteFunc(l.member.Roster(), func(m api.Member) bool {
+	m := api.Members{Cluster: l.member.Cluster, State: l.member.State, Members: slices.DeleteFunc(l.member.Roster(), func(m api.Member) bool {
 		return m.Status != string(gossip.Alive) && state.Nodes[m.ID] == nil // the cluster has removed the node, but gossip still lists it
 	})}
 	known := map[string]bool{}

@@ -161,13 +161,15 @@ func replaces(found bucket.Found, b *fsm.Bucket) bool {
 // if the prefix can't be used. Only the leader can.
 func (st *States) Adopting(ctx context.Context, name string, source *fsm.Source, next **fsm.Transition) error {
 	now, _ := st.member.Consensus.State()
-	p, err := control.Plan(&fsm.Topology{Name: name, Source: *source})
-	if err != nil || !p.Commits() || now.Topologies[name] != nil {
+	url, differs := st.member.BucketFor(name)
+	if url == "" && differs == nil || now.Topologies[name] != nil {
+		return nil
+	}
+	if p, err := control.Plan(&fsm.Topology{Name: name, Source: *source}); err != nil || !p.Commits() {
 		return err
 	}
-	url, err := st.member.BucketFor(name)
-	if err != nil || url == "" {
-		return err
+	if differs != nil {
+		return differs
 	}
 	objects, err := bucket.Open(url)
 	if err == nil {
