@@ -1,5 +1,7 @@
 package fsm
 
+import "github.com/gstorm/gstorm/internal/observe/events"
+
 // Bucket is the prefix that has a copy of a topology's checkpoints. A checkpoint is acknowledged and read only when it is there.
 type Bucket struct {
 	URL   string `json:"url"`
@@ -35,6 +37,20 @@ func (c *SetBucket) apply(s *State) error {
 	}
 	s.putKept(c.Topology, &after)
 	return nil
+}
+
+// bucketEvent returns the event of a command that was applied.
+func (s *State) bucketEvent(c *SetBucket) *events.Event {
+	t, _ := s.ByID(c.Topology)
+	event := &events.Event{Kind: events.Bucket, Topology: t.Name, Message: "its checkpoints are only on nodes"}
+	switch {
+	case c.Bucket == nil:
+	case c.Loaded != nil:
+		event.Message = "its state is loaded from " + c.Bucket.URL
+	default:
+		event.Message = "its checkpoints go to " + c.Bucket.URL
+	}
+	return event
 }
 
 // BucketOf returns the bucket of the topology with an ID, or nil if it has none or has ended.

@@ -80,6 +80,8 @@ func (s *State) eventOf(e *Entry, before subject) *events.Event {
 		return nil
 	case *BeginSavepoint, *CompleteSavepoint, *DeleteSavepoint, *Transitioned:
 		return s.savepointEvent(e, before)
+	case *SetBucket:
+		return s.bucketEvent(c)
 	case *Submit:
 		return &events.Event{Kind: events.Submit, By: by, Topology: c.Name, Message: c.Source.File + asVersion(cmp.Or(c.Again, s.sameAs(c.Name, 1)))}
 	case *SetStatus:

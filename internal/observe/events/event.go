@@ -50,6 +50,7 @@ const (
 	// Decisions of the cluster, and what happens to it.
 	Place         = "place"
 	Autoscale     = "autoscale"
+	Bucket        = "bucket"
 	End           = "end"
 	NodeNew       = "node-new"
 	NodeChanged   = "node-changed"
@@ -84,6 +85,7 @@ var Kinds = []struct{ Name, Meaning string }{
 	{Restore, "a backup was restored"},
 	{Recover, "the cluster continues with one voter, after it had lost the others"},
 	{Autoscale, "autoscaling has changed a number of tasks, or says why it does not"},
+	{Bucket, "a topology has begun or ceased to use a bucket, or was loaded from it"},
 	{Place, "workers were placed or moved"},
 	{End, "a topology has ended or failed"},
 	{NodeNew, "an agent has joined"},
