@@ -36,7 +36,10 @@ streams:
 type bucketRuns struct {
 	*testing.T
 	program, dir, endpoint string
+	store                  http.Handler
 	down                   atomic.Bool
+	readOnly               atomic.Bool // writes are forbidden
+	careless               atomic.Bool // conditions are ignored
 	refused                atomic.Int64
 }
 
@@ -45,18 +48,37 @@ func newBucketRuns(t *testing.T) *bucketRuns {
 	b, backend := &bucketRuns{T: t, program: program, dir: t.TempDir()}, s3mem.New()
 	b.must(err)
 	b.must(backend.CreateBucket("state"))
-	fake := gofakes3.New(backend).Server()
+	b.store = gofakes3.New(backend).Server()
+	b.serve()
+	return b
+}
+
+// route returns another endpoint of the same store, with faults of its own.
+func (b *bucketRuns) route() *bucketRuns {
+	other := &bucketRuns{T: b.T, program: b.program, dir: b.dir, store: b.store}
+	other.serve()
+	return other
+}
+
+func (b *bucketRuns) serve() {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if b.down.Load() {
 			b.refused.Add(1)
 			w.WriteHeader(http.StatusServiceUnavailable)
 			return
 		}
-		fake.ServeHTTP(w, r)
+		if b.readOnly.Load() && r.Method != http.MethodGet && r.Method != http.MethodHead {
+			http.Error(w, "<Error><Code>AccessDenied</Code><Message>Access Denied</Message></Error>", http.StatusForbidden)
+			return
+		}
+		if b.careless.Load() {
+			r.Header.Del("If-Match")
+			r.Header.Del("If-None-Match")
+		}
+		b.store.ServeHTTP(w, r)
 	}))
-	t.Cleanup(server.Close)
+	b.Cleanup(server.Close)
 	b.endpoint = server.URL
-	return b
 }
 
 func (b *bucketRuns) must(err error) {

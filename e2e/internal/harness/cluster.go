@@ -89,6 +89,7 @@ type Cluster struct {
 type Agent struct {
 	Data, Address, Gossip string
 	More                  []string // flags
+	Env                   []string // beside the test's own
 	Cmd                   *exec.Cmd
 	Log                   bytes.Buffer
 }
@@ -156,8 +157,9 @@ func (c *Cluster) Start(i int) {
 	}
 	a.Cmd.Args = append(a.Cmd.Args, a.More...)
 	a.Cmd.Stderr = &a.Log
+	a.Cmd.Env = append(os.Environ(), a.Env...)
 	if _, measures := c.TB.(*testing.B); !measures {
-		a.Cmd.Env = append(os.Environ(), pace.Variable+"=0.25")
+		a.Cmd.Env = append(a.Cmd.Env, pace.Variable+"=0.25")
 	}
 	if err := a.Cmd.Start(); err != nil {
 		c.Fatal(err)
