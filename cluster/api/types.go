@@ -34,6 +34,7 @@ type Member struct {
 type Members struct {
 	Cluster string   `json:"cluster"`
 	Members []Member `json:"members"`
+	State   string   `json:"state,omitempty"` // the leader's setting state; "": checkpoints are only on nodes
 }
 
 // Health is what an agent tells everybody about its state.
@@ -159,6 +160,7 @@ type Topology struct {
 	Problems   []string   `json:"problems,omitempty"`
 	End        *End       `json:"end,omitempty"`      // set if it has ended
 	Stateful   bool       `json:"stateful,omitempty"` // it runs, and has a checkpoint
+	Bucket     string     `json:"bucket,omitempty"`   // the URL of its checkpoints; "": they are only on nodes
 	Warnings   []string   `json:"warnings,omitempty"` // about the state of its savepoint; only in the answer to a submission
 }
 

@@ -29,10 +29,14 @@ type origin struct {
 
 // originOf returns the savepoint that a submission starts from, or nil if it starts without state. It checks a file completely; the
 // cluster checks a savepoint of its own when it gets the submission, so that is only done here for a dry run.
-func (g *group) originOf(c *cli.Context, ask *api.Client, k *source.Packed) (*origin, error) {
-	from := c.String("from-savepoint")
+func (g *group) originOf(c *cli.Context, ask *api.Client, k *source.Packed, from string) (*origin, error) {
 	if !c.IsSet("from-savepoint") {
-		g.warnOfEmptyStart(c.Context, ask, k.Topology.Name)
+		name := k.Topology.Name
+		if m, _ := ask.Members(c.Context); m.State == "" { // the submission reports a cluster that does not answer
+			g.warnOfEmptyStart(c.Context, ask, name)
+		} else if c.Bool("dry-run") {
+			g.env.Note(fmt.Sprintf("gstorm: if %s takes checkpoints, they are in %s/%[1]s, and it resumes from the last one if there is any", name, m.State))
+		}
 		return nil, nil
 	}
 	if from == "" {
@@ -89,7 +93,10 @@ func (g *group) tellOrigin(from *origin, warnings []string) {
 // submitFrom submits a topology that starts from a savepoint, which may be nil.
 func (g *group) submitFrom(ctx context.Context, ask *api.Client, s api.Submission, from *origin) (t api.Topology, err error) {
 	if from == nil {
-		return ask.Submit(ctx, s)
+		if t, err = ask.Submit(ctx, s); err == nil && t.Bucket != "" {
+			g.env.Note(fmt.Sprintf("gstorm: its checkpoints are in %s, and it resumes from the last one if there is any", t.Bucket))
+		}
+		return t, err
 	}
 	if s.Savepoint = from.ID; from.file != nil {
 		if s.Savepoint, err = upload(ctx, ask, from); err != nil {

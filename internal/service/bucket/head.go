@@ -41,6 +41,8 @@ type head struct {
 	Runs   int      `json:"runs,omitempty"`   // the number of its Peers.Hosts
 	Next   *Contact `json:"next,omitempty"`   // written by a run that gathers its revision. Other runs than the owner write nothing else
 
+	Cluster *clusterClaim `json:"cluster,omitempty"` // see Writer
+
 	Number uint64            `json:"checkpoint"` // the last one; 0: there is none
 	Base   *object           `json:"base,omitempty"`
 	Logs   []object          `json:"logs,omitempty"` // in order; the first may begin with records that the base has too

@@ -55,6 +55,8 @@ type Mirror struct {
 	expected int           // see Expected
 	unsure   bool          // the last Commit has failed
 
+	copyTo func(to io.Writer) (uint64, error) // writes a base, and returns its number; nil: from Options.Dir
+
 	mu       sync.Mutex             // held from the upload of files until head has them
 	mirrored map[string]fs.FileInfo // what head has of each file
 }
@@ -252,7 +254,11 @@ func (m *Mirror) rebase() error {
 	var number uint64
 	copying.Go(func() {
 		var err error
-		number, err = disk.Copy(m.options.Dir, nil, to)
+		if m.copyTo != nil {
+			number, err = m.copyTo(to)
+		} else {
+			number, err = disk.Copy(m.options.Dir, nil, to)
+		}
 		_ = to.CloseWithError(err)
 	})
 	base, err := m.owner.upload(m.ctx, ".base", from, -1)
