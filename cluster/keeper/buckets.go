@@ -1,11 +1,13 @@
 package keeper
 
 import (
+	"context"
 	"errors"
 	"io"
 	"os"
 	"path/filepath"
 
+	"github.com/gstorm/gstorm/cluster/fsm"
 	"github.com/gstorm/gstorm/state"
 	"github.com/gstorm/gstorm/state/disk"
 )
@@ -25,6 +27,35 @@ func (k *Keeper) Export(topology string, number uint64, name string, as uint64, 
 		}
 		return disk.View(dir, func(_ string, _ uint64, each func(func(*state.Change) error) error) error {
 			return disk.WriteCopy(to, name, as, each)
+		})
+	})
+}
+
+// copyPublished is Copy for a topology with a bucket. That gets the commit first, because the reader's sinks write what the commit has.
+func (k *Keeper) copyPublished(ctx context.Context, h *held, kept *fsm.Kept, of Selection, found func(number uint64), to io.Writer) error {
+	return disk.View(h.dir, func(name string, number uint64, each func(func(*state.Change) error) error) (err error) {
+		if number != kept.Number { // a later commit has come meanwhile
+			h.mu.Lock()
+			kept, err = k.settle(ctx, h)
+			h.mu.Unlock()
+		}
+		if err == nil && kept.Number < number {
+			err = ErrNotHere
+		}
+		if err == nil && kept.Bucket != nil {
+			err = k.options.Publish(ctx, h.topology, kept.Bucket, kept.Number)
+		}
+		if err != nil {
+			return err
+		}
+		found(number)
+		return disk.WriteCopy(to, name, number, func(f func(*state.Change) error) error {
+			return each(func(c *state.Change) error {
+				if of.Has != nil && !of.Has(c) {
+					return nil
+				}
+				return f(c)
+			})
 		})
 	})
 }

@@ -320,11 +320,11 @@ func (k *Keeper) Copy(ctx context.Context, topology string, of Selection, found 
 	h.mu.Lock()
 	kept, err := k.settle(ctx, h)
 	h.mu.Unlock()
-	if err == nil && kept.Bucket != nil { // the reader's sinks write what the commit has
-		err = k.options.Publish(ctx, topology, kept.Bucket, kept.Number)
-	}
 	if err != nil {
 		return err
+	}
+	if kept.Bucket != nil {
+		return k.copyPublished(ctx, h, kept, of, found, to)
 	}
 	found(kept.Number)
 	_, err = disk.Copy(h.dir, of.Has, to)

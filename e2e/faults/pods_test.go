@@ -111,6 +111,12 @@ func TestRunsShareTheTasks(t *testing.T) {
 		t.Errorf("the health of a member is %d %s", status, body)
 	}
 
+	ask := func(args ...string) string { return s.says(append(args, "--run", c.address, "--token", "secret")...) }
+	if got := ask("dead-letters", "counts", "replay", "--all"); !strings.Contains(got, "12") {
+		t.Errorf("the replay of all dead letters says: %s", got)
+	}
+	harness.WaitFor(t, func() bool { return strings.Count(strings.ReplaceAll(ask("dead-letters", "counts", "--json"), " ", ""), `"replays":1`) == 12 })
+
 	s.must(b.Process.Kill())
 	s.divided(a, 2)
 	s.must(c.Process.Signal(syscall.SIGSTOP))

@@ -72,7 +72,7 @@ func TestTheAutoscalerOfTheManual(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "autoscaler.yaml")
 	l.check(os.WriteFile(file, []byte(fmt.Sprintf(adapterManifest, strings.ToLower(t.Name()), ip, port)+strings.NewReplacer("orders", "ledger", "300", "10").Replace(string(example))), 0o600))
 	l.kubectl("apply", "-f", file)
-	defer l.kubectl("delete", "-f", file)
+	defer l.kubectl("delete", "--ignore-not-found", "-f", file)
 	replicas := func() string { return l.kubectl("get", "deployment/ledger", "-o", "jsonpath={.spec.replicas}") }
 
 	l.step("half a core of work", 1, func() {

@@ -118,7 +118,7 @@ func (r *runner) observe(e *Execution) bool {
 	p.Active = e.active.Load() && (r.remote == nil || !r.remote.standby.onTrial.Load())
 	processors, workers := r.resources()
 	d := r.scaling.scaler.Observe(autoscale.Observation{At: time.Now(), Plan: &p, Snapshot: &snapshot, Processors: processors, Workers: workers})
-	e.worker.Want(&stats.Wanted{Tasks: d.Tasks, Workers: d.Workers})
+	e.wanted.Store(&stats.Wanted{Tasks: d.Tasks, Workers: d.Workers})
 	for _, refusal := range d.Refusals {
 		r.options.say("autoscaling: " + refusal.String())
 	}

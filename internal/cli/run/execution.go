@@ -42,8 +42,9 @@ type Execution struct {
 	wasCut bool  // the run was cut on purpose; set by Run
 	driver error // the failure of the file's code after submission; set by drive, read when that has returned
 
-	file   string      // to show
-	active atomic.Bool // the spouts may emit
+	file   string                       // to show
+	active atomic.Bool                  // the spouts may emit
+	wanted atomic.Pointer[stats.Wanted] // by autoscaling; nil: it is off
 
 	mu       sync.Mutex  // guards all below
 	kill     *time.Timer // cuts the run when the wait of a kill is over; nil: none
@@ -118,7 +119,11 @@ func New(l *launch.Loaded, o ExecutionOptions) (*Execution, error) {
 }
 
 // Snapshot returns the counts. It may be called at any time, also after the end.
-func (e *Execution) Snapshot() stats.Snapshot { return e.tasks.Snapshot() }
+func (e *Execution) Snapshot() stats.Snapshot {
+	s := e.tasks.Snapshot()
+	s.Wanted = e.wanted.Load()
+	return s
+}
 
 // adopt makes the worker start further tasks from files that were loaded after a change. The Execution then owns l.
 func (e *Execution) adopt(l *launch.Loaded) error {

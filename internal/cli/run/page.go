@@ -243,7 +243,7 @@ func (p *page) Counts(context.Context, *monitor.Topology) (stats.Snapshot, []mon
 	if e == nil {
 		return stats.Snapshot{}, nil, nil
 	}
-	s := e.tasks.Snapshot()
+	s := e.Snapshot()
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if e == p.shown && !p.ended {
@@ -258,7 +258,7 @@ func (p *page) metrics(context.Context) ([]exposition.Topology, error) {
 	if e == nil {
 		return nil, nil
 	}
-	return []exposition.Topology{{Stats: e.tasks.Snapshot()}}, nil
+	return []exposition.Topology{{Stats: e.Snapshot()}}, nil
 }
 
 // Change implements monitor.Source.

@@ -18,7 +18,6 @@ import (
 	"github.com/gstorm/gstorm/internal/load/plan"
 	"github.com/gstorm/gstorm/internal/load/secrets"
 	"github.com/gstorm/gstorm/internal/observe/loglevel"
-	"github.com/gstorm/gstorm/internal/observe/stats"
 	"github.com/gstorm/gstorm/internal/service/deadletters"
 	"github.com/gstorm/gstorm/internal/service/standing"
 	"github.com/gstorm/gstorm/internal/sys/gcfloor"
@@ -63,7 +62,6 @@ type Worker struct {
 	Letters *deadletters.List // nil: none
 
 	launches atomic.Pointer[map[string]adapters.Launch]
-	wanted   atomic.Pointer[stats.Wanted]
 }
 
 // InvalidError says that a topology can't run as it is configured, for example because a secret is missing. Mistakes that validation

@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"io"
 	"log/slog"
 	"sync"
 	"time"
@@ -158,7 +159,10 @@ func (l *link) work(ctx context.Context, s *stream) {
 		last.Error = err.Error()
 	}
 	last.Fatal = err != nil && !errors.Is(err, host.ErrCut) && !errors.Is(err, host.ErrAnew) && !last.drained
-	_ = s.send(last) // otherwise the leader has aborted the round
+	if s.send(last) == nil { // otherwise the leader has aborted the round
+		_ = s.conn.SetReadDeadline(time.Now().Add(answerWithin))
+		_, _ = io.Copy(io.Discard, s.conn) // until the leader has the status, which is lost if the run ends before
+	}
 	switch {
 	case last.Fatal:
 		l.quit(err)

@@ -165,10 +165,11 @@ func (r *Round) command(w *remote, o order) {
 
 // listenTo takes the statuses of a member, and aborts the round if its worker fails.
 func (r *Round) listenTo(w *remote) {
+	defer w.stream.close()
 	for {
 		var s status
-		if w.stream.receive(&s) != nil {
-			s = status{Over: true, Error: "its connection has ended"}
+		if err := w.stream.receive(&s); err != nil {
+			s = status{Over: true, Error: "its connection has ended: " + err.Error()}
 		}
 		r.change(func() {
 			if s.Part == nil {
@@ -310,7 +311,7 @@ func (r *Round) Snapshot() stats.Snapshot {
 		}
 	})
 	sum, _ := statistics.Sum(parts)
-	sum.State, sum.Reason, sum.DeadLetters, sum.Wanted = own.State, own.Reason, own.DeadLetters, own.Wanted
+	sum.State, sum.Reason, sum.DeadLetters = own.State, own.Reason, own.DeadLetters
 	if !begun && own.State == stats.Running {
 		sum.State, sum.Reason = stats.Starting, "waiting for the other pods"
 	}
