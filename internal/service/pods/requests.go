@@ -114,7 +114,8 @@ func (r *Round) Tap(ctx context.Context, request stats.TapRequest, match func(*g
 		return nil, err
 	}
 	all := make(chan stats.TapLine)
-	pass := func(line stats.TapLine) {
+	pass := func(line stats.TapLine, node string, worker int) {
+		line.Node, line.Worker = node, worker
 		select {
 		case all <- line:
 		case <-ctx.Done():
@@ -123,13 +124,13 @@ func (r *Round) Tap(ctx context.Context, request stats.TapRequest, match func(*g
 	var tapping sync.WaitGroup
 	tapping.Go(func() {
 		for line := range own {
-			pass(line)
+			pass(line, r.pod.options.Host, 1)
 		}
 	})
-	for _, w := range r.others {
+	for i, w := range r.others {
 		tapping.Go(func() {
-			if err := w.tap(ctx, request, pass); err != nil && ctx.Err() == nil {
-				pass(stats.TapLine{Problem: fmt.Sprintf("pod %s: %v", w.name, err)})
+			if err := w.tap(ctx, request, func(line stats.TapLine) { pass(line, w.name, i+2) }); err != nil && ctx.Err() == nil {
+				pass(stats.TapLine{Problem: err.Error()}, w.name, i+2)
 			}
 		})
 	}
