@@ -92,7 +92,7 @@ func (w *Worker) Run(ctx context.Context) error {
 		owned.Go(func() { w.watchLevels(ctx) })
 	}
 	if w.supervise(ctx, spouts) {
-		w.share.flush(ctx)
+		w.share.finish(ctx)
 		cancel(errDone)
 	}
 	<-ctx.Done()

@@ -31,6 +31,9 @@ type Share struct {
 	// Stranger is called when a worker connects that SetPeers has not named, so that the caller can ask for the current peers. It
 	// must not block.
 	Stranger func()
+	// Flushed is called at a graceful end, when the other workers have confirmed all that this one has sent. The worker confirms what they send
+	// until it returns, which it must do when ctx ends. It may be nil.
+	Flushed func(ctx context.Context)
 }
 
 // Progress is how far a worker with a Share has got.
@@ -221,6 +224,15 @@ func (s *share) flush(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		}
+	}
+}
+
+// finish is the last flush.
+func (s *share) finish(ctx context.Context) {
+	if s.flush(ctx); s != nil && s.options.Flushed != nil {
+		ctx, cancel := context.WithTimeout(ctx, flushLimit)
+		defer cancel()
+		s.options.Flushed(ctx)
 	}
 }
 

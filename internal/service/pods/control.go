@@ -52,10 +52,11 @@ func (o *order) plan() (*plan.Plan, error) {
 	return p, nil
 }
 
-func (o *order) share(listener net.Listener, config *tls.Config) *host.Share {
+func (o *order) share(listener net.Listener, config *tls.Config, c *controls) *host.Share {
 	self := o.Peers[o.Worker-1]
 	return &host.Share{
 		Tasks: self.Tasks, Topology: o.Round, Shape: 1, Self: self, Listener: tls.NewListener(listener, config), Dial: dialer(config), Stranger: func() {},
+		Flushed: c.awaitFlushed,
 	}
 }
 
@@ -65,6 +66,7 @@ type control struct {
 	Active bool
 	Drain  *drain // nil: the round continues
 	Ended  int    // see host.Worker.EndStage
+	Close  bool   // all workers have flushed
 
 	Levels  []loglevel.Level
 	Queries []standing.Query
@@ -88,9 +90,15 @@ func (c *control) configure(t Tasks, letters *sharedLetters) {
 	letters.version.Store(c.Letters + 1)
 }
 
+// progress is how far a worker has got.
+type progress struct {
+	host.Progress
+	Flushed bool // see host.Share
+}
+
 // status is what a member reports of its worker.
 type status struct {
-	Progress host.Progress
+	Progress progress
 	Part     *statistics.Part // nil: only the progress has changed
 	Traces   []stats.TraceEvent
 
@@ -104,7 +112,14 @@ type status struct {
 // controls has the latest control.
 type controls struct {
 	monitor
-	latest control
+	latest  control
+	flushed bool // the worker of this pod has
+}
+
+// awaitFlushed keeps a worker's links open until all workers have flushed. Otherwise the last one would wait for confirmations that never come.
+func (c *controls) awaitFlushed(ctx context.Context) {
+	c.change(func() { c.flushed = true })
+	c.await(ctx, func() bool { return c.latest.Close })
 }
 
 func (c *controls) set(next control) { c.change(func() { c.latest = next }) }
@@ -115,21 +130,23 @@ func (c *controls) get() (latest control) {
 }
 
 // follow applies the controls to a worker until ctx ends. It calls report when the worker's progress changes, and with due every reportEvery.
-func (c *controls) follow(ctx context.Context, w *host.Worker, report func(p host.Progress, due bool)) {
+func (c *controls) follow(ctx context.Context, w *host.Worker, report func(p progress, due bool)) {
 	every := time.NewTicker(reportEvery)
 	defer every.Stop()
 	w.AllowCarrying(true)
-	applied, told := control{Active: w.Plan().Active}, host.Progress{}
+	applied, told := control{Active: w.Plan().Active}, progress{}
 	for due := true; ; {
 		var next control
-		changed := c.look(func() { next = c.latest })
+		var now progress
+		changed := c.look(func() { next, now.Flushed = c.latest, c.flushed })
 		next.apply(w, &applied)
 		applied = next
-		progress, moved := w.Progress()
-		if due = due || progress.Ready != told.Ready; due || progress != told {
-			report(progress, due)
+		var moved <-chan struct{}
+		now.Progress, moved = w.Progress()
+		if due = due || now.Ready != told.Ready; due || now != told {
+			report(now, due)
 		}
-		told, due = progress, false
+		told, due = now, false
 		select {
 		case <-ctx.Done():
 			return

@@ -191,8 +191,8 @@ func (l *link) runOrder(ctx context.Context, s *stream) (last status, err error)
 		cut()
 		_ = s.conn.SetReadDeadline(time.Unix(1, 0))
 	}()
-	t := Tasks{Share: o.share(listener, l.config), Levels: &loglevel.Levels{}, Queries: &standing.Registry{}}
 	wanted, letters := &controls{}, &sharedLetters{ctx: ctx, session: l.session}
+	t := Tasks{Share: o.share(listener, l.config, wanted), Levels: &loglevel.Levels{}, Queries: &standing.Registry{}}
 	o.Control.configure(t, letters)
 	wanted.set(o.Control)
 	beside.Go(func() {
@@ -225,12 +225,12 @@ func (l *link) runOrder(ctx context.Context, s *stream) (last status, err error)
 	following, stop := context.WithCancel(ctx)
 	var reporting sync.WaitGroup
 	reporting.Go(func() {
-		wanted.follow(following, w, func(p host.Progress, due bool) {
-			next := status{Progress: p}
+		wanted.follow(following, w, func(p progress, due bool) {
+			var next status
 			if due {
 				next = statusOf(w)
 			}
-			if s.send(next) != nil {
+			if next.Progress = p; s.send(next) != nil {
 				cut()
 			}
 		})
@@ -239,14 +239,15 @@ func (l *link) runOrder(ctx context.Context, s *stream) (last status, err error)
 	stop()
 	reporting.Wait()
 	last = statusOf(w)
+	last.Progress.Progress, _ = w.Progress()
+	last.Progress.Flushed = true
 	last.drained = wanted.get().Drain != nil && !errors.As(err, new(*host.FailedError))
 	return last, err
 }
 
 func statusOf(w *host.Worker) status {
-	progress, _ := w.Progress()
 	part, _ := statistics.PartOf(w.Snapshot(), w.Latencies()) // the counts are complete without the latencies
-	return status{Progress: progress, Part: &part, Traces: w.TakeTraces()}
+	return status{Part: &part, Traces: w.TakeTraces()}
 }
 
 // catchUp waits until the copy of the state has a checkpoint.

@@ -68,9 +68,9 @@ type Round struct {
 	owned  sync.WaitGroup
 	own    *host.Worker // see Adopt
 
-	controls               // its monitor guards all below, and the reports of the others
-	patient  bool          // see AwaitTuples
-	progress host.Progress // of own
+	controls          // its monitor guards all below, and the reports of the others
+	patient  bool     // see AwaitTuples
+	progress progress // of own
 }
 
 // remote is the worker of a member.
@@ -121,7 +121,7 @@ func (p *Pod) Divide(job Job) (*Round, error) {
 	for i, address := range slices.Concat([]string{listener.Addr().String()}, addresses[:len(r.others)]) {
 		o.Peers = append(o.Peers, transfer.Peer{Worker: i + 1, Life: o.Round, Address: address, Tasks: shares[i]})
 	}
-	r.peers, r.Share = o.Peers, o.share(listener, p.tls)
+	r.peers, r.Share = o.Peers, o.share(listener, p.tls, &r.controls)
 	for i, w := range r.others {
 		theirs := o
 		theirs.Worker = i + 2
@@ -198,9 +198,10 @@ func (r *Round) advance() {
 	for _, w := range r.others {
 		p := &w.last.Progress
 		all.Ready, all.Finished, all.Ended = all.Ready && p.Ready, all.Finished && p.Finished, min(all.Ended, p.Ended)
+		all.Flushed = all.Flushed && p.Flushed
 	}
 	c := &r.latest
-	c.Begin, c.Ended = c.Begin || all.Ready, max(c.Ended, all.Ended)
+	c.Begin, c.Ended, c.Close = c.Begin || all.Ready, max(c.Ended, all.Ended), all.Flushed
 	if all.Ready && all.Finished && c.Drain == nil {
 		c.Drain = &drain{Reason: "all spouts have finished", Finished: true}
 	}
@@ -224,7 +225,7 @@ func (r *Round) Adopt(own *host.Worker) {
 func (r *Round) Run(ctx context.Context) error {
 	defer context.AfterFunc(ctx, func() { r.abort(context.Canceled) })()
 	r.owned.Go(func() {
-		r.follow(r.ctx, r.own, func(p host.Progress, _ bool) { r.change(func() { r.progress = p; r.advance() }) })
+		r.follow(r.ctx, r.own, func(p progress, _ bool) { r.change(func() { r.progress = p; r.advance() }) })
 	})
 	r.owned.Go(r.share)
 	err := r.own.Run(r.ctx)
