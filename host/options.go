@@ -64,7 +64,9 @@ type Options struct {
 	// Starter starts the children; nil: real processes. Tests set doubles.
 	Starter Starter
 	// Letters stores dead letters; nil: there are none, and spouts are told of every failure.
-	Letters deadletters.Store
+	Letters *deadletters.List
+	// SharedLetters is used if Letters is nil: the list is that of another worker.
+	SharedLetters deadletters.Store
 	// Commits keeps the state of the topology; nil: state lasts as long as the worker.
 	Commits Commits
 	// Share is the part of the topology that this worker runs; nil: all of it.

@@ -58,8 +58,11 @@ func New(o Options) (*Worker, error) {
 	w := &Worker{options: o, runs: make([]func(context.Context) error, n), children: make([]*process.Child, n), over: make(chan struct{})}
 	w.env = &task.Env{
 		Plan: o.Plan, Log: log, Reports: report.NewLog(log, o.Plan, o.Secrets), Drain: drain.New(o.drainLimit(), o.Commits != nil), Started: time.Now(),
-		Seed: o.Seed, Starter: o.Starter, Launch: o.Launch, Secrets: o.Secrets, Queries: o.Queries, Letters: o.Letters,
+		Seed: o.Seed, Starter: o.Starter, Launch: o.Launch, Secrets: o.Secrets, Queries: o.Queries, Letters: o.SharedLetters,
 		Tasks: make([]*task.Task, n), Trackers: make([]*tree.Tracker, n), AllReady: make(chan struct{}), OnReady: w.begin, SpoutWaiting: make(chan struct{}, 1),
+	}
+	if o.Letters != nil {
+		w.env.Letters = o.Letters
 	}
 	if o.DrainLimit > 0 {
 		w.AwaitTuples()

@@ -88,10 +88,6 @@ func New(ctx context.Context, l *Loaded, p *plan.Plan, o Options) (*Worker, erro
 			o.Logger.Warn("dead letters can't be stored", "error", err)
 		}
 	}
-	letters := o.SharedLetters
-	if w.Letters != nil {
-		letters = w.Letters
-	}
 	var commits host.Commits
 	if o.State != nil {
 		if commits, err = o.State(p.Topology); err != nil {
@@ -106,7 +102,7 @@ func New(ctx context.Context, l *Loaded, p *plan.Plan, o Options) (*Worker, erro
 		return nil, &InvalidError{err}
 	}
 	w.Worker, err = host.New(host.Options{
-		Plan: p, Logger: o.Logger, Levels: o.Levels, Queries: o.Queries, Secrets: w.Secrets, Letters: letters, Commits: commits, Traces: o.Traces,
+		Plan: p, Logger: o.Logger, Levels: o.Levels, Queries: o.Queries, Secrets: w.Secrets, Letters: w.Letters, SharedLetters: o.SharedLetters, Commits: commits, Traces: o.Traces,
 		Launch: w.launch, Builtin: l.builtins.New, Libraries: libraries(), Print: o.Print, Observe: o.Observe,
 		Guard: guard, Threads: o.Dedicated, Hold: o.Hold, Share: o.Share, DrainLimit: o.DrainLimit, HowToCut: o.HowToCut,
 	})
