@@ -69,7 +69,7 @@ const description = `{"gstorm":1,"name":"wide","config":{"gstorm.commit.secs":1}
 
 // BenchmarkCheckpoints runs many pods in one process, with real connections: n pods need 2n² file descriptors. An iteration is a checkpoint.
 func BenchmarkCheckpoints(b *testing.B) {
-	for _, n := range []int{2, 20, 50, 80} {
+	for _, n := range []int{2, 20, 50} {
 		b.Run(fmt.Sprint("pods=", n), func(b *testing.B) { checkpoints(b, n) })
 	}
 }
