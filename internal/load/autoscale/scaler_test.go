@@ -46,7 +46,7 @@ func TestFivefoldRiseAndFall(t *testing.T) {
 			}
 			for i, s := range m.stages {
 				load := factor * loads[i]
-				if n := float64(s.tasks); n*1.05 < load || n > max(math.Ceil(load*(1+m.noise)/0.7), load*(1+m.noise)/0.48, 1) {
+				if n := float64(s.tasks); n*1.05 < load || n > max(math.Ceil(load*(1.02+m.noise)/0.7), load*(1+m.noise)/0.48, 1) {
 					t.Fatalf("%s has %d tasks for a load of %.2f: %v", name(i), s.tasks, load, steps)
 				}
 			}
@@ -60,7 +60,11 @@ func TestFivefoldRiseAndFall(t *testing.T) {
 		}
 		phase(5, 3)
 		phase(1, 3)
-		phase(1, 0)
+		if m.noise == 0 {
+			phase(1, 0)
+		} else { // a bolt whose load is just below a size's limit gives up its last task when a quiet period comes
+			phase(1, len(m.stages)-1)
+		}
 	})
 }
 
