@@ -115,7 +115,9 @@ func TestRunsShareTheTasks(t *testing.T) {
 	if got := ask("dead-letters", "counts", "replay", "--all"); !strings.Contains(got, "12") {
 		t.Errorf("the replay of all dead letters says: %s", got)
 	}
-	harness.WaitFor(t, func() bool { return strings.Count(strings.ReplaceAll(ask("dead-letters", "counts", "--json"), " ", ""), `"replays":1`) == 12 })
+	harness.WaitFor(t, func() bool {
+		return strings.Count(strings.ReplaceAll(ask("dead-letters", "counts", "--json"), " ", ""), `"replays":1`) == 12
+	})
 
 	s.must(b.Process.Kill())
 	s.divided(a, 2)
