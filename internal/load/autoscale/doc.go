@@ -7,5 +7,5 @@
 // and it is right for all components at once, also for those that a bottleneck starves or blocks. A component gets load / 0.7 tasks.
 //
 // A caller asks On whether a plan is scaled at all, and passes an Observation to a Scaler at every Interval. It applies the changes of a
-// Decision by restarting the topology from a checkpoint, and goes on with the same Scaler and the new plan.
+// Decision by restarting the topology from a checkpoint, and continues with the same Scaler and the new plan.
 package autoscale

@@ -98,7 +98,7 @@ func (c counters) useful(calls int) float64 {
 	if calls > 1 { // it is busy from the first call on
 		worked = min(worked, c.latency/float64(calls))
 	}
-	return max(worked, min(c.cpu, c.busy), 0) // a process goes on working while its earlier emits are blocked
+	return max(worked, min(c.cpu, c.busy), 0) // a process keeps working while its earlier emits are blocked
 }
 
 // unread returns how many messages a spout's source has that the task has not emitted. known is false if it does not report that.

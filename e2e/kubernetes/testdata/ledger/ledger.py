@@ -25,7 +25,7 @@ class Book(Bolt):
         import six  # noqa: F401 (only the image has it)
 
         if FAULT == "crash":
-            os._exit(3)  # a crash without an error report
+            os._exit(3)  # the fault "crash": the trial must notice a process that dies without an exception
 
     def process(self, id, account, amount, at):
         if FAULT == "raise":
