@@ -5,6 +5,7 @@ import (
 
 	"github.com/gstorm/gstorm/cluster/diff"
 	"github.com/gstorm/gstorm/cluster/fsm"
+	"github.com/gstorm/gstorm/cluster/schedule"
 	"github.com/gstorm/gstorm/cluster/statistics"
 	"github.com/gstorm/gstorm/internal/observe/stats"
 	"github.com/gstorm/gstorm/internal/observe/timeseries"
@@ -29,6 +30,9 @@ type Member struct {
 	// Disk is the disk with the agent's data folder.
 	Disk diskspace.Disk `json:"disk,omitzero"`
 }
+
+// NoVote is the tag of agents that the leader never chooses as voters, such as those on spot instances.
+const NoVote = "gstorm.no-vote"
 
 // Members are a cluster's agents.
 type Members struct {
@@ -162,6 +166,8 @@ type Topology struct {
 	Stateful   bool       `json:"stateful,omitempty"` // it runs, and has a checkpoint
 	Bucket     string     `json:"bucket,omitempty"`   // the URL of its checkpoints; "": they are only on nodes
 	Warnings   []string   `json:"warnings,omitempty"` // about the state of its savepoint; only in the answer to a submission
+	// Lack is the capacity that it waits for; nil: none.
+	Lack *schedule.Lack `json:"lack,omitempty"`
 }
 
 // Ended is the status of a topology that has ended.

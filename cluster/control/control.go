@@ -36,7 +36,8 @@ type StartProblems struct {
 // Decision is what has to be done, and which problems prevent more.
 type Decision struct {
 	Commands []fsm.Command
-	Problems map[string][]string // by topology
+	Problems map[string][]string       // by topology
+	Lacks    map[string]*schedule.Lack // by topology; only of those that wait for capacity
 }
 
 // Control makes decisions. It caches plans and its last decision to save work: a new Control decides the same.
@@ -87,7 +88,7 @@ func (c *Control) Preview(v View, name string) (place *fsm.Place, problems []str
 }
 
 func (c *Control) decide(v View) Decision {
-	d := Decision{Problems: map[string][]string{}}
+	d := Decision{Problems: map[string][]string{}, Lacks: map[string]*schedule.Lack{}}
 	var demands []schedule.Topology
 	var placing []*fsm.Topology // parallel to demands; nil: the topology keeps its placement
 	for _, t := range v.State.Sorted() {
@@ -142,6 +143,9 @@ func (d *Decision) end(v View, t *fsm.Topology) {
 func (d *Decision) place(t *fsm.Topology, r schedule.Result) {
 	if len(r.Problems) > 0 {
 		d.Problems[t.Name] = r.Problems
+	}
+	if r.Lack != nil {
+		d.Lacks[t.Name] = r.Lack
 	}
 	var list []fsm.Worker
 	for _, w := range r.Workers {

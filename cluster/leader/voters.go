@@ -15,6 +15,8 @@ type Candidate struct {
 	// every change.
 	Broken  bool
 	Applied uint64 // index of the last log entry that it has applied
+	// NoVote keeps the agent from becoming a member. If it is one already, it stays.
+	NoVote bool
 }
 
 // Member is a member of the log.
@@ -139,7 +141,7 @@ func newMembership(members []Member, candidates []Candidate) *membership {
 		}
 	}
 	for _, c := range candidates {
-		if c.Alive && !c.Broken && !known[c.ID] {
+		if c.Alive && !c.Broken && !c.NoVote && !known[c.ID] {
 			w.spare = append(w.spare, Member{c.ID, c.Address, false})
 		}
 	}

@@ -158,3 +158,18 @@ func TestNoStepThatCouldNotBeTaken(t *testing.T) {
 		t.Errorf("%+v, when it is heard of again", c)
 	}
 }
+
+func TestAgentsWithoutVoteNeverReplaceAVoter(t *testing.T) {
+	members := []Member{{"a", "a", true}, {"b", "b", true}, {"c", "c", true}}
+	candidates := []Candidate{
+		{ID: "a", Address: "a", Alive: true, Leader: true}, {ID: "b", Address: "b", Alive: true}, {ID: "c", Address: "c"},
+		{ID: "spot", Address: "spot", Alive: true, NoVote: true},
+	}
+	if change := Voters(3, 0, members, candidates); change != nil {
+		t.Fatalf("without a replacement: %+v", *change)
+	}
+	candidates = append(candidates, Candidate{ID: "z", Address: "z", Alive: true})
+	if change := Voters(3, 0, members, candidates); change == nil || change.Member.ID != "z" {
+		t.Fatalf("with a replacement: %+v", change)
+	}
+}

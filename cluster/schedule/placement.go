@@ -367,12 +367,17 @@ func (p *placement) result() Result {
 		slices.Sort(tasks)
 		r.Workers = append(r.Workers, Worker{ID: w.id, Node: w.host.ID, Tasks: tasks})
 	}
+	lack := Lack{Workers: max(0, p.wanted()-len(r.Workers))}
 	for i := range p.Components {
 		c := &p.Components[i]
 		if left := p.unplaced[c]; len(left) > 0 {
+			lack.Tasks = append(lack.Tasks, Need{Count: len(left), CPU: c.CPU, Memory: c.Memory, Tags: slices.Clone(c.Tags)})
 			r.Unplaced = append(r.Unplaced, left...)
 			r.Problems = append(r.Problems, p.explain(c))
 		}
+	}
+	if lack.Workers > 0 || lack.Tasks != nil {
+		r.Lack = &lack
 	}
 	slices.Sort(r.Unplaced)
 	if p.Whole && len(r.Unplaced) > 0 {

@@ -57,6 +57,21 @@ type Result struct {
 	NextWorker int
 	Unplaced   []int    // tasks without a place, sorted
 	Problems   []string // why tasks have no place, and other differences from what the topology asks for
+	Lack       *Lack    // nil: the nodes have room for all of its tasks and workers
+}
+
+// Lack is the capacity that a topology waits for.
+type Lack struct {
+	Workers int    `json:"workers"` // how many more it asks for than it can have
+	Tasks   []Need `json:"tasks,omitempty"`
+}
+
+// Need describes the tasks of one component that have no place. CPU, Memory and Tags are those of Component.
+type Need struct {
+	Count  int      `json:"count"`
+	CPU    float64  `json:"cpu,omitempty"`
+	Memory float64  `json:"memory,omitempty"`
+	Tags   []string `json:"tags,omitempty"`
 }
 
 // Place decides where the workers of all topologies run. The results are in the order of the topologies. It does not modify or

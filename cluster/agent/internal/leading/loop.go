@@ -17,6 +17,7 @@ import (
 	"github.com/gstorm/gstorm/cluster/fsm"
 	"github.com/gstorm/gstorm/cluster/internal/replicas"
 	"github.com/gstorm/gstorm/cluster/leader"
+	"github.com/gstorm/gstorm/cluster/schedule"
 	"github.com/gstorm/gstorm/internal/observe/events"
 	"github.com/gstorm/gstorm/internal/sys/clock"
 	"github.com/gstorm/gstorm/internal/sys/pace"
@@ -37,9 +38,10 @@ type Loop struct {
 	mu       sync.Mutex // guards all below
 	leader   *leader.Leader
 	mover    replicas.Mover
-	problems map[string][]string // by topology, as the last decision found them
-	blocked  map[string]string   // why transitions have failed, by topology
-	noted    []events.Event      // events that are not in the log yet
+	problems map[string][]string       // by topology, as the last decision found them
+	lacks    map[string]*schedule.Lack // the same
+	blocked  map[string]string         // why transitions have failed, by topology
+	noted    []events.Event            // events that are not in the log yet
 }
 
 // New returns the loop of a member whose log is open. With ui the leader collects counts all the time, for the web UI.
@@ -148,7 +150,7 @@ func (l *Loop) lead(ctx context.Context) {
 	}
 	state, _ := l.member.Consensus.State()
 	l.mu.Lock()
-	l.leader, l.problems = leader.New(clock.Now(), l.member.Consensus.Term(), state), nil
+	l.leader, l.problems, l.lacks = leader.New(clock.Now(), l.member.Consensus.Term(), state), nil, nil
 	l.mover = replicas.Mover{}
 	l.note(l.leads(state))
 	l.mu.Unlock()
@@ -202,7 +204,7 @@ func (l *Loop) decide(ctx context.Context, state *fsm.State) (next time.Duration
 	absentNodes := l.absentNodes()
 	l.mu.Lock()
 	decision := l.leader.Decide(clock.Now(), time.Now(), state)
-	l.problems, next = decision.Problems, l.leader.Expires(clock.Now())
+	l.problems, l.lacks, next = decision.Problems, decision.Lacks, l.leader.Expires(clock.Now())
 	// The loss of a node comes first, because it is the reason why its workers move.
 	decision.Commands = append(l.leader.Departures(clock.Now(), time.Now(), state, absentNodes), decision.Commands...)
 	for i, c := range decision.Commands {

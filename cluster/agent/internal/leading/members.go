@@ -120,6 +120,11 @@ func (l *Loop) candidates() (list []leader.Candidate) {
 			list = append(list, leader.Candidate{ID: id, Address: n.Address, Applied: r.Applied, Broken: r.Broken != "", Alive: l.leader.Alive(clock.Now(), id)})
 		}
 	}
+	for i := range list {
+		if n := state.Nodes[list[i].ID]; n != nil {
+			list[i].NoVote = slices.Contains(n.Tags, api.NoVote)
+		}
+	}
 	return list
 }
 

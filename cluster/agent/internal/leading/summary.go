@@ -26,7 +26,7 @@ func (l *Loop) Summary(state *fsm.State, t *fsm.Topology) api.TopologyStatus {
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	s.Problems = slices.Clone(l.problems[t.Name])
+	s.Problems, s.Lack = slices.Clone(l.problems[t.Name]), l.lacks[t.Name]
 	s.Stateful = state.HasCheckpoint(t.ID)
 	if b := state.BucketOf(t.ID); b != nil {
 		s.Bucket = b.URL
