@@ -68,10 +68,12 @@ func credentialsOfEnvironment() (*credentials.Credentials, error) {
 		return credentials.NewIAM(endpointOf("STS")), nil
 	case has(file):
 		return file, nil
-	case os.Getenv("AWS_CONTAINER_CREDENTIALS_FULL_URI")+os.Getenv("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI") == "" && strings.EqualFold(os.Getenv("AWS_EC2_METADATA_DISABLED"), "true"):
+	case os.Getenv("AWS_CONTAINER_CREDENTIALS_FULL_URI")+os.Getenv("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI") != "":
+		return credentials.NewIAM(""), nil
+	case strings.EqualFold(os.Getenv("AWS_EC2_METADATA_DISABLED"), "true"):
 		return nil, errors.New("there are no credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, AWS_PROFILE, or AWS_WEB_IDENTITY_TOKEN_FILE and AWS_ROLE_ARN")
 	}
-	return credentials.NewIAM(""), nil
+	return credentials.NewIAM(strings.TrimSuffix(os.Getenv("AWS_EC2_METADATA_SERVICE_ENDPOINT"), "/")), nil
 }
 
 func (s *s3) name(key string) string { return strings.TrimPrefix(s.prefix+"/"+key, "/") }
