@@ -44,6 +44,9 @@ var beginning = []string{"join", "bootstrap", "expect"}
 // values returns the settings of a host's agent, by name.
 func (f *File) values(h *Host) map[string][]string {
 	values := f.own(h)
+	if values["join"] != nil { // a Node, which knows its peers only by address
+		return values
+	}
 	first := slices.Index(f.Hosts, h)
 	switch {
 	case len(f.Hosts) >= f.Voters && first < f.Voters:

@@ -6,6 +6,8 @@
 // steps. It is pure, so a second run has no steps, and a dry run can show them. A Deployment carries them out with a Shell,
 // normally the ssh command.
 //
+// A file may describe machines on EC2 instead of hosts. Each of those sets itself up with the same scripts (Node).
+//
 // Scripts are constant texts for any sh (scripts/*.sh). Values are passed to them as quoted variables and on standard input. So
 // command lines never contain secrets or text from a file (remote.go).
 package deploy

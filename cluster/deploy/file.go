@@ -21,6 +21,7 @@ type File struct {
 	Voters   int
 	Binaries map[string]string // gstorm program files by Go's name of the architecture; "": for all others
 	Security Security
+	EC2      *EC2 // nil: the machines exist already, and are in Hosts
 
 	agent map[string][]string // settings of all agents, as the file has them
 }
@@ -95,13 +96,16 @@ type reader struct {
 }
 
 // Read reads the text of a cluster.yaml. path is its path. resolve returns the IP address of a host name. needHosts says that the
-// file must have hosts, which manifests do not need. The error is a gstorm.Problems with everything that is wrong.
+// file must have hosts or ec2, which manifests do not need. The error is a gstorm.Problems with everything that is wrong.
 func Read(path string, text []byte, resolve func(host string) (string, error), needHosts bool) (*File, error) {
 	r := reader{file: &File{Path: path}, resolve: resolve}
 	root, wrong := parse(path, text)
 	r.wrong = wrong
 	if wrong == nil {
-		r.root(root, needHosts)
+		notes := fromStormDeploy(root, &r.wrong)
+		if r.root(root, needHosts); r.file.EC2 != nil {
+			r.file.EC2.Notes = notes
+		}
 	}
 	if r.wrong == nil {
 		r.check()
@@ -114,7 +118,7 @@ func Read(path string, text []byte, resolve func(host string) (string, error), n
 
 func (r *reader) root(root *value, needHosts bool) {
 	f, here := r.file, gstorm.Position{File: r.file.Path}
-	keys := root.keys(&r.wrong, "the file", "name", "hosts", "ssh", "paths", "service", "run-as", "voters", "binary", "agent", "security", "state")
+	keys := root.keys(&r.wrong, "the file", "name", "hosts", "ssh", "paths", "service", "run-as", "voters", "binary", "agent", "security", "state", "ec2", "install", "packages")
 	f.Name = keys["name"].string(&r.wrong, "name", identity.DefaultCluster)
 	if err := identity.CheckCluster(f.Name); err != nil {
 		r.wrong.addf(keys["name"].at, "name: %v", err)
@@ -127,11 +131,20 @@ func (r *reader) root(root *value, needHosts bool) {
 	r.security(keys["security"])
 	all := Host{
 		SSH: r.ssh(keys["ssh"], SSH{}, "ssh", false), Service: r.service(keys["service"], Auto), RunAs: r.runAs(keys["run-as"], ""),
-		Paths: r.paths(keys["paths"], Paths{Binary: "/usr/local/bin/gstorm", Config: "/etc/gstorm", Data: "/var/lib/gstorm"}),
+		Paths: r.paths(keys["paths"], DefaultPaths()),
 		agent: r.agent(keys["agent"], nil, "agent"),
 	}
 	all.agent = r.also(all.agent, "state", keys["state"])
 	f.agent = all.agent
+	if keys["ec2"] != nil {
+		r.ec2(keys, all.agent)
+		return
+	}
+	for _, key := range []string{"install", "packages"} {
+		if keys[key] != nil {
+			r.wrong.addf(keys[key].at, "%s needs ec2: on machines that exist already, install the software yourself", key)
+		}
+	}
 	hosts := keys["hosts"]
 	switch {
 	case hosts == nil && needHosts:
@@ -351,6 +364,10 @@ func (r *reader) also(agent map[string][]string, name string, v *value) map[stri
 // check finds what is wrong with the hosts together, and with their settings.
 func (r *reader) check() {
 	f := r.file
+	if f.EC2 != nil {
+		r.checkEC2()
+		return
+	}
 	names, places := map[string]*Host{}, map[string]*Host{}
 	for _, h := range f.Hosts {
 		if other := names[h.Name]; other != nil {
