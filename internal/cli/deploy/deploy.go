@@ -23,9 +23,10 @@ import (
 
 func (g *group) deployCommand() *cli.Command {
 	file := &cli.PathFlag{Name: "file", Aliases: []string{"f"}, Value: "cluster.yaml", Usage: "`FILE` that describes the cluster"}
-	wait := &cli.DurationFlag{Name: "wait", Value: time.Minute, Usage: "wait at most `TIME` for agents to join, and for workers and state to move"}
+	wait := &cli.DurationFlag{Name: "wait", Value: time.Minute, DefaultText: "1m, and 10m on EC2", Usage: "wait at most `TIME` for agents to join, and for workers and state to move"}
+	dryRun := &cli.BoolFlag{Name: "dry-run", Usage: "on EC2: list what would be done, and change nothing", DisableDefaultText: true}
 	return command.New(cli.Command{
-		Name: "deploy", Usage: "set up a cluster on machines that ssh reaches, or write manifests for a cluster or a topology", ArgsUsage: "up|down|status|render|install",
+		Name: "deploy", Usage: "set up a cluster on EC2 or on machines that ssh reaches, or write manifests for a cluster or a topology", ArgsUsage: "up|down|status|render|install",
 		Description: `The file names the machines and their settings; docs/operate/deploy.md describes it. This is enough for a cluster of three agents.
 Certificates, a gossip key and a token are created once and stored in a directory next to the file:
 
@@ -36,15 +37,21 @@ Certificates, a gossip key and a token are created once and stored in a director
    gstorm deploy status
    gstorm deploy down 10.0.0.3              stop one machine
 
-gstorm uses the command ssh with its configuration. ssh must log in without a prompt, and know the machines' host keys.`,
+gstorm uses the command ssh with its configuration. ssh must log in without a prompt, and know the machines' host keys.
+
+With the key ec2 instead of hosts, up creates the machines on Amazon EC2, and down removes them; see docs/operate/ec2.md:
+
+   ec2: {voters: {count: 3, type: t3.small}, workers: {count: 2, max: 10, type: c7i.xlarge, spot: true}}`,
 		Subcommands: []*cli.Command{
 			command.New(cli.Command{
 				Name: "up", Usage: "install and start agents as the file describes", ArgsUsage: "[HOST...]",
 				Description: `Installs gstorm, keys, settings and a systemd unit where they differ, and starts agents that do not run. Agents whose
 settings or program have changed are restarted one after the other, each when the previous one is back; their workers keep
-running. If a machine fails, the error names it, the other machines are still updated, and the exit code is 1.`,
+running. If a machine fails, the error names it, the other machines are still updated, and the exit code is 1.
+
+On EC2 it creates the resources that are missing, and replaces machines whose type, image or disk has changed, one at a time.`,
 				Flags: []cli.Flag{
-					file, wait,
+					file, wait, dryRun,
 					&cli.BoolFlag{Name: "prune", Usage: "remove machines from the cluster that are no longer in the file", DisableDefaultText: true},
 				},
 				Action: g.deployUp,
@@ -52,10 +59,13 @@ running. If a machine fails, the error names it, the other machines are still up
 			command.New(cli.Command{
 				Name: "down", Usage: "stop agents and workers", ArgsUsage: "[HOST...]",
 				Description: `Agents leave the cluster, then their workers end. Without HOST everything stops, and topologies continue after the next up.
-With HOST the machines stop one after the other, and their workers move to other machines.`,
+With HOST the machines stop one after the other, and their workers move to other machines.
+
+On EC2 it suspends the topologies, saves them with their state in the credentials directory, and removes all that up has created.`,
 				Flags: []cli.Flag{
-					file,
-					&cli.BoolFlag{Name: "purge", Usage: "also remove gstorm, its settings and all its data from the machines", DisableDefaultText: true},
+					file, dryRun,
+					&cli.DurationFlag{Name: "wait", Value: ec2Wait, Usage: "on EC2: wait at most `TIME` for topologies and machines to end"},
+					&cli.BoolFlag{Name: "purge", Usage: "also remove gstorm, its settings and all its data from the machines; on EC2: save nothing", DisableDefaultText: true},
 					&cli.BoolFlag{Name: "yes", Aliases: []string{"y"}, Usage: "do not ask for confirmation of --purge", DisableDefaultText: true},
 				},
 				Action: g.deployDown,
@@ -67,6 +77,7 @@ With HOST the machines stop one after the other, and their workers move to other
 			}),
 			g.renderCommand(file),
 			g.installCommand(),
+			g.machineCommand(),
 		},
 		Action: func(c *cli.Context) error { return command.NotAny(c, "up, down, status, render, install") },
 	})
@@ -95,7 +106,49 @@ func deployFile(c *cli.Context, needHosts bool) (*deploy.File, error) {
 	if err != nil {
 		return nil, command.Invalid(fmt.Errorf("%w: -f names the file that describes the cluster (docs/operate/deploy.md)", err))
 	}
-	return deploy.Read(path, text, resolve, needHosts)
+	f, err := deploy.Read(path, text, resolve, needHosts)
+	if err == nil && f.EC2 == nil && c.Bool("dry-run") {
+		return nil, command.Usagef(c, "--dry-run needs a file with ec2; for hosts, gstorm deploy status changes nothing")
+	}
+	return f, err
+}
+
+// readBinaries reads the programs that a file names, or this one.
+func readBinaries(f *deploy.File) (*deploy.Binaries, error) {
+	self, err := os.Executable()
+	if err != nil {
+		return nil, err
+	}
+	binaries, err := f.ReadBinaries(self)
+	if err != nil {
+		return nil, command.Invalid(err)
+	}
+	return binaries, nil
+}
+
+// sayer returns a function that shows progress, and may be called from any goroutine.
+func (g *group) sayer() func(format string, args ...any) {
+	var printing sync.Mutex
+	return func(format string, args ...any) {
+		printing.Lock()
+		defer printing.Unlock()
+		for line := range strings.Lines(fmt.Sprintf(format, args...)) {
+			_, _ = fmt.Fprintln(g.env.Stderr, "gstorm: "+terminal.Escape(strings.TrimRight(line, "\n")))
+		}
+	}
+}
+
+// confirmPurge asks whether all data on some machines may be removed, if the flags say so.
+func (g *group) confirmPurge(c *cli.Context, machines string) error {
+	if !c.Bool("purge") || c.Bool("yes") || c.Bool("dry-run") {
+		return nil
+	}
+	_, _ = fmt.Fprintf(g.env.Stderr, "gstorm: all data of gstorm on %s will be removed: topologies, logs, keys. Type yes to continue: ", machines)
+	answer, err := bufio.NewReader(g.env.Stdin).ReadString('\n')
+	if strings.TrimSpace(answer) != "yes" {
+		return command.Usagef(c, "nothing was done, because the answer was not yes (%v); --yes skips the question", errors.Join(err))
+	}
+	return nil
 }
 
 // deployment returns what acts on the hosts of a file. The caller must call done.
@@ -105,17 +158,7 @@ func (g *group) deployment(c *cli.Context, f *deploy.File, v *deploy.Vault) (d *
 		return nil, nil, nil, err
 	}
 	ctx, stop := signal.NotifyContext(c.Context, syscall.SIGINT, syscall.SIGTERM)
-	var printing sync.Mutex
-	d = &deploy.Deployment{
-		File: f, Vault: v, Shell: shell, Wait: c.Duration("wait"),
-		Say: func(format string, args ...any) {
-			printing.Lock()
-			defer printing.Unlock()
-			for line := range strings.Lines(fmt.Sprintf(format, args...)) {
-				_, _ = fmt.Fprintln(g.env.Stderr, "gstorm: "+terminal.Escape(strings.TrimRight(line, "\n")))
-			}
-		},
-	}
+	d = &deploy.Deployment{File: f, Vault: v, Shell: shell, Wait: c.Duration("wait"), Say: g.sayer()}
 	return d, ctx, func() { stop(); _ = shell.Close() }, nil
 }
 
@@ -125,16 +168,15 @@ func (g *group) deployUp(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
+	if f.EC2 != nil {
+		return g.onEC2(c, f, g.ec2Up)
+	}
 	if _, err := f.Select(c.Args().Slice()); err != nil {
 		return command.Invalid(err)
 	}
-	self, err := os.Executable()
+	binaries, err := readBinaries(f)
 	if err != nil {
 		return err
-	}
-	binaries, err := f.ReadBinaries(self)
-	if err != nil {
-		return command.Invalid(err)
 	}
 	v, err := f.OpenVault()
 	if err != nil {
@@ -167,20 +209,19 @@ func (g *group) deployDown(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
+	if f.EC2 != nil {
+		return g.onEC2(c, f, g.ec2Down)
+	}
 	hosts, err := f.Select(c.Args().Slice())
 	if err != nil {
 		return command.Invalid(err)
 	}
-	if c.Bool("purge") && !c.Bool("yes") {
-		var names []string
-		for _, h := range hosts {
-			names = append(names, h.Name)
-		}
-		_, _ = fmt.Fprintf(g.env.Stderr, "gstorm: all data of gstorm on %s will be removed: topologies, logs, keys. Type yes to continue: ", strings.Join(names, ", "))
-		answer, err := bufio.NewReader(g.env.Stdin).ReadString('\n')
-		if strings.TrimSpace(answer) != "yes" {
-			return command.Usagef(c, "nothing was done, because the answer was not yes (%v); --yes skips the question", errors.Join(err))
-		}
+	var names []string
+	for _, h := range hosts {
+		names = append(names, h.Name)
+	}
+	if err := g.confirmPurge(c, strings.Join(names, ", ")); err != nil {
+		return err
 	}
 	d, ctx, done, err := g.deployment(c, f, f.Vault())
 	if err != nil {
@@ -196,6 +237,9 @@ func (g *group) deployStatus(c *cli.Context) error {
 	f, err := deployFile(c, true)
 	if err != nil {
 		return err
+	}
+	if f.EC2 != nil {
+		return g.onEC2(c, f, g.ec2Status)
 	}
 	if _, err := f.Select(c.Args().Slice()); err != nil {
 		return command.Invalid(err)
