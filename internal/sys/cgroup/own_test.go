@@ -1,4 +1,4 @@
-package memlimit
+package cgroup
 
 import (
 	"testing"
@@ -21,7 +21,7 @@ func TestTheLowestLimitCounts(t *testing.T) {
 		for file, text := range c.files {
 			root[file] = &fstest.MapFile{Data: []byte(text)}
 		}
-		if got := of(root); got != c.want {
+		if got := MemoryLimit(root); got != c.want {
 			t.Errorf("%s: the limit is %d, want %d", name, got, c.want)
 		}
 	}
