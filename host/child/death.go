@@ -27,6 +27,8 @@ type Death struct {
 	ExitCode  int    // -1: it was ended by Signal, or never started
 	Signal    string // "SIGKILL"; "" if none
 	OOM       bool   // the kernel's counter shows that SIGKILL came because memory ran out
+	// MemoryLimit is Resources.Memory if the process was killed for exceeding it, otherwise 0. OOM is set then, too.
+	MemoryLimit float64
 
 	Command    []string
 	Dir        string   // "": the host's working directory
@@ -75,6 +77,8 @@ func (d *Death) How() string {
 	switch {
 	case d.Phase == PhaseStart:
 		return "could not be started"
+	case d.MemoryLimit > 0:
+		return "was killed because it exceeded its memory limit of " + megabytes(d.MemoryLimit) + when
 	case d.OOM:
 		return "was killed by the kernel because memory ran out (SIGKILL)" + when
 	case d.Signal != "" && d.Reason != "":
@@ -134,6 +138,9 @@ func (p *Process) describe() *Death {
 		ExitCode: p.exit.code, Signal: p.exit.signal, OOM: p.exit.oom,
 		Command: p.spec.Command, Dir: p.spec.Dir,
 		LastOut: p.lastOut, Reported: p.reported, Reason: p.reason,
+	}
+	if p.overLimit {
+		d.MemoryLimit = p.spec.Resources.Memory
 	}
 	late := p.late
 	p.mu.Unlock()

@@ -9,6 +9,9 @@
 // host starts the next one after the wait that Restarts returns. Liveness decides when a silent child counts as hung. Restarts
 // and Liveness are pure: they have no clock.
 //
+// A child with Resources gets a cgroup of its own, or its memory is watched. The cgroup is removed with the child, by the guard if
+// the host is killed.
+//
 // No process outlives its host. Every child leads a process group, which gets SIGKILL when the child has ended. If the host is
 // killed before that, the kernel kills the children (Linux only), and a guard process kills the groups. The guard notices the end
 // of the host because their pipe closes. Processes that leave the group, as daemons do, are found by a mark in their environment

@@ -29,12 +29,13 @@ type guard struct {
 	log     *slog.Logger
 	waiting sync.WaitGroup
 
-	mu     sync.Mutex // guards all below
-	groups map[int]struct{}
-	proc   *os.Process // of the guard; nil: could not be started
-	pipe   *os.File
-	began  time.Time
-	closed bool
+	mu      sync.Mutex // guards all below
+	groups  map[int]struct{}
+	cgroups string      // see removeCgroups
+	proc    *os.Process // of the guard; nil: could not be started
+	pipe    *os.File
+	began   time.Time
+	closed  bool
 }
 
 // startGuard returns at once, and the guard process starts in the background. add waits until the process exists, so that no
@@ -89,6 +90,7 @@ func (g *guard) launchLocked() error {
 	}
 	g.tellLocked(markMark + g.mark)
 	g.tellLocked(hostMark + strconv.Itoa(os.Getpid()))
+	g.tellLocked(cgroupsMark + g.cgroups)
 	g.holdLocked()
 	for pgid := range g.groups {
 		g.tellLocked(addMark + strconv.Itoa(pgid))
@@ -149,6 +151,17 @@ func (g *guard) remove(pgid int) {
 	defer g.mu.Unlock()
 	delete(g.groups, pgid)
 	g.tellLocked(dropMark + strconv.Itoa(pgid))
+}
+
+// removeCgroups tells the guard which cgroups to remove at the end: the result of cgroup.Tree.Record, or "" for none.
+func (g *guard) removeCgroups(record string) {
+	if g == nil {
+		return
+	}
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.cgroups = record
+	g.tellLocked(cgroupsMark + record)
 }
 
 // hold tells the guard until when the host and its children may run.

@@ -14,17 +14,19 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/gstorm/gstorm/internal/sys/cgroup"
 	"github.com/gstorm/gstorm/internal/sys/clock"
 )
 
 // The first byte of each line from the host to the guard.
 const (
-	addMark    = "+" // a process group exists
-	dropMark   = "-" // a process group is gone
-	removeMark = "=" // a folder is to be removed at the end
-	markMark   = "~" // the prefix of the marks in the environment of all children (see markEnv)
-	hostMark   = "^" // the host's process
-	holdMark   = "@" // until when the host and its children may run (see Hold), in nanoseconds of internal/sys/clock
+	addMark     = "+" // a process group exists
+	dropMark    = "-" // a process group is gone
+	removeMark  = "=" // a folder is to be removed at the end
+	markMark    = "~" // the prefix of the marks in the environment of all children (see markEnv)
+	cgroupsMark = "#" // which cgroups are to be removed at the end (see cgroup.Remove); empty: none
+	hostMark    = "^" // the host's process
+	holdMark    = "@" // until when the host and its children may run (see Hold), in nanoseconds of internal/sys/clock
 )
 
 // RunGuard is the whole work of a guard process. The host tells it through a pipe, which nobody else has open, which process
@@ -65,6 +67,7 @@ type keeper struct {
 	groups  map[int]struct{}
 	folders []string
 	escaped string
+	cgroups string
 	host    int
 	until   time.Duration // 0: no limit
 }
@@ -78,6 +81,8 @@ func (k *keeper) heed(mark, rest string) {
 		k.folders = append(k.folders, rest)
 	case mark == markMark:
 		k.escaped = rest
+	case mark == cgroupsMark:
+		k.cgroups = rest
 	case number <= 1: // kill(2) takes -1 for all processes
 	case mark == addMark:
 		k.groups[pid] = struct{}{}
@@ -149,7 +154,11 @@ func removeAll(folders ...string) error {
 func (k *keeper) cleanUp(cause error) error {
 	k.killGroups()
 	k.killEscaped()
-	if err := removeAll(k.folders...); err != nil {
+	err := removeAll(k.folders...)
+	if k.cgroups != "" {
+		err = errors.Join(err, cgroup.Remove(k.cgroups))
+	}
+	if err != nil {
 		return err
 	}
 	if cause != io.EOF {

@@ -14,6 +14,8 @@ const ExitHint = "look for an exit in its code, or set gstorm.restart.after if i
 // hint returns advice for a death whose cause is known, otherwise "".
 func hint(d *Death, s *Spec, late bool, noise []string) string {
 	switch {
+	case d.MemoryLimit > 0:
+		return MemoryHint
 	case d.OOM:
 		return "give the machine or its cgroup more memory, or start fewer tasks"
 	case d.Asked():

@@ -49,6 +49,7 @@ type Launcher struct {
 	pidDir  string
 	guard   *guard
 	oom     *oomWatch
+	cgroups cgroups
 	marks   *marks
 	starts  *starts
 	work    chan func()
@@ -141,8 +142,8 @@ func (l *Launcher) forget(p *Process) {
 
 const closing = "its worker ended"
 
-// Close kills the remaining children with everything that they have started, waits for them, and removes the directory for pid
-// files. Messages that were not received are lost. Children that should end in order must be stopped before.
+// Close kills the remaining children with everything that they have started, waits for them, and removes their cgroups and the
+// directory for pid files. Messages that were not received are lost. Children that should end in order must be stopped before.
 func (l *Launcher) Close() error {
 	l.mu.Lock()
 	if l.closed {
@@ -168,6 +169,7 @@ func (l *Launcher) Close() error {
 	}
 	close(l.work)
 	l.thread.Wait()
+	l.closeCgroups()
 	l.guard.close()
 	return removeAll(l.pidDir, l.options.Remove)
 }

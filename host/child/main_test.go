@@ -36,6 +36,9 @@ func TestMain(m *testing.M) {
 	case "host":
 		playHost(nil)
 		os.Exit(0)
+	case "unprivileged":
+		playUnprivileged()
+		os.Exit(0)
 	case "held":
 		playHost(&Hold{LastWords: os.Stderr})
 		os.Exit(0)
@@ -280,5 +283,19 @@ func playHost(held *Hold) {
 	_, _ = io.Copy(io.Discard, os.Stdin) // ends early only if the test has failed
 	if err := l.Close(); err != nil {
 		fail(err)
+	}
+}
+
+// playUnprivileged starts a child with limits, and prints why they are not enforced.
+func playUnprivileged() {
+	l, err := NewLauncher(LauncherOptions{TempDir: "/tmp"})
+	if err != nil {
+		panic(err)
+	}
+	defer func() { _ = l.Close() }()
+	s := shell("ready; until_eof")
+	s.Resources = Resources{Memory: 64, CPU: 50, Enforce: true, Unenforced: func(err error) { fmt.Println("unenforced:", err) }}
+	if _, err := l.Start(context.Background(), s); err == nil {
+		fmt.Println("started")
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/gstorm/gstorm/internal/sys/cgroup"
 	"github.com/gstorm/gstorm/internal/value/packed"
 	"github.com/gstorm/gstorm/multilang"
 	"github.com/gstorm/gstorm/multilang/msgpack"
@@ -38,8 +39,9 @@ type Process struct {
 	spec     Spec
 	proc     *os.Process
 	pid      int
-	path     string // PATH as the child has it
-	mark     string // value of markEnv
+	path     string        // PATH as the child has it
+	mark     string        // value of markEnv
+	cgroup   *cgroup.Group // nil: no limit is enforced
 	log      *slog.Logger
 
 	in                     *input
@@ -61,6 +63,7 @@ type Process struct {
 	late       bool // the pid message did not come in time
 	claimedPID int  // by the child's pid message
 	reaped     bool
+	overLimit  bool // it was killed for exceeding its memory limit
 	exit       exit
 	spent      time.Duration // processor time at the last measurement
 	reason     string

@@ -21,6 +21,7 @@ type exit struct {
 func (p *Process) attend(drained <-chan struct{}) {
 	p.reap()
 	p.killEscaped()
+	_ = p.cgroup.Remove() // Launcher.Close tries again
 	p.launcher.guard.remove(p.pid)
 	p.in.cut()
 	deadline := time.Now().Add(drainBound)
@@ -56,8 +57,11 @@ func (p *Process) reap() {
 	if state != nil {
 		p.spent = max(p.spent, state.UserTime()+state.SystemTime())
 	}
-	if p.exit.signal == "SIGKILL" && p.reason == "" {
-		p.exit.oom = p.launcher.oom.claim()
+	switch {
+	case p.overLimit || p.cgroup.Exceeded(): // whatever the exit status, because a wrapper may have outlived the component
+		p.overLimit, p.exit.oom = true, true
+	case p.exit.signal == "SIGKILL" && p.reason == "":
+		p.exit.oom = p.cgroup.OOMKilled() || p.launcher.oom.claim()
 	}
 }
 

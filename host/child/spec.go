@@ -55,6 +55,9 @@ type Spec struct {
 	// StopGrace is how long each step of Process.Stop waits. 0: DefaultStopGrace, below 0: not at all.
 	StopGrace time.Duration
 
+	// Resources limit the memory and CPU of the child.
+	Resources Resources
+
 	// MaxFrame is the longest message that is taken from the child, in bytes. 0: DefaultMaxFrame.
 	MaxFrame int
 }

@@ -83,6 +83,7 @@ func (l *Launcher) spawn(s Spec, more map[string]string, begun *start) (*Process
 	s.Handshake.PidDir = l.pidDir
 	p := l.newProcess(s, path, pipes)
 	p.mark = mark
+	group := l.newCgroup(&p.spec.Resources, mark)
 	l.onThread(func() {
 		p.proc, err = os.StartProcess(program, s.Command, &os.ProcAttr{
 			Dir: s.Dir, Env: env, Files: pipes.child, Sys: procgroup.Attributes(),
@@ -94,8 +95,10 @@ func (l *Launcher) spawn(s Spec, more map[string]string, begun *start) (*Process
 	pipes.closeChildEnds()
 	if err != nil {
 		pipes.closeHostEnds()
+		_ = group.Remove() // Close tries again
 		return nil, notStarted(&s, path, err)
 	}
+	p.confine(group)
 	p.run()
 	begun.process.Store(p)
 	l.remember(p)
@@ -141,6 +144,7 @@ func (p *Process) run() {
 		pumps.Wait()
 	})
 	p.launcher.running.Go(func() { p.attend(drained) })
+	p.launcher.running.Go(p.watchResources)
 }
 
 // shakeHands sends the handshake and reads up to the pid message. If that fails it ends the process and returns the reason.

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/gstorm/gstorm/internal/sys/procgroup"
 )
 
 // clockTicks is the kernel's USER_HZ, which is 100 on every architecture that Go runs on.
@@ -108,29 +110,52 @@ func queuedTime(pid int) (queued time.Duration) {
 // computes reports whether a process or a descendant is running, runnable or waiting for a disk. known is false if the process
 // has ended.
 func computes(pid int) (busy, known bool) {
-	folder := fmt.Sprintf("/proc/%d/task/", pid)
-	threads, _ := os.ReadDir(folder) // it fails when the process has ended
-	for _, thread := range threads {
-		stat, err := os.ReadFile(folder + thread.Name() + "/stat")
-		if err != nil {
-			continue // the thread has ended
-		}
-		known = true
-		if _, state, ok := strings.Cut(string(stat[strings.LastIndexByte(string(stat), ')')+1:]), " "); ok && (state[0] == 'R' || state[0] == 'D') {
-			return true, true
-		}
-	}
-	for _, thread := range threads {
-		children, _ := os.ReadFile(folder + thread.Name() + "/children") // not every kernel has it
-		for _, child := range strings.Fields(string(children)) {
-			if id, err := strconv.Atoi(child); err == nil {
-				if busy, _ := computes(id); busy {
-					return true, true
-				}
+	for _, member := range procgroup.Family(pid) {
+		folder := fmt.Sprintf("/proc/%d/task/", member)
+		threads, _ := os.ReadDir(folder) // it fails when the process has ended
+		for _, thread := range threads {
+			stat, err := os.ReadFile(folder + thread.Name() + "/stat")
+			if err != nil {
+				continue // the thread has ended
+			}
+			known = true
+			if _, state, ok := strings.Cut(string(stat[strings.LastIndexByte(string(stat), ')')+1:]), " "); ok && (state[0] == 'R' || state[0] == 'D') {
+				return true, true
 			}
 		}
 	}
 	return false, known
+}
+
+// memoryAbove reports whether a process and its descendants use more than limit bytes, and if so how many. It counts anonymous
+// memory, because the kernel can drop the pages of files.
+func memoryAbove(pid int, limit int64) (used int64, above bool) {
+	family := procgroup.Family(pid)
+	var largest int64
+	for _, member := range family {
+		own := procBytes(member, "status", "RssAnon:")
+		used, largest = used+own, max(largest, own)
+	}
+	if used <= limit || used == largest {
+		return used, used > limit
+	}
+	// Forked processes share pages. Counting each page once takes much longer.
+	used = 0
+	for _, member := range family {
+		used += procBytes(member, "smaps_rollup", "Pss_Anon:")
+	}
+	used = max(used, largest)
+	return used, used > limit
+}
+
+// procBytes returns an amount from a file of proc(5) whose lines are "key: number kB"; 0 if the process has ended or the kernel
+// does not have the key.
+func procBytes(pid int, file, key string) int64 {
+	text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/%s", pid, file))
+	_, rest, _ := strings.Cut(string(text), "\n"+key)
+	amount, _, _ := strings.Cut(rest, "kB")
+	kilobytes, _ := strconv.ParseInt(strings.TrimSpace(amount), 10, 64)
+	return kilobytes << 10
 }
 
 var loadavg = sync.OnceValue(func() *os.File {
