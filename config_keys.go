@@ -167,6 +167,9 @@ const (
 	FirstWrites = "gstorm.first.write"
 	// Needs lists the tags that a node of a cluster must have to run a component's tasks.
 	Needs = "gstorm.needs"
+	// EnforceResources makes the declared memory and CPU of a component limits, which cgroups enforce. Without it they only guide the
+	// scheduler. See docs/operate/troubleshooting.md.
+	EnforceResources = "gstorm.resources.enforce"
 	// WorkersPerNode limits the workers of a topology on one node of a cluster; 0 (the default): no limit.
 	WorkersPerNode = "gstorm.workers.per.node"
 	// AutoscaleMax turns autoscaling on: it is the largest number of tasks that a component gets. In the configuration of the topology

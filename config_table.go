@@ -179,6 +179,8 @@ var keySections = []keySection{
 			meaning: "memory that a task needs, in MB"},
 		{name: TopologyTaskOffHeapMemory, takes: amount, defaultValue: 0,
 			meaning: "more memory that a task needs, in MB: both are added"},
+		{name: EnforceResources, takes: boolean, unset: "false; in a cluster the agent's `enforce-resources`",
+			meaning: "true: the declared memory and CPU are [limits](docs/operate/troubleshooting.md#memory-and-cpu-limits), which cgroups enforce"},
 		{name: Needs, takes: texts,
 			meaning: "tags that a node must have"},
 	}},

@@ -47,6 +47,8 @@ type Options struct {
 	Libraries map[string]fs.FS
 	// Hold limits how long this process and the children may run, enforced even if this process is stopped; nil: no limit.
 	Hold *child.Hold
+	// EnforceResources is the default of gstorm.EnforceResources.
+	EnforceResources bool
 	// Threads lets Run change runtime.GOMAXPROCS, to leave a core to each busy child. It is for programs that only run this
 	// worker.
 	Threads bool

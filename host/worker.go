@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -58,7 +59,7 @@ func New(o Options) (*Worker, error) {
 	w := &Worker{options: o, runs: make([]func(context.Context) error, n), children: make([]*process.Child, n), over: make(chan struct{})}
 	w.env = &task.Env{
 		Plan: o.Plan, Log: log, Reports: report.NewLog(log, o.Plan, o.Secrets), Drain: drain.New(o.drainLimit(), o.Commits != nil), Started: time.Now(),
-		Seed: o.Seed, Starter: o.Starter, Launch: o.Launch, Secrets: o.Secrets, Queries: o.Queries, Letters: o.SharedLetters,
+		Seed: o.Seed, Starter: o.Starter, Launch: o.Launch, Secrets: o.Secrets, Queries: o.Queries, Letters: o.SharedLetters, EnforceResources: o.EnforceResources,
 		Tasks: make([]*task.Task, n), Trackers: make([]*tree.Tracker, n), AllReady: make(chan struct{}), OnReady: w.begin, SpoutWaiting: make(chan struct{}, 1),
 	}
 	if o.Letters != nil {
@@ -136,7 +137,30 @@ func (w *Worker) build() error {
 			return err
 		}
 	}
+	w.warnUnlimited()
 	return nil
+}
+
+// warnUnlimited reports the components whose resources are to be enforced, but which have no process of their own. Those that only
+// inherit the topology's declaration share one line of the log.
+func (w *Worker) warnUnlimited() {
+	const why = "the declared resources are not enforced for components that run in gstorm's own process"
+	var inheriting []string
+	for _, t := range w.env.Own {
+		c := t.Component
+		if !task.InProcess(c) || !c.Enforced(w.options.EnforceResources) {
+			continue
+		}
+		own := c.Component.Config
+		if own[gstorm.TopologyTaskMemory] != nil || own[gstorm.TopologyTaskOffHeapMemory] != nil || own[gstorm.TopologyTaskCPU] != nil {
+			t.WarnOnce("in process "+c.ID, 0, fmt.Sprintf("%s, as %q does: limit gstorm as a whole, or run a component in Go as a plugin", why, c.ID))
+		} else if !slices.Contains(inheriting, c.ID) {
+			inheriting = append(inheriting, c.ID)
+		}
+	}
+	if len(inheriting) > 0 {
+		w.env.Log.Warn(why, slog.String("components", strings.Join(inheriting, ", ")))
+	}
 }
 
 // implement chooses the code that runs a task.

@@ -51,10 +51,10 @@ func demand(t *fsm.Topology, p *plan.Plan) (schedule.Topology, error) {
 		if beside[c.TaskIDs[0]] != 0 {
 			continue // join places it
 		}
-		of := reader{config: c.Config}
+		requests, err := c.Requests()
+		of := reader{config: c.Config, err: err}
 		d.Components = append(d.Components, schedule.Component{
-			ID: c.ID, Tasks: c.TaskIDs, CPU: of.number(gstorm.TopologyTaskCPU), Tags: of.strings(gstorm.Needs),
-			Memory: of.number(gstorm.TopologyTaskMemory) + of.number(gstorm.TopologyTaskOffHeapMemory),
+			ID: c.ID, Tasks: c.TaskIDs, CPU: requests.CPU, Memory: requests.Memory, Tags: of.strings(gstorm.Needs),
 		})
 		if r.err == nil && of.err != nil {
 			r.err = fmt.Errorf("component %q: %w", c.ID, of.err)
@@ -116,12 +116,6 @@ func (r *reader) strings(key string) []string {
 	list, _, err := r.config.Strings(key)
 	r.note(err)
 	return list
-}
-
-func (r *reader) number(key string) float64 {
-	n, _, err := r.config.Float(key)
-	r.note(err)
-	return n
 }
 
 func (r *reader) note(err error) {

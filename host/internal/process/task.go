@@ -139,6 +139,7 @@ func (c *Child) spec() (child.Spec, error) {
 		Handshake:    greeting,
 		StartTimeout: c.Settings.StartTimeout,
 		StopGrace:    drain.StopGrace,
+		Resources:    c.resources(),
 	}, nil
 }
 

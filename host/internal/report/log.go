@@ -26,6 +26,7 @@ type Log struct {
 
 	mu     sync.Mutex // guards all below
 	byComp map[string]*componentErrors
+	warned map[string]bool // by the key of Reporter.WarnOnce
 }
 
 type componentErrors struct {
@@ -44,22 +45,14 @@ type keptError struct {
 
 // NewLog returns an empty log for the tasks of a plan. It hides the secrets of a store, which may be nil.
 func NewLog(log *slog.Logger, p *plan.Plan, store *secrets.Store) *Log {
-	return &Log{Logger: log, plan: p, secrets: store, byComp: map[string]*componentErrors{}}
+	return &Log{Logger: log, plan: p, secrets: store, byComp: map[string]*componentErrors{}, warned: map[string]bool{}}
 }
 
 func (l *Log) keep(t *Reporter, e stats.ComponentError) (show bool, withheld int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	c := l.component(e.Component)
-	kept := keptError{e, e.CauseID()}
-	if at := slices.IndexFunc(c.kept, func(k keptError) bool { return k.cause == kept.cause }); at >= 0 {
-		before := &c.kept[at]
-		kept.Time, kept.Count, kept.Lost = before.Time, before.Count+1, before.Lost+e.Lost
-		c.kept = slices.Delete(c.kept, at, at+1)
-	} else if len(c.kept) == keepErrors {
-		c.kept = slices.Delete(c.kept, 0, 1)
-	}
-	c.kept = append(c.kept, kept)
+	c.add(e)
 	if e.Time.Sub(c.window) >= t.errorInterval {
 		c.window, c.logged = e.Time, 0
 	}
@@ -70,6 +63,31 @@ func (l *Log) keep(t *Reporter, e stats.ComponentError) (show bool, withheld int
 	c.logged++
 	withheld, c.withheld = c.withheld, 0
 	return true, withheld
+}
+
+// add keeps an error, in the place of an earlier one of the same cause.
+func (c *componentErrors) add(e stats.ComponentError) {
+	kept := keptError{e, e.CauseID()}
+	if at := slices.IndexFunc(c.kept, func(k keptError) bool { return k.cause == kept.cause }); at >= 0 {
+		before := &c.kept[at]
+		kept.Time, kept.Count, kept.Lost = before.Time, before.Count+1, before.Lost+e.Lost
+		c.kept = slices.Delete(c.kept, at, at+1)
+	} else if len(c.kept) == keepErrors {
+		c.kept = slices.Delete(c.kept, 0, 1)
+	}
+	c.kept = append(c.kept, kept)
+}
+
+// keepFirst keeps a warning among the errors. It returns false and does nothing if there has been one with the same key.
+func (l *Log) keepFirst(key string, e stats.ComponentError) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.warned[key] {
+		return false
+	}
+	l.warned[key] = true
+	l.component(e.Component).add(e)
+	return true
 }
 
 // component returns the entry of a component. mu is held.

@@ -58,6 +58,16 @@ func (t *Reporter) Report(pid int, message string) {
 	t.ReportError(stats.ComponentError{PID: pid, Message: message})
 }
 
+// WarnOnce logs a warning of one line and shows it among the component's errors, unless a task of this worker has used the same key.
+// It does not count as an error. pid may be 0.
+func (t *Reporter) WarnOnce(key string, pid int, message string) {
+	now := time.Now()
+	e := stats.ComponentError{Component: t.Component.ID, Task: t.ID, PID: pid, Time: now, Last: now, Message: message, Reason: message, Count: 1}
+	if t.Reports.keepFirst(key, e) {
+		t.Reports.Logger.Warn(message, slog.String("component", e.Component), slog.Int("task", e.Task))
+	}
+}
+
 // Lose counts tuples that nobody has handled and nobody will send again. why is the rest of a sentence that begins with the
 // component's name; only a component's first reason is kept.
 func (t *Reporter) Lose(n uint64, why string) {

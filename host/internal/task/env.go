@@ -45,6 +45,8 @@ type Env struct {
 	Queries *standing.Registry
 	Letters deadletters.Store // nil: there is no place for dead letters
 	Traces  *trace.Recorder   // nil: tracing is off
+	// EnforceResources is the default of gstorm.EnforceResources.
+	EnforceResources bool
 	// Answer adds a tuple of a tree to the answer of a function's call.
 	Answer func(call int64, t *gstorm.Tuple, lineage *acker.Lineage) error
 

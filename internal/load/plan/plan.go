@@ -30,6 +30,8 @@ type Component struct {
 	gstorm.Component
 	Config  gstorm.Config // the plan's configuration, overridden by the component's own
 	TaskIDs []int         // sorted, never empty
+	// DeclaresMemory says that the memory in Config is the user's, not the default.
+	DeclaresMemory bool
 	// Consumers are the subscriptions to the component's streams, by stream, in the order of the consumers' ids.
 	Consumers map[string][]Consumer
 	// Table has the task for each key group. Its length is KeyGroups.
@@ -68,7 +70,9 @@ func Build(t *gstorm.Topology, name string, overrides gstorm.Config) (*Plan, err
 	config[gstorm.TopologyName] = name
 	p := &Plan{Topology: name, Epoch: 1, Config: config, Active: t.Status != "inactive"}
 	for _, c := range t.Components {
-		p.Components = append(p.Components, Component{Component: c, Config: config.Merge(c.Config)})
+		p.Components = append(p.Components, Component{
+			Component: c, Config: config.Merge(c.Config), DeclaresMemory: declaresMemory(t.Config) || declaresMemory(overrides) || declaresMemory(c.Config),
+		})
 	}
 	slices.SortFunc(p.Components, func(a, b Component) int { return strings.Compare(a.ID, b.ID) })
 	if err := p.number(); err != nil {
