@@ -113,7 +113,7 @@ func (a *Agent) assemble() error {
 	a.states = states.New(me, o.Builtins, o.NewBuiltin)
 	a.closers = append(a.closers, a.states.Close)
 	a.calls = calls.New(me, a.reports)
-	a.node = node.New(me, a.processes, files, a.reports, o.Credentials)
+	a.node = node.New(me, a.processes, files, a.reports, o.Credentials, o.EnforceResources)
 	a.loop = leading.New(me, a.reports, secrets, o.UI)
 	changes := topologies.New(me, a.loop, files, a.reports, secrets, a.states, o.Builtins)
 	a.page = page.New(page.Options{Member: me, Loop: a.loop, Topologies: changes, Reports: a.reports, Traces: a.traces, UI: o.UI, CheckWhere: o.CheckWhere})

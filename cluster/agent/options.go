@@ -35,6 +35,9 @@ type Options struct {
 
 	Limits // the initial limits
 
+	// EnforceResources is the default of gstorm.EnforceResources for the workers that this agent starts.
+	EnforceResources bool
+
 	// HandOver makes the agent move its workers and replicas to other nodes before it stops. Without it, it only waits for the replicas that no
 	// other running node has. StopWithin limits both waits; 0: it does not wait. Closing StopNow ends them; it may be nil.
 	HandOver   bool

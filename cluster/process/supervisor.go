@@ -15,6 +15,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"github.com/gstorm/gstorm/internal/sys/cgroup"
 )
 
 // Default values of Options.
@@ -58,6 +60,7 @@ type Wanted struct {
 	Topology string // id
 	Worker   int    // number, from 1
 	Spec     []byte // content of the worker's spec.json
+	Cgroups  bool   // the worker creates cgroups for its components
 }
 
 // State is the state of a worker.
@@ -82,10 +85,12 @@ type Supervisor struct {
 	release func()
 	workers map[key]*worker // used by Open, and then only by Run
 	wake    chan struct{}
+	unfit   string // why cgroups could not be prepared the last time; only Run uses it
 
 	mu      sync.Mutex     // guards all below
 	wanted  map[key][]byte // replaced as a whole; nil until Want is called
 	linger  time.Duration  // see Linger
+	cgroups bool           // they have to be prepared before the next start
 	up      map[key]bool   // workers that have started, see Up
 	states  []State
 	changed chan struct{} // closed when states changes
@@ -209,7 +214,7 @@ func (s *Supervisor) Want(all []Wanted) error {
 		wanted[k] = append([]byte{}, w.Spec...) // not nil, because nil means unknown
 	}
 	s.mu.Lock()
-	s.wanted = wanted
+	s.wanted, s.cgroups = wanted, slices.ContainsFunc(all, func(w Wanted) bool { return w.Cgroups })
 	s.mu.Unlock()
 	select {
 	case s.wake <- struct{}{}:
@@ -271,7 +276,8 @@ func (s *Supervisor) States() ([]State, <-chan struct{}) {
 // step starts and ends workers as necessary.
 func (s *Supervisor) step(now time.Time) {
 	s.mu.Lock()
-	wanted, linger := s.wanted, s.linger
+	wanted, linger, cgroups := s.wanted, s.linger, s.cgroups
+	s.cgroups = false
 	s.mu.Unlock()
 	for k := range wanted {
 		if s.workers[k] == nil {
@@ -280,6 +286,9 @@ func (s *Supervisor) step(now time.Time) {
 	}
 	for _, w := range s.workers {
 		w.look(now)
+	}
+	if cgroups {
+		s.prepareCgroups()
 	}
 	starting := s.starting(now)
 	for k, w := range s.workers {
@@ -300,6 +309,23 @@ func (s *Supervisor) step(now time.Time) {
 		}
 	}
 	s.publish(wanted)
+}
+
+// prepareCgroups lets workers create cgroups. They can't do it themselves, because it moves the agent and all other workers.
+func (s *Supervisor) prepareCgroups() {
+	var workers []int // including those of an earlier agent process
+	for _, w := range s.workers {
+		if w.process != nil && w.process.pid() != 0 {
+			workers = append(workers, w.process.pid())
+		}
+	}
+	before := s.unfit
+	s.unfit = ""
+	if err := cgroup.Prepare(workers); err != nil {
+		if s.unfit = err.Error(); s.unfit != before {
+			s.options.Logger.Warn("the declared resources of tasks can't be enforced on this node", slog.Any("error", err))
+		}
+	}
 }
 
 // publish updates the states for States.

@@ -33,6 +33,8 @@ type Settings struct {
 	CPU     float64 // in percent of one core; 0: no limit
 	Memory  float64 // in MB; 0: no limit
 	Tags    []string
+	// EnforceResources is the default of gstorm.resources.enforce for the workers of this agent.
+	EnforceResources bool
 
 	KeepLogs   time.Duration // how long a log file is kept after it was last written
 	KeepLogsMB int

@@ -109,6 +109,8 @@ var table = []Setting{
 		at: func(s *Settings) any { return &s.CPU }},
 	{Name: "memory", live: true, Value: "MB", example: "8192", Usage: "`MB` of memory that tasks may request in total (default: no limit)",
 		at: func(s *Settings) any { return &s.Memory }},
+	{Name: "enforce-resources", Usage: "limit tasks to the memory and CPU that they declare, with cgroups, unless a topology sets gstorm.resources.enforce to false",
+		at: func(s *Settings) any { return &s.EnforceResources }},
 	{Name: "tags", live: true, Value: "TAG", example: "[ssd, rack2]", Usage: "label this agent with `TAG`, which topologies can require",
 		at: func(s *Settings) any { return &s.Tags }},
 

@@ -235,7 +235,7 @@ func (w *worker) make(ctx context.Context, life string, t *fsm.Topology, tasks [
 	defer cancel()
 	var prints *slog.Logger // is set before the worker runs
 	running, err := launch.New(limited, w.loaded, built, launch.Options{
-		Logger: w.log, Levels: &w.levels, Queries: &w.queries, Dedicated: true, Hold: w.hold, Traces: true,
+		Logger: w.log, Levels: &w.levels, Queries: &w.queries, Dedicated: true, Hold: w.hold, Traces: true, EnforceResources: w.spec.EnforceResources,
 		State:   func(string) (host.Commits, error) { return w.state(ctx, t, built, tasks) },
 		Secrets: w.secrets(t.ID), MissingSecret: "gstorm secret set %[1]s adds it",
 		Print: func(component string, task int, line string) {

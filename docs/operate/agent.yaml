@@ -70,6 +70,11 @@ expect: 3
 # --memory MB, GSTORM_MEMORY, SIGHUP
 # memory: 8192
 
+# Limit tasks to the memory and CPU that they declare, with cgroups, unless a topology sets gstorm.resources.enforce to
+# false.
+# --enforce-resources, GSTORM_ENFORCE_RESOURCES
+# enforce-resources: true
+
 # Label this agent with TAG, which topologies can require.
 # --tags TAG, GSTORM_TAGS, SIGHUP
 # tags: [ssd, rack2]

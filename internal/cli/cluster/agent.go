@@ -147,7 +147,7 @@ func (g *group) agentOptions(s *settings.Settings, log *slog.Logger) (agent.Opti
 	return agent.Options{
 		Data: s.Data, Gossip: s.Gossip, Cluster: s.Cluster, Name: s.Name, Version: gstorm.Version(),
 		Worker: []string{self, command.WorkerName}, Logger: log, Address: s.Advertise, AdvertiseGossip: s.AdvertiseGossip, Join: s.Join, Thrift: s.Thrift, State: s.State,
-		Bootstrap: s.Bootstrap || s.Dev, Expect: s.Expect, Limits: limits(s),
+		Bootstrap: s.Bootstrap || s.Dev, Expect: s.Expect, Limits: limits(s), EnforceResources: s.EnforceResources,
 		HandOver: s.OnStop == "hand-over" || s.OnStop == "auto" && reaper.Supervised(), StopWithin: s.StopWithin,
 		Builtins: g.loader.Builtins.Outline, NewBuiltin: g.loader.Builtins.New, CheckWhere: tapfilter.Check, UI: s.UI, Security: security, Credentials: shown,
 	}, err

@@ -41,6 +41,8 @@ type Spec struct {
 	Agents   string        `json:"agents"`            // a file with the addresses of the agents, the node's own agent first
 	// Credentials is Options.Credentials.
 	Credentials json.RawMessage `json:"credentials,omitempty"`
+	// EnforceResources is Options.EnforceResources.
+	EnforceResources bool `json:"enforce_resources,omitempty"`
 }
 
 // Node runs the workers on this machine that the leader orders.
@@ -50,6 +52,7 @@ type Node struct {
 	bundles     *bundles.Bundles
 	reports     *reports.Reports
 	credentials json.RawMessage // for Spec
+	enforce     bool            // for Spec
 
 	installer dependencies.Installer
 	changed   chan struct{} // holds one value when there is something to report
@@ -64,10 +67,10 @@ type Node struct {
 	ready  map[order]*preparation
 }
 
-// New returns the node of a member. credentials are passed on to the workers.
-func New(me *member.Member, processes *process.Supervisor, bs *bundles.Bundles, rs *reports.Reports, credentials json.RawMessage) *Node {
+// New returns the node of a member. credentials and enforce, the default of gstorm.EnforceResources, are passed on to the workers.
+func New(me *member.Member, processes *process.Supervisor, bs *bundles.Bundles, rs *reports.Reports, credentials json.RawMessage, enforce bool) *Node {
 	return &Node{
-		member: me, processes: processes, bundles: bs, reports: rs, credentials: credentials,
+		member: me, processes: processes, bundles: bs, reports: rs, credentials: credentials, enforce: enforce,
 		installer: dependencies.Installer{Log: me.Log}, changed: make(chan struct{}, 1), ready: map[order]*preparation{},
 	}
 }
@@ -294,13 +297,13 @@ func (n *Node) updateWorkers() {
 		}
 		spec, err := json.Marshal(Spec{
 			Topology: p.topology, Worker: w.Worker, Node: n.member.ID, Host: n.host(), Folder: p.folder, Env: p.env,
-			Logs: n.logsFolder(), Letters: n.lettersFolder(), Agents: n.agentsFile(), Credentials: n.credentials,
+			Logs: n.logsFolder(), Letters: n.lettersFolder(), Agents: n.agentsFile(), Credentials: n.credentials, EnforceResources: n.enforce,
 		})
 		if err != nil {
 			n.member.Log.Error("the specification of a worker can't be written", "error", err)
 			continue
 		}
-		all = append(all, process.Wanted{Topology: w.Topology, Worker: w.Worker, Spec: spec})
+		all = append(all, process.Wanted{Topology: w.Topology, Worker: w.Worker, Spec: spec, Cgroups: p.cgroups})
 	}
 	if err := n.processes.Want(all); err != nil {
 		n.member.Log.Error("a worker can't be started", "error", err)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/cluster/blob"
+	"github.com/gstorm/gstorm/cluster/control"
 	"github.com/gstorm/gstorm/cluster/dependencies"
 	"github.com/gstorm/gstorm/cluster/fsm"
 	"github.com/gstorm/gstorm/internal/sys/backoff"
@@ -28,6 +29,7 @@ type preparation struct {
 	topology *fsm.Topology // nil until the preparation is complete
 	folder   string
 	env      []string
+	cgroups  bool // its workers enforce resources
 	cancel   context.CancelFunc
 }
 
@@ -96,6 +98,10 @@ func (n *Node) try(ctx context.Context, key order, p *preparation) error {
 	if err != nil {
 		return err
 	}
-	n.note(p, func() { p.doing, p.problem, p.stuck, p.topology, p.folder, p.env = "", "", false, t, folder, env })
+	planned, err := control.Plan(t)
+	cgroups := err == nil && planned.Enforced(n.enforce) // the worker reports the error
+	n.note(p, func() {
+		p.doing, p.problem, p.stuck, p.topology, p.folder, p.env, p.cgroups = "", "", false, t, folder, env, cgroups
+	})
 	return nil
 }
