@@ -67,6 +67,9 @@ type Options struct {
 	Letters *deadletters.List
 	// SharedLetters is used if Letters is nil: the list is that of another worker.
 	SharedLetters deadletters.Store
+	// StoreLetters returns nil when the dead letters so far are as durable as checkpoints. Each checkpoint waits for that, and calls it again after an
+	// error. nil: the list's own file is enough.
+	StoreLetters func(context.Context) error
 	// Commits keeps the state of the topology; nil: state lasts as long as the worker.
 	Commits Commits
 	// Share is the part of the topology that this worker runs; nil: all of it.

@@ -10,12 +10,14 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
 	"github.com/gstorm/gstorm/cluster/agent/internal/bundles"
 	"github.com/gstorm/gstorm/cluster/agent/internal/calls"
 	"github.com/gstorm/gstorm/cluster/agent/internal/leading"
+	"github.com/gstorm/gstorm/cluster/agent/internal/letters"
 	"github.com/gstorm/gstorm/cluster/agent/internal/member"
 	"github.com/gstorm/gstorm/cluster/agent/internal/node"
 	"github.com/gstorm/gstorm/cluster/agent/internal/page"
@@ -40,6 +42,7 @@ type Agent struct {
 	traces    *tracing.Traces
 	reports   *reports.Reports
 	states    *states.States
+	letters   *letters.Mirror // nil: the cluster has no bucket
 	calls     *calls.Router
 	node      *node.Node
 	loop      *leading.Loop
@@ -113,7 +116,14 @@ func (a *Agent) assemble() error {
 	a.states = states.New(me, o.Builtins, o.NewBuiltin)
 	a.closers = append(a.closers, a.states.Close)
 	a.calls = calls.New(me, a.reports)
-	a.node = node.New(me, a.processes, files, a.reports, o.Credentials)
+	open := me.OpenBucket
+	if me.State == "" {
+		open = nil
+	}
+	if a.letters, err = letters.NewMirror(node.LettersFolder(me), me.ID, open, me.Log); err != nil {
+		return err
+	}
+	a.node = node.New(me, a.processes, files, a.reports, a.letters, o.Credentials)
 	a.loop = leading.New(me, a.reports, secrets, o.UI)
 	changes := topologies.New(me, a.loop, files, a.reports, secrets, a.states, o.Builtins)
 	a.page = page.New(page.Options{Member: me, Loop: a.loop, Topologies: changes, Reports: a.reports, Traces: a.traces, UI: o.UI, CheckWhere: o.CheckWhere})
@@ -178,6 +188,30 @@ func (o *Options) processOptions() process.Options {
 	return process.Options{Folder: filepath.Join(o.Data, "workers"), Command: o.Worker, Logger: o.Logger}
 }
 
+// flushWithin limits how long a stopping agent uploads savepoints, and how long dead letters.
+const flushWithin = 20 * time.Second
+
+// flush has a stopping agent upload what the bucket lacks, because its disk may be deleted. what names that for the log.
+func (a *Agent) flush(ctx context.Context, what string, upload func(context.Context) error) {
+	if a.member.State == "" || a.options.StopWithin <= 0 {
+		return
+	}
+	var watching sync.WaitGroup
+	defer watching.Wait()
+	ctx, cancel := context.WithTimeout(ctx, min(flushWithin, a.options.StopWithin))
+	defer cancel()
+	watching.Go(func() {
+		select {
+		case <-a.options.StopNow:
+			cancel()
+		case <-ctx.Done():
+		}
+	})
+	if err := upload(ctx); err != nil {
+		a.member.Log.Warn("the agent stops before the bucket has all "+what+"; keep the data directories", "error", err)
+	}
+}
+
 // Address returns the address at which the agent takes requests.
 func (a *Agent) Address() string { return a.options.Address }
 
@@ -209,7 +243,9 @@ func (a *Agent) Run(ctx context.Context) error {
 		defer end()
 		select {
 		case <-asked:
+			a.flush(ctx, "savepoints", a.states.FlushSavepoints) // first, because it needs a quorum
 			a.node.Stop(ctx, a.options.HandOver, a.options.StopWithin, a.options.StopNow)
+			a.flush(ctx, "dead letters", a.letters.StoreAll)
 		case <-ctx.Done():
 		}
 		return nil
@@ -229,6 +265,9 @@ func (a *Agent) Run(ctx context.Context) error {
 	group.Go(func() error { return a.states.RunViews(ctx) })
 	group.Go(func() error { return a.states.RunSavepoints(ctx, a.loop) })
 	group.Go(func() error { return a.states.RunBuckets(ctx, a.loop) })
+	group.Go(func() error { return a.states.RunUploads(ctx, a.loop) })
+	group.Go(func() error { return a.letters.Run(ctx) })
+	group.Go(func() error { return letters.RunAdoptions(ctx, me, a.loop) })
 	group.Go(func() error { return a.calls.ServeThrift(ctx, a.options.Thrift) })
 	group.Go(func() error {
 		select {

@@ -52,3 +52,15 @@ func (c *Client) WorkNodeLetters(ctx context.Context, name, what string, w Lette
 func (c *Client) PutNodeLetters(ctx context.Context, name string, letters []deadletters.Letter) error {
 	return c.do(ctx, http.MethodPut, lettersPath(name), letters, nil)
 }
+
+// StoreNodeLetters returns nil when the cluster's bucket has the dead letters of a topology that the agent that is asked has itself, or if that has no bucket.
+// A *Error of the kind NotFound says that the agent is too old.
+func (c *Client) StoreNodeLetters(ctx context.Context, name string) error {
+	return c.do(ctx, http.MethodPost, lettersPath(name, "/store"), nil, nil)
+}
+
+// AdoptNodeLetters has the agent that is asked add the dead letters of a topology in the cluster's bucket to its list, except those of the nodes with the IDs
+// in running.
+func (c *Client) AdoptNodeLetters(ctx context.Context, name string, running []string) error {
+	return c.do(ctx, http.MethodPost, lettersPath(name, "/adopt"), running, nil)
+}

@@ -16,35 +16,50 @@ type Savepoint struct {
 	fsm.Savepoint
 	Checkpoint uint64   `json:"checkpoint"` // how many the topology had taken
 	Nodes      []string `json:"nodes"`      // names of those that have it
+	// URL is that of its object in the cluster's bucket. Savepoints, and Savepoint for one that nodes have, leave it empty.
+	URL string `json:"url,omitempty"`
 }
 
 // SavepointRequest asks for a savepoint of a topology.
 type SavepointRequest struct {
 	Topology string  `json:"topology"`       // name
 	Keep     float64 `json:"keep,omitempty"` // for how many seconds; 0: until it is deleted
+	// Temporary says that the caller exports and then deletes it, so a cluster with a bucket does not upload it.
+	Temporary bool `json:"temporary,omitempty"`
 }
 
 func savepointPath(id string) string { return "/v1/savepoints/" + url.PathEscape(id) }
 
-// Savepoints returns the savepoints of the topologies with a name, or all for "", the oldest first.
+// Savepoints returns the savepoints that nodes have of the topologies with a name, or all for "", the oldest first.
 func (c *Client) Savepoints(ctx context.Context, topology string) (list []Savepoint, err error) {
 	err = c.do(ctx, http.MethodGet, "/v1/savepoints?"+url.Values{"topology": {topology}}.Encode(), nil, &list)
 	return list, err
 }
 
-// Savepoint returns the savepoint with an ID.
+// AllSavepoints is Savepoints, and includes those in the cluster's bucket. A *Error of the kind Conflict says that the bucket can't be read.
+func (c *Client) AllSavepoints(ctx context.Context, topology string) (list []Savepoint, err error) {
+	path := "/v1/savepoints?" + url.Values{"topology": {topology}, "bucket": {"true"}}.Encode()
+	response, err := c.request(ctx, &call{method: http.MethodGet, path: path, body: nothing, safe: true, answerWithin: listBucketWithin})
+	err = read(response, err, &list)
+	return list, err
+}
+
+// listBucketWithin is how long an agent may take to list its bucket before another one is asked.
+const listBucketWithin = 40 * time.Second
+
+// Savepoint returns the savepoint with an ID, which may be only in the cluster's bucket.
 func (c *Client) Savepoint(ctx context.Context, id string) (p Savepoint, err error) {
 	err = c.do(ctx, http.MethodGet, savepointPath(id), nil, &p)
 	return p, err
 }
 
-// CreateSavepoint takes a savepoint of a topology's last checkpoint.
+// CreateSavepoint takes a savepoint of a topology's last checkpoint. If the cluster has a bucket, it returns when that has the savepoint.
 func (c *Client) CreateSavepoint(ctx context.Context, r SavepointRequest) (p Savepoint, err error) {
 	err = c.do(ctx, http.MethodPost, "/v1/savepoints", r, &p)
 	return p, err
 }
 
-// DeleteSavepoint deletes a savepoint.
+// DeleteSavepoint deletes a savepoint, also from the cluster's bucket.
 func (c *Client) DeleteSavepoint(ctx context.Context, id string) error {
 	return c.do(ctx, http.MethodDelete, savepointPath(id), nil, nil)
 }

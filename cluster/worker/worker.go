@@ -241,7 +241,7 @@ func (w *worker) make(ctx context.Context, life string, t *fsm.Topology, tasks [
 		Print: func(component string, task int, line string) {
 			prints.Info(line, slog.String("component", component), slog.Int("task", task), slog.String("stream", "stdout"))
 		},
-		Letters: w.letters, HowToCut: "gstorm kill -w 0 " + t.Name + " aborts it",
+		Letters: w.letters, StoreLetters: w.storeLetters(t.Name), HowToCut: "gstorm kill -w 0 " + t.Name + " aborts it",
 		Share: &host.Share{
 			Tasks: tasks, Topology: t.ID, Shape: t.Placement.Shape, Listener: listener,
 			Self:     transfer.Peer{Worker: w.spec.Worker, Life: life, Address: w.listener.Addr().String(), Tasks: tasks},

@@ -40,6 +40,7 @@ type bucketRuns struct {
 	down                   atomic.Bool
 	readOnly               atomic.Bool // writes are forbidden
 	careless               atomic.Bool // conditions are ignored
+	noLetters              atomic.Bool // requests for the dead letters of clusters fail
 	refused                atomic.Int64
 }
 
@@ -62,7 +63,7 @@ func (b *bucketRuns) route() *bucketRuns {
 
 func (b *bucketRuns) serve() {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if b.down.Load() {
+		if b.down.Load() || b.noLetters.Load() && strings.Contains(r.RequestURI, "dead-letters") {
 			b.refused.Add(1)
 			w.WriteHeader(http.StatusServiceUnavailable)
 			return

@@ -61,6 +61,9 @@ func (c *Coordinator) carry(ctx context.Context, order commit.Message) bool {
 		c.attempts.gather, c.attempts.obstacle = nil, obstacle
 		done.Busy, done.Throttle, done.Carry = obstacle != nil, obstacle != nil, tuples > 0 || c.Sinks.Behind()
 		c.last.carries(tuples, c.changes)
+		if !c.storeLetters(ctx) {
+			return false
+		}
 		if c.group.giveChanges(c.changes) {
 			c.forget()
 		}

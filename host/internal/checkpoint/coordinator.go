@@ -83,6 +83,8 @@ type Options struct {
 	Drain      *drain.State
 	Log        *slog.Logger
 	Ready      <-chan struct{} // closed when all bolts of this worker are ready
+	// StoreLetters is that of host.Options, and may be nil.
+	StoreLetters func(context.Context) error
 
 	Network    *transfer.Network // nil: this worker runs the whole topology, and the fields below are not used
 	Self       transfer.Peer

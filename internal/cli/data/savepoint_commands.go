@@ -99,7 +99,7 @@ func (g *group) createSavepoint(c *cli.Context, ask *api.Client) error {
 	case output != "":
 		keep = untilExported
 	}
-	p, err := ask.CreateSavepoint(c.Context, api.SavepointRequest{Topology: c.Args().First(), Keep: keep.Seconds()})
+	p, err := ask.CreateSavepoint(c.Context, api.SavepointRequest{Topology: c.Args().First(), Keep: keep.Seconds(), Temporary: output != ""})
 	switch {
 	case errors.As(err, new(*api.UnreachableError)):
 		return fmt.Errorf("there is no directory %s, and no cluster that could have a topology %[1]s: %w", dir, err)
@@ -113,7 +113,11 @@ func (g *group) createSavepoint(c *cli.Context, ask *api.Client) error {
 	case c.Bool("json"):
 		return g.env.PrintJSON(p)
 	}
-	g.env.Note(fmt.Sprintf("checkpoint %d of %s is kept %s", p.Checkpoint, p.Topology, p.Until()))
+	note := fmt.Sprintf("checkpoint %d of %s is kept %s", p.Checkpoint, p.Topology, p.Until())
+	if p.URL != "" {
+		note += ", also in " + p.URL
+	}
+	g.env.Note(note)
 	return g.env.Printf("%s\n", p.ID)
 }
 
@@ -152,14 +156,24 @@ func (g *group) listSavepoints(c *cli.Context, ask *api.Client) error {
 	if dir, local := directoryOf(c); local {
 		return g.listSavepointFiles(c, dir)
 	}
-	list, err := ask.Savepoints(c.Context, c.Args().First())
+	list, err := ask.AllSavepoints(c.Context, c.Args().First())
+	var incomplete error
+	if e, ok := errors.AsType[*api.Error](err); ok && e.Kind == api.Conflict {
+		incomplete = fmt.Errorf("this list has only the savepoints on the nodes, because %w", err)
+		list, err = ask.Savepoints(c.Context, c.Args().First())
+	}
 	if err != nil {
 		return err
 	}
 	if c.Bool("json") {
-		return g.env.PrintJSON(list)
+		return errors.Join(g.env.PrintJSON(list), incomplete)
 	}
+	members, _ := ask.Members(c.Context) // without an answer the table has one column less
+	inBucket := members.State != "" && incomplete == nil
 	rows := [][]string{{"ID", "TOPOLOGY", "VERSION", "REASON", "CHECKPOINT", "TAKEN", "EXPIRES", "NODES"}}
+	if inBucket {
+		rows[0] = append(rows[0], "BUCKET")
+	}
 	for i := range list {
 		p, version, expires := &list[i], "-", "never"
 		if p.Version > 0 {
@@ -169,11 +183,14 @@ func (g *group) listSavepoints(c *cli.Context, ask *api.Client) error {
 			expires = p.Expires.Local().Format(time.DateTime)
 		}
 		rows = append(rows, []string{
-			p.ID, command.Dash(p.Topology), version, string(p.Reason), strconv.FormatUint(p.Checkpoint, 10), p.At.Local().Format(time.DateTime), expires,
+			p.ID, command.Dash(p.Topology), version, command.Dash(string(p.Reason)), strconv.FormatUint(p.Checkpoint, 10), p.At.Local().Format(time.DateTime), expires,
 			command.Dash(strings.Join(p.Nodes, ", ")),
 		})
+		if inBucket {
+			rows[i+1] = append(rows[i+1], command.Dash(p.URL))
+		}
 	}
-	return g.env.PrintTable(rows)
+	return errors.Join(g.env.PrintTable(rows), incomplete)
 }
 
 // listSavepointFiles lists the readable savepoints of a directory, and fails if there are others.

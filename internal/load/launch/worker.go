@@ -53,6 +53,8 @@ type Options struct {
 	HowToCut   string
 	Hold       *child.Hold
 	Share      *host.Share
+
+	StoreLetters func(context.Context) error
 }
 
 // Worker is a host.Worker with its secrets and dead letters.
@@ -104,7 +106,7 @@ func New(ctx context.Context, l *Loaded, p *plan.Plan, o Options) (*Worker, erro
 	w.Worker, err = host.New(host.Options{
 		Plan: p, Logger: o.Logger, Levels: o.Levels, Queries: o.Queries, Secrets: w.Secrets, Letters: w.Letters, SharedLetters: o.SharedLetters, Commits: commits, Traces: o.Traces,
 		Launch: w.launch, Builtin: l.builtins.New, Libraries: libraries(), Print: o.Print, Observe: o.Observe,
-		Guard: guard, Threads: o.Dedicated, Hold: o.Hold, Share: o.Share, DrainLimit: o.DrainLimit, HowToCut: o.HowToCut,
+		Guard: guard, Threads: o.Dedicated, Hold: o.Hold, Share: o.Share, DrainLimit: o.DrainLimit, HowToCut: o.HowToCut, StoreLetters: o.StoreLetters,
 	})
 	if err != nil {
 		return nil, &InvalidError{errors.Join(w.Secrets.Error(err), w.Secrets.Close())}

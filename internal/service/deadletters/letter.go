@@ -26,7 +26,8 @@ type Letter struct {
 	Last      time.Time          `json:"last"`
 	Cause     stats.FailureCause `json:"cause"`
 	Replays   int                `json:"replays,omitempty"`
-	Asked     bool               `json:"asked,omitempty"` // it has to be replayed
+	Asked     bool               `json:"asked,omitempty"`     // it has to be replayed
+	Adoptions int                `json:"adoptions,omitempty"` // how often List.Adopt has moved it
 }
 
 // Show returns the letter in a form for people.

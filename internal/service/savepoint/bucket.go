@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/gstorm/gstorm/internal/service/bucket"
@@ -106,16 +107,86 @@ func (p Prefix) List(ctx context.Context) (list []*Header, failed error) {
 
 // Delete deletes the savepoint with an ID. It is an error if there is none.
 func (p Prefix) Delete(ctx context.Context, id string) error {
+	if has, err := p.Has(ctx, id); err != nil {
+		return err
+	} else if !has {
+		return notFound(id, string(p))
+	}
+	return p.Remove(ctx, id)
+}
+
+// Has reports whether there is a savepoint with an ID.
+func (p Prefix) Has(ctx context.Context, id string) (bool, error) {
+	objects, err := bucket.Open(string(p))
+	if err != nil {
+		return false, err
+	}
+	keys, err := objects.List(ctx, keyOf(id))
+	return slices.Contains(keys, keyOf(id)), err
+}
+
+// Remove deletes the savepoint with an ID, if there is one.
+func (p Prefix) Remove(ctx context.Context, id string) error {
 	objects, err := bucket.Open(string(p))
 	if err != nil {
 		return err
 	}
-	if keys, err := objects.List(ctx, keyOf(id)); err != nil {
-		return err
-	} else if len(keys) == 0 {
-		return notFound(id, string(p))
-	}
 	return objects.Delete(ctx, keyOf(id))
+}
+
+// Store uploads what write writes as the savepoint with an ID, without a temporary file. If write fails, there is no object.
+func (p Prefix) Store(ctx context.Context, id string, write func(io.Writer) error) error {
+	objects, err := bucket.Open(string(p))
+	if err != nil {
+		return err
+	}
+	from, to := io.Pipe()
+	var writing sync.WaitGroup
+	defer writing.Wait()
+	writing.Go(func() {
+		err := write(to)
+		if err != nil { // the client would take a bare io.ErrUnexpectedEOF for the end of the content
+			err = fmt.Errorf("the savepoint can't be read: %w", err)
+		}
+		_ = to.CloseWithError(err)
+	})
+	_, err = objects.Put(ctx, keyOf(id), from, -1, "")
+	return errors.Join(err, from.Close())
+}
+
+// Reading calls f with the file of the savepoint with an ID. The error is bucket.ErrMissing if there is none.
+func (p Prefix) Reading(ctx context.Context, id string, f func(io.Reader) error) error {
+	objects, err := bucket.Open(string(p))
+	if err != nil {
+		return err
+	}
+	content, _, err := objects.Get(ctx, keyOf(id))
+	if err != nil {
+		return err
+	}
+	defer func() { _ = content.Close() }()
+	return f(content)
+}
+
+// Below returns the IDs of the savepoints of the prefixes URL/NAME, by name. If name is not empty, it returns only those of that one.
+func Below(ctx context.Context, url, name string) (map[string][]string, error) {
+	objects, err := bucket.Open(url)
+	if err != nil {
+		return nil, err
+	}
+	begin := ""
+	if name != "" {
+		begin = name + "/" + path.Dir(keyOf("any")) + "/"
+	}
+	keys, err := objects.List(ctx, begin)
+	ids := map[string][]string{}
+	for _, key := range keys {
+		name, rest, _ := strings.Cut(key, "/")
+		if id := strings.TrimSuffix(path.Base(rest), suffix); rest == keyOf(id) {
+			ids[name] = append(ids[name], id)
+		}
+	}
+	return ids, err
 }
 
 // WithFile calls f with a file that has a savepoint, which is a file itself, or the URL of an object.

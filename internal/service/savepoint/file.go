@@ -43,6 +43,12 @@ type Header struct {
 	Last bool `json:"last,omitempty"`
 	// Flushed reports that the topology has emitted its open windows before the checkpoint, because it ended.
 	Flushed bool `json:"flushed,omitempty"`
+
+	// The other fields are those of fsm.Savepoint. Only a cluster sets them, in its bucket, so that a later cluster can show them.
+	Reason  string    `json:"reason,omitempty"`
+	Version int       `json:"version,omitempty"`
+	By      string    `json:"by,omitempty"`
+	Expires time.Time `json:"expires,omitzero"`
 }
 
 // Values calls f with every value of a state, until f fails. The change and its Value are only valid during the call.

@@ -33,8 +33,10 @@ func (l *Loop) Summary(state *fsm.State, t *fsm.Topology) api.TopologyStatus {
 	} else if t.Transition != nil {
 		s.Bucket = t.Transition.Bucket
 	}
-	if why := l.blocked[t.ID+"/bucket"]; why != "" {
-		s.Problems = append(s.Problems, why)
+	for _, part := range []string{"/bucket", "/letters"} {
+		if why := l.blocked[t.ID+part]; why != "" {
+			s.Problems = append(s.Problems, why)
+		}
 	}
 	if why := l.blocked[t.Name]; why != "" && t.Transition != nil {
 		s.Problems = append(s.Problems, why)

@@ -30,6 +30,9 @@ func (l *Loop) Blocked(t *fsm.Topology, why error) { l.block(t.Name, why) }
 // BucketFails shows why the bucket of a topology can't be used, among its problems; nil: it can.
 func (l *Loop) BucketFails(id string, why error) { l.block(id+"/bucket", why) }
 
+// LettersFail shows why the dead letters of the topology with an ID can't be loaded from the bucket, among its problems; nil: they can.
+func (l *Loop) LettersFail(id string, why error) { l.block(id+"/letters", why) }
+
 func (l *Loop) block(key string, why error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

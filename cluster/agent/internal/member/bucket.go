@@ -9,6 +9,7 @@ import (
 
 	"github.com/gstorm/gstorm/cluster/fsm"
 	"github.com/gstorm/gstorm/cluster/gossip"
+	"github.com/gstorm/gstorm/internal/service/bucket"
 )
 
 func (me *Member) stateHash() string {
@@ -20,6 +21,11 @@ func (me *Member) stateHash() string {
 
 // ClusterID returns the unique id of the cluster; "": the agent belongs to none yet.
 func (me *Member) ClusterID() string { return me.clusterFile.ID() }
+
+// OpenBucket returns the objects of a topology's name under this agent's setting State, which is not empty.
+func (me *Member) OpenBucket(name string) (bucket.Objects, error) {
+	return bucket.Open(me.State + "/" + name)
+}
 
 // BucketFor returns the URL for the checkpoints of a topology's name; "": they are only on nodes. It is an error if running agents differ in the setting.
 func (me *Member) BucketFor(name string) (string, error) {

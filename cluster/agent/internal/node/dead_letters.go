@@ -1,6 +1,7 @@
 package node
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"math"
@@ -11,8 +12,10 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/gstorm/gstorm/cluster/agent/internal/member"
 	"github.com/gstorm/gstorm/cluster/agent/internal/web"
 	"github.com/gstorm/gstorm/cluster/api"
+	"github.com/gstorm/gstorm/internal/observe/stats"
 	"github.com/gstorm/gstorm/internal/service/deadletters"
 )
 
@@ -25,9 +28,11 @@ func numberIn(r *http.Request, name string) int {
 	return max(0, n)
 }
 
-// lettersFolder returns the folder with all dead letters of the node. It has a list for each topology, by name, so that a
+// LettersFolder returns the folder with all dead letters of a node. It has a list for each topology, by name, so that a
 // topology that is corrected and submitted again finds them.
-func (n *Node) lettersFolder() string { return filepath.Join(n.member.Data, "dead-letters") }
+func LettersFolder(me *member.Member) string { return filepath.Join(me.Data, "dead-letters") }
+
+func (n *Node) lettersFolder() string { return LettersFolder(n.member) }
 
 func (n *Node) lettersOf(r *http.Request) *deadletters.List {
 	return deadletters.In(n.lettersFolder(), r.PathValue("name"))
@@ -89,13 +94,47 @@ func (n *Node) putNodeLetters(w http.ResponseWriter, r *http.Request) (err error
 	if _, err := list.Put(math.MaxInt, letters...); err != nil {
 		return err
 	}
+	if err := n.mirror.Store(r.Context(), r.PathValue("name")); err != nil { // the other node must keep them, because the bucket has only its copy
+		var back stats.LetterChoice
+		for _, l := range letters {
+			back.IDs = append(back.IDs, l.ID)
+		}
+		_, undone := list.Drop(back)
+		return errors.Join(err, undone)
+	}
 	w.WriteHeader(http.StatusNoContent)
 	return nil
 }
 
+// storeNodeLetters answers api.Client.StoreNodeLetters.
+func (n *Node) storeNodeLetters(w http.ResponseWriter, r *http.Request) error {
+	return web.Done(w, asOutage(n.mirror.Store(r.Context(), r.PathValue("name"))))
+}
+
+// adoptNodeLetters answers api.Client.AdoptNodeLetters.
+func (n *Node) adoptNodeLetters(w http.ResponseWriter, r *http.Request) error {
+	var running []string
+	if err := web.Decode(r, &running); err != nil {
+		return err
+	}
+	adopted, err := n.mirror.Adopt(r.Context(), r.PathValue("name"), running)
+	if adopted > 0 {
+		n.member.Log.Info("dead letters of other nodes are loaded from the bucket", "topology", r.PathValue("name"), "letters", adopted)
+	}
+	return web.Done(w, asOutage(err))
+}
+
+// asOutage returns an error, which may be nil, in a form that the server does not log: the caller does, and retries.
+func asOutage(err error) error {
+	if err == nil {
+		return nil
+	}
+	return &api.Error{Kind: api.Conflict, Message: err.Error()}
+}
+
 // cleanLetters removes the dead letters of topologies that no longer run, if their list was not written for as long as logs are
 // kept.
-func (n *Node) cleanLetters() {
+func (n *Node) cleanLetters(ctx context.Context) {
 	keep := n.member.Limits().KeepLogs
 	if keep == 0 {
 		return
@@ -109,7 +148,15 @@ func (n *Node) cleanLetters() {
 			continue
 		}
 		n.member.Log.Warn("dead letters are removed, because their topology no longer runs", "topology", name, "since", info.ModTime())
-		err = errors.Join(err, os.Remove(path))
+		if n.mirror == nil {
+			err = errors.Join(err, os.Remove(path))
+			continue
+		}
+		n.preparing.Go(func() { // reports to the leader must not wait for the bucket
+			if err := n.mirror.Remove(ctx, name); err != nil {
+				n.member.Log.Warn("old dead letters could not be removed", "topology", name, "error", err)
+			}
+		})
 	}
 	if err != nil {
 		n.member.Log.Warn("old dead letters could not be removed", "error", err)

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/gstorm/gstorm/cluster/agent/internal/bundles"
+	"github.com/gstorm/gstorm/cluster/agent/internal/letters"
 	"github.com/gstorm/gstorm/cluster/agent/internal/member"
 	"github.com/gstorm/gstorm/cluster/agent/internal/reports"
 	"github.com/gstorm/gstorm/cluster/agent/internal/web"
@@ -50,6 +51,7 @@ type Node struct {
 	bundles     *bundles.Bundles
 	reports     *reports.Reports
 	credentials json.RawMessage // for Spec
+	mirror      *letters.Mirror // nil: the cluster has no bucket
 
 	installer dependencies.Installer
 	changed   chan struct{} // holds one value when there is something to report
@@ -64,10 +66,10 @@ type Node struct {
 	ready  map[order]*preparation
 }
 
-// New returns the node of a member. credentials are passed on to the workers.
-func New(me *member.Member, processes *process.Supervisor, bs *bundles.Bundles, rs *reports.Reports, credentials json.RawMessage) *Node {
+// New returns the node of a member. mirror is that of LettersFolder, and may be nil. credentials are passed on to the workers.
+func New(me *member.Member, processes *process.Supervisor, bs *bundles.Bundles, rs *reports.Reports, mirror *letters.Mirror, credentials json.RawMessage) *Node {
 	return &Node{
-		member: me, processes: processes, bundles: bs, reports: rs, credentials: credentials,
+		member: me, processes: processes, bundles: bs, reports: rs, mirror: mirror, credentials: credentials,
 		installer: dependencies.Installer{Log: me.Log}, changed: make(chan struct{}, 1), ready: map[order]*preparation{},
 	}
 }
@@ -81,6 +83,8 @@ func (n *Node) Routes() map[string]web.Route {
 		"GET /v1/internal/dead-letters/{name}":         {Role: web.Internal, Handle: n.getNodeLetters},
 		"PUT /v1/internal/dead-letters/{name}":         {Role: web.Internal, Handle: n.putNodeLetters},
 		"POST /v1/internal/dead-letters/{name}/{what}": {Role: web.Internal, Handle: n.workNodeLetters},
+		"POST /v1/internal/dead-letters/{name}/store":  {Role: web.Internal, Handle: n.storeNodeLetters},
+		"POST /v1/internal/dead-letters/{name}/adopt":  {Role: web.Internal, Handle: n.adoptNodeLetters},
 	}
 }
 
@@ -108,7 +112,7 @@ func (n *Node) Run(ctx context.Context) error {
 			n.cleanLogs()
 			n.reports.CleanHistory()
 			n.reports.ExpireCounts()
-			n.cleanLetters()
+			n.cleanLetters(ctx)
 		default:
 		}
 		if err := n.writeAgents(); err != nil {

@@ -1,7 +1,9 @@
 package states
 
 import (
+	"context"
 	"fmt"
+	"io"
 	"log/slog"
 	"net/http"
 	"time"
@@ -24,7 +26,7 @@ func (st *States) savepointRoutes() map[string]web.Route {
 	}
 }
 
-// Savepoint returns the savepoint with an ID. The error is for the user.
+// Savepoint returns the savepoint with an ID that the nodes have. The error is for the user.
 func (st *States) Savepoint(id string) (*api.Savepoint, error) {
 	now, _ := st.member.Consensus.State()
 	p, err := now.Savepoint(id)
@@ -44,10 +46,29 @@ func (st *States) answerSavepoint(w http.ResponseWriter, id string) error {
 }
 
 func (st *States) getSavepoint(w http.ResponseWriter, r *http.Request) error {
-	return st.answerSavepoint(w, r.PathValue("id"))
+	own, o, err := st.find(r.Context(), r.PathValue("id"))
+	if err != nil {
+		return err
+	}
+	if own != nil {
+		return web.Answer(w, own)
+	}
+	p, err := o.describe(r.Context())
+	if err != nil {
+		return err
+	}
+	return web.Answer(w, p)
 }
 
+// getSavepoints reads the bucket only on request, so that the commands that change topologies work during an outage.
 func (st *States) getSavepoints(w http.ResponseWriter, r *http.Request) error {
+	if r.URL.Query().Get("bucket") == "true" {
+		list, err := st.listAll(r.Context(), r.URL.Query().Get("topology"))
+		if err != nil {
+			return err
+		}
+		return web.Answer(w, list)
+	}
 	now, _ := st.member.Consensus.State()
 	list := []api.Savepoint{}
 	for _, p := range now.SavepointsOf(r.URL.Query().Get("topology")) {
@@ -78,10 +99,20 @@ func (st *States) postSavepoint(w http.ResponseWriter, r *http.Request) error {
 	if asked.Keep > 0 {
 		p.Expires = time.Now().UTC().Add(time.Duration(asked.Keep * float64(time.Second)))
 	}
-	if err := st.take(r.Context(), t, p); err != nil {
+	if err := st.take(r.Context(), t, p, asked.Temporary); err != nil {
 		return err
 	}
-	return st.answerSavepoint(w, p.ID)
+	if err := st.upload(r.Context(), p); err != nil {
+		return &fsm.ConflictError{Reason: fmt.Sprintf("savepoint %s is taken, but it is only on the nodes until the cluster can upload it: %v", p.ID, err)}
+	}
+	described, err := st.Savepoint(p.ID)
+	if err != nil {
+		return err
+	}
+	if o, belongs := st.objectOf(p); belongs {
+		described.URL = o.url()
+	}
+	return web.Answer(w, described)
 }
 
 func (st *States) putSavepoint(w http.ResponseWriter, r *http.Request) error {
@@ -93,21 +124,38 @@ func (st *States) putSavepoint(w http.ResponseWriter, r *http.Request) error {
 }
 
 func (st *States) deleteSavepoint(w http.ResponseWriter, r *http.Request) error {
-	p, err := st.Savepoint(r.PathValue("id"))
+	own, o, err := st.find(r.Context(), r.PathValue("id"))
 	if err != nil {
 		return err
 	}
-	return web.Done(w, st.member.Apply(web.By(r.Context(), ""), &fsm.DeleteSavepoint{ID: p.ID}))
+	if own != nil {
+		return web.Done(w, st.remove(r.Context(), own.ID, web.By(r.Context(), "")))
+	}
+	ctx, cancel := context.WithTimeout(r.Context(), askBucketWithin)
+	defer cancel()
+	if err := o.prefix.Remove(ctx, o.id); err != nil {
+		return err
+	}
+	st.member.Log.Info("a savepoint is deleted from the bucket", "savepoint", o.url(), "by", web.By(r.Context(), ""))
+	return web.Done(w, nil)
 }
 
 func (st *States) getSavepointFile(w http.ResponseWriter, r *http.Request) error {
-	p, err := st.Savepoint(r.PathValue("id"))
+	own, o, err := st.find(r.Context(), r.PathValue("id"))
 	if err != nil {
 		return err
 	}
 	w.Header().Set("Content-Type", "application/octet-stream")
-	if err := st.export(r.Context(), p.ID, w); err != nil {
-		st.member.Log.Warn("a savepoint could not be sent completely", slog.String("savepoint", p.ID), "error", err)
+	if own != nil {
+		err = st.export(r.Context(), own.ID, w)
+	} else {
+		err = o.prefix.Reading(r.Context(), o.id, func(from io.Reader) error {
+			_, err := io.Copy(w, from)
+			return err
+		})
+	}
+	if err != nil {
+		st.member.Log.Warn("a savepoint could not be sent completely", slog.String("savepoint", r.PathValue("id")), "error", err)
 		_ = http.NewResponseController(w).Flush() // the client then reports an incomplete file, not a missing agent
 		panic(http.ErrAbortHandler)
 	}

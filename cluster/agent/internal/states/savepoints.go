@@ -38,16 +38,21 @@ func (st *States) add(p *fsm.Savepoint, fill func() (*fsm.Kept, error)) error {
 	return st.member.Apply(p.By, &fsm.CompleteSavepoint{ID: p.ID, Number: kept.Number, Nodes: kept.Nodes, Expires: p.Expires})
 }
 
-// Discard deletes a savepoint that is no longer needed. If that fails, it expires later.
+// Discard deletes a savepoint that is no longer needed, and that is not in the bucket. If that fails, it expires later.
 func (st *States) Discard(id string) {
 	if err := st.member.Apply("", &fsm.DeleteSavepoint{ID: id}); err != nil {
 		st.member.Log.Debug("a savepoint could not be deleted", slog.String("savepoint", id), "error", err)
+		return
 	}
+	st.uploads.temporary.Delete(id)
 }
 
-// take takes a savepoint of a topology's last checkpoint. It completes p, which has Reason, Version, By and Expires.
-func (st *States) take(ctx context.Context, t *fsm.Topology, p *fsm.Savepoint) error {
+// take takes a savepoint of a topology's last checkpoint. It completes p, which has Reason, Version, By and Expires. A temporary one is not uploaded.
+func (st *States) take(ctx context.Context, t *fsm.Topology, p *fsm.Savepoint, temporary bool) error {
 	p.ID, p.Topology, p.TopologyID, p.At = savepoint.NewID(t.Name), t.Name, t.ID, time.Now().UTC()
+	if temporary {
+		st.uploads.temporary.Store(p.ID, true)
+	}
 	return st.add(p, func() (*fsm.Kept, error) {
 		kept, err := st.fork(ctx, t.ID, p.ID)
 		if err != nil { // checkpoints may have followed each other too fast
@@ -128,7 +133,7 @@ func (st *States) Export(ctx context.Context, t *fsm.Topology, to io.Writer) err
 	}
 	// The topology's own directory may end with a checkpoint that is never committed.
 	p := &fsm.Savepoint{Reason: fsm.Requested, Version: t.Version, Expires: time.Now().UTC().Add(abandonedAfter)}
-	if err := st.take(ctx, t, p); err != nil {
+	if err := st.take(ctx, t, p, true); err != nil {
 		return err
 	}
 	defer st.Discard(p.ID)

@@ -33,6 +33,7 @@ type States struct {
 	keeper  *keeper.Keeper
 	views   *viewTables
 	writers *writers
+	uploads uploads
 }
 
 // New returns the states of a member. builtins and newBuiltin are those of agent.Options. The caller calls Close.

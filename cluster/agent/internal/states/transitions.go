@@ -59,7 +59,7 @@ func (st *States) RunSavepoints(ctx context.Context, leader Leader) error {
 			return nil
 		case <-changed:
 		case <-look.C:
-			if leader.TookOver() {
+			if leader.TookOver() && st.member.State == "" { // otherwise RunUploads does, because transitions must not wait for the bucket
 				for _, id := range now.Expired(time.Now()) {
 					st.Discard(id)
 				}
@@ -105,7 +105,7 @@ func (st *States) transition(ctx context.Context, t *fsm.Topology) error {
 	now, _ := st.member.Consensus.State()
 	if next.Save > 0 && now.HasCheckpoint(t.ID) && now.LeftBy(t.ID, next.Save) == nil {
 		p := &fsm.Savepoint{Reason: fsm.Upgraded, Version: next.Save, By: next.By, Expires: st.member.SavepointExpiry()}
-		if err := st.take(ctx, t, p); err != nil {
+		if err := st.take(ctx, t, p, false); err != nil {
 			return fmt.Errorf("the state of version %d can't be saved: %w", next.Save, err)
 		}
 	}

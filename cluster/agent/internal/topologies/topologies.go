@@ -89,7 +89,7 @@ func (ts *Topologies) getTopology(w http.ResponseWriter, r *http.Request) error 
 }
 
 // postTopology takes a submission.
-func (ts *Topologies) postTopology(w http.ResponseWriter, r *http.Request) error {
+func (ts *Topologies) postTopology(w http.ResponseWriter, r *http.Request) (err error) {
 	var s api.Submission
 	if err := web.Decode(r, &s); err != nil {
 		return err
@@ -105,8 +105,16 @@ func (ts *Topologies) postTopology(w http.ResponseWriter, r *http.Request) error
 	submit := &fsm.Submit{Name: s.Name, Source: s.Source, By: s.By, Status: status}
 	var warnings []string
 	if s.Savepoint != "" {
-		var err error
-		if submit.Transition, warnings, err = ts.startingFrom(r.Context(), s.Savepoint, s.Name, &s.Source, s.By); err != nil {
+		id, imported, failed := ts.states.Fetch(r.Context(), s.Savepoint, s.By)
+		if failed != nil {
+			return failed
+		}
+		defer func() {
+			if err != nil && imported {
+				ts.states.Discard(id) // the log refuses that if the topology was submitted nevertheless
+			}
+		}()
+		if submit.Transition, warnings, err = ts.startingFrom(r.Context(), id, s.Name, &s.Source, s.By); err != nil {
 			return err
 		}
 	}
