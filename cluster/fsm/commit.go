@@ -33,6 +33,9 @@ type Commit struct {
 	// ByHolder says that a new commit counts only if the first of Nodes holds the one before. Otherwise a commit that is in flight while the
 	// replicas move could put the state back on a node that may leave.
 	ByHolder bool `json:"by_holder,omitempty"`
+	// Acknowledge says that a worker waits for the decision. It is for the leader, which refuses the commit if the topology has ended, and is not a
+	// part of the command.
+	Acknowledge bool `json:"acknowledge,omitempty"`
 	// Bucket is the leader's answer, and not a part of the command: where the commit has to be stored before it is acknowledged.
 	Bucket *Bucket `json:"-"`
 }

@@ -188,7 +188,7 @@ func (k *Keeper) Commit(ctx context.Context, r *Record) error {
 	// A worker that dies meanwhile must not keep the commit from the second node.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 3*k.copyWithin(r))
 	defer cancel()
-	c := &fsm.Commit{Topology: r.Topology, After: r.After, Number: r.Number, ByHolder: true}
+	c := &fsm.Commit{Topology: r.Topology, After: r.After, Number: r.Number, ByHolder: true, Acknowledge: true}
 	if err := k.decide(ctx, h, r, c); err != nil || c.Bucket == nil {
 		return err
 	}

@@ -1,6 +1,7 @@
 package faults
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -256,4 +257,27 @@ func TestASavepointOutlastsItsNodes(t *testing.T) {
 		return p.ID == id && slices.ContainsFunc(p.Nodes, func(name string) bool { return !slices.Contains(holders, name) })
 	})
 	c.Must("savepoint", "export", id, filepath.Join(t.TempDir(), "file"))
+}
+
+// TestNoCommitIsAcknowledgedAfterTheEnd: the bucket may lack the last commit of a topology that was removed, so a worker that repeats it must not write its sinks.
+func TestNoCommitIsAcknowledgedAfterTheEnd(t *testing.T) {
+	harness.Slow(t, "a cluster of its own")
+	t.Parallel()
+	k := newKeptRuns(t)
+	c := k.cluster(1)
+	k.add(0)
+	c.Must("submit", k.job)
+	k.counted(c, k.rows)
+	id := c.Status("counts").ID
+	c.Must("kill", "counts")
+	client := api.NewClient(c.Agents[0].Address)
+	before, err := client.StateOf(t.Context(), id)
+	k.must(err)
+	last := before.Kept.Number
+	for _, commit := range []*api.Commit{{Topology: id, After: last - 1, Number: last}, {Topology: id, After: last, Number: api.NextCommit(last)}} {
+		err := client.PutCommit(t.Context(), api.AnyNode, commit)
+		if e, ok := errors.AsType[*api.Error](err); !ok || e.Kind != api.Conflict {
+			t.Errorf("commit %d after %d gives %v", commit.Number, last, err)
+		}
+	}
 }

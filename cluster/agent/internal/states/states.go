@@ -108,6 +108,14 @@ func (st *States) postCommit(w http.ResponseWriter, r *http.Request) error {
 	if err := st.checkMaker(c); err != nil {
 		return err
 	}
+	// The savepoint of a topology that has ended has its ID, but no bucket. A worker must not take that for a checkpoint that is stored.
+	acknowledge := c.Acknowledge
+	ended := func(now *fsm.State) bool { return acknowledge && now.Savepoints[c.Topology] != nil }
+	behind := stateError(&fsm.BehindError{Topology: c.Topology})
+	if now, _ := st.member.Consensus.State(); ended(now) {
+		return behind
+	}
+	c.Acknowledge = false
 	err := st.member.Apply("", c)
 	if c.Only && errors.As(err, new(*consensus.OutdatedError)) { // the former holders stay in the log, beside the new ones
 		c.Only = false
@@ -119,9 +127,13 @@ func (st *States) postCommit(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	if now, _ := st.member.Consensus.State(); now.BucketOf(c.Topology) != nil && c.Number > 0 {
+	now, _ := st.member.Consensus.State()
+	if acknowledge && now.Commits[c.Topology] == nil || ended(now) {
+		return behind
+	}
+	if now.BucketOf(c.Topology) != nil && c.Number > 0 {
 		if now.Commits[c.Topology].Number != c.Number { // the claim may be for another sequence of checkpoints
-			return &api.Error{Kind: api.Conflict, Message: (&fsm.BehindError{Topology: c.Topology}).Error()}
+			return behind
 		}
 		return web.Answer(w, now.BucketOf(c.Topology))
 	}
