@@ -192,7 +192,7 @@ func TestASinkThatIsDownIsShown(t *testing.T) {
 			}
 			up.Store(true)
 		})
-		if sinks := w.Snapshot().Sinks; len(sinks) != 1 || sinks[0] != (stats.Sink{Component: "save"}) {
+		if sinks := w.Snapshot().Sinks; len(sinks) != 1 || sinks[0] != (stats.Sink{Component: "save", Wrote: true}) {
 			t.Errorf("after the end: %+v", sinks)
 		}
 		if want := `msg="the sink save has not written 300 tuples" topology=down component=save error="failed to connect:\n\tconnection refused"`; !strings.Contains(s.log.String(), want) {

@@ -5,10 +5,12 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/http/httptest"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"testing"
 
@@ -174,4 +176,43 @@ func (b *bucketRuns) add(from, to int) {
 		b.must(err)
 	}
 	b.must(file.Close())
+}
+
+// TestATrialChecksTransactionalSinks: a version whose sink can't write gives the state back, and the standby writes its rows.
+func TestATrialChecksTransactionalSinks(t *testing.T) {
+	harness.Slow(t, "a handover")
+	t.Parallel()
+	b := newBucketRuns(t)
+	var written atomic.Int64
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Header.Get("X-Key") != "good" {
+			w.WriteHeader(http.StatusServiceUnavailable)
+			return
+		}
+		written.Add(1)
+	}))
+	t.Cleanup(server.Close)
+	job := func(key string) string {
+		sink := fmt.Sprintf("  - {id: save, builtin: http, options: {url: %q, headers: {X-Key: %s}, committed: true, tries: 1}}\n", server.URL, key)
+		return strings.Replace(bucketJob, "streams:\n", sink+"streams:\n  - {from: rows, to: save, grouping: {type: SHUFFLE}}\n", 1)
+	}
+	b.add(0, 5)
+	first := b.version("first", job("good"))
+	harness.WaitFor(t, func() bool { return written.Load() >= 5 })
+	failing := b.version("failing", job("bad"), "--trial", "5m")
+	harness.WaitFor(t, func() bool {
+		_, body := failing.get("/v1/health", "")
+		return strings.Contains(body, "on trial")
+	})
+	b.add(5, 10)
+	harness.WaitFor(t, func() bool {
+		return strings.Contains(failing.logged(), `gives the state back: bolt "save" fails to write`)
+	})
+	if err := failing.Wait(); err == nil {
+		t.Error("the version that has failed its trial ends with code 0")
+	}
+	harness.WaitFor(t, func() bool { return written.Load() >= 10 })
+	if !strings.Contains(first.logged(), "resumes from the last checkpoint") {
+		t.Error("the standby has not resumed")
+	}
 }

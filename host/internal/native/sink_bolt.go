@@ -206,6 +206,9 @@ func (b *writerBolt) conclude(g *sink.Group, err error, why string) (written boo
 	if b.settle(g, err) != nil {
 		return false
 	}
+	if refused, some := errors.AsType[gstorm.TupleErrors](err); err == nil || some && len(refused) < g.Len() {
+		b.outbox.Succeeded()
+	}
 	if b.outbox.Written(why) {
 		b.Env.Checkpoints.Request()
 	}

@@ -34,18 +34,19 @@ type Outbox struct {
 	index     int    // of the task
 	most      int    // tuples in a group
 
-	mu       sync.Mutex  // guards all below
-	own      *sender     // nil before name is called
-	senders  []*sender   // also those of former tasks and folders, whose groups this task writes
-	next     []*Group    // tuples since the last checkpoint
-	sealed   []*Group    // of the last checkpoint, in order; without those that were written
-	usual    stored.Size // that the next groups will probably have
-	ready    int         // how many of these belong to a decided checkpoint
-	letters  []string    // IDs of the dead letters among the tuples since the last checkpoint
-	gone     []string    // of those in sealed
-	batching batching
-	trouble  string    // why the last call of the sink has failed; "": it has not
-	stalled  time.Time // see stats.Sink.Since
+	mu        sync.Mutex  // guards all below
+	own       *sender     // nil before name is called
+	senders   []*sender   // also those of former tasks and folders, whose groups this task writes
+	next      []*Group    // tuples since the last checkpoint
+	sealed    []*Group    // of the last checkpoint, in order; without those that were written
+	usual     stored.Size // that the next groups will probably have
+	ready     int         // how many of these belong to a decided checkpoint
+	letters   []string    // IDs of the dead letters among the tuples since the last checkpoint
+	gone      []string    // of those in sealed
+	batching  batching
+	trouble   string    // why the last call of the sink has failed; "": it has not
+	stalled   time.Time // see stats.Sink.Since
+	succeeded bool      // see stats.Sink.Wrote
 
 	Decided chan struct{} // holds one element when groups have become ready
 	Room    chan struct{} // holds one element when the outbox may no longer be full
@@ -254,6 +255,13 @@ func (o *Outbox) Written(why string) (behind bool) {
 	}
 	notify.Send(o.wrote)
 	return len(o.sealed) == 0 && o.batching.backlog
+}
+
+// Succeeded notes that the sink has written a tuple.
+func (o *Outbox) Succeeded() {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.succeeded = true
 }
 
 // Failed notes why the first group can't be written.

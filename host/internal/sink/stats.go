@@ -27,10 +27,10 @@ func (o *Outbox) stats() stats.Sink {
 	defer o.mu.Unlock()
 	if tuples == 0 {
 		o.stalled = time.Time{}
-		return stats.Sink{Component: o.component}
+		return stats.Sink{Component: o.component, Wrote: o.succeeded}
 	}
 	if o.stalled.IsZero() {
 		o.stalled = time.Now()
 	}
-	return stats.Sink{Component: o.component, Unwritten: tuples, Since: o.stalled, Error: why, Full: full}
+	return stats.Sink{Component: o.component, Unwritten: tuples, Since: o.stalled, Error: why, Full: full, Wrote: o.succeeded}
 }

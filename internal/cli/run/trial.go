@@ -66,7 +66,7 @@ func (t *trial) judge(ctx context.Context, e *Execution) bool {
 			t.failure = fmt.Errorf("this version has failed its trial, and gives the state back: %s (--trial 0 takes over regardless)", e.worker.Secrets.Hide(broken))
 		case holds && e.asked.Load():
 			t.failure = errUntried
-		case broken == "" && (time.Since(began) >= t.length || holds && allWork(&s)):
+		case broken == "" && !slices.ContainsFunc(s.Sinks, retries) && (time.Since(began) >= t.length || holds && allWork(&s)):
 			return true
 		default:
 			continue
@@ -105,6 +105,10 @@ func successes(c *stats.Component) uint64 {
 	return c.Acked
 }
 
+// retries reports whether a transactional sink has written nothing, and repeats a write that has failed. The trial lasts until that has a result, because
+// a few timeouts take longer than the trial.
+func retries(s stats.Sink) bool { return !s.Wrote && s.Error != "" }
+
 func allWork(s *stats.Snapshot) bool {
 	return !slices.ContainsFunc(s.Components, func(c stats.Component) bool { return successes(&c) == 0 })
 }
@@ -117,6 +121,10 @@ func brokenIn(s *stats.Snapshot) (broken string, crashed bool) {
 		}
 		if successes(&c) == 0 && max(c.Errors, c.Failed) >= trialErrors {
 			broken = describe(s, &c, "only fails")
+		}
+		// The task of a transactional sink acks a tuple before it is written.
+		if c.Errors >= trialErrors && slices.ContainsFunc(s.Sinks, func(sink stats.Sink) bool { return sink.Component == c.ID && !sink.Wrote }) {
+			broken = describe(s, &c, "fails to write")
 		}
 	}
 	return broken, false

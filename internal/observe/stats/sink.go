@@ -12,6 +12,7 @@ type Sink struct {
 	Since     time.Time `json:"since,omitzero"`         // since when a task has had such tuples and has completed no write
 	Error     string    `json:"error,omitempty"`        // the whole error of its last write; "": that has not failed
 	Full      bool      `json:"backpressure,omitempty"` // an outbox is at its limit, so its task takes no more tuples
+	Wrote     bool      `json:"wrote,omitempty"`        // it has written a tuple in this run
 }
 
 // Behind reports whether the sink has completed no write for ReportAfter, or causes backpressure.
@@ -48,6 +49,7 @@ func AddSink(list []Sink, s Sink) []Sink {
 	}
 	sum := &list[at]
 	sum.Unwritten, sum.Full = sum.Unwritten+s.Unwritten, sum.Full || s.Full
+	sum.Wrote = sum.Wrote || s.Wrote
 	if sum.Since.IsZero() || !s.Since.IsZero() && s.Since.Before(sum.Since) {
 		sum.Since = s.Since
 	}
