@@ -29,15 +29,16 @@ func (e *FencedError) Error() string {
 
 // owner has the rules by which one run writes. It has no clock and starts no goroutine, and any goroutine may call it.
 type owner struct {
-	objects  Objects
-	id       string
-	mostTail int           // bytes of records in head
-	uploads  atomic.Uint64 // numbers the objects
-	known    atomic.Pointer[head]
-	fenced   atomic.Pointer[FencedError]
-	passed   atomic.Bool    // the next write of head ends the trial
-	asked    chan Successor // gets the first request for a handover
-	runs     func() int     // returns head.Runs; nil: 0. It is set before other goroutines use the owner
+	objects   Objects
+	id        string
+	mostTail  int           // bytes of records in head
+	uploads   atomic.Uint64 // numbers the objects
+	known     atomic.Pointer[head]
+	fenced    atomic.Pointer[FencedError]
+	passed    atomic.Bool    // the next write of head ends the trial
+	uploading atomic.Bool    // see clusterClaim.Uploading
+	asked     chan Successor // gets the first request for a handover
+	runs      func() int     // returns head.Runs; nil: 0. It is set before other goroutines use the owner
 
 	mu      sync.Mutex // held during a write of head, and guards all below
 	etag    string     // of known
@@ -72,6 +73,9 @@ func (o *owner) update(ctx context.Context, change func(*head)) error {
 		next := *o.known.Load()
 		if change(&next); o.passed.Load() {
 			next.Trial = nil
+		}
+		if next.Cluster != nil {
+			next.Cluster = &clusterClaim{next.Cluster.Claim, next.Cluster.Epoch, o.uploading.Load()}
 		}
 		if next.Runs = 0; o.runs != nil {
 			next.Runs = o.runs()
@@ -156,6 +160,7 @@ func (o *owner) commit(ctx context.Context, number uint64, changes []byte, files
 		}
 		log.Number = number
 		tail, logs = nil, []object{log}
+		o.uploading.Store(false)
 	}
 	return o.update(ctx, func(h *head) {
 		if h.setFiles(files); h.Number < number {
@@ -175,6 +180,9 @@ func (h *head) setFiles(files map[string]object) {
 
 // rebase replaces the logs that a new base contains. The base of a state without checkpoints is its first one.
 func (o *owner) rebase(ctx context.Context, base object, files map[string]object) error {
+	if base.Number > o.known.Load().Number { // a compaction adds no checkpoint, and nobody waits for it
+		o.uploading.Store(false)
+	}
 	return o.update(ctx, func(h *head) {
 		if h.setFiles(files); h.Base != nil && h.Base.Number > base.Number {
 			return // a later base has overtaken this one

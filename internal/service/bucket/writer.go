@@ -18,6 +18,8 @@ import (
 type clusterClaim struct {
 	Claim string `json:"claim"`
 	Epoch uint64 `json:"epoch"`
+	// Uploading says that the owner is uploading a whole state or a large checkpoint, which is lost if another node takes head.
+	Uploading bool `json:"uploading,omitempty"`
 }
 
 func (h *head) claim() string {
@@ -102,12 +104,15 @@ type Checkpoint struct {
 }
 
 // Writer stores the checkpoints of a cluster's topology from one node. The cluster has decided them, so they form one sequence, and nodes with the same
-// claim take over from each other without waiting. One goroutine calls its methods at a time.
+// claim take over from each other without waiting, except during a large upload. One goroutine calls its methods at a time.
 type Writer struct {
 	options WriterOptions
 	objects Objects
 	mirror  *Mirror                    // nil: it does not own head
 	decided atomic.Pointer[Checkpoint] // the latest one, without changes
+
+	uploader string    // the ETag of the last head that has named another node's upload
+	since    time.Time // when that was first read
 }
 
 // NewWriter returns a Writer, and makes no request. The caller calls Stop or Release.
@@ -130,7 +135,7 @@ func (w *Writer) Adopt(ctx context.Context, own string, may func(Found) error) e
 
 func (w *Writer) own(ctx context.Context, h *head, etag string) error {
 	h.Topology, h.Group, h.Address, h.Trial = w.options.Topology, "", "", nil
-	h.Cluster = &clusterClaim{w.options.Claim, h.Epoch + 1}
+	h.Cluster = &clusterClaim{Claim: w.options.Claim, Epoch: h.Epoch + 1}
 	o, err := claim(ctx, w.objects, fmt.Sprintf("%s/%.10s", w.options.Host, rand.Text()), h, etag)
 	if err != nil {
 		return err
@@ -178,6 +183,7 @@ func (w *Writer) Store(ctx context.Context, c Checkpoint, own bool) (err error) 
 func (w *Writer) join(ctx context.Context, number uint64, own bool) error {
 	ctx, cancel := context.WithTimeout(ctx, requestWithin)
 	defer cancel()
+	asked := time.Now()
 	h, etag, err := readHead(ctx, w.objects)
 	switch {
 	case errors.Is(err, ErrMissing):
@@ -188,6 +194,13 @@ func (w *Writer) join(ctx context.Context, number uint64, own bool) error {
 		return &FencedError{w.objects.URL(""), h.Owner}
 	case h.Number >= number && !own:
 		return nil
+	case h.Cluster.Uploading && h.Owner != "": // nodes that took head from each other would never finish a large upload
+		if etag != w.uploader {
+			w.uploader, w.since = etag, time.Now()
+		}
+		if asked.Sub(w.since) < silence {
+			return fmt.Errorf("the upload to %s is still in progress", w.objects.URL(""))
+		}
 	}
 	return w.own(ctx, h, etag)
 }
@@ -204,15 +217,27 @@ func (w *Writer) store(ctx context.Context, c Checkpoint, own bool) (err error) 
 	}
 	switch {
 	case err != nil || has() >= c.Number:
-	case follows():
+	case follows() && len(c.Changes) <= smallLogs:
 		err = m.Commit(c.Number, c.Changes)
+	case follows():
+		err = m.alone(func() error { return m.Commit(c.Number, c.Changes) })
 	default:
-		err = m.rebase()
+		err = m.alone(m.rebase)
 	}
 	if errors.As(err, new(*FencedError)) {
 		return ErrCondition
 	}
 	return err
+}
+
+// alone has head tell the other nodes to wait, and calls upload.
+func (m *Mirror) alone(upload func() error) error {
+	m.owner.uploading.Store(true)
+	defer m.owner.uploading.Store(false)
+	if err := m.touch(); err != nil {
+		return err
+	}
+	return upload()
 }
 
 // Stop ends the heartbeats. The claim stays, for other nodes.

@@ -10,6 +10,8 @@ import (
 	"path/filepath"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/gstorm/gstorm/state"
 	"github.com/gstorm/gstorm/state/disk"
@@ -78,5 +80,49 @@ func TestWritersOfACluster(t *testing.T) {
 		if _, number, err := disk.Read(dir, func(*state.Change) error { values++; return nil }); err != nil || number != last || values != last {
 			t.Fatalf("seed %d: checkpoint %d has %d values: %v", seed, number, values, err)
 		}
+	}
+}
+
+// TestALargeUploadIsNotInterrupted: another node leaves head to the one that uploads the whole state, however long that takes, unless that one is silent.
+func TestALargeUploadIsNotInterrupted(t *testing.T) {
+	for _, lost := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			store, ctx, proceed := newMemory(), t.Context(), make(chan struct{})
+			var copies atomic.Int32
+			node := func(objects Objects) *Writer {
+				w := NewWriter(objects, WriterOptions{Topology: "t", Claim: "a/1", Host: "h", Logger: slog.New(slog.DiscardHandler), Copy: func(id uint64, to io.Writer) error {
+					if copies.Add(1) == 1 {
+						<-proceed
+					}
+					return disk.WriteCopy(to, "t", id, func(func(*state.Change) error) error { return nil })
+				}})
+				t.Cleanup(w.Stop)
+				return w
+			}
+			connection := &interrupted{Objects: store}
+			first, second, c := node(connection), node(store), Checkpoint{Number: 5, ID: 5}
+			if err := first.Adopt(ctx, "a/", func(Found) error { return nil }); err != nil {
+				t.Fatal(err)
+			}
+			done := make(chan error)
+			go func() { done <- first.Store(ctx, c, true) }()
+			synctest.Wait()
+			connection.down.Store(lost)
+			var err error
+			for range 60 {
+				err = second.Store(ctx, c, true)
+				<-time.After(time.Second)
+			}
+			if tookOver := err == nil; tookOver != lost || (copies.Load() == 2) != lost {
+				t.Errorf("lost %v: the second node gets %v, and %d uploads have begun", lost, err, copies.Load())
+			}
+			close(proceed)
+			if err := <-done; (err != nil) != lost {
+				t.Errorf("lost %v: the first node gets %v", lost, err)
+			}
+			if err := second.Store(ctx, c, true); err != nil {
+				t.Errorf("lost %v: after the upload the second node gets %v", lost, err)
+			}
+		})
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/gstorm/gstorm/cluster/control"
 	"github.com/gstorm/gstorm/cluster/fsm"
 	"github.com/gstorm/gstorm/internal/service/savepoint"
+	"github.com/gstorm/gstorm/internal/sys/backoff"
 	"github.com/gstorm/gstorm/internal/sys/pace"
 )
 
@@ -115,13 +116,27 @@ func (st *States) transition(ctx context.Context, t *fsm.Topology) error {
 			err = st.restore(ctx, t)
 		}
 		if err == nil {
-			err = st.own(ctx, t.ID) // otherwise the loss of this node would undo the restore
+			err = st.awaitBucket(ctx, t) // otherwise the loss of this node would undo the restore
 		}
 	}
 	if err != nil {
 		return fmt.Errorf("savepoint %s can't be restored: %w", next.From, err)
 	}
 	return st.member.Apply("", &fsm.Transitioned{Topology: t.ID, Shape: t.Shape, Restored: restore})
+}
+
+// awaitBucket waits until the bucket has the restored state of a topology. A large one outlasts any request, and restoring it again would begin another
+// upload. The topology's status shows why it waits.
+func (st *States) awaitBucket(ctx context.Context, t *fsm.Topology) error {
+	for {
+		err := st.own(ctx, t.ID)
+		now, _ := st.member.Consensus.State()
+		current, _ := now.ByID(t.ID)
+		changed := current == nil || current.Shape != t.Shape || current.Transition == nil || st.member.Consensus.Leader().ID != st.member.ID
+		if err == nil || changed || errors.Is(err, errFenced) || errors.Is(err, errNoHolder) || backoff.Sleep(ctx, pace.Of(lookAtBuckets)) != nil {
+			return err
+		}
+	}
 }
 
 // needsSavepoint reports whether the transition of a topology has to replace its state.
