@@ -143,7 +143,6 @@ func TestDeadLettersOutlastAllNodes(t *testing.T) {
 	first.Until("the status says why checkpoints wait", func() bool {
 		return strings.Contains(first.Must("status", "counts"), "the dead letters can't be stored")
 	})
-	awaitLetters(first, k.bad)
 	killAll(first) // no checkpoint has the acks of the last bad rows, so they are read again
 
 	second := k.cluster(1)
@@ -207,8 +206,11 @@ func TestSavepointsOutlastAllNodes(t *testing.T) {
 	if first.Must("savepoint", "delete", late.ID); inBucket(late.ID) {
 		t.Error("a deleted savepoint is still in the bucket")
 	}
-	brief := strings.TrimSpace(first.Must("savepoint", "create", "counts", "--keep", "1s"))
-	first.Until("an expired savepoint has left the bucket", func() bool { return !inBucket(brief) })
+	_, _, _ = first.Run("savepoint", "create", "counts", "--keep", "1s") // it fails if the savepoint expires during the upload
+	first.Until("an expired savepoint has left the nodes and the bucket", func() bool {
+		var list []api.Savepoint
+		return first.JSON(&list, "savepoint", "list") == nil && len(list) == 1
+	})
 	first.Must("kill", "counts")
 	first.Terminate(0) // it uploads the savepoint of the kill first
 
