@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/gstorm/gstorm/cluster/agent/internal/bundles"
+	"github.com/gstorm/gstorm/cluster/agent/internal/letters"
 	"github.com/gstorm/gstorm/cluster/agent/internal/member"
 	"github.com/gstorm/gstorm/cluster/agent/internal/reports"
 	"github.com/gstorm/gstorm/cluster/agent/internal/web"
@@ -53,6 +54,7 @@ type Node struct {
 	reports     *reports.Reports
 	credentials json.RawMessage // for Spec
 	enforce     bool            // for Spec
+	mirror      *letters.Mirror // nil: the cluster has no bucket
 
 	installer dependencies.Installer
 	changed   chan struct{} // holds one value when there is something to report
@@ -67,10 +69,10 @@ type Node struct {
 	ready  map[order]*preparation
 }
 
-// New returns the node of a member. credentials and enforce, the default of gstorm.EnforceResources, are passed on to the workers.
-func New(me *member.Member, processes *process.Supervisor, bs *bundles.Bundles, rs *reports.Reports, credentials json.RawMessage, enforce bool) *Node {
+// New returns the node of a member. mirror is that of LettersFolder, and may be nil. credentials and enforce, the default of gstorm.EnforceResources, are passed on to the workers.
+func New(me *member.Member, processes *process.Supervisor, bs *bundles.Bundles, rs *reports.Reports, mirror *letters.Mirror, credentials json.RawMessage, enforce bool) *Node {
 	return &Node{
-		member: me, processes: processes, bundles: bs, reports: rs, credentials: credentials, enforce: enforce,
+		member: me, processes: processes, bundles: bs, reports: rs, mirror: mirror, credentials: credentials, enforce: enforce,
 		installer: dependencies.Installer{Log: me.Log}, changed: make(chan struct{}, 1), ready: map[order]*preparation{},
 	}
 }
@@ -84,6 +86,8 @@ func (n *Node) Routes() map[string]web.Route {
 		"GET /v1/internal/dead-letters/{name}":         {Role: web.Internal, Handle: n.getNodeLetters},
 		"PUT /v1/internal/dead-letters/{name}":         {Role: web.Internal, Handle: n.putNodeLetters},
 		"POST /v1/internal/dead-letters/{name}/{what}": {Role: web.Internal, Handle: n.workNodeLetters},
+		"POST /v1/internal/dead-letters/{name}/store":  {Role: web.Internal, Handle: n.storeNodeLetters},
+		"POST /v1/internal/dead-letters/{name}/adopt":  {Role: web.Internal, Handle: n.adoptNodeLetters},
 	}
 }
 
@@ -111,7 +115,7 @@ func (n *Node) Run(ctx context.Context) error {
 			n.cleanLogs()
 			n.reports.CleanHistory()
 			n.reports.ExpireCounts()
-			n.cleanLetters()
+			n.cleanLetters(ctx)
 		default:
 		}
 		if err := n.writeAgents(); err != nil {
