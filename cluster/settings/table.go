@@ -77,7 +77,7 @@ var table = []Setting{
 		at: func(s *Settings) any { return &s.Dev }},
 	{Name: "data", Value: "DIR", sample: "/var/lib/gstorm", Usage: "store the agent's ID, the cluster's log and the topologies' files in `DIR`. Required, except with --dev",
 		at: func(s *Settings) any { return &s.Data }},
-	{Name: "state", Value: "URL", example: "s3://bucket/prefix", Usage: "also store the checkpoints of each topology under `URL`/NAME, s3://BUCKET/PREFIX, so that they outlast all nodes. Must be the same for all agents",
+	{Name: "state", Value: "URL", example: "s3://bucket/prefix", Usage: "also store the checkpoints, savepoints and dead letters of each topology under `URL`/NAME, s3://BUCKET/PREFIX, so that they outlast all nodes. Must be the same for all agents",
 		at: func(s *Settings) any { return &s.State }},
 
 	{Name: "bind", Value: "ADDR", Default: "127.0.0.1:" + BindPort, sample: "10.0.0.1:" + BindPort,

@@ -11,8 +11,8 @@
 # --data DIR, GSTORM_DATA
 data: /var/lib/gstorm
 
-# Also store the checkpoints of each topology under URL/NAME, s3://BUCKET/PREFIX, so that they outlast all nodes. Must
-# be the same for all agents.
+# Also store the checkpoints, savepoints and dead letters of each topology under URL/NAME, s3://BUCKET/PREFIX, so that
+# they outlast all nodes. Must be the same for all agents.
 # --state URL, GSTORM_STATE
 # state: s3://bucket/prefix
 
