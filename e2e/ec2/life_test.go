@@ -179,6 +179,8 @@ func TestEditsReachTheMachinesOneAtATime(t *testing.T) {
 	c.up()
 	j := c.submit()
 
+	c.write("cluster.yaml", file+"binary: /bin/true\n")
+	c.fails("deploy up --wait 30s", "is no gstorm that knows EC2")
 	c.write("gstorm-2", string(must(os.ReadFile(must(programtest.Gstorm()))))+"another version")
 	file += "  workers: {count: 1, type: " + family + ".large}\nbinary: gstorm-2\n"
 	c.write("cluster.yaml", file)

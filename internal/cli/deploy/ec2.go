@@ -88,10 +88,10 @@ func (g *group) printMachines(d *ec2.Deployment, rows []ec2.Row) error {
 	return g.env.Printf("\nTo use the cluster from here:\n\n    %s\n", strings.Join(d.Hints(), "\n    "))
 }
 
-// machineCommand is what the user data of a machine starts. Machines that exist call newer versions in this way, so its arguments must stay.
+// machineCommand is what the user data of a machine starts.
 func (g *group) machineCommand() *cli.Command {
 	return command.New(cli.Command{
-		Name: "machine", Hidden: true, Usage: "internal: keeps a machine on EC2 in its cluster", ArgsUsage: "CLUSTER REGION GROUP",
+		Name: "machine", Hidden: true, Usage: "internal: keeps a machine on EC2 in its cluster", ArgsUsage: ec2.MachineUsage,
 		Action: func(c *cli.Context) error {
 			if c.NArg() != 3 {
 				return command.Usagef(c, "CLUSTER, REGION and GROUP are expected")

@@ -99,15 +99,17 @@ func (d *Deployment) checkOwner() error {
 		return fmt.Errorf("%s was deployed by a newer gstorm: use that", d.place())
 	}
 	if ca, _ := os.ReadFile(d.path(identity.CAFile)); string(ca) != string(p.Node.Files[identity.CAFile]) { // a missing file differs, too
-		return fmt.Errorf("%s exists, but %s does not have its keys: copy that directory from whoever created the cluster, choose another name, "+
-			"or remove the cluster with all of its data by gstorm deploy down --purge", d.place(), d.File.Security.Folder)
+		return fmt.Errorf("%s exists, but %s %w: copy that directory from whoever created the cluster, choose another name, "+
+			"or remove the cluster with all of its data by gstorm deploy down --purge", d.place(), d.File.Security.Folder, errNotOwned)
 	}
 	return nil
 }
 
+var errNotOwned = errors.New("does not have its keys")
+
 // explain adds to an error what exists and costs money.
 func (d *Deployment) explain(ctx context.Context, err error) error {
-	if err == nil || d.seen == nil {
+	if err == nil || d.seen == nil || errors.Is(err, errNotOwned) {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 10*time.Second) // also after Ctrl-C
@@ -130,7 +132,7 @@ func (d *Deployment) explain(ctx context.Context, err error) error {
 	for _, line := range free {
 		text += "\n    " + line
 	}
-	return fmt.Errorf("%w\n%s\ngstorm deploy up continues from there, and gstorm deploy down removes it", err, text)
+	return fmt.Errorf("%w\n%s\nthe same command continues from there, and gstorm deploy down removes it", err, text)
 }
 
 // address returns where the user reaches a machine, or "".

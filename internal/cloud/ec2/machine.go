@@ -1,6 +1,7 @@
 package ec2
 
 import (
+	"bytes"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -41,6 +42,9 @@ type Machine struct {
 	failedAt time.Time               // when its part could last not be applied
 	applied  atomic.Pointer[applied] // nil until the agent is set up
 }
+
+// MachineUsage are the arguments of gstorm deploy machine, which runs a Machine. Machines recognize a usable program by them in its help, so they must stay.
+const MachineUsage = "CLUSTER REGION GROUP"
 
 // kept is what a machine stores, so that it keeps its release through a reboot.
 type kept struct {
@@ -244,8 +248,8 @@ func (m *Machine) replaceProgram(ctx context.Context, sum string) error {
 		return err
 	}
 	// Only a gstorm that has this service can be updated again.
-	if said, err := exec.CommandContext(ctx, path+".new", "deploy", "machine", "--help").CombinedOutput(); err != nil {
-		return fmt.Errorf("the new gstorm does not run here, or is too old for EC2: %w: %.200s", err, said)
+	if said, err := exec.CommandContext(ctx, path+".new", "deploy", "machine", "--help").CombinedOutput(); err != nil || !bytes.Contains(said, []byte(MachineUsage)) {
+		return errors.Join(fmt.Errorf("the new program does not run here, or is no gstorm that knows EC2: %.200q", said), err)
 	}
 	if err := os.Rename(path+".new", path); err != nil {
 		return err

@@ -17,16 +17,21 @@ download() {
 	{ command -v curl >/dev/null || { apt-get -q update && apt-get -q -y install curl; }; } &&
 		token=$(curl -fsS -m 10 -X PUT -H 'X-aws-ec2-metadata-token-ttl-seconds: 300' "$metadata/api/token") &&
 		role=$(ask '') && keys=$(ask "$role") &&
-		sum=$(get "current/$group") && get "programs/$sum" >"$bin.new" &&
-		echo "$sum  $bin.new" | sha256sum -c --quiet
+		sum=$(get "current/$group") && { intact 2>/dev/null || { get "programs/$sum" >"$bin.new" && intact; }; }
+}
+intact() { echo "$sum  $bin.new" | sha256sum -c --status; }
+
+runs() {
+	chmod 755 "$bin.new" && "$bin.new" deploy machine --help | grep -q "$usage" && return
+	echo "the program does not run here, or is no gstorm that knows EC2: correct binary, and run gstorm deploy up" >&2
+	return 1
 }
 
 # A new role takes some seconds to be known everywhere.
-until download; do
-	echo "gstorm could not be downloaded from $bucket, trying again" >&2
+until download && runs; do
+	echo "there is no gstorm from $bucket yet, trying again" >&2
 	sleep 5
 done
-chmod 755 "$bin.new"
 mv "$bin.new" "$bin"
 
 set -- "$bin" deploy machine "$cluster" "$region" "$group"

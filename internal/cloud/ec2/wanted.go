@@ -227,6 +227,7 @@ func (d *Deployment) launch(ctx context.Context, g *wantedGroup) *aws.Launch {
 	script := "#!/bin/sh\n"
 	for _, v := range [][2]string{
 		{"cluster", d.name}, {"group", g.name}, {"region", d.aws.Region}, {"account", d.aws.Account}, {"bucket", d.bucket().URL(ctx)}, {"bin", deploy.DefaultPaths().Binary},
+		{"usage", MachineUsage},
 	} {
 		script += v[0] + "=" + deploy.Quote(v[1]) + "\n"
 	}
