@@ -175,10 +175,12 @@ func FuzzRead(f *testing.F) {
 	f.Add("hosts: [10.0.0.1]\n")
 	f.Add("name: a\nhosts:\n  - {address: one.example.com, ssh: {port: 22}, agent: {bind: ':1'}}\nsecurity: {tokens: [{name: a, role: read}]}\n")
 	f.Add("binary: {amd64: x}\nagent: {tags: [a, b]}\nhosts: [~]")
+	f.Add("ec2:\n  voters: {type: a.b}\n  workers: {type: a.b, max: 2, spot: 1, agent: {tags: x}}\n  allow: [1.2.3.4]\ninstall: [ruby]\n")
+	f.Add("nimbus.image: a-b-1/ami-1\nsupervisor.slots: 1\nsupervisor.hardware: m1.large\nzookeeper.count: 1\n")
 	f.Fuzz(func(t *testing.T, text string) {
 		file, err := Read("words.yaml", []byte(text), resolver, true)
-		if err == nil && len(file.Hosts) == 0 {
-			t.Error("a file without hosts")
+		if err == nil && len(file.Hosts) == 0 && file.EC2 == nil {
+			t.Error("a file without machines")
 		}
 	})
 }

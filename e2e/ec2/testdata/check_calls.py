@@ -29,7 +29,7 @@ def signature_problem(call):
 
 
 def parse(shape, prefix, form, ec2):
-    """Returns the value that the form has for a shape, or None. Any guess at a name will do, because botocore serializes the result again."""
+    """Returns the value that the form has for a shape, or None. Names may be guessed, because botocore serializes it again."""
     if not any(name.lower() == prefix.lower() or name.lower().startswith(prefix.lower() + ".") for name in form) and prefix:
         return None
     if shape.type_name == "structure":

@@ -181,7 +181,7 @@ func (v *View) leave(m *Machine, member api.Member) Step {
 		if m.Mark == Remove && g.Desired > g.Min && attached <= g.Desired {
 			return Step{Kind: Detach, Mark: Remove, Why: "its group shrinks"}
 		}
-		return Step{Kind: Detach, Mark: Replace, Why: "its group launches a replacement"}
+		return Step{Kind: Detach, Mark: Replace, Why: "its group keeps its desired size"}
 	case m.Attached:
 		return Step{Kind: Wait, Why: m.ID + " to leave its group"}
 	case member.Name == "":
