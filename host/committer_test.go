@@ -127,9 +127,15 @@ func runWithCuts(t *testing.T, random *rand.Rand, most time.Duration, topology f
 		switch {
 		case err == nil:
 			t.Logf("%d runs, %d commits", cuts, store.Number())
+			for _, c := range w.Snapshot().Components {
+				if c.Lost > 0 {
+					t.Errorf("%s has lost %d tuples: %s", c.ID, c.Lost, c.LostReason)
+				}
+			}
 			return store
 		case errors.Is(err, host.ErrCut) || store.Full != nil:
-		case cuts < 100 && strings.Contains(err.Error(), "the next run"): // a writer has failed for longer than the drain limit
+		case cuts < 100 && strings.Contains(err.Error(), "the next run"): // a writer or a timer has failed too often at the end
+			t.Log(err)
 		default:
 			t.Fatal(err)
 		}

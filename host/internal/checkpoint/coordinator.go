@@ -343,6 +343,8 @@ func (c *Coordinator) Err() error {
 		return fmt.Errorf("the run has ended, and its last changes of state (%d values) could not be stored: the next run begins before them", len(c.changes))
 	case c.Sinks.Unwritten() != nil:
 		return c.Sinks.Unwritten()
+	case !c.finished && c.Drain.Unfinished() != "":
+		return fmt.Errorf("the run has ended without a last checkpoint, so the next run repeats its end: %s", c.Drain.Unfinished())
 	case !c.finished && !c.leavesOthers():
 		return errors.New("the run has ended before every tuple was handled: the next run gets them again, because it resumes from the last checkpoint")
 	}

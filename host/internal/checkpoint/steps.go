@@ -137,7 +137,8 @@ var errOverdue = errors.New("the drain limit is over")
 // unconfirmed is what a checkpoint waits for while tuples are between workers.
 const unconfirmed = "another worker has not got what was sent to it"
 
-// overdue reports whether the drain limit is over. It starts the limit when the run ends; the caller must stop it.
+// overdue reports whether the drain limit is over, or a task has left work to the next run. It starts the limit when the run ends; the
+// caller must stop it.
 func (c *Coordinator) overdue(limit **drain.Limit) bool {
 	if *limit == nil && (c.Drain.Draining() || c.IsEnding()) {
 		*limit = c.Tasks.StartLimit()
@@ -145,7 +146,7 @@ func (c *Coordinator) overdue(limit **drain.Limit) bool {
 	if *limit != nil && (*limit).IsExpired() {
 		c.Drain.Overdue.Store(true)
 	}
-	return c.Drain.Overdue.Load()
+	return c.Drain.Overdue.Load() || c.Drain.Unfinished() != ""
 }
 
 // rest waits until no tuple is in flight, and then keeps the bolts from doing anything until release is called.

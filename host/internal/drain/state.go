@@ -39,6 +39,8 @@ type State struct {
 	discarded   atomic.Bool  // forget was called
 	finished    atomic.Bool  // because all spouts of the topology have finished
 	deadline    atomic.Int64 // of the current step of the drain, in ns since 1970; 0: none
+
+	unfinished atomic.Pointer[string] // see LeaveUnfinished
 }
 
 // New returns the state of a run that is not draining yet. limit is the drain limit.
@@ -100,6 +102,24 @@ func (e *State) Carry() {
 
 // IsCarried reports whether Carry was called.
 func (e *State) IsCarried() bool { return e.carried.Load() }
+
+// LeaveUnfinished has the next run repeat work that an ending task gives up: no checkpoint follows, because it would lack that work.
+// It returns false, and does nothing, if no run can resume from an earlier one, or if other workers may go on and need checkpoints.
+func (e *State) LeaveUnfinished(what string) bool {
+	if !e.checkpoints || e.Forgotten() || e.Leaving() {
+		return false
+	}
+	e.unfinished.CompareAndSwap(nil, &what)
+	return true
+}
+
+// Unfinished returns what LeaveUnfinished was told first; "": it has done nothing.
+func (e *State) Unfinished() string {
+	if what := e.unfinished.Load(); what != nil {
+		return *what
+	}
+	return ""
+}
 
 // AtEndOfInput reports whether the run ends, if it does, because all spouts have finished and not on request.
 func (e *State) AtEndOfInput() bool { return !e.Draining() || e.finished.Load() && !e.Leaving() }

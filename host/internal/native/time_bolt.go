@@ -157,7 +157,7 @@ func (b *timeBolt) settle(ctx context.Context) {
 }
 
 // retry schedules failed results to be emitted again. Those that have failed too often become dead letters (gstorm.retry.max). If
-// there is no place for them they are scheduled too, or are lost when the run ends.
+// there is no place for them they are scheduled too, or are given up when the run ends.
 func (b *timeBolt) retry(failed []*result) {
 	var givenUp []*result
 	for _, r := range failed {
@@ -169,7 +169,7 @@ func (b *timeBolt) retry(failed []*result) {
 	}
 	left := b.storeLetters(givenUp)
 	if b.closing {
-		b.Lose(uint64(len(left)), fmt.Sprintf("emitted results that failed %d times", min(cmp.Or(b.Letters.Max, redelivery.FinalAttempts), redelivery.FinalAttempts)))
+		b.GiveUpResults(len(left), fmt.Sprintf("emitted results that failed %d times", min(cmp.Or(b.Letters.Max, redelivery.FinalAttempts), redelivery.FinalAttempts)))
 		return
 	}
 	for _, r := range left {

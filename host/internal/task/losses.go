@@ -26,6 +26,14 @@ func (t *Task) AbortResults(n int, why string) {
 	}
 }
 
+// GiveUpResults gives up results of windows or timers that the task would have tried again if it were not ending. They are only lost if
+// no other run can repeat them.
+func (t *Task) GiveUpResults(n int, why string) {
+	if n > 0 && !t.Env.Drain.LeaveUnfinished(t.Reports.Describe(t.Component.ID)+" "+why) {
+		t.Lose(uint64(n), why)
+	}
+}
+
 // dropped are the trees of tuples that were dropped because their task had ended.
 type dropped struct {
 	mu    sync.Mutex // guards trees

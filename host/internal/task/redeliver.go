@@ -102,11 +102,15 @@ func (t *Task) FailTuple(f *intake.Tuple, cause *acker.Cause, id uint64) {
 
 // FailedOften reports whether a tuple that its component has now failed once more has to fail its tree (gstorm.retry.max).
 func (t *Task) FailedOften(failures int) bool {
-	limit := t.Settings.retryMax
+	return t.Ending() && t.Memory.Timers == nil || redelivery.Exhausted(failures, t.mostFailures(), t.Ending())
+}
+
+// mostFailures returns after how many failures a tuple fails its tree while the task is not ending; 0: it never does.
+func (t *Task) mostFailures() int {
 	if t.keepsLetters() {
-		limit = 0 // see giveUp
+		return 0 // see giveUp
 	}
-	return t.Ending() && t.Memory.Timers == nil || redelivery.Exhausted(failures, limit, t.Ending())
+	return t.Settings.retryMax
 }
 
 // Again has the next process get a tuple that the last one has not answered. With a cause, that counts as a failure of the tuple.

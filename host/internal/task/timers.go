@@ -441,11 +441,16 @@ func (s *Timers) settle() {
 	}
 	lost := failed[s.storeLetters(failed):]
 	for i := range lost {
-		why := "it was not handled in time"
+		why, limited := "it was not handled in time", s.task.mostFailures() > 0
 		if cause := lost[i].Cause; cause != nil {
 			why = s.task.Reports.Describe(cause.Component) + " " + report.LossReason(cause)
+			limited = limited || cause.GivenUp > 0
 		}
-		s.task.Lose(1, "had a timer whose results are lost: "+why)
+		if s.task.Ending() && !limited { // gstorm.retry.max would give it up in the next run, too
+			s.task.GiveUpResults(1, "had a timer that was given up at the end: "+why)
+		} else {
+			s.task.Lose(1, "had a timer whose results are lost: "+why)
+		}
 	}
 	clear(s.ends) // do not keep the causes alive
 }
