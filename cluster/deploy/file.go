@@ -23,6 +23,7 @@ type File struct {
 	Security Security
 
 	agent map[string][]string // settings of all agents, as the file has them
+	paths Paths               // of hosts that have none of their own
 }
 
 // Security says which keys and certificates gstorm makes for a cluster.
@@ -131,7 +132,7 @@ func (r *reader) root(root *value, needHosts bool) {
 		agent: r.agent(keys["agent"], nil, "agent"),
 	}
 	all.agent = r.also(all.agent, "state", keys["state"])
-	f.agent = all.agent
+	f.agent, f.paths = all.agent, all.Paths
 	hosts := keys["hosts"]
 	switch {
 	case hosts == nil && needHosts:
