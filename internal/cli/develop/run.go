@@ -78,6 +78,7 @@ func runFlags() []cli.Flag {
 		&cli.PathFlag{Name: "state", Usage: "checkpoint the topology's state in the directory `DIR`, or at s3://BUCKET/PREFIX; the next run with it resumes from the last checkpoint", DefaultText: "state ends with the run"},
 		&cli.StringFlag{Name: "from-savepoint", Usage: "start the new directory of --state from the savepoint in `FILE`; the same command line later resumes from its last checkpoint"},
 		&cli.StringFlag{Name: "handover", Usage: "take over the state in a bucket from a run with the same `NAME` while that runs, and stand by after handing over to another", DefaultText: "wait for the other run to end"},
+		&cli.StringFlag{Name: "instance", Usage: "`NAME` of this run's container or allocation, where runs share a host name; after a failed trial, a run with the same name does not take over again", DefaultText: "the host name"},
 		&cli.DurationFlag{Name: "trial", Value: 5 * time.Second, Usage: "after a handover, give the state back if a component crashes or only fails within `TIME`"},
 		&cli.StringFlag{Name: "share", Usage: "share the tasks with the other runs of --handover that have the same `REVISION`, instead of taking over from them", DefaultText: "one run has all tasks"},
 		&cli.StringFlag{Name: "share-ip", Value: "127.0.0.1", Usage: "accept the runs of --share at the address `IP` of this machine, on free ports"},
@@ -133,6 +134,9 @@ func (g *group) runOptions(c *cli.Context) (o run.Options, err error) {
 	}
 	if c.IsSet("trial") && (o.Handover == "" || o.Trial < 0) {
 		return o, command.Usagef(c, "--trial needs --handover, and a time of 0 or more")
+	}
+	if o.Instance = c.String("instance"); c.IsSet("instance") && (o.Handover == "" || o.Instance == "") {
+		return o, command.Usagef(c, "--instance needs a name, and --handover")
 	}
 	o.Share, o.ShareIP, o.Linger = c.String("share"), c.String("share-ip"), c.Duration("linger")
 	o.ShareCPUs = float64(c.Uint("share-millicpu")) / 1000

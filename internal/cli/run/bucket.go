@@ -112,9 +112,8 @@ func (r *runner) acquireBucket(ctx context.Context, l *launch.Loaded) (err error
 		}
 		cancel()
 	})
-	hostname, _ := os.Hostname() // without one, runs count as those of one host
 	r.remote.mirror, err = bucket.Acquire(ctx, r.remote.objects, bucket.Options{
-		Host: hostname, Handover: r.handover(ctx, l), Topology: l.Topology.Name, Dir: r.options.State, Files: []string{lettersFile, queriesFile, tasksFile, savepoint.OriginFile}, Logger: r.log,
+		Host: r.options.instance(), Handover: r.handover(ctx, l), Topology: l.Topology.Name, Dir: r.options.State, Files: []string{lettersFile, queriesFile, tasksFile, savepoint.OriginFile}, Logger: r.log,
 	})
 	cancel()
 	watching.Wait()

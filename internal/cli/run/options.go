@@ -1,6 +1,7 @@
 package run
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -37,6 +38,8 @@ type Options struct {
 	Savepoint string
 	// Handover names the runs that take a State in a bucket from each other while they run. "": this one waits for another to end.
 	Handover string
+	// Instance identifies the run and its restarts among those of Handover. "": the host name does.
+	Instance string
 	// Trial is how long a run must work after a handover before it is ready. If it fails in that time, it gives the state back.
 	Trial time.Duration
 	// Share is the revision of the run: those with the same one and the same Handover share the tasks. "": it runs all tasks, or none.
@@ -73,6 +76,12 @@ type Options struct {
 	// Export sends traces to an OpenTelemetry collector: to the URL Collector or, if that is "", as OpenTelemetry's environment variables say.
 	Export    bool
 	Collector string
+}
+
+// instance returns Instance or its default.
+func (o *Options) instance() string {
+	hostname, _ := os.Hostname() // without one, runs count as those of one host
+	return cmp.Or(o.Instance, hostname)
 }
 
 // Output shows the user what happens between runs. Run calls its methods from one goroutine.

@@ -32,13 +32,12 @@ func (r *runner) withPod(ctx context.Context, do func(ctx context.Context) error
 	if r.options.Share == "" {
 		return do(ctx)
 	}
-	hostname, _ := os.Hostname() // it is only shown
 	levels := r.page.logLevels()
 	if levels == nil {
 		levels = &loglevel.Levels{}
 	}
 	pod, err := pods.Start(pods.Options{
-		Revision: r.options.Share, Host: hostname, IP: r.options.ShareIP, CPUs: r.options.ShareCPUs, Token: r.options.Token, Logger: r.log, Make: r.makeMember,
+		Revision: r.options.Share, Host: r.options.instance(), IP: r.options.ShareIP, CPUs: r.options.ShareCPUs, Token: r.options.Token, Logger: r.log, Make: r.makeMember,
 		Dir: r.options.State, Letters: filepath.Join(r.options.State, lettersFile), Levels: levels, Queries: &r.queries,
 	})
 	if err != nil {
