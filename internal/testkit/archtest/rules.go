@@ -173,7 +173,7 @@ var rules = []rule{
 		"security code must stay small enough to be read completely, so it uses only crypto/tls and files"},
 	{"cluster/settings/...", "... external !cluster/identity !internal/sys/textfile !.",
 		"flags, variables and files with an agent's settings are read by one parser; the command agent defines the flags"},
-	{"cluster/deploy/...", "... external !cluster/api !cluster/identity !cluster/settings !internal/sys/textfile !github.com/goccy/go-yaml/... !.",
+	{"cluster/deploy/...", "... external !cluster/api !cluster/identity !cluster/settings !internal/sys/textfile !internal/value/hcltext !github.com/goccy/go-yaml/... !.",
 		"it uses a cluster through the API like any other client, and doesn't depend on how agents work"},
 	{"... !internal/cli/deploy !internal/cli/data", "cluster/deploy/...",
 		"a cluster must not depend on how it was deployed"},
