@@ -15,6 +15,7 @@ import (
 
 	"github.com/gstorm/gstorm/cluster/identity"
 	"github.com/gstorm/gstorm/cluster/settings"
+	"github.com/gstorm/gstorm/internal/value/hcltext"
 )
 
 //go:embed templates/kubernetes.yaml templates/nomad.hcl
@@ -39,6 +40,11 @@ const (
 // imageUser is the user id and group id of agents in the image that docs/operate/deploy.md describes.
 const imageUser = 10001
 
+// defaultMemory is the memory of an agent in MB, unless the file sets it.
+const defaultMemory = 1024
+
+const nomadTemplate = "nomad.hcl"
+
 // secret is a file with a key in a manifest.
 type secret struct{ Name, Text, Base64 string }
 
@@ -55,7 +61,8 @@ type rendered struct {
 	Gossip   int
 	Variable string // for Nomad: the variable with the keys
 	User     int
-	Hosts    string // their IP addresses
+	Hosts    string // their IP addresses; "": the file has none
+	Bucket   bool   // the agents store state in a bucket
 	Scheme   string // for requests, in the spelling of Kubernetes
 	CPU      int    // thousandths of a core, or MHz for Nomad, where a core counts as 1 GHz
 	Memory   int    // MB
@@ -88,19 +95,17 @@ func (f *File) Kubernetes(m Manifest, v *Vault) (string, error) {
 	return f.render("kubernetes.yaml", values, m, v, "kubernetes", names, map[string]string{"$(POD_NAME)": "pod-0", "$(POD_IP)": "10.0.0.1"})
 }
 
-// Nomad returns a job for the cluster on the machines in the file. v is used as for Kubernetes.
+// Nomad returns a job for the cluster, with at most one agent on each client. If the file has hosts, the agents run on these. Otherwise they run on any
+// clients, and find each other by Nomad's service discovery. v is used as for Kubernetes.
 func (f *File) Nomad(m Manifest, v *Vault) (string, error) {
-	if len(f.Hosts) == 0 {
-		return "", fmt.Errorf("%s lists no hosts: agents under Nomad find each other by the addresses of the machines", f.Path)
-	}
-	if m.Replicas != 0 && m.Replicas != len(f.Hosts) {
-		return "", fmt.Errorf("there are %d replicas, but %s lists %d hosts, and each has one agent", m.Replicas, f.Path, len(f.Hosts))
+	if len(f.Hosts) > 0 && m.Replicas > len(f.Hosts) {
+		return "", fmt.Errorf("there are %d replicas, but %s lists %d hosts, and each has at most one agent: remove hosts, and Nomad chooses the clients", m.Replicas, f.Path, len(f.Hosts))
 	}
 	values := f.common("${NOMAD_SECRETS_DIR}")
 	values["name"] = []string{"${node.unique.name}"}
 	values["data"] = []string{containerData}
 	if m.Driver == "raw_exec" {
-		values["data"] = []string{f.Hosts[0].Paths.Data}
+		values["data"] = []string{f.clientPaths().Data}
 	}
 	values["bind"] = []string{"${NOMAD_IP_api}"}
 	var names []string
@@ -112,11 +117,45 @@ func (f *File) Nomad(m Manifest, v *Vault) (string, error) {
 			}
 		}
 	}
+	if len(f.Hosts) == 0 {
+		names = []string{f.resource()} // the addresses are not known yet, so commands need --agent-name
+	}
 	if err := f.first(values, &m); err != nil {
 		return "", err
 	}
-	return f.render("nomad.hcl", values, m, v, "nomad", names,
+	return f.render(nomadTemplate, values, m, v, "nomad", names,
 		map[string]string{"${node.unique.name}": "node", "${NOMAD_IP_api}": "10.0.0.1", "${NOMAD_SECRETS_DIR}": "/secrets"})
+}
+
+// NomadMemory returns the MB of memory to which the job of Nomad limits each agent, with its workers and their components. The result has no meaning
+// if Nomad fails.
+func (f *File) NomadMemory() int {
+	s, err := load(map[string][]string{"dev": {"true"}, "memory": f.agent["memory"]})
+	if err != nil {
+		return defaultMemory
+	}
+	return cmp.Or(int(s.Memory), defaultMemory)
+}
+
+// clientPaths returns the paths on Nomad's clients, which are the same on all of them.
+func (f *File) clientPaths() Paths {
+	if len(f.Hosts) > 0 {
+		return f.Hosts[0].Paths
+	}
+	return f.paths
+}
+
+// nomadArguments returns settings as the content of strings in a task's config. Those that the file has are plain text, whereas the others refer to
+// Nomad's variables. memory is left out, because the job takes it from the task's limit.
+func (f *File) nomadArguments(values map[string][]string) []string {
+	values = maps.Clone(values)
+	delete(values, "memory")
+	for name, list := range values {
+		if slices.Equal(list, f.agent[name]) && name != "bind" {
+			values[name] = []string{hcltext.Config(strings.Join(list, ","))}
+		}
+	}
+	return arguments(values)
 }
 
 // common returns the settings that all agents share.
@@ -156,11 +195,13 @@ func (f *File) render(name string, values map[string][]string, m Manifest, v *Va
 	}
 	r := rendered{
 		Manifest: m, Name: f.resource(), Cluster: f.Name, Args: arguments(values), With: m.Secrets, Variable: "nomad/jobs/" + f.resource(),
-		User: imageUser, Scheme: "HTTP", CPU: cmp.Or(int(10*s.CPU), 1000), Memory: cmp.Or(int(s.Memory), 1024), Hosts: strings.Join(values["join"], ","),
-		Paths: Paths{Binary: "/usr/local/bin/gstorm", Config: containerConfig, Data: values["data"][0]},
+		User: imageUser, Scheme: "HTTP", CPU: cmp.Or(int(10*s.CPU), 1000), Memory: cmp.Or(int(s.Memory), defaultMemory), Hosts: strings.Join(values["join"], ","),
+		Paths: Paths{Binary: f.clientPaths().Binary, Config: containerConfig, Data: values["data"][0]}, Bucket: len(values["state"]) > 0,
 	}
-	if len(f.Hosts) > 0 {
-		r.Paths.Binary = f.Hosts[0].Paths.Binary
+	functions := template.FuncMap{"quote": quoted}
+	if name == nomadTemplate {
+		r.Args = f.nomadArguments(values)
+		functions = template.FuncMap{"quote": hcltext.Quote, "config": hcltext.Config, "literal": hcltext.Template, "key": strings.NewReplacer(".", "_", "-", "_").Replace}
 	}
 	r.Port, _ = strconv.Atoi(settings.BindPort)
 	r.Gossip = r.Port + 1
@@ -188,7 +229,7 @@ func (f *File) render(name string, values map[string][]string, m Manifest, v *Va
 	if err != nil {
 		return "", err
 	}
-	t, err := template.New(name).Funcs(template.FuncMap{"quote": quoted, "key": func(name string) string { return strings.NewReplacer(".", "_", "-", "_").Replace(name) }}).Parse(string(text))
+	t, err := template.New(name).Funcs(functions).Parse(string(text))
 	if err != nil {
 		return "", err
 	}
@@ -229,7 +270,7 @@ func arguments(values map[string][]string) (args []string) {
 	return args
 }
 
-// quoted returns a text in double quotes that both YAML and HCL can read.
+// quoted returns a text in double quotes that YAML can read.
 func quoted(text string) (string, error) {
 	var b strings.Builder
 	e := json.NewEncoder(&b)

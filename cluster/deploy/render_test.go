@@ -12,6 +12,12 @@ import (
 
 const rendering = "name: words\nagent: {slots: 8, log-format: json}\nhosts: [10.0.0.1, 10.0.0.2, 10.0.0.3]\n"
 
+const withoutHosts = `name: words
+state: s3://bucket/${HOME}
+paths: {binary: /opt/gstorm/gstorm, data: /srv/gstorm}
+agent: {memory: 4096}
+`
+
 // TestManifests compares manifests with testdata. UPDATE_GOLDEN=1 updates the files.
 func TestManifests(t *testing.T) {
 	f := read(t, rendering)
@@ -30,7 +36,18 @@ func TestManifests(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for name, got := range map[string]string{"kubernetes.yaml": kubernetes, "nomad-raw_exec.hcl": raw, "nomad-docker.hcl": docker} {
+	anywhere, err := Read("words.yaml", []byte(withoutHosts), resolver, false)
+	if err != nil {
+		t.Fatal(err)
+	}
+	discovery, err := anywhere.Nomad(Manifest{Driver: "raw_exec", Replicas: 5}, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if set, unset := anywhere.NomadMemory(), f.NomadMemory(); set != 4096 || unset != 1024 {
+		t.Errorf("the limits are %d and %d MB", set, unset)
+	}
+	for name, got := range map[string]string{"kubernetes.yaml": kubernetes, "nomad-raw_exec.hcl": raw, "nomad-docker.hcl": docker, "nomad-discovery.hcl": discovery} {
 		path := filepath.Join("testdata", name)
 		if os.Getenv("UPDATE_GOLDEN") != "" {
 			if err := os.WriteFile(path, []byte(got), 0o666); err != nil {
@@ -127,7 +144,8 @@ func TestWhatCantBeRendered(t *testing.T) {
 	if text, err := none.Kubernetes(m, nil); err != nil || !strings.Contains(text, "replicas: 5\n") {
 		t.Errorf("without hosts: %v", err)
 	}
-	if _, err := none.Nomad(m, nil); err == nil || !strings.Contains(err.Error(), "words.yaml lists no hosts") {
+	m.Replicas = 4
+	if _, err := read(t, rendering).Nomad(m, nil); err == nil || !strings.Contains(err.Error(), "lists 3 hosts, and each has at most one agent") {
 		t.Errorf("%v", err)
 	}
 	m.Replicas = 2

@@ -1,4 +1,5 @@
-# The cluster {{.Cluster}} under Nomad, written by gstorm deploy render nomad: one agent on each of {{.Replicas}} clients.
+# The cluster {{.Cluster}} under Nomad, written by gstorm deploy render nomad: at most one agent on each client.
+# Nomad limits each agent with all its topologies to {{.Memory}} MB of memory. agent: {memory: MB} in the cluster's file sets that.
 {{- if eq .Driver "docker"}}
 # The image needs gstorm and everything that the components of topologies need (docs/operate/deploy.md says how to make one). Each
 # client needs a host volume gstorm-data, which the image's user {{.User}} can write to.
@@ -17,6 +18,7 @@ job "{{.Name}}" {
   constraint {
     distinct_hosts = true
   }
+{{- if .Hosts}}
 
   # Agents find each other by these addresses.
   constraint {
@@ -24,6 +26,7 @@ job "{{.Name}}" {
     operator  = "set_contains_any"
     value     = {{quote .Hosts}}
   }
+{{- end}}
 
   # Updates restart one agent after the other. Each waits until the previous one is healthy.
   update {
@@ -33,6 +36,7 @@ job "{{.Name}}" {
   }
 
   group "agents" {
+    # Lower it by one at a time, so that the voters keep their quorum.
     count = {{.Replicas}}
 
     # An agent is always restarted on the same client, because its data is there.
@@ -87,14 +91,16 @@ job "{{.Name}}" {
       driver       = "{{.Driver}}"
       kill_timeout = "60s"
 
-      # Workers end with their task, so they move to other clients first, and so does the state.
       env {
+        # Workers end with their task, so they move to other clients first, and so does the state.
         GSTORM_ON_STOP = "hand-over"
+        # The agent offers the scheduler as much memory as Nomad allows it.
+        GSTORM_MEMORY = "${NOMAD_MEMORY_LIMIT}"
       }
 
       config {
 {{- if eq .Driver "docker"}}
-        image        = {{quote .Image}}
+        image        = {{quote (config .Image)}}
         network_mode = "host"
         command      = "gstorm"
 {{- else}}
@@ -114,6 +120,32 @@ job "{{.Name}}" {
         destination = "{{.Paths.Data}}"
       }
 {{- end}}
+{{- if not .Hosts}}
+
+      # The service has an allocation before its task starts, so an agent finds all that have started before it.
+      template {
+        destination = "local/join"
+        env         = true
+        change_mode = "noop"
+        data        = <<EOH
+GSTORM_JOIN={{"{{"}} range nomadService "{{.Name}}" }}{{"{{ .Address }},{{ end }}"}}
+EOH
+      }
+{{- end}}
+{{- if .Bucket}}
+
+      # For the bucket: the items AWS_* of the variable {{.Variable}}, if it exists, become environment variables.
+      template {
+        destination = "secrets/bucket"
+        env         = true
+        change_mode = "noop"
+        data        = <<EOH
+{{"{{"}} if nomadVarExists "{{.Variable}}" }}{{"{{"}} with nomadVar "{{.Variable}}" }}{{`{{ range .Tuples }}
+{{ if .K | regexMatch "^AWS_" }}{{ .K }}={{ .V | toJSON }}{{ end }}
+{{ end }}{{ end }}{{ end }}`}}
+EOH
+      }
+{{- end}}
 {{- range .Secrets}}
 
       template {
@@ -125,15 +157,13 @@ job "{{.Name}}" {
 {{- end}}
         change_mode = "noop"
         data        = <<EOH
-{{if $.With}}{{.Text}}{{else}}{{"{{"}} with nomadVar "{{$.Variable}}" }}{{"{{"}} .{{key .Name}} }}{{"{{"}} end }}
+{{if $.With}}{{literal .Text}}{{else}}{{"{{"}} with nomadVar "{{$.Variable}}" }}{{"{{"}} .{{key .Name}} }}{{"{{"}} end }}
 {{end}}EOH
       }
 {{- end}}
 
       # For the agent, its workers and their components, from the agents' settings cpu and memory. Nomad uses MHz: a core
-      # counts as 1000.
-{{- if eq .Driver "docker"}} With Docker, memory is also a limit.
-{{- end}}
+      # counts as 1000. Memory is also a limit: above it, the kernel kills one of these processes.
       resources {
         cpu    = {{.CPU}}
         memory = {{.Memory}}

@@ -1,4 +1,5 @@
-# The cluster words under Nomad, written by gstorm deploy render nomad: one agent on each of 3 clients.
+# The cluster words under Nomad, written by gstorm deploy render nomad: at most one agent on each client.
+# Nomad limits each agent with all its topologies to 1024 MB of memory. agent: {memory: MB} in the cluster's file sets that.
 # The image needs gstorm and everything that the components of topologies need (docs/operate/deploy.md says how to make one). Each
 # client needs a host volume gstorm-data, which the image's user 10001 can write to.
 #
@@ -27,6 +28,7 @@ job "gstorm-words" {
   }
 
   group "agents" {
+    # Lower it by one at a time, so that the voters keep their quorum.
     count = 3
 
     # An agent is always restarted on the same client, because its data is there.
@@ -79,9 +81,11 @@ job "gstorm-words" {
       driver       = "docker"
       kill_timeout = "60s"
 
-      # Workers end with their task, so they move to other clients first, and so does the state.
       env {
+        # Workers end with their task, so they move to other clients first, and so does the state.
         GSTORM_ON_STOP = "hand-over"
+        # The agent offers the scheduler as much memory as Nomad allows it.
+        GSTORM_MEMORY = "${NOMAD_MEMORY_LIMIT}"
       }
 
       config {
@@ -168,7 +172,7 @@ EOH
       }
 
       # For the agent, its workers and their components, from the agents' settings cpu and memory. Nomad uses MHz: a core
-      # counts as 1000. With Docker, memory is also a limit.
+      # counts as 1000. Memory is also a limit: above it, the kernel kills one of these processes.
       resources {
         cpu    = 1000
         memory = 1024

@@ -1,4 +1,5 @@
-# The cluster words under Nomad, written by gstorm deploy render nomad: one agent on each of 3 clients.
+# The cluster words under Nomad, written by gstorm deploy render nomad: at most one agent on each client.
+# Nomad limits each agent with all its topologies to 1024 MB of memory. agent: {memory: MB} in the cluster's file sets that.
 # Each client needs /usr/local/bin/gstorm, everything that the components of topologies need, and the plugin raw_exec.
 #
 # The keys come from the variable nomad/jobs/gstorm-words, whose items are ca_pem cert_pem gossip_key key_pem tokens.
@@ -26,6 +27,7 @@ job "gstorm-words" {
   }
 
   group "agents" {
+    # Lower it by one at a time, so that the voters keep their quorum.
     count = 3
 
     # An agent is always restarted on the same client, because its data is there.
@@ -73,9 +75,11 @@ job "gstorm-words" {
       driver       = "raw_exec"
       kill_timeout = "60s"
 
-      # Workers end with their task, so they move to other clients first, and so does the state.
       env {
+        # Workers end with their task, so they move to other clients first, and so does the state.
         GSTORM_ON_STOP = "hand-over"
+        # The agent offers the scheduler as much memory as Nomad allows it.
+        GSTORM_MEMORY = "${NOMAD_MEMORY_LIMIT}"
       }
 
       config {
@@ -145,7 +149,7 @@ EOH
       }
 
       # For the agent, its workers and their components, from the agents' settings cpu and memory. Nomad uses MHz: a core
-      # counts as 1000.
+      # counts as 1000. Memory is also a limit: above it, the kernel kills one of these processes.
       resources {
         cpu    = 1000
         memory = 1024

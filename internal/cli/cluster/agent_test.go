@@ -29,7 +29,7 @@ func TestManifestsSayWhatAgentsUnderstand(t *testing.T) {
 		ip := []string{"10.0.0.1", "fd00::1"}[i%2]
 		runtime := strings.NewReplacer("$(POD_NAME)", "words-0", "$(POD_IP)", ip, "${node.unique.name}", "n1", "${NOMAD_IP_api}", ip, "${NOMAD_SECRETS_DIR}", "/secrets")
 		var out bytes.Buffer
-		env := &command.Env{Stdout: &out, Getenv: func(string) string { return "" }}
+		env := &command.Env{Stdout: &out, Stderr: t.Output(), Getenv: func(string) string { return "" }}
 		render := func(args ...string) error {
 			return (&cli.App{Commands: deploy.Commands(&source.Loader{Env: env})}).RunContext(t.Context(), append([]string{"gstorm", "deploy", "render"}, args...))
 		}
