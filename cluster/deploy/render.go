@@ -146,10 +146,11 @@ func (f *File) clientPaths() Paths {
 }
 
 // nomadArguments returns settings as the content of strings in a task's config. Those that the file has are plain text, whereas the others refer to
-// Nomad's variables. memory is left out, because the job takes it from the task's limit.
+// Nomad's variables. memory and bootstrap are left out, because the job sets them when an agent starts.
 func (f *File) nomadArguments(values map[string][]string) []string {
 	values = maps.Clone(values)
 	delete(values, "memory")
+	delete(values, "bootstrap")
 	for name, list := range values {
 		if slices.Equal(list, f.agent[name]) && name != "bind" {
 			values[name] = []string{hcltext.Config(strings.Join(list, ","))}

@@ -132,6 +132,18 @@ GSTORM_JOIN={{"{{"}} range nomadService "{{.Name}}" }}{{"{{ .Address }},{{ end }
 EOH
       }
 {{- end}}
+{{- if eq .Replicas 1}}
+
+      # Only the first allocation may start the cluster. Those that a higher count adds join it.
+      template {
+        destination = "local/bootstrap"
+        env         = true
+        change_mode = "noop"
+        data        = <<EOH
+GSTORM_BOOTSTRAP={{`{{ eq (env "NOMAD_ALLOC_INDEX") "0" }}`}}
+EOH
+      }
+{{- end}}
 {{- if .Bucket}}
 
       # For the bucket: the items AWS_* of the variable {{.Variable}}, if it exists, become environment variables.
