@@ -29,7 +29,7 @@ import (
 	"github.com/gstorm/gstorm/internal/service/bucket"
 )
 
-// runFlags are the flags of render k8s FILE that the pods' gstorm run gets too.
+// runFlags are the flags of render k8s FILE and render nomad FILE that the rendered gstorm run gets too.
 func runFlags() []cli.Flag {
 	return append(slices.DeleteFunc(source.Flags(), func(f cli.Flag) bool { return f.Names()[0] == "env" }),
 		&cli.StringFlag{Name: "env", Aliases: []string{"e"}, Value: "cluster", Usage: "tell the file that it will run in `ENV`"},
@@ -37,16 +37,16 @@ func runFlags() []cli.Flag {
 		source.AcceptLossFlag())
 }
 
-// topologyFlags are the flags of render k8s that need FILE.
+// topologyFlags are the flags of render k8s and render nomad that need FILE.
 func topologyFlags() []cli.Flag {
 	return append([]cli.Flag{
 		&cli.StringFlag{Name: "state", Usage: "keep the state of FILE's topology at `s3://BUCKET/PREFIX`"},
-		&cli.StringFlag{Name: "cpu", Value: "1", Usage: "request `CORES` for each pod of the topology: 2, 500m"},
-		&cli.StringFlag{Name: "memory", Value: "1Gi", Usage: "request `SIZE` of memory for each pod of the topology, which is also its limit"},
+		&cli.StringFlag{Name: "cpu", Value: "1", Usage: "request `CORES` for each pod or allocation of the topology: 2, 500m"},
+		&cli.StringFlag{Name: "memory", Value: "1Gi", Usage: "request `SIZE` of memory for each pod or allocation of the topology, which is also its limit"},
 		&cli.StringFlag{Name: "base", Value: "debian:stable-slim", Usage: "build the topology's image on `IMAGE`, which must have apt-get; an interpreter that it has is used"},
 		&cli.StringSliceFlag{Name: "package", Usage: "install the Debian package `NAME` in the topology's image, repeatable"},
-		&cli.PathFlag{Name: "binary", Usage: "put the gstorm for Linux in `FILE` into the topology's image", DefaultText: "this program"},
-		&cli.PathFlag{Name: "root", Usage: "put the files of `DIR` into the image; it must contain the topology's file", DefaultText: "the file's directory"},
+		&cli.PathFlag{Name: "binary", Usage: "put the gstorm for Linux in `FILE` into the topology's image or archive", DefaultText: "this program"},
+		&cli.PathFlag{Name: "root", Usage: "put the files of `DIR` into the image or archive; it must contain the topology's file", DefaultText: "the file's directory"},
 	}, slices.Concat(runFlags(), source.StateFlags())...)
 }
 
@@ -73,18 +73,20 @@ func checkTopologyFlags(c *cli.Context) error {
 	}
 	switch state := c.String("state"); {
 	case !bucket.IsURL(state) || strings.HasPrefix(state+"/", "s3:///"):
-		return command.Usagef(c, "a topology on Kubernetes needs --state s3://BUCKET/PREFIX, because its pods have no volume")
+		return command.Usagef(c, "a topology on Kubernetes or Nomad needs --state s3://BUCKET/PREFIX, because it has no volume there")
 	case c.IsSet("from-savepoint") && !bucket.IsURL(c.String("from-savepoint")):
-		return command.Usagef(c, "--from-savepoint needs a URL that the pods can read: s3://BUCKET/PREFIX/savepoints/ID.savepoint")
+		return command.Usagef(c, "--from-savepoint needs a URL that other machines can read: s3://BUCKET/PREFIX/savepoints/ID.savepoint")
 	case !cores.MatchString(c.String("cpu")):
 		return command.Usagef(c, "--cpu is %q: a number of cores like 2 or 500m is expected", c.String("cpu"))
 	case !memory.MatchString(c.String("memory")):
 		return command.Usagef(c, "--memory is %q: a size like 512Mi or 2Gi is expected", c.String("memory"))
+	case c.Command.Name == "nomad":
+		return checkDriverFlags(c)
 	}
 	return nil
 }
 
-// renderTopology is `gstorm deploy render k8s FILE`.
+// renderTopology is `gstorm deploy render k8s FILE` and `gstorm deploy render nomad FILE`.
 func (g *group) renderTopology(c *cli.Context) (err error) {
 	if err := checkTopologyFlags(c); err != nil {
 		return err
@@ -123,16 +125,36 @@ func (g *group) renderTopology(c *cli.Context) (err error) {
 	if !strings.ContainsAny(path.Base(d.Image), ":@") { // Kubernetes only rolls out an image whose name has changed
 		d.Image += fmt.Sprintf(":%.6x", sha256.Sum256(slices.Concat([]byte(dockerfile), k.Bundle, program)))
 	}
-	files, err := d.Files()
-	if err != nil {
-		return err
+	uses, _ := secrets.Check(k.Topology) // validation has reported the problems
+	r := &rendering{Deployment: d, dir: filepath.Join(blob.DeployDir, d.Name), secrets: uses.Names, image: image, dockerfile: dockerfile, program: program, bundle: k.Bundle}
+	if c.Command.Name == "nomad" {
+		return g.writeJob(r, c.String("artifacts"))
 	}
-	maps.Copy(files, map[string]string{"Dockerfile": dockerfile, "app.tar.gz": string(k.Bundle), "gstorm": string(program), ".gitignore": "*\n"})
-	dir := filepath.Join(blob.DeployDir, d.Name)
-	if err := writeFiles(dir, files); err != nil {
-		return err
+	return g.writeManifest(r)
+}
+
+// rendering is a topology that is ready to be written for a platform.
+type rendering struct {
+	*workload.Deployment
+	dir             string   // gets the files
+	secrets         []string // the names of those that the topology uses
+	image           *workload.Image
+	dockerfile      string
+	program, bundle []byte
+}
+
+// buildContext returns the files from which the image is built, by name.
+func (r *rendering) buildContext() map[string]string {
+	return map[string]string{"Dockerfile": r.dockerfile, "app.tar.gz": string(r.bundle), "gstorm": string(r.program)}
+}
+
+// variables returns the shell words that set the variables which the topology needs. Each word begins with prefix.
+func (r *rendering) variables(prefix string) string {
+	words := prefix + "GSTORM_UI_TOKEN=$(openssl rand -hex 16)"
+	for _, name := range r.secrets {
+		words += " \\\n        " + prefix + secrets.Variable + name + "=..."
 	}
-	return g.printSteps(dir, d, k)
+	return words
 }
 
 // readProgram returns the content of a gstorm for Linux; of this one for "".
@@ -209,6 +231,7 @@ func runArguments(c *cli.Context, k *source.Packed) (args []string) {
 }
 
 func writeFiles(dir string, files map[string]string) error {
+	files[".gitignore"] = "*\n"
 	for name, text := range files {
 		file, mode := filepath.Join(dir, filepath.FromSlash(name)), os.FileMode(0o644)
 		if name == "gstorm" {
@@ -222,15 +245,19 @@ func writeFiles(dir string, files map[string]string) error {
 	return nil
 }
 
-func (g *group) printSteps(dir string, d *workload.Deployment, k *source.Packed) error {
-	kubectl := "kubectl"
-	if d.Namespace != "" {
-		kubectl += " -n " + d.Namespace
+// writeManifest writes the files for Kubernetes, and prints the commands that deploy them.
+func (g *group) writeManifest(r *rendering) error {
+	files, err := r.Files()
+	if err != nil {
+		return err
 	}
-	keys := "--from-literal=GSTORM_UI_TOKEN=$(openssl rand -hex 16)"
-	uses, _ := secrets.Check(k.Topology) // validation has reported the problems
-	for _, name := range uses.Names {
-		keys += " \\\n        --from-literal=" + secrets.Variable + name + "=..."
+	maps.Copy(files, r.buildContext())
+	if err := writeFiles(r.dir, files); err != nil {
+		return err
+	}
+	kubectl := "kubectl"
+	if r.Namespace != "" {
+		kubectl += " -n " + r.Namespace
 	}
 	return g.env.Printf(`%[1]s has the Dockerfile with its files, the manifest, and the same as a Helm chart.
 
@@ -244,14 +271,79 @@ Then, and after each change:
     docker push %[5]s
     %[2]s apply -f %[1]s/manifest.yaml
     %[2]s rollout status deployment/%[3]s
-`, dir, kubectl, d.Name, keys, d.Image)
+`, r.dir, kubectl, r.Name, r.variables("--from-literal="), r.Image)
+}
+
+// artifactsURL matches the URL of a directory, as the artifact block of a Nomad job takes it.
+var artifactsURL = regexp.MustCompile(`^((s3|gcs)::)?(https?|s3)://[a-zA-Z0-9\[][a-zA-Z0-9._~%+:@/\[\]-]*$`)
+
+// checkDriverFlags checks the flags of render nomad FILE that depend on the driver.
+func checkDriverFlags(c *cli.Context) error {
+	if c.String("driver") == "docker" {
+		if c.IsSet("artifacts") {
+			return command.Usagef(c, "--artifacts is for the driver raw_exec: with docker, the image has the files")
+		}
+		return nil
+	}
+	for _, name := range []string{"image", "base", "package"} {
+		if c.IsSet(name) {
+			return command.Usagef(c, "--%s needs --driver docker: the driver raw_exec has no image", name)
+		}
+	}
+	switch url := c.String("artifacts"); {
+	case url == "":
+		return command.Usagef(c, "the driver raw_exec needs --artifacts URL, a directory from which Nomad's clients download the topology; or use --driver docker")
+	case !artifactsURL.MatchString(url):
+		return command.Usagef(c, "--artifacts is %q: the URL of a directory is expected, like https://files.example.com/gstorm, without a query", url)
+	}
+	return nil
+}
+
+// writeJob writes the files for Nomad, and prints the commands that deploy them. artifacts is the flag's value; "": the driver is docker.
+func (g *group) writeJob(r *rendering, artifacts string) (err error) {
+	var archive *workload.Archive
+	files, has, publish := r.buildContext(), "the Dockerfile with its files", fmt.Sprintf("docker build -t %s %s\n    docker push %[1]s", r.Image, r.dir)
+	if artifacts != "" {
+		if archive, err = r.Archive(r.image, r.program, r.bundle, artifacts); err != nil {
+			return err
+		}
+		files, has = map[string]string{archive.Name: string(archive.Content)}, "an archive of gstorm and the topology's files"
+		publish = fmt.Sprintf("# upload %s to %s", filepath.Join(r.dir, archive.Name), archive.URL)
+	}
+	if files[workload.JobFile], err = r.Job(archive); err != nil {
+		return command.Invalid(err)
+	}
+	former, _ := filepath.Glob(filepath.Join(r.dir, r.Name+"-"+strings.Repeat("[0-9a-f]", 12)+".tar.gz")) // the pattern is valid
+	for _, file := range former {
+		if err := os.Remove(file); err != nil {
+			return err
+		}
+	}
+	if err := writeFiles(r.dir, files); err != nil {
+		return err
+	}
+	run := "nomad job run"
+	if r.Replicas == 0 {
+		run += " -preserve-counts"
+	}
+	return g.env.Printf(`%s has the job, and %s.
+
+Create the job's variable once. Add the items AWS_* to it, unless the clients have a role:
+
+    nomad var put -out none %s %s
+
+Then, and after each change:
+
+    %s
+    %s %s
+`, r.dir, has, r.Variable(), r.variables(""), publish, run, filepath.Join(r.dir, workload.JobFile))
 }
 
 // installCommand is `gstorm deploy install`.
 func (g *group) installCommand() *cli.Command {
 	return command.New(cli.Command{
-		Name: "install", Usage: "install what a topology's lock files name, while an image is built", ArgsUsage: "FILE",
-		Description: `Does in the current directory what an agent does with a bundle. The Dockerfile of gstorm deploy render k8s FILE calls it.
+		Name: "install", Usage: "install what a topology's lock files name, while an image is built or an allocation starts", ArgsUsage: "FILE",
+		Description: `Does in the current directory what an agent does with a bundle. The Dockerfile and the Nomad job of gstorm deploy render call it.
 It replaces .venv, vendor/bundle and node_modules.`,
 		Action: func(c *cli.Context) (err error) {
 			if c.NArg() != 1 {

@@ -1,5 +1,5 @@
-// Package workload writes what runs one topology on Kubernetes: a Dockerfile, a Helm chart, and the manifest that the chart gives. It does no input
-// or output. The manifest comes from the chart's own template, which therefore only uses the functions of Helm that this package has too.
+// Package workload writes what runs one topology on Kubernetes or Nomad: a Dockerfile or an archive, a Helm chart, the manifest that the chart gives, and a job.
+// It does no input or output. The manifest comes from the chart's own template, which therefore only uses the functions of Helm that this package has too.
 package workload
 
 import (
@@ -11,9 +11,11 @@ import (
 	"strconv"
 	"strings"
 	"text/template"
+
+	"github.com/gstorm/gstorm/internal/value/hcltext"
 )
 
-//go:embed chart values.yaml.tmpl Dockerfile.tmpl
+//go:embed chart values.yaml.tmpl Dockerfile.tmpl job.nomad.hcl.tmpl
 var files embed.FS
 
 // App is the directory of the topology's files in the image.
@@ -82,16 +84,16 @@ func (i *Image) Dockerfile() (string, error) {
 	return execute("Dockerfile.tmpl", data)
 }
 
-// Deployment has the values of the chart that the command line gives.
+// Deployment has the values of the chart or the job that the command line gives.
 type Deployment struct {
 	Name      string // of all resources
 	Namespace string // "": that of the client
 	Image     string
 	State     string   // the URL of a prefix in a bucket
 	Args      []string // of gstorm run, with the file
-	Replicas  int
-	CPU       string // a quantity of Kubernetes, which is requested
-	Memory    string // a quantity, which is requested and is the limit
+	Replicas  int      // 0: one at first, and later what the platform has
+	CPU       string   // a quantity of Kubernetes, which is requested
+	Memory    string   // a quantity, which is requested and is the limit
 }
 
 var notInLabels = regexp.MustCompile(`[^a-z0-9]+`)
@@ -134,6 +136,8 @@ func (d *Deployment) Files() (map[string]string, error) {
 func execute(name string, data any) (string, error) {
 	t, err := template.New(path.Base(name)).Option("missingkey=error").Funcs(template.FuncMap{
 		"quote":   strconv.Quote,
+		"text":    func(text string) string { return hcltext.Quote(hcltext.Escape(text)) }, // not for the chart
+		"config":  func(text string) string { return hcltext.Quote(hcltext.Config(text)) }, // the same
 		"replace": func(from, to, text string) string { return strings.ReplaceAll(text, from, to) },
 		"toJson": func(v any) (string, error) {
 			text, err := json.Marshal(v)
