@@ -24,6 +24,7 @@ type File struct {
 	EC2      *EC2 // nil: the machines exist already, and are in Hosts
 
 	agent map[string][]string // settings of all agents, as the file has them
+	paths Paths               // of hosts that have none of their own
 }
 
 // Security says which keys and certificates gstorm makes for a cluster.
@@ -135,7 +136,7 @@ func (r *reader) root(root *value, needHosts bool) {
 		agent: r.agent(keys["agent"], nil, "agent"),
 	}
 	all.agent = r.also(all.agent, "state", keys["state"])
-	f.agent = all.agent
+	f.agent, f.paths = all.agent, all.Paths
 	if keys["ec2"] != nil {
 		r.ec2(keys, all.agent)
 		return

@@ -147,7 +147,7 @@ var rules = []rule{
 
 	{"cluster/keeper", "... external !cluster/fsm !state !state/disk",
 		"it stores commits and has them decided; who makes them doesn't matter"},
-	{"cluster/... !cluster/worker !cluster/keeper", "... !cluster/... !internal/load/autoscale !internal/load/evolve !monitor !monitor/operations !ui !ui/socket !ui/storm !internal/service/functions/... !internal/service/bucket !internal/service/savepoint !internal/service/views !internal/sys/pace !internal/observe/events !internal/observe/exposition !internal/observe/loglevel !internal/service/standing !internal/observe/timeseries !internal/load/plan !internal/observe/stats !internal/observe/traces !internal/observe/latency !internal/sys/cgroup !internal/sys/procgroup !internal/sys/replacefile !internal/sys/textfile !internal/sys/clock !internal/sys/diskspace !internal/observe/loglimit !internal/load/secrets !internal/service/deadletters !state !state/selection !. !internal/sys/backoff",
+	{"cluster/... !cluster/worker !cluster/keeper", "... !cluster/... !internal/load/autoscale !internal/value/hcltext !internal/load/evolve !monitor !monitor/operations !ui !ui/socket !ui/storm !internal/service/functions/... !internal/service/bucket !internal/service/savepoint !internal/service/views !internal/sys/pace !internal/observe/events !internal/observe/exposition !internal/observe/loglevel !internal/service/standing !internal/observe/timeseries !internal/load/plan !internal/observe/stats !internal/observe/traces !internal/observe/latency !internal/sys/cgroup !internal/sys/procgroup !internal/sys/replacefile !internal/sys/textfile !internal/sys/clock !internal/sys/diskspace !internal/observe/loglimit !internal/load/secrets !internal/service/deadletters !state !state/selection !. !internal/sys/backoff",
 		"the control plane decides which worker runs where; it never handles tuples"},
 	{"cluster/agent/internal/member", "cluster/agent/... !cluster/agent/internal/datadir !cluster/agent/internal/web",
 		"all parts of an agent build on it, so it knows none of them"},
@@ -173,7 +173,7 @@ var rules = []rule{
 		"security code must stay small enough to be read completely, so it uses only crypto/tls and files"},
 	{"cluster/settings/...", "... external !cluster/identity !internal/sys/textfile !.",
 		"flags, variables and files with an agent's settings are read by one parser; the command agent defines the flags"},
-	{"cluster/deploy/...", "... external !cluster/api !cluster/identity !cluster/settings !internal/sys/textfile !github.com/goccy/go-yaml/... !.",
+	{"cluster/deploy/...", "... external !cluster/api !cluster/identity !cluster/settings !internal/sys/textfile !internal/value/hcltext !github.com/goccy/go-yaml/... !.",
 		"it uses a cluster through the API like any other client, and doesn't depend on how agents work"},
 	{"... !internal/cli/deploy !internal/cli/data !internal/cloud/ec2", "cluster/deploy/...",
 		"a cluster must not depend on how it was deployed"},
