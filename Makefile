@@ -213,7 +213,7 @@ test-kubernetes: ## build images and test them on a real Kubernetes with S3, Kaf
 	GSTORM_TEST_KUBERNETES=$$(scripts/setup-libraries kafka) scripts/go test -vet=off -count=1 -v -timeout 60m ./e2e/kubernetes $(TESTFLAGS)
 
 .PHONY: test-nomad
-test-nomad: ## test the jobs on a real Nomad with three clients and S3; needs root
+test-nomad: ## test the jobs on a real Nomad with four clients and S3: 12 minutes; needs root
 	@scripts/setup iproute ruby python >/dev/null
 	GSTORM_TEST_NOMAD=$$(scripts/setup-libraries nomad)/nomad/conda/bin scripts/go test -vet=off -count=1 -v -timeout 30m ./e2e/nomad $(TESTFLAGS)
 

@@ -66,6 +66,7 @@ type rendered struct {
 	Scheme   string // for requests, in the spelling of Kubernetes
 	CPU      int    // thousandths of a core, or MHz for Nomad, where a core counts as 1 GHz
 	Memory   int    // MB
+	Offers   bool   // the file sets Memory, so the scheduler counts it
 }
 
 // resource returns the name of all resources of the cluster.
@@ -197,7 +198,7 @@ func (f *File) render(name string, values map[string][]string, m Manifest, v *Va
 	r := rendered{
 		Manifest: m, Name: f.resource(), Cluster: f.Name, Args: arguments(values), With: m.Secrets, Variable: "nomad/jobs/" + f.resource(),
 		User: imageUser, Scheme: "HTTP", CPU: cmp.Or(int(10*s.CPU), 1000), Memory: cmp.Or(int(s.Memory), defaultMemory), Hosts: strings.Join(values["join"], ","),
-		Paths: Paths{Binary: f.clientPaths().Binary, Config: containerConfig, Data: values["data"][0]}, Bucket: len(values["state"]) > 0,
+		Paths: Paths{Binary: f.clientPaths().Binary, Config: containerConfig, Data: values["data"][0]}, Bucket: len(values["state"]) > 0, Offers: s.Memory > 0,
 	}
 	functions := template.FuncMap{"quote": quoted}
 	if name == nomadTemplate {

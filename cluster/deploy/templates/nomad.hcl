@@ -94,8 +94,10 @@ job "{{.Name}}" {
       env {
         # Workers end with their task, so they move to other clients first, and so does the state.
         GSTORM_ON_STOP = "hand-over"
+{{- if .Offers}}
         # The agent offers the scheduler as much memory as Nomad allows it.
         GSTORM_MEMORY = "${NOMAD_MEMORY_LIMIT}"
+{{- end}}
       }
 
       config {
