@@ -12,6 +12,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/load/trial"
+	"github.com/gstorm/gstorm/internal/observe/names"
 	"github.com/gstorm/gstorm/local"
 )
 
@@ -22,18 +23,31 @@ type Tuple struct {
 	Values    gstorm.Values
 }
 
-// Result has the tuples that were emitted in a run.
+// Result has the tuples that were emitted in a run. Its methods fail the test if a component, stream or state does not exist.
 type Result struct {
-	Emitted []Tuple // in the order in which they were emitted
-	Summary *local.Summary
-	states  map[string]any // see State
+	Emitted    []Tuple // in the order in which they were emitted
+	Summary    *local.Summary
+	states     map[string]any      // see State
+	stateNames map[string][]string // by component
+	test       testing.TB          // nil: the caller has made the Result, and names are not checked
 }
 
 // Of returns the values of what a component emitted on its default stream, in order.
-func (r Result) Of(component string) []gstorm.Values { return r.On(component, gstorm.DefaultStream) }
+func (r Result) Of(component string) []gstorm.Values {
+	if r.test != nil {
+		r.test.Helper()
+	}
+	return r.On(component, gstorm.DefaultStream)
+}
 
 // On returns the values of what a component emitted on a stream, in order.
 func (r Result) On(component, stream string) []gstorm.Values {
+	if r.test != nil {
+		r.test.Helper()
+		if err := names.StreamsOf(r.Summary).Check(component, stream); err != nil {
+			r.test.Error(err)
+		}
+	}
 	var all []gstorm.Values
 	for _, t := range r.Emitted {
 		if t.Component == component && t.Stream == stream {
@@ -140,6 +154,6 @@ func run(t *testing.T, topology *gstorm.Topology) (r Result) {
 			t.Fatal(err)
 		}
 	})
-	r.states = kept.values
+	r.states, r.stateNames, r.test = kept.values, kept.names, t
 	return r
 }

@@ -1,20 +1,37 @@
 package gstormtest
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/observe/names"
 )
 
 // State returns the value that a state of a bolt in Go (gstorm.State) has for a key after the run, or nil. The key has the values of the fields
 // by which the bolt is grouped. A list, map or set is a json.RawMessage.
 func (r Result) State(component, state string, key ...any) any {
+	if r.test != nil {
+		r.test.Helper()
+		r.checkState(component, state)
+	}
 	return r.states[component+" "+state+" "+keyText(key)]
+}
+
+// checkState fails the test if the component or its state does not exist.
+func (r Result) checkState(component, state string) {
+	r.test.Helper()
+	if err := names.StreamsOf(r.Summary).CheckComponent(component); err != nil {
+		r.test.Error(err)
+	} else if declared := r.stateNames[component]; !slices.Contains(declared, state) {
+		r.test.Errorf("component %q has no state %q in Go (its states: %s)", component, state, cmp.Or(strings.Join(declared, ", "), "none"))
+	}
 }
 
 func keyText(key []any) string {
@@ -27,12 +44,14 @@ func keyText(key []any) string {
 
 // states are the values that bolts have, by component, state and key.
 type states struct {
+	names  map[string][]string // of the states, by component
 	mu     sync.Mutex
 	values map[string]any
 }
 
 // watch returns a topology whose bolts with state are recorded.
 func (s *states) watch(t *gstorm.Topology) *gstorm.Topology {
+	s.names = map[string][]string{}
 	watched := *t
 	watched.Components = slices.Clone(t.Components)
 	for i := range watched.Components {
@@ -41,8 +60,9 @@ func (s *states) watch(t *gstorm.Topology) *gstorm.Topology {
 		if c.Implementation.NewBolt == nil || declared == nil {
 			continue
 		}
+		s.names[c.ID] = slices.Sorted(maps.Keys(declared))
 		watched.Components[i].Implementation.NewBolt = func() gstorm.Bolt {
-			w := &watchedBolt{Bolt: c.Implementation.NewBolt(), component: &c, names: slices.Sorted(maps.Keys(declared)), to: s}
+			w := &watchedBolt{Bolt: c.Implementation.NewBolt(), component: &c, names: s.names[c.ID], to: s}
 			if ticker, ok := w.Bolt.(gstorm.Ticker); ok {
 				return watchedTicker{w, ticker}
 			}

@@ -20,7 +20,7 @@ export class Completion {
   readonly failed: number;
   /** The messages of the errors that components reported. */
   readonly errors: string[];
-  /** The tuples that a component emitted on a stream, in the order of the emits. */
+  /** The tuples that a component emitted on a stream, in the order of the emits. Throws a RangeError for an unknown name. */
   emitted(component: string, stream?: string): unknown[][];
 }
 

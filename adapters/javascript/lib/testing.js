@@ -21,6 +21,7 @@ const { Topology } = require('./topology');
  * The JSON that `gstorm complete` prints.
  * @typedef {object} Result
  * @property {Record<string, Record<string, unknown[][]>>} emitted tuples by component and stream
+ * @property {Record<string, string[]>} [streams] the streams by component; an older gstorm doesn't list them
  * @property {{ acked: number, failed: number, timed_out: number }} trees
  * @property {{ message: string }[]} errors
  */
@@ -86,6 +87,19 @@ function gstorm(command, input) {
   });
 }
 
+/**
+ * Throws a RangeError that lists the valid names if a component or its stream does not exist.
+ * @param {Record<string, string[]>} streams
+ * @param {string} component
+ * @param {string} stream
+ */
+function checkNames(streams, component, stream) {
+  if (!Object.hasOwn(streams, component))
+    throw new RangeError(`the topology has no component "${component}" (its components: ${Object.keys(streams).join(', ')})`);
+  if (!streams[component].includes(stream))
+    throw new RangeError(`component "${component}" has no stream "${stream}" (its streams: ${streams[component].join(', ')})`);
+}
+
 /** The result of a run. */
 class Completion {
   #result;
@@ -105,11 +119,12 @@ class Completion {
 
   /**
    * Returns the values of the tuples that a component emitted on a stream, in the order of the emits. The tuples of several tasks are in no
-   * particular order.
+   * particular order. Throws a RangeError if the topology has no such component or stream.
    * @param {string} component
    * @param {string} [stream]
    */
   emitted(component, stream = 'default') {
+    if (this.#result.streams !== undefined) checkNames(this.#result.streams, component, stream);
     return this.#result.emitted[component]?.[stream] ?? [];
   }
 

@@ -73,3 +73,20 @@ test('a topology that gstorm can not run is an error with its words', (t) => {
   );
   assert.equal(stdout, 'Failed said\n');
 });
+
+test('an unknown component or stream is an error', (t) => {
+  const { stdout } = runWithGstorm(
+    new Folder(t),
+    `const done = await complete(T);
+    for (const names of [['quiet'], ['constructor'], ['split', 'even']]) {
+      try { console.log(done.emitted(...names)); } catch (error) { console.log(String(error)); }
+    }`,
+    JSON.stringify({ ...RESULT, streams: { quiet: ['default'], split: ['default', 'odd'] } }),
+    0,
+  );
+  assert.deepEqual(stdout.trimEnd().split('\n'), [
+    '[]',
+    'RangeError: the topology has no component "constructor" (its components: quiet, split)',
+    'RangeError: component "split" has no stream "even" (its streams: default, odd)',
+  ]);
+});

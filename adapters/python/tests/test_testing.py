@@ -67,3 +67,13 @@ def test_what_gstorm_could_not_run(program, monkeypatch):
     monkeypatch.setenv("GSTORM", "/no/such/gstorm")
     with pytest.raises(Failed, match="set GSTORM to its path"):
         complete_topology("x.py")
+
+
+def test_an_unknown_component_or_stream_is_an_error(program):
+    program.says(json.dumps({**RESULT, "streams": {"quiet": ["default"], "split": ["default", "odd"]}}))
+    done = complete_topology("x.py")
+    assert (done["quiet"], done.emitted("split", "odd")) == ([], [[1]])
+    with pytest.raises(KeyError, match=r'no component "none" \(its components: quiet, split\)'):
+        done["none"]
+    with pytest.raises(KeyError, match=r'"split" has no stream "even" \(its streams: default, odd\)'):
+        done.emitted("split", "even")

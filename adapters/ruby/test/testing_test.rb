@@ -39,6 +39,16 @@ class TestingTest < Minitest::Test
     assert_equal '{"lines":[["a b"]]}', noted("input")
   end
 
+  def test_an_unknown_component_or_stream_is_an_error
+    with_gstorm(JSON.generate(RESULT.merge("streams" => { "quiet" => ["default"], "split" => %w[default odd] }))) do
+      done = Gstorm::Testing.complete("x.rb")
+      assert_equal [[], [[1]]], [done[:quiet], done.emitted(:split, :odd)]
+      assert_equal 'the topology has no component "none" (its components: quiet, split)', assert_raises(KeyError) { done[:none] }.message
+      assert_equal 'component "split" has no stream "even" (its streams: default, odd)',
+                   assert_raises(KeyError) { done.emitted(:split, :even) }.message
+    end
+  end
+
   def test_a_topology_by_its_class
     load write("mine.rb", "class TestingTopology < Gstorm::Topology; configure; end")
     with_gstorm(JSON.generate(RESULT)) { Gstorm::Testing.complete(TestingTopology) }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/gstorm/gstorm/internal/cli/command"
 	tuples "github.com/gstorm/gstorm/internal/load/trial"
+	"github.com/gstorm/gstorm/internal/observe/names"
 	"github.com/gstorm/gstorm/internal/observe/stats"
 	"github.com/gstorm/gstorm/internal/sys/textfile"
 )
@@ -40,6 +41,7 @@ type completion struct {
 	State    string                                  `json:"state"`
 	Reason   string                                  `json:"reason,omitempty"`
 	Emitted  map[string]map[string][]json.RawMessage `json:"emitted"`
+	Streams  names.Streams                           `json:"streams"` // also those without tuples
 	Trees    stats.Trees                             `json:"trees"`
 	Errors   []stats.ComponentError                  `json:"errors"`
 }
@@ -77,7 +79,7 @@ func (g *group) complete(c *cli.Context) error {
 	end := e.Snapshot()
 	done := completion{
 		Topology: end.Topology, State: end.State, Reason: end.Reason, Emitted: recorder.Emitted(), Trees: end.Trees,
-		Errors: append([]stats.ComponentError{}, end.Errors...),
+		Streams: names.StreamsOf(&end), Errors: append([]stats.ComponentError{}, end.Errors...),
 	}
 	if err := json.NewEncoder(g.env.Stdout).Encode(done); err != nil && failure == nil {
 		failure = fmt.Errorf("write JSON: %w", err)

@@ -78,10 +78,18 @@ class Completion:
         self.failed: int = trees["failed"] + trees["timed_out"]
         self.errors: list[str] = [error["message"] for error in result["errors"]]
         self._emitted = result["emitted"]
+        self._streams: dict[str, list[str]] | None = result.get("streams")  # an older gstorm doesn't list them
 
     def emitted(self, component: str, stream: str = "default") -> list[list[Any]]:
         """Returns the tuples that a component emitted on a stream, each as a list of its values, in the order of the emits. If
-        the component has several tasks, the order of their tuples is random."""
+        the component has several tasks, the order of their tuples is random. Raises KeyError if the topology has no such
+        component or stream."""
+        if self._streams is not None:
+            if component not in self._streams:
+                raise KeyError(f'the topology has no component "{component}" (its components: {", ".join(self._streams)})')
+            if stream not in self._streams[component]:
+                streams = ", ".join(self._streams[component])
+                raise KeyError(f'component "{component}" has no stream "{stream}" (its streams: {streams})')
         return self._emitted.get(component, {}).get(stream, [])  # type: ignore[no-any-return]
 
     def __getitem__(self, component: str) -> list[list[Any]]:

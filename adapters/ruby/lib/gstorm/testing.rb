@@ -58,8 +58,12 @@ module Gstorm
       end
 
       # The tuples that a component has emitted on a stream, each an array of its values, in the order of the emits. If
-      # a component has several tasks, the order between these is undefined.
-      def emitted(component, stream = "default") = @result["emitted"].dig(component.to_s, stream.to_s) || []
+      # a component has several tasks, the order between these is undefined. Raises KeyError if the topology has no such
+      # component or stream.
+      def emitted(component, stream = "default")
+        check_names(component.to_s, stream.to_s)
+        @result["emitted"].dig(component.to_s, stream.to_s) || []
+      end
       alias [] emitted
 
       # Whether the topology ran to its end.
@@ -71,6 +75,18 @@ module Gstorm
 
       # The messages of the errors that components reported.
       def errors = @result["errors"].map { |error| error["message"] }
+
+      private
+
+      def check_names(component, stream)
+        return unless (all = @result["streams"]) # an older gstorm doesn't list them
+
+        streams = all[component]
+        raise KeyError, %(the topology has no component "#{component}" (its components: #{all.keys.join(", ")})) unless streams
+        return if streams.include?(stream)
+
+        raise KeyError, %(component "#{component}" has no stream "#{stream}" (its streams: #{streams.join(", ")}))
+      end
     end
   end
 end
