@@ -81,6 +81,7 @@ func (g *group) complete(c *cli.Context) error {
 		Topology: end.Topology, State: end.State, Reason: end.Reason, Emitted: recorder.Emitted(), Trees: end.Trees,
 		Streams: names.StreamsOf(&end), Errors: append([]stats.ComponentError{}, end.Errors...),
 	}
+	delete(done.Streams, tuples.SubscriberID)
 	if err := json.NewEncoder(g.env.Stdout).Encode(done); err != nil && failure == nil {
 		failure = fmt.Errorf("write JSON: %w", err)
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/gstorm/gstorm/internal/cli/source"
 	"github.com/gstorm/gstorm/internal/cli/terminal"
 	"github.com/gstorm/gstorm/internal/load/launch"
+	tuples "github.com/gstorm/gstorm/internal/load/trial"
 )
 
 // trial is a run whose result is what the components emit. What they print goes to stderr with the log, there is no
@@ -66,6 +67,7 @@ func (t *trial) prepare(l *launch.Loaded, observe func(*gstorm.Tuple)) (*run.Exe
 	if err := l.Invalid(); err != nil {
 		return nil, err
 	}
+	l.Topology = tuples.Subscribed(l.Topology)
 	o := t.options
 	o.Observe = observe
 	return run.New(l, o)
