@@ -91,3 +91,26 @@ def test_after_a_fork_the_child_handles_no_more(sources):
     assert [values for message in messages for _, values, *_ in emits(message)] == [["fork"], ["a"], ["b"]]
     assert host.finish() == 0
     assert host.stdout().splitlines() == ["fork True", "fork False", "a False", "b False"]
+
+
+@pytest.mark.parametrize("batched", [True, False])
+@pytest.mark.parametrize("field, code, expected, warns", [
+    ("id", "tup.id, tup.id", ["7", "7"], True), ("task", "tup.task", [1], True), ("stream", "tup.stream", ["default"], True),
+    ("component", "tup.component", ["source"], True), ("values", "tup.values", [["x"]], True),
+    ("fields", "tup.fields", [["fields"]], True), ("id", "tup['id'], tup.values.id, copy.copy(tup)[0]", ["x", "x", "x"], False),
+    ("values", "tup['values'], tup.to_dict()", ["x", {"values": "x"}], False), ("word", "tup.id", ["7"], False),
+    ("number", "tup.number", ["x"], False), ("settled", "tup.settled", ["x"], False),
+])
+def test_no_field_is_hidden_without_a_warning(sources, batched, field, code, expected, warns):
+    host = bolt(sources, process(f"return [[{code}]]"), inputs={"source": [field]}, head="import copy",
+                **({"offer": BATCHES} if batched else {}))
+    if batched:
+        host.batch(7, ["x"])
+        messages = host.settled(7)
+        values = [values for message in messages for _, values, *_ in emits(message)]
+    else:
+        messages = host.handle("x", id="7")
+        values = [message["tuple"] for message in messages if message["command"] == "emit"]
+    assert values == [[expected]]
+    logs = [message["msg"] for message in messages if message["command"] == "log"]
+    assert [log.startswith("topology.py:") and log.endswith(f'tup["{field}"]') for log in logs] == [True] * warns

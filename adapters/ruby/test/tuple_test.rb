@@ -36,7 +36,7 @@ class TupleTest < Minitest::Test
     t = tuple([1, 2, 3, 4, 5], fields: %w[id test size class values])
 
     assert_equal [1, 2, 3, 4], [t.id, t.test, t.size, t[:class]]
-    assert_equal [1, 2, 3, 4, 5], t.values
+    assert_output("", /t\[:values\]/) { assert_equal [1, 2, 3, 4, 5], t.values }
     assert_equal '"-7"', t.wire_id
   end
 

@@ -1,21 +1,26 @@
 """The tuples that bolts get."""
 from __future__ import annotations
 
+import sys
 from collections import namedtuple
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from typing import Any, Sequence
+    from typing import Any, Callable, Sequence
+
+# The attributes of a tuple that take precedence over fields of the same name.
+ATTRIBUTES = ("id", "component", "stream", "task", "values", "fields")
 
 
 class Tuple:
     """A tuple. component, stream and task are its source. id was assigned by the host.
 
     Values are available by name and position: tup.values.word, tup.values[0], or shorter tup["word"], tup.word, tup[0]. Fields
-    with the name of an attribute of Tuple, or with one that is no Python name, need the form tup["id"].
+    with the name of an attribute of Tuple, or with one that is no Python name, need the form tup["id"]. Reading an
+    attribute that hides a field logs a warning.
     """
 
-    __slots__ = ("id", "component", "stream", "task", "values", "settled", "number")
+    __slots__ = ("id", "component", "stream", "task", "values", "_gostorm_settled", "_gostorm_number")
 
     values: Any  # a namedtuple if the fields are known
     _gostorm_row: Sequence[Any]  # the values as they arrived, which are read faster if values is made at first use
@@ -26,8 +31,8 @@ class Tuple:
         self.stream = stream
         self.task = task
         self.values = values
-        self.settled = False  # whether it was acked or failed; only the first ack or fail counts
-        self.number: int | None = None  # the id as a number, if the tuple came in a batch
+        self._gostorm_settled = False  # whether it was acked or failed; only the first ack or fail counts
+        self._gostorm_number: int | None = None  # the id as a number, if the tuple came in a batch
 
     @property
     def fields(self) -> tuple[str, ...]:
@@ -89,12 +94,12 @@ class NumberedTuple(Tuple):
     def __init__(self, row: Sequence[Any], number: int) -> None:
         self._gostorm_row = row
         self._gostorm_first = row[0] if row else None
-        self.settled = False
-        self.number = number
+        self._gostorm_settled = False
+        self._gostorm_number = number
 
     @property
     def id(self) -> str:
-        return str(self.number)
+        return str(self._gostorm_number)
 
     def __getitem__(self, key: str | int | slice) -> Any:
         try:
@@ -109,7 +114,7 @@ class NumberedTuple(Tuple):
         return values
 
     def __reduce__(self) -> tuple[Any, ...]:
-        return type(self), (self.values, self.number), (None, {"settled": self.settled})
+        return type(self), (self.values, self._gostorm_number), (None, {"_gostorm_settled": self._gostorm_settled})
 
 
 def numbered_type(component: str | None, stream: str, task: int | None, fields: Sequence[str],
@@ -122,6 +127,22 @@ def numbered_type(component: str | None, stream: str, task: int | None, fields: 
         **attributes, "__slots__": (), "__module__": __name__, "component": component, "stream": stream, "task": task,
         "_gostorm_places": places, "_gostorm_values_type": values_type,
     })
+
+
+def warning_type(base: Any, fields: Sequence[str], warn: Callable[[str], None]) -> Any:
+    """Returns the type for tuples with these fields: base, or a subclass that calls warn with the name of an attribute when user
+    code reads it and a field has the same name. The attribute keeps its value, because bolts ack and anchor by tup.id."""
+    def attribute(name: str) -> property:
+        def read(tup: Tuple) -> Any:
+            if sys._getframe(1).f_globals.get("__name__", "").partition(".")[0] not in ("gostorm", "copy"):
+                warn(name)
+            return getattr(super(made, tup), name)
+
+        return property(read, getattr(vars(Tuple)[name], "__set__", None))
+
+    hiding = {name: attribute(name) for name in ATTRIBUTES if name in fields}
+    made: Any = type("Tuple", (base,), {**hiding, "__slots__": (), "__module__": __name__}) if hiding else base
+    return made
 
 
 def _field(index: int) -> Any:

@@ -13,6 +13,11 @@ module Gstorm
     RESERVED = (Object.public_instance_methods + %i[raise initialize method_missing respond_to_missing? unknown field_index fields
                                                     values settled settled? settled= tick? wire_id host_id to_h]).freeze
 
+    # Those of them that return a value without an error when they are mistaken for a field.
+    MISTAKABLE = %w[class display fields hash values].freeze
+    LIBRARY = File.join(File.dirname(__FILE__, 2), "")
+    private_constant :MISTAKABLE, :LIBRARY
+
     class << self
       # Returns the class for tuples with these fields, a subclass of Tuple with a reader for each field. A reader
       # replaces a method of Tuple with the same name: if there is a field id, t.id is its value.
@@ -20,6 +25,7 @@ module Gstorm
         (@classes ||= {})[fields] ||= Class.new(self) do
           define_singleton_method(:fields) { fields }
           fields.each_with_index { |field, index| reader(field, index) unless RESERVED.include?(field.to_sym) }
+          (fields & MISTAKABLE).each { |field| warn_on_call(field) }
         end
       end
 
@@ -53,6 +59,19 @@ module Gstorm
         class_eval("def gstorm_reader = @values[#{index}]", __FILE__, __LINE__)
         alias_method(field, :gstorm_reader)
         remove_method(:gstorm_reader)
+      end
+
+      # Makes the method that hides a field warn when user code first calls it.
+      def warn_on_call(field)
+        warned = false
+        define_method(field) do |*args|
+          unless warned || (at = caller_locations(1, 1).first).path.start_with?(LIBRARY)
+            warned = true
+            Kernel.warn("#{at.path}:#{at.lineno}: t.#{field} is a method of every tuple, not the field #{field}. " \
+                        "Read the field as t[:#{field}]")
+          end
+          super(*args)
+        end
       end
     end
 

@@ -12,7 +12,7 @@ from gostorm.protocol.batch_output import BatchOutput, fast_emit
 from gostorm.protocol.wire_values import dump
 from gostorm.runtime.task import Task
 from gostorm.stream import DEFAULT
-from gostorm.tuple import Tuple, numbered_type, values_type
+from gostorm.tuple import NumberedTuple, Tuple, numbered_type, values_type, warning_type
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -32,12 +32,14 @@ class _Source:
         self.call = handler.caller(process, fields, f"{component}, stream {stream}")
         self.call_with_values = process if handler.takes_values(process, fields) else None
         self.values_type = values_type(fields)
-        self.tuple_type = numbered_type(component, stream, task, fields, self.values_type)
+        numbered = numbered_type(component, stream, task, fields, self.values_type)
+        self.tuple_type: type[NumberedTuple] = warning_type(numbered, fields, bolt.warn_of_hidden_field)
+        self._single_type: type[Tuple] = warning_type(Tuple, fields, bolt.warn_of_hidden_field)
 
     def tuple(self, id: Any, values: list[Any]) -> Tuple:
         """Returns a tuple that came in a message of its own."""
         named = new_values(self.values_type, values) if len(values) == self.arity else values
-        return Tuple(id, self.component, self.stream, self.task, named)
+        return self._single_type(id, self.component, self.stream, self.task, named)
 
     def numbered(self, number: int, values: Any) -> Tuple:
         """Returns a tuple that came in a batch. values: a list, or the only value if that is a text."""
@@ -46,7 +48,7 @@ class _Source:
         if len(values) == self.arity:
             return self.tuple_type(values, number)
         tup = self.tuple(str(number), values)
-        tup.number = number
+        tup._gostorm_number = number
         return tup
 
 
@@ -65,6 +67,7 @@ class BoltTask(Task):
         self._anchor_ids: int | str | None = None
         self._emitted = False
         self._sources: dict[Any, _Source] = {}
+        self._hidden_fields: set[str] = set()  # those that a warning has named
         self.handler = self.component.gostorm_handler()
         self._output = BatchOutput.of(self)
         if self._output is not None and type(self.component).emit is Bolt.emit:
@@ -80,6 +83,15 @@ class BoltTask(Task):
         else:
             for tup in self.tuples_of(message):
                 self.handle_tuple(tup)
+
+    def warn_of_hidden_field(self, name: str) -> None:
+        """Logs, once for each name, that user code has read an attribute of a tuple that has a field of the same name."""
+        if name not in self._hidden_fields:
+            self._hidden_fields.add(name)
+            at = Position.of_caller()
+            where = f"{at.file}:{at.line}: " if at else ""
+            self.session.log("warn", f'{where}tup.{name} is an attribute of every tuple, not the field {name}. '
+                                     f'Read the field as tup["{name}"]')
 
     def handle_batch(self, message: dict[str, Any]) -> None:
         """Has the component process the tuples of a batch. This is one long loop, because calls would take most of the time. For
@@ -115,8 +127,8 @@ class BoltTask(Task):
                             tup._gostorm_first, tup._gostorm_row = values, (values,)
                         else:
                             tup._gostorm_first, tup._gostorm_row = values[0] if values else None, values
-                        tup.settled = False
-                        tup.number = number
+                        tup._gostorm_settled = False
+                        tup._gostorm_number = number
                         output = call(tup)
                     else:
                         output = call_with_values(*values)
@@ -126,8 +138,8 @@ class BoltTask(Task):
                     if component.auto_ack:
                         if tup is None:
                             acks.append(number)
-                        elif not tup.settled:
-                            tup.settled = True
+                        elif not tup._gostorm_settled:
+                            tup._gostorm_settled = True
                             acks.append(number)
                 except Exception as error:
                     self._handle_error(error, source.numbered(number, values) if tup is None else tup)
@@ -244,7 +256,7 @@ class BoltTask(Task):
         """Returns the ids of anchors, as anchor_ids does, but not of those that Storm doesn't accept."""
         if self._order is None:
             return anchor_ids(anchors)
-        return anchor_ids([tup for tup in anchors if not (isinstance(tup, Tuple) and tup.settled)])
+        return anchor_ids([tup for tup in anchors if not (isinstance(tup, Tuple) and tup._gostorm_settled)])
 
     def anchor(self, tuples: list[Tuple]) -> None:
         """Sets the tuples that the next emits are anchored to."""
@@ -267,9 +279,9 @@ class BoltTask(Task):
             self._order.acquire()
         try:
             if isinstance(tup, Tuple):
-                if tup.settled:
+                if tup._gostorm_settled:
                     return
-                tup.settled = True
+                tup._gostorm_settled = True
             answer(_wire_id(tup))
         finally:
             if self._order is not None:
@@ -317,7 +329,7 @@ def anchor_ids(anchors: Sequence[Any]) -> int | str | None:
 
 def _wire_id(tup: Any) -> int | str:
     """Returns a tuple's id as it is in messages: a number if the tuple came in a batch, else JSON text."""
-    if isinstance(tup, Tuple) and tup.number is not None:
-        return tup.number
+    if isinstance(tup, Tuple) and tup._gostorm_number is not None:
+        return tup._gostorm_number
     id = tup.id if isinstance(tup, Tuple) else tup
     return encode_basestring_ascii(id) if isinstance(id, str) else dump([id], ["id"])

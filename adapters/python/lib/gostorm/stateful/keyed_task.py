@@ -260,5 +260,5 @@ async def _awaited(result: Any) -> Any:
 
 
 def _number(tup: Tuple) -> int:
-    assert tup.number is not None  # a host that keeps state sends batches
-    return tup.number
+    assert tup._gostorm_number is not None  # a host that keeps state sends batches
+    return tup._gostorm_number

@@ -142,8 +142,8 @@ class StateTask(BoltTask):
                     elif call_with_values is None:
                         tup = new_tuple(tuple_type)  # from here as __init__, without the call
                         tup._gostorm_first, tup._gostorm_row = values[0] if values else None, values
-                        tup.settled = False
-                        tup.number = number
+                        tup._gostorm_settled = False
+                        tup._gostorm_number = number
                         output = call(tup)
                     else:
                         output = call_with_values(*values)
