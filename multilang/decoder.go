@@ -44,6 +44,7 @@ const (
 	keyExtension
 	keyBusy
 	keyIdle
+	keyInitializing
 	keyClass
 	keyFile
 	keyLine
@@ -66,6 +67,7 @@ var keys = map[string]key{
 	"anchors": keyAnchors, "need_task_ids": keyNeedTaskIDs, "msg": keyMsg, "level": keyLevel, "name": keyName,
 	"params": keyParams, extensionKey: keyExtension, "busy": keyBusy, "idle": keyIdle, "class": keyClass, "file": keyFile, "line": keyLine, "lost": keyLost, "type": keyType,
 	"emits": keyEmits, "fails": keyFails, "acks": keyAcks, "sync": keySync, "puts": keyPuts, "timers": keyTimers, "position": keyPosition, "keys": keyKeys, "new": keyNew,
+	"initializing": keyInitializing,
 }
 
 // part is the text of one value of a message, as the scanner has found it. The zero part is a missing value or null.
@@ -189,6 +191,7 @@ func (d *decoder) fill(m *Message) {
 	case "sync":
 		m.Command = Sync
 		m.Busy = max(0, d.number(p[keyBusy], 0))
+		m.Initializing = string(p[keyInitializing].text) == "true"
 		m.Idle = string(p[keyIdle].text) == "true"
 	case "log":
 		m.Command = Log

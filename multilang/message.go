@@ -95,6 +95,10 @@ type Message struct {
 	// (extension).
 	Idle bool
 
+	// Initializing reports, in the answer to a heartbeat, that Busy is the time of the component's initialization, and not of a
+	// handler (extension).
+	Initializing bool
+
 	// File, Line and Class are the position and the class of an Error's exception (extension).
 	File  string
 	Line  int

@@ -355,3 +355,20 @@ test('a debugger that is attached does not hold up the end', async (t) => {
   await host.handle(['a']);
   assert.equal(await host.finish(), 0);
 });
+
+test('heartbeats say that the component initializes', async (t) => {
+  const host = await Host.task(
+    t,
+    boltSource(
+      "bolt({ outputs: [], prepare: () => new Promise((r) => { process.once('SIGUSR2', r); log.info('in'); }), process() {} })",
+    ),
+  );
+  await host.takeUntil('log');
+  host.heartbeat();
+  assert.equal((await host.read()).initializing, true);
+  host.child.kill('SIGUSR2');
+  host.tuple(['a']);
+  await host.takeUntil('ack');
+  host.heartbeat();
+  assert.equal((await host.read()).initializing, undefined);
+});

@@ -128,6 +128,25 @@ def test_debug_shows_everything(sources):
     assert host.handle("a")[0]["msg"] == "shown"
 
 
+@pytest.mark.parametrize("base", ["gostorm", "pystorm"])
+def test_heartbeats_say_that_the_component_initializes(sources, gate, base):
+    host = sources.task(f"""
+        from {base} import Bolt
+        class Slow(Bolt):
+            def initialize(self, conf, context):
+                self.log('in'); {WAIT}
+            def process(self, tup):
+                pass
+        """, "Slow", inputs={"source": ["word"]})
+    host.take_until("log")
+    host.heartbeat()
+    assert host.take_until("sync")[-1]["initializing"] is True
+    gate()
+    host.handle("a")
+    host.heartbeat()
+    assert "initializing" not in host.take_until("sync")[-1]
+
+
 def test_heartbeats_are_answered_while_a_handler_waits(sources, gate):
     host = bolt(sources, process(f"self.log('in'); {WAIT}"))
     host.heartbeat()

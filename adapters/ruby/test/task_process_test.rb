@@ -130,6 +130,20 @@ class TaskProcessTest < Minitest::Test
     end
   end
 
+  def test_heartbeats_say_that_the_component_initializes
+    go do |release|
+      bolt("on_init { log.info 'in'; #{WAIT} }; on_receive { |t| nil }") do |host|
+        host.take_until("log")
+        host.heartbeat
+        assert host.read["initializing"]
+        release.call
+        host.handle("a")
+        host.heartbeat
+        refute_includes host.read, "initializing"
+      end
+    end
+  end
+
   def test_heartbeats_are_answered_while_a_handler_waits
     go do |release|
       bolt("on_receive { |t| log.info 'in'; #{WAIT}; nil }") do |host|

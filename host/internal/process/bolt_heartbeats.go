@@ -34,7 +34,7 @@ func (s *boltSession) askIfRead() {
 // acks these tuples now.
 func (s *boltSession) heartbeatAnswered(m *multilang.Message) {
 	until, ok := s.heartbeats.Answered()
-	if !ok || m.Busy > 0 { // it may be working on any of the tuples
+	if !ok || m.Busy > 0 || m.Initializing { // it may be working on any of the tuples
 		return
 	}
 	s.InFlight.SetHandled(until, m.Idle || s.singleThreaded())

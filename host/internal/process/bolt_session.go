@@ -418,7 +418,7 @@ func (s *boltSession) handle(m *multilang.Message) {
 			s.ReportLost(s.p.PID(), err.Error())
 		}
 	case multilang.Sync:
-		s.busy.Store(int64(m.Busy * float64(time.Second)))
+		s.noteBusy(m)
 		s.heartbeatAnswered(m)
 	default:
 		s.warn("a bolt can't say "+m.Command.String(), slog.String("command", m.Command.String()))

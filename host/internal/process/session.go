@@ -28,7 +28,7 @@ type childSession struct {
 	p           task.Process
 	generation  int // number of this start of the task, from 1
 	started     time.Time
-	initialized onceFlag               // it has sent a message other than its PID and logs
+	initialized onceFlag               // it has sent a message other than its PID, logs, and that it is initializing
 	progress    onceFlag               // it has emitted or acked something, so its death does not count towards the restart limit
 	failed      atomic.Bool            // it has reported an error
 	handling    atomic.Bool            // the reader is handling a message and reads no others, so silence means nothing
@@ -109,7 +109,7 @@ func (s *childSession) receive(handle func(*multilang.Message), reply func()) {
 		if err == nil {
 			m.Msg = s.Hide(m.Msg)
 			handle(&m)
-			if m.Command != multilang.Pid && m.Command != multilang.Log {
+			if m.Command != multilang.Pid && m.Command != multilang.Log && !m.Initializing {
 				s.initialized.set()
 			}
 			if m.Alike > 0 {
@@ -242,10 +242,25 @@ func (s *childSession) watch(heartbeat func(), owes func() bool) {
 
 // initializing reports whether the child may still be initializing user code, which most libraries do after they have sent their
 // PID. This may take as long as a start, not only as long as a silence.
-func (s *childSession) initializing() bool {
+func (s *childSession) initializing() bool { return !s.initialized.Load() && s.withinStartTimeout() }
+
+func (s *childSession) withinStartTimeout() bool {
 	limit := s.Settings.StartTimeout
 	cpu, _ := s.p.CPUTime()
-	return !s.initialized.Load() && (limit < 0 || cpu.Own(time.Since(s.started)) < limit)
+	return limit < 0 || cpu.Own(time.Since(s.started)) < limit
+}
+
+// noteBusy records how long the child's code has been running, by its answer to a heartbeat. An initialization is no handler: it
+// is killed only when it has exceeded both the start timeout and the limit of a handler.
+func (s *childSession) noteBusy(m *multilang.Message) {
+	busy := time.Duration(m.Busy * float64(time.Second))
+	if !m.Initializing {
+		s.busy.Store(int64(busy))
+		return
+	}
+	if limit := child.NewLiveness(s.Settings.Silence).Limit; limit > 0 && busy > limit && !s.withinStartTimeout() {
+		s.p.Kill("hung: not initialized within " + s.Settings.StartTimeout.String() + " of its start (limit: " + gstorm.StartTimeout + ")")
+	}
 }
 
 // invalid returns the message for a value that cannot be encoded, with its field.

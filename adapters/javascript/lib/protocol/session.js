@@ -69,6 +69,7 @@ class Session {
   #done = false;
   #saidEnd = false;
   #metrics = new MetricLog(this);
+  #isInitialized = false;
   #patienceMs = Infinity; // see initialized
 
   /**
@@ -159,6 +160,7 @@ class Session {
    * if it gets no answer. So from now on there is none while a handler has been running for more than half of the time that the host waits.
    */
   initialized() {
+    this.#isInitialized = true;
     if (!this.isClassic) return;
     const limit = this.config['topology.subprocess.timeout.secs'] ?? this.config['supervisor.worker.timeout.secs'] ?? SILENCE_SECS;
     this.#patienceMs = (limit * 1000) / 2;
@@ -467,7 +469,8 @@ class Session {
     if (oldest !== undefined && performance.now() - oldest > this.#patienceMs) return undefined;
     if (oldest === undefined && this.#features.includes('end') && isIdle()) return this.send({ command: 'sync', idle: true });
     if (oldest === undefined || !this.#features.includes('busy')) return this.#sync();
-    return this.send({ command: 'sync', busy: Math.round(performance.now() - oldest) / 1000 });
+    const busy = Math.round(performance.now() - oldest) / 1000;
+    return this.send(this.#isInitialized ? { command: 'sync', busy } : { command: 'sync', busy, initializing: true });
   }
 }
 

@@ -108,6 +108,7 @@ class Link(Task):
 
     def take(self) -> dict[str, Any] | None:
         """Waits for the host's next message; None at the end of the input."""
+        self.session.busy_since = None  # first, because the time of initialize is not that of a handler
         self.is_working = True
         return self.session.take()
 
@@ -223,6 +224,7 @@ class BoltLink(Link):
                 self._due = monotonic() + self._every
                 self.component.process_batches()
             try:
+                self.session.busy_since = None
                 self.is_working = True
                 return self.session.take(self._due)
             except TimeoutError:

@@ -290,6 +290,7 @@ class Session:
         self.send_text(json.dumps(message, separators=(",", ":")))
 
     def _answer_heartbeat(self) -> None:
+        is_initializing = self.task is not None and not self.task.is_working  # read first: busy_since is reset before it changes
         since = self.busy_since
         if self._patience is not None and since is not None and monotonic() - since > self._patience:
             return
@@ -298,7 +299,7 @@ class Session:
         elif since is None or not self.has("busy"):
             self.send_text('{"command":"sync"}')
         else:
-            self.send_text('{"command":"sync","busy":%.3f}' % (monotonic() - since))
+            self.send_text('{"command":"sync","busy":%.3f%s}' % (monotonic() - since, ',"initializing":true' * is_initializing))
 
     def _background_news(self, is_busy: bool) -> str:
         """Returns the message that background work is running, or runs no more; "" if the host knows it. If the process is killed

@@ -117,6 +117,7 @@ class Task:
         self.session.busy_since = monotonic()
         self.open()
         self.call(component.initialize, self.session.config, self.context)
+        self.session.busy_since = monotonic()  # the time of initialize is not that of a handler
         self.is_working = True
         self.session.note_initialized()
 

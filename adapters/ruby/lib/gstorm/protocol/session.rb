@@ -39,6 +39,7 @@ module Gstorm
       @outbox = Outbox.new(output)
       @inbox = Inbox.new(input, Logger.method(:level=)) { answer_heartbeat }
       @inbox.on_profile = method(:sample)
+      @initialized = false
       @waiting = [] # messages from before the handshake
       @pace = 1
       @features = []
@@ -105,6 +106,8 @@ module Gstorm
     # component for hung if it gets no answer. So from now on there is none while a handler has been running for more than half
     # of the time that the host waits.
     def initialized!
+      @busy_since = clock # the time of the initialization is not that of a handler
+      @initialized = true
       return unless classic?
 
       limit = @config["topology.subprocess.timeout.secs"] || @config["supervisor.worker.timeout.secs"] || SILENCE_SECS
@@ -255,12 +258,13 @@ module Gstorm
     end
 
     def answer_heartbeat
+      initializing = ',"initializing":true' unless @initialized # read first: busy_since is reset before it changes
       since = busy_since
       return if @patience && since && clock - since > @patience
       return @outbox.send('{"command":"sync","idle":true}') if !since && feature?("end") && idle?
       return sync unless since && feature?("busy")
 
-      @outbox.send(%({"command":"sync","busy":#{(clock - since).round(3)}}))
+      @outbox.send(%({"command":"sync","busy":#{(clock - since).round(3)}#{initializing}}))
     end
 
     # Whether the component has no work at all: the handlers' thread waits for input, and the only other thread is that
