@@ -2,8 +2,10 @@
 from __future__ import annotations
 
 import os
+import signal
 import subprocess
 
+import pytest
 from support.process import PYTHON
 
 LIB = os.path.join(os.path.dirname(__file__), "..", "lib")
@@ -68,6 +70,34 @@ def test_a_program_hands_over_to_gstorm(sources):
     env = {**os.environ, "PYTHONPATH": LIB, "PATH": f"{sources.folder}/bin:{os.environ['PATH']}"}
     done = subprocess.run([PYTHON, "word_count.py", "x y"], cwd=sources.folder, env=env, capture_output=True, text=True)
     assert done.stdout == f"[{PYTHON}][run][--for][2.5s][--class][T][word_count.py][--][x y]", done.stderr
+
+
+def calling_program(sources, gstorm):
+    """Starts a program that calls run. gstorm: the Python code that replaces gstorm."""
+    sources.write("word_count.py", HEAD + "print('before')\ntry:\n    T.run()\nfinally:\n    print('finally')\nprint('after')\n")
+    os.chmod(sources.write("bin/gstorm", f"#!{PYTHON}\n{gstorm}\n"), 0o755)
+    env = {**os.environ, "PYTHONPATH": LIB, "PATH": f"{sources.folder}/bin:{os.environ['PATH']}"}
+    return subprocess.Popen([PYTHON, "word_count.py"], cwd=sources.folder, env=env, stdout=subprocess.PIPE, text=True,
+                            start_new_session=True)
+
+
+@pytest.mark.parametrize("status, printed", [(0, "before run finally after"), (3, "before run finally")])
+def test_run_returns_to_its_caller(sources, status, printed):
+    with calling_program(sources, f"print('run'); raise SystemExit({status})") as program:
+        assert (program.stdout.read().split(), program.wait()) == (printed.split(), status)
+
+
+def test_run_passes_a_signal_on_and_waits_for_the_drain(sources):
+    gstorm = "import signal as s; s.pthread_sigmask(s.SIG_BLOCK, [15]); print('run', flush=True); s.sigwait([15]); print('drained')"
+    with calling_program(sources, gstorm) as program:
+        assert [program.stdout.readline(), program.stdout.readline()] == ["before\n", "run\n"]
+        program.send_signal(signal.SIGTERM)
+        assert (program.stdout.read().split(), program.wait()) == (["drained", "finally", "after"], 0)
+
+
+def test_run_needs_a_file():
+    done = subprocess.run([PYTHON, "-c", HEAD + "T.run()\n"], env={"PYTHONPATH": LIB}, capture_output=True, text=True)
+    assert "T is not in a file, so its tasks can't load it. Move it to a module and import it" in done.stderr
 
 
 def test_a_program_without_gstorm_says_so(sources):

@@ -98,8 +98,9 @@ class Topology:
 
     @classmethod
     def run(cls, seconds: float | None = None) -> None:
-        """Runs this file with gstorm, for some seconds or until it has finished. For `if __name__ == "__main__"`. Does nothing if
-        gstorm has loaded the file."""
+        """Runs this file with gstorm, for some seconds or until it has finished. For `if __name__ == "__main__"`. Returns when
+        the run has ended, and raises SystemExit with gstorm's status if it has failed. Does nothing if gstorm has loaded the
+        file."""
         from gostorm.describe.runner import run
 
         run(cls, seconds)
