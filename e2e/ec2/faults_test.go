@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -230,6 +231,22 @@ func failedLaunches(group, message string) fault {
 				"<StatusMessage>%s</StatusMessage></member></Activities></DescribeScalingActivitiesResult></R>", attempts.Add(1), message))
 		}
 		return nil
+	}
+}
+
+func TestDownKeepsOldMachinesWhoseStatusIsMissing(t *testing.T) {
+	c := withoutMachines(t)
+	c.create()
+	whole := c.resources()
+	c.setFault(func(made *call, pass func() *answer) *answer {
+		if made.Action != "ec2:DescribeInstances" {
+			return nil
+		}
+		return answerOf(http.StatusOK, regexp.MustCompile(`<launchTime>\d{4}-\d\d-\d\d`).ReplaceAllString(pass().Body.String(), "<launchTime>2020-01-01"))
+	})
+	c.fails("deploy down", "the cluster does not answer", "nothing was removed")
+	if all := c.resources(); !slices.Equal(all, whole) {
+		t.Errorf("there are %q", all)
 	}
 }
 

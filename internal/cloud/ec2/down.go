@@ -49,8 +49,9 @@ func (d *Deployment) saveIfRunning(ctx context.Context) error {
 	}
 	statuses, err := d.statuses(ctx)
 	formed := d.seen.bucket == nil // without its bucket, nobody knows
-	for _, s := range statuses {
-		formed = formed || s.Joined
+	for _, i := range d.seen.instances {
+		s := statuses[i.ID]
+		formed = formed || s.Joined || s.Revision == "" && time.Since(i.Launched) > fleet.JoinWithin // its status may have been deleted
 	}
 	if err != nil || !formed {
 		return err
