@@ -188,7 +188,7 @@ func (o *Options) processOptions() process.Options {
 	return process.Options{Folder: filepath.Join(o.Data, "workers"), Command: o.Worker, Logger: o.Logger}
 }
 
-// flushWithin limits how long a stopping agent uploads savepoints, and how long dead letters.
+// flushWithin limits each upload of a stopping agent: that of savepoints, and that of dead letters.
 const flushWithin = 20 * time.Second
 
 // flush has a stopping agent upload what the bucket lacks, because its disk may be deleted. what names that for the log.

@@ -104,7 +104,7 @@ func (e *State) Carry() {
 func (e *State) IsCarried() bool { return e.carried.Load() }
 
 // LeaveUnfinished has the next run repeat work that an ending task gives up: no checkpoint follows, because it would lack that work.
-// It returns false, and does nothing, if no run can resume from an earlier one, or if other workers may go on and need checkpoints.
+// It returns false, and does nothing, if no run can resume from an earlier one, or if other workers may continue and need checkpoints.
 func (e *State) LeaveUnfinished(what string) bool {
 	if !e.checkpoints || e.Forgotten() || e.Leaving() {
 		return false

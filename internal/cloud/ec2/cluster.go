@@ -124,7 +124,7 @@ func (m *machines) view(ctx context.Context, ask *api.Client, members []api.Memb
 	return v
 }
 
-// take takes a step other than Wait, Done and Update. Somebody else may take the same step at the same time.
+// take carries out a step other than Wait, Done and Update. The leader and gstorm deploy up may carry out the same step concurrently.
 func (c *cluster) take(ctx context.Context, ask *api.Client, s fleet.Step) error {
 	var err error
 	switch s.Kind {

@@ -48,7 +48,7 @@ func (d *Deployment) saveIfRunning(ctx context.Context) error {
 		return nil
 	}
 	statuses, err := d.statuses(ctx)
-	formed := d.seen.bucket == nil // without its bucket, nobody knows
+	formed := d.seen.bucket == nil // without the bucket there are no statuses, so assume that it has
 	for _, i := range d.seen.instances {
 		s := statuses[i.ID]
 		formed = formed || s.Joined || s.Revision == "" && time.Since(i.Launched) > fleet.JoinWithin // its status may have been deleted

@@ -39,7 +39,7 @@ type Machine struct {
 	metadata *aws.Metadata
 	id, ip   string
 	kept     kept
-	failedAt time.Time               // when its part could last not be applied
+	failedAt time.Time               // when applying its part last failed
 	applied  atomic.Pointer[applied] // nil until the agent is set up
 }
 

@@ -1,7 +1,7 @@
 // Package fleet decides what happens next to the machines of a cluster in a cloud: which are added, updated, replaced and removed. It is pure.
 //
 // The cloud keeps each group at its desired size. A machine leaves in steps, each of which can be seen afterwards: it is marked, detached from its
-// group, drained, terminated and forgotten. So whoever looks next can continue, whether it is gstorm deploy up or the cluster's leader.
+// group, drained, terminated and forgotten. So gstorm deploy up and the cluster's leader can each continue what the other has begun.
 package fleet
 
 import (
@@ -136,7 +136,7 @@ func Next(v *View) []Step {
 	return append(steps, forget...)
 }
 
-// gone reports whether the machine of a member no longer exists. Members that somebody has added by hand have other names.
+// gone reports whether the machine of a member no longer exists. Only members that are named by an instance ID have one.
 func (v *View) gone(member api.Member) bool {
 	return strings.HasPrefix(member.Name, "i-") && !slices.ContainsFunc(v.Machines, func(m Machine) bool { return m.ID == member.Name })
 }

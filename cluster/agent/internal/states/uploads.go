@@ -87,7 +87,7 @@ func (st *States) RunUploads(ctx context.Context, leader Leader) error {
 	return nil
 }
 
-// forget drops what is known of deleted savepoints. Without leads, another agent may change the bucket.
+// forget drops what is known of deleted savepoints. If this agent does not lead, it drops everything, because another may change the bucket.
 func (u *uploads) forget(now *fsm.State, leads bool) {
 	u.stored.Range(func(id, _ any) bool {
 		if !leads || now.Savepoints[id.(string)] == nil {
