@@ -59,7 +59,7 @@ setup-test:
 # Outside CI nobody has asked for servers, and their tests are skipped.
 .PHONY: setup-test-all
 setup-test-all: setup-test
-	@scripts/setup iproute chromium storm $${CI:+sshd prometheus servers moto}
+	@scripts/setup iproute chromium storm $${CI:+sshd prometheus servers moto rails minilm}
 
 .PHONY: compile
 compile: build
