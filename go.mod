@@ -77,6 +77,8 @@ require (
 	github.com/aws/aws-sdk-go-v2/service/ssooidc v1.44.8 // indirect
 	github.com/aws/aws-sdk-go-v2/service/sts v1.54.0 // indirect
 	github.com/aws/smithy-go v1.28.11 // indirect
+	github.com/cockroachdb/apd/v3 v3.2.3 // indirect
+	github.com/tidwall/btree v1.8.2 // indirect
 )
 
 require (

@@ -1,0 +1,288 @@
+package syntax
+
+import (
+	"slices"
+	"strings"
+)
+
+// seesQuery reports whether a query comes next, also in parentheses.
+func (p *parser) seesQuery() bool {
+	n := 0
+	for n < deepest && p.ahead(n).Is("(") {
+		n++
+	}
+	return slices.ContainsFunc([]string{"SELECT", "WITH", "VALUES"}, p.ahead(n).Is)
+}
+
+func (p *parser) query() *Query {
+	defer p.restore(p.depth)
+	p.nest()
+	at := p.peek().At
+	var with []*View
+	if p.take("WITH") {
+		p.refuse("", "RECURSIVE")
+		with = list(p, func() *View {
+			v := &View{Name: p.name("the name of a query")}
+			if p.sees("(") {
+				v.Columns = p.names()
+			}
+			p.expect("AS")
+			v.Query = p.subquery()
+			return v
+		})
+	}
+	q := p.simpleQuery()
+	for p.take("UNION") {
+		p.nest()
+		all := p.takeOne("ALL", "DISTINCT") == "ALL"
+		q = &Query{At: at, Union: []*Query{q, p.simpleQuery()}, All: all}
+	}
+	p.refuse(": write WHERE NOT EXISTS (SELECT ...)", "EXCEPT")
+	p.refuse(": write WHERE EXISTS (SELECT ...)", "INTERSECT")
+	if q.With != nil || q.Order != nil || q.Limit != nil { // it was in parentheses
+		q = &Query{At: at, Union: []*Query{q}, All: true}
+	}
+	q.With, q.Order = with, p.orderBy()
+	if p.take("LIMIT") {
+		q.Limit = p.number()
+	} else if p.take("FETCH", "FIRST") || p.take("FETCH", "NEXT") {
+		q.Limit = p.number()
+		p.takeOne("ROWS", "ROW")
+		p.expect("ONLY")
+	}
+	p.refuse(": filter by ROW_NUMBER()", "OFFSET")
+	return q
+}
+
+func (p *parser) subquery() *Query {
+	p.expect("(")
+	q := p.query()
+	p.expect(")")
+	return q
+}
+
+func (p *parser) simpleQuery() *Query {
+	q := &Query{At: p.peek().At}
+	switch {
+	case p.sees("("):
+		return p.subquery()
+	case p.take("VALUES"):
+		q.Values = list(p, func() []*Expr {
+			p.take("ROW")
+			return enclosed(p, p.expr)
+		})
+	default:
+		p.expect("SELECT")
+		q.Select = p.selection()
+	}
+	return q
+}
+
+func (p *parser) selection() *Select {
+	s := &Select{Distinct: p.takeOne("DISTINCT", "ALL") == "DISTINCT"}
+	p.refuse(" after DISTINCT: filter by ROW_NUMBER()", "ON")
+	s.Items = list(p, func() Item { return Item{p.expr(), p.alias()} })
+	if p.take("FROM") {
+		s.From = p.from()
+	}
+	if p.take("WHERE") {
+		s.Where = p.expr()
+	}
+	if p.take("GROUP", "BY") {
+		s.Group = list(p, func() *Expr {
+			for _, words := range [][]string{{"GROUPING", "SETS"}, {"ROLLUP", "("}, {"CUBE", "("}} {
+				p.refuse(": combine several GROUP BY with UNION ALL", words...)
+			}
+			return p.expr()
+		})
+	}
+	if p.take("HAVING") {
+		s.Having = p.expr()
+	}
+	if p.take("WINDOW") {
+		if !p.ahead(1).Is("AS") {
+			Fail(p.peek().At, "WINDOW names a window for OVER. To aggregate by time, write FROM TUMBLE(name, time, INTERVAL '10' MINUTE) GROUP BY window_start, window_end")
+		}
+		s.Windows = map[string]*Window{}
+		list(p, func() bool {
+			name := p.name("the name of a window")
+			p.expect("AS")
+			s.Windows[strings.ToLower(name.Text)] = p.window()
+			return true
+		})
+	}
+	if p.take("QUALIFY") {
+		s.Qualify = p.expr()
+	}
+	return s
+}
+
+func (p *parser) alias() string {
+	if p.take("AS") || isName(p.peek()) {
+		if t := p.peek(); t.Kind == Word && strings.EqualFold(t.Text, "FORM") {
+			Fail(t.At, "FORM has no meaning here, did you mean FROM?")
+		}
+		return p.name("a name").Text
+	}
+	return ""
+}
+
+func (p *parser) orderBy() []Order {
+	if !p.take("ORDER", "BY") {
+		return nil
+	}
+	return list(p, func() Order {
+		o := Order{Expr: p.expr(), Descending: p.takeOne("ASC", "DESC") == "DESC"}
+		if o.NullsFirst = p.take("NULLS", "FIRST"); !o.NullsFirst {
+			p.take("NULLS", "LAST")
+		}
+		return o
+	})
+}
+
+func (p *parser) window() *Window {
+	w := &Window{At: p.peek().At}
+	if !p.take("(") {
+		w.Name = p.name("a window in parentheses")
+		return w
+	}
+	if p.take("PARTITION", "BY") {
+		w.Partition = list(p, p.expr)
+	}
+	w.Order = p.orderBy()
+	if unit := p.takeOne("ROWS", "RANGE"); unit != "" {
+		w.Rows = unit == "ROWS"
+		between := p.take("BETWEEN")
+		if !p.take("UNBOUNDED") {
+			w.Preceding = p.binary(sums)
+		}
+		if !p.take("PRECEDING") || between && !p.take("AND", "CURRENT", "ROW") {
+			Fail(p.peek().At, "a frame over a stream is BETWEEN ... PRECEDING AND CURRENT ROW: FOLLOWING is not supported")
+		}
+	}
+	p.expect(")")
+	return w
+}
+
+func (p *parser) from() *From {
+	defer p.restore(p.depth)
+	left := p.source()
+	for {
+		at, j := p.peek().At, &Join{Kind: "INNER", Left: left}
+		p.refuse(": write JOIN ... USING (columns)", "NATURAL")
+		crossed := p.take(",") || p.take("CROSS", "JOIN")
+		if !crossed {
+			kind := p.takeOne("INNER", "LEFT", "RIGHT", "FULL")
+			if kind == "" && !p.sees("JOIN") {
+				return left
+			}
+			if kind != "" {
+				j.Kind = kind
+			}
+			p.take("OUTER")
+			p.expect("JOIN")
+		}
+		p.nest()
+		switch j.Right = p.source(); {
+		case crossed:
+		case p.take("USING"):
+			j.Using = p.names()
+		case p.take("ON"):
+			j.On = p.expr()
+		default:
+			p.missing("ON or USING")
+		}
+		p.refuse(": bound the times in ON, as in b.at BETWEEN a.at AND a.at + INTERVAL '10' MINUTE", "WITHIN")
+		left = &From{At: at, Join: j}
+	}
+}
+
+// source reads a table with its alias.
+func (p *parser) source() *From {
+	f := p.bareSource()
+	if p.take("FOR", "SYSTEM_TIME", "AS", "OF") {
+		f.AsOf = p.binary(sums)
+	}
+	p.refuse("", "MATCH_RECOGNIZE")
+	if alias := p.alias(); alias != "" {
+		if f.Alias = alias; p.sees("(") {
+			f.Columns = p.names()
+		}
+	}
+	return f
+}
+
+func (p *parser) bareSource() *From {
+	defer p.restore(p.depth)
+	p.nest()
+	if p.sees("LATERAL") && !p.ahead(1).Is("UNNEST") {
+		p.refuse(": join a query that filters by ROW_NUMBER(), or UNNEST the array that a function returns", "LATERAL")
+	}
+	p.take("LATERAL")
+	t := p.peek()
+	f := &From{At: t.At}
+	switch {
+	case t.Kind == String && t.Text != "":
+		f.File = p.next().Text
+	case p.seesQuery() && p.sees("("):
+		f.Query = p.subquery()
+	case p.take("TABLE", "("), p.take("("):
+		f = p.from()
+		p.expect(")")
+	case p.take("UNNEST", "("):
+		f.Unnest = p.expr()
+		p.expect(")")
+		f.Ordinality = p.take("WITH", "ORDINALITY")
+	case t.Kind == Word && p.ahead(1).Is("("):
+		f.Function = p.tableFunction()
+	case isName(t):
+		for f.Table = []Name{p.name("")}; p.take("."); {
+			f.Table = append(f.Table, p.name("a name"))
+		}
+	default:
+		p.missing("a table")
+	}
+	return f
+}
+
+// tableFunction reads Flink's TUMBLE(TABLE t, DESCRIPTOR(at), ...) and RisingWave's TUMBLE(t, at, ...).
+func (p *parser) tableFunction() *TableFunction {
+	name := p.next()
+	f := &TableFunction{Name: strings.ToUpper(name.Text)}
+	if known := []string{"TUMBLE", "HOP", "CUMULATE", "SESSION"}; !slices.Contains(known, f.Name) {
+		Fail(name.At, "the table function %s is not supported%s", name.Text, Meant(name.Text, known))
+	}
+	p.expect("(")
+	p.argumentName("DATA")
+	p.take("TABLE")
+	f.Table = p.bareSource()
+	if p.take("PARTITION", "BY") {
+		if p.sees("(") {
+			f.Partition = enclosed(p, p.expr)
+		} else {
+			for f.Partition = []*Expr{p.expr()}; p.sees(",") && p.ahead(2).Is(",") && !p.ahead(3).Is("INTERVAL") && p.take(","); {
+				f.Partition = append(f.Partition, p.expr())
+			}
+		}
+	}
+	p.expect(",")
+	p.argumentName("TIMECOL")
+	p.take("DESCRIPTOR")
+	f.Time = p.expr()
+	for names := map[string][]string{"TUMBLE": {"SIZE"}, "HOP": {"SLIDE", "SIZE"}, "CUMULATE": {"STEP", "SIZE"}, "SESSION": {"GAP"}}[f.Name]; p.take(","); {
+		p.argumentName(append(names, "OFFSET")[min(len(f.Args), len(names))])
+		f.Args = append(f.Args, p.expr())
+	}
+	p.expect(")")
+	return f
+}
+
+// argumentName skips the name of an argument, which has to be at its usual place.
+func (p *parser) argumentName(name string) {
+	if p.ahead(1).Is("=>") {
+		if !strings.EqualFold(p.peek().Text, name) {
+			p.missing("the argument " + name)
+		}
+		p.at += 2
+	}
+}

@@ -1,0 +1,246 @@
+package value
+
+import (
+	"strings"
+	"time"
+
+	"github.com/cockroachdb/apd/v3"
+
+	"github.com/gstorm/gstorm/internal/value/eventtime"
+)
+
+// Castable reports whether some values of one kind can be cast to another.
+func Castable(from, to Kind) bool {
+	switch {
+	case from == to, from <= Null, to == Any, from == Text, to == Text:
+		return true
+	case to.Numeric(), to == Boolean:
+		return from.Numeric() || from == Boolean
+	case to.Temporal():
+		return from.Temporal() || to == TimestampKind && from.Numeric()
+	case to == ClockKind:
+		return from == TimestampKind
+	}
+	return from >= Map && to >= Map
+}
+
+// Cast converts a value to a type, or fails. Numbers are rounded half away from zero, times are truncated, and strings are parsed.
+func Cast(v any, to *Type) any {
+	if v == nil {
+		return nil
+	}
+	switch to.Kind {
+	case Any, Null:
+		return v
+	case Boolean:
+		return toBoolean(v)
+	case Integer, Exact, Double:
+		return toNumber(v, to)
+	case Text:
+		if _, is := v.(string); is {
+			return v
+		}
+		return String(v)
+	case DateKind:
+		return Date(Floor(int64(ToTimestamp(v)), Day) / Day)
+	case TimestampKind:
+		return Timestamp(Floor(int64(ToTimestamp(v)), int64(max(to.Precision, 1))))
+	case ClockKind:
+		return toClock(v)
+	case IntervalKind:
+		return toInterval(v)
+	}
+	return toComposite(v, to)
+}
+
+func mismatch(v any, to any) { Fail("%s is not a valid %s", Show(v), to) }
+
+func toBoolean(v any) bool {
+	switch v := v.(type) {
+	case bool:
+		return v
+	case string:
+		switch strings.ToLower(strings.TrimSpace(v)) {
+		case "true", "t", "yes", "y", "1":
+			return true
+		case "false", "f", "no", "n", "0":
+			return false
+		}
+	case int64, *Decimal, float64:
+		return ToFloat(v) != 0
+	}
+	mismatch(v, Boolean)
+	return false
+}
+
+func toNumber(v any, to *Type) any {
+	if b, is := v.(bool); is {
+		if v = int64(0); b {
+			v = int64(1)
+		}
+	}
+	v = Number(v)
+	switch to.Kind {
+	case Double:
+		return ToFloat(v)
+	case Exact:
+		if to.Precision == 0 {
+			return checked(new(Decimal).Set(ToDecimal(v)))
+		}
+		d := Round(ToDecimal(v), int64(to.Scale), apd.RoundHalfUp)
+		if d.NumDigits() > int64(to.Precision) {
+			Fail("%s is too large for %s", Show(v), to)
+		}
+		return d
+	}
+	n, is := v.(int64)
+	var err error
+	if !is {
+		n, err = Round(ToDecimal(v), 0, apd.RoundHalfUp).Int64()
+	}
+	if unused := 64 - to.Precision; err != nil || to.Precision > 0 && n<<unused>>unused != n {
+		Fail("%s is too large for %s", Show(v), to)
+	}
+	if is {
+		return v
+	}
+	return n
+}
+
+// ToTimestamp converts a time, a date, a string or a number since 1970, as spouts read event times.
+func ToTimestamp(v any) Timestamp {
+	var spelled any
+	switch v := v.(type) {
+	case Timestamp:
+		return v
+	case Date:
+		return Timestamp(v * Day)
+	case int64, *Decimal, float64:
+		spelled = String(v)
+	case string:
+		if t, ok := parseISO(v); ok {
+			return Of(t)
+		}
+		spelled = v
+	default:
+		mismatch(v, TimestampKind)
+	}
+	millis, err := new(eventtime.Format).Parse(spelled)
+	if err != nil {
+		Fail("%s is not a valid TIMESTAMP, such as '2026-01-31 12:00:00'; TO_TIMESTAMP reads other formats", Show(v))
+	}
+	return At(min(max(millis, -1<<52), 1<<52) * Millisecond)
+}
+
+// parseISO reads the usual spellings with their microseconds, which package eventtime drops.
+func parseISO(text string) (_ time.Time, ok bool) {
+	const date, dateAndTime = len(time.DateOnly), len(time.DateTime)
+	layout := time.DateOnly
+	switch {
+	case len(text) == date:
+	case len(text) < dateAndTime:
+		return time.Time{}, false
+	case text[date] == ' ':
+		layout = time.DateTime
+	case strings.ContainsAny(text[dateAndTime:], "Z+-"):
+		layout = time.RFC3339
+	default:
+		layout = "2006-01-02T15:04:05"
+	}
+	t, err := time.Parse(layout, text)
+	return t, err == nil
+}
+
+func toClock(v any) Clock {
+	switch v := v.(type) {
+	case Clock:
+		return v
+	case Timestamp:
+		return Clock(int64(v) - Floor(int64(v), Day))
+	case string:
+		for _, layout := range []string{time.TimeOnly, "15:04"} {
+			if t, err := time.Parse(layout, strings.TrimSpace(v)); err == nil {
+				return toClock(Timestamp(t.UnixMicro()))
+			}
+		}
+	}
+	mismatch(v, ClockKind)
+	return 0
+}
+
+var units = map[string]Interval{
+	"MICROSECOND": {0, 1}, "MILLISECOND": {0, Millisecond}, "SECOND": {0, Second}, "MINUTE": {0, Minute}, "HOUR": {0, Hour}, "DAY": {0, Day},
+	"WEEK": {0, 7 * Day}, "MONTH": {1, 0}, "QUARTER": {3, 0}, "YEAR": {12, 0},
+	"M": {0, Millisecond}, "SEC": {0, Second}, "": {0, Second}, "MIN": {0, Minute}, "H": {0, Hour}, "D": {0, Day},
+}
+
+// Unit returns the length of a unit of time, such as HOUR, days or ms.
+func Unit(name string) (_ Interval, ok bool) {
+	name = strings.ToUpper(name)
+	i, ok := units[strings.TrimSuffix(name, "S")]
+	return i, ok && name != "" && name != "M"
+}
+
+// Times multiplies an interval by a number. It fails at a fraction of a month.
+func (i Interval) Times(number any) Interval {
+	whole := Integer.Type()
+	months := Times(i.Months, number)
+	if Compare(Cast(months, &whole), months) != 0 {
+		Fail("an interval has a fraction of a month")
+	}
+	return Span(Cast(months, &whole).(int64), Cast(Times(i.Micros, number), &whole).(int64))
+}
+
+// toInterval reads pairs of a number and a unit, such as '1 hour 30 minutes'.
+func toInterval(v any) (sum Interval) {
+	if i, is := v.(Interval); is {
+		return i
+	}
+	text, _ := v.(string)
+	words := strings.Fields(text)
+	if len(words) == 0 || len(words)%2 != 0 {
+		Fail("%s is not a valid INTERVAL, such as '10 minutes'", Show(v))
+	}
+	for ; len(words) > 0; words = words[2:] {
+		unit, ok := Unit(words[1])
+		if !ok {
+			Fail("%s is no unit of time", Show(words[1]))
+		}
+		part := unit.Times(Number(words[0]))
+		sum = Span(sum.Months+part.Months, sum.Micros+part.Micros)
+	}
+	return sum
+}
+
+func toComposite(v any, to *Type) any {
+	if text, is := v.(string); is {
+		v, _ = ParseJSON(text)
+		if v == nil {
+			mismatch(text, to)
+		}
+	}
+	list, isList := v.([]any)
+	members, isMap := v.(map[string]any)
+	inner := to.Inner()
+	switch {
+	case to.Kind == Array && isList:
+		cast := make([]any, len(list))
+		for i, element := range list {
+			cast[i] = Cast(element, &inner)
+		}
+		return cast
+	case to.Kind == Map && isMap:
+		cast := make(map[string]any, len(members))
+		for name, member := range members {
+			cast[name] = Cast(member, &inner)
+		}
+		return cast
+	case to.Kind != Struct || !isMap:
+		mismatch(v, to)
+	}
+	cast := make(map[string]any, len(to.Fields))
+	for i := range to.Fields {
+		cast[to.Fields[i].Name] = Cast(members[to.Fields[i].Name], &to.Fields[i].Type)
+	}
+	return cast
+}

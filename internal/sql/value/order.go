@@ -1,0 +1,139 @@
+package value
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/binary"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// Compare orders two values that are not null. A string is converted to the type of the other value. It fails if that is impossible,
+// and for types that have no order between them.
+func Compare(a, b any) int {
+	switch x := a.(type) {
+	case int64:
+		if y, is := b.(int64); is {
+			return cmp.Compare(x, y)
+		}
+	case string:
+		if y, is := b.(string); is {
+			return strings.Compare(x, y)
+		}
+	case Timestamp:
+		if y, is := b.(Timestamp); is {
+			return cmp.Compare(x, y)
+		}
+	}
+	to, ok := Common(KindOf(a).Type(), KindOf(b).Type())
+	switch {
+	case !ok:
+		Fail("%s can't be compared with %s", Show(a), Show(b))
+	case to.Kind == Double:
+		return cmp.Compare(ToFloat(Number(a)), ToFloat(Number(b)))
+	case to.Kind == Exact:
+		return ToDecimal(Number(a)).Cmp(ToDecimal(Number(b)))
+	case to.Kind < Array:
+		a, b = Cast(a, &to), Cast(b, &to)
+	}
+	return bytes.Compare(AppendKey(nil, a), AppendKey(nil, b))
+}
+
+// The first bytes of keys. Keys are stored, so they must not change. None is 0xff, which AppendKey writes after a zero in a string.
+const (
+	keyEnd = iota + 1
+	keyNullFirst
+	keyBoolean
+	keyNegative
+	keyZero
+	keyPositive
+	keyText
+	keyTime
+	keyClock
+	keyInterval
+	keyArray
+	keyMap
+	keyNull
+)
+
+// AppendKey appends bytes that are equal for equal values and sort as they do, with nulls last. Numbers are equal across their
+// types. No key is the prefix of another.
+func AppendKey(dst []byte, v any) []byte {
+	switch v := v.(type) {
+	case nil:
+		return append(dst, keyNull)
+	case bool:
+		if v {
+			return append(dst, keyBoolean, 1)
+		}
+		return append(dst, keyBoolean, 0)
+	case int64:
+		var digits [20]byte
+		return appendNumber(dst, v < 0, bytes.TrimPrefix(strconv.AppendInt(digits[:0], v, 10), []byte("-")), 0)
+	case *Decimal, float64:
+		d := ToDecimal(v)
+		return appendNumber(dst, d.Negative, d.Coeff.Append(nil, 10), int(d.Exponent))
+	case string:
+		return append(append(append(dst, keyText), strings.ReplaceAll(v, "\x00", "\x00\xff")...), 0, 0)
+	case Date, Timestamp:
+		return AppendInt(append(dst, keyTime), int64(ToTimestamp(v)))
+	case Clock:
+		return AppendInt(append(dst, keyClock), int64(v))
+	case Interval:
+		return AppendInt(append(dst, keyInterval), v.Months*30*Day+v.Micros)
+	case []any:
+		dst = append(dst, keyArray)
+		for _, element := range v {
+			dst = AppendKey(dst, element)
+		}
+	case map[string]any:
+		dst = append(dst, keyMap)
+		for _, name := range slices.Sorted(maps.Keys(v)) {
+			dst = AppendKey(AppendKey(dst, name), v[name])
+		}
+	}
+	return append(dst, keyEnd)
+}
+
+// AppendSortKey is AppendKey for a column of ORDER BY.
+func AppendSortKey(dst []byte, v any, descending, nullsFirst bool) []byte {
+	switch {
+	case v == nil && nullsFirst:
+		return append(dst, 0)
+	case v == nil:
+		return append(dst, 0xfe)
+	case descending:
+		return invert(AppendKey(dst, v), len(dst))
+	}
+	return AppendKey(dst, v)
+}
+
+// AppendInt appends eight bytes that sort as the numbers do.
+func AppendInt(dst []byte, n int64) []byte { return binary.BigEndian.AppendUint64(dst, uint64(n)^1<<63) }
+
+// IntAt reads what AppendInt has written at the beginning of a key.
+func IntAt(key string) int64 { return int64(binary.BigEndian.Uint64([]byte(key[:8])) ^ 1<<63) }
+
+// appendNumber writes the position of the point, then the significant digits.
+func appendNumber(dst []byte, negative bool, digits []byte, exponent int) []byte {
+	point := len(digits) + exponent
+	if digits = bytes.TrimRight(digits, "0"); len(digits) == 0 {
+		return append(dst, keyZero)
+	}
+	from := len(dst)
+	dst = append(append(binary.BigEndian.AppendUint16(append(dst, keyPositive), uint16(point+1<<15)), digits...), 0)
+	if negative {
+		dst[from] = keyNegative
+		invert(dst, from+1)
+	}
+	return dst
+}
+
+func invert(key []byte, from int) []byte {
+	for i := from; i < len(key); i++ {
+		key[i] = ^key[i]
+	}
+	return key
+}
