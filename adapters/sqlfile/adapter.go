@@ -14,6 +14,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/adapters"
+	"github.com/gstorm/gstorm/internal/sql/job"
 	"github.com/gstorm/gstorm/internal/sys/textfile"
 	"github.com/gstorm/gstorm/stream/sql"
 )
@@ -40,7 +41,12 @@ func (Adapter) Open(_ context.Context, r adapters.Request) (adapters.Session, er
 	if err != nil {
 		return nil, failed(gstorm.Position{}, "%v", err)
 	}
-	t, err := build(r.File, text, nil, cmp.Or(r.Logger, slog.New(slog.DiscardHandler)))
+	var t *gstorm.Topology
+	if job.IsStandard(text) {
+		t, err = buildStandard(r.File, text)
+	} else {
+		t, err = build(r.File, text, nil, cmp.Or(r.Logger, slog.New(slog.DiscardHandler)))
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -71,8 +77,7 @@ func build(file, text string, files []string, log *slog.Logger) (*gstorm.Topolog
 	if mistake, ok := errors.AsType[*sql.Error](err); ok {
 		return nil, gstorm.Problems{mistake.Problem(gstorm.Position{File: file})}
 	}
-	name := strings.TrimSuffix(filepath.Base(file), filepath.Ext(file))
-	b := builder{file, log, &gstorm.Topology{Version: gstorm.DescriptionVersion, Name: strings.ReplaceAll(name, ".", "_"), Language: sql.Language, File: file, Components: []gstorm.Component{}}, timedStreams(script)}
+	b := builder{file, log, newTopology(file), timedStreams(script)}
 	for _, s := range script.Streams {
 		if err := b.spout(s); err != nil {
 			return nil, err
@@ -148,7 +153,7 @@ func (b *builder) spout(s sql.Stream) error {
 	builtin, options := s.From.Builtin, s.From.Options
 	if s.From.File != "" {
 		path := adapters.PartFile(b.file, s.From.File)
-		found, err := look(path)
+		found, err := look(path, "")
 		if err != nil {
 			return failed(at, "%s can't be read: %v", path, err)
 		}

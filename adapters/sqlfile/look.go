@@ -30,8 +30,8 @@ const records = 100
 // sampleBytes is how much of a file in JSON is looked at. It is the default limit of a line, so it has a whole record.
 const sampleBytes = 1 << 20
 
-// look reads the beginning of a file, or of the first one that a pattern fits.
-func look(path string) (*found, error) {
+// look reads the beginning of a file, or of the first one that a pattern fits. format is json or csv; "": its name says which.
+func look(path, format string) (*found, error) {
 	if _, err := os.Stat(path); err != nil {
 		matches, wrong := filepath.Glob(path)
 		if len(matches) == 0 {
@@ -52,6 +52,9 @@ func look(path string) (*found, error) {
 	name := strings.ToLower(path)
 	for _, packed := range []string{".gz", ".zst"} {
 		name = strings.TrimSuffix(name, packed)
+	}
+	if format != "" {
+		name = "." + format
 	}
 	switch filepath.Ext(name) {
 	case ".json", ".jsonl", ".ndjson":

@@ -19,6 +19,7 @@ import (
 	"github.com/gstorm/gstorm/connectors/file"
 	"github.com/gstorm/gstorm/connectors/generate"
 	"github.com/gstorm/gstorm/connectors/stormtesting"
+	"github.com/gstorm/gstorm/internal/sql/job"
 	"github.com/gstorm/gstorm/stream/function"
 	"github.com/gstorm/gstorm/stream/join"
 	"github.com/gstorm/gstorm/stream/match"
@@ -33,7 +34,7 @@ type Catalog []catalog.Definition
 
 // All returns the components that need no large libraries, by kind and name. Package connectors/servers has the others.
 func All() Catalog {
-	return Catalog(nil).With(slices.Concat(basic.Definitions(), board.Definitions(), exec.Definitions(), file.Definitions(), generate.Definitions(), stormtesting.Definitions(), function.Definitions(),
+	return Catalog(nil).With(slices.Concat(basic.Definitions(), board.Definitions(), exec.Definitions(), file.Definitions(), generate.Definitions(), stormtesting.Definitions(), function.Definitions(), job.Definitions(),
 		[]catalog.Definition{join.Definition(), match.Definition(), once.Definition(), outbox.Definition(), queries.Definition(), window.Definition()})...)
 }
 

@@ -81,8 +81,24 @@ type Pair struct {
 	Value any
 }
 
+// Spelled is a boolean or number in a language that writes all options as strings. It is read as the type of its option.
+type Spelled string
+
+func (s Spelled) as(t Type) any {
+	switch {
+	case t == Truth && (s == "true" || s == "false"):
+		return s == "true"
+	case t == Integer || t == Number || t == Seconds:
+		return json.Number(s)
+	}
+	return string(s)
+}
+
 // read converts a value to the option's type.
 func (o *Option) read(given any) (any, error) {
+	if text, is := given.(Spelled); is {
+		given = text.as(o.Type)
+	}
 	switch o.Type {
 	case Text:
 		return o.text(given)

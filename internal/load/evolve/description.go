@@ -201,6 +201,13 @@ func (d *part) describeBuiltin(p *plan.Plan, options map[string]any) {
 		for _, in := range c.Inputs {
 			d.Sides = append(d.Sides, side{Sources: sourcesOf(p, in.From)})
 		}
+	case "sql":
+		if c.ToldTime() { // it has state
+			d.Shape = "query=" + digest(optionsText(options, "sql", "stage"))
+		}
+	case "materialize":
+		by = names(options["key"])
+		d.Shape = "fields=" + strings.Join(c.Outputs[gstorm.DefaultStream].Fields, ",")
 	default:
 		d.Label = stepOf(d)
 		return
@@ -240,7 +247,7 @@ var (
 	// generatedID matches the ids of flow steps, of queries without INTO, and of what prints or sends their results.
 	generatedID = regexp.MustCompile(`\.(count|sum|aggregate|top|join|persistent_aggregate|state_query|map|flat_map|each|project|send)_|\.(filter|peek|return)($|[_.])|^query_\d+($|\.)`)
 	// helperSuffix matches what a query or a setting appends to a name, for the bolts that it adds.
-	helperSuffix = regexp.MustCompile(`\.(where|join|match|window|having|select|once|outbox)$`)
+	helperSuffix = regexp.MustCompile(`\.(where|join|match|window|having|select|once|outbox|sql|sink)$`)
 	// sequence matches what makes an id unique.
 	sequence = regexp.MustCompile(`_\d+$`)
 )
@@ -264,7 +271,8 @@ func nameIn(id string) string {
 
 // keeps reports whether the part is a built-in bolt with state of its own.
 func (d *part) keeps() bool {
-	return slices.Contains([]string{"count", "once", "dedupe", "window", "join", "match"}, d.Kind) && !strings.Contains(d.Shape, "call=true")
+	return slices.Contains([]string{"count", "once", "dedupe", "window", "join", "match", "materialize"}, d.Kind) && !strings.Contains(d.Shape, "call=true") ||
+		d.Kind == "sql" && d.Shape != ""
 }
 
 // stateful reports whether the description alone shows that the part has state.

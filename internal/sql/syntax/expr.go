@@ -24,7 +24,9 @@ var operators = map[int][]string{
 }
 
 // NewCall returns the call of a function or operator.
-func NewCall(at int, op string, args ...*Expr) *Expr { return &Expr{Kind: Call, At: at, Op: op, Args: args} }
+func NewCall(at int, op string, args ...*Expr) *Expr {
+	return &Expr{Kind: Call, At: at, Op: op, Args: args}
+}
 
 // NewLiteral returns a literal.
 func NewLiteral(at int, v any) *Expr { return &Expr{Kind: Literal, At: at, Value: v} }

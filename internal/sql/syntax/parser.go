@@ -125,7 +125,9 @@ func enclosed[T any](p *parser, item func() T) (items []T) {
 	return items
 }
 
-func (p *parser) names() []Name { return enclosed(p, func() Name { return p.name("the name of a column") }) }
+func (p *parser) names() []Name {
+	return enclosed(p, func() Name { return p.name("the name of a column") })
+}
 
 // Meant returns ", did you mean X?" if a name is similar to one of the others, else a list of them if they are few.
 func Meant(name string, names []string) string {

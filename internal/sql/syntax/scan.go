@@ -78,6 +78,17 @@ func Scan(text string) (tokens []Token) {
 	}
 }
 
+// EachToken calls visit with each token of a script and the one after it, as far as they can be read.
+func EachToken(text string, visit func(t, next Token)) {
+	_ = Catch(func() { // a mistake ends the tokens
+		for t := next(text, skip(text, 0)); t.Kind != End; {
+			after := next(text, skip(text, t.End))
+			visit(t, after)
+			t = after
+		}
+	})
+}
+
 // skip returns the offset after spaces and comments.
 func skip(text string, at int) int {
 	for {

@@ -111,7 +111,9 @@ func AppendSortKey(dst []byte, v any, descending, nullsFirst bool) []byte {
 }
 
 // AppendInt appends eight bytes that sort as the numbers do.
-func AppendInt(dst []byte, n int64) []byte { return binary.BigEndian.AppendUint64(dst, uint64(n)^1<<63) }
+func AppendInt(dst []byte, n int64) []byte {
+	return binary.BigEndian.AppendUint64(dst, uint64(n)^1<<63)
+}
 
 // IntAt reads what AppendInt has written at the beginning of a key.
 func IntAt(key string) int64 { return int64(binary.BigEndian.Uint64([]byte(key[:8])) ^ 1<<63) }

@@ -1,0 +1,181 @@
+package eval
+
+import (
+	"slices"
+
+	"github.com/gstorm/gstorm/internal/sql/value"
+)
+
+var boolean = value.Boolean.Type()
+
+func logic() map[string]compiler {
+	return map[string]compiler{
+		"AND": connective(false),
+		"OR":  connective(true),
+		"NOT": function("b", value.Boolean, func(a []any) any { return !a[0].(bool) }),
+
+		"=":  comparison(func(order int) bool { return order == 0 }),
+		"<>": comparison(func(order int) bool { return order != 0 }),
+		"<":  comparison(func(order int) bool { return order < 0 }),
+		"<=": comparison(func(order int) bool { return order <= 0 }),
+		">":  comparison(func(order int) bool { return order > 0 }),
+		">=": comparison(func(order int) bool { return order >= 0 }),
+
+		"IS NULL":          is("x", nil),
+		"IS TRUE":          is("b", true),
+		"IS FALSE":         is("b", false),
+		"IS DISTINCT FROM": distinct,
+		"IN":               in,
+
+		"CASE":                choice,
+		"IF":                  func(args []Expr) Expr { return choice(Arguments(args, "bxx")) },
+		"COALESCE,IFNULL,NVL": coalesce,
+		"NULLIF":              nullIf,
+		"GREATEST":            extreme(1),
+		"LEAST":               extreme(-1),
+	}
+}
+
+// connective compiles AND and OR. The second operand is not computed if the first one decides.
+func connective(decisive any) compiler {
+	return func(args []Expr) Expr {
+		args = Arguments(args, "bb")
+		left, right := args[0].Eval, args[1].Eval
+		return Expr{Type: boolean, Eval: func(row value.Row) any {
+			a := left(row)
+			if a == decisive {
+				return a
+			}
+			if b := right(row); b == decisive || a != nil {
+				return b
+			}
+			return nil
+		}}
+	}
+}
+
+// Comparable converts two operands so that value.Compare can order them.
+func Comparable(a, b Expr) (Expr, Expr) {
+	to, ok := value.Common(a.Type, b.Type)
+	if !ok {
+		value.Fail("%s can't be compared with %s: cast one of them", a.Type, b.Type)
+	}
+	if to.Kind.Numeric() { // an integer is compared with an integer, which a string may turn out to be
+		if a, b = Argument(a, 'n'), Argument(b, 'n'); to.Kind != value.Double {
+			return a, b
+		}
+	}
+	return As(a, to), As(b, to)
+}
+
+func comparison(holds func(order int) bool) compiler {
+	return func(args []Expr) Expr {
+		a, b := Comparable(args[0], args[1])
+		left, right := a.Eval, b.Eval
+		return Expr{Type: boolean, Eval: func(row value.Row) any {
+			x, y := left(row), right(row)
+			if x == nil || y == nil {
+				return nil
+			}
+			return holds(value.Compare(x, y))
+		}}
+	}
+}
+
+func is(signature string, wanted any) compiler {
+	return func(args []Expr) Expr {
+		operand := Arguments(args, signature)[0].Eval
+		return Expr{Type: boolean, Eval: func(row value.Row) any { return operand(row) == wanted }}
+	}
+}
+
+func distinct(args []Expr) Expr {
+	a, b := Comparable(args[0], args[1])
+	return Expr{Type: boolean, Eval: func(row value.Row) any {
+		x, y := a.Eval(row), b.Eval(row)
+		if x == nil || y == nil {
+			return x != nil || y != nil
+		}
+		return value.Compare(x, y) != 0
+	}}
+}
+
+func in(args []Expr) Expr {
+	args = Arguments(args, "xx*")
+	var items []Func
+	for _, item := range args[1:] {
+		_, item = Comparable(args[0], item)
+		items = append(items, item.Eval)
+	}
+	return Expr{Type: boolean, Eval: func(row value.Row) any {
+		x := args[0].Eval(row)
+		if x == nil {
+			return nil
+		}
+		var result any = false
+		for _, item := range items {
+			if y := item(row); y == nil {
+				result = nil
+			} else if value.Compare(x, y) == 0 {
+				return true
+			}
+		}
+		return result
+	}}
+}
+
+// choice compiles conditions and their results in turn, and last the result if none holds.
+func choice(args []Expr) Expr {
+	var conditions []Func
+	var results []Expr
+	for ; len(args) > 1; args = args[2:] {
+		conditions, results = append(conditions, Argument(args[0], 'b').Eval), append(results, args[1])
+	}
+	branches, to := Unified(append(results, args[0]))
+	return Expr{Type: to, Eval: func(row value.Row) any {
+		for i, condition := range conditions {
+			if condition(row) == true {
+				return branches[i](row)
+			}
+		}
+		return branches[len(conditions)](row)
+	}}
+}
+
+func coalesce(args []Expr) Expr {
+	candidates, to := Unified(Arguments(args, "x*"))
+	return Expr{Type: to, Eval: func(row value.Row) any {
+		for _, candidate := range candidates {
+			if v := candidate(row); v != nil {
+				return v
+			}
+		}
+		return nil
+	}}
+}
+
+func nullIf(args []Expr) Expr {
+	_, other := Comparable(Arguments(args, "xx")[0], args[1])
+	return Expr{Type: args[0].Type, Eval: func(row value.Row) any {
+		x, y := args[0].Eval(row), other.Eval(row)
+		if x != nil && y != nil && value.Compare(x, y) == 0 {
+			return nil
+		}
+		return x
+	}}
+}
+
+// extreme compiles GREATEST and LEAST, which skip nulls as in PostgreSQL.
+func extreme(sign int) compiler {
+	return func(args []Expr) Expr {
+		candidates, to := Unified(Arguments(args, "x*"))
+		return Expr{Type: to, Eval: func(row value.Row) (best any) {
+			for candidate := range slices.Values(candidates) {
+				if v := candidate(row); v != nil && (best == nil || value.Compare(v, best)*sign > 0) {
+					best = v
+				}
+			}
+			return best
+		}}
+	}
+}

@@ -1,0 +1,109 @@
+package eval
+
+import (
+	"regexp"
+	"strings"
+
+	"github.com/gstorm/gstorm/internal/sql/value"
+)
+
+func patterns() map[string]compiler {
+	return map[string]compiler{
+		"LIKE":  like(""),
+		"ILIKE": like("(?i)"),
+		"REGEXP,REGEXP_LIKE": matching("ss", value.Boolean.Type(), func(r *regexp.Regexp, a []any) any {
+			return r.MatchString(a[0].(string))
+		}),
+		"REGEXP_COUNT": matching("ss", value.Integer.Type(), func(r *regexp.Regexp, a []any) any {
+			return int64(len(r.FindAllStringIndex(a[0].(string), -1)))
+		}),
+		"REGEXP_EXTRACT": matching("ss|i", value.Text.Type(), func(r *regexp.Regexp, a []any) any {
+			n := group(r, a)
+			if found := r.FindStringSubmatchIndex(a[0].(string)); found != nil && found[2*n] >= 0 {
+				return a[0].(string)[found[2*n]:found[2*n+1]]
+			}
+			return nil
+		}),
+		"REGEXP_EXTRACT_ALL": matching("ss|i", value.ArrayOf(value.Text.Type()), func(r *regexp.Regexp, a []any) any {
+			n, list := group(r, a), []any{}
+			for _, found := range r.FindAllStringSubmatch(a[0].(string), -1) {
+				list = append(list, found[n])
+			}
+			return list
+		}),
+		"REGEXP_REPLACE": matching("sss", value.Text.Type(), func(r *regexp.Regexp, a []any) any {
+			limit(int64(len(a[0].(string))), a[2].(string))
+			return r.ReplaceAllString(a[0].(string), reference.ReplaceAllStringFunc(a[2].(string), func(found string) string {
+				if len(found) == 1 {
+					return "$$"
+				}
+				return "${" + found[1:] + "}"
+			}))
+		}),
+	}
+}
+
+// reference matches $1 and \1 in a replacement, and a dollar sign that stands for itself.
+var reference = regexp.MustCompile(`[$\\]\d|\$`)
+
+func group(r *regexp.Regexp, a []any) int {
+	n := or(a, 2, int64(0))
+	if n < 0 || n > int64(r.NumSubexp()) {
+		value.Fail("the regular expression has no group %d", n)
+	}
+	return int(n)
+}
+
+func compileRegexp(pattern string) *regexp.Regexp {
+	r, err := regexp.Compile(pattern)
+	if err != nil {
+		value.Fail("%v (the syntax is that of RE2)", err)
+	}
+	return r
+}
+
+func matching(signature string, result value.Type, compute func(r *regexp.Regexp, a []any) any) compiler {
+	return func(args []Expr) Expr {
+		args = Arguments(args, signature)
+		pattern := prepared(args[1], compileRegexp)
+		return strict(result, args, func(a []any) any { return compute(pattern(a[1]), a) })
+	}
+}
+
+func like(flags string) compiler {
+	return func(args []Expr) Expr {
+		args, escape := Arguments(args, "ss|s"), ""
+		if len(args) == 3 {
+			if args[2].Constant {
+				escape, _ = args[2].Eval(nil).(string)
+			}
+			if characters(escape) != 1 {
+				value.Fail("ESCAPE takes one character")
+			}
+		}
+		pattern := prepared(args[1], func(pattern string) *regexp.Regexp { return compileRegexp(flags + likeRegexp(pattern, escape)) })
+		return strict(boolean, args, func(a []any) any { return pattern(a[1]).MatchString(a[0].(string)) })
+	}
+}
+
+func likeRegexp(pattern, escape string) string {
+	var translated strings.Builder
+	escaped := false
+	for _, r := range pattern {
+		switch character := string(r); {
+		case !escaped && character == escape:
+			escaped = true
+		case !escaped && r == '%':
+			translated.WriteString(".*")
+		case !escaped && r == '_':
+			translated.WriteString(".")
+		default:
+			escaped = false
+			translated.WriteString(regexp.QuoteMeta(character))
+		}
+	}
+	if escaped {
+		value.Fail("the pattern %s ends with its escape character", value.Show(pattern))
+	}
+	return `(?s)\A` + translated.String() + `\z`
+}

@@ -1,0 +1,210 @@
+package eval
+
+import (
+	"crypto/md5"
+	"crypto/sha256"
+	"encoding/base64"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/gstorm/gstorm/internal/sql/value"
+)
+
+// longest limits the strings that functions make of short ones.
+const longest = 64 << 20
+
+func texts() map[string]compiler {
+	return map[string]compiler{
+		"LOWER":                               mapping(strings.ToLower),
+		"UPPER":                               mapping(strings.ToUpper),
+		"MD5":                                 mapping(func(s string) string { return fmt.Sprintf("%x", md5.Sum([]byte(s))) }),
+		"SHA256":                              mapping(func(s string) string { return fmt.Sprintf("%x", sha256.Sum256([]byte(s))) }),
+		"TO_BASE64":                           mapping(func(s string) string { return base64.StdEncoding.EncodeToString([]byte(s)) }),
+		"REVERSE":                             mapping(reverse),
+		"LENGTH,CHAR_LENGTH,CHARACTER_LENGTH": function("s", value.Integer, func(a []any) any { return characters(a[0].(string)) }),
+
+		"TRIM,BTRIM": trimming(strings.Trim),
+		"LTRIM":      trimming(strings.TrimLeft),
+		"RTRIM":      trimming(strings.TrimRight),
+		"LPAD":       padding(func(text, pad string) string { return pad + text }),
+		"RPAD":       padding(func(text, pad string) string { return text + pad }),
+
+		"STARTS_WITH": predicate(strings.HasPrefix),
+		"ENDS_WITH":   predicate(strings.HasSuffix),
+		"CONTAINS":    predicate(strings.Contains),
+
+		"||":        concatenate,
+		"CONCAT":    func(args []Expr) Expr { return joined(append([]Expr{Constant("")}, args...)) },
+		"CONCAT_WS": joined,
+
+		"SUBSTRING,SUBSTR": function("si|i", value.Text, func(a []any) any {
+			if or(a, 2, int64(0)) < 0 {
+				value.Fail("the length of a substring is negative")
+			}
+			from := clamp(a[1].(int64)) - 1
+			if len(a) == 2 {
+				return part(a[0].(string), from, math.MaxInt64)
+			}
+			return part(a[0].(string), from, from+clamp(a[2].(int64)))
+		}),
+		"LEFT": function("si", value.Text, func(a []any) any {
+			text, n := a[0].(string), clamp(a[1].(int64))
+			if n < 0 {
+				n += characters(text)
+			}
+			return part(text, 0, n)
+		}),
+		"RIGHT": function("si", value.Text, func(a []any) any {
+			text, n := a[0].(string), clamp(a[1].(int64))
+			if n < 0 {
+				return part(text, -n, math.MaxInt64)
+			}
+			return part(text, characters(text)-n, math.MaxInt64)
+		}),
+		"STRPOS,INSTR": function("ss", value.Integer, func(a []any) any {
+			if before, _, found := strings.Cut(a[0].(string), a[1].(string)); found {
+				return characters(before) + 1
+			}
+			return int64(0)
+		}),
+		"REPLACE": function("sss", value.Text, func(a []any) any {
+			text, from, to := a[0].(string), a[1].(string), a[2].(string)
+			if from == "" {
+				return text
+			}
+			limit(int64(strings.Count(text, from)), to)
+			return strings.ReplaceAll(text, from, to)
+		}),
+		"REPEAT": function("si", value.Text, func(a []any) any { return repeat(a[0].(string), a[1].(int64)) }),
+		"SPLIT,STRING_TO_ARRAY": func(args []Expr) Expr {
+			return strict(value.ArrayOf(value.Text.Type()), Arguments(args, "ss"), func(a []any) any {
+				return listOf(strings.Split(a[0].(string), a[1].(string)))
+			})
+		},
+		"SPLIT_INDEX": function("ssi", value.Text, func(a []any) any { return piece(a[0].(string), a[1].(string), a[2].(int64)) }),
+		"SPLIT_PART": function("ssi", value.Text, func(a []any) any {
+			text, separator, n := a[0].(string), a[1].(string), a[2].(int64)
+			if n < 0 {
+				n += int64(len(strings.Split(text, separator))) + 1
+			}
+			found, _ := piece(text, separator, n-1).(string)
+			return found
+		}),
+	}
+}
+
+func mapping(f func(string) string) compiler {
+	return function("s", value.Text, func(a []any) any { return f(a[0].(string)) })
+}
+
+func predicate(f func(text, part string) bool) compiler {
+	return function("ss", value.Boolean, func(a []any) any { return f(a[0].(string), a[1].(string)) })
+}
+
+func trimming(f func(text, cutset string) string) compiler {
+	return function("s|s", value.Text, func(a []any) any { return f(a[0].(string), or(a, 1, " ")) })
+}
+
+func padding(join func(text, pad string) string) compiler {
+	return function("si|s", value.Text, func(a []any) any {
+		text, length, pad := a[0].(string), clamp(a[1].(int64)), or(a, 2, " ")
+		missing := length - characters(text)
+		if missing <= 0 {
+			return part(text, 0, length)
+		}
+		return join(text, part(repeat(pad, missing), 0, missing))
+	})
+}
+
+func characters(text string) int64 { return int64(utf8.RuneCountInString(text)) }
+
+// clamp keeps sums of positions from overflowing.
+func clamp(n int64) int64 { return min(max(n, -1<<40), 1<<40) }
+
+// part returns the characters from one index, counted from 0, up to another.
+func part(text string, from, to int64) string {
+	begin, end, index := len(text), len(text), int64(0)
+	for at := range text {
+		if index == max(from, 0) {
+			begin = at
+		}
+		if index >= to {
+			end = at
+			break
+		}
+		index++
+	}
+	return text[min(begin, end):end]
+}
+
+// piece returns the part of a text after a number of separators, or nil.
+func piece(text, separator string, index int64) any {
+	for found := range strings.SplitSeq(text, separator) {
+		if index--; index == -1 {
+			return found
+		}
+	}
+	return nil
+}
+
+func reverse(text string) string {
+	runes := []rune(text)
+	slices.Reverse(runes)
+	return string(runes)
+}
+
+func limit(times int64, text string) {
+	if times > longest/int64(max(len(text), 1)) {
+		value.Fail("the result would be longer than %d MB", longest>>20)
+	}
+}
+
+func repeat(text string, times int64) string {
+	limit(times, text)
+	return strings.Repeat(text, int(max(times, 0)))
+}
+
+func listOf(texts []string) []any {
+	list := make([]any, len(texts))
+	for i, text := range texts {
+		list[i] = text
+	}
+	return list
+}
+
+func concatenate(args []Expr) Expr {
+	if args[0].Type.Kind == value.Array {
+		return arrayConcat(args)
+	}
+	return strict(value.Text.Type(), args, func(a []any) any { return value.String(a[0]) + value.String(a[1]) })
+}
+
+// joined compiles CONCAT_WS, which skips nulls.
+func joined(args []Expr) Expr {
+	args = Arguments(args, "sx*")
+	return Expr{Type: value.Text.Type(), Eval: func(row value.Row) any {
+		separator, given := args[0].Eval(row).(string)
+		if !given {
+			return nil
+		}
+		values := make([]any, len(args)-1)
+		for i, arg := range args[1:] {
+			values[i] = arg.Eval(row)
+		}
+		return Join(values, separator)
+	}}
+}
+
+// Join returns the values that are not null as one string.
+func Join(values []any, separator string) string {
+	var parts []string
+	for _, v := range values {
+		if v != nil {
+			parts = append(parts, value.String(v))
+		}
+	}
+	return strings.Join(parts, separator)
+}

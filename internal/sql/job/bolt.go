@@ -1,0 +1,310 @@
+package job
+
+import (
+	"context"
+	"encoding/base64"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/connectors/catalog"
+	"github.com/gstorm/gstorm/internal/sql/operator"
+	"github.com/gstorm/gstorm/internal/sql/planner"
+	"github.com/gstorm/gstorm/internal/sql/value"
+	"github.com/gstorm/gstorm/internal/value/badtuple"
+	"github.com/gstorm/gstorm/stream/late"
+)
+
+// Builtin is the name of the built-in bolt that runs a query.
+const Builtin = "sql"
+
+// stateFormat is the first element of each stored key; see spec/sql-state.md.
+const stateFormat = 1
+
+// Definitions returns the built-in components that scripts are made of.
+func Definitions() []catalog.Definition {
+	return []catalog.Definition{viewDefinition(), noRowsDefinition(), {
+		Name: Builtin, Kind: gstorm.BoltKind, Doc: "runs a query of standard SQL",
+		Details: "gstorm makes one of each query in [a script](docs/guides/sql.md). Its inputs are the tables of the query, in the order in which it names them. It has one task.",
+		Options: []catalog.Option{
+			{Name: "sql", Type: catalog.Texts, Required: true, Doc: "the declarations of the tables and views, then the query"},
+			{Name: "stage", Type: catalog.Integer, Doc: "run only the part before this call of a user's function, counted from 1; without it, the part after the last"},
+		},
+		Streams: []catalog.Stream{
+			{Name: "default", Fields: "the columns of the query, then `operation` if its result updates", Doc: "each new row, or each `insert`, `update` and `delete`"},
+			{Name: late.Stream, Fields: "`table`, and `tuple` with the fields by name", Doc: "late tuples"},
+		},
+		Promise: "A tuple that can't be computed changes nothing, and becomes a dead letter. A query with state acks tuples when it has them, and retries its results until they are acked. " +
+			"If a worker crashes, that state is lost, unless [checkpoints](docs/concepts/checkpoints.md) are on: then it resumes from the last one.",
+		Example: `{sql: ["CREATE TABLE words (word STRING)", "SELECT upper(word) AS word FROM words"]}`,
+		Make:    makeQuery,
+	}}
+}
+
+func makeQuery(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) {
+	statements := v.Texts("sql")
+	p, err := replan(statements)
+	if err != nil {
+		return catalog.Made{}, fmt.Errorf("option sql: %w", err)
+	}
+	if v.Int("stage") >= len(p.Stages) {
+		return catalog.Made{}, fmt.Errorf("option stage: the query has %d calls of functions", len(p.Stages)-1)
+	}
+	number := (v.Int("stage") + len(p.Stages) - 1) % len(p.Stages)
+	stage, fields := p.Stages[number], []string{"arguments", "row"}
+	if stage.Call == nil {
+		fields = nil
+		for _, c := range p.Columns {
+			fields = append(fields, c.Name)
+		}
+		if p.Updating {
+			fields = append(fields, Operation)
+		}
+	}
+	made := catalog.Made{Outline: catalog.OnDefault(fields...), NewBolt: func() gstorm.Bolt {
+		own, _ := replan(statements) // it has worked above
+		q := &query{plan: own, stage: own.Stages[number]}
+		if q.flow = operator.NewFlow(q.stage.Root, own.Store, own.Context); stage.Stateful() {
+			return &keeper{query: q, late: late.Tuples{After: "its window, join or sort had passed it"}}
+		}
+		return q
+	}}
+	made.Outputs[late.Stream] = gstorm.Stream{Fields: gstorm.Fields{"table", "tuple"}}
+	if made.Keeps = (gstorm.Fields{}); !stage.Stateful() {
+		made.Keeps = nil
+	} else if made.Config = (gstorm.Config{gstorm.ToldTime: true}); p.Ticks {
+		made.Config[gstorm.TopologyTickFreq] = 1
+	}
+	var errs []error
+	for i, in := range stage.Inputs[:min(len(inputs), len(stage.Inputs))] {
+		errs = append(errs, catalog.CheckFields("sql", inputFields(in), inputs[i:i+1]))
+	}
+	return made, errors.Join(errs...)
+}
+
+// inputFields returns the fields of a tuple that make a row of an input, and last the operation of a change.
+func inputFields(in planner.Input) (fields []string) {
+	if in.Table == nil {
+		return []string{"result", "row"}
+	}
+	for _, c := range in.Table.Columns {
+		if c.Metadata != "" {
+			fields = append(fields, c.Metadata)
+		} else if c.Computed == nil {
+			fields = append(fields, c.Name.Text)
+		}
+	}
+	if in.Table.Changes {
+		fields = append(fields, Operation)
+	}
+	return fields
+}
+
+// query is the bolt of a stage without state. What it emits is anchored to its tuple.
+type query struct {
+	catalog.NoTicks
+	plan    *planner.Plan
+	stage   *planner.Stage
+	flow    *operator.Flow
+	sources []gstorm.Source
+	places  [][]int // for each input, where a tuple has the values of a row
+}
+
+// Open implements gstorm.Opener.
+func (q *query) Open(_ context.Context, task *gstorm.TaskContext) error {
+	if len(task.Sources) != max(len(q.stage.Inputs), 1) {
+		return fmt.Errorf("it has %d inputs, and its query reads %d tables", len(task.Sources), len(q.stage.Inputs))
+	}
+	q.sources = task.Sources[:len(q.stage.Inputs)]
+	for i, in := range q.stage.Inputs {
+		var places []int
+		for _, field := range inputFields(in) {
+			places = append(places, q.sources[i].Fields.Index(field))
+		}
+		q.places = append(q.places, places)
+	}
+	return nil
+}
+
+// push passes a tuple to the flow, and returns the number of its input.
+func (q *query) push(t *gstorm.Tuple, mark int64) (input int, result []operator.Change, isLate bool, err error) {
+	input = slices.IndexFunc(q.sources, func(s gstorm.Source) bool { return s.Component == t.Source.Component && s.Stream == t.Source.Stream })
+	values, err := t.Decode()
+	if input < 0 || err != nil {
+		return input, nil, false, err
+	}
+	change := operator.Change{Row: make(value.Row, len(q.places[input])), Sign: 1}
+	for i, place := range q.places[input] {
+		if place >= 0 && place < len(values) {
+			change.Row[i] = values[place]
+		}
+	}
+	if table := q.stage.Inputs[input].Table; table != nil && table.Changes {
+		switch change.Row[len(change.Row)-1] {
+		case "delete":
+			change.Sign = -1
+		case "truncate":
+			change.Sign = 0
+		}
+	}
+	result, isLate, err = q.flow.Push(input, []operator.Change{change}, now(), mark)
+	return input, result, isLate, badtuple.Mark(err)
+}
+
+// Execute implements gstorm.Bolt.
+func (q *query) Execute(_ context.Context, t *gstorm.Tuple, out *gstorm.Collector) error {
+	_, result, _, err := q.push(t, operator.Beginning)
+	for _, change := range result {
+		out.Emit(value.Export(change.Row).([]any)...)
+	}
+	return err
+}
+
+// now returns the processing time in microseconds. Windows go by milliseconds.
+func now() int64 { return time.Now().UnixMilli() * value.Millisecond }
+
+// micros converts a watermark of the host.
+func micros(millis int64) int64 {
+	if millis >= operator.End/value.Millisecond {
+		return operator.End
+	}
+	return max(millis, operator.Beginning/value.Millisecond) * value.Millisecond
+}
+
+// keeper is the bolt of a stage with state.
+type keeper struct {
+	*query
+	late   late.Tuples
+	latest time.Time // the highest event time so far
+}
+
+// Open implements gstorm.Opener.
+func (k *keeper) Open(ctx context.Context, task *gstorm.TaskContext) error {
+	if task.Tasks > 1 {
+		return fmt.Errorf("a query with state has one task, not %d", task.Tasks)
+	}
+	k.late.Open(task)
+	k.latest = time.UnixMilli(1)
+	return k.query.Open(ctx, task)
+}
+
+// Execute implements gstorm.Bolt.
+func (k *keeper) Execute(_ context.Context, t *gstorm.Tuple, out *gstorm.Collector) error {
+	input, result, isLate, err := k.push(t, micros(late.Watermark(out)))
+	at := out.EventTime()
+	if k.emit(result, at, out); at.After(k.latest) {
+		k.latest = at
+	}
+	if !isLate {
+		return err
+	}
+	return k.late.Add(out, late.By(out, time.UnixMicro(k.flow.Watermark())), func() ([]any, error) {
+		fields := map[string]any{}
+		for i, name := range t.Source.Fields[:min(len(t.Source.Fields), len(t.Values))] {
+			fields[name] = t.Values[i]
+		}
+		return []any{k.sources[input].Component, fields}, nil
+	})
+}
+
+// Advance implements gstorm.TimeBolt.
+func (k *keeper) Advance(_ context.Context, to time.Time, out *gstorm.Collector) error {
+	at := to.Add(-time.Millisecond)
+	if at.After(k.latest) || at.UnixMilli() <= 0 {
+		at = k.latest
+	}
+	k.advance(micros(to.UnixMilli()), at, out)
+	return nil
+}
+
+// Tick implements gstorm.Ticker.
+func (k *keeper) Tick(_ context.Context, out *gstorm.Collector) error {
+	k.advance(k.flow.Watermark(), k.latest, out)
+	return nil
+}
+
+func (k *keeper) advance(to int64, at time.Time, out *gstorm.Collector) {
+	k.flow.Advance(to, now(), func(result []operator.Change) { k.emit(result, at, out) }, func(err error) {
+		out.Lost(fmt.Errorf("a row that has waited for its time can't be computed: %w", err))
+	})
+}
+
+// emit emits changes of the result with their own event time, or else with at.
+func (k *keeper) emit(changes []operator.Change, at time.Time, out *gstorm.Collector) {
+	if k.stage.Call == nil && k.plan.Updating {
+		for _, row := range Operations(changes, k.plan.Key) {
+			out.EmitAt(at, "", value.Export(row).([]any)...)
+		}
+		return
+	}
+	for _, change := range changes {
+		if column := k.plan.Time; k.stage.Call == nil && column.Index >= 0 && change.Row[column.Index] != nil {
+			at = (change.Row[column.Index].(value.Timestamp) - value.Timestamp(column.Before)).Time()
+		}
+		out.EmitAt(at, "", value.Export(change.Row).([]any)...)
+	}
+}
+
+// Operations returns the rows of changes, each with its operation last: deletes first, then inserts. If key is not nil, a delete and an
+// insert with the same values in these columns are one update.
+func Operations(changes []operator.Change, key []int) (rows []value.Row) {
+	keyOf := func(row value.Row) string {
+		var k []byte
+		for _, column := range key {
+			k = value.AppendKey(k, row[column])
+		}
+		return string(k)
+	}
+	signs := map[string]int{} // 1: the key is deleted, 2: inserted, 3: both
+	for _, c := range changes {
+		if key != nil {
+			signs[keyOf(c.Row)] |= 1 + (c.Sign+1)/2
+		}
+	}
+	for _, sign := range []int{-1, 1} {
+		for _, c := range changes {
+			switch updated := key != nil && c.Sign == sign && signs[keyOf(c.Row)] == 3; {
+			case c.Sign != sign, updated && sign < 0:
+			case updated:
+				rows = append(rows, append(slices.Clip(c.Row), "update"))
+			case sign < 0:
+				rows = append(rows, append(slices.Clip(c.Row), "delete"))
+			default:
+				rows = append(rows, append(slices.Clip(c.Row), "insert"))
+			}
+		}
+	}
+	return rows
+}
+
+// SaveState implements gstorm.Keeper.
+func (k *keeper) SaveState(put func(key string, value json.RawMessage)) error {
+	k.flow.Changes(func(table int, key string, row value.Row) {
+		var stored json.RawMessage
+		if row != nil {
+			stored = append(base64.StdEncoding.AppendEncode([]byte{'"'}, value.Append(nil, row)), '"')
+		}
+		put(fmt.Sprintf(`[%d,%d,"%s"]`, stateFormat, table, base64.StdEncoding.EncodeToString([]byte(key))), stored)
+	})
+	return nil
+}
+
+// RestoreState implements gstorm.Keeper.
+func (k *keeper) RestoreState(key string, stored json.RawMessage) error {
+	var format, table int
+	var name, content []byte
+	if err := errors.Join(json.Unmarshal([]byte(key), &[]any{&format, &table, &name}), json.Unmarshal(stored, &content)); err != nil || format != stateFormat {
+		return fmt.Errorf("the stored value of %.100s is not of the format %d of SQL's state: has a later gstorm written it?", key, stateFormat)
+	}
+	row, err := value.ReadRow(content)
+	if err != nil || !k.flow.Restore(table, string(name), row) {
+		return fmt.Errorf("the stored value of %.100s is damaged, or belongs to another query", key)
+	}
+	return nil
+}
+
+// Keys returns how many entries the state has.
+func (k *keeper) Keys() int { return k.plan.Store.Len() }

@@ -1,0 +1,272 @@
+package job
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/sql/planner"
+	"github.com/gstorm/gstorm/internal/sql/syntax"
+	"github.com/gstorm/gstorm/internal/sql/value"
+)
+
+// PrintSuffix follows the ID of a query without INSERT in that of the bolt that prints its result.
+const PrintSuffix = ".print"
+
+// Operation is the last field of a result that updates: insert, update or delete.
+const Operation = "operation"
+
+// Environment is what a script can use besides its own declarations.
+type Environment struct {
+	// At is where the script begins.
+	At gstorm.Position
+	// Path returns what a spout needs for a path of the script.
+	Path func(path string) string
+	// Look reads the beginning of the file at a path of the script. format is json or csv; "": its name says which.
+	Look func(path, format string) (*File, error)
+	// Stream returns a stream of the topology around the script, or nil if it has none of the name. It is nil for a script that is a whole
+	// topology. Otherwise INSERT INTO can also name a new component, to which bolts can subscribe.
+	Stream func(name string) (*Stream, error)
+}
+
+// File is what the beginning of a file says about it.
+type File struct {
+	Path    string // for the spout
+	Builtin string // the spout that reads it
+	Options map[string]any
+	Columns []value.Field
+}
+
+// Stream is an output stream of a component.
+type Stream struct {
+	Component, Name string
+	Fields          gstorm.Fields
+	// Time is the field with the event time; "": there is none.
+	Time string
+}
+
+// Job is a compiled script.
+type Job struct {
+	Components []gstorm.Component
+	Results    []Result
+	// Warnings name the state that grows for ever.
+	Warnings gstorm.Problems
+}
+
+// Result is a query of a script.
+type Result struct {
+	// Component emits it; "": the statement is an EXPLAIN.
+	Component string
+	// Printed is set for a query without INSERT. The bolt with the ID Component + PrintSuffix prints it.
+	Printed bool
+	// Plan must not be run.
+	Plan *planner.Plan
+}
+
+// compiler makes a Job. Its methods call syntax.Fail.
+type compiler struct {
+	*script
+	*Job
+	env     Environment
+	sources map[*planner.Table]gstorm.Input // of the tables that have a component
+	files   map[*planner.Table]*File        // of those without a declaration
+	unnamed int
+}
+
+// Compile makes the components of a script. The error is a gstorm.Problems with the first mistake.
+func Compile(text string, env Environment) (*Job, error) {
+	c := &compiler{script: newScript(text), Job: &Job{}, env: env, sources: map[*planner.Table]gstorm.Input{}, files: map[*planner.Table]*File{}}
+	c.catalog.Find = c.find
+	statements, err := syntax.Parse(text)
+	if err == nil {
+		err = syntax.Catch(func() {
+			for _, statement := range statements {
+				c.statement(statement)
+			}
+		})
+	}
+	if mistake, is := errors.AsType[*syntax.Error](err); is {
+		return nil, gstorm.Problems{problem(text, env.At, gstorm.Error, mistake.At, mistake.Message)}
+	}
+	return c.Job, nil
+}
+
+func (c *compiler) statement(s *syntax.Statement) {
+	var traits planner.Table
+	if s.Table != nil {
+		traits = c.traits(s.Table)
+	}
+	if s.Explain && !isQuery(s) {
+		syntax.Fail(s.At, "EXPLAIN takes a query or an INSERT")
+	}
+	if c.declare(s, traits); !isQuery(s) {
+		return
+	}
+	p := c.plan(s)
+	if s.Explain {
+		c.Results = append(c.Results, Result{Plan: p})
+		return
+	}
+	if p.Updating && slices.ContainsFunc(p.Columns, func(f value.Field) bool { return f.Name == Operation }) {
+		syntax.Fail(s.At, "a result that updates gets the field %s, so its column of that name needs another one", Operation)
+	}
+	for _, state := range p.Unbounded {
+		warning := problem(c.text, c.env.At, gstorm.Warning, state.At, "unbounded state: "+state.Text)
+		if c.catalog.TTL == 0 && !strings.Contains(state.Text, "kept") {
+			warning.Hint = fmt.Sprintf("SET '%s' = '1 day' drops keys that have not changed for that long", ttlOption)
+		}
+		c.Warnings = append(c.Warnings, warning)
+	}
+	result := Result{Plan: p, Printed: s.Query != nil}
+	switch {
+	case s.Insert != nil:
+		result.Component = c.insert(s, p)
+	case s.View != nil:
+		result.Component = c.materialize(s, p)
+	default:
+		c.unnamed++
+		result.Component = c.run(s, p, fmt.Sprintf("query_%d", c.unnamed))
+		c.add(gstorm.BoltKind, result.Component+PrintSuffix, "file", map[string]any{"path": "-", "format": "json"}, s.At).Inputs = from(result.Component)
+	}
+	c.Results = append(c.Results, result)
+}
+
+// from returns a subscription that keeps the order of tuples.
+func from(id string) []gstorm.Input { return []gstorm.Input{{From: id, Grouping: gstorm.Global}} }
+
+func (c *compiler) component(id string) *gstorm.Component {
+	return (&gstorm.Topology{Components: c.Components}).Component(id)
+}
+
+// add adds a built-in component. The result is valid until the next one.
+func (c *compiler) add(kind gstorm.Kind, id, builtin string, options map[string]any, at int) *gstorm.Component {
+	c.Components = append(c.Components, gstorm.Component{
+		ID: id, Kind: kind, Parallelism: 1, At: position(c.text, c.env.At, at),
+		Implementation: gstorm.Implementation{Type: gstorm.BuiltinImplementation, Name: builtin, Options: options},
+	})
+	return &c.Components[len(c.Components)-1]
+}
+
+// unique returns id, with a number if a component has it.
+func (c *compiler) unique(id string) string {
+	free := id
+	for n := 2; c.component(free) != nil; n++ {
+		free = fmt.Sprintf("%s_%d", id, n)
+	}
+	return free
+}
+
+// run adds the bolts of a plan, and returns the ID of the last one.
+func (c *compiler) run(s *syntax.Statement, p *planner.Plan, id string) string {
+	id = c.unique(id)
+	statements, calls := c.excerpt(s, p), make([]string, len(p.Stages))
+	for i, stage := range p.Stages {
+		var inputs []gstorm.Input
+		for _, in := range stage.Inputs {
+			if in.Table == nil {
+				inputs = append(inputs, from(calls[in.Stage])...)
+			} else {
+				inputs = append(inputs, c.source(in))
+			}
+		}
+		if inputs == nil { // its rows are constant, and a spout that ends at once lets it emit them
+			none := c.unique(id + ".none")
+			c.add(gstorm.SpoutKind, none, noRows, nil, s.At)
+			inputs = from(none)
+		}
+		own, options := id, map[string]any{"sql": statements}
+		if stage.Call != nil {
+			calls[i] = c.unique(id + "." + stage.Call.Name.Text)
+			own, options["stage"] = calls[i]+".arguments", i+1
+		}
+		if c.add(gstorm.BoltKind, own, Builtin, options, s.At).Inputs = inputs; stage.Call != nil {
+			c.function(calls[i], own, stage.Call)
+		}
+	}
+	return id
+}
+
+// function adds the bolt that answers the calls of a stage.
+func (c *compiler) function(_, _ string, f *syntax.Function) {
+	syntax.Fail(f.Source.At, "functions of your own are not supported")
+}
+
+// materialize adds the bolt that keeps a result as a view.
+func (c *compiler) materialize(s *syntax.Statement, p *planner.Plan) string {
+	name := s.View.Name
+	if p.Key == nil {
+		syntax.Fail(name.At, "a materialized view is read by key, and none is known for %s: select all columns of its GROUP BY, "+
+			"or the partition and rank of its ROW_NUMBER()", name.Text)
+	}
+	id := c.run(s, p, name.Text+".sql")
+	in, options := from(id), map[string]any{"changes": p.Updating}
+	if key := keyNames(p); len(key) > 0 {
+		in[0].Grouping, in[0].Fields, options["key"] = gstorm.FieldsGrouping, key, key
+	}
+	c.add(gstorm.BoltKind, name.Text, viewBuiltin, options, name.At).Inputs = in
+	return id
+}
+
+func keyNames(p *planner.Plan) (names []string) {
+	for _, index := range p.Key {
+		names = append(names, p.Columns[index].Name)
+	}
+	return names
+}
+
+// find declares a file, or a stream of the topology.
+func (c *compiler) find(f *syntax.From) *planner.Table {
+	name := planner.TableName(f)
+	t := &planner.Table{Inferred: true, Bounded: true}
+	var columns []string
+	if f.File != "" {
+		file, err := c.env.Look(f.File, "")
+		if err != nil {
+			syntax.Fail(f.At, "%s can't be read: %v", f.File, err)
+		}
+		for _, column := range file.Columns {
+			columns = append(columns, syntax.Quote(column.Name)+" "+column.Type.String())
+		}
+		c.files[t] = file
+	} else if columns = c.stream(t, name, f.At); columns == nil {
+		return nil
+	}
+	text := fmt.Sprintf("CREATE TABLE %s (%s)", syntax.Quote(name), strings.Join(columns, ", "))
+	declared, err := syntax.Parse(text)
+	if err != nil {
+		syntax.Fail(f.At, "the columns of %s can't be declared: %v", name, err)
+	}
+	t.Table = declared[0].Table
+	t.Name.At = f.At
+	for i := range t.Columns {
+		t.Columns[i].Name.At = f.At
+	}
+	c.addTable(t, text)
+	return t
+}
+
+// stream returns the declarations of the columns of a topology's stream; nil: there is none of the name.
+func (c *compiler) stream(t *planner.Table, name string, at int) (columns []string) {
+	if c.env.Stream == nil {
+		return nil
+	}
+	s, err := c.env.Stream(name)
+	if err != nil {
+		syntax.Fail(at, "%v", err)
+	}
+	if s == nil {
+		return nil
+	}
+	for _, field := range s.Fields {
+		if quoted := syntax.Quote(field); field == s.Time {
+			columns = append(columns, quoted+" TIMESTAMP", "WATERMARK FOR "+quoted+" AS "+quoted)
+		} else {
+			columns = append(columns, quoted+" ANY")
+		}
+	}
+	t.Inferred, t.Bounded = false, false
+	c.sources[t] = gstorm.Input{From: s.Component, Stream: s.Name, Grouping: gstorm.Global}
+	return columns
+}

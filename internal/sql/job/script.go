@@ -1,0 +1,216 @@
+// Package job makes the components of a topology from a script of standard SQL, and has the built-in bolts that run its queries.
+package job
+
+import (
+	"fmt"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/sql/planner"
+	"github.com/gstorm/gstorm/internal/sql/syntax"
+	"github.com/gstorm/gstorm/internal/sql/value"
+)
+
+// ttlOption is the setting of SET for the time to live of state, as Flink calls it.
+const ttlOption = "table.exec.state.ttl"
+
+// script has the declarations that a script has made so far. Its methods call syntax.Fail.
+type script struct {
+	text    string
+	catalog planner.Catalog
+	// declarations are the statements so far, each as the bolt sql gets it.
+	declarations []declaration
+}
+
+type declaration struct {
+	of   any // what planner.Plan.Used knows it by
+	text string
+}
+
+func newScript(text string) *script {
+	return &script{text: text, catalog: planner.Catalog{
+		Tables: map[string]*planner.Table{}, Views: map[string]*syntax.View{}, Functions: map[string]*syntax.Function{},
+	}}
+}
+
+// plain returns a part of the script without comments and line breaks, so that editing these does not change the query.
+func (s *script) plain(from, to int) string {
+	var text strings.Builder
+	source, end := s.text[from:to], 0
+	for _, t := range syntax.Scan(source) {
+		if t.At > end && text.Len() > 0 && t.Kind != syntax.End {
+			text.WriteByte(' ')
+		}
+		text.WriteString(source[t.At:t.End])
+		end = t.End
+	}
+	return text.String()
+}
+
+// declare adds CREATE or SET. traits are those of a table.
+func (s *script) declare(statement *syntax.Statement, traits planner.Table) {
+	text := s.plain(statement.At, statement.End)
+	switch {
+	case statement.Table != nil:
+		traits.Table = statement.Table
+		s.addTable(&traits, s.plain(statement.At, statement.Table.OptionsAt))
+	case statement.View != nil:
+		s.catalog.Views[s.free(statement.View.Name)] = statement.View
+		s.declarations = append(s.declarations, declaration{statement.View, text})
+	case statement.Function != nil:
+		f := statement.Function
+		s.catalog.Functions[strings.ToLower(f.Name.Text)] = f
+		// Its source is left out, so that moving a function keeps the state of queries.
+		s.declarations = append(s.declarations, declaration{f, s.plain(statement.At, f.Source.At) + " ''"})
+	case statement.Set != nil:
+		s.set(*statement.Set)
+	}
+}
+
+// addTable adds a table. Its connector's options, which can have passwords, are not passed on.
+func (s *script) addTable(t *planner.Table, text string) {
+	seen := map[string]bool{}
+	for _, c := range t.Columns {
+		if seen[c.Name.Text] {
+			syntax.Fail(c.Name.At, "%s has two columns %s", t.Name.Text, c.Name.Text)
+		}
+		seen[c.Name.Text] = true
+	}
+	s.catalog.Tables[s.free(t.Name)] = t
+	s.declarations = append(s.declarations, declaration{t, fmt.Sprintf("%s WITH (changes = %t, inferred = %t, bounded = %t)", text, t.Changes, t.Inferred, t.Bounded)})
+}
+
+// free returns the key of a new table or view.
+func (s *script) free(name syntax.Name) string {
+	key := strings.ToLower(name.Text)
+	if s.catalog.Tables[key] != nil || s.catalog.Views[key] != nil {
+		syntax.Fail(name.At, "there is a table or view %s already", name.Text)
+	}
+	return key
+}
+
+func (s *script) set(o syntax.Option) {
+	if o.Name.Text != ttlOption {
+		syntax.Fail(o.Name.At, "the setting %s is not supported: SET only knows '%s'. gstorm run --set takes the keys of a topology's configuration", o.Name.Text, ttlOption)
+	}
+	s.catalog.TTL = length(o)
+}
+
+// length returns the length of time in an option, such as '36 h', in microseconds.
+func length(o syntax.Option) (micros int64) {
+	text := strings.TrimSpace(fmt.Sprint(o.Value))
+	unit := strings.TrimLeft(text, "0123456789.")
+	interval := value.Interval{}
+	err := value.Catch(func() {
+		if to := value.IntervalKind.Type(); text != "0" {
+			interval = value.Cast(strings.TrimSuffix(text, unit)+" "+unit, &to).(value.Interval)
+		}
+	})
+	if err != nil || interval.Months != 0 || interval.Micros < 0 {
+		syntax.Fail(o.Name.At, "%s is a length of time, such as '36 h' or '7 days'", o.Name.Text)
+	}
+	return interval.Micros
+}
+
+// plan plans an INSERT, a materialized view or a query.
+func (s *script) plan(statement *syntax.Statement) *planner.Plan {
+	var p *planner.Plan
+	var err error
+	switch insert := statement.Insert; {
+	case insert != nil:
+		var into *syntax.Table
+		if t := s.catalog.Tables[strings.ToLower(insert.Table.Text)]; t != nil {
+			into = t.Table
+		}
+		p, err = planner.New(&s.catalog, insert.Query, into, insert.Columns)
+	case statement.View != nil:
+		whole := &syntax.Select{Items: []syntax.Item{{Expr: &syntax.Expr{Kind: syntax.Star, At: statement.At}}}, From: &syntax.From{Table: []syntax.Name{statement.View.Name}}}
+		p, err = planner.New(&s.catalog, &syntax.Query{At: statement.At, Select: whole}, nil, nil)
+	default:
+		p, err = planner.New(&s.catalog, statement.Query, nil, nil)
+	}
+	if err != nil {
+		panic(err) // a *syntax.Error
+	}
+	return p
+}
+
+// excerpt returns the statements from which the bolt sql makes the same plan again.
+func (s *script) excerpt(statement *syntax.Statement, p *planner.Plan) (statements []string) {
+	for _, stage := range p.Stages {
+		for _, in := range stage.Inputs {
+			p.Used[in.Table] = true
+		}
+	}
+	if statement.Insert != nil {
+		p.Used[s.catalog.Tables[strings.ToLower(statement.Insert.Table.Text)]] = true
+	}
+	if s.catalog.TTL > 0 {
+		statements = append(statements, fmt.Sprintf("SET '%s' = '%d microseconds'", ttlOption, s.catalog.TTL))
+	}
+	for _, d := range s.declarations {
+		if p.Used[d.of] && d.of != any(statement.View) {
+			statements = append(statements, d.text)
+		}
+	}
+	return append(statements, s.plain(statement.At, statement.End))
+}
+
+// replan makes the plan of an excerpt.
+func replan(statements []string) (p *planner.Plan, err error) {
+	s := newScript(strings.Join(statements, ";\n"))
+	parsed, err := syntax.Parse(s.text)
+	if err != nil {
+		return nil, err
+	}
+	return p, syntax.Catch(func() {
+		for i, statement := range parsed {
+			var traits planner.Table
+			if t := statement.Table; t != nil {
+				o := optionsOf(t)
+				traits = planner.Table{Changes: o.take("changes") == true, Inferred: o.take("inferred") == true, Bounded: o.take("bounded") == true}
+			}
+			if s.declare(statement, traits); i == len(parsed)-1 && isQuery(statement) {
+				p = s.plan(statement)
+			}
+		}
+		if p == nil {
+			syntax.Fail(0, "the last statement is no query")
+		}
+	})
+}
+
+func isQuery(s *syntax.Statement) bool {
+	return s.Query != nil || s.Insert != nil || s.View != nil && s.View.Materialized
+}
+
+// problem returns a message about an offset of a script that begins at a position.
+func problem(text string, begin gstorm.Position, severity gstorm.Severity, at int, message string) gstorm.Problem {
+	line := strings.LastIndexByte(text[:at], '\n') + 1
+	near, _, _ := strings.Cut(strings.TrimSpace(text[at:]), "\n")
+	where := "at the end"
+	if short := fmt.Sprintf("%.20s", near); short != near {
+		where = "at `" + short + "...`"
+	} else if near != "" {
+		where = "at `" + strings.TrimSpace(near) + "`"
+	}
+	return gstorm.Problem{
+		Severity: severity, At: position(text, begin, at), Message: fmt.Sprintf("column %d, %s: %s", utf8.RuneCountInString(text[line:at])+1, where, message),
+	}
+}
+
+func position(text string, begin gstorm.Position, at int) gstorm.Position {
+	return gstorm.Position{File: begin.File, Line: max(begin.Line, 1) + strings.Count(text[:at], "\n")}
+}
+
+// IsStandard reports whether a file of queries is standard SQL: whether it has a statement that the first dialect lacks.
+func IsStandard(text string) (standard bool) {
+	first := true
+	// An unreadable text is the first dialect's to report, unless it shows its kind before.
+	syntax.EachToken(text, func(t, next syntax.Token) {
+		standard = standard || first && (t.Is("CREATE") && !next.Is("STREAM") && !next.Is("SEND") || t.Is("INSERT") || t.Is("WITH") || t.Is("EXPLAIN") || t.Is("SET"))
+		first = t.Is(";")
+	})
+	return standard
+}

@@ -1,0 +1,218 @@
+package operator
+
+import (
+	"math"
+	"slices"
+
+	"github.com/gstorm/gstorm/internal/sql/eval"
+	"github.com/gstorm/gstorm/internal/sql/value"
+)
+
+// Aggregate is the call of an aggregate function. It skips nulls.
+type Aggregate struct {
+	Argument eval.Func
+	Filter   eval.Func // nil: all rows
+	Distinct bool
+	Order    []Sort // of the values of lists, and of first and last
+	Function Function
+}
+
+// Sort is a column of ORDER BY.
+type Sort struct {
+	Value                  eval.Func
+	Descending, NullsFirst bool
+}
+
+func sortKey(order []Sort, row value.Row) (key []byte) {
+	for _, s := range order {
+		key = value.AppendSortKey(key, s.Value(row), s.Descending, s.NullsFirst)
+	}
+	return key
+}
+
+// Function is an aggregate function: Sums, Pick or List.
+type Function interface {
+	// add returns the accumulator with a value added or retracted. It is nil at first.
+	add(accumulator value.Row, in *input) value.Row
+	result(accumulator value.Row, in *input) any
+}
+
+// input is a value for a Function, and the place where it can keep values.
+type input struct {
+	value    any
+	sign     int
+	order    []byte
+	arrival  int64 // equal for a value and its retraction; 0: unknown
+	retracts bool  // values can be retracted later
+
+	values       *Table
+	group        string
+	number, part byte
+}
+
+func (in *input) prefix() string { return in.group + string([]byte{in.number, in.part}) }
+
+// Aggregates are the aggregates of an operator. A group's row has their accumulators.
+type Aggregates struct {
+	List []Aggregate // at most 255
+	// Retracts is set if rows can be retracted.
+	Retracts bool
+	// Values has what does not fit into accumulators of constant size, under the key of the group.
+	Values *Table
+}
+
+// add changes accumulators, which the caller owns.
+func (a *Aggregates) add(accumulators value.Row, group string, c Change, arrival int64) {
+	in := &input{sign: c.Sign, arrival: arrival, retracts: a.Retracts, values: a.Values, group: group}
+	for i := range a.List {
+		call := &a.List[i]
+		if call.Filter != nil && call.Filter(c.Row) != true {
+			continue
+		}
+		if in.value, in.number, in.part = call.Argument(c.Row), byte(i), 'd'; in.value == nil {
+			continue
+		}
+		if in.arrival = arrival; call.Distinct {
+			key := string(value.AppendKey([]byte(in.prefix()), in.value))
+			if !a.Retracts && a.Values.Get(key) != nil || a.Values.Count(key, value.Row{}, c.Sign) != int64(max(c.Sign, 0)) {
+				continue
+			}
+			in.arrival = 0 // another row may retract the value
+		}
+		in.order, in.part = sortKey(call.Order, c.Row), 'v'
+		accumulator, _ := accumulators[i].([]any)
+		accumulators[i] = nil // and not a nil slice, which would be stored as an empty one
+		if next := call.Function.add(accumulator, in); next != nil {
+			accumulators[i] = next
+		}
+	}
+}
+
+// results appends the values of the aggregates.
+func (a *Aggregates) results(dst, accumulators value.Row, group string) value.Row {
+	in := &input{retracts: a.Retracts, values: a.Values, group: group, part: 'v'}
+	for i := range a.List {
+		accumulator, _ := accumulators[i].([]any)
+		in.number = byte(i)
+		dst = append(dst, a.List[i].Function.result(accumulator, in))
+	}
+	return dst
+}
+
+// Sums is a function of how many values there are and, by Powers, of their sum and the sum of their squares. The sums are exact.
+type Sums struct {
+	Powers int
+	// Result gets a count above 0.
+	Result func(count int64, sums []any) any
+	// Empty is the result of no values.
+	Empty any
+}
+
+func (s Sums) add(accumulator value.Row, in *input) value.Row {
+	next := value.Row{int64(0), int64(0), int64(0)}[:1+s.Powers]
+	copy(next, accumulator)
+	if next[0] = next[0].(int64) + int64(in.sign); next[0].(int64) <= 0 {
+		return nil
+	}
+	if s.Powers > 0 {
+		next[1] = value.Total(next[1], in.value, in.sign)
+	}
+	if s.Powers > 1 {
+		next[2] = value.Total(next[2], value.Square(in.value), in.sign)
+	}
+	return next
+}
+
+func (s Sums) result(accumulator value.Row, _ *input) any {
+	if accumulator == nil {
+		return s.Empty
+	}
+	return s.Result(accumulator[0].(int64), accumulator[1:])
+}
+
+// Variance returns the function for the variance of a sample or population, or its root.
+func Variance(sample, root bool) Sums {
+	return Sums{Powers: 2, Result: func(n int64, sums []any) any {
+		divisor := float64(n) * float64(n)
+		if sample {
+			divisor -= float64(n)
+		}
+		if divisor == 0 {
+			return nil
+		}
+		variance := value.ToFloat(value.Total(value.Times(n, sums[1]), value.Square(sums[0]), -1)) / divisor
+		if root {
+			return math.Sqrt(variance)
+		}
+		return variance
+	}}
+}
+
+// Pick is the first or last of the values: by their own order, or with Positional by Aggregate.Order and then by arrival.
+type Pick struct{ Last, Positional bool }
+
+func (in *input) position() []byte {
+	if in.arrival != 0 {
+		return value.AppendInt(in.order, in.arrival)
+	}
+	return value.AppendKey(in.order, in.value)
+}
+
+func (p Pick) add(accumulator value.Row, in *input) value.Row {
+	direction := -1
+	if p.Last {
+		direction = 1
+	}
+	switch {
+	case in.retracts && p.Positional:
+		return List{}.add(nil, in)
+	case in.retracts:
+		in.values.Count(string(value.AppendKey([]byte(in.prefix()), in.value)), value.Row{in.value}, in.sign)
+	case p.Positional:
+		if at := string(in.position()); accumulator == nil || value.Compare(at, accumulator[1])*direction > 0 {
+			return value.Row{in.value, at}
+		}
+	case accumulator == nil || value.Compare(in.value, accumulator[0])*direction > 0:
+		return value.Row{in.value}
+	}
+	return accumulator
+}
+
+func (p Pick) result(accumulator value.Row, in *input) any {
+	if in.retracts {
+		_, found := in.values.First(in.prefix())
+		if p.Last {
+			_, found = in.values.Last(in.prefix(), afterAll)
+		}
+		if accumulator = nil; found != nil {
+			accumulator = found[1].([]any)
+		}
+	}
+	if accumulator == nil {
+		return nil
+	}
+	return accumulator[0]
+}
+
+// List is a function of all values, by Aggregate.Order and then by arrival. If they can be retracted, equal ones are in their own order.
+type List struct {
+	// Result gets at least one value.
+	Result func(values []any) any
+}
+
+func (List) add(_ value.Row, in *input) value.Row {
+	in.values.Count(in.prefix()+string(in.position()), value.Row{in.value}, in.sign)
+	return nil
+}
+
+func (l List) result(_ value.Row, in *input) any {
+	var values []any
+	in.values.Scan(in.prefix(), "", func(_ string, counted value.Row) bool {
+		values = append(values, slices.Repeat(counted[1].([]any), int(counted[0].(int64)))...)
+		return true
+	})
+	if values == nil {
+		return nil
+	}
+	return l.Result(values)
+}

@@ -1,0 +1,278 @@
+package operator
+
+import (
+	"math"
+	"slices"
+
+	"github.com/gstorm/gstorm/internal/sql/value"
+)
+
+// The watermarks before the first row and after the last, in microseconds. Delays can be added to them without an overflow.
+const (
+	Beginning = math.MinInt64 / 2
+	End       = math.MaxInt64 / 2
+)
+
+// Change adds a row to a relation, or retracts it. An update is a retraction and an addition.
+type Change struct {
+	Row  value.Row
+	Sign int // 1 or -1
+}
+
+// Operator is a step of a query.
+type Operator interface {
+	// Apply returns how its result changes when one of its inputs does. It may reuse the slice, but not change the rows.
+	Apply(c *Context, input int, changes []Change) []Change
+}
+
+// Emit passes on what compute returns. If that or a later operator fails, their changes of tables are undone, and the error is reported.
+type Emit func(compute func() []Change)
+
+// Timed is an Operator that emits when time passes.
+type Timed interface {
+	Operator
+	// Advance is called when Context.Watermark or Context.Now has grown.
+	Advance(c *Context, emit Emit)
+}
+
+// Opener is an Operator whose result has rows before any input.
+type Opener interface {
+	Operator
+	// Open returns them. It is called once in the life of the state.
+	Open(c *Context) []Change
+}
+
+// Context is what operators know besides their rows. Times are in microseconds.
+type Context struct {
+	// Now is the processing time.
+	Now int64
+	// Watermark is that of the query: no row before it will come, but for late ones.
+	Watermark int64
+	// Mark decides whether rows are late. It is the watermark of the row's partition, or the query's if that is later. While time
+	// advances it is the watermark before.
+	Mark int64
+
+	sequence int64
+	fates    map[Operator]bool // of the current row: whether an operator has used it, or only found it late
+}
+
+// Next returns a number that is higher than all before, for the order of arrival.
+func (c *Context) Next() int64 {
+	c.sequence++
+	return c.sequence
+}
+
+// Clock says by which time an operator goes.
+type Clock struct {
+	// Processing is set for processing time.
+	Processing bool
+	// Delay is how far the times of its input can be behind the watermark, as they are after an interval join.
+	Delay int64
+}
+
+// Reached returns how far time is for the operator.
+func (k Clock) Reached(c *Context) int64 {
+	if k.Processing && c.Watermark < End {
+		return c.Now - k.Delay
+	}
+	return c.Watermark - k.Delay
+}
+
+// Late reports whether a row is late that would be in time up to the watermark until. A row counts as late if an operator has
+// found it so and has not used it otherwise, as in a later window.
+func (k Clock) Late(c *Context, o Operator, until int64) bool {
+	late := !k.Processing && until < c.Mark-k.Delay
+	c.fates[o] = c.fates[o] || !late
+	return late
+}
+
+// Node is an operator with its inputs. A leaf gets the rows of an input of the query.
+type Node struct {
+	Operator Operator
+	Inputs   []*Node
+	Source   int // of a leaf: the number of the query's input; -1: none
+	// About describes the node in a line, for EXPLAIN.
+	About string
+
+	parent *Node
+	place  int // among the parent's inputs
+}
+
+// Flow runs a query. It has one goroutine.
+type Flow struct {
+	context *Context
+	store   *Store
+	root    *Node
+	nodes   []*Node // each after its inputs
+	header  *Table  // whether it was opened, the watermark, the processing time and the last sequence number
+	opened  bool
+}
+
+// NewFlow returns the flow of a tree whose tables are in store. Its expressions may read c.Now.
+func NewFlow(root *Node, store *Store, c *Context) *Flow {
+	*c = Context{Watermark: Beginning, Mark: Beginning, fates: map[Operator]bool{}}
+	f := &Flow{context: c, store: store, root: root, header: store.NewTable()}
+	f.link(root)
+	return f
+}
+
+func (f *Flow) link(n *Node) {
+	for i, input := range n.Inputs {
+		input.parent, input.place = n, i
+		f.link(input)
+	}
+	f.nodes = append(f.nodes, n)
+}
+
+// Changes calls put for each entry of the state that has changed since the last call, or since it was restored. row is nil if it was deleted.
+func (f *Flow) Changes(put func(table int, key string, row value.Row)) {
+	c := f.context
+	if old := f.header.Get(""); f.opened && (old == nil || old[0] != c.Watermark || old[2] != c.sequence) {
+		f.header.set("", value.Row{c.Watermark, c.Now, c.sequence})
+	}
+	f.store.changes(put)
+}
+
+// Restore puts back an entry that Changes has reported, before the first row. It returns false if the query has no such table.
+func (f *Flow) Restore(table int, key string, row value.Row) bool {
+	if table < 0 || table >= len(f.store.tables) {
+		return false
+	}
+	t, c := f.store.tables[table], f.context
+	t.rows.Set(key, row)
+	if f.store.tracked = true; t != f.header {
+		return true
+	}
+	var header [3]int64
+	for i, v := range row[:min(len(row), len(header))] {
+		header[i], f.opened = v.(int64)
+	}
+	c.Watermark, c.Now, c.sequence = header[0], header[1], header[2]
+	return f.opened && len(row) == len(header)
+}
+
+// Watermark returns how far event time is.
+func (f *Flow) Watermark() int64 { return f.context.Watermark }
+
+// Push applies changes of an input. mark is their watermark. It returns the changes of the result, and whether an operator has left
+// out a row because it is late. After an error nothing has changed.
+func (f *Flow) Push(source int, changes []Change, now, mark int64) (result []Change, late bool, err error) {
+	c := f.context
+	c.Now, c.Mark = max(c.Now, now), max(c.Watermark, mark)
+	clear(c.fates)
+	if err := f.store.attempt(func() { result = f.pull(f.root, source, changes) }); err != nil {
+		return nil, false, err
+	}
+	f.opened = true
+	for _, used := range c.fates {
+		late = late || !used
+	}
+	return result, late, nil
+}
+
+// pull returns how the result of a node changes.
+func (f *Flow) pull(n *Node, source int, changes []Change) (result []Change) {
+	if opener, is := n.Operator.(Opener); is && !f.opened {
+		result = opener.Open(f.context)
+	}
+	if len(n.Inputs) == 0 && n.Source == source && len(changes) > 0 {
+		return n.Operator.Apply(f.context, 0, slices.Clone(changes))
+	}
+	for i, input := range n.Inputs {
+		if in := f.pull(input, source, changes); len(in) > 0 && result == nil {
+			result = n.Operator.Apply(f.context, i, in)
+		} else if len(in) > 0 {
+			result = append(result, n.Operator.Apply(f.context, i, in)...)
+		}
+	}
+	return consolidate(result)
+}
+
+// Advance moves the watermark and the processing time. It calls out with the changes of the result, in steps, and lost with the error
+// of each step that can't be computed. After End, the watermark is what it was before, so that a later run can continue.
+func (f *Flow) Advance(watermark, now int64, out func([]Change), lost func(error)) {
+	report := func(result []Change, err error) {
+		if err != nil {
+			lost(err)
+		} else if len(result) > 0 {
+			out(result)
+		}
+	}
+	if !f.opened {
+		result, _, err := f.Push(-1, nil, now, Beginning)
+		f.opened = true
+		report(result, err)
+	}
+	c := f.context
+	c.Now, c.Mark, c.Watermark = max(c.Now, now), c.Watermark, max(c.Watermark, watermark)
+	for _, n := range f.nodes {
+		if timed, is := n.Operator.(Timed); is {
+			timed.Advance(c, func(compute func() []Change) {
+				var result []Change
+				err := f.store.attempt(func() { result = f.climb(n, compute()) })
+				report(result, err)
+			})
+		}
+	}
+	if f.store.commit(); c.Watermark >= End {
+		c.Watermark = c.Mark
+	}
+}
+
+// climb passes changes of a node's result up to the root.
+func (f *Flow) climb(n *Node, changes []Change) []Change {
+	for ; n.parent != nil && len(changes) > 0; n = n.parent {
+		changes = consolidate(n.parent.Operator.Apply(f.context, n.place, changes))
+	}
+	return changes
+}
+
+// consolidate removes pairs of changes that cancel each other, so that later operators see no row that never was in a result.
+func consolidate(changes []Change) []Change {
+	if len(changes) < 2 || !slices.ContainsFunc(changes, func(c Change) bool { return c.Sign != changes[0].Sign }) {
+		return changes
+	}
+	if len(changes) == 2 {
+		if slices.EqualFunc(changes[0].Row, changes[1].Row, same) {
+			return nil
+		}
+		return changes
+	}
+	keys, net := make([]string, len(changes)), make(map[string]int, len(changes))
+	for i, c := range changes {
+		keys[i] = rowKey(c.Row)
+		net[keys[i]] += c.Sign
+	}
+	kept := changes[:0]
+	for i, c := range changes {
+		if net[keys[i]]*c.Sign > 0 {
+			net[keys[i]] -= c.Sign
+			kept = append(kept, c)
+		}
+	}
+	return kept
+}
+
+// same reports whether two values have the same key.
+func same(a, b any) bool {
+	switch a.(type) {
+	case nil, bool, string:
+		return a == b
+	case int64:
+		if _, is := b.(int64); is {
+			return a == b
+		}
+	}
+	return string(value.AppendKey(nil, a)) == string(value.AppendKey(nil, b))
+}
+
+// added returns the change that adds a row.
+func added(row value.Row) []Change { return []Change{{row, 1}} }
+
+// timeAt returns the time in a column. A row without one fails.
+func timeAt(row value.Row, column int) int64 {
+	if row[column] == nil {
+		value.Fail("its time is null")
+	}
+	return int64(value.ToTimestamp(row[column]))
+}

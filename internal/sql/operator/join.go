@@ -1,0 +1,293 @@
+package operator
+
+import (
+	"strings"
+
+	"github.com/gstorm/gstorm/internal/sql/eval"
+	"github.com/gstorm/gstorm/internal/sql/value"
+	"github.com/gstorm/gstorm/internal/value/eventtime"
+)
+
+// Pairing says which rows of two inputs belong together.
+type Pairing struct {
+	// Keys are equal for them, and not null.
+	Keys [2][]eval.Func
+	// Loose is set for keys of which a string may equal a value of another type. Condition then has to decide.
+	Loose []bool
+	// Condition is true for the left row followed by the right one; nil: always.
+	Condition eval.Func
+	// Widths are the numbers of columns.
+	Widths [2]int
+}
+
+// key returns the key of a row; ok is false if it can have no partner.
+func (p *Pairing) key(side int, row value.Row) (_ string, ok bool) {
+	var key []byte
+	for i, f := range p.Keys[side] {
+		v := f(row)
+		if v == nil {
+			return "", false
+		}
+		if text, is := v.(string); is && p.Loose[i] {
+			if number, is := value.ParseNumber(strings.TrimSpace(text)); is {
+				v = number
+			}
+		}
+		key = value.AppendKey(key, v)
+	}
+	return string(key), true
+}
+
+// pair returns a row with one of the other side; nil stands for nulls.
+func (p *Pairing) pair(side int, row, other value.Row) value.Row {
+	both := make(value.Row, p.Widths[0]+p.Widths[1])
+	if side == 1 {
+		row, other = other, row
+	}
+	copy(both, row)
+	copy(both[p.Widths[0]:], other)
+	return both
+}
+
+func (p *Pairing) holds(pair value.Row) bool { return p.Condition == nil || p.Condition(pair) == true }
+
+// Join pairs the rows of two inputs. Without Bounds it keeps all rows, and updates its result at each change of either.
+type Join struct {
+	Pairing
+	// Outer is set for a side whose rows are also emitted while they have no partner, with nulls.
+	Outer [2]bool
+	// Semi has left rows emitted without their partners: while they have one, or with Outer while they have none.
+	Semi bool
+	// Bounds is set if the times of partners are close. It excludes Semi. Rows are then only added, and are kept as long as a partner can come. Those
+	// without one are emitted after that.
+	Bounds *Bounds
+	// Rows has those of each side by key, with how often they are there and how many partners each has.
+	Rows [2]*Table
+	TTL  *TTL
+}
+
+// Bounds says that the right time minus the left time is from Low to High.
+type Bounds struct {
+	Times     [2]int
+	Low, High int64
+	Clock     Clock
+	// Windows is set if the times are ends of windows, so that a row is late when the watermark has reached its own.
+	Windows bool
+	// Ends has the side and key of each row by the last time of a partner.
+	Ends *Table
+}
+
+// reach returns the times that the partners of a row can have.
+func (b *Bounds) reach(side int, at int64) (from, to int64) {
+	if side == 0 {
+		return at + b.Low, at + b.High
+	}
+	return at - b.High, at - b.Low
+}
+
+// The parts of an entry of Join.Rows.
+const (
+	joinCount = iota
+	joinRow
+	joinPartners
+)
+
+// Apply implements Operator.
+func (j *Join) Apply(c *Context, side int, changes []Change) (result []Change) {
+	for _, change := range changes {
+		key, ok := j.key(side, change.Row)
+		if !ok {
+			result = j.alone(result, side, change.Row, false, int64(change.Sign))
+			continue
+		}
+		if j.Bounds != nil {
+			result = j.addBounded(c, result, side, key, change.Row)
+			continue
+		}
+		own := key + rowKey(change.Row)
+		count := int64(change.Sign)
+		if old := j.Rows[side].Get(own); old != nil {
+			count += old[joinCount].(int64)
+		}
+		if count < 0 {
+			continue // it has expired
+		}
+		var partners int64
+		result, partners = j.meet(result, side, change, key, "", afterAll)
+		result = j.alone(result, side, change.Row, partners > 0, int64(change.Sign))
+		if j.TTL.touch(c, key); count == 0 {
+			j.Rows[side].Put(own, nil)
+		} else {
+			j.Rows[side].Put(own, value.Row{count, change.Row, partners})
+		}
+	}
+	return result
+}
+
+func (j *Join) addBounded(c *Context, result []Change, side int, key string, row value.Row) []Change {
+	b := j.Bounds
+	at, early := timeAt(row, b.Times[side]), int64(0)
+	if b.Windows {
+		early = 1
+	}
+	if b.Clock.Late(c, j, at-early) {
+		return result
+	}
+	from, to := b.reach(side, at)
+	result, partners := j.meet(result, side, Change{row, 1}, key, timeKey(from), timeKey(to+1))
+	own := key + timeKey(at) + timeKey(c.Next())
+	j.Rows[side].Put(own, value.Row{int64(1), row, partners})
+	b.Ends.Put(timeKey(max(to, at)-early)+string(byte('0'+side))+own, value.Row{})
+	return result
+}
+
+// meet appends the pairs of a change with the other side's rows whose keys go on with from, up to but without to. It returns their number.
+func (j *Join) meet(result []Change, side int, change Change, key, from, to string) (_ []Change, partners int64) {
+	others := j.Rows[1-side]
+	var changed []entry
+	others.Scan(key, from, func(at string, e value.Row) bool {
+		if at[len(key):] >= to {
+			return false
+		}
+		row, count, before := e[joinRow].([]any), e[joinCount].(int64), e[joinPartners].(int64)
+		pair := j.pair(side, change.Row, row)
+		if !j.holds(pair) {
+			return true
+		}
+		if partners += count; !j.Semi {
+			result = appendTimes(result, pair, count*int64(change.Sign))
+		}
+		if !j.Outer[1-side] && (!j.Semi || side == 0) {
+			return true // nothing depends on the number of its partners
+		}
+		after := before + int64(change.Sign)
+		changed = append(changed, entry{others, at, value.Row{count, row, after}})
+		if (before > 0) != (after > 0) && j.Bounds == nil {
+			result = j.alone(j.alone(result, 1-side, row, before > 0, -count), 1-side, row, after > 0, count)
+		}
+		return true
+	})
+	for _, e := range changed {
+		others.Put(e.key, e.row)
+	}
+	return result, partners
+}
+
+// alone appends what the result has of a row besides its pairs, n times.
+func (j *Join) alone(result []Change, side int, row value.Row, partnered bool, n int64) []Change {
+	switch {
+	case j.Semi && side == 0 && partnered != j.Outer[0]:
+		return appendTimes(result, row, n)
+	case !j.Semi && j.Outer[side] && !partnered:
+		return appendTimes(result, j.pair(side, row, nil), n)
+	}
+	return result
+}
+
+// appendTimes adds a row n times, or retracts it if n is negative.
+func appendTimes(changes []Change, row value.Row, n int64) []Change {
+	for range max(n, -n) {
+		changes = append(changes, Change{row, int(n / max(n, -n))})
+	}
+	return changes
+}
+
+// Advance implements Timed.
+func (j *Join) Advance(c *Context, emit Emit) {
+	if j.Bounds == nil {
+		j.TTL.expire(c, j.Rows[:]...)
+		return
+	}
+	j.Bounds.Ends.Due(j.Bounds.Clock.Reached(c)-1, func(_ int64, rest string, _ value.Row) {
+		side, key := int(rest[0]-'0'), rest[1:]
+		e := j.Rows[side].Get(key)
+		if j.Rows[side].Put(key, nil); j.Outer[side] && e[joinPartners] == int64(0) {
+			emit(func() []Change { return j.alone(nil, side, e[joinRow].([]any), false, 1) })
+		}
+	})
+}
+
+// Lookup is FOR SYSTEM_TIME AS OF. It joins each left row once, with the right rows of its time. Left rows are only added.
+type Lookup struct {
+	Pairing
+	Outer bool
+	// Versioned is set if each right row holds from the time in its column Times[1] until the next row of its key. Left rows then wait
+	// for the watermark to pass their column Times[0]. Otherwise they get the right rows of the moment.
+	Versioned bool
+	Times     [2]int
+	Clock     Clock
+	// Static has left rows wait until the right input has been read to its end.
+	Static bool
+	// Rows has the right rows by key, and Waiting the left ones by time.
+	Rows, Waiting *Table
+	// Replaced has the keys of Rows by the times of their versions, when the one before is obsolete.
+	Replaced *Table
+}
+
+// loaded is the watermark from which static inputs are complete.
+const loaded = (eventtime.Beginning + 1) * value.Millisecond
+
+// Apply implements Operator.
+func (l *Lookup) Apply(c *Context, side int, changes []Change) (result []Change) {
+	for _, change := range changes {
+		switch row := change.Row; {
+		case side == 1:
+			l.keep(change)
+		case l.Versioned:
+			if at := timeAt(row, l.Times[0]); !l.Clock.Late(c, l, at) {
+				l.Waiting.Put(timeKey(at)+timeKey(c.Next()), row)
+			}
+		case l.Static && c.Watermark < loaded:
+			l.Waiting.Put(timeKey(loaded-1)+timeKey(c.Next()), row)
+		default:
+			result = append(result, l.join(row)...)
+		}
+	}
+	return result
+}
+
+func (l *Lookup) keep(change Change) {
+	switch key, ok := l.key(1, change.Row); {
+	case !ok:
+	case !l.Versioned:
+		l.Rows.Count(key+rowKey(change.Row), change.Row, change.Sign)
+	case change.Sign > 0: // the retraction of a version says nothing about the past
+		at := timeKey(timeAt(change.Row, l.Times[1]))
+		l.Rows.Put(key+at, value.Row{int64(1), change.Row})
+		l.Replaced.Put(at+key, value.Row{})
+	}
+}
+
+func (l *Lookup) join(row value.Row) (result []Change) {
+	try := func(_ string, counted value.Row) bool {
+		if pair := l.pair(0, row, counted[1].([]any)); l.holds(pair) {
+			result = appendTimes(result, pair, counted[0].(int64))
+		}
+		return true
+	}
+	if key, ok := l.key(0, row); ok && !l.Versioned {
+		l.Rows.Scan(key, "", try)
+	} else if ok {
+		if _, version := l.Rows.Last(key, timeKey(timeAt(row, l.Times[0]))); version != nil {
+			try("", version)
+		}
+	}
+	if result == nil && l.Outer {
+		return added(l.pair(0, row, nil))
+	}
+	return result
+}
+
+// Advance implements Timed.
+func (l *Lookup) Advance(c *Context, emit Emit) {
+	reached := l.Clock.Reached(c)
+	l.Waiting.Due(reached-1, func(_ int64, _ string, row value.Row) { emit(func() []Change { return l.join(row) }) })
+	if c.Watermark >= End {
+		return // a later run may need the versions
+	}
+	l.Replaced.Due(reached, func(at int64, key string, _ value.Row) {
+		if before, version := l.Rows.Last(key, timeKey(at-1)); version != nil {
+			l.Rows.Put(before, nil)
+		}
+	})
+}

@@ -1,0 +1,174 @@
+package operator
+
+import (
+	"slices"
+
+	"github.com/gstorm/gstorm/internal/sql/eval"
+	"github.com/gstorm/gstorm/internal/sql/value"
+)
+
+// Pass changes nothing. With several inputs it is UNION ALL.
+type Pass struct{}
+
+// Apply implements Operator.
+func (Pass) Apply(_ *Context, _ int, changes []Change) []Change { return changes }
+
+// Values is a relation of constant rows.
+type Values struct {
+	Pass
+	Rows [][]eval.Func
+}
+
+// Open implements Opener.
+func (v *Values) Open(*Context) (changes []Change) {
+	for _, row := range v.Rows {
+		changes = append(changes, Change{eval.All(row, nil), 1})
+	}
+	return changes
+}
+
+// Project computes a row from each row. A nil column is null, because nothing reads it.
+type Project struct{ Columns []eval.Func }
+
+// Apply implements Operator.
+func (p *Project) Apply(_ *Context, _ int, changes []Change) []Change {
+	for i := range changes {
+		row := make(value.Row, len(p.Columns))
+		for k, column := range p.Columns {
+			if column != nil {
+				row[k] = column(changes[i].Row)
+			}
+		}
+		changes[i].Row = row
+	}
+	return changes
+}
+
+// Map replaces each row.
+type Map struct{ Row func(value.Row) value.Row }
+
+// Apply implements Operator.
+func (m *Map) Apply(_ *Context, _ int, changes []Change) []Change {
+	for i := range changes {
+		changes[i].Row = m.Row(changes[i].Row)
+	}
+	return changes
+}
+
+// Filter keeps the rows for which a condition is true.
+type Filter struct{ Condition eval.Func }
+
+// Apply implements Operator.
+func (f *Filter) Apply(_ *Context, _ int, changes []Change) []Change {
+	return slices.DeleteFunc(changes, func(c Change) bool { return f.Condition(c.Row) != true })
+}
+
+// Expand makes any number of rows of each, by appending values.
+type Expand struct {
+	// More returns the values to append for each new row.
+	More func(value.Row) []value.Row
+}
+
+// Apply implements Operator.
+func (e *Expand) Apply(_ *Context, _ int, changes []Change) (result []Change) {
+	for _, c := range changes {
+		for _, more := range e.More(c.Row) {
+			result = append(result, Change{slices.Concat(c.Row, more), c.Sign})
+		}
+	}
+	return result
+}
+
+// Upserts makes a changelog of rows that each replace the one with the same key. A retraction needs only the key, and the sign 0
+// retracts all rows.
+type Upserts struct {
+	Key  []int
+	Rows *Table
+}
+
+// Apply implements Operator.
+func (u *Upserts) Apply(_ *Context, _ int, changes []Change) (result []Change) {
+	for _, c := range changes {
+		if c.Sign == 0 {
+			u.Rows.Scan("", "", func(_ string, old value.Row) bool { result = append(result, Change{old, -1}); return true })
+			u.Rows.Clear("")
+			continue
+		}
+		key := keyOf(c.Row, u.Key)
+		if old := u.Rows.Get(key); old != nil {
+			result = append(result, Change{old, -1})
+		}
+		if c.Sign < 0 {
+			u.Rows.Put(key, nil)
+			continue
+		}
+		u.Rows.Put(key, c.Row)
+		result = append(result, c)
+	}
+	return result
+}
+
+// Latest keeps one row for each key of a changelog that may have several: the one that was added last.
+type Latest struct {
+	Key []int
+	// Rows has them by key and arrival, and Arrivals has their keys in Rows by row and arrival.
+	Rows, Arrivals *Table
+}
+
+// Apply implements Operator.
+func (l *Latest) Apply(c *Context, _ int, changes []Change) (result []Change) {
+	for _, change := range changes {
+		key, whole := keyOf(change.Row, l.Key), rowKey(change.Row)
+		if _, before := l.Rows.Last(key, afterAll); before != nil {
+			result = append(result, Change{before, -1})
+		}
+		if change.Sign > 0 {
+			arrival := timeKey(c.Next())
+			l.Rows.Put(key+arrival, change.Row)
+			l.Arrivals.Put(whole+arrival, value.Row{})
+		} else if found, row := l.Arrivals.First(whole); row != nil {
+			l.Arrivals.Put(found, nil)
+			l.Rows.Put(key+found[len(whole):], nil)
+		}
+		if _, after := l.Rows.Last(key, afterAll); after != nil {
+			result = append(result, Change{after, 1})
+		}
+	}
+	return result
+}
+
+// TTL forgets the state of keys that have not changed for some processing time. A nil TTL keeps everything.
+type TTL struct {
+	Micros int64
+	// Ends has the end of each key, and Due the keys by their ends.
+	Ends, Due *Table
+}
+
+func (t *TTL) touch(c *Context, key string) {
+	if t == nil {
+		return
+	}
+	end := value.Floor(c.Now+t.Micros, value.Second) + value.Second // so that a hot key is moved once a second
+	old := t.Ends.Get(key)
+	if old != nil && old[0] == end {
+		return
+	}
+	if old != nil {
+		t.Due.Put(timeKey(old[0].(int64))+key, nil)
+	}
+	t.Ends.Put(key, value.Row{end})
+	t.Due.Put(timeKey(end)+key, value.Row{})
+}
+
+// expire clears the keys that are due from tables.
+func (t *TTL) expire(c *Context, tables ...*Table) {
+	if t == nil {
+		return
+	}
+	t.Due.Due(c.Now, func(_ int64, key string, _ value.Row) {
+		t.Ends.Put(key, nil)
+		for _, table := range tables {
+			table.Clear(key)
+		}
+	})
+}

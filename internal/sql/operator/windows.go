@@ -1,0 +1,82 @@
+package operator
+
+import (
+	"slices"
+
+	"github.com/gstorm/gstorm/internal/sql/value"
+)
+
+// windowOf returns the values that windows append to a row: window_start, window_end and window_time.
+func windowOf(start, end int64) value.Row {
+	return value.Row{value.At(start), value.At(end), value.At(end - value.Millisecond)}
+}
+
+// Hop returns the operator that puts each row into its windows of a size, of which one begins every slide.
+func Hop(column int, size, slide, offset int64) *Expand {
+	return &Expand{More: func(row value.Row) (windows []value.Row) {
+		at := timeAt(row, column)
+		for start := value.Floor(at-size-offset, slide) + slide + offset; start <= at; start += slide {
+			windows = append(windows, windowOf(start, start+size))
+		}
+		return windows
+	}}
+}
+
+// Cumulate is Hop for windows that begin together and grow by a step, up to a size.
+func Cumulate(column int, size, step, offset int64) *Expand {
+	return &Expand{More: func(row value.Row) (windows []value.Row) {
+		at := timeAt(row, column)
+		start := value.Floor(at-offset, size) + offset
+		for end := start + value.Floor(at-start, step) + step; end <= start+size; end += step {
+			windows = append(windows, windowOf(start, end))
+		}
+		return windows
+	}}
+}
+
+// Sessions appends to each row its session, which ends when its partition has had no row for Gap. Rows wait for that end.
+type Sessions struct {
+	Partition []int
+	Time      int
+	Gap       int64
+	Clock     Clock
+	// Rows has them by partition, time and arrival. Open has the end of each session by partition and start, and Ends the reverse.
+	Rows, Open, Ends *Table
+}
+
+// Apply implements Operator.
+func (s *Sessions) Apply(c *Context, _ int, changes []Change) []Change {
+	for _, change := range changes {
+		partition, at := keyOf(change.Row, s.Partition), timeAt(change.Row, s.Time)
+		start, end := at, at+s.Gap
+		for {
+			key, session := s.Open.Last(partition, timeKey(end-1))
+			// A session that has ended by the row's own watermark is over, although the query's watermark may not have come.
+			if session == nil || session[0].(int64) <= start || !s.Clock.Processing && session[0].(int64) <= c.Mark-s.Clock.Delay {
+				break
+			}
+			s.Open.Put(key, nil)
+			s.Ends.Put(timeKey(session[0].(int64))+key, nil)
+			start, end = min(start, value.IntAt(key[len(partition):])), max(end, session[0].(int64))
+		}
+		if s.Clock.Late(c, s, end-1) {
+			continue
+		}
+		s.Open.Put(partition+timeKey(start), value.Row{end})
+		s.Ends.Put(timeKey(end)+partition+timeKey(start), value.Row{})
+		s.Rows.Put(partition+timeKey(at)+timeKey(c.Next()), change.Row)
+	}
+	return nil
+}
+
+// Advance implements Timed.
+func (s *Sessions) Advance(c *Context, emit Emit) {
+	s.Ends.Due(s.Clock.Reached(c), func(end int64, session string, _ value.Row) {
+		s.Open.Put(session, nil)
+		partition, start := session[:len(session)-8], value.IntAt(session[len(session)-8:])
+		for key, row := s.Rows.First(partition); row != nil && timeAt(row, s.Time) <= end-s.Gap; key, row = s.Rows.First(partition) {
+			s.Rows.Put(key, nil)
+			emit(func() []Change { return added(slices.Concat(row, windowOf(start, end))) })
+		}
+	})
+}

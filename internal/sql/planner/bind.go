@@ -1,0 +1,214 @@
+package planner
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/gstorm/gstorm/internal/sql/eval"
+	"github.com/gstorm/gstorm/internal/sql/syntax"
+	"github.com/gstorm/gstorm/internal/sql/value"
+)
+
+// scope has the names that an expression can use.
+type scope struct {
+	bindings []binding
+	outer    *scope                    // has those that bindings lacks: of an enclosing query, or the aliases of SELECT
+	windows  map[string]*syntax.Window // of the clause WINDOW
+	group    []*column                 // start, end and time of a window in GROUP BY; nil: there is none
+}
+
+// find returns the term of a name, or nil. An exact spelling comes before one in another case.
+func (s *scope) find(table string, name syntax.Name) *term {
+	for _, equal := range []func(a, b string) bool{func(a, b string) bool { return a == b }, strings.EqualFold} {
+		var found *binding
+		for i := range s.bindings {
+			b := &s.bindings[i]
+			if !equal(b.name, name.Text) || table == "" && b.hidden || table != "" && !strings.EqualFold(b.table, table) {
+				continue
+			}
+			if found != nil && found.term.key != b.term.key {
+				if found.table == b.table {
+					syntax.Fail(name.At, "several columns have the name %s: rename one with AS", name.Text)
+				}
+				syntax.Fail(name.At, "%s is ambiguous: write %s.%[1]s or %[3]s.%[1]s", name.Text, found.table, b.table)
+			}
+			found = b
+		}
+		if found != nil {
+			at := *found.term
+			at.at = name.At
+			return &at
+		}
+	}
+	return nil
+}
+
+// resolve returns the term of a column, with its table before it and its fields after it.
+func (p *planner) resolve(s *scope, names []syntax.Name) *term {
+	for in := s; in != nil; in = in.outer {
+		t, rest := (*term)(nil), names[1:]
+		if len(names) > 1 {
+			t, rest = in.find(names[0].Text, names[1]), names[2:]
+		}
+		if t == nil {
+			t, rest = in.find("", names[0]), names[1:]
+		}
+		if t == nil {
+			continue
+		}
+		for _, field := range rest {
+			t = p.apply(field.At, ".", t, p.literal(field.At, field.Text))
+		}
+		return t
+	}
+	var columns, tables, ofTable []string
+	for _, b := range s.bindings {
+		if columns = append(columns, b.name); b.table != "" && !slices.Contains(tables, b.table) {
+			tables = append(tables, b.table)
+		}
+		if strings.EqualFold(b.table, names[0].Text) {
+			ofTable = append(ofTable, b.name)
+		}
+	}
+	switch name := names[0]; {
+	case len(names) == 1:
+		syntax.Fail(name.At, "there is no column %s%s", name.Text, syntax.Meant(name.Text, columns))
+	case ofTable != nil:
+		syntax.Fail(names[1].At, "%s has no column %s%s", name.Text, names[1].Text, syntax.Meant(names[1].Text, ofTable))
+	}
+	syntax.Fail(names[0].At, "there is no table or column %s here%s", names[0].Text, syntax.Meant(names[0].Text, tables))
+	return nil
+}
+
+// condition binds an expression that is true or false, and returns the operands of its ANDs. It returns none for nil.
+func (p *planner) condition(e *syntax.Expr, s *scope, clause string) []*term {
+	if e == nil {
+		return nil
+	}
+	terms := p.bind(e, s).conjuncts()
+	for i, t := range terms {
+		terms[i] = p.converted(t, 'b', clause)
+	}
+	return terms
+}
+
+func (p *planner) bindAll(list []*syntax.Expr, s *scope) []*term {
+	terms := make([]*term, len(list))
+	for i, e := range list {
+		terms[i] = p.bind(e, s)
+	}
+	return terms
+}
+
+func (p *planner) bind(e *syntax.Expr, s *scope) *term {
+	switch e.Kind {
+	case syntax.Literal:
+		return p.literal(e.At, e.Value)
+	case syntax.Path:
+		return p.resolve(s, e.Names)
+	case syntax.Star:
+		syntax.Fail(e.At, "* is only allowed in SELECT and in COUNT(*)")
+	case syntax.Subquery:
+		return p.bindScalar(e)
+	}
+	function := p.catalog.Functions[strings.ToLower(e.Op)]
+	_, isAggregate := aggregates[e.Op]
+	switch {
+	case function == nil && (isAggregate || e.Over != nil):
+		return p.bindAggregate(e, s)
+	case e.Distinct || e.Filter != nil || e.Order != nil || e.Over != nil:
+		syntax.Fail(e.At, "%s is no aggregate%s", e.Op, syntax.Meant(e.Op, aggregateNames()))
+	case e.Type != nil:
+		return p.cast(e.At, p.bind(e.Args[0], s), *e.Type, e.Op == "TRY_CAST")
+	case (e.Op == "IN" || e.Op == "EXISTS") && e.Args[len(e.Args)-1].Kind == syntax.Subquery:
+		return p.bindSemi(e, s)
+	case function != nil:
+		t := p.newTerm(e.At, function.Name.Text, p.bindAll(e.Args, s), nil)
+		p.Used[function], t.function, t.shape.Type = true, function, function.Returns
+		return t
+	}
+	return p.bindCall(e, s)
+}
+
+var scalarNames = eval.Names()
+
+func (p *planner) bindCall(e *syntax.Expr, s *scope) *term {
+	kind, part, _ := strings.Cut(e.Op, "_")
+	_, exists := slices.BinarySearch(scalarNames, e.Op)
+	switch {
+	case exists:
+		return p.apply(e.At, e.Op, p.bindAll(e.Args, s)...)
+	case e.Op == "CURRENT_DATE":
+		return p.cast(e.At, p.now(e.At, "NOW"), value.DateKind.Type(), false)
+	case slices.Contains([]string{"PROCTIME", "NOW", "CURRENT_TIMESTAMP", "LOCALTIMESTAMP", "CURRENT_ROW_TIMESTAMP"}, e.Op):
+		return p.now(e.At, e.Op)
+	case isGroupWindow(kind) && slices.Contains([]string{"START", "END", "ROWTIME", "PROCTIME"}, part):
+		if s.group == nil {
+			syntax.Fail(e.At, "%s needs GROUP BY %s(...)", e.Op, kind)
+		}
+		return p.reference(e.At, s.group[min(slices.Index([]string{"START", "END", "ROWTIME", "PROCTIME"}, part), 2)])
+	case isGroupWindow(e.Op):
+		syntax.Fail(e.At, "%s is only allowed in FROM and GROUP BY", e.Op)
+	case slices.Contains(windowFunctions, e.Op):
+		syntax.Fail(e.At, "%s needs OVER (PARTITION BY ... ORDER BY ...)", e.Op)
+	}
+	hint := syntax.Meant(e.Op, slices.Concat(scalarNames, aggregateNames()))
+	if hint == "" {
+		hint = ": CREATE FUNCTION adds one of your own"
+	}
+	syntax.Fail(e.At, "the function %s is not supported%s", e.Op, hint)
+	return nil
+}
+
+// now returns the processing time, in milliseconds as the clock of windows has it.
+func (p *planner) now(at int, op string) *term {
+	c := p.Context
+	t := p.newTerm(at, op, nil, func([]eval.Expr) eval.Expr {
+		return eval.Expr{Type: value.TimestampKind.Type(), Eval: func(value.Row) any { return value.Timestamp(c.Now) }}
+	})
+	t.volatile = true
+	return t
+}
+
+// subquery is what IN or EXISTS looks into.
+type subquery struct {
+	rows *relation
+	used bool
+}
+
+func (p *planner) bindScalar(e *syntax.Expr) *term {
+	r := p.query(e.Query, nil)
+	if len(r.scope) != 1 || r.key == nil || len(r.key) > 0 {
+		syntax.Fail(e.At, "a subquery as a value needs one column, and an aggregate without GROUP BY or LIMIT 1; others are not supported: write a join")
+	}
+	t := p.newTerm(e.At, "SELECT "+strconv.Itoa(p.next(e.At)), nil, nil)
+	t.scalar, t.shape.Type, t.text = r, r.scope[0].term.shape.Type, "("+r.scope[0].name+")"
+	return t
+}
+
+// bindSemi binds IN or EXISTS. The arguments of the term are the conditions for a row of the subquery; the first of IN is its comparison.
+// A subquery that only filters can name the columns of the query around it.
+func (p *planner) bindSemi(e *syntax.Expr, s *scope) *term {
+	q := e.Args[len(e.Args)-1].Query
+	var r *relation
+	var conditions []*term
+	var items []binding
+	if sel := q.Select; sel != nil && q.With == nil && q.Limit == nil && !aggregated(sel) && sel.Qualify == nil && !hasOver(sel) {
+		r = p.from(sel.From, nil, q.At)
+		inner := &scope{bindings: r.scope, outer: s}
+		conditions, items = p.condition(sel.Where, inner, "WHERE"), p.items(sel, inner)
+	} else {
+		r = p.query(q, nil)
+		items = r.scope
+	}
+	if e.Op == "IN" {
+		if len(items) != 1 {
+			syntax.Fail(q.At, "the subquery of IN has %d columns instead of one", len(items))
+		}
+		conditions = append([]*term{p.apply(e.At, "=", p.bind(e.Args[0], s), items[0].term)}, conditions...)
+	}
+	t := p.newTerm(e.At, e.Op, conditions, nil)
+	t.key, t.semi, t.shape.Type = p.intern(e.At, "semi "+strconv.Itoa(p.next(e.At))), &subquery{rows: r}, value.Boolean.Type()
+	return t
+}

@@ -1,0 +1,202 @@
+package planner
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/gstorm/gstorm/internal/sql/operator"
+	"github.com/gstorm/gstorm/internal/sql/syntax"
+	"github.com/gstorm/gstorm/internal/sql/value"
+)
+
+// source is a FROM clause whose tables are planned, but not its joins: conditions of WHERE may still move into them.
+type source struct {
+	*syntax.From
+	scope   []binding
+	columns []*column
+
+	table       *relation // nil in a join
+	left, right *source
+	on          []*term
+	unnest      *term // of the right side of a join, which has neither table nor sides
+}
+
+// from plans FROM and WHERE. A nil f is one row without columns.
+func (p *planner) from(f *syntax.From, where *syntax.Expr, at int) *relation {
+	s := p.source(f, where, at)
+	r := *p.assemble(s, p.condition(where, &scope{bindings: s.scope}, "WHERE"))
+	r.scope = s.scope
+	return &r
+}
+
+func (p *planner) source(f *syntax.From, where *syntax.Expr, at int) *source {
+	if f == nil {
+		return &source{From: &syntax.From{At: at}, table: p.values(at, [][]*syntax.Expr{{}})}
+	}
+	if f.Join == nil {
+		r := p.table(f, limitsIn(where, f))
+		return &source{From: f, scope: r.scope, columns: r.layout, table: r}
+	}
+	s := &source{From: f, left: p.source(f.Join.Left, where, at)}
+	if s.left.AsOf != nil {
+		syntax.Fail(s.left.At, "FOR SYSTEM_TIME AS OF belongs to the right side of a join")
+	}
+	if right := f.Join.Right; right.Unnest != nil {
+		s.right = p.unnested(right, s.left.scope)
+	} else {
+		s.right = p.source(right, where, at)
+	}
+	s.scope, s.columns = slices.Concat(s.left.scope, s.right.scope), slices.Concat(s.left.columns, s.right.columns)
+	s.on = p.condition(f.Join.On, &scope{bindings: s.scope}, "ON")
+	var merged []binding
+	for _, name := range f.Join.Using {
+		a, b := p.resolve(&scope{bindings: s.left.scope}, []syntax.Name{name}), p.resolve(&scope{bindings: s.right.scope}, []syntax.Name{name})
+		s.on = append(s.on, p.apply(name.At, "=", a, b))
+		for i := range s.scope {
+			s.scope[i].hidden = s.scope[i].hidden || strings.EqualFold(s.scope[i].name, name.Text)
+		}
+		switch f.Join.Kind {
+		case "RIGHT":
+			a = b
+		case "FULL":
+			a = p.apply(name.At, "COALESCE", a, b)
+		}
+		merged = append(merged, binding{name: name.Text, term: a})
+	}
+	s.scope = append(merged, s.scope...)
+	return s
+}
+
+// limitsIn returns the limits that a WHERE puts on the columns of a table.
+func limitsIn(where *syntax.Expr, f *syntax.From) limits {
+	kept := limits{}
+	if where == nil || len(where.Args) != 2 {
+		return kept
+	}
+	if where.Op == "AND" {
+		kept = limitsIn(where.Args[0], f)
+		maps.Copy(kept, limitsIn(where.Args[1], f))
+		return kept
+	}
+	name, bound, op := where.Args[0], where.Args[1], where.Op
+	if name.Kind == syntax.Literal {
+		name, bound, op = bound, name, mirrored[op]
+	}
+	n, isNumber := bound.Value.(int64)
+	if op == "<" {
+		n, op = max(n, 1)-1, "<="
+	}
+	ours := len(name.Names) == 1 || len(name.Names) == 2 && (strings.EqualFold(name.Names[0].Text, f.Alias) || f.Alias == "" && strings.EqualFold(name.Names[0].Text, TableName(f)))
+	if isNumber && ours && (op == "<=" || op == "=") {
+		kept[strings.ToLower(name.Names[len(name.Names)-1].Text)] = n
+	}
+	return kept
+}
+
+// assemble plans the joins of a source. Each condition applies as early as it can.
+func (p *planner) assemble(s *source, where []*term) *relation {
+	if s.table != nil {
+		return p.filter(s.table, where)
+	}
+	kind := s.Join.Kind
+	where, above := divide(where, func(t *term) bool { return !t.has(external) && !t.has(func(t *term) bool { return t.volatile }) })
+	outer := [2]bool{kind == "LEFT" || kind == "FULL", kind == "RIGHT" || kind == "FULL"}
+	on := s.on
+	var pushed [2][]*term
+	for side, of := range []*source{s.left, s.right} {
+		if side == 1 && (of.AsOf != nil || of.unnest != nil) { // a filter would bring back older versions
+			break
+		}
+		only := func(t *term) bool { return t.within(of.columns) }
+		var moved []*term
+		if !outer[1-side] { // it is never filled up with nulls
+			pushed[side], where = divide(where, only)
+		}
+		if !outer[side] {
+			moved, on = divide(on, only)
+		}
+		pushed[side] = append(pushed[side], moved...)
+	}
+	if kind == "INNER" {
+		on, where = slices.Concat(on, where), nil
+	}
+	left := p.assemble(s.left, pushed[0])
+	var r *relation
+	switch {
+	case s.right.unnest != nil:
+		r = p.unnest(left, s, on)
+	case s.right.AsOf != nil:
+		r = p.lookup(left, p.assemble(s.right, nil), s, on)
+	default:
+		r = p.join(left, p.assemble(s.right, pushed[1]), s.At, on, outer, false)
+	}
+	return p.filter(r, slices.Concat(where, above))
+}
+
+// unnested binds UNNEST. Its columns are the element, or the fields of a ROW, or key and value of a MAP; then the ordinality.
+func (p *planner) unnested(f *syntax.From, left []binding) *source {
+	s := &source{From: f, unnest: p.bind(f.Unnest, &scope{bindings: left})}
+	fields := []value.Field{{Name: "unnest", Type: s.unnest.shape.Type.Inner()}}
+	switch inner := fields[0].Type; {
+	case s.unnest.shape.Type.Kind == value.Map:
+		fields = []value.Field{{Name: "key", Type: value.Text.Type()}, {Name: "value", Type: inner}}
+	case inner.Kind == value.Struct:
+		fields = slices.Clone(inner.Fields)
+	default:
+		if s.unnest = p.converted(s.unnest, 'a', "UNNEST"); f.Alias != "" {
+			fields[0].Name = f.Alias
+		}
+	}
+	if f.Ordinality {
+		fields = append(fields, value.Field{Name: "ordinality", Type: value.Integer.Type()})
+	}
+	for _, field := range fields {
+		c := p.newColumn(f.At, field.Name, field.Type, nil)
+		s.columns, s.scope = append(s.columns, c), append(s.scope, binding{name: field.Name, term: p.reference(f.At, c)})
+	}
+	s.scope = rename(&relation{scope: s.scope}, f.Alias, f.Columns).scope
+	return s
+}
+
+func (p *planner) unnest(left *relation, s *source, on []*term) *relation {
+	outer, of := s.Join.Kind == "LEFT", s.right
+	if s.Join.Kind != "INNER" && (!outer || len(on) > 1 || len(on) == 1 && on[0].text != "true") {
+		syntax.Fail(s.At, "UNNEST is joined by a comma, CROSS JOIN, or LEFT JOIN ... ON TRUE; other joins are not supported")
+	}
+	left, terms := p.prepare(left, []*term{of.unnest})
+	collection, fields, width := p.evaluate(terms[0], left), of.unnest.shape.Type.Inner().Fields, len(of.columns)
+	r := left.then(&operator.Expand{More: func(row value.Row) []value.Row {
+		rows := elements(collection(row), fields)
+		for i := range rows {
+			rows[i] = append(rows[i], int64(i+1))[:width]
+		}
+		if rows == nil && outer {
+			return []value.Row{make(value.Row, width)}
+		}
+		return rows
+	}}, "Unnest %s", of.unnest.text)
+	r.layout, r.key, r.version = append(r.layout, of.columns...), nil, nil
+	return p.filter(r, on)
+}
+
+// elements returns the rows of an array or map. fields are those of an array's elements, if these are ROWs.
+func elements(collection any, fields []value.Field) (rows []value.Row) {
+	members, _ := collection.(map[string]any)
+	for _, name := range slices.Sorted(maps.Keys(members)) {
+		rows = append(rows, value.Row{name, members[name]})
+	}
+	list, _ := collection.([]any)
+	for _, element := range list {
+		row := value.Row{element}
+		if fields != nil {
+			record, _ := element.(map[string]any)
+			row = nil
+			for _, f := range fields {
+				row = append(row, record[f.Name])
+			}
+		}
+		rows = append(rows, row)
+	}
+	return rows
+}

@@ -1,0 +1,260 @@
+package planner
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/gstorm/gstorm/internal/sql/eval"
+	"github.com/gstorm/gstorm/internal/sql/operator"
+	"github.com/gstorm/gstorm/internal/sql/syntax"
+	"github.com/gstorm/gstorm/internal/sql/value"
+)
+
+// aggregate is the call of an aggregate or window function. The args of its term are its arguments, FILTER if it has one, its ORDER BY,
+// and the PARTITION BY and ORDER BY of OVER.
+type aggregate struct {
+	*syntax.Expr
+	function  operator.Function // nil for LAG and ranks
+	arguments int
+	over      *syntax.Window
+}
+
+// parts divides the args of an aggregate's term.
+func (t *term) parts() (arguments, filter, order, partition, overOrder []*term) {
+	a, rest := t.aggregate, t.args
+	take := func(n int) (taken []*term) { taken, rest = rest[:n:n], rest[n:]; return taken }
+	if arguments = take(a.arguments); a.Filter != nil {
+		filter = take(1)
+	}
+	if order = take(len(a.Order)); a.over != nil {
+		partition = take(len(a.over.Partition))
+	}
+	return arguments, filter, order, partition, rest
+}
+
+// aggregateFunction is the signature of an aggregate, as eval.Arguments takes it, and what makes it for the checked arguments.
+type aggregateFunction struct {
+	signature string
+	make      func(args []eval.Expr) (operator.Function, value.Type)
+}
+
+var aggregates = map[string]aggregateFunction{
+	"COUNT": {"x", fixed(operator.Sums{Result: func(n int64, _ []any) any { return n }, Empty: int64(0)}, value.Integer)},
+	"SUM": {"n", func(args []eval.Expr) (operator.Function, value.Type) {
+		to := args[0].Type.Loose()
+		return operator.Sums{Powers: 1, Result: func(_ int64, sums []any) any { return value.Cast(sums[0], &to) }}, to
+	}},
+	"AVG": {"n", func(args []eval.Expr) (operator.Function, value.Type) {
+		if args[0].Type.Kind == value.Double {
+			return operator.Sums{Powers: 1, Result: func(n int64, sums []any) any { return value.ToFloat(sums[0]) / float64(n) }}, value.Double.Type()
+		}
+		return operator.Sums{Powers: 1, Result: func(n int64, sums []any) any { return value.Compute('/', value.ToDecimal(sums[0]), n) }}, value.Exact.Type()
+	}},
+	"VAR_POP": {"n", fixed(operator.Variance(false, false), value.Double)}, "STDDEV_POP": {"n", fixed(operator.Variance(false, true), value.Double)},
+	"VAR_SAMP": {"n", fixed(operator.Variance(true, false), value.Double)}, "STDDEV_SAMP": {"n", fixed(operator.Variance(true, true), value.Double)},
+	"VARIANCE": {"n", fixed(operator.Variance(true, false), value.Double)}, "STDDEV": {"n", fixed(operator.Variance(true, true), value.Double)},
+	"MIN": {"x", pick(operator.Pick{})}, "MAX": {"x", pick(operator.Pick{Last: true})},
+	"BOOL_AND": {"b", pick(operator.Pick{})}, "BOOL_OR": {"b", pick(operator.Pick{Last: true})},
+	"FIRST_VALUE": {"x", pick(operator.Pick{Positional: true})}, "LAST_VALUE": {"x", pick(operator.Pick{Positional: true, Last: true})},
+	"LISTAGG": {"x|s", joined}, "STRING_AGG": {"x|s", joined},
+	"ARRAY_AGG": {"x", func(args []eval.Expr) (operator.Function, value.Type) {
+		return operator.List{Result: func(values []any) any { return values }}, value.ArrayOf(args[0].Type)
+	}},
+}
+
+func aggregateNames() []string { return slices.Sorted(maps.Keys(aggregates)) }
+
+func fixed(f operator.Function, result value.Kind) func([]eval.Expr) (operator.Function, value.Type) {
+	return func([]eval.Expr) (operator.Function, value.Type) { return f, result.Type() }
+}
+
+func pick(f operator.Pick) func([]eval.Expr) (operator.Function, value.Type) {
+	return func(args []eval.Expr) (operator.Function, value.Type) { return f, args[0].Type }
+}
+
+func joined(args []eval.Expr) (operator.Function, value.Type) {
+	separator := ","
+	if len(args) > 1 {
+		if !args[1].Constant {
+			value.Fail("its separator has to be a constant")
+		}
+		separator, _ = args[1].Eval(nil).(string)
+	}
+	return operator.List{Result: func(values []any) any { return eval.Join(values, separator) }}, value.Text.Type()
+}
+
+func (p *planner) bindAggregate(e *syntax.Expr, s *scope) *term {
+	written := e.Args
+	if e.Op == "COUNT" && (len(written) == 0 || len(written) == 1 && written[0].Kind == syntax.Star && !e.Distinct) {
+		written = []*syntax.Expr{syntax.NewLiteral(e.At, int64(1))}
+	}
+	a, args := &aggregate{Expr: e, arguments: len(written), over: p.overOf(e, s)}, p.bindAll(written, s)
+	var result value.Type
+	if f, exists := aggregates[e.Op]; exists {
+		var shapes []eval.Expr
+		for _, arg := range args {
+			shapes = append(shapes, arg.shape)
+		}
+		p.checked(e.At, e.Op, func() { a.function, result = f.make(eval.Arguments(shapes, f.signature)) })
+		args[0] = p.converted(args[0], f.signature[0], e.Op)
+	} else {
+		result = p.windowFunctionType(e, args)
+	}
+	text := p.newTerm(e.At, e.Op, args, nil).text
+	if e.Filter != nil {
+		args = append(args, p.conjunction(p.condition(e.Filter, s, "FILTER")))
+	}
+	traits := value.Row{e.Distinct, e.Filter != nil, int64(len(written))} // what tells it from a call with the same args
+	order := func(list []syntax.Order) {
+		for _, o := range list {
+			args, traits = append(args, p.bind(o.Expr, s)), append(traits, o.Descending, o.NullsFirst)
+		}
+	}
+	if order(e.Order); a.over != nil {
+		args, traits = append(args, p.bindAll(a.over.Partition, s)...), append(traits, p.frameKey(a.over))
+		order(a.over.Order)
+	}
+	t := p.newTerm(e.At, e.Op+value.JSON(traits), args, nil)
+	t.op, t.text, t.aggregate, t.shape.Type = e.Op, text, a, result
+	return t
+}
+
+// aggregated reports whether a SELECT has groups.
+func aggregated(sel *syntax.Select) bool {
+	return sel.Group != nil || sel.Having != nil || anyItem(sel, func(e *syntax.Expr) bool { _, is := aggregates[e.Op]; return is && e.Over == nil })
+}
+
+func hasOver(sel *syntax.Select) bool {
+	return anyItem(sel, func(e *syntax.Expr) bool { return e.Over != nil })
+}
+
+func anyItem(sel *syntax.Select, is func(*syntax.Expr) bool) (found bool) {
+	seen := map[*syntax.Expr]bool{} // BETWEEN and CASE share their operands
+	for _, item := range sel.Items {
+		item.Expr.Walk(func(e *syntax.Expr) bool {
+			first := !seen[e]
+			found, seen[e] = found || is(e), true
+			return first
+		})
+	}
+	return found
+}
+
+// groupKeys binds GROUP BY.
+func (p *planner) groupKeys(group []*syntax.Expr, items []binding, s *scope) (keys []*term) {
+	for _, e := range group {
+		if t := byPosition(e, items); t != nil {
+			keys = append(keys, t)
+		} else if e.Op == "ROW" {
+			keys = append(keys, p.bindAll(e.Args, s)...)
+		} else {
+			keys = append(keys, p.bind(e, s))
+		}
+	}
+	return keys
+}
+
+// collect returns the different terms of a kind in terms, without those in them.
+func collect(terms []*term, is func(*term) bool) (found []*term) {
+	seen := map[string]bool{}
+	var visit func(t *term)
+	visit = func(t *term) {
+		if !is(t) {
+			for _, arg := range t.args {
+				visit(arg)
+			}
+		} else if !seen[t.key] {
+			seen[t.key], found = true, append(found, t)
+		}
+	}
+	for _, t := range terms {
+		visit(t)
+	}
+	return found
+}
+
+// group aggregates by keys, and changes terms so that they read the result.
+func (p *planner) group(r *relation, at int, keys, terms []*term) *relation {
+	calls := collect(terms, func(t *term) bool { return t.aggregate != nil && t.aggregate.over == nil })
+	r, columns := p.extend(r, keys...)
+	replaced, next := map[string]*column{}, &relation{delay: r.delay, inferred: r.inferred, key: []*column{}}
+	for i, c := range columns {
+		if replaced[keys[i].key] = c; !slices.Contains(next.key, c) {
+			next.key = append(next.key, c)
+		}
+	}
+	next.layout = slices.Clone(next.key)
+	step := &operator.Group{Groups: p.Store.NewTable()}
+	about := "Group by " + nameColumns(next.key)
+	if end := r.windowEnd(columns); end != nil {
+		if !slices.Contains(next.layout, end) {
+			next.layout = append(next.layout, end)
+		}
+		step.Clock, step.Windowed = p.clock(r, end)
+		step.Window, about = r.index(end), about+", when the window closes"
+		for _, c := range next.layout {
+			if is := r.times[c]; is.end == end {
+				next.setRole(c, is)
+			}
+		}
+	} else if next.updating = r.updating || len(calls) > 0; len(keys) > 0 {
+		step.TTL = p.ttl(at, "GROUP BY or DISTINCT without a window keeps a row for each key")
+	} else if about = "Aggregate"; slices.ContainsFunc(calls, func(t *term) bool {
+		_, list := t.aggregate.function.(operator.List)
+		return list || t.aggregate.Distinct
+	}) {
+		p.Unbounded = append(p.Unbounded, syntax.Name{At: at, Text: "an aggregate without a window keeps each of its values"})
+	}
+	r, step.Aggregates = p.aggregates(r, calls, r.updating)
+	step.Key = r.indexes(next.layout)
+	for _, t := range calls {
+		replaced[t.key] = p.newColumn(t.at, t.text, t.shape.Type, nil)
+		next.layout = append(next.layout, replaced[t.key])
+	}
+	if len(calls) > 0 {
+		about += ": " + nameColumns(next.layout[len(step.Key):])
+	}
+	next.node = r.then(step, "%s", about).node
+	for i, t := range terms {
+		terms[i] = p.replace(t, replaced)
+	}
+	return next
+}
+
+// aggregates compiles calls for the rows of the relation that it returns.
+func (p *planner) aggregates(r *relation, calls []*term, retracts bool) (*relation, operator.Aggregates) {
+	if len(calls) > 255 {
+		syntax.Fail(calls[255].at, "a query has at most 255 aggregates")
+	}
+	prepared := make([]term, len(calls))
+	for i, t := range calls {
+		prepared[i] = *t
+		if r, prepared[i].args = p.prepare(r, t.args); retracts && t.has(func(t *term) bool { return t.volatile }) {
+			var columns []*column // so that a retraction has the same values
+			r, columns = p.extend(r, prepared[i].args...)
+			prepared[i].args = p.references(columns)
+		}
+	}
+	all := operator.Aggregates{Retracts: retracts, Values: p.Store.NewTable()}
+	for _, t := range prepared {
+		arguments, filter, order, _, _ := t.parts()
+		if pick, _ := t.aggregate.function.(operator.Pick); pick.Positional && r.updating && len(order) == 0 {
+			syntax.Fail(t.at, "rows that update have no order of arrival: write %s(x ORDER BY ...)", t.op)
+		}
+		call := operator.Aggregate{
+			Argument: p.evaluate(arguments[0], r), Distinct: t.aggregate.Distinct, Order: p.sorts(r, order, t.aggregate.Order), Function: t.aggregate.function,
+		}
+		if filter != nil {
+			call.Filter = p.evaluate(filter[0], r)
+		}
+		all.List = append(all.List, call)
+	}
+	return r, all
+}
+
+func (p *planner) sorts(r *relation, terms []*term, order []syntax.Order) (sorts []operator.Sort) {
+	for i, t := range terms {
+		sorts = append(sorts, operator.Sort{Value: p.evaluate(t, r), Descending: order[i].Descending, NullsFirst: order[i].NullsFirst})
+	}
+	return sorts
+}

@@ -1,0 +1,234 @@
+package planner
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/gstorm/gstorm/internal/sql/eval"
+	"github.com/gstorm/gstorm/internal/sql/operator"
+	"github.com/gstorm/gstorm/internal/sql/syntax"
+	"github.com/gstorm/gstorm/internal/sql/value"
+)
+
+// oriented returns the operands of a comparison between two relations, the left one's first; op is "" for other terms.
+func oriented(t *term, left, right *relation) (a, b *term, op string) {
+	switch {
+	case mirrored[t.op] == "" || t.within(left.layout) || t.within(right.layout):
+	case t.args[0].within(left.layout) && t.args[1].within(right.layout):
+		return t.args[0], t.args[1], t.op
+	case t.args[1].within(left.layout) && t.args[0].within(right.layout):
+		return t.args[1], t.args[0], mirrored[t.op]
+	}
+	return nil, nil, ""
+}
+
+// pairing compiles the conditions of a join. It also returns the relation of pairs, without its node.
+func (p *planner) pairing(left, right *relation, on []*term) (operator.Pairing, *relation) {
+	pairs := &relation{
+		layout: slices.Concat(left.layout, right.layout), updating: true, // so that the condition can't read the clock
+		delay: max(left.delay, right.delay), inferred: left.inferred || right.inferred,
+	}
+	pairing := operator.Pairing{Widths: [2]int{len(left.layout), len(right.layout)}}
+	var rest []*term
+	for _, t := range on {
+		p.evaluate(t, pairs) // checks it
+		a, b, op := oriented(t, left, right)
+		if op != "=" {
+			rest = append(rest, t)
+			continue
+		}
+		x, y := eval.Comparable(p.expression(a, left), p.expression(b, right))
+		loose := x.Type.Kind == value.Any || y.Type.Kind == value.Any
+		if x.Type.Kind.Temporal() || y.Type.Kind.Temporal() {
+			x, y = eval.Argument(x, 't'), eval.Argument(y, 't')
+		} else if x.Type.Kind == value.Boolean || y.Type.Kind == value.Boolean {
+			x, y = eval.Argument(x, 'b'), eval.Argument(y, 'b')
+		}
+		pairing.Keys[0], pairing.Keys[1] = append(pairing.Keys[0], x.Eval), append(pairing.Keys[1], y.Eval)
+		if pairing.Loose = append(pairing.Loose, loose); loose {
+			rest = append(rest, t)
+		}
+	}
+	if rest != nil {
+		pairing.Condition = p.compile(p.conjunction(rest), pairs)
+	}
+	return pairing, pairs
+}
+
+func (p *planner) joinNode(step operator.Operator, kind string, left, right *relation, on []*term) *operator.Node {
+	if len(on) > 0 {
+		kind += " on " + p.conjunction(on).text
+	}
+	return &operator.Node{Operator: step, Inputs: []*operator.Node{left.node, right.node}, About: kind}
+}
+
+// join plans a join that follows the changes of both sides. With semi it has only the left columns.
+func (p *planner) join(left, right *relation, at int, on []*term, outer [2]bool, semi bool) *relation {
+	pairing, r := p.pairing(left, right, on)
+	step := &operator.Join{Pairing: pairing, Outer: outer, Semi: semi, Rows: [2]*operator.Table{p.Store.NewTable(), p.Store.NewTable()}}
+	kind := map[[2]bool]string{{}: "Join", {true, false}: "Left join", {false, true}: "Right join", {true, true}: "Full join"}[outer]
+	r.updating = left.updating || right.updating || outer != [2]bool{}
+	if semi {
+		kind = map[bool]string{false: "Semi join", true: "Anti join"}[outer[0]]
+		r.layout, r.key, r.computed = slices.Clip(left.layout), left.key, left.computed
+	} else if step.Bounds = p.bounds(left, right, on); step.Bounds != nil {
+		kind += " within bounds of time"
+		r.updating, r.delay = false, r.delay+max(step.Bounds.High, -step.Bounds.Low, 0)
+		for side, of := range []*relation{left, right} {
+			time := of.layout[step.Bounds.Times[side]]
+			for c, is := range of.times {
+				if !outer[1-side] && (c == time || is.end == time) {
+					r.setRole(c, is)
+				}
+			}
+		}
+	} else if left.key != nil && right.key != nil && (outer == [2]bool{} || !outer[1] && len(right.key) == 0) {
+		r.key = append(append([]*column{}, left.key...), right.key...)
+	}
+	if step.Bounds == nil {
+		step.TTL = p.ttl(at, "a join without bounds on time keeps all rows of both sides")
+	}
+	r.node = p.joinNode(step, kind, left, right, on)
+	return r
+}
+
+// shifted returns the column of a term that adds constant intervals to it, and their sum; nil for other terms.
+func shifted(t *term) (c *column, by int64) {
+	if t.column != nil || t.op != "+" && t.op != "-" || len(t.args) != 2 || !t.args[1].shape.Constant {
+		return t.column, 0
+	}
+	var v any
+	_ = value.Catch(func() { v = t.args[1].shape.Eval(nil) }) // it is no interval then
+	interval, is := v.(value.Interval)
+	if c, by = shifted(t.args[0]); !is || interval.Months != 0 {
+		return nil, 0
+	}
+	if t.op == "-" {
+		return c, by - interval.Micros
+	}
+	return c, by + interval.Micros
+}
+
+// bounds returns how conditions limit the difference of the sides' time attributes in both directions, or nil.
+func (p *planner) bounds(left, right *relation, on []*term) *operator.Bounds {
+	lows, highs := map[[2]*column]int64{}, map[[2]*column]int64{}
+	for _, t := range on {
+		x, y, op := oriented(t, left, right)
+		if op == "" {
+			continue
+		}
+		a, plus := shifted(x)
+		b, minus := shifted(y)
+		// Equal starts do not make equal ends, because the windows may differ in size.
+		one, timed := p.clock(left, a)
+		other, both := p.clock(right, b)
+		if !timed || !both || one.Processing != other.Processing {
+			continue
+		}
+		times := [2]*column{a, b}
+		if op[0] != '>' {
+			lows[times] = plus - minus
+		}
+		if op[0] != '<' {
+			highs[times] = plus - minus
+		}
+		low, below := lows[times]
+		if high, above := highs[times]; below && above {
+			return &operator.Bounds{
+				Times: [2]int{left.index(a), right.index(b)}, Low: low, High: high, Ends: p.Store.NewTable(),
+				Clock:   operator.Clock{Processing: one.Processing, Delay: max(one.Delay, other.Delay)},
+				Windows: left.times[a].end == a && right.times[b].end == b,
+			}
+		}
+	}
+	return nil
+}
+
+// lookup plans FOR SYSTEM_TIME AS OF.
+func (p *planner) lookup(left, right *relation, s *source, on []*term) *relation {
+	if s.Join.Kind != "INNER" && s.Join.Kind != "LEFT" {
+		syntax.Fail(s.At, "FOR SYSTEM_TIME AS OF is joined by JOIN or LEFT JOIN")
+	}
+	time := p.bind(s.right.AsOf, &scope{bindings: s.left.scope})
+	left, times := p.extend(left, time)
+	clock, timed := p.clock(left, times[0])
+	if !timed {
+		needsWatermark(time, left, "FOR SYSTEM_TIME AS OF")
+	}
+	step := &operator.Lookup{Outer: s.Join.Kind == "LEFT", Rows: p.Store.NewTable(), Waiting: p.Store.NewTable(), Replaced: p.Store.NewTable()}
+	keys, rest := on, []*term(nil)
+	if step.Versioned = !clock.Processing; step.Versioned {
+		keys, rest = versionKeys(left, right, s, on)
+		step.Times, step.Clock.Delay = [2]int{left.index(times[0]), right.index(right.version)}, max(left.delay, right.delay)
+	} else {
+		walk(right.node, 0, func(n *operator.Node, _ int) {
+			if len(n.Inputs) > 0 || n.Source < 0 {
+				return
+			}
+			if in := &p.inputs[n.Source]; in.Table != nil && in.Table.Bounded && in.Table.Watermark == nil {
+				in.Static, step.Static = true, true
+			}
+		})
+	}
+	var r *relation
+	if step.Pairing, r = p.pairing(left, right, keys); rest != nil {
+		step.Condition = p.evaluate(p.conjunction(on), r)
+	}
+	if r.updating, r.key, r.times = false, left.key, maps.Clone(left.times); step.Versioned {
+		r.times = map[*column]role{times[0]: left.times[times[0]]}
+	} else {
+		r.key = nil
+	}
+	p.Unbounded = append(p.Unbounded, syntax.Name{At: s.right.At, Text: "the table of FOR SYSTEM_TIME AS OF is kept whole"})
+	r.node = p.joinNode(step, "Temporal join", left, right, on)
+	return r
+}
+
+// versionKeys divides the conditions of a join with a versioned table into those on its key, which have to be complete, and the others.
+func versionKeys(left, right *relation, s *source, on []*term) (keys, rest []*term) {
+	if right.version == nil || !containsAll(right.layout, append([]*column{right.version}, right.versionKey...)) {
+		syntax.Fail(s.right.At, "a join as of an event time needs versions: a table with PRIMARY KEY and WATERMARK, or a view with the latest row "+
+			"of each key by ROW_NUMBER(). Changes with deletes are not supported; AS OF PROCTIME() joins their current rows")
+	}
+	var covered []*column
+	keys, rest = divide(on, func(t *term) bool {
+		_, b, op := oriented(t, left, right)
+		is := op == "=" && slices.Contains(right.versionKey, b.column)
+		if is {
+			covered = append(covered, b.column)
+		}
+		return is
+	})
+	if !containsAll(covered, right.versionKey) {
+		syntax.Fail(s.At, "the join has to compare the whole key of the versioned table: %s", nameColumns(right.versionKey))
+	}
+	return keys, rest
+}
+
+// semiJoin keeps the rows for which IN or EXISTS is true, or with anti false.
+func (p *planner) semiJoin(r *relation, t *term, anti bool) *relation {
+	sub, on := t.semi, slices.Clone(t.args)
+	if sub.used {
+		syntax.Fail(t.at, "a subquery that is used twice by its name is not supported: repeat it")
+	}
+	if sub.used = true; anti && t.op == "IN" { // NOT IN is not true either if a null is among the values
+		on[0] = p.apply(t.at, "NOT", p.apply(t.at, "IS FALSE", on[0]))
+	}
+	own, on := divide(on, func(t *term) bool { return t.within(sub.rows.layout) })
+	next := p.join(r, p.filter(sub.rows, own), t.at, on, [2]bool{anti, false}, true)
+	next.scope = r.scope
+	return next
+}
+
+// joinScalar appends the value of a subquery to each row.
+func (p *planner) joinScalar(r *relation, t *term) *relation {
+	sub := t.scalar
+	if sub.node == nil {
+		syntax.Fail(t.at, "a subquery that is used twice by its name is not supported: repeat it")
+	}
+	only := p.project(sub, sub.scope)
+	sub.node = nil
+	next := p.join(r, only, t.at, nil, [2]bool{true, false}, false)
+	next.scope, next.computed = r.scope, r.computed
+	return next
+}

@@ -1,0 +1,278 @@
+package planner
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/gstorm/gstorm/internal/sql/eval"
+	"github.com/gstorm/gstorm/internal/sql/operator"
+	"github.com/gstorm/gstorm/internal/sql/syntax"
+	"github.com/gstorm/gstorm/internal/sql/value"
+)
+
+// windowFunctions are those that are no aggregates. The ranks are in the order of operator.Ranking.
+var windowFunctions = []string{"ROW_NUMBER", "RANK", "DENSE_RANK", "LAG"}
+
+// overOf returns the window of a call, or nil.
+func (p *planner) overOf(e *syntax.Expr, s *scope) *syntax.Window {
+	w := e.Over
+	if w != nil && w.Name.Text != "" {
+		if w = s.windows[strings.ToLower(w.Name.Text)]; w == nil || w.Name.Text != "" {
+			syntax.Fail(e.Over.At, "the clause WINDOW has no window %s", e.Over.Name.Text)
+		}
+	}
+	return w
+}
+
+// preceding returns how far a frame reaches back, in rows or microseconds; -1: unbounded.
+func (p *planner) preceding(w *syntax.Window) (n int64) {
+	switch {
+	case w.Preceding == nil:
+		return -1
+	case w.Rows:
+		n = p.constant(w.Preceding, 'i', "ROWS").(int64)
+	default:
+		n = p.duration(w.Preceding, "RANGE")
+	}
+	if n < 0 {
+		syntax.Fail(w.Preceding.At, "PRECEDING can't be negative")
+	}
+	return n
+}
+
+func (p *planner) frameKey(w *syntax.Window) string {
+	return fmt.Sprint(len(w.Partition), w.Rows, p.preceding(w))
+}
+
+// windowFunctionType checks the call of a function of windowFunctions, and returns its type.
+func (p *planner) windowFunctionType(e *syntax.Expr, args []*term) value.Type {
+	switch {
+	case e.Op == "LEAD":
+		syntax.Fail(e.At, "LEAD is not supported, because the next row may never come: use LAG in the later row")
+	case !slices.Contains(windowFunctions, e.Op):
+		syntax.Fail(e.At, "the window function %s is not supported%s", e.Op, syntax.Meant(e.Op, append(aggregateNames(), windowFunctions...)))
+	case e.Distinct || e.Filter != nil || e.Order != nil:
+		syntax.Fail(e.At, "%s takes no DISTINCT, FILTER or ORDER BY of its own", e.Op)
+	case e.Op != "LAG" && len(args) > 0:
+		syntax.Fail(e.At, "%s takes no arguments", e.Op)
+	case e.Op != "LAG":
+		return value.Integer.Type()
+	case len(args) < 1 || len(args) > 3:
+		syntax.Fail(e.At, "LAG takes a value, and optionally an offset and a default")
+	case len(args) == 3:
+		return p.apply(e.At, "COALESCE", args[0], args[2]).shape.Type
+	}
+	return args[0].shape.Type
+}
+
+// upperBound returns the term that a comparison with a constant limits, and its highest value.
+func upperBound(t *term) (limited *term, highest int64, ok bool) {
+	if len(t.args) != 2 {
+		return nil, 0, false
+	}
+	limited, bound, op := t.args[0], t.args[1], t.op
+	if limited.shape.Constant {
+		limited, bound, op = bound, limited, mirrored[op]
+	}
+	if bound.shape.Constant && value.Catch(func() { highest, ok = bound.shape.Eval(nil).(int64) }) == nil && op == "<" {
+		highest = max(highest, 1) - 1
+	}
+	return limited, highest, ok && (op == "<" || op == "<=" || op == "=")
+}
+
+// mirrored has the comparison that holds with the operands swapped.
+var mirrored = map[string]string{"=": "=", "<": ">", "<=": ">=", ">": "<", ">=": "<="}
+
+// windowFunctions computes the calls with OVER in terms, and changes terms so that they read the results. highest has the limits of
+// ranks by their keys.
+func (p *planner) windowFunctions(r *relation, terms []*term, highest map[string]int64) *relation {
+	calls := collect(terms, func(t *term) bool { return t.aggregate != nil && t.aggregate.over != nil })
+	replaced := map[string]*column{}
+	var ranked *term // it comes last, because it drops rows
+	if i := slices.IndexFunc(calls, func(t *term) bool {
+		_, limited := highest[t.key]
+		return limited && t.aggregate.function == nil && t.op != "LAG"
+	}); i >= 0 {
+		ranked, calls = calls[i], slices.Delete(calls, i, i+1)
+	}
+	for len(calls) > 0 {
+		var same []*term
+		first := calls[0]
+		same, calls = divide(calls, func(t *term) bool { return orderKey(t) == orderKey(first) })
+		r = p.over(r, same, replaced)
+	}
+	if ranked != nil {
+		_, _, _, partition, order := ranked.parts()
+		r, replaced[ranked.key] = p.top(r, ranked.at, partition, order, ranked.aggregate.over.Order,
+			operator.Ranking(slices.Index(windowFunctions, ranked.op)), highest[ranked.key])
+	}
+	for i, t := range terms {
+		terms[i] = p.replace(t, replaced)
+	}
+	return r
+}
+
+// orderKey is equal for calls with the same PARTITION BY and ORDER BY.
+func orderKey(t *term) (key string) {
+	_, _, _, partition, order := t.parts()
+	for _, part := range partition {
+		key += part.key + ","
+	}
+	for i, part := range order {
+		key += fmt.Sprint(";", part.key, t.aggregate.over.Order[i].Descending, t.aggregate.over.Order[i].NullsFirst)
+	}
+	return key
+}
+
+// over computes calls that have the same partitions and order, and notes their columns.
+func (p *planner) over(r *relation, calls []*term, replaced map[string]*column) *relation {
+	first := calls[0]
+	_, _, _, partitionTerms, orderTerms := first.parts()
+	if len(orderTerms) == 0 {
+		syntax.Fail(first.at, "OVER without ORDER BY is not supported, because a stream has no last row: order by a time, or join a GROUP BY")
+	}
+	r, partition := p.extend(r, partitionTerms...)
+	r, order := p.extend(r, orderTerms...)
+	clock, timed := p.clock(r, order[0])
+	if isRank := first.aggregate.function == nil && first.op != "LAG"; isRank && (first.op != "ROW_NUMBER" || !timed || first.aggregate.over.Order[0].Descending) {
+		syntax.Fail(first.at, "%s without a limit is not supported: name it, and filter by WHERE name <= 10 in an outer query, or by QUALIFY", first.op)
+	} else if !timed {
+		needsWatermark(orderTerms[0], r, "OVER")
+	} else if first.aggregate.over.Order[0].Descending {
+		syntax.Fail(orderTerms[0].at, "OVER by a descending time is only supported for ranks with a limit")
+	}
+	peers := slices.ContainsFunc(calls, func(t *term) bool { return t.aggregate.function != nil && !t.aggregate.over.Rows })
+	if peers && len(order) > 1 {
+		syntax.Fail(orderTerms[1].at, "RANGE, the default frame, takes one column in ORDER BY: write ROWS BETWEEN UNBOUNDED PRECEDING AND CURRENT ROW")
+	}
+	r = p.sorted(r, order, first.aggregate.over.Order, partition, peers)
+	for len(calls) > 0 {
+		t, same := calls[0], calls[:1]
+		if calls = calls[1:]; t.aggregate.function != nil {
+			more, rest := divide(calls, func(other *term) bool {
+				return other.aggregate.function != nil && p.frameKey(other.aggregate.over) == p.frameKey(t.aggregate.over)
+			})
+			same, calls = slices.Concat(same, more), rest
+		}
+		if i := slices.IndexFunc(same, func(t *term) bool { return t.has(external) }); i >= 0 {
+			syntax.Fail(same[i].at, "a subquery or a function of your own is not supported in a call with OVER: compute it in a query before")
+		}
+		if t.op == "LAG" {
+			r = p.lag(r, t, partition)
+		} else {
+			r = p.frames(r, same, partition, order[0], clock)
+		}
+		for _, t := range same {
+			replaced[t.key] = p.newColumn(t.at, t.text, t.shape.Type, nil)
+			r.layout = append(r.layout, replaced[t.key])
+		}
+	}
+	return r
+}
+
+// sorted returns the rows in the order of a time attribute, which is the first of columns.
+func (p *planner) sorted(r *relation, columns []*column, order []syntax.Order, partition []*column, peers bool) *relation {
+	clock, _ := p.clock(r, columns[0])
+	if clock.Processing {
+		return r
+	}
+	next := r.then(&operator.Sorter{
+		Time: r.index(columns[0]), Then: p.sorts(r, p.references(columns[1:]), order[1:]), Clock: clock,
+		Peers: peers, Partition: r.indexes(partition), Rows: p.Store.NewTable(),
+	}, "Sort by %s, when the watermark has passed", nameColumns(columns))
+	next.times = map[*column]role{columns[0]: r.times[columns[0]]} // other times may have passed meanwhile
+	return next
+}
+
+func (p *planner) lag(r *relation, t *term, partition []*column) *relation {
+	arguments, _, _, _, _ := t.parts()
+	values, offset := []eval.Expr{p.expression(arguments[0], r), eval.Constant(nil)}, int64(1)
+	if len(arguments) > 1 {
+		if offset = p.constant(t.aggregate.Args[1], 'i', "LAG").(int64); offset < 0 || offset > 10_000 {
+			syntax.Fail(arguments[1].at, "the offset of LAG is from 0 to 10000")
+		}
+	}
+	if len(arguments) > 2 {
+		values[1] = p.expression(arguments[2], r)
+	}
+	t.need()
+	funcs, _ := eval.Unified(values)
+	return r.then(&operator.Lag{
+		Partition: r.indexes(partition), Value: funcs[0], Otherwise: funcs[1], Offset: int(offset),
+		Values: p.Store.NewTable(), TTL: p.partitionTTL(t.at, partition, "LAG keeps values for each partition"),
+	}, "%s by %s", t.text, nameColumns(partition))
+}
+
+func (p *planner) partitionTTL(at int, partition []*column, keeps string) *operator.TTL {
+	if len(partition) == 0 {
+		return nil
+	}
+	return p.ttl(at, keeps)
+}
+
+// frames computes aggregates with the same frame, or ROW_NUMBER.
+func (p *planner) frames(r *relation, calls []*term, partition []*column, time *column, clock operator.Clock) *relation {
+	w := calls[0].aggregate.over
+	step := &operator.Over{Rows: w.Rows, Preceding: p.preceding(w), Clock: clock, Partitions: p.Store.NewTable(), Frames: p.Store.NewTable(), Ends: p.Store.NewTable()}
+	if calls[0].op == "ROW_NUMBER" {
+		count, _ := aggregates["COUNT"].make(nil)
+		step.Rows, step.Preceding = true, -1
+		step.Aggregates = operator.Aggregates{List: []operator.Aggregate{{Argument: eval.Constant(true).Eval, Function: count}}, Values: p.Store.NewTable()}
+	} else {
+		r, step.Aggregates = p.aggregates(r, calls, step.Preceding >= 0)
+	}
+	if step.Partition, step.Time = r.indexes(partition), r.index(time); step.Rows || step.Preceding < 0 {
+		step.TTL = p.partitionTTL(calls[0].at, partition, "OVER without a RANGE of time keeps a frame for each partition")
+	}
+	var texts []string
+	for _, t := range calls {
+		texts = append(texts, t.text)
+	}
+	return r.then(step, "Over partitions by %s: %s", nameColumns(partition), strings.Join(texts, ", "))
+}
+
+// top keeps the first rows of each partition, and returns the column of their rank.
+func (p *planner) top(r *relation, at int, partitionTerms, orderTerms []*term, order []syntax.Order, ranking operator.Ranking, limit int64) (*relation, *column) {
+	r, partition := p.extend(r, partitionTerms...)
+	r, columns := p.extend(r, orderTerms...)
+	step := &operator.Top{Ranking: ranking, Limit: limit, Retracts: r.updating, Rows: p.Store.NewTable()}
+	end, updating, timed := r.windowEnd(partition), r.updating || len(columns) > 0, false
+	var clock operator.Clock
+	if len(columns) > 0 {
+		clock, timed = p.clock(r, columns[0])
+	}
+	switch {
+	case end != nil:
+		step.Clock, step.Windowed = p.clock(r, end)
+		step.Window, updating = r.index(end), false
+	case timed && !order[0].Descending && (!clock.Processing || len(columns) == 1):
+		// The first rows in time are never displaced once the watermark has passed them.
+		r, updating = p.sorted(r, columns, order, nil, false), false
+		fallthrough
+	default:
+		step.TTL = p.partitionTTL(at, partition, "a rank without a window keeps rows for each partition")
+		if r.updating && len(partition) == 0 {
+			p.Unbounded = append(p.Unbounded, syntax.Name{At: at, Text: "a rank or LIMIT of rows that update keeps all of them"})
+		}
+	}
+	step.Partition, step.Order, step.LatestFirst = r.indexes(partition), p.sorts(r, p.references(columns), order), timed && order[0].Descending
+	next, rank := r.then(step, "Top %d by %s", limit, nameColumns(columns)), p.newColumn(at, "rank", value.Integer.Type(), nil)
+	if len(partition) > 0 {
+		next.node.About += " of each " + nameColumns(partition)
+	}
+	next.layout, next.updating, next.key, next.version = append(next.layout, rank), updating, nil, nil
+	if ranking == operator.RowNumber {
+		if next.key = append([]*column{}, partition...); limit > 1 {
+			next.key = append(next.key, rank)
+		} else if step.LatestFirst && !clock.Processing && end == nil {
+			next.version, next.versionKey = columns[0], partition
+		}
+	}
+	for c, is := range next.times {
+		if end != nil && is.end != end {
+			delete(next.times, c)
+		}
+	}
+	return next, rank
+}

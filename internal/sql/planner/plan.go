@@ -1,0 +1,277 @@
+// Package planner checks a query of standard SQL and makes a tree of operators of it. It is pure.
+//
+// Stored state depends on the order in which a plan makes its tables and on the layout of their rows: see spec/sql-state.md.
+package planner
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/gstorm/gstorm/internal/sql/eval"
+	"github.com/gstorm/gstorm/internal/sql/operator"
+	"github.com/gstorm/gstorm/internal/sql/syntax"
+	"github.com/gstorm/gstorm/internal/sql/value"
+)
+
+// Table is a table that queries can read.
+type Table struct {
+	*syntax.Table
+	// Changes is set if each row replaces or deletes the one with its primary key.
+	Changes bool
+	// Inferred is set if nobody has declared it.
+	Inferred bool
+	// Bounded is set if its source ends.
+	Bounded bool
+}
+
+// Catalog has what a query can name. The keys are in lower case.
+type Catalog struct {
+	Tables    map[string]*Table
+	Views     map[string]*syntax.View
+	Functions map[string]*syntax.Function
+	// TTL is after how many microseconds without a change the state of a key is dropped, where it would grow for ever; 0: never.
+	TTL int64
+	// Find returns a file or stream that has no declaration, or nil. It may call syntax.Fail, and may be nil.
+	Find func(from *syntax.From) *Table
+}
+
+// Plan is a query that can run.
+type Plan struct {
+	// Stages are the parts of the query between calls of users' functions, each after its inputs. The last one has the result.
+	Stages  []*Stage
+	Store   *operator.Store
+	Context *operator.Context
+
+	// Columns are those of the result.
+	Columns []value.Field
+	// Updating is set if rows of the result can be retracted.
+	Updating bool
+	// Key has the columns that identify a row of the result; nil: none are known to. It is empty if there is at most one row.
+	Key []int
+	// Time is the column with the event time of a row, which is Before microseconds earlier; Index is -1 if there is none.
+	Time struct {
+		Index  int
+		Before int64
+	}
+	// Unbounded describes the operators whose state grows for ever.
+	Unbounded []syntax.Name
+	// Ticks is set if it depends on processing time.
+	Ticks bool
+	// Used has the views and functions that it names.
+	Used map[any]bool
+}
+
+// Stage is a tree of operators.
+type Stage struct {
+	Root *operator.Node
+	// Inputs are what Source of its leaves stands for.
+	Inputs []Input
+	// Call is the function for which the stage emits rows of the arguments as an array, and of a string that has to come back with the
+	// result; nil in the last stage.
+	Call *syntax.Function
+}
+
+// Input is a Table, whose rows have the values of its columns that are not computed, as a tuple has them. Or it is the rows of a
+// function's result and of the string that went with its arguments.
+type Input struct {
+	Table *Table
+	Stage int // whose calls are answered, if Table is nil
+	// Static is set if lookups wait for the end of the table.
+	Static bool
+}
+
+// planner makes one Plan. Its methods call syntax.Fail.
+type planner struct {
+	*Plan
+	catalog *Catalog
+	inputs  []Input // by Source of leaves, until a stage numbers its own
+	with    map[string]*view
+	keys    map[string]string // see intern
+	serial  int               // counts columns and terms
+	depth   int
+}
+
+// largest limits the columns and terms of a plan, because views that name each other twice double them at each level.
+const largest = 200_000
+
+func newPlanner(catalog *Catalog) *planner {
+	return &planner{Plan: &Plan{Store: new(operator.Store), Context: new(operator.Context), Used: map[any]bool{}}, catalog: catalog, keys: map[string]string{}}
+}
+
+// New plans a query. If into is set, the result is converted to its columns: those of names, or all in their order. The error is a
+// *syntax.Error.
+func New(catalog *Catalog, q *syntax.Query, into *syntax.Table, names []syntax.Name) (*Plan, error) {
+	p := newPlanner(catalog)
+	return p.Plan, syntax.Catch(func() {
+		r := p.query(q, nil)
+		if into != nil && len(into.Columns) > 0 {
+			r = p.assign(r, into, names, q.At)
+		}
+		if into != nil && into.Key != nil {
+			r = p.keyed(r, into.Key)
+		}
+		p.finish(r)
+	})
+}
+
+// assign converts a result to the columns of a table.
+func (p *planner) assign(r *relation, into *syntax.Table, names []syntax.Name, at int) *relation {
+	stored := slices.DeleteFunc(slices.Clone(into.Columns), func(c syntax.Column) bool { return c.Computed != nil || c.Metadata != "" })
+	var all []string
+	listed := names != nil
+	for _, c := range stored {
+		if all = append(all, c.Name.Text); !listed {
+			names = append(names, c.Name)
+		}
+	}
+	if len(names) != len(r.scope) {
+		syntax.Fail(at, "the query has %d columns, and %d of %s are to be filled", len(r.scope), len(names), into.Name.Text)
+	}
+	given := map[string]*term{}
+	for i, name := range names {
+		if !slices.ContainsFunc(all, func(other string) bool { return strings.EqualFold(other, name.Text) }) {
+			syntax.Fail(name.At, "%s has no column %s%s", into.Name.Text, name.Text, syntax.Meant(name.Text, all))
+		}
+		given[strings.ToLower(name.Text)] = r.scope[i].term
+	}
+	var items []binding
+	for _, c := range stored {
+		t := given[strings.ToLower(c.Name.Text)]
+		if t == nil {
+			t = p.literal(at, nil)
+		}
+		from := t.shape.Type
+		if _, fits := value.Common(from, c.Type); !fits && from.Kind != value.Struct || !value.Castable(from.Kind, c.Type.Kind) {
+			syntax.Fail(t.at, "the column %s of %s is %s, and the query has %s at its place: check the order, or cast it", c.Name.Text, into.Name.Text, c.Type, from)
+		}
+		if c.Type.Kind != value.Any && from.String() != c.Type.String() && from.Loose().String() != c.Type.String() {
+			t = p.cast(t.at, t, c.Type, false)
+		}
+		if c.NotNull {
+			t = p.required(t, c.Name.Text)
+		}
+		items = append(items, binding{name: c.Name.Text, term: t})
+	}
+	return p.project(r, items)
+}
+
+// keyed gives a result the primary key of a table. If several of its rows can have the same, the latest one counts.
+func (p *planner) keyed(r *relation, names []syntax.Name) *relation {
+	var key []*column
+	for _, name := range names {
+		key = append(key, p.resolve(&scope{bindings: r.scope}, []syntax.Name{name}).column)
+	}
+	if r.updating && (r.key == nil || !containsAll(key, r.key)) {
+		r = r.then(&operator.Latest{Key: r.indexes(key), Rows: p.Store.NewTable(), Arrivals: p.Store.NewTable()}, "Upsert by %s", nameColumns(key))
+		p.Unbounded = append(p.Unbounded, syntax.Name{At: names[0].At, Text: "the primary key is not known to be unique in the result, so all of its rows are kept"})
+	}
+	r.key = key
+	return r
+}
+
+// finish ends the plan with the columns of a relation.
+func (p *planner) finish(r *relation) {
+	var columns []*column
+	for _, b := range r.scope {
+		name := b.name
+		for n := 2; slices.ContainsFunc(p.Columns, func(f value.Field) bool { return f.Name == name }); n++ {
+			name = fmt.Sprintf("%s_%d", b.name, n)
+		}
+		p.Columns, columns = append(p.Columns, value.Field{Name: name, Type: b.term.shape.Type}), append(columns, b.term.column)
+	}
+	p.Time.Index = slices.IndexFunc(columns, func(c *column) bool { is, timed := r.times[c]; return timed && !is.start })
+	if p.Time.Index >= 0 && r.times[columns[p.Time.Index]].end == columns[p.Time.Index] {
+		p.Time.Before = value.Millisecond
+	}
+	if p.Updating = r.updating; r.key != nil && containsAll(columns, r.key) {
+		p.Key = []int{}
+		for _, c := range r.key {
+			p.Key = append(p.Key, slices.Index(columns, c))
+		}
+	}
+	if indexes := r.indexes(columns); !slices.Equal(columns, r.layout) {
+		ordered := &operator.Project{}
+		for _, index := range indexes {
+			ordered.Columns = append(ordered.Columns, eval.Column(index, value.Type{}).Eval)
+		}
+		r = r.then(ordered, "Select %s", nameColumns(columns))
+	}
+	p.addStage(r.node, nil)
+}
+
+// addStage ends a stage, and numbers its inputs.
+func (p *planner) addStage(root *operator.Node, call *syntax.Function) {
+	s := &Stage{Root: root, Call: call}
+	walk(root, 0, func(n *operator.Node, _ int) {
+		if len(n.Inputs) > 0 || n.Source < 0 {
+			return
+		}
+		in := p.inputs[n.Source]
+		n.Source = slices.IndexFunc(s.Inputs, func(other Input) bool { return other.Table == in.Table && other.Stage == in.Stage })
+		if n.Source < 0 {
+			n.Source, s.Inputs = len(s.Inputs), append(s.Inputs, in)
+		}
+		s.Inputs[n.Source].Static = s.Inputs[n.Source].Static || in.Static
+	})
+	p.Stages = append(p.Stages, s)
+}
+
+func walk(n *operator.Node, depth int, visit func(n *operator.Node, depth int)) {
+	visit(n, depth)
+	for _, input := range n.Inputs {
+		walk(input, depth+1, visit)
+	}
+}
+
+// Stateful reports whether the stage's result depends on more than its current row.
+func (s *Stage) Stateful() (stateful bool) {
+	walk(s.Root, 0, func(n *operator.Node, _ int) {
+		switch n.Operator.(type) {
+		case operator.Pass, *operator.Project, *operator.Filter, *operator.Expand, *operator.Map:
+		default:
+			stateful = true
+		}
+	})
+	return stateful
+}
+
+// Explain returns the operators as an indented tree, each above its inputs.
+func (p *Plan) Explain() string {
+	var text strings.Builder
+	var write func(s *Stage, indent int)
+	write = func(s *Stage, indent int) {
+		walk(s.Root, indent, func(n *operator.Node, depth int) {
+			fmt.Fprintf(&text, "%s%s\n", strings.Repeat("  ", depth), n.About)
+			if len(n.Inputs) == 0 && n.Source >= 0 && s.Inputs[n.Source].Table == nil {
+				write(p.Stages[s.Inputs[n.Source].Stage], depth+1)
+			}
+		})
+	}
+	write(p.Stages[len(p.Stages)-1], 0)
+	return text.String()
+}
+
+// ttl returns the TTL of an operator whose state can grow for ever. Without one, it notes the operator.
+func (p *planner) ttl(at int, keeps string) *operator.TTL {
+	if p.catalog.TTL == 0 {
+		p.Unbounded = append(p.Unbounded, syntax.Name{At: at, Text: keeps})
+		return nil
+	}
+	p.Ticks = true
+	return &operator.TTL{Micros: p.catalog.TTL, Ends: p.Store.NewTable(), Due: p.Store.NewTable()}
+}
+
+// next returns a new number for a column or term.
+func (p *planner) next(at int) int {
+	if p.serial++; p.serial > largest {
+		syntax.Fail(at, "the query is too large: with its views it has more than %d expressions", largest)
+	}
+	return p.serial
+}
+
+// known returns the names of the tables and views, for messages.
+func (p *planner) known() []string {
+	return slices.Sorted(slices.Values(slices.Concat(slices.Collect(maps.Keys(p.with)), slices.Collect(maps.Keys(p.catalog.Tables)), slices.Collect(maps.Keys(p.catalog.Views)))))
+}

@@ -1,0 +1,281 @@
+package planner
+
+import (
+	"encoding/base64"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/gstorm/gstorm/internal/sql/eval"
+	"github.com/gstorm/gstorm/internal/sql/operator"
+	"github.com/gstorm/gstorm/internal/sql/syntax"
+	"github.com/gstorm/gstorm/internal/sql/value"
+)
+
+// column is a value that an operator has computed. It keeps its identity through the operators that pass it on.
+type column struct {
+	id    int
+	label string
+	typ   value.Type
+	// compute has the column computed, and those that it is made of. Columns that nothing reads stay null.
+	compute func()
+}
+
+func (p *planner) newColumn(at int, label string, t value.Type, compute func()) *column {
+	return &column{p.next(at), label, t, compute}
+}
+
+func (c *column) need() {
+	if compute := c.compute; compute != nil {
+		c.compute = nil
+		compute()
+	}
+}
+
+// role says that a column is a time attribute: the watermark or the clock bounds its values from below.
+type role struct {
+	processing bool
+	// end is the column with the end of the window that the column stands for; nil: it is no part of a window.
+	end *column
+	// start is set for the start of a window, which the watermark does not bound.
+	start bool
+}
+
+// binding is a name for a term.
+type binding struct {
+	table, name string
+	term        *term
+	// hidden is set if it can only be named with its table, as after USING.
+	hidden bool
+}
+
+// relation is the result of a part of a query.
+type relation struct {
+	node   *operator.Node
+	layout []*column
+	scope  []binding
+
+	updating bool
+	key      []*column // identify a row; nil: unknown
+	times    map[*column]role
+	delay    int64 // see operator.Clock
+	// version is the time from which a row replaces the one with its versionKey; nil: there is none.
+	version    *column
+	versionKey []*column
+	// inferred is set if it comes of a table that nobody could declare a watermark for.
+	inferred bool
+	// computed has the columns of calls and subqueries, by the keys of their terms.
+	computed map[string]*column
+}
+
+// then returns the relation after an operator that keeps its columns and properties. The caller changes what differs.
+func (r *relation) then(o operator.Operator, format string, args ...any) *relation {
+	next := *r
+	next.node = &operator.Node{Operator: o, Inputs: []*operator.Node{r.node}, About: fmt.Sprintf(format, args...)}
+	next.layout, next.times = slices.Clip(r.layout), maps.Clone(r.times)
+	return &next
+}
+
+func (r *relation) setRole(c *column, to role) {
+	if r.times == nil {
+		r.times = map[*column]role{}
+	}
+	r.times[c] = to
+}
+
+// index returns the place of a column in rows, and has it computed.
+func (r *relation) index(c *column) int {
+	c.need()
+	return slices.Index(r.layout, c)
+}
+
+func (r *relation) indexes(columns []*column) []int {
+	indexes := make([]int, len(columns))
+	for i, c := range columns {
+		indexes[i] = r.index(c)
+	}
+	return indexes
+}
+
+// clock returns the clock of a time attribute; ok is false for another column.
+func (p *planner) clock(r *relation, c *column) (_ operator.Clock, ok bool) {
+	is, ok := r.times[c]
+	p.Ticks = p.Ticks || is.processing
+	return operator.Clock{Processing: is.processing, Delay: r.delay}, ok && !is.start && !r.updating
+}
+
+// windowEnd returns the end of the window that one of the columns stands for, or nil.
+func (r *relation) windowEnd(columns []*column) *column {
+	for _, c := range columns {
+		if end := r.times[c].end; end != nil && !r.updating && slices.Contains(r.layout, end) {
+			return end
+		}
+	}
+	return nil
+}
+
+func containsAll(all, some []*column) bool {
+	return !slices.ContainsFunc(some, func(c *column) bool { return !slices.Contains(all, c) })
+}
+
+func nameColumns(columns []*column) string {
+	labels := make([]string, len(columns))
+	for i, c := range columns {
+		labels[i] = c.label
+	}
+	return strings.Join(labels, ", ")
+}
+
+// project returns a relation with the terms of items as its columns.
+func (p *planner) project(r *relation, items []binding) *relation {
+	terms := make([]*term, len(items))
+	for i := range items {
+		terms[i] = items[i].term
+	}
+	r, columns := p.compute(r, terms, false)
+	r.scope = make([]binding, len(items))
+	for i, item := range items {
+		if r.scope[i] = item; item.term.column == nil {
+			columns[i].label = item.name
+		}
+		r.scope[i].term = p.reference(item.term.at, columns[i])
+	}
+	return r
+}
+
+// extend returns the relation with more columns, unless the terms are columns already, and the column of each term.
+func (p *planner) extend(r *relation, terms ...*term) (*relation, []*column) {
+	return p.compute(r, terms, true)
+}
+
+func (p *planner) compute(r *relation, terms []*term, keep bool) (*relation, []*column) {
+	r, terms = p.prepare(r, terms)
+	step, columns, made := &operator.Project{}, []*column{}, map[string]*column{}
+	next := r.then(step, "")
+	if next.layout = nil; keep {
+		terms = slices.Concat(p.references(r.layout), terms)
+	}
+	for _, t := range terms {
+		c := made[t.key]
+		if c == nil {
+			at, f := len(step.Columns), p.compile(t, r)
+			if c = t.column; c != nil {
+				step.Columns = append(step.Columns, f)
+			} else {
+				step.Columns = append(step.Columns, nil)
+				c = p.newColumn(t.at, t.text, t.shape.Type, func() { step.Columns[at] = f; t.need() })
+			}
+			if made[t.key], next.layout = c, append(next.layout, c); t.op == "PROCTIME" {
+				next.setRole(c, role{processing: true})
+			}
+		}
+		columns = append(columns, c)
+	}
+	if next.node.About = "Select " + nameColumns(next.layout); slices.Equal(next.layout, r.layout) {
+		next.node = r.node
+	}
+	if keep {
+		return next, columns[len(r.layout):]
+	}
+	if !containsAll(next.layout, next.key) {
+		next.key = nil
+	}
+	return next, columns
+}
+
+// filter returns the rows for which all conditions are true.
+func (p *planner) filter(r *relation, conditions []*term) *relation {
+	// Conditions that call nothing come first, to save calls and state.
+	plain, others := divide(conditions, func(t *term) bool { return !t.has(external) })
+	if len(plain) > 0 {
+		condition := p.conjunction(plain)
+		r = r.then(&operator.Filter{Condition: p.evaluate(condition, r)}, "Filter %s", condition.text)
+	}
+	for _, t := range others {
+		if t.op == "NOT" && t.args[0].semi != nil {
+			r = p.semiJoin(r, t.args[0], true)
+		} else if t.semi != nil {
+			r = p.semiJoin(r, t, false)
+		} else {
+			prepared, terms := p.prepare(r, []*term{t})
+			r = p.filter(prepared, terms)
+		}
+	}
+	return r
+}
+
+func divide(terms []*term, first func(*term) bool) (yes, no []*term) {
+	for _, t := range terms {
+		if first(t) {
+			yes = append(yes, t)
+		} else {
+			no = append(no, t)
+		}
+	}
+	return yes, no
+}
+
+// external reports whether a term needs an operator of its own.
+func external(t *term) bool { return t.function != nil || t.scalar != nil || t.semi != nil }
+
+// prepare adds a column for each call of a user's function and each subquery, and returns terms that read these.
+func (p *planner) prepare(r *relation, terms []*term) (*relation, []*term) {
+	var visit func(t *term) *term
+	visit = func(t *term) *term {
+		if c := r.computed[t.key]; c != nil && slices.Contains(r.layout, c) {
+			return p.reference(t.at, c)
+		}
+		if t.semi != nil {
+			syntax.Fail(t.at, "%s with a subquery is only supported as a condition of its own, joined to others by AND", t.op)
+		}
+		if t = p.mapArgs(t, visit); !external(t) {
+			return t
+		}
+		if t.function != nil {
+			r = p.call(r, t)
+		} else {
+			r = p.joinScalar(r, t)
+		}
+		c := r.layout[len(r.layout)-1]
+		r.computed = maps.Collect(maps.All(r.computed))
+		r.computed[t.key] = c
+		return p.reference(t.at, c)
+	}
+	prepared := make([]*term, len(terms))
+	for i, t := range terms {
+		prepared[i] = visit(t)
+	}
+	return r, prepared
+}
+
+// call ends a stage with the arguments of a user's function, and begins one with its result as the last column.
+func (p *planner) call(r *relation, t *term) *relation {
+	name := t.function.Name.Text
+	if r.updating {
+		syntax.Fail(t.at, "calling %s on a result that updates is not supported: call it before GROUP BY, joins and ranks, or after a window", name)
+	}
+	var arguments []eval.Func
+	for _, arg := range t.args {
+		arguments = append(arguments, p.evaluate(arg, r))
+	}
+	p.addStage(r.then(&operator.Project{Columns: []eval.Func{
+		func(row value.Row) any { return eval.All(arguments, row) },
+		func(row value.Row) any { return base64.StdEncoding.EncodeToString(value.Append(nil, row)) },
+	}}, "Arguments of %s", name).node, t.function)
+
+	returns, width := t.function.Returns, len(r.layout)
+	answers := &operator.Node{Operator: &operator.Map{Row: func(answer value.Row) value.Row {
+		text, _ := answer[1].(string)
+		stored, _ := base64.StdEncoding.DecodeString(text) // ReadRow refuses the rest
+		row, err := value.ReadRow(stored)
+		if err != nil || len(row) != width {
+			value.Fail("the row that was passed along with a call of %s has not come back", name)
+		}
+		return append(row, value.Cast(value.Import(answer[0]), &returns))
+	}}, Source: len(p.inputs), About: "Call " + t.text}
+	p.inputs = append(p.inputs, Input{Stage: len(p.Stages) - 1})
+	next := r.then(nil, "")
+	next.node, next.layout = answers, append(next.layout, p.newColumn(t.at, t.text, returns, nil))
+	return next
+}

@@ -1,0 +1,209 @@
+package planner
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/gstorm/gstorm/internal/sql/eval"
+	"github.com/gstorm/gstorm/internal/sql/operator"
+	"github.com/gstorm/gstorm/internal/sql/syntax"
+	"github.com/gstorm/gstorm/internal/sql/value"
+)
+
+// TableName returns the name under which a Catalog has a table, view or file of a FROM clause.
+func TableName(f *syntax.From) string {
+	names := []string{f.File}[:min(len(f.File), 1)]
+	for _, name := range f.Table {
+		names = append(names, name.Text)
+	}
+	return strings.Join(names, ".")
+}
+
+// table plans a FROM item that is no join, and gives its columns their names.
+func (p *planner) table(f *syntax.From, kept limits) *relation {
+	var r *relation
+	alias := f.Alias
+	switch {
+	case f.Query != nil:
+		r = p.query(f.Query, renamed(kept, f.Columns))
+	case f.Function != nil:
+		if r = p.tableFunction(f); alias == "" {
+			alias = r.scope[0].table
+		}
+	case f.Unnest != nil:
+		return p.from(&syntax.From{At: f.At, Join: &syntax.Join{Kind: "INNER", Right: f}}, nil, f.At)
+	default:
+		if r = p.named(f, renamed(kept, f.Columns)); alias == "" && f.Table != nil {
+			alias = f.Table[len(f.Table)-1].Text
+		}
+	}
+	return rename(r, alias, f.Columns)
+}
+
+// renamed returns the limits that still hold for a query whose columns get other names.
+func renamed(kept limits, names []syntax.Name) limits {
+	if names != nil {
+		return nil
+	}
+	return kept
+}
+
+func rename(r *relation, table string, names []syntax.Name) *relation {
+	if len(names) > len(r.scope) {
+		syntax.Fail(names[len(r.scope)].At, "there are %d names for %d columns", len(names), len(r.scope))
+	}
+	named := *r
+	named.scope = slices.Clone(r.scope)
+	for i := range named.scope {
+		if named.scope[i].table = table; i < len(names) {
+			named.scope[i].name = names[i].Text
+		}
+	}
+	return &named
+}
+
+func (p *planner) named(f *syntax.From, kept limits) *relation {
+	name := strings.ToLower(TableName(f))
+	v := p.with[name]
+	if declared := p.catalog.Views[name]; v == nil && declared != nil {
+		p.Used[declared], v = true, &view{View: declared}
+	}
+	if v != nil {
+		defer func(with map[string]*view) { p.with = with }(p.with)
+		p.with = v.with
+		return rename(p.query(v.Query, renamed(kept, v.Columns)), "", v.Columns)
+	}
+	t := p.catalog.Tables[name]
+	if t == nil && p.catalog.Find != nil {
+		t = p.catalog.Find(f)
+	}
+	if t == nil {
+		syntax.Fail(f.At, "there is no table %s%s", TableName(f), syntax.Meant(TableName(f), p.known()))
+	}
+	if len(t.Columns) == 0 {
+		syntax.Fail(f.At, "%s can't be read, because its CREATE TABLE has no columns", t.Name.Text)
+	}
+	return p.scan(t, f.At)
+}
+
+// scan reads a table.
+func (p *planner) scan(t *Table, at int) *relation {
+	step := &operator.Project{}
+	r := &relation{node: &operator.Node{Operator: step, Source: len(p.inputs), About: "Read " + t.Name.Text}, inferred: t.Inferred}
+	p.inputs = append(p.inputs, Input{Table: t})
+	for _, declared := range t.Columns {
+		if declared.Computed != nil {
+			continue
+		}
+		index := len(step.Columns)
+		step.Columns = append(step.Columns, nil)
+		c := p.newColumn(at, declared.Name.Text, declared.Type, func() { step.Columns[index] = reader(index, declared, t.Changes) })
+		r.layout, r.scope = append(r.layout, c), append(r.scope, binding{name: c.label, term: p.reference(at, c)})
+		if declared.NotNull {
+			c.need()
+		}
+	}
+	stored := &scope{bindings: r.scope}
+	var key []*column
+	for _, name := range t.Key {
+		key = append(key, p.resolve(stored, []syntax.Name{name}).column)
+	}
+	if t.Changes {
+		r = r.then(&operator.Upserts{Key: r.indexes(key), Rows: p.Store.NewTable()}, "Changes by %s", nameColumns(key))
+		r.updating, r.key = true, key
+		p.Unbounded = append(p.Unbounded, syntax.Name{At: at, Text: "each row of " + t.Name.Text + " is kept, so that a change can retract it"})
+	}
+	var items []binding
+	for _, declared := range t.Columns {
+		e := declared.Computed
+		if e == nil {
+			e = &syntax.Expr{Kind: syntax.Path, Names: []syntax.Name{declared.Name}}
+		}
+		items = append(items, binding{name: declared.Name.Text, term: p.bind(e, stored)})
+	}
+	if r = p.project(r, items); t.Watermark != nil {
+		time := p.resolve(&scope{bindings: r.scope}, []syntax.Name{t.Watermark.Column})
+		if time.shape.Type.Kind != value.TimestampKind {
+			syntax.Fail(time.at, "the column of a watermark has to be a TIMESTAMP, and %s is %s: add a column such as `ts AS TO_TIMESTAMP_LTZ(%[1]s, 3)`", time.text, time.shape.Type)
+		}
+		if r.setRole(time.column, role{}); key != nil && !t.Changes {
+			r.version, r.versionKey = time.column, key
+		}
+	}
+	return r
+}
+
+// reader converts a value of a tuple to the type of its column. The deletes among changes have only their keys.
+func reader(index int, c syntax.Column, changes bool) eval.Func {
+	return func(tuple value.Row) (v any) {
+		err := value.Catch(func() {
+			// CSV has no other way to write a null.
+			if v = value.Import(tuple[index]); v == "" && c.Type.Kind != value.Text && c.Type.Kind != value.Any {
+				v = nil
+			}
+			whole := v
+			if v = value.Cast(v, &c.Type); c.Type.Kind == value.Integer && v != whole && value.KindOf(whole) != value.Boolean && value.Compare(v, whole) != 0 {
+				value.Fail("%s is not a whole number: declare it as DECIMAL", value.Show(whole))
+			}
+		})
+		if err != nil {
+			value.Fail("column %s: %v", c.Name.Text, err)
+		}
+		if v == nil && c.NotNull && !changes {
+			value.Fail("the column %s is null, and was declared NOT NULL", c.Name.Text)
+		}
+		return v
+	}
+}
+
+// EventTime returns what the source of a table has to read as the event time, as gstorm.TimeField and gstorm.TimeFormat take it, and
+// the lag in microseconds. The error is a *syntax.Error.
+func EventTime(t *syntax.Table) (field, format string, lag int64, err error) {
+	err = syntax.Catch(func() {
+		name, e := t.Watermark.Column, t.Watermark.Expr
+		if e.Op == "-" && len(e.Args) == 2 {
+			lag, e = newPlanner(&Catalog{}).duration(e.Args[1], "WATERMARK"), e.Args[0]
+		}
+		if len(e.Names) != 1 || !strings.EqualFold(e.Names[0].Text, name.Text) || lag < 0 {
+			syntax.Fail(t.Watermark.Expr.At, "a watermark is its column minus a lag, such as %s - INTERVAL '5' SECOND; others are not supported", name.Text)
+		}
+		field, format = timeField(t, e)
+	})
+	return field, format, lag, err
+}
+
+// timeField follows a computed column to the field that it converts.
+func timeField(t *syntax.Table, e *syntax.Expr) (field, format string) {
+	for computed := false; ; {
+		switch {
+		case e.Kind == syntax.Path:
+			i := slices.IndexFunc(t.Columns, func(c syntax.Column) bool { return strings.EqualFold(c.Name.Text, e.Names[0].Text) })
+			if i < 0 || computed && t.Columns[i].Computed != nil {
+				syntax.Fail(e.At, "%s has no column %s", t.Name.Text, e.Names[0].Text)
+			}
+			c := t.Columns[i]
+			if c.Computed != nil {
+				e, computed = c.Computed, true
+				continue
+			}
+			if field = c.Name.Text; c.Metadata != "" {
+				field = c.Metadata
+			}
+			for _, member := range e.Names[1:] {
+				field += "." + member.Text
+			}
+			return field, format
+		case e.Op == "TO_TIMESTAMP_LTZ" && len(e.Args) > 0:
+			if format = "milliseconds"; len(e.Args) > 1 {
+				format = map[any]string{int64(0): "seconds", int64(3): "milliseconds", int64(6): "microseconds"}[e.Args[1].Value]
+			}
+		case e.Op == "FROM_UNIXTIME" && len(e.Args) == 1:
+			format = "seconds"
+		case e.Op == "TO_TIMESTAMP" && len(e.Args) == 1, e.Op == "CAST" && e.Type.Kind == value.TimestampKind:
+		default:
+			syntax.Fail(e.At, "this computed event time is not supported, because the source has to read it from one field: "+
+				"CAST, TO_TIMESTAMP without a format, TO_TIMESTAMP_LTZ and FROM_UNIXTIME can convert it")
+		}
+		e = e.Args[0]
+	}
+}

@@ -1,0 +1,241 @@
+package planner
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/gstorm/gstorm/internal/sql/eval"
+	"github.com/gstorm/gstorm/internal/sql/syntax"
+	"github.com/gstorm/gstorm/internal/sql/value"
+)
+
+// term is an expression whose names are resolved and whose types are checked.
+type term struct {
+	at   int
+	key  string  // equal for terms that compute the same
+	text string  // for people
+	op   string  // of a call
+	args []*term // all terms in it, also those of FILTER, ORDER BY and OVER
+	// shape is the term compiled without places for its columns. It has the type, and can compute a constant.
+	shape eval.Expr
+	// build compiles it from its args; nil: an operator has to compute it.
+	build func(args []eval.Expr) eval.Expr
+
+	column    *column
+	aggregate *aggregate       // also of a window function
+	function  *syntax.Function // of the user
+	scalar    *relation        // a subquery with one value
+	semi      *subquery        // of IN and EXISTS
+	volatile  bool             // it reads the clock
+}
+
+// has reports whether a term or one in it is of a kind.
+func (t *term) has(is func(*term) bool) bool {
+	return is(t) || slices.ContainsFunc(t.args, func(arg *term) bool { return arg.has(is) })
+}
+
+// within reports whether all columns of a term are among some.
+func (t *term) within(columns []*column) bool {
+	return !t.has(func(t *term) bool { return t.column != nil && !slices.Contains(columns, t.column) })
+}
+
+func (t *term) need() {
+	t.has(func(t *term) bool {
+		if t.column != nil {
+			t.column.need()
+		}
+		return false
+	})
+}
+
+// conjuncts returns the operands of AND.
+func (t *term) conjuncts() []*term {
+	if t.op == "AND" {
+		return append(t.args[0].conjuncts(), t.args[1].conjuncts()...)
+	}
+	return []*term{t}
+}
+
+func (p *planner) conjunction(terms []*term) *term {
+	if len(terms) == 1 {
+		return terms[0]
+	}
+	return p.apply(terms[0].at, "AND", p.conjunction(terms[:len(terms)/2]), p.conjunction(terms[len(terms)/2:]))
+}
+
+func (p *planner) reference(at int, c *column) *term {
+	return &term{at: at, key: "#" + strconv.Itoa(c.id), text: c.label, shape: eval.Expr{Type: c.typ}, column: c}
+}
+
+func (p *planner) references(columns []*column) []*term {
+	terms := make([]*term, len(columns))
+	for i, c := range columns {
+		terms[i] = p.reference(0, c)
+	}
+	return terms
+}
+
+func (p *planner) literal(at int, v any) *term {
+	t := p.newTerm(at, fmt.Sprintf("%q", value.Append(nil, v)), nil, func([]eval.Expr) eval.Expr { return eval.Constant(v) })
+	t.text = value.Show(v)
+	return t
+}
+
+// newTerm returns a call. It fails if build does.
+func (p *planner) newTerm(at int, op string, args []*term, build func([]eval.Expr) eval.Expr) *term {
+	t := &term{at: at, op: op, args: args, build: build}
+	keys, texts, shapes := make([]string, len(args)), make([]string, len(args)), make([]eval.Expr, len(args))
+	for i, arg := range args {
+		keys[i], texts[i], shapes[i] = arg.key, arg.text, arg.shape
+	}
+	t.key, t.text = p.intern(at, op+"("+strings.Join(keys, ",")+")"), fmt.Sprintf("%.200s", spell(op, texts))
+	if build != nil {
+		p.checked(at, op, func() { t.shape = build(shapes) })
+	}
+	return t
+}
+
+// intern returns a short key for a long one.
+func (p *planner) intern(at int, key string) string {
+	if p.keys[key] == "" {
+		p.keys[key] = strconv.Itoa(len(p.keys))
+	}
+	p.next(at)
+	return p.keys[key]
+}
+
+func spell(op string, args []string) string {
+	switch {
+	case op == ".":
+		return args[0] + "." + strings.Trim(args[1], "'")
+	case len(args) == 2 && (op == "AND" || op == "LIKE" || op == "IS DISTINCT FROM" || strings.ContainsAny(op, "=<>") && len(op) < 3):
+		return args[0] + " " + op + " " + args[1]
+	case len(args) == 2 && (op == "OR" || op == "||" || len(op) == 1):
+		return "(" + args[0] + " " + op + " " + args[1] + ")"
+	case strings.HasPrefix(op, "IS "):
+		return args[0] + " " + op
+	}
+	return op + "(" + strings.Join(args, ", ") + ")"
+}
+
+// checked makes a failure of f a mistake at a place.
+func (p *planner) checked(at int, what string, f func()) {
+	if err := value.Catch(f); err != nil && strings.Trim(what, "ABCDEFGHIJKLMNOPQRSTUVWXYZ_0123456789") == "" {
+		syntax.Fail(at, "%s: %v", what, err)
+	} else if err != nil {
+		syntax.Fail(at, "%v", err)
+	}
+}
+
+// apply returns the call of an operator or scalar function that exists.
+func (p *planner) apply(at int, op string, args ...*term) *term {
+	return p.newTerm(at, op, args, func(args []eval.Expr) eval.Expr { e, _ := eval.Call(op, args); return e })
+}
+
+func (p *planner) cast(at int, t *term, to value.Type, try bool) *term {
+	cast := p.newTerm(at, fmt.Sprint("CAST ", to, try), []*term{t}, func(args []eval.Expr) eval.Expr { return eval.Cast(args[0], to, try) })
+	cast.text = fmt.Sprintf("CAST(%s AS %s)", t.text, to)
+	return cast
+}
+
+// converted returns a term as a parameter of a letter takes it; see eval.Argument.
+func (p *planner) converted(t *term, letter byte, what string) *term {
+	var e eval.Expr
+	if p.checked(t.at, what, func() { e = eval.Argument(t.shape, letter) }); e.Type.Kind == t.shape.Type.Kind && e.Type.Kind != value.Any {
+		return t
+	}
+	converted := p.newTerm(t.at, "as "+string(letter), []*term{t}, func(args []eval.Expr) eval.Expr { return eval.Argument(args[0], letter) })
+	converted.text = t.text
+	return converted
+}
+
+// required returns a term that fails instead of being null.
+func (p *planner) required(t *term, name string) *term {
+	return p.newTerm(t.at, "NOT NULL "+name, []*term{t}, func(args []eval.Expr) eval.Expr {
+		return eval.Expr{Type: args[0].Type, Eval: func(row value.Row) any {
+			v := args[0].Eval(row)
+			if v == nil {
+				value.Fail("the column %s is null, and was declared NOT NULL", name)
+			}
+			return v
+		}}
+	})
+}
+
+// mapArgs returns the term with other arguments. It keeps its key.
+func (p *planner) mapArgs(t *term, f func(*term) *term) *term {
+	if len(t.args) == 0 {
+		return t
+	}
+	mapped := *t
+	mapped.args = make([]*term, len(t.args))
+	for i, arg := range t.args {
+		p.next(t.at)
+		mapped.args[i] = f(arg)
+	}
+	return &mapped
+}
+
+// replace returns the term with columns in place of the terms that they have, by key.
+func (p *planner) replace(t *term, columns map[string]*column) *term {
+	if c := columns[t.key]; c != nil {
+		return p.reference(t.at, c)
+	}
+	return p.mapArgs(t, func(arg *term) *term { return p.replace(arg, columns) })
+}
+
+// evaluate is compile, and has the term's columns computed.
+func (p *planner) evaluate(t *term, r *relation) eval.Func {
+	t.need()
+	return p.compile(t, r)
+}
+
+// compile returns the function that computes a term from the rows of a relation.
+func (p *planner) compile(t *term, r *relation) eval.Func { return p.expression(t, r).Eval }
+
+func (p *planner) expression(t *term, r *relation) eval.Expr {
+	switch {
+	case t.column != nil:
+		index := slices.Index(r.layout, t.column)
+		if index < 0 {
+			syntax.Fail(t.at, "%s has to be in GROUP BY, or in an aggregate such as MAX(%[1]s)", t.text)
+		}
+		return eval.Column(index, t.column.typ)
+	case t.volatile && r.updating:
+		syntax.Fail(t.at, "%s is not supported on rows that update, because their retractions would get another time", t.text)
+	case t.aggregate != nil && t.aggregate.over != nil:
+		syntax.Fail(t.at, "OVER is only allowed in SELECT and QUALIFY: filter by it in an outer query")
+	case t.aggregate != nil:
+		syntax.Fail(t.at, "the aggregate %s is only allowed in SELECT and HAVING, and not in another one", t.op)
+	case t.build == nil:
+		syntax.Fail(t.at, "a subquery or a function of your own is not supported here: compute it in a query before")
+	}
+	args := make([]eval.Expr, len(t.args))
+	for i, arg := range t.args {
+		args[i] = p.expression(arg, r)
+	}
+	return t.build(args)
+}
+
+// constant returns the value of an expression without columns.
+func (p *planner) constant(e *syntax.Expr, letter byte, what string) (v any) {
+	t := p.converted(p.bind(e, &scope{}), letter, what)
+	if t.shape.Constant {
+		p.checked(e.At, what, func() { v = t.shape.Eval(nil) })
+	}
+	if v == nil {
+		syntax.Fail(e.At, "%s needs a constant here", what)
+	}
+	return v
+}
+
+// duration returns a constant interval in microseconds.
+func (p *planner) duration(e *syntax.Expr, what string) int64 {
+	i := p.constant(e, 'v', what).(value.Interval)
+	if i.Months != 0 || i.Micros%value.Millisecond != 0 {
+		syntax.Fail(e.At, "%s needs a fixed length, from milliseconds to weeks; for months, GROUP BY DATE_TRUNC('month', ...)", what)
+	}
+	return i.Micros
+}

@@ -1,0 +1,127 @@
+package planner
+
+import (
+	"slices"
+
+	"github.com/gstorm/gstorm/internal/sql/operator"
+	"github.com/gstorm/gstorm/internal/sql/syntax"
+	"github.com/gstorm/gstorm/internal/sql/value"
+)
+
+// mostWindows limits into how many windows one row goes.
+const mostWindows = 10_000
+
+func isGroupWindow(name string) bool { return name == "TUMBLE" || name == "HOP" || name == "SESSION" }
+
+// tableFunction plans TUMBLE, HOP, CUMULATE or SESSION in FROM.
+func (p *planner) tableFunction(f *syntax.From) *relation {
+	call := f.Function
+	r := p.from(call.Table, nil, f.At)
+	s := &scope{bindings: r.scope}
+	if call.Partition != nil && call.Name != "SESSION" {
+		syntax.Fail(f.At, "only SESSION takes PARTITION BY")
+	}
+	r, window := p.window(r, f.At, call.Name, p.bind(call.Time, s), p.bindAll(call.Partition, s), call.Args)
+	// The windows of the input are replaced, as for windows of windows.
+	r.scope = slices.DeleteFunc(slices.Clone(s.bindings), func(b binding) bool { return slices.Contains(windowNames, b.name) })
+	for _, c := range window {
+		r.scope = append(r.scope, binding{table: s.bindings[0].table, name: c.label, term: p.reference(f.At, c)})
+	}
+	return r
+}
+
+// groupWindow plans TUMBLE, HOP or SESSION in GROUP BY, if there is one, and notes its columns in s. It returns the other items.
+func (p *planner) groupWindow(r *relation, group []*syntax.Expr, s *scope) (*relation, []*syntax.Expr) {
+	i := slices.IndexFunc(group, func(e *syntax.Expr) bool { return isGroupWindow(e.Op) && len(e.Args) > 0 })
+	if i < 0 {
+		return r, group
+	}
+	call, others := group[i], slices.Delete(slices.Clone(group), i, i+1)
+	var partition []*term
+	if call.Op == "SESSION" {
+		partition = p.bindAll(others, s)
+	}
+	r, s.group = p.window(r, call.At, call.Op, p.bind(call.Args[0], s), partition, call.Args[1:])
+	return r, others
+}
+
+var windowNames = []string{"window_start", "window_end", "window_time"}
+
+// window appends the columns windowNames, and returns them.
+func (p *planner) window(r *relation, at int, kind string, time *term, partition []*term, args []*syntax.Expr) (*relation, []*column) {
+	lengths := p.windowLengths(at, kind, args)
+	r, columns := p.extend(r, append([]*term{p.converted(time, 't', kind)}, partition...)...)
+	clock, timed := p.clock(r, columns[0])
+	// Without a watermark, windows are plain columns, and their aggregates update.
+	if !timed && (kind == "SESSION" || !r.updating && !r.inferred) {
+		needsWatermark(time, r, kind)
+	}
+	index := r.index(columns[0])
+	var step operator.Operator
+	switch kind {
+	case "TUMBLE":
+		step = operator.Hop(index, lengths[0], lengths[0], lengths[1])
+	case "HOP":
+		step = operator.Hop(index, lengths[1], lengths[0], lengths[2])
+	case "CUMULATE":
+		step = operator.Cumulate(index, lengths[1], lengths[0], lengths[2])
+	default:
+		step = &operator.Sessions{
+			Partition: r.indexes(columns[1:]), Time: index, Gap: lengths[0], Clock: clock,
+			Rows: p.Store.NewTable(), Open: p.Store.NewTable(), Ends: p.Store.NewTable(),
+		}
+	}
+	r = r.then(step, "%s by %s", kind, nameColumns(columns))
+	if r.key, r.version = nil, nil; kind == "SESSION" {
+		r.times = nil // rows have waited for the end of their session
+	}
+	var window []*column
+	for _, name := range windowNames {
+		window = append(window, p.newColumn(at, name, value.TimestampKind.Type(), nil))
+	}
+	if r.layout = append(r.layout, window...); timed {
+		if kind == "TUMBLE" || kind == "HOP" { // otherwise a start has several ends
+			r.setRole(window[0], role{processing: clock.Processing, end: window[1], start: true})
+		}
+		r.setRole(window[1], role{processing: clock.Processing, end: window[1]})
+		r.setRole(window[2], role{processing: clock.Processing, end: window[1]})
+	}
+	return r, window
+}
+
+// windowLengths returns the lengths that a kind of window takes, and then its offset.
+func (p *planner) windowLengths(at int, kind string, args []*syntax.Expr) (lengths []int64) {
+	n, takes := 1, "its size"
+	switch kind {
+	case "HOP":
+		n, takes = 2, "its slide and then its size"
+	case "CUMULATE":
+		n, takes = 2, "its step and then its size"
+	case "SESSION":
+		takes = "its gap"
+	}
+	if len(args) != n && (len(args) != n+1 || kind == "SESSION") {
+		syntax.Fail(at, "after the time, %s takes %s, such as INTERVAL '10' MINUTE", kind, takes)
+	}
+	for i, arg := range args {
+		if lengths = append(lengths, p.duration(arg, kind)); i < n && lengths[i] <= 0 {
+			syntax.Fail(arg.At, "the length has to be above 0")
+		}
+	}
+	switch {
+	case n == 1:
+	case lengths[0] > lengths[1] || kind == "CUMULATE" && lengths[1]%lengths[0] != 0:
+		syntax.Fail(at, "after the time, %s takes %s, which is a multiple of that", kind, takes)
+	case lengths[1]/lengths[0] > mostWindows:
+		syntax.Fail(at, "each row would be in %d windows, and the limit is %d: use an aggregate with OVER (... RANGE ...)", lengths[1]/lengths[0], mostWindows)
+	}
+	return append(lengths, 0)
+}
+
+func needsWatermark(time *term, r *relation, what string) {
+	if r.updating {
+		syntax.Fail(time.at, "%s on a result that updates is not supported: it needs rows that are only added, in the order of a time", what)
+	}
+	syntax.Fail(time.at, "%s needs a time with a watermark, and %s is none: declare WATERMARK FOR in CREATE TABLE, and pass that column on unchanged. "+
+		"Joins without bounds on time lose it", what, time.text)
+}
