@@ -164,7 +164,7 @@ func replan(statements []string) (p *planner.Plan, err error) {
 	if err != nil {
 		return nil, err
 	}
-	return p, syntax.Catch(func() {
+	err = syntax.Catch(func() {
 		for i, statement := range parsed {
 			var traits planner.Table
 			if t := statement.Table; t != nil {
@@ -179,6 +179,7 @@ func replan(statements []string) (p *planner.Plan, err error) {
 			syntax.Fail(0, "the last statement is no query")
 		}
 	})
+	return p, err
 }
 
 func isQuery(s *syntax.Statement) bool {

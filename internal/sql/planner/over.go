@@ -94,7 +94,8 @@ func (p *planner) windowFunctions(r *relation, terms []*term, highest map[string
 		_, limited := highest[t.key]
 		return limited && t.aggregate.function == nil && t.op != "LAG"
 	}); i >= 0 {
-		ranked, calls = calls[i], slices.Delete(calls, i, i+1)
+		ranked = calls[i]
+		calls = slices.Delete(calls, i, i+1)
 	}
 	for len(calls) > 0 {
 		var same []*term

@@ -170,7 +170,7 @@ func (p *planner) order(r *relation, q *syntax.Query, terms []*term) *relation {
 		r, _ = p.top(r, q.At, nil, terms, q.Order, operator.RowNumber, p.constant(q.Limit, 'i', "LIMIT").(int64))
 		return r
 	}
-	if terms == nil {
+	if len(terms) == 0 {
 		return r
 	}
 	r, columns := p.extend(r, terms...)
