@@ -1,0 +1,222 @@
+package job
+
+import (
+	"bufio"
+	"encoding/json"
+	"flag"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/gstorm/gstorm/internal/sql/operator"
+	"github.com/gstorm/gstorm/internal/sql/planner"
+	"github.com/gstorm/gstorm/internal/sql/value"
+)
+
+var seeds = flag.Int("seeds", 1, "how many times the usual number of random cases are compared with DuckDB")
+
+// duck is DuckDB in a process of its own.
+type duck func(statements ...string) ([]value.Row, error)
+
+var installDuck = sync.OnceValues(exec.Command("../../../scripts/setup-libraries", "duckdb").Output)
+
+func startDuck(t *testing.T) duck {
+	libraries, err := installDuck()
+	if err != nil {
+		t.Fatalf("install DuckDB: %v", err)
+	}
+	cmd := exec.Command(filepath.Join(strings.TrimSpace(string(libraries)), "duckdb/bin/python"), "testdata/oracle.py")
+	cmd.Stderr = os.Stderr
+	in, _ := cmd.StdinPipe() // Start fails too
+	out, _ := cmd.StdoutPipe()
+	if err := cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _, _ = in.Close(), cmd.Wait() })
+	answers := json.NewDecoder(bufio.NewReader(out))
+	answers.UseNumber()
+	return func(statements ...string) ([]value.Row, error) {
+		var answer struct {
+			Rows  []value.Row
+			Error string
+		}
+		if err := json.NewEncoder(in).Encode(statements); err != nil {
+			t.Fatal(err)
+		}
+		if err := answers.Decode(&answer); err != nil {
+			t.Fatal(err)
+		}
+		if answer.Error != "" {
+			return nil, fmt.Errorf("%s", answer.Error)
+		}
+		for i, row := range answer.Rows {
+			answer.Rows[i] = fromDuck(row).([]any)
+		}
+		return answer.Rows, nil
+	}
+}
+
+func fromDuck(v any) any {
+	switch v := v.(type) {
+	case []any:
+		for i := range v {
+			v[i] = fromDuck(v[i])
+		}
+		return v
+	case map[string]any:
+		if v["time"] != nil {
+			return value.ToTimestamp(v["time"])
+		}
+		return value.Number(v["number"])
+	}
+	return value.Import(v)
+}
+
+// shown returns rows as sorted lines, in which equal values are equal. Fractions have 12 digits, because DuckDB divides in floats.
+func shown(rows []value.Row) []string {
+	var lines []string
+	for _, row := range rows {
+		var cells []string
+		for _, v := range row {
+			switch value.KindOf(v) {
+			case value.Exact, value.Double:
+				whole := value.Integer.Type()
+				if value.Catch(func() {
+					if n := value.Cast(v, &whole); value.Compare(n, v) == 0 && (value.KindOf(v) == value.Exact || max(n.(int64), -n.(int64)) < 1e12) {
+						v = n
+					}
+				}) != nil || value.KindOf(v) != value.Integer {
+					v = value.Number(fmt.Sprintf("%.11e", value.ToFloat(v)))
+				}
+			case value.DateKind:
+				v = value.ToTimestamp(v)
+			}
+			cells = append(cells, value.Show(v))
+		}
+		lines = append(lines, strings.Join(cells, " | "))
+	}
+	slices.Sort(lines)
+	return lines
+}
+
+// literals returns a row as VALUES has it.
+func literals(row value.Row) string {
+	cells := make([]string, len(row))
+	for i, v := range row {
+		if cells[i] = "NULL"; v != nil {
+			cells[i] = "'" + strings.ReplaceAll(value.String(v), "'", "''") + "'"
+		}
+	}
+	return "(" + strings.Join(cells, ", ") + ")"
+}
+
+func pick[T any](r *rand.Rand, choices ...T) T { return choices[r.IntN(len(choices))] }
+
+// running is a query without a host. It applies the changes of the result as a sink with its key would.
+type running struct {
+	*testing.T
+	statements []string
+	plan       *planner.Plan
+	flow       *operator.Flow
+	stored     map[string]value.Row
+	result     []value.Row
+	now        int64
+	lost       []error
+}
+
+func start(t *testing.T, statements ...string) *running {
+	t.Helper()
+	r := &running{T: t, statements: statements, stored: map[string]value.Row{}}
+	r.open()
+	return r
+}
+
+func (r *running) open() {
+	r.Helper()
+	var err error
+	if r.plan, err = replan(r.statements); err != nil {
+		r.Fatalf("%v in\n%s", err, r.statements[len(r.statements)-1])
+	}
+	r.flow = operator.NewFlow(r.plan.Stages[0].Root, r.plan.Store, r.plan.Context)
+}
+
+// checkpoint stores what has changed, as bytes.
+func (r *running) checkpoint() {
+	r.flow.Changes(func(table int, key string, row value.Row) {
+		name := fmt.Sprintf("%04d%s", table, key)
+		if delete(r.stored, name); row != nil {
+			var err error
+			if r.stored[name], err = value.ReadRow(value.Append(nil, row)); err != nil {
+				r.Fatal(err)
+			}
+		}
+	})
+}
+
+// restart goes on with a new plan from a checkpoint.
+func (r *running) restart() {
+	r.checkpoint()
+	r.open()
+	for name, row := range r.stored {
+		var table int
+		if _, err := fmt.Sscanf(name[:4], "%d", &table); err != nil || !r.flow.Restore(table, name[4:], row) {
+			r.Fatalf("can't restore %q", name)
+		}
+	}
+}
+
+// push adds a row to a table, or with the sign -1 deletes one.
+func (r *running) push(table string, sign int, mark int64, row ...any) (late bool, err error) {
+	input := slices.IndexFunc(r.plan.Stages[0].Inputs, func(in planner.Input) bool { return in.Table.Name.Text == table })
+	if input < 0 {
+		return false, nil
+	}
+	changes, late, err := r.flow.Push(input, []operator.Change{{Row: value.Export(row).([]any), Sign: sign}}, r.now, mark)
+	r.apply(changes)
+	return late, err
+}
+
+func (r *running) advance(to int64) {
+	r.flow.Advance(to, r.now, r.apply, func(err error) { r.lost = append(r.lost, err) })
+}
+
+func (r *running) apply(changes []operator.Change) {
+	key := r.plan.Key
+	identity := func(row value.Row) string {
+		if key == nil {
+			return string(value.AppendKey(nil, row[:len(r.plan.Columns)]))
+		}
+		var values []any
+		for _, column := range key {
+			values = append(values, row[column])
+		}
+		return string(value.AppendKey(nil, values))
+	}
+	for _, row := range Operations(changes, key) {
+		operation, at := row[len(row)-1], slices.IndexFunc(r.result, func(other value.Row) bool { return identity(other) == identity(row) })
+		if operation != "insert" && (at < 0 || !r.plan.Updating) || operation == "insert" && key != nil && at >= 0 {
+			r.Fatalf("%s does not fit %q in\n%s", value.JSON(row), shown(r.result), r.statements[len(r.statements)-1])
+		}
+		if operation != "insert" {
+			r.result = slices.Delete(r.result, at, at+1)
+		}
+		if operation != "delete" {
+			r.result = append(r.result, row[:len(row)-1])
+		}
+	}
+}
+
+// expect compares the result with rows as shown writes them.
+func (r *running) expect(want ...string) {
+	r.Helper()
+	slices.Sort(want)
+	if got := shown(r.result); !slices.Equal(got, want) {
+		r.Fatalf("%s\n got: %s\nwant: %s", r.statements[len(r.statements)-1], strings.Join(got, "\n      "), strings.Join(want, "\n      "))
+	}
+}
