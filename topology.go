@@ -37,6 +37,9 @@ type Topology struct {
 	Config     Config      `json:"config,omitempty"`
 	Components []Component `json:"components"`
 	Queries    []Query     `json:"queries,omitempty"`
+	Scripts    []Script    `json:"sql,omitempty"`
+	// Functions are those in Go that SQL can call, by name.
+	Functions map[string]SQLFunction `json:"-"`
 	// Steps are the calls of the flow API that a library has recorded. ReadTopology and Builder.Topology replace them by components.
 	Steps []Step `json:"steps,omitempty"`
 	// Problems are the mistakes that the front end has found, before Validate.

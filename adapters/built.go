@@ -10,7 +10,7 @@ import (
 // OpenBuilt opens the files of a topology's components, for a topology that was built by a program and has no file
 // itself. r has everything except the file. The caller must close the Session.
 func OpenBuilt(ctx context.Context, t *gstorm.Topology, r Request, all []Adapter) (Session, error) {
-	return openParts(ctx, built{t}, r, all)
+	return OpenParts(ctx, built{t}, 0, r, all)
 }
 
 // built is a topology without a file.

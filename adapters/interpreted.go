@@ -88,7 +88,7 @@ func (s *interpretedSession) keepRequested() error {
 		c.Inputs = nil
 		kept = append(kept, *c)
 	}
-	t.Components, t.Queries = kept, nil
+	t.Components, t.Queries, t.Scripts = kept, nil, nil
 	return nil
 }
 

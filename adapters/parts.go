@@ -24,12 +24,13 @@ func Open(ctx context.Context, r Request, all []Adapter) (Session, error) {
 	if err != nil {
 		return nil, err
 	}
-	return openParts(ctx, s, r, all)
+	return OpenParts(ctx, s, 0, r, all)
 }
 
-// openParts opens the other files of a session's topology. If that fails it closes the session.
-func openParts(ctx context.Context, s Session, r Request, all []Adapter) (Session, error) {
-	parts := foreignParts(s.Topology(), r.File)
+// OpenParts opens the other files of a session's components from an index on, for those that were added after Open. It returns the
+// session that replaces s. If that fails it closes the session.
+func OpenParts(ctx context.Context, s Session, first int, r Request, all []Adapter) (Session, error) {
+	parts := foreignParts(s.Topology().Components[first:], r.File)
 	if len(parts) == 0 {
 		return s, nil
 	}
@@ -53,12 +54,12 @@ type part struct {
 	session    Session
 }
 
-// foreignParts returns the other files of a topology, in the order in which it names them. file is the topology's own
+// foreignParts returns the other files of components, in the order in which they name them. file is the topology's own
 // file.
-func foreignParts(t *gstorm.Topology, file string) []*part {
+func foreignParts(components []gstorm.Component, file string) []*part {
 	var parts []*part
-	for i := range t.Components {
-		c := &t.Components[i]
+	for i := range components {
+		c := &components[i]
 		if c.Implementation.Type != gstorm.FileImplementation || c.Implementation.File == "" {
 			continue
 		}

@@ -32,7 +32,7 @@ func Describe(ctx context.Context, t *gstorm.Topology, o Options) (*gstorm.Topol
 		*described.Component(c.ID) = c
 	}
 	problems := sql.Settle(&described, o.builtins().Outline)
-	if problems = append(problems, described.SettleBuiltins(o.builtins().Outline)...); len(problems) > 0 {
+	if problems = append(problems, described.SettleBuiltins(o.builtins().Outline)...); len(problems.Errors()) > 0 {
 		return nil, problems
 	}
 	return &described, nil

@@ -1,6 +1,7 @@
 package plugin
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -73,7 +74,7 @@ func (r request) description(topologies []*gstorm.Topology) (*gstorm.Topology, g
 		d.Classes = append(d.Classes, t.Name)
 	}
 	if r.components != nil {
-		d.Components = nil
+		d.Components, d.Scripts = nil, nil
 		for _, id := range r.components {
 			c := find(topologies, t, id)
 			if c == nil {
@@ -83,7 +84,10 @@ func (r request) description(topologies []*gstorm.Topology) (*gstorm.Topology, g
 		}
 	}
 	d.Components = slices.Clone(d.Components)
-	d.Problems = slices.Clone(d.Problems)
+	d.Problems, d.Scripts = slices.Clone(d.Problems), slices.Clone(d.Scripts)
+	for i := range d.Scripts {
+		d.Scripts[i].At = r.position(d.Scripts[i].At)
+	}
 	for i := range d.Components {
 		c := &d.Components[i]
 		if impl := c.Implementation; impl.Type == gstorm.NativeImplementation && impl.NewSpout == nil && impl.NewBolt == nil {
@@ -147,7 +151,7 @@ func (r request) topology(topologies []*gstorm.Topology) (*gstorm.Topology, gsto
 // find searches for a component in a topology, and then in the others.
 func find(topologies []*gstorm.Topology, first *gstorm.Topology, id string) *gstorm.Component {
 	for _, t := range append([]*gstorm.Topology{first}, topologies...) {
-		if c := t.Component(id); c != nil {
+		if c := cmp.Or(t.Component(id), t.FunctionBolt(id)); c != nil {
 			return c
 		}
 	}

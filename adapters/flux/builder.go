@@ -51,6 +51,11 @@ func (b *builder) topology() *gstorm.Topology {
 	for _, n := range d.streams {
 		b.stream(n)
 	}
+	for _, n := range d.scripts {
+		if n.is(scalar, b.report, "a script") {
+			b.made.Scripts = append(b.made.Scripts, gstorm.Script{Text: n.text, At: n.at})
+		}
+	}
 	for _, n := range d.queries {
 		if n.is(scalar, b.report, "a query") {
 			b.made.Queries = append(b.made.Queries, gstorm.Query{Text: n.text, At: n.at})

@@ -5,7 +5,7 @@ type definition struct {
 	name                      *node
 	config                    []entry
 	components, spouts, bolts []*node
-	streams, queries          []*node
+	streams, queries, scripts []*node
 	includes                  []*node
 	source                    *node
 }
@@ -20,13 +20,13 @@ func newDefinition(root *node, r *report) *definition {
 		r.errorf(root.at, "the file holds %s, it must be a mapping with name, spouts, bolts and streams", root.kind)
 		return nil
 	}
-	keys := root.keys(r, "the topology", "name", "config", "components", "includes", "workerHooks", "spouts", "bolts", "streams", "query", "topologySource")
+	keys := root.keys(r, "the topology", "name", "config", "components", "includes", "workerHooks", "spouts", "bolts", "streams", "query", "sql", "topologySource")
 	d := &definition{
 		name: keys["name"], source: keys["topologySource"],
 		components: keys["components"].list(r, "components"),
 		spouts:     keys["spouts"].list(r, "spouts"), bolts: keys["bolts"].list(r, "bolts"),
 		streams: keys["streams"].list(r, "streams"), includes: keys["includes"].list(r, "includes"),
-		queries: keys["query"].list(r, "query"),
+		queries: keys["query"].list(r, "query"), scripts: keys["sql"].list(r, "sql"),
 	}
 	if d.source.empty() {
 		d.source = nil
@@ -55,6 +55,7 @@ func (d *definition) merge(other *definition, override bool) {
 	d.bolts = mergeByID(d.bolts, other.bolts, override)
 	d.streams = append(d.streams, other.streams...)
 	d.queries = append(d.queries, other.queries...)
+	d.scripts = append(d.scripts, other.scripts...)
 }
 
 func mergeConfig(ours, theirs []entry, override bool) []entry {

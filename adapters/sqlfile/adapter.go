@@ -15,6 +15,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/adapters"
 	"github.com/gstorm/gstorm/internal/sql/job"
+	"github.com/gstorm/gstorm/internal/sql/sample"
 	"github.com/gstorm/gstorm/internal/sys/textfile"
 	"github.com/gstorm/gstorm/stream/sql"
 )
@@ -153,24 +154,24 @@ func (b *builder) spout(s sql.Stream) error {
 	builtin, options := s.From.Builtin, s.From.Options
 	if s.From.File != "" {
 		path := adapters.PartFile(b.file, s.From.File)
-		found, err := look(path, "")
+		found, err := sample.Look(path, "")
 		if err != nil {
 			return failed(at, "%s can't be read: %v", path, err)
 		}
-		builtin, options = found.builtin, map[string]any{"path": path}
+		builtin, options = found.Builtin, map[string]any{"path": path}
 		if s.Fields == nil {
-			s.Fields = found.fields
+			s.Fields = found.Fields
 		}
 		if s.Time == "" {
-			if err := b.chooseTime(&s, timeColumns(s.Fields, found.samples)); err != nil {
+			if err := b.chooseTime(&s, timeColumns(s.Fields, found.Samples)); err != nil {
 				return failed(at, "%v", err)
 			}
 		}
-		if len(found.numbers) > 0 {
-			options["numbers"] = slices.DeleteFunc(found.numbers, func(name string) bool { return !slices.Contains(s.Fields, name) })
+		if len(found.Numbers) > 0 {
+			options["numbers"] = slices.DeleteFunc(found.Numbers, func(name string) bool { return !slices.Contains(s.Fields, name) })
 		}
-		if found.decimal != "" {
-			options["decimal"] = found.decimal
+		if found.Decimal != "" {
+			options["decimal"] = found.Decimal
 		}
 	}
 	if len(s.Fields) > 0 {

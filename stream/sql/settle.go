@@ -9,7 +9,7 @@ import (
 	"github.com/gstorm/gstorm"
 )
 
-// Settle replaces the queries of a topology by built-in components, and returns the mistakes in them. It is called after ReplaceSpouts and
+// Settle replaces the queries and scripts of a topology by components, and returns the mistakes in them, and warnings. It is called after ReplaceSpouts and
 // before SettleBuiltins.
 func Settle(t *gstorm.Topology, builtins gstorm.Builtins) (problems gstorm.Problems) {
 	var waiting []waitingQuery
@@ -50,7 +50,7 @@ func Settle(t *gstorm.Topology, builtins gstorm.Builtins) (problems gstorm.Probl
 		}
 		waiting = slices.DeleteFunc(slices.Clone(waiting), func(q waitingQuery) bool { return slices.Contains(ready, q) })
 	}
-	return problems
+	return append(problems, settleScripts(t, builtins)...)
 }
 
 // waitingQuery is a query whose components were not made yet.

@@ -107,16 +107,21 @@ func (s *Screen) write(to io.Writer, text []byte, shared bool) error {
 // Show shows a live table with the result of view below the lines until ctx ends, and then removes it. It does nothing unless
 // Options.Table is set. view is called from the goroutine of Show and may write lines.
 func (s *Screen) Show(ctx context.Context, view func() View) {
+	t := &table{look: palette(s.o.Colour)}
+	s.ShowLines(ctx, func(columns, lines int) []string { return t.draw(view(), columns, lines) })
+}
+
+// ShowLines is Show for any lines, which draw makes for the size of the terminal.
+func (s *Screen) ShowLines(ctx context.Context, draw func(columns, lines int) []string) {
 	if !s.o.Table {
 		return
 	}
 	s.setLive(true)
 	defer s.setLive(false)
-	t := &table{look: palette(s.o.Colour)}
 	redraw := time.NewTicker(redrawEvery)
 	defer redraw.Stop()
 	for {
-		s.draw(t, view())
+		s.draw(draw(s.o.Size()))
 		if !s.flushUntil(ctx, redraw.C) {
 			return
 		}
@@ -154,9 +159,7 @@ func (s *Screen) setLive(live bool) {
 	s.frame()
 }
 
-func (s *Screen) draw(t *table, v View) {
-	columns, lines := s.o.Size()
-	drawn := t.draw(v, columns, lines)
+func (s *Screen) draw(drawn []string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.lines = drawn

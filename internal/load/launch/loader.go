@@ -72,7 +72,7 @@ func (l Loader) Load(ctx context.Context, s Selection) (*Loaded, error) {
 	if err != nil {
 		return nil, err
 	}
-	return l.inspect(session, s), nil
+	return l.inspect(ctx, session, s)
 }
 
 // Take does the same for a topology that a program has built. It opens the files that components come from, and changes t. r.File
@@ -82,15 +82,20 @@ func (l Loader) Take(ctx context.Context, t *gstorm.Topology, r adapters.Request
 	if err != nil {
 		return nil, err
 	}
-	return l.inspect(session, Selection{Request: r}), nil
+	return l.inspect(ctx, session, Selection{Request: r})
 }
 
-// inspect completes and validates the topology of a session.
-func (l Loader) inspect(session adapters.Session, s Selection) *Loaded {
+// inspect completes and validates the topology of a session. After an error the session is closed.
+func (l Loader) inspect(ctx context.Context, session adapters.Session, s Selection) (*Loaded, error) {
 	t := session.Topology()
 	t.Config = t.Config.Merge(s.Settings)
 	t.ReplaceSpouts(l.Builtins.Outline)
+	declared := len(t.Components)
 	queries := sql.Settle(t, l.Builtins.Outline)
+	session, err := adapters.OpenParts(ctx, session, min(declared, len(t.Components)), s.Request, l.Adapters) // of functions that SQL calls
+	if err != nil {
+		return nil, err
+	}
 	if s.Request.Name != "" {
 		t.Name = s.Request.Name
 	}
@@ -101,7 +106,7 @@ func (l Loader) inspect(session adapters.Session, s Selection) *Loaded {
 	whole.Problems = slices.Concat(whole.Problems, queries, problems, references)
 	return &Loaded{
 		Selection: s, Session: session, Topology: t, Problems: whole.Validate(l.Builtins.Outline), Launches: launches, builtins: l.Builtins,
-	}
+	}, nil
 }
 
 // Invalid returns all problems if one of them is an error, else nil: the topology can run.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/sql/planner"
+	"github.com/gstorm/gstorm/internal/sql/sample"
 	"github.com/gstorm/gstorm/internal/sql/syntax"
 	"github.com/gstorm/gstorm/internal/sql/value"
 )
@@ -22,21 +23,15 @@ const Operation = "operation"
 type Environment struct {
 	// At is where the script begins.
 	At gstorm.Position
-	// Path returns what a spout needs for a path of the script.
-	Path func(path string) string
-	// Look reads the beginning of the file at a path of the script. format is json or csv; "": its name says which.
-	Look func(path, format string) (*File, error)
+	// Folder is what relative paths of sources begin at.
+	Folder string
+	// Functions are those of the topology's own file, and Taken the IDs of its components.
+	Functions, Taken []string
+	// Presented is set if the caller shows the results of queries without INSERT, and can sort them: see Result.Order.
+	Presented bool
 	// Stream returns a stream of the topology around the script, or nil if it has none of the name. It is nil for a script that is a whole
 	// topology. Otherwise INSERT INTO can also name a new component, to which bolts can subscribe.
 	Stream func(name string) (*Stream, error)
-}
-
-// File is what the beginning of a file says about it.
-type File struct {
-	Path    string // for the spout
-	Builtin string // the spout that reads it
-	Options map[string]any
-	Columns []value.Field
 }
 
 // Stream is an output stream of a component.
@@ -61,6 +56,10 @@ type Result struct {
 	Component string
 	// Printed is set for a query without INSERT. The bolt with the ID Component + PrintSuffix prints it.
 	Printed bool
+	// Bounded is set if all of its sources end.
+	Bounded bool
+	// Order is the ORDER BY of a Presented query, by the columns of its result. The rows do not come in it.
+	Order []Sort
 	// Plan must not be run.
 	Plan *planner.Plan
 }
@@ -71,14 +70,15 @@ type compiler struct {
 	*Job
 	env     Environment
 	sources map[*planner.Table]gstorm.Input // of the tables that have a component
-	files   map[*planner.Table]*File        // of those without a declaration
+	files   map[*planner.Table]*file        // of those without a declaration
 	unnamed int
 }
 
 // Compile makes the components of a script. The error is a gstorm.Problems with the first mistake.
 func Compile(text string, env Environment) (*Job, error) {
-	c := &compiler{script: newScript(text), Job: &Job{}, env: env, sources: map[*planner.Table]gstorm.Input{}, files: map[*planner.Table]*File{}}
+	c := &compiler{script: newScript(text), Job: &Job{}, env: env, sources: map[*planner.Table]gstorm.Input{}, files: map[*planner.Table]*file{}}
 	c.catalog.Find = c.find
+	c.addFunctions()
 	statements, err := syntax.Parse(text)
 	if err == nil {
 		err = syntax.Catch(func() {
@@ -97,6 +97,15 @@ func (c *compiler) statement(s *syntax.Statement) {
 	var traits planner.Table
 	if s.Table != nil {
 		traits = c.traits(s.Table)
+	}
+	if f := s.Function; f != nil {
+		if path, name := functionSource(f); strings.Contains(name, ".") || name == "" || path == "" && !slices.Contains(c.env.Functions, name) {
+			syntax.Fail(f.Source.At, "a function is in a file of Ruby, Python, JavaScript or Go, as in 'functions.py:%s'; classes of Java are not supported", f.Name.Text)
+		}
+	}
+	var order []syntax.Order
+	if c.env.Presented && s.Query != nil {
+		order = takeOrder(s)
 	}
 	if s.Explain && !isQuery(s) {
 		syntax.Fail(s.At, "EXPLAIN takes a query or an INSERT")
@@ -119,7 +128,10 @@ func (c *compiler) statement(s *syntax.Statement) {
 		}
 		c.Warnings = append(c.Warnings, warning)
 	}
-	result := Result{Plan: p, Printed: s.Query != nil}
+	result := Result{Plan: p, Printed: s.Query != nil, Order: resolveOrder(s.Query, order, p), Bounded: true}
+	for _, stage := range p.Stages {
+		result.Bounded = result.Bounded && !slices.ContainsFunc(stage.Inputs, func(in planner.Input) bool { return in.Table != nil && !in.Table.Bounded })
+	}
 	switch {
 	case s.Insert != nil:
 		result.Component = c.insert(s, p)
@@ -152,7 +164,7 @@ func (c *compiler) add(kind gstorm.Kind, id, builtin string, options map[string]
 // unique returns id, with a number if a component has it.
 func (c *compiler) unique(id string) string {
 	free := id
-	for n := 2; c.component(free) != nil; n++ {
+	for n := 2; c.component(free) != nil || slices.Contains(c.env.Taken, free); n++ {
 		free = fmt.Sprintf("%s_%d", id, n)
 	}
 	return free
@@ -178,19 +190,50 @@ func (c *compiler) run(s *syntax.Statement, p *planner.Plan, id string) string {
 		}
 		own, options := id, map[string]any{"sql": statements}
 		if stage.Call != nil {
-			calls[i] = c.unique(id + "." + stage.Call.Name.Text)
-			own, options["stage"] = calls[i]+".arguments", i+1
+			own, options["stage"] = fmt.Sprintf("%s.call%d", id, i+1), i+1
 		}
 		if c.add(gstorm.BoltKind, own, Builtin, options, s.At).Inputs = inputs; stage.Call != nil {
-			c.function(calls[i], own, stage.Call)
+			calls[i] = c.function(own, stage.Call)
 		}
 	}
 	return id
 }
 
-// function adds the bolt that answers the calls of a stage.
-func (c *compiler) function(_, _ string, f *syntax.Function) {
-	syntax.Fail(f.Source.At, "functions of your own are not supported")
+// function adds the bolt that answers the calls of a stage, and returns its ID; see spec/sql.md.
+func (c *compiler) function(stage string, f *syntax.Function) string {
+	path, name := functionSource(f)
+	bolt := gstorm.Component{
+		ID: stage + "." + name + "()", Kind: gstorm.BoltKind, Class: name, Parallelism: 1, Inputs: from(stage), At: position(c.text, c.env.At, f.Name.At),
+		Implementation: gstorm.Implementation{Type: gstorm.FileImplementation},
+		Outputs:        map[string]gstorm.Stream{gstorm.DefaultStream: {Fields: inputFields(planner.Input{})}},
+	}
+	if path != "" {
+		bolt.Implementation.File, bolt.Implementation.Component = path, name+"()"
+	}
+	c.Components = append(c.Components, bolt)
+	return bolt.ID
+}
+
+// functionSource returns the file of a function, which is "" for the topology's own, and its name there.
+func functionSource(f *syntax.Function) (path, name string) {
+	colon := strings.LastIndexByte(f.Source.Text, ':')
+	return f.Source.Text[:max(colon, 0)], f.Source.Text[colon+1:]
+}
+
+// addFunctions declares the functions of the topology's own file. CREATE FUNCTION can give them a type.
+func (c *compiler) addFunctions() {
+	for _, name := range c.env.Functions {
+		f := &syntax.Function{Name: syntax.Name{Text: name}, Source: syntax.Name{Text: name}}
+		c.catalog.Functions[strings.ToLower(name)] = f
+		c.declarations = append(c.declarations, declaration{f, "CREATE FUNCTION " + syntax.Quote(name) + " AS ''"})
+	}
+}
+
+// Updates reports whether a component is a query whose result updates.
+func Updates(c *gstorm.Component) bool {
+	statements, _ := c.Implementation.Options["sql"].([]string)
+	p, err := replan(statements)
+	return c.Implementation.Name == Builtin && err == nil && p.Updating
 }
 
 // materialize adds the bolt that keeps a result as a view.
@@ -222,14 +265,14 @@ func (c *compiler) find(f *syntax.From) *planner.Table {
 	t := &planner.Table{Inferred: true, Bounded: true}
 	var columns []string
 	if f.File != "" {
-		file, err := c.env.Look(f.File, "")
+		found, err := sample.Look(c.env.path(f.File), "")
 		if err != nil {
 			syntax.Fail(f.At, "%s can't be read: %v", f.File, err)
 		}
-		for _, column := range file.Columns {
-			columns = append(columns, syntax.Quote(column.Name)+" "+column.Type.String())
+		c.files[t] = &file{found, c.env.path(f.File)}
+		for _, column := range found.Fields {
+			columns = append(columns, syntax.Quote(column)+" "+c.files[t].declaration(column).String())
 		}
-		c.files[t] = file
 	} else if columns = c.stream(t, name, f.At); columns == nil {
 		return nil
 	}

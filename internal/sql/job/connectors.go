@@ -12,6 +12,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/catalog"
 	"github.com/gstorm/gstorm/internal/sql/planner"
+	"github.com/gstorm/gstorm/internal/sql/sample"
 	"github.com/gstorm/gstorm/internal/sql/syntax"
 	"github.com/gstorm/gstorm/internal/sql/value"
 )
@@ -94,6 +95,26 @@ func (o options) file(t *syntax.Table) (path, format string) {
 	return path, format
 }
 
+// bare returns the name of a column as the spout csv compares it.
+var bare = strings.NewReplacer(" ", "", "_", "", "-", "").Replace
+
+// decimal has the spout csv read the numbers of a table, if they have a decimal comma. Otherwise the query converts the cells, so that
+// a bad one is a dead letter.
+func (o options) decimal(file *sample.File, t *syntax.Table) {
+	if o["decimal"] == nil && file.Decimal == "comma" {
+		o["decimal"] = file.Decimal
+	}
+	var numbers []string
+	for _, c := range t.Columns {
+		if c.Type.Kind.Numeric() && c.Computed == nil {
+			numbers = append(numbers, c.Name.Text)
+		}
+	}
+	if o["decimal"] != nil && o["numbers"] == nil && numbers != nil {
+		o["numbers"] = numbers
+	}
+}
+
 // traits returns what a table's connector says about it.
 func (c *compiler) traits(t *syntax.Table) planner.Table {
 	o := optionsOf(t)
@@ -138,8 +159,8 @@ func (c *compiler) addSpout(t *planner.Table) (id string) {
 	var o options
 	if file := c.files[t]; file != nil {
 		id, _, _ = strings.Cut(filepath.Base(id), ".")
-		builtin, o = file.Builtin, options{"path": file.Path}
-		maps.Copy(o, file.Options)
+		builtin, o = file.Builtin, options{"path": file.path}
+		o.decimal(file.File, t.Table)
 	} else {
 		o = optionsOf(t.Table)
 		builtin = c.spoutOf(t, o, fields)
@@ -173,15 +194,16 @@ func (c *compiler) spoutOf(t *planner.Table, o options, fields []string) string 
 	switch connector := o.connector(t.Table); connector {
 	case "filesystem":
 		path, format := o.file(t.Table)
-		o["path"] = c.env.Path(path)
+		o["path"] = c.env.path(path)
 		if format == "json" {
 			return "json_lines"
 		}
 		// Flink's files have no header. If the first row names none of the columns, it is data.
-		if file, err := c.env.Look(path, format); err == nil && o["header"] == nil {
-			o["header"] = slices.ContainsFunc(file.Columns, func(f value.Field) bool {
-				return slices.ContainsFunc(fields, func(field string) bool { return strings.EqualFold(notInIDs.ReplaceAllString(f.Name, "_"), field) })
+		if file, err := sample.Look(o.text("path"), format); err == nil && o["header"] == nil {
+			o["header"] = slices.ContainsFunc(file.Fields, func(name string) bool {
+				return slices.ContainsFunc(fields, func(field string) bool { return strings.EqualFold(bare(name), bare(field)) })
 			})
+			o.decimal(file, t.Table)
 		}
 		return "csv"
 	case "kafka":
@@ -213,7 +235,7 @@ func (c *compiler) insert(s *syntax.Statement, p *planner.Plan) string {
 	name := s.Insert.Table
 	t := c.catalog.Tables[strings.ToLower(name.Text)]
 	if t == nil && c.env.Stream != nil && c.catalog.Views[strings.ToLower(name.Text)] == nil {
-		if taken, _ := c.env.Stream(name.Text); taken != nil || c.component(name.Text) != nil || s.Insert.Columns != nil {
+		if c.unique(name.Text) != name.Text || s.Insert.Columns != nil {
 			syntax.Fail(name.At, "INSERT INTO %s needs a CREATE TABLE, or the name of a new component without columns", name.Text)
 		}
 		return c.run(s, p, name.Text)

@@ -56,14 +56,15 @@ type Window struct {
 
 // Query is a SELECT, VALUES or UNION, with the clauses that apply to its result. One of Select, Values and Union is set.
 type Query struct {
-	At     int
-	With   []*View
-	Select *Select
-	Values [][]*Expr
-	Union  []*Query
-	All    bool // of Union
-	Order  []Order
-	Limit  *Expr
+	At      int
+	With    []*View
+	Select  *Select
+	Values  [][]*Expr
+	Union   []*Query
+	All     bool // of Union
+	Order   []Order
+	OrderAt int // where ORDER BY begins
+	Limit   *Expr
 }
 
 // Select is a SELECT without ORDER BY and LIMIT.

@@ -1,4 +1,5 @@
-package sqlfile
+// Package sample reads the beginning of a file, for queries that do not declare its columns.
+package sample
 
 import (
 	"encoding/json"
@@ -15,13 +16,13 @@ import (
 	"github.com/gstorm/gstorm/internal/sys/textfile"
 )
 
-// found is what the beginning of a file says about it.
-type found struct {
-	builtin string
-	fields  []string
-	samples map[string]any // the first value of each field that is not null
-	numbers []string       // of a table: columns that have only numbers
-	decimal string         // of a table: value of the option decimal; "": it is not needed
+// File is what the beginning of a file says about it.
+type File struct {
+	Builtin string
+	Fields  []string
+	Samples map[string]any // the first value of each field that is not null
+	Numbers []string       // of a table: columns that have only numbers
+	Decimal string         // of a table: value of the option decimal; "": it is not needed
 }
 
 // records is how many records of a file are looked at.
@@ -30,8 +31,8 @@ const records = 100
 // sampleBytes is how much of a file in JSON is looked at. It is the default limit of a line, so it has a whole record.
 const sampleBytes = 1 << 20
 
-// look reads the beginning of a file, or of the first one that a pattern fits. format is json or csv; "": its name says which.
-func look(path, format string) (*found, error) {
+// Look reads the beginning of a file, or of the first one that a pattern fits. format is json or csv; "": its name says which.
+func Look(path, format string) (*File, error) {
 	if _, err := os.Stat(path); err != nil {
 		matches, wrong := filepath.Glob(path)
 		if len(matches) == 0 {
@@ -66,10 +67,10 @@ func look(path, format string) (*found, error) {
 }
 
 // lookJSON finds the fields of objects, in the order in which they come.
-func lookJSON(text io.Reader) (*found, error) {
-	f := &found{builtin: "json_lines"}
-	sample := &io.LimitedReader{R: text, N: sampleBytes}
-	d := json.NewDecoder(sample)
+func lookJSON(text io.Reader) (*File, error) {
+	f := &File{Builtin: "json_lines"}
+	limited := &io.LimitedReader{R: text, N: sampleBytes}
+	d := json.NewDecoder(limited)
 	d.UseNumber()
 	samples := map[string]any{}
 	var wrong error // behind an invalid record the fields are those found so far: the spout reports it
@@ -94,37 +95,37 @@ func lookJSON(text io.Reader) (*found, error) {
 		if wrong = d.Decode(&value); wrong != nil {
 			break
 		}
-		if !slices.Contains(f.fields, name) {
-			f.fields = append(f.fields, name)
+		if !slices.Contains(f.Fields, name) {
+			f.Fields = append(f.Fields, name)
 		}
 		if samples[name] == nil {
 			samples[name] = value
 		}
 	}
-	if sample.N == 0 && objects <= 1 {
+	if limited.N == 0 && objects <= 1 {
 		return nil, fmt.Errorf("its first record has more than %d bytes: name a spout with a higher limit, as in STREAM name (field, ...) FROM json_lines (path = 'file', max_line_bytes = '64MB')", sampleBytes)
 	}
-	if len(f.fields) == 0 && wrong != nil && !errors.Is(wrong, io.EOF) {
+	if len(f.Fields) == 0 && wrong != nil && !errors.Is(wrong, io.EOF) {
 		return nil, wrong
 	}
-	if len(f.fields) == 0 {
+	if len(f.Fields) == 0 {
 		return nil, errors.New("it has no objects, so its fields are not known: name them with STREAM name (field, ...) FROM 'file'")
 	}
-	f.samples = samples
+	f.Samples = samples
 	return f, nil
 }
 
 // lookCSV finds the columns of a table, and which of them have numbers.
-func lookCSV(path string, text io.Reader) (*found, error) {
+func lookCSV(path string, text io.Reader) (*File, error) {
 	table, err := line.SampleCSV(path, text, records)
 	if err != nil {
 		return nil, err
 	}
-	f := &found{builtin: "csv", fields: table.Columns, numbers: table.Numbers, decimal: table.Decimal}
+	f := &File{Builtin: "csv", Fields: table.Columns, Numbers: table.Numbers, Decimal: table.Decimal}
 	samples := map[string]any{}
 	for column, cells := range table.Cells {
 		samples[column] = cells[0]
 	}
-	f.samples = samples
+	f.Samples = samples
 	return f, nil
 }

@@ -1,0 +1,66 @@
+package gstorm
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+)
+
+// Script is standard SQL in a topology. Before a topology is validated, package stream/sql makes components of its scripts.
+type Script struct {
+	Text string `json:"text"`
+	// Functions are the names of the functions that the topology's file has for it.
+	Functions []string `json:"functions,omitempty"`
+	At        Position `json:"at,omitzero"`
+}
+
+// SQLFunction is a function that SQL can call. Its arguments and its result have the types of Values. An error fails the row.
+type SQLFunction func(arguments ...any) (any, error)
+
+// SQL adds statements of standard SQL. They can read the topology's streams as tables, and INSERT INTO a new name makes a component to
+// which bolts can subscribe. docs/guides/sql.md explains them.
+func (b *Builder) SQL(text string) *Builder {
+	b.topology.Scripts = append(b.topology.Scripts, Script{Text: text, Functions: slices.Sorted(maps.Keys(b.topology.Functions)), At: caller(2)})
+	return b
+}
+
+// SQLFunction adds a function for the calls of SQL that follow, and for CREATE FUNCTION in other files.
+func (b *Builder) SQLFunction(name string, f SQLFunction) *Builder {
+	if b.topology.Functions == nil {
+		b.topology.Functions = map[string]SQLFunction{}
+	}
+	b.topology.Functions[name] = f
+	return b
+}
+
+// FunctionBolt returns the bolt that answers calls of one of Functions, or nil. Its ID ends with the function's name and "()", after
+// a dot or alone; spec/sql.md has the convention.
+func (t *Topology) FunctionBolt(id string) *Component {
+	name, isCall := strings.CutSuffix(id[strings.LastIndexByte(id, '.')+1:], "()")
+	f := t.Functions[name]
+	if f == nil || !isCall {
+		return nil
+	}
+	return &Component{
+		ID: id, Kind: BoltKind, Class: name, Parallelism: 1, Outputs: map[string]Stream{DefaultStream: {Fields: Fields{"result", "row"}}},
+		Implementation: Implementation{Type: NativeImplementation, NewBolt: func() Bolt { return functionBolt(f) }},
+	}
+}
+
+type functionBolt SQLFunction
+
+// Execute implements Bolt.
+func (f functionBolt) Execute(_ context.Context, t *Tuple, out *Collector) error {
+	values, err := t.Decode()
+	if err != nil || len(values) != 2 {
+		return fmt.Errorf("a call has arguments and a row, not %v", values)
+	}
+	arguments, _ := values[0].([]any)
+	result, err := f(arguments...)
+	if err == nil {
+		out.Emit(result, values[1])
+	}
+	return err
+}
