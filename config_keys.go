@@ -89,6 +89,9 @@ const (
 	// Ruby 3.3 on, if it is available and neither RUBYOPT nor RUBY_YJIT_ENABLE mentions it. always: also with Ruby 3.1 and 3.2,
 	// whose compilers are older (3.1's is experimental). never: gstorm does not turn it on.
 	RubyYJIT = "gstorm.ruby.yjit"
+	// Preload says whether tasks are forked from a preloader, where there is something to share: a Rails application, or the
+	// results of Python's @preload. The default is true. With false, each process loads everything itself.
+	Preload = "gstorm.preload"
 	// Concurrency is how many tuples a task of a bolt handles at a time. In Go, Declarer.Concurrency and Flow.Concurrency set it.
 	Concurrency = "gstorm.concurrency"
 	// ConcurrencyOrdered says that the concurrent steps of a flow emit their results in the order in which the tuples arrived.

@@ -134,6 +134,8 @@ var keySections = []keySection{
 			meaning: "variables of gstorm's environment that components in Go get besides `PATH`, `HOME` and similar; `\"*\"`: all"},
 		{name: RubyYJIT, takes: oneOf("auto", "always", "never"), defaultValue: "auto",
 			meaning: "Ruby's compiler YJIT; `auto`: from Ruby 3.3 on"},
+		{name: Preload, takes: boolean, defaultValue: true,
+			meaning: "forks tasks from a process that has booted Rails or called Python's `@preload` functions; `false`: each task does that itself"},
 		{name: TopologyErrorInterval, takes: seconds, defaultValue: 10, passed: true,
 			meaning: "interval in which the errors of a component are counted for `" + TopologyMaxErrorPerInterval + "`"},
 		{name: TopologyMaxErrorPerInterval, takes: atLeast(0), defaultValue: 5, passed: true,

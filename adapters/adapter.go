@@ -115,6 +115,7 @@ type Launch struct {
 	Inherit func(variable string) bool // reports whether the task gets a variable of gstorm's environment; nil: it gets all
 	Link    child.Link                 // connection to the task; nil: its stdin and stdout
 	Packed  bool                       // the task exchanges packed values (multilang.FeaturePacked)
+	Preload *child.Preload             // how the task is forked instead; nil: it is not
 }
 
 // Control has the calls that a file's code can make after submission. The methods are called one at a time, and the

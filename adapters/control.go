@@ -23,6 +23,9 @@ type message struct {
 	// Interpreter comes with Topology: the path of the program that runs the process, as the process reports it.
 	Interpreter string `json:"interpreter"`
 
+	// Preload comes with Topology, too.
+	Preload preload `json:"preload"`
+
 	Problems *gstorm.Problems `json:"problems"`
 	Event    string           `json:"event"`
 
@@ -32,6 +35,13 @@ type message struct {
 	Wait *float64        `json:"wait"` // seconds
 	// Arguments are those of the function Name, for the call execute.
 	Arguments string `json:"arguments"`
+}
+
+// preload says which tasks are forked from a preloader; see spec/preload.md.
+type preload struct {
+	All        bool     `json:"all"`
+	Components []string `json:"components"`
+	Running    bool     `json:"running"`
 }
 
 // submitted tells the describing process that the topology was submitted.

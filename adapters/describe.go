@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/sys/forkserver"
 )
 
 // What a zero Describer uses.
@@ -41,6 +42,8 @@ type Describer struct {
 	Checked bool
 	// Grace is how long it may take from the end of its control channel to its exit. 0: DefaultGrace.
 	Grace time.Duration
+
+	socket *os.File // for a preloader that the process may fork; nil: none
 }
 
 // Description is a file that has been described, with the process that did it. Its Topology, Drive and Close are those
@@ -52,6 +55,7 @@ type Description struct {
 	grace    time.Duration
 	topology *gstorm.Topology
 	program  string // the interpreter, by its own account; "": it says nothing
+	preload  preload
 }
 
 // Describe starts the describing process for r.File and waits for what it has to say. Its errors are those of
@@ -89,8 +93,11 @@ func (o Describer) start(r Request) (*Description, error) {
 	for name, value := range o.Env {
 		env = append(env, name+"="+value)
 	}
+	if o.socket != nil {
+		env = append(env, forkserver.Variable+"=5")
+	}
 	var err error
-	d.process, err = startProcess(o.Command, env, print, func(line string) { log.Info(line, "stream", "stderr") })
+	d.process, err = startProcess(o.Command, env, o.socket, print, func(line string) { log.Info(line, "stream", "stderr") })
 	return d, err
 }
 
@@ -133,7 +140,7 @@ func (d *Description) receiveTopology() error {
 		case m.Topology == nil:
 			continue
 		}
-		d.program = m.Interpreter
+		d.program, d.preload = m.Interpreter, m.Preload
 		d.topology, err = gstorm.ReadTopology(bytes.NewReader(m.Topology))
 		return err
 	}

@@ -3,11 +3,14 @@ package adapters
 import (
 	"context"
 	"encoding/json"
+	"maps"
 	"path/filepath"
 	"slices"
 	"time"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/host/child"
+	"github.com/gstorm/gstorm/internal/sys/forkserver"
 )
 
 // roleVariable is the variable that tells the user's file why it is loaded: describe or task.
@@ -21,6 +24,7 @@ const stepsVariable = "GSTORM_STEPS"
 //
 //	INTERPRETER BOOT describe FILE [--component NAME]... [OPTIONS] -- ARGUMENTS
 //	INTERPRETER BOOT task     FILE  --component NAME     [OPTIONS] -- ARGUMENTS
+//	INTERPRETER BOOT preload  FILE [--component NAME]    [OPTIONS] -- ARGUMENTS
 //
 // OPTIONS are --class, --env and --name. A NAME is the ID of a component in the file's topology, or the name of a
 // component that the file has outside of any topology.
@@ -35,6 +39,8 @@ type Interpreted struct {
 	Switches func(gstorm.Config) []string
 	// Env is added to gstorm's environment for all processes.
 	Env map[string]string
+	// Preloads lets the describing process fork the preloader, which then need not load the same again.
+	Preloads bool
 	// Limit and Explain are passed to Describer.
 	Limit   time.Duration
 	Explain func(ctx context.Context) error
@@ -55,13 +61,21 @@ func (i Interpreted) Open(ctx context.Context, r Request) (Session, error) {
 	for _, name := range r.Components {
 		options = append(options, "--component", name)
 	}
-	s.Description, err = Describer{
+	describer := Describer{
 		Command: s.command("describe", options...),
 		Env:     s.environment("describe"),
 		Limit:   i.Limit,
 		Explain: i.Explain,
-	}.Describe(ctx, r)
-	if err != nil {
+	}
+	if i.Preloads {
+		if s.preloader, describer.socket, err = forkserver.Open(); err != nil {
+			library.Close()
+			return nil, err
+		}
+		defer func() { _ = describer.socket.Close() }()
+	}
+	if s.Description, err = describer.Describe(ctx, r); err != nil {
+		s.preloader.Close()
 		library.Close()
 		return nil, err
 	}
@@ -98,16 +112,39 @@ type interpretedSession struct {
 	interpreted Interpreted
 	request     Request
 	library     LibraryCopy
+	preloader   *forkserver.Server // nil: the describing process can fork none
 }
 
 // Launch returns how to start a task. The task loads the same file again, with the same arguments and working
 // directory, so that it finds everything that it requires.
 func (s *interpretedSession) Launch(c *gstorm.Component) (Launch, error) {
-	command := s.interpreted.Command
+	command, config := s.interpreted.Command, s.Topology().Config.Merge(c.Config)
 	if switches := s.interpreted.Switches; switches != nil {
-		command = append(slices.Clone(command), switches(s.Topology().Config.Merge(c.Config))...)
+		command = append(slices.Clone(command), switches(config)...)
 	}
-	return Launch{Command: s.direct(s.commandBy(command, "task", "--component", c.ID)), Env: s.taskEnvironment(c)}, nil
+	launch := Launch{Command: s.direct(s.commandBy(command, "task", "--component", c.ID)), Env: s.taskEnvironment(c)}
+	if forks, given, _ := config.Bool(gstorm.Preload); forks || !given { // the validator reports a wrong value
+		launch.Preload = s.preloadOf(c, command, launch.Env)
+	}
+	return launch, nil
+}
+
+// preloadOf returns how the tasks of c are forked, or nil if the file has not asked for that. env is that of the tasks.
+func (s *interpretedSession) preloadOf(c *gstorm.Component, interpreter []string, env map[string]string) *child.Preload {
+	var options []string
+	if !s.preload.All {
+		if !slices.Contains(s.preload.Components, c.ID) {
+			return nil
+		}
+		options = []string{"--component", c.ID}
+	}
+	p := &child.Preload{
+		Command: s.direct(s.commandBy(interpreter, "preload", options...)), Env: s.environment("task"), Own: slices.Sorted(maps.Keys(env)),
+	}
+	if s.preload.Running && slices.Equal(interpreter, s.interpreted.Command) {
+		p.Running = s.preloader
+	}
+	return p
 }
 
 // LaunchDebugged starts a task under the debugger of its language.
@@ -124,6 +161,7 @@ func (s *interpretedSession) LaunchDebugged(ctx context.Context, c *gstorm.Compo
 
 // Close ends the describing process and removes a library that only this session has.
 func (s *interpretedSession) Close() error {
+	s.preloader.Close()
 	err := s.Description.Close()
 	s.library.Close()
 	return err

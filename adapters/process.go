@@ -35,9 +35,9 @@ type output struct {
 	line func(string)
 }
 
-// startProcess starts argv with a control channel as descriptors 3 and 4. print and stderr get what it writes to stdout
-// and stderr, each from one goroutine.
-func startProcess(argv, env []string, print, stderr func(string)) (*process, error) {
+// startProcess starts argv with a control channel as descriptors 3 and 4, and socket as 5 unless it is nil. print and stderr
+// get what it writes to stdout and stderr, each from one goroutine.
+func startProcess(argv, env []string, socket *os.File, print, stderr func(string)) (*process, error) {
 	var pipes pipes
 	defer pipes.closeTheirs()
 	toEnd, to := pipes.toProcess()
@@ -58,6 +58,9 @@ func startProcess(argv, env []string, print, stderr func(string)) (*process, err
 	p.cmd.SysProcAttr = procgroup.Attributes()
 	p.cmd.Stdout, p.cmd.Stderr = stdoutEnd, erroutEnd
 	p.cmd.ExtraFiles = []*os.File{fromEnd, toEnd}
+	if socket != nil {
+		p.cmd.ExtraFiles = append(p.cmd.ExtraFiles, socket)
+	}
 	started := make(chan error)
 	go p.live(started)
 	if err := <-started; err != nil {

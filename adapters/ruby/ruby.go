@@ -33,7 +33,13 @@ func (a Adapter) Open(ctx context.Context, r adapters.Request) (adapters.Session
 	if err != nil {
 		return nil, err
 	}
+	env := map[string]string{}
+	root := railsRoot(r.File)
+	if root != "" {
+		env[railsRootVariable] = root
+	}
 	return adapters.Interpreted{
+		Env: env, Preloads: root != "",
 		Library: Library(),
 		Command: command(path), Program: path, Switches: yjit{ruby, path}.switches,
 		Limit:   a.Limit,

@@ -18,6 +18,9 @@ const (
 	printsEnv = "GSTORM_STDOUT_FD"
 )
 
+// socketFD is the file descriptor of a preloader's socket.
+const socketFD = "4"
+
 // environment returns the child's environment: the host's, changed by the Spec, the child's mark, and settings that avoid known
 // problems of interpreters.
 func environment(host []string, s *Spec, mark string) []string {

@@ -9,6 +9,8 @@
 // host starts the next one after the wait that Restarts returns. Liveness decides when a silent child counts as hung. Restarts
 // and Liveness are pure: they have no clock.
 //
+// A child with a Preload is forked from a preloader, and has its own pipes and process group like any other.
+//
 // A child with Resources gets a cgroup of its own, or its memory is watched. The cgroup is removed with the child, by the guard if
 // the host is killed.
 //

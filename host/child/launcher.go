@@ -57,6 +57,8 @@ type Launcher struct {
 	running sync.WaitGroup    // Start calls, and the goroutines of all children
 	thread  sync.WaitGroup    // the starting thread
 
+	preloaders preloaders
+
 	mu     sync.Mutex // guards all below
 	closed bool
 	live   map[*Process]struct{} // until Recv has returned the Death
@@ -83,6 +85,7 @@ func NewLauncher(o LauncherOptions) (*Launcher, error) {
 		options: o, pidDir: dir, marks: m, starts: newStarts(), guard: startGuard(o.Guard, []string{dir, o.Remove}, m.all(), o.Hold, o.Logger), oom: newOOMWatch("/"),
 		work: make(chan func()), live: make(map[*Process]struct{}), storm: stormVariables(dir, o.Libraries, o.Logger),
 	}
+	l.preloaders.all = map[string]*preloader{}
 	l.guard.await() // otherwise a kill could leave behind what the first start writes to dir
 	l.thread.Go(l.startOnOneThread)
 	return l, nil
@@ -161,6 +164,7 @@ func (l *Launcher) Close() error {
 		p.Kill(closing)
 	}
 	l.running.Wait()
+	l.preloaders.close()
 	if n, first := killMarked(l.marks.all()); n > 0 {
 		l.options.Logger.Warn("killed what components had started outside of their process groups", "processes", n, "first", first)
 	}

@@ -1,7 +1,9 @@
 package child
 
 import (
+	"io/fs"
 	"math"
+	"os"
 	"strconv"
 	"strings"
 	"sync"
@@ -100,7 +102,7 @@ func (l *Launcher) closeCgroups() {
 // confine moves a child that has just been started into its cgroup. Until then it runs without limits, but it has not got its
 // handshake yet.
 func (p *Process) confine(group *cgroup.Group) {
-	if err := group.Add(p.proc.Pid); err != nil {
+	if err := group.Add(p.pid); err != nil {
 		p.spec.Resources.unenforced(err)
 		return // the group may have some of the processes, so only Launcher.Close removes it
 	}
@@ -124,7 +126,7 @@ func (p *Process) watchResources() {
 		if !watch {
 			continue
 		}
-		used, above := memoryAbove(p.pid, r.bytes())
+		used, above := memoryAbove(p.pid, r.bytes(), p.forked != nil)
 		// It takes two checks in a row, because a process that starts a program counts twice for a moment (vfork).
 		above, before = above && before, above
 		switch {
@@ -149,3 +151,37 @@ func (p *Process) killAtLimit() {
 
 // megabytes formats a declared amount of memory.
 func megabytes(mb float64) string { return strconv.FormatFloat(mb, 'f', -1, 64) + " MB" }
+
+// oomWatch finds out whether a SIGKILL came from the kernel because memory ran out. The kernel does not tell the parent, but the
+// memory cgroup counts such kills. Each kill that was counted since the start explains one death.
+type oomWatch struct {
+	root fs.FS
+
+	mu        sync.Mutex // guards explained
+	explained int64
+}
+
+// newOOMWatch watches the counter of this process's cgroup. root is "/", except in tests.
+func newOOMWatch(root string) *oomWatch {
+	w := &oomWatch{root: os.DirFS(root)}
+	w.explained = cgroup.OOMKills(w.root)
+	return w
+}
+
+// claim reports whether a counted kill explains a death. Each kill explains only one.
+func (w *oomWatch) claim() bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if cgroup.OOMKills(w.root) <= w.explained {
+		return false
+	}
+	w.explained++
+	return true
+}
+
+// reset takes all kills so far as explained. It is for when this process may have moved to another cgroup.
+func (w *oomWatch) reset() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.explained = cgroup.OOMKills(w.root)
+}

@@ -104,7 +104,7 @@ func TestPagesThatForkedProcessesShareCountOnce(t *testing.T) {
 	printed := make(chan string, 1)
 	p := mustStart(t, newTestLauncher(t, LauncherOptions{Print: func(_ string, _ int, line string) { printed <- line }}), shell(forks))
 	within(t, "the forks", printed)
-	if used, above := memoryAbove(p.PID(), 200*megabyte); above || used < 96*megabyte {
+	if used, above := memoryAbove(p.PID(), 200*megabyte, false); above || used < 96*megabyte {
 		t.Errorf("it uses %d MB", used/megabyte)
 	}
 }

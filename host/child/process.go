@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/gstorm/gstorm/internal/sys/cgroup"
+	"github.com/gstorm/gstorm/internal/sys/forkserver"
 	"github.com/gstorm/gstorm/internal/value/packed"
 	"github.com/gstorm/gstorm/multilang"
 	"github.com/gstorm/gstorm/multilang/msgpack"
@@ -37,7 +38,8 @@ const (
 type Process struct {
 	launcher *Launcher
 	spec     Spec
-	proc     *os.Process
+	proc     *os.Process       // nil: it was forked
+	forked   *forkserver.Child // nil: it was started
 	pid      int
 	path     string        // PATH as the child has it
 	mark     string        // value of markEnv
@@ -130,9 +132,7 @@ func (p *Process) receivedAll(cause error) error {
 		p.Kill(fmt.Sprintf("%s says msgpack, but its output is %v", serializerKey, bad))
 	}
 	p.letGo()
-	select {
-	case <-p.done:
-	case <-time.After(closedBound):
+	if !p.endsWithin(closedBound) {
 		if p.atPhase() != PhaseStop {
 			p.Kill("it closed its stdout and continued to run")
 		}
@@ -141,6 +141,16 @@ func (p *Process) receivedAll(cause error) error {
 	_ = p.out.Close()
 	p.launcher.forget(p)
 	return p.Death()
+}
+
+// endsWithin waits for the end of the child, and reports whether it came in time.
+func (p *Process) endsWithin(limit time.Duration) bool {
+	select {
+	case <-p.done:
+		return true
+	case <-time.After(limit):
+		return false
+	}
 }
 
 // source is where a child's messages are read from.

@@ -1,6 +1,7 @@
 package child
 
 import (
+	"cmp"
 	"os"
 	"syscall"
 	"time"
@@ -19,7 +20,11 @@ type exit struct {
 
 // attend waits for the end of a child and cleans up after it.
 func (p *Process) attend(drained <-chan struct{}) {
-	p.reap()
+	if p.forked != nil {
+		p.awaitReaped()
+	} else {
+		p.reap()
+	}
 	p.killEscaped()
 	_ = p.cgroup.Remove() // Launcher.Close tries again
 	p.launcher.guard.remove(p.pid)
@@ -52,11 +57,31 @@ func (p *Process) reap() {
 	if state == nil {
 		state, _ = p.proc.Wait()
 	}
-	p.reaped = true
-	p.exit = exitOf(state)
 	if state != nil {
 		p.spent = max(p.spent, state.UserTime()+state.SystemTime())
 	}
+	p.endedLocked(exitOf(state))
+}
+
+// awaitReaped is reap for a forked child, which its preloader reaps.
+func (p *Process) awaitReaped() {
+	code, signal, err := p.forked.Wait()
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	_ = syscall.Kill(-p.pid, syscall.SIGKILL) // fails if the group is empty
+	if err != nil {
+		signal, p.reason = syscall.SIGKILL, cmp.Or(p.reason, "the preloader that it was forked from has ended")
+	}
+	if signal != 0 {
+		p.endedLocked(exit{code: -1, signal: unix.SignalName(signal)})
+	} else {
+		p.endedLocked(exit{code: code})
+	}
+}
+
+// endedLocked records how the child has ended.
+func (p *Process) endedLocked(how exit) {
+	p.reaped, p.exit = true, how
 	switch {
 	case p.overLimit || p.cgroup.Exceeded(): // whatever the exit status, because a wrapper may have outlived the component
 		p.overLimit, p.exit.oom = true, true
@@ -67,9 +92,9 @@ func (p *Process) reap() {
 
 // killEscaped kills processes that the child has started and that have left its group, so that they do not run beside its
 // successor. For children that were asked to end Launcher.Close does that, because at the end of a run one search of all
-// processes is enough for all tasks.
+// processes is enough for all tasks. The same holds for a preloader, whose mark the kernel shows for the children that it has forked.
 func (p *Process) killEscaped() {
-	if p.atPhase() == PhaseStop || p.launcher.isClosed() {
+	if p.atPhase() == PhaseStop || p.spec.socket != nil || p.launcher.isClosed() {
 		return
 	}
 	if n, first := killMarked(p.mark); n > 0 {

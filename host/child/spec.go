@@ -1,6 +1,7 @@
 package child
 
 import (
+	"os"
 	"time"
 
 	"github.com/gstorm/gstorm/multilang"
@@ -39,6 +40,9 @@ type Spec struct {
 	// Link makes the connection that messages go over. nil: they go over the child's stdin and stdout.
 	Link Link
 
+	// Preload has the child forked. nil: Command starts it.
+	Preload *Preload
+
 	// Handshake is the first message. Start fills in PidDir.
 	Handshake multilang.Handshake
 
@@ -60,4 +64,6 @@ type Spec struct {
 
 	// MaxFrame is the longest message that is taken from the child, in bytes. 0: DefaultMaxFrame.
 	MaxFrame int
+
+	socket *os.File // set if the child is a preloader
 }

@@ -6,8 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"sync"
 
+	"github.com/gstorm/gstorm/internal/sys/cgroup"
 	"github.com/gstorm/gstorm/internal/sys/procgroup"
 	"github.com/gstorm/gstorm/multilang"
 )
@@ -28,7 +30,7 @@ func (l *Launcher) Start(ctx context.Context, s Spec) (*Process, error) {
 	defer l.running.Done()
 	begun, err := l.starts.begin(ctx)
 	if err != nil {
-		return nil, notStarted(&s, "", fmt.Errorf("its start was given up: %w", err))
+		return nil, givenUp(ctx, &s)
 	}
 	p, err := l.start(ctx, s, begun)
 	if err != nil {
@@ -46,6 +48,8 @@ func (l *Launcher) start(ctx context.Context, s Spec, begun *start) (p *Process,
 		return nil, notStarted(&s, "", ErrClosed)
 	case s.Link != nil:
 		p, err = l.link(ctx, s, begun)
+	case s.Preload != nil:
+		p, err = l.fork(ctx, s, begun)
 	default:
 		p, err = l.spawn(s, nil, begun)
 	}
@@ -84,12 +88,17 @@ func (l *Launcher) spawn(s Spec, more map[string]string, begun *start) (*Process
 	p := l.newProcess(s, path, pipes)
 	p.mark = mark
 	group := l.newCgroup(&p.spec.Resources, mark)
+	files := pipes.child
+	if s.socket != nil {
+		files = append(slices.Clip(files), s.socket)
+	}
 	l.onThread(func() {
 		p.proc, err = os.StartProcess(program, s.Command, &os.ProcAttr{
-			Dir: s.Dir, Env: env, Files: pipes.child, Sys: procgroup.Attributes(),
+			Dir: s.Dir, Env: env, Files: files, Sys: procgroup.Attributes(),
 		})
 		if err == nil {
-			l.guard.add(p.proc.Pid)
+			p.pid = p.proc.Pid
+			l.guard.add(p.pid)
 		}
 	})
 	pipes.closeChildEnds()
@@ -98,11 +107,16 @@ func (l *Launcher) spawn(s Spec, more map[string]string, begun *start) (*Process
 		_ = group.Remove() // Close tries again
 		return nil, notStarted(&s, path, err)
 	}
+	l.adopt(p, group, begun)
+	return p, nil
+}
+
+// adopt takes care of a process that has just been started or forked.
+func (l *Launcher) adopt(p *Process, group *cgroup.Group, begun *start) {
 	p.confine(group)
 	p.run()
 	begun.process.Store(p)
 	l.remember(p)
-	return p, nil
 }
 
 func (l *Launcher) newProcess(s Spec, path string, pipes *pipes) *Process {
@@ -131,7 +145,6 @@ func (l *Launcher) newProcess(s Spec, path string, pipes *pipes) *Process {
 
 // run starts the goroutines of a process, all of which end with it.
 func (p *Process) run() {
-	p.pid = p.proc.Pid
 	p.log = p.launcher.options.Logger.With("component", p.spec.Component, "task", p.spec.Task, "pid", p.pid)
 	p.noise.log = p.log
 	drained := make(chan struct{})

@@ -128,15 +128,15 @@ func computes(pid int) (busy, known bool) {
 }
 
 // memoryAbove reports whether a process and its descendants use more than limit bytes, and if so how many. It counts anonymous
-// memory, because the kernel can drop the pages of files.
-func memoryAbove(pid int, limit int64) (used int64, above bool) {
+// memory, because the kernel can drop the pages of files. A forked process counts its share of its preloader's pages.
+func memoryAbove(pid int, limit int64, forked bool) (used int64, above bool) {
 	family := procgroup.Family(pid)
 	var largest int64
 	for _, member := range family {
 		own := procBytes(member, "status", "RssAnon:")
 		used, largest = used+own, max(largest, own)
 	}
-	if used <= limit || used == largest {
+	if used <= limit || used == largest && !forked {
 		return used, used > limit
 	}
 	// Forked processes share pages. Counting each page once takes much longer.
@@ -144,7 +144,9 @@ func memoryAbove(pid int, limit int64) (used int64, above bool) {
 	for _, member := range family {
 		used += procBytes(member, "smaps_rollup", "Pss_Anon:")
 	}
-	used = max(used, largest)
+	if !forked || used == 0 {
+		used = max(used, largest)
+	}
 	return used, used > limit
 }
 

@@ -14,7 +14,7 @@ func (p *Process) Usage() Usage { return Usage{} }
 func computes(int) (busy, known bool) { return false, false }
 
 // memoryAbove returns false, because the memory of a process is unknown on this system.
-func memoryAbove(int, int64) (used int64, above bool) { return 0, false }
+func memoryAbove(int, int64, bool) (used int64, above bool) { return 0, false }
 
 // runnableThreads returns known = false, because the number is unknown on this system.
 func runnableThreads() (threads int, known bool) { return 0, false }

@@ -2,6 +2,7 @@
 
     python3 .../boot.py describe FILE [--component NAME]... [--class C] [--env E] [--name N] [-- ARGS]
     python3 .../boot.py task     FILE  --component NAME     [--class C] [--env E] [--name N] [-- ARGS]
+    python3 .../boot.py preload  FILE [--component NAME]    [--class C] [--env E] [--name N] [-- ARGS]
 
 The topology's file is loaded as a module of its own, so `__name__ == "__main__"` is false in it. Any Python 3 can parse this
 file, so that a version that is too old gets the message below.

@@ -20,4 +20,13 @@ module Gstorm
 
     def topology_file = @topology_file || $PROGRAM_NAME
   end
+
+  # `ruby job.rb` would otherwise end in silence. Tests define topologies in their own files, too.
+  at_exit do
+    topology = TopologyRegistry.classes.find { |clazz| File.identical?(TopologyRegistry.position(clazz)&.file.to_s, $PROGRAM_NAME) }
+    tests = %w[Gstorm::Testing Minitest RSpec Test::Unit].any? { |name| Object.const_defined?(name) }
+    if topology && !role && !tests && $!.nil?
+      warn "#{$PROGRAM_NAME} defines the topology #{topology}. Start it with: gstorm run #{$PROGRAM_NAME}"
+    end
+  end
 end

@@ -134,6 +134,7 @@ func (c *Child) spec() (child.Spec, error) {
 	return child.Spec{
 		Component: c.Component.ID, Task: c.ID,
 		Command: launch.Command, Dir: launch.Dir, Env: env, Inherit: launch.Inherit, Link: launch.Link, Wire: c.wire(),
+		Preload:      launch.Preload,
 		Bolt:         c.Inputs != nil,
 		Storm:        c.Component.Implementation.Type == gstorm.ShellImplementation,
 		Handshake:    greeting,

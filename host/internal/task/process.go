@@ -16,7 +16,8 @@ type Launch struct {
 	Inherit func(variable string) bool
 	Link    child.Link
 	// Packed: the processes exchange packed values (multilang.FeaturePacked), as components in Go do.
-	Packed bool
+	Packed  bool
+	Preload *child.Preload
 }
 
 // Starter starts children. Close stops the remaining ones.

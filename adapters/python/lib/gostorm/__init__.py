@@ -24,6 +24,7 @@ if TYPE_CHECKING:
     from gostorm.builtin import Builtin
     from gostorm.external import External
     from gostorm.java import JavaBolt, JavaSpout
+    from gostorm.preloading import preload
     from gostorm.queries import query
     from gostorm.reliable_spout import ReliableSpout
     from gostorm.shell import ShellBolt, ShellSpout
@@ -37,7 +38,7 @@ __all__ = [
     "CALL", "BatchingBolt", "Bolt", "Builtin", "DefinitionError", "Emit", "EmitError", "Error", "External", "Grouping",
     "JavaBolt", "JavaSpout", "NotAvailableError", "ReliableSpout", "ShellBolt", "ShellSpout", "Spout", "State", "StateError",
     "Stream", "TicklessBatchingBolt", "Topology", "Tuple", "WindowBolt", "Writer", "bolt", "drpc", "query", "spout",
-    "stream", "ListState", "MapState", "SetState", "__version__",
+    "stream", "ListState", "MapState", "SetState", "preload", "__version__",
 ]
 
 # Names that few topologies need. Their modules are loaded at first use.
@@ -45,6 +46,7 @@ _LAZY = {
     "BatchingBolt": "batching_bolt", "TicklessBatchingBolt": "batching_bolt", "Builtin": "builtin", "External": "external",
     "JavaBolt": "java", "JavaSpout": "java", "ReliableSpout": "reliable_spout", "ShellBolt": "shell", "ShellSpout": "shell",
     "State": "state", "Tuple": "tuple", "WindowBolt": "window_bolt", "CALL": "window_bolt", "Writer": "writer",
+    "preload": "preloading",
     "query": "queries", "ListState": "state_collections", "MapState": "state_collections", "SetState": "state_collections",
 }
 

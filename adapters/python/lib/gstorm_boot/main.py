@@ -8,6 +8,10 @@ from gstorm_boot.library import Library, Mismatch
 from gstorm_boot.options import Options, UsageError
 from gstorm_boot.streams import Streams
 
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from gostorm.describe.topology_file import TopologyFile
+
 
 class Main:
     """Imports the library and runs it."""
@@ -23,11 +27,17 @@ class Main:
             options = Options.parse(self._argv)
         except UsageError as error:
             sys.exit(_usage(error))
-        os.environ["GSTORM_ROLE"] = options.mode
+        os.environ["GSTORM_ROLE"] = "describe" if options.mode == "describe" else "task"
         sys.argv = [options.file, *options.rest]
         mismatch = self._load()
         if options.mode == "task":
             self._task(options, mismatch)
+        elif options.mode == "preload":
+            from gostorm.runtime.preloader import Preloader
+
+            loaded = Preloader(options).run()
+            self._streams = self._streams.after_fork()
+            self._task(options, mismatch, loaded)
         else:
             self._describe(options, mismatch)
 
@@ -61,7 +71,7 @@ class Main:
         driver = Driver(control, options, lasting=streams.input is not None)
         end_describing(lambda: driver.report_mismatch(mismatch) if mismatch else driver.run())
 
-    def _task(self, options: Options, mismatch: Mismatch | None) -> None:
+    def _task(self, options: Options, mismatch: Mismatch | None, loaded: TopologyFile | BaseException | None = None) -> None:
         from gostorm.protocol.session import Session
         from gostorm.runtime.process_end import end_task
         from gostorm.runtime.task_process import TaskProcess
@@ -73,7 +83,7 @@ class Main:
 
             session.prints = PrintedLines(self._streams.prints, session)
             session.prints.start()
-        end_task(lambda: session.report_startup_error(mismatch) if mismatch else TaskProcess(session, options).run(), session)
+        end_task(lambda: session.report_startup_error(mismatch) if mismatch else TaskProcess(session, options, loaded).run(), session)
 
 
 def _usage(error: UsageError) -> int:

@@ -23,7 +23,7 @@ class Options:
     @classmethod
     def parse(cls, argv: list[str]) -> Options:
         """Raises UsageError."""
-        if len(argv) < 2 or argv[0] not in ("describe", "task"):
+        if len(argv) < 2 or argv[0] not in ("describe", "task", "preload"):
             raise UsageError(USAGE)
         options = cls(argv[0], argv[1])
         words = iter(argv[2:])

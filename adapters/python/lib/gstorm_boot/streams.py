@@ -27,11 +27,18 @@ class Streams:
             # Line buffering shows lines at once, also in a pipe. This has to come before the descriptors change: if stdout was a
             # file and has become a pipe, reconfigure fails.
             stream.reconfigure(encoding="utf-8", errors="backslashreplace", line_buffering=True)  # type: ignore[union-attr]
-        streams = cls._protocol() if mode == "task" else cls._control()
+        streams = cls._protocol() if mode in ("task", "preload") else cls._control()
         null = os.open(os.devnull, os.O_RDONLY)
         os.dup2(null, 0)
         os.close(null)
         return streams
+
+    def after_fork(self) -> Streams:
+        """Returns the descriptors of a task that was forked from this process, and closes those of the preloader."""
+        for descriptor in (self.input, self.output):
+            if descriptor is not None:
+                os.close(descriptor)
+        return self.take("task")
 
     @classmethod
     def _protocol(cls) -> Streams:

@@ -4,6 +4,7 @@
 #
 #   ruby [--disable-gems] .../gstorm/boot.rb describe FILE [--class C] [--env E] [--name N] [--component NAME]... [-- ARGS]
 #   ruby [--disable-gems] .../gstorm/boot.rb task     FILE [--class C] [--env E] [--name N] --component NAME [-- ARGS]
+#   ruby [--disable-gems] .../gstorm/boot.rb preload  FILE [--class C] [--env E] [--name N] [-- ARGS]
 #
 # With --component, describe prints these components and not the topology: see FileComponents.
 #

@@ -54,7 +54,10 @@ class Driver:
             self._control.listen()
         # The interpreter is sent too, because the program that gstorm started may be the script of a version manager.
         topology_description = description(topology, file, options.env, options.name)
-        self._control.send({"topology": topology_description, "interpreter": sys.executable})
+        message = {"topology": topology_description, "interpreter": sys.executable}
+        if "gostorm.preloading" in sys.modules:
+            message["preload"] = sys.modules["gostorm.preloading"].described(topology.specs)
+        self._control.send(message)
         if topology.on_submit is not None and self._lasting:
             self._drive(topology)
 

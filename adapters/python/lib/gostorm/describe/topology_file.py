@@ -34,6 +34,11 @@ class TopologyFile:
         self._module: ModuleType | None = None
         self._own: list[DeclaredTopology] = []  # without the imported ones
 
+    def enter(self) -> None:
+        """Changes to the working directory that a project's components have in Storm."""
+        if self.project:
+            os.chdir(self.project.src)
+
     def load(self) -> None:
         """Loads the file as a module with its own name, so that files which import it get the same module. Imports are searched
         in the folder of the file (in a streamparse project first in src) and in the working directory. Raises ProblemsError."""
@@ -75,10 +80,14 @@ class TopologyFile:
         specs = [self._without_inputs(name, chosen) for name in self._components]
         return DeclaredTopology("", None, specs, at=Position(self.path, 1))
 
-    def component(self, plan: str | None) -> Spec:
-        """Returns the component of a task. plan: the JSON text by which gstorm names the steps of a flow's bolt. Raises
-        ProblemsError."""
-        [name], chosen = self._components, self._chosen()
+    def specs(self) -> list[Spec]:
+        """Returns the components that topology does. A file without a topology has none, unless some are needed."""
+        return self.topology().specs if self._components or self.declared else []
+
+    def component(self, plan: str | None, name: str | None = None) -> Spec:
+        """Returns the component of a task. plan: the JSON text by which gstorm names the steps of a flow's bolt. name: its
+        id, if that was not known when the file was loaded. Raises ProblemsError."""
+        name, chosen = name or self._components[0], self._chosen()
         if not plan:
             return self._without_inputs(name, chosen)
         from gostorm.flows.flow_bolt import bolt_of

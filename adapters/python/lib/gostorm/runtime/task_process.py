@@ -3,6 +3,7 @@ from __future__ import annotations
 
 import atexit
 import os
+import sys
 
 from gostorm.describe.topology_file import TopologyFile
 from gostorm.diagnostics.problem import ProblemsError
@@ -22,10 +23,11 @@ class TaskProcess:
     """Loads the same file as the describing process, finds the component by its id and runs it. Errors on the way are reported to
     the host like errors of the component.
 
-    options: file, class_name, and components with one id.
+    options: file, class_name, and components with one id. loaded: the result of the Preloader that the process was forked from.
     """
 
-    def __init__(self, session: Session, options: Any) -> None:
+    def __init__(self, session: Session, options: Any, loaded: TopologyFile | BaseException | None = None) -> None:
+        self._loaded = loaded
         self._session = session
         self._options = options
 
@@ -65,8 +67,14 @@ class TaskProcess:
 
     def _spec(self) -> Spec:
         options, plan = self._options, os.environ.pop("GSTORM_STEPS", None)
-        file = TopologyFile(options.file, options.class_name, options.components)
-        if file.project:
-            os.chdir(file.project.src)  # the working directory of a project's components in Storm
-        file.load()
-        return file.component(plan)
+        file = self._loaded
+        if isinstance(file, BaseException):
+            raise file
+        if file is None:
+            file = TopologyFile(options.file, options.class_name, options.components)
+            file.enter()
+            file.load()
+        spec = file.component(plan, options.components[0])
+        if "gostorm.preloading" in sys.modules:  # without a preloader, so that the first tuple does not wait for it
+            sys.modules["gostorm.preloading"].load([spec])
+        return spec

@@ -10,11 +10,12 @@ module Gstorm
       class << self
         # Sets the load path for a topology's file. If the Gemfile can't be used, it returns a warning and the Gemfile's
         # path and continues without it, because old projects often have a Gemfile that is only for their tools.
+        # root: the folder of its Rails application, if any.
         # GSTORM_BUNDLER=0 turns all of this off.
-        def setup(file)
+        def setup(file, root = nil)
           return if ENV["GSTORM_BUNDLER"] == "0"
 
-          folders = [File.dirname(file), "."].map { |folder| File.expand_path(folder) }
+          folders = [*root, File.dirname(file), "."].map { |folder| File.expand_path(folder) }
           gemfile = ENV["BUNDLE_GEMFILE"] || folders.map { |folder| "#{folder}/Gemfile" }.find { |path| File.file?(path) }
           add_vendored([*(gemfile && File.dirname(gemfile)), *folders])
           message = gemfile && follow(gemfile)

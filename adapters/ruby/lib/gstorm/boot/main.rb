@@ -17,10 +17,11 @@ module Gstorm
       # Returns the exit status.
       def run
         options = Options.parse(@argv)
-        ENV["GSTORM_ROLE"] = options.mode
+        ENV["GSTORM_ROLE"] = options.mode == "describe" ? "describe" : "task"
         ARGV.replace(options.rest)
         LazyGems.install
-        @warning = Bundle.setup(options.file)
+        @rails = ENV.delete("GSTORM_RAILS_ROOT")
+        @warning = Bundle.setup(options.file, @rails)
         select_library
         start(options)
       rescue ArgumentError => e
@@ -41,16 +42,40 @@ module Gstorm
       def start(options)
         require "gstorm"
         require "gstorm/java_import"
+        if @rails && !@mismatch
+          boot_rails
+          fork_tasks(options) unless options.mode == "task"
+        end
         options.mode == "task" ? task(options) : describe(options)
+      end
+
+      def boot_rails
+        require "gstorm/rails/application"
+        Gstorm.role = ENV["GSTORM_ROLE"].to_sym
+        RailsApplication.boot(@rails, gemfile_trouble: @warning)
+      rescue ProblemsError => e
+        @failure = e
+      end
+
+      # Returns in the describing process, and in each task that is forked, with options for that task.
+      def fork_tasks(options)
+        require_relative "preloader"
+        preloader = Preloader.open or return
+        component = options.mode == "preload" ? preloader.run(last: !@failure.nil?) : (preloader.detach unless @failure)
+        return @preloads = true unless component
+
+        ENV.delete("GSTORM_RAILS_ROOT")
+        options.mode = "task"
+        options.components = [component]
       end
 
       def describe(options)
         require "gstorm/describe/driver"
         require "gstorm/describe/plain_output" if Streams.plain?
         control = Streams.plain? ? PlainOutput.new(Streams.output) : control_line
-        return refuse(control) if @mismatch
+        return refuse(control) if @mismatch || @failure
 
-        Driver.new(control, options, warnings: warnings, lasting: !Streams.input.nil?).run
+        Driver.new(control, options, warnings: warnings, lasting: !Streams.input.nil?, preloads: @preloads).run
       end
 
       def control_line
@@ -62,16 +87,17 @@ module Gstorm
         require "gstorm/runtime/task_process"
         $stderr.sync = true
         session = Session.new(Streams.input, Streams.output)
-        return TaskProcess.new(session, options, Streams.prints).run unless @mismatch
+        return TaskProcess.new(session, options, Streams.prints).run unless @mismatch || @failure
 
         session.handshake
-        session.error(@mismatch)
+        session.error(@mismatch || @failure.cause || @failure)
+        session.flush
         1
       end
 
       def refuse(control)
-        problem = Problem.error(@mismatch.message, hint: @mismatch.hint)
-        control.send("problems" => [problem.to_h])
+        problems = @failure&.problems || [Problem.error(@mismatch.message, hint: @mismatch.hint)]
+        control.send("problems" => problems.map(&:to_h))
         2
       end
 

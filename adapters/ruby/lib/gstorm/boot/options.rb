@@ -20,7 +20,7 @@ module Gstorm
 
       def check
         raise ArgumentError, "usage: boot.rb describe|task FILE [--class C] [--env E] [--name N] [--component NAME] [-- ARGS]" \
-          unless %w[describe task].include?(mode) && file && (component || mode == "describe")
+          unless %w[describe task preload].include?(mode) && file && (component || mode != "task")
 
         self
       end

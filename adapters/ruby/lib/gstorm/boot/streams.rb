@@ -29,12 +29,15 @@ module Gstorm
           Encoding.default_external = Encoding::UTF_8
           $VERBOSE = verbose
           [$stdin, $stdout, $stderr].each { |io| io.set_encoding(Encoding::UTF_8) }
-          mode == "task" ? take_protocol : take_control
+          %w[task preload].include?(mode) ? take_protocol : take_control
           $stdin.reopen(File::NULL)
           [$stdout, $stderr].each { |io| io.extend(Bytes) } # reopen would remove it
           $stdout.sync = true
           @output.sync = true
         end
+
+        # Closes the pipes in a fork, which must not keep them open.
+        def close = [@input, @output].compact.each(&:close)
 
         # Whether a person has started boot.rb, and the description goes to stdout.
         def plain? = @plain

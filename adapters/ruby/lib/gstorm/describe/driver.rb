@@ -15,7 +15,9 @@ module Gstorm
   class Driver
     # options: file, class_name, env, name, components. warnings: problems that were found earlier. lasting: whether
     # gstorm will report that the topology was submitted; otherwise the process ends after the description.
-    def initialize(control, options, warnings: [], lasting: true)
+    # preloads: whether this process has forked a preloader.
+    def initialize(control, options, warnings: [], lasting: true, preloads: false)
+      @preload = preloads ? { "preload" => { "all" => true, "running" => true } } : {}
       @control = control
       @options = options
       @warnings = warnings
@@ -57,7 +59,7 @@ module Gstorm
     # Includes the path of the interpreter, because this process may have been started through the script of a version
     # manager.
     def describe(topology)
-      @control.send("topology" => topology, "interpreter" => RbConfig.ruby)
+      @control.send({ "topology" => topology, "interpreter" => RbConfig.ruby, **@preload })
     end
 
     # Describes the components that the command line names.

@@ -23,6 +23,7 @@ module Gstorm
       raise ProblemsError, missing unless File.file?(path)
 
       search(File.dirname(path), File.expand_path("lib"), Dir.pwd)
+      TopologyRegistry.narrow(path)
       path.end_with?(".rb") ? require(path) : Kernel.load(path)
     rescue ProblemsError
       raise

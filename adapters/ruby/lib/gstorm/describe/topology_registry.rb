@@ -25,6 +25,11 @@ module Gstorm
         @chosen = clazz
       end
 
+      # Chooses the last topology of a file, or none. Rails may have loaded this file and others before gstorm does.
+      def narrow(path)
+        @chosen = @classes.reverse.find { |clazz| @positions[clazz] && File.identical?(@positions[clazz].file, path) }
+      end
+
       # The recorded classes that declare nothing, so they are no topologies.
       def empty_classes = @positions.keys - @classes
 

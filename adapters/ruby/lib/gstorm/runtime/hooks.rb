@@ -20,7 +20,9 @@ module Gstorm
       written = object.class.ancestors.find { |clazz| clazz.instance_variable_get(:@hook_methods)&.key?(name) }
       names = [name, :"#{name} as written", written&.instance_variable_get(:@hook_methods)&.fetch(name)].compact
       names.each do |candidate|
-        place = Position.of_method(object.method(candidate)) if object.respond_to?(candidate, true)
+        method = object.method(candidate) if object.respond_to?(candidate, true)
+        method = method.super_method if method&.owner&.respond_to?(:gstorm_wrapper?)
+        place = method && Position.of_method(method)
         return place if place
       end
       nil

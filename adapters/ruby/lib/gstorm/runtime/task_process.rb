@@ -61,11 +61,18 @@ module Gstorm
 
     def run_task(definition)
       task_class = definition.kind == "spout" ? SpoutTask : BoltTask
-      status = task_class.new(@session).run { definition.new_instance }
+      status = task_class.new(@session).run { in_rails(definition.new_instance) }
       @session.done! if status.zero?
       status
     ensure
       ProcessEnd.begin(@session) unless @session.left?
+    end
+
+    def in_rails(component)
+      return component unless defined?(::Rails.application) && ::Rails.application&.initialized?
+
+      require "gstorm/rails/executor"
+      RailsExecutor.wrap(component)
     end
 
     # Reports the original exception of the user's file, and not the Problem that a describing process would make of it.

@@ -1,0 +1,40 @@
+# frozen_string_literal: true
+
+require "gstorm/diagnostics/load_problem"
+
+module Gstorm
+  # The Rails application that a topology's file is in.
+  module RailsApplication
+    HINT = "check that bin/rails runner 1 works; GSTORM_RAILS=0 runs the file without Rails"
+
+    class << self
+      # Boots the application in the folder root. Raises ProblemsError, whose cause is the application's exception.
+      # gemfile_trouble: the warning of Bundle.setup, if any.
+      def boot(root, gemfile_trouble: nil)
+        Boot::LazyGems.load
+        refuse(*gemfile_trouble) if gemfile_trouble
+        require File.join(root, "config/environment")
+        disconnect
+      rescue ProblemsError
+        raise
+      rescue ScriptError, StandardError, SystemStackError, SystemExit => e
+        found = LoadProblem.of(e)
+        raise ProblemsError, Problem.error("the Rails application does not boot: #{found.message}", at: found.at, hint: found.hint || HINT)
+      end
+
+      private
+
+      def refuse(message, gemfile)
+        raise ProblemsError, Problem.error("the Rails application does not boot: #{message}", at: Position.at(gemfile, 1), hint: "run bundle install")
+      end
+
+      # Otherwise the preloader would hold the connections that initializers have used.
+      def disconnect
+        return unless defined?(::ActiveRecord::Base) && !::ActiveRecord.autoload?(:Base)
+
+        handler = ::ActiveRecord::Base.connection_handler
+        ::ActiveRecord::VERSION::STRING >= "7.1" ? handler.clear_all_connections!(:all) : handler.clear_all_connections!
+      end
+    end
+  end
+end

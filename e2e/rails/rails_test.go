@@ -1,0 +1,122 @@
+// Package rails tests topologies in a Rails application, with Debian's Rails and a real PostgreSQL.
+package rails
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/gstorm/gstorm/connectors/connectortest"
+	"github.com/gstorm/gstorm/e2e/internal/harness"
+	"github.com/gstorm/gstorm/internal/testkit/porttest"
+	"github.com/gstorm/gstorm/internal/testkit/programtest"
+)
+
+const orders = "app/topologies/orders_topology.rb"
+
+// shop is a copy of the application in testdata.
+type shop struct {
+	*testing.T
+	root, database, gstorm string
+}
+
+// startDatabase returns the URL of a new server. The tests take turns, because each drops all of its connections.
+func startDatabase(t *testing.T) string {
+	if exec.Command("ruby", "-e", `gem "railties"; gem "pg"; gem "rspec"`).Run() != nil && os.Getenv("CI") == "" {
+		t.Skip("Rails is not installed: scripts/setup rails")
+	}
+	address := porttest.Address(t)
+	connectortest.Postgres(t, address)
+	return fmt.Sprintf("postgres://app:%s@%s/postgres", connectortest.Secret, address)
+}
+
+func newShop(t *testing.T, database string) shop {
+	s := shop{T: t, root: t.TempDir(), database: database}
+	var err error
+	if s.gstorm, err = programtest.Gstorm(); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.CopyFS(s.root, os.DirFS("testdata/shop")); err != nil {
+		t.Fatal(err)
+	}
+	s.sql("DROP TABLE IF EXISTS orders")
+	s.sql("CREATE TABLE orders (id bigserial PRIMARY KEY, leaked text, dropped boolean NOT NULL DEFAULT false)")
+	return s
+}
+
+// sql runs a statement, and reads its first row into the targets, if there are any.
+func (s shop) sql(statement string, targets ...any) {
+	s.Helper()
+	conn, err := pgx.Connect(s.Context(), s.database)
+	if err != nil {
+		s.Fatal(err)
+	}
+	defer func() { _ = conn.Close(s.Context()) }()
+	if len(targets) == 0 {
+		_, err = conn.Exec(s.Context(), statement)
+	} else {
+		err = conn.QueryRow(s.Context(), statement).Scan(targets...)
+	}
+	if err != nil {
+		s.Fatal(err)
+	}
+}
+
+// run runs a command in the application's folder and returns its output. Arguments before the program are variables.
+func (s shop) run(code int, args ...string) string {
+	s.Helper()
+	gem, err := filepath.Abs("../../adapters/ruby")
+	if err != nil {
+		s.Fatal(err)
+	}
+	cmd := exec.CommandContext(s.Context(), "env", args...)
+	cmd.Dir = s.root
+	cmd.Env = append(os.Environ(), "SHOP_DATABASE="+s.database, "SHOP_GSTORM_GEM="+gem, "GSTORM="+s.gstorm)
+	out, err := cmd.CombinedOutput()
+	if cmd.ProcessState.ExitCode() != code {
+		s.Fatalf("%q: %v, want exit code %d\n%s", args, err, code, harness.LastLines(string(out), 60))
+	}
+	return string(out)
+}
+
+func (s shop) boots() int {
+	text, _ := os.ReadFile(filepath.Join(s.root, "boots")) // it has never booted
+	return len(strings.Fields(string(text)))
+}
+
+func TestInARailsApplication(t *testing.T) {
+	database := startDatabase(t)
+	for _, c := range []struct {
+		bolt, env string
+		boots     int
+	}{{"plain", "development", 1}, {"threads", "production", 1}, {"timers", "production", 1}, {"flow", "production", 1}, {"environment", "production", 2}} {
+		t.Run("every tuple is handled under dropped connections/"+c.bolt, func(t *testing.T) {
+			s := newShop(t, database)
+			out := s.run(0, "RAILS_ENV="+c.env, s.gstorm, "run", orders, "--", c.bolt)
+			var stored, leaked, drops int
+			s.sql("SELECT count(*), count(leaked), count(*) FILTER (WHERE dropped) FROM orders", &stored, &leaked, &drops)
+			if stored != 300 || leaked != 0 || drops != 6 || !strings.Contains(out, "PG::") {
+				t.Errorf("%d orders, %d with another's Current.user, %d drops; want 300, 0, 6, and their errors\n%s", stored, leaked, drops, out)
+			}
+			if s.boots() != c.boots {
+				t.Errorf("Rails has booted %d times, want %d", s.boots(), c.boots)
+			}
+			harness.WaitFor(t, func() bool { return len(harness.ProcessesWith(orders)) == 0 })
+		})
+	}
+
+	t.Run("a failure to boot has its place", func(t *testing.T) {
+		s := newShop(t, database)
+		out := s.run(2, "SHOP_BROKEN=1", s.gstorm, "run", orders)
+		for _, want := range []string{"config/initializers/boots.rb:2", "the Rails application does not boot: KeyError: no payment provider is set", "bin/rails runner"} {
+			if strings.Count(out, want) != 1 {
+				t.Errorf("want %q once in:\n%s", want, out)
+			}
+		}
+	})
+}

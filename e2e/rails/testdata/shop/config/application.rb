@@ -1,0 +1,14 @@
+require_relative "boot"
+require "rails"
+require "active_record/railtie"
+require "rails/test_unit/railtie"
+Bundler.require(*Rails.groups)
+
+module Shop
+  class Application < Rails::Application
+    config.load_defaults 6.1
+    config.root = File.expand_path("..", __dir__)
+    config.eager_load = config.cache_classes = Rails.env.production?
+    config.secret_key_base = "for tests"
+  end
+end

@@ -1,0 +1,5 @@
+development: &all
+  url: <%= ENV["SHOP_DATABASE"] %>
+  pool: 8
+test: *all
+production: *all
