@@ -140,6 +140,7 @@ func (s *interpretedSession) preloadOf(c *gstorm.Component, interpreter []string
 	}
 	p := &child.Preload{
 		Command: s.direct(s.commandBy(interpreter, "preload", options...)), Env: s.environment("task"), Own: slices.Sorted(maps.Keys(env)),
+		Version: s,
 	}
 	if s.preload.Running && slices.Equal(interpreter, s.interpreted.Command) {
 		p.Running = s.preloader

@@ -86,8 +86,8 @@ func TestStepsOfAFlowShareWhatIsPreloaded(t *testing.T) {
 
 func TestAFailureOfPreloadingIsNamed(t *testing.T) {
 	for trouble, logged := range map[string]string{
-		"raises":  "testdata/job.py:34: OSError: the model is missing",
-		"crashes": "was killed by SIGSEGV before its handshake was done: it ended while it was preloading",
+		"raises":  "testdata/job.py:33: OSError: the model is missing",
+		"crashes": "was killed by SIGSEGV before its handshake was done (it was still preloading: a crash in native code",
 		"hangs":   "preloading took longer than 1s (limit: gstorm.start.timeout.secs)",
 	} {
 		t.Run(trouble, func(t *testing.T) {
@@ -97,6 +97,39 @@ func TestAFailureOfPreloadingIsNamed(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestWatchPreloadsAnEditedFileAgain(t *testing.T) {
+	t.Parallel()
+	harness.NeedsProc(t, "find processes")
+	gstorm, err := programtest.Gstorm()
+	if err != nil {
+		t.Fatal(err)
+	}
+	notes, file := t.TempDir(), filepath.Join(t.TempDir(), "job.py")
+	source, err := os.ReadFile("testdata/job.py")
+	if err != nil {
+		t.Fatal(err)
+	}
+	save := func(name string) {
+		if err := os.WriteFile(file, []byte(strings.Replace(string(source), `note("tasks")`, `note("`+name+`")`, 1)), 0o644); err != nil {
+			t.Fatal(err)
+		}
+		harness.WaitFor(t, func() bool { return name == "first" || len(noted(notes, name)) >= 4 })
+	}
+	save("first")
+	run := exec.CommandContext(t.Context(), gstorm, "run", "--watch", file, "--", notes, "endless")
+	if err := run.Start(); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = run.Wait() }) // it says killed
+	harness.WaitFor(t, func() bool { return len(noted(notes, "first")) == 4 })
+	save("second")
+	loads := noted(notes, "loads")
+	if len(loads) != 2 {
+		t.Fatalf("processes %v have loaded, want two", loads)
+	}
+	harness.WaitFor(t, func() bool { return !harness.Exists("/proc/" + loads[0]) })
 }
 
 func TestNoForkOutlivesAKilledHost(t *testing.T) {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"os"
+	"strings"
 	"sync"
 
 	"github.com/gstorm/gstorm/internal/sys/forkserver"
@@ -22,13 +23,17 @@ type Preload struct {
 	Own []string
 	// Running is a preloader that has been started already, without variables of Spec.Env; nil: none. Its owner closes it.
 	Running *forkserver.Server
+	// Version identifies the code, by ==, and is not nil. A child with another version gets a new preloader, and the old one ends with its children.
+	Version any
 }
 
 // preloader is one preloader of a Launcher and its successors.
 type preloader struct {
-	spec Spec
-	turn chan struct{} // a semaphore that guards all below
+	spec  Spec
+	plain bool          // Spec.Env has nothing for it
+	turn  chan struct{} // a semaphore that guards all below
 
+	version any
 	server  *forkserver.Server // nil: none runs
 	process *Process           // nil: server is Preload.Running
 	proven  bool               // it has finished loading, so its end is no error of a start
@@ -53,11 +58,9 @@ func (ps *preloaders) of(s *Spec) *preloader {
 	ps.mu.Lock()
 	defer ps.mu.Unlock()
 	if ps.all[key] == nil {
-		pl := &preloader{turn: make(chan struct{}, 1), spec: Spec{Command: s.Preload.Command, Dir: s.Dir, Env: env, Inherit: s.Inherit}}
-		if plain && s.Preload.Running != nil {
-			pl.server, pl.proven = s.Preload.Running, true
+		ps.all[key] = &preloader{
+			spec: Spec{Command: s.Preload.Command, Dir: s.Dir, Env: env, Inherit: s.Inherit}, plain: plain, turn: make(chan struct{}, 1),
 		}
-		ps.all[key] = pl
 	}
 	return ps.all[key]
 }
@@ -85,6 +88,12 @@ func (l *Launcher) fork(ctx context.Context, s Spec, begun *start) (*Process, er
 		defer func() { <-pl.turn }()
 	case <-ctx.Done():
 		return nil, givenUp(ctx, &s)
+	}
+	if pl.version != s.Preload.Version {
+		pl.drop()
+		if pl.version = s.Preload.Version; pl.plain && s.Preload.Running != nil {
+			pl.server, pl.proven = s.Preload.Running, true
+		}
 	}
 	for {
 		if pl.server == nil {
@@ -180,9 +189,11 @@ func (pl *preloader) bury(s *Spec) *Death {
 	}
 	death := p.Death()
 	death.Component, death.Task = s.Component, s.Task
-	death.Reason = cmp.Or(death.Reason, "it ended while it was preloading")
 	if death.ExitCode == 0 {
 		death.Hint = "look for an exit in the code that it loads"
+	}
+	if death.Reason == "" {
+		death.Hint = strings.TrimSuffix("it was still preloading: "+death.Hint, ": ")
 	}
 	return death
 }

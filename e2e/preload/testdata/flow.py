@@ -18,5 +18,5 @@ def numbers():
 
 
 class Squares(Topology):
-    shown = (stream(numbers).filter(lambda n: n in squares()).shuffle().parallelism(3)
-             .peek(lambda n: print(n, squares()[n])))
+    shown = (stream(numbers).filter(lambda n: n in squares()).shuffle()
+             .peek(lambda n: print(n, squares()[n])).parallelism(3))

@@ -47,6 +47,11 @@ def numbers():
     yield from ([n] for n in range(100))
 
 
+@spout(outputs=["n"])
+def nothing():
+    return None
+
+
 class Square(Bolt):
     outputs = ["n", "square"]
     table = preload(load_table)
@@ -73,7 +78,7 @@ def show(n, square):
 
 
 class Squares(Topology):
-    source = numbers.spec()
+    source = (nothing if trouble == "endless" else numbers).spec()
     square = Square.spec(inputs=[source], par=4, config={
         "off": {"gstorm.preload": False},
         "hangs": {"gstorm.start.timeout.secs": 1, "gstorm.restart": "never"},

@@ -42,7 +42,7 @@ class OrdersTopology < Gstorm::Topology
   end
 
   case ARGV.first
-  when "flow" then stream(Numbers).shuffle.parallelism(3).peek { |t| Object.new.extend(Storing).store(t.n) }
+  when "flow" then stream(Numbers).shuffle.peek { |t| Object.new.extend(Storing).store(t.n) }.parallelism(3)
   else
     spout Numbers
     bolt({ "threads" => Threads, "timers" => Timed }.fetch(ARGV.first, Plain), id: :store, parallelism: 3) { from Numbers, fields: :shard }
