@@ -80,12 +80,12 @@ module Gstorm
         [@requests, @woken, @wake, client, *@children.values].each(&:close)
         *standard, prints = files
         # Received files are open for reading and writing as far as Ruby knows, which reopen refuses.
-        [STDIN, STDOUT, STDERR].zip(standard, %w[r w w]) do |io, file, mode| # rubocop:disable Style/GlobalStdStream -- the descriptors
+        [STDIN, STDOUT, STDERR].zip(standard, %w[r w w]) do |io, file, mode|
           io.reopen(IO.for_fd(file.fileno, mode, autoclose: false))
           file.close
         end
         prints.autoclose = false
-        ENV.update(request["env"], "GSTORM_STDOUT_FD" => prints.fileno.to_s) # 3 may be a file of the application
+        ENV.update(request["env"].merge("GSTORM_STDOUT_FD" => prints.fileno.to_s)) # 3 may be a file of the application
         Streams.take("task")
         request["component"]
       end

@@ -21,7 +21,7 @@ module Gstorm
       names = [name, :"#{name} as written", written&.instance_variable_get(:@hook_methods)&.fetch(name)].compact
       names.each do |candidate|
         method = object.method(candidate) if object.respond_to?(candidate, true)
-        method = method.super_method if method&.owner&.respond_to?(:gstorm_wrapper?)
+        method = method.super_method if method&.owner.respond_to?(:gstorm_wrapper?)
         place = method && Position.of_method(method)
         return place if place
       end
