@@ -18,7 +18,7 @@ import (
 
 const example = "../../examples/14-route-tickets/"
 
-// withModel returns a command of gstorm whose Python has sentence-transformers. Outside CI nobody has asked for its 2 GB.
+// withModel returns a command of gstorm whose Python has sentence-transformers. Outside CI nobody has asked for its 1.4 GB.
 func withModel(t testing.TB, args ...string) *exec.Cmd {
 	t.Helper()
 	harness.Slow(t, "half a minute")

@@ -31,7 +31,8 @@ class preload(Generic[T]):  # noqa: N801  # a decorator, like property
         code = getattr(function, "__code__", None)
         given = len(getattr(function, "__defaults__", None) or ()) + hasattr(function, "__self__")
         if not callable(function) or code is not None and code.co_argcount > given:
-            raise DefinitionError(f"preload takes a function without arguments, and not {getattr(function, '__name__', function)!r}: "
+            name = getattr(function, "__name__", function)
+            raise DefinitionError(f"preload takes a function without arguments, and not {name!r}: "
                                   "in a class, write model = preload(lambda: ...)")
         self._function = function
         self._of_class = of_class
@@ -67,5 +68,6 @@ def load(specs: Iterable[Spec]) -> None:
 
 
 def _of(spec: Spec) -> list[preload[Any]]:
-    attributes = {name: value for base in reversed(getattr(spec.component_cls, "__mro__", ())) for name, value in vars(base).items()}
+    bases = getattr(spec.component_cls, "__mro__", ())
+    attributes = {name: value for base in reversed(bases) for name, value in vars(base).items()}
     return [value for value in attributes.values() if isinstance(value, preload)]

@@ -83,7 +83,8 @@ class Main:
 
             session.prints = PrintedLines(self._streams.prints, session)
             session.prints.start()
-        end_task(lambda: session.report_startup_error(mismatch) if mismatch else TaskProcess(session, options, loaded).run(), session)
+        process = TaskProcess(session, options, loaded)
+        end_task(lambda: session.report_startup_error(mismatch) if mismatch else process.run(), session)
 
 
 def _usage(error: UsageError) -> int:
