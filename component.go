@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"maps"
 	"slices"
+	"time"
 )
 
 // ErrFinished is returned by Spout.Next when the spout has nothing more to emit. The host then calls Next again only after it has
@@ -111,6 +112,16 @@ type TaskContext struct {
 	Metrics   Metrics
 	// Background runs the functions that are passed to Go. nil: in plain goroutines, for example in a test of a single component.
 	Background Background
+	// Clock is what Now reads. nil: the system's clock.
+	Clock func() time.Time
+}
+
+// Now returns the processing time. It is time.Now, except in a test harness, whose test moves the clock.
+func (t *TaskContext) Now() time.Time {
+	if t == nil || t.Clock == nil {
+		return time.Now()
+	}
+	return t.Clock()
 }
 
 // KeyFields returns fields in the order in which the keys of a Keeper have their values: first GroupedBy, which must be among them. If it is

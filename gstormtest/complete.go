@@ -1,5 +1,6 @@
-// Package gstormtest tests components and topologies in Go, in memory and on a virtual clock, so an hour of ticks
-// takes no time. All components must be in Go or built in; `gstorm component` and `gstorm complete` test others.
+// Package gstormtest tests components and topologies in Go. [Start] returns a harness that drives a topology step by step. [Complete]
+// and [Component] run one to its end, in memory and on a virtual clock, so an hour of ticks takes no time; their components must be in
+// Go or built in.
 package gstormtest
 
 import (

@@ -15,8 +15,10 @@ import (
 	"github.com/gstorm/gstorm/internal/load/plan"
 	"github.com/gstorm/gstorm/internal/load/secrets"
 	"github.com/gstorm/gstorm/internal/observe/loglevel"
+	"github.com/gstorm/gstorm/internal/observe/stats"
 	"github.com/gstorm/gstorm/internal/service/deadletters"
 	"github.com/gstorm/gstorm/internal/service/standing"
+	"github.com/gstorm/gstorm/internal/sys/clock"
 	"github.com/gstorm/gstorm/state"
 )
 
@@ -74,6 +76,11 @@ type Options struct {
 	StoreLetters func(context.Context) error
 	// Commits keeps the state of the topology; nil: state lasts as long as the worker.
 	Commits Commits
+	// Clock makes the worker a stepped one, for tests: processing time, watermarks and checkpoints only advance through its Stepper. It
+	// needs Commits, and spouts in Go. nil: the worker runs by the system's clock.
+	Clock *clock.Manual
+	// OnError receives each error of a component, from any goroutine; nil: none.
+	OnError func(stats.ComponentError)
 	// Share is the part of the topology that this worker runs; nil: all of it.
 	Share *Share
 }

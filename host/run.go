@@ -80,8 +80,10 @@ func (w *Worker) Run(ctx context.Context) error {
 			w.share.finished()
 		}
 	})
-	owned.Go(func() { w.expire(ctx) })
-	owned.Go(func() { w.logStalls(ctx) })
+	if w.options.Clock == nil {
+		owned.Go(func() { w.expire(ctx) })
+		owned.Go(func() { w.logStalls(ctx) })
+	}
 	owned.Go(func() { redelivery.WatchReplays(ctx, replaying) })
 	owned.Go(func() { w.env.Watermarks.Run(ctx) })
 	owned.Go(func() { w.env.Checkpoints.Run(ctx, cancel) })

@@ -62,6 +62,7 @@ func New(o Options) (*Worker, error) {
 		Seed: o.Seed, Starter: o.Starter, Launch: o.Launch, Secrets: o.Secrets, Queries: o.Queries, Letters: o.SharedLetters, EnforceResources: o.EnforceResources,
 		Tasks: make([]*task.Task, n), Trackers: make([]*tree.Tracker, n), AllReady: make(chan struct{}), OnReady: w.begin, SpoutWaiting: make(chan struct{}, 1),
 	}
+	w.env.Manual, w.env.Reports.OnError = o.Clock, o.OnError
 	if o.Letters != nil {
 		w.env.Letters = o.Letters
 	}
@@ -82,6 +83,7 @@ func New(o Options) (*Worker, error) {
 		self, sendReports = o.Share.Self, w.env.Network.Times
 	}
 	w.env.Watermarks, w.functions = watermark.NewKeeper(o.Plan, w.env.Started, sendReports), function.NewSet(w.env, self.Worker)
+	w.env.Watermarks.UseClock(o.Clock)
 	w.env.Answer = w.functions.Send
 	if err := w.chooseMode(self); err != nil {
 		return nil, err
@@ -110,7 +112,7 @@ func (w *Worker) chooseMode(self transfer.Peer) error {
 	}
 	every, _, err := w.env.Plan.Config.WithDefaults().Seconds(gstorm.CommitEvery)
 	w.env.Atomic, w.env.Checkpoints = true, checkpoint.New(checkpoint.Options{
-		Store: w.options.Commits, Interval: every, Tasks: w.env, Sinks: w.env.Sinks, Watermarks: w.env.Watermarks, Drain: w.env.Drain, Log: w.env.Log, Ready: w.env.AllReady,
+		Store: w.options.Commits, Interval: every, Manual: w.options.Clock, Tasks: w.env, Sinks: w.env.Sinks, Watermarks: w.env.Watermarks, Drain: w.env.Drain, Log: w.env.Log, Ready: w.env.AllReady,
 		Network: w.env.Network, Self: self, PeersReady: w.env.PeersReady, StoreLetters: w.options.StoreLetters,
 	})
 	return err

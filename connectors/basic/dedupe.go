@@ -83,7 +83,7 @@ func (b *dedupeBolt) Execute(_ context.Context, t *gstorm.Tuple, out *gstorm.Col
 	if b.stored.Rounds() {
 		text = []byte(b.stored.Resolve(string(text)))
 	}
-	now := time.Now()
+	now := b.task.Now()
 	b.forget(now.Add(-b.within))
 	if _, duplicate := b.emitted[string(text)]; duplicate {
 		return nil
@@ -127,7 +127,7 @@ func (b *dedupeBolt) SaveState(put func(key string, value json.RawMessage)) erro
 		return nil
 	}
 	put = b.stored.Put(put)
-	b.forget(time.Now().Add(-b.within))
+	b.forget(b.task.Now().Add(-b.within))
 	if !b.saves {
 		b.saves, b.changed = true, slices.Clone(b.oldest)
 	}

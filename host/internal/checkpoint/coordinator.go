@@ -18,6 +18,7 @@ import (
 	"github.com/gstorm/gstorm/host/internal/sink"
 	"github.com/gstorm/gstorm/host/internal/watermark"
 	"github.com/gstorm/gstorm/host/transfer"
+	"github.com/gstorm/gstorm/internal/sys/clock"
 	"github.com/gstorm/gstorm/state"
 )
 
@@ -77,6 +78,7 @@ type Obstacle struct {
 type Options struct {
 	Store      Store
 	Interval   time.Duration // the interval between checkpoints
+	Manual     *clock.Manual // the clock of a stepped worker, whose checkpoints only Await starts; nil: the system's clock
 	Tasks      Tasks
 	Sinks      *sink.Set
 	Watermarks *watermark.Keeper // nil: there are no watermarks
@@ -107,6 +109,7 @@ type Coordinator struct {
 
 	gates     []*Gate // of all tasks; those of spouts are closed until the workers start together
 	attempts  attempts
+	serves    atomic.Bool   // see ServeRequests
 	allowed   atomic.Bool   // see AllowCarrying
 	throttled atomic.Bool   // see Throttled
 	waited    bool          // the current checkpoint has had to pause the spouts
@@ -215,6 +218,10 @@ func (c *Coordinator) loop(ctx context.Context) {
 	c.group.begin()
 	next := time.NewTimer(c.Interval)
 	defer next.Stop()
+	periodic := next.C
+	if c.Manual != nil {
+		periodic = nil
+	}
 	for c.follow(ctx) {
 		select {
 		case <-ctx.Done():
@@ -227,12 +234,12 @@ func (c *Coordinator) loop(ctx context.Context) {
 			c.stage = s
 			c.Sinks.BeginStage()
 			c.group.ask(commit.Message{Step: commit.Finish, Stage: s.number, More: s.store, Carry: s.number == 1 && c.Drain.Resumes()})
-		case <-next.C:
+		case <-periodic:
 			c.due()
 			next.Reset(c.Interval)
 		case <-c.wanted:
 			c.awaited = true
-			if wait := soonest - time.Since(c.sealedAt); wait > 0 {
+			if wait := soonest - time.Since(c.sealedAt); wait > 0 && c.Manual == nil {
 				next.Reset(wait)
 				continue
 			}
@@ -325,7 +332,7 @@ func (c *Coordinator) Await(ctx context.Context) {
 		if c.decided.Load() >= next {
 			return
 		}
-		c.Request()
+		notify.Send(c.wanted)
 		select {
 		case <-told:
 		case <-c.ended:
@@ -403,4 +410,11 @@ func (c *Coordinator) Receive(from transfer.Peer, text []byte) {
 }
 
 // Request asks for a checkpoint before the interval is over, because the caller waits for it.
-func (c *Coordinator) Request() { notify.Send(c.wanted) }
+func (c *Coordinator) Request() {
+	if c.Manual == nil || c.serves.Load() {
+		notify.Send(c.wanted)
+	}
+}
+
+// ServeRequests has the coordinator of a stepped worker take the checkpoints that tasks ask for, as they do at the end of a run.
+func (c *Coordinator) ServeRequests() { c.serves.Store(true) }

@@ -65,6 +65,9 @@ func (g *Gate) Leave() {
 // Closed reports whether a checkpoint has the gate, or waits for it.
 func (g *Gate) Closed() bool { return g != nil && g.inside.Load() < 0 }
 
+// Idle reports whether the gate is open, and nobody is inside.
+func (g *Gate) Idle() bool { return g == nil || g.inside.Load() == 0 }
+
 // close closes the gate, if it is open. Those who are inside stay there.
 func (g *Gate) close() {
 	if !g.Closed() {

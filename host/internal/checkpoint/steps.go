@@ -203,14 +203,14 @@ func (c *Coordinator) add(change state.Change) { c.changes = append(c.changes, c
 
 // seal gathers what has changed. After an error the checkpoint must not be written: it would lack an offset or a value.
 func (c *Coordinator) seal(carry bool) (Gather, error) {
-	now := time.Now()
+	now, written := time.Now(), c.Manual.Now().UnixMilli()
 	c.last.firstOwn = len(c.changes)
-	gather, err := c.Tasks.Seal(c.sealed.Load()+1, now.UnixMilli(), carry, c.add)
+	gather, err := c.Tasks.Seal(c.sealed.Load()+1, written, carry, c.add)
 	if err != nil {
 		return nil, err
 	}
 	if len(c.changes) > 0 { // watermarks alone are no reason to write
-		c.Watermarks.Changes(now.UnixMilli(), c.add)
+		c.Watermarks.Changes(written, c.add)
 	}
 	c.Tasks.LimitPending(now.Sub(c.sealedAt), c.Interval, c.waited)
 	c.sealedAt, c.awaited = now, false

@@ -90,11 +90,9 @@ func (b *nativeBolt) live(ctx context.Context, serve func(context.Context) error
 func (b *nativeBolt) serve(ctx context.Context) error {
 	defer func() { b.Drop(b.RedeliveryLineages(), task.AbortedInput) }()
 	defer b.Memory.Timers.Abandon()
-	if b.Settings.Tick > 0 {
-		ticker := time.NewTicker(b.Settings.Tick)
-		defer ticker.Stop()
-		b.ticks = ticker.C
-	}
+	ticks, stopTicks := b.Ticks()
+	defer stopTicks()
+	b.ticks = ticks
 	var moved, results <-chan struct{}
 	var retry <-chan time.Time
 	if b.time != nil {
@@ -130,6 +128,7 @@ func (b *nativeBolt) serve(ctx context.Context) error {
 			})
 			b.awaitReplays(ctx)
 			return b.finish(ctx)
+		case <-b.Probes:
 		case <-b.late.Wake:
 			b.act(func() {})
 		case <-moved:
@@ -181,7 +180,7 @@ func (b *nativeBolt) work(ctx context.Context) {
 	defer b.Busy.Stop()
 	for ; batch != nil && ctx.Err() == nil; batch = b.TakeBatch(b.Ending()) {
 		if b.Memory.Table != nil {
-			b.Memory.Now = time.Now().UnixMilli()
+			b.Memory.Now = b.Env.Manual.Now().UnixMilli()
 		}
 		if b.batches != nil {
 			b.handleBatch(ctx, batch)

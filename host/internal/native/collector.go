@@ -144,7 +144,7 @@ func (s *nativeSink) EventTime() (at int64) {
 		at = acker.Later(at, a.Lineage.Time())
 	}
 	if at == 0 || acker.IsCall(at) {
-		return time.Now().UnixMilli()
+		return s.Env.Manual.Now().UnixMilli()
 	}
 	return at
 }

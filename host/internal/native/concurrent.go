@@ -66,11 +66,9 @@ func (c *concurrentBolt) serve(ctx context.Context) error {
 	defer c.Memory.Timers.Abandon()
 	calls, cancel := context.WithCancel(ctx)
 	defer cancel()
-	if c.Settings.Tick > 0 {
-		ticker := time.NewTicker(c.Settings.Tick)
-		defer ticker.Stop()
-		c.ticks = ticker.C
-	}
+	ticks, stopTicks := c.Ticks()
+	defer stopTicks()
+	c.ticks = ticks
 	var results <-chan struct{}
 	if tracker := c.Env.Trackers[c.ID]; c.replays() {
 		results = tracker.Wake
@@ -88,6 +86,8 @@ func (c *concurrentBolt) serve(ctx context.Context) error {
 			c.act(func() { c.tick(ctx) })
 		case <-results:
 			c.act(func() { c.settleTrees(ctx) })
+		case <-c.Probes:
+			continue
 		case <-c.Queue.Ready():
 		case <-c.Redeliveries.Ready():
 		case <-c.Wake:

@@ -72,7 +72,7 @@ func (c *call) setNow() {
 	m := c.task.Memory
 	m.Mutex.Lock()
 	defer m.Mutex.Unlock()
-	m.Now = time.Now().UnixMilli()
+	m.Now = c.task.Env.Manual.Now().UnixMilli()
 }
 
 // Emit implements gstorm.Sink.
@@ -98,7 +98,7 @@ func (c *call) EventTime() int64 {
 	if at := c.lineage.Time(); at != 0 && !acker.IsCall(at) {
 		return at
 	}
-	return time.Now().UnixMilli()
+	return c.task.Env.Manual.Now().UnixMilli()
 }
 
 // EmitAt implements gstorm.TimeSink.
@@ -148,7 +148,7 @@ func (c *call) State(name string) any {
 	m := c.task.Memory
 	m.Mutex.Lock()
 	defer m.Mutex.Unlock()
-	return m.Table.Get(name, c.states.key.canon, time.Now().UnixMilli())
+	return m.Table.Get(name, c.states.key.canon, c.task.Env.Manual.Now().UnixMilli())
 }
 
 // SetState implements gstorm.StateSink.

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"strconv"
 	"sync"
-	"time"
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/acker"
@@ -81,11 +80,9 @@ func (b *writerBolt) run(ctx context.Context) error {
 
 // keepAll keeps what comes, and has it written, until the task ends.
 func (b *writerBolt) keepAll(ctx context.Context) error {
-	if b.Settings.Tick > 0 {
-		ticker := time.NewTicker(b.Settings.Tick)
-		defer ticker.Stop()
-		b.ticks = ticker.C
-	}
+	ticks, stopTicks := b.Ticks()
+	defer stopTicks()
+	b.ticks = ticks
 	writing, stop := context.WithCancel(ctx)
 	var writer sync.WaitGroup
 	defer writer.Wait()
@@ -101,6 +98,7 @@ func (b *writerBolt) keepAll(ctx context.Context) error {
 			b.keep(ctx)
 		case <-b.Wake:
 			b.keep(ctx)
+		case <-b.Probes:
 		case <-b.outbox.Room:
 			b.keep(ctx)
 		case <-b.End:

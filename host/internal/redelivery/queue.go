@@ -6,12 +6,15 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/gstorm/gstorm/internal/sys/clock"
 )
 
 // Queue holds values until their delay is over: failed tuples, failed results, and failures that a spout is not notified of yet.
 // Values that are due at the same time keep their order. Any goroutine may use it. A nil queue is empty.
 type Queue[T any] struct {
 	timer *time.Timer
+	clock *clock.Manual // nil: the system's clock
 	size  atomic.Int64
 
 	mu      sync.Mutex // guards all below
@@ -61,11 +64,21 @@ func (q *Queue[T]) Add(value T, due time.Time) {
 	q.changed()
 }
 
+// next returns when the first value is due; the zero time: there is none.
+func (q *Queue[T]) next() time.Time {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if len(q.entries) == 0 {
+		return time.Time{}
+	}
+	return q.entries[0].due
+}
+
 // Hurry makes the values due for which chosen returns true.
 func (q *Queue[T]) Hurry(chosen func(T) bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	for i, now := 0, time.Now(); i < len(q.entries); i++ {
+	for i, now := 0, q.clock.Now(); i < len(q.entries); i++ {
 		if e := &q.entries[i]; e.due.After(now) && chosen(e.value) {
 			e.due = now
 		}
@@ -81,7 +94,7 @@ func (q *Queue[T]) Take(all bool) (values []T) {
 	}
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	for now := time.Now(); len(q.entries) > 0 && (all || !q.entries[0].due.After(now)); {
+	for now := q.clock.Now(); len(q.entries) > 0 && (all || !q.entries[0].due.After(now)); {
 		values = append(values, heap.Pop(&q.entries).(delayed[T]).value)
 	}
 	q.changed()
@@ -103,7 +116,7 @@ func (q *Queue[T]) Values() (values []T) {
 
 func (q *Queue[T]) changed() {
 	if q.size.Store(int64(len(q.entries))); len(q.entries) > 0 {
-		q.timer.Reset(time.Until(q.entries[0].due))
+		q.timer.Reset(q.entries[0].due.Sub(q.clock.Now()))
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"github.com/gstorm/gstorm/host/acker"
 	"github.com/gstorm/gstorm/host/transfer"
+	"github.com/gstorm/gstorm/internal/sys/clock"
 )
 
 // Tuples are the tuples that one bolt task gets again, and those that wait behind them. A failed tuple blocks its key until it is
@@ -82,6 +83,28 @@ func (l *lane) failed() (f Failed, ok bool) {
 
 // NewTuples returns an empty set.
 func NewTuples() *Tuples { return &Tuples{delayed: NewQueue[*lane](), byKey: map[string]*lane{}} }
+
+// UseClock has delays pass by a manual clock. It is called before the task runs.
+func (t *Tuples) UseClock(c *clock.Manual) { t.delayed.clock = c }
+
+// Next returns when the next delay is over; the zero time: there is none.
+func (t *Tuples) Next() time.Time {
+	if t.Empty() {
+		return time.Time{}
+	}
+	return t.delayed.next()
+}
+
+// Due reports whether there are tuples whose delay is over.
+func (t *Tuples) Due() bool {
+	if t.Empty() {
+		return false
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	next := t.delayed.next()
+	return len(t.due) > 0 || !next.IsZero() && !next.After(t.delayed.clock.Now())
+}
 
 // Len returns the number of tuples.
 func (t *Tuples) Len() int {

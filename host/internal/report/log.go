@@ -18,6 +18,9 @@ const keepErrors = 10
 // Log receives all errors of components. It counts them, keeps the last ones for the summary, and logs at most as many as
 // the configuration allows (Storm: topology.max.error.report.per.interval).
 type Log struct {
+	// OnError receives each error, from any goroutine. It is set before tasks run; nil: none.
+	OnError func(stats.ComponentError)
+
 	Metrics Metrics
 
 	Logger  *slog.Logger

@@ -100,6 +100,9 @@ func (t *Reporter) ReportError(e stats.ComponentError) {
 	}
 	now := time.Now()
 	e.Component, e.Task, e.Time, e.Last, e.Count = t.Component.ID, t.ID, now, now, 1
+	if t.Reports.OnError != nil {
+		t.Reports.OnError(e)
+	}
 	if show, withheld := t.Reports.keep(t, e); show {
 		attrs := []slog.Attr{slog.String("component", e.Component), slog.Int("task", e.Task)}
 		if e.PID != 0 {

@@ -50,6 +50,9 @@ func (m *Memory) appendCollections(values []multilang.StateValue, key []byte, no
 			expires = plain.Expires(plain.Find(key))
 		}
 		if expires > 0 {
+			if m.Clock != nil { // the process reads the system's clock
+				expires += time.Now().UnixMilli() - now
+			}
 			values = append(values, multilang.StateValue{State: multilang.ExpiresPrefix + name, Value: strconv.AppendInt(nil, expires, 10)})
 		}
 	}
@@ -84,7 +87,7 @@ func (m *Memory) ExpireCollections(now int64) {
 		if !s.HasExpired(now) {
 			continue
 		}
-		if oldest := m.oldestInFlight(); !oldest.IsZero() {
+		if oldest := m.oldestInFlight(); !oldest.IsZero() && m.Clock == nil {
 			s.Expire(min(now, oldest.UnixMilli()))
 		} else {
 			s.Expire(now)

@@ -32,6 +32,13 @@ func (p *CurrentProcess) End() {
 	p.process, p.since = nil, time.Time{}
 }
 
+// running returns the current process; nil: there is none.
+func (p *CurrentProcess) running() Process {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.process
+}
+
 // Current returns the current process. usage includes the CPU time of the earlier ones.
 func (p *CurrentProcess) Current() (pid int, since time.Time, usage child.Usage) {
 	p.mu.Lock()

@@ -29,6 +29,7 @@ import (
 	"github.com/gstorm/gstorm/internal/load/secrets"
 	"github.com/gstorm/gstorm/internal/service/deadletters"
 	"github.com/gstorm/gstorm/internal/service/standing"
+	"github.com/gstorm/gstorm/internal/sys/clock"
 )
 
 // Env is what the tasks of one worker share. The worker sets its fields before it adds tasks, and they do not change while tasks run.
@@ -38,6 +39,7 @@ type Env struct {
 	Reports *report.Log
 	Drain   *drain.State
 	Started time.Time
+	Manual  *clock.Manual // the processing time of a stepped worker; nil: the system's clock
 	Seed    uint64
 	Starter Starter
 	Launch  func(c *plan.Component) (Launch, error)
@@ -102,9 +104,13 @@ func (w *Env) AddTasks(c *plan.Component, runs func(task int) bool) error {
 			Replacing: make(chan struct{}, 1), Wake: make(chan struct{}, 1),
 		}
 		t.Memory, t.Gate = newMemory(c, t.Index), w.Checkpoints.NewGate(t.Reporter, c.Kind == gstorm.SpoutKind)
+		t.Memory.Clock = w.Manual
 		w.Tasks[id], w.Own = t, append(w.Own, t)
 		if c.Kind == gstorm.BoltKind {
 			t.prepareInput()
+		}
+		if w.Manual != nil {
+			t.prepareStepping()
 		}
 		if t.keepsLetters() {
 			t.BeginsTrees()
@@ -155,7 +161,7 @@ func (w *Env) OnlyWritesGroups(c *plan.Component) bool {
 func (w *Env) Connect(observe func(*gstorm.Tuple)) {
 	queues, goCode := make([]*transfer.Queue, len(w.Tasks)), make([]bool, len(w.Tasks))
 	for _, t := range w.Own {
-		queues[t.ID], goCode[t.ID] = t.Queue, t.Queue != nil && InProcess(t.Component) && !t.Component.HasTimers() && Concurrency(t.Component) == 1 // timers and concurrent calls take single tuples
+		queues[t.ID], goCode[t.ID] = t.Queue, t.Queue != nil && InProcess(t.Component) && !t.Component.HasTimers() && Concurrency(t.Component) == 1 && w.Manual == nil // timers, concurrent calls and FailNext take single tuples
 	}
 	w.isCarried, w.limitedFor = w.Drain.IsCarried, 1
 	for _, t := range w.Own {
@@ -247,6 +253,14 @@ func (w *Env) Apply(task int, updates []acker.Update) {
 
 // Now returns the time of the ledgers and queues, in microseconds since the worker began.
 func (w *Env) Now() int64 { return w.Clock().Microseconds() }
+
+// treeClock returns the clock of the ledgers, which also gives tuples their processing time.
+func (w *Env) treeClock() func() int64 {
+	if m := w.Manual; m != nil {
+		return func() int64 { return m.Now().Sub(m.Origin()).Microseconds() }
+	}
+	return w.Now
+}
 
 // Clock returns the time since the worker began. It costs half as much as time.Now.
 func (w *Env) Clock() time.Duration { return time.Since(w.Started) }

@@ -15,6 +15,7 @@ import (
 	"github.com/gstorm/gstorm/internal/gosdk/cell"
 	"github.com/gstorm/gstorm/internal/gosdk/guard"
 	"github.com/gstorm/gstorm/internal/load/plan"
+	"github.com/gstorm/gstorm/internal/sys/clock"
 	"github.com/gstorm/gstorm/multilang"
 	"github.com/gstorm/gstorm/state"
 )
@@ -24,8 +25,9 @@ import (
 type Memory struct {
 	name string // of the offset of a child process
 
-	Names  []string // of the states, sorted
-	Timers *Timers  // nil: the component has none
+	Clock  *clock.Manual // by which values expire; nil: the system's clock
+	Names  []string      // of the states, sorted
+	Timers *Timers       // nil: the component has none
 
 	// Shared is set if timers or another component use table during the calls of its bolt. Otherwise a bolt in Go writes to table without mu:
 	// only checkpoints use it too, and they close Task.Gate. It is set before the tasks run.
@@ -114,7 +116,7 @@ func (m *Memory) Get(asked *multilang.Message) ([][]multilang.StateValue, error)
 	if err := json.Unmarshal(asked.Params, &keys); err != nil {
 		return nil, fmt.Errorf("a get without keys: %w", err)
 	}
-	now := time.Now().UnixMilli()
+	now := m.Clock.Now().UnixMilli()
 	values := make([][]multilang.StateValue, len(keys))
 	m.Mutex.Lock()
 	defer m.Mutex.Unlock()
@@ -152,7 +154,7 @@ func (m *Memory) Put(changed *multilang.Message) error {
 		return fmt.Errorf("state %q is not declared", changed.Name)
 	}
 	if s := m.Collections[changed.Name]; s != nil {
-		now := time.Now().UnixMilli()
+		now := m.Clock.Now().UnixMilli()
 		m.ExpireCollections(now)
 		return s.Put(key, changed.Tuple, now)
 	}
@@ -160,7 +162,7 @@ func (m *Memory) Put(changed *multilang.Message) error {
 	if changed.Tuple != nil {
 		value = json.RawMessage(changed.Tuple)
 	}
-	m.Table.Put(changed.Name, key, value, time.Now().UnixMilli())
+	m.Table.Put(changed.Name, key, value, m.Clock.Now().UnixMilli())
 	return nil
 }
 
@@ -215,7 +217,7 @@ func (m *Memory) Tidy() {
 		m.Mutex.Lock()
 		defer m.Mutex.Unlock()
 		m.untidy = false
-		m.Table.Tidy(time.Now().UnixMilli())
+		m.Table.Tidy(m.Clock.Now().UnixMilli())
 	}
 }
 
@@ -260,9 +262,9 @@ func (m *Memory) Text(name string, key []byte) (json.RawMessage, error) {
 	m.Mutex.Lock()
 	defer m.Mutex.Unlock()
 	if s := m.Collections[name]; s != nil {
-		return s.Text(key, time.Now().UnixMilli()), nil
+		return s.Text(key, m.Clock.Now().UnixMilli()), nil
 	}
-	switch value := m.Table.Get(name, key, time.Now().UnixMilli()).(type) {
+	switch value := m.Table.Get(name, key, m.Clock.Now().UnixMilli()).(type) {
 	case nil:
 		return nil, nil
 	case json.RawMessage:

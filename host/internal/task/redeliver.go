@@ -2,7 +2,6 @@ package task
 
 import (
 	"sync"
-	"time"
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/acker"
@@ -34,6 +33,17 @@ func (t *Task) blocksAll() bool {
 // TakeBatch returns the redeliveries that are due, or with all set those with any delay; or else the calls for timers, or the oldest
 // batch in the queue. nil: there is none of that, or as many tuples wait for blocked keys as the queue may have.
 func (t *Task) TakeBatch(all bool) *transfer.Batch {
+	batch := t.takeBatch(all)
+	for t.Stepping != nil && batch != nil {
+		if rest := t.Stepping.failChosen(batch); rest != nil {
+			return rest
+		}
+		batch = t.takeBatch(all)
+	}
+	return batch
+}
+
+func (t *Task) takeBatch(all bool) *transfer.Batch {
 	t.stuck.handedOver()
 	if !t.Env.Checkpoints.Started() || t.Env.Drain.IsCarried() {
 		return nil // tuples of the last checkpoint wait for the other workers, or for the next run
@@ -92,7 +102,7 @@ func (t *Task) FailTuple(f *intake.Tuple, cause *acker.Cause, id uint64) {
 		return
 	}
 	if id != 0 { // the tuples that the process returns must not be overtaken either
-		t.Redeliveries.Add(key, nil, time.Now(), id, nil)
+		t.Redeliveries.Add(key, nil, t.Env.Manual.Now(), id, nil)
 	}
 	if !t.Ending() {
 		cause.GivenUp = f.Again.Failures
@@ -139,7 +149,7 @@ func (t *Task) Redeliver(d transfer.Delivery, cause *acker.Cause) {
 
 // redeliver has the component get a tuple again. cause is why it has failed; nil: it has not.
 func (t *Task) redeliver(key string, d transfer.Delivery, cause *acker.Cause, id uint64) {
-	due := time.Now()
+	due := t.Env.Manual.Now()
 	if skipped := t.noteRedelivery(key, &d, cause); cause != nil && !skipped {
 		due = due.Add(t.retryDelay(d.Failures))
 	}

@@ -313,6 +313,7 @@ func (l *SpoutLoop) wait(ctx context.Context, d SpoutDriver, limit time.Duration
 	select {
 	case <-l.Tracker.Wake:
 	case <-l.Calls:
+	case <-l.Probes:
 	case <-timeout:
 	case <-l.postponed.Ready():
 	case <-end:

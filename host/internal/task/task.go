@@ -94,6 +94,8 @@ type Task struct {
 	Level           atomic.Pointer[string] // log level of the component; nil or "": its own
 	Flushing        Flushing
 	readyOnce       sync.Once
+	Stepping        *Stepping     // nil: the worker is not stepped
+	Probes          chan struct{} // Go code receives from it wherever it waits for work; nil: the worker is not stepped
 }
 
 // Enter changes the task's state. It panics for a change that the table does not allow, which is a bug.
@@ -120,7 +122,7 @@ func (t *Task) Stopped() bool { return t.Status() == Stopped }
 func (t *Task) BeginsTrees() *tree.Tracker {
 	w := t.Env
 	if w.Trackers[t.ID] == nil {
-		w.Trackers[t.ID] = tree.NewTracker(t.ID, t.Settings.MessageTimeout, w.Now, w.Seed)
+		w.Trackers[t.ID] = tree.NewTracker(t.ID, t.Settings.MessageTimeout, w.treeClock(), w.Seed)
 		var checkpoint func()
 		if w.Checkpoints != nil {
 			checkpoint = w.Checkpoints.Request

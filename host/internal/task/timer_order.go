@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 	"sort"
-	"time"
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/acker"
@@ -155,7 +154,7 @@ func (s *Timers) release(list []transfer.Delivery, taken map[string]bool, now in
 // admit returns the next tuples of rest that the component may get, and defers those that timers block; nil: there are none. It stops
 // at a tuple that an unanswered one could set such a timer for, and then leaves rest set.
 func (s *Timers) admit() *transfer.Batch {
-	batch, now := s.rest, time.Now().UnixMilli()
+	batch, now := s.rest, s.task.Env.Manual.Now().UnixMilli()
 	var list []transfer.Delivery
 	s.task.Memory.Mutex.Lock()
 	for ; s.done < len(batch.Deliveries); s.done++ {

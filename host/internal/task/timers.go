@@ -97,7 +97,7 @@ func (s *Timers) Change(m *multilang.Message, of int64) error {
 	if err != nil {
 		return fmt.Errorf("timer %q: the key %s: %w", m.Name, m.ID, err)
 	}
-	now := time.Now().UnixMilli()
+	now := s.task.Env.Manual.Now().UnixMilli()
 	if of == 0 {
 		of = now
 	}
@@ -305,7 +305,7 @@ func (s *Timers) take() *transfer.Batch {
 
 // takeCalls returns deferred tuples that no timer blocks, and tuples for the timers whose time has come; nil: there are none.
 func (s *Timers) takeCalls() *transfer.Batch {
-	now := time.Now().UnixMilli()
+	now := s.task.Env.Manual.Now().UnixMilli()
 	memory := s.task.Memory
 	memory.Mutex.Lock()
 	defer memory.Mutex.Unlock()
@@ -381,7 +381,7 @@ func (s *Timers) failed(t *gstorm.Tuple) {
 	defer memory.Mutex.Unlock()
 	if list := s.of(id.Key); list.index(id.Name) < 0 {
 		list = append(list, &timer{TimerID: id, at: repeated, place: notWaiting})
-		memory.Table.Put(gstorm.Timers, []byte(id.Key), list, time.Now().UnixMilli())
+		memory.Table.Put(gstorm.Timers, []byte(id.Key), list, s.task.Env.Manual.Now().UnixMilli())
 	}
 }
 
@@ -394,7 +394,7 @@ func (s *Timers) givenUp(t *gstorm.Tuple) {
 	s.task.Memory.Mutex.Lock()
 	defer s.task.Memory.Mutex.Unlock()
 	if list := s.of(id.Key); slices.ContainsFunc(list, func(t *timer) bool { return t.Name == id.Name && t.at == repeated }) {
-		s.Delete(id, time.Now().UnixMilli())
+		s.Delete(id, s.task.Env.Manual.Now().UnixMilli())
 	}
 }
 
@@ -403,7 +403,7 @@ func (s *Timers) repeat(batch *transfer.Batch) *transfer.Batch {
 	if s == nil || batch == nil {
 		return batch
 	}
-	memory, now := s.task.Memory, time.Now().UnixMilli()
+	memory, now := s.task.Memory, s.task.Env.Manual.Now().UnixMilli()
 	memory.Mutex.Lock()
 	defer memory.Mutex.Unlock()
 	batch.Deliveries = slices.DeleteFunc(batch.Deliveries, func(d transfer.Delivery) bool {

@@ -14,6 +14,7 @@ import (
 	"github.com/gstorm/gstorm/host/internal/tree"
 	"github.com/gstorm/gstorm/host/progress"
 	"github.com/gstorm/gstorm/internal/load/plan"
+	"github.com/gstorm/gstorm/internal/sys/clock"
 	"github.com/gstorm/gstorm/state"
 )
 
@@ -32,6 +33,7 @@ const (
 type Keeper struct {
 	plan    *plan.Plan
 	started time.Time
+	clock   *clock.Manual           // nil: the worker is not stepped
 	send    func([]progress.Report) // to the other workers; nil: there are none
 	spouts  []*Spout
 	holds   []func() progress.Report // see Hold
@@ -80,8 +82,8 @@ func (k *Keeper) Track(t *tree.Tracker, config Config, bolt bool) {
 
 // AddBolt registers a bolt's task. tell gets its watermarks, with the lock held.
 func (k *Keeper) AddBolt(t *report.Reporter, trees *tree.Tracker, tell func(reached int64)) {
-	clock := progress.NewClock(k.plan.Origins(t.Component.ID))
-	k.bolts = append(k.bolts, boltClock{task: t, tracker: trees, tell: tell, clock: clock, last: math.MinInt64, reached: math.MinInt64, moved: time.Now()})
+	origins := progress.NewClock(k.plan.Origins(t.Component.ID))
+	k.bolts = append(k.bolts, boltClock{task: t, tracker: trees, tell: tell, clock: origins, last: math.MinInt64, reached: math.MinInt64, moved: time.Now()})
 }
 
 // Changes calls add with the watermarks that have changed. The caller holds the lock.
@@ -146,9 +148,9 @@ func (k *Keeper) Hold(bolt string, task int, done func() bool) {
 	}
 }
 
-// Run delivers watermarks until ctx ends.
+// Run delivers watermarks until ctx ends, unless the worker is stepped.
 func (k *Keeper) Run(ctx context.Context) {
-	if k == nil {
+	if k == nil || k.clock != nil {
 		return
 	}
 	every := time.NewTicker(timeInterval)
@@ -218,15 +220,15 @@ func (k *Keeper) share(reports []progress.Report, all bool) {
 
 // tell delivers the watermark. With measure set, it also sets behindMetric.
 func (k *Keeper) tell(measure bool) {
-	clock := time.Now()
-	now := clock.UnixMilli()
+	wall := time.Now()
+	now := wall.UnixMilli()
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	for i := range k.bolts {
 		b := &k.bolts[i]
 		reached := b.clock.Reached(now)
 		if b.reached != reached {
-			b.reached, b.moved = reached, clock
+			b.reached, b.moved = reached, wall
 		}
 		if !k.stopped {
 			b.last = reached

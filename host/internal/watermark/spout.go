@@ -8,6 +8,7 @@ import (
 	"github.com/gstorm/gstorm/host/internal/report"
 	"github.com/gstorm/gstorm/host/internal/tree"
 	"github.com/gstorm/gstorm/host/progress"
+	"github.com/gstorm/gstorm/internal/sys/clock"
 	"github.com/gstorm/gstorm/internal/value/eventtime"
 )
 
@@ -41,6 +42,7 @@ type Spout struct {
 	tracker    *tree.Tracker
 	config     Config
 	started    time.Time
+	clock      *clock.Manual    // nil: the system's clock
 	emptySince atomic.Int64     // since when the spout has had no tuple, as a duration since started; 0: it had one the last time
 	freeFrom   uint64           // how many tuples it had emitted when it was last not too far ahead
 	remote     gstorm.Remote    // nil: the source is always reachable
@@ -52,7 +54,7 @@ type Spout struct {
 func (k *Keeper) AddSpout(task *report.Reporter, spout SpoutTask, t *tree.Tracker, config Config) *Spout {
 	l := &Spout{task: task, spout: spout, tracker: t, config: config}
 	if k != nil {
-		l.started, l.watermarks = k.started, newTupleWatermarks(l)
+		l.started, l.clock, l.watermarks = k.started, k.clock, newTupleWatermarks(l)
 		k.spouts = append(k.spouts, l)
 	}
 	return l
@@ -98,14 +100,14 @@ func (l *Spout) SetEmpty(empty bool) {
 			l.emptySince.Store(0)
 		}
 	} else if l.tracker.Origin != nil {
-		l.emptySince.CompareAndSwap(0, max(int64(time.Since(l.started)), 1))
+		l.emptySince.CompareAndSwap(0, max(int64(l.clock.Now().Sub(l.started)), 1))
 	}
 }
 
 // ReportTime returns the watermark of the task.
 func (l *Spout) reportTime() progress.Report {
 	empty := l.emptySince.Load()
-	idle := empty != 0 && time.Since(l.started)-time.Duration(empty) >= l.config.Idle
+	idle := empty != 0 && l.clock.Now().Sub(l.started)-time.Duration(empty) >= l.config.Idle
 	report := l.tracker.ReportTime(idle)
 	if l.Waiting.Load() { // it emits nothing more
 		report.Reached = progress.End

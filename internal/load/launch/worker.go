@@ -18,8 +18,10 @@ import (
 	"github.com/gstorm/gstorm/internal/load/plan"
 	"github.com/gstorm/gstorm/internal/load/secrets"
 	"github.com/gstorm/gstorm/internal/observe/loglevel"
+	"github.com/gstorm/gstorm/internal/observe/stats"
 	"github.com/gstorm/gstorm/internal/service/deadletters"
 	"github.com/gstorm/gstorm/internal/service/standing"
+	"github.com/gstorm/gstorm/internal/sys/clock"
 	"github.com/gstorm/gstorm/internal/sys/gcfloor"
 )
 
@@ -53,6 +55,8 @@ type Options struct {
 	HowToCut   string
 	Hold       *child.Hold
 	Share      *host.Share
+	Clock      *clock.Manual
+	OnError    func(stats.ComponentError)
 
 	EnforceResources bool
 	StoreLetters     func(context.Context) error
@@ -108,7 +112,7 @@ func New(ctx context.Context, l *Loaded, p *plan.Plan, o Options) (*Worker, erro
 		Plan: p, Logger: o.Logger, Levels: o.Levels, Queries: o.Queries, Secrets: w.Secrets, Letters: w.Letters, SharedLetters: o.SharedLetters, Commits: commits, Traces: o.Traces,
 		Launch: w.launch, Builtin: l.builtins.New, Libraries: libraries(), Print: o.Print, Observe: o.Observe,
 		Guard: guard, Threads: o.Dedicated, Hold: o.Hold, Share: o.Share, DrainLimit: o.DrainLimit, HowToCut: o.HowToCut, EnforceResources: o.EnforceResources,
-		StoreLetters: o.StoreLetters,
+		StoreLetters: o.StoreLetters, Clock: o.Clock, OnError: o.OnError,
 	})
 	if err != nil {
 		return nil, &InvalidError{errors.Join(w.Secrets.Error(err), w.Secrets.Close())}

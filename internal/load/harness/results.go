@@ -1,0 +1,115 @@
+package harness
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/observe/stats"
+	"github.com/gstorm/gstorm/internal/service/deadletters"
+)
+
+// Emitted returns the tuples that a component has emitted on a stream since the start or Clear, in order within each task.
+func (h *Harness) Emitted(component, stream string) ([]gstorm.Tuple, error) {
+	if h.topology.captured[component] {
+		return nil, usagef("%q is captured, so it emits nothing: ask what it has received, or let it run", component)
+	}
+	if _, err := h.topology.stream(component, stream); err != nil {
+		return nil, err
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return slices.Clone(h.emitted[[2]string{component, stream}]), nil
+}
+
+// Received returns the tuples that a captured bolt has got since the start or Clear.
+func (h *Harness) Received(bolt string) ([]gstorm.Tuple, error) {
+	if !h.topology.captured[bolt] {
+		if _, err := h.topology.component(bolt); err == nil {
+			return nil, usagef("%q runs, so its input is not recorded: ask what it has emitted, or capture it", bolt)
+		}
+		return nil, unknown("the topology", "captured sink", bolt, slices.Collect(maps.Keys(h.topology.captured)))
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return slices.Clone(h.received[bolt]), nil
+}
+
+// Clear forgets the tuples that were emitted and received so far.
+func (h *Harness) Clear() {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.emitted, h.received = map[[2]string][]gstorm.Tuple{}, map[string][]gstorm.Tuple{}
+}
+
+// Errors returns all errors that components have reported, the oldest first.
+func (h *Harness) Errors() []stats.ComponentError {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return slices.Clone(h.errors)
+}
+
+// DeadLetters returns all dead letters, the oldest first.
+func (h *Harness) DeadLetters() ([]deadletters.Letter, error) {
+	letters, _, err := h.letters.All()
+	return letters, err
+}
+
+// State returns the JSON text of a bolt's state for a key; nil: it has no value. key has a JSON value for each field of the bolt's
+// grouping. The name may be "" if the bolt has one state.
+func (h *Harness) State(bolt, name string, key []json.RawMessage) (json.RawMessage, error) {
+	c, err := h.topology.component(bolt)
+	if err != nil {
+		return nil, err
+	}
+	declared, _ := c.Config[gstorm.States].(map[string]any)
+	names := slices.Collect(maps.Keys(declared))
+	if name == "" && len(names) == 1 {
+		name = names[0]
+	}
+	if !slices.Contains(names, name) && (name != "" || len(names) > 0) {
+		return nil, unknown(fmt.Sprintf("component %q", bolt), "state", name, names)
+	}
+	return h.read(c, name, key)
+}
+
+// Timers returns when the timers of a bolt's key are due, by their names. key is as for State.
+func (h *Harness) Timers(bolt string, key []json.RawMessage) (map[string]time.Time, error) {
+	c, err := h.topology.component(bolt)
+	if err != nil {
+		return nil, err
+	}
+	if !c.HasTimers() {
+		return nil, usagef("component %q has no timers", bolt)
+	}
+	text, err := h.read(c, gstorm.Timers, key)
+	var stored map[string]int64
+	if text != nil {
+		err = json.Unmarshal(text, &stored)
+	}
+	timers := map[string]time.Time{}
+	for name, at := range stored {
+		if at > -1<<62 { // otherwise it has fired, and its call is being retried
+			timers[name] = time.UnixMilli(at).UTC()
+		}
+	}
+	return timers, err
+}
+
+func (h *Harness) read(c *gstorm.Component, name string, key []json.RawMessage) (json.RawMessage, error) {
+	if by := c.GroupedBy(); len(key) != len(by) && (name != "" || len(by) > 0) {
+		return nil, usagef("the key has %s, but component %q is grouped by %s (%s)", stats.Quantity(len(key), "value"), c.ID, stats.Quantity(len(by), "field"), by)
+	}
+	text, err := json.Marshal(append([]json.RawMessage{}, key...))
+	if err != nil {
+		return nil, usagef("the key: %v", err)
+	}
+	value, ok, err := h.stepper.State(c.ID, name, text)
+	if err == nil && (!ok || name == "" && c.HasTimers()) {
+		err = usagef("component %q has no state that can be read by key", c.ID)
+	}
+	return value, err
+}
