@@ -8,14 +8,17 @@
 //   const done = await complete(wordCount, { mock: { lines: [['to be'], ['or not to be']] } });
 //   done.emitted('split');      // [['to'], ['be'], ['or'], ...]
 //   done.acked;                 // 2
+//
+// harness() drives a topology step by step instead, and moves its time.
 
 const { spawn } = require('node:child_process');
 const path = require('node:path');
-const { DefinitionError, GstormError } = require('./errors');
+const { DefinitionError } = require('./errors');
+const { ComponentFailed, Failed, Harness } = require('./harness');
 const { Topology } = require('./topology');
 
 /** @import { Topology as PublicTopology } from './index' */
-/** @import { Mock } from './testing' */
+/** @import { Harness as PublicHarness, HarnessOptions, Mock } from './testing' */
 
 /**
  * The JSON that `gstorm complete` prints.
@@ -26,8 +29,16 @@ const { Topology } = require('./topology');
  * @property {{ message: string }[]} errors
  */
 
-/** gstorm could not run the topology. The message is gstorm's. */
-class Failed extends GstormError {}
+/**
+ * Starts a topology for a test that drives it step by step. The program gstorm is found as for complete. Rejects with Failed.
+ * @param {PublicTopology | string} topology the topology, or the path of its file
+ * @param {HarnessOptions} [options]
+ * @returns {Promise<PublicHarness>}
+ */
+async function harness(topology, options = {}) {
+  if (process.env.GSTORM_ROLE !== undefined) return new Promise(() => {}); // a task has loaded the file of the test
+  return Harness.start(argumentsFor(topology), options);
+}
 
 /**
  * Runs a topology to its end with mocked spouts. Each of these emits the given tuples once, and does not replay failed
@@ -144,7 +155,7 @@ class Completion {
   }
 }
 
-module.exports = { complete, Completion, Failed };
+module.exports = { complete, Completion, ComponentFailed, Failed, harness };
 
 /**
  * Makes the type checker compare the exports with testing.d.ts, which does not declare the constructor of Completion.

@@ -7,6 +7,13 @@
     done["split"]       # [["to"], ["be"], ["or"], ...]
     done.acked          # 2
 
+A Harness drives a topology step by step instead, and moves its time:
+
+    with Harness(Alerts) as h:
+        h.send("rides", [1, "start", 0])
+        h.advance_watermark(7201)
+        assert h["long_rides"] == [[1]]
+
 The topology runs as with gstorm run, in processes of its own. The program gstorm has to be on the PATH, or named by the
 environment variable GSTORM.
 """
@@ -15,9 +22,10 @@ from __future__ import annotations
 import json
 import os
 import subprocess
-import sys
 
-from gostorm.errors import Error
+from gostorm.harness import ComponentError, ComponentFailed, DeadLetter, Failed, Harness, place_of
+
+__all__ = ["Completion", "ComponentError", "ComponentFailed", "DeadLetter", "Failed", "Harness", "complete_topology"]
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -28,10 +36,6 @@ if TYPE_CHECKING:
     Mock = dict[str, Union[Sequence[Sequence[Any]], dict[str, Sequence[Sequence[Any]]]]]
 
 
-class Failed(Error):
-    """gstorm could not run the topology. The message is gstorm's output."""
-
-
 def complete_topology(topology: type[Topology] | str | os.PathLike[str], mock: Mock | None = None, args: Sequence[Any] = (),
                       timeout: float | None = None) -> Completion:
     """Runs a topology and returns what it emitted. A spout in mock emits the given tuples instead of its own, each once; failed
@@ -39,7 +43,7 @@ def complete_topology(topology: type[Topology] | str | os.PathLike[str], mock: M
     its file. args: sys.argv of the file, without the file's name. timeout: seconds after which the other spouts are stopped.
     Raises Failed."""
     gstorm = os.environ.get("GSTORM", "gstorm")
-    command = [gstorm, "complete", *_place(topology), "--mock", "-"]
+    command = [gstorm, "complete", *place_of(topology), "--mock", "-"]
     if timeout is not None:
         command += ["--for", f"{timeout}s"]
     command += ["--", *map(str, args)]
@@ -50,16 +54,6 @@ def complete_topology(topology: type[Topology] | str | os.PathLike[str], mock: M
     if not done.stdout:
         raise Failed(done.stderr.strip())
     return Completion(json.loads(done.stdout), done.stderr, done.returncode == 0)
-
-
-def _place(topology: Any) -> list[str]:
-    """Returns the arguments that name a topology: its file and its class."""
-    if not isinstance(topology, type):
-        return [os.fspath(topology)]
-    file = getattr(sys.modules.get(topology.__module__), "__file__", None)
-    if file is None:
-        raise Failed(f"{topology.__name__} is not in a file")
-    return [os.path.abspath(file), "--class", topology.__name__]
 
 
 class Completion:

@@ -14,13 +14,40 @@ module Gstorm
   #   done["split"]       # => [["to"], ["be"], ["or"], ...]
   #   done.acked          # => 2
   #
+  # Testing.harness drives a topology step by step instead. gstorm/minitest and gstorm/rspec have helpers for it.
+  #
   # The topology runs in processes of its own, as with gstorm run. The program gstorm has to be on the PATH, or the
   # environment variable GSTORM has to name it.
   module Testing
     # gstorm could not run the topology. The message is that of gstorm.
     class Failed < Error; end
 
+    # A component has reported an error. The message has its position and backtrace.
+    class ComponentFailed < Failed; end
+
+    # Keeps minitest from running the tests of a file that gstorm has loaded for its topology.
+    module NoTests
+      def autorun = nil
+      def run(*) = true
+    end
+
     module_function
+
+    # Starts a topology for a test that drives it step by step, and returns a Harness or raises Failed. With a block, it yields the
+    # harness and closes it afterwards. Its bolts run with checkpoints; built-in sinks and writers are captured.
+    #
+    # topology: its class, or the path of its file. args: ARGV for the file. config: overrides its configuration. start: the processing
+    # time at the start; by default the next midnight in UTC. run: sinks that are not captured. capture: other bolts that are.
+    # allow_errors: errors of components are only recorded. timeout: the seconds that one wait may take; by default 30.
+    def harness(topology, args: [], config: {}, start: nil, run: [], capture: [], allow_errors: false, timeout: nil)
+      file, *arguments = topology.is_a?(Module) ? [file_of(topology), "--class", topology.name] : [topology.to_s]
+      config.each { |key, value| arguments.push("--set", "#{key}=#{JSON.generate(value)}") }
+      harness = Harness.new(Connection.take(file, [*arguments, "--", *args.map(&:to_s)]),
+                            time: start, run: Array(run), capture: Array(capture), allow_errors: allow_errors, seconds: timeout&.to_f)
+      block_given? ? yield(harness) : harness
+    ensure
+      harness&.close if block_given?
+    end
 
     # Runs a topology to its end, and returns a Completion or raises Failed. Each spout in mock emits the given tuples
     # once instead of its own; failed tuples are not replayed. mock: {spout id => tuples} or {spout id => {stream =>
@@ -41,6 +68,7 @@ module Gstorm
 
     def file_of(clazz)
       raise ArgumentError, "#{clazz} is not a topology" unless clazz.respond_to?(:components)
+      raise Failed, "the topology has no name, by which its tasks would find it: assign its class to a constant" unless clazz.name
 
       File.expand_path(Object.const_source_location(clazz.name).first)
     end
@@ -89,4 +117,11 @@ module Gstorm
       end
     end
   end
+end
+
+require "gstorm/testing/harness"
+
+if ENV.key?("GSTORM_ROLE")
+  module Minitest; end
+  Minitest.singleton_class.prepend(Gstorm::Testing::NoTests)
 end
