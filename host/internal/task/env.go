@@ -96,6 +96,9 @@ func (w *Env) AddTasks(c *plan.Component, runs func(task int) bool) error {
 			s.MessageTimeout = 0
 		}
 	}
+	if c.Kind == gstorm.BoltKind && c.Component.Config[gstorm.TimeLag] == nil {
+		s.time.Lag = 0 // the topology's lag is that of its spouts, and must not delay each stage of windows again
+	}
 	unanchored := w.unanchoredBy(c)
 	for _, id := range ids {
 		t := &Task{

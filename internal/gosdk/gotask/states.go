@@ -71,7 +71,7 @@ func newStates(config gstorm.Config, ask func([]json.RawMessage) ([]map[string]j
 	if !set {
 		size, _, _ = gstorm.Config{}.WithDefaults().Int(gstorm.StateCache)
 	}
-	s := &states{ask: ask, young: map[string]*keyState{}, half: max(size/2, 1)}
+	s := &states{ask: ask, young: map[string]*keyState{}, half: max(size/2, min(size, 1))}
 	if s.hasTimers, _, err = config.Bool(gstorm.Timers); err != nil {
 		return nil, err
 	}
@@ -90,6 +90,9 @@ func newStates(config gstorm.Config, ask func([]json.RawMessage) ([]map[string]j
 
 // load finds the states of the keys of some tuples, which call begin with their positions then. by are the fields of the keys.
 func (s *states) load(tuples []gstorm.Tuple, by gstorm.Fields) error {
+	if s.half == 0 { // a test harness turns the cache off
+		clear(s.young)
+	}
 	if len(s.young) >= s.half {
 		s.young, s.old = map[string]*keyState{}, s.young
 	}

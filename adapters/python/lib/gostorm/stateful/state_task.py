@@ -98,7 +98,8 @@ class StateTask(BoltTask):
             setattr(type(component), name, state.in_task(index, session.outbox.is_batching_thread))
         has_timers = type(component).gostorm_has_timers()
         held = list(states.values()) or [State()]  # a bolt that only has timers has a key, too
-        self._table = StateTable(held, int(session.config.get(CACHE_CONFIG) or CACHE_SIZE), session.ask_values)
+        size = session.config.get(CACHE_CONFIG)  # a test harness sets 0
+        self._table = StateTable(held, CACHE_SIZE if size is None else int(size), session.ask_values)
         self._has_one = len(states) == 1 and not has_timers and held[0].ttl is None and held[0].conversion is None
         super().open()
 
