@@ -84,6 +84,13 @@ func (s shop) run(code int, args ...string) string {
 	return string(out)
 }
 
+func (s shop) contains(out, want string) {
+	s.Helper()
+	if !strings.Contains(out, want) {
+		s.Errorf("want %q in:\n%s", want, out)
+	}
+}
+
 func (s shop) boots() int {
 	text, _ := os.ReadFile(filepath.Join(s.root, "boots")) // it has never booted
 	return len(strings.Fields(string(text)))
@@ -109,6 +116,18 @@ func TestInARailsApplication(t *testing.T) {
 			harness.WaitFor(t, func() bool { return len(harness.ProcessesWith(orders)) == 0 })
 		})
 	}
+
+	t.Run("the generated topology runs, and passes its tests", func(t *testing.T) {
+		s := newShop(t, database)
+		s.run(0, "ruby", "bin/rails", "generate", "gstorm:topology", "payments")
+		out := s.run(0, "sh", "-c", `echo '{"user": "ann", "amount": 5}' | "$GSTORM" run app/topologies/payments_topology.rb`)
+		s.contains(out, `{"user":"ann","total":5}`)
+		s.contains(s.run(0, "PARALLEL_WORKERS=2", "ruby", "bin/rails", "test"), "2 runs, 3 assertions, 0 failures, 0 errors")
+
+		s.run(0, "sh", "-c", `mkdir spec && grep -v test_help test/test_helper.rb > spec/rails_helper.rb`)
+		s.run(0, "ruby", "bin/rails", "generate", "gstorm:topology", "admin/RefundsTopology")
+		s.contains(s.run(0, "bundle", "exec", "rspec", "spec/topologies/admin/refunds_topology_spec.rb"), "1 example, 0 failures")
+	})
 
 	t.Run("a failure to boot has its place", func(t *testing.T) {
 		s := newShop(t, database)

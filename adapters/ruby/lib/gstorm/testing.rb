@@ -41,6 +41,7 @@ module Gstorm
     # allow_errors: errors of components are only recorded. timeout: the seconds that one wait may take; by default 30.
     def harness(topology, args: [], config: {}, start: nil, run: [], capture: [], allow_errors: false, timeout: nil)
       file, *arguments = topology.is_a?(Module) ? [file_of(topology), "--class", topology.name] : [topology.to_s]
+      share_database
       config.each { |key, value| arguments.push("--set", "#{key}=#{JSON.generate(value)}") }
       harness = Harness.new(Connection.take(file, [*arguments, "--", *args.map(&:to_s)]),
                             time: start, run: Array(run), capture: Array(capture), allow_errors: allow_errors, seconds: timeout&.to_f)
@@ -58,6 +59,7 @@ module Gstorm
       command = [ENV.fetch("GSTORM", "gstorm"), "complete", file, "--mock", "-"]
       command.push("--class", clazz) if clazz
       command.push("--for", "#{timeout}s") if timeout
+      share_database
       out, log, status = Open3.capture3(*command, "--", *args.map(&:to_s), stdin_data: JSON.generate(mock))
       raise Failed, log.strip if out.empty?
 
@@ -70,9 +72,17 @@ module Gstorm
       raise ArgumentError, "#{clazz} is not a topology" unless clazz.respond_to?(:components)
       raise Failed, "the topology has no name, by which its tasks would find it: assign its class to a constant" unless clazz.name
 
-      File.expand_path(Object.const_source_location(clazz.name).first)
+      # Before Ruby 3.3, const_source_location of an autoloaded class is in the autoloader.
+      File.expand_path(TopologyRegistry.position(clazz)&.file || Object.const_source_location(clazz.name).first)
     end
-    private_class_method :file_of
+
+    def share_database
+      return unless defined?(::Rails.application)
+
+      require "gstorm/rails/application"
+      RailsApplication.share_database
+    end
+    private_class_method :file_of, :share_database
 
     # The results of a topology.
     class Completion
