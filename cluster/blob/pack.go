@@ -140,6 +140,9 @@ func (p *packer) warn(file, message, hint string) {
 }
 
 func (p *packer) file(file, name string) (err error) {
+	if name == "config/master.key" || path.Dir(name) == "config/credentials" && path.Ext(name) == ".key" {
+		p.warn(name, "this key of Rails' credentials is uploaded to all nodes", "name it in "+IgnoreFile+", and give the agents RAILS_MASTER_KEY")
+	}
 	from, err := os.Open(file)
 	if err != nil {
 		return err

@@ -122,6 +122,7 @@ func TestInARailsApplication(t *testing.T) {
 		s.run(0, "ruby", "bin/rails", "generate", "gstorm:topology", "payments")
 		out := s.run(0, "sh", "-c", `echo '{"user": "ann", "amount": 5}' | "$GSTORM" run app/topologies/payments_topology.rb`)
 		s.contains(out, `{"user":"ann","total":5}`)
+		s.contains(s.run(0, "cat", ".gstormignore"), "/config/master.key\n")
 		s.contains(s.run(0, "PARALLEL_WORKERS=2", "ruby", "bin/rails", "test"), "2 runs, 3 assertions, 0 failures, 0 errors")
 
 		s.run(0, "sh", "-c", `mkdir spec && grep -v test_help test/test_helper.rb > spec/rails_helper.rb`)

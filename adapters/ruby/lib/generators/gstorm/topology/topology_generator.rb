@@ -22,6 +22,13 @@ module Gstorm
         end
       end
 
+      # gstorm submit uploads the whole application.
+      def create_ignore_file
+        return if behavior == :revoke || File.exist?(File.join(destination_root, ".gstormignore"))
+
+        create_file ".gstormignore", %w[/.env* /config/master.key /config/credentials/*.key /log/ /storage/ /tmp/].map { |line| "#{line}\n" }.join
+      end
+
       private
 
       def file_name = @file_name_without_suffix ||= super.delete_suffix("_topology")
