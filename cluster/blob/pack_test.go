@@ -213,6 +213,7 @@ func TestWarnings(t *testing.T) {
 		"(a requirements.txt next to the topology says how to make it again: pip freeze > requirements.txt)"
 	for name, c := range map[string]struct{ files, want string }{
 		"nothing to say":                           {"-- a --\n", ""},
+		"Rails' key":                               {"-- config/master.key --\n", "config/master.key: warning: this key of Rails' credentials is uploaded to all nodes (name it in .gstormignore, and give the agents RAILS_MASTER_KEY)"},
 		"an environment":                           {"-- a --\n" + environment, left},
 		"one that can be made again":               {"-- t/requirements.txt --\n" + environment, ""},
 		"one that the root says how to make":       {"-- requirements.txt --\n" + environment, ""},
