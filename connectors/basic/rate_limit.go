@@ -11,18 +11,24 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/catalog"
+	"github.com/gstorm/gstorm/internal/value/keys"
 )
 
 func rateLimitDefinition() catalog.Definition {
 	return catalog.Definition{
 		Name: "rate_limit", Kind: gstorm.BoltKind, Doc: "limits the rate of tuples; the others wait, and none are lost",
 		Details: "Waiting tuples can time out. If more tuples can wait than pass within `topology.message.timeout.secs`, " +
-			"a warning at the start says so, and recommends a value for `topology.max.spout.pending`, which limits them.",
+			"a warning at the start says so, and recommends a value for `topology.max.spout.pending`, which limits them.\n\n" +
+			"With `by`, each key has its own limit, and its tuples wait without delaying other keys. With several tasks, subscribe with the fields grouping on fields of `by`; " +
+			"otherwise each task gets a share of a key's rate. A task stops reading, which delays all keys, while `max_waiting` tuples wait, or while one more tuple of a key " +
+			"would wait for over 80 % of the message timeout. The log says so once. A key is forgotten as soon as its limit has recovered.",
 		Options: []catalog.Option{
-			{Name: "rate", Type: catalog.Number, Required: true, Doc: "tuples per second, of all tasks together"},
-			{Name: "burst", Type: catalog.Integer, Default: 1, Least: 1, Doc: "tuples that each task may emit at once after a pause"},
+			{Name: "rate", Type: catalog.Number, Required: true, Doc: "tuples per second, of all tasks together; with `by`, of each key"},
+			{Name: "burst", Type: catalog.Integer, Default: 1, Least: 1, Doc: "tuples that each task may emit at once after a pause; with `by`, of each key"},
+			{Name: "by", Type: catalog.Texts, Doc: "fields whose values are the key; without it, one limit covers all tuples"},
+			{Name: "max_waiting", Type: catalog.Integer, Default: 10_000, Least: 1, Doc: "with `by`: tuples that may wait in each task, of all keys together"},
 		},
-		Streams: []catalog.Stream{{Name: "default", Fields: "those of the input", Doc: "every tuple, in order"}},
+		Streams: []catalog.Stream{{Name: "default", Fields: "those of the input", Doc: "every tuple, in order; with `by`, in order for each key"}},
 		Promise: atOnce + " Waiting tuples cause backpressure, up to the spout.",
 		Example: "rate: 100",
 		Make: func(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) {
@@ -30,6 +36,12 @@ func rateLimitDefinition() catalog.Definition {
 				return catalog.Made{}, errors.New("option rate must be more than 0")
 			}
 			outline, err := passing(inputs, gstorm.DefaultStream)
+			if by := v.Texts("by"); len(by) > 0 {
+				outline.Config = gstorm.Config{gstorm.TopologyTickFreq: releaseEvery.Seconds()}
+				return catalog.Made{Outline: outline, NewBolt: func() gstorm.Bolt {
+					return &keyedLimitBolt{keys: keys.Reader{Fields: by}, rate: v.Float("rate"), burst: v.Int("burst"), maxWaiting: v.Int("max_waiting")}
+				}}, errors.Join(err, catalog.CheckFields("by", by, inputs))
+			}
 			return catalog.Made{Outline: outline, NewBolt: func() gstorm.Bolt {
 				return &rateLimitBolt{rate: v.Float("rate"), burst: v.Int("burst")}
 			}}, err
@@ -51,15 +63,24 @@ func (b *rateLimitBolt) Open(_ context.Context, task *gstorm.TaskContext) error 
 	return b.checkWaiting(task, share)
 }
 
-// checkWaiting returns an error if a single tuple would time out at this rate, and logs a warning if many waiting tuples
-// would. share is the rate of one task.
-func (b *rateLimitBolt) checkWaiting(task *gstorm.TaskContext, share float64) error {
+// messageTimeout returns the message timeout; 0: there is none. It returns an error if a single tuple would time out. share is the
+// rate of one task.
+func messageTimeout(task *gstorm.TaskContext, share float64) (time.Duration, error) {
 	timeout, ok, err := task.Config.Seconds(gstorm.TopologyMessageTimeout)
 	if off, set, _ := task.Config.Bool(gstorm.TopologyEnableTimeouts); err != nil || !ok || set && !off {
-		return err
+		return 0, err
 	}
 	if within := share * timeout.Seconds(); within < 1 {
-		return fmt.Errorf("at %g tuples per second and task, a tuple waits longer than %s (%v)", share, gstorm.TopologyMessageTimeout, timeout)
+		return 0, fmt.Errorf("at %g tuples per second and task, a tuple waits longer than %s (%v)", share, gstorm.TopologyMessageTimeout, timeout)
+	}
+	return timeout, nil
+}
+
+// checkWaiting returns the error of messageTimeout, and logs a warning if many waiting tuples would time out.
+func (b *rateLimitBolt) checkWaiting(task *gstorm.TaskContext, share float64) error {
+	timeout, err := messageTimeout(task, share)
+	if timeout == 0 {
+		return err
 	}
 	waiting, ok, err := task.Config.Int(gstorm.TopologyMaxSpoutPending)
 	if err != nil {
