@@ -40,4 +40,5 @@ const ofCommonJS = { __dirname: 'readonly', __filename: 'readonly', exports: 'wr
 module.exports = [
   { linterOptions: { reportUnusedDisableDirectives: 'error' }, languageOptions: { ecmaVersion: 2022, globals }, rules },
   { files: ['**/*.js'], languageOptions: { sourceType: 'commonjs', globals: ofCommonJS } },
+  { ignores: ['lib/third_party'] },
 ];

@@ -9,8 +9,7 @@ import (
 	"github.com/gstorm/gstorm/adapters"
 )
 
-// Adapter opens JavaScript files, and TypeScript files if the installed Node supports them. The zero value is ready
-// to use.
+// Adapter opens JavaScript and TypeScript files. The zero value is ready to use.
 //
 // The environment variable GSTORM_NODE names the interpreter (default: node on the PATH). GSTORM_NODE_LIB names a
 // directory with another copy of the npm package (default: the one in gstorm).

@@ -236,23 +236,6 @@ test('files of every kind find the library', async (t) => {
   );
 });
 
-const typescript = `import { bolt, spout, topology, type TopologyBuilder } from 'gstorm';
-interface Named { name: string }
-const named: Named = { name: 'typed' };
-export default topology(named.name, (t: TopologyBuilder) => {
-  t.spout('s', spout(['n'], function* () { yield [1 as number]; }));
-});
-`;
-
-test('TypeScript is run where Node can run it', { skip: !process.features.typescript }, async (t) => {
-  for (const file of ['t.ts', 't.mts']) {
-    const described = await Describing.of(t, typescript, { file });
-    assert.deepEqual([described.topology?.name, described.component('s')?.at], ['typed', { file, line: 5 }]);
-    assert.equal(await described.status(), 0);
-    assert.equal(described.stderr(), '');
-  }
-});
-
 test('the line of a declaration is right in CommonJS too, and in a file that another one requires', async (t) => {
   const folder = new Folder(t);
   folder.write(

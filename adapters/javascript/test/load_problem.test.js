@@ -166,22 +166,6 @@ test("a missing package's command is that of the project", async (t) => {
   assert.equal(await ask({ 'package.json': { dependencies: { lodash: '1' } }, 'pnpm-lock.yaml': '' }), 'pnpm install');
 });
 
-test(
-  'TypeScript where Node can not run it is a problem that says which can',
-  { skip: process.features.typescript },
-  async (t) => {
-    const problem = await Describing.problem(
-      t,
-      "import { topology } from 'gstorm';\nexport default topology('t', () => {});",
-      { file: 'topology.ts' },
-    );
-    assert.match(
-      problem,
-      /^topology.ts:1: error: this is Node .*, which can't run TypeScript; Node 22.18 and later can/,
-    );
-  },
-);
-
 test('there is no such file', async (t) => {
   const folder = new Folder(t);
   const described = await Describing.start(t, folder, 'none.mjs');

@@ -1,4 +1,4 @@
-// Resolves import statements in the thread that older versions of Node have for it: see modules.js. Other files are
+// Resolves and loads imports in the thread that older versions of Node have for it: see modules.js. Other files are
 // only loaded when they are needed, because most topologies only import the names that `initialize` gets.
 
 import { createRequire } from 'node:module';
@@ -34,6 +34,20 @@ export async function resolve(specifier, context, next) {
     const url = /** @type {NodeJS.ErrnoException} */ (error).code === 'ERR_MODULE_NOT_FOUND' && otherwise(specifier);
     if (url) return resolved(url);
     throw error;
+  }
+}
+
+/**
+ * @param {string} url
+ * @param {object} context
+ * @param {(url: string, context: object) => Promise<object>} next
+ */
+export async function load(url, context, next) {
+  try {
+    return await next(url, context);
+  } catch (error) {
+    const loaded = require('./typescript.js').loadRefused(url, error);
+    return loaded.format === 'module' ? loaded : { ...loaded, source: undefined }; // with a source, CommonJS gets a reduced require
   }
 }
 

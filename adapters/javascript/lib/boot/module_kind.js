@@ -36,6 +36,17 @@ function kindOf(file) {
 }
 
 /**
+ * Returns whether a TypeScript file is a module or CommonJS, by the same rules.
+ * @param {string} file
+ * @param {string} source without the types
+ * @returns {'module' | 'commonjs'}
+ */
+function formatOfTypeScript(file, source) {
+  const declared = { '.mts': 'module', '.cts': 'commonjs' }[path.extname(file)] ?? packageType(file);
+  return (declared === undefined ? hasModuleSyntax(source) : declared === 'module') ? 'module' : 'commonjs';
+}
+
+/**
  * Returns the type that the nearest package.json gives to .js files, if it gives one.
  * @param {string} file
  */
@@ -75,4 +86,4 @@ function hasModuleSyntax(source) {
   }
 }
 
-module.exports = { kindOf, readPackage };
+module.exports = { formatOfTypeScript, kindOf, readPackage };

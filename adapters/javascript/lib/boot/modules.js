@@ -6,15 +6,20 @@ const { fileURLToPath, pathToFileURL } = require('node:url');
 const { Substitutes } = require('./substitutes');
 
 /** @typedef {{ url: string, format?: string, shortCircuit?: boolean }} Resolved */
-/** @typedef {(specifier: string, context: object) => Resolved} Resolve */
 /**
- * Functions of node:module without types: _resolveFilename is not documented, and registerHooks exists since Node 22.15.
+ * @template T
+ * @typedef {(name: string, context: object, next: (name: string, context: object) => T) => T} Hook
+ */
+/**
+ * Functions of node:module without types: those with _ are not documented, and registerHooks exists since Node 22.15.
  * @typedef {object} Hookable
  * @property {(request: string, ...rest: unknown[]) => string} _resolveFilename
- * @property {(hooks: { resolve(specifier: string, context: object, next: Resolve): Resolved }) => void} [registerHooks]
+ * @property {Record<string, (module: unknown, file: string) => void>} _extensions
+ * @property {(hooks: { resolve?: Hook<Resolved>, load?: Hook<object> }) => void} [registerHooks]
  */
 
 const hookable = /** @type {Hookable} */ (/** @type {unknown} */ (Module));
+const runsTypeScript = Boolean('typescript' in process.features && process.features.typescript);
 
 /**
  * Makes require('gstorm') find this library without a node_modules, and so do the names of older libraries that are not installed.
@@ -31,6 +36,25 @@ function installRequire(root) {
       (url) => fileURLToPath(url),
     );
   };
+  for (const extension of runsTypeScript ? [] : ['.ts', '.mts', '.cts']) {
+    if (extension in hookable._extensions) continue; // of a loader such as tsx
+    // Not enumerable, so that require('./name') does not find name.ts, which it does not in later versions of Node either.
+    Object.defineProperty(hookable._extensions, extension, { configurable: true, writable: true, value: requireTypeScript });
+  }
+}
+
+/** @type {Hookable['_extensions'][string]} */
+function requireTypeScript(module, file) {
+  require('./typescript').compile(module, file);
+}
+
+/** @type {Hook<object>} */
+function loadTypeScript(url, context, next) {
+  try {
+    return next(url, context);
+  } catch (error) {
+    return require('./typescript').loadRefused(url, error);
+  }
 }
 
 /**
@@ -50,6 +74,7 @@ function installImport(root, module) {
           () => next(specifier, context),
           (url) => ({ url, format: 'commonjs', shortCircuit: true }),
         ),
+      ...(!runsTypeScript && { load: loadTypeScript }),
     });
   } else if (typeof Module.register === 'function') {
     const hooks = pathToFileURL(path.join(__dirname, 'import_hooks.mjs'));

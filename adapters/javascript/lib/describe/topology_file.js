@@ -7,7 +7,7 @@ const { pathToFileURL } = require('node:url');
 const { kindOf } = require('../boot/module_kind');
 const nodeStorm = require('../compat/node_storm/installed');
 const { Component } = require('../component');
-const { GstormError, ProblemsError } = require('../errors');
+const { ProblemsError } = require('../errors');
 const position = require('../diagnostics/position');
 const problem = require('../diagnostics/problem');
 const { Topology, declared } = require('../topology');
@@ -124,7 +124,6 @@ class TopologyFile {
 
   async #evaluate() {
     const kind = kindOf(this.path);
-    if (kind === 'typescript') checkTypeScript();
     const url = pathToFileURL(this.path).href;
     if (kind === 'commonjs') {
       if (fs.readFileSync(this.path, 'utf8').includes('import(')) this.#installImport();
@@ -142,18 +141,6 @@ class TopologyFile {
 function entries(exported) {
   if (exported instanceof Topology || exported instanceof Component) return [['default', exported]];
   return typeof exported === 'object' && exported !== null ? Object.entries(exported) : [];
-}
-
-/** Throws an error if this Node can't run TypeScript. */
-function checkTypeScript() {
-  if (
-    ('typescript' in process.features && process.features.typescript) ||
-    process.execArgv.concat(process.env.NODE_OPTIONS ?? '').some((flag) => flag.includes('strip-types'))
-  )
-    return;
-  throw new GstormError(
-    `this is Node ${process.versions.node}, which can't run TypeScript; Node 22.18 and later can (22.6 with NODE_OPTIONS=--experimental-strip-types)`,
-  );
 }
 
 module.exports = { TopologyFile };
