@@ -7,7 +7,8 @@ const { DefinitionError } = require('./errors');
 /** @import { BatchHandler, BatchOptions, BoltHooks, Tuple } from './index' */
 
 /**
- * A bolt that collects tuples and handles them every few seconds, group by group. Tuples that the handler of a group
+ * A bolt that collects tuples and handles them every few seconds, group by group, and a group that has maxSize tuples at once.
+ * Tuples that the handler of a group
  * emits are anchored to all tuples of the group. These are acked when the handler has returned, or its promise is
  * resolved, and fail when it throws or is rejected; other groups are not affected. The last groups are handled at the
  * end of the input. With state, a group is the tuples of one key of the bolt's grouping, and the handler has the state of that key.
@@ -24,6 +25,9 @@ class BatchBolt extends Bolt {
       throw new DefinitionError('a batchBolt with state gets the tuples of one key of its grouping in each batch: leave out key');
     if (this.keepsState) this.concurrency = settings.concurrency ?? Infinity; // as without state, all groups are handled at once
     this.key = keyFunction(settings.key);
+    this.maxSize = settings.maxSize ?? Infinity;
+    if (this.maxSize !== Infinity && !(Number.isInteger(this.maxSize) && this.maxSize > 0))
+      throw new DefinitionError(`maxSize of a batchBolt has to be an integer of at least 1, it is ${this.maxSize}`);
     this.tickEvery(settings.every);
   }
 

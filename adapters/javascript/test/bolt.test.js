@@ -341,3 +341,14 @@ test('what is returned by accident is not emitted', async (t) => {
     assert.equal(told, !/emit\(\[t|\(\[\]/.test(bolt), bolt);
   }
 });
+
+test('a batchBolt handles a group as soon as it is full', async (t) => {
+  const host = await Host.task(
+    t,
+    boltSource("batchBolt({ outputs: ['x'], every: 2, maxSize: 2, key: 'word' }, async (key, tuples) => [key + tuples.length])"),
+  );
+  ['b', 'a', 'a', 'a', 'a', 'a'].forEach((word) => host.tuple([word]));
+  await host.finish();
+  assert.deepEqual(tuples(host.messages), [['a2'], ['a2'], ['b1'], ['a1']]);
+  assert.throws(() => require('../lib').batchBolt({ every: 1, maxSize: 0.5 }, () => {}), /maxSize of a batchBolt has to be an integer/);
+});

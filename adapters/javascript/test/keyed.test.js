@@ -107,3 +107,13 @@ test('a batch has the state of its key and fails as a whole', async (t) => {
   assert.equal(await host.finish(), 0);
   assert.deepEqual(host.messages.at(-1).puts, [['total', ['ann'], 17]]);
 });
+
+test('a full batch of a key does not wait for a tick', async (t) => {
+  const host = await start(t, `batchBolt({ outputs: ['x'], every: 1, maxSize: 2, state: { total: () => 0 } }, (key, tuples, { state, emit }) => {
+    emit([[key, (state.total += tuples.length)]]);
+  })`);
+  send(host, 1, ['ann', 1], ['bob', 1], ['ann', 1], ['ann', 1], ['ann', 1], ['ann', 1]);
+  assert.deepEqual((await answers(host, 1, 3, 4, 5)).emitted, [['ann', 2], ['ann', 4]]);
+  host.write(TICK);
+  assert.deepEqual((await answers(host, 2, 6)).emitted.slice(-2).sort(), [['ann', 5], ['bob', 1]]);
+});

@@ -36,7 +36,8 @@ VALUES = [
     lambda: ['"quoted" \\ \n\t\b\x00\x1e\x7f'], lambda: ["Fluß"], lambda: ["😀", 2], lambda: ["😀"], lambda: ["\udce9"], lambda: ["\ud83d"],
     lambda: ["\ude00", "\ud83d"], lambda: [Text("sub")], lambda: [5], lambda: [True, None], lambda: [1.5, -0.0], lambda: [float("nan")],
     lambda: [1, float("inf")], lambda: [2 ** 70], lambda: [b"\xff"], lambda: [{"a": (1, 2)}], lambda: [{1: {2}}], lambda: [Plain()],
-    lambda: [Refusing()], lambda: [object], lambda: {"a"}, lambda: {"a": 1}, lambda: iter(["a"]), lambda: [["a"]], lambda: [[1], 2],
+    lambda: [Refusing()], lambda: [object], lambda: {"a"}, lambda: {"a": 1}, lambda: {"y": 1, "x": 2},
+    lambda: iter(["a"]), lambda: [["a"]], lambda: [[1], 2],
     lambda: Emit(["late"], stream="late"), lambda: Emit(["x"], anchors=[]), lambda: Emit(["x"], direct_task=4), lambda: Emit(["x"], stream="no"),
 ]
 

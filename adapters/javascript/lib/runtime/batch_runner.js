@@ -13,6 +13,7 @@ const { idOf } = require('../tuple');
 /** Runs the hooks of a BatchBolt. */
 class BatchRunner extends BoltRunner {
   #key;
+  #maxSize;
   /** @type {Map<string, Group>} */
   #groups = new Map(); // by the key as JSON text
 
@@ -23,6 +24,7 @@ class BatchRunner extends BoltRunner {
   constructor(session, bolt) {
     super(session, bolt);
     this.#key = bolt.key;
+    this.#maxSize = bolt.maxSize;
   }
 
   returningHandler() {
@@ -38,10 +40,11 @@ class BatchRunner extends BoltRunner {
       return this.failed(error, tuple);
     }
     const text = JSON.stringify(key);
-    const group = this.#groups.get(text);
-    if (group) group.tuples.push(tuple);
-    else this.#groups.set(text, { key, tuples: [tuple] });
-    return undefined;
+    let group = this.#groups.get(text);
+    if (group === undefined) this.#groups.set(text, (group = { key, tuples: [] }));
+    if (group.tuples.push(tuple) < this.#maxSize) return undefined;
+    this.#groups.delete(text);
+    return this.#handleGroup(group);
   }
 
   tick() {

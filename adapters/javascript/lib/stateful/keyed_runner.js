@@ -31,6 +31,7 @@ class KeyedRunner extends BoltRunner {
   #States;
   #lanes = new Lanes();
   #gathers;
+  #maxSize;
   #running = 0;
   #asked = 0; // how often the host was asked for values
   #answered = 0;
@@ -57,6 +58,7 @@ class KeyedRunner extends BoltRunner {
   constructor(session, bolt) {
     super(session, bolt);
     this.#gathers = bolt.handlerName === 'batch';
+    this.#maxSize = 'maxSize' in bolt ? Number(bolt.maxSize) : Infinity;
     this.#cache = new KeyCache(session, bolt.states, (key) => this.#lanes.byKey.get(key)?.entry);
     this.#collector = /** @type {KeyedCollector} */ (this.collector);
     this.#States = accessClass(bolt.states);
@@ -110,7 +112,7 @@ class KeyedRunner extends BoltRunner {
   handle(tuple) {
     const entry = this.#cache.next();
     if (this.#blocked.has(entry.key)) return this.session.fail(idOf(tuple));
-    this.#lanes.add(entry, this.#asked, tuple, this.#gathers);
+    this.#lanes.add(entry, this.#asked, tuple, this.#gathers, this.#maxSize);
     return this.#scheduleSoon();
   }
 

@@ -41,8 +41,9 @@ class Lanes {
    * @param {number} needs see Lane
    * @param {Tuple} tuple
    * @param {boolean} gathers whether it waits for closeAll, together with later ones
+   * @param {number} most the number of tuples with which a call stops gathering by itself
    */
-  add(entry, needs, tuple, gathers) {
+  add(entry, needs, tuple, gathers, most = Infinity) {
     let lane = this.byKey.get(entry.key);
     if (lane === undefined) this.byKey.set(entry.key, (lane = { entry, needs, turns: [] }));
     let last = lane.turns.at(-1);
@@ -55,15 +56,19 @@ class Lanes {
       last.weight += weight;
       this.#weight += weight;
     }
+    if (last.tuples.length >= most) this.#close(lane);
   }
 
   /** Lets the calls start that gather tuples. */
   closeAll() {
-    for (const lane of this.byKey.values()) {
-      const last = lane.turns[lane.turns.length - 1];
-      if (last.isGathering && lane.turns.length === 1) this.ready.push(lane);
-      last.isGathering = false;
-    }
+    for (const lane of this.byKey.values()) this.#close(lane);
+  }
+
+  /** @param {Lane} lane */
+  #close(lane) {
+    const last = lane.turns[lane.turns.length - 1];
+    if (last.isGathering && lane.turns.length === 1) this.ready.push(lane);
+    last.isGathering = false;
   }
 
   /**

@@ -2,6 +2,7 @@
 from __future__ import annotations
 
 from gostorm.bolt import Bolt
+from gostorm.errors import DefinitionError
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -28,11 +29,15 @@ class BatchingBolt(Bolt):
             def process_batch(self, key, tups):
                 self.db.insert(key, [tup["row"] for tup in tups])
 
+    For a model, set max_batch_size and max_wait_secs: a group is processed as soon as it is full, or has waited that long.
+
     With states, a group is the tuples of one key of the bolt's grouping, and process_batch has the states of that key.
     """
 
     tick_secs: float | None = 1
     ticks_between_batches = 1  # batches are processed each time that this many ticks have come
+    max_batch_size: int | None = None  # a group is processed as soon as it has this many tuples
+    max_wait_secs: float | None = None  # a group is processed at most this long after its first tuple, instead of at ticks
 
     _gostorm_extra_ticks = 0
 
@@ -41,12 +46,23 @@ class BatchingBolt(Bolt):
         return None
 
     def process_batch(self, key: Any, tups: list[Tuple]) -> Any:
-        """Called with the tuples of each group, in their order. What it returns is emitted as in Bolt.process."""
+        """Called with the tuples of each group, in their order. What it returns is emitted as in Bolt.process, so a list
+        holds the values of one tuple. For several tuples, yield each one, or return a list of dicts with the names of the
+        fields."""
         raise NotImplementedError(f"{type(self).__name__} has no method process_batch")
 
     def process_batches(self) -> None:
         """Processes all collected tuples now."""
         self._batch_task.process_batches()
+
+    @classmethod
+    def gostorm_config(cls) -> dict[str, Any]:
+        size, wait = cls.max_batch_size, cls.max_wait_secs
+        if size is not None and not (type(size) is int and size > 0):
+            raise DefinitionError(f"max_batch_size of {cls.__name__} has to be an integer of at least 1, it is {size!r}")
+        if wait is not None and not (isinstance(wait, (int, float)) and 0 < wait < float("inf")):
+            raise DefinitionError(f"max_wait_secs of {cls.__name__} has to be a number of seconds above 0, it is {wait!r}")
+        return super().gostorm_config()
 
     @classmethod
     def gostorm_features(cls) -> Sequence[str]:

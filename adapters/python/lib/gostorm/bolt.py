@@ -9,6 +9,7 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any, Sequence
 
+    from gostorm.emit import Values
     from gostorm.protocol.session import Session
     from gostorm.runtime.bolt_task import BoltTask
     from gostorm.runtime.task import Task
@@ -71,8 +72,9 @@ class Bolt(Component):
 
     def process(self, *values: Any, **fields: Any) -> Any:  # with any parameters, so that type checkers accept all overrides
         """Called for each tuple, as process(self, tup) or with the values of the fields that its parameters name. Its result is
-        emitted, unless it is None or emit was called. A list or tuple holds the values of one tuple, and a generator yields
-        several tuples. Any other result is the only value of a tuple."""
+        emitted, unless it is None or emit was called. A list or tuple holds the values of one tuple, and so does a dict with
+        the names of the fields, if there are several. A generator yields several tuples. Any other result is the only value of a
+        tuple."""
         raise NotImplementedError(f"{type(self).__name__} has no method process")
 
     def process_tick(self, tup: Tuple) -> Any:
@@ -98,10 +100,11 @@ class Bolt(Component):
         if after is not None:
             timers[name] = after
 
-    def emit(self, values: Sequence[Any], stream: str | None = None, anchors: Sequence[Any] | None = None,
+    def emit(self, values: Values, stream: str | None = None, anchors: Sequence[Any] | None = None,
              direct_task: int | None = None, need_task_ids: bool = False) -> list[int] | None:
-        """Emits a tuple. stream: default: the default stream. anchors: tuples or their ids, [] for none; default: the tuple that
-        is being handled. direct_task: the only task that gets the tuple. need_task_ids: whether to return the tasks that got it.
+        """Emits a tuple. values: a list, or a dict with the names of the fields. stream: default: the default stream. anchors:
+        tuples or their ids, [] for none; default: the tuple that is being handled. direct_task: the only task that gets the
+        tuple. need_task_ids: whether to return the tasks that got it.
         May be called from any thread; outside of the handlers' thread the default is no anchors."""
         return self._gostorm.emit(  # type: ignore[attr-defined, no-any-return]
             values, stream, anchors, direct_task, need_task_ids)

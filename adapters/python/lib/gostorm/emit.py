@@ -1,9 +1,13 @@
 """A tuple with its stream, id or anchors, for handlers that yield or return it."""
 from __future__ import annotations
 
+from gostorm.errors import EmitError
+
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from typing import Any, Sequence
+    from typing import Any, Sequence, Union
+
+    Values = Union[Sequence[Any], dict[str, Any]]  # of a tuple: in the order of the fields, or by their names
 
 
 class Emit:
@@ -12,7 +16,7 @@ class Emit:
     tup_id is for spouts, anchors for bolts. The parameters have the same meaning as those of the method emit.
     """
 
-    def __init__(self, values: Sequence[Any], stream: str | None = None, direct_task: int | None = None,
+    def __init__(self, values: Values, stream: str | None = None, direct_task: int | None = None,
                  tup_id: Any = None, anchors: Sequence[Any] | None = None) -> None:
         self.values = values
         self.stream = stream
@@ -22,5 +26,20 @@ class Emit:
 
 
 def values_of(output: Any) -> Any:
-    """Returns the values of a tuple that a handler has returned or yielded: a list or tuple of values, or the only value."""
+    """Returns the values of a tuple that a handler has returned or yielded: a list or tuple of values, or the only value.
+    Dicts go to Collector.values_of_dict."""
     return output if isinstance(output, (list, tuple)) else [output]
+
+
+def by_names(row: dict[Any, Any], fields: Sequence[str]) -> list[Any]:
+    """Returns the values of a dict in the order of the fields. Raises EmitError unless its keys are exactly the fields."""
+    if len(row) == len(fields):
+        values = [row[name] for name in fields if name in row]  # a defaultdict must not make up values
+        if len(values) == len(fields):
+            return values
+    from gostorm.diagnostics.spelling import suggestion
+
+    missing = [name for name in fields if name not in row]
+    mistakes = [f"lacks {', '.join(missing)}"] if missing else []
+    mistakes += [f"has the unknown key {key!r}{suggestion(str(key), missing)}" for key in row if key not in fields][:1]
+    raise EmitError(f"a dict needs exactly the keys {', '.join(fields)}, and this one {' and '.join(mistakes)}")

@@ -5,7 +5,7 @@ from gostorm.spout import Spout
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from typing import Any, Sequence
+    from typing import Any
 
     from gostorm.protocol.session import Session
     from gostorm.runtime.task import Task
@@ -22,8 +22,8 @@ class ReliableSpout(Spout):
 
     max_fails: int | None = None  # how often a tuple is emitted again after it failed; None: without a limit
 
-    def give_up(self, values: Sequence[Any]) -> Any:
-        """Called with the values of a tuple that has failed more than max_fails times."""
+    def give_up(self, values: Any) -> Any:
+        """Called with the values of a tuple that has failed more than max_fails times, as they were emitted: a list or a dict."""
 
     @classmethod
     def gostorm_task(cls, session: Session) -> Task:

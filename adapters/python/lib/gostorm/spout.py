@@ -7,6 +7,7 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any, Sequence
 
+    from gostorm.emit import Values
     from gostorm.protocol.session import Session
     from gostorm.runtime.spout_task import SpoutTask
     from gostorm.runtime.task import Task
@@ -96,11 +97,11 @@ class Spout(Component):
     def deactivate(self) -> Any:
         """Called when the topology is deactivated."""
 
-    def emit(self, values: Sequence[Any], tup_id: Any = None, stream: str | None = None, direct_task: int | None = None,
+    def emit(self, values: Values, tup_id: Any = None, stream: str | None = None, direct_task: int | None = None,
              need_task_ids: bool = False) -> list[int] | None:
-        """Emits a tuple. tup_id: any object; with it the tuple is tracked, and ack or fail is called later. stream: default: the
-        default stream. direct_task: the only task that gets the tuple. need_task_ids: whether to return the tasks that got it.
-        May be called from any thread."""
+        """Emits a tuple. values: a list, or a dict with the names of the fields. tup_id: any object; with it the tuple is
+        tracked, and ack or fail is called later. stream: default: the default stream. direct_task: the only task that gets the
+        tuple. need_task_ids: whether to return the tasks that got it. May be called from any thread."""
         return self._gostorm.emit(  # type: ignore[attr-defined, no-any-return]
             values, tup_id, stream, direct_task, need_task_ids)
 

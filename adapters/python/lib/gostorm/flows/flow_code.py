@@ -15,6 +15,7 @@ from types import AsyncGeneratorType, CoroutineType
 
 from gostorm.diagnostics.position import Position
 from gostorm.diagnostics.spelling import suggestion
+from gostorm.emit import by_names
 from gostorm.errors import EmitError
 from gostorm.protocol.batch_frame import ROW
 from gostorm.window_bolt import WindowTuple
@@ -257,7 +258,13 @@ def _several(step: Step) -> Callable[[Any], Any]:
     def several(result: Any) -> Any:
         if isinstance(result, (list, tuple)) and len(result) == len(step.names):
             return result
-        error = EmitError(f"{step.kind} needs a list with the values of {', '.join(step.names)}, not {result!r}")
+        if isinstance(result, dict):
+            try:
+                return by_names(result, step.names)
+            except EmitError as mistake:
+                error = EmitError(f"{step.kind}: {mistake}")
+        else:
+            error = EmitError(f"{step.kind} needs a list with the values of {', '.join(step.names)}, not {result!r}")
         error.at = Position.of_function(step.function)
         raise error
 

@@ -18,6 +18,8 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any, Callable, Iterator, Sequence
 
+    from gostorm.emit import Values
+
 new_tuple, new_values = object.__new__, tuple.__new__
 
 
@@ -226,7 +228,7 @@ class BoltTask(Task):
             error.at = error.at or Position.of_origin(output if is_iterator else origin or self.component.gostorm_origin())
             raise
 
-    def emit(self, values: Sequence[Any], stream: str | None, anchors: Sequence[Any] | None, direct_task: int | None,
+    def emit(self, values: Values, stream: str | None, anchors: Sequence[Any] | None, direct_task: int | None,
              need_task_ids: bool, optional: bool = False) -> list[int] | None:
         """See Bolt.emit."""
         self._emitted = True
@@ -304,7 +306,8 @@ class BoltTask(Task):
             self.emit(output.values, output.stream, output.anchors, output.direct_task, False)
         elif output is not None:
             ids = self.current() if self.component.auto_anchor else None
-            self.collector.write(ids, values_of(output), optional=True)
+            values = self.collector.values_of_dict(output) if isinstance(output, dict) else values_of(output)
+            self.collector.write(ids, values, optional=True)
 
 
 def copy_flags(component: Bolt) -> None:

@@ -4,6 +4,7 @@ from __future__ import annotations
 import json
 from json.encoder import encode_basestring_ascii
 
+from gostorm.emit import by_names
 from gostorm.errors import EmitError
 from gostorm.protocol.batch_frame import DEFAULT_GROUP
 from gostorm.protocol.data_values import plain_data
@@ -11,9 +12,10 @@ from gostorm.protocol.wire_values import dump
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from typing import Any, Sequence
+    from typing import Any
 
     from gostorm.context import Context
+    from gostorm.emit import Values
     from gostorm.protocol.session import Session
 
 DEFAULT = "default"
@@ -48,8 +50,9 @@ class Collector:
         self._key = key
         self._context = context
         self._streams: dict[str | None, _OutputStream] = {}  # None is the default stream, too
+        self._has_warned = False
 
-    def write(self, ids: int | str | None, values: Sequence[Any], stream: str | None = None, task: int | None = None,
+    def write(self, ids: int | str | None, values: Values, stream: str | None = None, task: int | None = None,
               want_ids: bool = False, optional: bool = False) -> list[int] | None:
         """Sends a tuple. ids: the anchors or the message id, as JSON text or a number. want_ids: whether to return the tasks that
         got the tuple, which takes a round trip. optional: whether to drop the tuple if the default stream isn't declared. That is
@@ -86,16 +89,32 @@ class Collector:
         output = self._streams.get(None) or self._add(None)
         return None if output.arity is None else output.fields
 
+    def values_of_dict(self, output: dict[Any, Any]) -> Values:
+        """Returns what write needs for a dict that a handler has returned or yielded. It has the values by the names of the
+        fields, unless the default stream has only one: then it is the value of that field, like any other result."""
+        fields = (self._streams.get(None) or self._add(None)).fields
+        if len(fields) > 1:
+            return output
+        if len(output) == 1 and not self._has_warned and list(output) == fields:
+            self._has_warned = True
+            self._session.log("warn", f"{self._context.component_id} has only the field {fields[0]}, so a dict that it returns "
+                                      "or yields is the value of that field. For a tuple by names, write Emit({...}); for a dict "
+                                      "as the value, [{...}]")
+        return [output]
+
     def _add(self, stream: str | None) -> _OutputStream:
         self._streams[stream] = made = _OutputStream(stream or DEFAULT, self._context)
         return made
 
-    def _dump(self, output: _OutputStream, values: Sequence[Any]) -> str:
+    def _dump(self, output: _OutputStream, values: Values) -> str:
         try:
-            if not isinstance(values, (list, tuple)) and hasattr(values, "dtype"):
-                values = plain_data(values)  # a row of an array or a table
             if not isinstance(values, (list, tuple)):
-                raise EmitError(f"a tuple is a list of values, it can't be a {type(values).__name__}: {values!r:.100}")
+                if isinstance(values, dict) and output.fields:
+                    values = by_names(values, output.fields)
+                elif hasattr(values, "dtype"):
+                    values = plain_data(values)  # a row of an array or a table
+                if not isinstance(values, (list, tuple)):
+                    raise EmitError(f"a tuple is a list of values, it can't be a {type(values).__name__}: {values!r:.100}")
             if len(values) != output.arity and output.arity is not None and output.is_consumed:
                 raise EmitError(f"a tuple has {len(values)} values, the stream has {output.arity} fields "
                                 f"({', '.join(output.fields)})")

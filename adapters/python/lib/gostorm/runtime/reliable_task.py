@@ -10,6 +10,7 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any, Callable, Iterable, Sequence
 
+    from gostorm.emit import Values
     from gostorm.protocol.batch_output import BatchOutput
     from gostorm.reliable_spout import ReliableSpout
 
@@ -20,21 +21,21 @@ class ReliableTask(SpoutTask):
     component: ReliableSpout
 
     def open(self) -> None:
-        self._kept: dict[Any, tuple[Sequence[Any], str | None, int | None]] = {}  # values, stream and task by id
+        self._kept: dict[Any, tuple[Values, str | None, int | None]] = {}  # values, stream and task by id
         self._fails: dict[Any, int] = {}  # the number of fails by id, only of tuples that have failed
         self._replays: deque[Any] = deque()
         self._exhausted = False
         self._last_id = 0
         super().open()
 
-    def emit(self, values: Sequence[Any], tup_id: Any, stream: str | None, direct_task: int | None,
+    def emit(self, values: Values, tup_id: Any, stream: str | None, direct_task: int | None,
              need_task_ids: bool) -> list[int] | None:
         if tup_id is None:
             self._last_id += 1
             tup_id = self._last_id
         if self._fails:
             self._fails.pop(tup_id, None)
-        kept = list(values) if type(values) is list else values  # a copy, because user code may change the list
+        kept = values.copy() if type(values) is list or isinstance(values, dict) else values  # user code may change them
         self._kept[tup_id] = kept, stream, direct_task
         return self._send(tup_id, values, stream, direct_task, need_task_ids)
 
@@ -104,7 +105,7 @@ class ReliableTask(SpoutTask):
         if self._fails:
             self._fails.pop(tup_id, None)
 
-    def _send(self, tup_id: Any, values: Sequence[Any], stream: str | None, direct_task: int | None,
+    def _send(self, tup_id: Any, values: Values, stream: str | None, direct_task: int | None,
               need_task_ids: bool = False) -> list[int] | None:
         try:
             return super().emit(values, tup_id, stream, direct_task, need_task_ids)

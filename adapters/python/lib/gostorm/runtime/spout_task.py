@@ -19,6 +19,7 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any, Callable, Iterable, Iterator, Sequence
 
+    from gostorm.emit import Values
     from gostorm.protocol.session import Session
     from gostorm.stateful.spout_positions import SpoutPositions
 
@@ -90,7 +91,7 @@ class SpoutTask(Task):
             self.session.finished()
         self.session.answer()
 
-    def emit(self, values: Sequence[Any], tup_id: Any, stream: str | None, direct_task: int | None,
+    def emit(self, values: Values, tup_id: Any, stream: str | None, direct_task: int | None,
              need_task_ids: bool) -> list[int] | None:
         """See Spout.emit."""
         self._emitted = True
@@ -135,7 +136,7 @@ class SpoutTask(Task):
 
         return emit
 
-    def _write(self, wire_id: int | None, values: Sequence[Any], stream: str | None = None, direct_task: int | None = None,
+    def _write(self, wire_id: int | None, values: Values, stream: str | None = None, direct_task: int | None = None,
                need_task_ids: bool = False) -> list[int] | None:
         try:
             task_ids = self.collector.write(wire_id, values, stream, direct_task, need_task_ids)
@@ -198,6 +199,8 @@ class SpoutTask(Task):
                 self.component.emit(output)
             elif isinstance(output, Emit):
                 self.component.emit(output.values, output.tup_id, output.stream, output.direct_task)
+            elif isinstance(output, dict):
+                self.component.emit(self.collector.values_of_dict(output))
             elif output is not None:
                 self.component.emit(values_of(output))
         except EmitError as error:

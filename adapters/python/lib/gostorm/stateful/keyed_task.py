@@ -60,6 +60,7 @@ class KeyedTask(StateTask):
 
     frame_type = _CallFrame
     _frame: _CallFrame
+    most_gathered: int | None = None  # the largest number of tuples of one call
 
     def open(self) -> None:
         super().open()
@@ -93,6 +94,10 @@ class KeyedTask(StateTask):
     def invoke(self, call: Call) -> Any:
         """Calls the component's handler and returns its result."""
         return self.call_for(call.tuples[0])
+
+    def emit_result(self, output: Any) -> None:
+        """Emits what the handler of a call has returned."""
+        self.emit_output(output)
 
     def tick(self, tup: Tuple) -> None:
         """Has the component process a tick, as the next call of a lane that no key has."""
@@ -186,7 +191,7 @@ class KeyedTask(StateTask):
                     self._frame.fails.append(_number(tup))
                 else:
                     lane = lanes.by_key.get(key) or Lane(key, entries[key], now)
-                    lanes.add(lane, tup, self.gathers())
+                    lanes.add(lane, tup, self.gathers(), self.most_gathered)
 
     def _start(self, lane: Lane) -> None:
         now = monotonic()
@@ -228,7 +233,7 @@ class KeyedTask(StateTask):
                 async for each in result:
                     self.emit_output(each, result)
             elif (output := await _awaited(result)) is not None and not call.has_emitted:
-                self.emit_output(output)
+                self.emit_result(output)
             if call.is_refused:
                 return self._return_all(lane)
             self._frame.add_call(call, lane)

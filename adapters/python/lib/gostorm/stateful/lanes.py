@@ -48,8 +48,9 @@ class Lanes:
         self.ready: deque[Lane] = deque()  # their first call can start
         self.weight = 0
 
-    def add(self, lane: Lane, tup: Tuple, gathers: bool) -> None:
-        """Adds a tuple behind the others of its key. gathers: whether it waits for close_all, together with later ones."""
+    def add(self, lane: Lane, tup: Tuple, gathers: bool, most: int | None = None) -> None:
+        """Adds a tuple behind the others of its key. gathers: whether it waits for close_all, together with later ones. most:
+        the number of tuples with which a call stops gathering by itself."""
         calls = self.by_key.setdefault(lane.key, lane).calls
         if gathers and calls and calls[-1].is_gathering:
             calls[-1].tuples.append(tup)
@@ -61,14 +62,19 @@ class Lanes:
         weight = 1 + len(repr(tup._gostorm_row)) // WEIGHT_BYTES
         calls[-1].weight += weight
         self.weight += weight
+        if len(calls[-1].tuples) == most:
+            self._close(lane)
 
     def close_all(self) -> None:
         """Lets the calls start that gather tuples."""
         for lane in self.by_key.values():
-            if lane.calls[-1].is_gathering:
-                lane.calls[-1].is_gathering = False
-                if len(lane.calls) == 1:
-                    self.ready.append(lane)
+            self._close(lane)
+
+    def _close(self, lane: Lane) -> None:
+        if lane.calls[-1].is_gathering:
+            lane.calls[-1].is_gathering = False
+            if len(lane.calls) == 1:
+                self.ready.append(lane)
 
     def advance(self, lane: Lane) -> None:
         """Removes the first call of a lane, which has succeeded. The next one waits behind the other ready keys."""
