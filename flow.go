@@ -176,6 +176,93 @@ func (f *Flow) SlidingWindow(length, slide time.Duration) *Flow {
 	return f.then(Step{Op: "window", Options: (&Window{Length: length, Slide: slide}).options()})
 }
 
+// SessionWindow has the next step aggregate each session of a group, which ends when the group has had no tuple for the gap.
+func (f *Flow) SessionWindow(gap time.Duration) *Flow {
+	return f.then(Step{Op: "window", Options: map[string]any{"gap": gap.Seconds()}})
+}
+
+// CountWindow has the next step aggregate the last n tuples of a group, after every slide tuples; slide 0: after every n.
+func (f *Flow) CountWindow(n, slide int) *Flow {
+	options := map[string]any{"tuples": n}
+	if slide != 0 {
+		options["slide"] = slide
+	}
+	return f.then(Step{Op: "window", Options: options})
+}
+
+// CalendarWindow has the next step aggregate the tuples of each "week", "month", "quarter" or "year".
+func (f *Flow) CalendarWindow(unit string) *Flow {
+	return f.then(Step{Op: "window", Options: map[string]any{"calendar": unit}})
+}
+
+// InZone sets the time zone of the window before it, such as "Europe/Berlin". Windows of whole days and by the calendar begin at its
+// midnight, and the times in the results of all windows have its offset.
+func (f *Flow) InZone(name string) *Flow { return f.windowWith("InZone", "zone", name) }
+
+// Offset has the tumbling, sliding or calendar window before it start later, such as 6 hours for days that start at 06:00.
+func (f *Flow) Offset(d time.Duration) *Flow { return f.windowWith("Offset", "offset", d.Seconds()) }
+
+// Early has the window before it also emit results while it is open: at this interval if it has changed, or with 0 on every update. Its
+// results then have the field final, which is false in the early ones.
+func (f *Flow) Early(every time.Duration) *Flow {
+	if every == 0 {
+		return f.windowWith("Early", "early", true)
+	}
+	return f.windowWith("Early", "early", every.Seconds())
+}
+
+// windowWith records the last step, which is a window, again with one more option.
+func (f *Flow) windowWith(method, option string, value any) *Flow {
+	s := f.builder.topology.Steps[f.index]
+	if s.Op != "window" {
+		f.builder.mistake(caller(3), method+" is about the window before it: write it right after a step such as TumblingWindow")
+		return f
+	}
+	s.Options = merged(s.Options, map[string]any{option: value})
+	return f.builder.record(s, nil)
+}
+
+// Finals drops early results; see Early. A step that aggregates the results of such a window needs it.
+func (f *Flow) Finals() *Flow { return f.then(Step{Op: "finals"}) }
+
+// Late returns the flow of the tuples that came too late for the last step, which is the aggregate of a window, a Join or a Match. Those of
+// a window have the fields of its input, the others side and tuple. Without it, late tuples are lost.
+func (f *Flow) Late() *Flow { return f.then(Step{Op: "late"}) }
+
+// Dedupe passes on the first tuple of a key, and drops the others for the time within, by the clock. The key is the group and these
+// fields; without both, all fields.
+func (f *Flow) Dedupe(within time.Duration, fields ...string) *Flow {
+	return f.then(Step{Op: "dedupe", Fields: fields, Options: map[string]any{"within": within.Seconds()}})
+}
+
+// Once is Dedupe in event time. Without a group and fields, all tuples have the same key.
+func (f *Flow) Once(within time.Duration, fields ...string) *Flow {
+	return f.then(Step{Op: "once", Fields: fields, Options: map[string]any{"within": within.Seconds()}})
+}
+
+// Match emits a tuple for each sequence of a group's tuples that fits the steps and lasts at most within. A step has the options that
+// docs/guides/patterns.md explains; after Merge, its option from is the Name of a flow's last step, or else the ID of the flow's spout. The
+// names of the fields are followed by their expressions: Match(time.Minute, steps, "user", "login.user").
+func (f *Flow) Match(within time.Duration, steps []map[string]any, namesAndExpressions ...string) *Flow {
+	if len(namesAndExpressions)%2 != 0 {
+		f.builder.mistake(caller(2), "Match takes pairs: the name of a field, and its expression")
+	}
+	names, expressions := unzip(namesAndExpressions)
+	list := make([]any, len(steps))
+	for i, step := range steps {
+		list[i] = step
+	}
+	return f.then(Step{Op: "match", Fields: names, Options: map[string]any{"within": within.Seconds(), "steps": list, "expressions": expressions}})
+}
+
+// unzip returns the first and the second strings of pairs.
+func unzip(pairs []string) (names Fields, values []any) {
+	for pair := range slices.Chunk(pairs, 2) {
+		names, values = append(names, pair[0]), append(values, pair[len(pair)-1])
+	}
+	return names, values
+}
+
 // Count counts the tuples of each window and group. Without a window, it emits each new count of a group.
 func (f *Flow) Count(name string) *Flow { return f.then(Step{Op: "count", Fields: Fields{name}}) }
 
@@ -190,11 +277,7 @@ func (f *Flow) Aggregate(namesAndAggregates ...string) *Flow {
 	if len(namesAndAggregates)%2 != 0 {
 		f.builder.mistake(caller(2), "Aggregate takes pairs: a name, and its aggregate")
 	}
-	var names Fields
-	var aggregates []any
-	for pair := range slices.Chunk(namesAndAggregates, 2) {
-		names, aggregates = append(names, pair[0]), append(aggregates, pair[len(pair)-1])
-	}
+	names, aggregates := unzip(namesAndAggregates)
 	return f.then(Step{Op: "aggregate", Fields: names, Options: map[string]any{"aggregates": aggregates}})
 }
 

@@ -10,7 +10,7 @@ func (p *flowPlanner) setName(s Step, f flowState) {
 	name, isString := s.Options["name"].(string)
 	n := f.edges[0].node
 	switch other := p.names[name]; {
-	case f.window != nil || f.edges[0].grouping != "":
+	case f.window != nil || f.edges[0].grouping != "" || f.edges[0].late:
 		p.errorf(s, "name is about the step before it: write it after the next step")
 	case len(f.edges) > 1:
 		p.errorf(s, "name is about one step, and a merged flow has several: write it before merge, or after the next step")

@@ -29,6 +29,7 @@ type Step struct {
 	// The planner sets the following fields in the steps of a component.
 	By     Fields `json:"by,omitempty"`     // the fields of a group
 	Source string `json:"source,omitempty"` // the name of the step or component before it
+	Early  bool   `json:"early,omitempty"`  // aggregate: its window has early results. top: its inputs had some, and the field final is left
 	Emits  Fields `json:"-"`                // the fields of its results
 }
 
@@ -58,6 +59,18 @@ type flowEdge struct {
 	node     *flowNode
 	grouping Grouping
 	fields   Fields
+	late     bool // the node's late tuples, not its results
+}
+
+// input returns the subscription of the edge.
+func (e flowEdge) input(at Position) Input {
+	in := Input{From: e.node.id, Stream: DefaultStream, Grouping: cmp.Or(e.grouping, Shuffle), Fields: e.fields, At: at}
+	if e.late {
+		if in.Stream = lateStream; e.node.runsCode() {
+			in.From += WindowSuffix
+		}
+	}
+	return in
 }
 
 // flowNode is a step that handles tuples: a declared component, a built-in bolt, or code that a task runs.
@@ -69,6 +82,7 @@ type flowNode struct {
 	builtin     string
 	options     map[string]any // of the built-in bolt
 	window      map[string]any // whose results it emits
+	early       bool           // its tuples can be early results, or derive from some
 	reads       *flowNode      // whose state a state_query reads
 	parallelism int
 	concurrency Config // the settings of its bolt that a step concurrency has made
@@ -128,7 +142,9 @@ func (p *flowPlanner) apply(s Step, from []flowState) flowState {
 	case "group_by", "shuffle", "global", "broadcast":
 		return flowState{f.grouped(stepGroupings[s.Op], s.Fields), f.window}
 	case "window":
-		return flowState{f.edges, merged(s.Options, nil)}
+		return flowState{f.edges, windowOptions(s.Options)}
+	case "late":
+		return p.late(s, f)
 	case "parallelism":
 		p.setParallelism(s, f)
 		return f
@@ -147,13 +163,14 @@ func (p *flowPlanner) apply(s Step, from []flowState) flowState {
 		return flowState{edges: edges}
 	}
 	n := &flowNode{Step: s, label: s.label(), inputs: f.edges}
-	if len(s.Fields) == 0 && !slices.Contains([]string{"stream", "to", "filter", "peek", "return"}, s.Op) {
+	if len(s.Fields) == 0 && !slices.Contains([]string{"stream", "to", "filter", "peek", "return", "finals", "dedupe", "once"}, s.Op) {
 		p.errorf(s, "%s needs the names of its fields", s.Op)
 		n.Fields = Fields{""}
 	}
 	p.describe(n, f, from)
+	p.traceEarly(n)
 	for _, e := range n.inputs {
-		if e.node.Layer == n.Layer {
+		if e.node.Layer == n.Layer && !e.late {
 			e.node.followers++
 		}
 	}
@@ -180,6 +197,12 @@ func (p *flowPlanner) describe(n *flowNode, f flowState, from []flowState) {
 		n.builtin, n.options, n.reads = n.Op, map[string]any{"field": n.Fields[0]}, from[1].edges[0].node
 	case "return":
 		n.builtin = n.Op
+	case "finals":
+		p.finals(n, f)
+	case "dedupe", "once":
+		p.dedupe(n, f)
+	case "match":
+		p.match(n, f)
 	case "map", "flat_map", "each", "filter", "peek", "project":
 	default:
 		p.errorf(n.Step, "there is no step %q", n.Op)
@@ -194,7 +217,7 @@ func (p *flowPlanner) forbidWindow(s Step, f flowState) {
 }
 
 func (p *flowPlanner) setParallelism(s Step, f flowState) {
-	if f.window != nil || slices.ContainsFunc(f.edges, func(e flowEdge) bool { return e.grouping != "" }) {
+	if f.window != nil || slices.ContainsFunc(f.edges, func(e flowEdge) bool { return e.grouping != "" || e.late }) {
 		p.errorf(s, "parallelism is about the step before it: write it after the next step")
 		return
 	}
@@ -208,7 +231,7 @@ func (p *flowPlanner) setParallelism(s Step, f flowState) {
 }
 
 func (p *flowPlanner) setConcurrency(s Step, f flowState) {
-	if f.window != nil || slices.ContainsFunc(f.edges, func(e flowEdge) bool { return e.grouping != "" || !e.node.runsCode() }) {
+	if f.window != nil || slices.ContainsFunc(f.edges, func(e flowEdge) bool { return e.grouping != "" || e.late || !e.node.runsCode() }) {
 		p.errorf(s, "concurrency is about the step before it, which has to have a function: write it after a step such as map")
 		return
 	}
@@ -224,13 +247,9 @@ func (p *flowPlanner) setConcurrency(s Step, f flowState) {
 
 // aggregate describes a count, sum, aggregate or top.
 func (p *flowPlanner) aggregate(n *flowNode, f flowState) {
-	n.window = f.window
-	if earlier := f.edges[0].node.window; n.Op == "top" && n.window == nil && earlier != nil {
-		// The groups of each earlier window arrive together, once per slide.
-		n.window = map[string]any{"length": earlier["length"]}
-		if earlier["slide"] != nil {
-			n.window["length"] = earlier["slide"]
-		}
+	n.window, n.Early = f.window, n.Op == "aggregate" && f.window["early"] != nil
+	if e := f.edges[0]; n.Op == "top" && n.window == nil && e.node.window != nil && !e.late {
+		n.window, n.Early = p.windowOfTop(n.Step, e.node.window), e.node.Op == "finals"
 		n.By = slices.Concat(windowTimes, n.By)
 	}
 	n.builtin, n.options = "window", merged(n.window, nil)
@@ -254,20 +273,24 @@ func (p *flowPlanner) aggregate(n *flowNode, f flowState) {
 	case n.Op == "aggregate" && !builtIn:
 		n.builtin = ""
 	}
-	var fields []any
-	for i := range min(len(aggregates), len(n.Fields)) {
-		fields = append(fields, map[string]any{n.Fields[i]: aggregates[i]})
-	}
-	if fields != nil {
+	if fields := namedValues(n.Fields, aggregates); fields != nil {
 		n.options["fields"] = fields
 	}
+}
+
+// namedValues returns the option fields of a built-in bolt.
+func namedValues(names Fields, values []any) (fields []any) {
+	for i := range min(len(values), len(names)) {
+		fields = append(fields, map[string]any{names[i]: values[i]})
+	}
+	return fields
 }
 
 func (p *flowPlanner) join(n *flowNode, left, right flowState) {
 	if len(left.edges) > 1 || len(right.edges) > 1 {
 		p.errorf(n.Step, "a merged flow can't be joined: put a step between merge and join")
 	}
-	n.inputs = []flowEdge{{left.edges[0].node, FieldsGrouping, n.Fields}, {right.edges[0].node, FieldsGrouping, n.Fields}}
+	n.inputs = []flowEdge{left.grouped(FieldsGrouping, n.Fields)[0], right.grouped(FieldsGrouping, n.Fields)[0]}
 	n.builtin, n.options = "join", map[string]any{"on": anyOf(n.Fields)}
 	if within := n.Options["within"]; within != nil {
 		n.options["within"] = within
@@ -279,7 +302,7 @@ func (p *flowPlanner) join(n *flowNode, left, right flowState) {
 
 func (f flowState) grouped(g Grouping, fields Fields) (edges []flowEdge) {
 	for _, e := range f.edges {
-		edges = append(edges, flowEdge{e.node, g, fields})
+		edges = append(edges, flowEdge{e.node, g, fields, e.late})
 	}
 	return edges
 }
@@ -309,7 +332,7 @@ func (p *flowPlanner) fuse() {
 		if n.label != "" {
 			e := n.inputs[0]
 			n.root, n.Source = e.node.root, cmp.Or(e.node.label, e.node.root)
-			if n.runsCode() && e.node.runsCode() && len(n.inputs) == 1 && e.grouping == "" && e.node.followers == 1 && e.node.Layer == n.Layer &&
+			if n.runsCode() && e.node.runsCode() && len(n.inputs) == 1 && e.grouping == "" && !e.late && e.node.followers == 1 && e.node.Layer == n.Layer &&
 				(n.name == "" || first[e.node].id == "") {
 				first[n] = first[e.node]
 			}
@@ -355,7 +378,7 @@ func (p *flowPlanner) define() {
 
 func (n *flowNode) subscriptions() (inputs []Input) {
 	for _, e := range n.inputs {
-		inputs = append(inputs, Input{From: e.node.id, Stream: DefaultStream, Grouping: cmp.Or(e.grouping, Shuffle), Fields: e.fields, At: n.At})
+		inputs = append(inputs, e.input(n.At))
 	}
 	return inputs
 }
@@ -398,6 +421,8 @@ func (n *flowNode) component() Component {
 		c.Config = Config{States: map[string]any{flowStateName: merged(n.Options, nil)}, StateNames: map[string]any{flowStateName: n.Fields[0]}}
 	case n.Op == "state_query":
 		n.options["of"] = n.reads.id
+	case n.Op == "match":
+		n.options["sides"] = n.sides()
 	case n.Op == "join":
 		left, right := n.inputs[0].node.root, n.inputs[1].node.root
 		if left == right {
@@ -480,12 +505,16 @@ func (s *Step) emits(before Fields) Fields {
 	switch {
 	case s.Op == "map" || s.Op == "flat_map" || s.Op == "project":
 		return s.Fields
+	case s.Op == "aggregate" && s.Early:
+		return slices.Concat(s.By, without(windowTimes, s.By), Fields{finalField}, s.Fields)
 	case s.Op == "aggregate":
 		return slices.Concat(s.By, without(windowTimes, s.By), s.Fields)
 	case s.Op == "persistent_aggregate":
 		return slices.Concat(s.By, s.Fields)
 	case before == nil:
 		return nil
+	case s.Op == "top" && s.Early:
+		return without(before, slices.Concat(windowTimes, s.By, Fields{finalField}))
 	case s.Op == "top":
 		return without(before, slices.Concat(windowTimes, s.By))
 	}

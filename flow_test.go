@@ -21,6 +21,27 @@ func posts(b *gstorm.Builder) *gstorm.Flow {
 	return b.Spout("posts", nil).Output("default", "user", "text").Flow()
 }
 
+// early returns a flow with early results.
+func early(b *gstorm.Builder) *gstorm.Flow {
+	return posts(b).TumblingWindow(time.Minute).Early(0).Count("n")
+}
+
+// State is stored under the IDs of bolts, so a running flow can get early results and a consumer of its late tuples.
+func TestLateTuplesAndEarlyResultsChangeNoID(t *testing.T) {
+	b := gstorm.NewBuilder("t")
+	windows := posts(b).SessionWindow(time.Minute).Early(time.Second).AggregateFunc(func(*gstorm.WindowTuples) (gstorm.Values, error) { return nil, nil }, "n")
+	windows.Filter(all)
+	windows.Late().Count("late")
+	inputs := map[string]string{}
+	for _, c := range b.Topology().Components[1:] {
+		inputs[c.ID] = c.Inputs[0].From + " " + c.Inputs[0].Stream
+	}
+	want := map[string]string{"posts.aggregate_n_filter": "posts default", "posts.count_late": "posts.aggregate_n_filter.window late"}
+	if diff := cmp.Diff(want, inputs); diff != "" {
+		t.Errorf("-want +got:\n%s", diff)
+	}
+}
+
 // Steps are one bolt until another step needs the tuples in between. Topology can be called at any time, and again.
 func TestComponentsOfFlows(t *testing.T) {
 	b := gstorm.NewBuilder("t")
@@ -123,6 +144,16 @@ func TestMistakesInFlows(t *testing.T) {
 		`the step has the name "a" already`:                       func(b *gstorm.Builder) { posts(b).Count("n").Name("a").Name("b") },
 		`two steps have the name "a"`:                             func(b *gstorm.Builder) { posts(b).Count("n").Name("a").Filter(all).Name("a") },
 		"Versioned is about the step before it":                   func(b *gstorm.Builder) { posts(b).Count("n").Versioned(2) },
+		"Match takes pairs":                                       func(b *gstorm.Builder) { posts(b).GroupBy("user").Match(time.Second, nil, "n") },
+		"match needs a key":                                       func(b *gstorm.Builder) { posts(b).Match(time.Second, nil, "n", "1") },
+		"late is about the step before it":                        func(b *gstorm.Builder) { early(b).Finals().Top(1, "n").Late() },
+		"a count window has no late tuples":                       func(b *gstorm.Builder) { posts(b).CountWindow(2, 0).Count("n").Late() },
+		"Early is about the window before it":                     func(b *gstorm.Builder) { posts(b).Early(0) },
+		"finals drops early results, and this flow has none":      func(b *gstorm.Builder) { posts(b).SessionWindow(time.Second).Count("n").Finals() },
+		"top can't compare the groups of a session":               func(b *gstorm.Builder) { posts(b).SessionWindow(time.Second).Count("n").Top(1, "n") },
+		"top would get each window several times":                 func(b *gstorm.Builder) { early(b).Top(1, "n") },
+		"sum would get each window several times":                 func(b *gstorm.Builder) { early(b).Filter(all).TumblingWindow(time.Hour).Sum("n", "n") },
+		"persistent_aggregate would get each window":              func(b *gstorm.Builder) { gstorm.PersistentAggregate(early(b), "n", sizes) },
 		"Aggregate takes pairs":                                   func(b *gstorm.Builder) { posts(b).TumblingWindow(time.Second).Aggregate("n") },
 		"the merged flows have different fields: user, text; n":   func(b *gstorm.Builder) { p := posts(b); p.Merge(p.Map(same, "n")).Filter(all) },
 		"a merged flow can't be joined":                           func(b *gstorm.Builder) { p := posts(b); p.Join(p.Merge(p), gstorm.Joining{On: []string{"user"}}) },

@@ -40,6 +40,7 @@ func (t *Topology) Validate(builtins Builtins) Problems {
 	v.readers()
 	v.queries()
 	v.steps()
+	v.earlyResults()
 	return v.problems.sorted()
 }
 

@@ -30,16 +30,17 @@ type Type string
 // The types.
 const (
 	Text     Type = "text"
-	Texts    Type = "text or list"   // of texts
-	Command  Type = "command"        // a list of program and arguments, or a text for the shell
-	Integer  Type = "whole number"   // not negative
-	Number   Type = "number"         // not negative
-	Seconds  Type = "seconds"        // not negative, whole or not
-	Size     Type = "bytes"          // a whole number, or a text such as 64MB, which is 64*1024*1024
-	Truth    Type = "true or false"  // nothing else
-	Named    Type = "list of names"  // a list with one name and value in each item: - name: value
-	Variable Type = "map of strings" // by name
-	Mappings Type = "list of maps"   // the component checks what is in them
+	Texts    Type = "text or list"    // of texts
+	Command  Type = "command"         // a list of program and arguments, or a text for the shell
+	Integer  Type = "whole number"    // not negative
+	Number   Type = "number"          // not negative
+	Seconds  Type = "seconds"         // not negative, whole or not
+	Interval Type = "true or seconds" // true is 0 seconds, which means at once; false is the same as no value
+	Size     Type = "bytes"           // a whole number, or a text such as 64MB, which is 64*1024*1024
+	Truth    Type = "true or false"   // nothing else
+	Named    Type = "list of names"   // a list with one name and value in each item: - name: value
+	Variable Type = "map of strings"  // by name
+	Mappings Type = "list of maps"    // the component checks what is in them
 )
 
 // Values are the options of a component, including defaults.
@@ -60,7 +61,7 @@ func (v Values) Int(name string) int { n, _ := v[name].(int); return n }
 // Float returns the value of an option of the type Number; 0 if it is not set.
 func (v Values) Float(name string) float64 { f, _ := v[name].(float64); return f }
 
-// Duration returns the value of an option of the type Seconds; 0 if it is not set.
+// Duration returns the value of an option of the type Seconds or Interval; 0 if it is not set.
 func (v Values) Duration(name string) time.Duration { d, _ := v[name].(time.Duration); return d }
 
 // Bool returns the value of an option of the type Truth; false if it is not set.
@@ -114,6 +115,17 @@ func (o *Option) read(given any) (any, error) {
 			return nil, err
 		}
 		return f, o.least(f)
+	case Interval:
+		switch given {
+		case true:
+			return time.Duration(0), nil
+		case false:
+			return nil, nil
+		}
+		if _, err := number(given); err != nil {
+			return nil, errors.New("it must be true, false or a number of seconds")
+		}
+		fallthrough
 	case Seconds:
 		f, err := number(given)
 		if err != nil || f > math.MaxInt64/float64(time.Second) {

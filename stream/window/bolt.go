@@ -35,6 +35,12 @@ type windows interface {
 	resume(to int64)
 	// groupCount returns the number of groups in open windows. Windows that overlap may count as one.
 	groupCount() int
+	// slot returns the time of the update for a value that Add has just taken. Values that are in the same windows share it.
+	slot(key string, at int64) int64
+	// eachOpen calls f with updates that cover all open windows.
+	eachOpen(f func(update))
+	// preview calls emit once for each open window with one of the updates, which it may reorder. It changes no window.
+	preview(updates []update, emit func(*Closed))
 }
 
 // bolt puts tuples into windows and emits the results of each window when it closes. It acks tuples at once.
@@ -56,6 +62,8 @@ type bolt struct {
 	own       bool   // the task has its keys for itself
 	late      late.Tuples
 	deferred  deferredTuples
+	early     earlyResults
+	showing   bool // ShowState closes the windows, so their results are not final
 	grouped   bool // by has the times of earlier windows, which are those of the results then
 	owned     bool // there are owners
 	owner     string
@@ -96,6 +104,9 @@ func (b *bolt) Execute(_ context.Context, t *gstorm.Tuple, out *gstorm.Collector
 			out.Lost(err) // not returned: the tuple would fail, come again, and be counted twice
 		}
 	}
+	if err := b.emitEarly(false, out); err != nil {
+		out.Lost(err) // not returned, for the same reason
+	}
 	return nil
 }
 
@@ -113,7 +124,14 @@ func (b *bolt) add(key string, at, watermark int64, values []any, t *gstorm.Tupl
 			return true, err
 		}
 	}
-	return b.windows.Add(key, at, values)
+	return b.addNow(key, at, values)
+}
+
+func (b *bolt) addNow(key string, at int64, values []any) (inTime bool, err error) {
+	if inTime, err = b.windows.Add(key, at, values); inTime && err == nil {
+		b.updated(key, at)
+	}
+	return inTime, err
 }
 
 // explain adds the name of the output to an error about the value of an aggregate.
@@ -236,12 +254,12 @@ func (b *bolt) Advance(_ context.Context, to time.Time, out *gstorm.Collector) e
 	var tooLate []*deferredTuple
 	for d := b.deferred.take(to.UnixMilli()); d != nil; d = b.deferred.take(to.UnixMilli()) {
 		errs = append(errs, b.emit(d.watermark, out))
-		inTime, err := b.windows.Add(d.key, d.at, d.values)
+		inTime, err := b.addNow(d.key, d.at, d.values)
 		if errs = append(errs, err); !inTime {
 			tooLate = append(tooLate, d)
 		}
 	}
-	errs = append(errs, b.emit(to.UnixMilli(), out))
+	errs = append(errs, b.emit(to.UnixMilli(), out), b.emitEarly(false, out))
 	owner := b.owner
 	for _, d := range tooLate { // last, because they advance the watermark downstream
 		b.split(d.key)
@@ -252,9 +270,14 @@ func (b *bolt) Advance(_ context.Context, to time.Time, out *gstorm.Collector) e
 }
 
 // emit emits the windows that have closed.
-func (b *bolt) emit(to int64, out *gstorm.Collector) (err error) {
+func (b *bolt) emit(to int64, out *gstorm.Collector) error {
+	return b.emitAll(!b.showing, out, func(emit func(*Closed)) { b.windows.Advance(to, emit) })
+}
+
+// emitAll emits the windows with which each calls its argument.
+func (b *bolt) emitAll(final bool, out *gstorm.Collector, each func(emit func(*Closed))) (err error) {
 	var of string // the owner of err
-	b.windows.Advance(to, func(c *Closed) {
+	each(func(c *Closed) {
 		values, wrong := b.keyValues(b.split(c.Key))
 		if wrong != nil {
 			err, of = wrong, b.owner
@@ -268,6 +291,9 @@ func (b *bolt) emit(to int64, out *gstorm.Collector) (err error) {
 		}
 		if !b.grouped {
 			values = append(values, b.text(time.UnixMilli(c.Start)), b.text(time.UnixMilli(c.End)))
+		}
+		if b.early.on {
+			values = append(values, final)
 		}
 		out.EmitAt(time.UnixMilli(c.End-1), "", append(values, results...)...)
 	})
@@ -285,8 +311,8 @@ func (b *bolt) text(t time.Time) string {
 	return t.In(b.zone).Format(time.RFC3339)
 }
 
-// Tick does nothing. Without it ticks would come as tuples. It implements gstorm.Ticker.
-func (b *bolt) Tick(context.Context, *gstorm.Collector) error { return nil }
+// Tick emits the early results of the windows that have changed since the last tick. It implements gstorm.Ticker.
+func (b *bolt) Tick(_ context.Context, out *gstorm.Collector) error { return b.emitEarly(true, out) }
 
 // Keys returns how many groups the open windows have.
 func (b *bolt) Keys() int { return b.windows.groupCount() }

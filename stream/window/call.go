@@ -20,7 +20,7 @@ type callBolt struct {
 
 // makeCallWindow returns the bolt for the option call. b has the other options.
 func makeCallWindow(v catalog.Values, b bolt, aggregates []Aggregate, names []string) (catalog.Made, error) {
-	for _, name := range []string{"length", "slide", "gap", "tuples", "zone", "calendar", "offset"} {
+	for _, name := range []string{"length", "slide", "gap", "tuples", "zone", "calendar", "offset", "early"} {
 		if v.Has(name) {
 			return catalog.Made{}, errors.New("option " + name + " is not for windows by call, which have all tuples of a call")
 		}

@@ -72,7 +72,8 @@ func (c *Counting) Add(key string, at int64, values []any) (inTime bool, err err
 	return true, nil
 }
 
-func (c *Counting) close(key string, r *recent) {
+// result returns the window of the last values of a key.
+func (c *Counting) result(key string, r *recent) *Closed {
 	t, err := newTable(c.aggregates)
 	if err != nil {
 		panic(err) // NewCounting has made one before
@@ -86,7 +87,11 @@ func (c *Counting) close(key string, r *recent) {
 	}
 	closed.End++
 	closed.Results = t.results(0)
-	c.ready = append(c.ready, closed)
+	return closed
+}
+
+func (c *Counting) close(key string, r *recent) {
+	c.ready = append(c.ready, c.result(key, r))
 	r.fresh = 0
 	switch {
 	case c.slide != c.size:

@@ -16,6 +16,7 @@ import (
 const (
 	startField  = "window_start"
 	endField    = "window_end"
+	finalField  = "final" // only with the option early
 	tuplesField = "tuples"
 )
 
@@ -36,10 +37,11 @@ func Definition() catalog.Definition {
 			{Name: "call", Type: catalog.Truth, Doc: "instead of `length`: a window for each call of a [function](docs/guides/functions.md), with all tuples that derive from it"},
 			{Name: "by", Type: catalog.Texts, Doc: "tuples with equal values of these fields have windows of their own. With `[window_start, window_end]` it merges what another `window` emitted for the same window"},
 			{Name: "zone", Type: catalog.Text, Doc: "time zone in which days begin, such as `Europe/Berlin`, for windows of whole days or by the calendar; also of the times in the output"},
+			{Name: "early", Type: catalog.Interval, Least: 0.001, Doc: "also emit [early results](docs/concepts/windows.md#early-results) of open windows: `true` on every update, or a number for every so many seconds"},
 			{Name: "fields", Type: catalog.Named, Doc: "the aggregates, such as `[{n: count()}, {pages: \"top(url, 3)\"}]`; without it, the tuples themselves"},
 		},
 		Streams: []catalog.Stream{
-			{Name: "default", Fields: "those of `by`, `window_start`, `window_end` (not with `call`), then the names in `fields`, or `tuples`: a list with the fields of each tuple",
+			{Name: "default", Fields: "those of `by`, `window_start`, `window_end` (not with `call`), `final` (only with `early`), then the names in `fields`, or `tuples`: a list with the fields of each tuple",
 				Doc: "one tuple for each window, and for each group if there is `by`"},
 			{Name: LateStream, Fields: "those of the input", Doc: "late tuples; only if all inputs have the same fields"},
 		},
@@ -86,6 +88,9 @@ func makeWindow(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) 
 	}
 	errs = append(errs, catalog.CheckFields("by", b.by, inputs))
 	b.grouped = slices.Contains(b.by, startField) && slices.Contains(b.by, endField)
+	if b.early = (earlyResults{on: v.Has("early"), every: v.Duration("early")}); b.early.on {
+		names = slices.Concat([]string{finalField}, names)
+	}
 	fields := slices.Concat(b.by, []string{startField, endField}, names)
 	if b.grouped {
 		fields = slices.Concat(b.by, names)
@@ -100,6 +105,9 @@ func makeWindow(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) 
 		outline.Outputs[LateStream] = gstorm.Stream{Fields: inputs[0]}
 	}
 	outline.Config = gstorm.Config{gstorm.ToldTime: true}
+	if b.early.every > 0 {
+		outline.Config[gstorm.TopologyTickFreq] = b.early.every.Seconds()
+	}
 	outline.Keeps = append(gstorm.Fields{}, b.by...)
 	b.layout = layout(v, aggregates)
 	return catalog.Made{Outline: outline, NewBolt: func() gstorm.Bolt {

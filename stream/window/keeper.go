@@ -39,7 +39,7 @@ func (b *bolt) SaveState(put func(key string, value json.RawMessage)) error {
 
 // RestoreState implements gstorm.Keeper.
 func (b *bolt) RestoreState(key string, value json.RawMessage) error {
-	key = b.spellings.Restore(key)
+	key, b.early.restored = b.spellings.Restore(key), true
 	if key == "[]" {
 		return b.resume(value)
 	}
@@ -85,6 +85,7 @@ func (b *bolt) RestoreState(key string, value json.RawMessage) error {
 
 // ShowState emits the windows that are open, the one that closes next first. It implements gstorm.Shower.
 func (b *bolt) ShowState(ctx context.Context, out *gstorm.Collector) error {
+	b.showing = true
 	return b.Advance(ctx, gstorm.EndOfTime, out)
 }
 

@@ -7,7 +7,7 @@ const { versionOptions } = require('./stateful/states');
 /** @import { Call, Step, Steps } from './flows/flow_steps' */
 /** @import { ComponentOptions, VersionOptions } from './index' */
 
-/** @typedef {string | string[]} Names */
+/** @typedef {string | readonly string[]} Names */
 /** @typedef {(...args: any[]) => unknown} UserFunction */
 
 /**
@@ -16,6 +16,8 @@ const { versionOptions } = require('./stateful/states');
  * @property {Steps} steps
  * @property {(id: string, bolt: unknown, options?: ComponentOptions) => Definition} bolt declares a bolt
  */
+
+const ALIGNED = ['zone', 'offset', 'early']; // the options of windows that start at the same times for all groups
 
 /**
  * The tuples of a spout or of a step. Each method returns the flow behind one more step. Steps that follow each other without a grouping
@@ -64,7 +66,7 @@ class Flow {
     return this.#after({ op: 'project', names: fields.flat() });
   }
 
-  /** @param {Flow[]} others */
+  /** @param {any[]} others flows; their declared type has no private members */
   merge(...others) {
     return others.length === 0 ? this : this.#after({ op: 'merge' }, others);
   }
@@ -104,17 +106,55 @@ class Flow {
     return this;
   }
 
-  /** @param {number} length */
-  tumblingWindow(length) {
-    return this.#after({ op: 'window', options: { length } });
+  /** @type {(length: number, options?: object) => Flow} */
+  tumblingWindow(length, options) {
+    return this.#after({ op: 'window', options: { length, ...known('tumblingWindow', options, ALIGNED) } });
   }
 
-  /**
-   * @param {number} length
-   * @param {number} slide
-   */
-  slidingWindow(length, slide) {
-    return this.#after({ op: 'window', options: { length, slide } });
+  /** @type {(length: number, slide: number, options?: object) => Flow} */
+  slidingWindow(length, slide, options) {
+    return this.#after({ op: 'window', options: { length, slide, ...known('slidingWindow', options, ALIGNED) } });
+  }
+
+  /** @type {(unit: string, options?: object) => Flow} */
+  calendarWindow(unit, options) {
+    return this.#after({ op: 'window', options: { calendar: unit ?? null, ...known('calendarWindow', options, ALIGNED) } });
+  }
+
+  /** @type {(gap: number, options?: object) => Flow} */
+  sessionWindow(gap, options) {
+    return this.#after({ op: 'window', options: { gap: gap ?? null, ...known('sessionWindow', options, ['zone', 'early']) } });
+  }
+
+  /** @type {(tuples: number, options?: object) => Flow} */
+  countWindow(tuples, options) {
+    return this.#after({ op: 'window', options: { tuples: tuples ?? null, ...known('countWindow', options, ['slide', 'zone', 'early']) } });
+  }
+
+  finals() {
+    return this.#after({ op: 'finals' });
+  }
+
+  late() {
+    return this.#after({ op: 'late' });
+  }
+
+  /** @param {object} [options] */
+  dedupe(options) {
+    return this.#firstOfKey('dedupe', options);
+  }
+
+  /** @param {object} options */
+  once(options) {
+    return this.#firstOfKey('once', options);
+  }
+
+  /** @type {(steps: object[], options: object) => Flow} */
+  match(steps, options) {
+    const { fields, ...others } = known('match', options, ['within', 'fields']);
+    if (typeof fields !== 'object' || Array.isArray(fields))
+      throw new DefinitionError("match takes an expression for each field, as in fields: { user: 'a.user' }");
+    return this.#after({ op: 'match', names: Object.keys(fields), options: { steps, expressions: Object.values(fields), ...others } });
   }
 
   count(name = 'count') {
@@ -183,6 +223,15 @@ class Flow {
   }
 
   /**
+   * @param {string} op
+   * @param {object} [options]
+   */
+  #firstOfKey(op, options) {
+    const { by = [], ...others } = known(op, options, ['by', 'within']);
+    return this.#after({ op, names: [by].flat(), options: others });
+  }
+
+  /**
    * @param {Call} call
    * @param {Flow[]} others the flows in its arguments
    */
@@ -202,6 +251,22 @@ class Flow {
     if (typeof call !== 'function') throw new DefinitionError(`${op} needs a function`);
     return this.#after({ op, names, call });
   }
+}
+
+/**
+ * Returns the options of a method that have a value. Throws a DefinitionError for one that the method does not have.
+ * @param {string} method
+ * @param {unknown} options
+ * @param {string[]} names
+ * @returns {Record<string, any>}
+ */
+function known(method, options, names) {
+  if (options === undefined || options === null) return {};
+  if (typeof options !== 'object' || Array.isArray(options))
+    throw new DefinitionError(`${method} takes its options as an object: { ${names.join(', ')} }`);
+  const unknown = Object.keys(options).find((name) => !names.includes(name));
+  if (unknown) throw new DefinitionError(`unknown option ${unknown} of ${method}, which has ${names.join(', ')}`);
+  return Object.fromEntries(Object.entries(options).filter(([, value]) => value !== undefined && value !== null));
 }
 
 module.exports = { Flow };

@@ -1,3 +1,7 @@
+import type { Flow, Plain, Untyped } from './flow_types';
+
+export type { Flow, FlowTuple, FlowWindowOptions, JoinOptions, PatternStep } from './flow_types';
+
 /** A value that can be emitted: any value of JSON, and the types that the README lists. It is checked at run time. */
 export type Value = unknown;
 
@@ -245,8 +249,10 @@ export type BatchHandler = (key: any, tuples: Tuple[], ctx: BoltContext) => unkn
 
 export interface BatchOptions extends BoltOptions {
   outputs?: Outputs;
-  /** Seconds between batches. */
+  /** Seconds between batches, and so the longest that a tuple waits for its batch. It may have a fraction. */
   every: number;
+  /** A group is handled as soon as it has this many tuples. The default is no limit. */
+  maxSize?: number;
   /** One or several fields, or a function that returns a tuple's key. Without it, all tuples are one group with the key null. Not with `state`. */
   key?: string | string[] | ((tuple: Tuple) => unknown);
 }
@@ -404,100 +410,16 @@ export interface BoltDefinition extends SpoutDefinition {
   from(from: Source, how?: string | { stream?: string; grouping?: string; fields?: string | string[] }): this;
 }
 
-/** One field or several. */
-type Fields = string | string[];
-
-/**
- * The tuples of a spout or of a step. Each method returns the flow behind one more step. Steps that follow each other without a grouping
- * are one bolt, so that no tuple leaves the process between them.
- */
-export interface Flow {
-  /** Makes a tuple with these fields of each tuple. The function returns the value of the field, or an array if there are several fields. */
-  map(fields: Fields, call: (tuple: Tuple) => unknown): Flow;
-  /** Makes any number of tuples of each tuple. The function returns an array, or yields, what that of map returns. */
-  flatMap(fields: Fields, call: (tuple: Tuple) => unknown): Flow;
-  /** Adds fields to each tuple. The function returns their values as that of map. */
-  each(fields: Fields, call: (tuple: Tuple) => unknown): Flow;
-  /** Keeps the tuples for which the function returns something true. */
-  filter(call: (tuple: Tuple) => unknown): Flow;
-  /** Calls a function with each tuple, and passes the tuple on. */
-  peek(call: (tuple: Tuple) => unknown): Flow;
-  /** Keeps only these fields. */
-  project(...fields: Fields[]): Flow;
-  /** Puts the tuples of several flows with the same fields together. */
-  merge(...others: Flow[]): Flow;
-  /** Gives tuples with equal values of these fields to the same task, where the next step handles them as a group. */
-  groupBy(...fields: Fields[]): Flow;
-  /** Divides the tuples evenly among the tasks of the next step. */
-  shuffle(): Flow;
-  /** Gives all tuples to one task of the next step. */
-  global(): Flow;
-  /** Gives each tuple to all tasks of the next step. */
-  broadcast(): Flow;
-  /** Sets the number of tasks of the last step, and of those that are in the same bolt. */
-  parallelism(tasks: number): Flow;
-  /** Makes this the id of the last step's bolt, under which its state is stored. The id then stays the same when other steps change. */
-  name(name: string): Flow;
-  /**
-   * Lets each task of the last step, and of those in the same bolt, wait for promises for so many tuples at a time. Unless `ordered` is false,
-   * results are emitted in the order in which the tuples arrived. A bolt with a persistentAggregate keeps the order by key instead.
-   */
-  concurrency(tuples: number, options?: { ordered?: boolean }): Flow;
-  /** Has the next step aggregate the tuples of each so many seconds. */
-  tumblingWindow(length: number): Flow;
-  /** Has the next step aggregate the tuples of the last `length` seconds, every `slide` seconds. */
-  slidingWindow(length: number, slide: number): Flow;
-  /** Counts the tuples of each window and group. Without a window, emits each new count of a group. The default name is count. */
-  count(name?: string): Flow;
-  /** Adds up the values of a field in each window and group. name: that of the sum. */
-  sum(field: string, name?: string): Flow;
-  /** Aggregates each window and group with the aggregates of the built-in window: { ms: 'mean(ms)', urls: 'top(url, 3)' }. */
-  aggregate(aggregates: Record<string, string>): Flow;
-  /** Aggregates each window and group with a function, which returns what that of map returns. */
-  aggregate(fields: Fields, call: (tuples: Record<string, any>[]) => unknown): Flow;
-  /**
-   * Makes a tuple of each window, whose field top has the n tuples with the largest values of a field, as arrays. Behind an aggregate, these
-   * are the groups of the same window.
-   */
-  top(n: number, options: { by: string }): Flow;
-  /**
-   * Keeps a value for each group, as a state of gstorm, and emits each new value. The function gets the value, null at first, and the tuple,
-   * and returns the new value.
-   */
-  persistentAggregate(name: string, call: (value: any, tuple: Tuple) => unknown, options?: VersionOptions): Flow;
-  /**
-   * Adds a field to each tuple: what the last step of another flow remembers of its group, null if there is nothing. That step is a
-   * persistentAggregate, a count without a window, or a bolt with state. The tuples have to be grouped by the same values as there.
-   */
-  stateQuery(other: Flow, name: string): Flow;
-  /** Adds the tuples to the answers of the calls that they come of. */
-  return(): Flow;
-  /** Joins tuples with equal values of some fields. */
-  join(other: Flow, options: JoinOptions): Flow;
-  /** Sends the tuples to a bolt. Returns the flow of what it emits. */
-  to(id: string, bolt: Bolt | Foreign, options?: ComponentOptions): Flow;
-}
-
-export interface JoinOptions {
-  on: Fields;
-  /** By how many seconds the times of the tuples may differ. */
-  within?: number;
-  /** Instead: the other flow is a table, of which each tuple is joined with the latest row. */
-  table?: boolean;
-  /** Tuples without a partner come too. */
-  left?: boolean;
-}
-
 /** The parameter of the function given to topology(). */
 export interface TopologyBuilder {
   /** The value of gstorm's --env: local, cluster, or another name. */
   readonly env: string;
   spout(id: string, spout: Spout | Foreign, options?: ComponentOptions): SpoutDefinition;
   bolt(id: string, bolt: Bolt | Foreign, options?: ComponentOptions): BoltDefinition;
-  /** Adds a spout, and begins a flow with its tuples. */
-  stream(id: string, spout: Spout | Foreign, options?: ComponentOptions): Flow;
+  /** Adds a spout, and begins a flow with its tuples. R declares their fields: t.stream<Visit>('visits', spout). */
+  stream<R extends object = Untyped>(id: string, spout: Spout | Foreign, options?: ComponentOptions): Flow<R, Plain>;
   /** Begins a flow with the calls of a function, whose arguments are the fields. docs/guides/functions.md explains functions. */
-  drpc(name: string, ...fields: Fields[]): Flow;
+  drpc<R extends object = Untyped>(name: string, ...fields: (string | string[])[]): Flow<R, Plain>;
   /** Adds a query over the streams of the topology; see docs/guides/sql.md. */
   query(text: string): this;
   configure(settings: Settings): this;

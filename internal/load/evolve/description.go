@@ -238,7 +238,7 @@ func names(option any) (list []string) {
 
 var (
 	// generatedID matches the ids of flow steps, of queries without INTO, and of what prints or sends their results.
-	generatedID = regexp.MustCompile(`\.(count|sum|aggregate|top|join|persistent_aggregate|state_query|map|flat_map|each|project|send)_|\.(filter|peek|return)($|[_.])|^query_\d+($|\.)`)
+	generatedID = regexp.MustCompile(`\.(count|sum|aggregate|top|join|persistent_aggregate|state_query|map|flat_map|each|project|send|dedupe|once|match)_|\.(filter|peek|return|finals)($|[_.])|^query_\d+($|\.)`)
 	// helperSuffix matches what a query or a setting appends to a name, for the bolts that it adds.
 	helperSuffix = regexp.MustCompile(`\.(where|join|match|window|having|select|once|outbox)$`)
 	// sequence matches what makes an id unique.

@@ -29,8 +29,8 @@ class Flow:
         self._step = step  # the last one
 
     def map(self, function: Callable[..., Any], *fields: str) -> Flow:
-        """Makes a tuple with these fields of each tuple. The function returns the value of the field, or a list if there are
-        several fields."""
+        """Makes a tuple with these fields of each tuple. The function returns the value of the field. If there are several,
+        it returns a list, or a dict with their names."""
         return self._code("map", function, fields)
 
     def flat_map(self, function: Callable[..., Any], *fields: str) -> Flow:
@@ -91,13 +91,57 @@ class Flow:
         self._after("concurrency", n=n, ordered=bool(ordered))
         return self
 
-    def tumbling_window(self, length: float) -> Flow:
-        """Has the next step aggregate the tuples of each so many seconds."""
-        return self._after("window", length=length)
+    def tumbling_window(self, length: float, *, zone: str | None = None, offset: float | None = None,
+                        early: bool | float = False) -> Flow:
+        """Has the next step aggregate the tuples of each so many seconds. zone: the time zone in which days begin, and of the
+        times in the results. offset: how many seconds later windows start. early: also emit results of open windows, with True
+        on every update, with a number every so many seconds. The results then have the field `final`."""
+        return self._window(length=length, zone=zone, offset=offset, early=early)
 
-    def sliding_window(self, length: float, slide: float) -> Flow:
-        """Has the next step aggregate the tuples of the last `length` seconds, every `slide` seconds."""
-        return self._after("window", length=length, slide=slide)
+    def sliding_window(self, length: float, slide: float, *, zone: str | None = None, offset: float | None = None,
+                       early: bool | float = False) -> Flow:
+        """Has the next step aggregate the tuples of the last `length` seconds, every `slide` seconds. See tumbling_window."""
+        return self._window(length=length, slide=slide, zone=zone, offset=offset, early=early)
+
+    def calendar_window(self, unit: str, *, zone: str | None = None, offset: float | None = None,
+                        early: bool | float = False) -> Flow:
+        """Has the next step aggregate the tuples of each "week", "month", "quarter" or "year". See tumbling_window."""
+        return self._window(calendar=unit, zone=zone, offset=offset, early=early)
+
+    def session_window(self, gap: float, *, zone: str | None = None, early: bool | float = False) -> Flow:
+        """Has the next step aggregate each session of a group, which ends when the group has had no tuple for `gap` seconds. See
+        tumbling_window."""
+        return self._window(gap=gap, zone=zone, early=early)
+
+    def count_window(self, n: int, slide: int | None = None, *, zone: str | None = None, early: bool | float = False) -> Flow:
+        """Has the next step aggregate the last n tuples of a group, after every `slide` tuples; default: n. See
+        tumbling_window."""
+        return self._window(tuples=n, slide=slide, zone=zone, early=early)
+
+    def finals(self) -> Flow:
+        """Drops early results. A step that aggregates the results of a window with `early` needs it."""
+        return self._after("finals")
+
+    def late(self) -> Flow:
+        """Returns the flow of the tuples that came too late for the last step, which is the aggregate of a window, a join or a
+        match. Those of a window have the fields of its input, the others `side` and `tuple`. Without it, they are lost."""
+        return self._after("late")
+
+    def dedupe(self, *fields: str, within: float | None = None) -> Flow:
+        """Passes on the first tuple of a key, and drops the others for `within` seconds by the clock; default: 3600. The key is
+        the group and these fields; without both, all fields."""
+        return self._after("dedupe", fields, within=within)
+
+    def once(self, *fields: str, within: float) -> Flow:
+        """Is dedupe in event time. Without a group and fields, all tuples have the same key."""
+        return self._after("once", fields, within=within)
+
+    def match(self, steps: Sequence[dict[str, Any]], *, within: float, fields: dict[str, str]) -> Flow:
+        """Makes a tuple of each sequence of a group's tuples that fits the steps and lasts at most `within` seconds. fields: an
+        expression for each field of the result. docs/guides/patterns.md explains both."""
+        if not isinstance(fields, dict):
+            raise DefinitionError(f'match takes an expression for each field, as in fields={{"user": "a.user"}}, not {fields!r}')
+        return self._after("match", list(fields), steps=steps, within=within, expressions=list(fields.values()))
 
     def count(self, name: str = "count") -> Flow:
         """Counts the tuples of each window and group. Without a window, emits each new count of a group."""
@@ -157,6 +201,10 @@ class Flow:
 
     def _after(self, kind: str, fields: Sequence[str] = (), others: Sequence[Flow] = (), **options: Any) -> Flow:
         return Flow(Step(kind, [flow._step for flow in (self, *others)], fields, options))
+
+    def _window(self, **options: Any) -> Flow:
+        given = {name: value for name, value in options.items() if value is not None and value is not False}
+        return self._after("window", **given)
 
     def _code(self, kind: str, function: Callable[..., Any], fields: Sequence[str] = ()) -> Flow:
         if not callable(function):

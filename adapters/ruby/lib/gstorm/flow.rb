@@ -63,11 +63,54 @@ module Gstorm
     # emitted in the order in which the tuples arrived. A bolt with a persistent_aggregate keeps the order by key instead.
     def concurrency(threads, ordered: true) = tap { after(:concurrency, [], { n: threads, ordered: ordered ? true : false }) }
 
-    # Has the next step aggregate the tuples of each so many seconds.
-    def tumbling_window(length) = after(:window, [], { length: length })
+    # Has the next step aggregate the tuples of each so many seconds. zone: the time zone in which days begin, and of the times in the
+    # results. offset: how many seconds later windows start. early: also emit results of open windows, with true on every update, with a
+    # number every so many seconds. The results then have the field final.
+    def tumbling_window(length, zone: nil, offset: nil, early: nil)
+      after(:window, [], { length: length, zone: zone, offset: offset, early: early })
+    end
 
-    # Has the next step aggregate the tuples of the last `length` seconds, every `slide` seconds.
-    def sliding_window(length, slide) = after(:window, [], { length: length, slide: slide })
+    # Has the next step aggregate the tuples of the last `length` seconds, every `slide` seconds. See tumbling_window.
+    def sliding_window(length, slide, zone: nil, offset: nil, early: nil)
+      after(:window, [], { length: length, slide: slide, zone: zone, offset: offset, early: early })
+    end
+
+    # Has the next step aggregate the tuples of each :week, :month, :quarter or :year. See tumbling_window.
+    def calendar_window(unit, zone: nil, offset: nil, early: nil)
+      after(:window, [], { calendar: unit, zone: zone, offset: offset, early: early })
+    end
+
+    # Has the next step aggregate each session of a group, which ends when the group has had no tuple for `gap` seconds. See
+    # tumbling_window.
+    def session_window(gap, zone: nil, early: nil) = after(:window, [], { gap: gap, zone: zone, early: early })
+
+    # Has the next step aggregate the last so many tuples of a group, after every `slide` tuples; by default the windows follow each
+    # other. See tumbling_window.
+    def count_window(tuples, slide = nil, zone: nil, early: nil)
+      after(:window, [], { tuples: tuples, slide: slide, zone: zone, early: early })
+    end
+
+    # Drops early results. A step that aggregates the results of a window with early: needs it.
+    def finals = after(:finals)
+
+    # Returns the flow of the tuples that came too late for the last step, which is the aggregate of a window, a join or a match. Those of
+    # a window have the fields of its input, the others side and tuple. Without it, they are lost.
+    def late = after(:late)
+
+    # Passes on the first tuple of a key, and drops the others for `within` seconds by the clock, by default 3600. The key is the group
+    # and these fields; without both, all fields.
+    def dedupe(*fields, within: nil) = after(:dedupe, fields, { within: within })
+
+    # Is dedupe in event time. Without a group and fields, all tuples have the same key.
+    def once(*fields, within:) = after(:once, fields, { within: within })
+
+    # Makes a tuple of each sequence of a group's tuples that fits the steps and lasts at most `within` seconds. fields: an expression for
+    # each field of the result. docs/guides/patterns.md explains both.
+    def match(steps, within:, fields:)
+      raise DefinitionError, "match takes an expression for each field, as in fields: { user: \"a.user\" }" unless fields.is_a?(Hash)
+
+      after(:match, fields.keys, { steps: steps, within: within, expressions: fields.values })
+    end
 
     # Counts the tuples of each window and group. Without a window, emits each new count of a group.
     def count(name = :count) = after(:count, [name])

@@ -105,5 +105,20 @@ func main() {
 		return gstorm.Values{user}, err
 	}, "user")
 	written.Broadcast().To(b.BuiltinBolt("filter", "filter", map[string]any{"when": "user == 'ann'"})).Parallelism(2)
+	byUser.SessionWindow(30*time.Second).InZone("Europe/Berlin").Count("posts").Late().Map(func(t *gstorm.Tuple) (gstorm.Values, error) {
+		text, err := t.Value("text")
+		return gstorm.Values{text}, err
+	}, "late_text")
+	written.GroupBy("user").CountWindow(2, 1).Aggregate("texts", "list(text)")
+	written.GroupBy("user").TumblingWindow(24*time.Hour).InZone("Asia/Tokyo").Offset(time.Hour).Early(0).Count("today").Finals().Top(1, "today")
+	weekly := people.CalendarWindow("week").Early(time.Hour).AggregateFunc(func(w *gstorm.WindowTuples) (gstorm.Values, error) {
+		return gstorm.Values{len(w.Tuples)}, nil
+	}, "moves")
+	weekly.Project("final", "moves")
+	weekly.Late().Project("city")
+	written.Dedupe(10*time.Minute, "user")
+	written.GroupBy("user").Once(time.Minute)
+	pattern := []map[string]any{{"name": "p", "from": "posts"}, {"name": "r", "from": "reposts", "when": "text != p.text"}}
+	byUser.Match(time.Minute, pattern, "post", "p.text", "repost", "r.text").Late().Project("side")
 	plugin.Main(b.Topology())
 }

@@ -43,4 +43,15 @@ module.exports = topology('flows', (t) => {
   written.shuffle().filter(() => true).parallelism(2);
   written.global().map('user', (t) => t.user);
   written.broadcast().to('filter', builtin('filter', { when: "user == 'ann'" })).parallelism(2);
+  byUser.sessionWindow(30, { zone: 'Europe/Berlin' }).count('posts').late().map('late_text', (t) => t.text);
+  written.groupBy('user').countWindow(2, { slide: 1 }).aggregate({ texts: 'list(text)' });
+  const daily = written.groupBy('user').tumblingWindow(86400, { zone: 'Asia/Tokyo', offset: 3600, early: true }).count('today');
+  daily.finals().top(1, { by: 'today' });
+  const weekly = people.calendarWindow('week', { early: 3600 }).aggregate('moves', (all) => all.length);
+  weekly.project('final', 'moves');
+  weekly.late().project('city');
+  written.dedupe({ by: 'user', within: 600 });
+  written.groupBy('user').once({ within: 60 });
+  const pattern = [{ name: 'p', from: 'posts' }, { name: 'r', from: 'reposts', when: 'text != p.text' }];
+  byUser.match(pattern, { within: 60, fields: { post: 'p.text', repost: 'r.text' } }).late().project('side');
 });

@@ -38,4 +38,14 @@ class Flows < Gstorm::Topology
   written.shuffle.filter { true }.parallelism(2)
   written.global.map(:user, &:user)
   written.broadcast.to(Builtin["filter", when: "user == 'ann'"]).parallelism(2)
+  by_user.session_window(30, zone: "Europe/Berlin").count(:posts).late.map(:late_text, &:text)
+  written.group_by(:user).count_window(2, 1).aggregate(texts: "list(text)")
+  written.group_by(:user).tumbling_window(86_400, zone: "Asia/Tokyo", offset: 3600, early: true).count(:today).finals.top(1, by: :today)
+  weekly = people.calendar_window(:week, early: 3600).aggregate(:moves, &:size)
+  weekly.project(:final, :moves)
+  weekly.late.project(:city)
+  written.dedupe(:user, within: 600)
+  written.group_by(:user).once(within: 60)
+  pattern = [{ name: :p, from: :posts }, { name: :r, from: :reposts, when: "text != p.text" }]
+  by_user.match(pattern, within: 60, fields: { post: "p.text", repost: "r.text" }).late.project(:side)
 end

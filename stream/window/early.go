@@ -1,0 +1,193 @@
+package window
+
+import (
+	"cmp"
+	"maps"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/gstorm/gstorm"
+)
+
+// An early result is the result that an open window would have if no more tuples came. Nothing about early results is saved: after a
+// restart, all open windows count as updated.
+
+// update says that a key has got a value of some time.
+type update struct {
+	key string
+	at  int64 // as windows.slot returns it
+}
+
+// earlyResults has the updates for which no early result was emitted yet. The zero value is for a bolt without early results.
+type earlyResults struct {
+	on       bool
+	every    time.Duration // 0: after each tuple
+	restored bool          // there are restored windows that had no early result in this run
+	updates  []update      // in the order of arrival
+	known    map[update]bool
+}
+
+func (e *earlyResults) add(u update) {
+	if e.known[u] {
+		return
+	}
+	if e.known == nil {
+		e.known = map[update]bool{}
+	}
+	u.key = strings.Clone(u.key)
+	e.known[u], e.updates = true, append(e.updates, u)
+}
+
+// updated notes that the windows have taken a value.
+func (b *bolt) updated(key string, at int64) {
+	if b.early.on {
+		b.early.add(update{key, b.windows.slot(key, at)})
+	}
+}
+
+// emitEarly emits the early results that are due. With tick set, the interval is over.
+func (b *bolt) emitEarly(tick bool, out *gstorm.Collector) error {
+	e := &b.early
+	if !e.on || e.every > 0 && !tick && !e.restored {
+		return nil
+	}
+	if e.restored {
+		e.restored = false
+		b.windows.eachOpen(e.add)
+	}
+	if len(e.updates) == 0 {
+		return nil
+	}
+	updates := e.updates
+	if e.every > 0 || len(updates) > 1 {
+		e.updates, e.known = nil, nil // clearing a map that has once been large takes long
+	} else {
+		e.updates = updates[:0]
+		clear(e.known)
+	}
+	return b.emitAll(false, out, func(emit func(*Closed)) { b.windows.preview(updates, emit) })
+}
+
+// slot implements windows. It returns the start of the pane, in units.
+func (s *Sliding) slot(_ string, at int64) int64 { return floor(s.unit(at), s.width) }
+
+// eachOpen implements windows.
+func (s *Sliding) eachOpen(f func(update)) {
+	for _, p := range s.panes {
+		for _, key := range p.keys {
+			f(update{key, p.from})
+		}
+	}
+}
+
+// preview implements windows.
+func (s *Sliding) preview(updates []update, emit func(*Closed)) {
+	slices.SortFunc(updates, func(a, b update) int { return cmp.Or(strings.Compare(a.key, b.key), cmp.Compare(a.at, b.at)) })
+	var done int64 // the end of the key's last window that has been emitted, or has closed
+	for i, u := range updates {
+		if i == 0 || u.key != updates[i-1].key {
+			done = s.closed
+		}
+		if last := s.lastEnd(u.at); last > done {
+			s.previewPane(u, floor(max(u.at, done)-s.length, s.slide)+s.slide+s.length, emit)
+			done = last
+		}
+	}
+}
+
+// previewPane emits the windows of a key that contain a pane, from the one that ends at first on. Each window is merged from its
+// part before the pane and the rest. These parts grow from one window to the next, so the time is linear in the number of panes.
+func (s *Sliding) previewPane(u update, first int64, emit func(*Closed)) {
+	pivot, found := s.find(u.at)
+	if !found {
+		return
+	}
+	result := func(end int64, t table, row int) {
+		emit(&Closed{Key: u.key, Start: s.moment(end - s.length), End: s.moment(end), Results: t.results(row)})
+	}
+	if p := s.panes[pivot]; s.length == s.slide {
+		result(first, p.table, p.index[u.key])
+		return
+	}
+	const whole, rest = 0, 1 // rows of parts. The row rest+i has the panes from starts[i] up to the pivot.
+	parts, starts := newGroups(s.aggregates).table, []int64{u.at}
+	for i := pivot - 1; i >= 0 && s.panes[i].from >= first-s.length; i-- {
+		if row, has := s.panes[i].index[u.key]; has {
+			n := len(starts)
+			parts.merge(rest+n, s.panes[i].table, row)
+			if n > 1 {
+				parts.merge(rest+n, parts, rest+n-1)
+			}
+			starts = append(starts, s.panes[i].from)
+		}
+	}
+	next, before := pivot, len(starts)-1
+	for end := first; end <= s.lastEnd(u.at); end += s.slide {
+		for ; next < len(s.panes) && s.panes[next].from < end; next++ {
+			if row, has := s.panes[next].index[u.key]; has {
+				parts.merge(rest, s.panes[next].table, row)
+			}
+		}
+		for starts[before] < end-s.length {
+			before--
+		}
+		parts.clear(whole)
+		if before > 0 {
+			parts.merge(whole, parts, rest+before)
+		}
+		parts.merge(whole, parts, rest)
+		result(end, parts, whole)
+	}
+}
+
+// at returns the open session of a key that has a time; nil: there is none.
+func (s *Sessions) at(key string, at int64) *session {
+	all := s.byKey[key]
+	i, _ := slices.BinarySearchFunc(all, at, func(o *session, at int64) int { return cmp.Compare(o.last, at) })
+	if i == len(all) || all[i].first > at {
+		return nil
+	}
+	return all[i]
+}
+
+// slot implements windows. It returns the time of the value that began the session.
+func (s *Sessions) slot(key string, at int64) int64 { return s.at(key, at).id }
+
+// eachOpen implements windows.
+func (s *Sessions) eachOpen(f func(update)) {
+	for _, o := range s.ends {
+		f(update{o.key, o.id})
+	}
+}
+
+// preview implements windows.
+func (s *Sessions) preview(updates []update, emit func(*Closed)) {
+	done := map[*session]bool{} // the sessions of several updates may have been joined
+	for _, u := range updates {
+		if o := s.at(u.key, u.at); o != nil && !done[o] {
+			done[o] = true
+			emit(&Closed{Key: o.key, Start: o.first, End: o.last + s.gap, Results: s.table.results(int(o.row))})
+		}
+	}
+}
+
+// slot implements windows. Only the next window of a key has early results.
+func (c *Counting) slot(string, int64) int64 { return math.MinInt64 }
+
+// eachOpen implements windows.
+func (c *Counting) eachOpen(f func(update)) {
+	for _, key := range slices.Sorted(maps.Keys(c.keys)) {
+		f(update{key, math.MinInt64})
+	}
+}
+
+// preview implements windows.
+func (c *Counting) preview(updates []update, emit func(*Closed)) {
+	for _, u := range updates {
+		if r := c.keys[u.key]; r != nil && r.fresh > 0 {
+			emit(c.result(u.key, r))
+		}
+	}
+}
