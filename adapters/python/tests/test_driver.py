@@ -95,9 +95,9 @@ def test_run_passes_a_signal_on_and_waits_for_the_drain(sources):
         assert (program.stdout.read().split(), program.wait()) == (["drained", "finally", "after"], 0)
 
 
-def test_run_needs_a_file():
-    done = subprocess.run([PYTHON, "-c", HEAD + "T.run()\n"], env={"PYTHONPATH": LIB}, capture_output=True, text=True)
-    assert "T is not in a file, so its tasks can't load it. Move it to a module and import it" in done.stderr
+def test_run_without_a_file_needs_cloudpickle():
+    done = subprocess.run([PYTHON, "-S", "-c", HEAD + "T.run()\n"], env={"PYTHONPATH": LIB}, capture_output=True, text=True)
+    assert "needs the package cloudpickle, which sends functions to processes: pip install cloudpickle" in done.stderr
 
 
 def test_a_program_without_gstorm_says_so(sources):

@@ -4,9 +4,11 @@
 """
 from __future__ import annotations
 
+import sys
+
 from gostorm.bolt import Bolt
 from gostorm.emit import Emit
-from gostorm.errors import DefinitionError, EmitError, Error, NotAvailableError, StateError
+from gostorm.errors import DefinitionError, EmitError, Error, NotAvailableError, RunError, StateError
 from gostorm.grouping import Grouping
 from gostorm.spout import Spout
 from gostorm.stream import Stream
@@ -24,6 +26,8 @@ if TYPE_CHECKING:
     from gostorm.builtin import Builtin
     from gostorm.external import External
     from gostorm.java import JavaBolt, JavaSpout
+    from gostorm.local.api import Results, collect, results
+    from gostorm.local.endpoints import source
     from gostorm.queries import query
     from gostorm.reliable_spout import ReliableSpout
     from gostorm.shell import ShellBolt, ShellSpout
@@ -37,7 +41,7 @@ __all__ = [
     "CALL", "BatchingBolt", "Bolt", "Builtin", "DefinitionError", "Emit", "EmitError", "Error", "External", "Grouping",
     "JavaBolt", "JavaSpout", "NotAvailableError", "ReliableSpout", "ShellBolt", "ShellSpout", "Spout", "State", "StateError",
     "Stream", "TicklessBatchingBolt", "Topology", "Tuple", "WindowBolt", "Writer", "bolt", "drpc", "query", "spout",
-    "stream", "ListState", "MapState", "SetState", "__version__",
+    "stream", "ListState", "MapState", "SetState", "Results", "RunError", "collect", "results", "source", "__version__",
 ]
 
 # Names that few topologies need. Their modules are loaded at first use.
@@ -46,7 +50,13 @@ _LAZY = {
     "JavaBolt": "java", "JavaSpout": "java", "ReliableSpout": "reliable_spout", "ShellBolt": "shell", "ShellSpout": "shell",
     "State": "state", "Tuple": "tuple", "WindowBolt": "window_bolt", "CALL": "window_bolt", "Writer": "writer",
     "query": "queries", "ListState": "state_collections", "MapState": "state_collections", "SetState": "state_collections",
+    "Results": "local.api", "collect": "local.api", "results": "local.api", "source": "local.endpoints",
 }
+
+if "IPython" in sys.modules:
+    from gostorm.local.notebook import separate_cells
+
+    separate_cells()
 
 
 def __getattr__(name: str) -> Any:

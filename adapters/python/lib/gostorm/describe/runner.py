@@ -8,8 +8,9 @@ import subprocess
 import sys
 import threading
 
+from gostorm.describe.program import find_program
 from gostorm.diagnostics.position import relative
-from gostorm.errors import DefinitionError
+from gostorm.local.notebook import shell
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -22,15 +23,16 @@ _PR_SET_PDEATHSIG = 1
 
 def run(topology: type[Topology], seconds: float | None) -> None:
     """Runs `gstorm run` with the program's file and waits for it. Raises SystemExit with its status if it fails. Does nothing if
-    gstorm has loaded the file."""
+    gstorm has loaded the file. In a notebook, and for a class that tasks can't load from a file, see run_without_file."""
     if os.environ.get("GSTORM_ROLE"):
         return
     file = getattr(sys.modules.get(topology.__module__), "__file__", None)
-    if file is None and ("IPython" in sys.modules or not os.path.isfile(sys.argv[0])):
-        raise DefinitionError(f"{topology.__name__} is not in a file, so its tasks can't load it. "
-                              "Move it to a module and import it")
+    if shell() or "<locals>" in topology.__qualname__ or not os.path.isfile(file or sys.argv[0]):
+        from gostorm.local.api import run_without_file
+
+        return run_without_file(topology, seconds)
     file = relative(os.path.abspath(file or sys.argv[0]))
-    gstorm = shutil.which("gstorm")
+    gstorm = shutil.which(find_program())
     if gstorm is None:
         sys.exit(f"{topology.__name__} needs the program gstorm, which is not on the PATH. With it, run: gstorm run {file}")
     limit = [] if seconds is None else ["--for", f"{seconds:g}s"]

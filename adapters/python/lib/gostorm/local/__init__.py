@@ -1,0 +1,1 @@
+"""Runs topologies from inside a Python program or a notebook, and exchanges data with them."""
