@@ -37,6 +37,10 @@ build: ## build bin/gstorm, and bin/gstorm-bridge, which runs components on Apac
 release: ## the same, optimised by the compiler's profile and without paths of this machine
 	scripts/go build -o bin/ -trimpath -pgo $(PROFILE) ./cmd/gstorm ./cmd/gstorm-bridge
 
+.PHONY: dist
+dist: ## build a release in dist/: archives, deb, image, wheel, gem and npm package; PLATFORMS=native for this machine only
+	@scripts/dist
+
 # Targets run two at a time, the longest first. Their set-up comes before, because package managers must not run concurrently, and because
 # concurrent builds would each compile what they have in common.
 PARALLEL := --no-print-directory -j2 $(if $(filter output-sync,$(.FEATURES)),--output-sync=line)
@@ -59,7 +63,7 @@ setup-test:
 # Outside CI nobody has asked for servers, and their tests are skipped.
 .PHONY: setup-test-all
 setup-test-all: setup-test
-	@scripts/setup iproute chromium storm $${CI:+sshd prometheus servers moto rails minilm}
+	@scripts/setup iproute chromium storm $${CI:+sshd prometheus servers moto rails minilm notebook packaging dpkg buildah bundler}
 
 .PHONY: compile
 compile: build
@@ -133,13 +137,13 @@ lint-scripts: ## ShellCheck for the shell scripts, yamllint for the YAML files
 .PHONY: lint-ruby
 lint-ruby: ## RuboCop for the Ruby library
 	@scripts/setup rubocop
-	rubocop adapters/ruby host/child/storm/ruby
+	rubocop gstorm.gemspec adapters/ruby host/child/storm/ruby
 
 .PHONY: lint-python
 lint-python: ## ruff, mypy --strict and pyright on the Python library and the examples
 	@scripts/setup python-tools
 	libraries=$$(scripts/setup-libraries python-tools) && cd adapters/python && tools=$$libraries/python-tools/bin && \
-		$$tools/ruff check -q . ../../examples && $$tools/ruff check -q --config pyproject.toml ../../e2e/ec2 && \
+		$$tools/ruff check -q . ../../examples && $$tools/ruff check -q --config pyproject.toml ../../e2e/ec2 ../../e2e/notebook && \
 		$$tools/mypy lib/boot.py lib/gostorm lib/gstorm_boot lib/compat/pystorm lib/compat/streamparse tests/typed \
 			../../examples/*/*.py ../../host/child/storm/python && \
 		$$libraries/pyright/node_modules/.bin/pyright --level error
@@ -231,4 +235,4 @@ chaos: ## lose machines, networks and disks of whole clusters, for 30 minutes an
 
 .PHONY: clean
 clean: ## remove what was built
-	rm -rf bin
+	rm -rf bin dist adapters/javascript/bin adapters/ruby/libexec

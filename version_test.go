@@ -18,6 +18,7 @@ func TestMakeDocsVersion(t *testing.T) {
 		"adapters/ruby/lib/gstorm/version.rb":    `(?m)^(  VERSION = ").*(")$`,
 		"adapters/python/lib/gostorm/version.py": `(?m)^(VERSION = ").*(")$`,
 		"adapters/javascript/package.json":       `(?m)^(  "version": ").*(",)$`,
+		"package.json":                           `(?m)^(  "version": ").*(",)$`,
 	} {
 		text, place := generated.Read(t, file), regexp.MustCompile(pattern)
 		if !place.MatchString(text) {

@@ -3,6 +3,7 @@
 const { setTimeout: sleep } = require('node:timers/promises');
 const { DefinitionError, GstormError } = require('./errors');
 const launch = require('./describe/launch');
+const { findProgram } = require('./describe/program');
 const { Topology } = require('./topology');
 
 /** @import { Cluster } from './cluster' */
@@ -16,7 +17,7 @@ const CALLED = 'GSTORM_CALLED_BY_NODE';
  * finished, or until Ctrl-C. Tasks do not run the code after this call.
  *
  * Under `gstorm run FILE` the promise resolves when the seconds are over; without seconds it never resolves. `node
- * FILE` starts the gstorm on the PATH, and the promise resolves when that has exited.
+ * FILE` starts the gstorm of this package or on the PATH, and the promise resolves when that has exited.
  * @param {PublicTopology} topology
  * @param {{ seconds?: number }} [options]
  * @returns {Promise<void>}
@@ -62,7 +63,7 @@ function runGstorm() {
   const { spawn } = require('node:child_process');
   const [, file, ...args] = process.argv;
   return new Promise((resolve, reject) => {
-    const gstorm = spawn('gstorm', ['run', file, '--', ...args], {
+    const gstorm = spawn(findProgram(), ['run', file, '--', ...args], {
       stdio: 'inherit',
       env: { ...process.env, [CALLED]: '1' },
     });

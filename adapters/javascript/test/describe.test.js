@@ -287,7 +287,7 @@ test('an installed package of the same version is used, of another version is an
   assert.equal((await Describing.of(t, source, { folder: installed('9.9.9', false) })).topology?.name, 't');
   assert.equal(
     await Describing.problem(t, source, { folder: installed('9.9.9', true) }),
-    `error: the installed package gstorm 9.9.9 (node_modules/gstorm) doesn't fit gstorm ${version}: npm install gstorm@${version}, or npm uninstall gstorm`,
+    `error: the installed package gstorm 9.9.9 (node_modules/gstorm) doesn't fit gstorm ${version}: run node_modules/.bin/gstorm, install the package of release ${version}, or npm uninstall gstorm`,
   );
   const earlierLayout = installed(version, true);
   assert.equal((await Describing.of(t, source, { folder: earlierLayout })).topology?.name, 't');

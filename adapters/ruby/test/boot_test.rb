@@ -31,7 +31,8 @@ class BootTest < Minitest::Test
     install_gstorm("9.9.9")
 
     assert_equal "error: the installed gem gstorm 9.9.9 doesn't fit gstorm #{Gstorm::VERSION}: " \
-                 "gem install gstorm -v #{Gstorm::VERSION}, or gem uninstall gstorm", problem(TOPOLOGY, env: gem_home)
+                 "run the gstorm of that gem, install the gem of release #{Gstorm::VERSION}, or gem uninstall gstorm",
+                 problem(TOPOLOGY, env: gem_home)
     task(TOPOLOGY, "s", env: gem_home) do |host|
       assert_match(/9.9.9/, host.read["msg"])
       assert_equal 1, host.status.exitstatus
@@ -50,7 +51,7 @@ class BootTest < Minitest::Test
     copy = copy_of_the_library("copy", "9.9.9")
 
     assert_equal "error: the gem gstorm 9.9.9 in #{copy} doesn't fit gstorm #{Gstorm::VERSION}: " \
-                 "change the Gemfile to gstorm #{Gstorm::VERSION}, or remove gstorm from it", problem(TOPOLOGY)
+                 "run bundle exec gstorm, change the Gemfile to gstorm #{Gstorm::VERSION}, or remove gstorm from it", problem(TOPOLOGY)
   end
 
   def test_another_gem_of_the_same_name_is_none_of_our_business

@@ -8,6 +8,9 @@ const { readPackage } = require('./module_kind');
 
 const EMBEDDED = path.resolve(__dirname, '../..');
 
+// Where the library is in a package of a release, and in one that was installed from a clone or a git URL.
+const LAYOUTS = ['.', 'adapters/javascript'];
+
 /**
  * Selects the copy of this library to use: an installed package if it has the same version as gstorm, or else the copy in gstorm.
  * @param {string} file the user's
@@ -28,8 +31,10 @@ function select(file) {
  */
 function find(from) {
   for (let dir = from; ; dir = path.dirname(dir)) {
-    const candidate = path.join(dir, 'node_modules', 'gstorm');
-    if (fs.existsSync(path.join(candidate, 'lib', 'boot.js'))) return fs.realpathSync(candidate);
+    for (const layout of LAYOUTS) {
+      const candidate = path.join(dir, 'node_modules', 'gstorm', layout);
+      if (fs.existsSync(path.join(candidate, 'lib', 'boot.js'))) return fs.realpathSync(candidate);
+    }
     if (dir === path.dirname(dir)) return undefined;
   }
 }

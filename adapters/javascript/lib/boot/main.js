@@ -47,7 +47,9 @@ function mismatchError(library, { theirs, ours, dir }) {
   const { ProblemsError } = library('errors');
   const message = `the installed package gstorm ${theirs} (${library('diagnostics/position').relative(dir)}) doesn't fit gstorm ${ours}`;
   return new ProblemsError([
-    library('diagnostics/problem').error(message, { hint: `npm install gstorm@${ours}, or npm uninstall gstorm` }),
+    library('diagnostics/problem').error(message, {
+      hint: `run node_modules/.bin/gstorm, install the package of release ${ours}, or npm uninstall gstorm`,
+    }),
   ]);
 }
 

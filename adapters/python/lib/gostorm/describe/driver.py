@@ -42,7 +42,7 @@ class Driver:
 
     def report_mismatch(self, mismatch: Exception) -> int:
         """Reports that the installed library has the wrong version."""
-        hint = f"pip install gostorm=={VERSION}, or pip uninstall gostorm"
+        hint = f"run the gstorm of that environment, install the wheel of release {VERSION}, or pip uninstall gostorm"
         return self._report([Problem(str(mismatch), hint=hint)])
 
     def _run(self) -> None:

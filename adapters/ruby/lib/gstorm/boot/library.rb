@@ -37,7 +37,7 @@ module Gstorm
 
           gems.fetch(version(EMBEDDED)) do |ours|
             raise Mismatch.new("the installed gem gstorm #{gems.keys.max} doesn't fit gstorm #{ours}",
-                               "gem install gstorm -v #{ours}, or gem uninstall gstorm")
+                               "run the gstorm of that gem, install the gem of release #{ours}, or gem uninstall gstorm")
           end
         end
 
@@ -46,7 +46,7 @@ module Gstorm
           return lib if theirs == ours
 
           raise Mismatch.new("the gem gstorm #{theirs} in #{File.dirname(lib)} doesn't fit gstorm #{ours}",
-                             "change the Gemfile to gstorm #{ours}, or remove gstorm from it")
+                             "run bundle exec gstorm, change the Gemfile to gstorm #{ours}, or remove gstorm from it")
         end
 
         # Reads the file instead of loading it, because the selected copy defines the constant.
