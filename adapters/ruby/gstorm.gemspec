@@ -15,6 +15,8 @@ Gem::Specification.new do |spec|
   if (platform = ENV["GSTORM_GEM_PLATFORM"])
     spec.platform = platform
     spec.files += ["libexec/gstorm"]
+    # gem install accepts a file of another platform, and RubyGems then only reports that it can't find the gem.
+    spec.post_install_message = "This gem runs only on #{platform}. If `gem env platform` differs, install that platform's gem."
     spec.bindir = "exe"
     spec.executables = ["gstorm"]
   end

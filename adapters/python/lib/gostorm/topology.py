@@ -100,7 +100,7 @@ class Topology:
     def run(cls, seconds: float | None = None) -> None:
         """Runs this file with gstorm, for some seconds or until it has finished. For `if __name__ == "__main__"`. Returns when
         the run has ended, and raises SystemExit with gstorm's status if it has failed. Does nothing if gstorm has loaded the
-        file. In a notebook, and for a class in no file, it is sent to the tasks as by collect, and a failure raises RunError."""
+        file. A class in no file is sent to the tasks as by collect. For it, and in a notebook, a failure raises RunError."""
         from gostorm.describe.runner import run
 
         run(cls, seconds)

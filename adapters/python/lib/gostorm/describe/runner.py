@@ -10,6 +10,7 @@ import threading
 
 from gostorm.describe.program import find_program
 from gostorm.diagnostics.position import relative
+from gostorm.errors import RunError
 from gostorm.local.notebook import shell
 
 TYPE_CHECKING = False
@@ -23,20 +24,25 @@ _PR_SET_PDEATHSIG = 1
 
 def run(topology: type[Topology], seconds: float | None) -> None:
     """Runs `gstorm run` with the program's file and waits for it. Raises SystemExit with its status if it fails. Does nothing if
-    gstorm has loaded the file. In a notebook, and for a class that tasks can't load from a file, see run_without_file."""
+    gstorm has loaded the file. In a notebook a failure raises RunError. For a class in no file, see run_without_file."""
     if os.environ.get("GSTORM_ROLE"):
         return
     file = getattr(sys.modules.get(topology.__module__), "__file__", None)
-    if shell() or "<locals>" in topology.__qualname__ or not os.path.isfile(file or sys.argv[0]):
+    if file is None and not shell():
+        file = sys.argv[0]
+    if file is None or not os.path.isfile(file) or "<locals>" in topology.__qualname__:
         from gostorm.local.api import run_without_file
 
         return run_without_file(topology, seconds)
-    file = relative(os.path.abspath(file or sys.argv[0]))
+    file = relative(os.path.abspath(file))
     gstorm = shutil.which(find_program())
     if gstorm is None:
         sys.exit(f"{topology.__name__} needs the program gstorm, which is not on the PATH. With it, run: gstorm run {file}")
     limit = [] if seconds is None else ["--for", f"{seconds:g}s"]
-    status = _call([gstorm, "run", *limit, "--class", topology.__name__, file, "--", *sys.argv[1:]])
+    arguments = [] if shell() and topology.__module__ != "__main__" else sys.argv[1:]  # not those of a notebook's kernel
+    status = _call([gstorm, "run", *limit, "--class", topology.__name__, file, "--", *arguments])
+    if status != 0 and shell():
+        raise RunError(f"the run of {topology.__name__} has failed with the status {status}; gstorm has printed the cause")
     if status != 0:
         sys.exit(status if status > 0 else 128 - status)  # below 0: a signal, which shells report in this way
 

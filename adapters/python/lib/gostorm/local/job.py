@@ -1,9 +1,11 @@
 """What the caller sends to the processes of a run: a topology without a file."""
 from __future__ import annotations
 
+import os
 import sys
 
 from gostorm.errors import DefinitionError
+from gostorm.external import ExternalSpec
 from gostorm.flow import Flow
 from gostorm.flows import flow_steps
 from gostorm.flows.flow_steps import Step
@@ -34,9 +36,7 @@ class Job:
     def __init__(self, topology: type[Topology] | None, output: Output | None) -> None:
         detach_steps()
         ends = [output._step] if isinstance(output, Flow) else []
-        if topology is None:
-            owners: list[Any] = [step.owner for step in _with_inputs(ends) if step.owner]
-            topology = max(owners, key=lambda owner: len(owner.__mro__), default=Topology)
+        topology = topology or _owner(ends)
         self.name = "flow" if topology is Topology else topology.gostorm_name("")
         self.config = topology.config
         self.queries = topology.gostorm_queries
@@ -53,6 +53,10 @@ class Job:
         addresses of the caller's sockets. defaults: configuration that the topology's own overrides."""
         for source, address in zip(self.sources, sources):
             source.address = address
+        for spec in self.specs:
+            if isinstance(spec, ExternalSpec) and spec.at:  # gstorm would look next to the generated file
+                beside = os.path.join(os.path.dirname(spec.at.file), spec.file)
+                spec.file = beside if os.path.exists(beside) else spec.file
         attributes = self._components()
         flow_steps.waiting[:] = [step for step in self.steps if step.owner is None]
         if self.output is not None:
@@ -124,6 +128,12 @@ def load(path: str, module: str) -> type[Topology]:
             raise DefinitionError(f"a process can't load the topology: {error}. Functions and classes of modules are imported by "
                                   "name. Save the module on sys.path, or define them in the script or notebook") from None
     return job.topology(module, **arguments)
+
+
+def _owner(ends: list[Step]) -> type[Topology]:
+    """Returns the most derived topology that declares one of some steps or of their inputs; Topology itself if none does."""
+    owners: list[Any] = [Topology, *(step.owner for step in _with_inputs(ends) if step.owner)]
+    return max(owners, key=lambda owner: len(owner.__mro__))  # type: ignore[no-any-return]
 
 
 def _with_inputs(ends: Iterable[Step]) -> list[Step]:

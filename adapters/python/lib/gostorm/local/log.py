@@ -52,8 +52,8 @@ class Log:
             self.error = _error(record)
             if self._is_strict or "component" not in record:  # the latter is the reason for the exit status
                 return
-        if record.get("component") == COLLECT_ID:
-            return  # it is slow because the caller is, which needs no warning
+        if self._is_strict and (record.get("component") == COLLECT_ID or message.startswith("the end waits for")):
+            return  # components are slow when the caller is, which needs no warning
         if level != "INFO" or stream is not None:
             print(level, _text(record), file=sys.stderr)
 

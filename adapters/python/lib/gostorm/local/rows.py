@@ -22,13 +22,7 @@ class Rows:
     """
 
     def __init__(self, data: Any, fields: Sequence[str]) -> None:
-        if isinstance(data, (str, bytes)):
-            raise DefinitionError('source takes rows, not a string. For a file, use source(open(path), "line"), or '
-                                  'Builtin.spec("csv", path=path)')
-        if isinstance(data, Mapping):
-            raise DefinitionError("source takes rows, not a dict. Pass its items() or values(), or a list that contains it")
-        if not isinstance(data, Iterable) and not callable(data):
-            raise DefinitionError(f"source takes an iterable, a data frame, or a function that returns an iterable, not {data!r}")
+        _check(data)
         if _is(data, "sqlite3", "Cursor"):  # only the thread that has created it can read it
             fields, data = fields or [column[0] for column in data.description or ()], [*data]
             data = [row[0] for row in data] if len(fields) == 1 else [tuple(row) for row in data]
@@ -37,7 +31,7 @@ class Rows:
         if _is(data, "pandas", "DataFrame"):
             levels = [name for name in data.index.names if name is not None and name not in data.columns]
             data = data.reset_index(levels) if levels else data
-        self._data = data
+        self._data: Any = data
         self._is_frame = _is(data, "pandas", "DataFrame") or _is(data, "polars", "DataFrame")
         self._is_inferred = not fields
         self._is_read = False
@@ -102,6 +96,17 @@ class Rows:
         if len(self.fields) == 1 and not self._is_inferred and self.fields[0] not in names:
             return lambda row: [row]
         return partial(_values, self.fields, self._is_inferred)
+
+
+def _check(data: object) -> None:
+    """Raises DefinitionError unless data has rows."""
+    if isinstance(data, (str, bytes)):
+        raise DefinitionError('source takes rows, not a string. For a file, use source(open(path), "line"), or '
+                              'Builtin.spec("csv", path=path)')
+    if isinstance(data, Mapping):
+        raise DefinitionError("source takes rows, not a dict. Pass its items() or values(), or a list that contains it")
+    if not isinstance(data, Iterable) and not callable(data):
+        raise DefinitionError(f"source takes an iterable, a data frame, or a function that returns an iterable, not {data!r}")
 
 
 def _values(fields: list[str], can_lack: bool, row: Any) -> Sequence[Any]:
