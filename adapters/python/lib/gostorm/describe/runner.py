@@ -9,7 +9,6 @@ import sys
 import threading
 
 from gostorm.describe.program import find_program
-from gostorm.diagnostics.position import relative
 from gostorm.errors import RunError
 from gostorm.local.notebook import shell
 
@@ -34,7 +33,7 @@ def run(topology: type[Topology], seconds: float | None) -> None:
         from gostorm.local.api import run_without_file
 
         return run_without_file(topology, seconds)
-    file = relative(os.path.abspath(file))
+    file = os.path.abspath(file).removeprefix(os.getcwd() + os.sep)
     gstorm = shutil.which(find_program())
     if gstorm is None:
         sys.exit(f"{topology.__name__} needs the program gstorm, which is not on the PATH. With it, run: gstorm run {file}")
