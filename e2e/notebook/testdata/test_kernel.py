@@ -44,9 +44,9 @@ def cell():
 
 def test_an_imported_topology_runs_from_its_file(cell, tmp_path):
     (tmp_path / "job.py").write_text("import sys\nfrom gostorm import *\nclass Job(Topology):\n"
-                                     "    stream(source([0], 'n')).peek(lambda n: open('argv', 'w').write(str(sys.argv[1:])) / n)\n")
+                                     "    stream(source([0], 'n')).peek(lambda n: open('a', 'w').write(str(sys.argv[1:])) / n)\n")
     assert "RunError: the run of Job has failed" in cell(f"%cd {tmp_path}\nfrom job import Job\nJob.run()")
-    assert (tmp_path / "argv").read_text() == "[]", "the kernel's arguments are not passed on"
+    assert (tmp_path / "a").read_text() == "[]", "the kernel's arguments are not passed on"
 
 
 def test_the_kernel_outlives_errors_and_interrupts(cell, runs):
