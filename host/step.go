@@ -27,10 +27,11 @@ type Stepper struct {
 // errEnded is the error of a step during which the worker has ended.
 var errEnded = errors.New("the topology has ended")
 
-// stepPolling is how long a stepper waits before it checks a busy task again, after it has yielded stepYields times.
+// stepPolling is how long a stepper sleeps before it checks a busy task again.
 var stepPolling = backoff.Policy{First: 20 * time.Microsecond, Max: time.Millisecond}
 
-const stepYields = 20
+// stepSpin is how long a stepper only yields before it sleeps. A sleep takes a millisecond, and a process often answers sooner.
+const stepSpin = 500 * time.Microsecond
 
 // NewStepper returns the stepper of a worker with Options.Clock and Options.Commits. It is called once, before Run.
 func NewStepper(w *Worker) *Stepper {
@@ -96,10 +97,10 @@ func (s *Stepper) rest(ctx context.Context) error {
 }
 
 func (s *Stepper) await(ctx context.Context, t *task.Task) error {
-	for look := 1; !t.Stepping.Quiescent(); look++ {
-		if look <= stepYields {
+	for began, sleeps := time.Now(), 0; !t.Stepping.Quiescent(); {
+		if time.Since(began) < stepSpin {
 			runtime.Gosched()
-		} else if backoff.Sleep(ctx, stepPolling.Delay(look-stepYields)) != nil {
+		} else if sleeps++; backoff.Sleep(ctx, stepPolling.Delay(sleeps)) != nil {
 			return fmt.Errorf("%s: %w", s.busy(t), context.Cause(ctx))
 		}
 	}

@@ -45,7 +45,11 @@ func (e *ComponentError) Error() string {
 		where = fmt.Sprintf(" at %s:%d", first.File, first.Line)
 	}
 	text := fmt.Sprintf("component %q failed%s: %s", first.Component, where, first.Reason)
-	if details := strings.TrimSpace(first.Message); strings.Contains(details, "\n") {
+	details := strings.TrimSpace(first.Message)
+	if line, rest, _ := strings.Cut(details, "\n"); strings.Contains(line, first.Reason) {
+		details = rest
+	}
+	if details != "" {
 		text += "\n" + details
 	}
 	if more := len(e.Errors) - 1; more > 0 {

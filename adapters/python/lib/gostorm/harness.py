@@ -64,8 +64,8 @@ def place_of(topology: Any) -> list[str]:
 
 
 class Harness:
-    """Runs the real bolts of a topology, with checkpoints. The test sends the tuples of the spouts and moves time. Built-in sinks and
-    writers are captured, not run. Use it in a with statement, or call close.
+    """Runs the real bolts of a topology, with checkpoints. The test sends the tuples of the spouts and moves time. Built-in sinks
+    and writers are captured, not run. Use it in a with statement, or call close.
 
     Each method returns when the topology is quiescent. It raises ComponentFailed for an error of a component, KeyError for an
     unknown name, and ValueError for another mistake.
@@ -74,12 +74,12 @@ class Harness:
     def __init__(self, topology: type[Topology] | str | os.PathLike[str], *, args: Sequence[Any] = (),
                  config: Mapping[str, Any] | None = None, start: datetime | float | str | None = None, run: Sequence[str] = (),
                  capture: Sequence[str] = (), allow_errors: bool = False, timeout: float | None = None) -> None:
-        """topology: its class, or the path of its file. args: sys.argv of the file, without the file's name. config: overrides its
-        configuration. start: the processing time at the start; None: the next midnight in UTC. run: sinks that are not captured.
-        capture: other bolts that are. allow_errors: errors of components are only recorded. timeout: the seconds that one wait may
-        take; None: 30. Raises Failed."""
+        """topology: its class, or the path of its file. args: sys.argv of the file, without the file's name. config: overrides
+        its configuration. start: the processing time at the start; None: the next midnight in UTC. run: sinks that are not
+        captured. capture: other bolts that are. allow_errors: errors of components are only recorded. timeout: the seconds that
+        one wait may take; None: 30. Raises Failed."""
         if isinstance(topology, type) and "<locals>" in topology.__qualname__:
-            raise Failed(f"{topology.__name__} is defined in a function, where its tasks can't find it: move it to the top of its module")
+            raise Failed(f"{topology.__name__} is defined in a function, where its tasks can't find it: move it out")
         settings = [word for key, value in (config or {}).items() for word in ("--set", f"{key}={json.dumps(value)}")]
         connection = _Connection.take([*place_of(topology), *settings, "--", *map(str, args)])
         try:
@@ -108,8 +108,8 @@ class Harness:
         self._call("advance_clock", seconds=seconds.total_seconds() if isinstance(seconds, timedelta) else seconds)
 
     def fail_next(self, bolt: str, times: int = 1) -> None:
-        """Has the next tuple or timer of a bolt fail, without a call of the bolt. It is redelivered as the clock advances, or becomes
-        a dead letter (gstorm.retry.max)."""
+        """Has the next tuple or timer of a bolt fail, without a call of the bolt. It is redelivered as the clock advances, or
+        becomes a dead letter (gstorm.retry.max)."""
         self._call("fail_next", component=bolt, times=times)
 
     def restart(self) -> None:
@@ -129,14 +129,17 @@ class Harness:
     def emitted(self, component: str, stream: str = "default", *, named: bool = False) -> list[Any]:
         """Returns the tuples that a component has emitted, in order within each task: lists of values, or with named set dicts of
         fields."""
+        __tracebackhide__ = True
         return list(self._call("emitted", component=component, stream=stream, named=named))
 
     def __getitem__(self, component: str) -> list[Any]:
         """Returns the tuples that a component has emitted on its default stream."""
+        __tracebackhide__ = True
         return self.emitted(component)
 
     def received(self, sink: str, *, named: bool = False) -> list[Any]:
         """Returns the tuples that a captured sink has got, in the form of emitted."""
+        __tracebackhide__ = True
         return list(self._call("received", component=sink, named=named))
 
     def state(self, bolt: str, name: str | None, *key: Any) -> Any:
@@ -145,7 +148,8 @@ class Harness:
 
     def timers(self, bolt: str, *key: Any) -> dict[str, datetime]:
         """Returns when the timers of a key are due, by their names."""
-        return {name: datetime.fromtimestamp(at, timezone.utc) for name, at in self._call("timers", component=bolt, key=key).items()}
+        due = self._call("timers", component=bolt, key=key)
+        return {name: datetime.fromtimestamp(at, timezone.utc) for name, at in due.items()}
 
     @property
     def now(self) -> datetime:
@@ -191,8 +195,8 @@ _idle: deque[_Connection] = deque()
 
 
 class _Connection:
-    """A gstorm process that has loaded a topology, and answers the calls of one Harness at a time. The last one is kept for the next
-    test, which then need not load the file again."""
+    """A gstorm process that has loaded a topology, and answers the calls of one Harness at a time. The last one is kept for the
+    next test, which then need not load the file again."""
 
     @classmethod
     def take(cls, arguments: list[str]) -> _Connection:
@@ -208,7 +212,7 @@ class _Connection:
 
     def __init__(self, command: list[str], env: dict[str, str], identity: object) -> None:
         self.identity = identity
-        self._program = command[0]
+        self._program, self._owner = command[0], os.getpid()
         try:
             self._process: Any = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, env=env)
         except FileNotFoundError:
@@ -235,7 +239,6 @@ class _Connection:
             pass
         finally:
             if not reply:  # also after an interrupt, because the next reply would belong to this call
-                process.terminate()
                 self.close()
         if not reply:
             raise Failed(f"{self._program} has exited, and its error is on stderr; it must have the version of this library")
@@ -248,7 +251,8 @@ class _Connection:
             _idle.append(self)
 
     def close(self) -> None:
-        if not self._process.stdout.closed:
+        if self._owner == os.getpid() and not self._process.stdout.closed:  # otherwise a fork has inherited it
+            self._process.terminate()  # a fork may keep its input open
             self._process.communicate()
 
 
