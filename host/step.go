@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"runtime"
+	"slices"
 	"time"
 
 	"github.com/gstorm/gstorm"
@@ -241,7 +242,39 @@ func (s *Stepper) Checkpoint(ctx context.Context) error {
 	}
 }
 
-// Finish waits until Run has returned, after all spouts were made to finish. The clock jumps over the delays of redeliveries.
+// mostFinalStops limits how often EndTime advances the clock, because a bolt may keep or fail a tuple for ever.
+const mostFinalStops = 100
+
+// EndTime ends the time of all spouts, which must emit nothing more, so that all windows close and all timers fire. It then advances
+// the clock while tuples wait for a tick or a redelivery, because the run can't end before. each is as for AdvanceClock.
+func (s *Stepper) EndTime(each func(stop func(context.Context) error) error) error {
+	for _, l := range s.env.Loops {
+		l.Time.End()
+	}
+	for range mostFinalStops {
+		if err := each(s.Settle); err != nil {
+			return err
+		}
+		var waits []time.Time
+		for _, t := range s.env.Own {
+			if at, has := s.ticks[t]; has && t.InFlight.Waiting() {
+				waits = append(waits, at)
+			}
+			if at := t.Redeliveries.Next(); !at.IsZero() {
+				waits = append(waits, at)
+			}
+		}
+		if waits == nil {
+			break
+		}
+		if err := s.AdvanceClock(slices.MinFunc(waits, time.Time.Compare).Add(time.Millisecond-1).Truncate(time.Millisecond), each); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Finish waits until Run has returned, after EndTime and after all spouts were made to finish. The clock jumps over the delays of redeliveries.
 func (s *Stepper) Finish(ctx context.Context) error {
 	s.env.Checkpoints.ServeRequests()
 	for _, l := range s.env.Loops {

@@ -2,7 +2,7 @@
 import unittest
 
 from gostorm.testing import Harness
-from long_rides import LIMIT, LongRideAlerts
+from long_rides import LIMIT, LongRideAlerts  # pyright: ignore[reportMissingImports]
 
 NOON = 1767268800
 

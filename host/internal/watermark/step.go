@@ -90,3 +90,9 @@ func (l *Spout) SetWatermark(at int64) bool {
 	l.emptySince.Store(int64(l.clock.Now().Sub(l.started)))
 	return true
 }
+
+// End says that the task emits nothing more. Its watermark is the end of time once its trees have ended.
+func (l *Spout) End() {
+	l.ended = true
+	l.tracker.FinishTime()
+}

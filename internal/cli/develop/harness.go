@@ -4,6 +4,7 @@ import (
 	"context"
 	"io"
 	"log/slog"
+	"os"
 	"os/signal"
 	"syscall"
 
@@ -28,8 +29,11 @@ func (g *group) harness(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	// With SIGPIPE among them, the death of the test does not kill this process before it has ended its children.
-	ctx, stop := signal.NotifyContext(c.Context, syscall.SIGINT, syscall.SIGTERM, syscall.SIGPIPE)
+	// The death of the test must not kill this process before it has ended its children. They would inherit an ignored signal.
+	broken := make(chan os.Signal, 1)
+	signal.Notify(broken, syscall.SIGPIPE)
+	defer signal.Stop(broken)
+	ctx, stop := signal.NotifyContext(c.Context, syscall.SIGINT, syscall.SIGTERM)
 	defer stop()
 	calls, feed := io.Pipe()
 	defer context.AfterFunc(ctx, func() { _ = feed.Close() })()

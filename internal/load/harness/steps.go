@@ -137,7 +137,12 @@ func (h *Harness) AdvanceClock(ctx context.Context, by time.Duration) error {
 	if by < 0 {
 		return usagef("the clock can't go back: expected a duration of 0 or more, not %s", by)
 	}
-	return h.stepper.AdvanceClock(h.Now().Add(by.Round(time.Millisecond)), func(stop func(context.Context) error) error { return h.step(ctx, stop) })
+	return h.stepper.AdvanceClock(h.Now().Add(by.Round(time.Millisecond)), h.stepsIn(ctx))
+}
+
+// stepsIn returns a function that makes a step of each stop of the clock.
+func (h *Harness) stepsIn(ctx context.Context) func(stop func(context.Context) error) error {
+	return func(stop func(context.Context) error) error { return h.step(ctx, stop) }
 }
 
 // Now returns the processing time.
@@ -186,21 +191,31 @@ func (h *Harness) Finish(ctx context.Context, spout string) error {
 			return err
 		}
 	}
-	open := false
+	var ending []*inbox
+	last := !h.topology.serves
 	for id, in := range h.topology.inboxes {
 		if spout == "" || id == spout {
-			in.finish()
+			ending = append(ending, in)
+		} else if !in.isFinished() {
+			last = false
 		}
-		open = open || !in.isFinished()
 	}
-	if open || h.topology.serves {
+	if last {
+		h.ended = true
+		defer h.kill()
+		if err := h.stepper.EndTime(h.stepsIn(ctx)); err != nil {
+			return err
+		}
+	}
+	for _, in := range ending {
+		in.finish()
+	}
+	if !last {
 		if err := h.step(ctx, h.stepper.Settle); err != nil {
 			return err
 		}
 		return h.step(ctx, h.stepper.Checkpoint) // a spout ends when its tuples are stored
 	}
-	h.ended = true
-	defer h.kill()
 	return h.attempt(ctx, func(*stats.ComponentError) bool { return !h.options.AllowErrors }, func(ctx context.Context) error {
 		err := h.stepper.Finish(ctx)
 		if err == nil {

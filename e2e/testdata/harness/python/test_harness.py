@@ -4,7 +4,7 @@ import os
 import unittest
 from datetime import datetime, timedelta, timezone
 
-from gostorm import BatchingBolt, Bolt, Grouping, ListState, Spout, State, TicklessBatchingBolt, Topology
+from gostorm import BatchingBolt, Bolt, Builtin, Grouping, ListState, Spout, State, TicklessBatchingBolt, Topology
 from gostorm.errors import EmitError
 from gostorm.testing import ComponentFailed, Failed, Harness
 
@@ -79,6 +79,20 @@ class Batches(Topology):
     tickless = Tickless.spec(inputs=[events])
 
 
+class Kept(Batch):
+    total = State(int)
+
+    def process_batch(self, key, tups):
+        self.total += len(tups)
+        return self.total
+
+
+class WindowedBatches(Topology):
+    events = Events.spec()
+    hours = Builtin.spec("window", inputs=[events], length=60, by="user", fields=[{"n": "count()"}])
+    kept = Kept.spec(inputs={hours: Grouping.fields("user")})
+
+
 class Values(Topology):
     events = Events.spec()
     slow = Slow.spec(inputs=[events])
@@ -127,6 +141,19 @@ class HarnessTest(unittest.TestCase):
             self.assertEqual((h["batch"], h["tickless"]), ([], [[2]]))
             h.advance_clock(1)
             self.assertEqual(h["batch"], [[2]])
+
+    def test_a_batch_with_state_survives_a_restart_and_gets_the_last_windows(self):
+        with Harness(WindowedBatches) as h:
+            h.send("events", ["a", 1])
+            h.advance_clock(55)
+            h.restart()  # the ticks start again
+            h.advance_clock(5)
+            h.restart()
+            self.assertEqual(h["kept"], [])
+            h.advance_clock(10)
+            h.send("events", ["a", 1])
+            h.finish()
+            self.assertEqual(h["kept"], [[1], [2]])
 
     def test_a_step_waits_for_coroutines_and_nan_is_an_error(self):
         with Harness(Values) as h:
