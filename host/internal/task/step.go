@@ -39,6 +39,7 @@ type Stepping struct {
 	askedFor uint64    // the newest tuple, or floor, at that time
 	held     struct {  // see keepsTuples
 		newest, second uint64
+		tuples         int
 		since          time.Time
 	}
 
@@ -173,9 +174,9 @@ func (s *Stepping) processIsQuiescent() bool {
 
 // keepsTuples reports whether a process with unanswered tuples has said twice that no handler runs.
 func (s *Stepping) keepsTuples(newest, handled uint64) bool {
-	switch h := &s.held; {
-	case h.newest != newest:
-		h.newest, h.second, h.since = newest, 0, time.Now()
+	switch h, tuples := &s.held, s.task.InFlight.Len(); {
+	case h.newest != newest || h.tuples != tuples: // the end of a handler can have started another one
+		h.newest, h.tuples, h.second, h.since = newest, tuples, 0, time.Now()
 	case time.Since(h.since) < heartbeatGap:
 	case h.second == 0:
 		h.second = s.task.InFlight.NextID()
