@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"runtime"
+	"slices"
 	"time"
 
 	"github.com/gstorm/gstorm"
@@ -27,10 +28,11 @@ type Stepper struct {
 // errEnded is the error of a step during which the worker has ended.
 var errEnded = errors.New("the topology has ended")
 
-// stepPolling is how long a stepper waits before it checks a busy task again, after it has yielded stepYields times.
+// stepPolling is how long a stepper sleeps before it checks a busy task again.
 var stepPolling = backoff.Policy{First: 20 * time.Microsecond, Max: time.Millisecond}
 
-const stepYields = 20
+// stepSpin is how long a stepper only yields before it sleeps. A sleep takes a millisecond, and a process often answers sooner.
+const stepSpin = 500 * time.Microsecond
 
 // NewStepper returns the stepper of a worker with Options.Clock and Options.Commits. It is called once, before Run.
 func NewStepper(w *Worker) *Stepper {
@@ -96,10 +98,10 @@ func (s *Stepper) rest(ctx context.Context) error {
 }
 
 func (s *Stepper) await(ctx context.Context, t *task.Task) error {
-	for look := 1; !t.Stepping.Quiescent(); look++ {
-		if look <= stepYields {
+	for began, sleeps := time.Now(), 0; !t.Stepping.Quiescent(); {
+		if time.Since(began) < stepSpin {
 			runtime.Gosched()
-		} else if backoff.Sleep(ctx, stepPolling.Delay(look-stepYields)) != nil {
+		} else if sleeps++; backoff.Sleep(ctx, stepPolling.Delay(sleeps)) != nil {
 			return fmt.Errorf("%s: %w", s.busy(t), context.Cause(ctx))
 		}
 	}
@@ -240,7 +242,39 @@ func (s *Stepper) Checkpoint(ctx context.Context) error {
 	}
 }
 
-// Finish waits until Run has returned, after all spouts were made to finish. The clock jumps over the delays of redeliveries.
+// mostFinalStops limits how often EndTime advances the clock, because a bolt may keep or fail a tuple for ever.
+const mostFinalStops = 100
+
+// EndTime ends the time of all spouts, which must emit nothing more, so that all windows close and all timers fire. It then advances
+// the clock while tuples wait for a tick or a redelivery, because the run can't end before. each is as for AdvanceClock.
+func (s *Stepper) EndTime(each func(stop func(context.Context) error) error) error {
+	for _, l := range s.env.Loops {
+		l.Time.End()
+	}
+	for range mostFinalStops {
+		if err := each(s.Settle); err != nil {
+			return err
+		}
+		var waits []time.Time
+		for _, t := range s.env.Own {
+			if at, has := s.ticks[t]; has && t.InFlight.Waiting() {
+				waits = append(waits, at)
+			}
+			if at := t.Redeliveries.Next(); !at.IsZero() {
+				waits = append(waits, at)
+			}
+		}
+		if waits == nil {
+			break
+		}
+		if err := s.AdvanceClock(slices.MinFunc(waits, time.Time.Compare).Add(time.Millisecond-1).Truncate(time.Millisecond), each); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Finish waits until Run has returned, after EndTime and after all spouts were made to finish. The clock jumps over the delays of redeliveries.
 func (s *Stepper) Finish(ctx context.Context) error {
 	s.env.Checkpoints.ServeRequests()
 	for _, l := range s.env.Loops {
