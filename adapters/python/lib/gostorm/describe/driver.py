@@ -42,7 +42,7 @@ class Driver:
 
     def report_mismatch(self, mismatch: Exception) -> int:
         """Reports that the installed library has the wrong version."""
-        hint = f"pip install gostorm=={VERSION}, or pip uninstall gostorm"
+        hint = f"run the gstorm of that environment, install the wheel of release {VERSION}, or pip uninstall gostorm"
         return self._report([Problem(str(mismatch), hint=hint)])
 
     def _run(self) -> None:
@@ -54,7 +54,10 @@ class Driver:
             self._control.listen()
         # The interpreter is sent too, because the program that gstorm started may be the script of a version manager.
         topology_description = description(topology, file, options.env, options.name)
-        self._control.send({"topology": topology_description, "interpreter": sys.executable})
+        message = {"topology": topology_description, "interpreter": sys.executable}
+        if "gostorm.preloading" in sys.modules:
+            message["preload"] = sys.modules["gostorm.preloading"].described(topology.specs)
+        self._control.send(message)
         if topology.on_submit is not None and self._lasting:
             self._drive(topology)
 
