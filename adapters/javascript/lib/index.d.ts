@@ -420,7 +420,9 @@ export interface TopologyBuilder {
   stream<R extends object = Untyped>(id: string, spout: Spout | Foreign, options?: ComponentOptions): Flow<R, Plain>;
   /** Begins a flow with the calls of a function, whose arguments are the fields. docs/guides/functions.md explains functions. */
   drpc<R extends object = Untyped>(name: string, ...fields: (string | string[])[]): Flow<R, Plain>;
-  /** Adds a query over the streams of the topology; see docs/guides/sql.md. */
+  /** Adds standard SQL over the streams of the topology, with the functions that it can call; see docs/guides/sql.md. */
+  sql(text: string, functions?: Record<string, (...args: never[]) => unknown>): this;
+  /** Adds a query of the first dialect; see docs/reference/sql-dialect.md. */
   query(text: string): this;
   configure(settings: Settings): this;
 }

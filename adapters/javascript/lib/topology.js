@@ -83,12 +83,29 @@ class Builder {
 
   /**
    * Adds a query over the streams of the topology: t.query('SELECT user FROM logins WHERE ok = false INTO alerts'). Bolts subscribe to its
-   * results by the name behind INTO. docs/guides/sql.md explains queries.
+   * results by the name behind INTO. docs/reference/sql-dialect.md explains its dialect.
    * @param {string} text
    */
   query(text) {
     if (typeof text !== 'string') throw new DefinitionError(`t.query takes a text, not ${typeof text}`);
     this.#topology.queries.push({ text, at: position.ofCaller() });
+    return this;
+  }
+
+  /**
+   * Adds standard SQL. It reads the topology's streams as tables, and can call the functions that are passed by name. Bolts subscribe to a
+   * result by the name after INSERT INTO. See docs/guides/sql.md.
+   * @param {string} text
+   * @param {Record<string, Function>} [functions]
+   */
+  sql(text, functions = {}) {
+    if (typeof text !== 'string') throw new DefinitionError(`t.sql takes a text, not ${typeof text}`);
+    for (const [name, given] of Object.entries(functions)) {
+      if (typeof given !== 'function' || (this.#topology.functions.get(name) ?? given) !== given)
+        throw new DefinitionError(`${name} has to be a function, and the same one in all calls of t.sql`);
+      this.#topology.functions.set(name, given);
+    }
+    this.#topology.scripts.push({ text, functions: Object.keys(functions), at: position.ofCaller() });
     return this;
   }
 
@@ -148,6 +165,13 @@ class Topology {
     this.steps = undefined;
     /** @type {{ text: string, at?: Place }[]} */
     this.queries = [];
+    /** @type {{ text: string, functions: string[], at?: Place }[]} */
+    this.scripts = [];
+    /**
+     * What its scripts can call.
+     * @type {Map<string, Function>}
+     */
+    this.functions = new Map();
     /** @type {Record<string, unknown>} */
     this.config = {};
     this.at = at;

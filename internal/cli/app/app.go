@@ -21,6 +21,7 @@ import (
 	"github.com/gstorm/gstorm/internal/cli/inspect"
 	"github.com/gstorm/gstorm/internal/cli/security"
 	"github.com/gstorm/gstorm/internal/cli/source"
+	"github.com/gstorm/gstorm/internal/cli/sqlshell"
 	"github.com/gstorm/gstorm/internal/cli/storm"
 	"github.com/gstorm/gstorm/internal/cli/topologies"
 	"github.com/gstorm/gstorm/internal/load/launch"
@@ -56,7 +57,7 @@ func newApp(loader *source.Loader) *cli.App {
 			under("Develop on this machine", develop.Commands(loader, func(err error) { report(env, err) })),
 			under("Manage topologies on a cluster", topologies.Commands(loader)),
 			under("Monitor and debug", inspect.Commands(env)),
-			under("Read state and results", data.Commands(loader)),
+			under("Read state and results", append(data.Commands(loader), sqlshell.Commands(loader)...)),
 			under("Operate a cluster", deploy.Commands(loader), cluster.Commands(loader)),
 			under("Secure a cluster", security.Commands(env)),
 			under("Other commands", storm.Commands(loader), []*cli.Command{completionCommand(env), versionCommand(env)}),

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/sql/planner"
@@ -29,6 +30,8 @@ type Environment struct {
 	Functions, Taken []string
 	// Presented is set if the caller shows the results of queries without INSERT, and can sort them: see Result.Order.
 	Presented bool
+	// Before are statements that Declarations has returned. They come first, and nothing of them runs.
+	Before []string
 	// Stream returns a stream of the topology around the script, or nil if it has none of the name. It is nil for a script that is a whole
 	// topology. Otherwise INSERT INTO can also name a new component, to which bolts can subscribe.
 	Stream func(name string) (*Stream, error)
@@ -60,6 +63,8 @@ type Result struct {
 	Bounded bool
 	// Order is the ORDER BY of a Presented query, by the columns of its result. The rows do not come in it.
 	Order []Sort
+	// Limited is set if such a query has a LIMIT.
+	Limited bool
 	// Plan must not be run.
 	Plan *planner.Plan
 }
@@ -72,11 +77,18 @@ type compiler struct {
 	sources map[*planner.Table]gstorm.Input // of the tables that have a component
 	files   map[*planner.Table]*file        // of those without a declaration
 	unnamed int
+	begin   int // the offset after Environment.Before
 }
 
 // Compile makes the components of a script. The error is a gstorm.Problems with the first mistake.
 func Compile(text string, env Environment) (*Job, error) {
-	c := &compiler{script: newScript(text), Job: &Job{}, env: env, sources: map[*planner.Table]gstorm.Input{}, files: map[*planner.Table]*file{}}
+	before := ""
+	for _, statement := range env.Before {
+		before += statement + "\n;\n"
+	}
+	text = before + text
+	env.At.Line = max(env.At.Line, 1)
+	c := &compiler{script: newScript(text), begin: len(before), Job: &Job{}, env: env, sources: map[*planner.Table]gstorm.Input{}, files: map[*planner.Table]*file{}}
 	c.catalog.Find = c.find
 	c.addFunctions()
 	statements, err := syntax.Parse(text)
@@ -88,9 +100,32 @@ func Compile(text string, env Environment) (*Job, error) {
 		})
 	}
 	if mistake, is := errors.AsType[*syntax.Error](err); is {
-		return nil, gstorm.Problems{problem(text, env.At, gstorm.Error, mistake.At, mistake.Message)}
+		return nil, gstorm.Problems{c.problem(gstorm.Error, mistake.At, mistake.Message)}
 	}
 	return c.Job, nil
+}
+
+// problem returns a message about an offset. It has a line and a column unless it is in Environment.Before.
+func (c *compiler) problem(severity gstorm.Severity, at int, message string) gstorm.Problem {
+	line := strings.LastIndexByte(c.text[:at], '\n') + 1
+	near, _, _ := strings.Cut(strings.TrimSpace(c.text[at:]), "\n")
+	where := "at the end"
+	if short := fmt.Sprintf("%.20s", near); short != near {
+		where = "at `" + short + "...`"
+	} else if near != "" {
+		where = "at `" + strings.TrimSpace(near) + "`"
+	}
+	if at >= c.begin {
+		where = fmt.Sprintf("column %d, %s", utf8.RuneCountInString(c.text[line:at])+1, where)
+	}
+	return gstorm.Problem{Severity: severity, At: c.position(at), Message: where + ": " + message}
+}
+
+func (c *compiler) position(at int) gstorm.Position {
+	if at < c.begin {
+		return gstorm.Position{File: c.env.At.File}
+	}
+	return gstorm.Position{File: c.env.At.File, Line: c.env.At.Line + strings.Count(c.text[c.begin:at], "\n")}
 }
 
 func (c *compiler) statement(s *syntax.Statement) {
@@ -110,7 +145,10 @@ func (c *compiler) statement(s *syntax.Statement) {
 	if s.Explain && !isQuery(s) {
 		syntax.Fail(s.At, "EXPLAIN takes a query or an INSERT")
 	}
-	if c.declare(s, traits); !isQuery(s) {
+	if c.declare(s, traits); s.View != nil && s.At >= c.begin && c.env.Presented {
+		c.check(s)
+	}
+	if !isQuery(s) || s.At < c.begin {
 		return
 	}
 	p := c.plan(s)
@@ -122,13 +160,13 @@ func (c *compiler) statement(s *syntax.Statement) {
 		syntax.Fail(s.At, "a result that updates gets the field %s, so its column of that name needs another one", Operation)
 	}
 	for _, state := range p.Unbounded {
-		warning := problem(c.text, c.env.At, gstorm.Warning, state.At, "unbounded state: "+state.Text)
+		warning := c.problem(gstorm.Warning, state.At, "unbounded state: "+state.Text)
 		if c.catalog.TTL == 0 && !strings.Contains(state.Text, "kept") {
 			warning.Hint = fmt.Sprintf("SET '%s' = '1 day' drops keys that have not changed for that long", ttlOption)
 		}
 		c.Warnings = append(c.Warnings, warning)
 	}
-	result := Result{Plan: p, Printed: s.Query != nil, Order: resolveOrder(s.Query, order, p), Bounded: true}
+	result := Result{Plan: p, Printed: s.Query != nil, Order: resolveOrder(s.Query, order, p), Limited: s.Query != nil && s.Query.Limit != nil, Bounded: true}
 	for _, stage := range p.Stages {
 		result.Bounded = result.Bounded && !slices.ContainsFunc(stage.Inputs, func(in planner.Input) bool { return in.Table != nil && !in.Table.Bounded })
 	}
@@ -145,6 +183,13 @@ func (c *compiler) statement(s *syntax.Statement) {
 	c.Results = append(c.Results, result)
 }
 
+// check shows a mistake in a view where it is declared. A rank may still get its limit from the query that reads the view.
+func (c *compiler) check(view *syntax.Statement) {
+	if err := syntax.Catch(func() { c.plan(view) }); err != nil && !strings.Contains(err.Error(), "without a limit") {
+		panic(err)
+	}
+}
+
 // from returns a subscription that keeps the order of tuples.
 func from(id string) []gstorm.Input { return []gstorm.Input{{From: id, Grouping: gstorm.Global}} }
 
@@ -155,7 +200,7 @@ func (c *compiler) component(id string) *gstorm.Component {
 // add adds a built-in component. The result is valid until the next one.
 func (c *compiler) add(kind gstorm.Kind, id, builtin string, options map[string]any, at int) *gstorm.Component {
 	c.Components = append(c.Components, gstorm.Component{
-		ID: id, Kind: kind, Parallelism: 1, At: position(c.text, c.env.At, at),
+		ID: id, Kind: kind, Parallelism: 1, At: c.position(at),
 		Implementation: gstorm.Implementation{Type: gstorm.BuiltinImplementation, Name: builtin, Options: options},
 	})
 	return &c.Components[len(c.Components)-1]
@@ -203,7 +248,7 @@ func (c *compiler) run(s *syntax.Statement, p *planner.Plan, id string) string {
 func (c *compiler) function(stage string, f *syntax.Function) string {
 	path, name := functionSource(f)
 	bolt := gstorm.Component{
-		ID: stage + "." + name + "()", Kind: gstorm.BoltKind, Class: name, Parallelism: 1, Inputs: from(stage), At: position(c.text, c.env.At, f.Name.At),
+		ID: stage + "." + name + "()", Kind: gstorm.BoltKind, Class: name, Parallelism: 1, Inputs: from(stage), At: c.position(f.Name.At),
 		Implementation: gstorm.Implementation{Type: gstorm.FileImplementation},
 		Outputs:        map[string]gstorm.Stream{gstorm.DefaultStream: {Fields: inputFields(planner.Input{})}},
 	}

@@ -4,9 +4,7 @@ package job
 import (
 	"fmt"
 	"strings"
-	"unicode/utf8"
 
-	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/sql/planner"
 	"github.com/gstorm/gstorm/internal/sql/syntax"
 	"github.com/gstorm/gstorm/internal/sql/value"
@@ -35,17 +33,17 @@ func newScript(text string) *script {
 }
 
 // plain returns a part of the script without comments and line breaks, so that editing these does not change the query.
-func (s *script) plain(from, to int) string {
-	var text strings.Builder
-	source, end := s.text[from:to], 0
-	for _, t := range syntax.Scan(source) {
-		if t.At > end && text.Len() > 0 && t.Kind != syntax.End {
-			text.WriteByte(' ')
+func (s *script) plain(from, to int) string { return syntax.Plain(s.text[from:to]) }
+
+// Declarations returns the statements of a valid script that later ones can depend on.
+func Declarations(text string) (declarations []string) {
+	statements, _ := syntax.Parse(text) // it has none otherwise
+	for _, s := range statements {
+		if s.Query == nil && s.Insert == nil {
+			declarations = append(declarations, text[s.At:s.End])
 		}
-		text.WriteString(source[t.At:t.End])
-		end = t.End
 	}
-	return text.String()
+	return declarations
 }
 
 // declare adds CREATE or SET. traits are those of a table.
@@ -184,25 +182,6 @@ func replan(statements []string) (p *planner.Plan, err error) {
 
 func isQuery(s *syntax.Statement) bool {
 	return s.Query != nil || s.Insert != nil || s.View != nil && s.View.Materialized
-}
-
-// problem returns a message about an offset of a script that begins at a position.
-func problem(text string, begin gstorm.Position, severity gstorm.Severity, at int, message string) gstorm.Problem {
-	line := strings.LastIndexByte(text[:at], '\n') + 1
-	near, _, _ := strings.Cut(strings.TrimSpace(text[at:]), "\n")
-	where := "at the end"
-	if short := fmt.Sprintf("%.20s", near); short != near {
-		where = "at `" + short + "...`"
-	} else if near != "" {
-		where = "at `" + strings.TrimSpace(near) + "`"
-	}
-	return gstorm.Problem{
-		Severity: severity, At: position(text, begin, at), Message: fmt.Sprintf("column %d, %s: %s", utf8.RuneCountInString(text[line:at])+1, where, message),
-	}
-}
-
-func position(text string, begin gstorm.Position, at int) gstorm.Position {
-	return gstorm.Position{File: begin.File, Line: max(begin.Line, 1) + strings.Count(text[:at], "\n")}
 }
 
 // IsStandard reports whether a file of queries is standard SQL: whether it has a statement that the first dialect lacks.

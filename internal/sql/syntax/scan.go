@@ -89,6 +89,31 @@ func EachToken(text string, visit func(t, next Token)) {
 	})
 }
 
+// Plain returns a script without its comments, and with one space wherever it has space between tokens; "" if it can't be read.
+func Plain(text string) string {
+	var plain strings.Builder
+	_ = Catch(func() { // Scan fails before anything is written
+		end := 0
+		for _, t := range Scan(text) {
+			if t.At > end && plain.Len() > 0 && t.Kind != End {
+				plain.WriteByte(' ')
+			}
+			plain.WriteString(text[t.At:t.End])
+			end = t.End
+		}
+	})
+	return plain.String()
+}
+
+// Complete reports whether a text ends with a semicolon, or has a mistake that no further line can mend.
+func Complete(text string) (complete bool) {
+	err := Catch(func() {
+		tokens := Scan(text)
+		complete = len(tokens) > 1 && tokens[len(tokens)-2].Is(";")
+	})
+	return complete || err != nil && !strings.HasPrefix(err.Error(), "the closing")
+}
+
 // skip returns the offset after spaces and comments.
 func skip(text string, at int) int {
 	for {

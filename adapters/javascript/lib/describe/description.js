@@ -31,6 +31,7 @@ function ofTopology(topology, options, { className, classes, driver }) {
     components: topology.components.map((definition) => definition.toJSON()),
     steps: topology.steps,
     queries: topology.queries.length > 0 ? topology.queries : undefined,
+    sql: topology.scripts.length > 0 ? topology.scripts : undefined,
     problems: [...new Set(topology.components.flatMap(({ component }) => component.warnings ?? []))],
   };
 }

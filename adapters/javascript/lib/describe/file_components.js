@@ -4,6 +4,7 @@ const { Definition } = require('./definition');
 const { ProblemsError } = require('../errors');
 const position = require('../diagnostics/position');
 const problem = require('../diagnostics/problem');
+const { isThenable } = require('../runtime/thenable');
 
 /** @import { Topology } from '../topology' */
 /** @import { TopologyFile } from './topology_file' */
@@ -18,6 +19,7 @@ const problem = require('../diagnostics/problem');
 function find(name, file, topology) {
   const definition = topology?.components.find(({ id }) => id === name);
   if (definition) return definition;
+  if (name.endsWith('()')) return ofFunction(name, file, topology);
   const component = file.component(name);
   if (component) return new Definition(component.kind, name, component, {}, undefined);
   const ids = topology?.components.map(({ id }) => id) ?? [];
@@ -28,6 +30,27 @@ function find(name, file, topology) {
       hint: `a component is ${known}an exported spout() or bolt()`,
     }),
   ]);
+}
+
+/**
+ * Returns the bolt that answers the calls of a function from SQL; see spec/sql.md. Throws a ProblemsError if there is no such function.
+ * @param {string} id
+ * @param {TopologyFile} file
+ * @param {Topology} [topology]
+ */
+function ofFunction(id, file, topology) {
+  const name = id.slice(id.lastIndexOf('.') + 1, -2);
+  const called = topology?.functions.get(name) ?? file.function(name);
+  if (!called) {
+    const message = `${position.relative(file.path)} exports no function ${name}`;
+    throw new ProblemsError([problem.error(message, { at: position.at(file.path, 1) })]);
+  }
+  const process = (/** @type {any} */ call, /** @type {any} */ ctx) => {
+    const answer = (/** @type {unknown} */ result) => void ctx.emit([result ?? null, call.row]);
+    const result = called(...call.arguments);
+    return isThenable(result) ? result.then(answer) : answer(result);
+  };
+  return new Definition('bolt', id, require('../bolt').bolt(['result', 'row'], process), {}, undefined);
 }
 
 /**

@@ -87,6 +87,15 @@ class TopologyFile {
     return value instanceof Component ? value : undefined;
   }
 
+  /**
+   * Returns the function that is exported under a name.
+   * @param {string} name
+   */
+  function(name) {
+    const value = this.#exports.find(([exported]) => exported === name)?.[1];
+    return typeof value === 'function' ? value : undefined;
+  }
+
   /** Returns the error that the file exports no topology. */
   missing() {
     const last = declared.at(-1);

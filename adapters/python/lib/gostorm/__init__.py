@@ -29,7 +29,7 @@ if TYPE_CHECKING:
     from gostorm.local.api import Results, collect, results
     from gostorm.local.endpoints import source
     from gostorm.preloading import preload
-    from gostorm.queries import query
+    from gostorm.queries import query, sql
     from gostorm.reliable_spout import ReliableSpout
     from gostorm.shell import ShellBolt, ShellSpout
     from gostorm.state import State
@@ -42,7 +42,8 @@ __all__ = [
     "CALL", "BatchingBolt", "Bolt", "Builtin", "DefinitionError", "Emit", "EmitError", "Error", "External", "Grouping",
     "JavaBolt", "JavaSpout", "NotAvailableError", "ReliableSpout", "ShellBolt", "ShellSpout", "Spout", "State", "StateError",
     "Stream", "TicklessBatchingBolt", "Topology", "Tuple", "WindowBolt", "Writer", "bolt", "drpc", "query", "spout",
-    "stream", "ListState", "MapState", "SetState", "Results", "RunError", "collect", "preload", "results", "source", "__version__",
+    "stream", "ListState", "MapState", "SetState", "Results", "RunError", "collect", "preload", "results", "source", "sql",
+    "__version__",
 ]
 
 # Names that few topologies need. Their modules are loaded at first use.
@@ -52,7 +53,7 @@ _LAZY = {
     "State": "state", "Tuple": "tuple", "WindowBolt": "window_bolt", "CALL": "window_bolt", "Writer": "writer",
     "query": "queries", "ListState": "state_collections", "MapState": "state_collections", "SetState": "state_collections",
     "Results": "local.api", "collect": "local.api", "results": "local.api", "source": "local.endpoints",
-    "preload": "preloading",
+    "preload": "preloading", "sql": "queries",
 }
 
 if "IPython" in sys.modules:

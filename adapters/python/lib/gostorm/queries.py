@@ -5,15 +5,29 @@ from gostorm.diagnostics.position import Position
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from typing import Any
+    from typing import Any, Callable
 
 # The queries that no topology has yet. The next one that is declared gets them.
 _waiting: list[dict[str, Any]] = []
 
 
+# The functions that sql was given, by name.
+functions: dict[str, Callable[..., Any]] = {}
+
+
+def sql(text: str, /, **callables: Callable[..., Any]) -> None:
+    """Adds standard SQL to the topology in whose class it is called. It reads the topology's streams as tables, and can call the
+    functions that are passed by name. Bolts subscribe to a result by the name after INSERT INTO. See docs/guides/sql.md."""
+    for name, function in callables.items():
+        if not callable(function) or functions.setdefault(name, function) is not function:
+            raise TypeError(f"{name} has to be a function, and the same one in all calls of sql.  Given: {function!r}")
+    query(text)
+    _waiting[-1]["functions"] = list(callables)
+
+
 def query(text: str) -> None:
     """Adds a query to the topology in whose class it is called: query("SELECT user FROM logins WHERE ok = false INTO alerts").
-    Bolts subscribe to its results by the name behind INTO. docs/guides/sql.md explains queries."""
+    Bolts subscribe to its results by the name behind INTO. docs/reference/sql-dialect.md explains its dialect."""
     if not isinstance(text, str):
         raise TypeError(f"A query is a string.  Given: {text!r}")
     at = Position.of_caller()

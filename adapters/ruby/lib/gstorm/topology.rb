@@ -74,10 +74,21 @@ module Gstorm
       end
 
       # Adds a query over the streams of the topology: query "SELECT user FROM logins WHERE ok = false INTO alerts". Bolts
-      # subscribe to its results by the name behind INTO: from :alerts. docs/guides/sql.md explains queries.
+      # subscribe to its results by the name behind INTO: from :alerts. docs/reference/sql-dialect.md explains its dialect.
       def query(text)
         register
         queries << { "text" => text.to_str, "at" => Position.of_caller.to_h }
+        nil
+      end
+
+      # Adds standard SQL. It reads the topology's streams as tables, and can call the functions that are passed by name:
+      # sql "INSERT INTO risky SELECT id FROM orders WHERE score(note) > 3", score: ->(note) { note.size }
+      # Bolts subscribe to a result by the name after INSERT INTO. See docs/guides/sql.md.
+      def sql(text, **functions)
+        require "gstorm/describe/sql_functions"
+        functions.each { |name, function| SqlFunctions.add(name, function) }
+        query(text)
+        queries.last["functions"] = functions.keys.map(&:to_s)
         nil
       end
 

@@ -26,7 +26,8 @@ def description(topology: DeclaredTopology, file: TopologyFile, env: str, name: 
         "status": "active" if env == "local" else topology.status, "driver": topology.on_submit is not None,
         "config": convert(topology.configured(file.project, env), "config"),
         "components": [spec.to_dict(environment) for spec in topology.specs],
-        "queries": topology.queries or None,
+        "queries": [query for query in topology.queries or () if "functions" not in query] or None,
+        "sql": [script for script in topology.queries or () if "functions" in script] or None,
         "problems": [problem.to_dict() for problem in component_problems(topology)],
     }
     if topology.steps:

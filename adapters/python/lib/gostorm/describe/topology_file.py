@@ -142,6 +142,8 @@ class TopologyFile:
 
     def _component_of_file(self, name: str, chosen: DeclaredTopology | None) -> Spec:
         """Returns a component class of the file by its name, which needs no topology."""
+        if name.endswith("()"):
+            return self._sql_function(name)
         value = getattr(self._module, name, None)
         if isinstance(value, Spec):
             value.name = value.name or name
@@ -155,6 +157,16 @@ class TopologyFile:
         ids = "".join(f"{spec.name}, " for spec in chosen.specs) if chosen else ""
         hint = f"a component is {f'one of {ids}or ' if ids else ''}the class or function of a spout or bolt"
         raise ProblemsError(Problem(f"{self.path} has no component {name}", at=Position(self.path, 1), hint=hint))
+
+    def _sql_function(self, component_id: str) -> Spec:
+        from gostorm.describe.sql_functions import spec_of
+        from gostorm.queries import functions
+
+        name = component_id.removesuffix("()").rpartition(".")[2]
+        function = functions.get(name) or getattr(self._module, name, None)
+        if not callable(function):
+            raise ProblemsError(Problem(f"{self.path} has no function {name}", at=Position(self.path, 1)))
+        return spec_of(component_id, function)
 
     def _none(self) -> Problem:
         if self.declared:

@@ -38,6 +38,6 @@ module Gstorm
     private
 
     def steps = @submission.flow_steps ? { "steps" => @submission.flow_steps.to_a } : {}
-    def queries = @submission.queries.to_a.empty? ? {} : { "queries" => @submission.queries }
+    def queries = @submission.queries.to_a.group_by { |query| query.key?("functions") ? "sql" : "queries" }
   end
 end

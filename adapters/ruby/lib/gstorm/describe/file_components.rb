@@ -19,6 +19,8 @@ module Gstorm
 
     # Returns the definition of a component. Raises ProblemsError if there is none.
     def find(name)
+      return of_function(name) if name.end_with?("()")
+
       of_topology.find { |definition| definition.id == name } || of_class(name) or raise ProblemsError, unknown(name)
     end
 
@@ -59,6 +61,13 @@ module Gstorm
           catch(:submitted) { Start.new(clazz, @options).run }
         end
       end
+    end
+
+    def of_function(id)
+      require "gstorm/describe/sql_functions"
+      name = id.delete_suffix("()").split(".").last
+      clazz = SqlFunctions.bolt(name) or raise ProblemsError, Problem.error("#{@options.file} has no function #{name}", at: Position.at(@options.file, 1))
+      BoltDefinition.new(clazz, nil, id, 1, at: Position.at(@options.file, 1))
     end
 
     def of_class(name)
