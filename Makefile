@@ -8,7 +8,7 @@ FUZZTIME ?= 60s
 FUZZ ?= multilang:FuzzReader multilang:FuzzCanonical multilang:FuzzPacked internal/value/packed:FuzzRow multilang/msgpack:FuzzReader multilang/msgpack:FuzzRoundTrip \
 	host/transfer:FuzzReadBatch host/transfer:FuzzReadUpdates host/transfer:FuzzReadFrame cluster/fsm:FuzzDecode cluster/consensus:FuzzDecodeLog cluster/blob:FuzzUnpack \
 	cluster/identity:FuzzParseKeys cluster/identity:FuzzParseTokens cluster/settings:FuzzLoad cluster/deploy:FuzzRead cluster/logs:FuzzLine cluster/logs:FuzzRecord \
-	host:FuzzSession host/route:FuzzHash state:FuzzKey state/disk:FuzzRead .:FuzzReadTopology .:FuzzDecodeValues adapters/flux:FuzzLoad connectors/line:FuzzSplitter connectors/line:FuzzRecords internal/sys/textfile:FuzzText stream/sql:FuzzQueries
+	host:FuzzSession host/route:FuzzHash state:FuzzKey state/disk:FuzzRead .:FuzzReadTopology .:FuzzDecodeValues adapters/flux:FuzzLoad connectors/line:FuzzSplitter connectors/line:FuzzRecords internal/sys/textfile:FuzzText stream/sql:FuzzQueries internal/sql/job:FuzzScript
 SOAK ?= 1h
 CHAOS ?= 1h
 
@@ -58,7 +58,7 @@ test-all: ## run every test: also many clusters, Apache Storm, chaos, the browse
 
 .PHONY: setup-test
 setup-test:
-	@scripts/setup cc libraries minitest rubocop pytest python-tools shellcheck yamllint golangci-lint >/dev/null
+	@scripts/setup cc libraries minitest rubocop pytest duckdb python-tools shellcheck yamllint golangci-lint >/dev/null
 
 # Outside CI nobody has asked for servers, and their tests are skipped.
 .PHONY: setup-test-all

@@ -156,6 +156,9 @@ func (r *runner) leaveBucket() {
 
 // lettersOf returns the dead letters of a topology.
 func (r *runner) lettersOf(topology string) (*deadletters.List, error) {
+	if r.options.Discarded != "" {
+		return deadletters.At(r.options.Discarded), nil
+	}
 	if r.remote == nil {
 		return deadletters.OfRun(topology)
 	}

@@ -64,7 +64,7 @@ func (p *page) Drop(_ context.Context, name string, t *monitor.Topology, c stats
 
 // tellLetters tells the user at the end of a run how many dead letters there are, if any.
 func (e *Execution) tellLetters(in *remote) {
-	if e.worker.Letters == nil {
+	if e.worker.Letters == nil || e.options.Discarded != "" {
 		return
 	}
 	all, damaged, err := e.worker.Letters.All()

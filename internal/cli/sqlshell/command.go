@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"os"
 	"os/signal"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -47,7 +48,7 @@ func Commands(loader *source.Loader) []*cli.Command {
    gstorm sql
 
 A terminal shows a live table. Other outputs get lines of JSON: the final rows if all sources end, otherwise each change, with its operation.
-State ends with the run. gstorm run FILE.sql --state DIR keeps it.`,
+State and dead letters end with the run. gstorm run FILE.sql --state DIR keeps them.`,
 		Flags: []cli.Flag{&cli.BoolFlag{Name: "changes", Usage: "print each change as a line of JSON, also on a terminal and for sources that end"}},
 		Action: func(c *cli.Context) error {
 			return (&shell{loader.Env, loader, c.Bool("changes")}).action(c)
@@ -117,6 +118,11 @@ func (s *shell) run(ctx context.Context, name, text string, declared []string) e
 	if len(topology.Components) == 0 {
 		return nil
 	}
+	folder, err := os.MkdirTemp("", "gstorm-sql-")
+	if err != nil {
+		return fmt.Errorf("make a folder for dead letters: %w", err)
+	}
+	defer func() { _ = os.RemoveAll(folder) }()
 	output := &output{env: s.env, tables: tables, screen: screen}
 	signals := make(chan os.Signal, 2)
 	signal.Notify(signals, syscall.SIGINT, syscall.SIGTERM)
@@ -129,7 +135,7 @@ func (s *shell) run(ctx context.Context, name, text string, declared []string) e
 	return run.Run(ctx, run.Options{
 		ExecutionOptions: run.ExecutionOptions{
 			Undriven: true, Screen: terminal.NewScreen(quiet), Logger: slog.New(terminal.NewHandler(screen.Log(), slog.LevelWarn, tty.Colour)),
-			Secrets: secrets.Given(s.env.Getenv, ""),
+			Secrets: secrets.Given(s.env.Getenv, ""), Discarded: filepath.Join(folder, "dead-letters"),
 		},
 		File: name, Signals: signals, Output: output,
 		Load: func(ctx context.Context, log *slog.Logger, print func(string)) (*launch.Loaded, error) {

@@ -1,0 +1,257 @@
+package job
+
+import (
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/gstorm/gstorm/internal/sql/operator"
+	"github.com/gstorm/gstorm/internal/sql/planner"
+	"github.com/gstorm/gstorm/internal/sql/value"
+)
+
+const shop = `CREATE TABLE orders (id BIGINT, user STRING, amount DECIMAL(9, 2), tags ARRAY<STRING>, doc ANY, at TIMESTAMP(3), WATERMARK FOR at AS at) WITH ('connector' = 'kafka');
+CREATE TABLE users (user STRING, since TIMESTAMP(3)) WITH ('connector' = 'kafka');
+CREATE TABLE totals (user STRING, total DECIMAL) WITH ('connector' = 'postgres');
+`
+
+// mistakes have ^ at the place that the message has to name.
+var mistakes = map[string]string{
+	"SELECT ^usr FROM orders":                                                           "there is no column usr, did you mean user?",
+	"SELECT o.^amont FROM orders o":                                                     "o has no column amont, did you mean amount?",
+	"SELECT id FROM ^order":                                                             "a table is expected here",
+	"SELECT id FROM ^ordres":                                                            "there is no table ordres, did you mean orders?",
+	"SELECT id ^FORM orders":                                                            "did you mean FROM?",
+	"SELECT id FROM orders o ^WHER id = 1":                                              "did you mean WHERE?",
+	"SELECT id, ^FROM orders":                                                           "an expression is expected here",
+	"SELECT ^user FROM orders JOIN users ON id = 1":                                     "user is ambiguous: write orders.user or users.user",
+	"SELECT ^id, count(*) FROM orders GROUP BY user":                                    "id has to be in GROUP BY, or in an aggregate",
+	"SELECT id FROM orders WHERE ^count(*) > 1":                                         "the aggregate COUNT is only allowed in SELECT and HAVING",
+	"SELECT id FROM orders WHERE id ^= 'one'":                                           "'one' is not a number",
+	"SELECT id FROM orders WHERE at ^> '2026-13-01'":                                    "'2026-13-01' is not a valid TIMESTAMP",
+	"SELECT id FROM orders WHERE at ^> id":                                              "TIMESTAMP(3) can't be compared with BIGINT",
+	"SELECT id FROM orders WHERE ^id":                                                   "WHERE: a boolean is expected, not BIGINT",
+	"SELECT at ^+ 5 FROM orders":                                                        "a time is moved by an interval",
+	"SELECT ^lowr(user) FROM orders":                                                    "the function LOWR is not supported, did you mean LOWER?",
+	"SELECT ^substring(user) FROM orders":                                               "SUBSTRING: it takes 2 to 3 arguments, not 1",
+	"SELECT ^date_format(at, '%Y') FROM orders":                                         "formats are Java's",
+	"SELECT ^regexp_extract(user, '(a') FROM orders":                                    "missing closing )",
+	"SELECT CAST(id AS ^BIGIN) FROM orders":                                             "the type BIGIN is not supported, did you mean BIGINT?",
+	"SELECT count(*) FROM orders WINDOW ^10m":                                           "To aggregate by time, write FROM TUMBLE",
+	"SELECT id FROM orders ^INTO large":                                                 "write INSERT INTO",
+	"SELECT id FROM orders ORDER BY ^amount":                                            "ORDER BY without LIMIT is only supported by a time",
+	"SELECT ^lead(id) OVER (ORDER BY at) FROM orders":                                   "LEAD is not supported",
+	"SELECT ^rank() OVER (ORDER BY amount) FROM orders":                                 "RANK without a limit is not supported",
+	"SELECT count(*) FROM TUMBLE(users, ^since, INTERVAL '1' HOUR) GROUP BY window_end": "TUMBLE needs a time with a watermark, and since is none",
+	"SELECT * FROM ^HOP(orders, at, INTERVAL '1' HOUR, INTERVAL '1' MINUTE)":            "HOP takes its slide and then its size",
+	"SELECT * FROM ^HOP(orders, at, INTERVAL '1' SECOND, INTERVAL '1' DAY)":             "each row would be in 86400 windows",
+	"SELECT count(*), ^now() FROM orders":                                               "is not supported on rows that update",
+	"SELECT user FROM orders GROUP BY ^ROLLUP(user)":                                    "ROLLUP is not supported",
+	"INSERT INTO ^totals SELECT user, sum(amount) FROM orders GROUP BY user":            "totals needs a PRIMARY KEY",
+	"INSERT INTO totals ^SELECT user FROM orders":                                       "the query has 1 columns, and 2 of totals are to be filled",
+	"INSERT INTO totals SELECT user, ^at FROM orders":                                   "the column total of totals is DECIMAL, and the query has TIMESTAMP(3)",
+	"CREATE VIEW v AS ^SELECT * FROM v; SELECT * FROM v":                                "does a view name itself?",
+	"SELECT ^‘a’":                                                                       "strings are in straight quotes",
+	"SET ^'parallelism.default' = '4'":                                                  "the setting parallelism.default is not supported",
+}
+
+func TestMistakesAreNamedAtTheirPlace(t *testing.T) {
+	for marked, want := range mistakes {
+		before, after, _ := strings.Cut(marked, "^")
+		_, err := Compile(shop+before+after, InFile("shop.sql"))
+		place := "shop.sql:4: error: column " + value.String(int64(len(before)+1)) + ","
+		if err == nil || !strings.HasPrefix(err.Error(), place) || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s\n got: %v\nwant: %s ... %s", marked, err, place, want)
+		}
+	}
+}
+
+func TestInputBeyondTheLimitsIsRefused(t *testing.T) {
+	doubling := "CREATE VIEW v0 AS SELECT 1 AS x;"
+	for i := range int64(40) {
+		doubling += "CREATE VIEW v" + value.String(i+1) + " AS SELECT x FROM v" + value.String(i) + " UNION ALL SELECT x FROM v" + value.String(i) + ";"
+	}
+	for text, want := range map[string]string{
+		"SELECT " + strings.Repeat("(", 100_000):                                      "nested more than 500 levels",
+		"SELECT 1" + strings.Repeat(" + 1", 100_000):                                  "nested more than 500 levels",
+		"SELECT true" + strings.Repeat(" BETWEEN true AND true", 60):                  "the query is too large",
+		doubling + "SELECT * FROM v40":                                                "the query is too large",
+		"SELECT 1 WHERE 1 IN (" + strings.Repeat("2, ", 20_000) + "1); SELECT nobody": "there is no column nobody",
+	} {
+		if _, err := Compile(text, InFile("large.sql")); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%.50s: got %.200v, want %s", text, err, want)
+		}
+	}
+}
+
+// FuzzScript checks that any text is planned or refused, and that any plan computes or refuses a row.
+func FuzzScript(f *testing.F) {
+	for marked := range mistakes {
+		f.Add(strings.ReplaceAll(marked, "^", ""))
+	}
+	for _, step := range steps {
+		f.Add(strings.ReplaceAll(step, "?", "(SELECT id AS k, doc AS v FROM orders)"))
+	}
+	for _, c := range timed {
+		query, _, _ := strings.Cut(c.query, " => ")
+		f.Add("CREATE VIEW a AS SELECT id, user AS k, amount AS v, at AS ts FROM orders; CREATE VIEW b AS SELECT * FROM a;" + query)
+	}
+	for _, list := range forms {
+		for _, form := range list {
+			form, _, _ = strings.Cut(form, " => ")
+			f.Add("SELECT " + operand.ReplaceAllString(form, "doc") + ", " + operand.ReplaceAllString(form, "NULL") + " FROM orders")
+		}
+	}
+	f.Fuzz(func(t *testing.T, text string) {
+		if strings.Contains(text, "/dev") || strings.Contains(text, "/proc") {
+			return // FROM would read them
+		}
+		compiled, err := Compile(shop+text, InFile("none/shop.sql"))
+		if err != nil {
+			return
+		}
+		for _, c := range compiled.Components {
+			statements, is := c.Implementation.Options["sql"].([]string)
+			if !is {
+				continue
+			}
+			q := start(t, statements...)
+			if len(q.plan.Stages) > 1 || slices.ContainsFunc(q.plan.Stages[0].Inputs, func(in planner.Input) bool { return in.Table.Name.Text != "orders" }) {
+				continue
+			}
+			for i, doc := range []any{int64(1), "2026-03-02", nil, []any{int64(1)}, map[string]any{"a": true}, 0.5, false} {
+				changes := []operator.Change{{Row: value.Row{int64(i % 3), "ann", "1.5", []any{"a", nil}, doc, int64(1772445600 + i)}, Sign: 1}}
+				_, _, _ = q.flow.Push(0, changes, 0, operator.Beginning) // it may be a bad row
+			}
+			q.restart()
+			q.flow.Advance(operator.End, 0, func([]operator.Change) {}, func(error) {})
+		}
+	})
+}
+
+func TestABadRowLeavesNoTrace(t *testing.T) {
+	q := start(t, "CREATE TABLE t (k STRING, v INT)",
+		"SELECT a.k, 6 / sum(a.v) AS x, count(DISTINCT b.v) AS n FROM t a JOIN t b ON a.k = b.k AND a.v = b.v GROUP BY a.k")
+	for _, c := range []struct{ v, err string }{
+		{"2", ""}, {"-2", "division by zero"}, {"2.5", "column v: '2.5' is not a whole number"}, {"3000000000", "column v: 3000000000 is too large for INT"}, {"1", ""},
+	} {
+		if _, err := q.push("t", 1, operator.Beginning, "a", c.v); (err == nil) != (c.err == "") || err != nil && !strings.HasPrefix(err.Error(), c.err) {
+			t.Errorf("%s: got %v, want %q", c.v, err, c.err)
+		}
+		q.restart()
+	}
+	q.expect("'a' | 2 | 2")
+}
+
+func TestAWindowThatCannotBeComputedIsReportedAlone(t *testing.T) {
+	q := start(t, "CREATE TABLE t (k INT, ts TIMESTAMP, WATERMARK FOR ts AS ts)", "SELECT 6 / k FROM TUMBLE(t, ts, INTERVAL '1' HOUR) GROUP BY k, window_end")
+	for k := range int64(3) {
+		if _, err := q.push("t", 1, operator.Beginning, k, "2026-03-02 10:00:00"); err != nil {
+			t.Fatal(err)
+		}
+	}
+	q.advance(operator.End)
+	if q.expect("6", "3"); len(q.lost) != 1 {
+		t.Errorf("lost: %v", q.lost)
+	}
+}
+
+func TestARowIsLateIfAllOfItsWindowsHaveClosed(t *testing.T) {
+	q := start(t, "CREATE TABLE t (ts TIMESTAMP, WATERMARK FOR ts AS ts)",
+		"SELECT window_end, count(*) FROM HOP(t, ts, INTERVAL '1' HOUR, INTERVAL '2' HOUR) GROUP BY window_end")
+	for at, want := range map[string]bool{"2026-03-02 09:59:59": true, "2026-03-02 10:00:00": false} {
+		if late, err := q.push("t", 1, int64(value.ToTimestamp("2026-03-02 11:00:00")), at); late != want || err != nil {
+			t.Errorf("%s: late: %t, %v", at, late, err)
+		}
+	}
+	q.advance(operator.End)
+	q.expect("'2026-03-02 12:00:00' | 1")
+}
+
+func TestStateEndsAfterItsTimeToLive(t *testing.T) {
+	q := start(t, "SET 'table.exec.state.ttl' = '1 h'", "CREATE TABLE t (k STRING)", "SELECT DISTINCT k FROM t")
+	q.plan.Key = nil // a forgotten key comes again
+	for _, minute := range []int64{0, 50, 100, 170} {
+		q.now = minute * value.Minute
+		q.advance(operator.Beginning)
+		if _, err := q.push("t", 1, operator.Beginning, "a"); err != nil {
+			t.Fatal(err)
+		}
+	}
+	q.expect("'a'", "'a'")
+	q.now += 2 * value.Hour
+	q.advance(operator.Beginning)
+	if q.checkpoint(); len(q.stored) != 1 || q.plan.Unbounded != nil {
+		t.Errorf("stored: %v, warnings: %v", q.stored, q.plan.Unbounded)
+	}
+}
+
+func TestALookupWaitsForItsFile(t *testing.T) {
+	q := start(t, "CREATE TABLE t (k INT, now AS PROCTIME())", "CREATE TABLE names (k INT, name STRING) WITH (bounded = true)",
+		"SELECT t.k, name FROM t LEFT JOIN names FOR SYSTEM_TIME AS OF t.now ON t.k = names.k")
+	for _, row := range []value.Row{{"t", int64(1)}, {"t", int64(2)}, {"names", int64(1), "one"}} {
+		if _, err := q.push(row[0].(string), 1, operator.Beginning, row[1:]...); err != nil {
+			t.Fatal(err)
+		}
+	}
+	q.expect()
+	q.advance(value.Hour)
+	q.expect("1 | 'one'", "2 | NULL")
+}
+
+func TestUndeclaredValuesAreConvertedToCompareThem(t *testing.T) {
+	q := start(t, "CREATE TABLE a (k ANY)", "CREATE TABLE b (k ANY)", "SELECT a.k, b.k / 2 FROM a JOIN b ON a.k = b.k")
+	for _, row := range []value.Row{{"a", "7"}, {"a", "007"}, {"b", int64(7)}, {"b", "7"}} {
+		if _, err := q.push(row[0].(string), 1, operator.Beginning, row[1]); err != nil {
+			t.Fatal(err)
+		}
+	}
+	q.expect("'7' | 3.5", "'007' | 3.5", "'7' | 3.5")
+}
+
+// testdata/state-1.json has a hash of the state of each query of timed and steps after the same rows, in the format 1. If this test fails, stored
+// state would be misread: see spec/sql.md. UPDATE_STATE=1 only adds the queries that the file lacks.
+func TestStoredStateKeepsItsMeaning(t *testing.T) {
+	const file, columns = "testdata/state-1.json", " (id BIGINT, k BIGINT, v BIGINT, ts TIMESTAMP, WATERMARK FOR ts AS ts, PRIMARY KEY (k))"
+	golden := map[string]string{}
+	text, _ := os.ReadFile(file) // each query is reported
+	_ = json.Unmarshal(text, &golden)
+	var queries []string
+	for _, c := range timed {
+		query, _, _ := strings.Cut(c.query, " => ")
+		queries = append(queries, query)
+	}
+	for _, step := range steps {
+		queries = append(queries, strings.ReplaceAll(step, "?", "(SELECT k, v FROM a)"))
+	}
+	for _, query := range queries {
+		q := start(t, "CREATE TABLE a"+columns, "CREATE TABLE b"+columns, "CREATE TABLE versions"+columns, query)
+		for id := range int64(9) {
+			at := int64(value.ToTimestamp("2026-03-02")) + id*value.Second
+			if _, err := q.push([]string{"a", "a", "b", "versions"}[id%4], 1, operator.Beginning, id, id%2, id%3, value.Timestamp(at)); err != nil {
+				t.Fatal(err)
+			}
+			q.advance(at - 2*value.Second)
+		}
+		q.checkpoint()
+		var stored []byte
+		for _, key := range slices.Sorted(maps.Keys(q.stored)) {
+			stored = value.Append(value.Append(stored, key), q.stored[key])
+		}
+		if golden[query] == "" && os.Getenv("UPDATE_STATE") != "" {
+			golden[query] = fmt.Sprintf("%x", sha256.Sum256(stored))
+			text, _ = json.MarshalIndent(golden, "", "  ")
+			if err := os.WriteFile(file, append(text, '\n'), 0o644); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if golden[query] != fmt.Sprintf("%x", sha256.Sum256(stored)) {
+			t.Errorf("the state of this query differs from that in %s:\n%s", file, query)
+		}
+	}
+}
