@@ -40,5 +40,4 @@ const ofCommonJS = { __dirname: 'readonly', __filename: 'readonly', exports: 'wr
 module.exports = [
   { linterOptions: { reportUnusedDisableDirectives: 'error' }, languageOptions: { ecmaVersion: 2022, globals }, rules },
   { files: ['**/*.js'], languageOptions: { sourceType: 'commonjs', globals: ofCommonJS } },
-  { ignores: ['lib/third_party'] },
 ];

@@ -10,7 +10,21 @@ const { formatOfTypeScript } = require('./module_kind');
 
 /** @typedef {{ format: 'module' | 'commonjs', source: string, shortCircuit: true }} Loaded the result of a load hook */
 
-const STRIPPER = path.join(__dirname, '../third_party/amaro/internal.js');
+/**
+ * Returns the package amaro that the file's project or this library has installed. Throws if there is none.
+ * @param {string} file
+ * @returns {any}
+ */
+function stripperFor(file) {
+  let main;
+  try {
+    main = require.resolve('amaro', { paths: [path.dirname(file), __dirname] });
+  } catch (cause) {
+    const message = `Node ${process.versions.node} needs the package amaro to load ${file}: run "npm install amaro", or use Node 22.18 or later`;
+    throw new Error(message, { cause });
+  }
+  return require(main);
+}
 
 /**
  * Returns the source of a file without its types. Throws a SyntaxError whose stack begins with the place.
@@ -20,7 +34,7 @@ const STRIPPER = path.join(__dirname, '../third_party/amaro/internal.js');
 function stripped(file) {
   const source = fs.readFileSync(file, 'utf8');
   try {
-    return require(STRIPPER).transformSync(source, { mode: 'strip-only', filename: file }).code;
+    return stripperFor(file).transformSync(source, { mode: 'strip-only', filename: file }).code;
   } catch (thrown) {
     const { message, startLine } = /** @type {{ message: string, startLine?: number }} */ (thrown);
     if (startLine === undefined) throw thrown;
