@@ -101,7 +101,7 @@ func (c LibraryCopy) Close() {
 func contentHash(source fs.FS) (string, error) {
 	hash := sha256.New()
 	err := eachFile(source, func(name string, content []byte) error {
-		_, err := fmt.Fprintf(hash, "%q %q\n", name, content)
+		_, err := fmt.Fprintf(hash, "%q %d\n%s", name, len(content), content)
 		return err
 	})
 	return fmt.Sprintf("%x", hash.Sum(nil)[:8]), err

@@ -7,6 +7,7 @@ const fs = require('node:fs');
 const { createInterface } = require('node:readline');
 const { GstormError } = require('./errors');
 const wire = require('./protocol/wire_values');
+const { findProgram } = require('./describe/program');
 
 /** @import { Socket } from 'node:net' */
 /** @import { HarnessOptions, Row, Time } from './testing' */
@@ -39,7 +40,7 @@ class Connection {
    * @param {string[]} args the file, and what follows it in the command
    */
   static take(args) {
-    const program = process.env.GSTORM ?? 'gstorm';
+    const program = findProgram();
     const env = environment();
     const identity = JSON.stringify([program, args, env, process.cwd(), fs.statSync(args[0], { throwIfNoEntry: false })?.mtimeMs]);
     const idle = Connection.#idle;

@@ -16,6 +16,7 @@ const path = require('node:path');
 const { DefinitionError } = require('./errors');
 const { ComponentFailed, Failed, Harness } = require('./harness');
 const { Topology } = require('./topology');
+const { findProgram } = require('./describe/program');
 
 /** @import { Topology as PublicTopology } from './index' */
 /** @import { Harness as PublicHarness, HarnessOptions, Mock } from './testing' */
@@ -80,7 +81,7 @@ function argumentsFor(topology) {
  * @returns {Promise<{ out: string, log: string, status: number | null }>}
  */
 function gstorm(command, input) {
-  const program = process.env.GSTORM ?? 'gstorm';
+  const program = findProgram();
   return new Promise((resolve, reject) => {
     const child = spawn(program, command);
     const output = { out: '', log: '' };

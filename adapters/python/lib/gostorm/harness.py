@@ -10,6 +10,7 @@ from collections import deque
 from datetime import datetime, timedelta, timezone
 from typing import NamedTuple
 
+from gostorm.describe.program import find_program
 from gostorm.errors import Error
 from gostorm.protocol.wire_values import text_of, value_of
 
@@ -201,7 +202,7 @@ class _Connection:
     @classmethod
     def take(cls, arguments: list[str]) -> _Connection:
         """Returns a connection that nobody else uses. arguments: the file, and what follows it in the command."""
-        command = [os.environ.get("GSTORM", "gstorm"), "__harness", *arguments]
+        command = [find_program(), "__harness", *arguments]
         env = _environment()
         identity = (command, env, os.getcwd(), os.path.exists(arguments[0]) and os.stat(arguments[0]).st_mtime_ns, os.getpid())
         while (idle := _take_idle()) is not None:

@@ -23,6 +23,7 @@ import json
 import os
 import subprocess
 
+from gostorm.describe.program import find_program
 from gostorm.harness import ComponentError, ComponentFailed, DeadLetter, Failed, Harness, place_of
 
 __all__ = ["Completion", "ComponentError", "ComponentFailed", "DeadLetter", "Failed", "Harness", "complete_topology"]
@@ -42,7 +43,7 @@ def complete_topology(topology: type[Topology] | str | os.PathLike[str], mock: M
     tuples are not emitted again. mock: {spout id: tuples} or {spout id: {stream: tuples}}. topology: its class, or the path of
     its file. args: sys.argv of the file, without the file's name. timeout: seconds after which the other spouts are stopped.
     Raises Failed."""
-    gstorm = os.environ.get("GSTORM", "gstorm")
+    gstorm = find_program()
     command = [gstorm, "complete", *place_of(topology), "--mock", "-"]
     if timeout is not None:
         command += ["--for", f"{timeout}s"]

@@ -3,6 +3,7 @@
 require "json"
 require "open3"
 require "gstorm"
+require "gstorm/describe/program"
 
 module Gstorm
   # For tests of topologies, in any test framework:
@@ -56,7 +57,7 @@ module Gstorm
     # the other spouts are stopped.
     def complete(topology, mock: {}, args: [], timeout: nil)
       file, clazz = topology.is_a?(Module) ? [file_of(topology), topology.name] : [topology.to_s, nil]
-      command = [ENV.fetch("GSTORM", "gstorm"), "complete", file, "--mock", "-"]
+      command = [Program.find, "complete", file, "--mock", "-"]
       command.push("--class", clazz) if clazz
       command.push("--for", "#{timeout}s") if timeout
       share_database

@@ -2,6 +2,7 @@
 
 require "rbconfig"
 require "gstorm/protocol/wire_values"
+require "gstorm/describe/program"
 
 module Gstorm
   module Testing
@@ -14,7 +15,7 @@ module Gstorm
       class << self
         # Returns a connection that nobody else uses. arguments: those of the command after the file.
         def take(file, arguments)
-          command = [ENV.fetch("GSTORM", "gstorm"), "__harness", file, *arguments]
+          command = [Program.find, "__harness", file, *arguments]
           identity = [command, ENV.to_h, Dir.pwd, $LOAD_PATH.dup, File.exist?(file) && File.mtime(file), Process.pid]
           idle = swap(nil)
           return idle if idle&.identity == identity
