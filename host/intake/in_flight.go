@@ -48,6 +48,9 @@ type InFlight struct {
 	asked   uint64           // ID of the newest heartbeat
 	done    uint64           // handlers of all tuples with lower IDs have returned
 	idle    uint64           // nothing works on tuples with lower IDs any more
+
+	forgotten     uint64 // number of tuples that were dropped because of maxUntracked, and whose answers are still to come
+	lastForgotten uint64 // ID of the newest of them
 }
 
 // NewInFlight returns an empty table. Tuples of trees are dropped from it after twice the message timeout; 0: never. busy runs
@@ -119,6 +122,8 @@ func (f *InFlight) sweep(now time.Time, most int) {
 			}
 			f.drop(e)
 		case f.tuples.n > maxUntracked:
+			f.forgotten++
+			f.lastForgotten = f.oldest
 			f.drop(e)
 		default:
 			return
@@ -138,7 +143,7 @@ func (f *InFlight) drop(e *Tuple) {
 
 // Answer removes the tuples with the IDs first to last and calls answered for each, which must neither use the table nor keep e. It returns how
 // many of the IDs belong to tuples that are over, because they were answered or dropped before, and how many are unknown, because
-// they were never given out.
+// they were never given out. An answer to a tuple that was dropped only to limit the table counts as neither.
 func (f *InFlight) Answer(first, last uint64, answered func(id uint64, e *Tuple)) (over, unknown uint64) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -151,6 +156,11 @@ func (f *InFlight) Answer(first, last uint64, answered func(id uint64, e *Tuple)
 	}
 	if first < f.oldest && first <= last {
 		over = min(last, f.oldest-1) - first + 1
+		if first <= f.lastForgotten {
+			expected := min(min(last, f.lastForgotten)-first+1, f.forgotten)
+			f.forgotten -= expected
+			over -= expected
+		}
 		first = f.oldest
 	}
 	for id := first; id <= last; id++ {
