@@ -1,6 +1,8 @@
 'use strict';
 
 const assert = require('node:assert/strict');
+const { execFileSync } = require('node:child_process');
+const path = require('node:path');
 const { test } = require('node:test');
 const { Describing } = require('./support/describing');
 const { Folder } = require('./support/folder');
@@ -8,8 +10,12 @@ const { Folder } = require('./support/folder');
 const TYPES = 'interface Named {\n  name: string;\n}\n';
 const BUILD = "topology(name as string, (t: any) => {\n  t.spout('s', spout({ next(): void {} }));\n});\n";
 
+const SETUP = path.join(__dirname, '../../../scripts/setup-libraries');
+const AMARO = path.join(execFileSync(SETUP, ['amaro'], { encoding: 'utf8' }).trim(), 'amaro/node_modules/amaro');
+
 async function describe(t, files) {
   const folder = new Folder(t);
+  folder.write('node_modules/amaro/index.js', `module.exports = require(${JSON.stringify(AMARO)});`);
   for (const [name, source] of Object.entries(files)) folder.write(name, source);
   return Describing.start(t, folder, Object.keys(files)[0]);
 }
@@ -43,3 +49,10 @@ for (const [line, message] of [
     assert.deepEqual(problems[0].at, { file: 'other.ts', line: 4 });
   });
 }
+
+test('without amaro, the error says how to install it', { skip: Boolean(process.features.typescript) }, async (t) => {
+  const folder = new Folder(t);
+  folder.write('t.mts', `${TYPES}export {};`);
+  const { problems } = await Describing.start(t, folder, 't.mts');
+  assert.match(problems[0].message, /run "npm install amaro"/);
+});
