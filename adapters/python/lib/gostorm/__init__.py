@@ -28,7 +28,7 @@ if TYPE_CHECKING:
     from gostorm.java import JavaBolt, JavaSpout
     from gostorm.local.api import Results, collect, results
     from gostorm.local.endpoints import source
-    from gostorm.preloading import preload
+    from gostorm.runtime.preloading import preload
     from gostorm.queries import query
     from gostorm.reliable_spout import ReliableSpout
     from gostorm.shell import ShellBolt, ShellSpout
@@ -52,7 +52,7 @@ _LAZY = {
     "State": "state", "Tuple": "tuple", "WindowBolt": "window_bolt", "CALL": "window_bolt", "Writer": "writer",
     "query": "queries", "ListState": "state_collections", "MapState": "state_collections", "SetState": "state_collections",
     "Results": "local.api", "collect": "local.api", "results": "local.api", "source": "local.endpoints",
-    "preload": "preloading",
+    "preload": "runtime.preloading",
 }
 
 if "IPython" in sys.modules:

@@ -55,8 +55,8 @@ class Driver:
         # The interpreter is sent too, because the program that gstorm started may be the script of a version manager.
         topology_description = description(topology, file, options.env, options.name)
         message = {"topology": topology_description, "interpreter": sys.executable}
-        if "gostorm.preloading" in sys.modules:
-            message["preload"] = sys.modules["gostorm.preloading"].described(topology.specs)
+        if "gostorm.runtime.preloading" in sys.modules:
+            message["preload"] = sys.modules["gostorm.runtime.preloading"].described(topology.specs)
         self._control.send(message)
         if topology.on_submit is not None and self._lasting:
             self._drive(topology)

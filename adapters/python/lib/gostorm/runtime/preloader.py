@@ -12,7 +12,7 @@ import sys
 import threading
 from typing import Any
 
-from gostorm import preloading
+from gostorm.runtime import preloading
 from gostorm.describe.topology_file import TopologyFile
 
 _IGNORED = (signal.SIGINT, signal.SIGTERM)

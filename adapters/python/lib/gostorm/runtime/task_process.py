@@ -75,6 +75,6 @@ class TaskProcess:
             file.enter()
             file.load()
         spec = file.component(plan, options.components[0])
-        if "gostorm.preloading" in sys.modules:  # without a preloader, so that the first tuple does not wait for it
-            sys.modules["gostorm.preloading"].load([spec])
+        if "gostorm.runtime.preloading" in sys.modules:  # without a preloader, so that the first tuple does not wait for it
+            sys.modules["gostorm.runtime.preloading"].load([spec])
         return spec
