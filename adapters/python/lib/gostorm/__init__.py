@@ -28,9 +28,9 @@ if TYPE_CHECKING:
     from gostorm.java import JavaBolt, JavaSpout
     from gostorm.local.api import Results, collect, results
     from gostorm.local.endpoints import source
-    from gostorm.runtime.preloading import preload
     from gostorm.queries import query
     from gostorm.reliable_spout import ReliableSpout
+    from gostorm.runtime.preloading import preload
     from gostorm.shell import ShellBolt, ShellSpout
     from gostorm.state import State
     from gostorm.state_collections import ListState, MapState, SetState

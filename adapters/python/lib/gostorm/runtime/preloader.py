@@ -12,8 +12,8 @@ import sys
 import threading
 from typing import Any
 
-from gostorm.runtime import preloading
 from gostorm.describe.topology_file import TopologyFile
+from gostorm.runtime import preloading
 
 _IGNORED = (signal.SIGINT, signal.SIGTERM)
 _DESCRIPTORS = 5  # of a request
