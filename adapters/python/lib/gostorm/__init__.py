@@ -42,7 +42,8 @@ __all__ = [
     "CALL", "BatchingBolt", "Bolt", "Builtin", "DefinitionError", "Emit", "EmitError", "Error", "External", "Grouping",
     "JavaBolt", "JavaSpout", "NotAvailableError", "ReliableSpout", "ShellBolt", "ShellSpout", "Spout", "State", "StateError",
     "Stream", "TicklessBatchingBolt", "Topology", "Tuple", "WindowBolt", "Writer", "bolt", "drpc", "query", "spout",
-    "stream", "ListState", "MapState", "SetState", "Results", "RunError", "collect", "preload", "results", "source", "__version__",
+    "stream", "ListState", "MapState", "SetState", "Results", "RunError", "collect", "preload", "results", "source",
+    "__version__",
 ]
 
 # Names that few topologies need. Their modules are loaded at first use.
