@@ -16,6 +16,8 @@ type scope struct {
 	outer    *scope                    // has those that bindings lacks: of an enclosing query, or the aliases of SELECT
 	windows  map[string]*syntax.Window // of the clause WINDOW
 	group    []*column                 // start, end and time of a window in GROUP BY; nil: there is none
+	// special binds the expressions that have another meaning in MATCH_RECOGNIZE, and returns nil for the others. It may be nil.
+	special func(*syntax.Expr) *term
 }
 
 // find returns the term of a name, or nil. An exact spelling comes before one in another case.
@@ -102,6 +104,11 @@ func (p *planner) bindAll(list []*syntax.Expr, s *scope) []*term {
 }
 
 func (p *planner) bind(e *syntax.Expr, s *scope) *term {
+	if s.special != nil {
+		if t := s.special(e); t != nil {
+			return t
+		}
+	}
 	switch e.Kind {
 	case syntax.Literal:
 		return p.literal(e.At, e.Value)

@@ -30,6 +30,8 @@ func (p *planner) table(f *syntax.From, kept limits) *relation {
 		if r = p.tableFunction(f); alias == "" {
 			alias = r.scope[0].table
 		}
+	case f.Match != nil:
+		r = p.match(f.Match, f.At)
 	case f.Unnest != nil:
 		return p.from(&syntax.From{At: f.At, Join: &syntax.Join{Kind: "INNER", Right: f}}, nil, f.At)
 	default:

@@ -204,7 +204,12 @@ func (p *parser) source() *From {
 	if p.take("FOR", "SYSTEM_TIME", "AS", "OF") {
 		f.AsOf = p.binary(sums)
 	}
-	p.refuse("", "MATCH_RECOGNIZE")
+	if p.ahead(1).Is("MATCH_RECOGNIZE") || p.sees("AS") && p.ahead(2).Is("MATCH_RECOGNIZE") {
+		f.Alias = p.alias()
+	}
+	if at := p.peek().At; p.take("MATCH_RECOGNIZE") {
+		f = &From{At: at, Match: p.match(f)}
+	}
 	if alias := p.alias(); alias != "" {
 		if f.Alias = alias; p.sees("(") {
 			f.Columns = p.names()

@@ -185,9 +185,6 @@ type Insert struct {
 	Query   *Query
 }
 
-// Match is MATCH_RECOGNIZE.
-type Match struct{}
-
 // Walk calls visit with e and, while it returns true, with the expressions in it. It does not enter subqueries.
 func (e *Expr) Walk(visit func(*Expr) bool) {
 	if e == nil || !visit(e) {
