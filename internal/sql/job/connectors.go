@@ -98,10 +98,11 @@ func (o options) file(t *syntax.Table) (path, format string) {
 // bare returns the name of a column as the spout csv compares it.
 var bare = strings.NewReplacer(" ", "", "_", "", "-", "").Replace
 
-// decimal has the spout csv read the numbers of a table, if they have a decimal comma. Otherwise the query converts the cells, so that
+// decimal has the spout csv read the numbers of a table, if they have commas. Otherwise the query converts the cells, so that
 // a bad one is a dead letter.
 func (o options) decimal(file *sample.File, t *syntax.Table) {
-	if o["decimal"] == nil && file.Decimal == "comma" {
+	commas := slices.ContainsFunc(file.Numbers, func(name string) bool { return strings.Contains(fmt.Sprint(file.Samples[name]), ",") })
+	if o["decimal"] == nil && (file.Decimal == "comma" || commas && file.Decimal != "") {
 		o["decimal"] = file.Decimal
 	}
 	var numbers []string
@@ -110,7 +111,7 @@ func (o options) decimal(file *sample.File, t *syntax.Table) {
 			numbers = append(numbers, c.Name.Text)
 		}
 	}
-	if o["decimal"] != nil && o["numbers"] == nil && numbers != nil {
+	if (commas || o["decimal"] != nil) && o["numbers"] == nil && numbers != nil {
 		o["numbers"] = numbers
 	}
 }
