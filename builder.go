@@ -95,7 +95,7 @@ func (b *Builder) BuiltinBolt(id, name string, options map[string]any) *Declarer
 //
 //	SELECT user, count(*) AS n FROM logins WHERE ok = false GROUP BY user WINDOW 10m HAVING n > 5 INTO alerts
 //
-// Others subscribe to its results by the name behind INTO. docs/guides/sql.md explains queries.
+// Others subscribe to its results by the name behind INTO. docs/reference/sql-dialect.md explains its dialect.
 func (b *Builder) Query(text string) *Builder {
 	b.topology.Queries = append(b.topology.Queries, Query{Text: text, At: caller(2)})
 	return b

@@ -150,7 +150,7 @@ func TestAnswers(t *testing.T) {
 
 // TestExamples: the examples of the documentation can be read.
 func TestExamples(t *testing.T) {
-	page, err := os.ReadFile("../../docs/guides/sql.md")
+	page, err := os.ReadFile("../../docs/reference/sql-dialect.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -21,7 +21,7 @@ import (
 // Builtin is the name of the built-in bolt that runs a query.
 const Builtin = "sql"
 
-// stateFormat is the first element of each stored key; see spec/sql-state.md.
+// stateFormat is the first element of each stored key; see spec/sql.md.
 const stateFormat = 1
 
 // Definitions returns the built-in components that scripts are made of.

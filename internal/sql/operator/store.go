@@ -2,7 +2,7 @@
 // of the result go out.
 //
 // All state is in ordered tables of a Store, which can undo changes. So a row that can't be computed leaves no trace, however
-// many operators it has passed. spec/sql-state.md has the stored form.
+// many operators it has passed. spec/sql.md has the stored form.
 package operator
 
 import (

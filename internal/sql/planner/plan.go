@@ -1,6 +1,6 @@
 // Package planner checks a query of standard SQL and makes a tree of operators of it. It is pure.
 //
-// Stored state depends on the order in which a plan makes its tables and on the layout of their rows: see spec/sql-state.md.
+// Stored state depends on the order in which a plan makes its tables and on the layout of their rows: see spec/sql.md.
 package planner
 
 import (
