@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"net/url"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -120,12 +121,16 @@ func (c *compiler) traits(t *syntax.Table) planner.Table {
 	o := optionsOf(t)
 	connector := o.connector(t)
 	traits := planner.Table{
-		Changes: connector == "postgres_changes",
+		Changes: connector == "postgres_changes" || connector == upsertKafka,
 		Bounded: slices.Contains([]string{"filesystem", "csv", "json_lines", "lines"}, connector) && fmt.Sprint(o["follow"]) != "true" && o.text("path") != "-",
 	}
 	if traits.Changes && t.Key == nil {
 		syntax.Fail(t.Name.At, "%s has changes, so it needs the PRIMARY KEY by which they replace and delete rows", t.Name.Text)
 	}
+	if traits.Changes && slices.ContainsFunc(t.Columns, func(c syntax.Column) bool { return c.Name.Text == Operation && c.Metadata == "" && c.Computed == nil }) {
+		syntax.Fail(t.Name.At, "%s has changes, so a column with the name %s is not supported", t.Name.Text, Operation)
+	}
+	traits.Bounded = traits.Bounded || o.text("scan.bounded.mode") == "latest-offset"
 	return traits
 }
 
@@ -165,7 +170,10 @@ func (c *compiler) addSpout(t *planner.Table) (id string) {
 		o = optionsOf(t.Table)
 		builtin = c.spoutOf(t, o, fields)
 	}
-	if t.Changes && !slices.Contains(metadata, Operation) {
+	upserts := builtin == upsertKafka
+	if upserts {
+		builtin, metadata = "kafka", o.readUpserts(t.Table, metadata)
+	} else if t.Changes && !slices.Contains(metadata, Operation) {
 		metadata = append(metadata, Operation)
 	}
 	if !slices.Contains([]string{"lines", "stdin", "generate"}, builtin) && o.text("format") != "text" { // these name their fields themselves
@@ -186,6 +194,9 @@ func (c *compiler) addSpout(t *planner.Table) (id string) {
 		}
 	}
 	c.add(gstorm.SpoutKind, id, builtin, o, t.Name.At).Config = config
+	if upserts {
+		return c.changesOf(t, id, slices.Concat(fields, metadata), o.text("key_format") == "json")
+	}
 	return id
 }
 
@@ -206,23 +217,22 @@ func (c *compiler) spoutOf(t *planner.Table, o options, fields []string) string 
 			o.decimal(file, t.Table)
 		}
 		return "csv"
-	case "kafka":
-		if topic := o.takeText("topic"); topic != "" {
-			o["topics"] = strings.Split(topic, ";")
+	case "kafka", upsertKafka:
+		o.readKafka(t.Table)
+		return connector
+	case "postgres_changes":
+		if o["table"] != nil && o["tables"] == nil {
+			o["tables"] = []string{o.takeText("table")}
 		}
-		if mode := o.takeText("scan.startup.mode"); mode != "" {
-			start := map[string]string{"earliest-offset": "first", "group-offsets": "first", "latest-offset": "new"}[mode]
-			if o["start"] = start; start == "" {
-				syntax.Fail(t.Name.At, "the scan.startup.mode %s is not supported, but earliest-offset, group-offsets and latest-offset", mode)
-			}
-		}
-		if o["format"] == nil {
-			o["format"] = "json"
+		if o["start"] == nil { // a table has the rows that were there before, too
+			o["start"] = "first"
 		}
 		return connector
+	case "jdbc", "postgres-cdc":
+		syntax.Fail(t.Name.At, "reading from the connector %s is not supported: postgres_changes reads a table of PostgreSQL and keeps it current", connector)
 	case "print", "blackhole":
 		syntax.Fail(t.Name.At, "%s can only be written, because its connector is %s", t.Name.Text, connector)
-	case "faker", "datagen", "jdbc", "upsert-kafka", "nexmark":
+	case "faker", "datagen", "nexmark":
 		syntax.Fail(t.Name.At, "reading from the connector %s is not supported: use filesystem, kafka, or the name of a built-in spout", connector)
 	default:
 		return connector
@@ -246,14 +256,20 @@ func (c *compiler) insert(s *syntax.Statement, p *planner.Plan) string {
 	id, sink := c.run(s, p, t.Name.Text+".sql"), t.Name.Text+".sink"
 	o := optionsOf(t.Table)
 	builtin := c.sinkOf(t.Table, o, p, name.At)
+	last := id
+	if builtin == "kafka" || builtin == upsertKafka {
+		builtin, last = "kafka", c.writeKafka(t.Table, o, p, id, builtin == upsertKafka)
+	}
 	switch earlier := c.component(sink); {
 	case builtin == "":
 	case earlier == nil:
-		c.add(gstorm.BoltKind, sink, builtin, o, t.Name.At).Inputs = from(id)
-	case p.Updating || slices.ContainsFunc(c.Results, func(r Result) bool { return r.Plan.Updating && r.Component == earlier.Inputs[0].From }):
+		c.add(gstorm.BoltKind, sink, builtin, o, t.Name.At).Inputs = from(last)
+	case p.Updating || slices.ContainsFunc(c.Results, func(r Result) bool {
+		return r.Plan.Updating && (r.Component == earlier.Inputs[0].From || r.Component+keySuffix == earlier.Inputs[0].From)
+	}):
 		syntax.Fail(name.At, "several INSERTs into %s are not supported if one updates: combine them by UNION ALL", name.Text)
 	default:
-		earlier.Inputs = append(earlier.Inputs, from(id)...)
+		earlier.Inputs = append(earlier.Inputs, from(last)...)
 	}
 	return id
 }
@@ -263,6 +279,9 @@ func (c *compiler) sinkOf(t *syntax.Table, o options, p *planner.Plan, at int) s
 	connector := o.connector(t)
 	if t.Partitioned != nil && connector != "blackhole" {
 		syntax.Fail(t.Partitioned[0].At, "PARTITIONED BY is not supported: the sink writes one file, which max_bytes and max_age roll")
+	}
+	if connector == "jdbc" {
+		connector = o.jdbc(t)
 	}
 	switch connector {
 	case "blackhole":
@@ -280,11 +299,46 @@ func (c *compiler) sinkOf(t *syntax.Table, o options, p *planner.Plan, at int) s
 		if t.Key != nil {
 			o["upsert"], o["changes"] = keyNames(p), p.Updating
 		}
-	case "kafka":
-		delete(o, "scan.startup.mode") // for reading
-		delete(o, "group")
-	case "jdbc", "upsert-kafka":
-		syntax.Fail(t.Name.At, "writing to the connector %s is not supported: use postgres, sqlite, kafka, or the name of another built-in bolt", connector)
+		if p.Updating && o["fields"] == nil { // otherwise the bolt leaves out columns with the names old and unchanged
+			o["fields"] = columnNames(p)
+		}
 	}
 	return connector
+}
+
+func columnNames(p *planner.Plan) (names []string) {
+	for _, c := range p.Columns {
+		names = append(names, c.Name)
+	}
+	return names
+}
+
+// jdbc changes the options of Flink's connector jdbc into those of the built-in that it returns.
+func (o options) jdbc(t *syntax.Table) string {
+	address := o.takeText("url")
+	delete(o, "driver")
+	if path, is := strings.CutPrefix(address, "jdbc:sqlite:"); is {
+		o["path"] = path
+		return "sqlite"
+	}
+	rest, is := strings.CutPrefix(address, "jdbc:postgresql://")
+	if !is {
+		syntax.Fail(t.Name.At, "the connector jdbc is only supported with a 'url' that begins with jdbc:postgresql:// or jdbc:sqlite:")
+	}
+	escaped := func(name string) string {
+		text := o.takeText(name)
+		if strings.HasPrefix(text, "$secret:") {
+			return text
+		}
+		return url.User(text).String()
+	}
+	user, password := escaped("username"), escaped("password")
+	if password != "" {
+		user += ":" + password
+	}
+	if user != "" {
+		user += "@"
+	}
+	o["url"] = "postgres://" + user + rest
+	return "postgres"
 }
