@@ -11,6 +11,26 @@ func patterns() map[string]compiler {
 	return map[string]compiler{
 		"LIKE":  like(""),
 		"ILIKE": like("(?i)"),
+		"SIMILAR TO": func(args []Expr) Expr {
+			args = Arguments(args, "ss")
+			pattern := prepared(args[1], func(pattern string) *regexp.Regexp { return compileRegexp(similarRegexp(pattern)) })
+			return strict(boolean, args, func(a []any) any { return pattern(a[1]).MatchString(a[0].(string)) })
+		},
+		"STR_TO_MAP": func(args []Expr) Expr {
+			text := value.Text.Type()
+			pairs, sides := prepared(Expr{}, compileRegexp), prepared(Expr{}, compileRegexp)
+			return strict(value.Type{Kind: value.Map, Element: &text}, Arguments(args, "s|ss"), func(a []any) any {
+				members := map[string]any{}
+				for _, pair := range pairs(or(a, 1, ",")).Split(a[0].(string), -1) {
+					if parts := sides(or(a, 2, "=")).Split(pair, 2); len(parts) == 2 {
+						members[parts[0]] = parts[1]
+					} else if pair != "" {
+						members[pair] = nil
+					}
+				}
+				return members
+			})
+		},
 		"REGEXP,REGEXP_LIKE": matching("ss", value.Boolean.Type(), func(r *regexp.Regexp, a []any) any {
 			return r.MatchString(a[0].(string))
 		}),
@@ -84,6 +104,23 @@ func like(flags string) compiler {
 		pattern := prepared(args[1], func(pattern string) *regexp.Regexp { return compileRegexp(flags + likeRegexp(pattern, escape)) })
 		return strict(boolean, args, func(a []any) any { return pattern(a[1]).MatchString(a[0].(string)) })
 	}
+}
+
+// similarParts matches what SIMILAR TO reads otherwise than a regular expression, and the escapes and classes in which it does not.
+var similarParts = regexp.MustCompile(`(?s)\\.|\[\^?\]?(?:\[:\w+:\]|\\.|[^\]])*\]|[%_.^$]`)
+
+func similarRegexp(pattern string) string {
+	return `(?s)\A(?:` + similarParts.ReplaceAllStringFunc(pattern, func(part string) string {
+		switch {
+		case part == "%":
+			return ".*"
+		case part == "_":
+			return "."
+		case len(part) == 1:
+			return regexp.QuoteMeta(part)
+		}
+		return part
+	}) + `)\z`
 }
 
 func likeRegexp(pattern, escape string) string {

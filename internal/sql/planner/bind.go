@@ -155,6 +155,10 @@ func (p *planner) bindCall(e *syntax.Expr, s *scope) *term {
 			syntax.Fail(e.At, "%s needs GROUP BY %s(...)", e.Op, kind)
 		}
 		return p.reference(e.At, s.group[min(slices.Index([]string{"START", "END", "ROWTIME", "PROCTIME"}, part), 2)])
+	case slices.Contains([]string{"RAND", "RANDOM", "RAND_INTEGER", "UUID"}, e.Op):
+		syntax.Fail(e.At, "%s is not supported, because a replayed or retracted row would get another value", e.Op)
+	case e.Op == "CURRENT_WATERMARK":
+		syntax.Fail(e.At, "CURRENT_WATERMARK is not supported: late rows are on the stream late of their query")
 	case isGroupWindow(e.Op):
 		syntax.Fail(e.At, "%s is only allowed in FROM and GROUP BY", e.Op)
 	case slices.Contains(windowFunctions, e.Op):

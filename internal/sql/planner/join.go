@@ -149,7 +149,10 @@ func (p *planner) lookup(left, right *relation, s *source, on []*term) *relation
 	if s.Join.Kind != "INNER" && s.Join.Kind != "LEFT" {
 		syntax.Fail(s.At, "FOR SYSTEM_TIME AS OF is joined by JOIN or LEFT JOIN")
 	}
-	time := p.bind(s.right.AsOf, &scope{bindings: s.left.scope})
+	time := p.bind(s.right.AsOf, &scope{bindings: s.left.scope, outer: &scope{bindings: s.right.scope}})
+	if !time.within(s.left.columns) && time.within(s.right.columns) {
+		syntax.Fail(time.at, "FOR SYSTEM_TIME AS OF a column of the right table is not supported: name a time of the left one, or PROCTIME()")
+	}
 	left, times := p.extend(left, time)
 	clock, timed := p.clock(left, times[0])
 	if !timed {

@@ -99,8 +99,10 @@ func (p *parser) predicate(left *Expr) (e *Expr) {
 		if e = NewCall(at, p.takeOne("LIKE", "ILIKE"), left, p.binary(concatenations)); p.take("ESCAPE") {
 			e.Args = append(e.Args, p.binary(signs))
 		}
+	case p.take("SIMILAR", "TO"):
+		e = NewCall(at, "SIMILAR TO", left, p.binary(concatenations))
+		p.refuse(" after SIMILAR TO: a backslash escapes", "ESCAPE")
 	default:
-		p.refuse(": write REGEXP(text, pattern)", "SIMILAR", "TO")
 		return nil
 	}
 	if negated {

@@ -121,6 +121,8 @@ func skip(text string, at int) int {
 		switch rest := text[at:]; {
 		case strings.HasPrefix(rest, "--"):
 			at = span(text, at, func(r rune) bool { return r != '\n' && r != '\r' })
+		case strings.HasPrefix(rest, "/*+") && strings.HasPrefix(strings.TrimSpace(rest[3:]), "OPTIONS"):
+			Fail(at, "the hint OPTIONS is not supported: declare another table with these options")
 		case strings.HasPrefix(rest, "/*"):
 			length := strings.Index(rest[2:], "*/")
 			if length < 0 {
