@@ -137,6 +137,11 @@ func (d *Declarer) Tasks(n int) *Declarer {
 	return d
 }
 
+// Concurrency lets each task of a bolt call Execute from up to n goroutines at once, for bolts that wait for other systems. Each call has
+// its own Collector, and its emits and state updates take effect when it returns. A bolt with state gets one tuple of a key at a time, in
+// the order of arrival. The bolt must be safe for concurrent use, and can't use Collector.Hold or ExecuteBatch.
+func (d *Declarer) Concurrency(n int) *Declarer { return d.Set(Concurrency, n) }
+
 // Set sets a key of the component's own configuration, which overrides the topology's.
 func (d *Declarer) Set(key string, value any) *Declarer {
 	c := d.component()

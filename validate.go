@@ -445,3 +445,17 @@ func (v *validation) leadsTo(from, to string) bool {
 	}
 	return false
 }
+
+// concurrency reports concurrency settings that are not on a bolt of the user.
+func (v *validation) concurrency() {
+	for _, key := range []string{Concurrency, ConcurrencyOrdered} {
+		if v.t.Config[key] != nil {
+			v.errorf(Position{}, "%s is set for the whole topology: set it for each bolt whose handler may run concurrently", key)
+		}
+		for i := range v.t.Components {
+			if c := &v.t.Components[i]; c.Config[key] != nil && (c.Kind != BoltKind || c.Implementation.Type == BuiltinImplementation) {
+				v.errorf(c.At, "%s %q has the setting %s, which is for bolts with your own code", c.Kind, c.ID, key)
+			}
+		}
+	}
+}

@@ -292,7 +292,7 @@ var rules = []rule{
 		"one package decodes the messages of all connectors"},
 	{"... !multilang/msgpack/... !connectors/codec", "github.com/vmihailenco/...",
 		"MessagePack is only another encoding of the protocol and of messages; everything else uses JSON"},
-	{"... !internal/cli/app !internal/cli/command !internal/cli/source !internal/cli/develop !internal/cli/topologies !internal/cli/inspect !internal/cli/data !internal/cli/cluster !internal/cli/security !internal/cli/deploy !internal/cli/storm", "github.com/urfave/cli/...",
+	{"... !internal/cli/app !internal/cli/command !internal/cli/source !internal/cli/develop !internal/cli/topologies !internal/cli/inspect !internal/cli/data !internal/cli/cluster !internal/cli/security !internal/cli/deploy !internal/cli/storm !internal/cli/sqlshell", "github.com/urfave/cli/...",
 		"only commands read the command line"},
 	{"... !cmd/...", "internal/cli/app",
 		"it is the whole program; a group of commands gets what it needs from it as arguments"},
