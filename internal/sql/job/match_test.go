@@ -63,6 +63,7 @@ func TestMatchesAreThoseOfRegularExpressions(t *testing.T) {
 			}
 		}
 		if len(define) > 0 {
+			define[0] += pick(r, "", " AND FIRST(n) >= 0") // keeps partial matches from merging
 			limit += " DEFINE " + strings.Join(define, ", ")
 		}
 		q := start(t, ticksTable, matching(fmt.Sprintf("MEASURES FIRST(n) AS a, COUNT(*) AS c AFTER MATCH SKIP %s PATTERN (%s) %s", skip, pattern, limit)))
@@ -153,6 +154,22 @@ func TestPartialMatchesWithOneFutureAreMerged(t *testing.T) {
 	q.tick("x", 3000, 3000, int64(1))
 	q.advance(operator.End)
 	q.expect("'x' | 1000")
+}
+
+func TestLaterBeginningsWait(t *testing.T) {
+	q := start(t, ticksTable, matching("MEASURES COUNT(*) AS c PATTERN (S D+ U) DEFINE D AS v < PREV(v) AND v < S.v, U AS v > PREV(v)"))
+	for n := range 3000 {
+		q.tick("x", n, n, int64(-n))
+	}
+	q.restart()
+	for key, row := range q.stored {
+		if len(row) > 20 {
+			t.Fatalf("%q has %d values", key, len(row))
+		}
+	}
+	q.tick("x", 3000, 3000, int64(1))
+	q.advance(operator.End)
+	q.expect("'x' | 3001")
 }
 
 func TestWindowsOverMatches(t *testing.T) {

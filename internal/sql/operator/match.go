@@ -79,13 +79,13 @@ func (m *Match) Advance(c *Context, emit Emit) {
 	})
 }
 
-// finish ends the matches that only wait for a longer one. Partial matches stay, because a later run may continue them.
+// finish ends the matches that only wait for a longer one. The last partial matches stay, because a later run may continue them.
 func (m *Match) finish(c *Context) {
 	var partitions []string
 	m.Searches.Scan("", "", func(partition string, _ value.Row) bool { partitions = append(partitions, partition); return true })
 	for _, partition := range partitions {
 		s := m.load(c, partition)
-		for s.best != nil {
+		for s.best != nil || s.postponed > 0 {
 			s.run(s.conclude())
 		}
 		s.save(Beginning)

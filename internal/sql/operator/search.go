@@ -11,6 +11,9 @@ import (
 // mostPartials limits the partial matches of a partition. Aggregates in conditions can double them with each row.
 const mostPartials = 100_000
 
+// postponedState stands in a stored search for the state of the row at which no match has been begun yet.
+const postponedState = -2
+
 // partial is a match that waits for its next row. Rows are known by their numbers of arrival.
 type partial struct {
 	state       int
@@ -34,6 +37,7 @@ type search struct {
 	partition string
 	partials  []partial // the preferred one first
 	best      *partial  // is complete, and counts unless one of partials gets so
+	postponed int64     // the first row at which no match has been begun; 0: none
 	fresh     int64     // the row that is being added, and so can still be refused
 	again     bool      // the rows have been seen, and their errors reported
 }
@@ -43,9 +47,12 @@ func (m *Match) load(c *Context, partition string) *search {
 	for _, stored := range m.Searches.Get(partition) {
 		v := stored.([]any)
 		p := partial{state: int(v[0].(int64)), first: v[1].(int64), last: v[2].(int64), since: v[3].(int64), latest: v[4].(int64), accumulators: v[5:]}
-		if p.state == Accept {
+		switch p.state {
+		case Accept:
 			s.best = &p
-		} else {
+		case postponedState:
+			s.postponed = p.first
+		default:
 			s.partials = append(s.partials, p)
 		}
 	}
@@ -57,6 +64,9 @@ func (s *search) save(now int64) bool {
 	all, first := s.partials, int64(math.MaxInt64)
 	if s.best != nil {
 		all = append(all, *s.best)
+	}
+	if s.postponed > 0 {
+		all = append(all, partial{state: postponedState, first: s.postponed})
 	}
 	var stored value.Row
 	for _, p := range all {
@@ -77,11 +87,13 @@ func (s *search) row(from int64) (n int64, row value.Row) {
 
 func (s *search) expired(since, now int64) bool { return s.Within > 0 && now-since >= s.Within }
 
-// decided drops the partial matches that are too old, and reports whether the best match is final.
+// decided drops the partial matches that are too old, and reports whether the search has to begin anew: see conclude.
 func (s *search) decided(now int64) bool {
 	s.partials = slices.DeleteFunc(s.partials, func(p partial) bool { return s.expired(p.latest, now) })
-	return s.best != nil && (len(s.partials) == 0 || s.expired(s.best.since, now))
+	return s.exhausted() || s.best != nil && s.expired(s.best.since, now)
 }
+
+func (s *search) exhausted() bool { return len(s.partials) == 0 && (s.best != nil || s.postponed > 0) }
 
 // settle concludes the matches that no row from the time now on can change.
 func (s *search) settle(now int64) {
@@ -98,19 +110,23 @@ func (s *search) run(from int64) {
 			from = s.conclude()
 			continue
 		}
-		s.step(n, row, s.best == nil)
+		// Earlier beginnings are preferred. If they don't merge, later ones wait, because a match of an earlier one may skip them.
+		if s.postponed == 0 && len(s.partials) > len(s.States) {
+			s.postponed = n
+		}
+		s.step(n, row, s.best == nil && s.postponed == 0)
 		switch from = n + 1; {
 		case s.best != nil && s.expired(s.best.since, at):
 			// It is too long itself, but stands for a later one that is not. The rows that are in time tell which.
 			for from, row = s.row(s.best.first); s.expired(timeAt(row, s.Time), at); {
 				from, row = s.row(from + 1)
 			}
-			s.best, s.partials = nil, nil
+			s.best, s.partials, s.postponed = nil, nil, 0
 		case len(s.partials) > mostPartials:
 			s.report(fmt.Sprintf("more than %d partial matches of a partition were dropped: narrow DEFINE or WITHIN", mostPartials))
 			s.partials = nil
 		}
-		if s.best != nil && len(s.partials) == 0 {
+		if s.exhausted() {
 			from = s.conclude()
 		}
 	}
@@ -167,8 +183,11 @@ func (s *search) take(p *partial, state *State, row value.Row) bool {
 	return state.Condition == nil || state.Condition(s.Running.results(row, p.accumulators, "")) == true
 }
 
-// conclude queues the best match, and returns the row at which the search begins anew.
+// conclude queues the best match, if there is one, and returns the row at which the search begins anew.
 func (s *search) conclude() (from int64) {
+	if from, s.postponed, s.partials = s.postponed, 0, nil; s.best == nil {
+		return from
+	}
 	// Partial matches don't store the variables of their rows, which would be quadratic. A search from the first row alone finds them.
 	alone := &search{Match: s.Match, again: true}
 	var rows value.Row
@@ -177,7 +196,7 @@ func (s *search) conclude() (from int64) {
 		alone.step(n, row, rows == nil)
 		rows, numbers = append(rows, row), append(numbers, n)
 	}
-	numbers, s.best, s.partials = append(numbers, s.best.last+1), nil, nil
+	numbers, s.best = append(numbers, s.best.last+1), nil
 	if alone.best == nil || alone.best.last != numbers[len(rows)-1] {
 		s.report("a match was dropped, because its conditions gave other results the second time")
 		return numbers[1]
