@@ -1,4 +1,4 @@
-// Package sqlfile opens files of queries in SQL as topologies. docs/guides/sql.md describes them.
+// Package sqlfile opens files of queries in SQL as topologies. docs/guides/sql.md and docs/reference/sql-dialect.md describe them.
 package sqlfile
 
 import (

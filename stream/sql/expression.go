@@ -196,13 +196,17 @@ func (p *parser) operand() *node {
 	case t.is("case"):
 		return p.cases(t)
 	case t.is("("):
+		p.refuseSubquery()
 		inner := p.expression()
-		p.expect(")", "the closing bracket is missing")
+		p.closeBracket()
 		return inner
 	case t.kind != word && t.kind != quoted:
 		p.fail(t, "a field, a value or a function is missing here")
 	case t.among(reserved):
 		p.fail(t, "a field, a value or a function is missing here; a field called %s is written \"%s\"", t.text, t.text)
+	}
+	if t.among(standardCalls) && p.peek().is("(") || t.among(typedLiterals) && p.peek().kind == text {
+		p.refuseStandard(t, strings.ToUpper(t.text))
 	}
 	if t.kind == word && p.take("(") {
 		return p.call(t)
@@ -243,7 +247,7 @@ func (p *parser) call(name token) *node {
 	n := &node{form: callForm, op: strings.ToLower(name.text), at: name.at}
 	if star := p.peek(); n.op == "count" && p.take("*") {
 		n.args = []*node{{form: starForm, at: star.at}}
-		p.expect(")", "the closing bracket is missing")
+		p.closeBracket()
 		return n
 	}
 	if n.distinct = p.take("distinct"); n.distinct && n.op != "count" {
@@ -257,11 +261,12 @@ func (p *parser) call(name token) *node {
 
 // list parses expressions up to the closing bracket.
 func (p *parser) list() []*node {
+	p.refuseSubquery()
 	args := []*node{p.expression()}
 	for p.take(",") {
 		args = append(args, p.expression())
 	}
-	p.expect(")", "the closing bracket is missing")
+	p.closeBracket()
 	return args
 }
 

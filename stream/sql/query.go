@@ -169,6 +169,7 @@ func (p *parser) parse() *Query {
 	if t := p.next(); !t.is("select") {
 		p.fail(t, "a query begins with SELECT")
 	}
+	p.refuseDistinct()
 	if !p.take("*") {
 		q.items = p.items()
 	}

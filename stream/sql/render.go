@@ -70,6 +70,14 @@ func (r *renderer) operand(n *node, least level) string {
 	return text
 }
 
+// truth returns an operand of AND, OR or WHEN, where a flag that is null does not hold.
+func (r *renderer) truth(n *node, least level) string {
+	if n.whole() {
+		return "(" + r.operand(n, single) + " ?? false)"
+	}
+	return r.operand(n, least)
+}
+
 func (r *renderer) operands(args []*node, least level, between string) string {
 	texts := make([]string, len(args))
 	for i, arg := range args {
@@ -183,7 +191,7 @@ func (r *renderer) render(n *node) (string, level) {
 		last := len(n.args) - 1
 		text := r.valued(n.args[last], either)
 		for i := last - 2; i >= 0; i -= 2 {
-			when := r.alone(func() string { return r.operand(n.args[i], either) })
+			when := r.alone(func() string { return r.truth(n.args[i], either) })
 			text = when + " ? " + r.valued(n.args[i+1], either) + " : " + text
 		}
 		return text, choosing
@@ -196,9 +204,9 @@ func (r *renderer) binary(n *node) (string, level) {
 	left, right := n.args[0], n.args[1]
 	switch {
 	case own == either:
-		return r.alone(func() string { return r.operand(left, own) }) + " or " + r.alone(func() string { return r.operand(right, own) }), own
+		return r.alone(func() string { return r.truth(left, own) }) + " or " + r.alone(func() string { return r.truth(right, own) }), own
 	case own == both:
-		return r.operand(left, own) + " and " + r.operand(right, own), own
+		return r.truth(left, own) + " and " + r.truth(right, own), own
 	case own > comparing:
 		return r.operand(left, own) + " " + n.op + " " + r.operand(right, own+1), own
 	}
@@ -208,6 +216,9 @@ func (r *renderer) binary(n *node) (string, level) {
 	}
 	if op == "==" || op == "!=" || n.op == "in" {
 		operands = computed(operands)
+	}
+	if op == "==" && left.whole() && right.whole() { // null is not equal to null
+		operands = []*node{left}
 	}
 	return r.condition(operands, func() string { return r.operand(left, adding) + " " + op + " " + r.operand(right, adding) })
 }

@@ -132,7 +132,7 @@ func Compute(operator byte, a, b any) any {
 }
 
 func computeIntegers(operator byte, x, y int64) (r int64) {
-	ok := true
+	var ok bool
 	switch operator {
 	case '+':
 		r = x + y
