@@ -43,7 +43,7 @@ __all__ = [
     "JavaBolt", "JavaSpout", "NotAvailableError", "ReliableSpout", "ShellBolt", "ShellSpout", "Spout", "State", "StateError",
     "Stream", "TicklessBatchingBolt", "Topology", "Tuple", "WindowBolt", "Writer", "bolt", "drpc", "query", "spout",
     "stream", "ListState", "MapState", "SetState", "Results", "RunError", "collect", "preload", "results", "source",
-    "__version__",
+    "sql", "__version__",
 ]
 
 # Names that few topologies need. Their modules are loaded at first use.
