@@ -12,6 +12,7 @@ class WarningsTest < Minitest::Test
 
   def test_every_file_loads_without_warnings
     files = Dir["#{LIB}/**/*.rb"].sort - ["#{LIB}/gstorm/boot.rb"] # boot.rb starts a process; the tests below run it
+    files = files.grep_v(%r{/lib/generators/}) # only Rails loads these, as in e2e/rails
     assert_equal "", load_files(files)
     assert_equal "", load_files(Dir["#{FOR_SCRIPTS}/**/*.rb"].sort)
   end
