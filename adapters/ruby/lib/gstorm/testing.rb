@@ -74,7 +74,7 @@ module Gstorm
       raise Failed, "the topology has no name, by which its tasks would find it: assign its class to a constant" unless clazz.name
 
       # Before Ruby 3.3, const_source_location of an autoloaded class is in the autoloader.
-      File.expand_path(TopologyRegistry.position(clazz)&.file || Object.const_source_location(clazz.name).first)
+      File.expand_path(clazz.instance_variable_get(:@gstorm_file) || Object.const_source_location(clazz.name).first)
     end
 
     def share_database

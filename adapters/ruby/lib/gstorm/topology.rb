@@ -28,6 +28,7 @@ module Gstorm
     class << self
       def inherited(subclass)
         super
+        subclass.instance_variable_set(:@gstorm_file, Position.first_caller)
         TopologyRegistry.seen(subclass, Position.of_caller)
       end
 
