@@ -228,7 +228,7 @@ func function(signature string, result value.Kind, compute func(a []any) any) co
 	return func(args []Expr) Expr { return strict(result.Type(), Arguments(args, signature), compute) }
 }
 
-// prepared returns a function that prepares an argument such as a pattern, and remembers the last one. A constant is checked at once.
+// prepared returns a function that prepares an argument such as a pattern, and caches the last one. A constant is checked at once.
 func prepared[T any](arg Expr, prepare func(string) T) func(any) T {
 	var last any
 	var result T

@@ -117,7 +117,7 @@ func TestMatchNavigatesAndAggregates(t *testing.T) {
 			[]any{2, 2, 9, 20, 30, 1, 40}, []string{"0 | 13 | 2", "5 | 1 | 1"}, 0},
 		{"MEASURES LAST(A.v) AS a, COUNT(A.v) AS c PATTERN (A{2})", []any{1, nil}, []string{"NULL | 1"}, 0},
 		{"MEASURES B.n AS b AFTER MATCH SKIP TO FIRST B PATTERN (A B{2}) DEFINE B AS B.v > A.v", []any{1, 2, 3, 4, 0}, []string{"2", "3"}, 0},
-		// What can't be computed costs one row or one match, and the partition goes on.
+		// What can't be computed costs one row or one match, and the partition continues.
 		{"MEASURES A.n AS a, B.n AS b PATTERN (A B) DEFINE B AS 6 / v = 3", []any{1, 0, 2}, []string{"0 | 2"}, 1},
 		{"MEASURES 6 / A.v AS a PATTERN (A B+) DEFINE B AS v = 9", []any{0, 9, 2, 9, 1}, []string{"3"}, 1},
 		{"MEASURES A.n AS a AFTER MATCH SKIP TO B PATTERN (A B?) DEFINE B AS v = 9", []any{1}, []string{"0"}, 1},

@@ -159,7 +159,7 @@ func (r *running) checkpoint() {
 	})
 }
 
-// restart goes on with a new plan from a checkpoint.
+// restart resumes with a new plan from a checkpoint.
 func (r *running) restart() {
 	r.checkpoint()
 	r.open()

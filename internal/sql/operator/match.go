@@ -32,7 +32,7 @@ type Match struct {
 	First     []int // the states at the beginning, without Accept
 	// Within is above the time from the first row of a match to its last; 0: there is no limit.
 	Within int64
-	// Skip returns at which row of a match the search goes on, from the variables of its rows. Below 1 it is an error.
+	// Skip returns at which row of a match the search resumes, from the variables of its rows. Below 1 it is an error.
 	Skip func(variables []string) int
 	// Running must not need its table.
 	Running, Measures Aggregates

@@ -87,7 +87,7 @@ func (s *search) row(from int64) (n int64, row value.Row) {
 
 func (s *search) expired(since, now int64) bool { return s.Within > 0 && now-since >= s.Within }
 
-// decided drops the partial matches that are too old, and reports whether the search has to begin anew: see conclude.
+// decided drops the partial matches that are too old, and reports whether the search has to restart: see conclude.
 func (s *search) decided(now int64) bool {
 	s.partials = slices.DeleteFunc(s.partials, func(p partial) bool { return s.expired(p.latest, now) })
 	return s.exhausted() || s.best != nil && s.expired(s.best.since, now)
@@ -183,7 +183,7 @@ func (s *search) take(p *partial, state *State, row value.Row) bool {
 	return state.Condition == nil || state.Condition(s.Running.results(row, p.accumulators, "")) == true
 }
 
-// conclude queues the best match, if there is one, and returns the row at which the search begins anew.
+// conclude queues the best match, if there is one, and returns the row at which the search restarts.
 func (s *search) conclude() (from int64) {
 	if from, s.postponed, s.partials = s.postponed, 0, nil; s.best == nil {
 		return from
@@ -208,7 +208,7 @@ func (s *search) conclude() (from int64) {
 	s.Found.Put(timeKey(s.context.Next()), rows)
 	skip := s.Skip(variables)
 	if skip < 1 {
-		s.report("AFTER MATCH SKIP TO names the first row of a match, or a variable without rows; the search goes on at its second row")
+		s.report("AFTER MATCH SKIP TO names the first row of a match, or a variable without rows; the search resumes at its second row")
 	}
 	return numbers[max(skip, 1)]
 }

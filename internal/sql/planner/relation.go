@@ -63,7 +63,7 @@ type relation struct {
 	// version is the time from which a row replaces the one with its versionKey; nil: there is none.
 	version    *column
 	versionKey []*column
-	// inferred is set if it comes of a table that nobody could declare a watermark for.
+	// inferred is set if it derives from a table that nobody could declare a watermark for.
 	inferred bool
 	// computed has the columns of calls and subqueries, by the keys of their terms.
 	computed map[string]*column

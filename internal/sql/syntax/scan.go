@@ -105,7 +105,7 @@ func Plain(text string) string {
 	return plain.String()
 }
 
-// Complete reports whether a text ends with a semicolon, or has a mistake that no further line can mend.
+// Complete reports whether a text ends with a semicolon, or has a mistake that no further line can fix.
 func Complete(text string) (complete bool) {
 	err := Catch(func() {
 		tokens := Scan(text)
