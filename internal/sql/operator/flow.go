@@ -70,7 +70,7 @@ type Clock struct {
 	Delay int64
 }
 
-// Reached returns how far time is for the operator.
+// Reached returns the watermark or the processing time, less the delay.
 func (k Clock) Reached(c *Context) int64 {
 	if k.Processing && c.Watermark < End {
 		return c.Now - k.Delay
