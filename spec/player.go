@@ -23,6 +23,7 @@ type player struct {
 	tuples  int      // that were sent by that verb
 	unread  [][]byte // the rest of a batch
 	owing   bool     // the last command has not been answered with a sync
+	beating bool     // a heartbeat has been sent
 	exit    int      // of the scripted component, when a step says so
 	ended   bool
 	states  *memory      // of a bolt with state, while the host is played
@@ -267,7 +268,9 @@ func (p *player) idle(frame []byte) (bool, error) {
 		if s.Command == "get" {
 			return true, p.serve(frame)
 		}
-		return s.Command == "log" || s.Command == "metrics", nil
+		// A bolt that pauses its input for backpressure can't read heartbeats, and sends syncs unasked.
+		unasked := s.Command == "sync" && p.kind == Bolt && !p.beating
+		return s.Command == "log" || s.Command == "metrics" || unasked, nil
 	}
 	if s.Command == "next" && p.kind == Spout || s.Stream == "__heartbeat" {
 		return true, p.send(`{"command":"sync"}`)

@@ -8,6 +8,7 @@ import (
 // say sends the frame of a step, in the way that it wants.
 func (p *player) say(s *Step) error {
 	text := p.values.fill(s.Send)
+	p.beating = p.beating || strings.Contains(text, `"__heartbeat"`)
 	switch {
 	case s.Together:
 		p.record.add("->", fmt.Sprintf("%d times in one write: %s", s.Times, text))

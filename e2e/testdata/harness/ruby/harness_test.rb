@@ -29,7 +29,7 @@ end
 class Slow < Gstorm::Bolt
   output_fields :ratio
   concurrency 4
-  on_receive { |t| 20_000.times { Thread.pass } && 1.0 * t.n / t.n }
+  on_receive { |t| sleep(0.02) && 1.0 * t.n / t.n } # the work that the harness has to wait for
 end
 
 class Save < Gstorm::Writer
