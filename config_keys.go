@@ -115,6 +115,9 @@ const (
 	// TimeStatic says that a spout's tuples hold from the beginning of time. Joins wait until it has finished, or is idle. gstorm sets
 	// it for a file without event times that is only used as the table of joins.
 	TimeStatic = "gstorm.time.static"
+	// TimeOptional says that TimeField may be null, as in a delete that has only its key. Such a tuple has the earliest event time, and
+	// does not move the watermark. Otherwise it is reported and lost.
+	TimeOptional = "gstorm.time.optional"
 	// TimeLag is how many seconds older than the latest tuple before it a spout's tuple may be. Windows wait that much longer.
 	TimeLag = "gstorm.time.lag.secs"
 	// TimeIdle is after how many seconds without a tuple windows no longer wait for a spout's task.

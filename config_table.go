@@ -66,6 +66,8 @@ var keySections = []keySection{
 			meaning: "time zone of event times without an offset, such as `Europe/Berlin`"},
 		{name: TimeStatic, takes: boolean, defaultValue: false,
 			meaning: "true: the spout is a [lookup table](docs/guides/joins.md#temporal-joins-with-a-table) whose rows are valid from the beginning. Joins wait until it has finished, or is idle"},
+		{name: TimeOptional, takes: boolean, defaultValue: false,
+			meaning: "true: a tuple whose event time is null, such as a delete, is no error. It has the earliest time, and does not move the watermark"},
 		{name: TimeLag, takes: amount, defaultValue: 0,
 			meaning: "seconds by which a spout's tuples may be out of order; its watermark is this far behind its latest event time"},
 		{name: TimeIdle, takes: secondsAboveZero, defaultValue: 30,

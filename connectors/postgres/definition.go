@@ -32,7 +32,7 @@ func rowOptions() []catalog.Option {
 }
 
 // changeFields are those that the option metadata of the changes can add.
-var changeFields = []string{"operation", "table", "timestamp", "old", "unchanged"}
+var changeFields = []string{"operation", "table", "timestamp", "old", "unchanged", "truncated_partition"}
 
 func changesDefinition() catalog.Definition {
 	return catalog.Definition{
@@ -46,7 +46,7 @@ func changesDefinition() catalog.Definition {
 			{Name: "group", Type: catalog.Text, Doc: "name of the replication slot and the publication, which the spout creates unless the tables' owner has; without it, `gstorm_TOPOLOGY_COMPONENT`"},
 			{Name: "start", Type: catalog.Text, Default: startNew, Choices: []string{"first", startNew}, Doc: "`first`: a snapshot of each table as inserts, then its changes; `new`: only the changes after the first start"},
 			broker.MetadataOption(changeFields, ". `operation` is `insert`, `update`, `delete` or `truncate`; `timestamp` is that of the commit, in milliseconds since 1970. "+
-				"`old` is the row before an update or delete, as far as the server sends it: all with `REPLICA IDENTITY FULL`, otherwise a key that changes. For a truncate that leaves other partitions alone it is `{\"partition\": NAME}`. Without `old`, an update of the key is emitted as a delete and an update. "+
+				"`old` is the row before an update or delete, as far as the server sends it: all with `REPLICA IDENTITY FULL`, otherwise a key that changes. For a truncate that leaves other partitions alone it is `{\"partition\": NAME}`, and `truncated_partition` is the name. Without `old`, an update of the key is emitted as a delete and an update. "+
 				"`unchanged` lists the long (TOAST) values that an update has not sent. Without it they are missing in `value`, and for `fields` they are read from the table as it is now"),
 		}, rowOptions()),
 		Streams: []catalog.Stream{{Name: "default", Fields: "those of `fields`, or `value`, then those of `metadata`", Doc: "each change: the columns that `fields` names, or an object of all"},

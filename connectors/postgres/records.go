@@ -199,6 +199,10 @@ func (c *changes) message(at change, operation string, timestamp int64, row reco
 				list[i] = column
 			}
 			value = list
+		case name == "truncated_partition":
+			if operation == broker.Truncate && old != nil {
+				value = at.table
+			}
 		case old != nil:
 			object := gstorm.Tuple{Source: &gstorm.Source{Component: at.table}, JSON: fmt.Appendf(nil, "[%s]", old.json())}
 			if _, m.Err = object.Decode(); m.Err == nil {

@@ -127,3 +127,61 @@ func TestSQLKeepsTablesCurrentThroughKills(t *testing.T) {
 		agree()
 	}
 }
+
+// ratesScript prices payments by the versions of a table with deletes, and counts a partitioned one.
+const ratesScript = `
+CREATE TABLE rates (currency STRING PRIMARY KEY, rate INT, ts TIMESTAMP(3), WATERMARK FOR ts AS ts)
+  WITH ('connector' = 'postgres_changes', 'url' = '{url}', 'table-name' = 'rates');
+CREATE TABLE payments (currency STRING, ts TIMESTAMP(3), WATERMARK FOR ts AS ts) WITH ('connector' = 'filesystem', 'path' = 'payments.csv');
+CREATE TABLE parted (id INT PRIMARY KEY) WITH ('connector' = 'postgres_changes', 'url' = '{url}', 'table-name' = 'parted');
+CREATE TABLE results (name STRING PRIMARY KEY, n INT) WITH ('connector' = 'postgres', 'url' = '{url}', 'table' = 'results');
+CREATE TABLE counts LIKE results;
+INSERT INTO results SELECT DATE_FORMAT(p.ts, 'HH:mm'), rate FROM payments p LEFT JOIN rates FOR SYSTEM_TIME AS OF p.ts r ON r.currency = p.currency;
+INSERT INTO counts SELECT 'count', COUNT(*) FROM parted;`
+
+func TestSQLFollowsDeletesOfVersionsAndSurvivesATruncatedPartition(t *testing.T) {
+	harness.Slow(t, "10 seconds")
+	t.Parallel()
+	check := func(err error) {
+		if t.Helper(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	gstorm, err := programtest.Gstorm()
+	check(err)
+	folder, url := t.TempDir(), fmt.Sprintf("postgres://app:%s@%s/postgres", connectortest.Secret, connectortest.Postgres(t, porttest.Address(t)).Address)
+	check(os.WriteFile(filepath.Join(folder, "rates.sql"), []byte(strings.ReplaceAll(ratesScript, "{url}", url)), 0o600))
+	check(os.WriteFile(filepath.Join(folder, "payments.csv"), []byte("EUR,2026-03-02 09:00:00\nEUR,2026-03-02 10:30:00\nEUR,2026-03-02 11:30:00\nEUR,2026-03-02 12:30:00\n"), 0o600))
+	var db *pgx.Conn
+	harness.WaitFor(t, func() bool { db, err = pgx.Connect(t.Context(), url); return err == nil })
+	t.Cleanup(func() { _ = db.PgConn().Conn().Close() })
+	do := func(statements string) {
+		_, err := db.Exec(t.Context(), statements)
+		check(err)
+	}
+	await := func(want string) {
+		t.Helper()
+		harness.WaitFor(t, func() bool {
+			var got string
+			err := db.QueryRow(t.Context(), "SELECT string_agg(concat(name, '=', n), ' ' ORDER BY name) FROM results").Scan(&got)
+			return err == nil && got == want
+		})
+	}
+	do(`CREATE TABLE rates (currency text PRIMARY KEY, rate int, ts timestamp); INSERT INTO rates VALUES ('EUR', 2, '2026-03-02 10:00');
+		CREATE TABLE parted (id int PRIMARY KEY) PARTITION BY RANGE (id); CREATE TABLE low PARTITION OF parted FOR VALUES FROM (0) TO (10);
+		CREATE TABLE high PARTITION OF parted DEFAULT; INSERT INTO parted VALUES (1), (11); CREATE TABLE results (name text PRIMARY KEY, n int)`)
+	cmd := exec.Command(gstorm, "run", "rates.sql", "--state", "state", "--set", "gstorm.time.idle.secs=3600")
+	cmd.Dir, cmd.Stderr, cmd.Env = folder, t.Output(), append(os.Environ(), "XDG_STATE_HOME="+folder)
+	check(cmd.Start())
+	t.Cleanup(func() { _, _ = cmd.Process.Kill(), cmd.Wait() })
+	await("09:00= count=2")
+	do(`INSERT INTO rates VALUES ('GBP', 5, '2026-03-02 11:00'); DELETE FROM rates WHERE currency = 'EUR';
+		INSERT INTO rates VALUES ('EUR', 3, '2026-03-02 12:00'), ('CHF', 1, '2026-03-02 13:00'); TRUNCATE low; INSERT INTO parted VALUES (12)`)
+	await("09:00= 10:30=2 11:30= 12:30=3 count=3")
+	letters, err := os.ReadFile(filepath.Join(folder, "gstorm/dead-letters/rates.letters"))
+	if !strings.Contains(string(letters), "only the partition low of parted was truncated") {
+		t.Errorf("the dead letters are %s, %v", letters, err)
+	}
+	do("TRUNCATE parted")
+	await("09:00= 10:30=2 11:30= 12:30=3 count=0")
+}

@@ -38,6 +38,21 @@ func (b *nativeBolt) reject(t *gstorm.Tuple, lineage *acker.Lineage, err error) 
 	return true
 }
 
+// rejectDerived makes a dead letter of a row that the bolt can't compute. It returns false if the letter can't be stored.
+func (b *nativeBolt) rejectDerived(row *badtuple.Derived) bool {
+	if b.Letters == nil || b.Letters.List == nil {
+		return false
+	}
+	cause := b.causeOf(row)
+	letter, err := b.Letters.Letter(deadletters.DerivedStream, row.Fields, &gstorm.Tuple{Values: row.Values}, 0, report.CauseOf(acker.Failed, cause))
+	if err != nil || b.Letters.Put([]*deadletters.Letter{letter}, "the row is lost") == 0 {
+		return false
+	}
+	b.Failed(row, "")
+	b.Letters.CountRejected(cause.Reason)
+	return true
+}
+
 // replays reports whether the bolt's own loop replays the dead letters of its inputs. Timers do that themselves.
 func (b *nativeBolt) replays() bool { return b.ReplaysInputs() && b.Memory.Timers == nil }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/gstorm/gstorm/host/route"
 	"github.com/gstorm/gstorm/internal/gosdk/gather"
 	"github.com/gstorm/gstorm/internal/gosdk/guard"
+	"github.com/gstorm/gstorm/internal/value/badtuple"
 )
 
 // errOver is the error of an emit whose anchor was answered before.
@@ -210,7 +211,11 @@ func (s *nativeSink) refuse(err error) {
 }
 
 // Lost implements gstorm.LossSink.
-func (s *nativeSink) Lost(err error) { s.FailedWith(err, "", 1) }
+func (s *nativeSink) Lost(err error) {
+	if row, is := errors.AsType[*badtuple.Derived](err); !is || s.time == nil || !s.time.rejectDerived(row) {
+		s.FailedWith(err, "", 1)
+	}
+}
 
 // Gathered implements gather.Source.
 func (s *nativeSink) Gathered() *gather.Tuples {

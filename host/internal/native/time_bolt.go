@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"math"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -224,7 +225,11 @@ func (b *timeBolt) replay(ctx context.Context) {
 		}
 		r := &result{stream: l.Stream, task: l.Direct, at: l.Time, letter: l.ID}
 		var err error
-		if r.values, err = packed.Values(l.Packed); err != nil {
+		if r.values, err = packed.Values(l.Packed); l.Stream == deadletters.DerivedStream {
+			cause, _, _ := strings.Cut(l.Cause.Reason, "; "+deadletters.NotReplayable)
+			err = fmt.Errorf("%s; %s", cause, deadletters.NotReplayable)
+		}
+		if err != nil {
 			b.tracker.Refuse(tree.Message{Value: r, Kept: &tree.Kept{Letter: l.ID}}, b.Cause(err.Error()))
 			continue
 		}

@@ -93,6 +93,7 @@ func readSettings(c gstorm.Config) (Settings, error) {
 		if s.time.Reader, err = eventtime.NewReader(field, r.word(gstorm.TimeFormat), r.word(gstorm.TimeZone)); err != nil {
 			return s, err
 		}
+		s.time.Reader.Optional = r.bool(gstorm.TimeOptional)
 	}
 	if s.Environment, err = c.Environment(); err != nil {
 		return s, err

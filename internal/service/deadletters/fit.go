@@ -62,6 +62,12 @@ func Rejects(c *plan.Component) bool {
 // InputStream returns the name that a letter of a writer or a built-in bolt has for the stream by which its tuple came.
 func InputStream(component, stream string) string { return component + ":" + stream }
 
+// DerivedStream is the stream of a letter that has no tuple, but a row that its bolt has derived from others and can't compute further.
+const DerivedStream = "__derived"
+
+// NotReplayable is why a letter of DerivedStream can't be replayed.
+const NotReplayable = "it is an intermediate row of a query, and would fail again: correct the result from its values, and drop it"
+
 // Bounds returns the largest gstorm.retry.max of the components, and the maximum number of letters in the list.
 func (o Outline) Bounds() (max, most int) {
 	for _, s := range o {
@@ -77,6 +83,9 @@ func (o Outline) Misfit(l *Letter) string {
 	s, ok := o[l.Component]
 	if !ok {
 		return fmt.Sprintf("there is no component %q any more", l.Component)
+	}
+	if l.Stream == DerivedStream {
+		return NotReplayable
 	}
 	if s.Max == 0 && !s.Rejects {
 		return fmt.Sprintf("%s of component %q is 0: dead letters are replayed only if it is more than 0", gstorm.RetryMax, l.Component)

@@ -15,6 +15,11 @@ var layouts = map[string]string{
 	"S": "0", "SS": "00", "SSS": "000", "SSSSSS": "000000",
 }
 
+// isWeek reports whether letters stand for the week or its year. Without a week, YYYY is the usual mistake for yyyy.
+func isWeek(letters, pattern string) bool {
+	return letters == "w" || letters == "ww" || letters == "YYYY" && strings.Contains(pattern, "w")
+}
+
 // timeFormat is a pattern such as yyyy-MM-dd. Its parts are formatted one by one, because Go would take digits in text for fields.
 type timeFormat struct {
 	pattern string
@@ -35,7 +40,7 @@ func newTimeFormat(pattern string) timeFormat {
 			}
 		case c|0x20 >= 'a' && c|0x20 <= 'z' || c == '%':
 			after := strings.TrimLeft(rest, rest[:1])
-			if part.letters, rest = rest[:len(rest)-len(after)], after; layouts[part.letters] == "" {
+			if part.letters, rest = rest[:len(rest)-len(after)], after; layouts[part.letters] == "" && !isWeek(part.letters, pattern) {
 				value.Fail("%s in the format %s is not supported: formats are Java's, such as '%s'", part.letters, value.Show(pattern), usualFormat)
 			}
 		default:
@@ -52,6 +57,12 @@ func (f timeFormat) format(t time.Time) string {
 		switch {
 		case part.letters == "":
 			text = append(text, part.text...)
+		case part.letters == "YYYY":
+			year, _ := t.ISOWeek()
+			text = fmt.Appendf(text, "%04d", year)
+		case part.letters[0] == 'w':
+			_, week := t.ISOWeek()
+			text = fmt.Appendf(text, "%0*d", len(part.letters), week)
 		case part.letters == "H":
 			text = fmt.Append(text, t.Hour())
 		case part.letters[0] == 'S':
@@ -66,6 +77,9 @@ func (f timeFormat) format(t time.Time) string {
 func (f timeFormat) parse(text string) value.Timestamp {
 	var layout strings.Builder
 	for _, part := range f.parts {
+		if isWeek(part.letters, f.pattern) {
+			value.Fail("reading a time with the week in the format %s is not supported", value.Show(f.pattern))
+		}
 		layout.WriteString(layouts[part.letters] + part.text)
 	}
 	t, err := time.Parse(layout.String(), text)

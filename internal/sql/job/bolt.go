@@ -21,6 +21,9 @@ import (
 // Builtin is the name of the built-in bolt that runs a query.
 const Builtin = "sql"
 
+// truncatedPartition is the field in which postgres_changes says that a truncate has left other partitions alone.
+const truncatedPartition = "truncated_partition"
+
 // stateFormat is the first element of each stored key; see spec/sql.md.
 const stateFormat = 1
 
@@ -147,6 +150,10 @@ func (q *query) push(t *gstorm.Tuple, mark int64) (input int, result []operator.
 		case "delete":
 			change.Sign = -1
 		case "truncate":
+			if partition, _ := t.Value(truncatedPartition); partition != nil { // other sources lack the field
+				return input, nil, false, badtuple.Mark(fmt.Errorf("only the partition %v of %s was truncated, and it is unknown which rows it had, "+
+					"so the query still has them: reset the state of the source and the query, and use DELETE in future", partition, table.Name.Text))
+			}
 			change.Sign = 0
 		}
 	}
@@ -194,6 +201,7 @@ func (k *keeper) Open(ctx context.Context, task *gstorm.TaskContext) error {
 // Execute implements gstorm.Bolt.
 func (k *keeper) Execute(_ context.Context, t *gstorm.Tuple, out *gstorm.Collector) error {
 	input, result, isLate, err := k.push(t, micros(late.Watermark(out)))
+	k.flow.Rejected(out.Lost)
 	at := out.EventTime()
 	if k.emit(result, at, out); at.After(k.latest) {
 		k.latest = at
@@ -227,9 +235,7 @@ func (k *keeper) Tick(_ context.Context, out *gstorm.Collector) error {
 }
 
 func (k *keeper) advance(to int64, at time.Time, out *gstorm.Collector) {
-	k.flow.Advance(to, now(), func(result []operator.Change) { k.emit(result, at, out) }, func(err error) {
-		out.Lost(fmt.Errorf("a row that has waited for its time can't be computed: %w", err))
-	})
+	k.flow.Advance(to, now(), func(result []operator.Change) { k.emit(result, at, out) }, out.Lost)
 }
 
 // emit emits changes of the result with their own event time, or else with at.

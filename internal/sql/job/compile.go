@@ -131,6 +131,7 @@ func (c *compiler) position(at int) gstorm.Position {
 func (c *compiler) statement(s *syntax.Statement) {
 	var traits planner.Table
 	if s.Table != nil {
+		c.inherit(s.Table)
 		traits = c.traits(s.Table)
 	}
 	if f := s.Function; f != nil {

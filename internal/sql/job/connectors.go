@@ -174,8 +174,12 @@ func (c *compiler) addSpout(t *planner.Table) (id string) {
 	upserts := builtin == upsertKafka
 	if upserts {
 		builtin, metadata = "kafka", o.readUpserts(t.Table, metadata)
-	} else if t.Changes && !slices.Contains(metadata, Operation) {
-		metadata = append(metadata, Operation)
+	} else if t.Changes {
+		for _, name := range []string{Operation, truncatedPartition} {
+			if !slices.Contains(metadata, name) {
+				metadata = append(metadata, name)
+			}
+		}
 	}
 	if !slices.Contains([]string{"lines", "stdin", "generate"}, builtin) && o.text("format") != "text" { // these name their fields themselves
 		o["fields"] = fields
@@ -185,13 +189,16 @@ func (c *compiler) addSpout(t *planner.Table) (id string) {
 	}
 	id = c.unique(cmp.Or(strings.Trim(notInIDs.ReplaceAllString(id, "_"), "_"), "file"))
 	config := gstorm.Config{}
-	if t.Watermark != nil {
+	if t.HasEventTime() {
 		field, format, lag, err := planner.EventTime(t.Table)
 		if err != nil {
 			panic(err) // a *syntax.Error
 		}
 		if config[gstorm.TimeField], config[gstorm.TimeLag] = field, float64(lag)/value.Second; format != "" {
 			config[gstorm.TimeFormat] = format
+		}
+		if t.Changes { // a delete has only its key
+			config[gstorm.TimeOptional] = true
 		}
 	}
 	c.add(gstorm.SpoutKind, id, builtin, o, t.Name.At).Config = config

@@ -64,11 +64,6 @@ func (o options) readUpserts(t *syntax.Table, metadata []string) []string {
 			metadata = append(metadata, name)
 		}
 	}
-	if t.Watermark != nil {
-		if field, _, _, err := planner.EventTime(t); err == nil && (field != "timestamp" || !slices.Contains(metadata, field)) {
-			syntax.Fail(t.Watermark.Column.At, "a tombstone has no columns, so the watermark of %s needs a column with METADATA FROM 'timestamp'", upsertKafka)
-		}
-	}
 	return metadata
 }
 

@@ -179,6 +179,7 @@ func (r *running) push(table string, sign int, mark int64, row ...any) (late boo
 	}
 	changes, late, err := r.flow.Push(input, []operator.Change{{Row: value.Export(row).([]any), Sign: sign}}, r.now, mark)
 	r.apply(changes)
+	r.flow.Rejected(func(err error) { r.lost = append(r.lost, err) })
 	return late, err
 }
 

@@ -40,6 +40,14 @@ var steps = []string{
 	"SELECT k, v - (SELECT max(v) FROM ?) AS v FROM ? WHERE v >= (SELECT count(*) / 4 FROM ?)",
 	"WITH w AS (SELECT * FROM ?) SELECT w.k, z.v FROM w JOIN w z ON w.v = z.k",
 	"SELECT k, u AS v FROM ? x, UNNEST(ARRAY[x.v, x.k]) AS z(u)",
+	"SELECT * FROM ? EXCEPT SELECT v, k FROM ?",
+	"SELECT * FROM ? EXCEPT ALL SELECT * FROM ? INTERSECT SELECT * FROM ?",
+	"SELECT k, 1 AS v FROM ? INTERSECT ALL SELECT v, 1 FROM ?",
+	"SELECT k, count(k) + 10 * grouping(k) AS v FROM ? GROUP BY ROLLUP (k)",
+	"SELECT coalesce(k, v + 1) AS k, grouping(k, v) + max(v) AS v FROM ? x GROUP BY CUBE (x.k, x.v) HAVING count(*) < 4",
+	"SELECT k % 2 AS k, count(*) AS v FROM ? x GROUP BY x.k % 2, GROUPING SETS ((x.v, x.k), (), ROLLUP (x.v))",
+	"SELECT x.k, z.v FROM ? x, LATERAL (SELECT v + 1 AS v FROM ? y WHERE y.k = x.v AND y.v <> 1 ORDER BY y.v DESC LIMIT 2) z",
+	"SELECT x.v AS k, z.one AS v FROM ? x LEFT JOIN LATERAL (SELECT 1 AS one FROM ? y WHERE y.k > x.k) z ON true",
 }
 
 func randomQuery(r *rand.Rand, depth int) string {
@@ -129,6 +137,9 @@ var timed = []struct {
 	{"SELECT id, sum(v) OVER w, max(v) OVER w, count(DISTINCT v) OVER w FROM a WINDOW w AS (PARTITION BY k ORDER BY ts RANGE BETWEEN INTERVAL '7' SECOND PRECEDING AND CURRENT ROW)", true},
 	{"SELECT id, count(*) OVER (PARTITION BY k ORDER BY ts), avg(v) OVER (ORDER BY ts, id ROWS 2 PRECEDING), row_number() OVER (PARTITION BY k ORDER BY ts, id) FROM a", false},
 	{"SELECT id, v - lag(v) OVER (PARTITION BY k ORDER BY ts, id), lag(id, 2, -1) OVER (ORDER BY ts, id) FROM a", false},
+	{"SELECT id, lead(v) OVER w, lead(id, 2, -1) OVER w, lag(v) OVER w, count(*) OVER (ORDER BY ts) FROM a WINDOW w AS (PARTITION BY k ORDER BY ts, id)", false},
+	{"SELECT window_end, k, grouping(k), sum(v) FROM TUMBLE(a, ts, INTERVAL '10' SECOND) GROUP BY window_end, ROLLUP (k)" +
+		" => SELECT window_end, k, grouping(k), sum(v) FROM " + fmt.Sprintf(tumble, "a") + " GROUP BY window_end, ROLLUP (k)", true},
 	{"SELECT id FROM (SELECT *, row_number() OVER (PARTITION BY k ORDER BY ts, id) AS n FROM a) WHERE n = 1", false},
 	{"SELECT x.id, y.ts FROM a x LEFT JOIN versions FOR SYSTEM_TIME AS OF x.ts y ON x.k = y.k => SELECT x.id, y.ts FROM a x ASOF LEFT JOIN versions y ON x.k = y.k AND x.ts >= y.ts", false},
 }
@@ -160,7 +171,9 @@ func TestResultsByTimeEqualDuckDB(t *testing.T) {
 			}
 			pick(r, q.restart, q.checkpoint, func() { q.advance(latest - lag) }, func() { q.advance(latest - lag) })()
 		}
-		q.advance(latest + value.Hour)
+		if q.advance(latest + value.Hour); strings.Contains(ours, "lead(") { // the last rows wait for the end
+			q.advance(operator.End)
+		}
 		want, err := duck(append(rows, theirs)...)
 		if err != nil || q.plan.Updating || q.lost != nil {
 			t.Fatalf("seed %d: %s: DuckDB has %d rows, %v; updating: %t, lost: %v", seed, ours, len(want), err, q.plan.Updating, q.lost)

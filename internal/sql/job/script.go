@@ -3,6 +3,7 @@ package job
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/gstorm/gstorm/internal/sql/planner"
@@ -52,7 +53,12 @@ func (s *script) declare(statement *syntax.Statement, traits planner.Table) {
 	switch {
 	case statement.Table != nil:
 		traits.Table = statement.Table
+		like := ""
+		if l := statement.Table.Like; l != nil {
+			like = " " + s.plain(l.At, statement.End)
+		}
 		s.addTable(&traits, s.plain(statement.At, statement.Table.OptionsAt))
+		s.declarations[len(s.declarations)-1].text += like
 	case statement.View != nil:
 		s.catalog.Views[s.free(statement.View.Name)] = statement.View
 		s.declarations = append(s.declarations, declaration{statement.View, text})
@@ -144,6 +150,11 @@ func (s *script) excerpt(statement *syntax.Statement, p *planner.Plan) (statemen
 	if statement.Insert != nil {
 		p.Used[s.catalog.Tables[strings.ToLower(statement.Insert.Table.Text)]] = true
 	}
+	for _, d := range slices.Backward(s.declarations) {
+		if t, is := d.of.(*planner.Table); is && p.Used[t] && t.Like != nil {
+			p.Used[s.catalog.Tables[strings.ToLower(t.Like.Table.Text)]] = true
+		}
+	}
 	if s.catalog.TTL > 0 {
 		statements = append(statements, fmt.Sprintf("SET '%s' = '%d microseconds'", ttlOption, s.catalog.TTL))
 	}
@@ -166,6 +177,7 @@ func replan(statements []string) (p *planner.Plan, err error) {
 		for i, statement := range parsed {
 			var traits planner.Table
 			if t := statement.Table; t != nil {
+				s.inherit(t)
 				o := optionsOf(t)
 				traits = planner.Table{Changes: o.take("changes") == true, Inferred: o.take("inferred") == true, Bounded: o.take("bounded") == true}
 			}

@@ -3,6 +3,7 @@ package job
 import (
 	"crypto/sha256"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"os"
@@ -13,6 +14,7 @@ import (
 	"github.com/gstorm/gstorm/internal/sql/operator"
 	"github.com/gstorm/gstorm/internal/sql/planner"
 	"github.com/gstorm/gstorm/internal/sql/value"
+	"github.com/gstorm/gstorm/internal/value/badtuple"
 )
 
 const shop = `CREATE TABLE orders (id BIGINT, user STRING, amount DECIMAL(9, 2), tags ARRAY<STRING>, doc ANY, at TIMESTAMP(3), WATERMARK FOR at AS at) WITH ('connector' = 'kafka');
@@ -45,19 +47,26 @@ var mistakes = map[string]string{
 	"SELECT count(*) FROM orders WINDOW ^10m":                                           "To aggregate by time, write FROM TUMBLE",
 	"SELECT id FROM orders ^INTO large":                                                 "write INSERT INTO",
 	"SELECT id FROM orders ORDER BY ^amount":                                            "ORDER BY without LIMIT is only supported by a time",
-	"SELECT ^lead(id) OVER (ORDER BY at) FROM orders":                                   "LEAD is not supported",
+	"SELECT ^ntile(2) OVER (ORDER BY at) FROM orders":                                   "NTILE is not supported",
 	"SELECT ^rank() OVER (ORDER BY amount) FROM orders":                                 "RANK without a limit is not supported",
 	"SELECT count(*) FROM TUMBLE(users, ^since, INTERVAL '1' HOUR) GROUP BY window_end": "TUMBLE needs a time with a watermark, and since is none",
 	"SELECT * FROM ^HOP(orders, at, INTERVAL '1' HOUR, INTERVAL '1' MINUTE)":            "HOP takes its slide and then its size",
 	"SELECT * FROM ^HOP(orders, at, INTERVAL '1' SECOND, INTERVAL '1' DAY)":             "each row would be in 86400 windows",
 	"SELECT count(*), ^now() FROM orders":                                               "is not supported on rows that update",
-	"SELECT user FROM orders GROUP BY ^ROLLUP(user)":                                    "ROLLUP is not supported",
+	"SELECT grouping(^id) FROM orders GROUP BY ROLLUP(user)":                            "GROUPING takes columns of GROUP BY, and id is none",
+	"SELECT ^grouping(id) FROM orders GROUP BY id":                                      "GROUPING is only allowed after a GROUP BY with ROLLUP",
+	"SELECT 1 FROM orders GROUP BY ^CUBE(id, id, id, id, id, id, id, id, id)":           "at most 256 grouping sets",
+	"SELECT * FROM users u, LATERAL ^(SELECT count(*) FROM orders)":                     "join a GROUP BY instead",
+	"SELECT * FROM users, LATERAL (SELECT id FROM orders WHERE at ^> since LIMIT 1)":    "with those before it by =",
+	"SELECT ^current_watermark(since) FROM users":                                       "takes the column that WATERMARK FOR names",
+	"SELECT ^date_format(at, 'YYYY-MM-dd') FROM orders":                                 "YYYY in the format",
+	"CREATE TABLE t WITH ('connector' = 'print') LIKE ^order_s":                         "there is no table order_s, did you mean orders?",
 	"INSERT INTO ^totals SELECT user, sum(amount) FROM orders GROUP BY user":            "totals needs a PRIMARY KEY",
 	"INSERT INTO totals ^SELECT user FROM orders":                                       "the query has 1 columns, and 2 of totals are to be filled",
 	"INSERT INTO totals SELECT user, ^at FROM orders":                                   "the column total of totals is DECIMAL, and the query has TIMESTAMP(3)",
 	"CREATE VIEW v AS ^SELECT * FROM v; SELECT * FROM v":                                "does a view name itself?",
-	"SELECT ^‘a’":                                                                       "strings are in straight quotes",
-	"SET ^'parallelism.default' = '4'":                                                  "the setting parallelism.default is not supported",
+	"SELECT ^‘a’":                      "strings are in straight quotes",
+	"SET ^'parallelism.default' = '4'": "the setting parallelism.default is not supported",
 }
 
 func TestMistakesAreNamedAtTheirPlace(t *testing.T) {
@@ -157,8 +166,100 @@ func TestAWindowThatCannotBeComputedIsReportedAlone(t *testing.T) {
 	}
 	q.advance(operator.End)
 	if q.expect("6", "3"); len(q.lost) != 1 {
-		t.Errorf("lost: %v", q.lost)
+		t.Fatalf("lost: %v", q.lost)
 	}
+	row, _ := errors.AsType[*badtuple.Derived](q.lost[0])
+	if got := fmt.Sprint(row.Fields, row.Values, row); got != "[k window_end] [0 2026-03-02T11:00:00Z] division by zero" {
+		t.Errorf("the dead letter would have %s", got)
+	}
+}
+
+func TestARowThatFailsAfterOverStaysInThePartition(t *testing.T) {
+	for _, c := range []struct {
+		query string
+		want  []string
+	}{
+		{"SELECT v, 12 / lag(v) OVER (ORDER BY ts, n) FROM t", []string{"1 | NULL", "0 | 12", "3 | 6"}},
+		{"SELECT v, 12 / lag(v) OVER (ORDER BY now) FROM t", []string{"1 | NULL", "0 | 12", "3 | 6"}},
+		{"SELECT 12 / v, lead(v) OVER (ORDER BY ts, n) FROM t", []string{"12 | 0", "6 | 3", "4 | NULL"}},
+		{"SELECT 12 / v, count(*) OVER (ORDER BY ts) FROM t", []string{"12 | 4", "6 | 4", "4 | 4"}},
+		{"SELECT v, sum(12 / v) OVER (ORDER BY ts) FROM t", []string{"1 | 22", "2 | 22", "3 | 22"}},
+	} {
+		q := start(t, "CREATE TABLE t (n INT, v INT, ts TIMESTAMP, now AS PROCTIME(), WATERMARK FOR ts AS ts)", c.query)
+		for n, v := range []int{1, 0, 2, 3} {
+			if _, err := q.push("t", 1, operator.Beginning, n, v, "2026-03-02 10:00:00"); err != nil {
+				t.Fatal(err)
+			}
+		}
+		q.advance(operator.End)
+		if q.expect(c.want...); len(q.lost) != 1 {
+			t.Errorf("%s: lost: %v", c.query, q.lost)
+		}
+	}
+}
+
+func TestARowWithANullKeyIsRefusedByTheQuery(t *testing.T) {
+	q := start(t, "CREATE TABLE t (k INT)", "CREATE TABLE counts (k STRING PRIMARY KEY, n INT NOT NULL)", "INSERT INTO counts SELECT k, count(*) FROM t GROUP BY k")
+	for _, k := range []any{int64(1), nil, int64(1)} {
+		if _, err := q.push("t", 1, operator.Beginning, k); (k == nil) != strings.Contains(fmt.Sprint(err), "the column k of counts is null") {
+			t.Errorf("%v: %v", k, err)
+		}
+	}
+	if q.expect("'1' | 2"); len(q.plan.Unbounded) != 1 {
+		t.Errorf("the cast has hidden that the key is unique: %v", q.plan.Unbounded)
+	}
+}
+
+func TestADeleteEndsAVersion(t *testing.T) {
+	const columns = " (k STRING, v INT, ts TIMESTAMP, WATERMARK FOR ts AS ts"
+	q := start(t, "CREATE TABLE t"+columns+")", "CREATE TABLE rates"+columns+", PRIMARY KEY (k)) WITH (changes = true)",
+		"SELECT t.k, t.v, r.v FROM t LEFT JOIN rates FOR SYSTEM_TIME AS OF t.ts r ON t.k = r.k")
+	second := func(n int64) any { return value.Timestamp(int64(value.ToTimestamp("2026-03-02")) + n*value.Second) }
+	push := func(table string, sign int, row ...any) {
+		if _, err := q.push(table, sign, operator.Beginning, row...); err != nil {
+			t.Fatal(err)
+		}
+		q.restart()
+	}
+	push("rates", 1, "a", 10, second(1))
+	push("rates", 1, "b", 20, second(3))
+	push("rates", -1, "a", nil, nil) // just after 3
+	push("rates", 1, "a", 11, second(5))
+	push("rates", -1, "b", nil, second(7))
+	push("rates", 1, "c", 30, second(8))
+	push("rates", 0, nil, nil, nil)
+	for _, row := range []value.Row{{"a", 0}, {"a", 3}, {"a", 4}, {"a", 8}, {"a", 9}, {"b", 6}, {"b", 7}, {"c", 8}, {"c", 9}} {
+		push("t", 1, row[0], row[1], second(int64(row[1].(int))))
+	}
+	q.advance(int64(second(10).(value.Timestamp)))
+	q.expect("'a' | 0 | NULL", "'a' | 3 | 10", "'a' | 4 | NULL", "'a' | 8 | 11", "'a' | 9 | NULL", "'b' | 6 | 20", "'b' | 7 | NULL", "'c' | 8 | 30", "'c' | 9 | NULL")
+	if q.checkpoint(); len(q.stored) != 2 {
+		t.Errorf("deleted keys have left state: %v", q.stored)
+	}
+}
+
+func TestAFilterThatWouldBringBackOlderVersionsIsRefused(t *testing.T) {
+	for condition, refused := range map[string]bool{"amount > 0": true, "user <> 'ann'": false} {
+		_, err := Compile(shop+"SELECT 1 FROM orders o JOIN (SELECT * FROM (SELECT *, row_number() OVER (PARTITION BY user ORDER BY at DESC) AS n FROM orders) "+
+			"WHERE n = 1 AND "+condition+") FOR SYSTEM_TIME AS OF o.at v ON v.user = o.user", InFile("shop.sql"))
+		if refused != (err != nil) || refused && !strings.Contains(err.Error(), "belong in ON") {
+			t.Errorf("%s: %v", condition, err)
+		}
+	}
+}
+
+func TestLeadEmitsARowAtTheEndOfItsTimeToLive(t *testing.T) {
+	q := start(t, "SET 'table.exec.state.ttl' = '1 h'", "CREATE TABLE t (k STRING, v INT, ts AS CURRENT_TIMESTAMP, WATERMARK FOR ts AS ts)",
+		"SELECT v, lead(v, 1, -1) OVER (PARTITION BY k ORDER BY ts) FROM t")
+	for v := range 2 {
+		if _, err := q.push("t", 1, operator.Beginning, "a", v); err != nil {
+			t.Fatal(err)
+		}
+	}
+	q.expect("0 | 1")
+	q.now = 2 * value.Hour
+	q.advance(operator.Beginning)
+	q.expect("0 | 1", "1 | -1")
 }
 
 func TestARowIsLateIfAllOfItsWindowsHaveClosed(t *testing.T) {

@@ -25,7 +25,7 @@ type Operator interface {
 	Apply(c *Context, input int, changes []Change) []Change
 }
 
-// Emit passes on what compute returns. If that or a later operator fails, their changes of tables are undone, and the error is reported.
+// Emit passes on what compute returns. What can't be computed is undone and reported; see Flow.Rejected.
 type Emit func(compute func() []Change)
 
 // Timed is an Operator that emits when time passes.
@@ -93,6 +93,8 @@ type Node struct {
 	Source   int // of a leaf: the number of the query's input; -1: none
 	// About describes the node in a line, for EXPLAIN.
 	About string
+	// Columns returns the names of the columns of its result, with "" for those that are not computed. It may be nil.
+	Columns func() []string
 
 	parent *Node
 	place  int // among the parent's inputs
@@ -100,12 +102,14 @@ type Node struct {
 
 // Flow runs a query. It has one goroutine.
 type Flow struct {
-	context *Context
-	store   *Store
-	root    *Node
-	nodes   []*Node // each after its inputs
-	header  *Table  // whether it was opened, the watermark, the processing time and the last sequence number
-	opened  bool
+	context  *Context
+	store    *Store
+	root     *Node
+	nodes    []*Node // each after its inputs
+	header   *Table  // whether it was opened, the watermark, the processing time and the last sequence number
+	opened   bool
+	queue    []queued
+	rejected []error
 }
 
 // NewFlow returns the flow of a tree whose tables are in store. Its expressions may read c.Now.
@@ -155,15 +159,16 @@ func (f *Flow) Restore(table int, key string, row value.Row) bool {
 func (f *Flow) Watermark() int64 { return f.context.Watermark }
 
 // Push applies changes of an input. mark is their watermark. It returns the changes of the result, and whether an operator has left
-// out a row because it is late. After an error nothing has changed.
+// out a row because it is late. After an error nothing has changed. Without one, Rejected may have rows.
 func (f *Flow) Push(source int, changes []Change, now, mark int64) (result []Change, late bool, err error) {
 	c := f.context
 	c.Now, c.Mark = max(c.Now, now), max(c.Watermark, mark)
 	clear(c.fates)
-	if err := f.store.attempt(func() { result = f.pull(f.root, source, changes) }); err != nil {
+	if err := f.attempt(func() { result = f.pull(f.root, source, changes) }); err != nil {
 		return nil, false, err
 	}
 	f.opened = true
+	f.drain(func(more []Change) { result = consolidate(append(result, more...)) })
 	for _, used := range c.fates {
 		late = late || !used
 	}
@@ -180,40 +185,39 @@ func (f *Flow) pull(n *Node, source int, changes []Change) (result []Change) {
 	}
 	for i, input := range n.Inputs {
 		if in := f.pull(input, source, changes); len(in) > 0 && result == nil {
-			result = n.Operator.Apply(f.context, i, in)
+			result = f.apply(n, i, in)
 		} else if len(in) > 0 {
-			result = append(result, n.Operator.Apply(f.context, i, in)...)
+			result = append(result, f.apply(n, i, in)...)
 		}
 	}
 	return consolidate(result)
 }
 
-// Advance moves the watermark and the processing time. It calls out with the changes of the result, in steps, and lost with the error
-// of each step that can't be computed. After End, the watermark is what it was before, so that a later run can continue.
+// Advance moves the watermark and the processing time. It calls out with the changes of the result, in steps, and lost as Rejected does.
+// After End, the watermark is what it was before, so that a later run can continue.
 func (f *Flow) Advance(watermark, now int64, out func([]Change), lost func(error)) {
-	report := func(result []Change, err error) {
-		if err != nil {
-			lost(err)
+	if !f.opened {
+		result, _, err := f.Push(-1, nil, now, Beginning)
+		if f.opened = true; err != nil {
+			f.reject(f.root, nil, err)
 		} else if len(result) > 0 {
 			out(result)
 		}
-	}
-	if !f.opened {
-		result, _, err := f.Push(-1, nil, now, Beginning)
-		f.opened = true
-		report(result, err)
 	}
 	c := f.context
 	c.Now, c.Mark, c.Watermark = max(c.Now, now), c.Watermark, max(c.Watermark, watermark)
 	for _, n := range f.nodes {
 		if timed, is := n.Operator.(Timed); is {
 			timed.Advance(c, func(compute func() []Change) {
-				var result []Change
-				err := f.store.attempt(func() { result = f.climb(n, compute()) })
-				report(result, err)
+				if err := f.attempt(func() { f.queue = append(f.queue, queued{n, compute()}) }); err != nil {
+					f.reject(n, nil, err)
+				}
+				f.drain(out)
+				f.Rejected(lost)
 			})
 		}
 	}
+	f.Rejected(lost)
 	if f.store.commit(); c.Watermark >= End {
 		c.Watermark = c.Mark
 	}
@@ -222,7 +226,7 @@ func (f *Flow) Advance(watermark, now int64, out func([]Change), lost func(error
 // climb passes changes of a node's result up to the root.
 func (f *Flow) climb(n *Node, changes []Change) []Change {
 	for ; n.parent != nil && len(changes) > 0; n = n.parent {
-		changes = consolidate(n.parent.Operator.Apply(f.context, n.place, changes))
+		changes = consolidate(f.apply(n.parent, n.place, changes))
 	}
 	return changes
 }

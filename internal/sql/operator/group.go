@@ -17,6 +17,8 @@ type Group struct {
 	// Groups has for each the number of rows, the values of Key, the accumulators and the last result.
 	Groups *Table
 	TTL    *TTL
+	// Totals has the values of Key of the groups that also exist without rows.
+	Totals []value.Row
 }
 
 // The parts of an entry of Group.Groups.
@@ -28,11 +30,23 @@ const (
 )
 
 // Open implements Opener: without a key there is always one row.
-func (g *Group) Open(*Context) []Change {
-	if len(g.Key) > 0 {
-		return nil
+func (g *Group) Open(*Context) (changes []Change) {
+	if len(g.Key) == 0 {
+		return g.publish(nil, "", g.open("", nil))
 	}
-	return g.publish(nil, "", g.open("", nil))
+	for _, values := range g.Totals {
+		var key []byte
+		for _, v := range values {
+			key = value.AppendKey(key, v)
+		}
+		changes = g.publish(changes, string(key), value.Row{int64(0), values, make(value.Row, len(g.List)), nil})
+	}
+	return changes
+}
+
+// permanent reports whether the group of an entry also exists without rows.
+func (g *Group) permanent(e value.Row) bool {
+	return len(g.Key) == 0 || slices.ContainsFunc(g.Totals, func(values value.Row) bool { return slices.EqualFunc(values, e[groupKey].([]any), same) })
 }
 
 // open returns a copy of the entry of a group, or a new one.
@@ -79,7 +93,9 @@ func (g *Group) Apply(c *Context, _ int, changes []Change) (result []Change) {
 			g.Groups.Put(key, entries[key])
 			continue
 		}
-		g.TTL.touch(c, key)
+		if g.TTL != nil && !g.permanent(entries[key]) {
+			g.TTL.touch(c, key)
+		}
 		result = g.publish(result, key, entries[key])
 	}
 	return result
@@ -88,7 +104,7 @@ func (g *Group) Apply(c *Context, _ int, changes []Change) (result []Change) {
 // publish stores an entry, and appends how the group's result changes.
 func (g *Group) publish(changes []Change, key string, e value.Row) []Change {
 	old, existed := e[groupResult].([]any)
-	if e[groupRows].(int64) <= 0 && len(g.Key) > 0 {
+	if e[groupRows].(int64) <= 0 && !g.permanent(e) {
 		g.Groups.Put(key, nil)
 		g.Values.Clear(key)
 		if existed {
@@ -120,7 +136,12 @@ func (g *Group) Advance(c *Context, emit Emit) {
 	}
 	g.Groups.Due(g.Clock.Reached(c), func(end int64, rest string, e value.Row) {
 		key := timeKey(end) + rest
-		emit(func() []Change { return added(g.row(key, e)) })
+		emit(func() (result []Change) {
+			if err := value.Catch(func() { result = added(g.row(key, e)) }); err != nil {
+				value.Fail("the group %s: %v", value.JSON(e[groupKey]), err)
+			}
+			return result
+		})
 		g.Values.Clear(key)
 	})
 }

@@ -5,7 +5,6 @@ import (
 
 	"github.com/gstorm/gstorm/internal/sql/eval"
 	"github.com/gstorm/gstorm/internal/sql/value"
-	"github.com/gstorm/gstorm/internal/value/eventtime"
 )
 
 // Pairing says which rows of two inputs belong together.
@@ -203,91 +202,6 @@ func (j *Join) Advance(c *Context, emit Emit) {
 		e := j.Rows[side].Get(key)
 		if j.Rows[side].Put(key, nil); j.Outer[side] && e[joinPartners] == int64(0) {
 			emit(func() []Change { return j.alone(nil, side, e[joinRow].([]any), false, 1) })
-		}
-	})
-}
-
-// Lookup is FOR SYSTEM_TIME AS OF. It joins each left row once, with the right rows of its time. Left rows are only added.
-type Lookup struct {
-	Pairing
-	Outer bool
-	// Versioned is set if each right row holds from the time in its column Times[1] until the next row of its key. Left rows then wait
-	// for the watermark to pass their column Times[0]. Otherwise they get the right rows of the moment.
-	Versioned bool
-	Times     [2]int
-	Clock     Clock
-	// Static has left rows wait until the right input has been read to its end.
-	Static bool
-	// Rows has the right rows by key, and Waiting the left ones by time.
-	Rows, Waiting *Table
-	// Replaced has the keys of Rows by the times of their versions, when the one before is obsolete.
-	Replaced *Table
-}
-
-// loaded is the watermark from which static inputs are complete.
-const loaded = (eventtime.Beginning + 1) * value.Millisecond
-
-// Apply implements Operator.
-func (l *Lookup) Apply(c *Context, side int, changes []Change) (result []Change) {
-	for _, change := range changes {
-		switch row := change.Row; {
-		case side == 1:
-			l.keep(change)
-		case l.Versioned:
-			if at := timeAt(row, l.Times[0]); !l.Clock.Late(c, l, at) {
-				l.Waiting.Put(timeKey(at)+timeKey(c.Next()), row)
-			}
-		case l.Static && c.Watermark < loaded:
-			l.Waiting.Put(timeKey(loaded-1)+timeKey(c.Next()), row)
-		default:
-			result = append(result, l.join(row)...)
-		}
-	}
-	return result
-}
-
-func (l *Lookup) keep(change Change) {
-	switch key, ok := l.key(1, change.Row); {
-	case !ok:
-	case !l.Versioned:
-		l.Rows.Count(key+rowKey(change.Row), change.Row, change.Sign)
-	case change.Sign > 0: // the retraction of a version says nothing about the past
-		at := timeKey(timeAt(change.Row, l.Times[1]))
-		l.Rows.Put(key+at, value.Row{int64(1), change.Row})
-		l.Replaced.Put(at+key, value.Row{})
-	}
-}
-
-func (l *Lookup) join(row value.Row) (result []Change) {
-	try := func(_ string, counted value.Row) bool {
-		if pair := l.pair(0, row, counted[1].([]any)); l.holds(pair) {
-			result = appendTimes(result, pair, counted[0].(int64))
-		}
-		return true
-	}
-	if key, ok := l.key(0, row); ok && !l.Versioned {
-		l.Rows.Scan(key, "", try)
-	} else if ok {
-		if _, version := l.Rows.Last(key, timeKey(timeAt(row, l.Times[0]))); version != nil {
-			try("", version)
-		}
-	}
-	if result == nil && l.Outer {
-		return added(l.pair(0, row, nil))
-	}
-	return result
-}
-
-// Advance implements Timed.
-func (l *Lookup) Advance(c *Context, emit Emit) {
-	reached := l.Clock.Reached(c)
-	l.Waiting.Due(reached-1, func(_ int64, _ string, row value.Row) { emit(func() []Change { return l.join(row) }) })
-	if c.Watermark >= End {
-		return // a later run may need the versions
-	}
-	l.Replaced.Due(reached, func(at int64, key string, _ value.Row) {
-		if before, version := l.Rows.Last(key, timeKey(at-1)); version != nil {
-			l.Rows.Put(before, nil)
 		}
 	})
 }

@@ -148,3 +148,37 @@ func (l *Lag) Apply(c *Context, _ int, changes []Change) []Change {
 
 // Advance implements Timed.
 func (l *Lag) Advance(c *Context, _ Emit) { l.TTL.expire(c, l.Values) }
+
+// Lead is Lag for a later row. Values has the rows that wait for it. They get Otherwise at the end of the input or of their time to live.
+type Lead Lag
+
+// Apply implements Operator.
+func (l *Lead) Apply(c *Context, _ int, changes []Change) (result []Change) {
+	for _, change := range changes {
+		partition := keyOf(change.Row, l.Partition)
+		later := l.Value(change.Row) // also of the first rows, so that an error is that of its own row
+		rows := append(slices.Clip(l.Values.Get(partition)), change.Row)
+		if len(rows) > l.Offset {
+			result, rows = append(result, Change{append(slices.Clip(rows[0].([]any)), later), 1}), rows[1:]
+		}
+		l.Values.Put(partition, rows)
+		l.TTL.touch(c, partition)
+	}
+	return result
+}
+
+// Advance implements Timed.
+func (l *Lead) Advance(c *Context, emit Emit) {
+	release := func(partition string) {
+		rows := l.Values.Get(partition)
+		l.Values.Put(partition, nil)
+		for _, waiting := range rows {
+			row := waiting.([]any)
+			emit(func() []Change { return added(append(slices.Clip(row), l.Otherwise(row))) })
+		}
+	}
+	l.TTL.each(c, release)
+	for partition, rows := l.Values.First(""); rows != nil && c.Watermark >= End; partition, rows = l.Values.First("") {
+		release(partition)
+	}
+}

@@ -63,6 +63,19 @@ func (f *Filter) Apply(_ *Context, _ int, changes []Change) []Change {
 	return slices.DeleteFunc(changes, func(c Change) bool { return f.Condition(c.Row) != true })
 }
 
+// Check fails the added rows for which Valid fails, and passes on the others.
+type Check struct{ Valid func(value.Row) }
+
+// Apply implements Operator.
+func (k *Check) Apply(_ *Context, _ int, changes []Change) []Change {
+	for _, c := range changes {
+		if c.Sign > 0 {
+			k.Valid(c.Row)
+		}
+	}
+	return changes
+}
+
 // Expand makes any number of rows of each, by appending values.
 type Expand struct {
 	// More returns the values to append for each new row.
@@ -84,10 +97,15 @@ func (e *Expand) Apply(_ *Context, _ int, changes []Change) (result []Change) {
 type Upserts struct {
 	Key  []int
 	Rows *Table
+	// Raw has it pass its input on, to a Lookup that keeps the versions itself.
+	Raw bool
 }
 
 // Apply implements Operator.
 func (u *Upserts) Apply(_ *Context, _ int, changes []Change) (result []Change) {
+	if u.Raw {
+		return changes
+	}
 	for _, c := range changes {
 		if c.Sign == 0 {
 			u.Rows.Scan("", "", func(_ string, old value.Row) bool { result = append(result, Change{old, -1}); return true })
@@ -162,13 +180,20 @@ func (t *TTL) touch(c *Context, key string) {
 
 // expire clears the keys that are due from tables.
 func (t *TTL) expire(c *Context, tables ...*Table) {
+	t.each(c, func(key string) {
+		for _, table := range tables {
+			table.Clear(key)
+		}
+	})
+}
+
+// each ends the keys that are due, and calls visit with them.
+func (t *TTL) each(c *Context, visit func(key string)) {
 	if t == nil {
 		return
 	}
 	t.Due.Due(c.Now, func(_ int64, key string, _ value.Row) {
 		t.Ends.Put(key, nil)
-		for _, table := range tables {
-			table.Clear(key)
-		}
+		visit(key)
 	})
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/gstorm/gstorm/internal/sql/eval"
 	"github.com/gstorm/gstorm/internal/sql/syntax"
 	"github.com/gstorm/gstorm/internal/sql/value"
+	"github.com/gstorm/gstorm/internal/value/eventtime"
 )
 
 // scope has the names that an expression can use.
@@ -140,6 +141,9 @@ func (p *planner) bind(e *syntax.Expr, s *scope) *term {
 
 var scalarNames = eval.Names()
 
+// clocks are the functions that return the processing time.
+var clocks = []string{"PROCTIME", "NOW", "CURRENT_TIMESTAMP", "LOCALTIMESTAMP", "CURRENT_ROW_TIMESTAMP"}
+
 func (p *planner) bindCall(e *syntax.Expr, s *scope) *term {
 	kind, part, _ := strings.Cut(e.Op, "_")
 	_, exists := slices.BinarySearch(scalarNames, e.Op)
@@ -148,7 +152,7 @@ func (p *planner) bindCall(e *syntax.Expr, s *scope) *term {
 		return p.apply(e.At, e.Op, p.bindAll(e.Args, s)...)
 	case e.Op == "CURRENT_DATE":
 		return p.cast(e.At, p.now(e.At, "NOW"), value.DateKind.Type(), false)
-	case slices.Contains([]string{"PROCTIME", "NOW", "CURRENT_TIMESTAMP", "LOCALTIMESTAMP", "CURRENT_ROW_TIMESTAMP"}, e.Op):
+	case slices.Contains(clocks, e.Op):
 		return p.now(e.At, e.Op)
 	case isGroupWindow(kind) && slices.Contains([]string{"START", "END", "ROWTIME", "PROCTIME"}, part):
 		if s.group == nil {
@@ -158,7 +162,14 @@ func (p *planner) bindCall(e *syntax.Expr, s *scope) *term {
 	case slices.Contains([]string{"RAND", "RANDOM", "RAND_INTEGER", "UUID"}, e.Op):
 		syntax.Fail(e.At, "%s is not supported, because a replayed or retracted row would get another value", e.Op)
 	case e.Op == "CURRENT_WATERMARK":
-		syntax.Fail(e.At, "CURRENT_WATERMARK is not supported: late rows are on the stream late of their query")
+		return p.watermark(e, s)
+	case e.Op == "GROUPING" || e.Op == "GROUPING_ID":
+		if len(e.Args) < 1 || len(e.Args) > 62 {
+			syntax.Fail(e.At, "%s takes 1 to 62 columns of GROUP BY", e.Op)
+		}
+		t := p.newTerm(e.At, "GROUPING", p.bindAll(e.Args, s), nil)
+		t.shape.Type = value.Integer.Type()
+		return t
 	case isGroupWindow(e.Op):
 		syntax.Fail(e.At, "%s is only allowed in FROM and GROUP BY", e.Op)
 	case slices.Contains(windowFunctions, e.Op):
@@ -179,6 +190,24 @@ func (p *planner) now(at int, op string) *term {
 		return eval.Expr{Type: value.TimestampKind.Type(), Eval: func(value.Row) any { return value.Timestamp(c.Now) }}
 	})
 	t.volatile = true
+	return t
+}
+
+// watermark binds CURRENT_WATERMARK. As in Flink it is the last time that is late, and null before the first row.
+func (p *planner) watermark(e *syntax.Expr, s *scope) *term {
+	if args := p.bindAll(e.Args, s); len(args) != 1 || args[0].column == nil || !args[0].column.watermarked {
+		syntax.Fail(e.At, "CURRENT_WATERMARK takes the column that WATERMARK FOR names")
+	}
+	c := p.Context
+	t := p.newTerm(e.At, e.Op, nil, func([]eval.Expr) eval.Expr {
+		return eval.Expr{Type: value.TimestampKind.Type(), Eval: func(value.Row) any {
+			if c.Mark <= eventtime.Beginning*value.Millisecond {
+				return nil
+			}
+			return value.At(c.Mark - value.Millisecond)
+		}}
+	})
+	t.volatile, p.ReadsWatermark = true, true
 	return t
 }
 

@@ -44,11 +44,13 @@ func (p *planner) source(f *syntax.From, where *syntax.Expr, at int) *source {
 	}
 	if right := f.Join.Right; right.Unnest != nil {
 		s.right = p.unnested(right, s.left.scope)
+	} else if right.Lateral {
+		s.right, s.on = p.lateral(s)
 	} else {
 		s.right = p.source(right, where, at)
 	}
 	s.scope, s.columns = slices.Concat(s.left.scope, s.right.scope), slices.Concat(s.left.columns, s.right.columns)
-	s.on = p.condition(f.Join.On, &scope{bindings: s.scope}, "ON")
+	s.on = append(s.on, p.condition(f.Join.On, &scope{bindings: s.scope}, "ON")...)
 	var merged []binding
 	for _, name := range f.Join.Using {
 		a, b := p.resolve(&scope{bindings: s.left.scope}, []syntax.Name{name}), p.resolve(&scope{bindings: s.right.scope}, []syntax.Name{name})

@@ -121,7 +121,7 @@ func (p *planner) bindAggregate(e *syntax.Expr, s *scope) *term {
 
 // aggregated reports whether a SELECT has groups.
 func aggregated(sel *syntax.Select) bool {
-	return sel.Group != nil || sel.Having != nil || anyItem(sel, func(e *syntax.Expr) bool { _, is := aggregates[e.Op]; return is && e.Over == nil })
+	return sel.Group != nil || sel.Sets != nil || sel.Having != nil || anyItem(sel, func(e *syntax.Expr) bool { _, is := aggregates[e.Op]; return is && e.Over == nil })
 }
 
 func hasOver(sel *syntax.Select) bool {
@@ -174,7 +174,8 @@ func collect(terms []*term, is func(*term) bool) (found []*term) {
 }
 
 // group aggregates by keys, and changes terms so that they read the result.
-func (p *planner) group(r *relation, at int, keys, terms []*term) *relation {
+// totals are the values of the keys of groups that also exist without rows.
+func (p *planner) group(r *relation, at int, keys, terms []*term, totals ...value.Row) *relation {
 	calls := collect(terms, func(t *term) bool { return t.aggregate != nil && t.aggregate.over == nil })
 	r, columns := p.extend(r, keys...)
 	replaced, next := map[string]*column{}, &relation{delay: r.delay, inferred: r.inferred, key: []*column{}}
@@ -184,7 +185,7 @@ func (p *planner) group(r *relation, at int, keys, terms []*term) *relation {
 		}
 	}
 	next.layout = slices.Clone(next.key)
-	step := &operator.Group{Groups: p.Store.NewTable()}
+	step := &operator.Group{Groups: p.Store.NewTable(), Totals: totals}
 	about := "Group by " + nameColumns(next.key)
 	if end := r.windowEnd(columns); end != nil {
 		if !slices.Contains(next.layout, end) {

@@ -59,7 +59,7 @@ func (p *planner) joinNode(step operator.Operator, kind string, left, right *rel
 	if len(on) > 0 {
 		kind += " on " + p.conjunction(on).text
 	}
-	return &operator.Node{Operator: step, Inputs: []*operator.Node{left.node, right.node}, About: kind}
+	return &operator.Node{Operator: step, Inputs: []*operator.Node{left.input(), right.input()}, About: kind}
 }
 
 // join plans a join that follows the changes of both sides. With semi it has only the left columns.
@@ -151,7 +151,10 @@ func (p *planner) lookup(left, right *relation, s *source, on []*term) *relation
 	}
 	time := p.bind(s.right.AsOf, &scope{bindings: s.left.scope, outer: &scope{bindings: s.right.scope}})
 	if !time.within(s.left.columns) && time.within(s.right.columns) {
-		syntax.Fail(time.at, "FOR SYSTEM_TIME AS OF a column of the right table is not supported: name a time of the left one, or PROCTIME()")
+		if !right.times[time.column].processing {
+			syntax.Fail(time.at, "FOR SYSTEM_TIME AS OF a column of the right table is not supported: name a time of the left one, or PROCTIME()")
+		}
+		time = p.now(time.at, "PROCTIME")
 	}
 	left, times := p.extend(left, time)
 	clock, timed := p.clock(left, times[0])
@@ -162,13 +165,16 @@ func (p *planner) lookup(left, right *relation, s *source, on []*term) *relation
 	keys, rest := on, []*term(nil)
 	if step.Versioned = !clock.Processing; step.Versioned {
 		keys, rest = versionKeys(left, right, s, on)
-		step.Times, step.Clock.Delay = [2]int{left.index(times[0]), right.index(right.version)}, max(left.delay, right.delay)
+		step.Times, step.Clock.Delay = [2]int{left.index(times[0]), right.index(right.version.time)}, max(left.delay, right.delay)
+		if upserts := right.version.upserts; upserts != nil {
+			upserts.Raw, step.Latest = true, p.Store.NewTable()
+		}
 	} else {
 		walk(right.node, 0, func(n *operator.Node, _ int) {
 			if len(n.Inputs) > 0 || n.Source < 0 {
 				return
 			}
-			if in := &p.inputs[n.Source]; in.Table != nil && in.Table.Bounded && in.Table.Watermark == nil {
+			if in := &p.inputs[n.Source]; in.Table != nil && in.Table.Bounded && !in.Table.HasEventTime() {
 				in.Static, step.Static = true, true
 			}
 		})
@@ -189,21 +195,21 @@ func (p *planner) lookup(left, right *relation, s *source, on []*term) *relation
 
 // versionKeys divides the conditions of a join with a versioned table into those on its key, which have to be complete, and the others.
 func versionKeys(left, right *relation, s *source, on []*term) (keys, rest []*term) {
-	if right.version == nil || !containsAll(right.layout, append([]*column{right.version}, right.versionKey...)) {
+	if right.version == nil || !containsAll(right.layout, append([]*column{right.version.time}, right.version.key...)) {
 		syntax.Fail(s.right.At, "a join as of an event time needs versions: a table with PRIMARY KEY and WATERMARK, or a view with the latest row "+
-			"of each key by ROW_NUMBER(). Changes with deletes are not supported; AS OF PROCTIME() joins their current rows")
+			"of each key by ROW_NUMBER(). Other conditions than on the key belong in ON; AS OF PROCTIME() joins the current rows of any query")
 	}
 	var covered []*column
 	keys, rest = divide(on, func(t *term) bool {
 		_, b, op := oriented(t, left, right)
-		is := op == "=" && slices.Contains(right.versionKey, b.column)
+		is := op == "=" && slices.Contains(right.version.key, b.column)
 		if is {
 			covered = append(covered, b.column)
 		}
 		return is
 	})
-	if !containsAll(covered, right.versionKey) {
-		syntax.Fail(s.At, "the join has to compare the whole key of the versioned table: %s", nameColumns(right.versionKey))
+	if !containsAll(covered, right.version.key) {
+		syntax.Fail(s.At, "the join has to compare the whole key of the versioned table: %s", nameColumns(right.version.key))
 	}
 	return keys, rest
 }

@@ -12,7 +12,9 @@ import (
 )
 
 // windowFunctions are those that are no aggregates. The ranks are in the order of operator.Ranking.
-var windowFunctions = []string{"ROW_NUMBER", "RANK", "DENSE_RANK", "LAG"}
+var windowFunctions = []string{"ROW_NUMBER", "RANK", "DENSE_RANK", "LAG", "LEAD"}
+
+func isOffset(op string) bool { return op == "LAG" || op == "LEAD" }
 
 // overOf returns the window of a call, or nil.
 func (p *planner) overOf(e *syntax.Expr, s *scope) *syntax.Window {
@@ -48,18 +50,16 @@ func (p *planner) frameKey(w *syntax.Window) string {
 // windowFunctionType checks the call of a function of windowFunctions, and returns its type.
 func (p *planner) windowFunctionType(e *syntax.Expr, args []*term) value.Type {
 	switch {
-	case e.Op == "LEAD":
-		syntax.Fail(e.At, "LEAD is not supported, because the next row may never come: use LAG in the later row")
 	case !slices.Contains(windowFunctions, e.Op):
 		syntax.Fail(e.At, "the window function %s is not supported%s", e.Op, syntax.Meant(e.Op, append(aggregateNames(), windowFunctions...)))
 	case e.Distinct || e.Filter != nil || e.Order != nil:
 		syntax.Fail(e.At, "%s takes no DISTINCT, FILTER or ORDER BY of its own", e.Op)
-	case e.Op != "LAG" && len(args) > 0:
+	case !isOffset(e.Op) && len(args) > 0:
 		syntax.Fail(e.At, "%s takes no arguments", e.Op)
-	case e.Op != "LAG":
+	case !isOffset(e.Op):
 		return value.Integer.Type()
 	case len(args) < 1 || len(args) > 3:
-		syntax.Fail(e.At, "LAG takes a value, and optionally an offset and a default")
+		syntax.Fail(e.At, "%s takes a value, and optionally an offset and a default", e.Op)
 	case len(args) == 3:
 		return p.apply(e.At, "COALESCE", args[0], args[2]).shape.Type
 	}
@@ -92,10 +92,19 @@ func (p *planner) windowFunctions(r *relation, terms []*term, highest map[string
 	var ranked *term // it comes last, because it drops rows
 	if i := slices.IndexFunc(calls, func(t *term) bool {
 		_, limited := highest[t.key]
-		return limited && t.aggregate.function == nil && t.op != "LAG"
+		return limited && t.aggregate.function == nil && !isOffset(t.op)
 	}); i >= 0 {
 		ranked = calls[i]
 		calls = slices.Delete(calls, i, i+1)
+	}
+	// LEAD comes after the others, because its rows wait for the next of their partition, and leave the order of time.
+	leads, calls := divide(calls, func(t *term) bool { return t.op == "LEAD" })
+	if i := slices.IndexFunc(leads, func(t *term) bool { return orderKey(t) != orderKey(leads[0]) }); i >= 0 {
+		syntax.Fail(leads[i].at, "LEAD over different partitions or orders in one query is not supported")
+	}
+	if leads != nil {
+		with, others := divide(calls, func(t *term) bool { return orderKey(t) == orderKey(leads[0]) })
+		calls = slices.Concat(others, with, leads)
 	}
 	for len(calls) > 0 {
 		var same []*term
@@ -136,7 +145,7 @@ func (p *planner) over(r *relation, calls []*term, replaced map[string]*column) 
 	r, partition := p.extend(r, partitionTerms...)
 	r, order := p.extend(r, orderTerms...)
 	clock, timed := p.clock(r, order[0])
-	if isRank := first.aggregate.function == nil && first.op != "LAG"; isRank && (first.op != "ROW_NUMBER" || !timed || first.aggregate.over.Order[0].Descending) {
+	if isRank := first.aggregate.function == nil && !isOffset(first.op); isRank && (first.op != "ROW_NUMBER" || !timed || first.aggregate.over.Order[0].Descending) {
 		syntax.Fail(first.at, "%s without a limit is not supported: name it, and filter by WHERE name <= 10 in an outer query, or by QUALIFY", first.op)
 	} else if !timed {
 		needsWatermark(orderTerms[0], r, "OVER")
@@ -159,7 +168,7 @@ func (p *planner) over(r *relation, calls []*term, replaced map[string]*column) 
 		if i := slices.IndexFunc(same, func(t *term) bool { return t.has(external) }); i >= 0 {
 			syntax.Fail(same[i].at, "a subquery or a function of your own is not supported in a call with OVER: compute it in a query before")
 		}
-		if t.op == "LAG" {
+		if isOffset(t.op) {
 			r = p.lag(r, t, partition)
 		} else {
 			r = p.frames(r, same, partition, order[0], clock)
@@ -190,8 +199,8 @@ func (p *planner) lag(r *relation, t *term, partition []*column) *relation {
 	arguments, _, _, _, _ := t.parts()
 	values, offset := []eval.Expr{p.expression(arguments[0], r), eval.Constant(nil)}, int64(1)
 	if len(arguments) > 1 {
-		if offset = p.constant(t.aggregate.Args[1], 'i', "LAG").(int64); offset < 0 || offset > 10_000 {
-			syntax.Fail(arguments[1].at, "the offset of LAG is from 0 to 10000")
+		if offset = p.constant(t.aggregate.Args[1], 'i', t.op).(int64); offset < 0 || offset > 10_000 {
+			syntax.Fail(arguments[1].at, "the offset of %s is from 0 to 10000", t.op)
 		}
 	}
 	if len(arguments) > 2 {
@@ -199,10 +208,16 @@ func (p *planner) lag(r *relation, t *term, partition []*column) *relation {
 	}
 	t.need()
 	funcs, _ := eval.Unified(values)
-	return r.then(&operator.Lag{
+	step := operator.Lag{
 		Partition: r.indexes(partition), Value: funcs[0], Otherwise: funcs[1], Offset: int(offset),
-		Values: p.Store.NewTable(), TTL: p.partitionTTL(t.at, partition, "LAG keeps values for each partition"),
-	}, "%s by %s", t.text, nameColumns(partition))
+		Values: p.Store.NewTable(), TTL: p.partitionTTL(t.at, partition, t.op+" keeps values for each partition"),
+	}
+	if t.op == "LAG" {
+		return r.then(&step, "%s by %s", t.text, nameColumns(partition))
+	}
+	r = r.then((*operator.Lead)(&step), "%s by %s", t.text, nameColumns(partition))
+	r.times, r.version = nil, nil
+	return r
 }
 
 func (p *planner) partitionTTL(at int, partition []*column, keeps string) *operator.TTL {
@@ -267,7 +282,7 @@ func (p *planner) top(r *relation, at int, partitionTerms, orderTerms []*term, o
 		if next.key = append([]*column{}, partition...); limit > 1 {
 			next.key = append(next.key, rank)
 		} else if step.LatestFirst && !clock.Processing && end == nil {
-			next.version, next.versionKey = columns[0], partition
+			next.version = &version{time: columns[0], key: partition, rank: rank}
 		}
 	}
 	for c, is := range next.times {

@@ -59,6 +59,8 @@ type Plan struct {
 	Unbounded []syntax.Name
 	// Ticks is set if it depends on processing time.
 	Ticks bool
+	// ReadsWatermark is set if it calls CURRENT_WATERMARK.
+	ReadsWatermark bool
 	// Used has the views and functions that it names.
 	Used map[any]bool
 }
@@ -71,6 +73,8 @@ type Stage struct {
 	// Call is the function for which the stage emits rows of the arguments as an array, and of a string that has to come back with the
 	// result; nil in the last stage.
 	Call *syntax.Function
+
+	plan *Plan
 }
 
 // Input is a Table, whose rows have the values of its columns that are not computed, as a tuple has them. Or it is the rows of a
@@ -137,6 +141,8 @@ func (p *planner) assign(r *relation, into *syntax.Table, names []syntax.Name, a
 		given[strings.ToLower(name.Text)] = r.scope[i].term
 	}
 	var items []binding
+	var required []syntax.Name
+	same := map[*column]int{} // the items that are equal exactly if a column of r is
 	for _, c := range stored {
 		t := given[strings.ToLower(c.Name.Text)]
 		if t == nil {
@@ -146,15 +152,44 @@ func (p *planner) assign(r *relation, into *syntax.Table, names []syntax.Name, a
 		if _, fits := value.Common(from, c.Type); !fits && from.Kind != value.Struct || !value.Castable(from.Kind, c.Type.Kind) {
 			syntax.Fail(t.at, "the column %s of %s is %s, and the query has %s at its place: check the order, or cast it", c.Name.Text, into.Name.Text, c.Type, from)
 		}
-		if c.Type.Kind != value.Any && from.String() != c.Type.String() && from.Loose().String() != c.Type.String() {
+		converts := c.Type.Kind != value.Any && from.String() != c.Type.String() && from.Loose().String() != c.Type.String()
+		if !converts || from.Kind == value.Integer && (c.Type.Kind == value.Integer || c.Type.Kind == value.Exact || c.Type.Kind == value.Text) {
+			same[t.column] = len(items)
+		}
+		if converts {
 			t = p.cast(t.at, t, c.Type, false)
 		}
-		if c.NotNull {
-			t = p.required(t, c.Name.Text)
+		if c.NotNull || slices.ContainsFunc(into.Key, func(name syntax.Name) bool { return strings.EqualFold(name.Text, c.Name.Text) }) {
+			required = append(required, c.Name)
 		}
 		items = append(items, binding{name: c.Name.Text, term: t})
 	}
-	return p.project(r, items)
+	next := p.project(r, items)
+	if next.key == nil && r.key != nil && containsAll(slices.Collect(maps.Keys(same)), r.key) {
+		for _, c := range r.key {
+			next.key = append(next.key, next.scope[same[c]].term.column)
+		}
+	}
+	return p.notNull(next, into, required)
+}
+
+// notNull fails the rows that have a null in one of the named columns of a table.
+func (p *planner) notNull(r *relation, into *syntax.Table, names []syntax.Name) *relation {
+	if names == nil {
+		return r
+	}
+	var columns []*column
+	for _, name := range names {
+		columns = append(columns, p.resolve(&scope{bindings: r.scope}, []syntax.Name{name}).column)
+	}
+	indexes := r.indexes(columns)
+	return r.then(&operator.Check{Valid: func(row value.Row) {
+		for i, index := range indexes {
+			if row[index] == nil {
+				value.Fail("the column %s of %s is null, and was declared NOT NULL or PRIMARY KEY: filter such rows, or use COALESCE", names[i].Text, into.Name.Text)
+			}
+		}
+	}}, "Not null: %s", nameColumns(columns))
 }
 
 // keyed gives a result the primary key of a table. If several of its rows can have the same, the latest one counts.
@@ -203,7 +238,7 @@ func (p *planner) finish(r *relation) {
 
 // addStage ends a stage, and numbers its inputs.
 func (p *planner) addStage(root *operator.Node, call *syntax.Function) {
-	s := &Stage{Root: root, Call: call}
+	s := &Stage{Root: root, Call: call, plan: p.Plan}
 	walk(root, 0, func(n *operator.Node, _ int) {
 		if len(n.Inputs) > 0 || n.Source < 0 {
 			return
@@ -229,12 +264,12 @@ func walk(n *operator.Node, depth int, visit func(n *operator.Node, depth int)) 
 func (s *Stage) Stateful() (stateful bool) {
 	walk(s.Root, 0, func(n *operator.Node, _ int) {
 		switch n.Operator.(type) {
-		case operator.Pass, *operator.Project, *operator.Filter, *operator.Expand, *operator.Map:
+		case operator.Pass, *operator.Project, *operator.Filter, *operator.Expand, *operator.Map, *operator.Check:
 		default:
 			stateful = true
 		}
 	})
-	return stateful
+	return stateful || s.plan.ReadsWatermark
 }
 
 // Explain returns the operators as an indented tree, each above its inputs.

@@ -9,7 +9,6 @@ import (
 	"github.com/gstorm/gstorm/internal/sql/eval"
 	"github.com/gstorm/gstorm/internal/sql/operator"
 	"github.com/gstorm/gstorm/internal/sql/syntax"
-	"github.com/gstorm/gstorm/internal/sql/value"
 )
 
 // view is an item of WITH, with those that it can name.
@@ -41,7 +40,7 @@ func (p *planner) query(q *syntax.Query, kept limits) (r *relation) {
 	case q.Values != nil:
 		r = p.values(q.At, q.Values)
 	default:
-		r = p.union(q)
+		r = p.setOperation(q)
 	}
 	visible := r.scope
 	return p.project(p.order(r, q, p.orderTerms(q, visible, &scope{})), visible)
@@ -65,7 +64,17 @@ func (p *planner) selection(q *syntax.Query, kept limits) *relation {
 	order, having, qualify = terms[len(items):][:len(order)], terms[len(items)+len(order):][:len(having)], terms[len(terms)-len(qualify):]
 
 	if aggregated(sel) {
-		r = p.filter(p.group(r, q.At, append(p.groupKeys(group, items, s), p.references(s.group)...), terms), having)
+		keys := append(p.groupKeys(group, items, s), p.references(s.group)...)
+		if sel.Sets == nil {
+			r = p.group(r, q.At, keys, terms)
+		} else {
+			var sets [][]*term
+			for _, set := range sel.Sets {
+				sets = append(sets, slices.Concat(keys, p.groupKeys(set, items, s)))
+			}
+			r = p.groupSets(r, q.At, sets, terms)
+		}
+		r = p.filter(r, having)
 	}
 	highest := map[string]int64{} // by the keys of terms
 	for i, item := range items {
@@ -204,46 +213,4 @@ func (p *planner) values(at int, rows [][]*syntax.Expr) *relation {
 		})
 	}
 	return r
-}
-
-func (p *planner) union(q *syntax.Query) *relation {
-	left := p.query(q.Union[0], nil)
-	if len(q.Union) == 1 {
-		return left
-	}
-	right := p.query(q.Union[1], nil)
-	if len(left.scope) != len(right.scope) {
-		syntax.Fail(q.Union[1].At, "the queries of a UNION have %d and %d columns", len(left.scope), len(right.scope))
-	}
-	steps := [2]*operator.Project{{Columns: make([]eval.Func, len(left.scope))}, {Columns: make([]eval.Func, len(left.scope))}}
-	r := &relation{updating: left.updating || right.updating, delay: max(left.delay, right.delay), inferred: left.inferred || right.inferred}
-	for i, b := range left.scope {
-		a, z := b.term, right.scope[i].term
-		var funcs []eval.Func
-		var to value.Type
-		p.checked(z.at, "UNION", func() { funcs, to = eval.Unified([]eval.Expr{p.expression(a, left), p.expression(z, right)}) })
-		c := p.newColumn(b.term.at, b.name, to, func() {
-			steps[0].Columns[i], steps[1].Columns[i] = funcs[0], funcs[1]
-			a.need()
-			z.need()
-		})
-		r.layout, r.scope = append(r.layout, c), append(r.scope, binding{name: b.name, term: p.reference(b.term.at, c)})
-		one, timed := left.times[a.column]
-		if other, both := right.times[z.column]; timed && both && one.processing == other.processing && !one.start && !other.start {
-			if one.end != a.column || other.end != z.column {
-				r.setRole(c, role{processing: one.processing})
-			} else {
-				r.setRole(c, role{processing: one.processing, end: c})
-			}
-		}
-	}
-	r.node = &operator.Node{Operator: operator.Pass{}, About: "Union all", Inputs: []*operator.Node{
-		left.then(steps[0], "Select %s", nameColumns(r.layout)).node, right.then(steps[1], "Select %s", nameColumns(r.layout)).node,
-	}}
-	if q.All {
-		return r
-	}
-	distinct := p.group(r, q.At, p.references(r.layout), nil)
-	distinct.scope = r.scope
-	return distinct
 }

@@ -20,10 +20,12 @@ type column struct {
 	typ   value.Type
 	// compute has the column computed, and those that it is made of. Columns that nothing reads stay null.
 	compute func()
+	// watermarked is set for the column that WATERMARK FOR names.
+	watermarked bool
 }
 
 func (p *planner) newColumn(at int, label string, t value.Type, compute func()) *column {
-	return &column{p.next(at), label, t, compute}
+	return &column{id: p.next(at), label: label, typ: t, compute: compute}
 }
 
 func (c *column) need() {
@@ -59,22 +61,50 @@ type relation struct {
 	updating bool
 	key      []*column // identify a row; nil: unknown
 	times    map[*column]role
-	delay    int64 // see operator.Clock
-	// version is the time from which a row replaces the one with its versionKey; nil: there is none.
-	version    *column
-	versionKey []*column
+	delay    int64    // see operator.Clock
+	version  *version // nil: its rows are no versions
 	// inferred is set if it derives from a table that nobody could declare a watermark for.
 	inferred bool
 	// computed has the columns of calls and subqueries, by the keys of their terms.
 	computed map[string]*column
 }
 
+// version says that each row replaces the one with its key from a time on.
+type version struct {
+	time *column
+	key  []*column
+	// rank is the same in all rows; nil: there is no such column.
+	rank *column
+	// upserts is the operator by which changes come in; nil: no version is ever deleted.
+	upserts *operator.Upserts
+}
+
+// survives reports whether a condition keeps all versions of a key, or none. Otherwise an older one would pass for one that it drops.
+func (v *version) survives(condition *term) bool {
+	return v != nil && condition.within(append([]*column{v.rank}, v.key...))
+}
+
 // then returns the relation after an operator that keeps its columns and properties. The caller changes what differs.
 func (r *relation) then(o operator.Operator, format string, args ...any) *relation {
 	next := *r
-	next.node = &operator.Node{Operator: o, Inputs: []*operator.Node{r.node}, About: fmt.Sprintf(format, args...)}
+	next.node = &operator.Node{Operator: o, Inputs: []*operator.Node{r.input()}, About: fmt.Sprintf(format, args...)}
 	next.layout, next.times = slices.Clip(r.layout), maps.Clone(r.times)
 	return &next
+}
+
+// input returns the node of a relation whose columns are complete, for another node to read.
+func (r *relation) input() *operator.Node {
+	layout := r.layout
+	r.node.Columns = func() []string {
+		names := make([]string, len(layout))
+		for i, c := range layout {
+			if c.compute == nil {
+				names[i] = c.label
+			}
+		}
+		return names
+	}
+	return r.node
 }
 
 func (r *relation) setRole(c *column, to role) {
@@ -191,6 +221,9 @@ func (p *planner) filter(r *relation, conditions []*term) *relation {
 	if len(plain) > 0 {
 		condition := p.conjunction(plain)
 		r = r.then(&operator.Filter{Condition: p.evaluate(condition, r)}, "Filter %s", condition.text)
+		if !r.version.survives(condition) {
+			r.version = nil
+		}
 	}
 	for _, t := range others {
 		if t.op == "NOT" && t.args[0].semi != nil {

@@ -110,8 +110,10 @@ func (p *planner) scan(t *Table, at int) *relation {
 	for _, name := range t.Key {
 		key = append(key, p.resolve(stored, []syntax.Name{name}).column)
 	}
+	var upserts *operator.Upserts
 	if t.Changes {
-		r = r.then(&operator.Upserts{Key: r.indexes(key), Rows: p.Store.NewTable()}, "Changes by %s", nameColumns(key))
+		upserts = &operator.Upserts{Key: r.indexes(key), Rows: p.Store.NewTable()}
+		r = r.then(upserts, "Changes by %s", nameColumns(key))
 		r.updating, r.key = true, key
 		p.Unbounded = append(p.Unbounded, syntax.Name{At: at, Text: "each row of " + t.Name.Text + " is kept, so that a change can retract it"})
 	}
@@ -120,19 +122,30 @@ func (p *planner) scan(t *Table, at int) *relation {
 		e := declared.Computed
 		if e == nil {
 			e = &syntax.Expr{Kind: syntax.Path, Names: []syntax.Name{declared.Name}}
+		} else if !t.HasEventTime() && t.Watermark != nil && strings.EqualFold(t.Watermark.Column.Text, declared.Name.Text) {
+			e = syntax.NewCall(e.At, "PROCTIME")
 		}
 		items = append(items, binding{name: declared.Name.Text, term: p.bind(e, stored)})
 	}
-	if r = p.project(r, items); t.Watermark != nil {
+	if r = p.project(r, items); t.HasEventTime() {
 		time := p.resolve(&scope{bindings: r.scope}, []syntax.Name{t.Watermark.Column})
 		if time.shape.Type.Kind != value.TimestampKind {
 			syntax.Fail(time.at, "the column of a watermark has to be a TIMESTAMP, and %s is %s: add a column such as `ts AS TO_TIMESTAMP_LTZ(%[1]s, 3)`", time.text, time.shape.Type)
 		}
-		if r.setRole(time.column, role{}); key != nil && !t.Changes {
-			r.version, r.versionKey = time.column, key
+		time.column.watermarked = true
+		if r.setRole(time.column, role{}); key != nil {
+			r.version = &version{time: time.column, key: key, upserts: upserts}
 		}
 	}
 	return r
+}
+
+// HasEventTime reports whether the table has a watermark for its source to keep. One for a column such as CURRENT_TIMESTAMP is
+// the processing time.
+func (t *Table) HasEventTime() bool {
+	return t.Watermark != nil && !slices.ContainsFunc(t.Columns, func(c syntax.Column) bool {
+		return strings.EqualFold(c.Name.Text, t.Watermark.Column.Text) && c.Computed != nil && slices.Contains(clocks, c.Computed.Op)
+	})
 }
 
 // reader converts a value of a tuple to the type of its column. The deletes among changes have only their keys.

@@ -151,19 +151,6 @@ func (p *planner) converted(t *term, letter byte, what string) *term {
 	return converted
 }
 
-// required returns a term that fails instead of being null.
-func (p *planner) required(t *term, name string) *term {
-	return p.newTerm(t.at, "NOT NULL "+name, []*term{t}, func(args []eval.Expr) eval.Expr {
-		return eval.Expr{Type: args[0].Type, Eval: func(row value.Row) any {
-			v := args[0].Eval(row)
-			if v == nil {
-				value.Fail("the column %s is null, and was declared NOT NULL", name)
-			}
-			return v
-		}}
-	})
-}
-
 // mapArgs returns the term with other arguments. It keeps its key.
 func (p *planner) mapArgs(t *term, f func(*term) *term) *term {
 	if len(t.args) == 0 {
@@ -209,6 +196,8 @@ func (p *planner) expression(t *term, r *relation) eval.Expr {
 		syntax.Fail(t.at, "OVER is only allowed in SELECT and QUALIFY: filter by it in an outer query")
 	case t.aggregate != nil:
 		syntax.Fail(t.at, "the aggregate %s is only allowed in SELECT and HAVING, and not in another one", t.op)
+	case t.op == "GROUPING":
+		syntax.Fail(t.at, "GROUPING is only allowed after a GROUP BY with ROLLUP, CUBE or GROUPING SETS")
 	case t.build == nil:
 		syntax.Fail(t.at, "a subquery or a function of your own is not supported here: compute it in a query before")
 	}

@@ -31,14 +31,7 @@ func (p *parser) query() *Query {
 			return v
 		})
 	}
-	q := p.simpleQuery()
-	for p.take("UNION") {
-		p.nest()
-		all := p.takeOne("ALL", "DISTINCT") == "ALL"
-		q = &Query{At: at, Union: []*Query{q, p.simpleQuery()}, All: all}
-	}
-	p.refuse(": write WHERE NOT EXISTS (SELECT ...)", "EXCEPT")
-	p.refuse(": write WHERE EXISTS (SELECT ...)", "INTERSECT")
+	q := p.combined(func() *Query { return p.combined(p.simpleQuery, "INTERSECT") }, "UNION", "EXCEPT")
 	if q.With != nil || q.Order != nil || q.Limit != nil { // it was in parentheses
 		q = &Query{At: at, Union: []*Query{q}, All: true}
 	}
@@ -52,6 +45,18 @@ func (p *parser) query() *Query {
 		p.expect("ONLY")
 	}
 	p.refuse(": filter by ROW_NUMBER()", "OFFSET")
+	return q
+}
+
+// combined reads operands with set operations between them.
+func (p *parser) combined(operand func() *Query, ops ...string) *Query {
+	at := p.peek().At
+	q := operand()
+	for op := p.takeOne(ops...); op != ""; op = p.takeOne(ops...) {
+		p.nest()
+		all := p.takeOne("ALL", "DISTINCT") == "ALL"
+		q = &Query{At: at, Union: []*Query{q, operand()}, Op: op, All: all}
+	}
 	return q
 }
 
@@ -90,12 +95,7 @@ func (p *parser) selection() *Select {
 		s.Where = p.expr()
 	}
 	if p.take("GROUP", "BY") {
-		s.Group = list(p, func() *Expr {
-			for _, words := range [][]string{{"GROUPING", "SETS"}, {"ROLLUP", "("}, {"CUBE", "("}} {
-				p.refuse(": combine several GROUP BY with UNION ALL", words...)
-			}
-			return p.expr()
-		})
+		p.groupBy(s)
 	}
 	if p.take("HAVING") {
 		s.Having = p.expr()
@@ -221,17 +221,15 @@ func (p *parser) source() *From {
 func (p *parser) bareSource() *From {
 	defer p.restore(p.depth)
 	p.nest()
-	if p.sees("LATERAL") && !p.ahead(1).Is("UNNEST") {
-		p.refuse(": join a query that filters by ROW_NUMBER(), or UNNEST the array that a function returns", "LATERAL")
-	}
-	p.take("LATERAL")
+	p.refuse(": UNNEST the array that a function returns", "LATERAL", "TABLE")
+	lateral := p.take("LATERAL")
 	t := p.peek()
 	f := &From{At: t.At}
 	switch {
 	case t.Kind == String && t.Text != "":
 		f.File = p.next().Text
 	case p.seesQuery() && p.sees("("):
-		f.Query = p.subquery()
+		f.Query, f.Lateral = p.subquery(), lateral
 	case p.take("TABLE", "("), p.take("("):
 		f = p.from()
 		p.expect(")")

@@ -90,8 +90,10 @@ func (p *parser) create(s *Statement) {
 		}
 		p.expect("AS")
 		s.Function.Source = p.text("the function's file and name, such as 'functions.py:score',")
-		if p.take("LANGUAGE") {
-			p.name("a language")
+		if source := &s.Function.Source.Text; p.take("LANGUAGE") && strings.EqualFold(p.name("a language").Text, "PYTHON") && !strings.Contains(*source, ":") {
+			if dot := strings.LastIndexByte(*source, '.'); dot > 0 { // Flink's module.function
+				*source = strings.ReplaceAll((*source)[:dot], ".", "/") + ".py:" + (*source)[dot+1:]
+			}
 		}
 	default:
 		s.Table = p.table(name)
@@ -120,9 +122,31 @@ func (p *parser) table(name Name) *Table {
 	if t.OptionsAt = p.tokens[p.at-1].End; p.take("WITH") {
 		t.Options = enclosed(p, p.option)
 	}
-	p.refuse(" in CREATE TABLE: repeat the columns", "LIKE")
+	if at := p.peek().At; p.take("LIKE") {
+		t.Like = p.like(at)
+	}
 	p.refuse(" in CREATE TABLE: write CREATE VIEW, or CREATE TABLE and INSERT INTO", "AS")
 	return t
+}
+
+func (p *parser) like(at int) *Like {
+	l := &Like{At: at, Table: p.name("the name of a table"), Without: map[string]bool{}}
+	for more := p.take("("); more && !p.take(")"); p.take(",") {
+		how := p.takeOne("INCLUDING", "EXCLUDING", "OVERWRITING")
+		if how == "" {
+			p.missing("INCLUDING, EXCLUDING or OVERWRITING")
+		}
+		parts := LikeParts
+		if !p.take("ALL") {
+			if parts = []string{p.takeOne(LikeParts...)}; parts[0] == "" {
+				p.missing("ALL or one of " + strings.Join(LikeParts, ", "))
+			}
+		}
+		for _, part := range parts {
+			l.Without[part] = how == "EXCLUDING"
+		}
+	}
+	return l
 }
 
 func (p *parser) comment() {

@@ -54,14 +54,15 @@ type Window struct {
 	Preceding *Expr // nil: unbounded
 }
 
-// Query is a SELECT, VALUES or UNION, with the clauses that apply to its result. One of Select, Values and Union is set.
+// Query is a SELECT, VALUES or set operation, with the clauses that apply to its result. One of Select, Values and Union is set.
 type Query struct {
 	At      int
 	With    []*View
 	Select  *Select
 	Values  [][]*Expr
 	Union   []*Query
-	All     bool // of Union
+	Op      string // of Union with two queries: UNION, EXCEPT or INTERSECT
+	All     bool   // of Op
 	Order   []Order
 	OrderAt int // where ORDER BY begins
 	Limit   *Expr
@@ -74,6 +75,7 @@ type Select struct {
 	From     *From // nil: one row without columns
 	Where    *Expr
 	Group    []*Expr
+	Sets     [][]*Expr // the grouping sets, each of which adds to Group; nil: there is no ROLLUP, CUBE or GROUPING SETS
 	Having   *Expr
 	Windows  map[string]*Window // by their names in lower case
 	Qualify  *Expr
@@ -98,6 +100,7 @@ type From struct {
 
 	AsOf       *Expr // FOR SYSTEM_TIME AS OF
 	Ordinality bool  // of Unnest
+	Lateral    bool  // Query can name the columns of the tables before it
 	Alias      string
 	Columns    []Name
 }
@@ -140,7 +143,19 @@ type Table struct {
 	Partitioned []Name
 	Options     []Option
 	OptionsAt   int // where the statement has ended without them
+	Like        *Like
 }
+
+// Like is the clause LIKE, by which a table gets the parts of an earlier one that it does not declare itself.
+type Like struct {
+	Table Name
+	At    int
+	// Without has the parts that are left out, of LikeParts.
+	Without map[string]bool
+}
+
+// LikeParts are the words for the optional parts of a table.
+var LikeParts = []string{"CONSTRAINTS", "GENERATED", "METADATA", "OPTIONS", "PARTITIONS", "WATERMARKS"}
 
 // Column is a column of a Table.
 type Column struct {

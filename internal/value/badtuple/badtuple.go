@@ -17,5 +17,19 @@ func Mark(err error) error {
 	return &badError{err}
 }
 
+// Derived is the error of a row that a bolt has derived from tuples that it has acked, such as the aggregates of a window. If a
+// gstorm.TimeBolt passes it to Collector.Lost during a call, the row becomes a dead letter. That can't be replayed.
+type Derived struct {
+	Fields []string
+	Values []any
+	Err    error
+}
+
+// Error implements error.
+func (e *Derived) Error() string { return e.Err.Error() }
+
+// Unwrap returns the cause.
+func (e *Derived) Unwrap() error { return e.Err }
+
 // Is reports whether an error, or one that it wraps, was marked.
 func Is(err error) bool { return errors.As(err, new(*badError)) }

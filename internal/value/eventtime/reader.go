@@ -17,6 +17,9 @@ const Beginning = 1
 
 // Reader reads the event time of a spout's tuples. Any goroutine may use it.
 type Reader struct {
+	// Optional has Read return Beginning for a null.
+	Optional bool
+
 	field  string
 	paths  [][]string // of field, if no field has that very name
 	format *Format
@@ -58,6 +61,9 @@ type Tuple interface {
 // Read returns the event time of a tuple that has the given fields. The error names the field.
 func (r *Reader) Read(fields []string, t Tuple) (at int64, err error) {
 	value, err := r.value(fields, t)
+	if r.Optional && (err == nil && value == nil || errors.Is(err, errNoValue)) {
+		return Beginning, nil
+	}
 	if err == nil {
 		at, err = r.format.Parse(value)
 	}

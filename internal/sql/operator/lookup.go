@@ -1,0 +1,140 @@
+package operator
+
+import (
+	"slices"
+
+	"github.com/gstorm/gstorm/internal/sql/value"
+	"github.com/gstorm/gstorm/internal/value/eventtime"
+)
+
+// Lookup is FOR SYSTEM_TIME AS OF. It joins each left row once, with the right rows of its time. Left rows are only added.
+type Lookup struct {
+	Pairing
+	Outer bool
+	// Versioned is set if each right row holds from the time in its column Times[1] until the next row of its key. Left rows then wait
+	// for the watermark to pass their column Times[0]. Otherwise they get the right rows of the moment.
+	Versioned bool
+	Times     [2]int
+	Clock     Clock
+	// Static has left rows wait until the right input has been read to its end.
+	Static bool
+	// Rows has the right rows by key, and Waiting the left ones by time.
+	Rows, Waiting *Table
+	// Replaced has the keys of Rows by the times of their versions, when the one before is obsolete.
+	Replaced *Table
+	// Latest is set if the right input is that of Upserts, and has the highest time in it. A delete ends a version at its own time,
+	// or without one just after the highest.
+	Latest *Table
+}
+
+// loaded is the watermark from which static inputs are complete.
+const loaded = (eventtime.Beginning + 1) * value.Millisecond
+
+// Apply implements Operator.
+func (l *Lookup) Apply(c *Context, side int, changes []Change) (result []Change) {
+	for _, change := range changes {
+		switch row := change.Row; {
+		case side == 1:
+			l.keep(change)
+		case l.Versioned:
+			if at := timeAt(row, l.Times[0]); !l.Clock.Late(c, l, at) {
+				l.Waiting.Put(timeKey(at)+timeKey(c.Next()), row)
+			}
+		case l.Static && c.Watermark < loaded:
+			l.Waiting.Put(timeKey(loaded-1)+timeKey(c.Next()), row)
+		default:
+			result = append(result, l.join(row)...)
+		}
+	}
+	return result
+}
+
+func (l *Lookup) keep(change Change) {
+	if change.Sign == 0 {
+		l.truncate(change.Row)
+		return
+	}
+	switch key, ok := l.key(1, change.Row); {
+	case !ok:
+	case !l.Versioned:
+		l.Rows.Count(key+rowKey(change.Row), change.Row, change.Sign)
+	case change.Sign > 0:
+		at := timeAt(change.Row, l.Times[1])
+		if l.addVersion(key, at, 1, change.Row); l.Latest != nil && at > l.latest() {
+			l.Latest.Put("", value.Row{at})
+		}
+	case l.Latest != nil: // other retractions of a version say nothing about the past
+		l.delete(key, change.Row)
+	}
+}
+
+func (l *Lookup) addVersion(key string, at, count int64, row value.Row) {
+	l.Rows.Put(key+timeKey(at), value.Row{count, row})
+	l.Replaced.Put(timeKey(at)+key, value.Row{})
+}
+
+func (l *Lookup) latest() int64 {
+	if row := l.Latest.Get(""); row != nil {
+		return row[0].(int64)
+	}
+	return Beginning
+}
+
+// delete ends the last version of a key.
+func (l *Lookup) delete(key string, row value.Row) {
+	last, version := l.Rows.Last(key, afterAll)
+	if version == nil || version[0] == int64(0) {
+		return
+	}
+	at := l.latest() + 1
+	// With REPLICA IDENTITY FULL a delete has the time of the row that it deletes.
+	if row[l.Times[1]] != nil && timeAt(row, l.Times[1]) > value.IntAt(last[len(key):]) {
+		at = timeAt(row, l.Times[1])
+	}
+	l.addVersion(key, at, 0, value.Row{})
+}
+
+func (l *Lookup) truncate(row value.Row) {
+	var keys []string
+	l.Rows.Scan("", "", func(version string, _ value.Row) bool { keys = append(keys, version[:len(version)-8]); return true })
+	for _, key := range slices.Compact(keys) {
+		l.delete(key, row)
+	}
+}
+
+func (l *Lookup) join(row value.Row) (result []Change) {
+	try := func(_ string, counted value.Row) bool {
+		if pair := l.pair(0, row, counted[1].([]any)); l.holds(pair) {
+			result = appendTimes(result, pair, counted[0].(int64))
+		}
+		return true
+	}
+	if key, ok := l.key(0, row); ok && !l.Versioned {
+		l.Rows.Scan(key, "", try)
+	} else if ok {
+		if _, version := l.Rows.Last(key, timeKey(timeAt(row, l.Times[0]))); version != nil && version[0] != int64(0) {
+			try("", version)
+		}
+	}
+	if result == nil && l.Outer {
+		return added(l.pair(0, row, nil))
+	}
+	return result
+}
+
+// Advance implements Timed.
+func (l *Lookup) Advance(c *Context, emit Emit) {
+	reached := l.Clock.Reached(c)
+	l.Waiting.Due(reached-1, func(_ int64, _ string, row value.Row) { emit(func() []Change { return l.join(row) }) })
+	if c.Watermark >= End {
+		return // a later run may need the versions
+	}
+	l.Replaced.Due(reached, func(at int64, key string, _ value.Row) {
+		if before, version := l.Rows.Last(key, timeKey(at-1)); version != nil {
+			l.Rows.Put(before, nil)
+		}
+		if version := l.Rows.Get(key + timeKey(at)); version != nil && version[0] == int64(0) {
+			l.Rows.Put(key+timeKey(at), nil)
+		}
+	})
+}

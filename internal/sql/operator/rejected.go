@@ -1,0 +1,96 @@
+package operator
+
+import (
+	"slices"
+
+	"github.com/gstorm/gstorm/internal/sql/value"
+	"github.com/gstorm/gstorm/internal/value/badtuple"
+)
+
+// Some rows are computed apart from the input that they derive from: those that have waited for their time, and the results of OVER. If one
+// of them fails, its input stays in the state. Otherwise x / LAG(x) would fail for all rows after a zero, which would remain the last row.
+
+// queued are rows of a node's result that later operators have not seen yet.
+type queued struct {
+	node *Node
+	rows []Change
+}
+
+// apply calls the operator of a node, and returns those of its changes that belong to the current attempt.
+func (f *Flow) apply(n *Node, input int, changes []Change) []Change {
+	changes = n.Operator.Apply(f.context, input, changes)
+	switch n.Operator.(type) {
+	case *Over, *Lag, *Lead:
+		f.queue = append(f.queue, queued{n, changes})
+		return nil
+	}
+	return changes
+}
+
+// attempt is Store.attempt, and also undoes what was queued.
+func (f *Flow) attempt(do func()) error {
+	before := len(f.queue)
+	err := f.store.attempt(do)
+	if err != nil {
+		f.queue = f.queue[:before]
+	}
+	return err
+}
+
+// drain passes the queued rows up to the root.
+func (f *Flow) drain(out func([]Change)) {
+	for i := 0; i < len(f.queue); i++ {
+		n, rows := f.queue[i].node, f.queue[i].rows
+		var result []Change
+		climb := func() { result = f.climb(n, slices.Clone(rows)) }
+		err := f.attempt(climb)
+		if err != nil && len(rows) > 1 { // the good ones stay together, because they may be in each other's frames
+			rows = slices.DeleteFunc(rows, func(c Change) bool { return f.fails(n, c) })
+			err = f.attempt(climb)
+		}
+		if err != nil {
+			for _, c := range rows {
+				f.reject(n, c.Row, err)
+			}
+		} else if len(result) > 0 {
+			out(result)
+		}
+	}
+	clear(f.queue)
+	f.queue = f.queue[:0]
+}
+
+// fails tries one row of a node's result without keeping its effects, and rejects it if it can't be computed.
+func (f *Flow) fails(n *Node, c Change) bool {
+	passed := false
+	err := f.attempt(func() {
+		f.climb(n, []Change{c})
+		passed = true
+		value.Fail("undo")
+	})
+	if !passed {
+		f.reject(n, c.Row, err)
+	}
+	return !passed
+}
+
+// reject notes the error of a row of a node's result; nil: the node itself has failed.
+func (f *Flow) reject(n *Node, row value.Row, err error) {
+	e := &badtuple.Derived{Fields: []string{}, Values: []any{}, Err: err}
+	if row != nil && n.Columns != nil {
+		for i, name := range n.Columns() {
+			if name != "" {
+				e.Fields, e.Values = append(e.Fields, name), append(e.Values, value.Export(row[i]))
+			}
+		}
+	}
+	f.rejected = append(f.rejected, e)
+}
+
+// Rejected calls lost with a *badtuple.Derived for each row that could not be computed since the last call, although its input was accepted.
+func (f *Flow) Rejected(lost func(error)) {
+	for _, err := range f.rejected {
+		lost(err)
+	}
+	f.rejected = nil
+}
