@@ -1,6 +1,7 @@
 """Adds the program gstorm to the wheel. The pyproject.toml at the root of the repository names this hook.
 
-GSTORM_PROGRAM names a built program, and GSTORM_PLATFORM its platform if that is not this machine's.
+GSTORM_PROGRAM names a built program, and GSTORM_PLATFORM its platform if that is not this machine's. GSTORM_NOTICES names
+the file with the licences of what it contains.
 """
 from __future__ import annotations
 
@@ -33,6 +34,8 @@ class ProgramHook(BuildHookInterface):
         program = os.path.join(self._directory.name, "gstorm")
         self._script("build-program", program)
         build_data["shared_scripts"][program] = "gstorm"
+        if notices := os.environ.get("GSTORM_NOTICES"):
+            build_data["extra_metadata"][notices] = os.path.basename(notices)
         build_data.update(tag=f"py3-none-{TAGS[target]}", pure_python=False)
 
     def finalize(self, version: str, build_data: dict[str, Any], artifact_path: str) -> None:

@@ -10,7 +10,7 @@ Gem::Specification.new do |spec|
   spec.homepage = "https://github.com/gstorm/gstorm"
   spec.license = "Apache-2.0"
   spec.required_ruby_version = ">= 3.1"
-  spec.files = Dir["lib/**/*.*", "README.md", "LICENSE", base: __dir__]
+  spec.files = Dir["lib/**/*.*", "README.md", "LICENSE*", base: __dir__]
   # scripts/dist sets the platform, and adds the program. Otherwise this is the library alone.
   if (platform = ENV["GSTORM_GEM_PLATFORM"])
     spec.platform = platform

@@ -92,6 +92,9 @@ func TestEachPackageCountsWords(t *testing.T) {
 				t.Errorf("it prints\n%s", got)
 			}
 			t.Logf("%.1f seconds from the install command to the result", time.Since(began).Seconds())
+			if !strings.HasSuffix(i.name, "from git") {
+				m.sh(t, dir, `grep -rqs --include 'LICENSE*' --include copyright '^======== github.com/hashicorp/memberlist@' .`)
+			}
 			if i.library == "" {
 				return
 			}
