@@ -65,6 +65,9 @@ func TestTasksShareWhatIsPreloaded(t *testing.T) {
 			if loads, tasks := noted(folder, "loads"), noted(folder, "tasks"); len(loads) != c.loads || len(tasks) < c.tasks {
 				t.Errorf("processes %v have loaded and %v were tasks, want %d and %d\n%s", loads, tasks, c.loads, c.tasks, r.Stderr)
 			}
+			if journal := noted(folder, "journal"); c.logged == "" && len(journal) != c.tasks {
+				t.Errorf("a file from before the fork has the lines %v", journal)
+			}
 			if !strings.Contains(r.Stderr, c.logged) {
 				t.Errorf("the log lacks %q:\n%s", c.logged, r.Stderr)
 			}
@@ -86,7 +89,7 @@ func TestStepsOfAFlowShareWhatIsPreloaded(t *testing.T) {
 
 func TestAFailureOfPreloadingIsNamed(t *testing.T) {
 	for trouble, logged := range map[string]string{
-		"raises":  "testdata/job.py:33: OSError: the model is missing",
+		"raises":  "testdata/job.py:34: OSError: the model is missing",
 		"crashes": "was killed by SIGSEGV before its handshake was done (it was still preloading: a crash in native code",
 		"hangs":   "preloading took longer than 1s (limit: gstorm.start.timeout.secs)",
 	} {

@@ -8,6 +8,7 @@ import threading
 from gostorm import Bolt, Topology, bolt, preload, spout
 
 folder, trouble = sys.argv[1], sys.argv[2]
+journal = open(os.path.join(folder, "journal"), "a")  # before the fork, and never closed
 
 
 def note(what):
@@ -58,6 +59,7 @@ class Square(Bolt):
 
     def initialize(self, conf, ctx):
         note("tasks")
+        print(os.getpid(), file=journal)
         if trouble == "openmp":
             compute_in_threads()
 

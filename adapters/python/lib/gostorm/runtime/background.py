@@ -189,11 +189,15 @@ def _has_failed(process: Any) -> bool:
     return bool(status) and status != -signal.SIGTERM and not process.daemon and "_gostorm_asked" not in vars(process)
 
 
+# The files that a preloader has opened. gc.freeze hides them from gc.get_objects.
+frozen_files: list[Any] = []
+
+
 def objects_of(wanted: type) -> list[Any]:
     """Returns all existing objects of a class."""
     import gc
 
-    return [found for found in gc.get_objects() if issubclass(type(found), wanted)]
+    return [found for found in gc.get_objects() + frozen_files if issubclass(type(found), wanted)]
 
 
 def _forgetting(method: Callable[..., Any]) -> Callable[..., Any]:

@@ -3,6 +3,7 @@ from __future__ import annotations
 
 import contextlib
 import gc
+import io
 import json
 import os
 import select
@@ -13,7 +14,7 @@ import threading
 from typing import Any
 
 from gostorm.describe.topology_file import TopologyFile
-from gostorm.runtime import preloading
+from gostorm.runtime import background, preloading, process_end
 
 _IGNORED = (signal.SIGINT, signal.SIGTERM)
 _DESCRIPTORS = 5  # of a request
@@ -55,6 +56,7 @@ class Preloader:
 
     def _load(self) -> TopologyFile | BaseException:
         options = self._options
+        process_end.skip_teardown()
         try:
             file = TopologyFile(options.file, options.class_name, options.components)
             file.enter()
@@ -64,6 +66,10 @@ class Preloader:
             return error
         _warn_of_threads()
         _stop_openmp()
+        background.frozen_files += background.objects_of(io.IOBase)
+        for opened in background.frozen_files:
+            with contextlib.suppress(Exception):  # it may be closed, or of any class
+                opened.flush()  # otherwise each task would write its buffer
         gc.freeze()  # a collection would write to all objects, and so copy their pages
         return file
 

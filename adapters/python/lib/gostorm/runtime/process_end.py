@@ -14,6 +14,20 @@ if TYPE_CHECKING:
     from gostorm.protocol.session import Session
 
 
+# The exit status of a task that has ended normally.
+_exit_status: int | None = None
+
+
+def skip_teardown() -> None:
+    """Has a task end after its atexit handlers, if they are registered later. Python's teardown writes to all objects, so a forked task
+    would copy their pages: 150 MB with PyTorch."""
+
+    @atexit.register
+    def leave() -> None:
+        if _exit_status is not None:
+            _exit(_exit_status)
+
+
 def end_describing(run: Callable[[], int]) -> None:
     """Runs a describing process and ends it with the exit status that run returns. It doesn't wait for threads that the file has
     started."""
@@ -43,6 +57,7 @@ def end_task(run: Callable[[], int], session: Session) -> None:
 def _end_task(status: int, session: Session) -> None:
     from gostorm.runtime.termination import TERMINATED, Termination
 
+    global _exit_status
     if session.is_fork:
         sys.exit(status)
     termination = session.termination or Termination(session)
@@ -59,6 +74,7 @@ def _end_task(status: int, session: Session) -> None:
     atexit.register(session.background.finish)
     atexit.register(allocate_lock().acquire)
     session.background.threads.finish_queues()
+    _exit_status = status
     sys.exit(status)
 
 
@@ -90,6 +106,10 @@ def _status(run: Callable[[], int]) -> int:
 def _end_now(status: int) -> None:
     """Runs the atexit handlers and ends the process without waiting for threads."""
     atexit._run_exitfuncs()
+    _exit(status)
+
+
+def _exit(status: int) -> None:
     for stream in (sys.stdout, sys.stderr):
         try:
             stream.flush()
