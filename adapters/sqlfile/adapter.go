@@ -67,8 +67,12 @@ type builder struct {
 }
 
 // Topology returns the topology of a file of queries. files are more files that the queries can read by the names of their streams
-// (sql.FileStream). Answers that no query reads, and no SEND, are printed as lines of JSON. The error is a gstorm.Problems.
+// (sql.FileStream). Answers that no query reads, and no SEND, are printed as lines of JSON. Standard SQL is read as standing queries are.
+// The error is a gstorm.Problems.
 func Topology(file, text string, files []string) (*gstorm.Topology, error) {
+	if job.IsStandard(text) {
+		return buildStanding(file, text, files)
+	}
 	return build(file, text, files, slog.New(slog.DiscardHandler))
 }
 

@@ -3,10 +3,12 @@ package operations
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 	"unicode"
@@ -39,7 +41,7 @@ const querySchema = `{"type": "object", "properties": {
 var ListQueries = Operation{
 	Route: "GET queries", Role: monitor.Read, Name: "queries", Question: queriesQuestion, Do: answerQueries,
 	Doc: Doc{
-		Summary: "The standing queries of a topology, and what they have done.", Remark: "The last answers are only for the role operate.",
+		Summary: "The standing queries of a topology, and what they have done.", Remark: "The last answers, and the details of failures in standard SQL, are only for the role operate.",
 		Parameters: []Parameter{{Name: "follow", Description: "true: the response continues, with a line of the same form whenever something has changed. It has the queries that have done something, and the names of dropped ones as gone.", Kind: Switch}},
 		Answer:     "The queries by name.", Schema: `{"type": "object", "properties": {"queries": {"type": "array", "items": ` + querySchema + `}}}`,
 	},
@@ -92,7 +94,13 @@ func listQueries(ctx context.Context, c *Call, t *monitor.Topology, of []standin
 	for i := range told {
 		s := &told[i]
 		if !monitor.MayChange(c.Role) {
-			s.Last = "" // it has data
+			s.Last, s.Detail = "", "" // they have data
+		}
+		if s.Detail != "" {
+			if strings.HasSuffix(s.Reason, s.Failure) {
+				s.Reason += ": " + s.Detail
+			}
+			s.Failure, s.Detail = s.Failure+": "+s.Detail, ""
 		}
 		byNumber[fmt.Sprint(s.Number, s.Name)] = s
 	}
@@ -112,7 +120,7 @@ type QueryChange struct {
 
 // NewQuery is a query to add.
 type NewQuery struct {
-	// Name is the name of the query. If another one has it, that is changed, and begins anew. "": the name behind INTO, with a number if it is taken.
+	// Name is the name of the query. If another one has it, that is changed, and begins anew. "": the name behind CREATE VIEW; or that behind INTO, with a number if it is taken.
 	Name string `json:"name,omitempty"`
 	Text string `json:"text"`
 }
@@ -132,6 +140,8 @@ type ChangedQuery struct {
 	Name   string `json:"name"`
 	Done   string `json:"done"`
 	Reason string `json:"reason,omitempty"` // why it is suspended
+	// Warnings name state that grows for ever, and likely mistakes.
+	Warnings []string `json:"warnings,omitempty"`
 }
 
 // ChangeQueries carries out a QueryChange, and returns a list of ChangedQuery.
@@ -143,12 +153,13 @@ var ChangeQueries = Operation{
 		Largest: mostChanged,
 		Body: `{"type": "object", "properties": {
 			"add": {"type": "array", "items": {"type": "object", "required": ["text"], "properties": {
-				"name": {"type": "string", "description": "If there is a query of this name, it is changed. Empty: the name after INTO, with a number if it is taken."}, "text": {"type": "string"}}}},
+				"name": {"type": "string", "description": "If there is a query of this name, it is changed. Empty: the name after CREATE VIEW; or that after INSERT INTO, with a number if it is taken."}, "text": {"type": "string"}}}},
 			"drop": {"type": "array", "items": {"type": "string"}, "description": "Names."},
 			"resume": {"type": "array", "items": {"type": "string"}, "description": "Names of suspended queries."}}}`,
 		Answer: "What was done with each query.", Schema: `{"type": "array", "items": {"type": "object", "properties": {
 			"name": {"type": "string"}, "done": {"type": "string", "enum": ["added", "changed", "runs already", "suspended", "dropped", "resumed"], "description": "suspended: it was there already, and stays suspended."},
-			"reason": {"type": "string", "description": "Why it is suspended."}}}}`,
+			"reason": {"type": "string", "description": "Why it is suspended."},
+			"warnings": {"type": "array", "items": {"type": "string"}, "description": "State that grows for ever, and likely mistakes."}}}}`,
 	},
 }
 
@@ -232,9 +243,12 @@ func (e *editing) add(q NewQuery) error {
 	name, done := q.Name, QueryAdded
 	if name == "" {
 		name = p.Label
-		for n := 2; e.known[name] != "" && e.known[name] != text; n++ {
-			name = fmt.Sprintf("%s-%d", p.Label, n)
+		for n := 2; !p.Replaces && e.known[name] != "" && e.known[name] != text; n++ {
+			name = p.Label + "-" + strconv.Itoa(n)
 		}
+	}
+	if name == "" {
+		return errors.New("the name of a query can't be empty")
 	}
 	if len(name) > longestName || !utf8.ValidString(name) || strings.ContainsFunc(name, func(r rune) bool { return unicode.IsControl(r) || r == '/' }) {
 		return fmt.Errorf("the name %q of a query is too long, or has / or characters that can't be printed", name)
@@ -248,7 +262,7 @@ func (e *editing) add(q NewQuery) error {
 		done = QueryChanged
 	}
 	e.known[name] = text
-	e.done = append(e.done, ChangedQuery{Name: name, Done: done})
+	e.done = append(e.done, ChangedQuery{Name: name, Done: done, Warnings: p.Warnings})
 	e.set(standing.Query{Name: name, Text: text, Added: time.Now().UTC().Truncate(time.Second)})
 	return nil
 }
@@ -293,7 +307,7 @@ func streamsOf(t *monitor.Topology) (*queries.Streams, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &queries.Streams{Into: map[string]gstorm.Fields{}}
+	s := &queries.Streams{Into: map[string]gstorm.Fields{}, Topology: t.Plan.Description()}
 	for _, in := range c.Inputs {
 		s.Sources = append(s.Sources, gstorm.Source{Component: in.From, Stream: in.StreamID(), Fields: t.Plan.Component(in.From).Outputs[in.StreamID()].Fields})
 	}
@@ -325,6 +339,10 @@ type Explanation struct {
 	Steps  []QueryStep   `json:"steps"`
 	Fields gstorm.Fields `json:"fields"` // of the answers
 	Into   string        `json:"into"`   // the stream of the answers
+	// Operators are those of a query in standard SQL, as an indented tree. Its only step is the built-in bolt sql.
+	Operators string `json:"operators,omitempty"`
+	// Warnings are as in ChangedQuery.
+	Warnings []string `json:"warnings,omitempty"`
 	// Status is what the query has done so far; nil: it does not run.
 	Status *standing.Status `json:"status"`
 }
@@ -348,7 +366,7 @@ var ExplainQuery = Operation{
 	Doc: Doc{
 		Summary: "Says how a query runs, and what it costs.", Remark: "Nothing is changed.",
 		Body:   `{"type": "object", "properties": {"query": {"type": "string", "description": "The name of a standing query, or the text of another one."}}}`,
-		Answer: "The streams that it reads, the built-in components that it becomes, and what it has done so far.",
+		Answer: "The streams that it reads, the operators or built-in components that it becomes, its warnings, and what it has done so far.",
 	},
 }
 
@@ -406,6 +424,9 @@ func explainQuery(ctx context.Context, c *Call) (any, error) {
 	}
 	for i := range p.Components {
 		e.Steps = append(e.Steps, QueryStep{p.Components[i].Implementation.Name, p.Components[i].Implementation.Options})
+	}
+	if e.Operators, e.Warnings = p.Operators(), p.Warnings; e.Operators != "" {
+		e.Steps = []QueryStep{{"sql", map[string]any{}}}
 	}
 	e.Fields, e.Into = p.Fields, cmp.Or(p.Into, gstorm.DefaultStream)
 	return e, nil

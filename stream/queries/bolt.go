@@ -21,11 +21,11 @@ func Definition() catalog.Definition {
 		Details: "See [standing queries](docs/guides/standing-queries.md). Without inputs, the queries can read every stream of the topology that does not derive from their own results. " +
 			"A topology has one such bolt, and that has one task.",
 		Options: []catalog.Option{
-			{Name: "streams", Type: catalog.Named, Doc: "streams for the results, each with its fields, such as `[{alerts: [user, ip]}]`. `INTO alerts` sends the results of a query there"},
+			{Name: "streams", Type: catalog.Named, Doc: "streams for the results, each with its fields, such as `[{alerts: [user, ip]}]`. `INSERT INTO alerts` sends the results of a query there"},
 		},
 		Streams: []catalog.Stream{
-			{Name: "default", Fields: "`query`, `time`, `answer`", Doc: "the results of queries that have no INTO, or of all if there are no `streams`: the name of the query, the event time, and the fields by name"},
-			{Name: "the names in `streams`", Fields: "as in the option", Doc: "the results of queries with this name after INTO"},
+			{Name: "default", Fields: "`query`, `time`, `answer`", Doc: "the results of queries that name none of `streams`: the name of the query, the event time, and the fields by name"},
+			{Name: "the names in `streams`", Fields: "as in the option", Doc: "the results of queries with this name after `INSERT INTO`"},
 		},
 		Promise: "Tuples are acked when the queries have them. Results are retried until they are acked. If a worker crashes, the state of the queries is lost, " +
 			"unless [checkpoints](docs/concepts/checkpoints.md) are on: then they resume from the last one. A tuple that a query can't handle counts as a failure of the query, and not of the tuple.",
@@ -108,6 +108,7 @@ type bolt struct {
 	turned  time.Duration   // since when current has its turn, while time advances
 	at      int64           // the event time of what is handled
 	mark    int64           // its watermark; 0: none
+	reached int64           // the last watermark of the bolt, before the end; 0: none
 
 	answers []answer // of the current call, which emits them when it has released mu: that can take long
 
@@ -154,6 +155,9 @@ func (b *bolt) emit(out *gstorm.Collector) {
 
 // Serve implements standing.Runner.
 func (b *bolt) Serve(r *standing.Registry) { b.registry = r }
+
+// Describe implements standing.Described.
+func (b *bolt) Describe(t gstorm.Topology) { b.streams.Topology = t }
 
 // Open implements gstorm.Opener.
 func (b *bolt) Open(ctx context.Context, task *gstorm.TaskContext) error {
@@ -228,7 +232,9 @@ func (b *bolt) adopt() {
 	stays := make(map[*running]bool, len(b.next))
 	for _, r := range b.next {
 		if stays[r] = true; r.state == standing.Waits {
-			r.state = standing.Runs
+			if r.state = standing.Runs; r.chain.standard != nil {
+				r.chain.activate() // it can have a result before any tuple
+			}
 		}
 	}
 	for _, r := range b.queries {
@@ -259,7 +265,7 @@ func (b *bolt) index() {
 			need := &r.Needs[k]
 			for _, in := range b.inputs {
 				if in.Component == need.Component && (in.Stream == need.Stream || need.Stream == "" && in.Stream == gstorm.DefaultStream) {
-					in.add(r, need)
+					in.add(r, r.conditions(k))
 				}
 			}
 		}
@@ -303,7 +309,12 @@ func (b *bolt) handle(ctx context.Context, t *gstorm.Tuple, out *gstorm.Collecto
 	}
 	for _, constants := range in.tables {
 		var of *slot
-		if of, b.key = constants.find(b.key, values); of == nil {
+		var comparable bool
+		if of, comparable, b.key = constants.find(b.key, values); !comparable {
+			b.giveToAll(constants, t, at, measure)
+			continue
+		}
+		if constants.passed = true; of == nil {
 			continue
 		}
 		b.give(of.first, t, at, measure)
@@ -312,6 +323,17 @@ func (b *bolt) handle(ctx context.Context, t *gstorm.Tuple, out *gstorm.Collecto
 		}
 	}
 	return nil
+}
+
+// giveToAll gives a tuple to the queries of a table whose constants it can't be compared with, so that they fail as they would without the table.
+func (b *bolt) giveToAll(of *table, t *gstorm.Tuple, at int64, measure bool) {
+	for _, r := range of.queries {
+		if of.passed && r.seen <= of.failed { // the tuples that it was spared count as handled
+			r.inRow = 0
+		}
+		b.give(r, t, at, measure)
+	}
+	of.passed, of.failed = false, b.tuples
 }
 
 // inputOf returns a stream, or nil if no query reads it.
@@ -349,14 +371,19 @@ func (b *bolt) Advance(ctx context.Context, to time.Time, out *gstorm.Collector)
 func (b *bolt) advance(ctx context.Context, to time.Time) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.ctx, b.current = ctx, nil
+	if b.ctx, b.current = ctx, nil; !to.Equal(gstorm.EndOfTime) {
+		b.reached = to.UnixMilli()
+	}
 	remaining := b.active[:0]
 	for _, c := range b.active {
-		if c.query == nil || c.query.chain == c {
+		switch {
+		case c.query != nil && c.query.chain != c: // the query was suspended or dropped
+			c.active = false
+		case c.standard != nil:
+			c.active = c.advanceIfDue(to)
+		default:
 			c.advance(to)
 			c.active = to.UnixMilli() <= c.until
-		} else { // the query was suspended or dropped
-			c.active = false
 		}
 		if c.active {
 			remaining = append(remaining, c)
@@ -366,15 +393,24 @@ func (b *bolt) advance(ctx context.Context, to time.Time) {
 	b.active = remaining
 }
 
-// Tick takes up changes while no tuples come, and suspends queries that take too much. It implements gstorm.Ticker.
-func (b *bolt) Tick(ctx context.Context, _ *gstorm.Collector) error {
+// Tick takes up changes while no tuples come, advances processing time, and suspends queries that take too much. It implements gstorm.Ticker.
+func (b *bolt) Tick(ctx context.Context, out *gstorm.Collector) error {
+	b.tick(ctx)
+	b.emit(out)
+	return nil
+}
+
+func (b *bolt) tick(ctx context.Context) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.follow(ctx)
+	b.ctx, b.current = ctx, nil
 	now := b.clock()
 	for _, r := range b.queries {
+		if c := r.chain; c != nil && c.standard != nil && c.standard.Ticks() && c.standard.Keys() > 0 {
+			c.tick()
+		}
 		r.judge(now - b.judged)
 	}
 	b.judged = now
-	return nil
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/sql/job"
 	"github.com/gstorm/gstorm/stream/sql"
 )
 
@@ -30,6 +31,9 @@ type chain struct {
 	changed      bool  // since the last save
 	resumed      bool  // it has restored state, and was not told the time yet
 
+	standard *job.StandingKeeper // the only component of a query in standard SQL with state, or nil
+	due      int64               // the watermark that it waits for, in milliseconds; or unknown
+
 	clock   json.RawMessage // what the owned component has saved that belongs to no query
 	carrier *running        // the query with which clock is stored
 }
@@ -46,6 +50,9 @@ type owned interface {
 
 // chainOf returns the components of a query.
 func (b *bolt) chainOf(ctx context.Context, r *running) (*chain, error) {
+	if r.standard != nil {
+		return b.standardChain(ctx, r)
+	}
 	if r.common != nil && (!r.common.keeps || r.bounded()) {
 		return r.common, nil
 	}
@@ -123,7 +130,7 @@ func (b *bolt) newOwner() string {
 
 // took notes that a tuple of a time is being handled.
 func (c *chain) took(r *running, at int64) {
-	c.changed = true
+	c.changed, c.due = true, unknown
 	c.until = max(c.until, at+c.span, c.bolt.mark)
 	if c.owned != nil {
 		c.owned.SetOwner(r.owner)

@@ -13,6 +13,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/basic"
 	"github.com/gstorm/gstorm/connectors/catalog"
+	"github.com/gstorm/gstorm/internal/sql/job"
 	"github.com/gstorm/gstorm/stream/join"
 	"github.com/gstorm/gstorm/stream/match"
 	"github.com/gstorm/gstorm/stream/once"
@@ -24,23 +25,32 @@ import (
 type Streams struct {
 	Sources []gstorm.Source          // that they can read: the inputs of the bolt
 	Into    map[string]gstorm.Fields // the bolt's own streams, by the names for INTO; empty: all answers go to the default stream
+	// Topology has the components of Sources. Without them, no field is an event time in standard SQL.
+	Topology gstorm.Topology
 
-	shapes map[string]*shape // by the text of their components
+	shapes map[string]*shape      // by the text of their components
+	tables map[string]*job.Stream // by their names in standard SQL
 }
 
 // Plan says how a query runs.
 type Plan struct {
-	Label string     // the name behind INTO, or else the one that was given
+	Label string     // the name behind INTO or CREATE VIEW, or else the one that was given
 	Needs []sql.Need // which tuples it gets
 	Into  string     // one of Streams.Into; "": the default stream
+	// Replaces is set if the query takes the place of another one with the name Label. Otherwise both run.
+	Replaces bool
+	// Warnings name state that grows for ever, and likely mistakes.
+	Warnings []string
 	*shape
 
 	span, period time.Duration
+	standard     *job.Standing      // nil: it is in the first dialect, or was started
+	comparisons  [][]job.Comparison // for each Equal of Needs; nil in the first dialect
 }
 
 // shape is the components of queries that differ only in constants by which they are found.
 type shape struct {
-	Components []gstorm.Component // that handle a tuple, one after the other
+	Components []gstorm.Component // that handle a tuple, one after the other; none in standard SQL
 	Fields     gstorm.Fields      // of the answers
 
 	bolts  []func() gstorm.Bolt
@@ -83,12 +93,26 @@ func (s *Streams) fields(component, stream string) (gstorm.Fields, error) {
 	return nil, fmt.Errorf("there is no stream %s (queries can read: %s)", component, strings.Join(components, ", "))
 }
 
-// Plan returns the plan of a query. The error names the mistake and, if it is an *sql.Error, its place.
-func (s *Streams) Plan(name, text string) (*Plan, error) {
+// Plan returns the plan of a query. It is standard SQL unless it is a bare SELECT. The error names the mistake and its place; in the first
+// dialect it can be an *sql.Error.
+func (s *Streams) Plan(name, text string) (p *Plan, err error) {
 	q, err := sql.ParseInto(text, name)
-	if err != nil {
-		return nil, err
+	if err == nil {
+		p, err = s.planDialect(q)
+	} else if job.IsStandard(text) {
+		return s.planStandard(text)
 	}
+	if err == nil {
+		return p, nil
+	}
+	if _, other := job.CompileStanding("INSERT INTO name "+text, s.stream); other == nil {
+		err = fmt.Errorf("%w. A bare SELECT is in gstorm's first dialect: for standard SQL, write INSERT INTO name before it", err)
+	}
+	return nil, err
+}
+
+// planDialect is Plan for the first dialect.
+func (s *Streams) planDialect(q *sql.Query) (_ *Plan, err error) {
 	p := &Plan{Label: q.Into, span: q.Span(), period: q.Period()}
 	if p.Needs, err = q.Extract(s.fields); err != nil {
 		return nil, err
@@ -173,17 +197,22 @@ func (s *Streams) target(q *sql.Query, fields gstorm.Fields) (string, error) {
 		}
 		return "", q.IntoError("there is no stream %s for answers (there are: %s). Without INTO they go to the default stream", q.Into, strings.Join(names, ", "))
 	}
+	return q.Into, sameFields(q.Into, wanted, fields, q.IntoError)
+}
+
+// sameFields returns a mistake unless a query has the fields of its stream, in any order.
+func sameFields(stream string, wanted, fields gstorm.Fields, mistake func(format string, args ...any) error) error {
 	for _, name := range wanted {
 		if !fields.Contains(name) {
-			return "", q.IntoError("the stream %s has a field %s, which the query does not select", q.Into, name)
+			return mistake("the stream %s has a field %s, which the query does not select", stream, name)
 		}
 	}
 	for _, name := range fields {
 		if !wanted.Contains(name) {
-			return "", q.IntoError("the stream %s has no field %s (its fields: %s)", q.Into, name, wanted)
+			return mistake("the stream %s has no field %s (its fields: %s)", stream, name, wanted)
 		}
 	}
-	return q.Into, nil
+	return nil
 }
 
 // Read is a stream that a query reads.

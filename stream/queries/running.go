@@ -51,6 +51,7 @@ type running struct {
 	state, reason string
 	failures      uint64
 	failure       string
+	detail        string // of failure; see standing.Status
 	spent         time.Duration
 	heavy         int           // ticks in a row
 	spentBefore   time.Duration // at the last tick
@@ -116,10 +117,13 @@ func (b *bolt) rescue() {
 // can come at once, such as those of a device that was offline.
 func (r *running) fail(err error) {
 	r.failures++
-	r.failed, r.failure = true, err.Error()
+	r.failed, r.failure, r.detail = true, err.Error(), ""
 	if e, isLate := errors.AsType[*late.Error](err); isLate {
 		r.failure = e.Cause()
 		return
+	}
+	if r.comparisons != nil { // the errors of standard SQL quote values
+		r.failure, r.detail = "a row can't be computed", r.failure
 	}
 	if r.inRow++; r.inRow == mostFailures {
 		r.suspend(fmt.Sprintf("it failed %d times in a row: %s", mostFailures, r.failure))
@@ -164,7 +168,7 @@ func (r *running) judge(passed time.Duration) {
 		return
 	}
 	if r.chain.query == r && r.chain.keys() > mostKeys { // those of others are as many as their constants
-		r.suspend(fmt.Sprintf("it holds state for more than %d keys: a shorter time, or fewer fields in GROUP BY or BY, would help", mostKeys))
+		r.suspend(fmt.Sprintf("it holds state for more than %d keys: a shorter time, a time to live, or fewer fields in GROUP BY would help", mostKeys))
 		return
 	}
 	each := spent / time.Duration(max(tuples, 1))
@@ -183,7 +187,7 @@ const longestAnswer = 500
 // status returns what the query has done. keys is of how many keys it remembers something.
 func (r *running) status(keys int) standing.Status {
 	s := standing.Status{
-		Name: r.Name, Number: r.Number, State: r.state, Reason: r.reason, Tuples: r.tuples, Answers: r.answers, Failures: r.failures, Failure: r.failure,
+		Name: r.Name, Number: r.Number, State: r.state, Reason: r.reason, Tuples: r.tuples, Answers: r.answers, Failures: r.failures, Failure: r.failure, Detail: r.detail,
 		Seconds: math.Round(r.spent.Seconds()*1e6) / 1e6, Keys: keys,
 	}
 	if last := r.lastAnswer(); last != nil {

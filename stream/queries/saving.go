@@ -159,7 +159,9 @@ func (b *bolt) RestoreState(key string, value json.RawMessage) error {
 func (b *bolt) restart(r *running, because error) {
 	b.end(r)
 	fresh := b.start(context.Background(), r.Query)
-	fresh.anew, fresh.state = true, r.state
+	if fresh.anew, fresh.state = true, r.state; fresh.chain != nil && fresh.chain.standard != nil {
+		fresh.chain.activate()
+	}
 	fresh.failure = "its state was reset: " + because.Error()
 	b.task.Logger.Warn("the state of a query is reset, because the topology has changed", "query", r.Name, "error", because)
 	b.queries[slices.Index(b.queries, r)] = fresh

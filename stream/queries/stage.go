@@ -15,6 +15,7 @@ type stage struct {
 	timed  gstorm.TimeBolt // nil: the bolt is not told the time
 	keeper gstorm.Keeper   // nil: the bolt remembers nothing
 	owned  owned           // the same as bolt, if it has results of several queries
+	lazy   bool            // the bolt is only told the watermarks that it waits for, so tuples have to bring the others
 	out    *gstorm.Collector
 	source gstorm.Source // of what the bolt emits
 	next   *stage        // nil: what the bolt emits is an answer
@@ -90,7 +91,12 @@ func (s *stage) attribute() bool {
 func (s *stage) EventTime() int64 { return s.host.at }
 
 // Watermark implements gstorm.WatermarkSink.
-func (s *stage) Watermark() int64 { return s.host.mark }
+func (s *stage) Watermark() int64 {
+	if s.lazy && s.host.reached > 0 {
+		return max(s.host.mark, s.host.reached)
+	}
+	return s.host.mark
+}
 
 // EmitAt implements gstorm.TimeSink.
 func (s *stage) EmitAt(at int64, stream string, values gstorm.Values) {

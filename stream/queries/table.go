@@ -9,7 +9,7 @@ import (
 	"slices"
 
 	"github.com/gstorm/gstorm"
-	"github.com/gstorm/gstorm/stream/sql"
+	"github.com/gstorm/gstorm/internal/sql/job"
 )
 
 // input is a stream with the queries that read it.
@@ -23,9 +23,30 @@ type input struct {
 // access counts when there are ten thousand queries. It has two hashes with random seeds in place of the constants, which are as good as these: that
 // others have both in common is as likely as an error of the memory.
 type table struct {
-	fields []int // positions in the tuple
+	fields []compared
 	slots  []slot
 	used   int // at most half of the slots
+
+	queries []*running // all of them
+	failed  uint64     // number of the last tuple that could not be compared with the constants
+	passed  bool       // another one has come since
+}
+
+// compared is a field that conditions compare with constants.
+type compared struct {
+	position int // in the tuple
+	job.Comparison
+}
+
+// conditions returns the comparisons with constants of one of the Needs.
+func (p *Plan) conditions(need int) []job.Equal {
+	all := make([]job.Equal, len(p.Needs[need].Equal))
+	for i, e := range p.Needs[need].Equal {
+		if all[i] = (job.Equal{Field: e.Field, Values: e.Values}); p.comparisons != nil {
+			all[i].Comparison = p.comparisons[need][i]
+		}
+	}
+	return all
 }
 
 type slot struct {
@@ -73,26 +94,26 @@ func (t *table) put(h hash, r *running) {
 }
 
 // add adds a query that needs tuples of the stream.
-func (in *input) add(r *running, need *sql.Need) {
-	equal := slices.Clone(need.Equal)
-	slices.SortFunc(equal, func(a, b sql.Equal) int { return in.Fields.Index(a.Field) - in.Fields.Index(b.Field) })
+func (in *input) add(r *running, equal []job.Equal) {
+	slices.SortFunc(equal, func(a, b job.Equal) int { return in.Fields.Index(a.Field) - in.Fields.Index(b.Field) })
 	if len(equal) == 0 {
 		in.all = append(in.all, r)
 		return
 	}
-	fields := make([]int, len(equal))
+	fields := make([]compared, len(equal))
 	for i, e := range equal {
-		fields[i] = in.Fields.Index(e.Field)
+		fields[i] = compared{in.Fields.Index(e.Field), e.Comparison}
 	}
 	at := slices.IndexFunc(in.tables, func(t *table) bool { return slices.Equal(t.fields, fields) })
 	if at < 0 {
 		at, in.tables = len(in.tables), append(in.tables, &table{fields: fields})
 	}
+	in.tables[at].queries = append(in.tables[at].queries, r)
 	in.tables[at].add(nil, equal, r)
 }
 
 // add adds a query below all combinations of values. key has those of the fields before. The query may be there already: bolt.give skips it then.
-func (t *table) add(key []byte, equal []sql.Equal, r *running) {
+func (t *table) add(key []byte, equal []job.Equal, r *running) {
 	if len(equal) == 0 {
 		t.put(hashOf(key), r)
 		return
@@ -104,22 +125,26 @@ func (t *table) add(key []byte, equal []sql.Equal, r *running) {
 	}
 }
 
-// find returns the slot with the queries whose constants the values of a tuple are; nil: there are none. key is scratch memory.
-func (t *table) find(key []byte, values gstorm.Values) (*slot, []byte) {
+// find returns the slot with the queries whose constants the values of a tuple are; nil: there are none. comparable is false if the table
+// can't tell, because a comparison may fail. key is scratch memory.
+func (t *table) find(key []byte, values gstorm.Values) (_ *slot, comparable bool, _ []byte) {
 	key = key[:0]
 	for _, field := range t.fields {
-		var ok bool
-		if field >= len(values) {
-			return nil, key
+		if field.position >= len(values) {
+			return nil, true, key
 		}
-		if key, ok = appendConstant(key, values[field]); !ok {
-			return nil, key
+		value, ok := field.Key(values[field.position])
+		if !ok {
+			return nil, false, key
+		}
+		if key, ok = appendConstant(key, value); !ok {
+			return nil, true, key
 		}
 	}
 	if s := t.slot(hashOf(key)); s.first != nil {
-		return s, key
+		return s, true, key
 	}
-	return nil, key
+	return nil, true, key
 }
 
 // appendConstant appends a value so that those which are equal in a condition are the same text. It returns false for a value that no constant

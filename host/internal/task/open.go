@@ -23,6 +23,9 @@ func (t *Task) Open(ctx context.Context, component any) error {
 	if runner, ok := component.(standing.Runner); ok {
 		runner.Serve(t.Env.Queries)
 	}
+	if described, ok := component.(standing.Described); ok {
+		described.Describe(t.Env.Plan.Description())
+	}
 	opener, ok := component.(gstorm.Opener)
 	if !ok {
 		return t.resume(component)

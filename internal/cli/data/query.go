@@ -22,7 +22,7 @@ import (
 	"github.com/gstorm/gstorm/internal/service/standing"
 	"github.com/gstorm/gstorm/internal/sys/textfile"
 	"github.com/gstorm/gstorm/monitor/operations"
-	"github.com/gstorm/gstorm/stream/sql"
+	"github.com/gstorm/gstorm/stream/queries"
 )
 
 // queryActions are what gstorm query NAME can do, with how many operands each has at least.
@@ -34,17 +34,18 @@ func (g *group) queryCommand() *cli.Command {
 		Description: `A query runs in the topology until it is dropped, and outlives restarts and upgrades. The topology needs the built-in bolt queries.
 docs/guides/standing-queries.md explains both.
 
-   gstorm query shop add "SELECT user, count(*) AS n FROM logins WHERE ok = false GROUP BY user WINDOW 10m HAVING n > 5 INTO alerts"
+   gstorm query shop add "INSERT INTO alerts SELECT user, ip FROM logins WHERE ok = false"
    gstorm query shop add alerts.sql              the queries of a file, with ; between them; - is stdin
    gstorm query shop                             list them, and what they have done
    gstorm query shop explain alerts              what runs, and what it costs; also for SQL that is not added
    gstorm query shop drop alerts
    gstorm query shop resume alerts               start a query again that was suspended
-   gstorm query shop add --run "SELECT ..."      ask what gstorm run --ui runs on this machine
-   gstorm query test "SELECT user FROM logins WHERE ok = false" logins.json      answers for the tuples of files, at once and without a topology
+   gstorm query shop add --run "INSERT ..."      ask what gstorm run --ui runs on this machine
+   gstorm query test alerts.sql logins.json      answers for the tuples of files, at once and without a topology
 
-The name of a query is the one after INTO, unless --name gives another. Adding a query under the name of another one changes that. It then restarts without state.`,
-		Flags:  command.ClusterFlags(command.RunFlag(), &cli.StringFlag{Name: "name", Usage: "the `NAME` of the query to add or to change", DefaultText: "the one after INTO"}, command.JSONFlag()),
+The name of a query is the one after CREATE VIEW or INSERT INTO, unless --name gives another. CREATE VIEW and --name replace a query of that name, which
+restarts without state. Another INSERT INTO the same name runs too, and gets a number.`,
+		Flags:  command.ClusterFlags(command.RunFlag(), &cli.StringFlag{Name: "name", Usage: "the `NAME` of the query to add or to change", DefaultText: "the one in its text"}, command.JSONFlag()),
 		Action: g.query,
 	})
 }
@@ -109,7 +110,7 @@ func (g *group) addQueries(c *cli.Context, ask *api.Client, topology string, giv
 			}
 			text = read
 		}
-		list, err := sql.Split(text)
+		list, err := queries.Split(text)
 		if err != nil {
 			return command.Invalid(fmt.Errorf("%s%w", source, err))
 		}
@@ -173,7 +174,21 @@ func (g *group) changeQueries(c *cli.Context, ask *api.Client, topology string, 
 			_, _ = fmt.Fprintf(g.env.Stdout, "%d queries: %s\n", n, what)
 		}
 	}
+	g.warnOf(done)
 	return stillSuspended(c, topology, suspended)
+}
+
+// warnOf prints the warnings of the first queries that have some.
+func (g *group) warnOf(done []operations.ChangedQuery) {
+	done = slices.DeleteFunc(slices.Clone(done), func(d operations.ChangedQuery) bool { return len(d.Warnings) == 0 })
+	for _, d := range done[:min(len(done), mostShown)] {
+		for _, warning := range d.Warnings {
+			_, _ = fmt.Fprintln(g.env.Stderr, terminal.Escape("warning: "+d.Name+": "+warning))
+		}
+	}
+	if len(done) > mostShown {
+		_, _ = fmt.Fprintf(g.env.Stderr, "%d more queries have warnings, which explain shows\n", len(done)-mostShown)
+	}
 }
 
 var plainWord = regexp.MustCompile(`^[\w.:/@%+,-]+$`)
@@ -260,6 +275,9 @@ func (g *group) explainQuery(c *cli.Context, ask *api.Client, topology, query st
 	for _, r := range e.Reads {
 		rows = append(rows, []string{"reads", fmt.Sprintf("%s, %.3g tuples/s: %s", r.Stream, r.Rate, r.Found)})
 	}
+	for line := range strings.Lines(e.Operators) {
+		rows, e.Steps = append(rows, []string{"runs", strings.TrimRight(line, "\n")}), nil
+	}
 	for _, s := range e.Steps {
 		options := make([]string, 0, len(s.Options))
 		for name, value := range s.Options {
@@ -269,6 +287,9 @@ func (g *group) explainQuery(c *cli.Context, ask *api.Client, topology, query st
 		rows = append(rows, []string{"runs", s.Builtin + " " + strings.Join(options, ", ")})
 	}
 	rows = append(rows, []string{"answers", fmt.Sprintf("%s, on the stream %s", e.Fields, e.Into)})
+	for _, warning := range e.Warnings {
+		rows = append(rows, []string{"warning", warning})
+	}
 	if s := e.Status; s == nil {
 		rows = append(rows, []string{"costs", "it does not run yet"})
 	} else {

@@ -166,6 +166,16 @@ func replaced(inputs []gstorm.Input, k int) bool {
 	})
 }
 
+// Description returns the components and the configuration as a topology. The caller must not modify them.
+func (p *Plan) Description() gstorm.Topology {
+	t := gstorm.Topology{Name: p.Topology, Config: p.Config, Components: make([]gstorm.Component, len(p.Components))}
+	for i := range p.Components {
+		t.Components[i] = p.Components[i].Component
+		t.Components[i].Config = p.Components[i].Config
+	}
+	return t
+}
+
 // Component returns the component with an id, or nil.
 func (p *Plan) Component(id string) *Component {
 	i, found := slices.BinarySearchFunc(p.Components, id, func(c Component, id string) int { return strings.Compare(c.ID, id) })

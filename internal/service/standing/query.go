@@ -62,6 +62,7 @@ type Status struct {
 	Answers  uint64    `json:"answers"`
 	Failures uint64    `json:"failures"`
 	Failure  string    `json:"failure,omitempty"` // the last one
+	Detail   string    `json:"detail,omitempty"`  // what Failure leaves out, because it can have values of tuples
 	Seconds  float64   `json:"seconds"`           // that it has taken of a processor, estimated from a sample
 	Last     string    `json:"last,omitempty"`    // the last answer as JSON, perhaps cut off
 	Answered time.Time `json:"answered,omitzero"` // when that came

@@ -3,6 +3,8 @@ package standing
 import (
 	"sync"
 	"sync/atomic"
+
+	"github.com/gstorm/gstorm"
 )
 
 // Registry has the queries of a topology for the worker that runs them. Its methods may be called from any goroutine. A nil Registry is empty.
@@ -17,6 +19,11 @@ type Registry struct {
 // Runner is implemented by the bolt that runs the queries. The host calls Serve before Open.
 type Runner interface {
 	Serve(r *Registry)
+}
+
+// Described is implemented by a Runner that needs the topology around it. The host calls Describe before Open.
+type Described interface {
+	Describe(t gstorm.Topology)
 }
 
 // Set replaces the list. The caller must not modify it any more.

@@ -219,7 +219,7 @@ var rules = []rule{
 		"it mirrors a directory; what runs on it doesn't matter"},
 	{"internal/service/savepoint", "... external !internal/service/bucket !internal/load/evolve !internal/load/plan !internal/sys/replacefile !state !state/disk !.",
 		"runs, agents and the command line share the file; where its values come from doesn't matter"},
-	{"internal/service/standing", "... external",
+	{"internal/service/standing", "... external !.",
 		"plain data that hosts, clusters and programs share"},
 	{"internal/service/functions", "... external !.",
 		"hosts answer calls and agents pass them on; how a function works doesn't matter to callers"},

@@ -43,14 +43,15 @@ export function queries({ topo }) {
 
   // write asks for the text of a query. name is that of the one to change; "": it is a new one.
   async function write(name, before = '') {
-    const query = h('textarea', { rows: 8, cols: 60, required: true, spellcheck: 'false', 'aria-label': 'The query', placeholder: 'SELECT user, count(*) AS n FROM logins WHERE ok = false\nGROUP BY user WINDOW 10m HAVING n > 5 INTO alerts' });
+    const query = h('textarea', { rows: 8, cols: 60, required: true, spellcheck: 'false', 'aria-label': 'The query', placeholder: "INSERT INTO alerts\nSELECT user, count(*) AS n\nFROM TUMBLE(logins, at, INTERVAL '10' MINUTE)\nWHERE ok = false\nGROUP BY user, window_start, window_end\nHAVING count(*) > 5" });
     query.value = before;
     await ask({
       title: name ? ['Change ', h('bdi', null, shown(name, 60))] : 'Add a query', action: name ? 'Change it' : 'Add it',
       body: [h('p', null, query), name && h('p', { class: 'soft' }, 'Changing a query resets its state.')],
       submit: async () => {
         const [done] = await (await post(topologyPath(topo, 'queries'), { add: [{ name, text: query.value }] })).json();
-        say(`${shown(done.name, 60)}: ${done.done}.`);
+        const warnings = (done.warnings ?? []).map((w) => ` Warning: ${clean(w, 500)}.`).join('');
+        say(`${shown(done.name, 60)}: ${done.done}.${warnings}`, warnings !== '');
         await reader.again();
       },
     });
@@ -58,9 +59,11 @@ export function queries({ topo }) {
 
   // look shows the text of a query, which those who may operate can change or drop.
   async function look(q) {
-    const costs = h('p', { class: 'soft' });
+    const costs = h('div', { class: 'soft' });
     post(topologyPath(topo, 'queries', 'explain'), { query: q.name }).then((r) => r.json()).then((e) => {
-      put(costs, e.reads.map((r) => h('span', null, `reads ${shown(r.stream, 60)}: ${clean(r.found, 200)}. `)), `It becomes ${e.steps.map((s) => s.builtin).join(', ')}.`);
+      const reads = e.reads.map((r) => h('span', null, `reads ${shown(r.stream, 60)}: ${clean(r.found, 200)}. `));
+      put(costs, h('p', null, reads, !e.operators && `It becomes ${e.steps.map((s) => s.builtin).join(', ')}.`), e.operators && h('pre', null, h('bdi', null, clean(e.operators, 20000))),
+        (e.warnings ?? []).map((w) => h('p', null, `Warning: ${clean(w, 500)}.`)));
     }, (error) => text(costs, error.message));
     const may = role === 'operate' || role === 'admin';
     const dropped = await ask({
