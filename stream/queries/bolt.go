@@ -352,13 +352,17 @@ func (b *bolt) give(r *running, t *gstorm.Tuple, at int64, measure bool) {
 		return
 	}
 	r.seen = b.tuples
-	if !measure {
+	if !measure && !r.slow {
 		r.take(t, at)
 		return
 	}
 	began := b.clock()
 	r.take(t, at)
-	r.spent += sampled * (b.clock() - began)
+	took := b.clock() - began
+	if r.spent += took; !r.slow {
+		r.spent += (sampled - 1) * took
+	}
+	r.slow = took >= mostPerTuple
 }
 
 // Advance implements gstorm.TimeBolt.

@@ -26,7 +26,14 @@ var sources = []gstorm.Source{
 	{Component: "logins", Stream: "default", Fields: gstorm.Fields{"user", "ip", "ok"}},
 	{Component: "logins", Stream: "admin", Fields: gstorm.Fields{"user"}},
 	{Component: "payments", Stream: "default", Fields: gstorm.Fields{"user", "ip", "amount"}},
+	{Component: "orders", Stream: "default", Fields: gstorm.Fields{"id", "at", "user", "amount"}},
+	{Component: "refunds", Stream: "default", Fields: gstorm.Fields{"id", "at", "user", "amount"}},
 }
+
+// topology has the streams with an event time in a field.
+var topology = gstorm.Topology{Config: gstorm.Config{gstorm.TimeField: "at"}, Components: []gstorm.Component{
+	{ID: "orders", Kind: gstorm.SpoutKind}, {ID: "refunds", Kind: gstorm.SpoutKind},
+}}
 
 // host is the host of a bolt queries, with the state that it stores.
 type host struct {
@@ -67,6 +74,7 @@ func (h *host) start(options map[string]any) {
 	}
 	h.bolt, h.out = made.NewBolt(), gstorm.NewCollector(h)
 	h.bolt.(standing.Runner).Serve(h.registry)
+	h.bolt.(standing.Described).Describe(topology)
 	task := &gstorm.TaskContext{Topology: "t", Component: "queries", Tasks: 1, Sources: h.sources, Commits: h.commits, Logger: slog.New(slog.DiscardHandler)}
 	if err := h.bolt.(gstorm.Opener).Open(h.t.Context(), task); err != nil {
 		h.t.Fatal(err)
@@ -132,6 +140,7 @@ func (h *host) taken() string {
 //	start [commits] [alerts]  starts the bolt, with what it has stored; with a stream alerts for answers
 //	upgrade                   logins have another field from the next start on
 //	add NAME                  adds a query
+//	plan                      prints how the queries of a text would run, or the mistake
 //	drop NAME                 drops one
 //	give [times=N]            gives it tuples, each a line: seconds, the stream, the values as JSON; or seconds alone: time is as far
 //	commit                    stores what it remembers
@@ -153,6 +162,8 @@ func TestScripts(t *testing.T) {
 			case "add":
 				h.change(standing.Change{Add: []standing.Query{{Name: d.CmdArgs[0].Key, Text: d.Input}}})
 				h.tick()
+			case "plan":
+				return h.plan(d.Input)
 			case "drop":
 				h.change(standing.Change{Drop: []string{d.CmdArgs[0].Key}})
 				h.tick()
@@ -169,12 +180,36 @@ func TestScripts(t *testing.T) {
 				var out strings.Builder
 				for _, s := range h.registry.Statuses() {
 					fmt.Fprintf(&out, "%s %s: %d tuples, %d answers, %d failures, %d keys %s%s\n", s.Name, s.State, s.Tuples, s.Answers, s.Failures, s.Keys, s.Reason, s.Failure)
+					if s.Detail != "" {
+						fmt.Fprintln(&out, "  detail:", s.Detail)
+					}
 				}
 				return out.String()
 			}
 			return h.taken()
 		})
 	})
+}
+
+func (h *host) plan(text string) string {
+	streams := queries.Streams{Sources: h.sources, Topology: topology, Into: map[string]gstorm.Fields{"blocked": {"ip", "user"}}}
+	list, err := queries.Split(text)
+	if err != nil {
+		return "error: " + err.Error()
+	}
+	var out strings.Builder
+	for _, query := range list {
+		p, err := streams.Plan("query", query)
+		if err != nil {
+			fmt.Fprintln(&out, "error:", err)
+			continue
+		}
+		fmt.Fprintf(&out, "%s (%s) into %q reads %v\n", p.Label, p.Fields, p.Into, p.Reads())
+		for _, warning := range p.Warnings {
+			fmt.Fprintln(&out, "  warning:", warning)
+		}
+	}
+	return out.String()
 }
 
 func (h *host) line(line string) {
@@ -199,6 +234,11 @@ func (h *host) line(line string) {
 
 // BenchmarkQueries has single queries, which bench/README.md compares with Esper, and ten thousand with different constants.
 func BenchmarkQueries(b *testing.B) {
+	const (
+		filters         = "SELECT user, amount FROM payments WHERE user = 'u%d' AND amount > 500"
+		windows         = "SELECT user, count(*) AS n, sum(amount) AS s FROM payments WHERE user = 'u%d' GROUP BY user WINDOW 10s"
+		standardWindows = "INSERT INTO q SELECT user, count(*) AS n, sum(amount) AS s FROM TUMBLE(orders, at, INTERVAL '10' SECOND) %s GROUP BY user, window_start, window_end"
+	)
 	for _, q := range []struct {
 		name, text string
 		n          int
@@ -206,8 +246,16 @@ func BenchmarkQueries(b *testing.B) {
 		{"filter", "SELECT user, amount FROM payments WHERE amount > 500", 1},
 		{"window", "SELECT user, count(*) AS n, sum(amount) AS s FROM payments GROUP BY user WINDOW 10s", 1},
 		{"pattern", "SELECT p.user, q.amount FROM payments p (amount > 900) -> payments q (amount < 10) WITHIN 10s BY user", 1},
-		{"ten thousand filters", "SELECT user, amount FROM payments WHERE user = 'u%d' AND amount > 500", 10_000},
-		{"ten thousand windows", "SELECT user, count(*) AS n, sum(amount) AS s FROM payments WHERE user = 'u%d' GROUP BY user WINDOW 10s", 10_000},
+		{"a thousand filters", filters, 1000},
+		{"ten thousand filters", filters, 10_000},
+		{"a thousand windows", windows, 1000},
+		{"ten thousand windows", windows, 10_000},
+		{"standard filter", "INSERT INTO q SELECT user, amount FROM payments WHERE amount > 500", 1},
+		{"standard window", fmt.Sprintf(standardWindows, ""), 1},
+		{"a thousand standard filters", "INSERT INTO q " + filters, 1000},
+		{"ten thousand standard filters", "INSERT INTO q " + filters, 10_000},
+		{"a thousand standard windows", fmt.Sprintf(standardWindows, "WHERE user = 'u%d'"), 1000},
+		{"ten thousand standard windows", fmt.Sprintf(standardWindows, "WHERE user = 'u%d'"), 10_000},
 	} {
 		b.Run(q.name, func(b *testing.B) {
 			h := newHost(nil)
@@ -220,18 +268,20 @@ func BenchmarkQueries(b *testing.B) {
 				c.Add = append(c.Add, standing.Query{Name: fmt.Sprint("q", i), Text: text, Number: uint64(i + 1)})
 			}
 			h.registry.Set(c.Apply(nil))
-			benchmark(b, h)
+			benchmark(b, h, strings.Contains(q.text, "orders"))
 		})
 	}
 }
 
-func benchmark(b *testing.B, h *host) {
+// benchmark gives the bolt payments, or orders, which have their time as a field.
+func benchmark(b *testing.B, h *host, orders bool) {
 	d := queries.Definition()
 	made, err := d.Build(nil, nil)
 	if err != nil {
 		b.Fatal(err)
 	}
 	bolt := made.NewBolt()
+	bolt.(standing.Described).Describe(topology)
 	bolt.(standing.Runner).Serve(h.registry)
 	if err := bolt.(gstorm.Opener).Open(b.Context(), &gstorm.TaskContext{Tasks: 1, Sources: sources, Logger: slog.New(slog.DiscardHandler)}); err != nil {
 		b.Fatal(err)
@@ -251,10 +301,14 @@ func benchmark(b *testing.B, h *host) {
 	var t gstorm.Tuple // as the host uses one again
 	read := byte(0)
 	for i := 0; b.Loop(); i++ {
-		quiet.at = int64(i / 100)
+		quiet.at = 1_700_000_000_000 + int64(i/100)
 		user := users[i*7919%len(users)]
 		read += user.(string)[1] // in the host, the values have just been decoded
-		t = gstorm.Tuple{Source: &sources[2], Values: gstorm.Values{user, "10.0.0.1", i * 31 % 1000}}
+		if orders {
+			t = gstorm.Tuple{Source: &sources[3], Values: gstorm.Values{1, quiet.at, user, i * 31 % 1000}}
+		} else {
+			t = gstorm.Tuple{Source: &sources[2], Values: gstorm.Values{user, "10.0.0.1", i * 31 % 1000}}
+		}
 		if err := bolt.Execute(b.Context(), &t, out); err != nil {
 			b.Fatal(err)
 		}

@@ -35,6 +35,7 @@ type running struct {
 	tuples uint64
 	inRow  int  // failures without a tuple in between that was handled
 	failed bool // to handle the current tuple
+	slow   bool // the last measured tuple took long, so the next one is measured too: otherwise seconds could pass without a sample
 	owner  string
 	bolt   *bolt
 

@@ -209,17 +209,17 @@ func (c *standingCompiler) aboutStreams(err error) error {
 		return err
 	}
 	message := strings.TrimSuffix(mistake.Message, ": CREATE FUNCTION adds one of your own")
-	if before, _, found := strings.Cut(message, "declare WATERMARK FOR in CREATE TABLE"); found {
+	if before, _, found := strings.Cut(message, "declare WATERMARK FOR"); found {
 		var times []string
 		for s := range maps.Values(c.streams) {
 			if s.Time == "" {
 				times = append(times, s.Component+" has no field with its event time, so use PROCTIME()")
 			} else {
-				times = append(times, "the event time of "+s.Component+" is "+s.Time+", which joins without bounds on time lose")
+				times = append(times, "the event time of "+s.Component+" is "+s.Time+", which has to be passed on unchanged")
 			}
 		}
 		slices.Sort(times)
-		message = before + strings.Join(slices.Compact(times), "; ")
+		message = before + strings.Join(slices.Compact(times), "; ") + ". Joins without bounds on time lose it"
 	}
 	return &syntax.Error{At: mistake.At, Message: message}
 }

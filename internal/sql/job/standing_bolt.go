@@ -48,9 +48,17 @@ func (k *StandingKeeper) Due() (watermark int64, waits bool) {
 // Ticks reports whether the query depends on processing time, and so needs Tick.
 func (k *StandingKeeper) Ticks() bool { return k.plan.Ticks }
 
-// Advance implements gstorm.TimeBolt.
+// Advance implements gstorm.TimeBolt. It stops at each watermark at which something is due, so that a result without a column of time has
+// that of its window or row, however few tuples the query gets.
 func (k *StandingKeeper) Advance(ctx context.Context, to time.Time, out *gstorm.Collector) error {
 	k.begin(to)
+	for limit := micros(to.UnixMilli()); limit < operator.End; {
+		due, waits := k.flow.Due()
+		if !waits || due > limit || due <= k.flow.Watermark() {
+			break
+		}
+		k.advance(due, time.UnixMicro(due-1), out)
+	}
 	return k.keeper.Advance(ctx, to, out)
 }
 

@@ -9,40 +9,46 @@ func (f *Flow) Due() (watermark int64, waits bool) {
 		return Beginning, true
 	}
 	watermark = End
+	first := func(t *Table, k Clock, after int64) { // the keys of t begin with a time
+		key, row := t.First("")
+		if waits = waits || row != nil; row != nil && !k.Processing {
+			watermark = min(watermark, value.IntAt(key)+k.Delay+after)
+		}
+	}
 	for _, n := range f.nodes {
-		if at, has := f.dueOf(n.Operator); has {
-			watermark, waits = min(watermark, at), true
+		switch o := n.Operator.(type) {
+		case *Group:
+			if o.Windowed {
+				first(o.Groups, o.Clock, 0)
+			}
+		case *Top:
+			if o.Windowed {
+				first(o.Rows, o.Clock, 0)
+			}
+		case *Join:
+			if o.Bounds != nil {
+				first(o.Bounds.Ends, o.Bounds.Clock, 1)
+			}
+		case *Sessions:
+			first(o.Ends, o.Clock, 0)
+		case *Sorter:
+			first(o.Rows, o.Clock, 1)
+		case *Over:
+			first(o.Ends, o.Clock, 0)
+		case *Match:
+			if o.Found.rows.Len() > 0 {
+				return Beginning, true
+			}
+			first(o.Ends, o.Clock, 0)
+			waits = waits || o.Searches.rows.Len() > 0 // End completes some
+		case *Lag:
+		case Timed: // nothing is known of it
+			if f.Entries() > 0 {
+				return Beginning, true
+			}
 		}
 	}
 	return watermark, waits
-}
-
-func (f *Flow) dueOf(o Operator) (watermark int64, waits bool) {
-	switch o := o.(type) {
-	case *Group:
-		if o.Windowed {
-			return o.Clock.due(o.Groups)
-		}
-	case *Sessions:
-		return o.Clock.due(o.Ends)
-	case *Sorter:
-		return o.Clock.due(o.Rows)
-	case *Over:
-		return o.Clock.due(o.Ends)
-	case *Lag:
-	case Timed:
-		return Beginning, f.Entries() > 0
-	}
-	return End, false
-}
-
-// due returns the watermark at which the clock reaches the first entry of a table whose keys begin with a time.
-func (k Clock) due(t *Table) (watermark int64, waits bool) {
-	key, row := t.First("")
-	if row == nil || k.Processing {
-		return End, row != nil
-	}
-	return value.IntAt(key) + k.Delay, true
 }
 
 // Entries returns how many entries the operators have in their tables.
