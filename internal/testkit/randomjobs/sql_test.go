@@ -17,22 +17,23 @@ import (
 var standardQueries = []struct {
 	text    string
 	updates bool
+	model   func(o *outcome, rows []row) // nil: it has none
 }{
-	{"SELECT k AS a, SUM(v) AS b FROM t GROUP BY k", true},
-	{"SELECT n AS a, COUNT(*) AS b FROM (SELECT k, COUNT(v) AS n FROM t GROUP BY k) GROUP BY n", true},
-	{"SELECT a, SUM(b) AS b FROM (SELECT 0 AS a, COUNT(*) AS b FROM raw UNION ALL SELECT 1, SUM(v) FROM t) GROUP BY a", true},
-	{"SELECT rn AS a, id AS b FROM (SELECT id, ROW_NUMBER() OVER (ORDER BY v DESC, id) AS rn FROM t) WHERE rn <= 3", true},
-	{"SELECT x.id AS a, COUNT(y.id) AS b FROM raw x LEFT JOIN t y ON x.id = y.v GROUP BY x.id", true},
-	{"SELECT window_start AS a, COUNT(DISTINCT v) AS b FROM HOP(t, `at`, INTERVAL '2' SECOND, INTERVAL '6' SECOND) GROUP BY window_start, window_end", false},
-	{"SELECT window_start AS a, SUM(v) AS b FROM SESSION(TABLE t PARTITION BY k, DESCRIPTOR(`at`), INTERVAL '5' SECOND) GROUP BY k, window_start, window_end", false},
-	{"SELECT x.id AS a, y.v AS b FROM raw x LEFT JOIN t y ON x.k = y.k AND y.`at` BETWEEN x.`at` AND x.`at` + INTERVAL '3' SECOND", false},
-	{"SELECT id AS a, SUM(v) OVER (PARTITION BY k ORDER BY `at` RANGE INTERVAL '9' SECOND PRECEDING) AS b FROM t", false},
-	{"SELECT id AS a, LAG(v) OVER (PARTITION BY k ORDER BY `at`, id) AS b FROM t", false},
+	{"SELECT k AS a, SUM(v) AS b FROM t GROUP BY k", true, sumsByKey},
+	{"SELECT n AS a, COUNT(*) AS b FROM (SELECT k, COUNT(v) AS n FROM t GROUP BY k) GROUP BY n", true, keysByCount},
+	{"SELECT a, SUM(b) AS b FROM (SELECT 0 AS a, COUNT(*) AS b FROM raw UNION ALL SELECT 1, SUM(v) FROM t) GROUP BY a", true, nil},
+	{"SELECT rn AS a, id AS b FROM (SELECT id, ROW_NUMBER() OVER (ORDER BY v DESC, id) AS rn FROM t) WHERE rn <= 3", true, highestThree},
+	{"SELECT x.id AS a, COUNT(y.id) AS b FROM raw x LEFT JOIN t y ON x.id = y.v GROUP BY x.id", true, referrers},
+	{"SELECT window_start AS a, COUNT(DISTINCT v) AS b FROM HOP(t, `at`, INTERVAL '2' SECOND, INTERVAL '6' SECOND) GROUP BY window_start, window_end", false, distinctInHops},
+	{"SELECT window_start AS a, SUM(v) AS b FROM SESSION(TABLE t PARTITION BY k, DESCRIPTOR(`at`), INTERVAL '5' SECOND) GROUP BY k, window_start, window_end", false, nil},
+	{"SELECT x.id AS a, y.v AS b FROM raw x LEFT JOIN t y ON x.k = y.k AND y.`at` BETWEEN x.`at` AND x.`at` + INTERVAL '3' SECOND", false, followers},
+	{"SELECT id AS a, SUM(v) OVER (PARTITION BY k ORDER BY `at` RANGE INTERVAL '9' SECOND PRECEDING) AS b FROM t", false, recentSums},
+	{"SELECT id AS a, LAG(v) OVER (PARTITION BY k ORDER BY `at`, id) AS b FROM t", false, nil},
 	{"SELECT a, b FROM t MATCH_RECOGNIZE (PARTITION BY k ORDER BY `at`, id MEASURES S.id AS a, SUM(U.v) AS b " +
-		"PATTERN (S U+) WITHIN INTERVAL '20' SECOND DEFINE U AS v > PREV(v))", false},
+		"PATTERN (S U+) WITHIN INTERVAL '20' SECOND DEFINE U AS v > PREV(v))", false, nil},
 }
 
-// TestStandardSQLIsUndisturbed: with bad rows, disorder and kills, a query has the result that a calm run has without them.
+// TestStandardSQLIsUndisturbed: with bad rows, disorder and kills, a query has the result that a calm run has without them, and that of its model.
 func TestStandardSQLIsUndisturbed(t *testing.T) {
 	for seed := range *jobs / 3 {
 		t.Run(strconv.Itoa(seed), func(t *testing.T) {
@@ -55,6 +56,15 @@ func TestStandardSQLIsUndisturbed(t *testing.T) {
 				want, _ := runQuery(t, r, &conditions{Workers: 1, MostTasks: 1}, folders[0], query.text, query.updates, [][]row{good})
 				got, letters := runQuery(t, r, c, folders[1], query.text, query.updates, parts)
 				same(t, "results", want, got)
+				if query.model != nil {
+					var o outcome
+					query.model(&o, good)
+					want = nil
+					for _, result := range o.results {
+						want = append(want, text(result.values))
+					}
+					same(t, "results of the model", want, got)
+				}
 				same(t, "dead letters", texts(bad), letters)
 			})
 		})
@@ -95,7 +105,7 @@ func runQuery(t *testing.T, r *rand.Rand, c *conditions, folder, query string, u
 		}
 	}
 	for _, content := range current {
-		rows = append(rows, content)
+		rows = append(rows, "["+content)
 	}
 	return rows, run.deadLetters()
 }
