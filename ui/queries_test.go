@@ -7,11 +7,12 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/load/plan"
+	"github.com/gstorm/gstorm/monitor"
 	"github.com/gstorm/gstorm/ui/uitest"
 )
 
-// TestSuspendedQueries: who adds one again is told why it does not run, and it can be resumed.
-func TestSuspendedQueries(t *testing.T) {
+// withQueries returns a server whose topology runs queries over the stream lines.
+func withQueries(t *testing.T) *uitest.Server {
 	server := uitest.NewServer(t)
 	asks := gstorm.Topology{Version: gstorm.DescriptionVersion, Name: "words", Components: []gstorm.Component{
 		{ID: "lines", Kind: gstorm.SpoutKind, Parallelism: 1, Outputs: map[string]gstorm.Stream{"default": {Fields: gstorm.Fields{"line"}}}},
@@ -23,6 +24,36 @@ func TestSuspendedQueries(t *testing.T) {
 		t.Fatal(err)
 	}
 	server.Source.Plan = built
+	return server
+}
+
+// TestQueriesInStandardSQL: a view is replaced, an INSERT is not, and the role read sees no values.
+func TestQueriesInStandardSQL(t *testing.T) {
+	server := withQueries(t)
+	const path = "/v1/topologies/words/queries"
+	for _, c := range []struct{ role, path, body, want string }{
+		{monitor.Operate, "", `{"add": [{"text": "INSERT INTO a SELECT line FROM lines"}, {"text": "INSERT INTO a SELECT 1 FROM lines"}]}`, `{"name":"a-2","done":"added"}`},
+		{monitor.Operate, "", `{"add": [{"text": "CREATE VIEW failing AS SELECT line FROM lines"}]}`, `{"name":"failing","done":"added"}`},
+		{monitor.Operate, "", `{"add": [{"text": "CREATE VIEW failing AS SELECT DISTINCT line FROM lines"}]}`, `{"name":"failing","done":"changed","warnings":["unbounded state`},
+		{monitor.Operate, "/explain", `{"query": "failing"}`, `"failure":"a row can't be computed: 'secret' is not a number"`},
+		{monitor.Operate, "/explain", `{"query": "INSERT INTO b SELECT line FROM lines"}`, `"operators":"Read lines`},
+		{monitor.Read, "/explain", `{"query": "failing"}`, `"warnings":["unbounded state`},
+		{monitor.Read, "/explain", `{"query": "INSERT INTO b SELECT line FROM lines"}`, `with the role operate`},
+		{monitor.Read, "", "", `"failure":"a row can't be computed"`},
+	} {
+		method := http.MethodPost
+		if server.Role = c.role; c.body == "" {
+			method = http.MethodGet
+		}
+		if _, text := server.Ask(t, method, path+c.path, c.body); !strings.Contains(text, c.want) || c.role == monitor.Read && strings.Contains(text, "secret") {
+			t.Errorf("%s, %s:\n got %s\nwant %s", c.role, c.body, text, c.want)
+		}
+	}
+}
+
+// TestSuspendedQueries: who adds one again is told why it does not run, and it can be resumed.
+func TestSuspendedQueries(t *testing.T) {
+	server := withQueries(t)
 	const adds = `"add": [{"text": "SELECT line FROM lines INTO all"}, {"text": "SELECT line FROM lines INTO some"}]`
 	for _, c := range []struct{ suspend, body, want string }{
 		{"", `{` + adds + `}`, `[{"name":"all","done":"added"},{"name":"some","done":"added"}]`},

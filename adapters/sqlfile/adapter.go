@@ -73,6 +73,13 @@ func Topology(file, text string, files []string) (*gstorm.Topology, error) {
 	if job.IsStandard(text) {
 		return buildStanding(file, text, files)
 	}
+	_, err := sql.ParseInto(text, "query")
+	if mistake, is := errors.AsType[*sql.Error](err); is {
+		if _, err := buildStanding(file, "INSERT INTO name "+text, files); err == nil {
+			mistake.Message += ". " + job.BareSelect
+			return nil, gstorm.Problems{mistake.Problem(gstorm.Position{File: file})}
+		}
+	}
 	return build(file, text, files, slog.New(slog.DiscardHandler))
 }
 

@@ -1,6 +1,7 @@
 package sqlfile
 
 import (
+	"errors"
 	"fmt"
 	"log/slog"
 	"strings"
@@ -18,13 +19,14 @@ func buildStanding(file, text string, files []string) (*gstorm.Topology, error) 
 		}
 	}
 	queries, err := job.SplitStanding(text)
-	if problems, is := err.(gstorm.Problems); is {
+	if problems, is := errors.AsType[gstorm.Problems](err); is {
 		problems[0].At.File = file
 		return nil, problems
 	}
 	for i, query := range queries {
-		if _, err := job.CompileStanding(query, b.stream); err != nil {
-			problem := err.(gstorm.Problems)[0]
+		_, err := job.CompileStanding(query, b.stream)
+		if problems, is := errors.AsType[gstorm.Problems](err); is {
+			problem := problems[0]
 			if before, _, found := strings.Cut(text, query); found {
 				return nil, failed(gstorm.Position{File: file, Line: strings.Count(before, "\n") + problem.At.Line}, "%s", problem.Message)
 			}

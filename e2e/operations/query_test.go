@@ -122,7 +122,8 @@ func TestQueriesComeAndGoUnderKills(t *testing.T) {
 	a.start()
 	t.Cleanup(func() { _ = a.cmd.Process.Kill() })
 	for i := range 8 {
-		a.must("add", fmt.Sprintf("SELECT n FROM numbers WHERE n > 0 INTO q%d", i))
+		// In standard SQL, n counts up in the state.
+		a.must("add", fmt.Sprintf([]string{"SELECT n FROM numbers WHERE n > 0 INTO q%d", "INSERT INTO q%d SELECT count(*) AS n FROM numbers HAVING count(*) > 0"}[i%2], i))
 		a.write(500)
 		if i >= 2 {
 			a.must("drop", fmt.Sprint("q", i-2))
@@ -181,7 +182,7 @@ bolts: [{id: queries, builtin: queries}]
 	if _, errs, err := c.Run("query", "ticks", "add", "SELECT m FROM ticks"); err == nil || !strings.Contains(errs, "there is no field m in ticks (there are: n)") {
 		t.Errorf("a mistake: %v, %s", err, errs)
 	}
-	c.Must("query", "ticks", "add", "SELECT n FROM ticks INTO all", "SELECT count(*) AS n FROM ticks WINDOW 1s INTO counts")
+	c.Must("query", "ticks", "add", "SELECT n FROM ticks INTO all", "INSERT INTO counts SELECT count(*) AS n FROM ticks GROUP BY TUMBLE(PROCTIME(), INTERVAL '1' SECOND)")
 	answers := func() bool {
 		var list operations.QueryList
 		if err := c.JSON(&list, "query", "ticks"); err != nil || len(list.Queries) != 2 {

@@ -220,12 +220,15 @@ func (s *Source) ChangeQueries(_ context.Context, t *monitor.Topology, c standin
 // worker is the Source as an operations.Worker.
 type worker struct{ *Source }
 
-// Queries implements operations.Worker. Every query has had an answer, and runs unless it was suspended.
+// Queries implements operations.Worker. Every query has had an answer, and runs unless it was suspended. The one named failing has had a failure.
 func (w worker) Queries() (list []standing.Status) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for _, q := range w.Source.Queries(nil) {
 		status := standing.Status{Name: q.Name, Number: q.Number, State: standing.Runs, Tuples: 40, Answers: 1, Seconds: 0.001, Keys: 3, Last: `{"word":"secret"}`, Answered: Begin}
+		if q.Name == "failing" {
+			status.Failure, status.Detail = "a row can't be computed", "'secret' is not a number"
+		}
 		if q == w.heavy {
 			status.State, status.Reason = standing.Suspended, "it took too long"
 		}

@@ -364,7 +364,7 @@ type QueryStep struct {
 var ExplainQuery = Operation{
 	Route: "POST queries/explain", Role: monitor.Read, Do: explainQuery,
 	Doc: Doc{
-		Summary: "Says how a query runs, and what it costs.", Remark: "Nothing is changed.",
+		Summary: "Says how a query runs, and what it costs.", Remark: "Nothing is changed. The text of a new query in standard SQL needs the role operate.",
 		Body:   `{"type": "object", "properties": {"query": {"type": "string", "description": "The name of a standing query, or the text of another one."}}}`,
 		Answer: "The streams that it reads, the operators or built-in components that it becomes, its warnings, and what it has done so far.",
 	},
@@ -398,6 +398,7 @@ func explainQuery(ctx context.Context, c *Call) (any, error) {
 		}
 		return nil, monitor.Unknown("query", asked.Query, names)
 	}
+	streams.DialectOnly = e.Name == "" && !monitor.MayChange(c.Role)
 	p, err := streams.Plan(cmp.Or(e.Name, "query"), e.Text)
 	if err != nil {
 		return nil, &monitor.Error{Kind: monitor.Invalid, Message: err.Error()}

@@ -27,6 +27,8 @@ type Streams struct {
 	Into    map[string]gstorm.Fields // the bolt's own streams, by the names for INTO; empty: all answers go to the default stream
 	// Topology has the components of Sources. Without them, no field is an event time in standard SQL.
 	Topology gstorm.Topology
+	// DialectOnly makes Plan refuse standard SQL. Planning that computes its constants, which can take any amount of memory.
+	DialectOnly bool
 
 	shapes map[string]*shape      // by the text of their components
 	tables map[string]*job.Stream // by their names in standard SQL
@@ -102,11 +104,11 @@ func (s *Streams) Plan(name, text string) (p *Plan, err error) {
 	} else if job.IsStandard(text) {
 		return s.planStandard(text)
 	}
-	if err == nil {
-		return p, nil
+	if err == nil || s.DialectOnly {
+		return p, err
 	}
 	if _, other := job.CompileStanding("INSERT INTO name "+text, s.stream); other == nil {
-		err = fmt.Errorf("%w. A bare SELECT is in gstorm's first dialect: for standard SQL, write INSERT INTO name before it", err)
+		err = fmt.Errorf("%w. %s", err, job.BareSelect)
 	}
 	return nil, err
 }

@@ -58,6 +58,9 @@ func (s *Streams) stream(name string) (*job.Stream, error) {
 
 // planStandard is Plan for standard SQL.
 func (s *Streams) planStandard(text string) (*Plan, error) {
+	if s.DialectOnly {
+		return nil, errors.New("a new query in standard SQL can only be explained with the role operate")
+	}
 	q, err := job.CompileStanding(text, s.stream)
 	if err != nil {
 		return nil, inOneLine(err)
