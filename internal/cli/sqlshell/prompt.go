@@ -1,6 +1,7 @@
 package sqlshell
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -18,16 +19,17 @@ import (
 
 // prompt reads and runs statements until the user ends it. Declarations last as long.
 func (s *shell) prompt(ctx context.Context, in *os.File) error {
-	s.env.Note("End each statement with a semicolon. Ctrl-C ends a query, Ctrl-D the prompt.")
+	s.env.Note("End each statement with a semicolon. Ctrl-C cancels one, Ctrl-D ends the prompt.")
+	keys := &keyboard{Reader: in}
 	editor := term.NewTerminal(struct {
 		io.Reader
 		io.Writer
-	}{in, s.env.Stderr}, "")
+	}{keys, s.env.Stderr}, "")
 	past := loadHistory(s.env.Getenv)
 	editor.History = past
 	var declared []string
 	for {
-		text, err := readStatements(editor, int(in.Fd()))
+		text, err := readStatements(editor, keys, int(in.Fd()))
 		if errors.Is(err, io.EOF) {
 			return nil
 		}
@@ -45,8 +47,23 @@ func (s *shell) prompt(ctx context.Context, in *os.File) error {
 	}
 }
 
+// keyboard turns Ctrl-C into Enter, because the editor would take it for the end of the input, and the declarations would be lost.
+type keyboard struct {
+	io.Reader
+	cancelled bool // Ctrl-C was read
+}
+
+// Read implements io.Reader.
+func (k *keyboard) Read(p []byte) (int, error) {
+	n, err := k.Reader.Read(p)
+	if i := bytes.IndexByte(p[:n], 3); i >= 0 {
+		p[i], n, k.cancelled = '\r', i+1, true
+	}
+	return n, err
+}
+
 // readStatements reads lines up to a semicolon at the end of one. The terminal is raw only meanwhile, so that Ctrl-C ends a query.
-func readStatements(editor *term.Terminal, fd int) (text string, _ error) {
+func readStatements(editor *term.Terminal, keys *keyboard, fd int) (text string, _ error) {
 	state, err := term.MakeRaw(fd)
 	if err != nil {
 		return "", err
@@ -59,6 +76,10 @@ func readStatements(editor *term.Terminal, fd int) (text string, _ error) {
 		line, err := editor.ReadLine()
 		if err != nil && !errors.Is(err, term.ErrPasteIndicator) {
 			return "", err
+		}
+		if keys.cancelled {
+			keys.cancelled = false
+			return "", nil
 		}
 		if text == "" && slices.Contains([]string{"exit", "quit", `\q`}, strings.ToLower(strings.Trim(line, " ;"))) {
 			return "", io.EOF

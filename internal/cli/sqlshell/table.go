@@ -19,6 +19,10 @@ import (
 // scrollback is how many of the latest rows a terminal keeps of an endless result that only grows.
 const scrollback = 1000
 
+// spareLines of a terminal show no rows: three have the title and the count, one the cursor, and three the latest errors. A table that began
+// in the first line would also leave each of its frames in the history of tmux.
+const spareLines = 7
+
 // table is the bolt that gets the result of a query. It prints each change at once, or keeps the rows to show them.
 type table struct {
 	job.Result
@@ -103,7 +107,7 @@ func (t *table) names() (names []string) {
 func (t *table) draw(columns, lines int) []string {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	n, first := min(t.rows.Len(), max(lines-4, 1)), 0
+	n, first := min(t.rows.Len(), max(lines-spareLines, 1)), 0
 	if t.follows() {
 		first = t.rows.Len() - n
 	}
@@ -137,7 +141,12 @@ func (t *table) finish() error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.drawn {
-		return t.screen.Print(strings.Join(t.lines(0, t.rows.Len(), 0, ""), "\n"))
+		for _, line := range t.lines(0, t.rows.Len(), 0, "") {
+			if err := t.screen.Print(line); err != nil {
+				return err
+			}
+		}
+		return nil
 	}
 	var err error
 	names := t.names()
