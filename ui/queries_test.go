@@ -33,6 +33,7 @@ func TestQueriesInStandardSQL(t *testing.T) {
 	const path = "/v1/topologies/words/queries"
 	for _, c := range []struct{ role, path, body, want string }{
 		{monitor.Operate, "", `{"add": [{"text": "INSERT INTO a SELECT line FROM lines"}, {"text": "INSERT INTO a SELECT 1 FROM lines"}]}`, `{"name":"a-2","done":"added"}`},
+		{monitor.Operate, "", `{"add": [{"text": "INSERT INTO a SELECT 2 FROM lines"}, {"text": "INSERT INTO a SELECT 1 FROM lines"}]}`, `{"name":"a-3","done":"added"},{"name":"a-2","done":"runs already"}`},
 		{monitor.Operate, "", `{"add": [{"text": "CREATE VIEW failing AS SELECT line FROM lines"}]}`, `{"name":"failing","done":"added"}`},
 		{monitor.Operate, "", `{"add": [{"text": "CREATE VIEW failing AS SELECT DISTINCT line FROM lines"}]}`, `{"name":"failing","done":"changed","warnings":["unbounded state`},
 		{monitor.Operate, "/explain", `{"query": "failing"}`, `"failure":"a row can't be computed: 'secret' is not a number"`},

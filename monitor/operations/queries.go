@@ -176,7 +176,7 @@ func changeQueries(ctx context.Context, c *Call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	e := editing{streams: streams, known: map[string]string{}, added: map[string]int{}, done: []ChangedQuery{}}
+	e := editing{streams: streams, known: map[string]string{}, added: map[string]int{}, labels: map[string]*numbering{}, done: []ChangedQuery{}}
 	before := c.Backend.Queries(t)
 	for _, q := range before {
 		e.known[q.Name] = q.Text
@@ -228,6 +228,7 @@ type editing struct {
 	known   map[string]string // texts by name
 	change  standing.Change
 	added   map[string]int // indexes in change.Add by name
+	labels  map[string]*numbering
 	done    []ChangedQuery
 }
 
@@ -241,11 +242,10 @@ func (e *editing) add(q NewQuery) error {
 		return err
 	}
 	name, done := q.Name, QueryAdded
-	if name == "" {
+	if name == "" && p.Replaces {
 		name = p.Label
-		for n := 2; !p.Replaces && e.known[name] != "" && e.known[name] != text; n++ {
-			name = p.Label + "-" + strconv.Itoa(n)
-		}
+	} else if name == "" {
+		name = e.numbered(p.Label, text)
 	}
 	if name == "" {
 		return errors.New("the name of a query can't be empty")
@@ -265,6 +265,37 @@ func (e *editing) add(q NewQuery) error {
 	e.done = append(e.done, ChangedQuery{Name: name, Done: done, Warnings: p.Warnings})
 	e.set(standing.Query{Name: name, Text: text, Added: time.Now().UTC().Truncate(time.Second)})
 	return nil
+}
+
+// numbering is how far the names with one label have been searched, so that adding thousands of queries does not search them each time.
+type numbering struct {
+	passed int               // names that are taken
+	byText map[string]string // the first of them with each text
+}
+
+// numbered returns the first of label, label-2, label-3 and so on that is free or has the text.
+func (e *editing) numbered(label, text string) string {
+	n := e.labels[label]
+	if n == nil {
+		n = &numbering{byText: map[string]string{}}
+		e.labels[label] = n
+	}
+	if name, has := n.byText[text]; has && e.known[name] == text {
+		return name
+	}
+	for ; ; n.passed++ {
+		name := label
+		if n.passed > 0 {
+			name += "-" + strconv.Itoa(n.passed+1)
+		}
+		other := e.known[name]
+		if other == "" || other == text {
+			return name
+		}
+		if n.byText[other] == "" {
+			n.byText[other] = name
+		}
+	}
 }
 
 // set adds a query to the change. It takes the place of one that has the same name there.

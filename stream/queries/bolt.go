@@ -362,7 +362,21 @@ func (b *bolt) give(r *running, t *gstorm.Tuple, at int64, measure bool) {
 	if r.spent += took; !r.slow {
 		r.spent += (sampled - 1) * took
 	}
-	r.slow = took >= mostPerTuple
+	if r.slow = took >= mostPerTuple; r.slow && began-b.judged >= time.Second { // ticks wait for a whole batch of tuples
+		b.judge()
+	}
+}
+
+// judge suspends queries that take too much, unless it has just done so.
+func (b *bolt) judge() {
+	now := b.clock()
+	if now-b.judged < time.Second/2 {
+		return
+	}
+	for _, r := range b.queries {
+		r.judge(now - b.judged)
+	}
+	b.judged = now
 }
 
 // Advance implements gstorm.TimeBolt.
@@ -409,12 +423,10 @@ func (b *bolt) tick(ctx context.Context) {
 	defer b.mu.Unlock()
 	b.follow(ctx)
 	b.ctx, b.current = ctx, nil
-	now := b.clock()
 	for _, r := range b.queries {
 		if c := r.chain; c != nil && c.standard != nil && c.standard.Ticks() && c.standard.Keys() > 0 {
 			c.tick()
 		}
-		r.judge(now - b.judged)
 	}
-	b.judged = now
+	b.judge()
 }
