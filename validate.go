@@ -64,9 +64,11 @@ func (v *validation) warnf(at Position, format string, args ...any) {
 func (v *validation) topology() {
 	at := Position{File: v.t.File}
 	v.name(at)
-	if len(v.t.Components) == 0 {
+	switch {
+	case len(v.t.Problems.Errors()) > 0: // what was refused may have had the components
+	case len(v.t.Components) == 0:
 		v.errorf(at, "the topology has no components")
-	} else if !slices.ContainsFunc(v.t.Components, func(c Component) bool { return c.Kind == SpoutKind }) {
+	case !slices.ContainsFunc(v.t.Components, func(c Component) bool { return c.Kind == SpoutKind }):
 		v.errorf(at, "the topology has no spout, so nothing would ever flow")
 	}
 	if s := v.t.Status; s != "" && s != "active" && s != "inactive" {
