@@ -168,7 +168,7 @@ func (b *builder) spout(s sql.Stream) error {
 			}
 		}
 		if len(found.Numbers) > 0 {
-			options["numbers"] = slices.DeleteFunc(found.Numbers, func(name string) bool { return !slices.Contains(s.Fields, name) })
+			options["guess"] = slices.DeleteFunc(found.Numbers, func(name string) bool { return !slices.Contains(s.Fields, name) })
 		}
 		if found.Decimal != "" {
 			options["decimal"] = found.Decimal

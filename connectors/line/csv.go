@@ -22,6 +22,7 @@ const (
 func CSVOptions() []catalog.Option {
 	return slices.Concat([]catalog.Option{
 		{Name: "fields", Type: catalog.Texts, Doc: "the columns whose cells are emitted as fields of these names. Without it, the field `value` has an object of all columns"},
+		{Name: "guess", Type: catalog.Texts, Doc: "like `numbers`, but a cell that is no number, or a code such as `007`, stays text"},
 		OnError("a row that is invalid"),
 	}, TableOptions())
 }
@@ -84,6 +85,7 @@ func (l Limits) OfCSV(v catalog.Values) (Limits, error) {
 	order := v.Text("date_order")
 	errs = append(errs,
 		c.convert("numbers", v, func(cell string) (any, error) { return parseNumber(cell, decimal) }),
+		c.convert("guess", v, func(cell string) (any, error) { return guessNumber(cell, decimal) }),
 		c.convert("dates", v, func(cell string) (any, error) { return parseDate(cell, order) }))
 	for i, name := range c.fields {
 		if slices.ContainsFunc(c.fields[:i], func(other string) bool { return simple(other) == simple(name) }) {

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"io"
-	"regexp"
 	"slices"
 
 	"github.com/gstorm/gstorm/internal/sys/textfile"
@@ -14,42 +13,68 @@ import (
 type Sample struct {
 	Columns []string            // their names, in order
 	Cells   map[string][]string // by column, without the empty ones
-	Numbers []string            // columns that have only numbers. Codes such as 007 are text
+	Numbers []string            // columns that have numbers, though a few cells may have none. Those with a code such as 007 are text
 	Decimal string              // the value that the option decimal needs for the numbers; "": they do not show it
 }
+
+// codeRows is in how many rows SampleCSV looks for codes, which are often rare. That takes about a tenth of a second.
+const codeRows = 100_000
 
 // SampleCSV reads up to some rows of a table as components do that have none of CSVOptions. It leaves invalid rows out. name appears in errors.
 func SampleCSV(name string, from io.Reader, rows int) (*Sample, error) {
 	l := Limits{longest: 16 * bufferBytes, onLong: failLong, onBad: replaceBad, buffer: bufferBytes, count: func() {}, table: &columns{header: true, quotes: true}}
 	t := newTable(NewSplitter(name, textfile.NewReader(from, l.encoding, true), l))
 	s := &Sample{Cells: map[string][]string{}}
-	var err error
-	for range rows {
-		row, failed := t.Next()
-		more := true
-		if errors.Is(failed, io.EOF) {
-			row, more, failed = t.Rest()
-		}
-		if err = failed; err != nil || !more {
-			break
-		}
-		if row.Err == nil {
-			s.add(row.Values[0].(map[string]any))
-		}
-	}
+	err := eachRow(t, rows, s.add)
 	if t.header == nil {
 		return nil, cmp.Or(err, errors.New("it has no header"))
 	}
 	for _, c := range t.header.wanted {
 		s.Columns = append(s.Columns, c.name)
-		s.Decimal = cmp.Or(s.Decimal, shownDecimal(s.Cells[c.name]))
 	}
+	decimal := s.decimal()
+	s.Decimal = map[string]string{".": point, ",": comma}[decimal]
+	var whole []string // the columns that may turn out to have codes
 	for _, column := range s.Columns {
-		if cells := s.Cells[column]; len(cells) > 0 && !slices.ContainsFunc(cells, s.isText) {
-			s.Numbers = append(s.Numbers, column)
+		cells := s.Cells[column]
+		fractions := slices.ContainsFunc(cells, hasFraction)
+		if !hasNumbers(cells, cmp.Or(decimal, ".")) || !fractions && slices.ContainsFunc(cells, isCode) {
+			continue
+		}
+		if s.Numbers = append(s.Numbers, column); !fractions {
+			whole = append(whole, column)
 		}
 	}
+	if err == nil && len(whole) > 0 {
+		_ = eachRow(t, codeRows-rows, func(row map[string]any) { // the spout reports what can't be read
+			for _, column := range whole {
+				if cell, _ := row[column].(string); isCode(cell) {
+					s.Numbers = slices.DeleteFunc(s.Numbers, func(name string) bool { return name == column })
+				}
+			}
+		})
+	}
 	return s, nil
+}
+
+// eachRow calls f with the valid ones among the next rows. At the end of the table it returns io.EOF, if it has a header.
+func eachRow(t *table, rows int, f func(row map[string]any)) error {
+	for range rows {
+		row, err := t.Next()
+		more := true
+		if errors.Is(err, io.EOF) {
+			row, more, err = t.Rest()
+		}
+		switch {
+		case err == nil && !more && t.header != nil:
+			return io.EOF
+		case err != nil || !more:
+			return err
+		case row.Err == nil:
+			f(row.Values[0].(map[string]any))
+		}
+	}
+	return nil
 }
 
 func (s *Sample) add(row map[string]any) {
@@ -60,36 +85,19 @@ func (s *Sample) add(row map[string]any) {
 	}
 }
 
-// numeral matches numbers without signs between thousands.
-var numeral = regexp.MustCompile(`^-?((?:0|[1-9][0-9]*)?(?:([.,])[0-9]+)?)(?:[eE][-+]?[0-9]+)?$`)
-
-// digitsOf returns the digits of a number, and the decimal sign among them. There are no digits if the cell is no number.
-func digitsOf(cell string) (digits, sign string) {
-	if m := numeral.FindStringSubmatch(cell); m != nil {
-		return m[1], m[2]
-	}
-	return "", ""
-}
-
-// shownDecimal returns the value of the option decimal that some numbers show, or "" if they do not, or are not all numbers.
-func shownDecimal(cells []string) (shown string) {
-	for _, cell := range cells {
-		digits, sign := digitsOf(cell)
-		switch {
-		case digits == "":
-			return ""
-		case sign == "" || decimalSign(digits) == "":
-		case sign == ",":
-			shown = comma
-		default:
-			shown = point
+// decimal returns the decimal sign that the first column of numbers with one shows in most of its cells, or "".
+func (s *Sample) decimal() string {
+	for _, column := range s.Columns {
+		shown, sign := map[string]int{}, "."
+		for _, cell := range s.Cells[column] {
+			shown[shownDecimal(cell)]++
+		}
+		if shown[","] > shown["."] {
+			sign = ","
+		}
+		if shown[sign] > 0 && hasNumbers(s.Cells[column], sign) {
+			return sign
 		}
 	}
-	return shown
-}
-
-// isText reports whether a cell is no number with the decimal sign of the table.
-func (s *Sample) isText(cell string) bool {
-	digits, sign := digitsOf(cell)
-	return digits == "" || sign != "" && (sign == ",") != (s.Decimal == comma)
+	return ""
 }

@@ -20,8 +20,8 @@ import (
 type File struct {
 	Builtin string
 	Fields  []string
-	Samples map[string]any // the first value of each field that is not null
-	Numbers []string       // of a table: columns that have only numbers
+	Samples map[string]any // the first value of each field that is not null; of Numbers, the first with a comma, if any
+	Numbers []string       // of a table: columns that have numbers, as in line.Sample
 	Decimal string         // of a table: value of the option decimal; "": it is not needed
 }
 
@@ -125,7 +125,12 @@ func lookCSV(path string, text io.Reader) (*File, error) {
 	samples := map[string]any{}
 	for column, cells := range table.Cells {
 		samples[column] = cells[0]
+		if i := slices.IndexFunc(cells, hasComma); i >= 0 && slices.Contains(f.Numbers, column) {
+			samples[column] = cells[i]
+		}
 	}
 	f.Samples = samples
 	return f, nil
 }
+
+func hasComma(cell string) bool { return strings.Contains(cell, ",") }
