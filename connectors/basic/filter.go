@@ -21,6 +21,7 @@ func filterDefinition() catalog.Definition {
 		Options: []catalog.Option{
 			{Name: "when", Type: catalog.Text, Required: true, Doc: "the expression, such as `count > 3 and word startsWith \"a\"`"},
 			{Name: "rejected", Type: catalog.Truth, Default: false, Doc: "emit the other tuples on the stream `rejected`"},
+			expression.SQLOption(),
 		},
 		Streams: []catalog.Stream{
 			{Name: "default", Fields: "those of the input", Doc: "tuples for which the expression is true"},
@@ -29,7 +30,7 @@ func filterDefinition() catalog.Definition {
 		Promise: atOnce + " Tuples that are not emitted are acked. A tuple for which the expression can't be computed becomes a [dead letter](docs/guides/dead-letters.md#bad-tuples).",
 		Example: "when: count > 3",
 		Make: func(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) {
-			when, err := expression.Condition(v.Text("when"), inputs)
+			when, err := expression.SQLOf(v).Condition("when", v.Text("when"), inputs)
 			if err != nil {
 				return catalog.Made{}, fmt.Errorf("option when: %w", err)
 			}
@@ -47,6 +48,12 @@ type filterBolt struct {
 	catalog.NoTicks
 	when     *expression.Expression
 	rejected bool
+}
+
+// Open implements gstorm.Opener.
+func (b *filterBolt) Open(_ context.Context, task *gstorm.TaskContext) error {
+	b.when.LogTo(task.Logger)
+	return nil
 }
 
 // Execute implements gstorm.Bolt.

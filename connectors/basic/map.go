@@ -16,6 +16,7 @@ func mapDefinition() catalog.Definition {
 			" An expression that is only a field name keeps the value exactly.",
 		Options: []catalog.Option{
 			{Name: "fields", Type: catalog.Named, Required: true, Doc: "the new fields in order, each with its expression, such as `[{word: lower(word)}, {twice: 2 * count}]`"},
+			expression.SQLOption(),
 		},
 		Streams: []catalog.Stream{{Name: "default", Fields: "the names in `fields`", Doc: "one tuple for each tuple of the input"}},
 		Promise: atOnce + " A tuple for which an expression can't be computed becomes a [dead letter](docs/guides/dead-letters.md#bad-tuples).",
@@ -25,7 +26,7 @@ func mapDefinition() catalog.Definition {
 			var expressions []*expression.Expression
 			var errs []error
 			for _, field := range v.Named("fields") {
-				e, err := fieldExpression(field, inputs)
+				e, err := fieldExpression(expression.SQLOf(v), field, inputs)
 				errs = append(errs, err)
 				names, expressions = append(names, field.Name), append(expressions, e)
 			}
@@ -34,12 +35,12 @@ func mapDefinition() catalog.Definition {
 	}
 }
 
-func fieldExpression(field catalog.Pair, inputs []gstorm.Fields) (*expression.Expression, error) {
+func fieldExpression(sql expression.SQL, field catalog.Pair, inputs []gstorm.Fields) (*expression.Expression, error) {
 	text, isText := field.Value.(string)
 	if !isText {
 		text = fmt.Sprint(field.Value) // a number or boolean, which needs no quotes in YAML
 	}
-	e, err := expression.Compile(text, inputs)
+	e, err := sql.Compile("field "+field.Name, text, inputs)
 	if err != nil {
 		return nil, fmt.Errorf("option fields, %s: %w", field.Name, err)
 	}
@@ -50,6 +51,14 @@ type mapBolt struct {
 	catalog.NoTicks
 	fields []*expression.Expression
 	values []any // scratch memory
+}
+
+// Open implements gstorm.Opener.
+func (b *mapBolt) Open(_ context.Context, task *gstorm.TaskContext) error {
+	for _, e := range b.fields {
+		e.LogTo(task.Logger)
+	}
+	return nil
 }
 
 // Execute implements gstorm.Bolt.

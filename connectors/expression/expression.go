@@ -1,4 +1,4 @@
-// Package expression evaluates expressions over the fields of tuples, in the language of expr-lang.
+// Package expression evaluates expressions over the fields of tuples, in the language of expr-lang, or those of queries (SQL).
 package expression
 
 import (
@@ -29,6 +29,7 @@ type Expression struct {
 	// Field is the field's name if the expression is only a field name, otherwise "".
 	Field string
 
+	typed   *typed // of a query; the other fields are empty then
 	program *vm.Program
 	names   []string // of the fields that it uses, and perhaps others
 	whole   bool     // it can use all fields, by $env
@@ -150,6 +151,9 @@ var machines = sync.Pool{New: func() any { return &machine{fields: map[string]an
 
 // Value computes the expression. environment is the result of Environment for the tuple.
 func (e *Expression) Value(environment map[string]any) (any, error) {
+	if e.typed != nil {
+		return e.typed.run(nil, environment)
+	}
 	m := machines.Get().(*machine)
 	defer machines.Put(m)
 	return m.value(e, environment)
@@ -168,6 +172,10 @@ func (m *machine) value(e *Expression, environment map[string]any) (any, error) 
 
 // True computes a Condition for a tuple.
 func (e *Expression) True(t *gstorm.Tuple) (bool, error) {
+	if e.typed != nil {
+		result, err := e.typed.run(t, nil)
+		return result == true, err
+	}
 	values, err := t.Decode()
 	if err != nil {
 		return false, err

@@ -20,6 +20,9 @@ type Row struct {
 // Value returns the value of an expression, in a form that tuples can have. An expression that is only a field name keeps the value
 // exactly.
 func (r *Row) Value(e *Expression) (any, error) {
+	if e.typed != nil {
+		return e.typed.run(r.Tuple, nil)
+	}
 	if e.field != nil {
 		if value, known := e.field.value(r.Tuple); known {
 			return value, nil

@@ -53,6 +53,9 @@ func (b *bolt) Open(_ context.Context, task *gstorm.TaskContext) error {
 	if b.compiled, err = b.compile(inputs); err != nil {
 		return err
 	}
+	for _, e := range slices.Concat(b.when, b.outputs) {
+		e.LogTo(task.Logger)
+	}
 	b.matcher = New(b.pattern, b.fits)
 	if slices.Contains(b.looksBack, true) && !b.opaque {
 		b.matcher.Kind = b.kind

@@ -34,8 +34,9 @@ func (p *plan) compile(inputs []gstorm.Fields) (*compiled, error) {
 		}
 	}
 	names := p.textsOf(p.names)
-	for _, text := range p.results {
-		e, err := expression.Compile(text, []gstorm.Fields{names})
+	for _, field := range p.results {
+		text := fmt.Sprint(field.Value)
+		e, err := p.sql.Compile("field "+field.Name, text, []gstorm.Fields{names})
 		if err == nil {
 			err = p.members(text, p.names, inputs)
 		}
@@ -49,7 +50,7 @@ func (p *plan) compile(inputs []gstorm.Fields) (*compiled, error) {
 
 // condition compiles the expression of a condition.
 func (p *plan) condition(c *compiled, i int, inputs []gstorm.Fields) (err error) {
-	of := &p.conditions[i]
+	of, key := &p.conditions[i], fmt.Sprint("condition ", i)
 	var fields gstorm.Fields
 	if len(inputs) > 0 {
 		fields = inputs[of.side]
@@ -60,7 +61,7 @@ func (p *plan) condition(c *compiled, i int, inputs []gstorm.Fields) (err error)
 			return fmt.Errorf("%q is a step and also a field of %s: give the step another name", n.text, p.sides[of.side])
 		}
 	}
-	if c.when[i], err = expression.Condition(of.when, []gstorm.Fields{fields}); err == nil {
+	if c.when[i], err = p.sql.Condition(key, of.when, []gstorm.Fields{fields}); err == nil {
 		return nil
 	}
 	if fields != nil {
@@ -69,7 +70,7 @@ func (p *plan) condition(c *compiled, i int, inputs []gstorm.Fields) (err error)
 	c.looksBack[i] = true
 	c.backWords = append(c.backWords, words.FindAllString(of.when, -1)...)
 	c.opaque = c.opaque || opaque.MatchString(of.when)
-	if c.when[i], err = expression.Condition(of.when, []gstorm.Fields{fields}); err != nil {
+	if c.when[i], err = p.sql.Condition(key, of.when, []gstorm.Fields{fields}); err != nil {
 		return err
 	}
 	names := p.textsOf(earlier)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/catalog"
+	"github.com/gstorm/gstorm/connectors/expression"
 	"github.com/gstorm/gstorm/stream/late"
 )
 
@@ -25,6 +26,7 @@ func Definition() catalog.Definition {
 			{Name: "steps", Type: catalog.Mappings, Required: true, Doc: "the steps of the pattern, in order"},
 			{Name: "fields", Type: catalog.Named, Required: true, Doc: "the fields of the output in order, each with an expression over the names of the steps, such as `[{user: l.user}, {ip: p.ip}]`"},
 			{Name: "sides", Type: catalog.Texts, Doc: "names of the inputs for `from`, in their order; without it the IDs of their components, and `logins.failed` for another stream than the default one"},
+			expression.SQLOption(),
 		},
 		Streams: []catalog.Stream{
 			{Name: "default", Fields: "the names in `fields`", Doc: "one tuple for each match"},
@@ -72,7 +74,7 @@ func readOptions(options []catalog.Option, given map[string]any) (values catalog
 }
 
 func makeMatch(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) {
-	r := reader{plan{sides: v.Texts("sides")}}
+	r := reader{plan{sides: v.Texts("sides"), sql: expression.SQLOf(v)}}
 	if len(inputs) > 0 && len(r.sides) != len(inputs) {
 		return catalog.Made{}, fmt.Errorf("option sides: it has %d names, but there are %d inputs", len(r.sides), len(inputs))
 	}
@@ -100,7 +102,7 @@ func makeMatch(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) {
 	var names []string
 	for _, field := range v.Named("fields") {
 		names = append(names, field.Name)
-		r.results = append(r.results, fmt.Sprint(field.Value))
+		r.results = append(r.results, field)
 	}
 	b := bolt{by: v.Texts("by"), plan: r.plan, late: late.Tuples{After: "its time had been searched"}}
 	if errors.Join(errs...) == nil {
@@ -123,11 +125,12 @@ func makeMatch(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) {
 
 // plan is a pattern with the text of its conditions.
 type plan struct {
+	sql        expression.SQL
 	pattern    Pattern
 	sides      []string
 	names      []name
-	conditions []condition // by number
-	results    []string    // expressions over names
+	conditions []condition    // by number
+	results    []catalog.Pair // expressions over names
 }
 
 // name is what steps and fields call a tuple.

@@ -33,6 +33,7 @@ type node struct {
 	parts    []string
 	distinct bool // of a call: count(DISTINCT x)
 	not      bool // of likeForm, presentForm and the operator in
+	is       bool // of a comparison: it is IS TRUE or the like, which is never null
 	quoted   bool // the name was written in double quotes
 	at       int
 }
@@ -130,7 +131,9 @@ func (p *parser) comparison() *node {
 		if not {
 			op = "!="
 		}
-		return compared(op, left, &node{form: valueForm, op: strings.ToLower(value.text), at: value.at})
+		test := compared(op, left, &node{form: valueForm, op: strings.ToLower(value.text), at: value.at})
+		test.is = true
+		return test
 	}
 	not := p.take("not")
 	operator := p.peek()
@@ -299,6 +302,6 @@ func (n *node) aggregate() string {
 
 // same reports whether two expressions are the same.
 func (n *node) same(other *node) bool {
-	return n.form == other.form && n.op == other.op && n.distinct == other.distinct && n.not == other.not && slices.Equal(n.parts, other.parts) &&
+	return n.form == other.form && n.op == other.op && n.distinct == other.distinct && n.not == other.not && n.is == other.is && slices.Equal(n.parts, other.parts) &&
 		slices.EqualFunc(n.args, other.args, (*node).same)
 }

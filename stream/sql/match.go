@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/sql/dialect"
 )
 
 // event is an event of a pattern: the stream it comes from, and its step.
@@ -20,10 +21,11 @@ func (c *chain) match(q *Query, streams Streams) {
 	by := c.common(q, events)
 	steps := make([]any, len(q.steps))
 	next := 0
+	var sql trees
 	for i, s := range q.steps {
 		choices := make([]any, len(s.choices))
 		for k, choice := range s.choices {
-			choices[k] = c.event(events, next, choice.when)
+			choices[k] = c.event(events, next, choice.when, &sql)
 			next++
 		}
 		step := choices[0].(map[string]any)
@@ -48,13 +50,14 @@ func (c *chain) match(q *Query, streams Streams) {
 	found := patterned{c.parser, events, by}
 	for i, item := range q.items {
 		fields[i] = map[string]any{item.name: found.renderer().value(item.value)}
+		sql.add("field "+item.name, found.renderer(), item.value, dialect.Value)
 	}
 	for _, e := range events {
 		if !slices.ContainsFunc(c.inputs, func(in gstorm.Input) bool { return in.From == e.component && in.Stream == e.stream }) {
 			c.inputs = append(c.inputs, gstorm.Input{From: e.component, Stream: e.stream})
 		}
 	}
-	c.add("match", "match", map[string]any{"by": by, "within": q.within.seconds, "steps": steps, "fields": fields}, gstorm.FieldsGrouping, by...)
+	c.add("match", "match", sql.into(map[string]any{"by": by, "within": q.within.seconds, "steps": steps, "fields": fields}), gstorm.FieldsGrouping, by...)
 }
 
 // events finds the streams of all steps. Those without a name get that of their component, with a number if it was used before.
@@ -104,7 +107,7 @@ func (c *chain) common(q *Query, events []event) (by []string) {
 }
 
 // event returns the options of an event. Its condition can use its own fields, and events of earlier steps by their names.
-func (c *chain) event(events []event, index int, when *node) map[string]any {
+func (c *chain) event(events []event, index int, when *node, sql *trees) map[string]any {
 	e := events[index]
 	options := map[string]any{"name": e.name, "from": e.component}
 	if e.stream != "" {
@@ -118,7 +121,7 @@ func (c *chain) event(events []event, index int, when *node) map[string]any {
 		own.columns = append(own.columns, column{0, name, name})
 	}
 	r := own.rows("conditions of a pattern are about single events")
-	r.field = func(n *node) string {
+	r.field = func(n *node) reference {
 		if len(n.parts) > 1 && n.parts[0] != e.name {
 			if i := slices.IndexFunc(events, func(other event) bool { return other.name == n.parts[0] }); i >= 0 {
 				return c.earlier(events[i], e.step, n)
@@ -127,11 +130,12 @@ func (c *chain) event(events []event, index int, when *node) map[string]any {
 		return own.field(n)
 	}
 	options["when"] = r.operand(when, choosing)
+	sql.add("condition "+strconv.Itoa(index), r, when, dialect.Condition)
 	return options
 }
 
 // earlier returns a field of an event that was taken before a step.
-func (c *chain) earlier(e event, step int, n *node) string {
+func (c *chain) earlier(e event, step int, n *node) reference {
 	switch {
 	case e.not:
 		c.failAt(n.at, "%s has no fields, because there is no such event", e.name)
@@ -140,10 +144,12 @@ func (c *chain) earlier(e event, step int, n *node) string {
 	case !e.fields.Contains(n.parts[1]):
 		c.failAt(n.at, "there is no field %s in %s%s", n.parts[1], e.component, meant(n.parts[1], e.fields))
 	}
-	if isPlain(n.parts[1]) {
-		return e.name + "." + n.parts[1] + memberText(n.parts[2:])
+	found := fieldReference(e.name, n.parts[1:]...)
+	if found.text = e.name + "." + n.parts[1]; !isPlain(n.parts[1]) {
+		found.text = e.name + "[" + strconv.Quote(n.parts[1]) + "]"
 	}
-	return e.name + "[" + strconv.Quote(n.parts[1]) + "]" + memberText(n.parts[2:])
+	found.text += memberText(n.parts[2:])
+	return found
 }
 
 // patterned renders the fields of a match.
@@ -157,7 +163,7 @@ func (m patterned) renderer() *renderer {
 	return &renderer{parser: m.parser, field: m.field}
 }
 
-func (m patterned) field(n *node) string {
+func (m patterned) field(n *node) reference {
 	c := chain{parser: m.parser}
 	if len(n.parts) > 1 {
 		if i := slices.IndexFunc(m.events, func(e event) bool { return e.name == n.parts[0] }); i >= 0 {

@@ -4,6 +4,8 @@ import (
 	"math"
 	"slices"
 	"time"
+
+	"github.com/gstorm/gstorm/internal/sql/dialect"
 )
 
 // Need says which tuples of a stream a query needs. The others change nothing for it.
@@ -37,10 +39,30 @@ func (q *Query) Extract(streams Streams) (needs []Need, err error) {
 			case !q.pattern && len(q.joins) == 0:
 				need.Equal, q.where = in.extract(q.where, 1)
 			}
+			need.respell()
 			needs = append(needs, need)
 		}
 	}
 	return needs, nil
+}
+
+// respell adds the usual values of other types that equal the constants, such as the string 5 for the number, because tuples are found by
+// their values as they are.
+func (n *Need) respell() {
+	combinations := 1
+	for _, e := range n.Equal {
+		combinations *= len(e.Values)
+	}
+	for i, e := range n.Equal {
+		all := slices.Clone(e.Values)
+		for _, v := range e.Values {
+			all = append(all, dialect.Spellings(v)...)
+		}
+		if combinations = combinations / len(e.Values) * len(all); combinations > 10*mostCombinations {
+			return
+		}
+		n.Equal[i].Values = all
+	}
 }
 
 // extract returns the comparisons of fields with constants without which a condition is not true, and the rest of the condition, nil if there is none.

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/gstorm/gstorm"
-	"github.com/gstorm/gstorm/connectors/expression"
+	"github.com/gstorm/gstorm/internal/sql/dialect"
 )
 
 // Components returns the built-in components of a query. The last one has the name behind INTO. The error is an *Error.
@@ -47,13 +47,12 @@ type chain struct {
 	inputs []gstorm.Input // of the next component
 }
 
-// checked returns a condition after it has compiled it, so that an error about types, as in 'a' - 1, has the place in the query.
-func (c *chain) checked(n *node, condition string, fields gstorm.Fields) string {
-	if _, err := expression.Condition(condition, []gstorm.Fields{fields}); err != nil {
-		_, message, _ := strings.Cut(strings.TrimPrefix(err.Error(), fmt.Sprintf("the expression %q", condition)), ": ") // which has another place
-		c.failAt(n.at, "the condition can't be computed: %s", message)
-	}
-	return condition
+// filter returns the options of a bolt filter.
+func filter(r *renderer, condition *node) map[string]any {
+	var sql trees
+	options := map[string]any{"when": r.operand(condition, choosing)}
+	sql.add("when", r, condition, dialect.Condition)
+	return sql.into(options)
 }
 
 // add adds a built-in bolt behind the last one. keys are the fields of its grouping; nil: any task gets a tuple.
@@ -176,8 +175,7 @@ func (c *chain) equal(on *node, joined int) []string {
 // steps adds what follows the sources: WHERE, WINDOW, HAVING and SELECT.
 func (c *chain) steps(q *Query) {
 	if q.where != nil {
-		when := c.scope.rows("conditions on aggregates follow HAVING").operand(q.where, choosing)
-		c.add("where", "filter", map[string]any{"when": c.checked(q.where, when, c.scope.names())}, gstorm.LocalOrShuffle)
+		c.add("where", "filter", filter(c.scope.rows("conditions on aggregates follow HAVING"), q.where), gstorm.LocalOrShuffle)
 	}
 	if q.window != nil {
 		c.window(q)
@@ -185,24 +183,26 @@ func (c *chain) steps(q *Query) {
 	}
 	rows := c.scope.rows("it needs a window")
 	fields := make([]any, len(q.items))
+	var sql trees
 	for i, item := range q.items {
 		fields[i] = map[string]any{item.name: rows.value(item.value)}
+		sql.add("field "+item.name, rows, item.value, dialect.Value)
 	}
 	if len(fields) == 0 {
 		fields = c.scope.star()
 	}
-	c.selected(fields, c.scope.names())
+	c.selected(fields, sql, c.scope.names())
 }
 
 // selected adds a bolt map, unless it would change nothing. fields is its option, empty for all fields; names are those of the fields that it gets.
-func (c *chain) selected(fields []any, names []string) {
+func (c *chain) selected(fields []any, sql trees, names []string) {
 	same := len(fields) == 0 || len(fields) == len(names)
 	for i, f := range fields {
 		same = same && f.(map[string]any)[names[i]] == fieldText(names[i], nil)
 	}
 	switch {
 	case !same:
-		c.add("select", "map", map[string]any{"fields": fields}, gstorm.LocalOrShuffle)
+		c.add("select", "map", sql.into(map[string]any{"fields": fields}), gstorm.LocalOrShuffle)
 	case len(c.made) == 0:
 		c.add("select", "filter", map[string]any{"when": "true"}, gstorm.LocalOrShuffle)
 	}
@@ -257,31 +257,33 @@ func (c *chain) window(q *Query) {
 	}
 	w := &windowed{scope: &c.scope, by: by, query: q, outputs: slices.Concat(by, []string{startField, endField})}
 	selected := make([]any, len(q.items))
+	var sql trees
 	for i, item := range q.items {
 		value := ""
 		if item.value.aggregated() != nil {
-			w.output(item.name, w.aggregates().value(item.value), item.value.at)
+			w.output(item.name, item.value)
 			value = fieldText(item.name, nil)
 		} else {
 			value = w.groups().value(item.value)
+			sql.add("field "+item.name, w.groups(), item.value, dialect.Value)
 		}
 		selected[i] = map[string]any{item.name: value}
 	}
-	having := ""
+	var having map[string]any
 	if q.having != nil {
-		having = w.conditions().operand(expanded(q.having, q.items), choosing)
+		having = filter(w.conditions(), expanded(q.having, q.items))
 	}
-	options := maps.Clone(q.window)
+	options := w.sql.into(maps.Clone(q.window))
 	options["fields"] = w.fields
 	grouping := gstorm.Global
 	if len(by) > 0 {
 		options["by"], grouping = by, gstorm.FieldsGrouping
 	}
 	c.add("window", "window", options, grouping, by...)
-	if having != "" {
-		c.add("having", "filter", map[string]any{"when": c.checked(q.having, having, w.outputs)}, gstorm.LocalOrShuffle)
+	if having != nil {
+		c.add("having", "filter", having, gstorm.LocalOrShuffle)
 	}
-	c.selected(selected, w.outputs)
+	c.selected(selected, sql, w.outputs)
 }
 
 // windowed has the fields behind a window.
@@ -291,21 +293,44 @@ type windowed struct {
 	by      []string
 	fields  []any    // the option fields of the built-in bolt window
 	outputs []string // the names of all fields that it emits
+	sql     trees
+	stored  int // how many aggregates it has
 }
 
-func (w *windowed) output(name, value string, at int) {
-	if slices.Contains(w.outputs, name) {
-		w.failAt(at, "the window has a field %s already: add AS and another name", name)
-	}
-	w.fields, w.outputs = append(w.fields, map[string]any{name: value}), append(w.outputs, name)
-}
-
-// aggregates renders expressions that the built-in bolt window computes.
-func (w *windowed) aggregates() *renderer {
-	return &renderer{parser: w.parser, formula: true, aggregate: w.aggregate, field: func(n *node) string {
+// output adds a field that the built-in bolt window computes.
+func (w *windowed) output(name string, n *node) {
+	r := &renderer{parser: w.parser, formula: true, field: func(n *node) reference {
 		w.failAt(n.at, "%s is outside of the aggregate: write last(%s)", strings.Join(n.parts, "."), strings.Join(n.parts, "."))
-		return ""
+		return reference{}
 	}}
+	r.aggregate = func(n *node) reference { return reference{text: w.aggregate(n)} }
+	text := r.value(n)
+	if slices.Contains(w.outputs, name) {
+		w.failAt(n.at, "the window has a field %s already: add AS and another name", name)
+	}
+	w.fields, w.outputs = append(w.fields, map[string]any{name: text}), append(w.outputs, name)
+	r.aggregate = w.store
+	w.sql.add("field "+name, r, n, dialect.Formula)
+}
+
+// store adds the argument of the next aggregate, in the order of the text, and returns the tree of its result.
+func (w *windowed) store(n *node) reference {
+	key := fmt.Sprint("aggregate ", w.stored)
+	w.stored++
+	result := fieldReference(key).tree
+	if len(n.args) == 0 || n.args[0].form == starForm {
+		return reference{tree: result}
+	}
+	argument, zero := n.args[0], &node{form: valueForm, op: "0"}
+	switch {
+	case n.op == "sum":
+		result = []any{"SUM", result}
+	case n.op == "count" && !n.distinct:
+		argument = &node{form: caseForm, args: []*node{{form: presentForm, args: n.args}, {form: valueForm, op: "1"}, zero}, at: n.at}
+		result = []any{"COALESCE", result, []any{dialect.Number, zero.op}}
+	}
+	w.sql.add(key, w.rows(""), argument, dialect.Value)
+	return reference{tree: result}
 }
 
 // aggregate returns an aggregate as the built-in bolt window has it.
@@ -339,16 +364,16 @@ func (w *windowed) aggregate(n *node) string {
 // groups renders expressions on what all tuples of a group have in common.
 func (w *windowed) groups() *renderer {
 	r := w.rows("")
-	r.field = func(n *node) string {
+	r.field = func(n *node) reference {
 		if len(n.parts) == 1 && (n.parts[0] == startField || n.parts[0] == endField) {
-			return n.parts[0]
+			return fieldReference(n.parts[0])
 		}
 		col, members := w.column(n)
 		if !slices.Contains(w.by, col.name) {
 			name := strings.Join(n.parts, ".")
 			w.failAt(n.at, "%s is neither in GROUP BY nor in an aggregate: add GROUP BY %s, or write last(%s)", name, name, name)
 		}
-		return fieldText(col.name, members)
+		return fieldReference(col.name, members...)
 	}
 	return r
 }
@@ -363,22 +388,22 @@ func (w *windowed) conditions() *renderer {
 	}
 	var added []item
 	groups := r.field
-	r.field = func(n *node) string {
+	r.field = func(n *node) reference {
 		if len(n.parts) == 1 && slices.ContainsFunc(w.query.items, func(i item) bool { return i.name == n.parts[0] && i.value.aggregated() != nil }) {
-			return fieldText(n.parts[0], nil)
+			return fieldReference(n.parts[0])
 		}
 		return groups(n)
 	}
-	r.aggregate = func(n *node) string {
+	r.aggregate = func(n *node) reference {
 		for _, item := range slices.Concat(w.query.items, added) {
 			if item.value.same(n) {
-				return fieldText(item.name, nil)
+				return fieldReference(item.name)
 			}
 		}
 		name := fmt.Sprintf("having_%d", len(added)+1)
-		w.output(name, w.aggregate(n), n.at)
+		w.output(name, n)
 		added = append(added, item{n, name})
-		return name
+		return fieldReference(name)
 	}
 	return r
 }

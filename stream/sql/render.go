@@ -51,14 +51,15 @@ func functionNames() []string {
 	return names
 }
 
-// renderer writes expressions in the language of the built-in bolt filter, where calculations with nil are errors: it adds conditions which
-// prevent them. Its methods panic with an *Error at a mistake.
+// renderer writes an expression twice: as a tree, which is computed (tree.go), and as a text in the language of the built-in bolt filter,
+// with conditions that keep nil out of calculations. People read the text, and stored state is matched by it, so it must not change. The
+// methods panic with an *Error at a mistake.
 type renderer struct {
 	*parser
-	field     func(n *node) string // returns what stands for a name
-	aggregate func(n *node) string // returns what stands for an aggregate
-	formula   bool                 // the expression is not computed if an aggregate is nil, so it needs no conditions
-	present   []string             // what is not nil where the next part of the expression is computed
+	field     func(n *node) reference // returns what stands for a name
+	aggregate func(n *node) reference // returns what stands for an aggregate
+	formula   bool                    // the expression is one of aggregates, whose text has no conditions
+	present   []string                // what is not nil where the next part of the expression is computed
 }
 
 // operand returns an expression, in brackets if it is of a lower level.
@@ -124,8 +125,6 @@ func (r *renderer) missing(nodes ...*node) (texts []string) {
 	for _, n := range nodes {
 		switch {
 		case r.formula:
-		case n.form == caseForm && n.args[len(n.args)-1].op == "nil":
-			r.failAt(n.at, "a CASE that is part of a calculation or comparison needs an ELSE")
 		case n.whole():
 			if text := r.operand(n, single); !slices.Contains(r.present, text) {
 				texts, r.present = append(texts, text), append(r.present, text)
@@ -161,7 +160,7 @@ func (r *renderer) condition(operands []*node, compare func() string) (string, l
 func (r *renderer) render(n *node) (string, level) {
 	switch n.form {
 	case nameForm:
-		return r.field(n), single
+		return r.field(n).text, single
 	case valueForm:
 		return n.op, single
 	case textForm:
@@ -225,7 +224,7 @@ func (r *renderer) binary(n *node) (string, level) {
 
 func (r *renderer) call(n *node) string {
 	if n.aggregate() != "" {
-		return r.aggregate(n)
+		return r.aggregate(n).text
 	}
 	f, known := functions[n.op]
 	switch {
@@ -239,6 +238,8 @@ func (r *renderer) call(n *node) string {
 			texts[i] = r.valued(arg, single)
 		}
 		return "(" + strings.Join(texts, " ?? ") + ")"
+	case r.formula && aggregates[f.name] != "": // the bolt window would take max for the aggregate
+		f.name = n.op
 	case n.op == "concat":
 		texts := make([]string, len(n.args))
 		for i, arg := range n.args {

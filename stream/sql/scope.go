@@ -156,15 +156,15 @@ func (s *scope) unknown(parts []string, of int, quoted bool) string {
 }
 
 // field is a renderer's field for tuples with the columns of the scope.
-func (s *scope) field(n *node) string {
+func (s *scope) field(n *node) reference {
 	c, members := s.column(n)
-	return fieldText(c.name, members)
+	return fieldReference(c.name, members...)
 }
 
 // rows renders expressions on single tuples. why tells what to do instead of using an aggregate.
 func (s *scope) rows(why string) *renderer {
-	return &renderer{parser: s.parser, field: s.field, aggregate: func(n *node) string {
+	return &renderer{parser: s.parser, field: s.field, aggregate: func(n *node) reference {
 		s.failAt(n.at, "%s is an aggregate: %s", n.op, why)
-		return ""
+		return reference{}
 	}}
 }

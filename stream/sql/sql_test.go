@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"regexp"
 	"strings"
@@ -65,7 +66,9 @@ func describe(t *testing.T, c gstorm.Component) string {
 	var options strings.Builder
 	e := json.NewEncoder(&options)
 	e.SetEscapeHTML(false)
-	if err := e.Encode(c.Implementation.Options); err != nil {
+	texts := maps.Clone(c.Implementation.Options)
+	delete(texts, "sql") // TestAnswers and TestDuckDB are about the trees
+	if err := e.Encode(texts); err != nil {
 		t.Fatal(err)
 	}
 	from := make([]string, len(c.Inputs))

@@ -15,7 +15,7 @@ type Kind string
 // The aggregate functions. All but Count leave out null.
 const (
 	Count    Kind = "count"    // number of values, null included
-	Sum      Kind = "sum"      // of numbers; whole as long as all are
+	Sum      Kind = "sum"      // of numbers, also in strings; exact, and whole as long as all are
 	Min      Kind = "min"      // of numbers or of texts
 	Max      Kind = "max"      // the same
 	Mean     Kind = "mean"     // of numbers
@@ -25,6 +25,9 @@ const (
 	Distinct Kind = "distinct" // how many different values there are
 	Top      Kind = "top"      // pairs of a value and how often it came, the most frequent first
 )
+
+// sumOrNull is Sum as SQL has it: that of no values is null.
+const sumOrNull Kind = "sum or null"
 
 // Kinds are all aggregate functions, in the order of the documentation.
 var Kinds = []Kind{Count, Sum, Min, Max, Mean, First, Last, List, Distinct, Top}
@@ -54,13 +57,15 @@ func newColumn(a Aggregate) (column, error) {
 	case Count:
 		return &rows[int64, counting]{}, nil
 	case Sum:
+		return &rows[total, summing]{function: summing{none: int64(0)}}, nil
+	case sumOrNull:
 		return &rows[total, summing]{}, nil
 	case Mean:
 		return &rows[total, averaging]{}, nil
 	case Min:
-		return &rows[any, smallest]{}, nil
+		return &rows[extreme, ordered]{function: ordered{-1}}, nil
 	case Max:
-		return &rows[any, largest]{}, nil
+		return &rows[extreme, ordered]{function: ordered{1}}, nil
 	case First:
 		return &rows[timed, earliest]{}, nil
 	case Last:
@@ -117,113 +122,6 @@ type counting struct{ anything }
 func (counting) add(s *int64, _ int64, _ any) { *s++ }
 func (counting) merge(s, other *int64)        { *s += *other }
 func (counting) result(s *int64) any          { return *s }
-
-// total is a sum of numbers. Whole ones are added exactly until they exceed 64 bits.
-type total struct {
-	n          int64
-	whole      int64
-	rest, lost float64 // sum of the other numbers, and what rounding has taken from it (Neumaier's algorithm)
-	fractions  bool    // not all numbers were whole
-}
-
-func (t *total) addFloat(f float64) {
-	sum := t.rest + f
-	if math.Abs(t.rest) >= math.Abs(f) {
-		t.lost += (t.rest - sum) + f
-	} else {
-		t.lost += (f - sum) + t.rest
-	}
-	t.rest = sum
-	t.fractions = true
-}
-
-func (t *total) addWhole(n int64) {
-	if sum := t.whole + n; (sum > t.whole) == (n > 0) {
-		t.whole = sum
-		return
-	}
-	t.addFloat(float64(n))
-}
-
-func (t *total) value() float64 { return float64(t.whole) + t.rest + t.lost }
-
-type numbers struct{}
-
-func (numbers) check(v any) error {
-	switch normal(v).(type) {
-	case nil, int64, float64:
-		return nil
-	}
-	return fmt.Errorf("%s is not a number", described(v))
-}
-
-func (numbers) add(t *total, _ int64, v any) {
-	switch v := normal(v).(type) {
-	case int64:
-		t.n++
-		t.addWhole(v)
-	case float64:
-		t.n++
-		t.addFloat(v)
-	}
-}
-
-func (numbers) merge(t, other *total) {
-	t.n += other.n
-	if other.whole != 0 {
-		t.addWhole(other.whole)
-	}
-	if other.fractions {
-		t.addFloat(other.rest)
-		t.lost += other.lost
-	}
-}
-
-type summing struct{ numbers }
-
-func (summing) result(t *total) any {
-	if t.fractions {
-		return t.value()
-	}
-	return t.whole
-}
-
-type averaging struct{ numbers }
-
-func (averaging) result(t *total) any {
-	if t.n == 0 {
-		return nil
-	}
-	return t.value() / float64(t.n)
-}
-
-type ordered struct{}
-
-func (ordered) check(v any) error {
-	switch normal(v).(type) {
-	case nil, int64, float64, string:
-		return nil
-	}
-	return fmt.Errorf("%s is neither a number nor a string", described(v))
-}
-
-func (ordered) result(s *any) any { return *s }
-
-type smallest struct{ ordered }
-
-func (smallest) add(s *any, _ int64, v any) { keepBest(s, normal(v), -1) }
-func (smallest) merge(s, other *any)        { keepBest(s, *other, -1) }
-
-type largest struct{ ordered }
-
-func (largest) add(s *any, _ int64, v any) { keepBest(s, normal(v), 1) }
-func (largest) merge(s, other *any)        { keepBest(s, *other, 1) }
-
-func keepBest(s *any, v any, better int) {
-	if v != nil && (*s == nil || compare(v, *s) == better) {
-		*s = v
-	}
-}
 
 // timed is a value with its time.
 type timed struct {

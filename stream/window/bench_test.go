@@ -139,3 +139,39 @@ func heapBytes() int64 {
 	runtime.ReadMemStats(&m)
 	return int64(m.HeapAlloc)
 }
+
+// BenchmarkSum adds numbers of each kind to the sums of 1,000 keys.
+func BenchmarkSum(b *testing.B) {
+	for _, c := range []struct {
+		name  string
+		value func(i int) any
+	}{
+		{"integers", func(i int) any { return i * 37 }},
+		{"integers/json", func(i int) any { return json.Number(strconv.Itoa(i * 37)) }},
+		{"cents", func(i int) any { return float64(i*37) / 100 }},
+		{"cents/json", func(i int) any { return json.Number(strconv.FormatFloat(float64(i*37)/100, 'f', 2, 64)) }},
+		{"17-digits", func(i int) any { return float64(i) / 7 }},
+		{"17-digits/json", func(i int) any { return json.Number(strconv.FormatFloat(float64(i)/7, 'f', -1, 64)) }},
+	} {
+		b.Run(c.name, func(b *testing.B) {
+			w, err := NewSliding(Bounds{Length: time.Hour}, []Aggregate{{Kind: Sum}})
+			if err != nil {
+				b.Fatal(err)
+			}
+			keys, values := make([]string, 1000), make([]any, 4099)
+			for i := range keys {
+				keys[i] = "key" + strconv.Itoa(i)
+			}
+			for i := range values {
+				values[i] = c.value(i)
+			}
+			cpu := cpuTime()
+			for i := range b.N {
+				if _, err := w.Add(keys[i%len(keys)], 0, values[i%len(values):][:1]); err != nil {
+					b.Fatal(err)
+				}
+			}
+			b.ReportMetric(float64(cpuTime()-cpu)/float64(b.N), "cpu-ns/tuple")
+		})
+	}
+}

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"log/slog"
 	"math"
 	"slices"
 	"strings"
@@ -72,10 +73,20 @@ type bolt struct {
 // Open implements gstorm.Opener.
 func (b *bolt) Open(_ context.Context, task *gstorm.TaskContext) error {
 	b.late.Open(task)
+	b.logTo(task.Logger)
 	b.first = task.Index == 0
 	b.keyed, b.own = task.KeyFields(b.by)
 	b.layout += fmt.Sprintf(", by [%s]", strings.Join(b.keyed, ", "))
 	return nil
+}
+
+func (b *bolt) logTo(log *slog.Logger) {
+	for _, e := range b.values {
+		e.LogTo(log)
+	}
+	for _, o := range b.outputs {
+		o.formula.LogTo(log)
+	}
 }
 
 // Execute implements gstorm.Bolt.

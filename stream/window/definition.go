@@ -9,6 +9,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/catalog"
+	"github.com/gstorm/gstorm/connectors/expression"
 	"github.com/gstorm/gstorm/stream/late"
 )
 
@@ -39,6 +40,7 @@ func Definition() catalog.Definition {
 			{Name: "zone", Type: catalog.Text, Doc: "time zone in which days begin, such as `Europe/Berlin`, for windows of whole days or by the calendar; also of the times in the output"},
 			{Name: "early", Type: catalog.Interval, Least: 0.001, Doc: "also emit [early results](docs/concepts/windows.md#early-results) of open windows: `true` on every update, or a number for every so many seconds"},
 			{Name: "fields", Type: catalog.Named, Doc: "the aggregates, such as `[{n: count()}, {pages: \"top(url, 3)\"}]`; without it, the tuples themselves"},
+			expression.SQLOption(),
 		},
 		Streams: []catalog.Stream{
 			{Name: "default", Fields: "those of `by`, `window_start`, `window_end` (not with `call`), `final` (only with `early`), then the names in `fields`, or `tuples`: a list with the fields of each tuple",
@@ -59,7 +61,7 @@ func makeWindow(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) 
 	names := []string{tuplesField}
 	if v.Has("fields") {
 		var err error
-		aggregates, b.values, b.outputs, err = readOutputs(v.Named("fields"), inputs)
+		aggregates, b.values, b.outputs, err = readOutputs(v.Named("fields"), expression.SQLOf(v), inputs)
 		errs = append(errs, err)
 		names = nil
 		for _, o := range b.outputs {
@@ -138,7 +140,9 @@ func layout(v catalog.Values, aggregates []Aggregate) string {
 	}
 	kinds := make([]string, len(aggregates))
 	for i, a := range aggregates {
-		kinds[i] = string(a.Kind)
+		if kinds[i] = string(a.Kind); a.Kind == sumOrNull {
+			kinds[i] = string(Sum) // they are stored alike
+		}
 	}
 	return fmt.Sprintf("{%s} with the aggregates [%s]", strings.Join(options, ", "), strings.Join(kinds, ", "))
 }

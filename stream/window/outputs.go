@@ -21,6 +21,8 @@ type output struct {
 	name    string
 	first   int                    // index of its first aggregate
 	formula *expression.Expression // computes the output from the results of its aggregates; nil: the output is its only aggregate
+	single  bool                   // it is only an aggregate
+	query   bool                   // the formula is that of a query, which knows what to do with null
 	names   []string               // of the aggregates in the formula
 	texts   []string               // of the aggregates, as the user has written them
 }
@@ -33,20 +35,23 @@ type call struct {
 }
 
 // readOutputs reads the option fields. values are the expressions of the aggregates' values; nil: the aggregate has none.
-func readOutputs(fields []catalog.Pair, inputs []gstorm.Fields) (aggregates []Aggregate, values []*expression.Expression, outputs []output, err error) {
+func readOutputs(fields []catalog.Pair, sql expression.SQL, inputs []gstorm.Fields) (aggregates []Aggregate, values []*expression.Expression, outputs []output, err error) {
 	var errs []error
 	for _, f := range fields {
 		text := fmt.Sprint(f.Value)
-		o := output{name: f.Name, first: len(aggregates)}
+		o := output{name: f.Name, first: len(aggregates), query: sql.Has("field " + f.Name)}
 		calls := callsIn(text)
 		for _, c := range calls {
-			a, value, err := c.read(inputs)
+			a, value, err := c.read(sql, fmt.Sprint("aggregate ", len(aggregates)), inputs)
+			if o.query && a.Kind == Sum {
+				a.Kind = sumOrNull
+			}
 			if err != nil {
 				errs = append(errs, fmt.Errorf("option fields, %s: %w", f.Name, err))
 			}
 			aggregates, values = append(aggregates, a), append(values, value)
 		}
-		if err := o.combine(text, calls); err != nil {
+		if err := o.combine(text, calls, sql); err != nil {
 			errs = append(errs, fmt.Errorf("option fields, %s: %w", f.Name, err))
 		}
 		outputs = append(outputs, o)
@@ -82,7 +87,7 @@ func callsIn(text string) (calls []call) {
 	return calls
 }
 
-func (c call) read(inputs []gstorm.Fields) (a Aggregate, value *expression.Expression, err error) {
+func (c call) read(sql expression.SQL, key string, inputs []gstorm.Fields) (a Aggregate, value *expression.Expression, err error) {
 	a.Kind = c.kind
 	inner := strings.TrimSpace(c.inner)
 	if a.Kind == Count {
@@ -101,17 +106,25 @@ func (c call) read(inputs []gstorm.Fields) (a Aggregate, value *expression.Expre
 		}
 		inner = inner[:comma]
 	}
-	value, err = expression.Compile(inner, inputs)
+	value, err = sql.Compile(key, inner, inputs)
 	return a, value, err
 }
 
 // combine sets the formula of an output whose text is more than a single aggregate. In the formula each aggregate is replaced by a name
 // of the same length, so that errors name the right column.
-func (o *output) combine(text string, calls []call) error {
+func (o *output) combine(text string, calls []call, sql expression.SQL) (err error) {
 	if len(calls) == 0 {
 		return fmt.Errorf("%q is not an aggregate: one of %s", text, usage)
 	}
-	if strings.TrimSpace(text) == strings.TrimSpace(text[calls[0].from:calls[0].to]) {
+	o.single = strings.TrimSpace(text) == strings.TrimSpace(text[calls[0].from:calls[0].to])
+	if o.query {
+		for i := range calls {
+			o.names = append(o.names, fmt.Sprint("aggregate ", o.first+i))
+		}
+		o.formula, err = sql.Formula("field "+o.name, text, o.names)
+		return err
+	}
+	if o.single {
 		return nil
 	}
 	formula, end := "", 0
@@ -121,7 +134,6 @@ func (o *output) combine(text string, calls []call) error {
 		formula += text[end:c.from] + name
 		o.names, o.texts, end = append(o.names, name), append(o.texts, text[c.from:c.to]), c.to
 	}
-	var err error
 	o.formula, err = expression.Compile(formula+text[end:], []gstorm.Fields{o.names})
 	return o.explain(err)
 }
@@ -132,24 +144,24 @@ func (o *output) explain(err error) error {
 		return nil
 	}
 	message := err.Error()
-	for i, name := range o.names {
-		message = strings.ReplaceAll(message, name, o.texts[i])
+	for i, text := range o.texts {
+		message = strings.ReplaceAll(message, o.names[i], text)
 	}
 	return errors.New(message)
 }
 
 // resultsOf returns the value of each output, from the results of all aggregates. The value of a formula is nil if one of its aggregates is
-// nil, if it divides by zero, or if it can't be computed. Only the last is also an error.
+// nil (unless it is that of a query), if it divides by zero, or if it can't be computed. Only the last is also an error.
 func resultsOf(outputs []output, results []any) ([]any, error) {
 	var errs []error
 	values := make([]any, len(outputs))
 	for i, o := range outputs {
-		if o.formula == nil {
+		if o.formula == nil || o.single && results[o.first] != nil {
 			values[i] = results[o.first]
 			continue
 		}
 		of := results[o.first : o.first+len(o.names)]
-		if slices.Contains(of, nil) {
+		if !o.query && slices.Contains(of, nil) {
 			continue
 		}
 		row := expression.Row{Tuple: &gstorm.Tuple{Source: &gstorm.Source{Fields: o.names}, Values: of}}
@@ -157,6 +169,9 @@ func resultsOf(outputs []output, results []any) ([]any, error) {
 		if err != nil {
 			errs = append(errs, o.explain(err))
 			continue
+		}
+		if n, isInt := value.(int); isInt && o.single {
+			value = int64(n) // as all sums
 		}
 		if f, isFloat := value.(float64); !isFloat || !math.IsNaN(f) && !math.IsInf(f, 0) {
 			values[i] = value

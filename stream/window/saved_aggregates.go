@@ -144,43 +144,6 @@ func (counting) save(out *saver, s *int64) error {
 
 func (counting) load(s *int64, in *reader) { *s = in.whole() }
 
-// save saves the numbers' count, the sum of the whole ones, and that of the others or null.
-func (numbers) save(out *saver, t *total) error {
-	out.whole(t.n)
-	out.whole(t.whole)
-	if !t.fractions {
-		return out.value(appendNormal, nil)
-	}
-	if err := out.value(appendNormal, t.rest); err != nil {
-		return err
-	}
-	return out.value(appendNormal, t.lost)
-}
-
-func (numbers) load(t *total, in *reader) {
-	t.n, t.whole = in.whole(), in.whole()
-	rest := in.normal()
-	if rest == nil {
-		return
-	}
-	t.fractions = true
-	var both [2]bool
-	t.rest, both[0] = rest.(float64)
-	t.lost, both[1] = in.normal().(float64)
-	if both != [2]bool{true, true} {
-		in.fail(saved.ErrMalformed)
-	}
-}
-
-func (ordered) save(out *saver, s *any) error { return out.value(appendNormal, *s) }
-
-func (o ordered) load(s *any, in *reader) {
-	*s = in.normal()
-	if err := o.check(*s); err != nil {
-		in.fail(err)
-	}
-}
-
 // saveTimed saves a value with its time.
 func saveTimed(out *saver, t *timed) error {
 	out.whole(t.at)

@@ -12,9 +12,9 @@ import (
 )
 
 // sessionsOf computes the sessions of all values at once.
-func sessionsOf(gap int64, values []value) (lines []string) {
+func sessionsOf(gap int64, values []arrival) (lines []string) {
 	sorted := slices.Clone(values)
-	slices.SortFunc(sorted, func(a, b value) int { return cmp.Or(cmp.Compare(a.key, b.key), cmp.Compare(a.at, b.at)) })
+	slices.SortFunc(sorted, func(a, b arrival) int { return cmp.Or(cmp.Compare(a.key, b.key), cmp.Compare(a.at, b.at)) })
 	for i := 0; i < len(sorted); {
 		first, n, sum := sorted[i], 0, int64(0)
 		for last := first.at; i < len(sorted) && sorted[i].key == first.key && sorted[i].at < last+gap; i++ {
@@ -29,8 +29,8 @@ func sessionsOf(gap int64, values []value) (lines []string) {
 func TestSessionsDoNotDependOnTheOrder(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		gap := rapid.Int64Range(1, 30).Draw(t, "gap")
-		values := rapid.SliceOfN(rapid.Custom(func(t *rapid.T) value {
-			return value{rapid.Int64Range(-200, 200).Draw(t, "at"), rapid.SampledFrom([]string{"a", "b"}).Draw(t, "key"), rapid.Int64Range(-9, 9).Draw(t, "n")}
+		values := rapid.SliceOfN(rapid.Custom(func(t *rapid.T) arrival {
+			return arrival{rapid.Int64Range(-200, 200).Draw(t, "at"), rapid.SampledFrom([]string{"a", "b"}).Draw(t, "key"), rapid.Int64Range(-9, 9).Draw(t, "n")}
 		}), 0, 50).Draw(t, "values")
 		w, err := NewSessions(time.Duration(gap)*time.Millisecond, []Aggregate{{Kind: Count}, {Kind: Sum}})
 		if err != nil {
@@ -38,7 +38,7 @@ func TestSessionsDoNotDependOnTheOrder(t *testing.T) {
 		}
 		lag := rapid.Int64Range(0, 100).Draw(t, "lag")
 		arrived := slices.Clone(values)
-		slices.SortStableFunc(arrived, func(a, b value) int { return cmp.Compare(a.at+lag*(a.n&1), b.at+lag*(b.n&1)) })
+		slices.SortStableFunc(arrived, func(a, b arrival) int { return cmp.Compare(a.at+lag*(a.n&1), b.at+lag*(b.n&1)) })
 		var got []string
 		for _, v := range arrived {
 			w.Advance(v.at-lag, show(&got))

@@ -12,14 +12,14 @@ import (
 	"pgregory.net/rapid"
 )
 
-type value struct {
+type arrival struct {
 	at  int64
 	key string
 	n   int64
 }
 
 // model computes the windows of all values at once.
-func model(b Bounds, values []value) (lines []string) {
+func model(b Bounds, values []arrival) (lines []string) {
 	slide := cmp.Or(b.Slide, b.Length).Milliseconds()
 	type window struct {
 		start int64
@@ -60,8 +60,8 @@ func TestWindowsDoNotDependOnTheOrder(t *testing.T) {
 		if rapid.Bool().Draw(t, "slides") {
 			b.Slide = time.Duration(rapid.Int64Range(1, b.Length.Milliseconds()).Draw(t, "slide")) * time.Millisecond
 		}
-		values := rapid.SliceOfN(rapid.Custom(func(t *rapid.T) value {
-			return value{rapid.Int64Range(-200, 200).Draw(t, "at"), rapid.SampledFrom([]string{"a", "b"}).Draw(t, "key"), rapid.Int64Range(-9, 9).Draw(t, "n")}
+		values := rapid.SliceOfN(rapid.Custom(func(t *rapid.T) arrival {
+			return arrival{rapid.Int64Range(-200, 200).Draw(t, "at"), rapid.SampledFrom([]string{"a", "b"}).Draw(t, "key"), rapid.Int64Range(-9, 9).Draw(t, "n")}
 		}), 0, 50).Draw(t, "values")
 		w, err := NewSliding(b, []Aggregate{{Kind: Count}, {Kind: Sum}, {Kind: Max}})
 		if err != nil {
@@ -69,7 +69,7 @@ func TestWindowsDoNotDependOnTheOrder(t *testing.T) {
 		}
 		lag := rapid.Int64Range(0, 100).Draw(t, "lag")
 		arrived := slices.Clone(values)
-		slices.SortStableFunc(arrived, func(a, b value) int { return cmp.Compare(a.at+lag*(a.n&1), b.at+lag*(b.n&1)) })
+		slices.SortStableFunc(arrived, func(a, b arrival) int { return cmp.Compare(a.at+lag*(a.n&1), b.at+lag*(b.n&1)) })
 		var got []string
 		for _, v := range arrived {
 			w.Advance(v.at-lag, show(&got))

@@ -1,0 +1,122 @@
+package value
+
+import (
+	"cmp"
+	"encoding/json"
+	"math"
+	"strconv"
+	"strings"
+
+	"github.com/gstorm/gstorm/internal/value/eventtime"
+)
+
+// This file is for streams that nobody has declared. There, decimals and times come as strings, and floats stand for decimals.
+
+// Numeral returns the number in a string, as libraries send decimals. An exponent needs a sign, because 12e3 is more often an id.
+func Numeral(text string) (_ any, ok bool) {
+	if n, ok := shortOf(text); ok && n.scale > 0 {
+		return n.decimal(), true
+	} else if ok {
+		return n.digits, true
+	}
+	if strings.ContainsAny(text, "eE") && !strings.ContainsAny(text[1:], "+-") || strings.Count(text, ".") > 1 {
+		return nil, false
+	}
+	return ParseNumber(text)
+}
+
+// LooksLikeTime reports whether a string begins as a date of ISO 8601 does.
+func LooksLikeTime(text string) bool {
+	return len(text) >= len("2026-01-31") && text[4] == '-' && text[7] == '-' && text[0]-'0' <= 9 && text[9]-'0' <= 9
+}
+
+// ISOTime returns the time in a string of ISO 8601. Without a time zone it is in UTC.
+func ISOTime(text string) (_ Timestamp, ok bool) {
+	if !LooksLikeTime(text) {
+		return 0, false
+	}
+	if t, ok := parseISO(text); ok {
+		return Timestamp(t.UnixMicro()), true
+	}
+	millis, err := new(eventtime.Format).Parse(text)
+	return Timestamp(millis * Millisecond), err == nil
+}
+
+// FromFloat returns the number that a float is in JSON, so that a result does not depend on whether a tuple has left its process.
+// Infinity, NaN, and what has too many digits for a Decimal stay floats.
+func FromFloat(f float64) any {
+	n, ok := shortOfFloat(f, 0)
+	switch size := math.Abs(f); {
+	case ok:
+		return n.decimal()
+	case size >= 1e-20 && size < 1e21:
+		return ToDecimal(f)
+	}
+	return f
+}
+
+// Plain converts a Decimal for a tuple: to a float64 if JSON spells that as the same number, and otherwise to a json.Number.
+func Plain(d *Decimal) any {
+	if n, ok := small(d); ok {
+		return float64(n.digits) / float64(powers[n.scale])
+	}
+	reduced, _ := new(Decimal).Reduce(d)
+	if f, err := reduced.Float64(); err == nil && (reduced.NumDigits() > MostDigits || ToDecimal(f).Cmp(reduced) == 0) {
+		return f
+	}
+	return json.Number(reduced.Text('f'))
+}
+
+// small returns a Decimal whose digits and scale a float64 has exactly.
+func small(d *Decimal) (n short, ok bool) {
+	if d.Exponent > 0 || d.Exponent < -shortDigits || !d.Coeff.IsInt64() || d.Coeff.Int64() >= floatDigits {
+		return n, false
+	}
+	if n = (short{d.Coeff.Int64(), int(-d.Exponent)}); d.Negative {
+		n.digits = -n.digits
+	}
+	return n, true
+}
+
+// Ratio returns the float64 that is nearest to the quotient of two exact numbers. The divisor is not 0.
+func Ratio(a, b any) float64 {
+	x, y := ToDecimal(a), ToDecimal(b)
+	n, isSmall := small(x)
+	if m, both := small(y); isSmall && both {
+		if n, m, ok := aligned(n, m); ok && max(n.digits, -n.digits, m.digits, -m.digits) < 1<<53 {
+			return float64(n.digits)/float64(m.digits) + 0
+		}
+	}
+	r := new(Decimal)
+	_, _ = exact.WithPrecision(40).Quo(r, x, y) // the exponents of floats are far from its limits
+	f, _ := strconv.ParseFloat(r.String(), 64)  // infinite if it is too large
+	return f
+}
+
+// CompareNumerals orders two numbers as text without an allocation. ok is false if Compare has to do it.
+func CompareNumerals(a, b string) (order int, ok bool) {
+	x, isShort := shortOf(a)
+	y, both := shortOf(b)
+	if !isShort || !both {
+		return 0, false
+	}
+	x, y, ok = aligned(x, y)
+	return cmp.Compare(x.digits, y.digits), ok
+}
+
+// IsNumber reports whether Sum.AddText finds a number in a text.
+func IsNumber(text string) bool {
+	if _, ok := shortOf(text); ok {
+		return true
+	}
+	return new(Sum).AddText(text)
+}
+
+// Int returns the integer in a text. Unlike strconv it needs no memory if there is none.
+func Int(text string) (_ int64, ok bool) {
+	if n, ok := shortOf(text); ok || strings.Contains(text, ".") {
+		return n.digits, ok && n.scale == 0
+	}
+	n, err := strconv.ParseInt(text, 10, 64)
+	return n, err == nil
+}
