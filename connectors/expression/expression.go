@@ -30,6 +30,7 @@ type Expression struct {
 	Field string
 
 	typed   *typed // of a query; the other fields are empty then
+	exact   *typed // see MakeExact; nil: there is none
 	program *vm.Program
 	names   []string // of the fields that it uses, and perhaps others
 	whole   bool     // it can use all fields, by $env

@@ -23,6 +23,16 @@ func (r *Row) Value(e *Expression) (any, error) {
 	if e.typed != nil {
 		return e.typed.run(r.Tuple, nil)
 	}
+	value, err := r.value(e)
+	if _, rounded := value.(float64); e.exact != nil && (rounded || err != nil) {
+		if exact, _ := e.exact.run(r.Tuple, nil); exact != nil { // otherwise the first error stands
+			return exact, nil
+		}
+	}
+	return value, err
+}
+
+func (r *Row) value(e *Expression) (any, error) {
 	if e.field != nil {
 		if value, known := e.field.value(r.Tuple); known {
 			return value, nil

@@ -7,8 +7,8 @@ import (
 )
 
 var (
-	// numeral matches numbers without signs between thousands. Its groups are the digits, their decimal sign, and the exponent.
-	numeral = regexp.MustCompile(`^-?((?:0|[1-9][0-9]*)?(?:([.,])[0-9]+)?)([eE][-+]?[0-9]+)?$`)
+	// numeral matches numbers without signs between thousands. Its groups are the digits and their decimal sign.
+	numeral = regexp.MustCompile(`^-?((?:0|[1-9][0-9]*)?(?:([.,])[0-9]+)?)(?:[eE][-+]?[0-9]+)?$`)
 	// grouped matches numbers with signs between thousands. Its groups are the last of these signs, and the decimal sign.
 	grouped = regexp.MustCompile(`^-?[1-9][0-9]{0,2}(?:([.,' \x{A0}\x{202F}\x{2019}])[0-9]{3})+(?:([.,])[0-9]+)?$`)
 )
@@ -16,15 +16,18 @@ var (
 // longestNumber is the most digits of a guessed integer, which is what DECIMAL has in most databases.
 const longestNumber = 38
 
-// isCode reports whether a cell has only digits, and would not keep them as a number.
+// isCode reports whether a cell is an id that would pass for a number and be changed: 007, 12E3, or too many digits.
 func isCode(cell string) bool {
+	if at := strings.IndexAny(cell, "eE"); at > 0 && at < len(cell)-1 {
+		return isDigits(cell[:at]) && isDigits(cell[at+1:])
+	}
 	return len(cell) > 1 && (cell[0] == '0' || len(cell) > longestNumber) && isDigits(cell)
 }
 
-// isNumeral reports whether a cell is a number without signs between thousands, and returns its decimal sign. 12E3 is more often an id.
+// isNumeral reports whether a cell is a number without signs between thousands, and returns its decimal sign.
 func isNumeral(cell string) (sign string, ok bool) {
 	m := numeral.FindStringSubmatch(cell)
-	if m == nil || m[1] == "" || isCode(cell) || m[3] != "" && m[2] == "" && isDigits(m[3][1:]) {
+	if m == nil || m[1] == "" || isCode(cell) {
 		return "", false
 	}
 	return m[2], true
@@ -34,7 +37,7 @@ func isNumeral(cell string) (sign string, ok bool) {
 func guessNumber(cell, decimal string) (any, error) {
 	plain := isDigits(strings.Replace(cell, ".", "", 1)) && cell[0] != '0' && len(cell) <= longestNumber && cell[len(cell)-1] != '.' // spares most cells the regexps
 	if !plain {
-		if _, ok := isNumeral(cell); !ok && !grouped.MatchString(cell) {
+		if _, ok := isNumeral(cell); !ok && (!grouped.MatchString(cell) || decimal == "" && shownDecimal(cell) == "") {
 			return strings.Clone(cell), nil
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"log/slog"
 	"maps"
 	"os"
 	"regexp"
@@ -153,6 +154,67 @@ func TestAnswers(t *testing.T) {
 				t.Errorf("%s, want %s (%v)", text, want, err)
 			}
 		})
+	}
+}
+
+// TestConversions has values whose type is not the one that the query's constants have.
+func TestConversions(t *testing.T) {
+	orders := []gstorm.Values{
+		{"2026-01-01T10:00:00+02:00", "01067", json.Number("0.10"), "9.5", nil, 1767254400, "true"},
+		{"2026-01-01T09:00:00Z", 10115, 0.2, "10.25", nil, 1767258000, "false"},
+	}
+	for query, want := range map[string]string{
+		"SELECT sum(v) AS s, avg(v) AS m, sum(v * 3) AS w, sum(v) - 0.1 AS d FROM orders WINDOW 1d HAVING s = 0.3":                     `[[0.3,0.15,0.9,0.2]]`,
+		"SELECT sum(price) AS s, min(price) AS a, max(price) AS b, max(at) AS t FROM orders WINDOW 1d":                                 `[[19.75,"9.5","10.25","2026-01-01T09:00:00Z"]]`,
+		"SELECT coalesce(max(none), 0) AS a, CASE WHEN avg(none) IS NULL THEN 'no' END AS b, max(none) + 1 AS c FROM orders WINDOW 1d": `[[0,"no",null]]`,
+		"SELECT sum(none) AS a, coalesce(sum(v) / count(none), -1) AS b, greatest(sum(v), count(*)) AS c FROM orders WINDOW 1d":        `[[0,-1,2]]`,
+		"SELECT 7 / 2 AS a, 9223372036854775807 + 1 AS b, concat(v, '/', 8 / 2) AS c, zip + '-' AS d FROM orders WHERE zip = 1067":     `[[3.5,9223372036854775808,"0.1/4","01067-"]]`,
+		"SELECT v FROM orders WHERE zip = '10115' AND zip LIKE '101%' AND zip <> 'n/a' AND zip IN ('x', 10115) AND flag = false":       `[[0.2]]`,
+		"SELECT v FROM orders WHERE at < '2026-01-01 08:30' AND epoch < '2026-01-01 08:30' AND at = epoch AND v / 0 * 100 > 5":         `[[0.10]]`,
+		"SELECT a.v + b.v AS s FROM orders a -> orders b (price > a.price AND at > a.at AND zip > a.zip) WITHIN 1d BY none":            `[[0.3]]`,
+	} {
+		t.Run(query, func(t *testing.T) {
+			b := gstorm.NewBuilder("t")
+			b.ShellSpout("orders", "cat").Output("default", "at", "zip", "v", "price", "none", "epoch", "flag").EventTime("at", 0)
+			b.Query(query + " INTO answers")
+			text, err := json.Marshal(gstormtest.Complete(t, b.Topology(), map[string][]gstorm.Values{"orders": orders}).Of("answers"))
+			if err != nil || string(text) != want {
+				t.Errorf("%s, want %s (%v)", text, want, err)
+			}
+		})
+	}
+}
+
+// TestWarnings: a difference from standard SQL is logged once, and only if a null meets it. A string that is no number is an error.
+func TestWarnings(t *testing.T) {
+	source := &gstorm.Source{Fields: gstorm.Fields{"a"}}
+	for condition, want := range map[string]string{"a <> 1": "<> is true", "a NOT IN (1)": "NOT IN is true", "a NOT LIKE '1%'": "NOT LIKE is true"} {
+		var log strings.Builder
+		e := compiled(t, "SELECT * FROM r WHERE "+condition+" INTO x", source.Fields, "when")
+		e.LogTo(slog.New(slog.NewTextHandler(&log, nil)))
+		for i, a := range []any{2, nil, nil} {
+			if ok, err := e.True(&gstorm.Tuple{Source: source, Values: gstorm.Values{a}}); !ok || err != nil || strings.Count(log.String(), want) != min(i, 1) {
+				t.Errorf("%s for %v: %t, %v, logged %q", condition, a, ok, err, &log)
+			}
+		}
+	}
+	for _, condition := range []string{"a = 1", "a IN (1, 2)", "a > 1", "a > '2026-01-01'"} {
+		e := compiled(t, "SELECT * FROM r WHERE "+condition+" INTO x", source.Fields, "when")
+		if _, err := e.True(&gstorm.Tuple{Source: source, Values: gstorm.Values{"many"}}); err == nil || !strings.Contains(err.Error(), "'many' is not a") {
+			t.Errorf("%s: %v", condition, err)
+		}
+	}
+}
+
+// TestNeedsHaveOtherSpellings: standing queries find tuples whose values have another type than their constants.
+func TestNeedsHaveOtherSpellings(t *testing.T) {
+	q, err := sql.Parse("SELECT * FROM r WHERE a = 5 AND b IN ('7', 'x') INTO x")
+	if err != nil {
+		t.Fatal(err)
+	}
+	needs, err := q.Extract(func(string, string) (gstorm.Fields, error) { return gstorm.Fields{"a", "b"}, nil })
+	if got, _ := json.Marshal(needs[0].Equal); err != nil || string(got) != `[{"Field":"a","Values":[5,"5","5.0","5.00"]},{"Field":"b","Values":["7","x",7]}]` {
+		t.Errorf("%s, %v", got, err)
 	}
 }
 

@@ -197,7 +197,8 @@ var keptValues = []any{
 }
 
 // keptNumbers are values of sum, min, max and mean. Their sums are exact in any order.
-var keptNumbers = []any{nil, json.Number("9007199254740993"), json.Number("2.5"), json.Number("-4"), 3, int64(math.MaxInt64), 0.25, -1e300, math.Inf(1)}
+var keptNumbers = []any{nil, json.Number("9007199254740993"), json.Number("2.5"), json.Number("-4"), 3, int64(math.MaxInt64), 0.25, -1e300, math.Inf(1),
+	0.1, "9.5", "10.25", "0E-8", json.Number("12345678901234567.89")}
 
 // A run that ends and goes on from its saved state, also with another number of tasks, has the windows of a run that never ended.
 func TestWindowsGoOnFromTheirSavedState(t *testing.T) {

@@ -107,6 +107,7 @@ func (c call) read(sql expression.SQL, key string, inputs []gstorm.Fields) (a Ag
 		inner = inner[:comma]
 	}
 	value, err = sql.Compile(key, inner, inputs)
+	value.MakeExact()
 	return a, value, err
 }
 
@@ -135,6 +136,7 @@ func (o *output) combine(text string, calls []call, sql expression.SQL) (err err
 		o.names, o.texts, end = append(o.names, name), append(o.texts, text[c.from:c.to]), c.to
 	}
 	o.formula, err = expression.Compile(formula+text[end:], []gstorm.Fields{o.names})
+	o.formula.MakeExact()
 	return o.explain(err)
 }
 

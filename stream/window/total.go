@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"math"
+	"strconv"
 	"strings"
 
 	"github.com/gstorm/gstorm/internal/sql/value"
@@ -75,6 +76,8 @@ func (numbers) check(v any) error {
 		ok = value.IsNumber(string(v))
 	case string:
 		ok = value.IsNumber(v)
+	case fmt.Stringer: // decimals in Go
+		ok = value.IsNumber(v.String())
 	default:
 		switch normal(v).(type) {
 		case int64, float64:
@@ -102,7 +105,7 @@ func (n numbers) add(t *total, _ int64, v any) {
 	case string:
 		t.addText(v)
 	default:
-		if text := fmt.Sprint(v); value.IsNumber(text) { // a float32 has fewer digits than its float64
+		if text := spelled(v); value.IsNumber(text) { // a float32 has fewer digits than its float64
 			t.addText(text)
 		} else {
 			n.add(t, 0, normal(v))
@@ -110,6 +113,13 @@ func (n numbers) add(t *total, _ int64, v any) {
 		}
 	}
 	t.n++
+}
+
+func spelled(number any) string {
+	if s, is := number.(fmt.Stringer); is {
+		return s.String()
+	}
+	return fmt.Sprint(number)
 }
 
 func (numbers) merge(t, other *total) {
@@ -157,7 +167,8 @@ func (numbers) load(t *total, in *reader) {
 	if !isFloat || !both {
 		in.fail(saved.ErrMalformed)
 	}
-	t.addFloat(rounded + lost)
+	rounded, _ = strconv.ParseFloat(strconv.FormatFloat(rounded+lost, 'g', 15, 64), 64) // further digits are the error of the floats
+	t.addFloat(rounded)
 }
 
 type summing struct {
