@@ -17,7 +17,7 @@ type Sample struct {
 	Decimal string              // the value that the option decimal needs for the numbers; "": they do not show it
 }
 
-// codeRows is in how many rows SampleCSV looks for codes, which are often rare. That takes about a tenth of a second.
+// codeRows is in how many rows SampleCSV looks for codes, which are often rare. More would delay the start.
 const codeRows = 100_000
 
 // SampleCSV reads up to some rows of a table as components do that have none of CSVOptions. It leaves invalid rows out. name appears in errors.
