@@ -34,6 +34,7 @@ type node struct {
 	distinct bool // of a call: count(DISTINCT x)
 	not      bool // of likeForm, presentForm and the operator in
 	is       bool // of a comparison: it is IS TRUE or the like, which is never null
+	flag     bool // of a comparison with false: it stands for NOT, or with != for NOT NOT
 	quoted   bool // the name was written in double quotes
 	at       int
 }
@@ -98,7 +99,9 @@ func (n *node) negated() *node {
 	case n.form == binaryForm && opposites[n.op] != "":
 		opposite.op = opposites[n.op]
 	default:
-		return compared("==", n, &node{form: valueForm, op: "false", at: n.at})
+		test := compared("==", n, &node{form: valueForm, op: "false", at: n.at})
+		test.flag = true
+		return test
 	}
 	return &opposite
 }

@@ -121,6 +121,7 @@ func TestAnswers(t *testing.T) {
 	payments := []gstorm.Values{{4, "ann", "9", 600, "pen"}, {5, "bob", "1", nil, "cup"}, {6, "eve", "7", 20, nil}, {71, "bob", "1", 30, "pen"}}
 	for query, want := range map[string]string{
 		"SELECT user FROM logins WHERE ok = false INTO answers":                                                         `[["ann"],["ann"],["ann"]]`,
+		"SELECT user FROM logins WHERE NOT (at < 9 AND NOT ok) INTO answers":                                            `[["bob"],["ann"]]`,
 		"SELECT user FROM logins WHERE NOT ok INTO answers":                                                             `[["ann"],["ann"],["ann"]]`,
 		"SELECT user, amount * 2 AS twice FROM payments WHERE NOT amount > 100 INTO answers":                            `[["eve",40],["bob",60]]`,
 		"SELECT upper(item) AS item, coalesce(amount, 0) + 1 AS n FROM payments INTO answers":                           `[["PEN",601],["CUP",1],[null,21],["PEN",31]]`,

@@ -54,6 +54,8 @@ func (r *renderer) tree(n *node) any {
 		return []any{"-", []any{dialect.Number, "0"}, r.tree(n.args[0])}
 	case n.form == presentForm:
 		return wrapped("NOT", !n.not, with("IS NULL", n.args...))
+	case n.flag:
+		return wrapped("NOT", n.op == "!=", with("NOT", n.args[0]))
 	case n.is:
 		return wrapped("NOT", n.op == "!=", with("IS "+strings.ToUpper(n.args[1].op), n.args[0]))
 	case n.form == likeForm:
