@@ -9,6 +9,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/catalog"
+	"github.com/gstorm/gstorm/connectors/expression"
 	"github.com/gstorm/gstorm/stream/late"
 )
 
@@ -26,7 +27,7 @@ func Definition() catalog.Definition {
 		Name: "window", Kind: gstorm.BoltKind, Doc: "groups tuples into windows and emits the aggregates of each window when it closes",
 		Details: "[Windows](docs/concepts/windows.md) use event time. Aggregates are `count()`, `sum(e)`, `min(e)`, `max(e)`, `mean(e)`, `first(e)`, `last(e)`, " +
 			"`list(e)`, `distinct(e)` (the number of distinct values) and `top(e, n)` (the `n` most frequent values, each with its number), where `e` is an expression " +
-			"as in `filter`. They can be parts of a larger expression, such as `round(100 * sum(failed) / count())`, which is null if one of them is. With several tasks, subscribe with the fields grouping on the fields of `by`.",
+			"as in `filter`. They can be parts of a larger expression, such as `round(100 * sum(failed) / count())`, which is null if one of them is. Sums are [exact](docs/concepts/windows.md#decimals). With several tasks, subscribe with the fields grouping on the fields of `by`.",
 		Options: []catalog.Option{
 			{Name: "length", Type: catalog.Seconds, Doc: "length of each window"},
 			{Name: "slide", Type: catalog.Seconds, Doc: "time from the start of one window to the start of the next; without it, windows are tumbling. With `tuples` it is a number of tuples"},
@@ -39,6 +40,7 @@ func Definition() catalog.Definition {
 			{Name: "zone", Type: catalog.Text, Doc: "time zone in which days begin, such as `Europe/Berlin`, for windows of whole days or by the calendar; also of the times in the output"},
 			{Name: "early", Type: catalog.Interval, Least: 0.001, Doc: "also emit [early results](docs/concepts/windows.md#early-results) of open windows: `true` on every update, or a number for every so many seconds"},
 			{Name: "fields", Type: catalog.Named, Doc: "the aggregates, such as `[{n: count()}, {pages: \"top(url, 3)\"}]`; without it, the tuples themselves"},
+			expression.SQLOption(),
 		},
 		Streams: []catalog.Stream{
 			{Name: "default", Fields: "those of `by`, `window_start`, `window_end` (not with `call`), `final` (only with `early`), then the names in `fields`, or `tuples`: a list with the fields of each tuple",
@@ -59,7 +61,7 @@ func makeWindow(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) 
 	names := []string{tuplesField}
 	if v.Has("fields") {
 		var err error
-		aggregates, b.values, b.outputs, err = readOutputs(v.Named("fields"), inputs)
+		aggregates, b.values, b.outputs, err = readOutputs(v.Named("fields"), expression.SQLOf(v), inputs)
 		errs = append(errs, err)
 		names = nil
 		for _, o := range b.outputs {
@@ -138,7 +140,9 @@ func layout(v catalog.Values, aggregates []Aggregate) string {
 	}
 	kinds := make([]string, len(aggregates))
 	for i, a := range aggregates {
-		kinds[i] = string(a.Kind)
+		if kinds[i] = string(a.Kind); a.Kind == sumOrNull {
+			kinds[i] = string(Sum) // they are stored alike
+		}
 	}
 	return fmt.Sprintf("{%s} with the aggregates [%s]", strings.Join(options, ", "), strings.Join(kinds, ", "))
 }
