@@ -44,6 +44,8 @@ func (p *Plan) conditions(need int) []job.Equal {
 	for i, e := range p.Needs[need].Equal {
 		if all[i] = (job.Equal{Field: e.Field, Values: e.Values}); p.comparisons != nil {
 			all[i].Comparison = p.comparisons[need][i]
+		} else if _, is := e.Values[0].(float64); is {
+			all[i].Comparison = job.WithNumerals
 		}
 	}
 	return all

@@ -2,10 +2,12 @@ package sql
 
 import (
 	"math"
+	"reflect"
 	"slices"
 	"time"
 
 	"github.com/gstorm/gstorm/internal/sql/dialect"
+	sqlvalue "github.com/gstorm/gstorm/internal/sql/value"
 )
 
 // Need says which tuples of a stream a query needs. The others change nothing for it.
@@ -14,7 +16,8 @@ type Need struct {
 	Equal             []Equal // what a tuple must have, all of it; empty: the query needs every tuple
 }
 
-// Equal says that a field has one of some values: texts, truth values, and numbers as float64.
+// Equal says that a field has one of some values: texts, truth values, and numbers as float64. If the first is a number, all are,
+// and a text counts as the number in it.
 type Equal struct {
 	Field  string
 	Values []any
@@ -46,7 +49,7 @@ func (q *Query) Extract(streams Streams) (needs []Need, err error) {
 	return needs, nil
 }
 
-// respell adds the usual values of other types that equal the constants, such as the string 5 for the number, because tuples are found by
+// respell adds the values of other types that equal the constants, such as the number 5 for the string, because tuples are found by
 // their values as they are.
 func (n *Need) respell() {
 	combinations := 1
@@ -107,7 +110,7 @@ func (in *input) equal(when *node) *Equal {
 	e := &Equal{Field: in.own(left)}
 	for _, arg := range right.args {
 		value := constant(arg)
-		if value == nil {
+		if value == nil || len(e.Values) > 0 && reflect.TypeOf(value) != reflect.TypeOf(e.Values[0]) {
 			return nil
 		}
 		if !slices.Contains(e.Values, value) {
@@ -138,10 +141,11 @@ func (in *input) own(n *node) string {
 // exact is below the numbers of which floats have all.
 const exact = 1 << 53
 
-// constant returns the value that an expression always has, or nil. It returns nil for numbers that equal others as floats.
+// constant returns the value that an expression always has, or nil. It returns nil for numbers that equal others as floats, and for times, which
+// have many spellings.
 func constant(n *node) any {
 	switch {
-	case n.form == textForm:
+	case n.form == textForm && !sqlvalue.LooksLikeTime(n.op):
 		return n.op
 	case n.form == minusForm && n.args[0].form == valueForm:
 		if f, isNumber := constant(n.args[0]).(float64); isNumber {

@@ -214,7 +214,7 @@ func TestNeedsHaveOtherSpellings(t *testing.T) {
 		t.Fatal(err)
 	}
 	needs, err := q.Extract(func(string, string) (gstorm.Fields, error) { return gstorm.Fields{"a", "b"}, nil })
-	if got, _ := json.Marshal(needs[0].Equal); err != nil || string(got) != `[{"Field":"a","Values":[5,"5","5.0","5.00"]},{"Field":"b","Values":["7","x",7]}]` {
+	if got, _ := json.Marshal(needs[0].Equal); err != nil || string(got) != `[{"Field":"a","Values":[5]},{"Field":"b","Values":["7","x",7]}]` {
 		t.Errorf("%s, %v", got, err)
 	}
 }

@@ -215,7 +215,7 @@ export interface Flow<R = any, C extends Carried = any> {
     options?: VersionOptions,
   ): Aggregated<R, C, One<N, Awaited<V>>>;
   /**
-   * Adds a field to each tuple: what the last step of another flow remembers of its group, null if there is nothing. That step is a
+   * Adds a field to each tuple: what the last step of another flow has stored for its group, null if there is nothing. That step is a
    * persistentAggregate, a count without a window, or a bolt with state. The tuples have to be grouped by the same values as there.
    */
   stateQuery<N extends string>(other: Flow, name: N): Flow<With<R, One<N, any>>, Plain>;

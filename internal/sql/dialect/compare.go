@@ -4,10 +4,8 @@ import (
 	"cmp"
 	"encoding/json"
 	"math"
-	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/gstorm/gstorm/internal/sql/eval"
 	"github.com/gstorm/gstorm/internal/sql/value"
@@ -279,16 +277,11 @@ func IsText(text string) (ordered, equal bool) {
 	return !isNumber, true
 }
 
-// Spellings returns the usual other values of tuples that equal a constant. Constants and values are strings, booleans and float64.
-func Spellings(constant any) (others []any) {
+// Spellings returns the values of other types that equal a boolean, or a string that is no time. Numbers are float64.
+func Spellings(constant any) []any {
 	switch c := constant.(type) {
 	case bool:
 		return []any{strconv.FormatBool(c)}
-	case float64:
-		d := value.ToDecimal(c)
-		for scale := int64(max(0, -d.Exponent)); len(others) == 0 || scale <= 2; scale++ { // 5, BigDecimal's 5.0, and 5.00
-			others = append(others, value.String(value.Round(d, scale, "")))
-		}
 	case string:
 		if n, ok := value.Numeral(c); ok && math.Abs(value.ToFloat(n)) < 1<<53 {
 			return []any{value.ToFloat(n)}
@@ -296,9 +289,6 @@ func Spellings(constant any) (others []any) {
 		if c == "true" || c == "false" {
 			return []any{c == "true"}
 		}
-		if t, ok := value.ISOTime(c); ok {
-			others = []any{t.Time().Format(time.RFC3339Nano), value.String(t), float64(t) / value.Second, float64(t) / value.Millisecond}
-		}
 	}
-	return slices.DeleteFunc(others, func(v any) bool { return v == constant })
+	return nil
 }

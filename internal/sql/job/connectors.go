@@ -166,7 +166,12 @@ func (c *compiler) addSpout(t *planner.Table) (id string) {
 	if file := c.files[t]; file != nil {
 		id, _, _ = strings.Cut(filepath.Base(id), ".")
 		builtin, o = file.Builtin, options{"path": file.path}
-		o.decimal(file.File, t.Table)
+		if len(file.Numbers) > 0 {
+			o["guess"] = file.Numbers
+		}
+		if file.Decimal != "" {
+			o["decimal"] = file.Decimal
+		}
 	} else {
 		o = optionsOf(t.Table)
 		builtin = c.spoutOf(t, o, fields)

@@ -1,11 +1,9 @@
 package job
 
 import (
-	"encoding/json"
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/sql/sample"
@@ -44,15 +42,10 @@ type file struct {
 // timestamp matches the beginning of a time in ISO 8601.
 var timestamp = regexp.MustCompile(`^\d{4}-\d\d-\d\d[T ]\d\d:\d\d`)
 
-// declaration returns the type of a column in CREATE TABLE. Values of JSON have their own types, except for times.
+// declaration returns the type of a column in CREATE TABLE. Values have their own types, except for times.
 func (f *file) declaration(column string) value.Kind {
-	text, _ := f.Samples[column].(string)
-	_, typed := f.Samples[column].(json.Number)
-	switch {
-	case timestamp.MatchString(text):
+	if text, _ := f.Samples[column].(string); timestamp.MatchString(text) {
 		return value.TimestampKind
-	case !typed && slices.Contains(f.Numbers, column):
-		return value.Exact
 	}
 	return value.Any
 }

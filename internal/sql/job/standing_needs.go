@@ -32,12 +32,17 @@ const (
 	withNumbers
 	withDigits // strings that are numbers, and so can equal one
 	withBooleans
+	// WithNumerals compares with numbers, and never fails: a string counts as the number in it, and other values equal none.
+	WithNumerals
 )
 
 // Key returns what to look for among Equal.Values, as a string, boolean or number; nil: the value equals no constant. comparable is false if
 // the comparison may fail, and the query has to get the tuple to report that.
 func (c Comparison) Key(v any) (key any, comparable bool) {
-	if c == 0 {
+	if text, is := v.(string); is && c == WithNumerals {
+		return c.parse(text), true
+	}
+	if c == 0 || c == WithNumerals {
 		return v, true
 	}
 	switch given := v.(type) {

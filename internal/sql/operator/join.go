@@ -140,7 +140,7 @@ func (j *Join) addBounded(c *Context, result []Change, side int, key string, row
 	return result
 }
 
-// meet appends the pairs of a change with the other side's rows whose keys go on with from, up to but without to. It returns their number.
+// meet appends the pairs of a change with the other side's rows whose keys continue with from, up to but without to. It returns their number.
 func (j *Join) meet(result []Change, side int, change Change, key, from, to string) (_ []Change, partners int64) {
 	others := j.Rows[1-side]
 	var changed []entry

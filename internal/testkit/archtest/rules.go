@@ -116,7 +116,7 @@ var rules = []rule{
 		"operators must not be able to do more than users' own components"},
 	{"connectors/...", "... !connectors/... !internal/sql/job !internal/sql/dialect !stream/... !internal/value/badtuple !internal/value/eventtime !internal/value/keys !internal/sys/procgroup !internal/sys/textfile !. !internal/sys/backoff",
 		"connectors must not be able to do more than users' own components"},
-	{"internal/sql/... !internal/sql/job !internal/sql/sample", "... external !internal/sql/... !internal/value/eventtime !github.com/cockroachdb/apd/... !github.com/tidwall/btree !.",
+	{"internal/sql/... !internal/sql/job !internal/sql/sample", "... external !internal/sql/... !internal/value/badtuple !internal/value/eventtime !github.com/cockroachdb/apd/... !github.com/tidwall/btree !.",
 		"pure logic: it gets text and rows, and returns plans and changes"},
 	{"connectors/board/sheet", "... external",
 		"pure logic: it gets values and returns rows"},
