@@ -19,8 +19,8 @@ _exit_status: int | None = None
 
 
 def skip_teardown() -> None:
-    """Has a task end after its atexit handlers, if they are registered later. Python's teardown writes to all objects, so a forked task
-    would copy their pages: 150 MB with PyTorch."""
+    """Has a task end after its atexit handlers, if they are registered later. Python's teardown writes to all objects, so a
+    forked task would copy their pages: 150 MB with PyTorch."""
 
     @atexit.register
     def leave() -> None:
