@@ -74,7 +74,7 @@ func (j *job) rows() (all []string) {
 func (j *job) continues() {
 	j.t.Helper()
 	before := len(j.rows())
-	j.until("the job writes more", func() bool { return len(j.rows()) > before+50 })
+	j.until("the job writes more", func() bool { return len(j.rows()) > before+20 })
 }
 
 // finish checks that each number was written once, and that the sums are right.

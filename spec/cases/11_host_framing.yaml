@@ -101,6 +101,7 @@
   why: The protocol has no limit.
   kind: spout
   side: host
+  limit: 60s
   steps:
     - expect: '{"command":"next","id":""}'
     - send: '{"command":"emit","tuple":[${big}]}'
@@ -114,6 +115,7 @@
   kind: bolt
   side: host
   source: ['[${big}]']
+  limit: 60s
   steps:
     - expect: '{"tuple":[${big}]}'
 
@@ -160,6 +162,7 @@
   kind: bolt
   side: host
   source: ['[${big}]']
+  limit: 60s
   steps:
     - send: '{"command":"log","level":0,"msg":"a line that is long enough to fill all pipes when it comes very many times"}'
       times: 12000

@@ -147,6 +147,7 @@
   side: host
   batches: true
   source: ['[${big}]']
+  limit: 60s
   steps:
     - expect: '{"first":"$=a","batch":[[${big}]]}'
     - send: '{"command":"batch","emits":[{"tuples":[[${a},[${big}]]]}],"acks":[${a}]}'

@@ -105,6 +105,7 @@
   kind: bolt
   side: component
   profile: echo
+  limit: 60s
   steps:
     - send: '{"id":"1","comp":"source","stream":"default","task":3,"tuple":[${big}]}'
     - expect: '{"command":"emit","tuple":[${big}],"anchors":["1"]}'

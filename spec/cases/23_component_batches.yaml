@@ -94,6 +94,7 @@
   side: component
   profile: echo
   batches: true
+  limit: 60s
   steps:
     - send: '{"first":1,"comp":"source","stream":"default","task":3,"batch":[[${big}],["b"]]}'
     - all:

@@ -10,7 +10,7 @@ class Numbers < Gstorm::Spout
   on_seek { |n| @n = n }
   on_send do
     fast = File.exist?("#{OUT}/go")
-    sleep 0.02 unless fast
+    sleep 0.1 unless fast # so that the numbers outlast the timeout of the tests
     [(@n += 1) % 10, @n] if @n < (fast ? 20_000 : 19_000)
   end
 end

@@ -262,7 +262,7 @@ func (v *View) change(machines []Machine) Step {
 	}
 	for _, group := range []string{Voters, Workers} { // the new voters may have to run what the removed workers did
 		in := slices.DeleteFunc(slices.Clone(machines), func(m Machine) bool { return m.Group != group || !m.Attached })
-		if g := v.Groups[group]; len(in) > min(g.Max, g.Desired) {
+		if g := v.Groups[group]; len(in) > max(0, min(g.Max, g.Desired)) {
 			least := slices.MinFunc(in, func(a, b Machine) int { return cmp.Compare(v.member(a.ID).Workers, v.member(b.ID).Workers) })
 			return Step{Kind: Retire, Machine: least.ID, Mark: Remove, Why: "there are too many " + group}
 		}

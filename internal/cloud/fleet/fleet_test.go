@@ -174,3 +174,10 @@ func TestWorkersDoNotGrowAgainWhileOneBoots(t *testing.T) {
 		t.Errorf("after %v: %+v", JoinWithin, s)
 	}
 }
+
+// An emulator of AWS reports a negative size when the leader and deploy both shrink a group.
+func TestAnEmptyGroupNeverHasTooManyMachines(t *testing.T) {
+	if step := (&View{Groups: map[string]Group{Workers: {Desired: -1}}}).change(nil); step.Kind != Done {
+		t.Errorf("the next step is %+v", step)
+	}
+}
