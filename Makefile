@@ -46,10 +46,13 @@ dist: ## build a release in dist/: archives, deb, image, wheel, gem and npm pack
 PARALLEL := --no-print-directory -j2 $(if $(filter output-sync,$(.FEATURES)),--output-sync=line)
 CHECKS := test-python test-ruby test-javascript test-examples lint
 
+# CI empties it, because it runs these packages in full afterwards.
+SHORT ?= test-go-short
+
 .PHONY: test
 test: ## run the linters, the unit tests, the scripts, the libraries, the examples and one real cluster
 	@$(MAKE) $(PARALLEL) setup-test compile
-	@$(MAKE) $(PARALLEL) test-go-race test-go-short test-go-pure $(CHECKS)
+	@$(MAKE) $(PARALLEL) test-go-race $(SHORT) test-go-pure $(CHECKS)
 
 .PHONY: test-all
 test-all: ## run every test: also many clusters, Apache Storm, chaos, the browser and real servers
@@ -201,7 +204,7 @@ bench-micro: ## measure parts: hot path, start, memory, throughput
 fuzz: ## fuzz what reads bytes, and sessions: FUZZ=FOLDER:TARGET, each for FUZZTIME
 	@for target in $(FUZZ); do \
 		echo "$$target, $(FUZZTIME)"; \
-		$(GO) test -run '^$$' -fuzz "^$${target#*:}\$$" -fuzztime $(FUZZTIME) -fuzzminimizetime 20x "./$${target%:*}" || exit 1; \
+		scripts/go-env $(GO) test -vet=off -run '^$$' -fuzz "^$${target#*:}\$$" -fuzztime $(FUZZTIME) -fuzzminimizetime 20x "./$${target%:*}" || exit 1; \
 	done
 
 .PHONY: test-servers
