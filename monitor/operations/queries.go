@@ -120,7 +120,8 @@ type QueryChange struct {
 
 // NewQuery is a query to add.
 type NewQuery struct {
-	// Name is the name of the query. If another one has it, that is changed, and begins anew. "": the name behind CREATE VIEW; or that behind INTO, with a number if it is taken.
+	// Name is the name of the query. A query that has it is replaced, and loses its state. "": the name after CREATE VIEW, or the
+	// name after INTO, with a number if it is taken.
 	Name string `json:"name,omitempty"`
 	Text string `json:"text"`
 }

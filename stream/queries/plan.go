@@ -36,7 +36,7 @@ type Streams struct {
 
 // Plan says how a query runs.
 type Plan struct {
-	Label string     // the name behind INTO or CREATE VIEW, or else the one that was given
+	Label string     // the name after INTO or CREATE VIEW, or else the one that was given
 	Needs []sql.Need // which tuples it gets
 	Into  string     // one of Streams.Into; "": the default stream
 	// Replaces is set if the query takes the place of another one with the name Label. Otherwise both run.

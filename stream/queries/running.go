@@ -57,7 +57,7 @@ type running struct {
 	heavy         int           // ticks in a row
 	spentBefore   time.Duration // at the last tick
 	tuplesBefore  uint64
-	anew          bool // what was stored of it is of no use
+	reset         bool // its stored state is discarded
 }
 
 // start makes the components of a query. One that can't run is suspended from the beginning.

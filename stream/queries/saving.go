@@ -20,7 +20,7 @@ func (b *bolt) SaveState(put func(key string, value json.RawMessage)) error {
 	if b.next != nil {
 		b.adopt()
 	}
-	for _, key := range b.dropped { // before the others are saved, because a query that has begun anew can have the same keys again
+	for _, key := range b.dropped { // before the others are saved, because a query whose state was reset can have the same keys again
 		put(key, nil)
 	}
 	b.dropped = nil
@@ -133,7 +133,7 @@ func (b *bolt) RestoreState(key string, value json.RawMessage) error {
 		return fmt.Errorf("the stored state of a query has a key that can't be read: %w", err)
 	}
 	r := b.named[name]
-	if r == nil || r.Number != number || r.anew || r.chain == nil || index >= len(r.chain.stages) || r.chain.stages[index].keeper == nil {
+	if r == nil || r.Number != number || r.reset || r.chain == nil || index >= len(r.chain.stages) || r.chain.stages[index].keeper == nil {
 		b.dropped = append(b.dropped, key)
 		return nil
 	}
@@ -155,11 +155,11 @@ func (b *bolt) RestoreState(key string, value json.RawMessage) error {
 	return nil
 }
 
-// restart begins a query anew that can't go on with what was stored, because the streams of the topology have changed.
+// restart resets a query that can't resume from its stored state, because the streams of the topology have changed.
 func (b *bolt) restart(r *running, because error) {
 	b.end(r)
 	fresh := b.start(context.Background(), r.Query)
-	if fresh.anew, fresh.state = true, r.state; fresh.chain != nil && fresh.chain.standard != nil {
+	if fresh.reset, fresh.state = true, r.state; fresh.chain != nil && fresh.chain.standard != nil {
 		fresh.chain.activate()
 	}
 	fresh.failure = "its state was reset: " + because.Error()

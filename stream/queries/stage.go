@@ -15,7 +15,7 @@ type stage struct {
 	timed  gstorm.TimeBolt // nil: the bolt is not told the time
 	keeper gstorm.Keeper   // nil: the bolt remembers nothing
 	owned  owned           // the same as bolt, if it has results of several queries
-	lazy   bool            // the bolt is only told the watermarks that it waits for, so tuples have to bring the others
+	lazy   bool            // Advance is skipped until a result is due, so each tuple carries the latest watermark
 	out    *gstorm.Collector
 	source gstorm.Source // of what the bolt emits
 	next   *stage        // nil: what the bolt emits is an answer

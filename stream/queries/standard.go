@@ -114,7 +114,7 @@ func (b *bolt) standardChain(ctx context.Context, r *running) (*chain, error) {
 // unknown is chain.due after a tuple.
 const unknown = math.MinInt64
 
-// advanceIfDue passes the watermark to a query in standard SQL, unless nothing can come of it. It reports whether the query still waits for one.
+// advanceIfDue passes the watermark to a query in standard SQL, if that can trigger a result. It reports whether the query still waits for a watermark.
 func (c *chain) advanceIfDue(to time.Time) (waits bool) {
 	if waits = true; c.due == unknown {
 		c.due, waits = c.standard.Due()
@@ -126,7 +126,7 @@ func (c *chain) advanceIfDue(to time.Time) (waits bool) {
 	return waits
 }
 
-// tick tells a query in standard SQL that processing time has passed.
+// tick advances the processing time of a query in standard SQL.
 func (c *chain) tick() {
 	b := c.bolt
 	c.changed, c.due, b.at = true, unknown, b.reached

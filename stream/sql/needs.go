@@ -17,7 +17,7 @@ type Need struct {
 }
 
 // Equal says that a field has one of some values: texts, truth values, and numbers as float64. If the first is a number, all are,
-// and a text counts as the number in it.
+// and a string counts as the number in it.
 type Equal struct {
 	Field  string
 	Values []any

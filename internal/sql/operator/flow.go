@@ -155,7 +155,7 @@ func (f *Flow) Restore(table int, key string, row value.Row) bool {
 	return f.opened && len(row) == len(header)
 }
 
-// Watermark returns how far event time is.
+// Watermark returns the watermark of the query, in microseconds.
 func (f *Flow) Watermark() int64 { return f.context.Watermark }
 
 // Push applies changes of an input. mark is their watermark. It returns the changes of the result, and whether an operator has left

@@ -7,8 +7,8 @@ import (
 	"github.com/gstorm/gstorm/internal/value/badtuple"
 )
 
-// Some rows are computed apart from the input that they derive from: those that have waited for their time, and the results of OVER. If one
-// of them fails, its input stays in the state. Otherwise x / LAG(x) would fail for all rows after a zero, which would remain the last row.
+// The rows that a watermark releases, and the results of OVER, are computed in attempts of their own. If one fails, its input stays in
+// the state. Otherwise a zero would remain the last row of its partition, and x / LAG(x) would fail for all later rows.
 
 // queued are rows of a node's result that later operators have not seen yet.
 type queued struct {

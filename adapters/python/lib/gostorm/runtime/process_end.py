@@ -19,13 +19,15 @@ _exit_status: int | None = None
 
 
 def skip_teardown() -> None:
-    """Has a task end after its atexit handlers, if they are registered later. Python's teardown writes to all objects, so a
-    forked task would copy their pages: 150 MB with PyTorch."""
+    """Makes a task exit right after its atexit handlers. Call it before any of them is registered.
+
+    Python's teardown writes to all objects, so a forked task would copy their pages: 150 MB with PyTorch.
+    """
 
     @atexit.register
     def leave() -> None:
         if _exit_status is not None:
-            _exit(_exit_status)
+            _flush_and_exit(_exit_status)
 
 
 def end_describing(run: Callable[[], int]) -> None:
@@ -106,10 +108,11 @@ def _status(run: Callable[[], int]) -> int:
 def _end_now(status: int) -> None:
     """Runs the atexit handlers and ends the process without waiting for threads."""
     atexit._run_exitfuncs()
-    _exit(status)
+    _flush_and_exit(status)
 
 
-def _exit(status: int) -> None:
+def _flush_and_exit(status: int) -> None:
+    """Ends the process at once. sys.exit would wait for threads and tear down all modules."""
     for stream in (sys.stdout, sys.stderr):
         try:
             stream.flush()
