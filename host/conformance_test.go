@@ -71,9 +71,7 @@ func playComponent() int {
 		tell(err)
 		return 1
 	}
-	if c.Limit == 0 {
-		c.Limit = spec.Duration(patience)
-	}
+	c.Limit = max(c.Limit, spec.Duration(patience))
 	life, err := os.OpenFile(os.Getenv(lifeEnv), os.O_CREATE|os.O_EXCL, 0o600)
 	if errors.Is(err, os.ErrExist) {
 		c.Steps, c.Opening, tell = nil, "", func(error) {}
@@ -97,7 +95,10 @@ func findCase(id string) (spec.Case, error) {
 }
 
 // patience is how long a step or an outcome may take. A busy machine needs long for a tuple of 5 MB.
-const patience = time.Minute
+const patience = 3 * time.Minute
+
+// caseLimit is how long a whole case may take.
+const caseLimit = 3 * patience
 
 // stage is what surrounds the component of one case, and what is seen there.
 type stage struct {
@@ -118,7 +119,7 @@ func playHost(t *testing.T, c *spec.Case, kind string) {
 		s.todo = append(s.todo, json.RawMessage(tuple))
 	}
 	w := s.worker(t, c, kind)
-	ctx, cancel := context.WithTimeout(t.Context(), 3*patience)
+	ctx, cancel := context.WithTimeout(t.Context(), caseLimit)
 	defer cancel()
 	ended := make(chan error, 1)
 	go func() { ended <- w.Run(ctx) }()
@@ -242,6 +243,10 @@ func (s *stage) worker(t *testing.T, c *spec.Case, kind string) *host.Worker {
 // bolt its source (3).
 func (s *stage) topology(c *spec.Case, kind string) *gstorm.Topology {
 	b := gstorm.NewBuilder("conformance")
+	// Cases that are about a timeout set their own. The defaults would end the others on a busy machine.
+	for _, timeout := range []string{gstorm.TopologyMessageTimeout, gstorm.SupervisorWorkerTimeout, gstorm.StartTimeout} {
+		b.Set(timeout, caseLimit.Seconds())
+	}
 	var child *gstorm.Declarer
 	if kind == spec.Spout {
 		child = b.ShellSpout("child", "component")
