@@ -141,7 +141,7 @@ type ChangedQuery struct {
 	Name   string `json:"name"`
 	Done   string `json:"done"`
 	Reason string `json:"reason,omitempty"` // why it is suspended
-	// Warnings name state that grows for ever, and likely mistakes.
+	// Warnings name state that grows for ever, and likely errors.
 	Warnings []string `json:"warnings,omitempty"`
 }
 
@@ -160,7 +160,7 @@ var ChangeQueries = Operation{
 		Answer: "What was done with each query.", Schema: `{"type": "array", "items": {"type": "object", "properties": {
 			"name": {"type": "string"}, "done": {"type": "string", "enum": ["added", "changed", "runs already", "suspended", "dropped", "resumed"], "description": "suspended: it was there already, and stays suspended."},
 			"reason": {"type": "string", "description": "Why it is suspended."},
-			"warnings": {"type": "array", "items": {"type": "string"}, "description": "State that grows for ever, and likely mistakes."}}}}`,
+			"warnings": {"type": "array", "items": {"type": "string"}, "description": "State that grows for ever, and likely errors."}}}}`,
 	},
 }
 

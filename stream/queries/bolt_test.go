@@ -140,7 +140,7 @@ func (h *host) taken() string {
 //	start [commits] [alerts]  starts the bolt, with what it has stored; with a stream alerts for answers
 //	upgrade                   logins have another field from the next start on
 //	add NAME                  adds a query
-//	plan                      prints how the queries of a text would run, or the mistake
+//	plan                      prints how the queries of a text would run, or the error
 //	drop NAME                 drops one
 //	give [times=N]            gives it tuples, each a line: seconds, the stream, the values as JSON; or seconds alone: time is as far
 //	commit                    stores what it remembers

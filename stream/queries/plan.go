@@ -41,7 +41,7 @@ type Plan struct {
 	Into  string     // one of Streams.Into; "": the default stream
 	// Replaces is set if the query takes the place of another one with the name Label. Otherwise both run.
 	Replaces bool
-	// Warnings name state that grows for ever, and likely mistakes.
+	// Warnings name state that grows for ever, and likely errors.
 	Warnings []string
 	*shape
 
@@ -95,7 +95,7 @@ func (s *Streams) fields(component, stream string) (gstorm.Fields, error) {
 	return nil, fmt.Errorf("there is no stream %s (queries can read: %s)", component, strings.Join(components, ", "))
 }
 
-// Plan returns the plan of a query. It is standard SQL unless it is a bare SELECT. The error names the mistake and its place; in the first
+// Plan returns the plan of a query. It is standard SQL unless it is a bare SELECT. The error names the problem and its place; in the first
 // dialect it can be an *sql.Error.
 func (s *Streams) Plan(name, text string) (p *Plan, err error) {
 	q, err := sql.ParseInto(text, name)
@@ -202,7 +202,7 @@ func (s *Streams) target(q *sql.Query, fields gstorm.Fields) (string, error) {
 	return q.Into, sameFields(q.Into, wanted, fields, q.IntoError)
 }
 
-// sameFields returns a mistake unless a query has the fields of its stream, in any order.
+// sameFields returns an error unless a query has the fields of its stream, in any order.
 func sameFields(stream string, wanted, fields gstorm.Fields, mistake func(format string, args ...any) error) error {
 	for _, name := range wanted {
 		if !fields.Contains(name) {

@@ -15,7 +15,7 @@ import (
 	"github.com/gstorm/gstorm/stream/sql"
 )
 
-// Split returns the queries of a text that has semicolons between them. The error names the mistake and its place.
+// Split returns the queries of a text that has semicolons between them. The error names the problem and its place.
 func Split(text string) ([]string, error) {
 	if !job.IsStandard(text) {
 		return sql.Split(text)
@@ -24,7 +24,7 @@ func Split(text string) ([]string, error) {
 	return list, inOneLine(err)
 }
 
-// inOneLine returns a mistake in standard SQL as those of the dialect are written.
+// inOneLine returns an error in standard SQL as those of the dialect are written.
 func inOneLine(err error) error {
 	problems, is := errors.AsType[gstorm.Problems](err)
 	switch {

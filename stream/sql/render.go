@@ -53,7 +53,7 @@ func functionNames() []string {
 
 // renderer writes an expression twice: as a tree, which is computed (tree.go), and as a text in the language of the built-in bolt filter,
 // with conditions that keep nil out of calculations. People read the text, and stored state is matched by it, so it must not change. The
-// methods panic with an *Error at a mistake.
+// methods panic with an *Error at an error.
 type renderer struct {
 	*parser
 	field     func(n *node) reference // returns what stands for a name

@@ -9,7 +9,7 @@ import (
 	"github.com/gstorm/gstorm"
 )
 
-// Settle replaces the queries and scripts of a topology by components, and returns the mistakes in them, and warnings. It is called after ReplaceSpouts and
+// Settle replaces the queries and scripts of a topology by components, and returns the errors in them, and warnings. It is called after ReplaceSpouts and
 // before SettleBuiltins.
 func Settle(t *gstorm.Topology, builtins gstorm.Builtins) (problems gstorm.Problems) {
 	var waiting []waitingQuery

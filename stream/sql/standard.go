@@ -8,7 +8,7 @@ import (
 	"github.com/gstorm/gstorm/internal/sql/job"
 )
 
-// settleScripts replaces the scripts of a topology by their components, in their order, and returns the mistakes and warnings.
+// settleScripts replaces the scripts of a topology by their components, in their order, and returns the errors and warnings.
 func settleScripts(t *gstorm.Topology, builtins gstorm.Builtins) (problems gstorm.Problems) {
 	for _, script := range t.Scripts {
 		env, known := job.InFile(t.File), outputs(t, builtins)

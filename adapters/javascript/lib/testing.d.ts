@@ -61,7 +61,7 @@ export function harness(topology: Topology | string, options?: HarnessOptions): 
 /**
  * Runs the real bolts of a topology, with checkpoints. The test sends the tuples of the spouts and moves time. Built-in sinks and
  * writers are captured, not run. Each promise resolves when the topology is quiescent. It rejects with ComponentFailed for an error
- * of a component, with a RangeError for an unknown name, and with a TypeError for another mistake.
+ * of a component, with a RangeError for an unknown name, and with a TypeError for another error.
  */
 export interface Harness {
   /** Has a spout emit tuples. The watermark follows their event times as in a real run. */

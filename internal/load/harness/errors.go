@@ -27,7 +27,7 @@ func unknown(owner, kind, name string, known []string) error {
 // UsageError says that a test has passed an invalid argument, or has asked for something impossible. The call has had no effect.
 type UsageError struct{ message string }
 
-// Error returns the mistake and its fix.
+// Error returns the problem and its fix.
 func (e *UsageError) Error() string { return e.message }
 
 func usagef(format string, args ...any) error { return &UsageError{fmt.Sprintf(format, args...)} }

@@ -1,6 +1,6 @@
 // Package eval compiles the operators and scalar functions of SQL into closures. It is pure.
 //
-// Types are checked when an expression is compiled; values of the kind Any when it runs. Both report mistakes by value.Fail.
+// Types are checked when an expression is compiled; values of the kind Any when it runs. Both report errors by value.Fail.
 package eval
 
 import (
@@ -92,7 +92,7 @@ func Cast(e Expr, to value.Type, try bool) Expr {
 	}
 	cast := Expr{to, func(row value.Row) any { return convert(e.Eval(row)) }, e.Constant}
 	if e.Constant && e.Type.Kind == value.Text {
-		cast.Eval(nil) // a wrong literal is a mistake in the query, not in each row
+		cast.Eval(nil) // a wrong literal is an error in the query, not in each row
 	}
 	return folded(cast)
 }

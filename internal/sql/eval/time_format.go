@@ -15,7 +15,7 @@ var layouts = map[string]string{
 	"S": "0", "SS": "00", "SSS": "000", "SSSSSS": "000000",
 }
 
-// isWeek reports whether letters stand for the week or its year. Without a week, YYYY is the usual mistake for yyyy.
+// isWeek reports whether letters stand for the week or its year. Without a week, YYYY is the usual error for yyyy.
 func isWeek(letters, pattern string) bool {
 	return letters == "w" || letters == "ww" || letters == "YYYY" && strings.Contains(pattern, "w")
 }

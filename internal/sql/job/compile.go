@@ -80,7 +80,7 @@ type compiler struct {
 	begin   int // the offset after Environment.Before
 }
 
-// Compile makes the components of a script. The error is a gstorm.Problems with the first mistake.
+// Compile makes the components of a script. The error is a gstorm.Problems with the first problem.
 func Compile(text string, env Environment) (*Job, error) {
 	before := ""
 	for _, statement := range env.Before {
@@ -184,7 +184,7 @@ func (c *compiler) statement(s *syntax.Statement) {
 	c.Results = append(c.Results, result)
 }
 
-// check shows a mistake in a view where it is declared. A rank may still get its limit from the query that reads the view.
+// check shows an error in a view where it is declared. A rank may still get its limit from the query that reads the view.
 func (c *compiler) check(view *syntax.Statement) {
 	if err := syntax.Catch(func() { c.plan(view) }); err != nil && !strings.Contains(err.Error(), "without a limit") {
 		panic(err)

@@ -45,7 +45,7 @@ type standingCompiler struct {
 }
 
 // CompileStanding plans a standing query. stream is as in Environment, but returns an error in place of nil. It reads no files. The error
-// is a gstorm.Problems with the first mistake.
+// is a gstorm.Problems with the first problem.
 func CompileStanding(text string, stream func(name string) (*Stream, error)) (*Standing, error) {
 	named := namedFields(text)
 	s, err := compileStanding(text, func(name string) (*Stream, error) {

@@ -120,7 +120,7 @@ func spell(op string, args []string) string {
 	return op + "(" + strings.Join(args, ", ") + ")"
 }
 
-// checked makes a failure of f a mistake at a place.
+// checked makes a failure of f an error at a place.
 func (p *planner) checked(at int, what string, f func()) {
 	if err := value.Catch(f); err != nil && strings.Trim(what, "ABCDEFGHIJKLMNOPQRSTUVWXYZ_0123456789") == "" {
 		syntax.Fail(at, "%s: %v", what, err)

@@ -8,7 +8,7 @@ import (
 	"unicode/utf8"
 )
 
-// Error is a mistake at an offset of a script.
+// Error is a problem at an offset of a script.
 type Error struct {
 	At      int
 	Message string
@@ -80,7 +80,7 @@ func Scan(text string) (tokens []Token) {
 
 // EachToken calls visit with each token of a script and the one after it, as far as they can be read.
 func EachToken(text string, visit func(t, next Token)) {
-	_ = Catch(func() { // a mistake ends the tokens
+	_ = Catch(func() { // an error ends the tokens
 		for t := next(text, skip(text, 0)); t.Kind != End; {
 			after := next(text, skip(text, t.End))
 			visit(t, after)
@@ -105,7 +105,7 @@ func Plain(text string) string {
 	return plain.String()
 }
 
-// Complete reports whether a text ends with a semicolon, or has a mistake that no further line can fix.
+// Complete reports whether a text ends with a semicolon, or has an error that no further line can fix.
 func Complete(text string) (complete bool) {
 	err := Catch(func() {
 		tokens := Scan(text)

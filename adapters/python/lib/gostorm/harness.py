@@ -69,7 +69,7 @@ class Harness:
     and writers are captured, not run. Use it in a with statement, or call close.
 
     Each method returns when the topology is quiescent. It raises ComponentFailed for an error of a component, KeyError for an
-    unknown name, and ValueError for another mistake.
+    unknown name, and ValueError for another error.
     """
 
     def __init__(self, topology: type[Topology] | str | os.PathLike[str], *, args: Sequence[Any] = (),

@@ -5,7 +5,7 @@ require "gstorm/testing/connection"
 module Gstorm
   module Testing
     # Drives the real bolts of a topology step by step: see Testing.harness. Each method returns when the topology is quiescent. It
-    # raises ComponentFailed for an error of a component, KeyError for an unknown name, and ArgumentError for another mistake.
+    # raises ComponentFailed for an error of a component, KeyError for an unknown name, and ArgumentError for another error.
     class Harness
       # An error that a component has reported. file is empty if the position is not known.
       ComponentError = Struct.new(:component, :message, :file, :line)
