@@ -8,6 +8,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/catalog"
+	"github.com/gstorm/gstorm/internal/value/jsontext"
 )
 
 // Format appends a tuple, or some of its fields, to a text as a line without a line break.
@@ -94,10 +95,7 @@ func appendObject(text []byte, t *gstorm.Tuple, fields []string) ([]byte, error)
 		if i > 0 {
 			text = append(text, ',')
 		}
-		if text, err = AppendJSON(text, names[i]); err != nil {
-			return nil, err
-		}
-		text = append(text, ':')
+		text = append(jsontext.AppendString(text, names[i]), ':')
 		if text, err = AppendJSON(text, value); err != nil {
 			return nil, err
 		}
@@ -115,6 +113,9 @@ func appendList(text []byte, t *gstorm.Tuple, fields []string) ([]byte, error) {
 
 // AppendJSON appends a value to a text as JSON. Characters such as < stay as they are.
 func AppendJSON(text []byte, value any) ([]byte, error) {
+	if text, ok := jsontext.AppendScalar(text, value); ok {
+		return text, nil
+	}
 	b := bytes.NewBuffer(text)
 	e := json.NewEncoder(b)
 	e.SetEscapeHTML(false)

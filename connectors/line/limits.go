@@ -38,6 +38,7 @@ type Limits struct {
 	oldLines bool     // a CR alone may end lines
 	json     bool     // the text is JSON, and a value may take several lines
 	fields   bool     // JSON values must be objects
+	keys     []string // those that are taken from them
 	table    *columns // the text is a table in CSV; nil: it is none
 	buffer   int      // how much is read at a time
 	count    func()   // called for each line with invalid text
@@ -74,7 +75,7 @@ func NewLimits(v catalog.Values) (Limits, error) {
 
 // OfJSON returns the limits for JSON, with the values of JSONOptions.
 func (l Limits) OfJSON(v catalog.Values) Limits {
-	l.json, l.fields = true, v.Has("fields")
+	l.json, l.fields, l.keys = true, v.Has("fields"), v.Texts("fields")
 	return l
 }
 

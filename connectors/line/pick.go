@@ -6,108 +6,25 @@ import (
 	"fmt"
 	"io"
 	"regexp"
-	"slices"
 	"strings"
+
+	"github.com/gstorm/gstorm/internal/value/box"
+	"github.com/gstorm/gstorm/internal/value/jsontext"
 )
 
-// pick returns the values of some keys of an object; those of missing keys are nil. The text must be valid JSON. This takes less time than
-// decoding all values into a map.
-func pick(object string, keys []string) ([]any, error) {
-	values := make([]any, len(keys))
-	at := next(object, next(object, 0)+1)
-	for object[at] != '}' {
-		end := valueEnd(object, at)
-		key, err := unquoted(object[at:end])
-		if err != nil {
-			return nil, err
-		}
-		at = next(object, next(object, end)+1) // behind the colon
-		end = valueEnd(object, at)
-		if i := slices.Index(keys, key); i >= 0 {
-			if values[i], err = valueOf(object[at:end], object); err != nil {
-				return nil, err
-			}
-		}
-		if at = next(object, end); object[at] == ',' {
-			at = next(object, at+1)
-		}
+// pick returns the values of some keys of an object, or without keys the whole value. ok is false if parse has to tell what is wrong.
+func pick(text string, keys []string) (values []any, ok bool) {
+	if len(keys) > 0 {
+		return jsontext.Pick(text, keys, Deepest)
 	}
-	return values, nil
-}
-
-// next returns the position of the next byte that is not white space.
-func next(text string, at int) int {
-	for isSpace(text[at]) || text[at] == '\n' {
-		at++
-	}
-	return at
-}
-
-// valueEnd returns the position behind the value that begins at a position of an object.
-func valueEnd(object string, at int) int {
-	switch object[at] {
-	case '"':
-		return textEnd(object, at)
-	case '{', '[':
-		for depth := 0; ; {
-			switch object[at] {
-			case '"':
-				at = textEnd(object, at)
-				continue
-			case '{', '[':
-				depth++
-			case '}', ']':
-				depth--
-			}
-			if at++; depth == 0 {
-				return at
-			}
-		}
-	}
-	return at + strings.IndexAny(object[at:], ",} \t\r\n")
-}
-
-// textEnd returns the position behind the string that begins at a position.
-func textEnd(object string, at int) int {
-	for at++; object[at] != '"'; at++ {
-		if object[at] == '\\' {
-			at++
-		}
-	}
-	return at + 1
-}
-
-// unquoted returns the text of a string.
-func unquoted(quoted string) (string, error) {
-	if !strings.Contains(quoted, `\`) {
-		return quoted[1 : len(quoted)-1], nil
-	}
-	var text string
-	err := json.Unmarshal([]byte(quoted), &text)
-	return text, err
-}
-
-// valueOf returns a value of an object.
-func valueOf(value, object string) (any, error) {
-	switch value[0] {
-	case '"':
-		text, err := unquoted(value)
-		return own(text, object), err
-	case '{', '[':
-		return decode(value)
-	case 't', 'f':
-		return value == "true", nil
-	case 'n':
-		return nil, nil
-	}
-	return json.Number(own(value, object)), nil
+	value, ok := jsontext.Decode(text, Deepest)
+	return []any{value}, ok
 }
 
 // own returns a part of a text. If the text is long, the part is a copy, because a component that keeps it would keep the whole text in
 // memory.
 func own(part, text string) string {
-	const short = 256
-	if len(text) <= short {
+	if len(text) <= box.ShortRow {
 		return part
 	}
 	return strings.Clone(part)

@@ -2,7 +2,6 @@ package line
 
 import (
 	"bytes"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -26,13 +25,13 @@ type records struct {
 	name   string
 	from   *textfile.Reader
 	text   []byte // text that was read and not returned yet
+	memory []byte // of which text is a part
 	offset int64  // offset of text
 	number int64  // its line number
 	column int    // its position in that line
 	indent int    // position of the current record in its first line
 	lists  int    // number of open lists of records
 	begun  bool   // a record was returned
-	valid  bool   // the current record is known to be valid JSON
 	last   bool   // no more text will follow
 	rest   bool   // the text begins with the rest of a record that was too long
 	passed int64  // number of scanned bytes
@@ -46,6 +45,9 @@ func (r *records) Next() (Line, error) {
 		}
 		if err := r.skip(); err != nil {
 			return Line{}, err
+		}
+		if l, ok := r.wholeLine(); ok {
+			return l, nil
 		}
 		size, err := r.size()
 		if err == nil {
@@ -95,8 +97,7 @@ func (r *records) Consumed() int64 { return r.from.Consumed() }
 // take returns the first size bytes of the text as a record.
 func (r *records) take(size int) Line {
 	l := r.line(bytes.TrimRight(r.text[:size], " \t\r\n"), r.from.Encoding())
-	l.Offset, l.Number, l.valid = r.offset, r.number, r.valid
-	r.valid = false
+	l.Offset, l.Number = r.offset, r.number
 	r.drop(size)
 	l.End = r.offset
 	r.begun = true
@@ -117,7 +118,12 @@ func (r *records) drop(size int) {
 // at returns a byte of the text, or io.EOF if it was not read yet.
 func (r *records) at(i int) (byte, error) {
 	for i >= len(r.text) {
-		r.text = slices.Grow(r.text, r.buffer)
+		if len(r.text) <= r.buffer { // otherwise a long record would be moved again and again
+			r.text = append(r.memory[:0], r.text...)
+		}
+		if r.text = slices.Grow(r.text, r.buffer); cap(r.memory) < cap(r.text) && cap(r.text) <= 4*r.buffer {
+			r.memory = r.text
+		}
 		n, err := r.from.Read(r.text[len(r.text) : len(r.text)+r.buffer])
 		r.text = r.text[:len(r.text)+n]
 		if n == 0 && err != nil {
@@ -194,13 +200,32 @@ func (r *records) after(i int) (int, error) {
 
 func isSpace(c byte) bool { return c == ' ' || c == '\t' || c == '\r' }
 
+// wholeLine returns a valid record that is alone in its line, as most are, with its values.
+func (r *records) wholeLine() (l Line, ok bool) {
+	if r.lists > 0 || r.column > 0 || r.text[0] != '{' && r.text[0] != '[' {
+		return l, false
+	}
+	end := bytes.IndexByte(r.text, '\n')
+	if end < 0 || end > r.longest {
+		return l, false
+	}
+	size := end
+	for isSpace(r.text[size-1]) {
+		size--
+	}
+	l.Text = string(r.text[:size])
+	if l.Values, ok = pick(l.Text, r.keys); !ok {
+		return l, false
+	}
+	l.Offset, l.End, l.Number = r.offset, r.offset+int64(size), r.number
+	r.text, r.offset, r.number, r.begun = r.text[end+1:], r.offset+int64(end+1), r.number+1, true
+	return l, true
+}
+
 // size returns the length of the record at the beginning of the text.
 func (r *records) size() (int, error) {
 	if r.text[0] != '{' && r.text[0] != '[' {
 		return r.lineEnd(0)
-	}
-	if size := r.sizeOfLine(); size > 0 {
-		return size, nil
 	}
 	r.indent = r.column
 	var x extent
@@ -227,22 +252,6 @@ func (r *records) size() (int, error) {
 			return r.torn()
 		}
 	}
-}
-
-// sizeOfLine returns the length of a record that is alone in its line, as most are, or 0 if it is not.
-func (r *records) sizeOfLine() int {
-	if r.lists > 0 || r.column > 0 {
-		return 0
-	}
-	end := bytes.IndexByte(r.text, '\n')
-	if end < 0 || end > r.longest {
-		return 0
-	}
-	line := bytes.TrimRight(r.text[:end], " \t\r")
-	if r.valid = json.Valid(line); !r.valid {
-		return 0
-	}
-	return len(line)
 }
 
 // lineEnd returns the end of the line with the byte i.

@@ -10,7 +10,6 @@ import (
 	"unicode/utf8"
 
 	"github.com/google/go-cmp/cmp"
-	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"github.com/gstorm/gstorm/connectors/catalog"
 )
@@ -47,11 +46,12 @@ func FuzzRecords(f *testing.F) {
 				if l.Offset < last || l.Offset == last && l.Text != "" || l.Number < 1 || l.Number > int64(strings.Count(text, "\n"))+1 {
 					t.Fatalf("%q: %+v comes after %d", text, l, last)
 				}
+				l.Values, _ = parse(l, v.Texts("fields"))
 				last, l.Err = l.Offset, nil
 				all[i] = append(all[i], l)
 			}
 		}
-		if diff := cmp.Diff(all[0], all[1], cmpopts.IgnoreUnexported(Line{})); diff != "" {
+		if diff := cmp.Diff(all[0], all[1]); diff != "" {
 			t.Errorf("%q: at once, and byte by byte: %s", text, diff)
 		}
 	})

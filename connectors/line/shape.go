@@ -1,7 +1,6 @@
 package line
 
 import (
-	"encoding/json"
 	"errors"
 	"strings"
 
@@ -112,12 +111,15 @@ func parse(l Line, fields []string) ([]any, error) {
 	if l.Err != nil {
 		return nil, l.Err
 	}
-	if len(fields) == 0 || !l.valid && !json.Valid([]byte(l.Text)) {
-		value, err := decode(l.Text)
-		return []any{value}, err
+	if l.Values != nil {
+		return l.Values, nil
 	}
-	if l.Text[next(l.Text, 0)] != '{' {
-		return nil, errors.New("it is not a JSON object")
+	if values, ok := pick(l.Text, fields); ok {
+		return values, nil
 	}
-	return pick(l.Text, fields)
+	value, err := decode(l.Text)
+	if err == nil && len(fields) > 0 {
+		err = errors.New("it is not a JSON object")
+	}
+	return []any{value}, err
 }

@@ -22,8 +22,7 @@ type Line struct {
 	End    int64 // position behind it, counted like Offset
 	Number int64 // from 1
 	Text   string
-	Values []any // of a row in CSV
-	valid  bool  // Text is known to be valid JSON
+	Values []any // of a row in CSV, or of JSON if the Cutter has parsed it
 	Err    error // why the line is invalid; nil: it is valid. Text has the readable part
 }
 

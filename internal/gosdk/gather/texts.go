@@ -1,13 +1,10 @@
 package gather
 
-import "unsafe"
+import "github.com/gstorm/gstorm/internal/value/box"
 
 // Texts makes values of strings. Go allocates 16 bytes for each string that becomes an any; Texts allocates them for AtOnce strings. The zero
 // value is ready. One goroutine at a time uses it.
 type Texts struct{ free []string }
-
-// anyLayout is how Go keeps an any: runtime.eface. For a string, data points to a copy of it that nobody changes.
-type anyLayout struct{ kind, data unsafe.Pointer }
 
 // Value returns any(text).
 func (t *Texts) Value(text string) any {
@@ -17,7 +14,5 @@ func (t *Texts) Value(text string) any {
 	place := &t.free[0]
 	t.free = t.free[1:]
 	*place = text
-	value := any("")
-	(*anyLayout)(unsafe.Pointer(&value)).data = unsafe.Pointer(place)
-	return value
+	return box.Text(place)
 }

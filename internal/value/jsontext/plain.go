@@ -1,4 +1,4 @@
-// Package jsontext reads the text of JSON strings quickly.
+// Package jsontext reads and writes JSON quickly. Where it decodes or encodes values, it agrees with encoding/json.
 package jsontext
 
 import "math/bits"

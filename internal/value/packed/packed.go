@@ -11,6 +11,8 @@ import (
 	"math"
 	"slices"
 	"strconv"
+
+	"github.com/gstorm/gstorm/internal/value/jsontext"
 )
 
 // ErrMalformed is part of the errors for bytes that are not valid packed values.
@@ -134,7 +136,7 @@ func appendValue(dst []byte, v any, depth int) ([]byte, error) {
 		}
 		return append(dst, tagFalse), nil
 	case json.Number:
-		if !json.Valid([]byte(v)) {
+		if !jsontext.IsNumber(string(v)) && !json.Valid([]byte(v)) {
 			return dst, &ValueError{Type: string(v), Reason: "not a number"}
 		}
 		return appendText(append(dst, tagNumber), string(v)), nil

@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"math"
 	"strings"
+
+	"github.com/gstorm/gstorm/internal/value/box"
 )
 
 // Text returns the content of a row that is the text of a JSON array. It returns false for a row of packed values.
@@ -29,7 +31,12 @@ func Values(row []byte) ([]any, error) {
 		return nil, err
 	}
 	values := make([]any, 0, n)
-	for range n {
+	shared := sharing{on: n > 1 && len(row) <= box.ShortRow}
+	for i := range n {
+		if v := shared.value(&r, n-i); v != nil {
+			values = append(values, v)
+			continue
+		}
 		v, err := r.value(0)
 		if err != nil {
 			return nil, err
@@ -40,6 +47,46 @@ func Values(row []byte) ([]any, error) {
 		return nil, ErrMalformed
 	}
 	return values, nil
+}
+
+// sharing lets the strings and integers of a short row share a few allocations.
+type sharing struct {
+	on     bool
+	row    string
+	texts  []string
+	values []int64
+}
+
+// value reads the next of so many values that are left. It returns nil if the reader has to do it.
+func (s *sharing) value(r *reader, left int) any {
+	if !s.on || r.at+1 >= len(r.row) {
+		return nil
+	}
+	switch tag, rest := r.row[r.at], r.row[r.at+1:]; tag {
+	case tagInt64:
+		n, size := binary.Varint(rest)
+		if size <= 0 {
+			return nil
+		}
+		if r.at += 1 + size; s.values == nil {
+			s.values = make([]int64, 0, left)
+		}
+		s.values = append(s.values, n)
+		return box.Int(&s.values[len(s.values)-1])
+	case tagString, tagNumber:
+		n, size := binary.Uvarint(rest)
+		if size <= 0 || n > uint64(len(rest)-size) {
+			return nil
+		}
+		if r.at += 1 + size + int(n); s.texts == nil {
+			s.row, s.texts = string(r.row), make([]string, 0, left)
+		}
+		if s.texts = append(s.texts, s.row[r.at-int(n):r.at]); tag == tagNumber {
+			return box.Number(&s.texts[len(s.texts)-1])
+		}
+		return box.Text(&s.texts[len(s.texts)-1])
+	}
+	return nil
 }
 
 // Value decodes the value with index i of a row of packed values.

@@ -1,0 +1,30 @@
+package box
+
+import (
+	"encoding/json"
+	"reflect"
+	"runtime"
+	"strings"
+	"testing"
+)
+
+// The values are ordinary ones in every way, also after the garbage collector has run.
+func TestValuesAreOrdinary(t *testing.T) {
+	var got, want []any
+	texts, numbers := make([]string, 100), make([]int64, 100)
+	for i := range texts {
+		texts[i], numbers[i] = strings.Repeat("1", i), int64(i)<<40
+		got = append(got, Text(&texts[i]), Number(&texts[i]), Int(&numbers[i]))
+		want = append(want, strings.Repeat("1", i), json.Number(strings.Repeat("1", i)), int64(i)<<40)
+	}
+	runtime.GC()
+	seen := map[any]int{}
+	for i, value := range got {
+		seen[value] = i
+	}
+	for i := range want {
+		if got[i] != want[i] || !reflect.DeepEqual(got[i], want[i]) || seen[want[i]] != i {
+			t.Errorf("value %d is %#v, not %#v", i, got[i], want[i])
+		}
+	}
+}
