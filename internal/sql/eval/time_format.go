@@ -24,13 +24,17 @@ func isWeek(letters, pattern string) bool {
 type timeFormat struct {
 	pattern string
 	parts   []formatPart
+	unit    int64 // all times within one of these lengths look the same
 }
+
+// units has the letters that tell times of one day apart, with what they tell apart.
+var units = map[byte]int64{'S': 1, 's': value.Second, 'm': value.Minute, 'H': value.Hour, 'h': value.Hour, 'a': value.Hour}
 
 // formatPart has letters of a pattern, or text.
 type formatPart struct{ letters, text string }
 
 func newTimeFormat(pattern string) timeFormat {
-	f := timeFormat{pattern: pattern}
+	f := timeFormat{pattern: pattern, unit: value.Day}
 	for rest := pattern; rest != ""; {
 		var part formatPart
 		switch c := rest[0]; {
@@ -42,6 +46,9 @@ func newTimeFormat(pattern string) timeFormat {
 			after := strings.TrimLeft(rest, rest[:1])
 			if part.letters, rest = rest[:len(rest)-len(after)], after; layouts[part.letters] == "" && !isWeek(part.letters, pattern) {
 				value.Fail("%s in the format %s is not supported: formats are Java's, such as '%s'", part.letters, value.Show(pattern), usualFormat)
+			}
+			if unit := units[c]; unit > 0 {
+				f.unit = min(f.unit, unit)
 			}
 		default:
 			part.text, rest = rest[:1], rest[1:]

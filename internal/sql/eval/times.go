@@ -149,7 +149,16 @@ func formatting(signature string, at func(any) value.Timestamp) compiler {
 			args = append(args, Constant(usualFormat))
 		}
 		format := prepared(args[1], newTimeFormat)
-		return strict(value.Text.Type(), args, func(a []any) any { return format(a[1]).format(at(a[0]).Time()) })
+		var pattern, text any // of the last row, which often has the same day or minute
+		var from, to value.Timestamp
+		return strict(value.Text.Type(), args, func(a []any) any {
+			if t := at(a[0]); t < from || t >= to || a[1] != pattern {
+				f := format(a[1])
+				from = value.Timestamp(value.Floor(int64(t), f.unit))
+				to, pattern, text = from+value.Timestamp(f.unit), a[1], f.format(t.Time())
+			}
+			return text
+		})
 	}
 }
 

@@ -108,7 +108,8 @@ type query struct {
 	stage   *planner.Stage
 	flow    *operator.Flow
 	sources []gstorm.Source
-	places  [][]int // for each input, where a tuple has the values of a row
+	places  [][]int            // for each input, where a tuple has the values of a row
+	change  [1]operator.Change // of the current tuple
 }
 
 // Open implements gstorm.Opener.
@@ -134,11 +135,14 @@ func (q *query) push(t *gstorm.Tuple, mark int64) (input int, result []operator.
 	if input < 0 || err != nil {
 		return input, nil, false, err
 	}
-	change := operator.Change{Row: make(value.Row, len(q.places[input])), Sign: 1}
-	for i, place := range q.places[input] {
+	change := &q.change[0]
+	change.Row, change.Sign = change.Row[:0], 1
+	for _, place := range q.places[input] {
+		var v any
 		if place >= 0 && place < len(values) {
-			change.Row[i] = values[place]
+			v = values[place]
 		}
+		change.Row = append(change.Row, v)
 	}
 	if table := q.stage.Inputs[input].Table; table != nil && table.Changes {
 		switch change.Row[len(change.Row)-1] {
@@ -152,7 +156,7 @@ func (q *query) push(t *gstorm.Tuple, mark int64) (input int, result []operator.
 			change.Sign = 0
 		}
 	}
-	result, isLate, err = q.flow.Push(input, []operator.Change{change}, now(), mark)
+	result, isLate, err = q.flow.Push(input, q.change[:], now(), mark)
 	return input, result, isLate, badtuple.Mark(err)
 }
 
@@ -160,7 +164,7 @@ func (q *query) push(t *gstorm.Tuple, mark int64) (input int, result []operator.
 func (q *query) Execute(_ context.Context, t *gstorm.Tuple, out *gstorm.Collector) error {
 	_, result, _, err := q.push(t, operator.Beginning)
 	for _, change := range result {
-		out.Emit(value.Export(change.Row).([]any)...)
+		out.Emit(value.ExportRow(change.Row, 0)...)
 	}
 	return err
 }
@@ -236,47 +240,39 @@ func (k *keeper) advance(to int64, at time.Time, out *gstorm.Collector) {
 // emit emits changes of the result with their own event time, or else with at.
 func (k *keeper) emit(changes []operator.Change, at time.Time, out *gstorm.Collector) {
 	if k.stage.Call == nil && k.plan.Updating {
-		for _, row := range Operations(changes, k.plan.Key) {
-			out.EmitAt(at, "", value.Export(row).([]any)...)
-		}
+		operations(changes, k.plan.Key, func(row value.Row, operation any) { out.EmitAt(at, "", append(value.ExportRow(row, 1), operation)...) })
 		return
 	}
 	for _, change := range changes {
 		if column := k.plan.Time; k.stage.Call == nil && column.Index >= 0 && change.Row[column.Index] != nil {
 			at = (change.Row[column.Index].(value.Timestamp) - value.Timestamp(column.Before)).Time()
 		}
-		out.EmitAt(at, "", value.Export(change.Row).([]any)...)
+		out.EmitAt(at, "", value.ExportRow(change.Row, 0)...)
 	}
 }
 
-// Operations returns the rows of changes, each with its operation last: deletes first, then inserts. If key is not nil, a delete and an
+// operations visits the rows of changes with their operations: deletes first, then inserts. If key is not nil, a delete and an
 // insert with the same values in these columns are one update.
-func Operations(changes []operator.Change, key []int) (rows []value.Row) {
-	keyOf := func(row value.Row) string {
-		var k []byte
-		for _, column := range key {
-			k = value.AppendKey(k, row[column])
-		}
-		return string(k)
+func operations(changes []operator.Change, key []int, visit func(row value.Row, operation any)) {
+	const deleted, inserted, usual = 1, 2, 32
+	firsts, signs := make([]int, 0, usual), append(make([]byte, 0, usual), make([]byte, len(changes))...)
+	if key != nil {
+		firsts = operator.Firsts(firsts, changes, key)
 	}
-	signs := map[string]int{} // 1: the key is deleted, 2: inserted, 3: both
-	for _, c := range changes {
-		if key != nil {
-			signs[keyOf(c.Row)] |= 1 + (c.Sign+1)/2
-		}
+	for i, first := range firsts {
+		signs[first] |= byte(deleted + (changes[i].Sign+1)/2)
 	}
-	for _, sign := range []int{-1, 1} {
-		for _, c := range changes {
-			switch updated := key != nil && c.Sign == sign && signs[keyOf(c.Row)] == 3; {
-			case c.Sign != sign, updated && sign < 0:
-			case updated:
-				rows = append(rows, append(slices.Clip(c.Row), "update"))
-			case sign < 0:
-				rows = append(rows, append(slices.Clip(c.Row), "delete"))
-			default:
-				rows = append(rows, append(slices.Clip(c.Row), "insert"))
-			}
+	updated := func(i int) bool { return key != nil && signs[firsts[i]] == deleted|inserted }
+	for i, c := range changes {
+		if c.Sign < 0 && !updated(i) {
+			visit(c.Row, "delete")
 		}
 	}
-	return rows
+	for i, c := range changes {
+		if c.Sign > 0 && updated(i) {
+			visit(c.Row, "update")
+		} else if c.Sign > 0 {
+			visit(c.Row, "insert")
+		}
+	}
 }

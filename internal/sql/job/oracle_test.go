@@ -199,8 +199,8 @@ func (r *running) apply(changes []operator.Change) {
 		}
 		return string(value.AppendKey(nil, values))
 	}
-	for _, row := range Operations(changes, key) {
-		operation, at := row[len(row)-1], slices.IndexFunc(r.result, func(other value.Row) bool { return identity(other) == identity(row) })
+	operations(changes, key, func(row value.Row, operation any) {
+		at := slices.IndexFunc(r.result, func(other value.Row) bool { return identity(other) == identity(row) })
 		if operation != "insert" && (at < 0 || !r.plan.Updating) || operation == "insert" && key != nil && at >= 0 {
 			r.Fatalf("%s does not fit %q in\n%s", value.JSON(row), shown(r.result), r.statements[len(r.statements)-1])
 		}
@@ -208,9 +208,9 @@ func (r *running) apply(changes []operator.Change) {
 			r.result = slices.Delete(r.result, at, at+1)
 		}
 		if operation != "delete" {
-			r.result = append(r.result, row[:len(row)-1])
+			r.result = append(r.result, slices.Clone(row))
 		}
-	}
+	})
 }
 
 // expect compares the result with rows as shown writes them.

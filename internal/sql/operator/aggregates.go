@@ -23,7 +23,9 @@ type Sort struct {
 	Descending, NullsFirst bool
 }
 
-func sortKey(order []Sort, row value.Row) (key []byte) {
+func sortKey(order []Sort, row value.Row) []byte { return appendSortKey(nil, order, row) }
+
+func appendSortKey(key []byte, order []Sort, row value.Row) []byte {
 	for _, s := range order {
 		key = value.AppendSortKey(key, s.Value(row), s.Descending, s.NullsFirst)
 	}
@@ -32,7 +34,7 @@ func sortKey(order []Sort, row value.Row) (key []byte) {
 
 // Function is an aggregate function: Sums, Pick or List.
 type Function interface {
-	// add returns the accumulator with a value added or retracted. It is nil at first.
+	// add returns the accumulator with a value added or retracted. It is nil at first. It changes it in place only by input.store.
 	add(accumulator value.Row, in *input) value.Row
 	result(accumulator value.Row, in *input) any
 }
@@ -45,12 +47,21 @@ type input struct {
 	arrival  int64 // equal for a value and its retraction; 0: unknown
 	retracts bool  // values can be retracted later
 
-	values       *Table
-	group        string
-	number, part byte
+	store  *Store // in which accumulators are changed in place; nil: others may share them
+	values *Table
+	group  string
+	number byte
 }
 
-func (in *input) prefix() string { return in.group + string([]byte{in.number, in.part}) }
+func (in *input) prefix() string { return in.group + string([]byte{in.number, 'v'}) }
+
+func (in *input) assign(place *any, v any) {
+	if in.store == nil {
+		*place = v
+	} else {
+		in.store.assign(place, v)
+	}
+}
 
 // Aggregates are the aggregates of an operator. A group's row has their accumulators.
 type Aggregates struct {
@@ -59,38 +70,61 @@ type Aggregates struct {
 	Retracts bool
 	// Values has what does not fit into accumulators of constant size, under the key of the group.
 	Values *Table
+
+	in  input
+	key []byte
 }
 
-// add changes accumulators, which the caller owns.
+// add changes a list of accumulators that the caller owns. The accumulators themselves may be shared, and are replaced.
 func (a *Aggregates) add(accumulators value.Row, group string, c Change, arrival int64) {
-	in := &input{sign: c.Sign, arrival: arrival, retracts: a.Retracts, values: a.Values, group: group}
+	a.change(accumulators, group, c, arrival, nil)
+}
+
+// change is add. With a store, the accumulators are part of an entry that is edited.
+func (a *Aggregates) change(accumulators value.Row, group string, c Change, arrival int64, store *Store) {
+	a.in = input{sign: c.Sign, retracts: a.Retracts, store: store, values: a.Values, group: group}
+	in := &a.in
 	for i := range a.List {
 		call := &a.List[i]
 		if call.Filter != nil && call.Filter(c.Row) != true {
 			continue
 		}
-		if in.value, in.number, in.part = call.Argument(c.Row), byte(i), 'd'; in.value == nil {
+		if in.value, in.number = call.Argument(c.Row), byte(i); in.value == nil {
 			continue
 		}
 		if in.arrival = arrival; call.Distinct {
-			key := string(value.AppendKey([]byte(in.prefix()), in.value))
-			if !a.Retracts && a.Values.Get(key) != nil || a.Values.Count(key, value.Row{}, c.Sign) != int64(max(c.Sign, 0)) {
+			if !a.countsOnce(in) {
 				continue
 			}
 			in.arrival = 0 // another row may retract the value
 		}
-		in.order, in.part = sortKey(call.Order, c.Row), 'v'
+		in.order = sortKey(call.Order, c.Row)
 		accumulator, _ := accumulators[i].([]any)
-		accumulators[i] = nil // and not a nil slice, which would be stored as an empty one
-		if next := call.Function.add(accumulator, in); next != nil {
-			accumulators[i] = next
+		next := call.Function.add(accumulator, in)
+		if len(next) == len(accumulator) && (next == nil || &next[0] == &accumulator[0]) {
+			continue
 		}
+		var v any // and not a nil slice, which would be stored as an empty one
+		if next != nil {
+			v = next
+		}
+		in.assign(&accumulators[i], v)
 	}
+}
+
+// countsOnce counts a value of DISTINCT, and reports whether it is the first one added or the last one retracted.
+func (a *Aggregates) countsOnce(in *input) bool {
+	a.key = value.AppendKey(append(append(a.key[:0], in.group...), in.number, 'd'), in.value)
+	if !a.Retracts && a.Values.find(a.key) != nil {
+		return false
+	}
+	return a.Values.Count(string(a.key), value.Row{}, in.sign) == int64(max(in.sign, 0))
 }
 
 // results appends the values of the aggregates.
 func (a *Aggregates) results(dst, accumulators value.Row, group string) value.Row {
-	in := &input{retracts: a.Retracts, values: a.Values, group: group, part: 'v'}
+	a.in = input{retracts: a.Retracts, values: a.Values, group: group}
+	in := &a.in
 	for i := range a.List {
 		accumulator, _ := accumulators[i].([]any)
 		in.number = byte(i)
@@ -102,23 +136,27 @@ func (a *Aggregates) results(dst, accumulators value.Row, group string) value.Ro
 // Sums is a function of how many values there are and, by Powers, of their sum and the sum of their squares. The sums are exact.
 type Sums struct {
 	Powers int
-	// Result gets a count above 0.
+	// Result gets a count above 0, and must not keep the slice. If it is nil, the result is the count.
 	Result func(count int64, sums []any) any
 	// Empty is the result of no values.
 	Empty any
 }
 
 func (s Sums) add(accumulator value.Row, in *input) value.Row {
-	next := value.Row{int64(0), int64(0), int64(0)}[:1+s.Powers]
-	copy(next, accumulator)
-	if next[0] = next[0].(int64) + int64(in.sign); next[0].(int64) <= 0 {
+	next := accumulator
+	if next == nil || in.store == nil {
+		next = slices.Clone(value.Row{int64(0), int64(0), int64(0)}[:1+s.Powers])
+		copy(next, accumulator)
+	}
+	count := next[0].(int64) + int64(in.sign)
+	if count <= 0 {
 		return nil
 	}
-	if s.Powers > 0 {
-		next[1] = value.Total(next[1], in.value, in.sign)
+	if in.assign(&next[0], count); s.Powers > 0 {
+		in.assign(&next[1], value.Total(next[1], in.value, in.sign))
 	}
 	if s.Powers > 1 {
-		next[2] = value.Total(next[2], value.Square(in.value), in.sign)
+		in.assign(&next[2], value.Total(next[2], value.Square(in.value), in.sign))
 	}
 	return next
 }
@@ -126,6 +164,8 @@ func (s Sums) add(accumulator value.Row, in *input) value.Row {
 func (s Sums) result(accumulator value.Row, _ *input) any {
 	if accumulator == nil {
 		return s.Empty
+	} else if s.Result == nil {
+		return accumulator[0]
 	}
 	return s.Result(accumulator[0].(int64), accumulator[1:])
 }

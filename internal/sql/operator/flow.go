@@ -22,6 +22,7 @@ type Change struct {
 // Operator is a step of a query.
 type Operator interface {
 	// Apply returns how its result changes when one of its inputs does. It may reuse the slice, but not change the rows.
+	// It may keep them, unless Node.inputsAreTransient names it.
 	Apply(c *Context, input int, changes []Change) []Change
 }
 
@@ -52,8 +53,17 @@ type Context struct {
 	// advances it is the watermark before.
 	Mark int64
 
-	sequence int64
-	fates    map[Operator]bool // of the current row: whether an operator has used it, or only found it late
+	sequence  int64
+	fates     []fate // of the current row
+	transient bool   // see Node.transient; of the operator that is applied
+	rows      scratch[any]
+	changes   scratch[Change]
+}
+
+// fate says whether an operator has used a row, or only found it late.
+type fate struct {
+	of   Operator
+	used bool
 }
 
 // Next returns a number that is higher than all before, for the order of arrival.
@@ -82,7 +92,13 @@ func (k Clock) Reached(c *Context) int64 {
 // found it so and has not used it otherwise, as in a later window.
 func (k Clock) Late(c *Context, o Operator, until int64) bool {
 	late := !k.Processing && until < c.Mark-k.Delay
-	c.fates[o] = c.fates[o] || !late
+	for i := range c.fates {
+		if f := &c.fates[i]; f.of == o {
+			f.used = f.used || !late
+			return late
+		}
+	}
+	c.fates = append(c.fates, fate{o, !late})
 	return late
 }
 
@@ -96,8 +112,9 @@ type Node struct {
 	// Columns returns the names of the columns of its result, with "" for those that are not computed. It may be nil.
 	Columns func() []string
 
-	parent *Node
-	place  int // among the parent's inputs
+	parent    *Node
+	place     int  // among the parent's inputs
+	transient bool // nothing keeps the rows of its result beyond a step
 }
 
 // Flow runs a query. It has one goroutine.
@@ -114,21 +131,23 @@ type Flow struct {
 
 // NewFlow returns the flow of a tree whose tables are in store. Its expressions may read c.Now.
 func NewFlow(root *Node, store *Store, c *Context) *Flow {
-	*c = Context{Watermark: Beginning, Mark: Beginning, fates: map[Operator]bool{}}
+	*c = Context{Watermark: Beginning, Mark: Beginning}
 	f := &Flow{context: c, store: store, root: root, header: store.NewTable()}
+	root.transient = true
 	f.link(root)
 	return f
 }
 
 func (f *Flow) link(n *Node) {
 	for i, input := range n.Inputs {
-		input.parent, input.place = n, i
+		input.parent, input.place, input.transient = n, i, n.inputsAreTransient()
 		f.link(input)
 	}
 	f.nodes = append(f.nodes, n)
 }
 
 // Changes calls put for each entry of the state that has changed since the last call, or since it was restored. row is nil if it was deleted.
+// put must not keep it.
 func (f *Flow) Changes(put func(table int, key string, row value.Row)) {
 	c := f.context
 	if old := f.header.Get(""); f.opened && (old == nil || old[0] != c.Watermark || old[2] != c.sequence) {
@@ -160,28 +179,29 @@ func (f *Flow) Watermark() int64 { return f.context.Watermark }
 
 // Push applies changes of an input. mark is their watermark. It returns the changes of the result, and whether an operator has left
 // out a row because it is late. After an error nothing has changed. Without one, Rejected may have rows.
+// The result and its rows are valid until the next call of Push or Advance. Push does not keep the rows of changes, but their values.
 func (f *Flow) Push(source int, changes []Change, now, mark int64) (result []Change, late bool, err error) {
 	c := f.context
 	c.Now, c.Mark = max(c.Now, now), max(c.Watermark, mark)
-	clear(c.fates)
+	c.fates = c.fates[:0]
+	c.beginStep()
 	if err := f.attempt(func() { result = f.pull(f.root, source, changes) }); err != nil {
 		return nil, false, err
 	}
 	f.opened = true
 	f.drain(func(more []Change) { result = consolidate(append(result, more...)) })
-	for _, used := range c.fates {
-		late = late || !used
-	}
-	return result, late, nil
+	return result, slices.ContainsFunc(c.fates, func(f fate) bool { return !f.used }), nil
 }
 
 // pull returns how the result of a node changes.
 func (f *Flow) pull(n *Node, source int, changes []Change) (result []Change) {
-	if opener, is := n.Operator.(Opener); is && !f.opened {
-		result = opener.Open(f.context)
+	if !f.opened {
+		if opener, is := n.Operator.(Opener); is {
+			result = opener.Open(f.context)
+		}
 	}
 	if len(n.Inputs) == 0 && n.Source == source && len(changes) > 0 {
-		return n.Operator.Apply(f.context, 0, slices.Clone(changes))
+		return f.apply(n, 0, append(f.context.room(len(changes)), changes...))
 	}
 	for i, input := range n.Inputs {
 		if in := f.pull(input, source, changes); len(in) > 0 && result == nil {
@@ -190,10 +210,14 @@ func (f *Flow) pull(n *Node, source int, changes []Change) (result []Change) {
 			result = append(result, f.apply(n, i, in)...)
 		}
 	}
+	if _, filter := n.Operator.(*Filter); filter || len(result) < 2 {
+		return result
+	}
 	return consolidate(result)
 }
 
 // Advance moves the watermark and the processing time. It calls out with the changes of the result, in steps, and lost as Rejected does.
+// out must not keep the changes or their rows.
 // After End, the watermark is what it was before, so that a later run can continue.
 func (f *Flow) Advance(watermark, now int64, out func([]Change), lost func(error)) {
 	if !f.opened {
@@ -209,6 +233,7 @@ func (f *Flow) Advance(watermark, now int64, out func([]Change), lost func(error
 	for _, n := range f.nodes {
 		if timed, is := n.Operator.(Timed); is {
 			timed.Advance(c, func(compute func() []Change) {
+				c.beginStep()
 				if err := f.attempt(func() { f.queue = append(f.queue, queued{n, compute()}) }); err != nil {
 					f.reject(n, nil, err)
 				}
@@ -229,45 +254,6 @@ func (f *Flow) climb(n *Node, changes []Change) []Change {
 		changes = consolidate(f.apply(n.parent, n.place, changes))
 	}
 	return changes
-}
-
-// consolidate removes pairs of changes that cancel each other, so that later operators see no row that never was in a result.
-func consolidate(changes []Change) []Change {
-	if len(changes) < 2 || !slices.ContainsFunc(changes, func(c Change) bool { return c.Sign != changes[0].Sign }) {
-		return changes
-	}
-	if len(changes) == 2 {
-		if slices.EqualFunc(changes[0].Row, changes[1].Row, same) {
-			return nil
-		}
-		return changes
-	}
-	keys, net := make([]string, len(changes)), make(map[string]int, len(changes))
-	for i, c := range changes {
-		keys[i] = rowKey(c.Row)
-		net[keys[i]] += c.Sign
-	}
-	kept := changes[:0]
-	for i, c := range changes {
-		if net[keys[i]]*c.Sign > 0 {
-			net[keys[i]] -= c.Sign
-			kept = append(kept, c)
-		}
-	}
-	return kept
-}
-
-// same reports whether two values have the same key.
-func same(a, b any) bool {
-	switch a.(type) {
-	case nil, bool, string:
-		return a == b
-	case int64:
-		if _, is := b.(int64); is {
-			return a == b
-		}
-	}
-	return string(value.AppendKey(nil, a)) == string(value.AppendKey(nil, b))
 }
 
 // added returns the change that adds a row.

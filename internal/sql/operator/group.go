@@ -19,6 +19,9 @@ type Group struct {
 	TTL    *TTL
 	// Totals has the values of Key of the groups that also exist without rows.
 	Totals []value.Row
+
+	key     []byte
+	touched touched[value.Row]
 }
 
 // The parts of an entry of Group.Groups.
@@ -31,15 +34,16 @@ const (
 
 // Open implements Opener: without a key there is always one row.
 func (g *Group) Open(*Context) (changes []Change) {
+	totals := g.Totals
 	if len(g.Key) == 0 {
-		return g.publish(nil, "", g.open("", nil))
+		totals = []value.Row{{}}
 	}
-	for _, values := range g.Totals {
+	for _, values := range totals {
 		var key []byte
 		for _, v := range values {
 			key = value.AppendKey(key, v)
 		}
-		changes = g.publish(changes, string(key), value.Row{int64(0), values, make(value.Row, len(g.List)), nil})
+		changes = g.publish(changes, string(key), g.create(string(key), values))
 	}
 	return changes
 }
@@ -49,59 +53,65 @@ func (g *Group) permanent(e value.Row) bool {
 	return len(g.Key) == 0 || slices.ContainsFunc(g.Totals, func(values value.Row) bool { return slices.EqualFunc(values, e[groupKey].([]any), same) })
 }
 
-// open returns a copy of the entry of a group, or a new one.
-func (g *Group) open(key string, row value.Row) value.Row {
-	if old := g.Groups.Get(key); old != nil {
-		return value.Row{old[groupRows], old[groupKey], slices.Clone(old[groupAccumulators].([]any)), old[groupResult]}
+// create stores the entry of a group without rows.
+func (g *Group) create(key string, values value.Row) value.Row {
+	e := value.Row{int64(0), values, make(value.Row, len(g.List)), nil}
+	g.Groups.Put(key, e)
+	return e
+}
+
+// open returns the entry of a change's group, to be edited. It is nil if the change is late, or retracts from a group that has expired.
+func (g *Group) open(c *Context, change Change) (key string, e value.Row) {
+	if g.key = g.key[:0]; g.Windowed {
+		end := timeAt(change.Row, g.Window)
+		if g.Clock.Late(c, g, end-1) {
+			return "", nil
+		}
+		g.key = value.AppendInt(g.key, end)
 	}
-	values := make(value.Row, len(g.Key))
+	g.key = appendKey(g.key, change.Row, g.Key)
+	if key, e = g.Groups.edit(g.key); change.Sign < 0 && (e == nil || e[groupRows] == int64(0)) {
+		return "", nil
+	} else if e != nil {
+		return key, e
+	}
+	key, values := string(g.key), make(value.Row, len(g.Key))
 	for i, column := range g.Key {
-		values[i] = row[column]
+		values[i] = change.Row[column]
 	}
-	return value.Row{int64(0), values, make(value.Row, len(g.List)), nil}
+	return key, g.create(key, values)
 }
 
 // Apply implements Operator.
-func (g *Group) Apply(c *Context, _ int, changes []Change) (result []Change) {
-	var keys []string
-	entries := map[string]value.Row{}
+func (g *Group) Apply(c *Context, _ int, changes []Change) []Change {
+	g.touched.reset()
 	for _, change := range changes {
-		key := keyOf(change.Row, g.Key)
-		if g.Windowed {
-			end := timeAt(change.Row, g.Window)
-			if g.Clock.Late(c, g, end-1) {
-				continue
-			}
-			key = timeKey(end) + key
-		}
-		e := entries[key]
+		key, e := g.open(c, change)
 		if e == nil {
-			if e = g.open(key, change.Row); change.Sign < 0 && e[groupRows] == int64(0) {
-				continue // its group has expired
-			}
-			keys, entries[key] = append(keys, key), e
+			continue
+		}
+		if !g.Windowed && !g.touched.has(key) {
+			g.touched.add(key, e)
 		}
 		var arrival int64
 		if !g.Retracts {
 			arrival = c.Next()
 		}
-		e[groupRows] = e[groupRows].(int64) + int64(change.Sign)
-		g.add(e[groupAccumulators].([]any), key, change, arrival)
+		g.Groups.store.assign(&e[groupRows], e[groupRows].(int64)+int64(change.Sign))
+		g.change(e[groupAccumulators].([]any), key, change, arrival, g.Groups.store)
 	}
-	for _, key := range keys {
-		if g.Windowed {
-			g.Groups.Put(key, entries[key])
-			continue
-		}
-		if g.TTL != nil && !g.permanent(entries[key]) {
+	result := c.room(2 * len(g.touched.keys))
+	for i, key := range g.touched.keys {
+		e := g.touched.values[i]
+		if g.TTL != nil && !g.permanent(e) {
 			g.TTL.touch(c, key)
 		}
-		result = g.publish(result, key, entries[key])
+		result = g.publish(result, key, e)
 	}
 	return result
 }
 
-// publish stores an entry, and appends how the group's result changes.
+// publish appends how the result of a group changes, whose entry was edited.
 func (g *Group) publish(changes []Change, key string, e value.Row) []Change {
 	old, existed := e[groupResult].([]any)
 	if e[groupRows].(int64) <= 0 && !g.permanent(e) {
@@ -113,14 +123,13 @@ func (g *Group) publish(changes []Change, key string, e value.Row) []Change {
 		return changes
 	}
 	row := g.row(key, e)
-	if !existed || !slices.EqualFunc(old, row, same) {
-		if existed {
-			changes = append(changes, Change{old, -1})
-		}
-		e[groupResult], changes = row, append(changes, Change{row, 1})
+	if existed && slices.EqualFunc(old, row, same) {
+		return changes
+	} else if existed {
+		changes = append(changes, Change{old, -1})
 	}
-	g.Groups.Put(key, e)
-	return changes
+	g.Groups.store.assign(&e[groupResult], row)
+	return append(changes, Change{row, 1})
 }
 
 func (g *Group) row(key string, e value.Row) value.Row {

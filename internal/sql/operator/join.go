@@ -21,7 +21,7 @@ type Pairing struct {
 
 // key returns the key of a row; ok is false if it can have no partner.
 func (p *Pairing) key(side int, row value.Row) (_ string, ok bool) {
-	var key []byte
+	key := make([]byte, 0, 64)
 	for i, f := range p.Keys[side] {
 		v := f(row)
 		if v == nil {
@@ -39,7 +39,10 @@ func (p *Pairing) key(side int, row value.Row) (_ string, ok bool) {
 
 // pair returns a row with one of the other side; nil stands for nulls.
 func (p *Pairing) pair(side int, row, other value.Row) value.Row {
-	both := make(value.Row, p.Widths[0]+p.Widths[1])
+	return p.fill(make(value.Row, p.Widths[0]+p.Widths[1]), side, row, other)
+}
+
+func (p *Pairing) fill(both value.Row, side int, row, other value.Row) value.Row {
 	if side == 1 {
 		row, other = other, row
 	}
@@ -92,7 +95,8 @@ const (
 )
 
 // Apply implements Operator.
-func (j *Join) Apply(c *Context, side int, changes []Change) (result []Change) {
+func (j *Join) Apply(c *Context, side int, changes []Change) []Change {
+	result := c.room(1)
 	for _, change := range changes {
 		key, ok := j.key(side, change.Row)
 		if !ok {
@@ -112,7 +116,7 @@ func (j *Join) Apply(c *Context, side int, changes []Change) (result []Change) {
 			continue // it has expired
 		}
 		var partners int64
-		result, partners = j.meet(result, side, change, key, "", afterAll)
+		result, partners = j.meet(c, result, side, change, key, "", afterAll)
 		result = j.alone(result, side, change.Row, partners > 0, int64(change.Sign))
 		if j.TTL.touch(c, key); count == 0 {
 			j.Rows[side].Put(own, nil)
@@ -133,7 +137,7 @@ func (j *Join) addBounded(c *Context, result []Change, side int, key string, row
 		return result
 	}
 	from, to := b.reach(side, at)
-	result, partners := j.meet(result, side, Change{row, 1}, key, timeKey(from), timeKey(to+1))
+	result, partners := j.meet(c, result, side, Change{row, 1}, key, timeKey(from), timeKey(to+1))
 	own := key + timeKey(at) + timeKey(c.Next())
 	j.Rows[side].Put(own, value.Row{int64(1), row, partners})
 	b.Ends.Put(timeKey(max(to, at)-early)+string(byte('0'+side))+own, value.Row{})
@@ -141,20 +145,23 @@ func (j *Join) addBounded(c *Context, result []Change, side int, key string, row
 }
 
 // meet appends the pairs of a change with the other side's rows whose keys continue with from, up to but without to. It returns their number.
-func (j *Join) meet(result []Change, side int, change Change, key, from, to string) (_ []Change, partners int64) {
+func (j *Join) meet(c *Context, result []Change, side int, change Change, key, from, to string) (_ []Change, partners int64) {
 	others := j.Rows[1-side]
 	var changed []entry
+	var unused value.Row // a pair that is not in the result
 	others.Scan(key, from, func(at string, e value.Row) bool {
 		if at[len(key):] >= to {
 			return false
 		}
 		row, count, before := e[joinRow].([]any), e[joinCount].(int64), e[joinPartners].(int64)
-		pair := j.pair(side, change.Row, row)
-		if !j.holds(pair) {
+		if unused == nil {
+			unused = c.row(j.Widths[0] + j.Widths[1])
+		}
+		if !j.holds(j.fill(unused, side, change.Row, row)) {
 			return true
 		}
 		if partners += count; !j.Semi {
-			result = appendTimes(result, pair, count*int64(change.Sign))
+			result, unused = appendTimes(result, unused, count*int64(change.Sign)), nil
 		}
 		if !j.Outer[1-side] && (!j.Semi || side == 0) {
 			return true // nothing depends on the number of its partners

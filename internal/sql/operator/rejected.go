@@ -18,6 +18,7 @@ type queued struct {
 
 // apply calls the operator of a node, and returns those of its changes that belong to the current attempt.
 func (f *Flow) apply(n *Node, input int, changes []Change) []Change {
+	f.context.transient = n.transient
 	changes = n.Operator.Apply(f.context, input, changes)
 	switch n.Operator.(type) {
 	case *Over, *Lag, *Lead:
@@ -42,7 +43,7 @@ func (f *Flow) drain(out func([]Change)) {
 	for i := 0; i < len(f.queue); i++ {
 		n, rows := f.queue[i].node, f.queue[i].rows
 		var result []Change
-		climb := func() { result = f.climb(n, slices.Clone(rows)) }
+		climb := func() { result = f.climb(n, append(f.context.room(len(rows)), rows...)) }
 		err := f.attempt(climb)
 		if err != nil && len(rows) > 1 { // the good ones stay together, because they may be in each other's frames
 			rows = slices.DeleteFunc(rows, func(c Change) bool { return f.fails(n, c) })

@@ -31,9 +31,9 @@ func (v *Values) Open(*Context) (changes []Change) {
 type Project struct{ Columns []eval.Func }
 
 // Apply implements Operator.
-func (p *Project) Apply(_ *Context, _ int, changes []Change) []Change {
+func (p *Project) Apply(c *Context, _ int, changes []Change) []Change {
 	for i := range changes {
-		row := make(value.Row, len(p.Columns))
+		row := c.row(len(p.Columns))
 		for k, column := range p.Columns {
 			if column != nil {
 				row[k] = column(changes[i].Row)
@@ -78,15 +78,21 @@ func (k *Check) Apply(_ *Context, _ int, changes []Change) []Change {
 
 // Expand makes any number of rows of each, by appending values.
 type Expand struct {
-	// More returns the values to append for each new row.
+	// More returns the values to append for each new row. They are not changed, and are valid until its next call.
 	More func(value.Row) []value.Row
 }
 
 // Apply implements Operator.
-func (e *Expand) Apply(_ *Context, _ int, changes []Change) (result []Change) {
-	for _, c := range changes {
-		for _, more := range e.More(c.Row) {
-			result = append(result, Change{slices.Concat(c.Row, more), c.Sign})
+func (e *Expand) Apply(c *Context, _ int, changes []Change) (result []Change) {
+	for _, change := range changes {
+		all := e.More(change.Row)
+		if result == nil {
+			result = c.room(len(all))
+		}
+		for _, more := range all {
+			row := c.row(len(change.Row) + len(more))
+			copy(row[copy(row, change.Row):], more)
+			result = append(result, Change{row, change.Sign})
 		}
 	}
 	return result

@@ -20,6 +20,13 @@ type Store struct {
 	tracked bool // changes has been called, so tables note their changes
 	tables  []*Table
 	undo    []entry
+	edits   []edit
+}
+
+// edit is what a place in a row had before it was assigned.
+type edit struct {
+	place *any
+	old   any
 }
 
 // entry is a key of a table with a row; nil: it has none.
@@ -29,11 +36,12 @@ type entry struct {
 	row   value.Row
 }
 
-// Table maps keys to rows, in the order of the keys. Rows must not be changed after Put.
+// Table maps keys to rows, in the order of the keys. After Put, a row may only be changed by edit and Store.assign.
 type Table struct {
 	store   *Store
 	rows    btree.Map[string, value.Row]
 	changed map[string]bool // since the last call of changes: whether the key had a row then
+	cache   []cached        // by the hash of the key; see find
 }
 
 // NewTable adds a table. Checkpoints know it by its number, so a query must always make its tables in the same order.
@@ -64,6 +72,7 @@ func (s *Store) changes(put func(table int, key string, row value.Row)) {
 		if len(t.changed) > 0 {
 			t.changed = map[string]bool{}
 		}
+		clear(t.cache)
 	}
 }
 
@@ -75,6 +84,9 @@ func (s *Store) attempt(f func()) error {
 		for _, e := range slices.Backward(s.undo) {
 			e.table.set(e.key, e.row)
 		}
+		for _, e := range slices.Backward(s.edits) {
+			*e.place = e.old
+		}
 	}
 	s.commit()
 	return err
@@ -82,7 +94,14 @@ func (s *Store) attempt(f func()) error {
 
 func (s *Store) commit() {
 	clear(s.undo)
-	s.undo = s.undo[:0]
+	clear(s.edits)
+	s.undo, s.edits = s.undo[:0], s.edits[:0]
+}
+
+// assign changes a place in a row that Table.edit has returned, or in a list in it.
+func (s *Store) assign(place *any, v any) {
+	s.edits = append(s.edits, edit{place, *place})
+	*place = v
 }
 
 // Get returns the row of a key, or nil.
@@ -102,7 +121,7 @@ func (t *Table) set(key string, row value.Row) (old value.Row) {
 	} else {
 		old, _ = t.rows.Set(key, row)
 	}
-	if !t.store.tracked {
+	if t.uncache(key); !t.store.tracked {
 		return old
 	}
 	stored, noted := t.changed[key]
@@ -182,12 +201,15 @@ func timeKey(n int64) string { return string(value.AppendInt(make([]byte, 0, 8),
 
 // keyOf returns the key of some values of a row.
 func keyOf(row value.Row, columns []int) string {
-	key := make([]byte, 0, 64)
+	return string(appendKey(make([]byte, 0, 64), row, columns))
+}
+
+func appendKey(key []byte, row value.Row, columns []int) []byte {
 	for _, column := range columns {
 		key = value.AppendKey(key, row[column])
 	}
-	return string(key)
+	return key
 }
 
 // rowKey returns the key of a whole row.
-func rowKey(row value.Row) string { return string(value.AppendKey(make([]byte, 0, 128), row)) }
+func rowKey(row value.Row) string { return string(value.AppendRowKey(make([]byte, 0, 512), row)) }

@@ -32,6 +32,10 @@ type Top struct {
 	// Rows is a multiset by partition and order.
 	Rows *Table
 	TTL  *TTL
+
+	key    []byte
+	before touched[[]ranked] // the results of partitions
+	ranks  scratch[ranked]
 }
 
 // ranked is a row of a result, with its key in Top.Rows.
@@ -43,50 +47,70 @@ type ranked struct {
 
 // Apply implements Operator.
 func (t *Top) Apply(c *Context, _ int, changes []Change) (result []Change) {
-	var partitions []string
-	before := map[string][]ranked{}
+	t.before.reset()
+	t.ranks.reset()
 	for _, change := range changes {
-		partition := keyOf(change.Row, t.Partition)
-		if t.Windowed {
-			end := timeAt(change.Row, t.Window)
-			if t.Clock.Late(c, t, end-1) {
-				continue
-			}
-			partition = timeKey(end) + partition
-		}
-		if _, seen := before[partition]; !seen {
-			partitions = append(partitions, partition)
-			before[partition], _ = t.first(partition)
-		}
-		t.Rows.Count(partition+string(sortKey(t.Order, change.Row))+t.tieBreak(c, change.Row), change.Row, change.Sign)
+		t.add(c, change)
 	}
-	for _, partition := range partitions {
+	for i, partition := range t.before.keys {
 		after, beyond := t.first(partition)
 		for _, key := range beyond {
 			t.Rows.Put(key, nil)
 		}
-		if !t.Windowed {
-			t.TTL.touch(c, partition)
-			result = append(appendMissing(result, before[partition], after, -1), appendMissing(nil, after, before[partition], 1)...)
+		if before := t.before.values[i]; !t.Windowed {
+			if t.TTL.touch(c, partition); result == nil {
+				result = c.room(len(before) + len(after))
+			}
+			result = appendMissing(c, appendMissing(c, result, before, after, -1), after, before, 1)
 		}
 	}
 	return result
 }
 
-func (t *Top) tieBreak(c *Context, row value.Row) string {
+// add puts a change into Rows, unless it is late or can never be in the result.
+func (t *Top) add(c *Context, change Change) {
+	if t.key = t.key[:0]; t.Windowed {
+		end := timeAt(change.Row, t.Window)
+		if t.Clock.Late(c, t, end-1) {
+			return
+		}
+		t.key = value.AppendInt(t.key, end)
+	}
+	t.key = appendKey(t.key, change.Row, t.Partition)
+	partition := string(t.key)
+	t.key = t.appendTieBreak(c, appendSortKey(t.key, t.Order, change.Row), change.Row)
+	if !t.before.has(partition) {
+		rows, _ := t.first(partition)
+		if n := len(rows); !t.Retracts && t.Ranking == RowNumber && n > 0 && int64(n) == t.Limit && string(t.key) > rows[n-1].key {
+			if !t.Windowed {
+				t.TTL.touch(c, partition)
+			}
+			return
+		}
+		t.before.add(partition, rows)
+	}
+	if row := slices.Clone(change.Row); t.Retracts {
+		t.Rows.Count(string(t.key), row, change.Sign)
+	} else if change.Sign > 0 {
+		t.Rows.Put(string(t.key), value.Row{int64(1), row}) // its arrival makes the key new
+	}
+}
+
+func (t *Top) appendTieBreak(c *Context, key []byte, row value.Row) []byte {
 	switch {
 	case t.Retracts:
-		return rowKey(row)
+		return value.AppendRowKey(key, row)
 	case t.LatestFirst:
-		return timeKey(-c.Next())
+		return value.AppendInt(key, -c.Next())
 	}
-	return timeKey(c.Next())
+	return value.AppendInt(key, c.Next())
 }
 
 // first returns the rows of a partition up to the limit, and the keys of those that can never come back within it.
 func (t *Top) first(partition string) (rows []ranked, beyond []string) {
 	var rank int64
 	var last []byte
+	rows = t.ranks.take(int(max(min(t.Limit, few), 0)))[:0]
 	t.Rows.Scan(partition, "", func(key string, counted value.Row) bool {
 		row := counted[1].([]any)
 		for range counted[0].(int64) {
@@ -111,7 +135,7 @@ func (t *Top) first(partition string) (rows []ranked, beyond []string) {
 }
 
 // appendMissing appends a change for each of rows that others lacks. Both are sorted by key and rank.
-func appendMissing(changes []Change, rows, others []ranked, sign int) []Change {
+func appendMissing(c *Context, changes []Change, rows, others []ranked, sign int) []Change {
 	for _, r := range rows {
 		for len(others) > 0 && (others[0].key < r.key || others[0].key == r.key && others[0].rank < r.rank) {
 			others = others[1:]
@@ -119,7 +143,9 @@ func appendMissing(changes []Change, rows, others []ranked, sign int) []Change {
 		if len(others) > 0 && others[0].key == r.key && others[0].rank == r.rank {
 			others = others[1:]
 		} else {
-			changes = append(changes, Change{append(slices.Clip(r.row), r.rank), sign})
+			row := c.row(len(r.row) + 1)
+			row[copy(row, r.row)] = r.rank
+			changes = append(changes, Change{row, sign})
 		}
 	}
 	return changes
@@ -136,8 +162,9 @@ func (t *Top) Advance(c *Context, emit Emit) {
 		partition := key[:8] + keyOf(counted[1].([]any), t.Partition)
 		rows, _ := t.first(partition)
 		t.Rows.Clear(partition)
-		for _, change := range appendMissing(nil, rows, nil, 1) {
-			emit(func() []Change { return []Change{change} })
+		for _, r := range rows {
+			emit(func() []Change { return added(append(slices.Clip(r.row), r.rank)) })
 		}
+		t.ranks.reset()
 	}
 }

@@ -13,11 +13,19 @@ func windowOf(start, end int64) value.Row {
 
 // Hop returns the operator that puts each row into its windows of a size, of which one begins every slide.
 func Hop(column int, size, slide, offset int64) *Expand {
-	return &Expand{More: func(row value.Row) (windows []value.Row) {
+	var windows []value.Row
+	var from, to int64 // the times that are in just these windows; most rows are, if the last one was
+	return &Expand{More: func(row value.Row) []value.Row {
 		at := timeAt(row, column)
-		for start := value.Floor(at-size-offset, slide) + slide + offset; start <= at; start += slide {
+		if from <= at && at < to {
+			return windows
+		}
+		first := value.Floor(at-size-offset, slide) + slide + offset
+		start := first
+		for windows, to = windows[:0], from; start <= at; start += slide {
 			windows = append(windows, windowOf(start, start+size))
 		}
+		from, to = max(start-slide, first-slide+size), min(start, first+size)
 		return windows
 	}}
 }

@@ -39,7 +39,7 @@ type aggregateFunction struct {
 }
 
 var aggregates = map[string]aggregateFunction{
-	"COUNT": {"x", fixed(operator.Sums{Result: func(n int64, _ []any) any { return n }, Empty: int64(0)}, value.Integer)},
+	"COUNT": {"x", fixed(operator.Sums{Empty: int64(0)}, value.Integer)},
 	"SUM": {"n", func(args []eval.Expr) (operator.Function, value.Type) {
 		to := args[0].Type.Loose()
 		return operator.Sums{Powers: 1, Result: func(_ int64, sums []any) any { return value.Cast(sums[0], &to) }}, to

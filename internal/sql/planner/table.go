@@ -151,13 +151,16 @@ func (t *Table) HasEventTime() bool {
 // reader converts a value of a tuple to the type of its column. The deletes among changes have only their keys.
 func reader(index int, c syntax.Column, changes bool) eval.Func {
 	return func(tuple value.Row) (v any) {
+		if _, is := tuple[index].(string); is && c.Type.Kind == value.Text {
+			return tuple[index]
+		}
 		err := value.Catch(func() {
 			// CSV has no other way to write a null.
 			if v = value.Import(tuple[index]); v == "" && c.Type.Kind != value.Text && c.Type.Kind != value.Any {
 				v = nil
 			}
 			whole := v
-			if v = value.Cast(v, &c.Type); c.Type.Kind == value.Integer && v != whole && value.KindOf(whole) != value.Boolean && value.Compare(v, whole) != 0 {
+			if v = value.Cast(v, &c.Type); c.Type.Kind == value.Integer && v != nil && value.KindOf(whole) != value.Integer && value.KindOf(whole) != value.Boolean && value.Compare(v, whole) != 0 {
 				value.Fail("%s is not a whole number: declare it as DECIMAL", value.Show(whole))
 			}
 		})

@@ -135,6 +135,9 @@ func ToTimestamp(v any) Timestamp {
 // parseISO reads the usual spellings with their microseconds, which package eventtime drops.
 func parseISO(text string) (_ time.Time, ok bool) {
 	const date, dateAndTime = len(time.DateOnly), len(time.DateTime)
+	if t, _, ok := eventtime.ISO(text); ok {
+		return t, true
+	}
 	layout := time.DateOnly
 	switch {
 	case len(text) == date:

@@ -2,6 +2,7 @@ package value
 
 import (
 	"math"
+	"math/bits"
 	"strconv"
 	"strings"
 
@@ -21,6 +22,11 @@ var exact = apd.BaseContext
 func ParseNumber(text string) (_ any, ok bool) {
 	if text == "" || text[0] > '9' {
 		return nil, false
+	}
+	if n, ok := shortOf(text); ok && n.scale > 0 {
+		return n.decimal(), true
+	} else if ok && text[len(text)-1] != '.' {
+		return n.digits, true
 	}
 	if n, err := strconv.ParseInt(text, 10, 64); err == nil {
 		return n, true
@@ -88,7 +94,9 @@ func checked(d *Decimal) *Decimal {
 
 // Round returns d with a number of decimals, which may be negative.
 func Round(d *Decimal, scale int64, rounding apd.Rounder) *Decimal {
-	scale = min(max(scale, -400), 400)
+	if scale = min(max(scale, -400), 400); int64(d.Exponent) == -scale && !d.IsZero() {
+		return new(Decimal).Set(d)
+	}
 	c := exact.WithPrecision(uint32(d.NumDigits() + max(0, int64(d.Exponent)+scale) + 1))
 	c.Rounding = rounding
 	if !d.IsZero() && d.NumDigits()+int64(d.Exponent)+scale < 0 { // Quantize would give 0 in any direction
@@ -128,7 +136,30 @@ func Compute(operator byte, a, b any) any {
 	if KindOf(a) == Double || KindOf(b) == Double {
 		return computeFloats(operator, ToFloat(a), ToFloat(b))
 	}
+	if n, ok := computeSmall(operator, a, b); ok {
+		return n.decimal()
+	}
 	return checked(computeDecimals(operator, ToDecimal(a), ToDecimal(b)))
+}
+
+// computeSmall adds, subtracts or multiplies exact numbers whose result fits an integer.
+func computeSmall(operator byte, a, b any) (_ short, ok bool) {
+	x, isSmall := smallNumber(a)
+	y, both := smallNumber(b)
+	switch {
+	case !isSmall || !both:
+	case operator == '*':
+		high, low := bits.Mul64(uint64(max(x.digits, -x.digits)), uint64(max(y.digits, -y.digits)))
+		return short{x.digits * y.digits, x.scale + y.scale}, high == 0 && low <= math.MaxInt64 && x.scale+y.scale <= shortDigits
+	case operator == '+' || operator == '-':
+		if operator == '-' {
+			y.digits = -y.digits
+		}
+		x, y, ok = aligned(x, y)
+		sum := x.digits + y.digits
+		return short{sum, x.scale}, ok && (sum > x.digits) == (y.digits > 0) && sum != math.MinInt64
+	}
+	return short{}, false
 }
 
 func computeIntegers(operator byte, x, y int64) (r int64) {

@@ -27,6 +27,13 @@ func Compare(a, b any) int {
 			return cmp.Compare(x, y)
 		}
 	}
+	if x, is := smallNumber(a); is {
+		if y, is := smallNumber(b); is {
+			if x, y, ok := aligned(x, y); ok {
+				return cmp.Compare(x.digits, y.digits)
+			}
+		}
+	}
 	to, ok := Common(KindOf(a).Type(), KindOf(b).Type())
 	switch {
 	case !ok:
@@ -70,29 +77,43 @@ func AppendKey(dst []byte, v any) []byte {
 		}
 		return append(dst, keyBoolean, 0)
 	case int64:
-		var digits [20]byte
-		return appendNumber(dst, v < 0, bytes.TrimPrefix(strconv.AppendInt(digits[:0], v, 10), []byte("-")), 0)
+		size := uint64(v)
+		if v < 0 {
+			size = -size
+		}
+		return appendNumber(dst, v < 0, strconv.AppendUint(make([]byte, 0, 20), size, 10), 0)
 	case *Decimal, float64:
 		d := ToDecimal(v)
 		return appendNumber(dst, d.Negative, d.Coeff.Append(nil, 10), int(d.Exponent))
 	case string:
-		return append(append(append(dst, keyText), strings.ReplaceAll(v, "\x00", "\x00\xff")...), 0, 0)
-	case Date, Timestamp:
+		if strings.IndexByte(v, 0) >= 0 {
+			v = strings.ReplaceAll(v, "\x00", "\x00\xff")
+		}
+		return append(append(append(dst, keyText), v...), 0, 0)
+	case Timestamp:
+		return AppendInt(append(dst, keyTime), int64(v))
+	case Date:
 		return AppendInt(append(dst, keyTime), int64(ToTimestamp(v)))
 	case Clock:
 		return AppendInt(append(dst, keyClock), int64(v))
 	case Interval:
 		return AppendInt(append(dst, keyInterval), v.Months*30*Day+v.Micros)
 	case []any:
-		dst = append(dst, keyArray)
-		for _, element := range v {
-			dst = AppendKey(dst, element)
-		}
+		return AppendRowKey(dst, v)
 	case map[string]any:
 		dst = append(dst, keyMap)
 		for _, name := range slices.Sorted(maps.Keys(v)) {
 			dst = AppendKey(AppendKey(dst, name), v[name])
 		}
+	}
+	return append(dst, keyEnd)
+}
+
+// AppendRowKey is AppendKey for a row or an array.
+func AppendRowKey(dst []byte, row Row) []byte {
+	dst = append(dst, keyArray)
+	for _, element := range row {
+		dst = AppendKey(dst, element)
 	}
 	return append(dst, keyEnd)
 }
@@ -121,7 +142,10 @@ func IntAt(key string) int64 { return int64(binary.BigEndian.Uint64([]byte(key[:
 // appendNumber writes the position of the point, then the significant digits.
 func appendNumber(dst []byte, negative bool, digits []byte, exponent int) []byte {
 	point := len(digits) + exponent
-	if digits = bytes.TrimRight(digits, "0"); len(digits) == 0 {
+	for len(digits) > 0 && digits[len(digits)-1] == '0' {
+		digits = digits[:len(digits)-1]
+	}
+	if len(digits) == 0 {
 		return append(dst, keyZero)
 	}
 	from := len(dst)

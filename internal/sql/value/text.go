@@ -93,6 +93,9 @@ func Import(v any) any {
 	case float64:
 		return Finite(given)
 	case json.Number:
+		if n, ok := ParseNumber(string(given)); ok {
+			return n
+		}
 		return Number(string(given))
 	case []byte:
 		return string(given)
@@ -112,6 +115,7 @@ func Import(v any) any {
 // Export converts a value for a tuple. Times become strings of ISO 8601.
 func Export(v any) any {
 	switch v := v.(type) {
+	case nil, int64, string:
 	case *Decimal:
 		return json.Number(v.Text('f'))
 	case Timestamp:
@@ -119,11 +123,20 @@ func Export(v any) any {
 	case Date, Clock, Interval:
 		return String(v)
 	case []any:
-		return each(v, Export)
+		return ExportRow(v, 0)
 	case map[string]any:
 		return members(v, Export)
 	}
 	return v
+}
+
+// ExportRow is Export for a row. The result has room for more values.
+func ExportRow(row Row, more int) []any {
+	values := make([]any, len(row), len(row)+more)
+	for i, v := range row {
+		values[i] = Export(v)
+	}
+	return values
 }
 
 func each(list []any, convert func(any) any) []any {

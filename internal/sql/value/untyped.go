@@ -78,6 +78,17 @@ func small(d *Decimal) (n short, ok bool) {
 	return n, true
 }
 
+// smallNumber is small for a value, which may also be an integer.
+func smallNumber(v any) (n short, ok bool) {
+	switch v := v.(type) {
+	case int64:
+		return short{v, 0}, -floatDigits < v && v < floatDigits
+	case *Decimal:
+		return small(v)
+	}
+	return n, false
+}
+
 // Ratio returns the float64 that is nearest to the quotient of two exact numbers. The divisor is not 0.
 func Ratio(a, b any) float64 {
 	x, y := ToDecimal(a), ToDecimal(b)

@@ -110,3 +110,28 @@ func FuzzParse(f *testing.F) {
 		}
 	})
 }
+
+// FuzzISO compares the fast reader with package time.
+func FuzzISO(f *testing.F) {
+	for _, text := range []string{
+		"2026-01-31T12:00:00", "2024-02-29 23:59:59.123456789Z", "2026-02-29T00:00:00Z", "0000-01-01T00:00:00.5-23:59", "2026-01-31T12:00:00.1234567891Z",
+		"2026-01-31T24:00:00Z", "2026-04-31T12:00:60Z", "2026-01-31T12:00:00.", "2026-01-31T12:00:00+01:60", "20x6-01-31T12:00:00Z", "2026-01-31T12:00:00+01:00",
+	} {
+		f.Add(text)
+	}
+	if _, _, ok := ISO("2026-01-31 12:00:00.004"); !ok {
+		f.Error("the usual spelling is left to package time")
+	}
+	f.Fuzz(func(t *testing.T, text string) {
+		got, zoned, ok := ISO(text)
+		if !ok {
+			return
+		}
+		if text = text[:10] + "T" + text[11:]; !zoned {
+			text += "Z"
+		}
+		if want, err := time.Parse(time.RFC3339, text); err != nil || !got.Equal(want) {
+			t.Errorf("%s is %v, want %v, %v", text, got, want, err)
+		}
+	})
+}

@@ -70,6 +70,9 @@ func recognize(text string, zone *time.Location) (time.Time, bool) {
 	if len(text) < len(time.DateOnly) || len(text) > 100 {
 		return time.Time{}, false
 	}
+	if t, zoned, ok := ISO(text); ok && (zoned || zone == nil) {
+		return t, true
+	}
 	if text[10%len(text)] == 'T' {
 		if t, err := time.Parse(time.RFC3339, text); err == nil {
 			return t, true

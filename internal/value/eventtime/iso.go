@@ -1,0 +1,54 @@
+package eventtime
+
+import "time"
+
+// ISO reads the most usual spelling several times faster than package time: 2026-01-31T12:00:00, with a T or a space, up to nine decimals, and Z
+// or an offset such as +01:00. The result is in UTC. If the text has no zone, zoned is false, and the clocks of UTC show it. ok is false for all else.
+func ISO(text string) (t time.Time, zoned, ok bool) {
+	const seconds = len(time.DateTime)
+	if len(text) < seconds || text[4] != '-' || text[7] != '-' || text[10] != 'T' && text[10] != ' ' || text[13] != ':' || text[16] != ':' {
+		return t, false, false
+	}
+	year, month, day := 100*twoDigits(text, 0)+twoDigits(text, 2), twoDigits(text, 5), twoDigits(text, 8)
+	hour, minute, second := twoDigits(text, 11), twoDigits(text, 14), twoDigits(text, 17)
+	if year > 9999 || month < 1 || month > 12 || day < 1 || day > 31 || hour > 23 || minute > 59 || second > 59 {
+		return t, false, false
+	}
+	nanos, rest := fraction(text[seconds:])
+	if t = time.Date(year, time.Month(month), day, hour, minute, second, nanos, time.UTC); day > 28 && t.Day() != day {
+		return t, false, false
+	}
+	if rest == "" || rest == "Z" {
+		return t, rest != "", true
+	}
+	if len(rest) != len("+01:00") || rest[0] != '+' && rest[0] != '-' || rest[3] != ':' || twoDigits(rest, 1) > 23 || twoDigits(rest, 4) > 59 {
+		return t, false, false
+	}
+	offset := time.Duration(60*twoDigits(rest, 1)+twoDigits(rest, 4)) * time.Minute
+	if rest[0] == '+' {
+		offset = -offset
+	}
+	return t.Add(offset), true, true
+}
+
+// twoDigits returns the number at a position, or one that is too large for any part of a time.
+func twoDigits(text string, at int) int {
+	tens, ones := text[at]-'0', text[at+1]-'0'
+	if tens > 9 || ones > 9 {
+		return 10_000
+	}
+	return int(10*tens + ones)
+}
+
+// fraction reads a point with up to nine decimals, if the text begins with these.
+func fraction(text string) (nanos int, rest string) {
+	if len(text) < 2 || text[0] != '.' || text[1]-'0' > 9 {
+		return 0, text
+	}
+	end := 1
+	for unit := 100_000_000; unit > 0 && end < len(text) && text[end]-'0' <= 9; unit /= 10 {
+		nanos += unit * int(text[end]-'0')
+		end++
+	}
+	return nanos, text[end:]
+}
