@@ -146,8 +146,8 @@ func TestPartialMatchesWithOneFutureAreMerged(t *testing.T) {
 		q.tick("x", n, n, int64(0))
 	}
 	q.checkpoint()
-	for key, row := range q.stored {
-		if len(row) > 10 {
+	for key, stored := range q.stored {
+		if row, _ := value.ReadRow(stored); len(row) > 10 {
 			t.Fatalf("%q has %d values", key, len(row))
 		}
 	}
@@ -162,8 +162,8 @@ func TestLaterBeginningsWait(t *testing.T) {
 		q.tick("x", n, n, int64(-n))
 	}
 	q.restart()
-	for key, row := range q.stored {
-		if len(row) > 20 {
+	for key, stored := range q.stored {
+		if row, _ := value.ReadRow(stored); len(row) > 20 {
 			t.Fatalf("%q has %d values", key, len(row))
 		}
 	}

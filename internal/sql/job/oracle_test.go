@@ -124,7 +124,7 @@ type running struct {
 	statements []string
 	plan       *planner.Plan
 	flow       *operator.Flow
-	stored     map[string]value.Row
+	stored     map[string][]byte
 	result     []value.Row
 	now        int64
 	lost       []error
@@ -132,7 +132,7 @@ type running struct {
 
 func start(t *testing.T, statements ...string) *running {
 	t.Helper()
-	r := &running{T: t, statements: statements, stored: map[string]value.Row{}}
+	r := &running{T: t, statements: statements, stored: map[string][]byte{}}
 	r.open()
 	return r
 }
@@ -148,13 +148,10 @@ func (r *running) open() {
 
 // checkpoint stores what has changed, as bytes.
 func (r *running) checkpoint() {
-	r.flow.Changes(func(table int, key string, row value.Row) {
+	r.flow.Changes(func(table int, key string, row []byte) {
 		name := fmt.Sprintf("%04d%s", table, key)
 		if delete(r.stored, name); row != nil {
-			var err error
-			if r.stored[name], err = value.ReadRow(value.Append(nil, row)); err != nil {
-				r.Fatal(err)
-			}
+			r.stored[name] = slices.Clone(row)
 		}
 	})
 }

@@ -342,7 +342,7 @@ func TestStoredStateKeepsItsMeaning(t *testing.T) {
 		q.checkpoint()
 		var stored []byte
 		for _, key := range slices.Sorted(maps.Keys(q.stored)) {
-			stored = value.Append(value.Append(stored, key), q.stored[key])
+			stored = append(value.Append(stored, key), q.stored[key]...)
 		}
 		if golden[query] == "" && os.Getenv("UPDATE_STATE") != "" {
 			golden[query] = fmt.Sprintf("%x", sha256.Sum256(stored))

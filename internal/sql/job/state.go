@@ -5,8 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-
-	"github.com/gstorm/gstorm/internal/sql/value"
+	"strconv"
 )
 
 // stateFormat is the first element of each stored key; see spec/sql.md.
@@ -14,14 +13,21 @@ const stateFormat = 1
 
 // SaveState implements gstorm.Keeper.
 func (k *keeper) SaveState(put func(key string, value json.RawMessage)) error {
-	k.flow.Changes(func(table int, key string, row value.Row) {
+	var name []byte
+	k.flow.Changes(func(table int, key string, row []byte) {
 		var stored json.RawMessage
 		if row != nil {
-			stored = append(base64.StdEncoding.AppendEncode([]byte{'"'}, value.Append(nil, row)), '"')
+			stored = appendQuoted(make([]byte, 0, base64.StdEncoding.EncodedLen(len(row))+len(`""`)), row)
 		}
-		put(fmt.Sprintf(`[%d,%d,"%s"]`, stateFormat, table, base64.StdEncoding.EncodeToString([]byte(key))), stored)
+		name = strconv.AppendInt(append(name[:0], '[', '0'+stateFormat, ','), int64(table), 10)
+		name = append(appendQuoted(append(name, ','), []byte(key)), ']')
+		put(string(name), stored)
 	})
 	return nil
+}
+
+func appendQuoted(dst, content []byte) []byte {
+	return append(base64.StdEncoding.AppendEncode(append(dst, '"'), content), '"')
 }
 
 // RestoreState implements gstorm.Keeper.
@@ -31,8 +37,7 @@ func (k *keeper) RestoreState(key string, stored json.RawMessage) error {
 	if err := errors.Join(json.Unmarshal([]byte(key), &[]any{&format, &table, &name}), json.Unmarshal(stored, &content)); err != nil || format != stateFormat {
 		return fmt.Errorf("the stored value of %.100s is not of the format %d of SQL's state: has a later gstorm written it?", key, stateFormat)
 	}
-	row, err := value.ReadRow(content)
-	if err != nil || !k.flow.Restore(table, string(name), row) {
+	if !k.flow.Restore(table, string(name), content) {
 		return fmt.Errorf("the stored value of %.100s is damaged, or belongs to another query", key)
 	}
 	return nil

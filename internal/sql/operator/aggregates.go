@@ -115,11 +115,18 @@ func (a *Aggregates) change(accumulators value.Row, group string, c Change, arri
 // countsOnce counts a value of DISTINCT, and reports whether it is the first one added or the last one retracted.
 func (a *Aggregates) countsOnce(in *input) bool {
 	a.key = value.AppendKey(append(append(a.key[:0], in.group...), in.number, 'd'), in.value)
-	if !a.Retracts && a.Values.find(a.key) != nil {
-		return false
+	if a.Retracts {
+		return a.Values.Count(string(a.key), value.Row{}, in.sign) == int64(max(in.sign, 0))
 	}
-	return a.Values.Count(string(a.key), value.Row{}, in.sign) == int64(max(in.sign, 0))
+	first := a.Values.find(a.key) == nil
+	if first {
+		a.Values.Put(string(a.key), once)
+	}
+	return first
 }
+
+// once is the entry of a multiset for a value that is only in its key.
+var once = value.Row{int64(1), value.Row{}}
 
 // results appends the values of the aggregates.
 func (a *Aggregates) results(dst, accumulators value.Row, group string) value.Row {

@@ -36,11 +36,11 @@ func (f *Flow) Due() (watermark int64, waits bool) {
 		case *Over:
 			first(o.Ends, o.Clock, 0)
 		case *Match:
-			if o.Found.rows.Len() > 0 {
+			if o.Found.size() > 0 {
 				return Beginning, true
 			}
 			first(o.Ends, o.Clock, 0)
-			waits = waits || o.Searches.rows.Len() > 0 // End completes some
+			waits = waits || o.Searches.size() > 0 // End completes some
 		case *Lag:
 		case Timed: // nothing is known of it
 			if f.Entries() > 0 {
@@ -52,4 +52,4 @@ func (f *Flow) Due() (watermark int64, waits bool) {
 }
 
 // Entries returns how many entries the operators have in their tables.
-func (f *Flow) Entries() int { return f.store.Len() - f.header.rows.Len() }
+func (f *Flow) Entries() int { return f.store.Len() - f.header.size() }

@@ -138,7 +138,13 @@ func NewFlow(root *Node, store *Store, c *Context) *Flow {
 	return f
 }
 
+// tuner is an operator that chooses the form of its tables in memory, before they have entries.
+type tuner interface{ tune() }
+
 func (f *Flow) link(n *Node) {
+	if t, is := n.Operator.(tuner); is {
+		t.tune()
+	}
 	for i, input := range n.Inputs {
 		input.parent, input.place, input.transient = n, i, n.inputsAreTransient()
 		f.link(input)
@@ -146,23 +152,28 @@ func (f *Flow) link(n *Node) {
 	f.nodes = append(f.nodes, n)
 }
 
-// Changes calls put for each entry of the state that has changed since the last call, or since it was restored. row is nil if it was deleted.
-// put must not keep it.
-func (f *Flow) Changes(put func(table int, key string, row value.Row)) {
+// Changes calls put for each entry of the state that has changed since the last call, or since it was restored. stored is
+// its row as value.AppendRow writes it, or nil if it was deleted. put must not keep it.
+func (f *Flow) Changes(put func(table int, key string, stored []byte)) {
 	c := f.context
 	if old := f.header.Get(""); f.opened && (old == nil || old[0] != c.Watermark || old[2] != c.sequence) {
-		f.header.set("", value.Row{c.Watermark, c.Now, c.sequence})
+		f.header.set("", &entry{row: value.Row{c.Watermark, c.Now, c.sequence}})
 	}
 	f.store.changes(put)
 }
 
-// Restore puts back an entry that Changes has reported, before the first row. It returns false if the query has no such table.
-func (f *Flow) Restore(table int, key string, row value.Row) bool {
-	if table < 0 || table >= len(f.store.tables) {
+// Restore puts back an entry that Changes has reported, before the first row. It returns false if it is damaged, or the query has no such table.
+func (f *Flow) Restore(table int, key string, stored []byte) bool {
+	row, err := value.ReadRow(stored)
+	if err != nil || table < 0 || table >= len(f.store.tables) {
 		return false
 	}
 	t, c := f.store.tables[table], f.context
-	t.rows.Set(key, row)
+	if t.packs {
+		t.swap(key, &entry{key: key, packed: string(stored), stored: true})
+	} else {
+		t.swap(key, &entry{key: key, row: row, stored: true})
+	}
 	if f.store.tracked = true; t != f.header {
 		return true
 	}

@@ -32,6 +32,16 @@ const (
 	groupResult
 )
 
+func (g *Group) tune() {
+	if g.Windowed || g.TTL != nil {
+		return
+	}
+	g.Groups.hashed = map[string]*entry{}
+	if !g.Retracts && !slices.ContainsFunc(g.List, func(a Aggregate) bool { _, is := a.Function.(List); return is }) {
+		g.Values.hashed = map[string]*entry{}
+	}
+}
+
 // Open implements Opener: without a key there is always one row.
 func (g *Group) Open(*Context) (changes []Change) {
 	totals := g.Totals

@@ -66,6 +66,8 @@ type Join struct {
 	// Rows has those of each side by key, with how often they are there and how many partners each has.
 	Rows [2]*Table
 	TTL  *TTL
+
+	own []byte
 }
 
 // Bounds says that the right time minus the left time is from Low to High.
@@ -107,22 +109,30 @@ func (j *Join) Apply(c *Context, side int, changes []Change) []Change {
 			result = j.addBounded(c, result, side, key, change.Row)
 			continue
 		}
-		own := key + rowKey(change.Row)
-		count := int64(change.Sign)
-		if old := j.Rows[side].Get(own); old != nil {
-			count += old[joinCount].(int64)
+		result = j.change(c, result, side, key, change)
+	}
+	return result
+}
+
+func (j *Join) tune() { j.Rows[0].packs, j.Rows[1].packs = true, true }
+
+// change applies a change to a join without Bounds.
+func (j *Join) change(c *Context, result []Change, side int, key string, change Change) []Change {
+	j.own = value.AppendRowKey(append(j.own[:0], key...), change.Row)
+	own, rows, count := string(j.own), j.Rows[side], int64(1)
+	if change.Sign < 0 {
+		old := rows.Get(own)
+		if old == nil {
+			return result // it has expired
 		}
-		if count < 0 {
-			continue // it has expired
-		}
-		var partners int64
-		result, partners = j.meet(c, result, side, change, key, "", afterAll)
-		result = j.alone(result, side, change.Row, partners > 0, int64(change.Sign))
-		if j.TTL.touch(c, key); count == 0 {
-			j.Rows[side].Put(own, nil)
-		} else {
-			j.Rows[side].Put(own, value.Row{count, change.Row, partners})
-		}
+		count = old[joinCount].(int64) - 1
+	}
+	result, partners := j.meet(c, result, side, change, key, "", afterAll)
+	result = j.alone(result, side, change.Row, partners > 0, int64(change.Sign))
+	if j.TTL.touch(c, key); count == 0 {
+		rows.Put(own, nil)
+	} else if old := rows.replace(own, value.Row{count, change.Row, partners}); old != nil && change.Sign > 0 { // few rows are there twice
+		rows.Put(own, value.Row{old.value()[joinCount].(int64) + 1, change.Row, partners})
 	}
 	return result
 }
@@ -167,7 +177,7 @@ func (j *Join) meet(c *Context, result []Change, side int, change Change, key, f
 			return true // nothing depends on the number of its partners
 		}
 		after := before + int64(change.Sign)
-		changed = append(changed, entry{others, at, value.Row{count, row, after}})
+		changed = append(changed, entry{key: at, row: value.Row{count, row, after}})
 		if (before > 0) != (after > 0) && j.Bounds == nil {
 			result = j.alone(j.alone(result, 1-side, row, before > 0, -count), 1-side, row, after > 0, count)
 		}

@@ -47,11 +47,13 @@ func (c *Context) beginStep() {
 
 // inputsAreTransient reports whether the operator of a node is done with the rows of its inputs at the end of a step.
 func (n *Node) inputsAreTransient() bool {
-	switch n.Operator.(type) {
+	switch o := n.Operator.(type) {
 	case *Project, *Expand, *Group, *Top:
 		return true
 	case *Filter, *Check, Pass:
 		return n.transient
+	case *Join:
+		return !o.Semi || n.transient // its tables pack rows
 	}
 	return false
 }

@@ -11,6 +11,9 @@ import (
 // Append appends a value in the form in which checkpoints store it: its Kind as a byte, then its content. The numbers of the kinds
 // must therefore not change.
 func Append(dst []byte, v any) []byte {
+	if list, is := v.([]any); is {
+		return AppendRow(dst, list)
+	}
 	dst = append(dst, byte(KindOf(v)))
 	switch v := v.(type) {
 	case bool:
@@ -34,16 +37,20 @@ func Append(dst []byte, v any) []byte {
 		return binary.AppendVarint(dst, int64(v))
 	case Interval:
 		return binary.AppendVarint(binary.AppendVarint(dst, v.Months), v.Micros)
-	case []any:
-		dst = binary.AppendVarint(dst, int64(len(v)))
-		for _, element := range v {
-			dst = Append(dst, element)
-		}
 	case map[string]any:
 		dst = binary.AppendVarint(dst, int64(len(v)))
 		for name, member := range v {
 			dst = Append(appendText(dst, name), member)
 		}
+	}
+	return dst
+}
+
+// AppendRow is Append for a row or an array.
+func AppendRow(dst []byte, row Row) []byte {
+	dst = binary.AppendVarint(append(dst, byte(Array)), int64(len(row)))
+	for _, element := range row {
+		dst = Append(dst, element)
 	}
 	return dst
 }

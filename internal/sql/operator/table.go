@@ -1,0 +1,219 @@
+package operator
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/tidwall/btree"
+
+	"github.com/gstorm/gstorm/internal/sql/value"
+)
+
+// Table maps keys to rows, in the order of the keys. After Put, a row may only be changed by edit and Store.assign.
+type Table struct {
+	store *Store
+	tree  btree.Map[string, *entry]
+	cache []*entry // see find
+	// hashed replaces the tree if the operator needs no order, and calls only Get, Put, Count, find and edit.
+	hashed map[string]*entry
+	// packs has Put encode rows, and not keep them. They take a third of the memory until they are read, and need no garbage collection.
+	packs bool
+
+	dirty   []*entry        // changed since the last checkpoint
+	deleted map[string]bool // keys that the last checkpoint has
+}
+
+// entry is a key with its row.
+type entry struct {
+	key    string
+	row    value.Row // nil: it is packed
+	packed string
+	dirty  int32 // its place in Table.dirty, from 1; 0: none
+	stored bool  // the last checkpoint has the key
+}
+
+// value returns the row of an entry, or nil for a nil one.
+func (e *entry) value() value.Row {
+	if e == nil {
+		return nil
+	}
+	if e.row == nil {
+		e.row, _ = value.ReadRow([]byte(e.packed)) // Put has encoded it
+		e.packed = ""
+	}
+	return e.row
+}
+
+func (t *Table) size() int { return t.tree.Len() + len(t.hashed) }
+
+func (t *Table) all() []*entry { return slices.AppendSeq(t.tree.Values(), maps.Values(t.hashed)) }
+
+func (t *Table) entry(key string) *entry {
+	if t.hashed != nil {
+		return t.hashed[key]
+	}
+	e, _ := t.tree.Get(key)
+	return e
+}
+
+// Get returns the row of a key, or nil.
+func (t *Table) Get(key string) value.Row { return t.entry(key).value() }
+
+// Put sets the row of a key; nil deletes it.
+func (t *Table) Put(key string, row value.Row) { t.replace(key, row) }
+
+// replace is Put, and returns the entry before; nil: none.
+func (t *Table) replace(key string, row value.Row) (old *entry) {
+	var e *entry
+	if s := t.store; row != nil && t.packs {
+		s.buffer = value.AppendRow(s.buffer[:0], row)
+		e = &entry{key: key, packed: string(s.buffer)}
+	} else if row != nil {
+		e = &entry{key: key, row: row}
+	}
+	old = t.set(key, e)
+	t.store.undo = append(t.store.undo, replaced{t, key, old})
+	return old
+}
+
+// set is replace without the undo log.
+func (t *Table) set(key string, e *entry) (old *entry) {
+	if old = t.swap(key, e); !t.store.tracked {
+		return old
+	}
+	stored := old != nil && old.stored
+	if old != nil && old.dirty > 0 {
+		last := len(t.dirty) - 1
+		t.dirty[last].dirty, t.dirty[old.dirty-1] = old.dirty, t.dirty[last]
+		t.dirty[last], old.dirty = nil, 0
+		t.dirty = t.dirty[:last]
+	}
+	if e != nil {
+		if old == nil && t.deleted[key] {
+			stored = true
+			delete(t.deleted, key)
+		}
+		e.stored = stored
+		t.note(e)
+	} else if stored {
+		if t.deleted == nil {
+			t.deleted = map[string]bool{}
+		}
+		t.deleted[key] = true
+	}
+	return old
+}
+
+// swap is set without a note for checkpoints.
+func (t *Table) swap(key string, e *entry) (old *entry) {
+	switch {
+	case t.hashed != nil && e == nil:
+		old = t.hashed[key]
+		delete(t.hashed, key)
+	case t.hashed != nil:
+		old, t.hashed[key] = t.hashed[key], e
+	case e == nil:
+		old, _ = t.tree.Delete(key)
+	default:
+		old, _ = t.tree.Set(key, e)
+	}
+	t.uncache(old)
+	return old
+}
+
+// note has the next checkpoint store an entry.
+func (t *Table) note(e *entry) {
+	if e.dirty == 0 && t.store.tracked {
+		t.dirty = append(t.dirty, e)
+		e.dirty = int32(len(t.dirty))
+	}
+}
+
+// edit returns the entry of a key for Store.assign; row is nil if there is none.
+func (t *Table) edit(key []byte) (_ string, row value.Row) {
+	e := t.find(key)
+	if e == nil {
+		return "", nil
+	}
+	t.note(e)
+	return e.key, e.value()
+}
+
+// Scan visits the entries whose keys begin with prefix, from prefix+from on, while visit returns true. visit must not change the table.
+func (t *Table) Scan(prefix, from string, visit func(key string, row value.Row) bool) {
+	t.tree.Ascend(prefix+from, func(key string, e *entry) bool { return strings.HasPrefix(key, prefix) && visit(key, e.value()) })
+}
+
+// First returns the first entry whose key begins with prefix; row is nil if there is none.
+func (t *Table) First(prefix string) (key string, row value.Row) {
+	t.Scan(prefix, "", func(k string, r value.Row) bool { key, row = k, r; return false })
+	return key, row
+}
+
+// Last returns the last entry whose key begins with prefix and is not above prefix+upTo; row is nil if there is none.
+func (t *Table) Last(prefix, upTo string) (key string, row value.Row) {
+	t.tree.Descend(prefix+upTo, func(k string, e *entry) bool {
+		if strings.HasPrefix(k, prefix) {
+			key, row = k, e.value()
+		}
+		return false
+	})
+	return key, row
+}
+
+// afterAll is above everything that follows a prefix in a key.
+const afterAll = "\xff\xff\xff\xff\xff\xff\xff\xff\xff"
+
+// Clear deletes the entries whose keys begin with prefix.
+func (t *Table) Clear(prefix string) {
+	for key, row := t.First(prefix); row != nil; key, row = t.First(prefix) {
+		t.Put(key, nil)
+	}
+}
+
+// Count changes how often a row is in a table that is a multiset, and returns the new number. Such entries are the number and the row.
+// A retraction of a row that is not there returns -1, and changes nothing.
+func (t *Table) Count(key string, row value.Row, sign int) int64 {
+	n := int64(sign)
+	if old := t.Get(key); old != nil {
+		n, row = n+old[0].(int64), old[1].([]any)
+	}
+	switch {
+	case n > 0:
+		t.Put(key, value.Row{n, row})
+	case n == 0:
+		t.Put(key, nil)
+	}
+	return n
+}
+
+// Due calls visit with each entry of a table whose keys begin with a time, up to the time to, and deletes it before.
+func (t *Table) Due(to int64, visit func(at int64, rest string, row value.Row)) {
+	for {
+		key, row := t.First("")
+		if row == nil || value.IntAt(key) > to {
+			return
+		}
+		t.Put(key, nil)
+		visit(value.IntAt(key), key[8:], row)
+	}
+}
+
+// timeKey returns the part of a key for a time or a sequence number.
+func timeKey(n int64) string { return string(value.AppendInt(make([]byte, 0, 8), n)) }
+
+// keyOf returns the key of some values of a row.
+func keyOf(row value.Row, columns []int) string {
+	return string(appendKey(make([]byte, 0, 64), row, columns))
+}
+
+func appendKey(key []byte, row value.Row, columns []int) []byte {
+	for _, column := range columns {
+		key = value.AppendKey(key, row[column])
+	}
+	return key
+}
+
+// rowKey returns the key of a whole row.
+func rowKey(row value.Row) string { return string(value.AppendRowKey(make([]byte, 0, 512), row)) }

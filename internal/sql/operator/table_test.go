@@ -1,0 +1,73 @@
+package operator
+
+import (
+	"maps"
+	"testing"
+
+	"pgregory.net/rapid"
+
+	"github.com/gstorm/gstorm/internal/sql/value"
+)
+
+// Each form of a table is a map: after failed attempts too, and in what its checkpoints add up to.
+func TestATableIsAMap(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		var store Store
+		table, model, stored := store.NewTable(), map[string]any{}, map[string]any{}
+		if table.packs = rapid.Bool().Draw(t, "packs"); rapid.Bool().Draw(t, "hashed") {
+			table.hashed = map[string]*entry{}
+		}
+		keys := rapid.StringMatching(`[a-f]`)
+		change := func(t *rapid.T, next map[string]any) {
+			key, n := keys.Draw(t, "key"), rapid.Int64().Draw(t, "n")
+			switch rapid.SampledFrom([]string{"put", "delete", "edit"}).Draw(t, "change") {
+			case "put":
+				table.Put(key, value.Row{n})
+				next[key] = n
+			case "delete":
+				table.Put(key, nil)
+				delete(next, key)
+			default:
+				if _, row := table.edit([]byte(key)); row != nil {
+					store.assign(&row[0], n)
+					next[key] = n
+				}
+			}
+		}
+		t.Repeat(map[string]func(*rapid.T){
+			"attempt": func(t *rapid.T) {
+				next, fails := maps.Clone(model), rapid.Bool().Draw(t, "fails")
+				if store.attempt(func() {
+					for range rapid.IntRange(1, 4).Draw(t, "changes") {
+						change(t, next)
+					}
+					if fails {
+						value.Fail("no")
+					}
+				}) == nil {
+					model = next
+				}
+			},
+			"checkpoint": func(t *rapid.T) {
+				store.changes(func(_ int, key string, text []byte) {
+					if row, err := value.ReadRow(text); err == nil {
+						stored[key] = row[0]
+					} else if stored[key] == nil || text != nil {
+						t.Fatalf("%s is deleted, and was not stored: %v", key, err)
+					} else {
+						delete(stored, key)
+					}
+				})
+				if !maps.Equal(stored, model) {
+					t.Fatalf("stored: %v, want %v", stored, model)
+				}
+			},
+			"find": func(t *rapid.T) {
+				key := keys.Draw(t, "key")
+				if row := table.find([]byte(key)).value(); row == nil != (model[key] == nil) || row != nil && row[0] != model[key] || store.Len() != len(model) {
+					t.Fatalf("%s has %v among %d entries, want %v", key, row, store.Len(), model)
+				}
+			},
+		})
+	})
+}
