@@ -223,6 +223,48 @@ func TestTheEndOfARunIsWritten(t *testing.T) {
 	}
 }
 
+// padder emits a megabyte for each number, and more numbers when it is closed.
+type padder struct{ from, to int }
+
+func (padder) Execute(_ context.Context, t *gstorm.Tuple, out *gstorm.Collector) error {
+	n, err := t.Int("n")
+	out.Emit(n, strings.Repeat(" ", 1<<20))
+	return err
+}
+
+func (p padder) Close(_ context.Context, out *gstorm.Collector) error {
+	for n := p.from; n < p.to; n++ {
+		out.Emit(n, strings.Repeat(" ", 1<<20))
+	}
+	return nil
+}
+
+// A slow writer has a full outbox when the input ends. What bolts emit at their end still gets into it.
+func TestAFullOutboxAtTheEnd(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const before, all = 60, 75
+		saved, b := newTable(), gstorm.NewBuilder("writing")
+		b.Spout("numbers", func() gstorm.Spout { return &span{to: before} }).Output("default", "at", "n").Set(gstorm.TopologyMaxSpoutPending, 1)
+		b.BoltFunc("slow", func(_ context.Context, t *gstorm.Tuple, out *gstorm.Collector) error {
+			time.Sleep(100 * time.Millisecond) // virtual
+			out.Emit(t.Values...)
+			return nil
+		}).Output("default", "at", "n").From("numbers", "", gstorm.Shuffle)
+		b.Bolt("pad", func() gstorm.Bolt { return padder{before, all} }).Output("default", "n", "text").From("slow", "", gstorm.Shuffle)
+		b.Bolt("save", func() gstorm.Bolt {
+			return writeFunc(func(c gstorm.Commit, tuples []*gstorm.Tuple, _ *gstorm.Collector) error {
+				time.Sleep(2 * time.Second) // virtual
+				saved.write(c, tuples)
+				return nil
+			})
+		}).Set(gstorm.Writes, true).From("pad", "", gstorm.Shuffle)
+		if err := newStore(t).worker(t, b).Run(t.Context()); err != nil {
+			t.Error(err)
+		}
+		saved.check(t, 0, all)
+	})
+}
+
 // sized is a writer that wants a group each ten seconds.
 type sized struct{ writeFunc }
 

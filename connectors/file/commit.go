@@ -32,7 +32,9 @@ type writer struct{ sink }
 
 // Write implements gstorm.Writer.
 func (s *writer) Write(ctx context.Context, c gstorm.Commit, tuples []*gstorm.Tuple, _ *gstorm.Collector) error {
-	var header, lines []byte
+	var header []byte
+	lines := s.text[:0]
+	defer func() { s.text = lines }()
 	failed, err := broker.Prepare(tuples, func(_ int, t *gstorm.Tuple) error {
 		text, err := s.encoder.Append(ctx, lines, t)
 		if err != nil {

@@ -44,6 +44,7 @@ func (c *Coordinator) follow(ctx context.Context) bool {
 			c.group.done(commit.Message{Step: order.Step, Stop: !written})
 		case commit.Pause:
 			c.last.pause()
+			c.Sinks.Admit()
 			c.pause(ctx)
 			var watermarks map[string]int64
 			if !c.group.alone() || c.holdsWatermarks() { // other workers may have later ones

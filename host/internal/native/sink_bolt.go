@@ -130,7 +130,7 @@ func (b *writerBolt) keepBatch() bool {
 	b.Gate.Enter()
 	defer b.Gate.Leave()
 	large, full := b.outbox.Large()
-	if large {
+	if large && !full { // otherwise it could only store them as a backlog, and later again
 		b.Env.Checkpoints.Request()
 	}
 	if full || !b.Env.Checkpoints.Started() || b.Env.Drain.IsCarried() {

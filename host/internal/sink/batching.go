@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/gstorm/gstorm/host/internal/notify"
 	"github.com/gstorm/gstorm/state"
 )
 
@@ -22,6 +23,7 @@ type batching struct {
 	since   int64 // when the first part was stored, in milliseconds since 1970; 0: by an earlier run
 	stamp   int64 // with which the newest key begins; it only grows, because keys are the order of the parts
 	backlog bool  // the parts are due, and wait for the sink
+	portion int   // bytes of a backlog that one checkpoint hands over, beyond groupBytes
 	hurry   bool  // the run ends
 }
 
@@ -56,6 +58,11 @@ func (o *Outbox) batch(now int64, add func(state.Change)) {
 	}
 	o.next = nil
 	due := now-b.since >= b.age || b.size >= b.bytes || b.hurry
+	if len(o.sealed) > 0 {
+		b.portion /= 2
+	} else if b.backlog {
+		b.portion = min(2*b.portion+groupBytes, mostKept)
+	}
 	if due && len(o.sealed) == 0 {
 		o.release(now, add)
 	}
@@ -63,19 +70,19 @@ func (o *Outbox) batch(now int64, add func(state.Change)) {
 	for i := range b.parts {
 		if p := &b.parts[i]; p.key == "" {
 			p.key = fmt.Sprintf(`["%013d.%06d.%s/%s/%d"]`, b.stamp, i, rand.Text()[:8], o.component, o.index)
-			value := fmt.Appendf(nil, `{"next":2,"tuples":%d,"open":true,"groups":[[%s]]}`, p.Len(), p.Text())
+			value := waiting(`"next":2`, `"open":true,`, []*Group{p.Group})
 			add(state.Change{State: state.Outbox, Key: p.key, Value: value, Written: now})
 		}
 	}
 }
 
-// release makes groups of the oldest parts. It takes only groupBytes of a backlog, because each checkpoint stores the unwritten groups
-// again while the sink works through them.
+// release makes groups of the oldest parts. It takes only as much of a backlog as the sink has lately written between two checkpoints,
+// because each one stores the unwritten groups again.
 func (o *Outbox) release(now int64, add func(state.Change)) {
 	b := &o.batching
 	taken, size := 0, 0
 	for _, p := range b.parts {
-		if p.key != "" && size >= groupBytes && b.age == 0 && !b.hurry {
+		if p.key != "" && size >= groupBytes+b.portion && b.age == 0 && !b.hurry {
 			break
 		}
 		if p.key != "" {
@@ -91,9 +98,10 @@ func (o *Outbox) release(now int64, add func(state.Change)) {
 	b.parts, b.size = slices.Delete(b.parts, 0, taken), b.size-size
 }
 
-// hurry has the next checkpoints keep no parts.
+// hurry has the next checkpoints keep no parts. There are none while a bolt ends, so a backlog no longer makes the outbox full.
 func (o *Outbox) hurry() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.batching.hurry = true
+	notify.Send(o.Room)
 }

@@ -44,6 +44,7 @@ type Outbox struct {
 	letters   []string    // IDs of the dead letters among the tuples since the last checkpoint
 	gone      []string    // of those in sealed
 	batching  batching
+	awaited   bool      // see admit
 	trouble   string    // why the last call of the sink has failed; "": it has not
 	stalled   time.Time // see stats.Sink.Since
 	succeeded bool      // see stats.Sink.Wrote
@@ -157,7 +158,15 @@ func (o *Outbox) Large() (large, full bool) {
 	for _, g := range o.next {
 		size += len(g.Text())
 	}
-	return size >= mostKept, size+o.batching.size >= mostKept && (len(o.sealed) > 0 || o.batching.backlog)
+	return size >= mostKept, size+o.batching.size >= mostKept && (len(o.sealed) > 0 || o.batching.backlog && !o.batching.hurry && !o.awaited)
+}
+
+// admit has the outbox take tuples whenever it has no groups to write, until the next checkpoint, because that waits for them.
+func (o *Outbox) admit() {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.awaited = true
+	notify.Send(o.Room)
 }
 
 // Seal calls add with what has changed since the last checkpoint.
@@ -174,7 +183,7 @@ func (o *Outbox) Seal(now int64, add func(state.Change)) {
 		o.own.next++
 		o.own.changed = true
 	}
-	o.sealed, o.next = append(o.sealed, o.next...), nil
+	o.sealed, o.next, o.awaited = append(o.sealed, o.next...), nil, false
 	o.gone, o.letters = append(o.gone, o.letters...), nil
 	notify.Send(o.Room)
 	for _, s := range o.senders {
@@ -197,20 +206,24 @@ func (o *Outbox) folder() string {
 
 // valueOf returns what the state has of a sender (state.Waiting), and how many groups.
 func (o *Outbox) valueOf(s *sender) (value json.RawMessage, groups int) {
-	var list []byte
-	tuples := 0
-	for _, g := range o.sealed {
-		if g.Commit.Writer != s.name {
-			continue
-		}
-		if groups++; groups > 1 {
-			list = append(list, ',')
-		}
-		list = append(append(append(list, '['), g.Text()...), ']')
-		tuples += g.Len()
+	own := slices.DeleteFunc(slices.Clone(o.sealed), func(g *Group) bool { return g.Commit.Writer != s.name })
+	return waiting(fmt.Sprintf(`"next":%d`, s.next), "", own), len(own)
+}
+
+// waiting returns a state.Waiting. It has megabytes, so they are copied once.
+func waiting(next, open string, groups []*Group) json.RawMessage {
+	tuples, size := 0, 100
+	for _, g := range groups {
+		tuples, size = tuples+g.Len(), size+len(g.Text())+len("[],")
 	}
-	value = fmt.Appendf(nil, `{"next":%d,"tuples":%d,"groups":[`, s.next, tuples)
-	return append(append(value, list...), "]}"...), groups
+	value := fmt.Appendf(make([]byte, 0, size), `{%s,"tuples":%d,%s"groups":[`, next, tuples, open)
+	for i, g := range groups {
+		if i > 0 {
+			value = append(value, ',')
+		}
+		value = append(append(append(value, '['), g.Text()...), ']')
+	}
+	return append(value, "]}"...)
 }
 
 // decide lets the groups of the last checkpoint be written. It returns the dead letters that the state has now.

@@ -189,6 +189,13 @@ func (s *Set) EndBatching() {
 	}
 }
 
+// Admit says that the next checkpoint waits until no tuple is in flight. An outbox whose backlog waits for that checkpoint takes them.
+func (s *Set) Admit() {
+	for _, m := range s.members {
+		m.outbox.admit()
+	}
+}
+
 // BeginStage records that another stage of bolts is about to end.
 func (s *Set) BeginStage() { s.rounds = 0 }
 
