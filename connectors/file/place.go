@@ -2,6 +2,7 @@ package file
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -56,6 +57,14 @@ func newSpout(s source, by line.Shape) gstorm.Spout {
 
 // positioned is the configuration of spouts that newSpout makes.
 func positioned() gstorm.Config { return gstorm.Config{gstorm.Positions: true} }
+
+// Open implements gstorm.Opener.
+func (s *spout) Open(ctx context.Context, task *gstorm.TaskContext) error {
+	if task.Commits { // or it would keep all lines until the first checkpoint
+		s.WithoutIDs()
+	}
+	return s.Spout.Open(ctx, task)
+}
 
 // Positions implements gstorm.Positioned.
 func (s *spout) Positions() (map[string]json.RawMessage, error) {

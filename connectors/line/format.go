@@ -4,11 +4,13 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/catalog"
 	"github.com/gstorm/gstorm/internal/value/jsontext"
+	"github.com/gstorm/gstorm/internal/value/packed"
 )
 
 // Format appends a tuple, or some of its fields, to a text as a line without a line break.
@@ -86,6 +88,11 @@ func AppendOnly(text []byte, t *gstorm.Tuple, fields []string) ([]byte, error) {
 }
 
 func appendObject(text []byte, t *gstorm.Tuple, fields []string) ([]byte, error) {
+	if t.Values == nil && t.JSON == nil && t.Packed != nil && (len(fields) == 0 || slices.Equal(fields, t.Source.Fields)) {
+		if text, ok := packed.AppendObject(text, t.Packed, t.Source.Fields); ok {
+			return text, nil
+		}
+	}
 	names, values, err := Named(t, fields)
 	if err != nil {
 		return nil, err

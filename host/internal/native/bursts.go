@@ -11,7 +11,7 @@ import (
 const (
 	// quickCall is the longest call of a Go spout that counts as quick, in microseconds.
 	quickCall = 5
-	// burstAfter is how many quick calls in a row, each with a tuple, begin a burst.
+	// burstAfter is how many quick calls, each with a tuple, begin a burst. A slow one cancels one of them for each microsecond.
 	burstAfter = 256
 	// burstCalls is how many calls of a burst share one flush and one look at the clock.
 	burstCalls = 32
@@ -23,7 +23,7 @@ const (
 // may block, so a timer sends what has been waiting. All other spouts send the tuples of each call at once.
 type burst struct {
 	out   *emit.Emitter
-	quick int // number of quick calls in a row
+	quick int // see burstAfter
 	timer *time.Timer
 
 	moved   atomic.Bool // the spout has sent tuples since the timer has looked

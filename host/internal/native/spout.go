@@ -136,8 +136,8 @@ func (s *nativeSpout) turn(ctx context.Context, n int) error {
 		if now == 0 { // what it emits is not tracked
 			now = s.loop.Tracker.Now()
 		}
-		if b.quick++; now-last > quickCall {
-			b.quick = 0
+		if b.quick++; now-last > quickCall { // it may only have read the next block
+			b.quick = max(0, b.quick-int(now-last))
 		}
 		last = now
 		s.Task.Out.FlushAt(now)

@@ -74,6 +74,7 @@ type SpoutLoop struct {
 	postponed  *redelivery.Queue[acker.Outcome[tree.Message]] // failures that the spout is not notified of yet
 	held       checkpoint.HeldAcks                            // acked, but not told yet
 	limit      atomic.Int64                                   // how many trees may be open if the configuration has no limit; 0: any number
+	cautious   atomic.Bool                                    // the limit is low, until a first checkpoint has shown that it need not wait
 	ended      uint64                                         // number of its trees that had ended at the last checkpoint
 	Recent     int64                                          // the tracker's time during a burst, at most 2 ms old; 0: the clock has to be read
 }
@@ -86,7 +87,8 @@ func NewSpoutLoop(t *Task) *SpoutLoop {
 	t.Messages = redelivery.NewMessages(t.Letters, t.Env.Atomic)
 	t.Env.Loops = append(t.Env.Loops, l)
 	if l.limit.Store(l.usualLimit()); t.Env.Checkpoints != nil {
-		l.limit.Store(4 * fewestPending) // until the first checkpoint has shown that it need not wait
+		l.limit.Store(4 * fewestPending)
+		l.cautious.Store(true)
 	}
 	return l
 }
@@ -133,6 +135,7 @@ func (l *SpoutLoop) setRate(since, interval time.Duration, limited bool) {
 		limit = min(limit-1, max(fewestPending, before/2, int64(float64(ended-l.ended)/since.Seconds()*half)))
 	}
 	l.limit.Store(limit)
+	l.cautious.Store(false)
 	l.ended = ended
 }
 
@@ -278,7 +281,11 @@ func (l *SpoutLoop) room(most int) int {
 	if limit == 0 {
 		return most
 	}
-	return min(most, max(0, limit-l.Tracker.Pending()-later))
+	room := limit - l.Tracker.Pending() - later
+	if room <= 0 && l.Settings.maxPending == 0 && l.cautious.Swap(false) {
+		l.Env.Checkpoints.Request()
+	}
+	return min(most, max(0, room))
 }
 
 // atLimit reports whether the spout is not asked for tuples because too many trees are open.

@@ -110,6 +110,7 @@ type query struct {
 	sources []gstorm.Source
 	places  [][]int            // for each input, where a tuple has the values of a row
 	change  [1]operator.Change // of the current tuple
+	values  []any              // of the last result
 }
 
 // Open implements gstorm.Opener.
@@ -164,9 +165,15 @@ func (q *query) push(t *gstorm.Tuple, mark int64) (input int, result []operator.
 func (q *query) Execute(_ context.Context, t *gstorm.Tuple, out *gstorm.Collector) error {
 	_, result, _, err := q.push(t, operator.Beginning)
 	for _, change := range result {
-		out.Emit(value.ExportRow(change.Row, 0)...)
+		out.Emit(q.exported(change.Row)...)
 	}
 	return err
+}
+
+// exported returns the values of a result, which are valid until the next call.
+func (q *query) exported(row value.Row, more ...any) []any {
+	q.values = append(value.AppendExported(q.values[:0], row), more...)
+	return q.values
 }
 
 // now returns the processing time in microseconds. Windows go by milliseconds.
@@ -240,14 +247,14 @@ func (k *keeper) advance(to int64, at time.Time, out *gstorm.Collector) {
 // emit emits changes of the result with their own event time, or else with at.
 func (k *keeper) emit(changes []operator.Change, at time.Time, out *gstorm.Collector) {
 	if k.stage.Call == nil && k.plan.Updating {
-		operations(changes, k.plan.Key, func(row value.Row, operation any) { out.EmitAt(at, "", append(value.ExportRow(row, 1), operation)...) })
+		operations(changes, k.plan.Key, func(row value.Row, operation any) { out.EmitAt(at, "", k.exported(row, operation)...) })
 		return
 	}
 	for _, change := range changes {
 		if column := k.plan.Time; k.stage.Call == nil && column.Index >= 0 && change.Row[column.Index] != nil {
 			at = (change.Row[column.Index].(value.Timestamp) - value.Timestamp(column.Before)).Time()
 		}
-		out.EmitAt(at, "", value.ExportRow(change.Row, 0)...)
+		out.EmitAt(at, "", k.exported(change.Row)...)
 	}
 }
 

@@ -123,20 +123,19 @@ func Export(v any) any {
 	case Date, Clock, Interval:
 		return String(v)
 	case []any:
-		return ExportRow(v, 0)
+		return each(v, Export)
 	case map[string]any:
 		return members(v, Export)
 	}
 	return v
 }
 
-// ExportRow is Export for a row. The result has room for more values.
-func ExportRow(row Row, more int) []any {
-	values := make([]any, len(row), len(row)+more)
-	for i, v := range row {
-		values[i] = Export(v)
+// AppendExported appends what Export makes of each value of a row.
+func AppendExported(dst []any, row Row) []any {
+	for _, v := range row {
+		dst = append(dst, Export(v))
 	}
-	return values
+	return dst
 }
 
 func each(list []any, convert func(any) any) []any {

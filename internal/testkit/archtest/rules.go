@@ -114,7 +114,7 @@ var rules = []rule{
 		"it stores what it is given"},
 	{"stream/...", "... external !internal/sql/job !internal/sql/value !internal/sql/dialect !connectors/basic !connectors/catalog !connectors/expression !internal/value/badtuple !internal/value/eventtime !internal/value/keys !internal/service/standing !stream/... !.",
 		"operators must not be able to do more than users' own components"},
-	{"connectors/...", "... !connectors/... !internal/value/box !internal/value/jsontext !internal/sql/job !internal/sql/dialect !stream/... !internal/value/badtuple !internal/value/eventtime !internal/value/keys !internal/sys/procgroup !internal/sys/textfile !. !internal/sys/backoff",
+	{"connectors/...", "... !connectors/... !internal/value/box !internal/value/jsontext !internal/value/packed !internal/sql/job !internal/sql/dialect !stream/... !internal/value/badtuple !internal/value/eventtime !internal/value/keys !internal/sys/procgroup !internal/sys/textfile !. !internal/sys/backoff",
 		"connectors must not be able to do more than users' own components"},
 	{"internal/sql/... !internal/sql/job !internal/sql/sample", "... external !internal/sql/... !internal/value/box !internal/value/badtuple !internal/value/eventtime !github.com/cockroachdb/apd/... !github.com/tidwall/btree !.",
 		"pure logic: it gets text and rows, and returns plans and changes"},

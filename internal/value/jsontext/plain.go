@@ -23,6 +23,15 @@ var plain = func() (table [256]bool) {
 // megabytes.
 func Plain[T string | []byte](s T) int {
 	i := 0
+	if len(s) >= 16 { // most keys and values end here
+		if found := others(word(s[:8])) & high; found != 0 {
+			return bits.TrailingZeros64(found) / 8
+		}
+		if found := others(word(s[8:16])) & high; found != 0 {
+			return 8 + bits.TrailingZeros64(found)/8
+		}
+		i = 16
+	}
 	for ; i+32 <= len(s); i += 32 {
 		b := s[i : i+32]
 		if (others(word(b[:8]))|others(word(b[8:16]))|others(word(b[16:24]))|others(word(b[24:32])))&high != 0 {

@@ -2,9 +2,11 @@ package packed
 
 import (
 	"bytes"
+	"encoding/binary"
 	"encoding/json"
 	"errors"
 	"math"
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -145,6 +147,29 @@ func FuzzRow(f *testing.F) {
 		same, err := Values(again[r.at:])
 		if err != nil || len(same) != n {
 			t.Fatalf("%v", err)
+		}
+	})
+}
+
+// A row that is written as an object without being decoded is what encoding/json makes of its values.
+func TestAppendObject(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		values := rapid.SliceOfN(rapid.OneOf(rapid.Int64().AsAny(), rapid.String().AsAny(), goValue()), 2, 2).Draw(t, "values")
+		row, err := AppendValues(nil, values)
+		if err != nil {
+			t.Fatal(err)
+		}
+		_, size := binary.Uvarint(row)
+		got, ok := AppendObject([]byte("before "), row[size:], []string{"a", "b\n"})
+		want := bytes.NewBufferString("before ")
+		_, integer := values[0].(int64)
+		if _, text := values[1].(string); ok || integer && text {
+			e := json.NewEncoder(want)
+			e.SetEscapeHTML(false)
+			err = e.Encode(map[string]any{"a": values[0], "b\n": values[1]})
+		}
+		if err != nil || string(got) != strings.TrimSuffix(want.String(), "\n") {
+			t.Errorf("got %s, want %s, %v", got, want, err)
 		}
 	})
 }
