@@ -76,7 +76,7 @@ var standardQueries = []string{
 		" => SELECT id FROM " + bucketed + " WHERE user = U QUALIFY row_number() OVER (PARTITION BY window_end ORDER BY id) <= 2",
 	"SELECT count(*) AS n, min(id) AS first FROM SESSION(TABLE orders, DESCRIPTOR(at), INTERVAL '2' SECOND) WHERE user = U GROUP BY window_start, window_end" +
 		` => SELECT count(*) AS n, min(id) AS first FROM (SELECT *, sum(opens) OVER (ORDER BY "at") AS s FROM (SELECT *,` +
-		` coalesce("at" - lag("at") OVER (ORDER BY "at") >= INTERVAL 2 SECOND, true)::INT AS opens FROM orders)) WHERE user = U GROUP BY s`,
+		` coalesce("at" - lag("at") OVER (ORDER BY "at") > INTERVAL 2 SECOND, true)::INT AS opens FROM orders)) WHERE user = U GROUP BY s`,
 	"SELECT one, two FROM (SELECT * FROM orders WHERE user = U) MATCH_RECOGNIZE (ORDER BY at, id MEASURES A.id AS one, B.id AS two AFTER MATCH SKIP TO NEXT ROW" +
 		" PATTERN (A B) WITHIN INTERVAL '6' SECOND DEFINE B AS B.amount > A.amount)" +
 		` => SELECT id AS one, lead(id) OVER w AS two FROM orders WHERE user = U WINDOW w AS (ORDER BY "at", id)` +

@@ -122,7 +122,7 @@ var timed = []struct {
 		" => SELECT window_start + to_seconds(n) AS e, count(*) FROM " + fmt.Sprintf(tumble, "a") + ", (VALUES (5), (10)) r(n) WHERE ts < e GROUP BY e", true},
 	{"SELECT k, window_start, window_end, count(*) FROM TABLE(SESSION(TABLE a PARTITION BY k, DESCRIPTOR(ts), INTERVAL '6' SECOND)) GROUP BY k, window_start, window_end" +
 		" => SELECT k, min(ts), max(ts) + INTERVAL 6 SECOND, count(*) FROM (SELECT *, sum(gap) OVER (PARTITION BY k ORDER BY ts) AS s FROM " +
-		"(SELECT *, (ts - lag(ts) OVER (PARTITION BY k ORDER BY ts) >= INTERVAL 6 SECOND) IS NOT FALSE AS gap FROM a)) GROUP BY k, s", true},
+		"(SELECT *, (ts - lag(ts) OVER (PARTITION BY k ORDER BY ts) > INTERVAL 6 SECOND) IS NOT FALSE AS gap FROM a)) GROUP BY k, s", true},
 	{"SELECT window_end, max(n) FROM TUMBLE((SELECT k, window_time AS t, count(*) AS n FROM TUMBLE(a, ts, INTERVAL '5' SECOND) GROUP BY k, window_time), t, INTERVAL '10' SECOND) GROUP BY window_end" +
 		" => SELECT window_end, max(n) FROM " + fmt.Sprintf(tumble, "(SELECT k, time_bucket(INTERVAL 5 SECOND, ts) AS ts, count(*) AS n FROM a GROUP BY ALL)") + " GROUP BY 1", true},
 	{"SELECT window_end, id FROM TUMBLE(a, ts, INTERVAL '10' SECOND) QUALIFY row_number() OVER (PARTITION BY window_start, window_end ORDER BY v DESC, id) <= 2" +

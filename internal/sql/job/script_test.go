@@ -356,3 +356,21 @@ func TestStoredStateKeepsItsMeaning(t *testing.T) {
 		}
 	}
 }
+
+// Rows that are one gap apart share a session, whether or not the watermark has reached the second one before it comes.
+func TestSessionsThatTouch(t *testing.T) {
+	for _, watermark := range []int64{0, 5 * value.Second} {
+		q := start(t, "CREATE TABLE t (ts TIMESTAMP, WATERMARK FOR ts AS ts)",
+			"SELECT count(*) FROM SESSION(t, ts, INTERVAL '5' SECOND) GROUP BY window_start, window_end")
+		for _, at := range []int64{0, 5 * value.Second} {
+			if late, err := q.push("t", 1, operator.Beginning, value.At(at)); late || err != nil {
+				t.Fatal(late, err)
+			}
+			q.advance(watermark)
+		}
+		q.advance(10 * value.Second)
+		q.expect()
+		q.advance(10*value.Second + value.Millisecond)
+		q.expect("2")
+	}
+}

@@ -30,7 +30,7 @@ func (f *Flow) Due() (watermark int64, waits bool) {
 				first(o.Bounds.Ends, o.Bounds.Clock, 1)
 			}
 		case *Sessions:
-			first(o.Ends, o.Clock, 0)
+			first(o.Ends, o.Clock, 1)
 		case *Sorter:
 			first(o.Rows, o.Clock, 1)
 		case *Over:

@@ -220,6 +220,9 @@ func (p *planner) finish(r *relation) {
 	if p.Time.Index >= 0 && r.times[columns[p.Time.Index]].end == columns[p.Time.Index] {
 		p.Time.Before = value.Millisecond
 	}
+	if p.Time.Index >= 0 && r.times[columns[p.Time.Index]].inclusive { // or the result could be behind the last watermark
+		p.Time.Before -= value.Millisecond
+	}
 	if p.Updating = r.updating; r.key != nil && containsAll(columns, r.key) {
 		p.Key = []int{}
 		for _, c := range r.key {

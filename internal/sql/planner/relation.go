@@ -42,6 +42,8 @@ type role struct {
 	end *column
 	// start is set for the start of a window, which the watermark does not bound.
 	start bool
+	// inclusive is set if the window also has the instant of its end, as a session has.
+	inclusive bool
 }
 
 // binding is a name for a term.

@@ -73,7 +73,8 @@ func (p *planner) window(r *relation, at int, kind string, time *term, partition
 	}
 	r = r.then(step, "%s by %s", kind, nameColumns(columns))
 	if r.key, r.version = nil, nil; kind == "SESSION" {
-		r.times = nil // rows have waited for the end of their session
+		r.times = nil // rows have waited until the watermark has passed the end of their session
+		r.delay++
 	}
 	var window []*column
 	for _, name := range windowNames {
@@ -83,8 +84,8 @@ func (p *planner) window(r *relation, at int, kind string, time *term, partition
 		if kind == "TUMBLE" || kind == "HOP" { // otherwise a start has several ends
 			r.setRole(window[0], role{processing: clock.Processing, end: window[1], start: true})
 		}
-		r.setRole(window[1], role{processing: clock.Processing, end: window[1]})
-		r.setRole(window[2], role{processing: clock.Processing, end: window[1]})
+		r.setRole(window[1], role{processing: clock.Processing, end: window[1], inclusive: kind == "SESSION"})
+		r.setRole(window[2], r.times[window[1]])
 	}
 	return r, window
 }
