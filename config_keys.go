@@ -157,6 +157,10 @@ const (
 	StateNames = "gstorm.state.names"
 	// StateCache is how many keys a bolt's process keeps the state of.
 	StateCache = "gstorm.state.cache"
+	// StateMemory is the memory budget of each worker's state in megabytes. Cold values beyond it spill to disk.
+	StateMemory = "gstorm.state.memory.mb"
+	// StateSpillDir is the directory on whose disk state spills.
+	StateSpillDir = "gstorm.state.spill.dir"
 	// CommitEvery is how many seconds pass between two commits of a run that keeps its state (gstorm run --state), and of a topology in a
 	// cluster. A cluster keeps the state of topologies that set it, and of those in which a bolt declares state.
 	// gstorm submit sets it if a built-in bolt holds data.

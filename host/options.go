@@ -18,6 +18,7 @@ import (
 	"github.com/gstorm/gstorm/internal/observe/stats"
 	"github.com/gstorm/gstorm/internal/service/deadletters"
 	"github.com/gstorm/gstorm/internal/service/standing"
+	"github.com/gstorm/gstorm/internal/spill"
 	"github.com/gstorm/gstorm/internal/sys/clock"
 	"github.com/gstorm/gstorm/state"
 )
@@ -76,6 +77,8 @@ type Options struct {
 	StoreLetters func(context.Context) error
 	// Commits keeps the state of the topology; nil: state lasts as long as the worker.
 	Commits Commits
+	// Spill is the memory budget of state, and the store for what exceeds it; nil: all state stays in memory.
+	Spill *spill.Options
 	// Clock makes the worker a stepped one, for tests: processing time, watermarks and checkpoints only advance through its Stepper. It
 	// needs Commits, and spouts in Go. nil: the worker runs by the system's clock.
 	Clock *clock.Manual

@@ -28,8 +28,13 @@ var errDone = errors.New("the run has ended")
 // Run runs the topology until all spouts have finished or Drain is called, and everything is handled. Then it returns nil. If the
 // topology cannot continue it returns a *FailedError. If ctx ends first, everything is cut at once and it returns ErrCut. No
 // goroutine and no process is left when Run returns, except taps, which end soon after.
-func (w *Worker) Run(ctx context.Context) error {
+func (w *Worker) Run(ctx context.Context) (err error) {
 	defer close(w.over)
+	defer func() {
+		if closeErr := w.env.Spiller.Close(); closeErr != nil {
+			err = errors.Join(err, closeErr)
+		}
+	}()
 	if err := w.openStarter(); err != nil {
 		return errors.Join(err, w.share.abandon())
 	}
@@ -87,6 +92,7 @@ func (w *Worker) Run(ctx context.Context) error {
 	owned.Go(func() { redelivery.WatchReplays(ctx, replaying) })
 	owned.Go(func() { w.env.Watermarks.Run(ctx) })
 	owned.Go(func() { w.env.Checkpoints.Run(ctx, cancel) })
+	owned.Go(func() { w.env.Spiller.Run(ctx, cancel) })
 	if w.options.Threads {
 		owned.Go(func() { w.adaptThreads(ctx) })
 	}

@@ -2,6 +2,7 @@ package host
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"math/rand/v2"
@@ -88,14 +89,15 @@ func New(o Options) (*Worker, error) {
 	if err := w.chooseMode(self); err != nil {
 		return nil, err
 	}
+	w.env.Spiller = task.NewSpiller(w.env, o.Spill)
 	if err := w.build(); err != nil {
 		return nil, err
 	}
 	if err := w.env.Checkpoints.Load(); err != nil {
-		return nil, err
+		return nil, errors.Join(err, w.env.Spiller.Close())
 	}
 	if err := w.env.FinishRestore(); err != nil {
-		return nil, err
+		return nil, errors.Join(err, w.env.Spiller.Close())
 	}
 	if w.env.Unready.Load() == 0 {
 		w.begin()

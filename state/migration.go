@@ -25,6 +25,7 @@ type Migration struct {
 // Migration takes the values of a state out of the loader. It is called after the last value and before Finish.
 func (l *Loader) Migration(name string) *Migration {
 	v := l.Table.State(name)
+	v.fetchAll() // the next checkpoint stores all values at once
 	m := &Migration{values: v, collections: l.Collections[name], next: 1, last: v.used}
 	l.deferred = slices.DeleteFunc(l.deferred, func(c Change) bool {
 		if c.State == name {

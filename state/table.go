@@ -14,7 +14,7 @@ import (
 
 // Table is the state of one task: the values of its states by key. Keys are canonical, as Key returns them. States that the table does not
 // have are ignored. Several goroutines may read a table at a time (Get, Each, Len, State and the methods of Values that find and read), but
-// not while another one writes.
+// not while another one writes. Once a state has spilled (Values.SpillTo), Get counts as a write.
 type Table struct {
 	states []*Values
 	key    []byte // scratch memory
@@ -37,7 +37,7 @@ func (t *Table) Get(state string, key []byte, now int64) any {
 	if v == nil {
 		return nil
 	}
-	return v.At(v.Find(key), now)
+	return v.At(v.Fetch(key), now)
 }
 
 // Put writes a value: a json.RawMessage, which it copies, or a Go value, which only Changes encodes. nil deletes the value.
@@ -59,7 +59,7 @@ func (t *Table) Load(c *Change) {
 		i = v.add(hash)
 	}
 	v.set(i, t.key, c.Value)
-	v.at(i).written = c.Written
+	v.at(i).written, v.at(i).flags = c.Written, 0
 }
 
 // Decoded replaces the text of a value by what it stands for. That is no change of the value.
@@ -94,6 +94,7 @@ func (t *Table) Tidy(now int64) {
 		}
 		v.reported = v.reported[:0]
 		v.sweep(now)
+		v.sweepSpilled(now)
 	}
 }
 
@@ -117,7 +118,7 @@ func (t *Table) changes(add func(Change), remove func(*Values, uint32)) error {
 				failed = fmt.Errorf("state %q of key %s: %w", v.name, c.Key, err)
 			}
 		}
-		v.changed = v.changed[:0]
+		v.clearChanged()
 	}
 	if failures > 1 {
 		return fmt.Errorf("%w (and %d more)", failed, failures-1)
@@ -125,7 +126,14 @@ func (t *Table) changes(add func(Change), remove func(*Values, uint32)) error {
 	return failed
 }
 
-// Each calls f for every value.
+// clearChanged empties the list of changed entries.
+func (v *Values) clearChanged() {
+	if v.changed = v.changed[:0]; v.spilled != nil {
+		v.spilled.pending = 0
+	}
+}
+
+// Each calls f for every value in memory.
 func (t *Table) Each(f func(state, key string, value any)) {
 	for _, v := range t.states {
 		for i := uint32(1); i <= v.used; i++ {
@@ -136,7 +144,7 @@ func (t *Table) Each(f func(state, key string, value any)) {
 	}
 }
 
-// Len returns the number of values.
+// Len returns the number of values in memory.
 func (t *Table) Len() int {
 	n := 0
 	for _, v := range t.states {
@@ -170,6 +178,9 @@ type Values struct {
 	changed  []uint32 // entries to report
 	reported []uint32 // entries of deleted values that ChangesInUse has reported
 	swept    uint32   // where the sweep for expired values resumes
+
+	spilled *spilled // nil: all values stay in memory
+	varies  bool     // it can spill, and has had a Go value whose size does not follow from its type
 }
 
 // chunkSize is the number of entries that are allocated together.
@@ -177,7 +188,8 @@ const chunkSize = 256
 
 type chunk struct {
 	entries [chunkSize]entry
-	objects []any // Go values, by place; nil if there are none
+	objects []any    // Go values, by place; nil if there are none
+	sizes   []uint32 // their bytes, if the state can spill
 }
 
 // entry is a key with its value. Entries are numbered from 1 on.
@@ -188,8 +200,9 @@ type entry struct {
 	next    uint32 // in the bucket, or in the list of free entries
 	length  uint32 // of the key
 	kind    kind
-	changed bool // it is in values.changed
-	plain   bool // the key has one text as its only value, and no escape sequence
+	changed bool  // it is in values.changed
+	plain   bool  // the key has one text as its only value, and no escape sequence
+	flags   uint8 // for eviction
 }
 
 type kind uint8
@@ -217,10 +230,10 @@ func (v *Values) at(i uint32) *entry { return &v.chunks[(i-1)/chunkSize].entries
 
 func (v *Values) object(i uint32) *any { return &v.chunks[(i-1)/chunkSize].objects[(i-1)%chunkSize] }
 
-// Place is where the value of a key is. It is valid until the next call of Table.Changes or Table.Tidy. 0 is no place.
+// Place is where the value of a key is. It is valid until the next call of Table.Changes, Table.Tidy or Table.Evict. 0 is no place.
 type Place uint32
 
-// Find returns the place of a key; 0: there is no value, and no deleted one that Table.Changes has not reported yet.
+// Find returns the place of a key; 0: there is no value in memory, and no deleted one that Table.Changes has not reported yet.
 func (v *Values) Find(key []byte) Place {
 	i, _ := v.find(key)
 	return Place(i)
@@ -256,11 +269,12 @@ func (v *Values) At(p Place, now int64) any {
 // Put is Table.Put for the state.
 func (v *Values) Put(key []byte, value any, now int64) {
 	i, hash := v.find(key)
-	if i == none {
-		if value == nil {
+	if i == none && value != nil {
+		i = v.add(hash)
+	} else if i == none {
+		if i = uint32(v.Fetch(key)); i == none {
 			return
 		}
-		i = v.add(hash)
 	}
 	v.set(i, key, value)
 	v.at(i).written = now
@@ -279,7 +293,9 @@ func (v *Values) Swap(p Place, value any, now int64) (before any, ok bool) {
 		return nil, false
 	}
 	before, c.objects[i] = c.objects[i], value
-	e.written = now
+	if e.written = now; v.varies {
+		v.resized(uint32(p), v.size(uint32(p)))
+	}
 	if !e.changed {
 		v.change(uint32(p))
 	}
@@ -338,8 +354,17 @@ func (v *Values) grow() {
 	}
 }
 
-// remove frees an entry.
+// remove frees the entry of a deleted value.
 func (v *Values) remove(i uint32) {
+	if s, e := v.spilled, v.at(i); s != nil {
+		s.resident -= v.size(i)
+		_ = s.space.Delete(e.text[:e.length]) // the disk keeps the error
+	}
+	v.unlink(i)
+}
+
+// unlink moves an entry from its bucket to the free ones.
+func (v *Values) unlink(i uint32) {
 	e := v.at(i)
 	link := &v.heads[e.hash&uint32(len(v.heads)-1)]
 	for *link != i {
@@ -354,6 +379,9 @@ func (v *Values) remove(i uint32) {
 func (v *Values) set(i uint32, key []byte, value any) {
 	e := v.at(i)
 	was := e.kind
+	if v.spilled != nil {
+		defer v.resized(i, v.size(i))
+	}
 	switch was {
 	case unused:
 		inner := hashed(key)
@@ -411,6 +439,9 @@ func (v *Values) change(i uint32) {
 	if e := v.at(i); !e.changed {
 		e.changed = true
 		v.changed = append(v.changed, i)
+		if e.flags = hot; v.spilled != nil {
+			v.spilled.pending += v.size(i)
+		}
 	}
 }
 

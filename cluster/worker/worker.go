@@ -33,6 +33,7 @@ import (
 	"github.com/gstorm/gstorm/internal/observe/loglevel"
 	"github.com/gstorm/gstorm/internal/observe/stats"
 	"github.com/gstorm/gstorm/internal/service/standing"
+	"github.com/gstorm/gstorm/internal/spill/lsm"
 )
 
 // Run runs the worker that an agent has ordered. folder is the worker's folder, with the agent.Spec in spec.json. Run returns nil when the
@@ -242,6 +243,7 @@ func (w *worker) make(ctx context.Context, life string, t *fsm.Topology, tasks [
 			prints.Info(line, slog.String("component", component), slog.Int("task", task), slog.String("stream", "stdout"))
 		},
 		Letters: w.letters, StoreLetters: w.storeLetters(t.Name), HowToCut: "gstorm kill -w 0 " + t.Name + " aborts it",
+		Spill: lsm.Open, SpillDir: w.spec.Logs,
 		Share: &host.Share{
 			Tasks: tasks, Topology: t.ID, Shape: t.Placement.Shape, Listener: listener,
 			Self:     transfer.Peer{Worker: w.spec.Worker, Life: life, Address: w.listener.Addr().String(), Tasks: tasks},

@@ -20,12 +20,13 @@ type contents struct {
 	logs     []*part  // in the order of their commits
 	obsolete []string // other files, which a crash has left behind
 
-	end    uint64 // the commit at which the directory is frozen, see Link; 0: it is not
-	number uint64 // of the last commit; set by index, as before
-	before uint64 // of the commit before, or the same if that is part of the base
-	hash   *hasher
-	latest map[id]int64 // the last change of each key in the logs, counted from 1; nil: not known
-	buffer *buffer      // set if the values that each gives are only needed during the call
+	end        uint64 // the commit at which the directory is frozen, see Link; 0: it is not
+	number     uint64 // of the last commit; set by index, as before
+	before     uint64 // of the commit before, or the same if that is part of the base
+	hash       *hasher
+	indexed    bool        // index has read the logs since they last changed
+	superseded *superseded // nil: not known
+	buffer     *buffer     // set if the values that each gives are only needed during the call
 }
 
 // id stands for component, state and key of a value. Two of its kind are equal by chance once in 10^24 states of ten million keys.
@@ -157,10 +158,8 @@ func (e *missingError) Error() string {
 	return fmt.Sprintf("a file of the state is missing: there is no record of checkpoint %d, with which %s continues", e.number, e.log)
 }
 
-// index reads the logs. It finds the last commit and the last change of each key. A commit that a crash has cut is not counted.
+// index reads the logs. It finds the last commit. A commit that a crash has cut is not counted.
 func (c *contents) index() error {
-	latest := map[id]int64{}
-	changes := int64(0)
 	c.number = 0
 	if c.base != nil {
 		c.number = c.base.number
@@ -194,11 +193,7 @@ func (c *contents) index() error {
 				}
 			}
 			if err == nil {
-				err = state.Unpack(content, func(change *state.Change, key []byte) error {
-					changes++
-					latest[c.hash.id(change, key)] = changes
-					return nil
-				})
+				err = state.Unpack(content, func(*state.Change, []byte) error { return nil })
 			}
 			if err != nil {
 				return &DamagedError{c.folder.path(log.name), at, err}
@@ -206,45 +201,44 @@ func (c *contents) index() error {
 			c.before, c.number = c.number, r.number
 		}
 	}
-	c.latest = latest
+	c.indexed, c.superseded = true, nil
 	return c.checkEnd()
 }
 
 // each calls f with every value. The change is valid during the call, its texts for ever.
 func (c *contents) each(f func(*state.Change) error) error {
-	if c.latest == nil {
+	if !c.indexed {
 		if err := c.index(); err != nil {
 			return err
 		}
 	}
-	latest := c.latest
-	c.latest = nil // it is large, and rarely needed twice
+	if c.superseded == nil {
+		var err error
+		if c.superseded, err = c.findSuperseded(); err != nil {
+			return err
+		}
+	}
+	var n uint64 // counts the changes as findSuperseded does
+	current := func(change *state.Change, key []byte) error {
+		if n++; change.Value == nil || c.superseded.has(n-1) {
+			return nil
+		}
+		change.Key = string(key)
+		return f(change)
+	}
 	if c.base != nil {
+		n = c.superseded.inLogs
 		complete := false
-		err := c.scan(c.base, func(change *state.Change, key []byte) error {
-			if len(latest) > 0 && latest[c.hash.id(change, key)] > 0 {
-				return nil
-			}
-			change.Key = string(key)
-			return f(change)
-		}, func(content []byte) { complete = len(content) == 0 })
-		if err != nil {
+		if err := c.scan(c.base, c.buffer, current, func(content []byte) { complete = len(content) == 0 }); err != nil {
 			return err
 		}
 		if !complete {
 			return &DamagedError{c.folder.path(c.base.name), c.base.size, errShort}
 		}
 	}
-	changes := int64(0)
+	n = 0
 	for _, log := range c.logs {
-		err := c.scan(log, func(change *state.Change, key []byte) error {
-			if changes++; change.Value == nil || latest[c.hash.id(change, key)] != changes {
-				return nil
-			}
-			change.Key = string(key)
-			return f(change)
-		}, func([]byte) {})
-		if err != nil {
+		if err := c.scan(log, c.buffer, current, func([]byte) {}); err != nil {
 			return err
 		}
 	}
@@ -252,8 +246,8 @@ func (c *contents) each(f func(*state.Change) error) error {
 }
 
 // scan calls f for each change in a file, and record with the content of each record before.
-func (c *contents) scan(p *part, f func(*state.Change, []byte) error, record func(content []byte)) error {
-	r := newReader(p, c.buffer)
+func (c *contents) scan(p *part, b *buffer, f func(*state.Change, []byte) error, record func(content []byte)) error {
+	r := newReader(p, b)
 	for {
 		at := r.at
 		content, err := r.next()

@@ -100,6 +100,8 @@ func (f *memory) afterCrash() []byte {
 func (m *machine) path(name string) string { return name }
 func (m *machine) close() error            { return nil }
 
+func (m *machine) scratch() (file, error) { return nil, syscall.ENOSPC }
+
 func (m *machine) names() (names []string, err error) {
 	for name := range m.files {
 		names = append(names, name)

@@ -17,6 +17,7 @@ type folder interface {
 	create(name string) (file, error) // an empty file
 	rename(from, to string) error     // survives a crash when it returns
 	remove(name string) error
+	scratch() (file, error)  // an empty file without a name
 	path(name string) string // for messages
 	close() error
 }
@@ -92,6 +93,18 @@ func (d *directory) open(name string) (file, error) {
 
 func (d *directory) create(name string) (file, error) {
 	return asFile(os.OpenFile(d.path(name), os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o600))
+}
+
+// scratch uses the directory for temporary files if d can't be written.
+func (d *directory) scratch() (file, error) {
+	f, err := os.CreateTemp(d.dir, "scratch-")
+	if err != nil {
+		f, err = os.CreateTemp("", "gstorm-scratch-")
+	}
+	if err == nil {
+		_ = os.Remove(f.Name()) // otherwise it only takes space
+	}
+	return asFile(f, err)
 }
 
 func (d *directory) rename(from, to string) error {

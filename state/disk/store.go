@@ -79,7 +79,6 @@ func (s *Store) prepare(topology string) error {
 		}
 	}
 	if f.end > 0 {
-		f.latest = nil // it is large, and no commit will drop it
 		return nil
 	}
 	s.torn = true // perhaps
@@ -175,7 +174,7 @@ func (s *Store) commit(number uint64, content []byte, format int) error {
 		log.size, s.torn = size, true
 		return err
 	}
-	f.before, f.number, f.latest = f.number, number, nil
+	f.before, f.number, f.indexed = f.number, number, false
 	return nil
 }
 
@@ -233,7 +232,7 @@ func (s *Store) finish(wait bool) {
 		return
 	}
 	f := s.files
-	f.base, f.latest, s.fault, s.least = next.part, nil, nil, 0
+	f.base, f.indexed, s.fault, s.least = next.part, false, nil, 0
 	for f.logs[0].number < f.base.number {
 		f.logs = f.logs[1:]
 	}

@@ -112,6 +112,7 @@ type Coordinator struct {
 	serves    atomic.Bool   // see ServeRequests
 	allowed   atomic.Bool   // see AllowCarrying
 	throttled atomic.Bool   // see Throttled
+	draining  atomic.Bool   // the current checkpoint carries nothing, so it waits until no tuple is in flight
 	waited    bool          // the current checkpoint has had to pause the spouts
 	logged    bool          // the log says what it waits for
 	sealed    atomic.Uint64 // number of checkpoints that were sealed in this run
@@ -378,6 +379,11 @@ func (c *Coordinator) MayCarry() bool {
 
 // Throttled reports whether spouts must not be asked for tuples, because a checkpoint waits for some that it can't carry.
 func (c *Coordinator) Throttled() bool { return c != nil && c.throttled.Load() }
+
+// NeedsBolts reports whether the next checkpoint may depend on bolts handling their tuples. Otherwise a bolt may wait for it.
+func (c *Coordinator) NeedsBolts() bool {
+	return c.throttled.Load() || c.draining.Load() || c.IsEnding() || c.Drain.Draining()
+}
 
 // Started reports whether the workers have started together. Before that, bolts must not emit by themselves, such as for ticks,
 // because other workers may still restart.

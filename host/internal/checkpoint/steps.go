@@ -34,6 +34,7 @@ func (c *Coordinator) follow(ctx context.Context) bool {
 		case 0:
 			return true
 		case commit.Settle:
+			c.draining.Store(true)
 			if c.Sinks.Busy() && !c.Drain.Overdue.Load() {
 				c.last.begin()
 			}
@@ -43,6 +44,7 @@ func (c *Coordinator) follow(ctx context.Context) bool {
 			}
 			c.group.done(commit.Message{Step: order.Step, Stop: !written})
 		case commit.Pause:
+			c.draining.Store(true)
 			c.last.pause()
 			c.Sinks.Admit()
 			c.pause(ctx)
@@ -92,6 +94,7 @@ func (c *Coordinator) follow(ctx context.Context) bool {
 			if !c.begun.Swap(true) {
 				c.Tasks.Begin()
 			}
+			c.draining.Store(false)
 			c.resume()
 			c.last.goesOn()
 		case commit.Write:

@@ -148,7 +148,9 @@ func (c *call) State(name string) any {
 	m := c.task.Memory
 	m.Mutex.Lock()
 	defer m.Mutex.Unlock()
-	return m.Table.Get(name, c.states.key.canon, c.task.Env.Manual.Now().UnixMilli())
+	value := m.Table.Get(name, c.states.key.canon, c.task.Env.Manual.Now().UnixMilli())
+	checkSpilled(c.task)
+	return value
 }
 
 // SetState implements gstorm.StateSink.

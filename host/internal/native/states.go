@@ -218,7 +218,25 @@ func (s *nativeSink) findPlace(of *callState) {
 	if !c.known {
 		s.findKey("state", of.name)
 	}
-	of.place, of.found = of.values.Find(c.key.bytes()), true
+	if of.place = of.values.Find(c.key.bytes()); of.place == 0 && of.values.HasSpilled() {
+		s.fetch(of)
+	}
+	of.found = true
+}
+
+// fetch reads the value of the current key from disk, if it has spilled. It panics if the disk has failed.
+func (s *nativeSink) fetch(of *callState) {
+	s.Memory.Mutex.Lock()
+	defer s.Memory.Mutex.Unlock()
+	of.place = of.values.Fetch(s.whole.states.key.bytes())
+	checkSpilled(s.Task)
+}
+
+// checkSpilled panics if a read may have missed a spilled value.
+func checkSpilled(t *task.Task) {
+	if err := t.Env.Spiller.Err(); err != nil {
+		panic(fmt.Errorf("gstorm: %w", err))
+	}
 }
 
 // SetTimer implements gstorm.TimerSink.

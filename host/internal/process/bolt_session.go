@@ -428,6 +428,9 @@ func (s *boltSession) handle(m *multilang.Message) {
 // answerGet sends the states of keys.
 func (s *boltSession) answerGet(m *multilang.Message) {
 	values, err := s.Memory.Get(m)
+	if s.Env.Spiller.Err() != nil {
+		return // a value may be missing, and the run is about to end
+	}
 	if err != nil {
 		s.warn(err.Error())
 	}

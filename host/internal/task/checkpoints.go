@@ -1,6 +1,7 @@
 package task
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -104,7 +105,7 @@ func (w *Env) Seal(number uint64, now int64, carry bool, changed func(state.Chan
 			change.Component = t.Component.ID
 			changed(change)
 		}
-		if err := t.Memory.changes(now, add); err != nil {
+		if err := cmp.Or(t.Memory.changes(now, add), w.Spiller.Err()); err != nil {
 			cause := fmt.Errorf("%s task %d: a checkpoint can't be taken, so the next run resumes from the one before: %w", w.Reports.Describe(t.Component.ID), t.ID, err)
 			return nil, &FailedError{Component: t.Component.ID, Task: t.ID, Cause: cause}
 		}
@@ -231,7 +232,7 @@ func (w *Env) Restore(change *state.Change) (known bool, err error) {
 			}
 		}
 	}
-	return true, nil
+	return true, w.Spiller.makeRoom(len(change.Key) + len(change.Value))
 }
 
 func (w *Env) restorePosition(c *plan.Component, change *state.Change) error {

@@ -34,7 +34,7 @@ func (w *Env) FinishRestore() (err error) {
 			m.loader, m.obsolete = nil, append(m.obsolete, versions...)
 		}
 	}
-	return nil
+	return w.Spiller.Err()
 }
 
 // appendCollections appends the collections of a key, and when each of its states expires. A process needs those times, because asking again

@@ -59,6 +59,8 @@ type Env struct {
 	Sinks       *sink.Set               // empty without checkpoints
 	Watermarks  *watermark.Keeper       // nil: no component needs watermarks
 
+	Spiller *Spiller // nil: state does not spill
+
 	Network    *transfer.Network // nil: this worker runs the whole topology
 	PeersReady <-chan struct{}   // closed when the bolts of the other workers are ready; nil: there are none
 	AllReady   chan struct{}     // closed by OnReady
@@ -108,6 +110,7 @@ func (w *Env) AddTasks(c *plan.Component, runs func(task int) bool) error {
 		}
 		t.Memory, t.Gate = newMemory(c, t.Index), w.Checkpoints.NewGate(t.Reporter, c.Kind == gstorm.SpoutKind)
 		t.Memory.Clock = w.Manual
+		w.Spiller.add(t)
 		w.Tasks[id], w.Own = t, append(w.Own, t)
 		if c.Kind == gstorm.BoltKind {
 			t.prepareInput()

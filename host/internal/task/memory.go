@@ -48,6 +48,8 @@ type Memory struct {
 	expired        int64          // when ExpireCollections last ran
 	oldestInFlight func() time.Time
 
+	residency residency
+
 	versions map[string]int // the stored ones, by the name of the state
 	outdated []outdated     // what Migrate has to convert
 
@@ -204,6 +206,7 @@ func (m *Memory) changes(now int64, add func(state.Change)) error {
 	if m.Table == nil {
 		return nil
 	}
+	defer m.residency.spiller.checkpointed(m)
 	m.collectionChanges(now, add)
 	if m.untidy = m.InUse; m.InUse {
 		return m.Table.ChangesInUse(add)
@@ -264,9 +267,9 @@ func (m *Memory) Text(name string, key []byte) (json.RawMessage, error) {
 	if s := m.Collections[name]; s != nil {
 		return s.Text(key, m.Clock.Now().UnixMilli()), nil
 	}
-	switch value := m.Table.Get(name, key, m.Clock.Now().UnixMilli()).(type) {
+	switch value := m.Table.Peek(name, key, m.Clock.Now().UnixMilli()).(type) {
 	case nil:
-		return nil, nil
+		return nil, m.residency.spiller.Err()
 	case json.RawMessage:
 		return value, nil
 	default:

@@ -48,6 +48,9 @@ func (t *Task) takeBatch(all bool) *transfer.Batch {
 	if !t.Env.Checkpoints.Started() || t.Env.Drain.IsCarried() {
 		return nil // tuples of the last checkpoint wait for the other workers, or for the next run
 	}
+	if !t.Memory.residency.spiller.admits(t, all) {
+		return nil // backpressure
+	}
 	timers := t.Memory.Timers
 	if !t.Redeliveries.Empty() {
 		due := t.Redeliveries.Take(all, func(id uint64) bool { return t.InFlight.Has([]uint64{id}) })

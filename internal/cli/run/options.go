@@ -112,11 +112,12 @@ type ExecutionOptions struct {
 	// Observe receives each tuple that is emitted (host.Options). nil: none.
 	Observe func(t *gstorm.Tuple)
 
-	letters func(topology string) (*deadletters.List, error) // nil: there are no dead letters
-	state   func(topology string) (host.Commits, error)      // nil: state ends with the run
-	traces  *tracing                                         // nil: nothing is traced
-	levels  *loglevel.Levels                                 // nil: none can be set
-	queries *standing.Registry
+	letters  func(topology string) (*deadletters.List, error) // nil: there are no dead letters
+	state    func(topology string) (host.Commits, error)      // nil: state ends with the run
+	traces   *tracing                                         // nil: nothing is traced
+	levels   *loglevel.Levels                                 // nil: none can be set
+	queries  *standing.Registry
+	spillDir string // the directory of the state; "": there is none
 
 	active    *bool                                                 // whether the spouts may emit at first; nil: as the topology says
 	divide    func(*launch.Loaded, *plan.Plan) (*pods.Round, error) // nil: there are no other pods

@@ -33,7 +33,7 @@ func Run(ctx context.Context, o Options) error {
 		defer r.leaveBucket()
 	}
 	if o.State != "" {
-		r.options.state = r.openState
+		r.options.state, r.options.spillDir = r.openState, r.options.State
 		defer r.closeState()
 	}
 	if err := r.loadQueries(); err != nil {

@@ -21,6 +21,7 @@ import (
 	"github.com/gstorm/gstorm/internal/observe/stats"
 	"github.com/gstorm/gstorm/internal/service/deadletters"
 	"github.com/gstorm/gstorm/internal/service/standing"
+	"github.com/gstorm/gstorm/internal/spill"
 	"github.com/gstorm/gstorm/internal/sys/clock"
 	"github.com/gstorm/gstorm/internal/sys/gcfloor"
 )
@@ -45,6 +46,10 @@ type Options struct {
 	SharedLetters deadletters.Store
 	// State returns where the state of a topology is kept. nil: state lasts as long as the worker.
 	State func(topology string) (host.Commits, error)
+	// Spill opens the store to which state spills, on the disk of a directory. nil: all state stays in memory.
+	Spill func(dir string, memory int64) (spill.Store, error)
+	// SpillDir is the default of gstorm.StateSpillDir; "": the directory for temporary files.
+	SpillDir string
 
 	Print      func(component string, task int, line string)
 	Observe    func(t *gstorm.Tuple)
@@ -112,7 +117,7 @@ func New(ctx context.Context, l *Loaded, p *plan.Plan, o Options) (*Worker, erro
 		Plan: p, Logger: o.Logger, Levels: o.Levels, Queries: o.Queries, Secrets: w.Secrets, Letters: w.Letters, SharedLetters: o.SharedLetters, Commits: commits, Traces: o.Traces,
 		Launch: w.launch, Builtin: l.builtins.New, Libraries: libraries(), Print: o.Print, Observe: o.Observe,
 		Guard: guard, Threads: o.Dedicated, Hold: o.Hold, Share: o.Share, DrainLimit: o.DrainLimit, HowToCut: o.HowToCut, EnforceResources: o.EnforceResources,
-		StoreLetters: o.StoreLetters, Clock: o.Clock, OnError: o.OnError,
+		StoreLetters: o.StoreLetters, Clock: o.Clock, OnError: o.OnError, Spill: o.spill(p.Config),
 	})
 	if err != nil {
 		return nil, &InvalidError{errors.Join(w.Secrets.Error(err), w.Secrets.Close())}

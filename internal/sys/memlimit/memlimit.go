@@ -15,3 +15,19 @@ func Follow() {
 		debug.SetMemoryLimit(limit / 10 * 6)
 	}
 }
+
+// Available returns the bytes of memory of the machine, or the limit of this process's cgroup if that is lower; 0: neither is known.
+func Available() int64 {
+	machine, limit := physical(), cgroup.MemoryLimit(os.DirFS("/"))
+	if limit > 0 && (machine == 0 || limit < machine) {
+		return limit
+	}
+	return machine
+}
+
+// CollectEarly has the heap grow to 1.5 times its live size instead of twice that. It does nothing if GOGC is set.
+func CollectEarly() {
+	if os.Getenv("GOGC") == "" {
+		debug.SetGCPercent(50)
+	}
+}

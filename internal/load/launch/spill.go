@@ -1,0 +1,29 @@
+package launch
+
+import (
+	"cmp"
+	"os"
+
+	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/spill"
+	"github.com/gstorm/gstorm/internal/sys/memlimit"
+)
+
+// spill returns when and where the state of a topology spills; nil: never.
+func (o *Options) spill(config gstorm.Config) *spill.Options {
+	if o.Spill == nil {
+		return nil
+	}
+	megabytes, _, _ := config.Int(gstorm.StateMemory) // Validate has checked both
+	dir, _ := config[gstorm.StateSpillDir].(string)
+	budget := cmp.Or(int64(min(megabytes, 1<<30))<<20, memlimit.Available()/2)
+	if budget == 0 {
+		return nil
+	}
+	return &spill.Options{Budget: budget, Open: func(memory int64) (spill.Store, error) {
+		if o.Dedicated {
+			memlimit.CollectEarly()
+		}
+		return o.Spill(cmp.Or(dir, o.SpillDir, os.TempDir()), memory)
+	}}
+}

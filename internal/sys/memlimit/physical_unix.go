@@ -1,0 +1,11 @@
+//go:build !linux
+
+package memlimit
+
+import "golang.org/x/sys/unix"
+
+// physical returns the bytes of memory of the machine; 0: not known.
+func physical() int64 {
+	bytes, _ := unix.SysctlUint64("hw.memsize") // macOS has it
+	return int64(bytes)
+}
