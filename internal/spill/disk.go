@@ -38,7 +38,7 @@ type Options struct {
 func (o *Options) Resident() int64 { return o.Budget / 3 }
 
 // Pending returns how many bytes of changes may wait for a checkpoint, once state has spilled.
-func (o *Options) Pending() int64 { return max(o.Budget/12, 1<<20) }
+func (o *Options) Pending() int64 { return max(o.Budget/20, 1<<20) }
 
 // Disk is the store of a worker. It is opened by the first write. After its first error every operation returns that error, because
 // a value may be lost or outdated then. Several goroutines may use it at a time.

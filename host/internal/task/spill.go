@@ -170,7 +170,7 @@ func (s *Spiller) blocks() (blocks bool, full error) {
 	if blocks, full = s.disk.Busy(); blocks || s.env.Checkpoints == nil {
 		return blocks, full
 	}
-	excess := s.pending.Load() - max(0, s.disk.Resident()-s.resident.Load())
+	excess := s.pending.Load() - max(0, s.disk.Resident()-s.resident.Load())/2 // changes may use the memory that values do not
 	if excess <= s.disk.Pending()/2 {
 		return false, nil
 	}

@@ -26,6 +26,7 @@ const (
 type store struct {
 	db       *pebble.DB
 	files    *files
+	keys     *filter
 	memtable int64
 
 	written atomic.Int64 // bytes since Busy has last found that the store is not
@@ -43,11 +44,12 @@ func Open(dir string, memory int64) (spill.Store, error) {
 }
 
 func open(f *files, memory int64) (_ spill.Store, err error) {
-	s := &store{files: f, memtable: min(max(memory/5, 256<<10), 64<<20)}
+	s := &store{files: f, keys: newFilter(memory / 5), memtable: min(max(memory/8, 256<<10), 64<<20)}
 	o := &pebble.Options{
-		FS: f, DisableWAL: true, FormatMajorVersion: pebble.FormatNewest, Logger: silent{},
-		CacheSize:    max(memory, 4*s.memtable), // Pebble takes the memtables from it
-		MemTableSize: uint64(s.memtable), LBaseMaxBytes: 16 * s.memtable, L0CompactionThreshold: 4, MaxManifestFileSize: 256 << 10,
+		FS: f, DisableWAL: true, Logger: silent{},
+		FormatMajorVersion: pebble.FormatMinSupported,          // later formats have columnar blocks, which cost more to open for one key
+		CacheSize:          max(memory-memory/5, 6*s.memtable), // Pebble takes the memtables from it
+		MemTableSize:       uint64(s.memtable), LBaseMaxBytes: 16 * s.memtable, L0CompactionThreshold: 8, MaxManifestFileSize: 256 << 10,
 		// A write that Pebble stalls can't be cancelled, so writers ask Busy instead.
 		MemTableStopWritesThreshold: 1 << 20, L0StopWritesThreshold: math.MaxInt32,
 		MaxOpenFiles:  1 << 16, // files keeps them open anyway
@@ -55,9 +57,11 @@ func open(f *files, memory int64) (_ spill.Store, err error) {
 	}
 	for i := range o.Levels {
 		o.Levels[i].FilterPolicy = bloom.FilterPolicy(10)
+		o.Levels[i].IndexBlockSize = 1 << 20          // one level, so that a read needs one block less
 		o.TargetFileSizes[i] = max(s.memtable, 2<<20) // a larger file has a filter that does not stay in the cache
 	}
-	o.ApplyCompressionSettings(func() pebble.DBCompressionSettings { return pebble.DBCompressionFastest })
+	// Compression adds half to the time of a read.
+	o.ApplyCompressionSettings(func() pebble.DBCompressionSettings { return pebble.DBCompressionNone })
 	o.Experimental.ReadSamplingMultiplier = -1 // no compactions because of reads
 	if s.db, err = pebble.Open("", o); err != nil {
 		return nil, err
@@ -87,6 +91,9 @@ func (s *store) check(err error) error {
 
 // Get implements spill.Store.
 func (s *store) Get(key []byte) ([]byte, error) {
+	if !s.keys.mayHave(key) {
+		return nil, s.check(nil)
+	}
 	value, closer, err := s.db.Get(key)
 	if errors.Is(err, pebble.ErrNotFound) {
 		return nil, s.check(nil)
@@ -102,12 +109,16 @@ const entryOverhead = 64
 
 // Set implements spill.Store.
 func (s *store) Set(key, value []byte) error {
+	s.keys.add(key)
 	s.written.Add(int64(len(key) + len(value) + entryOverhead))
 	return s.check(s.db.Set(key, value, pebble.NoSync))
 }
 
 // Delete implements spill.Store.
 func (s *store) Delete(key []byte) error {
+	if !s.keys.mayHave(key) {
+		return s.check(nil)
+	}
 	s.written.Add(int64(len(key) + entryOverhead))
 	return s.check(s.db.Delete(key, pebble.NoSync))
 }

@@ -25,9 +25,9 @@ func Available() int64 {
 	return machine
 }
 
-// CollectEarly has the heap grow to 1.5 times its live size instead of twice that. It does nothing if GOGC is set.
+// CollectEarly has the heap grow to 1.3 times its live size instead of twice that. It does nothing if GOGC is set.
 func CollectEarly() {
 	if os.Getenv("GOGC") == "" {
-		debug.SetGCPercent(50)
+		debug.SetGCPercent(30)
 	}
 }
