@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/gstorm/gstorm/internal/spill"
 	"github.com/gstorm/gstorm/internal/value/collection"
 )
 
@@ -20,6 +21,10 @@ type Collections struct {
 	byKey   map[string]*Collection
 	byAge   list.List // of *Collection, the least recently written first; empty without a ttl
 	journal collection.Journal
+
+	spilled *spilled // nil: all collections stay in memory
+	entries int64    // in memory, if they can spill
+	drained []Change // taken from journal by Evict
 }
 
 // Collection is the list, map or set of one key.
@@ -28,6 +33,10 @@ type Collection struct {
 	key     string
 	written int64
 	age     *list.Element
+
+	size        int64 // as it is counted in Collections.spilled
+	counted     int   // the same of its entries
+	hot, synced bool  // as the flags of an entry of Values
 }
 
 // NewCollections returns a state without collections. ttl is how long a collection lasts after its last edit; 0: it does not expire.
@@ -40,7 +49,7 @@ func (s *Collections) Kind() collection.Kind { return s.kind }
 
 // Get returns the collection of a key; nil: there is none, or it has expired.
 func (s *Collections) Get(key []byte, now int64) *Collection {
-	if c := s.byKey[string(key)]; c != nil && (s.ttl == 0 || now < c.written+s.ttl) {
+	if c := s.find(key); c != nil && (s.ttl == 0 || now < c.written+s.ttl) {
 		return c
 	}
 	return nil
@@ -82,11 +91,11 @@ func (s *Collections) Put(key, value []byte, now int64) error {
 // before; a bolt that has found none begins with an edit that clears it. read is what Get has returned to the bolt, or nil. If Expire has
 // removed it since, it is added again.
 func (s *Collections) Edit(key []byte, read *Collection, edits []collection.Edit, now int64) error {
-	c := s.byKey[string(key)]
+	c := s.find(key)
 	switch {
 	case c != nil:
 	case read != nil:
-		c = read
+		c, read.synced = read, false
 		s.journal.AddAll(c.Collection)
 		s.add(c)
 	default:
@@ -97,6 +106,8 @@ func (s *Collections) Edit(key []byte, read *Collection, edits []collection.Edit
 	case c.Len() == 0:
 		s.remove(c)
 	case err == nil && len(edits) > 0:
+		c.hot, c.synced = true, false
+		s.measure(c)
 		if c.written = now; s.ttl > 0 {
 			s.byAge.MoveToBack(c.age)
 			s.journal.Touch(c.Collection) // an entry has to store the time, also if the edits only delete
@@ -112,6 +123,7 @@ func (s *Collections) newCollection(key string) *Collection {
 }
 
 func (s *Collections) add(c *Collection) {
+	s.measure(c)
 	if s.byKey[c.key] = c; s.ttl > 0 {
 		c.age = s.byAge.PushBack(c)
 	}
@@ -119,6 +131,16 @@ func (s *Collections) add(c *Collection) {
 
 func (s *Collections) remove(c *Collection) {
 	s.journal.RemoveAll(c.Collection)
+	if s.unlink(c); s.spilled != nil {
+		_ = s.spilled.space.Delete([]byte(c.key)) // the disk keeps the error
+	}
+}
+
+// unlink takes a collection out of memory.
+func (s *Collections) unlink(c *Collection) {
+	if s.spilled != nil {
+		s.spilled.resident, s.entries, c.size, c.counted = s.spilled.resident-c.size, s.entries-int64(c.counted), 0, 0
+	}
 	if delete(s.byKey, c.key); s.ttl > 0 {
 		s.byAge.Remove(c.age)
 	}
@@ -145,6 +167,20 @@ func (s *Collections) Expire(at int64) {
 
 // Changes calls add for each entry that was written or deleted since the last call. The changes have no Component.
 func (s *Collections) Changes(now int64, add func(Change)) {
+	for _, c := range s.drained {
+		if c.Value == nil {
+			c.Written = now
+		}
+		add(c)
+	}
+	if s.drained = nil; s.spilled != nil {
+		s.spilled.pending = 0
+	}
+	s.drain(now, add)
+}
+
+// drain is Changes for the journal. now is the time of deletions.
+func (s *Collections) drain(now int64, add func(Change)) {
 	name := entryState(s.kind, s.name)
 	s.journal.Drain(func(key string, e collection.Stored) {
 		written := now
@@ -171,7 +207,7 @@ func (s *Collections) fill(key string, text json.RawMessage, written int64) erro
 	if err := c.Fill(text); err != nil {
 		return err
 	}
-	if c.Len() == 0 {
+	if s.measure(c); c.Len() == 0 {
 		s.remove(c)
 	}
 	return nil
@@ -197,15 +233,20 @@ func (s *Collections) sortByAge() {
 type Loader struct {
 	Table       *Table
 	Collections map[string]*Collections // by the name of the state
+	// MakeRoom is called by Finish after each collection, with its size. It may evict. nil: nothing is called.
+	MakeRoom func(bytes int) error
 
 	entries  Assembler
-	deferred []Change // plain values of collections: only after the last value is it known whether they need a Migration
+	bytes    int64        // of entries
+	sorted   *spill.Space // the evicted entries; nil: none can be
+	deferred []Change     // plain values of collections: only after the last value is it known whether they need a Migration
 	obsolete []Change
 }
 
 // Load adds a stored value of a declared state.
 func (l *Loader) Load(c *Change) error {
 	if l.entries.Add(c) {
+		l.bytes += int64(storedBytes + len(c.Key) + len(c.Value))
 		return nil
 	}
 	if l.Collections[c.State] == nil {
@@ -225,10 +266,13 @@ func (l *Loader) Finish() (obsolete []Change, err error) {
 			return nil, err
 		}
 	}
-	for _, a := range l.entries.all {
-		if err := l.restore(a); err != nil {
-			return nil, err
+	if err := l.eachAssembled(func(a *assembled) error {
+		if err := l.restore(a); err != nil || l.MakeRoom == nil {
+			return err
 		}
+		return l.MakeRoom(len(a.entries) * (changeBytes + len(a.entries[0].Value)))
+	}); err != nil {
+		return nil, err
 	}
 	for _, s := range l.Collections {
 		s.sortByAge()

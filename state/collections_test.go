@@ -2,6 +2,7 @@ package state_test
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -11,6 +12,7 @@ import (
 	"time"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/spill/spilltest"
 	"github.com/gstorm/gstorm/internal/value/collection"
 	"github.com/gstorm/gstorm/state"
 )
@@ -27,6 +29,7 @@ type task struct {
 	stored   map[string]state.Change // by state and key
 	draft    collection.Draft
 	now      int64
+	store    *spilltest.Store // nil: nothing spills
 }
 
 func newTask(t *testing.T, kind collection.Kind, ttl time.Duration) *task {
@@ -43,9 +46,21 @@ func (k *task) load(kind collection.Kind, ttl time.Duration) (err error) {
 		k.of = state.NewCollections("s", kind, ttl)
 		l.Collections = map[string]*state.Collections{"s": k.of}
 	}
+	if k.store != nil {
+		k.store = &spilltest.Store{}
+		disk := k.store.Disk()
+		k.of.SpillTo(disk)
+		l.SpillTo(disk)
+		l.MakeRoom = func(int) error { return k.of.Evict(1) }
+	}
 	for _, c := range k.stored {
 		if err := l.Load(&c); err != nil {
 			return err
+		}
+		if k.store != nil && len(c.Value)%2 == 0 {
+			if err := l.Evict(1); err != nil {
+				return err
+			}
 		}
 	}
 	k.obsolete, err = l.Finish()
@@ -72,6 +87,7 @@ func (k *task) checkpoint() (n int) {
 		add(c)
 	}
 	if k.obsolete = nil; k.of != nil {
+		k.of.Sweep(k.now)
 		k.of.Expire(k.now)
 		k.of.Changes(k.now, add)
 	}
@@ -79,6 +95,18 @@ func (k *task) checkpoint() (n int) {
 		k.Fatal(err)
 	}
 	return n
+}
+
+// evict moves all collections to disk, if the task spills.
+func (k *task) evict() {
+	k.Helper()
+	if k.store == nil {
+		return
+	}
+	err := errors.Join(k.of.Evict(1), k.of.Evict(1)) // the first call leaves those that were used
+	if all, _ := k.of.Resident(); err != nil || all != 0 {
+		k.Fatalf("%d bytes are left: %v", all, err)
+	}
 }
 
 func (k *task) put(edits string) {
@@ -187,11 +215,15 @@ func (m *model) changeList(op int, r *rand.Rand, out *gstorm.Collector) {
 }
 
 // Calls, some of which fail, change a collection. Checkpoints and restarts come between them.
-// Every other call has a copy and sends its edits, as a process does.
+// Every other call has a copy and sends its edits, as a process does. With odd seeds the collection spills, also during calls.
 func TestCollectionsBehaveLikeThoseOfGo(t *testing.T) {
 	for seed := range uint64(90) {
 		kind := []collection.Kind{collection.List, collection.Map, collection.Set}[seed%3]
 		r, k := rand.New(rand.NewPCG(seed, 0)), newTask(t, kind, 0)
+		if seed%2 == 1 {
+			k.store = &spilltest.Store{}
+			k.restart(kind, 0)
+		}
 		out, kept := gstorm.NewCollector(k), model{values: map[string]int{}}
 		for call := range 200 {
 			var base *collection.Collection
@@ -203,7 +235,9 @@ func TestCollectionsBehaveLikeThoseOfGo(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			k.draft.Begin(kind, base)
+			if k.draft.Begin(kind, base); call%5 < 2 {
+				k.evict()
+			}
 			m := model{slices.Clone(kept.order), maps.Clone(kept.values)}
 			for range 1 + r.IntN(6) {
 				if !m.change(kind, r, out) || k.draft.Len() != len(m.order) {
@@ -227,6 +261,35 @@ func TestCollectionsBehaveLikeThoseOfGo(t *testing.T) {
 				}
 			}
 		}
+	}
+}
+
+func TestSpilledCollectionsAreRestoredAndExpire(t *testing.T) {
+	k := &task{T: t, stored: map[string]state.Change{}, store: &spilltest.Store{}}
+	k.restart(collection.List, time.Second)
+	keys := []string{`[]`, `[1]`, `[1,2]`, `[12]`, `["a"]`}
+	for i, key := range keys {
+		k.now = int64(i) * 100
+		edits := []collection.Edit{{Items: []json.RawMessage{[]byte(key), []byte("0")}}}
+		if err := errors.Join(k.of.Edit([]byte(key), nil, edits, k.now), k.of.Edit([]byte(key), nil, edits, k.now)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	k.evict()
+	k.checkpoint()
+	k.restart(collection.List, time.Second)
+	for i, key := range keys {
+		if got, want := string(k.of.Text([]byte(key), k.now)), "["+key+",0,"+key+",0]"; got != want {
+			t.Errorf("%s has %s, want %s", key, got, want)
+		}
+		k.evict()
+		k.now = 1000 + int64(i)*100
+		if k.checkpoint(); len(k.stored) != 4*(len(keys)-i-1) {
+			t.Errorf("%d entries are stored at %d", len(k.stored), k.now)
+		}
+	}
+	if left, _, _ := k.store.Counts(); left != 0 {
+		t.Errorf("%d records are left", left)
 	}
 }
 

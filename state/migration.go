@@ -26,6 +26,7 @@ type Migration struct {
 func (l *Loader) Migration(name string) *Migration {
 	v := l.Table.State(name)
 	v.fetchAll() // the next checkpoint stores all values at once
+	l.fetchAll()
 	m := &Migration{values: v, collections: l.Collections[name], next: 1, last: v.used}
 	l.deferred = slices.DeleteFunc(l.deferred, func(c Change) bool {
 		if c.State == name {

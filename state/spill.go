@@ -26,7 +26,7 @@ const (
 )
 
 // spilled is the part of a state that is on disk. An entry in memory, also a deleted one, hides the record of its key. A record is the time
-// of writing as a varint, followed by the JSON text. Only values that Table.Changes has reported are evicted, so checkpoints never read the disk.
+// of writing as a varint, followed by the value. Changes stay in memory until they are reported, so checkpoints need no record.
 type spilled struct {
 	space    *spill.Space
 	resident int64  // estimated bytes of the entries in memory
@@ -44,12 +44,17 @@ type spilled struct {
 
 // SpillTo lets Table.Evict move values of the state to a disk. It is called while the state is empty. If the disk fails, reads find no
 // value, so the caller must check spill.Disk.Err before it acts on that.
-func (v *Values) SpillTo(d *spill.Disk) {
-	v.spilled = &spilled{space: d.NewSpace(), oldest: math.MaxInt64, passFrom: math.MaxInt64}
+func (v *Values) SpillTo(d *spill.Disk) { v.spilled = newSpilled(d) }
+
+func newSpilled(d *spill.Disk) *spilled {
+	return &spilled{space: d.NewSpace(), oldest: math.MaxInt64, passFrom: math.MaxInt64}
 }
 
+// used reports whether a record was ever written. It returns false for nil.
+func (s *spilled) used() bool { return s != nil && s.space.Used() }
+
 // HasSpilled reports whether a key for which Find returns no place may have a value on disk.
-func (v *Values) HasSpilled() bool { return v.spilled != nil && v.spilled.space.Used() }
+func (v *Values) HasSpilled() bool { return v.spilled.used() }
 
 // Fetch is Find, but also reads a spilled value back into memory. It counts as a write of the table.
 func (v *Values) Fetch(key []byte) Place {
@@ -90,6 +95,12 @@ func (s *spilled) read(key []byte) (value json.RawMessage, written int64) {
 		return nil, 0
 	}
 	return s.parse(record)
+}
+
+func (s *spilled) write(key, value []byte, written int64) error {
+	s.evicted, s.oldest, s.passFrom = s.evicted+1, min(s.oldest, written), min(s.passFrom, written)
+	s.record = append(binary.AppendVarint(s.record[:0], written), value...)
+	return s.space.Set(key, s.record)
 }
 
 func (s *spilled) parse(record []byte) (value json.RawMessage, written int64) {
@@ -188,9 +199,7 @@ func (v *Values) sync(i uint32) (ok bool, err error) {
 	}
 	value, unfit := v.encode(i) // a checkpoint reports it
 	if unfit == nil {
-		s.evicted, s.oldest, s.passFrom = s.evicted+1, min(s.oldest, e.written), min(s.passFrom, e.written)
-		s.record = append(binary.AppendVarint(s.record[:0], e.written), value...)
-		err = s.space.Set(e.text[:e.length], s.record)
+		err = s.write(e.text[:e.length], value, e.written)
 	}
 	return unfit == nil, err
 }
@@ -228,29 +237,23 @@ func (t *Table) DiscardChanges(now int64) {
 	}
 }
 
-// sweepSpilled deletes spilled values that have expired. It reads twice as many records as were evicted, so it keeps up with any rate.
-func (v *Values) sweepSpilled(now int64) {
-	s := v.spilled
-	if !v.HasSpilled() || v.ttl == 0 || now-v.ttl < s.oldest {
+// sweep calls expired with some of the records that have expired. It reads twice as many as were written since the last call, so it keeps up
+// with any rate. It does nothing for nil.
+func (s *spilled) sweep(ttl, now int64, expired func(key []byte, written int64)) {
+	if !s.used() || ttl == 0 || now-ttl < s.oldest {
 		return
 	}
 	left, from := leastSwept+2*s.evicted, s.cursor
 	s.evicted, s.cursor = 0, nil
-	_ = s.space.Scan(from, func(key, record []byte) bool { // the disk keeps the error
+	_ = s.space.Scan(from, nil, func(key, record []byte) bool { // the disk keeps the error
 		if left--; left < 0 {
 			s.cursor = append(from[:0], key...)
 			return false
 		}
-		_, written := s.parse(record)
-		if !v.ended(&entry{written: written}, now) {
-			s.passFrom = min(s.passFrom, written)
-		} else if i, hash := v.find(key); i == none {
-			i = v.add(hash)
-			v.set(i, key, nil)
-			v.at(i).written = written
-			v.change(i)
+		if _, written := s.parse(record); now-written >= ttl {
+			expired(key, written)
 		} else {
-			v.at(i).flags &^= synced // if the sweep in memory misses it, it is written again, which notes its time
+			s.passFrom = min(s.passFrom, written)
 		}
 		return true
 	})
@@ -259,10 +262,25 @@ func (v *Values) sweepSpilled(now int64) {
 	}
 }
 
+// sweepSpilled deletes spilled values that have expired.
+func (v *Values) sweepSpilled(now int64) {
+	v.spilled.sweep(v.ttl, now, func(key []byte, written int64) {
+		i, hash := v.find(key)
+		if i != none {
+			v.at(i).flags &^= synced // if it is evicted, its time is noted again
+			return
+		}
+		i = v.add(hash)
+		v.set(i, key, nil)
+		v.at(i).written = written
+		v.change(i)
+	})
+}
+
 // fetchAll reads all spilled values back into memory.
 func (v *Values) fetchAll() {
 	if v.HasSpilled() {
-		_ = v.spilled.space.Scan(nil, func(key, _ []byte) bool { // the disk keeps the error
+		_ = v.spilled.space.Scan(nil, nil, func(key, _ []byte) bool { // the disk keeps the error
 			v.Fetch(key)
 			return true
 		})

@@ -5,13 +5,14 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"slices"
 	"strconv"
 	"time"
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/catalog"
+	"github.com/gstorm/gstorm/internal/spill"
 	"github.com/gstorm/gstorm/internal/value/keys"
+	"github.com/gstorm/gstorm/state"
 )
 
 func dedupeDefinition() catalog.Definition {
@@ -41,25 +42,24 @@ func dedupeDefinition() catalog.Definition {
 				err = errors.Join(err, errors.New("option within must be more than 0"))
 			}
 			return catalog.Made{Outline: outline, NewBolt: func() gstorm.Bolt {
-				return &dedupeBolt{keys: keys.Reader{Fields: by}, within: within, emitted: map[string]time.Time{}}
+				return &dedupeBolt{keys: keys.Reader{Fields: by}, emitted: state.NewTable(map[string]time.Duration{"": max(within, time.Millisecond)})}
 			}}, errors.Join(err, catalog.CheckFields("by", by, inputs))
 		},
 	}
 }
 
-// dedupeBolt remembers what it has emitted. It implements gstorm.Keeper.
+// dedupeBolt stores the keys that it has emitted. It implements gstorm.Keeper and spill.Keeper.
 type dedupeBolt struct {
 	catalog.NoTicks
-	keys    keys.Reader // its fields are nil before the first tuple if all fields count
-	stored  keys.Stored
-	within  time.Duration
-	task    *gstorm.TaskContext
-	emitted map[string]time.Time // by key
-	oldest  []string             // the keys of emitted, by time
-	begun   bool                 // oldest is in order
-	saves   bool                 // the host stores the state
-	own     bool                 // the task has its keys for itself
-	changed []string             // keys to save
+	keys     keys.Reader // its fields are nil before the first tuple if all fields count
+	stored   keys.Stored
+	task     *gstorm.TaskContext
+	emitted  *state.Table // its only state has the time of each key, in milliseconds
+	disk     *spill.Disk  // nil: it does not spill
+	own      bool         // the task has its keys for itself
+	willSave bool         // the host will call SaveState; only known with a disk
+	saves    bool         // it has, so emitted has the changes since then
+	unsaved  int          // keys that were added since the changes were discarded
 }
 
 // Open implements gstorm.Opener.
@@ -83,42 +83,29 @@ func (b *dedupeBolt) Execute(_ context.Context, t *gstorm.Tuple, out *gstorm.Col
 	if b.stored.Rounds() {
 		text = []byte(b.stored.Resolve(string(text)))
 	}
-	now := b.task.Now()
-	b.forget(now.Add(-b.within))
-	if _, duplicate := b.emitted[string(text)]; duplicate {
-		return nil
+	now := b.task.Now().UnixMilli()
+	if before := b.emitted.Get("", text, now); before != nil || b.disk.Err() != nil {
+		return b.disk.Err()
 	}
-	key := string(text)
 	values, err := t.Decode()
 	if err != nil {
 		return err
 	}
 	out.Emit(values...)
-	b.emitted[key] = now
-	b.oldest = append(b.oldest, key)
-	b.change(key)
+	b.emitted.Put("", text, json.RawMessage(strconv.AppendInt(make([]byte, 0, 16), now, 10)), now)
+	if b.unsaved++; !b.keepsChanges() && b.unsaved > 4096+b.emitted.Len()/256 {
+		b.discardChanges()
+	}
 	return nil
 }
 
-// forget removes what was emitted at a time or before it.
-func (b *dedupeBolt) forget(until time.Time) {
-	if !b.begun {
-		b.begun = true
-		slices.SortFunc(b.oldest, func(x, y string) int { return b.emitted[x].Compare(b.emitted[y]) })
-	}
-	for len(b.oldest) > 0 && !b.emitted[b.oldest[0]].After(until) {
-		key := b.oldest[0]
-		delete(b.emitted, key)
-		b.oldest[0] = "" // do not keep it alive
-		b.oldest = b.oldest[1:]
-		b.change(key)
-	}
-}
+// keepsChanges reports whether a checkpoint will store the changes. Before the first tuple it may be unknown whether the task owns its keys.
+func (b *dedupeBolt) keepsChanges() bool { return b.saves && (b.own || b.keys.Fields == nil) }
 
-func (b *dedupeBolt) change(key string) {
-	if b.saves {
-		b.changed = append(b.changed, key)
-	}
+// discardChanges also frees expired keys.
+func (b *dedupeBolt) discardChanges() {
+	b.emitted.DiscardChanges(b.task.Now().UnixMilli())
+	b.unsaved = 0
 }
 
 // SaveState implements gstorm.Keeper.
@@ -126,32 +113,50 @@ func (b *dedupeBolt) SaveState(put func(key string, value json.RawMessage)) erro
 	if !b.own {
 		return nil
 	}
-	put = b.stored.Put(put)
-	b.forget(b.task.Now().Add(-b.within))
-	if !b.saves {
-		b.saves, b.changed = true, slices.Clone(b.oldest)
+	if put = b.stored.Put(put); b.saves {
+		return b.emitted.Changes(b.task.Now().UnixMilli(), func(c state.Change) { put(c.Key, c.Value) })
 	}
-	for _, key := range b.changed {
-		if at, remembered := b.emitted[key]; remembered {
-			put(key, strconv.AppendInt(nil, at.UnixMilli(), 10))
-		} else {
-			put(key, nil)
-		}
-	}
-	clear(b.changed)
-	b.changed = b.changed[:0]
+	b.saves = true
+	b.discardChanges()
+	b.emitted.Each(func(_, key string, value any) { put(key, value.(json.RawMessage)) })
 	return nil
 }
 
 // RestoreState implements gstorm.Keeper.
 func (b *dedupeBolt) RestoreState(key string, value json.RawMessage) error {
-	key = b.stored.Restore(key)
 	at, err := strconv.ParseInt(string(value), 10, 64)
 	if err != nil {
 		return fmt.Errorf("%s is not a time in milliseconds", value)
 	}
 	b.saves = true
-	b.emitted[key] = time.UnixMilli(at)
-	b.oldest = append(b.oldest, key)
+	b.emitted.Load(&state.Change{Key: b.stored.Restore(key), Value: value, Written: at})
 	return nil
+}
+
+// SpillTo implements spill.Keeper.
+func (b *dedupeBolt) SpillTo(d *spill.Disk, checkpointed bool) {
+	b.disk, b.willSave = d, checkpointed
+	b.emitted.State("").SpillTo(d)
+}
+
+// Resident implements spill.Holder.
+func (b *dedupeBolt) Resident() (all, pending int64) {
+	switch all, pending = b.emitted.Resident(); {
+	case !b.own:
+		return all, 0
+	case !b.saves:
+		return all, all
+	}
+	return all, pending
+}
+
+// Evict implements spill.Holder.
+func (b *dedupeBolt) Evict(share float64) error {
+	switch {
+	case b.task == nil, b.willSave && b.own && !b.saves: // the first checkpoint stores what is in memory
+		return nil
+	case !b.keepsChanges():
+		b.discardChanges()
+	}
+	return b.emitted.Evict(share)
 }

@@ -16,7 +16,8 @@ import (
 )
 
 // TestConcurrentBalancesEqualSequentialOnes runs concurrent and batching bolts with state whose calls fail at random, and kills them and
-// gstorm. A withdrawal without cover is refused, so the running balances of an account depend on the order of its tuples.
+// gstorm. A withdrawal without cover is refused, so the running balances of an account depend on the order of its tuples. Most of the state
+// is on disk, because the memory budget is tiny.
 func TestConcurrentBalancesEqualSequentialOnes(t *testing.T) {
 	harness.Slow(t, "a minute")
 	t.Parallel()
@@ -28,11 +29,15 @@ func TestConcurrentBalancesEqualSequentialOnes(t *testing.T) {
 			}
 			dir := t.TempDir()
 			k := &killedRun{T: t, file: "testdata/balances/" + file, numbers: filepath.Join(dir, "bookings"), state: filepath.Join(dir, "state")}
+			k.flags = []string{"--set", "gstorm.state.memory.mb=0.008"}
 			want := writeBookings(t, k.numbers, 4000)
 			for wait := time.Second; !k.ends(rand.N(wait)); wait += wait / 4 {
 				k.kill()
 			}
 			t.Logf("killed gstorm %d times, and components %d times", k.runs, k.components)
+			if !k.spilled && !strings.Contains(k.log.String(), "spill to disk") {
+				t.Error("the state has not spilled")
+			}
 			for _, sink := range []string{"bolt", "flow", "batches"} {
 				if sink == "batches" && program == "go" {
 					continue

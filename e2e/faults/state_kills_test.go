@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -48,8 +49,10 @@ func TestNumbersCountOnceWhateverIsKilled(t *testing.T) {
 // killedRun is `gstorm run --state`, again and again.
 type killedRun struct {
 	*testing.T
-	file             string // the topology
-	numbers, state   string // the input, and the folder of the state
+	file             string   // the topology
+	numbers, state   string   // the input, and the folder of the state
+	flags            []string // further ones of gstorm run
+	spilled          bool     // a run has logged that state spills
 	gstorm           string
 	cmd              *exec.Cmd // nil: it does not run
 	log              bytes.Buffer
@@ -86,8 +89,9 @@ func (k *killedRun) ends(within time.Duration) bool {
 		if k.gstorm, err = programtest.Gstorm(); err != nil {
 			k.Fatal(err)
 		}
+		k.spilled = k.spilled || strings.Contains(k.log.String(), "spill to disk")
 		k.log.Reset()
-		k.cmd = exec.Command(k.gstorm, "run", k.file, "--state", k.state, "--summary", "none", "--", k.numbers)
+		k.cmd = exec.Command(k.gstorm, slices.Concat([]string{"run", k.file, "--state", k.state, "--summary", "none"}, k.flags, []string{"--", k.numbers})...)
 		k.cmd.Stderr = &k.log
 		k.ended = make(chan error, 1)
 		if err := k.cmd.Start(); err != nil {

@@ -20,6 +20,10 @@ type Store interface {
 	// Scan visits the keys from from on and below to in their order, while visit returns true. The arguments of visit are only valid during
 	// the call. visit may write, and does not see those writes.
 	Scan(from, to []byte, visit func(key, value []byte) bool) error
+	// Last returns copies of the highest key from from on and below to, and of its value; nil: there is none.
+	Last(from, to []byte) (key, value []byte, err error)
+	// DeleteRange deletes the keys from from on and below to.
+	DeleteRange(from, to []byte) error
 	// Busy reports whether writers should wait, because the store has too much in memory. full is the cause if the disk has no room.
 	Busy() (busy bool, full error)
 	// Close frees the memory and the disk space. No other call may run at the same time, or follow.
@@ -34,8 +38,9 @@ type Options struct {
 	Open func(memory int64) (Store, error)
 }
 
-// Resident returns how many bytes of values stay in memory. The rest of the budget is for the store, checkpoints and garbage.
-func (o *Options) Resident() int64 { return o.Budget / 3 }
+// Resident returns how many bytes of values stay in memory. The rest of the budget is for the store, checkpoints and garbage. Of a small budget
+// more goes to what every worker needs.
+func (o *Options) Resident() int64 { return max(o.Budget/4, (o.Budget-48<<20)/5*2) }
 
 // Pending returns how many bytes of changes may wait for a checkpoint, once state has spilled.
 func (o *Options) Pending() int64 { return max(o.Budget/20, 1<<20) }
@@ -100,7 +105,7 @@ func (d *Disk) open() (Store, error) {
 		if d.Err() != nil {
 			return
 		}
-		if s, err := d.Open(d.Budget / 5); err != nil {
+		if s, err := d.Open(d.Budget / 6); err != nil {
 			_ = d.Fail(err) // returned below
 		} else {
 			d.store.Store(&s)

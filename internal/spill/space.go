@@ -62,11 +62,36 @@ func (s *Space) Delete(key []byte) error {
 	return s.do(func(store Store) error { return store.Delete(s.full(key)) })
 }
 
-// Scan visits the keys from from on in their order, while visit returns true.
-func (s *Space) Scan(from []byte, visit func(key, value []byte) bool) error {
+// bounds returns a range of the store. If to is nil, it ends with the space.
+func (s *Space) bounds(from, to []byte) (lower, upper []byte) {
+	if upper = binary.BigEndian.AppendUint32(nil, s.number+1); to != nil {
+		upper = slices.Clone(s.full(to))
+	}
+	return slices.Clone(s.full(from)), upper
+}
+
+// Scan visits the keys from from on and below to in their order, while visit returns true. If to is nil, there is no upper bound.
+func (s *Space) Scan(from, to []byte, visit func(key, value []byte) bool) error {
 	return s.do(func(store Store) error {
-		return store.Scan(slices.Clone(s.full(from)), binary.BigEndian.AppendUint32(nil, s.number+1), func(key, value []byte) bool {
-			return visit(key[prefixSize:], value)
-		})
+		lower, upper := s.bounds(from, to)
+		return store.Scan(lower, upper, func(key, value []byte) bool { return visit(key[prefixSize:], value) })
 	})
+}
+
+// Last returns the highest key from from on and below to, and its value; nil: there is none.
+func (s *Space) Last(from, to []byte) (key, value []byte, err error) {
+	err = s.do(func(store Store) (err error) {
+		if key, value, err = store.Last(s.bounds(from, to)); value != nil {
+			key = key[prefixSize:]
+		}
+		return err
+	})
+	return key, value, err
+}
+
+// Clear deletes all keys. The space then counts as never written.
+func (s *Space) Clear() error {
+	err := s.do(func(store Store) error { return store.DeleteRange(s.bounds(nil, nil)) })
+	s.used = false
+	return err
 }

@@ -38,20 +38,22 @@ func (s *nativeSink) draftOf(name string) *collection.Draft {
 			s.findKey("state", name)
 		}
 		if !c.used {
-			c.begin(s.Memory, call.key.bytes())
+			c.begin(s.Task, call.key.bytes())
 		}
 		return &c.draft
 	}
 	return nil
 }
 
-func (c *callCollection) begin(m *task.Memory, key []byte) {
+func (c *callCollection) begin(t *task.Task, key []byte) {
+	m := t.Memory
 	m.Mutex.Lock()
 	defer m.Mutex.Unlock()
 	var base *collection.Collection
 	if c.read = c.of.Get(key, m.Now); c.read != nil {
 		base = c.read.Collection
 	}
+	checkSpilled(t)
 	c.draft.Begin(c.of.Kind(), base)
 	c.used = true
 }

@@ -183,7 +183,7 @@ func (c *call) Collection(name string) *collection.Draft {
 	}
 	if !all[i].used {
 		c.setNow()
-		all[i].begin(c.task.Memory, c.states.key.canon)
+		all[i].begin(c.task, c.states.key.canon)
 	}
 	return &all[i].draft
 }

@@ -66,6 +66,9 @@ func (m *Memory) collectionChanges(now int64, add func(state.Change)) {
 	}
 	m.obsolete = nil
 	if !m.InUse { // otherwise the current call may have read one that expires now
+		for _, s := range m.Collections {
+			s.Sweep(now)
+		}
 		m.ExpireCollections(now)
 	}
 	for _, s := range m.Collections {

@@ -62,7 +62,7 @@ type Memory struct {
 	positions map[string]json.RawMessage
 	Offset    json.RawMessage // the offset of a child process; nil: it has told none
 	Offsets   *Offsets        // nil: the spout is a child process, or has no offsets
-	stored    []state.Change  // of the last checkpoint, for keeper; nil after the start
+	stored    kept            // for keeper
 	Outbox    *sink.Outbox    // nil: the component is no gstorm.Writer, or nothing is checkpointed
 	ended     bool            // the last checkpoint says that the component has ended, see noteEnd
 }
@@ -203,10 +203,10 @@ func (m *Memory) changes(now int64, add func(state.Change)) error {
 	}
 	m.Mutex.Lock()
 	defer m.Mutex.Unlock()
+	defer m.residency.spiller.checkpointed(m)
 	if m.Table == nil {
 		return nil
 	}
-	defer m.residency.spiller.checkpointed(m)
 	m.collectionChanges(now, add)
 	if m.untidy = m.InUse; m.InUse {
 		return m.Table.ChangesInUse(add)
@@ -250,14 +250,12 @@ func (m *Memory) resume(component any) error {
 		m.keeper = nil
 		return nil
 	}
-	for i := range m.stored {
-		c := &m.stored[i]
-		if err := guard.Call(func() error { return m.keeper.RestoreState(c.Key, c.Value) }); err != nil {
-			return fmt.Errorf("restore the state of key %s: %w", c.Key, err)
+	return m.stored.take(func(key string, value json.RawMessage) error {
+		if err := guard.Call(func() error { return m.keeper.RestoreState(key, value) }); err != nil {
+			return fmt.Errorf("restore the state of key %s: %w", key, err)
 		}
-	}
-	m.stored = nil
-	return nil
+		return m.residency.spiller.makeRoom(len(key)+len(value), m)
+	})
 }
 
 // Text returns the JSON text of a state; nil: it has no value. It holds the lock for it, because the bolt uses the memory of values again.
@@ -265,7 +263,8 @@ func (m *Memory) Text(name string, key []byte) (json.RawMessage, error) {
 	m.Mutex.Lock()
 	defer m.Mutex.Unlock()
 	if s := m.Collections[name]; s != nil {
-		return s.Text(key, m.Clock.Now().UnixMilli()), nil
+		text := s.Text(key, m.Clock.Now().UnixMilli())
+		return text, m.residency.spiller.Err()
 	}
 	switch value := m.Table.Peek(name, key, m.Clock.Now().UnixMilli()).(type) {
 	case nil:

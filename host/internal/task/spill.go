@@ -11,6 +11,7 @@ import (
 	"github.com/gstorm/gstorm/host/internal/notify"
 	"github.com/gstorm/gstorm/internal/spill"
 	"github.com/gstorm/gstorm/internal/sys/backoff"
+	"github.com/gstorm/gstorm/state"
 )
 
 const (
@@ -40,8 +41,12 @@ type Spiller struct {
 // residency is what a Spiller knows of one task. Memory.Mutex guards it.
 type residency struct {
 	spiller           *Spiller // nil: the state of the task does not spill
-	resident, pending int64    // as published
-	floor             int64    // another eviction is useless up to so many resident bytes, or until the next checkpoint
+	holders           []spill.Holder
+	log               *slog.Logger
+	unsaved           bool  // checkpoints do not take its changes
+	restored          int   // bytes since the last eviction
+	resident, pending int64 // as published
+	floor             int64 // another eviction is useless up to so many resident bytes, or until the next checkpoint
 	warned            bool
 	large             atomic.Bool // it has more than its share
 }
@@ -70,7 +75,35 @@ func (s *Spiller) add(t *Task) {
 	for _, name := range m.Names {
 		m.Table.State(name).SpillTo(s.disk)
 	}
-	m.residency.spiller, s.tasks = s, append(s.tasks, t)
+	s.hold(t, m.Table)
+	for _, c := range m.Collections {
+		c.SpillTo(s.disk)
+		s.hold(t, c)
+	}
+	if m.Collections != nil {
+		m.loader.SpillTo(s.disk)
+		m.loader.MakeRoom = func(bytes int) error { return s.makeRoom(bytes, nil) }
+		s.hold(t, m.loader)
+	}
+}
+
+// AddBolt lets the state of a built-in bolt spill, if it is a spill.Keeper. It is called before the restore.
+func (s *Spiller) AddBolt(t *Task, bolt gstorm.Bolt) {
+	if k, ok := bolt.(spill.Keeper); ok && s != nil && Concurrency(t.Component) == 1 {
+		m := t.Memory
+		m.residency.unsaved = !m.keyed
+		k.SpillTo(s.disk, s.env.Checkpoints != nil && m.keyed)
+		m.stored.space = s.disk.NewSpace()
+		s.hold(t, k, &m.stored)
+	}
+}
+
+func (s *Spiller) hold(t *Task, holders ...spill.Holder) {
+	r := &t.Memory.residency
+	if r.spiller == nil {
+		r.spiller, r.log, s.tasks = s, t.Log, append(s.tasks, t)
+	}
+	r.holders = append(r.holders, holders...)
 }
 
 // Err returns the error of the disk. After one, a read may have missed a value.
@@ -93,7 +126,13 @@ func (s *Spiller) Close() error {
 // m.Mutex.
 func (s *Spiller) publish(m *Memory) {
 	r := &m.residency
-	resident, pending := m.Table.Resident()
+	var resident, pending int64
+	for _, h := range r.holders {
+		all, changed := h.Resident()
+		if resident += all; !r.unsaved {
+			pending += changed
+		}
+	}
 	step := s.disk.Resident() / evictionSteps / int64(len(s.tasks))
 	if max(resident-r.resident, r.resident-resident, pending-r.pending) > step || pending < r.pending {
 		s.resident.Add(resident - r.resident)
@@ -107,8 +146,7 @@ func (s *Spiller) publish(m *Memory) {
 func (s *Spiller) share() int64 { return s.disk.Resident() / int64(len(s.tasks)) }
 
 // evict evicts values of a task if the worker is above its budget, and the task above its share. No call of the bolt may use a place.
-func (s *Spiller) evict(t *Task) {
-	m := t.Memory
+func (s *Spiller) evict(m *Memory) {
 	m.Mutex.Lock()
 	defer m.Mutex.Unlock()
 	s.publish(m)
@@ -128,17 +166,25 @@ func (s *Spiller) evict(t *Task) {
 	if busy, _ := s.disk.Busy(); busy {
 		return
 	}
-	if s.env.Checkpoints == nil {
-		m.Table.DiscardChanges(m.Clock.Now().UnixMilli())
+	if s.env.Checkpoints == nil && m.Table != nil {
+		now := m.Clock.Now().UnixMilli()
+		m.Table.DiscardChanges(now)
+		m.collectionChanges(now, func(state.Change) {})
 	}
 	before, bytes := r.resident, min(excess, r.resident-s.share(), limit/8)+r.resident/evictionSteps
-	_ = m.Table.Evict(min(1, float64(bytes)/float64(before))) // Run gets the error
-	if s.publish(m); before-r.resident < bytes/2 {
+	for _, h := range r.holders {
+		_ = h.Evict(min(1, float64(bytes)/float64(before))) // Run gets the error
+	}
+	s.publish(m)
+	if r.floor = 0; before-r.resident < bytes/2 {
 		r.floor = r.resident + r.resident/16
 	}
-	if name, field := m.Table.Unevictable(); name != "" && !r.warned {
+	if m.Table == nil || r.warned {
+		return
+	}
+	if name, field := m.Table.Unevictable(); name != "" {
 		r.warned = true
-		t.Log.Warn(fmt.Sprintf("state %q can't spill to disk, because JSON leaves out the field %s: export it, or give its type the method MarshalJSON", name, field))
+		r.log.Warn(fmt.Sprintf("state %q can't spill to disk, because JSON leaves out the field %s: export it, or give its type the method MarshalJSON", name, field))
 	}
 }
 
@@ -155,7 +201,7 @@ func (s *Spiller) admits(t *Task, ending bool) bool {
 	if s == nil {
 		return true
 	}
-	if s.evict(t); s.Err() != nil {
+	if s.evict(t.Memory); s.Err() != nil {
 		return false // the run is about to end
 	}
 	if blocks, _ := s.blocks(); blocks && !ending {
@@ -178,15 +224,20 @@ func (s *Spiller) blocks() (blocks bool, full error) {
 	return excess > s.disk.Pending() && !s.env.Checkpoints.NeedsBolts(), nil
 }
 
-// makeRoom is called after a stored value of so many bytes was restored. It evicts, and waits for the disk.
-func (s *Spiller) makeRoom(bytes int) error {
+// makeRoom is called after a stored value of so many bytes was restored. It waits for the disk, and evicts from one task, or with nil from
+// all, which must not run yet.
+func (s *Spiller) makeRoom(bytes int, of *Memory) error {
 	if s == nil {
 		return nil
 	}
-	if s.restored += bytes; int64(s.restored) < min(restoredAtOnce, s.disk.Resident()/evictionSteps) {
+	restored := &s.restored
+	if of != nil {
+		restored = &of.residency.restored
+	}
+	if *restored += bytes; int64(*restored) < min(restoredAtOnce, s.disk.Resident()/evictionSteps) {
 		return nil
 	}
-	s.restored = 0
+	*restored = 0
 	for look := 1; ; look++ {
 		busy, full := s.disk.Busy()
 		if full != nil {
@@ -197,7 +248,9 @@ func (s *Spiller) makeRoom(bytes int) error {
 		time.Sleep(spillPolling.Delay(look))
 	}
 	for _, t := range s.tasks {
-		s.evict(t)
+		if m := t.Memory; m == of || of == nil && len(m.outdated) == 0 { // a migration has places
+			s.evict(m)
+		}
 	}
 	return s.Err()
 }

@@ -14,9 +14,12 @@ func (o *Options) spill(config gstorm.Config) *spill.Options {
 	if o.Spill == nil {
 		return nil
 	}
-	megabytes, _, _ := config.Int(gstorm.StateMemory) // Validate has checked both
+	megabytes, set, _ := config.Float(gstorm.StateMemory) // Validate has checked both
 	dir, _ := config[gstorm.StateSpillDir].(string)
-	budget := cmp.Or(int64(min(megabytes, 1<<30))<<20, memlimit.Available()/2)
+	budget := int64(min(megabytes, 1<<30) * (1 << 20))
+	if !set {
+		budget = memlimit.Available() / 2
+	}
 	if budget == 0 {
 		return nil
 	}

@@ -5,6 +5,7 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -112,7 +113,7 @@ func (f *files) Create(name string, category vfs.DiskWriteCategory) (vfs.File, e
 }
 
 // Open implements vfs.FS.
-func (f *files) Open(name string, _ ...vfs.OpenOption) (vfs.File, error) {
+func (f *files) Open(name string, options ...vfs.OpenOption) (vfs.File, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	entry, err := f.FS.Open(name)
@@ -121,7 +122,7 @@ func (f *files) Open(name string, _ ...vfs.OpenOption) (vfs.File, error) {
 		return entry, err
 	}
 	t.users.Add(1)
-	return &handle{File: entry, table: t, files: f}, nil
+	return &handle{File: entry, table: t, files: f, sequential: slices.Contains(options, vfs.SequentialReadsOption)}, nil
 }
 
 // Stat implements vfs.FS.
@@ -170,27 +171,58 @@ func (t *table) release() error {
 	return t.file.Close()
 }
 
+// bufferSize is how many bytes a table writes, or reads ahead, at once. Pebble would make a system call for each block of 4 KB.
+const bufferSize = 128 << 10
+
 // handle is an open table. File is its empty entry in the directory, whose syncs do nothing.
 type handle struct {
 	vfs.File
-	table *table
-	files *files
+	table     *table
+	files     *files
+	unwritten []byte
+
+	sequential bool   // one goroutine reads it, mostly forwards
+	ahead      []byte // what it has read
+	aheadAt    int64
 }
 
-// Write implements vfs.File.
+// Write implements vfs.File. The table is only read after Close.
 func (h *handle) Write(p []byte) (int, error) {
-	if err := h.files.withRoom(func() error {
-		_, err := h.table.file.WriteAt(p, h.table.size.Load())
-		return err
-	}); err != nil {
-		return 0, err
+	if h.unwritten = append(h.unwritten, p...); len(h.unwritten) < bufferSize {
+		return len(p), nil
 	}
-	h.table.size.Add(int64(len(p)))
-	return len(p), nil
+	return len(p), h.flush()
+}
+
+func (h *handle) flush() error {
+	if len(h.unwritten) == 0 {
+		return nil
+	}
+	err := h.files.withRoom(func() error {
+		_, err := h.table.file.WriteAt(h.unwritten, h.table.size.Load())
+		return err
+	})
+	h.table.size.Add(int64(len(h.unwritten)))
+	h.unwritten = h.unwritten[:0]
+	return err
 }
 
 // ReadAt implements vfs.File.
-func (h *handle) ReadAt(p []byte, at int64) (int, error) { return h.table.file.ReadAt(p, at) }
+func (h *handle) ReadAt(p []byte, at int64) (int, error) {
+	end := at + int64(len(p))
+	if !h.sequential || len(p) > bufferSize || end > h.table.size.Load() {
+		return h.table.file.ReadAt(p, at)
+	}
+	if at < h.aheadAt || end > h.aheadAt+int64(len(h.ahead)) {
+		n := int(min(bufferSize, h.table.size.Load()-at))
+		h.ahead, h.aheadAt = slices.Grow(h.ahead[:0], n)[:n], at
+		if _, err := h.table.file.ReadAt(h.ahead, at); err != nil {
+			h.ahead = nil
+			return 0, err
+		}
+	}
+	return copy(p, h.ahead[at-h.aheadAt:]), nil
+}
 
 // Read implements vfs.File. Pebble does not read tables in this way.
 func (h *handle) Read([]byte) (int, error) { return 0, fs.ErrInvalid }
@@ -205,7 +237,7 @@ func (h *handle) Stat() (vfs.FileInfo, error) {
 }
 
 // Close implements vfs.File.
-func (h *handle) Close() error { return errors.Join(h.File.Close(), h.table.release()) }
+func (h *handle) Close() error { return errors.Join(h.flush(), h.File.Close(), h.table.release()) }
 
 type sized struct {
 	vfs.FileInfo

@@ -138,6 +138,24 @@ func (s *store) Scan(from, to []byte, visit func(key, value []byte) bool) error 
 	return s.check(cmp.Or(err, it.Close()))
 }
 
+// Last implements spill.Store.
+func (s *store) Last(from, to []byte) (key, value []byte, err error) {
+	it, err := s.db.NewIter(&pebble.IterOptions{LowerBound: from, UpperBound: to})
+	if err != nil {
+		return nil, nil, s.check(err)
+	}
+	if it.Last() {
+		value, err = it.ValueAndErr()
+		key, value = bytes.Clone(it.Key()), bytes.Clone(value)
+	}
+	return key, value, s.check(cmp.Or(err, it.Close()))
+}
+
+// DeleteRange implements spill.Store.
+func (s *store) DeleteRange(from, to []byte) error {
+	return s.check(s.db.DeleteRange(from, to, pebble.NoSync))
+}
+
 // Busy implements spill.Store. After an error it returns false, so that the next operation gets the error.
 func (s *store) Busy() (busy bool, full error) {
 	if s.failed.Load() != nil {

@@ -87,6 +87,17 @@ func (s *Store) Scan(from, to []byte, visit func(key, value []byte) bool) error 
 	return err
 }
 
+// Last implements spill.Store.
+func (s *Store) Last(from, to []byte) (key, value []byte, err error) {
+	err = s.Scan(from, to, func(k, v []byte) bool { key, value = k, v; return true })
+	return key, value, err
+}
+
+// DeleteRange implements spill.Store.
+func (s *Store) DeleteRange(from, to []byte) error {
+	return s.Scan(from, to, func(key, _ []byte) bool { return s.Delete(key) == nil })
+}
+
 // Busy implements spill.Store.
 func (s *Store) Busy() (busy bool, full error) {
 	s.mu.Lock()

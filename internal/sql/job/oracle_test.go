@@ -14,6 +14,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/gstorm/gstorm/internal/spill/spilltest"
 	"github.com/gstorm/gstorm/internal/sql/operator"
 	"github.com/gstorm/gstorm/internal/sql/planner"
 	"github.com/gstorm/gstorm/internal/sql/value"
@@ -128,6 +129,7 @@ type running struct {
 	result     []value.Row
 	now        int64
 	lost       []error
+	steps      int
 }
 
 func start(t *testing.T, statements ...string) *running {
@@ -144,6 +146,17 @@ func (r *running) open() {
 		r.Fatalf("%v in\n%s", err, r.statements[len(r.statements)-1])
 	}
 	r.flow = operator.NewFlow(r.plan.Stages[0].Root, r.plan.Store, r.plan.Context)
+	r.plan.Store.SpillTo((&spilltest.Store{}).Disk(), true)
+}
+
+// evict moves the state to disk before every other step.
+func (r *running) evict() {
+	if r.steps++; r.steps%2 == 0 {
+		r.checkpoint()
+		if err := r.plan.Store.Evict(1); err != nil {
+			r.Fatal(err)
+		}
+	}
 }
 
 // checkpoint stores what has changed, as bytes.
@@ -174,6 +187,7 @@ func (r *running) push(table string, sign int, mark int64, row ...any) (late boo
 	if input < 0 {
 		return false, nil
 	}
+	r.evict()
 	changes, late, err := r.flow.Push(input, []operator.Change{{Row: value.Export(row).([]any), Sign: sign}}, r.now, mark)
 	r.apply(changes)
 	r.flow.Rejected(func(err error) { r.lost = append(r.lost, err) })
@@ -181,6 +195,7 @@ func (r *running) push(table string, sign int, mark int64, row ...any) (late boo
 }
 
 func (r *running) advance(to int64) {
+	r.evict()
 	r.flow.Advance(to, r.now, r.apply, func(err error) { r.lost = append(r.lost, err) })
 }
 

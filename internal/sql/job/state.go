@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
+
+	"github.com/gstorm/gstorm/internal/spill"
 )
 
 // stateFormat is the first element of each stored key; see spec/sql.md.
@@ -42,6 +44,15 @@ func (k *keeper) RestoreState(key string, stored json.RawMessage) error {
 	}
 	return nil
 }
+
+// SpillTo implements spill.Keeper.
+func (k *keeper) SpillTo(d *spill.Disk, checkpointed bool) { k.plan.Store.SpillTo(d, checkpointed) }
+
+// Resident implements spill.Holder.
+func (k *keeper) Resident() (all, pending int64) { return k.plan.Store.Resident() }
+
+// Evict implements spill.Holder.
+func (k *keeper) Evict(share float64) error { return k.plan.Store.Evict(share) }
 
 // Keys returns how many entries the state has.
 func (k *keeper) Keys() int { return k.plan.Store.Len() }

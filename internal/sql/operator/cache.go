@@ -14,7 +14,9 @@ var seed = maphash.MakeSeed()
 
 // find returns the entry of a key, or nil.
 func (t *Table) find(key []byte) *entry {
-	if n := t.tree.Len(); n == 0 {
+	if n := t.tree.Len(); n == 0 && t.spilled != nil {
+		return t.entry(string(key))
+	} else if n == 0 {
 		return t.hashed[string(key)]
 	} else if len(t.cache) < min(2*n, mostCached) {
 		t.cache = make([]*entry, min(4<<bits.Len(uint(n)), mostCached))

@@ -8,6 +8,7 @@ package operator
 import (
 	"slices"
 
+	"github.com/gstorm/gstorm/internal/spill"
 	"github.com/gstorm/gstorm/internal/sql/value"
 )
 
@@ -18,6 +19,9 @@ type Store struct {
 	undo    []replaced
 	edits   []edit
 	buffer  []byte
+
+	disk         *spill.Disk // nil: tables do not spill
+	checkpointed bool        // changes will be called
 }
 
 // replaced is the entry that a key of a table had; nil: none.
@@ -58,17 +62,22 @@ func (s *Store) changes(put func(table int, key string, stored []byte)) {
 			put(i, key, nil)
 		}
 		for _, e := range t.dirty {
-			if e.row == nil {
-				s.buffer = append(s.buffer[:0], e.packed...)
-			} else {
-				s.buffer = value.AppendRow(s.buffer[:0], e.row)
-			}
 			e.dirty, e.stored = 0, true
-			put(i, e.key, s.buffer)
+			put(i, e.key, s.encode(e))
 		}
 		t.dirty, t.deleted = nil, nil
 	}
 	s.tracked = true
+}
+
+// encode returns the stored form of an entry's row, which is valid until the next change.
+func (s *Store) encode(e *entry) []byte {
+	if e.row == nil {
+		s.buffer = append(s.buffer[:0], e.packed...)
+	} else {
+		s.buffer = value.AppendRow(s.buffer[:0], e.row)
+	}
+	return s.buffer
 }
 
 // attempt calls f, and undoes its changes if it fails. Calls must not be nested.

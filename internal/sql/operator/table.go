@@ -22,6 +22,10 @@ type Table struct {
 
 	dirty   []*entry        // changed since the last checkpoint
 	deleted map[string]bool // keys that the last checkpoint has
+
+	spilled *spilled // nil: all entries are in memory
+	mean    float64  // bytes of an entry in memory, by so many samples
+	sampled int
 }
 
 // entry is a key with its row.
@@ -45,15 +49,24 @@ func (e *entry) value() value.Row {
 	return e.row
 }
 
-func (t *Table) size() int { return t.tree.Len() + len(t.hashed) }
+func (t *Table) size() int {
+	if t.spilled != nil {
+		return t.tree.Len() + len(t.hashed) + t.spilled.only
+	}
+	return t.tree.Len() + len(t.hashed)
+}
 
 func (t *Table) all() []*entry { return slices.AppendSeq(t.tree.Values(), maps.Values(t.hashed)) }
 
-func (t *Table) entry(key string) *entry {
+func (t *Table) entry(key string) (e *entry) {
 	if t.hashed != nil {
-		return t.hashed[key]
+		e = t.hashed[key]
+	} else {
+		e, _ = t.tree.Get(key)
 	}
-	e, _ := t.tree.Get(key)
+	if e == nil && t.spilled != nil {
+		return t.fetch(key)
+	}
 	return e
 }
 
@@ -107,6 +120,14 @@ func (t *Table) set(key string, e *entry) (old *entry) {
 
 // swap is set without a note for checkpoints.
 func (t *Table) swap(key string, e *entry) (old *entry) {
+	if t.spilled != nil && t.entry(key) != nil && e == nil { // the old entry is in memory now
+		check(t.spilled.space.Delete([]byte(key)))
+	}
+	return t.place(key, e)
+}
+
+// place is swap for the entries in memory.
+func (t *Table) place(key string, e *entry) (old *entry) {
 	switch {
 	case t.hashed != nil && e == nil:
 		old = t.hashed[key]
@@ -142,6 +163,10 @@ func (t *Table) edit(key []byte) (_ string, row value.Row) {
 
 // Scan visits the entries whose keys begin with prefix, from prefix+from on, while visit returns true. visit must not change the table.
 func (t *Table) Scan(prefix, from string, visit func(key string, row value.Row) bool) {
+	if t.spilled != nil && t.hashed == nil {
+		t.scanSpilled(prefix, from, visit)
+		return
+	}
 	t.tree.Ascend(prefix+from, func(key string, e *entry) bool { return strings.HasPrefix(key, prefix) && visit(key, e.value()) })
 }
 
@@ -159,6 +184,9 @@ func (t *Table) Last(prefix, upTo string) (key string, row value.Row) {
 		}
 		return false
 	})
+	if t.spilled != nil {
+		return t.lastSpilled(prefix, upTo, key, row)
+	}
 	return key, row
 }
 
@@ -167,8 +195,10 @@ const afterAll = "\xff\xff\xff\xff\xff\xff\xff\xff\xff"
 
 // Clear deletes the entries whose keys begin with prefix.
 func (t *Table) Clear(prefix string) {
-	for key, row := t.First(prefix); row != nil; key, row = t.First(prefix) {
+	for key, row := t.First(prefix); row != nil; {
 		t.Put(key, nil)
+		row = nil
+		t.Scan(prefix, key[len(prefix):], func(k string, r value.Row) bool { key, row = k, r; return false }) // not past the tombstones on disk
 	}
 }
 

@@ -2,14 +2,17 @@ package operator
 
 import (
 	"maps"
+	"slices"
+	"strings"
 	"testing"
 
 	"pgregory.net/rapid"
 
+	"github.com/gstorm/gstorm/internal/spill/spilltest"
 	"github.com/gstorm/gstorm/internal/sql/value"
 )
 
-// Each form of a table is a map: after failed attempts too, and in what its checkpoints add up to.
+// Each form of a table is a map: after failed attempts and evictions too, and in what its checkpoints add up to.
 func TestATableIsAMap(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var store Store
@@ -17,7 +20,8 @@ func TestATableIsAMap(t *testing.T) {
 		if table.packs = rapid.Bool().Draw(t, "packs"); rapid.Bool().Draw(t, "hashed") {
 			table.hashed = map[string]*entry{}
 		}
-		keys := rapid.StringMatching(`[a-f]`)
+		store.SpillTo((&spilltest.Store{}).Disk(), true)
+		keys := rapid.StringMatching(`[a-c][ab]?`)
 		change := func(t *rapid.T, next map[string]any) {
 			key, n := keys.Draw(t, "key"), rapid.Int64().Draw(t, "n")
 			switch rapid.SampledFrom([]string{"put", "delete", "edit"}).Draw(t, "change") {
@@ -60,6 +64,35 @@ func TestATableIsAMap(t *testing.T) {
 				})
 				if !maps.Equal(stored, model) {
 					t.Fatalf("stored: %v, want %v", stored, model)
+				}
+			},
+			"evict": func(t *rapid.T) {
+				if err := store.Evict(1); err != nil {
+					t.Fatal(err)
+				}
+			},
+			"scan": func(t *rapid.T) {
+				if table.hashed != nil {
+					t.Skip("it has no order")
+				}
+				prefix, from := rapid.StringMatching(`[a-c]?`).Draw(t, "prefix"), rapid.StringMatching(`[ab]?`).Draw(t, "from")
+				var got, want []any
+				var last any
+				for _, key := range slices.Sorted(maps.Keys(model)) {
+					if strings.HasPrefix(key, prefix) && key >= prefix+from {
+						want = append(want, key, model[key])
+					}
+					if strings.HasPrefix(key, prefix) && key <= prefix+from {
+						last = model[key]
+					}
+				}
+				table.Scan(prefix, from, func(key string, row value.Row) bool {
+					table.Get(keys.Draw(t, "key"))
+					got = append(got, key, row[0])
+					return true
+				})
+				if _, row := table.Last(prefix, from); !slices.Equal(got, want) || row == nil != (last == nil) || row != nil && row[0] != last {
+					t.Fatalf("the scan finds %v and Last %v, want %v and %v", got, row, want, last)
 				}
 			},
 			"find": func(t *rapid.T) {

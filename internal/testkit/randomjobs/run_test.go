@@ -31,6 +31,8 @@ import (
 	"github.com/gstorm/gstorm/internal/load/plan"
 	"github.com/gstorm/gstorm/internal/load/secrets"
 	"github.com/gstorm/gstorm/internal/service/deadletters"
+	"github.com/gstorm/gstorm/internal/spill"
+	"github.com/gstorm/gstorm/internal/spill/spilltest"
 )
 
 var jobs = flag.Int("jobs", 200, "number of random jobs")
@@ -43,6 +45,7 @@ type conditions struct {
 	SlowSink      bool
 	Checkpoints   bool
 	Carrying      bool     // otherwise several workers take checkpoints as with agents of an earlier version
+	Spills        bool     // the memory budget is that of a few values
 	Interruptions []string // "stop" or "kill". The parallelism changes with each
 	feed
 }
@@ -61,6 +64,9 @@ func newConditions(r *rand.Rand) *conditions {
 func (c *conditions) config() gstorm.Config {
 	config := gstorm.Config{gstorm.TimeIdle: idle.Seconds(), gstorm.CommitEvery: 0.2}
 	config[gstorm.TopologyMessageTimeout] = 3600 // without checkpoints, delivery is at-least-once: a timeout repeats a tuple
+	if c.Spills {
+		config[gstorm.StateMemory] = 0.002
+	}
 	if c.Queue > 0 {
 		config[gstorm.TopologyReceiveBuffer], config[gstorm.TopologyMaxSpoutPending] = c.Queue, c.Queue
 	}
@@ -131,6 +137,7 @@ func check(t *testing.T, seed int, folder string) {
 	r := rand.New(rand.NewPCG(uint64(seed), 0))
 	c := newConditions(r)
 	c.Carrying = seed%4 != stopsBetweenWatermarks%4
+	c.Spills = seed%3 == 0
 	j := newJob(r, c.Checkpoints, c.Checkpoints && seed%2 == 0)
 	t.Logf("job %s\nconditions %s", text(j), text(c))
 	results, late := &sink{slow: c.SlowSink, written: map[gstorm.Commit]bool{}}, &sink{written: map[gstorm.Commit]bool{}}
@@ -239,6 +246,7 @@ func (r *runner) workers(topology *gstorm.Topology) (workers []*launch.Worker) {
 		if r.Checkpoints {
 			o.State = func(string) (host.Commits, error) { return r.store, nil }
 		}
+		o.Spill = func(string, int64) (spill.Store, error) { return &spilltest.Store{}, nil }
 		if r.Workers > 1 {
 			o.Share = &host.Share{Tasks: self.Tasks, Topology: "job-1", Shape: 1, Self: self, Listener: ports[self.Address], Dial: ports.dial, Stranger: func() {}}
 		}

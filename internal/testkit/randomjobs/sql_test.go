@@ -42,7 +42,7 @@ func TestStandardSQLIsUndisturbed(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				r, query := rand.New(rand.NewPCG(uint64(seed), 1)), standardQueries[seed%len(standardQueries)]
 				c := newConditions(r)
-				c.Carrying = true
+				c.Carrying, c.Spills = true, seed/len(standardQueries)%2 == 0
 				t.Logf("%s\nconditions %s", query.text, text(c))
 				parts := shape{Step: 1000, Lag: 4000, Disorder: 4000, Bad: true}.partitions(r, 0)
 				var bad []int

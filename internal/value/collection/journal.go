@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"iter"
 	"slices"
 )
 
@@ -80,6 +81,33 @@ func (j *Journal) Drain(report func(key string, s Stored)) {
 	clear(j.removed)
 	clear(j.changed)
 	j.removed, j.changed = j.removed[:0], j.changed[:0]
+}
+
+// Len returns the number of changes that Drain would report.
+func (j *Journal) Len() int { return len(j.changed) + len(j.removed) }
+
+// Stored returns the entries of a collection, as Journal.Restore takes them.
+func (c *Collection) Stored() iter.Seq[Stored] {
+	return func(yield func(Stored) bool) {
+		for e := range c.entries() {
+			if !yield(Stored{e.position, e.text()}) {
+				return
+			}
+		}
+	}
+}
+
+// Size estimates the bytes of memory of a collection's entries, from a few of them.
+func (c *Collection) Size() int {
+	const entryBytes, slotBytes, nameBytes, mapBytes = 96, 12, 48, 256
+	n := c.Len()
+	switch {
+	case n == 0:
+		return 0
+	case c.kind == List:
+		return n * (entryBytes + slotBytes + (len(c.items.at(0).value)+len(c.items.at(n/2).value)+len(c.items.at(n-1).value))/3)
+	}
+	return mapBytes + n*(entryBytes+nameBytes+(len(c.first.name)+len(c.first.value)+len(c.last.name)+len(c.last.value))/2)
 }
 
 // Touch records the last entry of a collection as changed.

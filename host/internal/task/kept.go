@@ -1,0 +1,74 @@
+package task
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/binary"
+	"encoding/json"
+
+	"github.com/gstorm/gstorm/internal/spill"
+)
+
+// keptBytes is the memory of a keptValue besides its key and value.
+const keptBytes = 64
+
+// kept is what the last checkpoint has for a gstorm.Keeper, until its bolt is open. The zero value is empty.
+type kept struct {
+	values  []keptValue
+	bytes   int64
+	records uint64       // in space
+	space   *spill.Space // nil: the bolt's state does not spill
+}
+
+type keptValue struct {
+	key   string
+	value json.RawMessage
+}
+
+func (k *kept) add(key string, value json.RawMessage) {
+	k.values, k.bytes = append(k.values, keptValue{key, bytes.Clone(value)}), k.bytes+int64(keptBytes+len(key)+len(value))
+}
+
+// Resident implements spill.Holder.
+func (k *kept) Resident() (all, pending int64) { return k.bytes, 0 }
+
+// Evict implements spill.Holder. It evicts all values, many in a record, because they are only read once.
+func (k *kept) Evict(float64) error {
+	const recordBytes = 32 << 10
+	var record []byte
+	for i, v := range k.values {
+		record = append(binary.AppendUvarint(record, uint64(len(v.key))), v.key...)
+		record = append(binary.AppendUvarint(record, uint64(len(v.value))), v.value...)
+		if len(record) >= recordBytes || i == len(k.values)-1 {
+			if err := k.space.Set(binary.BigEndian.AppendUint64(nil, k.records), record); err != nil {
+				return err
+			}
+			k.records, record = k.records+1, record[:0]
+		}
+	}
+	k.values, k.bytes = nil, 0
+	return nil
+}
+
+// take calls f with each value in the order of add, and forgets them. It stops at the first error. f may call Evict.
+func (k *kept) take(f func(key string, value json.RawMessage) error) (err error) {
+	values := k.values
+	if k.values, k.bytes = nil, 0; k.space.Used() {
+		failed := k.space.Scan(nil, nil, func(_, record []byte) bool {
+			next := func() (text []byte) {
+				length, n := binary.Uvarint(record)
+				text, record = record[n:n+int(length)], record[n+int(length):]
+				return text
+			}
+			for len(record) > 0 && err == nil {
+				err = f(string(next()), bytes.Clone(next()))
+			}
+			return err == nil
+		})
+		err = cmp.Or(err, failed, k.space.Clear())
+	}
+	for i := 0; i < len(values) && err == nil; i++ {
+		err, values[i] = f(values[i].key, values[i].value), keptValue{}
+	}
+	return err
+}

@@ -1,0 +1,222 @@
+package operator
+
+import (
+	"math/rand/v2"
+	"strings"
+
+	"github.com/gstorm/gstorm/internal/spill"
+	"github.com/gstorm/gstorm/internal/sql/value"
+)
+
+const (
+	// entryBytes is the memory of an entry besides its key and row: the entry, and its place in the tree or map.
+	entryBytes = 128
+	// samples is the number of entries over which the mean size of a table's entries is taken.
+	samples = 64
+)
+
+// spilled is the part of a table that is on disk. An entry in memory hides the record of its key, which is the encoded row. Only entries that
+// the last checkpoint has are evicted, so checkpoints never read the disk. After an error of the disk the methods of a table panic, because the
+// run can't continue.
+type spilled struct {
+	space *spill.Space
+	only  int    // number of keys that are not in memory
+	low   string // no record has a lower key
+	high  string // or a higher one
+	hand  string // the key at which eviction resumes
+}
+
+// SpillTo implements spill.Keeper.
+func (s *Store) SpillTo(d *spill.Disk, checkpointed bool) { s.disk, s.checkpointed = d, checkpointed }
+
+// Resident implements spill.Holder. It measures a few entries, so that changes cost nothing.
+func (s *Store) Resident() (all, pending int64) {
+	for _, t := range s.tables {
+		n := t.tree.Len() + len(t.hashed)
+		for i := 0; n > 0 && (i == 0 || t.sampled < min(n, samples)); i++ {
+			t.sampled = min(t.sampled+1, samples)
+			t.mean += (float64(t.sample().size()) - t.mean) / float64(t.sampled)
+		}
+		all += int64(float64(n) * t.mean)
+		pending += int64(float64(len(t.dirty))*t.mean) + int64(len(t.deleted))*entryBytes
+	}
+	if !s.tracked {
+		pending = all
+	}
+	return all, pending
+}
+
+// sample returns a random entry in memory. There must be one.
+func (t *Table) sample() *entry {
+	for _, e := range t.hashed {
+		return e
+	}
+	_, e, _ := t.tree.GetAt(rand.IntN(t.tree.Len()))
+	return e
+}
+
+func (e *entry) size() int { return entryBytes + len(e.key) + len(e.packed) + sizeOf(e.row) }
+
+// sizeOf estimates the memory that a value points to. Of a long list it measures some elements.
+func sizeOf(v any) (size int) {
+	switch v := v.(type) {
+	case nil, bool:
+		return 0
+	case string:
+		return 16 + len(v)
+	case []any:
+		step := len(v)/32 + 1
+		for i := 0; i < len(v); i += step {
+			size += sizeOf(v[i]) * step
+		}
+		return 24 + 16*cap(v) + size
+	case map[string]any:
+		for name, member := range v {
+			size += 48 + len(name) + sizeOf(member)
+		}
+		return 256 + size
+	case *value.Decimal:
+		return 48
+	}
+	return 8
+}
+
+// Evict implements spill.Holder. It takes the keys of each table in turn. It must not be called during an attempt.
+func (s *Store) Evict(share float64) error {
+	if s.checkpointed && !s.tracked {
+		return nil // the first checkpoint stores what is in memory
+	}
+	s.commit()
+	for _, t := range s.tables {
+		for _, e := range t.cold(int(float64(t.tree.Len()+len(t.hashed))*share + rand.Float64())) {
+			if err := t.evict(e); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// cold returns up to n entries that have not changed since the last checkpoint.
+func (t *Table) cold(n int) (list []*entry) {
+	add := func(_ string, e *entry) bool {
+		if len(list) < n && e.dirty == 0 {
+			list = append(list, e)
+		}
+		return len(list) < n
+	}
+	for key, e := range t.hashed { // from a random place on
+		if !add(key, e) {
+			break
+		}
+	}
+	hand := ""
+	if t.spilled != nil {
+		hand = t.spilled.hand
+	}
+	t.tree.Ascend(hand, add)
+	t.tree.Scan(func(key string, e *entry) bool { return key < hand && add(key, e) })
+	return list
+}
+
+func (t *Table) evict(e *entry) error {
+	if t.spilled == nil {
+		t.spilled = &spilled{space: t.store.disk.NewSpace(), low: e.key}
+	}
+	d := t.spilled
+	if err := d.space.Set([]byte(e.key), t.store.encode(e)); err != nil {
+		return err
+	}
+	t.place(e.key, nil)
+	d.only, d.low, d.high, d.hand = d.only+1, min(d.low, e.key), max(d.high, e.key), e.key
+	return nil
+}
+
+// fetch reads the entry of a key that is not in memory back into it; nil: there is none.
+func (t *Table) fetch(key string) *entry {
+	d := t.spilled
+	if d.only == 0 || key < d.low || key > d.high {
+		return nil
+	}
+	record, err := d.space.Get([]byte(key))
+	if check(err); record == nil {
+		return nil
+	}
+	e := &entry{key: key, packed: string(record), stored: t.store.tracked}
+	t.place(key, e)
+	d.only--
+	return e
+}
+
+// scanSpilled is Scan for a tree that has spilled. It seeks each entry in memory anew, because visit may fetch others.
+func (t *Table) scanSpilled(prefix, from string, visit func(key string, row value.Row) bool) {
+	d, next, more := t.spilled, prefix+from, true
+	// inMemory visits the entries in memory while their keys are in range.
+	inMemory := func(inRange func(key string) bool) {
+		for more {
+			var e *entry
+			t.tree.Ascend(next, func(_ string, found *entry) bool { e = found; return false })
+			if e == nil || !strings.HasPrefix(e.key, prefix) || !inRange(e.key) {
+				return
+			}
+			next, more = e.key+"\x00", visit(e.key, e.value())
+		}
+	}
+	inMemory(func(key string) bool { return key < d.low })
+	if first, end := max(next, d.low), endOf(prefix); more && d.only > 0 && first <= d.high && (end == nil || first < string(end)) {
+		lowest := first == d.low
+		check(d.space.Scan([]byte(first), end, func(found, record []byte) bool {
+			key := string(found)
+			if lowest { // so that the next scan does not pass the tombstones before it
+				d.low, lowest = key, false
+			}
+			if inMemory(func(k string) bool { return k <= key }); more && next <= key {
+				next, more = key+"\x00", visit(key, d.row(record))
+			}
+			return more
+		}))
+	}
+	inMemory(func(string) bool { return true })
+}
+
+// lastSpilled returns the result of Last, given that of the entries in memory.
+func (t *Table) lastSpilled(prefix, upTo, key string, row value.Row) (string, value.Row) {
+	d, from := t.spilled, prefix
+	if row != nil {
+		from = key + "\x00"
+	}
+	if from = max(from, d.low); d.only == 0 || from > min(d.high, prefix+upTo) {
+		return key, row
+	}
+	found, record, err := d.space.Last([]byte(from), []byte(prefix+upTo+"\x00"))
+	if check(err); record == nil {
+		return key, row
+	}
+	return string(found), d.row(record)
+}
+
+func (d *spilled) row(record []byte) value.Row {
+	row, err := value.ReadRow(record)
+	check(d.space.Fail(err))
+	return row
+}
+
+// endOf returns the lowest key above all that begin with a prefix; nil: there is none.
+func endOf(prefix string) []byte {
+	end := []byte(prefix)
+	for len(end) > 0 && end[len(end)-1] == 0xff {
+		end = end[:len(end)-1]
+	}
+	if len(end) == 0 {
+		return nil
+	}
+	end[len(end)-1]++
+	return end
+}
+
+// check panics with an error of the disk. It is no value.Error, which would blame the row.
+func check(err error) {
+	if err != nil {
+		panic(err)
+	}
+}
