@@ -23,6 +23,7 @@ import (
 	"github.com/gstorm/gstorm/internal/load/plan"
 	"github.com/gstorm/gstorm/internal/load/secrets"
 	"github.com/gstorm/gstorm/internal/observe/stats"
+	"github.com/gstorm/gstorm/internal/spill/lsm"
 )
 
 // quarters is the number of parts into which the measured time is divided.
@@ -100,6 +101,7 @@ func (l *load) prepare(ctx context.Context, loaded *launch.Loaded, log *slog.Log
 	}
 	options := launch.Options{
 		Logger: log, Dedicated: true, DrainLimit: time.Minute, Secrets: secrets.Given(os.Getenv, ""), MissingSecret: secrets.HowToGive,
+		Spill: lsm.Open, SpillDir: l.state,
 		Print: func(component string, _ int, line string) { log.Info(line, "component", component) },
 	}
 	if l.state != "" {
