@@ -14,6 +14,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/internal/checkpoint"
 	"github.com/gstorm/gstorm/host/internal/drain"
+	"github.com/gstorm/gstorm/host/internal/eviction"
 	"github.com/gstorm/gstorm/host/internal/function"
 	"github.com/gstorm/gstorm/host/internal/native"
 	"github.com/gstorm/gstorm/host/internal/process"
@@ -89,7 +90,7 @@ func New(o Options) (*Worker, error) {
 	if err := w.chooseMode(self); err != nil {
 		return nil, err
 	}
-	w.env.Spiller = task.NewSpiller(w.env, o.Spill)
+	w.env.Spiller = eviction.NewSpiller(o.Spill, w.env.Checkpoints, log)
 	if err := w.build(); err != nil {
 		return nil, err
 	}

@@ -21,7 +21,7 @@ func Spout(t *task.Task, spout gstorm.Spout) func(context.Context) error {
 func Bolt(t *task.Task, bolt gstorm.Bolt) (_ func(context.Context) error, err error) {
 	t.AwaitsOpen()
 	b := newNativeBolt(t, bolt)
-	t.Env.Spiller.AddBolt(t, bolt)
+	t.SpillKept(bolt)
 	t.Memory.Teller, _ = bolt.(gstorm.Teller)
 	if b.sink.reads, err = readState(t); err != nil {
 		return nil, err

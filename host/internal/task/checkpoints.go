@@ -217,7 +217,7 @@ func (w *Env) Restore(change *state.Change) (known bool, err error) {
 		m := w.Tasks[owner].Memory
 		switch {
 		case change.State == "":
-			m.stored.add(change.Key, change.Value)
+			m.stored.Add(change.Key, change.Value)
 		case change.State == gstorm.Timers && m.Timers != nil:
 			return true, m.Timers.load(change)
 		case change.State == state.Deferred && m.Timers != nil:
@@ -230,7 +230,7 @@ func (w *Env) Restore(change *state.Change) (known bool, err error) {
 			}
 		}
 	}
-	return true, w.Spiller.makeRoom(len(change.Key)+len(change.Value), nil)
+	return true, w.Spiller.MakeRoom(len(change.Key) + len(change.Value))
 }
 
 func (w *Env) restorePosition(c *plan.Component, change *state.Change) error {

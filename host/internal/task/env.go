@@ -15,6 +15,7 @@ import (
 	"github.com/gstorm/gstorm/host/intake"
 	"github.com/gstorm/gstorm/host/internal/checkpoint"
 	"github.com/gstorm/gstorm/host/internal/drain"
+	"github.com/gstorm/gstorm/host/internal/eviction"
 	"github.com/gstorm/gstorm/host/internal/notify"
 	"github.com/gstorm/gstorm/host/internal/redelivery"
 	"github.com/gstorm/gstorm/host/internal/report"
@@ -59,7 +60,7 @@ type Env struct {
 	Sinks       *sink.Set               // empty without checkpoints
 	Watermarks  *watermark.Keeper       // nil: no component needs watermarks
 
-	Spiller *Spiller // nil: state does not spill
+	Spiller *eviction.Spiller // nil: state does not spill
 
 	Network    *transfer.Network // nil: this worker runs the whole topology
 	PeersReady <-chan struct{}   // closed when the bolts of the other workers are ready; nil: there are none
@@ -110,7 +111,7 @@ func (w *Env) AddTasks(c *plan.Component, runs func(task int) bool) error {
 		}
 		t.Memory, t.Gate = newMemory(c, t.Index), w.Checkpoints.NewGate(t.Reporter, c.Kind == gstorm.SpoutKind)
 		t.Memory.Clock = w.Manual
-		w.Spiller.add(t)
+		t.spillDeclared()
 		w.Tasks[id], w.Own = t, append(w.Own, t)
 		if c.Kind == gstorm.BoltKind {
 			t.prepareInput()

@@ -11,10 +11,13 @@ import (
 	"time"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/host/internal/eviction"
 	"github.com/gstorm/gstorm/host/internal/sink"
+	"github.com/gstorm/gstorm/host/internal/stored"
 	"github.com/gstorm/gstorm/internal/gosdk/cell"
 	"github.com/gstorm/gstorm/internal/gosdk/guard"
 	"github.com/gstorm/gstorm/internal/load/plan"
+	"github.com/gstorm/gstorm/internal/spill"
 	"github.com/gstorm/gstorm/internal/sys/clock"
 	"github.com/gstorm/gstorm/multilang"
 	"github.com/gstorm/gstorm/state"
@@ -48,7 +51,8 @@ type Memory struct {
 	expired        int64          // when ExpireCollections last ran
 	oldestInFlight func() time.Time
 
-	residency residency
+	eviction *eviction.Member // nil: the state does not spill
+	warned   bool             // the log names a state that can't
 
 	versions map[string]int // the stored ones, by the name of the state
 	outdated []outdated     // what Migrate has to convert
@@ -62,7 +66,7 @@ type Memory struct {
 	positions map[string]json.RawMessage
 	Offset    json.RawMessage // the offset of a child process; nil: it has told none
 	Offsets   *Offsets        // nil: the spout is a child process, or has no offsets
-	stored    kept            // for keeper
+	stored    stored.Kept     // for keeper
 	Outbox    *sink.Outbox    // nil: the component is no gstorm.Writer, or nothing is checkpointed
 	ended     bool            // the last checkpoint says that the component has ended, see noteEnd
 }
@@ -90,6 +94,67 @@ func newMemory(c *plan.Component, index int) *Memory {
 	m.declareCollections(declared, ttl)
 	m.versions = map[string]int{}
 	return m
+}
+
+// spillDeclared lets the declared states of a new task spill. Timers stay in memory, because their heap points to them.
+func (t *Task) spillDeclared() {
+	m, s := t.Memory, t.Env.Spiller
+	if s == nil || len(m.Names) == 0 {
+		return
+	}
+	for _, name := range m.Names {
+		m.Table.State(name).SpillTo(s.Disk())
+	}
+	t.hold(m.Table)
+	for _, c := range m.Collections {
+		c.SpillTo(s.Disk())
+		t.hold(c)
+	}
+	if m.Collections != nil {
+		m.loader.SpillTo(s.Disk())
+		m.loader.MakeRoom = s.MakeRoom
+		t.hold(m.loader)
+	}
+}
+
+// SpillKept lets the state of a built-in bolt spill, if it is a spill.Keeper. It is called before the restore.
+func (t *Task) SpillKept(bolt gstorm.Bolt) {
+	m, s := t.Memory, t.Env.Spiller
+	if k, ok := bolt.(spill.Keeper); ok && s != nil && Concurrency(t.Component) == 1 {
+		k.SpillTo(s.Disk(), t.Env.Checkpoints != nil && m.keyed)
+		m.stored.SpillTo(s.Disk())
+		t.hold(k, &m.stored)
+		m.eviction.Unsaved = !m.keyed
+	}
+}
+
+func (t *Task) hold(holders ...spill.Holder) {
+	m := t.Memory
+	if m.eviction == nil {
+		m.eviction = t.Env.Spiller.Add(t, &m.Mutex)
+	}
+	m.eviction.Holders = append(m.eviction.Holders, holders...)
+}
+
+// BeforeEviction implements eviction.Task.
+func (t *Task) BeforeEviction() bool {
+	m := t.Memory
+	if t.Env.Checkpoints == nil && m.Table != nil {
+		now := m.Clock.Now().UnixMilli()
+		m.Table.DiscardChanges(now)
+		m.collectionChanges(now, func(state.Change) {})
+	}
+	return !t.Outdated() // a migration has the places of its values
+}
+
+// AfterEviction implements eviction.Task.
+func (t *Task) AfterEviction() {
+	if m := t.Memory; m.Table != nil && !m.warned {
+		if name, field := m.Table.Unevictable(); name != "" {
+			m.warned = true
+			t.Log.Warn(fmt.Sprintf("state %q can't spill to disk, because JSON leaves out the field %s: export it, or give its type the method MarshalJSON", name, field))
+		}
+	}
 }
 
 // hasKeys reports whether all tuples of a key come to one task of a component.
@@ -203,7 +268,7 @@ func (m *Memory) changes(now int64, add func(state.Change)) error {
 	}
 	m.Mutex.Lock()
 	defer m.Mutex.Unlock()
-	defer m.residency.spiller.checkpointed(m)
+	defer m.eviction.Checkpointed()
 	if m.Table == nil {
 		return nil
 	}
@@ -250,11 +315,11 @@ func (m *Memory) resume(component any) error {
 		m.keeper = nil
 		return nil
 	}
-	return m.stored.take(func(key string, value json.RawMessage) error {
+	return m.stored.Take(func(key string, value json.RawMessage) error {
 		if err := guard.Call(func() error { return m.keeper.RestoreState(key, value) }); err != nil {
 			return fmt.Errorf("restore the state of key %s: %w", key, err)
 		}
-		return m.residency.spiller.makeRoom(len(key)+len(value), m)
+		return m.eviction.MakeRoom(len(key) + len(value))
 	})
 }
 
@@ -264,11 +329,11 @@ func (m *Memory) Text(name string, key []byte) (json.RawMessage, error) {
 	defer m.Mutex.Unlock()
 	if s := m.Collections[name]; s != nil {
 		text := s.Text(key, m.Clock.Now().UnixMilli())
-		return text, m.residency.spiller.Err()
+		return text, m.eviction.Err()
 	}
 	switch value := m.Table.Peek(name, key, m.Clock.Now().UnixMilli()).(type) {
 	case nil:
-		return nil, m.residency.spiller.Err()
+		return nil, m.eviction.Err()
 	case json.RawMessage:
 		return value, nil
 	default:

@@ -48,7 +48,7 @@ func (t *Task) takeBatch(all bool) *transfer.Batch {
 	if !t.Env.Checkpoints.Started() || t.Env.Drain.IsCarried() {
 		return nil // tuples of the last checkpoint wait for the other workers, or for the next run
 	}
-	if !t.Memory.residency.spiller.admits(t, all) {
+	if !t.Memory.eviction.Admits(all) {
 		return nil // backpressure
 	}
 	timers := t.Memory.Timers

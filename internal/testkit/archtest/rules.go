@@ -34,7 +34,7 @@ var rules = []rule{
 
 	{"host/...", "... !host/... !internal/spill !internal/sys/forkserver !internal/value/collection !multilang/... !internal/value/badtuple !internal/value/eventtime !internal/value/keys !internal/observe/loglevel !internal/load/plan !internal/observe/stats !internal/observe/latency !internal/sys/cgroup !internal/sys/procgroup !internal/gosdk/guard !internal/gosdk/background !internal/value/packed !internal/gosdk/gather !internal/gosdk/cell !internal/value/jsontext !internal/sys/clock !internal/observe/loglimit !internal/load/secrets !internal/service/deadletters !internal/service/functions !internal/gosdk/timercall !internal/service/standing !state !state/selection !. !internal/sys/backoff",
 		"a host runs the plan that it is given, whether that came from a file or from a cluster"},
-	{"host/internal/checkpoint host/internal/watermark host/internal/sink host/internal/redelivery host/internal/report host/internal/tree host/internal/drain",
+	{"host/internal/checkpoint host/internal/eviction host/internal/watermark host/internal/sink host/internal/redelivery host/internal/report host/internal/tree host/internal/drain",
 		"host/internal/task host/internal/native host/internal/process host/internal/function host/emit host/intake host/session",
 		"they know tasks only by small interfaces of their own"},
 	{"host/internal/native host/internal/process host/internal/function", "host/internal/native host/internal/process host/internal/function",

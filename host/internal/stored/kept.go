@@ -1,4 +1,4 @@
-package task
+package stored
 
 import (
 	"bytes"
@@ -12,8 +12,8 @@ import (
 // keptBytes is the memory of a keptValue besides its key and value.
 const keptBytes = 64
 
-// kept is what the last checkpoint has for a gstorm.Keeper, until its bolt is open. The zero value is empty.
-type kept struct {
+// Kept is what the last checkpoint has for a gstorm.Keeper, until its bolt is open. The zero value is empty.
+type Kept struct {
 	values  []keptValue
 	bytes   int64
 	records uint64       // in space
@@ -25,15 +25,19 @@ type keptValue struct {
 	value json.RawMessage
 }
 
-func (k *kept) add(key string, value json.RawMessage) {
+// SpillTo lets Evict move the values to a disk.
+func (k *Kept) SpillTo(d *spill.Disk) { k.space = d.NewSpace() }
+
+// Add copies a value.
+func (k *Kept) Add(key string, value json.RawMessage) {
 	k.values, k.bytes = append(k.values, keptValue{key, bytes.Clone(value)}), k.bytes+int64(keptBytes+len(key)+len(value))
 }
 
 // Resident implements spill.Holder.
-func (k *kept) Resident() (all, pending int64) { return k.bytes, 0 }
+func (k *Kept) Resident() (all, pending int64) { return k.bytes, 0 }
 
 // Evict implements spill.Holder. It evicts all values, many in a record, because they are only read once.
-func (k *kept) Evict(float64) error {
+func (k *Kept) Evict(float64) error {
 	const recordBytes = 32 << 10
 	var record []byte
 	for i, v := range k.values {
@@ -50,8 +54,8 @@ func (k *kept) Evict(float64) error {
 	return nil
 }
 
-// take calls f with each value in the order of add, and forgets them. It stops at the first error. f may call Evict.
-func (k *kept) take(f func(key string, value json.RawMessage) error) (err error) {
+// Take calls f with each value in the order of Add, and forgets them. It stops at the first error. f may call Evict.
+func (k *Kept) Take(f func(key string, value json.RawMessage) error) (err error) {
 	values := k.values
 	if k.values, k.bytes = nil, 0; k.space.Used() {
 		failed := k.space.Scan(nil, nil, func(_, record []byte) bool {
