@@ -56,23 +56,27 @@ func (k *Kept) Evict(float64) error {
 
 // Take calls f with each value in the order of Add, and forgets them. It stops at the first error. f may call Evict.
 func (k *Kept) Take(f func(key string, value json.RawMessage) error) (err error) {
-	values := k.values
-	if k.values, k.bytes = nil, 0; k.space.Used() {
-		failed := k.space.Scan(nil, nil, func(_, record []byte) bool {
-			next := func() (text []byte) {
-				length, n := binary.Uvarint(record)
-				text, record = record[n:n+int(length)], record[n+int(length):]
-				return text
-			}
-			for len(record) > 0 && err == nil {
-				err = f(string(next()), bytes.Clone(next()))
-			}
-			return err == nil
-		})
-		err = cmp.Or(err, failed, k.space.Clear())
+	if !k.space.Used() {
+		values := k.values
+		k.values, k.bytes = nil, 0
+		for i := 0; i < len(values) && err == nil; i++ {
+			err, values[i] = f(values[i].key, values[i].value), keptValue{}
+		}
+		return err
 	}
-	for i := 0; i < len(values) && err == nil; i++ {
-		err, values[i] = f(values[i].key, values[i].value), keptValue{}
+	if err := k.Evict(1); err != nil { // the bolt needs the memory
+		return err
 	}
-	return err
+	failed := k.space.Scan(nil, nil, func(_, record []byte) bool {
+		next := func() (text []byte) {
+			length, n := binary.Uvarint(record)
+			text, record = record[n:n+int(length)], record[n+int(length):]
+			return text
+		}
+		for len(record) > 0 && err == nil {
+			err = f(string(next()), bytes.Clone(next()))
+		}
+		return err == nil
+	})
+	return cmp.Or(err, failed, k.space.Clear())
 }
