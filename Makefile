@@ -160,9 +160,13 @@ bench-setup:
 	@for thing in ruby python node cc; do scripts/setup $$thing || true; done
 
 .PHONY: bench
-bench: bench-setup ## compare with Storm, Flink, bytewax, Redpanda Connect and a bare pipe: an hour, on a machine that does nothing else
+bench: bench-setup ## Nexmark, then compare with Storm, Flink, bytewax, Quix Streams, Redpanda Connect and a bare pipe: two hours, on a machine that does nothing else
+	@$(MAKE) --no-print-directory bench-nexmark; status=$$?; $(GO) run ./bench -json bin/bench/bench.json && exit $$status
+
+.PHONY: bench-nexmark
+bench-nexmark: ## compare SQL with Flink and DuckDB on Nexmark's queries: NEXMARK=FLAGS
 	@mkdir -p bin/bench
-	$(GO) run ./bench -json bin/bench/bench.json
+	$(GO) run ./bench/nexmark -json bin/bench/nexmark.json $(NEXMARK)
 
 .PHONY: bench-quick
 bench-quick: bench-setup ## the same without Java, a short round: 2 minutes

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/gstorm/gstorm/bench/internal/figures"
 	"github.com/gstorm/gstorm/bench/measure"
 )
 
@@ -48,7 +49,7 @@ func TestNumbersHaveThreeDigitsThatMatter(t *testing.T) {
 	for x, want := range map[float64]string{
 		0: "0", 0.01234: "0.0123", 0.15: "0.15", 2: "2", 9.996: "10", 12.34: "12.3", 123.4: "123", 1234: "1,230", 1234567: "1,230,000",
 	} {
-		if got := number(x); got != want {
+		if got := figures.Number(x); got != want {
 			t.Errorf("%v: %s, want %s", x, got, want)
 		}
 	}

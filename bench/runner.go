@@ -11,6 +11,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/gstorm/gstorm/bench/internal/figures"
 	"github.com/gstorm/gstorm/bench/measure"
 )
 
@@ -92,9 +93,9 @@ func (r *runner) side(ctx context.Context, s side) (measure.Result, time.Duratio
 
 // tell prints the result of a run.
 func (r *runner) tell(s side, got *measure.Result) {
-	line := fmt.Sprintf("%s sentences/s (%s to %s), %.2f cores, children %.2f", number(got.Sentences), number(got.Slowest), number(got.Fastest), got.CPU, got.ChildCPU)
+	line := fmt.Sprintf("%s sentences/s (%s to %s), %.2f cores, children %.2f", figures.Number(got.Sentences), figures.Number(got.Slowest), figures.Number(got.Fastest), got.CPU, got.ChildCPU)
 	if got.P50 > 0 {
-		line = fmt.Sprintf("p50 %s ms, p99 %s ms, %.2f cores, children %.2f", number(got.P50), number(got.P99), got.CPU, got.ChildCPU)
+		line = fmt.Sprintf("p50 %s ms, p99 %s ms, %.2f cores, children %.2f", figures.Number(got.P50), figures.Number(got.P99), got.CPU, got.ChildCPU)
 	}
 	if got.Error != "" {
 		line = "FAILED: " + got.Error
@@ -114,6 +115,6 @@ func (r *runner) calibrate(ctx context.Context) (c calibration, err error) {
 	if err := json.Unmarshal(out, &c); err != nil {
 		return c, fmt.Errorf("pingpong: %w", err)
 	}
-	_, _ = fmt.Fprintf(r.progress, "ping-pong %s/s, %s million loops/s\n", number(c.RoundTrips), number(c.Loops))
+	_, _ = fmt.Fprintf(r.progress, "ping-pong %s/s, %s million loops/s\n", figures.Number(c.RoundTrips), figures.Number(c.Loops))
 	return c, nil
 }

@@ -5,6 +5,7 @@ import (
 	"io"
 	"strconv"
 
+	"github.com/gstorm/gstorm/bench/internal/figures"
 	"github.com/gstorm/gstorm/bench/measure"
 )
 
@@ -73,13 +74,13 @@ func scaling() []series {
 }
 
 func (s *series) add(n int, needs []string, arguments ...string) {
-	label := number(float64(n))
+	label := figures.Number(float64(n))
 	s.points = append(s.points, point{label, load(s.title+", "+label+" "+s.grows, needs, arguments...)})
 }
 
 // addKept adds a run that keeps state.
 func (s *series) addKept(n int, arguments ...string) {
-	label := number(float64(n))
+	label := figures.Number(float64(n))
 	s.points = append(s.points, point{label, keeping(s.title+", "+label+" "+s.grows, nil, arguments...)})
 }
 
@@ -105,7 +106,7 @@ func writeScaling(w io.Writer, r *report, all []series) error {
 				case m.Median == 0:
 					return ""
 				default:
-					return number(m.Median)
+					return figures.Number(m.Median)
 				}
 			}
 			if s.trees {

@@ -3,9 +3,8 @@ package main
 import (
 	"fmt"
 	"io"
-	"math"
-	"strconv"
-	"strings"
+
+	"github.com/gstorm/gstorm/bench/internal/figures"
 )
 
 // writeComparisons prints the comparisons as Markdown.
@@ -35,7 +34,7 @@ func (r *report) footing(p *printer) {
 	p.line("| round | pipe ping-pong/s | loops/s, millions | stolen by the host, cores | used by others, cores |")
 	p.line("|---|---|---|---|---|")
 	for i, round := range r.Rounds {
-		p.line("| %d | %s | %s | %.2f | %.2f |", i+1, number(round.RoundTrips), number(round.Loops), round.Steal, round.Others)
+		p.line("| %d | %s | %s | %.2f | %.2f |", i+1, figures.Number(round.RoundTrips), figures.Number(round.Loops), round.Steal, round.Others)
 	}
 	for _, m := range r.Missing {
 		p.line("")
@@ -58,10 +57,10 @@ func (p *printer) line(format string, arguments ...any) {
 func (p *printer) comparison(c comparison) {
 	wanted := ""
 	if c.Least > 0 {
-		wanted = number(c.Least) + "x"
+		wanted = figures.Number(c.Least) + "x"
 	}
 	if c.Most > 0 {
-		wanted = "at most " + number(c.Most)
+		wanted = "at most " + figures.Number(c.Most)
 	}
 	verdict := c.Missing
 	if c.Met != nil {
@@ -76,27 +75,9 @@ func (s *spread) String() string {
 		return ""
 	}
 	if s.Min == s.Max {
-		return "**" + number(s.Median) + "**"
+		return "**" + figures.Number(s.Median) + "**"
 	}
-	return fmt.Sprintf("%s / **%s** / %s", number(s.Min), number(s.Median), number(s.Max))
-}
-
-// number formats a figure with three significant digits, and commas between thousands.
-func number(x float64) string {
-	if x == 0 {
-		return "0"
-	}
-	digits := 2 - int(math.Floor(math.Log10(math.Abs(x))))
-	scale := math.Pow(10, float64(digits))
-	text := strconv.FormatFloat(math.Round(x*scale)/scale, 'f', max(digits, 0), 64)
-	whole, fraction, fractional := strings.Cut(text, ".")
-	for i := len(whole) - 3; i > 0; i -= 3 {
-		whole = whole[:i] + "," + whole[i:]
-	}
-	if !fractional {
-		return whole
-	}
-	return strings.TrimRight(strings.TrimRight(whole+"."+fraction, "0"), ".")
+	return fmt.Sprintf("%s / **%s** / %s", figures.Number(s.Min), figures.Number(s.Median), figures.Number(s.Max))
 }
 
 func counted(n int, what string) string {

@@ -1,0 +1,163 @@
+package main
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"math"
+	"os"
+	"runtime"
+	"slices"
+	"strings"
+
+	"github.com/gstorm/gstorm/bench/internal/figures"
+)
+
+// report has the results of all rounds.
+type report struct {
+	Events     int     `json:"events"`
+	Seed       uint64  `json:"seed"`
+	MiniBatch  bool    `json:"mini_batch"`
+	Processors int     `json:"processors"`
+	Rounds     []round `json:"rounds"`
+
+	queries []query
+	peers   []string
+}
+
+// round has one run of each query on each engine.
+type round struct {
+	Costs map[string]map[string]cost `json:"costs"`       // by query and engine
+	Steal float64                    `json:"steal_cores"` // taken by the machine's host
+}
+
+func newReport(o options) *report {
+	r := &report{Events: o.events, Seed: o.seed, MiniBatch: o.miniBatch, Processors: runtime.NumCPU(), queries: o.queries, peers: []string{duckdb}}
+	if o.parallelisms != nil {
+		r.peers = []string{flink, duckdb}
+	}
+	return r
+}
+
+func (r *report) write(file string) error {
+	text, err := json.MarshalIndent(r, "", "  ")
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(file, append(text, '\n'), 0o666)
+}
+
+// figure is a part of a cost.
+type figure struct {
+	name, unit string
+	of         func(cost) float64
+	ratios     bool
+}
+
+var costFigures = []figure{
+	{"CPU time", "s", func(c cost) float64 { return c.CPU }, true},
+	{"wall time", "s", func(c cost) float64 { return c.Wall }, true},
+	{"peak memory", "MiB", func(c cost) float64 { return c.Peak }, false},
+}
+
+// best returns the lowest figure of an engine's settings, or NaN if it has no result.
+func (r *round) best(query, engine string, f figure) float64 {
+	best := math.NaN()
+	for name, c := range r.Costs[query] {
+		if strings.HasPrefix(name, engine) && (math.IsNaN(best) || f.of(c) < best) {
+			best = f.of(c)
+		}
+	}
+	return best
+}
+
+// median returns the median over the rounds, or NaN if one has no result.
+func (r *report) median(of func(*round) float64) float64 {
+	var values []float64
+	for i := range r.Rounds {
+		values = append(values, of(&r.Rounds[i]))
+	}
+	if values == nil || slices.ContainsFunc(values, math.IsNaN) {
+		return math.NaN()
+	}
+	slices.Sort(values)
+	return (values[(len(values)-1)/2] + values[len(values)/2]) / 2
+}
+
+// column is one of the table.
+type column struct {
+	title string
+	of    func(r *round, query string) float64
+	peer  string // of a ratio
+	what  string // the name of the figure
+}
+
+func (r *report) columns() (columns []column) {
+	for _, f := range costFigures {
+		for _, engine := range append([]string{gstorm}, r.peers...) {
+			c := column{title: engine, of: func(r *round, query string) float64 { return r.best(query, engine, f) }}
+			if engine == gstorm {
+				c.title = fmt.Sprintf("%s, %s: %s", f.name, f.unit, engine)
+			}
+			columns = append(columns, c)
+		}
+		for _, peer := range r.peers {
+			if f.ratios {
+				columns = append(columns, column{peer + " / gstorm", func(r *round, query string) float64 { return r.best(query, peer, f) / r.best(query, gstorm, f) }, peer, f.name})
+			}
+		}
+	}
+	return columns
+}
+
+// geometricMean returns that of a column over the queries of a round.
+func (r *report) geometricMean(c column, of *round) float64 {
+	var sum float64
+	for _, q := range r.queries {
+		sum += math.Log(c.of(of, q.name))
+	}
+	return math.Exp(sum / float64(len(r.queries)))
+}
+
+func cell(x float64) string {
+	if math.IsNaN(x) {
+		return "failed"
+	}
+	return figures.Number(x)
+}
+
+// table returns the medians of the rounds as Markdown, and a summary of each ratio.
+func (r *report) table() string {
+	var b strings.Builder
+	columns := r.columns()
+	row := func(first string, text func(column) string) {
+		b.WriteString("| " + first + " |")
+		for _, c := range columns {
+			b.WriteString(" " + text(c) + " |")
+		}
+		b.WriteString("\n")
+	}
+	fmt.Fprintf(&b, "Nexmark, %d events, %d processors, medians of rounds: %d. A ratio above 1 is in favour of gstorm.\n\n", r.Events, r.Processors, len(r.Rounds))
+	row("query", func(c column) string { return c.title })
+	row("---", func(column) string { return "---:" })
+	ofQuery := func(c column, q query) float64 { return r.median(func(of *round) float64 { return c.of(of, q.name) }) }
+	for _, q := range r.queries {
+		row(q.name+", "+q.about, func(c column) string { return cell(ofQuery(c, q)) })
+	}
+	row("geometric mean", func(c column) string {
+		return "**" + cell(r.median(func(of *round) float64 { return r.geometricMean(c, of) })) + "**"
+	})
+	b.WriteString("\n")
+	for _, c := range columns {
+		if c.peer == "" {
+			continue
+		}
+		var means []string
+		for i := range r.Rounds {
+			means = append(means, cell(r.geometricMean(c, &r.Rounds[i])))
+		}
+		slowest := slices.MinFunc(r.queries, func(a, b query) int { return cmp.Compare(ofQuery(c, a), ofQuery(c, b)) })
+		fmt.Fprintf(&b, "- %s, %s: geometric means of the rounds %s; slowest query %s with %s\n", c.title, c.what, strings.Join(means, ", "), slowest.name, cell(ofQuery(c, slowest)))
+	}
+	return b.String()
+}
