@@ -75,11 +75,18 @@ func (k *kit) get(ctx context.Context, need string) error {
 		return k.compile(ctx, need)
 	case storm, flink:
 		return k.compileJava(ctx, need)
-	case bytewax:
+	case gstorm:
+		return k.run(ctx, "go", "build", "-trimpath", "-pgo", profile, "-o", k.built(gstorm), "./cmd/gstorm")
+	case kafka:
+		if err := k.has(ctx, "java", "libraries/kafka"); err != nil {
+			return err
+		}
+		return k.run(ctx, "go", "build", "-o", k.built(kafka), "./bench/kafka")
+	case bytewax, quix:
 		if err := k.has(ctx, "python3"); err != nil {
 			return err
 		}
-		return k.fetch(ctx, bytewax)
+		return k.fetch(ctx, need)
 	case pyflink:
 		if err := k.has(ctx, "python3", "java"); err != nil {
 			return err
@@ -104,7 +111,7 @@ func (k *kit) fetch(ctx context.Context, folder string) error {
 	cmd.Stderr = &stderr
 	out, err := cmd.Output()
 	if err != nil {
-		if _, missing := exec.LookPath("mvn"); missing != nil && folder != "venv" && folder != bytewax && folder != pyflink {
+		if _, missing := exec.LookPath("mvn"); missing != nil && folder != "venv" && folder != bytewax && folder != quix && folder != pyflink {
 			return fmt.Errorf("there is no mvn here, which fetches the libraries %s", folder)
 		}
 		return errors.New(lastLine(stderr.String()))

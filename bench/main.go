@@ -47,7 +47,7 @@ func readOptions(arguments []string) (options, error) {
 	var rows, peers string
 	flags := flag.NewFlagSet("bench", flag.ContinueOnError)
 	flags.StringVar(&rows, "rows", "", "only comparisons whose name matches the `EXPRESSION`")
-	flags.StringVar(&peers, "peers", strings.Join([]string{pipe, storm, flink, pyflink, bytewax, connect}, ","), "compare with these, separated by commas; gstorm itself always runs")
+	flags.StringVar(&peers, "peers", strings.Join([]string{pipe, storm, flink, pyflink, bytewax, quix, connect}, ","), "compare with these, separated by commas; gstorm itself always runs")
 	flags.IntVar(&o.rounds, "rounds", 3, "how often each side runs")
 	flags.DurationVar(&o.warm, "warm", 3*time.Second, "how long a side runs before it is measured")
 	flags.DurationVar(&o.seconds, "measure", 3*time.Second, "how long it is measured")

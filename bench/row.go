@@ -64,7 +64,7 @@ func javaTuned() []string {
 
 // rows returns all comparisons.
 func rows() []row {
-	return slices.Concat(libraryRows(), unmodifiedRows(), nativeRows(), stateRows(), collectionRows(), slowCallRows(), rateRows())
+	return slices.Concat(libraryRows(), unmodifiedRows(), nativeRows(), stateRows(), kafkaRows(), collectionRows(), slowCallRows(), rateRows())
 }
 
 // libraryRows returns the comparisons of components on gstorm's libraries.

@@ -19,8 +19,12 @@ const (
 	flink   = "flink"
 	pyflink = "pyflink"
 	bytewax = "bytewax"
+	quix    = "quix"
 	connect = "connect"
 )
+
+// kafka is the need of a broker, and of the program that measures a job with it.
+const kafka = "kafka"
 
 // side is one program with one workload. It runs once in each round.
 type side struct {

@@ -1,5 +1,7 @@
 package main
 
+import "slices"
+
 // needed has the needs of each unmodified library, and of each language of gstorm's libraries.
 var needed = map[string][]string{
 	"rb": {"ruby"}, "py": {"python3"}, "js": {"node"},
@@ -80,7 +82,7 @@ func sides() []side {
 		load("py flow", needed["py"], "-shape", "flow"), bytewaxWith("bytewax", 1000),
 		load("windows in py", needed["py"], "-shape", "windows", "-spout", "py", "-split", "py"), bytewaxWith("bytewax, windows", 1000, "windows"),
 		connectWith("Redpanda Connect", 10))
-	all = append(append(all, collectionSides()...), slowCallSides()...)
+	all = slices.Concat(all, kafkaSides(), collectionSides(), slowCallSides())
 	for _, library := range []string{"storm.rb", "storm.py"} {
 		all = append(all,
 			load(library+", ids awaited", needed[library], "-split", library, "-set", idsAwaited),

@@ -24,8 +24,13 @@ func Self() Usage {
 }
 
 // Children returns the total usage of all living descendants of this process. Without /proc it is zero.
-func Children() (sum Usage) {
-	for _, pid := range descendants(os.Getpid()) {
+func Children() Usage { return total(descendants(os.Getpid())) }
+
+// Tree returns the total usage of a process and its living descendants. Without /proc it is zero.
+func Tree(pid int) Usage { return total(append(descendants(pid), pid)) }
+
+func total(pids []int) (sum Usage) {
+	for _, pid := range pids {
 		fields := statFields(pid)
 		if len(fields) <= sysTime {
 			continue // it has ended
