@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -157,6 +158,9 @@ func (f *feed) taken(messages []Message, ok bool) ([]Message, error) {
 // settle notes that a message was handled.
 func (f *feed) settle(at fmt.Stringer) {
 	f.mu.Lock()
+	if n := len(f.handled); n == cap(f.handled) {
+		f.handled = slices.Grow(f.handled, 2*n) // append would grow it by only a quarter
+	}
 	f.handled = append(f.handled, at)
 	f.mu.Unlock()
 }

@@ -54,6 +54,7 @@ type open struct {
 	place fmt.Stringer
 	rows  int // how many are not acked
 	first row
+	value [1]any // the array of first.values, if the message is a text
 }
 
 // block is how many messages are noted in one array, which is faster than one for each. An array lives as long as one of them is not acked.
@@ -147,6 +148,15 @@ func (s *Spout) emit(ctx context.Context, m *Message, out *gstorm.SpoutCollector
 	if m.Values != nil {
 		return s.emitRows(m, gstorm.DefaultStream, [][]any{slices.Concat(m.Values, m.Extra)}, out)
 	}
+	if m.Err == nil && len(m.Extra) == 0 {
+		if text, ok := s.decoder.Text(m.Data); ok {
+			of := s.open(m, 1)
+			r := &of.first
+			of.value[0], r.of, r.stream, r.values = text, of, gstorm.DefaultStream, of.value[:]
+			out.EmitID(r, r.stream, r.values...)
+			return nil
+		}
+	}
 	var rows [][]any
 	err := m.Err
 	if err == nil {
@@ -179,12 +189,7 @@ func (s *Spout) emitRows(m *Message, stream string, rows [][]any, out *gstorm.Sp
 		s.feed.settle(m.Place)
 		return nil
 	}
-	if len(s.opened) == cap(s.opened) {
-		s.opened = make([]open, 0, block)
-	}
-	s.opened = s.opened[:len(s.opened)+1]
-	of := &s.opened[len(s.opened)-1]
-	of.place, of.rows = m.Place, len(rows)
+	of := s.open(m, len(rows))
 	for i, values := range rows {
 		r := &of.first
 		if i > 0 {
@@ -194,6 +199,17 @@ func (s *Spout) emitRows(m *Message, stream string, rows [][]any, out *gstorm.Sp
 		out.EmitID(r, stream, values...)
 	}
 	return nil
+}
+
+// open returns the record of a message with a number of tuples.
+func (s *Spout) open(m *Message, rows int) *open {
+	if len(s.opened) == cap(s.opened) {
+		s.opened = make([]open, 0, block)
+	}
+	s.opened = s.opened[:len(s.opened)+1]
+	of := &s.opened[len(s.opened)-1]
+	of.place, of.rows = m.Place, rows
+	return of
 }
 
 // Ack implements gstorm.Acknowledger.

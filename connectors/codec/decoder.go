@@ -104,6 +104,14 @@ func Streams(additional string) []catalog.Stream {
 	}
 }
 
+// Text is a faster Decode for the format text: it returns the only value of a valid message. If ok is false, the message needs Decode.
+func (d *Decoder) Text(message []byte) (text string, ok bool) {
+	if d.format != "text" {
+		return "", false
+	}
+	return d.limits.Text(message)
+}
+
 // Decode appends the rows of a message to rows, and returns them. Most messages have one row. A message without any value, such as an empty one in JSON, has none.
 // The rows don't refer to the bytes of the message. If a part of the message is invalid, Decode returns no rows, and the error says which
 // part it is and what is wrong. Only Avro needs the context, to wait for a schema registry.

@@ -235,7 +235,7 @@ func (c *client) consume(from map[string]map[int32]kgo.Offset) error {
 	}
 	// Control records are needed to see the end of a partition whose last record ends a transaction.
 	c.consumer, err = kgo.NewClient(append(options, kgo.ConsumePartitions(from), kgo.ConsumeResetOffset(kgo.NoResetOffset()),
-		kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.KeepControlRecords(), kgo.FetchMaxBytes(16<<20))...)
+		kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.KeepControlRecords(), kgo.FetchMaxBytes(16<<20), kgo.WithPools(&fetchedRecords))...)
 	return err
 }
 
@@ -243,7 +243,7 @@ func (c *client) consume(from map[string]map[int32]kgo.Offset) error {
 func (c *client) stopConsumer() {
 	if c.consumer != nil {
 		c.consumer.Close()
-		c.consumer = nil
+		c.consumer, c.unread = nil, nil
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"math/rand/v2"
 	"os"
+	"strconv"
 	"syscall"
 	"testing"
 	"time"
@@ -60,12 +61,14 @@ func BenchmarkSpout(b *testing.B) {
 		}
 		b.ReportMetric(float64(cpu()-before)/float64(messages*b.N), "cpu-ns/message")
 	})
+	runs := 0 // each has a group of its own
 	b.Run("spout", func(b *testing.B) {
 		before := cpu()
 		options := map[string]any{"brokers": address, "topics": "bench", "stop_at_end": true}
-		for i := 0; b.Loop(); i++ {
+		for b.Loop() {
+			runs++
 			spout := connectortest.NewSpout(b, spoutDefinition(), options)
-			task := &gstorm.TaskContext{Topology: b.Name(), Component: string(rune('a' + i)), Tasks: 1, Logger: slog.New(slog.DiscardHandler), Metrics: &connectortest.Metrics{}}
+			task := &gstorm.TaskContext{Topology: b.Name(), Component: strconv.Itoa(runs), Tasks: 1, Logger: slog.New(slog.DiscardHandler), Metrics: &connectortest.Metrics{}}
 			if err := spout.(gstorm.Opener).Open(b.Context(), task); err != nil {
 				b.Fatal(err)
 			}

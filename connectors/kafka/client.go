@@ -51,8 +51,9 @@ type client struct {
 	since    int64            // time of the first record for a new group, in milliseconds since 1970; 0 or less: the first one
 	goesOn   bool             // BeginAt was called
 	batches  broker.Batches
-	fetched  []*kgo.Record       // of the messages that accept has returned; nil for a mark
-	stored   map[string]position // by the names of partitions: from Seek, and of deleted topics
+	unread   []kgo.FetchTopicPartition // what the consumer has returned and accept has not taken yet
+	fetched  []*kgo.Record             // of the messages that accept has returned; nil for a mark
+	stored   map[string]position       // by the names of partitions: from Seek, and of deleted topics
 
 	// Only Settle uses these three.
 	measured  time.Time
@@ -150,75 +151,98 @@ func (c *client) Receive(ctx context.Context) ([]broker.Message, error) {
 	}
 }
 
-// poll waits a little for records.
+// poll waits a little for records, and returns the next ones.
 func (c *client) poll(ctx context.Context) ([]broker.Message, error) {
-	limited, cancel := context.WithTimeout(ctx, lagEvery)
-	defer cancel()
-	if c.consumer == nil {
-		<-limited.Done()
-		return nil, ctx.Err()
-	}
-	fetches := c.consumer.PollRecords(limited, atOnce)
-	if ctx.Err() != nil {
-		return nil, ctx.Err()
-	}
-	for _, failed := range fetches.Errors() {
-		switch {
-		case errors.Is(failed.Err, context.DeadlineExceeded):
-		case errors.Is(failed.Err, kerr.OffsetOutOfRange): // Connect finds out which
-			return nil, fmt.Errorf("topic %s, partition %d: records were removed while they were read: %w", failed.Topic, failed.Partition, failed.Err)
-		default:
-			return nil, explain(fmt.Errorf("topic %s, partition %d: %w", failed.Topic, failed.Partition, failed.Err))
+	if len(c.unread) == 0 {
+		if err := c.fetch(ctx); err != nil {
+			return nil, err
 		}
 	}
-	messages := c.accept(fetches)
+	messages := c.accept()
 	for i, r := range c.fetched { // without the lock, because a key may have to wait for a schema registry
 		if r == nil {
 			continue
 		}
 		m := &messages[i]
-		if c.records.decode(ctx, r, m); errors.Is(m.Err, codec.ErrRegistry) { // each further key would wait for it again
+		if c.records.decode(ctx, r, m); m.Err != nil && errors.Is(m.Err, codec.ErrRegistry) { // each further key would wait for it again
 			return nil, broker.Permanent(fmt.Errorf("%s: %w", m.Place, m.Err))
 		}
+		r.Recycle() // m.Data stays valid, because bytes are not pooled
 	}
 	clear(c.fetched)
 	return c.batches.Filled(messages), nil
 }
 
-// accept notes that records were received, and returns their messages without content. It sets c.fetched.
-func (c *client) accept(fetches kgo.Fetches) []broker.Message {
+// fetch waits a little for records, and sets c.unread. It takes all that the consumer has, because only then does that send its next request.
+func (c *client) fetch(ctx context.Context) error {
+	limited, cancel := context.WithTimeout(ctx, lagEvery)
+	defer cancel()
+	if c.consumer == nil {
+		<-limited.Done()
+		return ctx.Err()
+	}
+	fetches := c.consumer.PollFetches(limited)
+	if ctx.Err() != nil {
+		return ctx.Err()
+	}
+	for _, failed := range fetches.Errors() {
+		switch {
+		case errors.Is(failed.Err, context.DeadlineExceeded):
+		case errors.Is(failed.Err, kerr.OffsetOutOfRange): // Connect finds out which
+			return fmt.Errorf("topic %s, partition %d: records were removed while they were read: %w", failed.Topic, failed.Partition, failed.Err)
+		default:
+			return explain(fmt.Errorf("topic %s, partition %d: %w", failed.Topic, failed.Partition, failed.Err))
+		}
+	}
+	fetches.EachPartition(func(f kgo.FetchTopicPartition) { c.unread = append(c.unread, f) })
+	return nil
+}
+
+// accept notes that the next records of c.unread were received, and returns their messages without content. It sets c.fetched.
+func (c *client) accept() []broker.Message {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	messages := c.batches.Empty(fetches.NumRecords())
+	messages := c.batches.Empty(atOnce)
 	c.fetched = c.fetched[:0]
+	for room := atOnce; room > 0 && len(c.unread) > 0; {
+		f := &c.unread[0]
+		n := min(room, len(f.Records))
+		if p := c.partitions[f.Topic][f.Partition]; p != nil { // otherwise a place for the error that there is nothing
+			p.high = max(p.high, f.HighWatermark)
+			messages = c.acceptOf(p, f.Records[:n], messages)
+		}
+		if f.Records, room = f.Records[n:], room-n; len(f.Records) == 0 {
+			c.unread[0], c.unread = kgo.FetchTopicPartition{}, c.unread[1:]
+		}
+	}
+	return messages
+}
+
+// acceptOf is accept for records of one partition. It appends to messages. c.mu is held.
+func (c *client) acceptOf(p *partition, records []*kgo.Record, messages []broker.Message) []broker.Message {
 	var places []place
-	fetches.EachPartition(func(f kgo.FetchTopicPartition) {
-		p := c.partitions[f.Topic][f.Partition]
-		if p == nil { // a place for the error that there is nothing
-			return
+	for i, r := range records {
+		if p.end >= 0 && r.Offset >= p.end {
+			break
 		}
-		p.high = max(p.high, f.HighWatermark)
-		for _, r := range f.Records {
-			if p.end >= 0 && r.Offset >= p.end {
-				return
+		p.Receive(r.Offset)
+		p.next = r.Offset + 1
+		if r.Attrs.IsControl() {
+			p.Handle(r.Offset)
+			if c.task.Commits {
+				messages, c.fetched = append(messages, broker.Message{Place: &place{p, r.Offset}, Part: p.name, Mark: true}), append(c.fetched, nil)
 			}
-			p.Receive(r.Offset)
-			p.next = r.Offset + 1
-			if len(places) == cap(places) { // the arrays are small, because one lives as long as one of its messages is not acked
-				places = make([]place, 0, placesAtOnce)
-			}
-			places = append(places, place{p, r.Offset})
-			at := &places[len(places)-1]
-			if r.Attrs.IsControl() {
-				p.Handle(r.Offset)
-				if c.task.Commits {
-					messages, c.fetched = append(messages, broker.Message{Place: at, Part: p.name, Mark: true}), append(c.fetched, nil)
-				}
-				continue
-			}
-			messages, c.fetched = append(messages, broker.Message{Place: at, Part: p.name}), append(c.fetched, r)
+			r.Recycle()
+			continue
 		}
-	})
+		if len(places) == cap(places) { // the arrays are small, because one lives as long as one of its messages is not acked
+			places = make([]place, 0, min(placesAtOnce, len(records)-i))
+		}
+		places = append(places, place{p, r.Offset})
+		messages, c.fetched = append(messages, broker.Message{}), append(c.fetched, r)
+		m := &messages[len(messages)-1] // a literal would be built and then copied
+		m.Place, m.Part = &places[len(places)-1], p.name
+	}
 	return messages
 }
 

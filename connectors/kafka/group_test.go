@@ -266,3 +266,38 @@ func TestTwoRunsNoticeEachOther(t *testing.T) {
 		}
 	}
 }
+
+// A fetch has more records than Receive returns at once. Those that wait are neither lost nor doubled by a new connection, and the
+// memory of records is reused without changing messages.
+func TestLargeFetchesArriveOnceInOrder(t *testing.T) {
+	c, _ := cluster(t, kfake.SeedTopics(3, "orders"))
+	want, total := map[string][]string{}, 0
+	for partition, n := range []int{3*atOnce + 1, 7, 2 * atOnce} {
+		part := fmt.Sprint("orders/", partition)
+		for i := range n {
+			want[part] = append(want[part], fmt.Sprint(part, " ", i))
+		}
+		for batch := range slices.Chunk(want[part], 700) {
+			add(t, c, "orders", int32(partition), batch...)
+		}
+		total += n
+	}
+	r := connected(t, c.ListenAddrs()[0], "orders", "first", false)
+	var messages []broker.Message
+	for calls := 1; len(messages) < total; calls++ {
+		some, err := r.Receive(t.Context())
+		check(t, err)
+		if messages = append(messages, some...); calls == 2 {
+			check(t, r.reconnect())
+		}
+	}
+	got := map[string][]string{}
+	for _, m := range messages {
+		got[m.Part] = append(got[m.Part], string(m.Data))
+	}
+	for part := range want {
+		if !slices.Equal(got[part], want[part]) {
+			t.Errorf("%s: %d messages, want %d in order", part, len(got[part]), len(want[part]))
+		}
+	}
+}

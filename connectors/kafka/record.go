@@ -95,9 +95,11 @@ func (d *recordDecoder) headers(headers []kgo.RecordHeader) (all map[string]any,
 
 // recordEncoder turns tuples into records. All tasks of a bolt share it.
 type recordEncoder struct {
-	values      catalog.Values
-	value       *codec.Encoder
-	key, header keyEncoder
+	topic               string
+	keyField, tombstone string // names of fields; "": there is none
+	headers             []string
+	value               *codec.Encoder
+	key, header         keyEncoder
 }
 
 func newRecordEncoder(v catalog.Values, inputs []gstorm.Fields) (*recordEncoder, error) {
@@ -113,27 +115,27 @@ func newRecordEncoder(v catalog.Values, inputs []gstorm.Fields) (*recordEncoder,
 	if !v.Has("key") && (v.Has("tombstone") || key.format != asText) {
 		err = errors.Join(err, errors.New("the options key_format and tombstone need the option key"))
 	}
-	return &recordEncoder{v, value, key, header}, err
+	return &recordEncoder{v.Text("topic"), v.Text("key"), v.Text("tombstone"), v.Texts("headers"), value, key, header}, err
 }
 
-// encode returns the record for a tuple.
-func (e *recordEncoder) encode(ctx context.Context, t *gstorm.Tuple) (*kgo.Record, error) {
-	r := &kgo.Record{Topic: e.values.Text("topic")}
+// encode returns the record for a tuple. size is how many bytes its value will probably have.
+func (e *recordEncoder) encode(ctx context.Context, t *gstorm.Tuple, size int) (*kgo.Record, error) {
+	r := &kgo.Record{Topic: e.topic}
 	tombstone, err := e.isTombstone(t)
 	if err != nil {
 		return nil, fmt.Errorf("option tombstone: %w", err)
 	}
 	if !tombstone {
-		if r.Value, err = e.value.Append(ctx, []byte{}, t); err != nil { // with nil, an empty message would be a tombstone
+		if r.Value, err = e.value.Append(ctx, make([]byte, 0, size), t); err != nil { // with nil, an empty message would be a tombstone
 			return nil, err
 		}
 	}
-	if name := e.values.Text("key"); name != "" {
-		if r.Key, err = e.key.encode(ctx, t, name); err != nil {
+	if e.keyField != "" {
+		if r.Key, err = e.key.encode(ctx, t, e.keyField); err != nil {
 			return nil, fmt.Errorf("the key can't be written as %s, which the option key_format says: %w", e.key.format, err)
 		}
 	}
-	for _, name := range e.values.Texts("headers") {
+	for _, name := range e.headers {
 		value, err := e.header.encode(ctx, t, name)
 		if err != nil {
 			return nil, fmt.Errorf("the header %q can't be written as %s, which the option header_format says: %w", name, e.header.format, err)
@@ -145,7 +147,7 @@ func (e *recordEncoder) encode(ctx context.Context, t *gstorm.Tuple) (*kgo.Recor
 
 // isTombstone reports whether the field of the option tombstone is true.
 func (e *recordEncoder) isTombstone(t *gstorm.Tuple) (bool, error) {
-	name := e.values.Text("tombstone")
+	name := e.tombstone
 	if name == "" {
 		return false, nil
 	}

@@ -24,6 +24,9 @@ const (
 	mostBatchBytes    = 100 << 20 // that a request may have if socket.request.max.bytes is not configured
 )
 
+// usualBytes limits the memory that is reserved for a value before it is encoded.
+const usualBytes = 1 << 10
+
 // writer implements broker.Writer.
 type writer struct {
 	values  catalog.Values
@@ -110,10 +113,12 @@ func (l topicLimits) check(r *kgo.Record) error {
 // Write implements broker.Writer.
 func (w *writer) Write(ctx context.Context, c gstorm.Commit, tuples []*gstorm.Tuple) error {
 	records := make([]*kgo.Record, len(tuples))
+	size := 0
 	failed, err := broker.Prepare(tuples, func(i int, t *gstorm.Tuple) (err error) {
-		if records[i], err = w.encoder.encode(ctx, t); err != nil {
+		if records[i], err = w.encoder.encode(ctx, t, size); err != nil {
 			return err
 		}
+		size = min(len(records[i].Value)*9/8, usualBytes) // most values are about as long as the one before
 		return w.topic.check(records[i])
 	})
 	if err != nil {
