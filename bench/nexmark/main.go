@@ -15,6 +15,7 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
+	"time"
 )
 
 func main() {
@@ -34,6 +35,7 @@ func main() {
 type options struct {
 	events, warm, rounds int
 	seed                 uint64
+	within               time.Duration
 	queries              []query
 	parallelisms         []int // of Flink; none: it does not run
 	miniBatch            bool
@@ -47,6 +49,7 @@ func readOptions(arguments []string) (options, error) {
 	flags.IntVar(&o.events, "events", 1_000_000, "the number of persons, auctions and bids together")
 	flags.Uint64Var(&o.seed, "seed", 1, "the seed of the events")
 	flags.IntVar(&o.rounds, "rounds", 3, "how often each engine runs each query")
+	flags.DurationVar(&o.within, "within", 0, "leave out further rounds if the command would take longer than this; 0: no limit")
 	names := flags.String("queries", "", "only these, such as q0,q5")
 	peers := flags.String("peers", "flink,duckdb", "compare with these; DuckDB always runs, because it is the reference for outputs")
 	parallelisms := flags.String("parallelism", "1,2", "Flink runs with each of these, and the best figure counts")
@@ -106,6 +109,7 @@ func prepare(data string, events int, seed uint64) error {
 }
 
 func command(ctx context.Context, o options, stdout, progress io.Writer) (err error) {
+	start := time.Now()
 	if o.write != "" {
 		return prepare(o.write, o.events, o.seed)
 	}
@@ -151,9 +155,22 @@ func command(ctx context.Context, o options, stdout, progress io.Writer) (err er
 		engines = append(engines, warm...)
 	}
 	r := newReport(o)
-	failed := r.measure(ctx, o.rounds, reference, engines, scratch, progress)
-	if ctx.Err() != nil {
-		return ctx.Err()
+	var failed error
+	for len(r.Rounds) < o.rounds {
+		begin := time.Now()
+		this, err := measureRound(ctx, o.queries, reference, engines, scratch, progress)
+		if failed = errors.Join(failed, err); this == nil {
+			break
+		}
+		r.Rounds = append(r.Rounds, *this)
+		took := time.Since(begin)
+		_, _ = fmt.Fprintf(progress, "round %d took %.0f s, %.0f s since the start\n", len(r.Rounds), took.Seconds(), time.Since(start).Seconds())
+		if o.within > 0 && time.Since(start)+took > o.within {
+			break
+		}
+	}
+	if r.Rounds == nil {
+		return failed
 	}
 	_, err = io.WriteString(stdout, r.table())
 	if o.json != "" {

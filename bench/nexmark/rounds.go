@@ -41,35 +41,35 @@ func (e engine) measure(q *query, scratch string, check func(q *query, files []s
 	return c, nil
 }
 
-// measure adds rounds to the report. In each, the engines run a query one after the other. A run that fails has no result, and
-// the others continue.
-func (r *report) measure(ctx context.Context, rounds int, reference *duckDB, engines []engine, scratch string, progress io.Writer) error {
-	var failures []error
-	for i := range rounds {
-		this := round{Costs: map[string]map[string]cost{}}
-		start := time.Now()
-		_, stolen := measure.Busy()
-		for _, q := range r.queries {
-			c, err := reference.run(&q)
-			if err != nil || ctx.Err() != nil {
-				return errors.Join(append(failures, fmt.Errorf("%s on %s: %w", q.name, duckdb, errors.Join(err, ctx.Err())))...)
-			}
-			this.Costs[q.name] = map[string]cost{duckdb: c}
-			line := fmt.Sprintf("round %d, %-3s CPU/wall s: %s %.2f/%.2f", i+1, q.name, duckdb, c.CPU, c.Wall)
-			for _, e := range engines {
-				if c, err = e.measure(&q, scratch, reference.compare); err != nil {
-					failures = append(failures, err)
-					line += fmt.Sprintf(", %s FAILED", e.name)
-					continue
-				}
+// measureRound lets the engines run each query one after the other. A run that fails has no result, and the others continue. The round is nil if
+// it is incomplete, because DuckDB has failed or ctx has ended.
+func measureRound(ctx context.Context, chosen []query, reference *duckDB, engines []engine, scratch string, progress io.Writer) (*round, error) {
+	var failures error
+	this := &round{Costs: map[string]map[string]cost{}}
+	start := time.Now()
+	_, stolen := measure.Busy()
+	for _, q := range chosen {
+		c, err := reference.run(&q)
+		if err != nil {
+			return nil, errors.Join(failures, fmt.Errorf("%s on %s: %w", q.name, duckdb, err))
+		}
+		this.Costs[q.name] = map[string]cost{duckdb: c}
+		line := fmt.Sprintf("%-3s CPU/wall s: %s %.2f/%.2f", q.name, duckdb, c.CPU, c.Wall)
+		for _, e := range engines {
+			switch c, err = e.measure(&q, scratch, reference.compare); {
+			case ctx.Err() != nil:
+				return nil, errors.Join(failures, ctx.Err())
+			case err != nil:
+				failures = errors.Join(failures, err)
+				line += fmt.Sprintf(", %s FAILED", e.name)
+			default:
 				this.Costs[q.name][e.name] = c
 				line += fmt.Sprintf(", %s %.2f/%.2f", e.name, c.CPU, c.Wall)
 			}
-			_, _ = fmt.Fprintln(progress, line) // what counts is in the report
 		}
-		_, stolenNow := measure.Busy()
-		this.Steal = (stolenNow - stolen).Seconds() / time.Since(start).Seconds()
-		r.Rounds = append(r.Rounds, this)
+		_, _ = fmt.Fprintln(progress, line) // what counts is in the report
 	}
-	return errors.Join(failures...)
+	_, stolenNow := measure.Busy()
+	this.Steal = (stolenNow - stolen).Seconds() / time.Since(start).Seconds()
+	return this, failures
 }
