@@ -76,7 +76,7 @@ func (k *kit) get(ctx context.Context, need string) error {
 	case storm, flink:
 		return k.compileJava(ctx, need)
 	case gstorm:
-		return k.run(ctx, "go", "build", "-trimpath", "-pgo", profile, "-o", k.built(gstorm), "./cmd/gstorm")
+		return k.run(ctx, "scripts/go", "build", "-trimpath", "-pgo", profile, "-o", k.built(gstorm), "./cmd/gstorm")
 	case kafka:
 		if err := k.has(ctx, "java", "libraries/kafka"); err != nil {
 			return err
