@@ -26,8 +26,10 @@ def add(account: Account | None, message: KafkaSourceMessage[bytes, bytes]) -> t
 
 
 flow = Dataflow("totals")
-# The sink waits for the broker after each batch, and by default the client stops fetching for a second when its queue is full.
-payments = op.input("payments", flow, KafkaSource(BROKERS, ["payments"], batch_size=10_000, add_config={"fetch.queue.backoff.ms": "10"}))
+# The sink waits for the broker after each batch.
+# By default the client stops fetching for a second when its queue is full.
+source = KafkaSource(BROKERS, ["payments"], batch_size=10_000, add_config={"fetch.queue.backoff.ms": "10"})
+payments = op.input("payments", flow, source)
 totals = op.stateful_map("add", op.key_on("user", payments, lambda message: message.key.decode()), add)
 op.output("totals", op.key_rm("messages", totals), KafkaSink(BROKERS, "totals"))
 init_db_dir(DIRECTORY, 1)

@@ -54,12 +54,14 @@ def compare(request: dict[str, Any]) -> dict[str, Any]:
     elif request["key"]:
         changes = f"{read(request['files'], columns | {'operation': 'STRING'})} WITH ORDINALITY"
         last = f"SELECT max(ordinality) FROM changes GROUP BY {request['key']}"
-        actual = f"WITH changes AS (FROM {changes}) SELECT {names} FROM changes WHERE ordinality IN ({last}) AND operation IS DISTINCT FROM 'delete'"
+        final = f"ordinality IN ({last}) AND operation IS DISTINCT FROM 'delete'"
+        actual = f"WITH changes AS (FROM {changes}) SELECT {names} FROM changes WHERE {final}"
     else:
         actual = f"FROM {read(request['files'], columns)}"
     with duckdb.connect() as db:
         both = f"SELECT *, 1 AS surplus FROM ({actual}) UNION ALL SELECT *, -1 FROM ({expected})"
-        wrong = db.execute(f"SELECT sum(surplus) AS n, to_json(struct_pack({names})) FROM ({both}) GROUP BY {names} HAVING n <> 0").fetchall()
+        counts = f"SELECT sum(surplus) AS n, to_json(struct_pack({names})) FROM ({both}) GROUP BY {names} HAVING n <> 0"
+        wrong = db.execute(counts).fetchall()
     problems = []
     for what, sign in ("missing", -1), ("unexpected", 1):
         if rows := [(n * sign, row) for n, row in wrong if n * sign > 0]:
