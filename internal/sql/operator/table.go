@@ -195,11 +195,15 @@ const afterAll = "\xff\xff\xff\xff\xff\xff\xff\xff\xff"
 
 // Clear deletes the entries whose keys begin with prefix.
 func (t *Table) Clear(prefix string) {
-	for key, row := t.First(prefix); row != nil; {
+	for key, row := t.First(prefix); row != nil; key, row = t.next(prefix, key) {
 		t.Put(key, nil)
-		row = nil
-		t.Scan(prefix, key[len(prefix):], func(k string, r value.Row) bool { key, row = k, r; return false }) // not past the tombstones on disk
 	}
+}
+
+// next is First for a caller that has deleted the entries up to a key. It does not pass their tombstones on disk, which would take quadratic time.
+func (t *Table) next(prefix, deleted string) (key string, row value.Row) {
+	t.Scan(prefix, deleted[len(prefix):], func(k string, r value.Row) bool { key, row = k, r; return false })
+	return key, row
 }
 
 // Count changes how often a row is in a table that is a multiset, and returns the new number. Such entries are the number and the row.

@@ -83,7 +83,7 @@ func (s *Sessions) Advance(c *Context, emit Emit) {
 	s.Ends.Due(s.Clock.Reached(c)-1, func(end int64, session string, _ value.Row) {
 		s.Open.Put(session, nil)
 		partition, start := session[:len(session)-8], value.IntAt(session[len(session)-8:])
-		for key, row := s.Rows.First(partition); row != nil && timeAt(row, s.Time) <= end-s.Gap; key, row = s.Rows.First(partition) {
+		for key, row := s.Rows.First(partition); row != nil && timeAt(row, s.Time) <= end-s.Gap; key, row = s.Rows.next(partition, key) {
 			s.Rows.Put(key, nil)
 			emit(func() []Change { return added(slices.Concat(row, windowOf(start, end))) })
 		}
