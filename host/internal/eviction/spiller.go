@@ -236,7 +236,7 @@ func (s *Spiller) makeRoom(restored *int, bytes int, members ...*Member) error {
 		} else if !busy {
 			break
 		}
-		time.Sleep(spillPolling.Delay(look))
+		time.Sleep(spillPolling.Delay(look)) // Store.Busy has to be polled; it ends with a flush, a compaction or an error
 	}
 	for _, m := range members {
 		m.evict()

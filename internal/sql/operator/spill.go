@@ -148,7 +148,7 @@ func (t *Table) fetch(key string) *entry {
 	return e
 }
 
-// scanSpilled is Scan for a tree that has spilled. It seeks each entry in memory anew, because visit may fetch others.
+// scanSpilled is Scan for a tree that has spilled. It looks up each entry in memory separately, because visit may fetch others.
 func (t *Table) scanSpilled(prefix, from string, visit func(key string, row value.Row) bool) {
 	d, next, more := t.spilled, prefix+from, true
 	// inMemory visits the entries in memory while their keys are in range.
