@@ -109,6 +109,15 @@ const (
 	within = "x.k = y.k AND y.ts BETWEEN x.ts - INTERVAL '2' SECOND AND x.ts + INTERVAL '5' SECOND"
 )
 
+// sessions has the rows of a with the start and end of their sessions by k.
+const sessions = "(SELECT *, min(ts) OVER w AS window_start, max(ts) OVER w + INTERVAL 6 SECOND AS window_end FROM (SELECT *, sum(gap) OVER (PARTITION BY k ORDER BY ts) AS s FROM " +
+	"(SELECT *, (ts - lag(ts) OVER (PARTITION BY k ORDER BY ts) > INTERVAL 6 SECOND) IS NOT FALSE AS gap FROM a)) WINDOW w AS (PARTITION BY k, s))"
+
+// bySession returns a query of sessions, in which ? stands for them, and how DuckDB has it.
+func bySession(query string) string {
+	return strings.Replace(query, "?", "SESSION(a PARTITION BY (k), ts, INTERVAL '6' SECOND)", 1) + " => " + strings.Replace(query, "?", sessions, 1)
+}
+
 // timed are queries that only add rows, and after " => " how DuckDB has them if that differs. Those in frees keep no state for ever.
 var timed = []struct {
 	query string
@@ -121,8 +130,13 @@ var timed = []struct {
 	{"SELECT window_end, count(*) FROM TABLE(CUMULATE(TABLE a, DESCRIPTOR(ts), INTERVAL '5' SECOND, INTERVAL '10' SECOND)) GROUP BY window_start, window_end" +
 		" => SELECT window_start + to_seconds(n) AS e, count(*) FROM " + fmt.Sprintf(tumble, "a") + ", (VALUES (5), (10)) r(n) WHERE ts < e GROUP BY e", true},
 	{"SELECT k, window_start, window_end, count(*) FROM TABLE(SESSION(TABLE a PARTITION BY k, DESCRIPTOR(ts), INTERVAL '6' SECOND)) GROUP BY k, window_start, window_end" +
-		" => SELECT k, min(ts), max(ts) + INTERVAL 6 SECOND, count(*) FROM (SELECT *, sum(gap) OVER (PARTITION BY k ORDER BY ts) AS s FROM " +
-		"(SELECT *, (ts - lag(ts) OVER (PARTITION BY k ORDER BY ts) > INTERVAL 6 SECOND) IS NOT FALSE AS gap FROM a)) GROUP BY k, s", true},
+		" => SELECT k, window_start, window_end, count(*) FROM " + sessions + " GROUP BY ALL", true},
+	{bySession("SELECT k, window_end, count(v), sum(v), avg(v), min(v), max(id), count(*) FILTER (WHERE v > 1) FROM ? GROUP BY k, window_start, window_end"), true},
+	{bySession("SELECT window_end, sum(v), min(id) FROM ? GROUP BY window_end"), true},
+	{bySession("SELECT k, window_end, count(DISTINCT v) FROM ? GROUP BY k, window_start, window_end"), true},
+	{bySession("SELECT k, v, window_end, count(*) FROM ? GROUP BY k, v, window_start, window_end"), true},
+	{bySession("SELECT k, window_end, count(*) FILTER (WHERE ts > window_start) FROM ? GROUP BY k, window_start, window_end"), true},
+	{bySession("SELECT id, window_start, window_end FROM ?"), true},
 	{"SELECT window_end, max(n) FROM TUMBLE((SELECT k, window_time AS t, count(*) AS n FROM TUMBLE(a, ts, INTERVAL '5' SECOND) GROUP BY k, window_time), t, INTERVAL '10' SECOND) GROUP BY window_end" +
 		" => SELECT window_end, max(n) FROM " + fmt.Sprintf(tumble, "(SELECT k, time_bucket(INTERVAL 5 SECOND, ts) AS ts, count(*) AS n FROM a GROUP BY ALL)") + " GROUP BY 1", true},
 	{"SELECT window_end, id FROM TUMBLE(a, ts, INTERVAL '10' SECOND) QUALIFY row_number() OVER (PARTITION BY window_start, window_end ORDER BY v DESC, id) <= 2" +

@@ -5,7 +5,9 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"maps"
+	"math/rand/v2"
 	"os"
 	"slices"
 	"strings"
@@ -373,4 +375,50 @@ func TestSessionsThatTouch(t *testing.T) {
 		q.advance(10*value.Second + value.Millisecond)
 		q.expect("2")
 	}
+}
+
+// A session that never ends must not fill the memory. A row that can't be computed neither counts nor joins two sessions.
+func TestSessionsAggregateAsRowsArrive(t *testing.T) {
+	q := start(t, "CREATE TABLE t (v BIGINT, ts TIMESTAMP, WATERMARK FOR ts AS ts)",
+		"SELECT count(*), sum(6 / v) FROM SESSION(t, ts, INTERVAL '5' SECOND) GROUP BY window_start, window_end")
+	push := func(v, second int64) error {
+		_, err := q.push("t", 1, operator.Beginning, v, value.At(second*value.Second))
+		return err
+	}
+	for second := range int64(100) {
+		if err := errors.Join(push(3, second), push(2, 108)); err != nil {
+			t.Fatal(err)
+		}
+		q.advance(second * value.Second)
+	}
+	if n := q.flow.Entries(); n > 4 {
+		t.Errorf("two sessions have %d entries", n)
+	}
+	if push(0, 104) == nil {
+		t.Error("a division by zero has passed")
+	}
+	q.advance(operator.End)
+	q.expect("100 | 200", "100 | 300")
+}
+
+func TestJoinKeepsRowsWithTheSameChecksum(t *testing.T) {
+	seen, twins := map[uint32]string{}, []string(nil)
+	for r := rand.New(rand.NewPCG(1, 1)); twins == nil; {
+		text := fmt.Sprintf("%x", r.Uint64())
+		sum := crc32.Checksum(value.AppendRow(nil, value.Row{int64(1), text}), crc32.MakeTable(crc32.Castagnoli))
+		if seen[sum] != "" {
+			twins = []string{seen[sum], text}
+		}
+		seen[sum] = text
+	}
+	q := start(t, "CREATE TABLE a (k BIGINT, v STRING)", "CREATE TABLE b (k BIGINT)", "SELECT v FROM a JOIN b USING (k)")
+	for _, row := range []int{0, 1, 1, 0, 1} {
+		if _, err := q.push("a", 1, operator.Beginning, int64(1), twins[row]); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if _, err := q.push("b", 1, operator.Beginning, int64(1)); err != nil {
+		t.Fatal(err)
+	}
+	q.expect(shown([]value.Row{{twins[0]}, {twins[0]}, {twins[1]}, {twins[1]}, {twins[1]}})...)
 }

@@ -112,6 +112,35 @@ func (a *Aggregates) change(accumulators value.Row, group string, c Change, arri
 	}
 }
 
+// Mergeable reports whether the accumulators of some rows and those of others tell the accumulators of all.
+func (a *Aggregates) Mergeable() bool {
+	return !a.Retracts && !slices.ContainsFunc(a.List, func(call Aggregate) bool {
+		pick, isPick := call.Function.(Pick)
+		_, isSums := call.Function.(Sums)
+		return call.Distinct || !isSums && (!isPick || pick.Positional)
+	})
+}
+
+// merge adds other accumulators to those of an entry that is edited. The aggregates must be Mergeable.
+func (a *Aggregates) merge(accumulators, others value.Row, store *Store) {
+	for i, call := range a.List {
+		own, _ := accumulators[i].([]any)
+		other, _ := others[i].([]any)
+		if other == nil {
+			continue
+		}
+		merged := slices.Clone(other)
+		if pick, is := call.Function.(Pick); is {
+			merged = pick.add(own, &input{value: other[0]})
+		} else {
+			for k := range own {
+				merged[k] = value.Total(own[k], other[k], 1)
+			}
+		}
+		store.assign(&accumulators[i], merged)
+	}
+}
+
 // countsOnce counts a value of DISTINCT, and reports whether it is the first one added or the last one retracted.
 func (a *Aggregates) countsOnce(in *input) bool {
 	a.key = value.AppendKey(append(append(a.key[:0], in.group...), in.number, 'd'), in.value)

@@ -121,6 +121,13 @@ func (g *Group) Apply(c *Context, _ int, changes []Change) []Change {
 	return result
 }
 
+// absorb merges the accumulators of some rows into the windowed group of a row.
+func (g *Group) absorb(c *Context, row, accumulators value.Row) {
+	if _, e := g.open(c, Change{row, 1}); e != nil {
+		g.merge(e[groupAccumulators].([]any), accumulators, g.Groups.store)
+	}
+}
+
 // publish appends how the result of a group changes, whose entry was edited.
 func (g *Group) publish(changes []Change, key string, e value.Row) []Change {
 	old, existed := e[groupResult].([]any)

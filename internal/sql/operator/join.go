@@ -1,6 +1,8 @@
 package operator
 
 import (
+	"encoding/binary"
+	"hash/crc32"
 	"strings"
 
 	"github.com/gstorm/gstorm/internal/sql/eval"
@@ -63,11 +65,13 @@ type Join struct {
 	// Bounds is set if the times of partners are close. It excludes Semi. Rows are then only added, and are kept as long as a partner can come. Those
 	// without one are emitted after that.
 	Bounds *Bounds
+	// Retracts is set for a side whose rows can be retracted.
+	Retracts [2]bool
 	// Rows has those of each side by key, with how often they are there and how many partners each has.
 	Rows [2]*Table
 	TTL  *TTL
 
-	own []byte
+	own, packed []byte
 }
 
 // Bounds says that the right time minus the left time is from Low to High.
@@ -118,8 +122,8 @@ func (j *Join) tune() { j.Rows[0].packs, j.Rows[1].packs = true, true }
 
 // change applies a change to a join without Bounds.
 func (j *Join) change(c *Context, result []Change, side int, key string, change Change) []Change {
-	j.own = value.AppendRowKey(append(j.own[:0], key...), change.Row)
-	own, rows, count := string(j.own), j.Rows[side], int64(1)
+	rows, count := j.Rows[side], int64(1)
+	own := j.place(key, change.Row, j.Retracts[side])
 	if change.Sign < 0 {
 		old := rows.Get(own)
 		if old == nil {
@@ -131,10 +135,32 @@ func (j *Join) change(c *Context, result []Change, side int, key string, change 
 	result = j.alone(result, side, change.Row, partners > 0, int64(change.Sign))
 	if j.TTL.touch(c, key); count == 0 {
 		rows.Put(own, nil)
-	} else if old := rows.replace(own, value.Row{count, change.Row, partners}); old != nil && change.Sign > 0 { // few rows are there twice
-		rows.Put(own, value.Row{old.value()[joinCount].(int64) + 1, change.Row, partners})
+		return result
+	}
+	old := rows.replace(own, value.Row{count, change.Row, partners}).value()
+	if old != nil && !sameIn(old[joinRow].([]any), change.Row, nil) { // another row has that checksum
+		rows.Put(own, old)
+		own = j.place(key, change.Row, true)
+		old = rows.replace(own, value.Row{count, change.Row, partners}).value()
+	}
+	if old != nil && change.Sign > 0 { // few rows are there twice
+		rows.Put(own, value.Row{old[joinCount].(int64) + 1, change.Row, partners})
 	}
 	return result
+}
+
+var checksums = crc32.MakeTable(crc32.Castagnoli)
+
+// place returns the key of a row in Rows. A row that no retraction has to find has a checksum there in place of its values, which halves the
+// state. Equal rows may then be in several entries.
+func (j *Join) place(key string, row value.Row, whole bool) string {
+	if j.own = append(j.own[:0], key...); whole {
+		j.own = value.AppendRowKey(j.own, row)
+	} else {
+		j.packed = value.AppendRow(j.packed[:0], row)
+		j.own = binary.BigEndian.AppendUint32(append(j.own, 0), crc32.Checksum(j.packed, checksums))
+	}
+	return string(j.own)
 }
 
 func (j *Join) addBounded(c *Context, result []Change, side int, key string, row value.Row) []Change {

@@ -208,6 +208,7 @@ func (p *planner) group(r *relation, at int, keys, terms []*term, totals ...valu
 	}
 	r, step.Aggregates = p.aggregates(r, calls, r.updating)
 	step.Key = r.indexes(next.layout)
+	aggregateEarly(r, step, calls)
 	for _, t := range calls {
 		replaced[t.key] = p.newColumn(t.at, t.text, t.shape.Type, nil)
 		next.layout = append(next.layout, replaced[t.key])

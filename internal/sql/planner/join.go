@@ -66,6 +66,7 @@ func (p *planner) joinNode(step operator.Operator, kind string, left, right *rel
 func (p *planner) join(left, right *relation, at int, on []*term, outer [2]bool, semi bool) *relation {
 	pairing, r := p.pairing(left, right, on)
 	step := &operator.Join{Pairing: pairing, Outer: outer, Semi: semi, Rows: [2]*operator.Table{p.Store.NewTable(), p.Store.NewTable()}}
+	step.Retracts = [2]bool{left.updating, right.updating}
 	kind := map[[2]bool]string{{}: "Join", {true, false}: "Left join", {false, true}: "Right join", {true, true}: "Full join"}[outer]
 	r.updating = left.updating || right.updating || outer != [2]bool{}
 	if semi {

@@ -1,7 +1,9 @@
 package planner
 
 import (
+	"encoding/json"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/gstorm/gstorm/internal/sql/eval"
@@ -151,8 +153,17 @@ func (t *Table) HasEventTime() bool {
 // reader converts a value of a tuple to the type of its column. The deletes among changes have only their keys.
 func reader(index int, c syntax.Column, changes bool) eval.Func {
 	return func(tuple value.Row) (v any) {
-		if _, is := tuple[index].(string); is && c.Type.Kind == value.Text {
-			return tuple[index]
+		switch given := tuple[index].(type) { // the usual cases
+		case string:
+			if c.Type.Kind == value.Text {
+				return tuple[index]
+			}
+		case json.Number:
+			if c.Type.Kind == value.Integer && c.Type.Precision%64 == 0 {
+				if n, err := strconv.ParseInt(string(given), 10, 64); err == nil {
+					return n
+				}
+			}
 		}
 		err := value.Catch(func() {
 			// CSV has no other way to write a null.

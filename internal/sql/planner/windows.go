@@ -90,6 +90,21 @@ func (p *planner) window(r *relation, at int, kind string, time *term, partition
 	return r, window
 }
 
+// aggregateEarly lets the sessions that a group reads keep its accumulators in place of their rows, where that gives the same result.
+func aggregateEarly(r *relation, group *operator.Group, calls []*term) {
+	sessions, is := r.node.Operator.(*operator.Sessions)
+	if !is || !group.Windowed || !group.Mergeable() {
+		return
+	}
+	window := len(r.layout) - len(windowNames)
+	if slices.ContainsFunc(group.Key, func(column int) bool { return column < window && !slices.Contains(sessions.Partition, column) }) ||
+		slices.ContainsFunc(calls, func(t *term) bool { return !t.within(r.layout[:window]) }) {
+		return
+	}
+	sessions.Into = group
+	r.node.About += ", aggregated as rows arrive"
+}
+
 // windowLengths returns the lengths that a kind of window takes, and then its offset.
 func (p *planner) windowLengths(at int, kind string, args []*syntax.Expr) (lengths []int64) {
 	n, takes := 1, "its size"

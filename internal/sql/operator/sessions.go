@@ -1,0 +1,131 @@
+package operator
+
+import (
+	"slices"
+
+	"github.com/gstorm/gstorm/internal/sql/value"
+)
+
+// Sessions appends to each row its session, which ends when its partition has had no row for Gap. Rows wait for that end. Sessions
+// that touch are merged, as in Flink, so one is only over when the watermark has passed its end.
+type Sessions struct {
+	Partition []int
+	Time      int
+	Gap       int64
+	Clock     Clock
+	// Into is the next operator if it is a windowed Group by the session and the partition, or by parts of them, whose aggregates are Mergeable
+	// and do not read the session. A session then keeps their accumulators in place of its rows, and hands them over when it ends.
+	Into *Group
+	// Rows has them by partition, time and arrival. Open has the sessions by partition and start, and Ends their keys by the time they are due.
+	Rows, Open, Ends *Table
+
+	key []byte
+}
+
+// The parts of an entry of Sessions.Open. Without accumulators it ends before sessionRow, and a restored one may have only its end.
+const (
+	sessionEnd = iota
+	sessionDue // its time in Ends. Most rows extend a session, so that follows the end only when it is reached
+	sessionRow // the values of the partition, in their columns
+	sessionAccumulators
+)
+
+func (s *Sessions) tune() { s.Rows.packs = true }
+
+// Apply implements Operator.
+func (s *Sessions) Apply(c *Context, _ int, changes []Change) []Change {
+	for _, change := range changes {
+		partition, at := keyOf(change.Row, s.Partition), timeAt(change.Row, s.Time)
+		switch session := s.enter(c, partition, at, change.Row); {
+		case session == nil:
+		case s.Into != nil:
+			s.Into.change(session[sessionAccumulators].([]any), "", change, 0, s.Open.store)
+		default:
+			s.Rows.Put(partition+timeKey(at)+timeKey(c.Next()), change.Row)
+		}
+	}
+	return nil
+}
+
+// enter extends, merges or begins sessions so that one has a row, and returns its entry, to be edited; nil: the row is late.
+func (s *Sessions) enter(c *Context, partition string, at int64, row value.Row) value.Row {
+	start, end := at, at+s.Gap
+	key, other := s.touching(c, partition, start, end)
+	if other != nil && startOf(key) <= at && (s.Into == nil && len(other) > sessionDue || len(other) > sessionAccumulators) {
+		s.key = append(s.key[:0], key...)
+		_, session := s.Open.edit(s.key)
+		if end > session[sessionEnd].(int64) {
+			s.Open.store.assign(&session[sessionEnd], end)
+		}
+		s.Clock.Late(c, s, session[sessionEnd].(int64)) // it is not, but that has to be noted
+		return session
+	}
+	session := value.Row{nil, nil}
+	if s.Into != nil {
+		values := make(value.Row, len(row))
+		for _, column := range s.Partition {
+			values[column] = row[column]
+		}
+		session = append(session, values, make(value.Row, len(s.Into.List)))
+	}
+	for ; other != nil; key, other = s.touching(c, partition, start, end) {
+		s.Open.Put(key, nil)
+		s.Ends.Put(timeKey(other[min(sessionDue, len(other)-1)].(int64))+key, nil)
+		start, end = min(start, startOf(key)), max(end, other[sessionEnd].(int64))
+		if len(other) > sessionAccumulators {
+			s.Into.merge(session[sessionAccumulators].([]any), other[sessionAccumulators].([]any), s.Open.store)
+		}
+	}
+	if s.Clock.Late(c, s, end) {
+		return nil
+	}
+	session[sessionEnd] = end
+	s.schedule(partition+timeKey(start), session)
+	return session
+}
+
+// touching returns the last session of a partition that touches the times from start to end; session is nil if there is none.
+func (s *Sessions) touching(c *Context, partition string, start, end int64) (key string, session value.Row) {
+	key, session = s.Open.Last(partition, timeKey(end))
+	if session == nil {
+		return "", nil
+	}
+	// A session that has ended by the row's own watermark is over, although the query's watermark may not have come.
+	if last := session[sessionEnd].(int64); last < start || !s.Clock.Processing && last < c.Mark-s.Clock.Delay {
+		return "", nil
+	}
+	return key, session
+}
+
+// schedule stores a session that the caller owns, and has it due at its end.
+func (s *Sessions) schedule(key string, session value.Row) {
+	session[sessionDue] = session[sessionEnd]
+	s.Open.Put(key, session)
+	s.Ends.Put(timeKey(session[sessionEnd].(int64))+key, value.Row{})
+}
+
+// startOf returns the start of the session with a key.
+func startOf(key string) int64 { return value.IntAt(key[len(key)-8:]) }
+
+// Advance implements Timed.
+func (s *Sessions) Advance(c *Context, emit Emit) {
+	s.Ends.Due(s.Clock.Reached(c)-1, func(end int64, session string, _ value.Row) {
+		e := s.Open.Get(session)
+		if e[sessionEnd].(int64) > end {
+			s.schedule(session, slices.Clone(e))
+			return
+		}
+		s.Open.Put(session, nil)
+		partition, window := session[:len(session)-8], windowOf(startOf(session), end)
+		for key, row := s.Rows.First(partition); row != nil && timeAt(row, s.Time) <= end-s.Gap; key, row = s.Rows.next(partition, key) {
+			s.Rows.Put(key, nil)
+			emit(func() []Change { return added(slices.Concat(row, window)) })
+		}
+		if len(e) > sessionAccumulators {
+			emit(func() []Change {
+				s.Into.absorb(c, slices.Concat(e[sessionRow].([]any), window), e[sessionAccumulators].([]any))
+				return nil
+			})
+		}
+	})
+}
