@@ -200,6 +200,7 @@ func (s *Store) compact() {
 	}
 	before := len(f.logs) - 1
 	old := &contents{folder: f.folder, topology: f.topology, hash: newHasher(), base: f.base, logs: f.logs[:before:before], buffer: new(buffer)}
+	old.indexed = true // these logs end with complete commits, and each checks their records
 	number, making := f.number, make(chan nextBase, 1)
 	s.making = making
 	s.start(func() {

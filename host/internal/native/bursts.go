@@ -15,6 +15,8 @@ const (
 	burstAfter = 256
 	// burstCalls is how many calls of a burst share one flush and one look at the clock.
 	burstCalls = 32
+	// fileBursts is the factor for quickCall and burstCalls if the spout reads a file. Parsing takes longer, and the next line rarely has to be waited for.
+	fileBursts = 4
 	// burstWatch is how often the timer looks whether a burst continues. A tuple waits for at most twice that.
 	burstWatch = time.Millisecond
 )
@@ -24,6 +26,7 @@ const (
 type burst struct {
 	out   *emit.Emitter
 	quick int // see burstAfter
+	scale int // 1, or fileBursts
 	timer *time.Timer
 
 	moved   atomic.Bool // the spout has sent tuples since the timer has looked

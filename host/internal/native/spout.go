@@ -35,8 +35,10 @@ func newNativeSpout(t *task.Task, loop *task.SpoutLoop, spout gstorm.Spout) *nat
 	}
 	_, loop.AcksAtEnd = spout.(answerer)
 	loop.Time.SetSource(spout)
-	s.sink = nativeSpoutSink{nativeSink: nativeSink{Task: t}, loop: loop, burst: burst{out: t.Out}}
-	s.sink.lines, _ = spout.(lineReader)
+	s.sink = nativeSpoutSink{nativeSink: nativeSink{Task: t}, loop: loop, burst: burst{out: t.Out, scale: 1}}
+	if s.sink.lines, _ = spout.(lineReader); s.sink.lines != nil {
+		s.sink.burst.scale = fileBursts
+	}
 	s.out = gstorm.NewSpoutCollector(&s.sink)
 	return s
 }
@@ -136,7 +138,7 @@ func (s *nativeSpout) turn(ctx context.Context, n int) error {
 		if now == 0 { // what it emits is not tracked
 			now = s.loop.Tracker.Now()
 		}
-		if b.quick++; now-last > quickCall { // it may only have read the next block
+		if b.quick++; now-last > int64(b.scale*quickCall) { // it may only have read the next block
 			b.quick = max(0, b.quick-int(now-last))
 		}
 		last = now
@@ -164,7 +166,7 @@ func (s *nativeSpout) turnOfBurst(ctx context.Context, n int, begin int64) error
 		if s.loop.Tracker.Origin == nil { // otherwise a tuple could get a time that bolts have been told is over
 			s.loop.Recent = last
 		}
-		for calls := 0; calls == 0 || calls < burstCalls && s.sink.emits < n && b.watched.Load(); calls++ {
+		for calls := 0; calls == 0 || calls < b.scale*burstCalls && s.sink.emits < n && b.watched.Load(); calls++ {
 			before := s.sink.emits
 			if err := s.spout.Next(ctx, s.out); err != nil || s.sink.emits == before {
 				b.quick = 0
@@ -173,7 +175,7 @@ func (s *nativeSpout) turnOfBurst(ctx context.Context, n int, begin int64) error
 		}
 		now := s.loop.Tracker.Now()
 		b.flush(now)
-		if now-last > burstCalls*quickCall || !b.watched.Load() {
+		if now-last > int64(b.scale*burstCalls*b.scale*quickCall) || !b.watched.Load() {
 			b.quick = 0
 			return nil
 		}
