@@ -9,7 +9,10 @@ import (
 	"github.com/gstorm/gstorm/internal/sys/memlimit"
 )
 
-// spill returns when and where the state of a topology spills; nil: never.
+// garbageShare is the fraction of the budget that a busy worker may take in addition, to collect garbage less often.
+const garbageShare = 16
+
+// spill returns when and where the state of a topology spills; nil: never. A dedicated process adapts its garbage collection to the budget.
 func (o *Options) spill(config gstorm.Config) *spill.Options {
 	if o.Spill == nil {
 		return nil
@@ -22,6 +25,9 @@ func (o *Options) spill(config gstorm.Config) *spill.Options {
 	}
 	if budget == 0 {
 		return nil
+	}
+	if o.Dedicated {
+		memlimit.Pace(budget / garbageShare)
 	}
 	return &spill.Options{Budget: budget, Open: func(memory int64) (spill.Store, error) {
 		if o.Dedicated {

@@ -1,4 +1,4 @@
-// Package memlimit makes the garbage collector follow the memory limit of a container.
+// Package memlimit makes the garbage collector follow the memory limit of a container, and the load.
 package memlimit
 
 import (
@@ -23,11 +23,4 @@ func Available() int64 {
 		return limit
 	}
 	return machine
-}
-
-// CollectEarly has the heap grow to 1.3 times its live size instead of twice that. It does nothing if GOGC is set.
-func CollectEarly() {
-	if os.Getenv("GOGC") == "" {
-		debug.SetGCPercent(30)
-	}
 }
