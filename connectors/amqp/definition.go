@@ -69,7 +69,7 @@ func boltDefinition() catalog.Definition {
 
 // checkConnection returns an error for connectionOptions that can't work.
 func checkConnection(v catalog.Values) error {
-	if _, err := amqp091.ParseURI(v.Text("url")); err != nil {
+	if _, err := amqp091.ParseURI(v.Text("url")); err != nil && !catalog.Unresolved(v.Text("url")) {
 		return errors.New("option url must be like amqp://user:password@host:5672/vhost")
 	}
 	if strings.HasPrefix(v.Text("url"), "amqps:") != v.Bool("tls") && v.Bool("tls") {

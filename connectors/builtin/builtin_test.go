@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	goyaml "github.com/goccy/go-yaml"
+
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/adapters/flux"
 	"github.com/gstorm/gstorm/connectors/catalog"
@@ -136,6 +138,23 @@ func TestOutputsNeedNoInputs(t *testing.T) {
 	for name, options := range map[string]map[string]any{"a": nil, "b": {"n": 1}} {
 		if _, _, err := all.New(gstorm.BoltKind, &gstorm.Implementation{Name: name, Options: options}); err == nil {
 			t.Errorf("%s %v was made", name, options)
+		}
+	}
+}
+
+// Platforms hand out a whole URL as one secret, which validation does not have.
+func TestAURLMayBeASecret(t *testing.T) {
+	address := regexp.MustCompile(`url: "[^"]*"`)
+	for _, d := range whole() {
+		if !address.MatchString(d.Example) {
+			continue
+		}
+		var options map[string]any
+		if err := goyaml.Unmarshal([]byte(address.ReplaceAllLiteralString(d.Example, `url: "$secret:URL"`)), &options); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := d.Build(options, nil); err != nil && strings.Contains(err.Error(), "url") {
+			t.Errorf("%s %s: %v", d.Kind, d.Name, err)
 		}
 	}
 }

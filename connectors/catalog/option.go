@@ -326,3 +326,7 @@ func show(value any) string {
 	}
 	return string(text)
 }
+
+// Unresolved reports whether a string begins with a reference to a secret, so that its form can't be checked yet. The component is made again
+// with the secret's value before it runs.
+func Unresolved(text string) bool { return strings.HasPrefix(text, "$secret:") }

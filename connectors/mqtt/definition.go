@@ -28,6 +28,9 @@ func connectionOptions() []catalog.Option {
 
 // checkConnection returns an error for connectionOptions that can't work.
 func checkConnection(v catalog.Values) error {
+	if catalog.Unresolved(v.Text("url")) {
+		return broker.CheckTLS(v)
+	}
 	u, err := url.Parse(v.Text("url"))
 	if err != nil || u.Host == "" || !slices.Contains([]string{"mqtt", "mqtts", "ws", "wss"}, u.Scheme) {
 		return errors.New("option url must be like mqtt://host:1883")

@@ -32,7 +32,7 @@ func connectionOptions() []catalog.Option {
 // checkConnection returns an error for connectionOptions that can't work.
 func checkConnection(v catalog.Values) error {
 	for _, url := range v.Texts("url") {
-		if !strings.Contains(url, "://") {
+		if !strings.Contains(url, "://") && !catalog.Unresolved(url) {
 			return errors.New("option url must be like nats://host:4222")
 		}
 	}

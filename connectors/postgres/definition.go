@@ -109,6 +109,9 @@ func boltDefinition() catalog.Definition {
 }
 
 func checkURL(v catalog.Values) error {
+	if catalog.Unresolved(v.Text("url")) {
+		return nil
+	}
 	if _, err := pgconn.ParseConfig(v.Text("url")); err != nil {
 		return errors.New("option url must be like postgres://user:password@host:5432/name")
 	}

@@ -37,6 +37,9 @@ type connection struct {
 
 // checkURL returns an error for a URL that can't be one of a server. It does not show the URL, which has the password.
 func checkURL(v catalog.Values) error {
+	if catalog.Unresolved(v.Text("url")) {
+		return nil
+	}
 	u, err := url.Parse(v.Text("url"))
 	if err != nil || u.Scheme != "redis" && u.Scheme != "rediss" || u.Host == "" {
 		return errors.New("option url must be like redis://:password@host:6379/0")

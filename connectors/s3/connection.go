@@ -28,7 +28,7 @@ func connectionOptions() []catalog.Option {
 // checkConnection returns an error for connectionOptions that can't work.
 func checkConnection(v catalog.Values) error {
 	u, err := url.Parse(v.Text("url"))
-	if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" || strings.Trim(u.Path, "/") != "" {
+	if (err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" || strings.Trim(u.Path, "/") != "") && !catalog.Unresolved(v.Text("url")) {
 		return errors.New("option url must be like https://host, without the bucket")
 	}
 	if v.Has("access_key") != v.Has("secret_key") {

@@ -86,7 +86,7 @@ func eventsDefinition() catalog.Definition {
 		Example: `{url: "https://stream.wikimedia.org/v2/stream/recentchange", format: json, fields: [title, user]}`,
 		Make: func(v catalog.Values, _ []gstorm.Fields) (catalog.Made, error) {
 			made, err := broker.Make(v, v.Texts("metadata"), func() broker.Client { return newEvents(v) })
-			return made.Guarantees(gstorm.AtMostOnce), errors.Join(checkURL(v.Text("url")), err)
+			return made.Guarantees(gstorm.AtMostOnce), errors.Join(checkOption(v.Text("url")), err)
 		},
 	}
 }
@@ -113,7 +113,7 @@ func clientDefinition() catalog.Definition {
 			c := &client{values: v, encoder: encoder, headers: map[string]*broker.Template{}, http: http.Client{Timeout: v.Duration("timeout"), CheckRedirect: redirects(v.Variables("headers"))}}
 			var wrong error
 			if c.url, wrong = broker.ParseTemplate("url", v.Text("url"), inputs); wrong == nil && !c.url.Alone() {
-				wrong = checkURL(v.Text("url"))
+				wrong = checkOption(v.Text("url"))
 			}
 			err = errors.Join(err, wrong, catalog.CheckFields("keep", v.Texts("keep"), inputs))
 			for name, text := range v.Variables("headers") {
@@ -133,6 +133,14 @@ func clientDefinition() catalog.Definition {
 			return made, err
 		},
 	}
+}
+
+// checkOption is checkURL for the option url.
+func checkOption(text string) error {
+	if catalog.Unresolved(text) {
+		return nil
+	}
+	return checkURL(text)
 }
 
 func checkURL(text string) error {
