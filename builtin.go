@@ -318,7 +318,7 @@ func (v *validation) lookupTable(c *Component) {
 // readsFileOnce reports whether a component is a built-in spout that ends with its files.
 func (c *Component) readsFileOnce() bool {
 	impl := &c.Implementation
-	return c.Kind == SpoutKind && impl.Type == BuiltinImplementation && slices.Contains([]string{"csv", "json_lines", "lines"}, impl.Name) &&
+	return c.Kind == SpoutKind && impl.Type == BuiltinImplementation && slices.Contains([]string{"csv", "json_lines", "lines", "parquet"}, impl.Name) &&
 		impl.Options["follow"] != true && impl.Options["path"] != "-"
 }
 

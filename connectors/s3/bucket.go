@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"strings"
 	"sync"
 	"time"
 
@@ -34,7 +33,7 @@ const (
 // position is behind a row of an object.
 type position struct {
 	Object string `json:"object"`
-	End    int64  `json:"end"` // in bytes of the unpacked text
+	End    int64  `json:"end"` // in bytes of the unpacked text, or in rows of Parquet
 }
 
 // row is a row of an object.
@@ -59,8 +58,9 @@ type bucket struct {
 	last    position        // behind what was received
 	listed  []string        // names of the next objects
 	object  *download       // nil: none is open
-	rows    *codec.Rows     // of the object; nil: next opens one
+	rows    rows            // of the object; nil: next opens one
 	line    int64           // number of its last row
+	warned  []string        // fields that an object lacks
 
 	mu       sync.Mutex // guards all below
 	handled  broker.Sequence[position]
@@ -123,7 +123,7 @@ func (b *bucket) names(ctx context.Context, after string) func(yield func(string
 				yield("", explain(o.Err))
 				return
 			}
-			if !strings.HasPrefix(o.Key, folder) && !strings.HasSuffix(o.Key, "/") && !yield(o.Key, nil) {
+			if b.isData(o.Key) && !yield(o.Key, nil) {
 				return
 			}
 		}
@@ -240,8 +240,17 @@ func (b *bucket) enter(ctx context.Context) error {
 		return explain(err)
 	}
 	b.object, b.line = &download{Object: object}, 0
-	if b.rows, err = b.decoder.Read("object "+b.last.Object, b.object); err != nil || b.last.End == 0 {
+	var opened rows
+	if b.values.Text("format") == parquet {
+		opened, err = b.openParquet()
+	} else {
+		opened, err = b.decoder.Read("object "+b.last.Object, b.object)
+	}
+	if err != nil {
 		return explain(err)
+	}
+	if b.rows = opened; b.last.End == 0 {
+		return nil
 	}
 	err = b.rows.Skip(b.last.End)
 	switch {
@@ -255,11 +264,18 @@ func (b *bucket) enter(ctx context.Context) error {
 
 // gap returns the error for an object whose rest can't be read, unless the user accepts that.
 func (b *bucket) gap(why string) error {
-	return broker.Gap(b.task, b.values.Text("bucket"), fmt.Sprintf("the object %s was read up to byte %d, and %s", b.last.Object, b.last.End, why))
+	unit := "byte"
+	if b.values.Text("format") == parquet {
+		unit = "row"
+	}
+	return broker.Gap(b.task, b.values.Text("bucket"), fmt.Sprintf("the object %s was read up to %s %d, and %s", b.last.Object, unit, b.last.End, why))
 }
 
 // leave closes the object.
 func (b *bucket) leave() {
+	if columns, is := b.rows.(parquetRows); is {
+		columns.Close()
+	}
 	if b.object != nil {
 		_ = b.object.Close() // it was only read
 	}

@@ -1,14 +1,10 @@
 package s3
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
-	"io"
 	"time"
-
-	"github.com/minio/minio-go/v7"
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/broker"
@@ -28,8 +24,11 @@ func (s *sink) GroupSize() (age time.Duration, bytes int) {
 	return s.values.Duration("every"), s.values.Int("max_bytes")
 }
 
-// Write implements gstorm.Writer. Each group is an object.
+// Write implements gstorm.Writer. Each group is an object, or one for each partition.
 func (s *sink) Write(ctx context.Context, c gstorm.Commit, tuples []*gstorm.Tuple, _ *gstorm.Collector) error {
+	if s.table != nil {
+		return s.table.Commit(ctx, objects{s}, c, tuples)
+	}
 	var text []byte
 	failed, err := broker.Prepare(tuples, func(_ int, t *gstorm.Tuple) error {
 		if len(text) == 0 {
@@ -65,8 +64,8 @@ func (s *sink) writeOnce(ctx context.Context, c gstorm.Commit, text []byte) erro
 		if err != nil {
 			return err
 		}
-		if _, err := s.client.PutObject(ctx, s.values.Text("bucket"), marks+c.Writer, bytes.NewReader(stored), int64(len(stored)), minio.PutObjectOptions{ContentType: "application/json"}); err != nil {
-			return explain(err)
+		if err := s.put(ctx, marks+c.Writer, stored, "application/json"); err != nil {
+			return err
 		}
 	}
 	return s.store(ctx, m.Object, text)
@@ -74,20 +73,9 @@ func (s *sink) writeOnce(ctx context.Context, c gstorm.Commit, text []byte) erro
 
 // readMark returns the mark of a writer; without one, the zero value.
 func (s *sink) readMark(ctx context.Context, c gstorm.Commit) (m mark, err error) {
-	if err := s.connect(ctx); err != nil {
+	text, err := s.get(ctx, marks+c.Writer)
+	if text == nil || err != nil {
 		return m, err
-	}
-	object, err := s.client.GetObject(ctx, s.values.Text("bucket"), marks+c.Writer, minio.GetObjectOptions{})
-	if err != nil {
-		return m, explain(err)
-	}
-	defer func() { _ = object.Close() }() // it was read
-	text, err := io.ReadAll(object)
-	if minio.ToErrorResponse(err).Code == noSuchKey {
-		return m, nil
-	}
-	if err != nil {
-		return m, explain(err)
 	}
 	if err := json.Unmarshal(text, &m); err != nil {
 		return m, fmt.Errorf("object %s%s: %w", marks, c.Writer, err)

@@ -8,6 +8,7 @@ import (
 	"github.com/gstorm/gstorm/connectors/broker"
 	"github.com/gstorm/gstorm/connectors/catalog"
 	"github.com/gstorm/gstorm/connectors/codec"
+	"github.com/gstorm/gstorm/connectors/internal/columnar"
 )
 
 // startNew is a value of the option start.
@@ -24,7 +25,7 @@ var fields = []string{"object", "line"}
 func spoutDefinition() catalog.Definition {
 	return catalog.Definition{
 		Name: "s3", Kind: gstorm.SpoutKind, Doc: "reads the rows of the objects in an S3 bucket, including new ones",
-		Details: "Objects are read in the order of their names, and a new one is only seen if its name comes after those that were listed, as with names that begin with the date. Objects in gzip or zstd format are decompressed. An object that is damaged, such as a truncated `.gz`, or archived is reported and counts as one loss; its readable rows are emitted, and the next object is read. With `on_error: fail` it ends the topology. The offset is stored in the object `.gstorm/GROUP` of the bucket, from the start. A key that may not write it needs `--state`. Only one task can read a bucket.",
+		Details: "Objects are read in the order of their names, and a new one is only seen if its name comes after those that were listed, as with names that begin with the date. Objects in gzip or zstd format are decompressed. An object that is damaged, such as a truncated `.gz`, or archived is reported and counts as one loss; its readable rows are emitted, and the next object is read. With `on_error: fail` it ends the topology. The offset is stored in the object `.gstorm/GROUP` of the bucket, from the start. A key that may not write it needs `--state`. Only one task can read a bucket. With `format: parquet`, names that begin with `.` or `_` are skipped. " + columnar.ReadDetails,
 		Options: slices.Concat(connectionOptions(), []catalog.Option{
 			{Name: "prefix", Type: catalog.Text, Doc: "read only objects whose names start with this. After a change, an unrelated prefix is read from its first object. A longer or shorter one continues at the offset, and a shorter one is refused if it adds objects before it"},
 			{Name: "group", Type: catalog.Text, Doc: "name under which the offset is stored; the default is `TOPOLOGY-COMPONENT`"},
@@ -32,7 +33,8 @@ func spoutDefinition() catalog.Definition {
 			{Name: "every", Type: catalog.Seconds, Default: 10, Doc: "interval between polls for new objects"},
 			{Name: "stop_at_end", Type: catalog.Truth, Default: false, Doc: "finish when there are no more objects"},
 			broker.MetadataOption(fields, ". `object` is the object's name, `line` the number of the row"),
-		}, codec.FileOptions()),
+			columnar.SkipOption(),
+		}, withParquet(codec.FileOptions())),
 		Streams: codec.Streams(", then those of `metadata`"),
 		Promise: "At least once. Failed rows are replayed from memory. The offset is stored every 5 seconds; after a restart, the rows after it are read again." + broker.LogPromise + broker.GapPromise,
 		Example: `{url: "https://s3.eu-central-1.amazonaws.com", bucket: logs, prefix: "2026/", format: json, fields: [user, page]}`,
@@ -51,24 +53,31 @@ func spoutDefinition() catalog.Definition {
 func boltDefinition() catalog.Definition {
 	return catalog.Definition{
 		Name: "s3", Kind: gstorm.BoltKind, Doc: "writes tuples as rows of objects to an S3 bucket",
-		Details: "Each task writes an object when it has enough rows or time has passed. Names are `PREFIX2026/12/31/235959.123456789-TASK.gz`, in UTC.",
+		Details: "Each task writes an object when it has enough rows or time has passed. Names are `PREFIX2026/12/31/235959.123456789-TASK.gz`, in UTC. With `format: parquet` there is an object for each partition, such as `PREFIXday=2026-12-31/part-TIME-RANDOM.parquet`.",
 		Options: slices.Concat(connectionOptions(), []catalog.Option{
 			{Name: "prefix", Type: catalog.Text, Doc: "beginning of the names, such as `totals/`"},
 			{Name: "every", Type: catalog.Seconds, Default: 10, Doc: "longest time before an object is written. Without `--state` it must be less than `topology.message.timeout.secs`"},
 			{Name: "max_bytes", Type: catalog.Size, Default: "64MB", Least: 1, Doc: "length of the rows after which an object is written"},
-			{Name: "gzip", Type: catalog.Truth, Default: true, Doc: "compress objects with gzip"},
-		}, codec.RowOptions()),
+			{Name: "gzip", Type: catalog.Truth, Default: true, Doc: "compress objects with gzip, unless they are Parquet"},
+		}, withParquet(codec.RowOptions()), columnar.WriteOptions("with `format: parquet`: ")),
 		Promise: "At least once. Acks tuples when their object is stored. Each object is stored atomically." +
 			broker.WriterPromise + ": tuples wait in the state until the first checkpoint after `every`, or until they take `max_bytes` there, at most 32 MB. Objects whose names begin with `.gstorm/commits/` record the written batches.",
 		Example: `{url: "https://s3.eu-central-1.amazonaws.com", bucket: archive, prefix: "counts/", format: json}`,
 		Make: func(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) {
-			encoder, err := codec.NewRowEncoder(v, inputs)
+			made := sink{values: v}
+			var err error
+			if v.Text("format") == parquet {
+				made.layout, err = columnar.NewLayout(v, inputs)
+			} else {
+				made.encoder, err = codec.NewRowEncoder(v, inputs)
+			}
+			err = errors.Join(err, checkFormat(v))
 			if v.Duration("every") <= 0 {
 				err = errors.Join(err, errors.New("option every must be more than 0"))
 			}
 			return catalog.Made{
 				Outline: gstorm.Outline{Config: gstorm.Config{gstorm.TopologyTickFreq: 1}},
-				NewBolt: func() gstorm.Bolt { return &sink{values: v, encoder: encoder} },
+				NewBolt: func() gstorm.Bolt { return new(made) },
 			}, errors.Join(err, checkConnection(v))
 		},
 	}

@@ -5,6 +5,7 @@ import (
 	"compress/gzip"
 	"context"
 	"fmt"
+	"io"
 	"time"
 
 	"github.com/minio/minio-go/v7"
@@ -13,6 +14,8 @@ import (
 	"github.com/gstorm/gstorm/connectors/broker"
 	"github.com/gstorm/gstorm/connectors/catalog"
 	"github.com/gstorm/gstorm/connectors/codec"
+	"github.com/gstorm/gstorm/connectors/internal/columnar"
+	"github.com/gstorm/gstorm/internal/value/badtuple"
 )
 
 // writeLimit limits how long the service may take to store an object.
@@ -21,7 +24,9 @@ const writeLimit = time.Minute
 // sink collects rows, and writes them as an object.
 type sink struct {
 	values  catalog.Values
-	encoder *codec.Encoder
+	encoder *codec.Encoder // nil for Parquet, which has layout and table
+	layout  *columnar.Layout
+	table   *columnar.Table
 	task    *gstorm.TaskContext
 	client  *minio.Client
 	rows    []byte
@@ -32,7 +37,9 @@ type sink struct {
 
 // Open implements gstorm.Opener.
 func (s *sink) Open(ctx context.Context, task *gstorm.TaskContext) error {
-	s.task = task
+	if s.task = task; s.layout != nil {
+		s.table = s.layout.NewTable()
+	}
 	timeout, ok, err := task.Config.Seconds(gstorm.TopologyMessageTimeout)
 	if err == nil && ok && !task.Commits && s.values.Duration("every") >= timeout {
 		return fmt.Errorf("option every (%s) must be less than %s (%s), or all tuples time out", s.values.Duration("every"), gstorm.TopologyMessageTimeout, timeout)
@@ -45,23 +52,35 @@ func (s *sink) Open(ctx context.Context, task *gstorm.TaskContext) error {
 
 // Execute implements gstorm.Bolt.
 func (s *sink) Execute(ctx context.Context, t *gstorm.Tuple, out *gstorm.Collector) error {
-	if len(s.rows) == 0 {
-		if s.rows = s.encoder.AppendHeader(s.rows, t); len(s.rows) > 0 {
-			s.rows = append(s.rows, '\n')
-		}
-	}
-	rows, err := s.encoder.Append(ctx, s.rows, t)
+	size, err := s.add(ctx, t)
 	if err != nil {
 		return err
 	}
 	if len(s.held) == 0 {
 		s.began = time.Now()
 	}
-	s.rows, s.held = append(rows, '\n'), append(s.held, out.Hold(t))
-	if len(s.rows) >= s.values.Int("max_bytes") {
+	if s.held = append(s.held, out.Hold(t)); size >= s.values.Int("max_bytes") {
 		s.write(ctx)
 	}
 	return nil
+}
+
+// add adds a row, and returns the size of all.
+func (s *sink) add(ctx context.Context, t *gstorm.Tuple) (size int, err error) {
+	if s.table != nil {
+		err := s.table.Add(t)
+		return s.table.Size(), badtuple.Mark(err)
+	}
+	if len(s.rows) == 0 {
+		if s.rows = s.encoder.AppendHeader(s.rows, t); len(s.rows) > 0 {
+			s.rows = append(s.rows, '\n')
+		}
+	}
+	rows, err := s.encoder.Append(ctx, s.rows, t)
+	if err == nil {
+		s.rows = append(rows, '\n')
+	}
+	return len(s.rows), err
 }
 
 // Tick implements gstorm.Ticker.
@@ -75,8 +94,16 @@ func (s *sink) Tick(ctx context.Context, _ *gstorm.Collector) error {
 // write writes an object and answers its tuples.
 func (s *sink) write(ctx context.Context) {
 	err := s.pause.Wait(ctx)
+	if s.table != nil {
+		defer s.table.Reset()
+	}
 	if err == nil {
-		if err = s.store(ctx, s.newName(), s.rows); err != nil {
+		if s.table != nil {
+			err = s.table.Publish(ctx, objects{s}, columnar.NewName())
+		} else {
+			err = s.store(ctx, s.newName(), s.rows)
+		}
+		if err != nil {
 			s.pause.Failed()
 		} else {
 			s.pause = broker.Pause{}
@@ -104,27 +131,45 @@ func (s *sink) newName() string {
 
 // store writes rows as an object.
 func (s *sink) store(ctx context.Context, name string, text []byte) error {
+	if !s.values.Bool("gzip") {
+		return s.put(ctx, name, text, s.encoder.MediaType())
+	}
+	var packed bytes.Buffer
+	w := gzip.NewWriter(&packed)
+	if _, err := w.Write(text); err != nil {
+		return err
+	}
+	if err := w.Close(); err != nil {
+		return err
+	}
+	return s.put(ctx, name, packed.Bytes(), "application/gzip")
+}
+
+func (s *sink) put(ctx context.Context, name string, content []byte, mediaType string) error {
 	ctx, cancel := context.WithTimeout(ctx, writeLimit)
 	defer cancel()
 	if err := s.connect(ctx); err != nil {
 		return err
 	}
-	options := minio.PutObjectOptions{ContentType: s.encoder.MediaType()}
-	if s.values.Bool("gzip") {
-		var packed bytes.Buffer
-		w := gzip.NewWriter(&packed)
-		if _, err := w.Write(text); err != nil {
-			return err
-		}
-		if err := w.Close(); err != nil {
-			return err
-		}
-		text, options.ContentType = packed.Bytes(), "application/gzip"
+	_, err := s.client.PutObject(ctx, s.values.Text("bucket"), name, bytes.NewReader(content), int64(len(content)), minio.PutObjectOptions{ContentType: mediaType})
+	return explain(err)
+}
+
+// get returns the content of an object; nil: there is none.
+func (s *sink) get(ctx context.Context, name string) ([]byte, error) {
+	if err := s.connect(ctx); err != nil {
+		return nil, err
 	}
-	if _, err := s.client.PutObject(ctx, s.values.Text("bucket"), name, bytes.NewReader(text), int64(len(text)), options); err != nil {
-		return explain(err)
+	object, err := s.client.GetObject(ctx, s.values.Text("bucket"), name, minio.GetObjectOptions{})
+	if err != nil {
+		return nil, explain(err)
 	}
-	return nil
+	defer func() { _ = object.Close() }() // it was read
+	content, err := io.ReadAll(object)
+	if code(err) == noSuchKey {
+		return nil, nil
+	}
+	return content, explain(err)
 }
 
 func (s *sink) connect(ctx context.Context) error {

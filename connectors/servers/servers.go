@@ -1,4 +1,4 @@
-// Package servers lists the built-in components that talk to servers and databases, such as Kafka. The program gstorm has them all. A Go
+// Package servers lists the built-in components that talk to servers and databases, such as Kafka, and those for Parquet. The program gstorm has them all. A Go
 // program that runs topologies itself gets those that it names in local.Options.Connectors, because each brings a client library of some
 // MB.
 package servers
@@ -11,6 +11,7 @@ import (
 	"github.com/gstorm/gstorm/connectors/kafka"
 	"github.com/gstorm/gstorm/connectors/mqtt"
 	"github.com/gstorm/gstorm/connectors/nats"
+	"github.com/gstorm/gstorm/connectors/parquet"
 	"github.com/gstorm/gstorm/connectors/postgres"
 	"github.com/gstorm/gstorm/connectors/redis"
 	"github.com/gstorm/gstorm/connectors/s3"
@@ -20,5 +21,5 @@ import (
 
 // Definitions returns the components of all packages that talk to servers and databases.
 func Definitions() []catalog.Definition {
-	return slices.Concat(amqp.Definitions(), kafka.Definitions(), mqtt.Definitions(), nats.Definitions(), postgres.Definitions(), redis.Definitions(), s3.Definitions(), sqlite.Definitions(), web.Definitions())
+	return slices.Concat(amqp.Definitions(), kafka.Definitions(), mqtt.Definitions(), nats.Definitions(), parquet.Definitions(), postgres.Definitions(), redis.Definitions(), s3.Definitions(), sqlite.Definitions(), web.Definitions())
 }

@@ -226,7 +226,7 @@ func (c *compiler) run(s *syntax.Statement, p *planner.Plan, id string) string {
 			if in.Table == nil {
 				inputs = append(inputs, from(calls[in.Stage])...)
 			} else {
-				inputs = append(inputs, c.source(in))
+				inputs = append(inputs, c.source(in, p))
 			}
 		}
 		if inputs == nil { // its rows are constant, and a spout that ends at once lets it emit them
@@ -311,11 +311,11 @@ func (c *compiler) find(f *syntax.From) *planner.Table {
 	t := &planner.Table{Inferred: true, Bounded: true}
 	var columns []string
 	if f.File != "" {
-		found, err := sample.Look(c.env.path(f.File), "")
+		found, err := sample.Look(c.env.path(f.File, false), "")
 		if err != nil {
 			syntax.Fail(f.At, "%s can't be read: %v", f.File, err)
 		}
-		c.files[t] = &file{found, c.env.path(f.File)}
+		c.files[t] = &file{found, c.env.path(f.File, false)}
 		for _, column := range found.Fields {
 			columns = append(columns, syntax.Quote(column)+" "+c.files[t].declaration(column).String())
 		}

@@ -88,10 +88,12 @@ func (o options) file(t *syntax.Table) (path, format string) {
 	if ending := strings.ToLower(filepath.Ext(strings.TrimSuffix(strings.TrimSuffix(path, ".gz"), ".zst"))); format == "" {
 		if format = "json"; ending == ".csv" || ending == ".tsv" {
 			format = "csv"
+		} else if ending == ".parquet" {
+			format = parquet
 		}
 	}
-	if format != "json" && format != "csv" {
-		syntax.Fail(t.Name.At, "the format %s is not supported for files, but json and csv", format)
+	if format != "json" && format != "csv" && format != parquet {
+		syntax.Fail(t.Name.At, "the format %s is not supported for files, but json, csv and parquet", format)
 	}
 	return path, format
 }
@@ -123,7 +125,7 @@ func (c *compiler) traits(t *syntax.Table) planner.Table {
 	connector := o.connector(t)
 	traits := planner.Table{
 		Changes: connector == "postgres_changes" || connector == upsertKafka,
-		Bounded: slices.Contains([]string{"filesystem", "csv", "json_lines", "lines"}, connector) && fmt.Sprint(o["follow"]) != "true" && o.text("path") != "-",
+		Bounded: slices.Contains([]string{"filesystem", "csv", "json_lines", "lines", parquet}, connector) && fmt.Sprint(o["follow"]) != "true" && o.text("path") != "-",
 	}
 	if traits.Changes && t.Key == nil {
 		syntax.Fail(t.Name.At, "%s has changes, so it needs the PRIMARY KEY by which they replace and delete rows", t.Name.Text)
@@ -136,11 +138,12 @@ func (c *compiler) traits(t *syntax.Table) planner.Table {
 }
 
 // source returns the subscription to a table, and adds its spout if it is the first.
-func (c *compiler) source(in planner.Input) gstorm.Input {
+func (c *compiler) source(in planner.Input, p *planner.Plan) gstorm.Input {
 	t := in.Table
 	if _, exists := c.sources[t]; !exists {
 		c.sources[t] = from(c.addSpout(t))[0]
 	}
+	c.readColumns(t, p)
 	if in.Static {
 		spout := c.component(c.sources[t].From)
 		spout.Config = spout.Config.Merge(gstorm.Config{gstorm.TimeStatic: true})
@@ -189,6 +192,9 @@ func (c *compiler) addSpout(t *planner.Table) (id string) {
 	if !slices.Contains([]string{"lines", "stdin", "generate"}, builtin) && o.text("format") != "text" { // these name their fields themselves
 		o["fields"] = fields
 	}
+	if builtin == parquet || builtin == "s3" && o["format"] == parquet {
+		o["skip"] = slices.Clone(fields) // until a query reads them
+	}
 	if metadata != nil {
 		o["metadata"] = metadata
 	}
@@ -218,9 +224,11 @@ func (c *compiler) spoutOf(t *planner.Table, o options, fields []string) string 
 	switch connector := o.connector(t.Table); connector {
 	case "filesystem":
 		path, format := o.file(t.Table)
-		o["path"] = c.env.path(path)
+		o["path"] = c.env.path(path, format == parquet)
 		if format == "json" {
 			return "json_lines"
+		} else if format == parquet {
+			return parquet
 		}
 		// Flink's files have no header. If the first row names none of the columns, it is data.
 		if file, err := sample.Look(o.text("path"), format); err == nil && o["header"] == nil {
@@ -290,8 +298,17 @@ func (c *compiler) insert(s *syntax.Statement, p *planner.Plan) string {
 // sinkOf returns the built-in bolt of a table, and changes the options for it; "": it needs none.
 func (c *compiler) sinkOf(t *syntax.Table, o options, p *planner.Plan, at int) string {
 	connector := o.connector(t)
+	if connector == "filesystem" {
+		if o["path"], o["format"] = o.file(t); o["format"] == parquet {
+			connector = o.takeText("format")
+		}
+	}
+	if connector == parquet || connector == "s3" && o["format"] == parquet {
+		o.writeParquet(t, p)
+		return connector
+	}
 	if t.Partitioned != nil && connector != "blackhole" {
-		syntax.Fail(t.Partitioned[0].At, "PARTITIONED BY is not supported: the sink writes one file, which max_bytes and max_age roll")
+		syntax.Fail(t.Partitioned[0].At, "PARTITIONED BY is not supported for this format, but for parquet: this sink writes one file, which max_bytes and max_age roll")
 	}
 	if connector == "jdbc" {
 		connector = o.jdbc(t)
@@ -303,7 +320,6 @@ func (c *compiler) sinkOf(t *syntax.Table, o options, p *planner.Plan, at int) s
 		o["path"], o["format"] = "-", "json"
 		return "file"
 	case "filesystem":
-		o["path"], o["format"] = o.file(t)
 		return "file"
 	case "postgres", "sqlite":
 		if t.Key == nil && p.Updating {

@@ -16,13 +16,13 @@ func InFile(file string) Environment {
 }
 
 // path returns what a spout needs for a path of the script. It is relative to the script, unless only the working directory has it. A
-// folder stands for its files.
-func (env *Environment) path(written string) string {
+// folder stands for its files; the spout parquet finds those itself.
+func (env *Environment) path(written string, parquet bool) string {
 	path := written
 	if near := filepath.Join(env.Folder, written); written != "-" && !filepath.IsAbs(written) && (exists(near) || !exists(written)) {
 		path = near
 	}
-	if info, err := os.Stat(path); err == nil && info.IsDir() {
+	if info, err := os.Stat(path); err == nil && info.IsDir() && !parquet && !sample.IsParquet(path) {
 		return filepath.Join(path, "*")
 	}
 	return path

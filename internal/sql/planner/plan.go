@@ -256,6 +256,18 @@ func (p *planner) addStage(root *operator.Node, call *syntax.Function) {
 	p.Stages = append(p.Stages, s)
 }
 
+// Reads reports whether the plan uses a column of a table, by its place in the table's Input.
+func (p *Plan) Reads(t *Table, column int) (reads bool) {
+	for _, s := range p.Stages {
+		walk(s.Root, 0, func(n *operator.Node, _ int) {
+			if step, is := n.Operator.(*operator.Project); is && len(n.Inputs) == 0 && n.Source >= 0 && s.Inputs[n.Source].Table == t {
+				reads = reads || step.Columns[column] != nil
+			}
+		})
+	}
+	return reads
+}
+
 func walk(n *operator.Node, depth int, visit func(n *operator.Node, depth int)) {
 	visit(n, depth)
 	for _, input := range n.Inputs {

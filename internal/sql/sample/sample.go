@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -31,8 +32,35 @@ const records = 100
 // sampleBytes is how much of a file in JSON is looked at. It is the default limit of a line, so it has a whole record.
 const sampleBytes = 1 << 20
 
-// Look reads the beginning of a file, or of the first one that a pattern fits. format is json or csv; "": its name says which.
+// Parquet is Look for a Parquet file, or a directory of them, of which it reads some rows. It is nil in a program without package
+// connectors/parquet, which sets it.
+var Parquet func(path string, rows int) (*File, error)
+
+// IsParquet reports whether a path names Parquet files: by its ending, or as a directory whose first file has it.
+func IsParquet(path string) (is bool) {
+	_ = fs.WalkDir(os.DirFS(path), ".", func(name string, entry fs.DirEntry, err error) error { // what is no directory has only its name
+		switch hidden := name != "." && (entry.Name()[0] == '.' || entry.Name()[0] == '_'); {
+		case err != nil:
+			return err
+		case hidden && entry.IsDir():
+			return fs.SkipDir
+		case hidden || entry.IsDir():
+			return nil
+		}
+		is = strings.EqualFold(filepath.Ext(name), ".parquet")
+		return fs.SkipAll
+	})
+	return is || strings.EqualFold(filepath.Ext(path), ".parquet")
+}
+
+// Look reads the beginning of a file, or of the first one that a pattern fits. format is json or csv; "": its name says which, or that it is Parquet.
 func Look(path, format string) (*File, error) {
+	if format == "" && IsParquet(path) {
+		if Parquet == nil {
+			return nil, errors.New("this program does not include Parquet: add parquet.Definitions() to its connectors")
+		}
+		return Parquet(path, records)
+	}
 	if _, err := os.Stat(path); err != nil {
 		matches, wrong := filepath.Glob(path)
 		if len(matches) == 0 {
@@ -63,7 +91,7 @@ func Look(path, format string) (*File, error) {
 	case ".csv", ".tsv":
 		return lookCSV(path, text)
 	}
-	return nil, errors.New("its name ends with none of .json, .jsonl, .ndjson, .csv and .tsv: name a built-in spout, such as lines (path = 'app.log')")
+	return nil, errors.New("its name ends with none of .json, .jsonl, .ndjson, .csv, .tsv and .parquet: name a built-in spout, such as lines (path = 'app.log')")
 }
 
 // lookJSON finds the fields of objects, in the order in which they come.
