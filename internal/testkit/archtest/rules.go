@@ -120,7 +120,7 @@ var rules = []rule{
 		"pure logic: it gets stored values and returns tasks"},
 	{"state/disk/...", "... !state",
 		"it stores what it is given"},
-	{"stream/...", "... external !internal/sql/job !internal/sql/value !internal/sql/dialect !connectors/basic !connectors/catalog !connectors/expression !internal/value/badtuple !internal/value/eventtime !internal/value/keys !internal/service/standing !stream/... !.",
+	{"stream/...", "... external !internal/spill !internal/sql/job !internal/sql/value !internal/sql/dialect !connectors/basic !connectors/catalog !connectors/expression !internal/value/badtuple !internal/value/eventtime !internal/value/keys !internal/service/standing !stream/... !.",
 		"operators must not be able to do more than users' own components"},
 	{"connectors/internal/columnar connectors/parquet", "... !connectors/... !internal/sql/syntax !internal/sql/value !internal/sql/sample !internal/value/badtuple !internal/value/jsontext !.",
 		"the columns of Parquet have the types of SQL"},
