@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"sync"
 	"sync/atomic"
+	"time"
 )
 
 // Store is an ordered key-value store. Several goroutines may use it at a time. Writes never block; writers ask Busy.
@@ -44,6 +45,9 @@ func (o *Options) Resident() int64 { return max(o.Budget/4, (o.Budget-48<<20)/5*
 
 // Pending returns how many bytes of changes may wait for a checkpoint, once state has spilled.
 func (o *Options) Pending() int64 { return max(o.Budget/20, 1<<20) }
+
+// Slack returns by how many bytes an operator may grow within one call before it evicts by itself.
+func (o *Options) Slack() int64 { return o.Resident() / 16 }
 
 // Disk is the store of a worker. It is opened by the first write. After its first error every operation returns that error, because
 // a value may be lost or outdated then. Several goroutines may use it at a time.
@@ -86,6 +90,13 @@ func (d *Disk) Busy() (busy bool, full error) {
 		return (*s).Busy()
 	}
 	return false, nil
+}
+
+// Pace waits while the store is behind, unless the disk is full. It is for operators that write much within one call.
+func (d *Disk) Pace() {
+	for busy, full := d.Busy(); busy && full == nil; busy, full = d.Busy() {
+		time.Sleep(time.Millisecond) // Store.Busy has to be polled; it ends with a flush, a compaction or an error
+	}
 }
 
 // Close closes the store, if it was opened. No other call may run at the same time. Later operations return an error.

@@ -14,3 +14,30 @@ type Keeper interface {
 	// SpillTo is called once, before Open. checkpointed says whether the host will call SaveState.
 	SpillTo(d *Disk, checkpointed bool)
 }
+
+// Restorer is a Keeper that has work to do when it has got all stored values.
+type Restorer interface {
+	// Restored is called once, after the last call of RestoreState.
+	Restored() error
+}
+
+// failure is the value with which Check panics.
+type failure struct{ error }
+
+// Check panics with an error of the disk, so that an operator emits no result for which a value was missing. The run can't continue anyway.
+func Check(err error) {
+	if err != nil {
+		panic(failure{err})
+	}
+}
+
+// Recover, if deferred, ends a panic of Check, and sets *err to its error.
+func Recover(err *error) {
+	switch r := recover().(type) {
+	case nil:
+	case failure:
+		*err = r.error
+	default:
+		panic(r)
+	}
+}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/catalog"
+	"github.com/gstorm/gstorm/internal/spill"
 	"github.com/gstorm/gstorm/internal/value/eventtime"
 	"github.com/gstorm/gstorm/internal/value/keys"
 	"github.com/gstorm/gstorm/stream/late"
@@ -56,7 +57,8 @@ func (b *bolt) Open(_ context.Context, task *gstorm.TaskContext) error {
 }
 
 // Execute implements gstorm.Bolt.
-func (b *bolt) Execute(_ context.Context, t *gstorm.Tuple, out *gstorm.Collector) error {
+func (b *bolt) Execute(_ context.Context, t *gstorm.Tuple, out *gstorm.Collector) (err error) {
+	defer spill.Recover(&err)
 	side := slices.IndexFunc(b.sources, func(s gstorm.Source) bool {
 		return s.Component == t.Source.Component && s.Stream == t.Source.Stream
 	})
@@ -100,7 +102,8 @@ func (b *bolt) joinsNothing(side int, values []any) bool {
 }
 
 // Advance implements gstorm.TimeBolt.
-func (b *bolt) Advance(_ context.Context, to time.Time, out *gstorm.Collector) error {
+func (b *bolt) Advance(_ context.Context, to time.Time, out *gstorm.Collector) (err error) {
+	defer spill.Recover(&err)
 	if to.After(b.reached) && !to.Equal(gstorm.EndOfTime) {
 		b.reached = to
 	}
@@ -135,7 +138,8 @@ func (b *bolt) now() savedTime {
 }
 
 // SaveState saves each row under its key, followed by its side, time, number and any delay. It implements gstorm.Keeper.
-func (b *bolt) SaveState(put func(key string, value json.RawMessage)) error {
+func (b *bolt) SaveState(put func(key string, value json.RawMessage)) (err error) {
+	defer spill.Recover(&err)
 	if !b.own {
 		return nil
 	}
@@ -241,5 +245,27 @@ func elements(list []byte) (elements []any, err error) {
 	return elements, err
 }
 
-// Keys returns how many keys have tuples.
-func (b *bolt) Keys() int { return len(b.join.groups) }
+// Keys returns how many keys have tuples. Each spilled tuple counts as one.
+func (b *bolt) Keys() int { return len(b.join.groups) + b.join.spilled.len() }
+
+// SpillTo implements spill.Keeper.
+func (b *bolt) SpillTo(d *spill.Disk, checkpointed bool) { b.join.spillTo(d, checkpointed) }
+
+// Resident implements spill.Holder.
+func (b *bolt) Resident() (all, pending int64) {
+	return b.join.spilled.resident, b.join.spilled.pending + b.join.spilled.gone.Bytes()
+}
+
+// Evict implements spill.Holder.
+func (b *bolt) Evict(share float64) (err error) {
+	defer spill.Recover(&err)
+	b.join.evict(share, false)
+	return nil
+}
+
+// Restored implements spill.Restorer.
+func (b *bolt) Restored() (err error) {
+	defer spill.Recover(&err)
+	b.join.settle()
+	return nil
+}

@@ -1,4 +1,4 @@
-// Package join puts together tuples of several streams that have the same key. Join is pure: no goroutine, clock or I/O. Times are
+// Package join puts together tuples of several streams that have the same key. Join is pure: no goroutine or clock, and no I/O but to the disk to which the bolt lets it spill. Times are
 // milliseconds since 1970.
 //
 //	j := join.New(join.Rules{Sides: 2, Within: 60_000})

@@ -36,12 +36,17 @@ type Row struct {
 	group  *group
 	saved  bool // the host has it
 	gone   bool // it is not needed any more
+	synced bool // of a table: the disk has it too
+	hot    bool // of a table: it was used since eviction last passed it
+	size   int32
 }
 
 // due returns when the row is taken.
 func (r *Row) due() int64 { return r.At + r.delay }
 
-// group has the rows of a key.
+func (r *Row) name() Name { return Name{r.group.key, r.side, r.At, r.number, r.delay} }
+
+// group has the rows of a key that are in memory.
 type group struct {
 	key   string
 	rows  int
@@ -62,6 +67,8 @@ type Join struct {
 	saving  bool
 	changed []*Row // since the last save
 	result  []*Row // scratch
+
+	spilled *spilled // nil: rows stay in memory
 }
 
 // New returns a join without rows.
@@ -96,7 +103,7 @@ func (j *Join) AddMarked(side int, key string, at, watermark int64, values []any
 		return false
 	}
 	if j.saving {
-		j.changed = append(j.changed, r)
+		j.change(r)
 	}
 	return at >= watermark
 }
@@ -109,22 +116,44 @@ func (j *Join) newRow(name Name, values []any) *Row {
 	}
 	g.rows++
 	r := &Row{At: name.At, Values: values, side: name.Side, delay: name.Delay, number: name.Number, group: g}
-	if j.rules.Tables != nil && !j.isTable(name.Side) {
-		r.order = 1
+	r.order = j.orderOf(name.Side)
+	if j.spilled != nil {
+		j.spilled.count(r)
 	}
 	return r
+}
+
+func (j *Join) orderOf(side int) int {
+	if j.rules.Tables != nil && !j.isTable(side) {
+		return 1
+	}
+	return 0
+}
+
+// change notes a row for the next save.
+func (j *Join) change(r *Row) {
+	if j.changed = append(j.changed, r); j.spilled != nil {
+		j.spilled.pending += int64(r.size)
+	}
 }
 
 // Advance takes the rows that are older than to, and emits their results by time. The rows of a result are by side, nil where there is none.
 // They are only valid during the call. emit must not call j.
 func (j *Join) Advance(to int64, emit func(at int64, rows []*Row)) {
 	j.settle()
+	j.spilled.begin()
 	for {
+		if j.spilled.used() {
+			j.fetchNext(to)
+		}
 		next, due := int64(math.MaxInt64), int64(math.MaxInt64)
 		if len(j.waiting) > 0 {
 			next = j.waiting[0].due()
 		}
-		if len(j.due) > 0 {
+		onDisk := j.spilled != nil && j.spilled.due.Len() > 0 // these rows are older
+		if onDisk {
+			due = firstTime(j.spilled.due) + j.rules.Within
+		} else if len(j.due) > 0 {
 			due = j.due[0].At + j.rules.Within
 		}
 		switch {
@@ -134,6 +163,8 @@ func (j *Join) Advance(to int64, emit func(at int64, rows []*Row)) {
 			return
 		case next <= due:
 			j.take(heap.Pop(&j.waiting).(*Row), emit)
+		case onDisk:
+			j.lonely(j.popDue(), due, emit)
 		default:
 			j.lonely(j.due[0], due, emit)
 			j.due = shorter(j.due)
@@ -152,9 +183,9 @@ func (j *Join) take(r *Row, emit func(int64, []*Row)) {
 		return
 	case j.rules.Tables != nil:
 		found := true
-		for side, of := range r.group.sides {
-			if len(of) > 0 {
-				rows[side] = of[0]
+		for side := range rows {
+			if side != r.side {
+				rows[side] = j.current(r.group, side)
 			}
 			found = found && rows[side] != nil
 		}
@@ -168,7 +199,7 @@ func (j *Join) take(r *Row, emit func(int64, []*Row)) {
 	j.taken = append(j.taken, r)
 	j.forget(r.At)
 	if r.side > 0 {
-		for _, first := range near(r.group.sides[0], r.At, j.rules.Within) {
+		for _, first := range j.near(r.group, 0, r.At) {
 			rows[0] = first
 			j.combine(r.At, rows, 1, false, emit)
 		}
@@ -183,7 +214,7 @@ func (j *Join) take(r *Row, emit func(int64, []*Row)) {
 // lonely emits the results of a row of the first side for which some side has no row.
 func (j *Join) lonely(r *Row, at int64, emit func(int64, []*Row)) {
 	for side := 1; side < j.rules.Sides; side++ {
-		if len(near(r.group.sides[side], r.At, j.rules.Within)) == 0 {
+		if len(j.near(r.group, side, r.At)) == 0 {
 			clear(j.result)
 			j.result[0] = r
 			j.combine(at, j.result, 1, true, emit)
@@ -202,7 +233,7 @@ func (j *Join) combine(at int64, rows []*Row, from int, missing bool, emit func(
 		j.combine(at, rows, from+1, missing, emit)
 		return
 	}
-	found := near(rows[0].group.sides[from], rows[0].At, j.rules.Within)
+	found := j.near(rows[0].group, from, rows[0].At)
 	if len(found) == 0 && missing {
 		j.combine(at, rows, from+1, missing, emit)
 	}
@@ -213,21 +244,34 @@ func (j *Join) combine(at int64, rows []*Row, from int, missing bool, emit func(
 	rows[from] = nil
 }
 
-// near returns the rows whose times differ by no more than within. rows are by time.
-func near(rows []*Row, at, within int64) []*Row {
+// near returns the rows of a side whose times differ by no more than Within, by time.
+func (j *Join) near(g *group, side int, at int64) []*Row {
+	rows, within := g.sides[side], j.rules.Within
 	from := sort.Search(len(rows), func(i int) bool { return rows[i].At >= at-within })
 	to := sort.Search(len(rows), func(i int) bool { return rows[i].At > at+within })
+	if j.spilled.used() {
+		return append(j.spilled.between(g, side, at-within, at+within), rows[from:to]...)
+	}
 	return rows[from:to]
+}
+
+// current returns the row that a table has for a key; nil: none.
+func (j *Join) current(g *group, side int) *Row {
+	if len(g.sides[side]) == 0 {
+		return j.fetch(g, side)
+	}
+	r := g.sides[side][0]
+	r.hot = true
+	return r
 }
 
 // replace puts a row into its table, and removes the one before. It reports false if the table has a newer one, which stays.
 func (j *Join) replace(r *Row) bool {
-	of := &r.group.sides[r.side]
-	if len(*of) == 0 {
+	of, before := &r.group.sides[r.side], j.current(r.group, r.side)
+	if before == nil {
 		*of = []*Row{r}
 		return true
 	}
-	before := (*of)[0]
 	if before.At > r.At {
 		j.remove(r)
 		return false
@@ -239,6 +283,9 @@ func (j *Join) replace(r *Row) bool {
 
 // forget removes the rows that are not needed any more at a time.
 func (j *Join) forget(at int64) {
+	if j.spilled.used() {
+		j.forgetSpilled(at)
+	}
 	for len(j.taken) > 0 && j.taken[0].At+j.keep < at {
 		r := j.taken[0]
 		j.taken = shorter(j.taken)
@@ -250,8 +297,20 @@ func (j *Join) forget(at int64) {
 // remove is called with a row that is at no place any more.
 func (j *Join) remove(r *Row) {
 	r.gone = true
-	if r.saved {
-		j.changed = append(j.changed, r)
+	switch {
+	case !r.saved:
+	case j.spilled.used(): // one call may remove more rows than fit in memory
+		j.spilled.gone.Add(string(j.orderKey(r.name())), nil)
+	default:
+		j.change(r)
+	}
+	j.release(r)
+}
+
+// release takes a row from its group.
+func (j *Join) release(r *Row) {
+	if j.spilled != nil {
+		j.spilled.resident -= int64(r.size)
 	}
 	if r.group.rows--; r.group.rows == 0 {
 		delete(j.groups, r.group.key)
@@ -287,7 +346,7 @@ func (j *Join) Save(put func(name Name, values []any) error) error {
 			j.changed = append(j.changed, slices.Concat(g.sides...)...)
 		}
 	}
-	var first error
+	first := j.saveSpilled(put)
 	failed := j.changed[:0]
 	for _, r := range j.changed {
 		if r.saved != r.gone {
@@ -297,7 +356,7 @@ func (j *Join) Save(put func(name Name, values []any) error) error {
 		if r.gone {
 			values = nil
 		}
-		if err := put(Name{r.group.key, r.side, r.At, r.number, r.delay}, values); err != nil {
+		if err := put(r.name(), values); err != nil {
 			first, failed = cmp.Or(first, err), append(failed, r)
 			continue
 		}
@@ -305,6 +364,7 @@ func (j *Join) Save(put func(name Name, values []any) error) error {
 	}
 	clear(j.changed[len(failed):])
 	j.changed = failed
+	j.spilled.saved()
 	return first
 }
 
@@ -325,22 +385,30 @@ func (j *Join) settle() {
 	if j.loaded == nil {
 		return
 	}
+	if j.spilled.used() {
+		j.settleSpilled()
+	}
 	slices.SortFunc(j.loaded, before)
 	for _, r := range j.loaded {
-		switch {
-		case r.due() >= j.reached:
-			heap.Push(&j.waiting, r)
-		case j.isTable(r.side):
-			j.replace(r)
-		default:
-			r.group.sides[r.side] = append(r.group.sides[r.side], r)
-			j.taken = append(j.taken, r)
-			if j.rules.Left && r.side == 0 && r.At+j.rules.Within >= j.reached {
-				j.due = append(j.due, r)
-			}
-		}
+		j.place(r)
 	}
 	j.loaded = nil
+}
+
+// place puts the next loaded row at its place.
+func (j *Join) place(r *Row) {
+	switch {
+	case r.due() >= j.reached:
+		heap.Push(&j.waiting, r)
+	case j.isTable(r.side):
+		j.replace(r)
+	default:
+		r.group.sides[r.side] = append(r.group.sides[r.side], r)
+		j.taken = append(j.taken, r)
+		if j.rules.Left && r.side == 0 && r.At+j.rules.Within >= j.reached {
+			j.due = append(j.due, r)
+		}
+	}
 }
 
 // before compares rows by time. Of the same time, tables come first, and then what came first.

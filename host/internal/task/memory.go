@@ -315,12 +315,16 @@ func (m *Memory) resume(component any) error {
 		m.keeper = nil
 		return nil
 	}
-	return m.stored.Take(func(key string, value json.RawMessage) error {
+	err := m.stored.Take(func(key string, value json.RawMessage) error {
 		if err := guard.Call(func() error { return m.keeper.RestoreState(key, value) }); err != nil {
 			return fmt.Errorf("restore the state of key %s: %w", key, err)
 		}
 		return m.eviction.MakeRoom(len(key) + len(value))
 	})
+	if r, ok := component.(spill.Restorer); ok && err == nil {
+		err = guard.Call(r.Restored)
+	}
+	return err
 }
 
 // Text returns the JSON text of a state; nil: it has no value. It holds the lock for it, because the bolt uses the memory of values again.
