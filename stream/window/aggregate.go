@@ -50,6 +50,7 @@ type column interface {
 	// clear makes the row that of an empty group.
 	clear(row int)
 	savable
+	movable
 }
 
 func newColumn(a Aggregate) (column, error) {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/expression"
+	"github.com/gstorm/gstorm/internal/spill"
 	"github.com/gstorm/gstorm/internal/value/badtuple"
 	"github.com/gstorm/gstorm/internal/value/keys"
 	"github.com/gstorm/gstorm/stream/late"
@@ -42,6 +43,7 @@ type windows interface {
 	eachOpen(f func(update))
 	// preview calls emit once for each open window with one of the updates, which it may reorder. It changes no window.
 	preview(updates []update, emit func(*Closed))
+	spillable
 }
 
 // bolt puts tuples into windows and emits the results of each window when it closes. It acks tuples at once.
@@ -68,6 +70,7 @@ type bolt struct {
 	grouped   bool // by has the times of earlier windows, which are those of the results then
 	owned     bool // there are owners
 	owner     string
+	spilled   *spilled // nil: the windows stay in memory
 }
 
 // Open implements gstorm.Opener.
@@ -90,7 +93,8 @@ func (b *bolt) logTo(log *slog.Logger) {
 }
 
 // Execute implements gstorm.Bolt.
-func (b *bolt) Execute(_ context.Context, t *gstorm.Tuple, out *gstorm.Collector) error {
+func (b *bolt) Execute(_ context.Context, t *gstorm.Tuple, out *gstorm.Collector) (err error) {
+	defer spill.Recover(&err)
 	key, err := b.keyOf(t)
 	if err != nil {
 		return err
@@ -257,7 +261,9 @@ func (b *bolt) valuesOf(t *gstorm.Tuple) ([]any, error) {
 }
 
 // Advance implements gstorm.TimeBolt.
-func (b *bolt) Advance(_ context.Context, to time.Time, out *gstorm.Collector) error {
+func (b *bolt) Advance(_ context.Context, to time.Time, out *gstorm.Collector) (err error) {
+	defer spill.Recover(&err)
+	b.spilled.begin()
 	if to.After(b.reached) && to.UnixMilli() != math.MaxInt64 {
 		b.reached = to
 	}
@@ -323,7 +329,10 @@ func (b *bolt) text(t time.Time) string {
 }
 
 // Tick emits the early results of the windows that have changed since the last tick. It implements gstorm.Ticker.
-func (b *bolt) Tick(_ context.Context, out *gstorm.Collector) error { return b.emitEarly(true, out) }
+func (b *bolt) Tick(_ context.Context, out *gstorm.Collector) (err error) {
+	defer spill.Recover(&err)
+	return b.emitEarly(true, out)
+}
 
 // Keys returns how many groups the open windows have.
 func (b *bolt) Keys() int { return b.windows.groupCount() }

@@ -17,7 +17,8 @@ type Counting struct {
 	check       table
 	keys        map[string]*recent
 	ready       []*Closed
-	changed     map[string]bool // keys since the last save; nil: windows are not saved
+	changed     map[string]bool  // keys since the last save; nil: windows are not saved
+	spilled     *spilledCounting // nil: the keys stay in memory
 }
 
 // recent are the last values of one key.
@@ -54,22 +55,38 @@ func (c *Counting) Add(key string, at int64, values []any) (inTime bool, err err
 	if err := c.check.check(values); err != nil {
 		return true, err
 	}
-	r := c.keys[key]
+	r := c.of(key)
 	if r == nil {
 		r = &recent{}
 		c.keys[strings.Clone(key)] = r
+		c.count(1, 0)
 	}
 	if len(r.samples.all()) >= 2*c.size {
-		r.samples.keepLast(c.size - 1)
+		c.keepLast(r, c.size-1)
 	}
 	r.samples.add(sample{at, slices.Clone(values)})
-	if c.changed != nil && !c.changed[key] {
+	first := c.changed != nil && !c.changed[key]
+	if first {
 		c.changed[strings.Clone(key)] = true
+	}
+	if c.spilled != nil {
+		c.spilled.added(first, 1)
 	}
 	if r.fresh++; r.fresh == c.slide {
 		c.close(key, r)
 	}
 	return true, nil
+}
+
+func (c *Counting) keepLast(r *recent, n int) {
+	c.count(0, n-r.samples.len())
+	r.samples.keepLast(n)
+}
+
+// remove takes a key from memory.
+func (c *Counting) remove(key string, r *recent) {
+	c.count(-1, -r.samples.len())
+	delete(c.keys, key)
 }
 
 // result returns the window of the last values of a key.
@@ -96,9 +113,9 @@ func (c *Counting) close(key string, r *recent) {
 	switch {
 	case c.slide != c.size:
 	case c.changed == nil:
-		delete(c.keys, key)
+		c.remove(key, r)
 	default:
-		r.samples.keepLast(0) // save removes the key
+		c.keepLast(r, 0) // save removes the key
 	}
 }
 
@@ -107,15 +124,25 @@ func (c *Counting) close(key string, r *recent) {
 func (c *Counting) Advance(to int64, emit func(*Closed)) {
 	if to == math.MaxInt64 {
 		for _, key := range slices.Sorted(maps.Keys(c.keys)) {
-			if r := c.keys[key]; r.fresh > 0 {
-				c.close(key, r)
-				if c.changed != nil {
-					r.samples.keepLast(min(len(r.samples.all()), c.size-1)) // saves them anew, because fresh has changed
-					c.changed[key] = true
-				}
-			}
+			c.finish(key, c.keys[key])
+		}
+		c.finishSpilled(emit)
+	}
+	c.emitReady(emit)
+}
+
+// finish closes the last window of a key.
+func (c *Counting) finish(key string, r *recent) {
+	if r.fresh > 0 {
+		c.close(key, r)
+		if c.changed != nil {
+			c.keepLast(r, min(len(r.samples.all()), c.size-1)) // saves them anew, because fresh has changed
+			c.changed[key] = true
 		}
 	}
+}
+
+func (c *Counting) emitReady(emit func(*Closed)) {
 	for _, closed := range c.ready {
 		emit(closed)
 	}
@@ -136,25 +163,40 @@ func (c *Counting) save(out *saver) error {
 	}
 	var errs []error
 	for key := range c.changed {
-		r := c.keys[key]
-		err := r.samples.save(out, name{key: key}, func(s *sample) error {
-			out.whole(s.at)
-			for _, v := range s.values {
-				if err := out.value(saved.AppendValue, v); err != nil {
-					return err
-				}
-			}
-			return nil
-		}, int64(r.fresh))
-		if err != nil {
+		if err := c.saveKey(out, key); err != nil {
 			errs = append(errs, unsaved(key, err))
-			continue
-		}
-		if delete(c.changed, key); len(r.samples.all()) == 0 {
-			delete(c.keys, key)
 		}
 	}
 	return errors.Join(errs...)
+}
+
+func (c *Counting) saveKey(out *saver, key string) error {
+	r := c.keys[key]
+	if err := r.samples.save(out, name{key: key}, func(s *sample) error { return saveSample(out, s) }, int64(r.fresh)); err != nil {
+		return err
+	}
+	if delete(c.changed, key); len(r.samples.all()) == 0 {
+		c.remove(key, r)
+	}
+	return nil
+}
+
+func saveSample(out *saver, s *sample) error {
+	out.whole(s.at)
+	for _, v := range s.values {
+		if err := out.value(saved.AppendValue, v); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (c *Counting) loadSample(in *reader) sample {
+	s := sample{at: in.whole(), values: make([]any, len(c.aggregates))}
+	for i := range s.values {
+		s.values[i] = in.exact()
+	}
+	return s
 }
 
 // load implements windows.
@@ -169,14 +211,12 @@ func (c *Counting) load(key string, numbers []int64, in *reader) error {
 	if r == nil {
 		r = &recent{}
 		c.keys[key] = r
+		c.count(1, 0)
 	}
 	fresh := in.whole()
 	var samples []sample
 	for len(in.elements) > 0 {
-		s := sample{at: in.whole(), values: make([]any, len(c.aggregates))}
-		for i := range s.values {
-			s.values[i] = in.exact()
-		}
+		s := c.loadSample(in)
 		if err := c.check.check(s.values); err != nil {
 			return err
 		}
@@ -185,10 +225,15 @@ func (c *Counting) load(key string, numbers []int64, in *reader) error {
 	if fresh < 0 || fresh >= int64(c.slide) {
 		return saved.ErrMalformed
 	}
-	if r.samples.load(numbers[0], samples) {
+	if c.count(0, len(samples)); r.samples.load(numbers[0], samples) {
 		r.fresh = int(fresh)
 	}
 	return in.end()
 }
 
-func (c *Counting) groupCount() int { return len(c.keys) }
+func (c *Counting) groupCount() int {
+	if c.spilled != nil {
+		return len(c.keys) + c.spilled.only
+	}
+	return len(c.keys)
+}

@@ -1,6 +1,6 @@
 // Package window puts values into windows, by key, and aggregates them: windows of a length, that may overlap (Sliding), sessions
-// that end after a gap (Sessions), and windows of a number of values (Counting). It is pure: no goroutine, clock or I/O. Times are
-// milliseconds since 1970.
+// that end after a gap (Sessions), and windows of a number of values (Counting). It is pure: no goroutine or clock, and no I/O but to the disk
+// to which the bolt lets it spill. Times are milliseconds since 1970.
 //
 //	w, err := window.NewSliding(window.Bounds{Length: time.Minute}, []window.Aggregate{{Kind: window.Count}, {Kind: window.Sum}})
 //	inTime, err := w.Add(key, at, []any{nil, price})

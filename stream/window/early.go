@@ -53,13 +53,24 @@ func (b *bolt) emitEarly(tick bool, out *gstorm.Collector) error {
 	if !e.on || e.every > 0 && !tick && !e.restored {
 		return nil
 	}
-	if e.restored {
-		e.restored = false
+	emit := func(updates []update) error {
+		return b.emitAll(false, out, func(emit func(*Closed)) { b.windows.preview(updates, emit) })
+	}
+	restored := e.restored
+	if e.restored = false; b.spilled.used() {
+		return b.emitEarlySpilled(restored, emit)
+	}
+	if restored {
 		b.windows.eachOpen(e.add)
 	}
 	if len(e.updates) == 0 {
 		return nil
 	}
+	return emit(e.take())
+}
+
+// take returns the updates, which are valid until the next one is added, and forgets them.
+func (e *earlyResults) take() []update {
 	updates := e.updates
 	if e.every > 0 || len(updates) > 1 {
 		e.updates, e.known = nil, nil // clearing a map that has once been large takes long
@@ -67,7 +78,7 @@ func (b *bolt) emitEarly(tick bool, out *gstorm.Collector) error {
 		e.updates = updates[:0]
 		clear(e.known)
 	}
-	return b.emitAll(false, out, func(emit func(*Closed)) { b.windows.preview(updates, emit) })
+	return updates
 }
 
 // slot implements windows. It returns the start of the pane, in units.
@@ -79,6 +90,7 @@ func (s *Sliding) eachOpen(f func(update)) {
 		for _, key := range p.keys {
 			f(update{key, p.from})
 		}
+		p.eachSpilled(func(key string, _ []byte) { f(update{key, p.from}) })
 	}
 }
 
@@ -108,13 +120,14 @@ func (s *Sliding) previewPane(u update, first int64, emit func(*Closed)) {
 		emit(&Closed{Key: u.key, Start: s.moment(end - s.length), End: s.moment(end), Results: t.results(row)})
 	}
 	if p := s.panes[pivot]; s.length == s.slide {
-		result(first, p.table, p.index[u.key])
+		row, _ := s.whole(p, u.key)
+		result(first, p.table, row)
 		return
 	}
 	const whole, rest = 0, 1 // rows of parts. The row rest+i has the panes from starts[i] up to the pivot.
 	parts, starts := newGroups(s.aggregates).table, []int64{u.at}
 	for i := pivot - 1; i >= 0 && s.panes[i].from >= first-s.length; i-- {
-		if row, has := s.panes[i].index[u.key]; has {
+		if row, has := s.whole(s.panes[i], u.key); has {
 			n := len(starts)
 			parts.merge(rest+n, s.panes[i].table, row)
 			if n > 1 {
@@ -126,7 +139,7 @@ func (s *Sliding) previewPane(u update, first int64, emit func(*Closed)) {
 	next, before := pivot, len(starts)-1
 	for end := first; end <= s.lastEnd(u.at); end += s.slide {
 		for ; next < len(s.panes) && s.panes[next].from < end; next++ {
-			if row, has := s.panes[next].index[u.key]; has {
+			if row, has := s.whole(s.panes[next], u.key); has {
 				parts.merge(rest, s.panes[next].table, row)
 			}
 		}
@@ -144,7 +157,7 @@ func (s *Sliding) previewPane(u update, first int64, emit func(*Closed)) {
 
 // at returns the open session of a key that has a time; nil: there is none.
 func (s *Sessions) at(key string, at int64) *session {
-	all := s.byKey[key]
+	all := s.of(key)
 	i, _ := slices.BinarySearchFunc(all, at, func(o *session, at int64) int { return cmp.Compare(o.last, at) })
 	if i == len(all) || all[i].first > at {
 		return nil
@@ -160,6 +173,7 @@ func (s *Sessions) eachOpen(f func(update)) {
 	for _, o := range s.ends {
 		f(update{o.key, o.id})
 	}
+	s.eachSpilled(f)
 }
 
 // preview implements windows.
@@ -168,6 +182,7 @@ func (s *Sessions) preview(updates []update, emit func(*Closed)) {
 	for _, u := range updates {
 		if o := s.at(u.key, u.at); o != nil && !done[o] {
 			done[o] = true
+			s.gather(o)
 			emit(&Closed{Key: o.key, Start: o.first, End: o.last + s.gap, Results: s.table.results(int(o.row))})
 		}
 	}
@@ -181,12 +196,13 @@ func (c *Counting) eachOpen(f func(update)) {
 	for _, key := range slices.Sorted(maps.Keys(c.keys)) {
 		f(update{key, math.MinInt64})
 	}
+	c.eachSpilled(func(key string) { f(update{key, math.MinInt64}) })
 }
 
 // preview implements windows.
 func (c *Counting) preview(updates []update, emit func(*Closed)) {
 	for _, u := range updates {
-		if r := c.keys[u.key]; r != nil && r.fresh > 0 {
+		if r := c.of(u.key); r != nil && r.fresh > 0 {
 			emit(c.result(u.key, r))
 		}
 	}

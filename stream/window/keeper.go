@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/spill"
 	"github.com/gstorm/gstorm/stream/saved"
 )
 
@@ -19,7 +20,8 @@ type savedTime struct {
 }
 
 // SaveState saves the windows that have changed, each under its key and numbers of its own. It implements gstorm.Keeper.
-func (b *bolt) SaveState(put func(key string, value json.RawMessage)) error {
+func (b *bolt) SaveState(put func(key string, value json.RawMessage)) (err error) {
+	defer spill.Recover(&err)
 	if !b.own {
 		return nil
 	}
@@ -33,12 +35,17 @@ func (b *bolt) SaveState(put func(key string, value json.RawMessage)) error {
 		put("[]", value)
 		b.saved = now
 	}
+	if d := b.spilled; d != nil {
+		d.log.Take(func(key string, value []byte) { put(key, value) })
+		d.changed = tally{}
+	}
 	out := &saver{put: put, grouped: len(b.by) > 0, split: b.split}
 	return errors.Join(b.windows.save(out), b.deferred.save(out))
 }
 
 // RestoreState implements gstorm.Keeper.
-func (b *bolt) RestoreState(key string, value json.RawMessage) error {
+func (b *bolt) RestoreState(key string, value json.RawMessage) (err error) {
+	defer spill.Recover(&err)
 	key, b.early.restored = b.spellings.Restore(key), true
 	if key == "[]" {
 		return b.resume(value)
@@ -67,20 +74,26 @@ func (b *bolt) RestoreState(key string, value json.RawMessage) error {
 	for len(numbers.elements) > 0 {
 		list = append(list, numbers.whole())
 	}
+	if numbers.err != nil || b.spilled.sort(key, value, windows, list) {
+		return b.unreadable(key, numbers.err)
+	}
+	return b.unreadable(key, b.load(windows, list, value))
+}
+
+// load takes a stored value, with the key of its windows and the numbers behind that.
+func (b *bolt) load(key string, numbers []int64, value []byte) error {
 	elements, err := elementsOf(value)
-	if numbers.err != nil {
-		err = numbers.err
+	if err != nil {
+		return err
 	}
 	aggregates := len(b.values)
 	if b.values == nil { // the list of the tuples
 		aggregates = 1
 	}
-	if err == nil && len(list) == 2 && list[0] == deferredNumber {
-		err = b.deferred.load(windows, list[1], aggregates, &reader{elements: elements})
-	} else if err == nil {
-		err = b.windows.load(windows, list, &reader{elements: elements})
+	if len(numbers) == 2 && numbers[0] == deferredNumber {
+		return b.deferred.load(key, numbers[1], aggregates, &reader{elements: elements})
 	}
-	return b.unreadable(key, err)
+	return b.windows.load(key, numbers, &reader{elements: elements})
 }
 
 // ShowState emits the windows that are open, the one that closes next first. It implements gstorm.Shower.

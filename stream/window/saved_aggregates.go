@@ -116,6 +116,9 @@ func (t table) load(row int, numbers []int64, in *reader) error {
 
 // value appends what saved.AppendValue or appendNormal makes of a value.
 func (s *saver) value(write func([]byte, any) ([]byte, error), v any) error {
+	if _, isText := v.(text); s.exact && !isText && !saved.Exact(v) {
+		return errInexact
+	}
 	text, err := write(s.text, v)
 	if err == nil {
 		s.text = append(text, ',')

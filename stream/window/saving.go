@@ -34,6 +34,7 @@ type saver struct {
 	text    []byte                  // all values so far, each behind the one before; the host keeps parts of it
 	begun   int                     // where the current value begins in text
 	key     []byte                  // scratch
+	exact   bool                    // a value that would come back with another type is an error
 }
 
 // begin begins a value, which is a list. Its elements are appended to text, each with a comma behind it.
@@ -45,14 +46,26 @@ func (s *saver) begin() {
 // whole appends a whole number to the value.
 func (s *saver) whole(n int64) { s.text = append(strconv.AppendInt(s.text, n, 10), ',') }
 
+// restart begins a value in place of all before.
+func (s *saver) restart() {
+	s.text = s.text[:0]
+	s.begin()
+}
+
 // end ends the value and saves it.
 func (s *saver) end(n name) {
+	value := s.list()
+	s.put(s.keyOf(n), value)
+}
+
+// list ends the value and returns it.
+func (s *saver) list() []byte {
 	if last := len(s.text) - 1; s.text[last] == ',' {
 		s.text[last] = ']'
 	} else {
 		s.text = append(s.text, ']')
 	}
-	s.put(s.keyOf(n), s.text[s.begun:len(s.text):len(s.text)])
+	return s.text[s.begun:len(s.text):len(s.text)]
 }
 
 // cancel forgets the value that was begun.
@@ -157,12 +170,15 @@ func (m *marks) at(row int) *mark {
 	return &m.rows[row]
 }
 
-// change marks a row as changed.
-func (m *marks) change(row int) {
-	if at := m.at(row); *at&changed == 0 {
-		*at |= changed
-		m.changed = append(m.changed, row)
+// change marks a row as changed, and reports whether it was not yet.
+func (m *marks) change(row int) bool {
+	at := m.at(row)
+	if *at&changed != 0 {
+		return false
 	}
+	*at |= changed
+	m.changed = append(m.changed, row)
+	return true
 }
 
 // save calls f with each changed row, and whether the host has it already. Rows for which f returns an error stay changed.
@@ -189,10 +205,11 @@ type sequence[T any] struct {
 
 // parts say what is saved of a sequence.
 type parts[T any] struct {
-	items  int       // number of items that are in parts
-	n      int       // number of parts that have them
-	stored int       // number of parts that the host has; those from n on are outdated
-	loaded []part[T] // that are not in the items yet
+	items    int       // number of items that are in parts
+	n        int       // number of parts that have them
+	stored   int       // number of parts that the host has; those from n on are outdated
+	loaded   []part[T] // that are not in the items yet
+	unjoined int       // number of items in loaded
 }
 
 type part[T any] struct {
@@ -277,6 +294,7 @@ func (s *sequence[T]) load(number int64, items []T) (last bool) {
 	}
 	last = !slices.ContainsFunc(s.parts.loaded, func(p part[T]) bool { return p.number > number })
 	s.parts.loaded = append(s.parts.loaded, part[T]{number, items})
+	s.parts.unjoined += len(items)
 	return last
 }
 

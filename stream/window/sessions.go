@@ -26,6 +26,10 @@ type Sessions struct {
 	changed []*session               // since the last save
 	over    []*session               // that have ended since then, but are still saved
 	loading map[sessionName]*session // parts of them are loaded, but not their times
+
+	aggregates []Aggregate
+	spilled    *spilledSessions // nil: they stay in memory
+	hasItems   bool             // and these are counted
 }
 
 // sessionName says which session is which, because its first and last value can change.
@@ -41,6 +45,7 @@ type session struct {
 	first, last int64 // times of its values
 	end         int64 // by which it is sorted in ends: not after the real end
 	row, at     int32 // its row in the table, and its place in ends
+	chunks      int32 // on disk
 	mark        mark
 }
 
@@ -53,7 +58,7 @@ func NewSessions(gap time.Duration, aggregates []Aggregate) (*Sessions, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Sessions{gap: gap.Milliseconds(), table: t, byKey: map[string][]*session{}, closed: math.MinInt64}, nil
+	return &Sessions{gap: gap.Milliseconds(), table: t, aggregates: aggregates, byKey: map[string][]*session{}, closed: math.MinInt64}, nil
 }
 
 // Add adds a value for each aggregate to the session of a key and time, as Sliding.Add does. It joins two sessions if the value
@@ -62,7 +67,7 @@ func (s *Sessions) Add(key string, at int64, values []any) (inTime bool, err err
 	if err := s.table.check(values); err != nil {
 		return true, err
 	}
-	all := s.byKey[key]
+	all := s.of(key)
 	i, _ := slices.BinarySearchFunc(all, at, func(o *session, at int64) int { // finds the first session that ends after at
 		if at < o.last+s.gap {
 			return 1
@@ -79,7 +84,11 @@ func (s *Sessions) Add(key string, at int64, values []any) (inTime bool, err err
 		s.byKey[o.key] = all
 	}
 	o := all[i]
+	items := s.items(o)
 	s.table.add(int(o.row), at, values)
+	if s.spilled != nil {
+		s.spilled.added(o.mark&changed == 0, s.items(o)-items)
+	}
 	o.first, o.last = min(o.first, at), max(o.last, at)
 	if s.saving {
 		s.change(o)
@@ -93,13 +102,21 @@ func (s *Sessions) Add(key string, at int64, values []any) (inTime bool, err err
 
 // join adds a later session to one, and removes it.
 func (s *Sessions) join(o, later *session) {
+	s.gather(later)
+	items := s.items(o)
 	s.table.merge(int(o.row), s.table, int(later.row))
+	if s.spilled != nil {
+		s.spilled.added(false, s.items(o)-items)
+	}
 	o.last = max(o.last, later.last)
 	heap.Remove(&s.ends, int(later.at))
 	s.release(later)
 }
 
 func (s *Sessions) take() int32 {
+	if s.spilled != nil {
+		s.spilled.all.rows++
+	}
 	if n := len(s.free); n > 0 {
 		row := s.free[n-1]
 		s.free = s.free[:n-1]
@@ -112,8 +129,18 @@ func (s *Sessions) take() int32 {
 // release ends a session. Its row is free then, or after the next save if the session is saved.
 func (s *Sessions) release(o *session) {
 	if o.mark |= ended; o.mark&stored != 0 {
-		s.over = append(s.over, o)
-		return
+		if s.spilled == nil || !s.spilled.written {
+			s.over = append(s.over, o)
+			return
+		}
+		s.table.remove(&s.spilled.early, name{key: o.key}.with(o.id), int(o.row)) // one call may close more sessions than fit in memory
+	}
+	s.freeRow(o)
+}
+
+func (s *Sessions) freeRow(o *session) {
+	if d := s.spilled; d != nil {
+		d.all.rows, d.all.items = d.all.rows-1, d.all.items-s.items(o)
 	}
 	s.free = append(s.free, o.row)
 	s.table.clear(int(o.row))
@@ -121,7 +148,7 @@ func (s *Sessions) release(o *session) {
 
 // Advance closes the sessions that end at a time or before it, the earliest first. emit must not call s.
 func (s *Sessions) Advance(to int64, emit func(*Closed)) {
-	for len(s.ends) > 0 && s.ends[0].end <= to {
+	for s.fetchNext(to); len(s.ends) > 0 && s.ends[0].end <= to; s.fetchNext(to) {
 		o := s.ends[0]
 		if real := o.last + s.gap; real != o.end { // it has grown since then
 			o.end = real
@@ -129,6 +156,7 @@ func (s *Sessions) Advance(to int64, emit func(*Closed)) {
 			continue
 		}
 		heap.Pop(&s.ends)
+		s.gather(o)
 		emit(&Closed{Key: o.key, Start: o.first, End: o.end, Results: s.table.results(int(o.row))})
 		s.release(o)
 		all := s.byKey[o.key]
@@ -204,7 +232,7 @@ func (s *Sessions) load(key string, numbers []int64, in *reader) error {
 		} else if o == nil {
 			o = s.begin(name)
 		}
-		return s.table.load(int(o.row), numbers[1:], in)
+		return s.loadRow(o, numbers[1:], in)
 	}
 	o := s.loading[name]
 	if o == nil {
@@ -220,7 +248,16 @@ func (s *Sessions) load(key string, numbers []int64, in *reader) error {
 	}
 	heap.Push(&s.ends, o)
 	s.byKey[key] = slices.Insert(all, i, o)
-	return s.table.load(int(o.row), nil, in)
+	return s.loadRow(o, nil, in)
+}
+
+func (s *Sessions) loadRow(o *session, numbers []int64, in *reader) error {
+	items := s.items(o)
+	err := s.table.load(int(o.row), numbers, in)
+	if s.spilled != nil {
+		s.spilled.all.items += s.items(o) - items
+	}
+	return err
 }
 
 // begin begins to load a session.
@@ -255,4 +292,9 @@ func (e *ends) Pop() any {
 	return o
 }
 
-func (s *Sessions) groupCount() int { return int(s.rows) - len(s.free) }
+func (s *Sessions) groupCount() int {
+	if s.spilled != nil {
+		return s.spilled.all.rows + s.spilled.only
+	}
+	return int(s.rows) - len(s.free)
+}

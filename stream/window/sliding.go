@@ -77,6 +77,9 @@ type Sliding struct {
 	closed        int64   // in units: windows that end then or before have closed
 	saving        bool    // windows are saved
 	over          []*pane // that are still saved, but in no open window any more
+
+	spilled  *spilled // nil: the groups stay in memory
+	hasItems bool
 }
 
 // pane is a part of all windows that it is in: these begin and end at bounds of panes. So each value is added once, however many
@@ -86,6 +89,9 @@ type pane struct {
 	start, end int64 // in milliseconds
 	*groups
 	marks marks // of the groups; only used if windows are saved
+
+	spilled *spilledPane // nil: all groups are in memory
+	items   int          // in memory, if they are counted
 }
 
 // blockPanes is the number of panes in the smallest blocks, and of smaller blocks in the others.
@@ -142,6 +148,10 @@ func (s *Sliding) Add(key string, at int64, values []any) (inTime bool, err erro
 	if len(s.blocks) > 0 && s.recent.from < s.closed {
 		s.outdate(s.recent.from)
 	}
+	if s.spilled != nil {
+		s.addCounted(s.recent, key, at, values)
+		return true, nil
+	}
 	row := s.recent.row(key)
 	s.recent.table.add(row, at, values)
 	if s.saving {
@@ -163,6 +173,10 @@ func (s *Sliding) Advance(to int64, emit func(*Closed)) {
 		}
 		if s.saving {
 			s.over = append(s.over, s.panes[:over]...)
+		} else {
+			for _, p := range s.panes[:over] {
+				s.discard(p, nil)
+			}
 		}
 		s.panes, s.recent = slices.Delete(s.panes, 0, over), nil
 		next := s.closed + s.slide - s.length
@@ -190,14 +204,23 @@ func (s *Sliding) lastEnd(pane int64) int64 { return floor(pane, s.slide) + s.le
 
 // close returns the groups of the window with an end.
 func (s *Sliding) close(end int64, emit func(*Closed)) {
-	all := s.merged(end-s.length, end)
-	if all == nil {
-		return
-	}
 	c := Closed{Start: s.moment(end - s.length), End: s.moment(end)}
-	for row, key := range all.keys {
-		c.Key, c.Results = key, all.table.results(row)
-		emit(&c)
+	each := func(all *groups) {
+		for row, key := range all.keys {
+			c.Key, c.Results = key, all.table.results(row)
+			emit(&c)
+		}
+	}
+	if s.spilled.used() {
+		from, _ := s.find(end - s.length)
+		to, _ := s.find(end)
+		if panes := s.panes[from:to]; slices.ContainsFunc(panes, func(p *pane) bool { return p.spilled != nil }) {
+			s.closeSpilled(panes, each)
+			return
+		}
+	}
+	if all := s.merged(end-s.length, end); all != nil {
+		each(all)
 	}
 }
 
@@ -290,6 +313,7 @@ func (s *Sliding) save(out *saver) error {
 				p.table.remove(out, name{key: p.keys[row]}.with(p.from), row)
 			}
 		}
+		s.discard(p, out)
 	}
 	s.over = nil
 	var errs []error
@@ -308,14 +332,22 @@ func (s *Sliding) load(key string, numbers []int64, in *reader) error {
 	}
 	s.saving = true
 	p := s.pane(numbers[0])
+	rows := len(p.keys)
 	row := p.row(key)
 	*p.marks.at(row) |= stored
-	return p.table.load(row, numbers[1:], in)
+	items := p.table.items(row)
+	err := p.table.load(row, numbers[1:], in)
+	if s.spilled != nil {
+		s.count(p, len(p.keys)-rows, p.table.items(row)-items)
+	}
+	return err
 }
 
 func (s *Sliding) groupCount() (groups int) {
 	for _, p := range s.panes {
-		groups += len(p.keys)
+		if groups += len(p.keys); p.spilled != nil {
+			groups += p.spilled.only
+		}
 	}
 	return groups
 }

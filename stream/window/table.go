@@ -85,11 +85,17 @@ func newGroups(aggregates []Aggregate) *groups {
 func (g *groups) row(key string) int {
 	row, ok := g.index[key]
 	if !ok {
-		row, key = len(g.keys), strings.Clone(key) // key may be a part of a long string, all of which would stay in memory
-		g.index[key] = row
-		g.keys = append(g.keys, key)
+		row = g.append(key)
 	}
 	return row
+}
+
+// append returns the row of a new key.
+func (g *groups) append(key string) int {
+	key = strings.Clone(key) // key may be a part of a long string, all of which would stay in memory
+	g.index[key] = len(g.keys)
+	g.keys = append(g.keys, key)
+	return len(g.keys) - 1
 }
 
 func (g *groups) merge(other *groups) {

@@ -1,0 +1,151 @@
+package window
+
+import (
+	"container/heap"
+	"strings"
+
+	"github.com/gstorm/gstorm/internal/spill"
+)
+
+// sessionBytes is the memory of a session besides its key and aggregates.
+const sessionBytes = 170
+
+// spilledSessions are the sessions that are on disk. Those of a key are there together, in one record, or all in memory.
+type spilledSessions struct {
+	*spilled
+	space *spill.Space // the records by key, and the chunks by key and id
+	ends  *spill.Queue // the keys, by the end of their first session
+	only  int          // number of sessions
+}
+
+func (s *Sessions) spillTo(d *spilled) {
+	s.spilled, s.saving = &spilledSessions{spilled: d, space: d.disk.NewSpace(), ends: d.disk.NewQueue()}, d.checkpointed
+	s.hasItems = hasItems(s.aggregates)
+}
+
+func (s *Sessions) measure(pick int) {
+	if len(s.ends) > 0 {
+		o := s.ends[pick%len(s.ends)]
+		s.spilled.measureRow(s.table, int(o.row), sessionBytes+len(o.key), pick)
+	}
+}
+
+// items returns the number of items of a session, if they are counted.
+func (s *Sessions) items(o *session) int {
+	if !s.hasItems {
+		return 0
+	}
+	return s.table.items(int(o.row))
+}
+
+func (s *Sessions) endKey(first *session) []byte {
+	d := s.spilled
+	d.key = append(spill.AppendInt(d.key[:0], first.last+s.gap), first.key...)
+	return d.key
+}
+
+// evict implements spillable.
+func (s *Sessions) evict(target int64) {
+	for key, all := range s.byKey { // from a random place on
+		if s.spilled.resident() <= target {
+			return
+		}
+		if s.spilled.complete(key) && s.write(all) {
+			for _, o := range all {
+				heap.Remove(&s.ends, int(o.at))
+				s.freeRow(o)
+			}
+			delete(s.byKey, key)
+		}
+	}
+}
+
+// write reports whether it has written the sessions of a key to disk.
+func (s *Sessions) write(all []*session) bool {
+	d, chunks := s.spilled, make([][]byte, len(all))
+	d.head.restart()
+	for i, o := range all {
+		if o.mark&changed != 0 {
+			return false
+		}
+		d.head.whole(o.id)
+		d.head.whole(o.first)
+		d.head.whole(o.last)
+		var err error
+		if chunks[i], err = d.writeRow(s.table, int(o.row), o.chunks); err != nil {
+			return false
+		}
+	}
+	for i, o := range all {
+		if chunks[i] != nil {
+			spill.Check(d.space.Set(d.keyOf(o.key, o.id, int64(o.chunks)), chunks[i]))
+		}
+	}
+	spill.Check(d.space.Set(d.keyOf(all[0].key), d.head.list()))
+	d.ends.Push(s.endKey(all[0]), nil)
+	d.written, d.only = true, d.only+len(all)
+	return true
+}
+
+// of returns the sessions of a key. It moves them from the disk if they are there.
+func (s *Sessions) of(key string) []*session {
+	all, d := s.byKey[key], s.spilled
+	if all != nil || d == nil || d.only == 0 {
+		return all
+	}
+	in := d.get(d.space, d.keyOf(key))
+	if in == nil {
+		return nil
+	}
+	spill.Check(d.space.Delete(d.key))
+	key = strings.Clone(key)
+	for len(in.elements) > 0 {
+		o := &session{key: key, id: in.whole(), first: in.whole(), last: in.whole(), row: s.take()}
+		if o.end, o.chunks = o.last+s.gap, d.readRow(s.table, int(o.row), in); s.saving {
+			o.mark = stored
+		}
+		d.all.items += s.items(o)
+		heap.Push(&s.ends, o)
+		all = append(all, o)
+	}
+	d.ends.Remove(s.endKey(all[0]))
+	s.byKey[key], d.only = all, d.only-len(all)
+	return all
+}
+
+// fetchNext sees to it that the session which ends next is in memory, if it ends at a time or before.
+func (s *Sessions) fetchNext(to int64) {
+	if s.spilled == nil || !s.spilled.written {
+		return
+	}
+	s.spilled.makeRoom()
+	if next, _ := s.spilled.ends.First(); next != nil && spill.Int(next) <= to && (len(s.ends) == 0 || spill.Int(next) < s.ends[0].end) {
+		s.of(string(next[8:]))
+	}
+}
+
+// gather moves the chunks of a session back into its row.
+func (s *Sessions) gather(o *session) {
+	if o.chunks > 0 {
+		s.spilled.gather(s.spilled.space, s.aggregates, s.table, int(o.row), &o.chunks, o.key, o.id)
+	}
+}
+
+// eachSpilled is eachOpen for the sessions on disk.
+func (s *Sessions) eachSpilled(f func(update)) {
+	d := s.spilled
+	if d == nil {
+		return
+	}
+	scratch := newGroups(s.aggregates).table
+	spill.Check(d.space.Scan(nil, nil, func(name, record []byte) bool {
+		if key, chunk := spill.Text(name); len(chunk) == 0 {
+			for in := d.read(record); len(in.elements) > 0; scratch.clear(0) {
+				id, _, _ := in.whole(), in.whole(), in.whole()
+				d.readRow(scratch, 0, in)
+				f(update{key, id})
+			}
+		}
+		return true
+	}))
+}

@@ -1,0 +1,335 @@
+package window
+
+import (
+	"bytes"
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/gstorm/gstorm/internal/spill"
+)
+
+const (
+	// groupBytes is the memory of a group of a pane besides its key and aggregates.
+	groupBytes = 80
+	// fewRecords is up to how many records a pane deletes one by one. Many deletions of ranges slow all reads.
+	fewRecords = 4096
+)
+
+// spilledPane is the part of a pane that is on disk. The head of a group is under its key, and its chunks follow. A group in memory hides its head.
+type spilledPane struct {
+	space   *spill.Space
+	records int              // at most
+	only    int              // number of groups that are not in memory
+	chunks  map[string]int32 // of the groups in memory that have some
+	hand    int              // the row at which eviction resumes
+}
+
+func (s *Sliding) spillTo(d *spilled) {
+	s.spilled, s.saving, s.hasItems = d, d.checkpointed, hasItems(s.aggregates)
+}
+
+func (s *Sliding) measure(pick int) {
+	for i := range min(len(s.panes), 64) { // the last one, unless it is empty, for every other pick
+		p := s.panes[len(s.panes)-1-(pick%2*(pick/2)+i)%len(s.panes)]
+		if len(p.keys) > 0 {
+			row := pick / 2 % len(p.keys)
+			s.spilled.measureRow(p.table, row, groupBytes+len(p.keys[row]), pick)
+			return
+		}
+	}
+}
+
+// addCounted is the end of Add for windows that may spill.
+func (s *Sliding) addCounted(p *pane, key string, at int64, values []any) {
+	row, known := p.index[key]
+	if !known {
+		if row, known = s.fetch(p, key); !known {
+			row = p.append(key)
+			s.spilled.all.rows++
+		}
+	}
+	items := 0
+	if s.hasItems {
+		items -= p.table.items(row)
+		p.table.add(row, at, values)
+		items += p.table.items(row)
+		p.items += items
+	} else {
+		p.table.add(row, at, values)
+	}
+	s.spilled.added(s.saving && p.marks.change(row), items)
+}
+
+// fetch reads the head of a group that is not in memory back into it.
+func (s *Sliding) fetch(p *pane, key string) (row int, found bool) {
+	d := s.spilled
+	if p.spilled == nil || p.spilled.only == 0 {
+		return 0, false
+	}
+	in := d.get(p.spilled.space, d.keyOf(key))
+	if in == nil {
+		return 0, false
+	}
+	row = p.append(key)
+	if chunks := d.readRow(p.table, row, in); chunks > 0 {
+		p.spilled.chunks[p.keys[row]] = chunks
+	}
+	if p.spilled.only--; s.saving {
+		*p.marks.at(row) = stored
+	}
+	s.count(p, 1, p.table.items(row))
+	return row, true
+}
+
+func (s *Sliding) count(p *pane, rows, items int) {
+	all := &s.spilled.all
+	all.rows, all.items, p.items = all.rows+rows, all.items+items, p.items+items
+}
+
+// whole returns the row of a key, with all its items.
+func (s *Sliding) whole(p *pane, key string) (row int, found bool) {
+	if row, found = p.index[key]; p.spilled == nil {
+		return row, found
+	}
+	if !found {
+		row, found = s.fetch(p, key)
+	}
+	if chunks := p.spilled.chunks[key]; chunks > 0 {
+		p.items -= p.table.items(row)
+		s.spilled.gather(p.spilled.space, s.aggregates, p.table, row, &chunks, key)
+		p.items += p.table.items(row)
+		delete(p.spilled.chunks, key)
+	}
+	return row, found
+}
+
+// evict implements spillable. It begins with the oldest pane, and ends with that of the last value.
+func (s *Sliding) evict(target int64) {
+	clear(s.blocks)
+	for _, p := range s.panes {
+		if p != s.recent {
+			s.evictPane(p, target)
+		}
+	}
+	if s.recent != nil {
+		s.evictPane(s.recent, target)
+	}
+}
+
+func (s *Sliding) evictPane(p *pane, target int64) {
+	d, before := s.spilled, len(p.keys)
+	if before == 0 || d.resident() <= target {
+		return
+	}
+	row := 0
+	if p.spilled != nil {
+		row = p.spilled.hand
+	}
+	// Backwards, so that the row that fills a gap has been looked at.
+	for left := before; left > 0 && d.resident() > target; left-- {
+		if row--; row < 0 || row >= len(p.keys) {
+			row = len(p.keys) - 1
+		}
+		if (!s.saving || p.marks.rows[row] == stored) && d.complete(p.keys[row], p.from) && s.write(p, row) {
+			s.count(p, -1, -p.table.items(row))
+			p.drop(row)
+		}
+	}
+	if len(p.keys) == before {
+		return
+	}
+	p.spilled.hand, p.marks.changed = row, p.marks.changed[:0]
+	for row, m := range p.marks.rows {
+		if m&changed != 0 {
+			p.marks.changed = append(p.marks.changed, row)
+		}
+	}
+	if len(p.keys) < cap(p.keys)/3 { // neither maps nor slices shrink by themselves
+		old := p.groups
+		p.groups, p.marks = newGroups(s.aggregates), marks{slices.Clone(p.marks.rows), slices.Clone(p.marks.changed)}
+		for row, key := range old.keys {
+			p.table.move(p.append(key), old.table, row)
+		}
+	}
+}
+
+// write reports whether it has written a group to disk.
+func (s *Sliding) write(p *pane, row int) bool {
+	d, key, chunks := s.spilled, p.keys[row], int32(0)
+	if p.spilled != nil {
+		chunks = p.spilled.chunks[key]
+	}
+	d.head.restart()
+	chunk, err := d.writeRow(p.table, row, chunks)
+	if err != nil {
+		return false
+	}
+	if p.spilled == nil {
+		p.spilled = &spilledPane{space: d.disk.NewSpace(), chunks: map[string]int32{}}
+	}
+	on := p.spilled
+	if chunk != nil {
+		spill.Check(on.space.Set(d.keyOf(key, int64(chunks)), chunk))
+	}
+	spill.Check(on.space.Set(d.keyOf(key), d.head.list()))
+	delete(on.chunks, key)
+	d.written, on.only, on.records = true, on.only+1, on.records+2
+	return true
+}
+
+// drop removes a row, whose place the last one takes. It outdates marks.changed.
+func (p *pane) drop(row int) {
+	last := len(p.keys) - 1
+	p.index[p.keys[last]] = row
+	delete(p.index, p.keys[row])
+	p.keys[row] = p.keys[last]
+	p.keys = slices.Delete(p.keys, last, last+1)
+	p.table.move(row, p.table, last)
+	for _, c := range p.table {
+		c.truncate(last)
+	}
+	if len(p.marks.rows) > 0 {
+		p.marks.rows[row], p.marks.rows = p.marks.rows[last], p.marks.rows[:last]
+	}
+}
+
+func (t table) move(row int, from table, other int) {
+	for i, c := range t {
+		c.move(row, from[i], other)
+	}
+}
+
+// eachSpilled calls f with the key and the head of each group of a pane that is only on disk.
+func (p *pane) eachSpilled(f func(key string, head []byte)) {
+	if p.spilled == nil {
+		return
+	}
+	spill.Check(p.spilled.space.Scan(nil, nil, func(name, record []byte) bool {
+		key, chunk := spill.Text(name)
+		if _, hidden := p.index[key]; len(chunk) == 0 && !hidden {
+			f(key, record)
+		}
+		return true
+	}))
+}
+
+// discard frees a pane that is in no open window. If out is not nil, it removes the groups on disk from the checkpoint.
+func (s *Sliding) discard(p *pane, out *saver) {
+	d := s.spilled
+	if d == nil {
+		return
+	}
+	if s.count(p, -len(p.keys), -p.items); p.spilled == nil {
+		return
+	}
+	if out != nil {
+		scratch := newGroups(s.aggregates).table
+		p.eachSpilled(func(key string, head []byte) {
+			if s.hasItems { // the head knows the parts
+				scratch.clear(0)
+				d.readRow(scratch, 0, d.read(head))
+			}
+			scratch.remove(out, name{key: key}.with(p.from), 0)
+		})
+	}
+	space := p.spilled.space
+	if p.spilled.records > fewRecords {
+		spill.Check(space.Clear())
+		return
+	}
+	spill.Check(space.Scan(nil, nil, func(key, _ []byte) bool { return space.Delete(key) == nil }))
+}
+
+// paneReader reads the groups of a pane in the order of the disk.
+type paneReader struct {
+	*pane
+	rows  []int          // in memory, and not read yet
+	ahead []spilledGroup // read from the disk
+	next  []byte         // where the disk is read next; nil: it has no more
+}
+
+type spilledGroup struct {
+	key    string
+	head   []byte
+	chunks [][]byte
+}
+
+// compareKeys is the order of spill.AppendText.
+func compareKeys(a, b string) int { return cmp.Or(cmp.Compare(len(a), len(b)), strings.Compare(a, b)) }
+
+// fill reads whole groups of about so many bytes, if none is left.
+func (r *paneReader) fill(size int) {
+	if len(r.ahead) > 0 || r.next == nil {
+		return
+	}
+	from := r.next
+	r.ahead, r.next = nil, nil
+	spill.Check(r.spilled.space.Scan(from, nil, func(name, record []byte) bool {
+		switch key, chunk := spill.Text(name); {
+		case len(chunk) > 0:
+			g := &r.ahead[len(r.ahead)-1]
+			g.chunks = append(g.chunks, bytes.Clone(record))
+		case size < 0:
+			r.next = bytes.Clone(name)
+			return false
+		default:
+			r.ahead = append(r.ahead, spilledGroup{key: key, head: bytes.Clone(record)})
+		}
+		size -= groupBytes + len(name) + len(record)
+		return true
+	}))
+}
+
+// closeSpilled calls emit with the groups of some panes, merged by key, in portions that fit in memory.
+func (s *Sliding) closeSpilled(panes []*pane, emit func(*groups)) {
+	readers := make([]paneReader, len(panes))
+	for i, p := range panes {
+		r := paneReader{pane: p, rows: make([]int, len(p.keys))}
+		for row := range r.rows {
+			r.rows[row] = row
+		}
+		slices.SortFunc(r.rows, func(a, b int) int { return compareKeys(p.keys[a], p.keys[b]) })
+		if p.spilled != nil {
+			r.next = []byte{}
+		}
+		readers[i] = r
+	}
+	size := int(min(s.spilled.disk.Slack()/4/int64(len(panes)), 256<<10)) // decoded values are larger
+	for more := true; more; {
+		var last string // the highest key of which all panes have been read
+		more = false
+		for i := range readers {
+			r := &readers[i]
+			if r.fill(size); r.next != nil && (!more || compareKeys(r.ahead[len(r.ahead)-1].key, last) < 0) {
+				last, more = r.ahead[len(r.ahead)-1].key, true
+			}
+		}
+		portion := newGroups(s.aggregates)
+		for i := range readers {
+			s.mergeUpTo(portion, &readers[i], func(key string) bool { return !more || compareKeys(key, last) <= 0 })
+		}
+		emit(portion)
+	}
+}
+
+// mergeUpTo adds the next groups of a pane to a portion, while their keys belong to it.
+func (s *Sliding) mergeUpTo(portion *groups, r *paneReader, belongs func(key string) bool) {
+	d, scratch := s.spilled, newGroups(s.aggregates).table
+	for ; len(r.ahead) > 0 && belongs(r.ahead[0].key); r.ahead = r.ahead[1:] {
+		g := r.ahead[0]
+		row := portion.row(g.key)
+		for _, chunk := range g.chunks {
+			d.readChunk(portion.table, row, d.read(chunk))
+		}
+		if _, hidden := r.index[g.key]; !hidden {
+			scratch.clear(0)
+			d.readRow(scratch, 0, d.read(g.head))
+			portion.table.merge(row, scratch, 0)
+		}
+		r.ahead[0] = spilledGroup{}
+	}
+	for ; len(r.rows) > 0 && belongs(r.keys[r.rows[0]]); r.rows = r.rows[1:] {
+		portion.table.merge(portion.row(r.keys[r.rows[0]]), r.table, r.rows[0])
+	}
+}
