@@ -86,7 +86,9 @@ func (q *Queue) Remove(key []byte) {
 }
 
 // AppendInt appends 8 bytes whose order is that of the numbers.
-func AppendInt(key []byte, n int64) []byte { return binary.BigEndian.AppendUint64(key, uint64(n)^1<<63) }
+func AppendInt(key []byte, n int64) []byte {
+	return binary.BigEndian.AppendUint64(key, uint64(n)^1<<63)
+}
 
 // Int returns the number at the start of a key, which AppendInt has written.
 func Int(key []byte) int64 { return int64(binary.BigEndian.Uint64(key) ^ 1<<63) }

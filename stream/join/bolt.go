@@ -253,7 +253,8 @@ func (b *bolt) SpillTo(d *spill.Disk, checkpointed bool) { b.join.spillTo(d, che
 
 // Resident implements spill.Holder.
 func (b *bolt) Resident() (all, pending int64) {
-	return b.join.spilled.resident, b.join.spilled.pending + b.join.spilled.gone.Bytes()
+	s := b.join.spilled
+	return s.resident + 2*s.filterBytes, s.pending + s.gone.Bytes()
 }
 
 // Evict implements spill.Holder.

@@ -26,6 +26,13 @@ type spilled struct {
 	held                map[Name]*Row // taken rows whose place is on disk, but that are not saved yet, or whose values can't spill
 	gone                *spill.Log    // the order keys of saved rows that are not needed any more
 
+	// filters have the side keys of the taken rows on disk, because a scan that finds nothing costs as much as others. The older one
+	// is dropped when its rows are gone.
+	filters      [2]*spill.Filter
+	older, newer int   // numbers of the rows on disk that are in them
+	added        int64 // to the newer one
+	filterBytes  int64 // of each
+
 	written bool    // a row has spilled
 	newest  []int64 // by side, the time of the last taken row that has spilled
 	tables  int     // number of the rows of tables that are only on disk
@@ -196,6 +203,7 @@ func (j *Join) evictOldest() {
 		s.held[name] = r
 	}
 	spill.Check(s.rows.Set(s.rowKey(name), s.value))
+	s.filter(name)
 	s.taken.Push(j.orderKey(name), nil)
 	if len(j.due) > 0 && j.due[0] == r {
 		s.due.Push(j.orderKey(name), nil)
@@ -204,6 +212,16 @@ func (j *Join) evictOldest() {
 	s.written, s.newest[r.side] = true, r.At
 	j.taken, r.group.sides[r.side] = shorter(j.taken), shorter(r.group.sides[r.side])
 	j.release(r)
+}
+
+// filter adds a row to the newer filter.
+func (s *spilled) filter(n Name) {
+	if s.filters[1] == nil || s.older == 0 && s.added > s.filterBytes/8 { // often enough, and rarely enough for the allocation
+		s.filterBytes = min(max(s.resident, s.disk.Slack()), s.disk.Resident()) / 8
+		s.filters, s.older, s.newer, s.added = [2]*spill.Filter{s.filters[1], spill.NewFilter(s.filterBytes)}, s.newer, 0, 0
+	}
+	s.filters[1].Add(s.sideKey(n.Key, n.Side))
+	s.newer, s.added = s.newer+1, s.added+1
 }
 
 // begin begins a call that may read more rows than fit in memory.
@@ -272,7 +290,10 @@ func (s *spilled) between(g *group, side int, from, to int64) (rows []*Row) {
 	if s.taken.Len() == 0 || from > s.newest[side] {
 		return nil
 	}
-	prefix := string(s.sideKey(g.key, side))
+	if key := s.sideKey(g.key, side); !s.filters[1].MayHave(key) && (s.older == 0 || !s.filters[0].MayHave(key)) {
+		return nil
+	}
+	prefix := string(s.key)
 	spill.Check(s.rows.Scan(spill.AppendInt([]byte(prefix), from), spill.AppendInt([]byte(prefix), to+1), func(key, value []byte) bool {
 		key = key[len(prefix):]
 		rows = append(rows, s.copyOf(g, Name{Key: g.key, Side: side, At: spill.Int(key), Number: binary.BigEndian.Uint64(key[8:])}, value))
@@ -312,6 +333,11 @@ func (j *Join) forgetSpilled(at int64) {
 	for s.taken.Len() > 0 && firstTime(s.taken)+j.keep < at {
 		key, _ := s.taken.Pop()
 		name, stored := nameIn(key), j.saving
+		if s.older > 0 {
+			s.older--
+		} else {
+			s.newer--
+		}
 		spill.Check(s.rows.Delete(s.rowKey(name)))
 		if r := s.held[name]; r != nil {
 			r.gone, stored = true, r.saved

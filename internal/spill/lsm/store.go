@@ -26,7 +26,7 @@ const (
 type store struct {
 	db       *pebble.DB
 	files    *files
-	keys     *filter
+	keys     *spill.Filter // all that were ever written
 	memtable int64
 
 	written atomic.Int64 // bytes since Busy has last found that the store is not
@@ -44,7 +44,7 @@ func Open(dir string, memory int64) (spill.Store, error) {
 }
 
 func open(f *files, memory int64) (_ spill.Store, err error) {
-	s := &store{files: f, keys: newFilter(memory / 5), memtable: min(max(memory/8, 256<<10), 64<<20)}
+	s := &store{files: f, keys: spill.NewFilter(memory / 5), memtable: min(max(memory/8, 256<<10), 64<<20)}
 	o := &pebble.Options{
 		FS: f, DisableWAL: true, Logger: silent{},
 		FormatMajorVersion: pebble.FormatMinSupported,          // later formats have columnar blocks, which cost more to open for one key
@@ -91,7 +91,7 @@ func (s *store) check(err error) error {
 
 // Get implements spill.Store.
 func (s *store) Get(key []byte) ([]byte, error) {
-	if !s.keys.mayHave(key) {
+	if !s.keys.MayHave(key) {
 		return nil, s.check(nil)
 	}
 	value, closer, err := s.db.Get(key)
@@ -109,14 +109,14 @@ const entryOverhead = 64
 
 // Set implements spill.Store.
 func (s *store) Set(key, value []byte) error {
-	s.keys.add(key)
+	s.keys.Add(key)
 	s.written.Add(int64(len(key) + len(value) + entryOverhead))
 	return s.check(s.db.Set(key, value, pebble.NoSync))
 }
 
 // Delete implements spill.Store.
 func (s *store) Delete(key []byte) error {
-	if !s.keys.mayHave(key) {
+	if !s.keys.MayHave(key) {
 		return s.check(nil)
 	}
 	s.written.Add(int64(len(key) + entryOverhead))
