@@ -32,7 +32,7 @@ type spilled struct {
 	resident int64  // estimated bytes of the entries in memory
 	pending  int64  // the part of resident that has changed
 	hand     uint32 // the entry that eviction has passed last
-	omitted  string // a field that JSON would lose, for which a value was not evicted
+	inexact  string // what JSON would change in a value, which was not evicted for that
 	record   []byte // scratch memory
 
 	// The sweep for expired records.
@@ -153,7 +153,7 @@ func (t *Table) Resident() (all, pending int64) {
 }
 
 // Evict moves a share between 0 and 1 of the resident bytes to disk, cold values first. It leaves the values that Changes has not reported, and
-// Go values that JSON can't store. Places become invalid.
+// Go values that would come back from JSON as others. Places become invalid.
 func (t *Table) Evict(share float64) error {
 	for _, v := range t.states {
 		if s := v.spilled; s != nil {
@@ -191,13 +191,13 @@ func (v *Values) sync(i uint32) (ok bool, err error) {
 	if e.flags&synced != 0 {
 		return true, nil
 	}
-	if e.kind == object {
-		if field := cell.OmittedField(*v.object(i)); field != "" {
-			s.omitted = field
+	value, unfit := v.encode(i) // a checkpoint reports it
+	if unfit == nil && e.kind == object {
+		if change := cell.Inexact(*v.object(i), value); change != "" {
+			s.inexact = change
 			return false, nil
 		}
 	}
-	value, unfit := v.encode(i) // a checkpoint reports it
 	if unfit == nil {
 		err = s.write(e.text[:e.length], value, e.written)
 	}
@@ -213,11 +213,11 @@ func (v *Values) drop(i uint32) {
 	v.unlink(i)
 }
 
-// Unevictable returns a state with Go values that Evict has left in memory, and the field that JSON would lose; "": there is none.
-func (t *Table) Unevictable() (state, field string) {
+// Unevictable returns a state with Go values that Evict has left in memory, and what JSON would change in one; "": there is none.
+func (t *Table) Unevictable() (state, change string) {
 	for _, v := range t.states {
-		if v.spilled != nil && v.spilled.omitted != "" {
-			return v.name, v.spilled.omitted
+		if v.spilled != nil && v.spilled.inexact != "" {
+			return v.name, v.spilled.inexact
 		}
 	}
 	return "", ""

@@ -154,7 +154,7 @@ func TestValuesThatJSONWouldChangeAreNotEvicted(t *testing.T) {
 	table.Put("long", []byte("[1]"), value, 1)
 	table.DiscardChanges(1)
 	err := table.Evict(1)
-	if name, field := table.Unevictable(); err != nil || table.Get("long", []byte("[1]"), 1) != value || name != "long" || field != "state_test.secret.n" {
+	if name, field := table.Unevictable(); err != nil || table.Get("long", []byte("[1]"), 1) != value || name != "long" || !strings.Contains(field, "state_test.secret.n") {
 		t.Errorf("the value has changed, or the report is %q, %q, %v", name, field, err)
 	}
 }

@@ -150,9 +150,9 @@ func (t *Task) BeforeEviction() bool {
 // AfterEviction implements eviction.Task.
 func (t *Task) AfterEviction() {
 	if m := t.Memory; m.Table != nil && !m.warned {
-		if name, field := m.Table.Unevictable(); name != "" {
+		if name, change := m.Table.Unevictable(); name != "" {
 			m.warned = true
-			t.Log.Warn(fmt.Sprintf("state %q can't spill to disk, because JSON leaves out the field %s: export it, or give its type the method MarshalJSON", name, field))
+			t.Log.Warn(fmt.Sprintf("state %q has values that stay in memory, because they would come back from disk as others: %s", name, change))
 		}
 	}
 }

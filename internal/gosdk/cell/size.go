@@ -1,10 +1,7 @@
 package cell
 
 import (
-	"encoding"
-	"encoding/json"
 	"reflect"
-	"sync"
 	"time"
 )
 
@@ -79,40 +76,4 @@ func mapSize(v reflect.Value, depth int) int {
 	}
 	slot := int(v.Type().Key().Size()+v.Type().Elem().Size()) + 1
 	return header + max(fewestSlots, v.Len()*3/2)*slot + bytes*v.Len()/max(n, 1)
-}
-
-var omissions sync.Map // the results of OmittedField, by reflect.Type
-
-// OmittedField names a field in the type of a value or Cell that Marshal leaves out, such as "main.cart.items"; "": there is none.
-func OmittedField(value any) string {
-	t := reflect.TypeOf(value)
-	known, ok := omissions.Load(t)
-	if !ok {
-		known = omittedField(t, map[reflect.Type]bool{})
-		omissions.Store(t, known)
-	}
-	name, _ := known.(string)
-	return name
-}
-
-func omittedField(t reflect.Type, seen map[reflect.Type]bool) string {
-	p := reflect.PointerTo(t)
-	if seen[t] || p.Implements(reflect.TypeFor[json.Marshaler]()) || p.Implements(reflect.TypeFor[encoding.TextMarshaler]()) {
-		return ""
-	}
-	seen[t] = true
-	switch t.Kind() {
-	case reflect.Pointer, reflect.Slice, reflect.Array, reflect.Map:
-		return omittedField(t.Elem(), seen)
-	case reflect.Struct:
-		for f := range t.Fields() {
-			if promotes := f.Anonymous && f.Type.Kind() == reflect.Struct; !f.IsExported() && !promotes || f.Tag.Get("json") == "-" {
-				return t.String() + "." + f.Name
-			}
-			if name := omittedField(f.Type, seen); name != "" {
-				return name
-			}
-		}
-	}
-	return ""
 }
