@@ -10,6 +10,8 @@ import (
 	"github.com/gstorm/gstorm/internal/load/plan"
 	"github.com/gstorm/gstorm/internal/service/functions"
 	"github.com/gstorm/gstorm/internal/service/views"
+	"github.com/gstorm/gstorm/internal/spill/budget"
+	"github.com/gstorm/gstorm/internal/spill/lsm"
 	"github.com/gstorm/gstorm/monitor"
 	"github.com/gstorm/gstorm/state"
 	"github.com/gstorm/gstorm/state/disk"
@@ -133,7 +135,7 @@ func (v *runViews) Find(name string) (*views.Found, error) {
 		t = views.Open(name, func(f views.Visit) (uint64, error) {
 			_, number, err := disk.Read(v.runner.options.State, f)
 			return number, err
-		}, v.runner.log)
+		}, budget.OfView(v.plan.Config, v.runner.options.State, lsm.Open), v.runner.log)
 		v.tables[name] = t
 	}
 	t.Decided(v.number)

@@ -1,11 +1,9 @@
 package launch
 
 import (
-	"cmp"
-	"os"
-
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/spill"
+	"github.com/gstorm/gstorm/internal/spill/budget"
 	"github.com/gstorm/gstorm/internal/sys/memlimit"
 )
 
@@ -17,22 +15,14 @@ func (o *Options) spill(config gstorm.Config) *spill.Options {
 	if o.Spill == nil {
 		return nil
 	}
-	megabytes, set, _ := config.Float(gstorm.StateMemory) // Validate has checked both
-	dir, _ := config[gstorm.StateSpillDir].(string)
-	budget := int64(min(megabytes, 1<<30) * (1 << 20))
-	if !set {
-		budget = memlimit.Available() / 2
-	}
-	if budget == 0 {
-		return nil
-	}
-	if o.Dedicated {
-		memlimit.Pace(budget / garbageShare)
-	}
-	return &spill.Options{Budget: budget, Open: func(memory int64) (spill.Store, error) {
+	options := budget.OfWorker(config, o.SpillDir, func(dir string, memory int64) (spill.Store, error) {
 		if o.Dedicated {
 			memlimit.CollectEarly()
 		}
-		return o.Spill(cmp.Or(dir, o.SpillDir, os.TempDir()), memory)
-	}}
+		return o.Spill(dir, memory)
+	})
+	if options != nil && o.Dedicated {
+		memlimit.Pace(options.Budget / garbageShare)
+	}
+	return options
 }

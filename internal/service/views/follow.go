@@ -43,8 +43,7 @@ func follow(source Source, name string, found *Found, q *question, w http.Respon
 	w.Header().Set("Content-Type", "text/event-stream")
 	control := http.NewResponseController(w)
 	var text bytes.Buffer
-	send := func(keys []string, all bool) error {
-		from := found.Table.current.Load()
+	add := func(from *snapshot, keys []string, all bool) error {
 		for _, key := range keys {
 			row, err := s.row(from, key)
 			if err != nil {
@@ -59,6 +58,14 @@ func follow(source Source, name string, found *Found, q *question, w http.Respon
 			}
 			fmt.Fprintf(&text, "id: %d\ndata: %s\n\n", from.number, data)
 		}
+		return nil
+	}
+	send := func(keys []string, all bool) error {
+		if len(keys) > 0 {
+			if err := found.Table.read(func(from *snapshot) error { return add(from, keys, all) }); err != nil {
+				return err
+			}
+		}
 		_, err := w.Write(text.Bytes())
 		text.Reset()
 		if err != nil {
@@ -67,8 +74,14 @@ func follow(source Source, name string, found *Found, q *question, w http.Respon
 		return control.Flush()
 	}
 	for _, begin := range q.begins {
-		keys, _ := s.page(found.Table.current.Load(), begin, q.after, q.limit)
-		first = append(first, keys...)
+		err := found.Table.read(func(from *snapshot) error {
+			keys, _, err := s.page(from, begin, q.after, q.limit)
+			first = append(first, keys...)
+			return err
+		})
+		if err != nil {
+			return err
+		}
 	}
 	text.WriteString(": " + found.Of + "\n\n")
 	if err := send(first, false); err != nil {

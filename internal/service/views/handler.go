@@ -88,28 +88,37 @@ func answer(source Source, w http.ResponseWriter, r *http.Request) error {
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), 10*time.Second)
 	defer cancel()
-	from, err := found.Table.wait(ctx)
-	if err != nil {
+	if err := found.Table.wait(ctx); err != nil {
 		return functions.Errorf(http.StatusServiceUnavailable, "%s: %v", found.Of, err)
 	}
 	w.Header().Set("Gstorm-View", url.PathEscape(found.Of))
 	if strings.Contains(accept, "text/event-stream") {
 		return follow(source, name, found, q, w, r)
 	}
-	w.Header().Set("Gstorm-Commit", strconv.FormatUint(from.number, 10))
-	if q.several {
-		return q.answerSeveral(w, r, found.Shape, from)
+	var answer any
+	err = found.Table.read(func(from *snapshot) (err error) {
+		w.Header().Set("Gstorm-Commit", strconv.FormatUint(from.number, 10))
+		if q.several {
+			answer, err = q.answerSeveral(r.Context(), found.Shape, from)
+		} else {
+			answer, err = q.answerOne(found, from)
+		}
+		return err
+	})
+	if err != nil || r.Context().Err() != nil { // the client may have left
+		return err
 	}
+	return write(w, answer)
+}
+
+// answerOne returns the row of a key.
+func (q *question) answerOne(found *Found, from *snapshot) (json.RawMessage, error) {
 	for _, key := range q.keys[0] {
-		row, err := found.Shape.row(from, key)
-		if err != nil {
-			return err
-		}
-		if row != nil {
-			return write(w, row)
+		if row, err := found.Shape.row(from, key); row != nil || err != nil {
+			return row, err
 		}
 	}
-	return functions.Errorf(http.StatusNotFound, "%s has nothing for %s", found.Of, q.keys[0][0])
+	return nil, functions.Errorf(http.StatusNotFound, "%s has nothing for %s", found.Of, q.keys[0][0])
 }
 
 func write(w http.ResponseWriter, v any) error {
@@ -227,15 +236,15 @@ func (s *Shape) read(text string, words []string) ([]string, error) {
 	return keys, nil
 }
 
-// answerSeveral answers with the rows of several keys.
-func (q *question) answerSeveral(w http.ResponseWriter, r *http.Request, s *Shape, from *snapshot) error {
+// answerSeveral returns the rows of several keys, or some of them if ctx ends.
+func (q *question) answerSeveral(ctx context.Context, s *Shape, from *snapshot) (Rows, error) {
 	a := Rows{Keys: []json.RawMessage{}, Rows: []json.RawMessage{}}
 	for _, keys := range q.keys {
 		key, row := keys[0], json.RawMessage("null")
 		for _, guess := range keys {
 			found, err := s.row(from, guess)
 			if err != nil {
-				return err
+				return a, err
 			}
 			if found != nil {
 				key, row = guess, found
@@ -245,17 +254,20 @@ func (q *question) answerSeveral(w http.ResponseWriter, r *http.Request, s *Shap
 		a.Keys, a.Rows = append(a.Keys, json.RawMessage(key)), append(a.Rows, row)
 	}
 	for _, begin := range q.begins {
-		keys, more := s.page(from, begin, q.after, q.limit)
+		keys, more, err := s.page(from, begin, q.after, q.limit)
+		if err != nil {
+			return a, err
+		}
 		if len(keys) == 0 {
 			continue
 		}
 		for _, key := range keys {
-			if r.Context().Err() != nil {
-				return nil // the client has left
+			if ctx.Err() != nil {
+				return a, nil
 			}
 			row, err := s.row(from, key)
 			if err != nil {
-				return err
+				return a, err
 			}
 			if row != nil {
 				a.Keys, a.Rows = append(a.Keys, json.RawMessage(key)), append(a.Rows, row)
@@ -266,5 +278,5 @@ func (q *question) answerSeveral(w http.ResponseWriter, r *http.Request, s *Shap
 		}
 		break
 	}
-	return write(w, a)
+	return a, nil
 }

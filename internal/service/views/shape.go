@@ -123,19 +123,15 @@ func head(list string, n int) (string, bool) {
 // row returns what a component remembers of a key, as a JSON object; nil: nothing.
 func (s *Shape) row(from *snapshot, key string) (json.RawMessage, error) {
 	var found []item
-	begin := strings.TrimSuffix(key, "]")
-	from.items.AscendGreaterOrEqual(item{key: key}, func(i item) bool {
-		if !strings.HasPrefix(i.key, begin) {
-			return false
-		}
+	err := from.ascend(item{key: key}, strings.TrimSuffix(key, "]"), func(i item) bool {
 		own, ok := s.ofItem(i)
 		if ok && own == key {
 			found = append(found, i)
 		}
 		return !ok || own == key
 	})
-	if len(found) == 0 {
-		return nil, nil
+	if len(found) == 0 || err != nil {
+		return nil, err
 	}
 	if s.states == nil {
 		return s.shown(from, found)
@@ -192,8 +188,14 @@ func (s *Shape) shown(from *snapshot, found []item) (json.RawMessage, error) {
 			return nil, err
 		}
 	}
-	if common, ok := from.items.Get(item{key: "[]"}); ok && found[0].key != common.key { // what belongs to no key
-		found = append([]item{common}, found...)
+	err := from.ascend(item{key: "[]"}, "[", func(common item) bool { // what belongs to no key
+		if common.key == "[]" && common.state == "" && found[0].key != common.key {
+			found = append([]item{common}, found...)
+		}
+		return false
+	})
+	if err != nil {
+		return nil, err
 	}
 	for _, i := range found {
 		if err := b.RestoreState(i.key, i.value); err != nil {
@@ -252,12 +254,9 @@ func (o *object) add(name string, value json.RawMessage) {
 func (o *object) end() json.RawMessage { return append(o.text, '}') }
 
 // page returns the keys behind one that begin with a text, in order, at most limit. more reports whether there are others.
-func (s *Shape) page(from *snapshot, begin, after string, limit int) (keys []string, more bool) {
+func (s *Shape) page(from *snapshot, begin, after string, limit int) (keys []string, more bool, err error) {
 	first := item{key: max(begin, strings.TrimSuffix(after, "]")) + "]"}
-	from.items.AscendGreaterOrEqual(first, func(i item) bool {
-		if !strings.HasPrefix(i.key, begin) {
-			return false
-		}
+	err = from.ascend(first, begin, func(i item) bool {
 		key, ok := s.ofItem(i)
 		if !ok || key == after || len(keys) > 0 && keys[len(keys)-1] == key {
 			return true
@@ -269,7 +268,7 @@ func (s *Shape) page(from *snapshot, begin, after string, limit int) (keys []str
 		keys = append(keys, key)
 		return true
 	})
-	return keys, more
+	return keys, more, err
 }
 
 // mostGuesses limits the keys that the words of a request can mean.

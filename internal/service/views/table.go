@@ -3,16 +3,17 @@ package views
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"fmt"
 	"log/slog"
+	"net/http"
 	"strings"
 	"sync"
 	"sync/atomic"
 
 	"github.com/google/btree"
 
-	"github.com/gstorm/gstorm/internal/value/collection"
+	"github.com/gstorm/gstorm/internal/service/functions"
+	"github.com/gstorm/gstorm/internal/spill"
 	"github.com/gstorm/gstorm/state"
 )
 
@@ -21,12 +22,16 @@ type Table struct {
 	component string
 	load      Load
 	log       *slog.Logger
-	current   atomic.Pointer[snapshot] // nil: it is still being read
+	current   atomic.Pointer[snapshot] // nil: it is still being read, or its disk is closed
 	loaded    chan struct{}            // closed when current is set, or failed
 	failed    error                    // why it can't be read; set before loaded is closed
 	wake      chan struct{}            // holds one element when there may be something to do
 	end       context.CancelFunc
 	over      context.Context
+
+	spill   *spill.Options // nil: the state stays in memory
+	disk    spill.Store    // nil: it is not open; only run uses it
+	reading sync.RWMutex   // held by readers while they use a snapshot
 
 	mu      sync.Mutex // guards waiting and decided
 	waiting []record   // stored, and not in current yet
@@ -48,45 +53,10 @@ type record struct {
 	changes []byte
 }
 
-// snapshot is a state that never changes.
-type snapshot struct {
-	number uint64 // of the commit
-	items  *btree.BTreeG[item]
-}
-
-type item struct {
-	key, state string // as in state.Change
-	value      json.RawMessage
-	written    int64
-
-	// For an entry of a collection, key and state are those of the collection.
-	kind     collection.Kind
-	position int64
-}
-
-// newItem returns a stored value with a copy of its text.
-func newItem(c *state.Change, key string) item {
-	i := item{key: key, state: c.State, value: append(json.RawMessage(nil), c.Value...), written: c.Written}
-	if e, ok := state.EntryOf(c.State, key); ok {
-		i.key, i.state, i.kind, i.position = e.Key, e.State, e.Kind, e.Position
-	}
-	return i
-}
-
-// less sorts by key without the bracket at the end, so that a key comes just before those that begin with its values: [7], [7,1], [70].
-func (i item) less(other item) bool {
-	if i.key != other.key {
-		return strings.TrimSuffix(i.key, "]") < strings.TrimSuffix(other.key, "]")
-	}
-	return cmp.Or(cmp.Compare(i.state, other.state), cmp.Compare(i.kind, other.kind), cmp.Compare(i.position, other.position)) < 0
-}
-
-// degree of the trees: larger nodes are copied more often than necessary, smaller ones need more memory.
-const degree = 32
-
-// Open begins to read the state of a component. The caller tells the table of all commits from now on, and closes it.
-func Open(component string, load Load, log *slog.Logger) *Table {
-	t := &Table{component: component, load: load, log: log, loaded: make(chan struct{}), wake: make(chan struct{}, 1), readers: map[*Changes]bool{}}
+// Open begins to read the state of a component. The caller tells the table of all commits from now on, and closes it. With options,
+// a state above their budget spills to disk.
+func Open(component string, load Load, options *spill.Options, log *slog.Logger) *Table {
+	t := &Table{component: component, load: load, spill: options, log: log, loaded: make(chan struct{}), wake: make(chan struct{}, 1), readers: map[*Changes]bool{}}
 	t.over, t.end = context.WithCancel(context.Background())
 	go t.run()
 	return t
@@ -125,34 +95,59 @@ func signal(c chan struct{}) {
 }
 
 // wait waits until the state was read.
-func (t *Table) wait(ctx context.Context) (*snapshot, error) {
+func (t *Table) wait(ctx context.Context) error {
 	select {
 	case <-t.loaded:
-		return t.current.Load(), t.failed
+		return t.failed
 	case <-ctx.Done():
-		return nil, ctx.Err()
+		return ctx.Err()
 	}
+}
+
+// read calls f with the current snapshot, after wait. f must not wait for a client.
+func (t *Table) read(f func(*snapshot) error) error {
+	t.reading.RLock()
+	defer t.reading.RUnlock()
+	s := t.current.Load()
+	if s == nil {
+		return functions.Errorf(http.StatusServiceUnavailable, "the copy of the state of %q was dropped: ask again", t.component)
+	}
+	return f(s)
 }
 
 // run follows the commits until the table is closed.
 func (t *Table) run() {
-	items := btree.NewG(degree, item.less)
-	number, err := t.load(func(c *state.Change) error {
-		if c.Component == t.component && t.over.Err() == nil {
-			items.ReplaceOrInsert(newItem(c, strings.Clone(c.Key)))
-		}
-		return t.over.Err()
-	})
-	if err != nil {
+	defer t.closeDisk()
+	defer t.end()
+	ready, err := t.followCommits()
+	switch {
+	case !ready:
 		t.failed = fmt.Errorf("the state of %q can't be read: %w", t.component, err)
 		close(t.loaded)
-		t.end()
-		return
+	case !t.Ended():
+		t.log.Error("the state of a view can't spill to disk, so it is read anew", slog.String("component", t.component), "error", err)
 	}
-	next := &snapshot{number, items}
-	for ready := false; ; {
+}
+
+// followCommits returns why it has ended, and whether it has closed loaded.
+func (t *Table) followCommits() (ready bool, err error) {
+	next := &snapshot{items: btree.NewG(degree, item.less)}
+	number, err := t.load(func(c *state.Change) (err error) {
+		if c.Component == t.component && t.over.Err() == nil {
+			next.put(newItem(c, strings.Clone(c.Key)))
+			next, err = t.makeRoom(next)
+		}
+		return cmp.Or(err, t.over.Err())
+	})
+	if err != nil {
+		return false, err
+	}
+	for next.number = number; ; {
 		if records := t.take(next.number); len(records) > 0 {
-			next = t.apply(next, records)
+			if next, err = t.makeRoom(t.apply(next, records)); err != nil {
+				return ready, err
+			}
+			t.current.Store(next)
 		}
 		if !ready && t.counts(next.number) {
 			t.current.Store(next)
@@ -162,7 +157,7 @@ func (t *Table) run() {
 		select {
 		case <-t.wake:
 		case <-t.over.Done():
-			return
+			return ready, t.over.Err()
 		}
 	}
 }
@@ -191,7 +186,7 @@ func (t *Table) take(after uint64) (ready []record) {
 
 // apply returns the snapshot behind some commits. Others may be reading the one before.
 func (t *Table) apply(before *snapshot, ready []record) *snapshot {
-	next := &snapshot{before.number, before.items.Clone()}
+	next := &snapshot{before.number, before.items.Clone(), before.bytes, before.disk}
 	var changed []string
 	for _, r := range ready {
 		err := state.Unpack(r.changes, func(c *state.Change, key []byte) error {
@@ -199,11 +194,7 @@ func (t *Table) apply(before *snapshot, ready []record) *snapshot {
 				return nil
 			}
 			i := newItem(c, string(key))
-			if c.Value == nil {
-				next.items.Delete(i)
-			} else {
-				next.items.ReplaceOrInsert(i)
-			}
+			next.put(i)
 			changed = append(changed, i.key)
 			return nil
 		})

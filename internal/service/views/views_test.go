@@ -19,12 +19,14 @@ import (
 	"github.com/gstorm/gstorm/internal/load/plan"
 	"github.com/gstorm/gstorm/internal/service/functions"
 	"github.com/gstorm/gstorm/internal/service/views"
+	"github.com/gstorm/gstorm/internal/spill"
 	"github.com/gstorm/gstorm/state"
 )
 
 // store is what a topology has stored. It implements views.Source.
 type store struct {
 	shapes map[string]*views.Shape
+	spill  *spill.Options
 
 	mu     sync.Mutex // guards all below
 	values []state.Change
@@ -109,7 +111,7 @@ func (s *store) Find(name string) (*views.Found, error) {
 				}
 			}
 			return number, nil
-		}, slog.New(slog.DiscardHandler))
+		}, s.spill, slog.New(slog.DiscardHandler))
 	}
 	s.tables[name].Decided(s.number)
 	return &views.Found{Of: "t/" + name, Table: s.tables[name], Shape: s.shapes[name]}, nil

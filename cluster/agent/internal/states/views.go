@@ -21,9 +21,11 @@ import (
 	"github.com/gstorm/gstorm/internal/load/plan"
 	"github.com/gstorm/gstorm/internal/service/functions"
 	"github.com/gstorm/gstorm/internal/service/views"
+	"github.com/gstorm/gstorm/internal/spill/budget"
+	"github.com/gstorm/gstorm/internal/spill/lsm"
 )
 
-// viewTables are the states in memory from which this node answers. A node has the tables of all views whose state is on its disk.
+// viewTables are the copies of states from which this node answers. A node has the tables of all views whose state is on its disk.
 type viewTables struct {
 	member     *member.Member
 	keeper     *keeper.Keeper
@@ -218,16 +220,22 @@ func (v *viewTables) Find(name string) (*views.Found, error) {
 	case !slices.Contains(kept.Nodes, v.member.ID):
 		return nil, functions.Errorf(http.StatusServiceUnavailable, "the state of topology %s is on another node now", t.Name)
 	}
-	return &views.Found{Of: t.Name + "/" + component, Table: v.table(stateID{t.ID, component}, kept.Number), Shape: shape}, nil
+	return &views.Found{Of: t.Name + "/" + component, Table: v.table(t, component, kept.Number), Shape: shape}, nil
 }
 
 // table returns the table of a component. It begins to read the state if there is none yet, and tries again some time after an error.
-func (v *viewTables) table(id stateID, decided uint64) *views.Table {
+func (v *viewTables) table(of *fsm.Topology, component string, decided uint64) *views.Table {
+	id := stateID{of.ID, component}
+	var config gstorm.Config
+	if p, err := v.member.Plans.Of(of); err == nil { // otherwise the topology does not run, and the defaults hold
+		config = p.Config
+	}
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	t := v.open[id]
 	if t == nil || t.Ended() && time.Since(t.opened) > lookAtViews { // the state could not be read
-		t = &viewTable{Table: views.Open(id.component, func(f views.Visit) (uint64, error) { return v.keeper.Visit(id.topology, f) }, v.member.Log), opened: time.Now()}
+		load := func(f views.Visit) (uint64, error) { return v.keeper.Visit(id.topology, f) }
+		t = &viewTable{Table: views.Open(id.component, load, budget.OfView(config, v.member.Data, lsm.Open), v.member.Log), opened: time.Now()}
 		v.open[id] = t
 	}
 	t.used = time.Now()
@@ -274,9 +282,8 @@ func (v *viewTables) run(ctx context.Context) error {
 				continue
 			}
 			if kept := state.Commits[t.ID]; kept != nil && kept.Number > 0 && slices.Contains(kept.Nodes, v.member.ID) {
-				id := stateID{t.ID, view.Component}
-				wanted[id] = true
-				v.table(id, kept.Number)
+				wanted[stateID{t.ID, view.Component}] = true
+				v.table(t, view.Component, kept.Number)
 			}
 		}
 		v.closeIf(func(id stateID, t *viewTable) bool {
