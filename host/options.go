@@ -79,6 +79,9 @@ type Options struct {
 	Commits Commits
 	// Spill is the memory budget of state, and the store for what exceeds it; nil: all state stays in memory.
 	Spill *spill.Options
+	// Heap returns how many bytes the process needs, and how many it may use. Above that the run ends with an error that names the components
+	// whose state can't spill. Any goroutine may call it. nil: there is no limit.
+	Heap func() (live, limit int64)
 	// Clock makes the worker a stepped one, for tests: processing time, watermarks and checkpoints only advance through its Stepper. It
 	// needs Commits, and spouts in Go. nil: the worker runs by the system's clock.
 	Clock *clock.Manual

@@ -93,6 +93,7 @@ func (w *Worker) Run(ctx context.Context) (err error) {
 	owned.Go(func() { w.env.Watermarks.Run(ctx) })
 	owned.Go(func() { w.env.Checkpoints.Run(ctx, cancel) })
 	owned.Go(func() { w.env.Spiller.Run(ctx, cancel) })
+	owned.Go(func() { w.watchMemory(ctx, cancel) })
 	if w.options.Threads {
 		owned.Go(func() { w.adaptThreads(ctx) })
 	}
@@ -112,7 +113,7 @@ func (w *Worker) Run(ctx context.Context) (err error) {
 	closeErr := w.env.Starter.Close()
 	owned.Wait()
 	w.env.CountLost()
-	return w.conclude(context.Cause(ctx), closeErr)
+	return w.conclude(w.explainMemory(context.Cause(ctx)), closeErr)
 }
 
 func (w *Worker) openStarter() error {

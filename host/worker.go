@@ -90,12 +90,13 @@ func New(o Options) (*Worker, error) {
 	if err := w.chooseMode(self); err != nil {
 		return nil, err
 	}
+	w.env.Heap = o.Heap
 	w.env.Spiller = eviction.NewSpiller(o.Spill, w.env.Checkpoints, log)
 	if err := w.build(); err != nil {
 		return nil, err
 	}
 	if err := w.env.Checkpoints.Load(); err != nil {
-		return nil, errors.Join(err, w.env.Spiller.Close())
+		return nil, errors.Join(w.explainMemory(err), w.env.Spiller.Close())
 	}
 	if err := w.env.FinishRestore(); err != nil {
 		return nil, errors.Join(err, w.env.Spiller.Close())

@@ -69,6 +69,9 @@ type group struct {
 	unsaved bool
 }
 
+// Keys returns how many keys have a count.
+func (b *countBolt) Keys() int { return len(b.counts) }
+
 // Open implements gstorm.Opener.
 func (b *countBolt) Open(_ context.Context, task *gstorm.TaskContext) error {
 	b.keys.Fields, b.own = task.KeyFields(b.by)

@@ -33,6 +33,9 @@ func (k *Kept) Add(key string, value json.RawMessage) {
 	k.values, k.bytes = append(k.values, keptValue{key, bytes.Clone(value)}), k.bytes+int64(keptBytes+len(key)+len(value))
 }
 
+// Len returns the number of values in memory.
+func (k *Kept) Len() int { return len(k.values) }
+
 // Resident implements spill.Holder.
 func (k *Kept) Resident() (all, pending int64) { return k.bytes, 0 }
 

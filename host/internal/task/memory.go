@@ -2,6 +2,7 @@ package task
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -52,6 +53,8 @@ type Memory struct {
 	oldestInFlight func() time.Time
 
 	eviction *eviction.Member // nil: the state does not spill
+	bolt     gstorm.Bolt      // nil: the component is no bolt in Go
+	spills   bool             // it is a spill.Keeper that has a disk
 	warned   bool             // the log names a state that can't
 
 	versions map[string]int // the stored ones, by the name of the state
@@ -120,11 +123,12 @@ func (t *Task) spillDeclared() {
 // SpillKept lets the state of a built-in bolt spill, if it is a spill.Keeper. It is called before the restore.
 func (t *Task) SpillKept(bolt gstorm.Bolt) {
 	m, s := t.Memory, t.Env.Spiller
+	m.bolt = bolt
 	if k, ok := bolt.(spill.Keeper); ok && s != nil && Concurrency(t.Component) == 1 {
 		k.SpillTo(s.Disk(), t.Env.Checkpoints != nil && m.keyed)
 		m.stored.SpillTo(s.Disk())
 		t.hold(k, &m.stored)
-		m.eviction.Unsaved = !m.keyed
+		m.eviction.Unsaved, m.spills = !m.keyed, true
 	}
 }
 
@@ -301,8 +305,8 @@ func (m *Memory) moved(name string, at json.RawMessage, now int64, add func(stat
 	add(state.Change{Key: name, Value: at, Written: now})
 }
 
-// resume gives a component in Go what it had at the last checkpoint. It is called after Open.
-func (m *Memory) resume(component any) error {
+// resume gives a component in Go what it had at the last checkpoint. It is called after Open, and calls restored after each value.
+func (m *Memory) resume(component any, restored func() error) error {
 	if spout, ok := component.(gstorm.Positioned); ok {
 		m.Offsets = &Offsets{spout: spout}
 		if len(m.positions) > 0 {
@@ -319,7 +323,7 @@ func (m *Memory) resume(component any) error {
 		if err := guard.Call(func() error { return m.keeper.RestoreState(key, value) }); err != nil {
 			return fmt.Errorf("restore the state of key %s: %w", key, err)
 		}
-		return m.eviction.MakeRoom(len(key) + len(value))
+		return cmp.Or(m.eviction.MakeRoom(len(key)+len(value)), restored())
 	})
 	if r, ok := component.(spill.Restorer); ok && err == nil {
 		err = guard.Call(r.Restored)

@@ -26,3 +26,11 @@ func (o *Options) spill(config gstorm.Config) *spill.Options {
 	}
 	return options
 }
+
+// heap returns host.Options.Heap. In a process that runs more than the worker, the memory says nothing about its state.
+func (o *Options) heap() func() (live, limit int64) {
+	if !o.Dedicated {
+		return nil
+	}
+	return memlimit.Heap()
+}

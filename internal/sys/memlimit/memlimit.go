@@ -16,11 +16,12 @@ func Follow() {
 	}
 }
 
-// Available returns the bytes of memory of the machine, or the limit of this process's cgroup if that is lower; 0: neither is known.
-func Available() int64 {
-	machine, limit := physical(), cgroup.MemoryLimit(os.DirFS("/"))
-	if limit > 0 && (machine == 0 || limit < machine) {
-		return limit
+// Available returns the bytes of memory of the machine, or the limit of this process or its cgroup if that is lower; 0: none is known.
+func Available() (bytes int64) {
+	for _, limit := range []int64{physical(), cgroup.MemoryLimit(os.DirFS("/")), ulimit()} {
+		if limit > 0 && (bytes == 0 || limit < bytes) {
+			bytes = limit
+		}
 	}
-	return machine
+	return bytes
 }

@@ -9,3 +9,6 @@ func physical() int64 {
 	bytes, _ := unix.SysctlUint64("hw.memsize") // macOS has it
 	return int64(bytes)
 }
+
+// ulimit returns 0, because macOS does not enforce these limits.
+func ulimit() int64 { return 0 }
