@@ -47,7 +47,7 @@ func Definition() catalog.Definition {
 				Doc: "one tuple for each window, and for each group if there is `by`"},
 			{Name: LateStream, Fields: "those of the input", Doc: "late tuples; only if all inputs have the same fields"},
 		},
-		Promise: "Tuples are acked when they are in their windows, which are in gstorm's memory. The result of a window is retried until it is acked. " +
+		Promise: "Tuples are acked when they are in their windows, which are [state](docs/concepts/state.md). The result of a window is retried until it is acked. " +
 			"The crash of a component loses nothing. If a worker crashes, its open windows are lost, unless checkpoints are on (`gstorm run --state`, or any cluster): then it resumes from the last one.",
 		Example: "{length: 60, by: word, fields: [{n: count()}]}",
 		Make:    makeWindow,
