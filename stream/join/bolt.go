@@ -51,6 +51,9 @@ func (b *bolt) Open(_ context.Context, task *gstorm.TaskContext) error {
 	}
 	b.columns = columnsOf(b.on, b.sides, fields, b.rules.main(), b.sideKeys)
 	b.on, b.own = task.KeyFields(b.on)
+	if !b.own {
+		b.join.saving = false // SaveState saves nothing, so no row must wait for it
+	}
 	b.late.Open(task)
 	b.first = task.Index == 0
 	return nil
@@ -254,7 +257,10 @@ func (b *bolt) SpillTo(d *spill.Disk, checkpointed bool) { b.join.spillTo(d, che
 // Resident implements spill.Holder.
 func (b *bolt) Resident() (all, pending int64) {
 	s := b.join.spilled
-	return s.resident + 2*s.filterBytes, s.pending + s.gone.Bytes()
+	if b.own {
+		pending = s.pending + s.gone.Bytes()
+	}
+	return s.resident + 2*s.filterBytes, pending
 }
 
 // Evict implements spill.Holder.

@@ -79,6 +79,10 @@ func (b *bolt) Open(_ context.Context, task *gstorm.TaskContext) error {
 	b.logTo(task.Logger)
 	b.first = task.Index == 0
 	b.keyed, b.own = task.KeyFields(b.by)
+	if d := b.spilled; d != nil && !b.own { // SaveState saves nothing, so no group must wait for it
+		d.checkpointed = false
+		b.windows.spillTo(d)
+	}
 	b.layout += fmt.Sprintf(", by [%s]", strings.Join(b.keyed, ", "))
 	return nil
 }

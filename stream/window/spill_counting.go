@@ -18,7 +18,8 @@ type spilledCounting struct {
 }
 
 func (c *Counting) spillTo(d *spilled) {
-	if c.spilled = (&spilledCounting{spilled: d, space: d.disk.NewSpace()}); d.checkpointed {
+	c.spilled, c.changed = &spilledCounting{spilled: d, space: d.disk.NewSpace()}, nil
+	if d.checkpointed {
 		c.changed = map[string]bool{}
 	}
 }

@@ -161,3 +161,22 @@ func TestABrokenDiskGivesNoWindow(t *testing.T) {
 		}
 	}
 }
+
+// Tasks that share keys save nothing, so checkpoints would never make room.
+func TestWindowsThatAreNotSavedDoNotWaitForACheckpoint(t *testing.T) {
+	for _, options := range []map[string]any{{"length": 1}, {"gap": 1}, {"tuples": 2}} {
+		definition := window.Definition()
+		made, err := definition.Build(options, []gstorm.Fields{keptFields})
+		if err != nil {
+			t.Fatal(err)
+		}
+		h, bolt := newKeptHost(options, nil), made.NewBolt()
+		h.tasks = []gstorm.Bolt{bolt}
+		k := bolt.(spill.Keeper)
+		k.SpillTo(new(spilltest.Store).Disk(), true)
+		err = errors.Join(bolt.(gstorm.Opener).Open(t.Context(), &gstorm.TaskContext{Tasks: 2, GroupedBy: gstorm.Fields{"shop"}}), h.give(0, gstorm.Values{"ann", "x", 1}), k.Evict(1))
+		if all, pending := k.Resident(); err != nil || all != 0 || pending != 0 {
+			t.Errorf("%v: %d bytes are in memory, %d wait for a checkpoint, and the error is %v", options, all, pending, err)
+		}
+	}
+}

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/spill"
 )
 
 // ErrOutOfMemory ends a run whose process is about to run out of memory. Env.OutOfMemory explains it.
@@ -50,7 +51,13 @@ func (t *Task) holdings(add func(what, fix string, n int)) {
 			add(fmt.Sprintf("values of the state %q", name), change, m.Table.Len())
 		}
 	}
-	if _, keeps := m.bolt.(gstorm.Keeper); !keeps || m.spills {
+	if k, ok := m.bolt.(spill.Keeper); ok && m.spills {
+		if resident, _ := k.Resident(); resident > 2*t.Env.Spiller.Disk().Resident() {
+			add("MB of state", "look for tuples with Go structs, and for many that are out of order", int(resident>>20))
+		}
+		return
+	}
+	if _, keeps := m.bolt.(gstorm.Keeper); !keeps {
 		return
 	}
 	n := m.stored.Len()
