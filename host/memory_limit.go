@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/gstorm/gstorm/host/internal/task"
+	"github.com/gstorm/gstorm/host/internal/eviction"
 	"github.com/gstorm/gstorm/internal/sys/backoff"
 )
 
@@ -14,17 +14,23 @@ const checkMemoryEvery = 50 * time.Millisecond
 
 // watchMemory ends the run before the process runs out of memory, which would be a crash that names no component.
 func (w *Worker) watchMemory(ctx context.Context, fail func(error)) {
-	for w.env.Heap != nil && backoff.Sleep(ctx, checkMemoryEvery) == nil {
-		if w.env.LacksMemory() {
-			fail(task.ErrOutOfMemory)
+	for w.env.Limit.Heap != nil && backoff.Sleep(ctx, checkMemoryEvery) == nil {
+		if err := w.env.Limit.Check(); err != nil {
+			fail(err)
 		}
 	}
 }
 
-// explainMemory returns an error that is not caused by a lack of memory as it is. No task may be running.
+// explainMemory names the components that keep the most if err is about a lack of memory, and otherwise returns err. No task may be running.
 func (w *Worker) explainMemory(err error) error {
-	if errors.Is(err, task.ErrOutOfMemory) {
-		return w.env.OutOfMemory()
+	if !errors.Is(err, eviction.ErrOutOfMemory) {
+		return err
 	}
-	return err
+	counts := map[eviction.Holding]int{}
+	for _, t := range w.env.Own {
+		t.Holdings(func(what, fix string, n int) {
+			counts[eviction.Holding{Component: w.env.Reports.Describe(t.Component.ID), What: what, Fix: fix}] += n
+		})
+	}
+	return w.env.Limit.Explain(counts)
 }

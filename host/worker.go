@@ -90,7 +90,7 @@ func New(o Options) (*Worker, error) {
 	if err := w.chooseMode(self); err != nil {
 		return nil, err
 	}
-	w.env.Heap = o.Heap
+	w.env.Limit.Heap = o.Heap
 	w.env.Spiller = eviction.NewSpiller(o.Spill, w.env.Checkpoints, log)
 	if err := w.build(); err != nil {
 		return nil, err

@@ -172,7 +172,7 @@ func (w *Env) outboxFor(c *plan.Component, change *state.Change) (o *sink.Outbox
 
 // Restore implements checkpoint.Tasks.
 func (w *Env) Restore(change *state.Change) (known bool, err error) {
-	if err := w.restoredOne(); err != nil {
+	if err := w.Limit.Restored(); err != nil {
 		return true, err
 	}
 	if change.State == state.Carried {

@@ -53,10 +53,8 @@ type Env struct {
 	// Answer adds a tuple of a tree to the answer of a function's call.
 	Answer func(call int64, t *gstorm.Tuple, lineage *acker.Lineage) error
 
-	// Heap is host.Options.Heap.
-	Heap           func() (live, limit int64)
-	lacking        atomic.Pointer[[2]int64] // what it has returned when the limit was first exceeded
-	restoredValues atomic.Int64
+	// Limit says when the memory runs out.
+	Limit eviction.Limit
 
 	// The mode of the run. Without Atomic, a failed tuple fails its tree. With it, a tuple's effects are atomic, and its bolt gets it
 	// again. With Checkpoints, which implies Atomic, the next run resumes from a checkpoint.

@@ -161,6 +161,33 @@ func (t *Task) AfterEviction() {
 	}
 }
 
+// Holdings calls add with what the task keeps in memory whatever the budget, and how many there are; 0: that is not known. The task must not be running.
+func (t *Task) Holdings(add func(what, fix string, n int)) {
+	m := t.Memory
+	if m.Timers != nil && len(m.Timers.waiting) > 0 {
+		add("timers", "set fewer or shorter timers, or use a state with a ttl", len(m.Timers.waiting))
+	}
+	if m.Table != nil {
+		if name, change := m.Table.Unevictable(); name != "" {
+			add(fmt.Sprintf("values of the state %q", name), change, m.Table.Len())
+		}
+	}
+	if k, ok := m.bolt.(spill.Keeper); ok && m.spills {
+		if resident, _ := k.Resident(); resident > 2*t.Env.Spiller.Disk().Resident() {
+			add("MB of state", "look for tuples with Go structs, and for many that are out of order", int(resident>>20))
+		}
+		return
+	}
+	if _, keeps := m.bolt.(gstorm.Keeper); !keeps {
+		return
+	}
+	n := m.stored.Len()
+	if counter, ok := m.bolt.(interface{ Keys() int }); ok {
+		n += counter.Keys()
+	}
+	add("keys", "keep them for a shorter time, or use standard SQL, a window or declared state, which spill", n)
+}
+
 // hasKeys reports whether all tuples of a key come to one task of a component.
 func hasKeys(c *plan.Component) bool {
 	return len(c.TaskIDs) == 1 || !slices.ContainsFunc(c.Inputs, func(in gstorm.Input) bool {

@@ -53,7 +53,7 @@ func (t *Task) resume(component any) error {
 	if t.Env.Checkpoints == nil {
 		return nil
 	}
-	if err := t.Memory.resume(component, t.Env.restoredOne); err != nil {
+	if err := t.Memory.resume(component, t.Env.Limit.Restored); err != nil {
 		return &FailedError{Component: t.Component.ID, Task: t.ID, Cause: fmt.Errorf("component %q task %d: %w", t.Component.ID, t.ID, err)}
 	}
 	return nil
