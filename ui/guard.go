@@ -3,12 +3,12 @@ package ui
 import (
 	"net"
 	"net/http"
-	"net/url"
 	"os"
 	"slices"
 	"strings"
 
 	"github.com/gstorm/gstorm/monitor"
+	"github.com/gstorm/gstorm/ui/socket"
 )
 
 // RequestHeader is a header that a browser must send with a request that changes something. gstorm's page sets it. Pages of other sites
@@ -32,8 +32,9 @@ func Guard(r *http.Request, names ...string) error {
 		return nil
 	}
 	if origin != "" {
-		if from, err := url.Parse(origin); err != nil || from.Host != r.Host {
-			return &monitor.Error{Kind: monitor.Forbidden, Message: "requests of web pages are only accepted from gstorm's own page, not from " + origin}
+		if !socket.SameOrigin(r) {
+			return &monitor.Error{Kind: monitor.Forbidden, Message: "requests of web pages are only accepted from gstorm's own page, not from " + origin +
+				"; a proxy has to set X-Forwarded-Host"}
 		}
 	}
 	if site != "" && site != "same-origin" && site != "none" {
@@ -45,18 +46,32 @@ func Guard(r *http.Request, names ...string) error {
 	return nil
 }
 
-// checkReader refuses a GET request that a page of another site makes: it could read a script (Storm's callback=), and a tap makes work for
-// the workers even if nobody can read the answer. A link on such a page may be followed.
+// checkReader refuses a GET request that a page of another origin makes: it could read a script (Storm's callback=), a function has effects,
+// and a tap makes work for the workers even if nobody can read the answer. A link on such a page may be followed, except to a function.
 func checkReader(r *http.Request) error {
-	site, mode := r.Header.Get("Sec-Fetch-Site"), r.Header.Get("Sec-Fetch-Mode")
-	if site == "cross-site" && mode != "navigate" {
-		return &monitor.Error{Kind: monitor.Forbidden, Message: "requests of pages of other sites are not accepted"}
-	}
+	site, target := r.Header.Get("Sec-Fetch-Site"), r.Header.Get("Sec-Fetch-Dest")
+	calls := strings.HasPrefix(r.URL.Path, "/drpc/")
+	link := r.Header.Get("Sec-Fetch-Mode") == "navigate" && (target == "" || target == "document")
+	switch {
+	case site == "same-origin" || site == "none":
+	case site != "" && (calls || !link):
+		return &monitor.Error{Kind: monitor.Forbidden, Message: "requests of pages of other origins are not accepted"}
+	case site != "":
 	// Browsers send Sec-Fetch-Site only by TLS and to the loopback.
-	if site == "" && r.URL.Query().Has("callback") && r.TLS == nil && !onLoopback(r) {
-		return &monitor.Error{Kind: monitor.Forbidden, Message: "a callback needs TLS, because only then browsers report that the page is of the same site"}
+	case r.URL.Query().Has("callback") && (r.TLS == nil && !onLoopback(r) || anyPageCanSend(r)):
+		return &monitor.Error{Kind: monitor.Forbidden, Message: "a callback needs TLS, because only then browsers report that the page is of the same origin"}
+	case calls && anyPageCanSend(r):
+		return &monitor.Error{Kind: monitor.Forbidden, Message: "a browser can call functions only by TLS, or with the header " + RequestHeader +
+			": 1, because otherwise it does not report which page asks"}
 	}
 	return nil
+}
+
+// anyPageCanSend reports whether a request is from a browser, and has no header that pages of other origins can't add. They can't remove
+// those by which a browser is recognized either.
+func anyPageCanSend(r *http.Request) bool {
+	return strings.HasPrefix(r.UserAgent(), "Mozilla/") && len(r.Header["Accept-Language"]) > 0 &&
+		r.Header.Get(RequestHeader) != "1" && !strings.HasPrefix(r.Header.Get("Authorization"), "Bearer ")
 }
 
 // PassOn prepares a request that Guard has let through for another agent, so that the Guard there lets it through, too. The headers of the
@@ -79,6 +94,7 @@ func onLoopback(r *http.Request) bool {
 	return err == nil && net.ParseIP(address).IsLoopback()
 }
 
+// checkHost ignores X-Forwarded-Host, because a page whose name leads here can set that.
 func checkHost(r *http.Request, names []string) error {
 	if r.TLS != nil || !onLoopback(r) {
 		return nil // with TLS the certificate says which names are right
@@ -93,5 +109,5 @@ func checkHost(r *http.Request, names []string) error {
 		err == nil && host == strings.ToLower(own) || slices.Contains(names, host) {
 		return nil
 	}
-	return &monitor.Error{Kind: monitor.Forbidden, Message: "this server is not " + host}
+	return &monitor.Error{Kind: monitor.Forbidden, Message: "this server is not " + host + "; a proxy has to send that name as X-Forwarded-Host, and the server's address as Host"}
 }

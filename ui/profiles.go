@@ -30,7 +30,7 @@ func (s *Server) OnlyHere(routes map[string]Route) map[string]Route {
 	for pattern, route := range routes {
 		all[pattern] = Route{Role: route.Role, Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			host, _, err := net.SplitHostPort(r.RemoteAddr)
-			if ip := net.ParseIP(host); err != nil || ip == nil || !ip.IsLoopback() {
+			if ip := net.ParseIP(host); err != nil || ip == nil || !ip.IsLoopback() || r.Header.Get("X-Forwarded-For") != "" {
 				Harden(w.Header())
 				s.Refuse(w, r, &monitor.Error{Kind: monitor.Forbidden, Message: "this is only available from the same machine"})
 				return

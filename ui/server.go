@@ -4,6 +4,7 @@ import (
 	"log/slog"
 	"net/http"
 
+	"github.com/gstorm/gstorm/internal/sys/httppath"
 	"github.com/gstorm/gstorm/monitor"
 	"github.com/gstorm/gstorm/monitor/operations"
 	"github.com/gstorm/gstorm/ui/socket"
@@ -51,13 +52,14 @@ func (s *Server) Mount(all ...map[string]Route) http.Handler {
 	mux.Handle("/", s.handler(func(_ http.ResponseWriter, r *http.Request) (any, error) {
 		return nil, monitor.Errorf(monitor.NotFound, "there is nothing at %s %s", r.Method, r.URL.Path)
 	}))
-	mux.Handle("GET /v1/socket", socket.Handler(mux))
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	routed := httppath.Verbatim(mux)
+	mux.Handle("GET /v1/socket", socket.Handler(routed))
+	return httppath.Strip("", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if err := Guard(r); err != nil {
 			Harden(w.Header())
 			s.Refuse(w, r, err)
 			return
 		}
-		mux.ServeHTTP(w, r)
-	})
+		routed.ServeHTTP(w, r)
+	}))
 }

@@ -113,7 +113,7 @@ func (a *Agent) assemble() error {
 	if err := me.Open(a.port.Log(), o.Gossip, o.AdvertiseGossip); err != nil {
 		return err
 	}
-	a.states = states.New(me, o.Builtins, o.NewBuiltin)
+	a.states = states.New(me, secrets, o.Builtins, o.NewBuiltin)
 	a.closers = append(a.closers, a.states.Close)
 	a.calls = calls.New(me, a.reports)
 	open := me.OpenBucket

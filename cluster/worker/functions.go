@@ -15,6 +15,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/cluster/api"
 	"github.com/gstorm/gstorm/internal/service/functions"
+	"github.com/gstorm/gstorm/internal/sys/httppath"
 )
 
 const (
@@ -67,13 +68,14 @@ func (w *worker) serveCalls(ctx context.Context) {
 	for _, pattern := range functions.Patterns {
 		mux.Handle(pattern, functions.Handler(w))
 	}
+	routed := httppath.Verbatim(mux)
 	server := &http.Server{
 		Handler: http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
 			if subtle.ConstantTimeCompare([]byte(r.Header.Get(api.FunctionToken)), []byte(w.functions.token)) != 1 {
 				functions.Refuse(out, functions.Errorf(http.StatusForbidden, "only the agent may call functions here"))
 				return
 			}
-			mux.ServeHTTP(out, r)
+			routed.ServeHTTP(out, r)
 		}),
 		ReadHeaderTimeout: 10 * time.Second, ErrorLog: slog.NewLogLogger(w.log.Handler(), slog.LevelDebug),
 	}

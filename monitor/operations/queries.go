@@ -41,7 +41,7 @@ const querySchema = `{"type": "object", "properties": {
 var ListQueries = Operation{
 	Route: "GET queries", Role: monitor.Read, Name: "queries", Question: queriesQuestion, Do: answerQueries,
 	Doc: Doc{
-		Summary: "The standing queries of a topology, and what they have done.", Remark: "The last answers, and the details of failures in standard SQL, are only for the role operate.",
+		Summary: "The standing queries of a topology, and what they have done.", Remark: "The last answers, and the details of failures, are only for the role operate.",
 		Parameters: []Parameter{{Name: "follow", Description: "true: the response continues, with a line of the same form whenever something has changed. It has the queries that have done something, and the names of dropped ones as gone.", Kind: Switch}},
 		Answer:     "The queries by name.", Schema: `{"type": "object", "properties": {"queries": {"type": "array", "items": ` + querySchema + `}}}`,
 	},

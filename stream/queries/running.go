@@ -118,14 +118,12 @@ func (b *bolt) rescue() {
 // can come at once, such as those of a device that was offline.
 func (r *running) fail(err error) {
 	r.failures++
-	r.failed, r.failure, r.detail = true, err.Error(), ""
+	r.failed = true
 	if e, isLate := errors.AsType[*late.Error](err); isLate {
-		r.failure = e.Cause()
+		r.failure, r.detail = e.Cause(), ""
 		return
 	}
-	if r.comparisons != nil { // the errors of standard SQL quote values
-		r.failure, r.detail = "a row can't be computed", r.failure
-	}
+	r.failure, r.detail = "a row can't be computed", err.Error() // errors quote values
 	if r.inRow++; r.inRow == mostFailures {
 		r.suspend(fmt.Sprintf("it failed %d times in a row: %s", mostFailures, r.failure))
 	}

@@ -1,5 +1,6 @@
 // What the server is asked for. A token is asked of the user once it is wanted, and kept for this tab only.
 import { askToken } from './dialogs/token.js';
+import { located } from './links.js';
 import { stream } from './socket.js';
 
 // Failure is an answer that is none: kind and message as the server says them; status 0 if there was no answer.
@@ -26,7 +27,7 @@ function renew(used) {
 
 // ask sends a request once. An answer that goes on comes by stream.
 const ask = (path, options, used) => options.goesOn ? stream(path, used, options.signal)
-  : fetch(path, { ...options, cache: 'no-store', headers: { ...options.headers, ...(used && { Authorization: `Bearer ${used}` }) } });
+  : fetch(located(path), { ...options, cache: 'no-store', headers: { ...options.headers, ...(used && { Authorization: `Bearer ${used}` }) } });
 
 async function request(path, options = {}) {
   for (;;) {

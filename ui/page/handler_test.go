@@ -25,8 +25,8 @@ func ask(method, path string, header ...string) *httptest.ResponseRecorder {
 
 // imports finds what a module or a document asks for at once, later what a module asks for when it is wanted.
 var (
-	imports = regexp.MustCompile(`(?:from|import) '([^']+\.js)'|(?:src|href)="(/page/[^"]+)"|new URL\('([^']+)'`)
-	later   = regexp.MustCompile(`import\('([^']+)'\)|src: '(/page/[^']+)'`)
+	imports = regexp.MustCompile(`(?:from|import) '([^']+\.js)'|(?:src|href)="(page/[^"]+)"|new URL\('([^']+)'`)
+	later   = regexp.MustCompile(`import\('([^']+)'\)|src: '(page/[^']+)'`)
 )
 
 // load follows what the page loads from an address on, adds up what goes over the wire, and keeps how many requests in series that
@@ -43,7 +43,9 @@ func load(t *testing.T, whenWanted func(path string) bool) (series map[string]in
 		}
 		text := ask("GET", path).Body.String()
 		follow := func(next string) {
-			if !strings.HasPrefix(next, "/") {
+			if strings.HasPrefix(next, "page/") { // relative to the document
+				next = "/" + next
+			} else {
 				next = resolve(path, next)
 			}
 			if series[next] == 0 {

@@ -13,3 +13,6 @@ export const pageLink = (topology, ...page) => `#/${join(['topology', topology, 
 
 // topologyPath is where the server has a topology; more are the further parts of the path.
 export const topologyPath = (topology, ...more) => `/v1/topologies/${join([topology, ...more])}`;
+
+// located is the URL of one of the server's paths. It is relative to the page, which a proxy may serve under a prefix.
+export const located = (path) => new URL(`.${path}`, location.href).href;

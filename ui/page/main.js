@@ -98,7 +98,7 @@ async function show() {
 
 // learn remembers the other agents of a cluster, for when this one is lost.
 function learn(overview) {
-  if (overview.kind !== 'cluster') return;
+  if (overview.kind !== 'cluster' || location.pathname !== '/') return; // behind a proxy their addresses are of no use
   agents = overview.nodes.filter((n) => n.status === 'alive' && n.address && n.address !== location.host).slice(0, 5);
   lost.replaceChildren();
 }

@@ -1,5 +1,6 @@
 // Answers that go on, such as live documents and logs, come over one WebSocket: browsers have only six HTTP connections to a server for all windows
 // together. Package ui/socket of the server says how.
+import { located } from './links.js';
 
 let connection = null; // a promise of the WebSocket
 let plain = false; // something between the page and the server does not let it through
@@ -8,7 +9,7 @@ const streams = new Map(); // by id
 
 function connect() {
   connection ??= new Promise((resolve, reject) => {
-    const socket = new WebSocket(`${location.protocol.replace('http', 'ws')}//${location.host}/v1/socket`);
+    const socket = new WebSocket(located('/v1/socket').replace('http', 'ws'));
     socket.binaryType = 'arraybuffer';
     socket.onopen = () => resolve(socket);
     socket.onclose = () => {
@@ -36,12 +37,12 @@ function connect() {
 // stream asks for a document as fetch does, and gives a Response.
 export async function stream(path, token, signal) {
   const headers = { Accept: 'text/event-stream', ...(token && { Authorization: `Bearer ${token}` }) };
-  if (plain) return fetch(path, { signal, headers, cache: 'no-store' });
+  if (plain) return fetch(located(path), { signal, headers, cache: 'no-store' });
   let socket;
   try {
     socket = await connect();
   } catch {
-    const response = await fetch(path, { signal, headers, cache: 'no-store' });
+    const response = await fetch(located(path), { signal, headers, cache: 'no-store' });
     plain = true; // the server answers otherwise
     return response;
   }

@@ -13,6 +13,7 @@ import (
 	"net/http"
 	"net/url"
 	"runtime/debug"
+	"strings"
 	"sync"
 	"time"
 
@@ -30,10 +31,10 @@ const (
 	full = 32 << 10
 )
 
-// Handler answers the requests of each WebSocket as next does. The requests have the address, the TLS state and the context of the connection, and
-// the token that the client gives. Only pages of the same host are accepted.
+// Handler answers the requests of each WebSocket as next does. The requests have the address, the TLS state, the cookies and the context of the connection,
+// and the token that the client gives. Only pages of the same host are accepted.
 func Handler(next http.Handler) http.Handler {
-	upgrader := websocket.Upgrader{} // by default it checks Origin
+	upgrader := websocket.Upgrader{CheckOrigin: SameOrigin}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		conn, err := upgrader.Upgrade(w, r, nil)
 		if err != nil {
@@ -48,6 +49,18 @@ func Handler(next http.Handler) http.Handler {
 		s.running.Wait()
 		_ = conn.Close() // it may be closed already
 	})
+}
+
+// SameOrigin reports whether a request has no Origin, or that of its own host. Behind a proxy that host is in X-Forwarded-Host, which
+// pages of other origins can't set.
+func SameOrigin(r *http.Request) bool {
+	origin := r.Header.Get("Origin")
+	if origin == "" {
+		return true
+	}
+	from, err := url.Parse(origin)
+	forwarded, _, _ := strings.Cut(r.Header.Get("X-Forwarded-Host"), ",")
+	return err == nil && from.Host != "" && (strings.EqualFold(from.Host, r.Host) || strings.EqualFold(from.Host, strings.TrimSpace(forwarded)))
 }
 
 // session is one WebSocket.
@@ -129,6 +142,11 @@ func (s *session) answer(ctx context.Context, r *request) {
 		Method: http.MethodGet, URL: address, Proto: "HTTP/1.1", ProtoMajor: 1, ProtoMinor: 1, Header: http.Header{"Sec-Fetch-Site": {"same-origin"}}, Body: http.NoBody,
 		Host: s.opened.Host, RemoteAddr: s.opened.RemoteAddr, RequestURI: r.Get, TLS: s.opened.TLS,
 	}).WithContext(ctx)
+	for _, name := range []string{"Cookie", "X-Forwarded-For", "X-Forwarded-Host", "X-Forwarded-Prefix", "X-Forwarded-Proto"} {
+		if values := s.opened.Header[name]; values != nil {
+			inner.Header[name] = values
+		}
+	}
 	if r.Token != "" {
 		inner.Header.Set("Authorization", "Bearer "+r.Token)
 	}

@@ -102,13 +102,18 @@ func (q *request) supervisor(n *monitor.Node) object {
 // supervisorsEnd returns the fields beside a list of supervisors. Storm's log viewer is a server of its own. Here this server has the
 // logs, too.
 func (q *request) supervisorsEnd() object {
-	port := 0
-	if _, text, err := net.SplitHostPort(q.Host); err == nil {
-		port, _ = strconv.Atoi(text)
-	}
-	scheme := "http"
+	scheme, host, port := "http", q.Host, 0
 	if q.TLS != nil {
 		scheme = "https"
+	}
+	if forwarded := q.Header.Get("X-Forwarded-Proto"); forwarded == "http" || forwarded == "https" {
+		scheme = forwarded
+	}
+	if forwarded := q.Header.Get("X-Forwarded-Host"); forwarded != "" {
+		host, port = forwarded, map[string]int{"http": 80, "https": 443}[scheme]
+	}
+	if _, text, err := net.SplitHostPort(host); err == nil {
+		port, _ = strconv.Atoi(text)
 	}
 	return object{"schedulerDisplayResource": false, "logviewerPort": port, "logviewerScheme": scheme}
 }

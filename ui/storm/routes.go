@@ -18,7 +18,7 @@ func Routes(u *ui.Server, m *monitor.Monitor) map[string]ui.Route {
 			names = append(names, parameters[i].Name)
 		}
 		d := describe(pattern, summary)
-		d.Parameters = append(append(d.Parameters, parameters...), text("callback", "The name of a function: the answer is JavaScript that calls it. Not for pages of other sites."))
+		d.Parameters = append(append(d.Parameters, parameters...), text("callback", "The name of a function: the answer is JavaScript that calls it. Not for pages of other origins."))
 		all["GET "+path+pattern] = ui.Route{Role: monitor.Read, Doc: d, Handler: s.handler(do, names)}
 	}
 	post := func(pattern, summary string, do func(q *request) (any, error), body string) {

@@ -1,6 +1,7 @@
 package storm
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/json"
 	"fmt"
@@ -13,6 +14,7 @@ import (
 	"time"
 
 	"github.com/gstorm/gstorm/internal/observe/stats"
+	"github.com/gstorm/gstorm/internal/sys/httppath"
 	"github.com/gstorm/gstorm/monitor"
 	"github.com/gstorm/gstorm/ui"
 )
@@ -60,6 +62,9 @@ func (s *server) handler(do func(q *request) (any, error), names []string) http.
 			s.ui.Refuse(w, r, err)
 			return
 		}
+		if prefix := httppath.Prefix(r); prefix != "" { // for the results of logLink; a string has no unescaped quotes
+			text = bytes.ReplaceAll(text, []byte(`LogLink":"/v1/topologies/`), []byte(`LogLink":"`+prefix+`/v1/topologies/`))
+		}
 		if callback == "" {
 			ui.Send(w, r, status, "application/json", text)
 			return
@@ -69,7 +74,7 @@ func (s *server) handler(do func(q *request) (any, error), names []string) http.
 }
 
 // callbackOf returns the name of the function that the answer is to call; "": none. Storm answers the pages of all sites. Here
-// ui.Guard lets through only requests of pages of the same site.
+// ui.Guard lets through only requests of pages of the same origin.
 func callbackOf(r *http.Request) (string, error) {
 	name := r.URL.Query().Get("callback")
 	switch {

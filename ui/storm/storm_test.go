@@ -42,7 +42,7 @@ The differences:
   after the other, without losing tuples, and the worker itself continues. These requests must be POST, because any web page can make its
   readers send a GET.
 - No spout reports the lag of a Kafka spout.
-- Pages of other sites can't use a callback (JSONP), and no CORS header lets them read answers.
+- Pages of other origins can't use a callback (JSONP), and no CORS header lets them read answers.
 - If tokens are configured, requests need ` + "`Authorization: Bearer TOKEN`" + ` with the role read, or operate if they change something.
 
 | Storm | gstorm |

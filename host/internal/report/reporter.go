@@ -35,9 +35,9 @@ func (l *Log) NewReporter(id, maxErrors int, interval time.Duration) *Reporter {
 	}
 }
 
-// SetMetric sets a metric of the task to a JSON value. With adds set, a number is added to the previous one.
+// SetMetric sets a metric of the task to a JSON value, without secrets. With adds set, a number is added to the previous one.
 func (t *Reporter) SetMetric(name string, value []byte, adds bool) {
-	t.Reports.Metrics.set(metricKey{t.Component.ID, t.ID, name}, value, adds)
+	t.Reports.Metrics.set(metricKey{t.Component.ID, t.ID, t.Hide(name)}, t.Reports.secrets.HideJSON(value), adds)
 }
 
 // Cause returns the cause of a failure at this task.

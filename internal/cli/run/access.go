@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/gstorm/gstorm/internal/observe/stats"
+	"github.com/gstorm/gstorm/internal/service/views"
 	"github.com/gstorm/gstorm/monitor"
 	"github.com/gstorm/gstorm/ui"
 )
@@ -19,7 +20,7 @@ func (p *page) protected(all ...map[string]ui.Route) map[string]ui.Route {
 			if next := route.Handler; route.Role != "" && p.token != "" {
 				route.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 					given, _ := strings.CutPrefix(r.Header.Get("Authorization"), "Bearer ")
-					if subtle.ConstantTimeCompare([]byte(given), []byte(p.token)) == 1 {
+					if subtle.ConstantTimeCompare([]byte(given), []byte(p.token)) == 1 || views.IsPage(r) {
 						next.ServeHTTP(w, r)
 						return
 					}

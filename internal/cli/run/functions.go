@@ -14,6 +14,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/service/functions"
+	"github.com/gstorm/gstorm/internal/sys/httppath"
 	"github.com/gstorm/gstorm/monitor"
 	"github.com/gstorm/gstorm/ui"
 )
@@ -119,14 +120,15 @@ func newFunctionServer(listener net.Listener, c *caller, log *slog.Logger) *func
 	for pattern, route := range c.routes() {
 		mux.Handle(pattern, route.Handler)
 	}
+	routed := httppath.Verbatim(mux)
 	s := &functionServer{listener: listener, http: &http.Server{
-		Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		Handler: httppath.Strip("", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if err := ui.Guard(r); err != nil {
 				functions.Refuse(w, functions.Errorf(http.StatusForbidden, "%v", err))
 				return
 			}
-			mux.ServeHTTP(w, r)
-		}),
+			routed.ServeHTTP(w, r)
+		})),
 		ReadHeaderTimeout: 10 * time.Second, IdleTimeout: 2 * time.Minute, ErrorLog: slog.NewLogLogger(log.Handler(), slog.LevelDebug),
 	}}
 	s.group.Go(func() {

@@ -215,7 +215,7 @@ func (r *runner) execute(ctx context.Context, l *launch.Loaded, w *watcher, star
 	}
 	r.page.show(e)
 	r.caller.current.Store(e)
-	r.views.show(e.plan)
+	r.views.show(e.plan, e.worker.Secrets)
 	started()
 	failure := e.Run(ctx, r.options.Signals)
 	if r.remote != nil {
@@ -228,7 +228,7 @@ func (r *runner) execute(ctx context.Context, l *launch.Loaded, w *watcher, star
 		failure = fmt.Errorf("what components print was lost: %w", *lost)
 	}
 	r.caller.current.Store(nil)
-	r.views.show(nil)
+	r.views.show(nil, nil)
 	if err := e.release(); err != nil && failure == nil {
 		failure = err
 	}

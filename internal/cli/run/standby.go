@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/gstorm/gstorm/internal/service/pods"
+	"github.com/gstorm/gstorm/internal/sys/httppath"
 	"github.com/gstorm/gstorm/monitor"
 	"github.com/gstorm/gstorm/ui"
 )
@@ -85,7 +86,7 @@ func (p *page) forwarding(own http.Handler) http.Handler {
 	if p.standby == nil {
 		return own
 	}
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	return httppath.Strip("", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		path := r.URL.Path
 		if strings.HasPrefix(path, "/v1/health") || strings.HasPrefix(path, "/debug/") || path == "/metrics" || r.Header.Get(forwardedHeader) != "" || ui.Guard(r) != nil {
 			own.ServeHTTP(w, r)
@@ -102,6 +103,9 @@ func (p *page) forwarding(own http.Handler) http.Handler {
 			Rewrite: func(next *httputil.ProxyRequest) {
 				next.Out.URL.Scheme, next.Out.URL.Host, next.Out.URL.RawQuery = "http", to.String(), r.URL.RawQuery
 				next.Out.Header.Set(forwardedHeader, "1")
+				for _, name := range []string{"X-Forwarded-For", "X-Forwarded-Host", "X-Forwarded-Proto"} { // of the proxy before this run
+					next.Out.Header[name] = r.Header[name]
+				}
 			},
 			ErrorHandler: func(w http.ResponseWriter, _ *http.Request, err error) {
 				ui.Harden(w.Header())
@@ -109,7 +113,7 @@ func (p *page) forwarding(own http.Handler) http.Handler {
 			},
 		}
 		proxy.ServeHTTP(w, r)
-	})
+	}))
 }
 
 // advertised returns the address at which other runs reach the page; "": there is none. Of all addresses of a machine it is the first, which in a

@@ -8,6 +8,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/load/plan"
+	"github.com/gstorm/gstorm/internal/load/secrets"
 	"github.com/gstorm/gstorm/internal/service/functions"
 	"github.com/gstorm/gstorm/internal/service/views"
 	"github.com/gstorm/gstorm/internal/spill/budget"
@@ -22,10 +23,11 @@ import (
 type runViews struct {
 	runner *runner
 
-	mu     sync.Mutex // guards all below
-	plan   *plan.Plan // of the current run; nil: there is none
-	number uint64     // of the last commit
-	tables map[string]*views.Table
+	mu      sync.Mutex     // guards all below
+	plan    *plan.Plan     // of the current run; nil: there is none
+	secrets *secrets.Store // of the current run
+	number  uint64         // of the last commit
+	tables  map[string]*views.Table
 }
 
 // follow returns the commits of a run, which the tables get, too.
@@ -69,10 +71,10 @@ func (f *followed) Commit(number uint64, changes []state.Change) error {
 }
 
 // show makes the views those of a run; nil: there is none.
-func (v *runViews) show(p *plan.Plan) {
+func (v *runViews) show(p *plan.Plan, hidden *secrets.Store) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	v.plan = p
+	v.plan, v.secrets = p, hidden
 	if p == nil {
 		for _, t := range v.tables {
 			t.Close()
@@ -139,7 +141,7 @@ func (v *runViews) Find(name string) (*views.Found, error) {
 		v.tables[name] = t
 	}
 	t.Decided(v.number)
-	return &views.Found{Of: v.plan.Topology + "/" + name, Table: t, Shape: shape}, nil
+	return &views.Found{Of: v.plan.Topology + "/" + name, Table: t, Shape: shape, Secrets: v.secrets}, nil
 }
 
 // routes returns the routes by which the state is read.

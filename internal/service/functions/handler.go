@@ -110,6 +110,7 @@ func answerLines(w http.ResponseWriter, r *http.Request, caller Caller, c *Call)
 	c.Row = func(row Row) error {
 		if !begun {
 			w.Header().Set("Content-Type", lines)
+			w.Header().Set("X-Accel-Buffering", "no")
 			begun = true
 		}
 		line = append(AppendObject(line[:0], row), '\n')

@@ -41,6 +41,7 @@ func follow(source Source, name string, found *Found, q *question, w http.Respon
 	})
 	defer changes.leave()
 	w.Header().Set("Content-Type", "text/event-stream")
+	w.Header().Set("X-Accel-Buffering", "no")
 	control := http.NewResponseController(w)
 	var text bytes.Buffer
 	add := func(from *snapshot, keys []string, all bool) error {
@@ -52,7 +53,7 @@ func follow(source Source, name string, found *Found, q *question, w http.Respon
 			if row == nil && !all {
 				continue
 			}
-			data, err := json.Marshal(event{json.RawMessage(key), row})
+			data, err := json.Marshal(event{found.Secrets.HideJSON([]byte(key)), found.Secrets.HideJSON(row)})
 			if err != nil {
 				return err
 			}
@@ -110,6 +111,7 @@ func follow(source Source, name string, found *Found, q *question, w http.Respon
 				_ = send(nil, false)
 				return nil
 			}
+			found = now // secrets may have changed
 			if time.Since(last) > quiet {
 				last = time.Now()
 				text.WriteString(":\n\n")

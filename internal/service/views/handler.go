@@ -10,7 +10,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/gstorm/gstorm/internal/load/secrets"
 	"github.com/gstorm/gstorm/internal/service/functions"
+	"github.com/gstorm/gstorm/internal/sys/httppath"
 	"github.com/gstorm/gstorm/state"
 )
 
@@ -36,6 +38,8 @@ type Found struct {
 	Of    string // TOPOLOGY/COMPONENT
 	Table *Table
 	Shape *Shape
+	// Secrets are hidden in keys and rows. It may be nil.
+	Secrets *secrets.Store
 }
 
 // Source knows what can be read.
@@ -72,8 +76,8 @@ func Handler(source Source) http.Handler {
 
 func answer(source Source, w http.ResponseWriter, r *http.Request) error {
 	name, accept := r.PathValue("name"), r.Header.Get("Accept")
-	if strings.Contains(accept, "text/html") {
-		return writePage(w)
+	if IsPage(r) {
+		return writePage(w, r)
 	}
 	if name == "" {
 		return write(w, source.Views())
@@ -99,7 +103,7 @@ func answer(source Source, w http.ResponseWriter, r *http.Request) error {
 	err = found.Table.read(func(from *snapshot) (err error) {
 		w.Header().Set("Gstorm-Commit", strconv.FormatUint(from.number, 10))
 		if q.several {
-			answer, err = q.answerSeveral(r.Context(), found.Shape, from)
+			answer, err = q.answerSeveral(r.Context(), found, from)
 		} else {
 			answer, err = q.answerOne(found, from)
 		}
@@ -115,7 +119,7 @@ func answer(source Source, w http.ResponseWriter, r *http.Request) error {
 func (q *question) answerOne(found *Found, from *snapshot) (json.RawMessage, error) {
 	for _, key := range q.keys[0] {
 		if row, err := found.Shape.row(from, key); row != nil || err != nil {
-			return row, err
+			return found.Secrets.HideJSON(row), err
 		}
 	}
 	return nil, functions.Errorf(http.StatusNotFound, "%s has nothing for %s", found.Of, q.keys[0][0])
@@ -203,7 +207,7 @@ func read(r *http.Request, s *Shape) (*question, error) {
 	if prefix != "" {
 		again.Set("prefix", prefix)
 	}
-	q.path = r.URL.EscapedPath() + "?" + again.Encode()
+	q.path = httppath.Prefix(r) + r.URL.EscapedPath() + "?" + again.Encode()
 	return q, nil
 }
 
@@ -237,7 +241,8 @@ func (s *Shape) read(text string, words []string) ([]string, error) {
 }
 
 // answerSeveral returns the rows of several keys, or some of them if ctx ends.
-func (q *question) answerSeveral(ctx context.Context, s *Shape, from *snapshot) (Rows, error) {
+func (q *question) answerSeveral(ctx context.Context, of *Found, from *snapshot) (Rows, error) {
+	s, hide := of.Shape, of.Secrets.HideJSON
 	a := Rows{Keys: []json.RawMessage{}, Rows: []json.RawMessage{}}
 	for _, keys := range q.keys {
 		key, row := keys[0], json.RawMessage("null")
@@ -251,7 +256,7 @@ func (q *question) answerSeveral(ctx context.Context, s *Shape, from *snapshot) 
 				break
 			}
 		}
-		a.Keys, a.Rows = append(a.Keys, json.RawMessage(key)), append(a.Rows, row)
+		a.Keys, a.Rows = append(a.Keys, hide([]byte(key))), append(a.Rows, hide(row))
 	}
 	for _, begin := range q.begins {
 		keys, more, err := s.page(from, begin, q.after, q.limit)
@@ -260,6 +265,13 @@ func (q *question) answerSeveral(ctx context.Context, s *Shape, from *snapshot) 
 		}
 		if len(keys) == 0 {
 			continue
+		}
+		for last := keys[len(keys)-1]; more && string(hide([]byte(last))) != last; last = keys[len(keys)-1] { // Next has the last key
+			var next []string
+			if next, more, err = s.page(from, begin, last, 1); err != nil {
+				return a, err
+			}
+			keys = append(keys, next...)
 		}
 		for _, key := range keys {
 			if ctx.Err() != nil {
@@ -270,7 +282,7 @@ func (q *question) answerSeveral(ctx context.Context, s *Shape, from *snapshot) 
 				return a, err
 			}
 			if row != nil {
-				a.Keys, a.Rows = append(a.Keys, json.RawMessage(key)), append(a.Rows, row)
+				a.Keys, a.Rows = append(a.Keys, hide([]byte(key))), append(a.Rows, hide(row))
 			}
 		}
 		if more {

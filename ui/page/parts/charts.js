@@ -49,7 +49,7 @@ const kinds = {
 let plotter = null;
 function loadPlotter() {
   plotter ??= new Promise((resolve, reject) => {
-    document.head.append(h('script', { src: '/page/libraries/uplot/uPlot.iife.min.js', onload: () => resolve(window.uPlot), onerror: () => {
+    document.head.append(h('script', { src: 'page/libraries/uplot/uPlot.iife.min.js', onload: () => resolve(window.uPlot), onerror: () => {
       plotter = null; // and again, the next time
       reject(new Error('the chart library can’t be loaded'));
     } }));

@@ -30,6 +30,9 @@ func (me *Member) Forward(w http.ResponseWriter, r *http.Request, address string
 			p.SetURL(&url.URL{Scheme: c.Scheme, Host: address})
 			p.Out.Header.Set(web.ForwardedHeader, strconv.Itoa(passed+1))
 			ui.PassOn(p.In, p.Out)
+			for _, name := range []string{"X-Forwarded-Host", "X-Forwarded-Proto"} { // of a proxy, for the links in the answer
+				p.Out.Header[name] = p.In.Header[name]
+			}
 			// The proxy removes a header that the client names in Connection (such as Connection: Gstorm-Role). The role must not
 			// get lost in that way, because it limits what the client may see.
 			if role := p.In.Header.Get(web.RoleHeader); role != "" {

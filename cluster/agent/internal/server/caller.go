@@ -5,6 +5,7 @@ import (
 	"net"
 	"net/http"
 	"slices"
+	"strings"
 	"unicode/utf8"
 
 	"github.com/gstorm/gstorm/cluster/agent/internal/web"
@@ -30,8 +31,21 @@ func (sv *Server) callerOf(r *http.Request, state *tls.ConnectionState) web.Call
 	if c.Name == "" {
 		host, _, _ := net.SplitHostPort(r.RemoteAddr)
 		c.Name = fsm.Somebody + " at " + host
+		if client := forwardedFor(r); client != "" {
+			c.Name = fsm.Somebody + " at " + client + " via " + host
+		}
 	}
 	return c
+}
+
+// forwardedFor returns the address that the nearest proxy gives as its client, or "". Anybody can send the header, so the address is only
+// shown beside that of the connection.
+func forwardedFor(r *http.Request) string {
+	all := strings.Join(r.Header["X-Forwarded-For"], ",")
+	if ip := net.ParseIP(strings.TrimSpace(all[strings.LastIndexByte(all, ',')+1:])); ip != nil {
+		return ip.String()
+	}
+	return ""
 }
 
 // roleOf returns the role of the sender of a request.

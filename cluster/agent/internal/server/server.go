@@ -17,6 +17,8 @@ import (
 	"github.com/gstorm/gstorm/cluster/agent/internal/web"
 	"github.com/gstorm/gstorm/cluster/api"
 	"github.com/gstorm/gstorm/cluster/port"
+	"github.com/gstorm/gstorm/internal/service/views"
+	"github.com/gstorm/gstorm/internal/sys/httppath"
 	"github.com/gstorm/gstorm/ui"
 	"github.com/gstorm/gstorm/ui/socket"
 )
@@ -50,15 +52,16 @@ func (sv *Server) Serve(ctx context.Context, listener net.Listener) error {
 	for pattern, r := range sv.routes {
 		mux.Handle(pattern, sv.handler(r))
 	}
+	routed := httppath.Verbatim(mux)
 	if sv.ui {
-		carried := socket.Handler(mux) // each of its requests is checked as others are
+		carried := socket.Handler(routed) // each of its requests is checked as others are
 		mux.Handle("GET /v1/socket", sv.handler(web.Route{Handle: web.HandleBy(carried)}))
 	}
 	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
 		sv.member.WriteError(w, r, &api.Error{Kind: api.NotFound, Message: "there is nothing at " + r.URL.Path})
 	})
 	server := &http.Server{
-		Handler: mux, ReadHeaderTimeout: 10 * time.Second, IdleTimeout: 2 * time.Minute, ErrorLog: slog.NewLogLogger(sv.member.Log.Handler(), slog.LevelDebug),
+		Handler: httppath.Strip("", routed), ReadHeaderTimeout: 10 * time.Second, IdleTimeout: 2 * time.Minute, ErrorLog: slog.NewLogLogger(sv.member.Log.Handler(), slog.LevelDebug),
 		BaseContext: func(net.Listener) context.Context { return ctx },
 		ConnContext: func(ctx context.Context, conn net.Conn) context.Context {
 			if c, ok := conn.(*port.Conn); ok {
@@ -90,7 +93,7 @@ func (sv *Server) handler(to web.Route) http.Handler {
 			sv.member.WriteError(w, r, err)
 			return
 		}
-		if check := sv.member.Security.Check; check != nil && to.Role != "" {
+		if check := sv.member.Security.Check; check != nil && to.Role != "" && !views.IsPage(r) {
 			if err := check(r, state, to.Role); err != nil {
 				sv.logRefused(r, err)
 				message := "this needs a token with the role " + to.Role + " (gstorm token new makes one)"
@@ -136,7 +139,11 @@ func (sv *Server) logRefused(r *http.Request, err error) {
 	if sv.member.LogLimit.Allow("refused " + host + " " + err.Error()) {
 		level = slog.LevelWarn
 	}
-	sv.member.Log.Log(r.Context(), level, "a request was refused", slog.String("path", r.URL.Path), slog.String("from", r.RemoteAddr), "error", err)
+	log := sv.member.Log
+	if client := forwardedFor(r); client != "" {
+		log = log.With(slog.String("forwarded_for", client))
+	}
+	log.Log(r.Context(), level, "a request was refused", slog.String("path", r.URL.Path), slog.String("from", r.RemoteAddr), "error", err)
 }
 
 // checkOrigin refuses requests that a foreign web page makes with a user's browser.

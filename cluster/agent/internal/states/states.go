@@ -17,6 +17,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/cluster/agent/internal/member"
+	"github.com/gstorm/gstorm/cluster/agent/internal/vault"
 	"github.com/gstorm/gstorm/cluster/agent/internal/web"
 	"github.com/gstorm/gstorm/cluster/api"
 	"github.com/gstorm/gstorm/cluster/consensus"
@@ -37,8 +38,8 @@ type States struct {
 }
 
 // New returns the states of a member. builtins and newBuiltin are those of agent.Options. The caller calls Close.
-func New(me *member.Member, builtins gstorm.Builtins, newBuiltin views.Builtin) *States {
-	v := &viewTables{member: me, builtins: builtins, newBuiltin: newBuiltin, open: map[stateID]*viewTable{}}
+func New(me *member.Member, vt *vault.Vault, builtins gstorm.Builtins, newBuiltin views.Builtin) *States {
+	v := &viewTables{member: me, vault: vt, builtins: builtins, newBuiltin: newBuiltin, open: map[stateID]*viewTable{}}
 	nodes := &stateNodes{member: me}
 	ws := newWriters(me)
 	stored := func(topology string, number uint64, changes []byte) {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/cluster/agent/internal/member"
+	"github.com/gstorm/gstorm/cluster/agent/internal/vault"
 	"github.com/gstorm/gstorm/cluster/agent/internal/web"
 	"github.com/gstorm/gstorm/cluster/api"
 	"github.com/gstorm/gstorm/cluster/fsm"
@@ -29,6 +30,7 @@ import (
 type viewTables struct {
 	member     *member.Member
 	keeper     *keeper.Keeper
+	vault      *vault.Vault
 	builtins   gstorm.Builtins
 	newBuiltin views.Builtin
 	mu         sync.Mutex // guards all below
@@ -160,7 +162,7 @@ func shown(state *fsm.State, name string) (t *fsm.Topology, component string, er
 // readView answers from the state in memory, if this node has the last commit, or has another node answer.
 func (v *viewTables) readView(w http.ResponseWriter, r *http.Request) error {
 	name := r.PathValue("name")
-	if name != "" && !strings.Contains(r.Header.Get("Accept"), "text/html") {
+	if name != "" && !views.IsPage(r) {
 		state, _ := v.member.Consensus.State()
 		t, _, err := shown(state, name)
 		if err != nil {
@@ -220,7 +222,11 @@ func (v *viewTables) Find(name string) (*views.Found, error) {
 	case !slices.Contains(kept.Nodes, v.member.ID):
 		return nil, functions.Errorf(http.StatusServiceUnavailable, "the state of topology %s is on another node now", t.Name)
 	}
-	return &views.Found{Of: t.Name + "/" + component, Table: v.table(t, component, kept.Number), Shape: shape}, nil
+	hidden, err := v.vault.Hiding(state, t)
+	if err != nil {
+		return nil, functions.Errorf(http.StatusServiceUnavailable, "%v", err)
+	}
+	return &views.Found{Of: t.Name + "/" + component, Table: v.table(t, component, kept.Number), Shape: shape, Secrets: hidden}, nil
 }
 
 // table returns the table of a component. It begins to read the state if there is none yet, and tries again some time after an error.

@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/gstorm/gstorm"
@@ -26,11 +27,14 @@ import (
 type Vault struct {
 	member *member.Member
 	keys   *identity.Vault // nil if the cluster has no key
+
+	mu    sync.Mutex       // guards masks
+	masks map[string]*mask // by the name of the topology
 }
 
 // New returns the vault for the keys of a member's gossip.
 func New(me *member.Member) (vt *Vault, err error) {
-	vt = &Vault{member: me}
+	vt = &Vault{member: me, masks: map[string]*mask{}}
 	if len(me.Security.Keys) > 0 {
 		vt.keys, err = identity.NewVault(me.Security.Keys)
 	}
