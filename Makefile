@@ -66,7 +66,7 @@ setup-test:
 # Outside CI nobody has asked for servers, and their tests are skipped.
 .PHONY: setup-test-all
 setup-test-all: setup-test
-	@scripts/setup iproute chromium storm $${CI:+sshd prometheus servers moto rails minilm notebook packaging dpkg buildah bundler}
+	@scripts/setup iproute chromium storm $${CI:+sshd nginx prometheus servers moto rails minilm notebook packaging dpkg buildah bundler}
 
 .PHONY: compile
 compile: build
