@@ -1,11 +1,14 @@
 package monitor
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"log/slog"
 	"time"
+
+	"github.com/gstorm/gstorm/internal/service/rights"
 )
 
 // Topic is what a live page shows. All subscribers of a Topic get the same documents.
@@ -13,6 +16,8 @@ type Topic struct {
 	Topology, Component string // both "": the overview
 	Board               string // "": the document of the topology or component
 	Role                string // of the client
+
+	limits string // the rights of a client that may not see all topologies
 }
 
 // Document is a document as JSON, on one line.
@@ -37,6 +42,9 @@ const quiet = 30 * time.Second
 
 // Subscribe returns the present document of a topic, and a Subscription for the next ones, which the caller closes.
 func (m *Monitor) Subscribe(ctx context.Context, t Topic) (Document, *Subscription, error) {
+	if u := rights.Of(ctx); !u.May(rights.Status, "") {
+		t.limits = cmp.Or(u.String(), "none")
+	}
 	c := m.fresh(ctx, t.Topology)
 	first, err := m.document(c, t)
 	if err != nil {
@@ -108,7 +116,7 @@ func (m *Monitor) publish(c *Cluster) {
 		last := false
 		if err != nil {
 			var e *Error
-			if !errors.As(err, &e) || e.Kind != NotFound {
+			if !errors.As(discreet(t.granted(), err), &e) || e.Kind != NotFound {
 				m.options.Logger.Error("an API response can't be built", "error", err)
 				continue
 			}
@@ -145,7 +153,7 @@ func (m *Monitor) document(c *Cluster, topic Topic) (Document, error) {
 	if topic.Topology == "" {
 		m.mu.Lock()
 		defer m.mu.Unlock()
-		return encode("overview", viewOverview(c, m.records, now, topic.Role)), nil
+		return encode("overview", viewOverview(c.visible(topic.granted()), m.records, now, topic.Role)), nil
 	}
 	find, err := m.find(c, topic.Topology)
 	if err != nil {

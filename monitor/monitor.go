@@ -9,6 +9,7 @@ import (
 
 	"github.com/gstorm/gstorm/internal/observe/stats"
 	"github.com/gstorm/gstorm/internal/observe/timeseries"
+	"github.com/gstorm/gstorm/internal/service/rights"
 )
 
 // Options configure a Monitor. Source, Logger and Every must be set.
@@ -80,7 +81,7 @@ func (m *Monitor) Overview(ctx context.Context, role string) *Overview {
 	c := m.fresh(ctx, "")
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return viewOverview(c, m.records, time.Now(), role)
+	return viewOverview(c.visible(rights.Of(ctx).Rights), m.records, time.Now(), role)
 }
 
 // Topology returns the document of the topology with that name or id, for a client with a role.

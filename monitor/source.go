@@ -3,6 +3,7 @@ package monitor
 import (
 	"context"
 	"encoding/json"
+	"fmt"
 	"time"
 
 	"github.com/gstorm/gstorm/internal/load/plan"
@@ -50,7 +51,7 @@ func (c *Cluster) Find(name string) (*Topology, error) {
 		}
 		names = append(names, c.Topologies[i].Name)
 	}
-	return nil, Unknown("topology", name, names)
+	return nil, &Error{Kind: NotFound, Message: Unknown("topology", name, names).Error(), Brief: fmt.Sprintf("there is no topology %q", name)}
 }
 
 // Node is an agent of a cluster, or the machine of a run.

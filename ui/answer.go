@@ -86,7 +86,7 @@ func (s *Server) Refuse(w http.ResponseWriter, r *http.Request, err error) {
 	if !errors.As(err, new(*monitor.Error)) {
 		s.logger.Error("a request failed", slog.String("path", r.URL.Path), "error", err)
 	}
-	status, e := Explain(err)
+	status, e := Explain(monitor.Discreet(r.Context(), err))
 	s.answer(w, r, status, e)
 }
 

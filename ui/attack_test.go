@@ -17,6 +17,7 @@ import (
 func TestForeignPagesCanReadNothing(t *testing.T) {
 	loopback, lan := &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: 7777}, &net.TCPAddr{IP: net.IPv4(10, 0, 0, 1), Port: 7777}
 	const tap, script = "/v1/topologies/words/tap?component=split&rate=1000", "/api/v1/topology/summary?callback=f"
+	const call, browser = "/drpc/echo/x", "User-Agent: Mozilla/5.0|Accept-Language: en"
 	for _, c := range []struct {
 		path    string
 		local   net.Addr
@@ -34,6 +35,15 @@ func TestForeignPagesCanReadNothing(t *testing.T) {
 		{script, lan, true, "", true},
 		{script, loopback, false, "", true},
 		{script, lan, false, "Sec-Fetch-Site: none", true}, // passed on by an agent
+		{script, loopback, false, "Sec-Fetch-Site: same-site|Sec-Fetch-Mode: no-cors", false},
+		{script, loopback, false, "Sec-Fetch-Site: same-site|Sec-Fetch-Mode: navigate|Sec-Fetch-Dest: iframe", false},
+		{script, loopback, false, browser, false}, // by a proxy without TLS
+		{call, loopback, false, "Sec-Fetch-Site: cross-site|Sec-Fetch-Mode: navigate|Sec-Fetch-Dest: iframe", false},
+		{call, loopback, false, "Sec-Fetch-Site: same-site|Sec-Fetch-Mode: navigate|Sec-Fetch-Dest: document", false},
+		{call, loopback, false, "Sec-Fetch-Site: none|Sec-Fetch-Mode: navigate|Sec-Fetch-Dest: document", true},
+		{call, lan, false, browser, false},
+		{call, lan, false, browser + "|Gstorm-Request: 1", true},
+		{call, lan, false, "User-Agent: Mozilla/5.0 PowerShell/7.4", true},
 	} {
 		r := httptest.NewRequest(http.MethodGet, "http://10.0.0.1:7777"+c.path, nil)
 		r = r.WithContext(context.WithValue(r.Context(), http.LocalAddrContextKey, c.local))

@@ -20,6 +20,7 @@ func (s *Server) Routes() map[string]Route {
 			Answer: "The file.", Schema: textSchema, Type: "*/*",
 		}, page.Handler()},
 		"GET /v1/openapi.json": {"", operations.Doc{Summary: "This document.", Answer: "The document."}, http.HandlerFunc(getOpenAPI)},
+		"GET /v1/session":      s.route("", sessionDoc, getSession),
 		"GET /v1/overview":     s.route(monitor.Read, operations.Doc{Summary: "Current problems, the nodes and the topologies.", Answer: "The document."}, s.getOverview),
 		"GET /v1/live": s.route(monitor.Read, operations.Doc{
 			Summary: "Server-sent events: overview, topology, component or board with the current document, every second; gone when the topology, component or board no longer exists.",

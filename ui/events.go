@@ -12,7 +12,7 @@ const eventSchema = `{"type": "object", "required": ["id", "at", "kind", "messag
 	"id": {"type": "integer", "description": "Grows from event to event, with gaps."},
 	"at": {"type": "string", "format": "date-time"},
 	"kind": {"type": "string", "description": "gstorm help events lists the kinds. Later versions may have more."},
-	"by": {"type": "string", "description": "The user who caused it: the name of the token, or in a cluster without tokens the name that the client gives. Missing: the cluster has decided it."},
+	"by": {"type": "string", "description": "The user who caused it: the name of the token or of the person who has logged in, or in a cluster without tokens the name that the client gives. Missing: the cluster has decided it."},
 	"topology": {"type": "string"},
 	"node": {"type": "string"},
 	"worker": {"type": "integer"},

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"net/url"
 	"os"
 	"path/filepath"
 	"strings"
@@ -127,7 +128,12 @@ func (a *Agent) assemble() error {
 	a.loop = leading.New(me, a.reports, secrets, o.UI)
 	changes := topologies.New(me, a.loop, files, a.reports, secrets, a.states, o.Builtins)
 	a.page = page.New(page.Options{Member: me, Loop: a.loop, Topologies: changes, Reports: a.reports, Traces: a.traces, UI: o.UI, CheckWhere: o.CheckWhere})
-	a.server = server.New(me, a.loop, o.UI, me.Routes(), files.Routes(), a.traces.Routes(), a.reports.Routes(), a.node.Routes(), a.loop.Routes(), changes.Routes(),
+	public, err := url.Parse(o.PublicURL)
+	if err != nil {
+		return err
+	}
+	serving := server.Options{UI: o.UI, PublicURL: public, ReadExcludesState: o.ReadExcludesState}
+	a.server = server.New(me, a.loop, serving, me.Routes(), files.Routes(), a.traces.Routes(), a.reports.Routes(), a.node.Routes(), a.loop.Routes(), changes.Routes(),
 		a.page.Routes(), secrets.Routes(), a.calls.Routes(), a.states.Routes())
 	return nil
 }

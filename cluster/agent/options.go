@@ -61,6 +61,10 @@ type Options struct {
 	Thrift   string // the address at which Storm's Thrift clients call functions; "": they can't
 	UI       bool   // whether the agent serves the web page and Storm's REST API
 	Security Security
+	// PublicURL is where browsers reach the agent, for example through a proxy. It may have a path, and may be "".
+	PublicURL string
+	// ReadExcludesState limits the role Read to the views that have names. Otherwise it can read the state of any component.
+	ReadExcludesState bool
 	// Credentials are what a worker needs to have the same Security. The agent passes them on in the worker's Spec.
 	Credentials json.RawMessage
 }

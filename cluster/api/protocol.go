@@ -13,9 +13,9 @@ import (
 // supports.
 //
 // Versions 2 to 5 added commands of the replicated log that older agents do not know (fsm.Protocol). Version 6 reads state format 2.
-// Version 7 has savepoints, and moves replicas.
+// Version 7 has savepoints, and moves replicas. Version 8 has limited rights.
 const (
-	Newest = 7
+	Newest = 8
 	Oldest = 1
 )
 
@@ -27,6 +27,15 @@ const protocolHeader = "Gstorm-Protocol"
 // SetProtocol adds the header to a request.
 func SetProtocol(h http.Header) {
 	h.Set(protocolHeader, fmt.Sprintf("%d-%d %s", Oldest, Newest, gstorm.Version()))
+}
+
+// limitsSince is the first protocol in which agents apply the limited rights of a forwarded request.
+const limitsSince = 8
+
+// SetProtocolOfLimits is SetProtocol for a request that an agent forwards for a user with limited rights. An older agent would give it all
+// rights of a member, and refuses it by this header.
+func SetProtocolOfLimits(h http.Header) {
+	h.Set(protocolHeader, fmt.Sprintf("%d-%d %s (limited rights)", limitsSince, Newest, gstorm.Version()))
 }
 
 // CheckProtocol returns an error if the two sides of a request have no common version. member reports that only agents and

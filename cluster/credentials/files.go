@@ -15,6 +15,8 @@ import (
 	"github.com/gstorm/gstorm/cluster/agent"
 	"github.com/gstorm/gstorm/cluster/api"
 	"github.com/gstorm/gstorm/cluster/identity"
+	"github.com/gstorm/gstorm/cluster/internal/login"
+	"github.com/gstorm/gstorm/internal/service/rights"
 )
 
 // Files are the files of an agent or a worker. Agents pass their paths to their workers as JSON. "": not used.
@@ -43,6 +45,11 @@ func (f Files) Absolute() (Files, error) {
 // Security reads the files and returns the agent's or worker's security. tokens is the path of the file with the tokens of users; "":
 // users need none.
 func (f Files) Security(tokens string, log *slog.Logger) (s agent.Security, err error) {
+	return f.SecurityWithLogin(tokens, nil, log)
+}
+
+// SecurityWithLogin is Security for an agent at which people can also log in, unless l is nil. A login needs tokens and a gossip key.
+func (f Files) SecurityWithLogin(tokens string, l *Login, log *slog.Logger) (s agent.Security, err error) {
 	var checks checks
 	if f.GossipKey != "" {
 		if s.Keys, err = identity.ReadKeys(f.GossipKey); err != nil {
@@ -69,7 +76,16 @@ func (f Files) Security(tokens string, log *slog.Logger) (s agent.Security, err 
 			return s, err
 		}
 	}
-	s.Check, s.Who = checks.check, checks.who
+	if l != nil {
+		if tokens == "" {
+			return s, errors.New("a login needs a file of tokens, because without one everybody may do everything")
+		}
+		if checks.login, err = l.open(s.Keys, log); err != nil {
+			return s, err
+		}
+		s.Login = checks.login.Routes()
+	}
+	s.Check, s.Who, s.User = checks.check, checks.who, checks.visitor
 	return s, nil
 }
 
@@ -78,14 +94,39 @@ type checks struct {
 	tls    *identity.TLS
 	seal   *identity.Seal
 	tokens *identity.Tokens
+	login  *login.Login
+}
+
+// user returns the owner of a request's token, or without a token of its session.
+func (c *checks) user(r *http.Request) (rights.User, error) {
+	secret, ok := strings.CutPrefix(r.Header.Get("Authorization"), "Bearer ")
+	switch {
+	case !ok && c.login != nil:
+		return c.login.User(r)
+	case !ok || c.tokens == nil:
+		return rights.User{}, errors.New("it shows no token")
+	}
+	who, err := c.tokens.Find(secret)
+	if err != nil {
+		return rights.User{}, err
+	}
+	granted, err := rights.Parse(string(who.Role) + who.Rights) // one of them is empty
+	return rights.User{Name: who.Name, Rights: granted}, err
+}
+
+// visitor implements agent.Security's User.
+func (c *checks) visitor(r *http.Request, state *tls.ConnectionState) (rights.User, bool) {
+	if c.tls != nil && state != nil && c.tls.Member(*state) || c.seal != nil && c.seal.Verify(r.Header.Get("Authorization"), purpose(r), time.Now()) == nil {
+		return rights.User{}, false
+	}
+	u, err := c.user(r)
+	return u, err == nil
 }
 
 // who implements agent.Security's Who.
 func (c *checks) who(r *http.Request, state *tls.ConnectionState) (name string, believed bool) {
-	if secret, ok := strings.CutPrefix(r.Header.Get("Authorization"), "Bearer "); ok && c.tokens != nil {
-		if who, err := c.tokens.Check(secret); err == nil {
-			return who.Name, false
-		}
+	if u, err := c.user(r); err == nil {
+		return u.Name, false
 	}
 	switch {
 	case c.tls != nil && state != nil && c.tls.Member(*state):
@@ -122,16 +163,12 @@ func (c *checks) check(r *http.Request, state *tls.ConnectionState, role string)
 	case c.tokens == nil:
 		return nil
 	}
-	secret, ok := strings.CutPrefix(shown, "Bearer ")
-	if !ok {
-		return errors.New("it shows no token")
-	}
-	who, err := c.tokens.Check(secret)
+	who, err := c.user(r)
 	if e, ok := errors.AsType[*identity.TokenError](err); ok && e.Known {
 		return &api.Error{Kind: api.Unauthorized, Message: "the token has " + e.Reason + "; gstorm token new makes another one"}
 	}
-	if err == nil && !who.Role.Allows(identity.Role(role)) {
-		err = &api.Error{Kind: api.Unauthorized, Message: fmt.Sprintf("the token of %s has the role %s, and this needs %s (gstorm token new makes one)", who.Name, who.Role, role)}
+	if err == nil && !who.Has(role) {
+		err = &api.Error{Kind: api.Unauthorized, Message: fmt.Sprintf("the token of %s has the role %s, and this needs %s (gstorm token new makes one)", who.Name, who.Rights, role)}
 	}
 	return err
 }

@@ -21,7 +21,7 @@ type Tokens struct{ all *watched[[]Token] }
 // Identity is the owner of a token.
 type Identity struct {
 	Name string
-	Role Role
+	Role Role // "" for a limited token, which allows no role
 }
 
 // TokenError says why a token was refused. The reason is for the log. Clients are told only if Known is set, because others may
@@ -54,8 +54,14 @@ func readTokens(path string) ([]Token, error) {
 // Check returns the owner of a token, which is the text after Bearer in an Authorization header. The error is a *TokenError. The
 // time that Check takes does not reveal how much of a token was guessed correctly.
 func (t *Tokens) Check(secret string) (Identity, error) {
+	found, err := t.Find(secret)
+	return Identity{found.Name, found.Role}, err
+}
+
+// Find is Check, but returns the whole token, with the rights of a limited one.
+func (t *Tokens) Find(secret string) (Token, error) {
 	if len(secret) != secretLength || !strings.HasPrefix(secret, secretPrefix) {
-		return Identity{}, &TokenError{Reason: fmt.Sprintf("malformed: a token is %d characters and begins with %s", secretLength, secretPrefix)}
+		return Token{}, &TokenError{Reason: fmt.Sprintf("malformed: a token is %d characters and begins with %s", secretLength, secretPrefix)}
 	}
 	hash := sha256.Sum256([]byte(secret))
 	var found *Token
@@ -67,11 +73,11 @@ func (t *Tokens) Check(secret string) (Identity, error) {
 	}
 	switch {
 	case found == nil:
-		return Identity{}, &TokenError{Reason: fmt.Sprintf("unknown: no token has the hash %s%x", hashPrefix, hash)}
+		return Token{}, &TokenError{Reason: fmt.Sprintf("unknown: no token has the hash %s%x", hashPrefix, hash)}
 	case !found.Expires.IsZero() && !time.Now().Before(found.Expires):
-		return Identity{}, &TokenError{Reason: fmt.Sprintf("expired: the token of %s was valid until %s", found.Name, Day(found.Expires)), Known: true}
+		return Token{}, &TokenError{Reason: fmt.Sprintf("expired: the token of %s was valid until %s", found.Name, Day(found.Expires)), Known: true}
 	}
-	return Identity{found.Name, found.Role}, nil
+	return *found, nil
 }
 
 // AddToken appends a token to a file of tokens, which it creates if necessary. It is an error if the file has a token with the

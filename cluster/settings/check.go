@@ -28,6 +28,7 @@ func (s *Settings) check(wrong *problems) {
 	s.checkCluster(wrong)
 	s.checkNode(wrong)
 	s.checkSecurity(wrong)
+	s.checkLogin(wrong)
 }
 
 func (s *Settings) checkAddresses(wrong *problems) {

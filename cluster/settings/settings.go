@@ -52,6 +52,9 @@ type Settings struct {
 	GossipKey     string // a file
 	Tokens        string // a file
 	Insecure      bool
+	ReadState     bool   // whether the role read can read the state of any component
+	PublicURL     string // at which browsers reach the agent; may be ""
+	Login         Login
 
 	UI bool // whether the agent serves the web page
 

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"io/fs"
 	"log/slog"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -75,6 +76,8 @@ func TestTheThreePlacesSayTheSame(t *testing.T) {
 	}
 	needed := map[string]string{"cert": "ca: a\nkey: c\n", "ca": "cert: b\nkey: c\n", "key": "cert: b\nca: a\n", "voters": "expect: 5\n"}
 	others := map[string]string{"data": "/tmp/e", "dev": "false", "ca": "z", "cert": "z", "key": "z"} // "": not set
+	maps.Copy(values, loginValues)
+	needed["oidc-issuer"] = loginNeeds
 	for _, of := range Table() {
 		value := values[of.Name]
 		file := needed[of.Name]
@@ -287,6 +290,9 @@ func TestTheSampleIsValid(t *testing.T) {
 		if uncommented == text {
 			t.Errorf("%s does not stand there", of.Name)
 			continue
+		}
+		if of.Name == "oidc-issuer" {
+			uncommented = strings.NewReplacer("\n# oidc-", "\noidc-", "\n# public-url", "\npublic-url").Replace(text)
 		}
 		s := load(t, sources(nil, nil, uncommented))
 		if want := "agent.yaml:" + strconv.Itoa(1+strings.Count(uncommented[:strings.Index(uncommented, "\n"+of.Name+": ")+1], "\n")); s.from[of.Name] != want {

@@ -142,6 +142,43 @@ tokens: /etc/gstorm/tokens
 # --insecure, GSTORM_INSECURE
 # insecure: true
 
+# Let the role read see the state of any component, at /views/TOPOLOGY%2FCOMPONENT. false: only the views that have
+# names.
+# --read-state, GSTORM_READ_STATE
+# read-state: true
+
+# URL at which browsers reach this agent, or a proxy before it. Required for a login.
+# --public-url URL, GSTORM_PUBLIC_URL
+# public-url: https://ops.example.com/gstorm
+
+# Let people log in at the OpenID Connect provider with the issuer URL.
+# --oidc-issuer URL, GSTORM_OIDC_ISSUER
+# oidc-issuer: https://id.example.com
+
+# Client ID of the cluster at the provider. Its redirect URI is --public-url followed by /login/callback.
+# --oidc-client ID, GSTORM_OIDC_CLIENT
+# oidc-client: gstorm
+
+# FILE with the secret of that client.
+# --oidc-secret FILE, GSTORM_OIDC_SECRET
+# oidc-secret: /etc/gstorm/oidc-secret
+
+# Give the provider's groups the rights in FILE, in lines such as: shop-team operate:shop-*.
+# --oidc-groups FILE, GSTORM_OIDC_GROUPS
+# oidc-groups: /etc/gstorm/groups
+
+# NAME of the claim with a person's groups; dots lead into objects.
+# --oidc-groups-claim NAME, GSTORM_OIDC_GROUPS_CLAIM
+# oidc-groups-claim: groups
+
+# Request SCOPE beside openid (default: profile, email, groups).
+# --oidc-scopes SCOPE, GSTORM_OIDC_SCOPES
+# oidc-scopes: [profile, email]
+
+# End a session TIME after its login.
+# --oidc-session TIME, GSTORM_OIDC_SESSION
+# oidc-session: 8h
+
 # Serve the web UI and Storm's REST API at --bind, for the role read.
 # --ui, GSTORM_UI
 # ui: true

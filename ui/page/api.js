@@ -1,6 +1,7 @@
 // What the server is asked for. A token is asked of the user once it is wanted, and kept for this tab only.
 import { askToken } from './dialogs/token.js';
 import { located } from './links.js';
+import { session, storeToken, storedToken } from './session.js';
 import { stream } from './socket.js';
 
 // Failure is an answer that is none: kind and message as the server says them; status 0 if there was no answer.
@@ -11,16 +12,16 @@ export class Failure extends Error {
   }
 }
 
-const store = 'gstorm-token';
-let token = sessionStorage.getItem(store) ?? '';
+let token = storedToken();
 let asking = null;
 
 // renew asks the user for a token; all requests that want one wait for the same question.
 function renew(used) {
   if (used !== token) return Promise.resolve();
-  asking ??= askToken(token !== '').then((given) => {
+  asking ??= session().then(({ login }) => askToken(token !== '', login)).then((given) => {
     token = given;
-    sessionStorage.setItem(store, given);
+    storeToken(given);
+    window.dispatchEvent(new Event('token'));
   }).finally(() => { asking = null; });
   return asking;
 }

@@ -5,6 +5,8 @@ import { boardLink, componentLink, eventsLink, pageLink, topologyLink, traceLink
 import { get } from './api.js';
 import { Live } from './live.js';
 import { pages } from './parts/pages.js';
+import { say } from './say.js';
+import { logOut, session } from './session.js';
 import { instead } from './views/frame.js';
 
 // views make what is open, by its kind: those of a topology's pages have the page's id. Each is loaded when it is first wanted, so
@@ -169,7 +171,19 @@ function theme() {
   paint();
 }
 
+// user shows whose rights the page has.
+async function user() {
+  const who = await session();
+  const element = document.getElementById('user');
+  element.hidden = !who.name;
+  if (!who.name) return;
+  put(element, h('bdi', { title: `Rights: ${shown(who.rights, 300)}` }, shown(who.name, 100)),
+    h('button', { type: 'button', 'data-action': 'logout', onclick: () => logOut(who).catch((error) => say(`The session has not ended: ${error.message}`)) }, 'Log out'));
+}
+
 theme();
+user();
+window.addEventListener('token', user);
 window.addEventListener('hashchange', () => { show(); main.focus({ preventScroll: true }); scrollTo(0, 0); });
 setInterval(connection, 1000);
 show().then(() => setTimeout(rest, 500));

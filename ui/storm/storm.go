@@ -51,11 +51,11 @@ func (s *server) handler(do func(q *request) (any, error), names []string) http.
 		}
 		var v any
 		if err == nil {
-			v, err = do(&request{r, s.monitor.Look(), time.Now()})
+			v, err = do(&request{r, s.monitor.LookAs(r.Context()), time.Now()})
 		}
 		status := http.StatusOK
 		if err != nil {
-			status, v = explain(err)
+			status, v = explain(monitor.Discreet(r.Context(), err))
 		}
 		text, err := json.Marshal(v)
 		if err != nil {

@@ -131,7 +131,7 @@ func (g *group) agent(c *cli.Context) error {
 // agentOptions returns the options of the agent that the settings describe, without Listen and Traced.
 func (g *group) agentOptions(s *settings.Settings, log *slog.Logger) (agent.Options, error) {
 	files := credentials.Files{CA: s.CA, Cert: s.Cert, Key: s.Key, PeerName: s.PeerName, GossipKey: s.GossipKey}
-	security, err := files.Security(s.Tokens, log)
+	security, err := files.SecurityWithLogin(s.Tokens, loginOf(s), log)
 	if err != nil {
 		return agent.Options{}, command.Invalid(err)
 	}
@@ -148,9 +148,22 @@ func (g *group) agentOptions(s *settings.Settings, log *slog.Logger) (agent.Opti
 		Data: s.Data, Gossip: s.Gossip, Cluster: s.Cluster, Name: s.Name, Version: gstorm.Version(),
 		Worker: []string{self, command.WorkerName}, Logger: log, Address: s.Advertise, AdvertiseGossip: s.AdvertiseGossip, Join: s.Join, Thrift: s.Thrift, State: s.State,
 		Bootstrap: s.Bootstrap || s.Dev, Expect: s.Expect, Limits: limits(s), EnforceResources: s.EnforceResources,
+		PublicURL: s.PublicURL, ReadExcludesState: !s.ReadState,
 		HandOver: s.OnStop == "hand-over" || s.OnStop == "auto" && reaper.Supervised(), StopWithin: s.StopWithin,
 		Builtins: g.loader.Builtins.Outline, NewBuiltin: g.loader.Builtins.New, CheckWhere: tapfilter.Check, UI: s.UI, Security: security, Credentials: shown,
 	}, err
+}
+
+// loginOf returns the login that the settings describe, or nil.
+func loginOf(s *settings.Settings) *credentials.Login {
+	l := s.Login
+	if l.Issuer == "" {
+		return nil
+	}
+	if len(l.Scopes) == 0 {
+		l.Scopes = []string{"profile", "email", "groups"}
+	}
+	return &credentials.Login{Issuer: l.Issuer, Client: l.Client, Secret: l.Secret, Groups: l.Groups, Claim: l.Claim, Scopes: l.Scopes, PublicURL: s.PublicURL, Session: l.Session}
 }
 
 // limits returns the settings that an agent can change while it runs.

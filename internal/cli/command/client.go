@@ -40,9 +40,15 @@ func Client(c *cli.Context) (*api.Client, error) {
 	var addresses []string
 	for _, text := range c.StringSlice("agent") {
 		for address := range strings.SplitSeq(text, ",") {
-			address = strings.TrimSpace(address)
+			address, prefix, _ := strings.Cut(strings.TrimRight(strings.TrimSpace(address), "/"), "/")
+			if strings.HasPrefix(prefix, "/") {
+				return nil, Usagef(c, "--agent is %q: expected HOST:PORT or HOST:PORT/PREFIX, without a scheme; --ca turns TLS on", text)
+			}
 			if _, _, err := net.SplitHostPort(address); err != nil {
 				address = net.JoinHostPort(strings.Trim(address, "[]"), settings.BindPort)
+			}
+			if prefix != "" { // of a proxy
+				address += "/" + prefix
 			}
 			addresses = append(addresses, address)
 		}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"strings"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -19,7 +20,12 @@ func (g *group) tokenCommand() *cli.Command {
 topologies (operate), or also change the cluster itself (admin). Agents have a file with hashes of the tokens, which the setting
 tokens names. Changes of that file take effect at once. To revoke a token, remove its line.
 
-   gstorm token new --name alice --role operate --file tokens`,
+A token can be limited to topologies, and to verbs: status, views, state, call, queries, manage and deploy. docs/operate/access.md says what
+each allows.
+
+   gstorm token new --name alice --role operate --file tokens
+   gstorm token new --name shop-team --role operate --topology 'shop-*' --file tokens
+   gstorm token new --name checkout --allow call,views --topology shop-orders --file tokens`,
 		Subcommands: []*cli.Command{
 			command.New(cli.Command{
 				Name: "new", Usage: "create a token",
@@ -28,6 +34,8 @@ line is added to that file, and only the token is printed.`,
 				Flags: []cli.Flag{
 					&cli.StringFlag{Name: "name", Usage: "`NAME` of the user or program, for the log"},
 					&cli.StringFlag{Name: "role", Usage: "`ROLE` is read, operate or admin"},
+					&cli.StringSliceFlag{Name: "allow", Usage: "instead of a role, allow `VERB`: status, views, state, call, queries, manage or deploy; repeatable"},
+					&cli.StringSliceFlag{Name: "topology", Usage: "limit the token to the topology `NAME`, or to those that begin with a prefix: 'shop-*'; repeatable", DefaultText: "all"},
 					&cli.IntFlag{Name: "days", Usage: "the token expires after `N` days (default: never)"},
 					&cli.StringFlag{Name: "file", Usage: "add the line to `FILE`, which is created if it does not exist"},
 				},
@@ -42,10 +50,14 @@ func (g *group) newToken(c *cli.Context) error {
 	if c.NArg() > 0 {
 		return command.Usagef(c, "unexpected argument %q", c.Args().First())
 	}
-	for _, flag := range []string{"name", "role"} {
-		if c.String(flag) == "" {
-			return command.Usagef(c, "--%s is missing", flag)
-		}
+	verbs, topologies := items(c, "allow"), items(c, "topology")
+	switch {
+	case c.String("name") == "":
+		return command.Usagef(c, "--name is missing")
+	case c.String("role") == "" && verbs == nil:
+		return command.Usagef(c, "--role is missing, or --allow")
+	case c.IsSet("role") && verbs != nil:
+		return command.Usagef(c, "--role and --allow can't be combined: --allow takes read and operate as verbs too")
 	}
 	var expires time.Time
 	if c.IsSet("days") {
@@ -55,7 +67,7 @@ func (g *group) newToken(c *cli.Context) error {
 		}
 		expires = time.Now().Add(valid)
 	}
-	secret, token, err := identity.NewToken(c.String("name"), identity.Role(c.String("role")), expires)
+	secret, token, err := makeToken(c.String("name"), c.String("role"), verbs, topologies, expires)
 	if err != nil {
 		return command.Usagef(c, "%v", err)
 	}
@@ -76,4 +88,29 @@ its line for the token file of every agent:
 		return command.Invalid(fmt.Errorf("%w; nothing was written", err))
 	}
 	return g.env.Printf("%s\n", secret)
+}
+
+// items returns the values of a repeatable flag, each of which may be a list with commas. It is nil only if the flag is not given, so that an
+// empty variable in a script is an error, and does not lift a limit.
+func items(c *cli.Context, flag string) []string {
+	if !c.IsSet(flag) {
+		return nil
+	}
+	return strings.Split(strings.Join(c.StringSlice(flag), ","), ",")
+}
+
+// makeToken creates a token with a role or with verbs. topologies is nil for all.
+func makeToken(name, role string, verbs, topologies []string, expires time.Time) (string, identity.Token, error) {
+	switch {
+	case verbs == nil && topologies == nil:
+		return identity.NewToken(name, identity.Role(role), expires)
+	case verbs == nil:
+		if _, err := identity.ParseRole(role); err != nil {
+			return "", identity.Token{}, err
+		}
+		verbs = []string{role}
+	case topologies == nil:
+		topologies = []string{"*"}
+	}
+	return identity.NewLimitedToken(name, verbs, topologies, expires)
 }

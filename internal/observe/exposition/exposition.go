@@ -39,7 +39,7 @@ func Handler(version string, source func(context.Context) ([]Topology, error), m
 		}
 		counts := prometheus.NewRegistry()
 		counts.MustRegister(Collector(topologies))
-		promhttp.HandlerFor(prometheus.Gatherers{own, counts}, promhttp.HandlerOpts{}).ServeHTTP(w, r)
+		promhttp.HandlerFor(visible(r.Context(), prometheus.Gatherers{own, counts}), promhttp.HandlerOpts{}).ServeHTTP(w, r)
 	})
 }
 

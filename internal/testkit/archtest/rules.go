@@ -271,7 +271,7 @@ var rules = []rule{
 		"it converts traces to OpenTelemetry's spans; where the traces come from doesn't matter"},
 	{"... !internal/observe/otlp", "go.opentelemetry.io/...",
 		"everything else uses the traces of package traces"},
-	{"internal/observe/exposition/...", "... !internal/observe/exposition/... !internal/observe/stats",
+	{"internal/observe/exposition/...", "... !internal/service/rights !internal/observe/exposition/... !internal/observe/stats",
 		"it converts counts to the text format of Prometheus; where the counts come from doesn't matter"},
 	{"... !internal/observe/exposition/... !internal/sys/processes", "github.com/prometheus/...",
 		"everything else uses the counts in a snapshot"},
@@ -319,7 +319,7 @@ var rules = []rule{
 	{"... !e2e/... !host/hosttest/... !internal/testkit/schematest !internal/testkit/porttest !internal/testkit/cgrouptest !internal/testkit/programtest !internal/testkit/generated !spec/libraries !adapters/adapterstest !connectors/connectortest !gstormtest !monitor/monitortest !ui/uitest !ui/page/pagetest/...",
 		"ui/page/pagetest/... github.com/chromedp/... host/hosttest/... internal/testkit/schematest internal/testkit/porttest internal/testkit/cgrouptest internal/testkit/programtest internal/testkit/generated internal/testkit/archtest spec/libraries adapters/adapterstest connectors/connectortest monitor/monitortest ui/uitest testing " +
 			"github.com/google/go-cmp/... pgregory.net/rapid github.com/cockroachdb/datadriven github.com/santhosh-tekuri/jsonschema/... " +
-			"github.com/rogpeppe/go-internal/... go.uber.org/goleak",
+			"github.com/rogpeppe/go-internal/... go.uber.org/goleak github.com/oauth2-proxy/mockoidc",
 		"tools for tests must not be in the binary"},
 }
 

@@ -15,7 +15,7 @@ const (
 	NoLeader     = "no_leader"    // the cluster has no leader at the moment: ask again
 	Unauthorized = "unauthorized" // a token is needed, or another one
 	Protocol     = "protocol"     // the versions of client and agent do not understand each other
-	Forbidden    = "forbidden"    // a web page of another site asks
+	Forbidden    = "forbidden"    // the user's rights do not allow it, or a web page of another origin asks
 	Full         = "full"         // a disk has no more room
 	Failed       = "failed"       // anything else
 )
@@ -24,6 +24,8 @@ const (
 type Error struct {
 	Kind    string `json:"kind"`
 	Message string `json:"error"`
+	// Brief is the message for users who may not see all topologies, if Message names other ones; otherwise "".
+	Brief string `json:"-"`
 }
 
 // Error returns the message.
@@ -31,7 +33,7 @@ func (e *Error) Error() string { return e.Message }
 
 // Errorf returns an *Error of a kind.
 func Errorf(kind, format string, args ...any) error {
-	return &Error{kind, fmt.Sprintf(format, args...)}
+	return &Error{Kind: kind, Message: fmt.Sprintf(format, args...)}
 }
 
 // Unknown returns the error about a name that does not exist. what says what was looked for, such as "component". The message

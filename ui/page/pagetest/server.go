@@ -51,6 +51,9 @@ func New(scenario string, tick time.Duration) *Server {
 	s.mux.Handle("GET /v1/socket", socket.Handler(s))
 	s.mux.HandleFunc("GET /v1/live", s.live)
 	s.mux.HandleFunc("GET /v1/overview", func(w http.ResponseWriter, _ *http.Request) { _ = json.NewEncoder(w).Encode(s.overview(time.Now())) })
+	s.mux.HandleFunc("GET /v1/session", func(w http.ResponseWriter, _ *http.Request) {
+		_ = json.NewEncoder(w).Encode(doc{"name": "", "login": false})
+	})
 	s.mux.HandleFunc("GET /v1/events", s.getEvents)
 	s.mux.HandleFunc("GET /v1/topologies", s.getTopologies)
 	s.mux.HandleFunc("GET /v1/topologies/{name}/history", s.getHistory)
@@ -77,7 +80,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	switch api := strings.HasPrefix(r.URL.Path, "/v1/"); {
 	case api && down:
 		panic(http.ErrAbortHandler)
-	case api && token != "" && r.URL.Path != "/v1/socket" && r.Header.Get("Authorization") != "Bearer "+token:
+	case api && token != "" && r.URL.Path != "/v1/socket" && r.URL.Path != "/v1/session" && r.Header.Get("Authorization") != "Bearer "+token:
 		fail(w, http.StatusUnauthorized, "unauthorized", "a token is needed")
 	default:
 		s.mux.ServeHTTP(w, r)

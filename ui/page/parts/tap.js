@@ -89,7 +89,7 @@ export function tap(topology, component) {
     if (abort) text(state, said());
   }
 
-  const not = h('p', { class: 'empty', hidden: true }, 'Tuples require the role operate, and your token has the role read. Their counts are shown above.');
+  const not = h('p', { class: 'empty', hidden: true }, 'Tuples require the role operate or the verb manage. Their counts are shown above.');
   return {
     element: h('div', null, not, form, state, pane),
     update(streams, role) {

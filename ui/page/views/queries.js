@@ -7,6 +7,7 @@ import { ask } from '../dialogs/dialog.js';
 import { follow } from '../parts/follow.js';
 import { table } from '../parts/table.js';
 import { say } from '../say.js';
+import { session } from '../session.js';
 import { filter } from './failures.js';
 import { topologyPage } from './topology-page.js';
 
@@ -32,6 +33,9 @@ const columns = (open) => [
 
 export function queries({ topo }) {
   let role = '';
+  let who = {}; // limited rights give the verb queries apart from the role
+  let ended = false;
+  const mayChange = () => (who.name ? who.verbs.includes('queries') : role === 'operate' || role === 'admin');
   const search = filter('find…', () => show());
   const facts = h('span', { class: 'soft', role: 'status' });
   const problem = h('p', { class: 'problem', role: 'status' });
@@ -65,7 +69,7 @@ export function queries({ topo }) {
       put(costs, h('p', null, reads, !e.operators && `It becomes ${e.steps.map((s) => s.builtin).join(', ')}.`), e.operators && h('pre', null, h('bdi', null, clean(e.operators, 20000))),
         (e.warnings ?? []).map((w) => h('p', null, `Warning: ${clean(w, 500)}.`)));
     }, (error) => text(costs, error.message));
-    const may = role === 'operate' || role === 'admin';
+    const may = mayChange();
     const dropped = await ask({
       title: h('bdi', null, shown(q.name, 60)), body: [h('pre', null, h('bdi', null, clean(q.text, 20000))), costs, may && h('button', { type: 'button', 'data-action': 'change', onclick: (event) => {
         event.target.closest('dialog').close();
@@ -102,11 +106,14 @@ export function queries({ topo }) {
     ...page,
     update(t) {
       page.update(t);
+      if (role !== t.role) session(t.name).then((answer) => { who = answer; add.hidden = ended || !mayChange(); });
       role = t.role;
-      add.hidden = role !== 'operate' && role !== 'admin';
+      ended = false;
+      add.hidden = !mayChange();
     },
     gone() {
       page.gone();
+      ended = true;
       add.hidden = true;
     },
     close: () => reader.close(),

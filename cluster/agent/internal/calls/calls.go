@@ -20,6 +20,7 @@ import (
 	"github.com/gstorm/gstorm/cluster/api"
 	"github.com/gstorm/gstorm/cluster/fsm"
 	"github.com/gstorm/gstorm/internal/service/functions"
+	"github.com/gstorm/gstorm/internal/service/rights"
 )
 
 // Router finds the worker for a call.
@@ -68,8 +69,12 @@ func (ro *Router) callFunction(w http.ResponseWriter, r *http.Request) error {
 // has not begun with the call. The error is a *functions.Error, or that of the request's context.
 func (ro *Router) answerOf(r *http.Request, function string, body []byte) (*http.Response, error) {
 	here := r.Header.Get(web.ForwardedHeader) != "" // another agent has chosen this node
+	user := rights.Of(r.Context())
 	for began := time.Now(); ; {
-		places, known := ro.functionPlaces(function)
+		places, known, allowed := ro.functionPlaces(function, user.Rights)
+		if !allowed {
+			return nil, functions.Errorf(http.StatusForbidden, "%s", user.Refusal(rights.Call, "the topology of function "+function))
+		}
 		if places == nil {
 			return nil, functions.Errorf(http.StatusNotFound, "there is no function %q (there are: %s)", function, strings.Join(known, ", "))
 		}
@@ -105,8 +110,9 @@ type place struct {
 }
 
 // functionPlaces returns the workers that have a task of a function, those on this node first; nil: there is no such function. known are the
-// names of all functions.
-func (ro *Router) functionPlaces(name string) (places []place, known []string) {
+// names of all functions that some rights may call. allowed is false unless they cover every topology that has the function, because the agent
+// of another node chooses among them without knowing the caller.
+func (ro *Router) functionPlaces(name string, r rights.Rights) (places []place, known []string, allowed bool) {
 	state, _ := ro.member.Consensus.State()
 	for _, t := range state.Topologies {
 		p, err := ro.member.Plans.Of(t)
@@ -118,7 +124,12 @@ func (ro *Router) functionPlaces(name string) (places []place, known []string) {
 			if c.Function() == "" {
 				continue
 			}
-			if known = append(known, c.Function()); c.Function() != name {
+			if r.May(rights.Call, t.Name) {
+				known = append(known, c.Function())
+			} else if c.Function() == name {
+				return nil, nil, false
+			}
+			if c.Function() != name {
 				continue
 			}
 			if places == nil {
@@ -142,7 +153,7 @@ func (ro *Router) functionPlaces(name string) (places []place, known []string) {
 		return 1
 	})
 	slices.Sort(known)
-	return places, known
+	return places, known, true
 }
 
 // passCall sends a call to a worker of this node, or to the agent of another one. It returns nil if the call was not taken.

@@ -1,6 +1,7 @@
 package member
 
 import (
+	"cmp"
 	"errors"
 	"log/slog"
 	"net/http"
@@ -10,6 +11,8 @@ import (
 
 	"github.com/gstorm/gstorm/cluster/agent/internal/web"
 	"github.com/gstorm/gstorm/cluster/api"
+	"github.com/gstorm/gstorm/internal/service/rights"
+	"github.com/gstorm/gstorm/monitor"
 	"github.com/gstorm/gstorm/ui"
 )
 
@@ -38,6 +41,11 @@ func (me *Member) Forward(w http.ResponseWriter, r *http.Request, address string
 			if role := p.In.Header.Get(web.RoleHeader); role != "" {
 				p.Out.Header.Set(web.RoleHeader, role)
 			}
+			p.Out.Header.Del(web.RightsHeader)
+			if u := rights.Of(p.In.Context()); u.Limited() {
+				p.Out.Header.Set(web.RightsHeader, cmp.Or(u.String(), "none")) // which no agent accepts
+				api.SetProtocolOfLimits(p.Out.Header)
+			}
 			if by := web.By(p.In.Context(), ""); by != "" {
 				p.Out.Header.Set(api.CallerHeader, by)
 			}
@@ -57,7 +65,7 @@ func (me *Member) Forward(w http.ResponseWriter, r *http.Request, address string
 // WriteError answers with an error. It only logs a *web.UnsentError.
 func (me *Member) WriteError(w http.ResponseWriter, r *http.Request, err error) {
 	if !errors.As(err, new(*web.UnsentError)) {
-		e := web.ToAPIError(err)
+		e := web.ToAPIError(monitor.Discreet(r.Context(), err))
 		if e.Kind == api.Failed || e.Kind == api.Full {
 			me.Log.Error("a request failed", slog.String("path", r.URL.Path), "error", err)
 		}

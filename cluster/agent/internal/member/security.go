@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/gstorm/gstorm/cluster/api"
+	"github.com/gstorm/gstorm/internal/service/rights"
 )
 
 // remindEvery is how often Security.Remind is called.
@@ -40,10 +41,14 @@ type Security struct {
 	// have). The client gets the message of an *api.Error; for other errors it is told only what it needs. state is that of the
 	// connection, or nil if the connection is not encrypted. Without Check all requests are allowed.
 	Check func(r *http.Request, state *tls.ConnectionState, role string) error
-	// Who returns the name of the token or certificate of a request, or "" if it has none. believed reports whether the name in
+	// Who returns the name of the token, session or certificate of a request, or "" if it has none. believed reports whether the name in
 	// api.CallerHeader is accepted: because a member of the cluster forwards the request, or because requests need no token.
 	// Without Who it is accepted.
 	Who func(r *http.Request, state *tls.ConnectionState) (name string, believed bool)
+	// User returns the owner of a request's token or session. ok is false if it has no valid one, and for members of the cluster. It may be nil.
+	User func(r *http.Request, state *tls.ConnectionState) (u rights.User, ok bool)
+	// Login has the routes by which people log in and out, by pattern; nil: they can't.
+	Login map[string]http.Handler
 	// Remind is called regularly, to log what expires soon, such as certificates. It may be nil.
 	Remind func()
 }

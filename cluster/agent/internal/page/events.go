@@ -11,6 +11,7 @@ import (
 	"github.com/gstorm/gstorm/cluster/api"
 	"github.com/gstorm/gstorm/cluster/fsm"
 	"github.com/gstorm/gstorm/internal/observe/events"
+	"github.com/gstorm/gstorm/internal/service/rights"
 	"github.com/gstorm/gstorm/monitor"
 )
 
@@ -32,11 +33,16 @@ func (p *Page) getEvents(w http.ResponseWriter, r *http.Request) error {
 	if err := checkEvents(state, &q); err != nil {
 		return web.PageError(err)
 	}
+	if q.Topology != "" {
+		if err := web.May(r.Context(), rights.Status, q.Topology); err != nil {
+			return err
+		}
+	}
 	out := web.NewLineWriter(w)
 	look := time.NewTicker(time.Second)
 	defer look.Stop()
 	for said := time.Now(); ; {
-		for _, e := range q.Of(state.Events) {
+		for _, e := range visible(r.Context(), q, state.Events) {
 			text, err := json.Marshal(e)
 			if err != nil || !out.Raw(append(text, '\n')) {
 				return err
@@ -61,6 +67,14 @@ func (p *Page) getEvents(w http.ResponseWriter, r *http.Request) error {
 		}
 		state, changed = p.Member.Consensus.State()
 	}
+}
+
+// visible returns the events of a query that the sender of a request may see.
+func visible(ctx context.Context, q events.Query, all events.List) []*events.Event {
+	last := q.Last
+	q.Last = events.Most
+	found := slices.DeleteFunc(q.Of(all), func(e *events.Event) bool { return !web.Sees(ctx, e.Topology) })
+	return found[max(0, len(found)-last):]
 }
 
 // checkEvents returns what is wrong with a query. The name of a topology or node that never existed is an error, because it is

@@ -48,19 +48,16 @@ func forwardedFor(r *http.Request) string {
 	return ""
 }
 
-// roleOf returns the role of the sender of a request.
+// roleOf returns the role of a sender without a token or session, or "" if it has none.
 func (sv *Server) roleOf(r *http.Request, state *tls.ConnectionState) string {
-	check := sv.member.Security.Check
-	if check == nil {
-		check = func(*http.Request, *tls.ConnectionState, string) error { return nil }
-	}
-	if told := r.Header.Get(web.RoleHeader); slices.Contains([]string{web.Read, web.Operate, web.Admin}, told) && check(r, state, web.Internal) == nil {
+	roles := []string{web.Admin, web.Operate, web.Read}
+	if told := r.Header.Get(web.RoleHeader); slices.Contains(roles, told) && sv.check(r, state, web.Internal) == nil {
 		return told
 	}
-	for _, role := range []string{web.Admin, web.Operate} {
-		if check(r, state, role) == nil {
+	for _, role := range roles {
+		if sv.check(r, state, role) == nil {
 			return role
 		}
 	}
-	return web.Read
+	return ""
 }

@@ -1,15 +1,16 @@
-// Package server is an agent's HTTP server. It checks the protocol, the origin and the role of each request, and forwards it to the
+// Package server is an agent's HTTP server. It checks the protocol, the origin and the rights of each request, and forwards it to the
 // leader if its route says so.
 package server
 
 import (
 	"context"
 	"crypto/tls"
-	"errors"
 	"log/slog"
 	"maps"
 	"net"
 	"net/http"
+	"net/url"
+	"strings"
 	"time"
 
 	"github.com/gstorm/gstorm/cluster/agent/internal/leading"
@@ -17,7 +18,7 @@ import (
 	"github.com/gstorm/gstorm/cluster/agent/internal/web"
 	"github.com/gstorm/gstorm/cluster/api"
 	"github.com/gstorm/gstorm/cluster/port"
-	"github.com/gstorm/gstorm/internal/service/views"
+	"github.com/gstorm/gstorm/internal/service/rights"
 	"github.com/gstorm/gstorm/internal/sys/httppath"
 	"github.com/gstorm/gstorm/ui"
 	"github.com/gstorm/gstorm/ui/socket"
@@ -25,23 +26,37 @@ import (
 
 // Server answers the requests of users, workers and other agents.
 type Server struct {
-	member *member.Member
-	loop   *leading.Loop
-	ui     bool
-	routes map[string]web.Route // by pattern (net/http.ServeMux)
+	member  *member.Member
+	loop    *leading.Loop
+	options Options
+	routes  map[string]web.Route // by pattern (net/http.ServeMux)
 }
 
-// New returns a server with some routes. withUI adds the WebSocket of the web UI.
-func New(me *member.Member, l *leading.Loop, withUI bool, routes ...map[string]web.Route) *Server {
+// Options configure a Server.
+type Options struct {
+	UI bool // adds the WebSocket of the web UI
+	// PublicURL and ReadExcludesState are those of agent.Options. PublicURL is never nil.
+	PublicURL         *url.URL
+	ReadExcludesState bool
+}
+
+// New returns a server with some routes.
+func New(me *member.Member, l *leading.Loop, o Options, routes ...map[string]web.Route) *Server {
 	all := map[string]web.Route{}
 	for pattern, to := range ui.ProfileRoutes() { // profiles are of this agent, not of the leader
 		all[pattern] = web.Route{Role: to.Role, Handle: web.HandleBy(to.Handler)}
 	}
+	for pattern, h := range me.Security.Login {
+		all[pattern] = web.Route{Handle: web.HandleBy(h)}
+	}
 	for _, some := range routes {
 		maps.Copy(all, some)
 	}
-	return &Server{member: me, loop: l, ui: withUI, routes: all}
+	return &Server{member: me, loop: l, options: o, routes: all}
 }
+
+// Routes returns the routes by pattern, except that of the WebSocket. The caller must not modify the map.
+func (sv *Server) Routes() map[string]web.Route { return sv.routes }
 
 // maxRequest is the maximum size in bytes of a request that is not a PUT.
 const maxRequest = 64 << 20
@@ -53,7 +68,7 @@ func (sv *Server) Serve(ctx context.Context, listener net.Listener) error {
 		mux.Handle(pattern, sv.handler(r))
 	}
 	routed := httppath.Verbatim(mux)
-	if sv.ui {
+	if sv.options.UI {
 		carried := socket.Handler(routed) // each of its requests is checked as others are
 		mux.Handle("GET /v1/socket", sv.handler(web.Route{Handle: web.HandleBy(carried)}))
 	}
@@ -61,7 +76,7 @@ func (sv *Server) Serve(ctx context.Context, listener net.Listener) error {
 		sv.member.WriteError(w, r, &api.Error{Kind: api.NotFound, Message: "there is nothing at " + r.URL.Path})
 	})
 	server := &http.Server{
-		Handler: httppath.Strip("", routed), ReadHeaderTimeout: 10 * time.Second, IdleTimeout: 2 * time.Minute, ErrorLog: slog.NewLogLogger(sv.member.Log.Handler(), slog.LevelDebug),
+		Handler: httppath.Strip(strings.TrimSuffix(sv.options.PublicURL.Path, "/"), routed), ReadHeaderTimeout: 10 * time.Second, IdleTimeout: 2 * time.Minute, ErrorLog: slog.NewLogLogger(sv.member.Log.Handler(), slog.LevelDebug),
 		BaseContext: func(net.Listener) context.Context { return ctx },
 		ConnContext: func(ctx context.Context, conn net.Conn) context.Context {
 			if c, ok := conn.(*port.Conn); ok {
@@ -93,43 +108,62 @@ func (sv *Server) handler(to web.Route) http.Handler {
 			sv.member.WriteError(w, r, err)
 			return
 		}
-		if check := sv.member.Security.Check; check != nil && to.Role != "" && !views.IsPage(r) {
-			if err := check(r, state, to.Role); err != nil {
-				sv.logRefused(r, err)
-				message := "this needs a token with the role " + to.Role + " (gstorm token new makes one)"
-				if to.Role == web.Internal {
-					message = "only members of the cluster may ask this: the certificate (settings ca, cert and key), or without certificates the key of the gossip, must be the cluster's"
+		v, err := sv.identify(r, state)
+		if err == nil {
+			err = sv.admit(r, state, to.Role, &v)
+		}
+		if err != nil {
+			sv.member.WriteError(w, r, err)
+			return
+		}
+		ctx := rights.NewContext(r.Context(), v.User)
+		if (r.Method != http.MethodGet || v.Limited()) && to.Role != web.Internal {
+			ctx = context.WithValue(ctx, web.CallerKey{}, sv.callerOf(r, state))
+		}
+		r = r.WithContext(ctx)
+		if v.own && to.Role != "" {
+			var stop func() bool
+			r, stop = sv.whileValid(r, state, &v)
+			defer func() {
+				if stop() {
+					panic(http.ErrAbortHandler) // the client must not take a part of an answer for all of it
 				}
-				if told, ok := errors.AsType[*api.Error](err); ok { // the message is meant for the client
-					message = told.Message
-				}
-				sv.member.WriteError(w, r, &api.Error{Kind: api.Unauthorized, Message: message})
-				return
-			}
+			}()
 		}
-		if r.Method != http.MethodGet && to.Role != web.Internal {
-			r = r.WithContext(context.WithValue(r.Context(), web.CallerKey{}, sv.callerOf(r, state)))
-		}
-		if to.Page {
-			r.Header.Set(web.RoleHeader, sv.roleOf(r, state))
-		}
-		if to.Leader {
-			if address, self := sv.member.LeaderAddress(); !self {
-				sv.member.Forward(w, r, address)
-				return
-			}
-			if !sv.loop.TookOver() {
-				sv.member.WriteError(w, r, web.ErrNoLeader)
-				return
-			}
-		}
-		if r.Method != http.MethodPut {
-			r.Body = http.MaxBytesReader(w, r.Body, maxRequest)
-		}
-		if err := to.Handle(w, r); err != nil {
+		if err := sv.answer(w, r, to, &v); err != nil {
 			sv.member.WriteError(w, r, err)
 		}
 	})
+}
+
+// answer answers a request that was admitted, or forwards it to the leader.
+func (sv *Server) answer(w http.ResponseWriter, r *http.Request, to web.Route, v *visit) error {
+	r.Header.Del(web.RoleHeader)
+	if to.Page {
+		r.Header.Set(web.RoleHeader, v.role)
+	}
+	if to.Leader {
+		if address, self := sv.member.LeaderAddress(); !self {
+			sv.member.Forward(w, r, address)
+			return nil
+		}
+		if !sv.loop.TookOver() {
+			return web.ErrNoLeader
+		}
+	}
+	if v.Limited() && to.Role != "" {
+		role, err := sv.checkTopology(r, v)
+		if err != nil {
+			return err
+		}
+		if to.Page {
+			r.Header.Set(web.RoleHeader, role)
+		}
+	}
+	if r.Method != http.MethodPut {
+		r.Body = http.MaxBytesReader(w, r.Body, maxRequest)
+	}
+	return to.Handle(w, r)
 }
 
 // logRefused logs that a request was refused. Repeated refusals of the same kind from one host are logged at debug level.
@@ -154,5 +188,5 @@ func (sv *Server) checkOrigin(r *http.Request, state *tls.ConnectionState) error
 		r = &known
 	}
 	host, _, _ := net.SplitHostPort(sv.member.Address)
-	return ui.Guard(r, host)
+	return ui.Guard(r, host, strings.ToLower(sv.options.PublicURL.Hostname()))
 }

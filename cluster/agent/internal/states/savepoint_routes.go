@@ -6,12 +6,14 @@ import (
 	"io"
 	"log/slog"
 	"net/http"
+	"slices"
 	"time"
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/cluster/agent/internal/web"
 	"github.com/gstorm/gstorm/cluster/api"
 	"github.com/gstorm/gstorm/cluster/fsm"
+	"github.com/gstorm/gstorm/internal/service/rights"
 )
 
 func (st *States) savepointRoutes() map[string]web.Route {
@@ -45,8 +47,23 @@ func (st *States) answerSavepoint(w http.ResponseWriter, id string) error {
 	return web.Answer(w, p)
 }
 
+// findFor is find for the sender of a request, who needs a verb on the savepoint's topology.
+func (st *States) findFor(ctx context.Context, v rights.Verb, id string) (*api.Savepoint, *stored, error) {
+	own, o, err := st.find(ctx, id)
+	if err != nil {
+		return nil, nil, err
+	}
+	var topology string
+	if own != nil {
+		topology = own.Topology
+	} else {
+		topology = o.topology
+	}
+	return own, o, web.MayOwner(ctx, v, topology, "the topology of savepoint "+id)
+}
+
 func (st *States) getSavepoint(w http.ResponseWriter, r *http.Request) error {
-	own, o, err := st.find(r.Context(), r.PathValue("id"))
+	own, o, err := st.findFor(r.Context(), rights.Status, r.PathValue("id"))
 	if err != nil {
 		return err
 	}
@@ -62,25 +79,29 @@ func (st *States) getSavepoint(w http.ResponseWriter, r *http.Request) error {
 
 // getSavepoints reads the bucket only on request, so that the commands that change topologies work during an outage.
 func (st *States) getSavepoints(w http.ResponseWriter, r *http.Request) error {
+	hidden := func(p api.Savepoint) bool { return !web.Sees(r.Context(), p.Topology) }
 	if r.URL.Query().Get("bucket") == "true" {
 		list, err := st.listAll(r.Context(), r.URL.Query().Get("topology"))
 		if err != nil {
 			return err
 		}
-		return web.Answer(w, list)
+		return web.Answer(w, slices.DeleteFunc(list, hidden))
 	}
 	now, _ := st.member.Consensus.State()
 	list := []api.Savepoint{}
 	for _, p := range now.SavepointsOf(r.URL.Query().Get("topology")) {
 		list = append(list, st.describe(now, p))
 	}
-	return web.Answer(w, list)
+	return web.Answer(w, slices.DeleteFunc(list, hidden))
 }
 
 // postSavepoint takes a savepoint of a topology that runs.
 func (st *States) postSavepoint(w http.ResponseWriter, r *http.Request) error {
 	var asked api.SavepointRequest
 	if err := web.Decode(r, &asked); err != nil {
+		return err
+	}
+	if err := web.May(r.Context(), rights.Deploy, asked.Topology); err != nil {
 		return err
 	}
 	now, _ := st.member.Consensus.State()
@@ -116,7 +137,7 @@ func (st *States) postSavepoint(w http.ResponseWriter, r *http.Request) error {
 }
 
 func (st *States) putSavepoint(w http.ResponseWriter, r *http.Request) error {
-	id, err := st.Import(r.Body, "in the request", web.By(r.Context(), ""))
+	id, err := st.Import(r.Context(), r.Body, "in the request", web.By(r.Context(), ""))
 	if err != nil {
 		return err
 	}
@@ -124,7 +145,7 @@ func (st *States) putSavepoint(w http.ResponseWriter, r *http.Request) error {
 }
 
 func (st *States) deleteSavepoint(w http.ResponseWriter, r *http.Request) error {
-	own, o, err := st.find(r.Context(), r.PathValue("id"))
+	own, o, err := st.findFor(r.Context(), rights.Deploy, r.PathValue("id"))
 	if err != nil {
 		return err
 	}
@@ -141,7 +162,7 @@ func (st *States) deleteSavepoint(w http.ResponseWriter, r *http.Request) error 
 }
 
 func (st *States) getSavepointFile(w http.ResponseWriter, r *http.Request) error {
-	own, o, err := st.find(r.Context(), r.PathValue("id"))
+	own, o, err := st.findFor(r.Context(), rights.Deploy, r.PathValue("id"))
 	if err != nil {
 		return err
 	}

@@ -10,9 +10,11 @@ import (
 	"slices"
 	"time"
 
+	"github.com/gstorm/gstorm/cluster/agent/internal/web"
 	"github.com/gstorm/gstorm/cluster/api"
 	"github.com/gstorm/gstorm/cluster/fsm"
 	"github.com/gstorm/gstorm/cluster/keeper"
+	"github.com/gstorm/gstorm/internal/service/rights"
 	"github.com/gstorm/gstorm/internal/service/savepoint"
 	"github.com/gstorm/gstorm/state"
 )
@@ -94,10 +96,13 @@ func (st *States) fork(ctx context.Context, topology, id string) (*fsm.Kept, err
 }
 
 // Import adds the savepoint in a file, which errors call name, and returns its new ID. Only the leader can.
-func (st *States) Import(from io.Reader, name, by string) (id string, err error) {
+func (st *States) Import(ctx context.Context, from io.Reader, name, by string) (id string, err error) {
 	h, values, err := savepoint.Read(from, name)
 	if err != nil {
 		return "", asInvalid(err)
+	}
+	if err := web.May(ctx, rights.Deploy, h.Topology); err != nil {
+		return "", err
 	}
 	p := &fsm.Savepoint{
 		ID: savepoint.NewID(h.Topology), Topology: h.Topology, Reason: fsm.Imported, At: h.At, Expires: st.member.SavepointExpiry(), By: by,

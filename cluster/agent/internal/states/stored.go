@@ -14,6 +14,7 @@ import (
 	"github.com/gstorm/gstorm/cluster/api"
 	"github.com/gstorm/gstorm/cluster/fsm"
 	"github.com/gstorm/gstorm/internal/service/bucket"
+	"github.com/gstorm/gstorm/internal/service/rights"
 	"github.com/gstorm/gstorm/internal/service/savepoint"
 )
 
@@ -146,7 +147,7 @@ func (st *States) find(ctx context.Context, id string) (*api.Savepoint, *stored,
 // Fetch returns the ID under which the nodes have a savepoint. If only the bucket has it, it is imported under a new ID, and the caller discards that if
 // it does not use it. Only the leader can.
 func (st *States) Fetch(ctx context.Context, id, by string) (onNodes string, imported bool, err error) {
-	own, o, err := st.find(ctx, id)
+	own, o, err := st.findFor(ctx, rights.Deploy, id)
 	if err != nil {
 		return "", false, err
 	}
@@ -154,7 +155,7 @@ func (st *States) Fetch(ctx context.Context, id, by string) (onNodes string, imp
 		return own.ID, false, nil
 	}
 	err = o.prefix.Reading(ctx, o.id, func(from io.Reader) (err error) {
-		onNodes, err = st.Import(from, o.url(), by)
+		onNodes, err = st.Import(ctx, from, o.url(), by)
 		return err
 	})
 	return onNodes, err == nil, err

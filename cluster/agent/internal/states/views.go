@@ -21,6 +21,7 @@ import (
 	"github.com/gstorm/gstorm/cluster/keeper"
 	"github.com/gstorm/gstorm/internal/load/plan"
 	"github.com/gstorm/gstorm/internal/service/functions"
+	"github.com/gstorm/gstorm/internal/service/rights"
 	"github.com/gstorm/gstorm/internal/service/views"
 	"github.com/gstorm/gstorm/internal/spill/budget"
 	"github.com/gstorm/gstorm/internal/spill/lsm"
@@ -76,6 +77,9 @@ func (v *viewTables) putView(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	state, _ := v.member.Consensus.State()
+	if err := cmp.Or(web.May(r.Context(), rights.Deploy, to.Topology), mayChange(r.Context(), state, name)); err != nil {
+		return err
+	}
 	t, err := state.Topology(to.Topology)
 	if err != nil {
 		return web.WithKnownNames(&fsm.NotFoundError{Kind: "topology", Name: to.Topology}, state)
@@ -93,7 +97,19 @@ func (v *viewTables) putView(w http.ResponseWriter, r *http.Request) error {
 	return web.Done(w, v.member.Apply(by, &fsm.SetView{Name: name, Topology: t.Name, Component: to.Component, At: time.Now().UTC(), By: by}))
 }
 
+// mayChange returns an error if a view shows a topology that the sender of a request may not deploy.
+func mayChange(ctx context.Context, state *fsm.State, name string) error {
+	if view := state.Views[name]; view != nil {
+		return web.MayOwner(ctx, rights.Deploy, view.Topology, "the topology of view "+name)
+	}
+	return nil
+}
+
 func (v *viewTables) deleteView(w http.ResponseWriter, r *http.Request) error {
+	state, _ := v.member.Consensus.State()
+	if err := mayChange(r.Context(), state, r.PathValue("name")); err != nil {
+		return err
+	}
 	by := web.By(r.Context(), "")
 	return web.Done(w, v.member.Apply(by, &fsm.RemoveView{Name: r.PathValue("name"), By: by}))
 }
@@ -139,10 +155,18 @@ func (v *viewTables) shape(c *plan.Component) (*views.Shape, error) {
 	return shape, nil
 }
 
-// shown returns the topology and the component that a name stands for: that of a view, or TOPOLOGY/COMPONENT.
-func shown(state *fsm.State, name string) (t *fsm.Topology, component string, err error) {
+// shown returns the topology and the component that a name stands for: that of a view, or TOPOLOGY/COMPONENT. It is an error if u may
+// not read it.
+func shown(state *fsm.State, name string, u *rights.User) (t *fsm.Topology, component string, err error) {
 	topology, component, direct := strings.Cut(name, "/")
 	if direct {
+		if !u.May(rights.State, topology) {
+			message := u.Refusal(rights.State, fmt.Sprintf("topology %.100q", topology))
+			if u.ReadExcludesState {
+				message += "; the role read has only the views with names here (setting read-state)"
+			}
+			return nil, "", functions.Errorf(http.StatusForbidden, "%s", message)
+		}
 		if t = state.Topologies[topology]; t == nil {
 			return nil, "", functions.Errorf(http.StatusNotFound, "there is no topology %q", topology)
 		}
@@ -150,8 +174,11 @@ func shown(state *fsm.State, name string) (t *fsm.Topology, component string, er
 	}
 	v := state.Views[name]
 	if v == nil {
-		known := slices.Sorted(maps.Keys(state.Views))
+		known := readable(state, u)
 		return nil, "", functions.Errorf(http.StatusNotFound, "there is no view %q (there are: %s)", name, cmp.Or(strings.Join(known, ", "), "none"))
+	}
+	if !u.May(rights.Views, v.Topology) {
+		return nil, "", functions.Errorf(http.StatusForbidden, "%s", u.Refusal(rights.Views, "the topology of view "+name))
 	}
 	if t = state.Topologies[v.Topology]; t == nil {
 		return nil, "", functions.Errorf(http.StatusGone, "view %s shows %s, and topology %s has ended: gstorm view %[1]s TOPOLOGY/COMPONENT points it to another one", name, v.Of(), v.Topology)
@@ -159,12 +186,24 @@ func shown(state *fsm.State, name string) (t *fsm.Topology, component string, er
 	return t, v.Component, nil
 }
 
+// readable returns the sorted names of the views that u may read.
+func readable(state *fsm.State, u *rights.User) []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(state.Views)), func(name string) bool { return !u.May(rights.Views, state.Views[name].Topology) })
+}
+
+// viewsOf are the views of one user. It implements views.Source. A stream calls Find regularly, so it ends if its view is pointed to a
+// topology that the user may not read.
+type viewsOf struct {
+	*viewTables
+	user rights.User
+}
+
 // readView answers from the state in memory, if this node has the last commit, or has another node answer.
 func (v *viewTables) readView(w http.ResponseWriter, r *http.Request) error {
-	name := r.PathValue("name")
+	name, source := r.PathValue("name"), &viewsOf{v, rights.Of(r.Context())}
 	if name != "" && !views.IsPage(r) {
 		state, _ := v.member.Consensus.State()
-		t, _, err := shown(state, name)
+		t, _, err := shown(state, name, &source.user)
 		if err != nil {
 			functions.Refuse(w, err)
 			return nil
@@ -181,18 +220,21 @@ func (v *viewTables) readView(w http.ResponseWriter, r *http.Request) error {
 			return nil
 		}
 	}
-	views.Handler(v).ServeHTTP(w, r)
+	views.Handler(source).ServeHTTP(w, r)
 	return nil
 }
 
 // Views implements views.Source.
-func (v *viewTables) Views() []views.View {
+func (v *viewsOf) Views() []views.View {
 	state, _ := v.member.Consensus.State()
 	list := []views.View{}
-	for _, name := range slices.Sorted(maps.Keys(state.Views)) {
+	for _, name := range readable(state, &v.user) {
 		of := state.Views[name]
 		shows := views.View{Name: name, Topology: of.Topology, Component: of.Component, Set: of.Set, By: of.By, Before: of.Before}
-		if t, component, err := shown(state, name); err != nil {
+		if before, _, _ := strings.Cut(of.Before, "/"); !v.user.May(rights.Views, before) {
+			shows.Before = ""
+		}
+		if t, component, err := shown(state, name, &v.user); err != nil {
 			shows.Problem = "the topology has ended"
 		} else if _, err := v.shapeOf(t, component); err != nil {
 			shows.Problem = err.Error()
@@ -203,9 +245,9 @@ func (v *viewTables) Views() []views.View {
 }
 
 // Find implements views.Source.
-func (v *viewTables) Find(name string) (*views.Found, error) {
+func (v *viewsOf) Find(name string) (*views.Found, error) {
 	state, _ := v.member.Consensus.State()
-	t, component, err := shown(state, name)
+	t, component, err := shown(state, name, &v.user)
 	if err != nil {
 		return nil, err
 	}

@@ -95,7 +95,7 @@ func (ts *Topologies) putBackup(w http.ResponseWriter, r *http.Request) (err err
 		_, err := ts.bundles.Put(from, blob.Hash(hash))
 		return err
 	}, func(name string, from io.Reader) (err error) {
-		imported[name], err = ts.states.Import(from, "of "+name+" in the backup", by)
+		imported[name], err = ts.states.Import(r.Context(), from, "of "+name+" in the backup", by)
 		return err
 	})
 	if errors.As(err, new(*backup.InvalidError)) {

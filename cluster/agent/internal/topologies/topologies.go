@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"slices"
 	"time"
 
 	"github.com/gstorm/gstorm"
@@ -21,6 +22,7 @@ import (
 	"github.com/gstorm/gstorm/cluster/control"
 	"github.com/gstorm/gstorm/cluster/fsm"
 	"github.com/gstorm/gstorm/internal/load/autoscale"
+	"github.com/gstorm/gstorm/internal/service/rights"
 )
 
 // Topologies checks the requests of users, and turns them into commands of the replicated log.
@@ -66,7 +68,7 @@ func (ts *Topologies) getTopologies(w http.ResponseWriter, r *http.Request) erro
 			list = append(list, endedTopology(e))
 		}
 	}
-	return web.Answer(w, list)
+	return web.Answer(w, slices.DeleteFunc(list, func(t api.Topology) bool { return !web.Sees(r.Context(), t.Name) }))
 }
 
 // getTopology answers with all details of a topology.
@@ -92,6 +94,9 @@ func (ts *Topologies) getTopology(w http.ResponseWriter, r *http.Request) error 
 func (ts *Topologies) postTopology(w http.ResponseWriter, r *http.Request) (err error) {
 	var s api.Submission
 	if err := web.Decode(r, &s); err != nil {
+		return err
+	}
+	if err := web.May(r.Context(), rights.Deploy, s.Name); err != nil {
 		return err
 	}
 	if err := ts.check(r.Context(), s.Name, &s.Source); err != nil {

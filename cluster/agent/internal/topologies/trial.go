@@ -9,6 +9,7 @@ import (
 	"github.com/gstorm/gstorm/cluster/api"
 	"github.com/gstorm/gstorm/cluster/blob"
 	"github.com/gstorm/gstorm/cluster/fsm"
+	"github.com/gstorm/gstorm/internal/service/rights"
 )
 
 // postTrial answers with what a submission or an upgrade would do. Nothing is changed: the command is applied to a copy of the
@@ -16,6 +17,9 @@ import (
 func (ts *Topologies) postTrial(w http.ResponseWriter, r *http.Request) error {
 	var t api.Trial
 	if err := web.Decode(r, &t); err != nil {
+		return err
+	}
+	if err := web.May(r.Context(), rights.Deploy, t.Name); err != nil {
 		return err
 	}
 	if err := ts.checkSource(t.Name, &t.Source); err != nil {

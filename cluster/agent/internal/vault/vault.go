@@ -21,6 +21,7 @@ import (
 	"github.com/gstorm/gstorm/cluster/identity"
 	"github.com/gstorm/gstorm/internal/load/plan"
 	"github.com/gstorm/gstorm/internal/load/secrets"
+	"github.com/gstorm/gstorm/internal/service/rights"
 )
 
 // Vault seals and opens the secrets of a cluster.
@@ -75,12 +76,17 @@ func (vt *Vault) Routes() map[string]web.Route {
 	}
 }
 
-// getSecrets lists the secrets without their values.
-func (vt *Vault) getSecrets(w http.ResponseWriter, _ *http.Request) error {
+// getSecrets lists the secrets without their values. A user with limited rights gets those that the topologies refer to which the user may deploy.
+func (vt *Vault) getSecrets(w http.ResponseWriter, r *http.Request) error {
 	state, _ := vt.member.Consensus.State()
 	list := []api.Secret{}
 	users := vt.secretUsers(state)
 	for _, name := range slices.Sorted(maps.Keys(state.Secrets)) {
+		if u := rights.Of(r.Context()); u.Limited() {
+			if users[name] = slices.DeleteFunc(users[name], func(t string) bool { return !u.May(rights.Deploy, t) }); len(users[name]) == 0 {
+				continue
+			}
+		}
 		s := state.Secrets[name]
 		list = append(list, api.Secret{Name: name, Set: s.Set, By: s.By, Topologies: append([]string{}, users[name]...)})
 	}

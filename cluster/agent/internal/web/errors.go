@@ -50,7 +50,7 @@ func ToAPIError(err error) *api.Error {
 	var large *http.MaxBytesError
 	switch {
 	case errors.As(err, &e):
-		return &api.Error{Kind: e.Kind, Message: err.Error()}
+		return &api.Error{Kind: e.Kind, Message: err.Error(), Brief: e.Brief}
 	case errors.As(err, new(*fsm.NotFoundError)), errors.As(err, new(*blob.NotHeldError)):
 		return &api.Error{Kind: api.NotFound, Message: err.Error()}
 	case errors.As(err, new(*fsm.ConflictError)), errors.As(err, new(*fsm.StaleError)), errors.As(err, new(*consensus.OutdatedError)):
@@ -73,5 +73,5 @@ func WithKnownNames(err error, state *fsm.State) error {
 	if len(names) > 0 {
 		message = err.Error() + ", but " + strings.Join(names[:min(len(names), 10)], ", ")
 	}
-	return &api.Error{Kind: api.NotFound, Message: message}
+	return &api.Error{Kind: api.NotFound, Message: message, Brief: err.Error()}
 }
