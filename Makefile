@@ -217,9 +217,9 @@ fuzz: ## fuzz what reads bytes, and sessions: FUZZ=FOLDER:TARGET, each for FUZZT
 	done
 
 .PHONY: test-servers
-test-servers: ## kill servers under load again and again, and test with a real Kafka: 12 minutes
+test-servers: ## kill servers under load again and again, and test with a real Kafka, OpenSearch and ClickHouse: 15 minutes
 	@scripts/setup servers libraries >/dev/null
-	GSTORM_TEST_KAFKA=$$(scripts/setup-libraries kafka)/kafka/lib GSTORM_TEST_KILLS=15 scripts/go test -vet=off -count=1 -p 4 -timeout 60m \
+	GSTORM_TEST_KAFKA=$$(scripts/setup-libraries kafka)/kafka/lib GSTORM_TEST_KILLS=15 GSTORM_TEST_BATCH_SERVERS=1 scripts/go test -vet=off -count=1 -p 4 -timeout 60m \
 		-exec 'env -u GOGC -u GOMEMLIMIT' ./connectors/...
 	GSTORM_TEST_KAFKA=$$(scripts/setup-libraries kafka)/kafka/lib scripts/go test -vet=off -count=1 -timeout 20m -run '^TestBalances|^TestSQLOnRealKafka' ./e2e/cluster
 

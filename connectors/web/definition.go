@@ -17,7 +17,11 @@ import (
 
 // Definitions returns the components of the package.
 func Definitions() []catalog.Definition {
-	return []catalog.Definition{serverDefinition(), eventsDefinition(), clientDefinition()}
+	return []catalog.Definition{
+		serverDefinition(), eventsDefinition(), clientDefinition(), batchDefinition(), clickHouseDefinition(),
+		searchDefinition("opensearch", "OpenSearch", "It is tested with OpenSearch 3.5."),
+		searchDefinition("elasticsearch", "Elasticsearch", "It is the same bolt as `opensearch`, and is not tested with Elasticsearch."),
+	}
 }
 
 // requestFields are the fields that the option metadata of the server can add.
