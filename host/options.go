@@ -82,6 +82,8 @@ type Options struct {
 	// Heap returns how many bytes the process needs, and how many it may use. Above that the run ends with an error that names the components
 	// whose state can't spill. Any goroutine may call it. nil: there is no limit.
 	Heap func() (live, limit int64)
+	// Machine returns the vitals that are about this process and its machine, for each snapshot, from any goroutine; nil: they are not known.
+	Machine func() stats.Vitals
 	// Clock makes the worker a stepped one, for tests: processing time, watermarks and checkpoints only advance through its Stepper. It
 	// needs Commits, and spouts in Go. nil: the worker runs by the system's clock.
 	Clock *clock.Manual

@@ -78,7 +78,7 @@ func (w *Worker) Snapshot() stats.Snapshot {
 		Topology: w.env.Plan.Topology, State: status.state, Reason: status.reason,
 		Started: w.env.Started, Seconds: now.Sub(w.env.Started).Seconds(), Commit: w.env.Checkpoints.Stats(), Metrics: w.env.Reports.Metrics.List(),
 		Tasks: []stats.Task{}, Streams: []stats.Stream{}, Edges: []stats.Edge{},
-		Checkpoints: w.env.Checkpoints.Recent(), Sinks: w.env.Sinks.Stats(), Stuck: w.stuck(),
+		Checkpoints: w.env.Checkpoints.Recent(), Sinks: w.env.Sinks.Stats(), Stuck: w.stuck(), Vitals: []stats.Vitals{w.vitals()},
 	}
 	order := make([]*plan.Component, 0, len(w.env.Plan.Components))
 	for i := range w.env.Plan.Components {

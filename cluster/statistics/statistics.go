@@ -23,6 +23,8 @@ type Part struct {
 	// Latencies are the distributions of the components' latencies in microseconds, by component id, in HdrHistogram's compressed
 	// form (version 2). Unlike percentiles they can be added up.
 	Latencies map[string][]byte `json:"latencies,omitempty"`
+	// Vitals are those of Stats, whose JSON does not have them. A Part only goes to agents and workers.
+	Vitals []stats.Vitals `json:"vitals,omitempty"`
 }
 
 // Sum returns the counts of a whole topology. The error names a component whose latencies can't be read. They are left out.
@@ -73,6 +75,7 @@ func Sum(parts []Part) (sum stats.Snapshot, err error) {
 		sum.DeadLetters += s.DeadLetters - letters[p.Node]
 		letters[p.Node] = s.DeadLetters
 		sum.Metrics = append(sum.Metrics, s.Metrics...)
+		sum.Vitals = append(sum.Vitals, p.Vitals...)
 	}
 	for _, id := range slices.Sorted(maps.Keys(latencies)) {
 		if at, known := index[id]; known {
@@ -151,7 +154,7 @@ func Encode(h *hdrhistogram.Histogram) ([]byte, error) {
 
 // PartOf returns the Part of a worker with its counts, and its latencies by component.
 func PartOf(s stats.Snapshot, latencies map[string]*hdrhistogram.Histogram) (Part, error) {
-	part := Part{Stats: s, Latencies: map[string][]byte{}}
+	part := Part{Stats: s, Vitals: s.Vitals, Latencies: map[string][]byte{}}
 	for id, h := range latencies {
 		text, err := Encode(h)
 		if err != nil {

@@ -94,6 +94,16 @@ func (s followingSpout) Part() string {
 	return ""
 }
 
+// PartName returns the path of a part, for the diagnosis; "": there is no such part any more.
+func (s followingSpout) PartName(part string) string {
+	for _, file := range s.files.files {
+		if file.id == part && file.entry != nil {
+			return file.entry.name
+		}
+	}
+	return ""
+}
+
 // Unread implements gstorm.Partitioned.
 func (s followingSpout) Unread() (parts []string) {
 	for _, file := range s.files.files {

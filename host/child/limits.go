@@ -116,6 +116,7 @@ func (p *Process) watchResources() {
 	ticks := time.NewTicker(resourcesEvery)
 	defer ticks.Stop()
 	before := false // it was above its limit at the previous check
+	reported := false
 	for watch := r.Memory > 0; watch || p.cgroup != nil; {
 		select {
 		case <-p.done:
@@ -126,20 +127,31 @@ func (p *Process) watchResources() {
 		if !watch {
 			continue
 		}
-		used, above := memoryAbove(p.pid, r.bytes(), p.forked != nil)
+		used, _ := memoryAbove(p.pid, r.bytes()/5*4, p.forked != nil) // exact from where the diagnosis warns
+		p.charged.Store(uint64(used))
+		above := used > r.bytes()
 		// It takes two checks in a row, because a process that starts a program counts twice for a moment (vfork).
 		above, before = above && before, above
 		switch {
 		case p.cgroup.LimitsMemory() && (above || p.cgroup.Exceeded()):
 			p.killAtLimit()
 			return
-		case above:
-			watch = false
+		case above && !reported:
+			reported = true
 			if r.Exceeded != nil {
 				r.Exceeded(p.pid, float64(used)/megabyte)
 			}
 		}
 	}
+}
+
+// Footprint returns how many bytes counted against Resources.Memory at the last check, and how many the child is known to share with no other
+// process. 0: there is no limit, or it is not known.
+func (p *Process) Footprint() (charged, private uint64) {
+	if p.forked == nil {
+		private = uint64(anonymousMemory(p.pid))
+	}
+	return p.charged.Load(), private
 }
 
 func (p *Process) killAtLimit() {

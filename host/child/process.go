@@ -36,6 +36,8 @@ const (
 // One goroutine calls Recv, and one at a time Write and TryWrite. Any goroutine may call the other methods. The host must call
 // Recv until it returns a *Death, which releases the last resources of the process. Launcher.Close releases those of the others.
 type Process struct {
+	charged atomic.Uint64 // see Footprint
+
 	launcher *Launcher
 	spec     Spec
 	proc     *os.Process       // nil: it was forked

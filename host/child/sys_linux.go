@@ -150,6 +150,9 @@ func memoryAbove(pid int, limit int64, forked bool) (used int64, above bool) {
 	return used, used > limit
 }
 
+// anonymousMemory returns the resident bytes of a process that are not those of files.
+func anonymousMemory(pid int) int64 { return procBytes(pid, "status", "RssAnon:") }
+
 // procBytes returns an amount from a file of proc(5) whose lines are "key: number kB"; 0 if the process has ended or the kernel
 // does not have the key.
 func procBytes(pid int, file, key string) int64 {

@@ -16,6 +16,9 @@ func computes(int) (busy, known bool) { return false, false }
 // memoryAbove returns false, because the memory of a process is unknown on this system.
 func memoryAbove(int, int64, bool) (used int64, above bool) { return 0, false }
 
+// anonymousMemory returns 0, because the memory of a process is unknown on this system.
+func anonymousMemory(int) int64 { return 0 }
+
 // runnableThreads returns known = false, because the number is unknown on this system.
 func runnableThreads() (threads int, known bool) { return 0, false }
 

@@ -28,6 +28,8 @@ type Cursor struct {
 	task      int
 	component string // ID of the task's component
 
+	Sample func(*transfer.Batch) // gets each batch at Begin; nil: none. It is the only field that the caller sets
+
 	Batch  *transfer.Batch // nil: there is none
 	Handed int             // number of the batch's tuples that were handed over
 
@@ -50,6 +52,9 @@ func NewCursor(inputs *Inputs, component string, task int, traces *trace.Recorde
 // Begin starts a batch, which belongs to the cursor until Release.
 func (c *Cursor) Begin(b *transfer.Batch) {
 	c.Batch, c.Handed, c.Part, c.Tuples, c.Left, c.rest = b, 0, -1, 0, 0, nil
+	if c.Sample != nil {
+		c.Sample(b)
+	}
 }
 
 // Finished reports whether every tuple of the batch was handed over.

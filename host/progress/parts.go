@@ -9,6 +9,14 @@ type Parts struct {
 	latest int64 // time of the latest tuple of any part
 	parts  map[string]*part
 	last   *part // of the last tuple, because the next one is mostly of the same
+
+	slowest, dropped Quiet // see Quiet
+}
+
+// Quiet names a part, and when it was last known not to be empty, by the clock. The zero value is no part.
+type Quiet struct {
+	Name string
+	Seen int64
 }
 
 // part is a part that is waited for.
@@ -52,23 +60,42 @@ func (p *Parts) Reached(unread []string, now int64) int64 {
 	for _, name := range unread {
 		p.part(name).seen = now
 	}
-	reached := p.latest
+	reached, newest, dropped := p.latest, int64(math.MinInt64), Quiet{}
+	p.slowest = Quiet{}
 	for name, part := range p.parts {
 		if now-part.seen > p.idle {
 			delete(p.parts, name)
-			p.last = nil
-		} else {
-			reached = min(reached, part.reached)
+			p.last, dropped = nil, Quiet{name, part.seen}
+			continue
 		}
+		if newest = max(newest, part.seen); part.reached < reached {
+			reached, p.slowest = part.reached, Quiet{name, part.seen}
+		}
+	}
+	if dropped.Name != "" && newest > dropped.Seen+p.idle/2 { // otherwise the whole source pauses
+		p.dropped = dropped
+	}
+	if newest <= p.slowest.Seen+leastQuiet {
+		p.slowest = Quiet{}
 	}
 	return reached
 }
+
+// leastQuiet is for how long other parts have had tuples after the last one of the slowest part, before that is named.
+const leastQuiet = 5000
+
+// Quiet returns, as of the last call of Reached, the empty part that holds the time back while others have tuples, and the last part that is
+// no longer waited for while others had tuples, until it has one again.
+func (p *Parts) Quiet() (slowest, idle Quiet) { return p.slowest, p.dropped }
 
 func (p *Parts) part(name string) *part {
 	found := p.parts[name]
 	if found == nil {
 		found = &part{name: name, reached: math.MinInt64}
 		p.parts[name] = found
+		if p.dropped.Name == name {
+			p.dropped = Quiet{}
+		}
 	}
 	return found
 }

@@ -37,7 +37,8 @@ type Spiller struct {
 	members     []*Member
 	restored    int // bytes since the last eviction
 
-	resident, pending atomic.Int64  // the sums of what the members have published
+	resident, pending atomic.Int64 // the sums of what the members have published
+	spilled           atomic.Bool
 	blocked           chan struct{} // holds one element when a task has got no batch
 	failed            chan struct{} // holds one element after an error of the disk
 }
@@ -61,8 +62,9 @@ type Member struct {
 
 	spiller  *Spiller
 	task     Task
-	restored int         // bytes since the last eviction
-	large    atomic.Bool // it has more than its share
+	restored int          // bytes since the last eviction
+	large    atomic.Bool  // it has more than its share
+	size     atomic.Int64 // resident bytes at its last batch or checkpoint
 
 	mu                *sync.Mutex // guards the holders and all below
 	resident, pending int64       // as published
@@ -78,11 +80,15 @@ func NewSpiller(o *spill.Options, checkpoints *checkpoint.Coordinator, log *slog
 	logged := *o
 	logged.Open = func(memory int64) (spill.Store, error) {
 		log.Info("the state exceeds its memory budget, so cold values spill to disk", slog.Int64(gstorm.StateMemory, o.Budget>>20))
+		s.spilled.Store(true)
 		return o.Open(memory)
 	}
 	s.disk = spill.NewDisk(logged, func(error) { notify.Send(s.failed) })
 	return s
 }
+
+// Spilled reports whether a value has spilled. Any goroutine may call it.
+func (s *Spiller) Spilled() bool { return s != nil && s.spilled.Load() }
 
 // Disk returns the disk to which all members spill.
 func (s *Spiller) Disk() *spill.Disk { return s.disk }
@@ -122,6 +128,7 @@ func (m *Member) publish() {
 			pending += changed
 		}
 	}
+	m.size.Store(resident)
 	s := m.spiller
 	if share := s.share(); max(resident-m.resident, m.resident-resident, pending-m.pending) > share/evictionSteps || pending < m.pending {
 		s.resident.Add(resident - m.resident)
@@ -129,6 +136,14 @@ func (m *Member) publish() {
 		m.resident, m.pending = resident, pending
 		m.large.Store(resident > share)
 	}
+}
+
+// Resident returns how many bytes of the task's state were in memory at its last batch or checkpoint. Any goroutine may call it.
+func (m *Member) Resident() uint64 {
+	if m == nil {
+		return 0
+	}
+	return uint64(max(m.size.Load(), 0))
 }
 
 // evict evicts values if the worker is above its budget, and the member above its share.

@@ -39,6 +39,14 @@ func (p *CurrentProcess) running() Process {
 	return p.process
 }
 
+// Footprint returns child.Process.Footprint of the current process; 0: there is none.
+func (p *CurrentProcess) Footprint() (charged, private uint64) {
+	if process, ok := p.running().(interface{ Footprint() (uint64, uint64) }); ok {
+		return process.Footprint()
+	}
+	return 0, 0
+}
+
 // Current returns the current process. usage includes the CPU time of the earlier ones.
 func (p *CurrentProcess) Current() (pid int, since time.Time, usage child.Usage) {
 	p.mu.Lock()

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/gstorm/gstorm"
@@ -52,10 +53,11 @@ type Memory struct {
 	expired        int64          // when ExpireCollections last ran
 	oldestInFlight func() time.Time
 
-	eviction *eviction.Member // nil: the state does not spill
-	bolt     gstorm.Bolt      // nil: the component is no bolt in Go
-	spills   bool             // it is a spill.Keeper that has a disk
-	warned   bool             // the log names a state that can't
+	eviction *eviction.Member                // nil: the state does not spill
+	measured atomic.Pointer[eviction.Member] // the same, for other goroutines
+	bolt     gstorm.Bolt                     // nil: the component is no bolt in Go
+	spills   bool                            // it is a spill.Keeper that has a disk
+	warned   bool                            // the log names a state that can't
 
 	versions map[string]int // the stored ones, by the name of the state
 	outdated []outdated     // what Migrate has to convert
@@ -136,6 +138,7 @@ func (t *Task) hold(holders ...spill.Holder) {
 	m := t.Memory
 	if m.eviction == nil {
 		m.eviction = t.Env.Spiller.Add(t, &m.Mutex)
+		m.measured.Store(m.eviction)
 	}
 	m.eviction.Holders = append(m.eviction.Holders, holders...)
 }

@@ -1,9 +1,16 @@
 package task
 
 import (
+	"fmt"
+	"hash/crc32"
+	"time"
+
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/host/internal/hotkey"
+	"github.com/gstorm/gstorm/host/transfer"
 	"github.com/gstorm/gstorm/internal/load/plan"
 	"github.com/gstorm/gstorm/internal/observe/stats"
+	"github.com/gstorm/gstorm/internal/value/keys"
 )
 
 // Stats returns the task's counts without those of a spout's trees, and adds its emits and answers to the component's streams and
@@ -56,4 +63,61 @@ func StreamsOf(c *plan.Component) (list []stats.Stream) {
 		list = append(list, stats.Stream{Component: c.ID, Stream: gstorm.DefaultStream})
 	}
 	return list
+}
+
+const (
+	// longestSample is how many bytes of a sampled key are kept.
+	longestSample = 200
+	// largeTuple is the size from which on a sampled tuple pauses the sampling, by a microsecond for each byte, because it is decoded.
+	largeTuple = 4 << 10
+)
+
+// sampleKeys returns the function that samples the keys of a bolt's batches, or nil if no input has a fields grouping.
+func (t *Task) sampleKeys() func(*transfer.Batch) {
+	readers := map[[2]string]*keys.Reader{}
+	for _, in := range t.Component.Inputs {
+		if in.Grouping == gstorm.FieldsGrouping {
+			readers[[2]string{in.From, in.StreamID()}] = &keys.Reader{Fields: in.Fields}
+		}
+	}
+	if len(readers) == 0 {
+		return nil
+	}
+	sampler := hotkey.New(t.Env.Seed + uint64(t.ID))
+	t.hotKeys.Store(sampler)
+	resume := int64(0)
+	return func(b *transfer.Batch) {
+		now := t.Env.Now()
+		if now < resume {
+			return
+		}
+		sampler.Offer(b.Len(), time.Duration(now)*time.Microsecond, func(i int) string {
+			tuple := b.Peek(i)
+			if size := len(tuple.JSON) + len(tuple.Packed); size >= largeTuple {
+				resume = max(resume, now) + int64(size)
+			}
+			if tuple.Source == nil {
+				return ""
+			}
+			r := readers[[2]string{tuple.Source.Component, tuple.Source.Stream}]
+			if r == nil {
+				return ""
+			}
+			key, _ := r.Read(&tuple) // there is no text after an error
+			if len(key) > longestSample {
+				return fmt.Sprintf("%s… (CRC %08x)", stats.Beginning(key, longestSample), crc32.ChecksumIEEE(key)) // so that long keys stay distinct
+			}
+			return string(key)
+		})
+	}
+}
+
+// Vitals returns the task's vitals, without those of event time. Any goroutine may call it.
+func (t *Task) Vitals() stats.TaskVitals {
+	v := stats.TaskVitals{ID: t.ID, Resident: t.Memory.measured.Load().Resident()}
+	v.Charged, v.Private = t.Process.Footprint()
+	if sampler := t.hotKeys.Load(); sampler != nil {
+		v.Key, v.Hits, v.Samples = sampler.Top()
+	}
+	return v
 }

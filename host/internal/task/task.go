@@ -9,6 +9,7 @@ import (
 	"github.com/gstorm/gstorm/host/emit"
 	"github.com/gstorm/gstorm/host/intake"
 	"github.com/gstorm/gstorm/host/internal/checkpoint"
+	"github.com/gstorm/gstorm/host/internal/hotkey"
 	"github.com/gstorm/gstorm/host/internal/notify"
 	"github.com/gstorm/gstorm/host/internal/redelivery"
 	"github.com/gstorm/gstorm/host/internal/report"
@@ -76,9 +77,10 @@ type Task struct {
 	Redeliveries    *redelivery.Tuples // nil for spouts, and where failed tuples fail their trees
 	Ordered         bool               // a failed tuple holds back the later ones of its key; set before the task runs
 	keys            keyReaders
-	Busy            *stopwatch.Watch // runs while the task is working; see stats.Task
-	held            *stopwatch.Watch // runs while emitted tuples wait for room in queues
-	limited         *stopwatch.Watch // runs while a spout has as many open trees as it may have
+	hotKeys         atomic.Pointer[hotkey.Sampler] // nil: no input has a fields grouping
+	Busy            *stopwatch.Watch               // runs while the task is working; see stats.Task
+	held            *stopwatch.Watch               // runs while emitted tuples wait for room in queues
+	limited         *stopwatch.Watch               // runs while a spout has as many open trees as it may have
 	Process         CurrentProcess
 	Background      *background.Group // background work of a Go component; nil before it is opened
 	Called          atomic.Int64      // when the spout's current call began, by the worker's clock; 0: it is in none
@@ -174,6 +176,7 @@ func (t *Task) NewAnswers() *intake.Answers {
 // UseCursor makes c the cursor by which the task's component gets its tuples.
 func (t *Task) UseCursor(c *intake.Cursor) {
 	*c, t.Cursor = intake.NewCursor(t.Inputs, t.Component.ID, t.ID, t.Env.Traces), c
+	c.Sample = t.sampleKeys()
 }
 
 // DropRest gives up the tuples of a batch that were not handed over, because the task was cut.

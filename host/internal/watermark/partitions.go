@@ -19,7 +19,8 @@ type partitions struct {
 	lagging bool          // a partition had unread tuples when the spout was last asked
 	tracker *tree.Tracker
 	parts   *progress.Parts
-	asked   int64 // when the spout was last asked, in milliseconds since 1970
+	asked   int64             // when the spout was last asked, in milliseconds since 1970
+	quiet   [2]progress.Quiet // as last published
 }
 
 // newPartitions returns nil unless the spout has partitions, and event times that a bolt depends on. It is called before the task runs.
@@ -57,5 +58,17 @@ func (l *Spout) Advance() {
 		unread := p.spout.Unread()
 		p.lagging = len(unread) > 0
 		p.tracker.Reach(p.parts.Reached(unread, now))
+		if slowest, idle := p.parts.Quiet(); p.quiet != [2]progress.Quiet{slowest, idle} {
+			p.quiet = [2]progress.Quiet{slowest, idle}
+			l.vitals.partitions(p.named(slowest), p.named(idle))
+		}
 	}
+}
+
+// named returns a partition with the name that people know, if the spout has another one for it, such as the path of a file.
+func (p *partitions) named(q progress.Quiet) progress.Quiet {
+	if namer, ok := p.spout.(interface{ PartName(part string) string }); ok && q.Name != "" {
+		q.Name = namer.PartName(q.Name)
+	}
+	return q
 }

@@ -49,6 +49,7 @@ type Spout struct {
 	remote     gstorm.Remote    // nil: the source is always reachable
 	partitions *partitions      // nil: each tuple moves the watermark
 	watermarks *tupleWatermarks // nil: tuples have none
+	vitals     vitals
 }
 
 // AddSpout registers a spout's task. If k is nil, the result gives no watermarks.

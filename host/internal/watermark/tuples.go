@@ -43,7 +43,12 @@ func (l *Spout) Watermark(m *tree.Message, at, now int64) int64 {
 	if w.partition != nil {
 		partition = w.partition()
 	}
-	return w.marks.Note(partition, at, w.of.tracker.Present(now))
+	now = w.of.tracker.Present(now)
+	mark := w.marks.Note(partition, at, now)
+	if at < mark && mark != 0 {
+		l.vitals.disorder(mark-at+l.config.Lag.Milliseconds(), now)
+	}
+	return mark
 }
 
 // key returns the key of a partition in a checkpoint. A task's only partition has no name, and is another one if the number of

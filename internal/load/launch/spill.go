@@ -1,9 +1,14 @@
 package launch
 
 import (
+	"cmp"
+	"os"
+
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/observe/stats"
 	"github.com/gstorm/gstorm/internal/spill"
 	"github.com/gstorm/gstorm/internal/spill/budget"
+	"github.com/gstorm/gstorm/internal/sys/diskspace"
 	"github.com/gstorm/gstorm/internal/sys/memlimit"
 )
 
@@ -33,4 +38,17 @@ func (o *Options) heap() func() (live, limit int64) {
 		return nil
 	}
 	return memlimit.Heap()
+}
+
+// machine returns host.Options.Machine. It is nil in a user's program, whose memory is not that of the topology.
+func (o *Options) machine(config gstorm.Config) func() stats.Vitals {
+	if !o.Dedicated {
+		return nil
+	}
+	dir, _ := config[gstorm.StateSpillDir].(string) // Validate has checked it
+	dir = cmp.Or(dir, o.SpillDir, os.TempDir())
+	limit := uint64(memlimit.Available())
+	return func() stats.Vitals {
+		return stats.Vitals{Memory: memlimit.Used(), MemoryLimit: limit, DiskFree: diskspace.Of(dir).Free}
+	}
 }

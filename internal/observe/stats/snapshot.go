@@ -43,6 +43,7 @@ type Snapshot struct {
 	Sinks       []Sink       `json:"sinks,omitempty"`  // all transactional sinks, if the run takes checkpoints
 	Stuck       []Stuck      `json:"stuck,omitempty"`  // of the bolts that have stuck tuples
 	Wanted      *Wanted      `json:"-"`                // nil: this process does not scale the topology
+	Vitals      []Vitals     `json:"-"`                // one for each worker
 }
 
 // Trees counts the tuple trees of all spouts. Emitted is always the sum of the others except Late.

@@ -307,7 +307,7 @@ func (r *Round) Snapshot() stats.Snapshot {
 		begun = r.latest.Begin
 		for i, w := range r.others {
 			if w.last.Part != nil {
-				parts = append(parts, statistics.Part{Worker: i + 2, Node: w.name, Stats: w.last.Part.Stats, Latencies: w.last.Part.Latencies})
+				parts = append(parts, statistics.Part{Worker: i + 2, Node: w.name, Stats: w.last.Part.Stats, Latencies: w.last.Part.Latencies, Vitals: w.last.Part.Vitals})
 			}
 		}
 	})

@@ -4,6 +4,7 @@ package memlimit
 import (
 	"os"
 	"runtime/debug"
+	"runtime/metrics"
 
 	"github.com/gstorm/gstorm/internal/sys/cgroup"
 )
@@ -24,4 +25,11 @@ func Available() (bytes int64) {
 		}
 	}
 	return bytes
+}
+
+// Used returns the bytes of memory that Go's runtime holds for this process.
+func Used() uint64 {
+	samples := []metrics.Sample{{Name: "/memory/classes/total:bytes"}, {Name: "/memory/classes/heap/released:bytes"}}
+	metrics.Read(samples)
+	return samples[0].Value.Uint64() - samples[1].Value.Uint64()
 }
