@@ -62,6 +62,8 @@ const (
 	Voter         = "voter"
 	WorkerRestart = "worker-restart"
 	WorkerStuck   = "worker-stuck"
+	Alert         = "alert"
+	AlertResolved = "alert-resolved"
 )
 
 // Kinds are all kinds with their meanings, in the order in which help texts list them.
@@ -98,6 +100,8 @@ var Kinds = []struct{ Name, Meaning string }{
 	{Voter, "an agent got or lost its vote"},
 	{WorkerRestart, "a worker process has ended and was started again"},
 	{WorkerStuck, "a worker can't be started"},
+	{Alert, "the diagnosis has found a problem that lasts"},
+	{AlertResolved, "that problem has ended"},
 }
 
 // longest is the maximum length of a message in bytes, because all voters store it.

@@ -18,6 +18,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/testutil"
 
+	"github.com/gstorm/gstorm/internal/observe/alerts"
 	"github.com/gstorm/gstorm/internal/observe/exposition"
 	"github.com/gstorm/gstorm/internal/observe/stats"
 )
@@ -268,6 +269,15 @@ func TestThePageNamesEveryMetric(t *testing.T) {
 	}
 	there := families(t)
 	there["gstorm_build_info"] = true
+	registry := prometheus.NewRegistry()
+	registry.MustRegister(exposition.Alerts(func() (string, *alerts.Ledger) { return "", &alerts.Ledger{Firing: []alerts.Alert{{}}} }))
+	ofAlerts, err := registry.Gather()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, f := range ofAlerts {
+		there[f.GetName()] = true
+	}
 	if diff := cmp.Diff(slices.Sorted(maps.Keys(there)), slices.Sorted(maps.Keys(named))); diff != "" {
 		t.Errorf("docs/reference/metrics.md (-there +named):\n%s", diff)
 	}
