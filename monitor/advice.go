@@ -7,15 +7,18 @@ import (
 	"strings"
 	"time"
 
+	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/observe/alerts"
 	"github.com/gstorm/gstorm/internal/observe/stats"
 	"github.com/gstorm/gstorm/monitor/internal/cause"
+	"github.com/gstorm/gstorm/monitor/internal/diagnose"
 )
 
 // The severities, worst first.
 const (
-	Bad  = "bad"
-	Warn = "warn"
-	Info = "info"
+	Bad  = diagnose.Bad
+	Warn = diagnose.Warn
+	Info = diagnose.Info
 )
 
 var severities = []string{Bad, Warn, Info}
@@ -31,6 +34,11 @@ type Advice struct {
 	Page      string `json:"page"`    // the page of the topology that shows more, such as dead-letters; "": that of the component
 	Cause     *Cause `json:"cause"`   // null: it is not about errors
 	Cure      *Cure  `json:"cure"`    // null: another number of tasks does not help
+	// Diagnosis is the kind of the problem, as alerts and metrics name it; "": it never becomes an alert.
+	Diagnosis string `json:"diagnosis,omitempty"`
+
+	past bool // it is about a count that has stopped rising, and so is no alert
+	weak bool // see alerts.Finding
 }
 
 // Text returns what to do, with the Cure. It is for those who can't click a button.
@@ -55,19 +63,19 @@ type Health struct {
 
 // The limits from which on there is advice.
 const (
-	busyShare   = 0.8  // of the time: the component will soon be too slow
-	fullShare   = 0.95 // of the time: the component is too slow
-	comfortable = 0.7  // the capacity that more tasks should bring
-	skew        = 2    // a task that is so many times busier than the mean of its component gets more than its share
-	heldShare   = 0.5
+	busyShare   = diagnose.BusyShare
+	fullShare   = diagnose.FullShare
+	comfortable = 0.7 // the capacity that more tasks should bring
+	skew        = diagnose.Skew
+	heldShare   = diagnose.HeldShare
 	failedShare = 0.01
 	slowShare   = 0.5 // of the message timeout
 
-	current       = time.Minute // a cause counts as a problem for this long after its last error
-	mostCauses    = 5           // that are named
-	mostOldCauses = 2           // that are no problem any more
-	longestError  = 2000        // bytes of a sink's error
-	hangs         = 10.0        // seconds in one call that are worth a warning
+	current       = diagnose.Current
+	mostCauses    = 5    // that are named
+	mostOldCauses = 2    // that are no problem any more
+	longestError  = 2000 // bytes of a sink's error
+	hangs         = 10.0 // seconds in one call that are worth a warning
 )
 
 // longCommit is from when on there is advice about a commit that waits.
@@ -76,16 +84,27 @@ const longCommit = 10 * time.Second
 // adviser collects the advice about a topology.
 type adviser struct {
 	*TopologyView
+	exam      diagnose.Exam
 	list      []Advice
 	explained map[string]bool // components whose failures and restarts have a named cause
 	slow      string          // the component that everything waits for; "": none
+	faster    string          // what to do about it, if it is a bottleneck
+	skewed    map[string]bool // components that are busy with a hot key
 }
 
 func (a *adviser) add(one Advice) { a.list = append(a.list, one) }
 
+// linger keeps the alert of a problem from ending, if it has one.
+func (a *adviser) linger(diagnosis, component string) {
+	a.lingering = append(a.lingering, alerts.Subject{Diagnosis: diagnosis, Topology: a.Name, Component: component})
+}
+
 // advise returns the advice about a topology, the worst first, and causes before what they lead to. It uses only the document.
 func advise(v *TopologyView) []Advice {
-	a := &adviser{TopologyView: v, explained: map[string]bool{}}
+	a := &adviser{TopologyView: v, explained: map[string]bool{}, skewed: map[string]bool{}}
+	a.exam = diagnose.Exam{Now: v.Now, Plan: v.plan, Signs: &v.signs, Linger: a.linger, Add: func(d diagnose.Advice) {
+		a.add(Advice{Severity: d.Severity, Diagnosis: d.Diagnosis, Component: d.Component, Message: d.Message, Detail: d.Detail, Advice: d.Advice, past: d.Past})
+	}}
 	if v.Status == Ended {
 		a.end()
 		return a.list
@@ -95,25 +114,46 @@ func advise(v *TopologyView) []Advice {
 	a.sinks()
 	a.causes()
 	a.stuck()
+	for i := range v.Components {
+		c := &v.Components[i]
+		a.skewed[c.ID] = c.Stuck < hangs && a.exam.HotKey(c.examined(), c.capacities, MayChange(v.Role))
+	}
 	a.busy()
+	a.exam.WorkerMemory()
 	for i := range v.Components {
 		a.component(&v.Components[i])
 	}
 	if c := v.Commit; c != nil && c.WaitsFor != "" && v.Now.Sub(c.Since) >= longCommit {
-		a.add(Advice{Severity: Warn, Message: fmt.Sprintf("a checkpoint has waited %.0f s for %s", v.Now.Sub(c.Since).Seconds(), c.WaitsFor), Advice: "state is not checkpointed until then"})
+		a.add(Advice{Severity: Warn, Diagnosis: alerts.Checkpoint, Message: fmt.Sprintf("a checkpoint has waited %.0f s for %s", v.Now.Sub(c.Since).Seconds(), c.WaitsFor), Advice: "state is not checkpointed until then"})
 	}
 	if c := v.Commit; c != nil && c.Fault != "" {
 		a.fault(c)
 	}
 	if n := v.DeadLetters; n > 0 {
-		a.add(Advice{Severity: Warn, Message: stats.Quantity(n, "tuple") + " failed too often: now dead letters", Advice: "replay them when the cause is fixed, or drop them", Page: "dead-letters"})
+		a.add(Advice{Severity: Warn, Diagnosis: alerts.DeadLetters, Message: stats.Quantity(n, "tuple") + " failed too often: now dead letters", Advice: "replay them when the cause is fixed, or drop them", Page: "dead-letters"})
 	}
 	for _, progress := range v.backfills {
 		a.add(Advice{Severity: Warn, Message: progress, Advice: "its results and views are incomplete until the backfill is done"})
 	}
 	a.trees()
+	a.stillFiring()
 	sortWorst(a.list, func(a Advice) string { return a.Severity })
 	return a.list
+}
+
+// stillFiring adds the alerts whose problems linger without other advice, so that a page is not green while its topology has such an alert.
+func (a *adviser) stillFiring() {
+	for i := range a.firing {
+		f := &a.firing[i]
+		if slices.Contains(a.lingering, f.Subject) && !slices.ContainsFunc(a.list, func(o Advice) bool {
+			return o.Diagnosis == f.Diagnosis && o.Component == f.Component && o.Severity != Info
+		}) {
+			a.add(Advice{
+				Severity: Warn, Diagnosis: f.Diagnosis, Component: f.Component, Message: "the alert " + f.Diagnosis + " has not ended", Advice: f.Advice, weak: true,
+				Detail: cause.Age(a.Now.Sub(f.Began)) + " ago: " + f.Summary,
+			})
+		}
+	}
 }
 
 // stuckTuples adds the bolts that keep failing a tuple.
@@ -125,7 +165,7 @@ func (a *adviser) stuckTuples() {
 		}
 		a.explained[s.Component] = true
 		one := Advice{
-			Severity: Bad, Component: s.Component, Message: s.String(), Page: "failures",
+			Severity: Bad, Diagnosis: alerts.StuckTuple, Component: s.Component, Message: s.String(), Page: "failures",
 			Detail: fmt.Sprintf("%s, for %s: %s", stats.Quantity(s.Attempts, "attempt"), cause.Age(a.Now.Sub(s.Since)), s.Reason),
 			Advice: "fix the cause, or set gstorm.retry.max to make such tuples dead letters",
 		}
@@ -134,7 +174,7 @@ func (a *adviser) stuckTuples() {
 		}
 		if s.Waiting > 0 {
 			one.Detail = stats.Quantity(s.Waiting, "later tuple") + " waiting; " + one.Detail
-			a.slow = cmp.Or(a.slow, "the stuck key "+s.Key+" of "+s.Component)
+			a.slow = cmp.Or(a.slow, strings.TrimSpace("the stuck key "+s.Key)+" of "+s.Component)
 		}
 		a.add(one)
 	}
@@ -148,7 +188,7 @@ func (a *adviser) sinks() {
 			continue
 		}
 		one := Advice{
-			Severity: Warn, Component: s.Component, Message: s.String(), Page: "checkpoints", Detail: "no write has failed",
+			Severity: Warn, Diagnosis: alerts.SinkBehind, Component: s.Component, Message: s.String(), Page: "checkpoints", Detail: "no write has failed",
 			Advice: "nothing is lost; check why the system that it writes to is slow",
 		}
 		if s.Error != "" {
@@ -166,7 +206,7 @@ func (a *adviser) sinks() {
 // fault adds that commits can't be stored.
 func (a *adviser) fault(c *stats.Commit) {
 	one := Advice{
-		Severity: Bad, Message: "the topology's state can't be checkpointed: " + c.Fault, Detail: "for " + cause.Age(a.Now.Sub(c.Since)),
+		Severity: Bad, Diagnosis: alerts.Checkpoint, Message: "the topology's state can't be checkpointed: " + c.Fault, Detail: "for " + cause.Age(a.Now.Sub(c.Since)),
 		Advice: "nothing is lost while it runs; gstorm tries again every second",
 	}
 	if c.Full {
@@ -217,10 +257,10 @@ func (a *adviser) end() {
 // cluster adds advice about the workers and nodes of the topology.
 func (a *adviser) cluster() {
 	for _, problem := range a.problems {
-		a.add(Advice{Severity: Bad, Message: problem})
+		a.add(Advice{Severity: Bad, Diagnosis: alerts.Workers, Message: problem})
 	}
 	if len(a.missing) > 0 {
-		a.add(Advice{Severity: Warn, Message: "no counts from " + strings.Join(a.missing, ", "), Advice: "check whether their agents run: gstorm members"})
+		a.add(Advice{Severity: Warn, Diagnosis: alerts.Workers, Message: "no counts from " + strings.Join(a.missing, ", "), Advice: "check whether their agents run: gstorm members"})
 	}
 	n := notRunning(a.Workers)
 	if n == 0 || a.Status == Killed {
@@ -235,13 +275,16 @@ func (a *adviser) cluster() {
 	if slices.Contains(a.problems, why) {
 		why = ""
 	}
-	a.add(Advice{Severity: Warn, Message: fmt.Sprintf("%d of %d workers do not run", n, len(a.Workers)), Detail: why, Advice: "their tuples wait; gstorm status shows why"})
+	a.add(Advice{Severity: Warn, Diagnosis: alerts.Workers, Message: fmt.Sprintf("%d of %d workers do not run", n, len(a.Workers)), Detail: why, Advice: "their tuples wait; gstorm status shows why"})
 }
 
 // causes adds the errors and deaths of components. The latest are problems, and others only worth knowing.
 func (a *adviser) causes() {
 	named, old := 0, 0
 	for _, c := range a.known {
+		if a.isLate(c) {
+			continue
+		}
 		if slices.ContainsFunc(a.Stuck, func(s stats.Stuck) bool { return s.Component == c.Component }) {
 			cause.Retried(&c)
 		}
@@ -259,11 +302,16 @@ func (a *adviser) causes() {
 		if named++; named > mostCauses {
 			continue
 		}
-		a.add(Advice{Severity: Bad, Component: c.Component, Message: cause.Title(&c), Detail: cause.Often(&c, a.Now), Advice: a.against(&c), Cause: &c})
+		a.add(Advice{Severity: Bad, Diagnosis: alerts.Errors, Component: c.Component, Message: cause.Title(&c), Detail: cause.Often(&c, a.Now), Advice: a.against(&c), Cause: &c})
 	}
 	if named > mostCauses {
 		a.add(Advice{Severity: Bad, Message: fmt.Sprintf("%s more", stats.Quantity(named-mostCauses, "cause")), Advice: "see the errors of the components"})
 	}
+}
+
+// isLate reports whether a cause is about late tuples, of which diagnose.Exam.Late says more.
+func (a *adviser) isLate(c Cause) bool {
+	return strings.Contains(c.Reason, diagnose.LateError) && slices.ContainsFunc(a.Components, func(o ComponentView) bool { return o.ID == c.Component && a.exam.LateCount(o.examined()) > 0 })
 }
 
 // against says what to do about a cause.
@@ -288,7 +336,7 @@ func (a *adviser) stuck() {
 		}
 		a.explained[c.ID], a.slow = true, c.ID
 		a.add(Advice{
-			Severity: Bad, Component: c.ID, Message: fmt.Sprintf("%s is stuck: task %d has been in one call for %s", c.ID, c.stuckTask, cause.Age(time.Duration(c.Stuck*float64(time.Second)))),
+			Severity: Bad, Diagnosis: alerts.Hang, Component: c.ID, Message: fmt.Sprintf("%s is stuck: task %d has been in one call for %s", c.ID, c.stuckTask, cause.Age(time.Duration(c.Stuck*float64(time.Second)))),
 			Detail: waitFor(c), Advice: "see what it waits for; after topology.subprocess.timeout.secs it gets a new process",
 		})
 	}
@@ -319,14 +367,20 @@ func (a *adviser) busy() {
 	if c == nil || c.Stuck >= hangs {
 		return
 	}
-	a.slow = cmp.Or(a.slow, c.ID)
+	first := a.slow == ""
+	if a.slow = cmp.Or(a.slow, c.ID); a.skewed[c.ID] {
+		if first {
+			a.faster = "relieve " + c.ID + " of its hot key"
+		}
+		return
+	}
 	severity := Warn
 	if c.Capacity >= fullShare {
 		severity = Bad
 	}
 	if c.Tasks > 1 && c.Capacity > skew*c.average {
 		a.add(Advice{
-			Severity: severity, Component: c.ID, Message: fmt.Sprintf("task %d of %s is busy %.0f %% of the time, all its tasks on average %.0f %%", c.busiest, c.ID, 100*c.Capacity, 100*c.average),
+			Severity: severity, Diagnosis: alerts.Bottleneck, Component: c.ID, Message: fmt.Sprintf("task %d of %s is busy %.0f %% of the time, all its tasks on average %.0f %%", c.busiest, c.ID, 100*c.Capacity, 100*c.average),
 			Detail: waitFor(c), Advice: "more tasks do not help: its grouping gives one of them most of the tuples",
 		})
 		return
@@ -337,31 +391,30 @@ func (a *adviser) busy() {
 		message = "%s is too slow: busy %.0f %% of the time"
 	}
 	a.add(Advice{
-		Severity: severity, Component: c.ID, Message: fmt.Sprintf(message, c.ID, 100*c.Capacity), Detail: strings.Trim("it "+why+"; "+waitFor(c), "; "),
+		Severity: severity, Diagnosis: alerts.Bottleneck, Component: c.ID, Message: fmt.Sprintf(message, c.ID, 100*c.Capacity), Detail: strings.Trim("it "+why+"; "+waitFor(c), "; "),
 		Advice: fmt.Sprintf("set %s to %d tasks", c.ID, cure.Tasks), Cure: cure,
 	})
+	if first {
+		a.faster = a.list[len(a.list)-1].Text()
+	}
 }
 
 // component adds what else there is to say of a component.
 func (a *adviser) component(c *ComponentView) {
 	if n := a.restarted[c.ID]; n > 0 && !a.explained[c.ID] {
-		a.add(Advice{Severity: Bad, Component: c.ID, Message: "tasks of " + c.ID + " were restarted", Detail: fmt.Sprintf("%d times in the last %.0f s", n, recently.Seconds()), Advice: "see its last error"})
+		a.add(Advice{Severity: Bad, Diagnosis: alerts.Errors, Component: c.ID, Message: "tasks of " + c.ID + " were restarted", Detail: fmt.Sprintf("%d times in the last %.0f s", n, recently.Seconds()), Advice: "see its last error"})
 	} else if c.Restarts > 0 && !a.explained[c.ID] {
 		a.add(Advice{Severity: Info, Component: c.ID, Message: "tasks of " + c.ID + " were restarted", Detail: fmt.Sprintf("%d times so far", c.Restarts), Advice: "see its last error"})
 	}
-	if c.Lost > 0 {
-		a.add(Advice{
-			Severity: Warn, Component: c.ID, Message: fmt.Sprintf("%s has lost %s", c.ID, stats.Quantity(int(c.Lost), "tuple")), Detail: c.lostReason,
-			Advice: "they will not be replayed: use a spout that replays failed tuples",
-		})
-	}
+	examined := c.examined()
+	a.lost(c, less(c.Lost, a.exam.Late(examined)))
 	if c.Rates.Failed > 0 && !a.explains(c) {
 		ended := c.Rates.Acked + c.Rates.Failed
 		severity := Warn
 		if c.Rates.Failed > failedShare*ended {
 			severity = Bad
 		}
-		one := Advice{Severity: severity, Component: c.ID, Detail: fmt.Sprintf("%s a second, %.1f %% of all", perSecond(c.Rates.Failed), 100*c.Rates.Failed/ended)}
+		one := Advice{Severity: severity, Diagnosis: alerts.Failures, Component: c.ID, Detail: fmt.Sprintf("%s a second, %.1f %% of all", cause.PerSecond(c.Rates.Failed), 100*c.Rates.Failed/ended)}
 		if c.Kind == spout {
 			one.Message, one.Advice, one.Page = "tuples of "+c.ID+" fail or time out", "see which component fails them, and why", "failures"
 		} else {
@@ -369,12 +422,34 @@ func (a *adviser) component(c *ComponentView) {
 		}
 		a.add(one)
 	}
-	adviseTime(c, func(severity, component, advice, format string, args ...any) {
-		a.add(Advice{Severity: severity, Component: component, Message: fmt.Sprintf(format, args...), Advice: advice})
-	})
+	a.watermark(c)
+	a.exam.StateGrowth(examined)
+	a.exam.Memory(examined)
 	if c.Kind == spout {
+		if !a.resting() {
+			a.exam.SourceLag(examined, a.slow, a.faster)
+		}
+		a.exam.IdlePartition(examined)
 		a.waits(c)
 	}
+}
+
+// lost adds that a component has lost n tuples that were not late.
+func (a *adviser) lost(c *ComponentView, n uint64) {
+	if n == 0 {
+		return
+	}
+	one := Advice{
+		Severity: Warn, Diagnosis: alerts.LostTuples, Component: c.ID, Message: fmt.Sprintf("%s has lost %s", c.ID, stats.Quantity(int(n), "tuple")), Detail: c.lostReason,
+		Advice: "they will not be replayed: use a spout that replays failed tuples", past: !a.signs.Rose(c.ID, diagnose.LostSign, a.Now),
+	}
+	if a.exam.LateCount(c.examined()) > 0 { // the reason may be that of a late one, and the counts are read one after the other
+		one.Detail, one.past = "", one.past || a.signs.Rose(c.ID, diagnose.LateSign, a.Now)
+	}
+	if c.planned != nil && c.planned.Implementation.Type == gstorm.BuiltinImplementation {
+		one.Advice = "they will not be replayed: see its errors"
+	}
+	a.add(one)
 }
 
 // explains reports whether something that was already added explains the failures of a component.
@@ -391,7 +466,7 @@ func (a *adviser) waits(c *ComponentView) {
 	switch {
 	case c.Limited > heldShare && a.slow == "" && len(a.explained) == 0:
 		a.add(Advice{
-			Severity: Warn, Component: c.ID, Message: fmt.Sprintf("topology.max.spout.pending holds %s back %.0f %% of the time", c.ID, 100*c.Limited),
+			Severity: Warn, Diagnosis: alerts.SpoutLimit, Component: c.ID, Message: fmt.Sprintf("topology.max.spout.pending holds %s back %.0f %% of the time", c.ID, 100*c.Limited),
 			Detail: fmt.Sprintf("%s pending, and no component is busy", stats.Quantity(int(c.InFlight), "tuple")), Advice: "raise topology.max.spout.pending",
 		})
 	case c.Limited > heldShare:
@@ -411,7 +486,7 @@ func (a *adviser) trees() {
 	}
 	if a.Trees.TimedOut > 0 {
 		a.add(Advice{
-			Severity: Warn, Message: stats.Quantity(int(a.Trees.TimedOut), "tuple") + " timed out so far", Page: "failures",
+			Severity: Warn, Diagnosis: alerts.Failures, Message: stats.Quantity(int(a.Trees.TimedOut), "tuple") + " timed out so far", Page: "failures", past: !a.signs.Rose("", diagnose.TimeoutSign, a.Now),
 			Advice: "a bolt does not answer, or queues are long: raise topology.message.timeout.secs, or lower topology.max.spout.pending",
 		})
 	}

@@ -75,7 +75,10 @@ func (m *Monitor) watched(t *Topology, now time.Time) bool {
 
 // fresh returns what the Source shows. Before that it collects the counts of a topology, by its name or id, or of all (""), if they are
 // stale.
-func (m *Monitor) fresh(ctx context.Context, name string) *Cluster {
+func (m *Monitor) fresh(ctx context.Context, name string) *Cluster { return m.refresh(ctx, name, true) }
+
+// refresh is fresh. looks says that a client asks, and not the diagnosis.
+func (m *Monitor) refresh(ctx context.Context, name string, looks bool) *Cluster {
 	select {
 	case m.collecting <- struct{}{}:
 		defer func() { <-m.collecting }()
@@ -85,7 +88,7 @@ func (m *Monitor) fresh(ctx context.Context, name string) *Cluster {
 	now := time.Now()
 	c := m.options.Source.Look()
 	m.mu.Lock()
-	if _, err := c.Find(name); err == nil || name == "" {
+	if _, err := c.Find(name); looks && (err == nil || name == "") {
 		m.looked[name] = now
 	}
 	for name, at := range m.looked {

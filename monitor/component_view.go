@@ -11,6 +11,7 @@ import (
 	"github.com/gstorm/gstorm/internal/load/plan"
 	"github.com/gstorm/gstorm/internal/load/secrets"
 	"github.com/gstorm/gstorm/internal/observe/stats"
+	"github.com/gstorm/gstorm/monitor/internal/diagnose"
 )
 
 // ComponentView is a component in the document of its topology.
@@ -52,6 +53,13 @@ type ComponentView struct {
 	queued     uint64          // tuples in the queues of its tasks, which have the QueueLimit
 	lostReason string          // why something was lost first
 	declared   gstorm.Position // where the topology has the component
+	planned    *plan.Component // nil: it is not known
+	capacities map[int]float64 // by task
+}
+
+// examined returns the component for package diagnose.
+func (c *ComponentView) examined() *diagnose.Component {
+	return &diagnose.Component{ID: c.ID, Tasks: c.Tasks, Plan: c.planned, Emitted: c.Rates.Emitted, Held: c.Held, Limited: c.Limited, Busy: c.average}
 }
 
 // ComponentDetail is the document of a component. Its tasks and errors replace their numbers in the ComponentView.
@@ -126,7 +134,7 @@ func viewComponent(r *record, id string, spans []span) ComponentView {
 	v.Windows = windowsOf(spans, r.now().components[id], func(f *frame) counts { return r.history.component(f, id) })
 	if c := planned(r, id); c != nil {
 		v.Kind, v.Tasks, v.Stage, v.File, v.Line = string(c.Kind), len(c.TaskIDs), c.Stage, c.At.File, c.At.Line
-		v.Command, v.declared = command(&c.Component), c.At
+		v.Command, v.declared, v.planned = command(&c.Component), c.At, c
 	}
 	c := counted(r, id)
 	v.Unknown = c == nil && len(r.missing) > 0
@@ -136,6 +144,7 @@ func viewComponent(r *record, id string, spans []span) ComponentView {
 	}
 	v.Restarts, v.Errors, v.Lost = r.now().components[id].restarts, r.now().components[id].errors, r.now().components[id].lost
 	tasks := r.tasksOf[id]
+	v.capacities = make(map[int]float64, len(tasks))
 	for _, t := range tasks {
 		lately := r.latelyOfTask(t.ID)
 		capacity := r.capacity(t)
@@ -144,6 +153,7 @@ func viewComponent(r *record, id string, spans []span) ComponentView {
 		}
 		v.Capacity, v.Held = max(v.Capacity, capacity), max(v.Held, min(r.share(lately.held), 1))
 		v.average += capacity
+		v.capacities[t.ID] = capacity
 		v.Limited = max(v.Limited, min(r.share(lately.limited), 1))
 		if t.Stuck > v.Stuck {
 			v.Stuck, v.stuckTask = t.Stuck, t.ID

@@ -54,12 +54,12 @@ func cureOf(v *TopologyView, c *ComponentView) (*Cure, string) {
 	cure := &Cure{Component: c.ID, Tasks: tasks, How: how(v, c, tasks)}
 	come := c.Rates.Executed * more
 	if more < 1.05 {
-		return cure, fmt.Sprintf("handles the %s tuples/s that come, and can't handle more", perSecond(c.Rates.Executed))
+		return cure, fmt.Sprintf("handles the %s tuples/s that come, and can't handle more", cause.PerSecond(c.Rates.Executed))
 	}
 	if need > float64(tasks) {
-		return cure, fmt.Sprintf("handles %s tuples/s, and more would come than %d tasks can handle", perSecond(c.Rates.Executed), tasks)
+		return cure, fmt.Sprintf("handles %s tuples/s, and more would come than %d tasks can handle", cause.PerSecond(c.Rates.Executed), tasks)
 	}
-	return cure, fmt.Sprintf("handles %s tuples/s, and %s would come if it did not hold them up", perSecond(c.Rates.Executed), perSecond(come))
+	return cure, fmt.Sprintf("handles %s tuples/s, and %s would come if it did not hold them up", cause.PerSecond(c.Rates.Executed), cause.PerSecond(come))
 }
 
 // how returns the Cure.How of a number of tasks.
@@ -79,12 +79,4 @@ func how(v *TopologyView, c *ComponentView, tasks int) string {
 		text += " in " + at
 	}
 	return text
-}
-
-// perSecond formats a rate.
-func perSecond(rate float64) string {
-	if rate < 10 {
-		return fmt.Sprintf("%.1f", rate)
-	}
-	return cause.Grouped(uint64(math.Round(rate)))
 }

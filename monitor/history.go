@@ -126,8 +126,8 @@ func (h *history) add(t *totals, s *stats.Snapshot, capacity map[string]float64)
 		c := &s.Components[i]
 		p := &f.components[h.components[c.ID]]
 		p.p50, p.p99, p.capacity = float32(c.Latency.P50), float32(c.Latency.P99), float32(capacity[c.ID])
-		p.queue, p.pending = small(c.Queue), small(c.InFlight)
-		f.topology.queue = small(uint64(f.topology.queue) + c.Queue)
+		p.queue, p.pending = small(c.Waiting()), small(c.InFlight)
+		f.topology.queue = small(uint64(f.topology.queue) + c.Waiting())
 		if c.Kind == bolt {
 			f.topology.capacity = max(f.topology.capacity, p.capacity)
 		} else {
@@ -331,4 +331,26 @@ func (h *history) series(component string, now time.Time, since time.Duration, p
 		}
 	}
 	return all
+}
+
+// spoutEmitted returns the series of TopologyRates.SpoutEmitted, with the arguments of history.series.
+func (r *record) spoutEmitted(now time.Time, since time.Duration, points int) (sum []*float64) {
+	for _, id := range r.names() {
+		if p, c := planned(r, id), counted(r, id); (p == nil || p.Kind != spout) && (c == nil || c.Kind != spout) {
+			continue
+		}
+		own := r.history.series(id, now, since, points).Series["emitted"]
+		if sum == nil {
+			sum = own
+			continue
+		}
+		for i, rate := range own {
+			if sum[i] == nil {
+				sum[i] = rate
+			} else if rate != nil {
+				*sum[i] += *rate
+			}
+		}
+	}
+	return sum
 }

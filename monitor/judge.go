@@ -1,9 +1,12 @@
 package monitor
 
 import (
+	"context"
+	"slices"
 	"time"
 
 	"github.com/gstorm/gstorm/internal/load/plan"
+	"github.com/gstorm/gstorm/internal/observe/alerts"
 	"github.com/gstorm/gstorm/internal/observe/stats"
 )
 
@@ -26,6 +29,84 @@ func (j *Judge) Advise(now time.Time, s stats.Snapshot) []Advice {
 		return j.last
 	}
 	j.record.take(now, s, nil)
-	j.last = viewTopology(j.record, RunKind, now, Read).Advice
+	j.last = viewTopology(j.record, RunKind, now, Operate).Advice
 	return j.last
+}
+
+// failureLasts is for how long a topology of a cluster that has failed has an alert, unless it runs again.
+const failureLasts = time.Hour
+
+// report returns the advice about a topology as findings. It has what the role read sees, and so no values of tuples.
+func report(r *record, kind string, now time.Time) alerts.Report {
+	v := viewTopology(r, kind, now, Read)
+	all := alerts.Report{Topology: v.Name, Incomplete: !r.complete()}
+	for i := range v.Advice {
+		if a := &v.Advice[i]; a.Diagnosis != "" && a.Severity != Info && !a.past {
+			all.Findings = append(all.Findings, alerts.Finding{
+				Subject: alerts.Subject{Diagnosis: a.Diagnosis, Topology: v.Name, Component: a.Component}, Summary: a.Message, Detail: a.Detail, Advice: a.Text(), Weak: a.weak,
+			})
+		}
+	}
+	for _, s := range v.lingering {
+		all.Findings = append(all.Findings, alerts.Finding{Subject: s, Weak: true})
+	}
+	return all
+}
+
+// FailureReport returns the report about a topology that has failed for a reason.
+func FailureReport(topology, reason string) alerts.Report {
+	return alerts.Report{Topology: topology, Findings: []alerts.Finding{{
+		Subject: alerts.Subject{Diagnosis: alerts.TopologyFailed, Topology: topology}, Summary: topology + " has failed", Detail: reason, Advice: "fix the cause, and start it again",
+	}}}
+}
+
+// Examine returns the findings about the run after a snapshot. active says that its spouts are meant to emit.
+func (j *Judge) Examine(now time.Time, s stats.Snapshot, active bool) alerts.Report {
+	if j.record.topology.Status = Active; !active {
+		j.record.topology.Status = Inactive
+	}
+	j.record.take(now, s, nil)
+	return report(j.record, RunKind, now)
+}
+
+// Examiner returns a function that collects the counts of all topologies, and returns the findings about them and about the nodes. firing are the
+// alerts that fire. It returns false if ctx has ended. One goroutine at a time may call it.
+func (m *Monitor) Examiner() func(ctx context.Context, firing []alerts.Alert) ([]alerts.Report, bool) {
+	var known []string // the topologies of the last call
+	return func(ctx context.Context, firing []alerts.Alert) ([]alerts.Report, bool) {
+		c := m.refresh(ctx, "", false)
+		now := time.Now()
+		list := []alerts.Report{nodeReport(c)}
+		for i := range c.Topologies {
+			m.mu.Lock()
+			list = append(list, report(m.recordOf(&c.Topologies[i]), c.Kind, now))
+			m.mu.Unlock()
+		}
+		for i := range firing {
+			known = append(known, firing[i].Topology)
+		}
+		for _, name := range known {
+			if m.options.Ended == nil || slices.ContainsFunc(list, func(r alerts.Report) bool { return r.Topology == name }) {
+				continue
+			}
+			if t, _ := m.options.Ended(name); t != nil && t.End != nil && t.End.How == stats.Failed && now.Sub(t.End.At) < failureLasts {
+				list = append(list, FailureReport(name, t.End.Why))
+			}
+		}
+		known = known[:0]
+		for i := range list {
+			known = append(known, list[i].Topology)
+		}
+		return list, ctx.Err() == nil
+	}
+}
+
+// nodeReport returns the findings about the nodes of a cluster.
+func nodeReport(c *Cluster) (all alerts.Report) {
+	for i := range c.Nodes {
+		if h, diagnosis := nodeHealth(&c.Nodes[i]); diagnosis != "" {
+			all.Findings = append(all.Findings, alerts.Finding{Subject: alerts.Subject{Diagnosis: diagnosis, Node: h.Node}, Summary: h.Message, Advice: h.Advice})
+		}
+	}
+	return all
 }

@@ -108,6 +108,11 @@ func (m *Monitor) History(ctx context.Context, name, component string, since tim
 			}
 		}
 		h := r.history.series(component, now, since, points)
+		if component == "" {
+			if in := r.spoutEmitted(now, since, points); in != nil {
+				h.Series["spout_emitted"] = in
+			}
+		}
 		var marks []Mark
 		if m.options.Marks != nil {
 			marks = m.options.Marks(&r.topology, h.From)

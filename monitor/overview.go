@@ -3,6 +3,7 @@ package monitor
 import (
 	"time"
 
+	"github.com/gstorm/gstorm/internal/observe/alerts"
 	"github.com/gstorm/gstorm/internal/observe/stats"
 )
 
@@ -48,6 +49,17 @@ func diskHealth(n *Node) Health {
 	return h
 }
 
+// nodeHealth returns the advice about a node, and its diagnosis; "": nothing is wrong.
+func nodeHealth(n *Node) (h Health, diagnosis string) {
+	switch {
+	case n.Status == "failed":
+		return Health{Severity: Bad, Node: n.Name, Message: n.Name + " does not answer", Advice: "check its machine and its agent; if it will not come back: gstorm drain " + n.ID + " --forget"}, alerts.NodeDown
+	case n.DiskLevel != "" && n.Status == "alive":
+		return diskHealth(n), alerts.NodeDisk
+	}
+	return Health{}, ""
+}
+
 // viewOverview returns the Overview for a client with a role. records has those of the topologies, by id.
 func viewOverview(c *Cluster, records map[string]*record, now time.Time, role string) *Overview {
 	o := &Overview{
@@ -56,11 +68,8 @@ func viewOverview(c *Cluster, records map[string]*record, now time.Time, role st
 	for i := range o.Nodes {
 		n := &o.Nodes[i]
 		n.Tags = listed(n.Tags)
-		if n.DiskLevel != "" && n.Status == "alive" {
-			o.Health = append(o.Health, diskHealth(n))
-		}
-		if n.Status == "failed" {
-			o.Health = append(o.Health, Health{Severity: Bad, Node: n.Name, Message: n.Name + " does not answer", Advice: "check its machine and its agent; if it will not come back: gstorm drain " + n.ID + " --forget"})
+		if h, diagnosis := nodeHealth(n); diagnosis != "" {
+			o.Health = append(o.Health, h)
 		}
 	}
 	for i := range c.Topologies {
@@ -77,7 +86,7 @@ func viewOverview(c *Cluster, records map[string]*record, now time.Time, role st
 		if t.Plan != nil {
 			e.Tasks, e.Components = len(t.Plan.Tasks), len(t.Plan.Components)
 		}
-		v := viewTopology(r, c.Kind, now, Read)
+		v := viewTopology(r, c.Kind, now, role)
 		for i := range v.Components {
 			if v.Components[i].Kind == bolt {
 				e.Capacity = max(e.Capacity, v.Components[i].Capacity)

@@ -37,7 +37,7 @@ type fakeWorker struct {
 func (n *fakeNode) snapshot(at time.Time) stats.Snapshot {
 	w := n.worker
 	s := stats.Snapshot{Started: w.began, Seconds: at.Sub(w.began).Seconds()}
-	s.Components = []stats.Component{{ID: "s", Kind: spout, Emitted: w.count, Acked: w.count, Queue: 1, Latency: stats.Latency{Count: w.count, Mean: 2, P99: 7}}}
+	s.Components = []stats.Component{{ID: "s", Kind: spout, Emitted: w.count, Acked: w.count, InFlight: 1, Latency: stats.Latency{Count: w.count, Mean: 2, P99: 7}}}
 	s.Tasks = []stats.Task{{ID: 1, Component: "s", Kind: spout, Emitted: w.count, Acked: w.count}}
 	s.Streams = []stats.Stream{{Component: "s", Stream: "default", Emitted: w.count, Transferred: w.count}}
 	return s
@@ -136,7 +136,8 @@ func (c *crowd) look(t fataler, r *record) {
 			if sum.Components == nil {
 				sum.Components = []stats.Component{{ID: "s", Kind: spout}}
 			}
-			sum.Components[0].Queue++
+			sum.Components[0].InFlight++
+			sum.Trees.Pending++
 			s.Tasks[0].Node = n.id
 			sum.Tasks = append(sum.Tasks, s.Tasks...)
 		}
@@ -263,8 +264,8 @@ func TestThePastIsKnownByTheSecond(t *testing.T) {
 				rt.Fatalf("second %d of %d: %v emitted, want %g", i, c.second, shown(v), want)
 			}
 		}
-		if v := h.Series["queue"][c.second-1]; v == nil || *v != 2 {
-			rt.Fatalf("the queues have %v, want 2", shown(v))
+		if v := h.Series["pending"][c.second-1]; v == nil || *v != 2 {
+			rt.Fatalf("%v are pending, want 2", shown(v))
 		}
 		for _, n := range c.nodes {
 			if err := n.books.Close(c.now()); err != nil {

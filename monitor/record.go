@@ -5,6 +5,7 @@ import (
 
 	"github.com/gstorm/gstorm/internal/observe/stats"
 	"github.com/gstorm/gstorm/monitor/boards"
+	"github.com/gstorm/gstorm/monitor/internal/diagnose"
 )
 
 // recently is the time over which rates, capacities and shares are measured.
@@ -20,6 +21,7 @@ type record struct {
 	history  *history
 	wall     boards.Wall
 	tasks    *taskHistory
+	signs    diagnose.Signs
 	recent   []totals             // of the last 10 s, the oldest first
 	nodes    map[string]*heard    // by id; only nodes that report NodeSums
 	kinds    map[string]string    // of components, as those nodes report them
@@ -47,6 +49,7 @@ func (r *record) take(at time.Time, s stats.Snapshot, missing []string) {
 		t := &s.Tasks[i]
 		r.tasksOf[t.Component] = append(r.tasksOf[t.Component], t)
 	}
+	r.signs.Take(at, &r.snapshot, r.complete())
 	now := r.meter.read(at, &s)
 	r.overLives(&now, &s)
 	if len(r.recent) == 0 && s.Seconds < recently.Seconds() && r.uptime(at) < 2*recently.Seconds() { // all was counted in the last 10 s
@@ -58,6 +61,12 @@ func (r *record) take(at time.Time, s stats.Snapshot, missing []string) {
 	}
 	r.history.add(&now, &s, r.capacities())
 	r.tasks.add(&now, &r.history.tiers[0][0])
+}
+
+// complete reports whether the last snapshot has the counts of all tasks.
+func (r *record) complete() bool {
+	p := r.topology.Plan
+	return len(r.snapshot.Tasks) > 0 && len(r.missing) == 0 && (p == nil || len(r.snapshot.Tasks) >= len(p.Tasks))
 }
 
 // now returns the last counts.

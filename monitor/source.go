@@ -8,6 +8,7 @@ import (
 
 	"github.com/gstorm/gstorm/internal/load/plan"
 	"github.com/gstorm/gstorm/internal/load/secrets"
+	"github.com/gstorm/gstorm/internal/observe/alerts"
 	"github.com/gstorm/gstorm/internal/observe/stats"
 )
 
@@ -94,8 +95,9 @@ type Topology struct {
 	Workers      []Worker
 	Replicas     []Replica
 	Problems     []string
-	Actions      []string // that are possible now, for a client whose role allows them
-	End          *End     // how it has ended; nil: it has not, or it was a run
+	Actions      []string       // that are possible now, for a client whose role allows them
+	End          *End           // how it has ended; nil: it has not, or it was a run
+	Alerts       []alerts.Alert // that fire; those of other topologies are ignored
 }
 
 // Replica is a node that stores the last checkpoint of a topology, or is receiving it.

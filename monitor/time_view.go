@@ -1,17 +1,29 @@
 package monitor
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"time"
 
+	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/load/plan"
+	"github.com/gstorm/gstorm/internal/observe/alerts"
 	"github.com/gstorm/gstorm/internal/observe/stats"
+	"github.com/gstorm/gstorm/monitor/internal/diagnose"
 )
 
 const (
 	// noticeable is how long something has to hold time back before a Reason names it.
 	noticeable = time.Second
 	// stuckAfter is how long time has to stand still at a component before it counts as stuck.
-	stuckAfter = 30 * time.Second
+	stuckAfter = 20 * time.Second
+	// mostPatience limits the longer time that the tuples of a spout with a large lag get.
+	mostPatience = 5 * time.Minute
+	// shortIdle is the gstorm.time.idle.secs up to which waiting for an empty partition is no problem, because it ends soon.
+	shortIdle = time.Minute
+	// quietFor is how much longer than another one a spout's task must have been empty to be the idle one.
+	quietFor = 5 * time.Second
 )
 
 // TimeView says how far event time is at a component that is told it, such as a window, and what it waits for. If the component has
@@ -25,9 +37,9 @@ type TimeView struct {
 	Component string    `json:"component"`      // the component that time waits for; "": none
 	Task      int       `json:"task"`           // its task; 0: none
 	Reason    string    `json:"reason"`         // continues a sentence that begins with "the watermark"
-	Stuck     bool      `json:"stuck"`          // time has not gone on for half a minute, though not all spouts are idle
+	Stuck     bool      `json:"stuck"`          // time has not gone on for 20 s or longer, though not all spouts are idle
 
-	severity, advice string // of the advice that is given if Stuck is set
+	severity, diagnosis, advice string // of the advice that is given if Stuck is set
 }
 
 // viewTime returns how far time is at a component, or nil if it is not told the time.
@@ -74,7 +86,7 @@ func (v *TimeView) explain(r *record, told *stats.Task, now time.Time) {
 	}
 	ago := func(at time.Time) string { return now.Sub(at).Round(time.Second).String() }
 	long := func(since time.Time) bool { return !since.IsZero() && now.Sub(since) >= noticeable }
-	v.Task, v.severity = number, Warn
+	v.Task, v.severity, v.diagnosis = number, Warn, alerts.WatermarkStalled
 	if p := r.topology.Plan; p != nil && number <= len(p.Tasks) {
 		v.Component = p.Tasks[number-1].Component
 	}
@@ -106,6 +118,13 @@ func (v *TimeView) explain(r *record, told *stats.Task, now time.Time) {
 	case long(of.Asked):
 		v.Reason = fmt.Sprintf("waits for %s, which has not returned from next_tuple for %s", name, ago(of.Asked))
 		v.advice = "a spout that has no tuple has to return"
+	case r.signs.Task(number).Slowest.Name != "":
+		p := r.signs.Task(number).Slowest
+		v.Reason = fmt.Sprintf("waits for %s of %s, which has had no tuple for %s while others have", diagnose.NamePartition(p), t.Component, ago(p.Seen))
+		v.idle(planned(r, t.Component))
+	case long(of.Empty) && othersEmit(r, told, of.Empty):
+		v.Reason = fmt.Sprintf("waits for %s, which has had no tuple for %s while others have", name, ago(of.Empty))
+		v.idle(planned(r, t.Component))
 	case long(of.Empty):
 		v.Reason = fmt.Sprintf("waits for %s, which has had no tuple for %s", name, ago(of.Empty))
 		v.severity, v.advice = Info, "after gstorm.time.idle.secs without a tuple it is no longer waited for"
@@ -116,8 +135,38 @@ func (v *TimeView) explain(r *record, told *stats.Task, now time.Time) {
 		v.advice = "see whether its tuples have a time in the field gstorm.time.field"
 	default:
 		v.Reason = fmt.Sprintf("waits for %s, whose newest tuple, less gstorm.time.lag.secs, is from then", name)
-		v.advice = "its source has nothing newer, or times more than five minutes ahead of the clock, which do not count"
+		v.advice = "check the clock and the timestamps of its producer: they do not increase, or one was up to five minutes ahead of the clock, or all are further ahead, which does not count"
+		v.Stuck = v.Still >= patienceWith(planned(r, t.Component), of.Reached).Seconds()
 	}
+}
+
+// idle sets the advice about an empty partition or task of a spout.
+func (v *TimeView) idle(source *plan.Component) {
+	limit := diagnose.Setting(source, gstorm.TimeIdle)
+	v.diagnosis = alerts.IdlePartition
+	v.advice = fmt.Sprintf("check its producer, or lower %s of %s, which is %g: after that time it is no longer waited for", gstorm.TimeIdle, v.Component, limit.Seconds())
+	if limit <= shortIdle {
+		v.severity = Info
+	}
+}
+
+// othersEmit reports whether a spout's task before a bolt's task has had tuples well after a time.
+func othersEmit(r *record, told *stats.Task, since time.Time) bool {
+	return r.topology.Plan != nil && slices.ContainsFunc(r.topology.Plan.SpoutsBefore(told.Component), func(id int) bool {
+		t := taskOf(r, id)
+		return t != nil && t.Time != nil && !t.Time.Ended && t.Emitted > 0 && cmp.Or(t.Time.Empty, r.now().at).Sub(since) >= quietFor
+	})
+}
+
+// patienceWith returns for how long the watermark of a spout may stand at reached while it emits. Tuples that are far out of order seldom
+// have a new highest time, and timestamps of whole minutes change once a minute.
+func patienceWith(source *plan.Component, reached time.Time) time.Duration {
+	lag := diagnose.Setting(source, gstorm.TimeLag)
+	patience := max(stuckAfter, min(lag, mostPatience))
+	if newest := reached.Add(lag); newest.Truncate(time.Minute).Equal(newest) {
+		patience += time.Minute
+	}
+	return patience
 }
 
 // taskOf returns a task as the last snapshot has it, or nil if it is missing there.
@@ -165,10 +214,27 @@ func unanswered(r *record, id string) (found *stats.Task) {
 	return found
 }
 
-// adviseTime adds advice if the time of a component is stuck.
-func adviseTime(c *ComponentView, add func(severity, component, advice, format string, args ...any)) {
-	if t := c.Time; t != nil && t.Stuck {
-		still := time.Duration(t.Still * float64(time.Second)).Round(time.Second)
-		add(t.severity, t.Component, t.advice, "the watermark at %s has not advanced for %s: it %s", c.ID, still, t.Reason)
+// resting reports whether the spouts are meant to emit nothing.
+func (a *adviser) resting() bool { return a.Status == Inactive || a.Status == Killed }
+
+// watermark adds a watermark that stands still at a component.
+func (a *adviser) watermark(c *ComponentView) {
+	t := c.Time
+	if t == nil || !t.Stuck {
+		return
 	}
+	still := time.Duration(t.Still * float64(time.Second)).Round(time.Second)
+	one := Advice{
+		Severity: t.severity, Diagnosis: t.diagnosis, Component: t.Component, Advice: t.advice, weak: a.starting,
+		Message: fmt.Sprintf("the watermark at %s has not advanced for %s: it %s", c.ID, still, t.Reason),
+	}
+	if a.resting() {
+		one.Severity = Info
+	} else if one.Severity != Info {
+		one.Detail = "no window closes and no timer fires meanwhile"
+		if !t.Reached.IsZero() {
+			one.Detail = "it is at " + t.Reached.UTC().Format(time.RFC3339) + "; " + one.Detail
+		}
+	}
+	a.add(one)
 }

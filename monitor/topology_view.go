@@ -8,8 +8,10 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/load/plan"
+	"github.com/gstorm/gstorm/internal/observe/alerts"
 	"github.com/gstorm/gstorm/internal/observe/stats"
 	"github.com/gstorm/gstorm/monitor/internal/cause"
+	"github.com/gstorm/gstorm/monitor/internal/diagnose"
 )
 
 // Rates are counts per second, over the last 10 s.
@@ -95,6 +97,11 @@ type TopologyView struct {
 	retries           bool              // tuples that fail too often become dead letters
 	restarted         map[string]uint64 // restarts of tasks in the last 10 s, by component
 	timeout           float64           // the message timeout in seconds; 0: none
+	plan              *plan.Plan        // nil: it is not known
+	signs             diagnose.Signs
+	starting          bool // not all tasks are ready
+	firing            []alerts.Alert
+	lingering         []alerts.Subject // problems that are too slight for advice, and have not ended either
 }
 
 // EdgeView is the way of tuples from a stream to a component.
@@ -161,6 +168,14 @@ func viewTopology(r *record, kind string, now time.Time, role string) *TopologyV
 		Latency:     topologyLatency(s),
 		Windows:     windowsOf(spans, total.topology, func(f *frame) counts { return f.topology.counts() }),
 		DeadLetters: s.DeadLetters, known: cause.Of(s.Errors), Workers: listed(t.Workers), Errors: listed(s.Errors), Config: configured(t), Boards: boardLinks(r), End: t.End, problems: t.Problems, missing: r.missing, restarted: map[string]uint64{},
+	}
+	v.firing = t.Alerts
+	v.plan, v.signs, v.starting = t.Plan, r.signs, s.State == stats.Starting
+	if !MayChange(role) {
+		v.Stuck = slices.Clone(v.Stuck)
+		for i := range v.Stuck {
+			v.Stuck[i].Key = ""
+		}
 	}
 	if len(s.Components) == 0 {
 		v.Unknown = "no worker has reported its counts yet"

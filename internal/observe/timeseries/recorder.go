@@ -224,7 +224,7 @@ func (p *process) measure(s *stats.Snapshot, components int, at map[string]int, 
 	for i := range s.Components {
 		c := &s.Components[i]
 		g := of(c.ID)
-		g[P50], g[P99], g[Queue], g[InFlight] = uint64(c.Latency.P50*1000), uint64(c.Latency.P99*1000), c.Queue, c.InFlight
+		g[P50], g[P99], g[Queue], g[InFlight] = uint64(c.Latency.P50*1000), uint64(c.Latency.P99*1000), c.Waiting(), c.InFlight
 	}
 	if passed := now.Sub(p.busy[0].at).Seconds(); !p.busy[0].at.IsZero() && passed > 0 {
 		for i := range s.Tasks {

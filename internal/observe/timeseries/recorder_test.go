@@ -176,6 +176,7 @@ func TestHowItIsIsOfAllWorkers(t *testing.T) {
 		at := begin.Add(time.Duration(second) * time.Second)
 		for worker := range 2 {
 			s := (&counter{began: begin}).snapshot(worker, at)
+			s.Components[0].Kind, s.Components[0].Tasks = "bolt", 1 // so three of the tuples in flight wait in its pipe
 			s.Components[0].Queue, s.Components[0].InFlight = 3, 4
 			s.Components[0].Latency.P99 = float64(5 + worker)
 			if err := store.Give(topology, worker, s, at); err != nil {
@@ -188,7 +189,7 @@ func TestHowItIsIsOfAllWorkers(t *testing.T) {
 	}
 	records := write(t, store.Get(topology, begin), begin).Tiers[0].Records
 	g := records[len(records)-1].Gauges
-	if g[P50] != 1000 || g[P99] != 6000 || g[Queue] != 6 || g[InFlight] != 8 || g[Capacity] < 4900 || g[Capacity] > 5100 {
+	if g[P50] != 1000 || g[P99] != 6000 || g[Queue] != 12 || g[InFlight] != 8 || g[Capacity] < 4900 || g[Capacity] > 5100 {
 		t.Errorf("p50, p99, capacity, queue and in flight are %v", g)
 	}
 	if first := records[0]; !first.At.Equal(begin) {

@@ -4,6 +4,7 @@ package cause
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -130,3 +131,11 @@ func Grouped(n uint64) string {
 
 // FailsTuples reports whether the errors of a cause are about tuples.
 func FailsTuples(c *Cause) bool { return c.tuples }
+
+// PerSecond formats a rate.
+func PerSecond(rate float64) string {
+	if rate < 10 {
+		return fmt.Sprintf("%.1f", rate)
+	}
+	return Grouped(uint64(math.Round(rate)))
+}

@@ -212,7 +212,7 @@ function chart({ title, series, most, optional }) {
     update(past, seconds, marks) {
       range = seconds;
       happened = marks;
-      const lists = series.map((one) => past.series?.[one.key] ?? []);
+      const lists = series.map((one) => past.series?.[`spout_${one.key}`] ?? past.series?.[one.key] ?? []); // a topology's figure is what its spouts emit
       const from = new Date(past.from).getTime() / 1000;
       const length = Math.max(0, ...lists.map((l) => l.length));
       data = [Array.from({ length }, (_, i) => from + i * (past.step || 1)), ...lists.map((l) => Array.from({ length }, (_, i) => l[i] ?? null))];
