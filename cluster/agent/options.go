@@ -11,6 +11,7 @@ import (
 	"github.com/gstorm/gstorm/cluster/agent/internal/node"
 	"github.com/gstorm/gstorm/cluster/agent/internal/web"
 	"github.com/gstorm/gstorm/internal/observe/traces"
+	"github.com/gstorm/gstorm/internal/service/alerting"
 	"github.com/gstorm/gstorm/internal/service/views"
 )
 
@@ -54,6 +55,9 @@ type Options struct {
 	// Traced is called with each trace some time after its end, with the name of its topology. Only the agent that leads then
 	// calls it. It may be nil.
 	Traced func(topology string, t *traces.Trace)
+
+	// Webhooks get the alerts of the cluster while this agent leads.
+	Webhooks []*alerting.Webhook
 
 	// State is the s3:// URL under which the checkpoints of topologies are stored too; "": they are only on nodes.
 	State string

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/gstorm/gstorm/internal/observe/alerts"
 	"github.com/gstorm/gstorm/internal/observe/events"
 )
 
@@ -72,6 +73,7 @@ type Entry struct {
 	By     string         // the user who caused it; "": the leader has decided it, or the name is not known
 	At     time.Time      // when the leader appended the command to the log; Encode leaves it out
 	Events []events.Event // further events, without IDs; at most MostEvents
+	Alerts *alerts.Change // nil: none; it has at most MostEvents notices, less the Events
 }
 
 // Stamped returns a command with the time when the leader appended it to the log.
@@ -90,13 +92,14 @@ type record struct {
 	With   json.RawMessage `json:"with"`
 	By     string          `json:"by,omitempty"`
 	Events []events.Event  `json:"events,omitempty"`
+	Alerts *alerts.Change  `json:"alerts,omitempty"`
 }
 
 // Encode returns a command, which may be an *Entry, in the form for the log.
 func Encode(c Command) ([]byte, error) {
 	var r record
 	if e, ok := c.(*Entry); ok {
-		c, r.By, r.Events = e.Command, e.By, e.Events
+		c, r.By, r.Events, r.Alerts = e.Command, e.By, e.Events, e.Alerts
 	}
 	var err error
 	if r.With, err = json.Marshal(c); err != nil {
@@ -121,8 +124,8 @@ func Decode(text []byte) (Command, error) {
 	if err := json.Unmarshal(r.With, c); err != nil {
 		return nil, fmt.Errorf("an entry %q of the cluster's log can't be read: %w", r.Do, err)
 	}
-	if r.By != "" || len(r.Events) > 0 {
-		return &Entry{Command: c, By: r.By, Events: r.Events}, nil
+	if r.By != "" || len(r.Events) > 0 || r.Alerts != nil {
+		return &Entry{Command: c, By: r.By, Events: r.Events, Alerts: r.Alerts}, nil
 	}
 	return c, nil
 }

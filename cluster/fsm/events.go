@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/gstorm/gstorm/internal/observe/alerts"
 	"github.com/gstorm/gstorm/internal/observe/events"
 	"github.com/gstorm/gstorm/internal/observe/stats"
 )
@@ -59,7 +60,8 @@ const MostEvents = 1<<8 - 1
 
 // addEvents adds the events of an entry after its command was applied.
 func (s *State) addEvents(e *Entry, before subject) {
-	list := e.Events[:min(len(e.Events), MostEvents)]
+	list := slices.Concat(e.Events, s.changeAlerts(e.Alerts))
+	list = list[:min(len(list), MostEvents)]
 	if told := s.eventOf(e, before); told != nil {
 		list = append([]events.Event{*told}, list...)
 	}
@@ -70,6 +72,24 @@ func (s *State) addEvents(e *Entry, before subject) {
 		}
 		s.Events = s.Events.With(event)
 	}
+}
+
+// changeAlerts applies a change of the alerts, which may be nil, and returns an event for each that has begun or ended.
+func (s *State) changeAlerts(c *alerts.Change) (list []events.Event) {
+	if c == nil {
+		return nil
+	}
+	var notices []alerts.Notice
+	s.Alerts, notices = s.Alerts.With(c)
+	for i := range notices {
+		n := &notices[i]
+		event := events.Event{Kind: events.Alert, Topology: n.Topology, Node: n.Node, Message: n.String()}
+		if n.Resolved() {
+			event.Kind = events.AlertResolved
+		}
+		list = append(list, event)
+	}
+	return list
 }
 
 // eventOf returns the event of a command that was applied, or nil if nothing worth an event has changed.

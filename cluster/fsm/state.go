@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/gstorm/gstorm/internal/observe/alerts"
 	"github.com/gstorm/gstorm/internal/observe/events"
 )
 
@@ -36,6 +37,8 @@ type State struct {
 	Views map[string]*View `json:"views,omitempty"`
 	// Events are the latest events. Nothing else in the state may depend on them, because versions without events drop them.
 	Events events.List `json:"events,omitzero"`
+	// Alerts are those that fire, and the notices that webhooks have not got. Older versions drop them, too.
+	Alerts alerts.Ledger `json:"alerts,omitzero"`
 }
 
 // Apply applies the command at an index of the log. An error means that the command was refused, which it is by all members, and

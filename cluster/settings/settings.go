@@ -62,6 +62,8 @@ type Settings struct {
 
 	OTLP string // where traces are sent; "": OpenTelemetry's environment variables apply
 
+	Webhooks string // a file; "": alerts are only events and metrics
+
 	LogLevel  string // debug, info, warn or error
 	LogFormat string // text or json
 

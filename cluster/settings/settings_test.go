@@ -71,7 +71,8 @@ func TestTheThreePlacesSayTheSame(t *testing.T) {
 		"config": "agent.yaml", "dev": "true", "data": "/tmp/d", "state": "s3://b/p", "bind": "127.0.0.1:1", "gossip": "127.0.0.1:2", "advertise": "host:3",
 		"advertise-gossip": "10.0.0.1:4", "join": "a:1,b:2", "bootstrap": "true", "expect": "5", "voters": "5", "cluster": "prod", "name": "n",
 		"keep-logs": "24h", "keep-logs-mb": "100", "keep-ended": "48h", "most-ended": "7", "keep-savepoints": "12h", "reap": "1h30m", "on-stop": "keep", "stop-within": "10s", "slots": "0", "cpu": "150.5", "memory": "1e3", "enforce-resources": "true", "tags": "ssd,rack2",
-		"ca": "a", "cert": "b", "key": "c", "peer-name": "storm.example.com",
+		"webhooks": "w",
+		"ca":       "a", "cert": "b", "key": "c", "peer-name": "storm.example.com",
 		"gossip-key": "g", "tokens": "t", "insecure": "true", "ui": "false", "drpc-thrift": "127.0.0.1:3772", "otlp": "http://c:4318", "log-level": "debug", "log-format": "json",
 	}
 	needed := map[string]string{"cert": "ca: a\nkey: c\n", "ca": "cert: b\nkey: c\n", "key": "cert: b\nca: a\n", "voters": "expect: 5\n"}

@@ -176,6 +176,9 @@ var table = []Setting{
 	{Name: "otlp", Value: "URL", example: "http://127.0.0.1:4318",
 		Usage: "send traces of topologies to the OpenTelemetry collector at `URL` (default: OTEL_EXPORTER_OTLP_ENDPOINT). Must be the same for all agents, because the leader sends them",
 		at:    func(s *Settings) any { return &s.OTLP }},
+	{Name: "webhooks", Value: "FILE", example: "/etc/gstorm/webhooks",
+		Usage: "send alerts to the webhooks in `FILE`, one a line: json, slack or alertmanager, and a URL. Must be the same for all agents, because the leader sends them",
+		at:    func(s *Settings) any { return &s.Webhooks }},
 
 	{Name: "log-level", live: true, Value: "LEVEL", Default: "info", Usage: "log lines of `LEVEL` and above: debug, info, warn, error",
 		at: func(s *Settings) any { return &s.LogLevel }},

@@ -193,6 +193,11 @@ tokens: /etc/gstorm/tokens
 # --otlp URL, GSTORM_OTLP
 # otlp: http://127.0.0.1:4318
 
+# Send alerts to the webhooks in FILE, one a line: json, slack or alertmanager, and a URL. Must be the same for all
+# agents, because the leader sends them.
+# --webhooks FILE, GSTORM_WEBHOOKS
+# webhooks: /etc/gstorm/webhooks
+
 # Log lines of LEVEL and above: debug, info, warn, error.
 # --log-level LEVEL, GSTORM_LOG_LEVEL, SIGHUP
 # log-level: info

@@ -20,6 +20,7 @@ import (
 	"github.com/gstorm/gstorm/internal/cli/terminal"
 	"github.com/gstorm/gstorm/internal/observe/otlp"
 	"github.com/gstorm/gstorm/internal/observe/tapfilter"
+	"github.com/gstorm/gstorm/internal/service/alerting"
 	"github.com/gstorm/gstorm/internal/sys/reaper"
 )
 
@@ -135,6 +136,10 @@ func (g *group) agentOptions(s *settings.Settings, log *slog.Logger) (agent.Opti
 	if err != nil {
 		return agent.Options{}, command.Invalid(err)
 	}
+	webhooks, err := alerting.ReadWebhooks(s.Webhooks)
+	if err != nil {
+		return agent.Options{}, command.Invalid(err)
+	}
 	self, err := os.Executable()
 	if err != nil {
 		return agent.Options{}, err
@@ -149,6 +154,7 @@ func (g *group) agentOptions(s *settings.Settings, log *slog.Logger) (agent.Opti
 		Worker: []string{self, command.WorkerName}, Logger: log, Address: s.Advertise, AdvertiseGossip: s.AdvertiseGossip, Join: s.Join, Thrift: s.Thrift, State: s.State,
 		Bootstrap: s.Bootstrap || s.Dev, Expect: s.Expect, Limits: limits(s), EnforceResources: s.EnforceResources,
 		PublicURL: s.PublicURL, ReadExcludesState: !s.ReadState,
+		Webhooks: webhooks,
 		HandOver: s.OnStop == "hand-over" || s.OnStop == "auto" && reaper.Supervised(), StopWithin: s.StopWithin,
 		Builtins: g.loader.Builtins.Outline, NewBuiltin: g.loader.Builtins.New, CheckWhere: tapfilter.Check, UI: s.UI, Security: security, Credentials: shown,
 	}, err

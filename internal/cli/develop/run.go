@@ -21,6 +21,7 @@ import (
 	"github.com/gstorm/gstorm/internal/load/launch"
 	"github.com/gstorm/gstorm/internal/load/secrets"
 	"github.com/gstorm/gstorm/internal/observe/otlp"
+	"github.com/gstorm/gstorm/internal/service/alerting"
 	"github.com/gstorm/gstorm/internal/service/bucket"
 	"github.com/gstorm/gstorm/internal/sys/memlimit"
 )
@@ -92,6 +93,7 @@ func runFlags() []cli.Flag {
 		&cli.StringFlag{Name: "ui-token", EnvVars: []string{"GSTORM_UI_TOKEN"}, Usage: "require the token `SECRET` at the address of --ui, except for health checks", DefaultText: "none"},
 		&cli.StringFlag{Name: "drpc", Usage: "accept the calls of functions at `ADDR` (Storm's port is 3774)", DefaultText: "the address of the web UI"},
 		&cli.StringFlag{Name: "drpc-thrift", Usage: "accept the calls of Storm's Thrift clients, such as its DRPCClient, at `ADDR` (Storm's port is 3772)", DefaultText: "none"},
+		&cli.PathFlag{Name: "webhooks", EnvVars: []string{"GSTORM_WEBHOOKS"}, Usage: "send alerts to the webhooks in `FILE`, one a line: json, slack or alertmanager, and a URL", DefaultText: "none"},
 		&cli.StringFlag{Name: "otlp", Usage: "send traces to the OpenTelemetry collector at `URL` (http://127.0.0.1:4318)", DefaultText: "OTEL_EXPORTER_OTLP_ENDPOINT"},
 		&cli.BoolFlag{Name: "no-table", Usage: "show no live table, only log lines", DisableDefaultText: true},
 	}
@@ -117,6 +119,9 @@ func (g *group) runOptions(c *cli.Context) (o run.Options, err error) {
 	o = run.Options{
 		ExecutionOptions: g.executionOptions(c), Watch: c.Bool("watch"), Debug: c.String("debug"), DebugPort: c.Int("debug-port"), State: c.Path("state"), Builtins: g.loader.Builtins.Outline, NewBuiltin: g.loader.Builtins.New,
 		Export: otlp.Wanted(c.String("otlp"), g.env.Getenv) != "", Collector: c.String("otlp"),
+	}
+	if o.Webhooks, err = alerting.ReadWebhooks(c.Path("webhooks")); err != nil {
+		return o, command.Invalid(err)
 	}
 	for _, name := range []string{"for", "drain-limit"} {
 		if c.IsSet(name) && c.Duration(name) <= 0 {

@@ -16,6 +16,7 @@ import (
 	"github.com/gstorm/gstorm/internal/load/secrets"
 	"github.com/gstorm/gstorm/internal/observe/loglevel"
 	"github.com/gstorm/gstorm/internal/observe/stats"
+	"github.com/gstorm/gstorm/internal/service/alerting"
 	"github.com/gstorm/gstorm/internal/service/deadletters"
 	"github.com/gstorm/gstorm/internal/service/pods"
 	"github.com/gstorm/gstorm/internal/service/standing"
@@ -76,6 +77,8 @@ type Options struct {
 	// Export sends traces to an OpenTelemetry collector: to the URL Collector or, if that is "", as OpenTelemetry's environment variables say.
 	Export    bool
 	Collector string
+	// Webhooks get the alerts of the run.
+	Webhooks []*alerting.Webhook
 }
 
 // instance returns Instance or its default.

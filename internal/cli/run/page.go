@@ -29,6 +29,7 @@ type page struct {
 	monitor  *monitor.Monitor
 	caller   *caller
 	views    *runViews
+	alerts   *runAlerts
 	server   *ui.Server
 	lines    *monitor.Lines
 	host     string
@@ -65,7 +66,7 @@ func (r *runner) openPage(address string) (*page, error) {
 	if err != nil {
 		host = "localhost"
 	}
-	p := &page{listener: listener, lines: monitor.NewLines(host), caller: &r.caller, views: r.views, queries: &r.queries, stateDir: r.options.State, host: host, token: r.options.Token, started: time.Now()}
+	p := &page{listener: listener, lines: monitor.NewLines(host), caller: &r.caller, views: r.views, alerts: &r.alerts, queries: &r.queries, stateDir: r.options.State, host: host, token: r.options.Token, started: time.Now()}
 	if p.toOwner = (&http.Transport{DialContext: (&net.Dialer{Timeout: successorWithin}).DialContext, IdleConnTimeout: time.Minute, MaxIdleConnsPerHost: 64}); r.options.Handover != "" {
 		p.standby = &r.remote.standby
 	}
@@ -106,7 +107,7 @@ func (p *page) run(ctx context.Context, log *slog.Logger) {
 	server := &http.Server{
 		Handler: p.forwarding(p.server.Mount(p.healthRoutes(), p.protected(
 			p.server.Routes(), storm.Routes(p.server, p.monitor), p.server.OperationRoutes(p), p.caller.routes(), p.views.routes(), p.server.OnlyHere(ui.ProfileRoutes()),
-			map[string]ui.Route{"GET /metrics": {Role: monitor.Read, Handler: exposition.Handler(gstorm.Version(), p.metrics)}},
+			map[string]ui.Route{"GET /metrics": {Role: monitor.Read, Handler: exposition.Handler(gstorm.Version(), p.metrics, exposition.Alerts(p.alerts.exposed))}},
 		))), ReadHeaderTimeout: 10 * time.Second, IdleTimeout: 2 * time.Minute,
 		ErrorLog: slog.NewLogLogger(log.Handler(), slog.LevelDebug), BaseContext: func(net.Listener) context.Context { return ctx },
 	}
@@ -208,7 +209,7 @@ func (p *page) Look() *monitor.Cluster {
 func (p *page) topology(e *Execution) monitor.Topology {
 	t := monitor.Topology{
 		Name: e.plan.Topology, ID: fmt.Sprintf("%s-%d-%d", e.plan.Topology, p.life, p.since.Unix()), Status: monitor.Active, State: p.state, Reason: p.reason,
-		Version: p.life, Submitted: p.since, File: e.file, Plan: e.plan, Actions: []string{monitor.Deactivate, monitor.Kill, monitor.LogLevel, monitor.Restart},
+		Version: p.life, Submitted: p.since, File: e.file, Plan: e.plan, Alerts: p.alerts.Ledger().Firing, Actions: []string{monitor.Deactivate, monitor.Kill, monitor.LogLevel, monitor.Restart},
 	}
 	w := monitor.Worker{ID: 1, Node: p.host, NodeName: p.host, Address: p.listener.Addr().String(), PID: os.Getpid(), Tasks: len(e.plan.Tasks), Running: true}
 	for _, task := range e.plan.Tasks {

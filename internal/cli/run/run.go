@@ -44,7 +44,9 @@ func Run(ctx context.Context, o Options) error {
 		r.thrift.close()
 	}()
 	all := func(ctx context.Context) error {
-		return r.exporting(ctx, func(ctx context.Context) error { return r.withPod(ctx, r.all) })
+		return r.alerting(ctx, func(ctx context.Context) error {
+			return r.exporting(ctx, func(ctx context.Context) error { return r.withPod(ctx, r.all) })
+		})
 	}
 	if o.Page != "" {
 		return r.withPage(ctx, o.Page, func(ctx context.Context) error { return r.stay(ctx, all(ctx)) })
@@ -103,6 +105,7 @@ type runner struct {
 	remote    *remote         // nil: the state is not in a bucket
 	stateOf   string          // the name of the topology whose state it is
 	scaling   scaling
+	alerts    runAlerts
 	sharing   *sharing // nil: no other run shares the tasks
 
 	// The next Execution continues the last one with other tasks or pods, and the run still owns the state.
@@ -214,6 +217,7 @@ func (r *runner) execute(ctx context.Context, l *launch.Loaded, w *watcher, star
 		w.topology, e.watcher = l.Topology, w
 	}
 	r.page.show(e)
+	r.alerts.show(e)
 	r.caller.current.Store(e)
 	r.views.show(e.plan, e.worker.Secrets)
 	started()
@@ -240,6 +244,7 @@ func (r *runner) execute(ctx context.Context, l *launch.Loaded, w *watcher, star
 		return e, r.options.Output.End(nil)
 	}
 	r.page.end(e, failure)
+	r.alerts.end(e, failure)
 	e.tellLetters(r.remote)
 	end := e.Snapshot()
 	if err := r.options.Output.End(&end); err != nil && failure == nil {

@@ -20,17 +20,23 @@ import (
 
 // record writes events into the replicated state. Only the leader can do that, and only once its node is part of the cluster.
 func (l *Loop) record(list ...events.Event) error {
+	for some := range slices.Chunk(list, fsm.MostEvents) {
+		if err := l.attach(&fsm.Entry{Events: some}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// attach applies an entry that has no command of its own.
+func (l *Loop) attach(e *fsm.Entry) error {
 	state, _ := l.member.Consensus.State()
 	self := state.Nodes[l.member.ID]
 	if self == nil {
 		return errors.New("the leader's node is not part of the cluster yet")
 	}
-	for some := range slices.Chunk(list, fsm.MostEvents) {
-		if err := l.member.Consensus.Apply(&fsm.Entry{Command: &fsm.AddNode{Node: *self}, Events: some}); err != nil {
-			return err
-		}
-	}
-	return nil
+	e.Command = &fsm.AddNode{Node: *self}
+	return l.member.Consensus.Apply(e)
 }
 
 // RecordAct records what a user has done without a command of the log, such as a restart of tasks. It was done already, so an

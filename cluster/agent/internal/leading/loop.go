@@ -19,6 +19,7 @@ import (
 	"github.com/gstorm/gstorm/cluster/leader"
 	"github.com/gstorm/gstorm/cluster/schedule"
 	"github.com/gstorm/gstorm/internal/observe/events"
+	"github.com/gstorm/gstorm/internal/service/alerting"
 	"github.com/gstorm/gstorm/internal/sys/clock"
 	"github.com/gstorm/gstorm/internal/sys/pace"
 	"github.com/gstorm/gstorm/monitor"
@@ -31,6 +32,8 @@ type Loop struct {
 	vault   *vault.Vault
 	monitor *monitor.Monitor // set by Run, and used only by its goroutines
 	ui      bool
+	// Webhooks get the alerts while this agent leads. It is set before Run.
+	Webhooks []*alerting.Webhook
 
 	wake   chan struct{} // holds one value when there may be something to decide
 	verify *verifier
@@ -167,6 +170,7 @@ func (l *Loop) lead(ctx context.Context) {
 	showing.Go(func() { l.monitor.RunRestarts(ctx) })
 	showing.Go(func() { l.moveReplicas(ctx) })
 	showing.Go(func() { l.autoscale(ctx) })
+	showing.Go(func() { l.alert(ctx) })
 	if l.ui {
 		showing.Go(func() { l.monitor.Run(ctx) })
 	}

@@ -121,7 +121,7 @@ func (p *Page) topology(state *fsm.State, t *fsm.Topology) monitor.Topology {
 	s := p.Loop.Summary(state, t)
 	v := monitor.Topology{
 		Name: s.Name, ID: s.ID, Status: string(s.Status), State: s.State, Version: s.Version, Submitted: s.Submitted, By: s.By, File: s.File, Bundle: s.Bundle,
-		Problems: s.Problems, Replicas: s.Replicas,
+		Problems: s.Problems, Replicas: s.Replicas, Alerts: state.Alerts.Firing,
 	}
 	if planned, err := p.Member.Plans.Of(t); err == nil {
 		v.Plan = planned

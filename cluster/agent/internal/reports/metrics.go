@@ -22,7 +22,7 @@ func (rs *Reports) metrics() web.Route {
 	}, append(exposition.Node{
 		Cluster: rs.member.Cluster, Name: rs.member.Name, LostLines: rs.Counts.allLost,
 		Free: func() uint64 { return diskspace.Of(rs.member.Data).Free }, Size: func() uint64 { return diskspace.Of(rs.member.Data).Size },
-	}.Collectors(), exposition.Wants(rs.wants))...)
+	}.Collectors(), exposition.Wants(rs.wants), exposition.Alerts(rs.alerts))...)
 	return web.Route{Role: web.Read, Handle: web.HandleBy(handler)}
 }
 

@@ -1,6 +1,7 @@
 package reports
 
 import (
+	"github.com/gstorm/gstorm/internal/observe/alerts"
 	"github.com/gstorm/gstorm/internal/observe/exposition"
 	"github.com/gstorm/gstorm/internal/observe/stats"
 )
@@ -18,4 +19,13 @@ func (rs *Reports) Want(wanted map[string]*stats.Wanted) {
 func (rs *Reports) wants() []exposition.Topology {
 	list, _ := rs.wanted.Load().([]exposition.Topology)
 	return list
+}
+
+// alerts implements exposition.Alerts. Only the leader has them, because the state of another agent may be outdated.
+func (rs *Reports) alerts() (cluster string, l *alerts.Ledger) {
+	if _, leads := rs.member.LeaderAddress(); !leads {
+		return "", nil
+	}
+	state, _ := rs.member.Consensus.State()
+	return rs.member.Cluster, &state.Alerts
 }
