@@ -27,11 +27,18 @@ func startBusy(t *testing.T) string {
 // startRun starts gstorm run --ui with more arguments. It returns where its page is.
 func startRun(t *testing.T, args ...string) string {
 	t.Helper()
+	return startRunIn(t, "", args...)
+}
+
+// startRunIn is startRun in a working directory.
+func startRunIn(t *testing.T, dir string, args ...string) string {
+	t.Helper()
 	gstorm, err := programtest.Gstorm()
 	if err != nil {
 		t.Fatal(err)
 	}
 	cmd := exec.Command(gstorm, append([]string{"run", "--ui", ":0", "--summary", "none"}, args...)...)
+	cmd.Dir = dir
 	stderr, err := cmd.StderrPipe()
 	if err != nil {
 		t.Fatal(err)

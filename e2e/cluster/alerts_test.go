@@ -1,0 +1,79 @@
+package cluster
+
+import (
+	"io"
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/gstorm/gstorm/e2e/internal/harness"
+	"github.com/gstorm/gstorm/internal/observe/alerts"
+	"github.com/gstorm/gstorm/internal/observe/events"
+	"github.com/gstorm/gstorm/internal/testkit/webhooktest"
+	"github.com/gstorm/gstorm/spec/libraries"
+)
+
+// An alert begins once and ends once, although the leader is lost while it fires. A webhook that is down until then gets both afterwards. Neither
+// the hot key nor a webhook's URL is anywhere that the role read can see.
+func TestAlertsOutlastTheLeader(t *testing.T) {
+	harness.NeedsProc(t, "find the workers of a node")
+	libraries.Programs(t, "python3")
+	t.Parallel()
+	hook, down := webhooktest.New(t), webhooktest.New(t)
+	down.Down.Store(true)
+	c, file := harness.PrepareCluster(t, 3), webhooktest.File(t, down, hook)
+	for _, a := range c.Agents {
+		a.More = append(a.More, "--webhooks", file)
+	}
+	c.StartAll()
+	c.Must("submit", "../testdata/broken/hot.py", "--name", "hot")
+	c.Until("the webhook has the alert", func() bool { return len(hook.Of("hot", alerts.HotKey)) > 0 && down.Refused.Load() > 0 })
+	if status := c.Must("status", "hot"); !strings.Contains(status, `the hot key ["<b>acme</b>"] has`) {
+		t.Errorf("the status does not name the key:\n%s", status)
+	}
+	first := c.Leader()
+	c.Kill(first)
+	metrics := ""
+	c.Until("the next leader has the alert", func() bool {
+		metrics = textAt(t, "http://"+c.Agents[c.Leader()].Address+"/metrics")
+		return strings.Contains(metrics, `gstorm_alert{cluster="`) && strings.Contains(metrics, `diagnosis="hot-key"`)
+	})
+	c.Until("it diagnoses the key itself", func() bool {
+		status, _, _ := c.Run("status", "hot")
+		return strings.Contains(status, "the hot key")
+	})
+	counts := c.Must("status", "hot", "--json")
+	c.Must("kill", "hot", "-w", "0")
+	ended := func(r *webhooktest.Receiver) func() bool {
+		return func() bool { return len(r.Of("hot", alerts.HotKey)) >= 2 }
+	}
+	c.Until("the webhook has the end", ended(hook))
+	down.Down.Store(false)
+	c.Until("the other one has both", ended(down))
+	for _, r := range []*webhooktest.Receiver{hook, down} {
+		if got := r.Of("hot", alerts.HotKey); len(got) != 2 || got[0].Status != "firing" || got[1].Status != "resolved" {
+			t.Errorf("a webhook has got %+v", got)
+		}
+	}
+	told := c.Must("events", "hot", "--kind", events.Alert, "--kind", events.AlertResolved, "--contains", alerts.HotKey)
+	if strings.Count(told, "\n") != 2 || strings.Contains(told, " times since ") {
+		t.Errorf("the events:\n%s", told)
+	}
+	for _, text := range []string{told, metrics, counts, c.Agents[first].Log.String()} {
+		if strings.Contains(text, webhooktest.Secret) || strings.Contains(text, "acme") {
+			t.Errorf("a secret or a key is in:\n%s", text)
+		}
+	}
+}
+
+// textAt returns what a URL answers; "": nothing.
+func textAt(t *testing.T, url string) string {
+	t.Helper()
+	answer, err := http.Get(url)
+	if err != nil {
+		return ""
+	}
+	defer func() { _ = answer.Body.Close() }()
+	text, _ := io.ReadAll(answer.Body)
+	return string(text)
+}
