@@ -154,6 +154,8 @@ func TestAlertsOverTime(t *testing.T) {
 		"a worker's memory hovers at the threshold": {shop{arriving: steady(100), perTuple: 1, change: func(second int, s *stats.Snapshot) {
 			s.Vitals[0].Memory = uint64((0.85 + 0.03*math.Sin(float64(second)/20)) * (4 << 30))
 		}}, 600, []string{"12 memory: a worker is near the memory of its machine or container…the largest component is count"}},
+		"a heap near its limit": {shop{arriving: steady(100), change: func(_ int, s *stats.Snapshot) { s.Vitals[0].Heap, s.Vitals[0].HeapLimit = 90<<20, 100<<20 }}, 20, []string{
+			"12 memory: a worker is near the heap size at which it ends: it uses 90.0 MiB of 100 MiB"}},
 		"a process leaks": {shop{arriving: steady(100), change: func(second int, s *stats.Snapshot) { s.Tasks[1].Memory = uint64(second) << 20 }}, 300, []string{
 			"…memory: the memory of count keeps growing: at this rate its machine or container runs out of memory in 1 h"}},
 		"timestamps of whole minutes": {shop{arriving: steady(100), change: func(second int, s *stats.Snapshot) {

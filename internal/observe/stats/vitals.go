@@ -7,6 +7,8 @@ import "time"
 type Vitals struct {
 	Memory      uint64 `json:"memory,omitempty"`       // of the worker's own process, without those of components
 	MemoryLimit uint64 `json:"memory_limit,omitempty"` // of its container or machine
+	Heap        uint64 `json:"heap,omitempty"`         // live bytes of that process
+	HeapLimit   uint64 `json:"heap_limit,omitempty"`   // above it the run ends
 	StateBudget uint64 `json:"state_budget,omitempty"` // the sum of TaskVitals.Resident from which on state spills; 0: it never does
 	DiskFree    uint64 `json:"disk_free,omitempty"`    // on the disk to which state spills
 	Spilled     bool   `json:"spilled,omitempty"`      // state has begun to spill

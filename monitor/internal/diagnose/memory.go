@@ -85,6 +85,9 @@ func (a *Exam) roomOf(c *Component) room {
 			used, _, _ := a.usedBy(w)
 			r.memory = min(r.memory, float64(w.MemoryLimit)-used)
 		}
+		if w.HeapLimit > 0 {
+			r.memory = min(r.memory, float64(w.HeapLimit)-float64(w.Heap))
+		}
 	}
 	n := float64(max(len(workers), 1))
 	return room{n * r.budget, n * r.disk, n * r.memory, r.spilled}
@@ -239,15 +242,19 @@ func (a *Exam) WorkerMemory() {
 			continue
 		}
 		used, largest, most := a.usedBy(w)
-		if used < stillNear*float64(w.MemoryLimit) {
+		limit, what := float64(w.MemoryLimit), "the memory of its machine or container"
+		if w.HeapLimit > 0 && float64(w.Heap)/float64(w.HeapLimit) > used/limit {
+			used, limit, what = float64(w.Heap), float64(w.HeapLimit), "the heap size at which it ends"
+		}
+		if used < stillNear*limit {
 			continue
 		}
-		if a.Linger(alerts.Memory, ""); used < nearShare*float64(w.MemoryLimit) {
+		if a.Linger(alerts.Memory, ""); used < nearShare*limit {
 			continue
 		}
 		one := Advice{
 			Severity: Warn, Diagnosis: alerts.Memory, Advice: "give it more memory, use more workers, or lower " + gstorm.StateMemory + " so that state spills earlier",
-			Message: fmt.Sprintf("a worker is near the memory of its machine or container: it uses %s of %s", size(used), size(float64(w.MemoryLimit))),
+			Message: fmt.Sprintf("a worker is near %s: it uses %s of %s", what, size(used), size(limit)),
 			Detail:  "gstorm itself has " + size(float64(w.Memory)) + ", with all state",
 		}
 		if largest != "" {
