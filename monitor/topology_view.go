@@ -172,10 +172,7 @@ func viewTopology(r *record, kind string, now time.Time, role string) *TopologyV
 	v.firing = t.Alerts
 	v.plan, v.signs, v.starting = t.Plan, r.signs, s.State == stats.Starting
 	if !MayChange(role) {
-		v.Stuck = slices.Clone(v.Stuck)
-		for i := range v.Stuck {
-			v.Stuck[i].Key = ""
-		}
+		v.Stuck = stats.WithoutKeys(v.Stuck)
 	}
 	if len(s.Components) == 0 {
 		v.Unknown = "no worker has reported its counts yet"

@@ -96,3 +96,12 @@ func (g *GivenUp) String() string {
 	}
 	return fmt.Sprintf("there is no stuck tuple %q: it was handled, or its worker has restarted or does not answer", g.ID)
 }
+
+// WithoutKeys returns a copy of a list for those who may not see the values of tuples.
+func WithoutKeys(list []Stuck) []Stuck {
+	list = slices.Clone(list)
+	for i := range list {
+		list[i].Key = ""
+	}
+	return list
+}

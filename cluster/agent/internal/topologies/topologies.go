@@ -22,6 +22,7 @@ import (
 	"github.com/gstorm/gstorm/cluster/control"
 	"github.com/gstorm/gstorm/cluster/fsm"
 	"github.com/gstorm/gstorm/internal/load/autoscale"
+	"github.com/gstorm/gstorm/internal/observe/stats"
 	"github.com/gstorm/gstorm/internal/service/rights"
 )
 
@@ -86,6 +87,9 @@ func (ts *Topologies) getTopology(w http.ResponseWriter, r *http.Request) error 
 	s.Stats, links, s.Missing = ts.reports.Sum(r.Context(), state, t)
 	if r.URL.Query().Get("links") != "" {
 		s.Links = links
+	}
+	if web.May(r.Context(), rights.Manage, t.Name) != nil {
+		s.Stats.Stuck = stats.WithoutKeys(s.Stats.Stuck)
 	}
 	return web.Answer(w, s)
 }
