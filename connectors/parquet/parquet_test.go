@@ -192,7 +192,7 @@ func TestABadTupleFailsAlone(t *testing.T) {
 
 func TestWrongOptionsAreNamed(t *testing.T) {
 	for want, options := range map[string]map[string]any{
-		"Parquet needs the names and types":  {},
+		"file needs the names and types":     {},
 		"a is there twice":                   {"columns": "a INT, a INT"},
 		"a: a DECIMAL in Parquet needs":      {"columns": "a ARRAY<DECIMAL>"},
 		"the type STRNG is not supported":    {"columns": "a STRNG"},

@@ -63,7 +63,7 @@ func sealFrame(f []byte, kind byte) []byte {
 	if len(f) >= compressFrom {
 		packed := newFrame()
 		packed = append(packed, make([]byte, s2.MaxEncodedLen(len(f)-headerBytes))...)
-		small := s2.Encode(packed[headerBytes:], f[headerBytes:])
+		small := s2.Encode(packed[headerBytes:], f[headerBytes:]) //nolint:staticcheck // workers of released versions read S2
 		if len(small) < len(f)*7/8 {
 			freeFrame(f)
 			f, kind = packed[:headerBytes+len(small)], kind|compressedFlag

@@ -89,7 +89,7 @@ func (l *Layout) Fields() (names gstorm.Fields) {
 }
 
 func (l *Layout) declare(columns string) error {
-	const like = "Parquet needs the names and types of the columns, such as \"id BIGINT, name STRING\""
+	const like = "a Parquet file needs the names and types of the columns, such as \"id BIGINT, name STRING\""
 	statements, err := syntax.Parse("CREATE TABLE t (" + columns + "\n)")
 	if strings.TrimSpace(columns) == "" {
 		return errors.New(like)

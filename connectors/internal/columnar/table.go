@@ -31,7 +31,7 @@ type Table struct {
 	row    []any
 	leaves [][]parquet.Value // of the current row
 	path   []byte
-	writer *parquet.Writer
+	writer *parquet.GenericWriter[any]
 }
 
 // NewTable returns an empty table.
@@ -122,7 +122,7 @@ func (t *Table) keep() {
 func (t *Table) encode(leaves [][]parquet.Value) ([]byte, error) {
 	var file bytes.Buffer
 	if t.writer == nil { // version 1 of data pages is what all programs read
-		t.writer = parquet.NewWriter(&file, t.layout.schema, parquet.Compression(t.layout.codec), parquet.DataPageVersion(1), parquet.DictionaryMaxBytes(dictionaryBytes))
+		t.writer = parquet.NewGenericWriter[any](&file, t.layout.schema, parquet.Compression(t.layout.codec), parquet.DataPageVersion(1), parquet.DictionaryMaxBytes(dictionaryBytes))
 	}
 	t.writer.Reset(&file)
 	for i, column := range t.writer.ColumnWriters() {
