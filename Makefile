@@ -61,7 +61,7 @@ test-all: ## run every test: also many clusters, Apache Storm, chaos, the browse
 
 .PHONY: setup-test
 setup-test:
-	@scripts/setup cc libraries minitest rspec rubocop pytest duckdb pyarrow python-tools shellcheck yamllint golangci-lint >/dev/null
+	@scripts/setup cc libraries minitest rspec rubocop pytest duckdb pyarrow protobuf python-tools shellcheck yamllint golangci-lint >/dev/null
 
 # Outside CI nobody has asked for servers, and their tests are skipped.
 .PHONY: setup-test-all
