@@ -20,6 +20,7 @@ type Message struct {
 	Extra  []any        // values of the fields that the client adds to those of the data
 	Err    error        // why Data is invalid, if the client knows already; without Data, why the message is lost
 	Part   string       // of a Log: which part of the source the message is from, such as a partition
+	Empty  bool         // the message has no tuple
 	Mark   bool         // of a Log: this is no message, and only says that the spout is behind Place
 }
 

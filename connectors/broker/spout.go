@@ -145,6 +145,9 @@ func (s *Spout) emit(ctx context.Context, m *Message, out *gstorm.SpoutCollector
 		s.feed.settle(m.Place)
 		return nil
 	}
+	if m.Empty {
+		return s.emitRows(m, gstorm.DefaultStream, nil, out)
+	}
 	if m.Values != nil {
 		return s.emitRows(m, gstorm.DefaultStream, [][]any{slices.Concat(m.Values, m.Extra)}, out)
 	}

@@ -20,8 +20,8 @@ func Options() []catalog.Option {
 	header := slices.IndexFunc(table, func(o catalog.Option) bool { return o.Name == "header" })
 	table[header].Default, table[header].Doc = false, "each message begins with the names of its columns; otherwise `fields` has all of them, in order"
 	return slices.Concat([]catalog.Option{
-		{Name: "format", Type: catalog.Text, Default: "text", Choices: []string{"text", "json", "csv", "msgpack", "avro", "bytes"}, Doc: "format of a message: `text`; `json`, a value or several; `csv`, a row or several; `msgpack`, a value in MessagePack or several; `avro`, a value in Avro; `bytes`, the unchanged message as one binary value, which is a string in base64 in JSON and for components that use JSON"},
-	}, recordOptions("message"), avroOptions(), table, line.TextOptions())
+		{Name: "format", Type: catalog.Text, Default: "text", Choices: []string{"text", "json", "csv", "msgpack", formatAvro, formatProtobuf, formatJSONSchema, "bytes"}, Doc: "format of a message: `text`; `json`, a value or several; `csv`, a row or several; `msgpack`, a value in MessagePack or several; `avro`, a value in Avro; `protobuf`, a message in Protobuf; `json_schema`, a value in JSON that is validated by a schema; `bytes`, the unchanged message as one binary value, which is a string in base64 in JSON and for components that use JSON"},
+	}, recordOptions("message"), schemaOptions(), envelopeOptions(), table, line.TextOptions())
 }
 
 // FileOptions returns the options of all components that read files or objects with Decoder.Read.
@@ -40,13 +40,14 @@ func recordOptions(record string) []catalog.Option {
 
 // Decoder decodes messages and files as the options configure. All tasks of a component can share it.
 type Decoder struct {
-	format  string
-	fields  gstorm.Fields // of a row
-	object  []string      // the keys that they have in objects; nil: a row has the whole value
-	onError string
-	limits  line.Limits
-	values  line.Shape
-	schemas *schemas // of messages in Avro
+	format   string
+	fields   gstorm.Fields // of a row
+	object   []string      // the keys that they have in objects; nil: a row has the whole value
+	onError  string
+	limits   line.Limits
+	values   line.Shape
+	schemas  *schemas  // nil: the format has none
+	envelope *envelope // nil: the messages are no change events
 }
 
 // NewDecoder returns the decoder that the values of Options or FileOptions configure. The error joins all mistakes.
@@ -74,13 +75,21 @@ func NewDecoder(v catalog.Values) (*Decoder, error) {
 	case "csv":
 		d.limits, wrong = d.limits.OfCSV(v)
 		d.values, _ = line.CSV(strict)
-	case "avro":
-		d.schemas, wrong = newSchemas(v)
+	case formatAvro, formatProtobuf, formatJSONSchema:
+		if d.schemas, wrong = newSchemas(v); wrong == nil && !v.Has("envelope") {
+			if wrong = d.schemas.checkFields(d.fields); wrong != nil {
+				wrong = fmt.Errorf("option fields: %w", wrong)
+			}
+		}
 	}
 	if d.object = d.fields; len(d.fields) == 0 {
 		d.fields = gstorm.Fields{"value"}
 	}
-	return d, errors.Join(err, wrong)
+	var ofEnvelope error
+	if d.envelope, ofEnvelope = newEnvelope(v); d.envelope != nil {
+		d.fields = slices.Concat(d.fields, d.envelope.fields)
+	}
+	return d, errors.Join(err, wrong, ofEnvelope, checkUnusedSchema(v))
 }
 
 // Fields returns the names of a row's values.
@@ -100,7 +109,7 @@ func (d *Decoder) Outline(additional ...string) gstorm.Outline {
 func Streams(additional string) []catalog.Stream {
 	return []catalog.Stream{
 		{Name: "default", Fields: "those of `fields`, or `value`" + additional, Doc: "each value or row of a message"},
-		line.DescribeErrors("`message`, `error`"+additional, "invalid messages, with `on_error: emit`. Except with `format: bytes`, `message` is a string, with U+FFFD for bytes that are not UTF-8"),
+		line.DescribeErrors("`message`, `error`"+additional, "invalid messages, with `on_error: emit`. Except with the formats `bytes` and `protobuf`, `message` is a string, with U+FFFD for bytes that are not UTF-8"),
 	}
 }
 
@@ -114,8 +123,11 @@ func (d *Decoder) Text(message []byte) (text string, ok bool) {
 
 // Decode appends the rows of a message to rows, and returns them. Most messages have one row. A message without any value, such as an empty one in JSON, has none.
 // The rows don't refer to the bytes of the message. If a part of the message is invalid, Decode returns no rows, and the error says which
-// part it is and what is wrong. Only Avro needs the context, to wait for a schema registry.
+// part it is and what is wrong. The context only ends the wait for a schema registry.
 func (d *Decoder) Decode(ctx context.Context, rows [][]any, message []byte) ([][]any, error) {
+	if d.envelope != nil {
+		return d.decodeChanges(ctx, rows, message)
+	}
 	switch d.format {
 	case "text":
 		if text, ok := d.limits.Text(message); ok {
@@ -135,8 +147,8 @@ func (d *Decoder) Decode(ctx context.Context, rows [][]any, message []byte) ([][
 	case "msgpack":
 		all, err := decodeMsgpack(message, d.object)
 		return append(rows, all...), err
-	case "avro":
-		value, err := d.schemas.decode(ctx, message)
+	case formatAvro, formatProtobuf, formatJSONSchema:
+		value, _, err := d.schemas.decode(ctx, message, d.object)
 		if err != nil {
 			return nil, err
 		}
@@ -169,7 +181,7 @@ func (d *Decoder) Invalid(message []byte, err error, additional ...any) (line.Em
 		return line.Emission{}, nil
 	}
 	var shown any = strings.ToValidUTF8(string(message), "\uFFFD")
-	if d.format == "bytes" {
+	if d.format == "bytes" || d.format == formatProtobuf {
 		shown = append([]byte{}, message...)
 	}
 	return line.Emission{Stream: line.ErrorsStream, Values: slices.Concat([]any{shown, err.Error()}, additional), Unread: err}, nil

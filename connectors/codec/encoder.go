@@ -14,8 +14,8 @@ import (
 // EncoderOptions returns the options of all components that write each tuple as a message.
 func EncoderOptions() []catalog.Option {
 	return slices.Concat([]catalog.Option{
-		{Name: "format", Type: catalog.Text, Default: "json", Choices: []string{"json", "text", "list", "csv", "msgpack", "avro", "bytes"}, Doc: "format of a message: `json`, an object of the fields; `text`, the only field: a string or binary value as it is, others as JSON; `list`, a JSON list of the values; `csv`, a row; `msgpack`, an object in MessagePack; `avro`, a record in Avro; `bytes`, the only field: a binary value, or a string in base64, which is how components that use JSON receive and emit binary values"},
-	}, cellOptions(), avroOptions(), []catalog.Option{
+		{Name: "format", Type: catalog.Text, Default: "json", Choices: []string{"json", "text", "list", "csv", "msgpack", formatAvro, formatProtobuf, formatJSONSchema, "bytes"}, Doc: "format of a message: `json`, an object of the fields; `text`, the only field: a string or binary value as it is, others as JSON; `list`, a JSON list of the values; `csv`, a row; `msgpack`, an object in MessagePack; `avro`, a record in Avro; `protobuf`, a message in Protobuf; `json_schema`, an object in JSON that is validated by a schema; `bytes`, the only field: a binary value, or a string in base64, which is how components that use JSON receive and emit binary values"},
+	}, cellOptions(), schemaOptions(), []catalog.Option{
 		{Name: "schema_subject", Type: catalog.Text, Doc: "with `registry`: write by the latest schema of this subject, such as `orders-value`"},
 	})
 }
@@ -38,17 +38,18 @@ func cellOptions() []catalog.Option {
 
 // Encoder encodes tuples as the options configure. All tasks of a component can share it.
 type Encoder struct {
-	format string
-	fields []string // empty: all
-	line   line.Format
-	csv    line.CSVFormat
-	avro   *schemas
+	format  string
+	fields  []string // empty: all
+	line    line.Format
+	csv     line.CSVFormat
+	schemas *schemas // nil: the format has none
 }
 
 // NewEncoder returns the encoder for the messages of EncoderOptions. inputs are those that catalog.Definition.Make gets. The error joins all
 // mistakes.
 func NewEncoder(v catalog.Values, inputs []gstorm.Fields) (*Encoder, error) {
 	e, err := newEncoder(v, inputs)
+	err = errors.Join(err, checkUnusedSchema(v))
 	switch e.format {
 	case "text", "bytes":
 		e.line = e.appendOnly
@@ -57,10 +58,16 @@ func NewEncoder(v catalog.Values, inputs []gstorm.Fields) (*Encoder, error) {
 				return e, errors.Join(err, fmt.Errorf("format %s has a single field: choose it with the option fields", e.format))
 			}
 		}
-	case "avro":
+	case formatAvro, formatProtobuf, formatJSONSchema:
 		var wrong error
-		if e.avro, wrong = newSchemas(v); wrong == nil && v.Has("registry") != v.Has("schema_subject") {
+		if e.schemas, wrong = newSchemas(v); wrong == nil && v.Has("registry") != v.Has("schema_subject") {
 			wrong = errors.New("the options registry and schema_subject need each other")
+		}
+		if len(e.fields) > 0 {
+			inputs = []gstorm.Fields{e.fields}
+		}
+		if unknown := e.schemas.checkFields(slices.Concat(inputs...)); unknown != nil {
+			wrong = errors.Join(wrong, fmt.Errorf("%w: choose what is written with the option fields", unknown))
 		}
 		err = errors.Join(err, wrong)
 	}
@@ -93,19 +100,19 @@ func newEncoder(v catalog.Values, inputs []gstorm.Fields) (*Encoder, error) {
 	return e, errors.Join(wrong, err)
 }
 
-// Append appends a tuple to dst as a message or a line, without a line break at the end. After an error, dst is as before. Only Avro needs
-// the context, to wait for a schema registry.
+// Append appends a tuple to dst as a message or a line, without a line break at the end. After an error, dst is as before. The context
+// only ends the wait for a schema registry.
 func (e *Encoder) Append(ctx context.Context, dst []byte, t *gstorm.Tuple) ([]byte, error) {
 	var encoded []byte
 	var err error
 	switch e.format {
-	case "msgpack", "avro":
+	case "msgpack", formatAvro, formatProtobuf, formatJSONSchema:
 		var object map[string]any
 		if object, err = e.object(t); err != nil {
 			return dst, err
 		}
-		if e.format == "avro" {
-			encoded, err = e.avro.append(ctx, dst, object)
+		if e.schemas != nil {
+			encoded, err = e.schemas.append(ctx, dst, object)
 		} else {
 			encoded, err = appendMsgpack(dst, object)
 		}
@@ -151,7 +158,9 @@ func (e *Encoder) MediaType() string {
 		return "text/csv; charset=utf-8"
 	case "msgpack":
 		return "application/vnd.msgpack"
-	case "avro":
+	case formatProtobuf:
+		return "application/x-protobuf"
+	case formatAvro:
 		return "application/vnd.apache.avro"
 	}
 	return "application/json"

@@ -16,16 +16,16 @@ import (
 // errNotText is the error for a string that JSON would change.
 var errNotText = errors.New("a string is not UTF-8, so JSON can't hold it: emit it as a binary value, or write it with format text")
 
-// AppendValue appends one value instead of a tuple, for example the key of a message. The format must be text, bytes, json or avro. After an
-// error, the result is not valid. Only Avro needs the context, to wait for a schema registry.
+// AppendValue appends one value instead of a tuple, for example the key of a message. The format must be text, bytes, json or one with schemas. After an
+// error, the result is not valid. The context only ends the wait for a schema registry.
 func (e *Encoder) AppendValue(ctx context.Context, dst []byte, value any) ([]byte, error) {
 	switch e.format {
 	case "text", "bytes":
 		return e.appendRaw(dst, value)
 	case "json":
 		return appendJSON(dst, value)
-	case "avro":
-		return e.avro.append(ctx, dst, value)
+	case formatAvro, formatProtobuf, formatJSONSchema:
+		return e.schemas.append(ctx, dst, value)
 	}
 	return nil, fmt.Errorf("format %s can't encode a single value", e.format)
 }

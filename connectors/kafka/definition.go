@@ -27,7 +27,7 @@ func spoutDefinition() catalog.Definition {
 			{Name: "group", Type: catalog.Text, Doc: "the consumer group; the default is `TOPOLOGY-COMPONENT`. Other runs and programs must not use it at the same time: the log warns of that within about a minute"},
 			broker.StartOption("where to begin in a topic for which the group has no offsets: at the `first` message, or at `new` ones. The group stores that offset at once. Partitions that are added later are read from their first message"),
 			{Name: "stop_at_end", Type: catalog.Truth, Default: false, Doc: "finish at the offsets that were the latest at the start"},
-			broker.MetadataOption(fields, ". `timestamp` is in milliseconds since 1970. With `tombstone`, a message without a value is emitted with `tombstone` true and null in the fields of the value; without it, it is read as an empty message"),
+			broker.MetadataOption(fields, ". `timestamp` is in milliseconds since 1970. With `tombstone`, a message without a value is emitted with `tombstone` true and null in the fields of the value; without it, it is read as an empty message, or skipped with `format: protobuf`"),
 			{Name: "header_format", Type: catalog.Text, Default: asText, Choices: []string{asText, asBytes}, Doc: "format of the values in the field `headers`: `text`, or `bytes`, as for `format`"},
 		}, keyOptions(), codec.Options()),
 		Streams: codec.Streams(", then those of `metadata`"),
@@ -58,7 +58,7 @@ func boltDefinition() catalog.Definition {
 			{Name: "transactions", Type: catalog.Truth, Default: false, Doc: "write all waiting tuples in one transaction, so that consumers with `read_committed` see all of them or none"},
 			{Name: "timeout", Type: catalog.Seconds, Default: 30, Doc: "time without a response from the cluster after which a tuple fails and is retried"},
 		}, keyOptions(), []catalog.Option{
-			{Name: "key_schema_subject", Type: catalog.Text, Doc: "with `key_format: avro` and `registry`: write keys by the latest schema of this subject; without it, the topic's name followed by `-key`"},
+			{Name: "key_schema_subject", Type: catalog.Text, Doc: "with a `key_format` that has schemas, and `registry`: write keys by the latest schema of this subject; without it, the topic's name followed by `-key`"},
 		}, codec.EncoderOptions()),
 		Promise: "At least once. Acks a tuple when all in-sync replicas have its message." + broker.WriterPromise +
 			", for consumers with `read_committed`. After a failure, the next run must begin within a week (`offsets.retention.minutes` of the cluster). If the cluster uses ACLs, the user also needs permission to read the topic, and to use groups and transactional ids that start with `gstorm/`.",

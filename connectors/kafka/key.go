@@ -16,37 +16,47 @@ import (
 
 // Values of the option key_format. The option header_format has the first two.
 const (
-	asText  = "text"
-	asBytes = "bytes"
-	asInt32 = "int32"
-	asInt64 = "int64"
-	asJSON  = "json"
-	asAvro  = "avro"
+	asText       = "text"
+	asBytes      = "bytes"
+	asInt32      = "int32"
+	asInt64      = "int64"
+	asJSON       = "json"
+	asAvro       = "avro"
+	asProtobuf   = "protobuf"
+	asJSONSchema = "json_schema"
 )
 
 // keyOptions are the options of the spout and the bolt about keys.
 func keyOptions() []catalog.Option {
 	return []catalog.Option{
-		{Name: "key_format", Type: catalog.Text, Default: asText, Choices: []string{asText, asBytes, asInt32, asInt64, asJSON, asAvro},
-			Doc: "format of the key: `text`; `bytes`, as for `format`; `int32` and `int64`, as Kafka's IntegerSerializer and LongSerializer write them; `json`, one value; `avro`, one value, by `key_schema` or else `registry`"},
-		{Name: "key_schema", Type: catalog.Text, Doc: "with `key_format: avro`: the schema of all keys in JSON, or the name of a file that has it"},
+		{Name: "key_format", Type: catalog.Text, Default: asText, Choices: []string{asText, asBytes, asInt32, asInt64, asJSON, asAvro, asProtobuf, asJSONSchema},
+			Doc: "format of the key: `text`; `bytes`, as for `format`; `int32` and `int64`, as Kafka's IntegerSerializer and LongSerializer write them; `json`, one value; `avro`, `protobuf` and `json_schema`, one value, by `key_schema` or else `registry`"},
+		{Name: "key_schema", Type: catalog.Text, Doc: "the schema of all keys, or the name of a file that has it, as for `schema`"},
+		{Name: "key_message_type", Type: catalog.Text, Doc: "with `key_format: protobuf`: the type of the keys, if the schema has several"},
 	}
+}
+
+// hasSchema reports whether keys of a format have a schema.
+func hasSchema(format string) bool {
+	return format == asAvro || format == asProtobuf || format == asJSONSchema
 }
 
 // keyValues returns the options of package codec for keys. Its errors would name the options for values, so these are checked here.
 func keyValues(v catalog.Values) (catalog.Values, error) {
 	format := v.Text("key_format")
-	values := catalog.Values{"format": format, "bad_bytes": "lose"}
+	values := catalog.Values{"format": format, "bad_bytes": "lose", "message_type": v["key_message_type"], "import_paths": v["import_paths"]}
 	switch {
-	case format != asAvro && (v.Has("key_schema") || v.Has("key_schema_subject")):
-		return nil, errors.New("a schema for keys needs key_format: avro")
-	case format != asAvro:
+	case format != asProtobuf && v.Has("key_message_type"):
+		return nil, errors.New("option key_message_type needs key_format: protobuf")
+	case !hasSchema(format) && (v.Has("key_schema") || v.Has("key_schema_subject")):
+		return nil, errors.New("a schema for keys needs key_format: avro, protobuf or json_schema")
+	case !hasSchema(format):
 	case v.Has("key_schema"):
 		values["schema"] = v["key_schema"]
 	case v.Has("registry"):
 		values["registry"], values["schema_subject"] = v["registry"], v["key_schema_subject"]
 	default:
-		return nil, errors.New("key_format: avro needs the option key_schema or the option registry")
+		return nil, fmt.Errorf("key_format: %s needs the option key_schema or the option registry", format)
 	}
 	return values, nil
 }
@@ -54,13 +64,13 @@ func keyValues(v catalog.Values) (catalog.Values, error) {
 // keyDecoder decodes keys. All tasks of a spout share it.
 type keyDecoder struct {
 	format string
-	codec  *codec.Decoder // for JSON and Avro
+	codec  *codec.Decoder // for JSON and the formats with schemas
 }
 
 func newKeyDecoder(v catalog.Values) (d keyDecoder, err error) {
 	d.format = v.Text("key_format")
 	values, err := keyValues(v)
-	if err != nil || d.format != asJSON && d.format != asAvro {
+	if err != nil || d.format != asJSON && !hasSchema(d.format) {
 		return d, err
 	}
 	if d.codec, err = codec.NewDecoder(values); err != nil {

@@ -18,23 +18,32 @@ import (
 
 // recordDecoder turns records into messages. All tasks of a spout share it.
 type recordDecoder struct {
-	metadata      []string
-	key           keyDecoder
-	binaryHeaders bool
-	tombstone     []any // the values of a tombstone's tuple; nil: it is read as an empty message
+	metadata       []string
+	key            keyDecoder
+	binaryHeaders  bool
+	tombstone      []any // the values of a tombstone's tuple; nil: it is read as an empty message
+	skipTombstones bool  // an empty message would be a row of default values
 }
 
 func newRecordDecoder(v catalog.Values) (*recordDecoder, error) {
 	key, err := newKeyDecoder(v)
 	d := &recordDecoder{metadata: v.Texts("metadata"), key: key, binaryHeaders: v.Text("header_format") == asBytes}
+	d.skipTombstones = !v.Has("envelope") && v.Text("format") == asProtobuf
 	if slices.Contains(d.metadata, "tombstone") {
-		d.tombstone = make([]any, max(1, len(v.Texts("fields"))))
+		d.tombstone, d.skipTombstones = make([]any, max(1, len(v.Texts("fields")))), false
+		if v.Has("envelope") {
+			err = errors.Join(err, errors.New("option metadata: with an envelope tombstones are skipped, because a delete comes before each: remove tombstone"))
+		}
 	}
 	return d, err
 }
 
 // decode sets the content of a message. A key or header that is invalid makes the message invalid, and is among its fields as bytes.
 func (d *recordDecoder) decode(ctx context.Context, r *kgo.Record, m *broker.Message) {
+	if r.Value == nil && d.skipTombstones {
+		m.Empty = true
+		return
+	}
 	m.Data = r.Value
 	if len(d.metadata) == 0 {
 		return

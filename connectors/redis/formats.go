@@ -1,0 +1,3 @@
+package redis
+
+import _ "github.com/gstorm/gstorm/connectors/internal/schema/languages" // the formats protobuf and json_schema
