@@ -124,7 +124,7 @@ func (c *compiler) traits(t *syntax.Table) planner.Table {
 	o := optionsOf(t)
 	connector := o.connector(t)
 	traits := planner.Table{
-		Changes: connector == "postgres_changes" || connector == upsertKafka,
+		Changes: connector == "postgres_changes" || connector == upsertKafka || o.hasEnvelope(),
 		Bounded: slices.Contains([]string{"filesystem", "csv", "json_lines", "lines", parquet}, connector) && fmt.Sprint(o["follow"]) != "true" && o.text("path") != "-",
 	}
 	if traits.Changes && t.Key == nil {
@@ -177,12 +177,13 @@ func (c *compiler) addSpout(t *planner.Table) (id string) {
 		}
 	} else {
 		o = optionsOf(t.Table)
+		c.messageFormat(t.Table, o, true)
 		builtin = c.spoutOf(t, o, fields)
 	}
 	upserts := builtin == upsertKafka
 	if upserts {
 		builtin, metadata = "kafka", o.readUpserts(t.Table, metadata)
-	} else if t.Changes {
+	} else if t.Changes && !o.hasEnvelope() {
 		for _, name := range []string{Operation, truncatedPartition} {
 			if !slices.Contains(metadata, name) {
 				metadata = append(metadata, name)
@@ -276,6 +277,7 @@ func (c *compiler) insert(s *syntax.Statement, p *planner.Plan) string {
 	}
 	id, sink := c.run(s, p, t.Name.Text+".sql"), t.Name.Text+".sink"
 	o := optionsOf(t.Table)
+	c.messageFormat(t.Table, o, false)
 	builtin := c.sinkOf(t.Table, o, p, name.At)
 	last := id
 	if builtin == "kafka" || builtin == upsertKafka {

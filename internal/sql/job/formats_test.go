@@ -1,0 +1,29 @@
+package job
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+func TestFlinksFormats(t *testing.T) {
+	const keyed, read, write = "(id INT PRIMARY KEY NOT ENFORCED)", "SELECT * FROM t", "INSERT INTO t VALUES (1)"
+	for _, c := range [][4]string{
+		{keyed, "'format' = 'debezium-json', 'debezium-json.ignore-parse-errors' = 'true'", read, "envelope:debezium fields:[id] format:json on_error:skip primary_key:[id] topics:[a]]"},
+		{keyed, "'value.format' = 'debezium-avro-confluent', 'value.debezium-avro-confluent.url' = 'u'", read, "format:avro primary_key:[id] registry:u"},
+		{"(id INT)", "'format' = 'protobuf', 'protobuf.message-class-name' = 'a.B$C', 'schema' = 'c.proto'", read, "message_type:C schema:jobs/c.proto"},
+		{"(id INT)", "'format' = 'avro-confluent', 'avro-confluent.url' = 'u'", write, "format:avro registry:u schema_subject:a-value"},
+		{"(id INT)", "'format' = 'debezium-json'", read, "needs the PRIMARY KEY"},
+		{"(id INT)", "'format' = 'protobuf', 'protobuf.message-class-name' = 'a.B'", read, "add the option 'schema'"},
+		{keyed, "'format' = 'debezium-json'", write, "use the connector upsert-kafka"},
+	} {
+		compiled, err := Compile(fmt.Sprintf("CREATE TABLE t %s WITH ('connector' = 'kafka', 'topic' = 'a', %s); %s", c[0], c[1], c[2]), InFile("jobs/a.sql"))
+		got := fmt.Sprint(err)
+		if err == nil {
+			got = fmt.Sprint(compiled.Components)
+		}
+		if !strings.Contains(got, c[3]) {
+			t.Errorf("%s: %s, want %s", c[1], got, c[3])
+		}
+	}
+}
