@@ -10,11 +10,12 @@ import (
 
 // Kafka starts a real Kafka with one broker, whose jars are in a folder. It will listen at an address, tells its clients to use another one, such as
 // that of a Proxy, and wants the password Secret of the user app at the address closed. It uses the address control itself.
-func Kafka(t *testing.T, jars, address, advertised, closed, control string) Server {
+// settings are more lines for its properties, which replace those of the same names.
+func Kafka(t *testing.T, jars, address, advertised, closed, control string, settings ...string) Server {
 	t.Helper()
 	return Start(t, address, "", []string{"java"}, func(s Server, _ string) (arguments, environment []string) {
 		file := filepath.Join(s.Folder, "server.properties")
-		if err := os.WriteFile(file, []byte(strings.Join([]string{
+		if err := os.WriteFile(file, []byte(strings.Join(append([]string{
 			"process.roles=broker,controller", "node.id=1", "controller.quorum.voters=1@" + control,
 			"listeners=PLAINTEXT://" + address + ",SASL_PLAINTEXT://" + closed + ",CONTROLLER://" + control,
 			"advertised.listeners=PLAINTEXT://" + advertised + ",SASL_PLAINTEXT://" + closed,
@@ -23,7 +24,7 @@ func Kafka(t *testing.T, jars, address, advertised, closed, control string) Serv
 			"offsets.topic.replication.factor=1", "transaction.state.log.replication.factor=1", "transaction.state.log.min.isr=1",
 			"sasl.enabled.mechanisms=PLAIN",
 			`listener.name.sasl_plaintext.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required user_app="` + Secret + `";`,
-		}, "\n")), 0o600); err != nil {
+		}, settings...), "\n")), 0o600); err != nil {
 			t.Fatal(err)
 		}
 		java, err := exec.LookPath("java")

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
@@ -23,16 +24,18 @@ const (
 	saslPlain    = "plain"
 	saslScram256 = "scram-sha-256"
 	saslScram512 = "scram-sha-512"
+	saslOAuth    = "oauthbearer"
+	saslMSK      = "aws-msk-iam"
 )
 
 // connectionOptions are the options of the spout and the bolt about the cluster.
 func connectionOptions() []catalog.Option {
-	return append([]catalog.Option{
+	return slices.Concat([]catalog.Option{
 		{Name: "brokers", Type: catalog.Texts, Required: true, Doc: "addresses of one or more brokers, such as `k1:9092`; the others are discovered"},
 		{Name: "user", Type: catalog.Text, Doc: "name for SASL"},
 		{Name: "password", Type: catalog.Text, Doc: "password for SASL, for example `$secret:KAFKA_PASSWORD`"},
-		{Name: "sasl", Type: catalog.Text, Default: saslScram512, Choices: []string{saslPlain, saslScram256, saslScram512}, Doc: "the SASL mechanism, if `user` is given"},
-	}, broker.TLSOptions()...)
+		{Name: "sasl", Type: catalog.Text, Default: saslScram512, Choices: []string{saslPlain, saslScram256, saslScram512, saslOAuth, saslMSK}, Doc: "the [SASL mechanism](docs/guides/kafka-authentication.md). `plain` and `scram-*` are used if `user` is given; `aws-msk-iam` has not been tested on AWS"},
+	}, oauthOptions(), broker.TLSOptions())
 }
 
 // checkConnection returns an error for connectionOptions that can't work.
@@ -45,7 +48,13 @@ func checkConnection(v catalog.Values) error {
 	if v.Has("user") != v.Has("password") {
 		return errors.New("the options user and password belong together")
 	}
-	return broker.CheckTLS(v)
+	if mechanism := v.Text("sasl"); v.Has("user") && (mechanism == saslOAuth || mechanism == saslMSK) {
+		return fmt.Errorf("sasl: %s takes no user and password: remove them", mechanism)
+	}
+	if v.Text("sasl") == saslMSK && !v.Bool("tls") {
+		return fmt.Errorf("sasl: %s needs tls: true", saslMSK)
+	}
+	return errors.Join(checkOAuth(v), broker.CheckTLS(v))
 }
 
 // connection returns the client's options for the cluster.
@@ -57,15 +66,18 @@ func connection(v catalog.Values) ([]kgo.Opt, error) {
 		}
 	}
 	options := []kgo.Opt{kgo.SeedBrokers(brokers...), kgo.ClientID("gstorm"), kgo.DialTimeout(5 * time.Second), kgo.RetryTimeout(10 * time.Second)}
-	if v.Has("user") {
-		switch user, password := v.Text("user"), v.Text("password"); v.Text("sasl") {
-		case saslPlain:
-			options = append(options, kgo.SASL(plain.Auth{User: user, Pass: password}.AsMechanism()))
-		case saslScram256:
-			options = append(options, kgo.SASL(scram.Auth{User: user, Pass: password}.AsSha256Mechanism()))
-		default:
-			options = append(options, kgo.SASL(scram.Auth{User: user, Pass: password}.AsSha512Mechanism()))
-		}
+	switch user, password, mechanism := v.Text("user"), v.Text("password"), v.Text("sasl"); {
+	case mechanism == saslOAuth:
+		options = append(options, kgo.SASL(&bearer{values: v, now: time.Now}))
+	case mechanism == saslMSK:
+		options = append(options, kgo.SASL(mskIAM()))
+	case !v.Has("user"):
+	case mechanism == saslPlain:
+		options = append(options, kgo.SASL(plain.Auth{User: user, Pass: password}.AsMechanism()))
+	case mechanism == saslScram256:
+		options = append(options, kgo.SASL(scram.Auth{User: user, Pass: password}.AsSha256Mechanism()))
+	default:
+		options = append(options, kgo.SASL(scram.Auth{User: user, Pass: password}.AsSha512Mechanism()))
 	}
 	config, err := broker.TLS(v)
 	if config != nil {
@@ -104,7 +116,7 @@ var advice = []struct {
 	of  *kerr.Error
 	say string
 }{
-	{kerr.SaslAuthenticationFailed, "the broker refuses the options user and password"},
+	{kerr.SaslAuthenticationFailed, "the broker refuses the options user and password, or the token or AWS identity if the option sasl uses one"},
 	{kerr.UnsupportedSaslMechanism, "the broker does not know this way to log in: change the option sasl"},
 	{kerr.IllegalSaslState, "the broker does not expect this way to log in: change the option sasl"},
 	{kerr.TopicAuthorizationFailed, "the user has no right to the topic"},
@@ -122,7 +134,7 @@ func explain(err error) error {
 			return broker.Permanent(fmt.Errorf("%s: %w", a.say, err))
 		}
 	}
-	if errors.Is(err, io.EOF) {
+	if provider := new(providerError); errors.Is(err, io.EOF) && !errors.As(err, &provider) {
 		return fmt.Errorf("a broker has closed the connection; perhaps it needs tls: true, or user and password: %w", err)
 	}
 	return err
