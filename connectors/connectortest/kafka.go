@@ -10,8 +10,13 @@ import (
 
 // Kafka starts a real Kafka with one broker, whose jars are in a folder. It will listen at an address, tells its clients to use another one, such as
 // that of a Proxy, and wants the password Secret of the user app at the address closed. It uses the address control itself.
-// settings are more lines for its properties, which replace those of the same names.
-func Kafka(t *testing.T, jars, address, advertised, closed, control string, settings ...string) Server {
+func Kafka(t *testing.T, jars, address, advertised, closed, control string) Server {
+	t.Helper()
+	return KafkaWith(t, jars, address, advertised, closed, control)
+}
+
+// KafkaWith is like Kafka. settings are more lines for the broker's properties, which replace those of the same names.
+func KafkaWith(t *testing.T, jars, address, advertised, closed, control string, settings ...string) Server {
 	t.Helper()
 	return Start(t, address, "", []string{"java"}, func(s Server, _ string) (arguments, environment []string) {
 		file := filepath.Join(s.Folder, "server.properties")

@@ -151,7 +151,7 @@ func TestOAuthOnRealKafka(t *testing.T) {
 	const lifetime, listener = 6 * time.Second, "listener.name.sasl_plaintext."
 	p, open, closed := newProvider(t, lifetime), porttest.Address(t), porttest.Address(t)
 	t.Setenv("JAVA_TOOL_OPTIONS", "-XX:TieredStopAtLevel=1 -Dorg.apache.kafka.sasl.oauthbearer.allowed.urls="+p.URL+"/keys")
-	connectortest.Kafka(t, jars, open, open, closed, porttest.Address(t), "sasl.enabled.mechanisms=OAUTHBEARER", "connections.max.reauth.ms=3600000",
+	connectortest.KafkaWith(t, jars, open, open, closed, porttest.Address(t), "sasl.enabled.mechanisms=OAUTHBEARER", "connections.max.reauth.ms=3600000",
 		listener+"oauthbearer.sasl.jaas.config=org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required;",
 		listener+"oauthbearer.sasl.server.callback.handler.class=org.apache.kafka.common.security.oauthbearer.OAuthBearerValidatorCallbackHandler",
 		"sasl.oauthbearer.jwks.endpoint.url="+p.URL+"/keys", "sasl.oauthbearer.expected.audience=kafka", "sasl.oauthbearer.expected.issuer=test", "sasl.oauthbearer.clock.skew.seconds=0")

@@ -193,8 +193,12 @@ var rules = []rule{
 		"a cluster must not depend on how it was deployed"},
 	{"... !internal/cli/deploy !internal/cloud/...", "internal/cloud/...",
 		"nor on where its machines come from"},
-	{"... !internal/cloud/aws", "github.com/aws/...",
+	{"... !internal/cloud/aws !connectors/kafka", "github.com/aws/...",
 		"the SDK is large, so one package decides which parts of it are linked"},
+	{"connectors/kafka", "github.com/aws/... !github.com/aws/aws-sdk-go-v2/aws !github.com/aws/aws-sdk-go-v2/config",
+		"MSK only needs the credentials, which internal/cloud/aws links anyway"},
+	{"... !connectors/internal/jsonschema !internal/testkit/schematest", "github.com/santhosh-tekuri/jsonschema/...",
+		"only messages and tests are validated by JSON Schema"},
 	{"internal/cloud/fleet", "... external !cluster/api !cluster/schedule",
 		"pure logic, which reads the types of the API"},
 	{"cluster/logs/...", "... external !cluster/fsm",
@@ -235,7 +239,7 @@ var rules = []rule{
 		"plain data that hosts, clusters and programs share"},
 	{"internal/service/rights internal/sys/httppath", "... external",
 		"they compute with texts and requests; who serves them doesn't matter"},
-	{"... !cluster/internal/login", "github.com/coreos/go-oidc/... golang.org/x/oauth2/...",
+	{"... !cluster/internal/login !connectors/kafka", "github.com/coreos/go-oidc/... golang.org/x/oauth2/...",
 		"everything else knows a person only by name and rights"},
 	{"internal/service/functions", "... external !.",
 		"hosts answer calls and agents pass them on; how a function works doesn't matter to callers"},
@@ -329,7 +333,7 @@ var rules = []rule{
 		"log records are structured, and are written with the log/slog logger that the caller provides"},
 	{"... !e2e/... !host/hosttest/... !internal/testkit/schematest !internal/testkit/porttest !internal/testkit/webhooktest !internal/testkit/cgrouptest !internal/testkit/programtest !internal/testkit/generated !spec/libraries !adapters/adapterstest !connectors/connectortest !gstormtest !monitor/monitortest !ui/uitest !ui/page/pagetest/...",
 		"ui/page/pagetest/... github.com/chromedp/... host/hosttest/... internal/testkit/schematest internal/testkit/porttest internal/testkit/webhooktest internal/testkit/cgrouptest internal/testkit/programtest internal/testkit/generated internal/testkit/archtest spec/libraries adapters/adapterstest connectors/connectortest monitor/monitortest ui/uitest testing " +
-			"github.com/google/go-cmp/... pgregory.net/rapid github.com/cockroachdb/datadriven github.com/santhosh-tekuri/jsonschema/... " +
+			"github.com/google/go-cmp/... pgregory.net/rapid github.com/cockroachdb/datadriven " +
 			"github.com/rogpeppe/go-internal/... go.uber.org/goleak github.com/oauth2-proxy/mockoidc",
 		"tools for tests must not be in the binary"},
 }
