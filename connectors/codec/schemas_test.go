@@ -20,6 +20,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/twmb/franz-go/pkg/sr"
+	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/descriptorpb"
 
@@ -163,6 +164,10 @@ func TestSchemaMistakesAreNamed(t *testing.T) {
 		sr.SubjectSchema{Subject: "visits", Schema: sr.Schema{Type: sr.TypeJSON, Schema: visit}},
 		sr.SubjectSchema{Schema: sr.Schema{Type: sr.TypeProtobuf, Schema: `syntax = "proto3"; import "testdata/shop/customer.proto";`}},
 		sr.SubjectSchema{Schema: sr.Schema{Type: sr.TypeJSON, Schema: `{"$ref": "who.json"}`}})
+	var deep []byte
+	for range 600 {
+		deep = protowire.AppendBytes([]byte{0x1a}, deep)
+	}
 	type o = map[string]any
 	given, registered := o{"format": "protobuf", "schema": payment}, o{"format": "protobuf", "registry": url}
 	for _, c := range []struct {
@@ -177,6 +182,8 @@ func TestSchemaMistakesAreNamed(t *testing.T) {
 		{o{"format": "protobuf", "schema": "message A {\n optional strin a = 1; }"}, "", ":2:11"},
 		{o{"format": "protobuf", "schema": "testdata/oracle.py"}, "", "is no descriptor set"},
 		{o{"format": "json", "message_type": "A"}, "", "needs format: protobuf"},
+		{o{"format": "protobuf", "schema": "message A { required int32 a = 1; }"}, "", "the required field a is missing"},
+		{given, string(deep), "recursion depth"},
 		{given, "\x0a\x05an", "check that it is whole"},
 		{given, "\x12\x01x", "the field amount (number 2) was not written as int32"},
 		{given, "\x1a\x02\x08\x01", "the field user (number 1) was not written as string"},

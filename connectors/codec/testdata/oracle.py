@@ -15,7 +15,12 @@ from typing import Any
 
 from confluent_kafka.schema_registry import Schema, SchemaReference, SchemaRegistryClient
 from confluent_kafka.schema_registry.json_schema import JSONDeserializer, JSONSerializer
-from confluent_kafka.schema_registry.protobuf import ProtobufDeserializer, ProtobufSerializer, decimal_to_protobuf, protobuf_to_decimal
+from confluent_kafka.schema_registry.protobuf import (
+    ProtobufDeserializer,
+    ProtobufSerializer,
+    decimal_to_protobuf,
+    protobuf_to_decimal,
+)
 from confluent_kafka.serialization import MessageField, SerializationContext
 from google.protobuf import json_format, message_factory
 from google.protobuf.descriptor import FieldDescriptor as Field
@@ -37,7 +42,13 @@ def compiled(folder: str) -> Any:
     packages = site.getsitepackages()[0]
     with open(f"{folder}/known.pb", "wb") as out:
         out.write(known.SerializeToString())
-    arguments = ["-Itestdata", f"-I{packages}/grpc_tools/_proto", f"--descriptor_set_in={folder}/known.pb", "--include_imports", f"-o{folder}/order.pb"]
+    arguments = [
+        "-Itestdata",
+        f"-I{packages}/grpc_tools/_proto",
+        f"--descriptor_set_in={folder}/known.pb",
+        "--include_imports",
+        f"-o{folder}/order.pb",
+    ]
     assert protoc.main(["protoc", *arguments, "order.proto"]) == 0
     for name in ["duration", "struct", "timestamp", "wrappers"]:
         importlib.import_module(f"google.protobuf.{name}_pb2")
@@ -165,11 +176,23 @@ def main(url: str, folder: str) -> None:
         for m in [cls(), *(fill(cls()) for _ in range(60))]:
             for schema in ["testdata/order.proto", f"{folder}/order.pb"]:
                 add({**options, "schema": schema}, m.SerializeToString(), expected(m), m, cls.FromString)
-            add({**options, "registry": url, "schema_subject": f"{of.name}-value"}, write(m, context), expected(m), m, lambda b, r=read, c=context: r(b, c))
+            add(
+                {**options, "registry": url, "schema_subject": f"{of.name}-value"},
+                write(m, context),
+                expected(m),
+                m,
+                lambda b, r=read, c=context: r(b, c),
+            )
 
-    registry.register_schema("who", Schema('{"type": "object", "properties": {"name": {"type": "string"}}, "required": ["name"]}', "JSON"))
-    text = '{"$id": "http://shop.invalid/visit.json", "title": "Visit", "type": "object", "properties": {"n": {"type": "integer"}, "who": {"$ref": "who.json"}}}'
-    visit, context = Schema(text, "JSON", [SchemaReference("http://shop.invalid/who.json", "who", 1)]), SerializationContext("visits", MessageField.VALUE)
+    registry.register_schema(
+        "who", Schema('{"type": "object", "properties": {"name": {"type": "string"}}, "required": ["name"]}', "JSON")
+    )
+    properties = {"n": {"type": "integer"}, "who": {"$ref": "who.json"}}
+    text = json.dumps({"$id": "http://shop.invalid/visit.json", "title": "Visit", "type": "object", "properties": properties})
+    visit, context = (
+        Schema(text, "JSON", [SchemaReference("http://shop.invalid/who.json", "who", 1)]),
+        SerializationContext("visits", MessageField.VALUE),
+    )
     value = {"n": 2**63 + 1, "who": {"name": "Zoë"}}
     read_visit = JSONDeserializer(visit, schema_registry_client=registry)
     options = {"format": "json_schema", "registry": url, "schema_subject": "visits-value"}

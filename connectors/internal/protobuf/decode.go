@@ -22,7 +22,8 @@ const deepest = line.Deepest/2 - 1
 // decode returns the value of a message. If only is not nil, an object has no other fields.
 func decode(of protoreflect.MessageDescriptor, message []byte, only []string) (any, error) {
 	m := dynamicpb.NewMessage(of)
-	err := proto.UnmarshalOptions{Merge: true, RecursionLimit: deepest}.Unmarshal(message, m)
+	// The library would look for required fields in a pass of its own.
+	err := proto.UnmarshalOptions{Merge: true, AllowPartial: true, RecursionLimit: deepest}.Unmarshal(message, m)
 	var value any
 	if err == nil {
 		value, err = messageValue(m, only)
@@ -56,6 +57,9 @@ func messageValue(m protoreflect.Message, only []string) (any, error) {
 	object := make(map[string]any, size)
 	for i := range fields.Len() {
 		f := fields.Get(i)
+		if f.Cardinality() == protoreflect.Required && !m.Has(f) {
+			return nil, fmt.Errorf("the required field %s is missing", f.Name())
+		}
 		if name := string(f.Name()); only == nil || slices.Contains(only, name) {
 			value, err := fieldValue(m, f)
 			if err != nil {
