@@ -56,7 +56,7 @@ func newProvider(t *testing.T, lifetime time.Duration) *provider {
 			w.WriteHeader(http.StatusServiceUnavailable)
 		case id != "app" || secret != connectortest.Secret:
 			w.WriteHeader(http.StatusUnauthorized)
-			fmt.Fprint(w, `{"error":"invalid_client"}`)
+			_, _ = fmt.Fprint(w, `{"error":"invalid_client"}`)
 		default:
 			fmt.Fprintf(w, `{"access_token":%q,"token_type":"Bearer","expires_in":%.0f}`, p.token(r.FormValue("audience"), lifetime), lifetime.Seconds())
 		}
