@@ -150,6 +150,8 @@ var rules = []rule{
 		"one package writes files of SQLite"},
 	{"... !connectors/s3 !internal/service/bucket", "github.com/minio/...",
 		"one package reads and writes tuples in S3, and one state"},
+	{"... !connectors/mysql", "github.com/go-mysql-org/...",
+		"one package talks to MySQL"},
 	{"... !connectors/postgres", "github.com/jackc/...",
 		"one package talks to PostgreSQL"},
 	{"... !internal/cli/app !internal/cli/source !internal/cli/develop !internal/cli/storm !cmd/... !local/... !gstormtest !bench/...", "connectors/builtin",
