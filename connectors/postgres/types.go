@@ -4,10 +4,8 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"fmt"
-	"math/big"
 	"regexp"
 	"strings"
-	"time"
 
 	"github.com/jackc/pgx/v5/pgtype"
 
@@ -146,7 +144,7 @@ func (t *dataType) input(value any) (string, error) {
 	}
 	text, err := broker.ValueText(value)
 	if t.oid == pgtype.TimestampOID || t.oid == pgtype.TimestamptzOID || t.oid == pgtype.DateOID {
-		text = fromEpoch(text)
+		text = eventtime.FromEpoch(text)
 	}
 	return text, err
 }
@@ -168,20 +166,4 @@ func joinInputs(open string, delimiter byte, end, null string, n int, part func(
 		}
 	}
 	return open + strings.Join(texts, string(delimiter)) + end, nil
-}
-
-// fromEpoch returns a number since 1970 as a timestamp in UTC. Its size tells seconds to nanoseconds apart, as for event time. Other
-// texts stay as they are, and so does a date such as 20260302.
-func fromEpoch(text string) string {
-	n, isNumber := new(big.Rat).SetString(text)
-	if _, err := time.Parse("20060102", text); !isNumber || err == nil {
-		return text
-	}
-	size, _ := n.Float64()
-	unit := eventtime.UnitOf(size)
-	micros, fits := new(big.Int).SetString(n.Mul(n, big.NewRat(int64(unit), 1000)).FloatString(0), 10)
-	if !fits || !micros.IsInt64() {
-		return text
-	}
-	return time.UnixMicro(micros.Int64()).UTC().Format(time.RFC3339Nano)
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/gstorm/gstorm/connectors/catalog"
 	"github.com/gstorm/gstorm/connectors/kafka"
 	"github.com/gstorm/gstorm/connectors/mqtt"
+	"github.com/gstorm/gstorm/connectors/mysql"
 	"github.com/gstorm/gstorm/connectors/nats"
 	"github.com/gstorm/gstorm/connectors/parquet"
 	"github.com/gstorm/gstorm/connectors/postgres"
@@ -21,5 +22,5 @@ import (
 
 // Definitions returns the components of all packages that talk to servers and databases.
 func Definitions() []catalog.Definition {
-	return slices.Concat(amqp.Definitions(), kafka.Definitions(), mqtt.Definitions(), nats.Definitions(), parquet.Definitions(), postgres.Definitions(), redis.Definitions(), s3.Definitions(), sqlite.Definitions(), web.Definitions())
+	return slices.Concat(amqp.Definitions(), kafka.Definitions(), mqtt.Definitions(), mysql.Definitions(), nats.Definitions(), parquet.Definitions(), postgres.Definitions(), redis.Definitions(), s3.Definitions(), sqlite.Definitions(), web.Definitions())
 }

@@ -124,7 +124,7 @@ func (c *compiler) traits(t *syntax.Table) planner.Table {
 	o := optionsOf(t)
 	connector := o.connector(t)
 	traits := planner.Table{
-		Changes: connector == "postgres_changes" || connector == upsertKafka || o.hasEnvelope(),
+		Changes: connector == "postgres_changes" || connector == "mysql_changes" || connector == upsertKafka || o.hasEnvelope(),
 		Bounded: slices.Contains([]string{"filesystem", "csv", "json_lines", "lines", parquet}, connector) && fmt.Sprint(o["follow"]) != "true" && o.text("path") != "-",
 	}
 	if traits.Changes && t.Key == nil {
@@ -242,7 +242,7 @@ func (c *compiler) spoutOf(t *planner.Table, o options, fields []string) string 
 	case "kafka", upsertKafka:
 		o.readKafka(t.Table)
 		return connector
-	case "postgres_changes":
+	case "postgres_changes", "mysql_changes":
 		if o["table"] != nil && o["tables"] == nil {
 			o["tables"] = []string{o.takeText("table")}
 		}
@@ -250,8 +250,8 @@ func (c *compiler) spoutOf(t *planner.Table, o options, fields []string) string 
 			o["start"] = "first"
 		}
 		return connector
-	case "jdbc", "postgres-cdc":
-		syntax.Fail(t.Name.At, "reading from the connector %s is not supported: postgres_changes reads a table of PostgreSQL and keeps it current", connector)
+	case "jdbc", "postgres-cdc", "mysql", "mysql-cdc":
+		syntax.Fail(t.Name.At, "reading from the connector %s is not supported: postgres_changes and mysql_changes read a table and keep it current", connector)
 	case "print", "blackhole":
 		syntax.Fail(t.Name.At, "%s can only be written, because its connector is %s", t.Name.Text, connector)
 	case "faker", "datagen", "nexmark":
@@ -323,7 +323,7 @@ func (c *compiler) sinkOf(t *syntax.Table, o options, p *planner.Plan, at int) s
 		return "file"
 	case "filesystem":
 		return "file"
-	case "postgres", "sqlite":
+	case "postgres", "mysql", "sqlite":
 		if t.Key == nil && p.Updating {
 			syntax.Fail(at, "the result updates, so %s needs a PRIMARY KEY by which its rows are replaced and deleted", t.Name.Text)
 		}
@@ -352,9 +352,12 @@ func (o options) jdbc(t *syntax.Table) string {
 		o["path"] = path
 		return "sqlite"
 	}
-	rest, is := strings.CutPrefix(address, "jdbc:postgresql://")
-	if !is {
-		syntax.Fail(t.Name.At, "the connector jdbc is only supported with a 'url' that begins with jdbc:postgresql:// or jdbc:sqlite:")
+	scheme, rest, _ := strings.Cut(address, "://")
+	builtin := map[string]string{"jdbc:postgresql": "postgres", "jdbc:mysql": "mysql", "jdbc:mariadb": "mysql"}[scheme]
+	if builtin == "mysql" {
+		rest = o.mysqlProperties(t, rest)
+	} else if builtin == "" {
+		syntax.Fail(t.Name.At, "the connector jdbc is only supported with a 'url' that begins with jdbc:postgresql://, jdbc:mysql://, jdbc:mariadb:// or jdbc:sqlite:")
 	}
 	escaped := func(name string) string {
 		text := o.takeText(name)
@@ -370,6 +373,6 @@ func (o options) jdbc(t *syntax.Table) string {
 	if user != "" {
 		user += "@"
 	}
-	o["url"] = "postgres://" + user + rest
-	return "postgres"
+	o["url"] = builtin + "://" + user + rest
+	return builtin
 }

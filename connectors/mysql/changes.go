@@ -1,0 +1,237 @@
+package mysql
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/connectors/broker"
+	"github.com/gstorm/gstorm/connectors/catalog"
+)
+
+const (
+	// changesPart is the name of the offset in a checkpoint.
+	changesPart = "changes"
+	// atOnce is about how many messages Receive returns.
+	atOnce = 1000
+)
+
+// changes reads the changes of tables from the binlog. It implements broker.Log.
+type changes struct {
+	values           catalog.Values
+	fields, metadata []string
+	task             *gstorm.TaskContext
+	group            *groupOffset // nil: checkpoints have the offset
+
+	db       *conn
+	server   string
+	anyCase  bool // the server ignores the case of the names of tables
+	tables   []*table
+	charsets charsets
+
+	opened   bool    // the offset to resume from is known
+	marked   bool    // Receive has said where it begins
+	sent     *offset // the last one that Receive has returned. The server sends earlier changes again after a lost connection
+	messages []broker.Message
+	batches  broker.Batches
+	failed   error     // for the next call of Receive
+	snapshot *snapshot // nil: none is open
+	log      *binlog   // nil: it is not read yet
+}
+
+func newChanges(v catalog.Values) *changes {
+	return &changes{values: v, fields: v.Texts("fields"), metadata: v.Texts("metadata")}
+}
+
+// Connect implements broker.Client.
+func (c *changes) Connect(ctx context.Context, task *gstorm.TaskContext) (err error) {
+	if task.Tasks > 1 {
+		return broker.Permanent(errors.New("only one task can read changes: set the component's parallelism to 1"))
+	}
+	c.disconnect()
+	if c.db, err = connect(ctx, c.values); err != nil {
+		return err
+	}
+	c.task, c.charsets = task, charsets{db: c.db}
+	if err := c.checkSettings(ctx); err != nil {
+		return err
+	}
+	if !c.opened {
+		if err := c.open(ctx); err != nil {
+			return err
+		}
+	}
+	if err := c.checkOffset(ctx); err != nil {
+		return err
+	}
+	if c.group != nil && c.group.stored == nil { // from now on no change is missed
+		return c.group.store(ctx, c.sent)
+	}
+	return nil
+}
+
+// open describes the tables and finds the offset.
+func (c *changes) open(ctx context.Context) (err error) {
+	c.tables = nil
+	for _, name := range c.values.Texts("tables") {
+		t, err := describe(ctx, c.db, c.db.nameOf(name))
+		if err == nil {
+			err = c.checkTable(ctx, t)
+		}
+		if err != nil {
+			return err
+		}
+		if c.table(t.tableName) == nil {
+			c.tables = append(c.tables, t)
+		}
+	}
+	if c.sent == nil {
+		if c.sent, err = c.firstOffset(ctx); err != nil {
+			return err
+		}
+	}
+	// A table that is no longer read gets a new snapshot if it is added again.
+	c.sent.Snapshot = slices.DeleteFunc(c.sent.Snapshot, func(s segment) bool {
+		return !slices.ContainsFunc(c.tables, func(t *table) bool { return t.String() == s.Table })
+	})
+	if !c.task.Commits {
+		c.group = &groupOffset{values: c.values, group: broker.Group(c.values, c.task)}
+	}
+	c.opened = true
+	return nil
+}
+
+// firstOffset returns the offset of a run that has none from a checkpoint. One with checkpoints goes on where runs without them have
+// stopped, unless it takes a snapshot for its new state.
+func (c *changes) firstOffset(ctx context.Context) (*offset, error) {
+	if !c.task.Commits {
+		if err := c.db.ensure(ctx, "gstorm_positions", createPositions); err != nil {
+			return nil, fmt.Errorf("without --state the offset is kept in the database: %w", err)
+		}
+	}
+	if !c.task.Commits || !c.snapshots() {
+		stored, err := readOffset(ctx, c.db, broker.Group(c.values, c.task))
+		if noTable := c.task.Commits && code(err) != 0 && broker.IsPermanent(err); stored != nil || err != nil && !noTable {
+			return stored, err
+		}
+	}
+	now, err := visible(ctx, c.db)
+	if err != nil {
+		return nil, err
+	}
+	return &offset{position: now, Server: c.server}, nil
+}
+
+// table returns the table with a name; nil: it is not read.
+func (c *changes) table(name tableName) *table {
+	for _, t := range c.tables {
+		if t.tableName == name || c.anyCase && strings.EqualFold(t.name, name.name) && strings.EqualFold(t.database, name.database) {
+			return t
+		}
+	}
+	return nil
+}
+
+// Position implements broker.Log.
+func (c *changes) Position(place fmt.Stringer) any { return place }
+
+// Seek implements broker.Log.
+func (c *changes) Seek(positions map[string]json.RawMessage) error {
+	_, err := broker.ReadPosition(positions, changesPart, &c.sent)
+	return err
+}
+
+// Receive implements broker.Client.
+func (c *changes) Receive(ctx context.Context) ([]broker.Message, error) {
+	if err := cmp.Or(c.failed, c.group.check()); err != nil {
+		c.failed = nil
+		return nil, err
+	}
+	c.messages = c.batches.Empty(2 * atOnce)
+	var err error
+	if !c.marked {
+		c.marked = true
+		c.mark(*c.sent)
+	} else if tables := c.unread(); len(tables) > 0 {
+		err = c.readSnapshot(ctx, tables)
+	} else {
+		err = c.readBinlog(ctx)
+	}
+	if len(c.messages) > 0 { // they count as sent
+		c.failed, err = err, nil
+	}
+	return c.batches.Filled(c.messages), err
+}
+
+// mark adds the message for a place that has no tuple.
+func (c *changes) mark(at offset) {
+	c.sent = &at
+	c.group.receive(c.sent, true)
+	c.messages = append(c.messages, broker.Message{Place: c.sent, Part: changesPart, Mark: true})
+}
+
+// change is what a message says.
+type change struct {
+	operation string
+	timestamp int64
+	row, old  record
+}
+
+// send adds the message of a change.
+func (c *changes) send(at offset, what change) {
+	c.sent = &at
+	c.group.receive(c.sent, false)
+	m := broker.Message{Place: c.sent, Part: changesPart, Extra: make([]any, len(c.metadata))}
+	if m.Values = what.row.fields(); m.Values == nil {
+		m.Data = what.row.json()
+	}
+	for i, name := range c.metadata {
+		switch {
+		case name == "operation":
+			m.Extra[i] = what.operation
+		case name == "table":
+			m.Extra[i] = at.table
+		case name == "timestamp":
+			m.Extra[i] = what.timestamp
+		case name == "unchanged":
+			m.Extra[i] = []any{}
+		case what.old.values == nil:
+		case name == "old":
+			if m.Extra[i], m.Err = what.old.decoded(at.table); m.Err != nil {
+				m.Values, m.Data = nil, what.row.json()
+			}
+		case what.operation == broker.Truncate:
+			m.Extra[i] = what.old.values[0]
+		}
+	}
+	c.messages = append(c.messages, m)
+}
+
+// Settle implements broker.Client.
+func (c *changes) Settle(ctx context.Context, handled []fmt.Stringer) error {
+	if c.group == nil {
+		return nil
+	}
+	return c.group.settle(ctx, handled)
+}
+
+func (c *changes) disconnect() {
+	c.db.quit()
+	if c.log != nil {
+		c.log.close()
+	}
+	c.db, c.log, c.snapshot = nil, nil, nil
+}
+
+// Close implements broker.Client.
+func (c *changes) Close() error {
+	if c.disconnect(); c.group != nil {
+		c.group.db.quit()
+	}
+	return nil
+}

@@ -1,0 +1,141 @@
+package mysql
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// verb says what a statement does.
+type verb int
+
+const (
+	nothing verb = iota
+	empties      // it removes the rows of tables, or of partitions
+	renames
+	writes // it changes rows, and the binlog does not say which
+	beginsXA
+	rollsBack
+)
+
+// effect is what a statement in the binlog does to rows.
+type effect struct {
+	verb      verb
+	tables    []tableName // one without a name stands for all of its database
+	partition string      // "": the whole table
+}
+
+// token matches a comment, the start or end of one that is executed, a quoted name or text, a word, or another character.
+var token = regexp.MustCompile("(?s)/\\*M?!\\d*|\\*/|/\\*.*?\\*/|(?:--\\s|#)[^\n]*|`(?:[^`]|``)*`|\"(?:[^\"\\\\]|\\\\.|\"\")*\"|'(?:[^'\\\\]|\\\\.)*'|[\\w$\\x{80}-\\x{10FFFF}]+|\\S")
+
+// words are the tokens of a statement that are not read yet.
+type words []string
+
+// skip reads keywords if all of them come next.
+func (w *words) skip(keywords ...string) bool {
+	if len(*w) < len(keywords) || !slices.EqualFunc((*w)[:len(keywords)], keywords, strings.EqualFold) {
+		return false
+	}
+	*w = (*w)[len(keywords):]
+	return true
+}
+
+// seek reads up to and including keywords; nothing if they do not come.
+func (w *words) seek(keywords ...string) bool {
+	for rest := *w; len(rest) > 0; rest = rest[1:] {
+		if rest.skip(keywords...) {
+			*w = rest
+			return true
+		}
+	}
+	return false
+}
+
+func (w *words) name() string {
+	if len(*w) == 0 {
+		return "?"
+	}
+	name := (*w)[0]
+	*w = (*w)[1:]
+	if mark := name[:1]; len(name) > 2 && (mark == "`" || mark == `"`) {
+		return strings.ReplaceAll(name[1:len(name)-1], mark+mark, mark)
+	}
+	return name
+}
+
+func (w *words) table(database string) tableName {
+	w.skip("IF", "EXISTS")
+	name := w.name()
+	if w.skip(".") {
+		return tableName{name, w.name()}
+	}
+	return tableName{database, name}
+}
+
+// tables reads the rest as names of tables. Keywords among them do no harm.
+func (w *words) tables(database string) (all []tableName) {
+	for len(*w) > 0 {
+		if name := w.table(database); !slices.Contains(all, name) {
+			all = append(all, name)
+		}
+	}
+	return all
+}
+
+// effectOf returns the effect of a statement whose session used a database.
+func effectOf(database, sql string) effect {
+	if sql == "BEGIN" || sql == "COMMIT" {
+		return effect{}
+	}
+	w := words(slices.DeleteFunc(token.FindAllString(sql, -1), func(t string) bool {
+		return t == "*/" || t[0] == '#' || strings.HasPrefix(t, "/*") || strings.HasPrefix(t, "--")
+	}))
+	if w.skip("SET", "STATEMENT") {
+		w.seek("FOR")
+	}
+	switch {
+	case w.skip("XA", "START"):
+		return effect{verb: beginsXA}
+	case w.skip("ROLLBACK"):
+		return effect{verb: rollsBack}
+	case w.skip("TRUNCATE", "TABLE"), w.skip("TRUNCATE"), w.skip("CREATE", "OR", "REPLACE", "TABLE"):
+		return effect{verb: empties, tables: []tableName{w.table(database)}}
+	case w.skip("DROP", "TABLE"):
+		return effect{verb: empties, tables: w.tables(database)}
+	case w.skip("DROP", "DATABASE"), w.skip("DROP", "SCHEMA"):
+		return effect{verb: empties, tables: []tableName{{database: w.table("").name}}}
+	case w.skip("RENAME", "TABLE"), w.skip("RENAME", "TABLES"):
+		return effect{verb: renames, tables: w.tables(database)}
+	case w.skip("ALTER", "TABLE"), w.skip("ALTER", "ONLINE", "TABLE"), w.skip("ALTER", "IGNORE", "TABLE"):
+		return w.alteration(database)
+	case w.skip("INSERT"), w.skip("REPLACE"):
+		for w.skip("LOW_PRIORITY") || w.skip("HIGH_PRIORITY") || w.skip("DELAYED") || w.skip("IGNORE") || w.skip("INTO") {
+			continue
+		}
+		return effect{verb: writes, tables: []tableName{w.table(database)}}
+	case w.skip("UPDATE"), w.skip("DELETE"), w.skip("WITH"):
+		if end := slices.IndexFunc(w, func(t string) bool { return strings.EqualFold(t, "SET") || strings.EqualFold(t, "WHERE") }); end >= 0 {
+			w = w[:end]
+		}
+		return effect{verb: writes, tables: w.tables(database)}
+	}
+	return effect{}
+}
+
+// alteration returns the effect of the rest of an ALTER TABLE.
+func (w *words) alteration(database string) effect {
+	tables := []tableName{w.table(database)}
+	switch {
+	case w.skip("TRUNCATE", "PARTITION", "ALL"):
+		return effect{verb: empties, tables: tables}
+	case w.seek("TRUNCATE", "PARTITION"), w.seek("DROP", "PARTITION"), w.seek("EXCHANGE", "PARTITION"), w.seek("CONVERT", "PARTITION"):
+		names := []string{w.table("").name}
+		for w.skip(",") {
+			names = append(names, w.name())
+		}
+		return effect{verb: empties, tables: tables, partition: strings.Join(names, ", ")}
+	case w.seek("RENAME") && !w.skip("COLUMN") && !w.skip("INDEX") && !w.skip("KEY"):
+		return effect{verb: renames, tables: append(tables, w.tables(database)...)}
+	}
+	return effect{}
+}

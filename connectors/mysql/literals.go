@@ -1,0 +1,116 @@
+package mysql
+
+import (
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"github.com/gstorm/gstorm/connectors/broker"
+	"github.com/gstorm/gstorm/internal/value/eventtime"
+)
+
+// hexPrefix begins the text of bytes in a tuple, as it does for PostgreSQL.
+const hexPrefix = `\x`
+
+// utc ends the text of a TIMESTAMP in a tuple.
+const utc = "+00:00"
+
+// quote returns names for SQL, with commas between them.
+func quote(names ...string) string {
+	quoted := make([]string, len(names))
+	for i, name := range names {
+		quoted[i] = "`" + strings.ReplaceAll(name, "`", "``") + "`"
+	}
+	return strings.Join(quoted, ", ")
+}
+
+// escapes suffice for a connection with the character set and the sql_mode of session.
+var escapes = strings.NewReplacer(`\`, `\\`, `'`, `''`, "\x00", `\0`)
+
+func quoteText(text string) string { return "'" + escapes.Replace(text) + "'" }
+
+func quoteBytes(data string) string { return "x'" + hex.EncodeToString([]byte(data)) + "'" }
+
+// isNumber reports whether a text is a number as JSON has it, which SQL reads as well.
+func isNumber(text string) bool {
+	return text != "" && (text[0] == '-' || text[0] >= '0' && text[0] <= '9') && json.Valid([]byte(text))
+}
+
+// literal returns the SQL for a value of a tuple in the column.
+func (c *column) literal(value any) (string, error) {
+	numeric := c.kind == asNumber || c.kind == asFloat || c.kind == asDouble
+	switch v := value.(type) {
+	case nil:
+		return "NULL", nil
+	case bool:
+		if numeric && v {
+			return "1", nil
+		} else if numeric {
+			return "0", nil
+		}
+	case []byte:
+		if c.kind == asBytes {
+			return quoteBytes(string(v)), nil
+		}
+	}
+	text, err := broker.ValueText(value)
+	switch {
+	case err != nil:
+		return "", err
+	case !utf8.ValidString(text):
+		return "", errors.New("it is not UTF-8, and the column is not binary")
+	case numeric && isNumber(text): // in quotes it would be compared as a double
+		return text, nil
+	case c.dataType == "bit": // it would take the bytes of a text
+		return "", errors.New("it is no number, which a column of the type BIT needs")
+	case c.kind == asBytes:
+		if digits, is := strings.CutPrefix(text, hexPrefix); is {
+			if data, err := hex.DecodeString(digits); err == nil {
+				text = string(data)
+			}
+		}
+		return quoteBytes(text), nil
+	case c.kind == asJSON && !json.Valid([]byte(text)):
+		encoded, _ := json.Marshal(text) // a string has no error
+		text = string(encoded)
+	case c.kind == asDate || c.kind == asDatetime || c.kind == asTimestamp:
+		text = c.timeText(text)
+	}
+	return quoteText(text), nil
+}
+
+// timeText returns a time without an offset, which MariaDB does not read.
+func (c *column) timeText(text string) string {
+	if isNumber(text) {
+		text = eventtime.FromEpoch(text)
+	}
+	at, err := time.Parse(time.RFC3339Nano, strings.Replace(text, " ", "T", 1))
+	switch {
+	case err != nil:
+		return strings.TrimSuffix(text, utc) // of a zero date
+	case c.kind == asDate:
+		return at.UTC().Format(time.DateOnly)
+	}
+	return at.UTC().Format("2006-01-02 15:04:05.999999")
+}
+
+// sortable returns SQL for the text of a key that compares as the column's index is sorted, also with another one.
+func (c *column) sortable(text string) string {
+	sql, _ := c.literal(text) // the text is from the column
+	switch {
+	case c.dataType == "enum": // by its position in the list
+		return "FIELD(BINARY " + sql + ", " + strings.TrimPrefix(c.declared, "enum(")
+	case c.collation != "":
+		return "CONVERT(" + sql + " USING " + c.charset + ") COLLATE " + c.collation
+	case c.kind == asNumber || c.kind == asBytes:
+		return sql
+	case c.kind == asDatetime || c.kind == asTimestamp:
+		return "CAST(" + sql + " AS DATETIME(6))"
+	case c.dataType == "time":
+		return "CAST(" + sql + " AS TIME(6))"
+	}
+	return "CAST(" + sql + " AS " + c.dataType + ")"
+}

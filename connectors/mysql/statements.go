@@ -1,0 +1,128 @@
+package mysql
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/gstorm/gstorm/connectors/broker"
+)
+
+// otherRow is an expression that fails. ON DUPLICATE KEY UPDATE would otherwise overwrite a row that conflicts in any unique index.
+const otherRow = "(SELECT 1 UNION SELECT 2)"
+
+// frame is what the statements of several rows have in common.
+type frame struct{ head, separator, tail string }
+
+// statement is what is executed for a tuple.
+type statement struct {
+	*frame
+	tuple        int // its position in the group
+	row          string
+	find, update string // if the query find has a row, update is executed instead; "": there is none
+}
+
+func (s *statement) size() int { return max(len(s.head)+len(s.row)+len(s.tail), len(s.update)) }
+
+// joinable returns how many of the first statements can be one of a size.
+func joinable(all []statement, bytes int) (n int) {
+	first, size := &all[0], all[0].size()
+	for n = 1; n < len(all) && first.find == "" && all[n].find == "" && all[n].frame == first.frame; n++ {
+		if size += len(first.separator) + len(all[n].row); size > bytes {
+			break
+		}
+	}
+	return n
+}
+
+func join(all []statement) string {
+	rows := make([]string, len(all))
+	for i := range all {
+		rows[i] = all[i].row
+	}
+	return all[0].head + strings.Join(rows, all[0].separator) + all[0].tail
+}
+
+// form makes the statements for rows that have the same fields.
+type form struct {
+	table          *table
+	fields         []string
+	columns        []*column // of the fields; nil: it is not written
+	key            []*column
+	partial        bool // the fields do not suffice for an insert, which the server checks before it looks for a duplicate
+	insert, remove frame
+}
+
+// newForm returns the form for fields and a key that are all columns. Changes have the values of generated columns, which are left out.
+func newForm(t *table, fields, key []string, changes bool) *form {
+	f := &form{table: t, fields: fields, columns: make([]*column, len(fields)), remove: frame{head: "DELETE FROM " + t.quoted() + " WHERE ", separator: " OR "}}
+	var names, same, set []string
+	for _, name := range key {
+		f.key = append(f.key, t.column(name))
+		same = append(same, fmt.Sprintf("%s <=> VALUES(%[1]s)", quote(name)))
+	}
+	if len(key) > 0 && len(t.unique) > 1 {
+		set = append(set, fmt.Sprintf("%s = IF(%s, %[1]s, %[3]s)", quote(key[0]), strings.Join(same, " AND "), otherRow))
+	}
+	for i, name := range fields {
+		if c := t.column(name); !changes || !c.generated {
+			f.columns[i], names = c, append(names, name)
+			set = append(set, fmt.Sprintf("%s = VALUES(%[1]s)", quote(name)))
+		}
+	}
+	f.insert = frame{head: fmt.Sprintf("INSERT INTO %s (%s) VALUES ", t.quoted(), quote(names...)), separator: ","}
+	if len(key) > 0 {
+		f.insert.tail = " ON DUPLICATE KEY UPDATE " + strings.Join(set, ", ")
+	}
+	f.partial = slices.ContainsFunc(t.columns, func(c *column) bool { return c.required && !slices.Contains(f.columns, c) })
+	return f
+}
+
+func (f *form) statement(r *broker.Row) (statement, error) {
+	switch r.Operation {
+	case broker.Truncate: // TRUNCATE would commit the transaction
+		return statement{frame: &f.remove, row: "TRUE"}, nil
+	case broker.Delete:
+		where, err := assignments(f.key, r.Key, " AND ")
+		return statement{frame: &f.remove, row: where}, err
+	}
+	row := append(make([]byte, 0, 128), '(')
+	for i, c := range f.columns {
+		if c == nil {
+			continue
+		}
+		sql, err := c.literal(r.Values[i])
+		if err != nil {
+			return statement{}, fmt.Errorf("the value of %q: %w", c.name, err)
+		}
+		if len(row) > 1 {
+			row = append(row, ',')
+		}
+		row = append(row, sql...)
+	}
+	s := statement{frame: &f.insert, row: string(append(row, ')'))}
+	if r.Operation != broker.Update || !r.Rekeyed && !f.partial {
+		return s, nil
+	}
+	set, _ := assignments(f.columns, r.Values, ", ") // the same values as above
+	where, err := assignments(f.key, r.Key, " AND ")
+	s.find = fmt.Sprintf("SELECT 1 FROM %s WHERE %s FOR UPDATE", f.table.quoted(), where)
+	s.update = fmt.Sprintf("UPDATE %s SET %s WHERE %s", f.table.quoted(), set, where)
+	return s, err
+}
+
+// assignments returns column = value for each column that is not nil.
+func assignments(columns []*column, values []any, separator string) (string, error) {
+	var all []string
+	for i, c := range columns {
+		if c == nil {
+			continue
+		}
+		sql, err := c.literal(values[i])
+		if err != nil {
+			return "", fmt.Errorf("the value of %q: %w", c.name, err)
+		}
+		all = append(all, quote(c.name)+" = "+sql)
+	}
+	return strings.Join(all, separator), nil
+}
