@@ -202,6 +202,10 @@ func testAltered(t *testing.T, s *server) {
 	s.run(t, "INSERT INTO added VALUES (9); INSERT INTO parts VALUES (2); INSERT INTO shapes VALUES (3, 4)")
 	r = s.begin(t, p, "tables", []string{"shapes", "added"}, "metadata", "operation", "start", "first", "fields", "id")
 	next(t, r, `[8,"insert"]`, `[9,"insert"]`, `[3,"insert"]`)
+	if s.mariaDB { // a table that can't be read does not matter to the others
+		s.run(t, "CREATE TABLE packed (a text COMPRESSED, b varchar(9) COMPRESSED, c enum('x')); INSERT INTO packed VALUES ('a', 'b', 'x')")
+		connectortest.SpoutFails(t, s.spout(t, "tables", "packed"), "COMPRESSED")
+	}
 	s.run(t, "DROP TABLE added")
 	next(t, r, `[null,"truncate"]`)
 }
@@ -230,6 +234,19 @@ func testUnreadable(t *testing.T, s *server) {
 			connectortest.SpoutGap(t, func() gstorm.Spout { return s.spout(t, "tables", table, "fields", "text") }, p, want, "next")
 		})
 	}
+}
+
+func testSameGroup(t *testing.T, s *server) {
+	s.run(t, "CREATE TABLE shared (id serial PRIMARY KEY, text text)")
+	stored := func() string { return s.run(t, "SELECT position FROM gstorm_positions WHERE `group` = '"+name(t)+"'") }
+	r := s.begin(t, nil, "tables", "shared", "fields", "text")
+	r.Await(func() bool {
+		return s.run(t, "SHOW TABLES LIKE 'gstorm_positions'") != "" && strings.Contains(stored(), "created")
+	})
+	s.started(t, nil, "shared")
+	s.started(t, nil, "shared") // it is further now
+	r.Want("first")
+	r.Fails("another run", "group")
 }
 
 // purge removes all files but a new one. MariaDB keeps those that it still needs for recovery, or sends to a connection that has ended.

@@ -4,6 +4,8 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"errors"
+	"fmt"
+	"strconv"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -34,9 +36,10 @@ func quoteText(text string) string { return "'" + escapes.Replace(text) + "'" }
 
 func quoteBytes(data string) string { return "x'" + hex.EncodeToString([]byte(data)) + "'" }
 
-// isNumber reports whether a text is a number as JSON has it, which SQL reads as well.
+// isNumber reports whether a text is a number in SQL.
 func isNumber(text string) bool {
-	return text != "" && (text[0] == '-' || text[0] >= '0' && text[0] <= '9') && json.Valid([]byte(text))
+	_, err := strconv.ParseFloat(text, 64)
+	return err == nil && strings.Trim(text, "0123456789+-.eE") == "" && !strings.Contains(text, "_")
 }
 
 // literal returns the SQL for a value of a tuple in the column.
@@ -64,8 +67,8 @@ func (c *column) literal(value any) (string, error) {
 		return "", errors.New("it is not UTF-8, and the column is not binary")
 	case numeric && isNumber(text): // in quotes it would be compared as a double
 		return text, nil
-	case c.dataType == "bit": // it would take the bytes of a text
-		return "", errors.New("it is no number, which a column of the type BIT needs")
+	case numeric: // as a key it would match 0
+		return "", fmt.Errorf("%.40q is no number", text)
 	case c.kind == asBytes:
 		if digits, is := strings.CutPrefix(text, hexPrefix); is {
 			if data, err := hex.DecodeString(digits); err == nil {

@@ -101,6 +101,7 @@ func TestMySQL(t *testing.T) {
 		{"each change takes effect once", testCopy},
 		{"tables are altered", testAltered},
 		{"what the binlog lacks is a gap", testUnreadable},
+		{"two runs have one group", testSameGroup},
 		{"mistakes are named", testMistakes},
 		{"few rights suffice", testRights},
 		{"a writer dies with its machine", goesOn},
@@ -239,13 +240,13 @@ func testRefused(t *testing.T, s *server) {
 	s.want(t, "SELECT id, mail FROM users ORDER BY id", "1\tann\n2\t'\\\\\n4\tbob")
 	connectortest.Refused(t, func() gstorm.Bolt { return s.bolt(t, "table", "teams", "upsert", "id") }, 1, connectortest.Tuple(gstorm.Fields{"id"}, 2), connectortest.Tuple(gstorm.Fields{"id"}, "it's"))
 	// An update needs no values for the columns that it leaves alone, and keys that a double can't tell apart are different.
-	s.run(t, "INSERT INTO users (id, mail) VALUES (9007199254740992, 'x'), (9007199254740993, 'y')")
+	s.run(t, "INSERT INTO users (id, mail) VALUES (0, 'z'), (9007199254740992, 'x'), (9007199254740993, 'y')")
 	failed = write(t, open(t, s.bolt(t, "table", "users", "upsert", "id", "changes", true)), gstorm.Fields{"id", "note", "operation"},
-		[]any{1, "new", "update"}, []any{5, "no mail", "update"}, []any{"9007199254740993", nil, "delete"}, []any{2, nil, "delete"}, []any{4, nil, "delete"})
-	if len(failed) != 1 || failed[1] == nil {
-		t.Errorf("%v, want an error of the second change", failed)
+		[]any{1, "new", "update"}, []any{5, "no mail", "update"}, []any{"9007199254740993", nil, "delete"}, []any{2, nil, "delete"}, []any{4, nil, "delete"}, []any{"zero", nil, "delete"})
+	if len(failed) != 2 || failed[1] == nil || failed[5] == nil {
+		t.Errorf("%v, want errors of the second and the last change", failed)
 	}
-	s.want(t, "SELECT id, mail, note FROM users ORDER BY id", "1\tann\tnew\n9007199254740992\tx\tNULL")
+	s.want(t, "SELECT id, mail, note FROM users ORDER BY id", "0\tz\tNULL\n1\tann\tnew\n9007199254740992\tx\tNULL")
 }
 
 func testTypedColumns(t *testing.T, s *server) {
