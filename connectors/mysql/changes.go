@@ -42,6 +42,9 @@ type changes struct {
 	failed   error     // for the next call of Receive
 	snapshot *snapshot // nil: none is open
 	log      *binlog   // nil: it is not read yet
+
+	lastOrigin   origin
+	lastMetadata []any
 }
 
 func newChanges(v catalog.Values) *changes {
@@ -186,30 +189,50 @@ type change struct {
 func (c *changes) send(at offset, what change) {
 	c.sent = &at
 	c.group.receive(c.sent, false)
-	m := broker.Message{Place: c.sent, Part: changesPart, Extra: make([]any, len(c.metadata))}
-	if m.Values = what.row.fields(); m.Values == nil {
+	m := broker.Message{Place: c.sent, Part: changesPart}
+	if m.Extra, m.Err = c.metadataOf(at.table, what); m.Err == nil {
+		m.Values = what.row.fields()
+	}
+	if m.Values == nil {
 		m.Data = what.row.json()
 	}
+	c.messages = append(c.messages, m)
+}
+
+// origin is what the metadata of a change without an old row depends on.
+type origin struct {
+	table, operation string
+	timestamp        int64
+}
+
+// metadataOf returns the values of the option metadata. Successive changes share them where they can.
+func (c *changes) metadataOf(table string, what change) (values []any, err error) {
+	from, own := origin{table, what.operation, what.timestamp}, what.old.values != nil
+	if !own && from == c.lastOrigin {
+		return c.lastMetadata, nil
+	}
+	values = make([]any, len(c.metadata))
 	for i, name := range c.metadata {
 		switch {
 		case name == "operation":
-			m.Extra[i] = what.operation
+			values[i] = what.operation
 		case name == "table":
-			m.Extra[i] = at.table
+			values[i] = table
 		case name == "timestamp":
-			m.Extra[i] = what.timestamp
+			values[i] = what.timestamp
 		case name == "unchanged":
-			m.Extra[i] = []any{}
-		case what.old.values == nil:
+			values[i] = []any{}
+		case !own:
 		case name == "old":
-			if m.Extra[i], m.Err = what.old.decoded(at.table); m.Err != nil {
-				m.Values, m.Data = nil, what.row.json()
-			}
+			values[i], err = what.old.decoded(table)
 		case what.operation == broker.Truncate:
-			m.Extra[i] = what.old.values[0]
+			values[i] = what.old.values[0]
 		}
 	}
-	c.messages = append(c.messages, m)
+	if !own {
+		c.lastOrigin, c.lastMetadata = from, values
+	}
+	return values, err
 }
 
 // Settle implements broker.Client.

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"unicode/utf8"
 
 	protocol "github.com/go-mysql-org/go-mysql/mysql"
 	"github.com/go-mysql-org/go-mysql/replication"
@@ -129,14 +130,18 @@ func (l *layout) enumeration(ctx context.Context, m *replication.TableMapEvent, 
 	return c, err
 }
 
-// record returns a row that the library has decoded.
+// record returns a row that the library has decoded, in its array.
 func (l *layout) record(ctx context.Context, row []any) (r record, err error) {
-	r = record{l.shape, make([]any, len(l.columns))}
+	r = record{l.shape, row[:len(l.columns)]}
 	for i := range l.columns {
 		c := &l.columns[i]
 		switch v := row[c.at].(type) {
 		case nil:
+			r.values[i] = nil
 		case string:
+			if r.values[i] = row[c.at]; c.kind == asText && c.charset == nil && c.plugin == "" && utf8.ValidString(v) {
+				continue
+			}
 			r.values[i], err = l.textValue(ctx, c, v)
 		case []byte:
 			r.values[i], err = l.textValue(ctx, c, string(v))

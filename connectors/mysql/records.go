@@ -47,6 +47,7 @@ type shape struct {
 	names  []string
 	key    []int // positions of the primary key; nil: there is none
 	picked []int // positions of the option fields; nil: that is not set
+	whole  bool  // they are all columns in order
 	plain  bool  // the values are those of the tuple, with nothing left for the spout's decoder to do
 }
 
@@ -58,6 +59,7 @@ func newShape(names, key, fields []string, hasJSON bool) *shape {
 	for _, name := range fields {
 		s.picked = append(s.picked, slices.Index(names, name))
 	}
+	s.whole = slices.Equal(fields, names)
 	s.plain = !hasJSON && !slices.Contains(s.picked, -1)
 	return s
 }
@@ -88,6 +90,9 @@ func (r record) keyTexts() (key []string) {
 func (r record) fields() []any {
 	if r.shape == nil || !r.plain {
 		return nil
+	}
+	if r.whole {
+		return r.values
 	}
 	if r.picked == nil {
 		return []any{r.object()}
