@@ -11,7 +11,9 @@ import (
 )
 
 // sinks are the built-in bolts that write to something outside of the topology.
-var sinks = []string{"amqp", "board", "file", "http", "kafka", "log", "mqtt", "nats", "postgres", "redis", "s3", "sqlite"}
+var sinks = []string{
+	"amqp", "board", "clickhouse", "elasticsearch", "file", "http", "http_batch", "kafka", "log", "mqtt", "mysql", "nats", "opensearch", "parquet", "postgres", "redis", "s3", "sqlite",
+}
 
 // rigged is a topology whose spouts and sinks belong to the test.
 type rigged struct {

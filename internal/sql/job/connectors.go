@@ -323,7 +323,7 @@ func (c *compiler) sinkOf(t *syntax.Table, o options, p *planner.Plan, at int) s
 		return "file"
 	case "filesystem":
 		return "file"
-	case "postgres", "mysql", "sqlite":
+	case "postgres", "mysql", "sqlite", "opensearch", "elasticsearch":
 		if t.Key == nil && p.Updating {
 			syntax.Fail(at, "the result updates, so %s needs a PRIMARY KEY by which its rows are replaced and deleted", t.Name.Text)
 		}
