@@ -2,7 +2,7 @@
 import library from '../../adapters/javascript/eslint.config.js';
 
 const names = [
-  ...['AbortController', 'Event', 'Node', 'ReadableStream', 'ResizeObserver', 'Response', 'TextDecoderStream', 'URL', 'URLSearchParams', 'WebSocket', 'Worker'],
+  ...['AbortController', 'BroadcastChannel', 'Event', 'Node', 'ReadableStream', 'ResizeObserver', 'Response', 'TextDecoderStream', 'URL', 'URLSearchParams', 'WebSocket', 'Worker'],
   ...['clearTimeout', 'console', 'devicePixelRatio', 'document', 'fetch', 'getComputedStyle', 'history', 'innerHeight', 'innerWidth', 'localStorage'],
   ...['location', 'matchMedia', 'onmessage', 'performance', 'postMessage', 'requestAnimationFrame', 'scrollTo'],
   ...['sessionStorage', 'setInterval', 'setTimeout', 'window'],
