@@ -109,7 +109,7 @@ func (c *changes) open(ctx context.Context) (err error) {
 	return nil
 }
 
-// firstOffset returns the offset of a run that has none from a checkpoint. One with checkpoints goes on where runs without them have
+// firstOffset returns the offset of a run that has none from a checkpoint. One with checkpoints resumes where runs without them have
 // stopped, unless it takes a snapshot for its new state.
 func (c *changes) firstOffset(ctx context.Context) (*offset, error) {
 	if !c.task.Commits {

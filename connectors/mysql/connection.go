@@ -238,7 +238,7 @@ const (
 	errConversion        = 3988
 )
 
-// explain marks an error of the server if waiting does not mend it: a wrong password, a missing database, table, column or right. These
+// explain marks an error of the server if a retry does not fix it: a wrong password, a missing database, table, column or right. These
 // have the SQLSTATE classes 28, 3D and 42, but so do the limits of a user's connections.
 func explain(err error) error {
 	answer, is := errors.AsType[*protocol.MyError](err)

@@ -12,7 +12,7 @@ import (
 	"github.com/gstorm/gstorm/connectors/broker"
 )
 
-// A snapshot reads the tables in the order of their keys, in one transaction whose position in the binlog is known. After a restart it goes on
+// A snapshot reads the tables in the order of their keys, in one transaction whose position in the binlog is known. After a restart it resumes
 // behind the last key in another one. The binlog is then read from before the first, and a change is dropped if the transaction that has read its key
 // has seen it. So every change takes effect once, whenever the snapshot was interrupted.
 

@@ -20,7 +20,7 @@ import (
 const (
 	// createCommits is broker.CreateCommits with types that can be a key here, and that compare bytes.
 	createCommits = "CREATE TABLE IF NOT EXISTS gstorm_commits (name varbinary(767) PRIMARY KEY, number bigint NOT NULL, refused longblob) ENGINE = InnoDB"
-	// impatient is set during a transaction. If this machine dies, the server does not hear of that, and the next writer would wait for the
+	// impatient is set during a transaction. If this machine dies, the server does not notice, and the next writer would wait for the
 	// lock of the group for days.
 	impatient = "SET wait_timeout = 10"
 	// statementBytes is the size up to which rows are joined into one statement.

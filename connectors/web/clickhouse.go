@@ -23,7 +23,7 @@ import (
 const (
 	// tokenSetting names a batch, so that the server skips it if it comes again.
 	tokenSetting = "insert_deduplication_token"
-	// windowSetting is how many such names a table without replicas remembers.
+	// windowSetting is how many such names a table without replicas stores.
 	windowSetting = "non_replicated_deduplication_window"
 	// probeRows is how many rows are checked at once after the server has refused one.
 	probeRows = 256

@@ -136,7 +136,7 @@ func (c *Counting) finish(key string, r *recent) {
 	if r.fresh > 0 {
 		c.close(key, r)
 		if c.changed != nil {
-			c.keepLast(r, min(len(r.samples.all()), c.size-1)) // saves them anew, because fresh has changed
+			c.keepLast(r, min(len(r.samples.all()), c.size-1)) // saves them again, because fresh has changed
 			c.changed[key] = true
 		}
 	}

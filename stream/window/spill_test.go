@@ -147,7 +147,7 @@ func TestSpillingChangesNoWindow(t *testing.T) {
 	})
 }
 
-// A group that can't be read does not begin anew.
+// A group that can't be read does not restart empty.
 func TestABrokenDiskGivesNoWindow(t *testing.T) {
 	for _, options := range []map[string]any{{"length": 1}, {"gap": 1}, {"tuples": 2}} {
 		h := &spillHost{keptHost: newKeptHost(options, nil), budget: 1}

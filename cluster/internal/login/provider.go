@@ -21,7 +21,7 @@ type discovery struct {
 // keepDiscovery is how long a discovery is used.
 const keepDiscovery = 10 * time.Minute
 
-// provider asks the provider only when somebody logs in, so agents start and sessions work while it is down.
+// provider asks the provider only during a login, so agents start and sessions work while it is down.
 func (l *Login) provider(ctx context.Context) (*oidc.Provider, *oauth2.Config, error) {
 	d := l.discovered.Load()
 	if d == nil || l.now().Sub(d.at) > keepDiscovery {

@@ -125,7 +125,7 @@ func (t *Table) run() {
 		t.failed = fmt.Errorf("the state of %q can't be read: %w", t.component, err)
 		close(t.loaded)
 	case !t.Ended():
-		t.log.Error("the state of a view can't spill to disk, so it is read anew", slog.String("component", t.component), "error", err)
+		t.log.Error("the state of a view can't spill to disk, so it is reloaded", slog.String("component", t.component), "error", err)
 	}
 }
 
