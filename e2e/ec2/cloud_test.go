@@ -45,6 +45,7 @@ type cloud struct {
 	env    []string // of the user's commands
 
 	serial   sync.Mutex // held during a call of moto
+	programs sync.Map   // the content of uploaded programs, by their paths
 	mu       sync.Mutex
 	calls    []call
 	fault    fault

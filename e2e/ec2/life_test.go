@@ -34,6 +34,20 @@ func (c *cloud) up() string {
 	return said
 }
 
+// failsOnMachine checks that gstorm deploy up ends with a machine's failure, and with more texts. How long a machine takes to get there depends on
+// the load, so the command that is checked runs when a machine has logged the failure, which it does after it has reported it.
+func (c *cloud) failsOnMachine(failure string, more ...string) {
+	c.t.Helper()
+	c.until("a machine has logged: "+failure, func() bool {
+		c.fails("deploy up --wait 5s")
+		return slices.ContainsFunc(c.instances(), func(i instance) bool {
+			m := c.machine(i.ID)
+			return m != nil && strings.Contains(m.last("var/log/gstorm-machine.log"), failure)
+		})
+	})
+	c.fails("deploy up --wait 30s", append(more, failure)...)
+}
+
 // members returns the members that a filter selects.
 func (c *cloud) members(is func(api.Member) bool) []api.Member {
 	var all api.Members
@@ -174,13 +188,13 @@ func TestEditsReachTheMachinesOneAtATime(t *testing.T) {
 	c.bootInstances()
 	file := "ec2:\n  region: us-east-1\n  voters: {type: " + family + ".large}\n"
 	c.write("cluster.yaml", file+"packages: [no-such-package]\n")
-	c.fails("deploy up --wait 100s", "Unable to locate package no-such-package", "3 × "+family+".large, with disks and addresses (costs money)")
+	c.failsOnMachine("Unable to locate package no-such-package", "3 × "+family+".large, with disks and addresses (costs money)")
 	c.write("cluster.yaml", file)
 	c.up()
 	j := c.submit()
 
 	c.write("cluster.yaml", file+"binary: /bin/true\n")
-	c.fails("deploy up --wait 30s", "is no gstorm that knows EC2")
+	c.failsOnMachine("is no gstorm that knows EC2")
 	c.write("gstorm-2", string(must(os.ReadFile(must(programtest.Gstorm()))))+"another version")
 	file += "  workers: {count: 1, type: " + family + ".large}\nbinary: gstorm-2\n"
 	c.write("cluster.yaml", file)

@@ -17,6 +17,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/gstorm/gstorm/internal/cloud/aws"
 )
 
 // call is a request to AWS.
@@ -104,6 +106,9 @@ func (c *cloud) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		if a := c.unlikeMoto(made); a != nil {
 			return a
 		}
+		if a := c.program(made.Method, r.URL.Path, body); a != nil {
+			return a
+		}
 		c.serial.Lock() // moto's backends are not safe for concurrent calls
 		defer c.serial.Unlock()
 		a, again := httptest.NewRecorder(), r.Clone(context.WithoutCancel(r.Context()))
@@ -125,6 +130,22 @@ func (c *cloud) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	maps.Copy(w.Header(), a.Header())
 	w.WriteHeader(a.Code)
 	_, _ = w.Write(a.Body.Bytes())
+}
+
+// program answers the download of a program, and returns nil for all other calls. moto takes seconds for each, and all other calls would wait.
+func (c *cloud) program(method, path string, body []byte) *answer {
+	if !strings.Contains(path, "/"+aws.Large) {
+		return nil
+	}
+	switch content, known := c.programs.Load(path); {
+	case method == http.MethodGet && known:
+		return &answer{Code: http.StatusOK, Body: bytes.NewBuffer(content.([]byte))}
+	case method == http.MethodPut:
+		c.programs.Store(path, body)
+	case method == http.MethodDelete:
+		c.programs.Delete(path)
+	}
+	return nil
 }
 
 // unlikeMoto returns AWS's answer to the repeated calls that moto treats differently, and nil for all others.
