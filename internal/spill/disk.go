@@ -92,12 +92,18 @@ func (d *Disk) Busy() (busy bool, full error) {
 	return false, nil
 }
 
-// Pace waits while the store is behind, unless the disk is full. It is for operators that write much within one call.
-func (d *Disk) Pace() {
-	for busy, full := d.Busy(); busy && full == nil; busy, full = d.Busy() {
-		time.Sleep(time.Millisecond) // Store.Busy has to be polled; it ends with a flush, a compaction or an error
+// Await waits while a Store or Disk is behind, or until stop returns true; nil: it never does. It returns the error of a full disk at once.
+func Await(d interface{ Busy() (bool, error) }, stop func() bool) (full error) {
+	for delay := 500 * time.Microsecond; ; delay = min(2*delay, 5*time.Millisecond) {
+		if busy, full := d.Busy(); full != nil || !busy || stop != nil && stop() {
+			return full
+		}
+		time.Sleep(delay) // Store.Busy has to be polled; it ends with a flush, a compaction or an error
 	}
 }
+
+// Pace is Await for operators that write much within one call. Their task notices a full disk afterwards.
+func (d *Disk) Pace() { _ = Await(d, nil) }
 
 // Close closes the store, if it was opened. No other call may run at the same time. Later operations return an error.
 func (d *Disk) Close() error {

@@ -244,14 +244,8 @@ func (s *Spiller) makeRoom(restored *int, bytes int, members ...*Member) error {
 		return nil
 	}
 	*restored = 0
-	for look := 1; ; look++ {
-		busy, full := s.disk.Busy()
-		if full != nil {
-			return fmt.Errorf("the state can't be restored, because the disk to which it spills is full: %s: %w", fullAdvice, full)
-		} else if !busy {
-			break
-		}
-		time.Sleep(spillPolling.Delay(look)) // Store.Busy has to be polled; it ends with a flush, a compaction or an error
+	if full := spill.Await(s.disk, nil); full != nil {
+		return fmt.Errorf("the state can't be restored, because the disk to which it spills is full: %s: %w", fullAdvice, full)
 	}
 	for _, m := range members {
 		m.evict()

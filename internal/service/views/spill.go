@@ -3,11 +3,11 @@ package views
 import (
 	"fmt"
 	"log/slog"
-	"time"
 
 	"github.com/google/btree"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/spill"
 )
 
 // pacedEvery is after how many writes it is checked whether the disk is behind.
@@ -50,15 +50,10 @@ func (t *Table) awaitReaders() {
 
 // pace waits while the disk is behind. A full one is an error, because commits would pile up in memory.
 func (t *Table) pace() error {
-	for {
-		switch busy, full := t.disk.Busy(); {
-		case full != nil:
-			return fmt.Errorf("the disk to which it spills is full: free some space, or change %s or %s: %w", gstorm.StateSpillDir, gstorm.StateMemory, full)
-		case !busy || t.Ended():
-			return t.over.Err()
-		}
-		time.Sleep(time.Millisecond) // Store.Busy has to be polled
+	if full := spill.Await(t.disk, t.Ended); full != nil {
+		return fmt.Errorf("the disk to which it spills is full: free some space, or change %s or %s: %w", gstorm.StateSpillDir, gstorm.StateMemory, full)
 	}
+	return t.over.Err()
 }
 
 // closeDisk frees the disk space of a table that has ended.
