@@ -57,7 +57,7 @@ test: ## run the linters, the unit tests, the scripts, the libraries, the exampl
 .PHONY: test-all
 test-all: ## run every test: also many clusters, Apache Storm, chaos, the browser and real servers
 	@$(MAKE) $(PARALLEL) setup-test-all compile
-	@$(MAKE) $(PARALLEL) test-go-large test-go-outside test-go-race test-go-pure $(CHECKS)
+	@$(MAKE) $(PARALLEL) test-go-large test-go-programs test-go-outside test-go-race test-go-pure $(CHECKS)
 
 .PHONY: setup-test
 setup-test:
@@ -74,7 +74,7 @@ compile: build
 
 .PHONY: test-go
 test-go: setup-test-all compile ## run all Go tests; scripts/test-go runs a group of them
-	@$(MAKE) $(PARALLEL) test-go-large test-go-outside test-go-race test-go-pure
+	@$(MAKE) $(PARALLEL) test-go-large test-go-programs test-go-outside test-go-race test-go-pure
 
 test-go-%:
 	@scripts/test-go $*
