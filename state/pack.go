@@ -3,6 +3,7 @@ package state
 import (
 	"encoding/binary"
 	"errors"
+	"iter"
 	"time"
 )
 
@@ -18,6 +19,13 @@ type Packer struct {
 
 // Add appends a change.
 func (p *Packer) Add(c *Change) {
+	p.begin(c)
+	p.Text = append(p.Text, c.Value...)
+	p.end(c)
+}
+
+// begin appends what precedes the value of a change.
+func (p *Packer) begin(c *Change) {
 	if !p.named || c.Component != p.component || c.State != p.state {
 		p.named, p.component, p.state = true, c.Component, c.State
 		p.Text = append(p.Text, 0)
@@ -28,8 +36,12 @@ func (p *Packer) Add(c *Change) {
 	if c.Value == nil {
 		p.Text = append(p.Text, 0)
 	} else {
-		p.Text = append(binary.AppendUvarint(p.Text, uint64(len(c.Value))+1), c.Value...)
+		p.Text = binary.AppendUvarint(p.Text, uint64(len(c.Value))+1)
 	}
+}
+
+// end appends what follows the value.
+func (p *Packer) end(c *Change) {
 	p.Text = binary.AppendVarint(p.Text, c.Written-p.written)
 	p.written = c.Written
 }
@@ -45,6 +57,32 @@ func Pack(changes []Change) []byte {
 		p.Add(&changes[i])
 	}
 	return p.Text
+}
+
+// piece is the size from which on Pieces yields what it has.
+const piece = 256 << 10
+
+// Pieces yields the result of Pack in pieces, without making a copy of it all. Each is valid until the next one.
+func Pieces(changes []Change) iter.Seq[[]byte] {
+	var memory []byte
+	return func(yield func([]byte) bool) {
+		p := Packer{Text: memory[:0]}
+		flush := func() bool {
+			memory, p.Text = p.Text, p.Text[:0]
+			return yield(memory)
+		}
+		for i := range changes {
+			c := &changes[i]
+			if p.begin(c); len(c.Value) < piece {
+				p.Text = append(p.Text, c.Value...)
+			} else if !flush() || !yield(c.Value) {
+				return
+			}
+			if p.end(c); (len(p.Text) >= piece || i == len(changes)-1) && !flush() {
+				return
+			}
+		}
+	}
 }
 
 // TimeFor returns how much longer than a small commit one with so many bytes may take to reach the disk of another machine. It allows for

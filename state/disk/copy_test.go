@@ -15,7 +15,7 @@ import (
 func TestCopyOfARunningState(t *testing.T) {
 	from, to := t.TempDir(), filepath.Join(t.TempDir(), "copy")
 	s := mustOpen(t, from)
-	s.small = 0 // so that some of it is in a base
+	s.small, s.few = 0, 0 // so that some of it is in a base
 	for i := range 10 {
 		mustCommit(t, s, uint64(2*i+1), put(fmt.Sprintf("[%d]", i%4), fmt.Sprint(i)))
 	}

@@ -251,6 +251,7 @@ func work(t *testing.T, m *machine, h *history) {
 		return
 	}
 	var jobs []func()
+	s.few = uint64(m.random.IntN(3))
 	s.small, s.start = int64(m.random.IntN(300)), func(job func()) { jobs = append(jobs, job) }
 	run := func() {
 		for _, job := range jobs {

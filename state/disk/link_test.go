@@ -16,7 +16,7 @@ func TestLinksKeepTheirCommit(t *testing.T) {
 	root := t.TempDir()
 	from := filepath.Join(root, "from")
 	s := mustOpen(t, from)
-	s.small = 200 // so that logs grow after a link, and bases replace them
+	s.small, s.few = 200, 0 // so that logs grow after a link, and bases replace them
 	want := map[string]map[string]string{}
 	for i := range uint64(60) {
 		mustCommit(t, s, i+1, put(fmt.Sprintf("[%d]", i%7), fmt.Sprint(i)))

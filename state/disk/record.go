@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"hash/crc32"
 	"io"
+	"iter"
 
 	"github.com/gstorm/gstorm/state"
 )
@@ -25,17 +26,34 @@ func (e *encoder) begin() {
 
 // end returns the record. It is valid until the next begin.
 func (e *encoder) end(number uint64) []byte {
-	head := headOf(number, e.Text[headSize:])
-	copy(e.Text, head[:])
+	content := e.Text[headSize:]
+	head := beginHead(e.Text[:0], len(content), number)
+	binary.LittleEndian.PutUint32(e.Text[len(head):], checksum(head, content))
 	return e.Text
 }
 
-// headOf returns what is in front of the content of a record.
-func headOf(number uint64, content []byte) (head [headSize]byte) {
-	binary.LittleEndian.PutUint64(head[:], uint64(len(content)))
-	binary.LittleEndian.PutUint64(head[8:], number)
-	binary.LittleEndian.PutUint32(head[16:], checksum(head[:16], content))
-	return head
+// beginHead appends what a record has before its checksum.
+func beginHead(dst []byte, length int, number uint64) []byte {
+	return binary.LittleEndian.AppendUint64(binary.LittleEndian.AppendUint64(dst, uint64(length)), number)
+}
+
+// appendRecord appends a record whose content comes in pieces, twice. The checksum is written last. After an error, the size of the file is unknown.
+func (p *part) appendRecord(number uint64, content iter.Seq[[]byte]) error {
+	length := 0
+	for piece := range content {
+		length += len(piece)
+	}
+	at, head := p.size, beginHead(make([]byte, 0, headSize), length, number)
+	sum := checksum(head, nil)
+	p.size += headSize
+	for piece := range content {
+		sum = crc32.Update(sum, castagnoli, piece)
+		if err := p.append(piece); err != nil {
+			return err
+		}
+	}
+	_, err := p.WriteAt(binary.LittleEndian.AppendUint32(head, sum), at)
+	return err
 }
 
 func checksum(head, content []byte) uint32 {

@@ -4,12 +4,18 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"iter"
+	"slices"
 
 	"github.com/gstorm/gstorm/state"
 )
 
 // smallLog is the size up to which a log is not made into a base, however small the base is.
 const smallLog = 1 << 20
+
+// Logs with fewer commits than fewCommits are not made into a base either, up to the size busyLog. Each commit replaces the outbox of a busy sink,
+// which would otherwise be copied each time.
+const fewCommits, busyLog = 16, 256 << 20
 
 // Store is the state of a topology in a folder. Only one goroutine may use it at a time.
 type Store struct {
@@ -18,6 +24,7 @@ type Store struct {
 
 	start  func(func())  // starts a goroutine
 	small  int64         // logs up to this size are not made into a base
+	few    uint64        // see fewCommits
 	least  int64         // neither are logs up to this size, because that has failed; 0: it has not
 	making chan nextBase // receives the next base; nil: none is being made
 	fault  error         // why the last one could not be made
@@ -56,7 +63,7 @@ func open(f folder, topology string) (*Store, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &Store{files: files, start: func(job func()) { go job() }, small: smallLog}
+	s := &Store{files: files, start: func(job func()) { go job() }, small: smallLog, few: fewCommits}
 	if err := s.prepare(topology); err != nil {
 		return nil, errors.Join(err, files.close())
 	}
@@ -125,7 +132,7 @@ func (s *Store) Commit(number uint64, changes []state.Change) error {
 	for i := range changes {
 		format = max(format, state.Format(changes[i].State))
 	}
-	return s.commit(number, state.Pack(changes), format)
+	return s.commit(number, state.Pieces(changes), format)
 }
 
 // CommitPacked is Commit with the changes as a state.Packer has written them.
@@ -137,11 +144,11 @@ func (s *Store) CommitPacked(number uint64, changes []byte) error {
 	}); err != nil {
 		return err // it would make the folder unreadable
 	}
-	return s.commit(number, changes, format)
+	return s.commit(number, slices.Values([][]byte{changes}), format)
 }
 
 // commit appends a record. The commits before it are final then, and can become a base.
-func (s *Store) commit(number uint64, content []byte, format int) error {
+func (s *Store) commit(number uint64, content iter.Seq[[]byte], format int) error {
 	f := s.files
 	if f.end > 0 {
 		return fmt.Errorf("%s is a savepoint, and takes no checkpoints", f.folder.path(""))
@@ -162,11 +169,7 @@ func (s *Store) commit(number uint64, content []byte, format int) error {
 		return err
 	}
 	size := log.size
-	head := headOf(number, content)
-	err := log.append(head[:])
-	if err == nil {
-		err = log.append(content)
-	}
+	err := log.appendRecord(number, content)
 	if err == nil {
 		err = log.Sync()
 	}
@@ -190,6 +193,9 @@ func (s *Store) compact() {
 		size += log.size
 	}
 	if s.making != nil || size <= max(s.small, s.least) || f.base != nil && size <= f.base.size {
+		return
+	}
+	if f.number-f.logs[0].number < s.few && size <= busyLog {
 		return
 	}
 	if last := f.logs[len(f.logs)-1]; last.size > last.begin { // otherwise the commit for which it was made has failed

@@ -310,7 +310,7 @@ func TestTheFormatRisesWithTheValues(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.small = 0 // each commit makes a base
+	s.small, s.few = 0, 0 // each commit makes a base
 	for i, step := range []struct{ state, want string }{{"total", "1"}, {state.Carried, "2"}, {"total", "2"}, {"total", "2"}} {
 		change := state.Change{Component: "c", State: step.state, Key: "[0]", Value: []byte(strings.Repeat("1", 1000<<i))}
 		if err := s.CommitPacked(uint64(i+1), state.Pack([]state.Change{change})); err != nil {
@@ -328,5 +328,27 @@ func TestTheFormatRisesWithTheValues(t *testing.T) {
 	values := 0
 	if _, _, err := Read(dir, func(*state.Change) error { values++; return nil }); err != nil || values != 2 {
 		t.Errorf("%d values: %v", values, err)
+	}
+}
+
+// A busy sink replaces megabytes with each commit. They are not compacted each time, and do not pile up either.
+func TestLargeCommitsAreCompactedTogether(t *testing.T) {
+	s, err := Open(t.TempDir(), "t")
+	if err != nil {
+		t.Fatal(err)
+	}
+	value, bases := []byte(strings.Repeat("1", smallLog+1)), 0
+	s.start = func(job func()) { bases++; job() }
+	for number := range uint64(3*fewCommits + 1) {
+		if err := s.Commit(number+1, []state.Change{{Component: "sink", State: state.Outbox, Key: `["a"]`, Value: value}}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	s.finish(true)
+	if _, size := s.Stored(); bases != 3 || size > 3*smallLog {
+		t.Errorf("%d bases were made, and the files have %d bytes", bases, size)
+	}
+	if err := s.Close(); err != nil {
+		t.Fatal(err)
 	}
 }
