@@ -32,6 +32,7 @@ type Ledger[O any] struct {
 	tick    int64
 	places  []int32 // slots by sequence number modulo their number, a power of two; 0: free
 	open    int
+	more    int        // sum of entry.more
 	entries []entry[O] // entries[0] is unused, because slot 0 means none, here and in the wheel
 	free    []int32
 	wheel   wheel
@@ -47,6 +48,7 @@ type entry[O any] struct {
 	xor    uint64
 	opened int64
 	closed bool
+	more   int32 // see Outcome.More
 	owner  O
 }
 
@@ -125,6 +127,20 @@ func (l *Ledger[O]) Close(r Root, now int64) bool {
 	return true
 }
 
+// CloseShared combines Xor and Close for a root that stands for more messages than one, which all counts include. If the root has ended, these
+// count as failed.
+func (l *Ledger[O]) CloseShared(r Root, xor uint64, more int32, now int64) {
+	l.counts.Opened += uint64(more)
+	slot := l.find(r)
+	if slot == 0 {
+		l.counts.Failed += uint64(more)
+		return
+	}
+	e := &l.entries[slot]
+	e.xor, e.closed, e.more, l.more = e.xor^xor, true, e.more+more, l.more+int(more)
+	l.settle(slot, now)
+}
+
 // Fail ends a root as failed, whether it is closed or not. It returns false if the root has ended, and counts that as late.
 func (l *Ledger[O]) Fail(r Root, cause *Cause, now int64) bool {
 	slot := l.find(r)
@@ -150,14 +166,14 @@ func (l *Ledger[O]) Cancel(r Root) bool {
 	if slot == 0 {
 		return false
 	}
-	l.counts.Canceled++
+	l.counts.Canceled += 1 + uint64(l.entries[slot].more)
 	l.release(slot)
 	return true
 }
 
 // FailAll ends every open root as failed, in ascending order.
 func (l *Ledger[O]) FailAll(cause *Cause, now int64) {
-	roots := make([]Root, 0, l.Len())
+	roots := make([]Root, 0, l.open)
 	for _, e := range l.entries {
 		if e.root != 0 {
 			roots = append(roots, e.root)
@@ -222,8 +238,8 @@ func (l *Ledger[O]) Owners(yield func(Root, *O) bool) {
 	}
 }
 
-// Len returns the number of open roots.
-func (l *Ledger[O]) Len() int { return l.open }
+// Len returns the number of messages that the open roots stand for.
+func (l *Ledger[O]) Len() int { return l.open + l.more }
 
 // Counts returns the totals since the ledger was created.
 func (l *Ledger[O]) Counts() Counts { return l.counts }
@@ -237,14 +253,14 @@ func (l *Ledger[O]) settle(slot int32, now int64) {
 func (l *Ledger[O]) end(slot int32, kind Kind, cause *Cause, now int64) {
 	e := &l.entries[slot]
 	age := max(0, now-e.opened)
-	l.ended = append(l.ended, Outcome[O]{Root: e.root, Owner: e.owner, Kind: kind, Cause: cause, Age: age})
-	switch kind {
+	l.ended = append(l.ended, Outcome[O]{Root: e.root, Owner: e.owner, Kind: kind, More: e.more, Cause: cause, Age: age})
+	switch messages := 1 + uint64(e.more); kind {
 	case Acked:
-		l.counts.Acked++
+		l.counts.Acked += messages
 	case Failed:
-		l.counts.Failed++
+		l.counts.Failed += messages
 	case TimedOut:
-		l.counts.TimedOut++
+		l.counts.TimedOut += messages
 	}
 	l.release(slot)
 }
@@ -284,7 +300,7 @@ func (l *Ledger[O]) take() int32 {
 func (l *Ledger[O]) release(slot int32) {
 	l.wheel.stop(slot)
 	*l.place(l.entries[slot].root) = 0
-	l.open--
+	l.open, l.more = l.open-1, l.more-int(l.entries[slot].more)
 	l.entries[slot] = entry[O]{}
 	l.free = append(l.free, slot)
 }

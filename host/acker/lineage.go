@@ -22,7 +22,11 @@ type Lineage struct {
 	more  *[]Edge // other roots, each once; a pointer, because few tuples have any and every lineage is copied
 	time  int64   // see Time
 	mark  int64   // see Watermark
+	place int64   // see Place
 }
+
+// Place returns which of the messages of a shared tree the tuple comes of: that which First has set for its first anchor.
+func (l *Lineage) Place() int64 { return l.place }
 
 // Time returns the event time of the tuple, in the caller's unit: that which At has set for its anchor, the latest if it has
 // several. 0: none of them has any.
@@ -53,6 +57,11 @@ func (l Lineage) At(time int64) Lineage {
 func (l Lineage) Marked(watermark int64) Lineage {
 	l.mark = watermark
 	return l
+}
+
+// First returns the lineage of a tuple that begins a tree: its edge, and what Time, Watermark and Place return.
+func First(e Edge, time, watermark, place int64) Lineage {
+	return Lineage{first: e, time: time, mark: watermark, place: place}
 }
 
 // NewLineage returns the lineage with the given edges, of which no two have the same root. It copies edges.
@@ -86,7 +95,7 @@ func Extend(anchors []Anchor, random rand.Source) Lineage {
 		}
 		id := random.Uint64()
 		*a.Acc ^= id
-		return Lineage{first: Edge{a.Lineage.first.Root, id}, time: a.Lineage.time, mark: a.Lineage.mark}
+		return Lineage{first: Edge{a.Lineage.first.Root, id}, time: a.Lineage.time, mark: a.Lineage.mark, place: a.Lineage.place}
 	}
 	var child Lineage
 	edges := 0
@@ -99,6 +108,9 @@ func Extend(anchors []Anchor, random rand.Source) Lineage {
 		}
 		id := random.Uint64()
 		*a.Acc ^= id
+		if !child.Tracked() {
+			child.place = a.Lineage.place
+		}
 		if later := Later(child.time, a.Lineage.time); later != child.time {
 			child.time, child.mark = later, a.Lineage.mark
 		}

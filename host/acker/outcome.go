@@ -30,11 +30,12 @@ type Outcome[O any] struct {
 	Root  Root
 	Owner O // passed to Open
 	Kind  Kind
+	More  int32  // how many messages it stands for besides one; see Ledger.CloseShared
 	Cause *Cause // passed to Fail or FailAll; nil for the other kinds
 	Age   int64  // from Open to the end, in the unit of the times
 }
 
-// Counts are totals since the ledger was created. At any time Opened = Acked + Failed + TimedOut + Canceled + Len().
+// Counts are totals of messages since the ledger was created. At any time Opened = Acked + Failed + TimedOut + Canceled + Len().
 type Counts struct {
 	Opened, Acked, Failed, TimedOut, Canceled uint64
 

@@ -26,7 +26,7 @@ func (m *Marks) Note(partition string, at, now int64) int64 {
 		m.last = m.part(partition)
 	}
 	p := m.last
-	if at > p.latest && at <= now+ahead {
+	if at > p.latest && Moves(now, at) {
 		p.latest, p.changed = at, true
 	}
 	switch p.latest {

@@ -62,10 +62,10 @@ func (o *Origin) BeginNew(now, at int64) Span { return o.begin(now, at, false) }
 func (o *Origin) Owes() bool { return o.owed > 0 }
 
 func (o *Origin) begin(now, at int64, again bool) Span {
-	if at <= now+ahead {
+	if Moves(now, at) {
 		o.reached = max(o.reached, at)
 	}
-	if o.resumes && at >= o.until && at <= now+ahead {
+	if o.resumes && at >= o.until && Moves(now, at) {
 		o.resumed()
 	}
 	if again && o.owed > 0 {
@@ -88,6 +88,15 @@ func (o *Origin) begin(now, at int64, again bool) Span {
 	o.list[last].all++
 	o.list[last].open++
 	return o.first + Span(last)
+}
+
+// Moves reports whether a tuple with the time at moves time, when the clock's is now.
+func Moves(now, at int64) bool { return at <= now+ahead }
+
+// Shared says that an open tree has more tuples than one. reached is their latest time that Moves.
+func (o *Origin) Shared(more int, reached int64) {
+	o.list[len(o.list)-1].all += more
+	o.reached = max(o.reached, reached)
 }
 
 // Ended counts the end of a tree whose tuple is not emitted again.

@@ -79,7 +79,7 @@ func (b *nativeBolt) live(ctx context.Context, serve func(context.Context) error
 		return err
 	}
 	if b.time != nil {
-		b.time.ctx = ctx
+		b.time.ctx, b.time.shared = ctx, b.SharedTrees()
 	}
 	b.Enter(task.Running)
 	b.Env.Ready(b.Task)
@@ -166,6 +166,7 @@ func (b *nativeBolt) keepTime(ctx context.Context) {
 }
 
 func (b *nativeBolt) flush() {
+	b.time.closeShared()
 	b.Out.Flush()
 	b.Answers.Flush()
 }

@@ -84,7 +84,7 @@ func (s *nativeSink) outcome(err error) error {
 func (s *nativeSink) Emit(stream string, task int, values gstorm.Values) {
 	if len(s.anchors) == 0 && s.held == 0 {
 		if s.time != nil {
-			s.time.emitNew(&result{stream: stream, task: task, values: values, at: s.time.advanced})
+			s.time.emitNew(result{stream: stream, task: task, values: values, at: s.time.advanced})
 			return
 		}
 		if s.writer != nil {
@@ -168,7 +168,7 @@ func (s *nativeSink) EmitAt(at int64, stream string, values gstorm.Values) {
 	if len(s.anchors) > 0 || mark == math.MinInt64 {
 		mark = s.Watermark()
 	}
-	s.time.emitNew(&result{stream: stream, values: values, at: at, mark: mark})
+	s.time.emitNew(result{stream: stream, values: values, at: at, mark: mark})
 }
 
 // Hold implements gstorm.BoltSink.

@@ -62,6 +62,7 @@ func Bolt(t *task.Task, bolt gstorm.Bolt) (_ func(context.Context) error, err er
 		}
 		return c.run, nil
 	}
+	_, t.AnswersAtOnce = bolt.(interface{ AnswersAtOnce() })
 	if writer, ok := bolt.(gstorm.Writer); ok && t.Env.Checkpoints != nil {
 		return newWriterBolt(b, writer, t.BeginsTrees()).run, nil
 	}

@@ -25,7 +25,8 @@ type nativeSpout struct {
 	sink  nativeSpoutSink
 	out   *gstorm.SpoutCollector
 
-	backfill *backfill // nil: the spout reads no archive first
+	backfill *backfill    // nil: the spout reads no archive first
+	shared   *tree.Shared // nil: the tuples of a turn share no tree
 }
 
 func newNativeSpout(t *task.Task, loop *task.SpoutLoop, spout gstorm.Spout) *nativeSpout {
@@ -53,6 +54,9 @@ func (s *nativeSpout) run(ctx context.Context) error {
 	}
 	if err := s.Env.WhenReady(ctx, s.Task, nil); err != nil {
 		return err
+	}
+	if s.Memory.Offsets != nil { // its turns are inside the gate
+		s.shared = s.SharedTrees()
 	}
 	s.Enter(task.Running)
 	s.backfill.publish()
@@ -122,6 +126,13 @@ func (s *nativeSpout) Next(ctx context.Context, n int) (emitted, finished bool, 
 
 // turn calls the spout again and again, as next says.
 func (s *nativeSpout) turn(ctx context.Context, n int) error {
+	if s.shared != nil {
+		s.loop.Shared = s.shared
+		defer func() {
+			s.shared.Close()
+			s.loop.Shared = nil
+		}()
+	}
 	begin := s.loop.Tracker.Now()
 	b := &s.sink.burst
 	if b.quick >= burstAfter && (s.Gate == nil || s.Memory.Offsets != nil) { // otherwise each tuple is sent by itself

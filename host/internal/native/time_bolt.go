@@ -34,6 +34,8 @@ type timeBolt struct {
 	*nativeBolt
 	bolt        gstorm.TimeBolt
 	tracker     *tree.Tracker
+	shared      *tree.Shared               // nil: each result has its own tree, and is kept until that ends
+	opened      int64                      // the tracker's time of the first shared result since the last flush; 0: there is none
 	reached     atomic.Int64               // the watermark
 	moved       chan struct{}              // holds one element when reached has changed
 	advanced    int64                      // what the bolt was told last
@@ -88,15 +90,44 @@ func (b *timeBolt) advance(ctx context.Context, to int64) {
 		b.Failed(err, "advance: ")
 	}
 	b.sink.gathered.Settle()
+	b.closeShared()
 	b.tracker.Reach(to)
 }
 
 // emitNew emits a result for the first time. One call of the bolt can emit millions, so acked ones are released in between.
-func (b *timeBolt) emitNew(r *result) {
-	b.emit(r)
+func (b *timeBolt) emitNew(r result) {
+	if b.shared != nil {
+		b.emitShared(&r)
+	} else {
+		b.emit(new(r))
+	}
 	if b.uncollected++; b.uncollected >= collectEvery {
 		b.collect()
 		b.tracker.Signal() // for settle
+	}
+}
+
+// emitShared emits a result that can't fail.
+func (b *timeBolt) emitShared(r *result) {
+	targets, err := b.sink.route(r.stream, r.task, r.values)
+	if err != nil {
+		b.sink.refuse(err)
+		return
+	}
+	if b.opened == 0 {
+		b.opened = b.tracker.Now()
+	}
+	if b.Out.Lineages = b.Out.Lineages[:0]; len(targets) > 0 {
+		b.Out.Lineages = b.shared.Open(b.opened, &tree.Message{}, r.at, r.mark, len(targets), b.Out.Lineages)
+	}
+	b.Out.Send(&b.sink.tuple, targets, b.Out.Lineages)
+}
+
+// closeShared lets the tree of the last results end. It does nothing for nil.
+func (b *timeBolt) closeShared() {
+	if b != nil {
+		b.shared.Close()
+		b.opened = 0
 	}
 }
 
@@ -126,6 +157,7 @@ func (b *timeBolt) emit(r *result) {
 // collect handles the ends of the results' trees.
 func (b *timeBolt) collect() {
 	b.uncollected = 0
+	b.closeShared()
 	b.ends = b.tracker.Outcomes(b.ends[:0])
 	now := time.Now()
 	var failed []*result
@@ -133,7 +165,10 @@ func (b *timeBolt) collect() {
 		switch o := &b.ends[i]; {
 		case o.Owner.Replay():
 			b.Letters.Replayed(o, now)
-		case o.Kind != acker.Acked && !b.Env.Drain.IsCarried():
+		case o.Kind == acker.Acked || b.Env.Drain.IsCarried():
+		case o.Owner.Silent(): // its consumer was aborted
+			b.AbortResults(1+int(o.More), task.AbortedResults)
+		default:
 			r := o.Owner.Value.(*result)
 			if r.failures == 0 {
 				r.first = now

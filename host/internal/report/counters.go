@@ -40,11 +40,11 @@ func (c *Counters) Took(ends []acker.Outcome[tree.Message]) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for len(ends) > 0 {
-		n := 1 // trees that were opened in the same microsecond mostly end together, too
-		for n < len(ends) && ends[n].Age == ends[0].Age {
-			n++
+		n, more := 0, 0 // trees that were opened in the same microsecond mostly end together, too
+		for ; n < len(ends) && ends[n].Age == ends[0].Age; n++ {
+			more += int(ends[n].More)
 		}
-		c.record(time.Duration(ends[0].Age)*time.Microsecond, n)
+		c.record(time.Duration(ends[0].Age)*time.Microsecond, n+more)
 		ends = ends[n:]
 	}
 }

@@ -115,7 +115,7 @@ func (w *Env) PositionOf(lineage *acker.Lineage) string {
 	for e := range lineage.Edges() {
 		id := e.Root.Task()
 		if t := w.Trackers[id]; t != nil {
-			return t.Position(e.Root)
+			return t.Position(e.Root, lineage.Place())
 		}
 		if c := w.Plan.Component(w.Plan.Tasks[id-1].Component); c.Kind == gstorm.SpoutKind {
 			return fmt.Sprintf("spout %s, task %d", c.ID, id)

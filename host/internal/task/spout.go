@@ -59,7 +59,8 @@ type SpoutDriver interface {
 type SpoutLoop struct {
 	*Task
 	Tracker    *tree.Tracker
-	Commands   chan bool // true: activate, false: deactivate
+	Shared     *tree.Shared // set while messages without IDs may share a tree
+	Commands   chan bool    // true: activate, false: deactivate
 	active     bool
 	Finished   bool // the spout has said that it has no more tuples
 	exited     bool // its process has ended in order, so nobody is left to be told
@@ -217,7 +218,12 @@ func (l *SpoutLoop) Send(m tree.Message, t *gstorm.Tuple, targets []route.Target
 		l.Out.Send(t, targets, nil)
 		return now
 	}
-	l.Out.Lineages = l.Tracker.OpenMarked(now, m, at, l.Time.Watermark(&m, at, now), len(targets), l.Out.Lineages[:0])
+	watermark := l.Time.Watermark(&m, at, now)
+	if l.Shared != nil && m.Kept == nil && m.Silent() && len(targets) > 0 {
+		l.Out.Lineages = l.Shared.Open(now, &m, at, watermark, len(targets), l.Out.Lineages[:0])
+	} else {
+		l.Out.Lineages = l.Tracker.OpenMarked(now, m, at, watermark, len(targets), l.Out.Lineages[:0])
+	}
 	l.TraceBegun(&m, t, l.Out.Lineages)
 	l.Out.Send(t, targets, l.Out.Lineages)
 	return now

@@ -18,6 +18,7 @@ import (
 	"github.com/gstorm/gstorm/host/stopwatch"
 	"github.com/gstorm/gstorm/host/transfer"
 	"github.com/gstorm/gstorm/internal/gosdk/background"
+	"github.com/gstorm/gstorm/internal/load/plan"
 	"github.com/gstorm/gstorm/internal/service/deadletters"
 )
 
@@ -76,6 +77,7 @@ type Task struct {
 	InFlight        *intake.InFlight   // nil for spouts
 	Redeliveries    *redelivery.Tuples // nil for spouts, and where failed tuples fail their trees
 	Ordered         bool               // a failed tuple holds back the later ones of its key; set before the task runs
+	AnswersAtOnce   bool               // the component neither holds tuples nor makes slow calls; set before the task runs
 	keys            keyReaders
 	hotKeys         atomic.Pointer[hotkey.Sampler] // nil: no input has a fields grouping
 	Busy            *stopwatch.Watch               // runs while the task is working; see stats.Task
@@ -138,6 +140,39 @@ func (t *Task) BeginsTrees() *tree.Tracker {
 		})
 	}
 	return w.Trackers[t.ID]
+}
+
+// SharedTrees returns what lets the task's tuples without IDs share trees; nil: each needs its own. They can share if none can fail its tree,
+// as with checkpoints and dead letters, and if none can keep the others open by being slow. It is called when all tasks are built.
+func (t *Task) SharedTrees() *tree.Shared {
+	w := t.Env
+	if w.Checkpoints == nil || w.Letters == nil || w.Manual != nil || !t.Settings.acking || t.Settings.maxPending > 0 ||
+		!w.answerAtOnce(t.Component, map[*plan.Component]bool{}) {
+		return nil
+	}
+	return w.Trackers[t.ID].Share()
+}
+
+// answerAtOnce reports whether all tasks that the trees of a component reach are in this worker, and have Task.AnswersAtOnce.
+func (w *Env) answerAtOnce(from *plan.Component, seen map[*plan.Component]bool) bool {
+	for _, consumers := range from.Consumers {
+		for _, consumer := range consumers {
+			c := w.Plan.Component(consumer.Component)
+			if seen[c] {
+				continue
+			}
+			seen[c] = true
+			for _, id := range c.TaskIDs {
+				if !w.Has(id) || !w.Tasks[id].AnswersAtOnce {
+					return false
+				}
+			}
+			if isSink := w.Tasks[c.TaskIDs[0]].Memory.Outbox != nil; !isSink && !w.answerAtOnce(c, seen) { // what a sink emits begins trees
+				return false
+			}
+		}
+	}
+	return true
 }
 
 // EnterGate enters the gate in order to emit. It first waits for the room that the task's last emits have not waited for.

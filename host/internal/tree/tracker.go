@@ -77,6 +77,24 @@ func (t *Tracker) Open(m Message, at int64, n int, edges []acker.Lineage) []acke
 
 // OpenMarked is open for tuples with a watermark; 0: none. now is the tracker's time.
 func (t *Tracker) OpenMarked(now int64, m Message, at, watermark int64, n int, edges []acker.Lineage) []acker.Lineage {
+	return t.open(now, m, at, watermark, n, edges, false)
+}
+
+// times returns the event time of a tuple for which at was given, and how far it advances the origin.
+func (t *Tracker) times(now, at int64) (_, reached int64) {
+	switch {
+	case at == 0 && t.Fields:
+		return t.Present(now), math.MinInt64
+	case at == 0:
+		at = t.Present(now)
+	case acker.IsCall(at):
+		return at, math.MinInt64
+	}
+	return at, min(at, t.Ceiling)
+}
+
+// open is OpenMarked. With sampled set, the sampler has chosen the tree already.
+func (t *Tracker) open(now int64, m Message, at, watermark int64, n int, edges []acker.Lineage, sampled bool) []acker.Lineage {
 	deadline := int64(0)
 	if t.timeout > 0 {
 		deadline = now + t.timeout
@@ -84,24 +102,14 @@ func (t *Tracker) OpenMarked(now int64, m Message, at, watermark int64, n int, e
 	from := len(edges)
 	t.lock()
 	if t.Origin != nil {
-		reached := at
-		if at == 0 {
-			at = t.Present(now)
-			reached = at
-			if t.Fields {
-				reached = math.MinInt64
-			}
-		} else if acker.IsCall(at) {
-			reached = math.MinInt64
-		}
-		reached = min(reached, t.Ceiling)
-		if m.Again || t.Origin.Owes() && !t.Exact && !t.untold.Load() {
+		var reached int64
+		if at, reached = t.times(now, at); m.Again || t.Origin.Owes() && !t.Exact && !t.untold.Load() {
 			m.span, watermark = t.Origin.Begin(t.Present(now), reached), 0 // a retry is not late for what has come since
 		} else {
 			m.span = t.Origin.BeginNew(t.Present(now), reached)
 		}
 	}
-	traced := n > 0 && t.Sample.Take(now, m.repeatKey)
+	traced := sampled || n > 0 && t.Sample.Take(now, m.repeatKey)
 	for {
 		t.seq++
 		root, xor := acker.NewRoot(t.task, t.seq), uint64(0)
@@ -112,7 +120,7 @@ func (t *Tracker) OpenMarked(now int64, m Message, at, watermark int64, n int, e
 		for range n {
 			id := t.random.Uint64()
 			xor ^= id
-			edges = append(edges, acker.NewLineage(acker.Edge{Root: root, ID: id}).At(at).Marked(watermark))
+			edges = append(edges, acker.First(acker.Edge{Root: root, ID: id}, at, watermark, 0))
 		}
 		if t.ledger.Begin(root, xor, m, now, deadline) == nil {
 			break
@@ -386,14 +394,14 @@ func (t *Tracker) Carry(chosen func(*Message) bool) (acks []acker.Outcome[Messag
 	return acks
 }
 
-// Position returns where the tuple of an open tree is in its source; "": unknown.
-func (t *Tracker) Position(root acker.Root) string {
+// Position returns where the tuple of an open tree is in its source; "": unknown. place is that of its lineage.
+func (t *Tracker) Position(root acker.Root, place int64) string {
 	m := t.Owner(root)
 	switch placed, isPlaced := m.Value.(interface{ Place() string }); {
 	case m.Source == nil || m.called():
 		return ""
 	case m.File != nil:
-		return fmt.Sprintf("%s, line %d", *m.File, m.Line)
+		return fmt.Sprintf("%s, line %d", *m.File, m.Line+place)
 	case isPlaced:
 		return placed.Place()
 	case m.Silent():

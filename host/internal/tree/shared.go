@@ -1,0 +1,95 @@
+package tree
+
+import (
+	"math"
+	"math/rand/v2"
+
+	"github.com/gstorm/gstorm/host/acker"
+	"github.com/gstorm/gstorm/host/progress"
+)
+
+// mostShared is how many messages share a tree at most.
+const mostShared = 256
+
+// Shared puts successive messages without IDs into one tree, which saves most of the cost of tracking them. Each keeps its event time, watermark
+// and line. It is only for tuples that can neither fail nor be held for long, because one would take the others with it. The goroutine that
+// opens the tracker's trees uses it.
+type Shared struct {
+	tracker  *Tracker
+	random   *rand.PCG
+	root     acker.Root
+	messages int32 // 0: no tree is open
+	xor      uint64
+	reached  int64
+	file     *string
+	line     int64 // of the first message
+}
+
+// Share returns a Shared for the tracker, whose trees must have no timeout.
+func (t *Tracker) Share() *Shared {
+	t.lock()
+	defer t.unlock()
+	return &Shared{tracker: t, random: rand.NewPCG(t.random.Uint64(), uint64(t.task))}
+}
+
+// Open is Tracker.OpenMarked for a silent message with at least one tuple. The tree can't end before Close.
+func (s *Shared) Open(now int64, m *Message, at, watermark int64, n int, edges []acker.Lineage) []acker.Lineage {
+	t := s.tracker
+	if s.messages == mostShared || m.File != s.file {
+		s.Close()
+	}
+	if t.Sample.Take(now, func() any { return nil }) {
+		s.Close()
+		return t.open(now, *m, at, watermark, n, edges, true)
+	}
+	reached := int64(math.MinInt64)
+	if t.Origin != nil {
+		at, reached = t.times(now, at)
+	}
+	if s.messages == 0 {
+		s.begin(now, *m)
+	}
+	if s.messages++; reached > s.reached && progress.Moves(t.Present(now), reached) {
+		s.reached = reached
+	}
+	for range n {
+		id := s.random.Uint64()
+		s.xor ^= id
+		edges = append(edges, acker.First(acker.Edge{Root: s.root, ID: id}, at, watermark, m.Line-s.line))
+	}
+	return edges
+}
+
+func (s *Shared) begin(now int64, m Message) {
+	t := s.tracker
+	s.xor, s.reached, s.file, s.line = 0, math.MinInt64, m.File, m.Line
+	t.lock()
+	defer t.unlock()
+	if t.Origin != nil {
+		m.span = t.Origin.BeginNew(t.Present(now), math.MinInt64)
+	}
+	for {
+		t.seq++
+		if s.root = acker.NewRoot(t.task, t.seq); t.ledger.Open(s.root, m, now, 0) == nil {
+			return
+		}
+	}
+}
+
+// Close lets the current tree end, if there is one. It does nothing for nil.
+func (s *Shared) Close() {
+	if s == nil || s.messages == 0 {
+		return
+	}
+	t := s.tracker
+	t.lock()
+	if t.Origin != nil {
+		t.Origin.Shared(int(s.messages-1), s.reached)
+	}
+	t.ledger.CloseShared(s.root, s.xor, s.messages-1, t.Now())
+	ended := !t.ledger.Has(s.root)
+	t.unlock()
+	if s.messages = 0; ended {
+		t.Signal()
+	}
+}
