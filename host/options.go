@@ -104,6 +104,15 @@ func (l launcher) Start(ctx context.Context, s child.Spec) (Process, error) {
 	return p, nil
 }
 
+// noChildren is the Starter of a topology that has only Go code. It saves the guard process.
+type noChildren struct{}
+
+func (noChildren) Start(context.Context, child.Spec) (Process, error) {
+	return nil, errors.New("the topology has no component that is a process")
+}
+
+func (noChildren) Close() error { return nil }
+
 // ErrCut is the error of a run whose context ended before it had drained.
 var ErrCut = errors.New("the run was cut short")
 

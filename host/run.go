@@ -15,6 +15,7 @@ import (
 	"github.com/gstorm/gstorm/host/internal/redelivery"
 	"github.com/gstorm/gstorm/host/internal/task"
 	"github.com/gstorm/gstorm/host/internal/tree"
+	"github.com/gstorm/gstorm/internal/load/plan"
 	"github.com/gstorm/gstorm/internal/observe/stats"
 )
 
@@ -118,6 +119,10 @@ func (w *Worker) Run(ctx context.Context) (err error) {
 
 func (w *Worker) openStarter() error {
 	if w.env.Starter != nil {
+		return nil
+	}
+	if w.options.Hold == nil && w.options.Secrets.Folder() == "" && !slices.ContainsFunc(w.env.Plan.Components, func(c plan.Component) bool { return !task.InProcess(&c) }) {
+		w.env.Starter = noChildren{}
 		return nil
 	}
 	l, err := child.NewLauncher(child.LauncherOptions{Logger: w.env.Log, Print: w.options.Print, Guard: w.options.Guard, Hold: w.options.Hold, Libraries: w.options.Libraries,

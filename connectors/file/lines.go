@@ -33,6 +33,7 @@ const unreadable = "Files in gzip and zstd format are decompressed, whatever the
 // readFiles returns the constructor of the source of each task.
 func readFiles(v catalog.Values, l line.Limits) (func() source, error) {
 	var errs []error
+	l = l.Reusing()
 	for _, pattern := range v.Texts("path") {
 		if _, err := filepath.Match(pattern, ""); err != nil || pattern == "" {
 			errs = append(errs, fmt.Errorf("option path: %q is not a file name or pattern", pattern))

@@ -85,18 +85,18 @@ func (t *tail) skipAll(l line.Limits) (err error) {
 }
 
 // next returns the next complete line, or io.EOF if there is none at the moment.
-func (t *tail) next() (line.Line, error) {
-	l, err := t.Next()
-	if t.dry = errors.Is(err, io.EOF); err != nil {
+func (t *tail) next() (l line.Line, err error) {
+	l, err = t.Next()
+	if t.dry = err != nil && errors.Is(err, io.EOF); err != nil {
 		return line.Line{}, err
 	}
-	return t.placed(l), nil
+	t.locate(&l)
+	return l, nil
 }
 
 // last returns the next line, even if it has no line break.
-func (t *tail) last() (line.Line, error) {
-	l, err := t.next()
-	if !errors.Is(err, io.EOF) {
+func (t *tail) last() (l line.Line, err error) {
+	if l, err = t.next(); !t.dry {
 		return l, err
 	}
 	l, ok, err := t.Rest()
@@ -106,14 +106,14 @@ func (t *tail) last() (line.Line, error) {
 	if err != nil {
 		return line.Line{}, err
 	}
-	return t.placed(l), nil
+	t.locate(&l)
+	return l, nil
 }
 
-// placed returns a line with its place in the file.
-func (t *tail) placed(l line.Line) line.Line {
+// locate gives a line its place in the file.
+func (t *tail) locate(l *line.Line) {
 	l.File, l.Life, l.Offset, l.End, l.Number = t.name, t.life, t.base+l.Offset, t.base+l.End, t.lines+l.Number
 	t.behind.End, t.behind.Number, t.behind.Text, t.ended = l.End, l.Number, l.Text, 0
-	return l
 }
 
 func (t *tail) close() error { return t.file.Close() }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync/atomic"
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/catalog"
@@ -23,7 +24,7 @@ func FormatOption(name, what string) catalog.Option {
 
 // FormatOf returns the format that the option's value names.
 func FormatOf(name string) Format {
-	return map[string]Format{"text": appendText, "json": appendObject, "list": appendList}[name]
+	return map[string]Format{"text": appendText, "json": new(objects).append, "list": appendList}[name]
 }
 
 // escapes replaces the characters that would end a line or column.
@@ -87,9 +88,22 @@ func AppendOnly(text []byte, t *gstorm.Tuple, fields []string) ([]byte, error) {
 	return AppendJSON(text, values[0])
 }
 
-func appendObject(text []byte, t *gstorm.Tuple, fields []string) ([]byte, error) {
+// objects is the Format of JSON objects. It keeps the encoded keys of the last tuple, because the next one mostly has the same.
+type objects struct{ last atomic.Pointer[objectKeys] }
+
+type objectKeys struct {
+	names   []string
+	encoded packed.Keys
+}
+
+func (o *objects) append(text []byte, t *gstorm.Tuple, fields []string) ([]byte, error) {
 	if t.Values == nil && t.JSON == nil && t.Packed != nil && (len(fields) == 0 || slices.Equal(fields, t.Source.Fields)) {
-		if text, ok := packed.AppendObject(text, t.Packed, t.Source.Fields); ok {
+		keys := o.last.Load()
+		if keys == nil || !slices.Equal(keys.names, t.Source.Fields) {
+			keys = &objectKeys{t.Source.Fields, packed.KeysOf(t.Source.Fields)}
+			o.last.Store(keys)
+		}
+		if text, ok := packed.AppendObject(text, t.Packed, keys.encoded); ok {
 			return text, nil
 		}
 	}

@@ -39,6 +39,7 @@ type Limits struct {
 	json     bool     // the text is JSON, and a value may take several lines
 	fields   bool     // JSON values must be objects
 	keys     []string // those that are taken from them
+	reuse    bool     // see Reusing
 	table    *columns // the text is a table in CSV; nil: it is none
 	buffer   int      // how much is read at a time
 	count    func()   // called for each line with invalid text
@@ -83,6 +84,12 @@ func (l Limits) OfJSON(v catalog.Values) Limits {
 // a CR may only mean that a line is overwritten.
 func (l Limits) OfFiles() Limits {
 	l.oldLines = true
+	return l
+}
+
+// Reusing returns the limits for a reader that is done with the slice Line.Values when it asks for the next line, as a Spout is.
+func (l Limits) Reusing() Limits {
+	l.reuse = true
 	return l
 }
 

@@ -13,9 +13,9 @@ import (
 )
 
 // pick returns the values of some keys of an object, or without keys the whole value. ok is false if parse has to tell what is wrong.
-func pick(text string, keys []string) (values []any, ok bool) {
-	if len(keys) > 0 {
-		return jsontext.Pick(text, keys, Deepest)
+func pick(text string, p *jsontext.Picker) (values []any, ok bool) {
+	if len(p.Keys) > 0 {
+		return p.Pick(text, Deepest)
 	}
 	value, ok := jsontext.Decode(text, Deepest)
 	return []any{value}, ok

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/gstorm/gstorm/internal/sys/textfile"
+	"github.com/gstorm/gstorm/internal/value/jsontext"
 )
 
 // rescans limits how often a text may be scanned, on average. Otherwise the time for a text that opens a bracket in
@@ -23,6 +24,7 @@ var ErrLong = errors.New("it is longer than max_line_bytes")
 type records struct {
 	Limits
 	name   string
+	picker jsontext.Picker
 	from   *textfile.Reader
 	text   []byte // text that was read and not returned yet
 	memory []byte // of which text is a part
@@ -38,7 +40,7 @@ type records struct {
 }
 
 // Next implements Cutter.
-func (r *records) Next() (Line, error) {
+func (r *records) Next() (l Line, _ error) {
 	for {
 		if err := r.dropRest(); err != nil {
 			return Line{}, err
@@ -46,7 +48,7 @@ func (r *records) Next() (Line, error) {
 		if err := r.skip(); err != nil {
 			return Line{}, err
 		}
-		if l, ok := r.wholeLine(); ok {
+		if r.wholeLine(&l) {
 			return l, nil
 		}
 		size, err := r.size()
@@ -200,26 +202,26 @@ func (r *records) after(i int) (int, error) {
 
 func isSpace(c byte) bool { return c == ' ' || c == '\t' || c == '\r' }
 
-// wholeLine returns a valid record that is alone in its line, as most are, with its values.
-func (r *records) wholeLine() (l Line, ok bool) {
+// wholeLine sets l to a valid record that is alone in its line, as most are, with its values. It returns false if the next one is another.
+func (r *records) wholeLine(l *Line) (ok bool) {
 	if r.lists > 0 || r.column > 0 || r.text[0] != '{' && r.text[0] != '[' {
-		return l, false
+		return false
 	}
 	end := bytes.IndexByte(r.text, '\n')
 	if end < 0 || end > r.longest {
-		return l, false
+		return false
 	}
 	size := end
 	for isSpace(r.text[size-1]) {
 		size--
 	}
 	l.Text = string(r.text[:size])
-	if l.Values, ok = pick(l.Text, r.keys); !ok {
-		return l, false
+	if l.Values, ok = pick(l.Text, &r.picker); !ok {
+		return false
 	}
 	l.Offset, l.End, l.Number = r.offset, r.offset+int64(size), r.number
 	r.text, r.offset, r.number, r.begun = r.text[end+1:], r.offset+int64(end+1), r.number+1, true
-	return l, true
+	return true
 }
 
 // size returns the length of the record at the beginning of the text.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/catalog"
+	"github.com/gstorm/gstorm/internal/value/jsontext"
 )
 
 // ErrorsStream is the stream for invalid lines and messages.
@@ -114,7 +115,7 @@ func parse(l Line, fields []string) ([]any, error) {
 	if l.Values != nil {
 		return l.Values, nil
 	}
-	if values, ok := pick(l.Text, fields); ok {
+	if values, ok := pick(l.Text, &jsontext.Picker{Keys: fields}); ok {
 		return values, nil
 	}
 	value, err := decode(l.Text)

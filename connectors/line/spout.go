@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 
 	"github.com/gstorm/gstorm"
 )
@@ -96,11 +97,12 @@ func (s *Spout) Next(ctx context.Context, out *gstorm.SpoutCollector) error {
 	for {
 		l, err := s.source.Next(ctx)
 		switch {
+		case err == nil:
 		case errors.Is(err, io.EOF):
 			return gstorm.ErrFinished
 		case errors.Is(err, ErrNothing):
 			return nil
-		case err != nil:
+		default:
 			return err
 		}
 		e, err := s.shape(l)
@@ -117,6 +119,7 @@ func (s *Spout) Next(ctx context.Context, out *gstorm.SpoutCollector) error {
 		s.file, s.number = l.File, l.Number
 		emitted := e.Emit(s.task, out, id)
 		if emitted && !s.noIDs {
+			e.Values = slices.Clone(e.Values) // see Limits.Reusing
 			s.pending[l.Position] = e
 		}
 		if emitted || e.Unread != nil {

@@ -40,7 +40,7 @@ type writerBolt struct {
 func newWriterBolt(b *nativeBolt, writer gstorm.Writer, t *tree.Tracker) *writerBolt {
 	w := &writerBolt{nativeBolt: b, writer: writer, tracker: t}
 	w.outbox = b.Env.Sinks.Add(b.Reporter, w, writer)
-	b.Memory.Outbox, b.interruptible = w.outbox, false
+	b.Memory.Outbox, b.interruptible, b.AnswersAtOnce = w.outbox, false, true
 	if !b.Env.OnlyWritesGroups(b.Component) {
 		b.Settle = func() string {
 			if w.emitting {
@@ -239,16 +239,13 @@ func (b *writerBolt) settle(g *sink.Group, err error) error {
 // writeGroup has the sink write a group, and waits until all that it emits is handled. A gstorm.TupleErrors has the tuples that the sink
 // has refused: all others are written.
 func (b *writerBolt) writeGroup(ctx context.Context, g *sink.Group) error {
-	tuples, err := g.Tuples()
-	if err != nil {
-		return err
-	}
+	tuples := g.Tuples()
 	b.calls.Lock()
 	defer b.calls.Unlock()
 	b.Busy.Start()
 	b.sink.beginOther()
 	b.sink.writer = b
-	err = guard.Call(func() error { return b.writer.Write(ctx, g.Commit, tuples, b.collector) })
+	err := guard.Call(func() error { return b.writer.Write(ctx, g.Commit, tuples, b.collector) })
 	b.sink.gathered.Settle()
 	b.sink.writer = nil
 	err = b.sink.outcome(err)

@@ -15,11 +15,8 @@ import (
 
 // refuse puts tuples of a group that could not be written into the next one. Those that have failed as often as they may become dead letters
 // (gstorm.retry.max). givenUp is how often something else than the sink has failed the group for the last time; 0: it has not.
-func (b *writerBolt) refuse(g *sink.Group, refused gstorm.TupleErrors, givenUp int) error {
-	tuples, err := g.Tuples()
-	if err != nil {
-		return err
-	}
+func (b *writerBolt) refuse(g *sink.Group, refused gstorm.TupleErrors, givenUp int) (err error) {
+	tuples := g.Tuples()
 	var letters []*deadletters.Letter
 	var last []int // their tuples
 	keep := func(i int) { err = errors.Join(err, b.outbox.Keep(tuples[i], g.Failures(i)+1, "")) }

@@ -35,7 +35,7 @@ type part struct {
 
 func (b *batching) add(p part) {
 	b.parts = append(b.parts, p)
-	b.size += len(p.Text())
+	b.size += p.TextLen()
 }
 
 // sort orders the parts of an earlier run, which are restored in any order.
@@ -93,7 +93,7 @@ func (o *Outbox) release(now int64, add func(state.Change)) {
 		} else {
 			o.next = append(o.next, p.Group)
 		}
-		taken, size = taken+1, size+len(p.Text())
+		taken, size = taken+1, size+p.TextLen()
 	}
 	b.parts, b.size = slices.Delete(b.parts, 0, taken), b.size-size
 }

@@ -20,7 +20,7 @@ type Group struct {
 	Commit gstorm.Commit // its name, once it is stored
 }
 
-func (g *Group) full(most int) bool { return g.Len() >= most || len(g.Text()) >= groupBytes }
+func (g *Group) full(most int) bool { return g.Len() >= most || g.TextLen() >= groupBytes }
 
 // readGroup reads a stored group.
 func readGroup(text json.RawMessage) (*Group, error) {

@@ -138,6 +138,9 @@ func (o *Outbox) Keep(t *gstorm.Tuple, failures int, letter string) error {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if len(o.next) == 0 || o.next[len(o.next)-1].full(o.most) {
+		if len(o.next) > 0 {
+			o.usual = o.next[len(o.next)-1].Size()
+		}
 		o.next = append(o.next, &Group{List: stored.NewList(o.usual)})
 	}
 	if err := o.next[len(o.next)-1].Add(t, failures); err != nil {
@@ -156,7 +159,7 @@ func (o *Outbox) Large() (large, full bool) {
 	defer o.mu.Unlock()
 	size := 0
 	for _, g := range o.next {
-		size += len(g.Text())
+		size += g.TextLen()
 	}
 	return size >= mostKept, size+o.batching.size >= mostKept && (len(o.sealed) > 0 || o.batching.backlog && !o.batching.hurry && !o.awaited)
 }
@@ -210,18 +213,19 @@ func (o *Outbox) valueOf(s *sender) (value json.RawMessage, groups int) {
 	return waiting(fmt.Sprintf(`"next":%d`, s.next), "", own), len(own)
 }
 
-// waiting returns a state.Waiting. It has megabytes, so they are copied once.
+// waiting returns a state.Waiting. It has megabytes, so they are written once.
 func waiting(next, open string, groups []*Group) json.RawMessage {
+	const sourcesText = 1 << 10 // usually enough for the sources of a group
 	tuples, size := 0, 100
 	for _, g := range groups {
-		tuples, size = tuples+g.Len(), size+len(g.Text())+len("[],")
+		tuples, size = tuples+g.Len(), size+g.TextLen()+sourcesText
 	}
 	value := fmt.Appendf(make([]byte, 0, size), `{%s,"tuples":%d,%s"groups":[`, next, tuples, open)
 	for i, g := range groups {
 		if i > 0 {
 			value = append(value, ',')
 		}
-		value = append(append(append(value, '['), g.Text()...), ']')
+		value = append(g.AppendText(append(value, '[')), ']')
 	}
 	return append(value, "]}"...)
 }

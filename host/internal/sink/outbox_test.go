@@ -83,10 +83,7 @@ func (r *writingRun) write(task int) (text string, err error) {
 	if g == nil {
 		return "nothing", nil
 	}
-	tuples, err := g.Tuples()
-	if err != nil {
-		return "", err
-	}
+	tuples := g.Tuples()
 	var rows []string
 	for _, t := range tuples {
 		values, err := t.Decode()

@@ -54,7 +54,7 @@ type Next struct {
 	of            *Chunks
 	values        []string
 	list          *List
-	times         []byte
+	text, times   []byte
 	at, watermark int64 // of the last tuple in list
 	tuples        int
 	admitted      int
@@ -74,8 +74,8 @@ func (n *Next) Add(d *transfer.Delivery) error {
 	if err := n.list.Add(&d.Tuple, 0); err != nil {
 		return err
 	}
-	text := n.list.last()
-	if len(text) >= ownChunk && n.list.Len() > 1 {
+	last := n.list.last()
+	if last.textLen() >= ownChunk && n.list.Len() > 1 {
 		n.list.dropLast()
 		n.cut()
 		return n.Add(d)
@@ -85,7 +85,7 @@ func (n *Next) Add(d *transfer.Delivery) error {
 	n.times = strconv.AppendInt(append(n.times, ','), watermark-n.watermark, 10)
 	n.at, n.watermark = at, watermark
 	n.tuples++
-	if len(text) >= ownChunk || len(n.list.text) >= chunkBytes || maphash.Bytes(n.of.seed, text)%chunkTuples == 0 && n.list.Len() >= chunkTuples/8 {
+	if last.textLen() >= ownChunk || n.list.text >= chunkBytes || maphash.Bytes(n.of.seed, n.list.bytes(last))%chunkTuples == 0 && n.list.Len() >= chunkTuples/8 {
 		n.cut()
 	}
 	return nil
@@ -93,7 +93,8 @@ func (n *Next) Add(d *transfer.Delivery) error {
 
 func (n *Next) cut() {
 	if n.list.Len() > 0 {
-		n.values = append(n.values, `{"tuples":[`+string(n.list.text)+`],"times":[`+string(n.times[1:])+`]}`)
+		n.text = n.list.AppendText(n.text[:0])
+		n.values = append(n.values, `{"tuples":[`+string(n.text)+`],"times":[`+string(n.times[1:])+`]}`)
 	}
 	n.list.reset()
 	n.times, n.at, n.watermark = n.times[:0], 0, 0
@@ -226,10 +227,7 @@ func readChunk(value []byte) ([]transfer.Delivery, error) {
 	if err != nil {
 		return nil, err
 	}
-	tuples, err := list.Tuples()
-	if err != nil {
-		return nil, err
-	}
+	tuples := list.Tuples()
 	if len(c.Times) != 2*len(tuples) {
 		return nil, errors.New("the number of times differs from that of the tuples")
 	}

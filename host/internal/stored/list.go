@@ -5,28 +5,41 @@ import (
 	"encoding/base64"
 	"encoding/binary"
 	"encoding/json"
+	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/value/base64text"
 	"github.com/gstorm/gstorm/internal/value/packed"
 )
 
-// List is tuples in their stored form; the zero value is empty. Its text has them as they are stored, the elements of a JSON array: an object is the source of
+// List is tuples as bytes; the zero value is empty. Its text has them as they are stored, the elements of a JSON array: an object is the source of
 // the tuples behind it, a number says that they have an earlier source again, an array has the values of a tuple, and a string has those of a
 // tuple from Go, packed and in base64, because they keep their types.
 type List struct {
-	text    []byte
+	data    []byte
 	rows    []row
-	sources []*gstorm.Source // in the order of the text
-	scratch []byte
+	sources []*gstorm.Source // in the order of their first tuples
+	text    int              // length of the tuples in the text, with their commas
 }
 
-// row is the place of a tuple in the text of its list. It has no pointers, which the garbage collector would have to follow.
+// row is the place of a tuple in the data of its list. It has no pointers, which the garbage collector would have to follow.
 type row struct {
 	source   int32 // its place in List.sources
 	failures int32 // how often the sink has refused it
-	from, to int
+	from     int
+	size     uint32
+	packed   bool // otherwise it is JSON
+}
+
+// textLen returns the length of the tuple in the text.
+func (r row) textLen() int {
+	if r.packed {
+		return base64text.Len(int(r.size))
+	}
+	return int(r.size)
 }
 
 // storedSource is a gstorm.Source in the text of a list.
@@ -37,12 +50,12 @@ type storedSource struct {
 	Fields    []string `json:"fields"`
 }
 
-// Size is the number of rows of a list and the length of its text.
-type Size struct{ rows, text int }
+// Size is the number of rows of a list and their size in memory.
+type Size struct{ rows, data int }
 
 // NewList returns a list with memory for a size.
 func NewList(s Size) *List {
-	return &List{text: make([]byte, 0, s.text+s.text/8), rows: make([]row, 0, s.rows+s.rows/8)}
+	return &List{data: make([]byte, 0, s.data+s.data/16), rows: make([]row, 0, s.rows+s.rows/16)}
 }
 
 // Len returns the number of tuples.
@@ -52,75 +65,75 @@ func (l *List) Len() int { return len(l.rows) }
 func (l *List) Failures(tuple int) int { return int(l.rows[tuple].failures) }
 
 // Size returns the size of the list.
-func (l *List) Size() Size { return Size{len(l.rows), len(l.text)} }
+func (l *List) Size() Size { return Size{len(l.rows), len(l.data)} }
 
-// Text returns the stored form, without the brackets of the array. The caller must not change it.
-func (l *List) Text() []byte { return l.text }
+// TextLen returns the length of the text without the sources.
+func (l *List) TextLen() int { return l.text }
+
+// AppendText appends the stored form, without the brackets of the array.
+func (l *List) AppendText(dst []byte) []byte {
+	named := int32(0) // sources that the text has
+	for i, r := range l.rows {
+		if i > 0 {
+			dst = append(dst, ',')
+		}
+		if s := l.sources[r.source]; r.source == named {
+			text, _ := json.Marshal(storedSource{s.Component, s.Stream, s.Task, s.Fields}) // texts and a number have no errors
+			dst, named = append(append(dst, text...), ','), named+1
+		} else if r.source != l.rows[i-1].source {
+			dst = append(strconv.AppendInt(dst, int64(r.source), 10), ',')
+		}
+		if r.packed {
+			dst = base64text.Append(dst, l.bytes(r))
+		} else {
+			dst = append(dst, l.bytes(r)...)
+		}
+	}
+	return dst
+}
+
+func (l *List) bytes(r row) []byte {
+	to := r.from + int(r.size)
+	return l.data[r.from:to:to]
+}
 
 // Add adds a tuple. After an error the list is as before.
-func (l *List) Add(t *gstorm.Tuple, failures int) error {
-	var values []byte
+func (l *List) Add(t *gstorm.Tuple, failures int) (err error) {
+	r := row{failures: int32(failures), from: len(l.data), packed: true}
 	switch {
 	case t.Values != nil || t.Packed == nil && t.JSON == nil:
-		var err error
-		if l.scratch, err = packed.AppendValues(l.scratch[:0], t.Values); err != nil {
+		if l.data, err = packed.AppendValues(l.data, t.Values); err != nil {
 			return err
 		}
-		_, length := binary.Uvarint(l.scratch)
-		values = l.scratch[length:]
+		_, length := binary.Uvarint(l.data[r.from:])
+		r.from += length
+	case t.Packed != nil:
+		l.data = append(l.data, t.Packed...)
 	default:
-		values = t.Packed
+		l.data, r.packed = append(l.data, t.JSON...), false
 	}
-	source := int32(0)
-	if len(l.rows) > 0 {
-		source = l.rows[len(l.rows)-1].source
-	}
-	if len(l.rows) == 0 || l.sources[source] != t.Source {
-		source = l.from(t.Source)
-	}
-	l.separate()
-	from := len(l.text)
-	if values != nil {
-		l.text = append(base64.StdEncoding.AppendEncode(append(l.text, '"'), values), '"')
-	} else {
-		l.text = append(l.text, t.JSON...)
-	}
-	l.rows = append(l.rows, row{source, int32(failures), from, len(l.text)})
+	l.note(t.Source, r)
 	return nil
+}
+
+// note adds the row whose bytes end the data.
+func (l *List) note(s *gstorm.Source, r row) {
+	if n := len(l.rows); n > 0 && l.sources[l.rows[n-1].source] == s {
+		r.source = l.rows[n-1].source
+	} else if r.source = int32(slices.Index(l.sources, s)); r.source < 0 {
+		r.source, l.sources = int32(len(l.sources)), append(l.sources, s)
+	}
+	r.size = uint32(len(l.data) - r.from)
+	l.rows, l.text = append(l.rows, r), l.text+r.textLen()+len(",")
 }
 
 // Append adds the tuples of another list.
 func (l *List) Append(other *List) {
-	source := int32(0)
-	for i, r := range other.rows {
-		if i == 0 || r.source != other.rows[i-1].source {
-			source = l.from(other.sources[r.source])
-		}
-		l.separate()
-		l.text = append(l.text, other.text[r.from:r.to]...)
-		l.rows = append(l.rows, row{source, r.failures, len(l.text) - (r.to - r.from), len(l.text)})
+	for _, r := range other.rows {
+		from := len(l.data)
+		l.data = append(l.data, other.bytes(r)...)
+		l.note(other.sources[r.source], row{failures: r.failures, from: from, packed: r.packed})
 	}
-}
-
-func (l *List) separate() {
-	if len(l.text) > 0 {
-		l.text = append(l.text, ',')
-	}
-}
-
-// from writes the source of the next tuples, and returns its place.
-func (l *List) from(s *gstorm.Source) int32 {
-	l.separate()
-	for i, known := range l.sources {
-		if known == s {
-			l.text = strconv.AppendInt(l.text, int64(i), 10)
-			return int32(i)
-		}
-	}
-	l.sources = append(l.sources, s)
-	text, _ := json.Marshal(storedSource{s.Component, s.Stream, s.Task, s.Fields}) // texts and a number have no errors
-	l.text = append(l.text, text...)
-	return int32(len(l.sources) - 1)
 }
 
 // ReadList reads a stored list.
@@ -130,66 +143,58 @@ func ReadList(text json.RawMessage) (*List, error) {
 		return nil, err
 	}
 	l := &List{}
-	source := int32(-1)
+	var sources []*gstorm.Source
+	var source *gstorm.Source
 	for _, element := range elements {
-		switch element[0] {
-		case '{':
+		var err error
+		switch r := (row{from: len(l.data), packed: element[0] == '"'}); {
+		case element[0] == '{':
 			var s storedSource
-			if err := json.Unmarshal(element, &s); err != nil {
-				return nil, err
-			}
-			source = l.from(&gstorm.Source{Component: s.Component, Stream: s.Stream, Task: s.Task, Fields: s.Fields})
-		case '[', '"':
-			if source < 0 {
-				return nil, fmt.Errorf("a tuple without a source")
-			}
-			l.separate()
-			l.text = append(l.text, element...)
-			l.rows = append(l.rows, row{source: source, from: len(l.text) - len(element), to: len(l.text)})
-		default:
-			i, err := strconv.Atoi(string(element))
-			if err != nil || i < 0 || i >= len(l.sources) {
+			err = json.Unmarshal(element, &s)
+			source = &gstorm.Source{Component: s.Component, Stream: s.Stream, Task: s.Task, Fields: s.Fields}
+			sources = append(sources, source)
+		case element[0] != '[' && !r.packed:
+			i, invalid := strconv.Atoi(string(element))
+			if invalid != nil || i < 0 || i >= len(sources) {
 				return nil, fmt.Errorf("%s is no source", element)
 			}
-			source = l.from(l.sources[i])
+			source = sources[i]
+		case source == nil:
+			err = errors.New("a tuple without a source")
+		case r.packed:
+			if l.data, err = base64.StdEncoding.AppendDecode(l.data, element[1:len(element)-1]); err != nil {
+				return nil, fmt.Errorf("tuple %d: %w", l.Len(), err)
+			}
+			l.note(source, r)
+		default:
+			l.data = append(l.data, element...)
+			l.note(source, r)
+		}
+		if err != nil {
+			return nil, err
 		}
 	}
 	return l, nil
 }
 
-// Tuples returns the tuples of the list.
-func (l *List) Tuples() ([]*gstorm.Tuple, error) {
+// Tuples returns the tuples of the list. They share its memory.
+func (l *List) Tuples() []*gstorm.Tuple {
 	store, list := make([]gstorm.Tuple, len(l.rows)), make([]*gstorm.Tuple, len(l.rows))
-	var values []byte // of all packed tuples
 	for i, r := range l.rows {
 		t := &store[i]
-		t.Source = l.sources[r.source]
-		list[i] = t
-		text := l.text[r.from:r.to]
-		if text[0] == '[' {
-			t.JSON = text
-			continue
+		if t.Source, list[i] = l.sources[r.source], t; r.packed {
+			t.Packed = l.bytes(r)
+		} else {
+			t.JSON = l.bytes(r)
 		}
-		if values == nil {
-			values = make([]byte, 0, base64.StdEncoding.DecodedLen(len(l.text)))
-		}
-		from := len(values)
-		var err error
-		if values, err = base64.StdEncoding.AppendDecode(values, text[1:len(text)-1]); err != nil {
-			return nil, fmt.Errorf("tuple %d: %w", i, err)
-		}
-		t.Packed = values[from:len(values):len(values)]
 	}
-	return list, nil
+	return list
 }
 
-// last returns the text of the last tuple.
-func (l *List) last() []byte { return l.text[l.rows[len(l.rows)-1].from:] }
+// last returns the row of the last tuple.
+func (l *List) last() row { return l.rows[len(l.rows)-1] }
 
-// dropLast removes the last tuple, which is not the only one. Only reset may follow, and no Add.
-func (l *List) dropLast() {
-	l.rows = l.rows[:len(l.rows)-1]
-	l.text = l.text[:l.rows[len(l.rows)-1].to]
-}
+// dropLast removes the last tuple from the text. Only AppendText and reset may follow.
+func (l *List) dropLast() { l.rows = l.rows[:len(l.rows)-1] }
 
-func (l *List) reset() { l.text, l.rows, l.sources = l.text[:0], l.rows[:0], l.sources[:0] }
+func (l *List) reset() { l.data, l.rows, l.sources, l.text = l.data[:0], l.rows[:0], l.sources[:0], 0 }

@@ -104,14 +104,20 @@ func inputFields(in planner.Input) (fields []string) {
 // query is the bolt of a stage without state. What it emits is anchored to its tuple.
 type query struct {
 	catalog.NoTicks
-	plan    *planner.Plan
-	stage   *planner.Stage
-	flow    *operator.Flow
-	sources []gstorm.Source
-	places  [][]int            // for each input, where a tuple has the values of a row
-	change  [1]operator.Change // of the current tuple
-	values  []any              // of the last result
+	plan     *planner.Plan
+	stage    *planner.Stage
+	flow     *operator.Flow
+	sources  []gstorm.Source
+	places   [][]int            // for each input, where a tuple has the values of a row
+	change   [1]operator.Change // of the current tuple
+	values   []any              // of the last result
+	exporter value.Exporter
+	source   *gstorm.Source // of the last tuple
+	input    int            // its number; -1: it is none of the query's
 }
+
+// AnswersAtOnce tells the host that the bolt neither holds tuples nor waits, so that they can share trees.
+func (*query) AnswersAtOnce() {}
 
 // Open implements gstorm.Opener.
 func (q *query) Open(_ context.Context, task *gstorm.TaskContext) error {
@@ -131,7 +137,11 @@ func (q *query) Open(_ context.Context, task *gstorm.TaskContext) error {
 
 // push passes a tuple to the flow, and returns the number of its input.
 func (q *query) push(t *gstorm.Tuple, mark int64) (input int, result []operator.Change, isLate bool, err error) {
-	input = slices.IndexFunc(q.sources, func(s gstorm.Source) bool { return s.Component == t.Source.Component && s.Stream == t.Source.Stream })
+	if t.Source != q.source {
+		q.source = t.Source
+		q.input = slices.IndexFunc(q.sources, func(s gstorm.Source) bool { return s.Component == t.Source.Component && s.Stream == t.Source.Stream })
+	}
+	input = q.input
 	values, err := t.Decode()
 	if input < 0 || err != nil {
 		return input, nil, false, err
@@ -157,7 +167,11 @@ func (q *query) push(t *gstorm.Tuple, mark int64) (input int, result []operator.
 			change.Sign = 0
 		}
 	}
-	result, isLate, err = q.flow.Push(input, q.change[:], now(), mark)
+	var at int64
+	if q.plan.Ticks || q.plan.ReadsClock {
+		at = now()
+	}
+	result, isLate, err = q.flow.Push(input, q.change[:], at, mark)
 	return input, result, isLate, badtuple.Mark(err)
 }
 
@@ -172,7 +186,7 @@ func (q *query) Execute(_ context.Context, t *gstorm.Tuple, out *gstorm.Collecto
 
 // exported returns the values of a result, which are valid until the next call.
 func (q *query) exported(row value.Row, more ...any) []any {
-	q.values = append(value.AppendExported(q.values[:0], row), more...)
+	q.values = append(q.exporter.Append(q.values[:0], row), more...)
 	return q.values
 }
 

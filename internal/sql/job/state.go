@@ -1,13 +1,14 @@
 package job
 
 import (
-	"encoding/base64"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"strconv"
 
 	"github.com/gstorm/gstorm/internal/spill"
+	"github.com/gstorm/gstorm/internal/value/base64text"
+	"github.com/gstorm/gstorm/internal/value/box"
 )
 
 // stateFormat is the first element of each stored key; see spec/sql.md.
@@ -15,21 +16,20 @@ const stateFormat = 1
 
 // SaveState implements gstorm.Keeper.
 func (k *keeper) SaveState(put func(key string, value json.RawMessage)) error {
-	var name []byte
+	const block = 32 << 10 // the checkpoint frees keys and values together
+	var memory box.Slab[byte]
+	var name, own []byte
 	k.flow.Changes(func(table int, key string, row []byte) {
 		var stored json.RawMessage
 		if row != nil {
-			stored = appendQuoted(make([]byte, 0, base64.StdEncoding.EncodedLen(len(row))+len(`""`)), row)
+			stored = base64text.Append(memory.Take(base64text.Len(len(row)), block)[:0], row)
 		}
 		name = strconv.AppendInt(append(name[:0], '[', '0'+stateFormat, ','), int64(table), 10)
-		name = append(appendQuoted(append(name, ','), []byte(key)), ']')
-		put(string(name), stored)
+		own = append(own[:0], key...)
+		name = append(base64text.Append(append(name, ','), own), ']')
+		put(box.String(memory.Take(len(name), block), name), stored)
 	})
 	return nil
-}
-
-func appendQuoted(dst, content []byte) []byte {
-	return append(base64.StdEncoding.AppendEncode(append(dst, '"'), content), '"')
 }
 
 // RestoreState implements gstorm.Keeper.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/gstorm/gstorm/internal/sql/eval"
 	"github.com/gstorm/gstorm/internal/sql/value"
+	"github.com/gstorm/gstorm/internal/value/box"
 )
 
 // Aggregate is the call of an aggregate function. It skips nulls.
@@ -98,7 +99,9 @@ func (a *Aggregates) change(accumulators value.Row, group string, c Change, arri
 			}
 			in.arrival = 0 // another row may retract the value
 		}
-		in.order = sortKey(call.Order, c.Row)
+		if in.order = nil; call.Order != nil {
+			in.order = sortKey(call.Order, c.Row)
+		}
 		accumulator, _ := accumulators[i].([]any)
 		next := call.Function.add(accumulator, in)
 		if len(next) == len(accumulator) && (next == nil || &next[0] == &accumulator[0]) {
@@ -188,7 +191,7 @@ func (s Sums) add(accumulator value.Row, in *input) value.Row {
 	if count <= 0 {
 		return nil
 	}
-	if in.assign(&next[0], count); s.Powers > 0 {
+	if in.assign(&next[0], box.Boxed(&in.values.store.ints, count)); s.Powers > 0 {
 		in.assign(&next[1], value.Total(next[1], in.value, in.sign))
 	}
 	if s.Powers > 1 {

@@ -14,7 +14,7 @@ var seed = maphash.MakeSeed()
 
 // find returns the entry of a key, or nil.
 func (t *Table) find(key []byte) *entry {
-	if n := t.tree.Len(); n == 0 && t.spilled != nil {
+	if n := t.tree.len(); n == 0 && t.spilled != nil {
 		return t.entry(string(key))
 	} else if n == 0 {
 		return t.hashed[string(key)]

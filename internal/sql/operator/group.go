@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/gstorm/gstorm/internal/sql/value"
+	"github.com/gstorm/gstorm/internal/value/box"
 )
 
 // Group is GROUP BY. Its result has the values of Key, then the aggregates. Without a Window it is updated at each change.
@@ -21,6 +22,7 @@ type Group struct {
 	Totals []value.Row
 
 	key     []byte
+	result  value.Row // of the last group
 	touched touched[value.Row]
 }
 
@@ -107,7 +109,7 @@ func (g *Group) Apply(c *Context, _ int, changes []Change) []Change {
 		if !g.Retracts {
 			arrival = c.Next()
 		}
-		g.Groups.store.assign(&e[groupRows], e[groupRows].(int64)+int64(change.Sign))
+		g.Groups.store.assign(&e[groupRows], box.Boxed(&g.Groups.store.ints, e[groupRows].(int64)+int64(change.Sign)))
 		g.change(e[groupAccumulators].([]any), key, change, arrival, g.Groups.store)
 	}
 	result := c.room(2 * len(g.touched.keys))
@@ -139,19 +141,19 @@ func (g *Group) publish(changes []Change, key string, e value.Row) []Change {
 		}
 		return changes
 	}
-	row := g.row(key, e)
-	if existed && slices.EqualFunc(old, row, same) {
+	if g.result = g.appendRow(g.result[:0], key, e); existed && slices.EqualFunc(old, g.result, same) {
 		return changes
 	} else if existed {
 		changes = append(changes, Change{old, -1})
 	}
+	row := append(make(value.Row, 0, len(g.result)), g.result...)
 	g.Groups.store.assign(&e[groupResult], row)
 	return append(changes, Change{row, 1})
 }
 
-func (g *Group) row(key string, e value.Row) value.Row {
-	row := append(make(value.Row, 0, len(g.Key)+len(g.List)), e[groupKey].([]any)...)
-	return g.results(row, e[groupAccumulators].([]any), key)
+// appendRow appends the result of a group.
+func (g *Group) appendRow(dst value.Row, key string, e value.Row) value.Row {
+	return g.results(append(dst, e[groupKey].([]any)...), e[groupAccumulators].([]any), key)
 }
 
 // Advance implements Timed.
@@ -163,7 +165,7 @@ func (g *Group) Advance(c *Context, emit Emit) {
 	g.Groups.Due(g.Clock.Reached(c), func(end int64, rest string, e value.Row) {
 		key := timeKey(end) + rest
 		emit(func() (result []Change) {
-			if err := value.Catch(func() { result = added(g.row(key, e)) }); err != nil {
+			if err := value.Catch(func() { result = added(g.appendRow(make(value.Row, 0, len(g.Key)+len(g.List)), key, e)) }); err != nil {
 				value.Fail("the group %s: %v", value.JSON(e[groupKey]), err)
 			}
 			return result

@@ -71,7 +71,7 @@ type Join struct {
 	Rows [2]*Table
 	TTL  *TTL
 
-	own, packed []byte
+	own, packed, record []byte // of the current row: its key in Rows, its values, and its entry
 }
 
 // Bounds says that the right time minus the left time is from Low to High.
@@ -123,9 +123,10 @@ func (j *Join) tune() { j.Rows[0].packs, j.Rows[1].packs = true, true }
 // change applies a change to a join without Bounds.
 func (j *Join) change(c *Context, result []Change, side int, key string, change Change) []Change {
 	rows, count := j.Rows[side], int64(1)
-	own := j.place(key, change.Row, j.Retracts[side])
+	j.packed = value.AppendRow(j.packed[:0], change.Row)
+	j.place(key, change.Row, j.Retracts[side])
 	if change.Sign < 0 {
-		old := rows.Get(own)
+		old := rows.Get(string(j.own))
 		if old == nil {
 			return result // it has expired
 		}
@@ -134,33 +135,39 @@ func (j *Join) change(c *Context, result []Change, side int, key string, change 
 	result, partners := j.meet(c, result, side, change, key, "", afterAll)
 	result = j.alone(result, side, change.Row, partners > 0, int64(change.Sign))
 	if j.TTL.touch(c, key); count == 0 {
-		rows.Put(own, nil)
+		rows.Put(string(j.own), nil)
 		return result
 	}
-	old := rows.replace(own, value.Row{count, change.Row, partners}).value()
+	own, old := j.store(rows, count, partners)
 	if old != nil && !sameIn(old[joinRow].([]any), change.Row, nil) { // another row has that checksum
 		rows.Put(own, old)
-		own = j.place(key, change.Row, true)
-		old = rows.replace(own, value.Row{count, change.Row, partners}).value()
+		j.place(key, change.Row, true)
+		_, old = j.store(rows, count, partners)
 	}
 	if old != nil && change.Sign > 0 { // few rows are there twice
-		rows.Put(own, value.Row{old[joinCount].(int64) + 1, change.Row, partners})
+		j.store(rows, old[joinCount].(int64)+1, partners)
 	}
 	return result
 }
 
+// store puts the current row at its place, and returns that and what it had.
+func (j *Join) store(rows *Table, count, partners int64) (key string, old value.Row) {
+	j.record = value.Append(value.BeginRow(j.record[:0], joinPartners+1), count)
+	j.record = value.Append(append(j.record, j.packed...), partners)
+	key, replaced := rows.replacePacked(j.own, j.record)
+	return key, replaced.value()
+}
+
 var checksums = crc32.MakeTable(crc32.Castagnoli)
 
-// place returns the key of a row in Rows. A row that no retraction has to find has a checksum there in place of its values, which halves the
+// place sets the key of the current row in Rows. A row that no retraction has to find has a checksum there in place of its values, which halves the
 // state. Equal rows may then be in several entries.
-func (j *Join) place(key string, row value.Row, whole bool) string {
+func (j *Join) place(key string, row value.Row, whole bool) {
 	if j.own = append(j.own[:0], key...); whole {
 		j.own = value.AppendRowKey(j.own, row)
 	} else {
-		j.packed = value.AppendRow(j.packed[:0], row)
 		j.own = binary.BigEndian.AppendUint32(append(j.own, 0), crc32.Checksum(j.packed, checksums))
 	}
-	return string(j.own)
 }
 
 func (j *Join) addBounded(c *Context, result []Change, side int, key string, row value.Row) []Change {

@@ -13,6 +13,8 @@ const (
 	entryBytes = 128
 	// samples is the number of entries over which the mean size of a table's entries is taken.
 	samples = 64
+	// sampleEvery is at how many calls of Resident one more is taken. Finding a random entry costs several cache misses.
+	sampleEvery = 8
 )
 
 // spilled is the part of a table that is on disk. An entry in memory hides the record of its key, which is the encoded row. Only entries that
@@ -31,9 +33,10 @@ func (s *Store) SpillTo(d *spill.Disk, checkpointed bool) { s.disk, s.checkpoint
 
 // Resident implements spill.Holder. It measures a few entries, so that changes cost nothing.
 func (s *Store) Resident() (all, pending int64) {
+	s.looks++
 	for _, t := range s.tables {
-		n := t.tree.Len() + len(t.hashed)
-		for i := 0; n > 0 && (i == 0 || t.sampled < min(n, samples)); i++ {
+		n := t.tree.len() + len(t.hashed)
+		for due := s.looks%sampleEvery == 0; n > 0 && (due || t.sampled < min(n, samples)); due = false {
 			t.sampled = min(t.sampled+1, samples)
 			t.mean += (float64(t.sample().size()) - t.mean) / float64(t.sampled)
 		}
@@ -51,8 +54,7 @@ func (t *Table) sample() *entry {
 	for _, e := range t.hashed {
 		return e
 	}
-	_, e, _ := t.tree.GetAt(rand.IntN(t.tree.Len()))
-	return e
+	return t.tree.nth(rand.IntN(t.tree.len()))
 }
 
 func (e *entry) size() int { return entryBytes + len(e.key) + len(e.packed) + sizeOf(e.row) }
@@ -88,7 +90,7 @@ func (s *Store) Evict(share float64) error {
 	}
 	s.commit()
 	for _, t := range s.tables {
-		for _, e := range t.cold(int(float64(t.tree.Len()+len(t.hashed))*share + rand.Float64())) {
+		for _, e := range t.cold(int(float64(t.tree.len()+len(t.hashed))*share + rand.Float64())) {
 			if err := t.evict(e); err != nil {
 				return err
 			}
@@ -99,14 +101,14 @@ func (s *Store) Evict(share float64) error {
 
 // cold returns up to n entries that have not changed since the last checkpoint.
 func (t *Table) cold(n int) (list []*entry) {
-	add := func(_ string, e *entry) bool {
+	add := func(e *entry) bool {
 		if len(list) < n && e.dirty == 0 {
 			list = append(list, e)
 		}
 		return len(list) < n
 	}
-	for key, e := range t.hashed { // from a random place on
-		if !add(key, e) {
+	for _, e := range t.hashed { // from a random place on
+		if !add(e) {
 			break
 		}
 	}
@@ -114,8 +116,8 @@ func (t *Table) cold(n int) (list []*entry) {
 	if t.spilled != nil {
 		hand = t.spilled.hand
 	}
-	t.tree.Ascend(hand, add)
-	t.tree.Scan(func(key string, e *entry) bool { return key < hand && add(key, e) })
+	t.tree.ascend(hand, add)
+	t.tree.ascend("", func(e *entry) bool { return e.key < hand && add(e) })
 	return list
 }
 
@@ -155,7 +157,7 @@ func (t *Table) scanSpilled(prefix, from string, visit func(key string, row valu
 	inMemory := func(inRange func(key string) bool) {
 		for more {
 			var e *entry
-			t.tree.Ascend(next, func(_ string, found *entry) bool { e = found; return false })
+			t.tree.ascend(next, func(found *entry) bool { e = found; return false })
 			if e == nil || !strings.HasPrefix(e.key, prefix) || !inRange(e.key) {
 				return
 			}

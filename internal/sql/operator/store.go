@@ -10,6 +10,7 @@ import (
 
 	"github.com/gstorm/gstorm/internal/spill"
 	"github.com/gstorm/gstorm/internal/sql/value"
+	"github.com/gstorm/gstorm/internal/value/box"
 )
 
 // Store has the tables of a query. The zero value is ready to use.
@@ -19,8 +20,10 @@ type Store struct {
 	undo    []replaced
 	edits   []edit
 	buffer  []byte
+	ints    box.Ints // of counts and sums
 
 	disk         *spill.Disk // nil: tables do not spill
+	looks        uint        // calls of Resident
 	checkpointed bool        // changes will be called
 }
 
@@ -65,7 +68,7 @@ func (s *Store) changes(put func(table int, key string, stored []byte)) {
 			e.dirty, e.stored = 0, true
 			put(i, e.key, s.encode(e))
 		}
-		t.dirty, t.deleted = nil, nil
+		t.dirty, t.deleted = make([]*entry, 0, len(t.dirty)), nil
 	}
 	s.tracked = true
 }

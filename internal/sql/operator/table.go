@@ -5,20 +5,21 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/tidwall/btree"
-
 	"github.com/gstorm/gstorm/internal/sql/value"
+	"github.com/gstorm/gstorm/internal/value/box"
 )
 
 // Table maps keys to rows, in the order of the keys. After Put, a row may only be changed by edit and Store.assign.
 type Table struct {
 	store *Store
-	tree  btree.Map[string, *entry]
+	tree  index
 	cache []*entry // see find
 	// hashed replaces the tree if the operator needs no order, and calls only Get, Put, Count, find and edit.
 	hashed map[string]*entry
 	// packs has Put encode rows, and not keep them. They take a third of the memory until they are read, and need no garbage collection.
 	packs bool
+	// version grows whenever an entry is added, replaced or deleted.
+	version uint64
 
 	dirty   []*entry        // changed since the last checkpoint
 	deleted map[string]bool // keys that the last checkpoint has
@@ -43,26 +44,32 @@ func (e *entry) value() value.Row {
 		return nil
 	}
 	if e.row == nil {
-		e.row, _ = value.ReadRow([]byte(e.packed)) // Put has encoded it
-		e.packed = ""
+		e.row, _ = value.RowOf(e.packed)  // Put has encoded it
+		if len(e.packed) > box.ShortRow { // otherwise the row shares its memory
+			e.packed = ""
+		}
 	}
 	return e.row
 }
 
 func (t *Table) size() int {
 	if t.spilled != nil {
-		return t.tree.Len() + len(t.hashed) + t.spilled.only
+		return t.tree.len() + len(t.hashed) + t.spilled.only
 	}
-	return t.tree.Len() + len(t.hashed)
+	return t.tree.len() + len(t.hashed)
 }
 
-func (t *Table) all() []*entry { return slices.AppendSeq(t.tree.Values(), maps.Values(t.hashed)) }
+func (t *Table) all() []*entry {
+	list := make([]*entry, 0, t.tree.len()+len(t.hashed))
+	t.tree.ascend("", func(e *entry) bool { list = append(list, e); return true })
+	return slices.AppendSeq(list, maps.Values(t.hashed))
+}
 
 func (t *Table) entry(key string) (e *entry) {
 	if t.hashed != nil {
 		e = t.hashed[key]
 	} else {
-		e, _ = t.tree.Get(key)
+		e = t.tree.get(key)
 	}
 	if e == nil && t.spilled != nil {
 		return t.fetch(key)
@@ -85,6 +92,23 @@ func (t *Table) replace(key string, row value.Row) (old *entry) {
 	} else if row != nil {
 		e = &entry{key: key, row: row}
 	}
+	return t.put(key, e)
+}
+
+// replacePacked is replace for an encoded row. It copies both, and returns the key.
+func (t *Table) replacePacked(key, packed []byte) (_ string, old *entry) {
+	e := &entry{}
+	if len(packed) > box.ShortRow {
+		e.key, e.packed = string(key), string(packed)
+	} else {
+		both := string(key) + string(packed)
+		e.key, e.packed = both[:len(key)], both[len(key):]
+	}
+	return e.key, t.put(e.key, e)
+}
+
+// put is replace for an entry.
+func (t *Table) put(key string, e *entry) (old *entry) {
 	old = t.set(key, e)
 	t.store.undo = append(t.store.undo, replaced{t, key, old})
 	return old
@@ -135,11 +159,12 @@ func (t *Table) place(key string, e *entry) (old *entry) {
 	case t.hashed != nil:
 		old, t.hashed[key] = t.hashed[key], e
 	case e == nil:
-		old, _ = t.tree.Delete(key)
+		old = t.tree.delete(key)
 	default:
-		old, _ = t.tree.Set(key, e)
+		old = t.tree.set(e)
 	}
 	t.uncache(old)
+	t.version++
 	return old
 }
 
@@ -167,7 +192,7 @@ func (t *Table) Scan(prefix, from string, visit func(key string, row value.Row) 
 		t.scanSpilled(prefix, from, visit)
 		return
 	}
-	t.tree.Ascend(prefix+from, func(key string, e *entry) bool { return strings.HasPrefix(key, prefix) && visit(key, e.value()) })
+	t.tree.ascend(prefix+from, func(e *entry) bool { return strings.HasPrefix(e.key, prefix) && visit(e.key, e.value()) })
 }
 
 // First returns the first entry whose key begins with prefix; row is nil if there is none.
@@ -178,12 +203,9 @@ func (t *Table) First(prefix string) (key string, row value.Row) {
 
 // Last returns the last entry whose key begins with prefix and is not above prefix+upTo; row is nil if there is none.
 func (t *Table) Last(prefix, upTo string) (key string, row value.Row) {
-	t.tree.Descend(prefix+upTo, func(k string, e *entry) bool {
-		if strings.HasPrefix(k, prefix) {
-			key, row = k, e.value()
-		}
-		return false
-	})
+	if e := t.tree.floor(prefix + upTo); e != nil && strings.HasPrefix(e.key, prefix) {
+		key, row = e.key, e.value()
+	}
 	if t.spilled != nil {
 		return t.lastSpilled(prefix, upTo, key, row)
 	}

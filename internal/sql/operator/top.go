@@ -33,9 +33,17 @@ type Top struct {
 	Rows *Table
 	TTL  *TTL
 
-	key    []byte
-	before touched[[]ranked] // the results of partitions
-	ranks  scratch[ranked]
+	key, record []byte
+	partition   string // of the last row
+	bar         bar
+	before      touched[[]ranked] // the results of partitions
+	ranks       scratch[ranked]
+}
+
+// bar is the key of the last row of a full partition, while Top.Rows has a version. Most rows do not come before it.
+type bar struct {
+	partition, key string
+	version        uint64
 }
 
 // ranked is a row of a result, with its key in Top.Rows.
@@ -45,8 +53,20 @@ type ranked struct {
 	rank int64
 }
 
+// onlyInserts reports whether each row has a rank of its own, and only leaves the state when a better one pushes it out.
+func (t *Top) onlyInserts() bool { return !t.Retracts && t.Ranking == RowNumber && t.Limit > 0 }
+
+func (t *Top) tune() { t.Rows.packs = t.onlyInserts() && t.Limit == 1 }
+
 // Apply implements Operator.
 func (t *Top) Apply(c *Context, _ int, changes []Change) (result []Change) {
+	if t.onlyInserts() && (len(changes) == 1 || t.Limit == 1) {
+		result = c.room(2)
+		for _, change := range changes {
+			result = t.insert(c, result, change)
+		}
+		return result
+	}
 	t.before.reset()
 	t.ranks.reset()
 	for _, change := range changes {
@@ -67,18 +87,75 @@ func (t *Top) Apply(c *Context, _ int, changes []Change) (result []Change) {
 	return result
 }
 
-// add puts a change into Rows, unless it is late or can never be in the result.
-func (t *Top) add(c *Context, change Change) {
+// place sets the key of a row in Rows, and returns its partition. ok is false if it is late.
+func (t *Top) place(c *Context, row value.Row) (partition string, ok bool) {
 	if t.key = t.key[:0]; t.Windowed {
-		end := timeAt(change.Row, t.Window)
+		end := timeAt(row, t.Window)
 		if t.Clock.Late(c, t, end-1) {
-			return
+			return "", false
 		}
 		t.key = value.AppendInt(t.key, end)
 	}
-	t.key = appendKey(t.key, change.Row, t.Partition)
-	partition := string(t.key)
-	t.key = t.appendTieBreak(c, appendSortKey(t.key, t.Order, change.Row), change.Row)
+	t.key = appendKey(t.key, row, t.Partition)
+	if string(t.key) != t.partition {
+		t.partition = string(t.key)
+	}
+	t.key = t.appendTieBreak(c, appendSortKey(t.key, t.Order, row), row)
+	return t.partition, true
+}
+
+// insert is Apply for one change if onlyInserts. It reads the partition once.
+func (t *Top) insert(c *Context, result []Change, change Change) []Change {
+	partition, ok := t.place(c, change.Row)
+	if !ok || change.Sign < 0 {
+		return result
+	}
+	if !t.Windowed {
+		t.TTL.touch(c, partition)
+	}
+	if b := &t.bar; b.version == t.Rows.version && b.key != "" && b.partition == partition && string(t.key) > b.key {
+		return result
+	}
+	t.ranks.reset()
+	rows, _ := t.first(partition)
+	at := len(rows)
+	for at > 0 && string(t.key) < rows[at-1].key {
+		at--
+	}
+	if int64(at) == t.Limit {
+		t.bar = bar{partition, rows[at-1].key, t.Rows.version}
+		return result
+	}
+	if t.Rows.packs {
+		t.record = value.AppendRow(value.Append(value.BeginRow(t.record[:0], 2), int64(1)), change.Row)
+		t.Rows.replacePacked(t.key, t.record)
+	} else {
+		t.Rows.Put(string(t.key), value.Row{int64(1), slices.Clone(change.Row)})
+	}
+	stays := rows
+	if int64(len(rows)) == t.Limit {
+		stays = rows[:len(rows)-1]
+		t.Rows.Put(rows[len(stays)].key, nil)
+	}
+	if t.Windowed {
+		return result
+	}
+	for _, r := range rows[at:] {
+		result = appendRanked(c, result, r.row, r.rank, -1)
+	}
+	result = appendRanked(c, result, change.Row, int64(at+1), 1)
+	for _, r := range stays[at:] {
+		result = appendRanked(c, result, r.row, r.rank+1, 1)
+	}
+	return result
+}
+
+// add puts a change into Rows, unless it is late or can never be in the result.
+func (t *Top) add(c *Context, change Change) {
+	partition, ok := t.place(c, change.Row)
+	if !ok {
+		return
+	}
 	if !t.before.has(partition) {
 		rows, _ := t.first(partition)
 		if n := len(rows); !t.Retracts && t.Ranking == RowNumber && n > 0 && int64(n) == t.Limit && string(t.key) > rows[n-1].key {
@@ -143,12 +220,16 @@ func appendMissing(c *Context, changes []Change, rows, others []ranked, sign int
 		if len(others) > 0 && others[0].key == r.key && others[0].rank == r.rank {
 			others = others[1:]
 		} else {
-			row := c.row(len(r.row) + 1)
-			row[copy(row, r.row)] = r.rank
-			changes = append(changes, Change{row, sign})
+			changes = appendRanked(c, changes, r.row, r.rank, sign)
 		}
 	}
 	return changes
+}
+
+func appendRanked(c *Context, changes []Change, values value.Row, rank int64, sign int) []Change {
+	row := c.row(len(values) + 1)
+	row[copy(row, values)] = rank
+	return append(changes, Change{row, sign})
 }
 
 // Advance implements Timed.

@@ -186,6 +186,7 @@ func (p *planner) bindCall(e *syntax.Expr, s *scope) *term {
 // now returns the processing time, in milliseconds as the clock of windows has it.
 func (p *planner) now(at int, op string) *term {
 	c := p.Context
+	p.ReadsClock = true
 	t := p.newTerm(at, op, nil, func([]eval.Expr) eval.Expr {
 		return eval.Expr{Type: value.TimestampKind.Type(), Eval: func(value.Row) any { return value.Timestamp(c.Now) }}
 	})

@@ -59,6 +59,8 @@ type Plan struct {
 	Unbounded []syntax.Name
 	// Ticks is set if it depends on processing time.
 	Ticks bool
+	// ReadsClock is set if an expression has the current time.
+	ReadsClock bool
 	// ReadsWatermark is set if it calls CURRENT_WATERMARK.
 	ReadsWatermark bool
 	// Used has the views and functions that it names.

@@ -3,13 +3,14 @@ package planner
 import (
 	"encoding/json"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/gstorm/gstorm/internal/sql/eval"
 	"github.com/gstorm/gstorm/internal/sql/operator"
 	"github.com/gstorm/gstorm/internal/sql/syntax"
 	"github.com/gstorm/gstorm/internal/sql/value"
+	"github.com/gstorm/gstorm/internal/value/box"
+	"github.com/gstorm/gstorm/internal/value/eventtime"
 )
 
 // TableName returns the name under which a Catalog has a table, view or file of a FROM clause.
@@ -92,7 +93,7 @@ func (p *planner) named(f *syntax.From, kept limits) *relation {
 
 // scan reads a table.
 func (p *planner) scan(t *Table, at int) *relation {
-	step := &operator.Project{}
+	step, ints := &operator.Project{}, new(box.Ints)
 	r := &relation{node: &operator.Node{Operator: step, Source: len(p.inputs), About: "Read " + t.Name.Text}, inferred: t.Inferred}
 	p.inputs = append(p.inputs, Input{Table: t})
 	for _, declared := range t.Columns {
@@ -101,7 +102,7 @@ func (p *planner) scan(t *Table, at int) *relation {
 		}
 		index := len(step.Columns)
 		step.Columns = append(step.Columns, nil)
-		c := p.newColumn(at, declared.Name.Text, declared.Type, func() { step.Columns[index] = reader(index, declared, t.Changes) })
+		c := p.newColumn(at, declared.Name.Text, declared.Type, func() { step.Columns[index] = reader(index, declared, t.Changes, ints) })
 		r.layout, r.scope = append(r.layout, c), append(r.scope, binding{name: c.label, term: p.reference(at, c)})
 		if declared.NotNull {
 			c.need()
@@ -150,21 +151,41 @@ func (t *Table) HasEventTime() bool {
 	})
 }
 
-// reader converts a value of a tuple to the type of its column. The deletes among changes have only their keys.
-func reader(index int, c syntax.Column, changes bool) eval.Func {
-	return func(tuple value.Row) (v any) {
-		switch given := tuple[index].(type) { // the usual cases
-		case string:
-			if c.Type.Kind == value.Text {
+// reader returns the converter of a column, with shortcuts for the usual values.
+func reader(index int, c syntax.Column, changes bool, ints *box.Ints) eval.Func {
+	convert := converter(index, c, changes)
+	switch precision := int64(c.Type.Precision); {
+	case c.Type.Kind == value.Text:
+		return func(tuple value.Row) any {
+			if _, is := tuple[index].(string); is {
 				return tuple[index]
 			}
-		case json.Number:
-			if c.Type.Kind == value.Integer && c.Type.Precision%64 == 0 {
-				if n, err := strconv.ParseInt(string(given), 10, 64); err == nil {
-					return n
-				}
-			}
+			return convert(tuple)
 		}
+	case c.Type.Kind == value.Integer:
+		unused := (64 - precision) % 64
+		return func(tuple value.Row) any {
+			text, _ := tuple[index].(json.Number)
+			if n, ok := value.ShortInteger(string(text)); ok && n<<unused>>unused == n {
+				return box.Boxed(ints, n)
+			}
+			return convert(tuple)
+		}
+	case c.Type.Kind == value.TimestampKind:
+		return func(tuple value.Row) any {
+			text, _ := tuple[index].(string)
+			if t, _, ok := eventtime.ISO(text); ok && text[0] > '0' && text[0] < '9' { // other years may be out of range
+				return box.Boxed(ints, value.Timestamp(value.Floor(t.UnixMicro(), max(precision, 1))))
+			}
+			return convert(tuple)
+		}
+	}
+	return convert
+}
+
+// converter converts a value of a tuple to the type of its column. The deletes among changes have only their keys.
+func converter(index int, c syntax.Column, changes bool) eval.Func {
+	return func(tuple value.Row) (v any) {
 		err := value.Catch(func() {
 			// CSV has no other way to write a null.
 			if v = value.Import(tuple[index]); v == "" && c.Type.Kind != value.Text && c.Type.Kind != value.Any {

@@ -44,6 +44,9 @@ func Cast(v any, to *Type) any {
 	case DateKind:
 		return Date(Floor(int64(ToTimestamp(v)), Day) / Day)
 	case TimestampKind:
+		if t, is := v.(Timestamp); is && int64(t)%int64(max(to.Precision, 1)) == 0 {
+			return v
+		}
 		return Timestamp(Floor(int64(ToTimestamp(v)), int64(max(to.Precision, 1))))
 	case ClockKind:
 		return toClock(v)
@@ -84,6 +87,9 @@ func toNumber(v any, to *Type) any {
 	case Double:
 		return ToFloat(v)
 	case Exact:
+		if d, is := v.(*Decimal); is && to.Precision > 0 && int(-d.Exponent) == to.Scale && !d.IsZero() && d.NumDigits() <= int64(to.Precision) {
+			return v
+		}
 		if to.Precision == 0 {
 			return checked(new(Decimal).Set(ToDecimal(v)))
 		}

@@ -77,6 +77,9 @@ func AppendKey(dst []byte, v any) []byte {
 		}
 		return append(dst, keyBoolean, 0)
 	case int64:
+		if v > 0 {
+			return appendPositive(dst, uint64(v))
+		}
 		size := uint64(v)
 		if v < 0 {
 			size = -size
@@ -155,6 +158,16 @@ func appendNumber(dst []byte, negative bool, digits []byte, exponent int) []byte
 		invert(dst, from+1)
 	}
 	return dst
+}
+
+// appendPositive is appendNumber for an integer above zero, without a copy of its digits.
+func appendPositive(dst []byte, n uint64) []byte {
+	from := len(dst) + 3
+	dst = strconv.AppendUint(append(dst, keyPositive, 1<<7, 0), n, 10)
+	for dst[from-1] = byte(len(dst) - from); dst[len(dst)-1] == '0'; {
+		dst = dst[:len(dst)-1]
+	}
+	return append(dst, 0)
 }
 
 func invert(key []byte, from int) []byte {

@@ -4,15 +4,27 @@ import (
 	"encoding/binary"
 	"errors"
 	"math"
+	"strings"
 
 	"github.com/cockroachdb/apd/v3"
+
+	"github.com/gstorm/gstorm/internal/value/box"
 )
 
 // Append appends a value in the form in which checkpoints store it: its Kind as a byte, then its content. The numbers of the kinds
 // must therefore not change.
 func Append(dst []byte, v any) []byte {
-	if list, is := v.([]any); is {
-		return AppendRow(dst, list)
+	switch v := v.(type) { // the usual kinds
+	case nil:
+		return append(dst, byte(Null))
+	case int64:
+		return binary.AppendVarint(append(dst, byte(Integer)), v)
+	case string:
+		return appendText(append(dst, byte(Text)), v)
+	case Timestamp:
+		return binary.AppendVarint(append(dst, byte(TimestampKind)), int64(v))
+	case []any:
+		return AppendRow(dst, v)
 	}
 	dst = append(dst, byte(KindOf(v)))
 	switch v := v.(type) {
@@ -21,17 +33,11 @@ func Append(dst []byte, v any) []byte {
 			return append(dst, 2)
 		}
 		return append(dst, 0)
-	case int64:
-		return binary.AppendVarint(dst, v)
 	case *Decimal:
 		return appendText(dst, v.String())
 	case float64:
 		return binary.AppendVarint(dst, int64(math.Float64bits(v)))
-	case string:
-		return appendText(dst, v)
 	case Date:
-		return binary.AppendVarint(dst, int64(v))
-	case Timestamp:
 		return binary.AppendVarint(dst, int64(v))
 	case Clock:
 		return binary.AppendVarint(dst, int64(v))
@@ -48,11 +54,16 @@ func Append(dst []byte, v any) []byte {
 
 // AppendRow is Append for a row or an array.
 func AppendRow(dst []byte, row Row) []byte {
-	dst = binary.AppendVarint(append(dst, byte(Array)), int64(len(row)))
+	dst = BeginRow(dst, len(row))
 	for _, element := range row {
 		dst = Append(dst, element)
 	}
 	return dst
+}
+
+// BeginRow appends the beginning of a row. So many values have to follow.
+func BeginRow(dst []byte, values int) []byte {
+	return binary.AppendVarint(append(dst, byte(Array)), int64(values))
 }
 
 func appendText(dst []byte, text string) []byte {
@@ -60,15 +71,23 @@ func appendText(dst []byte, text string) []byte {
 }
 
 // ReadRow reads a row that Append has written.
-func ReadRow(stored []byte) (row Row, _ error) {
-	r := reader{stored}
-	if Catch(func() { row, _ = r.value().([]any) }) != nil || row == nil || len(r.rest) > 0 {
+func ReadRow(stored []byte) (Row, error) { return RowOf(string(stored)) }
+
+// RowOf is ReadRow for a string. The values of a short row share its memory.
+func RowOf(stored string) (row Row, _ error) {
+	r := reader{rest: stored, long: len(stored) > box.ShortRow}
+	if Catch(func() { r.check(r.kind() == Array); row = r.list() }) != nil || len(r.rest) > 0 {
 		return nil, errors.New("a stored row is damaged")
 	}
 	return row, nil
 }
 
-type reader struct{ rest []byte }
+type reader struct {
+	rest   string
+	long   bool // a value must not keep the whole text alive
+	ints   box.Ints
+	places []string // free ones, for the strings of a short row
+}
 
 func (r *reader) check(ok bool) {
 	if !ok {
@@ -77,7 +96,12 @@ func (r *reader) check(ok bool) {
 }
 
 func (r *reader) int() int64 {
-	n, size := binary.Varint(r.rest)
+	if len(r.rest) > 0 && r.rest[0] < 0x80 { // as most lengths are
+		n := int64(r.rest[0])
+		r.rest = r.rest[1:]
+		return n>>1 ^ -(n & 1)
+	}
+	n, size := binary.Varint([]byte(r.rest[:min(len(r.rest), binary.MaxVarintLen64)]))
 	r.check(size > 0)
 	r.rest = r.rest[size:]
 	return n
@@ -91,20 +115,47 @@ func (r *reader) length() int {
 
 func (r *reader) text() string {
 	n := r.length()
-	text := string(r.rest[:n])
-	r.rest = r.rest[n:]
+	text := r.rest[:n]
+	if r.rest = r.rest[n:]; r.long {
+		return strings.Clone(text)
+	}
 	return text
 }
 
-func (r *reader) value() any {
+func (r *reader) boxedText() any {
+	if r.long {
+		return r.text()
+	}
+	if len(r.places) == 0 {
+		r.places = make([]string, 4)
+	}
+	place := &r.places[0]
+	*place, r.places = r.text(), r.places[1:]
+	return box.Text(place)
+}
+
+func (r *reader) kind() Kind {
 	r.check(len(r.rest) > 0)
 	kind := Kind(r.rest[0])
 	r.rest = r.rest[1:]
+	return kind
+}
+
+func (r *reader) list() []any {
+	list := make([]any, r.length())
+	for i := range list {
+		list[i] = r.value()
+	}
+	return list
+}
+
+func (r *reader) value() any {
+	kind := r.kind()
 	switch kind {
 	case Boolean:
 		return r.int() != 0
 	case Integer:
-		return r.int()
+		return box.Boxed(&r.ints, r.int())
 	case Exact:
 		d, _, err := apd.NewFromString(r.text())
 		r.check(err == nil && d.Form == apd.Finite)
@@ -112,21 +163,17 @@ func (r *reader) value() any {
 	case Double:
 		return Finite(math.Float64frombits(uint64(r.int())))
 	case Text:
-		return r.text()
+		return r.boxedText()
 	case DateKind:
 		return Date(r.int())
 	case TimestampKind:
-		return Timestamp(r.int())
+		return box.Boxed(&r.ints, Timestamp(r.int()))
 	case ClockKind:
 		return Clock(r.int())
 	case IntervalKind:
 		return Interval{r.int(), r.int()}
 	case Array:
-		list := make([]any, r.length())
-		for i := range list {
-			list[i] = r.value()
-		}
-		return list
+		return r.list()
 	case Map:
 		members := map[string]any{}
 		for range r.length() {

@@ -96,6 +96,25 @@ var powers = func() (p [shortDigits + 1]int64) {
 
 func (n short) decimal() *Decimal { return apd.New(n.digits, int32(-n.scale)) }
 
+// ShortInteger returns the integer in a text if that has only up to 18 digits, and perhaps a minus.
+func ShortInteger(text string) (n int64, ok bool) {
+	digits := text
+	if text != "" && text[0] == '-' {
+		digits = text[1:]
+	}
+	for i := range len(digits) {
+		digit := digits[i] - '0'
+		if digit > 9 {
+			return 0, false
+		}
+		n = 10*n + int64(digit)
+	}
+	if len(digits) < len(text) {
+		n = -n
+	}
+	return n, len(digits) > 0 && len(digits) <= shortDigits
+}
+
 // shortOf reads digits with perhaps a minus and a point.
 func shortOf[T string | []byte](text T) (n short, ok bool) {
 	begin, point := 0, -1

@@ -130,14 +130,6 @@ func Export(v any) any {
 	return v
 }
 
-// AppendExported appends what Export makes of each value of a row.
-func AppendExported(dst []any, row Row) []any {
-	for _, v := range row {
-		dst = append(dst, Export(v))
-	}
-	return dst
-}
-
 func each(list []any, convert func(any) any) []any {
 	converted := make([]any, len(list))
 	for i, element := range list {

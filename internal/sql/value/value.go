@@ -78,7 +78,13 @@ func Span(months, micros int64) Interval {
 }
 
 // Floor returns the largest multiple of step that is not above n.
-func Floor(n, step int64) int64 { return n - ((n%step)+step)%step }
+func Floor(n, step int64) int64 {
+	rest := n % step
+	if rest < 0 {
+		rest += step
+	}
+	return n - rest
+}
 
 // Error says why a value can't be computed.
 type Error struct{ Message string }

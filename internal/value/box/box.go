@@ -16,7 +16,7 @@ const ShortRow = 320
 // eface is how Go keeps an any: runtime.eface. For a string or a number, data points to a copy of it.
 type eface struct{ kind, data unsafe.Pointer }
 
-func at[T string | json.Number | int64](place unsafe.Pointer) any {
+func at[T ~string | ~int64](place unsafe.Pointer) any {
 	var zero T
 	value := any(zero)
 	(*eface)(unsafe.Pointer(&value)).data = place

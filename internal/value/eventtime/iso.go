@@ -15,7 +15,7 @@ func ISO(text string) (t time.Time, zoned, ok bool) {
 		return t, false, false
 	}
 	nanos, rest := fraction(text[seconds:])
-	if t = time.Date(year, time.Month(month), day, hour, minute, second, nanos, time.UTC); day > 28 && t.Day() != day {
+	if t = time.Unix(int64(daysOf(year, month, day))*86400+int64(3600*hour+60*minute+second), int64(nanos)).UTC(); day > 28 && t.Day() != day {
 		return t, false, false
 	}
 	if rest == "" || rest == "Z" {
@@ -29,6 +29,17 @@ func ISO(text string) (t time.Time, zoned, ok bool) {
 		offset = -offset
 	}
 	return t.Add(offset), true, true
+}
+
+// daysOf returns the number of days from 1970 to a date of the years 0 to 9999. It counts years from March, so that leap days come last, and from
+// the year -400, so that no number is negative.
+func daysOf(year, month, day int) int {
+	const before1970 = 719_468 + 146_097
+	y, m := uint(year+400), uint(month-3)
+	if month < 3 {
+		y, m = y-1, m+12
+	}
+	return int(365*y+y/4-y/100+y/400+(153*m+2)/5) + day - 1 - before1970
 }
 
 // twoDigits returns the number at a position, or one that is too large for any part of a time.

@@ -61,6 +61,11 @@ type Tuple interface {
 // Read returns the event time of a tuple that has the given fields. The error names the field.
 func (r *Reader) Read(fields []string, t Tuple) (at int64, err error) {
 	value, err := r.value(fields, t)
+	if text, is := value.(string); is && r.format.text == "" && r.format.unit == 0 {
+		if t, zoned, ok := ISO(text); ok && (zoned || r.format.zone == nil) { // as for most tuples
+			return t.UnixMilli(), nil
+		}
+	}
 	if r.Optional && (err == nil && value == nil || errors.Is(err, errNoValue)) {
 		return Beginning, nil
 	}

@@ -2,7 +2,6 @@ package jsontext
 
 import (
 	"encoding/json"
-	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -18,43 +17,6 @@ func Decode(text string, deepest int) (value any, ok bool) {
 	d := decoder{text: text}
 	value, end := d.value(d.space(0), deepest)
 	return value, end > 0 && d.space(end) == len(text)
-}
-
-// Pick is Decode for an object of which only the values of some keys are wanted; those of missing keys are nil. If a key is there twice, the
-// last one counts. deepest applies to each wanted value.
-func Pick(text string, keys []string, deepest int) (values []any, ok bool) {
-	d := decoder{text: text}
-	at := d.space(0)
-	if d.byte(at) != '{' {
-		return nil, false
-	}
-	var places []string
-	if values = make([]any, len(keys)); len(text) <= box.ShortRow {
-		places = make([]string, len(keys))
-	}
-	at = d.space(at + 1)
-	for i, more := -1, d.byte(at) != '}'; more; {
-		if i, at = d.member(at, keys, i+1); at == 0 {
-			return nil, false
-		}
-		switch c, from := d.byte(at), at; {
-		case i < 0:
-			at = d.skip(at, deepestSkipped-1)
-		case places != nil && c == '"':
-			places[i], at = d.string(at)
-			values[i] = box.Text(&places[i])
-		case places != nil && (c == '-' || c-'0' <= 9):
-			at = d.number(at)
-			places[i] = text[from:max(from, at)]
-			values[i] = box.Number(&places[i])
-		default:
-			values[i], at = d.value(at, deepest)
-		}
-		if at, more = d.separator(at, '}'); at == 0 {
-			return nil, false
-		}
-	}
-	return values, d.space(at+1) == len(text)
 }
 
 // decoder has the steps of Decode. Each takes the position at which its part begins and returns the one behind it, or 0 if it is invalid.
@@ -90,15 +52,6 @@ func (d decoder) separator(at int, closing byte) (next int, more bool) {
 		return at, false
 	}
 	return 0, false
-}
-
-// member reads a key and its colon, and returns its index in keys, or -1. It is most often the likely one.
-func (d decoder) member(at int, keys []string, likely int) (index, next int) {
-	key, at := d.key(at)
-	if likely < len(keys) && keys[likely] == key {
-		return likely, at
-	}
-	return slices.Index(keys, key), at
 }
 
 // key reads a key and its colon. The key may be a part of the text.
@@ -200,7 +153,7 @@ func IsNumber(text string) bool { return text != "" && decoder{text}.number(0) =
 
 func (d decoder) digits(from int) int {
 	at := from
-	for d.byte(at)-'0' <= 9 {
+	for uint(at) < uint(len(d.text)) && d.text[at]-'0' <= 9 {
 		at++
 	}
 	if at == from {

@@ -81,3 +81,16 @@ func TestScalarsAreWrittenAsByEncodingJSON(t *testing.T) {
 		}
 	})
 }
+
+// Values outlive the slice that a picker reuses, and a key is never compared with its spelling in JSON.
+func TestPickerReusesOnlyItsSlice(t *testing.T) {
+	p := jsontext.Picker{Keys: []string{`a\n`, "b"}, Reuse: true}
+	var all []any
+	for _, text := range []string{`{"a\\n":"x","b":1}`, `{"a\n":"y","b":2}`, `{"b":"` + strings.Repeat("z", 400) + `","a\\n":3}`, `{}`} {
+		values, _ := p.Pick(text, 1)
+		all = append(all, values...)
+	}
+	if want := []any{"x", json.Number("1"), nil, json.Number("2"), json.Number("3"), strings.Repeat("z", 400), nil, nil}; !reflect.DeepEqual(all, want) {
+		t.Errorf("%#v", all)
+	}
+}

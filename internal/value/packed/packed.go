@@ -73,8 +73,12 @@ func AppendValues(dst []byte, values []any) ([]byte, error) {
 	row := append(dst, 0, ofValues) // one byte is enough for most lengths
 	row = binary.AppendUvarint(row, uint64(len(values)))
 	for i, v := range values {
-		if s, ok := v.(string); ok { // as most values are
-			row = appendText(append(row, tagString), s)
+		switch v := v.(type) { // as most values are
+		case string:
+			row = appendText(append(row, tagString), v)
+			continue
+		case int64:
+			row = binary.AppendVarint(append(row, tagInt64), v)
 			continue
 		}
 		var err error
@@ -110,8 +114,9 @@ func endRow(dst []byte, start int) []byte {
 	}
 	var length [binary.MaxVarintLen64]byte
 	size := binary.PutUvarint(length[:], uint64(n))
-	dst = slices.Insert(dst, start+1, length[1:size]...)
-	dst[start] = length[0]
+	dst = append(dst, length[1:size]...)
+	copy(dst[start+size:], dst[start+1:])
+	copy(dst[start:], length[:size])
 	return dst
 }
 

@@ -160,7 +160,7 @@ func TestAppendObject(t *testing.T) {
 			t.Fatal(err)
 		}
 		_, size := binary.Uvarint(row)
-		got, ok := AppendObject([]byte("before "), row[size:], []string{"a", "b\n"})
+		got, ok := AppendObject([]byte("before "), row[size:], KeysOf([]string{"a", "b\n"}))
 		want := bytes.NewBufferString("before ")
 		_, integer := values[0].(int64)
 		if _, text := values[1].(string); ok || integer && text {

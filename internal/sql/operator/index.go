@@ -1,0 +1,98 @@
+package operator
+
+import (
+	"encoding/binary"
+
+	"github.com/tidwall/btree"
+)
+
+// index has entries in the order of their keys. The zero value is empty.
+//
+// Following the pointer to a key is a cache miss, so the tree has the first bytes of each key itself. An operator mostly visits several
+// neighbouring keys for a row, so each search begins where the last one has ended.
+type index struct {
+	tree  *btree.BTreeG[indexed]
+	hint  btree.PathHint
+	probe entry // has the key that is looked for
+}
+
+type indexed struct {
+	high, low uint64
+	*entry
+}
+
+func indexedOf(e *entry) indexed {
+	var first [16]byte
+	copy(first[:], e.key)
+	return indexed{binary.BigEndian.Uint64(first[:]), binary.BigEndian.Uint64(first[8:]), e}
+}
+
+func (a indexed) less(b indexed) bool {
+	if a.high != b.high {
+		return a.high < b.high
+	}
+	if a.low != b.low {
+		return a.low < b.low
+	}
+	return a.key < b.key
+}
+
+func (x *index) at(key string) indexed {
+	x.probe.key = key
+	return indexedOf(&x.probe)
+}
+
+func (x *index) len() int {
+	if x.tree == nil {
+		return 0
+	}
+	return x.tree.Len()
+}
+
+// get returns the entry of a key, or nil.
+func (x *index) get(key string) *entry {
+	if x.tree == nil {
+		return nil
+	}
+	found, _ := x.tree.GetHint(x.at(key), &x.hint)
+	return found.entry
+}
+
+// nth returns the entry at a position below len.
+func (x *index) nth(n int) *entry {
+	found, _ := x.tree.GetAt(n)
+	return found.entry
+}
+
+// set adds an entry, and returns the one that it replaces, or nil.
+func (x *index) set(e *entry) *entry {
+	if x.tree == nil {
+		x.tree = btree.NewBTreeGOptions(indexed.less, btree.Options{NoLocks: true})
+	}
+	old, _ := x.tree.SetHint(indexedOf(e), &x.hint)
+	return old.entry
+}
+
+// delete removes the entry of a key and returns it, or nil.
+func (x *index) delete(key string) *entry {
+	if x.tree == nil {
+		return nil
+	}
+	old, _ := x.tree.DeleteHint(x.at(key), &x.hint)
+	return old.entry
+}
+
+// ascend visits the entries from a key on, while visit returns true. visit may read the index.
+func (x *index) ascend(from string, visit func(*entry) bool) {
+	if x.tree != nil {
+		x.tree.AscendHint(x.at(from), func(found indexed) bool { return visit(found.entry) }, &x.hint)
+	}
+}
+
+// floor returns the last entry whose key is not above a key, or nil.
+func (x *index) floor(key string) (e *entry) {
+	if x.tree != nil {
+		x.tree.DescendHint(x.at(key), func(found indexed) bool { e = found.entry; return false }, &x.hint)
+	}
+	return e
+}

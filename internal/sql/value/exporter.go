@@ -1,0 +1,47 @@
+package value
+
+import (
+	"github.com/gstorm/gstorm/internal/value/box"
+)
+
+// Exporter is Export for the rows of a result, with few allocations. The zero value is ready. One goroutine at a time uses it.
+type Exporter struct {
+	texts box.Texts
+	day   int64  // when the day of date begins
+	date  []byte // such as 2026-01-31T; nil: there is none yet
+}
+
+// Append appends what Export makes of each value of a row.
+func (e *Exporter) Append(dst []any, row Row) []any {
+	var memory [40]byte
+	for _, v := range row {
+		switch given := v.(type) {
+		case nil, int64, string:
+		case Timestamp:
+			v = box.Text(e.texts.Copy(e.appendTimestamp(memory[:0], given)))
+		case *Decimal:
+			v = box.Number(e.texts.Copy(given.Append(memory[:0], 'f')))
+		default:
+			v = Export(v)
+		}
+		dst = append(dst, v)
+	}
+	return dst
+}
+
+// appendTimestamp appends a time as time.RFC3339Nano has it. Most times are of the same day as the one before.
+func (e *Exporter) appendTimestamp(dst []byte, t Timestamp) []byte {
+	if e.date == nil || int64(t) < e.day || int64(t)-e.day >= Day {
+		e.day, e.date = Floor(int64(t), Day), t.Time().AppendFormat(e.date[:0], "2006-01-02T")
+	}
+	clock := uint64(int64(t) - e.day)
+	h, m, s, micros := byte(clock/Hour), byte(clock/Minute%60), byte(clock/Second%60), uint32(clock%Second)
+	dst = append(append(dst, e.date...), '0'+h/10, '0'+h%10, ':', '0'+m/10, '0'+m%10, ':', '0'+s/10, '0'+s%10)
+	if micros > 0 {
+		dst = append(dst, '.')
+	}
+	for ; micros > 0; micros = micros % 100_000 * 10 {
+		dst = append(dst, '0'+byte(micros/100_000))
+	}
+	return append(dst, 'Z')
+}

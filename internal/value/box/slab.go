@@ -1,0 +1,56 @@
+package box
+
+import "unsafe"
+
+// Slab hands out zeroed slices from blocks, so that many share one allocation. A slice keeps its whole block alive. The zero value is
+// ready. One goroutine at a time uses it.
+type Slab[T any] struct {
+	free []T
+	last int // size of the last block
+}
+
+// Take returns n elements. Blocks grow up to the size most, so a slab that is used once wastes nothing.
+func (s *Slab[T]) Take(n, most int) []T {
+	if n > len(s.free) {
+		s.last = max(n, min(2*s.last, most))
+		s.free = make([]T, s.last)
+	}
+	taken := s.free[:n:n]
+	s.free = s.free[n:]
+	return taken
+}
+
+// Ints boxes integers, eight for each allocation. The zero value is ready. One goroutine at a time uses it.
+type Ints struct {
+	block *[8]int64
+	used  uint
+}
+
+// Boxed returns any(n).
+func Boxed[T ~int64](s *Ints, n T) any {
+	if s.used%8 == 0 {
+		s.block = new([8]int64)
+	}
+	place := &s.block[s.used%8]
+	*place, s.used = int64(n), s.used+1
+	return at[T](unsafe.Pointer(place))
+}
+
+// Texts makes short strings that are not kept for long: one keeps up to a kilobyte alive. The zero value is ready. One goroutine at a
+// time uses it.
+type Texts struct {
+	bytes  Slab[byte]
+	places Slab[string]
+}
+
+// Copy returns a copy of a text, in a place for Text or Number.
+func (t *Texts) Copy(text []byte) *string {
+	place := &t.places.Take(1, 16)[0]
+	*place = String(t.bytes.Take(len(text), 384), text)
+	return place
+}
+
+// String copies a text into memory of the same length, which nobody may change afterwards, and returns that as a string.
+func String(memory, text []byte) string {
+	return unsafe.String(unsafe.SliceData(memory), copy(memory, text))
+}
