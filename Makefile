@@ -197,7 +197,7 @@ profile: bench-setup ## record what the compiler optimises releases by: cmd/gsto
 	done
 	$(GO) build -trimpath -pgo $(PROFILE) -o /tmp/gstorm-profile/ ./cmd/gstorm
 	$(GO) run ./bench/nexmark -events 1000000 -write /tmp/gstorm-profile
-	cd /tmp/gstorm-profile && for query in q0 q4 q5 q17; do \
+	cd /tmp/gstorm-profile && for query in q0 q4 q5 q17 q18; do \
 		./gstorm run $$query.sql --state $$query --cpuprofile $(CURDIR)/bin/profile/$$query.pprof || exit 1; \
 	done
 	$(GO) tool pprof -proto bin/profile/*.pprof > bin/profile/merged && mv bin/profile/merged $(PROFILE)
