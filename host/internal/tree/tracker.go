@@ -240,7 +240,7 @@ func (t *Tracker) ReportTime(idle bool) progress.Report {
 		t.Origin.Rest()
 	}
 	report := progress.Report{Task: t.task, Low: t.Origin.Low(), Idle: idle && t.Origin.Idle(), Reached: progress.End}
-	if t.Fields { // others emit no backlog
+	if t.Fields && report.Low != progress.End { // others have no backlog to emit
 		report.Reached = t.Origin.Reached()
 	}
 	return report
