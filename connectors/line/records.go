@@ -202,7 +202,7 @@ func (r *records) after(i int) (int, error) {
 
 func isSpace(c byte) bool { return c == ' ' || c == '\t' || c == '\r' }
 
-// wholeLine sets l to a valid record that is alone in its line, as most are, with its values. It returns false if the next one is another.
+// wholeLine sets l to a valid record that is alone in its line, as most are, with its values. It returns false for all other records.
 func (r *records) wholeLine(l *Line) (ok bool) {
 	if r.lists > 0 || r.column > 0 || r.text[0] != '{' && r.text[0] != '[' {
 		return false

@@ -25,7 +25,7 @@ type Lineage struct {
 	place int64   // see Place
 }
 
-// Place returns which of the messages of a shared tree the tuple comes of: that which First has set for its first anchor.
+// Place returns the position of the tuple's message in a shared tree, as given to First. An anchored tuple has that of its first anchor.
 func (l *Lineage) Place() int64 { return l.place }
 
 // Time returns the event time of the tuple, in the caller's unit: that which At has set for its anchor, the latest if it has

@@ -90,10 +90,10 @@ func (o *Origin) begin(now, at int64, again bool) Span {
 	return o.first + Span(last)
 }
 
-// Moves reports whether a tuple with the time at moves time, when the clock's is now.
+// Moves reports whether the event time at may advance the watermark, because it is not too far ahead of the clock's time now.
 func Moves(now, at int64) bool { return at <= now+ahead }
 
-// Shared says that an open tree has more tuples than one. reached is their latest time that Moves.
+// Shared counts more tuples in an open tree. reached is the latest of their event times for which Moves holds.
 func (o *Origin) Shared(more int, reached int64) {
 	o.list[len(o.list)-1].all += more
 	o.reached = max(o.reached, reached)

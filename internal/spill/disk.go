@@ -92,7 +92,7 @@ func (d *Disk) Busy() (busy bool, full error) {
 	return false, nil
 }
 
-// Await waits while a Store or Disk is behind, or until stop returns true; nil: it never does. It returns the error of a full disk at once.
+// Await waits until a Store or Disk is no longer busy, or until stop, which may be nil, returns true. It returns the error of a full disk at once.
 func Await(d interface{ Busy() (bool, error) }, stop func() bool) (full error) {
 	for delay := 500 * time.Microsecond; ; delay = min(2*delay, 5*time.Millisecond) {
 		if busy, full := d.Busy(); full != nil || !busy || stop != nil && stop() {

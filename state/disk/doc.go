@@ -1,8 +1,8 @@
 // Package disk stores the state of a topology in a folder.
 //
 // N.base has all values as of commit N, and N.log a record for each commit behind N. When the log is larger than the base, and has 16
-// commits or 256 MB, a new log begins, and the next base is made of these two in the background. So the folder has at most three times the
-// size of the state besides that, and a crash at any moment leaves files that can be read.
+// commits or 256 MB, a new log begins, and the next base is made of these two in the background. So the folder has at most 256 MB more than
+// three times the size of the state, and a crash at any moment leaves files that can be read.
 //
 // The directory of a savepoint shares these files with that of its topology, and has a file N.end: only the commits up to N count (Link).
 //

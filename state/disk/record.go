@@ -37,7 +37,7 @@ func beginHead(dst []byte, length int, number uint64) []byte {
 	return binary.LittleEndian.AppendUint64(binary.LittleEndian.AppendUint64(dst, uint64(length)), number)
 }
 
-// appendRecord appends a record whose content comes in pieces, twice. The checksum is written last. After an error, the size of the file is unknown.
+// appendRecord appends a record. It iterates over content twice, and writes the head last. After an error, the size of the file is unknown.
 func (p *part) appendRecord(number uint64, content iter.Seq[[]byte]) error {
 	length := 0
 	for piece := range content {

@@ -24,7 +24,7 @@ type Store struct {
 
 	start  func(func())  // starts a goroutine
 	small  int64         // logs up to this size are not made into a base
-	few    uint64        // see fewCommits
+	few    uint64        // neither are logs with fewer commits, up to the size busyLog
 	least  int64         // neither are logs up to this size, because that has failed; 0: it has not
 	making chan nextBase // receives the next base; nil: none is being made
 	fault  error         // why the last one could not be made

@@ -150,7 +150,7 @@ func (j *Join) change(c *Context, result []Change, side int, key string, change 
 	return result
 }
 
-// store puts the current row at its place, and returns that and what it had.
+// store writes the entry of the current row, and returns its key and the entry that it replaces.
 func (j *Join) store(rows *Table, count, partners int64) (key string, old value.Row) {
 	j.record = value.Append(value.BeginRow(j.record[:0], joinPartners+1), count)
 	j.record = value.Append(append(j.record, j.packed...), partners)

@@ -40,7 +40,7 @@ type Top struct {
 	ranks       scratch[ranked]
 }
 
-// bar is the key of the last row of a full partition, while Top.Rows has a version. Most rows do not come before it.
+// bar caches the key of the last row of a full partition, which rejects most rows. It is valid while Top.Rows has this version.
 type bar struct {
 	partition, key string
 	version        uint64

@@ -24,7 +24,7 @@ type Picker struct {
 	// Reuse has each call overwrite the slice of the last one. The values in it stay valid.
 	Reuse bool
 
-	checked, plain bool // each key is spelled in JSON as it is
+	checked, plain bool // plain: no key needs an escape in JSON
 	values         []any
 }
 
@@ -88,7 +88,7 @@ func (p *Picker) member(d decoder, at, likely int) (index, next int) {
 // boxer has the memory for the strings and numbers of one object.
 type boxer struct {
 	places []string
-	long   bool   // the text is, so that a value must not keep it alive
+	long   bool   // the text is longer than box.ShortRow, so values are copied
 	copies []byte // free memory for short values of a long text
 }
 
