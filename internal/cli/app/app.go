@@ -25,6 +25,7 @@ import (
 	"github.com/gstorm/gstorm/internal/cli/storm"
 	"github.com/gstorm/gstorm/internal/cli/topologies"
 	"github.com/gstorm/gstorm/internal/load/launch"
+	_ "github.com/gstorm/gstorm/internal/sys/gcfloor/atstart" // for a faster start
 	"github.com/gstorm/gstorm/internal/sys/reaper"
 )
 

@@ -16,7 +16,7 @@ const (
 // nothing if the user has set GOGC or GOMEMLIMIT. The block takes only addresses and no memory, because nothing is written to it.
 // But the program uses more memory for garbage than before.
 func Set(size int) {
-	if os.Getenv("GOGC") != "" || os.Getenv("GOMEMLIMIT") != "" {
+	if len(kept) >= size || os.Getenv("GOGC") != "" || os.Getenv("GOMEMLIMIT") != "" {
 		return
 	}
 	floor := make([]byte, size)
