@@ -46,13 +46,13 @@ dist: ## build a release in dist/: archives, deb, image, wheel, gem and npm pack
 PARALLEL := --no-print-directory -j2 $(if $(filter output-sync,$(.FEATURES)),--output-sync=line)
 CHECKS := test-python test-ruby test-javascript test-examples lint
 
-# CI empties it, because it runs these packages in full afterwards.
-SHORT ?= test-go-short
+# CI empties it to try all random cases. That also leaves out the short run of the large packages, which CI runs in full afterwards.
+SHORT ?= -short
 
 .PHONY: test
 test: ## run the linters, the unit tests, the scripts, the libraries, the examples and one real cluster
 	@$(MAKE) $(PARALLEL) setup-test compile
-	@$(MAKE) $(PARALLEL) test-go-race $(SHORT) test-go-pure $(CHECKS)
+	@$(MAKE) $(PARALLEL) test-go-race $(if $(SHORT),test-go-short) test-go-pure $(CHECKS) GROUPFLAGS=$(SHORT)
 
 .PHONY: test-all
 test-all: ## run every test: also many clusters, Apache Storm, chaos, the browser and real servers
@@ -77,7 +77,7 @@ test-go: setup-test-all compile ## run all Go tests; scripts/test-go runs a grou
 	@$(MAKE) $(PARALLEL) test-go-large test-go-programs test-go-outside test-go-race test-go-pure
 
 test-go-%:
-	@scripts/test-go $*
+	@scripts/test-go $* $(GROUPFLAGS)
 
 .PHONY: test-ruby
 test-ruby: ## run the tests of the Ruby library
@@ -88,17 +88,17 @@ test-ruby: ## run the tests of the Ruby library
 test-python: ## run the tests of the Python library
 	@scripts/setup pytest
 	libraries=$$(scripts/setup-libraries pytest) && cd adapters/python && \
-		GSTORM_TEST_LIBRARIES=$$libraries $$libraries/pytest/bin/python -m pytest -q -p no:cacheprovider
+		GSTORM_TEST_LIBRARIES=$$libraries ../../scripts/test-env $$libraries/pytest/bin/python -m pytest -q -p no:cacheprovider
 
 .PHONY: test-javascript
 test-javascript: ## run the tests of the JavaScript library
 	@scripts/setup node
-	cd adapters/javascript && node --test test/*.test.js
+	cd adapters/javascript && ../../scripts/test-env node --test test/*.test.js
 
 .PHONY: test-examples
 test-examples: gstorm ## run the examples and compare what they print
 	@scripts/setup ruby python node
-	@for check in examples/*/check; do echo "$$check"; scripts/go-env $$check || exit 1; done
+	@for check in examples/*/check; do echo "$$check"; scripts/test-env scripts/go-env $$check || exit 1; done
 
 # Tests whose names begin with TestMakeDocs compare the generated files; with UPDATE_DOCS they write them (internal/testkit/generated).
 .PHONY: docs
@@ -116,17 +116,21 @@ screenshots: ## make the pictures of the web page: docs/ui
 lint: lint-go lint-ruby lint-python lint-javascript lint-scripts ## run every linter
 
 # Each checkout has its own cache: cached findings have absolute paths, and those of another checkout match no exclusion.
+LINT_CACHE := $(CURDIR)/bin/lint-cache
+
 .PHONY: lint-go
 lint-go: ## golangci-lint with errcheck, go vet, ineffassign, staticcheck and gofmt: .golangci.yml
-	GOLANGCI_LINT_CACHE=$(CURDIR)/bin/lint-cache scripts/go-env "$$(scripts/setup-libraries golangci-lint)/golangci-lint/bin/golangci-lint" run
+	GOLANGCI_LINT_CACHE=$(LINT_CACHE)/go scripts/go-env "$$(scripts/setup-libraries golangci-lint)/golangci-lint/bin/golangci-lint" run
 
 .PHONY: lint-javascript
 lint-javascript: ## ESLint for the JavaScript library and the web page; TypeScript checks the library, its README's code and the examples
 	@scripts/setup node npm
 	tools=$$(scripts/setup-libraries lint-javascript)/lint-javascript/node_modules && cd adapters/javascript && \
-		node $$tools/eslint/bin/eslint.js . && \
-		for project in . test; do node $$tools/typescript/bin/tsc -p $$project --typeRoots $$tools/@types || exit 1; done && \
-		cd ../../ui/page && node $$tools/eslint/bin/eslint.js .
+		node $$tools/eslint/bin/eslint.js --cache --cache-location $(LINT_CACHE)/eslint/ . && \
+		for project in . test; do \
+			node $$tools/typescript/bin/tsc -p $$project --typeRoots $$tools/@types --incremental --tsBuildInfoFile $(LINT_CACHE)/tsc/$$project/info || exit 1; \
+		done && \
+		cd ../../ui/page && node $$tools/eslint/bin/eslint.js --cache --cache-location $(LINT_CACHE)/eslint/ .
 
 # Shell scripts have no ending; those of deploy are parts that get their variables when they are sent to a machine.
 .PHONY: lint-scripts

@@ -15,6 +15,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/observe/stats"
+	"github.com/gstorm/gstorm/internal/testkit/cases"
 )
 
 // Topologies with the libraries that Storm's users have, as they are (library_test.go lists them). Our components for
@@ -63,6 +64,7 @@ func TestLibrariesCountWords(t *testing.T) {
 // TestLibrariesSpoutAhead has a spout that is written many commands at once. It is told of every line, and one at a time or
 // many make no difference.
 func TestLibrariesSpoutAhead(t *testing.T) {
+	cases.Slow(t, "seconds for each library")
 	const n = 300
 	lines := make([]string, n)
 	for i := range lines {
@@ -101,6 +103,7 @@ func TestLibrariesSpoutAhead(t *testing.T) {
 
 // TestLibrariesObey gives a bolt one order at a time: each thing that a bolt can say, and two ways to die.
 func TestLibrariesObey(t *testing.T) {
+	cases.Slow(t, "seconds for each library")
 	const unit = "é😀\u2028\"\\\x00 and much that is plain, as text is for the most part "
 	big := strings.Repeat(unit, 1<<20/len(unit)) // many times what a pipe holds; the conformance cases have 5 MB
 	eachLibrary(t, func(t *testing.T, r *libraryRun) {
@@ -172,6 +175,7 @@ func (r *libraryRun) wantTaskIDs(t *testing.T, value string) {
 // TestLibrariesFollow has a bolt that sends a second tuple after each, straight to the task that it was told the first one
 // went to, and that dies now and then. Whether it is told ahead or as it asks makes no difference.
 func TestLibrariesFollow(t *testing.T) {
+	cases.Slow(t, "seconds for each library")
 	eachLibrary(t, func(t *testing.T, r *libraryRun) {
 		if !r.follows {
 			t.Skip("the library does not wait for task ids")
@@ -262,6 +266,7 @@ func TestMessagePackNeedsTwo(t *testing.T) {
 // TestLibrariesSpoutFaults has a spout that throws, is started again, and leaves with exit 0, which means that it has
 // finished.
 func TestLibrariesSpoutFaults(t *testing.T) {
+	cases.Slow(t, "seconds for each library")
 	eachLibrary(t, func(t *testing.T, r *libraryRun) {
 		b := r.builder("faulty")
 		b.ShellSpout("faulty", r.command("faulty")...).Output("default", "life")

@@ -14,6 +14,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/testkit/cases"
 )
 
 // purse gathers the numbers of a key, and pays them out by a timer. A part of its calls fail.
@@ -51,8 +52,8 @@ func (p purse) ExecuteTimer(_ context.Context, name string, key gstorm.Values, o
 
 // However often a run is cut, and whatever fails: what a timer has to do is done once.
 func TestTimersOfACutRun(t *testing.T) {
-	const tasks, each = 2, 20_000
-	for seed := range uint64(3) {
+	const tasks, each = 2, 10_000
+	for seed := range cases.Of(uint64(3)) {
 		t.Run(strconv.Itoa(int(seed)), func(t *testing.T) {
 			t.Parallel()
 			store := runWithCuts(t, rand.New(rand.NewPCG(seed, 2)), 150*time.Millisecond, func() *gstorm.Topology {

@@ -10,11 +10,13 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/gstorm/gstorm/internal/testkit/cases"
 	"github.com/gstorm/gstorm/spec/libraries"
 )
 
 // TestComponents plays all cases against the components that come with the suite.
 func TestComponents(t *testing.T) {
+	cases.Slow(t, "hundreds of processes")
 	for _, test := range []struct{ program, folder, extension string }{
 		{"ruby", "ruby", ".rb"},
 		{"python3", "python", ".py"},
@@ -68,6 +70,7 @@ func TestCommitsOfOwnLibraries(t *testing.T) {
 
 // TestLibraries plays all cases against components on other people's libraries, as they are.
 func TestLibraries(t *testing.T) {
+	cases.Slow(t, "hundreds of processes")
 	libraries.Each(t, func(t *testing.T, l libraries.Library) {
 		known, err := knownFailures(l.Name)
 		if err != nil {

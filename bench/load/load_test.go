@@ -9,6 +9,7 @@ import (
 
 	"github.com/gstorm/gstorm/bench/measure"
 	"github.com/gstorm/gstorm/internal/load/launch"
+	"github.com/gstorm/gstorm/internal/testkit/cases"
 	"github.com/gstorm/gstorm/spec/libraries"
 )
 
@@ -34,6 +35,7 @@ func loaded(t *testing.T, arguments ...string) (r measure.Result, code int) {
 }
 
 func TestEveryShapeIsMeasuredAndChecked(t *testing.T) {
+	cases.Slow(t, "many runs")
 	const five = 5 * 7.8 // words of five sentences
 	for name, arguments := range map[string][]string{
 		"word count":      nil,
@@ -80,6 +82,7 @@ func TestComponentsInRuby(t *testing.T) {
 }
 
 func TestCollectionsInEachLanguage(t *testing.T) {
+	cases.Slow(t, "many runs")
 	for language, program := range map[string]string{"rb": "ruby", "py": "python3", "js": "node"} {
 		t.Run(language, func(t *testing.T) {
 			libraries.Programs(t, program)

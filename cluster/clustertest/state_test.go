@@ -10,6 +10,7 @@ import (
 	"github.com/gstorm/gstorm/cluster/fsm"
 	"github.com/gstorm/gstorm/cluster/internal/replicas"
 	"github.com/gstorm/gstorm/cluster/message"
+	"github.com/gstorm/gstorm/internal/testkit/cases"
 )
 
 // TestNoStateIsLost simulates clusters whose operator drains, stops and forgets nodes and then destroys their disks, while topologies are paused
@@ -35,6 +36,7 @@ func TestNoStateIsLost(t *testing.T) {
 
 // TestStateIsLostWithoutASafeguard shows that TestNoStateIsLost depends on each safeguard.
 func TestStateIsLostWithoutASafeguard(t *testing.T) {
+	cases.Slow(t, "hundreds of histories")
 	for _, omitted := range []safeguard{drainWaits, stopWaits, repairPaused, keepLast} {
 		t.Run(string(omitted), func(t *testing.T) {
 			t.Parallel()

@@ -17,6 +17,7 @@ import (
 	"github.com/gstorm/gstorm/adapters/ruby"
 	"github.com/gstorm/gstorm/cluster/blob"
 	"github.com/gstorm/gstorm/cluster/dependencies"
+	"github.com/gstorm/gstorm/internal/testkit/cases"
 )
 
 // These tests let real tools install packages that are created here, so they need no network.
@@ -130,6 +131,7 @@ const (
 )
 
 func TestGems(t *testing.T) {
+	cases.Slow(t, "a package manager")
 	needsBundler(t)
 	for place, names := range map[string][3]string{
 		"beside the file": {"t/Gemfile", "t/Gemfile.lock", "t/vendor/cache/tinygem-1.0.gem"},
@@ -148,6 +150,7 @@ func TestGems(t *testing.T) {
 // TestGemsThatComeWithTheBundle checks that nothing is installed without a lock file, and that the gems in vendor/bundle are
 // used.
 func TestGemsThatComeWithTheBundle(t *testing.T) {
+	cases.Slow(t, "a package manager")
 	needsBundler(t)
 	folder := files{"app.rb": rubyTopology, "Gemfile": gemFile, "Gemfile.lock": gemLock, "vendor/cache/tinygem-1.0.gem": gem(t)}.write(t)
 	if err := new(dependencies.Installer).Install(t.Context(), dependencies.Bundle{Folder: folder, File: "app.rb", Notes: t.TempDir()}); err != nil {
@@ -164,6 +167,7 @@ func TestGemsThatComeWithTheBundle(t *testing.T) {
 }
 
 func TestGemsForAnotherRuby(t *testing.T) {
+	cases.Slow(t, "a package manager")
 	needsBundler(t)
 	b := submitted(t, files{"app.rb": "", "Gemfile": gemFile + "ruby '9.9'\n", "Gemfile.lock": gemLock + "\nRUBY VERSION\n   ruby 9.9.0p0\n"}.write(t), "app.rb")
 	err := new(dependencies.Installer).Install(t.Context(), b)
@@ -175,6 +179,7 @@ func TestGemsForAnotherRuby(t *testing.T) {
 
 // TestPythonPackages uses a streamparse project, whose topologies are in a separate folder.
 func TestPythonPackages(t *testing.T) {
+	cases.Slow(t, "a package manager")
 	needs(t, "Python with venv", "python3", "-c", "import ensurepip, venv")
 	var wheel bytes.Buffer
 	w := zip.NewWriter(&wheel)
@@ -246,6 +251,7 @@ const (
 )
 
 func TestNpmPackages(t *testing.T) {
+	cases.Slow(t, "a package manager")
 	needs(t, "npm", "npm", "--version")
 	for place, in := range map[string]string{"beside the file": "t/", "in the root": ""} {
 		t.Run(place, func(t *testing.T) {
@@ -272,6 +278,7 @@ func TestNpmPackagesThatComeWithTheBundle(t *testing.T) {
 
 // TestALockFileThatIsBehind checks that npm refuses a lock file that doesn't match package.json.
 func TestALockFileThatIsBehind(t *testing.T) {
+	cases.Slow(t, "a package manager")
 	needs(t, "npm", "npm", "--version")
 	b := submitted(t, files{
 		"app.js": "", "package.json": `{"name": "app", "dependencies": {"other": "1.0.0"}}`, "package-lock.json": packageLock,

@@ -18,6 +18,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/gstorm/gstorm/internal/testkit/cases"
 	"github.com/gstorm/gstorm/internal/testkit/programtest"
 )
 
@@ -80,7 +81,7 @@ func TestWhateverHappensNothingVanishesInSilence(t *testing.T) {
 					t.Skip(err)
 				}
 			}
-			for seed := *first; seed < *first+*seeds; seed++ {
+			for seed := *first; seed < *first+cases.Of(*seeds); seed++ {
 				t.Run(strconv.Itoa(seed), func(t *testing.T) {
 					t.Parallel()
 					chosen(seed).try(t, gstorm, file)

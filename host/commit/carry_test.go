@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/gstorm/gstorm/host/commit"
+	"github.com/gstorm/gstorm/internal/testkit/cases"
 )
 
 // safeguard is a rule of checkpoints that carry tuples. A history can leave one out.
@@ -429,7 +430,7 @@ func (j *job) compare() error {
 // Checkpoints are stored while tuples are stuck, and the result is that of a run without faults.
 func TestCarriedTuplesCountOnce(t *testing.T) {
 	t.Parallel()
-	for seed := *first; seed < *first+*histories; seed++ {
+	for seed := *first; seed < *first+cases.Of(*histories); seed++ {
 		if err := history(seed, ""); err != nil {
 			t.Fatalf("history %d: %v", seed, err)
 		}

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/gstorm/gstorm/host/commit"
+	"github.com/gstorm/gstorm/internal/testkit/cases"
 )
 
 var (
@@ -441,7 +442,7 @@ func (w *world) complete() bool {
 // TestEveryNumberCountsOnce: what is stored at the end is that of a run in which nothing has died.
 func TestEveryNumberCountsOnce(t *testing.T) {
 	commits, begins := 0, 0
-	for seed := *first; seed < *first+*histories; seed++ {
+	for seed := *first; seed < *first+cases.Of(*histories); seed++ {
 		random := rand.New(rand.NewPCG(seed, 1))
 		w := &world{Rand: random, workers: 1 + random.IntN(4), numbers: 5 + random.IntN(20), faults: random.IntN(8), until: 1000 + random.IntN(50_000)}
 		if err := w.run(); err != nil {

@@ -14,6 +14,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/gstorm/gstorm/internal/testkit/cases"
 	"github.com/gstorm/gstorm/state"
 )
 
@@ -210,11 +211,7 @@ func name(c *state.Change) string {
 // TestNoCommitIsLost lives through histories with commits, crashes at any moment, full and faulty disks, and bases that are made meanwhile.
 // Every time the state must be that of the last commit that has returned nil, or of one that was tried after it.
 func TestNoCommitIsLost(t *testing.T) {
-	n := *histories
-	if testing.Short() {
-		n /= 10
-	}
-	for seed := range n {
+	for seed := range cases.Of(*histories) {
 		if live(t, rand.New(rand.NewPCG(uint64(seed), 1))); t.Failed() {
 			t.Fatalf("that was history %d", seed)
 		}

@@ -13,6 +13,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/gstorm/gstorm/internal/testkit/cases"
 )
 
 // SetParallel changes the default of -parallel; TestMain calls it. Most tests wait for processes and clusters, so more of them run at the
@@ -23,13 +25,8 @@ func SetParallel() {
 	}
 }
 
-// Slow leaves a test out of go test -short, which make test runs. make test-all runs it.
-func Slow(t testing.TB, takes string) {
-	t.Helper()
-	if testing.Short() {
-		t.Skipf("it takes %s, too long for -short", takes)
-	}
-}
+// Slow is cases.Slow.
+var Slow = cases.Slow
 
 // NeedsProc skips a test that can do something only by /proc, where the system has none.
 func NeedsProc(t *testing.T, todo string) {

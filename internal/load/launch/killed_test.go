@@ -17,6 +17,7 @@ import (
 	"github.com/gstorm/gstorm/adapters"
 	"github.com/gstorm/gstorm/connectors/builtin"
 	"github.com/gstorm/gstorm/internal/observe/stats"
+	"github.com/gstorm/gstorm/internal/testkit/cases"
 	testlibraries "github.com/gstorm/gstorm/spec/libraries"
 )
 
@@ -33,6 +34,7 @@ const (
 // TestWindowsOutliveComponents: while one process after the other is killed, the windows have each event once, whatever language the
 // bolts before and behind them and their own code are in. If the spout is killed too, it emits some events again, and none is missing.
 func TestWindowsOutliveComponents(t *testing.T) {
+	cases.Slow(t, "many restarts")
 	for _, test := range []struct{ name, file, interpreter, spared string }{
 		{"ruby", "killed.rb", "ruby", "events"}, {"python", "killed.py", "python3", "events"}, {"javascript", "killed.mjs", "node", "events"},
 		{"spout", "killed.py", "python3", ""},

@@ -11,12 +11,14 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/testkit/cases"
 	testlibraries "github.com/gstorm/gstorm/spec/libraries"
 )
 
 // TestTimersOutliveComponents: a bolt saves numbers for each key, and pays them out by a timer. Each number is paid out once, in every
 // language, although all processes are killed again and again.
 func TestTimersOutliveComponents(t *testing.T) {
+	cases.Slow(t, "many restarts")
 	for _, test := range []struct{ file, interpreter string }{{"purses.rb", "ruby"}, {"purses.py", "python3"}, {"purses.mjs", "node"}} {
 		t.Run(test.file, func(t *testing.T) {
 			t.Parallel()

@@ -8,6 +8,7 @@ import (
 
 	"github.com/gstorm/gstorm/internal/sql/operator"
 	"github.com/gstorm/gstorm/internal/sql/value"
+	"github.com/gstorm/gstorm/internal/testkit/cases"
 )
 
 // steps are queries with the integer columns k and v over others, for which ? stands.
@@ -72,7 +73,7 @@ func small(r *rand.Rand) any {
 func TestUpdatingResultsEqualDuckDBAfterEveryRow(t *testing.T) {
 	t.Parallel()
 	duck := startDuck(t)
-	for seed := range 50 * *seeds {
+	for seed := range cases.Of(50 * *seeds) {
 		r := rand.New(rand.NewPCG(uint64(seed), 2))
 		query := randomQuery(r, seed%3)
 		q := start(t, "CREATE TABLE a (k BIGINT, v BIGINT)", "CREATE TABLE b (k BIGINT, v BIGINT)",

@@ -15,6 +15,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/builtin"
 	"github.com/gstorm/gstorm/host/hosttest"
+	"github.com/gstorm/gstorm/internal/testkit/cases"
 	"github.com/gstorm/gstorm/stream/sql"
 )
 
@@ -107,7 +108,7 @@ func TestEditsKeepTheResultsOfTheRest(t *testing.T) {
 			t.Error("most edits are refused")
 		}
 	})
-	for seed := 1; seed <= *editedJobs; seed++ {
+	for seed := 1; seed <= cases.Of(*editedJobs); seed++ {
 		t.Run(strconv.Itoa(seed), func(t *testing.T) {
 			t.Parallel()
 			folder := t.TempDir()

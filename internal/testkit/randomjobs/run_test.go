@@ -33,6 +33,7 @@ import (
 	"github.com/gstorm/gstorm/internal/service/deadletters"
 	"github.com/gstorm/gstorm/internal/spill"
 	"github.com/gstorm/gstorm/internal/spill/spilltest"
+	"github.com/gstorm/gstorm/internal/testkit/cases"
 )
 
 var jobs = flag.Int("jobs", 200, "number of random jobs")
@@ -121,7 +122,7 @@ const stopsBetweenWatermarks = 337
 // TestResultsEqualTheModel: each row is in the results, late or a dead letter exactly as the model says, whatever the conditions are.
 func TestResultsEqualTheModel(t *testing.T) {
 	seeds := slices.Repeat([]int{stopsBetweenWatermarks}, 10)
-	for seed := 1; seed <= *jobs; seed++ {
+	for seed := 1; seed <= cases.Of(*jobs); seed++ {
 		seeds = append(seeds, seed)
 	}
 	for _, seed := range seeds {
