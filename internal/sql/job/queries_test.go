@@ -128,6 +128,9 @@ var timed = []struct {
 		" => SELECT k, window_end, count(*), sum(v), count(DISTINCT v), min(v) FROM " + fmt.Sprintf(tumble, "a") + " GROUP BY k, window_end", true},
 	{"SELECT HOP_START(ts, INTERVAL '4' SECOND, INTERVAL '10' SECOND), avg(v) FROM a GROUP BY HOP(ts, INTERVAL '4' SECOND, INTERVAL '10' SECOND)" +
 		" => SELECT s, avg(v) FROM a, range(TIMESTAMP '2026-03-01 23:59:00', TIMESTAMP '2026-03-02 00:09:00', INTERVAL 4 SECOND) r(s) WHERE ts >= s AND ts < s + INTERVAL 10 SECOND GROUP BY s", true},
+	{"SELECT k, window_start, count(v), sum(v), min(v), max(id), count(*) FILTER (WHERE v > 1) FROM HOP(a, ts, INTERVAL '3' SECOND, INTERVAL '8' SECOND, INTERVAL '1' SECOND) " +
+		"GROUP BY k, window_start => SELECT k, s, count(v), sum(v), min(v), max(id), count(*) FILTER (WHERE v > 1) " +
+		"FROM a, range(TIMESTAMP '2026-03-01 23:59:01', TIMESTAMP '2026-03-02 00:09:00', INTERVAL 3 SECOND) r(s) WHERE ts >= s AND ts < s + INTERVAL 8 SECOND GROUP BY k, s", true},
 	{"SELECT window_end, count(*) FROM TABLE(CUMULATE(TABLE a, DESCRIPTOR(ts), INTERVAL '5' SECOND, INTERVAL '10' SECOND)) GROUP BY window_start, window_end" +
 		" => SELECT window_start + to_seconds(n) AS e, count(*) FROM " + fmt.Sprintf(tumble, "a") + ", (VALUES (5), (10)) r(n) WHERE ts < e GROUP BY e", true},
 	{"SELECT k, window_start, window_end, count(*) FROM TABLE(SESSION(TABLE a PARTITION BY k, DESCRIPTOR(ts), INTERVAL '6' SECOND)) GROUP BY k, window_start, window_end" +

@@ -21,6 +21,8 @@ func (f *Flow) Due() (watermark int64, waits bool) {
 			if o.Windowed {
 				first(o.Groups, o.Clock, 0)
 			}
+		case *Panes:
+			first(o.open, o.Into.Clock, 0)
 		case *Top:
 			if o.Windowed {
 				first(o.Rows, o.Clock, 0)

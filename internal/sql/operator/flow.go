@@ -138,7 +138,7 @@ func NewFlow(root *Node, store *Store, c *Context) *Flow {
 	return f
 }
 
-// tuner is an operator that chooses the form of its tables in memory, before they have entries.
+// tuner is an operator that prepares its tables, before they have entries.
 type tuner interface{ tune() }
 
 func (f *Flow) link(n *Node) {

@@ -85,15 +85,20 @@ type Expand struct {
 // Apply implements Operator.
 func (e *Expand) Apply(c *Context, _ int, changes []Change) (result []Change) {
 	for _, change := range changes {
-		all := e.More(change.Row)
-		if result == nil {
-			result = c.room(len(all))
-		}
-		for _, more := range all {
-			row := c.row(len(change.Row) + len(more))
-			copy(row[copy(row, change.Row):], more)
-			result = append(result, Change{row, change.Sign})
-		}
+		result = expand(c, result, change, e.More(change.Row))
+	}
+	return result
+}
+
+// expand appends a change once for each element of all, with that at the end of its row.
+func expand(c *Context, result []Change, change Change, all []value.Row) []Change {
+	if result == nil {
+		result = c.room(len(all))
+	}
+	for _, more := range all {
+		row := c.row(len(change.Row) + len(more))
+		copy(row[copy(row, change.Row):], more)
+		result = append(result, Change{row, change.Sign})
 	}
 	return result
 }

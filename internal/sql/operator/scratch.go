@@ -48,7 +48,7 @@ func (c *Context) beginStep() {
 // inputsAreTransient reports whether the operator of a node is done with the rows of its inputs at the end of a step.
 func (n *Node) inputsAreTransient() bool {
 	switch o := n.Operator.(type) {
-	case *Project, *Expand, *Group, *Top, *Sessions:
+	case *Project, *Expand, *Windows, *Panes, *Group, *Top, *Sessions:
 		return true
 	case *Filter, *Check, Pass:
 		return n.transient

@@ -7,33 +7,111 @@ func windowOf(start, end int64) value.Row {
 	return value.Row{value.At(start), value.At(end), value.At(end - value.Millisecond)}
 }
 
-// Hop returns the operator that puts each row into its windows of a size, of which one begins every slide.
-func Hop(column int, size, slide, offset int64) *Expand {
-	var windows []value.Row
-	var from, to int64 // the times that are in just these windows; most rows are, if the last one was
-	return &Expand{More: func(row value.Row) []value.Row {
-		at := timeAt(row, column)
-		if from <= at && at < to {
-			return windows
-		}
-		first := value.Floor(at-size-offset, slide) + slide + offset
-		start := first
-		for windows, to = windows[:0], from; start <= at; start += slide {
-			windows = append(windows, windowOf(start, start+size))
-		}
-		from, to = max(start-slide, first-slide+size), min(start, first+size)
-		return windows
-	}}
+// Windows puts each row into its windows, by appending the values of each. One window ends at every Step after Offset.
+type Windows struct {
+	Time               int
+	Size, Step, Offset int64
+	// Cumulative is set for windows that begin together and grow to Size. Otherwise each has that size.
+	Cumulative bool
+
+	last    pane
+	windows []value.Row // of last
 }
 
-// Cumulate is Hop for windows that begin together and grow by a step, up to a size.
-func Cumulate(column int, size, step, offset int64) *Expand {
-	return &Expand{More: func(row value.Row) (windows []value.Row) {
-		at := timeAt(row, column)
-		start := value.Floor(at-offset, size) + offset
-		for end := start + value.Floor(at-start, step) + step; end <= start+size; end += step {
-			windows = append(windows, windowOf(start, end))
+// pane stands for the times that are in the same windows, by the ends of the first and the last one.
+type pane struct{ first, last int64 }
+
+func (w *Windows) paneOf(row value.Row) pane {
+	at := timeAt(row, w.Time) - w.Offset
+	if w.Cumulative {
+		return pane{value.Floor(at, w.Step) + w.Step + w.Offset, value.Floor(at, w.Size) + w.Size + w.Offset}
+	}
+	return pane{value.Floor(at-w.Size, w.Step) + w.Step + w.Size + w.Offset, value.Floor(at, w.Step) + w.Size + w.Offset}
+}
+
+// start returns that of the window of a pane with an end.
+func (w *Windows) start(p pane, end int64) int64 {
+	if w.Cumulative {
+		end = p.last
+	}
+	return end - w.Size
+}
+
+// windowsOf returns the values of all windows of a pane, which must not be changed.
+func (w *Windows) windowsOf(p pane) []value.Row {
+	if w.windows == nil || p != w.last {
+		var windows []value.Row
+		for end := p.first; end <= p.last; end += w.Step {
+			windows = append(windows, windowOf(w.start(p, end), end))
 		}
-		return windows
-	}}
+		w.last, w.windows = p, windows
+	}
+	return w.windows
+}
+
+// Apply implements Operator.
+func (w *Windows) Apply(c *Context, _ int, changes []Change) (result []Change) {
+	for _, change := range changes {
+		result = expand(c, result, change, w.windowsOf(w.paneOf(change.Row)))
+	}
+	return result
+}
+
+// Panes is Windows before a Group. It aggregates each row once, in its pane, and merges the pane into its windows when the first of them closes.
+// Rows that come after that are passed on.
+type Panes struct {
+	*Windows
+	// Into is the next operator: a Group by these windows, whose aggregates are Mergeable, can't fail to merge, and do not read the windows.
+	Into *Group
+	// Key are the columns of Into.Key that are not those of the windows.
+	Key []int
+
+	// open has by pane and key a row with their columns, and the accumulators.
+	open *Table
+	key  []byte
+	row  value.Row
+}
+
+// tune makes the table, which so comes after those that the query had without panes.
+func (p *Panes) tune() { p.open = p.Into.Groups.store.NewTable() }
+
+// Apply implements Operator.
+func (p *Panes) Apply(c *Context, _ int, changes []Change) (result []Change) {
+	for _, change := range changes {
+		if in := p.paneOf(change.Row); p.Into.Clock.Late(c, p.Into, in.first-1) {
+			result = expand(c, result, change, p.windowsOf(in))
+		} else {
+			p.Into.change(p.accumulators(in, change.Row), "", change, 0, p.open.store)
+		}
+	}
+	return result
+}
+
+// accumulators returns those of a row in its pane, to be edited.
+func (p *Panes) accumulators(in pane, row value.Row) value.Row {
+	p.key = appendKey(value.AppendInt(value.AppendInt(p.key[:0], in.first), in.last), row, p.Key)
+	_, e := p.open.edit(p.key)
+	if e == nil {
+		windowOf(p.start(in, in.first), in.last) // times out of range fail the row, and not later its pane
+		values := make(value.Row, len(row))
+		for _, column := range p.Key {
+			values[column] = row[column]
+		}
+		e = value.Row{values, make(value.Row, len(p.Into.List))}
+		p.open.Put(string(p.key), e)
+	}
+	return e[1].([]any)
+}
+
+// Advance implements Timed.
+func (p *Panes) Advance(c *Context, emit Emit) {
+	p.open.Due(p.Into.Clock.Reached(c), func(first int64, rest string, e value.Row) {
+		emit(func() []Change {
+			for _, window := range p.windowsOf(pane{first, value.IntAt(rest)}) {
+				p.row = append(append(p.row[:0], e[0].([]any)...), window...)
+				p.Into.absorb(c, p.row, e[1].([]any))
+			}
+			return nil
+		})
+	})
 }

@@ -281,7 +281,7 @@ func walk(n *operator.Node, depth int, visit func(n *operator.Node, depth int)) 
 func (s *Stage) Stateful() (stateful bool) {
 	walk(s.Root, 0, func(n *operator.Node, _ int) {
 		switch n.Operator.(type) {
-		case operator.Pass, *operator.Project, *operator.Filter, *operator.Expand, *operator.Map, *operator.Check:
+		case operator.Pass, *operator.Project, *operator.Filter, *operator.Expand, *operator.Windows, *operator.Map, *operator.Check:
 		default:
 			stateful = true
 		}

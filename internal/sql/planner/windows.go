@@ -60,11 +60,9 @@ func (p *planner) window(r *relation, at int, kind string, time *term, partition
 	var step operator.Operator
 	switch kind {
 	case "TUMBLE":
-		step = operator.Hop(index, lengths[0], lengths[0], lengths[1])
-	case "HOP":
-		step = operator.Hop(index, lengths[1], lengths[0], lengths[2])
-	case "CUMULATE":
-		step = operator.Cumulate(index, lengths[1], lengths[0], lengths[2])
+		step = &operator.Windows{Time: index, Size: lengths[0], Step: lengths[0], Offset: lengths[1]}
+	case "HOP", "CUMULATE":
+		step = &operator.Windows{Time: index, Size: lengths[1], Step: lengths[0], Offset: lengths[2], Cumulative: kind == "CUMULATE"}
 	default:
 		step = &operator.Sessions{
 			Partition: r.indexes(columns[1:]), Time: index, Gap: lengths[0], Clock: clock,
@@ -90,19 +88,33 @@ func (p *planner) window(r *relation, at int, kind string, time *term, partition
 	return r, window
 }
 
-// aggregateEarly lets the sessions that a group reads keep its accumulators in place of their rows, where that gives the same result.
+// aggregateEarly lets the sessions or overlapping windows that a group reads keep its accumulators, where that gives the same result.
 func aggregateEarly(r *relation, group *operator.Group, calls []*term) {
-	sessions, is := r.node.Operator.(*operator.Sessions)
-	if !is || !group.Windowed || !group.Mergeable() {
-		return
-	}
 	window := len(r.layout) - len(windowNames)
-	if slices.ContainsFunc(group.Key, func(column int) bool { return column < window && !slices.Contains(sessions.Partition, column) }) ||
-		slices.ContainsFunc(calls, func(t *term) bool { return !t.within(r.layout[:window]) }) {
+	if window < 0 || !group.Windowed || !group.Mergeable() || slices.ContainsFunc(calls, func(t *term) bool { return !t.within(r.layout[:window]) }) {
 		return
 	}
-	sessions.Into = group
-	r.node.About += ", aggregated as rows arrive"
+	key := slices.DeleteFunc(slices.Clone(group.Key), func(column int) bool { return column >= window })
+	switch step := r.node.Operator.(type) {
+	case *operator.Sessions:
+		if slices.ContainsFunc(key, func(column int) bool { return !slices.Contains(step.Partition, column) }) {
+			return
+		}
+		step.Into = group
+		r.node.About += ", aggregated as rows arrive"
+	case *operator.Windows:
+		if step.Size == step.Step || group.Window != window+1 || slices.ContainsFunc(calls, comparesAnything) {
+			return
+		}
+		r.node.Operator = &operator.Panes{Windows: step, Into: group, Key: key}
+		r.node.About += ", aggregated by panes"
+	}
+}
+
+// comparesAnything reports whether an aggregate may meet values that can't be compared. That has to fail one row, and not a pane.
+func comparesAnything(t *term) bool {
+	_, compares := t.aggregate.function.(operator.Pick)
+	return compares && t.shape.Type.Kind == value.Any
 }
 
 // windowLengths returns the lengths that a kind of window takes, and then its offset.
