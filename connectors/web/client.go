@@ -19,6 +19,7 @@ import (
 	"github.com/gstorm/gstorm/connectors/catalog"
 	"github.com/gstorm/gstorm/connectors/codec"
 	"github.com/gstorm/gstorm/internal/sys/backoff"
+	"github.com/gstorm/gstorm/internal/value/badtuple"
 )
 
 const (
@@ -120,8 +121,10 @@ func escape(value string) string { return strings.ReplaceAll(url.QueryEscape(val
 // send sends the request for a tuple once.
 func (c *client) send(ctx context.Context, t *gstorm.Tuple, key string) (answer, error) {
 	r, err := c.request(ctx, t)
-	if err != nil {
-		return answer{}, fmt.Errorf("%w: %w", errRequest, err)
+	if errors.Is(err, codec.ErrRegistry) {
+		return answer{}, err
+	} else if err != nil {
+		return answer{}, badtuple.Mark(fmt.Errorf("%w: %w", errRequest, err))
 	}
 	if key != "" && r.Header.Get(keyHeader) == "" {
 		r.Header.Set(keyHeader, key)

@@ -17,6 +17,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/catalog"
 	"github.com/gstorm/gstorm/connectors/connectortest"
+	"github.com/gstorm/gstorm/internal/value/badtuple"
 )
 
 func build(t *testing.T, d catalog.Definition, options map[string]any) catalog.Made {
@@ -166,7 +167,7 @@ func TestClient(t *testing.T) {
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
-	if err := bolt.Execute(t.Context(), connectortest.Tuple(fields, "a\r\nX-Evil: 1"), gstorm.NewCollector(&connectortest.Recorder{})); !errors.Is(err, errRequest) {
+	if err := bolt.Execute(t.Context(), connectortest.Tuple(fields, "a\r\nX-Evil: 1"), gstorm.NewCollector(&connectortest.Recorder{})); !badtuple.Is(err) {
 		t.Errorf("a line break in a header: %v", err)
 	}
 	whole := build(t, clientDefinition(), map[string]any{"url": "{user}", "method": "GET"}).NewBolt()
@@ -209,4 +210,16 @@ func TestServerSentEvents(t *testing.T) {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 	connectortest.Close(t, spout)
+}
+
+func TestAnOutageOfTheRegistryIsNoFaultOfTheTuple(t *testing.T) {
+	registry := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusServiceUnavailable) }))
+	defer registry.Close()
+	options := map[string]any{"url": registry.URL, "format": "avro", "registry": registry.URL, "schema_subject": "users", "tries": 1}
+	bolt := build(t, clientDefinition(), options).NewBolt()
+	connectortest.Open(t, bolt)
+	err := bolt.Execute(t.Context(), connectortest.Tuple(gstorm.Fields{"user"}, "ann"), gstorm.NewCollector(&connectortest.Recorder{}))
+	if !errors.As(err, new(*temporaryError)) || badtuple.Is(err) {
+		t.Errorf("the request must be repeated later: %v", err)
+	}
 }
