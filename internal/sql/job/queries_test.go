@@ -20,6 +20,7 @@ var steps = []string{
 	"SELECT k, CAST(sum(v) AS BIGINT) AS v FROM ? GROUP BY 1 HAVING count(v) < 3",
 	"SELECT min(v) AS k, max(v) AS v FROM ? GROUP BY k % 2",
 	"SELECT count(DISTINCT v) AS k, count(*) FILTER (WHERE v > k) AS v FROM ?",
+	"SELECT k, CAST(count(DISTINCT v) + 5 * count(DISTINCT v) FILTER (WHERE v > k) + sum(DISTINCT v) FILTER (WHERE v <> 1) - count(DISTINCT k) AS BIGINT) AS v FROM ? GROUP BY k",
 	"SELECT k, CAST(floor(avg(DISTINCT v)) + coalesce(floor(var_pop(v) * 100 + 0.001), -1) AS BIGINT) AS v FROM ? GROUP BY k",
 	"SELECT k, CAST(string_agg(CAST(abs(v) % 3 AS VARCHAR), '' ORDER BY abs(v) % 3 DESC) AS BIGINT) % 1000 AS v FROM (SELECT DISTINCT * FROM ?) GROUP BY k",
 	"SELECT * FROM ? UNION ALL SELECT v, k FROM ?",

@@ -11,7 +11,8 @@ import (
 	"github.com/gstorm/gstorm/internal/sql/value"
 )
 
-// In the file, sessions have their rows in place of accumulators, joins have whole rows in their keys, and sliding windows have no panes.
+// In the file, sessions have their rows in place of accumulators, joins have whole rows in their keys, sliding windows have no panes, and calls
+// with DISTINCT share no values.
 func TestStateWithWholeRowsResumes(t *testing.T) {
 	const columns, stored = " (k BIGINT, v BIGINT, ts TIMESTAMP, WATERMARK FOR ts AS ts)", 12
 	var states map[string]map[string][]byte

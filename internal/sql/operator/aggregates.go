@@ -72,6 +72,9 @@ type Aggregates struct {
 	// Values has what does not fit into accumulators of constant size, under the key of the group.
 	Values *Table
 
+	seen *Table  // see shareValues; nil: no calls share
+	bits []int64 // of each call in seen; 0: it has none
+
 	in  input
 	key []byte
 }
@@ -143,22 +146,6 @@ func (a *Aggregates) merge(accumulators, others value.Row, store *Store) {
 		store.assign(&accumulators[i], merged)
 	}
 }
-
-// countsOnce counts a value of DISTINCT, and reports whether it is the first one added or the last one retracted.
-func (a *Aggregates) countsOnce(in *input) bool {
-	a.key = value.AppendKey(append(append(a.key[:0], in.group...), in.number, 'd'), in.value)
-	if a.Retracts {
-		return a.Values.Count(string(a.key), value.Row{}, in.sign) == int64(max(in.sign, 0))
-	}
-	first := a.Values.find(a.key) == nil
-	if first {
-		a.Values.Put(string(a.key), once)
-	}
-	return first
-}
-
-// once is the entry of a multiset for a value that is only in its key.
-var once = value.Row{int64(1), value.Row{}}
 
 // results appends the values of the aggregates.
 func (a *Aggregates) results(dst, accumulators value.Row, group string) value.Row {

@@ -16,8 +16,10 @@ var seed = maphash.MakeSeed()
 func (t *Table) find(key []byte) *entry {
 	if n := t.tree.len(); n == 0 && t.spilled != nil {
 		return t.entry(string(key))
+	} else if t.hashed != nil {
+		return findHashed(t.hashed, maphash.Bytes(seed, key), key)
 	} else if n == 0 {
-		return t.hashed[string(key)]
+		return nil
 	} else if len(t.cache) < min(2*n, mostCached) {
 		t.cache = make([]*entry, min(4<<bits.Len(uint(n)), mostCached))
 	}

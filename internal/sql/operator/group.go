@@ -38,9 +38,10 @@ func (g *Group) tune() {
 	if g.Windowed || g.TTL != nil {
 		return
 	}
-	g.Groups.hashed = map[string]*entry{}
+	g.Groups.hashed = newHashed()
 	if !g.Retracts && !slices.ContainsFunc(g.List, func(a Aggregate) bool { _, is := a.Function.(List); return is }) {
-		g.Values.hashed = map[string]*entry{}
+		g.Values.hashed = newHashed()
+		g.shareValues()
 	}
 }
 

@@ -35,7 +35,7 @@ func (s *Store) SpillTo(d *spill.Disk, checkpointed bool) { s.disk, s.checkpoint
 func (s *Store) Resident() (all, pending int64) {
 	s.looks++
 	for _, t := range s.tables {
-		n := t.tree.len() + len(t.hashed)
+		n := t.tree.len() + t.hashed.len()
 		for due := s.looks%sampleEvery == 0; n > 0 && (due || t.sampled < min(n, samples)); due = false {
 			t.sampled = min(t.sampled+1, samples)
 			t.mean += (float64(t.sample().size()) - t.mean) / float64(t.sampled)
@@ -51,7 +51,7 @@ func (s *Store) Resident() (all, pending int64) {
 
 // sample returns a random entry in memory. There must be one.
 func (t *Table) sample() *entry {
-	for _, e := range t.hashed {
+	for e := range t.hashed.all() {
 		return e
 	}
 	return t.tree.nth(rand.IntN(t.tree.len()))
@@ -90,7 +90,7 @@ func (s *Store) Evict(share float64) error {
 	}
 	s.commit()
 	for _, t := range s.tables {
-		for _, e := range t.cold(int(float64(t.tree.len()+len(t.hashed))*share + rand.Float64())) {
+		for _, e := range t.cold(int(float64(t.tree.len()+t.hashed.len())*share + rand.Float64())) {
 			if err := t.evict(e); err != nil {
 				return err
 			}
@@ -107,7 +107,7 @@ func (t *Table) cold(n int) (list []*entry) {
 		}
 		return len(list) < n
 	}
-	for _, e := range t.hashed { // from a random place on
+	for e := range t.hashed.all() {
 		if !add(e) {
 			break
 		}

@@ -1,7 +1,6 @@
 package operator
 
 import (
-	"maps"
 	"slices"
 	"strings"
 
@@ -15,7 +14,7 @@ type Table struct {
 	tree  index
 	cache []*entry // see find
 	// hashed replaces the tree if the operator needs no order, and calls only Get, Put, Count, find and edit.
-	hashed map[string]*entry
+	hashed *hashed
 	// packs has Put encode rows, and not keep them. They take a third of the memory until they are read, and need no garbage collection.
 	packs bool
 	// version grows whenever an entry is added, replaced or deleted.
@@ -54,20 +53,20 @@ func (e *entry) value() value.Row {
 
 func (t *Table) size() int {
 	if t.spilled != nil {
-		return t.tree.len() + len(t.hashed) + t.spilled.only
+		return t.tree.len() + t.hashed.len() + t.spilled.only
 	}
-	return t.tree.len() + len(t.hashed)
+	return t.tree.len() + t.hashed.len()
 }
 
 func (t *Table) all() []*entry {
-	list := make([]*entry, 0, t.tree.len()+len(t.hashed))
+	list := make([]*entry, 0, t.tree.len()+t.hashed.len())
 	t.tree.ascend("", func(e *entry) bool { list = append(list, e); return true })
-	return slices.AppendSeq(list, maps.Values(t.hashed))
+	return slices.AppendSeq(list, t.hashed.all())
 }
 
 func (t *Table) entry(key string) (e *entry) {
 	if t.hashed != nil {
-		e = t.hashed[key]
+		e = findHashed(t.hashed, hashOf(key), key)
 	} else {
 		e = t.tree.get(key)
 	}
@@ -81,10 +80,7 @@ func (t *Table) entry(key string) (e *entry) {
 func (t *Table) Get(key string) value.Row { return t.entry(key).value() }
 
 // Put sets the row of a key; nil deletes it.
-func (t *Table) Put(key string, row value.Row) { t.replace(key, row) }
-
-// replace is Put, and returns the entry before; nil: none.
-func (t *Table) replace(key string, row value.Row) (old *entry) {
+func (t *Table) Put(key string, row value.Row) {
 	var e *entry
 	if s := t.store; row != nil && t.packs {
 		s.buffer = value.AppendRow(s.buffer[:0], row)
@@ -92,10 +88,10 @@ func (t *Table) replace(key string, row value.Row) (old *entry) {
 	} else if row != nil {
 		e = &entry{key: key, row: row}
 	}
-	return t.put(key, e)
+	t.put(key, e)
 }
 
-// replacePacked is replace for an encoded row. It copies both, and returns the key.
+// replacePacked is Put for an encoded row. It copies both, and returns the key and the entry before; nil: none.
 func (t *Table) replacePacked(key, packed []byte) (_ string, old *entry) {
 	e := &entry{}
 	if len(packed) > box.ShortRow {
@@ -107,14 +103,14 @@ func (t *Table) replacePacked(key, packed []byte) (_ string, old *entry) {
 	return e.key, t.put(e.key, e)
 }
 
-// put is replace for an entry.
+// put is Put for an entry, and returns the one before.
 func (t *Table) put(key string, e *entry) (old *entry) {
 	old = t.set(key, e)
 	t.store.undo = append(t.store.undo, replaced{t, key, old})
 	return old
 }
 
-// set is replace without the undo log.
+// set is put without the undo log.
 func (t *Table) set(key string, e *entry) (old *entry) {
 	if old = t.swap(key, e); !t.store.tracked {
 		return old
@@ -153,11 +149,8 @@ func (t *Table) swap(key string, e *entry) (old *entry) {
 // place is swap for the entries in memory.
 func (t *Table) place(key string, e *entry) (old *entry) {
 	switch {
-	case t.hashed != nil && e == nil:
-		old = t.hashed[key]
-		delete(t.hashed, key)
 	case t.hashed != nil:
-		old, t.hashed[key] = t.hashed[key], e
+		old = t.hashed.set(hashOf(key), key, e)
 	case e == nil:
 		old = t.tree.delete(key)
 	default:

@@ -18,7 +18,7 @@ func TestATableIsAMap(t *testing.T) {
 		var store Store
 		table, model, stored := store.NewTable(), map[string]any{}, map[string]any{}
 		if table.packs = rapid.Bool().Draw(t, "packs"); rapid.Bool().Draw(t, "hashed") {
-			table.hashed = map[string]*entry{}
+			table.hashed = newHashed()
 		}
 		store.SpillTo((&spilltest.Store{}).Disk(), true)
 		keys := rapid.StringMatching(`[a-c][ab]?`)
@@ -102,5 +102,31 @@ func TestATableIsAMap(t *testing.T) {
 				}
 			},
 		})
+	})
+}
+
+func TestKeysWithTheSameHashStayApart(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		h, model := newHashed(), map[string]*entry{}
+		for _, key := range rapid.SliceOf(rapid.StringMatching(`[ab]{1,2}`)).Draw(t, "keys") {
+			var e *entry
+			if rapid.Bool().Draw(t, "set") {
+				e = &entry{key: key}
+			}
+			if h.set(uint64(len(key)), key, e) != model[key] {
+				t.Fatalf("%s had another entry", key)
+			}
+			if delete(model, key); e != nil {
+				model[key] = e
+			}
+			for key, want := range model {
+				if findHashed(h, uint64(len(key)), key) != want {
+					t.Fatalf("%s has another entry", key)
+				}
+			}
+			if n := len(slices.Collect(h.all())); n != len(model) || h.len() != n {
+				t.Fatalf("%d entries, of which %d are visited, want %d", h.len(), n, len(model))
+			}
+		}
 	})
 }
