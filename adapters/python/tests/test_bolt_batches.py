@@ -61,8 +61,9 @@ def test_ids_are_strings_to_the_user(sources):
             self.ack(tup.id)
         """)
     host.batch(7, ["a"])
-    assert [host.read(), host.read()] == [
-        {"command": "batch", "emits": [{"tuples": [[[7, "5"], ["7"]], [None, ["7"]]]}]}, {"command": "ack", "id": "7"}]
+    *batches, ack = host.take_until("ack")
+    assert [emitted[:2] for batch in batches for emitted in emits(batch)] == [([7, "5"], ["7"]), (None, ["7"])]
+    assert ack == {"command": "ack", "id": "7"}
 
 
 def test_streams_and_tasks(sources):

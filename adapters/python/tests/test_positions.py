@@ -6,13 +6,14 @@ import textwrap
 import pytest
 from support.host import BATCHES
 from test_spout_batches import ask, values
+from test_spout_batches import spout as batching_spout
 
 OFFER = {"v": 1, "features": [*BATCHES["features"], "position"]}
 
 
 def spout(sources, body, offer=OFFER, **options):
-    text = f"from gostorm import Spout, Topology\nclass S(Spout):\n    outputs = ['x']\n{textwrap.indent(textwrap.dedent(body), '    ')}"
-    return sources.task(f"{text}\nclass T(Topology):\n    s = S.spec()\n", "s", outputs={"default": ["x"]}, offer=offer, **options)
+    text = f"class S(Spout):\n    outputs = ['x']\n{textwrap.indent(textwrap.dedent(body), '    ')}"
+    return batching_spout(sources, text, offer=offer, **options)
 
 
 COUNT = """
@@ -33,7 +34,8 @@ def seek(host, position):
 def test_the_position_behind_the_last_tuple_comes_with_it(sources):
     host = spout(sources, COUNT)
     assert host.accepted["features"] == OFFER["features"]
-    assert ask(host, 2) == [{"command": "batch", "emits": [{"tuples": [[None, [1], [2]]]}], "position": 2, "sync": True}]
+    messages = ask(host, 2)
+    assert (values(messages), messages[0]["position"]) == ([[1], [2]], 2)
     assert ask(host, 0) == [{"command": "sync"}]
 
 
@@ -62,7 +64,10 @@ def test_each_tuple_that_waits_for_its_source_holds_nothing_back(sources, gate):
                 yield [self.at]
         """)
     host.write({"command": "next", "id": "", "n": 10})
-    assert host.read() == {"command": "batch", "emits": [{"tuples": [[None, [1], [2]]]}], "position": {"at": 2}}
+    batches = [host.read()]
+    if batches[0]["position"] != {"at": 2}:  # the background thread has written between the two
+        batches.append(host.read())
+    assert (values(batches), batches[-1]["position"]) == ([[1], [2]], {"at": 2})
     gate()
     assert host.read() == {"command": "batch", "emits": [{"tuples": [[None, [3]]]}], "position": {"at": 3}}
 

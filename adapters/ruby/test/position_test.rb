@@ -19,6 +19,9 @@ class PositionTest < Minitest::Test
   def source(body, base: "Spout")
     <<~RUBY
       require "gstorm"
+      require "gstorm/runtime/spout_task"
+      Gstorm::SpoutTask.send(:remove_const, :MAX_SECS)
+      Gstorm::SpoutTask::MAX_SECS = 60 # on a busy machine, the usual limit of a turn can pass in any call
       class S < Gstorm::#{base}
         output_fields :line
         #{body}

@@ -168,7 +168,7 @@ def merged(messages):
     for message in messages:
         if made and message["command"] == made[-1]["command"] == "batch":
             for key in message.keys() - {"command"}:
-                made[-1][key] = made[-1].get(key, []) + message[key] if key != "sync" else True
+                made[-1][key] = message[key] if key in ("sync", "position") else made[-1].get(key, []) + message[key]
         else:
             made.append(dict(message))
     return made
