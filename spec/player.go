@@ -29,6 +29,9 @@ type player struct {
 	states  *memory      // of a bolt with state, while the host is played
 	endOut  func() error // ends the other side's input
 	opening handshake    // what a runner that plays the host says first
+
+	said    time.Time // when the last steps that send began; zero: there were none
+	sending bool      // the last step was one of them
 }
 
 // said is a frame as far as the player has to understand it.
@@ -72,6 +75,10 @@ func (p *player) play() error {
 }
 
 func (p *player) step(s *Step) error {
+	if s.Send != "" && !p.sending {
+		p.said = time.Now()
+	}
+	p.sending = s.Send != ""
 	switch {
 	case s.Send != "":
 		return p.say(s)
@@ -110,7 +117,10 @@ func (p *player) step(s *Step) error {
 
 // expect waits for the next frame that does not come by itself.
 func (p *player) expect(s *Step) error {
-	began := time.Now()
+	began := p.said // and not when the last frame was read, which can be long after it came
+	if began.IsZero() {
+		began = time.Now()
+	}
 	frame, err := p.await(s.Expect, time.After(p.c.limit(s.Within)))
 	if err != nil {
 		return err
