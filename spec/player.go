@@ -30,8 +30,8 @@ type player struct {
 	endOut  func() error // ends the other side's input
 	opening handshake    // what a runner that plays the host says first
 
-	said    time.Time // when the last steps that send began; zero: there were none
-	sending bool      // the last step was one of them
+	said    time.Time // when the latest series of send steps began; zero: there was none
+	sending bool      // the previous step was a send
 }
 
 // said is a frame as far as the player has to understand it.

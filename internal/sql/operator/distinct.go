@@ -23,7 +23,7 @@ func (a *Aggregates) countsOnce(in *input) bool {
 	switch {
 	case a.Retracts:
 		return a.Values.Count(string(a.ownKey(in)), value.Row{}, in.sign) == int64(max(in.sign, 0))
-	case a.Values.size() > 0 && a.Values.find(a.ownKey(in)) != nil: // a restored call may have it there, although it shares
+	case a.Values.size() > 0 && a.Values.find(a.ownKey(in)) != nil: // state of the older form also has the values of sharing calls there
 		return false
 	case a.seen != nil && a.bits[in.number] != 0:
 		return a.seesFirst(in, a.bits[in.number])

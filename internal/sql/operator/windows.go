@@ -29,7 +29,7 @@ func (w *Windows) paneOf(row value.Row) pane {
 	return pane{value.Floor(at-w.Size, w.Step) + w.Step + w.Size + w.Offset, value.Floor(at, w.Step) + w.Size + w.Offset}
 }
 
-// start returns that of the window of a pane with an end.
+// start returns the start of the window of p that ends at end.
 func (w *Windows) start(p pane, end int64) int64 {
 	if w.Cumulative {
 		end = p.last
@@ -66,13 +66,13 @@ type Panes struct {
 	// Key are the columns of Into.Key that are not those of the windows.
 	Key []int
 
-	// open has by pane and key a row with their columns, and the accumulators.
+	// open has an entry for each pane and key: a row with the values of Key, and the accumulators.
 	open *Table
 	key  []byte
 	row  value.Row
 }
 
-// tune makes the table, which so comes after those that the query had without panes.
+// tune makes the table. If the planner did, the numbers of stored tables would shift.
 func (p *Panes) tune() { p.open = p.Into.Groups.store.NewTable() }
 
 // Apply implements Operator.
@@ -87,12 +87,12 @@ func (p *Panes) Apply(c *Context, _ int, changes []Change) (result []Change) {
 	return result
 }
 
-// accumulators returns those of a row in its pane, to be edited.
+// accumulators returns the accumulators of a row's pane and key, to be edited.
 func (p *Panes) accumulators(in pane, row value.Row) value.Row {
 	p.key = appendKey(value.AppendInt(value.AppendInt(p.key[:0], in.first), in.last), row, p.Key)
 	_, e := p.open.edit(p.key)
 	if e == nil {
-		windowOf(p.start(in, in.first), in.last) // times out of range fail the row, and not later its pane
+		windowOf(p.start(in, in.first), in.last) // a time out of range must fail this row, not the whole pane when it is merged
 		values := make(value.Row, len(row))
 		for _, column := range p.Key {
 			values[column] = row[column]
