@@ -251,6 +251,9 @@ func (w *Worker) endBolts(ctx context.Context) bool {
 		// What spouts have emitted is stored first if others go on with it. Writers write while the bolts behind them can still get what they emit.
 		store := number == 0 && (w.share != nil || w.env.Drain.Resumes()) || slices.ContainsFunc(ending, func(t *task.Task) bool { return t.Memory.Outbox != nil })
 		proceeds := w.env.Checkpoints.EndStage(ctx, number+1, store)
+		if proceeds && !feedback {
+			proceeds = w.closeSpilled(ctx, number+1, ending)
+		}
 		if w.env.Drain.IsCarried() {
 			return w.endCarried(ctx)
 		}
@@ -269,6 +272,23 @@ func (w *Worker) endBolts(ctx context.Context) bool {
 		if w.share.flush(ctx); number+1 < len(stages) {
 			w.share.ended(number + 1)
 		}
+	}
+	return true
+}
+
+// closeSpilled has the tasks of a stage close their spilled windows at the end of the input, in turns with checkpoints. Otherwise one checkpoint would
+// hold all results in memory. Several workers can't do that, because they would have to agree on the number of turns. It returns what
+// checkpoint.Coordinator.EndStage does.
+func (w *Worker) closeSpilled(ctx context.Context, stage int, tasks []*task.Task) bool {
+	if !w.env.Spiller.Spilled() || !w.env.Checkpoints.Alone() {
+		return true
+	}
+	open := slices.DeleteFunc(slices.Clone(tasks), func(t *task.Task) bool { return t.CloseSome == nil })
+	for len(open) > 0 && w.env.Drain.AtEndOfInput() {
+		if !w.env.Checkpoints.EndStage(ctx, stage, true) { // no tuple is in flight afterwards
+			return false
+		}
+		open = slices.DeleteFunc(open, func(t *task.Task) bool { return !t.CloseSomeWindows(ctx) })
 	}
 	return true
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"log/slog"
 	"strconv"
 	"strings"
@@ -19,6 +20,8 @@ import (
 	"github.com/gstorm/gstorm/host/hosttest"
 	"github.com/gstorm/gstorm/internal/load/plan"
 	"github.com/gstorm/gstorm/internal/spill/spilltest"
+	"github.com/gstorm/gstorm/state"
+	windows "github.com/gstorm/gstorm/stream/window"
 )
 
 const spillKeys, spillRounds = 2000, 4
@@ -202,4 +205,82 @@ func TestAnUnreadableSpillDiskEndsTheRunAndLosesNothing(t *testing.T) {
 		}
 		r.finishes(r.start(t.Context(), 100_000))
 	})
+}
+
+// deletingCommits note how many groups of windows a checkpoint has deleted at most, and call cut after each one that deletes any.
+type deletingCommits struct {
+	hosttest.Commits
+	most int
+	cut  func()
+}
+
+func (c *deletingCommits) Commit(number uint64, changes []state.Change) error {
+	deleted := 0
+	for _, change := range changes {
+		if change.Component == "windows" && change.State == "" && change.Value == nil {
+			deleted++
+		}
+	}
+	err := c.Commits.Commit(number, changes)
+	if c.most = max(c.most, deleted); deleted > 0 {
+		c.cut()
+	}
+	return err
+}
+
+// Runs are cut while the window closes: at a watermark, or at the end of the input. Each key has one result all the same.
+func TestASpilledWindowClosesOverManyCheckpoints(t *testing.T) {
+	for _, options := range []map[string]any{{"length": 3600}, {"gap": 3600}, {"length": spillRounds - 1}} {
+		synctest.Test(t, func(t *testing.T) {
+			options["by"], options["fields"] = "key", []any{map[string]any{"n": "count()"}}
+			definition := windows.Definition()
+			made, err := definition.Build(options, []gstorm.Fields{{"key", "round"}})
+			if err != nil {
+				t.Fatal(err)
+			}
+			commits, counts := &deletingCommits{}, gstorm.State[string]{Name: "counts"}
+			runs := 0
+			for err = host.ErrCut; errors.Is(err, host.ErrCut); runs++ {
+				b := gstorm.NewBuilder("spill").Set(gstorm.CommitEvery, 0.05).Set(gstorm.TopologyReceiveBuffer, 64)
+				b.Spout("keys", func() gstorm.Spout { return &roundsSpout{} }).Output("default", "key", "round").EventTime("round", 0).Set(gstorm.TimeFormat, "seconds")
+				b.Bolt("windows", made.NewBolt).Parallelism(1+runs%3).Output("default", "key", "window_start", "window_end", "n").
+					Set(gstorm.ToldTime, true).From("keys", "", gstorm.FieldsGrouping, "key")
+				b.BoltFunc("results", func(_ context.Context, t *gstorm.Tuple, out *gstorm.Collector) error {
+					time.Sleep(time.Millisecond) // of the virtual clock
+					counts.Set(out, fmt.Sprint(counts.Get(out), t.Values[3], ";"))
+					return nil
+				}).State(counts).From("windows", "", gstorm.FieldsGrouping, "key")
+				p, wrong := plan.Build(b.Topology(), "", nil)
+				if wrong != nil {
+					t.Fatal(wrong)
+				}
+				w, wrong := host.New(host.Options{Plan: p, Logger: slog.New(slog.DiscardHandler), Commits: commits, Spill: new(spilltest.Store).Options(100_000)})
+				if wrong != nil {
+					t.Fatal(wrong)
+				}
+				ctx, cancel := context.WithCancel(t.Context())
+				if commits.cut = cancel; runs >= 4 {
+					commits.cut = func() {}
+				}
+				err = w.Run(ctx)
+				cancel()
+			}
+			if err != nil || runs < 5 || commits.most > spillKeys/2 {
+				t.Errorf("%v: %d runs, and a checkpoint has deleted %d groups: %v", options, runs, commits.most, err)
+			}
+			want := `"4;"`
+			if options["length"] == spillRounds-1 {
+				want = `"3;1;"`
+			}
+			got := commits.Values("results", "counts")
+			for key, value := range got {
+				if value != want {
+					t.Fatalf("%v: %s has the results %s, want %s", options, key, value, want)
+				}
+			}
+			if len(got) != spillKeys {
+				t.Errorf("%v: %d keys have results", options, len(got))
+			}
+		})
+	}
 }

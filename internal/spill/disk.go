@@ -49,6 +49,9 @@ func (o *Options) Pending() int64 { return max(o.Budget/20, 1<<20) }
 // Slack returns by how many bytes an operator may grow within one call before it evicts by itself.
 func (o *Options) Slack() int64 { return o.Resident() / 16 }
 
+// Portion returns after how many groups or rows an Advancer stops.
+func (o *Options) Portion() int { return int(min(1+o.Slack()/512, 4096)) }
+
 // Disk is the store of a worker. It is opened by the first write. After its first error every operation returns that error, because
 // a value may be lost or outdated then. Several goroutines may use it at a time.
 type Disk struct {

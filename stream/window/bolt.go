@@ -27,6 +27,10 @@ const LateStream = late.Stream
 type windows interface {
 	Add(key string, at int64, values []any) (inTime bool, err error)
 	Advance(to int64, emit func(*Closed))
+	// advance is Advance, but may stop early if groups have spilled.
+	advance(to int64, emit func(*Closed))
+	// behind reports whether groups are left whose windows have closed. The next advance continues with them, and Add must not come before.
+	behind() bool
 	// judge decides about values whose time is before their watermark. It returns the error that Add would.
 	judge(at, watermark int64, values []any) (verdict, error)
 	// save saves what has changed since the last call, and from the first call on keeps a record of changes.
@@ -280,7 +284,14 @@ func (b *bolt) Advance(_ context.Context, to time.Time, out *gstorm.Collector) (
 			tooLate = append(tooLate, d)
 		}
 	}
-	errs = append(errs, b.emit(to.UnixMilli(), out), b.emitEarly(false, out))
+	if len(tooLate) > 0 || b.showing {
+		errs = append(errs, b.emit(to.UnixMilli(), out))
+	} else {
+		errs = append(errs, b.emitAll(true, out, func(emit func(*Closed)) { b.windows.advance(to.UnixMilli(), emit) }))
+	}
+	if !b.Behind() { // early results advance the watermark downstream
+		errs = append(errs, b.emitEarly(false, out))
+	}
 	owner := b.owner
 	for _, d := range tooLate { // last, because they advance the watermark downstream
 		b.split(d.key)
@@ -289,6 +300,9 @@ func (b *bolt) Advance(_ context.Context, to time.Time, out *gstorm.Collector) (
 	b.owner = owner
 	return errors.Join(errs...)
 }
+
+// Behind implements spill.Advancer.
+func (b *bolt) Behind() bool { return b.windows.behind() }
 
 // emit emits the windows that have closed.
 func (b *bolt) emit(to int64, out *gstorm.Collector) error {

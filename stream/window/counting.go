@@ -131,6 +131,10 @@ func (c *Counting) Advance(to int64, emit func(*Closed)) {
 	c.emitReady(emit)
 }
 
+func (c *Counting) advance(to int64, emit func(*Closed)) { c.Advance(to, emit) }
+
+func (c *Counting) behind() bool { return false }
+
 // finish closes the last window of a key.
 func (c *Counting) finish(key string, r *recent) {
 	if r.fresh > 0 {

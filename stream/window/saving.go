@@ -160,7 +160,7 @@ type mark uint8
 const (
 	changed mark = 1 << iota
 	stored       // the host has the row
-	ended        // the session is over
+	ended        // the session is over, or the group was emitted
 )
 
 func (m *marks) at(row int) *mark {
@@ -186,6 +186,9 @@ func (m *marks) save(f func(row int, known bool) error) error {
 	var errs []error
 	failed := m.changed[:0]
 	for _, row := range m.changed {
+		if m.rows[row]&ended != 0 {
+			continue
+		}
 		if err := f(row, m.rows[row]&stored != 0); err != nil {
 			errs, failed = append(errs, err), append(failed, row)
 			m.rows[row] |= stored // a part of it may be

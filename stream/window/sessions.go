@@ -148,7 +148,25 @@ func (s *Sessions) freeRow(o *session) {
 
 // Advance closes the sessions that end at a time or before it, the earliest first. emit must not call s.
 func (s *Sessions) Advance(to int64, emit func(*Closed)) {
-	for s.fetchNext(to); len(s.ends) > 0 && s.ends[0].end <= to; s.fetchNext(to) {
+	for s.advance(to, emit); s.behind(); {
+		s.advance(to, emit)
+	}
+}
+
+// behind implements windows.
+func (s *Sessions) behind() bool {
+	return len(s.ends) > 0 && s.ends[0].end <= s.closed || s.spilled != nil && s.spilled.only > 0 && s.spilled.earliest <= s.closed
+}
+
+// advance implements windows.
+func (s *Sessions) advance(to int64, emit func(*Closed)) {
+	portion := math.MaxInt
+	if s.spilled != nil && s.spilled.written {
+		portion = s.spilled.disk.Portion()
+	}
+	s.closed = max(s.closed, to)
+	for s.fetchNext(); portion > 0 && len(s.ends) > 0 && s.ends[0].end <= s.closed; s.fetchNext() {
+		portion--
 		o := s.ends[0]
 		if real := o.last + s.gap; real != o.end { // it has grown since then
 			o.end = real
@@ -167,7 +185,6 @@ func (s *Sessions) Advance(to int64, emit func(*Closed)) {
 			s.byKey[o.key] = all[1:]
 		}
 	}
-	s.closed = max(s.closed, to)
 }
 
 // Next returns a time before which no session ends. ok is false if there is none.

@@ -163,9 +163,23 @@ func (s *Sliding) Add(key string, at int64, values []any) (inTime bool, err erro
 // Advance closes the windows that end at a time or before it, the earliest first. emit must not call s. At the end of time, which
 // is math.MaxInt64, all windows close.
 func (s *Sliding) Advance(to int64, emit func(*Closed)) {
-	reached := s.unit(to)
+	for s.advance(to, emit); s.behind(); {
+		s.advance(to, emit)
+	}
+}
+
+// behind implements windows.
+func (s *Sliding) behind() bool { return len(s.panes) > 0 && s.nextEnd() <= s.closed }
+
+// advance implements windows. It does not stop within windows that overlap: their groups stay, so a checkpoint could not tell which were emitted.
+func (s *Sliding) advance(to int64, emit func(*Closed)) {
+	reached := max(s.closed, s.unit(to))
 	for len(s.panes) > 0 && s.nextEnd() <= reached {
-		s.closed = s.nextEnd()
+		s.closed, s.recent = s.nextEnd(), nil
+		if s.length == s.slide && s.panes[0].spilled != nil {
+			s.closePortion(emit)
+			break
+		}
 		s.close(s.closed, emit)
 		over := slices.IndexFunc(s.panes, func(p *pane) bool { return s.lastEnd(p.from) > s.closed })
 		if over < 0 {
@@ -178,11 +192,11 @@ func (s *Sliding) Advance(to int64, emit func(*Closed)) {
 				s.discard(p, nil)
 			}
 		}
-		s.panes, s.recent = slices.Delete(s.panes, 0, over), nil
+		s.panes = slices.Delete(s.panes, 0, over)
 		next := s.closed + s.slide - s.length
 		maps.DeleteFunc(s.blocks, func(b block, _ *groups) bool { return b.from < next })
 	}
-	s.closed = max(s.closed, reached)
+	s.closed = reached
 }
 
 // Next returns when the next window with values ends. ok is false if there is none.
@@ -195,6 +209,9 @@ func (s *Sliding) Next() (end int64, ok bool) {
 
 // nextEnd returns the end of the next window that has values, in units.
 func (s *Sliding) nextEnd() int64 {
+	if s.length == s.slide { // it may have closed in part
+		return s.lastEnd(s.panes[0].from)
+	}
 	after := max(s.panes[0].from, s.closed) // a late value is only in the windows that are still open
 	return floor(after-s.length, s.slide) + s.slide + s.length
 }
@@ -204,13 +221,7 @@ func (s *Sliding) lastEnd(pane int64) int64 { return floor(pane, s.slide) + s.le
 
 // close returns the groups of the window with an end.
 func (s *Sliding) close(end int64, emit func(*Closed)) {
-	c := Closed{Start: s.moment(end - s.length), End: s.moment(end)}
-	each := func(all *groups) {
-		for row, key := range all.keys {
-			c.Key, c.Results = key, all.table.results(row)
-			emit(&c)
-		}
-	}
+	each := func(all *groups) { s.emitGroups(end, all, emit) }
 	if s.spilled.used() {
 		from, _ := s.find(end - s.length)
 		to, _ := s.find(end)
@@ -221,6 +232,15 @@ func (s *Sliding) close(end int64, emit func(*Closed)) {
 	}
 	if all := s.merged(end-s.length, end); all != nil {
 		each(all)
+	}
+}
+
+// emitGroups emits groups of the window with an end.
+func (s *Sliding) emitGroups(end int64, all *groups, emit func(*Closed)) {
+	c := Closed{Start: s.moment(end - s.length), End: s.moment(end)}
+	for row, key := range all.keys {
+		c.Key, c.Results = key, all.table.results(row)
+		emit(&c)
 	}
 }
 

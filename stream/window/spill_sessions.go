@@ -2,6 +2,7 @@ package window
 
 import (
 	"container/heap"
+	"math"
 	"strings"
 
 	"github.com/gstorm/gstorm/internal/spill"
@@ -16,10 +17,12 @@ type spilledSessions struct {
 	space *spill.Space // the records by key, and the chunks by key and id
 	ends  *spill.Queue // the keys, by the end of their first session
 	only  int          // number of sessions
+	// earliest is a time before which none ends. It spares behind a read of the disk.
+	earliest int64
 }
 
 func (s *Sessions) spillTo(d *spilled) {
-	s.spilled, s.saving = &spilledSessions{spilled: d, space: d.disk.NewSpace(), ends: d.disk.NewQueue()}, d.checkpointed
+	s.spilled, s.saving = &spilledSessions{spilled: d, space: d.disk.NewSpace(), ends: d.disk.NewQueue(), earliest: math.MaxInt64}, d.checkpointed
 	s.hasItems = hasItems(s.aggregates)
 }
 
@@ -83,7 +86,7 @@ func (s *Sessions) write(all []*session) bool {
 	}
 	spill.Check(d.space.Set(d.keyOf(all[0].key), d.head.list()))
 	d.ends.Push(s.endKey(all[0]), nil)
-	d.written, d.only = true, d.only+len(all)
+	d.written, d.only, d.earliest = true, d.only+len(all), min(d.earliest, all[0].last+s.gap)
 	return true
 }
 
@@ -113,13 +116,18 @@ func (s *Sessions) of(key string) []*session {
 	return all
 }
 
-// fetchNext sees to it that the session which ends next is in memory, if it ends at a time or before.
-func (s *Sessions) fetchNext(to int64) {
-	if s.spilled == nil || !s.spilled.written {
+// fetchNext sees to it that the session which ends next is in memory, if it has closed.
+func (s *Sessions) fetchNext() {
+	d := s.spilled
+	if d == nil || !d.written {
 		return
 	}
-	s.spilled.makeRoom()
-	if next, _ := s.spilled.ends.First(); next != nil && spill.Int(next) <= to && (len(s.ends) == 0 || spill.Int(next) < s.ends[0].end) {
+	d.makeRoom()
+	next, _ := d.ends.First()
+	if d.earliest = math.MaxInt64; next == nil {
+		return
+	}
+	if d.earliest = spill.Int(next); d.earliest <= s.closed && (len(s.ends) == 0 || d.earliest < s.ends[0].end) {
 		s.of(string(next[8:]))
 	}
 }

@@ -1,10 +1,7 @@
 package window
 
 import (
-	"bytes"
-	"cmp"
 	"slices"
-	"strings"
 
 	"github.com/gstorm/gstorm/internal/spill"
 )
@@ -23,6 +20,7 @@ type spilledPane struct {
 	only    int              // number of groups that are not in memory
 	chunks  map[string]int32 // of the groups in memory that have some
 	hand    int              // the row at which eviction resumes
+	closing *paneReader      // has the groups that were not emitted yet; nil: none was
 }
 
 func (s *Sliding) spillTo(d *spilled) {
@@ -119,7 +117,7 @@ func (s *Sliding) evict(target int64) {
 
 func (s *Sliding) evictPane(p *pane, target int64) {
 	d, before := s.spilled, len(p.keys)
-	if before == 0 || d.resident() <= target {
+	if before == 0 || d.resident() <= target || p.spilled != nil && p.spilled.closing != nil {
 		return
 	}
 	row := 0
@@ -239,97 +237,4 @@ func (s *Sliding) discard(p *pane, out *saver) {
 		return
 	}
 	spill.Check(space.Scan(nil, nil, func(key, _ []byte) bool { return space.Delete(key) == nil }))
-}
-
-// paneReader reads the groups of a pane in the order of the disk.
-type paneReader struct {
-	*pane
-	rows  []int          // in memory, and not read yet
-	ahead []spilledGroup // read from the disk
-	next  []byte         // where the disk is read next; nil: it has no more
-}
-
-type spilledGroup struct {
-	key    string
-	head   []byte
-	chunks [][]byte
-}
-
-// compareKeys is the order of spill.AppendText.
-func compareKeys(a, b string) int { return cmp.Or(cmp.Compare(len(a), len(b)), strings.Compare(a, b)) }
-
-// fill reads whole groups of about so many bytes, if none is left.
-func (r *paneReader) fill(size int) {
-	if len(r.ahead) > 0 || r.next == nil {
-		return
-	}
-	from := r.next
-	r.ahead, r.next = nil, nil
-	spill.Check(r.spilled.space.Scan(from, nil, func(name, record []byte) bool {
-		switch key, chunk := spill.Text(name); {
-		case len(chunk) > 0:
-			g := &r.ahead[len(r.ahead)-1]
-			g.chunks = append(g.chunks, bytes.Clone(record))
-		case size < 0:
-			r.next = bytes.Clone(name)
-			return false
-		default:
-			r.ahead = append(r.ahead, spilledGroup{key: key, head: bytes.Clone(record)})
-		}
-		size -= groupBytes + len(name) + len(record)
-		return true
-	}))
-}
-
-// closeSpilled calls emit with the groups of some panes, merged by key, in portions that fit in memory.
-func (s *Sliding) closeSpilled(panes []*pane, emit func(*groups)) {
-	readers := make([]paneReader, len(panes))
-	for i, p := range panes {
-		r := paneReader{pane: p, rows: make([]int, len(p.keys))}
-		for row := range r.rows {
-			r.rows[row] = row
-		}
-		slices.SortFunc(r.rows, func(a, b int) int { return compareKeys(p.keys[a], p.keys[b]) })
-		if p.spilled != nil {
-			r.next = []byte{}
-		}
-		readers[i] = r
-	}
-	size := int(min(s.spilled.disk.Slack()/4/int64(len(panes)), 256<<10)) // decoded values are larger
-	for more := true; more; {
-		var last string // the highest key of which all panes have been read
-		more = false
-		for i := range readers {
-			r := &readers[i]
-			if r.fill(size); r.next != nil && (!more || compareKeys(r.ahead[len(r.ahead)-1].key, last) < 0) {
-				last, more = r.ahead[len(r.ahead)-1].key, true
-			}
-		}
-		portion := newGroups(s.aggregates)
-		for i := range readers {
-			s.mergeUpTo(portion, &readers[i], func(key string) bool { return !more || compareKeys(key, last) <= 0 })
-		}
-		emit(portion)
-	}
-}
-
-// mergeUpTo adds the next groups of a pane to a portion, while their keys belong to it.
-func (s *Sliding) mergeUpTo(portion *groups, r *paneReader, belongs func(key string) bool) {
-	d, scratch := s.spilled, newGroups(s.aggregates).table
-	for ; len(r.ahead) > 0 && belongs(r.ahead[0].key); r.ahead = r.ahead[1:] {
-		g := r.ahead[0]
-		row := portion.row(g.key)
-		for _, chunk := range g.chunks {
-			d.readChunk(portion.table, row, d.read(chunk))
-		}
-		if _, hidden := r.index[g.key]; !hidden {
-			scratch.clear(0)
-			d.readRow(scratch, 0, d.read(g.head))
-			portion.table.merge(row, scratch, 0)
-		}
-		r.ahead[0] = spilledGroup{}
-	}
-	for ; len(r.rows) > 0 && belongs(r.keys[r.rows[0]]); r.rows = r.rows[1:] {
-		portion.table.merge(portion.row(r.keys[r.rows[0]]), r.table, r.rows[0])
-	}
 }

@@ -53,6 +53,21 @@ func (h *spillHost) evict(share float64) error {
 	return h.tasks[0].(spill.Holder).Evict(share)
 }
 
+// advanceFully advances until the bolt is not behind, and calls between before each further portion.
+func (h *spillHost) advanceFully(to int64, between func() error) error {
+	for {
+		if err := h.advance(to); err != nil || !h.tasks[0].(spill.Advancer).Behind() {
+			return err
+		}
+		if err := between(); err != nil {
+			return err
+		}
+		if to != math.MaxInt64 { // the state knows all other watermarks
+			to = math.MinInt64
+		}
+	}
+}
+
 // point would come back from JSON as a map.
 type point struct{ X int }
 
@@ -101,6 +116,20 @@ func TestSpillingChangesNoWindow(t *testing.T) {
 			want.results, got.results = nil, nil
 		}
 		both(func(h *spillHost) error { return h.restart(slices.Clone, 1) })
+		saved := false // only by got
+		meanwhile := func() error {
+			switch n := rapid.IntRange(0, 3).Draw(t, "meanwhile"); {
+			case n == 0:
+				return got.evict(1)
+			case n == 1 && checkpointed:
+				saved = true
+				return got.save()
+			case n == 2 && checkpointed && options["early"] == nil && len(values) <= len(keptValues): // a restart repeats early results, and changes structs
+				saved = true
+				return errors.Join(got.save(), got.restart(slices.Clone, rapid.IntRange(1, 10).Draw(t, "every")))
+			}
+			return nil
+		}
 		users := rapid.SampledFrom([]any{"ann", "anna", "", 2, nil})
 		var reached int64
 		for range rapid.IntRange(10, 60).Draw(t, "steps") {
@@ -114,7 +143,11 @@ func TestSpillingChangesNoWindow(t *testing.T) {
 				}
 			case n < 11:
 				reached += rapid.Int64Range(0, 30).Draw(t, "by")
-				both(func(h *spillHost) error { return h.advance(reached) })
+				both(func(h *spillHost) error { return h.advanceFully(reached, meanwhile) })
+				if saved {
+					both((*spillHost).save)
+					saved = false
+				}
 			case n < 12:
 				both(func(h *spillHost) error {
 					return h.tasks[0].(gstorm.Ticker).Tick(context.Background(), gstorm.NewCollector(h))
@@ -132,7 +165,7 @@ func TestSpillingChangesNoWindow(t *testing.T) {
 				})
 			}
 		}
-		both(func(h *spillHost) error { return h.advance(math.MaxInt64) })
+		both(func(h *spillHost) error { return h.advanceFully(math.MaxInt64, meanwhile) })
 		if checkpointed {
 			both((*spillHost).save)
 		}

@@ -390,7 +390,10 @@ func (c *Coordinator) NeedsBolts() bool {
 func (c *Coordinator) Started() bool { return c == nil || c.begun.Load() }
 
 // IsEnding reports whether the stages of bolts have begun to end.
-func (c *Coordinator) IsEnding() bool { return notify.Closed(c.ending) }
+func (c *Coordinator) IsEnding() bool { return c != nil && notify.Closed(c.ending) }
+
+// Alone reports whether there are checkpoints, and no other worker takes part in them.
+func (c *Coordinator) Alone() bool { return c != nil && c.group.alone() }
 
 // leavesOthers reports whether the worker leaves others that continue. They restart from the last checkpoint, without it.
 func (c *Coordinator) leavesOthers() bool { return c.Drain.Leaving() && !c.group.alone() }

@@ -9,7 +9,6 @@ import (
 	"github.com/gstorm/gstorm/host/intake"
 	"github.com/gstorm/gstorm/host/internal/report"
 	"github.com/gstorm/gstorm/host/internal/task"
-	"github.com/gstorm/gstorm/host/progress"
 	"github.com/gstorm/gstorm/host/transfer"
 	"github.com/gstorm/gstorm/internal/gosdk/guard"
 )
@@ -128,6 +127,9 @@ func (b *nativeBolt) serve(ctx context.Context) error {
 			})
 			b.awaitReplays(ctx)
 			return b.finish(ctx)
+		case more := <-b.CloseSome:
+			b.act(func() { b.time.closeSome(ctx) })
+			more <- b.time.behind()
 		case <-b.Probes:
 		case <-b.late.Wake:
 			b.act(func() {})
@@ -173,13 +175,13 @@ func (b *nativeBolt) flush() {
 
 // work handles the tuples in the queue.
 func (b *nativeBolt) work(ctx context.Context) {
-	batch := b.TakeBatch(b.Ending())
+	batch := b.nextBatch(ctx)
 	if batch == nil {
 		return
 	}
 	b.Busy.Start()
 	defer b.Busy.Stop()
-	for ; batch != nil && ctx.Err() == nil; batch = b.TakeBatch(b.Ending()) {
+	for ; batch != nil && ctx.Err() == nil; batch = b.nextBatch(ctx) {
 		if b.Memory.Table != nil {
 			b.Memory.Now = b.Env.Manual.Now().UnixMilli()
 		}
@@ -202,6 +204,14 @@ func (b *nativeBolt) work(ctx context.Context) {
 		b.cursor.Begin(batch)
 		b.DropRest(&b.cursor)
 	}
+}
+
+// nextBatch is task.Task.TakeBatch for a bolt that may have to finish closing windows first.
+func (b *nativeBolt) nextBatch(ctx context.Context) *transfer.Batch {
+	if !b.time.finishAdvance(ctx) {
+		return nil
+	}
+	return b.TakeBatch(b.Ending())
 }
 
 // partOutcome is how the calls with the tuples of a part have ended so far. The part is answered when all have ended.
@@ -429,7 +439,7 @@ func (b *nativeBolt) answerHeld() {
 func (b *nativeBolt) finish(ctx context.Context) error {
 	if b.time != nil {
 		if !b.Env.Drain.Resumes() {
-			b.time.advance(ctx, progress.End)
+			b.time.advanceToEnd(ctx)
 		}
 		if !b.Env.Drain.IsCarried() {
 			defer b.time.awaitResults(ctx)
@@ -448,7 +458,7 @@ func (b *nativeBolt) finish(ctx context.Context) error {
 }
 
 func (b *nativeBolt) tick(ctx context.Context) {
-	if !b.Env.Checkpoints.Started() {
+	if !b.Env.Checkpoints.Started() || b.time.behind() {
 		return
 	}
 	ticker, ok := b.bolt.(gstorm.Ticker)
@@ -460,6 +470,9 @@ func (b *nativeBolt) tick(ctx context.Context) {
 		return
 	}
 	b.callOther("tick: ", func() error { return ticker.Tick(ctx, b.collector) })
+	if b.time.behind() {
+		b.WakeUp()
+	}
 }
 
 // callOther makes a call that is about no tuple. Checkpoints can be taken until it emits.

@@ -17,10 +17,9 @@ import (
 	"github.com/gstorm/gstorm/host/internal/report"
 	"github.com/gstorm/gstorm/host/internal/task"
 	"github.com/gstorm/gstorm/host/internal/tree"
-	"github.com/gstorm/gstorm/host/progress"
-	"github.com/gstorm/gstorm/internal/gosdk/guard"
 	"github.com/gstorm/gstorm/internal/observe/stats"
 	"github.com/gstorm/gstorm/internal/service/deadletters"
+	"github.com/gstorm/gstorm/internal/spill"
 	"github.com/gstorm/gstorm/internal/value/packed"
 )
 
@@ -33,6 +32,7 @@ const collectEvery = 1024
 type timeBolt struct {
 	*nativeBolt
 	bolt        gstorm.TimeBolt
+	portions    spill.Advancer // nil: Advance never stops early
 	tracker     *tree.Tracker
 	shared      *tree.Shared               // nil: each result has its own tree, and is kept until that ends
 	opened      int64                      // the tracker's time of the first shared result since the last flush; 0: there is none
@@ -65,6 +65,9 @@ func newTimeBolt(b *nativeBolt, bolt gstorm.TimeBolt, t *tree.Tracker) *timeBolt
 	tb := &timeBolt{nativeBolt: b, bolt: bolt, tracker: t, moved: make(chan struct{}, 1), advanced: math.MinInt64, again: redelivery.NewQueue[*result]()}
 	tb.reached.Store(math.MinInt64)
 	t.Ceiling, t.Exact = math.MinInt64, true
+	if tb.portions, _ = bolt.(spill.Advancer); tb.portions != nil {
+		b.CloseSome = make(chan chan<- bool)
+	}
 	return tb
 }
 
@@ -75,23 +78,6 @@ func (b *timeBolt) tell(reached int64) {
 	}
 	b.reached.Store(reached)
 	notify.Send(b.moved)
-}
-
-// advance delivers the watermark.
-func (b *timeBolt) advance(ctx context.Context, to int64) {
-	if to <= b.advanced {
-		return
-	}
-	b.Busy.Start()
-	defer b.Busy.Stop()
-	b.sink.beginOther()
-	b.advanced, b.tracker.Ceiling = to, to
-	if err := guard.Call(func() error { return b.bolt.Advance(ctx, time.UnixMilli(to), b.collector) }); err != nil {
-		b.Failed(err, "advance: ")
-	}
-	b.sink.gathered.Settle()
-	b.closeShared()
-	b.tracker.Reach(to)
 }
 
 // emitNew emits a result for the first time. One call of the bolt can emit millions, so acked ones are released in between.
@@ -247,7 +233,7 @@ func (b *timeBolt) letter(r *result) (*deadletters.Letter, error) {
 
 // replay emits the dead letters that are to be replayed.
 func (b *timeBolt) replay(ctx context.Context) {
-	for b.Env.Checkpoints.Started() && b.Letters.Waiting() {
+	for b.Env.Checkpoints.Started() && !b.behind() && b.Letters.Waiting() {
 		l, ok := b.Letters.Next()
 		if !ok {
 			return
@@ -323,7 +309,7 @@ func (b *timeBolt) abort(ctx context.Context) {
 	if b == nil || !b.Env.Drain.Overdue.Load() || b.Env.Drain.Resumes() {
 		return
 	}
-	b.advance(ctx, progress.End)
+	b.advanceToEnd(ctx)
 	b.collect()
 	b.AbortResults(b.tracker.Unsettled()+b.again.Len(), task.AbortedResults)
 }

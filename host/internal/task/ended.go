@@ -42,3 +42,22 @@ func (w *Env) LifeOf(t *Task, run func(context.Context) error) func(context.Cont
 		return nil
 	}
 }
+
+// CloseSomeWindows has a bolt with CloseSome advance towards the end of time, and reports whether it has more to do. It also returns false if ctx ends,
+// or the task makes no progress within the drain limit.
+func (t *Task) CloseSomeWindows(ctx context.Context) (more bool) {
+	limit := t.EndLimit()
+	defer limit.Stop()
+	answer := make(chan bool, 1)
+	for ask := t.CloseSome; ; ask = nil {
+		select {
+		case ask <- answer:
+			continue
+		case more = <-answer:
+		case <-t.Done:
+		case <-limit.Expired:
+		case <-ctx.Done():
+		}
+		return more
+	}
+}

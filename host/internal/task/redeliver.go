@@ -43,13 +43,16 @@ func (t *Task) TakeBatch(all bool) *transfer.Batch {
 	return batch
 }
 
+// MayWork evicts state, and reports whether the bolt may change more of it. It may not before the workers have started together, after the last
+// checkpoint, and under backpressure from the disk or from checkpoints. The task is woken when it may again.
+func (t *Task) MayWork(ending bool) bool {
+	return t.Env.Checkpoints.Started() && !t.Env.Drain.IsCarried() && t.Memory.eviction.Admits(ending)
+}
+
 func (t *Task) takeBatch(all bool) *transfer.Batch {
 	t.stuck.handedOver()
-	if !t.Env.Checkpoints.Started() || t.Env.Drain.IsCarried() {
-		return nil // tuples of the last checkpoint wait for the other workers, or for the next run
-	}
-	if !t.Memory.eviction.Admits(all) {
-		return nil // backpressure
+	if !t.MayWork(all) {
+		return nil
 	}
 	timers := t.Memory.Timers
 	if !t.Redeliveries.Empty() {

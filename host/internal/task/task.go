@@ -59,6 +59,7 @@ type Task struct {
 	Profile    report.Profile
 	Gate       *checkpoint.Gate // nil: there are no checkpoints
 	Unfinished func() bool      // reports whether a bolt with windows has results or a watermark to handle; nil for others
+	CloseSome  chan chan<- bool // see CloseSomeWindows; nil: the bolt is no spill.Advancer
 	// Settle is called by a checkpoint while the task is stopped. It returns why the task can't be stored now; "": it can. nil: it always can.
 	Settle          func() string
 	Cursor          *intake.Cursor // by which the component gets its tuples; nil for spouts

@@ -255,6 +255,10 @@ func (k *keeper) Tick(_ context.Context, out *gstorm.Collector) error {
 }
 
 func (k *keeper) advance(to int64, at time.Time, out *gstorm.Collector) {
+	if begun := time.UnixMilli(k.flow.ResultTime); k.flow.Behind() && begun.After(at) { // after a restart
+		at, k.latest = begun, begun
+	}
+	k.flow.ResultTime = at.UnixMilli()
 	k.flow.Advance(to, now(), func(result []operator.Change) { k.emit(result, at, out) }, out.Lost)
 }
 

@@ -196,7 +196,18 @@ func (r *running) push(table string, sign int, mark int64, row ...any) (late boo
 
 func (r *running) advance(to int64) {
 	r.evict()
-	r.flow.Advance(to, r.now, r.apply, func(err error) { r.lost = append(r.lost, err) })
+	for portions := 1; ; portions++ {
+		r.flow.Advance(to, r.now, r.apply, func(err error) { r.lost = append(r.lost, err) })
+		if !r.flow.Behind() {
+			return
+		}
+		if to = operator.Beginning; (portions+r.steps)%5 == 0 { // the state knows the watermark
+			r.restart()
+		}
+		if portions%2 == 0 {
+			r.evict()
+		}
+	}
 }
 
 func (r *running) apply(changes []operator.Change) {

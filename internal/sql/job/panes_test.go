@@ -69,3 +69,16 @@ func TestABadRowTakesNoPaneWithIt(t *testing.T) {
 		}
 	}
 }
+
+func TestABadRowTakesNoSessionWithIt(t *testing.T) {
+	q := start(t, "CREATE TABLE t (v ANY, ts TIMESTAMP, WATERMARK FOR ts AS ts)", "SELECT max(v), count(*) FROM SESSION(t, ts, INTERVAL '1' HOUR) GROUP BY window_start, window_end")
+	for _, row := range []value.Row{{int64(1), "2026-03-02 10:00:00"}, {true, "2026-03-02 11:30:00"}, {int64(2), "2026-03-02 10:45:00"}} { // the last one joins the others
+		if _, err := q.push("t", 1, operator.Beginning, row...); err != nil {
+			t.Errorf("%v: %v", row, err)
+		}
+	}
+	q.advance(operator.End)
+	if q.expect("2 | 2"); len(q.lost) != 1 {
+		t.Errorf("lost: %v", q.lost)
+	}
+}

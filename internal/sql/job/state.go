@@ -54,5 +54,8 @@ func (k *keeper) Resident() (all, pending int64) { return k.plan.Store.Resident(
 // Evict implements spill.Holder.
 func (k *keeper) Evict(share float64) error { return k.plan.Store.Evict(share) }
 
+// Behind implements spill.Advancer.
+func (k *keeper) Behind() bool { return k.flow.Behind() }
+
 // Keys returns how many entries the state has.
 func (k *keeper) Keys() int { return k.plan.Store.Len() }

@@ -119,12 +119,16 @@ type Node struct {
 
 // Flow runs a query. It has one goroutine.
 type Flow struct {
+	// ResultTime is the caller's event time for the results of the current Advance. It is stored while the flow is Behind.
+	ResultTime int64
+
 	context  *Context
 	store    *Store
 	root     *Node
 	nodes    []*Node // each after its inputs
-	header   *Table  // whether it was opened, the watermark, the processing time and the last sequence number
+	header   *Table  // see Changes; it has an entry if the flow was opened
 	opened   bool
+	next     int // the node at which an Advance has stopped
 	queue    []queued
 	rejected []error
 }
@@ -156,8 +160,12 @@ func (f *Flow) link(n *Node) {
 // its row as value.AppendRow writes it, or nil if it was deleted. put must not keep it.
 func (f *Flow) Changes(put func(table int, key string, stored []byte)) {
 	c := f.context
-	if old := f.header.Get(""); f.opened && (old == nil || old[0] != c.Watermark || old[2] != c.sequence) {
-		f.header.set("", &entry{row: value.Row{c.Watermark, c.Now, c.sequence}})
+	header := value.Row{c.Watermark, c.Now, c.sequence}
+	if f.Behind() {
+		header = append(header, c.Mark, f.ResultTime)
+	}
+	if old := f.header.Get(""); f.opened && (len(old) != len(header) || old[0] != header[0] || !slices.Equal(old[2:], header[2:])) {
+		f.header.set("", &entry{row: header})
 	}
 	f.store.changes(put)
 }
@@ -177,12 +185,15 @@ func (f *Flow) Restore(table int, key string, stored []byte) bool {
 	if f.store.tracked = true; t != f.header {
 		return true
 	}
-	var header [3]int64
-	for i, v := range row[:min(len(row), len(header))] {
-		header[i], f.opened = v.(int64)
+	if f.store.stopped = len(row) == 5; len(row) != 3 && !f.Behind() {
+		return false
 	}
-	c.Watermark, c.Now, c.sequence = header[0], header[1], header[2]
-	return f.opened && len(row) == len(header)
+	for i, place := range []*int64{&c.Watermark, &c.Now, &c.sequence, &c.Mark, &f.ResultTime}[:len(row)] {
+		if *place, f.opened = row[i].(int64); !f.opened {
+			return false
+		}
+	}
+	return true
 }
 
 // Watermark returns the watermark of the query, in microseconds.
@@ -190,7 +201,7 @@ func (f *Flow) Watermark() int64 { return f.context.Watermark }
 
 // Push applies changes of an input. mark is their watermark. It returns the changes of the result, and whether an operator has left
 // out a row because it is late. After an error nothing has changed. Without one, Rejected may have rows.
-// The result and its rows are valid until the next call of Push or Advance. Push does not keep the rows of changes, but their values.
+// The flow must not be Behind. The result and its rows are valid until the next call of Push or Advance. Push does not keep the rows of changes, but their values.
 func (f *Flow) Push(source int, changes []Change, now, mark int64) (result []Change, late bool, err error) {
 	c := f.context
 	c.Now, c.Mark = max(c.Now, now), max(c.Watermark, mark)
@@ -228,7 +239,7 @@ func (f *Flow) pull(n *Node, source int, changes []Change) (result []Change) {
 }
 
 // Advance moves the watermark and the processing time. It calls out with the changes of the result, in steps, and lost as Rejected does.
-// out must not keep the changes or their rows.
+// out must not keep the changes or their rows. If state has spilled, Advance may stop early: see Behind.
 // After End, the watermark is what it was before, so that a later run can continue.
 func (f *Flow) Advance(watermark, now int64, out func([]Change), lost func(error)) {
 	if !f.opened {
@@ -240,8 +251,15 @@ func (f *Flow) Advance(watermark, now int64, out func([]Change), lost func(error
 		}
 	}
 	c := f.context
-	c.Now, c.Mark, c.Watermark = max(c.Now, now), c.Watermark, max(c.Watermark, watermark)
-	for _, n := range f.nodes {
+	if !f.Behind() {
+		c.Mark = c.Watermark
+	}
+	if !f.Behind() || watermark > c.Watermark { // no node may get a later time than its inputs have had
+		c.Now, c.Watermark, f.next = max(c.Now, now), max(c.Watermark, watermark), 0
+	}
+	f.store.beginPortion()
+	for ; f.next < len(f.nodes); f.next++ {
+		n := f.nodes[f.next]
 		if timed, is := n.Operator.(Timed); is {
 			timed.Advance(c, func(compute func() []Change) {
 				c.beginStep()
@@ -252,12 +270,18 @@ func (f *Flow) Advance(watermark, now int64, out func([]Change), lost func(error
 				f.Rejected(lost)
 			})
 		}
+		if f.Behind() {
+			break
+		}
 	}
 	f.Rejected(lost)
-	if f.store.commit(); c.Watermark >= End {
+	if f.store.commit(); c.Watermark >= End && !f.Behind() {
 		c.Watermark = c.Mark
 	}
 }
+
+// Behind is spill.Advancer.Behind.
+func (f *Flow) Behind() bool { return f.store.stopped }
 
 // climb passes changes of a node's result up to the root.
 func (f *Flow) climb(n *Node, changes []Change) []Change {

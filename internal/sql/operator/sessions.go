@@ -16,6 +16,8 @@ type Sessions struct {
 	// Into is the next operator if it is a windowed Group by the session and the partition, or by parts of them, whose aggregates are Mergeable
 	// and do not read the session. A session then keeps their accumulators in place of its rows, and hands them over when it ends.
 	Into *Group
+	// KeepsRows has new rows kept in spite of Into, because merging their accumulators may fail. Stored sessions can still have some.
+	KeepsRows bool
 	// Rows has them by partition, time and arrival. Open has the sessions by partition and start, and Ends their keys by the time they are due.
 	Rows, Open, Ends *Table
 
@@ -38,7 +40,7 @@ func (s *Sessions) Apply(c *Context, _ int, changes []Change) []Change {
 		partition, at := keyOf(change.Row, s.Partition), timeAt(change.Row, s.Time)
 		switch session := s.enter(c, partition, at, change.Row); {
 		case session == nil:
-		case s.Into != nil:
+		case s.Into != nil && !s.KeepsRows:
 			s.Into.change(session[sessionAccumulators].([]any), "", change, 0, s.Open.store)
 		default:
 			s.Rows.Put(partition+timeKey(at)+timeKey(c.Next()), change.Row)
@@ -121,7 +123,7 @@ func (s *Sessions) Advance(c *Context, emit Emit) {
 			s.Rows.Put(key, nil)
 			emit(func() []Change { return added(slices.Concat(row, window)) })
 		}
-		if len(e) > sessionAccumulators {
+		if len(e) > sessionAccumulators && (!s.KeepsRows || slices.ContainsFunc(e[sessionAccumulators].([]any), func(a any) bool { return a != nil })) {
 			emit(func() []Change {
 				s.Into.absorb(c, slices.Concat(e[sessionRow].([]any), window), e[sessionAccumulators].([]any))
 				return nil

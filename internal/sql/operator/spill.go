@@ -2,6 +2,7 @@ package operator
 
 import (
 	"math/rand/v2"
+	"slices"
 	"strings"
 
 	"github.com/gstorm/gstorm/internal/spill"
@@ -30,6 +31,22 @@ type spilled struct {
 
 // SpillTo implements spill.Keeper.
 func (s *Store) SpillTo(d *spill.Disk, checkpointed bool) { s.disk, s.checkpointed = d, checkpointed }
+
+// beginPortion begins a call of Flow.Advance.
+func (s *Store) beginPortion() {
+	if s.portion, s.stopped = 0, false; slices.ContainsFunc(s.tables, func(t *Table) bool { return t.spilled != nil }) {
+		s.portion = s.disk.Portion() + 1
+	}
+}
+
+// stops is called before an operator takes an entry that is due, while its tables are consistent. It reports whether the entry is left to the next
+// Advance. Then all further ones are.
+func (s *Store) stops() bool {
+	if s.stopped = s.portion == 1; s.portion > 1 {
+		s.portion--
+	}
+	return s.stopped
+}
 
 // Resident implements spill.Holder. It measures a few entries, so that changes cost nothing.
 func (s *Store) Resident() (all, pending int64) {
@@ -148,6 +165,31 @@ func (t *Table) fetch(key string) *entry {
 	t.place(key, e)
 	d.only--
 	return e
+}
+
+// fetchDue moves the first records of a table whose keys begin with a time into memory, up to the time to, unless it has an earlier entry there. One
+// scan for many is much faster than a scan and a read for each.
+func (t *Table) fetchDue(to int64) {
+	d := t.spilled
+	if d == nil || d.only == 0 || value.IntAt(d.low) > to || t.tree.len() > 0 && t.tree.nth(0).key < d.low {
+		return
+	}
+	var keys []string
+	room := min(t.store.disk.Slack(), 64<<10)
+	check(d.space.Scan([]byte(d.low), nil, func(found, record []byte) bool {
+		if d.low = string(found); room < 0 || value.IntAt(d.low) > to {
+			return false
+		}
+		if keys = append(keys, d.low); t.tree.get(d.low) == nil {
+			t.place(d.low, &entry{key: d.low, packed: string(record), stored: t.store.tracked})
+			d.only--
+		}
+		d.low, room = d.low+"\x00", room-int64(entryBytes+len(found)+len(record))
+		return true
+	}))
+	for _, key := range keys {
+		check(d.space.Delete([]byte(key)))
+	}
 }
 
 // scanSpilled is Scan for a tree that has spilled. It looks up each entry in memory separately, because visit may fetch others.

@@ -25,6 +25,8 @@ type Store struct {
 	disk         *spill.Disk // nil: tables do not spill
 	looks        uint        // calls of Resident
 	checkpointed bool        // changes will be called
+	portion      int         // one more than the entries that the current Advance may still take; 0: no limit
+	stopped      bool        // it has left some that are due
 }
 
 // replaced is the entry that a key of a table had; nil: none.

@@ -140,7 +140,7 @@ func (t *Table) set(key string, e *entry) (old *entry) {
 
 // swap is set without a note for checkpoints.
 func (t *Table) swap(key string, e *entry) (old *entry) {
-	if t.spilled != nil && t.entry(key) != nil && e == nil { // the old entry is in memory now
+	if t.spilled != nil && t.entry(key) != nil && e == nil && key >= t.spilled.low { // the old entry is in memory now
 		check(t.spilled.space.Delete([]byte(key)))
 	}
 	return t.place(key, e)
@@ -237,11 +237,13 @@ func (t *Table) Count(key string, row value.Row, sign int) int64 {
 	return n
 }
 
-// Due calls visit with each entry of a table whose keys begin with a time, up to the time to, and deletes it before.
+// Due calls visit with each entry of a table whose keys begin with a time, up to the time to, and deletes it before. It is only for
+// Timed.Advance, and returns early if Store.stops says so.
 func (t *Table) Due(to int64, visit func(at int64, rest string, row value.Row)) {
 	for {
+		t.fetchDue(to)
 		key, row := t.First("")
-		if row == nil || value.IntAt(key) > to {
+		if row == nil || value.IntAt(key) > to || t.store.stops() {
 			return
 		}
 		t.Put(key, nil)

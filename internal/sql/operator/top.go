@@ -237,7 +237,7 @@ func (t *Top) Advance(c *Context, emit Emit) {
 	t.TTL.expire(c, t.Rows)
 	for t.Windowed {
 		key, counted := t.Rows.First("")
-		if counted == nil || value.IntAt(key) > t.Clock.Reached(c) {
+		if counted == nil || value.IntAt(key) > t.Clock.Reached(c) || t.Rows.store.stops() {
 			return
 		}
 		partition := key[:8] + keyOf(counted[1].([]any), t.Partition)

@@ -100,8 +100,9 @@ func aggregateEarly(r *relation, group *operator.Group, calls []*term) {
 		if slices.ContainsFunc(key, func(column int) bool { return !slices.Contains(step.Partition, column) }) {
 			return
 		}
-		step.Into = group
-		r.node.About += ", aggregated as rows arrive"
+		if step.Into, step.KeepsRows = group, slices.ContainsFunc(calls, comparesAnything); !step.KeepsRows {
+			r.node.About += ", aggregated as rows arrive"
+		}
 	case *operator.Windows:
 		if step.Size == step.Step || group.Window != window+1 || slices.ContainsFunc(calls, comparesAnything) {
 			return
@@ -111,7 +112,7 @@ func aggregateEarly(r *relation, group *operator.Group, calls []*term) {
 	}
 }
 
-// comparesAnything reports whether an aggregate may meet values that can't be compared. That has to fail one row, and not a pane.
+// comparesAnything reports whether an aggregate may meet values that can't be compared. That has to fail one row, and not a pane or a session.
 func comparesAnything(t *term) bool {
 	_, compares := t.aggregate.function.(operator.Pick)
 	return compares && t.shape.Type.Kind == value.Any

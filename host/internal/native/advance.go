@@ -1,0 +1,74 @@
+package native
+
+import (
+	"context"
+	"time"
+
+	"github.com/gstorm/gstorm/host/progress"
+	"github.com/gstorm/gstorm/internal/gosdk/guard"
+)
+
+// advance delivers a watermark, if it is a later one. The bolt may be behind afterwards.
+func (b *timeBolt) advance(ctx context.Context, to int64) {
+	if to > b.advanced {
+		b.advanced, b.tracker.Ceiling = to, to
+		b.callAdvance(ctx)
+	}
+}
+
+// callAdvance gives the bolt the last watermark. Bolts downstream get it when this one is not behind.
+func (b *timeBolt) callAdvance(ctx context.Context) {
+	b.Busy.Start()
+	defer b.Busy.Stop()
+	b.sink.beginOther()
+	if err := guard.Call(func() error { return b.bolt.Advance(ctx, time.UnixMilli(b.advanced), b.collector) }); err != nil {
+		b.Failed(err, "advance: ")
+	}
+	b.sink.gathered.Settle()
+	b.closeShared()
+	if b.behind() {
+		b.SlowCalls.Add(1) // it is progress, even without results
+		b.WakeUp()
+		return
+	}
+	b.tracker.Reach(b.advanced)
+}
+
+// behind is spill.Advancer.Behind. It returns false for nil.
+func (b *timeBolt) behind() bool { return b != nil && b.portions != nil && b.portions.Behind() }
+
+// finishAdvance has a bolt that is behind continue, under backpressure and with checkpoints in between. It returns false if the bolt is still behind.
+func (b *timeBolt) finishAdvance(ctx context.Context) bool {
+	for b.behind() {
+		later := b.Env.Drain.Resumes() || b.Env.Checkpoints.IsEnding() && !b.Ending() // by the next run, or by closeSome
+		if later && b.Queue.Len()+b.Redeliveries.Len() == 0 || ctx.Err() != nil || !b.MayWork(b.Ending()) {
+			return false
+		}
+		if b.callAdvance(ctx); !b.behind() {
+			b.tracker.Signal() // dead letters may wait
+		}
+		b.flush()
+		b.Gate.Leave()
+		b.EnterGate()
+	}
+	return true
+}
+
+// portionsAtOnce is how many portions closeSome closes. The checkpoint that follows has all their results.
+const portionsAtOnce = 16
+
+// closeSome advances towards the end of time.
+func (b *timeBolt) closeSome(ctx context.Context) {
+	b.advance(ctx, progress.End)
+	for i := 0; i < portionsAtOnce && b.behind() && b.MayWork(true); i++ {
+		b.callAdvance(ctx)
+	}
+}
+
+// advanceToEnd closes all windows, without a pause.
+func (b *timeBolt) advanceToEnd(ctx context.Context) {
+	b.advance(ctx, progress.End)
+	for b.behind() && b.Env.Spiller.Err() == nil {
+		b.callAdvance(ctx)
+	}
+}
