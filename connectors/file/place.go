@@ -58,6 +58,13 @@ func newSpout(s source, by line.Shape) gstorm.Spout {
 // positioned is the configuration of spouts that newSpout makes.
 func positioned() gstorm.Config { return gstorm.Config{gstorm.Positions: true} }
 
+// Lend tells the spout that bolts copy the values that they keep. Followed files make no use of that, because each of them would keep a block.
+func (s *spout) Lend() {
+	if f, is := s.source.(*files); is {
+		f.limits = f.limits.Lending()
+	}
+}
+
 // Open implements gstorm.Opener.
 func (s *spout) Open(ctx context.Context, task *gstorm.TaskContext) error {
 	if task.Commits { // or it would keep all lines until the first checkpoint

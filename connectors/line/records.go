@@ -37,6 +37,9 @@ type records struct {
 	last   bool   // no more text will follow
 	rest   bool   // the text begins with the rest of a record that was too long
 	passed int64  // number of scanned bytes
+
+	block   string // see copyOf
+	blockAt int64  // its offset
 }
 
 // Next implements Cutter.
@@ -215,13 +218,27 @@ func (r *records) wholeLine(l *Line) (ok bool) {
 	for isSpace(r.text[size-1]) {
 		size--
 	}
-	l.Text = string(r.text[:size])
+	l.Text = r.copyOf(size)
 	if l.Values, ok = pick(l.Text, &r.picker); !ok {
 		return false
 	}
 	l.Offset, l.End, l.Number = r.offset, r.offset+int64(size), r.number
 	r.text, r.offset, r.number, r.begun = r.text[end+1:], r.offset+int64(end+1), r.number+1, true
 	return true
+}
+
+// blockBytes is how much text the records share with Limits.Lending.
+const blockBytes = 16 << 10
+
+// copyOf returns the first size bytes of the text.
+func (r *records) copyOf(size int) string {
+	if !r.lend {
+		return string(r.text[:size])
+	}
+	if r.offset+int64(size) > r.blockAt+int64(len(r.block)) {
+		r.block, r.blockAt = string(r.text[:max(size, min(len(r.text), blockBytes))]), r.offset
+	}
+	return r.block[r.offset-r.blockAt:][:size]
 }
 
 // size returns the length of the record at the beginning of the text.

@@ -49,6 +49,9 @@ func (s *nativeSpout) run(ctx context.Context) error {
 	s.Process.Begin(nil)
 	defer s.Process.End()
 	defer s.Enter(task.Stopped)
+	if l, lends := s.spout.(lender); lends && s.AnsweredAtOnce() {
+		l.Lend()
+	}
 	if err := s.Open(ctx, s.spout); err != nil {
 		return err
 	}
@@ -174,9 +177,7 @@ func (s *nativeSpout) turnOfBurst(ctx context.Context, n int, begin int64) error
 		s.loop.Recent = 0
 	}()
 	for last := begin; ; {
-		if s.loop.Tracker.Origin == nil { // otherwise a tuple could get a time that bolts have been told is over
-			s.loop.Recent = last
-		}
+		s.loop.Recent = last
 		for calls := 0; calls == 0 || calls < b.scale*burstCalls && s.sink.emits < n && b.watched.Load(); calls++ {
 			before := s.sink.emits
 			if err := s.spout.Next(ctx, s.out); err != nil || s.sink.emits == before {
@@ -220,6 +221,12 @@ func (s *nativeSpout) Flush() { s.Task.Out.Flush() }
 
 // answerer is implemented by spouts that answer a caller when a tree is acked.
 type answerer interface{ AnswersCallers() }
+
+// lender is implemented by spouts that are faster if many tuples share memory.
+type lender interface {
+	// Lend is called before Open if no bolt keeps a value without copying it.
+	Lend()
+}
 
 // lineReader is implemented by spouts that read files.
 type lineReader interface {

@@ -210,7 +210,7 @@ func (l *SpoutLoop) Run(ctx context.Context, d SpoutDriver) error {
 // Send sends the tuple of a message to its targets and opens its tree. It returns the time. The spout's own emits and replays of
 // dead letters use it. at is the result of EventTime.
 func (l *SpoutLoop) Send(m tree.Message, t *gstorm.Tuple, targets []route.Target, at int64) (now int64) {
-	if now = l.Recent; now == 0 {
+	if now = l.Recent; now == 0 || at == 0 && l.Tracker.Origin != nil { // the tuple must not get a time that bolts have been told is over
 		now = l.Tracker.Now()
 	}
 	if !l.Settings.acking { // without ackers a tuple counts as handled when it is sent

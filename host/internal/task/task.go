@@ -78,7 +78,7 @@ type Task struct {
 	InFlight        *intake.InFlight   // nil for spouts
 	Redeliveries    *redelivery.Tuples // nil for spouts, and where failed tuples fail their trees
 	Ordered         bool               // a failed tuple holds back the later ones of its key; set before the task runs
-	AnswersAtOnce   bool               // the component neither holds tuples nor makes slow calls; set before the task runs
+	AnswersAtOnce   bool               // the component neither holds tuples nor makes slow calls, and copies values that it keeps; set before the task runs
 	keys            keyReaders
 	hotKeys         atomic.Pointer[hotkey.Sampler] // nil: no input has a fields grouping
 	Busy            *stopwatch.Watch               // runs while the task is working; see stats.Task
@@ -147,14 +147,17 @@ func (t *Task) BeginsTrees() *tree.Tracker {
 // as with checkpoints and dead letters, and if none can keep the others open by being slow. It is called when all tasks are built.
 func (t *Task) SharedTrees() *tree.Shared {
 	w := t.Env
-	if w.Checkpoints == nil || w.Letters == nil || w.Manual != nil || !t.Settings.acking || t.Settings.maxPending > 0 ||
-		!w.answerAtOnce(t.Component, map[*plan.Component]bool{}) {
+	if w.Checkpoints == nil || w.Letters == nil || w.Manual != nil || !t.Settings.acking || t.Settings.maxPending > 0 || !t.AnsweredAtOnce() {
 		return nil
 	}
 	return w.Trackers[t.ID].Share()
 }
 
-// answerAtOnce reports whether all tasks that the trees of a component reach are in this worker, and have Task.AnswersAtOnce.
+// AnsweredAtOnce reports whether all tasks that the task's trees reach are in this worker, and have AnswersAtOnce. It is called when all tasks are built.
+func (t *Task) AnsweredAtOnce() bool {
+	return t.Env.answerAtOnce(t.Component, map[*plan.Component]bool{})
+}
+
 func (w *Env) answerAtOnce(from *plan.Component, seen map[*plan.Component]bool) bool {
 	for _, consumers := range from.Consumers {
 		for _, consumer := range consumers {

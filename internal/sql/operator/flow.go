@@ -52,6 +52,8 @@ type Context struct {
 	// Mark decides whether rows are late. It is the watermark of the row's partition, or the query's if that is later. While time
 	// advances it is the watermark before.
 	Mark int64
+	// KeepsValues is set if an operator may keep values of rows as they are, and not only in encoded form.
+	KeepsValues bool
 
 	sequence  int64
 	fates     []fate // of the current row
@@ -149,6 +151,7 @@ func (f *Flow) link(n *Node) {
 	if t, is := n.Operator.(tuner); is {
 		t.tune()
 	}
+	f.context.KeepsValues = f.context.KeepsValues || n.keepsValues()
 	for i, input := range n.Inputs {
 		input.parent, input.place, input.transient = n, i, n.inputsAreTransient()
 		f.link(input)

@@ -57,3 +57,14 @@ func (n *Node) inputsAreTransient() bool {
 	}
 	return false
 }
+
+// keepsValues reports whether the operator of a node may keep values of its input in its tables.
+func (n *Node) keepsValues() bool {
+	switch o := n.Operator.(type) {
+	case *Project, *Map, *Expand, *Windows, *Filter, *Check, Pass, *Values, *Join:
+		return false
+	case *Top:
+		return !o.Rows.packs
+	}
+	return true
+}

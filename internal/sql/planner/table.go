@@ -102,7 +102,7 @@ func (p *planner) scan(t *Table, at int) *relation {
 		}
 		index := len(step.Columns)
 		step.Columns = append(step.Columns, nil)
-		c := p.newColumn(at, declared.Name.Text, declared.Type, func() { step.Columns[index] = reader(index, declared, t.Changes, ints) })
+		c := p.newColumn(at, declared.Name.Text, declared.Type, func() { step.Columns[index] = p.owning(declared.Type, reader(index, declared, t.Changes, ints)) })
 		r.layout, r.scope = append(r.layout, c), append(r.scope, binding{name: c.label, term: p.reference(at, c)})
 		if declared.NotNull {
 			c.need()
@@ -149,6 +149,21 @@ func (t *Table) HasEventTime() bool {
 	return t.Watermark != nil && !slices.ContainsFunc(t.Columns, func(c syntax.Column) bool {
 		return strings.EqualFold(c.Name.Text, t.Watermark.Column.Text) && c.Computed != nil && slices.Contains(clocks, c.Computed.Op)
 	})
+}
+
+// owning has the reader of a column copy strings that the state may keep, because one of a tuple can keep many lines of its file in memory.
+func (p *planner) owning(t value.Type, read eval.Func) eval.Func {
+	if t.Kind != value.Text && t.Kind != value.Any {
+		return read
+	}
+	context := p.Context
+	return func(tuple value.Row) any {
+		v := read(tuple)
+		if text, is := v.(string); is && context.KeepsValues {
+			return box.OwnText(text)
+		}
+		return v
+	}
 }
 
 // reader returns the converter of a column, with shortcuts for the usual values.

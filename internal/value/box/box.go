@@ -6,6 +6,7 @@ package box
 
 import (
 	"encoding/json"
+	"strings"
 	"unsafe"
 )
 
@@ -16,18 +17,40 @@ const ShortRow = 320
 // eface is how Go keeps an any: runtime.eface. For a string or a number, data points to a copy of it.
 type eface struct{ kind, data unsafe.Pointer }
 
-func at[T ~string | ~int64](place unsafe.Pointer) any {
-	var zero T
-	value := any(zero)
-	(*eface)(unsafe.Pointer(&value)).data = place
-	return value
+// at returns a value of the type of like.
+func at(like any, place unsafe.Pointer) any {
+	(*eface)(unsafe.Pointer(&like)).data = place
+	return like
 }
 
 // Text returns any(*place).
-func Text(place *string) any { return at[string](unsafe.Pointer(place)) }
+func Text(place *string) any { return at("", unsafe.Pointer(place)) }
 
 // Number returns any(json.Number(*place)).
-func Number(place *string) any { return at[json.Number](unsafe.Pointer(place)) }
+func Number(place *string) any { return at(json.Number(""), unsafe.Pointer(place)) }
 
 // Int returns any(*place).
-func Int(place *int64) any { return at[int64](unsafe.Pointer(place)) }
+func Int(place *int64) any { return at(int64(0), unsafe.Pointer(place)) }
+
+// OwnText returns a copy of a text that keeps nothing else alive. A short one takes a single allocation.
+func OwnText(text string) any {
+	switch n := len(text); {
+	case n <= 16:
+		return ownText[[16]byte](text)
+	case n <= 48:
+		return ownText[[48]byte](text)
+	case n <= 80:
+		return ownText[[80]byte](text)
+	}
+	return strings.Clone(text)
+}
+
+func ownText[Memory [16]byte | [48]byte | [80]byte](text string) any {
+	own := new(struct {
+		text   string
+		memory Memory
+	})
+	bytes := (*byte)(unsafe.Pointer(&own.memory))
+	own.text = unsafe.String(bytes, copy(unsafe.Slice(bytes, unsafe.Sizeof(own.memory)), text))
+	return Text(&own.text)
+}

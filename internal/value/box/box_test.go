@@ -14,8 +14,8 @@ func TestValuesAreOrdinary(t *testing.T) {
 	texts, numbers := make([]string, 100), make([]int64, 100)
 	for i := range texts {
 		texts[i], numbers[i] = strings.Repeat("1", i), int64(i)<<40
-		got = append(got, Text(&texts[i]), Number(&texts[i]), Int(&numbers[i]))
-		want = append(want, strings.Repeat("1", i), json.Number(strings.Repeat("1", i)), int64(i)<<40)
+		got = append(got, Text(&texts[i]), Number(&texts[i]), Int(&numbers[i]), OwnText(texts[i]+"2"))
+		want = append(want, strings.Repeat("1", i), json.Number(strings.Repeat("1", i)), int64(i)<<40, strings.Repeat("1", i)+"2")
 	}
 	runtime.GC()
 	seen := map[any]int{}

@@ -33,7 +33,7 @@ func Boxed[T ~int64](s *Ints, n T) any {
 	}
 	place := &s.block[s.used%8]
 	*place, s.used = int64(n), s.used+1
-	return at[T](unsafe.Pointer(place))
+	return at(T(0), unsafe.Pointer(place))
 }
 
 // Texts makes short strings that are not kept for long: one keeps up to a kilobyte alive. The zero value is ready. One goroutine at a

@@ -14,13 +14,16 @@ const deepestSkipped = 10_000
 // Decode validates and decodes a text in one pass, to what encoding/json gives with UseNumber. ok is false if the text is invalid, is not
 // UTF-8, or is nested deeper than deepest. encoding/json can then tell why.
 func Decode(text string, deepest int) (value any, ok bool) {
-	d := decoder{text: text}
+	d := decoder{text: text, copies: len(text) > box.ShortRow}
 	value, end := d.value(d.space(0), deepest)
 	return value, end > 0 && d.space(end) == len(text)
 }
 
 // decoder has the steps of Decode. Each takes the position at which its part begins and returns the one behind it, or 0 if it is invalid.
-type decoder struct{ text string }
+type decoder struct {
+	text   string
+	copies bool // see own
+}
 
 // byte returns a byte of the text, or 0 behind its end.
 func (d decoder) byte(at int) byte {
@@ -149,7 +152,7 @@ func (d decoder) number(at int) int {
 }
 
 // IsNumber reports whether a text is a JSON number and nothing else.
-func IsNumber(text string) bool { return text != "" && decoder{text}.number(0) == len(text) }
+func IsNumber(text string) bool { return text != "" && decoder{text: text}.number(0) == len(text) }
 
 func (d decoder) digits(from int) int {
 	at := from
@@ -174,9 +177,9 @@ func (d decoder) literal(at int) (any, int) {
 	return nil, 0
 }
 
-// own returns a part of the text, or a copy if the text is long.
+// own returns a part of the text, or a copy if that would keep too much alive.
 func (d decoder) own(part string) string {
-	if len(d.text) <= box.ShortRow {
+	if !d.copies {
 		return part
 	}
 	return strings.Clone(part)

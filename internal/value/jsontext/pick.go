@@ -10,6 +10,8 @@ import (
 const (
 	// In a text that is longer than box.ShortRow, values of up to shortValue bytes share copies of shortValues bytes.
 	shortValue, shortValues = 48, 128
+	// borrowedPlaces is how many values share an allocation with Picker.Borrow.
+	borrowedPlaces = 255
 )
 
 // Pick is Picker.Pick for a single text.
@@ -23,9 +25,13 @@ type Picker struct {
 	Keys []string
 	// Reuse has each call overwrite the slice of the last one. The values in it stay valid.
 	Reuse bool
+	// Borrow is for texts that are parts of a larger one. Strings and numbers then share the memory of the text however long it is, and some with those
+	// of other calls, so whoever keeps one has to copy it. Lists and objects do not.
+	Borrow bool
 
 	checked, plain bool // plain: no key needs an escape in JSON
 	values         []any
+	places         box.Slab[string]
 }
 
 // Pick is Decode for an object of which only the values of the keys are wanted; those of missing keys are nil. If a key is there twice, the
@@ -45,7 +51,13 @@ func (p *Picker) Pick(text string, deepest int) (values []any, ok bool) {
 		p.values = make([]any, len(p.Keys))
 	}
 	values = p.values
-	row := boxer{places: make([]string, len(p.Keys)), long: len(text) > box.ShortRow}
+	var row boxer
+	if p.Borrow {
+		row.places = p.places.Take(len(p.Keys), borrowedPlaces)
+	} else {
+		row = boxer{places: make([]string, len(p.Keys)), long: len(text) > box.ShortRow}
+	}
+	d.copies = p.Borrow || row.long
 	at = d.space(at + 1)
 	for i, more := -1, d.byte(at) != '}'; more; {
 		if i, at = p.member(d, at, i+1); at == 0 {
