@@ -47,6 +47,19 @@ class KeptRunning(Kept):
         self.emit([tup.word, self.n])
 
 
+class KeptTotals(Bolt):
+    """Has a state that is no counter, as the job from Kafka to Kafka has."""
+
+    outputs = ["n", "name", "count", "total"]
+    account = State(lambda: [0, 0])
+
+    def process(self, name, n, share):
+        count, total = self.account
+        count, total = count + 1, total + n
+        self.account = [count, total]
+        self.emit([n, name, count, total])
+
+
 @bolt(outputs=["name", "n", "share"])
 def Three(name, n, share):
     return name, n + 1, share / 2

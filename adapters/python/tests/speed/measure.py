@@ -51,6 +51,7 @@ COMPONENTS = {
     "Kept": (OWN, ["word"], WORDS, ["word", "count"]),
     "Running": (OWN, ["word"], WORDS, ["word", "count"]),
     "KeptRunning": (OWN, ["word"], WORDS, ["word", "count"]),
+    "KeptTotals": (OWN, ["name", "n", "share"], ROWS, ["n", "name", "count", "total"]),
     "Three": (OWN, ["name", "n", "share"], ROWS, ["name", "n", "share"]),
     "Gather": (OWN, ["word"], WORDS, ["count"]),
     "Later": (OWN, ["word"], WORDS, ["word"]),

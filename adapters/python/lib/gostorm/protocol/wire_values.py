@@ -99,6 +99,10 @@ def dump(values: Sequence[Any], names: Sequence[str]) -> str:
             elif len(values) == 3:
                 first, second, third = values
                 text = f"{_writers[type(first)](first)},{_writers[type(second)](second)},{_writers[type(third)](third)}"
+            elif len(values) == 4:
+                first, second, third, fourth = values
+                text = (f"{_writers[type(first)](first)},{_writers[type(second)](second)},"
+                        f"{_writers[type(third)](third)},{_writers[type(fourth)](fourth)}")
             elif len(values) == 1:
                 text = _writers[type(values[0])](values[0])
             else:
@@ -146,7 +150,7 @@ def value_of(text: str) -> Any:
 def text_of(value: Any, path: Callable[[], str]) -> str:
     """Returns a value as JSON text. path: returns the name of the value for an EmitError."""
     try:
-        text = _text(value)
+        text = "".join(_chunks(value, 0))  # _text, without the call
         if _SURROGATE in text:  # see dump
             _plain(value, path(), 0)
         return text

@@ -158,15 +158,25 @@ class StateTask(BoltTask):
                     rows = () if output is None and not self._emitted else frame.cut()
                     held = entry[0]
                     value = held.value
-                    if not has_one or type(value) is not int:
-                        add(rows, number, entry)
-                    else:  # a counter, which takes much less time without the call
+                    kind = type(value) if has_one else None  # the usual values take much less time without add
+                    if kind is int:
                         held.is_used = held.is_set = False
                         if value is held.kept:
                             finished += rows, number, None, None
                         else:
                             held.kept = value
                             finished += rows, number, held, value
+                    elif (kind is list or kind is dict) and held.is_used:
+                        text = held.state.values.text(value, held.path)
+                        if held.is_set or held.kept != (text,):
+                            held.kept = text,
+                            finished += rows, number, held, held.kept
+                            frame.finished_size += len(text)
+                        else:
+                            finished += rows, number, None, None
+                        held.is_used = held.is_set = False
+                    else:
+                        add(rows, number, entry)
                     if frame.finished_size >= LIMIT:
                         frame.full()
                 except Exception as error:
