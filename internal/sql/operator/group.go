@@ -66,9 +66,13 @@ func (g *Group) permanent(e value.Row) bool {
 	return len(g.Key) == 0 || slices.ContainsFunc(g.Totals, func(values value.Row) bool { return slices.EqualFunc(values, e[groupKey].([]any), same) })
 }
 
-// create stores the entry of a group without rows.
+// create stores the entry of a group without rows. It copies values.
 func (g *Group) create(key string, values value.Row) value.Row {
-	e := value.Row{int64(0), values, make(value.Row, len(g.List)), nil}
+	const parts = groupResult + 1
+	all := make(value.Row, parts+len(values)+len(g.List))
+	e, own, accumulators := all[:parts:parts], all[parts:parts+len(values):parts+len(values)], all[parts+len(values):]
+	copy(own, values)
+	e[groupRows], e[groupKey], e[groupAccumulators] = int64(0), own, accumulators
 	g.Groups.Put(key, e)
 	return e
 }
@@ -88,7 +92,7 @@ func (g *Group) open(c *Context, change Change) (key string, e value.Row) {
 	} else if e != nil {
 		return key, e
 	}
-	key, values := string(g.key), make(value.Row, len(g.Key))
+	key, values := string(g.key), c.rows.take(len(g.Key))
 	for i, column := range g.Key {
 		values[i] = change.Row[column]
 	}

@@ -1,6 +1,7 @@
 package operator
 
 import (
+	"iter"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -189,6 +190,16 @@ func (t *Table) fetchDue(to int64) {
 	}))
 	for _, key := range keys {
 		check(d.space.Delete([]byte(key)))
+	}
+}
+
+// pullSpilled is scanSpilled without handing visit to the store. That would move it and its variables to the heap in every Scan, also of tables
+// that have not spilled.
+func (t *Table) pullSpilled(prefix, from string, visit func(key string, row value.Row) bool) {
+	next, stop := iter.Pull2(func(yield func(string, value.Row) bool) { t.scanSpilled(prefix, from, yield) })
+	defer stop()
+	for key, row, ok := next(); ok && visit(key, row); {
+		key, row, ok = next()
 	}
 }
 

@@ -97,7 +97,8 @@ func (t *Table) replacePacked(key, packed []byte) (_ string, old *entry) {
 	if len(packed) > box.ShortRow {
 		e.key, e.packed = string(key), string(packed)
 	} else {
-		both := string(key) + string(packed)
+		t.store.buffer = append(append(t.store.buffer[:0], key...), packed...)
+		both := string(t.store.buffer)
 		e.key, e.packed = both[:len(key)], both[len(key):]
 	}
 	return e.key, t.put(e.key, e)
@@ -182,7 +183,7 @@ func (t *Table) edit(key []byte) (_ string, row value.Row) {
 // Scan visits the entries whose keys begin with prefix, from prefix+from on, while visit returns true. visit must not change the table.
 func (t *Table) Scan(prefix, from string, visit func(key string, row value.Row) bool) {
 	if t.spilled != nil && t.hashed == nil {
-		t.scanSpilled(prefix, from, visit)
+		t.pullSpilled(prefix, from, visit)
 		return
 	}
 	t.tree.ascend(prefix+from, func(e *entry) bool { return strings.HasPrefix(e.key, prefix) && visit(e.key, e.value()) })
