@@ -228,7 +228,7 @@ func (c *deletingCommits) Commit(number uint64, changes []state.Change) error {
 	return err
 }
 
-// Runs are cut while the window closes: at a watermark, or at the end of the input. Each key has one result all the same.
+// Runs are aborted while a window closes, at a watermark or at the end of the input. Each key still gets one result for each window.
 func TestASpilledWindowClosesOverManyCheckpoints(t *testing.T) {
 	for _, options := range []map[string]any{{"length": 3600}, {"gap": 3600}, {"length": spillRounds - 1}} {
 		synctest.Test(t, func(t *testing.T) {
@@ -246,7 +246,7 @@ func TestASpilledWindowClosesOverManyCheckpoints(t *testing.T) {
 				b.Bolt("windows", made.NewBolt).Parallelism(1+runs%3).Output("default", "key", "window_start", "window_end", "n").
 					Set(gstorm.ToldTime, true).From("keys", "", gstorm.FieldsGrouping, "key")
 				b.BoltFunc("results", func(_ context.Context, t *gstorm.Tuple, out *gstorm.Collector) error {
-					time.Sleep(time.Millisecond) // of the virtual clock
+					time.Sleep(time.Millisecond) // a slow consumer in virtual time, so that checkpoints are due while the window closes
 					counts.Set(out, fmt.Sprint(counts.Get(out), t.Values[3], ";"))
 					return nil
 				}).State(counts).From("windows", "", gstorm.FieldsGrouping, "key")

@@ -94,7 +94,7 @@ func (l Limits) Reusing() Limits {
 	return l
 }
 
-// Lending returns the limits for a reader that copies the texts and values that it keeps. One of them may keep many other lines in memory.
+// Lending returns the limits for a reader that copies what it keeps of a Line. Lines of JSON then share blocks of memory.
 func (l Limits) Lending() Limits {
 	l.lend = true
 	return l

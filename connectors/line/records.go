@@ -230,7 +230,7 @@ func (r *records) wholeLine(l *Line) (ok bool) {
 // blockBytes is how much text the records share with Limits.Lending.
 const blockBytes = 16 << 10
 
-// copyOf returns the first size bytes of the text.
+// copyOf returns the first size bytes of the text as a string. With Limits.Lending it is a part of a shared block.
 func (r *records) copyOf(size int) string {
 	if !r.lend {
 		return string(r.text[:size])

@@ -17,7 +17,7 @@ type spilledSessions struct {
 	space *spill.Space // the records by key, and the chunks by key and id
 	ends  *spill.Queue // the keys, by the end of their first session
 	only  int          // number of sessions
-	// earliest is a time before which none ends. It spares behind a read of the disk.
+	// earliest is a lower bound for the ends of these sessions, so that Sessions.behind need not read the disk.
 	earliest int64
 }
 
@@ -116,7 +116,7 @@ func (s *Sessions) of(key string) []*session {
 	return all
 }
 
-// fetchNext sees to it that the session which ends next is in memory, if it has closed.
+// fetchNext loads the session that ends next into memory, if the watermark has passed its end.
 func (s *Sessions) fetchNext() {
 	d := s.spilled
 	if d == nil || !d.written {

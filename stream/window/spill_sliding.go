@@ -20,7 +20,7 @@ type spilledPane struct {
 	only    int              // number of groups that are not in memory
 	chunks  map[string]int32 // of the groups in memory that have some
 	hand    int              // the row at which eviction resumes
-	closing *paneReader      // has the groups that were not emitted yet; nil: none was
+	closing *paneReader      // reads the groups that were not emitted yet; nil: closing has not begun
 }
 
 func (s *Sliding) spillTo(d *spilled) {

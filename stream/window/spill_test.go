@@ -116,7 +116,7 @@ func TestSpillingChangesNoWindow(t *testing.T) {
 			want.results, got.results = nil, nil
 		}
 		both(func(h *spillHost) error { return h.restart(slices.Clone, 1) })
-		saved := false // only by got
+		saved := false // got has saved between two portions, and want has not
 		meanwhile := func() error {
 			switch n := rapid.IntRange(0, 3).Draw(t, "meanwhile"); {
 			case n == 0:

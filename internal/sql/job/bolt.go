@@ -116,7 +116,7 @@ type query struct {
 	input    int            // its number; -1: it is none of the query's
 }
 
-// AnswersAtOnce tells the host that the bolt neither holds tuples nor waits, and copies the values that it keeps. So they can share trees and memory.
+// AnswersAtOnce tells the host that the bolt neither holds tuples nor waits, and copies the values that it keeps. Its tuples can therefore share trees and memory.
 func (*query) AnswersAtOnce() {}
 
 // Open implements gstorm.Opener.

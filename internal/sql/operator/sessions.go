@@ -16,7 +16,7 @@ type Sessions struct {
 	// Into is the next operator if it is a windowed Group by the session and the partition, or by parts of them, whose aggregates are Mergeable
 	// and do not read the session. A session then keeps their accumulators in place of its rows, and hands them over when it ends.
 	Into *Group
-	// KeepsRows has new rows kept in spite of Into, because merging their accumulators may fail. Stored sessions can still have some.
+	// KeepsRows is set if merging accumulators may fail. New rows are then stored, and Into only gets the accumulators of restored sessions.
 	KeepsRows bool
 	// Rows has them by partition, time and arrival. Open has the sessions by partition and start, and Ends their keys by the time they are due.
 	Rows, Open, Ends *Table

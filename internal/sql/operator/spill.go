@@ -168,8 +168,8 @@ func (t *Table) fetch(key string) *entry {
 	return e
 }
 
-// fetchDue moves the first records of a table whose keys begin with a time into memory, up to the time to, unless it has an earlier entry there. One
-// scan for many is much faster than a scan and a read for each.
+// fetchDue loads the next spilled entries that are due at the time to with one scan, instead of a scan and a read for each. The keys of the table
+// must begin with a time. It does nothing while an entry in memory comes before them.
 func (t *Table) fetchDue(to int64) {
 	d := t.spilled
 	if d == nil || d.only == 0 || value.IntAt(d.low) > to || t.tree.len() > 0 && t.tree.nth(0).key < d.low {

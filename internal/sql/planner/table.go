@@ -151,7 +151,7 @@ func (t *Table) HasEventTime() bool {
 	})
 }
 
-// owning has the reader of a column copy strings that the state may keep, because one of a tuple can keep many lines of its file in memory.
+// owning wraps the reader of a column so that it copies strings that the state may keep. A tuple's string can keep many lines of its file in memory.
 func (p *planner) owning(t value.Type, read eval.Func) eval.Func {
 	if t.Kind != value.Text && t.Kind != value.Any {
 		return read

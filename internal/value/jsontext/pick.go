@@ -25,8 +25,8 @@ type Picker struct {
 	Keys []string
 	// Reuse has each call overwrite the slice of the last one. The values in it stay valid.
 	Reuse bool
-	// Borrow is for texts that are parts of a larger one. Strings and numbers then share the memory of the text however long it is, and some with those
-	// of other calls, so whoever keeps one has to copy it. Lists and objects do not.
+	// Borrow has strings and numbers share memory with the input, however long it is, and with the results of other calls. A caller that keeps one
+	// must copy it. Lists and objects are always copies.
 	Borrow bool
 
 	checked, plain bool // plain: no key needs an escape in JSON
