@@ -102,7 +102,7 @@ func newCommittingWorker(t *testing.T, store host.Commits, topology *gstorm.Topo
 	if err != nil {
 		t.Fatal(err)
 	}
-	w, err := host.New(host.Options{Plan: p, Logger: slog.New(slog.NewTextHandler(io.Discard, nil)), Commits: store, DrainLimit: 200 * time.Millisecond})
+	w, err := host.New(host.Options{Plan: p, Logger: slog.New(slog.NewTextHandler(io.Discard, nil)), Commits: store})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -186,25 +186,28 @@ func TestACutRunGoesOnWhereItWas(t *testing.T) {
 	}
 }
 
-// TestTheNextRunGetsWhatWasNotHandled: a bolt fails a tuple until the drain limit is over. The last checkpoint carries that tuple.
+// TestTheNextRunGetsWhatWasNotHandled: a bolt fails a tuple for as long as a stopping run waits. The last checkpoint carries that tuple. The clock is
+// virtual, so that all other tuples are handled in that time, however busy the machine is.
 func TestTheNextRunGetsWhatWasNotHandled(t *testing.T) {
-	const each, bad = 1000, 700
-	store := &hosttest.Commits{}
-	var w *host.Worker
-	w = newCommittingWorker(t, store, sumsTopology(1, each, func(ctx context.Context, t *gstorm.Tuple, out *gstorm.Collector) error {
-		if n, err := t.Int("n"); err != nil || n == bad {
-			w.Drain("a tuple has failed")
-			return errors.New("never")
+	synctest.Test(t, func(t *testing.T) {
+		const each, bad = 1000, 700
+		store := &hosttest.Commits{}
+		var w *host.Worker
+		w = newCommittingWorker(t, store, sumsTopology(1, each, func(ctx context.Context, t *gstorm.Tuple, out *gstorm.Collector) error {
+			if n, err := t.Int("n"); err != nil || n == bad {
+				w.Drain("a tuple has failed")
+				return errors.New("never")
+			}
+			return keyOf(ctx, t, out)
+		}))
+		if err := w.Run(t.Context()); err != nil || !strings.HasSuffix(w.Snapshot().Reason, "the last checkpoint has 1 tuple for the next run") {
+			t.Errorf("the run with the bad tuple: %v, %s", err, w.Snapshot().Reason)
 		}
-		return keyOf(ctx, t, out)
-	}))
-	if err := w.Run(t.Context()); err != nil || !strings.HasSuffix(w.Snapshot().Reason, "the last checkpoint has 1 tuple for the next run") {
-		t.Errorf("the run with the bad tuple: %v, %s", err, w.Snapshot().Reason)
-	}
-	if err := newCommittingWorker(t, store, sumsTopology(1, each, keyOf)).Run(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	checkSums(t, store, each)
+		if err := newCommittingWorker(t, store, sumsTopology(1, each, keyOf)).Run(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		checkSums(t, store, each)
+	})
 }
 
 // TestValuesWithoutAPlaceAreNamed: neither a component nor a state that has another name now loses its values in silence.
