@@ -13,6 +13,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/line"
+	"github.com/gstorm/gstorm/internal/value/packed"
 )
 
 // place is where a spout is in a file: behind the last line that it has handled.
@@ -58,11 +59,14 @@ func newSpout(s source, by line.Shape) gstorm.Spout {
 // positioned is the configuration of spouts that newSpout makes.
 func positioned() gstorm.Config { return gstorm.Config{gstorm.Positions: true} }
 
-// Lend tells the spout that bolts copy the values that they keep. Followed files make no use of that, because each of them would keep a block.
-func (s *spout) Lend() {
-	if f, is := s.source.(*files); is {
-		f.limits = f.limits.Lending()
+// NextRows adds the tuples of up to most lines to a block, instead of emitting them, and returns the file and the line of the first. It
+// never waits, and only takes lines that follow each other and need no more than that. Followed files have none, because they take turns.
+func (s *spout) NextRows(to *packed.Block, most int) (file string, line int64) {
+	f, is := s.source.(*files)
+	if !is || f.now == nil {
+		return "", 0
 	}
+	return f.now.name, f.now.pack(to, most)
 }
 
 // Open implements gstorm.Opener.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/gstorm/gstorm/connectors/codec"
 	"github.com/gstorm/gstorm/connectors/line"
+	"github.com/gstorm/gstorm/internal/value/packed"
 )
 
 // tail reads the lines of one file, which may be compressed.
@@ -108,6 +109,21 @@ func (t *tail) last() (l line.Line, err error) {
 	}
 	t.locate(&l)
 	return l, nil
+}
+
+// packer is a line.Cutter that can add the values of many lines to a block.
+type packer interface {
+	Pack(to *packed.Block, most int) (end, number int64)
+}
+
+// pack is spout.NextRows for an empty block.
+func (t *tail) pack(to *packed.Block, most int) (first int64) {
+	if p, packs := t.Cutter.(packer); packs {
+		if end, number := p.Pack(to, most); number > 0 {
+			t.locate(&line.Line{End: end, Number: number})
+		}
+	}
+	return t.behind.Number - int64(to.Len()) + 1
 }
 
 // locate gives a line its place in the file.

@@ -23,7 +23,7 @@ type Cutter interface {
 func Cut(name string, from io.Reader, l Limits) Cutter {
 	text := textfile.NewReader(from, l.encoding, l.oldLines)
 	if l.json {
-		return &records{Limits: l, name: name, picker: jsontext.Picker{Keys: l.keys, Reuse: l.reuse, Borrow: l.lend}, from: text, number: 1}
+		return &records{Limits: l, name: name, picker: jsontext.Picker{Keys: l.keys, Reuse: l.reuse}, from: text, number: 1}
 	}
 	lines := NewSplitter(name, text, l)
 	if l.table != nil {

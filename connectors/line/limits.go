@@ -40,7 +40,6 @@ type Limits struct {
 	fields   bool     // JSON values must be objects
 	keys     []string // those that are taken from them
 	reuse    bool     // see Reusing
-	lend     bool     // see Lending
 	table    *columns // the text is a table in CSV; nil: it is none
 	buffer   int      // how much is read at a time
 	count    func()   // called for each line with invalid text
@@ -91,12 +90,6 @@ func (l Limits) OfFiles() Limits {
 // Reusing returns the limits for a reader that is done with the slice Line.Values when it asks for the next line, as a Spout is.
 func (l Limits) Reusing() Limits {
 	l.reuse = true
-	return l
-}
-
-// Lending returns the limits for a reader that copies what it keeps of a Line. Lines of JSON then share blocks of memory.
-func (l Limits) Lending() Limits {
-	l.lend = true
 	return l
 }
 

@@ -8,7 +8,9 @@ import (
 	"slices"
 
 	"github.com/gstorm/gstorm/internal/sys/textfile"
+	"github.com/gstorm/gstorm/internal/value/box"
 	"github.com/gstorm/gstorm/internal/value/jsontext"
+	"github.com/gstorm/gstorm/internal/value/packed"
 )
 
 // rescans limits how often a text may be scanned, on average. Otherwise the time for a text that opens a bracket in
@@ -37,9 +39,6 @@ type records struct {
 	last   bool   // no more text will follow
 	rest   bool   // the text begins with the rest of a record that was too long
 	passed int64  // number of scanned bytes
-
-	block   string // see copyOf
-	blockAt int64  // its offset
 }
 
 // Next implements Cutter.
@@ -205,40 +204,53 @@ func (r *records) after(i int) (int, error) {
 
 func isSpace(c byte) bool { return c == ' ' || c == '\t' || c == '\r' }
 
-// wholeLine sets l to a valid record that is alone in its line, as most are, with its values. It returns false for all other records.
-func (r *records) wholeLine(l *Line) (ok bool) {
-	if r.lists > 0 || r.column > 0 || r.text[0] != '{' && r.text[0] != '[' {
-		return false
+// alone returns the sizes of the next record and its line, if it looks as if it is alone in that line, as most are. Otherwise they are 0.
+func (r *records) alone() (size, line int) {
+	if r.lists > 0 || r.column > 0 || len(r.text) == 0 || r.text[0] != '{' && r.text[0] != '[' {
+		return 0, 0
 	}
 	end := bytes.IndexByte(r.text, '\n')
 	if end < 0 || end > r.longest {
-		return false
+		return 0, 0
 	}
-	size := end
-	for isSpace(r.text[size-1]) {
+	for size = end; isSpace(r.text[size-1]); {
 		size--
 	}
-	l.Text = r.copyOf(size)
+	return size, end + 1
+}
+
+// pass drops a line that alone has found.
+func (r *records) pass(line int) {
+	r.text, r.offset, r.number, r.begun = r.text[line:], r.offset+int64(line), r.number+1, true
+}
+
+// wholeLine sets l to a valid record that is alone in its line, with its values. It returns false for all other records.
+func (r *records) wholeLine(l *Line) (ok bool) {
+	size, line := r.alone()
+	if size == 0 {
+		return false
+	}
+	l.Text = string(r.text[:size])
 	if l.Values, ok = pick(l.Text, &r.picker); !ok {
 		return false
 	}
 	l.Offset, l.End, l.Number = r.offset, r.offset+int64(size), r.number
-	r.text, r.offset, r.number, r.begun = r.text[end+1:], r.offset+int64(end+1), r.number+1, true
+	r.pass(line)
 	return true
 }
 
-// blockBytes is how much text the records share with Limits.Lending.
-const blockBytes = 16 << 10
-
-// copyOf returns the first size bytes of the text as a string. With Limits.Lending it is a part of a shared block.
-func (r *records) copyOf(size int) string {
-	if !r.lend {
-		return string(r.text[:size])
+// Pack adds the values of up to most records to a block, as long as they are valid objects, each in the line after the one before, and were
+// read already. Next would have returned the same. It returns where the last one ends, and its line; 0: there was none.
+func (r *records) Pack(to *packed.Block, most int) (end, number int64) {
+	for ; most > 0 && !r.rest && len(r.keys) > 0; most-- {
+		size, line := r.alone()
+		if size == 0 || !to.AddObject(&r.picker, box.View(r.text[:size]), Deepest) {
+			break
+		}
+		end, number = r.offset+int64(size), r.number
+		r.pass(line)
 	}
-	if r.offset+int64(size) > r.blockAt+int64(len(r.block)) {
-		r.block, r.blockAt = string(r.text[:max(size, min(len(r.text), blockBytes))]), r.offset
-	}
-	return r.block[r.offset-r.blockAt:][:size]
+	return end, number
 }
 
 // size returns the length of the record at the beginning of the text.

@@ -31,7 +31,7 @@ func FuzzRecords(f *testing.F) {
 		}
 		all := [2][]Line{}
 		for i, from := range []io.Reader{strings.NewReader(text), iotest.OneByteReader(strings.NewReader(text))} {
-			records := Cut("text", from, []Limits{limits.Lending(), limits}[i].OfJSON(v))
+			records := Cut("text", from, limits.OfJSON(v))
 			for last := int64(-1); ; {
 				l, err := records.Next()
 				if errors.Is(err, io.EOF) {

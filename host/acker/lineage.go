@@ -64,6 +64,18 @@ func First(e Edge, time, watermark, place int64) Lineage {
 	return Lineage{first: e, time: time, mark: watermark, place: place}
 }
 
+// Stamp is what differs between tuples that share their edges: the results of Lineage.Time, Watermark and Place.
+type Stamp struct{ Time, Watermark, Place int64 }
+
+// Stamp returns the stamp of the tuple.
+func (l *Lineage) Stamp() Stamp { return Stamp{l.time, l.mark, l.place} }
+
+// Stamped returns the lineage with a stamp.
+func (l Lineage) Stamped(s Stamp) Lineage {
+	l.time, l.mark, l.place = s.Time, s.Watermark, s.Place
+	return l
+}
+
 // NewLineage returns the lineage with the given edges, of which no two have the same root. It copies edges.
 func NewLineage(edges ...Edge) Lineage {
 	var l Lineage

@@ -110,6 +110,27 @@ func (e *Emitter) SendEncoded(stream string, rows packed.Rows, tuples, arity int
 	return sent
 }
 
+// RouteBlock returns the tasks that get packed rows of the default stream as one run. ok is false if they have to be emitted one by one, as for SendRows.
+func (e *Emitter) RouteBlock(rows packed.Rows) (targets []route.Target, ok bool) {
+	s := e.defaultStream
+	if s == nil || s.json || s.direct || e.watched(s) {
+		return nil, false
+	}
+	targets, ok = s.route.RouteRows(rows)
+	return targets, ok && len(targets) > 0 && e.takeRuns(targets)
+}
+
+// SendBlock sends rows to the targets of RouteBlock, each with its lineage, which is not traced. Nobody may change the stamps of the rows afterwards.
+func (e *Emitter) SendBlock(rows packed.Rows, stamps []acker.Stamp, targets []route.Target, lineages []acker.Lineage) {
+	s := e.defaultStream
+	e.count(s, len(stamps), len(targets))
+	for i, t := range targets {
+		e.outbox.Run(t.Task, t.Feedback, transfer.Run{
+			Source: s.source, Lineage: lineages[i], Rows: rows, Stamps: &stamps, Tuples: int32(len(stamps)), Arity: int32(len(s.source.Fields)),
+		})
+	}
+}
+
 // watched reports whether somebody looks at the single tuples of a stream.
 func (e *Emitter) watched(s *Stream) bool { return e.options.Observe != nil || s.taps.Load() != nil }
 

@@ -36,6 +36,9 @@ func (s *Stream) SetTaps(taps []Tap) {
 	}
 }
 
+// Source returns the source of the stream's tuples.
+func (s *Stream) Source() *gstorm.Source { return s.source }
+
 // Counts returns how many tuples were emitted, and how many were sent to tasks. Any goroutine may call it.
 func (s *Stream) Counts() (emitted, transferred uint64) {
 	return s.emitted.Load(), s.transferred.Load()

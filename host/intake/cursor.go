@@ -34,13 +34,16 @@ type Cursor struct {
 	Handed int             // number of the batch's tuples that were handed over
 
 	Part    int            // index of the current part; the fields below are about it
-	Lineage *acker.Lineage // of each of its tuples
+	Lineage *acker.Lineage // of each of its tuples; see Stamped
 	Input   *Input         // by which it came
 	Tuples  int            // number of its tuples
 	Left    int            // number of its tuples that were not handed over yet
 
 	rest  gstorm.Values // values of those, if the last one had Go values
 	arity int
+
+	stamps  []acker.Stamp // of the current part
+	stamped acker.Lineage
 }
 
 // NewCursor returns a cursor without a batch for a task of a component. inputs are those of the task; traces is nil if nothing is
@@ -69,6 +72,9 @@ func (c *Cursor) NextPart(pid int) bool {
 	c.Part++
 	source, lineage, tuples := c.Batch.Part(c.Part)
 	c.Lineage, c.Input, c.Tuples, c.Left, c.rest = lineage, c.inputs.Of(source), tuples, tuples, nil
+	if c.stamps = c.Batch.Stamps(c.Part); c.stamps != nil {
+		c.stamped, c.Lineage = *lineage, &c.stamped
+	}
 	if lineage.Traced() {
 		c.traces.Handed(time.Now(), lineage, c.component, c.task, pid)
 	}
@@ -85,13 +91,18 @@ func (c *Cursor) Next(t *gstorm.Tuple) bool {
 		t.Values, c.rest = c.rest[:arity:arity], c.rest[arity:]
 	} else {
 		c.rest = c.Batch.Tuple(c.Part, c.Tuples-c.Left, t)
-		c.arity = len(t.Values)
+		if c.arity = len(t.Values); c.stamps != nil {
+			c.stamped = c.stamped.Stamped(c.stamps[c.Tuples-c.Left])
+		}
 	}
 	c.Input.newExecuted++
 	c.Left--
 	c.Handed++
 	return true
 }
+
+// Stamped reports whether each call of Next changes the stamp of Lineage, up to the next part.
+func (c *Cursor) Stamped() bool { return c.stamps != nil }
 
 // Uncount takes back that the last tuple of Next counts as executed, because the component gets it later.
 func (c *Cursor) Uncount() { c.Input.newExecuted-- }
@@ -111,5 +122,5 @@ func (c *Cursor) Rest() []acker.Lineage {
 // Release returns the batch for reuse.
 func (c *Cursor) Release() {
 	c.Batch.Release()
-	c.Batch, c.Lineage, c.Input, c.rest = nil, nil, nil, nil
+	c.Batch, c.Lineage, c.Input, c.rest, c.stamps = nil, nil, nil, nil, nil
 }

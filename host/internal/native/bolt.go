@@ -35,6 +35,7 @@ type nativeBolt struct {
 	collector *gstorm.Collector
 	late      *intake.LateAnswers
 	scratch   batchScratch
+	results   results
 	cursor    intake.Cursor
 	tuple     gstorm.Tuple     // the current one; unused with batches
 	part      partOutcome      // of the current part; unused with batches
@@ -80,6 +81,7 @@ func (b *nativeBolt) live(ctx context.Context, serve func(context.Context) error
 	if b.time != nil {
 		b.time.ctx, b.time.shared = ctx, b.SharedTrees()
 	}
+	b.offerRows()
 	b.Enter(task.Running)
 	b.Env.Ready(b.Task)
 	return serve(ctx)
@@ -237,6 +239,7 @@ func (b *nativeBolt) handle(ctx context.Context, batch *transfer.Batch) {
 		}
 	}
 	b.sink.gathered.Settle()
+	b.sendAnchoredRows()
 	if b.part.open { // cut within a part
 		b.Answers.CountAcked(b.cursor.Input, b.part.acked)
 	}
@@ -266,6 +269,9 @@ func (b *nativeBolt) handleRest(ctx context.Context) {
 				b.fail(err)
 			case b.sink.held == 0:
 				b.part.acked++
+			}
+			if c.Stamped() && b.sink.gathered.Len() > 0 { // they have the stamp of this tuple
+				b.sendGathered()
 			}
 		}
 		b.answerPart()
@@ -335,6 +341,7 @@ func (b *nativeBolt) executeTimed(ctx context.Context) error {
 
 // sendGathered sends what the calls before the current one have emitted.
 func (b *nativeBolt) sendGathered() {
+	b.sendAnchoredRows()
 	b.sink.next()
 	if b.sink.gathered.Settle(); b.sink.err != nil { // the calls have had their effect
 		b.sink.Lost(b.sink.err)
@@ -343,6 +350,7 @@ func (b *nativeBolt) sendGathered() {
 
 // answerPart acks the current part, unless one of its tuples has failed or its only one is held.
 func (b *nativeBolt) answerPart() {
+	b.sendAnchoredRows()
 	b.sink.next()
 	b.sink.gathered.Settle()
 	if err := b.sink.err; err != nil && b.Redeliveries != nil { // the calls have had their effect

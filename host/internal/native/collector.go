@@ -15,6 +15,7 @@ import (
 	"github.com/gstorm/gstorm/internal/gosdk/gather"
 	"github.com/gstorm/gstorm/internal/gosdk/guard"
 	"github.com/gstorm/gstorm/internal/value/badtuple"
+	"github.com/gstorm/gstorm/internal/value/packed"
 )
 
 // errOver is the error of an emit whose anchor was answered before.
@@ -164,11 +165,15 @@ func (s *nativeSink) EmitAt(at int64, stream string, values gstorm.Values) {
 		s.refuse(errNotTold)
 		return
 	}
-	mark := min(at, s.time.advanced)
-	if len(s.anchors) > 0 || mark == math.MinInt64 {
-		mark = s.Watermark()
+	s.time.emitNew(result{stream: stream, values: values, at: at, mark: s.watermarkOf(at)})
+}
+
+// watermarkOf returns the watermark of a result with an event time.
+func (s *nativeSink) watermarkOf(at int64) int64 {
+	if mark := min(at, s.time.advanced); len(s.anchors) == 0 && mark != math.MinInt64 {
+		return mark
 	}
-	s.time.emitNew(result{stream: stream, values: values, at: at, mark: mark})
+	return s.Watermark()
 }
 
 // Hold implements gstorm.BoltSink.
@@ -196,8 +201,15 @@ func (s *nativeSink) Hold() (id uint64, answer func(error)) {
 // route returns the tasks that get a tuple. The error tells what is wrong with the emit.
 func (s *nativeSink) route(stream string, task int, values gstorm.Values) ([]route.Target, error) {
 	s.emits++
-	s.tuple.Source, s.tuple.Values, s.tuple.JSON = nil, values, nil // s.tuple never has Packed
+	s.tuple.Source, s.tuple.Values, s.tuple.JSON = nil, values, nil // s.tuple has no Packed between two emits
 	return s.Out.Route(stream, task, &s.tuple, len(values))
+}
+
+// routeRow is route for a row of a block. The caller resets s.tuple when it has sent all rows.
+func (s *nativeSink) routeRow(row []byte) ([]route.Target, error) {
+	s.tuple = gstorm.Tuple{Packed: row}
+	arity, _ := packed.Arity(row) // blocks have valid rows
+	return s.Out.Route(gstorm.DefaultStream, 0, &s.tuple, arity)
 }
 
 // refuse keeps the first error. The tuples of the current call fail with it.

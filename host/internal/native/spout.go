@@ -27,6 +27,7 @@ type nativeSpout struct {
 
 	backfill *backfill    // nil: the spout reads no archive first
 	shared   *tree.Shared // nil: the tuples of a turn share no tree
+	packs    packing
 }
 
 func newNativeSpout(t *task.Task, loop *task.SpoutLoop, spout gstorm.Spout) *nativeSpout {
@@ -49,9 +50,6 @@ func (s *nativeSpout) run(ctx context.Context) error {
 	s.Process.Begin(nil)
 	defer s.Process.End()
 	defer s.Enter(task.Stopped)
-	if l, lends := s.spout.(lender); lends && s.AnsweredAtOnce() {
-		l.Lend()
-	}
 	if err := s.Open(ctx, s.spout); err != nil {
 		return err
 	}
@@ -137,6 +135,9 @@ func (s *nativeSpout) turn(ctx context.Context, n int) error {
 		}()
 	}
 	begin := s.loop.Tracker.Now()
+	if rows, has := s.spout.(rowSpout); has && s.shared != nil && s.packs.due() {
+		return s.turnOfRows(ctx, rows, n, begin)
+	}
 	b := &s.sink.burst
 	if b.quick >= burstAfter && (s.Gate == nil || s.Memory.Offsets != nil) { // otherwise each tuple is sent by itself
 		return s.turnOfBurst(ctx, n, begin)
@@ -221,12 +222,6 @@ func (s *nativeSpout) Flush() { s.Task.Out.Flush() }
 
 // answerer is implemented by spouts that answer a caller when a tree is acked.
 type answerer interface{ AnswersCallers() }
-
-// lender is implemented by spouts that are faster if many tuples share memory.
-type lender interface {
-	// Lend is called before Open if no bolt keeps a value without copying it.
-	Lend()
-}
 
 // lineReader is implemented by spouts that read files.
 type lineReader interface {
@@ -323,14 +318,19 @@ func (s *nativeSpoutSink) send(m tree.Message, targets []route.Target) {
 		s.loop.Drop(m)
 		return
 	}
-	if s.lines != nil {
+	if s.lines != nil && m.File == nil {
 		if file, number := s.lines.Line(); number > 0 {
-			if s.file == nil || *s.file != file {
-				s.file = new(file)
-			}
-			m.File, m.Line = s.file, number
+			m.File, m.Line = s.fileNamed(file), number
 		}
 	}
 	s.opened = s.loop.Send(m, &s.tuple, targets, at)
 	s.loop.Time.Note(at, s.opened)
+}
+
+// fileNamed returns the same pointer for successive tuples of a file.
+func (s *nativeSpoutSink) fileNamed(name string) *string {
+	if s.file == nil || *s.file != name {
+		s.file = new(name)
+	}
+	return s.file
 }

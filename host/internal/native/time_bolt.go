@@ -80,12 +80,20 @@ func (b *timeBolt) tell(reached int64) {
 	notify.Send(b.moved)
 }
 
-// emitNew emits a result for the first time. One call of the bolt can emit millions, so acked ones are released in between.
+// emitNew emits a result for the first time.
 func (b *timeBolt) emitNew(r result) {
 	if b.shared != nil {
 		b.emitShared(&r)
 	} else {
 		b.emit(new(r))
+	}
+	b.emitted()
+}
+
+// emitted counts a new result. One call of the bolt can emit millions, so acked ones are released in between. It does nothing for nil.
+func (b *timeBolt) emitted() {
+	if b == nil {
+		return
 	}
 	if b.uncollected++; b.uncollected >= collectEvery {
 		b.collect()
@@ -112,6 +120,7 @@ func (b *timeBolt) emitShared(r *result) {
 // closeShared lets the tree of the last results end. It does nothing for nil.
 func (b *timeBolt) closeShared() {
 	if b != nil {
+		b.sendRows()
 		b.shared.Close()
 		b.opened = 0
 	}

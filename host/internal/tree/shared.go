@@ -8,8 +8,8 @@ import (
 	"github.com/gstorm/gstorm/host/progress"
 )
 
-// mostShared is how many messages share a tree at most.
-const mostShared = 256
+// MostShared is how many messages share a tree at most.
+const MostShared = 256
 
 // Shared puts successive messages without IDs into one tree, which saves most of the cost of tracking them. Each keeps its event time, watermark
 // and line. It is only for tuples that can neither fail nor be held for long, because one would take the others with it. The goroutine that
@@ -34,28 +34,42 @@ func (t *Tracker) Share() *Shared {
 
 // Open is Tracker.OpenMarked for a silent message with at least one tuple. The tree can't end before Close.
 func (s *Shared) Open(now int64, m *Message, at, watermark int64, n int, edges []acker.Lineage) []acker.Lineage {
+	if s.tracker.Sample.Take(now, func() any { return nil }) {
+		s.Close()
+		return s.tracker.open(now, *m, at, watermark, n, edges, true)
+	}
+	return s.OpenAll(now, m, []acker.Stamp{{Time: at, Watermark: watermark}}, n, edges)
+}
+
+// OpenAll is Open for up to MostShared messages of successive lines, whose tuples for one task share an edge and are not traced. m is the first
+// message. It completes the stamps, which have the event times and watermarks.
+func (s *Shared) OpenAll(now int64, m *Message, stamps []acker.Stamp, n int, edges []acker.Lineage) []acker.Lineage {
 	t := s.tracker
-	if s.messages == mostShared || m.File != s.file {
+	if int(s.messages)+len(stamps) > MostShared || m.File != s.file {
 		s.Close()
-	}
-	if t.Sample.Take(now, func() any { return nil }) {
-		s.Close()
-		return t.open(now, *m, at, watermark, n, edges, true)
-	}
-	reached := int64(math.MinInt64)
-	if t.Origin != nil {
-		at, reached = t.times(now, at)
 	}
 	if s.messages == 0 {
 		s.begin(now, *m)
 	}
-	if s.messages++; reached > s.reached && progress.Moves(t.Present(now), reached) {
-		s.reached = reached
+	s.messages += int32(len(stamps))
+	present := t.Present(now)
+	for i := range stamps {
+		stamp := &stamps[i]
+		if m.File != nil {
+			stamp.Place = m.Line - s.line + int64(i)
+		}
+		if t.Origin == nil {
+			continue
+		}
+		var reached int64
+		if stamp.Time, reached = t.times(now, stamp.Time); reached > s.reached && progress.Moves(present, reached) {
+			s.reached = reached
+		}
 	}
 	for range n {
 		id := s.random.Uint64()
 		s.xor ^= id
-		edges = append(edges, acker.First(acker.Edge{Root: s.root, ID: id}, at, watermark, m.Line-s.line))
+		edges = append(edges, acker.First(acker.Edge{Root: s.root, ID: id}, stamps[0].Time, stamps[0].Watermark, stamps[0].Place))
 	}
 	return edges
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/gstorm/gstorm/host/progress"
 	"github.com/gstorm/gstorm/internal/sys/clock"
 	"github.com/gstorm/gstorm/internal/value/eventtime"
+	"github.com/gstorm/gstorm/internal/value/packed"
 )
 
 // Config is what a component's configuration says about event time.
@@ -50,6 +51,11 @@ type Spout struct {
 	partitions *partitions      // nil: each tuple moves the watermark
 	watermarks *tupleWatermarks // nil: tuples have none
 	vitals     vitals
+
+	source *gstorm.Source // of the last tuple
+	timed  bool           // its fields have an event time
+	recent eventtime.Recent
+	field  int // the index of that; -1: it is no single field
 }
 
 // AddSpout registers a spout's task. If k is nil, the result gives no watermarks.
@@ -77,12 +83,25 @@ func (l *Spout) EventTime(t *gstorm.Tuple) (int64, error) {
 		return eventtime.Beginning, nil
 	}
 	r := l.config.Reader
-	if l.tracker.Origin == nil || r == nil || t.Source == nil || !r.In(t.Source.Fields) {
+	if l.tracker.Origin == nil || r == nil || t.Source == nil {
 		return 0, nil
 	}
-	at, err := r.Read(t.Source.Fields, t)
-	if err != nil {
-		return 0, err
+	if t.Source != l.source {
+		l.source, l.timed, l.field = t.Source, r.In(t.Source.Fields), r.Index(t.Source.Fields)
+	}
+	if !l.timed {
+		return 0, nil
+	}
+	at, ok := int64(0), false
+	if t.Packed != nil {
+		text, _ := packed.String(t.Packed, l.field)
+		at, ok = r.ReadISO(&l.recent, text)
+	}
+	if !ok {
+		var err error
+		if at, err = r.Read(t.Source.Fields, t); err != nil {
+			return 0, err
+		}
 	}
 	if at == 0 {
 		at = 1 // 0 is the present, and a millisecond makes no difference

@@ -13,6 +13,7 @@ import (
 	"github.com/gstorm/gstorm/internal/sql/planner"
 	"github.com/gstorm/gstorm/internal/sql/value"
 	"github.com/gstorm/gstorm/internal/value/badtuple"
+	"github.com/gstorm/gstorm/internal/value/packed"
 	"github.com/gstorm/gstorm/stream/late"
 )
 
@@ -114,6 +115,9 @@ type query struct {
 	exporter value.Exporter
 	source   *gstorm.Source // of the last tuple
 	input    int            // its number; -1: it is none of the query's
+
+	emitRow func(at int64, values []any) // see EmitBy; nil: the collector gets the results
+	viewers []*packed.Viewer             // by input, if emitRow is set; nil for one that is no table
 }
 
 // AnswersAtOnce tells the host that the bolt neither holds tuples nor waits, and copies the values that it keeps. Its tuples can therefore share trees and memory.
@@ -135,15 +139,44 @@ func (q *query) Open(_ context.Context, task *gstorm.TaskContext) error {
 	return nil
 }
 
+// EmitBy has the query pass its results to a function that keeps nothing of them. They can then share memory with the tuples, and with each other.
+func (q *query) EmitBy(emit func(at int64, values []any)) {
+	q.emitRow, q.exporter.Reuse, q.viewers = emit, true, make([]*packed.Viewer, len(q.sources))
+	for i, in := range q.stage.Inputs {
+		if in.Table == nil {
+			continue
+		}
+		wanted := make([]bool, len(q.sources[i].Fields))
+		for column, place := range q.places[i] {
+			if operation := in.Table.Changes && column == len(q.places[i])-1; place >= 0 && (operation || q.plan.Reads(in.Table, column)) {
+				wanted[place] = true
+			}
+		}
+		q.viewers[i] = packed.NewViewer(wanted)
+	}
+}
+
+// decode returns the values of a tuple of the current input, which are valid until the next call.
+func (q *query) decode(t *gstorm.Tuple) ([]any, error) {
+	if t.Values == nil && t.Packed != nil && q.viewers != nil && q.viewers[q.input] != nil {
+		if values, ok := q.viewers[q.input].Values(t.Packed); ok {
+			return values, nil
+		}
+	}
+	return t.Decode()
+}
+
 // push passes a tuple to the flow, and returns the number of its input.
 func (q *query) push(t *gstorm.Tuple, mark int64) (input int, result []operator.Change, isLate bool, err error) {
 	if t.Source != q.source {
 		q.source = t.Source
 		q.input = slices.IndexFunc(q.sources, func(s gstorm.Source) bool { return s.Component == t.Source.Component && s.Stream == t.Source.Stream })
 	}
-	input = q.input
-	values, err := t.Decode()
-	if input < 0 || err != nil {
+	if input = q.input; input < 0 {
+		return input, nil, false, nil
+	}
+	values, err := q.decode(t)
+	if err != nil {
 		return input, nil, false, err
 	}
 	change := &q.change[0]
@@ -179,7 +212,11 @@ func (q *query) push(t *gstorm.Tuple, mark int64) (input int, result []operator.
 func (q *query) Execute(_ context.Context, t *gstorm.Tuple, out *gstorm.Collector) error {
 	_, result, _, err := q.push(t, operator.Beginning)
 	for _, change := range result {
-		out.Emit(q.exported(change.Row)...)
+		if q.emitRow != nil {
+			q.emitRow(0, q.exported(change.Row))
+		} else {
+			out.Emit(q.exported(change.Row)...)
+		}
 	}
 	return err
 }
@@ -231,10 +268,11 @@ func (k *keeper) Execute(_ context.Context, t *gstorm.Tuple, out *gstorm.Collect
 	}
 	return k.late.Add(out, late.By(out, time.UnixMicro(k.flow.Watermark())), func() ([]any, error) {
 		fields := map[string]any{}
-		for i, name := range t.Source.Fields[:min(len(t.Source.Fields), len(t.Values))] {
-			fields[name] = t.Values[i]
+		values, err := t.Decode()
+		for i, name := range t.Source.Fields[:min(len(t.Source.Fields), len(values))] {
+			fields[name] = values[i]
 		}
-		return []any{k.sources[input].Component, fields}, nil
+		return []any{k.sources[input].Component, fields}, err
 	})
 }
 
@@ -265,14 +303,22 @@ func (k *keeper) advance(to int64, at time.Time, out *gstorm.Collector) {
 // emit emits changes of the result with their own event time, or else with at.
 func (k *keeper) emit(changes []operator.Change, at time.Time, out *gstorm.Collector) {
 	if k.stage.Call == nil && k.plan.Updating {
-		operations(changes, k.plan.Key, func(row value.Row, operation any) { out.EmitAt(at, "", k.exported(row, operation)...) })
+		operations(changes, k.plan.Key, func(row value.Row, operation any) { k.emitAt(at, k.exported(row, operation), out) })
 		return
 	}
 	for _, change := range changes {
 		if column := k.plan.Time; k.stage.Call == nil && column.Index >= 0 && change.Row[column.Index] != nil {
 			at = (change.Row[column.Index].(value.Timestamp) - value.Timestamp(column.Before)).Time()
 		}
-		out.EmitAt(at, "", k.exported(change.Row)...)
+		k.emitAt(at, k.exported(change.Row), out)
+	}
+}
+
+func (k *keeper) emitAt(at time.Time, values []any, out *gstorm.Collector) {
+	if k.emitRow != nil {
+		k.emitRow(at.UnixMilli(), values)
+	} else {
+		out.EmitAt(at, "", values...)
 	}
 }
 

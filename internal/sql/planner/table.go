@@ -151,18 +151,24 @@ func (t *Table) HasEventTime() bool {
 	})
 }
 
-// owning wraps the reader of a column so that it copies strings that the state may keep. A tuple's string can keep many lines of its file in memory.
+// owning wraps the reader of a column so that it returns no string of the tuple as it is. Such an interface value may be overwritten with the next
+// tuple, and its text can keep many lines of its file in memory. So the text is copied too if the state may keep it.
 func (p *planner) owning(t value.Type, read eval.Func) eval.Func {
 	if t.Kind != value.Text && t.Kind != value.Any {
 		return read
 	}
-	context := p.Context
+	context, places := p.Context, new(box.Slab[string])
 	return func(tuple value.Row) any {
 		v := read(tuple)
-		if text, is := v.(string); is && context.KeepsValues {
+		text, is := v.(string)
+		if !is {
+			return v
+		} else if context.KeepsValues {
 			return box.OwnText(text)
 		}
-		return v
+		place := &places.Take(1, 32)[0]
+		*place = text
+		return box.Text(place)
 	}
 }
 
@@ -187,10 +193,11 @@ func reader(index int, c syntax.Column, changes bool, ints *box.Ints) eval.Func 
 			return convert(tuple)
 		}
 	case c.Type.Kind == value.TimestampKind:
+		var recent eventtime.Recent
 		return func(tuple value.Row) any {
 			text, _ := tuple[index].(string)
-			if t, _, ok := eventtime.ISO(text); ok && text[0] > '0' && text[0] < '9' { // other years may be out of range
-				return box.Boxed(ints, value.Timestamp(value.Floor(t.UnixMicro(), max(precision, 1))))
+			if micros, _, ok := recent.Micros(text); ok && text[0] > '0' && text[0] < '9' { // other years may be out of range
+				return box.Boxed(ints, value.Timestamp(value.Floor(micros, max(precision, 1))))
 			}
 			return convert(tuple)
 		}

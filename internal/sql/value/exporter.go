@@ -6,6 +6,9 @@ import (
 
 // Exporter is Export for the rows of a result, with few allocations. The zero value is ready. One goroutine at a time uses it.
 type Exporter struct {
+	// Reuse has each call of Append overwrite the values of the last one.
+	Reuse bool
+
 	texts box.Texts
 	day   int64  // when the day of date begins
 	date  []byte // such as 2026-01-31T; nil: there is none yet
@@ -14,6 +17,9 @@ type Exporter struct {
 // Append appends what Export makes of each value of a row.
 func (e *Exporter) Append(dst []any, row Row) []any {
 	var memory [40]byte
+	if e.Reuse {
+		e.texts.Reuse()
+	}
 	for _, v := range row {
 		switch given := v.(type) {
 		case nil, int64, string:

@@ -5,15 +5,14 @@ import "unsafe"
 // Slab hands out zeroed slices from blocks, so that many share one allocation. A slice keeps its whole block alive. The zero value is
 // ready. One goroutine at a time uses it.
 type Slab[T any] struct {
-	free []T
-	last int // size of the last block
+	block, free []T
 }
 
 // Take returns n elements. Blocks grow up to the size most, so a slab that is used once wastes nothing.
 func (s *Slab[T]) Take(n, most int) []T {
 	if n > len(s.free) {
-		s.last = max(n, min(2*s.last, most))
-		s.free = make([]T, s.last)
+		s.block = make([]T, max(n, min(2*len(s.block), most)))
+		s.free = s.block
 	}
 	taken := s.free[:n:n]
 	s.free = s.free[n:]
@@ -50,7 +49,13 @@ func (t *Texts) Copy(text []byte) *string {
 	return place
 }
 
+// Reuse ends the life of all copies so far: later ones overwrite them.
+func (t *Texts) Reuse() { t.bytes.free, t.places.free = t.bytes.block, t.places.block }
+
 // String copies a text into memory of the same length, which nobody may change afterwards, and returns that as a string.
 func String(memory, text []byte) string {
 	return unsafe.String(unsafe.SliceData(memory), copy(memory, text))
 }
+
+// View returns bytes as a string without a copy. Nobody may change them while the string is in use.
+func View(text []byte) string { return unsafe.String(unsafe.SliceData(text), len(text)) }

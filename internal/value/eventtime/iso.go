@@ -31,6 +31,30 @@ func ISO(text string) (t time.Time, zoned, ok bool) {
 	return t.Add(offset), true, true
 }
 
+// Recent is ISO for times that are mostly in the same minute as the one before. The zero value is ready. One goroutine at a time uses it.
+type Recent struct {
+	minute [len("2026-01-31T12:00")]byte
+	begin  int64 // of that minute, in microseconds since 1970
+	known  bool
+}
+
+// Micros returns what ISO does, in microseconds since 1970.
+func (r *Recent) Micros(text string) (micros int64, zoned, ok bool) {
+	const seconds = len(time.DateTime)
+	if len(text) >= seconds && text[:len(r.minute)] == string(r.minute[:]) && text[16] == ':' && r.known {
+		second := twoDigits(text, 17)
+		if nanos, rest := fraction(text[seconds:]); second <= 59 && (rest == "" || rest == "Z") {
+			return r.begin + int64(second*1e6+nanos/1e3), rest != "", true
+		}
+	}
+	t, zoned, ok := ISO(text)
+	if ok && (!zoned || text[len(text)-1] == 'Z') {
+		r.begin, r.known = (t.Unix()-int64(twoDigits(text, 17)))*1e6, true
+		copy(r.minute[:], text)
+	}
+	return t.UnixMicro(), zoned, ok
+}
+
 // daysOf returns the number of days from 1970 to a date of the years 0 to 9999. It counts years from March, so that leap days come last, and from
 // the year -400, so that no number is negative.
 func daysOf(year, month, day int) int {
@@ -57,9 +81,11 @@ func fraction(text string) (nanos int, rest string) {
 		return 0, text
 	}
 	end := 1
-	for unit := 100_000_000; unit > 0 && end < len(text) && text[end]-'0' <= 9; unit /= 10 {
-		nanos += unit * int(text[end]-'0')
-		end++
+	for ; end < min(len(text), len(nanosOf)) && text[end]-'0' <= 9; end++ {
+		nanos += nanosOf[end] * int(text[end]-'0')
 	}
 	return nanos, text[end:]
 }
+
+// nanosOf has the worth of a digit by its place behind the point.
+var nanosOf = [...]int{0, 1e8, 1e7, 1e6, 1e5, 1e4, 1e3, 100, 10, 1}

@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/gstorm/gstorm/internal/value/box"
 )
 
 // Beginning is the event time of tuples that hold from the beginning of time: the earliest one that does not stand for the present.
@@ -42,6 +44,22 @@ func NewReader(field, format, zone string) (*Reader, error) {
 // In reports whether tuples with these fields have an event time.
 func (r *Reader) In(fields []string) bool {
 	return slices.Contains(fields, r.field) || !slices.ContainsFunc(r.paths, func(path []string) bool { return top(path, fields) == 0 })
+}
+
+// Index returns the index of the field with the event time, or -1 if no field has that very name.
+func (r *Reader) Index(fields []string) int { return slices.Index(fields, r.field) }
+
+// ReadISO is Read for the string in that field. ok is false if Read has to do it.
+func (r *Reader) ReadISO(recent *Recent, text []byte) (at int64, ok bool) {
+	micros, zoned, ok := recent.Micros(box.View(text))
+	return floorDiv(micros, 1000), ok && r.format.text == "" && r.format.unit == 0 && (zoned || r.format.zone == nil)
+}
+
+func floorDiv(n, by int64) int64 {
+	if n < 0 {
+		n -= by - 1
+	}
+	return n / by
 }
 
 // top returns how many elements of a path are the name of a field, which may itself contain dots; 0: there is no such field.

@@ -29,7 +29,7 @@ func agree(t interface{ Fatalf(string, ...any) }, text string) {
 		t.Fatalf("%q is decoded as %#v, %v, not %#v, %v", text, got, ok, want, valid)
 	}
 	object, isObject := want.(map[string]any)
-	p := jsontext.Picker{Keys: []string{"a", "b"}, Borrow: len(text)%2 == 0}
+	p := jsontext.Picker{Keys: []string{"a", "b"}}
 	if got, ok := p.Pick(text, 10_000); ok != isObject || ok && !reflect.DeepEqual(got, []any{object["a"], object["b"]}) {
 		t.Fatalf("%#v, %v is picked from %q", got, ok, text)
 	}

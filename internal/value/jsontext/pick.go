@@ -7,12 +7,8 @@ import (
 	"github.com/gstorm/gstorm/internal/value/box"
 )
 
-const (
-	// In a text that is longer than box.ShortRow, values of up to shortValue bytes share copies of shortValues bytes.
-	shortValue, shortValues = 48, 128
-	// borrowedPlaces is how many values share an allocation with Picker.Borrow.
-	borrowedPlaces = 255
-)
+// In a text that is longer than box.ShortRow, values of up to shortValue bytes share copies of shortValues bytes.
+const shortValue, shortValues = 48, 128
 
 // Pick is Picker.Pick for a single text.
 func Pick(text string, keys []string, deepest int) (values []any, ok bool) {
@@ -25,56 +21,115 @@ type Picker struct {
 	Keys []string
 	// Reuse has each call overwrite the slice of the last one. The values in it stay valid.
 	Reuse bool
-	// Borrow has strings and numbers share memory with the input, however long it is, and with the results of other calls. A caller that keeps one
-	// must copy it. Lists and objects are always copies.
-	Borrow bool
 
-	checked, plain bool // plain: no key needs an escape in JSON
-	values         []any
-	places         box.Slab[string]
+	expected []expectedKey // by index in Keys
+	spans    []Span
+	decoded  []any // see Decoded
+	values   []any
+}
+
+// Span is the place of a value in a text.
+type Span struct {
+	Kind     Kind
+	From, To int // of String and Number
+}
+
+// Kind says where the value of a Span is.
+type Kind byte
+
+// The kinds of spans.
+const (
+	Missing Kind = iota // the object lacks the key
+	String              // the part of the text is its content
+	Number              // the part of the text is a number
+	Other               // Picker.Decoded has it
+)
+
+// expectedKey is a key with its quotes and colon, as two words and their masks. Without masks it is too long, or needs an escape.
+type expectedKey struct {
+	words, masks [2]uint64
+	size         int
+}
+
+func expect(key string) (e expectedKey) {
+	var text, mask [16]byte
+	if e.size = len(key) + len(`"":`); e.size > len(text) || Plain(key) < len(key) {
+		return expectedKey{words: [2]uint64{1}} // no masked text equals that
+	}
+	copy(text[:], `"`+key+`":`)
+	copy(mask[:], strings.Repeat("\xff", e.size))
+	e.words, e.masks = [2]uint64{word(text[:]), word(text[8:])}, [2]uint64{word(mask[:]), word(mask[8:])}
+	return e
 }
 
 // Pick is Decode for an object of which only the values of the keys are wanted; those of missing keys are nil. If a key is there twice, the
 // last one counts. deepest applies to each wanted value.
 func (p *Picker) Pick(text string, deepest int) (values []any, ok bool) {
-	if !p.checked {
-		p.checked, p.plain = true, !slices.ContainsFunc(p.Keys, func(key string) bool { return Plain(key) < len(key) })
+	spans, ok := p.Scan(text, deepest)
+	if !ok {
+		return nil, false
 	}
-	d := decoder{text: text}
+	if !p.Reuse || p.values == nil {
+		p.values = make([]any, len(p.Keys))
+	}
+	row := boxer{places: make([]string, len(p.Keys)), long: len(text) > box.ShortRow}
+	for i, s := range spans {
+		switch s.Kind {
+		case String:
+			p.values[i] = box.Text(row.place(i, text[s.From:s.To]))
+		case Number:
+			p.values[i] = box.Number(row.place(i, text[s.From:s.To]))
+		case Other:
+			p.values[i] = p.decoded[i]
+		default:
+			p.values[i] = nil
+		}
+	}
+	return p.values, true
+}
+
+// Decoded returns a value of the kind Other of the last Scan. It may share memory with a short text.
+func (p *Picker) Decoded(i int) any { return p.decoded[i] }
+
+// Scan is Pick without an allocation for numbers and for strings without escapes. The result is valid until the next call.
+func (p *Picker) Scan(text string, deepest int) (spans []Span, ok bool) {
+	if p.spans == nil {
+		p.spans, p.expected = make([]Span, len(p.Keys)), make([]expectedKey, len(p.Keys))
+		for i, key := range p.Keys {
+			p.expected[i] = expect(key)
+		}
+	}
+	spans = p.spans
+	clear(spans)
+	d := decoder{text: text, copies: len(text) > box.ShortRow}
 	at := d.space(0)
 	if d.byte(at) != '{' {
 		return nil, false
 	}
-	if p.Reuse && p.values != nil {
-		clear(p.values)
-	} else {
-		p.values = make([]any, len(p.Keys))
-	}
-	values = p.values
-	var row boxer
-	if p.Borrow {
-		row.places = p.places.Take(len(p.Keys), borrowedPlaces)
-	} else {
-		row = boxer{places: make([]string, len(p.Keys)), long: len(text) > box.ShortRow}
-	}
-	d.copies = p.Borrow || row.long
 	at = d.space(at + 1)
 	for i, more := -1, d.byte(at) != '}'; more; {
-		if i, at = p.member(d, at, i+1); at == 0 {
+		if i++; uint(i) < uint(len(p.expected)) && at+16 <= len(text) && p.expected[i].begins(text[at:at+16]) { // as most keys come in order
+			at = d.space(at + p.expected[i].size)
+		} else if i, at = p.member(d, at, i); at == 0 {
 			return nil, false
 		}
 		switch c, from := d.byte(at), at; {
 		case i < 0:
 			at = d.skip(at, deepestSkipped-1)
 		case c == '"':
-			var part string
-			part, at = d.string(at)
-			values[i] = box.Text(row.place(i, part))
+			if at += 1 + plainPrefix(text[at+1:]); d.byte(at) == '"' {
+				spans[i] = Span{String, from + 1, at}
+				at++
+			} else {
+				at = p.string(d, i, from, at)
+			}
 		case c == '-' || c-'0' <= 9:
 			at = d.number(at)
-			values[i] = box.Number(row.place(i, text[from:max(from, at)]))
+			spans[i] = Span{Number, from, at}
 		default:
-			values[i], at = d.value(at, deepest)
+			var v any
+			v, at = d.value(at, deepest)
+			p.keep(i, v)
 		}
 		if at > 0 && d.byte(at) == ',' && d.byte(at+1) == '"' { // as nearly always
 			at++
@@ -82,19 +137,37 @@ func (p *Picker) Pick(text string, deepest int) (values []any, ok bool) {
 			return nil, false
 		}
 	}
-	return values, d.space(at+1) == len(text)
+	return spans, d.space(at+1) == len(text)
 }
 
-// member reads a key and its colon, and returns its index in Keys, or -1. It is most often the likely one.
+// begins reports whether 16 bytes begin with the key.
+func (e *expectedKey) begins(text string) bool {
+	return word(text)&e.masks[0] == e.words[0] && word(text[8:])&e.masks[1] == e.words[1]
+}
+
+// member reads a key and its colon, and returns its index in Keys, or -1.
 func (p *Picker) member(d decoder, at, likely int) (index, next int) {
-	if likely < len(p.Keys) && p.plain {
-		key, rest := p.Keys[likely], d.text[min(at, len(d.text)):]
-		if n := len(key); n+2 < len(rest) && rest[0] == '"' && rest[n+1] == '"' && rest[n+2] == ':' && rest[1:n+1] == key {
-			return likely, d.space(at + n + 3)
-		}
-	}
 	key, at := d.key(at)
+	if likely < len(p.Keys) && p.Keys[likely] == key {
+		return likely, at
+	}
 	return slices.Index(p.Keys, key), at
+}
+
+// string reads the i-th value, a string that begins at from and is plain up to at.
+func (p *Picker) string(d decoder, i, from, at int) (end int) {
+	end, escapes := d.restOfString(at)
+	if p.spans[i] = (Span{String, from + 1, end - 1}); escapes {
+		p.keep(i, unescape(d.text[from+1:end-1]))
+	}
+	return end
+}
+
+func (p *Picker) keep(i int, value any) {
+	if p.decoded == nil {
+		p.decoded = make([]any, len(p.Keys))
+	}
+	p.spans[i], p.decoded[i] = Span{Kind: Other}, value
 }
 
 // boxer has the memory for the strings and numbers of one object.

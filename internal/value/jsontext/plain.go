@@ -1,7 +1,10 @@
 // Package jsontext reads and writes JSON quickly. Where it decodes or encodes values, it agrees with encoding/json.
 package jsontext
 
-import "math/bits"
+import (
+	"math/bits"
+	"unsafe"
+)
 
 // All bytes in each of these words are the same.
 const (
@@ -19,9 +22,13 @@ var plain = func() (table [256]bool) {
 }()
 
 // Plain returns how many bytes at the start of s are ASCII and stand for themselves in a JSON string. It ends before the first
-// quote, backslash, control character or byte that is not ASCII. It checks up to 32 bytes at a time, because values can have
-// megabytes.
+// quote, backslash, control character or byte that is not ASCII.
 func Plain[T string | []byte](s T) int {
+	return plainPrefix(*(*string)(unsafe.Pointer(&s))) // a slice begins as a string does
+}
+
+// plainWords is Plain without vector instructions. It checks up to 32 bytes at a time, because values can have megabytes.
+func plainWords(s string) int {
 	i := 0
 	if len(s) >= 16 { // most keys and values end here
 		if found := others(word(s[:8])) & high; found != 0 {

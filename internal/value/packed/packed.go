@@ -69,9 +69,16 @@ func (e *ValueError) Error() string {
 // AppendValues appends a row with the values of one tuple, and its length in front. The values can be all that encoding/json can
 // marshal, and all floats. If a value can't be packed, the error is a *ValueError, and dst is returned unchanged.
 func AppendValues(dst []byte, values []any) ([]byte, error) {
-	start := len(dst)
-	row := append(dst, 0, ofValues) // one byte is enough for most lengths
-	row = binary.AppendUvarint(row, uint64(len(values)))
+	row, err := appendValues(append(dst, 0), values) // one byte is enough for most lengths
+	if err != nil {
+		return dst, err
+	}
+	return endRow(row, len(dst)), nil
+}
+
+// appendValues appends a row without its length.
+func appendValues(dst []byte, values []any) ([]byte, error) {
+	row := binary.AppendUvarint(append(dst, ofValues), uint64(len(values)))
 	for i, v := range values {
 		switch v := v.(type) { // as most values are
 		case string:
@@ -90,7 +97,7 @@ func AppendValues(dst []byte, values []any) ([]byte, error) {
 			return dst, err
 		}
 	}
-	return endRow(row, start), nil
+	return row, nil
 }
 
 // AppendText appends a row with the values of one tuple that are given as the text of a JSON array.

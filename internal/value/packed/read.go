@@ -135,11 +135,24 @@ func (r *reader) seek(i int) error {
 		return ErrMalformed
 	}
 	for range i {
+		if _, _, short := r.shortText(); short {
+			continue
+		}
 		if err := r.skip(0); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// shortText reads the next value if it is a string or json.Number of less than 128 bytes, as most are. It is small enough to be inlined.
+func (r *reader) shortText() (tag byte, text []byte, ok bool) {
+	rest := r.row[r.at:]
+	if len(rest) < 2 || rest[0] != tagString && rest[0] != tagNumber || int(rest[1]) >= min(0x80, len(rest)-1) {
+		return 0, nil, false
+	}
+	r.at += 2 + int(rest[1])
+	return rest[0], rest[2 : 2+int(rest[1])], true
 }
 
 func (r *reader) value(depth int) (any, error) {

@@ -21,6 +21,12 @@ func (r *Rows) Next() (row []byte) {
 		row, r.Bytes = r.Bytes[1:end:end], r.Bytes[end+1:]
 		return row
 	}
+	if len(r.Bytes) > 2 && r.Bytes[0] >= 0x80 && r.Bytes[1] < 0x80 { // as in a Block
+		if end := 2 + (int(r.Bytes[0]&0x7f) | int(r.Bytes[1])<<7); end < len(r.Bytes) {
+			row, r.Bytes = r.Bytes[2:end:end], r.Bytes[end+1:]
+			return row
+		}
+	}
 	read := reader{row: r.Bytes}
 	row, err := read.text()
 	if err != nil || read.at == len(read.row) {
@@ -29,6 +35,14 @@ func (r *Rows) Next() (row []byte) {
 		r.Bytes = read.row[read.at+1:]
 	}
 	return row
+}
+
+// Before returns the first rows, given what calls of Next have left of them.
+func (r Rows) Before(rest Rows) Rows {
+	if rest.More() {
+		r.Bytes = r.Bytes[:max(len(r.Bytes)-len(rest.Bytes)-1, 0)]
+	}
+	return r
 }
 
 func (r *Rows) nextArray() (row []byte) {

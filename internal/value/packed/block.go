@@ -1,0 +1,81 @@
+package packed
+
+import (
+	"encoding/binary"
+	"slices"
+
+	"github.com/gstorm/gstorm/internal/value/jsontext"
+)
+
+// Block collects packed rows that travel together within a process. The zero value is empty. One goroutine at a time uses it.
+type Block struct {
+	bytes []byte // as in Rows, with a separator behind each row
+	rows  int
+}
+
+// Len returns the number of rows.
+func (b *Block) Len() int { return b.rows }
+
+// Size returns the number of their bytes.
+func (b *Block) Size() int { return len(b.bytes) }
+
+// Add adds a row. After an error, which is that of AppendValues, the block is as before.
+func (b *Block) Add(values []any) error {
+	row, err := appendValues(append(b.bytes, 0, 0), values)
+	if err == nil {
+		b.end(row)
+	}
+	return err
+}
+
+// AddObject adds a row with what jsontext.Picker.Pick returns for a text, and reports whether that accepts it.
+func (b *Block) AddObject(p *jsontext.Picker, text string, deepest int) bool {
+	spans, ok := p.Scan(text, deepest)
+	if !ok {
+		return false
+	}
+	row := binary.AppendUvarint(append(b.bytes, 0, 0, ofValues), uint64(len(spans)))
+	for i, s := range spans {
+		switch size := s.To - s.From; {
+		case s.Kind == jsontext.Missing:
+			row = append(row, tagNil)
+		case s.Kind == jsontext.Other:
+			var err error
+			if row, err = appendValue(row, p.Decoded(i), 0); err != nil {
+				return false
+			}
+		case size <= 16 && s.From+16 <= len(text): // a copy of constant size needs no call
+			row = append(append(row, spanTags[s.Kind], byte(size)), text[s.From:][:16]...)[:len(row)+2+size]
+		default:
+			row = appendText(append(row, spanTags[s.Kind]), text[s.From:s.To])
+		}
+	}
+	b.end(row)
+	return true
+}
+
+var spanTags = [...]byte{jsontext.String: tagString, jsontext.Number: tagNumber}
+
+// end takes the block's bytes with a new row behind two free bytes. Even a small length fills both, so that most rows need not move.
+func (b *Block) end(all []byte) {
+	at := len(b.bytes)
+	size := len(all) - at - 2
+	if size < 1<<14 {
+		all[at], all[at+1] = byte(size)|0x80, byte(size>>7)
+	} else {
+		all = slices.Replace(all, at, at+2, binary.AppendUvarint(nil, uint64(size))...)
+	}
+	b.bytes, b.rows = append(all, 0), b.rows+1
+}
+
+// largestKept is up to which size a block keeps its memory for the next rows.
+const largestKept = 1 << 20
+
+// Take empties the block, and returns a copy of its rows. There must be one.
+func (b *Block) Take() Rows {
+	rows := Rows{Bytes: slices.Clone(b.bytes[:len(b.bytes)-1])}
+	if b.bytes, b.rows = b.bytes[:0], 0; cap(b.bytes) > largestKept {
+		b.bytes = nil
+	}
+	return rows
+}

@@ -1,0 +1,43 @@
+package packed
+
+import "github.com/gstorm/gstorm/internal/value/box"
+
+// Viewer decodes rows without an allocation for strings and numbers. One goroutine at a time uses it.
+type Viewer struct {
+	wanted []bool
+	places []string
+	values []any
+}
+
+// NewViewer returns a viewer for rows with as many values as wanted has elements. It leaves out those that are not wanted.
+func NewViewer(wanted []bool) *Viewer {
+	return &Viewer{wanted, make([]string, len(wanted)), make([]any, len(wanted))}
+}
+
+// Values returns what the function Values does, with nil for unwanted values. ok is false if the row is malformed or has another number of
+// them. The slice and its interface values are only valid until the next call. The strings in these are parts of the row.
+func (v *Viewer) Values(row []byte) (values []any, ok bool) {
+	r := reader{row: row}
+	if n, err := r.begin(); err != nil || n != len(v.wanted) {
+		return nil, false
+	}
+	values, places := v.values[:len(v.wanted)], v.places[:len(v.wanted)]
+	for i, wanted := range v.wanted {
+		var err error
+		switch tag, text, short := r.shortText(); {
+		case short && !wanted:
+		case short && tag == tagString:
+			places[i], values[i] = box.View(text), box.Text(&places[i])
+		case short:
+			places[i], values[i] = box.View(text), box.Number(&places[i])
+		case wanted:
+			values[i], err = r.value(0)
+		default:
+			err = r.skip(0)
+		}
+		if err != nil {
+			return nil, false
+		}
+	}
+	return values, r.at == len(row)
+}
