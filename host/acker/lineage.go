@@ -70,11 +70,8 @@ type Stamp struct{ Time, Watermark, Place int64 }
 // Stamp returns the stamp of the tuple.
 func (l *Lineage) Stamp() Stamp { return Stamp{l.time, l.mark, l.place} }
 
-// Stamped returns the lineage with a stamp.
-func (l Lineage) Stamped(s Stamp) Lineage {
-	l.time, l.mark, l.place = s.Time, s.Watermark, s.Place
-	return l
-}
+// Restamp gives the lineage a stamp. It is for a copy that the caller owns.
+func (l *Lineage) Restamp(s Stamp) { l.time, l.mark, l.place = s.Time, s.Watermark, s.Place }
 
 // NewLineage returns the lineage with the given edges, of which no two have the same root. It copies edges.
 func NewLineage(edges ...Edge) Lineage {

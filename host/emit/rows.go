@@ -120,14 +120,15 @@ func (e *Emitter) RouteBlock(rows packed.Rows) (targets []route.Target, ok bool)
 	return targets, ok && len(targets) > 0 && e.takeRuns(targets)
 }
 
-// SendBlock sends rows to the targets of RouteBlock, each with its lineage, which is not traced. Nobody may change the stamps of the rows afterwards.
-func (e *Emitter) SendBlock(rows packed.Rows, stamps []acker.Stamp, targets []route.Target, lineages []acker.Lineage) {
+// SendBlock takes over a block, and sends it to the targets of RouteBlock, each with its lineage, which is not traced.
+func (e *Emitter) SendBlock(b *transfer.Block, targets []route.Target, lineages []acker.Lineage) {
 	s := e.defaultStream
-	e.count(s, len(stamps), len(targets))
+	run := transfer.Run{Source: s.source, Rows: b.Rows(), Block: b, Tuples: int32(b.Len()), Arity: int32(len(s.source.Fields))}
+	e.count(s, b.Len(), len(targets))
+	b.Share(len(targets))
 	for i, t := range targets {
-		e.outbox.Run(t.Task, t.Feedback, transfer.Run{
-			Source: s.source, Lineage: lineages[i], Rows: rows, Stamps: &stamps, Tuples: int32(len(stamps)), Arity: int32(len(s.source.Fields)),
-		})
+		run.Lineage = lineages[i]
+		e.outbox.Run(t.Task, t.Feedback, run)
 	}
 }
 

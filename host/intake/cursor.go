@@ -7,6 +7,7 @@ import (
 	"github.com/gstorm/gstorm/host/acker"
 	"github.com/gstorm/gstorm/host/trace"
 	"github.com/gstorm/gstorm/host/transfer"
+	"github.com/gstorm/gstorm/internal/value/packed"
 )
 
 // Cursor hands a batch to a bolt's component, tuple by tuple, and counts and traces the tuples:
@@ -42,7 +43,9 @@ type Cursor struct {
 	rest  gstorm.Values // values of those, if the last one had Go values
 	arity int
 
-	stamps  []acker.Stamp // of the current part
+	stamps  []acker.Stamp // of the current part; the fields below are only used with them
+	source  *gstorm.Source
+	rows    packed.Rows // that were not handed over yet
 	stamped acker.Lineage
 }
 
@@ -73,7 +76,7 @@ func (c *Cursor) NextPart(pid int) bool {
 	source, lineage, tuples := c.Batch.Part(c.Part)
 	c.Lineage, c.Input, c.Tuples, c.Left, c.rest = lineage, c.inputs.Of(source), tuples, tuples, nil
 	if c.stamps = c.Batch.Stamps(c.Part); c.stamps != nil {
-		c.stamped, c.Lineage = *lineage, &c.stamped
+		c.source, c.rows, c.stamped, c.Lineage = source, c.Batch.Runs[c.Part].Rows, *lineage, &c.stamped
 	}
 	if lineage.Traced() {
 		c.traces.Handed(time.Now(), lineage, c.component, c.task, pid)
@@ -89,11 +92,12 @@ func (c *Cursor) Next(t *gstorm.Tuple) bool {
 	}
 	if arity := c.arity; len(c.rest) > 0 && t.Source != nil { // only the values differ from the last tuple
 		t.Values, c.rest = c.rest[:arity:arity], c.rest[arity:]
+	} else if c.stamps != nil {
+		t.Source, t.Values, t.JSON, t.Packed = c.source, nil, nil, c.rows.Next()
+		c.stamped.Restamp(c.stamps[c.Tuples-c.Left])
 	} else {
 		c.rest = c.Batch.Tuple(c.Part, c.Tuples-c.Left, t)
-		if c.arity = len(t.Values); c.stamps != nil {
-			c.stamped = c.stamped.Stamped(c.stamps[c.Tuples-c.Left])
-		}
+		c.arity = len(t.Values)
 	}
 	c.Input.newExecuted++
 	c.Left--

@@ -203,7 +203,12 @@ func (c *Coordinator) waitsFor(o *Obstacle) {
 	}
 }
 
-func (c *Coordinator) add(change state.Change) { c.changes = append(c.changes, change) }
+func (c *Coordinator) add(change state.Change) {
+	if len(c.changes) == cap(c.changes) { // append would grow a long list by a quarter, and so copy it five times over
+		c.changes = slices.Grow(c.changes, len(c.changes))
+	}
+	c.changes = append(c.changes, change)
+}
 
 // seal gathers what has changed. After an error the checkpoint must not be written: it would lack an offset or a value.
 func (c *Coordinator) seal(carry bool) (Gather, error) {

@@ -35,7 +35,7 @@ type nativeBolt struct {
 	collector *gstorm.Collector
 	late      *intake.LateAnswers
 	scratch   batchScratch
-	results   results
+	results   *transfer.Block // that a rowBolt has emitted, and that were not sent yet; without time they derive from the current part
 	cursor    intake.Cursor
 	tuple     gstorm.Tuple     // the current one; unused with batches
 	part      partOutcome      // of the current part; unused with batches
@@ -48,6 +48,7 @@ type nativeBolt struct {
 	pace          pace
 	keeps         bool // its calls can change what checkpoints store
 	interruptible bool // a checkpoint can be taken during a call
+	retains       bool // a tuple of the current batch has failed or is withheld
 	outside       bool // the current call has left the gate; see stepOut
 }
 
@@ -192,6 +193,9 @@ func (b *nativeBolt) work(ctx context.Context) {
 		} else {
 			b.handle(ctx, batch)
 		}
+		if b.AnswersAtOnce && !b.retains {
+			batch.Recycle()
+		}
 		b.cursor.Release()
 		b.answerHeld()
 		b.flush()
@@ -227,7 +231,7 @@ type partOutcome struct {
 // together. It stops when the task's context ends.
 func (b *nativeBolt) handle(ctx context.Context, batch *transfer.Batch) {
 	b.cursor.Begin(batch)
-	b.untimed = 0
+	b.untimed, b.retains = 0, false
 	for (b.part.open || !b.cursor.Finished()) && ctx.Err() == nil {
 		err := guard.Call(func() error {
 			b.handleRest(ctx)
@@ -285,6 +289,7 @@ func (b *nativeBolt) withhold() bool {
 		return false
 	}
 	b.cursor.Uncount()
+	b.retains = true
 	return true
 }
 
@@ -369,6 +374,7 @@ func (b *nativeBolt) answerPart() {
 
 // fail fails the current tuple, held or not, whose call has ended with an error.
 func (b *nativeBolt) fail(err error) {
+	b.retains = true
 	b.sink.whole.end(&b.sink, err) // after a panic, this has not been done
 	b.Failed(err, "")
 	cause := b.causeOf(err)

@@ -2,12 +2,11 @@ package native
 
 import (
 	"fmt"
-	"slices"
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/acker"
 	"github.com/gstorm/gstorm/host/internal/tree"
-	"github.com/gstorm/gstorm/internal/value/packed"
+	"github.com/gstorm/gstorm/host/transfer"
 )
 
 // rowBolt is a bolt that can emit on the default stream in blocks. It does so only in calls that succeed.
@@ -20,32 +19,27 @@ type rowBolt interface {
 // blockBytes is the size at which the block of a rowBolt is sent.
 const blockBytes = 30 << 10
 
-// results are what a rowBolt has emitted and the task has not sent yet. Without a timeBolt they derive from the current part.
-type results struct {
-	block  packed.Block
-	stamps []acker.Stamp
-}
-
 // offerRows has the bolt emit blocks if it can.
 func (b *nativeBolt) offerRows() {
 	if bolt, can := b.bolt.(rowBolt); can && b.Env.Checkpoints != nil && b.AnsweredAtOnce() && (b.time == nil || b.time.shared != nil) {
+		b.results = transfer.NewBlock()
 		bolt.EmitBy(b.emitRow)
 	}
 }
 
 func (b *nativeBolt) emitRow(at int64, values []any) {
 	b.stepIn()
-	r := &b.results
-	if err := r.block.Add(values); err != nil {
+	r := b.results
+	if err := r.Add(values); err != nil {
 		b.sink.Lost(fmt.Errorf("a result can't be emitted: %w", err))
 		return
 	}
 	if b.time == nil {
-		r.stamps = append(r.stamps, b.cursor.Lineage.Stamp())
+		r.Stamps = append(r.Stamps, b.cursor.Lineage.Stamp())
 	} else {
-		r.stamps = append(r.stamps, acker.Stamp{Time: at, Watermark: b.sink.watermarkOf(at)})
+		r.Stamps = append(r.Stamps, acker.Stamp{Time: at, Watermark: b.sink.watermarkOf(at)})
 	}
-	if len(r.stamps) == tree.MostShared || r.block.Size() >= blockBytes {
+	if r.Len() == tree.MostShared || r.Size() >= blockBytes {
 		b.sendRows()
 	}
 	b.time.emitted()
@@ -60,14 +54,14 @@ func (b *nativeBolt) sendAnchoredRows() {
 
 // sendRows sends the results so far, if there are any.
 func (b *nativeBolt) sendRows() {
-	r := &b.results
-	if len(r.stamps) == 0 {
+	r := b.results
+	if r == nil || r.Len() == 0 {
 		return
 	}
-	rows, stamps := r.block.Take(), slices.Clone(r.stamps)
-	r.stamps = r.stamps[:0]
+	rows, stamps := r.Rows(), r.Stamps
+	b.results = transfer.NewBlock()
 	if targets, ok := b.Out.RouteBlock(rows); ok && (b.time != nil || !b.cursor.Lineage.Traced()) {
-		b.Out.SendBlock(rows, stamps, targets, b.lineagesOf(stamps, len(targets)))
+		b.Out.SendBlock(r, targets, b.lineagesOf(stamps, len(targets)))
 		return
 	}
 	for i := range stamps {
@@ -79,6 +73,7 @@ func (b *nativeBolt) sendRows() {
 		b.Out.Send(&b.sink.tuple, targets, b.lineagesOf(stamps[i:i+1], len(targets)))
 	}
 	b.sink.tuple = gstorm.Tuple{}
+	r.Discard()
 }
 
 // lineagesOf returns a lineage for each of so many tasks that get the results with some stamps.
@@ -92,7 +87,7 @@ func (b *nativeBolt) lineagesOf(stamps []acker.Stamp, targets int) []acker.Linea
 	}
 	lineages := b.Out.Anchor(b.sink.anchors, targets)
 	for i := range lineages {
-		lineages[i] = lineages[i].Stamped(stamps[0])
+		lineages[i].Restamp(stamps[0])
 	}
 	return lineages
 }

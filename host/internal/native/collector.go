@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"math"
+	"slices"
 	"time"
 
 	"github.com/gstorm/gstorm"
@@ -205,9 +206,9 @@ func (s *nativeSink) route(stream string, task int, values gstorm.Values) ([]rou
 	return s.Out.Route(stream, task, &s.tuple, len(values))
 }
 
-// routeRow is route for a row of a block. The caller resets s.tuple when it has sent all rows.
+// routeRow is route for a copy of a row of a block. The caller resets s.tuple when it has sent all rows.
 func (s *nativeSink) routeRow(row []byte) ([]route.Target, error) {
-	s.tuple = gstorm.Tuple{Packed: row}
+	s.tuple = gstorm.Tuple{Packed: slices.Clone(row)}
 	arity, _ := packed.Arity(row) // blocks have valid rows
 	return s.Out.Route(gstorm.DefaultStream, 0, &s.tuple, arity)
 }

@@ -152,6 +152,7 @@ func (b *writerBolt) keepBatch() bool {
 	}
 	b.Inputs.PublishExecuted()
 	b.Count.Handled(b.Env.Clock()-start, batch.Len(), report.QueuedFor(batch, start), batch.Len())
+	batch.Recycle()
 	c.Release()
 	b.Answers.Flush()
 	return true

@@ -6,6 +6,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/acker"
 	"github.com/gstorm/gstorm/host/internal/tree"
+	"github.com/gstorm/gstorm/host/transfer"
 	"github.com/gstorm/gstorm/internal/value/packed"
 )
 
@@ -25,7 +26,6 @@ const (
 
 // packing decides in which turns a rowSpout is asked for blocks. Some files never have any.
 type packing struct {
-	block packed.Block
 	small int // blocks in a row
 	pause int // turns that are left
 }
@@ -48,48 +48,51 @@ func (s *nativeSpout) turnOfRows(ctx context.Context, spout rowSpout, n int, now
 	if err := s.spout.Next(ctx, s.out); err != nil || s.sink.emits == 0 || n == 1 {
 		return err
 	}
-	block := &s.packs.block
-	file, line := spout.NextRows(block, min(n, tree.MostShared)-1)
-	if s.packs.note(block.Len()); block.Len() > 0 {
-		stamps := make([]acker.Stamp, 0, block.Len())
-		s.sink.emits += block.Len()
-		s.sendRows(block.Take(), stamps, tree.Message{File: s.sink.fileNamed(file), Line: line}, now)
+	block := transfer.NewBlock()
+	file, line := spout.NextRows(&block.Block, min(n, tree.MostShared)-1)
+	if s.packs.note(block.Len()); block.Len() == 0 {
+		block.Discard()
+		return nil
 	}
+	s.sink.emits += block.Len()
+	m := tree.Message{File: s.sink.fileNamed(file), Line: line, Source: s.Out.Stream(gstorm.DefaultStream).Source()}
+	if targets, ok := s.Out.RouteBlock(block.Rows()); ok && s.stamp(block, &m, now) {
+		s.Out.Lineages = s.shared.OpenAll(now, &m, block.Stamps, len(targets), s.Out.Lineages[:0])
+		s.loop.Blocks.Store(true)
+		s.Out.SendBlock(block, targets, s.Out.Lineages)
+	} else {
+		s.sink.sendEach(block.Rows(), m)
+		block.Discard()
+	}
+	s.sink.tuple = gstorm.Tuple{}
 	return nil
 }
 
-// sendRows sends rows as few runs. stamps is memory for theirs, and m is the message of the first.
-func (s *nativeSpout) sendRows(rows packed.Rows, stamps []acker.Stamp, m tree.Message, now int64) {
-	targets, together := s.Out.RouteBlock(rows)
+// stamp gives the rows of a block their event times and watermarks. It returns false, and has recorded nothing, if a time is invalid.
+func (s *nativeSpout) stamp(block *transfer.Block, m *tree.Message, now int64) bool {
 	t := &s.sink.tuple
-	m.Source = s.Out.Stream(gstorm.DefaultStream).Source()
-	for rows.More() {
-		rest, next := rows, rows
-		for together && rest.More() {
-			*t = gstorm.Tuple{Source: m.Source, Packed: next.Next()}
-			at, err := s.loop.Time.EventTime(t)
-			if err != nil {
-				break
-			}
-			rest, stamps = next, append(stamps, acker.Stamp{Time: at, Watermark: s.loop.Time.Watermark(&m, at, now)})
+	t.Source, t.JSON = m.Source, nil
+	for rows := block.Rows(); rows.More(); {
+		t.Values, t.Packed = nil, rows.Next()
+		at, err := s.loop.Time.EventTime(t)
+		if err != nil {
+			return false
 		}
-		if len(stamps) > 0 {
-			s.Out.Lineages = s.shared.OpenAll(now, &m, stamps, len(targets), s.Out.Lineages[:0])
-			s.Out.SendBlock(rows.Before(rest), stamps, targets, s.Out.Lineages)
-		}
-		if rows, stamps, m.Line = rest, stamps[len(stamps):], m.Line+int64(len(stamps)); rows.More() {
-			s.sink.sendRow(rows.Next(), m)
-			m.Line++
-		}
+		block.Stamps = append(block.Stamps, acker.Stamp{Time: at})
 	}
-	*t = gstorm.Tuple{}
+	for i := range block.Stamps {
+		block.Stamps[i].Watermark = s.loop.Time.Watermark(m, block.Stamps[i].Time, now)
+	}
+	return true
 }
 
-// sendRow sends a row by itself, or reports why it is lost.
-func (s *nativeSpoutSink) sendRow(row []byte, m tree.Message) {
-	if targets, err := s.routeRow(row); err != nil {
-		s.refuse(err)
-	} else {
-		s.send(m, targets)
+// sendEach sends rows one by one, or reports why they are lost. m is the message of the first.
+func (s *nativeSpoutSink) sendEach(rows packed.Rows, m tree.Message) {
+	for ; rows.More(); m.Line++ {
+		if targets, err := s.routeRow(rows.Next()); err != nil {
+			s.refuse(err)
+		} else {
+			s.send(m, targets)
+		}
 	}
 }

@@ -24,7 +24,7 @@ const (
 	// outcomesAtOnce is how many ended trees the spout is told of before it is asked for tuples again.
 	outcomesAtOnce = 128
 	// timedPending is the default limit of pending trees for a spout whose event time is used. The watermark waits for the oldest
-	// tree, and windows and joins hold all that is newer.
+	// tree, and windows and joins hold all that is newer. It also keeps the blocks of a spout in the CPU's cache.
 	timedPending = 4_000
 	// mostPostponed is how many failures may wait for their delay before the spout is not asked for tuples any more.
 	mostPostponed = 1000
@@ -60,6 +60,7 @@ type SpoutLoop struct {
 	*Task
 	Tracker    *tree.Tracker
 	Shared     *tree.Shared // set while messages without IDs may share a tree
+	Blocks     atomic.Bool  // it has sent tuples in blocks
 	Commands   chan bool    // true: activate, false: deactivate
 	active     bool
 	Finished   bool // the spout has said that it has no more tuples
@@ -106,7 +107,7 @@ func (l *SpoutLoop) HasOffsets() bool { return len(l.Memory.positions) > 0 }
 // usualLimit returns how many trees may be open if neither the configuration nor checkpoints limit them; 0: any number.
 func (l *SpoutLoop) usualLimit() int64 {
 	switch {
-	case l.Env.Watermarks != nil && l.Settings.time.Reader != nil:
+	case l.Env.Watermarks != nil && l.Settings.time.Reader != nil, l.Blocks.Load():
 		return timedPending
 	case l.Env.Checkpoints != nil:
 		return mostCarried

@@ -234,7 +234,8 @@ func prepared[T any](arg Expr, prepare func(string) T) func(any) T {
 	var result T
 	get := func(text any) T {
 		if text != last {
-			result, last = prepare(text.(string)), text
+			own := value.Own(text) // the next row may overwrite it
+			result, last = prepare(own.(string)), own
 		}
 		return result
 	}

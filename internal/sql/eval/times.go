@@ -155,7 +155,7 @@ func formatting(signature string, at func(any) value.Timestamp) compiler {
 			if t := at(a[0]); t < from || t >= to || a[1] != pattern {
 				f := format(a[1])
 				from = value.Timestamp(value.Floor(int64(t), f.unit))
-				to, pattern, text = from+value.Timestamp(f.unit), a[1], f.format(t.Time())
+				to, pattern, text = from+value.Timestamp(f.unit), value.Own(a[1]), f.format(t.Time())
 			}
 			return text
 		})

@@ -142,6 +142,7 @@ func (q *query) Open(_ context.Context, task *gstorm.TaskContext) error {
 // EmitBy has the query pass its results to a function that keeps nothing of them. They can then share memory with the tuples, and with each other.
 func (q *query) EmitBy(emit func(at int64, values []any)) {
 	q.emitRow, q.exporter.Reuse, q.viewers = emit, true, make([]*packed.Viewer, len(q.sources))
+	q.flow.Borrow()
 	for i, in := range q.stage.Inputs {
 		if in.Table == nil {
 			continue

@@ -56,6 +56,9 @@ type input struct {
 
 func (in *input) prefix() string { return in.group + string([]byte{in.number, 'v'}) }
 
+// kept returns the value as the state may keep it.
+func (in *input) kept() any { return in.values.store.own(in.value) }
+
 func (in *input) assign(place *any, v any) {
 	if in.store == nil {
 		*place = v
@@ -75,8 +78,9 @@ type Aggregates struct {
 	seen *Table  // see shareValues; nil: no calls share
 	bits []int64 // of each call in seen; 0: it has none
 
-	in  input
-	key []byte
+	in      input
+	tallied [2]any // see shown
+	key     []byte
 }
 
 // add changes a list of accumulators that the caller owns. The accumulators themselves may be shared, and are replaced.
@@ -102,12 +106,22 @@ func (a *Aggregates) change(accumulators value.Row, group string, c Change, arri
 			}
 			in.arrival = 0 // another row may retract the value
 		}
+		if sums, is := call.Function.(Sums); is && store != nil && sums.Powers < 2 {
+			n, whole := in.value.(int64)
+			if sums.Powers == 0 {
+				n, whole = 0, true
+			}
+			if whole && store.tally(&accumulators[i], sums.Powers > 0, int64(c.Sign), int64(c.Sign)*n) {
+				continue
+			}
+		}
 		if in.order = nil; call.Order != nil {
 			in.order = sortKey(call.Order, c.Row)
 		}
-		accumulator, _ := accumulators[i].([]any)
+		_, tallied := accumulators[i].(*value.Tally)
+		accumulator := rowOf(accumulators[i])
 		next := call.Function.add(accumulator, in)
-		if len(next) == len(accumulator) && (next == nil || &next[0] == &accumulator[0]) {
+		if !tallied && len(next) == len(accumulator) && (next == nil || &next[0] == &accumulator[0]) {
 			continue
 		}
 		var v any // and not a nil slice, which would be stored as an empty one
@@ -130,14 +144,16 @@ func (a *Aggregates) Mergeable() bool {
 // merge adds other accumulators to those of an entry that is edited. The aggregates must be Mergeable.
 func (a *Aggregates) merge(accumulators, others value.Row, store *Store) {
 	for i, call := range a.List {
-		own, _ := accumulators[i].([]any)
-		other, _ := others[i].([]any)
+		if t, is := others[i].(*value.Tally); is && store.tally(&accumulators[i], t.Sums, t.Count, t.Sum) {
+			continue
+		}
+		own, other := rowOf(accumulators[i]), rowOf(others[i])
 		if other == nil {
 			continue
 		}
 		merged := slices.Clone(other)
 		if pick, is := call.Function.(Pick); is {
-			merged = pick.add(own, &input{value: other[0]})
+			merged = pick.add(own, &input{value: other[0], values: a.Values})
 		} else {
 			for k := range own {
 				merged[k] = value.Total(own[k], other[k], 1)
@@ -152,11 +168,24 @@ func (a *Aggregates) results(dst, accumulators value.Row, group string) value.Ro
 	a.in = input{retracts: a.Retracts, values: a.Values, group: group}
 	in := &a.in
 	for i := range a.List {
-		accumulator, _ := accumulators[i].([]any)
 		in.number = byte(i)
-		dst = append(dst, a.List[i].Function.result(accumulator, in))
+		dst = append(dst, a.List[i].Function.result(a.shown(accumulators[i]), in))
 	}
 	return dst
+}
+
+// shown is rowOf with fewer allocations. The row is valid until the next call.
+func (a *Aggregates) shown(accumulator any) value.Row {
+	t, is := accumulator.(*value.Tally)
+	if !is || t.Count == 0 {
+		return rowOf(accumulator)
+	}
+	ints := &a.Values.store.ints
+	if a.tallied[0] = box.Boxed(ints, t.Count); !t.Sums {
+		return a.tallied[:1]
+	}
+	a.tallied[1] = box.Boxed(ints, t.Sum)
+	return a.tallied[:]
 }
 
 // Sums is a function of how many values there are and, by Powers, of their sum and the sum of their squares. The sums are exact.
@@ -233,13 +262,13 @@ func (p Pick) add(accumulator value.Row, in *input) value.Row {
 	case in.retracts && p.Positional:
 		return List{}.add(nil, in)
 	case in.retracts:
-		in.values.Count(string(value.AppendKey([]byte(in.prefix()), in.value)), value.Row{in.value}, in.sign)
+		in.values.Count(string(value.AppendKey([]byte(in.prefix()), in.value)), value.Row{in.kept()}, in.sign)
 	case p.Positional:
 		if at := string(in.position()); accumulator == nil || value.Compare(at, accumulator[1])*direction > 0 {
-			return value.Row{in.value, at}
+			return value.Row{in.kept(), at}
 		}
 	case accumulator == nil || value.Compare(in.value, accumulator[0])*direction > 0:
-		return value.Row{in.value}
+		return value.Row{in.kept()}
 	}
 	return accumulator
 }
@@ -267,7 +296,7 @@ type List struct {
 }
 
 func (List) add(_ value.Row, in *input) value.Row {
-	in.values.Count(in.prefix()+string(in.position()), value.Row{in.value}, in.sign)
+	in.values.Count(in.prefix()+string(in.position()), value.Row{in.kept()}, in.sign)
 	return nil
 }
 

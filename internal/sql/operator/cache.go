@@ -3,6 +3,8 @@ package operator
 import (
 	"hash/maphash"
 	"math/bits"
+
+	"github.com/gstorm/gstorm/internal/value/box"
 )
 
 // A table whose entries are looked up again and again has a direct-mapped cache before its tree. A hit costs a hash and no allocation.
@@ -14,10 +16,13 @@ var seed = maphash.MakeSeed()
 
 // find returns the entry of a key, or nil.
 func (t *Table) find(key []byte) *entry {
+	if t.hashed != nil {
+		if e := t.hashed.get(box.View(key)); e != nil || t.spilled == nil {
+			return e
+		}
+	}
 	if n := t.tree.len(); n == 0 && t.spilled != nil {
 		return t.entry(string(key))
-	} else if t.hashed != nil {
-		return findHashed(t.hashed, maphash.Bytes(seed, key), key)
 	} else if n == 0 {
 		return nil
 	} else if len(t.cache) < min(2*n, mostCached) {

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/gstorm/gstorm/internal/sql/value"
+	"github.com/gstorm/gstorm/internal/value/box"
 )
 
 // few is up to how many rows or keys comparing each with each is faster than a map.
@@ -12,6 +13,9 @@ const few = 24
 // consolidate removes pairs of changes that cancel each other, so that later operators see no row that never was in a result.
 func consolidate(changes []Change) []Change {
 	if len(changes) < 2 || !slices.ContainsFunc(changes, func(c Change) bool { return c.Sign != changes[0].Sign }) {
+		return changes
+	}
+	if len(changes) <= few && !anyCancel(changes) {
 		return changes
 	}
 	firsts := Firsts(make([]int, 0, few), changes, nil)
@@ -27,6 +31,18 @@ func consolidate(changes []Change) []Change {
 		}
 	}
 	return kept
+}
+
+// anyCancel reports whether a row is both added and retracted.
+func anyCancel(changes []Change) bool {
+	for _, retracted := range changes {
+		for i := 0; retracted.Sign < 0 && i < len(changes); i++ {
+			if changes[i].Sign > 0 && sameIn(retracted.Row, changes[i].Row, nil) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // Firsts appends for each change the index of the first one that has the same values in some columns; nil: in all.
@@ -58,11 +74,16 @@ func Firsts(dst []int, changes []Change, columns []int) []int {
 }
 
 func sameIn(a, b value.Row, columns []int) bool {
-	if columns == nil {
-		return slices.EqualFunc(a, b, same)
-	}
 	for _, column := range columns {
-		if !same(a[column], b[column]) {
+		if !box.Same(a[column], b[column]) && !same(a[column], b[column]) {
+			return false
+		}
+	}
+	if columns != nil || len(a) != len(b) {
+		return columns != nil
+	}
+	for i := len(a) - 1; i >= 0; i-- { // ranks and aggregates come last
+		if !box.Same(a[i], b[i]) && !same(a[i], b[i]) {
 			return false
 		}
 	}

@@ -14,7 +14,7 @@ func (a *Aggregates) shareValues() {
 	}
 	if sharing > 1 {
 		a.seen, a.bits = a.Values.store.NewTable(), bits
-		a.seen.hashed = newHashed()
+		a.seen.hashed = newHashed(wholeKeys)
 	}
 }
 

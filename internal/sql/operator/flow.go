@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/gstorm/gstorm/internal/sql/value"
+	"github.com/gstorm/gstorm/internal/value/box"
 )
 
 // The watermarks before the first row and after the last, in microseconds. Delays can be added to them without an overflow.
@@ -52,8 +53,10 @@ type Context struct {
 	// Mark decides whether rows are late. It is the watermark of the row's partition, or the query's if that is later. While time
 	// advances it is the watermark before.
 	Mark int64
-	// KeepsValues is set if an operator may keep values of rows as they are, and not only in encoded form.
+	// KeepsValues is set if an operator may keep values of rows as they are, and not only in encoded form or as copies.
 	KeepsValues bool
+	// Values is for the values of rows. They are only valid for a step after Flow.Borrow.
+	Values box.Scratch
 
 	sequence  int64
 	fates     []fate // of the current row
@@ -117,6 +120,8 @@ type Node struct {
 	parent    *Node
 	place     int  // among the parent's inputs
 	transient bool // nothing keeps the rows of its result beyond a step
+	queues    bool // its results are computed in attempts of their own: see rejected.go
+	exact     bool // no changes in its result cancel each other
 }
 
 // Flow runs a query. It has one goroutine.
@@ -127,8 +132,9 @@ type Flow struct {
 	context  *Context
 	store    *Store
 	root     *Node
-	nodes    []*Node // each after its inputs
-	header   *Table  // see Changes; it has an entry if the flow was opened
+	nodes    []*Node   // each after its inputs
+	leaves   [][]*Node // by source
+	header   *Table    // see Changes; it has an entry if the flow was opened
 	opened   bool
 	next     int // the node at which an Advance has stopped
 	queue    []queued
@@ -141,8 +147,12 @@ func NewFlow(root *Node, store *Store, c *Context) *Flow {
 	f := &Flow{context: c, store: store, root: root, header: store.NewTable()}
 	root.transient = true
 	f.link(root)
+	store.copies = !c.KeepsValues
 	return f
 }
+
+// Borrow says that the caller keeps no value of a result beyond its step, so that their memory can be used again.
+func (f *Flow) Borrow() { f.context.Values.Reuse = !f.context.KeepsValues }
 
 // tuner is an operator that prepares its tables, before they have entries.
 type tuner interface{ tune() }
@@ -156,7 +166,16 @@ func (f *Flow) link(n *Node) {
 		input.parent, input.place, input.transient = n, i, n.inputsAreTransient()
 		f.link(input)
 	}
-	f.nodes = append(f.nodes, n)
+	switch n.Operator.(type) {
+	case *Over, *Lag, *Lead:
+		n.queues = true
+	case *Filter, *Group:
+		n.exact = len(n.Inputs) == 1
+	}
+	if f.nodes = append(f.nodes, n); len(n.Inputs) == 0 && n.Source >= 0 {
+		f.leaves = append(f.leaves, make([][]*Node, max(0, n.Source+1-len(f.leaves)))...)
+		f.leaves[n.Source] = append(f.leaves[n.Source], n)
+	}
 }
 
 // Changes calls put for each entry of the state that has changed since the last call, or since it was restored. stored is
@@ -204,24 +223,38 @@ func (f *Flow) Watermark() int64 { return f.context.Watermark }
 
 // Push applies changes of an input. mark is their watermark. It returns the changes of the result, and whether an operator has left
 // out a row because it is late. After an error nothing has changed. Without one, Rejected may have rows.
-// The flow must not be Behind. The result and its rows are valid until the next call of Push or Advance. Push does not keep the rows of changes, but their values.
+// The flow must not be Behind. The result and its rows are valid until the next call of Push or Advance. Push keeps nothing of changes: the leaves copy what they read.
 func (f *Flow) Push(source int, changes []Change, now, mark int64) (result []Change, late bool, err error) {
 	c := f.context
 	c.Now, c.Mark = max(c.Now, now), max(c.Watermark, mark)
 	c.fates = c.fates[:0]
 	c.beginStep()
-	if err := f.attempt(func() { result = f.pull(f.root, source, changes) }); err != nil {
+	if err := f.attempt(func() { result = f.pass(source, changes) }); err != nil {
 		return nil, false, err
 	}
-	f.opened = true
-	f.drain(func(more []Change) { result = consolidate(append(result, more...)) })
-	return result, slices.ContainsFunc(c.fates, func(f fate) bool { return !f.used }), nil
+	if f.opened = true; len(f.queue) > 0 {
+		f.drain(func(more []Change) { result = consolidate(append(result, more...)) })
+	}
+	for _, fate := range c.fates {
+		late = late || !fate.used
+	}
+	return result, late, nil
+}
+
+// pass returns how the result of the query changes. Most tables are read once, and only the nodes above that leaf are concerned.
+func (f *Flow) pass(source int, changes []Change) []Change {
+	if !f.opened || uint(source) >= uint(len(f.leaves)) || len(f.leaves[source]) != 1 || len(changes) != 1 {
+		return f.pull(f.root, source, changes)
+	}
+	leaf := f.leaves[source][0]
+	return f.climb(leaf, f.apply(leaf, 0, append(f.context.room(1), changes[0])))
 }
 
 // pull returns how the result of a node changes.
 func (f *Flow) pull(n *Node, source int, changes []Change) (result []Change) {
 	if !f.opened {
 		if opener, is := n.Operator.(Opener); is {
+			f.context.transient = n.transient
 			result = opener.Open(f.context)
 		}
 	}
@@ -289,7 +322,9 @@ func (f *Flow) Behind() bool { return f.store.stopped }
 // climb passes changes of a node's result up to the root.
 func (f *Flow) climb(n *Node, changes []Change) []Change {
 	for ; n.parent != nil && len(changes) > 0; n = n.parent {
-		changes = consolidate(f.apply(n.parent, n.place, changes))
+		if changes = f.apply(n.parent, n.place, changes); len(changes) > 1 && !n.parent.exact {
+			changes = consolidate(changes)
+		}
 	}
 	return changes
 }

@@ -38,15 +38,15 @@ func (g *Group) tune() {
 	if g.Windowed || g.TTL != nil {
 		return
 	}
-	g.Groups.hashed = newHashed()
+	g.Groups.hashed = newHashed(wholeKeys)
 	if !g.Retracts && !slices.ContainsFunc(g.List, func(a Aggregate) bool { _, is := a.Function.(List); return is }) {
-		g.Values.hashed = newHashed()
+		g.Values.hashed = newHashed(wholeKeys)
 		g.shareValues()
 	}
 }
 
 // Open implements Opener: without a key there is always one row.
-func (g *Group) Open(*Context) (changes []Change) {
+func (g *Group) Open(c *Context) (changes []Change) {
 	totals := g.Totals
 	if len(g.Key) == 0 {
 		totals = []value.Row{{}}
@@ -56,7 +56,7 @@ func (g *Group) Open(*Context) (changes []Change) {
 		for _, v := range values {
 			key = value.AppendKey(key, v)
 		}
-		changes = g.publish(changes, string(key), g.create(string(key), values))
+		changes = g.publish(c, changes, string(key), g.create(string(key), values))
 	}
 	return changes
 }
@@ -71,7 +71,9 @@ func (g *Group) create(key string, values value.Row) value.Row {
 	const parts = groupResult + 1
 	all := make(value.Row, parts+len(values)+len(g.List))
 	e, own, accumulators := all[:parts:parts], all[parts:parts+len(values):parts+len(values)], all[parts+len(values):]
-	copy(own, values)
+	for i, v := range values {
+		own[i] = g.Groups.store.own(v)
+	}
 	e[groupRows], e[groupKey], e[groupAccumulators] = int64(0), own, accumulators
 	g.Groups.Put(key, e)
 	return e
@@ -123,7 +125,7 @@ func (g *Group) Apply(c *Context, _ int, changes []Change) []Change {
 		if g.TTL != nil && !g.permanent(e) {
 			g.TTL.touch(c, key)
 		}
-		result = g.publish(result, key, e)
+		result = g.publish(c, result, key, e)
 	}
 	return result
 }
@@ -136,7 +138,7 @@ func (g *Group) absorb(c *Context, row, accumulators value.Row) {
 }
 
 // publish appends how the result of a group changes, whose entry was edited.
-func (g *Group) publish(changes []Change, key string, e value.Row) []Change {
+func (g *Group) publish(c *Context, changes []Change, key string, e value.Row) []Change {
 	old, existed := e[groupResult].([]any)
 	if e[groupRows].(int64) <= 0 && !g.permanent(e) {
 		g.Groups.Put(key, nil)
@@ -146,14 +148,20 @@ func (g *Group) publish(changes []Change, key string, e value.Row) []Change {
 		}
 		return changes
 	}
-	if g.result = g.appendRow(g.result[:0], key, e); existed && slices.EqualFunc(old, g.result, same) {
+	store := g.Groups.store
+	if g.result = g.appendRow(g.result[:0], key, e); !existed {
+		store.assign(&e[groupResult], slices.Clone(g.result))
+	} else if sameIn(old, g.result, nil) {
 		return changes
-	} else if existed {
-		changes = append(changes, Change{old, -1})
+	} else {
+		changes = append(changes, Change{c.copyOf(old), -1})
+		for i, v := range g.result {
+			if n, is := v.(int64); !box.Same(v, old[i]) && (!is || old[i] != n) {
+				store.assign(&old[i], v)
+			}
+		}
 	}
-	row := append(make(value.Row, 0, len(g.result)), g.result...)
-	g.Groups.store.assign(&e[groupResult], row)
-	return append(changes, Change{row, 1})
+	return append(changes, Change{c.copyOf(g.result), 1})
 }
 
 // appendRow appends the result of a group.

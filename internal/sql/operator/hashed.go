@@ -3,68 +3,171 @@ package operator
 import (
 	"hash/maphash"
 	"iter"
+	"math/rand/v2"
+
+	"github.com/gstorm/gstorm/internal/sql/value"
 )
 
-// hashed has entries without an order. A map with their keys would read each key again whenever it grows, which is a cache miss, so this one
-// has their hashes. len and all also work on nil.
+// hashed finds entries by the hash of their partition, which is the beginning of their keys, and orders only those of one partition. That
+// takes one or two cache misses, and a tree of all entries several times as many. It probes linearly. len and all also work on nil.
 type hashed struct {
-	byHash   map[uint64]*entry
-	collided map[string]*entry // those whose hash was taken
+	columns int // values of a key that are its partition; wholeKeys: each key is one
+	seed    maphash.Seed
+	slots   []slot // their number is a power of two
+	used    int    // slots
+	entries int
+	recent  int // the slot that was found last, because an operator mostly visits one partition several times for a row
 }
 
-func newHashed() *hashed { return &hashed{map[uint64]*entry{}, map[string]*entry{}} }
+const (
+	wholeKeys   = -1
+	fewestSlots = 8
+)
 
-func hashOf(key string) uint64 { return maphash.String(seed, key) }
+// slot is a partition.
+type slot struct {
+	hash, size uint32  // of its part of the keys
+	one        *entry  // any of its entries; nil: the slot is free
+	many       *bucket // all its entries; nil: it has never had a second one
+}
+
+func newHashed(columns int) *hashed {
+	return &hashed{columns: columns, seed: maphash.MakeSeed(), slots: make([]slot, fewestSlots)}
+}
 
 func (h *hashed) len() int {
 	if h == nil {
 		return 0
 	}
-	return len(h.byHash) + len(h.collided)
+	return h.entries
 }
 
-// findHashed returns the entry of a key, or nil.
-func findHashed[K string | []byte](h *hashed, hash uint64, key K) *entry {
-	if e := h.byHash[hash]; e != nil && e.key == string(key) {
-		return e
+// locate returns the slot of a key's partition, or the free one that it would get, with the hash and size set.
+func (h *hashed) locate(key string) *slot {
+	partition := key
+	if h.columns != wholeKeys {
+		if s := &h.slots[h.recent]; s.one != nil && len(key) >= int(s.size) && key[:s.size] == s.one.key[:s.size] {
+			return s
+		}
+		partition = key[:value.KeysLength(key, h.columns)]
 	}
-	if len(h.collided) == 0 {
-		return nil
+	hash, mask := uint32(maphash.String(h.seed, partition)), len(h.slots)-1
+	for h.recent = int(hash) & mask; ; h.recent = (h.recent + 1) & mask {
+		switch s := &h.slots[h.recent]; {
+		case s.one == nil:
+			s.hash, s.size = hash, uint32(len(partition))
+			return s
+		case s.hash == hash && s.one.key[:s.size] == partition:
+			return s
+		}
 	}
-	return h.collided[string(key)]
+}
+
+// get returns the entry of a key, or nil.
+func (h *hashed) get(key string) (found *entry) {
+	if h.columns == wholeKeys {
+		return h.locate(key).one
+	}
+	h.ascend(key, func(e *entry) bool {
+		if e.key == key {
+			found = e
+		}
+		return false
+	})
+	return found
 }
 
 // set sets the entry of a key, or deletes it if e is nil. It returns the one before, or nil.
-func (h *hashed) set(hash uint64, key string, e *entry) (old *entry) {
-	there := h.byHash[hash]
-	if old = h.collided[key]; old != nil || there != nil && there.key != key {
-		if delete(h.collided, key); e != nil {
-			h.collided[key] = e
+func (h *hashed) set(key string, e *entry) (old *entry) {
+	s := h.locate(key)
+	switch {
+	case s.many != nil:
+		if old = s.many.set(key, int(s.size), e); old == s.one {
+			s.one = s.many.any()
 		}
-		return old
+	case s.one == nil && e == nil:
+		return nil
+	case s.one == nil:
+		s.one, h.used = e, h.used+1
+	case s.one.key == key:
+		old, s.one = s.one, e
+	case e != nil:
+		s.many = newBucket(s.one, int(s.size))
+		s.many.set(key, int(s.size), e)
 	}
-	if e == nil {
-		delete(h.byHash, hash)
-	} else {
-		h.byHash[hash] = e
+	if old == nil && e != nil {
+		h.entries++
+	} else if old != nil && e == nil {
+		h.entries--
 	}
-	return there
+	if s.one == nil {
+		h.free(h.recent)
+	}
+	if n := len(h.slots); h.used > n/4*3 {
+		h.resize(2 * n)
+	} else if h.used < n/8 && n > fewestSlots {
+		h.resize(n / 2)
+	}
+	return old
 }
 
-// all visits the entries from a random place on.
+// free empties a slot, and moves back those that were only behind it because it was taken.
+func (h *hashed) free(at int) {
+	mask := len(h.slots) - 1
+	for next := (at + 1) & mask; h.slots[next].one != nil; next = (next + 1) & mask {
+		if (next-int(h.slots[next].hash))&mask >= (next-at)&mask {
+			h.slots[at], at = h.slots[next], next
+		}
+	}
+	h.slots[at], h.used = slot{}, h.used-1
+}
+
+func (h *hashed) resize(n int) {
+	slots := make([]slot, n)
+	for _, s := range h.slots {
+		if s.one == nil {
+			continue
+		}
+		at := int(s.hash) & (n - 1)
+		for slots[at].one != nil {
+			at = (at + 1) & (n - 1)
+		}
+		slots[at] = s
+	}
+	h.slots, h.recent = slots, 0
+}
+
+// ascend is index.ascend within the partition of from.
+func (h *hashed) ascend(from string, visit func(*entry) bool) {
+	if s := h.locate(from); s.many != nil {
+		s.many.ascend(from, int(s.size), visit)
+	} else if s.one != nil && (len(from) == int(s.size) || s.one.key >= from) {
+		visit(s.one)
+	}
+}
+
+// floor is index.floor within the partition of the key.
+func (h *hashed) floor(key string) *entry {
+	if s := h.locate(key); s.many != nil {
+		return s.many.floor(key, int(s.size))
+	} else if s.one != nil && s.one.key <= key {
+		return s.one
+	}
+	return nil
+}
+
+// all visits the entries from a random partition on.
 func (h *hashed) all() iter.Seq[*entry] {
 	return func(visit func(*entry) bool) {
 		if h == nil {
 			return
 		}
-		for _, e := range h.byHash {
-			if !visit(e) {
-				return
-			}
-		}
-		for _, e := range h.collided {
-			if !visit(e) {
-				return
+		more := true
+		for i, first := 0, rand.IntN(len(h.slots)); i < len(h.slots) && more; i++ {
+			if s := &h.slots[(first+i)&(len(h.slots)-1)]; s.many != nil {
+				s.many.ascend(s.one.key[:s.size], int(s.size), func(e *entry) bool { more = visit(e); return more })
+			} else if s.one != nil {
+				more = visit(s.one)
 			}
 		}
 	}

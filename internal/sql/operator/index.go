@@ -13,6 +13,7 @@ import (
 type index struct {
 	tree  *btree.BTreeG[indexed]
 	hint  btree.PathHint
+	skip  int   // bytes at the beginning that all keys share
 	probe entry // has the key that is looked for
 }
 
@@ -21,9 +22,9 @@ type indexed struct {
 	*entry
 }
 
-func indexedOf(e *entry) indexed {
+func (x *index) indexed(e *entry) indexed {
 	var first [16]byte
-	copy(first[:], e.key)
+	copy(first[:], e.key[x.skip:])
 	return indexed{binary.BigEndian.Uint64(first[:]), binary.BigEndian.Uint64(first[8:]), e}
 }
 
@@ -39,7 +40,7 @@ func (a indexed) less(b indexed) bool {
 
 func (x *index) at(key string) indexed {
 	x.probe.key = key
-	return indexedOf(&x.probe)
+	return x.indexed(&x.probe)
 }
 
 func (x *index) len() int {
@@ -69,7 +70,7 @@ func (x *index) set(e *entry) *entry {
 	if x.tree == nil {
 		x.tree = btree.NewBTreeGOptions(indexed.less, btree.Options{NoLocks: true})
 	}
-	old, _ := x.tree.SetHint(indexedOf(e), &x.hint)
+	old, _ := x.tree.SetHint(x.indexed(e), &x.hint)
 	return old.entry
 }
 

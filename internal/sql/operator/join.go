@@ -7,6 +7,7 @@ import (
 
 	"github.com/gstorm/gstorm/internal/sql/eval"
 	"github.com/gstorm/gstorm/internal/sql/value"
+	"github.com/gstorm/gstorm/internal/value/box"
 )
 
 // Pairing says which rows of two inputs belong together.
@@ -23,11 +24,17 @@ type Pairing struct {
 
 // key returns the key of a row; ok is false if it can have no partner.
 func (p *Pairing) key(side int, row value.Row) (_ string, ok bool) {
-	key := make([]byte, 0, 64)
+	key, ok := p.appendKey(make([]byte, 0, 64), side, row)
+	return string(key), ok
+}
+
+// appendKey is key without a copy. Nothing is appended for a row without one.
+func (p *Pairing) appendKey(dst []byte, side int, row value.Row) (key []byte, ok bool) {
+	key = dst
 	for i, f := range p.Keys[side] {
 		v := f(row)
 		if v == nil {
-			return "", false
+			return dst, false
 		}
 		if text, is := v.(string); is && p.Loose[i] {
 			if number, is := value.ParseNumber(strings.TrimSpace(text)); is {
@@ -36,7 +43,7 @@ func (p *Pairing) key(side int, row value.Row) (_ string, ok bool) {
 		}
 		key = value.AppendKey(key, v)
 	}
-	return string(key), true
+	return key, true
 }
 
 // pair returns a row with one of the other side; nil stands for nulls.
@@ -71,7 +78,7 @@ type Join struct {
 	Rows [2]*Table
 	TTL  *TTL
 
-	own, packed, record []byte // of the current row: its key in Rows, its values, and its entry
+	shared, own, packed, record []byte // of the current row: the key of its partners, its key in Rows, its values, and its entry
 }
 
 // Bounds says that the right time minus the left time is from Low to High.
@@ -104,10 +111,14 @@ const (
 func (j *Join) Apply(c *Context, side int, changes []Change) []Change {
 	result := c.room(1)
 	for _, change := range changes {
-		key, ok := j.key(side, change.Row)
-		if !ok {
+		var ok bool
+		if j.shared, ok = j.appendKey(j.shared[:0], side, change.Row); !ok {
 			result = j.alone(result, side, change.Row, false, int64(change.Sign))
 			continue
+		}
+		key := box.View(j.shared)
+		if j.TTL != nil { // it keeps the key; the other tables keep longer ones, which are copies
+			key = strings.Clone(key)
 		}
 		if j.Bounds != nil {
 			result = j.addBounded(c, result, side, key, change.Row)
@@ -118,7 +129,12 @@ func (j *Join) Apply(c *Context, side int, changes []Change) []Change {
 	return result
 }
 
-func (j *Join) tune() { j.Rows[0].packs, j.Rows[1].packs = true, true }
+func (j *Join) tune() {
+	for side, rows := range j.Rows {
+		rows.packs = true
+		rows.partition(len(j.Keys[side]))
+	}
+}
 
 // change applies a change to a join without Bounds.
 func (j *Join) change(c *Context, result []Change, side int, key string, change Change) []Change {
@@ -152,8 +168,8 @@ func (j *Join) change(c *Context, result []Change, side int, key string, change 
 
 // store writes the entry of the current row, and returns its key and the entry that it replaces.
 func (j *Join) store(rows *Table, count, partners int64) (key string, old value.Row) {
-	j.record = value.Append(value.BeginRow(j.record[:0], joinPartners+1), count)
-	j.record = value.Append(append(j.record, j.packed...), partners)
+	j.record = value.AppendInteger(value.BeginRow(j.record[:0], joinPartners+1), count)
+	j.record = value.AppendInteger(append(j.record, j.packed...), partners)
 	key, replaced := rows.replacePacked(j.own, j.record)
 	return key, replaced.value()
 }
@@ -192,11 +208,11 @@ func (j *Join) meet(c *Context, result []Change, side int, change Change, key, f
 	others := j.Rows[1-side]
 	var changed []entry
 	var unused value.Row // a pair that is not in the result
-	others.Scan(key, from, func(at string, e value.Row) bool {
-		if at[len(key):] >= to {
+	others.entries(key, from, func(e *entry) bool {
+		if e.key[len(key):] >= to {
 			return false
 		}
-		row, count, before := e[joinRow].([]any), e[joinCount].(int64), e[joinPartners].(int64)
+		count, row, before := c.counted(e)
 		if unused == nil {
 			unused = c.row(j.Widths[0] + j.Widths[1])
 		}
@@ -210,7 +226,7 @@ func (j *Join) meet(c *Context, result []Change, side int, change Change, key, f
 			return true // nothing depends on the number of its partners
 		}
 		after := before + int64(change.Sign)
-		changed = append(changed, entry{key: at, row: value.Row{count, row, after}})
+		changed = append(changed, entry{key: e.key, row: value.Row{count, row, after}})
 		if (before > 0) != (after > 0) && j.Bounds == nil {
 			result = j.alone(j.alone(result, 1-side, row, before > 0, -count), 1-side, row, after > 0, count)
 		}

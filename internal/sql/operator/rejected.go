@@ -19,9 +19,7 @@ type queued struct {
 // apply calls the operator of a node, and returns those of its changes that belong to the current attempt.
 func (f *Flow) apply(n *Node, input int, changes []Change) []Change {
 	f.context.transient = n.transient
-	changes = n.Operator.Apply(f.context, input, changes)
-	switch n.Operator.(type) {
-	case *Over, *Lag, *Lead:
+	if changes = n.Operator.Apply(f.context, input, changes); n.queues {
 		f.queue = append(f.queue, queued{n, changes})
 		return nil
 	}

@@ -1,8 +1,6 @@
 package operator
 
 import (
-	"slices"
-
 	"github.com/gstorm/gstorm/internal/sql/eval"
 	"github.com/gstorm/gstorm/internal/sql/value"
 )
@@ -33,11 +31,13 @@ type Project struct{ Columns []eval.Func }
 // Apply implements Operator.
 func (p *Project) Apply(c *Context, _ int, changes []Change) []Change {
 	for i := range changes {
-		row := c.row(len(p.Columns))
+		from, row := changes[i].Row, c.row(len(p.Columns))
 		for k, column := range p.Columns {
+			var v any
 			if column != nil {
-				row[k] = column(changes[i].Row)
+				v = column(from)
 			}
+			row[k] = v
 		}
 		changes[i].Row = row
 	}
@@ -60,7 +60,13 @@ type Filter struct{ Condition eval.Func }
 
 // Apply implements Operator.
 func (f *Filter) Apply(_ *Context, _ int, changes []Change) []Change {
-	return slices.DeleteFunc(changes, func(c Change) bool { return f.Condition(c.Row) != true })
+	kept := changes[:0]
+	for _, c := range changes {
+		if f.Condition(c.Row) == true {
+			kept = append(kept, c)
+		}
+	}
+	return kept
 }
 
 // Check fails the added rows for which Valid fails, and passes on the others.

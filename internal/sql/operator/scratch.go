@@ -7,33 +7,61 @@ import "github.com/gstorm/gstorm/internal/sql/value"
 // mostScratch is the largest block of a scratch, in elements.
 const mostScratch = 1024
 
-// scratch hands out zeroed slices that are valid until reset. The zero value is ready, and grows as needed.
-type scratch[T any] struct{ block, free []T }
+// scratch hands out slices that are valid until reset. They have what was in them before. The zero value is ready, and grows as needed.
+type scratch[T any] struct {
+	block []T
+	used  int
+}
 
 func (s *scratch[T]) take(n int) []T {
-	if n > len(s.free) || s.block == nil {
-		s.block = make([]T, max(n, min(2*len(s.block)+n, mostScratch)))
-		s.free = s.block
+	if s.used += n; s.used > len(s.block) || s.block == nil {
+		s.block, s.used = make([]T, max(n, min(2*len(s.block)+n, mostScratch))), n
 	}
-	taken := s.free[:n:n]
-	s.free = s.free[n:]
-	return taken
+	return s.block[s.used-n : s.used : s.used]
 }
 
 func (s *scratch[T]) reset() {
-	if len(s.block) > mostScratch {
-		*s = scratch[T]{}
+	if s.used = 0; len(s.block) > mostScratch {
+		s.block = nil
 	}
-	clear(s.block[:len(s.block)-len(s.free)])
-	s.free = s.block
 }
 
-// row returns a row of nulls for the result of Operator.Apply. The operator must not keep it.
+// row returns a row for the result of Operator.Apply. The operator must set all its values, and must not keep it.
 func (c *Context) row(width int) value.Row {
 	if c.transient {
 		return c.rows.take(width)
 	}
 	return make(value.Row, width)
+}
+
+// copyOf is row for a copy of another.
+func (c *Context) copyOf(from value.Row) value.Row {
+	row := c.row(len(from))
+	copy(row, from)
+	return row
+}
+
+// mostViews is how often an entry is decoded anew before it keeps its row, which takes three times the memory.
+const mostViews = 16
+
+// counted returns the parts of an entry that has a count, a row and perhaps one more integer. The row is only valid during the step.
+func (c *Context) counted(e *entry) (count int64, row value.Row, more int64) {
+	if e.row != nil || !c.Values.Reuse || e.views == mostViews {
+		parts := e.value()
+		if len(parts) > 2 {
+			more = parts[2].(int64)
+		}
+		return parts[0].(int64), parts[1].([]any), more
+	}
+	e.views++
+	view := value.ViewOf(e.packed)
+	parts := view.Row()
+	count = view.Int()
+	row = c.rows.take(view.Row())
+	if view.Values(row, &c.Values); parts > 2 {
+		more = view.Int()
+	}
+	return count, row, more
 }
 
 // room returns no changes, with room for some, for the result of Operator.Apply.
@@ -43,6 +71,7 @@ func (c *Context) room(n int) []Change { return c.changes.take(n)[:0] }
 func (c *Context) beginStep() {
 	c.rows.reset()
 	c.changes.reset()
+	c.Values.Reset()
 }
 
 // inputsAreTransient reports whether the operator of a node is done with the rows of its inputs at the end of a step.
@@ -58,10 +87,10 @@ func (n *Node) inputsAreTransient() bool {
 	return false
 }
 
-// keepsValues reports whether the operator of a node may keep values of its input in its tables.
+// keepsValues reports whether the operator of a node may keep values of its input in its tables, without a copy by Store.own.
 func (n *Node) keepsValues() bool {
 	switch o := n.Operator.(type) {
-	case *Project, *Map, *Expand, *Windows, *Filter, *Check, Pass, *Values, *Join:
+	case *Project, *Map, *Expand, *Windows, *Filter, *Check, Pass, *Values, *Join, *Group, *Panes, *Sessions:
 		return false
 	case *Top:
 		return !o.Rows.packs

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/gstorm/gstorm/internal/sql/value"
+	"github.com/gstorm/gstorm/internal/value/box"
 )
 
 // Sessions appends to each row its session, which ends when its partition has had no row for Gap. Rows wait for that end. Sessions
@@ -21,7 +22,7 @@ type Sessions struct {
 	// Rows has them by partition, time and arrival. Open has the sessions by partition and start, and Ends their keys by the time they are due.
 	Rows, Open, Ends *Table
 
-	key []byte
+	partition []byte // of the current row
 }
 
 // The parts of an entry of Sessions.Open. Without accumulators it ends before sessionRow, and a restored one may have only its end.
@@ -32,12 +33,17 @@ const (
 	sessionAccumulators
 )
 
-func (s *Sessions) tune() { s.Rows.packs = true }
+func (s *Sessions) tune() {
+	s.Rows.packs = true
+	s.Rows.partition(len(s.Partition))
+	s.Open.partition(len(s.Partition))
+}
 
 // Apply implements Operator.
 func (s *Sessions) Apply(c *Context, _ int, changes []Change) []Change {
 	for _, change := range changes {
-		partition, at := keyOf(change.Row, s.Partition), timeAt(change.Row, s.Time)
+		s.partition = appendKey(s.partition[:0], change.Row, s.Partition)
+		partition, at := box.View(s.partition), timeAt(change.Row, s.Time) // keys that are kept are longer, and so copies
 		switch session := s.enter(c, partition, at, change.Row); {
 		case session == nil:
 		case s.Into != nil && !s.KeepsRows:
@@ -54,8 +60,7 @@ func (s *Sessions) enter(c *Context, partition string, at int64, row value.Row) 
 	start, end := at, at+s.Gap
 	key, other := s.touching(c, partition, start, end)
 	if other != nil && startOf(key) <= at && (s.Into == nil && len(other) > sessionDue || len(other) > sessionAccumulators) {
-		s.key = append(s.key[:0], key...)
-		_, session := s.Open.edit(s.key)
+		_, session := s.Open.edit(box.Bytes(key))
 		if end > session[sessionEnd].(int64) {
 			s.Open.store.assign(&session[sessionEnd], end)
 		}
@@ -64,11 +69,7 @@ func (s *Sessions) enter(c *Context, partition string, at int64, row value.Row) 
 	}
 	session := value.Row{nil, nil}
 	if s.Into != nil {
-		values := make(value.Row, len(row))
-		for _, column := range s.Partition {
-			values[column] = row[column]
-		}
-		session = append(session, values, make(value.Row, len(s.Into.List)))
+		session = append(session, s.Open.store.ownColumns(row, s.Partition), make(value.Row, len(s.Into.List)))
 	}
 	for ; other != nil; key, other = s.touching(c, partition, start, end) {
 		s.Open.Put(key, nil)
@@ -123,7 +124,7 @@ func (s *Sessions) Advance(c *Context, emit Emit) {
 			s.Rows.Put(key, nil)
 			emit(func() []Change { return added(slices.Concat(row, window)) })
 		}
-		if len(e) > sessionAccumulators && (!s.KeepsRows || slices.ContainsFunc(e[sessionAccumulators].([]any), func(a any) bool { return a != nil })) {
+		if len(e) > sessionAccumulators && (!s.KeepsRows || slices.ContainsFunc(e[sessionAccumulators].([]any), func(a any) bool { return rowOf(a) != nil })) {
 			emit(func() []Change {
 				s.Into.absorb(c, slices.Concat(e[sessionRow].([]any), window), e[sessionAccumulators].([]any))
 				return nil

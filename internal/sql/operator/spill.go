@@ -97,6 +97,8 @@ func sizeOf(v any) (size int) {
 		return 256 + size
 	case *value.Decimal:
 		return 48
+	case *value.Tally:
+		return 24
 	}
 	return 8
 }
@@ -108,6 +110,7 @@ func (s *Store) Evict(share float64) error {
 	}
 	s.commit()
 	for _, t := range s.tables {
+		t.order()
 		for _, e := range t.cold(int(float64(t.tree.len()+t.hashed.len())*share + rand.Float64())) {
 			if err := t.evict(e); err != nil {
 				return err
@@ -195,10 +198,10 @@ func (t *Table) fetchDue(to int64) {
 
 // pullSpilled is scanSpilled without handing visit to the store. That would move it and its variables to the heap in every Scan, also of tables
 // that have not spilled.
-func (t *Table) pullSpilled(prefix, from string, visit func(key string, row value.Row) bool) {
+func (t *Table) pullSpilled(prefix, from string, visit func(*entry) bool) {
 	next, stop := iter.Pull2(func(yield func(string, value.Row) bool) { t.scanSpilled(prefix, from, yield) })
 	defer stop()
-	for key, row, ok := next(); ok && visit(key, row); {
+	for key, row, ok := next(); ok && visit(&entry{key: key, row: row}); {
 		key, row, ok = next()
 	}
 }

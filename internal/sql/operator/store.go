@@ -19,7 +19,10 @@ type Store struct {
 	tables  []*Table
 	undo    []replaced
 	edits   []edit
+	tallies []tallied
+	copies  bool // values of rows have to be copied before they are kept
 	buffer  []byte
+	free    box.Slab[value.Tally]
 	ints    box.Ints // of counts and sums
 
 	disk         *spill.Disk // nil: tables do not spill
@@ -40,6 +43,12 @@ type replaced struct {
 type edit struct {
 	place *any
 	old   any
+}
+
+// tallied is what a tally had before it was changed.
+type tallied struct {
+	place *value.Tally
+	old   value.Tally
 }
 
 // NewTable adds a table. Checkpoints know it by its number, so a query must always make its tables in the same order.
@@ -96,12 +105,16 @@ func (s *Store) attempt(f func()) error {
 		for _, e := range slices.Backward(s.edits) {
 			*e.place = e.old
 		}
+		for _, t := range slices.Backward(s.tallies) {
+			*t.place = t.old
+		}
 	}
 	s.commit()
 	return err
 }
 
 func (s *Store) commit() {
+	s.tallies = s.tallies[:0]
 	if len(s.undo)+len(s.edits) > 0 {
 		clear(s.undo)
 		clear(s.edits)
@@ -113,4 +126,21 @@ func (s *Store) commit() {
 func (s *Store) assign(place *any, v any) {
 	s.edits = append(s.edits, edit{place, *place})
 	*place = v
+}
+
+// own returns a value of a row as the state may keep it.
+func (s *Store) own(v any) any {
+	if s.copies {
+		return value.Own(v)
+	}
+	return v
+}
+
+// ownColumns returns a row that only has some columns of another, as the state may keep them.
+func (s *Store) ownColumns(row value.Row, columns []int) value.Row {
+	values := make(value.Row, len(row))
+	for _, column := range columns {
+		values[column] = s.own(row[column])
+	}
+	return values
 }

@@ -13,7 +13,7 @@ type Table struct {
 	store *Store
 	tree  index
 	cache []*entry // see find
-	// hashed replaces the tree if the operator needs no order, and calls only Get, Put, Count, find and edit.
+	// hashed replaces the tree if the operator needs no order, and calls only Get, Put, Count, find and edit; or only that within partitions.
 	hashed *hashed
 	// packs has Put encode rows, and not keep them. They take a third of the memory until they are read, and need no garbage collection.
 	packs bool
@@ -35,6 +35,7 @@ type entry struct {
 	packed string
 	dirty  int32 // its place in Table.dirty, from 1; 0: none
 	stored bool  // the last checkpoint has the key
+	views  uint8 // how often Context.view has decoded it
 }
 
 // value returns the row of an entry, or nil for a nil one.
@@ -66,7 +67,7 @@ func (t *Table) all() []*entry {
 
 func (t *Table) entry(key string) (e *entry) {
 	if t.hashed != nil {
-		e = findHashed(t.hashed, hashOf(key), key)
+		e = t.hashed.get(key)
 	} else {
 		e = t.tree.get(key)
 	}
@@ -151,7 +152,7 @@ func (t *Table) swap(key string, e *entry) (old *entry) {
 func (t *Table) place(key string, e *entry) (old *entry) {
 	switch {
 	case t.hashed != nil:
-		old = t.hashed.set(hashOf(key), key, e)
+		old = t.hashed.set(key, e)
 	case e == nil:
 		old = t.tree.delete(key)
 	default:
@@ -182,11 +183,34 @@ func (t *Table) edit(key []byte) (_ string, row value.Row) {
 
 // Scan visits the entries whose keys begin with prefix, from prefix+from on, while visit returns true. visit must not change the table.
 func (t *Table) Scan(prefix, from string, visit func(key string, row value.Row) bool) {
-	if t.spilled != nil && t.hashed == nil {
+	t.entries(prefix, from, func(e *entry) bool { return visit(e.key, e.value()) })
+}
+
+// entries is Scan without decoding the rows. Those of spilled entries are copies.
+func (t *Table) entries(prefix, from string, visit func(*entry) bool) {
+	switch {
+	case t.partitioned():
+		t.hashed.ascend(prefix+from, visit)
+	case t.spilled != nil && t.hashed == nil:
 		t.pullSpilled(prefix, from, visit)
-		return
+	default:
+		t.tree.ascend(prefix+from, func(e *entry) bool { return strings.HasPrefix(e.key, prefix) && visit(e) })
 	}
-	t.tree.ascend(prefix+from, func(e *entry) bool { return strings.HasPrefix(e.key, prefix) && visit(e.key, e.value()) })
+}
+
+// partition says, before the table has entries, that each prefix of a Scan is the key of so many values.
+func (t *Table) partition(columns int) { t.hashed = newHashed(columns) }
+
+func (t *Table) partitioned() bool { return t.hashed != nil && t.hashed.columns != wholeKeys }
+
+// order moves the entries of partitions into the tree, so that they spill in the order in which the disk has them.
+func (t *Table) order() {
+	if t.partitioned() {
+		for e := range t.hashed.all() {
+			t.tree.set(e)
+		}
+		t.hashed = nil
+	}
 }
 
 // First returns the first entry whose key begins with prefix; row is nil if there is none.
@@ -197,7 +221,13 @@ func (t *Table) First(prefix string) (key string, row value.Row) {
 
 // Last returns the last entry whose key begins with prefix and is not above prefix+upTo; row is nil if there is none.
 func (t *Table) Last(prefix, upTo string) (key string, row value.Row) {
-	if e := t.tree.floor(prefix + upTo); e != nil && strings.HasPrefix(e.key, prefix) {
+	var e *entry
+	if t.partitioned() {
+		e = t.hashed.floor(prefix + upTo)
+	} else {
+		e = t.tree.floor(prefix + upTo)
+	}
+	if e != nil && strings.HasPrefix(e.key, prefix) {
 		key, row = e.key, e.value()
 	}
 	if t.spilled != nil {

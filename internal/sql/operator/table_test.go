@@ -2,7 +2,9 @@ package operator
 
 import (
 	"maps"
+	"math/rand/v2"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -18,7 +20,7 @@ func TestATableIsAMap(t *testing.T) {
 		var store Store
 		table, model, stored := store.NewTable(), map[string]any{}, map[string]any{}
 		if table.packs = rapid.Bool().Draw(t, "packs"); rapid.Bool().Draw(t, "hashed") {
-			table.hashed = newHashed()
+			table.hashed = newHashed(wholeKeys)
 		}
 		store.SpillTo((&spilltest.Store{}).Disk(), true)
 		keys := rapid.StringMatching(`[a-c][ab]?`)
@@ -105,28 +107,41 @@ func TestATableIsAMap(t *testing.T) {
 	})
 }
 
-func TestKeysWithTheSameHashStayApart(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
-		h, model := newHashed(), map[string]*entry{}
-		for _, key := range rapid.SliceOf(rapid.StringMatching(`[ab]{1,2}`)).Draw(t, "keys") {
-			var e *entry
-			if rapid.Bool().Draw(t, "set") {
-				e = &entry{key: key}
-			}
-			if h.set(uint64(len(key)), key, e) != model[key] {
-				t.Fatalf("%s had another entry", key)
-			}
-			if delete(model, key); e != nil {
-				model[key] = e
-			}
-			for key, want := range model {
-				if findHashed(h, uint64(len(key)), key) != want {
-					t.Fatalf("%s has another entry", key)
+// Within a partition, a hashed table finds what a tree does: while partitions come and go, and while one outgrows its list.
+func TestPartitionsKeepTheirOrder(t *testing.T) {
+	partitions := []any{nil, true, int64(0), int64(-70), int64(1200), 0.5, "", "a", "a\x00", "\x00\x00b", value.Timestamp(0), []any{}, []any{"a", []any{nil}}, map[string]any{"k": int64(-1)}}
+	for seed := range uint64(20) {
+		random := rand.New(rand.NewPCG(seed, 1))
+		h, tree, kinds := newHashed(2), index{}, 1+random.IntN(len(partitions))
+		for step := range 3000 {
+			prefix := string(value.AppendKey(value.AppendKey(nil, partitions[random.IntN(kinds)]), partitions[random.IntN(kinds)]))
+			key := prefix + strings.Repeat("x", 8*random.IntN(2)) + strconv.Itoa(random.IntN(1+300/kinds/kinds))
+			if grows := step/1000 != 1; grows == (random.IntN(20) > 0) {
+				if e := (&entry{key: key}); h.set(key, e) != tree.set(e) {
+					t.Fatalf("seed %d: %q had another entry", seed, key)
 				}
+			} else if h.set(key, nil) != tree.delete(key) {
+				t.Fatalf("seed %d: deleted %q had another entry", seed, key)
 			}
-			if n := len(slices.Collect(h.all())); n != len(model) || h.len() != n {
-				t.Fatalf("%d entries, of which %d are visited, want %d", h.len(), n, len(model))
+			from := []string{prefix, key}[step%2]
+			var got, want []*entry
+			h.ascend(from, func(e *entry) bool { got = append(got, e); return true })
+			tree.ascend(from, func(e *entry) bool {
+				if strings.HasPrefix(e.key, prefix) {
+					want = append(want, e)
+				}
+				return strings.HasPrefix(e.key, prefix)
+			})
+			floor := tree.floor(key)
+			if floor != nil && !strings.HasPrefix(floor.key, prefix) {
+				floor = nil
+			}
+			if !slices.Equal(got, want) || h.floor(key) != floor || h.get(key) != tree.get(key) || h.len() != tree.len() {
+				t.Fatalf("seed %d: the partition of %q differs from the tree", seed, key)
 			}
 		}
-	})
+		if n := len(slices.Collect(h.all())); n != tree.len() {
+			t.Fatalf("seed %d: %d of %d entries are visited", seed, n, tree.len())
+		}
+	}
 }

@@ -38,6 +38,8 @@ type Top struct {
 	bar         bar
 	before      touched[[]ranked] // the results of partitions
 	ranks       scratch[ranked]
+	held        []*entry    // of the partition of insert
+	moved       []value.Row // those behind its row
 }
 
 // bar caches the key of the last row of a full partition, which rejects most rows. It is valid while Top.Rows has this version.
@@ -56,12 +58,16 @@ type ranked struct {
 // onlyInserts reports whether each row has a rank of its own, and only leaves the state when a better one pushes it out.
 func (t *Top) onlyInserts() bool { return !t.Retracts && t.Ranking == RowNumber && t.Limit > 0 }
 
-func (t *Top) tune() { t.Rows.packs = t.onlyInserts() && t.Limit == 1 }
+func (t *Top) tune() {
+	if t.Rows.packs = t.onlyInserts(); !t.Windowed {
+		t.Rows.partition(len(t.Partition))
+	}
+}
 
 // Apply implements Operator.
 func (t *Top) Apply(c *Context, _ int, changes []Change) (result []Change) {
 	if t.onlyInserts() && (len(changes) == 1 || t.Limit == 1) {
-		result = c.room(2)
+		result = c.room(2 * int(min(t.Limit, few)))
 		for _, change := range changes {
 			result = t.insert(c, result, change)
 		}
@@ -116,8 +122,9 @@ func (t *Top) insert(c *Context, result []Change, change Change) []Change {
 	if b := &t.bar; b.version == t.Rows.version && b.key != "" && b.partition == partition && string(t.key) > b.key {
 		return result
 	}
-	t.ranks.reset()
-	rows, _ := t.first(partition)
+	rows := t.held[:0]
+	t.Rows.entries(partition, "", func(e *entry) bool { rows = append(rows, e); return int64(len(rows)) < t.Limit })
+	t.held = rows
 	at := len(rows)
 	for at > 0 && string(t.key) < rows[at-1].key {
 		at--
@@ -126,26 +133,24 @@ func (t *Top) insert(c *Context, result []Change, change Change) []Change {
 		t.bar = bar{partition, rows[at-1].key, t.Rows.version}
 		return result
 	}
-	if t.Rows.packs {
-		t.record = value.AppendRow(value.Append(value.BeginRow(t.record[:0], 2), int64(1)), change.Row)
-		t.Rows.replacePacked(t.key, t.record)
-	} else {
-		t.Rows.Put(string(t.key), value.Row{int64(1), slices.Clone(change.Row)})
-	}
-	stays := rows
-	if int64(len(rows)) == t.Limit {
-		stays = rows[:len(rows)-1]
-		t.Rows.Put(rows[len(stays)].key, nil)
+	t.record = value.AppendRow(value.AppendInteger(value.BeginRow(t.record[:0], 2), 1), change.Row)
+	t.Rows.replacePacked(t.key, t.record)
+	stays := len(rows)
+	if int64(stays) == t.Limit {
+		stays--
+		t.Rows.Put(rows[stays].key, nil)
 	}
 	if t.Windowed {
 		return result
 	}
-	for _, r := range rows[at:] {
-		result = appendRanked(c, result, r.row, r.rank, -1)
+	t.moved = t.moved[:0]
+	for i, e := range rows[at:] {
+		_, row, _ := c.counted(e)
+		t.moved, result = append(t.moved, row), appendRanked(c, result, row, int64(at+i+1), -1)
 	}
 	result = appendRanked(c, result, change.Row, int64(at+1), 1)
-	for _, r := range stays[at:] {
-		result = appendRanked(c, result, r.row, r.rank+1, 1)
+	for i, row := range t.moved[:stays-at] {
+		result = appendRanked(c, result, row, int64(at+i+2), 1)
 	}
 	return result
 }

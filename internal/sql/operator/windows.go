@@ -93,11 +93,7 @@ func (p *Panes) accumulators(in pane, row value.Row) value.Row {
 	_, e := p.open.edit(p.key)
 	if e == nil {
 		windowOf(p.start(in, in.first), in.last) // a time out of range must fail this row, not the whole pane when it is merged
-		values := make(value.Row, len(row))
-		for _, column := range p.Key {
-			values[column] = row[column]
-		}
-		e = value.Row{values, make(value.Row, len(p.Into.List))}
+		e = value.Row{p.open.store.ownColumns(row, p.Key), make(value.Row, len(p.Into.List))}
 		p.open.Put(string(p.key), e)
 	}
 	return e[1].([]any)

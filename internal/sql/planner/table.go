@@ -93,7 +93,7 @@ func (p *planner) named(f *syntax.From, kept limits) *relation {
 
 // scan reads a table.
 func (p *planner) scan(t *Table, at int) *relation {
-	step, ints := &operator.Project{}, new(box.Ints)
+	step := &operator.Project{}
 	r := &relation{node: &operator.Node{Operator: step, Source: len(p.inputs), About: "Read " + t.Name.Text}, inferred: t.Inferred}
 	p.inputs = append(p.inputs, Input{Table: t})
 	for _, declared := range t.Columns {
@@ -102,7 +102,9 @@ func (p *planner) scan(t *Table, at int) *relation {
 		}
 		index := len(step.Columns)
 		step.Columns = append(step.Columns, nil)
-		c := p.newColumn(at, declared.Name.Text, declared.Type, func() { step.Columns[index] = p.owning(declared.Type, reader(index, declared, t.Changes, ints)) })
+		c := p.newColumn(at, declared.Name.Text, declared.Type, func() {
+			step.Columns[index] = p.owning(declared.Type, reader(index, declared, t.Changes, &p.Context.Values))
+		})
 		r.layout, r.scope = append(r.layout, c), append(r.scope, binding{name: c.label, term: p.reference(at, c)})
 		if declared.NotNull {
 			c.need()
@@ -151,29 +153,26 @@ func (t *Table) HasEventTime() bool {
 	})
 }
 
-// owning wraps the reader of a column so that it returns no string of the tuple as it is. Such an interface value may be overwritten with the next
-// tuple, and its text can keep many lines of its file in memory. So the text is copied too if the state may keep it.
+// owning wraps the reader of a column so that it returns no string of the tuple as it is. The next tuple may overwrite such an interface
+// value, and later ones its text. So the text is copied too if an operator may keep it as it is.
 func (p *planner) owning(t value.Type, read eval.Func) eval.Func {
-	if t.Kind != value.Text && t.Kind != value.Any {
+	if t.Kind != value.Text && t.Kind != value.Any && t.Kind < value.Array {
 		return read
 	}
-	context, places := p.Context, new(box.Slab[string])
+	context := p.Context
 	return func(tuple value.Row) any {
 		v := read(tuple)
-		text, is := v.(string)
-		if !is {
-			return v
-		} else if context.KeepsValues {
-			return box.OwnText(text)
+		if context.KeepsValues {
+			return value.Own(v)
+		} else if text, is := v.(string); is {
+			return context.Values.Text(text)
 		}
-		place := &places.Take(1, 32)[0]
-		*place = text
-		return box.Text(place)
+		return v
 	}
 }
 
 // reader returns the converter of a column, with shortcuts for the usual values.
-func reader(index int, c syntax.Column, changes bool, ints *box.Ints) eval.Func {
+func reader(index int, c syntax.Column, changes bool, ints *box.Scratch) eval.Func {
 	convert := converter(index, c, changes)
 	switch precision := int64(c.Type.Precision); {
 	case c.Type.Kind == value.Text:
@@ -188,7 +187,7 @@ func reader(index int, c syntax.Column, changes bool, ints *box.Ints) eval.Func 
 		return func(tuple value.Row) any {
 			text, _ := tuple[index].(json.Number)
 			if n, ok := value.ShortInteger(string(text)); ok && n<<unused>>unused == n {
-				return box.Boxed(ints, n)
+				return box.ScratchInt(ints, n)
 			}
 			return convert(tuple)
 		}
@@ -197,7 +196,7 @@ func reader(index int, c syntax.Column, changes bool, ints *box.Ints) eval.Func 
 		return func(tuple value.Row) any {
 			text, _ := tuple[index].(string)
 			if micros, _, ok := recent.Micros(text); ok && text[0] > '0' && text[0] < '9' { // other years may be out of range
-				return box.Boxed(ints, value.Timestamp(value.Floor(micros, max(precision, 1))))
+				return box.ScratchInt(ints, value.Timestamp(value.Floor(micros, max(precision, 1))))
 			}
 			return convert(tuple)
 		}

@@ -176,3 +176,42 @@ func invert(key []byte, from int) []byte {
 	}
 	return key
 }
+
+// KeysLength returns the length of the first n results of AppendKey in a key, or its whole length if it has fewer.
+func KeysLength(key string, n int) (at int) {
+	for depth := 0; (n > 0 || depth > 0) && at < len(key); {
+		if depth == 0 {
+			n--
+		}
+		switch kind := key[at]; kind {
+		case keyBoolean:
+			at += 2
+		case keyTime, keyClock, keyInterval:
+			at += 9
+		case keyPositive:
+			at = behind(key, at+3, 0)
+		case keyNegative:
+			at = behind(key, at+3, 0xff)
+		case keyText:
+			for at = behind(key, at, 0); at < len(key) && key[at] != 0; {
+				at = behind(key, at, 0)
+			}
+			at++
+		case keyArray, keyMap:
+			at, depth = at+1, depth+1
+		case keyEnd:
+			at, depth = at+1, max(depth-1, 0)
+		default:
+			at++
+		}
+	}
+	return min(at, len(key))
+}
+
+// behind returns the position behind the next byte c of a key.
+func behind(key string, at int, c byte) int {
+	for at < len(key) && key[at] != c {
+		at++
+	}
+	return at + 1
+}

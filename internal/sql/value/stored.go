@@ -18,13 +18,15 @@ func Append(dst []byte, v any) []byte {
 	case nil:
 		return append(dst, byte(Null))
 	case int64:
-		return binary.AppendVarint(append(dst, byte(Integer)), v)
+		return AppendInteger(dst, v)
 	case string:
 		return appendText(append(dst, byte(Text)), v)
 	case Timestamp:
 		return binary.AppendVarint(append(dst, byte(TimestampKind)), int64(v))
 	case []any:
 		return AppendRow(dst, v)
+	case *Tally:
+		return v.append(dst)
 	}
 	dst = append(dst, byte(KindOf(v)))
 	switch v := v.(type) {
@@ -50,6 +52,11 @@ func Append(dst []byte, v any) []byte {
 		}
 	}
 	return dst
+}
+
+// AppendInteger is Append for an integer.
+func AppendInteger(dst []byte, n int64) []byte {
+	return binary.AppendVarint(append(dst, byte(Integer)), n)
 }
 
 // AppendRow is Append for a row or an array.
@@ -101,7 +108,7 @@ func (r *reader) int() int64 {
 		r.rest = r.rest[1:]
 		return n>>1 ^ -(n & 1)
 	}
-	n, size := binary.Varint([]byte(r.rest[:min(len(r.rest), binary.MaxVarintLen64)]))
+	n, size := binary.Varint(box.Bytes(r.rest))
 	r.check(size > 0)
 	r.rest = r.rest[size:]
 	return n

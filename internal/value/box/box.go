@@ -30,7 +30,7 @@ func Text(place *string) any { return at("", unsafe.Pointer(place)) }
 func Number(place *string) any { return at(json.Number(""), unsafe.Pointer(place)) }
 
 // Int returns any(*place).
-func Int(place *int64) any { return at(int64(0), unsafe.Pointer(place)) }
+func Int[T ~int64](place *T) any { return at(T(0), unsafe.Pointer(place)) }
 
 // OwnText returns a copy of a text that keeps nothing else alive. A short one takes a single allocation.
 func OwnText(text string) any {

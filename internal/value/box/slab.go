@@ -59,3 +59,6 @@ func String(memory, text []byte) string {
 
 // View returns bytes as a string without a copy. Nobody may change them while the string is in use.
 func View(text []byte) string { return unsafe.String(unsafe.SliceData(text), len(text)) }
+
+// Bytes returns the bytes of a string without a copy. Nobody may change them.
+func Bytes(text string) []byte { return unsafe.Slice(unsafe.StringData(text), len(text)) }

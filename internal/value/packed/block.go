@@ -68,14 +68,8 @@ func (b *Block) end(all []byte) {
 	b.bytes, b.rows = append(all, 0), b.rows+1
 }
 
-// largestKept is up to which size a block keeps its memory for the next rows.
-const largestKept = 1 << 20
+// Rows returns the rows, which share the block's memory. There must be one.
+func (b *Block) Rows() Rows { return Rows{Bytes: b.bytes[:len(b.bytes)-1]} }
 
-// Take empties the block, and returns a copy of its rows. There must be one.
-func (b *Block) Take() Rows {
-	rows := Rows{Bytes: slices.Clone(b.bytes[:len(b.bytes)-1])}
-	if b.bytes, b.rows = b.bytes[:0], 0; cap(b.bytes) > largestKept {
-		b.bytes = nil
-	}
-	return rows
-}
+// Reset empties the block. Later rows overwrite those before.
+func (b *Block) Reset() { b.bytes, b.rows = b.bytes[:0], 0 }

@@ -37,14 +37,6 @@ func (r *Rows) Next() (row []byte) {
 	return row
 }
 
-// Before returns the first rows, given what calls of Next have left of them.
-func (r Rows) Before(rest Rows) Rows {
-	if rest.More() {
-		r.Bytes = r.Bytes[:max(len(r.Bytes)-len(rest.Bytes)-1, 0)]
-	}
-	return r
-}
-
 func (r *Rows) nextArray() (row []byte) {
 	end := 1
 	for r.Bytes[end] != ']' {

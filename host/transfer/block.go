@@ -1,0 +1,48 @@
+package transfer
+
+import (
+	"sync"
+	"sync/atomic"
+
+	"github.com/gstorm/gstorm/host/acker"
+	"github.com/gstorm/gstorm/internal/value/packed"
+)
+
+// largestBlock is up to how many bytes the memory of a block is used again.
+const largestBlock = 256 << 10
+
+// Block has the rows of a run whose tuples differ in their stamps. Nobody changes it once it is sent.
+type Block struct {
+	packed.Block
+	Stamps []acker.Stamp // one for each row
+
+	runs atomic.Int32 // that have it, and were not recycled
+}
+
+// New memory is not in the CPU's cache, and writing it takes longer than parsing the rows.
+var blocks = sync.Pool{New: func() any { return new(Block) }}
+
+// NewBlock returns an empty block.
+func NewBlock() *Block { return blocks.Get().(*Block) }
+
+// Share says how many runs get the block, before the first is sent.
+func (b *Block) Share(runs int) { b.runs.Store(int32(runs)) }
+
+// Recycle lets later rows overwrite those in the batch's blocks, unless it is pinned. A receiver that has kept nothing of the tuples
+// may call it before Release.
+func (b *Batch) Recycle() {
+	for i := range b.Runs {
+		if block := b.Runs[i].Block; block != nil && !b.pinned && block.runs.Add(-1) == 0 {
+			block.Discard()
+		}
+	}
+}
+
+// Discard returns the block for reuse. Nobody may use it or its rows afterwards.
+func (b *Block) Discard() {
+	if b.Size() <= largestBlock {
+		b.Reset()
+		b.Stamps = b.Stamps[:0]
+		blocks.Put(b)
+	}
+}

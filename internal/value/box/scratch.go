@@ -1,0 +1,51 @@
+package box
+
+import "unsafe"
+
+// mostScratch is how many places of each kind a Scratch keeps.
+const mostScratch = 1024
+
+// Scratch boxes values that live for a short time. The zero value is ready. One goroutine at a time uses it.
+type Scratch struct {
+	// Reuse has Reset end the life of the values so far. Without it they stay valid, and a few share an allocation.
+	Reuse bool
+
+	ints  []int64
+	texts []string
+}
+
+// Reset lets later values overwrite those so far, if Reuse is set.
+func (s *Scratch) Reset() {
+	if s.Reuse {
+		s.ints, s.texts = s.ints[:0], s.texts[:0]
+	}
+}
+
+// ScratchInt returns any(n).
+func ScratchInt[T ~int64](s *Scratch, n T) any {
+	if len(s.ints) == cap(s.ints) {
+		s.ints = make([]int64, 0, s.next(cap(s.ints)))
+	}
+	s.ints = append(s.ints, int64(n))
+	return at(T(0), unsafe.Pointer(&s.ints[len(s.ints)-1]))
+}
+
+// Text returns any(text).
+func (s *Scratch) Text(text string) any {
+	if len(s.texts) == cap(s.texts) {
+		s.texts = make([]string, 0, s.next(cap(s.texts)))
+	}
+	s.texts = append(s.texts, text)
+	return Text(&s.texts[len(s.texts)-1])
+}
+
+// next returns the size of the block after one that is full.
+func (s *Scratch) next(full int) int {
+	if !s.Reuse {
+		return 8
+	}
+	return min(2*full+8, mostScratch)
+}
+
+// Same reports whether two values are the very same, without reading them. Equal ones need not be.
+func Same(a, b any) bool { return *(*eface)(unsafe.Pointer(&a)) == *(*eface)(unsafe.Pointer(&b)) }
