@@ -92,15 +92,15 @@ func AppendOnly(text []byte, t *gstorm.Tuple, fields []string) ([]byte, error) {
 type objects struct{ last atomic.Pointer[objectKeys] }
 
 type objectKeys struct {
-	names   []string
+	source  *gstorm.Source
 	encoded packed.Keys
 }
 
 func (o *objects) append(text []byte, t *gstorm.Tuple, fields []string) ([]byte, error) {
 	if t.Values == nil && t.JSON == nil && t.Packed != nil && (len(fields) == 0 || slices.Equal(fields, t.Source.Fields)) {
 		keys := o.last.Load()
-		if keys == nil || !slices.Equal(keys.names, t.Source.Fields) {
-			keys = &objectKeys{t.Source.Fields, packed.KeysOf(t.Source.Fields)}
+		if keys == nil || keys.source != t.Source && !slices.Equal(keys.source.Fields, t.Source.Fields) {
+			keys = &objectKeys{t.Source, packed.KeysOf(t.Source.Fields)}
 			o.last.Store(keys)
 		}
 		if text, ok := packed.AppendObject(text, t.Packed, keys.encoded); ok {

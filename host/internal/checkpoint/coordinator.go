@@ -56,12 +56,19 @@ type Tasks interface {
 	StartLimit() *drain.Limit
 	// Seal calls add with all changes since its last call, while the tasks are stopped. now is in milliseconds since 1970. With carry
 	// set, it notes their unanswered tuples; otherwise there are none. number counts the checkpoints of the run.
-	Seal(number uint64, now int64, carry bool, add func(state.Change)) (Gather, error)
+	Seal(number uint64, now int64, carry bool, add func(state.Change)) (Sealed, error)
 	// LimitPending adapts how many trees spouts may have, given the time since the last checkpoint, the configured interval, and whether
 	// the checkpoint had to wait for tuples.
 	LimitPending(since, interval time.Duration, waited bool)
 	// Completed is called when a checkpoint is stored, so that spouts get their acks.
 	Completed()
+}
+
+// Sealed is what remains to be done for a checkpoint when its tasks continue.
+type Sealed struct {
+	// Later has functions that pass more changes to add of Tasks.Seal. They are called before Gather.
+	Later  []func()
+	Gather Gather
 }
 
 // Gather calls add with the changes that store the tuples which Tasks.Seal has noted, and returns their number. The tasks may run meanwhile.

@@ -81,7 +81,7 @@ func (c *Coordinator) follow(ctx context.Context) bool {
 				<-ctx.Done() // the spouts stay paused
 				return false
 			}
-			gather(c.add) // it only deletes the tuples of an earlier checkpoint
+			gather(c.add) // it has no tuples, and deletes those of an earlier checkpoint
 			c.last.carries(0, c.changes)
 			if !c.storeLetters(ctx) {
 				return false
@@ -214,18 +214,23 @@ func (c *Coordinator) add(change state.Change) {
 func (c *Coordinator) seal(carry bool) (Gather, error) {
 	now, written := time.Now(), c.Manual.Now().UnixMilli()
 	c.last.firstOwn = len(c.changes)
-	gather, err := c.Tasks.Seal(c.sealed.Load()+1, written, carry, c.add)
+	sealed, err := c.Tasks.Seal(c.sealed.Load()+1, written, carry, c.add)
 	if err != nil {
 		return nil, err
 	}
-	if len(c.changes) > 0 { // watermarks alone are no reason to write
+	if len(c.changes)+len(sealed.Later) > 0 { // watermarks alone are no reason to write
 		c.Watermarks.Changes(written, c.add)
 	}
 	c.Tasks.LimitPending(now.Sub(c.sealedAt), c.Interval, c.waited)
 	c.sealedAt, c.awaited = now, false
 	c.last.sealed(now)
 	c.sealed.Add(1)
-	return gather, nil
+	return func(add func(state.Change)) (int, *Obstacle) {
+		for _, encode := range sealed.Later {
+			encode()
+		}
+		return sealed.Gather(add)
+	}, nil
 }
 
 // lettersDelay is the time between two attempts to store the dead letters.

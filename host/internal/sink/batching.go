@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"github.com/gstorm/gstorm/host/internal/notify"
-	"github.com/gstorm/gstorm/state"
 )
 
 // batching holds the tuples that are stored and have no name yet: those behind groups that the sink has not written, and those that
@@ -48,7 +47,7 @@ func (b *batching) sort() {
 }
 
 // batch leaves in o.next the groups that get a name with this checkpoint, and stores the other new tuples as parts. The caller holds the lock.
-func (o *Outbox) batch(now int64, add func(state.Change)) {
+func (o *Outbox) batch(now int64, add func(sealedValue)) {
 	b := &o.batching
 	if len(b.parts) == 0 {
 		b.since = now
@@ -64,21 +63,20 @@ func (o *Outbox) batch(now int64, add func(state.Change)) {
 		b.portion = min(2*b.portion+groupBytes, mostKept)
 	}
 	if due && len(o.sealed) == 0 {
-		o.release(now, add)
+		o.release(add)
 	}
 	b.backlog, b.stamp = due && len(b.parts) > 0, max(now, b.stamp+1)
 	for i := range b.parts {
 		if p := &b.parts[i]; p.key == "" {
 			p.key = fmt.Sprintf(`["%013d.%06d.%s/%s/%d"]`, b.stamp, i, rand.Text()[:8], o.component, o.index)
-			value := waiting(`"next":2`, `"open":true,`, []*Group{p.Group})
-			add(state.Change{State: state.Outbox, Key: p.key, Value: value, Written: now})
+			add(sealedValue{key: p.key, next: 2, open: true, groups: []*Group{p.Group}})
 		}
 	}
 }
 
 // release makes groups of the oldest parts. It takes only as much of a backlog as the sink has lately written between two checkpoints,
 // because each one stores the unwritten groups again.
-func (o *Outbox) release(now int64, add func(state.Change)) {
+func (o *Outbox) release(add func(sealedValue)) {
 	b := &o.batching
 	taken, size := 0, 0
 	for _, p := range b.parts {
@@ -86,7 +84,7 @@ func (o *Outbox) release(now int64, add func(state.Change)) {
 			break
 		}
 		if p.key != "" {
-			add(state.Change{State: state.Outbox, Key: p.key, Written: now})
+			add(sealedValue{key: p.key, deleted: true})
 		}
 		if last := len(o.next) - 1; last >= 0 && (b.age > 0 || o.next[last].Len()+p.Len() <= o.most && !o.next[last].full(o.most)) {
 			o.next[last].Append(p.List)

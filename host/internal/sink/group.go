@@ -2,6 +2,7 @@ package sink
 
 import (
 	"encoding/json"
+	"fmt"
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/internal/stored"
@@ -29,4 +30,36 @@ func readGroup(text json.RawMessage) (*Group, error) {
 		return nil, err
 	}
 	return &Group{List: list}, nil
+}
+
+// sealedValue is a state.Waiting that is not encoded yet.
+type sealedValue struct {
+	key           string
+	next          uint64
+	groups        []*Group
+	open, deleted bool
+}
+
+// text returns the stored form; nil if it is deleted. It has megabytes, so they are written once.
+func (v *sealedValue) text() json.RawMessage {
+	if v.deleted {
+		return nil
+	}
+	const sourcesText = 1 << 10 // usually enough for the sources of a group
+	tuples, size := 0, 100
+	for _, g := range v.groups {
+		tuples, size = tuples+g.Len(), size+g.TextLen()+sourcesText
+	}
+	text := fmt.Appendf(make([]byte, 0, size), `{"next":%d,"tuples":%d,`, v.next, tuples)
+	if v.open {
+		text = append(text, `"open":true,`...)
+	}
+	text = append(text, `"groups":[`...)
+	for i, g := range v.groups {
+		if i > 0 {
+			text = append(text, ',')
+		}
+		text = append(g.AppendText(append(text, '[')), ']')
+	}
+	return append(text, "]}"...)
 }

@@ -6,6 +6,7 @@ package sink
 import (
 	"encoding/json"
 	"fmt"
+	"iter"
 	"slices"
 	"strconv"
 	"strings"
@@ -20,6 +21,9 @@ import (
 
 // mostKept is how many bytes of tuples an outbox takes behind groups that are not written.
 const mostKept = 32 << 20
+
+// largeKept is how many bytes of new tuples ask for a checkpoint. The sink then writes them while the next ones come, and they need less memory.
+const largeKept = 8 << 20
 
 // Outbox keeps the tuples of a sink's task until they are written:
 //
@@ -161,7 +165,7 @@ func (o *Outbox) Large() (large, full bool) {
 	for _, g := range o.next {
 		size += g.TextLen()
 	}
-	return size >= mostKept, size+o.batching.size >= mostKept && (len(o.sealed) > 0 || o.batching.backlog && !o.batching.hurry && !o.awaited)
+	return size >= largeKept, size+o.batching.size >= mostKept && (len(o.sealed) > 0 || o.batching.backlog && !o.batching.hurry && !o.awaited)
 }
 
 // admit has the outbox take tuples whenever it has no groups to write, until the next checkpoint, because that waits for them.
@@ -172,8 +176,11 @@ func (o *Outbox) admit() {
 	notify.Send(o.Room)
 }
 
-// Seal calls add with what has changed since the last checkpoint.
-func (o *Outbox) Seal(now int64, add func(state.Change)) {
+// Seal returns what has changed since the last checkpoint; nil: nothing. The result encodes the tuples, which takes a while. It has to be used before
+// the next call, and the outbox may be used meanwhile.
+func (o *Outbox) Seal(now int64) iter.Seq[state.Change] {
+	var changes []sealedValue
+	add := func(v sealedValue) { changes = append(changes, v) }
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.next = slices.DeleteFunc(o.next, func(g *Group) bool { return g.Len() == 0 })
@@ -193,11 +200,22 @@ func (o *Outbox) Seal(now int64, add func(state.Change)) {
 		if !s.changed {
 			continue
 		}
-		value, groups := o.valueOf(s)
-		if s.changed = false; groups == 0 && !strings.HasPrefix(s.name, o.folder()) {
-			value = nil // nobody uses this name again
+		v := sealedValue{key: `["` + s.name + `"]`, next: s.next}
+		v.groups = slices.DeleteFunc(slices.Clone(o.sealed), func(g *Group) bool { return g.Commit.Writer != s.name })
+		if s.changed = false; len(v.groups) == 0 && !strings.HasPrefix(s.name, o.folder()) {
+			v.deleted = true // nobody uses this name again
 		}
-		add(state.Change{State: state.Outbox, Key: `["` + s.name + `"]`, Value: value, Written: now})
+		add(v)
+	}
+	if changes == nil {
+		return nil
+	}
+	return func(yield func(state.Change) bool) {
+		for _, v := range changes {
+			if !yield(state.Change{State: state.Outbox, Key: v.key, Value: v.text(), Written: now}) {
+				return
+			}
+		}
 	}
 }
 
@@ -205,29 +223,6 @@ func (o *Outbox) Seal(now int64, add func(state.Change)) {
 func (o *Outbox) folder() string {
 	folder, _, _ := strings.Cut(o.own.name, "/")
 	return folder + "/"
-}
-
-// valueOf returns what the state has of a sender (state.Waiting), and how many groups.
-func (o *Outbox) valueOf(s *sender) (value json.RawMessage, groups int) {
-	own := slices.DeleteFunc(slices.Clone(o.sealed), func(g *Group) bool { return g.Commit.Writer != s.name })
-	return waiting(fmt.Sprintf(`"next":%d`, s.next), "", own), len(own)
-}
-
-// waiting returns a state.Waiting. It has megabytes, so they are written once.
-func waiting(next, open string, groups []*Group) json.RawMessage {
-	const sourcesText = 1 << 10 // usually enough for the sources of a group
-	tuples, size := 0, 100
-	for _, g := range groups {
-		tuples, size = tuples+g.Len(), size+g.TextLen()+sourcesText
-	}
-	value := fmt.Appendf(make([]byte, 0, size), `{%s,"tuples":%d,%s"groups":[`, next, tuples, open)
-	for i, g := range groups {
-		if i > 0 {
-			value = append(value, ',')
-		}
-		value = append(g.AppendText(append(value, '[')), ']')
-	}
-	return append(value, "]}"...)
 }
 
 // decide lets the groups of the last checkpoint be written. It returns the dead letters that the state has now.

@@ -58,7 +58,9 @@ func (r *writingRun) busy() bool {
 
 func (r *writingRun) seal() {
 	for _, o := range r.tasks {
-		o.Seal(0, func(c state.Change) { r.changes = append(r.changes, c) })
+		if changes := o.Seal(0); changes != nil {
+			r.changes = slices.AppendSeq(r.changes, changes)
+		}
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"iter"
 	"slices"
 	"strconv"
 	"sync/atomic"
@@ -98,16 +99,22 @@ func (w *Env) Moved() (n uint64) {
 func (w *Env) StartLimit() *drain.Limit { return w.NewEndLimit(w.Drain.EndLimit(), w.Own...) }
 
 // Seal implements checkpoint.Tasks.
-func (w *Env) Seal(number uint64, now int64, carry bool, changed func(state.Change)) (checkpoint.Gather, error) {
+func (w *Env) Seal(number uint64, now int64, carry bool, changed func(state.Change)) (checkpoint.Sealed, error) {
+	var sealed checkpoint.Sealed
 	tuples := make([]unanswered, len(w.Own))
 	for i, t := range w.Own {
 		add := func(change state.Change) {
 			change.Component = t.Component.ID
 			changed(change)
 		}
-		if err := cmp.Or(t.Memory.changes(now, add), w.Spiller.Err()); err != nil {
+		later := func(changes iter.Seq[state.Change]) {
+			if changes != nil {
+				sealed.Later = append(sealed.Later, func() { changes(func(c state.Change) bool { add(c); return true }) })
+			}
+		}
+		if err := cmp.Or(t.Memory.changes(now, add, later), w.Spiller.Err()); err != nil {
 			cause := fmt.Errorf("%s task %d: a checkpoint can't be taken, so the next run resumes from the one before: %w", w.Reports.Describe(t.Component.ID), t.ID, err)
-			return nil, &FailedError{Component: t.Component.ID, Task: t.ID, Cause: cause}
+			return sealed, &FailedError{Component: t.Component.ID, Task: t.ID, Cause: cause}
 		}
 		t.noteEnd(now, add)
 		if t.Queue != nil && t.Letters != nil && !InProcess(t.Component) && t.Memory.Timers == nil {
@@ -121,7 +128,7 @@ func (w *Env) Seal(number uint64, now int64, carry bool, changed func(state.Chan
 	for _, l := range w.Loops {
 		l.carry(number)
 	}
-	return func(add func(state.Change)) (all int, _ *checkpoint.Obstacle) {
+	sealed.Gather = func(add func(state.Change)) (all int, _ *checkpoint.Obstacle) {
 		for i, t := range w.Own {
 			if t.Queue != nil {
 				n, obstacle := t.gather(tuples[i], now, add)
@@ -131,7 +138,8 @@ func (w *Env) Seal(number uint64, now int64, carry bool, changed func(state.Chan
 			}
 		}
 		return all, nil
-	}, nil
+	}
+	return sealed, nil
 }
 
 // LimitPending implements checkpoint.Tasks.

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"iter"
 	"maps"
 	"slices"
 	"strconv"
@@ -276,9 +277,9 @@ func (m *Memory) ResumeOffset() json.RawMessage {
 }
 
 // changes calls add with all that has changed since the last call.
-func (m *Memory) changes(now int64, add func(state.Change)) error {
+func (m *Memory) changes(now int64, add func(state.Change), later func(iter.Seq[state.Change])) error {
 	if m.Outbox != nil {
-		m.Outbox.Seal(now, add)
+		later(m.Outbox.Seal(now))
 	}
 	if m.Offsets != nil {
 		positions, err := m.Offsets.positions()
@@ -294,7 +295,12 @@ func (m *Memory) changes(now int64, add func(state.Change)) error {
 	}
 	if m.keeper != nil {
 		err := guard.Call(func() error {
-			return m.keeper.SaveState(func(key string, value json.RawMessage) { add(state.Change{Key: key, Value: value, Written: now}) })
+			put := func(key string, value json.RawMessage) { add(state.Change{Key: key, Value: value, Written: now}) }
+			if k, can := m.keeper.(lateSaver); can {
+				later(changesOf(k.SaveStateLater(put), now))
+				return nil
+			}
+			return m.keeper.SaveState(put)
 		})
 		if err != nil {
 			return err
@@ -311,6 +317,24 @@ func (m *Memory) changes(now int64, add func(state.Change)) error {
 		return m.Table.ChangesInUse(add)
 	}
 	return m.Table.Changes(now, add)
+}
+
+// lateSaver is a gstorm.Keeper that can encode some values while its task continues.
+type lateSaver interface {
+	// SaveStateLater is SaveState for some keys, and returns the others; nil: there are none. Any goroutine may read the result.
+	SaveStateLater(put func(key string, value json.RawMessage)) iter.Seq2[string, json.RawMessage]
+}
+
+// changesOf returns the changes for the result of a lateSaver.
+func changesOf(values iter.Seq2[string, json.RawMessage], now int64) iter.Seq[state.Change] {
+	if values == nil {
+		return nil
+	}
+	return func(yield func(state.Change) bool) {
+		values(func(key string, value json.RawMessage) bool {
+			return yield(state.Change{Key: key, Value: value, Written: now})
+		})
+	}
 }
 
 // Tidy does what the last checkpoint has left out, if it was taken during a call of the bolt. The bolt calls it between two calls.

@@ -1,6 +1,7 @@
 package eval
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/gstorm/gstorm/internal/sql/value"
@@ -37,7 +38,7 @@ func logic() map[string]compiler {
 }
 
 // connective compiles AND and OR. The second operand is not computed if the first one decides.
-func connective(decisive any) compiler {
+func connective(decisive bool) compiler {
 	return func(args []Expr) Expr {
 		args = Arguments(args, "bb")
 		left, right := args[0].Eval, args[1].Eval
@@ -71,13 +72,24 @@ func Comparable(a, b Expr) (Expr, Expr) {
 func comparison(holds func(order int) bool) compiler {
 	return func(args []Expr) Expr {
 		a, b := Comparable(args[0], args[1])
-		left, right := a.Eval, b.Eval
-		return Expr{Type: boolean, Eval: func(row value.Row) any {
-			x, y := left(row), right(row)
+		left, right, results := a.Eval, b.Eval, [3]any{holds(-1), holds(0), holds(1)}
+		compare := func(x, y any) any {
 			if x == nil || y == nil {
 				return nil
 			}
-			return holds(value.Compare(x, y))
+			return results[1+value.Compare(x, y)]
+		}
+		var constant any
+		if !b.Constant || value.Catch(func() { constant = right(nil) }) != nil {
+			return Expr{Type: boolean, Eval: func(row value.Row) any { return compare(left(row), right(row)) }}
+		}
+		limit, whole := constant.(int64)
+		return Expr{Type: boolean, Eval: func(row value.Row) any {
+			x := left(row)
+			if n, is := x.(int64); is && whole {
+				return results[1+cmp.Compare(n, limit)]
+			}
+			return compare(x, constant)
 		}}
 	}
 }

@@ -13,8 +13,8 @@ func patterns() map[string]compiler {
 		"ILIKE": like("(?i)"),
 		"SIMILAR TO": func(args []Expr) Expr {
 			args = Arguments(args, "ss")
-			pattern := prepared(args[1], func(pattern string) *regexp.Regexp { return compileRegexp(similarRegexp(pattern)) })
-			return strict(boolean, args, func(a []any) any { return pattern(a[1]).MatchString(a[0].(string)) })
+			compiled := prepared(args[1], func(text string) pattern { return compileRegexp(similarRegexp(text)) })
+			return strict(boolean, args, func(a []any) any { return compiled(a[1]).matches(a[0].(string)) })
 		},
 		"STR_TO_MAP": func(args []Expr) Expr {
 			text := value.Text.Type()
@@ -31,27 +31,23 @@ func patterns() map[string]compiler {
 				return members
 			})
 		},
-		"REGEXP,REGEXP_LIKE": matching("ss", value.Boolean.Type(), func(r *regexp.Regexp, a []any) any {
-			return r.MatchString(a[0].(string))
+		"REGEXP,REGEXP_LIKE": matching("ss", value.Boolean.Type(), func(r pattern, a []any) any {
+			return r.matches(a[0].(string))
 		}),
-		"REGEXP_COUNT": matching("ss", value.Integer.Type(), func(r *regexp.Regexp, a []any) any {
+		"REGEXP_COUNT": matching("ss", value.Integer.Type(), func(r pattern, a []any) any {
 			return int64(len(r.FindAllStringIndex(a[0].(string), -1)))
 		}),
-		"REGEXP_EXTRACT": matching("ss|i", value.Text.Type(), func(r *regexp.Regexp, a []any) any {
-			n := group(r, a)
-			if found := r.FindStringSubmatchIndex(a[0].(string)); found != nil && found[2*n] >= 0 {
-				return a[0].(string)[found[2*n]:found[2*n+1]]
-			}
-			return nil
+		"REGEXP_EXTRACT": matching("ss|i", value.Text.Type(), func(r pattern, a []any) any {
+			return r.extract(a[0].(string), group(r, a))
 		}),
-		"REGEXP_EXTRACT_ALL": matching("ss|i", value.ArrayOf(value.Text.Type()), func(r *regexp.Regexp, a []any) any {
+		"REGEXP_EXTRACT_ALL": matching("ss|i", value.ArrayOf(value.Text.Type()), func(r pattern, a []any) any {
 			n, list := group(r, a), []any{}
 			for _, found := range r.FindAllStringSubmatch(a[0].(string), -1) {
 				list = append(list, found[n])
 			}
 			return list
 		}),
-		"REGEXP_REPLACE": matching("sss", value.Text.Type(), func(r *regexp.Regexp, a []any) any {
+		"REGEXP_REPLACE": matching("sss", value.Text.Type(), func(r pattern, a []any) any {
 			limit(int64(len(a[0].(string))), a[2].(string))
 			return r.ReplaceAllString(a[0].(string), reference.ReplaceAllStringFunc(a[2].(string), func(found string) string {
 				if len(found) == 1 {
@@ -66,7 +62,7 @@ func patterns() map[string]compiler {
 // reference matches $1 and \1 in a replacement, and a dollar sign that stands for itself.
 var reference = regexp.MustCompile(`[$\\]\d|\$`)
 
-func group(r *regexp.Regexp, a []any) int {
+func group(r pattern, a []any) int {
 	n := or(a, 2, int64(0))
 	if n < 0 || n > int64(r.NumSubexp()) {
 		value.Fail("the regular expression has no group %d", n)
@@ -74,19 +70,11 @@ func group(r *regexp.Regexp, a []any) int {
 	return int(n)
 }
 
-func compileRegexp(pattern string) *regexp.Regexp {
-	r, err := regexp.Compile(pattern)
-	if err != nil {
-		value.Fail("%v (the syntax is that of RE2)", err)
-	}
-	return r
-}
-
-func matching(signature string, result value.Type, compute func(r *regexp.Regexp, a []any) any) compiler {
+func matching(signature string, result value.Type, compute func(r pattern, a []any) any) compiler {
 	return func(args []Expr) Expr {
 		args = Arguments(args, signature)
-		pattern := prepared(args[1], compileRegexp)
-		return strict(result, args, func(a []any) any { return compute(pattern(a[1]), a) })
+		compiled := prepared(args[1], compileRegexp)
+		return strict(result, args, func(a []any) any { return compute(compiled(a[1]), a) })
 	}
 }
 
@@ -101,8 +89,8 @@ func like(flags string) compiler {
 				value.Fail("ESCAPE takes one character")
 			}
 		}
-		pattern := prepared(args[1], func(pattern string) *regexp.Regexp { return compileRegexp(flags + likeRegexp(pattern, escape)) })
-		return strict(boolean, args, func(a []any) any { return pattern(a[1]).MatchString(a[0].(string)) })
+		compiled := prepared(args[1], func(text string) pattern { return compileRegexp(flags + likeRegexp(text, escape)) })
+		return strict(boolean, args, func(a []any) any { return compiled(a[1]).matches(a[0].(string)) })
 	}
 }
 

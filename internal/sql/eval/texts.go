@@ -142,6 +142,18 @@ func part(text string, from, to int64) string {
 
 // piece returns the part of a text after a number of separators, or nil.
 func piece(text, separator string, index int64) any {
+	for ; len(separator) == 1 && index >= 0; index-- {
+		end := strings.IndexByte(text, separator[0])
+		switch {
+		case index == 0 && end < 0:
+			return text
+		case index == 0:
+			return text[:end]
+		case end < 0:
+			return nil
+		}
+		text = text[end+1:]
+	}
 	for found := range strings.SplitSeq(text, separator) {
 		if index--; index == -1 {
 			return found

@@ -162,12 +162,15 @@ func (r *running) evict() {
 
 // checkpoint stores what has changed, as bytes.
 func (r *running) checkpoint() {
-	r.flow.Changes(func(table int, key string, row []byte) {
+	put := func(table int, key string, row []byte) {
 		name := fmt.Sprintf("%04d%s", table, key)
 		if delete(r.stored, name); row != nil {
 			r.stored[name] = slices.Clone(row)
 		}
-	})
+	}
+	for _, p := range r.flow.Changes(put) {
+		put(p.Table, p.Key, []byte(p.Row))
+	}
 }
 
 // restart resumes with a new plan from a checkpoint.

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"iter"
 	"strconv"
 
 	"github.com/gstorm/gstorm/internal/spill"
@@ -16,20 +17,44 @@ const stateFormat = 1
 
 // SaveState implements gstorm.Keeper.
 func (k *keeper) SaveState(put func(key string, value json.RawMessage)) error {
-	const block = 32 << 10 // the checkpoint frees keys and values together
-	var memory box.Slab[byte]
-	var name, own []byte
-	k.flow.Changes(func(table int, key string, row []byte) {
-		var stored json.RawMessage
-		if row != nil {
-			stored = base64text.Append(memory.Take(base64text.Len(len(row)), block)[:0], row)
+	if rest := k.SaveStateLater(put); rest != nil {
+		for key, value := range rest {
+			put(key, value)
 		}
-		name = strconv.AppendInt(append(name[:0], '[', '0'+stateFormat, ','), int64(table), 10)
-		own = append(own[:0], key...)
-		name = append(base64text.Append(append(name, ','), own), ']')
-		put(box.String(memory.Take(len(name), block), name), stored)
-	})
+	}
 	return nil
+}
+
+// SaveStateLater is SaveState for the entries that may still change in place, and returns the others; nil: there are none.
+func (k *keeper) SaveStateLater(put func(key string, value json.RawMessage)) iter.Seq2[string, json.RawMessage] {
+	var e entryEncoder
+	rest := k.flow.Changes(func(table int, key string, row []byte) { put(e.encode(table, key, row)) })
+	if len(rest) == 0 {
+		return nil
+	}
+	return func(yield func(string, json.RawMessage) bool) {
+		for _, p := range rest {
+			if !yield(e.encode(p.Table, p.Key, box.Bytes(p.Row))) {
+				return
+			}
+		}
+	}
+}
+
+// entryEncoder makes the keys and values of a checkpoint, which frees them together.
+type entryEncoder struct {
+	memory box.Slab[byte]
+	name   []byte
+}
+
+func (e *entryEncoder) encode(table int, key string, row []byte) (_ string, stored json.RawMessage) {
+	const block = 32 << 10
+	if row != nil {
+		stored = base64text.Append(e.memory.Take(base64text.Len(len(row)), block)[:0], row)
+	}
+	e.name = strconv.AppendInt(append(e.name[:0], '[', '0'+stateFormat, ','), int64(table), 10)
+	e.name = append(base64text.Append(append(e.name, ','), box.Bytes(key)), ']')
+	return box.String(e.memory.Take(len(e.name), block), e.name), stored
 }
 
 // RestoreState implements gstorm.Keeper.

@@ -75,8 +75,10 @@ type Aggregates struct {
 	// Values has what does not fit into accumulators of constant size, under the key of the group.
 	Values *Table
 
-	seen *Table  // see shareValues; nil: no calls share
-	bits []int64 // of each call in seen; 0: it has none
+	seen        *Table // see shareValues; nil: no calls share
+	recent      *entry // in seen, of recentValue, during one change
+	recentValue any
+	bits        []int64 // of each call in seen; 0: it has none
 
 	in      input
 	tallied [2]any // see shown
@@ -92,6 +94,7 @@ func (a *Aggregates) add(accumulators value.Row, group string, c Change, arrival
 func (a *Aggregates) change(accumulators value.Row, group string, c Change, arrival int64, store *Store) {
 	a.in = input{sign: c.Sign, retracts: a.Retracts, store: store, values: a.Values, group: group}
 	in := &a.in
+	a.recent = nil
 	for i := range a.List {
 		call := &a.List[i]
 		if call.Filter != nil && call.Filter(c.Row) != true {
@@ -165,9 +168,22 @@ func (a *Aggregates) merge(accumulators, others value.Row, store *Store) {
 
 // results appends the values of the aggregates.
 func (a *Aggregates) results(dst, accumulators value.Row, group string) value.Row {
+	return a.resultsAfter(nil, dst, accumulators, group)
+}
+
+// resultsAfter is results for a caller that has the last ones, or nil. Counts that are as before then need no memory.
+func (a *Aggregates) resultsAfter(last, dst, accumulators value.Row, group string) value.Row {
 	a.in = input{retracts: a.Retracts, values: a.Values, group: group}
 	in := &a.in
 	for i := range a.List {
+		if t, is := accumulators[i].(*value.Tally); is && t.Count > 0 && a.List[i].Function.(Sums).Result == nil {
+			if last != nil && last[i] == t.Count {
+				dst = append(dst, last[i])
+			} else {
+				dst = append(dst, box.Boxed(&a.Values.store.ints, t.Count))
+			}
+			continue
+		}
 		in.number = byte(i)
 		dst = append(dst, a.List[i].Function.result(a.shown(accumulators[i]), in))
 	}

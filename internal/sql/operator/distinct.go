@@ -1,6 +1,9 @@
 package operator
 
-import "github.com/gstorm/gstorm/internal/sql/value"
+import (
+	"github.com/gstorm/gstorm/internal/sql/value"
+	"github.com/gstorm/gstorm/internal/value/box"
+)
 
 // shareValues has several calls with DISTINCT keep a value once, with a bit for each call that has seen it. They often count the same
 // column with different filters. It is only for values that are never retracted or deleted.
@@ -34,10 +37,14 @@ func (a *Aggregates) countsOnce(in *input) bool {
 
 // seesFirst notes that a call which shares has seen a value, and reports whether it had not before.
 func (a *Aggregates) seesFirst(in *input, bit int64) bool {
-	a.key = value.AppendKey(append(a.key[:0], in.group...), in.value)
-	e := a.seen.find(a.key)
+	if a.recent == nil || !box.Same(a.recentValue, in.value) {
+		a.key = value.AppendKey(append(a.key[:0], in.group...), in.value)
+		a.recent, a.recentValue = a.seen.find(a.key), in.value
+	}
+	e := a.recent
 	if e == nil {
-		a.seen.Put(string(a.key), value.Row{bit})
+		a.recent = &entry{key: string(a.key), row: value.Row{bit}}
+		a.seen.put(a.recent.key, a.recent)
 		return true
 	}
 	bits := &e.value()[0]

@@ -179,8 +179,8 @@ func (f *Flow) link(n *Node) {
 }
 
 // Changes calls put for each entry of the state that has changed since the last call, or since it was restored. stored is
-// its row as value.AppendRow writes it, or nil if it was deleted. put must not keep it.
-func (f *Flow) Changes(put func(table int, key string, stored []byte)) {
+// its row as value.AppendRow writes it, or nil if it was deleted. put must not keep it. Entries that are encoded already are returned instead.
+func (f *Flow) Changes(put func(table int, key string, stored []byte)) []Packed {
 	c := f.context
 	header := value.Row{c.Watermark, c.Now, c.sequence}
 	if f.Behind() {
@@ -189,7 +189,7 @@ func (f *Flow) Changes(put func(table int, key string, stored []byte)) {
 	if old := f.header.Get(""); f.opened && (len(old) != len(header) || old[0] != header[0] || !slices.Equal(old[2:], header[2:])) {
 		f.header.set("", &entry{row: header})
 	}
-	f.store.changes(put)
+	return f.store.changes(put)
 }
 
 // Restore puts back an entry that Changes has reported, before the first row. It returns false if it is damaged, or the query has no such table.

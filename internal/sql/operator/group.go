@@ -166,7 +166,11 @@ func (g *Group) publish(c *Context, changes []Change, key string, e value.Row) [
 
 // appendRow appends the result of a group.
 func (g *Group) appendRow(dst value.Row, key string, e value.Row) value.Row {
-	return g.results(append(dst, e[groupKey].([]any)...), e[groupAccumulators].([]any), key)
+	last, _ := e[groupResult].([]any)
+	if last != nil {
+		last = last[len(g.Key):]
+	}
+	return g.resultsAfter(last, append(dst, e[groupKey].([]any)...), e[groupAccumulators].([]any), key)
 }
 
 // Advance implements Timed.

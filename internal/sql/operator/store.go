@@ -66,8 +66,14 @@ func (s *Store) Len() (n int) {
 	return n
 }
 
+// Packed is an entry whose row is kept in its stored form.
+type Packed struct {
+	Table    int
+	Key, Row string
+}
+
 // changes is Flow.Changes.
-func (s *Store) changes(put func(table int, key string, stored []byte)) {
+func (s *Store) changes(put func(table int, key string, stored []byte)) (rest []Packed) {
 	for i, t := range s.tables {
 		if !s.tracked { // nothing was stored or restored so far
 			t.dirty = t.all()
@@ -75,13 +81,20 @@ func (s *Store) changes(put func(table int, key string, stored []byte)) {
 		for key := range t.deleted {
 			put(i, key, nil)
 		}
+		if t.packs {
+			rest = slices.Grow(rest, len(t.dirty))
+		}
 		for _, e := range t.dirty {
-			e.dirty, e.stored = 0, true
-			put(i, e.key, s.encode(e))
+			if e.dirty, e.stored = 0, true; t.packs && e.packed != "" {
+				rest = append(rest, Packed{i, e.key, e.packed})
+			} else {
+				put(i, e.key, s.encode(e))
+			}
 		}
 		t.dirty, t.deleted = make([]*entry, 0, len(t.dirty)), nil
 	}
 	s.tracked = true
+	return rest
 }
 
 // encode returns the stored form of an entry's row, which is valid until the next change.
@@ -115,11 +128,11 @@ func (s *Store) attempt(f func()) error {
 
 func (s *Store) commit() {
 	s.tallies = s.tallies[:0]
-	if len(s.undo)+len(s.edits) > 0 {
+	if len(s.undo)+len(s.edits) > few { // a few keep little alive, and the next attempt overwrites them
 		clear(s.undo)
 		clear(s.edits)
-		s.undo, s.edits = s.undo[:0], s.edits[:0]
 	}
+	s.undo, s.edits = s.undo[:0], s.edits[:0]
 }
 
 // assign changes a place in a row that Table.edit has returned, or in a list in it.

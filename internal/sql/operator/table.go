@@ -16,6 +16,7 @@ type Table struct {
 	// hashed replaces the tree if the operator needs no order, and calls only Get, Put, Count, find and edit; or only that within partitions.
 	hashed *hashed
 	// packs has Put encode rows, and not keep them. They take a third of the memory until they are read, and need no garbage collection.
+	// They must not be edited.
 	packs bool
 	// version grows whenever an entry is added, replaced or deleted.
 	version uint64

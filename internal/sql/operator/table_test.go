@@ -34,7 +34,7 @@ func TestATableIsAMap(t *testing.T) {
 				table.Put(key, nil)
 				delete(next, key)
 			default:
-				if _, row := table.edit([]byte(key)); row != nil {
+				if _, row := table.edit([]byte(key)); row != nil && !table.packs {
 					store.assign(&row[0], n)
 					next[key] = n
 				}
@@ -55,7 +55,7 @@ func TestATableIsAMap(t *testing.T) {
 				}
 			},
 			"checkpoint": func(t *rapid.T) {
-				store.changes(func(_ int, key string, text []byte) {
+				put := func(_ int, key string, text []byte) {
 					if row, err := value.ReadRow(text); err == nil {
 						stored[key] = row[0]
 					} else if stored[key] == nil || text != nil {
@@ -63,7 +63,10 @@ func TestATableIsAMap(t *testing.T) {
 					} else {
 						delete(stored, key)
 					}
-				})
+				}
+				for _, p := range store.changes(put) {
+					put(p.Table, p.Key, []byte(p.Row))
+				}
 				if !maps.Equal(stored, model) {
 					t.Fatalf("stored: %v, want %v", stored, model)
 				}

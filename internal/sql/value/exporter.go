@@ -2,6 +2,8 @@ package value
 
 import (
 	"github.com/gstorm/gstorm/internal/value/box"
+	"github.com/gstorm/gstorm/internal/value/jsontext"
+	"slices"
 )
 
 // Exporter is Export for the rows of a result, with few allocations. The zero value is ready. One goroutine at a time uses it.
@@ -26,13 +28,23 @@ func (e *Exporter) Append(dst []any, row Row) []any {
 		case Timestamp:
 			v = box.Text(e.texts.Copy(e.appendTimestamp(memory[:0], given)))
 		case *Decimal:
-			v = box.Number(e.texts.Copy(given.Append(memory[:0], 'f')))
+			v = box.Number(e.texts.Copy(appendDecimal(memory[:0], given)))
 		default:
 			v = Export(v)
 		}
 		dst = append(dst, v)
 	}
 	return dst
+}
+
+// appendDecimal appends a number without an exponent.
+func appendDecimal(dst []byte, d *Decimal) []byte {
+	n, ok := small(d)
+	if !ok || n.scale == 0 || n.digits < powers[n.scale] {
+		return d.Append(dst, 'f')
+	}
+	dst = jsontext.AppendInt(dst, n.digits)
+	return slices.Insert(dst, len(dst)-n.scale, '.')
 }
 
 // appendTimestamp appends a time as time.RFC3339Nano has it. Most times are of the same day as the one before.
@@ -44,10 +56,13 @@ func (e *Exporter) appendTimestamp(dst []byte, t Timestamp) []byte {
 	h, m, s, micros := byte(clock/Hour), byte(clock/Minute%60), byte(clock/Second%60), uint32(clock%Second)
 	dst = append(append(dst, e.date...), '0'+h/10, '0'+h%10, ':', '0'+m/10, '0'+m%10, ':', '0'+s/10, '0'+s%10)
 	if micros > 0 {
-		dst = append(dst, '.')
-	}
-	for ; micros > 0; micros = micros % 100_000 * 10 {
-		dst = append(dst, '0'+byte(micros/100_000))
+		millis, rest := micros/1000, micros%1000
+		if dst = append(dst, '.', '0'+byte(millis/100), '0'+byte(millis/10%10), '0'+byte(millis%10)); rest > 0 {
+			dst = append(dst, '0'+byte(rest/100), '0'+byte(rest/10%10), '0'+byte(rest%10))
+		}
+		for dst[len(dst)-1] == '0' {
+			dst = dst[:len(dst)-1]
+		}
 	}
 	return append(dst, 'Z')
 }

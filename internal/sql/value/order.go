@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/gstorm/gstorm/internal/value/jsontext"
 )
 
 // Compare orders two values that are not null. A string is converted to the type of the other value. It fails if that is impossible,
@@ -78,7 +80,7 @@ func AppendKey(dst []byte, v any) []byte {
 		return append(dst, keyBoolean, 0)
 	case int64:
 		if v > 0 {
-			return appendPositive(dst, uint64(v))
+			return appendPositive(dst, v)
 		}
 		size := uint64(v)
 		if v < 0 {
@@ -161,9 +163,9 @@ func appendNumber(dst []byte, negative bool, digits []byte, exponent int) []byte
 }
 
 // appendPositive is appendNumber for an integer above zero, without a copy of its digits.
-func appendPositive(dst []byte, n uint64) []byte {
+func appendPositive(dst []byte, n int64) []byte {
 	from := len(dst) + 3
-	dst = strconv.AppendUint(append(dst, keyPositive, 1<<7, 0), n, 10)
+	dst = jsontext.AppendInt(append(dst, keyPositive, 1<<7, 0), n)
 	for dst[from-1] = byte(len(dst) - from); dst[len(dst)-1] == '0'; {
 		dst = dst[:len(dst)-1]
 	}

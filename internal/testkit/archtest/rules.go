@@ -128,7 +128,7 @@ var rules = []rule{
 		"one package knows Parquet"},
 	{"connectors/... !connectors/internal/columnar !connectors/parquet", "... !connectors/... !state !internal/spill !internal/value/box !internal/value/jsontext !internal/value/packed !internal/sql/job !internal/sql/dialect !stream/... !internal/value/badtuple !internal/value/eventtime !internal/value/keys !internal/sys/procgroup !internal/sys/textfile !. !internal/sys/backoff",
 		"connectors must not be able to do more than users' own components"},
-	{"internal/sql/... !internal/sql/job !internal/sql/sample", "... external !internal/spill !internal/sql/... !internal/value/box !internal/value/badtuple !internal/value/eventtime !github.com/cockroachdb/apd/... !github.com/tidwall/btree !.",
+	{"internal/sql/... !internal/sql/job !internal/sql/sample", "... external !internal/spill !internal/sql/... !internal/value/box !internal/value/jsontext !internal/value/badtuple !internal/value/eventtime !github.com/cockroachdb/apd/... !github.com/tidwall/btree !.",
 		"pure logic: it gets text and rows, and returns plans and changes"},
 	{"connectors/board/sheet", "... external",
 		"pure logic: it gets values and returns rows"},

@@ -1,8 +1,10 @@
 package jsontext
 
 import (
+	"encoding/binary"
 	"encoding/json"
 	"math"
+	"math/bits"
 	"strconv"
 	"unicode/utf8"
 )
@@ -14,9 +16,9 @@ func AppendScalar(dst []byte, value any) (_ []byte, ok bool) {
 	case string:
 		return AppendString(dst, v), true
 	case int64:
-		return strconv.AppendInt(dst, v, 10), true
+		return AppendInt(dst, v), true
 	case int:
-		return strconv.AppendInt(dst, int64(v), 10), true
+		return AppendInt(dst, int64(v)), true
 	case nil:
 		return append(dst, "null"...), true
 	case bool:
@@ -31,6 +33,30 @@ func AppendScalar(dst []byte, value any) (_ []byte, ok bool) {
 		}
 	}
 	return dst, false
+}
+
+// AppendInt appends an integer as strconv does, several times faster for up to eight digits.
+func AppendInt(dst []byte, n int64) []byte {
+	const eight = 100_000_000
+	switch {
+	case n < 0:
+		return strconv.AppendInt(dst, n, 10)
+	case n >= eight:
+		return binary.LittleEndian.AppendUint64(AppendInt(dst, n/eight), digitsOf(uint64(n%eight))+'0'*ones)
+	}
+	digits := digitsOf(uint64(n))
+	zeros := bits.TrailingZeros64(digits|1<<56) / 8
+	return binary.LittleEndian.AppendUint64(dst, (digits+'0'*ones)>>(8*zeros))[:len(dst)+8-zeros]
+}
+
+// digitsOf returns the eight digits of a number, the first one as the lowest byte. Each step divides all parts of the word at once: the
+// factors are 2^20/100 and 2^10/10, rounded up.
+func digitsOf(n uint64) uint64 {
+	fours := n/10_000 | n%10_000<<32
+	hundreds := fours * 10_486 >> 20 & 0x7f_0000_007f
+	twos := hundreds | (fours-100*hundreds)<<16
+	tens := twos * 103 >> 10 & 0x000f_000f_000f_000f
+	return tens | (twos-10*tens)<<8
 }
 
 // AppendString appends a string as AppendScalar does. A byte that is not UTF-8 becomes the escape of U+FFFD.

@@ -2,19 +2,25 @@ package packed
 
 import (
 	"encoding/binary"
-	"strconv"
 
+	"github.com/gstorm/gstorm/internal/value/box"
 	"github.com/gstorm/gstorm/internal/value/jsontext"
 )
 
 // Keys are the keys of JSON objects, each with the text before and after it.
-type Keys []string
+type Keys []key
+
+type key struct {
+	text  string
+	short [24]byte // the text, if it fits
+}
 
 // KeysOf returns the Keys with some names.
 func KeysOf(names []string) Keys {
 	keys, separator := make(Keys, len(names)), byte('{')
 	for i, name := range names {
-		keys[i], separator = string(append(jsontext.AppendString([]byte{separator}, name), ':')), ','
+		keys[i].text, separator = string(append(jsontext.AppendString([]byte{separator}, name), ':')), ','
+		copy(keys[i].short[:], keys[i].text)
 	}
 	return keys
 }
@@ -26,38 +32,44 @@ func AppendObject(dst, row []byte, keys Keys) (_ []byte, ok bool) {
 	if n, err := r.begin(); err != nil || n != len(keys) || n == 0 {
 		return dst, false
 	}
-	text := dst
-	for _, key := range keys {
-		if text, ok = r.appendScalar(append(text, key...)); !ok {
-			return dst, false
+	text, rest := dst, row[r.at:]
+	for i := range keys {
+		if k, at := &keys[i], len(text); len(k.text) <= len(k.short) && cap(text)-at >= len(k.short) { // a copy of constant size needs no call
+			*(*[24]byte)(text[at : at+len(k.short)]) = k.short
+			text = text[:at+len(k.text)]
+		} else {
+			text = append(text, k.text...)
+		}
+		switch size := shortText(rest); {
+		case size > 0 && rest[0] == tagString && jsontext.Plain(rest[2:size]) == size-2:
+			text, rest = append(append(append(text, '"'), rest[2:size]...), '"'), rest[size:]
+		case size > 0 && rest[0] == tagNumber && jsontext.IsNumber(box.View(rest[2:size])):
+			text, rest = append(text, rest[2:size]...), rest[size:]
+		case len(rest) > 0 && rest[0] == tagInt64:
+			n, size := binary.Varint(rest[1:])
+			if size <= 0 {
+				return dst, false
+			}
+			text, rest = jsontext.AppendInt(text, n), rest[1+size:]
+		default:
+			r.at = len(row) - len(rest)
+			if text, ok = r.appendScalar(text); !ok {
+				return dst, false
+			}
+			rest = row[r.at:]
 		}
 	}
-	if r.at != len(row) {
+	if len(rest) > 0 {
 		return dst, false
 	}
 	return append(text, '}'), true
 }
 
 func (r *reader) appendScalar(dst []byte) (_ []byte, ok bool) {
-	if r.at+1 < len(r.row) {
-		switch tag, rest := r.row[r.at], r.row[r.at+1:]; tag {
-		case tagInt64:
-			n, size := binary.Varint(rest)
-			r.at += 1 + size
-			return strconv.AppendInt(dst, n, 10), size > 0
-		case tagString, tagNumber:
-			n, size := binary.Uvarint(rest)
-			if size <= 0 || n > uint64(len(rest)-size) {
-				break
-			}
-			if text := rest[size : size+int(n)]; tag == tagString && jsontext.Plain(text) == len(text) {
-				r.at += 1 + size + len(text)
-				return append(append(append(dst, '"'), text...), '"'), true
-			} else if tag == tagNumber && jsontext.IsNumber(string(text)) {
-				r.at += 1 + size + len(text)
-				return append(dst, text...), true
-			}
-		}
+	if r.at < len(r.row) && r.row[r.at] == tagString {
+		r.at++
+		text, err := r.text()
+		return jsontext.AppendString(dst, box.View(text)), err == nil
 	}
 	v, err := r.value(0)
 	if err != nil {

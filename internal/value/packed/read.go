@@ -104,6 +104,13 @@ func String(row []byte, i int) (text []byte, ok bool) {
 	if n := len(row) - 4; i == 0 && n >= 0 && n < 0x80 && [4]byte(row) == [4]byte{ofValues, 1, tagString, byte(n)} {
 		return row[4:len(row):len(row)], true
 	}
+	if len(row) > 2 && row[0] == ofValues && uint(i) < uint(row[1]) && row[1] < 0x80 {
+		for rest, left := row[2:], i; shortText(rest) > 0; rest, left = rest[shortText(rest):], left-1 {
+			if size := shortText(rest); left == 0 {
+				return rest[2:size:size], rest[0] == tagString
+			}
+		}
+	}
 	r := reader{row: row}
 	if r.seek(i) != nil || r.at >= len(row) || row[r.at] != tagString {
 		return nil, false
@@ -135,24 +142,22 @@ func (r *reader) seek(i int) error {
 		return ErrMalformed
 	}
 	for range i {
-		if _, _, short := r.shortText(); short {
-			continue
-		}
-		if err := r.skip(0); err != nil {
+		if size := shortText(r.row[r.at:]); size > 0 {
+			r.at += size
+		} else if err := r.skip(0); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// shortText reads the next value if it is a string or json.Number of less than 128 bytes, as most are. It is small enough to be inlined.
-func (r *reader) shortText() (tag byte, text []byte, ok bool) {
-	rest := r.row[r.at:]
-	if len(rest) < 2 || rest[0] != tagString && rest[0] != tagNumber || int(rest[1]) >= min(0x80, len(rest)-1) {
-		return 0, nil, false
+// shortText returns the size of the first value, with its tag and length, if it is a string or json.Number of less than 128 bytes, as most are.
+// Otherwise it returns 0.
+func shortText(values []byte) int {
+	if len(values) >= 2 && (values[0] == tagString || values[0] == tagNumber) && values[1] < 0x80 && int(values[1])+2 <= len(values) {
+		return int(values[1]) + 2
 	}
-	r.at += 2 + int(rest[1])
-	return rest[0], rest[2 : 2+int(rest[1])], true
+	return 0
 }
 
 func (r *reader) value(depth int) (any, error) {

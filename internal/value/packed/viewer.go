@@ -21,23 +21,27 @@ func (v *Viewer) Values(row []byte) (values []any, ok bool) {
 	if n, err := r.begin(); err != nil || n != len(v.wanted) {
 		return nil, false
 	}
-	values, places := v.values[:len(v.wanted)], v.places[:len(v.wanted)]
+	values, places, rest := v.values[:len(v.wanted)], v.places[:len(v.wanted)], row[r.at:]
 	for i, wanted := range v.wanted {
-		var err error
-		switch tag, text, short := r.shortText(); {
-		case short && !wanted:
-		case short && tag == tagString:
-			places[i], values[i] = box.View(text), box.Text(&places[i])
-		case short:
-			places[i], values[i] = box.View(text), box.Number(&places[i])
-		case wanted:
-			values[i], err = r.value(0)
+		size := shortText(rest)
+		switch {
+		case size == 0:
+			var err error
+			if r.at = len(row) - len(rest); wanted {
+				values[i], err = r.value(0)
+			} else {
+				err = r.skip(0)
+			}
+			if size = r.at - (len(row) - len(rest)); err != nil {
+				return nil, false
+			}
+		case !wanted:
+		case rest[0] == tagString:
+			places[i], values[i] = box.View(rest[2:size]), box.Text(&places[i])
 		default:
-			err = r.skip(0)
+			places[i], values[i] = box.View(rest[2:size]), box.Number(&places[i])
 		}
-		if err != nil {
-			return nil, false
-		}
+		rest = rest[size:]
 	}
-	return values, r.at == len(row)
+	return values, len(rest) == 0
 }
