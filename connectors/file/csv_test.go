@@ -191,7 +191,7 @@ func TestATableThatGrows(t *testing.T) {
 func TestTablesKeepWhatSpoutsPromise(t *testing.T) {
 	dir := t.TempDir()
 	write(t, dir, "a.csv", "n;a\n1;one\n;\n2;two;three\n3;\"four\nfive\"\n")
-	path := write(t, dir, "b.csv", packed(t, "a,n\nsix,4"))
+	path := write(t, dir, "b.csv", gzipped(t, "a,n\nsix,4"))
 	connectortest.Spout(t, connectortest.SpoutKit{
 		New: func(t *testing.T) gstorm.Spout {
 			return build(t, gstorm.SpoutKind, "csv", map[string]any{"path": []any{filepath.Join(dir, "a.csv"), path}, "fields": "a"}).NewSpout()

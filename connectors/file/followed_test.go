@@ -164,7 +164,7 @@ func TestFollowsAFileThatIsCut(t *testing.T) {
 
 func TestAPackedFileIsReadWhenItIsWhole(t *testing.T) {
 	follow(t, nil, nil, func(f *follower) {
-		text := packed(t, "1\n2\n")
+		text := gzipped(t, "1\n2\n")
 		write(t, f.dir, "a.log", "")
 		f.has()
 		for _, piece := range []string{text[:1], text[1:12], text[12:]} {

@@ -79,7 +79,7 @@ func TestSpoutsGoOnWhereTheyWere(t *testing.T) {
 		"lines":             {"lines", "one\ntwo\r\n\nfour", place},
 		"long lines":        {"lines", long + "\n" + long + "\nthree\nfour\n", place},
 		"CR":                {"lines", "one\rtwo\rthree\r", place},
-		"gzip":              {"lines", packed(t, "one\ntwo\n\nfour"), place},
+		"gzip":              {"lines", gzipped(t, "one\ntwo\n\nfour"), place},
 		"UTF-16":            {"lines", wide, place},
 		"with a mark":       {"lines", "\uFEFFone\ntwo\nthree", place},
 		"in an encoding":    {"lines", "one\nz\xFC\nthree\nfour\n", map[string]any{"position": true, "encoding": "windows-1252"}},
@@ -232,7 +232,7 @@ func TestFollowedFilesBetweenTwoRuns(t *testing.T) {
 // Log files that nobody writes to any more may be removed.
 func TestOldFollowedFilesMayBeGone(t *testing.T) {
 	dir := t.TempDir()
-	paths := []string{write(t, dir, "a.log", "one\n"), write(t, dir, "b.log", packed(t, "two\n"))}
+	paths := []string{write(t, dir, "a.log", "one\n"), write(t, dir, "b.log", gzipped(t, "two\n"))}
 	for _, path := range paths {
 		long := time.Date(1999, 1, 1, 0, 0, 0, 0, time.UTC) // before the virtual clock
 		if err := os.Chtimes(path, long, long); err != nil {

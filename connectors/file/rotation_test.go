@@ -77,7 +77,7 @@ func (r *rotator) copy(to string) { write(r.T, r.dir, to, r.text("app.log")) }
 func (r *rotator) truncate()      { r.must(os.Truncate(r.path("app.log"), 0)) }
 
 func (r *rotator) gzip(name string) {
-	write(r.T, r.dir, name+".gz", packed(r.T, r.text(name)))
+	write(r.T, r.dir, name+".gz", gzipped(r.T, r.text(name)))
 	r.must(os.Remove(r.path(name)))
 }
 
@@ -176,7 +176,7 @@ func TestEachLineOfARotatedFileComesOnce(t *testing.T) {
 								"shift": func() { r.rename("app.log.1", "app.log.2") },
 								"gzip":  func() { r.gzip("app.log.1") },
 								"half": func() {
-									whole := packed(t, r.text("app.log.1"))
+									whole := gzipped(t, r.text("app.log.1"))
 									write(t, r.dir, "app.log.1.gz", whole[:len(whole)-12])
 								},
 							}[step]()
@@ -324,8 +324,8 @@ func TestPositionsByInodeStillLoad(t *testing.T) {
 	rotate(t, rotator{tasks: 2, lines: 2, restarts: true}, "*.log", func(r *rotator) {
 		long := strings.Repeat("x", 2000) + "\n"
 		for name, c := range map[string]struct{ text, read string }{
-			"a.log": {"1\n2\n", "1\n"}, "b.log": {"3\n4\n", "3\n"}, "c.log": {packed(t, "5\n6\n"), "5\n"}, "d.log": {long + "7\n", long},
-			"e.log": {packed(t, long+"8\n"), long}, "f.log": {"9\n", ""},
+			"a.log": {"1\n2\n", "1\n"}, "b.log": {"3\n4\n", "3\n"}, "c.log": {gzipped(t, "5\n6\n"), "5\n"}, "d.log": {long + "7\n", long},
+			"e.log": {gzipped(t, long+"8\n"), long}, "f.log": {"9\n", ""},
 		} {
 			info, err := os.Stat(write(t, r.dir, name, c.text))
 			r.must(err)

@@ -61,7 +61,7 @@ func add(t *testing.T, path, text string) {
 	}
 }
 
-func packed(t *testing.T, text string) string {
+func gzipped(t *testing.T, text string) string {
 	t.Helper()
 	var b bytes.Buffer
 	w := gzip.NewWriter(&b)
@@ -104,7 +104,7 @@ func emitted(t *testing.T, s gstorm.Spout) ([]connectortest.Emission, error) {
 func TestLinesKeepWhatSpoutsPromise(t *testing.T) {
 	dir := t.TempDir()
 	write(t, dir, "a.log", "one\ntwo\n")
-	write(t, dir, "b.log", packed(t, "three\nfour"))
+	write(t, dir, "b.log", gzipped(t, "three\nfour"))
 	write(t, dir, "c.log", "five")
 	connectortest.Spout(t, connectortest.SpoutKit{
 		New: func(t *testing.T) gstorm.Spout {
@@ -239,7 +239,7 @@ func TestRegularExpressionsThatCannotWork(t *testing.T) {
 }
 
 func TestTruncatedGzipIsAnError(t *testing.T) {
-	whole := packed(t, strings.Repeat("line\n", 10_000))
+	whole := gzipped(t, strings.Repeat("line\n", 10_000))
 	path := write(t, t.TempDir(), "a.gz", whole[:len(whole)-20])
 	_, err := emitted(t, build(t, gstorm.SpoutKind, "lines", map[string]any{"path": path}).NewSpout())
 	if err == nil || !strings.Contains(err.Error(), path) || !errors.Is(err, io.ErrUnexpectedEOF) {

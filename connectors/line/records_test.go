@@ -12,12 +12,14 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/gstorm/gstorm/connectors/catalog"
+	"github.com/gstorm/gstorm/internal/value/packed"
 )
 
 // FuzzRecords: a text is divided into the same records however its bytes come, each behind the one before, and a line that is whole JSON is
 // a record where all lines are.
 func FuzzRecords(f *testing.F) {
-	for _, seed := range []string{"", `{"a":1}`, "{\n  \"a\": [1]\n}\n{", `[{"a":1},{"b":2}]`, `{"a":1}{"b":2} x`, "[\n[\n[", "a\n{\"b\n}", "\uFEFF{}\n\uFEFF{}", "{}\xEF\n[1]"} {
+	for _, seed := range []string{"", `{"a":1}`, "{\n  \"a\": [1]\n}\n{", `[{"a":1},{"b":2}]`, `{"a":1}{"b":2} x`, "[\n[\n[", "a\n{\"b\n}", "\uFEFF{}\n\uFEFF{}", "{}\xEF\n[1]",
+		"{}\n{\"a\":1} \r\n{}\n{\"a\":\n2}\n{}\n[{}]\n{}\n{\"a\":\"\xff\"}\n"} {
 		f.Add(seed, true, 9)
 	}
 	f.Fuzz(func(t *testing.T, text string, fields bool, longest int) {
@@ -48,13 +50,32 @@ func FuzzRecords(f *testing.F) {
 				}
 				l.Values, _ = parse(l, v.Texts("fields"))
 				last, l.Err = l.Offset, nil
-				all[i] = append(all[i], l)
+				if all[i] = append(all[i], l); i == 0 {
+					all[i] = appendPacked(all[i], records)
+				}
+			}
+		}
+		for i, l := range all[0][:min(len(all[0]), len(all[1]))] {
+			if l.Offset < 0 {
+				all[0][i].Offset, all[0][i].Text = all[1][i].Offset, all[1][i].Text
 			}
 		}
 		if diff := cmp.Diff(all[0], all[1]); diff != "" {
-			t.Errorf("%q: at once and lent, and byte by byte: %s", text, diff)
+			t.Errorf("%q: at once and packed, and byte by byte: %s", text, diff)
 		}
 	})
+}
+
+// appendPacked appends the next record if it can be packed. It has no text, and the offset -1.
+func appendPacked(lines []Line, from Cutter) []Line {
+	var block packed.Block
+	end, number := from.(*records).Pack(&block, 1)
+	if number == 0 {
+		return lines
+	}
+	rows := block.Rows()
+	values, err := packed.Values(rows.Next())
+	return append(lines, Line{Position: Position{Offset: -1}, End: end, Number: number, Values: values, Err: err})
 }
 
 // TestBrokenTextTakesNoTimeOfItsSquare opens brackets that are never closed.

@@ -8,8 +8,8 @@ import (
 	"github.com/gstorm/gstorm/internal/value/packed"
 )
 
-// largestBlock is up to how many bytes the memory of a block is used again.
-const largestBlock = 256 << 10
+// A new block has room for usualBlock bytes, and its memory is used again up to largestBlock.
+const usualBlock, largestBlock = 48 << 10, 256 << 10
 
 // Block has the rows of a run whose tuples differ in their stamps. Nobody changes it once it is sent.
 type Block struct {
@@ -20,7 +20,7 @@ type Block struct {
 }
 
 // New memory is not in the CPU's cache, and writing it takes longer than parsing the rows.
-var blocks = sync.Pool{New: func() any { return new(Block) }}
+var blocks = sync.Pool{New: func() any { return &Block{Block: packed.NewBlock(usualBlock)} }}
 
 // NewBlock returns an empty block.
 func NewBlock() *Block { return blocks.Get().(*Block) }

@@ -37,12 +37,24 @@ func TestSharedTreesTrackEachMessage(t *testing.T) {
 		t.Repeat(map[string]func(*rapid.T){
 			"emit": func(t *rapid.T) {
 				at, targets := 1000+latest+rapid.Int64Range(-30, 30).Draw(t, "time"), rapid.IntRange(1, 2).Draw(t, "targets")
-				for range rapid.SampledFrom([]int{1, 3, mostShared}).Draw(t, "messages") {
+				for range rapid.SampledFrom([]int{1, 3, MostShared}).Draw(t, "messages") {
 					line, messages, latest = line+1+at%2, messages+1, max(latest, at-1000)
 					for _, l := range shared.Open(now, &Message{File: file, Line: line}, at, marks.Note("", at, tracker.Epoch), targets, nil) {
 						tuples = append(tuples, flying{l, fmt.Sprintf("%s, line %d", *file, line)})
 					}
 				}
+			},
+			"emit a block": func(t *rapid.T) {
+				stamps, first := make([]acker.Stamp, rapid.SampledFrom([]int{1, 3, MostShared}).Draw(t, "rows")), line+1
+				for i := range stamps {
+					at := 1000 + latest + int64(i%7-3)
+					stamps[i], latest = acker.Stamp{Time: at, Watermark: marks.Note("", at, tracker.Epoch)}, max(latest, at-1000)
+				}
+				line, messages = line+int64(len(stamps)), messages+uint64(len(stamps))
+				l := shared.OpenAll(now, &Message{File: file, Line: first}, stamps, 1, nil)[0]
+				i := rapid.IntRange(0, len(stamps)-1).Draw(t, "last in flight")
+				l.Restamp(stamps[i])
+				tuples = append(tuples, flying{l, fmt.Sprintf("%s, line %d", *file, first+int64(i))})
 			},
 			"next file": func(*rapid.T) { file, line = new(fmt.Sprint(messages, ".json")), 0 },
 			"close":     func(*rapid.T) { shared.Close() },

@@ -18,6 +18,7 @@ import (
 	"github.com/gstorm/gstorm/internal/sql/operator"
 	"github.com/gstorm/gstorm/internal/sql/planner"
 	"github.com/gstorm/gstorm/internal/sql/value"
+	"github.com/gstorm/gstorm/internal/value/box"
 )
 
 var seeds = flag.Int("seeds", 1, "how many times the usual number of random cases are compared with DuckDB")
@@ -192,7 +193,15 @@ func (r *running) push(table string, sign int, mark int64, row ...any) (late boo
 		return false, nil
 	}
 	r.evict()
-	changes, late, err := r.flow.Push(input, []operator.Change{{Row: value.Export(row).([]any), Sign: sign}}, r.now, mark)
+	lent := value.Export(row).([]any)
+	for i, v := range lent { // as in a block of rows, whose memory is used again
+		if text, is := v.(string); is {
+			memory := []byte(text)
+			lent[i] = box.View(memory)
+			defer clear(memory)
+		}
+	}
+	changes, late, err := r.flow.Push(input, []operator.Change{{Row: lent, Sign: sign}}, r.now, mark)
 	r.apply(changes)
 	r.flow.Rejected(func(err error) { r.lost = append(r.lost, err) })
 	return late, err

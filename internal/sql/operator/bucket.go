@@ -1,9 +1,6 @@
 package operator
 
-import (
-	"encoding/binary"
-	"slices"
-)
+import "slices"
 
 // mostListed is the number of entries from which on a bucket is a tree.
 const mostListed = 128
@@ -19,12 +16,6 @@ type bucket struct {
 type listed struct {
 	word uint64
 	*entry
-}
-
-func wordOf(key string, size int) uint64 {
-	var first [8]byte
-	copy(first[:], key[size:])
-	return binary.BigEndian.Uint64(first[:])
 }
 
 func newBucket(e *entry, size int) *bucket {
@@ -77,8 +68,8 @@ func (b *bucket) set(key string, size int, e *entry) (old *entry) {
 
 // any returns one of the entries, or nil.
 func (b *bucket) any() *entry {
-	if b.tree != nil && b.tree.len() > 0 {
-		return b.tree.nth(0)
+	if b.tree != nil {
+		return b.tree.first()
 	} else if len(b.list) > 0 {
 		return b.list[0].entry
 	}

@@ -30,7 +30,9 @@ func (t *Table) find(key []byte) *entry {
 	}
 	place := &t.cache[maphash.Bytes(seed, key)&uint64(len(t.cache)-1)]
 	if *place == nil || (*place).key != string(key) {
-		*place = t.entry(string(key))
+		if *place = t.tree.get(box.View(key)); *place == nil && t.spilled != nil {
+			*place = t.fetch(string(key))
+		}
 	}
 	return *place
 }

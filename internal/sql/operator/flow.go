@@ -299,6 +299,7 @@ func (f *Flow) Advance(watermark, now int64, out func([]Change), lost func(error
 		if timed, is := n.Operator.(Timed); is {
 			timed.Advance(c, func(compute func() []Change) {
 				c.beginStep()
+				c.transient = n.transient
 				if err := f.attempt(func() { f.queue = append(f.queue, queued{n, compute()}) }); err != nil {
 					f.reject(n, nil, err)
 				}

@@ -15,6 +15,8 @@ type Group struct {
 	Window   int
 	Windowed bool
 	Clock    Clock
+	// Determined is how many of the first columns of Key are times that follow from the end of the window.
+	Determined int
 	// Groups has for each the number of rows, the values of Key, the accumulators and the last result.
 	Groups *Table
 	TTL    *TTL
@@ -35,7 +37,7 @@ const (
 )
 
 func (g *Group) tune() {
-	if g.Windowed || g.TTL != nil {
+	if g.Groups.tree.gap = g.Determined * len(value.AppendKey(nil, value.Timestamp(0))); g.Windowed || g.TTL != nil {
 		return
 	}
 	g.Groups.hashed = newHashed(wholeKeys)
@@ -179,14 +181,21 @@ func (g *Group) Advance(c *Context, emit Emit) {
 		g.TTL.expire(c, g.Groups, g.Values)
 		return
 	}
-	g.Groups.Due(g.Clock.Reached(c), func(end int64, rest string, e value.Row) {
-		key := timeKey(end) + rest
-		emit(func() (result []Change) {
-			if err := value.Catch(func() { result = added(g.appendRow(make(value.Row, 0, len(g.Key)+len(g.List)), key, e)) }); err != nil {
-				value.Fail("the group %s: %v", value.JSON(e[groupKey]), err)
-			}
-			return result
-		})
+	var key string
+	var e value.Row
+	result := func() (changes []Change) {
+		if err := value.Catch(func() {
+			changes = append(c.room(1), Change{g.appendRow(c.row(len(g.Key) + len(g.List))[:0], key, e), 1})
+		}); err != nil {
+			value.Fail("the group %s: %v", value.JSON(e[groupKey]), err)
+		}
+		return changes
+	}
+	g.Groups.Due(g.Clock.Reached(c), func(end int64, rest string, due value.Row) {
+		if key, e = "", due; g.Values.size() > 0 { // nothing else needs the key
+			key = timeKey(end) + rest
+		}
+		emit(result)
 		g.Values.Clear(key)
 	})
 }

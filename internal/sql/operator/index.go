@@ -4,6 +4,8 @@ import (
 	"encoding/binary"
 
 	"github.com/tidwall/btree"
+
+	"github.com/gstorm/gstorm/internal/value/box"
 )
 
 // index has entries in the order of their keys. The zero value is empty.
@@ -14,6 +16,7 @@ type index struct {
 	tree  *btree.BTreeG[indexed]
 	hint  btree.PathHint
 	skip  int   // bytes at the beginning that all keys share
+	gap   int   // bytes behind the next eight that follow from these, as the start of a window does from its end
 	probe entry // has the key that is looked for
 }
 
@@ -23,9 +26,18 @@ type indexed struct {
 }
 
 func (x *index) indexed(e *entry) indexed {
-	var first [16]byte
-	copy(first[:], e.key[x.skip:])
-	return indexed{binary.BigEndian.Uint64(first[:]), binary.BigEndian.Uint64(first[8:]), e}
+	return indexed{wordOf(e.key, x.skip), wordOf(e.key, x.skip+8+x.gap), e}
+}
+
+// wordOf returns the eight bytes of a key at a position as a number that sorts as they do. Those behind its end are zeros.
+func wordOf(key string, at int) (word uint64) {
+	if at+8 <= len(key) {
+		return binary.BigEndian.Uint64(box.Bytes(key[at:]))
+	}
+	for shift := 56; at < len(key); at, shift = at+1, shift-8 {
+		word |= uint64(key[at]) << shift
+	}
+	return word
 }
 
 func (a indexed) less(b indexed) bool {
@@ -62,6 +74,15 @@ func (x *index) get(key string) *entry {
 // nth returns the entry at a position below len.
 func (x *index) nth(n int) *entry {
 	found, _ := x.tree.GetAt(n)
+	return found.entry
+}
+
+// first returns the entry with the lowest key, or nil.
+func (x *index) first() *entry {
+	if x.tree == nil {
+		return nil
+	}
+	found, _ := x.tree.Min()
 	return found.entry
 }
 

@@ -196,10 +196,12 @@ func (j *Join) addBounded(c *Context, result []Change, side int, key string, row
 		return result
 	}
 	from, to := b.reach(side, at)
-	result, partners := j.meet(c, result, side, Change{row, 1}, key, timeKey(from), timeKey(to+1))
-	own := key + timeKey(at) + timeKey(c.Next())
-	j.Rows[side].Put(own, value.Row{int64(1), row, partners})
-	b.Ends.Put(timeKey(max(to, at)-early)+string(byte('0'+side))+own, value.Row{})
+	j.own = value.AppendInt(value.AppendInt(j.own[:0], from), to+1)
+	result, partners := j.meet(c, result, side, Change{row, 1}, key, box.View(j.own[:8]), box.View(j.own[8:]))
+	j.own, j.packed = value.AppendInt(value.AppendInt(append(j.own[:0], key...), at), c.Next()), value.AppendRow(j.packed[:0], row)
+	j.store(j.Rows[side], 1, partners)
+	j.record = append(append(value.AppendInt(j.record[:0], max(to, at)-early), byte('0'+side)), j.own...)
+	b.Ends.Put(string(j.record), value.Row{})
 	return result
 }
 
@@ -265,9 +267,9 @@ func (j *Join) Advance(c *Context, emit Emit) {
 	}
 	j.Bounds.Ends.Due(j.Bounds.Clock.Reached(c)-1, func(_ int64, rest string, _ value.Row) {
 		side, key := int(rest[0]-'0'), rest[1:]
-		e := j.Rows[side].Get(key)
-		if j.Rows[side].Put(key, nil); j.Outer[side] && e[joinPartners] == int64(0) {
-			emit(func() []Change { return j.alone(nil, side, e[joinRow].([]any), false, 1) })
+		e := j.Rows[side].put(key, nil)
+		if j.Outer[side] && e.value()[joinPartners] == int64(0) {
+			emit(func() []Change { return j.alone(nil, side, e.value()[joinRow].([]any), false, 1) })
 		}
 	})
 }

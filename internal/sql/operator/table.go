@@ -216,6 +216,12 @@ func (t *Table) order() {
 
 // First returns the first entry whose key begins with prefix; row is nil if there is none.
 func (t *Table) First(prefix string) (key string, row value.Row) {
+	if prefix == "" && t.spilled == nil && t.hashed == nil {
+		if e := t.tree.first(); e != nil {
+			return e.key, e.value()
+		}
+		return "", nil
+	}
 	t.Scan(prefix, "", func(k string, r value.Row) bool { key, row = k, r; return false })
 	return key, row
 }
@@ -242,6 +248,9 @@ const afterAll = "\xff\xff\xff\xff\xff\xff\xff\xff\xff"
 
 // Clear deletes the entries whose keys begin with prefix.
 func (t *Table) Clear(prefix string) {
+	if t.size() == 0 {
+		return
+	}
 	for key, row := t.First(prefix); row != nil; key, row = t.next(prefix, key) {
 		t.Put(key, nil)
 	}

@@ -73,7 +73,11 @@ type Panes struct {
 }
 
 // tune makes the table. If the planner did, the numbers of stored tables would shift.
-func (p *Panes) tune() { p.open = p.Into.Groups.store.NewTable() }
+func (p *Panes) tune() {
+	if p.open = p.Into.Groups.store.NewTable(); p.Size%p.Step == 0 {
+		p.open.tree.gap = len(timeKey(0)) // the last window follows from the first
+	}
+}
 
 // Apply implements Operator.
 func (p *Panes) Apply(c *Context, _ int, changes []Change) (result []Change) {

@@ -208,6 +208,12 @@ func (p *planner) group(r *relation, at int, keys, terms []*term, totals ...valu
 	}
 	r, step.Aggregates = p.aggregates(r, calls, r.updating)
 	step.Key = r.indexes(next.layout)
+	for _, c := range next.layout {
+		if is := r.times[c]; !step.Windowed || is.end != r.layout[step.Window] || c != is.end && !is.start {
+			break
+		}
+		step.Determined++
+	}
 	aggregateEarly(r, step, calls)
 	for _, t := range calls {
 		replaced[t.key] = p.newColumn(t.at, t.text, t.shape.Type, nil)

@@ -9,6 +9,8 @@ import (
 
 	"github.com/cockroachdb/apd/v3"
 	"pgregory.net/rapid"
+
+	"github.com/gstorm/gstorm/internal/value/box"
 )
 
 var scalars = rapid.OneOf(
@@ -18,14 +20,17 @@ var scalars = rapid.OneOf(
 	rapid.Custom(func(t *rapid.T) any {
 		return apd.New(rapid.Int64().Draw(t, "digits"), rapid.Int32Range(-60, 0).Draw(t, "exponent"))
 	}),
+	rapid.Map(rapid.Int64Range(-2000, 2000), func(n int64) any { return apd.New(n, -int32(n&3)) }),
 )
 
 func TestExporterGivesWhatExportDoes(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		var e Exporter
-		row := rapid.SliceOfN(scalars, 1, 100).Draw(t, "row")
-		if got, want := e.Append(nil, row), Export(row); !reflect.DeepEqual(got, want) {
-			t.Fatalf("%#v, not %#v", got, want)
+		e := Exporter{Reuse: rapid.Bool().Draw(t, "reuse")}
+		for range 3 {
+			row := rapid.SliceOfN(scalars, 1, 100).Draw(t, "row")
+			if got, want := e.Append(nil, row), Export(row); !reflect.DeepEqual(got, want) {
+				t.Fatalf("%#v, not %#v", got, want)
+			}
 		}
 	})
 }
@@ -36,6 +41,13 @@ func TestStoredRowsComeBack(t *testing.T) {
 		stored := AppendRow(nil, row)
 		if got, err := ReadRow(stored); err != nil || JSON(got) != JSON(row) || !bytes.Equal(AppendRow(nil, got), stored) {
 			t.Fatalf("%#v, %v, not %#v", got, err, row)
+		}
+		view, viewed := ViewOf(string(stored)), make(Row, 2)
+		if n := view.Row(); n != len(row) {
+			t.Fatalf("the view has %d values", n)
+		}
+		if view.Values(viewed, new(box.Scratch)); !bytes.Equal(AppendRow(nil, viewed), stored) {
+			t.Fatalf("%#v is viewed, not %#v", viewed, row)
 		}
 		if _, err := ReadRow(stored[:rapid.IntRange(0, len(stored)-1).Draw(t, "cut")]); err == nil {
 			t.Fatal("a part of a row is accepted")

@@ -116,6 +116,7 @@ func FuzzISO(f *testing.F) {
 	for _, text := range []string{
 		"2026-01-31T12:00:00", "2024-02-29 23:59:59.123456789Z", "2026-02-29T00:00:00Z", "0000-01-01T00:00:00.5-23:59", "2026-01-31T12:00:00.1234567891Z",
 		"2026-01-31T24:00:00Z", "2026-04-31T12:00:60Z", "2026-01-31T12:00:00.", "2026-01-31T12:00:00+01:60", "20x6-01-31T12:00:00Z", "2026-01-31T12:00:00+01:00",
+		"1969-12-31T23:59:58.9999995", "2026-01-31T12:00x00",
 	} {
 		f.Add(text)
 	}
@@ -124,6 +125,13 @@ func FuzzISO(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, text string) {
 		got, zoned, ok := ISO(text)
+		for _, before := range []string{":07", ":59.5Z", ":00+01:00", ":61"} {
+			var recent Recent
+			recent.Micros(text[:min(len(text), 16)] + before)
+			if micros, hasZone, is := recent.Micros(text); is != ok || ok && (micros != got.UnixMicro() || hasZone != zoned) {
+				t.Errorf("%s after %s in its minute is %d, %t, %t, want %v", text, before, micros, hasZone, is, got)
+			}
+		}
 		if !ok {
 			return
 		}

@@ -30,8 +30,10 @@ func agree(t interface{ Fatalf(string, ...any) }, text string) {
 	}
 	object, isObject := want.(map[string]any)
 	p := jsontext.Picker{Keys: []string{"a", "b"}}
-	if got, ok := p.Pick(text, 10_000); ok != isObject || ok && !reflect.DeepEqual(got, []any{object["a"], object["b"]}) {
-		t.Fatalf("%#v, %v is picked from %q", got, ok, text)
+	for range 2 { // from its second text on, a picker expects its keys
+		if got, ok := p.Pick(text, 10_000); ok != isObject || ok && !reflect.DeepEqual(got, []any{object["a"], object["b"]}) {
+			t.Fatalf("%#v, %v is picked from %q", got, ok, text)
+		}
 	}
 }
 

@@ -22,6 +22,7 @@ type Picker struct {
 	// Reuse has each call overwrite the slice of the last one. The values in it stay valid.
 	Reuse bool
 
+	used     bool
 	expected []expectedKey // by index in Keys
 	spans    []Span
 	decoded  []any // see Decoded
@@ -39,10 +40,10 @@ type Kind byte
 
 // The kinds of spans.
 const (
-	Missing Kind = iota // the object lacks the key
-	String              // the part of the text is its content
-	Number              // the part of the text is a number
-	Other               // Picker.Decoded has it
+	Null   Kind = iota // the object has null, or lacks the key
+	String             // the part of the text is its content
+	Number             // the part of the text is a number
+	Other              // Picker.Decoded has it
 )
 
 // expectedKey is a key with its quotes and colon, as two words and their masks. Without masks it is too long, or needs an escape.
@@ -65,8 +66,9 @@ func expect(key string) (e expectedKey) {
 // Pick is Decode for an object of which only the values of the keys are wanted; those of missing keys are nil. If a key is there twice, the
 // last one counts. deepest applies to each wanted value.
 func (p *Picker) Pick(text string, deepest int) (values []any, ok bool) {
-	spans, ok := p.Scan(text, deepest)
-	if !ok {
+	var memory [16]Span
+	spans := append(memory[:0], make([]Span, len(p.Keys))...)
+	if !p.scan(spans, text, deepest) {
 		return nil, false
 	}
 	if !p.Reuse || p.values == nil {
@@ -93,25 +95,29 @@ func (p *Picker) Decoded(i int) any { return p.decoded[i] }
 
 // Scan is Pick without an allocation for numbers and for strings without escapes. The result is valid until the next call.
 func (p *Picker) Scan(text string, deepest int) (spans []Span, ok bool) {
-	if p.spans == nil {
-		p.spans, p.expected = make([]Span, len(p.Keys)), make([]expectedKey, len(p.Keys))
-		for i, key := range p.Keys {
-			p.expected[i] = expect(key)
+	p.spans = append(p.spans[:0], make([]Span, len(p.Keys))...)
+	return p.spans, p.scan(p.spans, text, deepest)
+}
+
+// scan is Scan for spans that are all Null.
+func (p *Picker) scan(spans []Span, text string, deepest int) (ok bool) {
+	if p.used && p.expected == nil { // it does not pay for a single text
+		for _, key := range p.Keys {
+			p.expected = append(p.expected, expect(key))
 		}
 	}
-	spans = p.spans
-	clear(spans)
+	p.used = true
 	d := decoder{text: text, copies: len(text) > box.ShortRow}
 	at := d.space(0)
 	if d.byte(at) != '{' {
-		return nil, false
+		return false
 	}
 	at = d.space(at + 1)
 	for i, more := -1, d.byte(at) != '}'; more; {
 		if i++; uint(i) < uint(len(p.expected)) && at+16 <= len(text) && p.expected[i].begins(text[at:at+16]) { // as most keys come in order
 			at = d.space(at + p.expected[i].size)
 		} else if i, at = p.member(d, at, i); at == 0 {
-			return nil, false
+			return false
 		}
 		switch c, from := d.byte(at), at; {
 		case i < 0:
@@ -121,23 +127,26 @@ func (p *Picker) Scan(text string, deepest int) (spans []Span, ok bool) {
 				spans[i] = Span{String, from + 1, at}
 				at++
 			} else {
-				at = p.string(d, i, from, at)
+				spans[i], at = p.string(d, i, from, at)
 			}
 		case c == '-' || c-'0' <= 9:
 			at = d.number(at)
 			spans[i] = Span{Number, from, at}
 		default:
 			var v any
-			v, at = d.value(at, deepest)
-			p.keep(i, v)
+			if v, at = d.value(at, deepest); v == nil {
+				spans[i] = Span{}
+			} else {
+				spans[i] = p.keep(i, v)
+			}
 		}
 		if at > 0 && d.byte(at) == ',' && d.byte(at+1) == '"' { // as nearly always
 			at++
 		} else if at, more = d.separator(at, '}'); at == 0 {
-			return nil, false
+			return false
 		}
 	}
-	return spans, d.space(at+1) == len(text)
+	return d.space(at+1) == len(text)
 }
 
 // begins reports whether 16 bytes begin with the key.
@@ -155,19 +164,20 @@ func (p *Picker) member(d decoder, at, likely int) (index, next int) {
 }
 
 // string reads the i-th value, a string that begins at from and is plain up to at.
-func (p *Picker) string(d decoder, i, from, at int) (end int) {
+func (p *Picker) string(d decoder, i, from, at int) (_ Span, end int) {
 	end, escapes := d.restOfString(at)
-	if p.spans[i] = (Span{String, from + 1, end - 1}); escapes {
-		p.keep(i, unescape(d.text[from+1:end-1]))
+	if escapes {
+		return p.keep(i, unescape(d.text[from+1:end-1])), end
 	}
-	return end
+	return Span{String, from + 1, end - 1}, end
 }
 
-func (p *Picker) keep(i int, value any) {
+func (p *Picker) keep(i int, value any) Span {
 	if p.decoded == nil {
 		p.decoded = make([]any, len(p.Keys))
 	}
-	p.spans[i], p.decoded[i] = Span{Kind: Other}, value
+	p.decoded[i] = value
+	return Span{Kind: Other}
 }
 
 // boxer has the memory for the strings and numbers of one object.

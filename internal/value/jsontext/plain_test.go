@@ -1,6 +1,8 @@
 package jsontext
 
 import (
+	"math"
+	"strconv"
 	"strings"
 	"testing"
 )
@@ -20,9 +22,22 @@ func TestPlainEndsAtTheFirstSpecialByte(t *testing.T) {
 				if got := Plain(text); got != want {
 					t.Fatalf("%q: %d, not %d", text, got, want)
 				}
-				if got := Plain(string(text)); got != want {
-					t.Fatalf("%q as a string: %d, not %d", text, got, want)
+				if got := plainWords(string(text)); got != want {
+					t.Fatalf("%q without vector instructions: %d, not %d", text, got, want)
 				}
+				if from := c % 43; from <= at && Plain(string(text[from:at+1])) != min(want, at+1)-from {
+					t.Fatalf("%q as a string: %d", text[from:at+1], Plain(string(text[from:at+1])))
+				}
+			}
+		}
+	}
+}
+
+func TestIntegersOfAllLengths(t *testing.T) {
+	for n := int64(0); n >= 0; n += 1 + n/997 {
+		for _, n := range []int64{n, -n, n / 10_000 * 10_000, n/10_000*10_000 - 1, n % 10_000 * 10_001, math.MaxInt64 - n} {
+			if got, want := string(AppendInt([]byte("x"), n)), "x"+strconv.FormatInt(n, 10); got != want {
+				t.Fatalf("%s, not %s", got, want)
 			}
 		}
 	}

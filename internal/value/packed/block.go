@@ -13,6 +13,9 @@ type Block struct {
 	rows  int
 }
 
+// NewBlock returns an empty block with memory for so many bytes.
+func NewBlock(size int) Block { return Block{bytes: make([]byte, 0, size)} }
+
 // Len returns the number of rows.
 func (b *Block) Len() int { return b.rows }
 
@@ -37,7 +40,7 @@ func (b *Block) AddObject(p *jsontext.Picker, text string, deepest int) bool {
 	row := binary.AppendUvarint(append(b.bytes, 0, 0, ofValues), uint64(len(spans)))
 	for i, s := range spans {
 		switch size := s.To - s.From; {
-		case s.Kind == jsontext.Missing:
+		case s.Kind == jsontext.Null:
 			row = append(row, tagNil)
 		case s.Kind == jsontext.Other:
 			var err error
