@@ -15,7 +15,7 @@ const smallLog = 1 << 20
 
 // Logs with fewer commits than fewCommits are not made into a base either, up to the size busyLog. Each commit replaces the outbox of a busy sink,
 // which would otherwise be copied each time.
-const fewCommits, busyLog = 16, 256 << 20
+const fewCommits, busyLog = 64, 256 << 20
 
 // Store is the state of a topology in a folder. Only one goroutine may use it at a time.
 type Store struct {

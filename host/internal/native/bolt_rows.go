@@ -22,7 +22,7 @@ const blockBytes = 30 << 10
 // offerRows has the bolt emit blocks if it can.
 func (b *nativeBolt) offerRows() {
 	if bolt, can := b.bolt.(rowBolt); can && b.Env.Checkpoints != nil && b.AnsweredAtOnce() && (b.time == nil || b.time.shared != nil) {
-		b.results = transfer.NewBlock()
+		b.results, b.sink.whole.on = transfer.NewBlock(), false // a call that fails has emitted nothing
 		bolt.EmitBy(b.emitRow)
 	}
 }

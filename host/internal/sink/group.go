@@ -6,6 +6,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/internal/stored"
+	"github.com/gstorm/gstorm/internal/value/box"
 )
 
 const (
@@ -50,7 +51,7 @@ func (v *sealedValue) text() json.RawMessage {
 	for _, g := range v.groups {
 		tuples, size = tuples+g.Len(), size+g.TextLen()+sourcesText
 	}
-	text := fmt.Appendf(make([]byte, 0, size), `{"next":%d,"tuples":%d,`, v.next, tuples)
+	text := fmt.Appendf(box.Room(size), `{"next":%d,"tuples":%d,`, v.next, tuples)
 	if v.open {
 		text = append(text, `"open":true,`...)
 	}

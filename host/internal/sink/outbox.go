@@ -165,7 +165,8 @@ func (o *Outbox) Large() (large, full bool) {
 	for _, g := range o.next {
 		size += g.TextLen()
 	}
-	return size >= largeKept, size+o.batching.size >= mostKept && (len(o.sealed) > 0 || o.batching.backlog && !o.batching.hurry && !o.awaited)
+	large = size >= mostKept || size >= largeKept && len(o.sealed) == 0 // behind unwritten groups they would be stored twice
+	return large, size+o.batching.size >= mostKept && (len(o.sealed) > 0 || o.batching.backlog && !o.batching.hurry && !o.awaited)
 }
 
 // admit has the outbox take tuples whenever it has no groups to write, until the next checkpoint, because that waits for them.

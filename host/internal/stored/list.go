@@ -12,6 +12,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/value/base64text"
+	"github.com/gstorm/gstorm/internal/value/box"
 	"github.com/gstorm/gstorm/internal/value/packed"
 )
 
@@ -55,7 +56,7 @@ type Size struct{ rows, data int }
 
 // NewList returns a list with memory for a size.
 func NewList(s Size) *List {
-	return &List{data: make([]byte, 0, s.data+s.data/16), rows: make([]row, 0, s.rows+s.rows/16)}
+	return &List{data: box.Room(s.data + s.data/16), rows: make([]row, 0, s.rows+s.rows/16)}
 }
 
 // Len returns the number of tuples.

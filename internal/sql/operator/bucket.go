@@ -3,7 +3,7 @@ package operator
 import "slices"
 
 // mostListed is the number of entries from which on a bucket is a tree.
-const mostListed = 128
+const mostListed = 512
 
 // bucket has the entries of a partition in order. size, in its methods, is the length of the beginning that their keys share.
 type bucket struct {

@@ -62,7 +62,7 @@ func (s *Sessions) enter(c *Context, partition string, at int64, row value.Row) 
 	if other != nil && startOf(key) <= at && (s.Into == nil && len(other) > sessionDue || len(other) > sessionAccumulators) {
 		_, session := s.Open.edit(box.Bytes(key))
 		if end > session[sessionEnd].(int64) {
-			s.Open.store.assign(&session[sessionEnd], end)
+			s.Open.store.assign(&session[sessionEnd], box.Boxed(&s.Open.store.ints, end))
 		}
 		s.Clock.Late(c, s, session[sessionEnd].(int64)) // it is not, but that has to be noted
 		return session

@@ -118,7 +118,7 @@ func TestPartitionsKeepTheirOrder(t *testing.T) {
 		h, tree, kinds := newHashed(2), index{}, 1+random.IntN(len(partitions))
 		for step := range 3000 {
 			prefix := string(value.AppendKey(value.AppendKey(nil, partitions[random.IntN(kinds)]), partitions[random.IntN(kinds)]))
-			key := prefix + strings.Repeat("x", 8*random.IntN(2)) + strconv.Itoa(random.IntN(1+300/kinds/kinds))
+			key := prefix + strings.Repeat("x", 8*random.IntN(2)) + strconv.Itoa(random.IntN(1+2*mostListed/kinds/kinds))
 			if grows := step/1000 != 1; grows == (random.IntN(20) > 0) {
 				if e := (&entry{key: key}); h.set(key, e) != tree.set(e) {
 					t.Fatalf("seed %d: %q had another entry", seed, key)

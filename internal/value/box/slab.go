@@ -1,6 +1,9 @@
 package box
 
-import "unsafe"
+import (
+	"strings"
+	"unsafe"
+)
 
 // Slab hands out zeroed slices from blocks, so that many share one allocation. A slice keeps its whole block alive. The zero value is
 // ready. One goroutine at a time uses it.
@@ -62,3 +65,12 @@ func View(text []byte) string { return unsafe.String(unsafe.SliceData(text), len
 
 // Bytes returns the bytes of a string without a copy. Nobody may change them.
 func Bytes(text string) []byte { return unsafe.Slice(unsafe.StringData(text), len(text)) }
+
+// Room returns an empty slice with a capacity of at least n. Unlike make it does not clear the memory, which for megabytes takes as long as
+// filling it. Only what was appended may be read.
+func Room(n int) []byte {
+	var b strings.Builder
+	b.Grow(n + 1)
+	b.WriteByte(0) // an empty string may point anywhere
+	return unsafe.Slice(unsafe.StringData(b.String()), b.Cap())[:0]
+}
