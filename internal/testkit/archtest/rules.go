@@ -53,7 +53,7 @@ var rules = []rule{
 		"pure logic: it selects trees to trace, and stores what happens to them"},
 	{"host/retry/...", "... external !host/acker",
 		"pure logic: it counts failures"},
-	{"host/intake/...", "... external !host/acker !host/stopwatch !host/trace !host/transfer !internal/load/plan !internal/observe/stats !.",
+	{"host/intake/...", "... external !internal/value/packed !host/acker !host/stopwatch !host/trace !host/transfer !internal/load/plan !internal/observe/stats !.",
 		"components in child processes and in Go code both use it, so it must not depend on either"},
 	{"host/emit/...", "... external !host/acker !host/intake !host/route !host/session !host/trace !host/transfer !internal/value/packed !internal/load/plan !multilang !.",
 		"components in child processes and in Go code both use it, so it must not depend on either"},
