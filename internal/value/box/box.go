@@ -1,7 +1,7 @@
 // Package box makes interface values without an allocation for each. Go allocates a copy of every string and of most numbers that
 // become an any, which is most of the cost of decoding a row. Here the caller has the memory, usually one slice for a whole row.
 //
-// A value keeps all of that slice alive, and what it points to. Nobody may change a place afterwards.
+// A value keeps all of that slice alive, and what it points to. Nobody may change a place while its value is in use.
 package box
 
 import (
