@@ -214,6 +214,10 @@ func (c *Coordinator) add(change state.Change) {
 func (c *Coordinator) seal(carry bool) (Gather, error) {
 	now, written := time.Now(), c.Manual.Now().UnixMilli()
 	c.last.firstOwn = len(c.changes)
+	select { // this checkpoint fulfils the requests so far; one more at once would store the sinks' unwritten tuples twice
+	case <-c.wanted:
+	default:
+	}
 	sealed, err := c.Tasks.Seal(c.sealed.Load()+1, written, carry, c.add)
 	if err != nil {
 		return nil, err
