@@ -12,6 +12,7 @@ import (
 	"github.com/gstorm/gstorm/host/trace"
 	"github.com/gstorm/gstorm/host/transfer"
 	"github.com/gstorm/gstorm/internal/load/plan"
+	"github.com/gstorm/gstorm/internal/value/box"
 	"github.com/gstorm/gstorm/multilang"
 )
 
@@ -32,9 +33,10 @@ type Emitter struct {
 	routed        *Stream   // stream of the last call of Route
 	uncounted     []*Stream // streams with emits since the last flush
 	targets       []route.Target
-	calls         uint64       // of expect
-	text          []byte       // memory for encode; written parts never change
-	parents       []acker.Edge // traced edges of the anchors of the next tuple
+	calls         uint64         // of expect
+	text          []byte         // memory for encode; written parts never change
+	rows          box.Slab[byte] // memory for blocks of one row
+	parents       []acker.Edge   // traced edges of the anchors of the next tuple
 	// undeclared is set if the component declares no streams at all. Its emits on the default stream are counted and dropped,
 	// because RedStorm's terminal bolts emit the value of their last statement.
 	undeclared *Stream

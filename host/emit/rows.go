@@ -120,12 +120,18 @@ func (e *Emitter) RouteBlock(rows packed.Rows) (targets []route.Target, ok bool)
 	return targets, ok && len(targets) > 0 && e.takeRuns(targets)
 }
 
-// SendBlock takes over a block, and sends it to the targets of RouteBlock, each with its lineage, which is not traced.
+// SendBlock takes over a block, and sends it to the targets of RouteBlock, each with its lineage, which has the first stamp and is not traced.
 func (e *Emitter) SendBlock(b *transfer.Block, targets []route.Target, lineages []acker.Lineage) {
 	s := e.defaultStream
-	run := transfer.Run{Source: s.source, Rows: b.Rows(), Block: b, Tuples: int32(b.Len()), Arity: int32(len(s.source.Fields))}
-	e.count(s, b.Len(), len(targets))
-	b.Share(len(targets))
+	run := transfer.Run{Source: s.source, Tuples: int32(b.Len()), Arity: int32(len(s.source.Fields))}
+	if e.count(s, b.Len(), len(targets)); b.Len() == 1 { // as for each tuple of a source without blocks; the lineages have its stamp
+		run.Rows.Bytes = e.rows.Take(len(b.Rows().Bytes), textAtOnce)
+		copy(run.Rows.Bytes, b.Rows().Bytes)
+		b.Discard()
+	} else {
+		run.Block = b.Seal(len(targets))
+		run.Rows = run.Block.Rows()
+	}
 	for i, t := range targets {
 		run.Lineage = lineages[i]
 		e.outbox.Run(t.Task, t.Feedback, run)

@@ -1,6 +1,7 @@
 package transfer
 
 import (
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -25,8 +26,16 @@ var blocks = sync.Pool{New: func() any { return &Block{Block: packed.NewBlock(us
 // NewBlock returns an empty block.
 func NewBlock() *Block { return blocks.Get().(*Block) }
 
-// Share says how many runs get the block, before the first is sent.
-func (b *Block) Share(runs int) { b.runs.Store(int32(runs)) }
+// Seal ends the block, and returns the one that so many runs are to have. One that is mostly empty is replaced by a copy, because queues count
+// only the bytes of its rows.
+func (b *Block) Seal(runs int) *Block {
+	if b.Size() < b.Cap()/4 {
+		defer b.Discard()
+		return &Block{Block: b.Clone(), Stamps: slices.Clone(b.Stamps)}
+	}
+	b.runs.Store(int32(runs))
+	return b
+}
 
 // Recycle lets later rows overwrite those in the batch's blocks, unless it is pinned. A receiver that has kept nothing of the tuples
 // may call it before Release.
@@ -40,7 +49,7 @@ func (b *Batch) Recycle() {
 
 // Discard returns the block for reuse. Nobody may use it or its rows afterwards.
 func (b *Block) Discard() {
-	if b.Size() <= largestBlock {
+	if b.Cap() >= usualBlock && b.Cap() <= largestBlock {
 		b.Reset()
 		b.Stamps = b.Stamps[:0]
 		blocks.Put(b)

@@ -55,7 +55,7 @@ var rules = []rule{
 		"pure logic: it counts failures"},
 	{"host/intake/...", "... external !internal/value/packed !host/acker !host/stopwatch !host/trace !host/transfer !internal/load/plan !internal/observe/stats !.",
 		"components in child processes and in Go code both use it, so it must not depend on either"},
-	{"host/emit/...", "... external !host/acker !host/intake !host/route !host/session !host/trace !host/transfer !internal/value/packed !internal/load/plan !multilang !.",
+	{"host/emit/...", "... external !host/acker !host/intake !host/route !host/session !host/trace !host/transfer !internal/value/box !internal/value/packed !internal/load/plan !multilang !.",
 		"components in child processes and in Go code both use it, so it must not depend on either"},
 	{"host/session/...", "... external !host/route !multilang !internal/value/packed !internal/load/plan !.",
 		"pure logic: it knows what was written to a child process, and what the process has not answered yet"},

@@ -22,6 +22,12 @@ func (b *Block) Len() int { return b.rows }
 // Size returns the number of their bytes.
 func (b *Block) Size() int { return len(b.bytes) }
 
+// Cap returns how many bytes its memory has.
+func (b *Block) Cap() int { return cap(b.bytes) }
+
+// Clone returns a copy without spare memory.
+func (b *Block) Clone() Block { return Block{slices.Clone(b.bytes), b.rows} }
+
 // Add adds a row. After an error, which is that of AppendValues, the block is as before.
 func (b *Block) Add(values []any) error {
 	row, err := appendValues(append(b.bytes, 0, 0), values)
