@@ -185,8 +185,14 @@ func reader(index int, c syntax.Column, changes bool, ints *box.Scratch) eval.Fu
 	case c.Type.Kind == value.Integer:
 		unused := (64 - precision) % 64
 		return func(tuple value.Row) any {
-			text, _ := tuple[index].(json.Number)
-			if n, ok := value.ShortInteger(string(text)); ok && n<<unused>>unused == n {
+			n, ok := tuple[index].(int64)
+			switch text := tuple[index].(type) {
+			case json.Number:
+				n, ok = value.ShortInteger(string(text))
+			case string: // as in CSV
+				n, ok = value.ShortInteger(text)
+			}
+			if ok && n<<unused>>unused == n {
 				return box.ScratchInt(ints, n)
 			}
 			return convert(tuple)
