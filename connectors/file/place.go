@@ -60,7 +60,7 @@ func newSpout(s source, by line.Shape) gstorm.Spout {
 func positioned() gstorm.Config { return gstorm.Config{gstorm.Positions: true} }
 
 // NextRows adds the tuples of up to most lines to a block, instead of emitting them, and returns the file and the line of the first. It
-// never waits, and only takes lines that follow each other and need no more than that. Followed files have none, because they take turns.
+// never waits, and only takes valid objects in successive lines. Followed files have none, because they take turns.
 func (s *spout) NextRows(to *packed.Block, most int) (file string, line int64) {
 	f, is := s.source.(*files)
 	if !is || f.now == nil {

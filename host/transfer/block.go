@@ -20,7 +20,7 @@ type Block struct {
 	runs atomic.Int32 // that have it, and were not recycled
 }
 
-// New memory is not in the CPU's cache, and writing it takes longer than parsing the rows.
+// blocks are used again, because new memory is not in the CPU's cache, and writing it takes longer than parsing the rows.
 var blocks = sync.Pool{New: func() any { return &Block{Block: packed.NewBlock(usualBlock)} }}
 
 // NewBlock returns an empty block.

@@ -35,7 +35,7 @@ type nativeBolt struct {
 	collector *gstorm.Collector
 	late      *intake.LateAnswers
 	scratch   batchScratch
-	results   *transfer.Block // that a rowBolt has emitted, and that were not sent yet; without time they derive from the current part
+	results   *transfer.Block // of a rowBolt, not sent yet; unless it is a timeBolt, they derive from the current part
 	cursor    intake.Cursor
 	tuple     gstorm.Tuple     // the current one; unused with batches
 	part      partOutcome      // of the current part; unused with batches

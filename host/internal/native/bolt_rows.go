@@ -27,6 +27,7 @@ func (b *nativeBolt) offerRows() {
 	}
 }
 
+// emitRow adds a result to the current block.
 func (b *nativeBolt) emitRow(at int64, values []any) {
 	b.stepIn()
 	r := b.results

@@ -54,8 +54,8 @@ type Spout struct {
 
 	source *gstorm.Source // of the last tuple
 	timed  bool           // its fields have an event time
+	field  int            // the index of that; -1: it is no single field
 	recent eventtime.Recent
-	field  int // the index of that; -1: it is no single field
 }
 
 // AddSpout registers a spout's task. If k is nil, the result gives no watermarks.

@@ -11,7 +11,7 @@ import (
 	"github.com/gstorm/gstorm/internal/sql/value"
 )
 
-// A source lends strings that are parts of a large block. A query that kept one for each key would keep the whole input in memory.
+// The strings of a tuple can be parts of a large block. A query that kept one for each key would keep the whole input in memory.
 func TestStateKeepsNoBorrowedText(t *testing.T) {
 	for _, query := range []string{
 		"SELECT k, max(v), array_agg(k) FROM t GROUP BY k",
