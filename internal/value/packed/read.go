@@ -105,9 +105,9 @@ func String(row []byte, i int) (text []byte, ok bool) {
 		return row[4:len(row):len(row)], true
 	}
 	if len(row) > 2 && row[0] == ofValues && uint(i) < uint(row[1]) && row[1] < 0x80 {
-		for rest, left := row[2:], i; shortText(rest) > 0; rest, left = rest[shortText(rest):], left-1 {
-			if size := shortText(rest); left == 0 {
-				return rest[2:size:size], rest[0] == tagString
+		for rest, left := row[2:], i; left >= 0 && shortText(rest) > 0; rest, left = rest[shortText(rest):], left-1 {
+			if size := shortText(rest); left == 0 && rest[0] == tagString {
+				return rest[2:size:size], true
 			}
 		}
 	}
