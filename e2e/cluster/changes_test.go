@@ -152,9 +152,7 @@ func TestASecuredCluster(t *testing.T) {
 	c.StartAll()
 	const n = 1500
 	folder := t.TempDir()
-	if err := os.WriteFile(folder+".more", nil, 0o644); err != nil { // the topology must not finish before the checks
-		t.Fatal(err)
-	}
+	finish := harness.Prolong(t, folder)
 	c.Must("submit", "../testdata/topology/crew.rb", "--name", "numbers", "--", fmt.Sprint(n), folder)
 	if s := c.Status("numbers"); s.Workers != 3 || s.State != "running" {
 		t.Errorf("%+v", s)
@@ -186,9 +184,7 @@ func TestASecuredCluster(t *testing.T) {
 	refused("--ca FILE", []string{"GSTORM_CA="}, "list")
 	rolesAreKept(c, file("tls", "n1", "ca.pem"), tokens)
 	callersAreKnown(c, file("tls", "n1", "ca.pem"), tokens["alice"])
-	if err := os.Remove(folder + ".more"); err != nil {
-		t.Fatal(err)
-	}
+	finish()
 	c.Until("the topology has finished", func() bool {
 		stdout, _, err := c.Run("list")
 		return err == nil && !strings.Contains(stdout, "numbers")

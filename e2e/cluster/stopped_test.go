@@ -51,6 +51,7 @@ func TestAWorkerThatIsStopped(t *testing.T) {
 	const n = 800
 	c := harness.NewCluster(t, 1)
 	folder := t.TempDir()
+	finish := harness.Prolong(t, folder)
 	c.Must("submit", "../testdata/topology/crew.rb", "--", fmt.Sprint(n), folder)
 	c.Until("something is handled", func() bool { return len(harness.Seen(t, folder)) > n/10 })
 	before := c.Agents[0].Workers()
@@ -65,6 +66,7 @@ func TestAWorkerThatIsStopped(t *testing.T) {
 	if err := syscall.Kill(stopped, syscall.SIGSTOP); err != nil {
 		t.Fatal(err)
 	}
+	finish()
 	c.Until("the stopped worker's processes are gone", func() bool {
 		other := slices.ContainsFunc(c.Agents[0].Workers(), func(pid int) bool { return !slices.Contains(before, pid) })
 		left := slices.DeleteFunc(slices.Clone(children), func(pid int) bool { return parentOf(pid) == 0 })

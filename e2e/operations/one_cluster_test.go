@@ -55,17 +55,16 @@ func testAClusterLosesAMachineAndNoTuple(t *testing.T, c *harness.Cluster) {
 	harness.NeedsProc(t, "find the workers of a node")
 	const n = 1600
 	folder := t.TempDir()
+	finish := harness.Prolong(t, folder)
 	c.Must("submit", "../testdata/topology/crew.rb", "--", fmt.Sprint(n), folder)
 	var s api.TopologyStatus
-	if err := c.JSON(&s, "status", "Crew"); err != nil || s.Workers != 3 {
-		c.Must("status", "crew")
-		if err := c.JSON(&s, "status", "crew"); err != nil || s.Workers != 3 {
-			t.Fatalf("%v, %+v", err, s)
-		}
+	if err := c.JSON(&s, "status", "crew"); err != nil || s.Workers != 3 {
+		t.Fatalf("%v, %+v", err, s)
 	}
 	name := s.Name
 	c.Until("something is handled", func() bool { return len(harness.Seen(t, folder)) > n/10 })
 	c.Kill(2)
+	finish()
 	c.Until("the topology has finished and is gone", func() bool {
 		stdout, _, err := c.Run("list")
 		return err == nil && !strings.Contains(stdout, name)

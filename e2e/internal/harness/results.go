@@ -112,3 +112,17 @@ func Lost(t *testing.T, want map[string]int, dir string) {
 		}
 	}
 }
+
+// Prolong keeps crew.rb with a folder from finishing until the result is called. On a busy machine it could finish before a test has looked at it.
+func Prolong(t testing.TB, folder string) (finish func()) {
+	t.Helper()
+	if err := os.WriteFile(folder+".more", nil, 0o644); err != nil {
+		t.Fatal(err)
+	}
+	return func() {
+		t.Helper()
+		if err := os.Remove(folder + ".more"); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
