@@ -178,6 +178,20 @@ func (b *tab) run(actions ...chromedp.Action[chromedp.Void]) {
 	}
 }
 
+// onNode is run for an action on what a selector finds. It looks again if the page has replaced that meanwhile, as it does with each update.
+func (b *tab) onNode(action chromedp.Action[chromedp.Void]) {
+	b.t.Helper()
+	ctx, cancel := context.WithTimeout(b.ctx, patience)
+	defer cancel()
+	err := chromedp.Do(ctx, action)
+	for err != nil && strings.Contains(err.Error(), "Could not find node") {
+		err = chromedp.Do(ctx, action)
+	}
+	if err != nil {
+		b.t.Fatal(err)
+	}
+}
+
 // size sets the window's.
 func (b *tab) size(width, height int64) {
 	b.t.Helper()
@@ -241,7 +255,7 @@ func (b *tab) eval(expression string) string {
 // click clicks what a selector finds first, as a user would: by the mouse, at its middle.
 func (b *tab) click(selector string) {
 	b.t.Helper()
-	b.run(chromedp.Click(chromedp.CSS(selector), chromedp.NodeVisible))
+	b.onNode(chromedp.Click(chromedp.CSS(selector), chromedp.NodeVisible))
 }
 
 // fill writes into a field by keys.
@@ -254,7 +268,7 @@ func (b *tab) fill(selector, text string) {
 
 func (b *tab) focus(selector string) {
 	b.t.Helper()
-	b.run(chromedp.Focus(chromedp.CSS(selector)))
+	b.onNode(chromedp.Focus(chromedp.CSS(selector)))
 }
 
 // overflow is by how much the page is wider than the window.
