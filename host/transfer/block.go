@@ -17,10 +17,10 @@ type Block struct {
 	packed.Block
 	Stamps []acker.Stamp // one for each row
 
-	runs atomic.Int32 // that have it, and were not recycled
+	runs atomic.Int32 // reference count: the runs that have it and were not recycled
 }
 
-// blocks are used again, because new memory is not in the CPU's cache, and writing it takes longer than parsing the rows.
+// blocks is a pool, because newly allocated memory is not in the CPU's cache.
 var blocks = sync.Pool{New: func() any { return &Block{Block: packed.NewBlock(usualBlock)} }}
 
 // NewBlock returns an empty block.

@@ -165,7 +165,7 @@ func (o *Outbox) Large() (large, full bool) {
 	for _, g := range o.next {
 		size += g.TextLen()
 	}
-	large = size >= mostKept || size >= largeKept && len(o.sealed) == 0 // behind unwritten groups they would be stored twice
+	large = size >= mostKept || size >= largeKept && len(o.sealed) == 0 // a checkpoint behind unwritten groups would store the new tuples twice
 	return large, size+o.batching.size >= mostKept && (len(o.sealed) > 0 || o.batching.backlog && !o.batching.hurry && !o.awaited)
 }
 

@@ -76,7 +76,7 @@ type Aggregates struct {
 	Values *Table
 
 	seen        *Table // see shareValues; nil: no calls share
-	recent      *entry // in seen, of recentValue, during one change
+	recent      *entry // the entry of recentValue in seen; only valid during one call of change
 	recentValue any
 	bits        []int64 // of each call in seen; 0: it has none
 

@@ -55,7 +55,7 @@ type Context struct {
 	Mark int64
 	// KeepsValues is set if an operator may keep values of rows as they are, and not only in encoded form or as copies.
 	KeepsValues bool
-	// Values is for the values of rows. They are only valid for a step after Flow.Borrow.
+	// Values is for the values of rows. After Flow.Borrow, the next step overwrites them.
 	Values box.Scratch
 
 	sequence  int64
@@ -223,7 +223,7 @@ func (f *Flow) Watermark() int64 { return f.context.Watermark }
 
 // Push applies changes of an input. mark is their watermark. It returns the changes of the result, and whether an operator has left
 // out a row because it is late. After an error nothing has changed. Without one, Rejected may have rows.
-// The flow must not be Behind. The result and its rows are valid until the next call of Push or Advance. Push keeps nothing of changes: the leaves copy what they read.
+// The flow must not be Behind. The result and its rows are valid until the next call of Push or Advance. Push keeps no reference to changes or their values.
 func (f *Flow) Push(source int, changes []Change, now, mark int64) (result []Change, late bool, err error) {
 	c := f.context
 	c.Now, c.Mark = max(c.Now, now), max(c.Watermark, mark)

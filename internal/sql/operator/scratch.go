@@ -41,7 +41,7 @@ func (c *Context) copyOf(from value.Row) value.Row {
 	return row
 }
 
-// mostViews is how often an entry is decoded anew before it keeps its row, which takes three times the memory.
+// mostViews is how often an entry is decoded into scratch memory before it caches its row, which takes three times the memory.
 const mostViews = 16
 
 // counted returns the parts of an entry that has a count, a row and perhaps one more integer. The row is only valid during the step.

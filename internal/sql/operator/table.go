@@ -13,7 +13,7 @@ type Table struct {
 	store *Store
 	tree  index
 	cache []*entry // see find
-	// hashed replaces the tree if the operator needs no order, and calls only Get, Put, Count, find and edit; or only that within partitions.
+	// hashed replaces the tree if the operator needs order only within partitions, or needs none and calls only Get, Put, Count, find and edit.
 	hashed *hashed
 	// packs has Put encode rows, and not keep them. They take a third of the memory until they are read, and need no garbage collection.
 	// They must not be edited.
@@ -36,7 +36,7 @@ type entry struct {
 	packed string
 	dirty  int32 // its place in Table.dirty, from 1; 0: none
 	stored bool  // the last checkpoint has the key
-	views  uint8 // how often Context.view has decoded it
+	views  uint8 // how often Context.counted has decoded it
 }
 
 // value returns the row of an entry, or nil for a nil one.

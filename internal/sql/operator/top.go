@@ -38,8 +38,8 @@ type Top struct {
 	bar         bar
 	before      touched[[]ranked] // the results of partitions
 	ranks       scratch[ranked]
-	held        []*entry    // of the partition of insert
-	moved       []value.Row // those behind its row
+	held        []*entry    // the entries of the partition that insert changes
+	moved       []value.Row // their rows that rank behind the new one
 }
 
 // bar caches the key of the last row of a full partition, which rejects most rows. It is valid while Top.Rows has this version.

@@ -1,9 +1,10 @@
 package value
 
 import (
+	"slices"
+
 	"github.com/gstorm/gstorm/internal/value/box"
 	"github.com/gstorm/gstorm/internal/value/jsontext"
-	"slices"
 )
 
 // Exporter is Export for the rows of a result, with few allocations. The zero value is ready. One goroutine at a time uses it.

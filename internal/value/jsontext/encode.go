@@ -35,7 +35,7 @@ func AppendScalar(dst []byte, value any) (_ []byte, ok bool) {
 	return dst, false
 }
 
-// AppendInt appends an integer as strconv does, several times faster for up to eight digits.
+// AppendInt appends an integer as strconv does. It computes eight digits at a time.
 func AppendInt(dst []byte, n int64) []byte {
 	const eight = 100_000_000
 	switch {

@@ -22,7 +22,7 @@ type Picker struct {
 	// Reuse has each call overwrite the slice of the last one. The values in it stay valid.
 	Reuse bool
 
-	used     bool
+	used     bool          // it has scanned a text
 	expected []expectedKey // by index in Keys
 	spans    []Span
 	decoded  []any // see Decoded
