@@ -17,6 +17,8 @@ const (
 	busyShare = 0.4
 	// spareShare is how much more than its cores this process may have used. It needs that much less with fewer threads.
 	spareShare = 0.25
+	// bottleneck is how many times the cores of its children this process uses when they mostly wait for it.
+	bottleneck = 1.6
 )
 
 // threads returns how many threads this process should use for Go code, from the cores that its children and it itself use. It leaves the children
@@ -24,7 +26,11 @@ const (
 // quarter of its speed.
 func threads(cores int, children, own float64) int {
 	left := cores - int(children+1-busyShare)
-	return min(cores, max(1, left, int(math.Ceil(own-spareShare))))
+	needed := own - spareShare
+	if own > bottleneck*children { // its threads cap what it can use, so one that is nearly busy asks for another
+		needed = own + spareShare
+	}
+	return min(cores, max(1, left, int(math.Ceil(needed))))
 }
 
 // adaptThreads adapts the number of threads to the load of the children until ctx ends.

@@ -111,11 +111,30 @@ func (d *packedDecoder) emit(m *Message) error {
 	if !d.runs || len(d.anchors) != 1 {
 		return nil
 	}
+	texts := packed.OneText(row)
+	if texts {
+		m.Tuples += d.texts(largestRun - 1)
+	}
 	for m.Tuples < largestRun && d.another(arity) {
 		m.Tuples++
+		texts = false
 	}
-	m.Rows = packed.Rows{Bytes: rows[:len(rows)-len(d.steps.rest)]}
+	m.Rows = packed.Rows{Bytes: rows[:len(rows)-len(d.steps.rest)], Texts: texts}
 	return nil
+}
+
+// texts moves past the next steps, at most limit, that are emits of one short text. It returns their number.
+func (d *packedDecoder) texts(limit int) (n int) {
+	rest := d.steps.rest
+	for ; n < limit && len(rest) > 2 && rest[0] == stepEmit && rest[1] < 0x80; n++ {
+		end := 2 + int(rest[1])
+		if end > len(rest) || !packed.OneText(rest[2:end]) {
+			break
+		}
+		rest = rest[end:]
+	}
+	d.steps.rest = rest
+	return n
 }
 
 // another moves past the next step if that is an emit of so many values.

@@ -40,6 +40,9 @@ func seen(t *rapid.T, frames []byte, runs bool) (list []string) {
 			if rows.More() {
 				row = rows.Next()
 			}
+			if rows.Texts && !packed.OneText(row) {
+				t.Fatalf("tuple %d of a run of texts is %q", n, row)
+			}
 			if m.Tuple != nil {
 				list = append(list, fmt.Sprintf("%s %v %s", m.Stream, m.Anchors, cmp.Or(string(row), string(m.Tuple))))
 				continue

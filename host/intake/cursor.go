@@ -75,8 +75,9 @@ func (c *Cursor) NextPart(pid int) bool {
 	c.Part++
 	source, lineage, tuples := c.Batch.Part(c.Part)
 	c.Lineage, c.Input, c.Tuples, c.Left, c.rest = lineage, c.inputs.Of(source), tuples, tuples, nil
+	c.source, c.rows = source, c.Batch.Rows(c.Part)
 	if c.stamps = c.Batch.Stamps(c.Part); c.stamps != nil {
-		c.source, c.rows, c.stamped, c.Lineage = source, c.Batch.Runs[c.Part].Rows, *lineage, &c.stamped
+		c.stamped, c.Lineage = *lineage, &c.stamped
 	}
 	if lineage.Traced() {
 		c.traces.Handed(time.Now(), lineage, c.component, c.task, pid)
@@ -92,9 +93,13 @@ func (c *Cursor) Next(t *gstorm.Tuple) bool {
 	}
 	if arity := c.arity; len(c.rest) > 0 && t.Source != nil { // only the values differ from the last tuple
 		t.Values, c.rest = c.rest[:arity:arity], c.rest[arity:]
-	} else if c.stamps != nil {
+	} else if c.rows.JSON {
+		t.Source, t.Values, t.JSON, t.Packed = c.source, nil, c.rows.Next(), nil
+	} else if c.rows.More() {
 		t.Source, t.Values, t.JSON, t.Packed = c.source, nil, nil, c.rows.Next()
-		c.stamped.Restamp(c.stamps[c.Tuples-c.Left])
+		if c.stamps != nil {
+			c.stamped.Restamp(c.stamps[c.Tuples-c.Left])
+		}
 	} else {
 		c.rest = c.Batch.Tuple(c.Part, c.Tuples-c.Left, t)
 		c.arity = len(t.Values)

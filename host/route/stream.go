@@ -168,7 +168,7 @@ func (s *Stream) RouteRows(rows packed.Rows) (targets []Target, ok bool) {
 	if s.constant == nil || len(s.direct) > 0 {
 		return nil, false
 	}
-	for !rows.JSON && len(s.keys.required) > 0 && rows.More() { // all JSON values can be hashed
+	for !rows.JSON && !rows.Texts && len(s.keys.required) > 0 && rows.More() { // all JSON values and texts can be hashed
 		if s.keys.checkPacked(rows.Next()) != nil {
 			return nil, false
 		}

@@ -69,6 +69,11 @@ func (e *ValueError) Error() string {
 // AppendValues appends a row with the values of one tuple, and its length in front. The values can be all that encoding/json can
 // marshal, and all floats. If a value can't be packed, the error is a *ValueError, and dst is returned unchanged.
 func AppendValues(dst []byte, values []any) ([]byte, error) {
+	if len(values) == 1 {
+		if text, ok := values[0].(string); ok && len(text)+4 < 0x80 { // see OneText
+			return append(append(dst, byte(len(text)+4), ofValues, 1, tagString, byte(len(text))), text...), nil
+		}
+	}
 	row, err := appendValues(append(dst, 0), values) // one byte is enough for most lengths
 	if err != nil {
 		return dst, err

@@ -100,8 +100,7 @@ func Value(row []byte, i int) (any, error) {
 
 // String returns the value with index i of a row if it is a string, as a part of row. Otherwise it returns false.
 func String(row []byte, i int) (text []byte, ok bool) {
-	// A short text as the only value is the most frequent row, and needs no reader.
-	if n := len(row) - 4; i == 0 && n >= 0 && n < 0x80 && [4]byte(row) == [4]byte{ofValues, 1, tagString, byte(n)} {
+	if i == 0 && OneText(row) {
 		return row[4:len(row):len(row)], true
 	}
 	if len(row) > 2 && row[0] == ofValues && uint(i) < uint(row[1]) && row[1] < 0x80 {

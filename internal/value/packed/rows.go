@@ -7,6 +7,14 @@ import "bytes"
 type Rows struct {
 	Bytes []byte
 	JSON  bool
+	// Texts is true only if each row is packed and has a text as its only value. Such rows need no further check.
+	Texts bool
+}
+
+// OneText reports whether a packed row has a text of less than 128 bytes as its only value. That is the most frequent row.
+func OneText(row []byte) bool {
+	n := len(row) - 4
+	return n >= 0 && n < 0x80 && [4]byte(row) == [4]byte{ofValues, 1, tagString, byte(n)}
 }
 
 // More reports whether there are any rows.
