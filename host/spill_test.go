@@ -230,7 +230,7 @@ func (c *deletingCommits) Commit(number uint64, changes []state.Change) error {
 
 // Runs are aborted while a window closes, at a watermark or at the end of the input. Each key still gets one result for each window.
 func TestASpilledWindowClosesOverManyCheckpoints(t *testing.T) {
-	for _, options := range []map[string]any{{"length": 3600}, {"gap": 3600}, {"length": spillRounds - 1}} {
+	for _, options := range []map[string]any{{"length": 3600}, {"gap": 3600}, {"length": spillRounds - 1}, {"length": 3600, "slide": 1800}, {"length": 3600, "slide": 1200}} {
 		synctest.Test(t, func(t *testing.T) {
 			options["by"], options["fields"] = "key", []any{map[string]any{"n": "count()"}}
 			definition := windows.Definition()
@@ -239,11 +239,15 @@ func TestASpilledWindowClosesOverManyCheckpoints(t *testing.T) {
 				t.Fatal(err)
 			}
 			commits, counts := &deletingCommits{}, gstorm.State[string]{Name: "counts"}
-			runs := 0
+			runs, scales := 0, options["slide"] == 1200 // its last run has several tasks, which emit the rest at once
 			for err = host.ErrCut; errors.Is(err, host.ErrCut); runs++ {
+				tasks := 1 + runs%3
+				if options["slide"] != nil && (runs < 4 || !scales) { // only a single task stops within these
+					tasks = 1
+				}
 				b := gstorm.NewBuilder("spill").Set(gstorm.CommitEvery, 0.05).Set(gstorm.TopologyReceiveBuffer, 64)
 				b.Spout("keys", func() gstorm.Spout { return &roundsSpout{} }).Output("default", "key", "round").EventTime("round", 0).Set(gstorm.TimeFormat, "seconds")
-				b.Bolt("windows", made.NewBolt).Parallelism(1+runs%3).Output("default", "key", "window_start", "window_end", "n").
+				b.Bolt("windows", made.NewBolt).Parallelism(tasks).Output("default", "key", "window_start", "window_end", "n").
 					Set(gstorm.ToldTime, true).From("keys", "", gstorm.FieldsGrouping, "key")
 				b.BoltFunc("results", func(_ context.Context, t *gstorm.Tuple, out *gstorm.Collector) error {
 					time.Sleep(time.Millisecond) // a slow consumer in virtual time, so that checkpoints are due while the window closes
@@ -265,12 +269,14 @@ func TestASpilledWindowClosesOverManyCheckpoints(t *testing.T) {
 				err = w.Run(ctx)
 				cancel()
 			}
-			if err != nil || runs < 5 || commits.most > spillKeys/2 {
+			if err != nil || runs < 5 || commits.most > spillKeys/2 && !scales {
 				t.Errorf("%v: %d runs, and a checkpoint has deleted %d groups: %v", options, runs, commits.most, err)
 			}
 			want := `"4;"`
 			if options["length"] == spillRounds-1 {
 				want = `"3;1;"`
+			} else if slide, ok := options["slide"].(int); ok {
+				want = `"` + strings.Repeat("4;", 3600/slide) + `"`
 			}
 			got := commits.Values("results", "counts")
 			for key, value := range got {

@@ -24,8 +24,8 @@ type Restorer interface {
 // Advancer is a gstorm.TimeBolt whose Advance stops early once its state has spilled, because the results and deletions of a large window would
 // not fit in memory.
 type Advancer interface {
-	// Behind reports whether an Advance has stopped early, in this run or in the one that has stored the state. The bolt must then get no tuple and no
-	// tick. Each further Advance continues, whatever its watermark. Checkpoints and evictions may come in between.
+	// Behind reports whether an Advance has stopped early. The bolt must then get no tuple and no tick. Each further Advance continues, whatever its
+	// watermark. Checkpoints and evictions may come in between. A bolt that is restored from such a checkpoint is behind too, or has an earlier watermark.
 	Behind() bool
 }
 

@@ -34,6 +34,9 @@ type bolt struct {
 	own      bool // the task has its keys for itself
 	reached  time.Time
 	stored   savedTime
+	portion  int   // see Join.advance
+	target   int64 // of the Advance that has stopped early
+	behind   bool
 
 	spellings keys.Stored
 	obsolete  []string // stored keys to delete
@@ -53,6 +56,9 @@ func (b *bolt) Open(_ context.Context, task *gstorm.TaskContext) error {
 	b.on, b.own = task.KeyFields(b.on)
 	if !b.own {
 		b.join.saving = false // SaveState saves nothing, so no row must wait for it
+	}
+	if s := b.join.spilled; s != nil && (task.Tasks == 1 || !b.join.saving) { // a checkpoint has one watermark for all tasks
+		b.portion = s.disk.Portion()
 	}
 	b.late.Open(task)
 	b.first = task.Index == 0
@@ -111,7 +117,10 @@ func (b *bolt) Advance(_ context.Context, to time.Time, out *gstorm.Collector) (
 		b.reached = to
 	}
 	values := make([]any, len(b.columns))
-	b.join.Advance(to.UnixMilli(), func(at int64, rows []*Row) {
+	if !b.behind || to.UnixMilli() > b.target {
+		b.target = to.UnixMilli()
+	}
+	b.behind = !b.join.advance(b.target, b.portion, func(at int64, rows []*Row) {
 		for i, c := range b.columns {
 			r := rows[c.side]
 			if values[i] = nil; r != nil {
@@ -122,6 +131,9 @@ func (b *bolt) Advance(_ context.Context, to time.Time, out *gstorm.Collector) (
 	})
 	return nil
 }
+
+// Behind implements spill.Advancer.
+func (b *bolt) Behind() bool { return b.behind }
 
 // savedTime is what belongs to no key. The first task saves it under the key [], since time is the same for all tasks.
 type savedTime struct {
@@ -134,6 +146,9 @@ func (s *savedTime) layout() string { return fmt.Sprintf("sides %q on %q", s.Sid
 
 func (b *bolt) now() savedTime {
 	s := savedTime{Time: b.reached.UnixMilli(), On: b.on}
+	if b.behind {
+		s.Time = b.join.reached
+	}
 	for i := range b.sources {
 		s.Sides = append(s.Sides, append([]string{b.sides[i]}, b.sources[i].Fields...))
 	}
@@ -151,7 +166,14 @@ func (b *bolt) SaveState(put func(key string, value json.RawMessage)) (err error
 		put(key, nil)
 	}
 	b.obsolete = nil
-	if now := b.now(); b.first && !b.reached.IsZero() && (now.Time != b.stored.Time || b.stored.Sides == nil) {
+	switch now := b.now(); {
+	case !b.first:
+	case b.reached.IsZero() && !b.behind:
+		if b.stored.Sides != nil { // the end of the input was the first watermark
+			put("[]", nil)
+			b.stored = savedTime{}
+		}
+	case now.Time != b.stored.Time || b.stored.Sides == nil:
 		value, err := json.Marshal(now)
 		if err != nil {
 			return err

@@ -139,10 +139,21 @@ func (j *Join) change(r *Row) {
 
 // Advance takes the rows that are older than to, and emits their results by time. The rows of a result are by side, nil where there is none.
 // They are only valid during the call. emit must not call j.
-func (j *Join) Advance(to int64, emit func(at int64, rows []*Row)) {
+func (j *Join) Advance(to int64, emit func(at int64, rows []*Row)) { j.advance(to, 0, emit) }
+
+// advance is Advance. If rows have spilled and portion is not 0, it stops at the first new time after so many rows and results, as if that were to.
+func (j *Join) advance(to int64, portion int, emit func(at int64, rows []*Row)) (done bool) {
 	j.settle()
 	j.spilled.begin()
-	for {
+	work, last := 0, int64(math.MaxInt64) // the time of the last step
+	if portion > 0 {
+		each := emit
+		emit = func(at int64, rows []*Row) {
+			work++
+			each(at, rows)
+		}
+	}
+	for ; ; work++ {
 		if j.spilled.used() {
 			j.fetchNext(to)
 		}
@@ -156,11 +167,18 @@ func (j *Join) Advance(to int64, emit func(at int64, rows []*Row)) {
 		} else if len(j.due) > 0 {
 			due = j.due[0].At + j.rules.Within
 		}
-		switch {
-		case next >= to && due >= to:
-			j.forget(to)
-			j.reached = max(j.reached, to)
-			return
+		now, stops := min(next, due), portion > 0 && j.spilled.used()
+		if stops && j.spilled.taken.Len() > 0 { // a checkpoint has the deletions in memory too
+			now = min(now, firstTime(j.spilled.taken)+j.keep)
+		}
+		if now >= to || stops && work >= portion && now > last {
+			j.forget(min(now, to))
+			j.reached = max(j.reached, min(now, to))
+			return now >= to
+		}
+		switch last = now; {
+		case now < min(next, due):
+			j.forget(now + 1)
 		case next <= due:
 			j.take(heap.Pop(&j.waiting).(*Row), emit)
 		case onDisk:

@@ -31,6 +31,7 @@ type task struct {
 	stored          map[string]string
 	at, watermark   int64
 	results         []string
+	between         func() error // is called between two portions
 }
 
 func (h *task) EventTime() int64 { return h.at }
@@ -84,12 +85,25 @@ func (h *task) give(side int, at, watermark int64, values ...any) error {
 	return h.bolt.Execute(context.Background(), &gstorm.Tuple{Source: &h.sources[side], Values: values}, gstorm.NewCollector(h))
 }
 
+// advance advances until the bolt is not behind.
 func (h *task) advance(to int64) error {
-	return h.bolt.(gstorm.TimeBolt).Advance(context.Background(), time.UnixMilli(to), gstorm.NewCollector(h))
+	for next := to; ; {
+		err := h.bolt.(gstorm.TimeBolt).Advance(context.Background(), time.UnixMilli(next), gstorm.NewCollector(h))
+		if err != nil || !h.bolt.(spill.Advancer).Behind() {
+			return err
+		}
+		before := h.bolt
+		if err := h.between(); err != nil {
+			return err
+		}
+		if next = math.MinInt64; h.bolt != before { // it has an earlier watermark
+			next = to
+		}
+	}
 }
 
 func newTask(options map[string]any, sides []any, store *spilltest.Store, checkpointed bool) *task {
-	h := &task{options: options, store: store, checkpointed: checkpointed, stored: map[string]string{}}
+	h := &task{options: options, store: store, checkpointed: checkpointed, stored: map[string]string{}, between: func() error { return nil }}
 	options["on"], options["sides"] = "key", sides
 	for _, side := range sides {
 		h.sources = append(h.sources, gstorm.Source{Component: side.(string), Fields: gstorm.Fields{"key", "v"}})
@@ -112,9 +126,37 @@ func TestSpillingChangesNothing(t *testing.T) {
 		}
 		checkpointed := rapid.IntRange(0, 3).Draw(t, "checkpointed") > 0
 		want, got := newTask(options, sides, nil, checkpointed), newTask(options, sides, &spilltest.Store{}, checkpointed)
+		structs := rapid.Bool().Draw(t, "structs") // a restart changes these
+		saved, restarted := false, false           // got has, between two portions, and want has not
+		got.between = func() error {
+			switch n := rapid.IntRange(0, 3).Draw(t, "between"); {
+			case n == 0:
+				return got.evict(1)
+			case n == 1 && checkpointed:
+				saved = true
+				return got.save()
+			case n == 2 && checkpointed && !structs:
+				saved, restarted = true, true
+				err := got.save()
+				return errors.Join(err, got.start(slices.Sorted(maps.Keys(got.stored)), rapid.IntRange(1, 20).Draw(t, "every")))
+			}
+			return nil
+		}
 		both := func(f func(*task) error) {
 			if err := errors.Join(f(want), f(got)); err != nil {
 				t.Fatal(err)
+			}
+			if saved {
+				saved = false
+				if err := errors.Join(want.save(), got.save()); err != nil {
+					t.Fatal(err)
+				}
+			}
+			if order := slices.Sorted(maps.Keys(want.stored)); restarted { // both number their next rows alike
+				restarted = false
+				if err := errors.Join(want.start(order, 1), got.start(slices.Sorted(maps.Keys(got.stored)), 5)); err != nil {
+					t.Fatal(err)
+				}
 			}
 			if !slices.Equal(want.results, got.results) || !maps.Equal(want.stored, got.stored) {
 				t.Fatalf("-without a budget +with one:\n%s%s", cmp.Diff(want.results, got.results), cmp.Diff(want.stored, got.stored))
@@ -128,6 +170,9 @@ func TestSpillingChangesNothing(t *testing.T) {
 				side, at, mark := rapid.IntRange(0, len(sides)-1).Draw(t, "side"), reached+rapid.Int64Range(-5, 40).Draw(t, "at"), reached+rapid.Int64Range(0, 3).Draw(t, "mark")
 				key := rapid.SampledFrom([]any{"x", "xy", 1, nil}).Draw(t, "key")
 				v := rapid.SampledFrom([]any{i, json.Number(fmt.Sprint(i, ".0")), fmt.Sprint("\xff", i), []any{nil, float32(i)}, point{i}}).Draw(t, "v")
+				if _, ok := v.(point); ok && !structs {
+					v = i
+				}
 				both(func(h *task) error { return h.give(side, at, mark, key, v) })
 			case n < 14:
 				reached += rapid.Int64Range(0, 20).Draw(t, "by")
@@ -143,10 +188,15 @@ func TestSpillingChangesNothing(t *testing.T) {
 				both(func(h *task) error { return h.start(order, every) })
 			}
 		}
-		both(func(h *task) error { return h.advance(math.MaxInt64) })
-		if checkpointed {
-			both((*task).save)
-		}
+		both(func(h *task) error {
+			err := h.advance(math.MaxInt64)
+			if checkpointed {
+				err = errors.Join(err, h.save())
+			}
+			saved, restarted = false, false
+			delete(h.stored, "[]") // a restart within the last portions keeps their watermark
+			return err
+		})
 		if keys, _, _ := got.store.Counts(); keys > 0 && options["table"] == nil {
 			t.Fatalf("%d records are left on disk", keys)
 		}

@@ -63,10 +63,10 @@ type bolt struct {
 	spellings keys.Stored
 	scratch   []any     // what valuesOf returns
 	reached   time.Time // the latest time that Advance was told
-	saved     savedTime
-	layout    string // see savedTime
-	first     bool   // this is the component's first task
-	own       bool   // the task has its keys for itself
+	saved     string    // the stored savedTime, as JSON; "": there is none
+	layout    string    // see savedTime
+	first     bool      // this is the component's first task
+	own       bool      // the task has its keys for itself
 	late      late.Tuples
 	deferred  deferredTuples
 	early     earlyResults
@@ -86,6 +86,9 @@ func (b *bolt) Open(_ context.Context, task *gstorm.TaskContext) error {
 	if d := b.spilled; d != nil && !b.own { // SaveState saves nothing, so no group must wait for it
 		d.checkpointed = false
 		b.windows.spillTo(d)
+	}
+	if s, ok := b.windows.(*Sliding); ok && b.spilled != nil && s.length != s.slide {
+		s.stops = !s.saving || task.Tasks == 1 && !b.early.on // a restart would emit early results after final ones
 	}
 	b.layout += fmt.Sprintf(", by [%s]", strings.Join(b.keyed, ", "))
 	return nil

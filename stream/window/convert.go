@@ -59,8 +59,12 @@ func (c Conversion) Convert(key string, value json.RawMessage, put func(key stri
 		if err := json.Unmarshal(value, &at); err != nil {
 			return err
 		}
-		put(key, fmt.Appendf(nil, `{"time":%d}`, at.Time))
-		return nil
+		at.Layout = ""
+		converted, err := json.Marshal(at)
+		if err == nil {
+			put(key, converted)
+		}
+		return err
 	}
 	var name, elements []json.RawMessage
 	if json.Unmarshal([]byte(key), &name) != nil || json.Unmarshal(value, &elements) != nil || len(name) <= c.Keys {

@@ -15,8 +15,31 @@ import (
 
 // savedTime is what belongs to no key. The first task saves it under the key [], since time is the same for all tasks.
 type savedTime struct {
-	Time   int64  `json:"time"`   // how far time was, in milliseconds
-	Layout string `json:"layout"` // the options on which the form of the saved windows depends; "": they were converted
+	Time   int64  `json:"time"`             // how far time was, in milliseconds
+	Layout string `json:"layout,omitempty"` // the options on which the form of the saved windows depends; "": they were converted
+	// Partial is an overlapping window that ends after Time and has closed in part; nil: there is none.
+	Partial *partial `json:"partial,omitempty"`
+}
+
+// saveTime saves how far the windows have closed, if that has changed.
+func (b *bolt) saveTime(put func(key string, value json.RawMessage)) (err error) {
+	now, known := savedTime{Time: b.reached.UnixMilli(), Layout: b.layout}, !b.reached.IsZero()
+	if s, ok := b.windows.(*Sliding); ok {
+		if now.Partial = s.partial; s.stops && s.behind() {
+			now.Time, known = s.moment(s.nextEnd())-1, true
+		}
+	}
+	var value json.RawMessage
+	if known {
+		if value, err = json.Marshal(now); err != nil {
+			return err
+		}
+	}
+	if string(value) != b.saved {
+		b.owner, b.saved = "", string(value)
+		put("[]", value)
+	}
+	return nil
 }
 
 // SaveState saves the windows that have changed, each under its key and numbers of its own. It implements gstorm.Keeper.
@@ -26,14 +49,10 @@ func (b *bolt) SaveState(put func(key string, value json.RawMessage)) (err error
 		return nil
 	}
 	put = b.spellings.Put(put)
-	if now := (savedTime{b.reached.UnixMilli(), b.layout}); b.first && !b.reached.IsZero() && now != b.saved {
-		value, err := json.Marshal(now)
-		if err != nil {
+	if b.first {
+		if err := b.saveTime(put); err != nil {
 			return err
 		}
-		b.owner = ""
-		put("[]", value)
-		b.saved = now
 	}
 	if d := b.spilled; d != nil {
 		d.log.Take(func(key string, value []byte) { put(key, value) })
@@ -111,15 +130,20 @@ func (b *bolt) unreadable(key string, err error) error {
 
 // resume goes on from the time that was saved.
 func (b *bolt) resume(value json.RawMessage) error {
-	if err := json.Unmarshal(value, &b.saved); err != nil || !isTime(b.saved.Time) {
+	var stored savedTime
+	if err := json.Unmarshal(value, &stored); err != nil || !isTime(stored.Time) {
 		return b.unreadable("[]", cmp.Or(err, saved.ErrMalformed))
 	}
-	if b.saved.Layout != "" && b.saved.Layout != b.layout {
-		return fmt.Errorf("the stored windows are those of the options %s; the bolt has the options %s now, and can't restore them", b.saved.Layout, b.layout)
+	if stored.Layout != "" && stored.Layout != b.layout {
+		return fmt.Errorf("the stored windows are those of the options %s; the bolt has the options %s now, and can't restore them", stored.Layout, b.layout)
 	}
-	if at := time.UnixMilli(b.saved.Time); at.After(b.reached) { // owners can have stored different times
+	if at := time.UnixMilli(stored.Time); at.After(b.reached) { // owners can have stored different times
 		b.reached = at
 	}
-	b.windows.resume(b.saved.Time)
+	b.saved = string(value)
+	b.windows.resume(stored.Time)
+	if s, ok := b.windows.(*Sliding); ok {
+		s.partial = stored.Partial
+	}
 	return nil
 }

@@ -80,6 +80,7 @@ type Sliding struct {
 
 	spilled  *spilled // nil: the groups stay in memory
 	hasItems bool
+	closing  // of windows that overlap
 }
 
 // pane is a part of all windows that it is in: these begin and end at bounds of panes. So each value is added once, however many
@@ -92,6 +93,8 @@ type pane struct {
 
 	spilled *spilledPane // nil: all groups are in memory
 	items   int          // in memory, if they are counted
+	reader  *paneReader  // reads the groups that were not emitted yet; nil: no window with the pane is closing
+	removed bool         // its groups leave the checkpoint by reader
 }
 
 // blockPanes is the number of panes in the smallest blocks, and of smaller blocks in the others.
@@ -121,6 +124,7 @@ func NewSliding(b Bounds, aggregates []Aggregate) (*Sliding, error) {
 		b.Length, b.Slide = unit, unit
 	}
 	s := &Sliding{aggregates: aggregates, check: check, scale: scaleOf(b), length: int64(b.Length / unit), slide: int64(b.Slide / unit), closed: math.MinInt64 / 2, blocks: map[block]*groups{}}
+	s.target = s.closed
 	s.width = divisor(s.length, s.slide)
 	return s, nil
 }
@@ -137,6 +141,9 @@ func divisor(a, b int64) int64 {
 func (s *Sliding) Add(key string, at int64, values []any) (inTime bool, err error) {
 	if err := s.check.check(values); err != nil {
 		return true, err
+	}
+	if s.partial != nil && s.partial.has(s.lastEnd(floor(s.unit(at), s.width)), key) {
+		return false, nil
 	}
 	if s.recent == nil || at < s.recent.start || at >= s.recent.end {
 		from := floor(s.unit(at), s.width)
@@ -169,18 +176,27 @@ func (s *Sliding) Advance(to int64, emit func(*Closed)) {
 }
 
 // behind implements windows.
-func (s *Sliding) behind() bool { return len(s.panes) > 0 && s.nextEnd() <= s.closed }
+func (s *Sliding) behind() bool { return len(s.panes) > 0 && s.nextEnd() <= max(s.closed, s.target) }
 
-// advance implements windows. It does not stop within windows that overlap: their groups stay, so a checkpoint could not tell which were emitted.
+// advance implements windows.
 func (s *Sliding) advance(to int64, emit func(*Closed)) {
-	reached := max(s.closed, s.unit(to))
-	for len(s.panes) > 0 && s.nextEnd() <= reached {
-		s.closed, s.recent = s.nextEnd(), nil
+	s.target = max(s.target, s.closed, s.unit(to))
+	for stop := false; s.behind(); {
+		if stop {
+			return
+		}
+		end := s.nextEnd()
+		s.recent = nil
 		if s.length == s.slide && s.panes[0].spilled != nil {
 			s.closePortion(emit)
 			break
 		}
-		s.close(s.closed, emit)
+		if stop = s.stops && s.spilledPanes(end) != nil; !stop {
+			s.close(end, emit)
+		} else if !s.closeOverlapping(end, emit) {
+			return
+		}
+		s.closed = end
 		over := slices.IndexFunc(s.panes, func(p *pane) bool { return s.lastEnd(p.from) > s.closed })
 		if over < 0 {
 			over = len(s.panes)
@@ -196,7 +212,9 @@ func (s *Sliding) advance(to int64, emit func(*Closed)) {
 		next := s.closed + s.slide - s.length
 		maps.DeleteFunc(s.blocks, func(b block, _ *groups) bool { return b.from < next })
 	}
-	s.closed = reached
+	if s.closed = s.target; s.partial != nil && s.partial.End <= s.closed {
+		s.partial = nil
+	}
 }
 
 // Next returns when the next window with values ends. ok is false if there is none.
@@ -222,15 +240,9 @@ func (s *Sliding) lastEnd(pane int64) int64 { return floor(pane, s.slide) + s.le
 // close returns the groups of the window with an end.
 func (s *Sliding) close(end int64, emit func(*Closed)) {
 	each := func(all *groups) { s.emitGroups(end, all, emit) }
-	if s.spilled.used() {
-		from, _ := s.find(end - s.length)
-		to, _ := s.find(end)
-		if panes := s.panes[from:to]; slices.ContainsFunc(panes, func(p *pane) bool { return p.spilled != nil }) {
-			s.closeSpilled(panes, each)
-			return
-		}
-	}
-	if all := s.merged(end-s.length, end); all != nil {
+	if panes := s.spilledPanes(end); panes != nil {
+		s.closeSpilled(panes, each)
+	} else if all := s.merged(end-s.length, end); all != nil {
 		each(all)
 	}
 }
@@ -239,8 +251,10 @@ func (s *Sliding) close(end int64, emit func(*Closed)) {
 func (s *Sliding) emitGroups(end int64, all *groups, emit func(*Closed)) {
 	c := Closed{Start: s.moment(end - s.length), End: s.moment(end)}
 	for row, key := range all.keys {
-		c.Key, c.Results = key, all.table.results(row)
-		emit(&c)
+		if !s.partial.has(end, key) {
+			c.Key, c.Results = key, all.table.results(row)
+			emit(&c)
+		}
 	}
 }
 

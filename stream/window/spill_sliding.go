@@ -20,7 +20,6 @@ type spilledPane struct {
 	only    int              // number of groups that are not in memory
 	chunks  map[string]int32 // of the groups in memory that have some
 	hand    int              // the row at which eviction resumes
-	closing *paneReader      // reads the groups that were not emitted yet; nil: closing has not begun
 }
 
 func (s *Sliding) spillTo(d *spilled) {
@@ -117,7 +116,7 @@ func (s *Sliding) evict(target int64) {
 
 func (s *Sliding) evictPane(p *pane, target int64) {
 	d, before := s.spilled, len(p.keys)
-	if before == 0 || d.resident() <= target || p.spilled != nil && p.spilled.closing != nil {
+	if before == 0 || d.resident() <= target || p.reader != nil {
 		return
 	}
 	row := 0
@@ -221,7 +220,7 @@ func (s *Sliding) discard(p *pane, out *saver) {
 	if s.count(p, -len(p.keys), -p.items); p.spilled == nil {
 		return
 	}
-	if out != nil {
+	if out != nil && !p.removed {
 		scratch := newGroups(s.aggregates).table
 		p.eachSpilled(func(key string, head []byte) {
 			if s.hasItems { // the head knows the parts

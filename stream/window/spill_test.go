@@ -24,6 +24,7 @@ type spillHost struct {
 	budget       int64 // 0: none
 	checkpointed bool
 	store        *spilltest.Store
+	restarts     int
 }
 
 // restart restores the stored keys in the order that a function gives them, and evicts after each so many.
@@ -34,6 +35,7 @@ func (h *spillHost) restart(shuffle func([]string) []string, evictEvery int) err
 		return err
 	}
 	bolt := made.NewBolt()
+	h.restarts++
 	if h.tasks, h.store = []gstorm.Bolt{bolt}, new(spilltest.Store); h.budget > 0 {
 		bolt.(spill.Keeper).SpillTo(spill.NewDisk(*h.store.Options(h.budget), func(error) {}), h.checkpointed)
 	}
@@ -55,15 +57,16 @@ func (h *spillHost) evict(share float64) error {
 
 // advanceFully advances until the bolt is not behind, and calls between before each further portion.
 func (h *spillHost) advanceFully(to int64, between func() error) error {
-	for {
-		if err := h.advance(to); err != nil || !h.tasks[0].(spill.Advancer).Behind() {
+	for next := to; ; {
+		if err := h.advance(next); err != nil || !h.tasks[0].(spill.Advancer).Behind() {
 			return err
 		}
+		before := h.restarts
 		if err := between(); err != nil {
 			return err
 		}
-		if to != math.MaxInt64 { // the state knows all other watermarks
-			to = math.MinInt64
+		if next = math.MinInt64; h.restarts > before && (to == math.MaxInt64 || h.options["slide"] != nil) { // the state knows all other watermarks
+			next = to
 		}
 	}
 }
