@@ -29,7 +29,7 @@ func NewBlock() *Block { return blocks.Get().(*Block) }
 // Seal ends the block, and returns the one that so many runs are to have. One that is mostly empty is replaced by a copy, because queues count
 // only the bytes of its rows.
 func (b *Block) Seal(runs int) *Block {
-	if b.Size() < b.Cap()/4 {
+	if b.Size() < b.Cap()/8 {
 		defer b.Discard()
 		return &Block{Block: b.Clone(), Stamps: slices.Clone(b.Stamps)}
 	}
