@@ -95,7 +95,12 @@ func (p *Picker) Decoded(i int) any { return p.decoded[i] }
 
 // Scan is Pick without an allocation for numbers and for strings without escapes. The result is valid until the next call.
 func (p *Picker) Scan(text string, deepest int) (spans []Span, ok bool) {
-	p.spans = append(p.spans[:0], make([]Span, len(p.Keys))...)
+	if len(p.spans) != len(p.Keys) {
+		p.spans = make([]Span, len(p.Keys))
+	}
+	for i := range p.spans { // few, so clear would take longer
+		p.spans[i].Kind = Null
+	}
 	return p.spans, p.scan(p.spans, text, deepest)
 }
 
