@@ -20,6 +20,8 @@ var steps = []string{
 	"SELECT k, CAST(sum(v) AS BIGINT) AS v FROM ? GROUP BY 1 HAVING count(v) < 3",
 	"SELECT min(v) AS k, max(v) AS v FROM ? GROUP BY k % 2",
 	"SELECT count(DISTINCT v) AS k, count(*) FILTER (WHERE v > k) AS v FROM ?",
+	"SELECT k, CAST(count(*) FILTER (WHERE v > 1) + 3 * count(k) FILTER (WHERE v < 1) + 5 * count(DISTINCT v) FILTER (WHERE v > 1) AS BIGINT) AS v FROM ? GROUP BY k",
+	"SELECT CASE k + v WHEN 1 THEN k WHEN 2 THEN k + v ELSE v END AS k, CASE WHEN k > 1 THEN v - k WHEN v - k BETWEEN 0 AND 1 THEN k ELSE v - k END AS v FROM ?",
 	"SELECT k, CAST(count(DISTINCT v) + 5 * count(DISTINCT v) FILTER (WHERE v > k) + sum(DISTINCT v) FILTER (WHERE v <> 1) - count(DISTINCT k) AS BIGINT) AS v FROM ? GROUP BY k",
 	"SELECT k, CAST(floor(avg(DISTINCT v)) + coalesce(floor(var_pop(v) * 100 + 0.001), -1) AS BIGINT) AS v FROM ? GROUP BY k",
 	"SELECT k, CAST(string_agg(CAST(abs(v) % 3 AS VARCHAR), '' ORDER BY abs(v) % 3 DESC) AS BIGINT) % 1000 AS v FROM (SELECT DISTINCT * FROM ?) GROUP BY k",

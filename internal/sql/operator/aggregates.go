@@ -13,6 +13,7 @@ import (
 type Aggregate struct {
 	Argument eval.Func
 	Filter   eval.Func // nil: all rows
+	Repeats  int       // the number, from 1, of an earlier aggregate of the list with the same Filter; 0: none
 	Distinct bool
 	Order    []Sort // of the values of lists, and of first and last
 	Function Function
@@ -81,7 +82,8 @@ type Aggregates struct {
 	bits        []int64 // of each call in seen; 0: it has none
 
 	in      input
-	tallied [2]any // see shown
+	tallied [2]any    // see shown
+	skips   [255]bool // whether the filter of each call rejects the current row
 	key     []byte
 }
 
@@ -97,7 +99,12 @@ func (a *Aggregates) change(accumulators value.Row, group string, c Change, arri
 	a.recent = nil
 	for i := range a.List {
 		call := &a.List[i]
-		if call.Filter != nil && call.Filter(c.Row) != true {
+		if call.Repeats > 0 {
+			a.skips[i] = a.skips[call.Repeats-1]
+		} else {
+			a.skips[i] = call.Filter != nil && call.Filter(c.Row) != true
+		}
+		if a.skips[i] {
 			continue
 		}
 		if in.value, in.number = call.Argument(c.Row), byte(i); in.value == nil {

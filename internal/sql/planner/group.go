@@ -244,6 +244,7 @@ func (p *planner) aggregates(r *relation, calls []*term, retracts bool) (*relati
 		}
 	}
 	all := operator.Aggregates{Retracts: retracts, Values: p.Store.NewTable()}
+	filters := map[string]int{} // see Aggregate.Repeats
 	for _, t := range prepared {
 		arguments, filter, order, _, _ := t.parts()
 		if pick, _ := t.aggregate.function.(operator.Pick); pick.Positional && r.updating && len(order) == 0 {
@@ -253,7 +254,8 @@ func (p *planner) aggregates(r *relation, calls []*term, retracts bool) (*relati
 			Argument: p.evaluate(arguments[0], r), Distinct: t.aggregate.Distinct, Order: p.sorts(r, order, t.aggregate.Order), Function: t.aggregate.function,
 		}
 		if filter != nil {
-			call.Filter = p.evaluate(filter[0], r)
+			call.Filter, call.Repeats = p.evaluate(filter[0], r), filters[filter[0].key]
+			filters[filter[0].key] = len(all.List) + 1
 		}
 		all.List = append(all.List, call)
 	}

@@ -277,6 +277,7 @@ func (m *matcher) aggregates(calls []matchCall) (*relation, operator.Aggregates)
 	}
 	_, all := m.planner.aggregates(r, terms, false)
 	for i, c := range calls {
+		all.List[i].Repeats = 0 // equal filters may be of different variables
 		call := all.List[i]
 		if _, is := call.Function.(operator.Nth); is {
 			all.List[i].Argument = func(row value.Row) any { return []any{call.Argument(row)} }

@@ -183,6 +183,23 @@ func (p *planner) evaluate(t *term, r *relation) eval.Func {
 func (p *planner) compile(t *term, r *relation) eval.Func { return p.expression(t, r).Eval }
 
 func (p *planner) expression(t *term, r *relation) eval.Expr {
+	uses, common := map[string]int{}, &eval.Common{}
+	t.countUses(uses)
+	e := p.subexpression(t, r, uses, common)
+	e.Eval = common.Whole(e.Eval)
+	return e
+}
+
+// countUses counts the calls in a term by key, but not again within a repeated one. BETWEEN and CASE repeat their operands.
+func (t *term) countUses(uses map[string]int) {
+	if uses[t.key]++; uses[t.key] == 1 {
+		for _, arg := range t.args {
+			arg.countUses(uses)
+		}
+	}
+}
+
+func (p *planner) subexpression(t *term, r *relation, uses map[string]int, common *eval.Common) eval.Expr {
 	switch {
 	case t.column != nil:
 		index := slices.Index(r.layout, t.column)
@@ -203,9 +220,13 @@ func (p *planner) expression(t *term, r *relation) eval.Expr {
 	}
 	args := make([]eval.Expr, len(t.args))
 	for i, arg := range t.args {
-		args[i] = p.expression(arg, r)
+		args[i] = p.subexpression(arg, r, uses, common)
 	}
-	return t.build(args)
+	e := t.build(args)
+	if uses[t.key] > 1 && !e.Constant {
+		return common.Part(t.key, e)
+	}
+	return e
 }
 
 // constant returns the value of an expression without columns.
