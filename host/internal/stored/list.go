@@ -125,7 +125,8 @@ func (l *List) note(s *gstorm.Source, r row) {
 		r.source, l.sources = int32(len(l.sources)), append(l.sources, s)
 	}
 	r.size = uint32(len(l.data) - r.from)
-	l.rows, l.text = append(l.rows, r), l.text+r.textLen()+len(",")
+	l.rows = append(l.rows, r)
+	l.text += r.textLen() + len(",")
 }
 
 // Append adds the tuples of another list.

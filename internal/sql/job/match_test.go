@@ -116,6 +116,7 @@ func TestMatchNavigatesAndAggregates(t *testing.T) {
 			[]any{5, 9, 7, 3, 4, 8, 2, 6}, []string{"9 | 3 | 8 | NULL | 'SDDUU' | 2 | 5", "8 | 2 | NULL | NULL | 'SDU' | 1 | 4"}, 0},
 		{"MEASURES FIRST(A.n) AS a, SUM(A.v) AS s, COUNT(DISTINCT A.v) AS d PATTERN (A+ B) DEFINE A AS AVG(A.v) < 5",
 			[]any{2, 2, 9, 20, 30, 1, 40}, []string{"0 | 13 | 2", "5 | 1 | 1"}, 0},
+		{"MEASURES COUNT(A.v) FILTER (WHERE A.v > 1) AS a, COUNT(B.v) FILTER (WHERE B.v > 1) AS b PATTERN (A B{2})", []any{5, 6, 7}, []string{"1 | 2"}, 0},
 		{"MEASURES LAST(A.v) AS a, COUNT(A.v) AS c PATTERN (A{2})", []any{1, nil}, []string{"NULL | 1"}, 0},
 		{"MEASURES B.n AS b AFTER MATCH SKIP TO FIRST B PATTERN (A B{2}) DEFINE B AS B.v > A.v", []any{1, 2, 3, 4, 0}, []string{"2", "3"}, 0},
 		// What can't be computed costs one row or one match, and the partition continues.

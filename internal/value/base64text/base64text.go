@@ -1,11 +1,21 @@
-// Package base64text writes bytes as JSON strings in base64, as encoding/json does, but with vector instructions where the CPU has them.
+// Package base64text writes bytes as JSON strings in base64, as encoding/json does. Checkpoints do so for each row, so the
+// encoder is made for short contents: encoding/base64 takes twice as long, and a call of the AVX2 code of segmentio/asm took 130 ns for any length.
 package base64text
 
 import (
+	"encoding/base64"
+	"encoding/binary"
 	"slices"
-
-	"github.com/segmentio/asm/base64"
 )
+
+// pairs has the two characters of each 12 bits, the first in the low byte.
+var pairs = func() (table [1 << 12]uint16) {
+	const alphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/"
+	for i := range table {
+		table[i] = uint16(alphabet[i>>6]) | uint16(alphabet[i&63])<<8
+	}
+	return table
+}()
 
 // Len returns the length of the string for so many bytes, with its quotes.
 func Len(bytes int) int { return (bytes+2)/3*4 + len(`""`) }
@@ -14,7 +24,18 @@ func Len(bytes int) int { return (bytes+2)/3*4 + len(`""`) }
 func Append(dst, content []byte) []byte {
 	from, to := len(dst), len(dst)+Len(len(content))
 	dst = slices.Grow(dst, to-from)[:to]
-	base64.StdEncoding.Encode(dst[from+1:to-1], content)
 	dst[from], dst[to-1] = '"', '"'
+	text := dst[from+1 : to-1]
+	for len(content) >= 14 && len(text) >= 16 { // each load has two bytes more than it encodes
+		binary.LittleEndian.PutUint64(text, six(binary.BigEndian.Uint64(content)))
+		binary.LittleEndian.PutUint64(text[8:], six(binary.BigEndian.Uint64(content[6:])))
+		content, text = content[12:], text[16:]
+	}
+	base64.StdEncoding.Encode(text, content)
 	return dst
+}
+
+// six returns the eight characters of the six high bytes of a word.
+func six(w uint64) uint64 {
+	return uint64(pairs[w>>52]) | uint64(pairs[w>>40&0xfff])<<16 | uint64(pairs[w>>28&0xfff])<<32 | uint64(pairs[w>>16&0xfff])<<48
 }
