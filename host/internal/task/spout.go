@@ -77,6 +77,7 @@ type SpoutLoop struct {
 	held       checkpoint.HeldAcks                            // acked, but not told yet
 	limit      atomic.Int64                                   // how many trees may be open if the configuration has no limit; 0: any number
 	cautious   atomic.Bool                                    // the limit is low, until a first checkpoint has shown that it need not wait
+	slowStart  atomic.Bool                                    // until that checkpoint, each tree that has ended raises the limit by one
 	ended      uint64                                         // number of its trees that had ended at the last checkpoint
 	Recent     int64                                          // the tracker's time during a burst, at most 2 ms old; 0: the clock has to be read
 }
@@ -91,6 +92,7 @@ func NewSpoutLoop(t *Task) *SpoutLoop {
 	if l.limit.Store(l.usualLimit()); t.Env.Checkpoints != nil {
 		l.limit.Store(4 * fewestPending)
 		l.cautious.Store(true)
+		l.slowStart.Store(true)
 	}
 	return l
 }
@@ -138,6 +140,7 @@ func (l *SpoutLoop) setRate(since, interval time.Duration, limited bool) {
 	}
 	l.limit.Store(limit)
 	l.cautious.Store(false)
+	l.slowStart.Store(false)
 	l.ended = ended
 }
 
@@ -283,7 +286,7 @@ func (l *SpoutLoop) room(most int) int {
 	}
 	limit := l.Settings.maxPending
 	if limit == 0 {
-		limit = int(l.limit.Load())
+		limit = int(l.currentLimit())
 	}
 	if limit == 0 {
 		return most
@@ -293,6 +296,16 @@ func (l *SpoutLoop) room(most int) int {
 		l.Env.Checkpoints.Request()
 	}
 	return min(most, max(0, room))
+}
+
+// currentLimit returns how many trees may be open if the configuration does not say; 0: any number. During the slow start the added ones take
+// about as long as the run has so far, so the first checkpoint does not wait long.
+func (l *SpoutLoop) currentLimit() int64 {
+	if !l.slowStart.Load() {
+		return l.limit.Load()
+	}
+	counts, _ := l.Tracker.Counts()
+	return min(l.usualLimit(), l.limit.Load()+int64(counts.Acked))
 }
 
 // atLimit reports whether the spout is not asked for tuples because too many trees are open.
