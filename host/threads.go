@@ -17,7 +17,7 @@ const (
 	busyShare = 0.4
 	// spareShare is how much more than its cores this process may have used. It needs that much less with fewer threads.
 	spareShare = 0.25
-	// bottleneck is how many times the cores of its children this process uses when they mostly wait for it.
+	// bottleneck is the ratio of this process's CPU use to that of its children above which it limits the rate.
 	bottleneck = 1.6
 )
 
@@ -27,7 +27,7 @@ const (
 func threads(cores int, children, own float64) int {
 	left := cores - int(children+1-busyShare)
 	needed := own - spareShare
-	if own > bottleneck*children { // its threads cap what it can use, so one that is nearly busy asks for another
+	if own > bottleneck*children { // own can't exceed the number of threads, so add one before it does
 		needed = own + spareShare
 	}
 	return min(cores, max(1, left, int(math.Ceil(needed))))

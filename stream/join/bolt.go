@@ -6,6 +6,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -34,9 +35,9 @@ type bolt struct {
 	own      bool // the task has its keys for itself
 	reached  time.Time
 	stored   savedTime
-	portion  int   // see Join.advance
-	target   int64 // of the Advance that has stopped early
-	behind   bool
+	portion  int   // the limit of one call of Join.advance; 0: none
+	target   int64 // the watermark that the last Advance was to reach
+	behind   bool  // that Advance has stopped early
 
 	spellings keys.Stored
 	obsolete  []string // stored keys to delete
@@ -140,14 +141,18 @@ type savedTime struct {
 	Time  int64      `json:"time"`  // how far time was, in milliseconds
 	Sides [][]string `json:"sides"` // the name of each side, and its fields in the order of the saved values
 	On    []string   `json:"on"`
+	// Ending is how far an unfinished Advance to the end of time has come; nil: there is none. It is no watermark, because the input may grow.
+	Ending *int64 `json:"ending,omitempty"`
 }
 
 func (s *savedTime) layout() string { return fmt.Sprintf("sides %q on %q", s.Sides, s.On) }
 
 func (b *bolt) now() savedTime {
 	s := savedTime{Time: b.reached.UnixMilli(), On: b.on}
-	if b.behind {
-		s.Time = b.join.reached
+	if progress := b.join.reached; progress > s.Time && progress != math.MaxInt64 {
+		s.Ending = &progress
+	} else if b.behind {
+		s.Time = progress
 	}
 	for i := range b.sources {
 		s.Sides = append(s.Sides, append([]string{b.sides[i]}, b.sources[i].Fields...))
@@ -168,12 +173,12 @@ func (b *bolt) SaveState(put func(key string, value json.RawMessage)) (err error
 	b.obsolete = nil
 	switch now := b.now(); {
 	case !b.first:
-	case b.reached.IsZero() && !b.behind:
+	case b.reached.IsZero() && now.Ending == nil:
 		if b.stored.Sides != nil { // the end of the input was the first watermark
 			put("[]", nil)
 			b.stored = savedTime{}
 		}
-	case now.Time != b.stored.Time || b.stored.Sides == nil:
+	case now.Time != b.stored.Time || b.stored.Sides == nil || now.Ending != nil || b.stored.Ending != nil:
 		value, err := json.Marshal(now)
 		if err != nil {
 			return err
@@ -210,7 +215,7 @@ func (b *bolt) RestoreState(key string, value json.RawMessage) error {
 			return fmt.Errorf("the stored tuples have the %s; the join has the %s now, and can't restore them", b.stored.layout(), now.layout())
 		}
 		b.reached = time.UnixMilli(b.stored.Time)
-		b.join.Resume(b.stored.Time)
+		b.join.Resume(*cmp.Or(b.stored.Ending, &b.stored.Time))
 		return nil
 	}
 	name, err := b.nameOf(key)

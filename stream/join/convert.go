@@ -21,7 +21,11 @@ func (c Conversion) Convert(key string, value json.RawMessage, put func(key stri
 		if err := json.Unmarshal(value, &at); err != nil {
 			return err
 		}
-		put(key, fmt.Appendf(nil, `{"time":%d}`, at.Time))
+		converted := fmt.Appendf(nil, `{"time":%d`, at.Time)
+		if at.Ending != nil {
+			converted = fmt.Appendf(converted, `,"ending":%d`, *at.Ending)
+		}
+		put(key, append(converted, '}'))
 		return nil
 	}
 	var name, values []json.RawMessage

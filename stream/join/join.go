@@ -141,7 +141,8 @@ func (j *Join) change(r *Row) {
 // They are only valid during the call. emit must not call j.
 func (j *Join) Advance(to int64, emit func(at int64, rows []*Row)) { j.advance(to, 0, emit) }
 
-// advance is Advance. If rows have spilled and portion is not 0, it stops at the first new time after so many rows and results, as if that were to.
+// advance is Advance. If rows have spilled and portion is not 0, it stops between two timestamps once it has handled
+// that many rows and results. The join is then as after an Advance to the later timestamp.
 func (j *Join) advance(to int64, portion int, emit func(at int64, rows []*Row)) (done bool) {
 	j.settle()
 	j.spilled.begin()

@@ -127,7 +127,7 @@ func TestSpillingChangesNothing(t *testing.T) {
 		checkpointed := rapid.IntRange(0, 3).Draw(t, "checkpointed") > 0
 		want, got := newTask(options, sides, nil, checkpointed), newTask(options, sides, &spilltest.Store{}, checkpointed)
 		structs := rapid.Bool().Draw(t, "structs") // a restart changes these
-		saved, restarted := false, false           // got has, between two portions, and want has not
+		saved, restarted := false, false           // only got has done so, between two portions
 		got.between = func() error {
 			switch n := rapid.IntRange(0, 3).Draw(t, "between"); {
 			case n == 0:
@@ -188,15 +188,10 @@ func TestSpillingChangesNothing(t *testing.T) {
 				both(func(h *task) error { return h.start(order, every) })
 			}
 		}
-		both(func(h *task) error {
-			err := h.advance(math.MaxInt64)
-			if checkpointed {
-				err = errors.Join(err, h.save())
-			}
-			saved, restarted = false, false
-			delete(h.stored, "[]") // a restart within the last portions keeps their watermark
-			return err
-		})
+		both(func(h *task) error { return h.advance(math.MaxInt64) })
+		if checkpointed {
+			both((*task).save)
+		}
 		if keys, _, _ := got.store.Counts(); keys > 0 && options["table"] == nil {
 			t.Fatalf("%d records are left on disk", keys)
 		}

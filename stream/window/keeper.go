@@ -17,20 +17,29 @@ import (
 type savedTime struct {
 	Time   int64  `json:"time"`             // how far time was, in milliseconds
 	Layout string `json:"layout,omitempty"` // the options on which the form of the saved windows depends; "": they were converted
+	// Ending is how far an unfinished Advance to the end of time has come; nil: there is none. It is no watermark, because the input may grow.
+	Ending *int64 `json:"ending,omitempty"`
 	// Partial is an overlapping window that ends after Time and has closed in part; nil: there is none.
 	Partial *partial `json:"partial,omitempty"`
 }
 
 // saveTime saves how far the windows have closed, if that has changed.
 func (b *bolt) saveTime(put func(key string, value json.RawMessage)) (err error) {
-	now, known := savedTime{Time: b.reached.UnixMilli(), Layout: b.layout}, !b.reached.IsZero()
-	if s, ok := b.windows.(*Sliding); ok {
-		if now.Partial = s.partial; s.stops && s.behind() {
-			now.Time, known = s.moment(s.nextEnd())-1, true
+	now := savedTime{Time: b.reached.UnixMilli(), Layout: b.layout}
+	if s, ok := b.windows.(*Sliding); ok && s.length != s.slide {
+		progress := now.Time
+		if now.Partial = s.partial; s.behind() {
+			progress = s.moment(s.nextEnd()) - 1
+		} else if isTime(s.closed) && s.closed > s.unit(now.Time) { // restored, and not continued yet
+			progress = s.moment(s.closed)
 		}
+		if progress > now.Time {
+			now.Ending = &progress
+		}
+		now.Time = min(now.Time, progress)
 	}
 	var value json.RawMessage
-	if known {
+	if !b.reached.IsZero() || now.Ending != nil || now.Partial != nil {
 		if value, err = json.Marshal(now); err != nil {
 			return err
 		}
@@ -141,7 +150,7 @@ func (b *bolt) resume(value json.RawMessage) error {
 		b.reached = at
 	}
 	b.saved = string(value)
-	b.windows.resume(stored.Time)
+	b.windows.resume(*cmp.Or(stored.Ending, &stored.Time))
 	if s, ok := b.windows.(*Sliding); ok {
 		s.partial = stored.Partial
 	}

@@ -94,7 +94,7 @@ type pane struct {
 	spilled *spilledPane // nil: all groups are in memory
 	items   int          // in memory, if they are counted
 	reader  *paneReader  // reads the groups that were not emitted yet; nil: no window with the pane is closing
-	removed bool         // its groups leave the checkpoint by reader
+	removed bool         // a reader has deleted its groups from the checkpoint
 }
 
 // blockPanes is the number of panes in the smallest blocks, and of smaller blocks in the others.

@@ -172,6 +172,9 @@ func TestSpillingChangesNoWindow(t *testing.T) {
 		if checkpointed {
 			both((*spillHost).save)
 		}
+		if string(got.stored["[]"]) != string(want.stored["[]"]) { // rows that are appended for the next run must not be late
+			t.Fatalf("%v: the stored watermark is %s, want %s", options, got.stored["[]"], want.stored["[]"])
+		}
 		if options["tuples"] != nil && options["slide"] != nil { // their last tuples stay
 			return
 		}

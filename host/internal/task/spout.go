@@ -77,7 +77,7 @@ type SpoutLoop struct {
 	held       checkpoint.HeldAcks                            // acked, but not told yet
 	limit      atomic.Int64                                   // how many trees may be open if the configuration has no limit; 0: any number
 	cautious   atomic.Bool                                    // the limit is low, until a first checkpoint has shown that it need not wait
-	slowStart  atomic.Bool                                    // until that checkpoint, each tree that has ended raises the limit by one
+	slowStart  atomic.Bool                                    // until that checkpoint, each acked tree raises the limit by one
 	ended      uint64                                         // number of its trees that had ended at the last checkpoint
 	Recent     int64                                          // the tracker's time during a burst, at most 2 ms old; 0: the clock has to be read
 }
@@ -298,8 +298,8 @@ func (l *SpoutLoop) room(most int) int {
 	return min(most, max(0, room))
 }
 
-// currentLimit returns how many trees may be open if the configuration does not say; 0: any number. During the slow start the added ones take
-// about as long as the run has so far, so the first checkpoint does not wait long.
+// currentLimit returns how many trees may be open if the configuration does not say; 0: any number. Slow start adds only as many trees as
+// were acked so far. Draining them therefore takes about as long as the run has lasted, which bounds the wait of the first checkpoint.
 func (l *SpoutLoop) currentLimit() int64 {
 	if !l.slowStart.Load() {
 		return l.limit.Load()
