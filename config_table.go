@@ -29,7 +29,7 @@ type keySection struct {
 var keySections = []keySection{
 	{title: "Delivery and backpressure", keys: []configKey{
 		{name: TopologyMessageTimeout, takes: secondsAboveZero, defaultValue: 30, passed: true,
-			meaning: "a tree that is not complete after this time fails; this can take up to twice as long"},
+			meaning: "a tree fails if a bolt holds one of its tuples for this long without an answer; time in queues does not count"},
 		{name: TopologyEnableTimeouts, takes: boolean, defaultValue: true, passed: true,
 			meaning: "false: trees never time out"},
 		{name: TopologyMaxSpoutPending, takes: atLeast(1), unset: "no limit; 4,000 if windows or joins use the spout's event time, or its rows travel in blocks; otherwise 262,144 with checkpoints", passed: true,

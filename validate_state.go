@@ -86,7 +86,7 @@ func (t *Topology) Promise() string {
 	if !counts {
 		return ""
 	}
-	var because, open []string // open: spouts in Go
+	var because, open, unknown []string // open: spouts in Go; unknown: bolts of other libraries
 	weakest := AtLeastOnce
 	for i := range t.Components {
 		c, why := &t.Components[i], ""
@@ -102,6 +102,11 @@ func (t *Topology) Promise() string {
 			continue
 		case c.Kind == BoltKind && !heard[c.ID] && !c.KeepsState() && !c.writes(byID):
 			why = "is not a transactional sink"
+		case c.Kind == BoltKind && heard[c.ID] && c.neverAcks():
+			why = "does not ack its tuples"
+		case c.Kind == BoltKind && heard[c.ID] && c.Implementation.Type == ShellImplementation:
+			unknown = append(unknown, c.ID)
+			continue
 		default:
 			continue
 		}
@@ -110,13 +115,26 @@ func (t *Topology) Promise() string {
 		}
 		because = append(because, fmt.Sprintf("%s %q %s", c.Kind, c.ID, why))
 	}
-	switch {
-	case because == nil && len(open) > 0:
-		return "with --state: exactly once, if the spout in Go has offsets (gstorm.Positioned): " + strings.Join(open, ", ")
-	case because == nil:
+	if because != nil {
+		return "with --state: " + weakest + ", because " + strings.Join(because, ", ")
+	}
+	var conditions []string
+	if open != nil {
+		conditions = append(conditions, "if the spout in Go has offsets (gstorm.Positioned): "+strings.Join(open, ", "))
+	}
+	if unknown != nil {
+		conditions = append(conditions, "if the multilang bolt anchors each emit to its input tuple: "+strings.Join(unknown, ", "))
+	}
+	if conditions == nil {
 		return "with --state: exactly once"
 	}
-	return "with --state: " + weakest + ", because " + strings.Join(because, ", ")
+	return "with --state: exactly once, " + strings.Join(conditions, "; and ")
+}
+
+// neverAcks reports whether the host acks a bolt's tuples, and so can't hold back its emits.
+func (c *Component) neverAcks() bool {
+	acks, set, _ := c.Config.Bool(Acks) // Validate has checked it
+	return set && !acks
 }
 
 // writes reports whether a component is a writer. byID has the topology's components.

@@ -89,6 +89,9 @@ type Options struct {
 	Clock *clock.Manual
 	// OnError receives each error of a component, from any goroutine; nil: none.
 	OnError func(stats.ComponentError)
+	// StopAtBugs fails the run when a process keeps failing tuples with an error of its program, such as an undefined method, unless
+	// gstorm.RetryMax is set. Such an error is then logged only once. It is for runs that a person watches.
+	StopAtBugs bool
 	// Share is the part of the topology that this worker runs; nil: all of it.
 	Share *Share
 }
@@ -162,6 +165,9 @@ type Starter = task.Starter
 
 // Process is a started child that has answered the handshake. child.Process documents the methods.
 type Process = task.Process
+
+// BugError is the Cause of a FailedError if Options.StopAtBugs has ended the run. Its text has the error, which was not logged.
+type BugError = task.BugError
 
 // FailedError says that the topology could not continue, because the Task of a Component died too often in a row or could not be
 // started. It wraps a *child.Death if a process died. With Final set, the topology must not be started again.

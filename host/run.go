@@ -14,7 +14,6 @@ import (
 	"github.com/gstorm/gstorm/host/internal/drain"
 	"github.com/gstorm/gstorm/host/internal/redelivery"
 	"github.com/gstorm/gstorm/host/internal/task"
-	"github.com/gstorm/gstorm/host/internal/tree"
 	"github.com/gstorm/gstorm/internal/load/plan"
 	"github.com/gstorm/gstorm/internal/observe/stats"
 )
@@ -41,6 +40,7 @@ func (w *Worker) Run(ctx context.Context) (err error) {
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
+	w.env.Fail = cancel
 	var owned sync.WaitGroup
 	if w.share != nil {
 		owned.Go(func() { w.env.Network.Run(ctx) })
@@ -114,6 +114,9 @@ func (w *Worker) Run(ctx context.Context) (err error) {
 	closeErr := w.env.Starter.Close()
 	owned.Wait()
 	w.env.CountLost()
+	if !errors.As(context.Cause(ctx), new(*BugError)) {
+		w.env.Reports.LogBugs(time.Now())
+	}
 	return w.conclude(w.explainMemory(context.Cause(ctx)), closeErr)
 }
 
@@ -366,34 +369,6 @@ func (w *Worker) waitIdle(ctx context.Context, tasks []*task.Task) {
 			still++
 		}
 	}
-}
-
-// expire ends the trees whose timeout has passed.
-func (w *Worker) expire(ctx context.Context) {
-	ticker := time.NewTicker(tree.ExpiryInterval(w.shortestTimeout()))
-	defer ticker.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-ticker.C:
-			for _, t := range w.env.Trackers {
-				if t != nil {
-					t.Advance()
-				}
-			}
-		}
-	}
-}
-
-func (w *Worker) shortestTimeout() time.Duration {
-	shortest := time.Hour
-	for _, l := range w.env.Loops {
-		if t := l.Settings.MessageTimeout; t > 0 {
-			shortest = min(shortest, t)
-		}
-	}
-	return shortest
 }
 
 // conclude sets the final status of the run and returns its error. cause is why the run's context has ended.

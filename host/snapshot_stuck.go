@@ -15,6 +15,8 @@ const (
 	awaitGiveUp = time.Second
 	// remindEvery is the time between two warnings about the same component.
 	remindEvery = time.Minute
+	// bugsLoggedAfter is how long an error of the program is not logged, because it may end the run; see Options.StopAtBugs.
+	bugsLoggedAfter = 4 * time.Second
 )
 
 // stuck returns the stuck tuples of this worker's bolts, by component.
@@ -74,6 +76,7 @@ func (w *Worker) logStalls(ctx context.Context) {
 			return
 		case <-tick.C:
 		}
+		w.env.Reports.LogBugs(time.Now().Add(-bugsLoggedAfter))
 		for _, s := range w.stuck() {
 			if time.Since(s.Since) >= stats.ReportAfter {
 				warn(subject{s.Component, false, s.Full}, s.String()+"; it is retried until it is handled, or "+gstorm.RetryMax+" makes it a dead letter",

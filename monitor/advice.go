@@ -69,7 +69,6 @@ const (
 	skew        = diagnose.Skew
 	heldShare   = diagnose.HeldShare
 	failedShare = 0.01
-	slowShare   = 0.5 // of the message timeout
 
 	current       = diagnose.Current
 	mostCauses    = 5    // that are named
@@ -479,7 +478,7 @@ func (a *adviser) waits(c *ComponentView) {
 	}
 }
 
-// trees adds advice if trees time out, or take almost as long as the message timeout, and nothing else explains it.
+// trees adds advice if trees time out, and nothing else explains it.
 func (a *adviser) trees() {
 	if a.slow != "" || len(a.explained) > 0 {
 		return
@@ -487,10 +486,7 @@ func (a *adviser) trees() {
 	if a.Trees.TimedOut > 0 {
 		a.add(Advice{
 			Severity: Warn, Diagnosis: alerts.Failures, Message: stats.Quantity(int(a.Trees.TimedOut), "tuple") + " timed out so far", Page: "failures", past: !a.signs.Rose("", diagnose.TimeoutSign, a.Now),
-			Advice: "a bolt does not answer, or queues are long: raise topology.message.timeout.secs, or lower topology.max.spout.pending",
+			Advice: "a bolt holds them without an ack or a fail: if it needs more time, raise topology.message.timeout.secs",
 		})
-	}
-	if a.timeout > 0 && a.Latency.P99 > slowShare*a.timeout*1000 {
-		a.add(Advice{Severity: Warn, Message: fmt.Sprintf("the slowest tuples take %.1f s of the %.0f s allowed", a.Latency.P99/1000, a.timeout), Advice: "slower ones time out, and are replayed"})
 	}
 }

@@ -96,7 +96,6 @@ type TopologyView struct {
 	known             []Cause           // all that errors name
 	retries           bool              // tuples that fail too often become dead letters
 	restarted         map[string]uint64 // restarts of tasks in the last 10 s, by component
-	timeout           float64           // the message timeout in seconds; 0: none
 	plan              *plan.Plan        // nil: it is not known
 	signs             diagnose.Signs
 	starting          bool // not all tasks are ready
@@ -184,9 +183,6 @@ func viewTopology(r *record, kind string, now time.Time, role string) *TopologyV
 		}
 	}
 	if t.Plan != nil {
-		if d, ok, err := t.Plan.Config.Seconds(gstorm.TopologyMessageTimeout); ok && err == nil {
-			v.timeout = d.Seconds()
-		}
 		for i := range t.Plan.Components {
 			if most, _, _ := t.Plan.Components[i].Config.Int(gstorm.RetryMax); most > 0 { // Validate has checked it
 				v.retries = true

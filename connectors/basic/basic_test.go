@@ -244,34 +244,20 @@ func TestRateLimit(t *testing.T) {
 	})
 }
 
-func TestRateLimitMindsTheMessageTimeout(t *testing.T) {
-	for _, test := range []struct {
-		rate   float64
-		config gstorm.Config
-		log    string
-		err    string
-	}{
-		{rate: 10000},
-		{rate: 10, log: `hint="set topology.max.spout.pending to 150 at most"`},
-		{rate: 10, config: gstorm.Config{gstorm.TopologyMaxSpoutPending: 150}},
-		{rate: 10, config: gstorm.Config{gstorm.TopologyEnableTimeouts: false}},
-		{rate: 0.05, err: "at 0.025 tuples per second and task, a tuple waits longer than topology.message.timeout.secs (30s)"},
-	} {
-		var log bytes.Buffer
-		task := connectortest.Task(t, 0, 2)
-		task.Logger = slog.New(slog.NewTextHandler(&log, nil))
-		task.Config = task.Config.Merge(test.config)
-		made, err := build("rate_limit", options{"rate": test.rate})
+func TestOnlyHeldTuplesOfARateLimitCanTimeOut(t *testing.T) {
+	open := func(o options) error {
+		made, err := build("rate_limit", o, gstorm.Fields{"a"})
 		if err != nil {
 			t.Fatal(err)
 		}
-		err = made.NewBolt().(gstorm.Opener).Open(t.Context(), task)
-		if text := fmt.Sprint(err); err != nil && text != test.err || err == nil && test.err != "" {
-			t.Errorf("%v a second: %s, want %s", test.rate, text, test.err)
-		}
-		if !strings.Contains(log.String(), test.log) || test.log == "" && log.Len() > 0 {
-			t.Errorf("%v a second %v: logged %q, want %q", test.rate, test.config, &log, test.log)
-		}
+		return made.NewBolt().(gstorm.Opener).Open(t.Context(), connectortest.Task(t, 0, 2))
+	}
+	if err := open(options{"rate": 0.05}); err != nil {
+		t.Errorf("without keys: %v", err)
+	}
+	const want = "at 0.025 tuples per second and task, a tuple waits longer than topology.message.timeout.secs (30s)"
+	if err := open(options{"rate": 0.05, "by": []any{"a"}}); fmt.Sprint(err) != want {
+		t.Errorf("with keys: %v, want %s", err, want)
 	}
 }
 

@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
-	"time"
 
 	"golang.org/x/time/rate"
 
@@ -17,9 +15,7 @@ import (
 func rateLimitDefinition() catalog.Definition {
 	return catalog.Definition{
 		Name: "rate_limit", Kind: gstorm.BoltKind, Doc: "limits the rate of tuples; the others wait, and none are lost",
-		Details: "Waiting tuples can time out. If more tuples can wait than pass within `topology.message.timeout.secs`, " +
-			"a warning at the start says so, and recommends a value for `topology.max.spout.pending`, which limits them.\n\n" +
-			"With `by`, each key has its own limit, and its tuples wait without delaying other keys. With several tasks, subscribe with the fields grouping on fields of `by`; " +
+		Details: "With `by`, each key has its own limit, and its tuples wait without delaying other keys. With several tasks, subscribe with the fields grouping on fields of `by`; " +
 			"otherwise each task gets a share of a key's rate. A task stops reading, which delays all keys, while `max_waiting` tuples wait, or while one more tuple of a key " +
 			"would wait for over 80 % of the message timeout. The log says so once. A key is forgotten as soon as its limit has recovered.",
 		Options: []catalog.Option{
@@ -60,42 +56,6 @@ type rateLimitBolt struct {
 func (b *rateLimitBolt) Open(_ context.Context, task *gstorm.TaskContext) error {
 	share := b.rate / float64(max(task.Tasks, 1))
 	b.limiter = rate.NewLimiter(rate.Limit(share), b.burst)
-	return b.checkWaiting(task, share)
-}
-
-// messageTimeout returns the message timeout; 0: there is none. It returns an error if a single tuple would time out. share is the
-// rate of one task.
-func messageTimeout(task *gstorm.TaskContext, share float64) (time.Duration, error) {
-	timeout, ok, err := task.Config.Seconds(gstorm.TopologyMessageTimeout)
-	if off, set, _ := task.Config.Bool(gstorm.TopologyEnableTimeouts); err != nil || !ok || set && !off {
-		return 0, err
-	}
-	if within := share * timeout.Seconds(); within < 1 {
-		return 0, fmt.Errorf("at %g tuples per second and task, a tuple waits longer than %s (%v)", share, gstorm.TopologyMessageTimeout, timeout)
-	}
-	return timeout, nil
-}
-
-// checkWaiting returns the error of messageTimeout, and logs a warning if many waiting tuples would time out.
-func (b *rateLimitBolt) checkWaiting(task *gstorm.TaskContext, share float64) error {
-	timeout, err := messageTimeout(task, share)
-	if timeout == 0 {
-		return err
-	}
-	waiting, ok, err := task.Config.Int(gstorm.TopologyMaxSpoutPending)
-	if err != nil {
-		return err
-	}
-	if !ok {
-		if waiting, _, err = task.Config.Int(gstorm.TopologyReceiveBuffer); err != nil {
-			return err
-		}
-	}
-	if time.Duration(float64(waiting)/share*float64(time.Second)) > timeout {
-		task.Logger.Warn("more tuples can wait for the rate limit than pass within the message timeout; the others time out and are replayed",
-			slog.Int("waiting", waiting), slog.Float64("rate", share), slog.Duration("timeout", timeout),
-			slog.String("hint", fmt.Sprintf("set %s to %d at most", gstorm.TopologyMaxSpoutPending, int(share*timeout.Seconds()))))
-	}
 	return nil
 }
 

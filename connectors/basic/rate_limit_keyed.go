@@ -147,6 +147,20 @@ func (b *keyedLimitBolt) releaseUntil(ctx context.Context, out *gstorm.Collector
 	return nil
 }
 
+// messageTimeout returns the message timeout; 0: there is none. It returns an error if a single held tuple would time out. share is the
+// rate of one task.
+func messageTimeout(task *gstorm.TaskContext, share float64) (time.Duration, error) {
+	timeout, ok, err := task.Config.Seconds(gstorm.TopologyMessageTimeout)
+	enabled, set, _ := task.Config.Bool(gstorm.TopologyEnableTimeouts)
+	if err != nil || !ok || set && !enabled {
+		return 0, err
+	}
+	if share*timeout.Seconds() < 1 {
+		return 0, fmt.Errorf("at %g tuples per second and task, a tuple waits longer than %s (%v)", share, gstorm.TopologyMessageTimeout, timeout)
+	}
+	return timeout, nil
+}
+
 // warn logs, once, that a key delays the others.
 func (b *keyedLimitBolt) warn(l *keyLimit) {
 	if b.hasWarned {

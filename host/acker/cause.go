@@ -25,6 +25,12 @@ type Cause struct {
 	GivenUp int
 }
 
+// TimeoutReason begins the Reason of a Cause that is a timeout. It is no field, so that workers of released versions can read the cause.
+const TimeoutReason = "it was not answered within the message timeout of "
+
+// TimedOut reports whether the component has held a tuple for too long. It returns false for nil.
+func (c *Cause) TimedOut() bool { return c != nil && strings.HasPrefix(c.Reason, TimeoutReason) }
+
 // String returns the cause as one line, without Stderr. For nil it returns "unknown cause".
 func (c *Cause) String() string {
 	if c == nil {

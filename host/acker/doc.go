@@ -19,6 +19,7 @@
 //	        Open              Close and zero             -> Acked
 //	(none) ------> open ----> Fail, FailAll              -> Failed
 //	                          Advance past the deadline  -> TimedOut
+//	                          Fail with a timeout        -> TimedOut
 //	                          Cancel                     (no outcome)
 //
 // Each spout's task has a Ledger of its own. Root.Task returns the task, so an update can be sent to it without a lookup.

@@ -141,14 +141,19 @@ func (l *Ledger[O]) CloseShared(r Root, xor uint64, more int32, now int64) {
 	l.settle(slot, now)
 }
 
-// Fail ends a root as failed, whether it is closed or not. It returns false if the root has ended, and counts that as late.
+// Fail ends a root as failed, or as timed out if the cause says so, whether it is closed or not. It returns false if the root has ended,
+// and counts that as late.
 func (l *Ledger[O]) Fail(r Root, cause *Cause, now int64) bool {
 	slot := l.find(r)
 	if slot == 0 {
 		l.counts.Late++
 		return false
 	}
-	l.end(slot, Failed, cause, now)
+	kind := Failed
+	if cause.TimedOut() {
+		kind = TimedOut
+	}
+	l.end(slot, kind, cause, now)
 	return true
 }
 

@@ -9,7 +9,7 @@ type Kind uint8
 const (
 	Acked    Kind = iota + 1 // all of its tuples were handled
 	Failed                   // a component failed a tuple, or died
-	TimedOut                 // its deadline has passed
+	TimedOut                 // its deadline has passed, or a component held a tuple for too long
 )
 
 // String returns the name that logs and summaries use.
@@ -31,7 +31,7 @@ type Outcome[O any] struct {
 	Owner O // passed to Open
 	Kind  Kind
 	More  int32  // how many messages it stands for besides one; see Ledger.CloseShared
-	Cause *Cause // passed to Fail or FailAll; nil for the other kinds
+	Cause *Cause // passed to Fail or FailAll; nil if the root was acked, or its deadline has passed
 	Age   int64  // from Open to the end, in the unit of the times
 }
 

@@ -50,6 +50,20 @@ func (p *Process) Usage() Usage {
 	return Usage{CPU: p.spent, Memory: stat.resident, Threads: stat.threads}
 }
 
+// Transferred returns how many bytes the same process as in CPUTime has read and written; 0: unknown.
+func (p *Process) Transferred() int64 {
+	p.mu.Lock() // as in Usage
+	defer p.mu.Unlock()
+	stat, ok := p.stat(p.claimedPID)
+	if p.reaped || !ok {
+		return 0
+	}
+	var read, written int64
+	text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/io", stat.pid)) // not every kernel counts them
+	_, _ = fmt.Sscanf(string(text), "rchar: %d\nwchar: %d", &read, &written)
+	return read + written
+}
+
 // stat returns the kernel's data about the process that CPUTime describes.
 func (p *Process) stat(claimed int) (procStat, bool) {
 	if claimed != 0 && claimed != p.pid {

@@ -28,3 +28,6 @@ func killMarked(string) (n int, first string) { return 0, "" }
 
 // widen does nothing, because only Linux can enlarge a pipe.
 func widen(*os.File) {}
+
+// Transferred returns 0, because the reads and writes of a process are unknown on this system.
+func (p *Process) Transferred() int64 { return 0 }

@@ -26,10 +26,10 @@ import (
 // RunScript plays a script against one worker on a virtual clock. After each command it waits until nothing more happens
 // at the current time, and prints what the children received and the host logged. The commands:
 //
-//	topology [key=value ...] [unanswered=COMMAND] [batches] [order] [classic]
+//	topology [key=value ...] [unanswered=COMMAND] [batches] [order] [classic] [watched]
 //	                           input: one component a line: spout ID [STREAM:]FIELD,... or
 //	                           bolt ID[xTASKS] [state=NAME,... or timers] [[STREAM:]FIELD,...] < SOURCE[:STREAM] GROUPING [FIELD,...] ; more inputs.
-//	                           With the argument commits, the worker stores what it remembers
+//	                           With the argument commits, the worker stores its state; with watched, it stops at bugs
 //	say TASK [times=N]         input: messages that the task's process writes, one a line
 //	answer TASK COMMAND        input: messages that it writes each time that it gets the command, also after a restart;
 //	                           the command end stands for the end of its input
@@ -170,6 +170,7 @@ func death(t *testing.T, d *datadriven.TestData) child.Death {
 // start plans the topology and runs it.
 func (e *environment) start(d *datadriven.TestData) error {
 	topology := &gstorm.Topology{Version: gstorm.DescriptionVersion, Name: "test", Config: gstorm.Config{}}
+	watched := false
 	for _, arg := range d.CmdArgs {
 		switch arg.Key {
 		case "unanswered":
@@ -183,6 +184,9 @@ func (e *environment) start(d *datadriven.TestData) error {
 			continue
 		case "commits":
 			e.commits = &Commits{}
+			continue
+		case "watched":
+			watched = true
 			continue
 		case "ends":
 			e.starter.Ends = true
@@ -213,7 +217,7 @@ func (e *environment) start(d *datadriven.TestData) error {
 	}
 	e.plan = p
 	options := host.Options{
-		Plan: p, Starter: e.starter, Seed: 1, Levels: &e.levels, Logger: slog.New(&e.logs),
+		Plan: p, Starter: e.starter, Seed: 1, Levels: &e.levels, Logger: slog.New(&e.logs), StopAtBugs: watched,
 		Launch: func(c *plan.Component) (host.Launch, error) { return host.Launch{Command: []string{c.ID}}, nil },
 	}
 	if e.commits != nil {

@@ -100,6 +100,13 @@ func (a *Answers) GiveUp(by *Input, l *acker.Lineage, cause *acker.Cause) {
 	}
 }
 
+// TimeOut fails the trees of a tuple that its component still has. The tuple does not count as answered.
+func (a *Answers) TimeOut(l *acker.Lineage, cause *acker.Cause) {
+	for e := range l.Edges() {
+		a.of(e.Root).Fail(e.Root, cause)
+	}
+}
+
 // GiveUpAll gives up every tuple in flight, oldest first, and flushes.
 func (a *Answers) GiveUpAll(tuples *InFlight, cause *acker.Cause) {
 	tuples.AnswerBefore(math.MaxUint64, func(t *Tuple) { a.GiveUp(t.Input, &t.Lineage, cause) })

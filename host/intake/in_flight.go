@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/acker"
 	"github.com/gstorm/gstorm/host/stopwatch"
 	"github.com/gstorm/gstorm/host/transfer"
@@ -25,17 +26,20 @@ type Tuple struct {
 	Input   *Input    // by which it came
 	// Again is what the component gets if it fails the tuple or dies with it; nil: nothing. Its lineage is not set.
 	Again *transfer.Delivery
+	// Values is the tuple itself, if it may have to be shown and Again is nil; otherwise nil.
+	Values *gstorm.Tuple
 	// Partial is set if a part of its effects was applied before it came into the table.
 	Partial bool
 	acc     uint64 // XOR of the edges that were emitted from it
 	id      uint64
 }
 
+// HadEffects reports whether something that derives from the tuple was sent or applied, which would be repeated with the tuple.
+func (t *Tuple) HadEffects() bool { return t.Partial || t.acc != 0 }
+
 // InFlight is the table of the unanswered tuples of one task's component, by ID. It may be used by any goroutine: for child
 // processes the writer adds tuples and the reader removes them.
 type InFlight struct {
-	forget time.Duration // age at which a tracked tuple is dropped, because its tree has long timed out; 0: never
-
 	mu      sync.Mutex // guards all below
 	next    uint64     // the next ID; IDs are never reused, not even after a restart
 	oldest  uint64     // no lower ID is in tuples
@@ -51,12 +55,14 @@ type InFlight struct {
 
 	forgotten     uint64 // number of tuples that were dropped because of maxUntracked, and whose answers are still to come
 	lastForgotten uint64 // ID of the newest of them
+
+	timeouts timeouts
 }
 
-// NewInFlight returns an empty table. Tuples of trees are dropped from it after twice the message timeout; 0: never. busy runs
-// while there are tuples, without ticks; nil: it is not measured.
+// NewInFlight returns an empty table. messageTimeout is the limit of Expire; 0: none. A tuple that has timed out is dropped after
+// as long again. busy runs while there are tuples, without ticks; nil: it is not measured.
 func NewInFlight(messageTimeout time.Duration, busy *stopwatch.Watch) *InFlight {
-	return &InFlight{forget: 2 * messageTimeout, busy: busy, next: 1, oldest: 1}
+	return &InFlight{timeouts: timeouts{limit: messageTimeout}, busy: busy, next: 1, oldest: 1}
 }
 
 // NextID returns the ID that the next tuple will get, unless HeartbeatID is called first. Only the goroutine that adds tuples can rely on it.
@@ -86,9 +92,7 @@ func (f *InFlight) Add(tuples ...Tuple) (first uint64) {
 		f.added = f.next
 		f.next++
 	}
-	if n := len(tuples); n > 0 {
-		f.sweep(tuples[n-1].Since, sweptPerTuple*n)
-	}
+	f.sweep(sweptPerTuple * len(tuples))
 	return first
 }
 
@@ -109,7 +113,7 @@ func (f *InFlight) HeartbeatID() uint64 {
 }
 
 // sweep drops entries that nobody will answer any more, oldest first. It looks at no more than most IDs.
-func (f *InFlight) sweep(now time.Time, most int) {
+func (f *InFlight) sweep(most int) {
 	for range most {
 		e := f.tuples.get(f.oldest)
 		switch {
@@ -117,7 +121,7 @@ func (f *InFlight) sweep(now time.Time, most int) {
 			return
 		case e == nil:
 		case e.Lineage.Tracked():
-			if f.forget == 0 || now.Sub(e.Since) < f.forget {
+			if f.oldest > f.timeouts.forget {
 				return
 			}
 			f.drop(e)
@@ -165,6 +169,9 @@ func (f *InFlight) Answer(first, last uint64, answered func(id uint64, e *Tuple)
 	}
 	for id := first; id <= last; id++ {
 		if e := f.tuples.get(id); e != nil {
+			if !e.Input.Tick {
+				f.timeouts.answered, f.timeouts.heard = max(f.timeouts.answered, id), true
+			}
 			answered(id, e)
 			f.drop(e)
 		} else {
@@ -262,7 +269,7 @@ func (f *InFlight) Partial() bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for e := range f.tuples.all {
-		if !e.Input.Tick && (e.Partial || e.acc != 0) {
+		if !e.Input.Tick && e.HadEffects() {
 			return true
 		}
 	}

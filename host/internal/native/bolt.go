@@ -47,6 +47,7 @@ type nativeBolt struct {
 	concurrent    *concurrentBolt // nil: the bolt gets one call at a time
 	pace          pace
 	keeps         bool // its calls can change what checkpoints store
+	timesOut      bool // the tuple of a call can time out; a built-in bolt that blocks only applies backpressure
 	interruptible bool // a checkpoint can be taken during a call
 	retains       bool // a tuple of the current batch has failed or is withheld
 	outside       bool // the current call has left the gate; see stepOut
@@ -63,6 +64,7 @@ func newNativeBolt(t *task.Task, bolt gstorm.Bolt) *nativeBolt {
 	b.collector = gstorm.NewCollector(&b.sink)
 	b.batches, _ = bolt.(gstorm.BatchBolt)
 	t.Ordered = t.Redeliveries != nil && b.batches == nil
+	b.timesOut = t.Settings.MessageTimeout > 0 && t.Component.Implementation.Type == gstorm.NativeImplementation
 	b.flusher, _ = bolt.(gstorm.Flusher)
 	t.Flushing.Possible.Store(b.flusher != nil)
 	return b
@@ -242,6 +244,7 @@ func (b *nativeBolt) handle(ctx context.Context, batch *transfer.Batch) {
 			b.fail(err)
 		}
 	}
+	b.Call.End()
 	b.sink.gathered.Settle()
 	b.sendAnchoredRows()
 	if b.part.open { // cut within a part
@@ -259,6 +262,9 @@ func (b *nativeBolt) handleRest(ctx context.Context) {
 		if !b.part.open {
 			b.part = partOutcome{open: true}
 			b.sink.beginPart(c.Input, c.Lineage, c.Tuples)
+			if b.timesOut {
+				b.Call.Begin(c.Lineage)
+			}
 		}
 		for c.Left > 0 {
 			if ctx.Err() != nil { // before each tuple: a call with an ended context may do nothing, and its tuple would be acked

@@ -17,6 +17,7 @@ type childBolt struct {
 	*Child
 	cursor intake.Cursor // a batch that one process has begun is continued by the next one
 	tuple  gstorm.Tuple  // the one that is being written
+	bugs   bugWatch
 }
 
 // run starts one process after the other until the task ends or must not be restarted.

@@ -127,7 +127,7 @@ func (s *boltSession) stopIfCarried() {
 		return
 	case <-s.Env.Drain.Carried:
 	}
-	if p, ok := s.p.(interface{ Terminate() }); ok && s.InFlight.Waiting() {
+	if p, ok := s.p.(terminator); ok && s.InFlight.Waiting() {
 		p.Terminate()
 	}
 	limit := time.NewTimer(drain.StopGrace)
@@ -287,6 +287,8 @@ func (s *boltSession) add(id uint64, now time.Time) bool {
 		}
 		s.copies[0] = transfer.Delivery{Tuple: *t, Failures: c.Batch.Failures(c.Part)}
 		s.added[len(s.added)-1].Again, s.copies = &s.copies[0], s.copies[1:]
+	} else if s.keepsValues() {
+		s.added[len(s.added)-1].Values = new(*t)
 	}
 	var err error
 	if s.out, err = s.frames.Add(s.out, id, t); err == nil {
@@ -381,7 +383,7 @@ func (s *boltSession) takeUrgent(dst []byte) []byte {
 	defer s.mu.Unlock()
 	dst = append(s.appendProfile(s.appendLevel(dst)), s.urgent...)
 	s.urgent = s.urgent[:0]
-	if s.heartbeat || s.HeartbeatWanted.Swap(false) && (s.p.Extension().Has(multilang.FeatureEnd) || s.singleThreaded()) {
+	if s.HeartbeatWanted.Swap(false) || s.heartbeat {
 		s.heartbeat = false
 		dst = s.appendHeartbeat(dst)
 	}
@@ -500,6 +502,7 @@ func (s *boltSession) failAnchors(m *multilang.Message, reason string) (any bool
 		}
 		s.InFlight.Answer(id, id, func(id uint64, f *intake.Tuple) {
 			any = any || !f.Input.Tick
+			s.noteBug(f, reason)
 			s.FailTuple(f, s.cause(id, reason), 0)
 		})
 	}
@@ -546,7 +549,9 @@ func (s *boltSession) ack(f *intake.Tuple, now time.Time) {
 func (s *boltSession) fail(id uint64, f *intake.Tuple, now time.Time) {
 	s.times.Add(f.Since, now)
 	cause := s.cause(id, "the component failed the tuple")
-	s.reported.Explain(id, cause)
+	if bug := s.reported.Explain(id, cause); bug != "" {
+		s.noteBug(f, bug)
+	}
 	if !s.returns {
 		id = 0
 	}

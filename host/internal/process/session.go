@@ -33,6 +33,7 @@ type childSession struct {
 	failed      atomic.Bool            // it has reported an error
 	handling    atomic.Bool            // the reader is handling a message and reads no others, so silence means nothing
 	inputClosed atomic.Bool            // its input was closed
+	dismissed   atomic.Bool            // it has ignored that, and was sent SIGTERM
 	worksOn     atomic.Bool            // it works in the background on tuples that it has acked
 	ended       atomic.Bool            // it has said that it exits in order
 	awaiting    atomic.Pointer[string] // what it waits for before it exits, "": nothing; nil: it has not reported that
@@ -65,10 +66,7 @@ func (s *childSession) stop(ctx context.Context, limit *drain.Limit) {
 	if err := s.p.CloseInput(); err != nil {
 		s.Log.Debug("close input", slog.Any("error", err))
 	}
-	select {
-	case <-s.p.Done():
-	case <-ctx.Done():
-	case <-limit.Expired:
+	if !s.awaitExit(ctx, limit) {
 		s.Log.Warn("component does not end, it is stopped", slog.Int("pid", s.p.PID()), slog.Duration("limit", s.Env.Drain.EndLimit()))
 		_ = s.p.Stop(ctx) // Recv returns the same
 	}
@@ -89,7 +87,7 @@ func (s *childSession) exitedEarly(death *child.Death) bool {
 // reportEnd reports an end that was asked for and went wrong; nothing is lost with it. Exit codes of libraries that only know the
 // classic protocol mean nothing, because they exit with any code when their input ends.
 func (s *childSession) reportEnd(death *child.Death) {
-	if s.exitedEarly(death) || death.Signal != "" || death.ExitCode != 0 && s.p.Extension() != nil {
+	if s.exitedEarly(death) || death.Signal != "" && !s.dismissed.Load() || death.ExitCode != 0 && s.p.Extension() != nil {
 		s.died(death, 0)
 	}
 }
@@ -139,10 +137,12 @@ func (s *childSession) handleCommon(m *multilang.Message) bool {
 		}
 		s.failed.Store(true)
 		s.p.Reported(m.Msg, m.File, m.Line)
-		s.reported.Add(m)
-		s.ReportError(stats.ComponentError{
-			PID: s.p.PID(), Message: m.Msg, File: m.File, Line: m.Line, Tuple: tupleID(m), Lost: m.Lost,
-		})
+		e := stats.ComponentError{PID: s.p.PID(), Message: m.Msg, File: m.File, Line: m.Line, Tuple: tupleID(m), Lost: m.Lost}
+		if bug := s.reported.Add(m); bug && s.StopsAtBugs() {
+			s.ReportBug(e)
+		} else {
+			s.ReportError(e)
+		}
 	case multilang.Background:
 		s.worksOn.Store(!m.Idle)
 	case multilang.End:

@@ -40,6 +40,10 @@ func New(t *task.Task) (*Child, func(context.Context) error) {
 		return c, (&childSpout{Child: c, loop: task.NewSpoutLoop(t)}).run
 	}
 	t.InFlight = intake.NewInFlight(t.Settings.MessageTimeout, t.Busy)
+	t.Initializing = func() bool {
+		s := c.current.Load()
+		return s == nil || s.initializing()
+	}
 	b := &childBolt{Child: c}
 	t.UseCursor(&b.cursor)
 	return c, b.run

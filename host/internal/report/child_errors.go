@@ -20,38 +20,49 @@ const maxReportedErrors = 64
 // command has no reason. The reader of one session uses them, and after its end the task.
 type ChildErrors struct {
 	list     []reportedError // oldest first
+	fresh    bool            // no tuple has failed since the last one
 	Answered bool            // the component has acked or failed a tuple
 }
 
 // reportedError is an error about the tuples with the IDs first to last; 0: about none.
 type reportedError struct {
 	first, last uint64
-	thrown      bool // the library has reported an exception, so a missing tuple ID means that it was about no tuple
+	thrown      bool   // the library has reported an exception, so a missing tuple ID means that it was about no tuple
+	bug         string // the whole text if IsBug is true; otherwise ""
 	reason      string
 	file        string
 	line        int
 }
 
-// Add records a reported error.
-func (r *ChildErrors) Add(m *multilang.Message) {
+// Add records a reported error, and returns what IsBug says of it.
+func (r *ChildErrors) Add(m *multilang.Message) (bug bool) {
 	e := reportedError{reason: reasonOf(m.Msg, m.File, m.Line), file: m.File, line: m.Line, thrown: m.Class != ""}
+	if IsBug(m.Class, m.Msg) {
+		e.bug = m.Msg
+	}
 	if m.TupleIDOK {
 		e.first, e.last = m.TupleID, max(m.TupleID, m.LastID)
 	}
 	if len(r.list) >= maxReportedErrors {
 		r.list = slices.Delete(r.list, 0, 1)
 	}
-	r.list = append(r.list, e)
+	r.list, r.fresh = append(r.list, e), true
+	return e.bug != ""
 }
 
-// Explain sets reason, file and line in the cause of a failure, if the component has reported an error about that tuple.
-func (r *ChildErrors) Explain(tuple uint64, c *acker.Cause) {
+// Explain sets reason, file and line in the cause of a failure, if the component has reported an error about that tuple. It returns
+// the text of that error if IsBug is true of it, otherwise "". The classic protocol names no tuple, so there a bug explains the next failure.
+func (r *ChildErrors) Explain(tuple uint64, c *acker.Cause) (bug string) {
+	fresh := r.fresh
+	r.fresh = false
 	for _, e := range slices.Backward(r.list) {
-		if e.first != 0 && e.first <= tuple && tuple <= e.last {
+		if e.first != 0 && e.first <= tuple && tuple <= e.last || fresh && e.bug != "" && !e.thrown {
 			c.Reason, c.File, c.Line = e.reason, e.file, e.line
-			return
+			return e.bug
 		}
+		fresh = false
 	}
+	return ""
 }
 
 // DescribeDeath describes how the component's process has ended, as the rest of a sentence that begins with the component's name.
@@ -130,6 +141,9 @@ func SummaryLine(text string) string {
 func LossReason(c *acker.Cause) string {
 	if c.Death != "" {
 		return c.Death
+	}
+	if c.TimedOut() {
+		return "held a tuple for too long: " + c.Reason
 	}
 	return "failed: " + withPosition(c.Reason, c.File, c.Line)
 }

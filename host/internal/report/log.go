@@ -1,6 +1,7 @@
 package report
 
 import (
+	"context"
 	"fmt"
 	"log/slog"
 	"slices"
@@ -29,7 +30,8 @@ type Log struct {
 
 	mu     sync.Mutex // guards all below
 	byComp map[string]*componentErrors
-	warned map[string]bool // by the key of Reporter.WarnOnce
+	warned map[string]bool        // see first
+	bugs   []stats.ComponentError // that are not logged yet, oldest first
 }
 
 type componentErrors struct {
@@ -51,13 +53,54 @@ func NewLog(log *slog.Logger, p *plan.Plan, store *secrets.Store) *Log {
 	return &Log{Logger: log, plan: p, secrets: store, byComp: map[string]*componentErrors{}, warned: map[string]bool{}}
 }
 
-func (l *Log) keep(t *Reporter, e stats.ComponentError) (show bool, withheld int) {
+func (l *Log) keep(e stats.ComponentError) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	c := l.component(e.Component)
-	c.add(e)
-	if e.Time.Sub(c.window) >= t.errorInterval {
-		c.window, c.logged = e.Time, 0
+	l.component(e.Component).add(e)
+}
+
+// LogBugs logs the errors of Reporter.ReportBug that have occurred up to a time.
+func (l *Log) LogBugs(until time.Time) {
+	l.mu.Lock()
+	due := 0
+	for due < len(l.bugs) && !l.bugs[due].Time.After(until) {
+		due++
+	}
+	list := l.bugs[:due]
+	l.bugs = l.bugs[due:]
+	l.mu.Unlock()
+	for _, e := range list {
+		l.logError(e, 0)
+	}
+}
+
+func (l *Log) logError(e stats.ComponentError, withheld int) {
+	attrs := []slog.Attr{slog.String("component", e.Component), slog.Int("task", e.Task)}
+	if e.PID != 0 {
+		attrs = append(attrs, slog.Int("pid", e.PID))
+	}
+	if e.File != "" {
+		attrs = append(attrs, slog.String("file", e.File), slog.Int("line", e.Line))
+	}
+	if e.Tuple != "" {
+		attrs = append(attrs, slog.String("tuple", e.Tuple))
+	}
+	if e.Lost > 0 {
+		attrs = append(attrs, slog.Uint64("lost", e.Lost))
+	}
+	if withheld > 0 {
+		attrs = append(attrs, slog.Int("withheld", withheld))
+	}
+	l.Logger.LogAttrs(context.Background(), slog.LevelError, e.Message, attrs...)
+}
+
+// admit reports whether a task's error may be logged now, and how many were withheld since the last one.
+func (l *Log) admit(t *Reporter, now time.Time) (show bool, withheld int) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	c := l.component(t.Component.ID)
+	if now.Sub(c.window) >= t.errorInterval {
+		c.window, c.logged = now, 0
 	}
 	if c.logged >= t.maxErrors {
 		c.withheld++
@@ -83,14 +126,20 @@ func (c *componentErrors) add(e stats.ComponentError) {
 
 // keepFirst keeps a warning among the errors. It returns false and does nothing if there has been one with the same key.
 func (l *Log) keepFirst(key string, e stats.ComponentError) bool {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.warned[key] {
+	if !l.first(key) {
 		return false
 	}
-	l.warned[key] = true
-	l.component(e.Component).add(e)
+	l.keep(e)
 	return true
+}
+
+// first reports whether it is called with a key for the first time.
+func (l *Log) first(key string) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	known := l.warned[key]
+	l.warned[key] = true
+	return !known
 }
 
 // component returns the entry of a component. mu is held.

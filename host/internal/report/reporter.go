@@ -2,7 +2,7 @@
 package report
 
 import (
-	"context"
+	"fmt"
 	"log/slog"
 	"time"
 
@@ -90,6 +90,25 @@ func (t *Reporter) FailedWith(err error, where string, lost uint64) {
 
 // ReportError records an error of a task's component.
 func (t *Reporter) ReportError(e stats.ComponentError) {
+	e = t.record(e)
+	if show, withheld := t.Reports.admit(t, e.Time); show {
+		t.Reports.logError(e, withheld)
+	}
+}
+
+// ReportBug is ReportError for an error that may soon end the run, which then shows it. Only the first one of the component at its
+// file and line is logged, by Log.LogBugs.
+func (t *Reporter) ReportBug(e stats.ComponentError) {
+	e = t.record(e)
+	if l := t.Reports; l.first(fmt.Sprintf("bug %s %s:%d", e.Component, e.File, e.Line)) {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		l.bugs = append(l.bugs, e)
+	}
+}
+
+// record counts and keeps an error, and returns it with all its fields.
+func (t *Reporter) record(e stats.ComponentError) stats.ComponentError {
 	t.Count.Errors.Add(1)
 	e.Message = t.Hide(e.Message)
 	if e.Lost > 0 {
@@ -103,23 +122,6 @@ func (t *Reporter) ReportError(e stats.ComponentError) {
 	if t.Reports.OnError != nil {
 		t.Reports.OnError(e)
 	}
-	if show, withheld := t.Reports.keep(t, e); show {
-		attrs := []slog.Attr{slog.String("component", e.Component), slog.Int("task", e.Task)}
-		if e.PID != 0 {
-			attrs = append(attrs, slog.Int("pid", e.PID))
-		}
-		if e.File != "" {
-			attrs = append(attrs, slog.String("file", e.File), slog.Int("line", e.Line))
-		}
-		if e.Tuple != "" {
-			attrs = append(attrs, slog.String("tuple", e.Tuple))
-		}
-		if e.Lost > 0 {
-			attrs = append(attrs, slog.Uint64("lost", e.Lost))
-		}
-		if withheld > 0 {
-			attrs = append(attrs, slog.Int("withheld", withheld))
-		}
-		t.Reports.Logger.LogAttrs(context.Background(), slog.LevelError, e.Message, attrs...)
-	}
+	t.Reports.keep(e)
+	return e
 }

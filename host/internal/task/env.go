@@ -53,6 +53,11 @@ type Env struct {
 	// Answer adds a tuple of a tree to the answer of a function's call.
 	Answer func(call int64, t *gstorm.Tuple, lineage *acker.Lineage) error
 
+	// StopAtBugs ends the run when a process keeps failing tuples with an error of its program.
+	StopAtBugs bool
+	// Fail ends the run at once with an error. It is set before the tasks run, and only the first call counts.
+	Fail func(error)
+
 	// Limit says when the memory runs out.
 	Limit eviction.Limit
 
@@ -96,12 +101,8 @@ func (w *Env) AddTasks(c *plan.Component, runs func(task int) bool) error {
 	if err != nil {
 		return fmt.Errorf("component %q: %w", c.ID, err)
 	}
-	if w.Atomic {
-		s.acking = true
-		if w.Network == nil || w.Checkpoints != nil { // otherwise tuples can be lost with another worker
-			s.MessageTimeout = 0
-		}
-	}
+	s.acking = s.acking || w.Atomic
+	s.MessageTimeout = w.timeoutOf(c, &s)
 	if c.Kind == gstorm.BoltKind && c.Component.Config[gstorm.TimeLag] == nil {
 		s.time.Lag = 0 // the topology's lag is that of its spouts, and must not delay each stage of windows again
 	}

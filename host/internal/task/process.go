@@ -2,8 +2,10 @@ package task
 
 import (
 	"context"
+	"strings"
 	"time"
 
+	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/child"
 	"github.com/gstorm/gstorm/multilang"
 )
@@ -63,3 +65,25 @@ func (e *FailedError) Error() string {
 
 // Unwrap returns the cause.
 func (e *FailedError) Unwrap() error { return e.Cause }
+
+// BugError is the Cause of a FailedError if a bolt keeps failing with an error of its program; see Env.StopAtBugs.
+type BugError struct {
+	Bolt     string // with its kind
+	Message  string // of the error, with its backtrace
+	Tuple    string // the fields and values of one that has failed
+	Position string // of that tuple's origin in its source; "": unknown
+}
+
+// Error returns several lines.
+func (e *BugError) Error() string {
+	message := strings.ReplaceAll(strings.TrimSpace(e.Message), "\n", "\n         ")
+	text := e.Bolt + " keeps failing with an error of the program\n  error: " + message + "\n  tuple: " + e.Tuple
+	if e.Position != "" {
+		text += "\n  from:  " + e.Position
+	}
+	return text + "\n  Fix the program, or set " + gstorm.RetryMax + " to make dead letters of such tuples. Without a terminal they are retried forever."
+}
+
+// StopsAtBugs reports whether the run ends with a BugError when the task keeps failing with an error of its program. It does not if
+// the user has said what becomes of such tuples.
+func (t *Task) StopsAtBugs() bool { return t.Env.StopAtBugs && t.Settings.retryMax == 0 }

@@ -66,8 +66,7 @@ func (t *Task) Inactive() bool {
 		return true
 	}
 	if t.InFlight.NeedsHeartbeat() { // further heartbeats are sent after each second of silence
-		t.HeartbeatWanted.Store(true)
-		t.WakeUp()
+		t.askHeartbeat()
 	}
 	return false
 }

@@ -144,6 +144,9 @@ func (t *Task) again(f *intake.Tuple, key string, cause *acker.Cause, id uint64)
 			return false
 		}
 	}
+	if f.HadEffects() {
+		t.noteRepeatedEffects()
+	}
 	t.redeliver(key, t.Answers.Postpone(f, t.Out.Random), cause, id)
 	return true
 }

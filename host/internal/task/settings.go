@@ -11,7 +11,7 @@ import (
 // Settings are the values that the host needs of a component's configuration. They are read once.
 type Settings struct {
 	maxPending     int           // topology.max.spout.pending; 0: no limit
-	MessageTimeout time.Duration // 0: none
+	MessageTimeout time.Duration // see Env.timeoutOf; 0: none
 	acking         bool          // false: topology.acker.executors is 0
 	Tick           time.Duration // 0: none
 	TickSecs       int
@@ -74,9 +74,6 @@ func readSettings(c gstorm.Config) (Settings, error) {
 	}
 	if c[gstorm.TopologySubprocessTimeout] != nil { // it comes first, as in Storm's ShellBolt
 		s.Silence = r.seconds(gstorm.TopologySubprocessTimeout)
-	}
-	if r.bool(gstorm.TopologyEnableTimeouts) {
-		s.MessageTimeout = r.seconds(gstorm.TopologyMessageTimeout)
 	}
 	s.TickSecs = max(1, int(s.Tick.Round(time.Second)/time.Second))
 	if s.RestartMax == 0 {

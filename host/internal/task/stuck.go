@@ -58,8 +58,8 @@ const (
 
 var printSeed = maphash.MakeSeed()
 
-// fingerprint returns a hash of a tuple's stream and values, and the values as JSON; nil: they can't be encoded.
-func fingerprint(t *gstorm.Tuple) (hash uint64, text []byte) {
+// Fingerprint returns a hash of a tuple's stream and values, and the values as JSON; nil: they can't be encoded.
+func Fingerprint(t *gstorm.Tuple) (hash uint64, text []byte) {
 	kept := tree.Kept{JSON: t.JSON, Packed: t.Packed}
 	if kept.JSON == nil && kept.Packed == nil {
 		kept.Packed, _ = tree.Pack(t.Values) // Text then fails, too
@@ -98,7 +98,7 @@ func (t *Task) noteRedelivery(key string, d *transfer.Delivery, cause *acker.Cau
 	if d.Failures < stats.StuckAttempts {
 		return false
 	}
-	hash, text := fingerprint(&d.Tuple)
+	hash, text := Fingerprint(&d.Tuple)
 	before, behind := d.Failures, t.Redeliveries.Blocks(key)
 	if cause != nil {
 		before--
@@ -159,7 +159,7 @@ func (s *stuckTuples) release(due *redelivery.Released) (skipped map[int]*stuckT
 		if d.Failures < stats.StuckAttempts {
 			continue
 		}
-		hash, _ := fingerprint(&d.Tuple)
+		hash, _ := Fingerprint(&d.Tuple)
 		s.mu.Lock()
 		if e := s.find(hash, d.Failures, true); e != nil {
 			e.phase, e.attempt = released, e.attempt+1

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/gstorm/gstorm/host/acker"
 	"github.com/gstorm/gstorm/host/emit"
@@ -85,9 +86,11 @@ type Task struct {
 	held            *stopwatch.Watch               // runs while emitted tuples wait for room in queues
 	limited         *stopwatch.Watch               // runs while a spout has as many open trees as it may have
 	Process         CurrentProcess
+	Initializing    func() bool       // reports whether the bolt's process may still be initializing; nil for Go code
 	Background      *background.Group // background work of a Go component; nil before it is opened
 	Called          atomic.Int64      // when the spout's current call began, by the worker's clock; 0: it is in none
-	SlowCalls       atomic.Uint64     // successful calls of a bolt in Go that took slowTuple or longer
+	Call            CurrentCall
+	SlowCalls       atomic.Uint64 // successful calls of a bolt in Go that took slowTuple or longer
 	state           atomic.Int32
 	up              atomic.Bool            // it has been ready once
 	Broken          atomic.Bool            // the topology failed because of this task
@@ -127,7 +130,11 @@ func (t *Task) Stopped() bool { return t.Status() == Stopped }
 func (t *Task) BeginsTrees() *tree.Tracker {
 	w := t.Env
 	if w.Trackers[t.ID] == nil {
-		w.Trackers[t.ID] = tree.NewTracker(t.ID, t.Settings.MessageTimeout, w.treeClock(), w.Seed)
+		var timeout time.Duration // bolts time out the tuples that they hold, but the caller of a function also waits for queues
+		if t.Component.Function() != "" {
+			timeout = t.Settings.MessageTimeout
+		}
+		w.Trackers[t.ID] = tree.NewTracker(t.ID, timeout, w.treeClock(), w.Seed)
 		var checkpoint func()
 		if w.Checkpoints != nil {
 			checkpoint = w.Checkpoints.Request

@@ -2,6 +2,7 @@ package task
 
 import (
 	"log/slog"
+	"strings"
 	"sync"
 
 	"github.com/gstorm/gstorm"
@@ -11,27 +12,47 @@ import (
 // unanchoredText tells how to anchor in the libraries that do not do so by themselves.
 const unanchoredText = "Anchor them to their input tuple: on_receive(anchor: true) in RedStorm, emit(values, anchors=[tuple]) in storm.py"
 
-// What tuples without an anchor lack, in a topology with windows and in one with functions.
+// What tuples without an anchor lack, in a topology with windows, with functions, and with checkpoints.
 const (
-	withoutTime = "this component emits tuples without an anchor: they have the time of their emission, and the windows downstream do not wait for them. "
-	withoutCall = "this component emits tuples without an anchor: they are missing in the answers of functions. "
+	withoutTime      = "they have the time of their emission, and the windows downstream do not wait for them"
+	withoutCall      = "they are missing in the answers of functions"
+	withoutGuarantee = "after a failure or a crash they can be duplicated or missing, so the results are not exactly-once"
 )
 
 // unanchoredBy returns a function to be called when a component emits a tuple without an anchor, for all of its tasks. The first call
 // says so in the log. It returns nil if that does no harm.
 func (w *Env) unanchoredBy(c *plan.Component) func() {
-	what := ""
-	switch {
-	case c.Kind != gstorm.BoltKind:
-		return nil
-	case w.Plan.Called(c.ID):
-		what = withoutCall
-	case w.Watermarks != nil && w.Plan.LeadsToTimed(c.ID):
-		what = withoutTime
-	default:
+	if c.Kind != gstorm.BoltKind {
 		return nil
 	}
-	return sync.OnceFunc(func() { w.Log.Warn(what+unanchoredText, slog.String("component", c.ID)) })
+	var harms []string
+	switch {
+	case w.Plan.Called(c.ID):
+		harms = append(harms, withoutCall)
+	case w.Watermarks != nil && w.Plan.LeadsToTimed(c.ID):
+		harms = append(harms, withoutTime)
+	}
+	// The emits of built-in bolts and of bolts with state are checkpointed together with their cause.
+	if w.Checkpoints != nil && c.Implementation.Type != gstorm.BuiltinImplementation && c.Config[gstorm.States] == nil && w.hasConsumers(c) {
+		harms = append(harms, withoutGuarantee)
+	}
+	if harms == nil {
+		return nil
+	}
+	text := "this component emits tuples without an anchor: " + strings.Join(harms, "; ") + ". " + unanchoredText
+	return sync.OnceFunc(func() { w.Log.Warn(text, slog.String("component", c.ID)) })
+}
+
+func (w *Env) hasConsumers(c *plan.Component) bool {
+	return w.Plan.LeadsTo(c.ID, func(*plan.Component) bool { return true })
+}
+
+// noteRepeatedEffects is called when the component gets a tuple again whose emits could not be held back until its ack.
+func (t *Task) noteRepeatedEffects() {
+	if t.Env.Checkpoints != nil {
+		t.WarnOnce("repeated effects "+t.Component.ID, 0,
+			"a tuple is retried after some of its emits were sent, so the results can have duplicates and are not exactly-once")
+	}
 }
 
 // NoteUnanchored is called when the component has emitted a tuple without an anchor.

@@ -39,10 +39,6 @@ type Tracker struct {
 	settled int              // how many of the ledger's ended trees the origin has been told of
 	Epoch   int64            // when now was 0, in ms since 1970
 	spare   []acker.Update
-	// Patient is set for the results of a bolt, which can queue behind a slow consumer for longer than the timeout. They do not
-	// time out before backlogUntil, which moves on while old ones are acked.
-	Patient      bool
-	backlogUntil int64
 	// Ceiling is how far the event time of a tuple can advance the origin. Beyond it only reach does, for a bolt or a partitioned spout.
 	Ceiling int64
 	// untold is set while the task has not been told of a failure. What it emits then is not the failed tuple, unless message.again is set.
@@ -172,9 +168,6 @@ func (t *Tracker) Present(now int64) int64 { return t.Epoch + now/1000 }
 // settleTimes tells the origin of the trees that have ended since the last call. It counts on failed tuples to be emitted again.
 func (t *Tracker) settleTimes() {
 	for _, o := range t.ledger.Ended()[t.settled:] {
-		if t.Patient && o.Kind == acker.Acked && o.Age > t.timeout/8 {
-			t.backlogUntil = t.Now() + t.timeout
-		}
 		if o.Kind == acker.Acked || o.Owner.Silent() || o.Owner.Carried || o.Owner.Replay() || o.Owner.called() || t.Final {
 			t.Origin.Ended(o.Owner.span)
 		} else {
@@ -318,9 +311,7 @@ func (t *Tracker) Advance() {
 	now := t.Now()
 	t.lock()
 	before := t.ledger.Len()
-	if now >= t.backlogUntil {
-		t.ledger.Advance(now)
-	}
+	t.ledger.Advance(now)
 	ended := t.ledger.Len() < before
 	t.unlock()
 	if ended {

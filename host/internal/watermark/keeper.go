@@ -76,7 +76,7 @@ func NewKeeper(p *plan.Plan, started time.Time, send func([]progress.Report)) *K
 func (k *Keeper) Track(t *tree.Tracker, config Config, bolt bool) {
 	if k != nil {
 		t.Origin, t.Epoch = progress.NewOrigin(config.Lag.Milliseconds()), k.started.UnixMilli()
-		t.Fields, t.Patient = config.Reader != nil || config.Static || bolt, bolt
+		t.Fields = config.Reader != nil || config.Static || bolt
 	}
 }
 

@@ -218,6 +218,7 @@ func (g *group) runTopology(c *cli.Context) (err error) {
 	o.Screen = terminal.NewScreen(tty)
 	o.Logger = slog.New(terminal.NewHandler(o.Screen.Log(), o.LogLevel, tty.Colour))
 	o.Stay = tty.Size != nil
+	o.StopAtBugs = tty.Size != nil && !o.Watch && o.Debug == "" // with these, the user is about to fix the bug
 	if c.String("log-format") == "json" {
 		screen := terminal.NewScreen(terminal.Options{Out: g.env.Stdout, Err: g.env.Stderr})
 		o.Logger, o.Printed = jsonLogger(screen, o.LogLevel), jsonLogger(screen, slog.LevelInfo)

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -14,6 +15,7 @@ import (
 	"github.com/gstorm/gstorm/host"
 	"github.com/gstorm/gstorm/internal/load/launch"
 	"github.com/gstorm/gstorm/internal/observe/otlp"
+	"github.com/gstorm/gstorm/internal/observe/stats"
 	"github.com/gstorm/gstorm/internal/service/bucket"
 	"github.com/gstorm/gstorm/internal/service/pods"
 	"github.com/gstorm/gstorm/internal/service/standing"
@@ -247,6 +249,9 @@ func (r *runner) execute(ctx context.Context, l *launch.Loaded, w *watcher, star
 	r.alerts.end(e, failure)
 	e.tellLetters(r.remote)
 	end := e.Snapshot()
+	if failed, ok := errors.AsType[*host.FailedError](failure); ok && errors.As(failed, new(*host.BugError)) { // the failure shows the error
+		end.Errors = slices.DeleteFunc(end.Errors, func(e stats.ComponentError) bool { return e.Component == failed.Component })
+	}
 	if err := r.options.Output.End(&end); err != nil && failure == nil {
 		failure = err
 	}

@@ -63,6 +63,7 @@ type Options struct {
 	Clock      *clock.Manual
 	OnError    func(stats.ComponentError)
 
+	StopAtBugs       bool
 	EnforceResources bool
 	StoreLetters     func(context.Context) error
 }
@@ -117,7 +118,7 @@ func New(ctx context.Context, l *Loaded, p *plan.Plan, o Options) (*Worker, erro
 		Plan: p, Logger: o.Logger, Levels: o.Levels, Queries: o.Queries, Secrets: w.Secrets, Letters: w.Letters, SharedLetters: o.SharedLetters, Commits: commits, Traces: o.Traces,
 		Launch: w.launch, Builtin: l.builtins.New, Libraries: libraries(), Print: o.Print, Observe: o.Observe,
 		Guard: guard, Threads: o.Dedicated, Hold: o.Hold, Share: o.Share, DrainLimit: o.DrainLimit, HowToCut: o.HowToCut, EnforceResources: o.EnforceResources,
-		StoreLetters: o.StoreLetters, Clock: o.Clock, OnError: o.OnError, Spill: o.spill(p.Config), Machine: o.machine(p.Config), Heap: o.heap(),
+		StoreLetters: o.StoreLetters, Clock: o.Clock, OnError: o.OnError, StopAtBugs: o.StopAtBugs, Spill: o.spill(p.Config), Machine: o.machine(p.Config), Heap: o.heap(),
 	})
 	if err != nil {
 		return nil, &InvalidError{errors.Join(w.Secrets.Error(err), w.Secrets.Close())}

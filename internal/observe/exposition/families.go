@@ -30,7 +30,7 @@ var (
 	treesEmitted    = counter("topology_trees_emitted_total", "Tuple trees that spouts have started.")
 	treesAcked      = counter("topology_trees_acked_total", "Trees whose tuples were all acked.")
 	treesFailed     = counter("topology_trees_failed_total", "Trees with a tuple that failed, or that was lost because a task died.")
-	treesTimedOut   = counter("topology_trees_timed_out_total", "Trees that were not complete within the message timeout.")
+	treesTimedOut   = counter("topology_trees_timed_out_total", "Trees with a tuple that a bolt did not answer within the message timeout.")
 	treesLate       = counter("topology_late_answers_total", "Tuples that were acked or failed after their tree had ended.")
 	treesPending    = gauge("topology_trees_pending", "Trees that have not ended.")
 	commitNumber    = gauge("topology_commits", "Commits since the topology has its state.")

@@ -51,7 +51,7 @@ type Failure struct {
 
 // FailureCause says where and why a tree has failed, as far as that is known.
 type FailureCause struct {
-	Component string `json:"component"` // the component whose task failed it; "": it timed out
+	Component string `json:"component"` // the component whose task failed it, or held it until it timed out; "": unknown
 	Task      int    `json:"task"`
 	PID       int    `json:"pid"`   // of the component's process; 0: it has no process of its own
 	Tuple     string `json:"tuple"` // id of the failed tuple for that component; "": all its tuples failed

@@ -41,6 +41,10 @@ func delaying(b *gstorm.Builder, id, how string, ordered bool, names ...string) 
 		passed, err := values(t)
 		out.Emit(passed...)
 		n := calls.Add(1)
+		if how == "backlog" { // most tuples wait for much longer than the default message timeout
+			<-time.After(time.Second)
+			return err
+		}
 		if how != "stuck" {
 			wait(n)
 			return err

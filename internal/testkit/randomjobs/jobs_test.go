@@ -47,7 +47,7 @@ type job struct {
 	Options  any    // of the operator, for the report of a failure
 	Form     string // builtin, sql or flow
 	Before   string // the step before the operator: "", "pass" or "flaky"
-	Delay    string // a step before and after the operator: "", "slow", "async", "holding" or "stuck"
+	Delay    string // a step before and after the operator: "", "slow", "async", "holding", "stuck" or "backlog"
 	Total    int64  // length of the windows that count the operator's results; 0: none
 	shape
 

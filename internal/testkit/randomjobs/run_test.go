@@ -64,7 +64,6 @@ func newConditions(r *rand.Rand) *conditions {
 
 func (c *conditions) config() gstorm.Config {
 	config := gstorm.Config{gstorm.TimeIdle: idle.Seconds(), gstorm.CommitEvery: 0.2}
-	config[gstorm.TopologyMessageTimeout] = 3600 // without checkpoints, delivery is at-least-once: a timeout repeats a tuple
 	if c.Spills {
 		config[gstorm.StateMemory] = 0.002
 	}
@@ -140,6 +139,9 @@ func check(t *testing.T, seed int, folder string) {
 	c.Carrying = seed%4 != stopsBetweenWatermarks%4
 	c.Spills = seed%3 == 0
 	j := newJob(r, c.Checkpoints, c.Checkpoints && seed%2 == 0)
+	if j.Delay == "" && seed%6 == 5 {
+		j.Delay = "backlog"
+	}
 	t.Logf("job %s\nconditions %s", text(j), text(c))
 	results, late := &sink{slow: c.SlowSink, written: map[gstorm.Commit]bool{}}, &sink{written: map[gstorm.Commit]bool{}}
 	run := &runner{T: t, conditions: c, random: r, folder: folder, store: &hosttest.Commits{}}

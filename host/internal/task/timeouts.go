@@ -1,0 +1,124 @@
+package task
+
+import (
+	"strconv"
+	"sync/atomic"
+	"time"
+
+	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/host/acker"
+	"github.com/gstorm/gstorm/host/intake"
+	"github.com/gstorm/gstorm/internal/load/plan"
+)
+
+// messageTimeout returns the message timeout of a configuration that Validate has checked; 0: none.
+func messageTimeout(c gstorm.Config) time.Duration {
+	r := configReader{config: c.WithDefaults()}
+	if !r.bool(gstorm.TopologyEnableTimeouts) {
+		return 0
+	}
+	return r.seconds(gstorm.TopologyMessageTimeout)
+}
+
+// timeoutOf returns Settings.MessageTimeout for a component. As in Storm, the setting is that of the spouts: a bolt has the
+// longest one of those before it, unless its own is longer.
+func (w *Env) timeoutOf(c *plan.Component, s *Settings) time.Duration {
+	switch {
+	case w.Atomic && (w.Network == nil || w.Checkpoints != nil): // otherwise tuples can be lost with another worker
+		return 0
+	case c.Kind == gstorm.SpoutKind:
+		return messageTimeout(c.Config)
+	case !s.Acks: // the host acks what the process has read
+		return 0
+	}
+	var longest time.Duration
+	for _, id := range w.Plan.SpoutsBefore(c.ID) {
+		timeout := messageTimeout(w.Plan.Component(w.Plan.Tasks[id-1].Component).Config)
+		if timeout == 0 {
+			return 0
+		}
+		longest = max(longest, timeout)
+	}
+	if c.Component.Config[gstorm.TopologyMessageTimeout] != nil || longest == 0 {
+		longest = max(longest, messageTimeout(c.Config))
+	}
+	if longest == messageTimeout(nil) && c.Implementation.Type != gstorm.ShellImplementation {
+		return max(longest, s.Silence) // so that raising the limit of a call is enough
+	}
+	return longest
+}
+
+// TimeOut fails the trees of the tuples that a bolt has not answered in time, and returns how many tuples these are. One goroutine calls it
+// many times within a timeout.
+func (t *Task) TimeOut() (tuples int) {
+	wall := t.Env.Clock()
+	now := intake.Moment{Wall: wall, Own: wall - t.held.Sum(), Initializing: t.Initializing != nil && t.Initializing()}
+	if InProcess(t.Component) && Concurrency(t.Component) == 1 {
+		t.InFlight.SetHandled(t.InFlight.NextID(), false) // such a bolt has only the tuples in flight that it holds
+	}
+	var answers *intake.Answers
+	ask := t.InFlight.Expire(now, func(id uint64, e *intake.Tuple) {
+		if answers == nil {
+			answers = t.NewAnswers() // the task's own answers belong to its goroutines
+		}
+		cause := t.timeoutCause()
+		cause.Tuple = strconv.FormatUint(id, 10)
+		answers.TimeOut(&e.Lineage, cause)
+		tuples++
+	})
+	if answers != nil {
+		answers.Flush()
+	}
+	if ask && !InProcess(t.Component) {
+		t.askHeartbeat()
+	}
+	if root := t.Call.overdue(now.Own, t.Settings.MessageTimeout, t.SlowCalls.Load()+t.Inputs.Progress()); root != 0 {
+		t.Env.Update(root.Task(), []acker.Update{{Root: root, Failed: true, Cause: t.timeoutCause()}})
+		tuples++
+	}
+	return tuples
+}
+
+func (t *Task) timeoutCause() *acker.Cause {
+	return t.Cause(acker.TimeoutReason + t.Settings.MessageTimeout.String() + " (" + gstorm.TopologyMessageTimeout + ")")
+}
+
+// CurrentCall lets the tuple time out that the user's Go code handles in this process, because that tuple is not in Task.InFlight.
+type CurrentCall struct {
+	root atomic.Uint64 // of the tuple's first tree; 0: there is none
+
+	seen, progress uint64        // at the last call of overdue, which alone uses these fields
+	since          time.Duration // when they changed
+	timedOut       bool
+}
+
+// Begin records the lineage of the tuples of the next calls.
+func (c *CurrentCall) Begin(l *acker.Lineage) {
+	for e := range l.Edges() {
+		c.root.Store(uint64(e.Root))
+		return
+	}
+	c.End()
+}
+
+// End records that no call runs.
+func (c *CurrentCall) End() { c.root.Store(0) }
+
+// overdue returns the tree of a call that has lasted for the limit, once; otherwise 0. progress changes when calls of the same tree return.
+func (c *CurrentCall) overdue(now, limit time.Duration, progress uint64) acker.Root {
+	root := c.root.Load()
+	if root != c.seen || progress != c.progress {
+		c.seen, c.progress, c.since, c.timedOut = root, progress, now, false
+	}
+	if c.timedOut || now-c.since < limit {
+		return 0
+	}
+	c.timedOut = true
+	return acker.Root(root)
+}
+
+// askHeartbeat has the task's process get a heartbeat.
+func (t *Task) askHeartbeat() {
+	t.HeartbeatWanted.Store(true)
+	t.WakeUp()
+}
