@@ -61,3 +61,45 @@ func TestASpoutThatIsHeldBackDoesNotHang(t *testing.T) {
 		}
 	})
 }
+
+// A process that reads all its input at once still applies backpressure while it handles nothing. One that handles its tuples
+// gets them all, although it answers none.
+func TestAProcessThatReadsAheadAppliesBackpressure(t *testing.T) {
+	const tuples = 40_000
+	for _, stuck := range []bool{true, false} {
+		synctest.Test(t, func(t *testing.T) {
+			b := gstorm.NewBuilder("ahead")
+			b.ShellSpout("source", "source").Output("default", "n")
+			b.ShellBolt("sink", "sink").From("source", "", gstorm.Shuffle)
+			p, starter := planOf(t, b), &hosttest.Starter{}
+			w, err := host.New(host.Options{
+				Plan: p, Starter: starter, Logger: slog.New(slog.DiscardHandler),
+				Launch: func(c *plan.Component) (host.Launch, error) { return host.Launch{Command: []string{c.ID}}, nil },
+			})
+			if err != nil {
+				t.Fatal(err)
+			}
+			ctx, cancel := context.WithCancel(t.Context())
+			ended := make(chan error)
+			go func() { ended <- w.Run(ctx) }()
+			<-time.After(3 * time.Second) // the bolt answers a heartbeat
+			if stuck {
+				starter.Process(p.Component("sink").TaskIDs[0]).Mute()
+			}
+			source := starter.Process(p.Component("source").TaskIDs[0])
+			for range tuples {
+				source.Say(`{"command":"emit","tuple":[1],"need_task_ids":false}`)
+			}
+			<-time.After(time.Second)
+			got := 0
+			for _, c := range w.Snapshot().Components {
+				got += int(c.Executed)
+			}
+			if stuck && got > tuples/2 || !stuck && got != tuples {
+				t.Errorf("stuck: %v; the bolt has got %d of %d tuples", stuck, got, tuples)
+			}
+			cancel()
+			<-ended
+		})
+	}
+}

@@ -190,7 +190,9 @@ func (d *decoder) fill(m *Message) {
 		m.LastID = m.TupleID
 	case "sync":
 		m.Command = Sync
-		m.Busy = max(0, d.number(p[keyBusy], 0))
+		if busy := d.number(p[keyBusy], -1); busy >= 0 {
+			m.Busy = max(busy, leastBusy)
+		}
 		m.Initializing = string(p[keyInitializing].text) == "true"
 		m.Idle = string(p[keyIdle].text) == "true"
 	case "log":
@@ -438,3 +440,6 @@ func (d *decoder) read(p part) {
 	d.iter.ResetBytes(p.text)
 	d.iter.Error = nil
 }
+
+// leastBusy is the Message.Busy of a handler that has just begun, whose time libraries round to 0.
+const leastBusy = 1e-6

@@ -406,6 +406,16 @@ func (f *InFlight) Waiting() bool {
 	return f.counted > 0
 }
 
+// Unreached returns about how many tuples wait for their turn: those after the newest one that was answered, or whose handler has returned.
+func (f *InFlight) Unreached() int {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.counted == 0 {
+		return 0
+	}
+	return int(f.next - max(f.timeouts.answered+1, f.done))
+}
+
 // Len returns the number of tuples and ticks.
 func (f *InFlight) Len() int {
 	f.mu.Lock()

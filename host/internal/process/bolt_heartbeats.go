@@ -34,10 +34,14 @@ func (s *boltSession) askIfRead() {
 // acks these tuples now.
 func (s *boltSession) heartbeatAnswered(m *multilang.Message) {
 	until, ok := s.heartbeats.Answered()
+	if ok {
+		s.flow.synced.Store(true)
+	}
 	if !ok || m.Busy > 0 || m.Initializing { // it may be working on any of the tuples
 		return
 	}
 	s.InFlight.SetHandled(until, m.Idle || s.singleThreaded())
+	s.resumeFlow()
 	if m.Idle {
 		s.worksOn.Store(false)
 	}

@@ -7,7 +7,6 @@ import (
 	"log/slog"
 	"math"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/gstorm/gstorm/host/acker"
@@ -24,10 +23,6 @@ import (
 
 // writeBytes is how many bytes are gathered for one write to a child while more is waiting.
 const writeBytes = 32 << 10
-
-// mostUnanswered is how many tuples a process with state gets besides those of its concurrent calls. It is above the number that the
-// libraries let wait for their keys.
-const mostUnanswered = 16 << 10
 
 // waitsForIDs is the number of emits in a row without a following message after which a child counts as one that waits for task
 // IDs.
@@ -53,8 +48,7 @@ type boltSession struct {
 	anchor [1]uint64         // scratch memory
 	late   multilang.Message // the same
 
-	mostInFlight int         // see hasEnough; 0: no limit
-	full         atomic.Bool // the writer waits for an answer because of that
+	flow flowControl
 
 	heartbeats session.Heartbeats
 	ids        []int32 // scratch memory of the reader
@@ -73,9 +67,7 @@ func newBoltSession(s *childSession, b *childBolt) *boltSession {
 	bs.frames.Batches = s.p.Extension().Has(multilang.FeatureBatch)
 	bs.returns = s.p.Extension().Has(multilang.FeatureOrder)
 	bs.frames.Packed = s.p.Extension().Has(multilang.FeaturePacked)
-	if calls := task.Concurrency(s.Component); bs.returns && (calls > 1 || !bs.frames.Packed) { // a sequential bolt in Go is too fast for it
-		bs.mostInFlight = mostUnanswered + calls
-	}
+	bs.limitFlow()
 	bs.Flushing.Possible.Store(s.p.Extension().Has(multilang.FeatureFlush))
 	// A library with state sends all effects of a tuple in one frame, and in a cycle the ack may wait for what derives from the emit.
 	bs.holds = s.Redeliveries != nil && s.Memory.Table == nil && s.Settings.Acks && !s.Component.FeedsBack()
@@ -168,6 +160,8 @@ func (s *boltSession) feed(ctx context.Context) error {
 		case <-s.p.Done():
 			return nil
 		case <-s.Wake:
+		case <-s.flow.probe:
+			s.flow.probe = nil
 		case <-tick:
 			if s.Env.Checkpoints.Started() {
 				s.tick()
@@ -256,16 +250,6 @@ func (s *boltSession) fill() (more bool) {
 		}
 	}
 	return true
-}
-
-// hasEnough reports whether a process with state has so many unanswered tuples that it gets no more. The pipe does not limit them,
-// because the process reads all that is ahead of the answer to each get.
-func (s *boltSession) hasEnough() bool {
-	if s.mostInFlight == 0 || s.last || s.InFlight.Len() < s.mostInFlight {
-		return false
-	}
-	s.full.Store(true) // before the second look, so that no answer is missed
-	return s.InFlight.Len() >= s.mostInFlight
 }
 
 // add appends the next tuple of the batch to the next write, with the ID that it will get in flight. A tuple that cannot be encoded for the child fails.
@@ -528,8 +512,9 @@ func (s *boltSession) answer(m *multilang.Message) {
 	if timers := s.Memory.Timers; timers != nil && (timers.Left() || s.Ending()) && !s.InFlight.Waiting() {
 		s.WakeUp() // the writer waits for this: see timers.take
 	}
-	if s.full.Load() && s.full.Swap(false) || s.returns && !s.Redeliveries.Empty() {
-		s.WakeUp() // to send more, to fence blocked keys, or to release them
+	s.resumeFlow()
+	if s.returns && !s.Redeliveries.Empty() {
+		s.WakeUp() // to fence blocked keys, or to release them
 	}
 	if unknown > 0 {
 		s.warn(m.Command.String()+" of a tuple that the task never got", slog.String("tuple", tupleID(m)))
