@@ -224,7 +224,7 @@ class BatchTest < Minitest::Test
   end
 
   def test_user_code_sees_ids_that_are_strings
-    bolt("on_receive { |t| [t.id, t.wire_id].map(&:class).join(' ') }") do |host|
+    bolt("on_receive { |t| [t.id, t.gstorm_wire_id].map(&:class).join(' ') }") do |host|
       host.write(batch(1, "a"))
       assert_equal [1, ["String Integer"]], answered(host, 1).first
     end

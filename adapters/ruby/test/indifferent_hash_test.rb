@@ -37,4 +37,32 @@ class IndifferentHashTest < Minitest::Test
     @hash => { a: { b: [{ c: }] } }
     assert_equal 1, c
   end
+
+  def test_every_hash_that_a_method_returns_accepts_both
+    tuple = Gstorm::Tuple.of(%w[a d]).new(1, "source", "default", 1, [1, 2])
+    calls = ["dup", "to_h", "to_h { |k, v| [k, v] }", "except(:a)", "except('a')", "slice(:d)", "slice('d')", "select { true }", "filter { true }",
+             "reject { false }", "reject.with_index { false }", "compact", "merge(x: 1)", "merge(d: 2) { |_, old, _| old }", "transform_values(&:itself)"]
+    [@hash, tuple.to_h, Gstorm::Windowing.row("a" => 1, "d" => 2).to_h].product(calls) do |hash, call|
+      result = hash.instance_eval(call)
+      assert_equal [2, 2, [2, 2], 2], [result[:d], result["d"], result.values_at(:d, "d"), result.fetch(:d)], call
+      assert_equal 1, result.keys.count { |key| key.to_s == "d" }, call
+      refute result.key?(:a), call if call.start_with?("except", "slice")
+    end
+    assert_equal [[2], 2, 2], [[:d].map(&@hash), @hash.transform_keys(&:upcase)[:D], @hash.transform_keys(d: "e")[:e]]
+    assert_operator @hash, :>, { d: 2 }
+    assert_operator @hash.slice(:d), :==, { d: 2 }
+  end
+
+  def test_symbol_keys_that_were_asked_for_are_keywords
+    take = ->(d:, **) { d }
+    assert_equal 2, take.call(**@hash.transform_keys(&:to_sym))
+    assert_equal 2, take.call(**@hash.to_h { |key, value| [key.to_sym, value] })
+    assert_equal 2, take.call(**Gstorm::Windowing.row("d" => 2).to_h.merge(e: 1))
+    assert_equal [2, 2], [take.call(**@hash.transform_keys!(&:to_sym)), @hash[:d]]
+  end
+
+  def test_yaml_does_not_name_the_class
+    require "yaml"
+    assert_equal "---\nd: 2\n", @hash.slice(:d).to_yaml
+  end
 end

@@ -37,7 +37,7 @@ class TupleTest < Minitest::Test
 
     assert_equal [1, 2, 3, 4], [t.id, t.test, t.size, t[:class]]
     assert_output("", /t\[:values\]/) { assert_equal [1, 2, 3, 4, 5], t.values }
-    assert_equal '"-7"', t.wire_id
+    assert_equal '"-7"', t.gstorm_wire_id
   end
 
   def test_ticks

@@ -158,8 +158,8 @@ module Gstorm
     #
     # emit(*values, stream: nil, anchor: :current, task: nil, task_ids: false)
     def emit(*values, **options)
-      @emitted = true
-      return if @gstorm_id && options.empty? && Thread.current.equal?(@thread) && @collector.emit_text(@gstorm_id, values)
+      @gstorm_emitted = true
+      return if @gstorm_id && options.empty? && Thread.current.equal?(@gstorm_thread) && @collector.emit_text(@gstorm_id, values)
 
       gstorm_emit(values, **options)
     end
@@ -180,18 +180,18 @@ module Gstorm
       @context = context
       @collector = collector
       options = self.class.receive_options
-      @thread = Thread.current
-      @auto_emit = options[:emit]
-      @gstorm_each = @auto_emit == :each
-      @auto_ack = options[:ack]
-      @auto_anchor = options[:anchor]
-      @stream = options[:stream]
-      @gstorm_fast = @auto_ack && @auto_anchor && !@stream # whether BoltCollector#answer fits these options
+      @gstorm_thread = Thread.current
+      @gstorm_auto_emit = options[:emit]
+      @gstorm_each = @gstorm_auto_emit == :each
+      @gstorm_auto_ack = options[:ack]
+      @gstorm_auto_anchor = options[:anchor]
+      @gstorm_stream = options[:stream]
+      @gstorm_fast = @gstorm_auto_ack && @gstorm_auto_anchor && !@gstorm_stream # whether BoltCollector#answer fits these options
       on_init
     end
 
     def gstorm_execute(tuple)
-      tuple.tick? ? tick(tuple) : handle(tuple)
+      tuple.tick? ? gstorm_tick(tuple) : gstorm_handle(tuple)
     end
 
     # Handles the tuples of a frame. tuples: their class. rows: their values. first: the id of the first tuple; the ids
@@ -207,24 +207,24 @@ module Gstorm
         while i < count
           look += @collector.pace if i == look
           id = first + i
-          @gstorm_id = id if @auto_anchor
-          @tuple = tuple = tuples.make(id, rows[i])
+          @gstorm_id = id if @gstorm_auto_anchor
+          @gstorm_tuple = tuple = tuples.make(id, rows[i])
           i += 1
-          @emitted = false
+          @gstorm_emitted = false
           output = on_receive(tuple)
-          output = nil if @emitted || !@auto_emit
+          output = nil if @gstorm_emitted || !@gstorm_auto_emit
           gstorm_finish_tuple(tuple, output) unless @gstorm_fast && @collector.answer(id, tuple, output, @gstorm_each)
         end
       rescue Exception => e # rubocop:disable Lint/RescueException -- the host needs to know the tuple in any case
         yield e, tuple
         retry
       ensure
-        @tuple = @gstorm_id = nil
+        @gstorm_tuple = @gstorm_id = nil
       end
     end
 
     # The tuple that is being handled, or nil.
-    def gstorm_tuple = @tuple
+    def gstorm_tuple = @gstorm_tuple
 
     def gstorm_collector(session, context) = BoltCollector.new(session, context)
     def gstorm_close = on_close
@@ -234,41 +234,41 @@ module Gstorm
 
     def on_tick(*) = nil
 
-    def tick(tuple)
+    def gstorm_tick(tuple)
       on_tick(tuple)
     ensure
       @collector.ack(tuple)
     end
 
-    def handle(tuple)
-      @tuple = tuple
-      @emitted = false
+    def gstorm_handle(tuple)
+      @gstorm_tuple = tuple
+      @gstorm_emitted = false
       gstorm_finish_tuple(tuple, on_receive(tuple))
     ensure
-      @tuple = nil
+      @gstorm_tuple = nil
     end
 
     # Emits what the handler has returned for the tuple, and acks the tuple, as far as the options say so.
     def gstorm_finish_tuple(tuple, output)
-      emit_output(output) if output && @auto_emit && !@emitted
-      @collector.ack(tuple) if @auto_ack
+      gstorm_emit_output(output) if output && @gstorm_auto_emit && !@gstorm_emitted
+      @collector.ack(tuple) if @gstorm_auto_ack
     end
 
     def gstorm_emit(values, stream: nil, anchor: :current, task: nil, task_ids: false)
-      anchor = current_tuple if anchor == :current
+      anchor = gstorm_current_tuple if anchor == :current
       @collector.emit_values(values, stream: stream, anchors: anchor || nil, task: task, task_ids: task_ids)
     end
 
-    def current_tuple
-      @tuple if @auto_anchor && Thread.current.equal?(@thread)
+    def gstorm_current_tuple
+      @gstorm_tuple if @gstorm_auto_anchor && Thread.current.equal?(@gstorm_thread)
     end
 
-    def emit_output(output)
-      output = [output.values] if output.is_a?(Tuple)
+    def gstorm_emit_output(output)
+      output = [output.gstorm_values] if output.is_a?(Tuple)
       rows = output.is_a?(Array) ? output : [output]
       rows = rows.map { |row| row.is_a?(Array) ? row : [row] } if @gstorm_each
       rows = [rows] unless rows.first.is_a?(Array)
-      @collector.emit_rows(rows, stream: @stream, anchors: (@tuple if @auto_anchor))
+      @collector.emit_rows(rows, stream: @gstorm_stream, anchors: (@gstorm_tuple if @gstorm_auto_anchor))
     rescue EmitError => e
       e.place = Hooks.place(self, self.class.required_hook)
       raise

@@ -36,68 +36,68 @@ module Gstorm
     # Emits a message as in Spout. on_ack and on_fail get the id. An id of your own has to be unique among the pending
     # messages.
     def emit(*values, id: nil, stream: nil, task: nil, task_ids: false)
-      @emitted = true
-      id = next_id if id.nil?
-      messages[id] = Message.new(values, stream, task, 0)
-      send_message(id, task_ids: task_ids)
+      @gstorm_emitted = true
+      id = gstorm_next_id if id.nil?
+      gstorm_messages[id] = Message.new(values, stream, task, 0)
+      gstorm_send_message(id, task_ids: task_ids)
     end
 
     def gstorm_next
-      id = replays.shift
-      return send_message(id) if id
-      return finish if @exhausted
+      id = gstorm_replays.shift
+      return gstorm_send_message(id) if id
+      return finish if @gstorm_exhausted
 
       super
     end
 
     # After finish on_send isn't called again; only failed messages are replayed.
     def finish
-      @exhausted = true
+      @gstorm_exhausted = true
       super
     end
 
     def gstorm_ack(id)
-      messages.delete(id)
+      gstorm_messages.delete(id)
       super
     end
 
     def gstorm_fail(id)
-      message = messages[id] or return
+      message = gstorm_messages[id] or return
       message.fails += 1
       limit = self.class.max_fails
       if limit && message.fails > limit
-        messages.delete(id)
+        gstorm_messages.delete(id)
         on_give_up(message.tuple)
       else
-        replays << id
+        gstorm_replays << id
       end
       super
     end
 
     # The task calls this after finish. Messages may have failed in the meantime.
-    def gstorm_finished? = super && replays.empty?
+    def gstorm_finished? = super && gstorm_replays.empty?
 
     private
 
-    def next_id = LOCK.synchronize { @last_id = (@last_id || 0) + 1 }
-    def messages = @messages || LOCK.synchronize { @messages ||= {} }
-    def replays = @replays ||= []
+    def gstorm_next_id = LOCK.synchronize { @gstorm_last_id = (@gstorm_last_id || 0) + 1 }
+    def gstorm_messages = @gstorm_messages || LOCK.synchronize { @gstorm_messages ||= {} }
+    def gstorm_replays = @gstorm_replays ||= []
 
-    def send_message(id, task_ids: false)
-      message = messages.fetch(id)
+    def gstorm_send_message(id, task_ids: false)
+      message = gstorm_messages.fetch(id)
       return if !message.stream && !message.task && !task_ids && @collector.emit_plain(id, message.tuple)
 
       @collector.emit_values(message.tuple, id: id, stream: message.stream, task: message.task, task_ids: task_ids)
     rescue EmitError
-      messages.delete(id)
+      gstorm_messages.delete(id)
       raise
     end
 
-    def emit_row(values)
-      id, *values = values if @reliable
+    def gstorm_send_row(values)
+      id, *values = values if @gstorm_reliable
       return if values.empty?
 
-      emit(*values, id: id, stream: @stream)
+      emit(*values, id: id, stream: @gstorm_stream)
     end
   end
 end

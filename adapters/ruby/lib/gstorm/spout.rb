@@ -86,7 +86,7 @@ module Gstorm
     # tuple is tracked, and on_ack or on_fail is called later with the same object. Returns nil; with task_ids: true the
     # ids of the tasks that get the tuple.
     def emit(*values, id: nil, stream: nil, task: nil, task_ids: false)
-      @emitted = true
+      @gstorm_emitted = true
       return if !stream && !task && !task_ids && @collector.emit_plain(id, values)
 
       @collector.emit_values(values, id: id, stream: stream, task: task, task_ids: task_ids)
@@ -95,7 +95,7 @@ module Gstorm
     # Says that there is nothing more to emit. The run can end once all tuples are handled. on_send is called again only
     # after a message has failed. Raising StopIteration in on_send has the same effect.
     def finish
-      @finished = true
+      @gstorm_finished = true
       nil
     end
 
@@ -105,16 +105,16 @@ module Gstorm
       @context = context
       @collector = collector
       options = self.class.send_options
-      @auto_emit = options[:emit]
-      @reliable = options[:reliable]
-      @stream = options[:stream]
+      @gstorm_auto_emit = options[:emit]
+      @gstorm_reliable = options[:reliable]
+      @gstorm_stream = options[:stream]
       on_init
     end
 
     def gstorm_next
-      @emitted = false
+      @gstorm_emitted = false
       output = on_send
-      emit_output(output) if output && @auto_emit && !@emitted
+      gstorm_emit_output(output) if output && @gstorm_auto_emit && !@gstorm_emitted
     rescue StopIteration
       finish
     end
@@ -136,39 +136,39 @@ module Gstorm
 
     # Whether finish was called since the previous call of this method.
     def gstorm_finished?
-      finished = @finished
-      @finished = false
+      finished = @gstorm_finished
+      @gstorm_finished = false
       finished
     end
 
     private
 
     def on_send
-      tuple = (@source ||= Source.new(method(:each_tuple))).next
-      @emitted = false # each_tuple may call emit and yield a tuple, too
+      tuple = (@gstorm_source ||= Source.new(method(:each_tuple))).next
+      @gstorm_emitted = false # each_tuple may call emit and yield a tuple, too
       tuple
     end
 
-    def emit_output(output)
+    def gstorm_emit_output(output)
       rows = output.is_a?(Array) ? output : [output]
-      return rows.each { |row| gstorm_emit_row(row) } if rows[0].is_a?(Array) && !@reliable
+      return rows.each { |row| gstorm_emit_row(row) } if rows[0].is_a?(Array) && !@gstorm_reliable
 
       gstorm_emit_row(rows)
     end
 
     # A tuple of on_send's return value that can't be sent is lost; the others are sent.
     def gstorm_emit_row(row)
-      emit_row(row)
+      gstorm_send_row(row)
     rescue EmitError => e
-      e.place ||= @source ? @source.position : Hooks.place(self, :on_send)
+      e.place ||= @gstorm_source ? @gstorm_source.position : Hooks.place(self, :on_send)
       @collector.lost(e)
     end
 
-    def emit_row(values)
-      id, *values = values if @reliable
-      return if !@stream && @collector.emit_plain(id, values)
+    def gstorm_send_row(values)
+      id, *values = values if @gstorm_reliable
+      return if !@gstorm_stream && @collector.emit_plain(id, values)
 
-      @collector.emit_values(values, id: id, stream: @stream, optional: true) unless values == []
+      @collector.emit_values(values, id: id, stream: @gstorm_stream, optional: true) unless values == []
     end
   end
 end

@@ -64,7 +64,7 @@ module Gstorm
       out, log, status = Open3.capture3(*command, "--", *args.map(&:to_s), stdin_data: JSON.generate(mock))
       raise Failed, log.strip if out.empty?
 
-      Completion.new(JSON.parse(out), log, status.success?)
+      Completion.new(JSON.parse(out, object_class: IndifferentHash), log, status.success?)
     rescue Errno::ENOENT
       raise Failed, "there is no program #{command.first}: install gstorm, or set GSTORM to its path"
     end

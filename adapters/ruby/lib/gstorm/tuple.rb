@@ -1,6 +1,7 @@
 # frozen_string_literal: true
 
 require "gstorm/diagnostics/spelling"
+require "gstorm/indifferent_hash"
 
 module Gstorm
   # A tuple that a bolt has received. Its values can be read by name or position: t.word, t[:word], t["word"], t[0].
@@ -9,14 +10,17 @@ module Gstorm
     TICK = "__tick"
     TIMER = "__timer"
 
-    # Methods that a field of the same name doesn't replace. t[:class] always works.
-    RESERVED = (Object.public_instance_methods + %i[raise initialize method_missing respond_to_missing? unknown field_index fields
-                                                    values settled settled? settled= tick? wire_id host_id to_h]).freeze
+    # Methods that a field of the same name doesn't replace, because Ruby or code for tuples of any fields calls them. A call by user code
+    # warns, and t[:hash] always works.
+    KEPT = %w[clone dup fields freeze hash inspect object_id to_h to_s values].freeze
 
-    # Those of them that return a value without an error when they are mistaken for a field.
-    MISTAKABLE = %w[class display fields hash values].freeze
+    # Methods that are useless without an argument or block. A call without both returns the field of that name.
+    SHARED = %w[extend method send tap then].freeze
+
+    # Names that get no reader: operators, predicates, Ruby's hooks and implicit conversions, and the methods of this library.
+    NO_READER = /[?!=]\z|\A\P{Word}+\z|\A(gstorm_|__|initialize|instance_|singleton_|deconstruct|(method_missing|to_(ary|hash|str|int|proc))\z)/
     LIBRARY = File.join(File.dirname(__FILE__, 2), "")
-    private_constant :MISTAKABLE, :LIBRARY
+    private_constant :KEPT, :SHARED, :NO_READER, :LIBRARY
 
     class << self
       # Returns the class for tuples with these fields, a subclass of Tuple with a reader for each field. A reader
@@ -24,8 +28,7 @@ module Gstorm
       def of(fields)
         (@classes ||= {})[fields] ||= Class.new(self) do
           define_singleton_method(:fields) { fields }
-          fields.each_with_index { |field, index| reader(field, index) unless RESERVED.include?(field.to_sym) }
-          (fields & MISTAKABLE).each { |field| warn_on_call(field) }
+          fields.each_with_index { |field, index| define_field(field, index) }
         end
       end
 
@@ -53,6 +56,14 @@ module Gstorm
 
       private
 
+      def define_field(field, index)
+        case field
+        when *KEPT then warn_on_call(field)
+        when *SHARED then define_method(field) { |*args, &block| args.empty? && !block ? @values[index] : super(*args, &block) }
+        else reader(field, index) unless NO_READER.match?(field)
+        end
+      end
+
       # Uses class_eval because methods made by define_method are slower. alias_method sets the name because a field's
       # name may be any text.
       def reader(field, index)
@@ -64,92 +75,102 @@ module Gstorm
       # Makes the method that hides a field warn when user code first calls it.
       def warn_on_call(field)
         warned = false
-        define_method(field) do |*args|
+        define_method(field) do |*args, &block|
           unless warned || (at = caller_locations(1, 1).first).path.start_with?(LIBRARY)
             warned = true
             Kernel.warn("#{at.path}:#{at.lineno}: t.#{field} is a method of every tuple, not the field #{field}. " \
                         "Read the field as t[:#{field}]")
           end
-          super(*args)
+          super(*args, &block)
         end
       end
     end
 
+    # The library calls only methods that begin with gstorm_ or end with ?, because a field can replace any other.
+    alias gstorm_class class
     attr_reader :values
+    alias gstorm_values values
 
     # The source of the tuple.
-    def component = self.class.component
-    def stream = self.class.stream
-    def task = self.class.task
+    def component = gstorm_class.component
+    def stream = gstorm_class.stream
+    def task = gstorm_class.task
 
     # The id that the host has given the tuple, a String.
     def id = @id.to_s
-    alias host_id id
+    alias gstorm_id id
 
     def initialize(id, values)
       @id = id
       @values = values
     end
 
-    def fields = self.class.fields
+    def fields = gstorm_class.fields
 
     # Returns a value by its field or position: t[0], t[:word], t["word"]. Raises an exception if there is none.
     def [](key)
       case key
       when Integer then @values.fetch(key)
-      when String, Symbol then @values[field_index(key)]
-      else raise TypeError, "the key of a value is its name or position, not #{key.inspect}"
+      when String, Symbol then @values[gstorm_index(key)]
+      else Kernel.raise TypeError, "the key of a value is its name or position, not #{key.inspect}"
       end
     end
     alias value []
 
+    # Returns the position of a field. Raises KeyError if there is none.
     def field_index(field)
-      fields.index(field.to_s) or raise KeyError, unknown(field)
+      gstorm_class.fields.index(field.to_s) or Kernel.raise KeyError, gstorm_unknown(field)
     end
+    alias gstorm_index field_index
 
-    def contains?(field) = fields.include?(field.to_s)
+    def contains?(field) = gstorm_class.fields.include?(field.to_s)
     def size = @values.size
     alias length size
 
     def each(&block) = @values.each(&block)
 
-    # {"word" => "a", "n" => 1}
-    def to_h = fields.zip(@values).to_h
+    # Returns the values by field, {"word" => "a", "n" => 1}, as an IndifferentHash. A block converts each pair, as in Hash#to_h.
+    def to_h(&block)
+      hash = IndifferentHash[gstorm_class.fields.zip(@values)]
+      block ? hash.to_h(&block) : hash
+    end
 
     # case tuple in { word:, n: }
-    def deconstruct_keys(_keys) = fields.map(&:to_sym).zip(@values).to_h
+    def deconstruct_keys(_keys) = gstorm_class.fields.map(&:to_sym).zip(@values).to_h
 
     # case tuple in [word, n]
     def deconstruct = @values
 
     # Whether this is a tick, which the host sends every topology.tick.tuple.freq.secs.
-    def tick? = self.class.stream == TICK && self.class.component == "__system"
+    def tick? = gstorm_class.stream == TICK && gstorm_class.component == "__system"
 
     # Whether the tuple was acked or failed. Later acks and fails have no effect.
-    attr_accessor :settled
-    alias settled? settled
+    attr_accessor :gstorm_settled
+    alias settled? gstorm_settled
 
     # The id in the form that messages need: an Integer if the tuple came in a batch, otherwise JSON text.
-    def wire_id = @id.is_a?(Integer) ? @id : JSON.generate(@id)
+    def gstorm_wire_id = @id.is_a?(Integer) ? @id : JSON.generate(@id)
 
     def inspect
+      fields = gstorm_class.fields
       pairs = fields.empty? ? @values.map(&:inspect) : fields.zip(@values).map { |field, value| "#{field}: #{value.inspect}" }
-      "#<Tuple #{self.class.component}/#{self.class.stream} #{pairs.join(", ")}>"
+      "#<Tuple #{gstorm_class.component}/#{gstorm_class.stream} #{pairs.join(", ")}>"
     end
     alias to_s inspect
 
     def method_missing(name, *args)
       return super unless args.empty? && !name.end_with?("=", "!", "?")
 
-      raise NoMethodError.new(unknown(name), name)
+      Kernel.raise NoMethodError.new(gstorm_unknown(name), name)
     end
 
     def respond_to_missing?(_name, _include_private = false) = false
 
     private
 
-    def unknown(field)
-      source = "from #{self.class.component}, stream #{self.class.stream}: #{fields.join(", ")}"
+    def gstorm_unknown(field)
+      fields = gstorm_class.fields
+      source = "from #{gstorm_class.component}, stream #{gstorm_class.stream}: #{fields.join(", ")}"
       "the tuple has no field #{field}#{Spelling.suggestion(field, fields)} (#{source})"
     end
   end

@@ -20,7 +20,7 @@ module Gstorm
       end
       report["class"] = error.class.name || "Exception"
       report.update("file" => position.file, "line" => position.line) if position
-      report["id"] = tuple.host_id if tuple
+      report["id"] = tuple.gstorm_id if tuple
       report["lost"] = lost if lost
       report
     end

@@ -37,7 +37,7 @@ module Gstorm
       REPLACING.synchronize do
         next if singleton_class.method_defined?(:on_receive, false)
 
-        code = FlowCode.new(self.class.steps, tuple.fields)
+        code = FlowCode.new(self.class.steps, tuple.gstorm_class.fields)
         code.objects.each { |name, object| instance_variable_set(name, object) }
         singleton_class.class_eval(code.source, __FILE__, __LINE__)
       end
@@ -47,7 +47,7 @@ module Gstorm
     private
 
     # Emits tuples for which BoltCollector#answer has no fast path.
-    def emit_output(output)
+    def gstorm_emit_output(output)
       super(self.class.steps.last.fields.size == 1 ? output.map { |value| [value] } : output)
     rescue EmitError => e
       e.place = Position.of_method(self.class.steps.filter_map(&:block).last)

@@ -33,7 +33,7 @@ module Gstorm
       @objects = {}
       @lines = ["rows = []"]
       @fields = fields
-      @values = fields.each_index.map { |place| "t0.values[#{place}]" }
+      @values = fields.each_index.map { |place| "t0.gstorm_values[#{place}]" }
       @tuple = "t0"
       @loops = 0
       @variables = 0

@@ -27,6 +27,10 @@ module Gstorm
     ESCAPED = /["\\\x00-\x1f]/
     ESCAPED_EXCEPT_QUOTES = /[\\\x00-\x1f]/
 
+    # A field or a Struct's member can replace these methods.
+    CLASS = Kernel.instance_method(:class)
+    METHOD = Kernel.instance_method(:method)
+
     module_function
 
     # Returns the values of a tuple as JSON text. names: the names of the values in error messages.
@@ -123,7 +127,7 @@ module Gstorm
     end
 
     def object_of(value, path, depth)
-      value.to_h { |key, v| [convert(key, path, depth + 1).to_s, convert(v, "#{path}[#{key.inspect}]", depth + 1)] }
+      value.to_a.to_h { |key, v| [convert(key, path, depth + 1).to_s, convert(v, "#{path}[#{key.inspect}]", depth + 1)] }
     end
 
     def text(string, path)
@@ -144,7 +148,7 @@ module Gstorm
     end
 
     def object(value, path, depth)
-      case value.class.name
+      case CLASS.bind_call(value).name
       when "Date", "DateTime" then value.iso8601
       when "BigDecimal" then value.finite? ? value.to_s("F") : raise(EmitError, no_number(value, path))
       when "Set" then convert(value.to_a, path, depth)
@@ -155,15 +159,15 @@ module Gstorm
     def no_number(value, path) = "#{path} is #{value}, which JSON has no number for"
 
     def own_json(value, path)
-      if !value.respond_to?(:to_json) || value.method(:to_json).owner.name.to_s.start_with?("JSON::")
-        raise EmitError, "#{path} is a #{value.class}, which can't be sent: give it to_json, or emit its parts"
+      if !value.respond_to?(:to_json) || METHOD.bind_call(value, :to_json).owner.name.to_s.start_with?("JSON::")
+        raise EmitError, "#{path} is a #{CLASS.bind_call(value)}, which can't be sent: give it to_json, or emit its parts"
       end
 
       JSON.parse(value.to_json)
     rescue EmitError
       raise
     rescue StandardError => e
-      raise EmitError, "#{path} is a #{value.class} whose to_json doesn't give JSON: #{e.message[0, 200]} (#{e.class})"
+      raise EmitError, "#{path} is a #{CLASS.bind_call(value)} whose to_json doesn't give JSON: #{e.message[0, 200]} (#{e.class})"
     end
 
     def restore(value)

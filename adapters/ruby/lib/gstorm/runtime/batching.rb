@@ -18,40 +18,40 @@ module Gstorm
     end
 
     def gstorm_open(*)
-      @groups = {}
+      @gstorm_groups = {}
       super
     end
 
     def gstorm_close
-      handle_groups
+      gstorm_handle_groups
       super
     end
 
     # Handles all groups now, because the host waits for them.
-    def gstorm_flush = handle_groups
+    def gstorm_flush = gstorm_handle_groups
 
     private
 
-    def tick(tuple)
-      handle_groups
+    def gstorm_tick(tuple)
+      gstorm_handle_groups
       super
     end
 
-    def handle(tuple)
-      (@groups[self.class.batch_key.call(tuple)] ||= []) << tuple
+    def gstorm_handle(tuple)
+      (@gstorm_groups[self.class.batch_key.call(tuple)] ||= []) << tuple
     end
 
-    def handle_groups
-      groups = @groups
-      @groups = {}
-      groups.each { |key, tuples| handle_group(key, tuples) }
+    def gstorm_handle_groups
+      groups = @gstorm_groups
+      @gstorm_groups = {}
+      groups.each { |key, tuples| gstorm_handle_group(key, tuples) }
     end
 
-    def handle_group(key, tuples)
-      @tuple = tuples
-      @emitted = false
+    def gstorm_handle_group(key, tuples)
+      @gstorm_tuple = tuples
+      @gstorm_emitted = false
       output = on_batch(key, tuples)
-      emit_output(output) if output && @auto_emit && !@emitted
+      gstorm_emit_output(output) if output && @gstorm_auto_emit && !@gstorm_emitted
       tuples.each { |tuple| ack(tuple) }
     rescue StandardError, ScriptError, SystemStackError => e
       raise if ThreadDeath.cause_of?(e, __FILE__)
@@ -59,7 +59,7 @@ module Gstorm
       @collector.report_error(e, tuples.one? ? tuples.first : nil)
       tuples.each { |tuple| fail(tuple) }
     ensure
-      @tuple = nil
+      @gstorm_tuple = nil
     end
   end
 end

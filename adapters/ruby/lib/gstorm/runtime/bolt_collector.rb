@@ -37,7 +37,7 @@ module Gstorm
     # anchored to the tuple, and acks the tuple. output: nil or false to emit nothing. each: whether each element of the
     # output is a tuple. Returns false, without having done anything, if the caller has to use emit_rows and ack.
     def answer(id, tuple, output, each)
-      return false if tuple.settled
+      return false if tuple.gstorm_settled
 
       if output && each
         return false unless @arity == 1 && output.is_a?(Array) && output.size.between?(1, MAX_ROWS) && (texts = WireValues.join_texts(output))
@@ -50,19 +50,19 @@ module Gstorm
 
         text = WireValues::PLAIN.generate([id, *rows])
       end
-      tuple.settled = true
+      tuple.gstorm_settled = true
       @outbox.answer(id, text)
       true
     end
 
     # Only the first ack or fail of a tuple has an effect.
     def ack(tuple)
-      in_order { settle(tuple) && @session.ack(tuple.wire_id) }
+      in_order { settle(tuple) && @session.ack(tuple.gstorm_wire_id) }
       nil
     end
 
     def fail(tuple)
-      in_order { settle(tuple) && @session.fail(tuple.wire_id) }
+      in_order { settle(tuple) && @session.fail(tuple.gstorm_wire_id) }
       nil
     end
 
@@ -73,15 +73,15 @@ module Gstorm
     def in_order(&) = @order ? @order.synchronize(&) : yield
 
     # Returns false if the tuple was answered before.
-    def settle(tuple) = !tuple.settled && tuple.settled = true
+    def settle(tuple) = !tuple.gstorm_settled && tuple.gstorm_settled = true
 
     def wire_ids(anchors)
-      return anchor?(anchors) ? anchors.wire_id : "[]" if anchors.is_a?(Tuple)
+      return anchor?(anchors) ? anchors.gstorm_wire_id : "[]" if anchors.is_a?(Tuple)
 
-      "[#{anchors.select { |tuple| anchor?(tuple) }.map(&:wire_id).join(",")}]"
+      "[#{anchors.select { |tuple| anchor?(tuple) }.map(&:gstorm_wire_id).join(",")}]"
     end
 
-    def anchor?(tuple) = !tuple.tick? && !(@order && tuple.settled)
+    def anchor?(tuple) = !tuple.tick? && !(@order && tuple.gstorm_settled)
 
     def message(anchors)
       anchors = anchors.to_s

@@ -7,18 +7,18 @@ module Gstorm
   module JavaTuple
     def get_value(index) = self[index]
     def get_value_by_field(field) = self[field]
-    def get_values = values
-    def get_fields = fields
-    def get_source_component = self.class.component
-    def get_source_stream_id = self.class.stream
-    def get_source_task = self.class.task
+    def get_values = @values
+    def get_fields = gstorm_class.fields
+    def get_source_component = gstorm_class.component
+    def get_source_stream_id = gstorm_class.stream
+    def get_source_task = gstorm_class.task
     def get_message_id = @id.to_s
-    def source_component = self.class.component
-    def source_stream_id = self.class.stream
-    def source_task = self.class.task
+    def source_component = gstorm_class.component
+    def source_stream_id = gstorm_class.stream
+    def source_task = gstorm_class.task
     def message_id = @id.to_s
     def contains(field) = contains?(field)
-    def get_index_of(field) = field_index(field)
+    def get_index_of(field) = gstorm_index(field)
 
     # Storm's typed getters convert the value; these return it as it is.
     %w[string long integer short double float boolean byte binary].each do |type|
@@ -31,7 +31,7 @@ module Gstorm
       alias_method camel, name unless camel == name.to_s
     end
 
-    def fieldIndex(field) = field_index(field)
+    def fieldIndex(field) = gstorm_index(field)
   end
 
   Tuple.include(JavaTuple)

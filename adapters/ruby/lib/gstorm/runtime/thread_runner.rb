@@ -154,7 +154,7 @@ module Gstorm
 
       @session.outbox.together do |batch|
         call.emits.each { |emit| batch.emit(*emit) }
-        batch.ack(Integer(tuple.id))
+        batch.ack(Integer(tuple.gstorm_id))
       end
     end
 
@@ -163,7 +163,7 @@ module Gstorm
       if (states = call.lane.states)
         @effects.undo
         @cache.forget(states)
-        @blocked[states.json] = call.tuples[0].wire_id
+        @blocked[states.json] = call.tuples[0].gstorm_wire_id
       end
       @lanes.remove(call.lane).each { |tuple| @collector.fail(tuple) }
     end

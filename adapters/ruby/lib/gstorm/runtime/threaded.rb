@@ -36,17 +36,17 @@ module Gstorm
     # Runs the handler of a call, in any thread, and returns its result.
     def gstorm_call(call)
       tuple = call.tuples[0]
-      return gstorm_timer(tuple) if tuple.class.stream == Tuple::TIMER
+      return gstorm_timer(tuple) if tuple.gstorm_class.stream == Tuple::TIMER
 
       call.batch? ? on_batch(key, call.tuples.dup) : on_receive(tuple)
     end
 
     # Emits what the handler of a call has returned. Only for the task's own thread.
     def gstorm_emit_result(call)
-      @tuple = call.anchors
-      call.within { emit_output(call.output) } if call.output && @auto_emit && !call.emitted
+      @gstorm_tuple = call.anchors
+      call.within { gstorm_emit_output(call.output) } if call.output && @gstorm_auto_emit && !call.emitted
     ensure
-      @tuple = nil
+      @gstorm_tuple = nil
     end
 
     private
@@ -56,7 +56,7 @@ module Gstorm
       super
     end
 
-    def current_tuple = (Lanes::Call.current&.anchors if @auto_anchor)
+    def gstorm_current_tuple = (Lanes::Call.current&.anchors if @gstorm_auto_anchor)
     def gstorm_states = Lanes::Call.current&.lane&.states || super
   end
 end

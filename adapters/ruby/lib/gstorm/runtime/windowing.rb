@@ -1,6 +1,7 @@
 # frozen_string_literal: true
 
 require "time"
+require "gstorm/indifferent_hash"
 
 module Gstorm
   # What on_window makes of a bolt: gstorm's built-in bolt window sends it each window as one tuple.
@@ -11,13 +12,24 @@ module Gstorm
     # came in; it has the fields of by:.
     Window = Struct.new(:start, :end, :tuple)
 
+    # What the tuples of windows have beside the methods of Struct.
+    module Row
+      # Returns the values by field. The keys are Symbols, and Strings find them too.
+      def to_h = IndifferentHash::SymbolKeys[super]
+    end
+
     # Classes for the tuples of windows, by the names of their fields: t.page, t[:page], t["page"] or t.to_h.
     @rows = {}
 
     # Returns a tuple of a window. fields: its values by name.
     def self.row(fields)
-      (@rows[fields.keys] ||= Struct.new(*fields.keys.map(&:to_sym))).new(*fields.values)
+      (@rows[fields.keys] ||= row_class(fields.keys.map(&:to_sym))).new(*fields.values)
     end
+
+    def self.row_class(names)
+      Struct.new(*names) { include Row }
+    end
+    private_class_method :row_class
 
     def on_receive(tuple)
       times = self.class.window_options[:call] ? [nil, nil] : %w[window_start window_end].map { |name| Time.iso8601(tuple[name]) }

@@ -36,7 +36,7 @@ module Gstorm
     # See Session#emit. Other threads can emit at once, unless the tuple is anchored to the one that is being handled.
     def emit(stream, task, anchors, rows)
       tuple = @tuple
-      own = tuple && anchors == tuple.wire_id
+      own = tuple && anchors == tuple.gstorm_wire_id
       if own && !stream && !task && @emits.empty?
         @rows ? @rows << "," << rows : @rows = rows
       elsif own || tuple && @outbox.owner?
@@ -50,7 +50,7 @@ module Gstorm
     # Sets a timer to a number of milliseconds after the time of the tuple; nil deletes it. key: as JSON text.
     def timer(name, key, after)
       @sets_timers = true
-      (@timers ||= []).push("#{TIMER}[#{JSON.generate(name)},#{key}", after && "#{@tuple.wire_id},#{after}")
+      (@timers ||= []).push("#{TIMER}[#{JSON.generate(name)},#{key}", after && "#{@tuple.gstorm_wire_id},#{after}")
       nil
     end
 
@@ -74,7 +74,7 @@ module Gstorm
       call.timers.each { |arguments| timer(*arguments) }
       add_timers if @timers
       @emits.concat(call.emits)
-      answer_all(@tuple.wire_id, nil, call.tuples[0...-1])
+      answer_all(@tuple.gstorm_wire_id, nil, call.tuples[0...-1])
     end
 
     def any? = !@texts.empty?
@@ -117,7 +117,7 @@ module Gstorm
 
     # Adds @rows to the other emits.
     def hold_rows(tuple)
-      @emits << [nil, nil, tuple.wire_id, @rows] if @rows
+      @emits << [nil, nil, tuple.gstorm_wire_id, @rows] if @rows
       @rows = nil
     end
 
@@ -126,7 +126,7 @@ module Gstorm
       if text
         hold_rows(@tuple)
       else
-        text = "[#{@tuple.wire_id},#{@rows}]"
+        text = "[#{@tuple.gstorm_wire_id},#{@rows}]"
         @rows = nil
       end
       text
@@ -137,7 +137,7 @@ module Gstorm
       @outbox.together do |batch|
         @emits.each { |stream, task, anchors, rows| batch.emit(stream, task, anchors, rows) }
         put(batch, @changes.shift(2))
-        earlier&.each { |tuple| batch.ack(tuple.wire_id) }
+        earlier&.each { |tuple| batch.ack(tuple.gstorm_wire_id) }
         batch.answer(id, id, [text].compact)
         @last = @taken = id
       end

@@ -55,7 +55,7 @@ module Gstorm
 
     # Adds a tuple behind the others of its key. gathers: whether it waits for close_all, together with later ones.
     def add(tuple, states, gathers)
-      id = states ? states.id : tuple.wire_id
+      id = states ? states.id : tuple.gstorm_wire_id
       lane = @by_id[id] ||= Lane.new(id, states, [])
       if lane.calls.last&.gathering
         lane.calls.last.tuples << tuple
@@ -63,7 +63,7 @@ module Gstorm
         lane.calls << Call.new(lane, tuple, gathers)
         return @ready << lane if lane.calls.one? && !gathers
       end
-      weight = 1 + tuple.values.inspect.bytesize / WEIGHT_BYTES
+      weight = 1 + tuple.gstorm_values.inspect.bytesize / WEIGHT_BYTES
       lane.calls.last.weight += weight
       @weight += weight
     end

@@ -28,7 +28,7 @@ module Gstorm
 
     # A tuple fails when its handler returns: see Stateful#gstorm_execute_all.
     def fail(tuple)
-      tuple.equal?(@effects.tuple) ? tuple.settled = true : super
+      tuple.equal?(@effects.tuple) ? tuple.gstorm_settled = true : super
       nil
     end
   end

@@ -54,13 +54,13 @@ module Gstorm
         # A source with the name in it, because closures are slower. Most states are numbers.
         class_eval(<<~RUBY, __FILE__, __LINE__ + 1)
           def #{name}
-            states = @gstorm_states && Thread.current == @thread ? @gstorm_states : gstorm_states
+            states = @gstorm_states && Thread.current == @gstorm_thread ? @gstorm_states : gstorm_states
             value = states.values[#{number}]
             value.is_a?(Integer) ? value : states.read(#{number}) { gstorm_first_#{name} }
           end
 
           def #{name}=(value)
-            states = @gstorm_states && Thread.current == @thread ? @gstorm_states : gstorm_states
+            states = @gstorm_states && Thread.current == @gstorm_thread ? @gstorm_states : gstorm_states
             states.write(#{number}, value)
           end
         RUBY
@@ -95,7 +95,7 @@ module Gstorm
     def gstorm_execute(tuple)
       return super if tuple.tick?
 
-      gstorm_execute_all(tuple.class, Integer(tuple.id), [tuple.values]) { |error| raise error }
+      gstorm_execute_all(tuple.gstorm_class, Integer(tuple.gstorm_id), [tuple.gstorm_values]) { |error| raise error }
     end
 
     # Like that of Bolt. What comes of a tuple goes to @gstorm_effects, and takes effect when it is answered.
@@ -110,27 +110,27 @@ module Gstorm
         while i < count
           look += @collector.pace if i == look
           id = first + i
-          @tuple = tuple = tuples.make(id, rows[i])
+          @gstorm_tuple = tuple = tuples.make(id, rows[i])
           states = keys[i]
           i += 1
           next @collector.fail(tuple) if !blocked.empty? && blocked.key?(states.json)
 
           states = @gstorm_cache.current(states) if states.forgotten
           @gstorm_states = states
-          @emitted = false
+          @gstorm_emitted = false
           effects.states = states
           effects.tuple = tuple
           output = timers ? gstorm_timer(tuple) : on_receive(tuple)
-          output = nil if @emitted || !@auto_emit
+          output = nil if @gstorm_emitted || !@gstorm_auto_emit
           gstorm_finish_tuple(tuple, output) unless @gstorm_fast && @collector.answer(id, tuple, output, @gstorm_each)
         end
       rescue Exception => e # rubocop:disable Lint/RescueException -- the host needs to know the tuple in any case
-        undo(tuple) if @gstorm_effects.tuple
+        gstorm_undo(tuple) if @gstorm_effects.tuple
         e.place ||= Hooks.place(self, :on_receive) if e.is_a?(StateError)
         yield e, tuple
         retry
       ensure
-        @tuple = @gstorm_states = nil
+        @gstorm_tuple = @gstorm_states = nil
       end
     end
 
@@ -138,28 +138,28 @@ module Gstorm
 
     # Emits what the handler has returned, and acks the tuple. For tuples that BoltCollector#answer doesn't answer.
     def gstorm_finish_tuple(tuple, output)
-      if tuple.settled # the handler has called fail
-        undo(tuple)
+      if tuple.gstorm_settled # the handler has called fail
+        gstorm_undo(tuple)
         return @collector.fail(tuple)
       end
-      emit_output(output) if output
-      @gstorm_effects.answer(tuple.wire_id, nil)
-      tuple.settled = true
+      gstorm_emit_output(output) if output
+      @gstorm_effects.answer(tuple.gstorm_wire_id, nil)
+      tuple.gstorm_settled = true
     end
 
     # Forgets what the handler of the tuple has done, so that the tuple can fail.
-    def undo(tuple)
+    def gstorm_undo(tuple)
       @gstorm_effects.undo
       @gstorm_cache.forget(@gstorm_states)
-      @gstorm_blocked&.store(@gstorm_states.json, tuple.wire_id)
-      tuple.settled = false
+      @gstorm_blocked&.store(@gstorm_states.json, tuple.gstorm_wire_id)
+      tuple.gstorm_settled = false
     end
 
     # The states of the current key. Without a task, as in a unit test, the object has one value of each state.
     def gstorm_states
       states = @gstorm_states
-      return states if states && Thread.current == @thread
-      raise StateError, "state can only be used in on_receive and on_timer, and in the thread that calls them: only there it has a key" if @thread
+      return states if states && Thread.current == @gstorm_thread
+      raise StateError, "state can only be used in on_receive and on_timer, and in the thread that calls them: only there it has a key" if @gstorm_thread
 
       @gstorm_states ||= KeyStates.new(self.class.states, nil, nil, "", [])
     end

@@ -65,7 +65,7 @@ module Gstorm
     private
 
     def name_of(key) = key.is_a?(Symbol) ? key.name : key
-    def copy = @data.to_h { |key, item| [key, unwrap(item, key)] }
+    def copy = IndifferentHash[@data.map { |key, item| [key, unwrap(item, key)] }]
     def data_of(pairs) = pairs.to_h.transform_values! { |value| loaded(value) }
     def add_all(pairs) = merge!(pairs)
 

@@ -40,7 +40,7 @@ module Gstorm
 
     # Called for a tuple that stands for a timer, instead of on_receive.
     def gstorm_timer(tuple)
-      name = tuple.values[0]
+      name = tuple.gstorm_values[0]
       return __send__(:"on_timer_#{name}") if self.class.timers.include?(name.to_sym)
 
       raise StateError, "the timer #{name} was set before, and now there is no on_timer(:#{name})"
