@@ -160,4 +160,37 @@ class ThreadsTest < Minitest::Test
     described = describe(source("concurrency 2\non_receive(ack: false) { |_| }"))
     assert_match(/B has concurrency and answers tuples after their handler: leave out ack: false/, text(described.topology["problems"].first))
   end
+
+  def test_a_call_that_takes_too_long_fails_alone
+    handler = "on_receive { |t| emit t.item; (Queue.new.pop rescue retry) if t.item == 'slow' }"
+    [["", {}], ["state :n", {}], ["", { "gstorm.concurrency.ordered" => true }]].each do |state, conf|
+      bolt("concurrency 2\n#{state}\n#{handler}", conf: { "topology.subprocess.timeout.secs" => 0.5, **conf }) do
+        give(1, %w[ann slow], %w[bob tea])
+        assert_equal [%w[tea], [1]], answers(1, 2)
+        error = @host.messages.find { |message| message["command"] == "error" }
+        assert_match(/topology.rb:6.*the call took longer than 0.5s: if it needs more time, raise topology.subprocess.timeout.secs/, error["msg"])
+        give(3, %w[cy jam], %w[di rum])
+        assert_equal %w[jam rum], answers(3, 4)[0].sort
+      end
+    end
+  end
+
+  def test_a_call_that_rescues_its_timeout_still_fails
+    bolt("concurrency 2\non_receive { |_| begin; Queue.new.pop; rescue Exception; 1; end }", conf: { "supervisor.worker.timeout.secs" => 0.1 }) do
+      give(1, %w[ann slow])
+      assert_equal [[], [1]], answers(1)
+    end
+  end
+
+  def test_a_call_that_can_not_be_interrupted_is_reported_as_hung_after_a_grace
+    bolt("concurrency 2\non_receive { |_| Thread.handle_interrupt(Object => :never) { sleep } }", conf: { "topology.subprocess.timeout.secs" => 0.1 }) do
+      give(1, %w[ann slow])
+      busy = 0
+      until busy > 0.1
+        @host.heartbeat
+        busy = @host.take_until("sync").last.fetch("busy", 0)
+      end
+      assert_operator busy, :>=, 2
+    end
+  end
 end

@@ -35,6 +35,20 @@ module Gstorm
     end
   end
 
+  # A mistake in the program that no retry can correct. It ends the process, and is not a StandardError, so that handlers don't rescue it.
+  class FatalError < Exception # rubocop:disable Lint/InheritException
+    # The Position of the mistake, if the backtrace doesn't show it.
+    attr_reader :place
+
+    def initialize(message = nil, place = nil)
+      @place = place
+      super(message)
+    end
+  end
+
+  # Interrupts a call of a concurrent bolt that has taken too long. It is not a StandardError, so that a handler's retry doesn't rescue it.
+  class CallTimeout < Exception; end # rubocop:disable Lint/InheritException
+
   # The host has closed its end of a pipe. It is not a StandardError, so that handlers don't rescue it by accident.
   class Hangup < Exception; end # rubocop:disable Lint/InheritException
 end

@@ -45,13 +45,13 @@ module Gstorm
       @messages.pop
     end
 
-    # Waits until there is a message, the input has ended, or another IO is readable. It may return earlier. While the input is paused,
-    # nothing is read, and heartbeats are sent without being asked for.
-    def wait(other, paused:)
+    # Waits until there is a message, the input has ended, another IO is readable, or secs have passed. It may return earlier. While the
+    # input is paused, nothing is read, and heartbeats are sent without being asked for.
+    def wait(other, secs, paused:)
       @paused = paused && !@ended
-      return other.wait_readable if paused || @ended && !any?
+      return other.wait_readable(secs) if paused || @ended && !any?
 
-      @reading.synchronize { read(block: false) if !any? && !@ended && IO.select([@io, other])[0].include?(@io) }
+      @reading.synchronize { read(block: false) if !any? && !@ended && IO.select([@io, other], nil, nil, secs)&.first&.include?(@io) }
       Thread.pass # to a thread that waits for task ids
     end
 

@@ -16,6 +16,7 @@ module Gstorm
     EXTENSION = "gstorm"
     FEATURES = %w[finished busy error_at batch level end profile].freeze
     PARENT_GRACE_SECS = 2
+    TIME_LIMIT_CONFIG = "topology.subprocess.timeout.secs"
     SILENCE_SECS = 30 # after which Storm takes a component for hung, if its configuration says nothing
 
     # Writes to the host. Collectors use it directly, because they do so for each tuple.
@@ -26,6 +27,9 @@ module Gstorm
 
     # When the oldest running handler was called, for a task that runs several; nil if none is running.
     attr_writer :busy_since
+
+    # For how many seconds after the time limit a handler is reported as within it, because the task ends the handler itself.
+    attr_writer :grace
 
     # The component's configuration and context as the host has sent them. Both are nil before the handshake.
     attr_reader :config, :context
@@ -108,10 +112,13 @@ module Gstorm
     def initialized!
       @busy_since = clock # the time of the initialization is not that of a handler
       @initialized = true
-      return unless classic?
+      @patience = time_limit&.fdiv(2) if classic?
+    end
 
-      limit = @config["topology.subprocess.timeout.secs"] || @config["supervisor.worker.timeout.secs"] || SILENCE_SECS
-      @patience = limit / 2.0
+    # The seconds after which the host takes a handler for hung; nil: never.
+    def time_limit
+      limit = (@config[TIME_LIMIT_CONFIG] || @config["supervisor.worker.timeout.secs"] || SILENCE_SECS).to_f
+      limit if limit.positive?
     end
 
     # Sends a message, given as JSON text.
@@ -264,8 +271,10 @@ module Gstorm
       return @outbox.send('{"command":"sync","idle":true}') if !since && feature?("end") && idle?
       return sync unless since && feature?("busy")
 
-      @outbox.send(%({"command":"sync","busy":#{(clock - since).round(3)}#{initializing}}))
+      @outbox.send(%({"command":"sync","busy":#{reported(clock - since).round(3)}#{initializing}}))
     end
+
+    def reported(secs) = @grace && secs < time_limit + @grace ? [secs, time_limit].min : secs
 
     # Whether the component has no work at all: the handlers' thread waits for input, and the only other thread is that
     # of Inbox. Only the handlers' thread can know this, because it may just have taken a tuple that another thread

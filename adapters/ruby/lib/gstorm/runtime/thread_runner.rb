@@ -1,5 +1,6 @@
 # frozen_string_literal: true
 
+require "gstorm/runtime/call_limit"
 require "gstorm/runtime/threaded"
 require "gstorm/stateful/lanes"
 
@@ -19,6 +20,7 @@ module Gstorm
       @limit = limit
       @tuple_class = tuple_class
       @lanes = Lanes.new
+      @time_limit = CallLimit.new(session)
       @running = {}.compare_by_identity # {Call => its start}, oldest first
       @blocked = {} # keys whose tuples go back unhandled, each with the tuple that has failed
       @threads = 0
@@ -41,7 +43,7 @@ module Gstorm
         @session.flush
         break if ended && @lanes.by_id.empty?
 
-        inbox.wait(@woken, paused: !room?)
+        inbox.wait(@woken, @time_limit.enforce(@running, @session.clock), paused: !room?)
       end
     end
 
@@ -115,7 +117,7 @@ module Gstorm
 
     # Runs in the threads.
     def work(call)
-      call.output = call.within { @bolt.gstorm_call(call) }
+      call.output = call.within { @time_limit.watch(call) { @bolt.gstorm_call(call) } }
     rescue Exception => e # rubocop:disable Lint/RescueException -- the task's own thread decides
       call.error = e
     ensure
@@ -141,7 +143,7 @@ module Gstorm
       @bolt.gstorm_emit_result(call)
       @effects ? @effects.answer_call(call) : answer(call)
       @lanes.advance(call.lane)
-    rescue StandardError, ScriptError, SystemStackError => e
+    rescue StandardError, ScriptError, SystemStackError, CallTimeout => e
       e.place ||= Hooks.place(@bolt, @bolt.class.required_hook) if e.is_a?(StateError)
       @session.error(e, (call.tuples[0] if call.tuples.one?))
       refuse(call)

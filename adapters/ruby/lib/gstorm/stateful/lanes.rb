@@ -17,6 +17,9 @@ module Gstorm
       attr_reader :lane, :tuples, :emits, :timers
       attr_accessor :gathering, :weight, :emitted, :refused, :output, :error, :ended
 
+      # For CallLimit: the thread that runs the handler at this moment, and the CallTimeout that was raised in it.
+      attr_accessor :thread, :timeout
+
       # The call that the current thread runs, or nil.
       def self.current = Thread.current.thread_variable_get(:gstorm_call)
 
