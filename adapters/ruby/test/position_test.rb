@@ -126,4 +126,22 @@ class PositionTest < Minitest::Test
       assert_match(message, text(describe(source).topology["problems"].first))
     end
   end
+
+  def test_a_position_that_would_come_back_as_another_is_refused
+    spout("on_position { { 0 => 15 } }\non_seek { nil }\non_send { 'a' }") do |host|
+      host.write("command" => "next", "id" => "", "n" => 1)
+      error = host.take_until("error").last
+      assert_match(/on_position has returned .* which on_seek would not get back: .* use to_s/, error["msg"])
+      assert_equal 7, error["line"]
+    end
+  end
+
+  def test_a_position_gets_its_default_back
+    spout("on_init { @at = Hash.new(0) }\non_position { @at }\non_seek { |at| @at = at }\non_send { @at['a'] + @at['b'] }") do |host|
+      host.write("command" => "seek", "position" => { "a" => 5 })
+      host.take_until("sync")
+      host.write("command" => "next", "id" => "", "n" => 1)
+      assert_equal [[nil, [5]]], host.take_until("batch").last["emits"][0]["tuples"]
+    end
+  end
 end

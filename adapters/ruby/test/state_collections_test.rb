@@ -31,7 +31,7 @@ class StateCollectionsTest < Minitest::Test
     # Also what follows a failure.
     def restart
       @states = Gstorm::KeyStates.new(@class.states, "k", "k", '["k"]', [])
-      @states.load(JSON.parse(JSON.generate({ "s" => @kind ? @stored&.to_a : @stored, **@more })), 1)
+      @states.load(Gstorm::WireValues.load(JSON.generate({ "s" => @kind ? @stored&.to_a : @stored, **@more })), 1)
       @bolt = @class.allocate
       @bolt.instance_variable_set(:@gstorm_states, @states)
     end
@@ -193,7 +193,7 @@ class StateCollectionsTest < Minitest::Test
     [
       [Key.new { map_state :s }, ->(key) { key.s[1] = 2 }, "can't have the key 1: the keys of a map are Strings"],
       [Key.new { set_state :s }, ->(key) { key.s << :a }, "can't have the member :a"],
-      [Key.new { list_state :s }, ->(key) { key.s << :a }, "can't have :a: as JSON it becomes \"a\""],
+      [Key.new { list_state :s }, ->(key) { key.s << :a }, "can't have :a: JSON has no form for :a (Symbol)"],
       [Key.new { list_state :s }, ->(key) { key.s << "\xff" }, "it is not valid UTF-8"],
       [Key.new { list_state :s }, ->(key) { key.s.tap { key.ack } << 1 }, "is used after the handler"],
       [Key.new { state :s }, ->(key) { key.s = Cart.new }, "declare the state with of: StateCollectionsTest::Cart"],
@@ -210,5 +210,60 @@ class StateCollectionsTest < Minitest::Test
     error = assert_raises(Gstorm::DefinitionError) { Key.new { list_state :s, of: Time } }
 
     assert_match "state s can't store Time: use a Struct or Data", error.message
+  end
+
+  # Each declaration with a step that changes the state and returns a result.
+  RESTORED = [
+    [proc { state(:s) { Hash.new(0) } }, ->(key, n) { key.s["k#{n}"] += 1 }],
+    [proc { state(:s) { Hash.new(0) } }, ->(key, n) { key.s = key.s.merge("k#{n}" => key.s["k#{n}"] + 1).select { true } }],
+    [proc { state(:s) { Hash.new { |hash, name| hash[name] = [] } } }, ->(key, n) { key.s["k#{n % 2}"] << n }],
+    [proc { state(:s) { Hash.new { |hash, name| hash[name] = Hash.new(0) } } }, ->(key, n) { key.s["a"]["k#{n}"] += 1 }],
+    [proc { state(:s) { Hash.new { |hash, name| hash[name] = Hash.new(&hash.default_proc) } } }, ->(key, n) { key.s["a"]["b"]["k#{n}"]["c"] = n }],
+    [proc { state(:s) { { total: 0, by: [Hash.new(0.5)] } } }, ->(key, n) { [key.s[:total] += 1, key.s[:by][0][:"k#{n}"] += 1, key.s.keys] }],
+    [proc { state :s }, ->(key, n) { key.s = { n: n, before: key.s&.then { |old| [old[:n], old["n"], old.keys] } } }],
+    [proc { state(:s, of: Cart) { Cart.new(Hash.new(0), 0) } }, ->(key, n) { key.s.items["k#{n}"] += 1 }],
+    [proc { map_state(:s) { Hash.new(0) } }, ->(key, n) { [key.s[:a]["k#{n}"] += 1, key.s.except(:a).size] }]
+  ].freeze
+
+  def test_a_restart_changes_nothing
+    RESTORED.each do |declaration, step|
+      steady, restarted = [false, true].map do |restart|
+        key = Key.new(&declaration)
+        results = Array.new(4) do |n|
+          result = JSON.generate([step.call(key, n)])
+          key.ack
+          key.restart if restart
+          result
+        end
+        [results, key.stored]
+      end
+      assert_equal steady, restarted, "line #{step.source_location[1]}"
+    end
+  end
+
+  def test_what_a_restart_would_change_is_refused_however_late_it_comes
+    key = Key.new { state(:s) { Hash.new([]) } }
+    200.times do |n|
+      key.s["n"] = n
+      key.ack
+    end
+    { -> { key.s[1] = 1 } => "and not 1: use to_s", -> { key.s["a"] = [:b] } => "no form for :b", -> { key.s["a"] = Set[1] } => "use set_state",
+      -> { key.s["a"] = Cart.new } => "no form for #<struct", -> { key.s.compare_by_identity } => "compare_by_identity",
+      -> { key.s["a"] = Hash.new(0) } => "the default of a Hash", -> { key.s["a"] << 1 } => "the default of a Hash",
+      -> { key.s = { a: 1, "a" => 2 } } => "both as a String and as a Symbol" }.each do |change, message|
+      key.restart
+      change.call
+      assert_match message, assert_raises(Gstorm::StateError) { key.ack }.message
+    end
+  end
+
+  def test_the_block_of_a_state_without_defaults_is_not_called_for_each_stored_value
+    calls = 0
+    key = Key.new({ "a" => 1 }) { state(:s) { { "a" => calls += 1 } } }
+    3.times do
+      key.restart
+      key.s
+    end
+    assert_equal 1, calls
   end
 end

@@ -175,8 +175,8 @@ class StateTest < Minitest::Test
   end
 
   def test_values_that_json_has_not
-    { ":sym" => /state v of key "a" can't be :sym: as JSON it becomes "sym"/, "{ n: 1 }" => /becomes \{"n"=>1\}/,
-      "Float::NAN" => /can't be NaN: /, "[Time.at(0)]" => /as JSON it becomes/, "255.chr" => /can't be "\\xFF": / }.each do |value, message|
+    { ":sym" => /state v of key "a" can't be :sym: JSON has no form for :sym/, "{ 1 => 1 }" => /and not 1: use to_s/,
+      "Float::NAN" => /can't be NaN: /, "[Time.at(0)]" => /no form for .*Time/, "255.chr" => /can't be "\\xFF": / }.each do |value, message|
       bolt("state :v\non_receive { self.v = #{value}; nil }") do |states, host|
         states.handle(%w[a 1]) { states.errors.any? }
         assert_match(message, states.errors.first)

@@ -21,6 +21,9 @@ module Gstorm
       @declared = Conversion.declared?(of)
     end
 
+    # Whether the class converts its objects itself.
+    def declared? = @declared
+
     # Whether a value is an object of the class.
     def of?(value) = value.is_a?(@of)
 
@@ -28,7 +31,7 @@ module Gstorm
     def dump(value)
       raise TypeError, "it is no #{@of}" unless @declared ? value.is_a?(@of) : value.instance_of?(@of)
 
-      @declared ? value.to_state : @of.members.to_h { |member| [member.name, value.public_send(member)] }
+      @declared ? value.to_state : @of.members.to_h { |member| [member.name, value.__send__(member)] }
     end
 
     # Raises for data that does not fit the class.

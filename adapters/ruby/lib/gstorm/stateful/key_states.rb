@@ -12,7 +12,8 @@ module Gstorm
     # Precedes the name of a state in the values from the host.
     EXPIRES = "gstorm.expires."
 
-    # A value from the host that State#load has not converted yet. That is done for a handler, so that an error only fails its tuple.
+    # A value from the host that State#load has not converted yet. That is done for a handler, so that an error only fails its tuple, and
+    # because it needs the initial value.
     Unconverted = Struct.new(:data)
 
     # See StateCache#id.
@@ -42,6 +43,7 @@ module Gstorm
       @values = values
       @texts = [] # what the host has, as JSON texts, of values that handlers have read
       @heads = []
+      @defaults = nil # by number; most states have none
       @used = nil # the number of the first value that the current handler has assigned, or may have changed otherwise
       @others = [] # the numbers of the other ones
     end
@@ -55,7 +57,7 @@ module Gstorm
         expires = state.ttl && values["#{EXPIRES}#{state.name}"]&.fdiv(1000)
         next @values[number] = state.collection.new(state, key, value, expires) if state.collection
 
-        @values[number] = state.conversion ? Unconverted.new(value) : value
+        @values[number] = state.conversion || value.is_a?(Enumerable) ? Unconverted.new(value) : value
         end_after(expires ? expires - Time.now.to_f : state.ttl * fresh, number) if state.ttl
       end
     end
@@ -68,18 +70,29 @@ module Gstorm
     end
 
     # Returns a value. The block makes that of a new key. A handler can change an Array without assigning it, so its text is taken before.
-    def read(number)
+    def read(number, &)
       value = @values[number]
-      value = @values[number] = @states[number].load(value.data, key) if value.is_a?(Unconverted)
+      value = @values[number] = @states[number].load(value.data, key, defaults(number, &)) if value.is_a?(Unconverted)
       if value.nil?
-        value = yield
-        write(number, value) unless value.nil?
+        value = initial(number, yield)
       elsif !FIXED.include?(value.class) && !used?(number)
         text = @texts[number] || @states[number].text(value)
         write(number, value)
         @texts[number] = text
       end
       value
+    end
+
+    # Returns the Defaults of a value, or nil. The block makes the value of a new key.
+    def defaults(number, &)
+      found = @defaults&.[](number) || @states[number].defaults(&) or return
+      (@defaults ||= [])[number] = found
+    end
+
+    # Like write, for any value. The block makes the value of a new key.
+    def assign(number, value, &)
+      defaults(number, &) if value.is_a?(Enumerable) || @states[number].conversion
+      write(number, value)
     end
 
     def write(number, value)
@@ -115,6 +128,19 @@ module Gstorm
 
     private
 
+    # Writes the value of a new key, and returns it. One that can't be stored is refused later, unless the handler replaces it.
+    def initial(number, value)
+      return if value.nil?
+      return write(number, value) if value.is_a?(Integer)
+
+      state = @states[number]
+      state.expect_defaults # the initial values of keys may differ
+      defaults(number) { value }
+      write(number, state.restorable(value, key, @defaults&.[](number)))
+    rescue StateError
+      write(number, value)
+    end
+
     def used?(number) = number == @used || @others.include?(number)
 
     def all_changes(first)
@@ -135,7 +161,8 @@ module Gstorm
       return value.gstorm_change(head(number)) if state.collection
 
       if state.conversion || !WireValues.plain_other?(value)
-        value = state.checked_text(value, key)
+        @values[number] = state.restorable(value, key, @defaults&.[](number))
+        value = state.checked_text(@values[number], key)
         return if value == @texts[number]
 
         @texts[number] = value

@@ -1,6 +1,7 @@
 # frozen_string_literal: true
 
 require "gstorm/runtime/spout_collector"
+require "gstorm/stateful/restorable"
 
 module Gstorm
   # The collector of a spout with positions. What a handler has emitted is sent together with the position behind it, so the collector takes
@@ -30,7 +31,7 @@ module Gstorm
       position = yield
       raise Error, "on_position has to return where the spout is in its source, it has returned nil" if position.nil?
 
-      position = JSON.generate(position) unless position.is_a?(Integer)
+      position = text_of(position) unless position.is_a?(Integer)
       return send_all(count, position) unless count == 1 && @held[0].is_a?(String)
 
       @positions << position
@@ -60,6 +61,12 @@ module Gstorm
     end
 
     private
+
+    def text_of(position)
+      JSON.generate(Restorable.form(position, false))
+    rescue Restorable::Refused => e
+      raise StateError, "on_position has returned #{position.inspect[0, 100]}, which on_seek would not get back: #{e.message}", cause: nil
+    end
 
     def send_all(count, position)
       @sender.together do |batch|

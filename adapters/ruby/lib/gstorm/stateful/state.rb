@@ -1,15 +1,14 @@
 # frozen_string_literal: true
 
 require "json"
+require "gstorm/duration"
 require "gstorm/errors"
 require "gstorm/stateful/conversion"
+require "gstorm/stateful/restorable"
 
 module Gstorm
   # A state that a bolt has declared. gstorm keeps its values as JSON.
   class State
-    # How many values are read back, to see whether they are still the same.
-    CHECKED = 100
-
     MAX_DEPTH = 100
     MAX_SHOWN = 100
 
@@ -37,14 +36,14 @@ module Gstorm
     # of: the class of the values. kind: :list, :map or :set for a collection.
     def initialize(name, ttl, of = nil, kind = nil, default = nil)
       @name = name
-      @ttl = ttl
+      @ttl = Duration.in_seconds(ttl, "ttl")
       @conversion = of && Conversion.new(of, name)
       @bare = !ttl && !of
       @kind = kind
       require "gstorm/stateful/stored_#{kind}" if kind
       @collection = kind && Gstorm.const_get("Stored#{kind.capitalize}")
       @default = default
-      @checked = 0
+      @has_defaults = true # until an initial value has shown otherwise
       versioned
       @json = JSON::State.new(max_nesting: MAX_DEPTH)
     end
@@ -63,8 +62,23 @@ module Gstorm
     # Returns a value as JSON text.
     def text(value) = @json.generate(@conversion ? @conversion.dump(value) : value)
 
+    # Returns the Defaults of the initial value that the block makes, or nil. After a value without any, the block is not called again,
+    # because it may be slow or have effects.
+    def defaults
+      return unless @has_defaults
+
+      initial = yield
+      @has_defaults = Defaults.of(@conversion && initial ? @conversion.dump(initial) : initial)
+    rescue StandardError
+      nil # the error is reported if a key needs the initial value
+    end
+
+    # Makes the next call of defaults look at its initial value.
+    def expect_defaults = @has_defaults = true
+
     # Returns the value that data from JSON stands for. Raises a StateError if its class refuses it. key: see Stateful#key.
-    def load(data, key)
+    def load(data, key, defaults)
+      data = Restorable.form(data, defaults) if defaults
       @conversion ? @conversion.load(data) : data
     rescue StandardError => e
       raise error(key, "can't be read from #{shown(data)}: #{e.message[0, 2 * MAX_SHOWN]}")
@@ -73,13 +87,20 @@ module Gstorm
     # Returns a StateError that names the state and the key.
     def error(key, message) = StateError.new("state #{@name} of key #{shown(key)} #{message}")
 
-    # Like text, but raises a StateError if JSON has no form for the value, or if another value comes back from it, as for a Symbol. key:
-    # see Stateful#key.
+    # Returns a value as it would be after a restart: see Restorable. Raises a StateError if it would be another one, as for a Symbol.
+    def restorable(value, key, defaults)
+      return Restorable.form(value, defaults) unless @conversion
+
+      data = converted(value, key)
+      formed = Restorable.form(data, @conversion.declared? ? defaults || false : defaults) # from_state can set defaults itself
+      @conversion.declared? || data.all? { |member, each| each.equal?(formed[member]) } ? value : @conversion.load(formed)
+    rescue Restorable::Refused => e
+      raise StateError, "#{intro(value, key)}: #{e.message}", cause: nil
+    end
+
+    # Like text, for a value that restorable has returned. Raises a StateError.
     def checked_text(value, key)
-      value = converted(value, key) if @conversion
-      text = @json.generate(value)
-      check(value, text, key) if @checked < CHECKED
-      text
+      text(value)
     rescue JSON::JSONError, EncodingError => e
       @json = JSON::State.new(max_nesting: MAX_DEPTH) # the old one counts the levels of the value that has failed
       raise StateError, "#{intro(value, key)}: #{e.message[0, MAX_SHOWN]}", cause: nil
@@ -91,15 +112,6 @@ module Gstorm
       @conversion.dump(value)
     rescue StandardError => e
       raise StateError, "#{intro(value, key)}: #{e.message[0, 2 * MAX_SHOWN]}"
-    end
-
-    def check(value, text, key)
-      @checked += 1
-      back = JSON.parse(text, max_nesting: false)
-      return if back == value
-
-      advice = ": declare the state with of: #{value.class}" if Conversion.possible?(value.class)
-      raise StateError, "#{intro(value, key)}: as JSON it becomes #{shown(back)}#{advice}"
     end
 
     def intro(value, key) = "state #{@name} of key #{shown(key)} can't #{@kind ? "have" : "be"} #{shown(value)}"

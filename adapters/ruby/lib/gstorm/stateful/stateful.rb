@@ -61,7 +61,7 @@ module Gstorm
 
           def #{name}=(value)
             states = @gstorm_states && Thread.current == @gstorm_thread ? @gstorm_states : gstorm_states
-            states.write(#{number}, value)
+            value.is_a?(Integer) ? states.write(#{number}, value) : states.assign(#{number}, value) { gstorm_first_#{name} }
           end
         RUBY
       end

@@ -127,18 +127,21 @@ module Gstorm
 
       record { edit_of(place, item.text) if item.changed }
       item.text ||= JSON.generate(item.data, max_nesting: 0)
-      item.value = @state.load(WireValues.load("[#{item.text}]")[0], @key)
+      item.value = @state.load(WireValues.load("[#{item.text}]")[0], @key, defaults(place))
       item.data = nil
       item.open = true
       @boxes.push(item).last.value
     end
+
+    # The Defaults of the entries. place: the index or key of one, if it is known.
+    def defaults(_place) = nil
 
     def removed(item)
       item.removed = true if item.is_a?(Box) && item.open
     end
 
     def close(box)
-      text = box.removed ? "null" : @state.checked_text(box.value, @key)
+      text = box.removed ? "null" : @state.checked_text(@state.restorable(box.value, @key, defaults(nil)), @key)
       box.changed = !box.removed && text != box.text
       box.text = text
       box.value = box.open = nil

@@ -20,7 +20,7 @@ module Gstorm
     alias include? key?
     alias member? key?
 
-    def [](key) = fetch(key) { store(key, @state.default.call(key)) if @state.default }
+    def [](key) = fetch(key) { store(key, initial(key)) if @state.default }
     def values_at(*keys) = keys.map { |key| self[key] }
     def dig(key, *more) = more.empty? ? self[key] : self[key]&.dig(*more)
 
@@ -64,6 +64,18 @@ module Gstorm
 
     private
 
+    # Returns the value of a missing key. One that can't be stored is refused later, unless the handler replaces it.
+    def initial(key)
+      value = @state.default.call(key)
+      return value if fixed?(value)
+
+      @defaults ||= @state.defaults { value }
+      @state.restorable(value, @key, @defaults)
+    rescue StateError
+      value or raise
+    end
+
+    def defaults(key) = @defaults ||= @state.default && @state.defaults { @state.default.call(key || @data.first&.first) }
     def name_of(key) = key.is_a?(Symbol) ? key.name : key
     def copy = IndifferentHash[@data.map { |key, item| [key, unwrap(item, key)] }]
     def data_of(pairs) = pairs.to_h.transform_values! { |value| loaded(value) }

@@ -1,0 +1,106 @@
+# frozen_string_literal: true
+
+require "gstorm/protocol/wire_values"
+require "gstorm/stateful/conversion"
+require "gstorm/stateful/defaults"
+
+module Gstorm
+  # Keeps a value in the form that it has after a restart, so that a restart changes nothing: JSON values, in which each Hash is an
+  # IndifferentHash with its Defaults.
+  module Restorable
+    # A part of a value would not come back from JSON as it is. The message says why.
+    class Refused < StandardError; end
+
+    module_function
+
+    # Returns the value in that form: the same object if it has the form, otherwise a copy. Raises Refused.
+    # defaults: a Defaults, nil if the value must have none, or false if they don't matter.
+    def form(value, defaults, depth = 0)
+      return value if WireValues.plain?(value)
+      raise Refused, "it is nested too deeply" if depth > WireValues::MAX_DEPTH
+
+      case value
+      when Hash then form_of_hash(value, defaults, depth + 1)
+      when Array then form_of_array(value, defaults, depth + 1)
+      else form(Array.try_convert(value) || Hash.try_convert(value) || refuse(value, depth), defaults, depth + 1)
+      end
+    end
+
+    # Whether the values need no look one by one. These loops run in C.
+    def flat?(values) = values.all?(Integer) || ascii?(values)
+
+    def ascii?(values) = values.all?(String) && values.all?(&:ascii_only?)
+
+    def form_of_array(array, defaults, depth)
+      return array if flat?(array)
+
+      copy = nil
+      array.each_with_index do |value, index|
+        next if WireValues.plain?(value)
+
+        formed = form(value, defaults && defaults[index], depth)
+        (copy ||= array.dup)[index] = formed unless formed.equal?(value)
+      end
+      copy || array
+    end
+
+    def form_of_hash(hash, defaults, depth)
+      check_hash(hash, defaults)
+      kept = hash.instance_of?(IndifferentHash) && string_keys?(hash) && (!defaults || defaults.in?(hash))
+      formed = kept ? hash : copy(hash, defaults)
+      return formed if flat?(formed.values)
+
+      formed.each_pair do |key, value|
+        next if WireValues.plain?(value)
+
+        inner = form(value, defaults && defaults[key], depth)
+        next if inner.equal?(value)
+
+        formed = formed.dup if formed.equal?(hash)
+        formed[key] = inner
+      end
+      formed
+    end
+
+    def string_keys?(hash)
+      keys = hash.keys
+      ascii?(keys) || keys.all? { |key| key.is_a?(String) && WireValues.plain_text?(key) }
+    end
+
+    def copy(hash, defaults)
+      copy = IndifferentHash[string_keys?(hash) ? hash : hash.to_a.each { |pair| pair[0] = key_of(pair[0]) }]
+      raise Refused, "a key is there both as a String and as a Symbol" if copy.size < hash.size
+
+      defaults.apply(copy) if defaults
+      copy
+    end
+
+    def key_of(key)
+      return key.name if key.is_a?(Symbol)
+      return key if key.is_a?(String) && WireValues.plain_text?(key)
+
+      raise Refused, "JSON has only keys that are Strings in UTF-8, and not #{key.inspect[0, 40]}: use to_s"
+    end
+
+    def check_hash(hash, defaults)
+      raise Refused, "a Hash with compare_by_identity would come back without it" if hash.compare_by_identity?
+      return if defaults == false || !Defaults.any?(hash) || defaults&.in?(hash)
+
+      raise Refused, "the default of a Hash is only restored if the state's initial value has the same one at the same place, as in " \
+                     "state(:n) { Hash.new { |h, k| h[k] = Hash.new(0) } }. Declare it there, or use a plain Hash and fetch(key, 0)"
+    end
+
+    def refuse(value, depth)
+      raise Refused, "JSON has no number for #{value}" if value.is_a?(Float)
+      raise Refused, "#{value.inspect[0, 40]} is not valid UTF-8" if value.is_a?(String)
+
+      type = WireValues::CLASS.bind_call(value)
+      advice = if type.name == "Set" then "use set_state, or an Array"
+               elsif Conversion.possible?(type) && depth.zero? then "declare the state with of: #{type}"
+               else "convert it to a String, a number, an Array or a Hash"
+               end
+      raise Refused, "JSON has no form for #{value.inspect[0, 40]} (#{type}): #{advice}"
+    end
+    private_class_method :flat?, :ascii?, :form_of_array, :form_of_hash, :string_keys?, :copy, :key_of, :check_hash, :refuse
+  end
+end
