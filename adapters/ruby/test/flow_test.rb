@@ -65,4 +65,12 @@ class FlowTest < Minitest::Test
     task(source, "posts.filter_map_ann", inputs: { "posts" => %w[user text] }, outputs: { "default" => %w[ann] },
                                          env: { "GSTORM_STEPS" => JSON.generate(plan) }, &block)
   end
+
+  def test_a_block_returns_several_fields_by_name
+    plan = { last: "posts map a b 1", steps: [{ source: "posts", emits: %w[a b] }] }
+    task("#{HEAD}stream(Posts).map(:a, :b) { |t| { b: t.text, a: t.user } }\nend", "step", inputs: { "posts" => %w[user text] },
+         outputs: { "default" => %w[a b] }, env: { "GSTORM_STEPS" => JSON.generate(plan) }) do |host|
+      assert_equal %w[ann hi], host.handle("ann", "hi", from: "posts")[0]["tuple"]
+    end
+  end
 end

@@ -3,7 +3,9 @@
 require "gstorm/runtime/batching"
 require "gstorm/runtime/bolt_collector"
 require "gstorm/component"
+require "gstorm/duration"
 require "gstorm/tuple"
+require "gstorm/runtime/result_guard"
 require "gstorm/runtime/windowing"
 
 module Gstorm
@@ -20,27 +22,30 @@ module Gstorm
     include Component
 
     RECEIVE_OPTIONS = { emit: true, ack: true, anchor: true, stream: nil }.freeze
+    EMIT_OPTIONS = %i[stream anchor task task_ids].freeze
     TICK_CONFIG = "topology.tick.tuple.freq.secs"
     CONCURRENCY_CONFIG = "gstorm.concurrency"
     CONCURRENCY_MISTAKE = ["has concurrency and answers tuples after their handler", "leave out ack: false, or on_batch without state"].freeze
 
     class << self
       # Defines the handler: on_receive { |tuple| ... }, on_receive :method, or def on_receive(tuple). Its return value
-      # is emitted: a value, an array of values, or an array of such arrays. If the handler has called emit, its return
-      # value is ignored.
-      # Options: emit: false (the return value is ignored), emit: :each (each element of the returned array is a tuple,
-      # also if it is no array), ack: false (the handler calls ack or fail itself), anchor: false, stream: :name.
+      # is emitted: a value, an array of values, a Hash of several fields, or an array of such arrays or Hashes. If the handler
+      # has called emit, its return value is ignored. One that calls emit only for some tuples has to return nil for the others, or
+      # have the option emit: see ResultGuard.
+      # Options: emit: true (the return value is meant as a tuple), emit: false (it is ignored), emit: :each (each element of the
+      # returned array is a tuple, also if it is no array), ack: false (the handler calls ack or fail itself), anchor: false, stream: :name.
       def on_receive(method_name = nil, **options, &block)
         unknown = options.keys - RECEIVE_OPTIONS.keys
         raise ArgumentError, "unknown option #{unknown.first} of on_receive" unless unknown.empty?
 
         @receive_options = receive_options.merge(options)
+        @gstorm_result_declared = true if options.key?(:emit) || options[:stream]
         implement(:on_receive, 1, method_name, &block)
       end
 
       # Defines a handler that is called every secs seconds, between tuples. What it emits has no anchor.
       def on_tick(secs, method_name = nil, &block)
-        @tick_secs = secs
+        @tick_secs = Duration.in_seconds(secs, "the interval of on_tick")
         implement(:on_tick, 1, method_name, &block)
       end
 
@@ -49,7 +54,7 @@ module Gstorm
       # tuples are one group, whose key is nil. With state, the groups are the keys of the bolt's grouping. See Batching.
       def on_batch(method_name = nil, every:, by: nil, &block)
         include(Batching)
-        @tick_secs = every
+        @tick_secs = Duration.in_seconds(every, "every")
         @batch_key = Batching.key(by)
         @batch_by = !by.nil?
         implement(:on_batch, 2, method_name, &block)
@@ -61,7 +66,7 @@ module Gstorm
       # call: true a window has all tuples that came of a call of a function, see docs/guides/functions.md.
       def on_window(method_name = nil, **options, &block)
         include(Windowing)
-        @window = options
+        @window = Duration.in_seconds(options, "on_window")
         implement(:on_window, 2, method_name, &block)
       end
 
@@ -156,11 +161,15 @@ module Gstorm
     # tuple that is being handled, which only the handlers' thread has. task: the only task that is to get it. Returns
     # nil; with task_ids: true the ids of the tasks that get it, which takes a round trip to the host.
     #
+    # The values can be given by name: emit(user: "ann", n: 1), or as one Hash if the stream has several fields. A keyword
+    # that is both a field and an option is the field; emit(hash, **options) keeps them apart.
+    #
     # emit(*values, stream: nil, anchor: :current, task: nil, task_ids: false)
     def emit(*values, **options)
       @gstorm_emitted = true
       return if @gstorm_id && options.empty? && Thread.current.equal?(@gstorm_thread) && @collector.emit_text(@gstorm_id, values)
 
+      values, options = @collector.from_keywords(options, EMIT_OPTIONS) if values.empty?
       gstorm_emit(values, **options)
     end
 
@@ -187,6 +196,8 @@ module Gstorm
       @gstorm_auto_anchor = options[:anchor]
       @gstorm_stream = options[:stream]
       @gstorm_fast = @gstorm_auto_ack && @gstorm_auto_anchor && !@gstorm_stream # whether BoltCollector#answer fits these options
+      @gstorm_guard = ResultGuard.of(self, self.class.gstorm_implicit_results) if collector.consumed?
+      collector.leave_results if @gstorm_guard
       on_init
     end
 
@@ -263,14 +274,18 @@ module Gstorm
       @gstorm_tuple if @gstorm_auto_anchor && Thread.current.equal?(@gstorm_thread)
     end
 
+    # The name of the handler that is running, or has just returned.
+    def gstorm_hook = self.class.required_hook
+
     def gstorm_emit_output(output)
+      @gstorm_guard&.check(gstorm_hook, output)
       output = [output.gstorm_values] if output.is_a?(Tuple)
       rows = output.is_a?(Array) ? output : [output]
-      rows = rows.map { |row| row.is_a?(Array) ? row : [row] } if @gstorm_each
+      rows = rows.map { |row| row.is_a?(Array) ? row : [row] } if @gstorm_each || @collector.named_tuples?(rows, @gstorm_stream)
       rows = [rows] unless rows.first.is_a?(Array)
       @collector.emit_rows(rows, stream: @gstorm_stream, anchors: (@gstorm_tuple if @gstorm_auto_anchor))
     rescue EmitError => e
-      e.place = Hooks.place(self, self.class.required_hook)
+      e.place = Hooks.place(self, gstorm_hook)
       raise
     end
   end

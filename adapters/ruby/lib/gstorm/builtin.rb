@@ -2,6 +2,7 @@
 
 require "gstorm/describe/implicit_id"
 require "gstorm/describe/outputs"
+require "gstorm/duration"
 require "gstorm/protocol/wire_values"
 
 module Gstorm
@@ -16,7 +17,7 @@ module Gstorm
 
     def initialize(name, options)
       @name = name.to_s
-      @options = WireValues.convert(options, "options of #{name}")
+      @options = WireValues.convert(Duration.in_seconds(options, name), "options of #{name}")
     end
 
     attr_reader :name

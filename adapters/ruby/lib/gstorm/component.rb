@@ -59,6 +59,10 @@ module Gstorm
       # The features of the protocol that the component needs beside those of all components.
       def features = []
 
+      # The handlers whose return value is emitted although no option of the class says so: see ResultGuard.
+      def gstorm_implicit_results = gstorm_result_declared? ? [] : [required_hook]
+      def gstorm_result_declared? = @gstorm_result_declared || inherited_from(:gstorm_result_declared?, false)
+
       # Returns [message, hint] for each mistake in the class.
       def mistakes = []
 

@@ -13,7 +13,7 @@ module Gstorm
 
     # Sets any key, Storm's or your own. Components find it in their config.
     def set(key, value)
-      @config[key.to_s] = value
+      @config[key.to_s] = ConfigKeys.value(key, value)
     end
 
     # debug true, num_workers 2, ...: ConfigKeys::SETTERS lists the names.
@@ -21,7 +21,7 @@ module Gstorm
       key = ConfigKeys.key(name) or raise NoMethodError.new(unknown(name), name)
       raise ArgumentError, "#{name} takes one value, it got #{args.size}" unless args.size == 1
 
-      @config[key] = args.first
+      @config[key] = ConfigKeys.value(key, args.first)
     end
 
     def respond_to_missing?(name, include_private = false)

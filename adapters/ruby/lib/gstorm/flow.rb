@@ -19,7 +19,7 @@ module Gstorm
       @step = step
     end
 
-    # Makes a tuple with these fields of each tuple. The block returns the value of the field, or an Array if there are several fields.
+    # Makes a tuple with these fields of each tuple. The block returns the value of the field, or an Array or Hash if there are several fields.
     def map(*fields, &block) = code(:map, fields, block)
 
     # Makes any number of tuples of each tuple. The block returns an Array of what that of map returns.

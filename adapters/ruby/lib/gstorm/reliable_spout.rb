@@ -33,15 +33,6 @@ module Gstorm
       end
     end
 
-    # Emits a message as in Spout. on_ack and on_fail get the id. An id of your own has to be unique among the pending
-    # messages.
-    def emit(*values, id: nil, stream: nil, task: nil, task_ids: false)
-      @gstorm_emitted = true
-      id = gstorm_next_id if id.nil?
-      gstorm_messages[id] = Message.new(values, stream, task, 0)
-      gstorm_send_message(id, task_ids: task_ids)
-    end
-
     def gstorm_next
       id = gstorm_replays.shift
       return gstorm_send_message(id) if id
@@ -79,6 +70,13 @@ module Gstorm
 
     private
 
+    # on_ack and on_fail get the id of emit. An id of your own has to be unique among the pending messages.
+    def gstorm_emit(values, id: nil, stream: nil, task: nil, task_ids: false)
+      id = gstorm_next_id if id.nil?
+      gstorm_messages[id] = Message.new(values, stream, task, 0)
+      gstorm_send_message(id, task_ids: task_ids)
+    end
+
     def gstorm_next_id = LOCK.synchronize { @gstorm_last_id = (@gstorm_last_id || 0) + 1 }
     def gstorm_messages = @gstorm_messages || LOCK.synchronize { @gstorm_messages ||= {} }
     def gstorm_replays = @gstorm_replays ||= []
@@ -97,7 +95,7 @@ module Gstorm
       id, *values = values if @gstorm_reliable
       return if values.empty?
 
-      emit(*values, id: id, stream: @gstorm_stream)
+      id.nil? && !@gstorm_stream ? emit(*values) : emit(*values, id: id, stream: @gstorm_stream)
     end
   end
 end

@@ -2,6 +2,7 @@
 
 require "gstorm/component"
 require "gstorm/describe/config_keys"
+require "gstorm/runtime/result_guard"
 require "gstorm/runtime/source"
 require "gstorm/runtime/spout_collector"
 
@@ -25,6 +26,7 @@ module Gstorm
     include Component
 
     SEND_OPTIONS = { emit: true, reliable: false, stream: nil }.freeze
+    EMIT_OPTIONS = %i[id stream task task_ids].freeze
 
     hook :on_activate
     hook :on_deactivate
@@ -38,13 +40,15 @@ module Gstorm
 
     class << self
       # Defines the handler: on_send { ... }, on_send :method, or def on_send. Its return value is emitted: a value, an
-      # array of values, or an array of such arrays. If the handler has called emit, its return value is ignored.
+      # array of values, a Hash of several fields, or an array of such arrays or Hashes. If the handler has called emit, its
+      # return value is ignored.
       # Options: reliable: true (the first value is the message's id), emit: false, stream: :name.
       def on_send(method_name = nil, **options, &block)
         unknown = options.keys - SEND_OPTIONS.keys
         raise ArgumentError, "unknown option #{unknown.first} of on_send" unless unknown.empty?
 
         @send_options = send_options.merge(options)
+        @gstorm_result_declared = true if options.values.any? || options.key?(:emit)
         implement(:on_send, 0, method_name, &block)
       end
 
@@ -84,12 +88,13 @@ module Gstorm
 
     # Emits a tuple on the default stream or on stream:. task: the only task that is to get it. If there is an id, the
     # tuple is tracked, and on_ack or on_fail is called later with the same object. Returns nil; with task_ids: true the
-    # ids of the tasks that get the tuple.
-    def emit(*values, id: nil, stream: nil, task: nil, task_ids: false)
+    # ids of the tasks that get the tuple. The values can be given by name, as in Bolt#emit.
+    #
+    # emit(*values, id: nil, stream: nil, task: nil, task_ids: false)
+    def emit(*values, **options)
       @gstorm_emitted = true
-      return if !stream && !task && !task_ids && @collector.emit_plain(id, values)
-
-      @collector.emit_values(values, id: id, stream: stream, task: task, task_ids: task_ids)
+      values, options = @collector.from_keywords(options, EMIT_OPTIONS) if values.empty?
+      options.empty? ? gstorm_emit(values) : gstorm_emit(values, **options)
     end
 
     # Says that there is nothing more to emit. The run can end once all tuples are handled. on_send is called again only
@@ -108,6 +113,7 @@ module Gstorm
       @gstorm_auto_emit = options[:emit]
       @gstorm_reliable = options[:reliable]
       @gstorm_stream = options[:stream]
+      @gstorm_guard = ResultGuard.of(self, self.class.gstorm_implicit_results) if collector.consumed?
       on_init
     end
 
@@ -143,6 +149,12 @@ module Gstorm
 
     private
 
+    def gstorm_emit(values, id: nil, stream: nil, task: nil, task_ids: false)
+      return if !stream && !task && !task_ids && @collector.emit_plain(id, values)
+
+      @collector.emit_values(values, id: id, stream: stream, task: task, task_ids: task_ids)
+    end
+
     def on_send
       tuple = (@gstorm_source ||= Source.new(method(:each_tuple))).next
       @gstorm_emitted = false # each_tuple may call emit and yield a tuple, too
@@ -150,7 +162,9 @@ module Gstorm
     end
 
     def gstorm_emit_output(output)
+      @gstorm_guard&.check(:on_send, output)
       rows = output.is_a?(Array) ? output : [output]
+      rows = rows.map { |row| [row] } if rows[0].is_a?(Hash) && @collector.named_tuples?(rows, @gstorm_stream)
       return rows.each { |row| gstorm_emit_row(row) } if rows[0].is_a?(Array) && !@gstorm_reliable
 
       gstorm_emit_row(rows)

@@ -43,7 +43,7 @@ module Gstorm
     def harness(topology, args: [], config: {}, start: nil, run: [], capture: [], allow_errors: false, timeout: nil)
       file, *arguments = topology.is_a?(Module) ? [file_of(topology), "--class", topology.name] : [topology.to_s]
       share_database
-      config.each { |key, value| arguments.push("--set", "#{key}=#{JSON.generate(value)}") }
+      config.each { |key, value| arguments.push("--set", "#{key}=#{JSON.generate(ConfigKeys.value(key, value))}") }
       harness = Harness.new(Connection.take(file, [*arguments, "--", *args.map(&:to_s)]),
                             time: start, run: Array(run), capture: Array(capture), allow_errors: allow_errors, seconds: timeout&.to_f)
       block_given? ? yield(harness) : harness

@@ -41,6 +41,7 @@ module Gstorm
 
       def start(options)
         require "gstorm"
+        require "gstorm/diagnostics/breakpoints"
         require "gstorm/java_import"
         if @rails && !@mismatch
           boot_rails

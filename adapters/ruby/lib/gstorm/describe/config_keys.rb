@@ -1,6 +1,7 @@
 # frozen_string_literal: true
 
 require "gstorm/diagnostics/spelling"
+require "gstorm/duration"
 
 module Gstorm
   # Storm's configuration keys, and the names by which they are set in code.
@@ -39,7 +40,10 @@ module Gstorm
     def key_of_constant(name) = name.to_s.downcase.tr("_", ".")
 
     # The settings of a spout whose tuples have their time in a field.
-    def event_time(field, lag) = { "gstorm.time.field" => field.to_s, "gstorm.time.lag.secs" => lag }
+    def event_time(field, lag) = { "gstorm.time.field" => field.to_s, "gstorm.time.lag.secs" => Duration.in_seconds(lag, "lag") }
+
+    # Returns the value of a setting as gstorm takes it. The values of the user's own keys stay as they are.
+    def value(key, value) = key.to_s.start_with?("gstorm.", "topology.", "supervisor.") ? Duration.in_seconds(value, key) : value
 
     def snake(name) = name.to_s.gsub(/([a-z\d])([A-Z])/, '\1_\2').downcase
   end

@@ -37,7 +37,7 @@ module Gstorm
       0
     rescue ProblemsError => e
       report(e.problems)
-    rescue ScriptError, StandardError, SystemStackError, SystemExit => e
+    rescue ScriptError, StandardError, SystemStackError, SystemExit, FatalError => e
       report([LoadProblem.of(e)])
     end
 

@@ -27,7 +27,7 @@ module Gstorm
       path.end_with?(".rb") ? require(path) : Kernel.load(path)
     rescue ProblemsError
       raise
-    rescue ScriptError, StandardError, SystemStackError, SystemExit => e
+    rescue ScriptError, StandardError, SystemStackError, SystemExit, FatalError => e
       raise ProblemsError, LoadProblem.of(e)
     end
 

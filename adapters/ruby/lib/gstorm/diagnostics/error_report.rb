@@ -15,7 +15,7 @@ module Gstorm
       position = Position.of_error(error) || (error.place if error.respond_to?(:place))
       report = { "command" => "error", "msg" => text(error) }
       unless at
-        report["msg"] = "#{position}: #{report["msg"]}" if position && error.is_a?(Error) && user_frames(error).empty?
+        report["msg"] = "#{position}: #{report["msg"]}" if position && own?(error) && user_frames(error).empty?
         return report
       end
       report["class"] = error.class.name || "Exception"
@@ -33,6 +33,8 @@ module Gstorm
       "#{error.class}: #{error.backtrace&.join("\n")}"
     end
 
+    def own?(error) = error.is_a?(Error) || error.is_a?(FatalError)
+
     def causes(error)
       chain = [error]
       chain << chain.last.cause while chain.last.cause && !chain.include?(chain.last.cause)
@@ -41,7 +43,7 @@ module Gstorm
 
     def one(error)
       frames = user_frames(error)
-      return error.message if error.is_a?(Error) && frames.empty?
+      return error.message if own?(error) && frames.empty?
 
       first, *lines = error.message.b.split("\n")
       headline = first.to_s.empty? ? error.class.to_s : [first, " (#{error.class})", *TextAdvice.for_error(error)&.prepend("; ")].join
@@ -53,7 +55,7 @@ module Gstorm
     def user_frames(error)
       frames = error.backtrace || []
       own = frames.reject { |frame| frame.start_with?(Position::LIBRARY) }
-      own = frames if own.empty? && !error.is_a?(Error)
+      own = frames if own.empty? && !own?(error)
       own.map { |frame| frame.delete_prefix("#{Dir.pwd}/") }
     end
   end

@@ -13,7 +13,7 @@ module Gstorm
       when SyntaxError then syntax_error(error)
       when LoadError then load_error(error)
       when SystemExit then Problem.error("the file ended the process with exit(#{error.status})", at: Position.of_error(error))
-      when Error then Problem.error(error.message, at: Position.of_error(error))
+      when Error, FatalError then Problem.error(error.message, at: Position.of_error(error))
       else exception(error)
       end
     end

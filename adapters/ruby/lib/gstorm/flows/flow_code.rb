@@ -3,6 +3,7 @@
 require "gstorm/errors"
 require "gstorm/diagnostics/position"
 require "gstorm/tuple"
+require "gstorm/runtime/named_values"
 require "gstorm/runtime/windowing"
 
 module Gstorm
@@ -111,10 +112,12 @@ module Gstorm
     def several(step)
       lambda do |values|
         return values if values.is_a?(Array) && values.size == step.names.size
+        return NamedValues.ordered(values, step.names) if values.is_a?(Hash)
 
-        error = EmitError.new("#{step.kind} needs an Array with the values of #{step.names.join(", ")}, not #{values.inspect}")
-        error.place = Position.of_method(step.block)
-        raise error
+        raise EmitError, "#{step.kind} needs an Array or Hash with the values of #{step.names.join(", ")}, not #{values.inspect}"
+      rescue EmitError => e
+        e.place = Position.of_method(step.block)
+        raise
       end
     end
   end

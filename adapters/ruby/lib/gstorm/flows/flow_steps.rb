@@ -1,6 +1,7 @@
 # frozen_string_literal: true
 
 require "gstorm/diagnostics/position"
+require "gstorm/duration"
 require "gstorm/protocol/wire_values"
 
 module Gstorm
@@ -16,7 +17,7 @@ module Gstorm
         @op = op
         @from = from
         @names = names.flatten.map(&:to_s)
-        @options = WireValues.convert(options.compact, "options of #{op}")
+        @options = WireValues.convert(Duration.in_seconds(options.compact, op), "options of #{op}")
         @definition = definition
         @block = block
         @at = Position.of_caller

@@ -21,7 +21,7 @@ module Gstorm
         disconnect
       rescue ProblemsError
         raise
-      rescue ScriptError, StandardError, SystemStackError, SystemExit => e
+      rescue ScriptError, StandardError, SystemStackError, SystemExit, FatalError => e
         found = LoadProblem.of(e)
         raise ProblemsError, Problem.error("the Rails application does not boot: #{found.message}", at: found.at, hint: found.hint || HINT)
       end

@@ -8,6 +8,7 @@ module Gstorm
     def initialize(...)
       super
       @texts = @outbox.texts
+      @result_arity = @arity
       @order = Mutex.new if @session.classic?
     end
 
@@ -40,13 +41,13 @@ module Gstorm
       return false if tuple.gstorm_settled
 
       if output && each
-        return false unless @arity == 1 && output.is_a?(Array) && output.size.between?(1, MAX_ROWS) && (texts = WireValues.join_texts(output))
+        return false unless @result_arity == 1 && output.is_a?(Array) && output.size.between?(1, MAX_ROWS) && (texts = WireValues.join_texts(output))
 
         text = "[#{id},[\"#{texts}\"]]"
       elsif output
         rows = output.is_a?(Array) ? output : [output]
         rows = [rows] unless rows[0].is_a?(Array)
-        return false unless @arity && rows.size <= MAX_ROWS && WireValues.plain_rows?(rows, @arity)
+        return false unless @result_arity && rows.size <= MAX_ROWS && WireValues.plain_rows?(rows, @result_arity)
 
         text = WireValues::PLAIN.generate([id, *rows])
       end
@@ -54,6 +55,9 @@ module Gstorm
       @outbox.answer(id, text)
       true
     end
+
+    # Makes answer leave all output to its caller, which checks it first.
+    def leave_results = @result_arity = nil
 
     # Only the first ack or fail of a tuple has an effect.
     def ack(tuple)

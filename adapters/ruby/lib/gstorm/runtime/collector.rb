@@ -3,14 +3,17 @@
 require "gstorm/errors"
 require "gstorm/describe/outputs"
 require "gstorm/diagnostics/spelling"
+require "gstorm/logger"
 require "gstorm/protocol/wire_values"
+require "gstorm/runtime/named_values"
 
 module Gstorm
   # Checks the tuples of a component against its declared streams, and sends them. Any thread may call it.
   class Collector
     # An output stream of the component. json_id: the JSON text of its name, nil for the default stream, which messages
-    # need not name. arity: the number of its fields, nil if unknown. consumed: whether any bolt subscribes to it.
-    Stream = Struct.new(:id, :json_id, :names, :arity, :declared, :consumed)
+    # need not name. fields: their names. names: these as errors have them. arity: the number of fields, nil if unknown.
+    # consumed: whether any bolt subscribes to it.
+    Stream = Struct.new(:id, :json_id, :fields, :names, :arity, :declared, :consumed)
 
     # The maximum number of returned tuples that are written together.
     MAX_ROWS = 256
@@ -36,6 +39,25 @@ module Gstorm
     def pace = @session.pace
 
     def metric(name, value, type) = @session.metric(name, value, type)
+
+    # Whether any bolt gets the tuples of the default stream.
+    def consumed? = @default.declared && @default.consumed
+
+    # Returns the values and the options of an emit that has only keywords. options: the names of the options. Raises an EmitError.
+    def from_keywords(keywords, options)
+      id = keywords[:stream] if stream_option?(keywords, options)
+      stream = id ? stream(id.to_s) : @default
+      options -= stream.fields.map(&:to_sym)
+      options |= [:stream] if id
+      named = keywords.except(*options)
+      return [NONE, keywords] if named.empty?
+      raise EmitError, unknown(stream.id) unless stream.declared
+
+      [NamedValues.ordered(named, stream.fields), keywords.slice(*options)]
+    end
+
+    # Whether an Array that a handler has returned has a Hash for each tuple. stream_id: nil for the default stream.
+    def named_tuples?(rows, stream_id) = rows[0].is_a?(Hash) && NamedValues.tuples?(rows, (stream_id ? stream(stream_id.to_s) : @default).fields)
 
     # Reports an error; the component continues. Storm's collectors have this method. tuple: the tuple that caused the
     # error, if any.
@@ -95,12 +117,35 @@ module Gstorm
     end
 
     def dump(stream, values)
+      values = from_hash(stream, values[0]) if values.is_a?(Array) && values.size == 1 && values[0].is_a?(Hash)
       check(stream, values)
       WireValues.dump(values, stream.names)
     rescue EmitError => e
       return JSON.generate(Array.new(values.size)) unless stream.consumed # nobody reads the values
 
       raise EmitError, "component #{@context.component_id}, stream #{stream.id}: #{e.message}", e.backtrace, cause: nil
+    end
+
+    # Whether the keyword stream names a stream, and not the value of a field stream of the default stream.
+    def stream_option?(keywords, options)
+      return true unless @default.fields.include?("stream")
+
+      named = keywords.except(*options - @default.fields.map(&:to_sym))
+      @context.output_streams.include?(keywords[:stream].to_s) && !NamedValues.fit?(named, @default.fields)
+    end
+
+    # Returns the values of a tuple that was given as one Hash. For a stream with one field, the Hash is the value.
+    def from_hash(stream, hash)
+      return NamedValues.ordered(hash, stream.fields) if stream.fields.size > 1
+
+      warn_of_hash(stream.fields[0]) if !@warned && stream.arity == 1 && stream.consumed && NamedValues.fit?(hash, stream.fields)
+      [hash]
+    end
+
+    def warn_of_hash(field)
+      @warned = true
+      @session.log(Logger::LEVELS[:warn], "the stream has only the field #{field}, so the whole Hash { #{field}: ... } is its value. " \
+                                          "To emit by name, write emit(#{field}: ...)")
     end
 
     def check(stream, values)
@@ -120,7 +165,7 @@ module Gstorm
       declared = !fields.nil? || !@context.outputs_known?
       names = (fields || NONE).map { |name| "field #{name}" }
       json_id = JSON.generate(id) unless id == Outputs::DEFAULT
-      Stream.new(id, json_id, names, fields&.size, declared, @context.consumed?(id))
+      Stream.new(id, json_id, fields || NONE, names, fields&.size, declared, @context.consumed?(id))
     end
 
     def unknown(id)

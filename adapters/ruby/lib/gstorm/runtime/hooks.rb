@@ -15,11 +15,15 @@ module Gstorm
       private name
     end
 
+    # The names of the methods that may have the code of a hook of the class.
+    def self.method_names(clazz, name)
+      written = clazz.ancestors.find { |ancestor| ancestor.instance_variable_get(:@hook_methods)&.key?(name) }
+      [name, :"#{name} as written", written&.instance_variable_get(:@hook_methods)&.fetch(name)].compact
+    end
+
     # The Position where a hook of the object was written, or nil.
     def self.place(object, name)
-      written = object.class.ancestors.find { |clazz| clazz.instance_variable_get(:@hook_methods)&.key?(name) }
-      names = [name, :"#{name} as written", written&.instance_variable_get(:@hook_methods)&.fetch(name)].compact
-      names.each do |candidate|
+      method_names(object.class, name).each do |candidate|
         method = object.method(candidate) if object.respond_to?(candidate, true)
         method = method.super_method if method&.owner.respond_to?(:gstorm_wrapper?)
         place = method && Position.of_method(method)

@@ -10,6 +10,7 @@ module Gstorm
       # The names of the timers.
       def timers = inherited_from(:timers, []) | (@timers || [])
       def component_config(*) = super.merge(CONFIG => true)
+      def gstorm_implicit_results = gstorm_result_declared? ? [] : super + timers.map { |name| :"on_timer_#{name}" }
 
       private
 
@@ -28,6 +29,8 @@ module Gstorm
       unless self.class.timers.include?(name.to_sym)
         raise ArgumentError, "there is no on_timer(:#{name})#{Spelling.suggestion(name, self.class.timers.map(&:name))}"
       end
+
+      after = Duration.in_seconds(after, "after")
       raise ArgumentError, "after: takes seconds, or nil to delete the timer, and not #{after.inspect}" unless after.nil? || after.is_a?(Numeric) && after >= 0
 
       states = gstorm_states
@@ -37,6 +40,8 @@ module Gstorm
     end
 
     private
+
+    def gstorm_hook = @gstorm_tuple.gstorm_class.stream == Tuple::TIMER ? :"on_timer_#{@gstorm_tuple[0]}" : super
 
     # Called for a tuple that stands for a timer, instead of on_receive.
     def gstorm_timer(tuple)

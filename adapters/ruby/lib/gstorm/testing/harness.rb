@@ -1,5 +1,6 @@
 # frozen_string_literal: true
 
+require "gstorm/duration"
 require "gstorm/testing/connection"
 
 module Gstorm
@@ -31,7 +32,7 @@ module Gstorm
       def advance_watermark(to, spout: nil) = step("advance_watermark", time: to, component: spout)
 
       # Moves the processing time forward, for timers, ticks, windows, TTLs, redeliveries and idle spouts. Time.now is not affected.
-      def advance_clock(seconds) = step("advance_clock", seconds: Float(seconds))
+      def advance_clock(seconds) = step("advance_clock", seconds: Float(Duration.in_seconds(seconds, "the step of advance_clock")))
 
       # Has the next tuple or timer of a bolt fail, without a call of the bolt. It is redelivered as the clock advances, or becomes a
       # dead letter (gstorm.retry.max).
