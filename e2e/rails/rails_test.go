@@ -17,7 +17,10 @@ import (
 	"github.com/gstorm/gstorm/internal/testkit/programtest"
 )
 
-const orders = "app/topologies/orders_topology.rb"
+const (
+	orders = "app/topologies/orders_topology.rb"
+	sales  = "script/sales_topology.rb"
+)
 
 // shop is a copy of the application in testdata.
 type shop struct {
@@ -44,7 +47,7 @@ func newShop(t *testing.T, database string) shop {
 	if err := os.CopyFS(s.root, os.DirFS("testdata/shop")); err != nil {
 		t.Fatal(err)
 	}
-	s.sql("DROP TABLE IF EXISTS orders")
+	s.sql("DROP TABLE IF EXISTS orders, sales, gstorm_commits, schema_migrations")
 	s.sql("CREATE TABLE orders (id bigserial PRIMARY KEY, leaked text, dropped boolean NOT NULL DEFAULT false)")
 	return s
 }
@@ -123,11 +126,28 @@ func TestInARailsApplication(t *testing.T) {
 		out := s.run(0, "sh", "-c", `echo '{"user": "ann", "amount": 5}' | "$GSTORM" run app/topologies/payments_topology.rb`)
 		s.contains(out, `{"user":"ann","total":5}`)
 		s.contains(s.run(0, "cat", ".gstormignore"), "/config/master.key\n")
-		s.contains(s.run(0, "PARALLEL_WORKERS=2", "ruby", "bin/rails", "test"), "2 runs, 3 assertions, 0 failures, 0 errors")
+		s.contains(s.run(0, "PARALLEL_WORKERS=2", "ruby", "bin/rails", "test"), "6 runs, 27 assertions, 0 failures, 0 errors")
 
 		s.run(0, "sh", "-c", `mkdir spec && grep -v test_help test/test_helper.rb > spec/rails_helper.rb`)
 		s.run(0, "ruby", "bin/rails", "generate", "gstorm:topology", "admin/RefundsTopology")
 		s.contains(s.run(0, "bundle", "exec", "rspec", "spec/topologies/admin/refunds_topology_spec.rb"), "1 example, 0 failures")
+	})
+
+	t.Run("the generated writer stores each tuple once, although it is killed", func(t *testing.T) {
+		s := newShop(t, database)
+		s.sql("CREATE TABLE sales (id bigserial PRIMARY KEY, n integer)")
+		s.run(0, "ruby", "bin/rails", "generate", "gstorm:writer", "sales")
+		s.run(0, "ruby", "bin/rails", "generate", "gstorm:writer", "refunds")
+		s.contains(s.run(1, s.gstorm, "run", sales), "there is no table gstorm_commits: run bin/rails generate gstorm:writer")
+
+		s.run(0, "ruby", "bin/rails", "runner", "ActiveRecord::Base.connection.migration_context.migrate")
+		s.run(0, s.gstorm, "run", sales, "--state", "state")
+		s.run(0, "ls", "killed_before_commit", "killed_after_commit")
+		var rows, distinct int
+		s.sql("SELECT count(*), count(DISTINCT n) FROM sales", &rows, &distinct)
+		if rows != 300 || distinct != 300 {
+			t.Errorf("%d rows with %d numbers, want 300 of both", rows, distinct)
+		}
 	})
 
 	t.Run("a failure to boot has its place", func(t *testing.T) {

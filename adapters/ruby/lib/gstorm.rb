@@ -10,6 +10,8 @@ require "gstorm/writer"
 
 # Storm topologies in Ruby. A file that requires this is run with: gstorm run FILE
 module Gstorm
+  autoload :ActiveRecordWriter, "gstorm/rails/active_record_writer"
+
   class << self
     # The reason why the file is loaded: :describe to describe (and submit) its topology, :task to run a task, nil
     # without gstorm.

@@ -62,6 +62,7 @@ module Gstorm
       command.push("--for", "#{timeout}s") if timeout
       share_database
       out, log, status = Open3.capture3(*command, "--", *args.map(&:to_s), stdin_data: JSON.generate(mock))
+      RailsApplication.clear_query_cache if defined?(RailsApplication)
       raise Failed, log.strip if out.empty?
 
       Completion.new(JSON.parse(out, object_class: IndifferentHash), log, status.success?)

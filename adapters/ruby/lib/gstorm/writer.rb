@@ -7,6 +7,7 @@ module Gstorm
   #
   #   class Save < Gstorm::Writer
   #     on_write do |tuples, commit|
+  #       DB[:commits].insert_conflict.insert(writer: commit.writer, number: -1)
   #       DB.transaction do
   #         mine = DB[:commits].where(writer: commit.writer).where { number < commit.number }
   #         next if mine.update(number: commit.number).zero? # these tuples were written before
@@ -17,6 +18,8 @@ module Gstorm
   #
   # With gstorm run --state, a group comes after the commit that has everything that its tuples came of. If on_write raises an exception, or
   # something dies, the same tuples come again with the same commit. A writer emits nothing.
+  #
+  # ActiveRecordWriter does all but the last line of this example.
   class Writer < Bolt
     CONFIG = "gstorm.writer"
 
@@ -37,7 +40,11 @@ module Gstorm
     end
 
     def on_receive(tuple)
-      on_write(tuple["tuples"].map { |fields| Windowing.row(fields) }, Commit.new(tuple["writer"], tuple["number"]))
+      gstorm_write(tuple["tuples"].map { |fields| Windowing.row(fields) }, Commit.new(tuple["writer"], tuple["number"]))
     end
+
+    private
+
+    def gstorm_write(tuples, commit) = on_write(tuples, commit)
   end
 end

@@ -12,7 +12,7 @@ module Gstorm
     # at: whether the host knows the fields of the feature error_at. lost: how many tuples, or units of background work,
     # are lost by the error.
     def message(error, tuple, at:, lost: nil)
-      position = Position.of_error(error) || (error.place if error.respond_to?(:place))
+      position = position_of(error)
       report = { "command" => "error", "msg" => text(error) }
       unless at
         report["msg"] = "#{position}: #{report["msg"]}" if position && own?(error) && user_frames(error).empty?
@@ -23,6 +23,14 @@ module Gstorm
       report["id"] = tuple.gstorm_id if tuple
       report["lost"] = lost if lost
       report
+    end
+
+    # The place that an error names is better than a line of a gem that has called the handler.
+    def position_of(error)
+      raised = Position.of_error(error)
+      return raised if raised && Position.users?(File.expand_path(raised.file))
+
+      (error.place if error.respond_to?(:place)) || raised
     end
 
     # The exception with its causes and the user's part of their backtraces, as valid UTF-8. Ruby's own full_message
@@ -47,16 +55,22 @@ module Gstorm
 
       first, *lines = error.message.b.split("\n")
       headline = first.to_s.empty? ? error.class.to_s : [first, " (#{error.class})", *TextAdvice.for_error(error)&.prepend("; ")].join
-      headline = "#{frames.first}: #{headline}" unless frames.empty?
-      [headline, *lines, *frames.drop(1).map { |frame| "\tfrom #{frame}" }].map(&:b).join("\n")
+      head = frames.index { |frame| Position.users?(frame) } || 0
+      frames = frames.map { |frame| frame.delete_prefix("#{Dir.pwd}/") }
+      headline = "#{frames[head]}: #{headline}" unless frames.empty?
+      lines << "\traised in #{frames.first}" if head.positive?
+      [headline, *lines, *frames.drop(head + 1).map { |frame| "\tfrom #{frame}" }].map(&:b).join("\n")
     end
 
-    # The frames outside of this library, relative to the working directory, or all frames if there are no others.
+    # The frames outside of this library, or all frames if there are no others. Those of the gems that have
+    # called the user's code are left out.
     def user_frames(error)
       frames = error.backtrace || []
-      own = frames.reject { |frame| frame.start_with?(Position::LIBRARY) }
-      own = frames if own.empty? && !own?(error)
-      own.map { |frame| frame.delete_prefix("#{Dir.pwd}/") }
+      own = frames.reject { |frame| frame.start_with?(*Position::LIBRARIES) }
+      last = own.rindex { |frame| Position.users?(frame) }
+      own = own[..last] if last
+      own = [] if !last && own?(error) && error.respond_to?(:place) && error.place
+      own.empty? && !own?(error) ? frames : own
     end
   end
 end

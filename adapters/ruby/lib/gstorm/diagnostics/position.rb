@@ -29,17 +29,17 @@ module Gstorm
     # library.
     def self.first_caller
       caller_locations(2).map { |frame| frame.absolute_path || frame.path.to_s }
-                         .find { |file| !file.start_with?(Position::LIBRARY, "<internal:") }.to_s
+                         .find { |file| !file.start_with?(*Position::LIBRARIES, "<internal:") }.to_s
     end
 
     # Whether a file belongs to the user, and not to this library, a gem or Ruby's library.
-    def self.users?(file) = !file.empty? && !file.start_with?(Position::LIBRARY, "<internal:") && !file.match?(Position::INSTALLED)
+    def self.users?(file) = !file.empty? && !file.start_with?(*Position::LIBRARIES, "<internal:") && !file.match?(Position::INSTALLED)
 
     # Prefers frames of the user's project to those of gems and of Ruby's library.
     def self.from_frames(frames)
-      foreign = frames.reject { |file, _| file.start_with?(Position::LIBRARY, "<internal:", "(eval") }
-      own = foreign.find { |file, _| file.start_with?("#{Dir.pwd}/") && !file.include?("/gems/") }
-      file, line = own || foreign.first
+      foreign = frames.reject { |file, _| file.start_with?(*Position::LIBRARIES, "<internal:", "(eval") }
+      own = foreign.select { |file, _| users?(file) }
+      file, line = own.find { |path, _| path.start_with?("#{Dir.pwd}/") } || own.first || foreign.first
       file && at(file, line)
     end
     private_class_method :from_frames
@@ -53,6 +53,10 @@ module Gstorm
     def to_h = { "file" => file, "line" => line }
   end
 
-  Position::INSTALLED = %r{/gems/|/ruby/(site_ruby|vendor_ruby|\d+\.\d+\.\d+)/}
+  # The paths of gems, of Ruby's library, and of Rails in a checkout of its sources.
+  Position::INSTALLED = %r{/gems/|/ruby/(site_ruby|vendor_ruby|\d+\.\d+\.\d+)/|/acti(ve|on)[a-z]+/lib/acti(ve|on)_|/railties/lib/}
   Position::LIBRARY = "#{File.expand_path("../..", __dir__)}/"
+
+  # If the Gemfile has gstorm, a process is started by the copy of this library in gstorm, and continues in the gem.
+  Position::LIBRARIES = [Position::LIBRARY, *("#{Boot::Library::EMBEDDED}/" if defined?(Boot::Library))].uniq.freeze
 end

@@ -31,6 +31,11 @@ module Gstorm
         ENV[DATABASE] = ::ActiveRecord::Base.connection_db_config.database if active_record?
       end
 
+      # Makes the next queries of a test see what bolts have written. Rails only clears the cache for writes of the same process.
+      def clear_query_cache
+        ::ActiveRecord::Base.clear_query_caches_for_current_thread if active_record?
+      end
+
       private
 
       def active_record? = defined?(::ActiveRecord::Base) && !::ActiveRecord.autoload?(:Base)

@@ -42,6 +42,7 @@ module Gstorm
       def call(name, **arguments)
         request = arguments.compact.to_h { |key, value| [key, WireValues.convert(value, key.name)] }
         reply = WireValues.load(exchange(JSON.generate({ call: name, **request }, max_nesting: 0)))
+        RailsApplication.clear_query_cache if defined?(RailsApplication)
         return reply["value"] unless reply["error"]
 
         error = ERRORS.fetch(reply["kind"], Failed).new(reply["error"])

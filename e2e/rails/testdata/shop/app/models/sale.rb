@@ -1,0 +1,2 @@
+class Sale < ActiveRecord::Base
+end
