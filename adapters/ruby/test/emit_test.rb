@@ -1,6 +1,7 @@
 # frozen_string_literal: true
 
 require "test_helper"
+require "support/states"
 
 # What a handler's calls of emit and its return value become.
 class EmitTest < Minitest::Test
@@ -50,19 +51,19 @@ class EmitTest < Minitest::Test
     end
   end
 
-  def test_a_bolt_that_returns_a_value_beside_emit_is_stopped
+  def test_a_value_that_is_returned_beside_emit_is_reported_as_lost
     ["on_receive { |t| emit 1 if t.n > 5; 7 }",
-     "def on_receive(t) = [alert(t), 7].last\nprivate def alert(t) = t.n.times { |i| emit i if i > 5 }",
+     "def on_receive(t) = alert(t) && 7\nprivate def alert(t) = t.n.times { |i| emit i if i > 5 }",
      "concurrency 2\non_receive :check\ndef check(t) = t.n > 5 ? emit(1) : 7",
      "on_batch(every: 1) { |_, tuples| emit 1 if tuples.size > 5; 7 }"].each do |body|
       component("Bolt", body, { "default" => %w[a] }) do |host|
         host.tuple(1)
         host.tick
-        assert_equal 1, host.status.exitstatus
+        host.finish
         assert_empty(host.messages.select { |message| message["command"] == "emit" })
         error = host.messages.find { |message| message["command"] == "error" }
-        assert_match(/calls emit for some tuples, and otherwise its return value is emitted: 7\. End the handler with nil/, error["msg"])
-        assert_equal ["topology.rb", "Gstorm::FatalError"], error.values_at("file", "class")
+        assert_match(/calls emit for some tuples, and otherwise returns a value, which is not emitted\. End the handler with nil/, error["msg"])
+        assert_equal ["topology.rb", 1], error.values_at("file", "lost")
       end
     end
   end
@@ -74,12 +75,29 @@ class EmitTest < Minitest::Test
     component("Bolt", "on_receive(emit: true) { |t| t.n > 5 ? emit(1) : 7 }", { "default" => %w[a] }) { |host| assert_equal [7], host.handle(1)[0]["tuple"] }
   end
 
-  def test_a_side_output_and_a_spout_are_warned_once
-    component("Bolt", "on_receive { |t| t.n > 5 ? emit(1, stream: :late) : 7 }", { "default" => %w[a], "late" => %w[x] }) do |host|
-      assert_equal(%w[log emit ack emit ack], (host.handle(1) + host.handle(1)).map { |message| message["command"] })
+  def test_a_value_that_is_probably_a_tuple_is_emitted_with_one_warning
+    ["t.n > 5 ? emit(1, stream: :late) : 7", "t.n < 5 ? [t.n] : emit(1)"].each do |code|
+      component("Bolt", "on_receive { |t| #{code} }", { "default" => %w[a], "late" => %w[x] }) do |host|
+        assert_equal(%w[log emit ack emit ack], (host.handle(1) + host.handle(1)).map { |message| message["command"] })
+      end
     end
+  end
+
+  def test_each_timer_is_a_handler_of_its_own
+    body = "on_receive { |_| 1 }\non_timer(:due) { emit 2 if @ready; 3 }"
+    source = "require 'gstorm'\nclass C < Gstorm::Bolt\n#{body}\nend\nclass T < Gstorm::Topology\nbolt C\nend"
+    task(source, "c", inputs: { "source" => %w[n] }, outputs: { "default" => %w[a] }, key: %w[n], offer: States::OFFER) do |host|
+      states = States.new
+      states.host = host
+      states.handle([1]).call(["due", [1]])
+      assert_equal [[1]], states.emitted
+      assert_match "on_timer_due calls emit", states.errors.join
+    end
+  end
+
+  def test_spouts_are_guarded
     component("Spout", "on_send { emit 1 if @ready; 7 }", { "default" => %w[a] }) do |host|
-      assert_match "topology.rb:3: on_send calls emit", host.command("next")[0]["msg"]
+      assert_equal([["error", 3]], host.command("next").map { |message| message.values_at("command", "line") })
     end
   end
 end

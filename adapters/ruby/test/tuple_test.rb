@@ -44,4 +44,8 @@ class TupleTest < Minitest::Test
     assert_predicate Gstorm::Tuple.of([]).new("1", "__system", "__tick", -1, [10]), :tick?
     refute_predicate tuple(["a", 1]), :tick?
   end
+
+  def test_json_has_the_fields
+    assert_equal '[{"word":"a","count":7},{"n":1}]', JSON.generate([tuple(["a", 7]), Gstorm::Windowing.row("n" => 1)])
+  end
 end

@@ -196,7 +196,7 @@ module Gstorm
       @gstorm_auto_anchor = options[:anchor]
       @gstorm_stream = options[:stream]
       @gstorm_fast = @gstorm_auto_ack && @gstorm_auto_anchor && !@gstorm_stream # whether BoltCollector#answer fits these options
-      @gstorm_guard = ResultGuard.of(self, self.class.gstorm_implicit_results) if collector.consumed?
+      @gstorm_guard = ResultGuard.of(self, collector)
       collector.leave_results if @gstorm_guard
       on_init
     end
@@ -278,7 +278,8 @@ module Gstorm
     def gstorm_hook = self.class.required_hook
 
     def gstorm_emit_output(output)
-      @gstorm_guard&.check(gstorm_hook, output)
+      return if @gstorm_guard && !@gstorm_guard.allow?(gstorm_hook, output)
+
       output = [output.gstorm_values] if output.is_a?(Tuple)
       rows = output.is_a?(Array) ? output : [output]
       rows = rows.map { |row| row.is_a?(Array) ? row : [row] } if @gstorm_each || @collector.named_tuples?(rows, @gstorm_stream)

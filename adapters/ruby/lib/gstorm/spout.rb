@@ -113,7 +113,7 @@ module Gstorm
       @gstorm_auto_emit = options[:emit]
       @gstorm_reliable = options[:reliable]
       @gstorm_stream = options[:stream]
-      @gstorm_guard = ResultGuard.of(self, self.class.gstorm_implicit_results) if collector.consumed?
+      @gstorm_guard = ResultGuard.of(self, collector)
       on_init
     end
 
@@ -162,7 +162,8 @@ module Gstorm
     end
 
     def gstorm_emit_output(output)
-      @gstorm_guard&.check(:on_send, output)
+      return if @gstorm_guard && !@gstorm_guard.allow?(:on_send, output)
+
       rows = output.is_a?(Array) ? output : [output]
       rows = rows.map { |row| [row] } if rows[0].is_a?(Hash) && @collector.named_tuples?(rows, @gstorm_stream)
       return rows.each { |row| gstorm_emit_row(row) } if rows[0].is_a?(Array) && !@gstorm_reliable

@@ -135,6 +135,10 @@ module Gstorm
       block ? hash.to_h(&block) : hash
     end
 
+    # Returns to_h as JSON text. JSON would otherwise write the text of inspect, and ActiveSupport the instance variables.
+    def to_json(...) = to_h.to_json(...)
+    def as_json(...) = to_h.as_json(...)
+
     # case tuple in { word:, n: }
     def deconstruct_keys(_keys) = gstorm_class.fields.map(&:to_sym).zip(@values).to_h
 

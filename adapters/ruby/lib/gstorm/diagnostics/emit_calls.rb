@@ -15,7 +15,9 @@ module Gstorm
       @class = clazz
       @seen = {}
       @default = @named = false
-      names.each { |name| read_name(name) }
+      methods = names.filter_map { |name| find(name) }
+      methods.each { |method| read_method(method) }
+      @returns_array = methods.any? { |method| ends_in_array?(method) }
     end
 
     # Whether the handler can emit on the default stream.
@@ -24,10 +26,16 @@ module Gstorm
     # Whether it can emit with the option stream.
     def named? = @named
 
+    # Whether a branch of the handler ends with an Array literal.
+    def returns_array? = @returns_array
+
     private
 
-    def read_name(name)
-      read_method(@class.instance_method(name)) if @class.method_defined?(name) || @class.private_method_defined?(name)
+    def find(name) = (@class.instance_method(name) if @class.method_defined?(name) || @class.private_method_defined?(name))
+
+    def ends_in_array?(method)
+      instructions = RubyVM::InstructionSequence.of(method)&.to_a&.last || []
+      instructions.grep(Array).map(&:first).grep_v(:nop).each_cons(2).any? { |pair| pair in [:newarray | :duparray, :leave] }
     end
 
     def read_method(method)
@@ -40,10 +48,12 @@ module Gstorm
 
     def read(code, method)
       case code
-      in [:invokesuper, _, block] then [read_method(method.super_method), read(block, method)]
+      in [:invokesuper, _, block]
+        read_method(method.super_method)
+        read(block, method)
       in [:putobject, :emit] then @default = true # method(:emit), send(:emit)
       in Array then code.each { |part| read(part, method) }
-      in { mid: Symbol => name, flag: Integer => flag } if flag.anybits?(ON_SELF) then name == :emit ? note(code[:kw_arg]) : read_name(name)
+      in { mid: Symbol => name, flag: Integer => flag } if flag.anybits?(ON_SELF) then name == :emit ? note(code[:kw_arg]) : read_method(find(name))
       else nil
       end
     end

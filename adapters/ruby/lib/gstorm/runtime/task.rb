@@ -2,6 +2,7 @@
 
 require "gstorm/runtime/background"
 require "gstorm/context"
+require "gstorm/diagnostics/breakpoints"
 require "gstorm/logger"
 require "gstorm/runtime/process_end"
 require "gstorm/protocol/session"
@@ -55,6 +56,7 @@ module Gstorm
       @collector = component.gstorm_collector(@session, @context)
       @session.handling
       @component.gstorm_open(@session.config, @context, @collector)
+      Breakpoints.leave_to_remote
       Background.handlers_begin
       @session.initialized!
       @opened = true

@@ -16,6 +16,9 @@ module Gstorm
     module Row
       # Returns the values by field. The keys are Symbols, and Strings find them too.
       def to_h = IndifferentHash::SymbolKeys[super]
+
+      # Returns to_h as JSON text, and not the text of inspect.
+      def to_json(...) = to_h.to_json(...)
     end
 
     # Classes for the tuples of windows, by the names of their fields: t.page, t[:page], t["page"] or t.to_h.

@@ -89,12 +89,6 @@ module Gstorm
       (@defaults ||= [])[number] = found
     end
 
-    # Like write, for any value. The block makes the value of a new key.
-    def assign(number, value, &)
-      defaults(number, &) if value.is_a?(Enumerable) || @states[number].conversion
-      write(number, value)
-    end
-
     def write(number, value)
       if @used.nil?
         @used = number

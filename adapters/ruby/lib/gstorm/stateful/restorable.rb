@@ -16,20 +16,27 @@ module Gstorm
     # Returns the value in that form: the same object if it has the form, otherwise a copy. Raises Refused.
     # defaults: a Defaults, nil if the value must have none, or false if they don't matter.
     def form(value, defaults, depth = 0)
-      return value if WireValues.plain?(value)
       raise Refused, "it is nested too deeply" if depth > WireValues::MAX_DEPTH
 
       case value
       when Hash then form_of_hash(value, defaults, depth + 1)
       when Array then form_of_array(value, defaults, depth + 1)
-      else form(Array.try_convert(value) || Hash.try_convert(value) || refuse(value, depth), defaults, depth + 1)
+      else WireValues.plain?(value) ? value : form(Array.try_convert(value) || Hash.try_convert(value) || refuse(value, depth), defaults, depth + 1)
+      end
+    end
+
+    # Raises Refused if a String in a JSON value is not UTF-8. form leaves that out for speed, because it is only needed if the JSON text of
+    # the value is not ASCII.
+    def check_encoding(value)
+      case value
+      when String then WireValues.plain_text?(value) or refuse(value, 0)
+      when Array then value.each { |each| check_encoding(each) }
+      when Hash then check_encoding(value.keys) && check_encoding(value.values.grep_v(Integer))
       end
     end
 
     # Whether the values need no look one by one. These loops run in C.
-    def flat?(values) = values.all?(Integer) || ascii?(values)
-
-    def ascii?(values) = values.all?(String) && values.all?(&:ascii_only?)
+    def flat?(values) = values.all?(Integer) || values.all?(String)
 
     def form_of_array(array, defaults, depth)
       return array if flat?(array)
@@ -46,7 +53,7 @@ module Gstorm
 
     def form_of_hash(hash, defaults, depth)
       check_hash(hash, defaults)
-      kept = hash.instance_of?(IndifferentHash) && string_keys?(hash) && (!defaults || defaults.in?(hash))
+      kept = hash.instance_of?(IndifferentHash) && hash.keys.all?(String) && (!defaults || defaults.in?(hash))
       formed = kept ? hash : copy(hash, defaults)
       return formed if flat?(formed.values)
 
@@ -62,13 +69,8 @@ module Gstorm
       formed
     end
 
-    def string_keys?(hash)
-      keys = hash.keys
-      ascii?(keys) || keys.all? { |key| key.is_a?(String) && WireValues.plain_text?(key) }
-    end
-
     def copy(hash, defaults)
-      copy = IndifferentHash[string_keys?(hash) ? hash : hash.to_a.each { |pair| pair[0] = key_of(pair[0]) }]
+      copy = IndifferentHash[hash.keys.all?(String) ? hash : hash.to_a.each { |pair| pair[0] = key_of(pair[0]) }]
       raise Refused, "a key is there both as a String and as a Symbol" if copy.size < hash.size
 
       defaults.apply(copy) if defaults
@@ -77,9 +79,9 @@ module Gstorm
 
     def key_of(key)
       return key.name if key.is_a?(Symbol)
-      return key if key.is_a?(String) && WireValues.plain_text?(key)
+      return key if key.is_a?(String)
 
-      raise Refused, "JSON has only keys that are Strings in UTF-8, and not #{key.inspect[0, 40]}: use to_s"
+      raise Refused, "JSON has only keys that are Strings, and not #{key.inspect[0, 40]}: use to_s"
     end
 
     def check_hash(hash, defaults)
@@ -95,12 +97,15 @@ module Gstorm
       raise Refused, "#{value.inspect[0, 40]} is not valid UTF-8" if value.is_a?(String)
 
       type = WireValues::CLASS.bind_call(value)
-      advice = if type.name == "Set" then "use set_state, or an Array"
-               elsif Conversion.possible?(type) && depth.zero? then "declare the state with of: #{type}"
-               else "convert it to a String, a number, an Array or a Hash"
-               end
-      raise Refused, "JSON has no form for #{value.inspect[0, 40]} (#{type}): #{advice}"
+      raise Refused, "JSON has no form for #{value.inspect[0, 40]} (#{type}): #{advice(type, depth)}"
     end
-    private_class_method :flat?, :ascii?, :form_of_array, :form_of_hash, :string_keys?, :copy, :key_of, :check_hash, :refuse
+
+    def advice(type, depth)
+      return "use set_state, or an Array" if type.name == "Set"
+      return "declare the state with of: #{type}" if depth.zero? && Conversion.possible?(type)
+
+      "convert it to a String, a number, an Array or a Hash"
+    end
+    private_class_method :flat?, :form_of_array, :form_of_hash, :copy, :key_of, :check_hash, :refuse, :advice
   end
 end

@@ -100,8 +100,10 @@ module Gstorm
 
     # Like text, for a value that restorable has returned. Raises a StateError.
     def checked_text(value, key)
-      text(value)
-    rescue JSON::JSONError, EncodingError => e
+      text = text(value)
+      Restorable.check_encoding(@conversion ? @conversion.dump(value) : value) unless text.ascii_only?
+      text
+    rescue JSON::JSONError, EncodingError, Restorable::Refused => e
       @json = JSON::State.new(max_nesting: MAX_DEPTH) # the old one counts the levels of the value that has failed
       raise StateError, "#{intro(value, key)}: #{e.message[0, MAX_SHOWN]}", cause: nil
     end

@@ -61,7 +61,8 @@ module Gstorm
 
           def #{name}=(value)
             states = @gstorm_states && Thread.current == @gstorm_thread ? @gstorm_states : gstorm_states
-            value.is_a?(Integer) ? states.write(#{number}, value) : states.assign(#{number}, value) { gstorm_first_#{name} }
+            states.defaults(#{number}) { gstorm_first_#{name} } if #{state.conversion ? "value" : "value.is_a?(Enumerable)"}
+            states.write(#{number}, value)
           end
         RUBY
       end
