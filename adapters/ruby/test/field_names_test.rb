@@ -8,8 +8,8 @@ class FieldNamesTest < Minitest::Test
   include TopologySource
 
   READABLE = %w[id method class key type size stream task component send count first display time value each length settled unknown
-                host_id wire_id field_index methods raise then tap format test name anchor tuple message_id].freeze
-  FIELDS = (READABLE + %w[values hash fields to_h object_id inspect to_s dup freeze to_ary to_hash initialize method_missing [] tick? gstorm_id]).freeze
+                host_id object_id wire_id field_index methods raise then tap format test name anchor tuple message_id].freeze
+  FIELDS = (READABLE + %w[values hash fields to_h inspect to_s dup freeze to_ary to_hash initialize method_missing [] tick? gstorm_id]).freeze
   ROW = FIELDS.map { |field| "the #{field}" }.freeze
   READ = "READ = ->(t) { [#{READABLE.map { |field| "t.#{field}" }.join(", ")}, *#{(FIELDS - READABLE - %w[[] initialize]).inspect}.map { |f| t[f] }].join('/') }".freeze
   WANTED = (ROW - ["the []", "the initialize"]).join("/").freeze

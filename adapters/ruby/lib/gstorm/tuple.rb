@@ -1,5 +1,6 @@
 # frozen_string_literal: true
 
+require "gstorm/diagnostics/quiet"
 require "gstorm/diagnostics/spelling"
 require "gstorm/indifferent_hash"
 
@@ -12,7 +13,7 @@ module Gstorm
 
     # Methods that a field of the same name doesn't replace, because Ruby or code for tuples of any fields calls them. A call by user code
     # warns, and t[:hash] always works.
-    KEPT = %w[clone dup fields freeze hash inspect object_id to_h to_s values].freeze
+    KEPT = %w[clone dup fields freeze hash inspect to_h to_s values].freeze
 
     # Methods that are useless without an argument or block. A call without both returns the field of that name.
     SHARED = %w[extend method send tap then].freeze
@@ -60,6 +61,7 @@ module Gstorm
         case field
         when *KEPT then warn_on_call(field)
         when *SHARED then define_method(field) { |*args, &block| args.empty? && !block ? @values[index] : super(*args, &block) }
+        when "object_id" then Quiet.run { reader(field, index) }
         else reader(field, index) unless NO_READER.match?(field)
         end
       end

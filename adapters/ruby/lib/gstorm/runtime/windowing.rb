@@ -1,6 +1,7 @@
 # frozen_string_literal: true
 
 require "time"
+require "gstorm/diagnostics/quiet"
 require "gstorm/indifferent_hash"
 
 module Gstorm
@@ -30,7 +31,8 @@ module Gstorm
     end
 
     def self.row_class(names)
-      Struct.new(*names) { include Row }
+      make = -> { Struct.new(*names) { include Row } }
+      names.include?(:object_id) ? Quiet.run(&make) : make.call
     end
     private_class_method :row_class
 
