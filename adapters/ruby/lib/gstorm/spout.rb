@@ -163,12 +163,12 @@ module Gstorm
 
     def gstorm_emit_output(output)
       return if @gstorm_guard && !@gstorm_guard.allow?(:on_send, output)
+      return gstorm_emit_row([output]) unless output.is_a?(Array)
+      return gstorm_emit_row(output) if @gstorm_reliable
+      return output.each { |row| gstorm_emit_row(row) } if output[0].is_a?(Array)
+      return output.each { |hash| gstorm_emit_row([hash]) } if @collector.named_tuples?(output, @gstorm_stream)
 
-      rows = output.is_a?(Array) ? output : [output]
-      rows = rows.map { |row| [row] } if rows[0].is_a?(Hash) && @collector.named_tuples?(rows, @gstorm_stream)
-      return rows.each { |row| gstorm_emit_row(row) } if rows[0].is_a?(Array) && !@gstorm_reliable
-
-      gstorm_emit_row(rows)
+      gstorm_emit_row(output)
     end
 
     # A tuple of on_send's return value that can't be sent is lost; the others are sent.
