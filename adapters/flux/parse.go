@@ -7,12 +7,12 @@ import (
 
 	"github.com/goccy/go-yaml"
 	"github.com/goccy/go-yaml/ast"
-	"github.com/goccy/go-yaml/lexer"
 	"github.com/goccy/go-yaml/parser"
 	"github.com/goccy/go-yaml/token"
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/sys/textfile"
+	"github.com/gstorm/gstorm/internal/sys/yamltoken"
 )
 
 // maxAliased is the maximum number of nodes that the aliases of a document may expand to. No topology needs as many, but ten lines with
@@ -54,7 +54,7 @@ func parseText(text string) (file *ast.File, err error) {
 			err = fmt.Errorf("the YAML can't be read: %v", p)
 		}
 	}()
-	tokens := lexer.Tokenize(text)
+	tokens := yamltoken.Tokenize(text)
 	if t := tooDeep(tokens); t != nil {
 		return nil, &nodeError{t, fmt.Sprintf("lists and mappings are nested more than %d deep", maxDepth)}
 	}

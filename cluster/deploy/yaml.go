@@ -13,6 +13,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/sys/textfile"
+	"github.com/gstorm/gstorm/internal/sys/yamltoken"
 )
 
 // value is a part of the file with its line. A nil *value stands for a missing key.
@@ -62,7 +63,7 @@ func parse(path string, content []byte) (root *value, wrong problems) {
 			wrong.addf(gstorm.Position{File: path}, "the YAML can't be read: %v", p)
 		}
 	}()
-	file, err := parser.ParseBytes([]byte(text), 0)
+	file, err := parser.Parse(yamltoken.Tokenize(text), 0)
 	var theirs yaml.Error
 	switch {
 	case errors.As(err, &theirs):
