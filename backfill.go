@@ -31,11 +31,30 @@ func (t *Topology) replaceSpout(id string, by any, builtins Builtins) error {
 	if err != nil {
 		return err
 	}
-	next.withFields(c.Outputs[DefaultStream].Fields, builtins)
+	if fields := c.emittedFields(builtins); !c.emitsWholeValues(fields) {
+		next.withFields(fields, builtins)
+	}
 	c.Implementation, c.Class, c.At = next.Implementation, "", Position{}
 	c.Config = maps.Clone(c.Config)
 	delete(c.Config, Positions) // which the built-in spout declares itself
 	return nil
+}
+
+// emittedFields returns the fields of a spout's default stream. Those of a built-in spout follow from its options.
+func (c *Component) emittedFields(builtins Builtins) Fields {
+	fields, own := c.Outputs[DefaultStream].Fields, c.Implementation
+	if len(fields) > 0 || own.Type != BuiltinImplementation {
+		return fields
+	}
+	outline, _ := builtins(SpoutKind, &own, nil) // invalid options do not matter, because the spout is replaced or reported later
+	return outline.Outputs[DefaultStream].Fields
+}
+
+// emitsWholeValues reports whether a built-in spout has one field for each whole record or line. That field is no key of an archive's records.
+func (c *Component) emitsWholeValues(fields Fields) bool {
+	own := &c.Implementation
+	return own.Type == BuiltinImplementation && len(c.Outputs[DefaultStream].Fields) == 0 && own.Options["fields"] == nil &&
+		len(fields) == 1 && (fields[0] == "value" || fields[0] == "line")
 }
 
 // spout returns the spout with an ID.
@@ -159,13 +178,7 @@ func (t *Topology) readArchive(id string, archive any, builtins Builtins) error 
 	if err != nil {
 		return err
 	}
-	fields := c.Outputs[DefaultStream].Fields
-	if len(fields) == 0 {
-		if outline, err := builtins(SpoutKind, &own, nil); err == nil {
-			fields = outline.Outputs[DefaultStream].Fields
-		}
-	}
-	by.withFields(fields, builtins)
+	by.withFields(c.emittedFields(builtins), builtins)
 	source := func(i *Implementation) any { return map[string]any{"builtin": i.Name, "options": i.Options} }
 	options := map[string]any{"sources": []any{source(&by.Implementation), source(&own)}, "time": field}
 	for option, key := range map[string]string{"lag": TimeLag, "time_format": TimeFormat, "time_zone": TimeZone} {
