@@ -20,13 +20,13 @@ import (
 func Definition() catalog.Definition {
 	return catalog.Definition{
 		Name: "once", Kind: gstorm.BoltKind, Doc: "emits at most one tuple per key and period, such as one alert per user and hour",
-		Details: "It uses [event time](docs/concepts/watermarks.md), whereas `dedupe` uses the clock. With several tasks, subscribe with the fields grouping on the fields of `by`.",
+		Details: "It uses [event time](docs/concepts/watermarks.md), whereas `dedupe` uses the clock. Tuples are judged in the order of their source, so a retry or a parallel bolt before it does not change which one passes, except among tuples of a key with the same time. For that, a tuple is emitted when all earlier ones have been processed and the other partitions have reached its time or are idle; it does not wait for the lag. With several tasks, subscribe with the fields grouping on the fields of `by`.",
 		Options: []catalog.Option{
 			{Name: "within", Type: catalog.Seconds, Required: true, Least: 0.001, Doc: "how long after a tuple was emitted others with the same key are dropped"},
 			{Name: "by", Type: catalog.Texts, Doc: "fields whose values are the key; without it, all tuples have the same key"},
 		},
 		Streams: []catalog.Stream{{Name: "default", Fields: "those of the input", Doc: "the tuples that pass"}},
-		Promise: "Tuples are acked when the bolt has them. Results are retried until they are acked. The last time of each key is [state](docs/concepts/state.md).",
+		Promise: "Tuples are acked when the bolt has them. Results are retried until they are acked. The last time of each key, with the tuples that wait, is [state](docs/concepts/state.md).",
 		Example: "{by: word, within: 3600}",
 		Make:    makeOnce,
 	}
@@ -48,26 +48,24 @@ func makeOnce(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) {
 	outline.Config = gstorm.Config{gstorm.ToldTime: true}
 	outline.Keeps = append(gstorm.Fields{}, by...)
 	return catalog.Made{Outline: outline, NewBolt: func() gstorm.Bolt {
-		return &bolt{by: by, within: within, passed: map[string]int64{}}
+		return newBolt(by, within)
 	}}, errors.Join(errs...)
 }
 
-// bolt remembers when the last tuple of each key has passed. Times are in milliseconds.
+// bolt is the shell of periods.
 type bolt struct {
 	catalog.NoTicks
 	by      []string // in the order of the keys (gstorm.Keeper)
 	stored  keys.Stored
-	within  int64
 	own     bool // the task has its keys for itself
-	passed  map[string]int64
-	oldest  []pass          // about by time
+	periods periods
 	changed map[string]bool // keys since the last save; nil: nothing is stored
 }
 
-// pass says when a tuple of a key has passed.
-type pass struct {
-	key string
-	at  int64
+func newBolt(by []string, within int64) *bolt {
+	b := &bolt{by: by}
+	b.periods = periods{within: within, reached: never, keys: map[string]*period{}, changed: b.change}
+	return b
 }
 
 // Open implements gstorm.Opener.
@@ -76,33 +74,18 @@ func (b *bolt) Open(_ context.Context, task *gstorm.TaskContext) error {
 	return nil
 }
 
-// Execute implements gstorm.Bolt.
+// Execute implements gstorm.Bolt. A task that can't store its keys holds no tuples, because a crash would lose them.
 func (b *bolt) Execute(_ context.Context, t *gstorm.Tuple, out *gstorm.Collector) error {
 	key, err := saved.KeyOf(t, b.by)
 	if err != nil {
 		return err
 	}
-	key = b.stored.Resolve(key)
-	at := out.EventTime().UnixMilli()
-	last, known := b.passed[key] // it has expired if the tuple's watermark says so, although Advance may not have been told yet
-	if known && last+b.within > late.Watermark(out) && at < last+b.within && at > last-b.within {
-		return nil
+	at := out.EventTime()
+	values, passes, err := b.periods.add(b.stored.Resolve(key), at.UnixMilli(), late.Watermark(out), b.own, func() ([]any, error) { return t.Decode() })
+	if passes {
+		out.EmitAt(at, "", values...)
 	}
-	values, err := t.Decode()
-	if err != nil {
-		return err
-	}
-	out.EmitAt(time.UnixMilli(at), "", values...)
-	if !known || at > last {
-		b.remember(key, at)
-	}
-	return nil
-}
-
-func (b *bolt) remember(key string, at int64) {
-	b.passed[key] = at
-	b.oldest = append(b.oldest, pass{key, at})
-	b.change(key)
+	return err
 }
 
 func (b *bolt) change(key string) {
@@ -111,16 +94,10 @@ func (b *bolt) change(key string) {
 	}
 }
 
-// Advance forgets keys whose next tuple will pass. It implements gstorm.TimeBolt.
-func (b *bolt) Advance(_ context.Context, to time.Time, _ *gstorm.Collector) error {
-	until := to.UnixMilli() - b.within
-	for len(b.oldest) > 0 && b.oldest[0].at <= until {
-		if old := b.oldest[0]; b.passed[old.key] == old.at {
-			delete(b.passed, old.key)
-			b.change(old.key)
-		}
-		b.oldest[0] = pass{}
-		b.oldest = b.oldest[1:]
+// Advance implements gstorm.TimeBolt.
+func (b *bolt) Advance(_ context.Context, to time.Time, out *gstorm.Collector) error {
+	if to.UnixMilli() > never+b.periods.within {
+		b.periods.advance(to.UnixMilli(), func(at int64, values []any) { out.EmitAt(time.UnixMilli(at), "", values...) })
 	}
 	return nil
 }
@@ -133,16 +110,21 @@ func (b *bolt) SaveState(put func(key string, value json.RawMessage)) error {
 	put = b.stored.Put(put)
 	if b.changed == nil {
 		b.changed = map[string]bool{}
-		for key := range maps.Keys(b.passed) {
+		for key := range maps.Keys(b.periods.keys) {
 			b.changed[key] = true
 		}
 	}
 	for key := range b.changed {
-		if at, known := b.passed[key]; known {
-			put(key, fmt.Append(nil, at))
-		} else {
+		k := b.periods.keys[key]
+		if k == nil {
 			put(key, nil)
+			continue
 		}
+		value, err := k.encode()
+		if err != nil {
+			return fmt.Errorf("save the tuples of %s: %w", key, err)
+		}
+		put(key, value)
 	}
 	clear(b.changed)
 	return nil
@@ -152,8 +134,8 @@ func (b *bolt) SaveState(put func(key string, value json.RawMessage)) error {
 func (b *bolt) RestoreState(key string, value json.RawMessage) error {
 	key = b.stored.Restore(key)
 	var values []any
-	var at int64
-	err := errors.Join(json.Unmarshal([]byte(key), &values), json.Unmarshal(value, &at))
+	k, err := decodePeriod(value)
+	err = errors.Join(json.Unmarshal([]byte(key), &values), err)
 	if err == nil && len(values) != len(b.by) {
 		err = saved.ErrMalformed
 	}
@@ -163,10 +145,9 @@ func (b *bolt) RestoreState(key string, value json.RawMessage) error {
 	if b.changed == nil {
 		b.changed = map[string]bool{}
 	}
-	b.passed[key] = at
-	b.oldest = append(b.oldest, pass{key, at})
+	b.periods.restore(key, k)
 	return nil
 }
 
 // Keys returns how many keys it remembers.
-func (b *bolt) Keys() int { return len(b.passed) }
+func (b *bolt) Keys() int { return len(b.periods.keys) }

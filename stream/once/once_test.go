@@ -46,6 +46,9 @@ func run(t *testing.T, options map[string]any, stored map[string]string, users .
 		if err := b.Execute(t.Context(), &gstorm.Tuple{Source: source, Values: gstorm.Values{users[i+1]}}, out); err != nil {
 			t.Fatal(err)
 		}
+		if err := b.(gstorm.TimeBolt).Advance(t.Context(), time.UnixMilli(s.at), out); err != nil {
+			t.Fatal(err)
+		}
 	}
 	return s.got, b
 }
