@@ -19,10 +19,10 @@ import (
 func sinkDefinition() catalog.Definition {
 	return catalog.Definition{
 		Name: "file", Kind: gstorm.BoltKind, Doc: "writes each tuple as a line to a file",
-		Details: "An existing file is appended to. A full file is renamed: `out.txt` becomes `out.txt.1`, or gets the next higher number. So is a table in CSV that has other columns than the tuples. With several tasks each task has its own file, with its number before the extension: `out-0.txt`, `out-1.txt`, and so on.",
+		Details: "Without `format`, the ending of `path` decides: `json` for `.json`, `.jsonl` and `.ndjson`, `csv` for `.csv`, otherwise `text`. A single field that is a finished line, such as a JSON object, is written as `text`. A format that contradicts the ending is refused, and so are endings such as `.parquet`, `.gz`, `.avro` and `.xlsx`. In `.tsv`, the separator of `csv` is a tab. An existing file is appended to. A full file is renamed: `out.txt` becomes `out.txt.1`, or gets the next higher number. So is a table in CSV that has other columns than the tuples. With several tasks each task has its own file, with its number before the extension: `out-0.txt`, `out-1.txt`, and so on.",
 		Options: slices.Concat([]catalog.Option{
 			{Name: "path", Type: catalog.Text, Required: true, Doc: "the file, relative to gstorm's working directory; a missing directory is created. `-` is the standard output of gstorm"},
-		}, codec.RowOptions(), []catalog.Option{
+		}, rowOptions(), []catalog.Option{
 			{Name: "sync", Type: catalog.Truth, Default: false, Doc: "ack tuples only when they are on the disk (fsync), so that they survive a crash of the machine"},
 			{Name: "max_bytes", Type: catalog.Size, Least: 1, Doc: "maximum size of a file; only a single line may exceed it"},
 			{Name: "max_age", Type: catalog.Seconds, Doc: "maximum age of a file. It is renamed before the next line is written, so a file without new lines stays"},
@@ -37,7 +37,7 @@ func sinkDefinition() catalog.Definition {
 			if v.Has("max_age") && v.Duration("max_age") <= 0 {
 				return catalog.Made{}, errors.New("option max_age must be more than 0")
 			}
-			encoder, err := codec.NewRowEncoder(v, inputs)
+			encoder, err := newEncoder(v, inputs)
 			if v.Text("path") == stdout && (v.Bool("sync") || v.Has("max_bytes") || v.Has("max_age")) {
 				return catalog.Made{}, errors.New("the options sync, max_bytes and max_age can't be used with the standard output")
 			}
@@ -55,11 +55,18 @@ func sinkDefinition() catalog.Definition {
 	}
 }
 
+// rowOptions returns codec.RowOptions without a default format, because that depends on the path.
+func rowOptions() []catalog.Option {
+	options := codec.RowOptions()
+	options[slices.IndexFunc(options, func(o catalog.Option) bool { return o.Name == "format" })].Default = nil
+	return options
+}
+
 // sink writes tuples to a file, all waiting ones at once.
 type sink struct {
 	catalog.NoTicks
 	path     string
-	encoder  *codec.Encoder
+	encoder  encoder
 	rotation rotation
 	out      *output
 	begun    bool // begin has been called

@@ -1,0 +1,130 @@
+package file
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/connectors/catalog"
+	"github.com/gstorm/gstorm/connectors/codec"
+)
+
+// This file keeps the format of the bolt file and the ending of its path in agreement.
+
+// formatsOf has the formats that fit an ending. The first one is the default.
+var formatsOf = map[string][]string{
+	".json": {"json", "list"}, ".jsonl": {"json", "list"}, ".ndjson": {"json", "list"}, ".csv": {"csv"}, ".tsv": {"text", "csv"},
+}
+
+// Endings of formats that the bolt can't write.
+var (
+	compressedEndings = []string{".gz", ".gzip", ".tgz", ".zst", ".zstd", ".bz2", ".xz", ".lz4", ".snappy", ".zip", ".7z", ".tar"}
+	sheetEndings      = []string{".xlsx", ".xls", ".ods"}
+	binaryEndings     = []string{".avro", ".orc", ".arrow", ".feather", ".msgpack", ".pdf", ".duckdb"}
+)
+
+// unwritable returns the fix for an ending that the bolt can't write; "": it can.
+func unwritable(ending string) string {
+	switch {
+	case ending == ".parquet", ending == ".pq":
+		return "use the bolt parquet, or in SQL 'format' = 'parquet'"
+	case ending == ".sqlite", ending == ".sqlite3":
+		return "use the bolt sqlite"
+	case slices.Contains(compressedEndings, ending):
+		return "it does not compress, so remove that ending"
+	case slices.Contains(sheetEndings, ending):
+		return "end the path with .csv, which spreadsheets open"
+	case slices.Contains(binaryEndings, ending):
+		return "end the path with .jsonl or .csv, or use the bolt parquet"
+	}
+	return ""
+}
+
+// encoder encodes the lines of a file.
+type encoder interface {
+	Append(ctx context.Context, dst []byte, t *gstorm.Tuple) ([]byte, error)
+	AppendHeader(dst []byte, t *gstorm.Tuple) []byte
+}
+
+// newEncoder returns the encoder of the option format, or else of the ending of the path. It returns an error if they contradict each other.
+func newEncoder(v catalog.Values, inputs []gstorm.Fields) (encoder, error) {
+	ending := strings.ToLower(filepath.Ext(v.Text("path")))
+	if fix := unwritable(ending); fix != "" {
+		return nil, fmt.Errorf("option path ends with %s, which the bolt file can't write: %s", ending, fix)
+	}
+	format, fitting := v.Text("format"), formatsOf[ending]
+	several := func(input gstorm.Fields) bool { return len(input) > 1 }
+	single := len(v.Texts("fields")) == 1 || !v.Has("fields") && !slices.ContainsFunc(inputs, several) // it may be a finished line
+	if format != "" && fitting != nil && !slices.Contains(fitting, format) && (format != "text" || !single) {
+		return nil, fmt.Errorf("option path ends with %s, but the format is %s: use the format %s, or another ending", ending, format, strings.Join(fitting, " or "))
+	}
+	switch {
+	case format != "":
+		return encoderOf(v, format, ending, inputs)
+	case fitting == nil || fitting[0] == "text":
+		return encoderOf(v, "text", ending, inputs)
+	}
+	rows, err := encoderOf(v, fitting[0], ending, inputs)
+	if err != nil || v.Has("separator") || v.Bool("formulas") {
+		return rows, err
+	}
+	lines, err := encoderOf(v, "text", ending, inputs)
+	return &byEnding{rows, lines, v.Texts("fields"), fitting[0] == "json"}, err
+}
+
+func encoderOf(v catalog.Values, format, ending string, inputs []gstorm.Fields) (*codec.Encoder, error) {
+	v = maps.Clone(v)
+	v["format"] = format
+	if ending == ".tsv" && format == "csv" && !v.Has("separator") {
+		v["separator"] = "tab"
+	}
+	return codec.NewRowEncoder(v, inputs)
+}
+
+// byEnding writes the format of the ending. A single value that is a line of that format already is written as a text, as without that ending.
+type byEnding struct {
+	rows, lines *codec.Encoder
+	fields      []string
+	json        bool
+}
+
+// of returns the encoder for a tuple.
+func (e *byEnding) of(t *gstorm.Tuple) *codec.Encoder {
+	fields := e.fields
+	if len(fields) == 0 {
+		fields = t.Source.Fields
+	}
+	if len(fields) != 1 {
+		return e.rows
+	}
+	if value, err := t.Value(fields[0]); !e.json || err == nil && isDocument(value) {
+		return e.lines
+	}
+	return e.rows
+}
+
+// isDocument reports whether a value is an object or a list, or the JSON of one.
+func isDocument(value any) bool {
+	switch value := value.(type) {
+	case map[string]any, []any:
+		return true
+	case string:
+		return strings.IndexAny(value, "{[") == 0 && json.Valid([]byte(value))
+	}
+	return false
+}
+
+// Append implements encoder.
+func (e *byEnding) Append(ctx context.Context, dst []byte, t *gstorm.Tuple) ([]byte, error) {
+	return e.of(t).Append(ctx, dst, t)
+}
+
+// AppendHeader implements encoder.
+func (e *byEnding) AppendHeader(dst []byte, t *gstorm.Tuple) []byte {
+	return e.of(t).AppendHeader(dst, t)
+}
