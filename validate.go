@@ -424,7 +424,13 @@ func (v *validation) eventTime(c *Component) {
 			return
 		}
 	}
-	v.errorf(c.At, "spout %q: the time of its tuples is to be in the field %q, which none of its streams has", c.ID, field)
+	advice := ""
+	for _, other := range c.Outputs[DefaultStream].Fields {
+		if strings.EqualFold(other, field) || advice == "" && Nearest(field, []string{other}) != "" {
+			advice = fmt.Sprintf(", did you mean %q?", other)
+		}
+	}
+	v.errorf(c.At, "spout %q: the time of its tuples is to be in the field %q, which none of its streams has%s", c.ID, field, advice)
 }
 
 // leadsTo reports whether tuples of a component reach another one, or itself through others.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/value/eventtime"
 )
 
 // logSpout is the Spout of a Log. It implements gstorm.Positioned. Its messages have IDs nevertheless: the host acks them when their effects
@@ -84,3 +85,11 @@ type partitionedSpout struct {
 
 // Unread implements gstorm.Partitioned. Received messages may still wait to be emitted, so a part counts until all of them are handled.
 func (s *partitionedSpout) Unread() []string { return s.partitions.Unhandled() }
+
+// PartitionsKnown implements eventtime.Growing.
+func (s *partitionedSpout) PartitionsKnown(waiting bool) (time.Time, bool) {
+	if growing, ok := s.partitions.(eventtime.Growing); ok {
+		return growing.PartitionsKnown(waiting)
+	}
+	return time.Time{}, false
+}

@@ -37,6 +37,7 @@ type Spout struct {
 	failed  []*row
 	places  map[string]fmt.Stringer // of the last emitted messages, by parts; nil: they are not stored
 	part    string                  // of the last message
+	files   *files                  // nil: the messages are no rows of files, or nothing depends on event time
 }
 
 // row is a tuple that is not acked. A pointer to it is its message ID.
@@ -60,6 +61,9 @@ type open struct {
 // block is how many messages are noted in one array, which is faster than one for each. An array lives as long as one of them is not acked.
 const block = 32
 
+// decoding is a Client that decodes its messages itself.
+type decoding interface{ SetDecoder(*codec.Decoder) }
+
 // Make returns a spout that decodes messages as codec.Options configure. additional are the names of the fields in Message.Extra.
 // client is called once for each task.
 func Make(v catalog.Values, additional []string, client func() Client) (catalog.Made, error) {
@@ -69,7 +73,12 @@ func Make(v catalog.Values, additional []string, client func() Client) (catalog.
 	}
 	return catalog.Made{Outline: decoder.Outline(additional...), NewSpout: func() gstorm.Spout {
 		s := &Spout{client: client(), decoder: decoder}
+		if own, ok := s.client.(decoding); ok {
+			own.SetDecoder(decoder)
+		}
 		switch log := s.client.(type) {
+		case fileLog:
+			return &fileSpout{logSpout{Spout: s, log: log}, log}
 		case PartitionedLog:
 			return &partitionedSpout{logSpout{Spout: s, log: log}, log}
 		case Log:
@@ -82,6 +91,7 @@ func Make(v catalog.Values, additional []string, client func() Client) (catalog.
 // Open begins to receive messages. It implements gstorm.Opener.
 func (s *Spout) Open(ctx context.Context, task *gstorm.TaskContext) error {
 	s.nobody = func(stream string) bool { return task.Subscribers != nil && len(task.Subscribers[stream]) == 0 }
+	s.decoder.Absent().Open(task)
 	s.feed = begin(ctx, s.client, task)
 	return nil
 }
@@ -99,7 +109,7 @@ func (s *Spout) next(ctx context.Context, out *gstorm.SpoutCollector) error {
 	if len(s.failed) > 0 {
 		r := s.failed[0]
 		s.failed, s.part = s.failed[1:], ""
-		out.EmitID(r, r.stream, r.values...)
+		s.files.replay(func() { out.EmitID(r, r.stream, r.values...) })
 		return nil
 	}
 	for {
@@ -113,12 +123,14 @@ func (s *Spout) next(ctx context.Context, out *gstorm.SpoutCollector) error {
 		m := &s.waiting[0]
 		s.waiting, s.part = s.waiting[1:], m.Part
 		if !m.Mark {
+			s.files.before(m.Place)
 			err := s.emit(ctx, m, out)
 			m.Data = nil // the array may be kept, see Batches
 			if err != nil {
 				return err
 			}
 		}
+		s.files.after(m.Place)
 		if s.places != nil {
 			s.places[m.Part] = m.Place
 		}
@@ -227,7 +239,10 @@ func (s *Spout) Ack(id any) {
 func (s *Spout) Fail(id any) { s.failed = append(s.failed, id.(*row)) }
 
 // Close settles what was acked and disconnects. It implements gstorm.Closer.
-func (s *Spout) Close(context.Context, *gstorm.Collector) error { return s.feed.end() }
+func (s *Spout) Close(context.Context, *gstorm.Collector) error {
+	s.decoder.Absent().Close()
+	return s.feed.end()
+}
 
 // Text returns bytes that are a text in nearly all cases, such as the key of a message. Others have U+FFFD for what is no UTF-8.
 func Text(b []byte) string { return strings.ToValidUTF8(string(b), "\uFFFD") }

@@ -302,6 +302,21 @@ func (h *history) Backfill() (tuples, until int64, done bool) {
 	return h.read, max(h.overlap.until, 0), h.stage == live
 }
 
+// SetFiles implements eventtime.FileSpout.
+func (h *history) SetFiles(host eventtime.Files) {
+	if archive, ok := h.archive.(eventtime.FileSpout); ok {
+		archive.SetFiles(host)
+	}
+}
+
+// PartitionsKnown implements eventtime.Growing.
+func (h *history) PartitionsKnown(waiting bool) (time.Time, bool) {
+	if growing, ok := h.now().(eventtime.Growing); ok && h.open {
+		return growing.PartitionsKnown(waiting)
+	}
+	return time.Time{}, false
+}
+
 // Part implements gstorm.Partitioned.
 func (h *history) Part() string {
 	if p, ok := h.now().(gstorm.Partitioned); ok {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/catalog"
+	"github.com/gstorm/gstorm/connectors/internal/absent"
 	"github.com/gstorm/gstorm/connectors/line"
 )
 
@@ -33,7 +34,7 @@ func FileOptions() []catalog.Option {
 
 func recordOptions(record string) []catalog.Option {
 	return []catalog.Option{
-		{Name: "fields", Type: catalog.Texts, Doc: "the keys of each object, or the columns of each row, whose values are emitted as fields of these names; a missing key gives null. Without it, the field `value` has the whole " + record},
+		{Name: "fields", Type: catalog.Texts, Doc: "the keys of each object, or the columns of each row, whose values are emitted as fields of these names; a missing key gives null, with a warning if none of the first records has it. Without it, the field `value` has the whole " + record},
 		line.OnError("an invalid " + record),
 	}
 }
@@ -46,8 +47,10 @@ type Decoder struct {
 	onError  string
 	limits   line.Limits
 	values   line.Shape
-	schemas  *schemas  // nil: the format has none
-	envelope *envelope // nil: the messages are no change events
+	schemas  *schemas      // nil: the format has none
+	envelope *envelope     // nil: the messages are no change events
+	absent   *absent.Watch // nil: no fields are taken from objects without a schema
+	whole    *Decoder      // with absent: it decodes whole objects
 }
 
 // NewDecoder returns the decoder that the values of Options or FileOptions configure. The error joins all mistakes.
@@ -89,6 +92,7 @@ func NewDecoder(v catalog.Values) (*Decoder, error) {
 	if d.envelope, ofEnvelope = newEnvelope(v); d.envelope != nil {
 		d.fields = slices.Concat(d.fields, d.envelope.fields)
 	}
+	d.watchFields(v)
 	return d, errors.Join(err, wrong, ofEnvelope, checkUnusedSchema(v))
 }
 
@@ -125,6 +129,9 @@ func (d *Decoder) Text(message []byte) (text string, ok bool) {
 // The rows don't refer to the bytes of the message. If a part of the message is invalid, Decode returns no rows, and the error says which
 // part it is and what is wrong. The context only ends the wait for a schema registry.
 func (d *Decoder) Decode(ctx context.Context, rows [][]any, message []byte) ([][]any, error) {
+	if d.absent.Active() {
+		d.noteKeys(ctx, message)
+	}
 	if d.envelope != nil {
 		return d.decodeChanges(ctx, rows, message)
 	}
@@ -155,7 +162,7 @@ func (d *Decoder) Decode(ctx context.Context, rows [][]any, message []byte) ([][
 		all, err := records(value, d.object)
 		return append(rows, all...), err
 	}
-	parts := &Rows{d.values, line.Cut("message", bytes.NewReader(message), d.limits.OfMessage(len(message)))}
+	parts := &Rows{values: d.values, lines: line.Cut("message", bytes.NewReader(message), d.limits.OfMessage(len(message)))}
 	for {
 		row, err := parts.Next()
 		switch {

@@ -1,6 +1,7 @@
 package codec
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -21,6 +22,7 @@ type Row struct {
 type Rows struct {
 	values line.Shape
 	lines  line.Cutter
+	of     *Decoder // nil: it has seen the keys already
 }
 
 // Read returns the rows of a file or an object in a format of FileOptions. In the format text, each line is a row. The file may be
@@ -30,7 +32,7 @@ func (d *Decoder) Read(name string, from io.Reader) (*Rows, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read %s: %w", name, err)
 	}
-	return &Rows{d.values, line.Cut(name, text, d.limits.OfFiles())}, nil
+	return &Rows{d.values, line.Cut(name, text, d.limits.OfFiles()), d}, nil
 }
 
 // Next returns the next row. At the end of the file it returns io.EOF. After any other error, the rest of the file can't be read.
@@ -49,6 +51,9 @@ func (r *Rows) Next() (Row, error) {
 		e, err := r.values(l)
 		if err == nil {
 			err = e.Unread
+		}
+		if r.of != nil && r.of.absent.Active() && err == nil {
+			r.of.noteKeys(context.Background(), []byte(l.Text))
 		}
 		if e.Stream != "" || err != nil {
 			return Row{e.Values, l.Number, l.End, l.Text, err}, nil

@@ -15,6 +15,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/catalog"
+	"github.com/gstorm/gstorm/connectors/internal/absent"
 	"github.com/gstorm/gstorm/connectors/line"
 )
 
@@ -159,3 +160,6 @@ func (o *output) Close() error {
 	}
 	return nil
 }
+
+// Absent is called by line.Spout.
+func (o *output) Absent() *absent.Watch { return o.command.limits.Absent() }

@@ -12,17 +12,26 @@ import (
 	"slices"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/connectors/internal/absent"
+	"github.com/gstorm/gstorm/connectors/internal/merge"
 	"github.com/gstorm/gstorm/connectors/line"
+	"github.com/gstorm/gstorm/internal/value/eventtime"
 )
 
-// files is the source of the lines of files that are read one after the other. The tasks divide the files among
-// themselves.
+// mostBegun is how many files a task reads in turns. Each takes about 200 KB.
+const mostBegun = 64
+
+// files is the source of the lines of files that are not followed. The tasks divide the files among themselves.
 type files struct {
 	patterns []string
 	limits   line.Limits
+	shape    line.Shape
+	host     eventtime.Files // nil: nothing depends on event time
 	task     *gstorm.TaskContext
-	all      []string                   // the files of all tasks, sorted
-	names    []string                   // remaining files, in order
+	all      []string // the files of all tasks, sorted
+	names    []string // of this task, sorted
+	order    *merge.Order
+	paused   map[string]*tail           // files that wait for their next turn
 	now      *tail                      // current file; nil: none
 	begun    map[string]place           // where the last run was, by file
 	read     map[string]json.RawMessage // positions in files that were begun
@@ -30,7 +39,6 @@ type files struct {
 
 // Open implements line.Source.
 func (f *files) Open(_ context.Context, task *gstorm.TaskContext) error {
-	f.task, f.limits = task, f.limits.Counted(task)
 	for _, pattern := range f.patterns {
 		names, err := matches(pattern)
 		if err != nil {
@@ -47,7 +55,45 @@ func (f *files) Open(_ context.Context, task *gstorm.TaskContext) error {
 	for i := task.Index; i < len(f.all); i += max(task.Tasks, 1) {
 		f.names = append(f.names, f.all[i])
 	}
+	if len(f.all) == 1 { // the task itself is the partition
+		f.host = nil
+	}
+	f.order, f.paused = merge.NewOrder(f.names, f.host, mostBegun, f.firstTime), map[string]*tail{}
+	f.task, f.limits = task, f.limits.Counted(task) // after firstTime, whose lines are read again
 	return nil
+}
+
+// firstTime returns the first event time in a file. Errors are reported when the file is read.
+func (f *files) firstTime(name string) int64 {
+	if info, err := os.Stat(name); err != nil || !info.Mode().IsRegular() { // a pipe can be read only once
+		return eventtime.Unknown
+	}
+	t, err := newTail(name, f.limits.OfBeginning())
+	if err != nil {
+		return eventtime.Unknown
+	}
+	defer func() { _ = t.close() }() // it was only read
+	for range merge.ProbedRows {
+		l, err := t.last()
+		if err != nil {
+			break
+		}
+		if values := f.valuesOf(l); values != nil {
+			if at, ok := f.host.TimeOf(values); ok {
+				return at
+			}
+		}
+	}
+	return eventtime.Unknown
+}
+
+// valuesOf returns the values of a line's tuple; nil: it has none on the default stream.
+func (f *files) valuesOf(l line.Line) []any {
+	e, err := f.shape(l)
+	if err != nil || e.Stream != gstorm.DefaultStream {
+		return nil
+	}
+	return e.Values
 }
 
 // inFolder returns " in " and the working directory for a relative path, and nothing for an absolute one. It ends error messages.
@@ -84,16 +130,14 @@ func matches(pattern string) ([]string, error) {
 func (f *files) Next(context.Context) (line.Line, error) {
 	for {
 		if f.now == nil {
-			if len(f.names) == 0 {
-				return line.Line{}, io.EOF
-			}
-			var err error
-			if f.now, err = f.open(f.names[0]); err != nil {
+			if err := f.enter(); err != nil {
 				return line.Line{}, err
 			}
-			f.names = f.names[1:]
 		}
 		l, err := f.now.last()
+		if err == nil && f.order.Count(1) {
+			err = f.yield(l)
+		}
 		if !errors.Is(err, io.EOF) {
 			return l, err
 		}
@@ -103,8 +147,49 @@ func (f *files) Next(context.Context) (line.Line, error) {
 	}
 }
 
+// enter sets the current file, or returns io.EOF if all were read.
+func (f *files) enter() (err error) {
+	name, ok := f.order.Next()
+	if !ok {
+		return io.EOF
+	}
+	if f.now = f.paused[name]; f.now != nil {
+		delete(f.paused, name)
+		f.now.file.Keep()
+		return nil
+	}
+	f.now, err = f.open(name)
+	return err
+}
+
+// yield pauses the current file after a line, if another one is further behind.
+func (f *files) yield(l line.Line) error {
+	values := f.valuesOf(l)
+	if values == nil || !f.order.Yield(values) {
+		return nil
+	}
+	_, err := f.Positions()
+	if len(f.paused) >= merge.Descriptors() {
+		f.now.file.Release()
+	}
+	f.paused[f.now.name], f.now = f.now, nil
+	return err
+}
+
+// Replay is called by line.Spout for failed lines.
+func (f *files) Replay(emit func()) { f.order.Replay(emit) }
+
 // Close implements line.Source.
 func (f *files) Close() error {
+	for _, t := range f.paused {
+		_ = t.close() // it was only read
+	}
+	clear(f.paused)
+	return f.leave()
+}
+
+// leave closes the current file, and keeps its offset.
+func (f *files) leave() error {
 	if f.now == nil {
 		return nil
 	}
@@ -133,7 +218,8 @@ func (f *files) end() error {
 		return err
 	}
 	f.now.ended = info.Size()
-	return f.Close()
+	f.order.End()
+	return f.leave()
 }
 
 // Positions returns the places in all files that were begun, by their names.
@@ -171,3 +257,6 @@ func (f *files) Seek(positions map[string]json.RawMessage) (err error) {
 	}
 	return nil
 }
+
+// Absent is called by line.Spout.
+func (f *files) Absent() *absent.Watch { return f.limits.Absent() }

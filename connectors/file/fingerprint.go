@@ -27,7 +27,7 @@ type fingerprint struct {
 func (p fingerprint) strong() bool { return p.Length >= fingerprintBytes }
 
 // in reports whether a file begins with the prefix.
-func (p fingerprint) in(file *os.File, compressed bool) (bool, error) {
+func (p fingerprint) in(file readable, compressed bool) (bool, error) {
 	found, err := fingerprintOf(file, compressed, p.Length)
 	return found.Length == p.Length && found.First == p.First && found.Last == p.Last, err
 }
@@ -38,7 +38,7 @@ func (p fingerprint) extends(shorter fingerprint) bool {
 }
 
 // fingerprintOf returns the fingerprint of up to length bytes of a file. Of a damaged compressed file, it covers the readable part.
-func fingerprintOf(file *os.File, compressed bool, length int64) (fingerprint, error) {
+func fingerprintOf(file readable, compressed bool, length int64) (fingerprint, error) {
 	c := content{file: file}
 	if !compressed {
 		info, err := file.Stat()
@@ -57,9 +57,15 @@ func fingerprintOf(file *os.File, compressed bool, length int64) (fingerprint, e
 	return c.fingerprint(), err
 }
 
+// readable is a file that is open.
+type readable interface {
+	io.ReaderAt
+	Stat() (os.FileInfo, error)
+}
+
 // content reads a followed file and keeps its fingerprint. It never returns bytes that were written after a truncation.
 type content struct {
-	file         *os.File
+	file         readable
 	decompressed io.Reader   // nil: the file is not compressed
 	known        fingerprint // from before the file was opened
 	offset       int64

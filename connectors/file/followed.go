@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/connectors/internal/absent"
+	"github.com/gstorm/gstorm/connectors/internal/merge"
 	"github.com/gstorm/gstorm/connectors/line"
 )
 
@@ -31,6 +33,7 @@ type followed struct {
 	files   []*followedFile // of this task
 	turn    int             // index of the file that was read last
 	opened  int             // number of tails so far, so that no two lines have the same message ID
+	kept    int             // about how many tails have a descriptor
 	listing listing
 	watcher watcher
 	polled  time.Time
@@ -95,10 +98,18 @@ func (f *followed) Next(context.Context) (line.Line, error) {
 // next returns the next line, or io.EOF. It finishes a file that lost its name long ago, whose last line needs no line break.
 func (s *followedFile) next() (line.Line, error) {
 	t := s.tail
-	if t == nil {
+	if t == nil || t.asleep {
 		return line.Line{}, io.EOF
 	}
 	l, err := t.read()
+	if err == nil {
+		return l, nil
+	}
+	if errors.Is(err, merge.ErrGone) {
+		s.lose()
+		return line.Line{}, io.EOF
+	}
+	t.asleep = t.dry && t.file.Released() && t.left.IsZero()
 	if !errors.Is(err, io.EOF) || t.left.IsZero() || t.content.truncated || time.Since(t.left) <= lingering {
 		return l, err
 	}
@@ -131,3 +142,6 @@ func (f *followed) Close() error {
 	}
 	return nil
 }
+
+// Absent is called by line.Spout.
+func (f *followed) Absent() *absent.Watch { return f.limits.Absent() }

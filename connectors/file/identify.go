@@ -52,6 +52,9 @@ func replacement(s *followedFile, e *entry) (bool, error) {
 	if s.tail == nil || s.tail.packed || e.compressed || !s.tail.content.fingerprint().strong() {
 		return false, nil
 	}
+	if s.tail.file.Released() { // check closes such a file when it is unlinked
+		return false, nil
+	}
 	info, err := s.tail.file.Stat()
 	if err != nil || !unlinked(info) || info.Size() > e.info.Size() {
 		return false, err

@@ -13,6 +13,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/line"
+	"github.com/gstorm/gstorm/internal/value/eventtime"
 	"github.com/gstorm/gstorm/internal/value/packed"
 )
 
@@ -49,6 +50,9 @@ type followingSpout struct {
 }
 
 func newSpout(s source, by line.Shape) gstorm.Spout {
+	if files, is := s.(*files); is {
+		files.shape = by
+	}
 	made := &spout{line.NewSpout(s, by), s}
 	if files, follows := s.(*followed); follows {
 		return followingSpout{made, files}
@@ -63,10 +67,19 @@ func positioned() gstorm.Config { return gstorm.Config{gstorm.Positions: true} }
 // never waits, and only takes valid objects in successive lines. Followed files have none, because they take turns.
 func (s *spout) NextRows(to *packed.Block, most int) (file string, line int64) {
 	f, is := s.source.(*files)
-	if !is || f.now == nil {
+	if !is || f.now == nil || f.Absent().Active() {
 		return "", 0
 	}
-	return f.now.name, f.now.pack(to, most)
+	line = f.now.pack(to, most)
+	f.order.Count(to.Len())
+	return f.now.name, line
+}
+
+// SetFiles implements eventtime.FileSpout.
+func (s *spout) SetFiles(host eventtime.Files) {
+	if f, is := s.source.(*files); is {
+		f.host = host
+	}
 }
 
 // Open implements gstorm.Opener.
@@ -99,7 +112,8 @@ func (s *spout) BeginAt(time.Time) error {
 
 // Part implements gstorm.Partitioned.
 func (s followingSpout) Part() string {
-	if f := s.files; f.turn < len(f.files) {
+	_, number := s.Line() // 0 for a replayed line, which may be from another file
+	if f := s.files; number > 0 && f.turn < len(f.files) {
 		return f.files[f.turn].id
 	}
 	return ""

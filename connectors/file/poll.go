@@ -11,6 +11,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/gstorm/gstorm/connectors/internal/merge"
 	"github.com/gstorm/gstorm/connectors/line"
 )
 
@@ -63,6 +64,7 @@ func (f *followed) poll(first start) (err error) {
 		return err
 	}
 	f.order()
+	f.shareDescriptors()
 	return f.forget(first.resumes)
 }
 
@@ -99,8 +101,13 @@ func (f *followed) check(s *followedFile) error {
 	if s.entry = nil; t == nil {
 		return nil
 	}
-	info, err := t.file.Stat()
-	if err := errors.Join(err, t.content.verify()); err != nil {
+	e := f.listing.byID[idOf(t.info)]
+	info, err := t.look(e)
+	if errors.Is(err, merge.ErrGone) {
+		s.lose()
+		return nil
+	}
+	if err != nil {
 		return err
 	}
 	switch {
@@ -118,7 +125,6 @@ func (f *followed) check(s *followedFile) error {
 	case !t.content.truncated:
 		s.size, s.modified = info.Size(), info.ModTime()
 	}
-	e := f.listing.byID[idOf(t.info)]
 	if s.entry = e; e != nil {
 		e.taken, s.Name = true, e.name
 	}
@@ -190,6 +196,11 @@ func (f *followed) open(s *followedFile, e *entry, at followedPlace) error {
 	if err := t.resume(at.place, f.counted); err != nil && !errors.Is(err, io.EOF) {
 		return errors.Join(err, t.close())
 	}
+	if f.kept >= merge.Descriptors() && e.held == nil {
+		t.file.Release()
+	} else {
+		f.kept++
+	}
 	s.tail = t
 	return nil
 }
@@ -226,6 +237,8 @@ func (f *followed) forget(resumes bool) error {
 func (p followedPlace) fate(resumes bool) string {
 	info, err := os.Stat(p.Name)
 	switch {
+	case !resumes && p.Inode != 0:
+		return "was removed, and no copy of it was found"
 	case !resumes:
 		return "was truncated, and no copy of it was found"
 	case err != nil || idOf(info).inode != p.Inode:

@@ -9,6 +9,8 @@ import (
 	"maps"
 	"os"
 	"slices"
+
+	"github.com/gstorm/gstorm/connectors/internal/merge"
 )
 
 // followRenames gives each file without an offset the one that it had under another name: it was moved, or its path is written in another way.
@@ -60,7 +62,7 @@ func (f *files) followRenames() error {
 
 // hasBytesOf reports whether a file has the checksums of an offset.
 func hasBytesOf(name string, at place) (same bool, err error) {
-	file, err := os.Open(name)
+	file, err := merge.Open(name)
 	if err != nil {
 		return false, err
 	}
@@ -74,7 +76,7 @@ func hasBytesOf(name string, at place) (same bool, err error) {
 }
 
 // ending returns the checksum of the last bytes before an offset.
-func ending(file *os.File, offset int64) (uint32, error) {
+func ending(file io.ReaderAt, offset int64) (uint32, error) {
 	text := make([]byte, min(offset, longestBeginning))
 	n, err := file.ReadAt(text, offset-int64(len(text)))
 	if errors.Is(err, io.EOF) { // the offset is one in the text of a compressed file

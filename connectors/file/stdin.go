@@ -9,6 +9,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/catalog"
+	"github.com/gstorm/gstorm/connectors/internal/absent"
 	"github.com/gstorm/gstorm/connectors/line"
 )
 
@@ -101,3 +102,6 @@ func (i *input) Close() error {
 	close(i.stop)
 	return nil
 }
+
+// Absent is called by line.Spout.
+func (i *input) Absent() *absent.Watch { return i.limits.Absent() }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/gstorm/gstorm/connectors/codec"
+	"github.com/gstorm/gstorm/connectors/internal/merge"
 	"github.com/gstorm/gstorm/connectors/line"
 	"github.com/gstorm/gstorm/internal/value/packed"
 )
@@ -18,7 +19,7 @@ type tail struct {
 	line.Cutter
 	name    string
 	life    int
-	file    *os.File
+	file    *merge.File
 	info    os.FileInfo // identifies the file
 	content *content    // reads a followed file; nil: it is not followed
 	packed  bool        // compressed, so it is read only once
@@ -33,11 +34,15 @@ type tail struct {
 	sum    uint32    // see beginning
 	ended  int64     // its size when it was read to its end and did not change any more; 0: more may follow
 	left   time.Time // of a followed file: when it was found without its name; zero: it has its name
+
+	// These spare a followed file without a descriptor from being opened while it does not change.
+	seen   os.FileInfo // at the last check; nil: there was none
+	asleep bool        // it has had no line since then
 }
 
 // newTail opens a file that is not followed.
 func newTail(name string, l line.Limits) (*tail, error) {
-	file, err := os.Open(name)
+	file, err := merge.Open(name)
 	if err != nil {
 		return nil, err
 	}
@@ -46,7 +51,11 @@ func newTail(name string, l line.Limits) (*tail, error) {
 
 // followTail opens a file that is followed.
 func followTail(e *entry, life int, l line.Limits) (*tail, error) {
-	file, err := e.open()
+	opened, err := e.open()
+	if err != nil {
+		return nil, err
+	}
+	file, err := merge.Adopt(e.name, opened)
 	if err != nil {
 		return nil, err
 	}

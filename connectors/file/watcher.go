@@ -6,7 +6,12 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"github.com/gstorm/gstorm/connectors/internal/merge"
 )
+
+// heldPerKept is how many more descriptors the watcher may have than a task's tails, because each rotation adds one.
+const heldPerKept = 4
 
 // watcher opens new files while the spout is not called, as under backpressure. So they can be read later, wherever rotation
 // has moved them.
@@ -57,6 +62,9 @@ func (w *watcher) hold(patterns []string) {
 		id := idOf(e.info)
 		if known := w.known.byID[id]; held[id] || known != nil && unchanged(known.info, e.info) {
 			continue
+		}
+		if len(w.held) >= heldPerKept*merge.Descriptors() {
+			return
 		}
 		if file, err := e.open(); err == nil {
 			e.held, e.matched = file, false

@@ -176,6 +176,9 @@ func (c *client) begin(topic kadm.TopicDetail, number int32, low, high int64, b 
 		c.startByGroup(p, low, high, b.group)
 	}
 	p.next = p.start
+	if c.started && !known {
+		p.added = time.Now()
+	}
 	if c.values.Bool("stop_at_end") {
 		p.end = high
 	}

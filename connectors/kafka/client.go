@@ -44,6 +44,7 @@ type client struct {
 	task     *gstorm.TaskContext
 	group    string
 	admin    *kadm.Client
+	requests *kgo.Client // of admin
 	consumer *kgo.Client // nil: no partition belongs to the task
 	looked   time.Time
 	started  bool             // the partitions that existed at the start were assigned
@@ -61,6 +62,7 @@ type client struct {
 	rivals    map[string]int // at how many refreshes other runs had overwritten offsets
 
 	reachableUntil atomic.Pointer[time.Time] // see Reachable; nil: it has never been
+	discovery      discovery
 
 	mu         sync.Mutex // guards the partitions: Settle and Unhandled run beside Receive
 	partitions map[string]map[int32]*partition
@@ -96,7 +98,7 @@ func (c *client) Connect(ctx context.Context, task *gstorm.TaskContext) error {
 	if err != nil {
 		return broker.Permanent(err)
 	}
-	c.admin = kadm.NewClient(admin)
+	c.admin, c.requests = kadm.NewClient(admin), admin
 	if err := c.look(ctx); err != nil {
 		return err
 	}
@@ -139,7 +141,7 @@ func (c *client) Receive(ctx context.Context) ([]broker.Message, error) {
 			c.first = nil
 			return first, nil
 		}
-		if time.Since(c.looked) >= lookEvery {
+		if c.discovery.missing.Swap(false) || time.Since(c.looked) >= lookEvery {
 			if err := c.look(ctx); err != nil {
 				return nil, err
 			}

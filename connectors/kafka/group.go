@@ -129,6 +129,7 @@ func (c *client) Settle(ctx context.Context, handled []fmt.Stringer) error {
 	if c.admin == nil { // Connect has failed for good
 		return nil
 	}
+	c.discover(ctx)
 	if time.Since(c.refreshed) >= refreshEvery {
 		c.refreshed = time.Now()
 		c.findRivals(ctx)

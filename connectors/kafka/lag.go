@@ -63,7 +63,9 @@ func (c *client) Unhandled() (names []string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for p := range c.all {
-		if p.lag() > 0 && (p.end < 0 || p.resume() < p.end) {
+		// Producers find a new partition at different times, so it is waited for although it is empty, until it is idle.
+		expected := p.high == p.start && time.Since(p.added) < announceFor
+		if expected || p.lag() > 0 && (p.end < 0 || p.resume() < p.end) {
 			names = append(names, p.name)
 		}
 	}

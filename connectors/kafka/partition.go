@@ -4,6 +4,7 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
@@ -19,13 +20,14 @@ type partition struct {
 	firstCount int    // see note.Partitions
 
 	broker.Sequence[int64]
-	start     int64 // where this run began
-	next      int64 // follows the last received offset
-	committed int64 // the group's offset, or where a new run would begin without one; -1: neither is the case
-	end       int64 // where the spout stops; -1: nowhere
-	high      int64 // the next offset that a producer will get
-	assigned  bool  // to the current consumer
-	ours      bool  // the last commit that the task knows of is its own
+	start     int64     // where this run began
+	next      int64     // follows the last received offset
+	committed int64     // the group's offset, or where a new run would begin without one; -1: neither is the case
+	end       int64     // where the spout stops; -1: nowhere
+	high      int64     // the next offset that a producer will get
+	assigned  bool      // to the current consumer
+	added     time.Time // when it was found, if that was after the start
+	ours      bool      // the last commit that the task knows of is its own
 }
 
 // resume returns the offset before which all was handled.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/catalog"
+	"github.com/gstorm/gstorm/connectors/internal/absent"
 	"github.com/gstorm/gstorm/internal/sys/textfile"
 )
 
@@ -33,16 +34,17 @@ type Limits struct {
 	longest  int    // maximum length in bytes
 	onLong   string // failLong, skipLong or cutLong
 	encoding textfile.Encoding
-	encoded  bool     // encoding is set
-	onBad    string   // loseBad or replaceBad
-	oldLines bool     // a CR alone may end lines
-	json     bool     // the text is JSON, and a value may take several lines
-	fields   bool     // JSON values must be objects
-	keys     []string // those that are taken from them
-	reuse    bool     // see Reusing
-	table    *columns // the text is a table in CSV; nil: it is none
-	buffer   int      // how much is read at a time
-	count    func()   // called for each line with invalid text
+	encoded  bool          // encoding is set
+	onBad    string        // loseBad or replaceBad
+	oldLines bool          // a CR alone may end lines
+	json     bool          // the text is JSON, and a value may take several lines
+	fields   bool          // JSON values must be objects
+	keys     []string      // those that are taken from them
+	absent   *absent.Watch // of keys
+	reuse    bool          // see Reusing
+	table    *columns      // the text is a table in CSV; nil: it is none
+	buffer   int           // how much is read at a time
+	count    func()        // called for each line with invalid text
 }
 
 // LimitOptions returns the options of all spouts that read lines.
@@ -77,8 +79,12 @@ func NewLimits(v catalog.Values) (Limits, error) {
 // OfJSON returns the limits for JSON, with the values of JSONOptions.
 func (l Limits) OfJSON(v catalog.Values) Limits {
 	l.json, l.fields, l.keys = true, v.Has("fields"), v.Texts("fields")
+	l.absent = absent.New(l.keys)
 	return l
 }
+
+// Absent returns what warns of fields that the objects lack; nil: no fields are taken from objects in JSON.
+func (l Limits) Absent() *absent.Watch { return l.absent }
 
 // OfFiles returns the limits for whole files, whose lines may end with CR as on old Macs. In the output of commands,
 // a CR may only mean that a line is overwritten.
@@ -90,6 +96,12 @@ func (l Limits) OfFiles() Limits {
 // Reusing returns the limits for a reader that is done with the slice Line.Values when it asks for the next line, as a Spout is.
 func (l Limits) Reusing() Limits {
 	l.reuse = true
+	return l
+}
+
+// OfBeginning returns the limits for a reader that wants only the first lines.
+func (l Limits) OfBeginning() Limits {
+	l.buffer = min(l.buffer, 4<<10)
 	return l
 }
 

@@ -51,7 +51,7 @@ func plainShape(values func(Line) []any) Shape {
 // JSONOptions returns the options of all spouts that read JSON.
 func JSONOptions() []catalog.Option {
 	return []catalog.Option{
-		{Name: "fields", Type: catalog.Texts, Doc: "the keys of each object whose values are emitted as fields of these names; a missing key gives null. Without it, the field `value` has the whole value"},
+		{Name: "fields", Type: catalog.Texts, Doc: "the keys of each object whose values are emitted as fields of these names; a missing key gives null, with a warning if none of the first records has it. Without it, the field `value` has the whole value"},
 		OnError("a line that is not JSON, or not an object although `fields` is set"),
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/connectors/internal/absent"
 )
 
 // Position is the beginning of a line. It is the message ID of the line's tuple.
@@ -70,10 +71,14 @@ type Spout struct {
 	pending map[Position]Emission
 	failed  []Position
 	task    *gstorm.TaskContext
-	noIDs   bool   // see WithoutIDs
-	file    string // of the line that is being emitted
-	number  int64  // of that line; 0: it has failed before
+	absent  *absent.Watch // nil: it takes no fields from objects
+	noIDs   bool          // see WithoutIDs
+	file    string        // of the line that is being emitted
+	number  int64         // of that line; 0: it has failed before
 }
+
+// watched is a Source whose lines may be objects in JSON, of which fields are taken.
+type watched interface{ Absent() *absent.Watch }
 
 // NewSpout returns the spout of a source that was not opened yet.
 func NewSpout(s Source, by Shape) *Spout {
@@ -83,6 +88,10 @@ func NewSpout(s Source, by Shape) *Spout {
 // Open implements gstorm.Opener.
 func (s *Spout) Open(ctx context.Context, task *gstorm.TaskContext) error {
 	s.task = task
+	if w, ok := s.source.(watched); ok {
+		s.absent = w.Absent()
+	}
+	s.absent.Open(task)
 	return s.source.Open(ctx, task)
 }
 
@@ -91,7 +100,7 @@ func (s *Spout) Next(ctx context.Context, out *gstorm.SpoutCollector) error {
 	if len(s.failed) > 0 {
 		id := s.failed[0]
 		s.failed, s.number = s.failed[1:], 0
-		out.EmitID(id, s.pending[id].Stream, s.pending[id].Values...)
+		s.replay(id, out)
 		return nil
 	}
 	for {
@@ -112,6 +121,10 @@ func (s *Spout) Next(ctx context.Context, out *gstorm.SpoutCollector) error {
 		if e.Unread != nil {
 			e.Unread = fmt.Errorf("%s, line %d: %w", l.File, l.Number, e.Unread)
 		}
+		if s.absent.Active() && e.Stream == gstorm.DefaultStream {
+			record, _ := decode(l.Text) // the shape has accepted it
+			s.absent.Note(record)
+		}
 		var id any // none
 		if !s.noIDs {
 			id = l.Position
@@ -128,6 +141,19 @@ func (s *Spout) Next(ctx context.Context, out *gstorm.SpoutCollector) error {
 	}
 }
 
+// replayer is a Source whose files are partitions, so it has to know which lines are not from the current one.
+type replayer interface{ Replay(emit func()) }
+
+// replay emits a failed line again.
+func (s *Spout) replay(id Position, out *gstorm.SpoutCollector) {
+	emit := func() { out.EmitID(id, s.pending[id].Stream, s.pending[id].Values...) }
+	if r, ok := s.source.(replayer); ok {
+		r.Replay(emit)
+		return
+	}
+	emit()
+}
+
 // Line returns the file and the number of the line that is being emitted, for dead letters. The number is 0 for a retry.
 func (s *Spout) Line() (file string, number int64) { return s.file, s.number }
 
@@ -141,4 +167,7 @@ func (s *Spout) Ack(id any) { delete(s.pending, id.(Position)) }
 func (s *Spout) Fail(id any) { s.failed = append(s.failed, id.(Position)) }
 
 // Close implements gstorm.Closer.
-func (s *Spout) Close(context.Context, *gstorm.Collector) error { return s.source.Close() }
+func (s *Spout) Close(context.Context, *gstorm.Collector) error {
+	s.absent.Close()
+	return s.source.Close()
+}

@@ -25,7 +25,7 @@ func spoutDefinition() catalog.Definition {
 		Name: "parquet", Kind: gstorm.SpoutKind, Doc: "reads the rows of Parquet files",
 		Details: columnar.ReadDetails + " A truncated file or a damaged row group is reported and counts as one loss, and reading continues after it.",
 		Options: []catalog.Option{
-			{Name: "path", Type: catalog.Texts, Required: true, Doc: "files, patterns or directories, relative to gstorm's working directory. A directory stands for all files below it, except for names that begin with `.` or `_`. Files are read in the order of their names, and divided among the tasks"},
+			{Name: "path", Type: catalog.Texts, Required: true, Doc: "files, patterns or directories, relative to gstorm's working directory. A directory stands for all files below it, except for names that begin with `.` or `_`. Files are divided among the tasks, and read in the order of their names, or of their [event times](docs/concepts/watermarks.md#files) if a bolt depends on these"},
 			{Name: "fields", Type: catalog.Texts, Doc: "the columns to emit, as fields of these names. Without it, the field `value` has an object of all"},
 			columnar.SkipOption(),
 			{Name: "on_error", Type: catalog.Text, Default: "report", Choices: []string{"report", "fail"}, Doc: "what to do with a damaged file: `report` it, or `fail`, which ends the topology"},

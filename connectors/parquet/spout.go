@@ -15,7 +15,9 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/catalog"
 	"github.com/gstorm/gstorm/connectors/internal/columnar"
+	"github.com/gstorm/gstorm/connectors/internal/merge"
 	"github.com/gstorm/gstorm/connectors/line"
+	"github.com/gstorm/gstorm/internal/value/eventtime"
 )
 
 // spout emits the rows of files. It implements gstorm.Positioned.
@@ -31,6 +33,9 @@ func (s *spout) Open(ctx context.Context, task *gstorm.TaskContext) error {
 	}
 	return s.Spout.Open(ctx, task)
 }
+
+// SetFiles implements eventtime.FileSpout.
+func (s *spout) SetFiles(host eventtime.Files) { s.files.host = host }
 
 // Positions implements gstorm.Positioned.
 func (s *spout) Positions() (map[string]json.RawMessage, error) {
@@ -62,11 +67,12 @@ type offset struct {
 type opened struct {
 	*columnar.Reader
 	identity
-	file *os.File
+	name string
+	file *merge.File
 }
 
 func open(name string, v catalog.Values) (*opened, error) {
-	file, err := os.Open(name)
+	file, err := merge.Open(name)
 	if err != nil {
 		return nil, err
 	}
@@ -78,7 +84,7 @@ func open(name string, v catalog.Values) (*opened, error) {
 	if err != nil {
 		return nil, errors.Join(err, file.Close())
 	}
-	return &opened{r, identity{info.Size(), r.Rows(), r.Checksum}, file}, nil
+	return &opened{r, identity{info.Size(), r.Rows(), r.Checksum}, name, file}, nil
 }
 
 func (o *opened) close() error {
@@ -86,13 +92,19 @@ func (o *opened) close() error {
 	return o.file.Close()
 }
 
+// mostBegun is how many files a task reads in turns. Each has buffers for all its columns.
+const mostBegun = 16
+
 // files is the line.Source of rows. The tasks divide the files among themselves.
 type files struct {
 	values  catalog.Values
 	task    *gstorm.TaskContext
-	all     []string // of all tasks
-	own     []string // that are left, beginning with the one that is read
-	now     *opened  // nil: none
+	all     []string        // of all tasks
+	own     []string        // of this task
+	host    eventtime.Files // nil: nothing depends on event time
+	order   *merge.Order
+	paused  map[string]*opened // files that wait for their next turn
+	now     *opened            // nil: none
 	begun   map[string]offset
 	reached map[string]json.RawMessage
 	warned  []string // missing fields
@@ -105,13 +117,40 @@ func (f *files) Open(_ context.Context, task *gstorm.TaskContext) (err error) {
 	for i := task.Index; i < len(f.all); i += max(task.Tasks, 1) {
 		f.own = append(f.own, f.all[i])
 	}
+	if len(f.all) == 1 { // the task itself is the partition
+		f.host = nil
+	}
+	f.order, f.paused = merge.NewOrder(f.own, f.host, mostBegun, f.firstTime), map[string]*opened{}
 	return err
+}
+
+// firstTime returns the first event time in a file. Errors are reported when the file is read.
+func (f *files) firstTime(name string) int64 {
+	file, err := open(name, f.values)
+	if err != nil {
+		return eventtime.Unknown
+	}
+	defer func() { _ = file.close() }() // it was only read
+	for range merge.ProbedRows {
+		values, err := file.Next()
+		if err != nil {
+			break
+		}
+		if at, ok := f.host.TimeOf(values); ok {
+			return at
+		}
+	}
+	return eventtime.Unknown
 }
 
 // Next implements line.Source.
 func (f *files) Next(context.Context) (line.Line, error) {
-	for len(f.own) > 0 {
-		l := line.Line{Position: line.Position{File: f.own[0]}, Number: 1}
+	for {
+		name, ok := f.order.Next()
+		if !ok {
+			return line.Line{}, io.EOF
+		}
+		l := line.Line{Position: line.Position{File: name}, Number: 1}
 		var err error
 		if f.now == nil {
 			err = f.enter(l.File)
@@ -122,22 +161,36 @@ func (f *files) Next(context.Context) (line.Line, error) {
 		}
 		switch {
 		case err == nil:
+			if f.order.Count(1) && f.order.Yield(l.Values) {
+				f.pause()
+			}
 			return l, nil
 		case errors.As(err, new(columnar.DamageError)):
 			if l.Err = err; f.now == nil { // it gets no offset, so the next run tries again
-				f.own = f.own[1:]
+				f.order.End()
 			}
 			return l, nil
 		case err != io.EOF:
 			return l, fmt.Errorf("%s: %w", l.File, err)
 		}
-		if err := f.Close(); err != nil {
+		if err := f.leave(); err != nil {
 			return l, err
 		}
-		f.own = f.own[1:]
+		f.order.End()
 	}
-	return line.Line{}, io.EOF
 }
+
+// pause keeps the current file for its next turn.
+func (f *files) pause() {
+	f.note()
+	if len(f.paused) >= merge.Descriptors() {
+		f.now.file.Release()
+	}
+	f.paused[f.now.name], f.now = f.now, nil
+}
+
+// Replay is called by line.Spout for failed rows.
+func (f *files) Replay(emit func()) { f.order.Replay(emit) }
 
 // shape is the line.Shape of rows.
 func (f *files) shape(l line.Line) (line.Emission, error) {
@@ -150,8 +203,13 @@ func (f *files) shape(l line.Line) (line.Emission, error) {
 	return line.Emission{Unread: l.Err}, nil
 }
 
-// enter opens a file where the last run has left it.
+// enter continues a file, or opens it where the last run has left it.
 func (f *files) enter(name string) error {
+	if f.now = f.paused[name]; f.now != nil {
+		delete(f.paused, name)
+		f.now.file.Keep()
+		return nil
+	}
 	file, err := open(name, f.values)
 	if err != nil {
 		return err
@@ -176,12 +234,21 @@ func (f *files) enter(name string) error {
 // note updates the offset in the open file.
 func (f *files) note() {
 	if f.now != nil {
-		f.reached[f.own[0]], _ = json.Marshal(offset{f.now.identity, f.now.Offset()}) // numbers have no errors
+		f.reached[f.now.name], _ = json.Marshal(offset{f.now.identity, f.now.Offset()}) // numbers have no errors
 	}
 }
 
 // Close implements line.Source.
 func (f *files) Close() error {
+	for _, file := range f.paused {
+		_ = file.close() // it was only read
+	}
+	clear(f.paused)
+	return f.leave()
+}
+
+// leave closes the current file, and keeps its offset.
+func (f *files) leave() error {
 	if f.now == nil {
 		return nil
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/gstorm/gstorm/connectors/catalog"
 	"github.com/gstorm/gstorm/connectors/codec"
 	"github.com/gstorm/gstorm/connectors/line"
+	"github.com/gstorm/gstorm/internal/value/eventtime"
 )
 
 const (
@@ -40,6 +41,7 @@ type position struct {
 type row struct {
 	position
 	number int64
+	later  int64 // see bucket.later
 }
 
 // String implements fmt.Stringer.
@@ -57,6 +59,9 @@ type bucket struct {
 	mark    bool            // Receive has to say where it begins
 	last    position        // behind what was received
 	listed  []string        // names of the next objects
+	host    eventtime.Files // nil: nothing depends on event time
+	bounds  []int64         // with host: for each name of the last listing, the lowest first event time from there on
+	later   int64           // with host: the lowest first event time of the objects after the current one
 	object  *download       // nil: none is open
 	rows    rows            // of the object; nil: next opens one
 	line    int64           // number of its last row
@@ -86,6 +91,9 @@ func (d *download) Read(p []byte) (int, error) {
 	}
 	return n, err
 }
+
+// SetDecoder is called by package broker.
+func (b *bucket) SetDecoder(d *codec.Decoder) { b.decoder = d }
 
 // Connect implements broker.Client.
 func (b *bucket) Connect(ctx context.Context, task *gstorm.TaskContext) error {
@@ -154,7 +162,7 @@ func (b *bucket) Receive(ctx context.Context) ([]broker.Message, error) {
 		}
 		b.line = r.Number
 		last.End = r.End
-		at = row{last, r.Number}
+		at = row{last, r.Number, b.later}
 		m := broker.Message{Values: r.Values, Place: at, Extra: b.metadata(at), Part: part}
 		if r.Err != nil {
 			m.Values, m.Data, m.Err = nil, []byte(r.Text), r.Err
@@ -168,14 +176,14 @@ func (b *bucket) Receive(ctx context.Context) ([]broker.Message, error) {
 	case errors.Is(err, line.ErrLong), b.values.Text("on_error") == "fail":
 		return nil, broker.Permanent(err)
 	default: // reading it again would not help
-		at = row{last, b.line + 1}
+		at = row{last, b.line + 1, b.later}
 		messages = append(messages, broker.Message{Part: part, Err: fmt.Errorf("the rest of the object can't be read: %w", err)})
 	}
 	b.last = last
 	if err != nil { // the last row is the place behind the whole object, which may be removed now
 		b.last.End = objectEnd
 		b.leave()
-		at.position = b.last
+		at.position, at.later = b.last, b.later
 		if len(messages) == 0 {
 			return []broker.Message{{Place: at, Part: part, Mark: true}}, nil
 		}
@@ -191,6 +199,12 @@ func (b *bucket) Receive(ctx context.Context) ([]broker.Message, error) {
 
 // next opens the next object, or the one in which the position is.
 func (b *bucket) next(ctx context.Context) (found bool, err error) {
+	if b.host != nil && len(b.listed) == 0 && b.last.Object != "" && b.last.End != objectEnd { // it resumes within an object
+		if err := b.list(ctx); err != nil {
+			return false, err
+		}
+		b.noteLater()
+	}
 	for {
 		if b.last.Object == "" || b.last.End == objectEnd {
 			name, err := b.following(ctx)
@@ -216,13 +230,8 @@ func (b *bucket) next(ctx context.Context) (found bool, err error) {
 // following returns the name of the object behind the last one; "": there is none.
 func (b *bucket) following(ctx context.Context) (string, error) {
 	if len(b.listed) == 0 {
-		for name, err := range b.names(ctx, b.last.Object) {
-			if err != nil {
-				return "", err
-			}
-			if b.listed = append(b.listed, name); len(b.listed) == listAtOnce {
-				break
-			}
+		if err := b.list(ctx); err != nil {
+			return "", err
 		}
 	}
 	if len(b.listed) == 0 {
@@ -230,7 +239,29 @@ func (b *bucket) following(ctx context.Context) (string, error) {
 	}
 	name := b.listed[0]
 	b.listed = b.listed[1:]
+	b.noteLater()
 	return name, nil
+}
+
+// list lists the next objects. With event time it lists all, because any of them may have the earliest rows.
+func (b *bucket) list(ctx context.Context) (err error) {
+	var names []string
+	for name, err := range b.names(ctx, b.last.Object) {
+		if err != nil {
+			return err
+		}
+		names = append(names, name)
+		if len(names) == listAtOnce && b.host == nil {
+			break
+		}
+	}
+	if b.host != nil {
+		if b.bounds, err = b.boundsOf(ctx, names); err != nil {
+			return err
+		}
+	}
+	b.listed = names
+	return nil
 }
 
 // enter opens the object of the position, and goes to it.

@@ -43,8 +43,7 @@ func spoutDefinition() catalog.Definition {
 			if v.Duration("every") <= 0 {
 				err = errors.Join(err, errors.New("option every must be more than 0"))
 			}
-			decoder, _ := codec.NewDecoder(v) // broker.Make returns the same error
-			made, wrong := broker.Make(v, v.Texts("metadata"), func() broker.Client { return &bucket{values: v, decoder: decoder} })
+			made, wrong := broker.Make(v, v.Texts("metadata"), func() broker.Client { return &bucket{values: v} })
 			return made, errors.Join(err, wrong)
 		},
 	}

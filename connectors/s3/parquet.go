@@ -61,7 +61,7 @@ func (b *bucket) openParquet() (rows, error) {
 		return nil, fmt.Errorf("object %s: %w", b.last.Object, err)
 	}
 	for _, field := range r.Missing {
-		if !slices.Contains(b.warned, field) {
+		if b.task != nil && !slices.Contains(b.warned, field) { // firstTime reads without a task
 			b.warned = append(b.warned, field)
 			b.task.Logger.Warn("an object has no column for a field, which is null in all such objects", slog.String("object", b.last.Object), slog.String("field", field))
 		}

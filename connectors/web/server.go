@@ -74,6 +74,7 @@ func (s *server) Open(ctx context.Context, task *gstorm.TaskContext) error {
 	}
 	s.open, s.arrived, s.failed = map[uint64]*request{}, make(chan *request, s.values.Int("pending")), make(chan error, 1)
 	s.timer = time.NewTimer(patience)
+	s.decoder.Absent().Open(task)
 	mux := http.NewServeMux()
 	mux.HandleFunc(s.values.Text("path"), s.handle)
 	s.http = &http.Server{
@@ -274,5 +275,6 @@ func (s *server) Close(context.Context, *gstorm.Collector) error {
 		err = errors.Join(err, s.http.Close())
 	}
 	s.running.Wait()
+	s.decoder.Absent().Close()
 	return err
 }

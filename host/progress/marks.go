@@ -9,16 +9,21 @@ type Marks struct {
 	lag   int64
 	parts map[string]*marked
 	last  *marked // of the last tuple, because the next one is mostly of the same
+
+	forgotten int64 // the latest event time of discarded partitions
 }
 
 type marked struct {
 	name    string
 	latest  int64
 	changed bool
+	stored  bool // Changes has given it, or Resume has taken it
 }
 
 // NewMarks returns the marks of a source that has emitted nothing.
-func NewMarks(lag int64) *Marks { return &Marks{lag: lag, parts: map[string]*marked{}} }
+func NewMarks(lag int64) *Marks {
+	return &Marks{lag: lag, parts: map[string]*marked{}, forgotten: math.MinInt64}
+}
 
 // Note records a tuple with the event time at, and returns its watermark; 0: it has none. now is the clock's time.
 func (m *Marks) Note(partition string, at, now int64) int64 {
@@ -42,14 +47,37 @@ func (m *Marks) Note(partition string, at, now int64) int64 {
 func (m *Marks) Changes(add func(partition string, latest int64)) {
 	for _, p := range m.parts {
 		if p.changed {
-			p.changed = false
+			p.changed, p.stored = false, true
 			add(p.name, p.latest)
 		}
 	}
 }
 
 // Resume takes what Changes has given in an earlier run.
-func (m *Marks) Resume(partition string, latest int64) { m.part(partition).latest = latest }
+func (m *Marks) Resume(partition string, latest int64) {
+	p := m.part(partition)
+	p.latest, p.stored = latest, true
+}
+
+// Latest returns the latest event time of all partitions; math.MinInt64: there is none.
+func (m *Marks) Latest() int64 {
+	latest := m.forgotten
+	for _, p := range m.parts {
+		latest = max(latest, p.latest)
+	}
+	return latest
+}
+
+// Forget discards a partition that has ended. It reports whether a checkpoint may have it.
+func (m *Marks) Forget(partition string) (stored bool) {
+	p := m.parts[partition]
+	if p == nil {
+		return false
+	}
+	delete(m.parts, partition)
+	m.last, m.forgotten = nil, max(m.forgotten, p.latest)
+	return p.stored
+}
 
 func (m *Marks) part(name string) *marked {
 	p := m.parts[name]

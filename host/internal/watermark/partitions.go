@@ -2,10 +2,12 @@ package watermark
 
 import (
 	"math"
+	"time"
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/internal/tree"
 	"github.com/gstorm/gstorm/host/progress"
+	"github.com/gstorm/gstorm/internal/value/eventtime"
 )
 
 // partitionsEvery is how often a spout is asked for its unread partitions, in milliseconds. There may be thousands of them.
@@ -15,8 +17,10 @@ const partitionsEvery = 10
 // goroutine uses it.
 type partitions struct {
 	spout   gstorm.Partitioned
-	remote  gstorm.Remote // nil: the source is always reachable
-	lagging bool          // a partition had unread tuples when the spout was last asked
+	remote  gstorm.Remote     // nil: the source is always reachable
+	lagging bool              // a partition had unread tuples when the spout was last asked
+	growing eventtime.Growing // nil: the source gets no new partitions
+	delay   delay
 	tracker *tree.Tracker
 	parts   *progress.Parts
 	asked   int64             // when the spout was last asked, in milliseconds since 1970
@@ -33,7 +37,8 @@ func newPartitions(l *Spout, spout gstorm.Spout) *partitions {
 	if l.watermarks != nil {
 		l.watermarks.partition = partitioned.Part
 	}
-	return &partitions{spout: partitioned, remote: l.remote, tracker: l.tracker, parts: progress.NewParts(l.config.Idle.Milliseconds())}
+	growing, _ := spout.(eventtime.Growing)
+	return &partitions{spout: partitioned, growing: growing, delay: delay{confirmed: math.MinInt64}, remote: l.remote, tracker: l.tracker, parts: progress.NewParts(l.config.Idle.Milliseconds())}
 }
 
 // Note records a tuple that the spout has just emitted. at is its event time, 0 if it has none; now is the tracker's time.
@@ -46,7 +51,7 @@ func (l *Spout) Note(at, now int64) {
 // Advance moves the watermark to that of the slowest partition. It is called between two calls of the spout.
 func (l *Spout) Advance() {
 	p := l.partitions
-	if p == nil {
+	if p == nil || l.files.active() {
 		return
 	}
 	if now := p.tracker.Present(p.tracker.Now()); now-p.asked >= partitionsEvery {
@@ -55,14 +60,27 @@ func (l *Spout) Advance() {
 			p.parts.Unreachable(now)
 			return // it may have partitions that it has not read yet
 		}
-		unread := p.spout.Unread()
-		p.lagging = len(unread) > 0
-		p.tracker.Reach(p.parts.Reached(unread, now))
+		p.tracker.Reach(p.reached(now))
 		if slowest, idle := p.parts.Quiet(); p.quiet != [2]progress.Quiet{slowest, idle} {
 			p.quiet = [2]progress.Quiet{slowest, idle}
 			l.vitals.partitions(p.named(slowest), p.named(idle))
 		}
 	}
+}
+
+// reached returns the event time that all partitions have reached, also those that the spout may not have found yet.
+func (p *partitions) reached(now int64) int64 {
+	known, grows := time.Time{}, false
+	if p.growing != nil { // before Unread, which then has all that is known
+		known, grows = p.growing.PartitionsKnown(p.delay.waiting())
+	}
+	unread := p.spout.Unread()
+	p.lagging = len(unread) > 0
+	reached := p.parts.Reached(unread, now)
+	if !grows {
+		return reached
+	}
+	return p.delay.confirm(reached, time.Now(), known)
 }
 
 // named returns a partition with the name that people know, if the spout has another one for it, such as the path of a file.

@@ -49,7 +49,9 @@ type Spout struct {
 	freeFrom   uint64           // how many tuples it had emitted when it was last not too far ahead
 	remote     gstorm.Remote    // nil: the source is always reachable
 	partitions *partitions      // nil: each tuple moves the watermark
+	files      *files           // nil: the spout reads no files that are partitions
 	watermarks *tupleWatermarks // nil: tuples have none
+	clockWatch *clockWatch      // nil: there is nothing to warn of any more
 	vitals     vitals
 
 	source *gstorm.Source // of the last tuple
@@ -63,6 +65,7 @@ func (k *Keeper) AddSpout(task *report.Reporter, spout SpoutTask, t *tree.Tracke
 	l := &Spout{task: task, spout: spout, tracker: t, config: config}
 	if k != nil {
 		l.started, l.clock, l.watermarks = k.started, k.clock, newTupleWatermarks(l)
+		l.clockWatch = newClockWatch(k.plan, task, config.Reader)
 		k.spouts = append(k.spouts, l)
 	}
 	return l
@@ -72,6 +75,7 @@ func (k *Keeper) AddSpout(task *report.Reporter, spout SpoutTask, t *tree.Tracke
 func (l *Spout) SetSource(spout gstorm.Spout) {
 	l.remote, _ = spout.(gstorm.Remote)
 	l.partitions = newPartitions(l, spout)
+	l.files = newFiles(l, spout)
 }
 
 // Polled records whether the spout has emitted a tuple when it was asked.
@@ -83,13 +87,16 @@ func (l *Spout) EventTime(t *gstorm.Tuple) (int64, error) {
 		return eventtime.Beginning, nil
 	}
 	r := l.config.Reader
-	if l.tracker.Origin == nil || r == nil || t.Source == nil {
+	if l.tracker.Origin == nil || t.Source == nil {
 		return 0, nil
 	}
-	if t.Source != l.source {
+	if r != nil && t.Source != l.source {
 		l.source, l.timed, l.field = t.Source, r.In(t.Source.Fields), r.Index(t.Source.Fields)
 	}
 	if !l.timed {
+		if l.clockWatch != nil {
+			l.watchClock(t)
+		}
 		return 0, nil
 	}
 	at, ok := int64(0), false
@@ -100,7 +107,7 @@ func (l *Spout) EventTime(t *gstorm.Tuple) (int64, error) {
 	if !ok {
 		var err error
 		if at, err = r.Read(t.Source.Fields, t); err != nil {
-			return 0, err
+			return 0, withNearestKey(err, r, t)
 		}
 	}
 	if at == 0 {

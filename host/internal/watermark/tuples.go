@@ -17,6 +17,7 @@ type tupleWatermarks struct {
 	of         *Spout
 	marks      *progress.Marks
 	partition  func() string // of the tuple that is being emitted; nil: the task has only one
+	forgotten  []string      // partitions whose watermarks the next checkpoint deletes
 	generation int32         // of the process whose tuples marks has seen
 }
 
@@ -40,7 +41,9 @@ func (l *Spout) Watermark(m *tree.Message, at, now int64) int64 {
 		}
 	}
 	partition := ""
-	if w.partition != nil {
+	if l.files.active() {
+		partition = l.files.name
+	} else if w.partition != nil {
 		partition = w.partition()
 	}
 	now = w.of.tracker.Present(now)
@@ -49,6 +52,13 @@ func (l *Spout) Watermark(m *tree.Message, at, now int64) int64 {
 		l.vitals.disorder(mark-at+l.config.Lag.Milliseconds(), now)
 	}
 	return mark
+}
+
+// forget discards the watermark of a partition.
+func (w *tupleWatermarks) forget(partition string) {
+	if stored := w.marks.Forget(partition); stored {
+		w.forgotten = append(w.forgotten, partition)
+	}
 }
 
 // key returns the key of a partition in a checkpoint. A task's only partition has no name, and is another one if the number of
@@ -66,6 +76,10 @@ func (w *tupleWatermarks) changes(now int64, add func(state.Change)) {
 	if w == nil || !w.of.spout.HasOffsets() {
 		return
 	}
+	for _, partition := range w.forgotten {
+		add(state.Change{Component: w.of.task.Component.ID, State: state.Time, Key: w.key(partition), Written: now})
+	}
+	w.forgotten = nil
 	w.marks.Changes(func(partition string, latest int64) {
 		add(state.Change{Component: w.of.task.Component.ID, State: state.Time, Key: w.key(partition), Value: strconv.AppendInt(nil, latest, 10), Written: now})
 	})

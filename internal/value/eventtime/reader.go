@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -119,6 +120,23 @@ func (r *Reader) value(fields []string, t Tuple) (any, error) {
 		}
 	}
 	return strings.Join(parts, " "), nil
+}
+
+// Lacks returns the first key on the path to the event time that its object lacks, and the keys of that object; "": there is none.
+func (r *Reader) Lacks(fields []string, t Tuple) (key string, keys []string) {
+	for _, path := range r.paths {
+		n := max(top(path, fields), 1)
+		value, _ := t.Value(strings.Join(path[:n], ".")) // Read reports the error
+		for _, name := range path[n:] {
+			object, _ := value.(map[string]any)
+			inner, has := object[name]
+			if !has {
+				return name, slices.Sorted(maps.Keys(object))
+			}
+			value = inner
+		}
+	}
+	return "", nil
 }
 
 var errNoValue = errors.New("it has no value")

@@ -1,0 +1,65 @@
+package broker
+
+import (
+	"fmt"
+
+	"github.com/gstorm/gstorm/internal/value/eventtime"
+)
+
+// fileLog is a Log whose messages are the rows of files that it reads one after the other. Each file is a partition.
+type fileLog interface {
+	Log
+	eventtime.FileSpout
+	// FileOf returns the file of a message, the lowest bound of the files after it (eventtime.Files), and whether the file ends with the
+	// message. It runs beside all other methods.
+	FileOf(place fmt.Stringer) (name string, others int64, last bool)
+}
+
+// fileSpout is the Spout of a fileLog.
+type fileSpout struct {
+	logSpout
+	source fileLog
+}
+
+// SetFiles implements eventtime.FileSpout.
+func (s *fileSpout) SetFiles(host eventtime.Files) {
+	s.source.SetFiles(host)
+	s.files = &files{host, s.source}
+}
+
+// files tells the host from which files messages are. For nil, its methods tell nothing.
+type files struct {
+	host eventtime.Files
+	log  fileLog
+}
+
+// before is called before the tuples of a message are emitted.
+func (f *files) before(place fmt.Stringer) {
+	if f != nil && place != nil {
+		name, others, _ := f.log.FileOf(place)
+		f.host.Enter(name, others)
+	}
+}
+
+// after is called after that, and for marks.
+func (f *files) after(place fmt.Stringer) {
+	if f == nil || place == nil {
+		return
+	}
+	name, others, last := f.log.FileOf(place)
+	if last {
+		f.host.Forget(name)
+	}
+	if last && others == eventtime.Unbounded {
+		f.host.Finish()
+	}
+}
+
+// replay calls emit, which emits a failed tuple again.
+func (f *files) replay(emit func()) {
+	if f == nil {
+		emit()
+		return
+	}
+	f.host.Replay(emit)
+}
