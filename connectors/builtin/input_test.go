@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/local"
@@ -90,5 +91,40 @@ func TestAnArchiveHasTheFieldsOfABuiltinSpout(t *testing.T) {
 	b.BuiltinSpout("in", "csv", map[string]any{"path": "live.csv", "fields": "at"}).EventTime("at", 0)
 	if total, log := countByWindow(t, b); total != 5 {
 		t.Errorf("%d of 5 rows were counted\n%s", total, log)
+	}
+}
+
+// Nothing else than the times of the files lets the windows close, because the idle timeout is an hour.
+func TestOldFollowedFilesAreReadInTheOrderOfTime(t *testing.T) {
+	const days, rows = 5, 3000
+	dir, old := t.TempDir(), time.Now().Add(-2*time.Hour)
+	for day := range days {
+		name, text := filepath.Join(dir, fmt.Sprint("day", days-day)), []byte(nil)
+		for second := range rows {
+			text = fmt.Appendf(text, `{"at":%d}`+"\n", 1_700_001_000+day*rows+second)
+		}
+		if err := errors.Join(os.WriteFile(name, text, 0o600), os.Chtimes(name, old, old)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	ctx, stop := context.WithTimeout(t.Context(), time.Minute)
+	defer stop()
+	b := gstorm.NewBuilder("logs").Set(gstorm.TimeIdle, 3600)
+	b.BuiltinSpout("in", "json_lines", map[string]any{"path": filepath.Join(dir, "*"), "fields": "at", "follow": true}).EventTime("at", 0)
+	b.BuiltinBolt("count", "window", map[string]any{"length": rows, "fields": []any{map[string]any{"n": "count()"}}}).From("in", "", gstorm.Global)
+	windows := 0
+	b.BoltFunc("check", func(_ context.Context, tuple *gstorm.Tuple, _ *gstorm.Collector) error {
+		n, err := tuple.Int("n")
+		if n != rows {
+			t.Errorf("a window has %d rows", n)
+		}
+		windows++
+		if windows == days-1 {
+			stop()
+		}
+		return err
+	}).From("count", "", gstorm.Global)
+	if _, err := local.Run(ctx, b.Topology(), local.Options{Logger: slog.New(slog.DiscardHandler)}); err != nil || !errors.Is(ctx.Err(), context.Canceled) {
+		t.Errorf("the windows did not close while the topology ran: %v", err)
 	}
 }

@@ -25,7 +25,7 @@ const mostBegun = 64
 type files struct {
 	patterns []string
 	limits   line.Limits
-	shape    line.Shape
+	shape    line.Shape      // with host
 	host     eventtime.Files // nil: nothing depends on event time
 	task     *gstorm.TaskContext
 	all      []string // the files of all tasks, sorted
@@ -68,7 +68,7 @@ func (f *files) firstTime(name string) int64 {
 	if info, err := os.Stat(name); err != nil || !info.Mode().IsRegular() { // a pipe can be read only once
 		return eventtime.Unknown
 	}
-	t, err := newTail(name, f.limits.OfBeginning())
+	t, err := newTail(name, f.limits.Small())
 	if err != nil {
 		return eventtime.Unknown
 	}
@@ -78,18 +78,16 @@ func (f *files) firstTime(name string) int64 {
 		if err != nil {
 			break
 		}
-		if values := f.valuesOf(l); values != nil {
-			if at, ok := f.host.TimeOf(values); ok {
-				return at
-			}
+		if at, ok := timeOf(l, f.shape, f.host); ok {
+			return at
 		}
 	}
 	return eventtime.Unknown
 }
 
 // valuesOf returns the values of a line's tuple; nil: it has none on the default stream.
-func (f *files) valuesOf(l line.Line) []any {
-	e, err := f.shape(l)
+func valuesOf(l line.Line, shape line.Shape) []any {
+	e, err := shape(l)
 	if err != nil || e.Stream != gstorm.DefaultStream {
 		return nil
 	}
@@ -164,7 +162,7 @@ func (f *files) enter() (err error) {
 
 // yield pauses the current file after a line, if another one is further behind.
 func (f *files) yield(l line.Line) error {
-	values := f.valuesOf(l)
+	values := valuesOf(l, f.shape)
 	if values == nil || !f.order.Yield(values) {
 		return nil
 	}

@@ -35,6 +35,8 @@ type followed struct {
 	opened  int             // number of tails so far, so that no two lines have the same message ID
 	kept    int             // about how many tails have a descriptor
 	listing listing
+	awaits  bool     // a new compressed file is not read yet, see stillPolls
+	backlog *backlog // nil: nothing depends on event time
 	watcher watcher
 	polled  time.Time
 	losses  []line.Line // not reported yet
@@ -52,6 +54,11 @@ type followedFile struct {
 	modified      time.Time // when its file was last written
 	after         *tail     // the rotated file whose lines come first; nil: none
 	misses        int       // polls in a row that have not found it
+
+	// These are for backlog.
+	bound   int64 // the event time of a line that was read; 0: none
+	sampled bool  // it has had a turn
+	tried   int64 // size when it last had no line
 }
 
 // Open implements line.Source.
@@ -75,6 +82,11 @@ func (f *followed) Next(context.Context) (line.Line, error) {
 		l := f.losses[0]
 		f.losses = f.losses[1:]
 		return l, nil
+	}
+	if f.backlog != nil {
+		if l, err := f.nextOfBacklog(); !errors.Is(err, io.EOF) {
+			return l, err
+		}
 	}
 	for again := true; again; {
 		again = false

@@ -25,6 +25,10 @@ func unrotated(name string) string { return name[:rotationSuffix.FindStringIndex
 
 // derived reports whether a name looks like that of a copy, as app.log.1, app.log.2.gz and app-old.log do for app.log.
 func derived(name, original string) bool {
+	stem := filepath.Base(original)
+	if end := strings.IndexAny(stem, "._-"); end > 0 && !strings.HasPrefix(filepath.Base(name), stem[:end]) {
+		return false // quickly, because thousands of files may be compared with each other
+	}
 	base, root := filepath.Base(name), unrotated(filepath.Base(original))
 	rest, ok := strings.CutPrefix(base, strings.TrimSuffix(root, filepath.Ext(root)))
 	return ok && name != original && base != root && strings.IndexAny(rest, "._-") == 0

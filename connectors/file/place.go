@@ -41,6 +41,7 @@ type source interface {
 type spout struct {
 	*line.Spout
 	source source
+	shape  line.Shape
 }
 
 // followingSpout is the spout of followed files, each of which is a partition. It implements gstorm.Partitioned.
@@ -50,10 +51,7 @@ type followingSpout struct {
 }
 
 func newSpout(s source, by line.Shape) gstorm.Spout {
-	if files, is := s.(*files); is {
-		files.shape = by
-	}
-	made := &spout{line.NewSpout(s, by), s}
+	made := &spout{line.NewSpout(s, by), s, by}
 	if files, follows := s.(*followed); follows {
 		return followingSpout{made, files}
 	}
@@ -77,8 +75,11 @@ func (s *spout) NextRows(to *packed.Block, most int) (file string, line int64) {
 
 // SetFiles implements eventtime.FileSpout.
 func (s *spout) SetFiles(host eventtime.Files) {
-	if f, is := s.source.(*files); is {
-		f.host = host
+	switch f := s.source.(type) {
+	case *files:
+		f.host, f.shape = host, s.shape
+	case *followed:
+		f.backlog = &backlog{host: host, shape: s.shape}
 	}
 }
 
@@ -131,6 +132,9 @@ func (s followingSpout) PartName(part string) string {
 
 // Unread implements gstorm.Partitioned.
 func (s followingSpout) Unread() (parts []string) {
+	if s.files.awaits && s.files.backlog != nil {
+		parts = append(parts, awaitedPart)
+	}
 	for _, file := range s.files.files {
 		if file.tail != nil && !file.tail.dry {
 			parts = append(parts, file.id)

@@ -19,6 +19,9 @@ import (
 // file must be missing before it counts as gone. One poll can miss a file that is being renamed.
 const stillPolls = 4
 
+// awaitedPart is the partition that holds the watermark for compressed files during these polls.
+const awaitedPart = "compressed files"
+
 // start configures the first poll of a run.
 type start struct {
 	skipRotated bool     // unknown rotated files are from before the spout's time
@@ -30,6 +33,9 @@ type start struct {
 // poll finds out where the known files are now, and begins to read new ones.
 func (f *followed) poll(first start) (err error) {
 	defer func() { f.polled = time.Now() }()
+	if f.backlog != nil { // the files may get other indexes
+		f.backlog.left = 0
+	}
 	if f.listing, err = f.listing.list(f.patterns, first.renamed); err != nil {
 		return err
 	}
@@ -51,6 +57,7 @@ func (f *followed) poll(first start) (err error) {
 			unknown = append(unknown, e)
 		}
 	}
+	f.awaits = false
 	err = f.identify(unknown)
 	for i := 0; i < len(unknown) && err == nil; i++ {
 		if !unknown[i].taken {
@@ -65,6 +72,9 @@ func (f *followed) poll(first start) (err error) {
 	}
 	f.order()
 	f.shareDescriptors()
+	if f.backlog != nil && !f.awaits {
+		f.backlog.host.Idle(awaitedPart)
+	}
 	return f.forget(first.resumes)
 }
 
@@ -147,6 +157,7 @@ func (f *followed) begin(e *entry, first start) error {
 	case first.skipRotated && !e.matched, first.atEnd && e.compressed:
 		s.Finished = true
 	case e.compressed && e.polls < stillPolls:
+		f.awaits = true
 		return nil
 	case !first.atEnd:
 		if copied, err := f.copied(e); copied || err != nil {
@@ -185,7 +196,11 @@ func (f *followed) attach(s *followedFile, e *entry) error {
 // open opens an entry at a place.
 func (f *followed) open(s *followedFile, e *entry, at followedPlace) error {
 	f.opened++
-	t, err := followTail(e, f.opened, f.counted)
+	limits := f.counted
+	if len(f.files) >= mostBegun { // thousands of full buffers would take gigabytes
+		limits = limits.Small()
+	}
+	t, err := followTail(e, f.opened, limits)
 	if err != nil {
 		return err
 	}
@@ -193,7 +208,7 @@ func (f *followed) open(s *followedFile, e *entry, at followedPlace) error {
 		t.left = time.Now()
 	}
 	// A copy can end before the offset, because the original may have grown before it was truncated.
-	if err := t.resume(at.place, f.counted); err != nil && !errors.Is(err, io.EOF) {
+	if err := t.resume(at.place, limits); err != nil && !errors.Is(err, io.EOF) {
 		return errors.Join(err, t.close())
 	}
 	if f.kept >= merge.Descriptors() && e.held == nil {

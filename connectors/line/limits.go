@@ -99,8 +99,8 @@ func (l Limits) Reusing() Limits {
 	return l
 }
 
-// OfBeginning returns the limits for a reader that wants only the first lines.
-func (l Limits) OfBeginning() Limits {
+// Small returns the limits with a small buffer, for a reader that wants only the first lines, or is one of thousands.
+func (l Limits) Small() Limits {
 	l.buffer = min(l.buffer, 4<<10)
 	return l
 }

@@ -47,6 +47,12 @@ func (p *Parts) Note(name string, at, now int64) {
 	p.last.reached, p.last.seen = max(p.last.reached, at), now
 }
 
+// Drop stops waiting for a part that is known to be idle, until it has another tuple.
+func (p *Parts) Drop(name string) {
+	delete(p.parts, name)
+	p.last = nil
+}
+
 // Unreachable records that it is unknown at the clock's time now whether the parts are empty. None of them becomes idle meanwhile.
 func (p *Parts) Unreachable(now int64) {
 	for _, part := range p.parts {

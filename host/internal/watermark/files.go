@@ -56,6 +56,13 @@ func (f *files) Replay(emit func()) {
 // Forget implements eventtime.Files.
 func (f *files) Forget(name string) { f.of.watermarks.forget(name) }
 
+// Idle implements eventtime.Files.
+func (f *files) Idle(part string) {
+	if p := f.of.partitions; p != nil {
+		p.parts.Drop(part)
+	}
+}
+
 // Finish implements eventtime.Files. The latest tuple need not be from the file that was read last.
 func (f *files) Finish() {
 	if f.reading {

@@ -11,7 +11,7 @@ const (
 	Unbounded = math.MaxInt64
 )
 
-// Files is the host's side of a spout that reads several finite files, each of which is a partition. The bound of a file is the event time
+// Files is the host's side of a spout that reads several files, each of which is a partition. The bound of a file is the event time
 // of one of its rows that was emitted, or of its first row: no later row of the file has a watermark before the bound minus the lag.
 // Except for TimeOf, only the goroutine that emits may call the methods.
 type Files interface {
@@ -23,11 +23,13 @@ type Files interface {
 	Replay(emit func())
 	// Forget discards the watermark of a file that will never be read again.
 	Forget(name string)
+	// Idle says that the watermark need not wait for a partition of a gstorm.Partitioned spout, until it has another tuple.
+	Idle(part string)
 	// Finish says that all known files were read.
 	Finish()
 }
 
-// FileSpout is a spout that reads several finite files.
+// FileSpout is a spout that reads several files.
 type FileSpout interface {
 	// SetFiles is called before Open, if a bolt depends on the spout's event time.
 	SetFiles(host Files)
