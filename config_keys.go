@@ -149,7 +149,7 @@ const (
 	// gstorm's libraries set it for writers. Builder.WriterFunc does so in Go.
 	Writes = "gstorm.writer"
 	// Guarantee is the strongest delivery guarantee that a component allows, if that is weaker than exactly-once: AtLeastOnce or
-	// AtMostOnce. Built-in connectors set it. It only changes what Topology.Promise says.
+	// AtMostOnce. Built-in connectors set it, and the libraries for bolts that emit without anchors. It only changes what Topology.Promise says.
 	Guarantee = "gstorm.guarantee"
 	// StateOf names the component whose state a bolt in Go reads (Collector.Kept). The built-in bolt state_query sets it.
 	StateOf = "gstorm.state.of"

@@ -95,7 +95,7 @@ var keySections = []keySection{
 		{name: Writes, takes: boolean, defaultValue: false,
 			meaning: "true: the bolt is a [transactional sink](docs/concepts/transactional-sinks.md), which receives its tuples in numbered batches; the libraries set it"},
 		{name: Guarantee, takes: oneOf(AtLeastOnce, AtMostOnce), unset: "none",
-			meaning: "the strongest guarantee that a connector allows, for `gstorm validate`; built-in connectors set it"},
+			meaning: "the strongest guarantee that a component allows, for `gstorm validate`; built-in connectors set it, and the libraries for bolts without anchors"},
 		{name: StateOf, takes: name, unset: "none",
 			meaning: "component whose state the bolt, in Go, reads. The built-in `state_query` sets it"},
 		{name: StateNames, takes: options, unset: "those of the states",

@@ -93,6 +93,8 @@ func (t *Topology) Promise() string {
 		switch {
 		case c.Config[Guarantee] == AtMostOnce:
 			why, weakest = "can lose messages", "neither at least once nor exactly once"
+		case c.Kind == BoltKind && c.Config[Guarantee] == AtLeastOnce && heard[c.ID] && c.Implementation.Type == FileImplementation:
+			why = "emits without anchors"
 		case c.Kind == BoltKind && c.Config[Guarantee] == AtLeastOnce:
 			why = "can repeat a write"
 		case c.Kind == SpoutKind && !t.positioned(c):

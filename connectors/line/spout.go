@@ -68,13 +68,20 @@ type Shape func(l Line) (Emission, error)
 type Spout struct {
 	source  Source
 	shape   Shape
-	pending map[Position]Emission
+	pending map[Position]pendingLine
 	failed  []Position
 	task    *gstorm.TaskContext
 	absent  *absent.Watch // nil: it takes no fields from objects
 	noIDs   bool          // see WithoutIDs
 	file    string        // of the line that is being emitted
-	number  int64         // of that line; 0: it has failed before
+	number  int64         // of that line
+}
+
+// pendingLine is a line that was not acked yet.
+type pendingLine struct {
+	stream string
+	values []any
+	number int64
 }
 
 // watched is a Source whose lines may be objects in JSON, of which fields are taken.
@@ -82,7 +89,7 @@ type watched interface{ Absent() *absent.Watch }
 
 // NewSpout returns the spout of a source that was not opened yet.
 func NewSpout(s Source, by Shape) *Spout {
-	return &Spout{source: s, shape: by, pending: map[Position]Emission{}}
+	return &Spout{source: s, shape: by, pending: map[Position]pendingLine{}}
 }
 
 // Open implements gstorm.Opener.
@@ -99,7 +106,7 @@ func (s *Spout) Open(ctx context.Context, task *gstorm.TaskContext) error {
 func (s *Spout) Next(ctx context.Context, out *gstorm.SpoutCollector) error {
 	if len(s.failed) > 0 {
 		id := s.failed[0]
-		s.failed, s.number = s.failed[1:], 0
+		s.failed, s.file, s.number = s.failed[1:], id.File, s.pending[id].number
 		s.replay(id, out)
 		return nil
 	}
@@ -132,8 +139,7 @@ func (s *Spout) Next(ctx context.Context, out *gstorm.SpoutCollector) error {
 		s.file, s.number = l.File, l.Number
 		emitted := e.Emit(s.task, out, id)
 		if emitted && !s.noIDs {
-			e.Values = slices.Clone(e.Values) // see Limits.Reusing
-			s.pending[l.Position] = e
+			s.pending[l.Position] = pendingLine{e.Stream, slices.Clone(e.Values), l.Number} // see Limits.Reusing
 		}
 		if emitted || e.Unread != nil {
 			return nil
@@ -146,7 +152,7 @@ type replayer interface{ Replay(emit func()) }
 
 // replay emits a failed line again.
 func (s *Spout) replay(id Position, out *gstorm.SpoutCollector) {
-	emit := func() { out.EmitID(id, s.pending[id].Stream, s.pending[id].Values...) }
+	emit := func() { out.EmitID(id, s.pending[id].stream, s.pending[id].values...) }
 	if r, ok := s.source.(replayer); ok {
 		r.Replay(emit)
 		return
@@ -154,7 +160,7 @@ func (s *Spout) replay(id Position, out *gstorm.SpoutCollector) {
 	emit()
 }
 
-// Line returns the file and the number of the line that is being emitted, for dead letters. The number is 0 for a retry.
+// Line returns the file and the number of the line that is being emitted, for dead letters.
 func (s *Spout) Line() (file string, number int64) { return s.file, s.number }
 
 // WithoutIDs has the spout emit all further lines without message IDs, because the host has positions to go back to instead.

@@ -108,7 +108,7 @@ class RedStormUnitTest < Minitest::Test
   def test_overridden_methods_are_asked_for_the_topology
     spout, own, told = Topology.components.map(&:to_h)
     assert_equal [{ "default" => { "fields" => ["n"] } }, {}], spout.values_at("outputs", "config")
-    assert_equal [{ "late" => { "fields" => %w[a b] } }, { "mine" => "late" }], own.values_at("outputs", "config")
+    assert_equal [{ "late" => { "fields" => %w[a b] } }, { "gstorm.guarantee" => "at least once", "mine" => "late" }], own.values_at("outputs", "config")
     assert_equal({ "fields" => ["c"] }, told["outputs"]["x"])
   end
 

@@ -7,6 +7,8 @@ module Gstorm
   # RedStorm::DSL::Spout and Bolt. The class has the methods kind, component_outputs(args), component_config(args),
   # handles?, required_hook and mistakes.
   class DeclaredClass
+    UNANCHORED_CONFIG = { "gstorm.guarantee" => "at least once" }.freeze
+
     # outputs: the streams that the topology declares instead of the class, if any.
     def initialize(clazz, args, outputs: nil)
       @clazz = clazz
@@ -17,7 +19,7 @@ module Gstorm
     def name = @clazz.name
     def implementation = { "type" => "file" }
     def outputs = @outputs ||= @clazz.component_outputs(@args)
-    def config = @clazz.component_config(@args)
+    def config = (unanchored? ? UNANCHORED_CONFIG : {}).merge(@clazz.component_config(@args))
     def new_instance = @clazz.new_component(@args)
 
     # Returns [message, hint] for each reason why the class can't be used as a component of that kind.
@@ -27,5 +29,10 @@ module Gstorm
 
       [["#{name} has no #{@clazz.required_hook}", "define it with a block, #{@clazz.required_hook} { ... }, or as a method"]]
     end
+
+    private
+
+    # Whether it is a bolt whose results are emitted without an anchor, which gstorm can't make exactly-once.
+    def unanchored? = @clazz.respond_to?(:receive_options) && @clazz.receive_options[:emit] && !@clazz.receive_options[:anchor] && !outputs.empty?
   end
 end
