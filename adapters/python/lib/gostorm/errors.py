@@ -30,6 +30,10 @@ class StateError(Error):
     """A state or a position has a value that JSON can't represent, or is used where that isn't possible."""
 
 
+class CallTimeoutError(Error):
+    """A call of an async handler was cancelled, because it took longer than topology.subprocess.timeout.secs. Its tuple fails."""
+
+
 class RunError(Error):
     """A topology that was started from Python is invalid or has failed. component: the id of the component that has reported the
     error, if one has. The traceback ends with the frames of that component."""

@@ -1,7 +1,7 @@
 """Converts exceptions to error messages of the protocol."""
 from __future__ import annotations
 
-from gostorm.diagnostics.position import Position, frames, is_library, relative
+from gostorm.diagnostics.position import Position, frames, is_library, is_own, relative
 from gostorm.errors import Error
 
 TYPE_CHECKING = False
@@ -51,7 +51,10 @@ def _one(error: BaseException) -> str:
     lines = [f"{file}:{line}: in {function}" for file, line, function in reversed(places)]
     name = type(error).__name__
     head = f"{name}: {message}" if message else name
-    return head if not lines else f"{lines[0].rsplit(': in ', 1)[0]}: {head}" + "".join(f"\n\tat {line}" for line in lines)
+    if not places:
+        return head
+    file, line, _ = next((place for place in reversed(places) if is_own(place[0])), places[-1])  # not that of a package
+    return f"{file}:{line}: {head}" + "".join(f"\n\tat {line}" for line in lines)
 
 
 def _advice(error: BaseException) -> str:

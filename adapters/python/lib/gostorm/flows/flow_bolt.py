@@ -40,7 +40,7 @@ class FlowBolt(Bolt):
         if _is_concurrent(conf) and conf.get(ORDERED_CONFIG):
             from gostorm.flows.arrival_order import in_arrival_order
 
-            process = in_arrival_order(process)
+            process = in_arrival_order(process, self._task.event_loop().limit)
         self.process = process  # type: ignore[method-assign]
 
     def process(self, *values: Any) -> Any:

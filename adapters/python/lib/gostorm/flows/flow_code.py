@@ -243,8 +243,7 @@ class _Code:
 
 def _awaited(bolt: Any, result: Any) -> Any:
     """Returns the result of a coroutine, or an iterator over an async generator."""
-    loop = bolt._gostorm.event_loop()
-    return loop.run(result) if type(result) is CoroutineType else loop.elements(result)
+    return bolt._gostorm.result_of(result)
 
 
 async def _resolved(result: Any) -> Any:

@@ -28,6 +28,7 @@ PARENT_GRACE_SECS = 2
 FAST_HANDLERS, FAST_SECS = 8, 0.0002  # see Session.read_clock
 END_SECS = 30  # used if the host sends no message timeout
 SILENCE_SECS = 30  # after which Storm takes a component for hung, if its configuration says nothing
+TIMEOUT_CONFIG = "topology.subprocess.timeout.secs"
 LOG_LEVELS = {"trace": 0, "debug": 1, "info": 2, "warn": 3, "warning": 3, "error": 4, "critical": 4}
 
 
@@ -44,6 +45,7 @@ class Session:
         self.context: dict[str, Any] = {}
         self.pid_dir: str | None = None
         self.busy_since: float | None = None  # when the running handler started, by the monotonic clock
+        self.responsive_until = 0.0  # until then, the task itself fails handlers that take too long: see CallLimit
         self.is_fork = False
         self.clock_due = 0  # the number of the tuple before which read_clock is to be called
         self._clock_read = 0.0  # when read_clock was called for the current message, or 0
@@ -147,8 +149,14 @@ class Session:
         for hung if it gets no answer. So from now on there is none while a handler has been running for more than half of the
         time that the host waits."""
         if self.is_classic():
-            limit = self.config.get("topology.subprocess.timeout.secs") or self.config.get("supervisor.worker.timeout.secs")
+            limit = self.config.get(TIMEOUT_CONFIG) or self.config.get("supervisor.worker.timeout.secs")
             self._patience = (limit or SILENCE_SECS) / 2
+
+    def call_limit(self) -> float | None:
+        """Returns how many seconds one call of a handler may take; None if there is no limit."""
+        limits = (self.config.get(TIMEOUT_CONFIG), self.config.get("supervisor.worker.timeout.secs"), SILENCE_SECS)
+        limit = next(float(limit) for limit in limits if limit is not None)
+        return limit if limit > 0 else None
 
     def ask_ids(self, text: str) -> list[int]:
         """Sends an emit, waits for the ids of the tasks that got the tuple, and returns them."""
@@ -299,7 +307,13 @@ class Session:
         elif since is None or not self.has("busy"):
             self.send_text('{"command":"sync"}')
         else:
-            self.send_text('{"command":"sync","busy":%.3f%s}' % (monotonic() - since, ',"initializing":true' * is_initializing))
+            busy = self._busy_secs(since)
+            self.send_text('{"command":"sync","busy":%.3f%s}' % (busy, ',"initializing":true' * is_initializing))
+
+    def _busy_secs(self, since: float) -> float:
+        """Returns the age of the oldest handler for the host. It stays below the limit while the task itself enforces that."""
+        now, limit = monotonic(), self.call_limit()
+        return min(now - since, 0.99 * limit) if limit is not None and now < self.responsive_until else now - since
 
     def _background_news(self, is_busy: bool) -> str:
         """Returns the message that background work is running, or runs no more; "" if the host knows it. If the process is killed

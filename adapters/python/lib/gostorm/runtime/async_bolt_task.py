@@ -5,7 +5,7 @@ import asyncio
 from contextvars import ContextVar
 from time import monotonic
 
-from gostorm.errors import Hangup
+from gostorm.errors import CallTimeoutError, Hangup
 from gostorm.runtime.bolt_task import BoltTask
 
 TYPE_CHECKING = False
@@ -21,6 +21,7 @@ class _Handling:
     def __init__(self, anchors: Sequence[Tuple]) -> None:
         self.anchors = anchors
         self.emitted = False
+        self.has_timed_out = False  # a thread that it waited for may still emit
 
 
 # The handler call that the running coroutine belongs to.
@@ -53,6 +54,8 @@ class AsyncBoltTask(BoltTask):
     def emit(self, *args: Any, **options: Any) -> list[int] | None:
         handling = _handling.get(None)
         if handling:
+            if handling.has_timed_out:
+                return None
             handling.emitted = True
         task_ids = super().emit(*args, **options)
         self._flush_soon()
@@ -72,6 +75,7 @@ class AsyncBoltTask(BoltTask):
 
     def open(self) -> None:
         super().open()
+        self._limit = self.event_loop().limit
         self._is_flush_due = False
         self._hangup: Hangup | None = None
         self.session.keeps_tuples = lambda: True  # other coroutines may ack them
@@ -149,11 +153,13 @@ class AsyncBoltTask(BoltTask):
         _handling.set(handling)
         try:
             call = self.component.process_tick if is_tick else self.call_for
-            await self._emit_result(call(tup), handling)
+            with self._limit:
+                await self._emit_result(call(tup), handling)
             if self.component.auto_ack or is_tick:
                 self.ack(tup)
         except Exception as error:
             handling.anchors = ()
+            handling.has_timed_out = isinstance(error, CallTimeoutError)
             self.report_and_fail(error, tup)
             if not self.continues_after(error):
                 raise

@@ -41,7 +41,6 @@ class BatchTask(BoltTask):
             key, due = next(iter(self._due.items()))
             if due > monotonic():
                 return
-            self.session.busy_since = monotonic()
             self._process_group(key)
 
     def _handle_next(self, deadline: float | None) -> bool:
@@ -105,6 +104,7 @@ class BatchTask(BoltTask):
     def _process_group(self, key: Hashable) -> None:
         batch = self._batches.pop(key)
         self._due.pop(key, None)
+        self.session.busy_since = monotonic()  # each group is a call with its own time limit
         try:
             self._process(key, batch)
         except Exception as error:
@@ -117,7 +117,7 @@ class BatchTask(BoltTask):
     def _process(self, key: Any, batch: list[Tuple]) -> None:
         self.anchor(batch)
         self._emitted = False
-        output = self.call(self.component.process_batch, key, batch)
+        output = self.result_of(self.component.process_batch(key, batch))
         if output is not None and not self._emitted:
             for row in self._rows.of(output):
                 self.emit_output(row, self.component.process_batch)
@@ -144,7 +144,6 @@ class TimedBatchTask(BatchTask):
         due = monotonic() + self.component.secs_between_batches
         while self._handle_next(due):
             if monotonic() >= due:
-                self.session.busy_since = monotonic()
                 self.process_batches()
                 due = monotonic() + self.component.secs_between_batches
         return None

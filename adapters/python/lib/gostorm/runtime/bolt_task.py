@@ -179,6 +179,13 @@ class BoltTask(Task):
         """Calls the component's handler for a tuple and returns its result."""
         return self._sources[tup.component, tup.stream, tup.task].call(tup)
 
+    def result_of(self, output: Any) -> Any:
+        """Returns the result of a handler that may be async: that of a coroutine, or an iterator over an async generator. Raises
+        CallTimeoutError."""
+        if hasattr(output, "__aiter__"):
+            return self.event_loop().elements(output, is_call=True)
+        return self.event_loop().run_call(output) if hasattr(output, "__await__") else output
+
     def execute(self, tup: Tuple) -> None:
         """Has the component process a tuple."""
         self.anchor([tup])
@@ -297,7 +304,7 @@ class BoltTask(Task):
 
     def _process_tick(self, tup: Tuple) -> None:
         self._emitted = False
-        output = self.call(self.component.process_tick, tup)
+        output = self.result_of(self.component.process_tick(tup))
         if output is not None and not self._emitted:
             self.emit_output(output, self.component.process_tick)
 

@@ -8,6 +8,7 @@ from functools import cache
 
 from gostorm.diagnostics.position import is_installed, is_library
 from gostorm.errors import Terminated
+from gostorm.runtime.call_limit import CallLimit
 from gostorm.runtime.termination import TELL_SECS
 from gostorm.runtime.unfinished import report_cut
 
@@ -32,6 +33,7 @@ class EventLoop:
 
     def __init__(self, session: Session, is_working: Callable[[], bool]) -> None:
         self.loop = asyncio.new_event_loop()
+        self.limit = CallLimit(session, self.loop)
         self._session = session
         self._is_working = is_working
         self._started: set[asyncio.Future[Any]] = set()
@@ -51,12 +53,16 @@ class EventLoop:
                     self._report_cut(started)  # the exception has interrupted this task
             raise
 
-    def elements(self, iterable: AsyncIterable[Any]) -> Iterator[Any]:
-        """Yields the elements of an async iterable."""
-        iterator = iterable.__aiter__()
+    def run_call(self, awaitable: Awaitable[Any]) -> Any:
+        """Does the same as run for an awaitable of a bolt's handler. Raises CallTimeoutError if the handler takes too long."""
+        return self.run(self.limit.part(awaitable))
+
+    def elements(self, iterable: AsyncIterable[Any], is_call: bool = False) -> Iterator[Any]:
+        """Yields the elements of an async iterable. is_call: whether it is a bolt's handler, as in run_call."""
+        iterator, run = iterable.__aiter__(), self.run_call if is_call else self.run
         while True:
             try:
-                yield self.run(iterator.__anext__())
+                yield run(iterator.__anext__())
             except StopAsyncIteration:
                 return
 

@@ -68,6 +68,7 @@ class KeyedTask(StateTask):
             raise StateError(f"{type(self.component).__name__} needs order by key from its host: start it with gstorm run")
         self._output = None  # its fast paths write past _CallFrame.emit
         self.lanes = Lanes()
+        self._limit = self.event_loop().limit
         self._running: dict[Lane, tuple[float, asyncio.Task[None]]] = {}  # with the start time, oldest first
         self._failed: dict[Hashable, int] = {}  # keys whose tuples go back unhandled, each with the tuple that has failed
         self._fatal: BaseException | None = None
@@ -214,7 +215,8 @@ class KeyedTask(StateTask):
         call.emits, [tup] = None, call.tuples
         _call.set(call)
         try:
-            output = await _awaited(self.component.process_tick(tup))
+            with self._limit:
+                output = await _awaited(self.component.process_tick(tup))
             if output is not None and not call.has_emitted:
                 self.emit_output(output, self.component.process_tick)
         except Exception as error:
@@ -228,12 +230,13 @@ class KeyedTask(StateTask):
         call.entry, first = lane.entry, call.tuples[0]
         _call.set(call)
         try:
-            result = self.component.process_timer(first.values[0]) if first.stream == TIMER_STREAM else self.invoke(call)
-            if hasattr(result, "__aiter__"):
-                async for each in result:
-                    self.emit_output(each, result)
-            elif (output := await _awaited(result)) is not None and not call.has_emitted:
-                self.emit_result(output)
+            with self._limit:
+                result = self.component.process_timer(first.values[0]) if first.stream == TIMER_STREAM else self.invoke(call)
+                if hasattr(result, "__aiter__"):
+                    async for each in result:
+                        self.emit_output(each, result)
+                elif (output := await _awaited(result)) is not None and not call.has_emitted:
+                    self.emit_result(output)
             if call.is_refused:
                 return self._return_all(lane)
             self._frame.add_call(call, lane)

@@ -149,7 +149,7 @@ class StateTask(BoltTask):
                     else:
                         output = call_with_values(*values)
                     if is_async:
-                        output = self._result(output)
+                        output = self.result_of(output)
                     if output is not None and not self._emitted:
                         self.emit_output(output)
                     if self._is_refused:
@@ -198,7 +198,7 @@ class StateTask(BoltTask):
         source = super().source(message)
         if source.stream == TIMER_STREAM and source.arity != 2:
             source.arity, source.call_with_values = 2, None
-            source.call = lambda tup: self.call(self.component.process_timer, tup.values[0])
+            source.call = lambda tup: self.result_of(self.component.process_timer(tup.values[0]))
         return source
 
     def set_timer(self, name: str, after: float | None) -> None:
@@ -229,12 +229,6 @@ class StateTask(BoltTask):
         self._frame.fails.append(number)
         if self.session.has("order"):
             self._blocked[entry[0].key_text()] = number
-
-    def _result(self, output: Any) -> Any:
-        """Returns the result of an async handler."""
-        if hasattr(output, "__aiter__"):
-            return self.event_loop().elements(output)
-        return self.event_loop().run(output)
 
     def _keys_of(self, message: dict[str, Any]) -> Callable[[Sequence[Any]], Sequence[Key]]:
         """Returns the function that returns the keys of the message's tuples."""
