@@ -44,6 +44,9 @@ class EmitError extends GstormError {}
 /** A bolt uses its state in a way that is not possible. The tuple being handled fails. */
 class StateError extends GstormError {}
 
+/** A call of an asynchronous handler took longer than topology.subprocess.timeout.secs, and was abandoned. Its tuple fails. */
+class CallTimeoutError extends GstormError {}
+
 /** The process had to exit before all work was finished. */
 class CutOffError extends GstormError {}
 
@@ -60,4 +63,4 @@ class ProblemsError extends GstormError {
   }
 }
 
-module.exports = { GstormError, DefinitionError, NotAvailableError, EmitError, StateError, CutOffError, ProblemsError };
+module.exports = { GstormError, DefinitionError, NotAvailableError, EmitError, StateError, CallTimeoutError, CutOffError, ProblemsError };

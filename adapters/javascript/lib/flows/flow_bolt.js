@@ -1,12 +1,14 @@
 'use strict';
 
 const { bolt } = require('../bolt');
+const { IS_WAITING, ON_ABANDON } = require('../runtime/call_limit');
 const { EmitError } = require('../errors');
 const outputs = require('../describe/outputs');
 const { isThenable } = require('../runtime/thenable');
 const { classOf, fieldsOf, valuesOf } = require('../tuple');
 
 /** @import { BoltContext } from '../index' */
+/** @import { Limited } from '../runtime/call_limit' */
 /** @import { Step } from './flow_steps' */
 /** @import { Tuple } from '../tuple' */
 
@@ -77,8 +79,17 @@ function inArrivalOrder() {
   let last = Promise.resolve();
   return async (stages, rows, ctx) => {
     const earlier = last;
-    const own = (async () => run([...stages, (made) => earlier.then(() => made)], rows, ctx))();
-    last = own.catch(() => earlier);
+    const call = /** @type {Limited} */ (ctx);
+    /** @type {Stage} */
+    const wait = (made) => {
+      call[IS_WAITING] = true;
+      return earlier.then(() => made);
+    };
+    const own = (async () => run([...stages, wait], rows, ctx))();
+    last = new Promise((resolve) => {
+      call[ON_ABANDON] = () => resolve(earlier);
+      own.then(resolve, call[ON_ABANDON]);
+    });
     return own;
   };
 }

@@ -72,6 +72,9 @@ class Session {
   #isInitialized = false;
   #patienceMs = Infinity; // see initialized
 
+  /** Whether the task itself fails handlers that exceed callLimit, so that the host must not restart the process for them. */
+  limitsCalls = false;
+
   /**
    * The component's configuration, after the handshake.
    * @type {Record<string, any>}
@@ -161,9 +164,13 @@ class Session {
    */
   initialized() {
     this.#isInitialized = true;
-    if (!this.isClassic) return;
+    if (this.isClassic) this.#patienceMs = (this.callLimit * 1000) / 2;
+  }
+
+  /** How many seconds one call of a handler may take; Infinity if there is no limit. */
+  get callLimit() {
     const limit = this.config['topology.subprocess.timeout.secs'] ?? this.config['supervisor.worker.timeout.secs'] ?? SILENCE_SECS;
-    this.#patienceMs = (limit * 1000) / 2;
+    return limit > 0 ? Number(limit) : Infinity;
   }
 
   /**
@@ -469,7 +476,8 @@ class Session {
     if (oldest !== undefined && performance.now() - oldest > this.#patienceMs) return undefined;
     if (oldest === undefined && this.#features.includes('end') && isIdle()) return this.send({ command: 'sync', idle: true });
     if (oldest === undefined || !this.#features.includes('busy')) return this.#sync();
-    const busy = Math.round(performance.now() - oldest) / 1000;
+    const most = this.limitsCalls && this.#isInitialized ? 0.99 * this.callLimit : Infinity;
+    const busy = Math.min(Math.round(performance.now() - oldest) / 1000, most);
     return this.send(this.#isInitialized ? { command: 'sync', busy } : { command: 'sync', busy, initializing: true });
   }
 }

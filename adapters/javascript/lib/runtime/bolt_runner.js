@@ -1,6 +1,7 @@
 'use strict';
 
 const { BoltCollector } = require('./bolt_collector');
+const { CallLimit, IS_ABANDONED } = require('./call_limit');
 const { Context } = require('../context');
 const { emitter } = require('./emitter');
 const { StateError } = require('../errors');
@@ -13,6 +14,7 @@ const { TupleMaker } = require('./tuple_maker');
 /** @import { Source } from '../protocol/batch' */
 /** @import { Bolt } from '../bolt' */
 /** @import { Anchors } from './bolt_collector' */
+/** @import { Limited } from './call_limit' */
 /** @import { Hooks } from '../component' */
 /** @import { BoltContext, BoltEmitOptions, Emit } from '../index' */
 /** @import { Session } from '../protocol/session' */
@@ -23,7 +25,7 @@ const EMIT = Symbol('emit');
 
 /**
  * What a handler gets as ctx. EMIT is undefined until the handler reads emit.
- * @typedef {BoltContext & { [ANCHORS]: Anchors, [EMIT]?: Emit<BoltEmitOptions> }} Call
+ * @typedef {BoltContext & Limited & { [ANCHORS]: Anchors, [EMIT]?: Emit<BoltEmitOptions> }} Call
  */
 
 /**
@@ -53,6 +55,8 @@ class BoltRunner {
      * @type {Function | undefined}
      */
     this.returning = undefined;
+    this.limit = new CallLimit(session, () => this.hooks[bolt.handlerName]);
+    session.limitsCalls = true;
   }
 
   /** @param {Context} context */
@@ -111,7 +115,7 @@ class BoltRunner {
       return this.failed(error, tuple);
     }
     if (later)
-      return later.then(
+      return this.limit.watch(later, call).then(
         (settled) => this.handled(tuple, settled, call),
         (error) => this.failed(error, tuple),
       );
@@ -148,7 +152,7 @@ class BoltRunner {
     } catch (error) {
       return failed(error);
     }
-    return later ? later.then(done, failed) : done();
+    return later ? this.limit.watch(later, call).then(done, failed) : done();
   }
 
   /**
@@ -195,11 +199,12 @@ function callClass(context, collector) {
       this[ANCHORS] = anchors;
       /** @type {Emit<BoltEmitOptions> | undefined} */
       this[EMIT] = undefined;
+      this[IS_ABANDONED] = false;
     }
 
     get emit() {
       const anchors = this[ANCHORS];
-      this[EMIT] ??= emitter((values, options) => collector.emit(values, options, anchors));
+      this[EMIT] ??= emitter((values, options) => (this[IS_ABANDONED] ? undefined : collector.emit(values, options, anchors)));
       return this[EMIT];
     }
 

@@ -39,6 +39,8 @@ class KeyCache {
   /** @type {Entry[]} */
   #ahead = []; // the entry of each row
   #next = 0;
+  /** @type {Set<string>} */
+  #forgotten = new Set(); // keys as JSON texts
 
   /**
    * @param {Session} session
@@ -70,6 +72,14 @@ class KeyCache {
     return missing.length > 0 ? this.#ask(missing) : undefined;
   }
 
+  /**
+   * Has the values of a key loaded again for its next tuple. An abandoned call may still refer to the collections of the old entry.
+   * @param {string} key as JSON text
+   */
+  forget(key) {
+    this.#forgotten.add(key);
+  }
+
   /** Returns the entry of the next row of the frame. */
   next() {
     return this.#ahead[this.#next++];
@@ -83,7 +93,7 @@ class KeyCache {
   #find(values, source, missing) {
     const id = this.#keys.idOf(values, source);
     let entry = this.#entries.get(id);
-    if (entry === undefined) {
+    if (entry === undefined || (this.#forgotten.size > 0 && this.#forgotten.delete(entry.key))) {
       const made = new Entry(this.#keys.of(values, source));
       entry = this.#inUse(made.key) ?? made;
       if (entry === made) missing.push(entry);

@@ -1,7 +1,7 @@
 'use strict';
 
 const { BoltRunner } = require('../runtime/bolt_runner');
-const { StateError } = require('../errors');
+const { CallTimeoutError, StateError } = require('../errors');
 const { idOf, isSettled, valuesOf } = require('../tuple');
 const { KeyCache } = require('./key_cache');
 const { KeyedCollector } = require('./keyed_collector');
@@ -178,10 +178,12 @@ class KeyedRunner extends BoltRunner {
       let result;
       if (tuples[0].stream === TIMER_STREAM) result = this.#timer.call(this.hooks, valuesOf(tuples[0])[0], call);
       else result = this.#gathers ? this.hooks.batch(lane.entry.value, [...tuples], call) : this.hooks.process(anchors, call);
-      await emitResult(result, call, this.returning);
+      const later = emitResult(result, call, this.returning);
+      await (later && this.limit.watch(later, call));
       changes.check();
     } catch (error) {
       hasFailed = true;
+      if (error instanceof CallTimeoutError) this.#cache.forget(lane.entry.key);
       session.error(error, { tupleId: tuples.length === 1 ? String(idOf(tuples[0])) : undefined });
     }
     this.#States.end(access);

@@ -1,7 +1,7 @@
 'use strict';
 
 const { BoltRunner } = require('../runtime/bolt_runner');
-const { StateError } = require('../errors');
+const { CallTimeoutError, StateError } = require('../errors');
 const { idOf } = require('../tuple');
 const { KeyCache } = require('./key_cache');
 const { returning } = require('../runtime/returning');
@@ -123,6 +123,7 @@ class StateRunner extends BoltRunner {
     this.#end();
     this.#changes.undo();
     this.#collector.drop();
+    if (error instanceof CallTimeoutError) this.#cache.forget(this.#key);
     super.failed(error, tuple);
     this.#block(tuple);
   }
