@@ -2,12 +2,14 @@
 from __future__ import annotations
 
 from gostorm.bolt import Bolt
+from gostorm.durations import seconds_of
 from gostorm.errors import DefinitionError
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any, Hashable, Sequence
 
+    from gostorm.durations import Duration
     from gostorm.protocol.session import Session
     from gostorm.runtime.batch_task import BatchTask
     from gostorm.runtime.handler import Handler
@@ -34,10 +36,10 @@ class BatchingBolt(Bolt):
     With states, a group is the tuples of one key of the bolt's grouping, and process_batch has the states of that key.
     """
 
-    tick_secs: float | None = 1
+    tick_secs: Duration | None = 1
     ticks_between_batches = 1  # batches are processed each time that this many ticks have come
     max_batch_size: int | None = None  # a group is processed as soon as it has this many tuples
-    max_wait_secs: float | None = None  # a group is processed at most this long after its first tuple, instead of at ticks
+    max_wait_secs: Duration | None = None  # a group is processed at most this long after its first tuple, instead of at ticks
 
     _gostorm_extra_ticks = 0
 
@@ -57,7 +59,7 @@ class BatchingBolt(Bolt):
 
     @classmethod
     def gostorm_config(cls) -> dict[str, Any]:
-        size, wait = cls.max_batch_size, cls.max_wait_secs
+        size, wait = cls.max_batch_size, seconds_of(cls.max_wait_secs)
         if size is not None and not (type(size) is int and size > 0):
             raise DefinitionError(f"max_batch_size of {cls.__name__} has to be an integer of at least 1, it is {size!r}")
         if wait is not None and not (isinstance(wait, (int, float)) and 0 < wait < float("inf")):
@@ -97,7 +99,7 @@ class TicklessBatchingBolt(BatchingBolt):
     """A BatchingBolt without ticks. It processes batches every secs_between_batches."""
 
     tick_secs = None
-    secs_between_batches: float = 2
+    secs_between_batches: Duration = 2
 
     @classmethod
     def gostorm_task(cls, session: Session) -> Task:

@@ -2,6 +2,7 @@
 from __future__ import annotations
 
 from gostorm.component import Component, declared_states
+from gostorm.durations import seconds_of
 from gostorm.errors import StateError
 from gostorm.runtime.handler import Handler
 
@@ -9,6 +10,7 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any, Sequence
 
+    from gostorm.durations import Duration
     from gostorm.emit import Values
     from gostorm.protocol.session import Session
     from gostorm.runtime.bolt_task import BoltTask
@@ -55,7 +57,7 @@ class Bolt(Component):
     auto_anchor = True
     auto_ack = True
     auto_fail = True
-    tick_secs: float | None = None  # the interval between calls of process_tick
+    tick_secs: Duration | None = None  # the interval between calls of process_tick
     concurrency = 16  # the largest number of tuples that an async process handles at a time
     key: Any = _Key()  # in process, with states: the value of the field by which the bolt is grouped; a list if there are several
 
@@ -84,21 +86,22 @@ class Bolt(Component):
         """Called when the time of a timer has come. self.key and the states are those for which it was set. The result is emitted
         as that of process. If it raises, it is called again."""
 
-    def timer(self, name: str, after: float | None) -> None:
+    def timer(self, name: str, after: Duration | None) -> None:
         """Has process_timer called later, for the same key. after: seconds from the time of the tuple on; None deletes the timer.
         A timer that was set before is set anew. Only process and process_timer can use it. On an object that no gstorm runs, as
         in a unit test, the attribute timers has what was set: {"abandoned": 1800}."""
         if not self.gostorm_has_timers():
             raise StateError(f"{type(self).__name__} sets the timer {name}, and has no method process_timer")
-        if after is not None and not after >= 0:
+        secs = seconds_of(after)
+        if secs is not None and not secs >= 0:
             raise ValueError(f"after takes seconds, or None to delete the timer, and not {after}")
         if self._gostorm is not None:
-            self._gostorm.set_timer(name, after)  # type: ignore[attr-defined]
+            self._gostorm.set_timer(name, secs)  # type: ignore[attr-defined]
             return
         timers = vars(self).setdefault("timers", {})
         timers.pop(name, None)
-        if after is not None:
-            timers[name] = after
+        if secs is not None:
+            timers[name] = secs
 
     def emit(self, values: Values, stream: str | None = None, anchors: Sequence[Any] | None = None,
              direct_task: int | None = None, need_task_ids: bool = False) -> list[int] | None:

@@ -2,6 +2,7 @@
 from __future__ import annotations
 
 from gostorm.component import Component
+from gostorm.durations import options_in_seconds
 from gostorm.protocol.wire_values import convert
 from gostorm.spec import Spec
 
@@ -18,7 +19,7 @@ class BuiltinSpec(Spec):
     def __init__(self, builtin: str, options: dict[str, Any], kind: str, **declared: Any) -> None:
         super().__init__(Component, kind, **declared)
         self.builtin = builtin
-        self.options = convert(options, f"the options of {builtin}")
+        self.options = convert(options_in_seconds(options), f"the options of {builtin}")
 
     def knows_outputs(self) -> bool:
         return False

@@ -1,6 +1,7 @@
 """What on_submit can do with the cluster."""
 from __future__ import annotations
 
+from gostorm.durations import seconds_of
 from gostorm.errors import NotAvailableError
 
 TYPE_CHECKING = False
@@ -8,6 +9,7 @@ if TYPE_CHECKING:
     from typing import Any, NoReturn
 
     from gostorm.describe.control import Control
+    from gostorm.durations import Duration
 
 
 class Cluster:
@@ -20,9 +22,9 @@ class Cluster:
         """Ends the run."""
         self._control.call("shutdown")
 
-    def kill_topology(self, name: str, wait_secs: float | None = None) -> None:
+    def kill_topology(self, name: str, wait_secs: Duration | None = None) -> None:
         """Ends a topology. wait_secs: how long to wait for pending tuples."""
-        wait: dict[str, Any] = {} if wait_secs is None else {"wait": wait_secs}
+        wait: dict[str, Any] = {} if wait_secs is None else {"wait": seconds_of(wait_secs)}
         self._control.call("kill", name=name, **wait)
 
     def activate(self, name: str) -> None:

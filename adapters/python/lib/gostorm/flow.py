@@ -1,6 +1,7 @@
 """Flows: topologies as chains of steps."""
 from __future__ import annotations
 
+from gostorm.durations import options_in_seconds
 from gostorm.errors import DefinitionError
 from gostorm.flows.flow_steps import Step
 from gostorm.grouping import Grouping
@@ -11,6 +12,7 @@ if TYPE_CHECKING:
     from typing import Any, Callable, Sequence
 
     from gostorm.component import Component
+    from gostorm.durations import Duration
     from gostorm.state import Migrations
 
 
@@ -91,29 +93,30 @@ class Flow:
         self._after("concurrency", n=n, ordered=bool(ordered))
         return self
 
-    def tumbling_window(self, length: float, *, zone: str | None = None, offset: float | None = None,
-                        early: bool | float = False) -> Flow:
+    def tumbling_window(self, length: Duration, *, zone: str | None = None, offset: Duration | None = None,
+                        early: bool | Duration = False) -> Flow:
         """Has the next step aggregate the tuples of each so many seconds. zone: the time zone in which days begin, and of the
         times in the results. offset: how many seconds later windows start. early: also emit results of open windows, with True
         on every update, with a number every so many seconds. The results then have the field `final`."""
         return self._window(length=length, zone=zone, offset=offset, early=early)
 
-    def sliding_window(self, length: float, slide: float, *, zone: str | None = None, offset: float | None = None,
-                       early: bool | float = False) -> Flow:
+    def sliding_window(self, length: Duration, slide: Duration, *, zone: str | None = None, offset: Duration | None = None,
+                       early: bool | Duration = False) -> Flow:
         """Has the next step aggregate the tuples of the last `length` seconds, every `slide` seconds. See tumbling_window."""
         return self._window(length=length, slide=slide, zone=zone, offset=offset, early=early)
 
-    def calendar_window(self, unit: str, *, zone: str | None = None, offset: float | None = None,
-                        early: bool | float = False) -> Flow:
+    def calendar_window(self, unit: str, *, zone: str | None = None, offset: Duration | None = None,
+                        early: bool | Duration = False) -> Flow:
         """Has the next step aggregate the tuples of each "week", "month", "quarter" or "year". See tumbling_window."""
         return self._window(calendar=unit, zone=zone, offset=offset, early=early)
 
-    def session_window(self, gap: float, *, zone: str | None = None, early: bool | float = False) -> Flow:
+    def session_window(self, gap: Duration, *, zone: str | None = None, early: bool | Duration = False) -> Flow:
         """Has the next step aggregate each session of a group, which ends when the group has had no tuple for `gap` seconds. See
         tumbling_window."""
         return self._window(gap=gap, zone=zone, early=early)
 
-    def count_window(self, n: int, slide: int | None = None, *, zone: str | None = None, early: bool | float = False) -> Flow:
+    def count_window(self, n: int, slide: int | None = None, *, zone: str | None = None,
+                     early: bool | Duration = False) -> Flow:
         """Has the next step aggregate the last n tuples of a group, after every `slide` tuples; default: n. See
         tumbling_window."""
         return self._window(tuples=n, slide=slide, zone=zone, early=early)
@@ -127,16 +130,16 @@ class Flow:
         match. Those of a window have the fields of its input, the others `side` and `tuple`. Without it, they are lost."""
         return self._after("late")
 
-    def dedupe(self, *fields: str, within: float | None = None) -> Flow:
+    def dedupe(self, *fields: str, within: Duration | None = None) -> Flow:
         """Passes on the first tuple of a key, and drops the others for `within` seconds by the clock; default: 3600. The key is
         the group and these fields; without both, all fields."""
         return self._after("dedupe", fields, within=within)
 
-    def once(self, *fields: str, within: float) -> Flow:
+    def once(self, *fields: str, within: Duration) -> Flow:
         """Is dedupe in event time. Without a group and fields, all tuples have the same key."""
         return self._after("once", fields, within=within)
 
-    def match(self, steps: Sequence[dict[str, Any]], *, within: float, fields: dict[str, str]) -> Flow:
+    def match(self, steps: Sequence[dict[str, Any]], *, within: Duration, fields: dict[str, str]) -> Flow:
         """Makes a tuple of each sequence of a group's tuples that fits the steps and lasts at most `within` seconds. fields: an
         expression for each field of the result. docs/guides/patterns.md explains both."""
         if not isinstance(fields, dict):
@@ -184,7 +187,7 @@ class Flow:
         """Adds the tuples to the answers of the calls that they come of. See drpc."""
         return self._after("return")
 
-    def join(self, other: Flow, on: str | list[str], within: float | None = None, table: bool = False,
+    def join(self, other: Flow, on: str | list[str], within: Duration | None = None, table: bool = False,
              left: bool = False) -> Flow:
         """Joins tuples with equal values of the fields `on`. within: by how many seconds their times may differ. table: instead,
         whether the other flow is a table, of which each tuple is joined with the latest row. left: whether tuples without a
@@ -200,7 +203,7 @@ class Flow:
         return Flow(Step("to", [self._step], spec=spec))
 
     def _after(self, kind: str, fields: Sequence[str] = (), others: Sequence[Flow] = (), **options: Any) -> Flow:
-        return Flow(Step(kind, [flow._step for flow in (self, *others)], fields, options))
+        return Flow(Step(kind, [flow._step for flow in (self, *others)], fields, options_in_seconds(options)))
 
     def _window(self, **options: Any) -> Flow:
         given = {name: value for name, value in options.items() if value is not None and value is not False}

@@ -7,10 +7,11 @@ import os
 import subprocess
 import sys
 from collections import deque
-from datetime import datetime, timedelta, timezone
+from datetime import datetime, timezone
 from typing import NamedTuple
 
 from gostorm.describe.program import find_program
+from gostorm.durations import config_in_seconds, seconds_of
 from gostorm.errors import Error
 from gostorm.protocol.wire_values import text_of, value_of
 
@@ -18,6 +19,7 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any, Mapping, Sequence
 
+    from gostorm.durations import Duration
     from gostorm.topology import Topology
 
 
@@ -74,17 +76,18 @@ class Harness:
 
     def __init__(self, topology: type[Topology] | str | os.PathLike[str], *, args: Sequence[Any] = (),
                  config: Mapping[str, Any] | None = None, start: datetime | float | str | None = None, run: Sequence[str] = (),
-                 capture: Sequence[str] = (), allow_errors: bool = False, timeout: float | None = None) -> None:
+                 capture: Sequence[str] = (), allow_errors: bool = False, timeout: Duration | None = None) -> None:
         """topology: its class, or the path of its file. args: sys.argv of the file, without the file's name. config: overrides
         its configuration. start: the processing time at the start; None: the next midnight in UTC. run: sinks that are not
         captured. capture: other bolts that are. allow_errors: errors of components are only recorded. timeout: the seconds that
         one wait may take; None: 30. Raises Failed."""
         if isinstance(topology, type) and "<locals>" in topology.__qualname__:
             raise Failed(f"{topology.__name__} is defined in a function, where its tasks can't find it: move it out")
-        settings = [word for key, value in (config or {}).items() for word in ("--set", f"{key}={json.dumps(value)}")]
+        overrides = config_in_seconds(config or {})
+        settings = [word for key, value in overrides.items() for word in ("--set", f"{key}={json.dumps(value)}")]
         connection = _Connection.take([*place_of(topology), *settings, "--", *map(str, args)])
         try:
-            connection.call("start", time=start, run=run, capture=capture, allow_errors=allow_errors, seconds=timeout)
+            connection.call("start", time=start, run=run, capture=capture, allow_errors=allow_errors, seconds=seconds_of(timeout))
         except BaseException:
             connection.close()
             raise
@@ -102,11 +105,11 @@ class Harness:
         __tracebackhide__ = True
         self._call("advance_watermark", time=to, component=spout)
 
-    def advance_clock(self, seconds: float | timedelta) -> None:
+    def advance_clock(self, seconds: Duration) -> None:
         """Moves the processing time forward, for timers, ticks, windows, TTLs, redeliveries and idle spouts. time.time() is not
         affected."""
         __tracebackhide__ = True
-        self._call("advance_clock", seconds=seconds.total_seconds() if isinstance(seconds, timedelta) else seconds)
+        self._call("advance_clock", seconds=seconds_of(seconds))
 
     def fail_next(self, bolt: str, times: int = 1) -> None:
         """Has the next tuple or timer of a bolt fail, without a call of the bolt. It is redelivered as the clock advances, or

@@ -3,6 +3,8 @@ from __future__ import annotations
 
 from gostorm.diagnostics.position import Position
 from gostorm.diagnostics.problem import Problem, ProblemsError
+from gostorm.durations import config_in_seconds
+from gostorm.errors import DefinitionError
 from gostorm.grouping import Grouping
 from gostorm.protocol.wire_values import convert
 from gostorm.stream import DEFAULT, Stream, StreamId, declared_streams
@@ -66,7 +68,7 @@ class Spec:
         """Returns the component in the form of the topology description. env: the environment that selects par. Raises
         ProblemsError."""
         par = par_in(self.par, env, self.name, self.at)
-        config = {**self.class_config(), **self.config}
+        config = self._config_in_seconds()
         described = {
             "id": self.name, "kind": self.kind, "class": self._class_name(), "run": self.implementation(),
             "parallelism": par, "tasks": par if self.tasks is None else self.tasks,
@@ -103,6 +105,13 @@ class Spec:
     def implementation(self) -> dict[str, Any]:
         """Returns how gstorm runs the component."""
         return {"type": "file"}
+
+    def _config_in_seconds(self) -> dict[str, Any]:
+        try:
+            return config_in_seconds({**self.class_config(), **self.config})
+        except DefinitionError as error:
+            error.at = error.at or self.at
+            raise
 
     def _class_name(self) -> str | None:
         return self.component_cls.__name__  # type: ignore[no-any-return]

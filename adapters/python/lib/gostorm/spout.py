@@ -7,6 +7,7 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any, Sequence
 
+    from gostorm.durations import Duration
     from gostorm.emit import Values
     from gostorm.protocol.session import Session
     from gostorm.runtime.spout_task import SpoutTask
@@ -53,7 +54,7 @@ class Spout(Component):
     """
 
     event_time: str | None = None  # the field that has the time of a tuple; None: the time of its emission
-    event_lag: float = 0  # how many seconds older than the latest tuple before it a tuple may be
+    event_lag: Duration = 0  # how many seconds older than the latest tuple before it a tuple may be
 
     _gostorm_kind = "spout"
 

@@ -3,6 +3,7 @@ from __future__ import annotations
 
 from typing import Any, Callable, Generic, Mapping, TypeVar, get_origin, overload
 
+from gostorm.durations import seconds_of
 from gostorm.errors import StateError
 from gostorm.protocol.wire_values import value_of
 from gostorm.stateful.conversion import conversion_of, is_convertible
@@ -11,6 +12,8 @@ from gostorm.stateful.kept_value import KeptValues
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Union
+
+    from gostorm.durations import Duration
 
     Key = Union[str, int, tuple[Any, ...]]
 
@@ -51,31 +54,31 @@ class State(Generic[T]):
     collection: str | None = None  # its kind, if it is stored entry by entry
 
     @overload
-    def __init__(self: State[Any], *, of: type, ttl: float | None = None,
+    def __init__(self: State[Any], *, of: type, ttl: Duration | None = None,
                  version: int | None = None, migrate: Migrations | None = None) -> None: ...
 
     @overload
-    def __init__(self: State[Any], make: None = None, ttl: float | None = None, *,
+    def __init__(self: State[Any], make: None = None, ttl: Duration | None = None, *,
                  version: int | None = None, migrate: Migrations | None = None) -> None: ...
 
     @overload
-    def __init__(self: State[list[Any]], make: type[list[Any]], ttl: float | None = None, *,
+    def __init__(self: State[list[Any]], make: type[list[Any]], ttl: Duration | None = None, *,
                  version: int | None = None, migrate: Migrations | None = None) -> None: ...
 
     @overload
-    def __init__(self: State[dict[str, Any]], make: type[dict[Any, Any]], ttl: float | None = None, *,
+    def __init__(self: State[dict[str, Any]], make: type[dict[Any, Any]], ttl: Duration | None = None, *,
                  version: int | None = None, migrate: Migrations | None = None) -> None: ...
 
     @overload
-    def __init__(self, make: Callable[[], T], ttl: float | None = None, *, of: type[T] | None = None,
+    def __init__(self, make: Callable[[], T], ttl: Duration | None = None, *, of: type[T] | None = None,
                  version: int | None = None, migrate: Migrations | None = None) -> None: ...
 
-    def __init__(self, make: Any = None, ttl: float | None = None, *, of: Any = None,
+    def __init__(self, make: Any = None, ttl: Duration | None = None, *, of: Any = None,
                  version: int | None = None, migrate: Migrations | None = None) -> None:
         if make is not None and not callable(make):
             raise TypeError(f"State takes a function that makes the value of a new key, such as State(lambda: {make!r})")
         self.make = make or _none
-        self.ttl = ttl
+        self.ttl: float | None = seconds_of(ttl)
         self.name = ""
         self.values = KeptValues()
         self._declare_class(make if of is None and is_convertible(make) else of)

@@ -1,13 +1,16 @@
 """Lists, maps and sets as state."""
 from __future__ import annotations
 
-from typing import Any, Callable, ClassVar, TypeVar, overload
+from typing import TYPE_CHECKING, Any, Callable, ClassVar, TypeVar, overload
 
 from gostorm.state import Migrations, State
 from gostorm.stateful.conversion import is_convertible
 from gostorm.stateful.stored import Stored
 from gostorm.stateful.stored_list import StoredList
 from gostorm.stateful.stored_map import StoredMap, StoredSet
+
+if TYPE_CHECKING:
+    from gostorm.durations import Duration
 
 C = TypeVar("C", bound=Stored)
 T = TypeVar("T")
@@ -20,7 +23,7 @@ class CollectionState(State[C]):
     stored: ClassVar[type[Stored]]
     default: Callable[[], Any] | None = None
 
-    def __init__(self, of: Any, ttl: float | None, version: int | None = None, migrate: Migrations | None = None) -> None:
+    def __init__(self, of: Any, ttl: Duration | None, version: int | None = None, migrate: Migrations | None = None) -> None:
         super().__init__(self._unattached, ttl, version=version, migrate=migrate)
         self._declare_class(of)
 
@@ -64,14 +67,14 @@ class ListState(CollectionState[StoredList[T]]):
     collection, stored = "list", StoredList
 
     @overload
-    def __init__(self: ListState[Any], of: None = None, *, ttl: float | None = None,
+    def __init__(self: ListState[Any], of: None = None, *, ttl: Duration | None = None,
                  version: int | None = None, migrate: Migrations | None = None) -> None: ...
 
     @overload
-    def __init__(self, of: type[T], *, ttl: float | None = None,
+    def __init__(self, of: type[T], *, ttl: Duration | None = None,
                  version: int | None = None, migrate: Migrations | None = None) -> None: ...
 
-    def __init__(self, of: Any = None, *, ttl: float | None = None,
+    def __init__(self, of: Any = None, *, ttl: Duration | None = None,
                  version: int | None = None, migrate: Migrations | None = None) -> None:
         super().__init__(of, ttl, version, migrate)
 
@@ -86,13 +89,13 @@ class MapState(CollectionState[StoredMap[T]]):
 
     @overload
     def __init__(self: MapState[Any], of: None = None, *, default: Callable[[], Any] | None = None,
-                 ttl: float | None = None, version: int | None = None, migrate: Migrations | None = None) -> None: ...
+                 ttl: Duration | None = None, version: int | None = None, migrate: Migrations | None = None) -> None: ...
 
     @overload
-    def __init__(self, of: type[T], *, default: Callable[[], T] | None = None, ttl: float | None = None,
+    def __init__(self, of: type[T], *, default: Callable[[], T] | None = None, ttl: Duration | None = None,
                  version: int | None = None, migrate: Migrations | None = None) -> None: ...
 
-    def __init__(self, of: Any = None, *, default: Any = None, ttl: float | None = None,
+    def __init__(self, of: Any = None, *, default: Any = None, ttl: Duration | None = None,
                  version: int | None = None, migrate: Migrations | None = None) -> None:
         if default is not None and not callable(default):
             raise TypeError(f"default takes a function that makes the value of a missing key, such as lambda: {default!r}")
@@ -105,6 +108,6 @@ class SetState(CollectionState[StoredSet]):
 
     collection, stored = "set", StoredSet
 
-    def __init__(self, *, ttl: float | None = None,
+    def __init__(self, *, ttl: Duration | None = None,
                  version: int | None = None, migrate: Migrations | None = None) -> None:
         super().__init__(None, ttl, version, migrate)

@@ -1,5 +1,6 @@
 """Runs topologies in tests, with any test framework.
 
+    from gostorm.durations import Duration
     from gostorm.testing import complete_topology
     from word_count import WordCount
 
@@ -24,6 +25,7 @@ import os
 import subprocess
 
 from gostorm.describe.program import find_program
+from gostorm.durations import seconds_of
 from gostorm.harness import ComponentError, ComponentFailed, DeadLetter, Failed, Harness, place_of
 
 __all__ = ["Completion", "ComponentError", "ComponentFailed", "DeadLetter", "Failed", "Harness", "complete_topology"]
@@ -38,7 +40,7 @@ if TYPE_CHECKING:
 
 
 def complete_topology(topology: type[Topology] | str | os.PathLike[str], mock: Mock | None = None, args: Sequence[Any] = (),
-                      timeout: float | None = None) -> Completion:
+                      timeout: Duration | None = None) -> Completion:
     """Runs a topology and returns what it emitted. A spout in mock emits the given tuples instead of its own, each once; failed
     tuples are not emitted again. mock: {spout id: tuples} or {spout id: {stream: tuples}}. topology: its class, or the path of
     its file. args: sys.argv of the file, without the file's name. timeout: seconds after which the other spouts are stopped.
@@ -46,7 +48,7 @@ def complete_topology(topology: type[Topology] | str | os.PathLike[str], mock: M
     gstorm = find_program()
     command = [gstorm, "complete", *place_of(topology), "--mock", "-"]
     if timeout is not None:
-        command += ["--for", f"{timeout}s"]
+        command += ["--for", f"{seconds_of(timeout)}s"]
     command += ["--", *map(str, args)]
     try:
         done = subprocess.run(command, input=json.dumps(mock or {}), capture_output=True, encoding="utf-8", errors="replace")

@@ -6,12 +6,14 @@ import sys
 
 from gostorm.diagnostics.mistakes import advice, attribute_lines
 from gostorm.diagnostics.position import Position
+from gostorm.durations import seconds_of
 from gostorm.spec import Spec
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any, Mapping
 
+    from gostorm.durations import Duration
     from gostorm.flows.flow_steps import Step
 
 
@@ -97,13 +99,13 @@ class Topology:
         return cls.name if isinstance(cls.name, str) else None
 
     @classmethod
-    def run(cls, seconds: float | None = None) -> None:
+    def run(cls, seconds: Duration | None = None) -> None:
         """Runs this file with gstorm, for some seconds or until it has finished. For `if __name__ == "__main__"`. Returns when
         the run has ended, and raises SystemExit with gstorm's status if it has failed. Does nothing if gstorm has loaded the
         file. A class in no file is sent to the tasks as by collect. For it, and in a notebook, a failure raises RunError."""
         from gostorm.describe.runner import run
 
-        run(cls, seconds)
+        run(cls, seconds_of(seconds))
 
     run_local = run
 

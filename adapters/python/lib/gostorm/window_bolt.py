@@ -9,6 +9,7 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any, Literal
 
+    from gostorm.durations import Duration
     from gostorm.tuple import Tuple
 
 WINDOW_CONFIG = "gstorm.window"
@@ -52,9 +53,9 @@ class WindowBolt(Bolt):
     The attributes are those of gstorm's built-in bolt window. One of length, gap and tuples is needed.
     """
 
-    length: float | Literal["call"] | None = None  # of each window, in seconds; CALL: a window for each call of a function
-    slide: float | None = None  # seconds from the start of one window to the start of the next; None: they follow each other
-    gap: float | None = None  # sessions, which end when there was no tuple for so many seconds
+    length: Duration | Literal["call"] | None = None  # of each window, in seconds; CALL: a window for each call of a function
+    slide: Duration | None = None  # seconds from the start of one window to the start of the next; None: they follow each other
+    gap: Duration | None = None  # sessions, which end when there was no tuple for so many seconds
     tuples: int | None = None  # windows of so many tuples
     by: str | list[str] | None = None  # fields: tuples with equal values have windows of their own
     zone: str | None = None  # the time zone in which days begin

@@ -2,6 +2,7 @@
 from __future__ import annotations
 
 from gostorm.diagnostics.position import relative
+from gostorm.durations import config_in_seconds
 from gostorm.protocol.wire_values import convert
 
 TYPE_CHECKING = False
@@ -24,7 +25,7 @@ def description(topology: DeclaredTopology, file: TopologyFile, env: str, name: 
         "gstorm": VERSION, "name": name or topology.name, "language": "python", "file": relative(file.path),
         "class": topology.class_name, "classes": [declared.class_name for declared in file.declared if declared.specs],
         "status": "active" if env == "local" else topology.status, "driver": topology.on_submit is not None,
-        "config": convert(topology.configured(file.project, env), "config"),
+        "config": convert(config_in_seconds(topology.configured(file.project, env)), "config"),
         "components": [spec.to_dict(environment) for spec in topology.specs],
         "queries": [query for query in topology.queries or () if "functions" not in query] or None,
         "sql": [script for script in topology.queries or () if "functions" in script] or None,

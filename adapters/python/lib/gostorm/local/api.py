@@ -4,6 +4,7 @@ from __future__ import annotations
 import weakref
 from typing import Any, Iterator
 
+from gostorm.durations import seconds_of
 from gostorm.errors import DefinitionError
 from gostorm.flow import Flow
 from gostorm.local.job import Job, output_of
@@ -12,12 +13,13 @@ from gostorm.topology import Topology
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
+    from gostorm.durations import Duration
     from gostorm.spec import Spec
     from gostorm.stream import StreamId
 
 
-def results(target: Flow | type[Topology], of: str | Flow | Spec | StreamId | None = None, *, seconds: float | None = None,
-            config: dict[str, Any] | None = None) -> Results:
+def results(target: Flow | type[Topology], of: str | Flow | Spec | StreamId | None = None, *,
+            seconds: Duration | None = None, config: dict[str, Any] | None = None) -> Results:
     """Starts a flow or a topology, and returns an iterator over its tuples, each as a dict.
 
         for row in results(stream(source(events, "user")).group_by("user").count()):
@@ -36,11 +38,11 @@ def results(target: Flow | type[Topology], of: str | Flow | Spec | StreamId | No
     else:
         raise DefinitionError(f'expected a flow, or a topology and a component, such as (WordCount, "count"), not {target!r}')
     job.config = {**job.config, **(config or {})}
-    return Results(Run(job, seconds))
+    return Results(Run(job, seconds_of(seconds)))
 
 
-def collect(target: Flow | type[Topology], of: str | Flow | Spec | StreamId | None = None, *, seconds: float | None = None,
-            config: dict[str, Any] | None = None) -> list[dict[str, Any]]:
+def collect(target: Flow | type[Topology], of: str | Flow | Spec | StreamId | None = None, *,
+            seconds: Duration | None = None, config: dict[str, Any] | None = None) -> list[dict[str, Any]]:
     """Runs a flow or a topology to its end, and returns its tuples as a list of dicts. See results for the arguments, and Results
     for the exceptions."""
     with results(target, of, seconds=seconds, config=config) as rows:

@@ -3,6 +3,7 @@ from __future__ import annotations
 
 from time import monotonic
 
+from gostorm.durations import seconds_of
 from gostorm.runtime.batch_rows import BatchRows
 from gostorm.runtime.bolt_task import BoltTask
 
@@ -82,7 +83,7 @@ class BatchTask(BoltTask):
             self._process_group(key)
             self._process_due()  # one message can have the tuples of many batches
         elif len(batch) == 1 and component.max_wait_secs is not None:
-            self._due[key] = monotonic() + component.max_wait_secs
+            self._due[key] = monotonic() + seconds_of(component.max_wait_secs)
 
     def tick(self, tup: Tuple) -> None:
         self._ticks += 1
@@ -141,11 +142,11 @@ class TimedBatchTask(BatchTask):
     def work(self) -> None:
         if self.component.max_wait_secs is not None:
             return super().work()
-        due = monotonic() + self.component.secs_between_batches
+        due = monotonic() + seconds_of(self.component.secs_between_batches)
         while self._handle_next(due):
             if monotonic() >= due:
                 self.process_batches()
-                due = monotonic() + self.component.secs_between_batches
+                due = monotonic() + seconds_of(self.component.secs_between_batches)
         return None
 
     def tick(self, tup: Tuple) -> None:

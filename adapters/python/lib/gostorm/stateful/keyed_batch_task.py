@@ -2,6 +2,7 @@
 from __future__ import annotations
 
 from gostorm.batching_bolt import TicklessBatchingBolt
+from gostorm.durations import seconds_of
 from gostorm.runtime.batch_rows import BatchRows
 from gostorm.stateful.keyed_task import KeyedTask
 
@@ -25,9 +26,9 @@ class KeyedBatchTask(KeyedTask):
         self._rows = BatchRows(self)
         self.most_gathered = self.component.max_batch_size
         if self.component.max_wait_secs is not None:
-            self._process_every(self.component.max_wait_secs)
+            self._process_every(seconds_of(self.component.max_wait_secs))
         elif isinstance(self.component, TicklessBatchingBolt):
-            self._process_every(self.component.secs_between_batches)
+            self._process_every(seconds_of(self.component.secs_between_batches))
         super().work()
 
     def gathers(self) -> bool:
