@@ -5,10 +5,9 @@ from datetime import timedelta
 from types import SimpleNamespace
 
 import pytest
-from support.bolts import bolt, values
-
 from gostorm import Bolt, DefinitionError
 from gostorm.durations import seconds_of
+from support.bolts import bolt, values
 
 HEAD = """
 from datetime import timedelta

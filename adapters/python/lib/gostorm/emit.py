@@ -1,13 +1,18 @@
 """A tuple with its stream, id or anchors, for handlers that yield or return it."""
 from __future__ import annotations
 
+from collections.abc import Mapping
+
 from gostorm.errors import EmitError
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from typing import Any, Sequence, Union
+    from typing import Any, ClassVar, Protocol, Sequence, Union
 
-    Values = Union[Sequence[Any], dict[str, Any]]  # of a tuple: in the order of the fields, or by their names
+    class _Dataclass(Protocol):
+        __dataclass_fields__: ClassVar[dict[str, Any]]
+
+    Values = Union[Sequence[Any], Mapping[str, Any], _Dataclass]  # of a tuple: in the order of the fields, or by their names
 
 
 class Emit:
@@ -25,13 +30,18 @@ class Emit:
         self.anchors = anchors
 
 
-def values_of(output: Any) -> Any:
-    """Returns the values of a tuple that a handler has returned or yielded: a list or tuple of values, or the only value.
-    Dicts go to Collector.values_of_dict."""
-    return output if isinstance(output, (list, tuple)) else [output]
+def as_mapping(row: Any) -> Mapping[Any, Any] | None:
+    """Returns the values of a mapping or of a dataclass's object by their names; None for any other value."""
+    if isinstance(row, (dict, Mapping)):  # the check for dict is faster
+        return row
+    if not hasattr(type(row), "__dataclass_fields__"):
+        return None
+    from dataclasses import fields
+
+    return {field.name: getattr(row, field.name) for field in fields(row)}
 
 
-def by_names(row: dict[Any, Any], fields: Sequence[str]) -> list[Any]:
+def by_names(row: Mapping[Any, Any], fields: Sequence[str]) -> list[Any]:
     """Returns the values of a dict in the order of the fields. Raises EmitError unless its keys are exactly the fields."""
     if len(row) == len(fields):
         values = [row[name] for name in fields if name in row]  # a defaultdict must not make up values

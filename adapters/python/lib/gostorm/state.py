@@ -7,7 +7,7 @@ from gostorm.durations import seconds_of
 from gostorm.errors import StateError
 from gostorm.protocol.wire_values import value_of
 from gostorm.stateful.conversion import conversion_of, is_convertible
-from gostorm.stateful.kept_value import KeptValues
+from gostorm.stateful.kept_value import checked_text
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -80,7 +80,6 @@ class State(Generic[T]):
         self.make = make or _none
         self.ttl: float | None = seconds_of(ttl)
         self.name = ""
-        self.values = KeptValues()
         self._declare_class(make if of is None and is_convertible(make) else of)
         self.version, self.migrate = version, migrate or {}
         self._version_options = version_options(version, migrate)
@@ -114,12 +113,12 @@ class State(Generic[T]):
         return {name: value for name, value in options.items() if value is not None}
 
     def text(self, value: Any, path: Callable[[], str]) -> str:
-        """Returns a value, or that of a collection's entry, as JSON text. path: see KeptValues.text. Raises StateError."""
+        """Returns a value, or that of a collection's entry, as JSON text. path: see checked_text. Raises StateError."""
         try:
             data = value if self.conversion is None else self.conversion.dump(value)
         except Exception as error:
             raise StateError(f"{path()} can't be stored: {type(error).__name__}: {error}") from error
-        return self.values.text(data, path)
+        return checked_text(data, path)
 
     def value(self, text: str, path: Callable[[], str]) -> Any:
         """Returns the value that text has written. Raises StateError."""

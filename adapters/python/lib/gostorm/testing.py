@@ -1,6 +1,5 @@
 """Runs topologies in tests, with any test framework.
 
-    from gostorm.durations import Duration
     from gostorm.testing import complete_topology
     from word_count import WordCount
 
@@ -34,6 +33,7 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any, Sequence, Union
 
+    from gostorm.durations import Duration
     from gostorm.topology import Topology
 
     Mock = dict[str, Union[Sequence[Sequence[Any]], dict[str, Sequence[Sequence[Any]]]]]

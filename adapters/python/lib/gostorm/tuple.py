@@ -9,7 +9,7 @@ if TYPE_CHECKING:
     from typing import Any, Callable, Sequence
 
 # The attributes of a tuple that take precedence over fields of the same name.
-ATTRIBUTES = ("id", "component", "stream", "task", "values", "fields")
+ATTRIBUTES = ("id", "component", "stream", "task", "values", "fields", "to_dict", "is_tick")
 
 
 class Tuple:

@@ -4,26 +4,18 @@ from __future__ import annotations
 from datetime import datetime
 
 from gostorm.bolt import Bolt
+from gostorm.window_tuple import WindowTuple, window_tuples
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any, Literal
 
     from gostorm.durations import Duration
+    from gostorm.runtime.handler import Handler
     from gostorm.tuple import Tuple
 
 WINDOW_CONFIG = "gstorm.window"
 CALL: Literal["call"] = "call"  # the length of windows that have all tuples of a call of a function: docs/guides/functions.md
-
-
-class WindowTuple(dict):  # type: ignore[type-arg]
-    """The fields of a tuple in a window: t["page"] or t.page."""
-
-    def __getattr__(self, name: str) -> Any:
-        try:
-            return self[name]
-        except KeyError:
-            raise AttributeError(f"the tuple has no field {name} (it has: {', '.join(self)})") from None
 
 
 class Window:
@@ -65,10 +57,17 @@ class WindowBolt(Bolt):
         raise NotImplementedError(f"{type(self).__name__} has no method process_window")
 
     def process(self, tup: Tuple) -> Any:
-        return self.process_window(Window(tup, self.length != CALL), [WindowTuple(fields) for fields in tup["tuples"]])
+        return self.process_window(Window(tup, self.length != CALL), window_tuples(tup["tuples"]))
 
     def gostorm_origin(self) -> Any:
         return self.process_window
+
+    @classmethod
+    def gostorm_handler(cls) -> Handler:
+        handler = super().gostorm_handler()
+        if cls.process is WindowBolt.process:
+            handler.bind_tuple()  # also if a field in `by` has the name of its parameter
+        return handler
 
     @classmethod
     def gostorm_config(cls) -> dict[str, Any]:

@@ -5,7 +5,7 @@ from typing import Any, NamedTuple
 
 from gostorm.bolt import Bolt
 from gostorm.runtime.handler import Handler
-from gostorm.window_bolt import WindowTuple
+from gostorm.window_tuple import WindowTuple, window_tuples
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -46,7 +46,7 @@ class Writer(Bolt):
         raise NotImplementedError(f"{type(self).__name__} has no method write")
 
     def process(self, tup: Tuple) -> Any:
-        return self.write([WindowTuple(fields) for fields in tup["tuples"]], Commit(tup["writer"], tup["number"]))
+        return self.write(window_tuples(tup["tuples"]), Commit(tup["writer"], tup["number"]))
 
     @classmethod
     def gostorm_handler(cls) -> Handler:

@@ -30,6 +30,9 @@ class Main:
         os.environ["GSTORM_ROLE"] = "describe" if options.mode == "describe" else "task"
         sys.argv = [options.file, *options.rest]
         mismatch = self._load()
+        from gostorm.diagnostics.breakpoints import explain_breakpoints
+
+        explain_breakpoints(options.components[0] if options.mode == "task" else "COMPONENT")
         if options.mode == "task":
             self._task(options, mismatch)
         elif options.mode == "preload":

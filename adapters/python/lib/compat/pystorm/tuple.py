@@ -31,6 +31,13 @@ class Tuple(namedtuple("Tuple", "id component stream task values")):
     def is_tick(self) -> bool:
         return bool(self.component == "__system" and self.stream == "__tick")
 
+    # Fields take precedence over these two methods of tuple, because no bolt searches the five parts of a Tuple.
+    count = property(lambda self: self._field_or_method("count"))
+    index = property(lambda self: self._field_or_method("index"))
+
+    def _field_or_method(self, name: str) -> Any:
+        return self[name] if name in self.fields else getattr(super(), name)
+
     def __getitem__(self, key: Any) -> Any:
         if not isinstance(key, str):
             return tuple.__getitem__(self, key)

@@ -1,6 +1,8 @@
 """Converts exceptions to error messages of the protocol."""
 from __future__ import annotations
 
+import re
+
 from gostorm.diagnostics.position import Position, frames, is_library, is_own, relative
 from gostorm.errors import Error
 
@@ -58,7 +60,9 @@ def _one(error: BaseException) -> str:
 
 
 def _advice(error: BaseException) -> str:
-    """Returns a hint for text in another encoding than UTF-8, which mostly comes from a file."""
+    """Returns a hint for an emit with keywords, and for text in another encoding than UTF-8, which mostly comes from a file."""
+    if isinstance(error, TypeError) and re.search(r"\bemit(_fast)?\(\) got an unexpected keyword", str(error)):
+        return '; to emit values by name, pass a dict: emit({"word": word})'
     if not isinstance(error, UnicodeDecodeError):
         return ""
     data = bytes(error.object)

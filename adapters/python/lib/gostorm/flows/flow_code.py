@@ -11,14 +11,15 @@ flat_map(split, "word"), filter(is_long) and map(upper, "word") for the field li
 """
 from __future__ import annotations
 
+from collections.abc import Mapping
 from types import AsyncGeneratorType, CoroutineType
 
 from gostorm.diagnostics.position import Position
 from gostorm.diagnostics.spelling import suggestion
-from gostorm.emit import by_names
+from gostorm.emit import as_mapping, by_names
 from gostorm.errors import EmitError
 from gostorm.protocol.batch_frame import ROW
-from gostorm.window_bolt import WindowTuple
+from gostorm.window_tuple import window_tuples
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -51,17 +52,18 @@ class FlowTuple:
     __slots__ = ("_gostorm_row",)
 
     _gostorm_fields: list[str] = []
+    _gostorm_places: dict[str, int] = {}  # the index of each field
 
     def __init__(self, row: Sequence[Any]) -> None:
         self._gostorm_row = row
 
     def __getitem__(self, key: str | int | slice) -> Any:
-        return getattr(self, key) if isinstance(key, str) else self._gostorm_row[key]
+        return self.__getattr__(key) if isinstance(key, str) else self._gostorm_row[key]
 
     def __getattr__(self, name: str) -> Any:
+        if name in self._gostorm_places:
+            return self._gostorm_row[self._gostorm_places[name]]
         fields = self._gostorm_fields
-        if name in fields:  # it is no Python name
-            return self._gostorm_row[fields.index(name)]
         raise AttributeError(f"the tuple has no field {name}{suggestion(name, fields)} (it has: {', '.join(fields)})")
 
     def __len__(self) -> int:
@@ -74,7 +76,8 @@ class FlowTuple:
 def _tuple_type(fields: list[str]) -> type[FlowTuple]:
     """Returns the type of tuples with these fields."""
     readers = {name: _reader(place) for place, name in enumerate(fields) if name.isidentifier() and not name.startswith("_")}
-    made: Any = type("Tuple", (FlowTuple,), {**readers, "__slots__": (), "_gostorm_fields": fields})
+    places = {name: place for place, name in enumerate(fields)}
+    made: Any = type("Tuple", (FlowTuple,), {**readers, "__slots__": (), "_gostorm_fields": fields, "_gostorm_places": places})
     return made  # type: ignore[no-any-return]
 
 
@@ -122,7 +125,7 @@ class _Code:
     def __init__(self, fields: Sequence[str], bolt: Any, depth: int) -> None:
         self.fields = list(fields)
         self.arguments = self.values = [f"v{place}" for place in range(len(fields))]
-        self.names: dict[str, Any] = {"bolt": bolt, "elements": _elements, "WindowTuple": WindowTuple,
+        self.names: dict[str, Any] = {"bolt": bolt, "elements": _elements, "window_tuples": window_tuples,
                                       "asynchronous": (CoroutineType, AsyncGeneratorType), "awaited": _awaited,
                                       "resolved": _resolved}
         self.lines: list[str] = []
@@ -146,7 +149,7 @@ class _Code:
         if step.kind == "project":
             self.values = [self.values[self.fields.index(name)] for name in step.names]
         elif step.kind == "aggregate":
-            call = self._result(f"{function}([WindowTuple(fields) for fields in {self.values[-1]}])")
+            call = self._result(f"{function}(window_tuples({self.values[-1]}))")
             self.values = [*self.values[:-1], *self._assigned(step, call)]
         elif step.kind == "persistent_aggregate":
             value = self._variable()
@@ -257,9 +260,9 @@ def _several(step: Step) -> Callable[[Any], Any]:
     def several(result: Any) -> Any:
         if isinstance(result, (list, tuple)) and len(result) == len(step.names):
             return result
-        if isinstance(result, dict):
+        if (row := as_mapping(result)) is not None:
             try:
-                return by_names(result, step.names)
+                return by_names(row, step.names)
             except EmitError as mistake:
                 error = EmitError(f"{step.kind}: {mistake}")
         else:
@@ -271,9 +274,9 @@ def _several(step: Step) -> Callable[[Any], Any]:
 
 
 def _elements(result: Any) -> Iterable[Any]:
-    """Returns what flat_map makes tuples of. A text is one value."""
+    """Returns what flat_map makes tuples of. A text is one value, and so is a mapping."""
     if type(result) is list:
         return result
     if result is None:
         return ()
-    return (result,) if isinstance(result, (str, bytes, dict)) or not hasattr(result, "__iter__") else result
+    return (result,) if isinstance(result, (str, bytes, Mapping)) or not hasattr(result, "__iter__") else result

@@ -105,8 +105,8 @@ def fast_emit(task: Any, output: BatchOutput, emit: Callable[..., list[int] | No
     component, frame, is_batching_thread = task.component, task.session.outbox.frame, task.session.outbox.is_batching_thread
     is_text, is_ascii, is_printable = output.is_text, str.isascii, str.isprintable
 
-    def fast(values: Sequence[Any], stream: str | None = None, anchors: Sequence[Any] | None = None,
-             direct_task: int | None = None, need_task_ids: bool = False) -> list[int] | None:
+    def emit_fast(values: Sequence[Any], stream: str | None = None, anchors: Sequence[Any] | None = None,
+                  direct_task: int | None = None, need_task_ids: bool = False) -> list[int] | None:
         ids = task._anchor_ids
         if (ids is None or type(values) is not list or stream is not None or anchors is not None or direct_task is not None
                 or need_task_ids or not is_batching_thread() or not component.auto_anchor):
@@ -127,4 +127,5 @@ def fast_emit(task: Any, output: BatchOutput, emit: Callable[..., list[int] | No
                 return None
         return None if output.emit(ids, values) else emit(values, None, None, None, False)
 
-    return fast
+    emit_fast.__qualname__ = "emit"  # for the TypeError of a wrong call
+    return emit_fast

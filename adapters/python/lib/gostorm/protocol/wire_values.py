@@ -56,6 +56,8 @@ def _default(value: Any) -> Any:
         return {name: getattr(value, name) for name in value.__dataclass_fields__}
     if hasattr(value, "tolist"):
         return plain_data(value)
+    if hasattr(value, "__await__"):
+        raise EmitError(f"of type {type_name(value)}, which can't be sent: await it first, in a handler that is async def")
     raise EmitError(f"of type {type_name(value)}, which can't be sent: give it a method to_json, or emit its parts")
 
 

@@ -171,5 +171,5 @@ class AsyncBoltTask(BoltTask):
             return
         awaitable: Awaitable[Any] | None = result if hasattr(result, "__await__") else None
         output = result if awaitable is None else await awaitable
-        if output is not None and not handling.emitted:
-            self.emit_output(output, result)
+        if output is not None:
+            self.emit_returned(output, handling.emitted, result)

@@ -2,7 +2,7 @@
 from __future__ import annotations
 
 from gostorm.diagnostics.position import Position
-from gostorm.emit import Emit
+from gostorm.emit import Emit, as_mapping
 from gostorm.errors import EmitError
 
 TYPE_CHECKING = False
@@ -35,7 +35,8 @@ class BatchRows:
         arity, names = len(fields), set(fields)
         if all(isinstance(row, Emit) for row in output):
             return output
-        if arity > 1 and all(isinstance(row, dict) for row in output) and (len(output) != arity or names == set(output[0])):
+        is_named = arity > 1 and all(as_mapping(row) is not None for row in output)
+        if is_named and (len(output) != arity or names == set(as_mapping(output[0]) or ())):
             return output
         if not all(isinstance(row, (list, tuple)) and len(row) == arity or isinstance(row, dict) and names == set(row)
                    for row in output):

@@ -119,7 +119,9 @@ class BatchTask(BoltTask):
         self.anchor(batch)
         self._emitted = False
         output = self.result_of(self.component.process_batch(key, batch))
-        if output is not None and not self._emitted:
+        if output is not None and self._emitted:
+            self.warn_of_ignored_result(self.component.process_batch)
+        elif output is not None:
             for row in self._rows.of(output):
                 self.emit_output(row, self.component.process_batch)
         if self.component.auto_ack:

@@ -6,7 +6,7 @@ from json.encoder import encode_basestring_ascii
 
 from gostorm.bolt import Bolt
 from gostorm.diagnostics.position import Position
-from gostorm.emit import Emit, values_of
+from gostorm.emit import Emit
 from gostorm.errors import EmitError
 from gostorm.protocol.batch_output import BatchOutput, fast_emit
 from gostorm.protocol.wire_values import dump
@@ -134,9 +134,9 @@ class BoltTask(Task):
                         output = call(tup)
                     else:
                         output = call_with_values(*values)
-                    if (output is not None and not self._emitted
-                            and not emit_output(number if component.auto_anchor else None, output, emit_one)):
-                        self.emit_output(output)
+                    if output is not None and (self._emitted
+                                               or not emit_output(number if component.auto_anchor else None, output, emit_one)):
+                        self.emit_returned(output, self._emitted)
                     if component.auto_ack:
                         if tup is None:
                             acks.append(number)
@@ -191,8 +191,8 @@ class BoltTask(Task):
         self.anchor([tup])
         self._emitted = False
         output = self.call_for(tup)
-        if output is not None and not self._emitted:
-            self.emit_output(output)
+        if output is not None:
+            self.emit_returned(output, self._emitted)
         if self.component.auto_ack:
             self.ack(tup)
         self.anchor([])
@@ -218,6 +218,13 @@ class BoltTask(Task):
         if self.component.auto_fail:
             for tup in tuples:
                 self.fail(tup)
+
+    def emit_returned(self, output: Any, has_emitted: bool, origin: Any = None) -> None:
+        """Emits the result of a call, unless the call has emitted by itself. origin: see emit_output."""
+        if has_emitted:
+            self.warn_of_ignored_result(origin or self.component.gostorm_origin())
+        else:
+            self.emit_output(output, origin)
 
     def emit_output(self, output: Any, origin: Any = None) -> None:
         """Emits the result of a handler. origin: the function that returned it, if that is not process and it is no generator."""
@@ -305,16 +312,15 @@ class BoltTask(Task):
     def _process_tick(self, tup: Tuple) -> None:
         self._emitted = False
         output = self.result_of(self.component.process_tick(tup))
-        if output is not None and not self._emitted:
-            self.emit_output(output, self.component.process_tick)
+        if output is not None:
+            self.emit_returned(output, self._emitted, self.component.process_tick)
 
     def _emit_one(self, output: Any) -> None:
         if isinstance(output, Emit):
             self.emit(output.values, output.stream, output.anchors, output.direct_task, False)
         elif output is not None:
             ids = self.current() if self.component.auto_anchor else None
-            values = self.collector.values_of_dict(output) if isinstance(output, dict) else values_of(output)
-            self.collector.write(ids, values, optional=True)
+            self.collector.write(ids, self.collector.values_of(output), optional=True)
 
 
 def copy_flags(component: Bolt) -> None:

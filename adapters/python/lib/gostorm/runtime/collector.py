@@ -4,7 +4,7 @@ from __future__ import annotations
 import json
 from json.encoder import encode_basestring_ascii
 
-from gostorm.emit import by_names
+from gostorm.emit import as_mapping, by_names
 from gostorm.errors import EmitError
 from gostorm.protocol.batch_frame import DEFAULT_GROUP
 from gostorm.protocol.data_values import plain_data
@@ -12,7 +12,7 @@ from gostorm.protocol.wire_values import dump
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from typing import Any
+    from typing import Any, Sequence
 
     from gostorm.context import Context
     from gostorm.emit import Values
@@ -33,6 +33,7 @@ class _OutputStream:
         self.is_word = self.arity == 1  # whether its tuples have one value
         self.is_declared = fields is not None or outputs is None
         self.is_consumed = context.is_consumed(id)
+        self.has_checked_names = False  # whether a namedtuple was compared with the fields
         self.suffix = "" if id == DEFAULT else f',"stream":{json.dumps(id)}'
         self.group = self.suffix[1:] + "," if self.suffix else DEFAULT_GROUP
 
@@ -66,6 +67,8 @@ class Collector:
             dumped = self._dump(output, values)
         elif optional and output.id == DEFAULT:
             return None
+        elif not isinstance(values, (list, tuple)) and as_mapping(values) is None:  # as in emit(word, count)
+            raise EmitError("emit takes all values of a tuple as its first argument: emit([a, b]), not emit(a, b)")
         else:
             raise EmitError(self._unknown(output.id))
         if self.uses_frame() and (task is not None or not want_ids):
@@ -89,13 +92,17 @@ class Collector:
         output = self._streams.get(None) or self._add(None)
         return None if output.arity is None else output.fields
 
-    def values_of_dict(self, output: dict[Any, Any]) -> Values:
-        """Returns what write needs for a dict that a handler has returned or yielded. It has the values by the names of the
-        fields, unless the default stream has only one: then it is the value of that field, like any other result."""
+    def values_of(self, output: Any) -> Values:
+        """Returns what write needs for a result that a handler has returned or yielded. A list or tuple has the values. A mapping
+        or a dataclass's object has them by the names of the fields, unless the default stream has only one: then it is the value
+        of that field, like any other result."""
+        if isinstance(output, (list, tuple)):
+            return output
         fields = (self._streams.get(None) or self._add(None)).fields
         if len(fields) > 1:
-            return output
-        if len(output) == 1 and not self._has_warned and list(output) == fields:
+            row = as_mapping(output)
+            return [output] if row is None else row
+        if isinstance(output, dict) and len(output) == 1 and not self._has_warned and list(output) == fields:
             self._has_warned = True
             self._session.log("warn", f"{self._context.component_id} has only the field {fields[0]}, so a dict that it returns "
                                       "or yields is the value of that field. For a tuple by names, write Emit({...}); for a dict "
@@ -106,15 +113,17 @@ class Collector:
         self._streams[stream] = made = _OutputStream(stream or DEFAULT, self._context)
         return made
 
-    def _dump(self, output: _OutputStream, values: Values) -> str:
+    def _dump(self, output: _OutputStream, values: Any) -> str:
         try:
             if not isinstance(values, (list, tuple)):
-                if isinstance(values, dict) and output.fields:
-                    values = by_names(values, output.fields)
+                if output.fields and (row := as_mapping(values)) is not None:
+                    values = by_names(row, output.fields)
                 elif hasattr(values, "dtype"):
                     values = plain_data(values)  # a row of an array or a table
                 if not isinstance(values, (list, tuple)):
                     raise EmitError(f"a tuple is a list of values, it can't be a {type(values).__name__}: {values!r:.100}")
+            elif type(values) is not list and not output.has_checked_names:
+                self._check_names(output, getattr(values, "_fields", ()))
             if len(values) != output.arity and output.arity is not None and output.is_consumed:
                 raise EmitError(f"a tuple has {len(values)} values, the stream has {output.arity} fields "
                                 f"({', '.join(output.fields)})")
@@ -123,6 +132,13 @@ class Collector:
             if not output.is_consumed:  # no bolt gets the values
                 return json.dumps([None] * (len(values) if hasattr(values, "__len__") else 1))[1:-1]
             raise EmitError(f"component {self._context.component_id}, stream {output.id}: {error}") from None
+
+    def _check_names(self, output: _OutputStream, names: Sequence[str]) -> None:
+        """Warns if a namedtuple has the fields of its stream in another order. names: those of the namedtuple, if it is one."""
+        output.has_checked_names = bool(names)
+        if list(names) != output.fields and sorted(names) == sorted(output.fields):
+            self._session.log("warn", f"{self._context.component_id} emits a namedtuple of {', '.join(names)} by position, as "
+                                      f"the fields {', '.join(output.fields)}. To emit it by name, call its _asdict()")
 
     def _unknown(self, stream: str) -> str:
         from gostorm.diagnostics.spelling import suggestion

@@ -36,6 +36,7 @@ class Handler:
         self.file: str | None = code and code.co_filename
         self.line: int = code.co_firstlineno if code else 0
         if code is None:  # a callable of another kind gets the tuple
+            self.bind_tuple()
             return
         positional = list(code.co_varnames[: code.co_argcount])[1 if is_method else 0:]
         self._positional = positional
@@ -49,6 +50,7 @@ class Handler:
         self.is_generator = bool(code.co_flags & (_GENERATOR | _ASYNC_GENERATOR))
         if code.co_flags & _VARARGS and not self.names:  # probably the wrapper function of a decorator
             self.names, self.everything = ["tup"], False
+            self.bind_tuple()
 
     def bind_tuple(self) -> None:
         """Makes the handler get the tuple, whatever the names of its parameter and of the fields are."""

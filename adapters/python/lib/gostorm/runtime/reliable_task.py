@@ -3,6 +3,7 @@ from __future__ import annotations
 
 from collections import deque
 
+from gostorm.emit import as_mapping
 from gostorm.errors import EmitError
 from gostorm.runtime.spout_task import SpoutTask
 
@@ -35,7 +36,7 @@ class ReliableTask(SpoutTask):
             tup_id = self._last_id
         if self._fails:
             self._fails.pop(tup_id, None)
-        kept = values.copy() if type(values) is list or isinstance(values, dict) else values  # user code may change them
+        kept = values.copy() if type(values) is list else _copy(values)  # user code may change them
         self._kept[tup_id] = kept, stream, direct_task
         return self._send(tup_id, values, stream, direct_task, need_task_ids)
 
@@ -112,3 +113,8 @@ class ReliableTask(SpoutTask):
         except EmitError:
             self._forget(tup_id)
             raise
+
+
+def _copy(values: Values) -> Values:
+    row = None if type(values) is tuple else as_mapping(values)
+    return values if row is None else dict(row)

@@ -7,7 +7,7 @@ from itertools import count, repeat
 from time import monotonic
 
 from gostorm.diagnostics.position import Position
-from gostorm.emit import Emit, values_of
+from gostorm.emit import Emit
 from gostorm.errors import EmitError
 from gostorm.protocol.batch_frame import LIMIT
 from gostorm.protocol.batch_output import BatchOutput
@@ -173,8 +173,10 @@ class SpoutTask(Task):
         """Emits what next_tuple has returned, or the first element of it."""
         if hasattr(output, "__await__"):
             output = self.event_loop().run(output)
-        if output is None or self._emitted or not self.component._gostorm_emits_returned:
+        if output is None or not self.component._gostorm_emits_returned:
             return
+        if self._emitted:
+            return self.warn_of_ignored_result(self.component.next_tuple)
         if not hasattr(output, "__next__") and not hasattr(output, "__anext__"):
             return self.emit_one(output, self.component.next_tuple)
         self._generator, self._pending = output, self.iterator(output)
@@ -199,10 +201,8 @@ class SpoutTask(Task):
                 self.component.emit(output)
             elif isinstance(output, Emit):
                 self.component.emit(output.values, output.tup_id, output.stream, output.direct_task)
-            elif isinstance(output, dict):
-                self.component.emit(self.collector.values_of_dict(output))
             elif output is not None:
-                self.component.emit(values_of(output))
+                self.component.emit(self.collector.values_of(output))
         except EmitError as error:
             error.at = Position.of_origin(origin)
             raise

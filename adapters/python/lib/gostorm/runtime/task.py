@@ -32,6 +32,7 @@ class Task:
         self.component: Any = None
         self._current: Tuple | None = None  # the tuple that is being handled, for error reports
         self._event_loop: EventLoop | None = None
+        self._has_ignored_result = False
         self.is_working = False  # whether the component has been initialized
 
     def run(self, make: Callable[[], Component]) -> int:
@@ -83,6 +84,16 @@ class Task:
 
             self._event_loop = EventLoop(self.session, lambda: self.is_working)
         return self._event_loop
+
+    def warn_of_ignored_result(self, handler: Any) -> None:
+        """Logs, once, that a handler has both called emit and returned a value, which is then not emitted."""
+        if self._has_ignored_result:
+            return
+        self._has_ignored_result = True
+        if self.component._gostorm_emits_returned and (self.context.outputs() or {}).get("default"):
+            at = Position.of_origin(handler)
+            self.session.log("warn", f"{f'{at}: ' if at else ''}a call has both emitted and returned a value. The value is "
+                                     "ignored, but a call that does not emit has its value emitted. Use either emit or return")
 
     def continues_after(self, error: BaseException) -> bool:
         """Reports whether the process continues after an exception of a handler. It always does after an EmitError."""

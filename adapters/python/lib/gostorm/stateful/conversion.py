@@ -104,8 +104,12 @@ def _mapping(keys: Any, inner: Conversion) -> Conversion:
     key = Conversion(lambda name: str(_checked(name, int, type(name) is int)), int) if keys is int else _conversion(keys)
     if key is _SAME and inner is _SAME:
         return _SAME
-    return Conversion(lambda values: {key.dump(name): inner.dump(value) for name, value in values.items()},
-                      lambda data: {key.load(name): inner.load(value) for name, value in data.items()})
+
+    def dump(values: Any) -> Any:
+        _checked(values, dict, type(values) is dict)  # a Counter or a defaultdict would come back as a dict
+        return {key.dump(name): inner.dump(value) for name, value in values.items()}
+
+    return Conversion(dump, lambda data: {key.load(name): inner.load(value) for name, value in data.items()})
 
 
 @cache
@@ -120,7 +124,18 @@ def _fields(cls: Any) -> dict[str, tuple[bool, Conversion]]:
 
 def _dump_fields(cls: Any, value: Any) -> dict[str, Any]:
     _checked(value, cls, type(value) is cls)
-    return {name: conversion.dump(getattr(value, name)) for name, (_, conversion) in _fields(cls).items()}
+    fields = _fields(cls)
+    if len(getattr(value, "__dict__", ())) > len(fields):
+        _check_attributes(cls, vars(value).keys() - fields.keys())
+    return {name: conversion.dump(getattr(value, name)) for name, (_, conversion) in fields.items()}
+
+
+def _check_attributes(cls: Any, names: set[str]) -> None:
+    """Raises for an attribute that is no field, unless loading may compute it again: by __post_init__ or a cached_property."""
+    for name in sorted(names):
+        is_computed = hasattr(getattr(cls, name), "__get__") if hasattr(cls, name) else hasattr(cls, "__post_init__")
+        if not is_computed:
+            raise TypeError(f"{name} is no field of {cls.__name__}, so it would be lost: declare it with a type annotation")
 
 
 def _load_fields(cls: Any, data: Any) -> Any:

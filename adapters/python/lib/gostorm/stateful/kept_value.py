@@ -3,42 +3,45 @@ from __future__ import annotations
 
 from gostorm.errors import EmitError, StateError
 from gostorm.protocol.data_values import type_name
-from gostorm.protocol.wire_values import text_of, value_of
+from gostorm.protocol.wire_values import BYTES_KEY, text_of, value_of
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any, Callable, Iterator
 
-CHECKS = 100
+_LEAVES = frozenset((str, int, float, bool, type(None), bytes))
 
-
-class KeptValues:
-    """Writes the values of a state, or the positions of a spout, as JSON text. It reads back the first ones, because user code
-    would notice a value that comes back as another only after a restart."""
-
-    def __init__(self) -> None:
-        self._checks = CHECKS  # the number of further values to read back
-
-    def text(self, value: Any, path: Callable[[], str]) -> str:
-        """Returns a value as JSON text. path: returns what has the value, for errors. Raises StateError."""
-        if self._checks:
-            self._checks -= 1
-            return checked_text(value, path)
-        try:
-            return text_of(value, path)
-        except EmitError as error:
-            raise StateError(str(error)) from None
+_ADVICE = "; gstorm keeps it as JSON: use lists and dicts with string keys, or for a state a dataclass or MapState(default=...)"
 
 
 def checked_text(value: Any, path: Callable[[], str]) -> str:
-    """Does what KeptValues.text does, and always reads the value back."""
+    """Returns the value of a state, or the position of a spout, as JSON text. path: returns what has the value, for errors.
+
+    Raises StateError if the value would come back as another one, because user code would notice that only after a restart."""
     try:
         text = text_of(value, path)
     except EmitError as error:
         raise StateError(str(error)) from None
-    for difference in _differences(value, value_of(text), ""):
-        raise StateError(f"{path()}{difference}; gstorm keeps it as JSON")
+    if not _is_plain(value):
+        for difference in _differences(value, value_of(text), ""):
+            raise StateError(f"{path()}{difference}{_ADVICE}")
     return text
+
+
+def _is_plain(value: Any) -> bool:
+    """Reports whether a value has only the exact types that JSON restores. This takes much less time than reading it back."""
+    kind = type(value)
+    if kind is list:
+        for inner in value:
+            if type(inner) not in _LEAVES and not _is_plain(inner):
+                return False
+        return True
+    if kind is not dict:
+        return kind in _LEAVES
+    for key, inner in value.items():
+        if type(key) is not str or type(inner) not in _LEAVES and not _is_plain(inner):
+            return False
+    return BYTES_KEY not in value
 
 
 def _differences(value: Any, back: Any, place: str) -> Iterator[str]:
@@ -47,7 +50,7 @@ def _differences(value: Any, back: Any, place: str) -> Iterator[str]:
         yield f"{place} is {value!r:.100}, of type {type_name(value)}, which comes back as {type_name(back)}"
     elif isinstance(value, dict):
         for key, inner in value.items():
-            if key in back:
+            if type(key) is str:
                 yield from _differences(inner, back[key], f"{place}[{key!r}]")
             else:
                 yield f"{place} has the key {key!r:.100}, which comes back as text"

@@ -217,8 +217,8 @@ class KeyedTask(StateTask):
         try:
             with self._limit:
                 output = await _awaited(self.component.process_tick(tup))
-            if output is not None and not call.has_emitted:
-                self.emit_output(output, self.component.process_tick)
+            if output is not None:
+                self.emit_returned(output, call.has_emitted, self.component.process_tick)
         except Exception as error:
             self.report_and_fail(error, tup)
             self.exit_if_fatal(error)
@@ -237,6 +237,8 @@ class KeyedTask(StateTask):
                         self.emit_output(each, result)
                 elif (output := await _awaited(result)) is not None and not call.has_emitted:
                     self.emit_result(output)
+                elif output is not None:
+                    self.warn_of_ignored_result(result)
             if call.is_refused:
                 return self._return_all(lane)
             self._frame.add_call(call, lane)

@@ -3,7 +3,7 @@ from __future__ import annotations
 
 from gostorm.errors import StateError
 from gostorm.protocol.whole_frame import WholeFrame
-from gostorm.stateful.kept_value import KeptValues
+from gostorm.stateful.kept_value import checked_text
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -28,7 +28,6 @@ class SpoutPositions:
         outbox = session.outbox
         self._frame = outbox.frame = _Frame(outbox.flush, outbox.is_batching_thread)
         self._frame.is_running = True
-        self._values = KeptValues()
 
     def note(self, task: SpoutTask) -> None:
         """Asks the component for its position, if it has emitted since the last call."""
@@ -38,7 +37,7 @@ class SpoutPositions:
         position = task.call(component.position)
         if position is None:
             raise StateError(f"{type(component).__name__}.position has returned None, and not where the source is")
-        self._frame.finish(self._values.text(position, lambda: "the position"))
+        self._frame.finish(checked_text(position, lambda: "the position"))
 
     def end(self) -> None:
         """Drops emits without a position, which the next process emits again, and sends later ones without one."""

@@ -9,6 +9,7 @@ from time import monotonic, time
 
 from gostorm.protocol.wire_values import text_of, value_of
 from gostorm.state import FIXED
+from gostorm.stateful.kept_value import checked_text
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -54,7 +55,7 @@ class Held:
         value, kind = self.value, type(self.value)
         if kind is int or value is None or kind is str and value.isascii() or kind is float and value - value == 0:
             return value
-        text = self.state.values.text(value, self.path)
+        text = checked_text(value, self.path)
         return value if kind in FIXED else (text,)
 
     def restore(self) -> None:

@@ -10,6 +10,7 @@ from gostorm.protocol.whole_frame import WholeFrame
 from gostorm.protocol.wire_values import text_of
 from gostorm.runtime.bolt_task import BoltTask, new_tuple
 from gostorm.state import State
+from gostorm.stateful.kept_value import checked_text
 from gostorm.stateful.state_table import StateTable, changes_of, key_of, keys_of
 from gostorm.stream import DEFAULT
 from gostorm.tuple import Tuple
@@ -116,6 +117,7 @@ class StateTask(BoltTask):
         call, call_with_values, arity, tuple_type = source.call, source.call_with_values, source.arity, source.tuple_type
         add, finished, has_one, blocked = frame.add, frame.finished, self._has_one, self._blocked
         is_async = self.handler.is_async and source.stream != TIMER_STREAM
+        origin = component.process_timer if source.stream == TIMER_STREAM else component.process
         batch: Sequence[Any] = message["batch"]
         if not batch:
             return
@@ -152,6 +154,8 @@ class StateTask(BoltTask):
                         output = self.result_of(output)
                     if output is not None and not self._emitted:
                         self.emit_output(output)
+                    elif output is not None:
+                        self.warn_of_ignored_result(origin)
                     if self._is_refused:
                         self._refuse(number, entry)
                         continue
@@ -167,7 +171,7 @@ class StateTask(BoltTask):
                             held.kept = value
                             finished += rows, number, held, value
                     elif (kind is list or kind is dict) and held.is_used:
-                        text = held.state.values.text(value, held.path)
+                        text = checked_text(value, held.path)
                         if held.is_set or held.kept != (text,):
                             held.kept = text,
                             finished += rows, number, held, held.kept

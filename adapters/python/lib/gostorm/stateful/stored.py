@@ -6,6 +6,7 @@ from time import time
 from gostorm.errors import StateError
 from gostorm.protocol.wire_values import text_of
 from gostorm.state import FIXED
+from gostorm.stateful.kept_value import checked_text
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -151,7 +152,7 @@ class Stored:
     def _text(self, item: Any) -> str:
         if type(item) is int:
             return str(item)
-        return item.next if type(item) is Box else self._state.values.text(item, self._entry_path)
+        return item.next if type(item) is Box else checked_text(item, self._entry_path)
 
     def _entry_path(self) -> str:
         return f"{self._path()}: an entry"

@@ -6,6 +6,7 @@ from itertools import count
 from typing import AbstractSet, Any, Iterable, Iterator, MutableMapping, MutableSet, TypeVar
 
 from gostorm.errors import StateError
+from gostorm.stateful.kept_value import checked_text
 from gostorm.stateful.stored import ABSENT, Stored
 
 T = TypeVar("T")
@@ -45,7 +46,7 @@ class _Keyed(Stored):
         self._removed(self._data.pop(name)[1])
 
     def _name(self, name: Any) -> str:
-        return self._state.values.text(name, self._entry_path)
+        return checked_text(name, self._entry_path)
 
     def _edit(self, place: Any, old: Any, new: Any) -> str:
         return f"[{self._name(place)}]" if new is ABSENT else self._update(place, self._text(new))
