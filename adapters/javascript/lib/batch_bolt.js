@@ -2,6 +2,7 @@
 
 const { Bolt } = require('./bolt');
 const { DefinitionError } = require('./errors');
+const { fieldOf } = require('./tuple');
 
 /** @import { UserSource } from './component' */
 /** @import { BatchHandler, BatchOptions, BoltHooks, Tuple } from './index' */
@@ -69,8 +70,8 @@ function keyFunction(key) {
   if (key === undefined || key === null) return () => null;
   if (typeof key === 'function') return key;
   return Array.isArray(key)
-    ? (/** @type {Tuple} */ tuple) => key.map((field) => tuple.get(field))
-    : (/** @type {Tuple} */ tuple) => tuple.get(key);
+    ? (/** @type {Tuple} */ tuple) => key.map((field) => fieldOf(tuple, field))
+    : (/** @type {Tuple} */ tuple) => fieldOf(tuple, key);
 }
 
 module.exports = { BatchBolt, batchBolt };

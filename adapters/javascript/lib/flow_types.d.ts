@@ -31,6 +31,8 @@ type Zipped<N extends readonly string[], V> = string extends N[number]
 
 /** What a function returns for several fields. `| []` makes TypeScript infer a type for each element. */
 type Values = readonly unknown[] | [];
+/** The same by name. */
+type Named<N extends readonly string[]> = Record<N[number], unknown>;
 type Later<V> = V | PromiseLike<V>;
 /** The values that flatMap makes of a result. A string is one value. */
 type Elements<V> = V extends null | undefined | void ? never : V extends string ? V : V extends Iterable<infer E> ? E : V;
@@ -115,21 +117,27 @@ export interface PatternStep {
  * argument declares them. Without one, any field is accepted.
  */
 export interface Flow<R = any, C extends Carried = any> {
-  /** Makes a tuple with these fields of each tuple. The function returns the value of the field, or an array if there are several fields. */
+  /** Makes a tuple with these fields of each tuple. The function returns the value of the field; for several, an array or an object. */
   map<N extends string, V>(field: N | readonly [N], call: (tuple: FlowTuple<R>) => V): Flow<One<N, Awaited<V>>, Plain>;
   map<const N extends readonly string[], V extends Values>(fields: N, call: (tuple: FlowTuple<R>) => Later<V>): Flow<Zipped<N, V>, Plain>;
+  map<const N extends readonly string[], V extends Named<N>>(fields: N, call: (tuple: FlowTuple<R>) => Later<V>): Flow<V, Plain>;
   /** Makes any number of tuples of each tuple. The function returns an array, or yields, what that of map returns. */
   flatMap<N extends string, V>(field: N | readonly [N], call: (tuple: FlowTuple<R>) => V): Flow<One<N, Elements<Awaited<V>>>, Plain>;
   flatMap<const N extends readonly string[], V extends Values>(
     fields: N,
     call: (tuple: FlowTuple<R>) => Later<Iterable<V> | null | undefined | void>,
   ): Flow<Zipped<N, V>, Plain>;
+  flatMap<const N extends readonly string[], V extends Named<N>>(
+    fields: N,
+    call: (tuple: FlowTuple<R>) => Later<Iterable<V> | null | undefined | void>,
+  ): Flow<V, Plain>;
   /** Adds fields to each tuple. The function returns their values as that of map. */
   each<N extends string, V>(field: N | readonly [N], call: (tuple: FlowTuple<R>) => V): Flow<With<R, One<N, Awaited<V>>>, Plain>;
   each<const N extends readonly string[], V extends Values>(
     fields: N,
     call: (tuple: FlowTuple<R>) => Later<V>,
   ): Flow<With<R, Zipped<N, V>>, Plain>;
+  each<const N extends readonly string[], V extends Named<N>>(fields: N, call: (tuple: FlowTuple<R>) => Later<V>): Flow<With<R, V>, Plain>;
   /** Keeps the tuples for which the function returns something true. */
   filter(call: (tuple: FlowTuple<R>) => unknown): Flow<R, Plain>;
   /** Calls a function with each tuple, and passes the tuple on. */
@@ -184,6 +192,7 @@ export interface Flow<R = any, C extends Carried = any> {
     fields: N,
     call: (tuples: R[]) => Later<V>,
   ): Aggregated<R, C, Zipped<N, V>>;
+  aggregate<const N extends readonly string[], V extends Named<N>>(fields: N, call: (tuples: R[]) => Later<V>): Aggregated<R, C, V>;
   /**
    * Makes a tuple of each window, whose field top has the n tuples with the largest values of a field, as arrays. Behind an aggregate, these
    * are the groups of the same window.

@@ -68,10 +68,13 @@ export interface SpoutEmitOptions extends EmitOptions {
   id?: unknown;
 }
 
+/** The values of a tuple by name: an object whose keys are exactly the fields. They are checked at run time. */
+export type Named = object & { [Symbol.iterator]?: never };
+
 /** Emits a tuple. Throws an error if it can't be sent. */
 export interface Emit<Options extends EmitOptions> {
-  (values: Value[], options: Options & { taskIds: true }): Promise<number[]>;
-  (values: Value[], options?: Options): void;
+  (values: Value[] | Named, options: Options & { taskIds: true }): Promise<number[]>;
+  (values: Value[] | Named, options?: Options): void;
   /** Returns the same function for another stream. */
   to(stream: string): Emit<Options>;
   /** Returns the same function for one task. */

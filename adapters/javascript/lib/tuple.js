@@ -105,9 +105,7 @@ class Tuple {
    * @param {string} field
    */
   get(field) {
-    const at = kindOf(this)[FIELDS].indexOf(field);
-    if (at >= 0) return this.#values[at];
-    throw noField(this, field);
+    return fieldOf(this, field);
   }
 
   /** Returns an object such as {word: 'a', count: 1}. */
@@ -142,6 +140,17 @@ const fieldsOf = (tuple) => kindOf(tuple)[FIELDS];
 /** @param {Tuple} tuple */
 function streamOf(tuple) {
   return sourceOf(tuple).stream ?? 'default';
+}
+
+/**
+ * See Tuple.get.
+ * @param {Tuple} tuple
+ * @param {string} field
+ */
+function fieldOf(tuple, field) {
+  const at = fieldsOf(tuple).indexOf(field);
+  if (at >= 0) return valuesOf(tuple)[at];
+  throw noField(tuple, field);
 }
 
 /** @param {Tuple} tuple */
@@ -195,7 +204,7 @@ function classOf(fields, size, known) {
     const read = /** @this {Tuple} */ function () {
       return valuesOf(this)[i];
     };
-    define(String(i), read);
+    if (!fields.includes(String(i))) define(String(i), read);
     if (fields[i] !== undefined) define(fields[i], read);
   }
   return made;
@@ -209,4 +218,4 @@ function isTick(source) {
   return source.stream === '__tick' && source.comp === '__system';
 }
 
-module.exports = { Tuple, classOf, fieldsOf, idOf, isSettled, settle, isTick, valuesOf };
+module.exports = { Tuple, classOf, fieldOf, fieldsOf, idOf, isSettled, settle, isTick, streamOf, valuesOf };

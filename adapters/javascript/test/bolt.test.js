@@ -337,7 +337,7 @@ test('what is returned by accident is not emitted', async (t) => {
     const messages = await host.handle(['a']);
     assert.deepEqual(tuples(messages).flat().filter((value) => value !== 'a'), [], bolt);
     assert.equal(messages.at(-1).command, 'ack', bolt);
-    const told = messages.some(({ msg }) => /^process has returned an array, which is not emitted/.test(msg));
+    const told = messages.some(({ msg }) => /the handler has returned an array, which is not emitted/.test(msg));
     assert.equal(told, !/emit\(\[t|\(\[\]/.test(bolt), bolt);
   }
 });

@@ -29,6 +29,13 @@ for (const conf of [LIMIT, { 'supervisor.worker.timeout.secs': 0.1 }]) {
   });
 }
 
+test('the end does not wait for the timer of an abandoned call', async (t) => {
+  const host = await Host.task(t, boltSource("bolt(['x'], (t) => new Promise((resolve) => setTimeout(resolve, 1e6)))"), { conf: LIMIT });
+  await host.handle(['slow']);
+  assert.equal(await host.finish(), 0);
+  assert.match(host.messages.at(-1).msg, /timer of calls that took too long/);
+});
+
 test('a slow batch fails alone', async (t) => {
   const bolt = "batchBolt({ outputs: ['x'], every: 1, key: 'word' }, async (key) => (key === 'slow' ? gate : key))";
   const host = await Host.task(t, boltSource(bolt, GATE), { conf: LIMIT });

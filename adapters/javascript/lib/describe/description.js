@@ -1,5 +1,6 @@
 'use strict';
 
+const debuggerStatements = require('../diagnostics/debugger_statements');
 const position = require('../diagnostics/position');
 const wire = require('../protocol/wire_values');
 
@@ -18,6 +19,7 @@ const VERSION = 1;
  * @param {boolean} facts.driver whether the file has code to run after the submission
  */
 function ofTopology(topology, options, { className, classes, driver }) {
+  const files = [options.file, ...topology.components.flatMap(({ component }) => component.at?.file ?? [])];
   return {
     gstorm: VERSION,
     name: options.name ?? topology.name,
@@ -32,7 +34,7 @@ function ofTopology(topology, options, { className, classes, driver }) {
     steps: topology.steps,
     queries: topology.queries.length > 0 ? topology.queries : undefined,
     sql: topology.scripts.length > 0 ? topology.scripts : undefined,
-    problems: [...new Set(topology.components.flatMap(({ component }) => component.warnings ?? []))],
+    problems: [...new Set(topology.components.flatMap(({ component }) => component.warnings ?? [])), ...debuggerStatements.warnings(files)],
   };
 }
 

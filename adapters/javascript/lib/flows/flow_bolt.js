@@ -3,7 +3,9 @@
 const { bolt } = require('../bolt');
 const { IS_WAITING, ON_ABANDON } = require('../runtime/call_limit');
 const { EmitError } = require('../errors');
+const { byNames, isRecord } = require('../runtime/named_values');
 const outputs = require('../describe/outputs');
+const { located } = require('../runtime/results');
 const { isThenable } = require('../runtime/thenable');
 const { classOf, fieldsOf, valuesOf } = require('../tuple');
 
@@ -142,11 +144,16 @@ function caller({ op, call, source: comp }, fields) {
  * @param {PlannedStep} step
  * @returns {(value: any) => Row}
  */
-function values({ op, names }) {
+function values({ op, names, call }) {
   if (names.length === 1) return (value) => [value];
   return (value) => {
     if (Array.isArray(value) && value.length === names.length) return value;
-    throw new EmitError(`${op} needs an array with the values of ${names.join(', ')}, not ${require('node:util').inspect(value)}`);
+    try {
+      if (isRecord(value)) return byNames(value, names);
+      throw new EmitError(`${op} needs an array with the values of ${names.join(', ')}, not ${require('node:util').inspect(value)}`);
+    } catch (error) {
+      throw located(error, call);
+    }
   };
 }
 

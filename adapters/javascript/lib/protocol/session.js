@@ -74,6 +74,8 @@ class Session {
 
   /** Whether the task itself fails handlers that exceed callLimit, so that the host must not restart the process for them. */
   limitsCalls = false;
+  /** How many calls have exceeded callLimit and are still running. */
+  abandonedCalls = 0;
 
   /**
    * The component's configuration, after the handshake.

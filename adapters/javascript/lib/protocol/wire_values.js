@@ -79,6 +79,25 @@ function isPlain(value) {
 }
 
 /**
+ * Reports whether load restores a value that dumpOne has accepted. Properties that are undefined may be lost, because reading them gives
+ * the same. It does not read the value back, which would take much longer.
+ * @param {any} value
+ * @returns {boolean}
+ */
+function isRestorable(value) {
+  if (typeof value === 'bigint') return !Number.isSafeInteger(Number(value));
+  if (typeof value !== 'object' || value === null) return typeof value !== 'function';
+  const prototype = Object.getPrototypeOf(value);
+  if (prototype === Array.prototype) {
+    const elements = Object.values(value); // with the properties that are no elements, which JSON leaves out
+    return elements.length === value.length && elements.every(isRestorable);
+  }
+  if (prototype !== Object.prototype) return value instanceof Uint8Array;
+  for (const key in value) if (!isRestorable(value[key])) return false;
+  return typeof value[BYTES_KEY] !== 'string' || Object.keys(value).length > 1;
+}
+
+/**
  * Does the same as JSON.stringify for a plain value. It is faster for most strings.
  * @param {string | boolean | number | null} value
  */
@@ -163,4 +182,4 @@ function restore(value) {
   return value;
 }
 
-module.exports = { CLEAN, dump, dumpOne, isPlain, load };
+module.exports = { CLEAN, dump, dumpOne, isPlain, isRestorable, load };

@@ -47,13 +47,17 @@ class Background {
   /**
    * Resolves when nothing is left to do, to the names of what was released.
    * @param {(pending: Pending) => void} onWaiting called every second
+   * @param {() => number} abandoned returns how many abandoned calls are still running
    */
-  async finished(onWaiting) {
+  async finished(onWaiting, abandoned) {
     this.#runServices();
     const check = setInterval(() => this.#check(), CHECK_MS).unref();
-    const report = setInterval(() => onWaiting(this.pending()), REPORT_MS).unref();
+    let report;
     this.#check();
-    await new Promise((resolve) => process.once('beforeExit', resolve));
+    await new Promise((resolve) => {
+      process.once('beforeExit', resolve);
+      report = setInterval(() => (this.#releaseAbandoned(abandoned()) ? resolve(undefined) : onWaiting(this.pending())), REPORT_MS).unref();
+    });
     clearInterval(check);
     clearInterval(report);
     return this.#released;
@@ -78,6 +82,18 @@ class Background {
   unfinished() {
     const started = handles.openHandles().filter((handle) => handles.isProcess(handle) && !this.#services.has(handle));
     return describe(started, handles.openRequests({ timers: false }));
+  }
+
+  /**
+   * Releases what is left if it can all belong to abandoned calls, whose tuples were retried. Returns whether it did. Node does not say
+   * which call has started a timer or a connection, so each call is taken to wait for one. Writes of files and processes are waited for.
+   * @param {number} calls
+   */
+  #releaseAbandoned(calls) {
+    const { names, pieces } = this.pending();
+    if (pieces > calls || this.unfinished().pieces > 0) return false;
+    this.#released.push(`${names} of calls that took too long`);
+    return true;
   }
 
   /** @returns {Handle[]} */

@@ -74,7 +74,10 @@ class BatchRunner extends BoltRunner {
       tuples,
       (call) => this.hooks.batch(key, tuples, call),
       (error) => this.#failedAll(error, tuples),
-      () => tuples.forEach((tuple) => this.handled(tuple)),
+      (result) => {
+        this.checkResult(result);
+        tuples.forEach((tuple) => this.handled(tuple));
+      },
       this.returning,
     );
   }

@@ -2,6 +2,7 @@
 
 const { Collector } = require('./collector');
 const { EmitError } = require('../errors');
+const { LEVELS } = require('../log');
 const { Tuple, idOf, isSettled, settle } = require('../tuple');
 
 /** @import { BoltEmitOptions } from '../index' */
@@ -10,6 +11,8 @@ const { Tuple, idOf, isSettled, settle } = require('../tuple');
 
 /** Emits, acks and fails the tuples of a bolt. */
 class BoltCollector extends Collector {
+  #hasWarned = false; // of a late emit
+
   /**
    * See Collector.write.
    * @param {unknown[]} values
@@ -18,6 +21,7 @@ class BoltCollector extends Collector {
    */
   emit(values, options, anchors) {
     if (options === undefined && anchors instanceof Tuple) {
+      if (isSettled(anchors) && !this.#hasWarned) this.#warnOfLateEmit();
       const head = idOf(anchors);
       if (typeof head === 'number' && this.writeNext(values, head)) return undefined;
     }
@@ -27,6 +31,17 @@ class BoltCollector extends Collector {
       chosen = (chosen instanceof Tuple ? [chosen] : Array.from(chosen)).filter((tuple) => !(tuple instanceof Tuple && isSettled(tuple)));
     }
     return this.write(values, ids(chosen), options);
+  }
+
+  /** A promise that the handler has not awaited is the usual cause, as in forEach(async ...). */
+  #warnOfLateEmit() {
+    this.#hasWarned = true;
+    const at = require('../diagnostics/position').ofCaller();
+    this.session.log(
+      LEVELS.warn,
+      `${at ? `${at.file}:${at.line}: ` : ''}emit is called after its tuple was acked or failed, so a crash can lose what it emits. ` +
+        'Await all work in the handler: forEach does not wait for async functions',
+    );
   }
 
   /**

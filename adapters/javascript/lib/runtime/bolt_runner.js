@@ -5,8 +5,7 @@ const { CallLimit, IS_ABANDONED } = require('./call_limit');
 const { Context } = require('../context');
 const { emitter } = require('./emitter');
 const { StateError } = require('../errors');
-const { LEVELS } = require('../log');
-const { emitResult } = require('./results');
+const { Results } = require('./results');
 const { returning } = require('./returning');
 const { idOf, isTick } = require('../tuple');
 const { TupleMaker } = require('./tuple_maker');
@@ -33,7 +32,6 @@ const EMIT = Symbol('emit');
  * the handler throws, or the promise is rejected; the error is reported, and the process continues.
  */
 class BoltRunner {
-  #warned = false;
   #concurrency;
 
   /**
@@ -46,6 +44,7 @@ class BoltRunner {
     this.#concurrency = bolt.concurrencyIn(session.config);
     const context = new Context(session);
     this.collector = this.newCollector(context);
+    this.results = new Results(this.collector);
     this.Call = callClass(context, this.collector);
     this.tuples = new TupleMaker(session.context);
     /** @type {Hooks} */
@@ -110,16 +109,16 @@ class BoltRunner {
     let later;
     try {
       result = this.hooks.process(tuple, call);
-      if (result !== undefined) later = emitResult(result, call, this.returning);
+      if (result !== undefined) later = this.results.emit(result, call, this.returning);
     } catch (error) {
       return this.failed(error, tuple);
     }
     if (later)
       return this.limit.watch(later, call).then(
-        (settled) => this.handled(tuple, settled, call),
+        (settled) => this.handled(tuple, settled),
         (error) => this.failed(error, tuple),
       );
-    return this.handled(tuple, result, call);
+    return this.handled(tuple, result);
   }
 
   /**
@@ -141,38 +140,37 @@ class BoltRunner {
    * @param {Anchors} anchors of the tuples that it emits
    * @param {(call: Call) => unknown} run
    * @param {(error: unknown) => void} failed called if it throws
-   * @param {() => void} [done] called if it does not
-   * @param {Function} [handler] see emitResult
+   * @param {(result: unknown) => void} [done] called if it does not
+   * @param {Function} [handler] see Results.emit
    */
   attempt(anchors, run, failed, done = () => {}, handler = undefined) {
     const call = new this.Call(anchors);
+    let result;
     let later;
     try {
-      later = emitResult(run(call), call, handler);
+      result = run(call);
+      later = this.results.emit(result, call, handler);
     } catch (error) {
       return failed(error);
     }
-    return later ? this.limit.watch(later, call).then(done, failed) : done();
+    return later ? this.limit.watch(later, call).then(done, failed) : done(result);
   }
 
   /**
    * @param {Tuple} tuple
    * @param {unknown} [result] the handler's
-   * @param {Call} [call] what it got as ctx
    */
-  handled(tuple, result, call) {
-    if (Array.isArray(result) && !this.returning && this.collector.hasOutput && !call?.[EMIT]) this.#warnReturned();
+  handled(tuple, result) {
+    if (result !== undefined) this.checkResult(result);
     if (!this.bolt.manual) this.collector.ack(tuple);
   }
 
-  /** An array may be meant as a tuple, or be returned by an arrow function by accident. */
-  #warnReturned() {
-    if (this.#warned) return;
-    this.#warned = true;
-    this.session.log(
-      LEVELS.info,
-      'process has returned an array, which is not emitted, since the component takes ctx to emit: call emit, or yield',
-    );
+  /**
+   * See Results.checkIgnored.
+   * @param {unknown} result of the handler
+   */
+  checkResult(result) {
+    if (!this.returning) this.results.checkIgnored(result, this.hooks[this.bolt.handlerName]);
   }
 
   /**

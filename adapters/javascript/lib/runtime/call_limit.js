@@ -23,6 +23,7 @@ const ON_ABANDON = Symbol('onAbandon');
  * its result is ignored. All calls share one timer.
  */
 class CallLimit {
+  #session;
   #secs;
   #handler;
   /** @type {Set<Flight>} */
@@ -34,6 +35,7 @@ class CallLimit {
    * @param {() => Function | undefined} handler returns the function that errors point to
    */
   constructor(session, handler) {
+    this.#session = session;
     this.#secs = session.callLimit;
     this.#handler = handler;
   }
@@ -53,15 +55,20 @@ class CallLimit {
       if (!this.#isCheckDue) this.#checkAfter(1000 * this.#secs);
       later.then(
         (result) => {
-          this.#flights.delete(flight);
+          this.#end(flight);
           resolve(result);
         },
         (error) => {
-          this.#flights.delete(flight);
+          this.#end(flight);
           reject(error);
         },
       );
     });
+  }
+
+  /** @param {Flight} flight */
+  #end(flight) {
+    if (!this.#flights.delete(flight) && flight.call[IS_ABANDONED]) this.#session.abandonedCalls -= 1;
   }
 
   /** @param {number} ms */
@@ -84,6 +91,7 @@ class CallLimit {
   /** @param {Flight} flight */
   #abandon({ call, fail }) {
     call[IS_ABANDONED] = true;
+    this.#session.abandonedCalls += 1;
     call[ON_ABANDON]?.();
     const error = new CallTimeoutError(
       `the call took longer than ${this.#secs}s: if it needs more time, raise topology.subprocess.timeout.secs`,

@@ -1,6 +1,7 @@
 'use strict';
 
 const { EmitError } = require('../errors');
+const { byNames, isRecord } = require('./named_values');
 const { DEFAULT } = require('../describe/outputs');
 const { suggestion } = require('../diagnostics/spelling');
 const wire = require('../protocol/wire_values');
@@ -56,6 +57,11 @@ class Collector {
     return this.#default.fields !== undefined;
   }
 
+  /** The fields of the default stream, if the host knows them. */
+  get fields() {
+    return this.#default.fields;
+  }
+
   /** The number of tuples emitted so far. */
   get emitted() {
     return this.#emitted;
@@ -72,7 +78,8 @@ class Collector {
   }
 
   /**
-   * Emits a tuple. Returns a promise of the tasks that got it if options.taskIds is set. Throws an EmitError.
+   * Emits a tuple, whose values are an array or an object with the names of the fields. Returns a promise of the tasks that got it if
+   * options.taskIds is set. Throws an EmitError.
    * @param {unknown[]} values
    * @param {Head} head
    * @param {EmitOptions} [options]
@@ -153,8 +160,9 @@ class Collector {
    */
   #dump(stream, values) {
     try {
-      check(stream, values);
-      return wire.dump(values, stream.name);
+      const row = !Array.isArray(values) && stream.fields && isRecord(values) ? byNames(values, stream.fields) : values;
+      check(stream, row);
+      return wire.dump(row, stream.name);
     } catch (error) {
       if (!(error instanceof EmitError)) throw error;
       if (!stream.consumed && Array.isArray(values)) return JSON.stringify(values.map(() => null)); // no bolt gets them

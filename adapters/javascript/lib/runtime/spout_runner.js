@@ -4,7 +4,8 @@ const { Context } = require('../context');
 const { emitter } = require('./emitter');
 const { DefinitionError } = require('../errors');
 const { HeldEmits } = require('./held_emits');
-const { emitOne, emitResult } = require('./results');
+const { LEVELS } = require('../log');
+const { Results } = require('./results');
 const { returning } = require('./returning');
 const { Source } = require('./source');
 const { SpoutCollector } = require('./spout_collector');
@@ -35,6 +36,8 @@ class SpoutRunner {
   /** @type {NodeJS.Timeout | undefined} */
   #waitTimer;
 
+  #results;
+  #hasWarned = false; // of a position that JSON changes
   /** @type {HeldEmits | undefined} */
   #held; // emits that wait for the position of the source, if the host is told it
 
@@ -48,6 +51,7 @@ class SpoutRunner {
     const context = new Context(session);
     if (session.takes('position')) this.#held = new HeldEmits(session, () => setImmediate(() => this.settle()));
     this.collector = new SpoutCollector(session, context, this.#held);
+    this.#results = new Results(this.collector);
     /** @type {SpoutContext} */
     this.ctx = Object.assign(Object.create(context), {
       emit: emitter((values, /** @type {SpoutEmitOptions | undefined} */ options) => this.emit(values, options)),
@@ -74,7 +78,7 @@ class SpoutRunner {
   next() {
     if (!this.#running) {
       if (this.#source) this.#pull(this.#source);
-      else this.#follow(emitResult(this.hooks.next(this.ctx), this.ctx, this.#returning), this.#onEnd);
+      else this.#callNext();
     }
     if (this.#held !== undefined && this.#held.length > MAX_HELD) this.settle();
     return this.#running ? this.#endOrTimeout() : undefined;
@@ -156,16 +160,35 @@ class SpoutRunner {
     return this.hooks.fail?.call(this.hooks, id, this.ctx);
   }
 
+  #callNext() {
+    const result = this.hooks.next(this.ctx);
+    if (result !== undefined && !this.#returning) this.#results.checkIgnored(result, this.hooks.next);
+    this.#follow(this.#results.emit(result, this.ctx, this.#returning), this.#onEnd);
+  }
+
   /** Returns where the source is, as JSON text. After an error it is not known; then the host keeps the position before it. */
   #position() {
     try {
       const position = this.hooks.position();
-      if (position !== undefined && position !== null) return wire.dumpOne(position, 'the position');
-      throw new DefinitionError(`position() has returned ${position}, which is no position`);
+      if (position === undefined || position === null) throw new DefinitionError(`position() has returned ${position}, which is no position`);
+      const text = wire.dumpOne(position, 'the position');
+      if (!this.#hasWarned && !wire.isRestorable(position)) this.#warnOfPosition(position, text);
+      return text;
     } catch (error) {
       this.session.error(error);
       return undefined;
     }
+  }
+
+  /**
+   * This is no error, because seek may convert the value.
+   * @param {unknown} position
+   * @param {string} text
+   */
+  #warnOfPosition(position, text) {
+    this.#hasWarned = true;
+    const shown = require('node:util').inspect(position);
+    this.session.log(LEVELS.warn, `position() has returned ${shown}, but after a restart seek gets ${text}, because it is kept as JSON`);
   }
 
   #checkPositions() {
@@ -192,7 +215,7 @@ class SpoutRunner {
     if (done) return this.finish();
     this.#source?.took(value);
     try {
-      return emitOne(value, this.ctx.emit);
+      return this.#results.emitOne(value, this.ctx.emit);
     } catch (error) {
       throw this.#source?.locate(error);
     }

@@ -193,7 +193,7 @@ class Task {
     this.session.closeInput();
     this.#watchParent();
     if (this.#terminated && this.#ended) setTimeout(() => this.#cutOff(), LAST_MS).unref();
-    const left = await this.#background.finished(({ names }) => this.session.waitsFor(names));
+    const left = await this.#background.finished(({ names }) => this.session.waitsFor(names), () => this.session.abandonedCalls);
     if (left.length > 0)
       this.session.log(LEVELS.warn, `left open at the end: ${left.join(', ')}. What is closed in close() is not waited for`);
   }

@@ -79,7 +79,7 @@ class CollectionSlot extends Slot {
 
   /** Finds what the handler has changed. Throws a StateError if JSON can't express a value. */
   check() {
-    for (const box of this.#boxes) box.next = box.isRemoved ? 'null' : this.state.values.dump(box.value, this.entry.key, box.text);
+    for (const box of this.#boxes) box.next = box.isRemoved ? 'null' : this.state.values.dump(box.value, this.entry.key);
     this.#edits = '';
     for (const { edit } of this.#log) {
       const text = edit();

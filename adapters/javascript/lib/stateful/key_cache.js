@@ -118,9 +118,11 @@ class KeyCache {
   async #ask(entries) {
     const found = await this.#session.valuesOf(entries.map(({ key }) => key));
     entries.forEach((entry, i) => {
-      entry.slots = this.#states.map((state) =>
-        state.collection ? new CollectionSlot(state, entry, found[i]) : new Slot(state, entry, found[i][state.name]),
-      );
+      const values = found[i];
+      entry.slots = this.#states.map((state) => {
+        if (state.collection) return new CollectionSlot(state, entry, values);
+        return new Slot(state, entry, Object.hasOwn(values, state.name) ? values[state.name] : undefined);
+      });
     });
   }
 }

@@ -2,11 +2,10 @@
 
 const { BoltRunner } = require('../runtime/bolt_runner');
 const { CallTimeoutError, StateError } = require('../errors');
-const { idOf, isSettled, valuesOf } = require('../tuple');
+const { idOf, isSettled, streamOf, valuesOf } = require('../tuple');
 const { KeyCache } = require('./key_cache');
 const { KeyedCollector } = require('./keyed_collector');
 const { Lanes } = require('./lanes');
-const { emitResult } = require('../runtime/results');
 const { returning } = require('../runtime/returning');
 const { accessClass } = require('./state_access');
 const { stateCallClass } = require('./state_call');
@@ -176,10 +175,10 @@ class KeyedRunner extends BoltRunner {
     let hasFailed = false;
     try {
       let result;
-      if (tuples[0].stream === TIMER_STREAM) result = this.#timer.call(this.hooks, valuesOf(tuples[0])[0], call);
+      if (streamOf(tuples[0]) === TIMER_STREAM) result = this.#timer.call(this.hooks, valuesOf(tuples[0])[0], call);
       else result = this.#gathers ? this.hooks.batch(lane.entry.value, [...tuples], call) : this.hooks.process(anchors, call);
-      const later = emitResult(result, call, this.returning);
-      await (later && this.limit.watch(later, call));
+      const later = this.results.emit(result, call, this.returning);
+      this.checkResult(await (later ? this.limit.watch(later, call) : result));
       changes.check();
     } catch (error) {
       hasFailed = true;

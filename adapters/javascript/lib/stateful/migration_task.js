@@ -2,7 +2,7 @@
 
 const { StateError } = require('../errors');
 const { isThenable } = require('../runtime/thenable');
-const { inspect, isSame } = require('./state_values');
+const { inspect } = require('./state_values');
 const wire = require('../protocol/wire_values');
 
 /** @import { Session } from '../protocol/session' */
@@ -60,7 +60,7 @@ function text({ of, collection }, result, isLast) {
   const dump = (value) => {
     const data = of && value instanceof of ? value.toState() : value;
     const written = wire.dumpOne(data, 'the result');
-    if (!isSame(data, wire.load(written)))
+    if (!wire.isRestorable(data))
       throw new StateError(`the result ${inspect(data)} can't be stored, because it would come back as ${written.slice(0, 100)}`);
     if (of && isLast) of.fromState(wire.load(written));
     return written;

@@ -78,7 +78,8 @@ function accessClass(states) {
 
     /** @param {States} access */
     static #entryOf(access) {
-      if (access.#isOver) throw new StateError('the handler of the tuple has ended, so its state can not be used any more');
+      if (access.#isOver)
+        throw new StateError('the handler of the tuple has ended, so its state can not be used any more: await all work that uses it');
       return access.#entry;
     }
   }

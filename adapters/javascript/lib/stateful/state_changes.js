@@ -51,7 +51,7 @@ class StateChanges {
         slot.check();
         continue;
       }
-      slot.next = slot.state.values.dump(slot.value, slot.entry.key, slot.text);
+      slot.next = slot.state.values.dump(slot.value, slot.entry.key);
       if (slot.next !== slot.text) slot.isChanged = true;
     }
   }

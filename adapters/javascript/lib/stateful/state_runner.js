@@ -2,7 +2,7 @@
 
 const { BoltRunner } = require('../runtime/bolt_runner');
 const { CallTimeoutError, StateError } = require('../errors');
-const { idOf } = require('../tuple');
+const { idOf, streamOf } = require('../tuple');
 const { KeyCache } = require('./key_cache');
 const { returning } = require('../runtime/returning');
 const { accessClass } = require('./state_access');
@@ -13,7 +13,6 @@ const { TIMER_STREAM } = require('./tuple_keys');
 
 /** @import { Source } from '../protocol/batch' */
 /** @import { Bolt } from '../bolt' */
-/** @import { Call } from '../runtime/bolt_runner' */
 /** @import { Hooks, UserFunction } from '../component' */
 /** @import { Context } from '../context' */
 /** @import { Session } from '../protocol/session' */
@@ -76,7 +75,7 @@ class StateRunner extends BoltRunner {
   #withTimers(process) {
     const timer = this.#timer;
     return /** @this {Hooks} */ function (tuple, ctx) {
-      return tuple.stream === TIMER_STREAM ? timer.call(this, tuple[0], ctx) : process.call(this, tuple, ctx);
+      return streamOf(tuple) === TIMER_STREAM ? timer.call(this, tuple[0], ctx) : process.call(this, tuple, ctx);
     };
   }
 
@@ -102,15 +101,14 @@ class StateRunner extends BoltRunner {
   /**
    * @param {Tuple} tuple
    * @param {unknown} [result]
-   * @param {Call} [call]
    */
-  handled(tuple, result, call) {
+  handled(tuple, result) {
     try {
       this.#changes.check();
     } catch (error) {
       return this.failed(error, tuple);
     }
-    super.handled(tuple, result, call);
+    super.handled(tuple, result);
     this.#end();
     if (!this.#collector.commit(tuple, this.#changes)) this.#block(tuple);
   }
