@@ -33,6 +33,8 @@ const WORK = {
   'next.flat_map_word_filter_map_word': SENTENCES,
   count: WORDS,
   running: WORDS,
+  awaits: WORDS,
+  totals: WORDS,
   kept: WORDS,
   next: undefined,
   stream: undefined,

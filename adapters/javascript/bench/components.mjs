@@ -28,6 +28,8 @@ const bolts = {
       emit([text, counts.get(text)]);
     };
   }, options),
+  awaits: bolt(['word'], async ({ text }, { emit }) => emit([await text]), { ...options, concurrency: 16 }),
+  totals: bolt(['word'], ({ text }, { state }) => [(state.account[0] += text.length)], { ...options, state: { account: () => [0, 0] } }),
   kept: bolt(['word', 'count'], ({ text }, { state, emit }) => emit([text, (state.count += 1)]), { ...options, state: { count: () => 0 } }),
 };
 

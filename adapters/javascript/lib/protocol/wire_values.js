@@ -129,6 +129,7 @@ function textOfObject(value, path, depth) {
     return `{"${BYTES_KEY}":"${Buffer.from(value.buffer, value.byteOffset, value.length).toString('base64')}"}`;
   if (value instanceof Date && Number.isNaN(value.getTime())) throw new EmitError(`${path} is an invalid Date`);
   if ('toJSON' in value && typeof value.toJSON === 'function') return text(value.toJSON(), path, depth + 1);
+  if (Array.isArray(value) && !value.includes(undefined) && value.every(isPlain)) return JSON.stringify(value); // much faster
   if (isList(value)) return `[${Array.from(value, (v, i) => text(v, `${path}[${i}]`, depth + 1)).join(',')}]`;
   if (isRejected(value)) throw new EmitError(`${path} is ${nameOf(value)}`);
   const pairs = value instanceof Map ? [...value] : Object.entries(value).filter(([, v]) => v !== undefined);

@@ -114,7 +114,9 @@ class BoltRunner {
       return this.failed(error, tuple);
     }
     if (later)
-      return this.limit.watch(later, call).then(
+      return this.limit.watch(
+        later,
+        call,
         (settled) => this.handled(tuple, settled),
         (error) => this.failed(error, tuple),
       );
@@ -153,7 +155,7 @@ class BoltRunner {
     } catch (error) {
       return failed(error);
     }
-    return later ? this.limit.watch(later, call).then(done, failed) : done(result);
+    return later ? this.limit.watch(later, call, done, failed) : done(result);
   }
 
   /**
@@ -192,12 +194,14 @@ class BoltRunner {
  */
 function callClass(context, collector) {
   class Call {
+    /** @type {boolean | undefined} */
+    [IS_ABANDONED];
+
     /** @param {Anchors} [anchors] */
     constructor(anchors) {
       this[ANCHORS] = anchors;
       /** @type {Emit<BoltEmitOptions> | undefined} */
       this[EMIT] = undefined;
-      this[IS_ABANDONED] = false;
     }
 
     get emit() {

@@ -84,14 +84,15 @@ class BoltTask extends Task {
     if (later !== undefined) this.#follow(later);
   }
 
-  /** @param {unknown} later a promise */
-  async #follow(later) {
+  /** @param {any} later a promise, or the result of CallLimit.watch */
+  #follow(later) {
     this.#running += 1;
     const handler = this.session.handlerBegins();
-    await later;
-    this.session.handlerEnds(handler);
-    this.#running -= 1;
-    this.work();
+    later.then(() => {
+      this.session.handlerEnds(handler);
+      this.#running -= 1;
+      this.work();
+    });
   }
 }
 

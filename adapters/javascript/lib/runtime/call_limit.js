@@ -4,8 +4,8 @@ const { CallTimeoutError } = require('../errors');
 
 /** @import { Session } from '../protocol/session' */
 
-// The longest delay that setTimeout accepts.
-const LONGEST_MS = 2 ** 31 - 1;
+// The longest time between two checks while calls are in flight.
+const CHECK_MS = 250;
 
 // The keys are symbols, because the objects that have them are the ctx of handlers.
 /** True for a call that has exceeded the limit. Its emits are ignored. */
@@ -16,18 +16,64 @@ const IS_WAITING = Symbol('isWaiting');
 const ON_ABANDON = Symbol('onAbandon');
 
 /** @typedef {{ [IS_ABANDONED]?: boolean, [IS_WAITING]?: boolean, [ON_ABANDON]?: () => void }} Limited */
-/** @typedef {{ call: Limited, due: number, fail: (error: unknown) => void }} Flight a call in flight; due is by performance.now */
+
+/** A call in flight, and a node of CallLimit's list. It stands in for a promise, because one more for each call would take too long. */
+class Flight {
+  /** @type {Flight} */
+  older = this;
+  /** @type {Flight} */
+  newer = this;
+  seen = 0; // when a check first saw it, by performance.now
+  #hasEnded = false;
+  /** @type {(() => void) | undefined} */
+  #onEnd;
+
+  /**
+   * @param {Limited} call
+   * @param {(error: unknown) => void} failed
+   */
+  constructor(call, failed) {
+    this.call = call;
+    this.failed = failed;
+  }
+
+  /**
+   * Has one function called when the call has been answered.
+   * @param {() => void} onEnd
+   */
+  then(onEnd) {
+    if (this.#hasEnded) onEnd();
+    else this.#onEnd = onEnd;
+  }
+
+  end() {
+    this.#hasEnded = true;
+    this.#onEnd?.();
+  }
+
+  /** @param {Flight} head of the list */
+  append(head) {
+    this.older = head.older;
+    this.newer = head;
+    head.older.newer = this;
+    head.older = this;
+  }
+
+  remove() {
+    this.older.newer = this.newer;
+    this.newer.older = this.older;
+  }
+}
 
 /**
  * Fails the calls of asynchronous handlers that take too long. A promise can't be cancelled, so the call is abandoned: it continues, and
- * its result is ignored. All calls share one timer.
+ * its result is ignored. A call's time counts from the first periodic check that sees it, so that calls need not read the clock.
  */
 class CallLimit {
   #session;
   #secs;
   #handler;
-  /** @type {Set<Flight>} */
-  #flights = new Set(); // oldest first
+  #head = new Flight({}, () => {}); // of a circular list, which continues with the oldest call
   #isCheckDue = false;
 
   /**
@@ -41,64 +87,69 @@ class CallLimit {
   }
 
   /**
-   * Returns a promise that settles like the given one, or is rejected with a CallTimeoutError when the limit passes.
-   * @template T
-   * @param {Promise<T>} later
+   * Calls done or failed when a promise settles, or failed with a CallTimeoutError when the limit passes first. The result can be awaited
+   * once, and resolves after that.
+   * @param {Promise<unknown>} later
    * @param {Limited} call the ctx of the handler
-   * @returns {Promise<T>}
+   * @param {(result: unknown) => void} done
+   * @param {(error: unknown) => void} failed
    */
-  watch(later, call) {
-    if (this.#secs === Infinity) return later;
-    return new Promise((resolve, reject) => {
-      const flight = { call, due: performance.now() + 1000 * this.#secs, fail: reject };
-      this.#flights.add(flight);
-      if (!this.#isCheckDue) this.#checkAfter(1000 * this.#secs);
-      later.then(
-        (result) => {
-          this.#end(flight);
-          resolve(result);
-        },
-        (error) => {
-          this.#end(flight);
-          reject(error);
-        },
-      );
-    });
+  watch(later, call, done, failed) {
+    const flight = new Flight(call, failed);
+    flight.append(this.#head);
+    if (!this.#isCheckDue) this.#checkSoon();
+    later.then(
+      (result) => this.#settle(flight, done, result),
+      (error) => this.#settle(flight, failed, error),
+    );
+    return flight;
   }
 
-  /** @param {Flight} flight */
-  #end(flight) {
-    if (!this.#flights.delete(flight) && flight.call[IS_ABANDONED]) this.#session.abandonedCalls -= 1;
+  /**
+   * @param {Flight} flight
+   * @param {(outcome: unknown) => void} answer
+   * @param {unknown} outcome
+   */
+  #settle(flight, answer, outcome) {
+    if (flight.call[IS_ABANDONED]) {
+      this.#session.abandonedCalls -= 1;
+      return;
+    }
+    flight.remove();
+    answer(outcome);
+    flight.end();
   }
 
-  /** @param {number} ms */
-  #checkAfter(ms) {
+  #checkSoon() {
     this.#isCheckDue = true;
-    setTimeout(() => this.#check(), Math.min(ms, LONGEST_MS)).unref();
+    if (this.#secs < Infinity) setTimeout(() => this.#check(), Math.min(CHECK_MS, (1000 * this.#secs) / 10)).unref();
   }
 
   #check() {
-    this.#isCheckDue = false;
     const now = performance.now();
-    for (const flight of this.#flights) {
-      if (flight.due > now) return this.#checkAfter(flight.due - now);
-      this.#flights.delete(flight);
-      if (!flight.call[IS_WAITING]) this.#abandon(flight);
+    const overdue = [];
+    for (let flight = this.#head.newer; flight !== this.#head; flight = flight.newer) {
+      flight.seen ||= now;
+      if (now - flight.seen >= 1000 * this.#secs && !flight.call[IS_WAITING]) overdue.push(flight);
     }
-    return undefined;
+    for (const flight of overdue) this.#abandon(flight);
+    this.#isCheckDue = false;
+    if (this.#head.newer !== this.#head) this.#checkSoon();
   }
 
   /** @param {Flight} flight */
-  #abandon({ call, fail }) {
-    call[IS_ABANDONED] = true;
+  #abandon(flight) {
+    flight.remove();
+    flight.call[IS_ABANDONED] = true;
     this.#session.abandonedCalls += 1;
-    call[ON_ABANDON]?.();
+    flight.call[ON_ABANDON]?.();
     const error = new CallTimeoutError(
       `the call took longer than ${this.#secs}s: if it needs more time, raise topology.subprocess.timeout.secs`,
     );
     const handler = this.#handler();
     error.at = handler && require('../diagnostics/code_place').of(handler);
-    fail(error);
+    flight.failed(error);
+    flight.end();
   }
 }
 

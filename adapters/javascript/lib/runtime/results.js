@@ -51,8 +51,8 @@ class Results {
   }
 
   /**
-   * Emits one item: an array is the values of a tuple, and {values, id, stream, anchors, task} has options too. With several fields, another
-   * object has the values by name. Anything else is the only value.
+   * Emits one item: an array is the values of a tuple, and {values, id, stream, anchors, task} has options too. With several fields,
+   * another object has the values by name. Anything else is the only value.
    * @param {unknown} item
    * @param {EmitFunction} emit
    */

@@ -178,7 +178,7 @@ class KeyedRunner extends BoltRunner {
       if (streamOf(tuples[0]) === TIMER_STREAM) result = this.#timer.call(this.hooks, valuesOf(tuples[0])[0], call);
       else result = this.#gathers ? this.hooks.batch(lane.entry.value, [...tuples], call) : this.hooks.process(anchors, call);
       const later = this.results.emit(result, call, this.returning);
-      this.checkResult(await (later ? this.limit.watch(later, call) : result));
+      this.checkResult(await (later ? new Promise((resolve, reject) => void this.limit.watch(later, call, resolve, reject)) : result));
       changes.check();
     } catch (error) {
       hasFailed = true;

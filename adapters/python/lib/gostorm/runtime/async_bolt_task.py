@@ -18,8 +18,9 @@ if TYPE_CHECKING:
 class _Handling:
     """One call of a handler."""
 
-    def __init__(self, anchors: Sequence[Tuple]) -> None:
+    def __init__(self, anchors: Sequence[Tuple], number: int | None) -> None:
         self.anchors = anchors
+        self.number = number  # of a tuple that came in a batch, which is much faster than ids_of
         self.emitted = False
         self.has_timed_out = False  # a thread that it waited for may still emit
 
@@ -49,7 +50,9 @@ class AsyncBoltTask(BoltTask):
 
     def current(self) -> int | str | None:
         handling = _handling.get(None)
-        return self.ids_of(handling.anchors) if handling else None
+        if handling is None:
+            return None
+        return self.ids_of(handling.anchors) if handling.number is None or not handling.anchors else handling.number
 
     def emit(self, *args: Any, **options: Any) -> list[int] | None:
         handling = _handling.get(None)
@@ -91,7 +94,8 @@ class AsyncBoltTask(BoltTask):
                 while len(self._running) >= limit:
                     await self._wait(*self._running)
                 self._running[asyncio.Task(self._handle(tup), loop=loop)] = monotonic()  # EventLoop needn't look at it
-                self._note_busy()
+                if len(self._running) == 1:  # otherwise an older handler is noted
+                    self._note_busy()
         while self._running:
             await self._wait(*self._running)
 
@@ -149,7 +153,7 @@ class AsyncBoltTask(BoltTask):
 
     async def _handle(self, tup: Tuple) -> None:
         is_tick = tup.is_tick()
-        handling = _Handling([tup])
+        handling = _Handling([tup], None if is_tick else tup._gostorm_number)
         _handling.set(handling)
         try:
             call = self.component.process_tick if is_tick else self.call_for

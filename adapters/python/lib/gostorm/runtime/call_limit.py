@@ -34,7 +34,11 @@ class CallLimit:
         self._is_check_due = False
 
     def __enter__(self) -> None:
-        self._begin(monotonic())
+        if self._secs is not None:
+            self._started[asyncio.current_task(self._loop)] = monotonic()
+            if not self._is_check_due:
+                self._is_check_due = True
+                self._loop.call_later(min(CHECK_SECS, self._secs / 4), self._check, self._secs)
 
     def __exit__(self, kind: object, error: BaseException | None, traceback: TracebackType | None) -> None:
         task = asyncio.current_task(self._loop)
@@ -48,20 +52,13 @@ class CallLimit:
     async def part(self, awaitable: Awaitable[Any]) -> Any:
         """Returns the result of an awaitable of the one handler that is running, whose time counts from its start."""
         with self:
-            self._begin(self._session.busy_since or monotonic())
+            if self._secs is not None and self._session.busy_since is not None:
+                self._started[asyncio.current_task(self._loop)] = self._session.busy_since
             return await awaitable
 
     def stop_clock(self) -> None:
         """Exempts the rest of the current call, which only waits for its turn."""
         self._started.pop(asyncio.current_task(self._loop), None)
-
-    def _begin(self, started: float) -> None:
-        if self._secs is None:
-            return
-        self._started[asyncio.current_task(self._loop)] = started
-        if not self._is_check_due:
-            self._is_check_due = True
-            self._loop.call_later(min(CHECK_SECS, self._secs / 4), self._check, self._secs)
 
     def _check(self, secs: float) -> None:
         now = monotonic()

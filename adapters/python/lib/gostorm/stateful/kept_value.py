@@ -18,6 +18,12 @@ def checked_text(value: Any, path: Callable[[], str]) -> str:
     """Returns the value of a state, or the position of a spout, as JSON text. path: returns what has the value, for errors.
 
     Raises StateError if the value would come back as another one, because user code would notice that only after a restart."""
+    if type(value) is list:  # the usual value is a short list of integers, whose repr takes much less time than the JSON encoder
+        for inner in value:
+            if type(inner) is not int:
+                break
+        else:
+            return repr(value).replace(" ", "")
     try:
         text = text_of(value, path)
     except EmitError as error:
