@@ -5,7 +5,8 @@ const { DefinitionError } = require('./errors');
 const { fieldOf } = require('./tuple');
 
 /** @import { UserSource } from './component' */
-/** @import { BatchHandler, BatchOptions, BoltHooks, Tuple } from './index' */
+/** @import { BatchHandler, BatchOptions, BoltHooks } from './index' */
+/** @import { Tuple } from './tuple' */
 
 /**
  * A bolt that collects tuples and handles them every few seconds, group by group, and a group that has maxSize tuples at once.

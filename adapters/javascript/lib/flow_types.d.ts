@@ -34,8 +34,9 @@ type Values = readonly unknown[] | [];
 /** The same by name. */
 type Named<N extends readonly string[]> = Record<N[number], unknown>;
 type Later<V> = V | PromiseLike<V>;
+type Many<E> = Iterable<E> | AsyncGenerator<E>;
 /** The values that flatMap makes of a result. A string is one value. */
-type Elements<V> = V extends null | undefined | void ? never : V extends string ? V : V extends Iterable<infer E> ? E : V;
+type Elements<V> = V extends null | undefined | void ? never : V extends string ? V : V extends Many<infer E> ? E : V;
 
 type Grouped<C extends Carried, K extends string> = { key: K; window: C['window']; late: Untyped };
 type WindowFields<O> = { window_start: string; window_end: string } & (O extends { early: true | number } ? { final: boolean } : {});
@@ -125,11 +126,11 @@ export interface Flow<R = any, C extends Carried = any> {
   flatMap<N extends string, V>(field: N | readonly [N], call: (tuple: FlowTuple<R>) => V): Flow<One<N, Elements<Awaited<V>>>, Plain>;
   flatMap<const N extends readonly string[], V extends Values>(
     fields: N,
-    call: (tuple: FlowTuple<R>) => Later<Iterable<V> | null | undefined | void>,
+    call: (tuple: FlowTuple<R>) => Later<Many<V> | null | undefined | void>,
   ): Flow<Zipped<N, V>, Plain>;
   flatMap<const N extends readonly string[], V extends Named<N>>(
     fields: N,
-    call: (tuple: FlowTuple<R>) => Later<Iterable<V> | null | undefined | void>,
+    call: (tuple: FlowTuple<R>) => Later<Many<V> | null | undefined | void>,
   ): Flow<V, Plain>;
   /** Adds fields to each tuple. The function returns their values as that of map. */
   each<N extends string, V>(field: N | readonly [N], call: (tuple: FlowTuple<R>) => V): Flow<With<R, One<N, Awaited<V>>>, Plain>;

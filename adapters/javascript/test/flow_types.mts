@@ -68,6 +68,13 @@ topology('typed', (t) => {
   matches.peek((m) => m.user);
   visits.join<{ amount: number }>(payments, { on: 'user', within: 60 }).peek((j) => is<number>()(j.amount));
 
+  // Results by name.
+  visits.map(['who', 'n'], (v) => ({ n: 1, who: v.user })).peek((r) => is<string>()(r.who));
+  visits.each(['a', 'b'], async () => ({ a: 1, b: '' })).peek((r) => is<number>()(r.a));
+  visits.flatMap('word', async function* (v) { yield v.page; }).peek((r) => is<string>()(r.word));
+  // @ts-expect-error it lacks n
+  visits.map(['who', 'n'], (v) => ({ who: v.user }));
+
   // Flows without declared fields accept any.
   const loose = t.stream('loose', builtin('lines'));
   loose.each('size', (l) => l.line.length).groupBy('whatever').tumblingWindow(60).sum('size').peek((l) => l.whatever);

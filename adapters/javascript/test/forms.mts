@@ -9,6 +9,7 @@ const forms = [
   bolt(['m'], (t) => [t.n * 2]),
   bolt(['m'], ({ n }, { log: own }) => (own.info(n), [[n], [n + 1]])),
   bolt(['m'], (t, { emit }) => emit([t.n * 2])),
+  bolt(['m'], (t, { emit }) => emit({ m: t.n * 2 })),
   bolt(['m'], async ({ n }, { emit }) => {
     const tasks: number[] = await emit([n], { taskIds: true });
     emit.to('late')([tasks.length]);

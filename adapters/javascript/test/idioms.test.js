@@ -33,6 +33,7 @@ for (const [handler, emitted, options] of [
 
 for (const [handler, message] of [
   ['(t, { emit }) => emit({ a: 1, bb: 2 })', /^topology.mjs:3: .*needs exactly the keys a, b, and this one lacks b and has the unknown key bb/],
+  ['(t) => [new Map().keys(), 2]', /^topology.mjs:3: .*field a is an iterator/],
   ['(t) => ({ ...t, b: 2 })', /^topology.mjs:3: .*lacks a. The fields of a tuple are copied by { ...t.toJSON\(\) }/],
 ]) {
   test(`is refused: ${handler}`, async (t) => assert.match((await outcome(t, handler)).said[0], message));
@@ -41,6 +42,7 @@ for (const [handler, message] of [
 for (const [handler, message] of [
   ['(t, { emit }) => { if (t.x > 5) emit([0, 0]); return [1, 2]; }', /has returned an array, which is not emitted/],
   ['async (t, { emit }) => ({ a: 1, b: 2 })', /has returned an object, which is not emitted/],
+  ['{ process() {}, *close() {} }', /close is a generator, so its code never runs/],
   ['(t, { emit }) => [1].map(async () => {})', /use Promise.all/],
   ['(t, { emit }) => [1].forEach(async (n) => emit([await n, 2]))', /emit is called after its tuple was acked/],
 ]) {
@@ -57,9 +59,11 @@ test('a spout that takes ctx and returns a tuple gets a warning', async (t) => {
   assert.match((await host.command('next'))[0].msg, /has returned an array, which is not emitted/);
 });
 
-test('a step of a flow returns its fields by name', async (t) => {
+test('a step of a flow yields its fields by name, and may be an async generator', async (t) => {
   const source = `import { spout, topology } from 'gstorm';
-    export default topology('t', (t) => { t.stream('source', spout(['word'], () => {})).map(['a', 'b'], ({ word }) => ({ b: word, a: 1 })); });`;
+    export default topology('t', (t) => {
+      t.stream('source', spout(['word'], () => {})).flatMap(['a', 'b'], async function* ({ word }) { yield { b: word, a: 1 }; });
+    });`;
   const { topology } = await Describing.of(t, source);
   const plan = { last: topology.steps.at(-1).key, steps: [{ source: 'source', emits: ['a', 'b'] }] };
   const host = await Host.task(t, source, { outputs: { default: ['a', 'b'] }, env: { GSTORM_STEPS: JSON.stringify(plan) } });

@@ -119,3 +119,40 @@ def test_what_a_dataclass_would_lose_is_refused():
         state.text(totals, str)
     with pytest.raises(StateError, match="Counter, and not dict"):
         state.text(Totals(Counter()), str)
+
+
+def test_in_with_the_name_of_a_field_gets_a_warning(sources):
+    host, emitted, _ = outcome(sources, "return ['word' in tup, 'w' in tup]")
+    assert emitted[0] == [False, True]
+    assert "write 'word' in tup.fields" in host.stderr()
+
+
+def test_awaiting_a_cancelled_task_fails_only_the_tuple(sources):
+    host, _, errors = outcome(sources, "import asyncio; task = asyncio.Future(); task.cancel(); await task", "async def")
+    assert len(errors) == 2 and host.finish() == 0
+
+
+def test_a_window_may_be_async(sources):
+    host = bolt(sources, """
+        class B(WindowBolt):
+            length = "call"
+            async def process_window(self, window, tups): return len(tups)
+        """, inputs={"source": ["tuples"]})
+    assert host.emitted([{"a": 1}]) == [[1]]
+
+
+def test_a_field_self_in_keywords(sources):
+    host = bolt(sources, "class B(Bolt):\n    def process(self, **fields): pass", inputs={"source": ["self"]})
+    assert "write (self, /, **fields)" in host.handle(1)[0]["msg"]
+
+
+def test_a_generator_that_would_never_run(sources):
+    problems = sources.describe("""
+        from gostorm import Topology, Writer
+        class B(Writer):
+            def cleanup(self): yield
+            def write(self, tups, commit): yield
+        class T(Topology):
+            b = B.spec(inputs=["source"])
+        """).topology["problems"]
+    assert [(problem["severity"], problem["at"]["line"]) for problem in problems] == [("warning", 4), ("error", 5)]

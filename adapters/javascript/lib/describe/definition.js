@@ -22,6 +22,7 @@ const wire = require('../protocol/wire_values');
  * @property {Record<string, unknown>} config
  * @property {string[]} [features] see Component.features
  * @property {Problem[]} [warnings] see Component.warnings
+ * @property {{ file: string }} [at] where it is defined
  */
 /** @typedef {string | Definition} From a component by its id or its definition */
 /** @typedef {string | string[]} Names */

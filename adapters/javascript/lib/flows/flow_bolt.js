@@ -167,6 +167,13 @@ function elements(result) {
   return typeof result === 'object' && typeof result[Symbol.iterator] === 'function' ? result : [result];
 }
 
+/** @param {AsyncIterable<unknown>} items */
+async function collected(items) {
+  const all = [];
+  for await (const item of items) all.push(item);
+  return all;
+}
+
 /** @type {Record<string, (step: PlannedStep, fields: string[]) => Stage>} */
 const STAGES = {
   map(step, fields) {
@@ -174,7 +181,8 @@ const STAGES = {
     return (rows) => results(rows, call, (made) => made.map(row));
   },
   flat_map(step, fields) {
-    const [call, row] = [caller(step, fields), values(step)];
+    const [own, row] = [caller(step, fields), values(step)];
+    const call = step.call?.constructor.name === 'AsyncGeneratorFunction' ? (/** @type {Row} */ each) => collected(own(each)) : own;
     return (rows) => results(rows, call, (made) => {
       const all = [];
       for (let i = 0; i < made.length; i++) {

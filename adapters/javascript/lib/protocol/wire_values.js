@@ -10,7 +10,7 @@ const { EmitError } = require('../errors');
 //   Buffer, Uint8Array -> {"__b64": "..."}, which is read as a Buffer
 //   object with toJSON -> the result of toJSON; other objects -> their own properties, without undefined ones
 //
-// undefined, NaN, Infinity, functions, symbols, promises, errors and regular expressions are rejected with an EmitError.
+// undefined, NaN, Infinity, functions, symbols, promises, iterators, errors and regular expressions are rejected with an EmitError.
 
 const MAX_DEPTH = 100;
 const BYTES_KEY = '__b64';
@@ -149,12 +149,18 @@ function isList(value) {
 function isRejected(value) {
   return (
     isPromise(value) ||
+    isIterator(value) ||
     value instanceof Error ||
     value instanceof RegExp ||
     value instanceof ArrayBuffer ||
     value instanceof WeakMap ||
     value instanceof WeakSet
   );
+}
+
+/** @param {object} value */
+function isIterator(value) {
+  return 'next' in value && (Symbol.iterator in value || Symbol.asyncIterator in value) && Object.keys(value).length === 0;
 }
 
 /** @param {object} value */
@@ -167,6 +173,7 @@ function nameOf(value) {
   if (typeof value === 'number') return `${value}, which JSON has no number for`;
   if (value === undefined || value === null) return 'undefined';
   if (typeof value === 'object' && isPromise(value)) return 'a Promise: await it first';
+  if (typeof value === 'object' && isIterator(value)) return 'an iterator: put its elements into an array first';
   const type = typeof value === 'object' ? value.constructor.name : typeof value;
   return `a ${type}, which can't be sent: give it toJSON, or emit its parts`;
 }

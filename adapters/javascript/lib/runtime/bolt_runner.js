@@ -72,6 +72,7 @@ class BoltRunner {
   async open() {
     this.hooks = await this.bolt.newHooks();
     this.bolt.checkHooks(this.hooks);
+    this.results.checkHooks(this.hooks);
     if (this.collector.hasOutput) this.returning = this.returningHandler();
     await (this.hooks.prepare ?? this.hooks.open)?.call(this.hooks, new this.Call());
   }

@@ -6,7 +6,7 @@
  * Makes the function emit(values, options) that handlers get, with emit.to(stream) and emit.direct(task), which return
  * the same function for another stream or task.
  * @template {EmitOptions} Options
- * @param {(values: unknown[], options?: Options) => unknown} write
+ * @param {(values: any, options?: Options) => unknown} write
  * @param {EmitOptions} [preset]
  * @returns {Emit<Options>}
  */

@@ -84,6 +84,17 @@ class Results {
   }
 
   /**
+   * Warns of hooks that are generators, although nothing iterates over their results.
+   * @param {Record<string, any>} hooks
+   */
+  checkHooks(hooks) {
+    for (const name of ['prepare', 'open', 'close']) {
+      if (/GeneratorFunction$/.test(hooks[name]?.constructor?.name))
+        this.#warn(`${name} is a generator, so its code never runs: make it a function that calls emit`, hooks[name]);
+    }
+  }
+
+  /**
    * Reports whether a result is an array of tuples. [] is none.
    * @param {unknown} result
    */

@@ -65,6 +65,16 @@ class Tuple:
         except ValueError:
             raise AttributeError(self._unknown(name)) from None
 
+    def __contains__(self, value: object) -> bool:
+        """Searches the values, as in any sequence. Warns if that misses the name of a field, as a search in a dict would not."""
+        if value in self.values:
+            return True
+        if isinstance(value, str) and value in self.fields:
+            import warnings
+
+            warnings.warn(f"{value!r} in tup searches the values. For the field, write {value!r} in tup.fields", stacklevel=2)
+        return False
+
     def __len__(self) -> int:
         return len(self.values)
 

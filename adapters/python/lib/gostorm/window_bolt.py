@@ -53,11 +53,12 @@ class WindowBolt(Bolt):
     zone: str | None = None  # the time zone in which days begin
 
     def process_window(self, window: Window, tups: list[WindowTuple]) -> Any:
-        """Called with each window and its tuples, by their times. What it returns is emitted as by Bolt.process."""
+        """Called with each window and its tuples, by their times. What it returns is emitted as by Bolt.process. May be async."""
         raise NotImplementedError(f"{type(self).__name__} has no method process_window")
 
     def process(self, tup: Tuple) -> Any:
-        return self.process_window(Window(tup, self.length != CALL), window_tuples(tup["tuples"]))
+        output = self.process_window(Window(tup, self.length != CALL), window_tuples(tup["tuples"]))
+        return output if self._gostorm is None else self._task.result_of(output)
 
     def gostorm_origin(self) -> Any:
         return self.process_window

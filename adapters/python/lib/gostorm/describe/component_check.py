@@ -24,6 +24,7 @@ def component_problems(topology: DeclaredTopology) -> Iterator[Problem]:
             yield Problem(f"{spec.component_cls.__name__} has no method {missing}", at=spec.at)
         elif handler:
             yield from _parameter_problems(spec, handler, topology)
+        yield from _generator_problems(spec.component_cls)
         if states or getattr(spec.component_cls, "gostorm_has_timers", bool)():
             from gostorm.describe.state_check import state_mistake
 
@@ -34,6 +35,18 @@ def component_problems(topology: DeclaredTopology) -> Iterator[Problem]:
             message = f"{spec.component_cls.__name__} has the method {positions[0]}: to resume at its offset, a spout needs " \
                       "both position and seek"
             yield Problem(message, at=spec.at, severity="warning")  # the method may have another purpose
+
+
+def _generator_problems(component: type) -> Iterator[Problem]:
+    """Yields a problem for each method with yield whose result nothing iterates over, so that its code never runs."""
+    from gostorm.runtime.handler import Handler
+
+    is_writer = any(base.__module__ == "gostorm.writer" for base in component.__mro__)
+    for name in ("initialize", "cleanup", *(["write"] if is_writer else [])):
+        method = getattr(component, name, None)
+        if method is not None and Handler(method, is_method=True).is_generator:
+            yield Problem(f"{component.__name__}.{name} has a yield, so its code never runs: remove it, or call self.emit",
+                          severity="error" if name == "write" else "warning", at=Position.of_function(method))
 
 
 def _parameter_problems(spec: Spec, handler: Handler, topology: DeclaredTopology) -> Iterator[Problem]:

@@ -46,7 +46,10 @@ class AsyncBoltTask(BoltTask):
     read."""
 
     def work(self) -> None:
-        self.event_loop().run(self._work())
+        try:
+            self.event_loop().run(self._work())
+        finally:
+            self._has_stopped = True
 
     def current(self) -> int | str | None:
         handling = _handling.get(None)
@@ -79,6 +82,7 @@ class AsyncBoltTask(BoltTask):
     def open(self) -> None:
         super().open()
         self._limit = self.event_loop().limit
+        self._has_stopped = False
         self._is_flush_due = False
         self._hangup: Hangup | None = None
         self.session.keeps_tuples = lambda: True  # other coroutines may ack them
@@ -161,11 +165,13 @@ class AsyncBoltTask(BoltTask):
                 await self._emit_result(call(tup), handling)
             if self.component.auto_ack or is_tick:
                 self.ack(tup)
-        except Exception as error:
+        except (Exception, asyncio.CancelledError) as error:  # a handler can await something that was cancelled
+            if self._has_stopped and not isinstance(error, Exception):
+                raise
             handling.anchors = ()
             handling.has_timed_out = isinstance(error, CallTimeoutError)
             self.report_and_fail(error, tup)
-            if not self.continues_after(error):
+            if isinstance(error, Exception) and not self.continues_after(error):
                 raise
 
     async def _emit_result(self, result: Any, handling: _Handling) -> None:

@@ -33,6 +33,7 @@ class Handler:
         self._positional: list[str] = []
         self._is_wrapped = hasattr(getattr(function, "__func__", function), "__wrapped__")
         self._is_bound_to_tuple = False
+        self._receiver: str | None = None  # the name of self, if a keyword can collide with it
         self.file: str | None = code and code.co_filename
         self.line: int = code.co_firstlineno if code else 0
         if code is None:  # a callable of another kind gets the tuple
@@ -40,6 +41,8 @@ class Handler:
             return
         positional = list(code.co_varnames[: code.co_argcount])[1 if is_method else 0:]
         self._positional = positional
+        if is_method and code.co_argcount and not code.co_posonlyargcount:
+            self._receiver = code.co_varnames[0]
         keyword_only = list(code.co_varnames[code.co_argcount : code.co_argcount + code.co_kwonlyargcount])
         with_default = positional[len(positional) - len(plain.__defaults__ or ()):] if plain.__defaults__ else []
         keyword_defaults = plain.__kwdefaults__ or {}
@@ -77,13 +80,11 @@ class Handler:
             return call
         missing = self.missing(fields)
         if missing:
-            message = f"{self._name()} takes {', '.join(missing)}, which tuples from {source} don't have (they have: " \
-                      f"{', '.join(fields)})"
-
-            def raise_missing(tup: Tuple) -> Any:
-                raise EmitError(message)
-
-            return raise_missing
+            return _raising(f"{self._name()} takes {', '.join(missing)}, which tuples from {source} don't have (they have: "
+                            f"{', '.join(fields)})")
+        if self.everything and self._receiver in fields:
+            return _raising(f"{self._name()} can't take the field {self._receiver} by keyword, because a "
+                            f"parameter has this name: write ({self._receiver}, /, **fields)")
         places = [(name, fields.index(name)) for name in self._wanted(fields)]
         if "tup" in self.names and "tup" not in fields:
             return lambda tup: call(tup=tup, **{name: tup._gostorm_row[index] for name, index in places})
@@ -102,6 +103,13 @@ class Handler:
 
     def _name(self) -> str:
         return getattr(self.function, "__qualname__", repr(self.function))
+
+
+def _raising(message: str) -> Callable[[Tuple], Any]:
+    def raise_mistake(tup: Tuple) -> Any:
+        raise EmitError(message)
+
+    return raise_mistake
 
 
 def plain_function(function: Any) -> Any:
