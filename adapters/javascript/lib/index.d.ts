@@ -69,7 +69,7 @@ export interface SpoutEmitOptions extends EmitOptions {
 }
 
 /** The values of a tuple by name: an object whose keys are exactly the fields. They are checked at run time. */
-export type Named = object & { [Symbol.iterator]?: never };
+export type Named = { [field: string]: any; [Symbol.iterator]?: never };
 
 /** Emits a tuple. Throws an error if it can't be sent. */
 export interface Emit<Options extends EmitOptions> {
