@@ -152,10 +152,11 @@ class StateTask(BoltTask):
                         output = call_with_values(*values)
                     if is_async:
                         output = self.result_of(output)
-                    if output is not None and not self._emitted:
-                        self.emit_output(output)
-                    elif output is not None:
-                        self.warn_of_ignored_result(origin)
+                    if output is not None:
+                        if self._emitted:
+                            self.warn_of_ignored_result(origin)
+                        else:
+                            self.emit_output(output)
                     if self._is_refused:
                         self._refuse(number, entry)
                         continue
