@@ -94,7 +94,7 @@ func (t *Topology) Promise() string {
 		case c.Config[Guarantee] == AtMostOnce:
 			why, weakest = "can lose messages", "neither at least once nor exactly once"
 		case c.Kind == BoltKind && c.Config[Guarantee] == AtLeastOnce && heard[c.ID] && c.Implementation.Type == FileImplementation:
-			why = "emits without anchors"
+			why = "does not anchor its emits by default"
 		case c.Kind == BoltKind && c.Config[Guarantee] == AtLeastOnce:
 			why = "can repeat a write"
 		case c.Kind == SpoutKind && !t.positioned(c):

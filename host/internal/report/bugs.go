@@ -15,7 +15,7 @@ var bugClasses = slices.Concat(
 	[]string{"AttributeError", "UnboundLocalError", "ValueError", "ImportError", "ModuleNotFoundError", "RecursionError"}, // Python
 	[]string{"AssertionError", "InvalidOperation", "DivisionByZero", "FrozenInstanceError"},
 	[]string{"ReferenceError"}, // JavaScript
-	[]string{"DefinitionError", "NotAvailableError", "EmitError", "StateError"}, // gstorm's libraries
+	[]string{"DefinitionError", "NotAvailableError", "EmitError", "StateError", "NoTupleError"}, // gstorm's libraries
 )
 
 // namedClass finds the class in the summary of an error of the classic protocol, which has no field for it.

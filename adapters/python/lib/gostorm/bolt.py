@@ -23,6 +23,7 @@ TICK_CONFIG = "topology.tick.tuple.freq.secs"
 STATE_CONFIG = "gstorm.state"
 TIMERS_CONFIG = "gstorm.timers"
 CONCURRENCY_CONFIG = "gstorm.concurrency"
+UNANCHORED_CONFIG = {"gstorm.guarantee": "at least once"}
 
 
 class _Key:
@@ -138,7 +139,8 @@ class Bolt(Component):
         ticks = {} if cls.tick_secs is None else {TICK_CONFIG: cls.tick_secs}
         states = {name: state.options() for name, state in declared_states(cls).items()}
         timers = {TIMERS_CONFIG: True} if cls.gostorm_has_timers() else {}
-        return {**ticks, **({STATE_CONFIG: states} if states or timers else {}), **timers, **super().gostorm_config()}
+        unanchored = {} if cls.auto_anchor else UNANCHORED_CONFIG
+        return {**ticks, **({STATE_CONFIG: states} if states or timers else {}), **timers, **unanchored, **super().gostorm_config()}
 
     @classmethod
     def gostorm_has_timers(cls) -> bool:
