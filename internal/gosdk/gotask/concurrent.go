@@ -25,6 +25,7 @@ const (
 type concurrentBolt struct {
 	*boltTask
 	limit    int
+	longest  callLimit
 	ordered  bool   // calls are answered in the order in which they began
 	declared states // the bolt's states before their first use; each slot has a copy for the changes of its calls
 
@@ -61,6 +62,7 @@ type slot struct {
 	sink    boltSink
 	emitter *gstorm.Collector
 	effects multilang.PackedBatch
+	limited limitedContext
 }
 
 // withConcurrency returns the runner for the concurrency that a bolt is declared with.
@@ -71,6 +73,9 @@ func withConcurrency(b *boltTask) (runner, error) {
 	}
 	c := &concurrentBolt{boltTask: b, limit: limit, lanes: map[string]*lane{}, running: map[*slot]time.Time{}}
 	c.change.L = &c.mu
+	if c.longest, err = callLimitOf(b.task.Config); err != nil {
+		return nil, err
+	}
 	c.ordered, _, err = b.task.Config.Bool(gstorm.ConcurrencyOrdered)
 	switch {
 	case err != nil:
@@ -216,7 +221,9 @@ func (c *concurrentBolt) execute(ctx context.Context, s *slot, key *keyState, t 
 		states.batch = append(states.batch[:0], key)
 		states.begin(0)
 	}
-	err := guard.Call(func() error { return c.called.Execute(ctx, &t.Tuple, s.emitter) })
+	err := s.limited.call(ctx, c.longest, func(ctx context.Context) error {
+		return guard.Call(func() error { return c.called.Execute(ctx, &t.Tuple, s.emitter) })
+	})
 	if err == nil {
 		err = s.sink.err
 	}
@@ -270,14 +277,14 @@ func (c *concurrentBolt) inUse(key []byte) *keyState {
 	return nil
 }
 
-// oldestCall returns for how long the oldest call has been running; 0: there is none.
+// oldestCall returns for how long the oldest call has been running, as the host is told it; 0: there is none.
 func (c *concurrentBolt) oldestCall() (longest time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, since := range c.running {
 		longest = max(longest, time.Since(since), time.Millisecond)
 	}
-	return longest
+	return c.longest.shown(longest)
 }
 
 func (c *concurrentBolt) finish(ctx context.Context) error {
