@@ -140,7 +140,8 @@ class Bolt(Component):
         states = {name: state.options() for name, state in declared_states(cls).items()}
         timers = {TIMERS_CONFIG: True} if cls.gostorm_has_timers() else {}
         unanchored = {} if cls.auto_anchor else UNANCHORED_CONFIG
-        return {**ticks, **({STATE_CONFIG: states} if states or timers else {}), **timers, **unanchored, **super().gostorm_config()}
+        stateful = {STATE_CONFIG: states} if states or timers else {}
+        return {**ticks, **stateful, **timers, **unanchored, **super().gostorm_config()}
 
     @classmethod
     def gostorm_has_timers(cls) -> bool:
