@@ -61,8 +61,8 @@ func (l timeoutLog) add(t *task.Task, tuples int) {
 		return
 	}
 	if time.Since(entry.logged) >= remindEvery {
-		text := fmt.Sprintf("%s timed out: %s held %s for %s without an ack or a fail. If it needs more time, raise %s",
-			stats.Quantity(entry.tuples, "tuple"), t.Reports.Describe(t.Component.ID), itOrThem(entry.tuples), t.Settings.MessageTimeout, gstorm.TopologyMessageTimeout)
+		text := fmt.Sprintf("%s timed out: %s held %s for %s without an ack or a fail. A replay repeats side effects; if the bolt needs more time, raise %s",
+			stats.Quantity(entry.tuples, "tuple"), t.Reports.Describe(t.Component.ID), itOrThem(entry.tuples), t.Timeout(), gstorm.TopologyMessageTimeout)
 		t.Reports.Logger.Warn(text, slog.String("component", t.Component.ID))
 		entry = timedOut{logged: time.Now()}
 	}

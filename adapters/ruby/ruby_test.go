@@ -19,7 +19,7 @@ class Greeter < RedStorm::DSL::Spout
 end
 class Shouter < RedStorm::DSL::Bolt
   output_fields :shout
-  on_receive { |tuple| tuple[0].upcase }
+  on_receive(anchor: true) { |tuple| tuple[0].upcase }
 end
 class HelloWorldTopology < RedStorm::DSL::Topology
   spout Greeter

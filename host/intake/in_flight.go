@@ -170,7 +170,7 @@ func (f *InFlight) Answer(first, last uint64, answered func(id uint64, e *Tuple)
 	for id := first; id <= last; id++ {
 		if e := f.tuples.get(id); e != nil {
 			if !e.Input.Tick {
-				f.timeouts.answered, f.timeouts.heard = max(f.timeouts.answered, id), true
+				f.timeouts.answer(id)
 			}
 			answered(id, e)
 			f.drop(e)

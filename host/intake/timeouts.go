@@ -17,6 +17,7 @@ type Moment struct {
 type span struct {
 	upTo  uint64
 	since Moment
+	next  uint64 // the first ID that was unused when the clock first started
 	// fence is the first ID that was given out a whole timeout after since, by the wall clock; 0: none yet.
 	fence uint64
 }
@@ -34,9 +35,13 @@ type span struct {
 // Backpressure stops the clocks, because the answer may be unread behind a blocked emit. That can't be so once the component has
 // answered a tuple that it got a whole timeout later, and then the wall clock counts.
 //
+// A component that collects batches answers them in any order. So its answer to a tuple resets the clocks that had started when it had that tuple.
+//
 // The data path only records answers. Expire starts the clocks of many tuples at once.
 type timeouts struct {
 	limit    time.Duration // 0: none
+	batches  bool
+	lowest   uint64        // ID of the oldest tuple that was answered since the last call of Expire, if heard is set
 	answered uint64        // highest ID of an answered tuple; ticks do not count
 	heard    bool          // a tuple was answered since the last call of Expire
 	quiet    time.Duration // wall time since when none was
@@ -49,12 +54,27 @@ type timeouts struct {
 	forget  uint64 // tuples up to this ID may be dropped
 }
 
+// answer records the answer to a tuple.
+func (t *timeouts) answer(id uint64) {
+	if !t.heard || id < t.lowest {
+		t.heard, t.lowest = true, id
+	}
+	t.answered = max(t.answered, id)
+}
+
+// SetTimeout replaces the message timeout. batches says that the component may collect tuples, and then handle them in any order.
+func (f *InFlight) SetTimeout(limit time.Duration, batches bool) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.timeouts.limit, f.timeouts.batches = limit, batches
+}
+
 // start starts the clock of the tuples up to an ID.
-func (t *timeouts) start(list []span, upTo uint64, now Moment) []span {
+func (t *timeouts) start(list []span, upTo uint64, now Moment, next uint64) []span {
 	if upTo <= t.expired || len(list) > 0 && upTo <= list[len(list)-1].upTo {
 		return list
 	}
-	return append(list, span{upTo: upTo, since: now})
+	return append(list, span{upTo: upTo, since: now, next: next})
 }
 
 // due removes the spans whose time is over, and returns the highest ID in them; 0: there is none. next is the next unused ID.
@@ -87,6 +107,11 @@ func (f *InFlight) Expire(now Moment, timedOut func(id uint64, e *Tuple)) (ask b
 	if t.limit == 0 {
 		return false
 	}
+	for i := range t.reached {
+		if s := &t.reached[i]; t.batches && t.heard && t.lowest < s.next {
+			s.since, s.fence = now, 0
+		}
+	}
 	if t.heard || f.counted == 0 {
 		t.heard, t.quiet, t.returned = false, now.Wall, t.returned[:0]
 	}
@@ -96,15 +121,15 @@ func (f *InFlight) Expire(now Moment, timedOut func(id uint64, e *Tuple)) (ask b
 	}
 	handled := max(f.done, 1) - 1
 	if !now.Initializing {
-		t.reached = t.start(t.reached, f.inTurn(), now)
-		t.returned = t.start(t.returned, handled, now)
+		t.reached = t.start(t.reached, f.inTurn(), now, f.next)
+		t.returned = t.start(t.returned, handled, now, f.next)
 	}
 	upTo := max(t.due(&t.reached, now, f.next), t.due(&t.returned, now, f.next))
 	if upTo > t.expired {
 		for _, id := range f.trackedBetween(t.expired+1, upTo) {
 			timedOut(id, f.tuples.get(id))
 		}
-		t.overdue = t.start(t.overdue, upTo, now)
+		t.overdue = t.start(t.overdue, upTo, now, f.next)
 		t.expired = upTo
 	}
 	// A tuple that the component still works on stays, or the clock of the next one would start.

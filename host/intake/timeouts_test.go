@@ -113,3 +113,19 @@ func TestASkippedTupleTimesOutUnderLastingBackpressure(t *testing.T) {
 	table.pass(1, true)
 	table.expect(t, 1)
 }
+
+// A batching bolt handles its groups one after the other. It skips the first tuple, while new ones keep coming.
+func TestTuplesWaitForTheirBatch(t *testing.T) {
+	table := newTimedTable(50)
+	table.SetTimeout(testTimeout, true)
+	for id := uint64(50); id > 1; id-- {
+		table.pass(10, false)
+		table.answer(id)
+	}
+	table.expect(t)
+	for range 4 {
+		table.pass(10, false)
+		table.answer(table.add(1))
+	}
+	table.expect(t, 1)
+}

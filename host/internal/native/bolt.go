@@ -54,7 +54,7 @@ type nativeBolt struct {
 }
 
 func newNativeBolt(t *task.Task, bolt gstorm.Bolt) *nativeBolt {
-	t.InFlight = intake.NewInFlight(t.Settings.MessageTimeout, nil) // for held tuples
+	t.InFlight = intake.NewInFlight(t.Timeout(), nil) // for held tuples
 	late := intake.NewLateAnswers()
 	b := &nativeBolt{Task: t, bolt: bolt, handler: bolt, sink: nativeSink{Task: t, late: late}, late: late}
 	t.UseCursor(&b.cursor)

@@ -63,6 +63,9 @@ func (b *childBolt) run(ctx context.Context) error {
 			failing = 0
 		}
 		cause := b.died(err, failing)
+		if s != nil && s.inputClosed.Load() && b.Ending() && b.idle() {
+			s.loseLastResults(cause)
+		}
 		if b.Inputs.NeverAnswered() && b.Redeliveries == nil { // otherwise their effects are gone with the process
 			handled := b.Cause(err.Error())
 			handled.Unanswered = true

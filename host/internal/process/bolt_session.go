@@ -69,6 +69,7 @@ func newBoltSession(s *childSession, b *childBolt) *boltSession {
 	bs.frames.Packed = s.p.Extension().Has(multilang.FeaturePacked)
 	bs.limitFlow()
 	bs.Flushing.Possible.Store(s.p.Extension().Has(multilang.FeatureFlush))
+	bs.NoteBatches(bs.Flushing.Possible.Load())
 	// A library with state sends all effects of a tuple in one frame, and in a cycle the ack may wait for what derives from the emit.
 	bs.holds = s.Redeliveries != nil && s.Memory.Table == nil && s.Settings.Acks && !s.Component.FeedsBack()
 	bs.WakeUp() // to send the current log level
@@ -102,7 +103,7 @@ func (s *boltSession) serve(ctx context.Context) error {
 	if s.exitedEarly(death) {
 		return death
 	}
-	s.reportEnd(death)
+	s.reportEnd(death, !s.replaced)
 	if s.replaced {
 		return errReplaced
 	}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/host/acker"
 	"github.com/gstorm/gstorm/host/child"
 	"github.com/gstorm/gstorm/host/internal/drain"
 	"github.com/gstorm/gstorm/host/internal/task"
@@ -84,11 +85,25 @@ func (s *childSession) exitedEarly(death *child.Death) bool {
 	return true
 }
 
-// reportEnd reports an end that was asked for and went wrong; nothing is lost with it. Exit codes of libraries that only know the
-// classic protocol mean nothing, because they exit with any code when their input ends.
-func (s *childSession) reportEnd(death *child.Death) {
-	if s.exitedEarly(death) || death.Signal != "" && !s.dismissed.Load() || death.ExitCode != 0 && s.p.Extension() != nil {
-		s.died(death, 0)
+// reportEnd reports an end that was asked for and went wrong. Exit codes of libraries that only know the classic protocol mean nothing,
+// because they exit with any code when their input ends. last says that no other process of the task follows.
+func (s *childSession) reportEnd(death *child.Death, last bool) {
+	failed := s.exitedEarly(death) || death.Signal != "" && !s.dismissed.Load() || death.ExitCode != 0 && s.p.Extension() != nil
+	if !failed {
+		return
+	}
+	cause := s.died(death, 0)
+	if last {
+		s.loseLastResults(cause)
+	}
+}
+
+// loseLastResults counts as lost what the task's last process would have written or emitted when it closed, unless a loss is known.
+func (s *childSession) loseLastResults(cause *acker.Cause) {
+	continues := s.Env.Drain.Resumes() || s.Env.Drain.Leaving()
+	unanswered := s.InFlight != nil && !s.InFlight.Handled() // these tuples fail
+	if s.p.Extension() != nil && !continues && !unanswered && s.Count.Lost.Load() == 0 {
+		s.Lose(1, "did not close properly, so its last results may be missing: it "+cause.Death)
 	}
 }
 
@@ -206,7 +221,7 @@ func (s *childSession) flush() {
 // watch kills the child when it hangs. It returns when the process has ended. heartbeat asks the writer for a heartbeat; nil for
 // spouts, whose protocol has none. owes reports whether the child has anything to answer.
 func (s *childSession) watch(heartbeat func(), owes func() bool) {
-	liveness := child.NewLiveness(s.Settings.Silence)
+	liveness := child.NewLiveness(s.CallLimit())
 	ticker := time.NewTicker(WatchEvery)
 	defer ticker.Stop()
 	var used CoreLoad

@@ -109,7 +109,7 @@ func (s *spoutSession) result(ctx context.Context, err error) error {
 	death := s.p.Death()
 	if err == nil {
 		if death.Phase == child.PhaseStop {
-			s.reportEnd(death)
+			s.reportEnd(death, !s.loop.Replaced)
 		}
 		return nil // all of its trees had ended, so nothing is lost
 	}

@@ -39,7 +39,7 @@ func New(t *task.Task) (*Child, func(context.Context) error) {
 	if t.Component.Kind == gstorm.SpoutKind {
 		return c, (&childSpout{Child: c, loop: task.NewSpoutLoop(t)}).run
 	}
-	t.InFlight = intake.NewInFlight(t.Settings.MessageTimeout, t.Busy)
+	t.InFlight = intake.NewInFlight(t.Timeout(), t.Busy)
 	t.Initializing = func() bool {
 		s := c.current.Load()
 		return s == nil || s.initializing()

@@ -12,6 +12,8 @@ import (
 const (
 	// groupTuples is how many tuples a sink gets together at most.
 	groupTuples = 10_000
+	// codeTuples is that number for a sink that is the user's code behind the bolt outbox. It may write row by row, and its call has a time limit.
+	codeTuples = 1000
 	// groupBytes is the size from which on a group takes no more tuples.
 	groupBytes = 4 << 20
 )

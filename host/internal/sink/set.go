@@ -59,6 +59,9 @@ func NewSet(ends *drain.State) *Set {
 // Add returns the outbox for a task that runs sink. It is called before the run starts.
 func (s *Set) Add(r *report.Reporter, task Task, writer gstorm.Writer) *Outbox {
 	o := newOutbox(r.Component.ID, r.Index, s.wrote)
+	if r.Component.Implementation.Name == "outbox" {
+		o.most = codeTuples
+	}
 	if sizer, ok := writer.(gstorm.GroupSizer); ok {
 		age, bytes := sizer.GroupSize()
 		o.batching = batching{age: age.Milliseconds(), bytes: min(bytes, mostKept)}

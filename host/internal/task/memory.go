@@ -204,7 +204,7 @@ func (t *Task) StateFeature() string {
 	switch {
 	case t.Memory.Table != nil:
 		return multilang.FeatureState
-	case t.Component.Kind == gstorm.BoltKind && t.Env.Checkpoints != nil:
+	case t.Component.Kind == gstorm.BoltKind: // also without checkpoints, because the answer shows whether it collects batches
 		return multilang.FeatureFlush
 	case t.Component.Kind == gstorm.SpoutKind && t.Env.Atomic:
 		return multilang.FeaturePosition

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/host/child"
 	"github.com/gstorm/gstorm/host/internal/watermark"
 	"github.com/gstorm/gstorm/internal/value/eventtime"
 )
@@ -16,6 +17,7 @@ type Settings struct {
 	Tick           time.Duration // 0: none
 	TickSecs       int
 	Silence        time.Duration // <= 0: off
+	silenceSet     bool          // the user has chosen Silence
 	StartTimeout   time.Duration // < 0: none
 	Restart        bool          // false: the first death of a process fails the topology
 	RestartMax     int           // < 0: never give up
@@ -75,6 +77,7 @@ func readSettings(c gstorm.Config) (Settings, error) {
 	if c[gstorm.TopologySubprocessTimeout] != nil { // it comes first, as in Storm's ShellBolt
 		s.Silence = r.seconds(gstorm.TopologySubprocessTimeout)
 	}
+	s.silenceSet = c[gstorm.TopologySubprocessTimeout] != nil || s.Silence != child.DefaultSilenceLimit
 	s.TickSecs = max(1, int(s.Tick.Round(time.Second)/time.Second))
 	if s.RestartMax == 0 {
 		s.RestartMax = -1

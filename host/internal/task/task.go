@@ -66,6 +66,7 @@ type Task struct {
 	Cursor          *intake.Cursor // by which the component gets its tuples; nil for spouts
 	InCall          int            // how many of the tuples that the cursor has handed over are in a call of Go code that lets checkpoints in
 	opening         atomic.Bool    // Open has not returned
+	batches         atomic.Bool    // see NoteBatches
 	loose           atomic.Bool    // see NoteLoose
 	writesGroups    bool           // the component is the process of a sink, and only gets the groups of its outbox
 	chunks          *stored.Chunks // only checkpoints use this and the next two

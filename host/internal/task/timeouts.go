@@ -20,6 +20,8 @@ func messageTimeout(c gstorm.Config) time.Duration {
 	return r.seconds(gstorm.TopologyMessageTimeout)
 }
 
+var defaultTimeout = messageTimeout(nil)
+
 // timeoutOf returns Settings.MessageTimeout for a component. As in Storm, the setting is that of the spouts: a bolt has the
 // longest one of those before it, unless its own is longer.
 func (w *Env) timeoutOf(c *plan.Component, s *Settings) time.Duration {
@@ -42,10 +44,36 @@ func (w *Env) timeoutOf(c *plan.Component, s *Settings) time.Duration {
 	if c.Component.Config[gstorm.TopologyMessageTimeout] != nil || longest == 0 {
 		longest = max(longest, messageTimeout(c.Config))
 	}
-	if longest == messageTimeout(nil) && c.Implementation.Type != gstorm.ShellImplementation {
-		return max(longest, s.Silence) // so that raising the limit of a call is enough
-	}
 	return longest
+}
+
+// batchCallLimit is the default of gstorm.TopologySubprocessTimeout for a call with a batch, because a backlog makes batches large. The
+// libraries have the same number.
+const batchCallLimit = 300 * time.Second
+
+// NoteBatches is called with each process of a bolt. collects says that the process collects tuples into batches. One with state does not
+// say so, but has ticks.
+func (t *Task) NoteBatches(collects bool) {
+	t.batches.Store(collects || t.writesGroups || t.Memory.Table != nil && t.Settings.Tick > 0)
+	t.InFlight.SetTimeout(t.Timeout(), t.batches.Load() || t.Settings.Tick > 0)
+}
+
+// CallLimit returns how long the task's process may be silent, or in one call; <= 0: any time.
+func (t *Task) CallLimit() time.Duration {
+	if t.batches.Load() && !t.Settings.silenceSet {
+		return batchCallLimit
+	}
+	return t.Settings.Silence
+}
+
+// Timeout returns how long a bolt may hold a tuple; 0: any time. Without a setting, it is at least the limit of a call of gstorm's libraries,
+// so that raising that one is enough.
+func (t *Task) Timeout() time.Duration {
+	timeout := t.Settings.MessageTimeout
+	if timeout == defaultTimeout && (t.Component.Implementation.Type != gstorm.ShellImplementation || t.batches.Load()) {
+		return max(timeout, t.CallLimit())
+	}
+	return timeout
 }
 
 // TimeOut fails the trees of the tuples that a bolt has not answered in time, and returns how many tuples these are. One goroutine calls it
@@ -72,7 +100,7 @@ func (t *Task) TimeOut() (tuples int) {
 	if ask && !InProcess(t.Component) {
 		t.askHeartbeat()
 	}
-	if root := t.Call.overdue(now.Own, t.Settings.MessageTimeout, t.SlowCalls.Load()+t.Inputs.Progress()); root != 0 {
+	if root := t.Call.overdue(now.Own, t.Timeout(), t.SlowCalls.Load()+t.Inputs.Progress()); root != 0 {
 		t.Env.Update(root.Task(), []acker.Update{{Root: root, Failed: true, Cause: t.timeoutCause()}})
 		tuples++
 	}
@@ -80,7 +108,7 @@ func (t *Task) TimeOut() (tuples int) {
 }
 
 func (t *Task) timeoutCause() *acker.Cause {
-	return t.Cause(acker.TimeoutReason + t.Settings.MessageTimeout.String() + " (" + gstorm.TopologyMessageTimeout + ")")
+	return t.Cause(acker.TimeoutReason + t.Timeout().String() + " (" + gstorm.TopologyMessageTimeout + ")")
 }
 
 // CurrentCall lets the tuple time out that the user's Go code handles in this process, because that tuple is not in Task.InFlight.
