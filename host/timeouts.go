@@ -63,6 +63,9 @@ func (l timeoutLog) add(t *task.Task, tuples int) {
 	if time.Since(entry.logged) >= remindEvery {
 		text := fmt.Sprintf("%s timed out: %s held %s for %s without an ack or a fail. A replay repeats side effects; if the bolt needs more time, raise %s",
 			stats.Quantity(entry.tuples, "tuple"), t.Reports.Describe(t.Component.ID), itOrThem(entry.tuples), t.Timeout(), gstorm.TopologyMessageTimeout)
+		if !task.InProcess(t.Component) && t.CallLimit() > 0 && t.CallLimit() <= t.Timeout() {
+			text += ", and for one long call also " + gstorm.TopologySubprocessTimeout
+		}
 		t.Reports.Logger.Warn(text, slog.String("component", t.Component.ID))
 		entry = timedOut{logged: time.Now()}
 	}
