@@ -135,7 +135,7 @@ func TestInARailsApplication(t *testing.T) {
 
 	t.Run("the generated writer stores each tuple once, although it is killed", func(t *testing.T) {
 		s := newShop(t, database)
-		s.sql("CREATE TABLE sales (id bigserial PRIMARY KEY, n integer)")
+		s.sql("CREATE TABLE sales (id bigserial PRIMARY KEY, n integer, created_at timestamp NOT NULL, updated_at timestamp NOT NULL)")
 		s.run(0, "ruby", "bin/rails", "generate", "gstorm:writer", "sales")
 		s.run(0, "ruby", "bin/rails", "generate", "gstorm:writer", "refunds")
 		s.contains(s.run(1, s.gstorm, "run", sales), "there is no table gstorm_commits: run bin/rails generate gstorm:writer")

@@ -115,12 +115,12 @@ class BatchTest < Minitest::Test
     end
   end
 
-  # Tuples before the one that can't be sent are sent; those after it are not.
+  # A failed tuple is replayed, so none of its results may be sent.
   def test_one_value_among_several_tuples_that_cant_be_sent
     bolt("on_receive { |t| t.word == 'bad' ? [['a'], [Float::NAN], ['b']] : [[t.word], [:symbol], ['\u00e9']] }") do |host|
       host.write(batch(1, "bad", "good"))
       events = said(host) { |all| all.include?([:ack, 2]) && all.include?([:fail, 1]) }
-      assert_equal [[1, ["a"]], [2, ["good"]], [2, ["symbol"]], [2, ["\u00e9"]]], events.select { |e| e.is_a?(Array) && e[1].is_a?(Array) }
+      assert_equal [[2, ["good"]], [2, ["symbol"]], [2, ["\u00e9"]]], events.select { |e| e.is_a?(Array) && e[1].is_a?(Array) }
       error = events.grep(Hash).find { |message| message["command"] == "error" }
       assert_match(/field x is NaN/, error["msg"])
     end

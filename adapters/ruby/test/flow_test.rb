@@ -73,4 +73,10 @@ class FlowTest < Minitest::Test
       assert_equal %w[ann hi], host.handle("ann", "hi", from: "posts")[0]["tuple"]
     end
   end
+
+  def test_a_block_destructures_its_tuple
+    with_steps("#{HEAD}stream(Posts).filter { |user, _| user == 'ann' }.map(:ann) { |_, text| text }\nend", "posts filter map ann 1") do |host|
+      assert_equal %w[hi], host.handle("ann", "hi", from: "posts")[0]["tuple"]
+    end
+  end
 end

@@ -31,21 +31,21 @@ module Gstorm
       # Defines the handler: on_receive { |tuple| ... }, on_receive :method, or def on_receive(tuple). Its return value
       # is emitted: a value, an array of values, a Hash of several fields, or an array of such arrays or Hashes. If the handler
       # has called emit, its return value is ignored. One that calls emit only for some tuples has to return nil for the others, or
-      # have the option emit: see ResultGuard.
+      # have the option emit: see ResultGuard. A block with several parameters gets the values of the tuple in order.
       # Options: emit: true (the return value is meant as a tuple), emit: false (it is ignored), emit: :each (each element of the
       # returned array is a tuple, also if it is no array), ack: false (the handler calls ack or fail itself), anchor: false, stream: :name.
       def on_receive(method_name = nil, **options, &block)
         unknown = options.keys - RECEIVE_OPTIONS.keys
         raise ArgumentError, "unknown option #{unknown.first} of on_receive" unless unknown.empty?
 
-        @receive_options = receive_options.merge(options)
+        @gstorm_receive_options = receive_options.merge(options)
         @gstorm_result_declared = true if options.key?(:emit) || options[:stream]
         implement(:on_receive, 1, method_name, &block)
       end
 
       # Defines a handler that is called every secs seconds, between tuples. What it emits has no anchor.
       def on_tick(secs, method_name = nil, &block)
-        @tick_secs = Duration.in_seconds(secs, "the interval of on_tick")
+        @gstorm_tick_secs = Duration.in_seconds(secs, "the interval of on_tick")
         implement(:on_tick, 1, method_name, &block)
       end
 
@@ -54,9 +54,9 @@ module Gstorm
       # tuples are one group, whose key is nil. With state, the groups are the keys of the bolt's grouping. See Batching.
       def on_batch(method_name = nil, every:, by: nil, &block)
         include(Batching)
-        @tick_secs = Duration.in_seconds(every, "every")
-        @batch_key = Batching.key(by)
-        @batch_by = !by.nil?
+        @gstorm_tick_secs = Duration.in_seconds(every, "every")
+        @gstorm_batch_key = Batching.key(by)
+        @gstorm_batch_by = !by.nil?
         implement(:on_batch, 2, method_name, &block)
       end
 
@@ -66,7 +66,7 @@ module Gstorm
       # call: true a window has all tuples that came of a call of a function, see docs/guides/functions.md.
       def on_window(method_name = nil, **options, &block)
         include(Windowing)
-        @window = Duration.in_seconds(options, "on_window")
+        @gstorm_window = Duration.in_seconds(options, "on_window")
         implement(:on_window, 2, method_name, &block)
       end
 
@@ -126,16 +126,16 @@ module Gstorm
       # Whether the handler can run in threads.
       def gstorm_concurrent? = receive_options[:ack] && !features.include?("flush")
       def mistakes = gstorm_threads.to_i > 1 && !gstorm_concurrent? ? super + [["#{name} #{CONCURRENCY_MISTAKE[0]}", CONCURRENCY_MISTAKE[1]]] : super
-      def batch_key = @batch_key || inherited_from(:batch_key, nil)
+      def batch_key = @gstorm_batch_key || inherited_from(:batch_key, nil)
 
-      def batch_by? = @batch_by.nil? ? inherited_from(:batch_by?, false) : @batch_by
+      def batch_by? = @gstorm_batch_by.nil? ? inherited_from(:batch_by?, false) : @gstorm_batch_by
 
       def receive_options
-        @receive_options || inherited_from(:receive_options, RECEIVE_OPTIONS)
+        @gstorm_receive_options || inherited_from(:receive_options, RECEIVE_OPTIONS)
       end
 
-      def tick_secs = @tick_secs || inherited_from(:tick_secs, nil)
-      def window_options = @window || inherited_from(:window_options, nil)
+      def tick_secs = @gstorm_tick_secs || inherited_from(:tick_secs, nil)
+      def window_options = @gstorm_window || inherited_from(:window_options, nil)
       def component_config(*) = { TICK_CONFIG => tick_secs, Windowing::CONFIG => window_options, CONCURRENCY_CONFIG => gstorm_threads }.compact.merge(super)
       def kind = "bolt"
       def features = self < Batching ? ["flush"] : super
@@ -146,7 +146,23 @@ module Gstorm
         self < Windowing ? :on_window : :on_receive
       end
 
+      Blockless.guard(self, %i[list_state set_state concurrency])
+
       private
+
+      # A block that has become a method no longer destructures its argument, so the values are passed one by one.
+      def define_block(name, arguments, block)
+        required = Hooks.required(block)
+        return super unless name == :on_receive && required > 1
+
+        body = :"#{name} as written"
+        most = Hooks.arguments(block, Float::INFINITY)
+        define_method(body, &block)
+        define_method(name) do |tuple|
+          values = tuple.deconstruct
+          __send__(body, *values.values_at(0...values.size.clamp(required, most)))
+        end
+      end
 
       def keep_state
         require "gstorm/stateful/stateful"
@@ -167,27 +183,25 @@ module Gstorm
     # emit(*values, stream: nil, anchor: :current, task: nil, task_ids: false)
     def emit(*values, **options)
       @gstorm_emitted = true
-      return if @gstorm_id && options.empty? && Thread.current.equal?(@gstorm_thread) && @collector.emit_text(@gstorm_id, values)
+      return if @gstorm_id && options.empty? && Thread.current.equal?(@gstorm_thread) && @gstorm_collector.emit_text(@gstorm_id, values)
 
-      values, options = @collector.from_keywords(options, EMIT_OPTIONS) if values.empty?
+      values, options = @gstorm_collector.from_keywords(options, EMIT_OPTIONS) if values.empty?
       gstorm_emit(values, **options)
     end
 
     # Acks the tuple. Only needed with on_receive ack: false, or to ack before on_receive returns.
-    def ack(tuple) = @collector.ack(tuple)
+    def ack(tuple) = @gstorm_collector.ack(tuple)
 
     # Fails the tuple, so that its spout can replay it. With any other argument this is Ruby's own fail.
     def fail(tuple = nil, *rest)
       return super(*[tuple, *rest].compact) unless tuple.is_a?(Tuple)
 
-      @collector.fail(tuple)
+      @gstorm_collector.fail(tuple)
     end
 
     # BoltTask calls this method and the others that begin with gstorm_.
     def gstorm_open(config, context, collector)
-      @config = config
-      @context = context
-      @collector = collector
+      gstorm_connect(config, context, collector)
       options = self.class.receive_options
       @gstorm_thread = Thread.current
       @gstorm_auto_emit = options[:emit]
@@ -216,7 +230,7 @@ module Gstorm
       i = look = 0
       begin
         while i < count
-          look += @collector.pace if i == look
+          look += @gstorm_collector.pace if i == look
           id = first + i
           @gstorm_id = id if @gstorm_auto_anchor
           @gstorm_tuple = tuple = tuples.make(id, rows[i])
@@ -224,7 +238,7 @@ module Gstorm
           @gstorm_emitted = false
           output = on_receive(tuple)
           output = nil if @gstorm_emitted || !@gstorm_auto_emit
-          gstorm_finish_tuple(tuple, output) unless @gstorm_fast && @collector.answer(id, tuple, output, @gstorm_each)
+          gstorm_finish_tuple(tuple, output) unless @gstorm_fast && @gstorm_collector.answer(id, tuple, output, @gstorm_each)
         end
       rescue Exception => e # rubocop:disable Lint/RescueException -- the host needs to know the tuple in any case
         yield e, tuple
@@ -248,7 +262,7 @@ module Gstorm
     def gstorm_tick(tuple)
       on_tick(tuple)
     ensure
-      @collector.ack(tuple)
+      @gstorm_collector.ack(tuple)
     end
 
     def gstorm_handle(tuple)
@@ -261,13 +275,13 @@ module Gstorm
 
     # Emits what the handler has returned for the tuple, and acks the tuple, as far as the options say so.
     def gstorm_finish_tuple(tuple, output)
-      gstorm_emit_output(output) if output && @gstorm_auto_emit && !@gstorm_emitted
-      @collector.ack(tuple) if @gstorm_auto_ack
+      gstorm_emit_output(output) if !output.nil? && @gstorm_auto_emit && !@gstorm_emitted
+      @gstorm_collector.ack(tuple) if @gstorm_auto_ack
     end
 
     def gstorm_emit(values, stream: nil, anchor: :current, task: nil, task_ids: false)
       anchor = gstorm_current_tuple if anchor == :current
-      @collector.emit_values(values, stream: stream, anchors: anchor || nil, task: task, task_ids: task_ids)
+      @gstorm_collector.emit_values(values, stream: stream, anchors: anchor || nil, task: task, task_ids: task_ids)
     end
 
     def gstorm_current_tuple
@@ -277,17 +291,28 @@ module Gstorm
     # The name of the handler that is running, or has just returned.
     def gstorm_hook = self.class.required_hook
 
+    # Emits a handler's result, which is not nil.
     def gstorm_emit_output(output)
+      return gstorm_note_boolean(false) unless output
       return if @gstorm_guard && !@gstorm_guard.allow?(gstorm_hook, output)
 
+      gstorm_note_boolean(true) if true.equal?(output)
       output = [output.gstorm_values] if output.is_a?(Tuple)
       rows = output.is_a?(Array) ? output : [output]
-      rows = rows.map { |row| row.is_a?(Array) ? row : [row] } if @gstorm_each || @collector.named_tuples?(rows, @gstorm_stream)
-      rows = [rows] unless rows.first.is_a?(Array)
-      @collector.emit_rows(rows, stream: @gstorm_stream, anchors: (@gstorm_tuple if @gstorm_auto_anchor))
+      rows = rows.map { |row| row.is_a?(Array) ? row : [row] } if @gstorm_each || @gstorm_collector.named_tuples?(rows, @gstorm_stream)
+      rows = [rows] unless @gstorm_collector.several_tuples?(rows, @gstorm_stream)
+      @gstorm_collector.emit_rows(rows, stream: @gstorm_stream, anchors: (@gstorm_tuple if @gstorm_auto_anchor))
     rescue EmitError => e
       e.place = Hooks.place(self, gstorm_hook)
       raise
+    end
+
+    # A returned false emits nothing, as `condition && value` needs. A handler that also returns true probably means it as a value.
+    def gstorm_note_boolean(value)
+      return unless @gstorm_collector.second_boolean?(value, @gstorm_stream)
+
+      log.warn("#{Hooks.place(self, gstorm_hook)}: #{gstorm_hook} returns true, which is emitted, and false, which emits nothing. " \
+               "Return [false] to emit it, or nil to emit nothing")
     end
   end
 end

@@ -1,5 +1,6 @@
 # frozen_string_literal: true
 
+require "gstorm/describe/blockless"
 require "gstorm/describe/implicit_id"
 require "gstorm/describe/outputs"
 require "gstorm/duration"
@@ -14,6 +15,7 @@ module Gstorm
   # `gstorm builtins` lists them. gstorm knows their streams. The default id is made from the name.
   class Builtin
     def self.[](name, **options) = new(name, options)
+    Blockless.guard(singleton_class, %i[[]])
 
     def initialize(name, options)
       @name = name.to_s

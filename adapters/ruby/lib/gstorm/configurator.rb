@@ -1,5 +1,6 @@
 # frozen_string_literal: true
 
+require "gstorm/describe/blockless"
 require "gstorm/describe/config_keys"
 
 module Gstorm
@@ -16,9 +17,12 @@ module Gstorm
       @config[key.to_s] = ConfigKeys.value(key, value)
     end
 
+    Blockless.guard(self, %i[set])
+
     # debug true, num_workers 2, ...: ConfigKeys::SETTERS lists the names.
     def method_missing(name, *args)
       key = ConfigKeys.key(name) or raise NoMethodError.new(unknown(name), name)
+      Blockless.refuse(name) if block_given?
       raise ArgumentError, "#{name} takes one value, it got #{args.size}" unless args.size == 1
 
       @config[key] = ConfigKeys.value(key, args.first)

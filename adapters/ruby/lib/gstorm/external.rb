@@ -1,5 +1,6 @@
 # frozen_string_literal: true
 
+require "gstorm/describe/blockless"
 require "gstorm/describe/implicit_id"
 require "gstorm/describe/outputs"
 
@@ -13,6 +14,7 @@ module Gstorm
   # from the name.
   class External
     def self.[](reference) = new(reference)
+    Blockless.guard(singleton_class, %i[[]])
 
     # reference: FILE:NAME.
     def initialize(reference)

@@ -1,5 +1,7 @@
 # frozen_string_literal: true
 
+require "gstorm/describe/blockless"
+require "gstorm/diagnostics/spelling"
 require "gstorm/errors"
 require "gstorm/flows/flow_steps"
 
@@ -13,6 +15,23 @@ module Gstorm
   #
   # Steps that follow each other without a grouping are one bolt, so that no tuple leaves the process between them.
   class Flow
+    # What to write instead of the methods of Enumerable that are not steps.
+    INSTEAD = {
+      %i[reject grep_v] => "select with the negated condition, as in select { |t| !(...) }",
+      %i[find_all grep where] => "select { |t| ... }",
+      %i[collect] => "map(:a) { |t| ... }",
+      %i[filter_map] => "flat_map(:a) { |t| ... }, whose block can return nil",
+      %i[uniq distinct] => "dedupe",
+      %i[reduce inject each_with_object] => "aggregate after a window, or persistent_aggregate",
+      %i[tally] => "group_by(:a).count",
+      %i[size length] => "count",
+      %i[min max min_by max_by sort sort_by] => "top or aggregate after a window",
+      %i[each_slice each_cons] => "count_window",
+      %i[take first limit drop take_while drop_while] => "select, or a bolt that counts its tuples",
+      %i[partition] => "select twice on the same flow"
+    }.freeze
+    private_constant :INSTEAD
+
     # topology: its class. step: the last one.
     def initialize(topology, step)
       @topology = topology
@@ -121,6 +140,9 @@ module Gstorm
     # Aggregates each window and group: aggregate(ms: "mean(ms)", urls: "top(url, 3)") with the aggregates of the built-in window, or
     # aggregate(:longest) { |tuples| ... } with a block that returns what that of map returns.
     def aggregate(*fields, **aggregates, &block)
+      raise DefinitionError, "aggregate takes a block or named aggregates, not both: use a step for each" if block && aggregates.any?
+      raise DefinitionError, "aggregate(#{fields.first.inspect}) needs a block, or an aggregate as in total: \"sum(n)\"" if !block && fields.any?
+
       block ? code(:aggregate, fields, block) : after(:aggregate, aggregates.keys, { aggregates: aggregates.values })
     end
 
@@ -156,15 +178,39 @@ module Gstorm
       after(:to, definition: @topology.flow_component(:bolt, component, options, &block))
     end
 
+    Blockless.guard(self, advice: "add a step for it, such as map, select or aggregate")
+
+    # Returns a short text with the last step, because a flow refers to its whole topology.
+    def inspect = "#<Gstorm::Flow #{@step.path}>"
+
     protected
 
     attr_reader :step
 
     private
 
+    def method_missing(name, *)
+      instead = INSTEAD.find { |names, _| names.include?(name) }&.last
+      raise DefinitionError, "a flow has no step #{name}: use #{instead}" if instead
+
+      steps = Flow.public_instance_methods - Object.public_instance_methods
+      raise DefinitionError, "a flow has no step #{name}#{Spelling.suggestion(name, steps)} (docs/guides/flows.md lists the steps)"
+    end
+
+    def respond_to_missing?(_name, _include_private = false) = false
+
     def after(op, fields = [], options = {}, others: [], definition: nil, &block)
+      check_fields(op, fields)
       from = [self, *others].map { |flow| flow.step } # &:step can't call a protected method
       Flow.new(@topology, @topology.flow_steps.add(op, from, fields, options, definition: definition, &block))
+    end
+
+    # Ruby passes unknown keywords as one more field.
+    def check_fields(op, fields)
+      fields.flatten.each do |field|
+        raise DefinitionError, "#{op} has no option #{field.keys.first}: pass the names of fields" if field.is_a?(Hash)
+        raise DefinitionError, "#{op} takes the names of fields, not a Proc: add a field first with each(:x) { |t| ... }" if field.is_a?(Proc)
+      end
     end
 
     def code(op, fields, block, options = {})

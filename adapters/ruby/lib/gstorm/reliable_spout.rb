@@ -28,9 +28,11 @@ module Gstorm
 
       # How often a message may fail and be replayed. There is no limit by default.
       def max_fails(limit = nil)
-        @max_fails = limit if limit
-        @max_fails || inherited_from(:max_fails, nil)
+        @gstorm_max_fails = limit if limit
+        @gstorm_max_fails || inherited_from(:max_fails, nil)
       end
+
+      Blockless.guard(self, %i[max_fails], advice: "pass a number, and put the block on on_give_up")
     end
 
     def gstorm_next
@@ -83,9 +85,9 @@ module Gstorm
 
     def gstorm_send_message(id, task_ids: false)
       message = gstorm_messages.fetch(id)
-      return if !message.stream && !message.task && !task_ids && @collector.emit_plain(id, message.tuple)
+      return if !message.stream && !message.task && !task_ids && @gstorm_collector.emit_plain(id, message.tuple)
 
-      @collector.emit_values(message.tuple, id: id, stream: message.stream, task: message.task, task_ids: task_ids)
+      @gstorm_collector.emit_values(message.tuple, id: id, stream: message.stream, task: message.task, task_ids: task_ids)
     rescue EmitError
       gstorm_messages.delete(id)
       raise

@@ -47,22 +47,22 @@ module Gstorm
         unknown = options.keys - SEND_OPTIONS.keys
         raise ArgumentError, "unknown option #{unknown.first} of on_send" unless unknown.empty?
 
-        @send_options = send_options.merge(options)
+        @gstorm_send_options = send_options.merge(options)
         @gstorm_result_declared = true if options.values.any? || options.key?(:emit)
         implement(:on_send, 0, method_name, &block)
       end
 
       def send_options
-        @send_options || inherited_from(:send_options, SEND_OPTIONS)
+        @gstorm_send_options || inherited_from(:send_options, SEND_OPTIONS)
       end
 
       # Says which field has the time of a tuple, and how many seconds older than the latest tuple before it one may be.
       # Without it a tuple has the time of its emission. docs/concepts/windows.md explains both.
       def event_time(field, lag: 0)
-        @event_time = ConfigKeys.event_time(field, lag)
+        @gstorm_event_time = ConfigKeys.event_time(field, lag)
       end
 
-      def event_times = @event_time || inherited_from(:event_times, {})
+      def event_times = @gstorm_event_time || inherited_from(:event_times, {})
       def component_config(*) = event_times.merge(positions? ? { "gstorm.positions" => true } : {}, super)
       def positions? = hooks_for_positions.size == 2
       def features = positions? ? ["position"] : []
@@ -81,6 +81,8 @@ module Gstorm
         instance_method(:on_send).owner != Spout || method_defined?(:each_tuple) || private_method_defined?(:each_tuple)
       end
 
+      Blockless.guard(self, %i[event_time])
+
       private
 
       def hooks_for_positions = %i[on_position on_seek].reject { |hook| instance_method(hook).owner == Spout }
@@ -93,7 +95,7 @@ module Gstorm
     # emit(*values, id: nil, stream: nil, task: nil, task_ids: false)
     def emit(*values, **options)
       @gstorm_emitted = true
-      values, options = @collector.from_keywords(options, EMIT_OPTIONS) if values.empty?
+      values, options = @gstorm_collector.from_keywords(options, EMIT_OPTIONS) if values.empty?
       options.empty? ? gstorm_emit(values) : gstorm_emit(values, **options)
     end
 
@@ -106,9 +108,7 @@ module Gstorm
 
     # SpoutTask calls this method and the others that begin with gstorm_.
     def gstorm_open(config, context, collector)
-      @config = config
-      @context = context
-      @collector = collector
+      gstorm_connect(config, context, collector)
       options = self.class.send_options
       @gstorm_auto_emit = options[:emit]
       @gstorm_reliable = options[:reliable]
@@ -150,9 +150,9 @@ module Gstorm
     private
 
     def gstorm_emit(values, id: nil, stream: nil, task: nil, task_ids: false)
-      return if !stream && !task && !task_ids && @collector.emit_plain(id, values)
+      return if !stream && !task && !task_ids && @gstorm_collector.emit_plain(id, values)
 
-      @collector.emit_values(values, id: id, stream: stream, task: task, task_ids: task_ids)
+      @gstorm_collector.emit_values(values, id: id, stream: stream, task: task, task_ids: task_ids)
     end
 
     def on_send
@@ -165,8 +165,8 @@ module Gstorm
       return if @gstorm_guard && !@gstorm_guard.allow?(:on_send, output)
       return gstorm_emit_row([output]) unless output.is_a?(Array)
       return gstorm_emit_row(output) if @gstorm_reliable
-      return output.each { |row| gstorm_emit_row(row) } if output[0].is_a?(Array)
-      return output.each { |hash| gstorm_emit_row([hash]) } if @collector.named_tuples?(output, @gstorm_stream)
+      return output.each { |row| gstorm_emit_row(row) } if @gstorm_collector.several_tuples?(output, @gstorm_stream)
+      return output.each { |hash| gstorm_emit_row([hash]) } if @gstorm_collector.named_tuples?(output, @gstorm_stream)
 
       gstorm_emit_row(output)
     end
@@ -176,14 +176,14 @@ module Gstorm
       gstorm_send_row(row)
     rescue EmitError => e
       e.place ||= @gstorm_source ? @gstorm_source.position : Hooks.place(self, :on_send)
-      @collector.lost(e)
+      @gstorm_collector.lost(e)
     end
 
     def gstorm_send_row(values)
       id, *values = values if @gstorm_reliable
-      return if !@gstorm_stream && @collector.emit_plain(id, values)
+      return if !@gstorm_stream && @gstorm_collector.emit_plain(id, values)
 
-      @collector.emit_values(values, id: id, stream: @gstorm_stream, optional: true) unless values == []
+      @gstorm_collector.emit_values(values, id: id, stream: @gstorm_stream, optional: true) unless values == []
     end
   end
 end

@@ -1,6 +1,7 @@
 # frozen_string_literal: true
 
 require "gstorm/builtin"
+require "gstorm/describe/blockless"
 require "gstorm/describe/definition"
 require "gstorm/errors"
 require "gstorm/external"
@@ -51,7 +52,11 @@ module Gstorm
 
       # Returns the definition of a flow's spout or bolt, which the topology may have already. The second Save has the id save_2.
       def flow_component(kind, component, options, &block)
-        return component if component.is_a?(Definition)
+        if component.is_a?(Definition)
+          raise DefinitionError, "#{component.id} is already declared: pass its options and block to #{kind}" if block || options.any?
+
+          return component
+        end
 
         name = Input.id_of(component)
         id = (1..).lazy.map { |number| number == 1 ? name : "#{name}_#{number}" }.find { |free| components.none? { |other| other.id == free } }
@@ -108,6 +113,7 @@ module Gstorm
 
       # Defines code that is run once the topology runs. It can use `cluster`.
       def on_submit(method_name = nil, &block)
+        check_submit(method_name, block)
         @submit_block = block || ->(env) { __send__(method_name, env) }
       end
 
@@ -124,6 +130,8 @@ module Gstorm
       def topology_name = @topology_name ||= ImplicitId.of(name)
       attr_reader :flow_steps, :configure_block, :submit_options_block, :submit_block
 
+      Blockless.guard(self, %i[drpc query sql])
+
       private
 
       def register
@@ -134,7 +142,7 @@ module Gstorm
         register
         at = Position.of_caller
         options = args.last.is_a?(Hash) ? args.pop.transform_keys(&:to_sym) : {}
-        check_options(clazz, options)
+        check_arguments(clazz, args, options)
         definition = definition_class.new(clazz, options.fetch(:args) { args.first }, options.fetch(:id) { Input.id_of(clazz) },
                                           options.fetch(:parallelism, 1), tasks: options[:tasks], at: at)
         definition.instance_exec(&block) if block
@@ -142,7 +150,13 @@ module Gstorm
         definition
       end
 
-      def check_options(clazz, options)
+      def check_submit(method_name, block)
+        raise DefinitionError, "on_submit takes a block or the name of a method, not both: remove #{method_name.inspect}" if block && method_name
+      end
+
+      def check_arguments(clazz, args, options)
+        raise DefinitionError, "#{clazz} has surplus arguments: pass those of initialize as args: [...]" if args.size > (options.key?(:args) ? 0 : 1)
+
         unknown = options.keys - OPTIONS
         return if unknown.empty?
 

@@ -3,10 +3,13 @@
 require "gstorm/diagnostics/quiet"
 require "gstorm/diagnostics/spelling"
 require "gstorm/indifferent_hash"
+require "gstorm/runtime/destructuring"
 
 module Gstorm
-  # A tuple that a bolt has received. Its values can be read by name or position: t.word, t[:word], t["word"], t[0].
+  # A tuple that a bolt has received. Its values can be read by name or position: t.word, t[:word], t["word"], t[0], or word, n = t.
   class Tuple
+    include Destructuring
+
     NO_FIELDS = [].freeze
     TICK = "__tick"
     TIMER = "__timer"

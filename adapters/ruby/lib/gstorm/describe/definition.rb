@@ -54,7 +54,8 @@ module Gstorm
     # Subscribes to a stream: from Split; from Split, fields: :word; from Split, :all; from Split, stream: :late,
     # grouping: :all.
     def from(from, positional = nil, stream: nil, grouping: nil, **by)
-      raise ArgumentError, "from takes one grouping, it got #{by.keys.join(" and ")}" if by.size > 1
+      given = [positional, grouping, *by.keys].compact.uniq(&:to_s)
+      raise ArgumentError, "from takes one grouping, it got #{given.join(" and ")}" if given.size > 1
 
       @inputs << Input.parse(from, (by unless by.empty?) || grouping || positional || :shuffle, stream, Position.of_caller)
     end
@@ -84,6 +85,8 @@ module Gstorm
       component_class.problems(kind).map { |message, hint| Problem.error(message, hint: hint, at: at) }
     end
 
+    Blockless.guard(self, %i[output_fields stream source from])
+
     private
 
     def count(what, value)
@@ -100,6 +103,8 @@ module Gstorm
     def event_time(field, lag: 0)
       config.merge!(ConfigKeys.event_time(field, lag))
     end
+
+    Blockless.guard(self, %i[event_time])
 
     def kind = "spout"
   end

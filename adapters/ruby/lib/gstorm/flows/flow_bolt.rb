@@ -28,7 +28,7 @@ module Gstorm
         @steps = steps
         @name = steps[0].kind.to_s
         output_fields(*steps.last.fields)
-        @receive_options = receive_options.merge(emit: :each) if steps.last.fields.size == 1
+        @gstorm_receive_options = receive_options.merge(emit: :each) if steps.last.fields.size == 1
       end
     end
 

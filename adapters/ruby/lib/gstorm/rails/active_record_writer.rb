@@ -8,7 +8,7 @@ module Gstorm
   # a batch that was written before. With checkpoints, each tuple is thus written exactly once.
   #
   #   class SalesWriter < Gstorm::ActiveRecordWriter
-  #     on_write { |tuples| Sale.insert_all!(tuples.map(&:to_h)) }
+  #     on_write { |tuples| tuples.each { |t| Sale.create!(t.to_h) } }
   #   end
   #
   # bin/rails generate gstorm:writer creates the migration for the table with these numbers.

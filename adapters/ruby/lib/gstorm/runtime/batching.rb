@@ -51,12 +51,12 @@ module Gstorm
       @gstorm_tuple = tuples
       @gstorm_emitted = false
       output = on_batch(key, tuples)
-      gstorm_emit_output(output) if output && @gstorm_auto_emit && !@gstorm_emitted
+      gstorm_emit_output(output) if !output.nil? && @gstorm_auto_emit && !@gstorm_emitted
       tuples.each { |tuple| ack(tuple) }
     rescue StandardError, ScriptError, SystemStackError => e
       raise if ThreadDeath.cause_of?(e, __FILE__)
 
-      @collector.report_error(e, tuples.one? ? tuples.first : nil)
+      @gstorm_collector.report_error(e, tuples.one? ? tuples.first : nil)
       tuples.each { |tuple| fail(tuple) }
     ensure
       @gstorm_tuple = nil

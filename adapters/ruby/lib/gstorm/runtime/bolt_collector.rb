@@ -9,6 +9,7 @@ module Gstorm
       super
       @texts = @outbox.texts
       @result_arity = @arity
+      @awaits_true = @awaits_false = true # answer leaves the first of each to its caller: see second_boolean?
       @order = Mutex.new if @session.classic?
     end
 
@@ -45,15 +46,31 @@ module Gstorm
 
         text = "[#{id},[\"#{texts}\"]]"
       elsif output
-        rows = output.is_a?(Array) ? output : [output]
-        rows = [rows] unless rows[0].is_a?(Array)
+        if output.is_a?(Array)
+          rows = output[0].is_a?(Array) ? output : [output]
+        else
+          return false if @awaits_true && true == output
+
+          rows = [[output]]
+        end
         return false unless @result_arity && rows.size <= MAX_ROWS && WireValues.plain_rows?(rows, @result_arity)
 
         text = WireValues::PLAIN.generate([id, *rows])
+      elsif @awaits_false && !output.nil?
+        return false
       end
       tuple.gstorm_settled = true
       @outbox.answer(id, text)
       true
+    end
+
+    # Notes that a handler has returned true or false. Returns true once, when it has returned both for a consumed stream with one field.
+    def second_boolean?(value, stream_id)
+      return false unless value ? @awaits_true : @awaits_false
+
+      value ? @awaits_true = false : @awaits_false = false
+      stream = result_stream(stream_id)
+      !@awaits_true && !@awaits_false && stream.arity == 1 && stream.consumed
     end
 
     # Makes answer leave all output to its caller, which checks it first.

@@ -57,7 +57,10 @@ module Gstorm
     end
 
     # Whether an Array that a handler has returned has a Hash for each tuple. stream_id: nil for the default stream.
-    def named_tuples?(rows, stream_id) = rows[0].is_a?(Hash) && NamedValues.tuples?(rows, (stream_id ? stream(stream_id.to_s) : @default).fields)
+    def named_tuples?(rows, stream_id) = rows[0].is_a?(Hash) && NamedValues.tuples?(rows, result_stream(stream_id).fields)
+
+    # Whether an Array that a handler has returned has an Array for each tuple, and is not one tuple whose first value is an Array.
+    def several_tuples?(rows, stream_id) = rows[0].is_a?(Array) && (rows.size != result_stream(stream_id).arity || rows.all?(Array))
 
     # Reports an error; the component continues. Storm's collectors have this method. tuple: the tuple that caused the
     # error, if any.
@@ -88,17 +91,23 @@ module Gstorm
       task_ids ? [task] : nil
     end
 
-    # Sends the tuples that a handler has returned, with the same head. If one of them can't be sent, those before it
-    # are sent and an EmitError is raised.
+    # Sends the tuples that a handler has returned, with the same head. If one of them can't be sent, none is sent and an
+    # EmitError is raised.
     def write_rows(stream_id, rows, head)
-      return rows.each_slice(MAX_ROWS) { |some| write_rows(stream_id, some, head) } if rows.size > MAX_ROWS
+      stream = result_stream(stream_id)
+      return rows.all?(NONE) || undeclared(stream, true, false) unless stream.declared
 
-      stream = stream_id ? stream(stream_id.to_s) : @default
-      text = WireValues.dump_rows(rows, stream.arity) if @batches && stream.arity&.positive?
-      return rows.each { |values| write(stream_id, values, head, optional: true) unless values == NONE } unless text
-
-      @emitter.emit(stream.json_id, nil, head, text)
+      texts = rows.size > MAX_ROWS ? rows.each_slice(MAX_ROWS).flat_map { |some| dump_rows(stream, some) } : dump_rows(stream, rows)
+      texts.each { |text| @batches ? @emitter.emit(stream.json_id, nil, head, text) : write_classic(stream, text, head, nil, false) }
     end
+
+    # Returns the JSON texts of the tuples: one for all of them if their values are plain and the host takes batches.
+    def dump_rows(stream, rows)
+      text = WireValues.dump_rows(rows, stream.arity) if @batches && stream.arity&.positive?
+      text ? [text] : rows.filter_map { |values| dump(stream, values) unless values == NONE }
+    end
+
+    def result_stream(id) = id ? stream(id.to_s) : @default
 
     def write_classic(stream, values, head, task, task_ids)
       text = %({"command":"emit"#{message(head) if head},"tuple":#{values})

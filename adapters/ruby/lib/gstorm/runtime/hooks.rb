@@ -17,8 +17,8 @@ module Gstorm
 
     # The names of the methods that may have the code of a hook of the class.
     def self.method_names(clazz, name)
-      written = clazz.ancestors.find { |ancestor| ancestor.instance_variable_get(:@hook_methods)&.key?(name) }
-      [name, :"#{name} as written", written&.instance_variable_get(:@hook_methods)&.fetch(name)].compact
+      written = clazz.ancestors.find { |ancestor| ancestor.instance_variable_get(:@gstorm_hook_methods)&.key?(name) }
+      [name, :"#{name} as written", written&.instance_variable_get(:@gstorm_hook_methods)&.fetch(name)].compact
     end
 
     # The Position where a hook of the object was written, or nil.
@@ -51,7 +51,7 @@ module Gstorm
       if block
         define_block(name, arguments, block)
       elsif method_name && method_name.to_sym != name
-        (@hook_methods ||= {})[name] = method_name
+        (@gstorm_hook_methods ||= {})[name] = method_name
         define_method(name) { |*args| __send__(method_name, *args.first(Hooks.arguments(method(method_name), args.size))) }
       end
     end

@@ -30,7 +30,7 @@ module Gstorm
     end
 
     def gstorm_hold(session)
-      @collector.extend(Collecting).emitter = @gstorm_effects = Holder.new(session)
+      @gstorm_collector.extend(Collecting).emitter = @gstorm_effects = Holder.new(session)
     end
 
     # Runs the handler of a call, in any thread, and returns its result.
@@ -44,7 +44,7 @@ module Gstorm
     # Emits what the handler of a call has returned. Only for the task's own thread.
     def gstorm_emit_result(call)
       @gstorm_tuple = call.anchors
-      call.within { gstorm_emit_output(call.output) } if call.output && @gstorm_auto_emit && !call.emitted
+      call.within { gstorm_emit_output(call.output) } if !call.output.nil? && @gstorm_auto_emit && !call.emitted
     ensure
       @gstorm_tuple = nil
     end

@@ -3,6 +3,7 @@
 require "time"
 require "gstorm/diagnostics/quiet"
 require "gstorm/indifferent_hash"
+require "gstorm/runtime/destructuring"
 
 module Gstorm
   # What on_window makes of a bolt: gstorm's built-in bolt window sends it each window as one tuple.
@@ -15,6 +16,8 @@ module Gstorm
 
     # What the tuples of windows have beside the methods of Struct.
     module Row
+      include Destructuring
+
       # Returns the values by field. The keys are Symbols, and Strings find them too.
       def to_h = IndifferentHash::SymbolKeys[super]
 

@@ -10,7 +10,7 @@ module Gstorm
 
     # SpoutTask calls this after each handler.
     def gstorm_finished?
-      @collector.complete { on_position }
+      @gstorm_collector.complete { on_position }
       super
     rescue StateError => e
       e.place ||= Hooks.place(self, :on_position)
@@ -18,7 +18,7 @@ module Gstorm
     end
 
     def gstorm_close
-      @collector.close
+      @gstorm_collector.close
       super
     end
 

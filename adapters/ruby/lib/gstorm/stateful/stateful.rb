@@ -18,7 +18,7 @@ module Gstorm
     # The class methods of such bolts.
     module Declarations
       # The states of the class. The number of a state, by which its methods find the values, is its place here.
-      def states = inherited_from(:states, []) + (@states || [])
+      def states = inherited_from(:states, []) + (@gstorm_states || [])
       def component_config(*) = super.merge(CONFIG => states.to_h { |state| [state.name, state.config] })
       def features = %w[state order]
 
@@ -37,7 +37,7 @@ module Gstorm
       # Returns the number of the state.
       def add_state(state)
         check_state(state.name.to_sym)
-        (@states ||= []) << state
+        (@gstorm_states ||= []) << state
         states.size - 1
       end
 
@@ -109,12 +109,12 @@ module Gstorm
       i = look = 0
       begin
         while i < count
-          look += @collector.pace if i == look
+          look += @gstorm_collector.pace if i == look
           id = first + i
           @gstorm_tuple = tuple = tuples.make(id, rows[i])
           states = keys[i]
           i += 1
-          next @collector.fail(tuple) if !blocked.empty? && blocked.key?(states.json)
+          next @gstorm_collector.fail(tuple) if !blocked.empty? && blocked.key?(states.json)
 
           states = @gstorm_cache.current(states) if states.forgotten
           @gstorm_states = states
@@ -123,7 +123,7 @@ module Gstorm
           effects.tuple = tuple
           output = timers ? gstorm_timer(tuple) : on_receive(tuple)
           output = nil if @gstorm_emitted || !@gstorm_auto_emit
-          gstorm_finish_tuple(tuple, output) unless @gstorm_fast && @collector.answer(id, tuple, output, @gstorm_each)
+          gstorm_finish_tuple(tuple, output) unless @gstorm_fast && @gstorm_collector.answer(id, tuple, output, @gstorm_each)
         end
       rescue Exception => e # rubocop:disable Lint/RescueException -- the host needs to know the tuple in any case
         gstorm_undo(tuple) if @gstorm_effects.tuple
@@ -137,13 +137,24 @@ module Gstorm
 
     private
 
+    # Only a warning, because the variable may have another purpose. Only the first task warns, because all have the same code.
+    def gstorm_check_variables(uses)
+      return if @gstorm_context.task_index&.positive?
+
+      self.class.states.map(&:name).each do |name|
+        place = uses.assignment(:"@#{name}") or next
+        log.warn("#{place}: @#{name} is not the state #{name}: it is shared by all keys, and is not stored. " \
+                 "Write self.#{name} = ... to change the state, or rename the variable")
+      end
+    end
+
     # Emits what the handler has returned, and acks the tuple. For tuples that BoltCollector#answer doesn't answer.
     def gstorm_finish_tuple(tuple, output)
       if tuple.gstorm_settled # the handler has called fail
         gstorm_undo(tuple)
-        return @collector.fail(tuple)
+        return @gstorm_collector.fail(tuple)
       end
-      gstorm_emit_output(output) if output
+      gstorm_emit_output(output) unless output.nil?
       @gstorm_effects.answer(tuple.gstorm_wire_id, nil)
       tuple.gstorm_settled = true
     end

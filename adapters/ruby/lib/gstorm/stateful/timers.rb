@@ -8,20 +8,20 @@ module Gstorm
     # The class methods of such bolts.
     module Declarations
       # The names of the timers.
-      def timers = inherited_from(:timers, []) | (@timers || [])
+      def timers = inherited_from(:timers, []) | (@gstorm_timers || [])
       def component_config(*) = super.merge(CONFIG => true)
       def gstorm_implicit_results = gstorm_result_declared? ? [] : super + timers.map { |name| :"on_timer_#{name}" }
 
       private
 
       def declare_timer(name, method_name, &block)
-        (@timers ||= []) << name
+        (@gstorm_timers ||= []) << name
         implement(:"on_timer_#{name}", 0, method_name, &block)
       end
     end
 
     # The seconds after which the handlers are called, by the names of the timers. Only without a task, as in a unit test.
-    def timers = @timers ||= {}
+    def timers = @gstorm_timers ||= {}
 
     # Calls the handler of a timer later, for the same key: timer :abandoned, after: 1800. after: the seconds from the time of the tuple on;
     # nil deletes the timer. A timer that was set before is set anew.

@@ -9,7 +9,7 @@ module RedStorm
     class TopologyDefinitionError < Gstorm::DefinitionError; end
 
     # RedStorm's topology. It differs from Gstorm::Topology in two points: each bolt needs a block, and unknown options
-    # are ignored.
+    # and surplus arguments are ignored.
     class Topology < Gstorm::Topology
       DEFAULT_SPOUT_PARALLELISM = 1
       DEFAULT_BOLT_PARALLELISM = 1
@@ -47,7 +47,8 @@ module RedStorm
 
         private
 
-        def check_options(_clazz, _options) = nil
+        def check_arguments(_clazz, _args, _options) = nil
+        def check_submit(_method_name, _block) = nil
       end
     end
   end
