@@ -105,7 +105,7 @@ def test_a_slow_batch_fails_alone(sources):
     host.tuple("slow", 1)
     host.tuple("quick", 2)
     assert host.finish() == 0
-    assert MESSAGE in host.messages[1]["msg"]
+    assert f"{MESSAGE}, or limit the batch with max_batch_size" in host.messages[1]["msg"]
     assert values(host.messages) == [["quick"]]
 
 

@@ -42,6 +42,8 @@ class BatchingBolt(Bolt):
     max_wait_secs: Duration | None = None  # a group is processed at most this long after its first tuple, instead of at ticks
 
     _gostorm_extra_ticks = 0
+    _gostorm_gets_batches = True
+    _gostorm_timeout_advice = ", or limit the batch with max_batch_size"
 
     def group_key(self, tup: Tuple) -> Hashable:
         """Returns the key of a tuple's group."""

@@ -64,6 +64,8 @@ class Component:
     _gostorm_kind = ""
     _gostorm_spec_class = Spec
     _gostorm_emits_returned = True
+    _gostorm_gets_batches = False  # see Session.gets_batches
+    _gostorm_timeout_advice = ""  # ends the message of a CallTimeoutError
     _gostorm_log_level: str | None = None  # the lowest level that the logger logs; None: all
 
     def initialize(self, conf: dict[str, Any], ctx: Context) -> Any:

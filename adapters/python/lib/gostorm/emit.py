@@ -41,6 +41,14 @@ def as_mapping(row: Any) -> Mapping[Any, Any] | None:
     return {field.name: getattr(row, field.name) for field in fields(row)}
 
 
+def order_mistake(names: Sequence[str], fields: Sequence[str]) -> str | None:
+    """Returns a warning without its subject if the names of a namedtuple are the fields in another order, else None."""
+    if list(names) == list(fields) or sorted(names) != sorted(fields):
+        return None
+    return (f"emits a namedtuple of {', '.join(names)} by position, as the fields {', '.join(fields)}. To emit it by name, "
+            "call its _asdict()")
+
+
 def by_names(row: Mapping[Any, Any], fields: Sequence[str]) -> list[Any]:
     """Returns the values of a dict in the order of the fields. Raises EmitError unless its keys are exactly the fields."""
     if len(row) == len(fields):

@@ -11,13 +11,16 @@ if TYPE_CHECKING:
 # The attributes of a tuple that take precedence over fields of the same name.
 ATTRIBUTES = ("id", "component", "stream", "task", "values", "fields", "to_dict", "is_tick")
 
+# The methods that a tuple has unless a field has the same name.
+DICT_METHODS = ("to_dict", "_asdict", "get", "keys")
+
 
 class Tuple:
     """A tuple. component, stream and task are its source. id was assigned by the host.
 
     Values are available by name and position: tup.values.word, tup.values[0], or shorter tup["word"], tup.word, tup[0]. Fields
     with the name of an attribute of Tuple, or with one that is no Python name, need the form tup["id"]. Reading an
-    attribute that hides a field logs a warning.
+    attribute that hides a field logs a warning. tup.get("word"), dict(tup) and {**tup} work as for a dict.
     """
 
     __slots__ = ("id", "component", "stream", "task", "values", "_gostorm_settled", "_gostorm_number")
@@ -63,17 +66,13 @@ class Tuple:
         try:
             return self.values[self.fields.index(name)]
         except ValueError:
-            raise AttributeError(self._unknown(name)) from None
+            if name in DICT_METHODS:
+                return dict_method(name, dict(zip(self.fields, self.values)))
+            raise AttributeError(self._unknown(name) + dict_advice(name)) from None
 
     def __contains__(self, value: object) -> bool:
         """Searches the values, as in any sequence. Warns if that misses the name of a field, as a search in a dict would not."""
-        if value in self.values:
-            return True
-        if isinstance(value, str) and value in self.fields:
-            import warnings
-
-            warnings.warn(f"{value!r} in tup searches the values. For the field, write {value!r} in tup.fields", stacklevel=2)
-        return False
+        return has_value(self.values, self.fields, value)
 
     def __len__(self) -> int:
         return len(self.values)
@@ -125,6 +124,29 @@ class NumberedTuple(Tuple):
 
     def __reduce__(self) -> tuple[Any, ...]:
         return type(self), (self.values, self._gostorm_number), (None, {"_gostorm_settled": self._gostorm_settled})
+
+
+def dict_method(name: str, row: dict[str, Any]) -> Any:
+    """Returns one of DICT_METHODS for a tuple with these values by field."""
+    if name == "get":
+        return lambda field, default=None: row.get(field, default)
+    return row.keys if name == "keys" else row.copy
+
+
+def dict_advice(name: str) -> str:
+    """Returns the end of the message for an unknown attribute of a tuple: a correction if a dict has it, else ""."""
+    return f". For the method of a dict, write tup.to_dict().{name}" if hasattr(dict, name) else ""
+
+
+def has_value(values: Sequence[Any], fields: Sequence[str], value: object) -> bool:
+    """Implements `value in tup`, for the __contains__ that calls it. Warns if only a field's name equals the value."""
+    if value in values:
+        return True
+    if isinstance(value, str) and value in fields:
+        import warnings
+
+        warnings.warn(f"{value!r} in tup searches the values. For the field, write {value!r} in tup.fields", stacklevel=3)
+    return False
 
 
 def numbered_type(component: str | None, stream: str, task: int | None, fields: Sequence[str],

@@ -19,6 +19,8 @@ class WindowTuple(dict):  # type: ignore[type-arg]
         try:
             return self[name]
         except KeyError:
+            if name in ("to_dict", "_asdict"):  # as in the tuples of bolts and flows
+                return lambda: dict(self)
             raise AttributeError(f"the tuple has no field {name} (it has: {', '.join(self)})") from None
 
 

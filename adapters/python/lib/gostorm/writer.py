@@ -40,6 +40,7 @@ class Writer(Bolt):
     """
 
     _gostorm_emits_returned = False
+    _gostorm_gets_batches = True
 
     def write(self, tups: list[WindowTuple], commit: Commit) -> Any:
         """Called with each group. The fields of a tuple are t["page"] or t.page. May be async."""

@@ -2,6 +2,7 @@
 from __future__ import annotations
 
 from gostorm.component import declared_states
+from gostorm.describe.likely_mistakes import class_warnings, step_warnings
 from gostorm.diagnostics.position import Position
 from gostorm.diagnostics.problem import Problem
 from gostorm.spout import position_methods
@@ -16,7 +17,14 @@ if TYPE_CHECKING:
 
 
 def component_problems(topology: DeclaredTopology) -> Iterator[Problem]:
-    """Yields a problem for each missing method, and for each parameter of a handler that has no field."""
+    """Yields a problem for each missing method, and for each parameter of a handler that has no field. Also yields
+    warnings about likely mistakes."""
+    for component, spec in {spec.component_cls: spec for spec in topology.specs}.items():
+        for warning in class_warnings(component):
+            warning.at = warning.at or spec.at
+            yield warning
+    for step in topology.steps:
+        yield from step_warnings(step)
     for spec in topology.specs:
         missing, handler = spec.missing_method(), spec.handler()
         states, positions = list(declared_states(spec.component_cls)), position_methods(spec.component_cls)

@@ -84,24 +84,32 @@ class Position:
 
 def _code(function: Any) -> Any:
     """Returns the code of a coroutine or function, also inside of decorators and functools.partial."""
-    from gostorm.runtime.handler import plain_function
+    from gostorm.runtime.handler import called_function
 
-    function = plain_function(getattr(function, "func", function))
+    function = called_function(function)[0]
     return getattr(function, "__code__", None) or getattr(function, "cr_code", None)
 
 
 def _return_line(code: Any) -> int:
     """Returns the line of a function's return statement; if it has several, its first line."""
+    lines = value_returns(code)
+    return lines.pop() if len(lines) == 1 else int(code.co_firstlineno)
+
+
+def value_returns(code: Any) -> set[int]:
+    """Returns the lines in which a function returns anything but the constant None."""
     import dis
 
     lines, line, before = set(), code.co_firstlineno, None
     for step in dis.get_instructions(code):
         line = getattr(step, "line_number", None) or (step.starts_line if type(step.starts_line) is int else None) or line
         is_nothing = step.argval is None if step.opname == "RETURN_CONST" else before is not None and before.argval is None
+        if step.opname == "RETURN_VALUE" and step.is_jump_target:  # another branch has loaded the value, as in `x or None`
+            is_nothing = False
         if step.opname.startswith("RETURN_") and step.opname != "RETURN_GENERATOR" and not is_nothing:
             lines.add(line)
         before = step if step.opname == "LOAD_CONST" else None
-    return lines.pop() if len(lines) == 1 else int(code.co_firstlineno)
+    return lines
 
 
 def relative(file: str) -> str:

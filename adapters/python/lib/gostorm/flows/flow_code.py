@@ -16,9 +16,10 @@ from types import AsyncGeneratorType, CoroutineType
 
 from gostorm.diagnostics.position import Position
 from gostorm.diagnostics.spelling import suggestion
-from gostorm.emit import as_mapping, by_names
+from gostorm.emit import as_mapping, by_names, order_mistake
 from gostorm.errors import EmitError
 from gostorm.protocol.batch_frame import ROW
+from gostorm.tuple import DICT_METHODS, dict_advice, dict_method, has_value
 from gostorm.window_tuple import window_tuples
 
 TYPE_CHECKING = False
@@ -26,6 +27,8 @@ if TYPE_CHECKING:
     from typing import Any, Callable, Iterable, Sequence
 
     from gostorm.flows.flow_steps import Step
+
+_MOST_TYPES = 16  # a function may make a new type of namedtuple in each call
 
 _BATCH = """
 def batch(tuples, first):
@@ -46,8 +49,8 @@ def batch(tuples, first):
 
 
 class FlowTuple:
-    """A tuple as the functions of flows get it: t.word, t["word"], t[0]. It has no other attributes, so fields can have any
-    names."""
+    """A tuple as the functions of flows get it: t.word, t["word"], t[0]. It also has fields, to_dict, get and keys, as the
+    tuple of a bolt does. A field takes precedence over them, so fields can have any names."""
 
     __slots__ = ("_gostorm_row",)
 
@@ -58,19 +61,34 @@ class FlowTuple:
         self._gostorm_row = row
 
     def __getitem__(self, key: str | int | slice) -> Any:
-        return self.__getattr__(key) if isinstance(key, str) else self._gostorm_row[key]
+        if not isinstance(key, str):
+            return self._gostorm_row[key]
+        if key in self._gostorm_places:
+            return self._gostorm_row[self._gostorm_places[key]]
+        raise AttributeError(_unknown(key, self._gostorm_fields))
 
     def __getattr__(self, name: str) -> Any:
         if name in self._gostorm_places:
             return self._gostorm_row[self._gostorm_places[name]]
         fields = self._gostorm_fields
-        raise AttributeError(f"the tuple has no field {name}{suggestion(name, fields)} (it has: {', '.join(fields)})")
+        if name == "fields":
+            return tuple(fields)
+        if name in DICT_METHODS:
+            return dict_method(name, dict(zip(fields, self._gostorm_row)))
+        raise AttributeError(_unknown(name, fields) + dict_advice(name))
+
+    def __contains__(self, value: object) -> bool:
+        return has_value(self._gostorm_row, self._gostorm_fields, value)
 
     def __len__(self) -> int:
         return len(self._gostorm_row)
 
     def __repr__(self) -> str:
         return f"<Tuple {', '.join(f'{name}={value!r}' for name, value in zip(self._gostorm_fields, self._gostorm_row))}>"
+
+
+def _unknown(name: str, fields: Sequence[str]) -> str:
+    return f"the tuple has no field {name}{suggestion(name, fields)} (it has: {', '.join(fields)})"
 
 
 def _tuple_type(fields: list[str]) -> type[FlowTuple]:
@@ -217,21 +235,29 @@ class _Code:
         made = [self._variable() for _ in step.names]
         if len(made) > 1:
             check = f"several{self._steps}"
-            self.names[check] = _several(step)
+            self.names[check] = _several(step, self.names["bolt"])
             result = f"{check}({result})"
         self.line(f"{', '.join(made)} = {result}")
         return made
 
     def _call(self, step: Step, function: str, *before: str) -> str:
         """Adds a call of a step's function, with its fields or with a tuple. Returns the variable with the result."""
-        names = step.parameters()
-        if len(names) == 1 and names[0] not in self.fields:  # the parameter gets the tuple
-            names = []
-        values = [self.values[self.fields.index(name)] for name in names]
-        if not names:
+        names, handler = step.parameters(), step.handler()
+        gets_tuple = len(names) == 1 and names[0] not in self.fields
+        for doubt in handler.doubts(self.fields):
+            step.warn(self.names["bolt"], doubt, has_position=True)
+        for name in handler.optional:
+            if name in self.fields and not gets_tuple:  # it keeps its default, because `lambda t, user=user` relies on that
+                step.warn(self.names["bolt"], f"{step.kind} passes no field to the parameter {name}, because it has a "
+                                              "default. To get the field, remove the default")
+        if names and not gets_tuple:
+            values = [self.values[self.fields.index(name)] for name in names]
+        else:
             tuple_type = f"Tuple{self._steps}"
             self.names[tuple_type] = _tuple_type(self.fields)
             values = [f"{tuple_type}([{', '.join(self.values)}])"]
+        if names:
+            values = [f"{name}={value}" if handler.needs_keyword(name) else value for name, value in zip(names, values)]
         return self._result(f"{function}({', '.join([*before, *values])})")
 
     def _result(self, call: str) -> str:
@@ -254,11 +280,19 @@ async def _resolved(result: Any) -> Any:
     return await result if type(result) is CoroutineType else [each async for each in result]
 
 
-def _several(step: Step) -> Callable[[Any], Any]:
+def _several(step: Step, bolt: Any) -> Callable[[Any], Any]:
     """Returns a function that checks what the function of a step with several fields has returned."""
+    arity = len(step.names)
+    checked: set[type] = {list, tuple}  # the types of sequences that need no warning, or have had it
 
     def several(result: Any) -> Any:
-        if isinstance(result, (list, tuple)) and len(result) == len(step.names):
+        if type(result) in checked and len(result) == arity:
+            return result
+        if isinstance(result, (list, tuple)) and len(result) == arity:
+            if len(checked) < _MOST_TYPES:
+                checked.add(type(result))
+            if wrong := order_mistake(getattr(result, "_fields", ()), step.names):
+                step.warn(bolt, f"{step.kind} {wrong}")
             return result
         if (row := as_mapping(result)) is not None:
             try:

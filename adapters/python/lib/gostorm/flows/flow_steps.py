@@ -36,16 +36,27 @@ class Step:
         self.key = ""  # it does not depend on the order of unrelated calls
         self.owner: type | None = None  # the topology that declares it
         self.fields: list[str] = []  # of its results; gstorm tells them to the task that runs it
+        self._warnings: set[str] = set()  # those that were logged
         waiting.append(self)
 
     def origin(self) -> Step:
         """Returns the step that makes the tuples, before any grouping or window."""
         return self.inputs[0].origin() if self.kind in ("group_by", "shuffle", "global", "broadcast", "window") else self
 
+    def handler(self) -> Handler:
+        """Returns the handler for the function."""
+        assert self.function is not None
+        return Handler(self.function, is_method=False)
+
+    def warn(self, bolt: Any, message: str, has_position: bool = False) -> None:
+        """Logs a warning once, with the position of the step unless the message has one. bolt: the one that runs the step."""
+        if message not in self._warnings:
+            self._warnings.add(message)
+            bolt.log(f"{self.at}: {message}" if self.at and not has_position else message, "warn")
+
     def parameters(self) -> list[str]:
         """Returns the parameters of the function that get fields or the tuple."""
-        assert self.function is not None
-        return Handler(self.function, is_method=False).names[int(self.kind == "persistent_aggregate"):]
+        return self.handler().names[int(self.kind == "persistent_aggregate"):]
 
     def takes(self) -> dict[str, Any] | None:
         """Returns the fields that the parameters of its function or bolt need, in the form of the topology description."""

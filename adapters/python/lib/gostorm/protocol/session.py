@@ -28,6 +28,7 @@ PARENT_GRACE_SECS = 2
 FAST_HANDLERS, FAST_SECS = 8, 0.0002  # see Session.read_clock
 END_SECS = 30  # used if the host sends no message timeout
 SILENCE_SECS = 30  # after which Storm takes a component for hung, if its configuration says nothing
+BATCH_SECS = 300  # replaces SILENCE_SECS in gstorm for a call that gets a batch
 TIMEOUT_CONFIG = "topology.subprocess.timeout.secs"
 LOG_LEVELS = {"trace": 0, "debug": 1, "info": 2, "warn": 3, "warning": 3, "error": 4, "critical": 4}
 
@@ -46,6 +47,7 @@ class Session:
         self.pid_dir: str | None = None
         self.busy_since: float | None = None  # when the running handler started, by the monotonic clock
         self.responsive_until = 0.0  # until then, the task itself fails handlers that take too long: see CallLimit
+        self.gets_batches = False  # whether a call of the component gets a batch, which has a longer time limit
         self.is_fork = False
         self.clock_due = 0  # the number of the tuple before which read_clock is to be called
         self._clock_read = 0.0  # when read_clock was called for the current message, or 0
@@ -154,8 +156,10 @@ class Session:
 
     def call_limit(self) -> float | None:
         """Returns how many seconds one call of a handler may take; None if there is no limit."""
-        limits = (self.config.get(TIMEOUT_CONFIG), self.config.get("supervisor.worker.timeout.secs"), SILENCE_SECS)
-        limit = next(float(limit) for limit in limits if limit is not None)
+        own, workers = self.config.get(TIMEOUT_CONFIG), self.config.get("supervisor.worker.timeout.secs")
+        limit = next(float(limit) for limit in (own, workers, SILENCE_SECS) if limit is not None)
+        if own is None and limit == SILENCE_SECS and self.gets_batches and not self.is_classic():
+            return BATCH_SECS  # also if the worker's limit is given, because Storm's defaults contain it
         return limit if limit > 0 else None
 
     def ask_ids(self, text: str) -> list[int]:

@@ -71,9 +71,14 @@ class BoltTask(Task):
         self._sources: dict[Any, _Source] = {}
         self._hidden_fields: set[str] = set()  # those that a warning has named
         self.handler = self.component.gostorm_handler()
+        for doubt in self.handler.doubts([field for fields in self.context.all_source_fields() for field in fields]):
+            self.session.log("warn", doubt)
         self._output = BatchOutput.of(self)
         if self._output is not None and type(self.component).emit is Bolt.emit:
             self.component.emit = fast_emit(self, self._output, self.emit)  # type: ignore[method-assign]
+
+    def concurrency(self) -> int:
+        return self.component.gostorm_concurrency(self.session)
 
     def work(self) -> None:
         copy_flags(self.component)

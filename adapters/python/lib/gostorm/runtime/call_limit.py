@@ -23,9 +23,12 @@ class CallLimit:
 
     The host restarts a process that reports a handler older than the same limit. Each check shows that the event loop runs, so it
     postpones that report. A blocked loop makes no checks, and a call that outlives its cancellation stops the postponing.
+
+    advice: the end of the error's message.
     """
 
-    def __init__(self, session: Session, loop: asyncio.AbstractEventLoop) -> None:
+    def __init__(self, session: Session, loop: asyncio.AbstractEventLoop, advice: str) -> None:
+        self._advice = advice
         self._session = session
         self._loop = loop
         self._secs = session.call_limit()
@@ -46,7 +49,7 @@ class CallLimit:
         if not self._cancelled or self._cancelled.pop(task, None) is None:
             return
         if error is None or isinstance(error, (Exception, asyncio.CancelledError)):
-            message = f"the call took longer than {self._secs:g}s: if it needs more time, raise {TIMEOUT_CONFIG}"
+            message = f"the call took longer than {self._secs:g}s: if it needs more time, raise {TIMEOUT_CONFIG}{self._advice}"
             raise CallTimeoutError(message).with_traceback(traceback) from None  # the traceback has the line that waited
 
     async def part(self, awaitable: Awaitable[Any]) -> Any:

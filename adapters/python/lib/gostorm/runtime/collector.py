@@ -4,7 +4,7 @@ from __future__ import annotations
 import json
 from json.encoder import encode_basestring_ascii
 
-from gostorm.emit import as_mapping, by_names
+from gostorm.emit import as_mapping, by_names, order_mistake
 from gostorm.errors import EmitError
 from gostorm.protocol.batch_frame import DEFAULT_GROUP
 from gostorm.protocol.data_values import plain_data
@@ -136,9 +136,8 @@ class Collector:
     def _check_names(self, output: _OutputStream, names: Sequence[str]) -> None:
         """Warns if a namedtuple has the fields of its stream in another order. names: those of the namedtuple, if it is one."""
         output.has_checked_names = bool(names)
-        if list(names) != output.fields and sorted(names) == sorted(output.fields):
-            self._session.log("warn", f"{self._context.component_id} emits a namedtuple of {', '.join(names)} by position, as "
-                                      f"the fields {', '.join(output.fields)}. To emit it by name, call its _asdict()")
+        if mistake := order_mistake(names, output.fields):
+            self._session.log("warn", f"{self._context.component_id} {mistake}")
 
     def _unknown(self, stream: str) -> str:
         from gostorm.diagnostics.spelling import suggestion

@@ -4,6 +4,7 @@ from __future__ import annotations
 import asyncio
 import os
 import sys
+from concurrent.futures import ThreadPoolExecutor
 from functools import cache
 
 from gostorm.diagnostics.position import is_installed, is_library
@@ -19,6 +20,7 @@ if TYPE_CHECKING:
     from gostorm.protocol.session import Session
 
 LOST_SECS = 1  # how long cancelled asyncio tasks may take to end after SIGTERM
+SPARE_THREADS = 4  # for asyncio itself, which resolves host names in the default executor
 
 _ASYNCIO = os.path.dirname(asyncio.__file__) + os.sep
 
@@ -29,11 +31,16 @@ class EventLoop:
     Tasks that user code starts while is_working returns true belong to tuples, so the process waits for them at its end. Tasks
     that initialize or packages have started (a consumer of a queue, a server) may run for ever. They are cancelled, as in
     asyncio.run.
+
+    concurrency: how many calls may be in flight. timeout_advice: see CallLimit.
     """
 
-    def __init__(self, session: Session, is_working: Callable[[], bool]) -> None:
+    def __init__(self, session: Session, is_working: Callable[[], bool], concurrency: int, timeout_advice: str) -> None:
         self.loop = asyncio.new_event_loop()
-        self.limit = CallLimit(session, self.loop)
+        self.limit = CallLimit(session, self.loop, timeout_advice)
+        # Python sizes this pool by the CPUs alone, so calls of asyncio.to_thread would use up their time limit in its queue.
+        threads = max(concurrency, min(28, os.cpu_count() or 1)) + SPARE_THREADS
+        self.loop.set_default_executor(ThreadPoolExecutor(threads, thread_name_prefix="asyncio"))
         self._session = session
         self._is_working = is_working
         self._started: set[asyncio.Future[Any]] = set()

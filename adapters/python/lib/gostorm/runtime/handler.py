@@ -1,6 +1,9 @@
 """Finds out how a handler is called."""
 from __future__ import annotations
 
+from functools import partial
+from types import FunctionType, MethodType
+
 from gostorm.errors import EmitError
 
 TYPE_CHECKING = False
@@ -22,7 +25,10 @@ class Handler:
     """
 
     def __init__(self, function: Callable[..., Any], is_method: bool) -> None:
-        plain = self._plain = plain_function(function)
+        self._plain = plain_function(function)
+        plain, given, keywords = called_function(function)
+        if is_method and not isinstance(function, (MethodType, partial)) and hasattr(type(function), "__get__"):
+            given += 1
         code = getattr(plain, "__code__", None)
         self.function = function
         self.names: list[str] = ["tup"]
@@ -31,29 +37,61 @@ class Handler:
         self.is_async = False
         self.is_generator = False
         self._positional: list[str] = []
+        self._keyword_only: list[str] = []
         self._is_wrapped = hasattr(getattr(function, "__func__", function), "__wrapped__")
         self._is_bound_to_tuple = False
+        self._is_object = not isinstance(self._plain, FunctionType)  # its only parameter may name the tuple in any way
+        self._hidden: Any = None  # the function inside of a decorator that doesn't use functools.wraps
         self._receiver: str | None = None  # the name of self, if a keyword can collide with it
         self.file: str | None = code and code.co_filename
         self.line: int = code.co_firstlineno if code else 0
         if code is None:  # a callable of another kind gets the tuple
             self.bind_tuple()
             return
-        positional = list(code.co_varnames[: code.co_argcount])[1 if is_method else 0:]
-        self._positional = positional
+        positional = list(code.co_varnames[: code.co_argcount])[given:]
+        # A parameter that a partial gives by keyword makes the later ones keyword-only.
+        self._positional = positional[:next((place for place, name in enumerate(positional) if name in keywords), None)]
         if is_method and code.co_argcount and not code.co_posonlyargcount:
             self._receiver = code.co_varnames[0]
         keyword_only = list(code.co_varnames[code.co_argcount : code.co_argcount + code.co_kwonlyargcount])
-        with_default = positional[len(positional) - len(plain.__defaults__ or ()):] if plain.__defaults__ else []
+        with_default = positional[-len(plain.__defaults__):] if plain.__defaults__ else []
         keyword_defaults = plain.__kwdefaults__ or {}
-        self.optional = with_default + [name for name in keyword_only if name in keyword_defaults]
-        self.names = [name for name in positional + keyword_only if name not in self.optional]
+        free = [name for name in positional + keyword_only if name not in keywords]
+        self.optional = [name for name in free if name in with_default or name in keyword_defaults]
+        self.names = [name for name in free if name not in self.optional]
+        self._keyword_only = [name for name in free if name not in self._positional]
         self.everything = bool(code.co_flags & _VARKEYWORDS)
         self.is_async = bool(code.co_flags & (_COROUTINE | _ASYNC_GENERATOR))
         self.is_generator = bool(code.co_flags & (_GENERATOR | _ASYNC_GENERATOR))
         if code.co_flags & _VARARGS and not self.names:  # probably the wrapper function of a decorator
             self.names, self.everything = ["tup"], False
+            self._hidden = _enclosed_function(plain)
             self.bind_tuple()
+
+    def needs_keyword(self, name: str) -> bool:
+        """Reports whether a parameter can't be given by position."""
+        return name in self._keyword_only
+
+    def doubts(self, fields: Sequence[str]) -> list[str]:
+        """Returns a warning, with its position, for each parameter that seems to be meant for one of the fields but won't get
+        it."""
+        if not self.optional and self._hidden is None:
+            return []
+        from gostorm.diagnostics.position import Position
+        from gostorm.diagnostics.spelling import near_miss
+
+        found = []
+        unused = [field for field in fields if field not in self.names and field not in self.optional]
+        for name in self.optional if not self._is_bound_to_tuple else ():
+            if name not in fields and (meant := near_miss(name, unused)):
+                found.append(f"the parameter {name} always has its default, because it is no field: did you mean {meant}?")
+        if self._hidden is not None:
+            code = self._hidden.__code__
+            if named := [name for name in code.co_varnames[:code.co_argcount] if name in fields and name != "self"]:
+                found.append(f"a decorator hides the parameters of {self._hidden.__name__}, so it gets the tuple and not the "
+                             f"field {named[0]}. Put @functools.wraps on the decorator's wrapper")
+        at = Position.of_function(self._hidden or self.function)
+        return [f"{at}: {doubt}" if at else doubt for doubt in found]
 
     def bind_tuple(self) -> None:
         """Makes the handler get the tuple, whatever the names of its parameter and of the fields are."""
@@ -65,7 +103,7 @@ class Handler:
             return True
         if self.everything or len(self.names) != 1:
             return False
-        return self.names[0] in TUPLE_NAMES and self.names[0] not in fields
+        return (self._is_object or self.names[0] in TUPLE_NAMES) and self.names[0] not in fields
 
     def missing(self, fields: Sequence[str]) -> list[str]:
         """Returns the parameters for which tuples with these fields have no value."""
@@ -110,6 +148,40 @@ def _raising(message: str) -> Callable[[Tuple], Any]:
         raise EmitError(message)
 
     return raise_mistake
+
+
+def _enclosed_function(wrapper: Any) -> Any:
+    """Returns the only function in the closure of a wrapper; None if there are none or several."""
+    try:
+        found = [cell.cell_contents for cell in wrapper.__closure__ or () if isinstance(cell.cell_contents, FunctionType)]
+    except ValueError:  # a variable has no value yet
+        return None
+    others = [function for function in found if function is not wrapper]
+    return others[0] if len(others) == 1 else None
+
+
+def called_function(function: Any) -> tuple[Any, int, set[str]]:
+    """Returns the function that a callable runs, how many of its first parameters already have a value, and the names of those
+    that have one by keyword. It looks into decorators, partials, bound methods, callable objects and classes."""
+    given = 0
+    keywords: set[str] = set()
+    while True:
+        if isinstance(function, partial):
+            given += len(function.args)
+            keywords.update(function.keywords)
+            function = function.func
+        elif isinstance(function, MethodType):
+            given += 1
+            function = function.__func__
+        elif (inner := getattr(function, "__wrapped__", None) or getattr(function, "__func__", None)) is not None:
+            function = inner
+        else:
+            owner, names = (function, ("__init__", "__new__")) if isinstance(function, type) else (type(function), ("__call__",))
+            methods = [method for name in names if isinstance(method := getattr(owner, name, None), FunctionType)]
+            if not methods:
+                return function, given, keywords
+            given += 1
+            function = methods[0]
 
 
 def plain_function(function: Any) -> Any:

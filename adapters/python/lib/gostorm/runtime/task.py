@@ -82,8 +82,13 @@ class Task:
         if self._event_loop is None:
             from gostorm.runtime.event_loop import EventLoop
 
-            self._event_loop = EventLoop(self.session, lambda: self.is_working)
+            self._event_loop = EventLoop(self.session, lambda: self.is_working, self.concurrency(),
+                                         self.component._gostorm_timeout_advice)
         return self._event_loop
+
+    def concurrency(self) -> int:
+        """Returns how many calls of an async handler may be in flight."""
+        return 1
 
     def warn_of_ignored_result(self, handler: Any) -> None:
         """Logs, once, that a handler has both called emit and returned a value, which is then not emitted."""
@@ -117,6 +122,7 @@ class Task:
 
     def _open(self, component: Component) -> None:
         self.component = component
+        self.session.gets_batches = component._gostorm_gets_batches
         component._gostorm = self
         component.storm_conf = self.session.config
         component.context = self.context
