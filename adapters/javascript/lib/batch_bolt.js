@@ -1,6 +1,6 @@
 'use strict';
 
-const { Bolt } = require('./bolt');
+const { Bolt, CONCURRENCY_KEY } = require('./bolt');
 const { DefinitionError } = require('./errors');
 const { fieldOf } = require('./tuple');
 
@@ -16,6 +16,8 @@ const { fieldOf } = require('./tuple');
  * end of the input. With state, a group is the tuples of one key of the bolt's grouping, and the handler has the state of that key.
  */
 class BatchBolt extends Bolt {
+  #maxInFlight;
+
   /**
    * @param {UserSource} source
    * @param {BatchOptions} settings
@@ -25,12 +27,22 @@ class BatchBolt extends Bolt {
     if (this.hasTimers) throw new DefinitionError('a batchBolt can not have timers: use bolt, whose handler gets one tuple');
     if (this.keepsState && settings.key !== undefined)
       throw new DefinitionError('a batchBolt with state gets the tuples of one key of its grouping in each batch: leave out key');
-    if (this.keepsState) this.concurrency = settings.concurrency ?? Infinity; // as without state, all groups are handled at once
+    this.#maxInFlight = settings.concurrency ?? Infinity;
+    if (this.keepsState) this.concurrency = this.#maxInFlight;
     this.key = keyFunction(settings.key);
     this.maxSize = settings.maxSize ?? Infinity;
     if (this.maxSize !== Infinity && !(Number.isInteger(this.maxSize) && this.maxSize > 0))
       throw new DefinitionError(`maxSize of a batchBolt has to be an integer of at least 1, it is ${this.maxSize}`);
     this.tickEvery(settings.every);
+  }
+
+  /**
+   * Returns how many batches may be in flight. Without the option concurrency, there is no limit.
+   * @param {Record<string, any>} config of the task
+   * @returns {number}
+   */
+  maxInFlightIn(config) {
+    return config[CONCURRENCY_KEY] ?? this.#maxInFlight;
   }
 
   get handlerName() {

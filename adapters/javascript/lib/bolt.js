@@ -10,6 +10,9 @@ const states = require('./stateful/states');
 /** @import { Session } from './protocol/session' */
 
 const TIMERS_KEY = 'gstorm.timers';
+/** The setting that makes a bolt a writer. */
+const WRITER_KEY = 'gstorm.writer';
+/** The setting that overrides a bolt's concurrency. */
 const CONCURRENCY_KEY = 'gstorm.concurrency';
 
 /** @typedef {BoltOptions & { outputs?: Outputs }} BoltSettings */
@@ -42,6 +45,15 @@ class Bolt extends Component {
 
   get kind() {
     return /** @type {const} */ ('bolt');
+  }
+
+  get hookNames() {
+    return [this.handlerName, 'prepare', 'open', 'tick', 'timer', 'close'];
+  }
+
+  /** Whether a call of the handler gets a batch of tuples, as that of a batchBolt or a writer does. */
+  get getsBatches() {
+    return this.handlerName === 'batch' || this.config[WRITER_KEY] === true;
   }
 
   get needs() {
@@ -109,4 +121,4 @@ function bolt(outputs, source, options) {
   return new Bolt(outputs, typeof outputs === 'object' && outputs !== null ? /** @type {BoltSettings} */ (outputs) : {});
 }
 
-module.exports = { Bolt, bolt };
+module.exports = { Bolt, CONCURRENCY_KEY, WRITER_KEY, bolt };

@@ -2,8 +2,10 @@
 
 const configKeys = require('./describe/config_keys');
 const { DefinitionError } = require('./errors');
+const { misplaced } = require('./diagnostics/hook_names');
 const outputs = require('./describe/outputs');
 const position = require('./diagnostics/position');
+const problem = require('./diagnostics/problem');
 const { nearest } = require('./diagnostics/spelling');
 
 /** @import { Outputs, Settings } from './index' */
@@ -37,7 +39,7 @@ class Component {
      * Mistakes with which the component can run.
      * @type {Problem[]}
      */
-    this.warnings = [];
+    this.warnings = settings === source ? [] : misplaced(settings, this.hookNames).map((message) => problem.warning(message, this.at));
     this.outputs = outputs.parse(settings.outputs, `a ${this.kind}`);
     this.config = configKeys.expand(settings.config);
     if (this.#isKnown()) this.checkHooks(typeof source === 'function' ? source.prototype : source);
@@ -57,6 +59,15 @@ class Component {
    * @returns {{ names: string[], lacking: string }}
    */
   get needs() {
+    throw new Error('a derived class defines it');
+  }
+
+  /**
+   * The names of all hooks that a task calls.
+   * @abstract
+   * @returns {string[]}
+   */
+  get hookNames() {
     throw new Error('a derived class defines it');
   }
 

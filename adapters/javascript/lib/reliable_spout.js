@@ -27,6 +27,10 @@ class ReliableSpout extends Spout {
       throw new DefinitionError(`maxFails has to be a number from 0 on, it is ${settings.maxFails}`);
   }
 
+  get hookNames() {
+    return [...super.hookNames, 'giveUp'];
+  }
+
   get Runner() {
     return require('./runtime/reliable_runner').ReliableRunner;
   }

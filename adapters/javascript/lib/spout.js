@@ -50,6 +50,10 @@ class Spout extends Component {
     return typeof this.source === 'function' && isGenerator(this.source) ? { stream: this.source } : super.newHooks();
   }
 
+  get hookNames() {
+    return ['next', 'stream', 'open', 'ack', 'fail', 'activate', 'deactivate', 'position', 'seek', 'close'];
+  }
+
   get needs() {
     return { names: ['next', 'stream'], lacking: 'the spout has neither a function next(ctx) nor a generator stream(ctx)' };
   }

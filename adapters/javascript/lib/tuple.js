@@ -1,5 +1,6 @@
 'use strict';
 
+const { compileFunction } = require('node:vm');
 const { isMistake } = require('./diagnostics/missing_field');
 const { suggestion } = require('./diagnostics/spelling');
 
@@ -8,21 +9,27 @@ const { suggestion } = require('./diagnostics/spelling');
 // The keys are symbols, because a field can have the name of any property of Tuple.
 const FIELDS = Symbol('fields');
 const KNOWN = Symbol('known');
+const DIFFERS = Symbol('differs');
 
-/** @typedef {{ [FIELDS]: string[], [KNOWN]?: Set<string> }} Kind what the classes that classOf makes add to a tuple */
+/**
+ * What the classes that classOf makes add to a tuple. DIFFERS reports whether a field has another value than an array has at its position.
+ * @typedef {{ [FIELDS]: string[], [KNOWN]?: Set<string>, [DIFFERS](values: unknown[]): boolean, [field: string]: unknown }} Kind
+ */
 
 /**
  * A tuple as a bolt gets it. Values can be read by field and by position: t.word, t[0], const { word, count } = t. A field takes precedence
  * over a property of this class: if there is a field id, t.id is its value. Reading a name that no tuple of the bolt has is an error: see
  * missing_field.js.
  *
- * All tuples are instances of the derived classes that classOf makes. The data is in private fields, because adding an ordinary property
- * makes V8 ask the proxy below, which takes 50 times as long.
+ * All tuples are instances of the derived classes that classOf makes. The fields are a tuple's only own properties, so that { ...t } and
+ * Object.keys(t) work. All other data is in private fields.
  */
 class Tuple {
   #id;
   #values;
   #source;
+  /** @type {unknown[] | undefined} */
+  #seen; // a copy of the values, once user code has the array and can change it too
   #settled = false; // acked or failed
 
   /**
@@ -47,6 +54,23 @@ class Tuple {
   /** @param {Tuple} tuple */
   static valuesOf(tuple) {
     return tuple.#values;
+  }
+
+  /**
+   * Returns the values, after updating those whose fields user code has assigned.
+   * @param {Tuple} tuple
+   */
+  static currentValues(tuple) {
+    const kind = kindOf(tuple);
+    const values = tuple.#values;
+    const seen = tuple.#seen ?? values;
+    if (!kind[DIFFERS](seen)) return values;
+    kind[FIELDS].slice(0, seen.length).forEach((field, i) => {
+      if (kind[field] === seen[i]) return;
+      seen[i] = kind[field];
+      values[i] = kind[field];
+    });
+    return values;
   }
 
   /** @param {Tuple} tuple */
@@ -78,7 +102,9 @@ class Tuple {
   }
 
   get values() {
-    return this.#values;
+    const values = currentValues(this);
+    this.#seen ??= values.slice();
+    return values;
   }
 
   /** The host's id. */
@@ -114,7 +140,7 @@ class Tuple {
   }
 
   [Symbol.iterator]() {
-    return this.#values[Symbol.iterator]();
+    return currentValues(this)[Symbol.iterator]();
   }
 
   /**
@@ -129,7 +155,7 @@ class Tuple {
 }
 
 // Functions, because a field can have the name of any method.
-const { idOf, isSettled, valuesOf, sourceOf, settle } = Tuple;
+const { currentValues, idOf, isSettled, valuesOf, sourceOf, settle } = Tuple;
 
 /** @type {(tuple: Tuple) => Kind} */
 const kindOf = (tuple) => /** @type {any} */ (tuple);
@@ -149,13 +175,13 @@ function streamOf(tuple) {
  */
 function fieldOf(tuple, field) {
   const at = fieldsOf(tuple).indexOf(field);
-  if (at >= 0) return valuesOf(tuple)[at];
+  if (at >= 0) return currentValues(tuple)[at];
   throw noField(tuple, field);
 }
 
 /** @param {Tuple} tuple */
 function toObject(tuple) {
-  const values = valuesOf(tuple);
+  const values = currentValues(tuple);
   return Object.fromEntries(kindOf(tuple)[FIELDS].map((field, i) => [field, values[i]]));
 }
 
@@ -179,35 +205,57 @@ const base = Object.create(Object.prototype);
 function get(_, name, tuple) {
   if (typeof name === 'symbol' || name in base) return Reflect.get(base, name, tuple);
   const known = kindOf(tuple)[KNOWN];
-  if (!known || known.has(name) || /^\d+$/.test(name) || !isMistake(name, get)) return undefined;
+  if (!known || known.has(name) || /^\d+$/.test(name) || !isMistake(name, get, known)) return undefined;
   throw noField(tuple, name);
 }
 Object.setPrototypeOf(Tuple.prototype, new Proxy(base, { get }));
 
 /**
- * Makes a class of tuples, which has a getter for each position and each field.
+ * Makes a class of tuples, which has an own property for each field and a getter for each position.
  * @param {string[]} fields
  * @param {number} size the number of values
  * @param {Set<string>} [known] the fields of all tuples that the bolt gets, if the host has sent them
  * @returns {new (id: string | number, values: unknown[], source: Source) => Tuple}
  */
 function classOf(fields, size, known) {
-  // The object literal gives the class its name. If the name were defined later, V8 would never optimize the constructor.
-  const { Tuple: made } = { Tuple: class extends Tuple {} };
-  /** @type {(name: string, read: (this: Tuple) => unknown) => void} */
-  const define = (name, read) => {
-    Object.defineProperty(made.prototype, name, { get: read, configurable: true, enumerable: true });
-  };
-  Object.defineProperties(made.prototype, { [FIELDS]: { value: fields }, [KNOWN]: { value: known } });
-  define('fields', () => fields);
+  const named = fields.slice(0, size);
+  const { made, differs } = compile(named);
+  Object.defineProperties(made.prototype, {
+    [FIELDS]: { value: fields },
+    [KNOWN]: { value: known },
+    [DIFFERS]: { value: differs },
+    fields: { get: () => fields, configurable: true },
+  });
   for (let i = 0; i < size; i++) {
     const read = /** @this {Tuple} */ function () {
-      return valuesOf(this)[i];
+      return currentValues(this)[i];
     };
-    if (!fields.includes(String(i))) define(String(i), read);
-    if (fields[i] !== undefined) define(fields[i], read);
+    Object.defineProperty(made.prototype, i, { get: read, configurable: true });
   }
+  // Without these, the constructor's assignments would reach inherited accessors or the proxy, which takes 50 times as long.
+  for (const field of named) Object.defineProperty(made.prototype, field, { value: undefined, writable: true, configurable: true });
   return made;
+}
+
+/**
+ * Generates the code that names each field, because V8 is several times slower with computed names.
+ * @param {string[]} fields
+ * @returns {{ made: ReturnType<typeof classOf>, differs: Kind[typeof DIFFERS] }}
+ */
+function compile(fields) {
+  const places = fields.flatMap((field, i) => (fields.lastIndexOf(field) === i ? [[`this[${JSON.stringify(field)}]`, `values[${i}]`]] : []));
+  const code = `'use strict';
+    class Tuple extends Base {
+      constructor(id, values, source) {
+        super(id, values, source);
+        ${places.map(([field, value]) => `${field} = ${value};`).join('\n')}
+      }
+    }
+    function differs(values) {
+      return ${places.map(([field, value]) => `${field} !== ${value} || `).join('')}false;
+    }
+    return { made: Tuple, differs };`;
+  return compileFunction(code, ['Base'])(Tuple);
 }
 
 /**
@@ -218,4 +266,4 @@ function isTick(source) {
   return source.stream === '__tick' && source.comp === '__system';
 }
 
-module.exports = { Tuple, classOf, fieldOf, fieldsOf, idOf, isSettled, settle, isTick, streamOf, valuesOf };
+module.exports = { Tuple, classOf, currentValues, fieldOf, fieldsOf, idOf, isSettled, settle, isTick, streamOf, valuesOf };

@@ -2,6 +2,8 @@
 
 const { bolt } = require('./bolt');
 const { DefinitionError } = require('./errors');
+const position = require('./diagnostics/position');
+const { RowTypos } = require('./diagnostics/row_typos');
 const states = require('./stateful/states');
 
 /** @import { BoltContext, Tuple, WindowHandler, WindowOptions } from './index' */
@@ -24,11 +26,12 @@ function windowBolt(options, handler) {
   const window = Object.fromEntries(given);
   /** @type {(text: string) => any} */
   const time = (text) => (call ? undefined : new Date(text));
+  const typos = new RowTypos(handler, position.ofCaller());
   return bolt({
     ...rest,
     config: { ...config, [WINDOW_KEY]: window },
     process: (/** @type {Tuple} */ tuple, /** @type {BoltContext} */ ctx) =>
-      handler({ start: time(tuple.window_start), end: time(tuple.window_end), tuple }, tuple.tuples, ctx),
+      handler({ start: time(tuple.window_start), end: time(tuple.window_end), tuple }, typos.watch(tuple.tuples), ctx),
   });
 }
 

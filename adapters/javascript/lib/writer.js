@@ -1,12 +1,12 @@
 'use strict';
 
-const { bolt } = require('./bolt');
+const { WRITER_KEY, bolt } = require('./bolt');
 const { DefinitionError } = require('./errors');
+const position = require('./diagnostics/position');
+const { RowTypos } = require('./diagnostics/row_typos');
 const states = require('./stateful/states');
 
 /** @import { BoltContext, Tuple, WriteHandler, WriterHooks, WriterOptions } from './index' */
-
-const WRITER_KEY = 'gstorm.writer';
 
 /** The name of a group of tuples. */
 class Commit {
@@ -34,11 +34,12 @@ function writer(definition) {
   if (typeof hooks?.write !== 'function')
     throw new DefinitionError('writer takes a function, or an object that has it: writer({ write(tuples, commit, ctx) {} })');
   if (states.parse(hooks.state).length > 0) throw new DefinitionError('a writer can not have state: let another bolt emit to it');
+  const typos = new RowTypos(hooks.write, position.ofCaller());
   return bolt({
     ...hooks,
     config: { ...hooks.config, [WRITER_KEY]: true },
     process: /** @this {WriterHooks} */ function (/** @type {Tuple} */ tuple, /** @type {BoltContext} */ ctx) {
-      return this.write(tuple.tuples, new Commit(tuple.writer, tuple.number), ctx);
+      return this.write(typos.watch(tuple.tuples), new Commit(tuple.writer, tuple.number), ctx);
     },
   });
 }

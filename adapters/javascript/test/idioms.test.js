@@ -26,6 +26,8 @@ for (const [handler, emitted, options] of [
   ['function* (t) { yield { b: 2, a: 1 }; }', [[1, 2]]],
   ['(t) => ({ values: [8, 9], a: 1 })', [[1, [8, 9]]], { fields: ['a', 'values'] }],
   ['(t) => ({ values: [8], name: 1 })', [[{ values: [8], name: 1 }]], { fields: ['row'] }],
+  ['(t) => ({ ...t, b: 3 })', [[1, 3]], { inputs: ['a', 'b'] }],
+  ['(t) => Object.assign(t, { y: 3 })', [[1, 3]]],
   ['(t) => t', [[1, 2]], { inputs: ['values', 'stream'] }],
 ]) {
   test(`is emitted: ${handler}`, async (t) => assert.deepEqual(await outcome(t, handler, options), { emitted, said: [] }));
@@ -34,7 +36,6 @@ for (const [handler, emitted, options] of [
 for (const [handler, message] of [
   ['(t, { emit }) => emit({ a: 1, bb: 2 })', /^topology.mjs:3: .*needs exactly the keys a, b, and this one lacks b and has the unknown key bb/],
   ['(t) => [new Map().keys(), 2]', /^topology.mjs:3: .*field a is an iterator/],
-  ['(t) => ({ ...t, b: 2 })', /^topology.mjs:3: .*lacks a. The fields of a tuple are copied by { ...t.toJSON\(\) }/],
 ]) {
   test(`is refused: ${handler}`, async (t) => assert.match((await outcome(t, handler)).said[0], message));
 }

@@ -89,17 +89,35 @@ test('code that counts with a missing field gets undefined', async () => {
   none(() => make([1], 'default', 'stranger').word);
 });
 
+test('a copy of a tuple has the fields and nothing else', () => {
+  const t = make(['a', 1]);
+  const { word, ...rest } = t;
+  const keys = [];
+  for (const key in t) keys.push(key);
+  assert.deepEqual([word, rest, keys], ['a', { n: 1 }, ['word', 'n']]);
+  for (const copy of [{ ...t }, Object.assign({}, t), structuredClone(t), Object.fromEntries(Object.entries(t))])
+    assert.deepEqual(copy, { word: 'a', n: 1 });
+  assert.deepEqual(Object.keys(make(ODD(), 'odd')).sort(), ODD().sort());
+});
+
+test('an assignment to a field or to the values is not lost', () => {
+  const t = make(['a', 1]);
+  t.values[1] = 2;
+  t.word = 'b';
+  assert.deepEqual([t[0], t.get('word'), [...t], t.values, t.toJSON()], ['b', 'b', ['b', 2], ['b', 2], { word: 'b', n: 2 }]);
+});
+
 test('tuples are good for all that looks for properties of its own', async () => {
   const t = make(['a', 1]);
   assert.equal(await t, t);
   assert.equal(await (async () => t)(), t);
   assert.equal(`${t}`, '[object Object]');
   assert.equal(util.format('%s %o', t, t).includes('word'), true);
-  assert.deepEqual({ ...t }, {});
+  assert.deepEqual({ ...t }, { word: 'a', n: 1 });
   assert.equal(structuredClone(t.values).length, 2);
   assert.deepEqual(t, t);
-  assert.equal(t.hasOwnProperty('word'), false);
+  assert.equal(t.hasOwnProperty('word'), true);
   t.seen = true; // some keep notes on them
   assert.equal(t.seen, true);
-  assert.deepEqual(Object.keys(t), ['seen']);
+  assert.deepEqual(Object.keys(t), ['word', 'n', 'seen']);
 });

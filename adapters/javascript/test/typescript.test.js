@@ -50,6 +50,16 @@ for (const [line, message] of [
   });
 }
 
+test('the report of an early amaro gives the message, the line and the fix', { skip: Boolean(process.features.typescript) }, async (t) => {
+  const report = '  x TypeScript enum is not supported in strip-only mode\n   ,-[1:1]\n 1 | //\n 2 | enum K {A}\n   : ^^^^^^^^^^\n   `----\n';
+  const folder = new Folder(t);
+  folder.write('node_modules/amaro/index.js', `exports.transformSync = () => { throw ${JSON.stringify(report)}; };`);
+  folder.write('t.mts', '//\nenum K {A}');
+  const [{ message, hint, at }] = (await Describing.start(t, folder, 't.mts')).problems;
+  assert.deepEqual([message, at.line], ['syntax error: TypeScript enum is not supported in strip-only mode', 2]);
+  assert.match(hint, /as const/);
+});
+
 test('without amaro, the error says how to install it', { skip: Boolean(process.features.typescript) }, async (t) => {
   const folder = new Folder(t);
   folder.write('t.mts', `${TYPES}export {};`);

@@ -9,6 +9,7 @@ const { fileURLToPath } = require('node:url');
 const { formatOfTypeScript } = require('./module_kind');
 
 /** @typedef {{ format: 'module' | 'commonjs', source: string, shortCircuit: true }} Loaded the result of a load hook */
+/** @typedef {{ message: string, startLine?: number }} Refusal what amaro throws */
 
 /**
  * Returns the package amaro that the file's project or this library has installed. Throws if there is none.
@@ -36,12 +37,24 @@ function stripped(file) {
   try {
     return stripperFor(file).transformSync(source, { mode: 'strip-only', filename: file }).code;
   } catch (thrown) {
-    const { message, startLine } = /** @type {{ message: string, startLine?: number }} */ (thrown);
+    const { message, startLine } = typeof thrown === 'string' ? parseReport(thrown) : /** @type {Refusal} */ (thrown);
     if (startLine === undefined) throw thrown;
     const error = new SyntaxError(message);
     error.stack = `${file}:${startLine}\nSyntaxError: ${message}`;
     throw error;
   }
+}
+
+/**
+ * Returns the first error of a report. Early versions of amaro throw such a string, with an excerpt of the source, instead of an object.
+ * @param {string} report
+ * @returns {Refusal}
+ */
+function parseReport(report) {
+  const message = report.trim().split('\n')[0].replace(/^[x×] /, '');
+  const place = /[-─]\[(?:.*:)?(\d+):\d+\]/.exec(report);
+  const marked = /^ *(\d+) [|│] (?:,->|.*\n *[:·] +[\^─])/m.exec(report);
+  return { message, startLine: Number((marked ?? place)?.[1] ?? 1) };
 }
 
 /**

@@ -12,6 +12,14 @@ const problem = require('./problem');
 /** @import { Problem } from './problem' */
 
 const NOT_FOUND = /^Cannot find (?:package|module) '(.+?)'(?: imported from (.+))?/;
+/** @type {[message: RegExp, hint: string][]} the replacements for TypeScript syntax that is more than types */
+const ERASABLE = [
+  [/TypeScript enum/, 'use an object: const Kind = { A: 0, B: 1 } as const'],
+  [/TypeScript parameter property/, 'declare the field in the class, and assign it in the constructor'],
+  [/TypeScript namespace|`module` keyword/, 'use a module or an object'],
+  [/TypeScript import equals/, "use import x from '...', or const x = require('...')"],
+  [/TypeScript export assignment/, 'use export default, or module.exports ='],
+];
 
 /**
  * Returns a problem with file and line for an error that happened while a user's file was loaded.
@@ -54,7 +62,7 @@ function syntaxError(error, at, file) {
   const [message] = error.message.split('\n');
   if (/requested module/.test(message)) return problem.error(message, { at: at ?? position.at(file, 1) });
   const place = at ?? require('./syntax_check').placeOf(file) ?? position.at(file, 1);
-  return problem.error(`syntax error: ${message}`, { at: place });
+  return problem.error(`syntax error: ${message}`, { at: place, hint: ERASABLE.find(([pattern]) => pattern.test(message))?.[1] });
 }
 
 /**

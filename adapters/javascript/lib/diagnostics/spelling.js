@@ -41,4 +41,16 @@ function suggestion(word, words) {
   return near === undefined ? '' : `, did you mean ${near}?`;
 }
 
-module.exports = { nearest, suggestion };
+/**
+ * Returns the field that a name is probably a typo of, ignoring letter case, or undefined. Any two single letters differ in one place, so
+ * that does not count.
+ * @param {string} name
+ * @param {string[]} fields
+ */
+function nearMiss(name, fields) {
+  const word = name.toLowerCase();
+  const near = nearest(word, fields.map((field) => field.toLowerCase()));
+  return word.length > 1 || near === word ? fields.find((field) => field.toLowerCase() === near) : undefined;
+}
+
+module.exports = { nearMiss, nearest, suggestion };

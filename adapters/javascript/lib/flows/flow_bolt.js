@@ -3,11 +3,14 @@
 const { bolt } = require('../bolt');
 const { IS_WAITING, ON_ABANDON } = require('../runtime/call_limit');
 const { EmitError } = require('../errors');
-const { byNames, isRecord } = require('../runtime/named_values');
+const { byNames, isRecord, nestingWarning } = require('../runtime/named_values');
+const { checkReturn } = require('../diagnostics/missing_return');
 const outputs = require('../describe/outputs');
 const { located } = require('../runtime/results');
+const { RowTypos } = require('../diagnostics/row_typos');
 const { isThenable } = require('../runtime/thenable');
-const { classOf, fieldsOf, valuesOf } = require('../tuple');
+const { classOf, currentValues, fieldsOf, valuesOf } = require('../tuple');
+const { warnOnce } = require('../diagnostics/warn_once');
 
 /** @import { BoltContext } from '../index' */
 /** @import { Limited } from '../runtime/call_limit' */
@@ -136,7 +139,15 @@ function caller({ op, call, source: comp }, fields) {
   const source = { comp, stream: outputs.DEFAULT, task: 0 };
   const handler = /** @type {Function} */ (call);
   if (op === 'persistent_aggregate') return (/** @type {Row} */ row, /** @type {unknown} */ value = undefined) => handler(value, new Made(0, row, source));
-  return (/** @type {Row} */ row) => handler(new Made(0, row, source));
+  if (op === 'map' || op === 'flat_map') return (/** @type {Row} */ row) => handler(new Made(0, row, source));
+  // The other steps pass the row on, so it gets the fields that the function has assigned.
+  return (/** @type {Row} */ row) => {
+    const tuple = new Made(0, row, source);
+    const result = handler(tuple);
+    if (isThenable(result)) return Promise.resolve(result).finally(() => currentValues(tuple));
+    currentValues(tuple);
+    return result;
+  };
 }
 
 /**
@@ -144,8 +155,18 @@ function caller({ op, call, source: comp }, fields) {
  * @param {PlannedStep} step
  * @returns {(value: any) => Row}
  */
-function values({ op, names, call }) {
-  if (names.length === 1) return (value) => [value];
+function values({ op, names, call, at }) {
+  let hasWarned = false;
+  if (names.length === 1) {
+    return (value) => {
+      const warning = typeof value === 'object' && !hasWarned && nestingWarning(value, names);
+      if (warning) {
+        hasWarned = true;
+        warnOnce(warning, at);
+      }
+      return [value];
+    };
+  }
   return (value) => {
     if (Array.isArray(value) && value.length === names.length) return value;
     try {
@@ -181,6 +202,7 @@ const STAGES = {
     return (rows) => results(rows, call, (made) => made.map(row));
   },
   flat_map(step, fields) {
+    checkReturn(step.call, 'the function of flatMap', 'it emits nothing', step.at);
     const [own, row] = [caller(step, fields), values(step)];
     const call = step.call?.constructor.name === 'AsyncGeneratorFunction' ? (/** @type {Row} */ each) => collected(own(each)) : own;
     return (rows) => results(rows, call, (made) => {
@@ -198,6 +220,7 @@ const STAGES = {
     return (rows) => results(rows, call, (made) => rows.map((each, at) => [...each, ...row(made[at])]));
   },
   filter(step, fields) {
+    checkReturn(step.call, 'the function of filter', 'it drops every tuple', step.at);
     const call = caller(step, fields);
     return (rows) => results(rows, call, (made) => rows.filter((_, at) => made[at]));
   },
@@ -211,10 +234,11 @@ const STAGES = {
   },
   aggregate(step) {
     const row = values(step);
+    const typos = new RowTypos(step.call, step.at);
     return (rows) =>
       results(
         rows,
-        (each) => /** @type {Function} */ (step.call)(each[each.length - 1]),
+        (each) => /** @type {Function} */ (step.call)(typos.watch(each[each.length - 1])),
         (made) => rows.map((each, at) => [...each.slice(0, -1), ...row(made[at])]),
       );
   },

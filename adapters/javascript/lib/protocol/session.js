@@ -36,6 +36,7 @@ const EXTENSION = 'gstorm';
 const FEATURES = ['finished', 'busy', 'error_at', 'batch', 'level', 'end', 'profile'];
 const HEARTBEAT_MS = 1000;
 const SILENCE_SECS = 30; // after which Storm takes a component for hung, if its configuration says nothing
+const BATCH_SECS = 300; // gstorm's default limit for a call that gets a batch
 
 /**
  * A task's side of the multilang protocol: the handshake, messages from the host, and messages to it.
@@ -74,6 +75,8 @@ class Session {
 
   /** Whether the task itself fails handlers that exceed callLimit, so that the host must not restart the process for them. */
   limitsCalls = false;
+  /** Whether a call of the handler gets a batch of tuples, which has a longer default for callLimit. */
+  getsBatches = false;
   /** How many calls have exceeded callLimit and are still running. */
   abandonedCalls = 0;
 
@@ -171,7 +174,9 @@ class Session {
 
   /** How many seconds one call of a handler may take; Infinity if there is no limit. */
   get callLimit() {
-    const limit = this.config['topology.subprocess.timeout.secs'] ?? this.config['supervisor.worker.timeout.secs'] ?? SILENCE_SECS;
+    const general = this.config['supervisor.worker.timeout.secs'] ?? SILENCE_SECS;
+    const isLonger = this.getsBatches && !this.isClassic && Number(general) === SILENCE_SECS;
+    const limit = this.config['topology.subprocess.timeout.secs'] ?? (isLonger ? BATCH_SECS : general);
     return limit > 0 ? Number(limit) : Infinity;
   }
 
@@ -323,6 +328,12 @@ class Session {
   handlerBegins() {
     this.#handlers.set(++this.#lastHandler, performance.now());
     return this.#lastHandler;
+  }
+
+  /** Restarts the time of the running handlers. To be called between the calls of a series, because the limit applies to each call. */
+  handlersAdvance() {
+    const now = performance.now();
+    for (const handler of this.#handlers.keys()) this.#handlers.set(handler, now);
   }
 
   /** @param {number} handler */

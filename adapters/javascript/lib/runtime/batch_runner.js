@@ -1,7 +1,9 @@
 'use strict';
 
 const { BoltRunner } = require('./bolt_runner');
+const { checkReturn } = require('../diagnostics/missing_return');
 const { returning } = require('./returning');
+const { TimeSlice } = require('./time_slice');
 const { idOf } = require('../tuple');
 
 /** @import { BatchBolt } from '../batch_bolt' */
@@ -9,11 +11,18 @@ const { idOf } = require('../tuple');
 /** @import { Tuple } from '../tuple' */
 
 /** @typedef {{ key: unknown, tuples: Tuple[] }} Group */
+/** @typedef {{ left: number, resolve?: (value?: unknown) => void }} Round groups that became due together; left: those not answered yet */
 
 /** Runs the hooks of a BatchBolt. */
 class BatchRunner extends BoltRunner {
   #key;
   #maxSize;
+  #maxInFlight;
+  #inFlight = 0;
+  /** @type {({ group: Group, round: Round } | undefined)[]} */
+  #due = []; // groups that wait for their turn, from index #first on
+  #first = 0;
+  #slice;
   /** @type {Map<string, Group>} */
   #groups = new Map(); // by the key as JSON text
 
@@ -25,6 +34,9 @@ class BatchRunner extends BoltRunner {
     super(session, bolt);
     this.#key = bolt.key;
     this.#maxSize = bolt.maxSize;
+    this.#maxInFlight = bolt.maxInFlightIn(session.config);
+    this.#slice = new TimeSlice(session, () => this.#startDue());
+    checkReturn(bolt.key, 'the function key', 'all tuples are one group', bolt.at);
   }
 
   returningHandler() {
@@ -44,7 +56,7 @@ class BatchRunner extends BoltRunner {
     if (group === undefined) this.#groups.set(text, (group = { key, tuples: [] }));
     if (group.tuples.push(tuple) < this.#maxSize) return undefined;
     this.#groups.delete(text);
-    return this.#handleGroup(group);
+    return this.#enqueue([group]);
   }
 
   tick() {
@@ -64,8 +76,50 @@ class BatchRunner extends BoltRunner {
   #handleGroups() {
     const groups = [...this.#groups.values()];
     this.#groups.clear();
-    const later = groups.map((group) => this.#handleGroup(group)).filter(Boolean);
-    return later.length > 0 ? Promise.all(later) : undefined;
+    return this.#enqueue(groups);
+  }
+
+  /**
+   * Handles groups after those that are due already. Returns a promise if that takes longer.
+   * @param {Group[]} groups
+   */
+  #enqueue(groups) {
+    /** @type {Round} */
+    const round = { left: groups.length };
+    for (const group of groups) this.#due.push({ group, round });
+    this.#startDue();
+    return round.left === 0 ? undefined : new Promise((resolve) => (round.resolve = resolve));
+  }
+
+  /** Starts the calls that can run. The time limit of a call counts from here. */
+  #startDue() {
+    for (let next; (next = this.#due[this.#first]) !== undefined; ) {
+      if (this.#inFlight >= this.#maxInFlight || !this.#slice.allowsCall()) return;
+      this.#due[this.#first++] = undefined; // frees the tuples
+      this.#start(next.group, next.round);
+    }
+    this.#due = [];
+    this.#first = 0;
+    this.#slice.end();
+  }
+
+  /**
+   * @param {Group} group
+   * @param {Round} round
+   */
+  #start(group, round) {
+    const end = () => {
+      this.#inFlight -= 1;
+      round.left -= 1;
+      if (round.left === 0) round.resolve?.();
+    };
+    this.#inFlight += 1;
+    const later = this.#handleGroup(group);
+    if (!later) return end();
+    return later.then(() => {
+      end();
+      this.#startDue();
+    });
   }
 
   /** @param {Group} group */

@@ -54,7 +54,8 @@ class BoltRunner {
      * @type {Function | undefined}
      */
     this.returning = undefined;
-    this.limit = new CallLimit(session, () => this.hooks[bolt.handlerName]);
+    session.getsBatches = bolt.getsBatches;
+    this.limit = new CallLimit(session, () => this.hooks[bolt.handlerName], bolt.handlerName === 'batch' ? ', or make the batches smaller with maxSize' : '');
     session.limitsCalls = true;
   }
 
@@ -72,7 +73,7 @@ class BoltRunner {
   async open() {
     this.hooks = await this.bolt.newHooks();
     this.bolt.checkHooks(this.hooks);
-    this.results.checkHooks(this.hooks);
+    this.results.checkHooks(this.hooks, this.bolt.hookNames);
     if (this.collector.hasOutput) this.returning = this.returningHandler();
     await (this.hooks.prepare ?? this.hooks.open)?.call(this.hooks, new this.Call());
   }

@@ -73,17 +73,20 @@ class CallLimit {
   #session;
   #secs;
   #handler;
+  #advice;
   #head = new Flight({}, () => {}); // of a circular list, which continues with the oldest call
   #isCheckDue = false;
 
   /**
    * @param {Session} session
    * @param {() => Function | undefined} handler returns the function that errors point to
+   * @param {string} advice the end of the message of a timeout
    */
-  constructor(session, handler) {
+  constructor(session, handler, advice) {
     this.#session = session;
     this.#secs = session.callLimit;
     this.#handler = handler;
+    this.#advice = advice;
   }
 
   /**
@@ -144,7 +147,7 @@ class CallLimit {
     this.#session.abandonedCalls += 1;
     flight.call[ON_ABANDON]?.();
     const error = new CallTimeoutError(
-      `the call took longer than ${this.#secs}s: if it needs more time, raise topology.subprocess.timeout.secs`,
+      `the call took longer than ${this.#secs}s: if it needs more time, raise topology.subprocess.timeout.secs${this.#advice}`,
     );
     const handler = this.#handler();
     error.at = handler && require('../diagnostics/code_place').of(handler);

@@ -36,8 +36,18 @@ function byNames(row, fields) {
   const mistakes = [];
   if (missing.length > 0) mistakes.push(`lacks ${missing.join(', ')}`);
   if (unknown !== undefined) mistakes.push(`has the unknown key ${unknown}${suggestion(unknown, missing)}`);
-  const hint = unknown === undefined ? '. The fields of a tuple are copied by { ...t.toJSON() }, not by { ...t }' : '';
-  throw new EmitError(`an object needs exactly the keys ${fields.join(', ')}, and this one ${mistakes.join(' and ')}${hint}`);
+  throw new EmitError(`an object needs exactly the keys ${fields.join(', ')}, and this one ${mistakes.join(' and ')}`);
 }
 
-module.exports = { byNames, hasExactly, isRecord };
+/**
+ * Returns the warning for a result such as { total: 1 } where the only field is total, or undefined for any other result.
+ * @param {any} value
+ * @param {string[]} fields
+ */
+function nestingWarning(value, fields) {
+  if (typeof value !== 'object' || value === null || fields.length !== 1 || !Object.hasOwn(value, fields[0])) return undefined;
+  if (!isRecord(value) || !hasExactly(value, fields)) return undefined;
+  return `the result { ${fields[0]}: ... } becomes the value of the only field, so it is nested as ${fields[0]}.${fields[0]}: return the value itself`;
+}
+
+module.exports = { byNames, hasExactly, isRecord, nestingWarning };

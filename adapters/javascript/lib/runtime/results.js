@@ -2,9 +2,10 @@
 
 const { EmitError } = require('../errors');
 const { LEVELS } = require('../log');
-const { hasExactly, isRecord } = require('./named_values');
+const { hasExactly, isRecord, nestingWarning } = require('./named_values');
+const { misnamed } = require('../diagnostics/hook_names');
 const { isThenable } = require('./thenable');
-const { Tuple, valuesOf } = require('../tuple');
+const { Tuple, currentValues } = require('../tuple');
 
 /** @import { Collector } from './collector' */
 /** @import { EmitOptions } from '../index' */
@@ -55,12 +56,17 @@ class Results {
    * another object has the values by name. Anything else is the only value.
    * @param {unknown} item
    * @param {EmitFunction} emit
+   * @param {object} [source] the generator or function that the item comes from
    */
-  emitOne(item, emit) {
+  emitOne(item, emit, source) {
     if (Array.isArray(item)) return emit(item);
-    if (item instanceof Tuple) return emit(valuesOf(item));
+    if (item instanceof Tuple) return emit(currentValues(item));
     if (!isRecord(item)) return emit([item]);
-    if (!this.#hasOptions(item)) return emit(this.#fields.length > 1 ? item : [item]);
+    if (!this.#hasOptions(item)) {
+      const warning = nestingWarning(item, this.#fields);
+      if (warning) this.#warn(warning, source);
+      return emit(this.#fields.length > 1 ? item : [item]);
+    }
     const { values, ...options } = item;
     return emit(values, options);
   }
@@ -84,10 +90,12 @@ class Results {
   }
 
   /**
-   * Warns of hooks that are generators, although nothing iterates over their results.
+   * Warns of hooks that are generators, although nothing iterates over their results, and of functions that are misnamed hooks.
    * @param {Record<string, any>} hooks
+   * @param {string[]} names of the component's hooks
    */
-  checkHooks(hooks) {
+  checkHooks(hooks, names) {
+    for (const { message, call } of misnamed(hooks, names)) this.#warn(message, call);
     for (const name of ['prepare', 'open', 'close']) {
       if (/GeneratorFunction$/.test(hooks[name]?.constructor?.name))
         this.#warn(`${name} is a generator, so its code never runs: make it a function that calls emit`, hooks[name]);
@@ -123,7 +131,7 @@ class Results {
 
   /**
    * @param {string} message
-   * @param {Function} [handler]
+   * @param {object} [handler]
    */
   #warn(message, handler) {
     if (this.#warnings.has(message)) return;
@@ -147,7 +155,7 @@ class Results {
    */
   #emitFrom(source, item, emit) {
     try {
-      this.emitOne(item, emit);
+      this.emitOne(item, emit, source);
     } catch (error) {
       throw located(error, source);
     }

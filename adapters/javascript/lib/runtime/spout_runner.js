@@ -65,6 +65,7 @@ class SpoutRunner {
   async open() {
     this.hooks = await this.spout.newHooks();
     this.spout.checkHooks(this.hooks);
+    this.#results.checkHooks(this.hooks, this.spout.hookNames);
     this.#checkPositions();
     if (this.hooks.stream) this.#source = new Source(() => this.hooks.stream(this.ctx));
     else if (this.collector.hasOutput) this.#returning = returning(this.hooks, 'next', 0);

@@ -10,6 +10,7 @@ const { returning } = require('../runtime/returning');
 const { accessClass } = require('./state_access');
 const { stateCallClass } = require('./state_call');
 const { StateChanges } = require('./state_changes');
+const { TimeSlice } = require('../runtime/time_slice');
 const { TIMER_STREAM } = require('./tuple_keys');
 
 /** @import { Source } from '../protocol/batch' */
@@ -31,6 +32,7 @@ class KeyedRunner extends BoltRunner {
   #lanes = new Lanes();
   #gathers;
   #maxSize;
+  #slice = new TimeSlice(this.session, () => this.#schedule());
   #running = 0;
   #asked = 0; // how often the host was asked for values
   #answered = 0;
@@ -150,8 +152,11 @@ class KeyedRunner extends BoltRunner {
     if (this.#isClosed) return;
     const { ready, isFull } = this.#lanes;
     if (isFull && this.#gathers) this.#lanes.closeAll(); // no tick can arrive
-    while (ready.length > 0 && this.#running < this.concurrency && ready[0].needs <= this.#answered)
+    while (ready.length > 0 && this.#running < this.concurrency && ready[0].needs <= this.#answered) {
+      if (this.#gathers && !this.#slice.allowsCall()) break;
       this.#run(/** @type {Lane} */ (ready.shift()));
+    }
+    if (this.isIdle) this.#slice.end();
     this.hasRoom = !isFull && this.#running + ready.length < this.concurrency;
     this.onChange();
   }
