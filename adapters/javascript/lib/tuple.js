@@ -64,12 +64,7 @@ class Tuple {
     const kind = kindOf(tuple);
     const values = tuple.#values;
     const seen = tuple.#seen ?? values;
-    if (!kind[DIFFERS](seen)) return values;
-    kind[FIELDS].slice(0, seen.length).forEach((field, i) => {
-      if (kind[field] === seen[i]) return;
-      seen[i] = kind[field];
-      values[i] = kind[field];
-    });
+    if (kind[DIFFERS](seen)) copyAssigned(kind, seen, values);
     return values;
   }
 
@@ -162,6 +157,20 @@ const kindOf = (tuple) => /** @type {any} */ (tuple);
 
 /** @param {Tuple} tuple */
 const fieldsOf = (tuple) => kindOf(tuple)[FIELDS];
+
+/**
+ * Copies the fields that differ from seen to both arrays.
+ * @param {Kind} tuple
+ * @param {unknown[]} seen
+ * @param {unknown[]} values
+ */
+function copyAssigned(tuple, seen, values) {
+  tuple[FIELDS].slice(0, seen.length).forEach((field, i) => {
+    if (tuple[field] === seen[i]) return;
+    seen[i] = tuple[field];
+    values[i] = tuple[field];
+  });
+}
 
 /** @param {Tuple} tuple */
 function streamOf(tuple) {

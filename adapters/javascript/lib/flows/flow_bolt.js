@@ -144,10 +144,21 @@ function caller({ op, call, source: comp }, fields) {
   return (/** @type {Row} */ row) => {
     const tuple = new Made(0, row, source);
     const result = handler(tuple);
-    if (isThenable(result)) return Promise.resolve(result).finally(() => currentValues(tuple));
+    if (typeof result === 'object' && isThenable(result)) return thenUpdate(result, tuple);
     currentValues(tuple);
     return result;
   };
+}
+
+/**
+ * Updates the values of a tuple when a result has come. It is separate because a closure would slow down every call of a step.
+ * @param {unknown} result a promise
+ * @param {Tuple} tuple
+ */
+async function thenUpdate(result, tuple) {
+  const settled = await result;
+  currentValues(tuple);
+  return settled;
 }
 
 /**
