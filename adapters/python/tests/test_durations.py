@@ -6,7 +6,7 @@ from types import SimpleNamespace
 
 import pytest
 from gostorm import Bolt, DefinitionError
-from gostorm.durations import seconds_of
+from gostorm.describe.durations import seconds_of
 from support.bolts import bolt, values
 
 HEAD = """

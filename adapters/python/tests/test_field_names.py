@@ -9,7 +9,7 @@ import pytest
 from conftest import LIB
 from gostorm.flows.flow_code import process_of
 from gostorm.flows.flow_steps import Step, waiting
-from gostorm.window_tuple import window_tuples
+from gostorm.runtime.window_tuple import window_tuples
 from support.bolts import bolt, values
 from support.host import BATCHES, emits
 from test_keyed import keeper_of

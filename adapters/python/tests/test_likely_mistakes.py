@@ -11,8 +11,8 @@ from gostorm.describe.likely_mistakes import class_warnings, step_warnings
 from gostorm.diagnostics.spelling import near_miss
 from gostorm.flows.flow_code import process_of
 from gostorm.flows.flow_steps import Step, waiting
+from gostorm.runtime.window_tuple import window_tuples
 from gostorm.tuple import Tuple, values_type
-from gostorm.window_tuple import window_tuples
 from support.bolts import bolt
 from support.host import BATCHES, acks, emits
 

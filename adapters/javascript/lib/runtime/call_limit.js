@@ -84,7 +84,7 @@ class CallLimit {
    */
   constructor(session, handler, advice) {
     this.#session = session;
-    this.#secs = session.callLimit;
+    this.#secs = session.isClassic ? Infinity : session.callLimit; // Storm finds a call that hangs by its heartbeats
     this.#handler = handler;
     this.#advice = advice;
   }

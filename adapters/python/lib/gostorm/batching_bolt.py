@@ -2,14 +2,14 @@
 from __future__ import annotations
 
 from gostorm.bolt import Bolt
-from gostorm.durations import seconds_of
+from gostorm.describe.durations import seconds_of
 from gostorm.errors import DefinitionError
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any, Hashable, Sequence
 
-    from gostorm.durations import Duration
+    from gostorm.describe.durations import Duration
     from gostorm.protocol.session import Session
     from gostorm.runtime.batch_task import BatchTask
     from gostorm.runtime.handler import Handler

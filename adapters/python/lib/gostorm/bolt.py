@@ -2,7 +2,7 @@
 from __future__ import annotations
 
 from gostorm.component import Component, declared_states
-from gostorm.durations import seconds_of
+from gostorm.describe.durations import seconds_of
 from gostorm.errors import StateError
 from gostorm.runtime.handler import Handler
 
@@ -10,7 +10,7 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any, Sequence
 
-    from gostorm.durations import Duration
+    from gostorm.describe.durations import Duration
     from gostorm.emit import Values
     from gostorm.protocol.session import Session
     from gostorm.runtime.bolt_task import BoltTask

@@ -2,7 +2,7 @@
 from __future__ import annotations
 
 from gostorm.component import Component
-from gostorm.durations import options_in_seconds
+from gostorm.describe.durations import options_in_seconds
 from gostorm.protocol.wire_values import convert
 from gostorm.spec import Spec
 

@@ -1,7 +1,7 @@
 """What on_submit can do with the cluster."""
 from __future__ import annotations
 
-from gostorm.durations import seconds_of
+from gostorm.describe.durations import seconds_of
 from gostorm.errors import NotAvailableError
 
 TYPE_CHECKING = False
@@ -9,7 +9,7 @@ if TYPE_CHECKING:
     from typing import Any, NoReturn
 
     from gostorm.describe.control import Control
-    from gostorm.durations import Duration
+    from gostorm.describe.durations import Duration
 
 
 class Cluster:

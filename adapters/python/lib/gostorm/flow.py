@@ -1,7 +1,7 @@
 """Flows: topologies as chains of steps."""
 from __future__ import annotations
 
-from gostorm.durations import options_in_seconds
+from gostorm.describe.durations import options_in_seconds
 from gostorm.errors import DefinitionError
 from gostorm.flows.flow_steps import Step
 from gostorm.grouping import Grouping
@@ -12,7 +12,7 @@ if TYPE_CHECKING:
     from typing import Any, Callable, Sequence
 
     from gostorm.component import Component
-    from gostorm.durations import Duration
+    from gostorm.describe.durations import Duration
     from gostorm.state import Migrations
 
 

@@ -10,8 +10,8 @@ from collections import deque
 from datetime import datetime, timezone
 from typing import NamedTuple
 
+from gostorm.describe.durations import config_in_seconds, seconds_of
 from gostorm.describe.program import find_program
-from gostorm.durations import config_in_seconds, seconds_of
 from gostorm.errors import Error
 from gostorm.protocol.wire_values import text_of, value_of
 
@@ -19,7 +19,7 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any, Mapping, Sequence
 
-    from gostorm.durations import Duration
+    from gostorm.describe.durations import Duration
     from gostorm.topology import Topology
 
 

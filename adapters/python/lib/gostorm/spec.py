@@ -1,9 +1,9 @@
 """The declaration of components in a topology."""
 from __future__ import annotations
 
+from gostorm.describe.durations import config_in_seconds
 from gostorm.diagnostics.position import Position
 from gostorm.diagnostics.problem import Problem, ProblemsError
-from gostorm.durations import config_in_seconds
 from gostorm.errors import DefinitionError
 from gostorm.grouping import Grouping
 from gostorm.protocol.wire_values import convert

@@ -7,7 +7,7 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any, Sequence
 
-    from gostorm.durations import Duration
+    from gostorm.describe.durations import Duration
     from gostorm.emit import Values
     from gostorm.protocol.session import Session
     from gostorm.runtime.spout_task import SpoutTask

@@ -3,7 +3,7 @@ from __future__ import annotations
 
 from typing import Any, Callable, Generic, Mapping, TypeVar, get_origin, overload
 
-from gostorm.durations import seconds_of
+from gostorm.describe.durations import seconds_of
 from gostorm.errors import StateError
 from gostorm.protocol.wire_values import value_of
 from gostorm.stateful.conversion import conversion_of, is_convertible
@@ -13,7 +13,7 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Union
 
-    from gostorm.durations import Duration
+    from gostorm.describe.durations import Duration
 
     Key = Union[str, int, tuple[Any, ...]]
 

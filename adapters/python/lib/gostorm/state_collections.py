@@ -10,7 +10,7 @@ from gostorm.stateful.stored_list import StoredList
 from gostorm.stateful.stored_map import StoredMap, StoredSet
 
 if TYPE_CHECKING:
-    from gostorm.durations import Duration
+    from gostorm.describe.durations import Duration
 
 C = TypeVar("C", bound=Stored)
 T = TypeVar("T")

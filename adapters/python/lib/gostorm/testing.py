@@ -23,8 +23,8 @@ import json
 import os
 import subprocess
 
+from gostorm.describe.durations import seconds_of
 from gostorm.describe.program import find_program
-from gostorm.durations import seconds_of
 from gostorm.harness import ComponentError, ComponentFailed, DeadLetter, Failed, Harness, place_of
 
 __all__ = ["Completion", "ComponentError", "ComponentFailed", "DeadLetter", "Failed", "Harness", "complete_topology"]
@@ -33,7 +33,7 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any, Sequence, Union
 
-    from gostorm.durations import Duration
+    from gostorm.describe.durations import Duration
     from gostorm.topology import Topology
 
     Mock = dict[str, Union[Sequence[Sequence[Any]], dict[str, Sequence[Sequence[Any]]]]]

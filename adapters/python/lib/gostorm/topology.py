@@ -4,16 +4,16 @@ from __future__ import annotations
 import re
 import sys
 
+from gostorm.describe.durations import seconds_of
 from gostorm.diagnostics.mistakes import advice, attribute_lines
 from gostorm.diagnostics.position import Position
-from gostorm.durations import seconds_of
 from gostorm.spec import Spec
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any, Mapping
 
-    from gostorm.durations import Duration
+    from gostorm.describe.durations import Duration
     from gostorm.flows.flow_steps import Step
 
 

@@ -4,13 +4,13 @@ from __future__ import annotations
 from datetime import datetime
 
 from gostorm.bolt import Bolt
-from gostorm.window_tuple import WindowTuple, window_tuples
+from gostorm.runtime.window_tuple import WindowTuple, window_tuples
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any, Literal
 
-    from gostorm.durations import Duration
+    from gostorm.describe.durations import Duration
     from gostorm.runtime.handler import Handler
     from gostorm.tuple import Tuple
 

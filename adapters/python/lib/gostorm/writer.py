@@ -5,7 +5,7 @@ from typing import Any, NamedTuple
 
 from gostorm.bolt import Bolt
 from gostorm.runtime.handler import Handler
-from gostorm.window_tuple import WindowTuple, window_tuples
+from gostorm.runtime.window_tuple import WindowTuple, window_tuples
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:

@@ -5,7 +5,7 @@ require "gstorm/runtime/bolt_collector"
 require "gstorm/component"
 require "gstorm/duration"
 require "gstorm/tuple"
-require "gstorm/runtime/result_guard"
+require "gstorm/diagnostics/result_guard"
 require "gstorm/runtime/windowing"
 
 module Gstorm

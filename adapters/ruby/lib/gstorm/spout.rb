@@ -2,7 +2,7 @@
 
 require "gstorm/component"
 require "gstorm/describe/config_keys"
-require "gstorm/runtime/result_guard"
+require "gstorm/diagnostics/result_guard"
 require "gstorm/runtime/source"
 require "gstorm/runtime/spout_collector"
 

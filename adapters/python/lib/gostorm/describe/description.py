@@ -1,8 +1,8 @@
 """Describes topologies for gstorm."""
 from __future__ import annotations
 
+from gostorm.describe.durations import config_in_seconds
 from gostorm.diagnostics.position import relative
-from gostorm.durations import config_in_seconds
 from gostorm.protocol.wire_values import convert
 
 TYPE_CHECKING = False

@@ -19,8 +19,8 @@ from gostorm.diagnostics.spelling import suggestion
 from gostorm.emit import as_mapping, by_names, order_mistake
 from gostorm.errors import EmitError
 from gostorm.protocol.batch_frame import ROW
+from gostorm.runtime.window_tuple import window_tuples
 from gostorm.tuple import DICT_METHODS, dict_advice, dict_method, has_value
-from gostorm.window_tuple import window_tuples
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:

@@ -4,7 +4,7 @@ from __future__ import annotations
 import weakref
 from typing import Any, Iterator
 
-from gostorm.durations import seconds_of
+from gostorm.describe.durations import seconds_of
 from gostorm.errors import DefinitionError
 from gostorm.flow import Flow
 from gostorm.local.job import Job, output_of
@@ -13,7 +13,7 @@ from gostorm.topology import Topology
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from gostorm.durations import Duration
+    from gostorm.describe.durations import Duration
     from gostorm.spec import Spec
     from gostorm.stream import StreamId
 

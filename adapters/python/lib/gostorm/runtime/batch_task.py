@@ -3,7 +3,7 @@ from __future__ import annotations
 
 from time import monotonic
 
-from gostorm.durations import seconds_of
+from gostorm.describe.durations import seconds_of
 from gostorm.runtime.batch_rows import BatchRows
 from gostorm.runtime.bolt_task import BoltTask
 

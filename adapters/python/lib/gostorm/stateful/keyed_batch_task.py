@@ -2,7 +2,7 @@
 from __future__ import annotations
 
 from gostorm.batching_bolt import TicklessBatchingBolt
-from gostorm.durations import seconds_of
+from gostorm.describe.durations import seconds_of
 from gostorm.runtime.batch_rows import BatchRows
 from gostorm.stateful.keyed_task import KeyedTask
 
