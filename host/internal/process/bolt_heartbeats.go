@@ -3,12 +3,14 @@ package process
 import (
 	"time"
 
+	"github.com/gstorm/gstorm/host/child"
 	"github.com/gstorm/gstorm/host/intake"
 	"github.com/gstorm/gstorm/multilang"
 )
 
 // askHeartbeat asks the writer to send a heartbeat.
 func (s *boltSession) askHeartbeat() {
+	s.demanded.Store(true)
 	s.mu.Lock()
 	s.heartbeat = true
 	s.mu.Unlock()
@@ -20,6 +22,15 @@ func (s *boltSession) appendHeartbeat(dst []byte) []byte {
 	id := s.InFlight.HeartbeatID()
 	s.heartbeats.Sent(id)
 	return multilang.AppendHeartbeat(dst, id)
+}
+
+// showsHanging reports whether the time of a handler in the answer to a heartbeat counts toward the limit. A handler that keeps emitting or
+// logging does not hang, and only gets heartbeats because the host wants to know how far it has read.
+func (s *boltSession) showsHanging(m *multilang.Message) bool {
+	if s.spoke {
+		s.spoke, s.spokeAt = false, time.Now()
+	}
+	return s.demanded.Swap(false) || m.Busy == 0 || !s.heartbeats.Waiting() || time.Since(s.spokeAt) >= child.HeartbeatEvery
 }
 
 // askIfRead appends a heartbeat after the tuples of a bolt that does not ack. One unanswered heartbeat is enough, except at the

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"math"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/gstorm/gstorm/host/acker"
@@ -51,8 +52,11 @@ type boltSession struct {
 	flow flowControl
 
 	heartbeats session.Heartbeats
-	ids        []int32 // scratch memory of the reader
-	waits      int     // used by the reader: number of emits in a row that no further message followed
+	demanded   atomic.Bool // askHeartbeat was called since the last answer
+	spoke      bool        // used by the reader: it has sent another message since that answer
+	spokeAt    time.Time   // about when it last did
+	ids        []int32     // scratch memory of the reader
+	waits      int         // used by the reader: number of emits in a row that no further message followed
 	times      report.AnswerTimes
 
 	writing sync.Mutex // held from taking the urgent frames until they are written, to keep their order
@@ -386,6 +390,7 @@ func (s *boltSession) takeUrgent(dst []byte) []byte {
 }
 
 func (s *boltSession) handle(m *multilang.Message) {
+	s.spoke = s.spoke || m.Command != multilang.Sync
 	if s.handleCommon(m) {
 		return
 	}
@@ -405,7 +410,9 @@ func (s *boltSession) handle(m *multilang.Message) {
 			s.ReportLost(s.p.PID(), err.Error())
 		}
 	case multilang.Sync:
-		s.noteBusy(m)
+		if s.showsHanging(m) {
+			s.noteBusy(m)
+		}
 		s.heartbeatAnswered(m)
 	default:
 		s.warn("a bolt can't say "+m.Command.String(), slog.String("command", m.Command.String()))

@@ -4,6 +4,7 @@ import (
 	"container/heap"
 	"encoding/json"
 	"fmt"
+	"hash/maphash"
 	"slices"
 	"sort"
 
@@ -30,6 +31,35 @@ type timerOrder struct {
 	done    int              // how many of its tuples were handed over or deferred
 	handed  map[string]int64 // keys with unanswered tuples, and the earliest event time among them
 	answers *intake.Answers  // those of the task can belong to another goroutine
+	recent  []recentKey      // by the hash of the key; nil before the first tuple
+	warned  bool             // of tuples out of order
+}
+
+// recentKeys is for how many keys the order of tuples is watched.
+const recentKeys = 4096
+
+// recentKey is the highest watermark among the tuples of a key.
+type recentKey struct {
+	hash      uint64
+	watermark int64
+}
+
+// watchOrder warns once if a tuple that is not late has been overtaken by one of its key that is later by more than the lag. The timers
+// that the bolt sets then differ from those of a single ordered stream.
+func (s *Timers) watchOrder(key string, at, watermark int64) {
+	if s.recent == nil {
+		s.recent = make([]recentKey, recentKeys)
+	}
+	hash := maphash.String(printSeed, key)
+	seen := &s.recent[hash%recentKeys]
+	if seen.hash != hash || seen.watermark <= watermark {
+		*seen = recentKey{hash, watermark}
+	} else if watermark <= at && at < seen.watermark {
+		s.warned = true
+		s.task.WarnOnce("timer order "+s.task.Component.ID, 0, "the tuples of a key arrive out of event-time order, because they pass through several files, "+
+			"partitions or tasks, so a timer may be set by an older tuple after a newer one: group by the same key in all steps and keep a key in one "+
+			"partition, or use a session window or a pattern, which sort their tuples")
+	}
 }
 
 // deferredTuple is a tuple that waits for a timer of its key.
@@ -171,6 +201,9 @@ func (s *Timers) admit() *transfer.Batch {
 		if key == "" || watermark == 0 {
 			list = append(list, *d)
 			continue
+		}
+		if !s.warned {
+			s.watchOrder(key, at, watermark)
 		}
 		s.horizon = max(s.horizon, watermark)
 		waiting := s.deferredOf(key)
