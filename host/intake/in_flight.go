@@ -48,7 +48,7 @@ type InFlight struct {
 	busy    *stopwatch.Watch // runs while counted > 0; nil: not measured
 	anchors []acker.Anchor   // scratch memory
 	added   uint64           // ID of the newest tuple or tick
-	ticks   int              // number of ticks since the newest tuple
+	ticks   int              // number of ticks since the newest tuple or answer
 	asked   uint64           // ID of the newest heartbeat
 	done    uint64           // handlers of all tuples with lower IDs have returned
 	idle    uint64           // nothing works on tuples with lower IDs any more
@@ -171,6 +171,7 @@ func (f *InFlight) Answer(first, last uint64, answered func(id uint64, e *Tuple)
 		if e := f.tuples.get(id); e != nil {
 			if !e.Input.Tick {
 				f.timeouts.answer(id)
+				f.ticks = 0
 			}
 			answered(id, e)
 			f.drop(e)
@@ -363,7 +364,7 @@ func (f *InFlight) Handled() bool {
 }
 
 // Abandoned reports whether nobody will answer the remaining tuples before another tuple comes: nothing works on them, and the
-// given number of ticks has passed. It is true if there are no tuples.
+// given number of ticks has passed without an answer. It is true if there are no tuples.
 func (f *InFlight) Abandoned(ticks int) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()

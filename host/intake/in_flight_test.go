@@ -18,3 +18,21 @@ func TestABoltThatIsFarBehindMayAnswerEachTupleOnce(t *testing.T) {
 		}
 	}
 }
+
+// A bolt answers a part of its tuples at each tick.
+func TestTuplesAreNotAbandonedWhileTicksBringAnswers(t *testing.T) {
+	tuples, input, ticks := NewInFlight(0, nil), &Input{}, &Input{Tick: true}
+	for range 10 {
+		tuples.Add(Tuple{Input: input})
+	}
+	for id := uint64(1); id <= 8; id++ {
+		tuples.Add(Tuple{Input: ticks})
+		if id <= 5 {
+			tuples.Answer(id, id, func(uint64, *Tuple) {})
+		}
+		tuples.SetHandled(tuples.HeartbeatID(), true)
+		if got := tuples.Abandoned(3); got != (id == 8) {
+			t.Errorf("after %d ticks, abandoned is %v", id, got)
+		}
+	}
+}

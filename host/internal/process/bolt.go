@@ -10,6 +10,7 @@ import (
 	"github.com/gstorm/gstorm/host/acker"
 	"github.com/gstorm/gstorm/host/intake"
 	"github.com/gstorm/gstorm/host/internal/task"
+	"github.com/gstorm/gstorm/internal/observe/stats"
 )
 
 // childBolt is a bolt task whose component is a child process.
@@ -48,7 +49,7 @@ func (b *childBolt) run(ctx context.Context) error {
 		if err == nil {
 			b.Memory.Timers.Await(ctx)
 			if !b.Env.Drain.IsCarried() {
-				b.Env.Unanswered.Add(b.Component.ID, b.InFlight.Tracked())
+				b.noteUnanswered()
 			}
 			b.Answers.GiveUpAll(b.InFlight, b.unanswered(s, "it ended and had never answered the tuple"))
 			b.Enter(task.Stopped)
@@ -80,6 +81,17 @@ func (b *childBolt) run(ctx context.Context) error {
 			b.Enter(task.Stopped)
 			return err
 		}
+	}
+}
+
+// noteUnanswered records the tuples that the last process has left. It warns if the bolt answers others, because it then may still have
+// had these in a buffer.
+func (b *childBolt) noteUnanswered() {
+	n := b.InFlight.Tracked()
+	b.Env.Unanswered.Add(b.Component.ID, n)
+	if n > 0 && !b.Inputs.NeverAnswered() {
+		b.Log.Warn("the bolt has ended without an ack for " + stats.Quantity(n, "tuple") +
+			", so their results may be missing: if it buffers tuples, flush and ack the rest when it closes")
 	}
 }
 

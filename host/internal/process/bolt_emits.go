@@ -18,6 +18,9 @@ func (s *boltSession) handleEmit(m *multilang.Message) {
 	if !hold && s.Memory.Table == nil && (len(m.Anchors) == 0 || !s.InFlight.Has(m.Anchors)) {
 		s.NoteLoose()
 	}
+	if len(m.Anchors) > 1 && s.watchesTimes {
+		s.watchBatchTimes(m)
+	}
 	switch {
 	case m.Tuples <= 1:
 		s.emit(m, hold)
@@ -26,6 +29,19 @@ func (s *boltSession) handleEmit(m *multilang.Message) {
 		s.hold(&heldEmit{stream: m.Stream, rows: m.Rows, task: m.Task, tuples: m.Tuples, arity: m.Arity, bytes: len(m.Rows.Bytes)}, m.Anchors)
 	default:
 		s.emitAll(m)
+	}
+}
+
+// watchBatchTimes warns once if the bolt emits several tuples that are anchored to the same batch with different event times. They all get
+// the latest one, which is right for a summary, but not for a result of each tuple.
+func (s *boltSession) watchBatchTimes(m *multilang.Message) {
+	first, last := m.Anchors[0], m.Anchors[len(m.Anchors)-1]
+	several := m.Tuples > 1 || s.batch == [2]uint64{first, last}
+	s.batch = [2]uint64{first, last}
+	if several && s.InFlight.Time(first) != s.InFlight.Time(last) {
+		s.watchesTimes = false
+		s.WarnOnce("batch times "+s.Component.ID, 0, "this bolt emits several tuples for a batch, and each gets the batch's latest event time, so windows and joins "+
+			"downstream can misplace them: anchor each result to its own tuple, with the option anchors of emit (anchor in Ruby)")
 	}
 }
 

@@ -49,6 +49,9 @@ type boltSession struct {
 	anchor [1]uint64         // scratch memory
 	late   multilang.Message // the same
 
+	watchesTimes bool      // see watchBatchTimes; the reader uses this and the next
+	batch        [2]uint64 // the first and last anchor of the last emit with several
+
 	flow flowControl
 
 	heartbeats session.Heartbeats
@@ -72,6 +75,7 @@ func newBoltSession(s *childSession, b *childBolt) *boltSession {
 	bs.returns = s.p.Extension().Has(multilang.FeatureOrder)
 	bs.frames.Packed = s.p.Extension().Has(multilang.FeaturePacked)
 	bs.limitFlow()
+	bs.watchesTimes = s.FeedsEventTime()
 	bs.Flushing.Possible.Store(s.p.Extension().Has(multilang.FeatureFlush))
 	bs.NoteBatches(bs.Flushing.Possible.Load())
 	// A library with state sends all effects of a tuple in one frame, and in a cycle the ack may wait for what derives from the emit.

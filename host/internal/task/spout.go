@@ -67,6 +67,7 @@ type SpoutLoop struct {
 	exited     bool // its process has ended in order, so nobody is left to be told
 	Crashed    bool // its process has not ended in order, so its source does not know of acks that it was not told
 	lost       uint64
+	warned     bool  // see warnOfRecount
 	AcksAtEnd  bool  // it answers a caller with each ack, so that must wait for the end of the tree
 	Replaced   bool  // another process is to replace the current one
 	Generation int32 // childSession.generation of the current process; 0 for Go code

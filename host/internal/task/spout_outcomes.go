@@ -2,6 +2,7 @@ package task
 
 import (
 	"context"
+	"fmt"
 	"log/slog"
 	"time"
 
@@ -9,6 +10,7 @@ import (
 	"github.com/gstorm/gstorm/host/acker"
 	"github.com/gstorm/gstorm/host/internal/redelivery"
 	"github.com/gstorm/gstorm/host/internal/tree"
+	"github.com/gstorm/gstorm/internal/load/plan"
 	"github.com/gstorm/gstorm/internal/service/deadletters"
 	"github.com/gstorm/gstorm/internal/value/packed"
 )
@@ -138,6 +140,7 @@ func (l *SpoutLoop) recordOutcomes(ends []acker.Outcome[tree.Message]) {
 			}
 		case o.Kind != acker.Acked && (l.isCurrent(o) || o.Owner.Silent()):
 			l.Messages.Failed(o, now, l.exited && !l.Crashed)
+			l.warnOfRecount()
 		}
 	}
 	letters := l.Messages.StoreLetters()
@@ -149,6 +152,18 @@ func (l *SpoutLoop) recordOutcomes(ends []acker.Outcome[tree.Message]) {
 		}
 	}
 	l.Tracker.Forget(letters)
+}
+
+// warnOfRecount warns once that a replay can be counted twice by a built-in bolt, in a run that replays whole trees.
+func (l *SpoutLoop) warnOfRecount() {
+	w := l.Env
+	if l.warned || w.Atomic || w.Holder == "" {
+		return
+	}
+	l.warned = true
+	if w.Plan.LeadsTo(l.Component.ID, func(c *plan.Component) bool { return c.ID == w.Holder }) {
+		l.Log.Warn(fmt.Sprintf("a failed tuple is replayed from its spout, so bolt %q may count it twice: for exactly-once results, run with --state DIR", w.Holder))
+	}
 }
 
 // isCurrent reports whether a failure says something about the tuple. If the process that emitted it has died, it does not: the

@@ -2,6 +2,7 @@ package task
 
 import (
 	"log/slog"
+	"slices"
 	"strings"
 	"sync"
 
@@ -41,6 +42,14 @@ func (w *Env) unanchoredBy(c *plan.Component) func() {
 	}
 	text := "this component emits tuples without an anchor: " + strings.Join(harms, "; ") + ". " + unanchoredText
 	return sync.OnceFunc(func() { w.Log.Warn(text, slog.String("component", c.ID)) })
+}
+
+// FeedsEventTime reports whether the bolt's tuples have event times, on which a bolt after it depends.
+func (t *Task) FeedsEventTime() bool {
+	p := t.Env.Plan
+	return p.LeadsToTimed(t.Component.ID) && slices.ContainsFunc(p.SpoutsBefore(t.Component.ID), func(id int) bool {
+		return p.Component(p.Tasks[id-1].Component).Config[gstorm.TimeField] != nil
+	})
 }
 
 func (w *Env) hasConsumers(c *plan.Component) bool {

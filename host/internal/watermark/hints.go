@@ -42,7 +42,24 @@ func newClockWatch(p *plan.Plan, spout *report.Reporter, r *eventtime.Reader) (w
 		}
 		return w != nil
 	})
+	if w != nil && r != nil && !anySpoutHas(p, r) {
+		spout.Log.Warn(fmt.Sprintf("bolt %q runs by the clock (processing time), because no spout has the field %q of %s: "+
+			"a field that a later step adds can't be the event time, so have the spout parse it", w.window, spout.Component.Config[gstorm.TimeField], gstorm.TimeField))
+		return nil
+	}
 	return w
+}
+
+// anySpoutHas reports whether a spout emits the field of a reader.
+func anySpoutHas(p *plan.Plan, r *eventtime.Reader) bool {
+	for i := range p.Components {
+		for _, stream := range p.Components[i].Outputs {
+			if p.Components[i].Kind == gstorm.SpoutKind && r.In(stream.Fields) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 func groupsByTime(c *plan.Component) bool {
