@@ -162,7 +162,7 @@ func (l *SpoutLoop) warnOfRecount() {
 	}
 	l.warned = true
 	if w.Plan.LeadsTo(l.Component.ID, func(c *plan.Component) bool { return c.ID == w.Holder }) {
-		l.Log.Warn(fmt.Sprintf("a failed tuple is replayed from its spout, so bolt %q may count it twice: for exactly-once results, run with --state DIR", w.Holder))
+		l.Log.Warn(fmt.Sprintf("a failed tuple is replayed from its spout, so bolt %q may process it twice: for exactly-once results, run with --state DIR", w.Holder))
 	}
 }
 
