@@ -34,10 +34,29 @@ func (t *Topology) replaceSpout(id string, by any, builtins Builtins) error {
 	if fields := c.emittedFields(builtins); !c.emitsWholeValues(fields) {
 		next.withFields(fields, builtins)
 	}
+	next.withNumbersOf(&c.Implementation, builtins)
 	c.Implementation, c.Class, c.At = next.Implementation, "", Position{}
 	c.Config = maps.Clone(c.Config)
 	delete(c.Config, Positions) // which the built-in spout declares itself
 	return nil
+}
+
+// withNumbersOf has a spout csv read the same columns as numbers as the one that it replaces, unless it has such options itself.
+func (s *otherSpout) withNumbersOf(before *Implementation, builtins Builtins) {
+	if s.Name != "csv" || before.Name != "csv" || s.Options["numbers"] != nil || s.Options["guess"] != nil {
+		return
+	}
+	same := s.Implementation
+	same.Options = map[string]any{}
+	maps.Copy(same.Options, s.Options)
+	for _, option := range []string{"numbers", "guess"} {
+		if columns := before.Options[option]; columns != nil {
+			same.Options[option] = columns
+		}
+	}
+	if _, err := builtins(SpoutKind, &same, nil); err == nil {
+		s.Implementation = same
+	}
 }
 
 // emittedFields returns the fields of a spout's default stream. Those of a built-in spout follow from its options.

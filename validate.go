@@ -3,6 +3,7 @@ package gstorm
 import (
 	"fmt"
 	"maps"
+	"path"
 	"slices"
 	"strings"
 	"unicode"
@@ -41,6 +42,7 @@ func (t *Topology) Validate(builtins Builtins) Problems {
 	v.queries()
 	v.steps()
 	v.earlyResults()
+	v.sharedFiles()
 	return v.problems.sorted()
 }
 
@@ -431,6 +433,22 @@ func (v *validation) eventTime(c *Component) {
 		}
 	}
 	v.errorf(c.At, "spout %q: the time of its tuples is to be in the field %q, which none of its streams has%s", c.ID, field, advice)
+}
+
+// sharedFiles warns of built-in bolts file that write to the same path.
+func (v *validation) sharedFiles() {
+	writers := map[string]string{}
+	for i := range v.t.Components {
+		c := &v.t.Components[i]
+		name, _ := c.Implementation.Options["path"].(string)
+		if c.Kind != BoltKind || c.Implementation.Name != "file" || name == "" || name == "-" || strings.HasPrefix(name, "/dev/") {
+			continue
+		}
+		if first, taken := writers[path.Clean(name)]; taken {
+			v.warnf(c.At, "bolts %q and %q both write %s, which mixes their rows and headers: give each its own path, or subscribe one bolt to both streams", first, c.ID, name)
+		}
+		writers[path.Clean(name)] = c.ID
+	}
 }
 
 // leadsTo reports whether tuples of a component reach another one, or itself through others.

@@ -160,3 +160,6 @@ func (b *dedupeBolt) Evict(share float64) error {
 	}
 	return b.emitted.Evict(share)
 }
+
+// DropsRepeats tells the host that a replayed tuple changes no result.
+func (b *dedupeBolt) DropsRepeats() {}

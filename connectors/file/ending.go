@@ -28,6 +28,9 @@ var (
 	binaryEndings     = []string{".avro", ".orc", ".arrow", ".feather", ".msgpack", ".pdf", ".duckdb"}
 )
 
+// lineFields are the names by which a single field is taken for a finished row of CSV, which its value can't show.
+var lineFields = []string{"line", "row", "csv"}
+
 // unwritable returns the fix for an ending that the bolt can't write; "": it can.
 func unwritable(ending string) string {
 	switch {
@@ -102,7 +105,8 @@ func (e *byEnding) of(t *gstorm.Tuple) *codec.Encoder {
 	if len(fields) != 1 {
 		return e.rows
 	}
-	if value, err := t.Value(fields[0]); !e.json || err == nil && isDocument(value) {
+	value, err := t.Value(fields[0])
+	if err == nil && (e.json && isDocument(value) || !e.json && slices.Contains(lineFields, fields[0])) {
 		return e.lines
 	}
 	return e.rows

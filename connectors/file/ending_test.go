@@ -21,6 +21,8 @@ func TestTheFormatFitsTheEnding(t *testing.T) {
 		{"o.jsonl", "", one("x"), `{"a":"x"}` + "\n", ""},
 		{"o.jsonl", "", one(`{"k":1}`), `{"k":1}` + "\n", ""},
 		{"o.csv", "", pair, "a,b\nx,1\n", ""},
+		{"o.csv", "", one("Smith, Ann"), "a\n\"Smith, Ann\"\n", ""},
+		{"o.csv", "", connectortest.Tuple(gstorm.Fields{"line"}, "x,1"), "x,1\n", ""},
 		{"o.csv", "text", one("x,1"), "x,1\n", ""},
 		{"o.tsv", "", pair, "x\t1\n", ""},
 		{"o.tsv", "csv", pair, "a\tb\nx\t1\n", ""},

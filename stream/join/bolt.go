@@ -39,6 +39,7 @@ type bolt struct {
 	target   int64 // the watermark that the last Advance was to reach
 	behind   bool  // that Advance has stopped early
 
+	keyTypes  keyTypes
 	spellings keys.Stored
 	obsolete  []string // stored keys to delete
 }
@@ -62,6 +63,7 @@ func (b *bolt) Open(_ context.Context, task *gstorm.TaskContext) error {
 		b.portion = s.disk.Portion()
 	}
 	b.late.Open(task)
+	b.keyTypes = keyTypes{log: task.Logger, first: make([][]any, len(b.sides)), unseen: len(b.sides)}
 	b.first = task.Index == 0
 	return nil
 }
@@ -82,6 +84,9 @@ func (b *bolt) Execute(_ context.Context, t *gstorm.Tuple, out *gstorm.Collector
 	key, err := saved.KeyOf(t, b.on)
 	if err != nil || b.joinsNothing(side, values) {
 		return err
+	}
+	if b.keyTypes.unseen > 0 {
+		b.watchKeyTypes(side, values)
 	}
 	at := out.EventTime()
 	if b.rules.Tables != nil && b.rules.Tables[side] && at.UnixMilli() == eventtime.Beginning && at.Before(b.reached) {

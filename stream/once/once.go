@@ -151,3 +151,6 @@ func (b *bolt) RestoreState(key string, value json.RawMessage) error {
 
 // Keys returns how many keys it remembers.
 func (b *bolt) Keys() int { return len(b.periods.keys) }
+
+// DropsRepeats tells the host that a replayed tuple changes no result.
+func (b *bolt) DropsRepeats() {}

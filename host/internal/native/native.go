@@ -51,6 +51,9 @@ func Bolt(t *task.Task, bolt gstorm.Bolt) (_ func(context.Context) error, err er
 	}
 	if _, ok := bolt.(gstorm.Keeper); ok {
 		t.Env.Holder = t.Component.ID
+		if _, drops := bolt.(interface{ DropsRepeats() }); !drops {
+			t.Env.Counters = append(t.Env.Counters, t.Component.ID)
+		}
 	}
 	if t.ReplaysInputs() {
 		t.BeginsTrees()

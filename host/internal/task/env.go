@@ -81,7 +81,8 @@ type Env struct {
 	Own      []*Task         // the tasks that are not nil, in order of their IDs
 	Trackers []*tree.Tracker // by task ID; nil for bolts, but for those that begin trees: windows, timers, sinks, and replays of bad tuples
 	Loops    []*SpoutLoop
-	Holder   string // ID of a bolt in Go that holds data of acked tuples; "": there is none
+	Holder   string   // ID of a bolt in Go that holds data of acked tuples; "": there is none
+	Counters []string // IDs of such bolts whose results change if they get a tuple twice
 
 	SpoutWaiting chan struct{} // holds one element when a spout has nothing left to do but wait for trees
 	Unanswered   report.Unanswered

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"slices"
 	"time"
 
 	"github.com/gstorm/gstorm"
@@ -157,12 +158,17 @@ func (l *SpoutLoop) recordOutcomes(ends []acker.Outcome[tree.Message]) {
 // warnOfRecount warns once that a replay can be counted twice by a built-in bolt, in a run that replays whole trees.
 func (l *SpoutLoop) warnOfRecount() {
 	w := l.Env
-	if l.warned || w.Atomic || w.Holder == "" {
+	if l.warned || w.Atomic {
 		return
 	}
 	l.warned = true
-	if w.Plan.LeadsTo(l.Component.ID, func(c *plan.Component) bool { return c.ID == w.Holder }) {
-		l.Log.Warn(fmt.Sprintf("a failed tuple is replayed from its spout, so bolt %q may process it twice: for exactly-once results, run with --state DIR", w.Holder))
+	counter := ""
+	counts := w.Plan.LeadsTo(l.Component.ID, func(c *plan.Component) bool {
+		counter = c.ID
+		return slices.Contains(w.Counters, c.ID)
+	})
+	if counts {
+		l.Log.Warn(fmt.Sprintf("a failed tuple is replayed from its spout, so bolt %q may process it twice: for exactly-once results, run with --state DIR", counter))
 	}
 }
 
