@@ -105,3 +105,17 @@ for (const [line, message] of Object.entries({
     const problem = await Describing.problem(t, `${HEAD}${line};\n});\n`);
     assert.ok(problem.startsWith(`topology.mjs:${FIRST}: error: ${message}`), problem);
   });
+
+for (const [name, texts, count] of [
+  ['warns once of an object with its field', ['big', 'big'], 1],
+  ['ignores other objects and late results', [...Array(16).fill('a'), 'big'], 0],
+])
+  test(`each ${name}`, async (t) => {
+    const host = await task(t, "written.each('big', ({ user, text }) => ({ user, [text]: 1 }));", [['user', 'text', 'big']]);
+    const messages = [];
+    for (const text of texts) messages.push(...(await host.handle(['ann', text], { from: 'posts' })));
+    const warnings = messages.filter(({ level }) => level === 3);
+    assert.equal(warnings.length, count);
+    for (const { msg } of warnings) assert.ok(msg.includes(`topology.mjs:${FIRST}: the function of each returns an object with the key big`), msg);
+    assert.deepEqual(tuples(messages).at(-1), ['ann', 'big', { user: 'ann', big: 1 }]);
+  });

@@ -2,6 +2,7 @@
 from __future__ import annotations
 
 import json
+from typing import Any
 
 HEAD = """
 from gostorm import Bolt, Builtin, Spout, Topology, stream
@@ -76,3 +77,24 @@ def test_a_task_finds_its_steps_when_the_flows_are_in_another_order(sources):
 def test_a_step_that_the_file_no_longer_has(sources):
     host = with_steps(sources, HEAD + '    stream(Posts).map(len, "bob")\n', "gone")
     assert "has no step posts.filter_map_ann now, but had it when it was described" in host.take_until("error")[-1]["msg"]
+
+
+def outcome_of_each(sources: Any, function: str, texts: list[str]) -> tuple[list[str], list[Any]]:
+    """Returns the warnings and the values of the field big, for a tuple with each of the texts."""
+    source = f'{HEAD}    stream(Posts).each({function}, "big")\n'
+    fields = ["user", "text", "big"]
+    plan = {"last": sources.describe(source).topology["steps"][-1]["key"], "steps": [{"source": "posts", "emits": fields}]}
+    host = sources.task(source, "posts.each_big", inputs={"posts": fields[:2]}, outputs={"default": fields},
+                        env={"GSTORM_STEPS": json.dumps(plan)})
+    messages = [message for text in texts for message in host.handle("ann", text, comp="posts")]
+    return [each["msg"] for each in messages if each.get("level") == 3], [each["tuple"][-1] for each in messages if "tuple" in each]
+
+
+def test_each_warns_once_of_a_dict_with_its_field(sources: Any) -> None:
+    [warning], values = outcome_of_each(sources, 'lambda t: {**t, "big": 1}', ["a", "b"])
+    assert f"topology.py:{FIRST}: the function of each returns a dict with the key big" in warning
+    assert values == [{"user": "ann", "text": text, "big": 1} for text in "ab"]
+
+
+def test_each_ignores_other_dicts_and_late_results(sources: Any) -> None:
+    assert outcome_of_each(sources, "lambda text: {text: 1}", ["a"] * 16 + ["big"])[0] == []

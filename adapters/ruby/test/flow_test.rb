@@ -79,4 +79,40 @@ class FlowTest < Minitest::Test
       assert_equal %w[hi], host.handle("ann", "hi", from: "posts")[0]["tuple"]
     end
   end
+
+  # Returns the warnings and the tuples of a task that gets a tuple for each text. It runs one step, or else the bolt Named.
+  def outcome(body, emits, texts = %w[a b], last: nil)
+    env = last ? { "GSTORM_STEPS" => JSON.generate(last: last, steps: [{ source: "posts", emits: emits }]) } : {}
+    messages = nil
+    task("#{HEAD}#{body}\nend", "named", inputs: { "posts" => %w[user text] }, outputs: { "default" => emits }, env: env) do |host|
+      messages = texts.flat_map { |text| host.handle("ann", text, from: "posts") }
+    end
+    [messages.select { |message| message["level"] == 3 }.map { |message| message["msg"] }, messages.filter_map { |message| message["tuple"] }]
+  end
+
+  def test_each_warns_once_of_a_hash_with_its_field
+    warnings, tuples = outcome("stream(Posts).each(:big) { |t| t.to_h.merge(big: 1) }", %w[user text big], last: "posts each big 1")
+    assert_equal [1, { "user" => "ann", "text" => "a", "big" => 1 }], [warnings.size, tuples[0].last]
+    assert_match(/topology.rb:#{FIRST}: the block of each returns a Hash with the key big.*use map/, warnings[0])
+  end
+
+  def test_each_ignores_other_hashes_and_late_results
+    body = "stream(Posts).each(:big) { |t| { t.text => 1 } }"
+    assert_empty outcome(body, %w[user text big], (%w[a] * 16) + %w[big], last: "posts each big 1")[0]
+  end
+
+  def test_parameters_that_are_named_after_other_fields_warn
+    warnings, tuples = outcome("stream(Posts).map(:a) { |text, _| text }", %w[a], last: "posts map a 1")
+    assert_equal [1, [%w[ann]] * 2], [warnings.size, tuples]
+    assert_match(/topology.rb:#{FIRST}: the parameter text gets the field user.*write \|t\| and t.text/, warnings[0])
+    assert_empty outcome("stream(Posts).map(:a) { |user, other| user + other }", %w[a], last: "posts map a 1")[0]
+    assert_empty outcome("stream(Posts).map(:a) { |text| text.user }", %w[a], last: "posts map a 1")[0]
+  end
+
+  def test_the_parameters_of_a_handler_warn_too
+    body = "class Named < Gstorm::Bolt\noutput_fields :a\non_receive { |text, user| text + user }\nend\nstream(Posts).to Named"
+    warnings, = outcome(body, %w[a])
+    assert_equal 1, warnings.size
+    assert_includes warnings[0], "topology.rb:#{FIRST + 2}: the parameter text gets the field user"
+  end
 end

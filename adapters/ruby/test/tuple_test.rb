@@ -48,4 +48,14 @@ class TupleTest < Minitest::Test
   def test_json_has_the_fields
     assert_equal '[{"word":"a","count":7},{"n":1}]', JSON.generate([tuple(["a", 7]), Gstorm::Windowing.row("n" => 1)])
   end
+
+  def test_a_comparison_with_a_value_warns_once
+    user = tuple(["ann"], fields: %w[compared_user])
+    cents = tuple([5], fields: %w[compared_cents])
+
+    assert_silent { assert_equal [true, false], [[cents, user].include?(user), user == cents] }
+    assert_output("", /tuple_test.rb:#{__LINE__}: a whole tuple is compared with a String.*t.compared_user/) { refute_operator user, :==, "ann" }
+    assert_silent { refute_operator user, :==, "ann" }
+    assert_output("", /compared with a number/) { assert_operator cents, :!=, 5 }
+  end
 end

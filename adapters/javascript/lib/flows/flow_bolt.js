@@ -12,6 +12,9 @@ const { isThenable } = require('../runtime/thenable');
 const { classOf, currentValues, fieldsOf, valuesOf } = require('../tuple');
 const { warnOnce } = require('../diagnostics/warn_once');
 
+// How many results of an each are checked for its field among other keys. A mistake shows in the first ones.
+const WATCHED_RESULTS = 16;
+
 /** @import { BoltContext } from '../index' */
 /** @import { Limited } from '../runtime/call_limit' */
 /** @import { Step } from './flow_steps' */
@@ -169,8 +172,13 @@ async function thenUpdate(result, tuple) {
 function values({ op, names, call, at }) {
   let hasWarned = false;
   if (names.length === 1) {
+    let watched = op === 'each' ? WATCHED_RESULTS : 0;
     return (value) => {
-      const warning = typeof value === 'object' && !hasWarned && nestingWarning(value, names);
+      let warning = typeof value === 'object' && !hasWarned && nestingWarning(value, names);
+      if (watched > 0 && !hasWarned) {
+        watched--;
+        warning ||= spreadWarning(value, names[0]);
+      }
       if (warning) {
         hasWarned = true;
         warnOnce(warning, at);
@@ -187,6 +195,18 @@ function values({ op, names, call, at }) {
       throw located(error, call);
     }
   };
+}
+
+/**
+ * Returns the warning for a result of each such as { ...t, big: true } where its only field is big, or undefined for any other result.
+ * @param {unknown} value
+ * @param {string} field
+ * @returns {string | undefined}
+ */
+function spreadWarning(value, field) {
+  if (!isRecord(value) || !Object.hasOwn(value, field)) return undefined;
+  const nested = `the whole object becomes the value of the field ${field}`;
+  return `the function of each returns an object with the key ${field}, and ${nested}: return only the value, or use map to make several fields`;
 }
 
 /**

@@ -5,6 +5,7 @@ require "gstorm/runtime/bolt_collector"
 require "gstorm/component"
 require "gstorm/duration"
 require "gstorm/tuple"
+require "gstorm/diagnostics/block_parameters"
 require "gstorm/diagnostics/result_guard"
 require "gstorm/runtime/windowing"
 
@@ -155,6 +156,7 @@ module Gstorm
         required = Hooks.required(block)
         return super unless name == :on_receive && required > 1
 
+        @gstorm_values_block = block
         body = :"#{name} as written"
         most = Hooks.arguments(block, Float::INFINITY)
         define_method(body, &block)
@@ -212,6 +214,7 @@ module Gstorm
       @gstorm_fast = @gstorm_auto_ack && @gstorm_auto_anchor && !@gstorm_stream # whether BoltCollector#answer fits these options
       @gstorm_guard = ResultGuard.of(self, collector)
       collector.leave_results if @gstorm_guard
+      gstorm_check_parameters
       on_init
     end
 
@@ -258,6 +261,18 @@ module Gstorm
     private
 
     def on_tick(*) = nil
+
+    # Only the first task warns, because all have the same code.
+    def gstorm_check_parameters
+      gstorm_parameter_mistakes.each { |mistake| log.warn(mistake) } unless @gstorm_context.task_index&.positive?
+    end
+
+    # Returns a warning for each block whose parameters don't get the fields that they are named after.
+    def gstorm_parameter_mistakes
+      owner = self.class.ancestors.grep(Class).find { |ancestor| ancestor.method_defined?(:on_receive, false) }
+      block = owner&.instance_variable_get(:@gstorm_values_block) or return []
+      @gstorm_context.input_fields.filter_map { |fields| BlockParameters.mistake(block, fields) }.first(1)
+    end
 
     def gstorm_tick(tuple)
       on_tick(tuple)

@@ -25,6 +25,9 @@ module Gstorm
     # The index of this task among those of its component, from 0.
     def task_index = component_tasks(component_id).index(task_id)
 
+    # The fields of the streams that the component receives: an Array for each stream, without repetitions.
+    def input_fields = (@raw["source->stream->fields"] || {}).values.flat_map(&:values).compact.uniq
+
     # The class for tuples from that stream of a task. It has a reader for each field.
     def tuple_class(component, stream, task)
       @tuple_classes ||= Hash.new { |classes, source| classes[source] = {} }

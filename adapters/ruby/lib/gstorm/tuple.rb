@@ -1,5 +1,6 @@
 # frozen_string_literal: true
 
+require "gstorm/diagnostics/block_parameters"
 require "gstorm/diagnostics/quiet"
 require "gstorm/diagnostics/spelling"
 require "gstorm/indifferent_hash"
@@ -127,6 +128,14 @@ module Gstorm
       gstorm_class.fields.index(field.to_s) or Kernel.raise KeyError, gstorm_unknown(field)
     end
     alias gstorm_index field_index
+
+    # A tuple equals only itself. A comparison with a value warns, because { |user| user == "ann" } is meant for the field.
+    def ==(other)
+      case other
+      when String, Numeric then BlockParameters.warn_of_comparison(gstorm_class.fields, other)
+      end
+      super
+    end
 
     def contains?(field) = gstorm_class.fields.include?(field.to_s)
     def size = @values.size

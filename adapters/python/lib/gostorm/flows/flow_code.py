@@ -29,6 +29,7 @@ if TYPE_CHECKING:
     from gostorm.flows.flow_steps import Step
 
 _MOST_TYPES = 16  # a function may make a new type of namedtuple in each call
+_WATCHED_RESULTS = 16  # of an each: nesting shows in the first ones, and the others should cost nothing
 
 _BATCH = """
 def batch(tuples, first):
@@ -182,6 +183,8 @@ class _Code:
         else:
             before = self.values if step.kind == "each" else []
             self.values = [*before, *self._assigned(step, self._call(step, function))]
+            if step.kind == "each" and len(step.names) == 1:
+                self._watch(step, self.values[-1])
         self.fields = step.fields
 
     def add_texts(self, step: Step) -> None:
@@ -205,6 +208,26 @@ class _Code:
         self._depth -= 1
         self._block("else:")
         return self.line(f"emit(number, [{value}])")
+
+    def _watch(self, step: Step, result: str) -> None:
+        """Adds a check of the first results of an each with one field, which warns of a dict that has the field as a key."""
+        [field] = step.names
+        names = self.names
+        flag = f"watching{self._steps}"
+        left = _WATCHED_RESULTS
+
+        def watch(value: object) -> None:
+            nonlocal left
+            left -= 1
+            if left <= 0:
+                names[flag] = False
+            if isinstance(value, Mapping) and field in value:
+                step.warn(names["bolt"], f"the function of each returns a dict with the key {field}, and the whole dict becomes "
+                                         "the field's value. Return only the value, or use map to make several fields")
+
+        names[flag] = True
+        names[f"watch{self._steps}"] = watch
+        self.line(f"if {flag}: watch{self._steps}({result})")
 
     def _loop(self, step: Step, result: str) -> None:
         """Begins a loop over what the function of a flat_map has returned."""

@@ -37,7 +37,7 @@ module Gstorm
       REPLACING.synchronize do
         next if singleton_class.method_defined?(:on_receive, false)
 
-        code = FlowCode.new(self.class.steps, tuple.gstorm_class.fields)
+        code = FlowCode.new(self.class.steps, tuple.gstorm_class.fields, log)
         code.objects.each { |name, object| instance_variable_set(name, object) }
         singleton_class.class_eval(code.source, __FILE__, __LINE__)
       end
@@ -45,6 +45,14 @@ module Gstorm
     end
 
     private
+
+    # The blocks of aggregates are left out, because their parameters get no values of a tuple.
+    def gstorm_parameter_mistakes
+      steps = self.class.steps
+      steps.zip([@gstorm_context.input_fields.first, *steps.map(&:fields)]).filter_map do |step, fields|
+        BlockParameters.mistake(step.block, fields) if step.block && fields && !%i[aggregate persistent_aggregate].include?(step.kind)
+      end
+    end
 
     # Emits tuples for which BoltCollector#answer has no fast path.
     def gstorm_emit_output(output)

@@ -26,11 +26,15 @@ module Gstorm
   #
   # The method returns the tuples behind the last step: their values if they have one field, otherwise Arrays.
   class FlowCode
+    # How many results of an each are checked for nesting. A mistake shows in the first ones, and the others should cost nothing.
+    WATCHED_RESULTS = 16
+
     # The objects that the method uses, by the names of its instance variables.
     attr_reader :objects
 
-    # fields: those of the tuples that come.
-    def initialize(steps, fields)
+    # fields: those of the tuples that come. log: gets the warnings.
+    def initialize(steps, fields, log)
+      @log = log
       @objects = {}
       @lines = ["rows = []"]
       @fields = fields
@@ -54,7 +58,7 @@ module Gstorm
       when :filter then @lines << "#{@loops.zero? ? "return" : "next"} unless #{call(step)}"
       when :peek then @lines << call(step)
       when :project then follow(step, step.names.map { |name| @values[@fields.index(name)] })
-      when :each then follow(step, @values + assigned(step, call(step)))
+      when :each then follow(step, @values + watched(step, assigned(step, call(step))))
       when :map then follow(step, assigned(step, call(step)))
       when :flat_map then follow(step, repeated(step))
       when :aggregate then follow(step, @values[0...-1] + assigned(step, "#{object(step.block)}.call(windowed(#{@values.last}))"))
@@ -98,6 +102,30 @@ module Gstorm
       result = "#{object(several(step))}.call(#{result})" if made.size > 1
       @lines << "#{made.join(", ")} = #{result}"
       made
+    end
+
+    # Adds the check of the first results of an each with one field. made: the variables of the step, which it returns.
+    def watched(step, made)
+      return made unless made.size == 1
+
+      check = object(nesting_check(step))
+      @lines << "#{check} = nil if #{check}&.call(#{made[0]})"
+      made
+    end
+
+    # Returns a lambda that warns of a Hash which has the step's field as a key. It returns true when it has seen enough.
+    def nesting_check(step)
+      name = step.names[0]
+      left = WATCHED_RESULTS
+      lambda do |value|
+        if left.positive? && Hash === value && (value.key?(name) || value.key?(name.to_sym))
+          left = 0
+          message = "the block of each returns a Hash with the key #{name}, and the whole Hash becomes the value of the field #{name}. " \
+                    "Return only the value, or use map to make several fields"
+          @log.warn([Position.of_method(step.block), message].compact.join(": "))
+        end
+        (left -= 1) <= 0
+      end
     end
 
     def variable(kind) = "#{kind}#{@variables += 1}"
