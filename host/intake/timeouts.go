@@ -139,6 +139,13 @@ func (f *InFlight) Expire(now Moment, timedOut func(id uint64, e *Tuple)) (ask b
 	return now.Wall-t.quiet >= t.limit/4 && f.asked < f.added
 }
 
+// Awaited returns how many tuples belong to a tree and have not timed out.
+func (f *InFlight) Awaited() int {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return len(f.trackedBetween(f.timeouts.expired+1, f.next))
+}
+
 // inTurn returns the ID of the first tuple after the newest answered one, or that of the answered one if there is no such tuple.
 func (f *InFlight) inTurn() uint64 {
 	for id := max(f.timeouts.answered+1, f.oldest); id < f.next; id++ {

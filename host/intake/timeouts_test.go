@@ -86,6 +86,9 @@ func TestTuplesBehindASlowOneDoNotTimeOut(t *testing.T) {
 		table.add(1)
 	}
 	table.expect(t, 1)
+	if n := table.Awaited(); n != 909 {
+		t.Errorf("%d tuples are awaited, want all but the first", n)
+	}
 }
 
 func TestABoltThatNeverAnswersIsAskedAndItsTuplesAreForgotten(t *testing.T) {

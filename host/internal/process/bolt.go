@@ -87,8 +87,8 @@ func (b *childBolt) run(ctx context.Context) error {
 // noteUnanswered records the tuples that the last process has left. It warns if the bolt answers others, because it then may still have
 // had these in a buffer.
 func (b *childBolt) noteUnanswered() {
-	n := b.InFlight.Tracked()
-	b.Env.Unanswered.Add(b.Component.ID, n)
+	b.Env.Unanswered.Add(b.Component.ID, b.InFlight.Tracked())
+	n := b.InFlight.Awaited() // the others were replayed
 	if n > 0 && !b.Inputs.NeverAnswered() {
 		b.Log.Warn("the bolt has ended without an ack for " + stats.Quantity(n, "tuple") +
 			", so their results may be missing: if it buffers tuples, flush and ack the rest when it closes")

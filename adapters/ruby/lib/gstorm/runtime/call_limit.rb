@@ -6,7 +6,7 @@ module Gstorm
   # Interrupts the calls of a ThreadRunner that take too long, so that each fails alone. Without it the host would take the whole process
   # for hung, and end all of its calls.
   class CallLimit
-    # The seconds that an interrupted call has for its ensure blocks. If it goes on, the host is told and replaces the process.
+    # The seconds that an interrupted call has for its ensure blocks. If it continues, the host is told and replaces the process.
     GRACE_SECS = 2
 
     DEFER = { CallTimeout => :never }.freeze
