@@ -115,10 +115,10 @@ func TestOldFollowedFilesAreReadInTheOrderOfTime(t *testing.T) {
 	windows := 0
 	b.BoltFunc("check", func(_ context.Context, tuple *gstorm.Tuple, _ *gstorm.Collector) error {
 		n, err := tuple.Int("n")
-		if n != rows {
-			t.Errorf("a window has %d rows", n)
-		}
 		windows++
+		if n != rows && windows < days { // the stop closes the last one with the rows that were read by then
+			t.Errorf("window %d has %d rows", windows, n)
+		}
 		if windows == days-1 {
 			stop()
 		}

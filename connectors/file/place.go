@@ -113,8 +113,10 @@ func (s *spout) BeginAt(time.Time) error {
 
 // Part implements gstorm.Partitioned.
 func (s followingSpout) Part() string {
-	_, number := s.Line() // 0 for a replayed line, which may be from another file
-	if f := s.files; number > 0 && f.turn < len(f.files) {
+	if s.Replays() { // the line may be from another file
+		return ""
+	}
+	if f := s.files; f.turn < len(f.files) {
 		return f.files[f.turn].id
 	}
 	return ""

@@ -75,6 +75,7 @@ type Spout struct {
 	noIDs   bool          // see WithoutIDs
 	file    string        // of the line that is being emitted
 	number  int64         // of that line
+	replays bool          // that line has failed before
 }
 
 // pendingLine is a line that was not acked yet.
@@ -104,7 +105,8 @@ func (s *Spout) Open(ctx context.Context, task *gstorm.TaskContext) error {
 
 // Next emits one line. It implements gstorm.Spout.
 func (s *Spout) Next(ctx context.Context, out *gstorm.SpoutCollector) error {
-	if len(s.failed) > 0 {
+	s.replays = len(s.failed) > 0
+	if s.replays {
 		id := s.failed[0]
 		s.failed, s.file, s.number = s.failed[1:], id.File, s.pending[id].number
 		s.replay(id, out)
@@ -162,6 +164,9 @@ func (s *Spout) replay(id Position, out *gstorm.SpoutCollector) {
 
 // Line returns the file and the number of the line that is being emitted, for dead letters.
 func (s *Spout) Line() (file string, number int64) { return s.file, s.number }
+
+// Replays reports whether the line that is being emitted has failed before.
+func (s *Spout) Replays() bool { return s.replays }
 
 // WithoutIDs has the spout emit all further lines without message IDs, because the host has positions to go back to instead.
 func (s *Spout) WithoutIDs() { s.noIDs = true }
