@@ -102,6 +102,9 @@ func (p *page) announce(say func(string)) {
 	}
 }
 
+// lastResponses is how long the end of a run waits for responses, such as that to the request that has killed it.
+const lastResponses = time.Second
+
 // run serves requests until ctx ends.
 func (p *page) run(ctx context.Context, log *slog.Logger) {
 	server := &http.Server{
@@ -114,7 +117,14 @@ func (p *page) run(ctx context.Context, log *slog.Logger) {
 	var group sync.WaitGroup
 	defer group.Wait()
 	defer p.toOwner.CloseIdleConnections()
-	defer context.AfterFunc(ctx, func() { _ = server.Close() })()
+	group.Go(func() {
+		<-ctx.Done()
+		limited, cancel := context.WithTimeout(context.WithoutCancel(ctx), lastResponses)
+		defer cancel()
+		if server.Shutdown(limited) != nil {
+			_ = server.Close()
+		}
+	})
 	group.Go(func() { p.monitor.Run(ctx) })
 	group.Go(func() { p.monitor.RunRestarts(ctx) })
 	if err := server.Serve(p.listener); ctx.Err() == nil {
