@@ -173,6 +173,10 @@ const (
 	// AcceptLoss says that the spouts go on although their sources have dropped what follows the stored positions (gstorm run --accept-loss).
 	// See TaskContext.Missing.
 	AcceptLoss = "gstorm.accept.loss"
+	// Resnapshot lists the tables of which change capture takes a new snapshot (gstorm run --resnapshot), by their names in the option tables.
+	Resnapshot = "gstorm.resnapshot.tables"
+	// ResnapshotID identifies the request of Resnapshot. A spout stores it in its offset, and so acts once however often it restarts.
+	ResnapshotID = "gstorm.resnapshot.id"
 	// Spouts puts built-in spouts in the place of others: an object with a member for each ID, such as
 	// {"tweets": {"builtin": "json_lines", "options": {"path": "archive.json"}}}.
 	Spouts = "gstorm.spouts"

@@ -118,6 +118,10 @@ var keySections = []keySection{
 	{title: "Sources", keys: []configKey{
 		{name: AcceptLoss, takes: boolean, defaultValue: false, passed: true,
 			meaning: "true: if a source has deleted data after the stored offset, its spout skips the gap, and the log reports the loss. `--accept-loss` sets it. Without it, that is an error"},
+		{name: Resnapshot, takes: texts, unset: "none", topologyOnly: true,
+			meaning: "tables of which [change capture](docs/guides/change-data-capture.md) takes a new snapshot, by their names in the spout's option `tables`. `--resnapshot` sets it"},
+		{name: ResnapshotID, takes: name, unset: "the names of the tables", topologyOnly: true,
+			meaning: "these snapshots are taken once for each value. `--resnapshot` sets a new one for each run or submission"},
 		{name: Spouts, takes: options, unset: "none", topologyOnly: true,
 			meaning: "replaces spouts with built-in ones, see `gstorm run --spout`: `{tweets: {builtin: json_lines, options: {path: archive.json}}}`"},
 		{name: First, takes: options, unset: "none", topologyOnly: true,

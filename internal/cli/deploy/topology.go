@@ -34,7 +34,7 @@ func runFlags() []cli.Flag {
 	return append(slices.DeleteFunc(source.Flags(), func(f cli.Flag) bool { return f.Names()[0] == "env" }),
 		&cli.StringFlag{Name: "env", Aliases: []string{"e"}, Value: "cluster", Usage: "tell the file that it will run in `ENV`"},
 		&cli.StringFlag{Name: "from-savepoint", Usage: "start the new prefix of --state from the savepoint at `URL`"},
-		source.AcceptLossFlag())
+		source.AcceptLossFlag(), source.ResnapshotFlag())
 }
 
 // topologyFlags are the flags of render k8s and render nomad that need FILE.
@@ -223,6 +223,10 @@ func runArguments(c *cli.Context, k *source.Packed) (args []string) {
 	if edits := k.Source.Settings[gstorm.StateEdits]; edits != nil { // they have stamps, so that a rollback to this version does not apply them again
 		text, _ := json.Marshal(edits) // they are strings
 		args = append(args, "--set="+gstorm.StateEdits+"="+string(text))
+	}
+	if id := k.Source.Settings[gstorm.ResnapshotID]; id != nil { // otherwise each start of a pod would be a new request
+		text, _ := json.Marshal(id) // it is a string
+		args = append(args, "--set="+gstorm.ResnapshotID+"="+string(text))
 	}
 	if args = append(args, "./"+k.Source.File); len(k.Source.Arguments) > 0 {
 		args = slices.Concat(args, []string{"--"}, k.Source.Arguments)

@@ -86,6 +86,7 @@ func runFlags() []cli.Flag {
 		&cli.UintFlag{Name: "share-millicpu", Usage: "with --share, have autoscaling count `N` thousandths of a processor for this run", DefaultText: "all that it can use"},
 		&cli.DurationFlag{Name: "linger", Usage: "with --share, continue for up to `TIME` after SIGTERM, until another run replaces this one"},
 		source.AcceptLossFlag(),
+		source.ResnapshotFlag(),
 		&cli.PathFlag{Name: "cpuprofile", Usage: "write a CPU profile of gstorm itself, for go tool pprof, to `FILE`"},
 		&cli.PathFlag{Name: "memprofile", Usage: "write a memory profile of gstorm itself to `FILE` at the end"},
 		&cli.BoolFlag{Name: "watch", Usage: "restart what changes when a file in FILE's directory or below is saved; no tuples are lost", DisableDefaultText: true},

@@ -48,6 +48,11 @@ func AcceptLossFlag() cli.Flag {
 	return &cli.BoolFlag{Name: "accept-loss", Usage: "if a source has dropped the records after a spout's stored offset, resume from the oldest one that is left", DisableDefaultText: true}
 }
 
+// ResnapshotFlag is a flag of the commands that run a topology.
+func ResnapshotFlag() cli.Flag {
+	return &cli.StringSliceFlag{Name: "resnapshot", Usage: "have change capture emit a truncate and a new snapshot of `TABLE`, once; repeatable"}
+}
+
 // StateFlags are the flags of the commands that start a topology on stored state, or show what that would do.
 func StateFlags() []cli.Flag {
 	return []cli.Flag{
@@ -117,6 +122,16 @@ func (ld *Loader) Flagged(c *cli.Context, file string) (launch.Selection, error)
 	}
 	if c.Bool("accept-loss") {
 		s.Settings[gstorm.AcceptLoss] = true
+	}
+	var tables []any
+	for _, table := range c.StringSlice("resnapshot") {
+		tables = append(tables, table)
+	}
+	if tables != nil {
+		s.Settings[gstorm.Resnapshot] = tables
+		if s.Settings[gstorm.ResnapshotID] == nil {
+			s.Settings[gstorm.ResnapshotID] = time.Now().UTC().Format(time.RFC3339Nano)
+		}
 	}
 	if edits, err := stateEdits(c); err != nil {
 		return launch.Selection{}, err

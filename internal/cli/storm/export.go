@@ -113,7 +113,7 @@ func jarFile(c *cli.Context, topology string) string {
 // Submit is `gstorm submit --storm`.
 func Submit(c *cli.Context, loader *source.Loader) error {
 	g := &group{loader.Env, loader}
-	for _, name := range []string{"wait", "timeout", "dry-run", "accept-loss", "rename-state", "reset-state", "drop-state"} {
+	for _, name := range []string{"wait", "timeout", "dry-run", "accept-loss", "resnapshot", "rename-state", "reset-state", "drop-state"} {
 		if c.IsSet(name) {
 			return command.Usagef(c, "--%s is for clusters of gstorm, and can't be used with --storm", name)
 		}

@@ -58,6 +58,7 @@ func submitFlags() []cli.Flag {
 		&cli.BoolFlag{Name: "no-wait", Usage: "do not wait until the topology runs", DisableDefaultText: true},
 		&cli.DurationFlag{Name: "timeout", Usage: "give up after `TIME`; with --wait this includes the run of the topology, which is not killed", DefaultText: "2m until it runs, no limit with --wait"},
 		source.AcceptLossFlag(),
+		source.ResnapshotFlag(),
 		dryRunFlag(),
 	}
 }

@@ -34,6 +34,7 @@ With --dry-run nothing is sent and nothing changes. It prints what gstorm submit
 			&cli.StringFlag{Name: "env", Aliases: []string{"e"}, Value: "cluster", Usage: "tell the file that it will run in `ENV`"},
 			&cli.PathFlag{Name: "root", Usage: "send the files of `DIR`", DefaultText: "the file's directory"},
 			source.AcceptLossFlag(),
+			source.ResnapshotFlag(),
 			dryRunFlag(),
 		), slices.DeleteFunc(append(source.Flags(), source.StateFlags()...), func(f cli.Flag) bool { return f.Names()[0] == "env" || f.Names()[0] == "name" })...),
 		Action: g.upgrade,

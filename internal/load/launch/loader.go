@@ -107,7 +107,7 @@ func (l Loader) inspect(ctx context.Context, session adapters.Session, s Selecti
 	launches, problems := adapters.Launches(session, s.Request.Logger) // they depend on the configuration and on the fields of flows
 	whole := *t                                                        // t keeps only the problems that the file's process has reported
 	_, references := secrets.Check(t)
-	whole.Problems = slices.Concat(whole.Problems, queries, problems, references)
+	whole.Problems = slices.Concat(whole.Problems, queries, problems, references, checkResnapshot(t))
 	return &Loaded{
 		Selection: s, Session: session, Topology: t, Problems: whole.Validate(l.Builtins.Outline), Launches: launches, builtins: l.Builtins,
 	}, nil

@@ -1,0 +1,38 @@
+package capture
+
+import (
+	"fmt"
+	"log/slog"
+	"regexp"
+	"strings"
+
+	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/connectors/broker"
+)
+
+// Stop returns the permanent error of a spout whose changes no longer add up to the content of tables. It names them, the cause, and both ways to
+// continue. cause is a clause such as "the column note was renamed", and tables are names from the option tables.
+// With --accept-loss, Stop logs a warning and returns nil: the spout adopts the source as it is now.
+func Stop(task *gstorm.TaskContext, cause string, tables ...string) error {
+	names := strings.Join(tables, ", ")
+	if accepted, _ := task.Config[gstorm.AcceptLoss].(bool); accepted {
+		task.Logger.Warn("change capture continues because of --accept-loss, and a copy may differ from its source", slog.String("tables", names), slog.String("cause", cause))
+		return nil
+	}
+	flags := make([]string, len(tables))
+	for i, table := range tables {
+		flags[i] = "--resnapshot " + shellWord(table)
+	}
+	return broker.Permanent(fmt.Errorf("change capture of %s has stopped: %s. Start with %s to take a new snapshot, or with --accept-loss to continue without one",
+		names, cause, strings.Join(flags, " ")))
+}
+
+var plainWord = regexp.MustCompile(`^[\pL\pN_.-]+$`)
+
+// shellWord quotes a name, so that the flags of a message can be pasted into a shell.
+func shellWord(name string) string {
+	if plainWord.MatchString(name) {
+		return name
+	}
+	return "'" + strings.ReplaceAll(name, "'", `'\''`) + "'"
+}
