@@ -2,12 +2,10 @@ package broker
 
 import (
 	"crypto/tls"
-	"crypto/x509"
 	"errors"
-	"fmt"
-	"os"
 
 	"github.com/gstorm/gstorm/connectors/catalog"
+	"github.com/gstorm/gstorm/connectors/internal/tlsfiles"
 )
 
 // TLSOptions returns the options for encrypted connections.
@@ -26,25 +24,7 @@ func TLS(v catalog.Values) (*tls.Config, error) {
 	if !v.Bool("tls") {
 		return nil, nil
 	}
-	config := &tls.Config{}
-	if file := v.Text("tls_ca"); file != "" {
-		text, err := os.ReadFile(file)
-		if err != nil {
-			return nil, fmt.Errorf("option tls_ca: %w", err)
-		}
-		config.RootCAs = x509.NewCertPool()
-		if !config.RootCAs.AppendCertsFromPEM(text) {
-			return nil, fmt.Errorf("option tls_ca: %s has no certificate in PEM form", file)
-		}
-	}
-	if v.Has("tls_cert") {
-		pair, err := tls.LoadX509KeyPair(v.Text("tls_cert"), v.Text("tls_key"))
-		if err != nil {
-			return nil, fmt.Errorf("options tls_cert and tls_key: %w", err)
-		}
-		config.Certificates = []tls.Certificate{pair}
-	}
-	return config, nil
+	return tlsfiles.Load(v, "tls")
 }
 
 // CheckTLS returns an error for TLSOptions that contradict each other.

@@ -8,8 +8,11 @@ import (
 	"github.com/gstorm/gstorm/connectors/internal/absent"
 )
 
-// watchFields prepares the warning about fields that no record has, in the formats without a schema.
+// watchFields prepares the warning about fields that no record has, unless a schema was checked for them before the start.
 func (d *Decoder) watchFields(v catalog.Values) {
+	if len(d.object) > 0 && d.schemas != nil && d.envelope == nil && d.schemas.reader == nil && (d.format == formatAvro || v.Has("registry")) {
+		d.absent = absent.New(d.object)
+	}
 	if len(d.object) == 0 || d.format != "json" && d.format != "msgpack" {
 		return
 	}
@@ -20,7 +23,7 @@ func (d *Decoder) watchFields(v catalog.Values) {
 	}
 }
 
-// Absent returns what warns of fields that the first messages lack; nil: the format has a schema, or no fields. Each task opens and closes it.
+// Absent returns what warns of fields that the first messages lack; nil: there is nothing to warn of. Each task opens and closes it.
 func (d *Decoder) Absent() *absent.Watch { return d.absent }
 
 // noteKeys adds a message to the sample.

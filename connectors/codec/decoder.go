@@ -49,8 +49,8 @@ type Decoder struct {
 	values   line.Shape
 	schemas  *schemas      // nil: the format has none
 	envelope *envelope     // nil: the messages are no change events
-	absent   *absent.Watch // nil: no fields are taken from objects without a schema
-	whole    *Decoder      // with absent: it decodes whole objects
+	absent   *absent.Watch // nil: no fields are taken from objects, or a schema has them all
+	whole    *Decoder      // with absent and without schemas: it decodes whole objects
 }
 
 // NewDecoder returns the decoder that the values of Options or FileOptions configure. The error joins all mistakes.
@@ -129,7 +129,7 @@ func (d *Decoder) Text(message []byte) (text string, ok bool) {
 // The rows don't refer to the bytes of the message. If a part of the message is invalid, Decode returns no rows, and the error says which
 // part it is and what is wrong. The context only ends the wait for a schema registry.
 func (d *Decoder) Decode(ctx context.Context, rows [][]any, message []byte) ([][]any, error) {
-	if d.absent.Active() {
+	if d.whole != nil && d.absent.Active() {
 		d.noteKeys(ctx, message)
 	}
 	if d.envelope != nil {
@@ -158,6 +158,9 @@ func (d *Decoder) Decode(ctx context.Context, rows [][]any, message []byte) ([][
 		value, _, err := d.schemas.decode(ctx, message, d.object)
 		if err != nil {
 			return nil, err
+		}
+		if d.absent.Active() {
+			d.absent.Note(value)
 		}
 		all, err := records(value, d.object)
 		return append(rows, all...), err

@@ -63,6 +63,9 @@ func NewEncoder(v catalog.Values, inputs []gstorm.Fields) (*Encoder, error) {
 		if e.schemas, wrong = newSchemas(v); wrong == nil && v.Has("registry") != v.Has("schema_subject") {
 			wrong = errors.New("the options registry and schema_subject need each other")
 		}
+		if v.Has("schema") && v.Has("registry") {
+			wrong = errors.New("a sink writes by either the option schema or the option registry: remove one of them")
+		}
 		if len(e.fields) > 0 {
 			inputs = []gstorm.Fields{e.fields}
 		}

@@ -2,6 +2,7 @@ package codec
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"net/http"
@@ -47,7 +48,11 @@ func patiently(ctx context.Context, ask func() (sr.SubjectSchema, error)) (sr.Su
 			return found, unavailable(errors.New("its answer has none: check the option registry"))
 		case err == nil:
 			return found, nil
+		case errors.As(err, new(*tls.CertificateVerificationError)):
+			return found, unavailable(fmt.Errorf("%w: check the options registry and registry_tls_ca", err))
 		case !errors.As(err, &answer):
+		case answer.StatusCode == http.StatusUnauthorized, answer.StatusCode == http.StatusForbidden:
+			return found, unavailable(fmt.Errorf("%s answers with the status %d %.200q: check the user in the option registry, or registry_token, or registry_tls_cert", answer.URL, answer.StatusCode, answer.Message))
 		case answer.StatusCode == http.StatusNotFound && answer.ErrorCode == sr.ErrSchemaNotFound.Code:
 			return found, fmt.Errorf("the schema registry does not have the schema: %w", err)
 		default:

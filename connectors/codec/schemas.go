@@ -5,8 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"net/http"
-	"net/url"
 	"sync"
 
 	"github.com/twmb/franz-go/pkg/sr"
@@ -28,12 +26,12 @@ var formats = map[sr.SchemaType]string{sr.TypeAvro: formatAvro, sr.TypeProtobuf:
 
 // schemaOptions returns the options for messages that have schemas.
 func schemaOptions() []catalog.Option {
-	return []catalog.Option{
+	return append([]catalog.Option{
 		{Name: "schema", Type: catalog.Text, File: catalog.Support, Doc: "with `format: avro`, `protobuf` or `json_schema`: the [schema](docs/guides/schemas.md) of all messages, or the name of a file that has it. For Protobuf, that is a `.proto` file or a descriptor set"},
-		{Name: "registry", Type: catalog.Text, Doc: "instead of `schema`: URL of the schema registry that has the schemas of the messages. They begin with the number of their schema, as Confluent's libraries write them"},
+		{Name: "registry", Type: catalog.Text, Doc: "URL of the schema registry that has the schemas of the messages. They begin with the number of their schema, as Confluent's libraries write them. If a spout also has `schema`, that is the [reader's schema](docs/guides/schemas.md#schema-evolution)"},
 		{Name: "message_type", Type: catalog.Text, Doc: "with `format: protobuf`: the type of the messages, such as `shop.Order`, if the schema has several. Messages that are read with `registry` name their own"},
 		{Name: "import_paths", Type: catalog.Texts, File: catalog.Support, Doc: "directories with the files that a `.proto` file imports, besides its own"},
-	}
+	}, registryOptions()...)
 }
 
 // checkUnusedSchema returns an error for options that the format would ignore.
@@ -41,7 +39,7 @@ func checkUnusedSchema(v catalog.Values) error {
 	if v.Has("message_type") && v.Text("format") != formatProtobuf {
 		return errors.New("option message_type needs format: protobuf")
 	}
-	return nil
+	return checkUnusedRegistry(v)
 }
 
 // schemas are the schemas of the messages of a component.
@@ -49,10 +47,12 @@ type schemas struct {
 	format   string
 	language schema.Language
 	choice   schema.Choice
-	changes  bool   // the messages are events of Debezium
-	given    *typed // nil: they are in the registry
-	registry *sr.Client
-	subject  string // of tuples that are encoded
+	changes  bool           // the messages are events of Debezium
+	given    *typed         // of the option schema; nil: there is none
+	reader   schema.Reader  // given, if the messages have their own schemas in the registry
+	options  catalog.Values // for the connection to the registry; nil: there is none
+	registry *sr.Client     // nil before the first request
+	subject  string         // of tuples that are encoded
 	mu       sync.Mutex
 	known    map[int]*typed // by id
 }
@@ -75,7 +75,7 @@ func newSchemas(v catalog.Values) (*schemas, error) {
 	switch {
 	case s.language == nil:
 		return s, fmt.Errorf("this program lacks the format %s: import a connector for messages, such as connectors/kafka", s.format)
-	case v.Has("schema") == v.Has("registry"):
+	case !v.Has("schema") && !v.Has("registry"):
 		return s, fmt.Errorf("format %s needs either the option schema or the option registry", s.format)
 	case v.Has("schema"):
 		given, err := s.language.Given(v.Text("schema"), s.choice)
@@ -86,21 +86,21 @@ func newSchemas(v catalog.Values) (*schemas, error) {
 			text, _ := jsonText(v.Text("schema")) // it has just been read
 			s.given.connect = connectType(text)
 		}
+	}
+	if !v.Has("registry") {
 		return s, nil
-	case catalog.Unresolved(v.Text("registry")):
+	}
+	s.options = v
+	if s.given != nil {
+		s.reader, _ = s.given.Schema.(schema.Reader)
+		if s.reader == nil {
+			return s, fmt.Errorf("format %s has no reader's schema: remove the option schema or the option registry", s.format)
+		}
+	}
+	if catalog.Unresolved(v.Text("registry")) {
 		return s, nil
 	}
-	address, err := url.Parse(v.Text("registry"))
-	if err != nil || address.Host == "" || address.Scheme != "http" && address.Scheme != "https" {
-		return s, errors.New("option registry: a URL such as http://localhost:8081 is expected") // without the value, which can have a password
-	}
-	options := []sr.ClientOpt{sr.HTTPClient(&http.Client{Timeout: answerLimit, CheckRedirect: redirect})}
-	if user := address.User; user != nil {
-		password, _ := user.Password()
-		options = append(options, sr.BasicAuth(user.Username(), password))
-		address.User = nil
-	}
-	s.registry, err = sr.NewClient(append(options, sr.URLs(address.String()))...)
+	_, err := registryAddress(v)
 	return s, err
 }
 
@@ -115,6 +115,9 @@ func connectType(text string) *debezium.Type {
 
 // checkFields returns an error if it is known before the start that the messages can't have a field.
 func (s *schemas) checkFields(names []string) error {
+	if record, is := s.reader.(avroSchema); is { // without a registry, a field that Avro lacks is null, with a warning
+		return record.checkFields(names)
+	}
 	if s.given != nil {
 		if closed, is := s.given.Schema.(schema.Closed); is {
 			return closed.CheckFields(names)
@@ -126,7 +129,7 @@ func (s *schemas) checkFields(names []string) error {
 // decode returns the value of a message, and its type for Debezium. only is as for schema.Schema.
 func (s *schemas) decode(ctx context.Context, message []byte, only []string) (any, *debezium.Type, error) {
 	found := s.given
-	if found == nil {
+	if s.options != nil {
 		id, body, err := new(sr.ConfluentHeader).DecodeID(message)
 		if err != nil {
 			return nil, nil, errors.New("it does not begin with the number of a schema in the registry")
@@ -178,6 +181,13 @@ func (s *schemas) find(ctx context.Context, key int, ask func() (sr.SubjectSchem
 	if known, ok := s.known[key]; ok {
 		return known, known.err
 	}
+	if s.registry == nil {
+		client, err := newRegistryClient(s.options)
+		if err != nil {
+			return &typed{}, unavailable(err)
+		}
+		s.registry = client
+	}
 	found, err := patiently(ctx, ask)
 	t := &typed{id: found.ID}
 	if err != nil {
@@ -191,6 +201,11 @@ func (s *schemas) find(ctx context.Context, key int, ask func() (sr.SubjectSchem
 		t.err = fmt.Errorf("schema %d of the registry is not for the format %s: set the option format to %s", found.ID, s.format, format)
 	} else if t.Schema, err = s.language.Registered(found.Schema.Schema, references, s.choice); err != nil {
 		t.err = fmt.Errorf("schema %d of the registry: %w", found.ID, err)
+	} else if s.reader != nil {
+		t.connect = s.given.connect
+		if t.Schema, err = s.reader.Resolve(t.Schema); err != nil {
+			t.err = fmt.Errorf("schema %d of the registry does not fit the option schema: %w", found.ID, err)
+		}
 	} else if s.changes {
 		t.connect = connectType(found.Schema.Schema)
 	}

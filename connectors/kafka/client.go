@@ -166,6 +166,7 @@ func (c *client) poll(ctx context.Context) ([]broker.Message, error) {
 			continue
 		}
 		m := &messages[i]
+		c.records.warnOfHiddenHeader(c.task.Logger, r)
 		if c.records.decode(ctx, r, m); m.Err != nil && errors.Is(m.Err, codec.ErrRegistry) { // each further key would wait for it again
 			return nil, broker.Permanent(fmt.Errorf("%s: %w", m.Place, m.Err))
 		}

@@ -11,7 +11,7 @@ import (
 )
 
 // fields are those that the option metadata can add.
-var fields = []string{"key", "topic", "partition", "offset", "timestamp", "headers", "tombstone"}
+var fields = []string{"key", "topic", "partition", "offset", "timestamp", "headers", "header_list", "tombstone"}
 
 // Definitions returns the components of the package.
 func Definitions() []catalog.Definition {
@@ -21,14 +21,14 @@ func Definitions() []catalog.Definition {
 func spoutDefinition() catalog.Definition {
 	return catalog.Definition{
 		Name: "kafka", Kind: gstorm.SpoutKind, Doc: "reads messages from Apache Kafka",
-		Details: "The tasks divide the partitions among themselves; new topics and partitions are found within 30 seconds. The metric `partitions` is how many a task reads, `arrived` how many messages they have from where it began, and `lag` is the number of unprocessed messages. Only messages of committed transactions are read. If `metadata` has `key` or `headers`, a message whose key or header does not have its format is invalid; the stream `errors` has that key or header as a binary value.",
+		Details: "The tasks divide the partitions among themselves; new topics and partitions are found within 30 seconds. The metric `partitions` is how many a task reads, `arrived` how many messages they have from where it began, and `lag` is the number of unprocessed messages. Only messages of committed transactions are read. If `metadata` has `key`, `headers` or `header_list`, a message whose key or header does not have its format is invalid; the stream `errors` has that key or header as a binary value.",
 		Options: slices.Concat(connectionOptions(), []catalog.Option{
 			{Name: "topics", Type: catalog.Texts, Required: true, Doc: "names of topics, or one pattern between slashes, such as `/orders-.*/`"},
 			{Name: "group", Type: catalog.Text, Doc: "the consumer group; the default is `TOPOLOGY-COMPONENT`. Other runs and programs must not use it at the same time: the log warns of that within about a minute"},
 			broker.StartOption("where to begin in a topic for which the group has no offsets: at the `first` message, or at `new` ones. The group stores that offset at once. Partitions that are added later are read from their first message"),
 			{Name: "stop_at_end", Type: catalog.Truth, Default: false, Doc: "finish at the offsets that were the latest at the start"},
-			broker.MetadataOption(fields, ". `timestamp` is in milliseconds since 1970. With `tombstone`, a message without a value is emitted with `tombstone` true and null in the fields of the value; without it, it is read as an empty message, or skipped with `format: protobuf`"),
-			{Name: "header_format", Type: catalog.Text, Default: asText, Choices: []string{asText, asBytes}, Doc: "format of the values in the field `headers`: `text`, or `bytes`, as for `format`"},
+			broker.MetadataOption(fields, ". `timestamp` is in milliseconds since 1970. `headers` is an object with the last value of each name, and the log warns once if that hides another. `header_list` has all headers in their order, as objects of `key` and `value`. With `tombstone`, a message without a value is emitted with `tombstone` true and null in the fields of the value; without it, it is read as an empty message, or skipped with `format: protobuf`"),
+			{Name: "header_format", Type: catalog.Text, Default: asText, Choices: []string{asText, asBytes}, Doc: "format of the values in the fields `headers` and `header_list`: `text`, or `bytes`, as for `format`"},
 		}, keyOptions(), codec.Options()),
 		Streams: codec.Streams(", then those of `metadata`"),
 		Promise: broker.Promise + broker.LogPromise + broker.GapPromise +

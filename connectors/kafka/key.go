@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"strings"
 	"unicode/utf8"
 
 	"github.com/gstorm/gstorm"
@@ -55,7 +56,12 @@ func keyValues(v catalog.Values) (catalog.Values, error) {
 	case v.Has("key_schema"):
 		values["schema"] = v["key_schema"]
 	case v.Has("registry"):
-		values["registry"], values["schema_subject"] = v["registry"], v["key_schema_subject"]
+		values["schema_subject"] = v["key_schema_subject"]
+		for name, value := range v {
+			if strings.HasPrefix(name, "registry") {
+				values[name] = value
+			}
+		}
 	default:
 		return nil, fmt.Errorf("key_format: %s needs the option key_schema or the option registry", format)
 	}

@@ -6,7 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"unicode/utf8"
+	"sync/atomic"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -22,13 +22,15 @@ type recordDecoder struct {
 	metadata       []string
 	key            keyDecoder
 	binaryHeaders  bool
-	tombstone      []any // the values of a tombstone's tuple; nil: it is read as an empty message
-	skipTombstones bool  // an empty message would be a row of default values
+	tombstone      []any       // the values of a tombstone's tuple; nil: it is read as an empty message
+	skipTombstones bool        // an empty message would be a row of default values
+	hidesHeaders   atomic.Bool // repeated headers would be lost, and that has not been logged
 }
 
 func newRecordDecoder(v catalog.Values) (*recordDecoder, error) {
 	key, err := newKeyDecoder(v)
 	d := &recordDecoder{metadata: v.Texts("metadata"), key: key, binaryHeaders: v.Text("header_format") == asBytes}
+	d.hidesHeaders.Store(slices.Contains(d.metadata, "headers") && !slices.Contains(d.metadata, "header_list"))
 	d.skipTombstones = !v.Has("envelope") && v.Text("format") == asProtobuf
 	if slices.Contains(d.metadata, "tombstone") {
 		d.tombstone, d.skipTombstones = make([]any, max(1, len(v.Texts("fields")))), false
@@ -67,6 +69,8 @@ func (d *recordDecoder) decode(ctx context.Context, r *kgo.Record, m *broker.Mes
 			m.Extra[i] = r.Timestamp.UnixMilli()
 		case "headers":
 			m.Extra[i], err = d.headers(r.Headers)
+		case "header_list":
+			m.Extra[i], err = d.headerList(r.Headers)
 		case "tombstone":
 			m.Extra[i] = r.Value == nil
 		}
@@ -81,26 +85,6 @@ func (d *recordDecoder) decode(ctx context.Context, r *kgo.Record, m *broker.Mes
 	default:
 		m.Values = d.tombstone
 	}
-}
-
-// headers returns headers by their names, also with an error. Of several with one name, the last one counts.
-func (d *recordDecoder) headers(headers []kgo.RecordHeader) (all map[string]any, err error) {
-	all = make(map[string]any, len(headers))
-	for _, h := range headers {
-		switch {
-		case !utf8.ValidString(h.Key):
-			err = fmt.Errorf("the name of the header %q is not UTF-8: remove headers from the option metadata", h.Key)
-		case d.binaryHeaders && h.Value == nil:
-			all[h.Key] = nil
-		case d.binaryHeaders:
-			all[h.Key] = bytes.Clone(h.Value)
-		case utf8.Valid(h.Value):
-			all[h.Key] = string(h.Value)
-		default:
-			all[h.Key], err = bytes.Clone(h.Value), fmt.Errorf("the header %q is not UTF-8: set the option header_format to bytes", h.Key)
-		}
-	}
-	return all, err
 }
 
 // recordEncoder turns tuples into records. All tasks of a bolt share it.

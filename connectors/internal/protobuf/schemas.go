@@ -43,21 +43,29 @@ type indexed struct {
 	strict   bool // messages of other types are invalid
 }
 
-func (s *indexed) Decode(message []byte, only []string) (any, error) {
+// typeOf returns the type that a message names, and what follows the indexes.
+func (s *indexed) typeOf(message []byte) (protoreflect.MessageDescriptor, []byte, error) {
 	indexes, body, err := new(sr.ConfluentHeader).DecodeIndex(message, 0)
 	if err != nil {
-		return nil, errors.New("no message indexes follow the number of its schema: write it with a serializer for the registry")
+		return nil, nil, errors.New("no message indexes follow the number of its schema: write it with a serializer for the registry")
 	}
 	var of protoreflect.MessageDescriptor
 	types := s.file.Messages()
 	for _, i := range indexes {
 		if i < 0 || i >= types.Len() {
-			return nil, fmt.Errorf("its schema has no message type with the indexes %v: check that the producer uses the same registry", indexes[:min(len(indexes), 8)])
+			return nil, nil, fmt.Errorf("its schema has no message type with the indexes %v: check that the producer uses the same registry", indexes[:min(len(indexes), 8)])
 		}
 		of = types.Get(i)
 		types = of.Messages()
 	}
+	return of, body, nil
+}
+
+func (s *indexed) Decode(message []byte, only []string) (any, error) {
+	of, body, err := s.typeOf(message)
 	switch {
+	case err != nil:
+		return nil, err
 	case s.strict && s.chosen == nil:
 		return nil, s.unchosen
 	case s.strict && of != s.chosen:

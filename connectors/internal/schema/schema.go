@@ -18,6 +18,14 @@ type Closed interface {
 	CheckFields(names []string) error
 }
 
+// Reader is a Schema that can give its own form to messages that were written with other versions of it.
+type Reader interface {
+	Schema
+	// Resolve returns a schema that decodes the messages of writer, which is a result of the same Language's Registered. It is not for encoding.
+	// The error says why their values can't be converted exactly.
+	Resolve(writer Schema) (Schema, error)
+}
+
 // Reference is a schema to which another one refers by a name.
 type Reference struct{ Name, Text string }
 

@@ -12,6 +12,8 @@ func TestFlinksFormats(t *testing.T) {
 		{keyed, "'format' = 'debezium-json', 'debezium-json.ignore-parse-errors' = 'true'", read, "envelope:debezium fields:[id] format:json on_error:skip primary_key:[id] topics:[a]]"},
 		{keyed, "'value.format' = 'debezium-avro-confluent', 'value.debezium-avro-confluent.url' = 'u'", read, "format:avro primary_key:[id] registry:u"},
 		{"(id INT)", "'format' = 'protobuf', 'protobuf.message-class-name' = 'a.B$C', 'schema' = 'c.proto'", read, "message_type:C schema:jobs/c.proto"},
+{"(id INT)", "'format' = 'avro-confluent', 'avro-confluent.url' = 'u', 'avro-confluent.schema' = '{}', 'avro-confluent.bearer-auth.token' = 't', 'registry_tls_ca' = 'c'", read, "registry:u registry_tls_ca:c registry_token:t schema:{}"},
+{"(id INT)", "'format' = 'avro-confluent', 'avro-confluent.url' = 'u', 'avro-confluent.schema' = '{}'", write, "registry:u schema_subject:a-value"},
 		{"(id INT)", "'format' = 'avro-confluent', 'avro-confluent.url' = 'u'", write, "format:avro registry:u schema_subject:a-value"},
 		{"(id INT)", "'format' = 'debezium-json'", read, "needs the PRIMARY KEY"},
 		{"(id INT)", "'format' = 'protobuf', 'protobuf.message-class-name' = 'a.B'", read, "add the option 'schema'"},
