@@ -42,6 +42,7 @@ type column struct {
 	charset, collation string // "": it has none
 	required           bool   // an insert needs a value for it
 	generated          bool
+	nullable           bool
 }
 
 // tableName is the name of a table with its database.
@@ -98,12 +99,12 @@ func describe(ctx context.Context, db *conn, name tableName) (*table, error) {
 	}
 	t := &table{tableName: tableName{found[0], found[1]}, form: found[2], engine: found[3], transactional: found[4] != "NO", unique: map[string][]string{}}
 	rows, err := db.query(ctx, `SELECT COLUMN_NAME, DATA_TYPE, COLUMN_TYPE, CHARACTER_SET_NAME, COLLATION_NAME, IS_NULLABLE = 'NO' AND COLUMN_DEFAULT IS NULL AND EXTRA NOT LIKE '%auto_increment%',
-		GENERATION_EXPRESSION FROM information_schema.COLUMNS`+name.where("TABLE_SCHEMA")+" ORDER BY ORDINAL_POSITION")
+		GENERATION_EXPRESSION, IS_NULLABLE FROM information_schema.COLUMNS`+name.where("TABLE_SCHEMA")+" ORDER BY ORDINAL_POSITION")
 	if err != nil {
 		return nil, err
 	}
 	for _, r := range rows {
-		t.columns = append(t.columns, &column{name: r[0], kind: kinds[r[1]], dataType: r[1], declared: r[2], charset: r[3], collation: r[4], required: r[5] == "1" && r[6] == "", generated: r[6] != ""})
+		t.columns = append(t.columns, &column{name: r[0], kind: kinds[r[1]], dataType: r[1], declared: r[2], charset: r[3], collation: r[4], required: r[5] == "1" && r[6] == "", generated: r[6] != "", nullable: r[7] == "YES"})
 	}
 	if rows, err = db.query(ctx, "SELECT INDEX_NAME, COLUMN_NAME FROM information_schema.STATISTICS"+name.where("TABLE_SCHEMA")+" AND NON_UNIQUE = 0 ORDER BY SEQ_IN_INDEX"); err != nil {
 		return nil, err

@@ -6,8 +6,8 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
+	"time"
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/broker"
@@ -30,9 +30,13 @@ type changes struct {
 
 	db       *conn
 	server   string
-	anyCase  bool // the server ignores the case of the names of tables
-	tables   []*table
+	anyCase  bool              // the server ignores the case of the names of tables
+	tables   []*table          // parents first
+	listed   map[*table]string // their names in the option
 	charsets charsets
+
+	unlogged       string // the setting by which the server would not log what it replicates; "": it does
+	replicaChecked time.Time
 
 	opened   bool    // the offset to resume from is known
 	marked   bool    // Receive has said where it begins
@@ -72,6 +76,12 @@ func (c *changes) Connect(ctx context.Context, task *gstorm.TaskContext) (err er
 	if err := c.checkOffset(ctx); err != nil {
 		return err
 	}
+	if err := c.checkReplica(ctx); err != nil {
+		return err
+	}
+	if err := c.adopt(ctx); err != nil {
+		return err
+	}
 	if c.group != nil && c.group.stored == nil { // from now on no change is missed
 		return c.group.store(ctx, c.sent)
 	}
@@ -79,29 +89,22 @@ func (c *changes) Connect(ctx context.Context, task *gstorm.TaskContext) (err er
 }
 
 // open describes the tables and finds the offset.
-func (c *changes) open(ctx context.Context) (err error) {
-	c.tables = nil
-	for _, name := range c.values.Texts("tables") {
-		t, err := describe(ctx, c.db, c.db.nameOf(name))
-		if err == nil {
-			err = c.checkTable(ctx, t)
-		}
-		if err != nil {
-			return err
-		}
-		if c.table(t.tableName) == nil {
-			c.tables = append(c.tables, t)
-		}
+func (c *changes) open(ctx context.Context) error {
+	parents, err := c.describeTables(ctx)
+	if err != nil {
+		return err
+	}
+	if err := c.checkFields(); err != nil {
+		return err
 	}
 	if c.sent == nil {
 		if c.sent, err = c.firstOffset(ctx); err != nil {
 			return err
 		}
 	}
-	// A table that is no longer read gets a new snapshot if it is added again.
-	c.sent.Snapshot = slices.DeleteFunc(c.sent.Snapshot, func(s segment) bool {
-		return !slices.ContainsFunc(c.tables, func(t *table) bool { return t.String() == s.Table })
-	})
+	if err := c.plan(ctx, parents); err != nil {
+		return err
+	}
 	if !c.task.Commits {
 		c.group = &groupOffset{values: c.values, group: broker.Group(c.values, c.task)}
 	}
@@ -157,12 +160,17 @@ func (c *changes) Receive(ctx context.Context) ([]broker.Message, error) {
 	}
 	c.messages = c.batches.Empty(2 * atOnce)
 	var err error
-	if !c.marked {
+	switch unread := c.unread(); {
+	case !c.marked:
 		c.marked = true
 		c.mark(*c.sent)
-	} else if tables := c.unread(); len(tables) > 0 {
-		err = c.readSnapshot(ctx, tables)
-	} else {
+	case c.unlogged != "" && time.Since(c.replicaChecked) > replicaCheckEvery:
+		err = c.checkReplica(ctx)
+	case len(c.sent.Source.Truncate) > 0:
+		err = c.truncate()
+	case len(unread) > 0:
+		err = c.readSnapshot(ctx, unread)
+	default:
 		err = c.readBinlog(ctx)
 	}
 	if len(c.messages) > 0 { // they count as sent

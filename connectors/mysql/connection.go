@@ -3,6 +3,7 @@ package mysql
 import (
 	"cmp"
 	"context"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"net"
@@ -25,7 +26,7 @@ const (
 	idleSeconds = "604800"
 	// session makes values and literals independent of the server's defaults.
 	session = "SET NAMES utf8mb4, time_zone = '+00:00', sql_mode = 'STRICT_ALL_TABLES,NO_ENGINE_SUBSTITUTION', autocommit = 1, sql_select_limit = 18446744073709551615, sql_safe_updates = 0, " +
-		"wait_timeout = " + idleSeconds + ", net_write_timeout = " + idleSeconds
+		"sql_quote_show_create = 1, sql_auto_is_null = 0, sql_big_selects = 1, wait_timeout = " + idleSeconds + ", net_write_timeout = " + idleSeconds
 )
 
 // address is what the option url says.
@@ -85,7 +86,7 @@ func connect(ctx context.Context, v catalog.Values) (*conn, error) {
 	if err != nil {
 		return nil, broker.Permanent(err)
 	}
-	encrypted, err := broker.TLS(v)
+	encrypted, err := tlsConfig(v)
 	if err != nil {
 		return nil, broker.Permanent(err)
 	}
@@ -108,6 +109,8 @@ func connect(ctx context.Context, v catalog.Values) (*conn, error) {
 		err = c.exec(ctx, session)
 	} else if encrypted != nil && strings.Contains(err.Error(), "does not support TLS") { // the library has no value for it
 		err = broker.Permanent(fmt.Errorf("option tls: the server %s offers no encryption", a.host))
+	} else if _, is := errors.AsType[x509.HostnameError](err); is {
+		err = fmt.Errorf("%w: for the certificate that MySQL generates, set tls_ca to its ca.pem, and tls_verify: ca", err)
 	}
 	if err != nil {
 		c.close()
@@ -163,25 +166,33 @@ func (c *conn) change(ctx context.Context, sql string) (uint64, error) {
 }
 
 // each runs a query and calls take with the texts of each row, which are valid during the call; nil is null.
+// It holds one row at a time, so take must not use the connection.
 func (c *conn) each(ctx context.Context, sql string, take func(texts [][]byte)) error {
-	result, err := c.execute(ctx, sql)
-	if err != nil {
-		return err
-	}
-	defer result.Close()
-	texts := make([][]byte, len(result.Fields))
-	for _, data := range result.RowDatas {
-		for i := range texts {
-			text, null, n, _ := protocol.LengthEncodedString(data) // the library has parsed the row
-			if texts[i], data = text, data[n:]; null {
-				texts[i] = nil
+	stop := context.AfterFunc(ctx, c.close)
+	var texts [][]byte
+	err := c.ExecuteSelectStreaming(sql, &protocol.Result{}, func(row []protocol.FieldValue) error {
+		texts = texts[:0]
+		for i := range row {
+			text := row[i].AsString()
+			if row[i].Type == protocol.FieldValueTypeNull {
+				text = nil
 			} else if text == nil {
-				texts[i] = []byte{}
+				text = []byte{}
 			}
+			texts = append(texts, text)
 		}
 		take(texts)
+		return nil
+	}, func(result *protocol.Result) error {
+		for _, field := range result.Fields {
+			field.Type = protocol.MYSQL_TYPE_VAR_STRING // the library would parse numbers
+		}
+		return nil
+	})
+	if !stop() {
+		return ctx.Err()
 	}
-	return nil
+	return explain(err)
 }
 
 // query returns the rows of a query. Null is "".

@@ -10,10 +10,11 @@ import (
 type verb int
 
 const (
-	nothing verb = iota
-	empties      // it removes the rows of tables, or of partitions
-	renames
-	writes // it changes rows, and the binlog does not say which
+	nothing  verb = iota
+	empties       // it removes the rows of tables, or of partitions
+	replaces      // the name stands for other rows afterwards
+	alters        // it changes columns
+	writes        // it changes rows, and the binlog does not say which
 	beginsXA
 	rollsBack
 )
@@ -23,13 +24,25 @@ type effect struct {
 	verb      verb
 	tables    []tableName // one without a name stands for all of its database
 	partition string      // "": the whole table
+	how       string      // what has happened to a table that is replaced
+	columns   []columnChange
+	lenient   bool // values that do not fit are adjusted, whatever sql_mode says
 }
+
+const renamed = "was renamed or swapped with another table"
 
 // token matches a comment, the start or end of one that is executed, a quoted name or text, a word, or another character.
 var token = regexp.MustCompile("(?s)/\\*M?!\\d*|\\*/|/\\*.*?\\*/|(?:--\\s|#)[^\n]*|`(?:[^`]|``)*`|\"(?:[^\"\\\\]|\\\\.|\"\")*\"|'(?:[^'\\\\]|\\\\.)*'|[\\w$\\x{80}-\\x{10FFFF}]+|\\S")
 
 // words are the tokens of a statement that are not read yet.
 type words []string
+
+// wordsOf returns the tokens of SQL without its comments.
+func wordsOf(sql string) words {
+	return slices.DeleteFunc(token.FindAllString(sql, -1), func(t string) bool {
+		return t == "*/" || t[0] == '#' || strings.HasPrefix(t, "/*") || strings.HasPrefix(t, "--")
+	})
+}
 
 // skip reads keywords if all of them come next.
 func (w *words) skip(keywords ...string) bool {
@@ -87,9 +100,7 @@ func effectOf(database, sql string) effect {
 	if sql == "BEGIN" || sql == "COMMIT" {
 		return effect{}
 	}
-	w := words(slices.DeleteFunc(token.FindAllString(sql, -1), func(t string) bool {
-		return t == "*/" || t[0] == '#' || strings.HasPrefix(t, "/*") || strings.HasPrefix(t, "--")
-	}))
+	w := wordsOf(sql)
 	if w.skip("SET", "STATEMENT") {
 		w.seek("FOR")
 	}
@@ -98,16 +109,20 @@ func effectOf(database, sql string) effect {
 		return effect{verb: beginsXA}
 	case w.skip("ROLLBACK"):
 		return effect{verb: rollsBack}
-	case w.skip("TRUNCATE", "TABLE"), w.skip("TRUNCATE"), w.skip("CREATE", "OR", "REPLACE", "TABLE"):
+	case w.skip("TRUNCATE", "TABLE"), w.skip("TRUNCATE"):
 		return effect{verb: empties, tables: []tableName{w.table(database)}}
+	case w.skip("CREATE", "OR", "REPLACE", "TABLE"):
+		return effect{verb: replaces, tables: []tableName{w.table(database)}, how: "was replaced"}
 	case w.skip("DROP", "TABLE"):
-		return effect{verb: empties, tables: w.tables(database)}
-	case w.skip("DROP", "DATABASE"), w.skip("DROP", "SCHEMA"):
-		return effect{verb: empties, tables: []tableName{{database: w.table("").name}}}
+		return effect{verb: replaces, tables: w.tables(database), how: "was dropped"}
+	case w.skip("DROP", "DATABASE"), w.skip("DROP", "SCHEMA"), w.skip("CREATE", "OR", "REPLACE", "DATABASE"), w.skip("CREATE", "OR", "REPLACE", "SCHEMA"):
+		return effect{verb: replaces, tables: []tableName{{database: w.table("").name}}, how: "was dropped with its database"}
 	case w.skip("RENAME", "TABLE"), w.skip("RENAME", "TABLES"):
-		return effect{verb: renames, tables: w.tables(database)}
-	case w.skip("ALTER", "TABLE"), w.skip("ALTER", "ONLINE", "TABLE"), w.skip("ALTER", "IGNORE", "TABLE"):
-		return w.alteration(database)
+		return effect{verb: replaces, tables: w.tables(database), how: renamed}
+	case w.skip("ALTER", "TABLE"), w.skip("ALTER", "ONLINE", "TABLE"):
+		return w.alteration(database, false)
+	case w.skip("ALTER", "IGNORE", "TABLE"), w.skip("ALTER", "ONLINE", "IGNORE", "TABLE"):
+		return w.alteration(database, true)
 	case w.skip("INSERT"), w.skip("REPLACE"):
 		for w.skip("LOW_PRIORITY") || w.skip("HIGH_PRIORITY") || w.skip("DELAYED") || w.skip("IGNORE") || w.skip("INTO") {
 			continue
@@ -118,24 +133,6 @@ func effectOf(database, sql string) effect {
 			w = w[:end]
 		}
 		return effect{verb: writes, tables: w.tables(database)}
-	}
-	return effect{}
-}
-
-// alteration returns the effect of the rest of an ALTER TABLE.
-func (w *words) alteration(database string) effect {
-	tables := []tableName{w.table(database)}
-	switch {
-	case w.skip("TRUNCATE", "PARTITION", "ALL"):
-		return effect{verb: empties, tables: tables}
-	case w.seek("TRUNCATE", "PARTITION"), w.seek("DROP", "PARTITION"), w.seek("EXCHANGE", "PARTITION"), w.seek("CONVERT", "PARTITION"):
-		names := []string{w.table("").name}
-		for w.skip(",") {
-			names = append(names, w.name())
-		}
-		return effect{verb: empties, tables: tables, partition: strings.Join(names, ", ")}
-	case w.seek("RENAME") && !w.skip("COLUMN") && !w.skip("INDEX") && !w.skip("KEY"):
-		return effect{verb: renames, tables: append(tables, w.tables(database)...)}
 	}
 	return effect{}
 }

@@ -20,6 +20,7 @@ import (
 // layout is a table as the binlog has described it for the rows that follow, which may be before an ALTER TABLE.
 type layout struct {
 	*shape
+	table    string // with its database
 	event    []byte // from which it was made
 	columns  []logged
 	charsets *charsets
@@ -58,7 +59,7 @@ func (c *changes) mapTable(ctx context.Context, m *replication.TableMapEvent, ev
 	} else if !broker.IsPermanent(err) {
 		return err
 	}
-	l := &layout{event: event, charsets: &c.charsets}
+	l := &layout{table: t.String(), event: event, charsets: &c.charsets}
 	var names, key []string
 	for i, name := range m.ColumnNameString() {
 		if t.column(name) == nil && strings.HasPrefix(name, "DB_ROW_HASH_") { // MariaDB's hidden column for a long unique index
@@ -170,7 +171,7 @@ func (l *layout) textValue(ctx context.Context, c *logged, text string) (any, er
 	switch c.plugin {
 	case "":
 	case "uuid":
-		return fmt.Sprintf("%x-%x-%x-%x-%x", text[:4], text[4:6], text[6:8], text[8:10], text[10:]), nil
+		return uuidText(text), nil
 	case "inet4":
 		return netip.AddrFrom4([4]byte([]byte(text))).String(), nil
 	default: // the server shortens addresses by rules of its own

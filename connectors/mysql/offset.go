@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"sync"
 
 	"github.com/gstorm/gstorm/connectors/broker"
@@ -27,14 +28,64 @@ func (p position) compare(other position) int {
 
 // offset is the place of a change, of a row of the snapshot, or of a mark. It is stored as JSON, and not changed once a message has it.
 type offset struct {
-	position           // where its transaction begins; for the snapshot, that of the last change before
-	Server   string    `json:"server"`             // whose binlog it is
-	Created  uint32    `json:"created,omitempty"`  // when the file was begun, which tells it from a later one of the same name; 0: unknown
-	Number   int64     `json:"number,omitempty"`   // grows with the changes of the transaction; 0: before the first
-	Half     bool      `json:"half,omitempty"`     // it is the delete before an update of the key, which has the same number
-	Snapshot []segment `json:"snapshot,omitempty"` // so far
+	Format   format       `json:"format"`
+	position              // where its transaction begins; for the snapshot, up to where that has seen the binlog
+	Server   string       `json:"server"`             // whose binlog it is
+	Created  uint32       `json:"created,omitempty"`  // when the file was begun, which tells it from a later one of the same name; 0: unknown
+	Number   int64        `json:"number,omitempty"`   // grows with the changes of the transaction; 0: before the first
+	Half     bool         `json:"half,omitempty"`     // it is the delete before an update of the key, which has the same number
+	Snapshot []segment    `json:"snapshot,omitempty"` // so far
+	Row      rowID        `json:"row,omitzero"`       // the last changed row of the transaction so far
+	History  *history     `json:"history,omitempty"`  // nil: not read yet
+	Source   *sourceState `json:"source,omitempty"`
 	table    string
 	copied   bool // it is of the snapshot
+}
+
+// format is the number of an offset's format. Format 0 has no number, and lacks Row, History and Source, which it adopts from the server.
+type format struct{}
+
+const currentFormat = "1"
+
+// MarshalJSON implements json.Marshaler.
+func (format) MarshalJSON() ([]byte, error) { return []byte(currentFormat), nil }
+
+// UnmarshalJSON implements json.Unmarshaler.
+func (*format) UnmarshalJSON(number []byte) error {
+	if string(number) != currentFormat {
+		return fmt.Errorf("its format %s needs a newer version of gstorm", number)
+	}
+	return nil
+}
+
+// rowID identifies a change within its transaction on all servers.
+type rowID struct {
+	Table  string `json:"table"`
+	Number int64  `json:"number"` // among the table's changes, from 1
+}
+
+// sourceState is the part of an offset that rarely changes. Offsets share it, so it is copied for a change. Tables have their databases.
+type sourceState struct {
+	Columns    map[string]columnTypes `json:"columns"`              // by table
+	Requests   []string               `json:"requests,omitempty"`   // the IDs of --resnapshot that have taken effect
+	Resnapshot []string               `json:"resnapshot,omitempty"` // the tables that have a snapshot whatever the option start says
+	Truncate   []string               `json:"truncate,omitempty"`   // those whose truncate is still to be emitted, parents first
+	Replicated replicated             `json:"replicated,omitzero"`
+}
+
+// with returns the offset with another state.
+func (o *offset) with(source sourceState) offset {
+	at := *o
+	at.Source = &source
+	return at
+}
+
+// withColumns returns the offset with other types of a table.
+func (o *offset) withColumns(t *table, types columnTypes) offset {
+	source := *o.Source
+	source.Columns = maps.Clone(source.Columns)
+	source.Columns[t.String()] = types
+	return o.with(source)
 }
 
 // String implements fmt.Stringer.

@@ -70,6 +70,7 @@ func TestRates(t *testing.T) {
 				must(t, err)
 			}
 		})
+		s.run(t, "FLUSH BINARY LOGS") // a spout reads the file up to its first offset
 		from, err := visible(t.Context(), db)
 		must(t, err)
 		bolt := open(t, s.bolt(t, "table", "ours")).(gstorm.BatchBolt)

@@ -57,7 +57,11 @@ func newShape(names, key, fields []string, hasJSON bool) *shape {
 		s.key = append(s.key, slices.Index(names, name))
 	}
 	for _, name := range fields {
-		s.picked = append(s.picked, slices.Index(names, name))
+		at := slices.IndexFunc(names, func(column string) bool { return strings.EqualFold(column, name) })
+		if at >= 0 {
+			names[at] = name // the server ignores case, and the decoder does not
+		}
+		s.picked = append(s.picked, at)
 	}
 	s.whole = slices.Equal(fields, names)
 	s.plain = !hasJSON && !slices.Contains(s.picked, -1)

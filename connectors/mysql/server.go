@@ -36,7 +36,7 @@ func variables(ctx context.Context, db *conn, show string) (map[string]string, e
 
 // checkSettings returns an error with all settings that have to change, and notes what kind of server it is.
 func (c *changes) checkSettings(ctx context.Context) error {
-	all, err := variables(ctx, c.db, "SHOW GLOBAL VARIABLES WHERE Variable_name LIKE 'binlog_%' OR Variable_name IN ('log_bin', 'server_id', 'server_uuid', 'lower_case_table_names')")
+	all, err := variables(ctx, c.db, "SHOW GLOBAL VARIABLES WHERE Variable_name LIKE 'binlog_%' OR Variable_name IN ('log_bin', 'log_slave_updates', 'log_replica_updates', 'server_id', 'server_uuid', 'lower_case_table_names')")
 	if err != nil {
 		return err
 	}
@@ -53,6 +53,12 @@ func (c *changes) checkSettings(ctx context.Context) error {
 		return broker.Permanent(fmt.Errorf("the server %s does not log what changes need: set %s under [mysqld] in its configuration, and start it again", c.db.host, strings.Join(wrong, ", ")))
 	}
 	c.server, c.anyCase = cmp.Or(all["server_uuid"], all["server_id"]), all["lower_case_table_names"] != "0"
+	c.unlogged = ""
+	for _, name := range []string{"log_slave_updates", "log_replica_updates"} {
+		if all[name] == "OFF" {
+			c.unlogged = name
+		}
+	}
 	return nil
 }
 
@@ -111,45 +117,4 @@ func (c *changes) checkTable(ctx context.Context, t *table) error {
 		c.task.Logger.Warn("rows that a foreign key deletes or changes by CASCADE or SET NULL are not in the binlog, so they are missed: change them by statements or triggers", slog.String("table", t.String()))
 	}
 	return err
-}
-
-// checkOffset looks for the offset in the server's binlog.
-func (c *changes) checkOffset(ctx context.Context) error {
-	files, err := c.db.query(ctx, "SHOW BINARY LOGS")
-	if err != nil || len(files) == 0 {
-		return withGrant(err)
-	}
-	oldest := position{files[0][0], firstEvent}
-	i := slices.IndexFunc(files, func(file []string) bool { return file[0] == c.sent.File })
-	size := uint64(0)
-	if i >= 0 {
-		size, _ = strconv.ParseUint(files[i][1], 10, 64) // the server has written it
-	}
-	switch {
-	case c.sent.Server != c.server:
-		return c.skipTo(oldest, false, fmt.Sprintf("the offset is one of the server %s, and this is %s", c.sent.Server, c.server))
-	case i < 0 && c.sent.compare(oldest) < 0:
-		return c.skipTo(oldest, true, fmt.Sprintf("it was purged, and the oldest file is %s (binlog_expire_logs_seconds says how long files are kept)", oldest.File))
-	case i < 0 || size < uint64(c.sent.At):
-		if i >= 0 && i+1 < len(files) {
-			return c.skipTo(position{files[i+1][0], firstEvent}, true, "the file ends before the offset, so the server has lost its end (sync_binlog = 1 prevents that)")
-		}
-		return c.skipTo(oldest, false, "the binlog ends before the offset, so it was reset, or the server is from a backup")
-	}
-	return nil
-}
-
-// skipTo reports a gap at the offset, and moves that if the loss is accepted. same says whether the old positions are of the same binlog.
-func (c *changes) skipTo(next position, same bool, why string) error {
-	if err := c.gap(c.sent.position, why); err != nil {
-		return err
-	}
-	c.sent = &offset{position: next, Server: c.server, Snapshot: expire(c.sent.Snapshot, func(segment) bool { return !same })}
-	c.marked = false
-	return nil
-}
-
-// gap returns the error for changes that can't be read; nil if the user accepts the loss.
-func (c *changes) gap(at position, why string) error {
-	return broker.Gap(c.task, fmt.Sprintf("the binlog of %s at %s", c.db.host, at), why)
 }

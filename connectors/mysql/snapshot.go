@@ -13,15 +13,22 @@ import (
 )
 
 // A snapshot reads the tables in the order of their keys, in one transaction whose position in the binlog is known. After a restart it resumes
-// behind the last key in another one. The binlog is then read from before the first, and a change is dropped if the transaction that has read its key
-// has seen it. So every change takes effect once, whenever the snapshot was interrupted.
+// behind the last key in another one. Before a transaction's rows, the binlog is emitted up to its position, without the changes of the keys that are
+// still to be read. So every change takes effect once, and no row precedes a row of another table that it references.
+
+const (
+	// pageBytes is about how much of a table Receive returns.
+	pageBytes = 1 << 20
+	// firstPage is the number of rows that are asked for while their size is unknown.
+	firstPage = 16
+)
 
 // segment is a range of a table's keys that one transaction has read. It begins behind the table's segment before it.
 type segment struct {
 	Table string   `json:"table"`
 	Key   []string `json:"key,omitempty"`  // the names of the primary key
 	Last  []string `json:"last,omitempty"` // its last key; nil: it goes to the end, and the table is done
-	Until position `json:"until,omitzero"` // it has seen the transactions before; zero: none that is still to come
+	Until position `json:"until,omitzero"` // only from format 0, which emitted the rows first: it has seen the transactions before; zero: none that is still to come
 }
 
 func (s segment) saw(transaction position) bool { return transaction.compare(s.Until) < 0 }
@@ -57,24 +64,28 @@ func (c *changes) segments(t *table) (list []segment) {
 // inSnapshot reports whether the snapshot has the effect of a transaction on a row; without one, on the whole table.
 func (c *changes) inSnapshot(ctx context.Context, t *table, transaction position, row record) (bool, error) {
 	saw := func(s segment) bool { return s.saw(transaction) }
-	if !slices.ContainsFunc(c.sent.Snapshot, saw) {
+	unread := c.snapshot != nil && slices.Contains(c.snapshot.tables, t)
+	if !unread && !slices.ContainsFunc(c.sent.Snapshot, saw) {
 		return false, nil
 	}
 	list := c.segments(t)
 	first := slices.IndexFunc(list, saw) // later segments have seen at least as much
+	if first < 0 && unread {
+		first = len(list)
+	}
 	if first <= 0 || row.shape == nil {
 		return first == 0, nil
 	}
 	before, key := list[first-1], row.keyTexts()
 	if len(key) != len(before.Key) || !slices.Equal(before.Key, t.unique[primary]) {
-		return false, keyChanged(t)
+		return false, c.keyChanged(t)
 	}
 	behind, err := c.db.one(ctx, "SELECT "+greater(sortable(t, key), sortable(t, before.Last)))
 	return err == nil && behind[0] == "1", err
 }
 
-func keyChanged(t *table) error {
-	return broker.Permanent(fmt.Errorf("the primary key of table %s has changed during its snapshot: start again without the state, or with a new option group", t))
+func (c *changes) keyChanged(t *table) error {
+	return broker.Permanent(fmt.Errorf("the primary key of table %s has changed during its snapshot: start with --resnapshot %s", t, c.listed[t]))
 }
 
 // sortable returns the SQL for each part of a key.
@@ -97,10 +108,13 @@ func (c *changes) snapshots() bool { return c.values.Text("start") == startFirst
 
 // unread returns the tables whose snapshot is not done.
 func (c *changes) unread() (tables []*table) {
-	if c.log != nil || !c.snapshots() {
+	if c.log != nil && c.snapshot == nil {
 		return nil
 	}
 	for _, t := range c.tables {
+		if !c.snapshots() && !slices.Contains(c.sent.Source.Resnapshot, t.String()) {
+			continue
+		}
 		if list := c.segments(t); len(list) == 0 || list[len(list)-1].Last != nil {
 			tables = append(tables, t)
 		}
@@ -110,9 +124,11 @@ func (c *changes) unread() (tables []*table) {
 
 // snapshot is the open transaction of a snapshot.
 type snapshot struct {
-	until position
-	at    int64  // when it began, in milliseconds since 1970
-	table *table // whose segment it has begun last
+	until   position
+	at      int64    // when it began, in milliseconds since 1970
+	tables  []*table // that it reads
+	reading bool     // the binlog was emitted up to until
+	page    int      // the number of rows to ask for
 }
 
 // beginSnapshot begins the transaction that reads some tables.
@@ -135,20 +151,57 @@ func (c *changes) beginSnapshot(ctx context.Context, tables []*table) error {
 		if err := c.db.exec(ctx, "SELECT 1 FROM "+t.quoted()+" LIMIT 1"); err != nil { // from now on ALTER TABLE and TRUNCATE wait
 			return err
 		}
+	}
+	if order := until.compare(c.sent.position); order < 0 || order == 0 && c.sent.Number != 0 {
+		return fmt.Errorf("the snapshot waits until the transaction at %s is visible", c.sent.position)
+	}
+	c.snapshot = &snapshot{until: until, at: time.Now().UnixMilli(), tables: tables, page: firstPage}
+	return nil
+}
+
+// checkSnapshot returns an error if a table can't have a snapshot.
+func checkSnapshot(t *table) error {
+	switch key := t.unique[primary]; {
+	case len(key) == 0 || slices.ContainsFunc(key, func(name string) bool { return t.column(name).dataType == "set" }):
+		return broker.Permanent(fmt.Errorf("option start: a snapshot of table %s needs a primary key, without a SET: add one, or set start: new", t))
+	case !t.transactional:
+		return broker.Permanent(fmt.Errorf("option start: a snapshot of table %s needs transactions, which the engine %s lacks: change it to InnoDB, or set start: new", t, t.engine))
+	}
+	return nil
+}
+
+// caughtUp reports whether the binlog was read up to the position of an open snapshot.
+func (c *changes) caughtUp() bool {
+	return c.snapshot != nil && c.log.end.compare(c.snapshot.until) >= 0
+}
+
+// catchUp adds the next changes that precede the snapshot. After the last, it describes the snapshot's tables.
+func (c *changes) catchUp(ctx context.Context) error {
+	if c.log != nil || c.sent.position != c.snapshot.until {
+		if err := c.readBinlog(ctx); err != nil || !c.caughtUp() {
+			return err
+		}
+		c.markEnd()
+		c.log.close()
+		c.log = nil
+	}
+	at := *c.sent
+	for _, t := range c.snapshot.tables {
 		now, err := describe(ctx, c.db, t.tableName)
+		if err == nil {
+			err = checkSnapshot(now)
+		}
 		if err != nil {
 			return err
 		}
 		*t = *now
-		switch key := t.unique[primary]; {
-		case len(key) == 0 || slices.ContainsFunc(key, func(name string) bool { return t.column(name).dataType == "set" }):
-			return broker.Permanent(fmt.Errorf("option start: a snapshot of table %s needs a primary key, without a SET: add one, or set start: new", t))
-		case !t.transactional:
-			return broker.Permanent(fmt.Errorf("option start: a snapshot of table %s needs transactions, which the engine %s lacks: change it to InnoDB, or set start: new", t, t.engine))
+		if len(c.segments(t)) == 0 {
+			at = at.withColumns(t, typesOf(t))
 		}
 	}
-	c.snapshot = &snapshot{until: until, at: time.Now().UnixMilli()}
-	return nil
+	c.mark(at)
+	c.snapshot.reading = true
+	return c.checkFields()
 }
 
 // lock returns a connection that keeps writers from the tables until it is closed. Only then is the end of MySQL's binlog the position
@@ -189,6 +242,9 @@ func (c *changes) readSnapshot(ctx context.Context, tables []*table) error {
 			return err
 		}
 	}
+	if !c.snapshot.reading {
+		return c.catchUp(ctx)
+	}
 	t := tables[0]
 	key, where := t.unique[primary], ""
 	var names, selected, quoted []string
@@ -198,7 +254,7 @@ func (c *changes) readSnapshot(ctx context.Context, tables []*table) error {
 	if list := c.segments(t); len(list) > 0 {
 		last := list[len(list)-1]
 		if !slices.Equal(last.Key, key) {
-			return keyChanged(t)
+			return c.keyChanged(t)
 		}
 		where = " WHERE " + greater(quoted, sortable(t, last.Last))
 	}
@@ -206,30 +262,32 @@ func (c *changes) readSnapshot(ctx context.Context, tables []*table) error {
 		names, selected = append(names, column.name), append(selected, column.selected())
 	}
 	form := newShape(names, key, c.fields, slices.ContainsFunc(t.columns, func(c *column) bool { return c.kind == asJSON }))
-	before := c.sent.Snapshot
-	if c.snapshot.table == t { // the last segment grows
-		before = before[:len(before)-1]
-	}
-	c.snapshot.table = t
-	name, rows := t.String(), 0
+	name, rows, size, limit := t.String(), 0, 0, c.snapshot.page
+	before := slices.DeleteFunc(slices.Clone(c.sent.Snapshot), func(s segment) bool { return s.Table == name })
 	upTo := func(last []string) offset {
 		at := *c.sent
-		at.table, at.copied, at.Snapshot = t.name, true, append(slices.Clip(before), segment{name, key, last, c.snapshot.until})
+		at.table, at.copied, at.Snapshot = t.name, true, append(slices.Clip(before), segment{Table: name, Key: key, Last: last})
 		return at
 	}
-	err := c.db.each(ctx, fmt.Sprintf("SELECT %s FROM %s%s ORDER BY %s LIMIT %d", strings.Join(selected, ", "), t.quoted(), where, quote(key...), atOnce), func(texts [][]byte) {
+	err := c.db.each(ctx, fmt.Sprintf("SELECT %s FROM %s%s ORDER BY %s LIMIT %d", strings.Join(selected, ", "), t.quoted(), where, quote(key...), limit), func(texts [][]byte) {
+		if size > 2*pageBytes { // the rows have become wider, and the next page has the rest
+			return
+		}
 		r := record{form, make([]any, len(texts))}
 		for i, text := range texts {
 			if text != nil {
 				r.values[i] = t.columns[i].kind.value(string(text))
+				size += len(text)
 			}
 		}
 		rows++
 		c.send(upTo(r.keyTexts()), change{operation: broker.Insert, timestamp: c.snapshot.at, row: r})
 	})
-	if err != nil || rows == atOnce {
+	if err != nil || rows == limit || size > 2*pageBytes {
+		c.snapshot.page = min(1+rows*pageBytes/(size+1), 4*limit, atOnce)
 		return err
 	}
+	c.snapshot.page = firstPage
 	if c.mark(upTo(nil)); len(tables) > 1 {
 		return nil
 	}

@@ -1,0 +1,171 @@
+package mysql
+
+import (
+	"cmp"
+	"context"
+	"encoding/binary"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/go-mysql-org/go-mysql/replication"
+
+	"github.com/gstorm/gstorm/connectors/broker"
+)
+
+// readStatement handles what the binlog has as SQL.
+func (c *changes) readStatement(ctx context.Context, query *replication.QueryEvent) error {
+	e := effectOf(string(query.Schema), string(query.Query))
+	c.log.nextEvent()
+	switch {
+	case e.verb == beginsXA:
+		c.log.prepared = true
+	case e.verb == rollsBack && c.log.changed:
+		return c.lose(nil, "changes that were emitted are rolled back, in a transaction that also changed a table without transactions")
+	}
+	for _, t := range c.affected(e) {
+		copied, err := c.inSnapshot(ctx, t, c.log.position, record{})
+		if copied {
+			c.log.number++ // the numbers of the other tables do not depend on snapshots
+		} else if err == nil {
+			err = c.affect(t, e, isStrict(query.StatusVars))
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// affected returns those of the spout's tables that a statement names.
+func (c *changes) affected(e effect) (tables []*table) {
+	for _, name := range e.tables {
+		for _, t := range c.tables {
+			if c.table(tableName{name.database, cmp.Or(name.name, t.name)}) == t {
+				tables = append(tables, t)
+			}
+		}
+	}
+	return tables
+}
+
+// isStrict reports whether the session of a statement refuses values that do not fit. Its variables begin with the flags and sql_mode.
+func isStrict(variables []byte) bool {
+	const modeAt, modeCode, strictModes = 5, 1, 1<<21 | 1<<22
+	return len(variables) > modeAt+8 && variables[modeAt] == modeCode && binary.LittleEndian.Uint64(variables[modeAt+1:])&strictModes != 0
+}
+
+// affect handles what a statement does to one of the tables.
+func (c *changes) affect(t *table, e effect, strict bool) error {
+	switch {
+	case e.verb == writes:
+		return c.lose(t, fmt.Sprintf("a change of table %s was logged as a statement, by a session without binlog_format = ROW", t))
+	case e.verb == replaces:
+		return c.lose(t, fmt.Sprintf("table %s %s", t, e.how))
+	case e.partition != "" && !c.emitsPartitions():
+		return c.lose(t, lostPartition(t, e))
+	}
+	at, fresh := c.next(t)
+	what := change{operation: broker.Truncate, timestamp: c.log.timestamp}
+	switch {
+	case !fresh:
+	case e.verb == alters:
+		return c.alter(t, at, e.columns, strict && !e.lenient)
+	case e.partition != "":
+		if c.snapshots() {
+			if err := c.gap(t, at.position, lostPartition(t, e)); err != nil {
+				return err
+			}
+		}
+		what.old = record{&shape{names: []string{"partition"}, plain: true}, []any{e.partition}}
+		c.send(at, what)
+	default: // it removes the rows of later segments too, so these drop no more changes
+		at.Snapshot = expire(at.Snapshot, func(s segment) bool { return s.Table == t.String() })
+		c.send(at, what)
+	}
+	return nil
+}
+
+func lostPartition(t *table, e effect) string {
+	return fmt.Sprintf("the partition %s of table %s was dropped or truncated, and its rows are unknown", e.partition, t)
+}
+
+// emitsPartitions reports whether tuples can tell the truncate of a partition from that of the table.
+func (c *changes) emitsPartitions() bool {
+	return slices.Contains(c.metadata, "truncated_partition") || slices.Contains(c.metadata, "old")
+}
+
+// emits reports whether tuples have a column.
+func (c *changes) emits(column string) bool {
+	return len(c.fields) == 0 || slices.ContainsFunc(c.fields, func(field string) bool { return strings.EqualFold(field, column) })
+}
+
+// columnTypes has the types of the columns of a table, by their names in lower case. The catalog can't tell them, because it may be
+// ahead of the binlog.
+type columnTypes map[string]columnType
+
+// typesOf returns the types that the catalog has.
+func typesOf(t *table) columnTypes {
+	types := columnTypes{}
+	for _, column := range t.columns {
+		types[strings.ToLower(column.name)] = column.typeOf()
+	}
+	return types
+}
+
+// alter notes the new types of a table, and reports values that have changed without a change of their rows.
+func (c *changes) alter(t *table, at offset, columns []columnChange, strict bool) error {
+	types := columnTypes{}
+	maps.Copy(types, at.Source.Columns[t.String()])
+	var causes []string
+	for _, column := range columns {
+		how := types.apply(column, strict, len(c.fields) > 0)
+		if how != "" && (c.emits(column.from) || c.emits(column.to)) {
+			causes = append(causes, fmt.Sprintf("the column %s of table %s %s", cmp.Or(column.from, column.to), t, how))
+		}
+	}
+	why := strings.Join(causes, ", and ")
+	if why != "" && !c.snapshots() {
+		c.task.Logger.Warn("ALTER TABLE has changed existing rows, and no changes are emitted for that", "cause", why, "binlog", at.position.String())
+	} else if why != "" {
+		if err := c.gap(t, at.position, why); err != nil {
+			return err
+		}
+	}
+	c.mark(at.withColumns(t, types))
+	return nil
+}
+
+// apply changes the types, and says what happens to the values of existing rows; "": nothing. named says whether the option fields has
+// the column.
+func (types columnTypes) apply(c columnChange, strict, named bool) (how string) {
+	from, to := strings.ToLower(c.from), strings.ToLower(c.to)
+	before := types[cmp.Or(from, to)]
+	exists := before != "" && before != dropped
+	switch {
+	case c.conditional && exists == (from == ""):
+		return ""
+	case to == "" && named:
+		how = "was dropped"
+	case to == "":
+	case from == "" && before == dropped:
+		how = "was dropped and added again"
+	case c.generated:
+		how = "was defined with generated values"
+	case from == "" && (c.defaulted || c.declared.required()):
+		how = "was added with a value for existing rows"
+	case from == "":
+	case from != to:
+		how = "was renamed to " + c.to
+	case c.declared != "" && !before.keepsValues(c.declared, strict):
+		how = fmt.Sprintf("was converted from %s to %s", cmp.Or(before, "an unknown type"), c.declared)
+	}
+	if from != "" {
+		types[from] = dropped
+	}
+	if to != "" {
+		types[to] = cmp.Or(c.declared, before)
+	}
+	return how
+}

@@ -1,0 +1,127 @@
+package mysql
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/gstorm/gstorm/connectors/broker"
+	"github.com/gstorm/gstorm/connectors/internal/capture"
+)
+
+// describeTables reads the tables of the option from the catalog, and orders them parents first. It returns those that each one references.
+func (c *changes) describeTables(ctx context.Context) (parents map[*table][]*table, err error) {
+	c.tables, c.listed = nil, map[*table]string{}
+	for _, name := range c.values.Texts("tables") {
+		t, err := describe(ctx, c.db, c.db.nameOf(name))
+		if err == nil {
+			err = c.checkTable(ctx, t)
+		}
+		if err != nil {
+			return nil, err
+		}
+		if c.table(t.tableName) == nil {
+			c.tables = append(c.tables, t)
+			c.listed[t] = name
+		}
+	}
+	parents = map[*table][]*table{}
+	for _, t := range c.tables {
+		rows, err := c.db.query(ctx, "SELECT REFERENCED_TABLE_SCHEMA, REFERENCED_TABLE_NAME FROM information_schema.KEY_COLUMN_USAGE"+t.where("TABLE_SCHEMA"))
+		if err != nil {
+			return nil, err
+		}
+		for _, row := range rows {
+			if parent := c.table(tableName{row[0], row[1]}); parent != nil {
+				parents[t] = append(parents[t], parent)
+			}
+		}
+	}
+	c.tables = capture.ParentsFirst(c.tables, parents)
+	return parents, nil
+}
+
+// checkFields returns an error for a name in the option fields that no table has.
+func (c *changes) checkFields() error {
+	for _, field := range c.fields {
+		if !slices.ContainsFunc(c.tables, func(t *table) bool { return t.column(field) != nil }) {
+			return broker.Permanent(fmt.Errorf("option fields: there is no column %q in %s: correct the option. If the column was renamed, a copy also needs --resnapshot", field, strings.Join(c.values.Texts("tables"), ", ")))
+		}
+	}
+	return nil
+}
+
+// plan fits the offset to the option tables and to --resnapshot.
+func (c *changes) plan(ctx context.Context, parents map[*table][]*table) error {
+	var source sourceState
+	if c.sent.Source != nil {
+		source = *c.sent.Source
+	}
+	request := capture.Requested(c.task, c.values.Texts("tables"), source.Requests)
+	var named []*table
+	for _, name := range request.Tables {
+		named = append(named, c.table(c.db.nameOf(name)))
+	}
+	again := capture.WithReferencing(named, c.tables, parents)
+	next := sourceState{Requests: request.Record(source.Requests), Replicated: source.Replicated, Columns: map[string]columnTypes{}}
+	var segments []segment // a table that is no longer read gets a new snapshot if it is added again
+	for _, t := range c.tables {
+		name, renewed := t.String(), slices.Contains(again, t)
+		if renewed {
+			c.task.Logger.Info("the table gets a new snapshot, because --resnapshot names it or a table that it references", "table", c.listed[t])
+		} else {
+			segments = append(segments, c.segments(t)...)
+		}
+		if renewed || slices.Contains(source.Truncate, name) {
+			next.Truncate = append(next.Truncate, name)
+		}
+		if renewed || slices.Contains(source.Resnapshot, name) {
+			next.Resnapshot = append(next.Resnapshot, name)
+		}
+		next.Columns[name] = source.Columns[name]
+		if next.Columns[name] == nil {
+			next.Columns[name] = typesOf(t)
+		}
+	}
+	at := *c.sent
+	at.Snapshot = segments
+	if len(again) == len(c.tables) { // nothing depends on the old binlog
+		now, err := visible(ctx, c.db)
+		if err != nil {
+			return err
+		}
+		at, next.Replicated = offset{position: now, Server: c.server}, replicated{}
+	}
+	c.moveTo(at.with(next))
+	return nil
+}
+
+// truncate adds the truncates that precede new snapshots, children first.
+func (c *changes) truncate() error {
+	for _, t := range c.unread() { // a copy must not be emptied in vain
+		if err := checkSnapshot(t); err != nil {
+			return err
+		}
+	}
+	for _, t := range slices.Backward(c.tables) {
+		source := *c.sent.Source
+		if i := slices.Index(source.Truncate, t.String()); i >= 0 {
+			source.Truncate = source.Truncate[:i]
+			at := c.sent.with(source)
+			at.table = t.name
+			c.send(at, change{operation: broker.Truncate, timestamp: time.Now().UnixMilli()})
+		}
+	}
+	return nil
+}
+
+// gap returns the error for changes of a table that can't be read; nil if the user accepts the loss. Without t, all tables are affected.
+func (c *changes) gap(t *table, at position, why string) error {
+	names := c.values.Texts("tables")
+	if t != nil {
+		names = []string{c.listed[t]}
+	}
+	return capture.Stop(c.task, fmt.Sprintf("the binlog of %s at %s: %s", c.db.host, at, why), names...)
+}
