@@ -69,6 +69,7 @@ func (b *nativeBolt) isReplay(lineage *acker.Lineage) bool {
 
 // replayInput hands the tuple of a dead letter to the bolt, as the root of a tree.
 func (b *nativeBolt) replayInput(ctx context.Context, l *deadletters.Letter, t *gstorm.Tuple) {
+	b.warnOfReplay(l.ID)
 	lineages := b.Env.Trackers[b.ID].Open(tree.Message{Kept: &tree.Kept{Letter: l.ID}}, l.Time, 1, nil)
 	batch := transfer.NewBatch([]transfer.Delivery{{Tuple: *t, Lineage: lineages[0]}}, b.Env.Now())
 	if b.concurrent != nil {

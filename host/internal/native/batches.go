@@ -9,6 +9,7 @@ import (
 	"github.com/gstorm/gstorm/host/internal/report"
 	"github.com/gstorm/gstorm/host/transfer"
 	"github.com/gstorm/gstorm/internal/gosdk/guard"
+	"github.com/gstorm/gstorm/internal/value/sinkorder"
 )
 
 // batchScratch is memory for a call with a batch, kept for the next call.
@@ -40,18 +41,24 @@ func (b *nativeBolt) handleBatch(ctx context.Context, batch *transfer.Batch) {
 	if b.Gate != nil && b.time == nil {
 		b.stepOut(batch.Len())
 	}
-	err := guard.Call(func() error { return b.batches.ExecuteBatch(ctx, s.tuples, b.collector) })
+	execute := func() error { return b.batches.ExecuteBatch(ctx, s.tuples, b.collector) }
+	err := guard.Call(func() error {
+		if b.direct != nil {
+			return b.writeDirect(len(s.tuples), execute)
+		}
+		return execute()
+	})
 	b.stepIn()
 	b.sink.gathered.Settle()
 	err = b.sink.outcome(err)
 	b.Count.Handled(b.Env.Clock()-start, batch.Len(), report.QueuedFor(batch, start), batch.Len())
 	var some gstorm.TupleErrors // nil: all have failed, or none
 	var cause *acker.Cause
-	if err != nil {
-		b.Failed(err, "")
-		if !errors.As(err, &some) {
-			cause = b.causeOf(err)
-		}
+	if failure := sinkorder.Failure(err); failure != nil {
+		b.Failed(failure, "")
+	}
+	if err != nil && !errors.As(err, &some) {
+		cause = b.causeOf(err)
 	}
 	at := 0
 	for i := range batch.Parts() {
@@ -69,7 +76,7 @@ func (b *nativeBolt) handleBatch(ctx context.Context, batch *transfer.Batch) {
 				acked++
 			case b.reject(&d.Tuple, lineage, own):
 				by.CountFailed()
-			case b.Redeliveries == nil || !b.postpone(d, by, s.anchors[i:i+1], why):
+			case !b.postponeOfBatch(d, by, s.anchors[i:i+1], why, own):
 				b.Answers.Fail(by, lineage, why)
 				failed = true
 			}

@@ -31,6 +31,7 @@ type nativeBolt struct {
 	bolt      gstorm.Bolt
 	handler   gstorm.Bolt      // gets the tuples: bolt itself, or what calls it for more than tuples (callBolt, timers)
 	batches   gstorm.BatchBolt // nil: the bolt takes one tuple at a time
+	direct    *directSink      // nil: the bolt is none
 	sink      nativeSink
 	collector *gstorm.Collector
 	late      *intake.LateAnswers
@@ -421,7 +422,7 @@ func (b *nativeBolt) current() transfer.Delivery {
 // postpone has the component get a tuple again that it has failed. The tuple continues in an edge below its anchors, so that these can be
 // acked. It returns false if the tuple fails for good.
 func (b *nativeBolt) postpone(d transfer.Delivery, by *intake.Input, anchors []acker.Anchor, cause *acker.Cause) bool {
-	if by.Tick || acker.IsCall(anchors[0].Lineage.Time()) || b.replays() && b.isReplay(anchors[0].Lineage) { // the failure is reported
+	if !b.redelivers(by, anchors[0].Lineage) {
 		return false
 	}
 	if b.RefusesRecord(cause) {
@@ -437,6 +438,12 @@ func (b *nativeBolt) postpone(d transfer.Delivery, by *intake.Input, anchors []a
 	d.Lineage = acker.Extend(anchors, b.Out.Random)
 	b.Redeliver(d, cause)
 	return true
+}
+
+// redelivers reports whether a tuple can be redelivered. The failure of a tick, a call or a replayed dead letter is reported instead.
+func (b *nativeBolt) redelivers(by *intake.Input, lineage *acker.Lineage) bool {
+	isReplay := b.replays() && b.isReplay(lineage)
+	return !by.Tick && !acker.IsCall(lineage.Time()) && !isReplay
 }
 
 // CauseOf returns the cause of a failure for an error of the component.

@@ -69,5 +69,6 @@ func Bolt(t *task.Task, bolt gstorm.Bolt) (_ func(context.Context) error, err er
 	if writer, ok := bolt.(gstorm.Writer); ok && t.Env.Checkpoints != nil {
 		return newWriterBolt(b, writer, t.BeginsTrees()).run, nil
 	}
+	b.useDirectSink()
 	return b.run, nil
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/gstorm/gstorm/internal/gosdk/guard"
 	"github.com/gstorm/gstorm/internal/sys/backoff"
 	"github.com/gstorm/gstorm/internal/value/record"
+	"github.com/gstorm/gstorm/internal/value/sinkorder"
 )
 
 // unwrittenMetric is how many tuples of the last checkpoint a sink's task has not written yet.
@@ -196,9 +197,9 @@ func (b *writerBolt) write(ctx context.Context) {
 			return
 		}
 		why := ""
-		if err != nil {
-			b.Failed(err, "")
-			why = b.Hide(err.Error())
+		if failure := sinkorder.Failure(err); failure != nil {
+			b.Failed(failure, "")
+			why = b.Hide(failure.Error())
 		}
 		if b.conclude(g, err, why) {
 			b.measure()
@@ -276,6 +277,9 @@ func (b *writerBolt) call(ctx context.Context, c gstorm.Commit, tuples []*gstorm
 	defer b.calls.Unlock()
 	if b.relay != nil {
 		b.relay.ExpectRecord(allowed)
+	}
+	if ordered, ok := b.writer.(sinkorder.Sink); ok {
+		ordered.Follow(b.outbox.Earlier())
 	}
 	b.Busy.Start()
 	b.sink.beginOther()

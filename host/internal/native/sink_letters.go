@@ -11,40 +11,42 @@ import (
 	"github.com/gstorm/gstorm/host/internal/sink"
 	"github.com/gstorm/gstorm/internal/service/deadletters"
 	"github.com/gstorm/gstorm/internal/value/badtuple"
+	"github.com/gstorm/gstorm/internal/value/sinkorder"
 )
 
-// refuse puts tuples of a group that could not be written into the next one. Those that have failed as often as they may become dead letters
+// refuse keeps the tuples of a group that could not be written for a later one. Those that have failed as often as they may become dead letters
 // (gstorm.retry.max). givenUp is how often something else than the sink has failed the group for the last time; 0: it has not.
-func (b *writerBolt) refuse(g *sink.Group, refused gstorm.TupleErrors, givenUp int) (err error) {
-	tuples := g.Tuples()
+func (b *writerBolt) refuse(g *sink.Group, refused gstorm.TupleErrors, givenUp int) error {
+	var unwritten []sink.Unwritten
 	var letters []*deadletters.Letter
-	var last []int // their tuples
-	keep := func(i int) { err = errors.Join(err, b.outbox.Keep(tuples[i], g.Failures(i)+1, "")) }
-	for i, t := range tuples {
-		switch failures := max(givenUp, g.Failures(i)+1); {
+	var places []int // of their tuples in unwritten
+	for i, t := range g.Tuples() {
+		u := sink.Unwritten{Tuple: t, Failures: g.Failures(i) + 1}
+		switch failures := max(givenUp, u.Failures); {
 		case refused[i] == nil:
+			continue
+		case errors.Is(refused[i], sinkorder.ErrWaits):
+			u.Failures--
 		case badtuple.Is(refused[i]) && b.Letters.List == nil:
 			b.Lose(1, report.LossReason(b.causeOf(refused[i])))
+			u.Dead = true
 		case badtuple.Is(refused[i]), redelivery.Exhausted(failures, b.Letters.Max, false):
 			letter, invalid := b.letter(g, t, failures, refused[i])
 			if invalid != nil {
 				return invalid
 			}
-			letters, last = append(letters, letter), append(last, i)
-		default:
-			keep(i)
+			letters, places = append(letters, letter), append(places, len(unwritten))
 		}
+		unwritten = append(unwritten, u)
 	}
 	if len(letters) > 0 {
 		stored := b.Letters.Put(letters, "the sink gets the tuple again instead")
-		for _, letter := range letters[:stored] {
+		for i, letter := range letters[:stored] {
 			b.Letters.CountRejected(letter.Cause.Reason)
-		}
-		for _, i := range last[stored:] {
-			keep(i)
+			unwritten[places[i]].Dead = true
 		}
 	}
-	return err
+	return b.outbox.Retry(unwritten)
 }
 
 // letter returns the dead letter of a tuple. Its stream is named with the component that has emitted the tuple.
@@ -85,6 +87,7 @@ func (b *writerBolt) replayed(ids []string) {
 		return
 	}
 	b.Log.Info("dead letters are written again", slog.Int("letters", len(ids)), slog.String("first", ids[0]))
+	b.warnOfReplay(ids[0])
 	b.Letters.Acked(ids...)
 	b.tracker.Signal() // there may be more
 }

@@ -30,13 +30,14 @@ type batching struct {
 type part struct {
 	key string
 	*Group
-	withdrawn bool // it has had a name, so it comes before all others
+	withdrawn bool // it has had a name, so it comes before those that have had none
+	retry     bool // the sink has left its tuples unwritten, so it comes before all others
 }
 
 // prepend adds groups that have lost their names.
 func (b *batching) prepend(groups []*Group) {
 	for _, g := range slices.Backward(groups) {
-		b.parts = slices.Insert(b.parts, 0, part{Group: g, withdrawn: true})
+		b.parts = slices.Insert(b.parts, len(b.retryParts()), part{Group: g, withdrawn: true})
 		b.size += g.TextLen()
 	}
 }
@@ -77,11 +78,13 @@ func (o *Outbox) batch(now int64, add func(sealedValue)) {
 	b.backlog, b.stamp = due && len(b.parts) > 0, max(now, b.stamp+1)
 	for i := range b.parts {
 		if p := &b.parts[i]; p.key == "" {
-			stamp := b.stamp
-			if p.withdrawn {
-				stamp = 0
+			prefix := fmt.Sprintf(`["%013d.`, b.stamp)
+			if p.retry {
+				prefix = retryPrefix
+			} else if p.withdrawn {
+				prefix = fmt.Sprintf(`["%013d.`, 0)
 			}
-			p.key = fmt.Sprintf(`["%013d.%06d.%s/%s/%d"]`, stamp, i, rand.Text()[:8], o.component, o.index)
+			p.key = fmt.Sprintf(`%s%06d.%s/%s/%d"]`, prefix, i, rand.Text()[:8], o.component, o.index)
 			add(sealedValue{key: p.key, next: 2, open: true, groups: []*Group{p.Group}})
 		}
 	}
@@ -91,15 +94,16 @@ func (o *Outbox) batch(now int64, add func(sealedValue)) {
 // because each one stores the unwritten groups again.
 func (o *Outbox) release(add func(sealedValue)) {
 	b := &o.batching
+	retries, retried := len(b.retryParts()), o.retrySize()
 	taken, size := 0, 0
 	for _, p := range b.parts {
-		if p.key != "" && size >= groupBytes+b.portion && b.age == 0 && !b.hurry {
+		if p.key != "" && size-retried >= groupBytes+b.portion && b.age == 0 && !b.hurry {
 			break
 		}
 		if p.key != "" {
 			add(sealedValue{key: p.key, deleted: true})
 		}
-		if last := len(o.next) - 1; last >= 0 && (b.age > 0 || o.next[last].Len()+p.Len() <= o.most && !o.next[last].full(o.most)) {
+		if last := len(o.next) - 1; last >= 0 && (b.age > 0 || taken <= retries || o.next[last].Len()+p.Len() <= o.most && !o.next[last].full(o.most)) {
 			o.next[last].Append(p.List)
 		} else {
 			o.next = append(o.next, p.Group)
@@ -107,6 +111,10 @@ func (o *Outbox) release(add func(sealedValue)) {
 		taken, size = taken+1, size+p.TextLen()
 	}
 	b.parts, b.size = slices.Delete(b.parts, 0, taken), b.size-size
+	o.earlier = nil
+	if retries > 0 {
+		o.next[0].retried = retried
+	}
 }
 
 // hurry has the next checkpoints keep no parts. There are none while a bolt ends, so a backlog no longer makes the outbox full.

@@ -21,7 +21,8 @@ const (
 // Group is tuples that a sink gets together.
 type Group struct {
 	*stored.List
-	Commit gstorm.Commit // its name, once it is stored
+	Commit  gstorm.Commit // its name, once it is stored
+	retried int           // bytes of its tuples that an earlier group has left unwritten
 }
 
 func (g *Group) full(most int) bool { return g.Len() >= most || g.TextLen() >= groupBytes }

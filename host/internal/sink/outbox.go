@@ -38,6 +38,7 @@ type Outbox struct {
 	index     int    // of the task
 	most      int    // tuples in a group
 	compares  bool   // the sink has a record; see history
+	ordered   bool   // the sink upserts; see Retry
 
 	mu        sync.Mutex  // guards all below
 	own       *sender     // nil before name is called
@@ -49,11 +50,12 @@ type Outbox struct {
 	letters   []string    // IDs of the dead letters among the tuples since the last checkpoint
 	gone      []string    // of those in sealed
 	batching  batching
-	withdrawn bool      // see Withdraw; no checkpoint waits for the sink any more
-	awaited   bool      // see admit
-	trouble   string    // why the last call of the sink has failed; "": it has not
-	stalled   time.Time // see stats.Sink.Since
-	succeeded bool      // see stats.Sink.Wrote
+	earlier   []*gstorm.Tuple // see Earlier
+	withdrawn bool            // see Withdraw; no checkpoint waits for the sink any more
+	awaited   bool            // see admit
+	trouble   string          // why the last call of the sink has failed; "": it has not
+	stalled   time.Time       // see stats.Sink.Since
+	succeeded bool            // see stats.Sink.Wrote
 
 	Decided chan struct{} // holds one element when groups have become ready
 	Room    chan struct{} // holds one element when the outbox may no longer be full
@@ -91,6 +93,9 @@ func (o *Outbox) name(folder string, isNew bool) {
 		}
 	}
 	o.batching.sort()
+	for _, p := range o.batching.retryParts() {
+		o.earlier = append(o.earlier, p.Tuples()...)
+	}
 	o.ready = len(o.sealed)
 	o.wake()
 }
@@ -125,7 +130,7 @@ func (o *Outbox) Restore(change *state.Change) error {
 	if value.Open && len(value.Groups) == 1 {
 		g, err := readGroup(value.Groups[0])
 		if err == nil {
-			o.batching.add(part{key: change.Key, Group: g})
+			o.batching.add(part{key: change.Key, Group: g, retry: isRetry(change.Key)})
 		}
 		return err
 	}
@@ -180,6 +185,9 @@ func (o *Outbox) Large() (large, full bool) {
 		size += g.TextLen()
 	}
 	large = size >= mostKept || size >= largeKept && len(o.sealed) == 0 // a checkpoint behind unwritten groups would store the new tuples twice
+	if o.retrySize() >= mostKept && !o.batching.hurry && !o.awaited {
+		return large, true
+	}
 	return large, size+o.batching.size >= mostKept && (o.blocked() || o.batching.backlog && !o.batching.hurry && !o.awaited)
 }
 
@@ -277,6 +285,9 @@ func (o *Outbox) Written(why string) (behind bool) {
 	defer o.mu.Unlock()
 	s := o.sender(o.sealed[0].Commit.Writer)
 	s.changed, s.written = true, o.sealed[0].Commit.Number
+	if why == "" && len(o.batching.retryParts()) > 0 {
+		why = o.trouble
+	}
 	o.sealed[0], o.trouble = nil, why
 	o.sealed, o.ready = o.sealed[1:], o.ready-1
 	if why == "" {
@@ -328,8 +339,8 @@ func (o *Outbox) Waiting() (tuples int, why string) {
 			}
 		}
 	}
-	if o.batching.backlog {
-		for _, p := range o.batching.parts {
+	for _, p := range o.batching.parts {
+		if o.batching.backlog || p.retry {
 			tuples += p.Len()
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/gstorm/gstorm/host/internal/redelivery"
 	"github.com/gstorm/gstorm/host/internal/report"
 	"github.com/gstorm/gstorm/internal/observe/stats"
+	"github.com/gstorm/gstorm/internal/value/sinkorder"
 	"github.com/gstorm/gstorm/state"
 )
 
@@ -60,6 +61,7 @@ func NewSet(ends *drain.State) *Set {
 func (s *Set) Add(r *report.Reporter, task Task, writer gstorm.Writer, compares bool) *Outbox {
 	o := newOutbox(r.Component.ID, r.Index, s.wrote)
 	o.compares = compares
+	o.ordered = sinkorder.KindOf(writer) == sinkorder.Upserts
 	if r.Component.Implementation.Name == "outbox" {
 		o.most = codeTuples
 	}

@@ -167,6 +167,11 @@ func (t *Task) Redeliver(d transfer.Delivery, cause *acker.Cause) {
 	t.redeliver(t.KeyOf(d.Tuple), d, cause, 0)
 }
 
+// RedeliverInOrder is Redeliver for tuples that have to stay in order whatever their keys are. cause is nil for one that has not failed.
+func (t *Task) RedeliverInOrder(d transfer.Delivery, cause *acker.Cause) {
+	t.redeliver("[]", d, cause, 0)
+}
+
 // redeliver has the component get a tuple again. cause is why it has failed; nil: it has not.
 func (t *Task) redeliver(key string, d transfer.Delivery, cause *acker.Cause, id uint64) {
 	due := t.Env.Manual.Now()
