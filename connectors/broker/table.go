@@ -9,6 +9,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/catalog"
+	"github.com/gstorm/gstorm/internal/value/sinkorder"
 )
 
 // ColumnOptions returns the options of all bolts that write rows to a table of a database.
@@ -39,10 +40,14 @@ func CheckColumns(v catalog.Values, inputs []gstorm.Fields) error {
 	return err
 }
 
-// WarnOfOrder warns a sink that applies changes if a retry can overtake later changes of its row.
+// WarnOfOrder warns a sink that applies changes if a replay can overtake later changes of its row, or if it has tasks that it can't use.
 func WarnOfOrder(v catalog.Values, task *gstorm.TaskContext) {
-	if v.Bool("changes") && (!task.Commits || task.Tasks > 1) {
-		task.Logger.Warn("changes are applied in order only by one task in a run with --state: otherwise an old change can overwrite a newer one")
+	switch {
+	case !v.Bool("changes") || task.Index > 0:
+	case !task.Commits:
+		task.Logger.Warn("without --state, a change that its spout replays can overwrite a newer one")
+	case task.Tasks > 1:
+		task.Logger.Warn("changes are applied in order only by one task: give the sink a parallelism of 1")
 	}
 }
 
@@ -93,6 +98,9 @@ func ParseRefused(text string) error {
 	failed := gstorm.TupleErrors{}
 	for i, text := range texts {
 		failed[i] = errors.New(text)
+		if text == sinkorder.ErrWaits.Error() {
+			failed[i] = sinkorder.ErrWaits
+		}
 	}
 	return Refused(failed)
 }

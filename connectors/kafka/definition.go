@@ -47,7 +47,7 @@ func spoutDefinition() catalog.Definition {
 func boltDefinition() catalog.Definition {
 	return catalog.Definition{
 		Name: "kafka", Kind: gstorm.BoltKind, Doc: "writes each tuple as a message to Apache Kafka",
-		Details: "A message that the broker refuses fails alone, for example one that is too large, or has no key for a compacted topic.",
+		Details: "A message that the broker refuses becomes a dead letter, for example one that is too large, or has no key for a compacted topic.",
 		Options: slices.Concat(connectionOptions(), []catalog.Option{
 			{Name: "topic", Type: catalog.Text, Required: true, Doc: "name of the topic"},
 			{Name: "key", Type: catalog.Text, Doc: "field whose value is the message's key; messages with the same key go to the same partition, in order"},
@@ -69,7 +69,7 @@ func boltDefinition() catalog.Definition {
 			if v.Duration("timeout") <= 0 {
 				err = errors.Join(err, errors.New("option timeout must be more than 0"))
 			}
-			return catalog.Made{NewBolt: func() gstorm.Bolt { return broker.NewRecordSink(&writer{values: v, encoder: encoder}) }}, err
+			return catalog.Made{NewBolt: func() gstorm.Bolt { return newSink(v, encoder) }}, err
 		},
 	}
 }

@@ -4,13 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"sync"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/connectors/internal/sinkcore"
+	"github.com/gstorm/gstorm/internal/value/badtuple"
 )
 
 // rejection is a record that was not written, because the broker has refused it or another one of its partition.
@@ -22,36 +23,25 @@ type rejection struct {
 // sender writes the records at some positions, and returns those that were rejected, in order.
 type sender func(ctx context.Context, records []*kgo.Record, some []int) ([]rejection, error)
 
-// pending returns the positions of the tuples that have not failed.
-func pending(records []*kgo.Record, failed gstorm.TupleErrors) []int {
-	some := make([]int, 0, len(records))
-	for i := range records {
-		if failed[i] == nil {
-			some = append(some, i)
+// isolate sends some records, and adds to failed those that are refused for themselves. A broker refuses whole batches.
+// A refused record is not retried, because later ones of its key are written.
+func isolate(ctx context.Context, send sender, records []*kgo.Record, some []int, failed gstorm.TupleErrors) error {
+	return sinkcore.Isolate(some, failed, func(some []int) error {
+		rejected, err := send(ctx, records, some)
+		if err != nil || len(rejected) == 0 {
+			return err
 		}
-	}
-	return some
+		first := rejected[0]
+		return &sinkcore.Refusal{Err: badtuple.Mark(refusal(records[first.tuple], first.err)), Unwritten: positions(rejected)}
+	})
 }
 
-// isolate adds to failed the rejected records that are refused for themselves. A broker refuses whole batches, so they are sent again
-// in halves, in order, until a record is alone.
-func isolate(ctx context.Context, send sender, records []*kgo.Record, rejected []rejection, failed gstorm.TupleErrors) error {
+func positions(rejected []rejection) []int {
 	some := make([]int, len(rejected))
 	for i, r := range rejected {
 		some[i] = r.tuple
 	}
-	for half := range slices.Chunk(some, max(1, (len(some)+1)/2)) {
-		rejected, err := send(ctx, records, half)
-		if err == nil && len(half) > 1 {
-			err = isolate(ctx, send, records, rejected, failed)
-		} else if len(rejected) > 0 {
-			failed[half[0]] = refusal(records[half[0]], rejected[0].err)
-		}
-		if err != nil {
-			return err
-		}
-	}
-	return nil
+	return some
 }
 
 // refusal returns the error for a record that was refused for itself.

@@ -15,6 +15,8 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/broker"
 	"github.com/gstorm/gstorm/connectors/catalog"
+	"github.com/gstorm/gstorm/connectors/internal/sinkcore"
+	"github.com/gstorm/gstorm/internal/value/sinkorder"
 )
 
 // Limits for the bytes of a batch.
@@ -34,6 +36,14 @@ type writer struct {
 	client  *kgo.Client // nil: not connected
 	name    string      // of its transactions; "": it has none
 	topic   topicLimits
+}
+
+func newSink(v catalog.Values, encoder *recordEncoder) gstorm.Bolt {
+	kind := sinkorder.Appends
+	if v.Has("key") {
+		kind = sinkorder.Keyed
+	}
+	return sinkcore.NewSink(&writer{values: v, encoder: encoder}, sinkcore.Log(kind))
 }
 
 // topicLimits say which records a topic takes.
@@ -130,10 +140,7 @@ func (w *writer) Write(ctx context.Context, c gstorm.Commit, tuples []*gstorm.Tu
 	case w.name != "":
 		err = w.transact(ctx, records, failed, w.commit)
 	default:
-		var rejected []rejection
-		if rejected, err = w.produce(ctx, records, pending(records, failed)); err == nil {
-			err = isolate(ctx, w.produce, records, rejected, failed)
-		}
+		err = isolate(ctx, w.produce, records, sinkcore.Remaining(len(records), failed), failed)
 	}
 	// Only a new client knows what has become of a transaction, or writes to a topic that was created again.
 	if err != nil && w.name != "" || errors.Is(err, kerr.UnknownTopicID) {
@@ -150,12 +157,12 @@ func (w *writer) Write(ctx context.Context, c gstorm.Commit, tuples []*gstorm.Tu
 func (w *writer) transact(ctx context.Context, records []*kgo.Record, failed gstorm.TupleErrors, commit func(context.Context) error) error {
 	defer context.AfterFunc(ctx, w.client.Close)() // the library waits for records of a transaction as long as the client is open
 	for len(failed) < len(records) {
-		rejected, err := w.inTransaction(commit)(ctx, records, pending(records, failed))
+		rejected, err := w.inTransaction(commit)(ctx, records, sinkcore.Remaining(len(records), failed))
 		if err != nil || len(rejected) == 0 {
 			return err
 		}
 		before := len(failed)
-		if err := isolate(ctx, w.inTransaction(w.abort), records, rejected, failed); err != nil {
+		if err := isolate(ctx, w.inTransaction(w.abort), records, positions(rejected), failed); err != nil {
 			return err
 		}
 		if len(failed) == before { // the same batches would be refused again

@@ -8,6 +8,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/broker"
 	"github.com/gstorm/gstorm/connectors/catalog"
+	"github.com/gstorm/gstorm/connectors/internal/sinkcore"
 	"github.com/gstorm/gstorm/connectors/line"
 )
 
@@ -62,13 +63,13 @@ func boltDefinition() catalog.Definition {
 			"The session is in strict mode: a value that is too long or out of range is rejected.",
 		Options: slices.Concat([]catalog.Option{
 			urlOption,
-			{Name: "table", Type: catalog.Text, Required: true, Doc: "name of the table, also with its database"},
+			sinkcore.TableOption("name of the table, also with its database"),
 		}, broker.ColumnOptions(), broker.TLSOptions()),
 		Promise: "At least once; with `upsert` a replayed tuple changes nothing. Acks tuples when their transaction is committed. A tuple that the table rejects, for example because of a constraint or a trigger, fails alone." +
 			broker.WriterPromise + ": the table `gstorm_commits`, which the bolt creates, records the written batches.",
 		Example: `{url: "mysql://app@localhost/shop", table: totals, upsert: word}`,
 		Make: func(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) {
-			return catalog.Made{NewBolt: func() gstorm.Bolt { return broker.NewRecordSink(&writer{values: v}) }}, errors.Join(checkServer(v), broker.CheckColumns(v, inputs))
+			return catalog.Made{NewBolt: func() gstorm.Bolt { return sinkcore.NewDatabaseSink(v, &writer{values: v}) }}, errors.Join(checkServer(v), sinkcore.CheckOptions(v, inputs))
 		},
 	}
 }

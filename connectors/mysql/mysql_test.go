@@ -15,6 +15,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/catalog"
 	"github.com/gstorm/gstorm/connectors/connectortest"
+	"github.com/gstorm/gstorm/connectors/internal/sinkcore"
 	"github.com/gstorm/gstorm/internal/testkit/porttest"
 )
 
@@ -172,22 +173,19 @@ func abandon(t *testing.T, s *server) (goesOn func(*testing.T, *server)) {
 	if err := dead.Connect(t.Context(), task); err != nil {
 		t.Fatal(err)
 	}
-	if err := dead.db.exec(t.Context(), impatient, "BEGIN"); err != nil {
-		t.Fatal(err)
-	}
-	if written, err := dead.written(t.Context(), group); written || err != nil {
+	if written, _, err := dead.Begin(t.Context(), group); written || err != nil {
 		t.Fatal(written, err)
 	}
 	return func(t *testing.T, _ *server) {
-		next := &writer{values: dead.values}
-		if err := next.Connect(t.Context(), task); err != nil {
+		next := sinkcore.NewDatabaseSink(dead.values, &writer{values: dead.values}).(gstorm.Writer)
+		if err := next.(gstorm.Opener).Open(t.Context(), task); err != nil {
 			t.Fatal(err)
 		}
-		if err := next.Write(t.Context(), group, []*gstorm.Tuple{connectortest.Tuple(gstorm.Fields{"value"}, "a")}); err != nil {
+		if err := next.Write(t.Context(), group, []*gstorm.Tuple{connectortest.Tuple(gstorm.Fields{"value"}, "a")}, nil); err != nil {
 			t.Error(err)
 		}
 		s.want(t, "SELECT value FROM abandoned", "a")
-		next.db.close()
+		connectortest.Close(t, next)
 		dead.db.close()
 	}
 }

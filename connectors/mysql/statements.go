@@ -17,7 +17,7 @@ type frame struct{ head, separator, tail string }
 // statement is what is executed for a tuple.
 type statement struct {
 	*frame
-	tuple        int // its position in the group
+	unchecked    bool // foreign keys are neither checked nor followed
 	row          string
 	find, update string // if the query find has a row, update is executed instead; "": there is none
 }
@@ -80,8 +80,8 @@ func newForm(t *table, fields, key []string, changes bool) *form {
 
 func (f *form) statement(r *broker.Row) (statement, error) {
 	switch r.Operation {
-	case broker.Truncate: // TRUNCATE would commit the transaction
-		return statement{frame: &f.remove, row: "TRUE"}, nil
+	case broker.Truncate: // TRUNCATE would commit the transaction. Like it, this does not cascade, and rows may reference each other
+		return statement{frame: &frame{head: f.remove.head}, row: "TRUE", unchecked: true}, nil
 	case broker.Delete:
 		where, err := assignments(f.key, r.Key, " AND ")
 		return statement{frame: &f.remove, row: where}, err

@@ -1,6 +1,7 @@
 package mysql
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,7 +15,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/broker"
 	"github.com/gstorm/gstorm/connectors/catalog"
-	"github.com/gstorm/gstorm/internal/value/badtuple"
+	"github.com/gstorm/gstorm/connectors/internal/sinkcore"
 )
 
 const (
@@ -29,32 +30,24 @@ const (
 	packetSpare = 64
 )
 
-// writer writes rows. It implements broker.Writer.
+// writer implements sinkcore.Database.
 type writer struct {
 	values catalog.Values
 	db     *conn
-	table  *table
+	log    *slog.Logger
+	warned map[tableName]bool
 	packet int // the size of the largest statement
 	read   broker.LastRead
 }
 
-// Connect implements broker.Writer.
+// Connect implements sinkcore.Database.
 func (w *writer) Connect(ctx context.Context, task *gstorm.TaskContext) (err error) {
-	w.db.close()
+	if w.warned == nil {
+		w.log, w.warned = task.Logger, map[tableName]bool{}
+	}
 	if w.db, err = connect(ctx, w.values); err != nil {
 		return err
 	}
-	described, err := describe(ctx, w.db, w.db.nameOf(w.values.Text("table")))
-	if err != nil {
-		return err
-	}
-	if err := w.check(described); err != nil {
-		return broker.Permanent(err)
-	}
-	if w.table == nil {
-		w.warn(described, task)
-	}
-	w.table = described
 	limit, err := w.db.one(ctx, "SELECT @@max_allowed_packet")
 	if err != nil {
 		return err
@@ -65,7 +58,7 @@ func (w *writer) Connect(ctx context.Context, task *gstorm.TaskContext) (err err
 	if err := w.db.exec(ctx, "SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED"); err != nil {
 		return err
 	}
-	if w.values.Has("upsert") { // a key of 0 is a key
+	if w.values.Has("upsert") || w.values.Bool("changes") { // a key of 0 is a key
 		err = w.db.exec(ctx, "SET sql_mode = CONCAT(@@sql_mode, ',NO_AUTO_VALUE_ON_ZERO')")
 	}
 	if err == nil && task.Commits {
@@ -74,13 +67,50 @@ func (w *writer) Connect(ctx context.Context, task *gstorm.TaskContext) (err err
 	return err
 }
 
+// Describe implements sinkcore.Database.
+func (w *writer) Describe(ctx context.Context, name string) (*sinkcore.Table, error) {
+	t, err := describe(ctx, w.db, w.db.nameOf(name))
+	if err != nil {
+		return nil, err
+	}
+	if err := w.check(t); err != nil {
+		return nil, broker.Permanent(err)
+	}
+	if !w.warned[t.tableName] {
+		w.warned[t.tableName] = true
+		w.warn(t)
+	}
+	described := &sinkcore.Table{ID: t.String(), Key: t.unique[primary], Details: t, Has: func(name string) bool { return t.column(name) != nil }}
+	if w.values.Bool("changes") {
+		described.Cascades, err = w.cascades(ctx, t.tableName)
+	}
+	return described, err
+}
+
+// cascades returns sinkcore.Table.Cascades, within the table's database.
+func (w *writer) cascades(ctx context.Context, name tableName) (reached []string, err error) {
+	edges, err := w.db.query(ctx, `SELECT CONCAT(UNIQUE_CONSTRAINT_SCHEMA, '.', REFERENCED_TABLE_NAME), CONCAT(CONSTRAINT_SCHEMA, '.', TABLE_NAME)
+		FROM information_schema.REFERENTIAL_CONSTRAINTS WHERE (DELETE_RULE IN ('CASCADE', 'SET NULL') OR UPDATE_RULE IN ('CASCADE', 'SET NULL'))
+		AND CONSTRAINT_SCHEMA = `+quoteText(name.database))
+	for before := -1; before < len(reached); {
+		before = len(reached)
+		for _, edge := range edges {
+			parent, child := edge[0], edge[1]
+			if (parent == name.String() || slices.Contains(reached, parent)) && !slices.Contains(reached, child) {
+				reached = append(reached, child)
+			}
+		}
+	}
+	return reached, err
+}
+
 // check returns an error if the options do not fit a table.
 func (w *writer) check(t *table) error {
 	if !t.transactional {
 		return fmt.Errorf("table %s has the engine %s, which has no transactions: run ALTER TABLE %s ENGINE = InnoDB", t, t.engine, t.quoted())
 	}
 	key := w.values.Texts("upsert")
-	for _, name := range slices.Concat(w.values.Texts("fields"), key) {
+	for _, name := range key {
 		if t.column(name) == nil {
 			return fmt.Errorf("table %s has no column %q", t, name)
 		}
@@ -96,17 +126,16 @@ func (w *writer) check(t *table) error {
 	return nil
 }
 
-func (w *writer) warn(t *table, task *gstorm.TaskContext) {
-	broker.WarnOfOrder(w.values, task)
+func (w *writer) warn(t *table) {
 	for _, name := range w.values.Texts("upsert") {
 		if c := t.column(name); strings.HasSuffix(c.collation, "_ci") && c.dataType != "enum" {
-			task.Logger.Warn("keys that differ only in case overwrite each other: to keep them apart, give the column the collation "+c.charset+"_bin",
+			w.log.Warn("keys that differ only in case overwrite each other: to keep them apart, give the column the collation "+c.charset+"_bin",
 				slog.String("table", t.String()), slog.String("column", c.name), slog.String("collation", c.collation))
 		}
 	}
 }
 
-// ReadRecord implements broker.RecordWriter.
+// ReadRecord implements sinkcore.Database.
 func (w *writer) ReadRecord(ctx context.Context, writer string) (gstorm.Record, error) {
 	server, err := parseURL(w.values.Text("url"))
 	if err != nil {
@@ -126,140 +155,118 @@ func (w *writer) lastNumber(ctx context.Context, writer string) (uint64, error) 
 	return strconv.ParseUint(row[0], 10, 64)
 }
 
-// Write implements broker.Writer.
-func (w *writer) Write(ctx context.Context, c gstorm.Commit, tuples []*gstorm.Tuple) error {
-	rows := make([]broker.Row, len(tuples))
-	failed, err := broker.Prepare(tuples, func(i int, t *gstorm.Tuple) (err error) {
-		rows[i], err = broker.ReadRow(w.values, t)
-		return err
-	})
-	if err != nil {
-		return err
-	}
-	statements, err := w.statements(ctx, rows, failed)
-	if err != nil {
-		return err
-	}
+// Begin implements sinkcore.Database.
+func (w *writer) Begin(ctx context.Context, c gstorm.Commit) (repeated bool, refused string, err error) {
 	if c.Writer == "" {
-		return w.transact(ctx, c, statements, failed)
+		return false, "", w.db.exec(ctx, "BEGIN")
 	}
-	if err := w.db.exec(ctx, impatient); err != nil {
-		return err
+	if err := w.db.exec(ctx, impatient, "BEGIN"); err != nil {
+		return false, "", err
 	}
-	if err = w.transact(ctx, c, statements, failed); err != nil && !errors.As(err, new(gstorm.TupleErrors)) {
-		return err
+	if err := w.read.Confirm(ctx, c, w.lastNumber); err != nil {
+		return false, "", err
 	}
-	if reset := w.db.exec(ctx, "SET wait_timeout = "+idleSeconds); reset != nil {
-		return reset
+	changed, err := w.db.change(ctx, fmt.Sprintf("INSERT INTO gstorm_commits (name, number) VALUES (%s, %d) ON DUPLICATE KEY UPDATE number = GREATEST(number, %[2]d)", quoteText(c.Writer), c.Number))
+	if err != nil {
+		return false, "", err
 	}
-	return err
+	if changed > 0 {
+		return false, "", w.db.exec(ctx, "DELETE FROM gstorm_commits WHERE name = "+quoteText(broker.Forgotten(c)))
+	}
+	before, err := w.db.one(ctx, "SELECT refused FROM gstorm_commits WHERE name = "+quoteText(c.String()))
+	if before == nil {
+		return true, "", err
+	}
+	return true, before[0], nil
 }
 
-// statements returns those of the rows that have not failed, and adds to the failed ones.
-func (w *writer) statements(ctx context.Context, rows []broker.Row, failed gstorm.TupleErrors) (all []statement, err error) {
-	var f *form
-	for i := range rows {
-		r := &rows[i]
-		if failed[i] != nil {
-			continue
+// Commit implements sinkcore.Database.
+func (w *writer) Commit(ctx context.Context, c gstorm.Commit, refused string) error {
+	if c.Writer == "" {
+		return w.db.exec(ctx, "COMMIT")
+	}
+	if refused != "" {
+		if err := w.db.exec(ctx, fmt.Sprintf("INSERT INTO gstorm_commits (name, number, refused) VALUES (%s, %d, %s)", quoteText(c.String()), c.Number, quoteText(refused))); err != nil {
+			return err
 		}
-		if f == nil || !slices.Equal(f.fields, r.Columns) {
-			if f, err = w.formOf(ctx, r.Columns); err != nil {
-				return nil, err
+	}
+	return w.db.exec(ctx, "COMMIT", "SET wait_timeout = "+idleSeconds)
+}
+
+// Apply implements sinkcore.Database.
+func (w *writer) Apply(ctx context.Context, changes []*sinkcore.Change) error {
+	statements, err := w.statements(changes)
+	if err != nil {
+		return sinkcore.Invalid(err)
+	}
+	size := min(statementBytes, w.packet)
+	several := joinable(statements, size) < len(statements) // the server undoes a single statement by itself
+	if several {
+		err = w.db.exec(ctx, "SAVEPOINT changes")
+	}
+	for err == nil && len(statements) > 0 {
+		n := joinable(statements, size)
+		err = w.execute(ctx, statements[:n])
+		statements = statements[n:]
+	}
+	if !refused(err) {
+		return err
+	}
+	if several {
+		if err := w.db.exec(ctx, "ROLLBACK TO changes"); err != nil {
+			return err
+		}
+	}
+	return classify(err, changes)
+}
+
+// classify returns the error of Apply for one for which refused is true.
+func classify(err error, changes []*sinkcore.Change) error {
+	refusal := &sinkcore.Refusal{Err: errors.New(err.Error())} // some are marked as permanent
+	switch first := changes[0]; code(err) {
+	case protocol.ER_SUBQUERY_NO_1_ROW: // see otherRow
+		if len(first.Table.Key) > 0 && len(first.Table.Details.(*table).unique) > 1 {
+			refusal.Err = fmt.Errorf("a row with another key has the same values in a unique index of table %s", first.Table.ID)
+			refusal.Cause = sinkcore.Conflict
+		}
+	case protocol.ER_DUP_ENTRY, protocol.ER_NO_REFERENCED_ROW, protocol.ER_NO_REFERENCED_ROW_2, protocol.ER_ROW_IS_REFERENCED, protocol.ER_ROW_IS_REFERENCED_2:
+		refusal.Cause = sinkcore.Conflict
+	case protocol.ER_NO_DEFAULT_FOR_FIELD:
+		if len(changes) == 1 && first.Operation == broker.Insert {
+			return sinkcore.MissingField(refusal.Err)
+		}
+	}
+	return refusal
+}
+
+// statements returns the statement of each change. The error is about a value.
+func (w *writer) statements(changes []*sinkcore.Change) ([]statement, error) {
+	all := make([]statement, len(changes))
+	forms := map[*sinkcore.Table]*form{}
+	for i, c := range changes {
+		f := forms[c.Table]
+		if f == nil || !c.Removes() && !slices.Equal(f.fields, c.Columns) {
+			fields := c.Columns
+			if c.Removes() {
+				fields = nil
 			}
+			f = newForm(c.Table.Details.(*table), fields, c.Table.Key, w.values.Bool("changes"))
+			forms[c.Table] = f
 		}
-		s, err := f.statement(r)
-		if s.tuple = i; err == nil && s.size() > w.packet {
-			err = fmt.Errorf("the row takes %d bytes, and the server's max_allowed_packet is %d", s.size(), w.packet+packetSpare)
-		}
+		s, err := f.statement(&c.Row)
 		if err != nil {
-			failed[i] = badtuple.Mark(err)
-		} else {
-			all = append(all, s)
+			return nil, err
 		}
+		if s.size() > w.packet {
+			return nil, fmt.Errorf("the row takes %d bytes, and the server's max_allowed_packet is %d", s.size(), w.packet+packetSpare)
+		}
+		all[i] = s
 	}
 	return all, nil
 }
 
-// formOf returns the form of rows with some fields. The table may have got a column for one of them since it was described.
-func (w *writer) formOf(ctx context.Context, fields []string) (*form, error) {
-	unknown := func(name string) bool { return w.table.column(name) == nil }
-	if slices.ContainsFunc(fields, unknown) {
-		described, err := describe(ctx, w.db, w.table.tableName)
-		if err == nil {
-			err = w.check(described)
-		}
-		if err != nil {
-			return nil, err
-		}
-		w.table = described
-	}
-	if i := slices.IndexFunc(fields, unknown); i >= 0 {
-		return nil, broker.Permanent(fmt.Errorf("table %s has no column %q: add it, or name the columns in the option fields", w.table, fields[i]))
-	}
-	return newForm(w.table, fields, w.values.Texts("upsert"), w.values.Bool("changes")), nil
-}
-
-// transact executes the statements of a group in one transaction, unless that was done before. A failed one is rolled back at once, so that it holds
-// no locks until the next attempt.
-func (w *writer) transact(ctx context.Context, c gstorm.Commit, statements []statement, failed gstorm.TupleErrors) (err error) {
-	defer func() {
-		if err != nil && !errors.As(err, new(gstorm.TupleErrors)) {
-			w.db.close()
-		}
-	}()
-	if err := w.db.exec(ctx, "BEGIN"); err != nil {
-		return err
-	}
-	if c.Writer != "" {
-		if written, err := w.written(ctx, c); written || err != nil {
-			return err
-		}
-	}
-	for len(statements) > 0 {
-		n := joinable(statements, min(statementBytes, w.packet))
-		if err := w.apply(ctx, statements[:n], failed); err != nil {
-			return err
-		}
-		statements = statements[n:]
-	}
-	if c.Writer != "" && len(failed) > 0 {
-		if err := w.db.exec(ctx, fmt.Sprintf("INSERT INTO gstorm_commits (name, number, refused) VALUES (%s, %d, %s)", quoteText(c.String()), c.Number, quoteText(broker.FormatRefused(failed)))); err != nil {
-			return err
-		}
-	}
-	if err := w.db.exec(ctx, "COMMIT"); err != nil {
-		return err
-	}
-	return broker.Refused(failed)
-}
-
-// written stores the name of a group. If that was done before, written ends the transaction and returns which tuples were refused then. Of two
-// writers that do this at the same time, one waits here until the other one's transaction has ended.
-func (w *writer) written(ctx context.Context, c gstorm.Commit) (written bool, err error) {
-	if err := w.read.Confirm(ctx, c, w.lastNumber); err != nil {
-		return false, err
-	}
-	changed, err := w.db.change(ctx, fmt.Sprintf("INSERT INTO gstorm_commits (name, number) VALUES (%s, %d) ON DUPLICATE KEY UPDATE number = GREATEST(number, %[2]d)", quoteText(c.Writer), c.Number))
-	if err != nil {
-		return false, err
-	}
-	if changed > 0 {
-		return false, w.db.exec(ctx, "DELETE FROM gstorm_commits WHERE name = "+quoteText(broker.Forgotten(c)))
-	}
-	before, err := w.db.one(ctx, "SELECT refused FROM gstorm_commits WHERE name = "+quoteText(c.String()))
-	if err == nil {
-		err = w.db.exec(ctx, "ROLLBACK")
-	}
-	if err != nil || before == nil {
-		return true, err
-	}
-	return true, broker.ParseRefused(before[0])
-}
-
-// apply executes statements as one. If the server refuses a row, it undoes that statement, and apply tries each half alone, until it has
-// found all rows that are refused.
-func (w *writer) apply(ctx context.Context, s []statement, failed gstorm.TupleErrors) error {
+// execute executes statements as one.
+func (w *writer) execute(ctx context.Context, s []statement) error {
 	sql := join(s)
 	if s[0].find != "" {
 		if found, err := w.db.one(ctx, s[0].find); found != nil {
@@ -268,25 +275,16 @@ func (w *writer) apply(ctx context.Context, s []statement, failed gstorm.TupleEr
 			return err
 		}
 	}
-	err := w.db.exec(ctx, sql)
-	switch {
-	case !refused(err):
-		return err
-	case len(s) > 1:
-		if err := w.apply(ctx, s[:len(s)/2], failed); err != nil {
-			return err
-		}
-		return w.apply(ctx, s[len(s)/2:], failed)
-	case code(err) == protocol.ER_SUBQUERY_NO_1_ROW && strings.Contains(sql, otherRow):
-		failed[s[0].tuple] = fmt.Errorf("a row with another key has the same values in a unique index of table %s", w.table)
-	default:
-		failed[s[0].tuple] = errors.New(err.Error()) // some are marked as permanent
+	if !s[0].unchecked {
+		return w.db.exec(ctx, sql)
 	}
-	return nil
+	err := w.db.exec(ctx, "SET foreign_key_checks = 0", sql)
+	return cmp.Or(w.db.exec(ctx, "SET foreign_key_checks = @@global.foreign_key_checks"), err)
 }
 
-// Close implements broker.Writer.
+// Close implements sinkcore.Database.
 func (w *writer) Close() error {
 	w.db.quit()
+	w.db = nil
 	return nil
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/broker"
 	"github.com/gstorm/gstorm/connectors/catalog"
+	"github.com/gstorm/gstorm/connectors/internal/sinkcore"
 	"github.com/gstorm/gstorm/connectors/line"
 )
 
@@ -97,13 +98,13 @@ func boltDefinition() catalog.Definition {
 		Details: "Each field is written to the column of its name. Lists become arrays in columns of arrays, and otherwise JSON, as objects do. Bytes are written as they are, and numbers in columns of times count from 1970, in seconds to nanoseconds. All waiting tuples are written in one transaction.",
 		Options: append([]catalog.Option{
 			urlOption,
-			{Name: "table", Type: catalog.Text, Required: true, Doc: "name of the table, also with its schema"},
+			sinkcore.TableOption("name of the table, also with its schema"),
 		}, broker.ColumnOptions()...),
 		Promise: "At least once; with `upsert` a replayed tuple changes nothing. Acks tuples when their transaction is committed. A tuple that the table rejects, for example because of a constraint or a trigger, fails alone." +
 			broker.WriterPromise + ": the table `gstorm_commits`, which the bolt creates, records the written batches.",
 		Example: `{url: "postgres://localhost/shop", table: totals, upsert: word}`,
 		Make: func(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) {
-			return catalog.Made{NewBolt: func() gstorm.Bolt { return broker.NewRecordSink(&writer{values: v}) }}, errors.Join(checkURL(v), broker.CheckColumns(v, inputs))
+			return catalog.Made{NewBolt: func() gstorm.Bolt { return sinkcore.NewDatabaseSink(v, &writer{values: v}) }}, errors.Join(checkURL(v), sinkcore.CheckOptions(v, inputs))
 		},
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/gstorm/gstorm/connectors/broker"
 	"github.com/gstorm/gstorm/connectors/catalog"
 	"github.com/gstorm/gstorm/connectors/connectortest"
+	"github.com/gstorm/gstorm/connectors/internal/sinkcore"
 	"github.com/gstorm/gstorm/internal/testkit/porttest"
 )
 
@@ -132,24 +133,21 @@ func abandon(t *testing.T, conn *pgconn.PgConn, s connectortest.Server) (goesOn 
 	if err := dead.Connect(t.Context(), task); err != nil {
 		t.Fatal(err)
 	}
-	run(t, dead.conn, begin)
-	if written, err := dead.written(t.Context(), group); written || err != nil {
+	if written, _, err := dead.Begin(t.Context(), group); written || err != nil {
 		t.Fatal(written, err)
 	}
 	return func(t *testing.T) {
-		next := &writer{values: values}
-		if err := next.Connect(t.Context(), task); err != nil {
+		next := sinkcore.NewDatabaseSink(values, &writer{values: values}).(gstorm.Writer)
+		if err := next.(gstorm.Opener).Open(t.Context(), task); err != nil {
 			t.Fatal(err)
 		}
-		if err := next.Write(t.Context(), group, []*gstorm.Tuple{connectortest.Tuple(gstorm.Fields{"value"}, "a")}); err != nil {
+		if err := next.Write(t.Context(), group, []*gstorm.Tuple{connectortest.Tuple(gstorm.Fields{"value"}, "a")}, nil); err != nil {
 			t.Error(err)
 		}
 		if rows := run(t, conn, `SELECT value FROM abandoned`); len(rows) != 1 {
 			t.Errorf("%q", rows)
 		}
-		if err := next.Close(); err != nil {
-			t.Error(err)
-		}
+		connectortest.Close(t, next)
 		_ = dead.Close() // the server has ended it
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/broker"
 	"github.com/gstorm/gstorm/connectors/catalog"
+	"github.com/gstorm/gstorm/connectors/internal/sinkcore"
 )
 
 // Definitions returns the components of the package.
@@ -13,13 +14,13 @@ func Definitions() []catalog.Definition {
 		Details: "Each field is written to the column of its name. Lists and objects are written as JSON, bytes as a blob, and integers above 64 bits as text. A missing file or table is created, with the fields as its columns. All waiting tuples are written in one transaction. In a cluster, the file is on the machine of the task.",
 		Options: append([]catalog.Option{
 			{Name: "path", Type: catalog.Text, File: catalog.Output, Required: true, Doc: "the file, relative to gstorm's working directory"},
-			{Name: "table", Type: catalog.Text, Required: true, Doc: "name of the table"},
+			sinkcore.TableOption("name of the table"),
 		}, broker.ColumnOptions()...),
 		Promise: "At least once; with `upsert` a replayed tuple changes nothing. Acks tuples when their transaction is committed. A tuple that the table rejects, for example because of a constraint, fails alone." +
 			broker.WriterPromise + ": the table `gstorm_commits` in the same file records the written batches.",
 		Example: `{path: counts.db, table: counts, upsert: word}`,
 		Make: func(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) {
-			return catalog.Made{NewBolt: func() gstorm.Bolt { return broker.NewRecordSink(&writer{values: v}) }}, broker.CheckColumns(v, inputs)
+			return catalog.Made{NewBolt: func() gstorm.Bolt { return sinkcore.NewDatabaseSink(v, &writer{values: v}) }}, sinkcore.CheckOptions(v, inputs)
 		},
 	}}
 }

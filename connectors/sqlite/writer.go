@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net/url"
 	"os"
+	"slices"
 	"strings"
 	"syscall"
 
@@ -16,6 +17,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/broker"
 	"github.com/gstorm/gstorm/connectors/catalog"
+	"github.com/gstorm/gstorm/connectors/internal/sinkcore"
 )
 
 // Codes of SQLite's errors, without their upper bits.
@@ -26,22 +28,22 @@ const (
 	codeNoDatabase = 26
 )
 
-// writer writes rows. It implements broker.Writer.
+// codeUnique is the extended code SQLITE_CONSTRAINT_UNIQUE.
+const codeUnique = 2067
+
+// writer implements sinkcore.Database.
 type writer struct {
 	values catalog.Values
 	db     *sql.DB
-	ready  map[string]string // statements that write rows, by their columns; the table exists
+	tx     *sql.Tx                      // nil: no transaction is open
+	ready  map[string]map[string]string // statements that write rows, by their table, which exists, and their columns
 }
 
 // mayWrite is W_OK of access(2).
 const mayWrite = 2
 
-// Connect implements broker.Writer.
+// Connect implements sinkcore.Database.
 func (w *writer) Connect(ctx context.Context, task *gstorm.TaskContext) error {
-	if w.db == nil {
-		broker.WarnOfOrder(w.values, task)
-	}
-	_ = w.Close() // it has failed
 	path := w.values.Text("path")
 	if info, err := os.Stat(path); err == nil && info.IsDir() {
 		return broker.Permanent(fmt.Errorf("option path: %s is a directory", path))
@@ -55,7 +57,7 @@ func (w *writer) Connect(ctx context.Context, task *gstorm.TaskContext) error {
 		return broker.Permanent(err)
 	}
 	w.db.SetMaxOpenConns(1)
-	w.ready = map[string]string{}
+	w.ready = map[string]map[string]string{}
 	if _, err = w.db.ExecContext(ctx, "SELECT count(*) FROM sqlite_master"); err != nil {
 		return explain(fmt.Errorf("open %s: %w", path, err))
 	}
@@ -67,7 +69,7 @@ func address(path string) string {
 	return "file:" + (&url.URL{Path: path}).EscapedPath() + "?_pragma=busy_timeout(20000)&_txlock=immediate"
 }
 
-// ReadRecord implements broker.RecordWriter.
+// ReadRecord implements sinkcore.Database.
 func (w *writer) ReadRecord(ctx context.Context, writer string) (gstorm.Record, error) {
 	path := w.values.Text("path")
 	record := gstorm.Record{Target: broker.LocalTarget(path, w.values.Text("table")), Expires: path == ":memory:"}
@@ -79,7 +81,7 @@ func (w *writer) ReadRecord(ctx context.Context, writer string) (gstorm.Record, 
 	if err := w.db.QueryRowContext(ctx, "SELECT count(*) > 0 FROM pragma_table_info(?)", table).Scan(&exists); err != nil {
 		return record, explain(err)
 	}
-	if !exists {
+	if !exists && !sinkcore.SeveralTables(w.values) {
 		record.Gone = fmt.Sprintf("table %s was dropped or renamed; it is created again, without the rows that were written before", table)
 	}
 	err := w.db.QueryRowContext(ctx, broker.GetCommit, writer).Scan(&record.Number)
@@ -89,117 +91,126 @@ func (w *writer) ReadRecord(ctx context.Context, writer string) (gstorm.Record, 
 	return record, explain(err)
 }
 
-// Write implements broker.Writer.
-func (w *writer) Write(ctx context.Context, c gstorm.Commit, tuples []*gstorm.Tuple) error {
-	transaction, err := w.db.BeginTx(ctx, nil)
-	if err != nil {
-		return explain(err)
+// Describe implements sinkcore.Database. A missing table is created with its first row.
+func (w *writer) Describe(ctx context.Context, name string) (*sinkcore.Table, error) {
+	queryRow := w.db.QueryRowContext
+	if w.tx != nil {
+		queryRow = w.tx.QueryRowContext
 	}
-	failed, err := w.transact(ctx, transaction, c, tuples)
-	if err != nil {
-		clear(w.ready) // a table that the transaction has created is gone, too
-		return errors.Join(err, transaction.Rollback())
+	var all, key []byte
+	if err := queryRow(ctx, "SELECT json_group_array(name), json_group_array(name) FILTER (WHERE pk > 0) FROM pragma_table_xinfo(?)", name).Scan(&all, &key); err != nil {
+		return nil, explain(err)
 	}
-	if err := transaction.Commit(); err != nil {
-		clear(w.ready)
-		return explain(err)
+	t := &sinkcore.Table{ID: name}
+	var columns []string
+	err := errors.Join(json.Unmarshal(all, &columns), json.Unmarshal(key, &t.Key))
+	if len(columns) > 0 {
+		columns = append(columns, "rowid", "oid", "_rowid_")
+		t.Has = func(name string) bool {
+			return slices.ContainsFunc(columns, func(column string) bool { return strings.EqualFold(column, name) })
+		}
 	}
-	return broker.Refused(failed)
+	return t, err
 }
 
-// transact writes the tuples and the name of their group. If the group was written before, it only returns which tuples were refused then.
-func (w *writer) transact(ctx context.Context, transaction *sql.Tx, c gstorm.Commit, tuples []*gstorm.Tuple) (failed gstorm.TupleErrors, err error) {
-	if c.Writer != "" {
-		if _, err := transaction.ExecContext(ctx, broker.CreateCommits); err != nil {
-			return nil, explain(err)
-		}
-		added, err := transaction.ExecContext(ctx, broker.AddCommit, c.Writer, int64(c.Number))
-		if err != nil {
-			return nil, explain(err)
-		}
-		if rows, _ := added.RowsAffected(); rows == 0 { // SQLite always knows them
-			return w.refused(ctx, transaction, c)
-		}
-		if _, err := transaction.ExecContext(ctx, broker.ForgetRefused, broker.Forgotten(c)); err != nil {
-			return nil, explain(err)
-		}
+// Begin implements sinkcore.Database.
+func (w *writer) Begin(ctx context.Context, c gstorm.Commit) (repeated bool, refused string, err error) {
+	w.tx, err = w.db.BeginTx(ctx, nil)
+	if err != nil || c.Writer == "" {
+		return false, "", explain(err)
 	}
-	failed = gstorm.TupleErrors{}
-	for i, t := range tuples {
-		err := w.row(ctx, transaction, t)
-		if errors.As(err, new(*rowError)) {
-			failed[i] = err
-		} else if err != nil {
-			return nil, err
-		}
+	if err := w.exec(ctx, broker.CreateCommits); err != nil {
+		return false, "", err
 	}
-	if c.Writer != "" && len(failed) > 0 {
-		_, err = transaction.ExecContext(ctx, broker.AddRefused, c.String(), int64(c.Number), broker.FormatRefused(failed))
+	added, err := w.tx.ExecContext(ctx, broker.AddCommit, c.Writer, int64(c.Number))
+	if err != nil {
+		return false, "", explain(err)
 	}
-	return failed, explain(err)
-}
-
-// refused returns the errors of the tuples that were refused when their group was written.
-func (w *writer) refused(ctx context.Context, transaction *sql.Tx, c gstorm.Commit) (failed gstorm.TupleErrors, err error) {
-	var text string
-	err = transaction.QueryRowContext(ctx, broker.GetRefused, c.String()).Scan(&text)
+	if rows, _ := added.RowsAffected(); rows > 0 { // SQLite always knows them
+		return false, "", w.exec(ctx, broker.ForgetRefused, broker.Forgotten(c))
+	}
+	err = w.tx.QueryRowContext(ctx, broker.GetRefused, c.String()).Scan(&refused)
 	if errors.Is(err, sql.ErrNoRows) {
-		return nil, nil
+		err = nil
 	}
-	if err == nil {
-		err = broker.ParseRefused(text)
-	}
-	if errors.As(err, &failed) {
-		return failed, nil
-	}
-	return nil, explain(err)
+	return true, refused, explain(err)
 }
 
-// rowError is an error about the content of a row.
-type rowError struct{ cause error }
-
-func (e *rowError) Error() string { return e.cause.Error() }
-func (e *rowError) Unwrap() error { return e.cause }
-
-// row writes a tuple.
-func (w *writer) row(ctx context.Context, transaction *sql.Tx, t *gstorm.Tuple) error {
-	r, err := broker.ReadRow(w.values, t)
-	for _, values := range [][]any{r.Values, r.Key} {
-		for i := 0; i < len(values) && err == nil; i++ {
-			values[i], err = storable(values[i])
+// Commit implements sinkcore.Database.
+func (w *writer) Commit(ctx context.Context, c gstorm.Commit, refused string) error {
+	if refused != "" {
+		if err := w.exec(ctx, broker.AddRefused, c.String(), int64(c.Number), refused); err != nil {
+			return err
 		}
 	}
-	if err != nil {
-		return &rowError{err}
-	}
-	if r.Operation != broker.Insert {
-		if done, err := w.change(ctx, transaction, &r); done || err != nil {
-			return explain(err)
-		}
-	}
-	statement, err := w.statement(ctx, transaction, r.Columns, r.Unchanged)
-	if err == nil {
-		_, err = transaction.ExecContext(ctx, statement, r.Values...)
-	}
+	err := w.tx.Commit()
+	w.tx = nil
 	return explain(err)
 }
 
+func (w *writer) exec(ctx context.Context, statement string, values ...any) error {
+	_, err := w.tx.ExecContext(ctx, statement, values...)
+	return explain(err)
+}
+
+// Apply implements sinkcore.Database.
+func (w *writer) Apply(ctx context.Context, changes []*sinkcore.Change) error {
+	if err := w.exec(ctx, "SAVEPOINT changes"); err != nil {
+		return err
+	}
+	for _, c := range changes {
+		err := w.row(ctx, *c)
+		if errors.As(err, new(*sinkcore.Refusal)) {
+			clear(w.ready) // a table that the changes have created is gone, too
+			if undo := w.exec(ctx, "ROLLBACK TO changes; RELEASE changes"); undo != nil {
+				return fmt.Errorf("a refusal has ended the transaction, so use ABORT instead of ROLLBACK in the table's constraints and triggers: %s: %w", err.Error(), undo)
+			}
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return w.exec(ctx, "RELEASE changes")
+}
+
+// row writes a change.
+func (w *writer) row(ctx context.Context, c sinkcore.Change) (err error) {
+	c.Values, c.Key = slices.Clone(c.Values), slices.Clone(c.Key)
+	for _, values := range [][]any{c.Values, c.Key} {
+		for i := range values {
+			if values[i], err = storable(values[i]); err != nil {
+				return sinkcore.Invalid(err)
+			}
+		}
+	}
+	if c.Operation != broker.Insert {
+		if done, err := w.change(ctx, &c); done || err != nil {
+			return explain(err)
+		}
+	}
+	statement, err := w.statement(ctx, &c)
+	if err != nil {
+		return explain(err)
+	}
+	return w.exec(ctx, statement, c.Values...)
+}
+
 // change applies an update, delete or truncate. done is false if the table lacks the row of an update.
-func (w *writer) change(ctx context.Context, transaction *sql.Tx, r *broker.Row) (done bool, err error) {
-	name, key := w.values.Text("table"), w.values.Texts("upsert")
-	exists := len(w.ready) > 0
+func (w *writer) change(ctx context.Context, r *sinkcore.Change) (done bool, err error) {
+	name, key := r.Table.ID, r.Table.Key
+	exists := w.ready[name] != nil
 	if !exists {
-		if err := transaction.QueryRowContext(ctx, "SELECT count(*) > 0 FROM pragma_table_info(?)", name).Scan(&exists); err != nil || !exists {
+		if err := w.tx.QueryRowContext(ctx, "SELECT count(*) > 0 FROM pragma_table_info(?)", name).Scan(&exists); err != nil || !exists {
 			return r.Operation != broker.Update, err
 		}
 	}
 	table, where := broker.Quote("", name), " WHERE "+broker.Quote(" = ? AND ", key...)+" = ?"
 	switch r.Operation {
 	case broker.Truncate:
-		_, err = transaction.ExecContext(ctx, "DELETE FROM "+table)
+		_, err = w.tx.ExecContext(ctx, "DELETE FROM "+table)
 		return true, err
 	case broker.Delete:
-		_, err = transaction.ExecContext(ctx, "DELETE FROM "+table+where, r.Key...)
+		_, err = w.tx.ExecContext(ctx, "DELETE FROM "+table+where, r.Key...)
 		return true, err
 	}
 	var columns []string
@@ -210,7 +221,7 @@ func (w *writer) change(ctx context.Context, transaction *sql.Tx, r *broker.Row)
 	if len(columns) == 0 {
 		return len(r.Unchanged) > 0, nil
 	}
-	result, err := transaction.ExecContext(ctx, "UPDATE "+table+" SET "+broker.Quote(" = ?, ", columns...)+" = ?"+where, append(values, r.Key...)...)
+	result, err := w.tx.ExecContext(ctx, "UPDATE "+table+" SET "+broker.Quote(" = ?, ", columns...)+" = ?"+where, append(values, r.Key...)...)
 	if err != nil {
 		return false, err
 	}
@@ -218,14 +229,15 @@ func (w *writer) change(ctx context.Context, transaction *sql.Tx, r *broker.Row)
 	return rows > 0, err
 }
 
-// statement returns the statement that writes columns. Before the first time it creates the table, if there is none, also with
-// the other columns.
-func (w *writer) statement(ctx context.Context, transaction *sql.Tx, columns, others []string) (string, error) {
+// statement returns the statement that inserts a row. Before the first time it creates the table, if there is none, also with
+// the unchanged columns.
+func (w *writer) statement(ctx context.Context, c *sinkcore.Change) (string, error) {
+	name, columns, others := c.Table.ID, c.Columns, c.Unchanged
 	key := strings.Join(columns, "\x00")
-	if known := w.ready[key]; known != "" {
+	if known := w.ready[name][key]; known != "" {
 		return known, nil
 	}
-	table, upsert, create := broker.Quote("", w.values.Text("table")), w.values.Texts("upsert"), broker.Quote(", ", columns...)
+	table, upsert, create := broker.Quote("", name), c.Table.Key, broker.Quote(", ", columns...)
 	write := fmt.Sprintf("INSERT INTO %s (%s) VALUES (%s)", table, create, strings.TrimSuffix(strings.Repeat("?, ", len(columns)), ", "))
 	if len(others) > 0 {
 		create += ", " + broker.Quote(", ", others...)
@@ -234,10 +246,13 @@ func (w *writer) statement(ctx context.Context, transaction *sql.Tx, columns, ot
 		create += ", UNIQUE (" + broker.Quote(", ", upsert...) + ")"
 		write += broker.OnConflict(columns, upsert)
 	}
-	if _, err := transaction.ExecContext(ctx, fmt.Sprintf("CREATE TABLE IF NOT EXISTS %s (%s)", table, create)); err != nil {
+	if _, err := w.tx.ExecContext(ctx, fmt.Sprintf("CREATE TABLE IF NOT EXISTS %s (%s)", table, create)); err != nil {
 		return "", err
 	}
-	w.ready[key] = write
+	if w.ready[name] == nil {
+		w.ready[name] = map[string]string{}
+	}
+	w.ready[name][key] = write
 	return write, nil
 }
 
@@ -258,7 +273,7 @@ func storable(value any) (any, error) {
 	return broker.ValueText(value)
 }
 
-// explain marks an error of SQLite as a rowError, or if waiting does not mend it.
+// explain marks an error of SQLite as a refusal, or if waiting does not mend it.
 func explain(err error) error {
 	var told *sqlite.Error
 	if !errors.As(err, &told) {
@@ -266,17 +281,24 @@ func explain(err error) error {
 	}
 	switch told.Code() & 0xFF {
 	case codeConstraint, codeMismatch, codeTooBig:
-		return &rowError{err}
+		if told.Code() == codeUnique {
+			return &sinkcore.Refusal{Err: err, Cause: sinkcore.Conflict}
+		}
+		return &sinkcore.Refusal{Err: err}
 	case codeNoDatabase:
 		return broker.Permanent(err)
 	}
 	return err
 }
 
-// Close implements broker.Writer.
+// Close implements sinkcore.Database.
 func (w *writer) Close() error {
 	if w.db == nil {
 		return nil
+	}
+	if w.tx != nil {
+		_ = w.tx.Rollback() // its context may have ended it
+		w.tx = nil
 	}
 	return w.db.Close()
 }

@@ -1,11 +1,13 @@
 package sqlite
 
 import (
+	"os"
 	"path/filepath"
 	"testing"
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/connectortest"
+	"github.com/gstorm/gstorm/connectors/internal/sinktest"
 )
 
 // The table is created again if the transaction in which it was created has failed.
@@ -22,4 +24,14 @@ func TestNewTableAfterARefusedTuple(t *testing.T) {
 		t.Errorf("%q", rows)
 	}
 	connectortest.Close(t, bolt)
+}
+
+func TestRefusalsByTheKit(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "a.db")
+	if err := os.WriteFile(path, nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	sinktest.Refusals(t, sinktest.SQL(func(statement string) []string { return read(t, path, statement) }, func() gstorm.Bolt {
+		return connectortest.NewBolt(t, Definitions()[0], map[string]any{"path": path, "table": "refusals", "upsert": "id"})
+	}))
 }

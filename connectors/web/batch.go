@@ -13,41 +13,41 @@ import (
 	"github.com/gstorm/gstorm/connectors/broker"
 	"github.com/gstorm/gstorm/connectors/catalog"
 	"github.com/gstorm/gstorm/connectors/codec"
+	"github.com/gstorm/gstorm/connectors/internal/sinkcore"
 	"github.com/gstorm/gstorm/internal/value/badtuple"
+	"github.com/gstorm/gstorm/internal/value/sinkorder"
 )
 
-// item is what a tuple adds to the body of a request.
-type item struct {
-	tuple int // its place in the group
-	text  []byte
-}
+// items are what each tuple of a batch adds to the body of a request, by its position.
+type items [][]byte
 
-// encodeItems returns the items of the tuples that have no error.
-func encodeItems(tuples []*gstorm.Tuple, encode func(dst []byte, i int, t *gstorm.Tuple) ([]byte, error)) ([]item, gstorm.TupleErrors, error) {
-	items := make([]item, 0, len(tuples))
+// encodeItems returns the items of n tuples, and the errors of those that have none.
+func encodeItems(n int, encode func(dst []byte, i int) ([]byte, error)) (items, gstorm.TupleErrors) {
+	all, failed := make(items, n), gstorm.TupleErrors{}
 	var free []byte
-	failed, err := broker.Prepare(tuples, func(i int, t *gstorm.Tuple) error {
+	for i := range all {
 		if cap(free) < 4<<10 {
 			free = make([]byte, 0, 64<<10)
 		}
-		text, err := encode(free, i, t)
-		if err == nil {
-			items, free = append(items, item{i, slices.Clip(text)}), text[len(text):]
+		text, err := encode(free, i)
+		if err != nil {
+			failed[i] = badtuple.Mark(err)
+			continue
 		}
-		return err
-	})
-	return items, failed, err
+		all[i], free = slices.Clip(text), text[len(text):]
+	}
+	return all, failed
 }
 
-// joined returns the texts of items, each followed by end.
-func joined(items []item, end string) []byte {
+// joined returns the items at some positions, each followed by end.
+func (all items) joined(rows []int, end string) []byte {
 	size := 0
-	for _, it := range items {
-		size += len(it.text) + len(end)
+	for _, row := range rows {
+		size += len(all[row]) + len(end)
 	}
 	body := make([]byte, 0, size+len("[]"))
-	for _, it := range items {
-		body = append(append(body, it.text...), end...)
+	for _, row := range rows {
+		body = append(append(body, all[row]...), end...)
 	}
 	return body
 }
@@ -59,36 +59,24 @@ func sizeOptions() []catalog.Option {
 	}
 }
 
-// inBatches calls send with items, in order and as many at a time as sizeOptions allow. A batch that the server refuses as a whole is
-// halved, until the tuples that cause that are alone, and are added to failed.
-func inBatches(v catalog.Values, items []item, failed gstorm.TupleErrors, send func([]item) error) error {
-	for mostItems, mostBytes := v.Int("max_items"), v.Int("max_bytes"); len(items) > 0; {
-		n, size := 1, len(items[0].text)
-		for ; n < min(len(items), mostItems) && size+len(items[n].text) <= mostBytes; n++ {
-			size += len(items[n].text)
+// inBatches is sinkcore.Isolate for the items that have not failed, as many at a time as sizeOptions allow. It returns failed as an error.
+func inBatches(v catalog.Values, all items, failed gstorm.TupleErrors, send func(rows []int) error) error {
+	mostItems, mostBytes := v.Int("max_items"), v.Int("max_bytes")
+	for rows := sinkcore.Remaining(len(all), failed); len(rows) > 0; {
+		n, size := 1, len(all[rows[0]])
+		for ; n < min(len(rows), mostItems) && size+len(all[rows[n]]) <= mostBytes; n++ {
+			size += len(all[rows[n]])
 		}
-		if err := bisect(items[:n], failed, send); err != nil {
+		if err := sinkcore.Isolate(rows[:n], failed, send); err != nil {
 			return err
 		}
-		items = items[n:]
+		rows = rows[n:]
 	}
 	return broker.Refused(failed)
 }
 
-func bisect(items []item, failed gstorm.TupleErrors, send func([]item) error) error {
-	err := send(items)
-	switch status := statusOf(err); {
-	case status != http.StatusBadRequest && status != http.StatusRequestEntityTooLarge && status != http.StatusUnprocessableEntity:
-		return err
-	case len(items) == 1:
-		failed[items[0].tuple] = badtuple.Mark(err)
-		return nil
-	}
-	if err := bisect(items[:len(items)/2], failed, send); err != nil {
-		return err
-	}
-	return bisect(items[len(items)/2:], failed, send)
-}
+// appends is the order of the sinks that overwrite nothing.
+const appends = sinkcore.Log(sinkorder.Appends)
 
 func batchDefinition() catalog.Definition {
 	return catalog.Definition{
@@ -111,7 +99,7 @@ func batchDefinition() catalog.Definition {
 			if v.Has("wrap") && v.Text("body") != "list" {
 				err = errors.Join(err, errors.New("option wrap needs body: list"))
 			}
-			made := catalog.Made{NewBolt: func() gstorm.Bolt { return broker.NewSink(&poster{endpoint{values: v}, encoder}) }}
+			made := catalog.Made{NewBolt: func() gstorm.Bolt { return sinkcore.NewSink(&poster{endpoint{values: v}, encoder}, appends) }}
 			return made.Guarantees(gstorm.AtLeastOnce), errors.Join(err, checkEndpoint(v))
 		},
 	}
@@ -138,52 +126,53 @@ func (p *poster) Connect(ctx context.Context, _ *gstorm.TaskContext) error {
 
 // Write implements broker.Writer.
 func (p *poster) Write(ctx context.Context, c gstorm.Commit, tuples []*gstorm.Tuple) error {
-	items, failed, err := encodeItems(tuples, func(dst []byte, _ int, t *gstorm.Tuple) ([]byte, error) { return p.encoder.Append(ctx, dst, t) })
-	if err != nil {
-		return err
-	}
-	return inBatches(p.values, items, failed, func(items []item) error {
-		request := p.request(items)
+	all, failed := encodeItems(len(tuples), func(dst []byte, i int) ([]byte, error) { return p.encoder.Append(ctx, dst, tuples[i]) })
+	return inBatches(p.values, all, failed, func(rows []int) error {
+		request := p.request(all, rows)
 		if c.Writer != "" {
-			request.header.Set(keyHeader, fmt.Sprintf("%s-%d", broker.MessageID(c, items[0].tuple), items[len(items)-1].tuple))
+			request.header.Set(keyHeader, fmt.Sprintf("%s-%d", broker.MessageID(c, rows[0]), rows[len(rows)-1]))
 		}
 		response, err := p.do(ctx, request)
+		switch statusOf(err) {
+		case http.StatusBadRequest, http.StatusRequestEntityTooLarge, http.StatusUnprocessableEntity:
+			return sinkcore.Invalid(err)
+		}
 		if err != nil || !p.values.Has("item_error") {
 			return err
 		}
-		return p.itemErrors(response, items, failed)
+		return p.itemErrors(response, rows, failed)
 	})
 }
 
-func (p *poster) request(items []item) call {
+func (p *poster) request(all items, rows []int) call {
 	if p.values.Text("body") == "lines" {
-		return call{header: http.Header{"Content-Type": {ndjson}}, body: joined(items, "\n")}
+		return call{header: http.Header{"Content-Type": {ndjson}}, body: all.joined(rows, "\n")}
 	}
 	begin, end := []byte("["), []byte("]")
 	if p.values.Has("wrap") {
 		key, _ := json.Marshal(p.values.Text("wrap")) // a string has no error
 		begin, end = slices.Concat([]byte("{"), key, []byte(":[")), []byte("]}")
 	}
-	list := joined(items, ",")
+	list := all.joined(rows, ",")
 	return call{header: http.Header{"Content-Type": {"application/json"}}, body: slices.Concat(begin, list[:len(list)-1], end)}
 }
 
 const ndjson = "application/x-ndjson"
 
 // itemErrors adds the errors that a response has for single items.
-func (p *poster) itemErrors(response []byte, items []item, failed gstorm.TupleErrors) error {
+func (p *poster) itemErrors(response []byte, rows []int, failed gstorm.TupleErrors) error {
 	path := strings.Split(p.values.Text("item_error"), ".")
 	star := slices.Index(path, "*")
 	var whole any
 	_ = json.Unmarshal(response, &whole) // what is not JSON has no list
 	results, _ := member(whole, path[:star]).([]any)
-	if len(results) != len(items) {
-		return fmt.Errorf("option item_error: the response to %d items has no list of as many at %s: %s", len(items), p.values.Text("item_error"), short(string(response)))
+	if len(results) != len(rows) {
+		return fmt.Errorf("option item_error: the response to %d items has no list of as many at %s: %s", len(rows), p.values.Text("item_error"), short(string(response)))
 	}
 	for i, result := range results {
 		text, _ := json.Marshal(member(result, path[star+1:])) // it was decoded
 		if !slices.Contains([]string{"null", "false", `""`, "[]", "{}"}, string(text)) {
-			failed[items[i].tuple] = fmt.Errorf("the server refuses it: %s", short(string(text)))
+			failed[rows[i]] = fmt.Errorf("the server refuses it: %s", short(string(text)))
 		}
 	}
 	return nil

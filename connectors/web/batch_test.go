@@ -16,9 +16,9 @@ import (
 	"time"
 
 	"github.com/gstorm/gstorm"
-	"github.com/gstorm/gstorm/connectors/broker"
 	"github.com/gstorm/gstorm/connectors/catalog"
 	"github.com/gstorm/gstorm/connectors/connectortest"
+	"github.com/gstorm/gstorm/connectors/internal/sinktest"
 )
 
 // collector is a server that takes batches, and skips those whose key it has seen.
@@ -41,7 +41,7 @@ func (c *collector) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	var results []map[string]any
 	for _, e := range batch.Events {
 		switch e.Value {
-		case "spoils all":
+		case "spoils all", sinktest.Bad:
 			http.Error(w, "invalid event", http.StatusUnprocessableEntity)
 			return
 		case "refused":
@@ -115,6 +115,17 @@ func TestBatchesByTheKit(t *testing.T) {
 	})
 }
 
+func TestRefusalsByTheKit(t *testing.T) {
+	c := &collector{keys: map[string]bool{}}
+	proxy := connectortest.NewProxy(t, strings.TrimPrefix(listen(t, c), "http://"))
+	sinktest.Refusals(t, sinktest.Target{
+		New: func() gstorm.Bolt {
+			return connectortest.NewBolt(t, batchDefinition(), map[string]any{"url": "http://" + proxy.Address, "wrap": "events"})
+		},
+		Read: c.read, Block: proxy.Cut,
+	})
+}
+
 func TestItemsOfABatchFailAlone(t *testing.T) {
 	c := &collector{keys: map[string]bool{}}
 	w := openWriter(t, connectortest.NewBolt(t, batchDefinition(), map[string]any{"url": listen(t, c), "wrap": "events", "item_error": "results.*.error", "max_items": 64}))
@@ -168,10 +179,14 @@ func BenchmarkBatches(b *testing.B) {
 	const rows = 1000
 	bulk := `{"items":[` + strings.Repeat(`{"create":{"status":201}},`, rows-1) + `{"create":{"status":201}}]}`
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if n, _ := io.Copy(io.Discard, r.Body); strings.HasSuffix(r.URL.Path, "_bulk") {
+		query, _ := io.ReadAll(io.LimitReader(r.Body, 200))
+		_, _ = io.Copy(io.Discard, r.Body)
+		if strings.HasSuffix(r.URL.Path, "_bulk") {
 			_, _ = io.WriteString(w, bulk)
-		} else if n < 200 {
-			_, _ = io.WriteString(w, "ReplacingMergeTree")
+		} else if bytes.Contains(query, []byte("system.tables")) {
+			_, _ = io.WriteString(w, `{"engine": "ReplacingMergeTree"}`)
+		} else if bytes.Contains(query, []byte("system.columns")) {
+			_, _ = io.WriteString(w, "ID\nUser\nPage\nAmount\n")
 		}
 	}))
 	defer s.Close()
@@ -214,8 +229,8 @@ func BenchmarkBatches(b *testing.B) {
 		{searchDefinition("opensearch", "", ""), "/_bulk", map[string]any{"url": s.URL, "index": "i"}},
 	} {
 		b.Run(c.Name, func(b *testing.B) {
-			w := connectortest.NewBolt(b, c.Definition, c.options).(*broker.Sink)
-			err := w.Open(b.Context(), &gstorm.TaskContext{})
+			w := connectortest.NewBolt(b, c.Definition, c.options).(gstorm.Writer)
+			err := w.(gstorm.Opener).Open(b.Context(), &gstorm.TaskContext{})
 			var ours, theirs time.Duration
 			for b.Loop() {
 				begin := time.Now()

@@ -6,17 +6,21 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"log/slog"
+	"maps"
 	"net/http"
 	"net/url"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/broker"
 	"github.com/gstorm/gstorm/connectors/catalog"
 	"github.com/gstorm/gstorm/connectors/codec"
+	"github.com/gstorm/gstorm/connectors/internal/sinkcore"
 	"github.com/gstorm/gstorm/internal/value/badtuple"
 )
 
@@ -25,6 +29,10 @@ const (
 	tokenSetting = "insert_deduplication_token"
 	// windowSetting is how many such names a table without replicas stores.
 	windowSetting = "non_replicated_deduplication_window"
+	// viewsSetting passes the name on to the tables that materialized views fill.
+	viewsSetting = "deduplicate_blocks_in_dependent_materialized_views"
+	// partitionsSetting limits the partitions of an insert; 0: there is no limit.
+	partitionsSetting = "max_partitions_per_insert_block"
 	// probeRows is how many rows are checked at once after the server has refused one.
 	probeRows = 256
 )
@@ -33,12 +41,14 @@ const (
 var insertSettings = map[string]string{
 	"async_insert": "0", "insert_deduplicate": "1", "input_format_parallel_parsing": "0", "date_time_input_format": "best_effort",
 	"input_format_allow_errors_num": "0", "input_format_allow_errors_ratio": "0", "input_format_skip_unknown_fields": "0", tokenSetting: "",
+	viewsSetting: "1", "update_insert_deduplication_token_in_dependent_materialized_views": "1",
 }
 
 func clickHouseDefinition() catalog.Definition {
 	return catalog.Definition{
 		Name: "clickhouse", Kind: gstorm.BoltKind, Doc: "inserts tuples as rows into a table of ClickHouse",
 		Details: "It uses the HTTP interface. Each field needs a column of its name, and times may be in ISO 8601. A row that the server can't parse, or that violates a constraint, fails alone. " +
+			"A batch with more partitions than `" + partitionsSetting + "` is inserted without that limit, or in halves if the user may not lift it. " +
 			"With checkpoints there is one insert for each checkpoint and 10,000 rows; without, one for all waiting tuples, which makes many small parts at low rates. " +
 			"It is tested with Debian's server 18.16, and with the engine 26.11 of chDB for what later versions have added.",
 		Options: slices.Concat(endpointOptions("address of the server, such as `https://clickhouse:8443`"), []catalog.Option{
@@ -46,12 +56,14 @@ func clickHouseDefinition() catalog.Definition {
 			{Name: "fields", Type: catalog.Texts, Doc: "write only these fields"},
 			{Name: "duplicates", Type: catalog.Truth, Default: false, Doc: "with checkpoints, also write to a table that does not skip repeated batches, such as a `Distributed` one"},
 		}),
-		Promise: "At least once." + broker.WriterPromise + ": the batch is the `" + tokenSetting + "`. The table has to be replicated, or have a `" + windowSetting + "`; the bolt checks that. " +
-			"A `ReplacingMergeTree` is accepted too, and drops repeated rows when it merges. A batch is repeated within seconds, unless gstorm is down: the table's window has to cover the inserts of others meanwhile.",
+		Promise: "At least once." + broker.WriterPromise + ": the batch is the `" + tokenSetting + "`. The table has to be replicated, or have a `" + windowSetting + "`, and so have the tables that materialized views fill from it; the bolt checks that whenever it connects. " +
+			"A `ReplacingMergeTree` is accepted too, and drops repeated rows when it merges. A batch is repeated within seconds, unless gstorm is down: the table's window has to cover the inserts of others meanwhile. It counts each partition of an insert.",
 		Example: `{url: "http://localhost:8123", table: shop.words}`,
 		Make: func(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) {
 			encoder, err := objectEncoder(v, inputs)
-			made := catalog.Made{NewBolt: func() gstorm.Bolt { return broker.NewSink(&inserter{endpoint: endpoint{values: v}, encoder: encoder}) }}
+			made := catalog.Made{NewBolt: func() gstorm.Bolt {
+				return sinkcore.NewSink(&inserter{endpoint: endpoint{values: v}, encoder: encoder}, appends)
+			}}
 			if v.Bool("duplicates") {
 				made = made.Guarantees(gstorm.AtLeastOnce)
 			}
@@ -65,6 +77,10 @@ type inserter struct {
 	endpoint
 	encoder  *codec.Encoder
 	settings url.Values // of insertSettings, and the statement
+	table    *clickTable
+	columns  map[string]bool
+	log      *slog.Logger
+	warning  sync.Once // of a batch with many partitions
 }
 
 func quote(text, by string) string {
@@ -73,7 +89,11 @@ func quote(text, by string) string {
 
 // ask returns the result of a query, a line for each row.
 func (n *inserter) ask(ctx context.Context, query string) (string, error) {
-	result, err := n.do(ctx, call{body: []byte(query + " FORMAT TSVRaw")})
+	return n.askAs(ctx, query, "TSVRaw")
+}
+
+func (n *inserter) askAs(ctx context.Context, query, format string) (string, error) {
+	result, err := n.do(ctx, call{body: []byte(query + " FORMAT " + format)})
 	if status := statusOf(err); status == http.StatusUnauthorized || status == http.StatusForbidden {
 		err = broker.Permanent(fmt.Errorf("the server refuses the login in the options url or headers: %w", err))
 	}
@@ -90,12 +110,13 @@ func (n *inserter) Connect(ctx context.Context, task *gstorm.TaskContext) error 
 	if before, after, has := strings.Cut(table, "."); has {
 		database, table, name = quote(before, "'"), after, quote(before, "`")+"."+quote(after, "`")
 	}
-	engine, err := n.ask(ctx, "SELECT engine, engine_full FROM system.tables WHERE database = "+database+" AND name = "+quote(table, "'"))
+	found, err := n.find(ctx, database, table)
 	if err != nil {
 		return err
-	} else if engine == "" {
+	} else if found == nil {
 		return broker.Permanent(fmt.Errorf("option table: there is no table %s, or the user may not see it", name))
 	}
+	n.table, n.log, n.columns = found, task.Logger, nil
 	known, err := n.ask(ctx, "SELECT name FROM system.settings")
 	if err != nil {
 		return err
@@ -109,79 +130,108 @@ func (n *inserter) Connect(ctx context.Context, task *gstorm.TaskContext) error 
 	if !task.Commits || n.values.Bool("duplicates") {
 		return nil
 	}
-	return n.checkEngine(ctx, name, engine)
+	return n.checkRepeats(ctx, found, nil)
 }
 
-var window = regexp.MustCompile(windowSetting + ` = (\d+)`)
-
-// checkEngine returns an error for a table that would keep a repeated batch twice.
-func (n *inserter) checkEngine(ctx context.Context, table, engine string) error {
-	kind := strings.Fields(engine)[0]
-	fix := "use a MergeTree"
-	switch {
-	case strings.HasSuffix(kind, "ReplacingMergeTree"):
-		return nil
-	case !n.settings.Has(tokenSetting):
-		fix = "this server has no " + tokenSetting + ", so use a ReplacingMergeTree"
-	case strings.HasPrefix(kind, "Replicated"), strings.HasPrefix(kind, "Shared"):
-		return nil
-	case strings.HasSuffix(kind, "MergeTree"):
-		size, err := n.ask(ctx, "SELECT value FROM system.merge_tree_settings WHERE name = '"+windowSetting+"'")
-		if own := window.FindStringSubmatch(engine); own != nil {
-			size = own[1]
-		}
-		if remembered, _ := strconv.Atoi(strings.TrimSpace(size)); err != nil || remembered > 0 {
-			return err
-		}
-		fix = "run ALTER TABLE " + table + " MODIFY SETTING " + windowSetting + " = 1000"
-	}
-	return broker.Permanent(fmt.Errorf("the table %s would store a batch twice that is repeated after a failure: %s, or set the option duplicates", table, fix))
-}
-
-// Write implements broker.Writer. A group is one insert, so that it has one token, whichever rows are refused.
+// Write implements broker.Writer. A group is one insert, so that it has one token, whichever rows are refused. The parts of a group that is too
+// large have tokens by their positions.
 func (n *inserter) Write(ctx context.Context, c gstorm.Commit, tuples []*gstorm.Tuple) error {
-	items, failed, err := encodeItems(tuples, func(dst []byte, _ int, t *gstorm.Tuple) ([]byte, error) { return n.encoder.Append(ctx, dst, t) })
-	if err != nil {
+	if err := n.checkFields(ctx, tuples); err != nil {
 		return err
 	}
+	all, failed := encodeItems(len(tuples), func(dst []byte, i int) ([]byte, error) { return n.encoder.Append(ctx, dst, tuples[i]) })
 	if c.Writer == "" { // equal batches are no repetitions, which they would be by their checksums
 		c.Writer = rand.Text()
 	}
-	if n.settings.Has(tokenSetting) {
-		n.settings.Set(tokenSetting, c.String())
-	}
-	for probed := false; len(items) > 0; probed = true {
-		row, err := n.insert(ctx, joined(items, "\n"))
-		if row < 0 || row >= len(items) {
-			return cmp.Or(err, broker.Refused(failed))
+	whole := sinkcore.Remaining(len(all), failed)
+	err := sinkcore.Isolate(whole, failed, func(rows []int) error {
+		token := c.String()
+		if len(rows) < len(whole) {
+			token += fmt.Sprintf("/%d-%d", rows[0], rows[len(rows)-1])
 		}
-		failed[items[row].tuple] = badtuple.Mark(err)
-		if !probed {
-			if err := n.probe(ctx, items[row+1:], failed); err != nil {
-				return err
-			}
+		if n.settings.Has(tokenSetting) {
+			n.settings.Set(tokenSetting, token)
 		}
-		items = slices.DeleteFunc(items, func(it item) bool { return failed[it.tuple] != nil })
+		return n.insertValid(ctx, all, slices.Clone(rows), failed)
+	})
+	if err != nil {
+		return err
 	}
 	return broker.Refused(failed)
 }
 
+// insertValid inserts rows without those that the server names as invalid, which it adds to failed.
+func (n *inserter) insertValid(ctx context.Context, all items, rows []int, failed gstorm.TupleErrors) error {
+	for probed := false; ; probed = true {
+		rows = slices.DeleteFunc(rows, func(row int) bool { return failed[row] != nil })
+		if len(rows) == 0 {
+			return nil
+		}
+		at, err := n.insert(ctx, all.joined(rows, "\n"))
+		if at < 0 || at >= len(rows) {
+			return err
+		}
+		failed[rows[at]] = badtuple.Mark(err)
+		if !probed {
+			if err := n.probe(ctx, all, rows[at+1:], failed); err != nil {
+				return err
+			}
+		}
+	}
+}
+
 // probe adds the errors of the rows that the server can't parse, without sending all rows for each. It writes nothing, because each
 // insert ends with a line that is not JSON.
-func (n *inserter) probe(ctx context.Context, items []item, failed gstorm.TupleErrors) error {
-	for len(items) > 0 {
-		some := items[:min(len(items), probeRows)]
-		row, err := n.insert(ctx, append(joined(some, "\n"), "?\n"...))
+func (n *inserter) probe(ctx context.Context, all items, rows []int, failed gstorm.TupleErrors) error {
+	for len(rows) > 0 {
+		some := rows[:min(len(rows), probeRows)]
+		at, err := n.insert(ctx, append(all.joined(some, "\n"), "?\n"...))
 		switch {
-		case row < 0:
+		case at < 0:
 			return cmp.Or(err, errors.New("the server accepts a row that is not JSON"))
-		case row < len(some):
-			failed[some[row].tuple] = badtuple.Mark(err)
-			some = some[:row+1]
+		case at < len(some):
+			failed[some[at]] = badtuple.Mark(err)
+			some = some[:at+1]
 		}
-		items = items[len(some):]
+		rows = rows[len(some):]
 	}
 	return nil
+}
+
+// Errors that are not about a row. The codes are TOO_MANY_PARTS; READONLY and SETTING_CONSTRAINT_VIOLATION; INCORRECT_DATA.
+var (
+	manyPartitions = regexp.MustCompile(`^Code: 252\b.*?Too many partitions`)
+	fixedSetting   = regexp.MustCompile(`^Code: (164|452)\b`)
+	unknownField   = regexp.MustCompile(`^Code: 117\b.*?Unknown field found while parsing JSONEachRow format: (.*?): \(at row`)
+)
+
+// matches returns the submatches in the server's error; nil: it is another error.
+func matches(pattern *regexp.Regexp, err error) []string {
+	if refusal, is := errors.AsType[*statusError](err); is {
+		return pattern.FindStringSubmatch(refusal.body)
+	}
+	return nil
+}
+
+// post sends an insert. It lifts the limit of partitions rather than split: halves have many partitions in common, so they make far more parts.
+func (n *inserter) post(ctx context.Context, rows []byte) error {
+	_, err := n.do(ctx, call{query: n.settings, body: rows})
+	if statusOf(err) == http.StatusRequestEntityTooLarge {
+		return sinkcore.Invalid(err)
+	}
+	if matches(manyPartitions, err) == nil {
+		return err
+	}
+	n.warning.Do(func() {
+		n.log.Warn("a batch has more partitions than "+partitionsSetting+"; a repeated batch is skipped only if the deduplication window has room for each of them", slog.String("table", n.table.String()))
+	})
+	unlimited := maps.Clone(n.settings)
+	unlimited.Set(partitionsSetting, "0")
+	_, again := n.do(ctx, call{query: unlimited, body: rows})
+	if matches(fixedSetting, again) != nil {
+		return &sinkcore.Refusal{Err: err}
+	}
+	return again
 }
 
 // The server quotes the input before it names the row that it can't parse, and after it names the one that violates a constraint.
@@ -192,15 +242,16 @@ var (
 
 // insert returns the place of the row that an error is about; -1: none.
 func (n *inserter) insert(ctx context.Context, rows []byte) (row int, err error) {
-	_, err = n.do(ctx, call{query: n.settings, body: rows})
-	if refusal, is := errors.AsType[*statusError](err); is {
-		found := violated.FindStringSubmatch(refusal.body)
-		if found == nil {
-			found = unparsed.FindStringSubmatch(refusal.body)
-		}
-		if found != nil {
-			row, _ = strconv.Atoi(found[1]) // 0 for one that is too large
-		}
+	err = n.post(ctx, rows)
+	if field := matches(unknownField, err); field != nil && n.columns[field[1]] { // it was dropped
+		return -1, sinkcore.MissingColumn(n.table.String(), field[1])
+	}
+	found := matches(violated, err)
+	if found == nil {
+		found = matches(unparsed, err)
+	}
+	if found != nil {
+		row, _ = strconv.Atoi(found[1]) // 0 for one that is too large
 	}
 	return row - 1, err
 }

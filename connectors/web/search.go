@@ -2,9 +2,7 @@ package web
 
 import (
 	"bytes"
-	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
@@ -16,8 +14,8 @@ import (
 	"github.com/gstorm/gstorm/connectors/broker"
 	"github.com/gstorm/gstorm/connectors/catalog"
 	"github.com/gstorm/gstorm/connectors/codec"
+	"github.com/gstorm/gstorm/connectors/internal/sinkcore"
 	"github.com/gstorm/gstorm/connectors/line"
-	"github.com/gstorm/gstorm/internal/value/badtuple"
 )
 
 // longestID is the most bytes that the id of a document has.
@@ -36,7 +34,7 @@ func searchDefinition(name, server, tested string) catalog.Definition {
 	}
 	return catalog.Definition{
 		Name: name, Kind: gstorm.BoltKind, Doc: "writes tuples as documents to " + server,
-		Details: "It uses the bulk API. A document that the server refuses, for example for its mapping, fails alone. If the server is overloaded or the index is blocked, the batch is sent again. " + tested,
+		Details: "It uses the bulk API. A document that the server refuses, for its mapping or in an ingest pipeline, fails alone. If the server is overloaded or at a limit, or the index is blocked, lacks its pipeline, or lacks a field in a strict mapping, the batch is sent again. " + tested,
 		Options: slices.Concat(endpointOptions("address of the server, such as `https://search:9200`"), []catalog.Option{
 			{Name: "index", Type: catalog.Text, Required: true, Doc: "name of the index or alias, or without `upsert` of a data stream"},
 		}, columns, sizeOptions()),
@@ -52,7 +50,7 @@ func searchDefinition(name, server, tested string) catalog.Definition {
 			if index := v.Text("index"); index == "" || index != strings.ToLower(index) || strings.ContainsAny(index, `\/*?"<>| ,#:%`) || strings.Trim(index, ".") == "" || strings.ContainsAny(index[:1], "_-+") {
 				err = errors.Join(err, fmt.Errorf("option index: %q is no valid name, which has lower case and none of \\/*?\"<>|,#:%% and spaces", index))
 			}
-			return catalog.Made{NewBolt: func() gstorm.Bolt { return broker.NewSink(&indexer{endpoint{values: v}, encoder}) }}, err
+			return catalog.Made{NewBolt: func() gstorm.Bolt { return newIndexer(v, encoder) }}, err
 		},
 	}
 }
@@ -61,12 +59,20 @@ func searchDefinition(name, server, tested string) catalog.Definition {
 type indexer struct {
 	endpoint
 	encoder *codec.Encoder
+	changes *sinkcore.Changes
+}
+
+func newIndexer(v catalog.Values, encoder *codec.Encoder) gstorm.Bolt {
+	changes := sinkcore.NewChanges(v, func(context.Context, string) (*sinkcore.Table, error) {
+		return &sinkcore.Table{ID: v.Text("index")}, nil
+	})
+	return sinkcore.NewSink(&indexer{endpoint{values: v}, encoder, changes}, changes)
 }
 
 // Connect implements broker.Writer.
 func (x *indexer) Connect(ctx context.Context, task *gstorm.TaskContext) error {
-	if x.http == nil {
-		broker.WarnOfOrder(x.values, task)
+	if err := x.changes.Connected(ctx, task); err != nil {
+		return err
 	}
 	if err := x.open(); err != nil {
 		return err
@@ -83,27 +89,40 @@ func (x *indexer) Connect(ctx context.Context, task *gstorm.TaskContext) error {
 
 // Write implements broker.Writer.
 func (x *indexer) Write(ctx context.Context, c gstorm.Commit, tuples []*gstorm.Tuple) error {
-	actions := make([]int, len(tuples))
-	items, failed, err := encodeItems(tuples, func(dst []byte, i int, t *gstorm.Tuple) (text []byte, err error) {
-		if !x.values.Has("upsert") {
-			actions[i] = 1
-			return x.encoder.Append(ctx, appendAction(dst, "create", broker.MessageID(c, i)), t)
-		}
-		text, actions[i], err = x.appendChange(ctx, dst, t)
-		return text, err
+	if !x.values.Has("upsert") {
+		return x.bulk(ctx, len(tuples), func(dst []byte, i int) ([]byte, int, error) {
+			text, err := x.encoder.Append(ctx, appendAction(dst, "create", broker.MessageID(c, i)), tuples[i])
+			return text, 1, err
+		})
+	}
+	failed, err := x.changes.Write(ctx, tuples, func(changes []*sinkcore.Change) error {
+		return x.bulk(ctx, len(changes), func(dst []byte, i int) ([]byte, int, error) { return x.appendChange(ctx, dst, changes[i]) })
 	})
 	if err != nil {
 		return err
 	}
-	return inBatches(x.values, items, failed, func(items []item) error {
+	return broker.Refused(failed)
+}
+
+// bulk sends n items, for each of which encode appends the actions and returns their number. The refused ones are in gstorm.TupleErrors.
+func (x *indexer) bulk(ctx context.Context, n int, encode func(dst []byte, i int) ([]byte, int, error)) error {
+	actions := make([]int, n)
+	all, failed := encodeItems(n, func(dst []byte, i int) (text []byte, err error) {
+		text, actions[i], err = encode(dst, i)
+		return text, err
+	})
+	return inBatches(x.values, all, failed, func(rows []int) error {
 		response, err := x.do(ctx, call{
 			path: []string{x.values.Text("index"), "_bulk"}, query: url.Values{"filter_path": {"items.*.status,items.*.error"}},
-			header: http.Header{"Content-Type": {ndjson}}, body: joined(items, "\n"),
+			header: http.Header{"Content-Type": {ndjson}}, body: all.joined(rows, "\n"),
 		})
+		if statusOf(err) == http.StatusRequestEntityTooLarge {
+			return sinkcore.Invalid(err)
+		}
 		if err != nil {
 			return err
 		}
-		return bulkErrors(response, items, actions, failed)
+		return bulkErrors(response, rows, actions, failed)
 	})
 }
 
@@ -116,11 +135,8 @@ func appendAction(dst []byte, action, id string) []byte {
 }
 
 // appendChange appends the actions of a tuple with a key, without the last line break, and returns their number.
-func (x *indexer) appendChange(ctx context.Context, dst []byte, t *gstorm.Tuple) (_ []byte, actions int, err error) {
-	row, err := broker.ReadRow(x.values, t)
+func (x *indexer) appendChange(ctx context.Context, dst []byte, row *sinkcore.Change) (_ []byte, actions int, err error) {
 	switch {
-	case err != nil:
-		return nil, 0, err
 	case row.Operation == broker.Truncate:
 		return nil, 0, errors.New("a truncate is not applied to an index: delete the documents of the table's former rows, and drop this dead letter")
 	case row.Rekeyed && len(row.Unchanged) > 0 && row.Operation == broker.Update:
@@ -132,15 +148,7 @@ func (x *indexer) appendChange(ctx context.Context, dst []byte, t *gstorm.Tuple)
 			return bytes.TrimSuffix(dst, []byte("\n")), actions, err
 		}
 	}
-	var key []any
-	for _, name := range x.values.Texts("upsert") {
-		if i := slices.Index(row.Columns, name); i >= 0 {
-			key = append(key, row.Values[i])
-		} else {
-			key = append(key, nil)
-		}
-	}
-	id, err := documentID(key)
+	id, err := documentID(row.NewKey())
 	if err != nil {
 		return nil, 0, err
 	}
@@ -166,52 +174,4 @@ func documentID(key []any) (id string, err error) {
 		err = fmt.Errorf("the fields of the option upsert give the id %q, and an id has 1 to %d bytes of UTF-8", short(id), longestID)
 	}
 	return id, err
-}
-
-// outcome is what the bulk API reports of an action.
-type outcome struct {
-	Status int
-	Error  *cause
-}
-
-type cause struct {
-	Type, Reason string
-	CausedBy     *cause `json:"caused_by"`
-}
-
-func (c *cause) Error() string {
-	if c.CausedBy == nil {
-		return c.Type + ": " + short(c.Reason)
-	}
-	return c.Type + ": " + short(c.Reason) + ": " + c.CausedBy.Error()
-}
-
-// bulkErrors adds the errors of the documents that the server refuses, and returns one that is not about a document. actions has their
-// number for each tuple.
-func bulkErrors(response []byte, items []item, actions []int, failed gstorm.TupleErrors) error {
-	var bulk struct {
-		Items []struct{ Create, Index, Update, Delete *outcome }
-	}
-	sent := 0
-	for _, it := range items {
-		sent += actions[it.tuple]
-	}
-	if err := json.Unmarshal(response, &bulk); err != nil || len(bulk.Items) != sent {
-		return fmt.Errorf("the response is not that of the bulk API to %d actions, so check the option url: %s", sent, short(string(response)))
-	}
-	for _, it := range items {
-		for _, a := range bulk.Items[:actions[it.tuple]] {
-			switch o := cmp.Or(a.Create, a.Index, a.Update, a.Delete, &outcome{}); {
-			case o.Status/100 == 2, o == a.Delete && o.Status == http.StatusNotFound, o == a.Create && o.Status == http.StatusConflict: // it is as it should be
-			case o.Error == nil:
-				return fmt.Errorf("the server answers an action with the status %d", o.Status)
-			case o.Status == http.StatusBadRequest && o.Error.Type != "index_closed_exception":
-				failed[it.tuple] = badtuple.Mark(o.Error)
-			default:
-				return fmt.Errorf("the server answers an action with the status %d: %w", o.Status, o.Error)
-			}
-		}
-		bulk.Items = bulk.Items[actions[it.tuple]:]
-	}
-	return nil
 }

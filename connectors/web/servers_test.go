@@ -2,6 +2,7 @@ package web
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -15,6 +16,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/broker"
 	"github.com/gstorm/gstorm/connectors/connectortest"
+	"github.com/gstorm/gstorm/connectors/internal/sinktest"
 	"github.com/gstorm/gstorm/internal/testkit/porttest"
 )
 
@@ -146,6 +148,37 @@ func TestOpenSearch(t *testing.T) {
 			}
 		})
 	})
+	t.Run("refusals", func(t *testing.T) {
+		server.must(t, "PUT", "/_ingest/pipeline/picky", `{"processors": [{"dissect": {"if": "ctx.value == 'bad'", "field": "value", "pattern": "%{a} %{b}"}}]}`)
+		for _, options := range []map[string]any{{}, {"upsert": "id"}} {
+			index := create(t)
+			options["index"] = index
+			use := func(pipeline string) {
+				server.must(t, "PUT", "/"+index+"/_settings", `{"index.default_pipeline": "`+pipeline+`"}`)
+			}
+			use("picky")
+			sinktest.Refusals(t, sinktest.Target{
+				New:  func() gstorm.Bolt { return bolt(t, s.Address, options) },
+				Read: func() []string { return read(t, index) },
+				Block: func() func() {
+					use("missing")
+					return func() { use("picky") }
+				},
+			})
+		}
+	})
+	t.Run("limits refuse no document", func(t *testing.T) {
+		server.must(t, "PUT", "/strict", `{"mappings": {"dynamic": "strict"}}`)
+		server.must(t, "PUT", "/narrow", `{"settings": {"index.mapping.total_fields.limit": 1}}`)
+		server.must(t, "PUT", "/_cluster/settings", `{"transient": {"cluster.max_shards_per_node": 1}}`)
+		defer server.must(t, "PUT", "/_cluster/settings", `{"transient": {"cluster.max_shards_per_node": null}}`)
+		for _, index := range []string{"strict", "narrow", "new"} {
+			err := openWriter(t, bolt(t, s.Address, map[string]any{"index": index})).Write(t.Context(), gstorm.Commit{}, valueTuples("a"), nil)
+			if err == nil || errors.As(err, new(gstorm.TupleErrors)) {
+				t.Errorf("%s: %v", index, err)
+			}
+		}
+	})
 	t.Run("changes", func(t *testing.T) {
 		index := create(t)
 		change := func(operation string, id, n, value, old, unchanged any) *gstorm.Tuple {
@@ -214,6 +247,7 @@ func TestClickHouse(t *testing.T) {
 		t.Log(server.must(t, "POST", "/", "SELECT version()"))
 		const engine = "MergeTree ORDER BY tuple() SETTINGS " + windowSetting + " = 1000"
 		testClickHouse(t, s, engine, "", "MODIFY SETTING "+windowSetting)
+		testClickHouseTables(t, server, engine)
 		tables := 0
 		t.Run("kit", func(t *testing.T) {
 			connectortest.Sink(t, func(t *testing.T) connectortest.Target {
@@ -287,4 +321,43 @@ func testClickHouse(t *testing.T, s connectortest.Server, engine, final, fix str
 	}
 	want := throughAKill(t, s, func(address string) gstorm.Bolt { return bolt(address, "shop.killed") })
 	sameValues(t, valuesOf(t, server, "shop.killed"+final), want)
+}
+
+func testClickHouseTables(t *testing.T, server remote, engine string) {
+	run := func(statement string) string { return server.must(t, "POST", "/", statement) }
+	bolt := func(table string) gstorm.Bolt {
+		return connectortest.NewBolt(t, clickHouseDefinition(), map[string]any{"url": "http://" + string(server), "table": table})
+	}
+	run("CREATE TABLE shop.refusals (id String, value String, CONSTRAINT c CHECK value != 'bad') ENGINE = " + engine)
+	sinktest.Refusals(t, sinktest.Target{
+		New:  func() gstorm.Bolt { return bolt("shop.refusals") },
+		Read: func() []string { return valuesOf(t, server, "shop.refusals") },
+		Block: func() func() {
+			run("ALTER TABLE shop.refusals DROP COLUMN id")
+			return func() { run("ALTER TABLE shop.refusals ADD COLUMN id String") }
+		},
+	})
+
+	run("CREATE TABLE shop.days (value UInt32) ENGINE = " + strings.Replace(engine, "ORDER", "PARTITION BY value ORDER", 1))
+	run("CREATE TABLE shop.`all days` (n UInt64) ENGINE = MergeTree ORDER BY tuple()")
+	run("CREATE MATERIALIZED VIEW shop.counting TO shop.`all days` AS SELECT count() AS n FROM shop.days")
+	run("CREATE MATERIALIZED VIEW shop.further ENGINE = " + engine + " AS SELECT n FROM shop.`all days`")
+	const fix = "ALTER TABLE `shop`.`all days` MODIFY SETTING " + windowSetting + " = 1000"
+	if err := openCommitted(t, bolt("shop.days")); err == nil || !strings.Contains(err.Error(), "shop.counting") || !strings.Contains(err.Error(), fix) {
+		t.Errorf("a view that would count twice: %v", err)
+	}
+	run(fix)
+	var days []any
+	for day := range 120 {
+		days = append(days, day)
+	}
+	w := openWriter(t, bolt("shop.days"))
+	for _, number := range []uint64{1, 1, 2} {
+		if err := w.Write(t.Context(), gstorm.Commit{Writer: "w", Number: number}, valueTuples(days...), nil); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if got := run("SELECT (SELECT count() FROM shop.days), (SELECT sum(n) FROM shop.further)"); got != "240\t240\n" {
+		t.Errorf("two batches of 120 partitions give %q", got)
+	}
 }

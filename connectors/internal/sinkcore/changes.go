@@ -1,0 +1,220 @@
+package sinkcore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/connectors/broker"
+	"github.com/gstorm/gstorm/connectors/catalog"
+	"github.com/gstorm/gstorm/internal/value/badtuple"
+	"github.com/gstorm/gstorm/internal/value/sinkorder"
+)
+
+const (
+	// tableField is the field of a change that names its source table.
+	tableField = "table"
+	// placeholder in the option table stands for that name.
+	placeholder = "{" + tableField + "}"
+)
+
+// SeveralTables reports whether the table of a sink depends on the tuple.
+func SeveralTables(v catalog.Values) bool {
+	return v.Bool("changes") && strings.Contains(v.Text("table"), placeholder)
+}
+
+// Describe reads a table from the target.
+type Describe func(ctx context.Context, name string) (*Table, error)
+
+// Changes reads the tuples of a sink that has broker.ColumnOptions, and writes them in order. It implements sinkorder.Sink. One goroutine at a
+// time uses it.
+type Changes struct {
+	values   catalog.Values
+	name     string // the option table
+	several  bool
+	describe Describe
+	log      *slog.Logger
+	warned   bool
+	tables   map[string]*Table
+	earlier  []*gstorm.Tuple
+}
+
+// NewChanges returns the changes of a sink with some options.
+func NewChanges(v catalog.Values, describe Describe) *Changes {
+	return &Changes{values: v, name: v.Text("table"), several: SeveralTables(v), describe: describe, tables: map[string]*Table{}}
+}
+
+// Kind implements sinkorder.Sink.
+func (s *Changes) Kind() sinkorder.Kind {
+	if s.several || s.values.Has("upsert") {
+		return sinkorder.Upserts
+	}
+	return sinkorder.Appends
+}
+
+// Follow implements sinkorder.Sink.
+func (s *Changes) Follow(earlier []*gstorm.Tuple) { s.earlier = earlier }
+
+// Connected is called whenever the sink has connected. It describes the table again, and checks the options against it.
+func (s *Changes) Connected(ctx context.Context, task *gstorm.TaskContext) error {
+	if s.log == nil {
+		broker.WarnOfOrder(s.values, task)
+	}
+	s.log = task.Logger
+	clear(s.tables)
+	if s.several {
+		return nil
+	}
+	_, err := s.table(ctx, s.name)
+	return err
+}
+
+func (s *Changes) table(ctx context.Context, name string) (*Table, error) {
+	if t := s.tables[name]; t != nil {
+		return t, nil
+	}
+	t, err := s.describe(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	if s.values.Has("upsert") || !s.several {
+		t.Key = s.values.Texts("upsert")
+	} else if len(t.Key) == 0 {
+		return nil, fmt.Errorf("table %s has no primary key: create the table with that of its source, or set the option upsert", t.ID)
+	}
+	if column := t.lacks(slices.Concat(s.values.Texts("fields"), t.Key)); column != "" {
+		return nil, broker.Permanent(fmt.Errorf("table %s has no column %q: add the column, or correct the options fields and upsert", t.ID, column))
+	}
+	if !s.several {
+		s.warnOfCascades(t)
+		t.Cascades = slices.DeleteFunc(t.Cascades, func(id string) bool { return id != t.ID })
+	}
+	t.related = s.several
+	t.options = maps.Clone(s.values)
+	t.options["upsert"] = t.Key
+	s.tables[name] = t
+	return t, nil
+}
+
+func (s *Changes) warnOfCascades(t *Table) {
+	other := slices.IndexFunc(t.Cascades, func(id string) bool { return id != t.ID })
+	if other < 0 || s.warned || !s.values.Bool("changes") {
+		return
+	}
+	s.warned = true
+	s.log.Warn(fmt.Sprintf("changes of table %s cascade to table %s. If another sink writes that table, a cascade can undo its newer changes: write both with one sink that has table: %q",
+		t.ID, t.Cascades[other], placeholder))
+}
+
+// lacks returns the first of some columns that the table does not have; "": it has all.
+func (t *Table) lacks(columns []string) string {
+	if t.Has == nil || slices.Equal(columns, t.checked) {
+		return ""
+	}
+	for _, column := range columns {
+		if !t.Has(column) {
+			return column
+		}
+	}
+	t.checked = columns
+	return ""
+}
+
+// MissingColumn returns the error for tuples with a field that their table lacks.
+func MissingColumn(table, column string) error {
+	return fmt.Errorf("table %s has no column %q: add the column, and the sink continues by itself; or restart with the sink's option fields listing the columns to write. "+
+		"Rolling back the topology is not enough, because the unwritten tuples keep the field", table, column)
+}
+
+// MissingField returns the error for a table that needs a column which the tuples lack. It would refuse all of them.
+func MissingField(refusal error) error {
+	return fmt.Errorf("the tuples have no field for a required column: give the column a default or allow null, and the sink continues by itself: %w", refusal)
+}
+
+// Write writes tuples by send, and returns the errors of those that it has not written. err is about the target.
+func (s *Changes) Write(ctx context.Context, tuples []*gstorm.Tuple, send Send) (failed gstorm.TupleErrors, err error) {
+	changes, failed, err := s.read(ctx, tuples)
+	if err == nil && checkColumns(changes) != nil { // the column may be new
+		clear(s.tables)
+		changes, failed, err = s.read(ctx, tuples)
+		err = errors.Join(err, checkColumns(changes))
+	}
+	if err != nil {
+		return nil, err
+	}
+	earlier, _, err := s.read(ctx, s.earlier)
+	if err != nil {
+		return nil, err
+	}
+	earlier = slices.DeleteFunc(earlier, func(c *Change) bool { return c == nil })
+	replaced, err := apply(changes, earlier, failed, send)
+	if err != nil {
+		return nil, err
+	}
+	if len(replaced) > 0 {
+		s.log.Warn("the target has refused changes, and has taken later ones of the same rows in their place", slog.Int("rows", len(replaced)), slog.Any("error", replaced[0]))
+	}
+	if len(failed)+len(replaced) > 0 { // the table may have been altered
+		clear(s.tables)
+	}
+	return failed, nil
+}
+
+func checkColumns(changes []*Change) error {
+	for _, c := range changes {
+		if c == nil || c.Removes() {
+			continue
+		}
+		if column := c.Table.lacks(c.Columns); column != "" {
+			return MissingColumn(c.Table.ID, column)
+		}
+	}
+	return nil
+}
+
+// read returns the change of each tuple; nil for those in failed.
+func (s *Changes) read(ctx context.Context, tuples []*gstorm.Tuple) (changes []*Change, failed gstorm.TupleErrors, err error) {
+	store := make([]Change, len(tuples))
+	changes, failed = make([]*Change, len(tuples)), gstorm.TupleErrors{}
+	for i, t := range tuples {
+		name, invalid := s.nameOf(t)
+		c := &store[i]
+		if invalid == nil {
+			if c.Table, err = s.table(ctx, name); err != nil {
+				return nil, nil, err
+			}
+			c.Row, invalid = broker.ReadRow(c.Table.options, t)
+		}
+		if invalid != nil {
+			failed[i] = badtuple.Mark(invalid)
+			continue
+		}
+		if s.several {
+			c.dropTableField()
+		}
+		changes[i] = c
+	}
+	return changes, failed, nil
+}
+
+func (s *Changes) nameOf(t *gstorm.Tuple) (string, error) {
+	if !s.several {
+		return s.name, nil
+	}
+	source, err := t.String(tableField)
+	return strings.ReplaceAll(s.name, placeholder, source), err
+}
+
+// dropTableField leaves out the name of the source table, which is among the columns if they are fields of the tuple.
+func (c *Change) dropTableField() {
+	at := slices.Index(c.Columns, tableField)
+	if at >= 0 && (c.Table.Has == nil || !c.Table.Has(tableField)) {
+		c.Columns = slices.Delete(c.Columns, at, at+1)
+		c.Values = slices.Delete(c.Values, at, at+1)
+	}
+}

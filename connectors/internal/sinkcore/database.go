@@ -1,0 +1,122 @@
+package sinkcore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/connectors/broker"
+	"github.com/gstorm/gstorm/connectors/catalog"
+)
+
+// Database is the driver of a SQL database. A batch is one transaction: Begin, any calls of Describe and Apply, and Commit. After an error
+// that is no *Refusal come Close, which has to roll back, and Connect.
+type Database interface {
+	// Connect connects, and prepares the table of the record if the task takes checkpoints.
+	Connect(ctx context.Context, task *gstorm.TaskContext) error
+	// Describe reads a table. It may also be called outside of a transaction.
+	Describe(ctx context.Context, name string) (*Table, error)
+	// ReadRecord is that of broker.RecordWriter.
+	ReadRecord(ctx context.Context, writer string) (gstorm.Record, error)
+	// Begin starts a transaction, and stores the number of a batch that has a name. If the record has the batch already, repeated is true, and
+	// refused is what Commit got for it. Of two writers with the same name, one waits here for the other.
+	Begin(ctx context.Context, c gstorm.Commit) (repeated bool, refused string, err error)
+	// Apply is a Send that returns no gstorm.TupleErrors. It checks deferred constraints after the last change.
+	Apply(ctx context.Context, changes []*Change) error
+	// Commit stores refused under the name of the batch, unless it is "", and commits.
+	Commit(ctx context.Context, c gstorm.Commit, refused string) error
+	// Close disconnects. It may be called at any time.
+	Close() error
+}
+
+// NewDatabaseSink returns the bolt of a driver, for the option table and broker.ColumnOptions.
+func NewDatabaseSink(v catalog.Values, d Database) gstorm.Bolt {
+	w := &databaseWriter{Database: d, changes: NewChanges(v, d.Describe)}
+	return NewSink(w, w.changes)
+}
+
+// TableOption returns the option table of NewDatabaseSink. doc describes a name.
+func TableOption(doc string) catalog.Option {
+	return catalog.Option{Name: "table", Type: catalog.Text, Required: true, Doc: doc + ". With `changes`, `" + placeholder + "` in it stands for the field `table`, " +
+		"so that one sink writes [several tables](docs/guides/change-data-capture.md#several-tables). Without `upsert`, their primary keys identify the rows"}
+}
+
+// CheckOptions returns the errors in the options of NewDatabaseSink. inputs are those of catalog.Definition.Make.
+func CheckOptions(v catalog.Values, inputs []gstorm.Fields) error {
+	if !SeveralTables(v) {
+		return broker.CheckColumns(v, inputs)
+	}
+	if slices.ContainsFunc(inputs, func(f gstorm.Fields) bool { return f != nil && !f.Contains(tableField) }) {
+		return fmt.Errorf("option table: %s needs the field table: give the spout metadata: [operation, old, unchanged, table]", placeholder)
+	}
+	if !v.Has("upsert") {
+		v = maps.Clone(v)
+		v["upsert"] = []string{}
+	}
+	return broker.CheckColumns(v, inputs)
+}
+
+// databaseWriter implements broker.RecordWriter.
+type databaseWriter struct {
+	Database
+	changes *Changes
+}
+
+// Connect implements broker.Writer.
+func (w *databaseWriter) Connect(ctx context.Context, task *gstorm.TaskContext) error {
+	_ = w.Close() // the connection has failed
+	if err := w.Database.Connect(ctx, task); err != nil {
+		return err
+	}
+	return w.changes.Connected(ctx, task)
+}
+
+// Write implements broker.Writer.
+func (w *databaseWriter) Write(ctx context.Context, c gstorm.Commit, tuples []*gstorm.Tuple) error {
+	err := w.transact(ctx, c, tuples)
+	if err != nil && !errors.As(err, new(gstorm.TupleErrors)) {
+		_ = w.Close() // at once, so that the transaction holds no locks until the next attempt
+	}
+	return err
+}
+
+func (w *databaseWriter) transact(ctx context.Context, c gstorm.Commit, tuples []*gstorm.Tuple) error {
+	repeated, refused, err := w.Begin(ctx, c)
+	if err != nil {
+		return err
+	}
+	if repeated {
+		if err := w.Commit(ctx, c, ""); err != nil {
+			return err
+		}
+		return broker.ParseRefused(refused)
+	}
+	failed, err := w.changes.Write(ctx, tuples, func(changes []*Change) error { return w.apply(ctx, changes) })
+	if err != nil {
+		return err
+	}
+	if c.Writer != "" && len(failed) > 0 {
+		refused = broker.FormatRefused(failed)
+	}
+	if err := w.Commit(ctx, c, refused); err != nil {
+		return err
+	}
+	return broker.Refused(failed)
+}
+
+// apply names the table in a refusal if the sink has several, and the fix for changes that a sink of one table may never get through.
+func (w *databaseWriter) apply(ctx context.Context, changes []*Change) error {
+	err := w.Apply(ctx, changes)
+	refusal, ok := errors.AsType[*Refusal](err)
+	switch last := changes[len(changes)-1]; {
+	case !ok:
+	case w.changes.several:
+		refusal.Err = fmt.Errorf("table %s: %w", last.Table.ID, refusal.Err)
+	case refusal.Cause != Content && (last.Operation == broker.Truncate || last.Moves()):
+		refusal.Err = fmt.Errorf("%w; if another sink writes the referencing table and this lasts, drop the foreign key until the copy has caught up, and write both tables with one sink that has table: %q", refusal.Err, placeholder)
+	}
+	return err
+}
