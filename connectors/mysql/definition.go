@@ -29,7 +29,7 @@ func changesDefinition() catalog.Definition {
 	return catalog.Definition{
 		Name: "mysql_changes", Kind: gstorm.SpoutKind, Doc: "reads all changes of MySQL or MariaDB tables: new, changed and deleted rows",
 		Details: "It reads the binlog, and emits the same tuples as `postgres_changes`. With `start: first` it begins with a snapshot of the tables. " +
-			"[The guide](docs/guides/change-data-capture.md#mysql-and-mariadb) has the server's settings, the privileges and the types. " +
+			"[The guide](docs/guides/cdc-mysql.md) has the server's settings, the privileges and the types. " +
 			"The server purges its binlog by age, whether it was read or not. Without `--state` the offset is stored in the table `gstorm_positions`, which the spout creates. Only one task can read changes.",
 		Options: slices.Concat([]catalog.Option{
 			urlOption,
@@ -39,9 +39,9 @@ func changesDefinition() catalog.Definition {
 			broker.MetadataOption(changeFields, ". `operation` is `insert`, `update`, `delete` or `truncate`; `timestamp` is that of the commit, in milliseconds since 1970, which MariaDB has in whole seconds. "+
 				"`old` is the row before an update or delete. For a truncate that leaves other partitions alone it is `{\"partition\": NAME}`, and `truncated_partition` is the name. "+
 				"Without `old`, an update of the key is emitted as a delete and an update. `unchanged` is always empty"),
-			{Name: "fields", Type: catalog.Texts, Doc: "the columns whose values are emitted as fields of these names; a missing one gives null. Without it, the field `value` has an object of all"},
+			{Name: "fields", Type: catalog.Texts, Doc: "the columns whose values are emitted as fields of these names; one that no table has is an error. Without it, the field `value` has an object of all"},
 			line.OnError("a row whose values are nested too deep for a tuple"),
-		}, broker.TLSOptions()),
+		}, tlsOptions()),
 		Streams: []catalog.Stream{{Name: "default", Fields: "those of `fields`, or `value`, then those of `metadata`", Doc: "each change: the columns that `fields` names, or an object of all"},
 			line.DescribeErrors("`message`, `error`, then those of `metadata`", "invalid changes, with `on_error: emit`")},
 		Promise: broker.Promise + broker.LogPromise + broker.GapPromise,
@@ -64,7 +64,7 @@ func boltDefinition() catalog.Definition {
 		Options: slices.Concat([]catalog.Option{
 			urlOption,
 			sinkcore.TableOption("name of the table, also with its database"),
-		}, broker.ColumnOptions(), broker.TLSOptions()),
+		}, broker.ColumnOptions(), tlsOptions()),
 		Promise: "At least once; with `upsert` a replayed tuple changes nothing. Acks tuples when their transaction is committed. A tuple that the table rejects, for example because of a constraint or a trigger, fails alone." +
 			broker.WriterPromise + ": the table `gstorm_commits`, which the bolt creates, records the written batches.",
 		Example: `{url: "mysql://app@localhost/shop", table: totals, upsert: word}`,
@@ -76,8 +76,8 @@ func boltDefinition() catalog.Definition {
 
 func checkServer(v catalog.Values) error {
 	if catalog.Unresolved(v.Text("url")) {
-		return broker.CheckTLS(v)
+		return checkTLS(v)
 	}
 	_, err := parseURL(v.Text("url"))
-	return errors.Join(err, broker.CheckTLS(v))
+	return errors.Join(err, checkTLS(v))
 }

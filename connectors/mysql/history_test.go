@@ -80,6 +80,7 @@ func TestServersChange(t *testing.T) {
 	disk.shutDown(t)
 	t.Run("a failover loses and repeats nothing", func(t *testing.T) { testFailover(t, disk) })
 	t.Run("a restored server stops the spout", func(t *testing.T) { testRestored(t, disk) })
+	t.Run("a certificate is verified by its authority", func(t *testing.T) { testAuthority(t, disk) })
 }
 
 func testFailover(t *testing.T, disk *server) {
