@@ -18,12 +18,61 @@ type logSpout struct {
 	begin func() // begins to receive messages; nil: it was called
 }
 
+// checkpointWatcher is a Log that must know when a checkpoint has a Mark, which has no ack.
+type checkpointWatcher interface {
+	// WatchCheckpoints is called before Connect, if at all. Its result gets the last mark of each stored checkpoint, concurrently with other calls.
+	WatchCheckpoints() func(mark fmt.Stringer)
+}
+
+// CountCheckpoints is called by a host with checkpoints, before Open. counts returns how many were sealed, and how many of those are stored.
+func (s *logSpout) CountCheckpoints(counts func() (sealed, stored uint64)) {
+	if watcher, ok := s.log.(checkpointWatcher); ok {
+		s.marks = &heldMarks{counts: counts, notify: watcher.WatchCheckpoints()}
+	}
+}
+
+// heldMarks are the marks that wait for a checkpoint.
+type heldMarks struct {
+	counts func() (sealed, stored uint64)
+	notify func(fmt.Stringer)
+	held   []heldMark
+}
+
+type heldMark struct {
+	place      fmt.Stringer
+	checkpoint uint64
+}
+
+func (h *heldMarks) hold(place fmt.Stringer) {
+	sealed, _ := h.counts()
+	if last := len(h.held) - 1; last >= 0 && h.held[last].checkpoint > sealed {
+		h.held = h.held[:last]
+	}
+	h.held = append(h.held, heldMark{place, sealed + 1})
+}
+
+// release notifies the client of the marks that are stored. h may be nil.
+func (h *heldMarks) release() {
+	for h != nil && len(h.held) > 0 {
+		if _, stored := h.counts(); stored < h.held[0].checkpoint {
+			return
+		}
+		h.notify(h.held[0].place)
+		h.held = h.held[1:]
+	}
+}
+
 // Open implements gstorm.Opener. If positions are stored, the spout connects at the first call of Next, because Seek may come before.
 func (s *logSpout) Open(ctx context.Context, task *gstorm.TaskContext) error {
 	if !task.Commits {
 		return s.Spout.Open(ctx, task)
 	}
 	s.places = map[string]fmt.Stringer{}
+	switch s.log.(type) {
+	case PartitionedLog, fileLog: // a pause could make their parts look idle to watermarks
+	default:
+		s.window = newWindow(task.Config)
+	}
 	s.begin = func() { _ = s.Spout.Open(ctx, task) } // it never fails
 	return nil
 }
@@ -34,6 +83,7 @@ func (s *logSpout) Next(ctx context.Context, out *gstorm.SpoutCollector) error {
 		s.begin()
 		s.begin = nil
 	}
+	s.marks.release()
 	return s.Spout.Next(ctx, out)
 }
 
@@ -74,6 +124,7 @@ func (s *logSpout) Close(ctx context.Context, out *gstorm.Collector) error {
 	if s.begin != nil {
 		return nil
 	}
+	s.marks.release()
 	return s.Spout.Close(ctx, out)
 }
 

@@ -38,6 +38,8 @@ type Spout struct {
 	places  map[string]fmt.Stringer // of the last emitted messages, by parts; nil: they are not stored
 	part    string                  // of the last message
 	files   *files                  // nil: the messages are no rows of files, or nothing depends on event time
+	marks   *heldMarks              // nil: the client does not watch checkpoints
+	window  window
 }
 
 // row is a tuple that is not acked. A pointer to it is its message ID.
@@ -54,6 +56,7 @@ func (r *row) Place() string { return r.of.place.String() }
 type open struct {
 	place fmt.Stringer
 	rows  int // how many are not acked
+	bytes int // in the window
 	first row
 	value [1]any // the array of first.values, if the message is a text
 }
@@ -112,6 +115,9 @@ func (s *Spout) next(ctx context.Context, out *gstorm.SpoutCollector) error {
 		s.files.replay(func() { out.EmitID(r, r.stream, r.values...) })
 		return nil
 	}
+	if s.window.full() {
+		return nil
+	}
 	for {
 		if len(s.waiting) == 0 {
 			var err error
@@ -136,6 +142,9 @@ func (s *Spout) next(ctx context.Context, out *gstorm.SpoutCollector) error {
 		}
 		if !m.Mark {
 			return nil
+		}
+		if s.marks != nil {
+			s.marks.hold(m.Place)
 		}
 	}
 }
@@ -223,7 +232,7 @@ func (s *Spout) open(m *Message, rows int) *open {
 	}
 	s.opened = s.opened[:len(s.opened)+1]
 	of := &s.opened[len(s.opened)-1]
-	of.place, of.rows = m.Place, rows
+	of.place, of.rows, of.bytes = m.Place, rows, s.window.take(m)
 	return of
 }
 
@@ -231,6 +240,7 @@ func (s *Spout) open(m *Message, rows int) *open {
 func (s *Spout) Ack(id any) {
 	of := id.(*row).of
 	if of.rows--; of.rows == 0 {
+		s.window.release(of.bytes)
 		s.feed.settle(of.place)
 	}
 }

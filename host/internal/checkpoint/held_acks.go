@@ -77,6 +77,9 @@ func (u *HeldAcks) Exchange(c *Coordinator, ends []acker.Outcome[tree.Message]) 
 	return now
 }
 
+// Counts returns how many checkpoints of this run were sealed, and how many of those are stored. Any goroutine may call it.
+func (c *Coordinator) Counts() (sealed, stored uint64) { return c.sealed.Load(), c.decided.Load() }
+
 // anyAckIsTold reports whether the spout gets the ack of any of the trees.
 func anyAckIsTold(ends []acker.Outcome[tree.Message]) bool {
 	for i := range ends {

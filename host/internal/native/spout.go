@@ -36,6 +36,9 @@ func newNativeSpout(t *task.Task, loop *task.SpoutLoop, spout gstorm.Spout) *nat
 		s.backfill = &backfill{task: t, spout: b}
 	}
 	_, loop.AcksAtEnd = spout.(answerer)
+	if counter, ok := spout.(checkpointCounter); ok && t.Env.Checkpoints != nil {
+		counter.CountCheckpoints(t.Env.Checkpoints.Counts)
+	}
 	loop.Time.SetSource(spout)
 	s.sink = nativeSpoutSink{nativeSink: nativeSink{Task: t}, loop: loop, burst: burst{out: t.Out, scale: 1}}
 	if s.sink.lines, _ = spout.(lineReader); s.sink.lines != nil {
@@ -222,6 +225,11 @@ func (s *nativeSpout) Flush() { s.Task.Out.Flush() }
 
 // answerer is implemented by spouts that answer a caller when a tree is acked.
 type answerer interface{ AnswersCallers() }
+
+// checkpointCounter is implemented by spouts that must know when an offset without a tuple is stored. It is called before Open.
+type checkpointCounter interface {
+	CountCheckpoints(counts func() (sealed, stored uint64))
+}
 
 // lineReader is implemented by spouts that read files.
 type lineReader interface {
