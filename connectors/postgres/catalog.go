@@ -13,6 +13,7 @@ import (
 type relation struct {
 	name    string   // for SQL, with its schema
 	bare    string   // without schema and quotes
+	listed  string   // as the option tables has it
 	columns []column // without generated ones, which replication does not send
 	key     []column // of its replica identity index, or else its primary key
 }

@@ -12,11 +12,11 @@ import (
 
 	"github.com/jackc/pglogrepl"
 	"github.com/jackc/pgx/v5/pgconn"
-	"github.com/jackc/pgx/v5/pgproto3"
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/broker"
 	"github.com/gstorm/gstorm/connectors/catalog"
+	"github.com/gstorm/gstorm/connectors/internal/capture"
 )
 
 const (
@@ -31,14 +31,22 @@ type change struct {
 	at       pglogrepl.LSN // of its transaction; of an end, the position behind it
 	number   int           // among those of the transaction, from 1
 	half     bool          // it is the delete before an update of the key, which has the same number
-	copied   bool          // it is of the snapshot, and at and number are those of the last change before that
+	copied   bool          // it is of the snapshot or a mark, and at and number are those of the last change before that
 	table    string
 	segments *segments // the snapshot so far
+
+	committed int64         // when the transaction at at has, in microseconds since 1970; 0: unknown
+	read      pglogrepl.LSN // no change is missing before it, and the slot passes neither it nor at; 0: the slot may
+	source    *source
 }
 
 // String implements fmt.Stringer.
 func (c change) String() string {
-	if list := c.segments.all(); c.copied {
+	list := c.segments.all()
+	if c.copied && (len(list) == 0 || list[len(list)-1].Last == nil) {
+		return fmt.Sprintf("table %s, start of the snapshot", c.table)
+	}
+	if c.copied {
 		return fmt.Sprintf("table %s, row %v of the snapshot", c.table, list[len(list)-1].Last)
 	}
 	return fmt.Sprintf("table %s, change %d of transaction %s", c.table, c.number, c.at)
@@ -57,14 +65,22 @@ type changes struct {
 	foreign  bool // the publication is not the spout's own, and may have other tables
 	known    bool // the slot has existed
 	opened   bool // the offset to resume from is known
-	marked   bool // Receive has said where it begins
+	task     *gstorm.TaskContext
 	db       *pgconn.PgConn
-	tables   []*relation
+	tables   []*relation // parents first
+	parents  map[*relation][]*relation
 	sent     change    // the last one that Receive has returned. The server sends earlier ones again after a lost connection
 	snapshot *snapshot // nil: none is open
 	failed   error     // for the next call of Receive
 	offset   groupOffset
 	progress progress
+
+	source    *source         // for the next message
+	shrunk    map[uint32]bool // the parts that have had deletes since their rows were looked for
+	nextWatch time.Time
+	marked    time.Time // when Receive last returned a mark
+	unproven  bool      // see prove. The slot stays where it is, so that a stop repeats. Guarded by streaming
+	diverged  bool      // prove has failed
 
 	published map[uint32]*published
 	begun     pglogrepl.BeginMessage
@@ -75,32 +91,29 @@ type changes struct {
 	told      time.Time
 }
 
-// formats are the settings by which types.go reads values.
-var formats = []string{"DateStyle", "ISO"}
-
 // Connect implements broker.Client.
 func (c *changes) Connect(ctx context.Context, task *gstorm.TaskContext) (err error) {
 	if task.Tasks > 1 {
 		return broker.Permanent(errors.New("only one task can read changes: set the component's parallelism to 1"))
 	}
 	disconnect(c.conn, c.db)
-	c.slot, c.conn, c.snapshot, c.tables = c.slotName(task), nil, nil, nil
+	c.task, c.slot, c.conn, c.snapshot = task, c.slotName(task), nil, nil
 	if c.db, err = connect(ctx, c.values.Text("url"), formats...); err != nil {
 		return err
 	}
-	for _, name := range c.values.Texts("tables") {
-		table, err := describe(ctx, c.db, quote(name))
-		if err != nil {
-			return err
-		}
-		c.tables = append(c.tables, table)
+	// The planner overestimates recursive queries of the catalog, and would compile them each time.
+	if err := exec(ctx, c.db, "SET jit = off"); err != nil {
+		return err
+	}
+	if err := c.describeTables(ctx); err != nil {
+		return err
 	}
 	if !c.opened {
 		if err := c.open(ctx, task); err != nil {
 			return err
 		}
 	}
-	if err := c.prepare(ctx, task); err != nil || len(c.unread()) > 0 {
+	if err := c.resume(ctx); err != nil || len(c.unread()) > 0 {
 		return err
 	}
 	return c.stream(ctx)
@@ -108,7 +121,11 @@ func (c *changes) Connect(ctx context.Context, task *gstorm.TaskContext) (err er
 
 // open finds how far the snapshot is. Without checkpoints the database has that.
 func (c *changes) open(ctx context.Context, task *gstorm.TaskContext) error {
-	if c.snapshots() && !task.Commits {
+	stores, err := c.storesInDatabase(ctx)
+	if err != nil {
+		return err
+	}
+	if stores {
 		text, known, err := c.offset.open(ctx, c.db, task, c.values.Text("url"), c.slot)
 		if known {
 			err = c.Seek(map[string]json.RawMessage{changesPart: json.RawMessage(text)})
@@ -121,42 +138,33 @@ func (c *changes) open(ctx context.Context, task *gstorm.TaskContext) error {
 	c.sent.segments = &segments{slices.DeleteFunc(c.sent.segments.all(), func(s segment) bool {
 		return !slices.ContainsFunc(c.tables, func(table *relation) bool { return table.name == s.Table })
 	})}
-	c.opened = true
+	c.source, c.shrunk, c.opened = cmp.Or(c.source, &source{}), map[uint32]bool{}, true
 	return nil
 }
 
-// stream begins the replication.
-func (c *changes) stream(ctx context.Context) error {
-	conn, err := connect(ctx, c.values.Text("url"), append([]string{"replication", "database"}, formats...)...)
-	if err != nil {
-		return err
+// storesInDatabase reports whether the spout uses the table gstorm_positions. With start: new it does from its first --resnapshot on.
+func (c *changes) storesInDatabase(ctx context.Context) (bool, error) {
+	if c.task.Commits || c.snapshots() || len(capture.Requested(c.task, c.values.Texts("tables"), nil).Tables) > 0 {
+		return !c.task.Commits, nil
 	}
-	err = pglogrepl.StartReplication(ctx, conn, quote(c.slot), 0, pglogrepl.StartReplicationOptions{PluginArgs: []string{"proto_version '1'", `publication_names '"` + c.slot + `"'`}})
-	if err != nil {
-		disconnect(conn)
-		return explain(err)
+	found, err := one(ctx, c.db, "SELECT 1 FROM to_regclass('gstorm_positions') t WHERE has_table_privilege(t, 'SELECT')")
+	if found != nil {
+		found, err = one(ctx, c.db, `SELECT 1 FROM gstorm_positions WHERE "group" = $1 AND position LIKE '%"requests":%'`, c.slot)
 	}
-	c.conn, c.published = conn, map[uint32]*published{}
-	return nil
+	return found != nil, err
 }
 
-// Position implements broker.Log.
-func (c *changes) Position(place fmt.Stringer) any {
-	at := place.(change)
-	return offset{at.at, at.number, at.half, at.segments.all()}
-}
-
-// Seek implements broker.Log.
-func (c *changes) Seek(positions map[string]json.RawMessage) (err error) {
-	var at offset
-	c.known, err = broker.ReadPosition(positions, changesPart, &at)
-	c.sent = change{at: at.At, number: at.Number, half: at.Half, segments: &segments{at.Snapshot}}
-	return err
+// place returns a new place after the last message, for what is not in the log.
+func (c *changes) place() change {
+	at := c.sent
+	at.copied, at.segments = true, &segments{at.segments.all()}
+	return at
 }
 
 // mark returns the message for a place that has no tuple.
 func (c *changes) mark(at change) broker.Message {
-	c.sent = at
+	at.source = c.source
+	c.sent, c.marked = at, time.Now()
 	c.progress.receive(at, true)
 	return broker.Message{Place: at, Part: changesPart, Mark: true}
 }
@@ -177,9 +185,11 @@ func (c *changes) Receive(ctx context.Context) ([]broker.Message, error) {
 }
 
 func (c *changes) receive(ctx context.Context) (messages []broker.Message, err error) {
-	if !c.marked {
-		c.marked = true
-		return []broker.Message{{Place: c.sent, Part: changesPart, Mark: true}}, nil
+	if c.source != c.sent.source {
+		return []broker.Message{c.mark(c.place())}, nil
+	}
+	if len(c.source.Truncates) > 0 {
+		return []broker.Message{c.truncateForSnapshot()}, nil
 	}
 	if c.conn == nil {
 		if tables := c.unread(); len(tables) > 0 {
@@ -187,76 +197,15 @@ func (c *changes) receive(ctx context.Context) (messages []broker.Message, err e
 		}
 		return nil, c.stream(ctx)
 	}
-	for ended := false; len(messages) < atOnce && !(ended && len(messages) > 0); {
-		if err := c.confirmAtTimes(ctx); err != nil {
-			return messages, err
-		}
-		limited, cancel := context.WithTimeout(ctx, confirmEvery)
-		received, err := c.conn.ReceiveMessage(limited)
-		cancel()
-		switch {
-		case ctx.Err() != nil:
-			return nil, ctx.Err()
-		case pgconn.Timeout(err):
-			return messages, nil
-		case err != nil:
-			return messages, err
-		}
-		switch m := received.(type) {
-		case *pgproto3.ErrorResponse:
-			return messages, explain(pgconn.ErrorResponseToPgError(m))
-		case *pgproto3.CopyData:
-			var more []broker.Message
-			ended, more, err = c.read(ctx, m.Data)
-			if messages = append(messages, more...); err != nil {
-				return messages, err
-			}
-		}
+	if err := c.watchAtTimes(ctx); err != nil {
+		return nil, err
 	}
-	return messages, nil
-}
-
-// read reads what the server has sent. ended is true at the end of a transaction.
-func (c *changes) read(ctx context.Context, data []byte) (ended bool, messages []broker.Message, err error) {
-	if data[0] == pglogrepl.PrimaryKeepaliveMessageByteID {
-		alive, err := pglogrepl.ParsePrimaryKeepaliveMessage(data[1:])
-		c.progress.sentAll(alive.ServerWALEnd)
-		return false, nil, err
+	if c.progress.bounded && !c.unproven && time.Since(c.marked) >= confirmEvery && c.progress.sent() > c.sent.read {
+		at := c.place()
+		at.read = c.progress.sent()
+		return []broker.Message{c.mark(at)}, nil
 	}
-	log, err := pglogrepl.ParseXLogData(data[1:])
-	if err != nil {
-		return false, nil, err
-	}
-	parsed, err := pglogrepl.Parse(log.WALData)
-	if err != nil {
-		return false, nil, err
-	}
-	switch m := parsed.(type) {
-	case *pglogrepl.RelationMessage:
-		c.published[m.RelationID], err = c.describe(ctx, m)
-	case *pglogrepl.BeginMessage:
-		c.begun, c.number = *m, 0
-	case *pglogrepl.CommitMessage:
-		c.progress.end(m.TransactionEndLSN)
-		return true, nil, nil
-	case *pglogrepl.InsertMessage:
-		messages, err = c.take(ctx, m.RelationID, broker.Insert, m.Tuple, nil)
-	case *pglogrepl.UpdateMessage:
-		messages, err = c.take(ctx, m.RelationID, broker.Update, m.NewTuple, m.OldTuple)
-	case *pglogrepl.DeleteMessage:
-		messages, err = c.take(ctx, m.RelationID, broker.Delete, m.OldTuple, m.OldTuple)
-	case *pglogrepl.TruncateMessage:
-		for _, id := range m.RelationIDs {
-			if err := c.notePartial(ctx, id, m.RelationIDs); err != nil {
-				return false, messages, err
-			}
-			more, err := c.take(ctx, id, broker.Truncate, nil, nil)
-			if messages = append(messages, more...); err != nil {
-				return false, messages, err
-			}
-		}
-	}
-	return false, messages, err
+	return c.readLog(ctx)
 }
 
 // Settle implements broker.Client. It also answers the server while a slow bolt keeps Receive from being called.
@@ -264,23 +213,17 @@ func (c *changes) Settle(ctx context.Context, handled []fmt.Stringer) error {
 	for _, at := range handled {
 		c.progress.handle(at.(change))
 	}
+	if len(handled) > 0 { // acks follow checkpoints
+		c.progress.checkpointed(handled[len(handled)-1].(change).at)
+	}
 	if c.streaming.TryLock() {
 		_ = c.confirmAtTimes(ctx) // Receive meets the same error
 		c.streaming.Unlock()
 	}
-	if snapshot := c.progress.snapshot(); snapshot != nil {
-		return c.offset.store(ctx, snapshot.text())
+	if at := c.progress.reached(); at.source != nil && c.offset.group != "" {
+		return c.offset.store(ctx, at.groupText())
 	}
 	return nil
-}
-
-// confirmAtTimes tells the server up to where it can forget its log, if that is due.
-func (c *changes) confirmAtTimes(ctx context.Context) error {
-	if c.conn == nil || c.conn.IsClosed() || time.Since(c.told) < confirmEvery {
-		return nil
-	}
-	c.told = time.Now()
-	return pglogrepl.SendStandbyStatusUpdate(ctx, c.conn, pglogrepl.StandbyStatusUpdate{WALWritePosition: c.progress.done()})
 }
 
 // Close implements broker.Client.

@@ -29,9 +29,6 @@ func (r *record) value(name string) (text []byte, has bool) {
 
 // key returns the row's key; nil if its table has none, or the row lacks it.
 func (r *record) key(table *relation) (key []string) {
-	if table == nil {
-		return nil
-	}
 	for _, c := range table.key {
 		text, _ := r.value(c.name)
 		if text == nil {
@@ -44,7 +41,11 @@ func (r *record) key(table *relation) (key []string) {
 
 // json returns the row as an object.
 func (r *record) json() []byte {
-	dst := []byte{'{'}
+	size := len("{}")
+	for i, c := range r.columns {
+		size += len(c.name) + len(r.values[i]) + len(`"":null,`)
+	}
+	dst := append(make([]byte, 0, size), '{')
 	for i, c := range r.columns {
 		if i > 0 {
 			dst = append(dst, ',')
@@ -56,45 +57,6 @@ func (r *record) json() []byte {
 		}
 	}
 	return append(dst, '}')
-}
-
-// published is a table as the server has described it for the changes that follow.
-type published struct {
-	name    string
-	columns []column
-	partial bool      // its last truncate has left other partitions of root alone
-	root    *relation // of the option tables, which is this table or has it as a partition; nil: none
-}
-
-// describe returns the table of a Relation message.
-func (c *changes) describe(ctx context.Context, m *pglogrepl.RelationMessage) (p *published, err error) {
-	p = &published{name: m.RelationName, columns: make([]column, len(m.Columns))}
-	types := dataTypes{}
-	for i, sent := range m.Columns {
-		p.columns[i].name = sent.Name
-		if p.columns[i].dataType, err = types.of(ctx, c.db, sent.DataType); err != nil {
-			return nil, err
-		}
-	}
-	for _, table := range c.tables {
-		found, err := one(ctx, c.db, withChildren+"SELECT 1 FROM tree WHERE oid = $2", table.name, fmt.Sprint(m.RelationID))
-		if found != nil || err != nil {
-			p.root = table
-			return p, err
-		}
-	}
-	return p, nil
-}
-
-// notePartial sets published.partial for one of the tables of a truncate.
-func (c *changes) notePartial(ctx context.Context, id uint32, all []uint32) error {
-	p := c.published[id]
-	if p == nil || p.root == nil {
-		return nil
-	}
-	parts, err := query(ctx, c.db, withChildren+"SELECT oid FROM tree JOIN pg_class USING (oid) WHERE relkind = 'r'", p.root.name)
-	p.partial = slices.ContainsFunc(parts, func(part [][]byte) bool { return !slices.Contains(all, number(part[0])) })
-	return err
 }
 
 // record returns a row of the table. old has the long values that are not in it, with REPLICA IDENTITY FULL.
@@ -139,10 +101,15 @@ func (c *changes) take(ctx context.Context, id uint32, operation string, after, 
 		return nil, fmt.Errorf("the server has not described the table with the id %d", id)
 	}
 	c.number++
-	at := change{at: c.begun.FinalLSN, number: c.number, table: p.name}
-	if p.root == nil && c.foreign || !at.after(c.sent) {
+	at := change{at: c.begun.FinalLSN, number: c.number, committed: c.begun.CommitTime.UnixMicro(), read: c.sent.read}
+	if !at.after(c.sent) {
 		return nil, nil
 	}
+	if p.root == nil {
+		c.skip(p)
+		return nil, nil
+	}
+	at.table = p.root.bare
 	row, old := p.record(after, before), p.record(before, nil)
 	key, oldKey := row.key(p.root), old.key(p.root)
 	copied, err := c.inSnapshot(ctx, p.root, key)
@@ -156,11 +123,17 @@ func (c *changes) take(ctx context.Context, id uint32, operation string, after, 
 	if err == nil && !copied && (split || named && !slices.Contains(metadata, "unchanged")) {
 		err = c.reselect(ctx, p, &row)
 	}
+	if err == nil && !copied {
+		err = c.checkSent(p)
+	}
+	if err == nil {
+		err = c.track(p, operation, copied)
+	}
 	if err != nil {
 		return nil, err
 	}
 	at.segments = c.sent.segments.without(func(s segment) bool {
-		return at.at > s.Until || operation == broker.Truncate && !p.partial && !copied && p.root != nil && s.Table == p.root.name
+		return at.at > s.Until || operation == broker.Truncate && !p.partial && !copied && s.Table == p.root.name
 	})
 	committed := c.begun.CommitTime.UnixMilli()
 	if halfSent := at.at == c.sent.at && at.number == c.sent.number; split && !oldCopied && !halfSent {
@@ -183,6 +156,7 @@ func (c *changes) take(ctx context.Context, id uint32, operation string, after, 
 
 // message returns the message of a change, which counts as sent.
 func (c *changes) message(at change, operation string, timestamp int64, row record, old *record) broker.Message {
+	at.source = c.source
 	m := broker.Message{Data: row.json(), Place: at, Part: changesPart}
 	for _, name := range c.values.Texts("metadata") {
 		var value any
@@ -201,7 +175,7 @@ func (c *changes) message(at change, operation string, timestamp int64, row reco
 			value = list
 		case name == "truncated_partition":
 			if operation == broker.Truncate && old != nil {
-				value = at.table
+				value = string(old.values[0])
 			}
 		case old != nil:
 			object := gstorm.Tuple{Source: &gstorm.Source{Component: at.table}, JSON: fmt.Appendf(nil, "[%s]", old.json())}

@@ -3,6 +3,7 @@ package postgres
 import (
 	"context"
 	"fmt"
+	"log/slog"
 	"slices"
 	"strings"
 
@@ -29,57 +30,43 @@ func (c *changes) slotName(task *gstorm.TaskContext) string {
 // slotMade is the comment of a publication whose slot was made. If the slot is missing later, changes are lost.
 const slotMade = "gstorm reads it by a replication slot of the same name"
 
-// prepare makes the publication of the tables, and the replication slot, in which the server keeps the position.
-func (c *changes) prepare(ctx context.Context, task *gstorm.TaskContext) error {
-	server, err := one(ctx, c.db, "SELECT current_setting('wal_level'), pg_current_wal_insert_lsn()")
+// prepare makes the publication of the tables, and the replication slot, in which the server keeps the position. It returns the OID of the
+// publication, and updates h for a new slot.
+func (c *changes) prepare(ctx context.Context, h *history) (publication uint32, err error) {
+	marked, err := c.publish(ctx, c.task)
 	if err != nil {
-		return err
+		return 0, err
 	}
-	if string(server[0]) != "logical" {
-		return broker.Permanent(fmt.Errorf("the server does not log what changes need: set wal_level = logical in postgresql.conf (it is %s), and start the server again", server[0]))
-	}
-	end, err := pglogrepl.ParseLSN(string(server[1]))
-	if err != nil {
-		return err
-	}
-	marked, err := c.publish(ctx, task)
-	if err != nil {
-		return err
-	}
-	slot, err := one(ctx, c.db, "SELECT coalesce(to_jsonb(s)->>'wal_status', '') FROM pg_replication_slots s WHERE slot_name = $1", c.slot) // new in PostgreSQL 13
-	if err != nil {
-		return err
-	}
-	lost := ""
-	switch {
-	case slot != nil && string(slot[0]) == "lost":
-		lost = "the server has removed changes before they were read, because they took more than max_slot_wal_keep_size"
-	case slot == nil && (marked || c.known):
-		lost = "it was removed, and with it the changes that were not read"
-	case c.sent.at > end:
-		lost = "the server's log ends before the offset, so it is another server, or one from a backup"
-	}
-	if lost != "" {
-		if err := broker.Gap(task, "replication slot "+c.slot, lost); err != nil {
-			return err
-		}
-		c.sent.at, c.sent.number = 0, 0
-	}
-	if slot != nil && lost != "" {
+	if h.unusable {
 		if _, err := one(ctx, c.db, "SELECT pg_drop_replication_slot($1)", c.slot); err != nil {
-			return err
-		}
-		slot = nil
-	}
-	if slot == nil {
-		if _, err := one(ctx, c.db, "SELECT 1 FROM pg_create_logical_replication_slot($1, 'pgoutput')", c.slot); err != nil {
-			return err
+			return 0, err
 		}
 	}
-	if c.known = true; marked || c.foreign {
-		return nil
+	if h.unusable || h.confirmed == 0 {
+		made, err := one(ctx, c.db, "SELECT lsn FROM pg_create_logical_replication_slot($1, 'pgoutput')", c.slot)
+		if err != nil {
+			return 0, err
+		}
+		if h.confirmed, err = pglogrepl.ParseLSN(string(made[0])); err != nil {
+			return 0, err
+		}
 	}
-	return exec(ctx, c.db, "COMMENT ON PUBLICATION "+quote(c.slot)+" IS '"+slotMade+"'")
+	c.known = true
+	if !marked && !c.foreign {
+		if err := exec(ctx, c.db, "COMMENT ON PUBLICATION "+quote(c.slot)+" IS '"+slotMade+"'"); err != nil {
+			return 0, err
+		}
+	}
+	row, err := one(ctx, c.db, "SELECT oid FROM pg_publication WHERE pubname = $1", c.slot)
+	if row == nil {
+		return 0, err
+	}
+	return number(row[0]), nil
+}
+
+// publishedAll reports whether the publication had all four operations at the offset. Its owner may have left some out from the start.
+func (c *changes) publishedAll() bool {
+	return slices.ContainsFunc(c.source.Tables, func(s shape) bool { return len(s.Actions) == 4 })
 }
 
 // withChildren begins a query in which tree has the table $1, its partitions and the tables that inherit from it.
@@ -88,7 +75,7 @@ const withChildren = `WITH RECURSIVE tree(oid) AS (SELECT $1::regclass::oid UNIO
 // publish makes the publication of the tables, unless another role owns it. marked reports whether it has the comment slotMade.
 func (c *changes) publish(ctx context.Context, task *gstorm.TaskContext) (marked bool, err error) {
 	known, err := one(ctx, c.db, `SELECT obj_description(oid, 'pg_publication'), puballtables OR NOT pg_has_role(pubowner, 'USAGE'), pubupdate,
-		(SELECT count(*) FROM pg_publication_rel WHERE prpubid = p.oid) FROM pg_publication p WHERE pubname = $1`, c.slot)
+		(SELECT count(*) FROM pg_publication_rel WHERE prpubid = p.oid), pubinsert AND pubupdate AND pubdelete AND pubtruncate FROM pg_publication p WHERE pubname = $1`, c.slot)
 	if err != nil {
 		return false, err
 	}
@@ -117,6 +104,9 @@ func (c *changes) publish(ctx context.Context, task *gstorm.TaskContext) (marked
 		}
 		return marked, nil
 	}
+	if marked && len(missing) > 0 && len(c.source.Tables) == 0 { // no shapes were stored
+		task.Logger.Warn("the publication lacked tables, because they are new or were replaced: their changes until now are not emitted", slog.String("tables", strings.Join(missing, ", ")))
+	}
 	// The server refuses the application's updates and deletes of a table without a replica identity while they are published.
 	publish := "(publish = 'insert, update, delete, truncate')"
 	if len(keyless) > 0 {
@@ -129,7 +119,7 @@ func (c *changes) publish(ctx context.Context, task *gstorm.TaskContext) (marked
 	}
 	sql := fmt.Sprintf("CREATE PUBLICATION %s FOR TABLE %s WITH %s", name, list, publish)
 	if known != nil {
-		if sql = fmt.Sprintf("ALTER PUBLICATION %s SET TABLE %s", name, list); isTrue(known[2]) == (len(keyless) > 0) && (marked || len(keyless) > 0) {
+		if sql = fmt.Sprintf("ALTER PUBLICATION %s SET TABLE %s", name, list); len(keyless) > 0 && isTrue(known[2]) || len(keyless) == 0 && marked && (!isTrue(known[2]) || !isTrue(known[4]) && c.publishedAll()) {
 			sql = fmt.Sprintf("ALTER PUBLICATION %s SET %s; %s", name, publish, sql)
 		} else if len(missing) == 0 && int(number(known[3])) == len(names) {
 			return marked, nil

@@ -2,7 +2,6 @@ package postgres
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"slices"
 	"strconv"
@@ -81,10 +80,10 @@ func (s *segment) saw(xid uint32, commit pglogrepl.LSN) bool {
 
 // inSnapshot reports whether the snapshot has the effect of the current transaction on a row. key is nil for the whole table.
 func (c *changes) inSnapshot(ctx context.Context, table *relation, key []string) (bool, error) {
-	if table == nil {
-		return false, nil
-	}
 	list := c.sent.segments.of(table.name)
+	if c.snapshot != nil && c.isUnread(table) { // the open transaction will read the rest
+		list = append(list, c.snapshot.segment)
+	}
 	for i, s := range list {
 		saw := s.saw(c.begun.Xid, c.begun.FinalLSN)
 		if saw || key == nil || !slices.ContainsFunc(list[i+1:], func(later segment) bool { return later.saw(c.begun.Xid, c.begun.FinalLSN) }) {
@@ -101,24 +100,40 @@ func (c *changes) inSnapshot(ctx context.Context, table *relation, key []string)
 // unread returns the tables whose snapshot is not done.
 func (c *changes) unread() (tables []*relation) {
 	for _, table := range c.tables {
-		if list := c.sent.segments.of(table.name); c.snapshots() && (len(list) == 0 || list[len(list)-1].Last != nil) {
+		if c.isUnread(table) {
 			tables = append(tables, table)
 		}
 	}
 	return tables
 }
 
+func (c *changes) isUnread(table *relation) bool {
+	if !c.snapshots() && !c.source.shape(table).Resnapshot {
+		return false
+	}
+	list := c.sent.segments.of(table.name)
+	return len(list) == 0 || list[len(list)-1].Last != nil
+}
+
+// untouched reports whether a table's snapshot has not begun.
+func (c *changes) untouched(table *relation) bool {
+	return c.isUnread(table) && len(c.sent.segments.of(table.name)) == 0
+}
+
 func (c *changes) snapshots() bool { return c.values.Text("start") == "first" }
 
 // snapshot is the open transaction of a snapshot.
 type snapshot struct {
-	segment       // Table is that of the segment that it has begun last
-	at      int64 // when it began, in milliseconds since 1970
+	segment               // Table is that of the segment that it has begun last
+	at      int64         // when it began, in milliseconds since 1970
+	flushed pglogrepl.LSN // how far the log was on disk then
+	passed  bool          // the stream has reached a transaction that it has not seen
+	pages   pager
 }
 
 // beginSnapshot begins the transaction that reads some tables.
 func (c *changes) beginSnapshot(ctx context.Context, tables []*relation) error {
-	sql := "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; SET LOCAL row_security = off"
+	sql := "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; SET LOCAL row_security = off; SET LOCAL idle_in_transaction_session_timeout = 0"
 	for _, table := range tables {
 		if len(table.key) == 0 {
 			return broker.Permanent(fmt.Errorf("option start: a snapshot of table %s needs a primary key: add one, or set start: new", table.name))
@@ -132,13 +147,18 @@ func (c *changes) beginSnapshot(ctx context.Context, tables []*relation) error {
 	if err := exec(ctx, c.db, sql); err != nil {
 		return err
 	}
-	row, err := one(ctx, c.db, "SELECT txid_current_snapshot(), pg_current_wal_insert_lsn()")
+	row, err := one(ctx, c.db, "SELECT txid_current_snapshot(), pg_current_wal_insert_lsn(), pg_current_wal_flush_lsn()")
 	if err != nil {
 		return err
 	}
 	c.snapshot = &snapshot{segment: segment{Seen: string(row[0])}, at: time.Now().UnixMilli()}
-	c.snapshot.Until, err = pglogrepl.ParseLSN(string(row[1]))
-	return err
+	if c.snapshot.Until, err = pglogrepl.ParseLSN(string(row[1])); err != nil {
+		return err
+	}
+	if c.snapshot.flushed, err = pglogrepl.ParseLSN(string(row[2])); err != nil {
+		return err
+	}
+	return c.watch(ctx, tables...) // they may have changed before they were locked
 }
 
 // readSnapshot returns the next rows of the first of the tables that are not done.
@@ -147,13 +167,16 @@ func (c *changes) readSnapshot(ctx context.Context, tables []*relation) (message
 		if err := c.beginSnapshot(ctx, tables); err != nil {
 			return nil, err
 		}
+		if c.needsCatchUp(tables) {
+			return nil, c.stream(ctx)
+		}
 	}
 	table, after, where := tables[0], []string(nil), ""
 	key := quoteAll(namesOf(table.key)...)
 	if list := c.sent.segments.of(table.name); len(list) > 0 {
 		after, where = list[len(list)-1].Last, fmt.Sprintf(" WHERE (%s) > %s", key, table.keyParameters(0))
 	}
-	rows, err := query(ctx, c.db, fmt.Sprintf("SELECT %s FROM %s%s ORDER BY %s LIMIT %d", quoteAll(namesOf(table.columns)...), table.name, where, key, atOnce), after...)
+	rows, more, err := c.snapshot.pages.read(ctx, c.db, fmt.Sprintf("SELECT %s FROM %s%s ORDER BY %s", quoteAll(namesOf(table.columns)...), table.name, where, key), after...)
 	if err != nil {
 		return nil, err
 	}
@@ -165,16 +188,19 @@ func (c *changes) readSnapshot(ctx context.Context, tables []*relation) (message
 	upTo := func(last []string) change {
 		s := c.snapshot.segment
 		s.Last = last
-		return change{at: c.sent.at, number: c.sent.number, half: c.sent.half, table: table.bare, segments: &segments{append(slices.Clip(before), s)}, copied: true}
+		at := c.sent
+		at.table, at.segments, at.copied = table.bare, &segments{append(slices.Clip(before), s)}, true
+		return at
 	}
 	for _, texts := range rows {
 		r := record{columns: table.columns, values: texts}
 		messages = append(messages, c.message(upTo(r.key(table)), broker.Insert, c.snapshot.at, r, nil))
 	}
-	if len(rows) == atOnce {
+	if more {
 		return messages, nil
 	}
 	messages = append(messages, c.mark(upTo(nil)))
+	c.snapshot.pages = pager{}
 	if len(tables) == 1 {
 		c.snapshot = nil
 		err = exec(ctx, c.db, "COMMIT")
@@ -182,16 +208,24 @@ func (c *changes) readSnapshot(ctx context.Context, tables []*relation) (message
 	return messages, err
 }
 
-// offset is how a change is stored.
-type offset struct {
-	At       pglogrepl.LSN `json:"at,omitempty"`
-	Number   int           `json:"number,omitempty"`
-	Half     bool          `json:"half,omitempty"`
-	Snapshot []segment     `json:"snapshot,omitempty"`
+// truncateForSnapshot returns the next of the truncates that new snapshots begin with.
+func (c *changes) truncateForSnapshot() broker.Message {
+	next, at := *c.source, c.place()
+	at.table = c.tables[slices.IndexFunc(c.tables, func(table *relation) bool { return table.name == next.Truncates[0] })].bare
+	next.Truncates = next.Truncates[1:]
+	c.source = &next
+	return c.message(at, broker.Truncate, time.Now().UnixMilli(), record{}, nil)
 }
 
-// text returns the segments for the table gstorm_positions.
-func (s *segments) text() string {
-	text, _ := json.Marshal(offset{Snapshot: s.all()}) // it has only texts and numbers
-	return string(text)
+// needsCatchUp reports whether a snapshot of tables may reference rows that only the log has, because their parents were read earlier.
+// The spout then first emits the changes that the snapshot's transaction has seen.
+func (c *changes) needsCatchUp(tables []*relation) bool {
+	return slices.ContainsFunc(tables, func(table *relation) bool {
+		return slices.ContainsFunc(c.parents[table], func(parent *relation) bool { return !c.untouched(parent) })
+	})
+}
+
+// caughtUp reports whether the server has sent all that the snapshot has seen. The end of the log may stay unflushed for long, but not a commit.
+func (s *snapshot) caughtUp(sent pglogrepl.LSN) bool {
+	return s.passed || sent >= s.Until || sent >= s.flushed && time.Since(time.UnixMilli(s.at)) > time.Second
 }

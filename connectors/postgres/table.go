@@ -38,6 +38,7 @@ type table struct {
 	sought bool // by Seek
 	mark   bool // Receive has to say where it begins
 	uuids  bool // the keys are UUIDs
+	pages  pager
 	horizon
 	last     string // key of the last row that was read; empty: none
 	complete string // key up to which the table is complete; empty: it has no rows
@@ -150,10 +151,12 @@ func (t *table) begin(ctx context.Context, task *gstorm.TaskContext) error {
 
 // highest returns the highest visible key; empty: there are no rows.
 func (t *table) highest(ctx context.Context) (string, error) {
-	found, err := one(ctx, t.reader, fmt.Sprintf(`SELECT r.%[1]s::text FROM %[2]s r WHERE r.%[1]s IS NOT NULL ORDER BY r.%[1]s DESC LIMIT 1`, quoteAll(t.values.Text("key")), quote(t.values.Text("table"))))
-	if found == nil {
+	top := pager{limit: 1}
+	rows, _, err := top.read(ctx, t.reader, fmt.Sprintf(`SELECT r.%[1]s::text FROM %[2]s r WHERE r.%[1]s IS NOT NULL ORDER BY r.%[1]s DESC`, quoteAll(t.values.Text("key")), quote(t.values.Text("table"))))
+	if len(rows) == 0 {
 		return "", err
 	}
+	found := rows[0]
 	if t.uuids && strings.ContainsRune("1345", rune(found[0][len("xxxxxxxx-xxxx-")])) { // the version
 		return "", t.refuse(unorderedUUIDs)
 	}
@@ -194,24 +197,22 @@ func (t *table) Receive(ctx context.Context) ([]broker.Message, error) {
 // read reads rows behind the last one.
 func (t *table) read(ctx context.Context) ([]broker.Message, error) {
 	name, key := t.values.Text("table"), quoteAll(t.values.Text("key"))
-	after, parameters := "", [][]byte{[]byte(t.complete)}
+	after, parameters := "", []string{t.complete}
 	if t.last != "" {
-		after, parameters = fmt.Sprintf(" AND %s > $2", key), append(parameters, []byte(t.last))
+		after, parameters = fmt.Sprintf(" AND %s > $2", key), append(parameters, t.last)
 	}
-	result := t.reader.ExecParams(ctx, fmt.Sprintf("SELECT r.%s::text, row_to_json(r.*)::text FROM (SELECT * FROM %s WHERE %s <= $1%s ORDER BY %s LIMIT %d) r",
-		key, quote(name), key, after, key, atOnce), parameters, nil, nil, nil).Read()
-	if result.Err != nil {
-		return nil, explain(result.Err)
+	rows, more, err := t.pages.read(ctx, t.reader, fmt.Sprintf("SELECT r.%[1]s::text, row_to_json(r.*)::text FROM %[2]s r WHERE %[1]s <= $1%[3]s ORDER BY r.%[1]s", key, quote(name), after), parameters...)
+	if err != nil {
+		return nil, err
 	}
-	if len(result.Rows) < atOnce {
-		t.last = t.complete
-	} else {
-		t.last = string(result.Rows[atOnce-1][0])
+	t.last = t.complete
+	if more {
+		t.last = string(rows[len(rows)-1][0])
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	messages := make([]broker.Message, len(result.Rows))
-	for i, r := range result.Rows {
+	messages := make([]broker.Message, len(rows))
+	for i, r := range rows {
 		t.rows.Receive(string(r[0]))
 		messages[i] = broker.Message{Data: r[1], Place: row{name, string(r[0])}, Part: name}
 	}

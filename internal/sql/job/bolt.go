@@ -196,7 +196,7 @@ func (q *query) push(t *gstorm.Tuple, mark int64) (input int, result []operator.
 		case "truncate":
 			if partition, _ := t.Value(truncatedPartition); partition != nil { // other sources lack the field
 				return input, nil, false, badtuple.Mark(fmt.Errorf("only the partition %v of %s was truncated, and it is unknown which rows it had, "+
-					"so the query still has them: reset the state of the source and the query, and use DELETE in future", partition, table.Name.Text))
+					"so the query still has them: start with --resnapshot for its table, and use DELETE in future", partition, table.Name.Text))
 			}
 			change.Sign = 0
 		}

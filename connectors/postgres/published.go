@@ -1,0 +1,150 @@
+package postgres
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"slices"
+	"time"
+
+	"github.com/jackc/pglogrepl"
+
+	"github.com/gstorm/gstorm/connectors/broker"
+	"github.com/gstorm/gstorm/connectors/internal/capture"
+)
+
+// published is a table as the server has described it for the changes that follow.
+type published struct {
+	oid     uint32
+	name    string
+	columns []column
+	partial bool      // its last truncate has left rows in other partitions of root
+	root    *relation // of the option tables, which is this table or has it as a partition; nil: none
+	tracked *source   // in which its partition is known to have rows
+	checked bool      // by checkSent
+	stray   bool      // it is in the spout's publication, but no part of a captured table, and that was not logged yet
+}
+
+// visibleWithin limits the wait for a commit that is in the log to show in the catalog. It may wait for a synchronous standby.
+const visibleWithin = 2 * time.Second
+
+// describe returns the table of a Relation message. The server sends one before the first change after DDL, so this is where the spout stops in time.
+func (c *changes) describe(ctx context.Context, m *pglogrepl.RelationMessage) (p *published, err error) {
+	if err := c.awaitVisible(ctx); err != nil {
+		return nil, err
+	}
+	suspects, err := c.suspects(ctx, m)
+	if err != nil {
+		return nil, err
+	}
+	if err := c.watch(ctx, suspects...); err != nil {
+		return nil, err
+	}
+	p = &published{oid: m.RelationID, name: m.RelationName, columns: make([]column, len(m.Columns)), root: c.rootOf(m.RelationID)}
+	if p.root == nil {
+		p.stray = !c.foreign
+		return p, nil
+	}
+	if part := c.source.shape(p.root).part(p.oid); part != nil && part.Gone != 0 && part.Name != p.name { // it was swapped out before these changes
+		p.root = nil
+		return p, nil
+	}
+	types := dataTypes{}
+	for i, sent := range m.Columns {
+		p.columns[i].name = sent.Name
+		if p.columns[i].dataType, err = types.of(ctx, c.db, sent.DataType); err != nil {
+			return nil, err
+		}
+	}
+	return p, nil
+}
+
+// suspects returns the captured tables that the table of a Relation message may be, or be a part of.
+func (c *changes) suspects(ctx context.Context, m *pglogrepl.RelationMessage) ([]*relation, error) {
+	if root := c.rootOf(m.RelationID); root != nil {
+		return []*relation{root}, nil
+	}
+	child, err := one(ctx, c.db, "SELECT 1 FROM pg_inherits WHERE inhrelid = $1", fmt.Sprint(m.RelationID))
+	return slices.DeleteFunc(slices.Clone(c.tables), func(table *relation) bool { return child == nil && table.bare != m.RelationName }), err
+}
+
+// awaitVisible waits until queries see the current transaction. The server sends it as soon as its commit is in the log, which is earlier.
+func (c *changes) awaitVisible(ctx context.Context) error {
+	for begin := time.Now(); time.Since(begin) < visibleWithin; {
+		running, err := one(ctx, c.db, "SELECT 1 FROM pg_locks WHERE transactionid = $1::xid", fmt.Sprint(c.begun.Xid))
+		if running == nil {
+			return err
+		}
+		if err := broker.Wait(ctx, soon); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// rootOf returns the captured table that the table with an OID is, or is a part of in the current transaction; nil: none.
+func (c *changes) rootOf(oid uint32) (root *relation) {
+	for _, table := range c.tables {
+		s := c.source.shape(table)
+		switch part := s.part(oid); {
+		case s.OID == oid, part != nil && part.Gone == 0:
+			return table
+		case part != nil && c.begun.FinalLSN < part.Gone:
+			root = table
+		}
+	}
+	return root
+}
+
+// skip logs once that the changes of a stray table are not emitted.
+func (c *changes) skip(p *published) {
+	if p.stray {
+		p.stray = false
+		c.task.Logger.Warn("changes are skipped, because their table is no longer one of the option tables or a partition of one", slog.String("table", p.name))
+	}
+}
+
+// checkSent stops the spout if changes lack a column of the option fields that the catalog has, for example because it had another name for a while.
+func (c *changes) checkSent(p *published) error {
+	if p.checked {
+		return nil
+	}
+	p.checked = true
+	for _, name := range c.values.Texts("fields") {
+		a := c.source.shape(p.root).column(name)
+		if a != nil && !a.Dropped && c.begun.FinalLSN > a.Since && !slices.Contains(namesOf(p.columns), name) {
+			return capture.Stop(c.task, "changes lack the column "+name+", because it had another name or is not published", p.root.listed)
+		}
+	}
+	return nil
+}
+
+// truncate returns the messages of a truncate of the tables with some OIDs, children first.
+func (c *changes) truncate(ctx context.Context, oids []uint32) (messages []broker.Message, err error) {
+	if len(oids) > 1 && c.snapshot == nil { // foreign keys may be new
+		if err := c.orderTables(ctx); err != nil {
+			return nil, err
+		}
+	}
+	rank := map[uint32]int{}
+	for _, oid := range oids {
+		p := c.published[oid]
+		if p == nil || p.root == nil {
+			continue
+		}
+		s := c.source.shape(p.root)
+		rank[oid] = slices.Index(c.tables, p.root)
+		p.partial = s.part(oid) != nil && slices.ContainsFunc(s.Parts, func(other part) bool {
+			return (other.Filled || other.OID == s.OID) && other.Gone == 0 && !slices.Contains(oids, other.OID)
+		})
+	}
+	slices.SortStableFunc(oids, func(a, b uint32) int { return rank[b] - rank[a] })
+	for _, oid := range oids {
+		more, err := c.take(ctx, oid, broker.Truncate, nil, nil)
+		messages = append(messages, more...)
+		if err != nil {
+			return messages, err
+		}
+	}
+	return messages, nil
+}

@@ -1,0 +1,114 @@
+package postgres
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"log/slog"
+	"slices"
+
+	"github.com/gstorm/gstorm/connectors/broker"
+	"github.com/gstorm/gstorm/connectors/internal/capture"
+)
+
+// describeTables finds the tables of the option tables, and orders them parents first.
+func (c *changes) describeTables(ctx context.Context) error {
+	c.tables = nil
+	for _, name := range c.values.Texts("tables") {
+		table, err := describe(ctx, c.db, quote(name))
+		if broker.IsPermanent(err) && c.known {
+			return fmt.Errorf("table %s: %w. If it was dropped or renamed, change the option tables, or create it and start with --resnapshot %[1]s or --accept-loss", name, err)
+		}
+		if err != nil {
+			return err
+		}
+		table.listed = name
+		c.tables = append(c.tables, table)
+	}
+	return c.orderTables(ctx)
+}
+
+func (c *changes) orderTables(ctx context.Context) (err error) {
+	c.parents, err = references(ctx, c.db, c.tables)
+	c.tables = capture.ParentsFirst(c.tables, c.parents)
+	return err
+}
+
+// resume checks that the server and the tables are those of the offset, and prepares the slot and new snapshots. It changes nothing before all
+// checks have passed, so a stop repeats after a restart.
+func (c *changes) resume(ctx context.Context) error {
+	request := capture.Requested(c.task, c.values.Texts("tables"), c.source.Requests)
+	named := slices.DeleteFunc(slices.Clone(c.tables), func(table *relation) bool { return !slices.Contains(request.Tables, table.listed) })
+	again := capture.WithReferencing(named, c.tables, c.parents)
+	h, err := c.readHistory(ctx)
+	if err == nil && h.broken != "" && len(again) < len(c.tables) {
+		err = capture.Stop(c.task, h.broken, c.values.Texts("tables")...)
+	}
+	if err != nil {
+		return err
+	}
+	next := source{System: h.SystemID, Timeline: h.Timeline, Requests: request.Record(c.source.Requests), Tables: make([]shape, len(c.tables))}
+	afresh := make([]bool, len(c.tables))
+	for i, table := range c.tables {
+		if next.Tables[i], afresh[i], err = c.examine(ctx, table, slices.Contains(again, table)); err != nil {
+			return err
+		}
+	}
+	if next.Publication, err = c.prepare(ctx, &h); err != nil {
+		return err
+	}
+	for i, table := range c.tables {
+		now := &next.Tables[i]
+		prepared, err := c.readShape(ctx, table)
+		if err != nil {
+			return err
+		}
+		now.Entry, now.Actions = prepared.Entry, prepared.Actions
+		if err := c.adopt(ctx, cmp.Or(c.source.shape(table), &shape{}), now, afresh[i] || h.broken != ""); err != nil {
+			return err
+		}
+		if slices.Contains(again, table) || slices.Contains(c.source.Truncates, table.name) {
+			now.Resnapshot, next.Truncates = true, slices.Insert(next.Truncates, 0, table.name)
+		}
+	}
+	for _, table := range again {
+		c.task.Logger.Info("taking a new snapshot", slog.String("table", table.listed), slog.Bool("because_of_foreign_key", !slices.Contains(named, table)))
+	}
+	c.source = &next
+	c.resumeAt(h, h.broken != "" || len(again) == len(c.tables))
+	return nil
+}
+
+// examine returns the shape of a table, unless that stops the spout. again is true if it gets a new snapshot; afresh is for adopt.
+func (c *changes) examine(ctx context.Context, table *relation, again bool) (now shape, afresh bool, err error) {
+	if again && len(table.key) == 0 {
+		return now, false, broker.Permanent(fmt.Errorf("--resnapshot: a snapshot of table %s needs a primary key: add one", table.name))
+	}
+	if now, err = c.readShape(ctx, table); err != nil {
+		return now, false, err
+	}
+	was := c.source.shape(table)
+	afresh = again || was == nil || c.untouched(table)
+	if !afresh {
+		if afresh, err = c.judge(ctx, table, was, &now); err != nil {
+			return now, false, err
+		}
+	}
+	return now, afresh, c.checkFields(table, nil, &now)
+}
+
+// resumeAt sets the offset for a new connection. With forget it is the slot's position, because the former one may be from another history.
+func (c *changes) resumeAt(h history, forget bool) {
+	kept := &segments{slices.DeleteFunc(slices.Clone(c.sent.segments.all()), func(s segment) bool { return slices.Contains(c.source.Truncates, s.Table) })}
+	if forget {
+		c.sent, kept = change{}, kept.without(func(segment) bool { return true })
+	}
+	c.sent.segments = kept
+	if c.progress.bounded {
+		c.sent.read = max(c.sent.read, h.confirmed)
+	} else {
+		c.sent.read = 0
+	}
+	c.progress.resume(h.confirmed, forget)
+	c.unproven, c.diverged = c.sent.at >= h.confirmed, false
+}

@@ -1,0 +1,182 @@
+package postgres
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"reflect"
+	"slices"
+	"time"
+
+	"github.com/gstorm/gstorm/connectors/broker"
+	"github.com/gstorm/gstorm/connectors/internal/capture"
+)
+
+const (
+	// watchEvery is the shortest interval between two comparisons of all tables with the catalog.
+	watchEvery = time.Second
+	// watchShare lengthens that interval for large catalogs, to so many times the duration of a comparison.
+	watchShare = 100
+	// watchAtLeastEvery is the longest interval.
+	watchAtLeastEvery = 10 * time.Second
+)
+
+// watchAtTimes compares all tables with the catalog, if that is due. DDL sends nothing, and neither does a table that is not published.
+func (c *changes) watchAtTimes(ctx context.Context) error {
+	begin := time.Now()
+	if c.snapshot != nil || begin.Before(c.nextWatch) {
+		return nil
+	}
+	err := c.watch(ctx, c.tables...)
+	c.nextWatch = time.Now().Add(min(max(watchEvery, watchShare*time.Since(begin)), watchAtLeastEvery))
+	return err
+}
+
+// watch compares tables with the catalog. It stops the spout, or adopts their new shapes.
+func (c *changes) watch(ctx context.Context, tables ...*relation) error {
+	for _, table := range tables {
+		was := c.source.shape(table)
+		now, err := c.readShape(ctx, table)
+		if err != nil {
+			return err
+		}
+		accepted, err := c.judge(ctx, table, was, &now)
+		if err != nil {
+			return err
+		}
+		if cause := identityDrift(was, &now); cause != "" { // Connect publishes it again
+			return fmt.Errorf("table %s: %s", table.listed, cause)
+		}
+		if err := c.checkFields(table, was, &now); err != nil {
+			return err
+		}
+		if err := c.adopt(ctx, was, &now, accepted); err != nil {
+			return err
+		}
+		if !reflect.DeepEqual(was.Columns, now.Columns) {
+			described, err := describe(ctx, c.db, table.name)
+			if err != nil {
+				return err
+			}
+			table.columns, table.key = described.columns, described.key
+		}
+		now.at = was.at
+		if !reflect.DeepEqual(was, &now) {
+			c.source = c.source.with(now)
+		}
+	}
+	return nil
+}
+
+// judge stops the spout if a table has drifted. accepted is true if it has, and the user accepts that.
+func (c *changes) judge(ctx context.Context, table *relation, was, now *shape) (accepted bool, err error) {
+	cause := identityDrift(was, now)
+	if cause == "" {
+		cause, err = c.partDrift(ctx, was, now)
+	}
+	if cause == "" && err == nil {
+		cause, err = c.columnDrift(ctx, was, now)
+		if cause != "" && err == nil && !c.snapshots() {
+			c.task.Logger.Warn("existing rows have changed, and no changes are emitted for that", slog.String("table", table.listed), slog.String("cause", cause))
+			return false, nil
+		}
+	}
+	if cause == "" || err != nil {
+		return false, err
+	}
+	return true, capture.Stop(c.task, cause, table.listed)
+}
+
+// checkFields returns an error if the option fields names a column that would always be null. was is nil on connecting.
+func (c *changes) checkFields(table *relation, was, now *shape) error {
+	fields := c.values.Texts("fields")
+	for _, a := range now.Columns {
+		switch {
+		case !a.Generated:
+		case slices.Contains(fields, a.Name):
+			return broker.Permanent(fmt.Errorf("option fields: the column %s of table %s is generated, and the server does not send its values: remove it, and compute it in the topology or the copy", a.Name, table.listed))
+		case len(fields) == 0 && (was == nil || was.column(a.Name) == nil || !was.column(a.Name).Generated):
+			c.task.Logger.Warn("a generated column is not emitted, because the server does not send its values: compute it in the topology or the copy", slog.String("table", table.listed), slog.String("column", a.Name))
+		}
+	}
+	for _, name := range fields {
+		// With several tables, fields can have the columns of all.
+		elsewhere := slices.ContainsFunc(c.tables, func(other *relation) bool { return other != table && slices.Contains(namesOf(other.columns), name) })
+		if now.column(name) == nil && !elsewhere {
+			return broker.Permanent(fmt.Errorf("option fields: table %s has no column %q: remove it, or use its new name", table.listed, name))
+		}
+	}
+	return nil
+}
+
+// adopt completes a shape from the catalog with what only the spout knows. afresh is true if the table's rows do not follow from was and the log.
+func (c *changes) adopt(ctx context.Context, was, now *shape, afresh bool) (err error) {
+	now.Resnapshot = was.Resnapshot
+	for i := range now.Columns {
+		a := &now.Columns[i]
+		a.Since = now.at
+		if old := was.column(a.Name); old != nil && old.Number == a.Number && !old.Generated && !afresh {
+			a.Since = old.Since
+		}
+	}
+	for _, old := range was.Columns {
+		if !afresh && !slices.ContainsFunc(now.Columns, func(a attribute) bool { return a.Name == old.Name || a.Number == old.Number }) {
+			old.Dropped = true
+			now.Columns = append(now.Columns, old)
+		}
+	}
+	for i := range now.Parts {
+		p := &now.Parts[i]
+		old := was.part(p.OID)
+		p.Filled = p.continues(old) && old.Filled
+		if p.OID != now.OID && (afresh || p.Filled && c.shrunk[p.OID]) {
+			if p.Filled, err = now.hasRows(ctx, c.db, p.OID, "true"); err != nil {
+				return err
+			}
+			delete(c.shrunk, p.OID)
+		}
+	}
+	for _, old := range was.Parts {
+		if old.Gone == 0 {
+			old.Gone = now.at
+		}
+		if now.part(old.OID) == nil && old.Gone >= c.progress.done() {
+			old.Accepted = old.Accepted || afresh
+			now.Parts = append(now.Parts, old)
+		}
+	}
+	return nil
+}
+
+// track notes which partitions have rows, because a dropped one can't be asked. copied is true if the snapshot has the change.
+func (c *changes) track(p *published, operation string, copied bool) error {
+	if operation == broker.Delete {
+		c.shrunk[p.oid] = true
+	}
+	fills := operation == broker.Insert
+	if fills && p.tracked == c.source || !fills && (operation != broker.Truncate || copied) {
+		return nil
+	}
+	table, changed := *c.source.shape(p.root), false
+	table.Parts = slices.Clone(table.Parts)
+	viaRoot := p.oid == table.OID && table.part(p.oid) == nil // publish_via_partition_root hides the partition
+	for i := range table.Parts {
+		switch part := &table.Parts[i]; {
+		case part.OID == table.OID, part.OID != p.oid && !viaRoot, part.Accepted:
+		case part.Gone != 0 && fills && c.begun.FinalLSN < part.Gone:
+			if err := capture.Stop(c.task, lostPartition(part.Name), p.root.listed); err != nil {
+				return err
+			}
+			part.Accepted, changed = true, true
+		case part.Filled != fills:
+			part.Filled, changed = fills, true
+		}
+	}
+	if changed {
+		c.source = c.source.with(table)
+	}
+	if fills {
+		p.tracked = c.source
+	}
+	return nil
+}
