@@ -24,10 +24,10 @@ func Definitions() []catalog.Definition {
 	return []catalog.Definition{spoutDefinition(), changesDefinition(), boltDefinition()}
 }
 
-// rowOptions are the options of the spouts about what they emit.
-func rowOptions() []catalog.Option {
+// rowOptions are the options of the spouts about what they emit. missing says what a name without a column does.
+func rowOptions(missing string) []catalog.Option {
 	return []catalog.Option{
-		{Name: "fields", Type: catalog.Texts, Doc: "the columns whose values are emitted as fields of these names; a missing one gives null. Without it, the field `value` has an object of all"},
+		{Name: "fields", Type: catalog.Texts, Doc: "the columns whose values are emitted as fields of these names; " + missing + ". Without it, the field `value` has an object of all"},
 		line.OnError("a row whose values are nested too deep for a tuple"),
 	}
 }
@@ -46,13 +46,13 @@ func changesDefinition() catalog.Definition {
 			{Name: "tables", Type: catalog.Texts, Required: true, Doc: "names of the tables, also with their schemas"},
 			{Name: "group", Type: catalog.Text, Doc: "name of the replication slot and the publication, which the spout creates unless the tables' owner has; without it, `gstorm_TOPOLOGY_COMPONENT`"},
 			{Name: "start", Type: catalog.Text, Default: startNew, Choices: []string{"first", startNew}, Doc: "`first`: a snapshot of each table as inserts, then its changes; `new`: only the changes after the first start"},
-			broker.MetadataOption(changeFields, ". `operation` is `insert`, `update`, `delete` or `truncate`; `timestamp` is that of the commit, in milliseconds since 1970. "+
-				"`old` is the row before an update or delete, as far as the server sends it: all with `REPLICA IDENTITY FULL`, otherwise a key that changes. For a truncate that leaves other partitions alone it is `{\"partition\": NAME}`, and `truncated_partition` is the name. Without `old`, an update of the key is emitted as a delete and an update. "+
+			broker.MetadataOption(changeFields, ". `operation` is `insert`, `update`, `delete` or `truncate`; `table` is the name without its schema, also for rows of a partition; `timestamp` is that of the commit, in milliseconds since 1970. "+
+				"`old` is the row before an update or delete, as far as the server sends it: all with `REPLICA IDENTITY FULL`, otherwise a key that changes. For a truncate that leaves rows in other partitions it is `{\"partition\": NAME}`, and `truncated_partition` is the name. Without `old`, an update of the key is emitted as a delete and an update. "+
 				"`unchanged` lists the long (TOAST) values that an update has not sent. Without it they are missing in `value`, and for `fields` they are read from the table as it is now"),
-		}, rowOptions()),
+		}, rowOptions("a generated one, or one that no table has, is an error")),
 		Streams: []catalog.Stream{{Name: "default", Fields: "those of `fields`, or `value`, then those of `metadata`", Doc: "each change: the columns that `fields` names, or an object of all"},
 			line.DescribeErrors("`message`, `error`, then those of `metadata`", "invalid changes, with `on_error: emit`")},
-		Promise: broker.Promise + broker.LogPromise + " A replication slot that was removed or has lost changes is an error.",
+		Promise: broker.Promise + broker.LogPromise + " The spout [stops](docs/guides/cdc-postgresql.md) if the changes no longer add up to a table, for example after a swap, a restore or the loss of the replication slot.",
 		Example: `{url: "postgres://localhost/shop", tables: orders, fields: [id, amount], metadata: operation}`,
 		Make: func(v catalog.Values, _ []gstorm.Fields) (catalog.Made, error) {
 			rows := maps.Clone(v)
@@ -74,7 +74,7 @@ func spoutDefinition() catalog.Definition {
 			{Name: "group", Type: catalog.Text, Doc: "name under which the offset is stored; the default is `TOPOLOGY-COMPONENT`"},
 			broker.StartOption("where a new group begins: at the `first` row, or at `new` ones"),
 			{Name: "every", Type: catalog.Seconds, Default: 1, Doc: "interval between polls for new rows"},
-		}, rowOptions()),
+		}, rowOptions("a missing one gives null")),
 		Streams: []catalog.Stream{{Name: "default", Fields: "those of `fields`, or `value`", Doc: "each row: the columns that `fields` names, or an object of all. Values are as PostgreSQL writes them in JSON"},
 			line.DescribeErrors("`message`, `error`", "invalid rows, with `on_error: emit`")},
 		Promise: broker.Promise + broker.LogPromise,
