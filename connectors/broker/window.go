@@ -35,8 +35,28 @@ func newWindow(config gstorm.Config) window {
 
 // take counts a message, and returns the bytes to release when it is acked.
 func (w *window) take(m *Message) int {
-	bytes := max(0, len(m.Data)-narrow)
+	if w.size == 0 {
+		return 0
+	}
+	bytes := max(0, len(m.Data)+stringBytes(m.Values...)+stringBytes(m.Extra...)-narrow)
 	w.used += bytes
+	return bytes
+}
+
+// stringBytes returns the length of all strings in values that a client has decoded.
+func stringBytes(values ...any) (bytes int) {
+	for _, value := range values {
+		switch v := value.(type) {
+		case string:
+			bytes += len(v)
+		case []any:
+			bytes += stringBytes(v...)
+		case map[string]any:
+			for _, member := range v {
+				bytes += stringBytes(member)
+			}
+		}
+	}
 	return bytes
 }
 
