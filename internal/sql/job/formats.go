@@ -39,16 +39,16 @@ func (c *compiler) messageFormat(t *syntax.Table, o options, reading bool) {
 			o["message_type"] = text[strings.LastIndexAny(text, ".$")+1:]
 		case "url", "schema-registry.url":
 			o["registry"] = text
-case "schema", "schema-registry.schema":
-o["schema"] = text
-case "bearer-auth.token":
-o["registry_token"] = text
-case "bearer-auth.credentials-source":
-if text != "STATIC_TOKEN" {
-syntax.Fail(t.Name.At, "%s can only be STATIC_TOKEN", name)
-}
-case "ssl.truststore.location", "ssl.truststore.password", "ssl.keystore.location", "ssl.keystore.password":
-syntax.Fail(t.Name.At, "the option %s is not supported: name PEM files with 'registry_tls_ca', 'registry_tls_cert' and 'registry_tls_key'", name)
+		case "schema", "schema-registry.schema":
+			o["schema"] = text
+		case "bearer-auth.token":
+			o["registry_token"] = text
+		case "bearer-auth.credentials-source":
+			if text != "STATIC_TOKEN" {
+				syntax.Fail(t.Name.At, "%s can only be STATIC_TOKEN", name)
+			}
+		case "ssl.truststore.location", "ssl.truststore.password", "ssl.keystore.location", "ssl.keystore.password":
+			syntax.Fail(t.Name.At, "the option %s is not supported: name PEM files with 'registry_tls_ca', 'registry_tls_cert' and 'registry_tls_key'", name)
 		case "subject", "schema-registry.subject":
 			if !reading {
 				o["schema_subject"] = text
@@ -69,9 +69,9 @@ syntax.Fail(t.Name.At, "the option %s is not supported: name PEM files with 'reg
 	if format == "protobuf" && o["schema"] == nil && o["registry"] == nil {
 		syntax.Fail(t.Name.At, "the format protobuf can't read classes of Java: add the option 'schema' with a .proto file or a descriptor set, or 'registry'")
 	}
-if !reading && o["registry"] != nil { // the reader's schema is for the queries that read the table
-delete(o, "schema")
-}
+	if !reading && o["registry"] != nil { // the reader's schema is for the queries that read the table
+		delete(o, "schema")
+	}
 	if file := o.text("schema"); file != "" && !strings.ContainsAny(file, `{["$`) {
 		o["schema"] = c.env.path(file, false)
 	}

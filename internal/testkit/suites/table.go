@@ -10,7 +10,7 @@ var table = []suite{
 	{
 		name: "unit", level: quick, short: true,
 		packages: "e2e/cli host e2e/operations spec connectors/kafka ...",
-		except: `e2e/corpus e2e/cluster e2e/dist e2e/ec2 e2e/faults e2e/notebook e2e/preload e2e/rails e2e/storm cluster/chaos ui/page
+		except: `e2e/copies e2e/corpus e2e/cluster e2e/dist e2e/ec2 e2e/faults e2e/notebook e2e/preload e2e/rails e2e/storm cluster/chaos ui/page
 			connectors/amqp connectors/mqtt connectors/mysql connectors/nats connectors/postgres connectors/redis`,
 		setup: unitSetup, optional: "prometheus",
 	},
@@ -62,7 +62,7 @@ var table = []suite{
 	},
 	{
 		name: "servers", level: slow, setup: "libraries duckdb pyarrow protobuf", optional: "servers",
-		packages: "connectors/mysql connectors/amqp connectors/nats connectors/postgres connectors/redis connectors/mqtt",
+		packages: "connectors/mysql e2e/copies connectors/amqp connectors/nats connectors/postgres connectors/redis connectors/mqtt",
 		depends:  "connectors/broker connectors/catalog connectors/codec connectors/connectortest connectors/internal connectors/line",
 	},
 	{
@@ -104,7 +104,7 @@ const unitSetup = "libraries rspec minitest pytest duckdb pyarrow protobuf"
 const pure = `adapters/flux adapters/javascript adapters/python adapters/ruby bench/kafka bench/kills bench/nexmark spec
 	cluster/backup cluster/control cluster/diff cluster/fsm cluster/internal/replicas cluster/leader cluster/lease cluster/schedule cluster/settings cluster/statistics
 	connectors/board/sheet connectors/catalog connectors/internal/columnar connectors/internal/protobuf connectors/parquet
-	e2e/bench e2e/corpus e2e/dist e2e/ec2 e2e/endings e2e/kubernetes e2e/manual e2e/nomad e2e/notebook e2e/rails
+	e2e/bench e2e/copies e2e/corpus e2e/dist e2e/ec2 e2e/endings e2e/kubernetes e2e/manual e2e/nomad e2e/notebook e2e/rails
 	host/acker host/commit host/progress host/retry host/route host/session
 	host/internal/native host/internal/process host/internal/redelivery host/internal/report host/internal/sink host/internal/stored host/internal/tree
 	internal/cli/app internal/cli/cluster internal/cli/deploy/workload internal/cli/develop internal/cli/scaffold internal/cli/source internal/cloud/fleet
