@@ -428,6 +428,7 @@ func (a *adviser) component(c *ComponentView) {
 		if !a.resting() {
 			a.exam.SourceLag(examined, a.slow, a.faster)
 		}
+		a.exam.SourceRetention(examined)
 		a.exam.IdlePartition(examined)
 		a.waits(c)
 	}

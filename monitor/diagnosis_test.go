@@ -136,6 +136,12 @@ func TestAlertsOverTime(t *testing.T) {
 			}
 		}
 	}
+	retains := func(limit int) func(int, *stats.Snapshot) { // 10 MiB more each second, until the second 300
+		return func(second int, s *stats.Snapshot) {
+			s.Metrics = append(s.Metrics, stats.Metric{Component: "queue", Name: "retained_bytes", Value: fmt.Append(nil, second%300*10<<20)},
+				stats.Metric{Component: "queue", Name: "retained_bytes_limit", Value: fmt.Append(nil, limit)})
+		}
+	}
 	for name, c := range map[string]struct {
 		shop
 		seconds int
@@ -160,6 +166,8 @@ func TestAlertsOverTime(t *testing.T) {
 			"12 memory: a worker is near the heap size at which it ends: it uses 90.0 MiB of 100 MiB"}},
 		"a process leaks": {shop{arriving: steady(100), change: func(second int, s *stats.Snapshot) { s.Tasks[1].Memory = uint64(second) << 20 }}, 300, []string{
 			"…memory: the memory of count keeps growing: at this rate its machine or container runs out of memory in 1 h"}},
+		"a server retains its log": {shop{arriving: steady(100), change: retains(-1)}, 400, []string{"266 source-retention: …its disk can fill up", "…source-retention, after"}},
+		"up to a limit":            {shop{arriving: steady(100), change: retains(1 << 30)}, 200, []string{"112 source-retention: …the server removes unread changes"}},
 		"timestamps of whole minutes": {shop{arriving: steady(100), change: func(second int, s *stats.Snapshot) {
 			minute := begin.Add(time.Duration(second) * time.Second).Truncate(time.Minute)
 			s.Tasks[0].Time.Reached, s.Tasks[1].Time.Reached, s.Tasks[1].Time.Moved = minute, minute, minute

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"sync"
 	"time"
 
 	"github.com/gstorm/gstorm"
@@ -16,6 +17,25 @@ type logSpout struct {
 	*Spout
 	log   Log
 	begin func() // begins to receive messages; nil: it was called
+
+	endMeasuring func() // nil: the log is no measurer
+}
+
+// measurer is a Log that reports metrics of its server, also before the topology is activated.
+type measurer interface {
+	// Measure runs until ctx ends, concurrently with all other methods.
+	Measure(ctx context.Context, task *gstorm.TaskContext)
+}
+
+// beginMeasuring starts the goroutine of a measurer, and returns the function that ends it.
+func beginMeasuring(ctx context.Context, m measurer, task *gstorm.TaskContext) (end func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	var running sync.WaitGroup
+	running.Go(func() { m.Measure(ctx, task) })
+	return func() {
+		cancel()
+		running.Wait()
+	}
 }
 
 // checkpointWatcher is a Log that must know when a checkpoint has a Mark, which has no ack.
@@ -64,6 +84,9 @@ func (h *heldMarks) release() {
 
 // Open implements gstorm.Opener. If positions are stored, the spout connects at the first call of Next, because Seek may come before.
 func (s *logSpout) Open(ctx context.Context, task *gstorm.TaskContext) error {
+	if m, ok := s.log.(measurer); ok {
+		s.endMeasuring = beginMeasuring(ctx, m, task)
+	}
 	if !task.Commits {
 		return s.Spout.Open(ctx, task)
 	}
@@ -121,6 +144,9 @@ func (s *logSpout) BeginAt(t time.Time) error {
 
 // Close implements gstorm.Closer.
 func (s *logSpout) Close(ctx context.Context, out *gstorm.Collector) error {
+	if s.endMeasuring != nil {
+		s.endMeasuring()
+	}
 	if s.begin != nil {
 		return nil
 	}

@@ -154,6 +154,7 @@ func TestTheSourceChanges(t *testing.T) {
 	t.Run("foreign keys hold", func(t *testing.T) { testParentsFirst(t, s) })
 	t.Run("the offset is in the server's history", func(t *testing.T) { testHistory(t, s) })
 	t.Run("settings and widths do not change rows", func(t *testing.T) { testSettings(t, s) })
+	t.Run("a paused spout measures its slot", func(t *testing.T) { testRetention(t, s) })
 }
 
 func testDrift(t *testing.T, s connectortest.Server) {
@@ -335,5 +336,26 @@ func testSettings(t *testing.T, s connectortest.Server) {
 		if got, want := fmt.Sprint(row[:5]), fmt.Sprintf(`[%d -1 days -02:00:00 0.30000000000000004 \x00ff [2026-03-02,)]`, i%10+1); got != want {
 			t.Errorf("got %s, want %s", got, want)
 		}
+	}
+}
+
+func testRetention(t *testing.T, s connectortest.Server) {
+	j := streaming(t, s, plainTable)
+	defer j.end()
+	j.stop()
+	j.sql("INSERT INTO t SELECT generate_series(3, 20000)")
+	paused := connectortest.NewSpout(t, changesDefinition(), j.options) // the host never calls Next
+	task := connectortest.Task(t, 0, 1)
+	task.Commits = true
+	if err := j.offsets.OpenAs(t, paused, task); err != nil {
+		t.Fatal(err)
+	}
+	defer connectortest.Close(t, paused)
+	metrics := task.Metrics.(*connectortest.Metrics)
+	for look := time.Tick(10 * time.Millisecond); metrics.Value("retained_bytes_limit") == nil; {
+		<-look
+	}
+	if retained, limit := metrics.Value("retained_bytes").(int64), metrics.Value("retained_bytes_limit"); retained < 1<<20 || limit != int64(-1) {
+		t.Errorf("the slot retains %d bytes of %v; want over a megabyte, and no limit", retained, limit)
 	}
 }

@@ -17,6 +17,7 @@ const (
 	HotKey           = "hot-key"
 	StateGrowth      = "state-growth"
 	SourceLag        = "source-lag"
+	SourceRetention  = "source-retention"
 	Memory           = "memory"
 	Bottleneck       = "bottleneck"
 	SpoutLimit       = "spout-limit"
@@ -58,6 +59,7 @@ var Diagnoses = []Diagnosis{
 	{HotKey, Warning, 10 * time.Second},
 	{StateGrowth, Warning, 0},
 	{SourceLag, Warning, 0},
+	{SourceRetention, Warning, time.Minute},
 	{Memory, Warning, 10 * time.Second},
 	{Bottleneck, Warning, time.Minute},
 	{SpoutLimit, Warning, 5 * time.Minute},

@@ -2,6 +2,7 @@ package diagnose
 
 import (
 	"encoding/json"
+	"slices"
 	"strconv"
 	"time"
 
@@ -19,7 +20,13 @@ const (
 	memorySign   = "memory"   // bytes of its largest process
 	lagSign      = "lag"      // the metric of a spout: messages that its source has and the topology has not handled
 	behindSign   = "behind"   // seconds by which the watermark of a spout is behind the clock
+
+	retainedSign      = "retained_bytes"       // the metric of a spout: the log that its server keeps for it
+	retainedLimitSign = "retained_bytes_limit" // the metric of a spout: the most that its server keeps; negative: there is no limit
 )
+
+// metricSigns are the signs that are metrics of components.
+var metricSigns = []string{lagSign, retainedSign, retainedLimitSign, LateSign}
 
 // sentSign is the series of the tuples that were sent to a task with sampled keys.
 func sentSign(task int) string { return "sent " + strconv.Itoa(task) }
@@ -110,11 +117,11 @@ func (g *Signs) read(at time.Time, s *stats.Snapshot) (values, counts map[sign]f
 	for _, m := range s.Metrics {
 		n := -1.0
 		switch key := (sign{m.Component, m.Name}); {
-		case m.Name != lagSign && m.Name != LateSign || json.Unmarshal(m.Value, &n) != nil || n < 0:
-		case m.Name == lagSign:
-			values[key] += n
-		default:
+		case !slices.Contains(metricSigns, m.Name) || json.Unmarshal(m.Value, &n) != nil || n < 0:
+		case m.Name == LateSign:
 			counts[key] += n
+		default:
+			values[key] += n
 		}
 	}
 	return values, counts
