@@ -7,6 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kfake"
+	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/gstorm/gstorm"
@@ -18,7 +19,16 @@ func TestRefusalsByTheKit(t *testing.T) {
 	var blocked atomic.Bool
 	c.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.Produce}, Err: kerr.TopicAuthorizationFailed, Count: -1, When: func(kmsg.Request) bool { return blocked.Load() }})
 	c.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.Produce}, Err: kerr.InvalidRecord, Count: -1, When: func(r kmsg.Request) bool {
-		return bytes.Contains(r.(*kmsg.ProduceRequest).Topics[0].Partitions[0].Records, []byte(sinktest.Bad))
+		var batch kmsg.RecordBatch
+		if err := batch.ReadFrom(r.(*kmsg.ProduceRequest).Topics[0].Partitions[0].Records); err != nil {
+			t.Error(err)
+		}
+		const codecBits = 7
+		records, err := kgo.DefaultDecompressor().Decompress(batch.Records, kgo.CompressionCodecType(batch.Attributes&codecBits))
+		if err != nil {
+			t.Error(err)
+		}
+		return bytes.Contains(records, []byte(sinktest.Bad))
 	}})
 	topic := createTopic(t, c.ListenAddrs()[0], client, nil)
 	sinktest.Refusals(t, sinktest.Target{
