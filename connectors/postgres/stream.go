@@ -69,10 +69,7 @@ func (c *changes) readLog(ctx context.Context) (messages []broker.Message, err e
 		}
 		switch m := received.(type) {
 		case *pgproto3.ErrorResponse:
-			if h, err := c.readHistory(ctx); err == nil && h.broken != "" { // Connect says how to continue
-				return messages, errors.New(h.broken)
-			}
-			return messages, explain(pgconn.ErrorResponseToPgError(m))
+			return messages, c.explainStream(ctx, pgconn.ErrorResponseToPgError(m))
 		case *pgproto3.CopyData:
 			var more []broker.Message
 			ended, more, err = c.read(ctx, m.Data)
@@ -85,6 +82,23 @@ func (c *changes) readLog(ctx context.Context) (messages []broker.Message, err e
 		}
 	}
 	return messages, nil
+}
+
+// undefinedObject is the code of the error for a dropped publication.
+const undefinedObject = "42704"
+
+// explainStream returns the error for one that has ended the replication. If the history is broken, it is not permanent, because Connect says
+// how to continue. The server decodes the drop of a publication before queries see it.
+func (c *changes) explainStream(ctx context.Context, answer *pgconn.PgError) error {
+	for begin := time.Now(); ; {
+		h, err := c.readHistory(ctx)
+		if err == nil && h.broken != "" {
+			return errors.New(h.broken)
+		}
+		if err != nil || answer.Code != undefinedObject || time.Since(begin) > visibleWithin || broker.Wait(ctx, soon) != nil {
+			return explain(answer)
+		}
+	}
 }
 
 // read reads what the server has sent. ended is true at the end of a transaction, and after a keepalive.
