@@ -12,6 +12,7 @@ import (
 	"github.com/go-mysql-org/go-mysql/replication"
 
 	"github.com/gstorm/gstorm/connectors/broker"
+	"github.com/gstorm/gstorm/connectors/internal/capture"
 )
 
 // readStatement handles what the binlog has as SQL.
@@ -63,7 +64,7 @@ func (c *changes) affect(t *table, e effect, strict bool) error {
 		return c.lose(t, fmt.Sprintf("a change of table %s was logged as a statement, by a session without binlog_format = ROW", t))
 	case e.verb == replaces:
 		return c.lose(t, fmt.Sprintf("table %s %s", t, e.how))
-	case e.partition != "" && !c.emitsPartitions():
+	case e.partition != "" && !capture.NamesPartitions(c.metadata):
 		return c.lose(t, lostPartition(t, e))
 	}
 	at, fresh := c.next(t)
@@ -89,11 +90,6 @@ func (c *changes) affect(t *table, e effect, strict bool) error {
 
 func lostPartition(t *table, e effect) string {
 	return fmt.Sprintf("the partition %s of table %s was dropped or truncated, and its rows are unknown", e.partition, t)
-}
-
-// emitsPartitions reports whether tuples can tell the truncate of a partition from that of the table.
-func (c *changes) emitsPartitions() bool {
-	return slices.Contains(c.metadata, "truncated_partition") || slices.Contains(c.metadata, "old")
 }
 
 // emits reports whether tuples have a column.

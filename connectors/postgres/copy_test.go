@@ -181,12 +181,16 @@ func testPublications(t *testing.T, conn *pgconn.PgConn, s connectortest.Server)
 	dropSlot(t, conn, "feed")
 }
 
-// A truncate of one partition must not empty a whole copy.
+// A truncate of one partition must not empty a whole copy, also if the loss is accepted.
 func testPartitions(t *testing.T, conn *pgconn.PgConn, s connectortest.Server) {
 	run(t, conn, `CREATE TABLE parted (id int PRIMARY KEY) PARTITION BY RANGE (id); CREATE TABLE low PARTITION OF parted FOR VALUES FROM (0) TO (10);
 		CREATE TABLE high PARTITION OF parted DEFAULT; CREATE TABLE parted_copy (LIKE parted INCLUDING ALL); INSERT INTO parted VALUES (1), (11)`)
 	spout := connectortest.NewSpout(t, changesDefinition(), map[string]any{"url": at(s.Address), "tables": "parted", "group": "parted", "start": "first", "metadata": []string{"operation", "old"}})
-	connectortest.Open(t, spout)
+	task := connectortest.Task(t, 0, 1)
+	task.Config[gstorm.AcceptLoss] = true
+	if err := (connectortest.Positions{}).OpenAs(t, spout, task); err != nil {
+		t.Fatal(err)
+	}
 	changes := take(t, spout, first(2))
 	run(t, conn, `TRUNCATE parted; INSERT INTO parted VALUES (12); TRUNCATE low`)
 	changes = append(changes, take(t, spout, first(4))...)

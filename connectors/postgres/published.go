@@ -119,6 +119,14 @@ func (c *changes) checkSent(p *published) error {
 	return nil
 }
 
+// checkPartialTruncate stops the spout at a truncate that leaves rows in other partitions, unless its tuple can say so and no copy depends on it.
+func (c *changes) checkPartialTruncate(p *published) error {
+	if !c.snapshots() && capture.NamesPartitions(c.values.Texts("metadata")) {
+		return nil
+	}
+	return capture.Stop(c.task, "the partition "+p.name+" was truncated, and its rows are unknown", p.root.listed)
+}
+
 // truncate returns the messages of a truncate of the tables with some OIDs, children first.
 func (c *changes) truncate(ctx context.Context, oids []uint32) (messages []broker.Message, err error) {
 	if len(oids) > 1 && c.snapshot == nil { // foreign keys may be new

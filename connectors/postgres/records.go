@@ -9,6 +9,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/broker"
+	"github.com/gstorm/gstorm/connectors/internal/capture"
 	"github.com/gstorm/gstorm/stream/saved"
 )
 
@@ -126,6 +127,10 @@ func (c *changes) take(ctx context.Context, id uint32, operation string, after, 
 	if err == nil && !copied {
 		err = c.checkSent(p)
 	}
+	partial := operation == broker.Truncate && p.partial
+	if err == nil && partial && !copied {
+		err = c.checkPartialTruncate(p)
+	}
 	if err == nil {
 		err = c.track(p, operation, copied)
 	}
@@ -141,10 +146,10 @@ func (c *changes) take(ctx context.Context, id uint32, operation string, after, 
 		first.half = true
 		messages = append(messages, c.message(first, broker.Delete, committed, old, &old))
 	}
-	if copied {
+	if copied || partial && !capture.NamesPartitions(metadata) {
 		return messages, nil
 	}
-	if operation == broker.Truncate && p.partial {
+	if partial {
 		partition := record{columns: []column{{name: "partition", dataType: &dataType{}}}, values: [][]byte{[]byte(p.name)}}
 		return append(messages, c.message(at, operation, committed, row, &partition)), nil
 	}

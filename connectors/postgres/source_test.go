@@ -134,11 +134,13 @@ const (
 	swap        = "CREATE TABLE u (LIKE t INCLUDING ALL); INSERT INTO u TABLE t; ALTER TABLE t RENAME TO former; ALTER TABLE u RENAME TO t; TRUNCATE former"
 )
 
-// streaming returns a job that has emitted the row 1 of the table t from its snapshot, and the row 2 from the log.
+// streaming returns a job that has emitted the snapshot of the table t, with the row 1, and the row 2 from the log.
 func streaming(t *testing.T, s connectortest.Server, schema string) *job {
 	j := newJob(t, s, schema+"; INSERT INTO t VALUES (1)", "t")
 	j.start(nil)
-	j.emits("insert t 1")
+	for _, row := range j.sql("SELECT id FROM t ORDER BY id") {
+		j.emits("insert t " + string(row[0]))
+	}
 	j.sql("INSERT INTO t VALUES (2)")
 	j.emits("insert t 2")
 	return j
@@ -172,6 +174,7 @@ func testDrift(t *testing.T, s connectortest.Server) {
 		{plainTable, "ALTER TABLE t ALTER v TYPE varchar(5) USING upper(v)", "v was rewritten"},
 		{plainTable, "ALTER TYPE mood RENAME VALUE 'ok' TO 'fine'; CREATE INDEX ON t (m)", "m has an enum"},
 		{partedTable, "ALTER TABLE t DETACH PARTITION low", "low had rows"},
+		{partedTable + "; INSERT INTO t VALUES (6)", "TRUNCATE high", "high was truncated"},
 		{partedTable, "INSERT INTO t VALUES (11); DROP TABLE spare", "spare had rows"},
 		{partedTable, "INSERT INTO loose VALUES (21); " + attachLoose, "loose was attached"},
 		{partedTable + "; INSERT INTO loose VALUES (21)", attachLoose, "attached with rows"},
@@ -213,10 +216,10 @@ func testHarmlessPartitions(t *testing.T, s connectortest.Server) {
 	j := streaming(t, s, partedTable)
 	defer j.end()
 	j.stop()
-	j.sql("DROP TABLE spare", attachLoose, "INSERT INTO t VALUES (21)", "CREATE TABLE fresh PARTITION OF t DEFAULT; INSERT INTO t VALUES (31)", "ALTER TABLE low RENAME TO lowest", "TRUNCATE loose")
+	j.sql("DROP TABLE spare", attachLoose, "INSERT INTO t VALUES (21)", "CREATE TABLE fresh PARTITION OF t DEFAULT; INSERT INTO t VALUES (31)", "ALTER TABLE low RENAME TO lowest")
 	j.start(nil)
-	j.emits("insert t 21", "insert t 31", "truncate t")
-	j.sql("DROP TABLE loose", "DELETE FROM t WHERE id = 1")
+	j.emits("insert t 21", "insert t 31")
+	j.sql("DROP TABLE high", "DELETE FROM t WHERE id = 1")
 	j.emits("delete t 1")
 	j.sql("DROP TABLE fresh")
 	j.stops("fresh had rows")

@@ -4,6 +4,7 @@ import (
 	"database/sql"
 	"fmt"
 	"math/rand/v2"
+	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -139,7 +140,7 @@ CREATE TABLE counts LIKE results;
 INSERT INTO results SELECT DATE_FORMAT(p.ts, 'HH:mm'), rate FROM payments p LEFT JOIN rates FOR SYSTEM_TIME AS OF p.ts r ON r.currency = p.currency;
 INSERT INTO counts SELECT 'count', COUNT(*) FROM parted;`
 
-func TestSQLFollowsDeletesOfVersionsAndSurvivesATruncatedPartition(t *testing.T) {
+func TestSQLFollowsDeletesOfVersionsAndStopsAtATruncatedPartition(t *testing.T) {
 	harness.Slow(t, "10 seconds")
 	t.Parallel()
 	check := func(err error) {
@@ -170,18 +171,26 @@ func TestSQLFollowsDeletesOfVersionsAndSurvivesATruncatedPartition(t *testing.T)
 	do(`CREATE TABLE rates (currency text PRIMARY KEY, rate int, ts timestamp); INSERT INTO rates VALUES ('EUR', 2, '2026-03-02 10:00');
 		CREATE TABLE parted (id int PRIMARY KEY) PARTITION BY RANGE (id); CREATE TABLE low PARTITION OF parted FOR VALUES FROM (0) TO (10);
 		CREATE TABLE high PARTITION OF parted DEFAULT; INSERT INTO parted VALUES (1), (11); CREATE TABLE results (name text PRIMARY KEY, n int)`)
-	cmd := exec.Command(gstorm, "run", "rates.sql", "--state", "state", "--set", "gstorm.time.idle.secs=3600")
-	cmd.Dir, cmd.Stderr, cmd.Env = folder, t.Output(), append(os.Environ(), "XDG_STATE_HOME="+folder)
-	check(cmd.Start())
-	t.Cleanup(func() { _, _ = cmd.Process.Kill(), cmd.Wait() })
+	start := func(log io.Writer, flags ...string) *exec.Cmd {
+		cmd := exec.Command(gstorm, append([]string{"run", "rates.sql", "--state", "state", "--set", "gstorm.time.idle.secs=3600"}, flags...)...)
+		cmd.Dir, cmd.Stderr, cmd.Env = folder, log, append(os.Environ(), "XDG_STATE_HOME="+folder)
+		check(cmd.Start())
+		t.Cleanup(func() { _, _ = cmd.Process.Kill(), cmd.Wait() })
+		return cmd
+	}
+	var log strings.Builder
+	first := start(&log)
 	await("09:00= count=2")
 	do(`INSERT INTO rates VALUES ('GBP', 5, '2026-03-02 11:00'); DELETE FROM rates WHERE currency = 'EUR';
-		INSERT INTO rates VALUES ('EUR', 3, '2026-03-02 12:00'), ('CHF', 1, '2026-03-02 13:00'); TRUNCATE low; INSERT INTO parted VALUES (12)`)
+		INSERT INTO rates VALUES ('EUR', 3, '2026-03-02 12:00'), ('CHF', 1, '2026-03-02 13:00'); INSERT INTO parted VALUES (12)`)
 	await("09:00= 10:30=2 11:30= 12:30=3 count=3")
-	letters, err := os.ReadFile(filepath.Join(folder, "gstorm/dead-letters/rates.letters"))
-	if !strings.Contains(string(letters), "only the partition low of parted was truncated") {
-		t.Errorf("the dead letters are %s, %v", letters, err)
+	do("TRUNCATE low")
+	err = first.Wait()
+	if err == nil || !strings.Contains(log.String(), "the partition low was truncated") {
+		t.Fatalf("the run has ended with %v:\n%s", err, &log)
 	}
+	start(t.Output(), "--resnapshot", "parted")
+	await("09:00= 10:30=2 11:30= 12:30=3 count=2")
 	do("TRUNCATE parted")
 	await("09:00= 10:30=2 11:30= 12:30=3 count=0")
 }

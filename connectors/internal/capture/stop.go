@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"log/slog"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/gstorm/gstorm"
@@ -25,6 +26,11 @@ func Stop(task *gstorm.TaskContext, cause string, tables ...string) error {
 	}
 	return broker.Permanent(fmt.Errorf("change capture of %s has stopped: %s. Start with %s to take a new snapshot, or with --accept-loss to continue without one",
 		names, cause, strings.Join(flags, " ")))
+}
+
+// NamesPartitions reports whether tuples with some metadata can tell the truncate of a partition from that of its table.
+func NamesPartitions(metadata []string) bool {
+	return slices.Contains(metadata, "truncated_partition") || slices.Contains(metadata, "old")
 }
 
 var plainWord = regexp.MustCompile(`^[\pL\pN_.-]+$`)
