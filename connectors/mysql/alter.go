@@ -75,9 +75,17 @@ func (w *words) alteration(database string, lenient bool) effect {
 	case lenient && (w.has("UNIQUE") || w.has("PRIMARY") || w.has("CHECK") || w.has("PARTITION")):
 		return effect{verb: replaces, tables: tables, how: "may have lost rows by ALTER IGNORE TABLE"}
 	}
+	e := effect{verb: alters, tables: tables, lenient: lenient, cascades: cascades.MatchString(strings.ToUpper(strings.Join(*w, " ")))}
 	var drops, others []columnChange // the server drops columns first
+	var defaulted []string
 	for _, clause := range w.list() {
 		switch {
+		case clause.dropsKey():
+			e.rekeys = true
+		case clause.has("SET", "DEFAULT") && !clause.has("DEFAULT", "NULL") && clause.skip("ALTER"):
+			clause.skip("COLUMN")
+			clause.skip("IF", "EXISTS")
+			defaulted = append(defaulted, strings.ToLower(clause.name()))
 		case clause.skip("RENAME", "COLUMN"):
 			c := columnChange{conditional: clause.skip("IF", "EXISTS"), from: clause.name()}
 			clause.skip("TO")
@@ -109,10 +117,26 @@ func (w *words) alteration(database string, lenient bool) effect {
 			others = append(others, c)
 		}
 	}
-	if drops == nil && others == nil {
+	for i, c := range others {
+		others[i].defaulted = c.defaulted || slices.Contains(defaulted, strings.ToLower(c.to))
+	}
+	e.columns = append(drops, others...)
+	if e.columns == nil && !e.rekeys && !e.cascades {
 		return effect{}
 	}
-	return effect{verb: alters, tables: tables, columns: append(drops, others...), lenient: lenient}
+	return e
+}
+
+// dropsKey reports whether a clause drops the primary key, which is also an index with that name.
+func (w words) dropsKey() bool {
+	if !w.skip("DROP") || w.skip("COLUMN") {
+		return false
+	}
+	if w.skipAny("INDEX", "KEY", "CONSTRAINT") {
+		w.skip("IF", "EXISTS")
+		return strings.EqualFold(w.name(), primary)
+	}
+	return w.skip("PRIMARY")
 }
 
 // isColumn reports whether ADD or DROP is about a column.
@@ -141,6 +165,8 @@ func (w *words) definition(c columnChange) columnChange {
 	c.to = w.name()
 	attributes := w.outer()
 	c.defaulted = attributes.has("DEFAULT") && !attributes.has("DEFAULT", "NULL")
+	// Without explicit_defaults_for_timestamp, a TIMESTAMP is NOT NULL and has a default.
+	c.defaulted = c.defaulted || len(attributes) > 0 && strings.EqualFold(attributes[0], "TIMESTAMP") && !attributes.has("NULL")
 	c.generated = attributes.has("AS")
 	c.declared = w.columnType()
 	return c

@@ -218,6 +218,7 @@ func (c *changes) readRows(ctx context.Context, e *replication.RowsEvent) error 
 		return c.lose(t, fmt.Sprintf("a change of table %s lacks values, because its session had not binlog_row_image = FULL and binlog_row_value_options = ''", t))
 	}
 	c.log.changed = true
+	c.warnOfUncheckedRemoval(t, e)
 	operation, images := operationOf(e)
 	c.log.row = rowID{l.table, c.log.rows[t]}
 	c.log.rows[t] += int64(len(e.Rows) / images)
@@ -254,7 +255,7 @@ func (c *changes) take(ctx context.Context, t *table, at offset, what change) er
 	if err != nil {
 		return err
 	}
-	if rekeyed && (copied != oldCopied || !slices.Contains(c.metadata, "old")) {
+	if (rekeyed || what.operation == broker.Update && what.row.differs(what.old, c.declaredKey)) && (copied != oldCopied || !slices.Contains(c.metadata, "old")) {
 		if halfSent := at.position == c.sent.position && at.Number == c.sent.Number; !oldCopied && !halfSent {
 			first := at
 			first.Half = true

@@ -25,6 +25,7 @@ const (
 type changes struct {
 	values           catalog.Values
 	fields, metadata []string
+	declaredKey      []string // the option primary_key
 	task             *gstorm.TaskContext
 	group            *groupOffset // nil: checkpoints have the offset
 
@@ -34,6 +35,9 @@ type changes struct {
 	tables   []*table          // parents first
 	listed   map[*table]string // their names in the option
 	charsets charsets
+
+	referenced map[*table]bool // the tables that captured ones reference
+	cascading  bool            // one of the tables has a foreign key that changes its rows
 
 	unlogged       string // the setting by which the server would not log what it replicates; "": it does
 	replicaChecked time.Time
@@ -52,7 +56,7 @@ type changes struct {
 }
 
 func newChanges(v catalog.Values) *changes {
-	return &changes{values: v, fields: v.Texts("fields"), metadata: v.Texts("metadata")}
+	return &changes{values: v, fields: v.Texts("fields"), metadata: v.Texts("metadata"), declaredKey: v.Texts("primary_key")}
 }
 
 // Connect implements broker.Client.

@@ -72,7 +72,7 @@ func (c *changes) affect(t *table, e effect, strict bool) error {
 	switch {
 	case !fresh:
 	case e.verb == alters:
-		return c.alter(t, at, e.columns, strict && !e.lenient)
+		return c.alter(t, at, e, strict && !e.lenient)
 	case e.partition != "":
 		if c.snapshots() {
 			if err := c.gap(t, at.position, lostPartition(t, e)); err != nil {
@@ -82,6 +82,11 @@ func (c *changes) affect(t *table, e effect, strict bool) error {
 		what.old = record{&shape{names: []string{"partition"}, plain: true}, []any{e.partition}}
 		c.send(at, what)
 	default: // it removes the rows of later segments too, so these drop no more changes
+		if c.snapshots() && len(capture.Namesakes(t, c.tables, bareName)) > 0 {
+			if err := c.gap(t, at.position, capture.TruncatedNamesake); err != nil {
+				return err
+			}
+		}
 		at.Snapshot = expire(at.Snapshot, func(s segment) bool { return s.Table == t.String() })
 		c.send(at, what)
 	}
@@ -111,11 +116,17 @@ func typesOf(t *table) columnTypes {
 }
 
 // alter notes the new types of a table, and reports values that have changed without a change of their rows.
-func (c *changes) alter(t *table, at offset, columns []columnChange, strict bool) error {
+func (c *changes) alter(t *table, at offset, e effect, strict bool) error {
 	types := columnTypes{}
 	maps.Copy(types, at.Source.Columns[t.String()])
 	var causes []string
-	for _, column := range columns {
+	if e.rekeys {
+		causes = append(causes, capture.KeyChanged)
+	}
+	if e.cascades {
+		c.warnOfCascades(t)
+	}
+	for _, column := range e.columns {
 		how := types.apply(column, strict, len(c.fields) > 0)
 		if how != "" && (c.emits(column.from) || c.emits(column.to)) {
 			causes = append(causes, fmt.Sprintf("the column %s of table %s %s", cmp.Or(column.from, column.to), t, how))
@@ -123,7 +134,7 @@ func (c *changes) alter(t *table, at offset, columns []columnChange, strict bool
 	}
 	why := strings.Join(causes, ", and ")
 	if why != "" && !c.snapshots() {
-		c.task.Logger.Warn("ALTER TABLE has changed existing rows, and no changes are emitted for that", "cause", why, "binlog", at.position.String())
+		c.task.Logger.Warn("the table has changed, and no changes are emitted for that", "table", c.listed[t], "cause", why, "binlog", at.position.String())
 	} else if why != "" {
 		if err := c.gap(t, at.position, why); err != nil {
 			return err

@@ -27,6 +27,10 @@ func testStops(t *testing.T, s *server) {
 		{"exchanged", "CREATE TABLE $_all LIKE $; ALTER TABLE $_all PARTITION BY HASH (id); ALTER TABLE $_all EXCHANGE PARTITION p0 WITH TABLE $"},
 		{"added with a value", "ALTER TABLE $ ADD INDEX (note), ADD (a int, b int DEFAULT 1)"},
 		{"added with a value", "ALTER TABLE $ ADD COLUMN a int NOT NULL"},
+		{"added with a value", "ALTER TABLE $ ADD a int NULL, ALTER a SET DEFAULT 5"},
+		{"added with a value", "SET explicit_defaults_for_timestamp = 0; ALTER TABLE $ ADD a timestamp"},
+		{"key has changed", "ALTER TABLE $ DROP PRIMARY KEY, ADD PRIMARY KEY (id, note), ALTER note SET DEFAULT ''"},
+		{"key has changed", "DROP INDEX `PRIMARY` ON $"},
 		{"generated", "ALTER TABLE $ ADD a int GENERATED ALWAYS AS (id + 1)"},
 		{"renamed to remark", "ALTER TABLE $ RENAME COLUMN note TO remark"},
 		{"added again", "ALTER TABLE $ DROP note; ALTER TABLE $ ADD note varchar(9)"},
@@ -40,6 +44,8 @@ func testStops(t *testing.T, s *server) {
 			options := []any{"tables", table, "start", "first", "metadata", "operation"}
 			r := s.begin(t, p, options...)
 			r.Take()
+			run("UPDATE $ SET note = 'later'")
+			r.Take() // the snapshot has ended
 			r.End()
 			run(c[1] + "; INSERT INTO $ (id) VALUES (7)")
 			r = s.begin(t, p, options...)
@@ -62,7 +68,7 @@ func testHarmless(t *testing.T, s *server) {
 	some := s.begin(t, connectortest.Positions{}, "tables", "calm", "start", "first", "fields", "NOTE")
 	all.Take()
 	some.Want("a")
-	s.run(t, `ALTER TABLE calm ADD a int DEFAULT NULL COMMENT 'NOT NULL', ADD INDEX (note), ADD CONSTRAINT known CHECK (id IS NOT NULL), ALTER price SET DEFAULT 1, DROP gone;
+	s.run(t, `ALTER TABLE calm ADD a int DEFAULT NULL COMMENT 'NOT NULL', ADD INDEX (note), ADD CONSTRAINT known CHECK (id IS NOT NULL), ALTER price SET DEFAULT 1, DROP gone, ADD seen timestamp NULL;
 		ALTER TABLE calm MODIFY id bigint NOT NULL, MODIFY note varchar(20) DEFAULT 'x', MODIFY price numeric(9,3), CHANGE mood mood enum('down', 'it''s', 'up'),
 			MODIFY doc json COMMENT 'a', MODIFY at datetime(3), MODIFY ok boolean, MODIFY a integer;
 		ALTER TABLE calm ADD PARTITION (PARTITION high VALUES LESS THAN (99)); OPTIMIZE TABLE calm; ALTER TABLE calm DROP INDEX note, ENGINE = InnoDB;
@@ -114,4 +120,25 @@ func testResnapshot(t *testing.T, s *server) {
 func testWideRows(t *testing.T, s *server) {
 	s.run(t, "CREATE TABLE wide (id int PRIMARY KEY, text longtext); INSERT INTO wide VALUES (1, ''), (2, REPEAT('a', 3e6)), (3, REPEAT('b', 3e6)), (4, ''), (5, '')")
 	next(t, s.begin(t, nil, "tables", "wide", "start", "first", "fields", "id"), `[1]`, `[2]`, `[3]`, `[4]`, `[5]`)
+}
+
+func testDeclaredKey(t *testing.T, s *server) {
+	s.run(t, "CREATE TABLE members (id int PRIMARY KEY, mail varchar(9), age int); INSERT INTO members VALUES (1, 'a', 1)")
+	r := s.begin(t, nil, "tables", "members", "start", "first", "fields", "mail", "primary_key", "mail", "metadata", "operation")
+	next(t, r, `["a","insert"]`)
+	s.run(t, "UPDATE members SET age = 2; UPDATE members SET mail = 'b'")
+	next(t, r, `["a","update"]`, `["a","delete"]`, `["b","update"]`)
+}
+
+// A truncate empties the copy of all tables of its name.
+func testNamesakes(t *testing.T, s *server) {
+	s.run(t, "CREATE TABLE twin (id int PRIMARY KEY); CREATE DATABASE shard; CREATE TABLE shard.twin LIKE twin; INSERT INTO twin VALUES (1); INSERT INTO shard.twin VALUES (2)")
+	p, options := connectortest.Positions{}, []any{"tables", []string{"twin", "shard.twin"}, "start", "first", "fields", "id", "metadata", "operation"}
+	r := s.begin(t, p, options...)
+	next(t, r, `[1,"insert"]`, `[2,"insert"]`)
+	r.End()
+	s.run(t, "TRUNCATE shard.twin; INSERT INTO shard.twin VALUES (3)")
+	s.begin(t, p, options...).Fails("same name")
+	r = connectortest.Begin(t, s.spout(t, options...), p, resnapshot(t, "shard.twin"))
+	next(t, r, `[null,"truncate"]`, `[null,"truncate"]`, `[1,"insert"]`, `[3,"insert"]`)
 }

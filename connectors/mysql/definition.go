@@ -8,6 +8,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/broker"
 	"github.com/gstorm/gstorm/connectors/catalog"
+	"github.com/gstorm/gstorm/connectors/internal/capture"
 	"github.com/gstorm/gstorm/connectors/internal/sinkcore"
 	"github.com/gstorm/gstorm/connectors/line"
 )
@@ -40,6 +41,7 @@ func changesDefinition() catalog.Definition {
 				"`old` is the row before an update or delete. For a truncate that leaves other partitions alone it is `{\"partition\": NAME}`, and `truncated_partition` is the name. "+
 				"Without `old`, an update of the key is emitted as a delete and an update. `unchanged` is always empty"),
 			{Name: "fields", Type: catalog.Texts, Doc: "the columns whose values are emitted as fields of these names; one that no table has is an error. Without it, the field `value` has an object of all"},
+			capture.KeyOption(),
 			line.OnError("a row whose values are nested too deep for a tuple"),
 		}, tlsOptions()),
 		Streams: []catalog.Stream{{Name: "default", Fields: "those of `fields`, or `value`, then those of `metadata`", Doc: "each change: the columns that `fields` names, or an object of all"},
@@ -49,6 +51,7 @@ func changesDefinition() catalog.Definition {
 		Make: func(v catalog.Values, _ []gstorm.Fields) (catalog.Made, error) {
 			rows := maps.Clone(v)
 			rows["format"] = "json"
+			delete(rows, "primary_key") // the decoder has an option of this name
 			made, wrong := broker.Make(rows, v.Texts("metadata"), func() broker.Client { return newChanges(v) })
 			return made, errors.Join(checkServer(v), wrong)
 		},

@@ -27,6 +27,8 @@ type effect struct {
 	how       string      // what has happened to a table that is replaced
 	columns   []columnChange
 	lenient   bool // values that do not fit are adjusted, whatever sql_mode says
+	rekeys    bool // it drops the primary key
+	cascades  bool // it adds a foreign key that changes rows
 }
 
 const renamed = "was renamed or swapped with another table"
@@ -117,6 +119,11 @@ func effectOf(database, sql string) effect {
 		return effect{verb: replaces, tables: w.tables(database), how: "was dropped"}
 	case w.skip("DROP", "DATABASE"), w.skip("DROP", "SCHEMA"), w.skip("CREATE", "OR", "REPLACE", "DATABASE"), w.skip("CREATE", "OR", "REPLACE", "SCHEMA"):
 		return effect{verb: replaces, tables: []tableName{{database: w.table("").name}}, how: "was dropped with its database"}
+	case w.skip("DROP", "INDEX"):
+		w.skip("IF", "EXISTS")
+		if strings.EqualFold(w.name(), primary) && w.seek("ON") {
+			return effect{verb: alters, tables: []tableName{w.table(database)}, rekeys: true}
+		}
 	case w.skip("RENAME", "TABLE"), w.skip("RENAME", "TABLES"):
 		return effect{verb: replaces, tables: w.tables(database), how: renamed}
 	case w.skip("ALTER", "TABLE"), w.skip("ALTER", "ONLINE", "TABLE"):

@@ -96,6 +96,8 @@ func TestMySQL(t *testing.T) {
 		{"sink by the kit", testSinkKit},
 		{"binlog by the kit", testBinlogKit},
 		{"snapshot by the kit", testSnapshotKit},
+		{"rows have their declared key", testDeclaredKey},
+		{"tables of one name stay whole", testNamesakes},
 		{"refused rows fail alone", testRefused},
 		{"values fit their columns", testTypedColumns},
 		{"snapshot and binlog have the same values", testTypes},

@@ -4,6 +4,7 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"fmt"
+	"reflect"
 	"slices"
 	"strconv"
 	"strings"
@@ -88,6 +89,14 @@ func (r record) keyTexts() (key []string) {
 		}
 	}
 	return key
+}
+
+// differs reports whether another row of the same shape has another value in one of some columns.
+func (r record) differs(other record, columns []string) bool {
+	return slices.ContainsFunc(columns, func(column string) bool {
+		at := slices.IndexFunc(r.names, func(name string) bool { return strings.EqualFold(name, column) })
+		return at >= 0 && !reflect.DeepEqual(r.values[at], other.values[at])
+	})
 }
 
 // fields returns the values of the row's tuple; nil: they have to be decoded from its JSON.

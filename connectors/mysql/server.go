@@ -12,6 +12,8 @@ import (
 
 	protocol "github.com/go-mysql-org/go-mysql/mysql"
 
+	"github.com/go-mysql-org/go-mysql/replication"
+
 	"github.com/gstorm/gstorm/connectors/broker"
 )
 
@@ -114,7 +116,22 @@ func (c *changes) checkTable(ctx context.Context, t *table) error {
 	}
 	created, err := c.db.one(ctx, "SHOW CREATE TABLE "+t.quoted())
 	if created != nil && cascades.MatchString(created[1]) {
-		c.task.Logger.Warn("rows that a foreign key deletes or changes by CASCADE or SET NULL are not in the binlog, so they are missed: change them by statements or triggers", slog.String("table", t.String()))
+		c.warnOfCascades(t)
 	}
 	return err
+}
+
+// warnOfCascades warns of a table whose foreign key changes its rows.
+func (c *changes) warnOfCascades(t *table) {
+	c.cascading = true
+	c.task.Logger.Warn("rows that a foreign key deletes or changes by CASCADE or SET NULL are not in the binlog, so they are missed: change them by statements or triggers", slog.String("table", t.String()))
+}
+
+// warnOfUncheckedRemoval warns once of deletes that a session without foreign_key_checks has made in a table that others reference.
+func (c *changes) warnOfUncheckedRemoval(t *table, e *replication.RowsEvent) {
+	if !c.cascading || !c.referenced[t] || e.Flags&replication.NO_FOREIGN_KEY_CHECKS_F == 0 || e.Type() != replication.EnumRowsEventTypeDelete {
+		return
+	}
+	delete(c.referenced, t)
+	c.task.Logger.Warn("rows were deleted without foreign_key_checks, so their children stay. A copy whose foreign keys cascade loses those, and needs --resnapshot", slog.String("table", c.listed[t]))
 }

@@ -12,7 +12,13 @@ import (
 const otherRow = "(SELECT 1 UNION SELECT 2)"
 
 // frame is what the statements of several rows have in common.
-type frame struct{ head, separator, tail string }
+type frame struct {
+	head, separator, tail string
+	most                  int // rows in a statement; 0: there is no limit
+}
+
+// mostDeletes limits the rows of a DELETE. The server's time grows faster than the number of conditions.
+const mostDeletes = 100
 
 // statement is what is executed for a tuple.
 type statement struct {
@@ -27,8 +33,9 @@ func (s *statement) size() int { return max(len(s.head)+len(s.row)+len(s.tail), 
 // joinable returns how many of the first statements can be one of a size.
 func joinable(all []statement, bytes int) (n int) {
 	first, size := &all[0], all[0].size()
-	for n = 1; n < len(all) && first.find == "" && all[n].find == "" && all[n].frame == first.frame; n++ {
-		if size += len(first.separator) + len(all[n].row); size > bytes {
+	for n = 1; n < len(all) && first.find == "" && all[n].find == "" && all[n].frame == first.frame && all[n].unchecked == first.unchecked; n++ {
+		size += len(first.separator) + len(all[n].row)
+		if size > bytes || n == first.most {
 			break
 		}
 	}
@@ -55,7 +62,7 @@ type form struct {
 
 // newForm returns the form for fields and a key that are all columns. Changes have the values of generated columns, which are left out.
 func newForm(t *table, fields, key []string, changes bool) *form {
-	f := &form{table: t, fields: fields, columns: make([]*column, len(fields)), remove: frame{head: "DELETE FROM " + t.quoted() + " WHERE ", separator: " OR "}}
+	f := &form{table: t, fields: fields, columns: make([]*column, len(fields)), remove: frame{head: "DELETE FROM " + t.quoted() + " WHERE ", separator: " OR ", most: mostDeletes}}
 	var names, same, set []string
 	for _, name := range key {
 		f.key = append(f.key, t.column(name))

@@ -13,7 +13,7 @@ import (
 
 // describeTables reads the tables of the option from the catalog, and orders them parents first. It returns those that each one references.
 func (c *changes) describeTables(ctx context.Context) (parents map[*table][]*table, err error) {
-	c.tables, c.listed = nil, map[*table]string{}
+	c.tables, c.listed, c.referenced = nil, map[*table]string{}, map[*table]bool{}
 	for _, name := range c.values.Texts("tables") {
 		t, err := describe(ctx, c.db, c.db.nameOf(name))
 		if err == nil {
@@ -36,12 +36,16 @@ func (c *changes) describeTables(ctx context.Context) (parents map[*table][]*tab
 		for _, row := range rows {
 			if parent := c.table(tableName{row[0], row[1]}); parent != nil {
 				parents[t] = append(parents[t], parent)
+				c.referenced[parent] = true
 			}
 		}
 	}
 	c.tables = capture.ParentsFirst(c.tables, parents)
+	capture.WarnOfNamesakes(c.task, c.tables, bareName)
 	return parents, nil
 }
+
+func bareName(t *table) string { return t.name }
 
 // checkFields returns an error for a name in the option fields that no table has.
 func (c *changes) checkFields() error {
@@ -64,13 +68,13 @@ func (c *changes) plan(ctx context.Context, parents map[*table][]*table) error {
 	for _, name := range request.Tables {
 		named = append(named, c.table(c.db.nameOf(name)))
 	}
-	again := capture.WithReferencing(named, c.tables, parents)
+	again := capture.WithReferencing(named, c.tables, capture.LinkNamesakes(c.tables, parents, bareName))
 	next := sourceState{Requests: request.Record(source.Requests), Replicated: source.Replicated, Columns: map[string]columnTypes{}}
 	var segments []segment // a table that is no longer read gets a new snapshot if it is added again
 	for _, t := range c.tables {
 		name, renewed := t.String(), slices.Contains(again, t)
 		if renewed {
-			c.task.Logger.Info("the table gets a new snapshot, because --resnapshot names it or a table that it references", "table", c.listed[t])
+			c.task.Logger.Info("the table gets a new snapshot, because --resnapshot names it, a table that it references, or one of the same name", "table", c.listed[t])
 		} else {
 			segments = append(segments, c.segments(t)...)
 		}

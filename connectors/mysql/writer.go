@@ -1,7 +1,6 @@
 package mysql
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -38,6 +37,8 @@ type writer struct {
 	warned map[tableName]bool
 	packet int // the size of the largest statement
 	read   broker.LastRead
+
+	unchecked bool // the session has foreign_key_checks = 0
 }
 
 // Connect implements sinkcore.Database.
@@ -127,7 +128,11 @@ func (w *writer) check(t *table) error {
 }
 
 func (w *writer) warn(t *table) {
-	for _, name := range w.values.Texts("upsert") {
+	key := w.values.Texts("upsert")
+	if key == nil && sinkcore.SeveralTables(w.values) {
+		key = t.unique[primary]
+	}
+	for _, name := range key {
 		if c := t.column(name); strings.HasSuffix(c.collation, "_ci") && c.dataType != "enum" {
 			w.log.Warn("keys that differ only in case overwrite each other: to keep them apart, give the column the collation "+c.charset+"_bin",
 				slog.String("table", t.String()), slog.String("column", c.name), slog.String("collation", c.collation))
@@ -178,6 +183,12 @@ func (w *writer) Begin(ctx context.Context, c gstorm.Commit) (repeated bool, ref
 		return true, "", err
 	}
 	return true, before[0], nil
+}
+
+// HasRows implements sinkcore.Database.
+func (w *writer) HasRows(ctx context.Context, t *sinkcore.Table) (bool, error) {
+	row, err := w.db.one(ctx, "SELECT 1 FROM "+t.Details.(*table).quoted()+" LIMIT 1")
+	return row != nil, err
 }
 
 // Commit implements sinkcore.Database.
@@ -257,6 +268,8 @@ func (w *writer) statements(changes []*sinkcore.Change) ([]statement, error) {
 		if err != nil {
 			return nil, err
 		}
+		// Dumps, fixtures and snapshots of cycles have children before their parents. The source has accepted the row, and nothing holds back its parent.
+		s.unchecked = s.unchecked || c.InOrder && c.Operation == broker.Insert
 		if s.size() > w.packet {
 			return nil, fmt.Errorf("the row takes %d bytes, and the server's max_allowed_packet is %d", s.size(), w.packet+packetSpare)
 		}
@@ -275,16 +288,27 @@ func (w *writer) execute(ctx context.Context, s []statement) error {
 			return err
 		}
 	}
-	if !s[0].unchecked {
-		return w.db.exec(ctx, sql)
+	if err := w.checkForeignKeys(ctx, !s[0].unchecked); err != nil {
+		return err
 	}
-	err := w.db.exec(ctx, "SET foreign_key_checks = 0", sql)
-	return cmp.Or(w.db.exec(ctx, "SET foreign_key_checks = @@global.foreign_key_checks"), err)
+	return w.db.exec(ctx, sql)
+}
+
+// checkForeignKeys sets whether the session checks and follows foreign keys.
+func (w *writer) checkForeignKeys(ctx context.Context, check bool) error {
+	if check != w.unchecked {
+		return nil
+	}
+	w.unchecked = !check
+	if check {
+		return w.db.exec(ctx, "SET foreign_key_checks = @@global.foreign_key_checks")
+	}
+	return w.db.exec(ctx, "SET foreign_key_checks = 0")
 }
 
 // Close implements sinkcore.Database.
 func (w *writer) Close() error {
 	w.db.quit()
-	w.db = nil
+	w.db, w.unchecked = nil, false
 	return nil
 }

@@ -18,6 +18,8 @@ type relation struct {
 	key     []column // of its replica identity index, or else its primary key
 }
 
+func bareName(table *relation) string { return table.bare }
+
 type column struct {
 	name string
 	cast string // makes a parameter a value that is ordered as the column is

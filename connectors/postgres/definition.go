@@ -10,6 +10,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/broker"
 	"github.com/gstorm/gstorm/connectors/catalog"
+	"github.com/gstorm/gstorm/connectors/internal/capture"
 	"github.com/gstorm/gstorm/connectors/internal/sinkcore"
 	"github.com/gstorm/gstorm/connectors/line"
 )
@@ -49,6 +50,7 @@ func changesDefinition() catalog.Definition {
 			broker.MetadataOption(changeFields, ". `operation` is `insert`, `update`, `delete` or `truncate`; `table` is the name without its schema, also for rows of a partition; `timestamp` is that of the commit, in milliseconds since 1970. "+
 				"`old` is the row before an update or delete, as far as the server sends it: all with `REPLICA IDENTITY FULL`, otherwise a key that changes. For a truncate that leaves rows in other partitions it is `{\"partition\": NAME}`, and `truncated_partition` is the name. Without `old`, an update of the key is emitted as a delete and an update. "+
 				"`unchanged` lists the long (TOAST) values that an update has not sent. Without it they are missing in `value`, and for `fields` they are read from the table as it is now"),
+			capture.KeyOption(),
 		}, rowOptions("a generated one, or one that no table has, is an error")),
 		Streams: []catalog.Stream{{Name: "default", Fields: "those of `fields`, or `value`, then those of `metadata`", Doc: "each change: the columns that `fields` names, or an object of all"},
 			line.DescribeErrors("`message`, `error`, then those of `metadata`", "invalid changes, with `on_error: emit`")},
@@ -57,6 +59,7 @@ func changesDefinition() catalog.Definition {
 		Make: func(v catalog.Values, _ []gstorm.Fields) (catalog.Made, error) {
 			rows := maps.Clone(v)
 			rows["format"] = "json"
+			delete(rows, "primary_key") // the decoder has an option of this name
 			made, wrong := broker.Make(rows, v.Texts("metadata"), func() broker.Client { return &changes{values: v} })
 			return made, errors.Join(checkURL(v), wrong)
 		},

@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -20,6 +21,11 @@ func identityDrift(was, now *shape) string {
 		return "another table has its name now, as after a migration by copy and rename or the restore of a dump"
 	case now.Entry != was.Entry && was.Entry != 0:
 		return "the table was removed from the publication, or its entry there was replaced"
+	}
+	for _, child := range now.Unpublished {
+		if !slices.Contains(was.Unpublished, child) {
+			return fmt.Sprintf("the table %s inherits from it, and is not in the publication", child)
+		}
 	}
 	for _, action := range was.Actions {
 		if !slices.Contains(now.Actions, action) {
@@ -41,6 +47,9 @@ func (c *changes) partDrift(ctx context.Context, was, now *shape) (string, error
 		}
 	}
 	for _, p := range now.Parts {
+		if unlogged, err := c.lostLog(ctx, was, now, p); unlogged || err != nil {
+			return fmt.Sprintf("%s has been UNLOGGED, so the log lacks its changes", p.Name), err
+		}
 		if p.continues(was.part(p.OID)) {
 			continue
 		}
@@ -49,6 +58,22 @@ func (c *changes) partDrift(ctx context.Context, was, now *shape) (string, error
 		}
 	}
 	return "", nil
+}
+
+// lostLog reports whether a part of now has been unlogged for a time since was.
+func (c *changes) lostLog(ctx context.Context, was, now *shape, p part) (bool, error) {
+	old := cmp.Or(was.part(p.OID), &part{File: p.OID}) // a table's first file has its OID
+	if old.Unlogged != p.Unlogged {
+		return true, nil
+	}
+	altered := slices.ContainsFunc(now.Columns, func(a attribute) bool { // columnDrift judges such a rewrite
+		before := was.column(a.Name)
+		return before == nil || before.Altered != a.Altered
+	})
+	if old.File == p.File || altered {
+		return false, nil
+	}
+	return now.wasUnlogged(ctx, c.db, p)
 }
 
 // continues reports whether a part is in another shape too, and was not detached between the two.

@@ -23,10 +23,15 @@ type published struct {
 	tracked *source   // in which its partition is known to have rows
 	checked bool      // by checkSent
 	stray   bool      // it is in the spout's publication, but no part of a captured table, and that was not logged yet
+
+	unidentified string // see checkDeclaredKey; "": there is none
 }
 
 // visibleWithin limits the wait for a commit that is in the log to show in the catalog. It may wait for a synchronous standby.
 const visibleWithin = 2 * time.Second
+
+// inIdentity is the flag of a column whose old value the server sends.
+const inIdentity = 1
 
 // describe returns the table of a Relation message. The server sends one before the first change after DDL, so this is where the spout stops in time.
 func (c *changes) describe(ctx context.Context, m *pglogrepl.RelationMessage) (p *published, err error) {
@@ -50,12 +55,17 @@ func (c *changes) describe(ctx context.Context, m *pglogrepl.RelationMessage) (p
 		return p, nil
 	}
 	types := dataTypes{}
+	var identity []string
 	for i, sent := range m.Columns {
 		p.columns[i].name = sent.Name
+		if sent.Flags&inIdentity != 0 {
+			identity = append(identity, sent.Name)
+		}
 		if p.columns[i].dataType, err = types.of(ctx, c.db, sent.DataType); err != nil {
 			return nil, err
 		}
 	}
+	c.checkDeclaredKey(p, identity)
 	return p, nil
 }
 
@@ -119,12 +129,15 @@ func (c *changes) checkSent(p *published) error {
 	return nil
 }
 
-// checkPartialTruncate stops the spout at a truncate that leaves rows in other partitions, unless its tuple can say so and no copy depends on it.
-func (c *changes) checkPartialTruncate(p *published) error {
-	if !c.snapshots() && capture.NamesPartitions(c.values.Texts("metadata")) {
-		return nil
+// checkTruncate stops the spout at a truncate whose tuple would remove too few or too many rows from a copy.
+func (c *changes) checkTruncate(p *published) error {
+	switch {
+	case p.partial && (c.snapshots() || !capture.NamesPartitions(c.values.Texts("metadata"))):
+		return capture.Stop(c.task, "the partition "+p.name+" was truncated, and its rows are unknown", p.root.listed)
+	case c.snapshots() && len(capture.Namesakes(p.root, c.tables, bareName)) > 0:
+		return capture.Stop(c.task, capture.TruncatedNamesake, p.root.listed)
 	}
-	return capture.Stop(c.task, "the partition "+p.name+" was truncated, and its rows are unknown", p.root.listed)
+	return nil
 }
 
 // truncate returns the messages of a truncate of the tables with some OIDs, children first.

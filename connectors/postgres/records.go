@@ -119,7 +119,7 @@ func (c *changes) take(ctx context.Context, id uint32, operation string, after, 
 		oldCopied, err = c.inSnapshot(ctx, p.root, oldKey)
 	}
 	metadata := c.values.Texts("metadata")
-	split := rekeyed && (copied != oldCopied || !slices.Contains(metadata, "old"))
+	split := (rekeyed || c.movesDeclaredKey(p, &row, &old)) && (copied != oldCopied || !slices.Contains(metadata, "old"))
 	named := slices.ContainsFunc(c.values.Texts("fields"), func(name string) bool { return slices.Contains(row.unchanged, name) })
 	if err == nil && !copied && (split || named && !slices.Contains(metadata, "unchanged")) {
 		err = c.reselect(ctx, p, &row)
@@ -128,8 +128,11 @@ func (c *changes) take(ctx context.Context, id uint32, operation string, after, 
 		err = c.checkSent(p)
 	}
 	partial := operation == broker.Truncate && p.partial
-	if err == nil && partial && !copied {
-		err = c.checkPartialTruncate(p)
+	if err == nil && !copied && operation == broker.Truncate {
+		err = c.checkTruncate(p)
+	}
+	if err == nil && !copied {
+		err = c.checkKey(p, operation, rekeyed)
 	}
 	if err == nil {
 		err = c.track(p, operation, copied)

@@ -39,7 +39,7 @@ func (c *changes) orderTables(ctx context.Context) (err error) {
 func (c *changes) resume(ctx context.Context) error {
 	request := capture.Requested(c.task, c.values.Texts("tables"), c.source.Requests)
 	named := slices.DeleteFunc(slices.Clone(c.tables), func(table *relation) bool { return !slices.Contains(request.Tables, table.listed) })
-	again := capture.WithReferencing(named, c.tables, c.parents)
+	again := capture.WithReferencing(named, c.tables, capture.LinkNamesakes(c.tables, c.parents, bareName))
 	h, err := c.readHistory(ctx)
 	if err == nil && h.broken != "" && len(again) < len(c.tables) {
 		err = capture.Stop(c.task, h.broken, c.values.Texts("tables")...)
@@ -63,7 +63,9 @@ func (c *changes) resume(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		now.Entry, now.Actions = prepared.Entry, prepared.Actions
+		now.Entry, now.Actions, now.Unpublished = prepared.Entry, prepared.Actions, prepared.Unpublished
+		c.warnOfIdentity(table, now)
+		c.warnOfUnread(table, now)
 		if err := c.adopt(ctx, cmp.Or(c.source.shape(table), &shape{}), now, afresh[i] || h.broken != ""); err != nil {
 			return err
 		}
@@ -72,11 +74,24 @@ func (c *changes) resume(ctx context.Context) error {
 		}
 	}
 	for _, table := range again {
-		c.task.Logger.Info("taking a new snapshot", slog.String("table", table.listed), slog.Bool("because_of_foreign_key", !slices.Contains(named, table)))
+		c.task.Logger.Info("taking a new snapshot", slog.String("table", table.listed), slog.Bool("because_of_another_table", !slices.Contains(named, table)))
 	}
+	capture.WarnOfNamesakes(c.task, c.tables, bareName)
 	c.source = &next
 	c.resumeAt(h, h.broken != "" || len(again) == len(c.tables))
 	return nil
+}
+
+// warnOfUnread warns of the parts of a table whose changes the server does not send.
+func (c *changes) warnOfUnread(table *relation, s *shape) {
+	for _, p := range s.Parts {
+		if p.Unlogged {
+			c.task.Logger.Warn("changes of an UNLOGGED table are not emitted: run ALTER TABLE with SET LOGGED", slog.String("table", table.listed), slog.String("part", p.Name))
+		}
+	}
+	for _, child := range s.Unpublished {
+		c.task.Logger.Warn("changes of a table that inherits are not emitted: add it to the publication", slog.String("table", table.listed), slog.String("part", child))
+	}
 }
 
 // examine returns the shape of a table, unless that stops the spout. again is true if it gets a new snapshot; afresh is for adopt.

@@ -23,6 +23,12 @@ type shape struct {
 	Parts      []part      `json:"parts"`
 	Resnapshot bool        `json:"resnapshot,omitempty"` // it has a snapshot even with start: new
 
+	Key        []int `json:"key,omitempty"`        // the numbers of the primary key's columns, sorted
+	Identity   []int `json:"identity,omitempty"`   // the same for REPLICA IDENTITY USING INDEX
+	Deferrable bool  `json:"deferrable,omitempty"` // its primary key is
+	// Unpublished are the tables that inherit from it and are not in the publication. Only partitions join one by themselves.
+	Unpublished []string `json:"unpublished,omitempty"`
+
 	at pglogrepl.LSN // the end of the log when it was read; not stored
 }
 
@@ -47,6 +53,7 @@ type part struct {
 	File     uint32 `json:"file"`               // a rewrite changes it
 	Attached uint32 `json:"attached,omitempty"` // the transaction that made it a part; 0: it is the table itself
 	Filled   bool   `json:"filled,omitempty"`   // a copy may have rows of this partition
+	Unlogged bool   `json:"unlogged,omitempty"` // its changes are not in the log
 	// Gone is a position after the part has left the table. The shape keeps it until the changes before that are read.
 	Gone     pglogrepl.LSN `json:"gone,omitempty"`
 	Accepted bool          `json:"accepted,omitempty"` // the user has chosen how to continue without it
@@ -67,7 +74,14 @@ const shapeQuery = `WITH RECURSIVE tree(oid, attached) AS (
 				'default', attname IN (SELECT m.attname FROM pg_attribute m WHERE m.attrelid = ANY (ARRAY(SELECT oid FROM tree)) AND m.atthasmissing),
 				'labels', (SELECT json_agg(e.oid || ' ' || enumlabel ORDER BY e.oid) FROM pg_enum e WHERE enumtypid IN (t.oid, t.typelem, t.typbasetype))) ORDER BY attnum)
 			FROM pg_attribute a JOIN pg_type t ON t.oid = atttypid WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped),
-		'parts', (SELECT json_agg(json_build_object('oid', t.oid::int8, 'name', t.relname, 'file', t.relfilenode::int8, 'attached', attached::text::int8) ORDER BY t.oid)
+		'key', (SELECT json_agg(n ORDER BY n) FROM pg_constraint, unnest(conkey) n WHERE conrelid = c.oid AND contype = 'p'),
+		'deferrable', (SELECT condeferrable FROM pg_constraint WHERE conrelid = c.oid AND contype = 'p'),
+		'identity', (SELECT json_agg(n ORDER BY n) FROM pg_index, unnest((indkey::int2[])[0:indnkeyatts - 1]) n WHERE indrelid = c.oid AND indisreplident AND c.relreplident = 'i'),
+		'unpublished', (SELECT json_agg(t.relname ORDER BY t.oid) FROM tree JOIN pg_class t USING (oid) JOIN pg_namespace n ON n.oid = t.relnamespace
+			WHERE t.oid <> c.oid AND NOT t.relispartition AND t.relkind = 'r' AND t.relpersistence = 'p'
+				AND (n.nspname, t.relname) NOT IN (SELECT schemaname, tablename FROM pg_publication_tables WHERE pubname = $2)),
+		'parts', (SELECT json_agg(json_build_object('oid', t.oid::int8, 'name', t.relname, 'file', t.relfilenode::int8, 'attached', attached::text::int8,
+				'unlogged', t.relpersistence = 'u') ORDER BY t.oid)
 			FROM tree JOIN pg_class t USING (oid) WHERE t.relkind = 'r')), pg_current_wal_insert_lsn()
 	FROM pg_class c LEFT JOIN pg_publication p ON p.pubname = $2 WHERE c.oid = to_regclass($1)`
 
@@ -145,6 +159,16 @@ func (s *shape) broughtRows(ctx context.Context, conn *pgconn.PgConn, p part) (b
 		older = "false"
 	}
 	return s.hasRows(ctx, conn, p.OID, fmt.Sprintf("CASE WHEN xmin = '%d'::xid THEN cmin::text::int8 < %d ELSE %s END", p.Attached, number(row[0]), older))
+}
+
+// wasUnlogged reports whether the last ALTER TABLE of a part has written its rows again, as SET LOGGED does. VACUUM FULL and CLUSTER keep the
+// transactions of the rows, and those that follow a TRUNCATE have later commands.
+func (s *shape) wasUnlogged(ctx context.Context, conn *pgconn.PgConn, p part) (bool, error) {
+	row, err := one(ctx, conn, `SELECT xmin, cmin FROM pg_class WHERE oid = $1 AND has_table_privilege($2::oid, 'SELECT') AND NOT row_security_active($2::oid)`, fmt.Sprint(p.OID), fmt.Sprint(s.OID))
+	if row == nil {
+		return false, err
+	}
+	return s.hasRows(ctx, conn, p.OID, fmt.Sprintf("xmin = '%d'::xid AND cmin::text::int8 <= %d", number(row[0]), number(row[1])))
 }
 
 // references returns the tables that each table references by foreign keys.

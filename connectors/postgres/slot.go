@@ -80,11 +80,13 @@ func (c *changes) publish(ctx context.Context, task *gstorm.TaskContext) (marked
 		return false, err
 	}
 	var names, keyless, missing []string
+	inherited := false // the publication may lack a new child
 	for _, table := range c.tables {
 		found, err := one(ctx, c.db, withChildren+`SELECT
 				bool_or(c.relkind = 'r' AND c.relreplident <> 'f' AND NOT EXISTS (SELECT FROM pg_index i WHERE i.indrelid = c.oid AND i.indimmediate
 					AND CASE c.relreplident WHEN 'i' THEN i.indisreplident WHEN 'd' THEN i.indisprimary END)),
-				bool_or(EXISTS (SELECT FROM pg_publication_tables WHERE pubname = $2 AND tablename = c.relname AND schemaname = (SELECT nspname FROM pg_namespace WHERE oid = c.relnamespace)))
+				bool_or(EXISTS (SELECT FROM pg_publication_tables WHERE pubname = $2 AND tablename = c.relname AND schemaname = (SELECT nspname FROM pg_namespace WHERE oid = c.relnamespace))),
+				bool_or(c.oid <> $1::regclass AND NOT c.relispartition)
 			FROM tree JOIN pg_class c USING (oid)`, table.name, c.slot)
 		if err != nil {
 			return false, err
@@ -95,6 +97,7 @@ func (c *changes) publish(ctx context.Context, task *gstorm.TaskContext) (marked
 		if !isTrue(found[1]) {
 			missing = append(missing, table.name)
 		}
+		inherited = inherited || isTrue(found[2])
 	}
 	name, list := quote(c.slot), strings.Join(names, ", ")
 	marked = known != nil && string(known[0]) == slotMade
@@ -110,7 +113,7 @@ func (c *changes) publish(ctx context.Context, task *gstorm.TaskContext) (marked
 	// The server refuses the application's updates and deletes of a table without a replica identity while they are published.
 	publish := "(publish = 'insert, update, delete, truncate')"
 	if len(keyless) > 0 {
-		fix := fmt.Sprintf("table %s has no primary key: add one, or run ALTER TABLE %[1]s REPLICA IDENTITY FULL", keyless[0])
+		fix := fmt.Sprintf("table %s has no primary key, or a deferrable one: add one, or run ALTER TABLE %[1]s REPLICA IDENTITY FULL", keyless[0])
 		if !slices.Equal(keyless, names) {
 			return false, broker.Permanent(fmt.Errorf("%s, or read its inserts by a spout of its own", fix))
 		}
@@ -121,7 +124,7 @@ func (c *changes) publish(ctx context.Context, task *gstorm.TaskContext) (marked
 	if known != nil {
 		if sql = fmt.Sprintf("ALTER PUBLICATION %s SET TABLE %s", name, list); len(keyless) > 0 && isTrue(known[2]) || len(keyless) == 0 && marked && (!isTrue(known[2]) || !isTrue(known[4]) && c.publishedAll()) {
 			sql = fmt.Sprintf("ALTER PUBLICATION %s SET %s; %s", name, publish, sql)
-		} else if len(missing) == 0 && int(number(known[3])) == len(names) {
+		} else if len(missing) == 0 && !inherited && int(number(known[3])) == len(names) {
 			return marked, nil
 		}
 	}

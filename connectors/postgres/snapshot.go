@@ -2,6 +2,7 @@ package postgres
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strconv"
@@ -124,11 +125,39 @@ func (c *changes) snapshots() bool { return c.values.Text("start") == "first" }
 
 // snapshot is the open transaction of a snapshot.
 type snapshot struct {
-	segment               // Table is that of the segment that it has begun last
-	at      int64         // when it began, in milliseconds since 1970
-	flushed pglogrepl.LSN // how far the log was on disk then
-	passed  bool          // the stream has reached a transaction that it has not seen
-	pages   pager
+	segment                 // Table is that of the segment that it has begun last
+	at        int64         // when it began, in milliseconds since 1970
+	flushed   pglogrepl.LSN // how far the log was on disk then
+	passed    bool          // the stream has reached a transaction that it has not seen
+	pages     pager
+	selection // of segment.Table
+}
+
+// selection is what a publication has of a table.
+type selection struct {
+	columns []column
+	filter  string // a condition in SQL
+}
+
+// selectionOf reads the column list and the row filter of a table, which are new in PostgreSQL 15. Changes follow them, so the snapshot must too.
+func (c *changes) selectionOf(ctx context.Context, table *relation) (selection, error) {
+	all := selection{columns: table.columns, filter: "true"}
+	row, err := one(ctx, c.db, `SELECT to_jsonb(p)->'attnames', to_jsonb(p)->>'rowfilter' FROM pg_publication_tables p
+		WHERE pubname = $1 AND format('%I.%I', schemaname, tablename) = $2`, c.slot, table.name)
+	if row == nil || row[0] == nil {
+		return all, err
+	}
+	var names []string
+	if err := json.Unmarshal(row[0], &names); err != nil {
+		return all, fmt.Errorf("the columns of table %s in the publication: %w", table.name, err)
+	}
+	if row[1] != nil {
+		all.filter = "(" + string(row[1]) + ")"
+	}
+	all.columns = slices.DeleteFunc(slices.Clone(table.columns), func(own column) bool {
+		return !slices.Contains(names, own.name) && !slices.Contains(namesOf(table.key), own.name)
+	})
+	return all, nil
 }
 
 // beginSnapshot begins the transaction that reads some tables.
@@ -171,12 +200,20 @@ func (c *changes) readSnapshot(ctx context.Context, tables []*relation) (message
 			return nil, c.stream(ctx)
 		}
 	}
-	table, after, where := tables[0], []string(nil), ""
-	key := quoteAll(namesOf(table.key)...)
-	if list := c.sent.segments.of(table.name); len(list) > 0 {
-		after, where = list[len(list)-1].Last, fmt.Sprintf(" WHERE (%s) > %s", key, table.keyParameters(0))
+	table := tables[0]
+	if c.snapshot.Table != table.name {
+		c.snapshot.selection, err = c.selectionOf(ctx, table)
+		if err != nil {
+			return nil, err
+		}
 	}
-	rows, more, err := c.snapshot.pages.read(ctx, c.db, fmt.Sprintf("SELECT %s FROM %s%s ORDER BY %s", quoteAll(namesOf(table.columns)...), table.name, where, key), after...)
+	columns, where, key := c.snapshot.columns, c.snapshot.filter, quoteAll(namesOf(table.key)...)
+	var after []string
+	if list := c.sent.segments.of(table.name); len(list) > 0 {
+		after = list[len(list)-1].Last
+		where += fmt.Sprintf(" AND (%s) > %s", key, table.keyParameters(0))
+	}
+	rows, more, err := c.snapshot.pages.read(ctx, c.db, fmt.Sprintf("SELECT %s FROM %s WHERE %s ORDER BY %s", quoteAll(namesOf(columns)...), table.name, where, key), after...)
 	if err != nil {
 		return nil, err
 	}
@@ -193,7 +230,7 @@ func (c *changes) readSnapshot(ctx context.Context, tables []*relation) (message
 		return at
 	}
 	for _, texts := range rows {
-		r := record{columns: table.columns, values: texts}
+		r := record{columns: columns, values: texts}
 		messages = append(messages, c.message(upTo(r.key(table)), broker.Insert, c.snapshot.at, r, nil))
 	}
 	if more {

@@ -151,6 +151,9 @@ func TestTheSourceChanges(t *testing.T) {
 	t.Run("drift stops the spout until a new snapshot", func(t *testing.T) { testDrift(t, s) })
 	t.Run("harmless DDL stops nothing", func(t *testing.T) { testHarmlessColumns(t, s) })
 	t.Run("empty partitions stop nothing", func(t *testing.T) { testHarmlessPartitions(t, s) })
+	t.Run("rows have their declared key", func(t *testing.T) { testDeclaredKey(t, s) })
+	t.Run("tables of one name stay whole", func(t *testing.T) { testNamesakes(t, s) })
+	t.Run("a snapshot follows the publication", func(t *testing.T) { testPublishedRows(t, s) })
 	t.Run("a loss is accepted", func(t *testing.T) { testAcceptedSwap(t, s) })
 	t.Run("fields are never null silently", func(t *testing.T) { testFields(t, s) })
 	t.Run("foreign keys hold", func(t *testing.T) { testParentsFirst(t, s) })
@@ -173,6 +176,11 @@ func testDrift(t *testing.T, s connectortest.Server) {
 		{plainTable, "ALTER TABLE t ALTER n TYPE numeric(9, 1)", "n was converted"},
 		{plainTable, "ALTER TABLE t ALTER v TYPE varchar(5) USING upper(v)", "v was rewritten"},
 		{plainTable, "ALTER TYPE mood RENAME VALUE 'ok' TO 'fine'; CREATE INDEX ON t (m)", "m has an enum"},
+		{plainTable, "ALTER TABLE t DROP CONSTRAINT t_pkey, ADD PRIMARY KEY (id, v)", "its key has changed"},
+		{plainTable, "CREATE TABLE child (PRIMARY KEY (id)) INHERITS (t); INSERT INTO child VALUES (3)", "child inherits from it"},
+		{partedTable, "ALTER TABLE low SET UNLOGGED; UPDATE low SET id = 3 WHERE id = 2; ALTER TABLE low SET LOGGED", "low has been UNLOGGED"},
+		{partedTable, "ALTER TABLE spare SET UNLOGGED", "spare has been UNLOGGED"},
+		{"CREATE TABLE t (id int PRIMARY KEY DEFERRABLE); ALTER TABLE t REPLICA IDENTITY FULL", "UPDATE t SET id = id + 1", "deferrable primary key"},
 		{partedTable, "ALTER TABLE t DETACH PARTITION low", "low had rows"},
 		{partedTable + "; INSERT INTO t VALUES (6)", "TRUNCATE high", "high was truncated"},
 		{partedTable, "INSERT INTO t VALUES (11); DROP TABLE spare", "spare had rows"},
@@ -201,6 +209,7 @@ func testHarmlessColumns(t *testing.T, s connectortest.Server) {
 	ddl := []string{
 		"ALTER TABLE t ADD w int; ALTER TABLE t ALTER w SET DEFAULT 3", "CREATE INDEX ON t (v)", "VACUUM FULL t", "ALTER TABLE t DROP w", "ALTER TYPE mood ADD VALUE 'sad'",
 		"ALTER TABLE t ALTER id TYPE bigint, ALTER v TYPE text, ALTER n TYPE numeric(9, 3), ALTER m SET NOT NULL", "ALTER TABLE t REPLICA IDENTITY FULL",
+		"ALTER TABLE t DROP CONSTRAINT t_pkey, ADD PRIMARY KEY (id)", "CLUSTER t USING t_pkey",
 	}
 	for _, statement := range ddl {
 		j.sql(statement, "UPDATE t SET v = 'b' WHERE id = 1")
@@ -210,6 +219,45 @@ func testHarmlessColumns(t *testing.T, s connectortest.Server) {
 	j.sql("ALTER TABLE t ADD x int", "UPDATE t SET x = 1 WHERE id = 2", "ALTER TABLE t ALTER v SET NOT NULL", "VACUUM FULL t")
 	j.start(nil)
 	j.emits("update t 2")
+	j.sql("TRUNCATE t; INSERT INTO t VALUES (3)")
+	j.emits("truncate t", "insert t 3")
+}
+
+func testDeclaredKey(t *testing.T, s connectortest.Server) {
+	j := streaming(t, s, plainTable)
+	defer j.end()
+	j.options["primary_key"] = "v"
+	j.start(nil)
+	j.sql("DELETE FROM t WHERE id = 2")
+	j.stops("REPLICA IDENTITY FULL")
+	j.sql("ALTER TABLE t REPLICA IDENTITY FULL")
+	j.start(resnapshot("t"))
+	j.emits("truncate t", "insert t 1")
+	j.sql("UPDATE t SET n = 0", "UPDATE t SET v = 'b'", "CREATE UNIQUE INDEX other ON t (v); ALTER TABLE t ALTER v SET NOT NULL")
+	j.emits("update t 1", "delete t 1", "update t 1")
+	j.sql("ALTER TABLE t REPLICA IDENTITY USING INDEX other")
+	j.stops("its key has changed")
+}
+
+// A truncate empties the copy of all tables of its name.
+func testNamesakes(t *testing.T, s connectortest.Server) {
+	j := newJob(t, s, "CREATE TABLE t (id int PRIMARY KEY); CREATE SCHEMA shard; CREATE TABLE shard.t (id int PRIMARY KEY); INSERT INTO t VALUES (1); INSERT INTO shard.t VALUES (2)", "t", "shard.t")
+	defer j.end()
+	j.start(nil)
+	j.emits("insert t 1", "insert t 2")
+	j.sql("TRUNCATE shard.t; INSERT INTO shard.t VALUES (3)")
+	j.stops("another table of the same name")
+	j.start(resnapshot("shard.t"))
+	j.emits("truncate t", "truncate t", "insert t 1", "insert t 3")
+}
+
+func testPublishedRows(t *testing.T, s connectortest.Server) {
+	j := newJob(t, s, "CREATE TABLE t (id int PRIMARY KEY, hidden text); INSERT INTO t VALUES (1, 'a'), (2, 'b'); CREATE PUBLICATION SELF FOR TABLE t (id) WHERE (id > 1)", "t")
+	defer j.end()
+	j.start(nil)
+	if got := fmt.Sprint(take(t, j.spout, first(1))); got != "[[map[id:2] insert t]]" {
+		t.Errorf("the snapshot begins with %s, want only what is published", got)
+	}
 }
 
 func testHarmlessPartitions(t *testing.T, s connectortest.Server) {

@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -53,7 +54,7 @@ func (c *changes) watch(ctx context.Context, tables ...*relation) error {
 		if err := c.adopt(ctx, was, &now, accepted); err != nil {
 			return err
 		}
-		if !reflect.DeepEqual(was.Columns, now.Columns) {
+		if !reflect.DeepEqual(was.Columns, now.Columns) || !slices.Equal(was.Key, now.Key) || !slices.Equal(was.Identity, now.Identity) {
 			described, err := describe(ctx, c.db, table.name)
 			if err != nil {
 				return err
@@ -76,8 +77,9 @@ func (c *changes) judge(ctx context.Context, table *relation, was, now *shape) (
 	}
 	if cause == "" && err == nil {
 		cause, err = c.columnDrift(ctx, was, now)
+		cause = cmp.Or(keyDrift(was, now), cause)
 		if cause != "" && err == nil && !c.snapshots() {
-			c.task.Logger.Warn("existing rows have changed, and no changes are emitted for that", slog.String("table", table.listed), slog.String("cause", cause))
+			c.task.Logger.Warn("the table has changed, and no changes are emitted for that", slog.String("table", table.listed), slog.String("cause", cause))
 			return false, nil
 		}
 	}

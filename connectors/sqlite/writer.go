@@ -113,6 +113,15 @@ func (w *writer) Describe(ctx context.Context, name string) (*sinkcore.Table, er
 	return t, err
 }
 
+// HasRows implements sinkcore.Database.
+func (w *writer) HasRows(ctx context.Context, t *sinkcore.Table) (has bool, err error) {
+	if t.Has == nil { // it does not exist yet
+		return false, nil
+	}
+	err = w.tx.QueryRowContext(ctx, "SELECT EXISTS (SELECT 1 FROM "+broker.Quote("", t.ID)+")").Scan(&has)
+	return has, explain(err)
+}
+
 // Begin implements sinkcore.Database.
 func (w *writer) Begin(ctx context.Context, c gstorm.Commit) (repeated bool, refused string, err error) {
 	w.tx, err = w.db.BeginTx(ctx, nil)

@@ -28,6 +28,9 @@ type Table struct {
 type Change struct {
 	broker.Row
 	Table *Table
+	// InOrder says that the sink writes several tables and has written all earlier changes, so a row that the change references and the target
+	// lacks is missing in the source too.
+	InOrder bool
 
 	keys []string // see rowKeys; nil: not computed yet
 }

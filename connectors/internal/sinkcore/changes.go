@@ -42,6 +42,7 @@ type Changes struct {
 	warned   bool
 	tables   map[string]*Table
 	earlier  []*gstorm.Tuple
+	patience patience
 }
 
 // NewChanges returns the changes of a sink with some options.
@@ -85,7 +86,7 @@ func (s *Changes) table(ctx context.Context, name string) (*Table, error) {
 	if s.values.Has("upsert") || !s.several {
 		t.Key = s.values.Texts("upsert")
 	} else if len(t.Key) == 0 {
-		return nil, fmt.Errorf("table %s has no primary key: create the table with that of its source, or set the option upsert", t.ID)
+		return nil, fmt.Errorf("table %s does not exist, or has no primary key: create the table with that of its source, or set the option upsert", t.ID)
 	}
 	if column := t.lacks(slices.Concat(s.values.Texts("fields"), t.Key)); column != "" {
 		return nil, broker.Permanent(fmt.Errorf("table %s has no column %q: add the column, or correct the options fields and upsert", t.ID, column))
@@ -152,10 +153,12 @@ func (s *Changes) Write(ctx context.Context, tuples []*gstorm.Tuple, send Send) 
 		return nil, err
 	}
 	earlier = slices.DeleteFunc(earlier, func(c *Change) bool { return c == nil })
-	replaced, err := apply(changes, earlier, failed, send)
+	result, err := apply(changes, earlier, failed, send, s.patience.of(len(changes), len(earlier)))
 	if err != nil {
 		return nil, err
 	}
+	s.patience.record(result.postponed, len(failed), len(earlier))
+	replaced := result.replaced
 	if len(replaced) > 0 {
 		s.log.Warn("the target has refused changes, and has taken later ones of the same rows in their place", slog.Int("rows", len(replaced)), slog.Any("error", replaced[0]))
 	}

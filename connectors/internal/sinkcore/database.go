@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"maps"
 	"slices"
 
@@ -19,6 +20,8 @@ type Database interface {
 	Connect(ctx context.Context, task *gstorm.TaskContext) error
 	// Describe reads a table. It may also be called outside of a transaction.
 	Describe(ctx context.Context, name string) (*Table, error)
+	// HasRows reports whether a table is not empty. It is called in a transaction.
+	HasRows(ctx context.Context, t *Table) (bool, error)
 	// ReadRecord is that of broker.RecordWriter.
 	ReadRecord(ctx context.Context, writer string) (gstorm.Record, error)
 	// Begin starts a transaction, and stores the number of a batch that has a name. If the record has the batch already, repeated is true, and
@@ -49,8 +52,8 @@ func CheckOptions(v catalog.Values, inputs []gstorm.Fields) error {
 	if !SeveralTables(v) {
 		return broker.CheckColumns(v, inputs)
 	}
-	if slices.ContainsFunc(inputs, func(f gstorm.Fields) bool { return f != nil && !f.Contains(tableField) }) {
-		return fmt.Errorf("option table: %s needs the field table: give the spout metadata: [operation, old, unchanged, table]", placeholder)
+	if slices.ContainsFunc(inputs, func(f gstorm.Fields) bool { return f != nil && (!f.Contains(tableField) || !f.Contains("old")) }) {
+		return fmt.Errorf("option table: %s needs the fields table and old: give the spout metadata: [operation, old, unchanged, table]", placeholder)
 	}
 	if !v.Has("upsert") {
 		v = maps.Clone(v)
@@ -63,6 +66,36 @@ func CheckOptions(v catalog.Values, inputs []gstorm.Fields) error {
 type databaseWriter struct {
 	Database
 	changes *Changes
+	// begun has the IDs of the tables that were written since a start with empty state; nil: the run has resumed, or has no checkpoints.
+	begun map[string]bool
+}
+
+// ReadRecord implements broker.RecordWriter.
+func (w *databaseWriter) ReadRecord(ctx context.Context, writer string) (gstorm.Record, error) {
+	record, err := w.Database.ReadRecord(ctx, writer)
+	if err == nil && record.Number == 0 && w.begun == nil && w.changes.values.Bool("changes") {
+		w.begun = map[string]bool{}
+	}
+	return record, err
+}
+
+// warnOfOldRows warns of tables that have rows before their first change, because no change deletes those that the source has lost.
+func (w *databaseWriter) warnOfOldRows(ctx context.Context, changes []*Change) error {
+	for _, c := range changes {
+		if w.begun == nil || w.begun[c.Table.ID] {
+			continue
+		}
+		filled, err := w.HasRows(ctx, c.Table)
+		if err != nil {
+			return err
+		}
+		w.begun[c.Table.ID] = true
+		if filled && c.Operation == broker.Insert {
+			w.changes.log.Warn("the table has rows before the sink's first batch. If the job has started with empty state, those that its source no longer has will stay: --resnapshot removes them from a copy",
+				slog.String("table", c.Table.ID))
+		}
+	}
+	return nil
 }
 
 // Connect implements broker.Writer.
@@ -109,6 +142,9 @@ func (w *databaseWriter) transact(ctx context.Context, c gstorm.Commit, tuples [
 
 // apply names the table in a refusal if the sink has several, and the fix for changes that a sink of one table may never get through.
 func (w *databaseWriter) apply(ctx context.Context, changes []*Change) error {
+	if err := w.warnOfOldRows(ctx, changes); err != nil {
+		return err
+	}
 	err := w.Apply(ctx, changes)
 	refusal, ok := errors.AsType[*Refusal](err)
 	switch last := changes[len(changes)-1]; {

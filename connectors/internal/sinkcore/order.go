@@ -47,22 +47,46 @@ type ordering struct {
 	writes   int             // successful calls of send
 	retries  int             // that are left
 	replaced []error         // refusals of changes that a later one has made obsolete
+	patience int             // refusals by deferred constraints that are left before the search ends
 }
 
 // apply writes the changes that are not in failed, and adds those that it has not written. earlier are unwritten changes of former batches.
-func apply(changes, earlier []*Change, failed gstorm.TupleErrors, send Send) (replaced []error, err error) {
+// After patience refusals by deferred constraints, it has the rest wait: such a batch usually ends inside a large source transaction, of which no
+// part is valid alone.
+func apply(changes, earlier []*Change, failed gstorm.TupleErrors, send Send, patience int) (outcome, error) {
 	o := &ordering{
-		changes: changes, failed: failed, send: send, retries: retriesPerRow*len(changes) + spareRetries,
+		changes: changes, failed: failed, send: send, retries: retriesPerRow*len(changes) + spareRetries, patience: patience,
 		byKey: map[string]*chain{}, open: map[string]int{}, waiting: map[string]bool{},
 	}
 	for _, c := range earlier {
 		o.block(c)
 	}
 	if err := Isolate(Remaining(len(changes), failed), failed, o.write); err != nil {
-		return nil, err
+		return outcome{}, err
 	}
-	err = o.resolveConflicts()
-	return o.replaced, err
+	if o.patience < 0 {
+		o.postponeDeferred()
+		return outcome{replaced: o.replaced, postponed: true}, nil
+	}
+	err := o.resolveConflicts()
+	return outcome{replaced: o.replaced}, err
+}
+
+// outcome is what apply reports besides the errors of changes.
+type outcome struct {
+	replaced  []error // see ordering
+	postponed bool    // its patience has run out
+}
+
+// postponeDeferred withdraws the refusals by deferred constraints, so that they do not count as failures.
+func (o *ordering) postponeDeferred() {
+	for _, c := range o.chains {
+		for _, row := range c.rows {
+			if c.refusal.Cause == Deferred {
+				o.failed[row] = sinkorder.ErrWaits
+			}
+		}
+	}
 }
 
 // block has the changes wait that depend on c.
@@ -76,6 +100,12 @@ func (o *ordering) block(c *Change) {
 
 // write sends rows together if no unwritten change concerns them.
 func (o *ordering) write(rows []int) error {
+	if o.patience < 0 {
+		for _, row := range rows {
+			o.failed[row] = sinkorder.ErrWaits
+		}
+		return nil
+	}
 	if len(rows) == 1 {
 		return o.writeOne(rows[0])
 	}
@@ -85,8 +115,12 @@ func (o *ordering) write(rows []int) error {
 	changes := make([]*Change, len(rows))
 	for i, row := range rows {
 		changes[i] = o.changes[row]
+		changes[i].InOrder = changes[i].Table.related && len(o.chains)+len(o.waiting) == 0
 	}
 	err := o.send(changes)
+	if refusal, is := errors.AsType[*Refusal](err); is && refusal.Cause == Deferred {
+		o.patience--
+	}
 	if some, ok := errors.AsType[gstorm.TupleErrors](err); ok {
 		return o.repair(rows, some)
 	}
@@ -139,6 +173,7 @@ func (o *ordering) writeOne(row int) error {
 		o.failed[row] = sinkorder.ErrWaits
 		return nil
 	}
+	c.InOrder = c.Table.related && len(o.chains)+len(o.waiting) == 0
 	own := o.link(row)
 	before := own.refusal
 	written, err := o.attempt(own)

@@ -1,7 +1,9 @@
 package sinkcore
 
 import (
+	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"testing"
@@ -10,6 +12,8 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/broker"
+	"github.com/gstorm/gstorm/connectors/catalog"
+	"github.com/gstorm/gstorm/internal/value/sinkorder"
 )
 
 // model is a database with the tables parent and child. Rows have the columns id, value and long, and children a parent and a place.
@@ -174,10 +178,11 @@ func TestACopyEndsUpEqual(t *testing.T) {
 		}
 		log := history(t, source)
 		var unwritten []*Change
+		patience := rapid.SampledFrom([]int{0, 2, firstPatience}).Draw(t, "patience")
 		for quiet := 0; len(log)+len(unwritten) > 0; {
 			target.refuses = rapid.IntRange(0, 4).Draw(t, "refuses")
 			if len(log) == 0 {
-				target.refuses = 0
+				target.refuses, patience = 0, firstPatience
 				quiet++
 			}
 			t.Logf("a round that refuses %v", target.refuses)
@@ -190,7 +195,7 @@ func TestACopyEndsUpEqual(t *testing.T) {
 				n := min(len(log), rapid.IntRange(1, 12).Draw(t, "changes"))
 				batch, log = append(batch, log[:n]...), log[n:]
 				failed := gstorm.TupleErrors{}
-				if _, err := apply(batch, unwritten, failed, send); err != nil {
+				if _, err := apply(batch, unwritten, failed, send, patience); err != nil {
 					t.Fatal(err)
 				}
 				for i, c := range batch {
@@ -206,4 +211,63 @@ func TestACopyEndsUpEqual(t *testing.T) {
 			t.Fatalf("the source has %v, and the copy %v", source.rows, target.rows)
 		}
 	})
+}
+
+// A batch that ends inside a transaction under a deferred constraint costs few attempts, fails no row, and is written with the rest.
+func TestALargeTransactionWaitsForItsEnd(t *testing.T) {
+	const rows = 5000
+	table := &Table{ID: "list", Key: []string{"id"}}
+	var log []*Change
+	for id := range rows {
+		log = append(log, &Change{Table: table, Row: broker.Row{Operation: broker.Update, Columns: []string{"id"}, Values: []any{id}, Key: []any{id}}})
+	}
+	attempts := 0
+	send := func(changes []*Change) error {
+		attempts++
+		if len(changes) < rows {
+			return &Refusal{Err: errors.New("unique"), Cause: Deferred}
+		}
+		return nil
+	}
+	failed := gstorm.TupleErrors{}
+	result, err := apply(log[:rows-1], nil, failed, send, firstPatience)
+	if err != nil || !result.postponed || len(failed) != rows-1 || sinkorder.Failure(failed) != nil || attempts > 3*firstPatience {
+		t.Fatalf("%+v, %v after %d attempts, with %d unwritten rows", result, err, attempts, len(failed))
+	}
+	clear(failed)
+	_, err = apply(log, nil, failed, send, firstPatience)
+	if err != nil || len(failed) > 0 {
+		t.Errorf("%v, and %d unwritten rows", err, len(failed))
+	}
+}
+
+// Rows that violate a deferred constraint by themselves fail when no more changes come, and the others are written.
+func TestManyBadRowsAreFoundInTheSecondRound(t *testing.T) {
+	sink := NewChanges(catalog.Values{"table": "list", "upsert": []string{"id"}}, func(context.Context, string) (*Table, error) { return &Table{ID: "list"}, nil })
+	var batch []*gstorm.Tuple
+	for id := range 2000 {
+		batch = append(batch, &gstorm.Tuple{Source: &gstorm.Source{Fields: gstorm.Fields{"id"}}, Values: gstorm.Values{id}})
+	}
+	send := func(changes []*Change) error {
+		if slices.ContainsFunc(changes, func(c *Change) bool { return fmt.Sprint(c.Values[0])[0] == '1' }) {
+			return &Refusal{Err: errors.New("foreign key"), Cause: Deferred}
+		}
+		return nil
+	}
+	var failed gstorm.TupleErrors
+	for range 2 {
+		var err error
+		failed, err = sink.Write(t.Context(), batch, send)
+		if err != nil {
+			t.Fatal(err)
+		}
+		var unwritten []*gstorm.Tuple
+		for _, i := range slices.Sorted(maps.Keys(failed)) {
+			unwritten = append(unwritten, batch[i])
+		}
+		batch = unwritten
+	}
+	if refused, _ := errors.AsType[gstorm.TupleErrors](sinkorder.Failure(failed)); len(refused) != 1111 || len(batch) != 1111 {
+		t.Errorf("%d rows are refused and %d unwritten, want the 1111 that begin with 1", len(refused), len(batch))
+	}
 }

@@ -249,6 +249,9 @@ func (c *compiler) spoutOf(t *planner.Table, o options, fields []string) string 
 		if o["start"] == nil { // a table has the rows that were there before, too
 			o["start"] = "first"
 		}
+		if key := keyOf(t.Table); key != nil {
+			o["primary_key"] = key
+		}
 		return connector
 	case "jdbc", "postgres-cdc", "mysql", "mysql-cdc":
 		syntax.Fail(t.Name.At, "reading from the connector %s is not supported: postgres_changes and mysql_changes read a table and keep it current", connector)

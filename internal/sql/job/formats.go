@@ -88,14 +88,18 @@ func (o options) readEnvelope(t *syntax.Table, reading bool) {
 	case connector == upsertKafka, connector == "filesystem":
 		syntax.Fail(t.Name.At, "change events of Debezium can't be read with the connector %s: use kafka, or another one for messages", connector)
 	}
-	var key []string
-	for _, column := range t.Columns { // as the column is spelled
+	if o["change_fields"] != nil || o["primary_key"] != nil {
+		syntax.Fail(t.Name.At, "%s takes no option change_fields or primary_key: its PRIMARY KEY says which rows change", t.Name.Text)
+	}
+	o["envelope"], o["primary_key"] = "debezium", keyOf(t)
+}
+
+// keyOf returns the columns of a table's primary key, as the columns are spelled.
+func keyOf(t *syntax.Table) (key []string) {
+	for _, column := range t.Columns {
 		if slices.ContainsFunc(t.Key, func(name syntax.Name) bool { return strings.EqualFold(name.Text, column.Name.Text) }) {
 			key = append(key, column.Name.Text)
 		}
 	}
-	if o["change_fields"] != nil || o["primary_key"] != nil {
-		syntax.Fail(t.Name.At, "%s takes no option change_fields or primary_key: its PRIMARY KEY says which rows change", t.Name.Text)
-	}
-	o["envelope"], o["primary_key"] = "debezium", key
+	return key
 }

@@ -1,0 +1,45 @@
+package capture
+
+import (
+	"log/slog"
+	"slices"
+
+	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/connectors/catalog"
+)
+
+// KeyOption returns the spouts' option primary_key.
+func KeyOption() catalog.Option {
+	return catalog.Option{Name: "primary_key", Type: catalog.Texts, Doc: "the columns by which the topology identifies rows, if they are not the table's primary key. " +
+		"An update of one of them is emitted as a delete and an update, unless `metadata` has `old`. SQL sets it to the declared `PRIMARY KEY`"}
+}
+
+// KeyChanged is the cause for Stop after a change of the columns that identify a table's rows.
+const KeyChanged = "its key has changed, so a copy or query needs the new key"
+
+// Namesakes returns the other tables that have the name of one, in another schema or database. Tuples can't tell them apart, so the truncate
+// of one empties the copy of all.
+func Namesakes[T comparable](table T, tables []T, name func(T) string) []T {
+	return slices.DeleteFunc(slices.Clone(tables), func(other T) bool { return other == table || name(other) != name(table) })
+}
+
+// LinkNamesakes returns parents in which Namesakes reference each other, so that WithReferencing chooses them together.
+func LinkNamesakes[T comparable](tables []T, parents map[T][]T, name func(T) string) map[T][]T {
+	linked := make(map[T][]T, len(tables))
+	for _, table := range tables {
+		linked[table] = slices.Concat(parents[table], Namesakes(table, tables, name))
+	}
+	return linked
+}
+
+// WarnOfNamesakes warns of the first table that has Namesakes.
+func WarnOfNamesakes[T comparable](task *gstorm.TaskContext, tables []T, name func(T) string) {
+	first := slices.IndexFunc(tables, func(table T) bool { return len(Namesakes(table, tables, name)) > 0 })
+	if first >= 0 {
+		task.Logger.Warn("several tables have the same name, so a copy merges them, and rows with equal keys overwrite each other: to keep them apart, give each a spout of its own",
+			slog.String("table", name(tables[first])))
+	}
+}
+
+// TruncatedNamesake is the cause for Stop at the truncate of a table that has Namesakes.
+const TruncatedNamesake = "it was truncated, and tuples can't tell it from another table of the same name"

@@ -1,0 +1,70 @@
+package postgres
+
+import (
+	"bytes"
+	"fmt"
+	"log/slog"
+	"slices"
+
+	"github.com/gstorm/gstorm/connectors/broker"
+	"github.com/gstorm/gstorm/connectors/internal/capture"
+)
+
+// A copy or query finds the row of an update or delete by its key. This file has the checks that the server sends that key.
+
+// keyDrift compares the columns that identify the rows.
+func keyDrift(was, now *shape) string {
+	changed := was.Key != nil && !slices.Equal(was.Key, now.Key)
+	if changed || now.Identity != nil && !slices.Equal(was.Identity, now.Identity) && !now.identifiesByKey() {
+		return capture.KeyChanged
+	}
+	return ""
+}
+
+// identifiesByKey reports whether the replica identity has all columns of the primary key.
+func (s *shape) identifiesByKey() bool {
+	return s.Identity == nil || !slices.ContainsFunc(s.Key, func(number int) bool { return !slices.Contains(s.Identity, number) })
+}
+
+// warnOfIdentity warns if updates and deletes of a table lack its old primary key.
+func (c *changes) warnOfIdentity(table *relation, s *shape) {
+	if !s.identifiesByKey() {
+		c.task.Logger.Warn(fmt.Sprintf("the replica identity lacks the primary key, so a copy by that key misses deletes and changes of the key: run ALTER TABLE %s REPLICA IDENTITY DEFAULT", table.name))
+	}
+}
+
+// checkDeclaredKey notes the first column of the option primary_key whose old values the server does not send. identity has those that it does.
+func (c *changes) checkDeclaredKey(p *published, identity []string) {
+	declared := c.values.Texts("primary_key")
+	lacking := slices.IndexFunc(declared, func(name string) bool { return !slices.Contains(identity, name) })
+	if lacking < 0 || len(identity) == 0 { // without an identity there are only inserts
+		return
+	}
+	p.unidentified = declared[lacking]
+	c.task.Logger.Warn("the declared primary key is not the table's, so an update of it leaves the old row, and a delete stops the spout: "+fullIdentity(p.root),
+		slog.String("table", p.root.listed), slog.String("column", p.unidentified))
+}
+
+func fullIdentity(table *relation) string {
+	return fmt.Sprintf("declare the table's key, or run ALTER TABLE %s REPLICA IDENTITY FULL", table.name)
+}
+
+// checkKey stops the spout if the row of a change can't be told from others. rekeyed says whether the change updates the table's key.
+func (c *changes) checkKey(p *published, operation string, rekeyed bool) error {
+	switch {
+	case operation == broker.Delete && p.unidentified != "":
+		return capture.Stop(c.task, fmt.Sprintf("a delete lacks the column %s of the declared primary key: %s", p.unidentified, fullIdentity(p.root)), p.root.listed)
+	case rekeyed && c.snapshots() && c.source.shape(p.root).Deferrable:
+		return capture.Stop(c.task, "an update has changed its deferrable primary key, which two rows can share until the commit", p.root.listed)
+	}
+	return nil
+}
+
+// movesDeclaredKey reports whether an update changes a column of the option primary_key.
+func (c *changes) movesDeclaredKey(p *published, row, old *record) bool {
+	return p.unidentified == "" && slices.ContainsFunc(c.values.Texts("primary_key"), func(name string) bool {
+		before, known := old.value(name)
+		after, sent := row.value(name)
+		return known && sent && !bytes.Equal(before, after)
+	})
+}
