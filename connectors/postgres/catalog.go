@@ -62,6 +62,16 @@ func describe(ctx context.Context, conn *pgconn.PgConn, table string) (*relation
 	return r, err
 }
 
+// refresh reads the columns and the key again. It follows the reading of a shape, so that each later ALTER TABLE shows as a difference of shapes.
+func (r *relation) refresh(ctx context.Context, conn *pgconn.PgConn) error {
+	described, err := describe(ctx, conn, r.name)
+	if err != nil {
+		return err
+	}
+	r.columns, r.key = described.columns, described.key
+	return nil
+}
+
 // number returns an OID or a small integer that the server has written; 0 for null.
 func number(text []byte) uint32 {
 	n, _ := strconv.ParseUint(string(text), 10, 32)

@@ -63,6 +63,9 @@ func (c *changes) resume(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
+		if err := table.refresh(ctx, c.db); err != nil {
+			return err
+		}
 		now.Entry, now.Actions, now.Unpublished = prepared.Entry, prepared.Actions, prepared.Unpublished
 		c.warnOfIdentity(table, now)
 		c.warnOfUnread(table, now)

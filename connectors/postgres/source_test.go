@@ -13,6 +13,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/connectors/catalog"
 	"github.com/gstorm/gstorm/connectors/connectortest"
 )
 
@@ -154,6 +155,7 @@ func TestTheSourceChanges(t *testing.T) {
 	t.Run("rows have their declared key", func(t *testing.T) { testDeclaredKey(t, s) })
 	t.Run("tables of one name stay whole", func(t *testing.T) { testNamesakes(t, s) })
 	t.Run("a snapshot follows the publication", func(t *testing.T) { testPublishedRows(t, s) })
+	t.Run("a table is altered at the start", func(t *testing.T) { testAlteredAtTheStart(t, s) })
 	t.Run("a loss is accepted", func(t *testing.T) { testAcceptedSwap(t, s) })
 	t.Run("fields are never null silently", func(t *testing.T) { testFields(t, s) })
 	t.Run("foreign keys hold", func(t *testing.T) { testParentsFirst(t, s) })
@@ -249,6 +251,24 @@ func testNamesakes(t *testing.T, s connectortest.Server) {
 	j.stops("another table of the same name")
 	j.start(resnapshot("shard.t"))
 	j.emits("truncate t", "truncate t", "insert t 1", "insert t 3")
+}
+
+// A column that is added while the spout connects is in the snapshot.
+func testAlteredAtTheStart(t *testing.T, s connectortest.Server) {
+	j := newJob(t, s, "CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t VALUES (1)", "t")
+	defer j.end()
+	c := &changes{values: catalog.Values{"url": j.options["url"], "tables": []string{"t"}, "start": "first"}, slot: j.name, task: connectortest.Task(t, 0, 1), db: j.conn, source: &source{}}
+	if err := c.describeTables(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	j.sql("ALTER TABLE t ADD n int DEFAULT 7")
+	if err := c.resume(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	rows, err := c.readSnapshot(t.Context(), c.tables)
+	if err != nil || string(rows[0].Data) != `{"id":1,"n":7}` {
+		t.Errorf("the snapshot is %v, %v; want the new column", rows, err)
+	}
 }
 
 func testPublishedRows(t *testing.T, s connectortest.Server) {

@@ -55,11 +55,9 @@ func (c *changes) watch(ctx context.Context, tables ...*relation) error {
 			return err
 		}
 		if !reflect.DeepEqual(was.Columns, now.Columns) || !slices.Equal(was.Key, now.Key) || !slices.Equal(was.Identity, now.Identity) {
-			described, err := describe(ctx, c.db, table.name)
-			if err != nil {
+			if err := table.refresh(ctx, c.db); err != nil {
 				return err
 			}
-			table.columns, table.key = described.columns, described.key
 		}
 		now.at = was.at
 		if !reflect.DeepEqual(was, &now) {
