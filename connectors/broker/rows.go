@@ -81,6 +81,9 @@ func (r *Row) readChange(key []string, t *gstorm.Tuple) error {
 		all, r.Columns = r.Columns, nil
 	}
 	for _, name := range all {
+		if r.Operation == Insert && slices.Contains(unchanged, any(name)) { // Debezium sends a change of the key as a delete and an insert
+			return fmt.Errorf("the insert lacks the value of %q, as after a change of the key: give the table REPLICA IDENTITY FULL, and update the row in the source", name)
+		}
 		if value, has := row[name]; has && !slices.Contains(unchanged, any(name)) {
 			r.Columns, r.Values = append(r.Columns, name), append(r.Values, value)
 		} else {

@@ -38,6 +38,8 @@ func TestDebeziumEvents(t *testing.T) {
 		{"", fmt.Sprintf(toast, `{"id":1,"name":"long"}`), `[[1,"long","update"]]`},
 		{"unchanged", fmt.Sprintf(toast, "null"), `[[1,null,["name"]]]`},
 		{"", fmt.Sprintf(toast, "null"), `lacks the unchanged value of name: give the table REPLICA IDENTITY FULL`},
+		{"unchanged", `{"op":"u","after":{"id":1,"name":["b68a35a7-17ad-35b3-af2a-ae46edb4545a"]}}`, `[[1,null,["name"]]]`},
+		{"unchanged", `{"op":"u","after":{"id":1,"name":{"__debezium_unavailable_value":"__debezium_unavailable_value"}}}`, `[[1,null,["name"]]]`},
 		{"", `{"id":1}`, `it is no change event`},
 		{"", `{"op":"d"}`, `the delete has no row`},
 		{"", `{"op":"c","after":"{}"}`, `after is no object`},

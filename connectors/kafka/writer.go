@@ -97,15 +97,21 @@ func (w *writer) look(ctx context.Context, options []kgo.Opt) (topicLimits, erro
 		return limits, err
 	}
 	configs, _ := admin.DescribeTopicConfigs(ctx, topic) // the user may have no right to see them
+	segmentBytes := math.MaxInt                          // a broker also refuses a batch that is larger than a segment
 	for _, c := range configs {
 		for _, entry := range c.Configs {
-			if n, err := strconv.Atoi(entry.MaybeValue()); err == nil && entry.Key == "max.message.bytes" {
+			n, err := strconv.Atoi(entry.MaybeValue())
+			switch {
+			case entry.Key == "max.message.bytes" && err == nil:
 				limits.batchBytes = n
-			} else if entry.Key == "cleanup.policy" {
+			case entry.Key == "segment.bytes" && err == nil:
+				segmentBytes = n
+			case entry.Key == "cleanup.policy":
 				limits.compacted = strings.Contains(entry.MaybeValue(), "compact")
 			}
 		}
 	}
+	limits.batchBytes = min(limits.batchBytes, segmentBytes)
 	return limits, nil
 }
 

@@ -89,7 +89,7 @@ func batchDefinition() catalog.Definition {
 			{Name: "wrap", Type: catalog.Text, Doc: "the key of an object around the list: `events` gives `{\"events\": [...]}`"},
 			{Name: "item_error", Type: catalog.Text, Doc: "for a server that reports each item: where its response has their errors, such as `results.*.error`. `*` is a list with an entry for each item, in order. An item fails unless its error is missing, null, false or empty"},
 		}, sizeOptions()),
-		Promise: "At least once. With [checkpoints](docs/concepts/checkpoints.md), tuples are sent after their checkpoint, and a repeated request has the same `Idempotency-Key`, so that the server can deduplicate.",
+		Promise: "At least once. With [checkpoints](docs/concepts/checkpoints.md), tuples are sent after their checkpoint, and a repeated request has the same `Idempotency-Key`, so that the server can deduplicate. The key has the positions of the tuples, so it differs if `max_items` or the server's refusals have changed since a crash.",
 		Example: `{url: "https://example.org/events", wrap: events, item_error: "results.*.error"}`,
 		Make: func(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) {
 			encoder, err := objectEncoder(v, inputs)

@@ -1,6 +1,7 @@
 package web
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"crypto/rand"
@@ -47,7 +48,7 @@ var insertSettings = map[string]string{
 func clickHouseDefinition() catalog.Definition {
 	return catalog.Definition{
 		Name: "clickhouse", Kind: gstorm.BoltKind, Doc: "inserts tuples as rows into a table of ClickHouse",
-		Details: "It uses the HTTP interface. Each field needs a column of its name, and times may be in ISO 8601. A row that the server can't parse, or that violates a constraint, fails alone. " +
+		Details: "It uses the HTTP interface. Each field needs a column of its name, and times may be in ISO 8601. A row that the server can't parse, that violates a constraint, or for which it can't compute a column, fails alone. An error in a materialized view holds up the batch. " +
 			"A batch with more partitions than `" + partitionsSetting + "` is inserted without that limit, or in halves if the user may not lift it. " +
 			"With checkpoints there is one insert for each checkpoint and 10,000 rows; without, one for all waiting tuples, which makes many small parts at low rates. " +
 			"It is tested with Debian's server 18.16, and with the engine 26.11 of chDB for what later versions have added.",
@@ -57,7 +58,8 @@ func clickHouseDefinition() catalog.Definition {
 			{Name: "duplicates", Type: catalog.Truth, Default: false, Doc: "with checkpoints, also write to a table that does not skip repeated batches, such as a `Distributed` one"},
 		}),
 		Promise: "At least once." + broker.WriterPromise + ": the batch is the `" + tokenSetting + "`. The table has to be replicated, or have a `" + windowSetting + "`, and so have the tables that materialized views fill from it; the bolt checks that whenever it connects. " +
-			"A `ReplacingMergeTree` is accepted too, and drops repeated rows when it merges. A batch is repeated within seconds, unless gstorm is down: the table's window has to cover the inserts of others meanwhile. It counts each partition of an insert.",
+			"A `ReplacingMergeTree` is accepted too, and drops repeated rows when it merges. A batch is repeated within seconds, unless gstorm is down: the table's window has to cover the inserts of others meanwhile. It counts each partition of an insert. " +
+			"The repeat must get the same refusals: after a crash, let the run catch up before you change a constraint or a size limit that refused rows.",
 		Example: `{url: "http://localhost:8123", table: shop.words}`,
 		Make: func(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) {
 			encoder, err := objectEncoder(v, inputs)
@@ -81,6 +83,7 @@ type inserter struct {
 	columns  map[string]bool
 	log      *slog.Logger
 	warning  sync.Once // of a batch with many partitions
+	unnamed  unnamedBatch
 }
 
 func quote(text, by string) string {
@@ -141,7 +144,7 @@ func (n *inserter) Write(ctx context.Context, c gstorm.Commit, tuples []*gstorm.
 	}
 	all, failed := encodeItems(len(tuples), func(dst []byte, i int) ([]byte, error) { return n.encoder.Append(ctx, dst, tuples[i]) })
 	if c.Writer == "" { // equal batches are no repetitions, which they would be by their checksums
-		c.Writer = rand.Text()
+		c.Writer = n.unnamed.token(all)
 	}
 	whole := sinkcore.Remaining(len(all), failed)
 	err := sinkcore.Isolate(whole, failed, func(rows []int) error {
@@ -157,7 +160,22 @@ func (n *inserter) Write(ctx context.Context, c gstorm.Commit, tuples []*gstorm.
 	if err != nil {
 		return err
 	}
+	n.unnamed = unnamedBatch{}
 	return broker.Refused(failed)
+}
+
+// unnamedBatch is the last batch of a run without checkpoints, while it is not written.
+type unnamedBatch struct {
+	rows items
+	name string
+}
+
+// token returns the name of a batch. A retry keeps it, because the table may have stored the batch before an error.
+func (b *unnamedBatch) token(rows items) string {
+	if b.name == "" || !slices.EqualFunc(b.rows, rows, bytes.Equal) {
+		*b = unnamedBatch{rows, rand.Text()}
+	}
+	return b.name
 }
 
 // insertValid inserts rows without those that the server names as invalid, which it adds to failed.
@@ -205,6 +223,13 @@ var (
 	unknownField   = regexp.MustCompile(`^Code: 117\b.*?Unknown field found while parsing JSONEachRow format: (.*?): \(at row`)
 )
 
+// uncomputable matches the errors of an expression for the values of a row, which the server does not name. The codes are those of parsing
+// text, dates, times, numbers, UUIDs and addresses; of converting types, nulls and decimals; of a division by zero, and of throwIf.
+var uncomputable = regexp.MustCompile(`^Code: (6|38|41|72|376|675|676|70|349|407|153|395)\b`)
+
+// inView matches the error of a materialized view. The table may have stored the rows before it.
+var inView = regexp.MustCompile(`while pushing to view`)
+
 // matches returns the submatches in the server's error; nil: it is another error.
 func matches(pattern *regexp.Regexp, err error) []string {
 	if refusal, is := errors.AsType[*statusError](err); is {
@@ -246,9 +271,15 @@ func (n *inserter) insert(ctx context.Context, rows []byte) (row int, err error)
 	if field := matches(unknownField, err); field != nil && n.columns[field[1]] { // it was dropped
 		return -1, sinkcore.MissingColumn(n.table.String(), field[1])
 	}
+	if matches(inView, err) != nil {
+		return -1, fmt.Errorf("a materialized view fails after its table may have stored the batch, so no row can be left out: if a value is the cause, change the view to accept it: %w", err)
+	}
 	found := matches(violated, err)
 	if found == nil {
 		found = matches(unparsed, err)
+	}
+	if found == nil && matches(uncomputable, err) != nil {
+		return -1, sinkcore.Invalid(err)
 	}
 	if found != nil {
 		row, _ = strconv.Atoi(found[1]) // 0 for one that is too large

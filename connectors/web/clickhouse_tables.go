@@ -1,6 +1,7 @@
 package web
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -21,6 +22,7 @@ type clickTable struct {
 	Create                       string   `json:"create_table_query"`
 	ViewDatabases                []string `json:"dependencies_database"`
 	Views                        []string `json:"dependencies_table"`
+	TargetTable                  string   `json:"target_table"` // of a view, in new servers
 }
 
 func (t *clickTable) String() string { return quote(t.Database, "`") + "." + quote(t.Name, "`") }
@@ -146,7 +148,7 @@ func (n *inserter) targetOf(ctx context.Context, database, name string) (*clickT
 	if to := viewTarget.FindStringSubmatch(view.Create); to != nil {
 		target, err = n.find(ctx, quote(unquote(to[3]), "'"), unquote(to[4]))
 	} else {
-		target, err = n.find(ctx, quote(database, "'"), ".inner_id."+view.UUID, ".inner."+name)
+		target, err = n.find(ctx, quote(database, "'"), cmp.Or(view.TargetTable, ".inner_id."+view.UUID), ".inner."+name)
 	}
 	if target != nil { // other views may select from the view itself
 		target.Views = append(target.Views, view.Views...)

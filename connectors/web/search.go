@@ -157,8 +157,17 @@ func (x *indexer) appendChange(ctx context.Context, dst []byte, row *sinkcore.Ch
 		dst, err = x.encoder.Append(ctx, appendAction(dst, "index", id), document)
 		return dst, actions + 1, err
 	}
-	dst, err = x.encoder.Append(ctx, append(appendAction(dst, "update", id), `{"doc_as_upsert":true,"doc":`...), document)
-	return append(dst, '}'), actions + 1, err
+	begin, end := `{"doc_as_upsert":true,"doc":`, "}"
+	if slices.ContainsFunc(row.Values, isObject) { // the server would merge it with the old one, which keeps removed keys
+		begin, end = `{"scripted_upsert":true,"upsert":{},"script":{"source":"ctx._source.putAll(params.doc)","params":{"doc":`, "}}}"
+	}
+	dst, err = x.encoder.Append(ctx, append(appendAction(dst, "update", id), begin...), document)
+	return append(dst, end...), actions + 1, err
+}
+
+func isObject(value any) bool {
+	_, is := value.(map[string]any)
+	return is
 }
 
 func documentID(key []any) (id string, err error) {

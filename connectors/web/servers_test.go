@@ -179,6 +179,20 @@ func TestOpenSearch(t *testing.T) {
 			}
 		}
 	})
+	t.Run("an update replaces objects", func(t *testing.T) {
+		index := create(t)
+		fields := gstorm.Fields{"id", "tags", "text", "operation", "unchanged"}
+		w := openWriter(t, bolt(t, s.Address, map[string]any{"index": index, "upsert": "id", "changes": true}))
+		refused := refusedOf(t, w.Write(t.Context(), gstorm.Commit{}, []*gstorm.Tuple{
+			connectortest.Tuple(fields, "a", map[string]any{"color": "red", "sale": "yes"}, "kept", broker.Insert, nil),
+			connectortest.Tuple(fields, "a", map[string]any{"color": "blue"}, nil, broker.Update, []any{"text"}),
+			connectortest.Tuple(fields, "b", nil, nil, broker.Insert, []any{"text"}),
+		}, nil))
+		got := fmt.Sprintf("%s", search(t, index))
+		if !slices.Equal(refused, []int{2}) || !strings.Contains(got, `"tags":{"color":"blue"}`) || !strings.Contains(got, "kept") {
+			t.Errorf("the index has %s, and refuses %v", got, refused)
+		}
+	})
 	t.Run("changes", func(t *testing.T) {
 		index := create(t)
 		change := func(operation string, id, n, value, old, unchanged any) *gstorm.Tuple {
@@ -359,5 +373,20 @@ func testClickHouseTables(t *testing.T, server remote, engine string) {
 	}
 	if got := run("SELECT (SELECT count() FROM shop.days), (SELECT sum(n) FROM shop.further)"); got != "240\t240\n" {
 		t.Errorf("two batches of 120 partitions give %q", got)
+	}
+
+	run("CREATE TABLE shop.shares (value Int32, share Int32 MATERIALIZED intDiv(100, value)) ENGINE = " + engine)
+	run("CREATE MATERIALIZED VIEW shop.checking ENGINE = " + engine + " AS SELECT throwIf(value = 7) AS n FROM shop.shares")
+	w = openWriter(t, bolt("shop.shares"))
+	if refused := refusedOf(t, w.Write(t.Context(), gstorm.Commit{Writer: "w", Number: 1}, valueTuples(1, 0, 2), nil)); !slices.Equal(refused, []int{1}) {
+		t.Errorf("a division by zero refuses the rows %v", refused)
+	}
+	for range 3 {
+		if err := w.Write(t.Context(), gstorm.Commit{}, valueTuples(7, 8), nil); err == nil || !strings.Contains(err.Error(), "change the view") {
+			t.Errorf("a view that fails: %v", err)
+		}
+	}
+	if got := run("SELECT countIf(value < 7), countIf(value = 8) <= 1 FROM shop.shares"); got != "2\t1\n" {
+		t.Errorf("the table has %q, want two rows, and the failed batch at most once", got)
 	}
 }

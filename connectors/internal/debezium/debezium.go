@@ -127,12 +127,20 @@ func row(envelope map[string]any, of *Type, name string) (map[string]any, error)
 // placeholder stands for a long (TOAST) value that an update has not sent.
 const placeholder = "__debezium_unavailable_value"
 
+// The placeholder in an array of UUIDs, which is the UUID of version 3 of its bytes, and in an hstore that is sent as JSON.
+const (
+	placeholderAsUUID   = "b68a35a7-17ad-35b3-af2a-ae46edb4545a"
+	placeholderAsHstore = `{"` + placeholder + `":"` + placeholder + `"}`
+)
+
 var placeholderInBase64 = base64.StdEncoding.EncodeToString([]byte(placeholder))
 
 func unavailable(value any) bool {
 	switch value := value.(type) {
 	case string:
-		return value == placeholder || value == placeholderInBase64
+		return value == placeholder || value == placeholderInBase64 || value == placeholderAsUUID || value == placeholderAsHstore
+	case map[string]any:
+		return len(value) == 1 && value[placeholder] == placeholder
 	case []byte:
 		return bytes.Equal(value, []byte(placeholder))
 	case []any: // an array of numbers has one for each byte
