@@ -43,6 +43,7 @@ func (t *Topology) Validate(builtins Builtins) Problems {
 	v.steps()
 	v.earlyResults()
 	v.sharedFiles()
+	v.changeOrder()
 	return v.problems.sorted()
 }
 
@@ -448,6 +449,31 @@ func (v *validation) sharedFiles() {
 			v.warnf(c.At, "bolts %q and %q both write %s, which mixes their rows and headers: give each its own path, or subscribe one bolt to both streams", first, c.ID, name)
 		}
 		writers[path.Clean(name)] = c.ID
+	}
+}
+
+// changeOrder warns of bolts with several tasks between change capture and a sink that applies the changes.
+func (v *validation) changeOrder() {
+	for i := range v.t.Components {
+		step := &v.t.Components[i]
+		divided := step.TaskCount() > 1 && slices.ContainsFunc(step.Inputs, func(in Input) bool { return in.Grouping != Global })
+		if !divided || !step.Outputs[DefaultStream].Fields.Contains("operation") {
+			continue
+		}
+		captured := slices.ContainsFunc(v.t.Components, func(c Component) bool {
+			return (c.Implementation.Name == "postgres_changes" || c.Implementation.Name == "mysql_changes") && v.leadsTo(c.ID, step.ID)
+		})
+		applied := slices.ContainsFunc(v.t.Components, func(c Component) bool {
+			return c.Implementation.Options["changes"] == true && v.leadsTo(step.ID, c.ID)
+		})
+		if !captured || !applied {
+			continue
+		}
+		overtaken := "older changes of their row"
+		if step.GroupedBy() != nil {
+			overtaken = "truncates, key changes and the changes of other rows"
+		}
+		v.warnf(step.At, "bolt %q has several tasks, so changes can overtake %s, and the copy can end up wrong: give it a parallelism of 1", step.ID, overtaken)
 	}
 }
 

@@ -80,6 +80,25 @@ func TestSettledBuiltinsKeepWhatTheTopologySays(t *testing.T) {
 	}
 }
 
+func TestStepsWithSeveralTasksReorderChanges(t *testing.T) {
+	changes := map[string]gstorm.Stream{"default": {Fields: gstorm.Fields{"id", "operation"}}}
+	for grouping, want := range map[gstorm.Grouping]string{gstorm.Shuffle: "older changes", gstorm.FieldsGrouping: "truncates", gstorm.Global: ""} {
+		in := gstorm.Input{From: "in", Grouping: grouping}
+		if grouping == gstorm.FieldsGrouping {
+			in.Fields = gstorm.Fields{"id"}
+		}
+		topology := gstorm.Topology{Name: "copy", Components: []gstorm.Component{
+			{ID: "in", Kind: gstorm.SpoutKind, Outputs: changes, Implementation: gstorm.Implementation{Name: "mysql_changes"}},
+			{ID: "mask", Kind: gstorm.BoltKind, Outputs: changes, Parallelism: 3, Inputs: []gstorm.Input{in}},
+			{ID: "out", Kind: gstorm.BoltKind, Inputs: []gstorm.Input{{From: "mask", Grouping: gstorm.Global}}, Implementation: gstorm.Implementation{Options: map[string]any{"changes": true}}},
+		}}
+		problems := topology.Validate(nil).Error()
+		if warned := strings.Contains(problems, "can overtake "+want); warned != (want != "") {
+			t.Errorf("%s: %s", grouping, problems)
+		}
+	}
+}
+
 func TestValidateWithoutBuiltins(t *testing.T) {
 	topology := gstorm.Topology{Name: "x", Components: []gstorm.Component{{ID: "words", Kind: gstorm.SpoutKind, Parallelism: 1,
 		Implementation: gstorm.Implementation{Type: gstorm.BuiltinImplementation, Name: "TestWordSpout"}}}}

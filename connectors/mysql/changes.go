@@ -205,6 +205,9 @@ func (c *changes) send(at offset, what change) {
 	if m.Extra, m.Err = c.metadataOf(at.table, what); m.Err == nil {
 		m.Values = what.row.fields()
 	}
+	if m.Err == nil && what.operation == broker.Truncate && len(c.fields) > 0 { // the decoder would warn of an object without the fields
+		m.Values = make([]any, len(c.fields))
+	}
 	if m.Values == nil {
 		m.Data = what.row.json()
 	}

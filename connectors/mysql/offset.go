@@ -10,6 +10,7 @@ import (
 
 	"github.com/gstorm/gstorm/connectors/broker"
 	"github.com/gstorm/gstorm/connectors/catalog"
+	"github.com/gstorm/gstorm/connectors/internal/capture"
 )
 
 // position is a place in the binlog between two transactions.
@@ -71,6 +72,7 @@ type sourceState struct {
 	Resnapshot []string               `json:"resnapshot,omitempty"` // the tables that have a snapshot whatever the option start says
 	Truncate   []string               `json:"truncate,omitempty"`   // those whose truncate is still to be emitted, parents first
 	Replicated replicated             `json:"replicated,omitzero"`
+	Scope      capture.Scope          `json:"scope,omitzero"`
 }
 
 // with returns the offset with another state.

@@ -3,6 +3,7 @@ package mysql
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -25,6 +26,7 @@ func (c *changes) describeTables(ctx context.Context) (parents map[*table][]*tab
 		if c.table(t.tableName) == nil {
 			c.tables = append(c.tables, t)
 			c.listed[t] = name
+			capture.WarnOfSharedKey(c.task, name, c.declaredKey, slices.Collect(maps.Values(t.unique)))
 		}
 	}
 	parents = map[*table][]*table{}
@@ -89,6 +91,11 @@ func (c *changes) plan(ctx context.Context, parents map[*table][]*table) error {
 			next.Columns[name] = typesOf(t)
 		}
 	}
+	var renewed []string
+	for _, t := range again {
+		renewed = append(renewed, c.listed[t])
+	}
+	next.Scope = source.Scope.Next(c.task, c.values, renewed)
 	at := *c.sent
 	at.Snapshot = segments
 	if len(again) == len(c.tables) { // nothing depends on the old binlog

@@ -2,6 +2,8 @@ package postgres
 
 import (
 	"bytes"
+	"context"
+	"encoding/json"
 	"fmt"
 	"log/slog"
 	"slices"
@@ -26,11 +28,28 @@ func (s *shape) identifiesByKey() bool {
 	return s.Identity == nil || !slices.ContainsFunc(s.Key, func(number int) bool { return !slices.Contains(s.Identity, number) })
 }
 
-// warnOfIdentity warns if updates and deletes of a table lack its old primary key.
-func (c *changes) warnOfIdentity(table *relation, s *shape) {
-	if !s.identifiesByKey() {
-		c.task.Logger.Warn(fmt.Sprintf("the replica identity lacks the primary key, so a copy by that key misses deletes and changes of the key: run ALTER TABLE %s REPLICA IDENTITY DEFAULT", table.name))
+// warnOfKeys warns if updates and deletes of a table lack its old primary key, or the declared key is not unique.
+func (c *changes) warnOfKeys(ctx context.Context, table *relation, s *shape) error {
+	declared := c.values.Texts("primary_key")
+	if len(declared) == 0 {
+		if !s.identifiesByKey() {
+			c.task.Logger.Warn(fmt.Sprintf("the replica identity lacks the primary key, so a copy by that key misses deletes and changes of the key: run ALTER TABLE %s REPLICA IDENTITY DEFAULT", table.name))
+		}
+		return nil
 	}
+	rows, err := query(ctx, c.db, `SELECT json_agg(attname) FROM pg_index JOIN pg_attribute ON attrelid = indrelid AND attnum = ANY ((indkey::int2[])[0:indnkeyatts - 1])
+		WHERE indrelid = $1 AND indisunique AND indpred IS NULL GROUP BY indexrelid`, fmt.Sprint(s.OID))
+	if err != nil {
+		return err
+	}
+	unique := make([][]string, len(rows))
+	for i, row := range rows {
+		if err := json.Unmarshal(row[0], &unique[i]); err != nil {
+			return fmt.Errorf("the indexes of table %s: %w", table.name, err)
+		}
+	}
+	capture.WarnOfSharedKey(c.task, table.listed, declared, unique)
+	return nil
 }
 
 // checkDeclaredKey notes the first column of the option primary_key whose old values the server does not send. identity has those that it does.
@@ -41,19 +60,19 @@ func (c *changes) checkDeclaredKey(p *published, identity []string) {
 		return
 	}
 	p.unidentified = declared[lacking]
-	c.task.Logger.Warn("the declared primary key is not the table's, so an update of it leaves the old row, and a delete stops the spout: "+fullIdentity(p.root),
+	c.task.Logger.Warn("the key of the sink or query is not in the table's replica identity, so an update of it leaves the old row, and a delete stops the spout: "+fullIdentity(p.root),
 		slog.String("table", p.root.listed), slog.String("column", p.unidentified))
 }
 
 func fullIdentity(table *relation) string {
-	return fmt.Sprintf("declare the table's key, or run ALTER TABLE %s REPLICA IDENTITY FULL", table.name)
+	return fmt.Sprintf("use the table's key, or run ALTER TABLE %s REPLICA IDENTITY FULL", table.name)
 }
 
 // checkKey stops the spout if the row of a change can't be told from others. rekeyed says whether the change updates the table's key.
 func (c *changes) checkKey(p *published, operation string, rekeyed bool) error {
 	switch {
 	case operation == broker.Delete && p.unidentified != "":
-		return capture.Stop(c.task, fmt.Sprintf("a delete lacks the column %s of the declared primary key: %s", p.unidentified, fullIdentity(p.root)), p.root.listed)
+		return capture.Stop(c.task, fmt.Sprintf("a delete lacks the column %s of the sink's or query's key: %s", p.unidentified, fullIdentity(p.root)), p.root.listed)
 	case rekeyed && c.snapshots() && c.source.shape(p.root).Deferrable:
 		return capture.Stop(c.task, "an update has changed its deferrable primary key, which two rows can share until the commit", p.root.listed)
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/jackc/pglogrepl"
 
 	"github.com/gstorm/gstorm/connectors/broker"
+	"github.com/gstorm/gstorm/connectors/internal/capture"
 )
 
 // offsetFormat is the format of new offsets. Format 1 has no number and lacks Committed, Read and Source: the spout adopts what it first sees.
@@ -33,6 +34,8 @@ type source struct {
 	Tables      []shape  `json:"tables"`
 	Requests    []string `json:"requests,omitempty"`  // see capture.Request.Record
 	Truncates   []string `json:"truncates,omitempty"` // tables whose new snapshot still needs its truncate
+
+	Scope capture.Scope `json:"scope,omitzero"`
 }
 
 // shape returns the shape of a table; nil: the table is new to the spout.

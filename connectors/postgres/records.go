@@ -193,6 +193,9 @@ func (c *changes) message(at change, operation string, timestamp int64, row reco
 		}
 		m.Extra = append(m.Extra, value)
 	}
+	if operation == broker.Truncate && c.values.Has("fields") { // the decoder would warn of an object without the fields
+		m.Values = make([]any, len(c.values.Texts("fields")))
+	}
 	c.sent = at
 	c.progress.receive(at, false)
 	return m

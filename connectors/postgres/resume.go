@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
+	"strings"
 
 	"github.com/gstorm/gstorm/connectors/broker"
 	"github.com/gstorm/gstorm/connectors/internal/capture"
@@ -67,7 +68,9 @@ func (c *changes) resume(ctx context.Context) error {
 			return err
 		}
 		now.Entry, now.Actions, now.Unpublished = prepared.Entry, prepared.Actions, prepared.Unpublished
-		c.warnOfIdentity(table, now)
+		if err := c.warnOfKeys(ctx, table, now); err != nil {
+			return err
+		}
 		c.warnOfUnread(table, now)
 		if err := c.adopt(ctx, cmp.Or(c.source.shape(table), &shape{}), now, afresh[i] || h.broken != ""); err != nil {
 			return err
@@ -76,17 +79,23 @@ func (c *changes) resume(ctx context.Context) error {
 			now.Resnapshot, next.Truncates = true, slices.Insert(next.Truncates, 0, table.name)
 		}
 	}
+	var renewed []string
 	for _, table := range again {
+		renewed = append(renewed, table.listed)
 		c.task.Logger.Info("taking a new snapshot", slog.String("table", table.listed), slog.Bool("because_of_another_table", !slices.Contains(named, table)))
 	}
 	capture.WarnOfNamesakes(c.task, c.tables, bareName)
+	next.Scope = c.source.Scope.Next(c.task, c.values, renewed)
 	c.source = &next
 	c.resumeAt(h, h.broken != "" || len(again) == len(c.tables))
 	return nil
 }
 
-// warnOfUnread warns of the parts of a table whose changes the server does not send.
+// warnOfUnread warns of the changes of a table that the server does not send.
 func (c *changes) warnOfUnread(table *relation, s *shape) {
+	if c.foreign && len(s.Actions) < allActions {
+		c.task.Logger.Warn("the publication leaves out operations, so a copy misses them", slog.String("table", table.listed), slog.String("published", strings.Join(s.Actions, ", ")))
+	}
 	for _, p := range s.Parts {
 		if p.Unlogged {
 			c.task.Logger.Warn("changes of an UNLOGGED table are not emitted: run ALTER TABLE with SET LOGGED", slog.String("table", table.listed), slog.String("part", p.Name))

@@ -30,6 +30,12 @@ func (c *changes) slotName(task *gstorm.TaskContext) string {
 // slotMade is the comment of a publication whose slot was made. If the slot is missing later, changes are lost.
 const slotMade = "gstorm reads it by a replication slot of the same name"
 
+// publicationMade is the comment of a publication of the spout's until its slot is made. One without either comment is the user's.
+const publicationMade = "gstorm has created it"
+
+// allActions is the number of operations that a publication can have.
+const allActions = 4
+
 // prepare makes the publication of the tables, and the replication slot, in which the server keeps the position. It returns the OID of the
 // publication, and updates h for a new slot.
 func (c *changes) prepare(ctx context.Context, h *history) (publication uint32, err error) {
@@ -66,13 +72,13 @@ func (c *changes) prepare(ctx context.Context, h *history) (publication uint32, 
 
 // publishedAll reports whether the publication had all four operations at the offset. Its owner may have left some out from the start.
 func (c *changes) publishedAll() bool {
-	return slices.ContainsFunc(c.source.Tables, func(s shape) bool { return len(s.Actions) == 4 })
+	return slices.ContainsFunc(c.source.Tables, func(s shape) bool { return len(s.Actions) == allActions })
 }
 
 // withChildren begins a query in which tree has the table $1, its partitions and the tables that inherit from it.
 const withChildren = `WITH RECURSIVE tree(oid) AS (SELECT $1::regclass::oid UNION SELECT inhrelid FROM pg_inherits JOIN tree ON inhparent = tree.oid) `
 
-// publish makes the publication of the tables, unless another role owns it. marked reports whether it has the comment slotMade.
+// publish makes the publication of the tables, unless it is the user's. Others may read that one, so it only gains tables. marked reports whether it has the comment slotMade.
 func (c *changes) publish(ctx context.Context, task *gstorm.TaskContext) (marked bool, err error) {
 	known, err := one(ctx, c.db, `SELECT obj_description(oid, 'pg_publication'), puballtables OR NOT pg_has_role(pubowner, 'USAGE'), pubupdate,
 		(SELECT count(*) FROM pg_publication_rel WHERE prpubid = p.oid), pubinsert AND pubupdate AND pubdelete AND pubtruncate FROM pg_publication p WHERE pubname = $1`, c.slot)
@@ -101,11 +107,16 @@ func (c *changes) publish(ctx context.Context, task *gstorm.TaskContext) (marked
 	}
 	name, list := quote(c.slot), strings.Join(names, ", ")
 	marked = known != nil && string(known[0]) == slotMade
-	if c.foreign = known != nil && isTrue(known[1]); c.foreign {
-		if len(missing) > 0 {
-			return false, broker.Permanent(fmt.Errorf("the publication lacks tables, and the user may not change it: have its owner run ALTER PUBLICATION %s ADD TABLE %s", name, strings.Join(missing, ", ")))
+	c.foreign = known != nil && (isTrue(known[1]) || !marked && string(known[0]) != publicationMade)
+	if c.foreign {
+		add := fmt.Sprintf("ALTER PUBLICATION %s ADD TABLE %s", name, strings.Join(missing, ", "))
+		switch {
+		case len(missing) == 0:
+			return marked, nil
+		case isTrue(known[1]) || len(keyless) > 0 && isTrue(known[2]):
+			return false, broker.Permanent(fmt.Errorf("the publication lacks tables, and the user may not change it or a table has no primary key: have its owner run %s", add))
 		}
-		return marked, nil
+		return marked, exec(ctx, c.db, add)
 	}
 	if marked && len(missing) > 0 && len(c.source.Tables) == 0 { // no shapes were stored
 		task.Logger.Warn("the publication lacked tables, because they are new or were replaced: their changes until now are not emitted", slog.String("tables", strings.Join(missing, ", ")))
@@ -128,7 +139,11 @@ func (c *changes) publish(ctx context.Context, task *gstorm.TaskContext) (marked
 			return marked, nil
 		}
 	}
-	if err := exec(ctx, c.db, sql); err != nil {
+	comment := ""
+	if known == nil {
+		comment = "; COMMENT ON PUBLICATION " + name + " IS '" + publicationMade + "'"
+	}
+	if err := exec(ctx, c.db, sql+comment); err != nil {
 		return false, fmt.Errorf("the tables can't be published. Their owner can, with %s: %w", sql, err)
 	}
 	return marked, nil

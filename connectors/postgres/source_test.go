@@ -272,11 +272,14 @@ func testAlteredAtTheStart(t *testing.T, s connectortest.Server) {
 }
 
 func testPublishedRows(t *testing.T, s connectortest.Server) {
-	j := newJob(t, s, "CREATE TABLE t (id int PRIMARY KEY, hidden text); INSERT INTO t VALUES (1, 'a'), (2, 'b'); CREATE PUBLICATION SELF FOR TABLE t (id) WHERE (id > 1)", "t")
+	j := newJob(t, s, "CREATE TABLE t (id int PRIMARY KEY, hidden text); INSERT INTO t VALUES (1, 'a'), (2, 'b'); CREATE TABLE u (id int PRIMARY KEY); CREATE PUBLICATION SELF FOR TABLE t (id) WHERE (id > 1), u", "t")
 	defer j.end()
 	j.start(nil)
 	if got := fmt.Sprint(take(t, j.spout, first(1))); got != "[[map[id:2] insert t]]" {
 		t.Errorf("the snapshot begins with %s, want only what is published", got)
+	}
+	if tables := j.sql("SELECT 1 FROM pg_publication_tables WHERE pubname = 'SELF'"); len(tables) != 2 {
+		t.Errorf("the user's publication has %d tables, want both", len(tables))
 	}
 }
 

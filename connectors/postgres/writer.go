@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"slices"
 	"strconv"
 	"strings"
@@ -23,11 +24,12 @@ type writer struct {
 	conn   *pgconn.PgConn
 	target string // see gstorm.Record
 	read   broker.LastRead
+	log    *slog.Logger
 }
 
 // Connect implements sinkcore.Database.
 func (w *writer) Connect(ctx context.Context, task *gstorm.TaskContext) (err error) {
-	w.target = targetOf(w.values)
+	w.target, w.log = targetOf(w.values), task.Logger
 	if w.conn, err = connect(ctx, w.values.Text("url")); err != nil {
 		return err
 	}
@@ -129,6 +131,9 @@ func (w *writer) Apply(ctx context.Context, changes []*sinkcore.Change) error {
 	if err != nil {
 		return sinkcore.Invalid(err)
 	}
+	if err := w.warnOfCascadingTruncates(ctx, changes); err != nil {
+		return err
+	}
 	if err := exec(ctx, w.conn, "SAVEPOINT rows; SET CONSTRAINTS ALL DEFERRED"); err != nil {
 		return err
 	}
@@ -148,6 +153,33 @@ func (w *writer) Apply(ctx context.Context, changes []*sinkcore.Change) error {
 		return err
 	}
 	return classify(err, changes, deferred)
+}
+
+// warnOfCascadingTruncates warns of a truncate that deletes the rows of other tables, which the source has not emptied before.
+func (w *writer) warnOfCascadingTruncates(ctx context.Context, changes []*sinkcore.Change) error {
+	var emptied []string
+	for _, c := range changes {
+		if c.Operation != broker.Truncate {
+			continue
+		}
+		emptied = append(emptied, c.Table.ID)
+		for _, child := range c.Table.Cascades {
+			if slices.Contains(emptied, child) {
+				continue
+			}
+			row, err := one(ctx, w.conn, "SELECT 1 FROM pg_class WHERE oid = $1::regclass AND has_table_privilege(oid, 'SELECT')", child)
+			if row != nil {
+				row, err = one(ctx, w.conn, "SELECT 1 FROM "+child+" LIMIT 1") // the server has quoted the name
+			}
+			if err != nil {
+				return err
+			}
+			if row != nil {
+				w.log.Warn("a truncate cascades to another table of the copy, which then needs --resnapshot", slog.String("table", c.Table.ID), slog.String("child", child))
+			}
+		}
+	}
+	return nil
 }
 
 // advise returns the error of a target that takes no row, with the fix for the definitions that a copy inherits from its source's schema.

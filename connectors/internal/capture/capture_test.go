@@ -8,6 +8,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/broker"
+	"github.com/gstorm/gstorm/connectors/catalog"
 	"github.com/gstorm/gstorm/connectors/internal/capture"
 )
 
@@ -54,6 +55,41 @@ func TestOrderOfTables(t *testing.T) {
 	for chosen, want := range map[string]string{"users": "users orders invoices items", "invoices logs": "logs orders invoices items", "items": "items", "": ""} {
 		if got := capture.WithReferencing(strings.Fields(chosen), tables, parents); strings.Join(got, " ") != want {
 			t.Errorf("%s: got %v, want %s", chosen, got, want)
+		}
+	}
+}
+
+// logged returns a task whose log is in a builder.
+func logged() (*gstorm.TaskContext, *strings.Builder) {
+	log := &strings.Builder{}
+	return &gstorm.TaskContext{Logger: slog.New(slog.NewTextHandler(log, nil))}, log
+}
+
+func TestEditsThatLeaveACopyBehindAreWarnedOf(t *testing.T) {
+	var scope capture.Scope
+	for _, edit := range []struct{ tables, fields, resnapshot, want string }{
+		{"a b", "id", "", ""},
+		{"a", "id", "", ""},
+		{"a c", "id", "", ""},
+		{"a b", "id", "", "captured again"},
+		{"a", "id n", "", "new columns"},
+		{"a", "n", "", ""},
+		{"a b", "", "a b", ""},
+	} {
+		task, log := logged()
+		scope = scope.Next(task, catalog.Values{"start": "first", "tables": strings.Fields(edit.tables), "fields": strings.Fields(edit.fields)}, strings.Fields(edit.resnapshot))
+		if !strings.Contains(log.String(), edit.want) || edit.want == "" && log.Len() > 0 {
+			t.Errorf("%+v: the log has %q", edit, log)
+		}
+	}
+}
+
+func TestAKeyThatRowsCanShareIsWarnedOf(t *testing.T) {
+	for declared, want := range map[string]bool{"": false, "ID shop": false, "mail n": false, "id": true} {
+		task, log := logged()
+		capture.WarnOfSharedKey(task, "t", strings.Fields(declared), [][]string{{"shop", "id"}, {"mail"}})
+		if warned := log.Len() > 0; warned != want {
+			t.Errorf("%q: the log has %q", declared, log)
 		}
 	}
 }

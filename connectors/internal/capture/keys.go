@@ -3,6 +3,7 @@ package capture
 import (
 	"log/slog"
 	"slices"
+	"strings"
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/catalog"
@@ -11,7 +12,18 @@ import (
 // KeyOption returns the spouts' option primary_key.
 func KeyOption() catalog.Option {
 	return catalog.Option{Name: "primary_key", Type: catalog.Texts, Doc: "the columns by which the topology identifies rows, if they are not the table's primary key. " +
-		"An update of one of them is emitted as a delete and an update, unless `metadata` has `old`. SQL sets it to the declared `PRIMARY KEY`"}
+		"An update of one of them is emitted as a delete and an update, unless `metadata` has `old`. It defaults to the `PRIMARY KEY` that SQL declares, or to the `upsert` of a sink that gets the changes of the only table directly"}
+}
+
+// WarnOfSharedKey warns if the option primary_key, declared, includes none of a table's unique keys. Names are compared without their case.
+func WarnOfSharedKey(task *gstorm.TaskContext, table string, declared []string, unique [][]string) {
+	isUndeclared := func(column string) bool {
+		return !slices.ContainsFunc(declared, func(name string) bool { return strings.EqualFold(name, column) })
+	}
+	if len(declared) > 0 && !slices.ContainsFunc(unique, func(key []string) bool { return !slices.ContainsFunc(key, isUndeclared) }) {
+		task.Logger.Warn("the key of the sink or query is not unique in the table, so rows that share it overwrite each other: use the table's primary key",
+			slog.String("table", table), slog.String("key", strings.Join(declared, ", ")))
+	}
 }
 
 // KeyChanged is the cause for Stop after a change of the columns that identify a table's rows.

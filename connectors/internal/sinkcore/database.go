@@ -140,19 +140,25 @@ func (w *databaseWriter) transact(ctx context.Context, c gstorm.Commit, tuples [
 	return broker.Refused(failed)
 }
 
-// apply names the table in a refusal if the sink has several, and the fix for changes that a sink of one table may never get through.
+// apply names the table in a refusal if the sink has several, and the fix for changes that may never get through.
 func (w *databaseWriter) apply(ctx context.Context, changes []*Change) error {
 	if err := w.warnOfOldRows(ctx, changes); err != nil {
 		return err
 	}
 	err := w.Apply(ctx, changes)
 	refusal, ok := errors.AsType[*Refusal](err)
-	switch last := changes[len(changes)-1]; {
-	case !ok:
-	case w.changes.several:
+	if !ok {
+		return err
+	}
+	last := changes[len(changes)-1]
+	if w.changes.several {
 		refusal.Err = fmt.Errorf("table %s: %w", last.Table.ID, refusal.Err)
-	case refusal.Cause != Content && (last.Operation == broker.Truncate || last.Moves()):
-		refusal.Err = fmt.Errorf("%w; if another sink writes the referencing table and this lasts, drop the foreign key until the copy has caught up, and write both tables with one sink that has table: %q", refusal.Err, placeholder)
+	}
+	if refusal.Cause != Content && last.Moves() {
+		refusal.Err = fmt.Errorf("%w; if the copy already has the new key because changes are replayed, delete that row or start with --resnapshot", refusal.Err)
+	}
+	if refusal.Cause != Content && (last.Operation == broker.Truncate || last.Moves() && !w.changes.several) {
+		refusal.Err = fmt.Errorf("%w; if a foreign key keeps refusing this, drop it until the copy has caught up, and write both tables with one sink that has table: %q", refusal.Err, placeholder)
 	}
 	return err
 }

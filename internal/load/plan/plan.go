@@ -81,6 +81,7 @@ func Build(t *gstorm.Topology, name string, overrides gstorm.Config) (*Plan, err
 	if err := p.connect(); err != nil {
 		return nil, err
 	}
+	p.declareKeys()
 	p.order()
 	return p, nil
 }

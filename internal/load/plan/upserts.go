@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/gstorm/gstorm"
@@ -24,6 +25,25 @@ func routeByRow(c *Component, in gstorm.Input, fields gstorm.Fields) gstorm.Inpu
 		in.Grouping, in.Fields = gstorm.FieldsGrouping, key
 	}
 	return in
+}
+
+// declareKeys gives each change spout of one table the key of the sink that applies its changes, so that the spout compares it with the table's.
+func (p *Plan) declareKeys() {
+	for i := range p.Components {
+		options := p.Components[i].Implementation.Options
+		key := names(options["upsert"])
+		if options["changes"] != true || key == nil {
+			continue
+		}
+		for _, in := range p.Components[i].Inputs {
+			from := &p.Component(in.From).Implementation
+			captures := from.Name == "postgres_changes" || from.Name == "mysql_changes"
+			if captures && from.Options["primary_key"] == nil && len(names(from.Options["tables"])) == 1 {
+				from.Options = maps.Clone(from.Options)
+				from.Options["primary_key"] = key
+			}
+		}
+	}
 }
 
 func containsAll(all, some []string) bool {

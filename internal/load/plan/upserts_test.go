@@ -37,3 +37,17 @@ func TestOneTaskWritesEachRow(t *testing.T) {
 		}
 	}
 }
+
+func TestAChangeSpoutLearnsTheKeyOfItsSink(t *testing.T) {
+	options := map[string]any{"tables": "orders"}
+	p, err := Build(&gstorm.Topology{Components: []gstorm.Component{
+		{ID: "in", Kind: gstorm.SpoutKind, Implementation: gstorm.Implementation{Name: "postgres_changes", Options: options}},
+		{ID: "out", Kind: gstorm.BoltKind, Inputs: []gstorm.Input{{From: "in"}}, Implementation: gstorm.Implementation{Options: map[string]any{"upsert": "number", "changes": true}}},
+	}}, "", nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if key := fmt.Sprint(p.Component("in").Implementation.Options["primary_key"]); key != "[number]" || len(options) != 1 {
+		t.Errorf("the spout has the key %s, and the topology the options %v", key, options)
+	}
+}
