@@ -156,6 +156,7 @@ func TestTheSourceChanges(t *testing.T) {
 	t.Run("tables of one name stay whole", func(t *testing.T) { testNamesakes(t, s) })
 	t.Run("a snapshot follows the publication", func(t *testing.T) { testPublishedRows(t, s) })
 	t.Run("a table is altered at the start", func(t *testing.T) { testAlteredAtTheStart(t, s) })
+	t.Run("an update shows that a partition has rows", func(t *testing.T) { testUpdatedPartition(t, s) })
 	t.Run("a loss is accepted", func(t *testing.T) { testAcceptedSwap(t, s) })
 	t.Run("fields are never null silently", func(t *testing.T) { testFields(t, s) })
 	t.Run("foreign keys hold", func(t *testing.T) { testParentsFirst(t, s) })
@@ -294,6 +295,18 @@ func testHarmlessPartitions(t *testing.T, s connectortest.Server) {
 	j.emits("delete t 1")
 	j.sql("DROP TABLE fresh")
 	j.stops("fresh had rows")
+}
+
+// A row that is updated before the spout has seen its partition arrives as that update.
+func testUpdatedPartition(t *testing.T, s connectortest.Server) {
+	j := streaming(t, s, partedTable+"; INSERT INTO loose VALUES (21)")
+	defer j.end()
+	j.stop()
+	j.sql(attachLoose, "UPDATE t SET id = id WHERE id = 21")
+	j.start(nil)
+	j.emits("update t 21")
+	j.sql("ALTER TABLE t DETACH PARTITION loose")
+	j.stops("loose had rows")
 }
 
 func testAcceptedSwap(t *testing.T, s connectortest.Server) {

@@ -153,7 +153,7 @@ func (c *changes) track(p *published, operation string, copied bool) error {
 	if operation == broker.Delete {
 		c.shrunk[p.oid] = true
 	}
-	fills := operation == broker.Insert
+	fills := operation == broker.Insert || operation == broker.Update // an update can be the first change of a row that was attached
 	if fills && p.tracked == c.source || !fills && (operation != broker.Truncate || copied) {
 		return nil
 	}
