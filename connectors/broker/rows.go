@@ -102,7 +102,7 @@ func (r *Row) readChange(key []string, t *gstorm.Tuple) error {
 			before = row[name]
 		}
 		if before == nil {
-			return fmt.Errorf("the %s has no value for the column %q of the option upsert: choose the primary key of the source table", r.Operation, name)
+			return fmt.Errorf("the %s has no value for the key column %q: use the primary key of the source table, or give that table REPLICA IDENTITY FULL", r.Operation, name)
 		}
 		r.Key, after = append(r.Key, before), append(after, row[name])
 	}

@@ -38,7 +38,7 @@ func (c *changes) warnOfKeys(ctx context.Context, table *relation, s *shape) err
 		return nil
 	}
 	rows, err := query(ctx, c.db, `SELECT json_agg(attname) FROM pg_index JOIN pg_attribute ON attrelid = indrelid AND attnum = ANY ((indkey::int2[])[0:indnkeyatts - 1])
-		WHERE indrelid = $1 AND indisunique AND indpred IS NULL GROUP BY indexrelid`, fmt.Sprint(s.OID))
+		WHERE indrelid = $1 AND indisunique AND indimmediate AND indpred IS NULL GROUP BY indexrelid`, fmt.Sprint(s.OID))
 	if err != nil {
 		return err
 	}

@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/jackc/pglogrepl"
 
@@ -49,7 +50,9 @@ func (c *changes) prepare(ctx context.Context, h *history) (publication uint32, 
 		}
 	}
 	if h.unusable || h.confirmed == 0 {
+		warning := c.warnOfWait("the creation of the replication slot")
 		made, err := one(ctx, c.db, "SELECT lsn FROM pg_create_logical_replication_slot($1, 'pgoutput')", c.slot)
+		warning.Stop()
 		if err != nil {
 			return 0, err
 		}
@@ -68,6 +71,17 @@ func (c *changes) prepare(ctx context.Context, h *history) (publication uint32, 
 		return 0, err
 	}
 	return number(row[0]), nil
+}
+
+// longWait is the time after which a wait for other transactions is logged.
+const longWait = 10 * time.Second
+
+// warnOfWait logs that something waits for the server's open transactions, unless the caller stops the timer in time.
+func (c *changes) warnOfWait(what string) *time.Timer {
+	log := c.task.Logger
+	return time.AfterFunc(longWait, func() {
+		log.Warn(what + " waits for open transactions of the server: find them with SELECT pid, xact_start FROM pg_stat_activity WHERE backend_xid IS NOT NULL")
+	})
 }
 
 // publishedAll reports whether the publication had all four operations at the offset. Its owner may have left some out from the start.
@@ -133,7 +147,9 @@ func (c *changes) publish(ctx context.Context, task *gstorm.TaskContext) (marked
 	}
 	sql := fmt.Sprintf("CREATE PUBLICATION %s FOR TABLE %s WITH %s", name, list, publish)
 	if known != nil {
-		if sql = fmt.Sprintf("ALTER PUBLICATION %s SET TABLE %s", name, list); len(keyless) > 0 && isTrue(known[2]) || len(keyless) == 0 && marked && (!isTrue(known[2]) || !isTrue(known[4]) && c.publishedAll()) {
+		sql = fmt.Sprintf("ALTER PUBLICATION %s SET TABLE %s", name, list)
+		hasUpdates, hasAll := isTrue(known[2]), isTrue(known[4])
+		if len(keyless) > 0 && hasUpdates || len(keyless) == 0 && marked && (!hasUpdates || !hasAll && c.publishedAll()) {
 			sql = fmt.Sprintf("ALTER PUBLICATION %s SET %s; %s", name, publish, sql)
 		} else if len(missing) == 0 && !inherited && int(number(known[3])) == len(names) {
 			return marked, nil

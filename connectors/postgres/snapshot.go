@@ -169,6 +169,7 @@ func (c *changes) beginSnapshot(ctx context.Context, tables []*relation) error {
 		}
 		sql += "; LOCK " + table.name + " IN ACCESS SHARE MODE" // against TRUNCATE, which an older snapshot would see
 	}
+	defer c.warnOfWait("the snapshot").Stop()
 	// A transaction can have committed before the slot's start, and not be visible yet.
 	if err := awaitWriters(ctx, c.db); err != nil {
 		return err

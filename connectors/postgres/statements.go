@@ -3,6 +3,7 @@ package postgres
 import (
 	"context"
 	"fmt"
+	"log/slog"
 	"slices"
 	"strings"
 
@@ -54,6 +55,13 @@ func (w *writer) Describe(ctx context.Context, name string) (*sinkcore.Table, er
 	}
 	if !w.values.Bool("changes") {
 		return t, nil
+	}
+	restricted, err := one(ctx, w.conn, "SELECT 1 WHERE row_security_active($1::regclass)", details.quoted)
+	if err != nil {
+		return nil, err
+	}
+	if restricted != nil {
+		w.log.Warn("row-level security applies to the user, so deletes miss the rows that no policy allows: give the user BYPASSRLS, or a policy for all commands", slog.String("table", t.ID))
 	}
 	rows, err = query(ctx, w.conn, cascadesQuery, details.quoted)
 	for _, row := range rows {

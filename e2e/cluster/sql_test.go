@@ -3,8 +3,8 @@ package cluster
 import (
 	"database/sql"
 	"fmt"
-	"math/rand/v2"
 	"io"
+	"math/rand/v2"
 	"os"
 	"os/exec"
 	"path/filepath"

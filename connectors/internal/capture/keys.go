@@ -21,7 +21,7 @@ func WarnOfSharedKey(task *gstorm.TaskContext, table string, declared []string, 
 		return !slices.ContainsFunc(declared, func(name string) bool { return strings.EqualFold(name, column) })
 	}
 	if len(declared) > 0 && !slices.ContainsFunc(unique, func(key []string) bool { return !slices.ContainsFunc(key, isUndeclared) }) {
-		task.Logger.Warn("the key of the sink or query is not unique in the table, so rows that share it overwrite each other: use the table's primary key",
+		task.Logger.Warn("the key of the sink or query is not unique in the table, or only at commits, so rows that share it overwrite each other: use the table's primary key",
 			slog.String("table", table), slog.String("key", strings.Join(declared, ", ")))
 	}
 }

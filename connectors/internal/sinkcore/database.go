@@ -155,7 +155,7 @@ func (w *databaseWriter) apply(ctx context.Context, changes []*Change) error {
 		refusal.Err = fmt.Errorf("table %s: %w", last.Table.ID, refusal.Err)
 	}
 	if refusal.Cause != Content && last.Moves() {
-		refusal.Err = fmt.Errorf("%w; if the copy already has the new key because changes are replayed, delete that row or start with --resnapshot", refusal.Err)
+		refusal.Err = fmt.Errorf("%w; if the copy already has the new key because changes are replayed, start with --resnapshot", refusal.Err)
 	}
 	if refusal.Cause != Content && (last.Operation == broker.Truncate || last.Moves() && !w.changes.several) {
 		refusal.Err = fmt.Errorf("%w; if a foreign key keeps refusing this, drop it until the copy has caught up, and write both tables with one sink that has table: %q", refusal.Err, placeholder)
