@@ -282,7 +282,7 @@ func storable(value any) (any, error) {
 	return broker.ValueText(value)
 }
 
-// explain marks an error of SQLite as a refusal, or if waiting does not mend it.
+// explain marks an error of SQLite as a refusal, or as permanent.
 func explain(err error) error {
 	var told *sqlite.Error
 	if !errors.As(err, &told) {
