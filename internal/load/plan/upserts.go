@@ -38,7 +38,8 @@ func (p *Plan) declareKeys() {
 		for _, in := range p.Components[i].Inputs {
 			from := &p.Component(in.From).Implementation
 			captures := from.Name == "postgres_changes" || from.Name == "mysql_changes"
-			if captures && from.Options["primary_key"] == nil && len(names(from.Options["tables"])) == 1 {
+			ofColumns := !slices.ContainsFunc(names(from.Options["metadata"]), func(name string) bool { return slices.Contains(key, name) })
+			if captures && ofColumns && from.Options["primary_key"] == nil && len(names(from.Options["tables"])) == 1 {
 				from.Options = maps.Clone(from.Options)
 				from.Options["primary_key"] = key
 			}

@@ -249,7 +249,8 @@ func (c *compiler) spoutOf(t *planner.Table, o options, fields []string) string 
 		if o["start"] == nil { // a table has the rows that were there before, too
 			o["start"] = "first"
 		}
-		if key := keyOf(t.Table); key != nil {
+		key := slices.DeleteFunc(keyOf(t.Table), func(column string) bool { return !slices.Contains(fields, column) }) // the source has no metadata columns
+		if len(key) > 0 {
 			o["primary_key"] = key
 		}
 		return connector

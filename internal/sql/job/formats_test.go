@@ -29,3 +29,14 @@ func TestFlinksFormats(t *testing.T) {
 		}
 	}
 }
+
+func TestChangeCaptureGetsTheColumnsOfTheDeclaredKey(t *testing.T) {
+	compiled, err := Compile(`CREATE TABLE t (shard STRING METADATA FROM 'table', mail STRING, PRIMARY KEY (shard, mail) NOT ENFORCED)
+		WITH ('connector' = 'postgres_changes', 'url' = 'postgres://db/shop', 'table' = 'users'); SELECT * FROM t`, InFile("a.sql"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := fmt.Sprint(compiled.Components); !strings.Contains(got, "primary_key:[mail]") {
+		t.Errorf("the components are %s, want a spout with the key mail", got)
+	}
+}
