@@ -106,6 +106,8 @@ func (c *changes) columnDrift(ctx context.Context, was, now *shape) (string, err
 		switch {
 		case old == nil && a.Default:
 			what = "was added with a default"
+		case old == nil && now.lostColumnBetween(was.Numbered, a.Number):
+			what, rows = "may have been dropped and added again", "true"
 		case old == nil && rewritten:
 			what, rows = "was added with a default", rows+" AND "+writtenBy(a.Altered)
 		case old == nil:
@@ -128,6 +130,17 @@ func (c *changes) columnDrift(ctx context.Context, was, now *shape) (string, err
 		}
 	}
 	return "", nil
+}
+
+// lostColumnBetween reports whether a column whose number is between two others was dropped.
+func (s *shape) lostColumnBetween(low, high int) bool {
+	missing := high - low - 1
+	for _, a := range s.Columns {
+		if low < a.Number && a.Number < high {
+			missing--
+		}
+	}
+	return missing > 0
 }
 
 // retypedBy reports whether a transaction has added a column or changed the type of one, which explains a rewrite.

@@ -114,12 +114,15 @@ func (c *changes) skip(p *published) {
 	}
 }
 
-// checkSent stops the spout if changes lack a column of the option fields that the catalog has, for example because it had another name for a while.
+// checkSent stops the spout if changes lack an emitted column that the catalog has, for example because it had another name for a while.
 func (c *changes) checkSent(p *published) error {
 	if p.checked {
 		return nil
 	}
 	p.checked = true
+	if name := c.renamedUnseen(p); name != "" {
+		return capture.Stop(c.task, "the column "+name+" was added, and then renamed or replaced", p.root.listed)
+	}
 	for _, name := range c.values.Texts("fields") {
 		a := c.source.shape(p.root).column(name)
 		if a != nil && !a.Dropped && c.begun.FinalLSN > a.Since && !slices.Contains(namesOf(p.columns), name) {
@@ -127,6 +130,19 @@ func (c *changes) checkSent(p *published) error {
 		}
 	}
 	return nil
+}
+
+// renamedUnseen returns a column of the changes that no shape has had, if the table has a later one that they lack; "": there is none.
+func (c *changes) renamedUnseen(p *published) string {
+	s, sent := c.source.shape(p.root), namesOf(p.columns)
+	unknown := slices.IndexFunc(sent, func(name string) bool { return s.column(name) == nil })
+	successor := slices.ContainsFunc(s.Columns, func(a attribute) bool {
+		return !a.Dropped && !a.Generated && a.Since >= c.begun.FinalLSN && c.emits(a.Name) && !slices.Contains(sent, a.Name)
+	})
+	if unknown < 0 || !successor || !c.snapshots() {
+		return ""
+	}
+	return sent[unknown]
 }
 
 // checkTruncate stops the spout at a truncate whose tuple would remove too few or too many rows from a copy.

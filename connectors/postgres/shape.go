@@ -23,6 +23,7 @@ type shape struct {
 	Parts      []part      `json:"parts"`
 	Resnapshot bool        `json:"resnapshot,omitempty"` // it has a snapshot even with start: new
 
+	Numbered   int   `json:"numbered"`             // how many columns it has ever had
 	Key        []int `json:"key,omitempty"`        // the numbers of the primary key's columns, sorted
 	Identity   []int `json:"identity,omitempty"`   // the same for REPLICA IDENTITY USING INDEX
 	Deferrable bool  `json:"deferrable,omitempty"` // its primary key is
@@ -63,7 +64,7 @@ type part struct {
 const shapeQuery = `WITH RECURSIVE tree(oid, attached) AS (
 		SELECT to_regclass($1)::oid, NULL::xid
 		UNION ALL SELECT inhrelid, CASE WHEN age(attached) BETWEEN 0 AND age(i.xmin) THEN attached ELSE i.xmin END FROM pg_inherits i JOIN tree ON inhparent = tree.oid)
-	SELECT json_build_object('oid', c.oid::int8,
+	SELECT json_build_object('oid', c.oid::int8, 'numbered', c.relnatts,
 		'entry', coalesce((SELECT oid::int8 FROM pg_publication_rel WHERE prpubid = p.oid AND prrelid = c.oid),
 			CASE WHEN p.puballtables THEN (c.relpersistence = 'p')::int END,
 			(SELECT 1 FROM tree JOIN pg_class t USING (oid) JOIN pg_namespace n ON n.oid = t.relnamespace
