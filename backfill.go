@@ -35,6 +35,9 @@ func (t *Topology) replaceSpout(id string, by any, builtins Builtins) error {
 		next.withFields(fields, builtins)
 	}
 	next.withNumbersOf(&c.Implementation, builtins)
+	if types := c.Implementation.Options[TypesOption]; types != nil {
+		next.Options = merged(map[string]any{TypesOption: types}, next.Options)
+	}
 	c.Implementation, c.Class, c.At = next.Implementation, "", Position{}
 	c.Config = maps.Clone(c.Config)
 	delete(c.Config, Positions) // which the built-in spout declares itself

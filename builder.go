@@ -1,6 +1,7 @@
 package gstorm
 
 import (
+	"cmp"
 	"path/filepath"
 	"runtime"
 	"time"
@@ -172,6 +173,14 @@ func (d *Declarer) Output(stream string, fields ...string) *Declarer {
 // DirectOutput declares an output stream on which the component names the task that receives a tuple.
 func (d *Declarer) DirectOutput(stream string, fields ...string) *Declarer {
 	return d.output(stream, Stream{Fields: fields, Direct: true})
+}
+
+// Types declares the types of fields of an output stream, after Output; "" is the default stream.
+func (d *Declarer) Types(stream string, types Types) *Declarer {
+	id := cmp.Or(stream, DefaultStream)
+	s := d.component().Outputs[id]
+	s.Types = types
+	return d.output(id, s)
 }
 
 func (d *Declarer) output(id string, s Stream) *Declarer {

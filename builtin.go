@@ -15,6 +15,8 @@ type Outline struct {
 	Config  Config            // its configuration, unless the topology sets the same keys
 	Keeps   Fields            // of a Keeper: the fields whose values begin its keys; nil: it is none
 	Tells   bool              // it is a Teller
+	// Types returns the types of its output fields that derive from those of its inputs, by stream. nil: there are none.
+	Types func(inputs []Types) map[string]Types
 }
 
 // Builtins returns the outline of a built-in component. Package connectors/builtin has gstorm's implementation. impl has the

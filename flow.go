@@ -158,6 +158,12 @@ func (f *Flow) Name(name string) *Flow {
 	return f
 }
 
+// Types declares the types of the fields that the function of the last step makes. The next step begins another bolt.
+func (f *Flow) Types(types Types) *Flow {
+	f.then(Step{Op: "types", Types: types})
+	return f
+}
+
 // Concurrency lets each task of the last step, and of those that are in the same bolt, call their functions for up to n tuples at once,
 // from as many goroutines. With ordered set, results are emitted in the order in which the tuples arrived. A bolt with a PersistentAggregate
 // keeps the order by key instead.

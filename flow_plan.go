@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
 )
 
@@ -24,6 +23,8 @@ type Step struct {
 	// Layer is the position of the declaring class among the base classes of the topology. A subclass does not change their bolts.
 	Layer int         `json:"layer,omitempty"`
 	Takes *Parameters `json:"takes,omitempty"`
+	Types Types       `json:"types,omitempty"` // of the fields that its function makes
+	Reads Types       `json:"reads,omitempty"` // in which its function wants fields
 	At    Position    `json:"at,omitzero"`
 
 	// The planner sets the following fields in the steps of a component.
@@ -31,6 +32,11 @@ type Step struct {
 	Source string `json:"source,omitempty"` // the name of the step or component before it
 	Early  bool   `json:"early,omitempty"`  // aggregate: its window has early results. top: its inputs had some, and the field final is left
 	Emits  Fields `json:"-"`                // the fields of its results
+	// Named says that it begins a bolt only because it and the bolt before it both have a name.
+	Named bool `json:"-"`
+	// Tags says that decimals without a declared type pass from this last step of a bolt to a Named one as tagged objects, and Tagged that this
+	// first step gets such objects. They are set together with the types.
+	Tags, Tagged bool `json:"-"`
 }
 
 // label returns the step's part of an ID.
@@ -87,6 +93,7 @@ type flowNode struct {
 	parallelism int
 	concurrency Config // the settings of its bolt that a step concurrency has made
 	followers   int
+	converted   bool        // only the host converts its typed fields, so no step follows it in its bolt
 	root        string      // the ID of the nearest declared component before it
 	id          string      // of its component
 	fused       []*flowNode // the nodes of the bolt that begins with it; nil: it is in the bolt of the node before it
@@ -154,6 +161,9 @@ func (p *flowPlanner) apply(s Step, from []flowState) flowState {
 	case "name":
 		p.setName(s, f)
 		return f
+	case "types":
+		p.setTypes(s, f)
+		return f
 	case "merge":
 		p.forbidWindow(s, f)
 		var edges []flowEdge
@@ -213,35 +223,6 @@ func (p *flowPlanner) describe(n *flowNode, f flowState, from []flowState) {
 func (p *flowPlanner) forbidWindow(s Step, f flowState) {
 	if f.window != nil {
 		p.errorf(s, "%s can't follow a window: aggregate it first, for example with count", s.Op)
-	}
-}
-
-func (p *flowPlanner) setParallelism(s Step, f flowState) {
-	if f.window != nil || slices.ContainsFunc(f.edges, func(e flowEdge) bool { return e.grouping != "" || e.late }) {
-		p.errorf(s, "parallelism is about the step before it: write it after the next step")
-		return
-	}
-	number, err := strconv.Atoi(fmt.Sprint(s.Options["n"]))
-	if err != nil && s.Options["n"] != nil {
-		p.errorf(s, "parallelism has to be an integer, it is %v", s.Options["n"])
-	}
-	for _, e := range f.edges {
-		e.node.parallelism = number
-	}
-}
-
-func (p *flowPlanner) setConcurrency(s Step, f flowState) {
-	if f.window != nil || slices.ContainsFunc(f.edges, func(e flowEdge) bool { return e.grouping != "" || e.late || !e.node.runsCode() }) {
-		p.errorf(s, "concurrency is about the step before it, which has to have a function: write it after a step such as map")
-		return
-	}
-	number, err := strconv.Atoi(fmt.Sprint(s.Options["n"]))
-	if err != nil || number < 1 {
-		p.errorf(s, "concurrency has to be an integer of at least 1, it is %v", s.Options["n"])
-		return
-	}
-	for _, e := range f.edges {
-		e.node.concurrency = Config{Concurrency: number, ConcurrencyOrdered: s.Options["ordered"] != false}
 	}
 }
 
@@ -332,8 +313,10 @@ func (p *flowPlanner) fuse() {
 		if n.label != "" {
 			e := n.inputs[0]
 			n.root, n.Source = e.node.root, cmp.Or(e.node.label, e.node.root)
-			if n.runsCode() && e.node.runsCode() && len(n.inputs) == 1 && e.grouping == "" && !e.late && e.node.followers == 1 && e.node.Layer == n.Layer &&
-				(n.name == "" || first[e.node].id == "") {
+			fusible := n.runsCode() && e.node.runsCode() && len(n.inputs) == 1 && e.grouping == "" && !e.late && e.node.followers == 1 && e.node.Layer == n.Layer &&
+				!e.node.converted
+			n.Named = fusible && n.name != "" && first[e.node].id != ""
+			if fusible && !n.Named {
 				first[n] = first[e.node]
 			}
 		}

@@ -65,6 +65,10 @@ type Component struct {
 	Outputs        map[string]Stream `json:"outputs,omitempty"`
 	Inputs         []Input           `json:"inputs,omitempty"`
 	At             Position          `json:"at,omitzero"`
+	// Reads are the types in which a bolt wants fields of its inputs, whether or not their streams declare them.
+	Reads Types `json:"reads,omitempty"`
+	// Keys are the typed fields by which a built-in bolt keeps its state. gstorm sets them.
+	Keys Fields `json:"keys,omitempty"`
 	// Steps are the component's steps of a flow while the fields of its inputs are unknown. SettleBuiltins finds these fields.
 	Steps []Step `json:"steps,omitempty"`
 	// Fused are the steps that a task runs, once their fields are known.

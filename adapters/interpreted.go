@@ -11,6 +11,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/child"
 	"github.com/gstorm/gstorm/internal/sys/forkserver"
+	"github.com/gstorm/gstorm/internal/value/typed"
 )
 
 // roleVariable is the variable that tells the user's file why it is loaded: describe or task.
@@ -210,7 +211,17 @@ func (s *interpretedSession) taskEnvironment(c *gstorm.Component) map[string]str
 	}
 	var steps []map[string]any
 	for _, step := range c.Fused {
-		steps = append(steps, map[string]any{"source": step.Source, "emits": step.Emits})
+		planned := map[string]any{"source": step.Source, "emits": step.Emits}
+		if len(step.Types) > 0 {
+			planned["types"] = typed.Trees(step.Types)
+		}
+		if step.Tags {
+			planned["tags"] = true
+		}
+		if step.Tagged {
+			planned["tagged"] = true
+		}
+		steps = append(steps, planned)
 	}
 	text, _ := json.Marshal(map[string]any{"last": c.Fused[len(c.Fused)-1].Key, "steps": steps}) // strings can always be encoded
 	env[stepsVariable] = string(text)

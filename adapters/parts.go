@@ -165,7 +165,7 @@ func (p *part) settleOne(c *gstorm.Component) string {
 	if len(c.Outputs) == 0 {
 		c.Outputs = theirs.Outputs
 	}
-	c.Class, c.Steps, c.Fused = theirs.Class, theirs.Steps, theirs.Fused
+	c.Class, c.Steps, c.Fused, c.Reads = theirs.Class, theirs.Steps, theirs.Fused, theirs.Reads
 	c.Config = theirs.Config.Merge(c.Config)
 	if theirs.Implementation.Type != gstorm.FileImplementation {
 		c.Implementation = theirs.Implementation // a command, or one of gstorm's own, whose id in the other file it is

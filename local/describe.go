@@ -7,6 +7,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/adapters"
 	"github.com/gstorm/gstorm/internal/load/launch"
+	"github.com/gstorm/gstorm/internal/load/typing"
 	"github.com/gstorm/gstorm/stream/sql"
 )
 
@@ -32,7 +33,9 @@ func Describe(ctx context.Context, t *gstorm.Topology, o Options) (*gstorm.Topol
 		*described.Component(c.ID) = c
 	}
 	problems := sql.Settle(&described, o.builtins().Outline)
-	if problems = append(problems, described.SettleBuiltins(o.builtins().Outline)...); len(problems.Errors()) > 0 {
+	problems = append(problems, described.SettleBuiltins(o.builtins().Outline)...)
+	problems = append(problems, typing.Settle(&described, o.builtins().Outline)...)
+	if len(problems.Errors()) > 0 {
 		return nil, problems
 	}
 	return &described, nil

@@ -110,6 +110,8 @@ type OutputView struct {
 	Emitted     uint64   `json:"emitted"`
 	Transferred uint64   `json:"transferred"`
 	To          []string `json:"to"`
+	// Types are the declared and the inferred types of fields.
+	Types map[string]string `json:"types,omitempty"`
 }
 
 // planned returns the plan of a component, or nil if it is not known.
@@ -226,7 +228,12 @@ func viewDetail(r *record, kind, id string, now time.Time, role string) (*Compon
 	for _, name := range slices.Sorted(maps.Keys(c.Outputs)) {
 		key := streamKey{id, name}
 		n := r.now().streams[key]
-		o := OutputView{name, listed([]string(c.Outputs[name].Fields)), r.perSecond(r.latelyOfStream(key).emitted), n.emitted, n.transferred, []string{}}
+		o := OutputView{name, listed([]string(c.Outputs[name].Fields)), r.perSecond(r.latelyOfStream(key).emitted), n.emitted, n.transferred, []string{}, nil}
+		if stream := c.Outputs[name]; len(stream.Types)+len(stream.Inferred) > 0 {
+			o.Types = map[string]string{}
+			maps.Copy(o.Types, stream.Inferred)
+			maps.Copy(o.Types, stream.Types)
+		}
 		for _, to := range c.Consumers[name] {
 			o.To = append(o.To, to.Component)
 		}

@@ -106,7 +106,7 @@ func (r request) describe(c *gstorm.Component) {
 		c.Implementation = gstorm.Implementation{Type: gstorm.FileImplementation}
 	}
 	c.At = r.position(c.At)
-	c.Inputs, c.Steps = slices.Clone(c.Inputs), slices.Clone(c.Steps)
+	c.Inputs, c.Steps = slices.Clone(c.Inputs), slices.Concat(c.Steps, c.Fused) // gstorm passes types through the steps
 	for i := range c.Steps {
 		c.Steps[i].At = r.position(c.Steps[i].At)
 	}

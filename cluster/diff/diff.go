@@ -167,7 +167,11 @@ func inputs(c *plan.Component) string {
 func outputs(c *plan.Component) string {
 	var list []string
 	for _, id := range c.StreamIDs() {
-		list = append(list, fmt.Sprintf("%s(%s)", id, strings.Join(c.Outputs[id].Fields, ", ")))
+		var fields []string
+		for _, name := range c.Outputs[id].Fields {
+			fields = append(fields, strings.TrimSpace(name+" "+c.Outputs[id].Types[name]))
+		}
+		list = append(list, fmt.Sprintf("%s(%s)", id, strings.Join(fields, ", ")))
 	}
 	return strings.Join(list, "; ")
 }

@@ -30,7 +30,7 @@ func countDefinition() catalog.Definition {
 		Example: "by: word",
 		Make: func(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) {
 			by, as, every := v.Texts("by"), v.Text("count_as"), v.Duration("every")
-			made := catalog.Made{Outline: catalog.OnDefault(append(slices.Clone(by), as)...), NewBolt: func() gstorm.Bolt {
+			made := catalog.Made{Outline: catalog.Passing(by, as), NewBolt: func() gstorm.Bolt {
 				return &countBolt{by: by, keys: keys.Reader{Fields: by}, ticks: every > 0, counts: map[string]*group{}}
 			}}
 			made.Keeps = append(gstorm.Fields{}, by...)

@@ -30,7 +30,7 @@ func dedupeDefinition() catalog.Definition {
 		Make: func(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) {
 			by, within := v.Texts("by"), v.Duration("within")
 			fields, known, err := passed(inputs)
-			outline := catalog.OnDefault(fields...)
+			outline := catalog.Passing(fields)
 			outline.Config = gstorm.Config{gstorm.States: map[string]any{}} // so failed tuples do not come again from their spouts
 			switch {
 			case len(by) > 0:

@@ -22,7 +22,7 @@ func gateDefinition() catalog.Definition {
 			if len(inputs) > 0 && inputs[0] != nil {
 				fields = inputs[0]
 			}
-			made := catalog.Made{Outline: catalog.OnDefault(fields...), NewBolt: func() gstorm.Bolt { return &gate{closed: slices.Clone(v.Texts("opened_by"))} }}
+			made := catalog.Made{Outline: catalog.Passing(fields), NewBolt: func() gstorm.Bolt { return &gate{closed: slices.Clone(v.Texts("opened_by"))} }}
 			made.Keeps = gstorm.Fields{}
 			return made, nil
 		},

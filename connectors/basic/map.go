@@ -8,6 +8,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/catalog"
 	"github.com/gstorm/gstorm/connectors/expression"
+	"github.com/gstorm/gstorm/internal/value/typed"
 )
 
 func mapDefinition() catalog.Definition {
@@ -30,7 +31,11 @@ func mapDefinition() catalog.Definition {
 				errs = append(errs, err)
 				names, expressions = append(names, field.Name), append(expressions, e)
 			}
-			return catalog.Made{Outline: catalog.OnDefault(names...), NewBolt: func() gstorm.Bolt { return &mapBolt{fields: expressions, values: make([]any, len(expressions))} }}, errors.Join(errs...)
+			outline := catalog.OnDefault(names...)
+			outline.Types = func(types []gstorm.Types) map[string]gstorm.Types {
+				return map[string]gstorm.Types{gstorm.DefaultStream: expression.TypesOf(v.Named("fields"), typed.Common(types))}
+			}
+			return catalog.Made{Outline: outline, NewBolt: func() gstorm.Bolt { return &mapBolt{fields: expressions, values: make([]any, len(expressions))} }}, errors.Join(errs...)
 		},
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/connectors/catalog"
 )
 
 // passed returns the output fields of a bolt that emits what it gets. All inputs must have the same fields. known is
@@ -32,5 +33,5 @@ func passing(inputs []gstorm.Fields, streams ...string) (gstorm.Outline, error) 
 	for _, stream := range streams {
 		outputs[stream] = gstorm.Stream{Fields: fields}
 	}
-	return gstorm.Outline{Outputs: outputs}, err
+	return gstorm.Outline{Outputs: outputs, Types: catalog.KeepsTypes(fields, streams...)}, err
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/catalog"
+	"github.com/gstorm/gstorm/internal/value/typed"
 )
 
 func stateQueryDefinition() catalog.Definition {
@@ -27,7 +28,7 @@ func stateQueryDefinition() catalog.Definition {
 			if err == nil && fields.Contains(field) {
 				err = fmt.Errorf("option field: its input has a field %q already", field)
 			}
-			made := catalog.Made{Outline: catalog.OnDefault(append(fields[:len(fields):len(fields)], field)...), NewBolt: func() gstorm.Bolt { return stateQuery{state: state} }}
+			made := catalog.Made{Outline: catalog.Passing(fields, field), NewBolt: func() gstorm.Bolt { return stateQuery{state: state} }}
 			made.Config = gstorm.Config{gstorm.StateOf: v.Text("of")}
 			return made, err
 		},
@@ -49,6 +50,6 @@ func (b stateQuery) Execute(_ context.Context, t *gstorm.Tuple, out *gstorm.Coll
 	if err != nil {
 		return err
 	}
-	out.Emit(append(values[:len(values):len(values)], value)...)
+	out.Emit(append(values[:len(values):len(values)], typed.Untag(value))...)
 	return nil
 }

@@ -64,7 +64,7 @@ func (d *Definition) read(options map[string]any) (Values, error) {
 	v := Values{}
 	var errs []error
 	for _, name := range slices.Sorted(maps.Keys(options)) {
-		if !slices.ContainsFunc(d.Options, func(o Option) bool { return o.Name == name }) {
+		if name != gstorm.TypesOption && !slices.ContainsFunc(d.Options, func(o Option) bool { return o.Name == name }) {
 			errs = append(errs, d.unknown(name))
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"github.com/expr-lang/expr"
 	"github.com/expr-lang/expr/ast"
@@ -21,6 +22,7 @@ import (
 	"github.com/expr-lang/expr/vm"
 
 	"github.com/gstorm/gstorm"
+	sqlvalue "github.com/gstorm/gstorm/internal/sql/value"
 	"github.com/gstorm/gstorm/internal/value/badtuple"
 	"github.com/gstorm/gstorm/internal/value/packed"
 )
@@ -30,14 +32,41 @@ type Expression struct {
 	// Field is the field's name if the expression is only a field name, otherwise "".
 	Field string
 
-	typed   *typed // of a query; the other fields are empty then
-	exact   *typed // see MakeExact; nil: there is none
-	program *vm.Program
-	names   []string // of the fields that it uses, and perhaps others
-	whole   bool     // it can use all fields, by $env
-	quick   quick    // of a condition; nil: the program has to compute it
-	output  output   // the same for the value
-	field   *field   // Field; nil: it is none
+	typed    *query                         // of a query; the other fields are empty then
+	exact    *query                         // see MakeExact; nil: there is none
+	program  *vm.Program                    // as the user wrote it
+	running  *vm.Program                    // with exactOperators
+	forTypes func(gstorm.Types) *Expression // compiles it for fields with declared types; nil: it is such a one
+	variants sync.Map                       // of forTypes, by the text of the types
+	last     atomic.Pointer[variant]
+	names    []string // of the fields that it uses, and perhaps others
+	whole    bool     // it can use all fields, by $env
+	quick    quick    // of a condition; nil: the program has to compute it
+	output   output   // the same for the value
+	field    *field   // Field; nil: it is none
+}
+
+// variant is an expression for the tuples of a source.
+type variant struct {
+	source *gstorm.Source
+	*Expression
+}
+
+// of returns the expression that computes a tuple: e itself, unless the tuple's fields have declared types.
+func (e *Expression) of(t *gstorm.Tuple) *Expression {
+	if t.Source.Types == nil || e.forTypes == nil {
+		return e
+	}
+	if last := e.last.Load(); last != nil && last.source == t.Source {
+		return last.Expression
+	}
+	key := fmt.Sprint(t.Source.Types)
+	found, known := e.variants.Load(key)
+	if !known {
+		found, _ = e.variants.LoadOrStore(key, e.forTypes(t.Source.Types))
+	}
+	e.last.Store(&variant{t.Source, found.(*Expression)})
+	return found.(*Expression)
 }
 
 // Compile compiles an expression. If all inputs are known, it may only name their fields. The error gives the
@@ -73,9 +102,27 @@ func compile(text string, inputs []gstorm.Fields, options ...expr.Option) (*Expr
 	if err != nil {
 		return nil, helped(located(text, err), inputs)
 	}
-	e := &Expression{program: program}
+	e, err := prepare(program, inputs, nil, options)
+	if err != nil {
+		return nil, located(text, err)
+	}
+	e.forTypes = func(declared gstorm.Types) *Expression {
+		own, _ := prepare(program, inputs, declared, options) // types only decide which operators are replaced
+		own.exact = e.exact
+		return own
+	}
+	return e, nil
+}
+
+// prepare returns the expression of a program that the options have compiled, for fields with these declared types.
+func prepare(program *vm.Program, inputs []gstorm.Fields, declared gstorm.Types, options []expr.Option) (*Expression, error) {
+	running, err := expr.Compile(program.Source().String(), slices.Concat(options, exactOperators(declared).options())...)
+	if err != nil {
+		return nil, err
+	}
+	e := &Expression{program: program, running: running}
 	node := program.Node()
-	q := quicker{}
+	q := quicker{types: declared}
 	if len(inputs) > 0 {
 		q.first = inputs[0]
 	}
@@ -162,9 +209,9 @@ func (e *Expression) Value(environment map[string]any) (any, error) {
 }
 
 func (m *machine) value(e *Expression, environment map[string]any) (any, error) {
-	value, err := m.vm.Run(e.program, environment)
-	if err != nil && hasLarge(environment) { // it calculates with one
-		value, err = m.vm.Run(e.program, Plain(environment))
+	value, err := m.vm.Run(e.running, environment)
+	if err != nil && hasLarge(environment) && !errors.As(err, new(*sqlvalue.Error)) { // a function of the library has got one
+		value, err = m.vm.Run(e.running, Plain(environment))
 	}
 	if err != nil {
 		return nil, badtuple.Mark(located(e.program.Source().String(), err))
@@ -182,6 +229,7 @@ func (e *Expression) True(t *gstorm.Tuple) (bool, error) {
 	if err != nil {
 		return false, err
 	}
+	e = e.of(t)
 	if e.quick != nil {
 		if s := e.quick(t); s.kind == truth {
 			return s.whole == 1, nil
@@ -196,7 +244,7 @@ func (e *Expression) True(t *gstorm.Tuple) (bool, error) {
 	}
 	for _, name := range names {
 		if i := t.Source.Fields.Index(name); i >= 0 && i < len(values) {
-			m.fields[name] = plain(values[i], true)
+			m.fields[name] = fieldValue(t.Source, name, values[i])
 		}
 	}
 	result, err := m.value(e, m.fields)
@@ -204,8 +252,8 @@ func (e *Expression) True(t *gstorm.Tuple) (bool, error) {
 	return truth, err
 }
 
-// Environment returns the fields of a tuple for expressions, as Plain converts them. Integers above int64 stay json.Numbers, so
-// that ids are compared and passed on exactly. They are floats only in an expression that calculates with them.
+// Environment returns the fields of a tuple for expressions, as Plain converts them. Declared decimals, and numbers that neither an int nor
+// a float has exactly, stay json.Numbers. They are floats only for a function that has no exact result.
 func Environment(t *gstorm.Tuple) (map[string]any, error) {
 	values, err := t.Decode()
 	if err != nil {
@@ -214,20 +262,42 @@ func Environment(t *gstorm.Tuple) (map[string]any, error) {
 	fields := make(map[string]any, len(values))
 	for i, value := range values {
 		if i < len(t.Source.Fields) {
-			fields[t.Source.Fields[i]] = plain(value, true)
+			fields[t.Source.Fields[i]] = fieldValue(t.Source, t.Source.Fields[i], value)
 		}
 	}
 	return fields, nil
+}
+
+// fieldValue returns the value of a field for an environment.
+func fieldValue(source *gstorm.Source, name string, value any) any {
+	if source.Types != nil && strings.Contains(source.Types[name], "DECIMAL") {
+		return value
+	}
+	return plain(value, true)
 }
 
 // Plain converts all json.Numbers in a value to integers if they fit, otherwise to floats, because expressions
 // compute exactly with integers. It does not change value, which other tasks share.
 func Plain(value any) any { return plain(value, false) }
 
-// isLarge reports whether a number that is no int64 is an integer.
-func isLarge(n json.Number) bool { return n != "" && !strings.ContainsAny(string(n), ".eE") }
+// isLarge reports whether a number that is no int64 is an integer, or has digits that a float would lose.
+func isLarge(n json.Number) bool {
+	if len(n) <= 15 || strings.ContainsAny(string(n), "eE") {
+		return false
+	}
+	if !strings.Contains(string(n), ".") {
+		return true
+	}
+	parsed, _ := sqlvalue.ParseNumber(string(n))
+	d, isDecimal := parsed.(*sqlvalue.Decimal)
+	if !isDecimal {
+		return false
+	}
+	_, kept := sqlvalue.Plain(d).(json.Number)
+	return kept
+}
 
-// hasLarge reports whether a value of an environment has an integer above int64.
+// hasLarge reports whether a value of an environment has a json.Number.
 func hasLarge(value any) bool {
 	switch value := value.(type) {
 	case json.Number:

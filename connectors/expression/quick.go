@@ -10,6 +10,7 @@ import (
 	"github.com/expr-lang/expr/ast"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/sql/value"
 )
 
 // Comparisons and calculations with fields and constants, which most conditions consist of, are functions that read the tuple's values where they
@@ -96,6 +97,7 @@ func (s scalar) float() (f float64, ok bool) {
 // quicker makes quick expressions.
 type quicker struct {
 	first gstorm.Fields // of the first input
+	types gstorm.Types  // declared ones
 }
 
 // quickOf returns a function for an expression, or nil if only the machine can compute it.
@@ -191,6 +193,9 @@ func negated(of quick) quick {
 }
 
 func (q quicker) binaryOf(n *ast.BinaryNode) quick {
+	if calculations[n.Operator] != nil && exactOperators(q.types).kindOf(n) == value.Exact { // a scalar would be a float
+		return nil
+	}
 	if c := q.comparisonOf(n); c != nil {
 		return c.test
 	}
@@ -224,12 +229,33 @@ func (q quicker) binaryOf(n *ast.BinaryNode) quick {
 			return right(t).only(truth)
 		}
 	}
-	compute := operators[n.Operator]
+	compute := q.operatorOf(n)
 	if compute == nil {
 		return nil
 	}
 	return func(t *gstorm.Tuple) scalar { return compute(left(t), right(t)) }
 }
+
+// operatorOf returns the function of an operator, or nil. It is unsure where exactOperators would convert an operand.
+func (q quicker) operatorOf(n *ast.BinaryNode) func(a, b scalar) scalar {
+	compute := operators[n.Operator]
+	if compute == nil || n.Operator != "+" && comparisons[n.Operator] == nil || exactOperators(q.types).isTextual(n) {
+		return compute
+	}
+	return func(a, b scalar) scalar {
+		if a.kind == text && b.mayConvert(a) || b.kind == text && a.mayConvert(b) {
+			return scalar{}
+		}
+		return compute(a, b)
+	}
+}
+
+// mayConvert reports whether a scalar and a string may be taken for numbers or times.
+func (s scalar) mayConvert(other scalar) bool {
+	return other.mayHaveMeaning() && (s.kind == whole || s.kind == real || s.kind == text && s.mayHaveMeaning())
+}
+
+func (s scalar) mayHaveMeaning() bool { return s.text != "" && s.text[0] <= '9' && s.text[0] >= '+' }
 
 // only returns the scalar if it has a kind. All others are unsure.
 func (s scalar) only(k kind) scalar {
@@ -244,6 +270,7 @@ type comparison struct {
 	*field
 	constant scalar
 	wanted   relation
+	textual  bool                     // see isTextual
 	compute  func(a, b scalar) scalar // for values of other types than the constant
 	ofNull   scalar                   // the result if the field is null; unsure: that of compute
 }
@@ -254,7 +281,8 @@ var wanted = map[string]relation{"==": same, "!=": less | more, "<": less, "<=":
 // comparisonOf returns the comparison that an expression is, or nil.
 func (q quicker) comparisonOf(n *ast.BinaryNode) *comparison {
 	f, isField := q.fieldOf(n.Left)
-	c := comparison{field: f, constant: constantOf(n.Right), wanted: wanted[n.Operator], compute: operators[n.Operator]}
+	c := comparison{field: f, constant: constantOf(n.Right), wanted: wanted[n.Operator], compute: q.operatorOf(n)}
+	c.textual = exactOperators(q.types).isTextual(n)
 	if !isField || c.constant.kind == unsure || c.wanted == 0 {
 		return nil
 	}
@@ -289,7 +317,7 @@ func (c *comparison) test(t *gstorm.Tuple) scalar {
 		}
 	case string:
 		switch {
-		case c.constant.kind != text:
+		case c.constant.kind != text || !c.textual:
 		case c.wanted == same:
 			return truthOf(v == c.constant.text)
 		default:
@@ -315,13 +343,13 @@ var operators = map[string]func(a, b scalar) scalar{
 		if a.kind == text && b.kind == text {
 			return scalar{kind: text, text: a.text + b.text}
 		}
-		return calculated(a, b, a.whole+b.whole, func(x, y float64) float64 { return x + y })
+		return calculated(a, b, "+", a.whole+b.whole, func(x, y float64) float64 { return x + y })
 	},
 	"-": func(a, b scalar) scalar {
-		return calculated(a, b, a.whole-b.whole, func(x, y float64) float64 { return x - y })
+		return calculated(a, b, "-", a.whole-b.whole, func(x, y float64) float64 { return x - y })
 	},
 	"*": func(a, b scalar) scalar {
-		return calculated(a, b, a.whole*b.whole, func(x, y float64) float64 { return x * y })
+		return calculated(a, b, "*", a.whole*b.whole, func(x, y float64) float64 { return x * y })
 	},
 	"/": func(a, b scalar) scalar {
 		x, isNumber := a.float()
@@ -394,8 +422,11 @@ func related[T cmp.Ordered](a, b T) relation {
 }
 
 // calculated returns the result for two whole numbers, or that of compute if one of the numbers is not whole.
-func calculated(a, b scalar, ofWhole int, compute func(x, y float64) float64) scalar {
+func calculated(a, b scalar, operator string, ofWhole int, compute func(x, y float64) float64) scalar {
 	if a.kind == whole && b.kind == whole {
+		if overflows(operator, a.whole, b.whole) {
+			return scalar{}
+		}
 		return scalar{kind: whole, whole: ofWhole}
 	}
 	x, isNumber := a.float()
@@ -424,6 +455,9 @@ func among(of quick, list ast.Node) quick {
 					return scalar{}
 				}
 				_, found := texts[s.text]
+				if !found && value.LooksLikeTime(s.text) {
+					return scalar{}
+				}
 				return truthOf(found)
 			}
 		}
@@ -440,6 +474,9 @@ func among(of quick, list ast.Node) quick {
 				return s
 			}
 			for _, c := range constants {
+				if c.mayConvert(s) || s.mayConvert(c) {
+					return scalar{}
+				}
 				if equal(c, s).whole == 1 {
 					return truthOf(true)
 				}

@@ -15,7 +15,6 @@ type Relation struct {
 	swapped  bool // the member is on the left
 	equality bool
 	ordering bool
-	converts bool // it is that of a query
 }
 
 // Operand is a value that was prepared for Relation.Fails.
@@ -40,7 +39,7 @@ func (r *Relation) as(o *Operand) kinds {
 }
 
 // mayConvert reports whether the relation may convert operands of these kinds.
-func (r *Relation) mayConvert(k kinds) bool { return r.converts && k&(k-1) != 0 }
+func (r *Relation) mayConvert(k kinds) bool { return k&(k-1) != 0 }
 
 // OperandOf prepares a value of a tuple.
 func OperandOf(value any) Operand {

@@ -23,6 +23,7 @@ func (r *Row) Value(e *Expression) (any, error) {
 	if e.typed != nil {
 		return e.typed.run(r.Tuple, nil)
 	}
+	e = e.of(r.Tuple)
 	value, err := r.value(e)
 	if _, rounded := value.(float64); e.exact != nil && (rounded || err != nil) {
 		if exact, _ := e.exact.run(r.Tuple, nil); exact != nil { // otherwise the first error stands

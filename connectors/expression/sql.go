@@ -55,7 +55,7 @@ func (s SQL) Formula(key, text string, aggregates gstorm.Fields) (*Expression, e
 
 func (s SQL) compile(key, text string, inputs []gstorm.Fields, use dialect.Use) (*Expression, error) {
 	tree := s[slices.IndexFunc(s, func(p catalog.Pair) bool { return p.Name == key })].Value
-	q := &typed{text: text}
+	q := &query{text: text}
 	p, err := dialect.Compile(tree, use, q.warn)
 	if err != nil {
 		return nil, located(text, err)
@@ -74,8 +74,8 @@ func (s SQL) compile(key, text string, inputs []gstorm.Fields, use dialect.Use) 
 	return &Expression{typed: q}, nil
 }
 
-// typed is an expression that the evaluator of SQL computes.
-type typed struct {
+// query is an expression that the evaluator of SQL computes.
+type query struct {
 	text     string
 	fields   []field   // as in dialect.Program
 	programs sync.Pool // tasks share an Expression, but can't share a dialect.Program
@@ -90,7 +90,7 @@ func (e *Expression) LogTo(log *slog.Logger) {
 	}
 }
 
-func (q *typed) warn(difference string) {
+func (q *query) warn(difference string) {
 	if _, again := q.warned.Load(difference); again {
 		return
 	}
@@ -102,7 +102,7 @@ func (q *typed) warn(difference string) {
 }
 
 // run computes the expression for a tuple, or without one for an environment.
-func (q *typed) run(t *gstorm.Tuple, environment map[string]any) (any, error) {
+func (q *query) run(t *gstorm.Tuple, environment map[string]any) (any, error) {
 	if t != nil {
 		if _, err := t.Decode(); err != nil {
 			return nil, err
@@ -126,14 +126,10 @@ func (q *typed) run(t *gstorm.Tuple, environment map[string]any) (any, error) {
 }
 
 // relations returns the relations in the text, which only decide where SQL would convert nothing.
-func (q *typed) relations() []Relation {
+func (q *query) relations() []Relation {
 	tree, err := parser.Parse(q.text)
 	if err != nil {
 		return nil
 	}
-	found := relationsIn(tree.Node)
-	for i := range found {
-		found[i].converts = true
-	}
-	return found
+	return relationsIn(tree.Node)
 }

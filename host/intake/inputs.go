@@ -88,6 +88,12 @@ func (in *Inputs) Ticks() *Input { return in.All[len(in.All)-1] }
 // CountFailed counts a tuple that its component has failed.
 func (i *Input) CountFailed() { i.failed.Add(1) }
 
+// CountRefused counts a tuple that has failed before it could be handed over.
+func (i *Input) CountRefused() {
+	i.executed.Add(1)
+	i.failed.Add(1)
+}
+
 // Counts returns how many tuples were handed over, and how many of them were acked and failed. The answers never exceed the
 // tuples.
 func (i *Input) Counts() (executed, acked, failed uint64) {

@@ -26,7 +26,12 @@ type Stream struct {
 	keys              keys
 	consumed          bool
 	constant          []Target // the tasks that receive every tuple, if the choice depends on nothing; nil: it does
-	customs           []*custom
+	customs           []tupleChooser
+}
+
+// tupleChooser is a grouping that needs more of a tuple than the hashes of its values.
+type tupleChooser interface {
+	choose(dst []Target, t *gstorm.Tuple) ([]Target, error)
 }
 
 // NewStream returns the routing of one stream of a task. local reports whether a task is in the same worker; nil: all are. The
@@ -82,9 +87,9 @@ func (s *Stream) subscribe(to *plan.Component, consumer plan.Consumer, local fun
 		s.direct = append(s.direct, targets...)
 		slices.SortFunc(s.direct, func(a, b Target) int { return a.Task - b.Task })
 	case gstorm.FieldsGrouping:
-		s.choosers = append(s.choosers, &byKey{s.keys.add(consumer.Fields), to.Table, consumer.Feedback})
+		s.subscribeByKey(to, consumer, func(key *keyList) chooser { return &byKey{key, to.Table, consumer.Feedback} })
 	case gstorm.PartialKey:
-		s.choosers = append(s.choosers, &byKeyLessUsed{s.keys.add(consumer.Fields), targets, make([]uint64, len(targets))})
+		s.subscribeByKey(to, consumer, func(key *keyList) chooser { return &byKeyLessUsed{key, targets, make([]uint64, len(targets))} })
 	case gstorm.Shuffle:
 		s.choosers = append(s.choosers, newRoundRobin(targets, random))
 	case gstorm.LocalOrShuffle:
@@ -98,6 +103,17 @@ func (s *Stream) subscribe(to *plan.Component, consumer plan.Consumer, local fun
 	default:
 		panic(fmt.Sprintf("route: the plan has an unknown grouping %q", consumer.Grouping))
 	}
+}
+
+func (s *Stream) subscribeByKey(to *plan.Component, consumer plan.Consumer, newChooser func(*keyList) chooser) {
+	converter := to.KeyConverter(&gstorm.Source{Component: s.component, Stream: s.stream, Fields: s.fields})
+	if converter == nil {
+		s.choosers = append(s.choosers, newChooser(s.keys.add(consumer.Fields)))
+		return
+	}
+	k := &typedKey{converter: converter}
+	k.chooser = newChooser(k.keys.add(consumer.Fields))
+	s.customs = append(s.customs, k)
 }
 
 // HasConsumers reports whether any component subscribes to the stream.

@@ -39,7 +39,7 @@ func NewHandshake(p *plan.Plan, c *plan.Component, task int) multilang.Handshake
 		context.SourceGroupings[in.From][in.StreamID()] = multilang.Grouping{Type: in.Grouping.StormName(), Fields: in.Fields}
 		context.SourceFields[in.From][in.StreamID()] = fieldNames(p.Component(in.From).Outputs[in.StreamID()].Fields)
 	}
-	return multilang.Handshake{Conf: c.Config, Context: context, Extension: multilang.Offer()}
+	return multilang.Handshake{Conf: c.WithTypes(c.Config), Context: context, Extension: multilang.Offer()}
 }
 
 // fieldNames never returns nil, because libraries fail on null.

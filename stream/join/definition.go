@@ -70,6 +70,13 @@ func makeJoin(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) {
 			}
 		}
 		outline = catalog.OnDefault(names...)
+		outline.Types = func(sides []gstorm.Types) map[string]gstorm.Types {
+			types := gstorm.Types{}
+			for _, c := range columns {
+				types[c.name] = sides[c.side][inputs[c.side][c.index]]
+			}
+			return map[string]gstorm.Types{gstorm.DefaultStream: types}
+		}
 	}
 	outline.Outputs[late.Stream] = gstorm.Stream{Fields: gstorm.Fields{"side", "tuple"}}
 	outline.Config = gstorm.Config{gstorm.ToldTime: true}

@@ -11,6 +11,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/catalog"
 	"github.com/gstorm/gstorm/connectors/expression"
+	"github.com/gstorm/gstorm/internal/value/typed"
 	"github.com/gstorm/gstorm/stream/late"
 )
 
@@ -117,6 +118,14 @@ func makeMatch(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) {
 	outline.Outputs[late.Stream] = gstorm.Stream{Fields: gstorm.Fields{"side", "tuple"}}
 	outline.Config = gstorm.Config{gstorm.ToldTime: true}
 	outline.Keeps = b.by
+	outline.Types = func(ofInputs []gstorm.Types) map[string]gstorm.Types {
+		row := strings.TrimSuffix(strings.TrimPrefix(typed.Rows(inputs, typed.Common(ofInputs)), "ARRAY<"), ">")
+		steps := gstorm.Types{}
+		for _, name := range b.textsOf(b.names) {
+			steps[name] = row
+		}
+		return map[string]gstorm.Types{gstorm.DefaultStream: expression.TypesOf(v.Named("fields"), steps)}
+	}
 	return catalog.Made{Outline: outline, NewBolt: func() gstorm.Bolt {
 		task := b
 		return &task

@@ -44,7 +44,7 @@ func makeOnce(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) {
 			errs = append(errs, fmt.Errorf("its inputs have different fields: (%s) and (%s)", fields, input))
 		}
 	}
-	outline := catalog.OnDefault(fields...)
+	outline := catalog.Passing(fields)
 	outline.Config = gstorm.Config{gstorm.ToldTime: true}
 	outline.Keeps = append(gstorm.Fields{}, by...)
 	return catalog.Made{Outline: outline, NewBolt: func() gstorm.Bolt {

@@ -12,6 +12,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/catalog"
 	"github.com/gstorm/gstorm/internal/value/record"
+	"github.com/gstorm/gstorm/internal/value/typed"
 )
 
 // Definition returns the built-in bolt outbox.
@@ -26,15 +27,24 @@ func Definition() catalog.Definition {
 		Streams: []catalog.Stream{{Name: "default", Fields: "`writer`, `number`, `tuples`", Doc: "a group"}},
 		Promise: "With `--state`, tuples are acked when they are stored, and their batch is retried until it is acked. Otherwise a tuple is acked together with its batch.",
 		Example: "{}",
-		Make: func(v catalog.Values, _ []gstorm.Fields) (catalog.Made, error) {
+		Make: func(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) {
 			if v.Bool(record.Field) {
-				outline := catalog.OnDefault("writer", "number", "tuples", record.Field)
+				outline := outlineOf(inputs, record.Field)
 				outline.Config = gstorm.Config{gstorm.WriterRecord: true}
 				return catalog.Made{Outline: outline, NewBolt: func() gstorm.Bolt { return &relay{bolt{more: gstorm.Values{nil}}} }}, nil
 			}
-			return catalog.Made{Outline: catalog.OnDefault("writer", "number", "tuples"), NewBolt: func() gstorm.Bolt { return &bolt{} }}, nil
+			return catalog.Made{Outline: outlineOf(inputs), NewBolt: func() gstorm.Bolt { return &bolt{} }}, nil
 		},
 	}
+}
+
+// outlineOf returns the outline with some more fields. The tuples of a group keep their types.
+func outlineOf(inputs []gstorm.Fields, more ...string) gstorm.Outline {
+	outline := catalog.OnDefault(append([]string{"writer", "number", "tuples"}, more...)...)
+	outline.Types = func(types []gstorm.Types) map[string]gstorm.Types {
+		return map[string]gstorm.Types{gstorm.DefaultStream: {"tuples": typed.Rows(inputs, typed.Common(types))}}
+	}
+	return outline
 }
 
 // bolt implements gstorm.Writer by emitting the groups. In a run without commits it makes them itself.

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/load/typing"
 )
 
 // Settle replaces the queries and scripts of a topology by components, and returns the errors in them, and warnings. It is called after ReplaceSpouts and
@@ -82,6 +83,7 @@ func outputs(t *gstorm.Topology, builtins gstorm.Builtins) settled {
 	whole := *t
 	whole.Components = slices.Clone(t.Components)
 	whole.SettleBuiltins(builtins)
+	typing.Settle(&whole, builtins) // its mistakes are reported with those of the finished topology
 	s := settled{&whole, map[string]bool{}}
 	for changed := true; changed; {
 		changed = false

@@ -283,6 +283,9 @@ func identity(v any) any {
 	case nil, bool, string, int64:
 		return n
 	case float64:
+		if digits, isLong := unrounded(v).(json.Number); isLong && strings.Contains(string(digits), ".") {
+			return text(digits)
+		}
 		if whole := int64(n); float64(whole) == n && math.Abs(n) < 1<<53 {
 			return whole // 1 and 1.0 are one key, as in the fields grouping
 		}

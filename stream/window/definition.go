@@ -71,6 +71,7 @@ func makeWindow(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) 
 	}
 	if v.Bool("call") {
 		made, err := makeCallWindow(v, b, aggregates, names)
+		made.Types = typesOf(v, inputs)
 		return made, errors.Join(append(errs, err, catalog.CheckFields("by", b.by, inputs))...)
 	}
 	bounds := Bounds{Length: v.Duration("length"), Slide: v.Duration("slide"), Calendar: v.Text("calendar"), Offset: v.Duration("offset")}
@@ -111,6 +112,7 @@ func makeWindow(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) 
 	if b.early.every > 0 {
 		outline.Config[gstorm.TopologyTickFreq] = b.early.every.Seconds()
 	}
+	outline.Types = typesOf(v, inputs)
 	outline.Keeps = append(gstorm.Fields{}, b.by...)
 	b.layout = layout(v, aggregates)
 	return catalog.Made{Outline: outline, NewBolt: func() gstorm.Bolt {

@@ -26,11 +26,10 @@ type candidates struct {
 
 // meaning returns the number or time in a string, or nil.
 func meaning(text string) any {
-	if t, ok := value.ISOTime(text); ok {
-		return t
+	if meant := value.Meaning(text); value.KindOf(meant) != value.Text {
+		return meant
 	}
-	n, _ := value.Numeral(text)
-	return n
+	return nil
 }
 
 // ordered is min or max.

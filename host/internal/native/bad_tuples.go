@@ -18,24 +18,10 @@ import (
 // reject makes a dead letter of a tuple that has failed with a permanent error. It returns false if the tuple has to fail as any
 // other: the error is not permanent, a caller waits for it, it is a replay, or the letter can't be stored.
 func (b *nativeBolt) reject(t *gstorm.Tuple, lineage *acker.Lineage, err error) bool {
-	if !badtuple.Is(err) || acker.IsCall(lineage.Time()) || b.isReplay(lineage) {
+	if !badtuple.Is(err) || acker.IsCall(lineage.Time()) || b.IsReplay(lineage) {
 		return false
 	}
-	cause := b.causeOf(err)
-	if b.Letters == nil || b.Letters.List == nil {
-		b.Lose(1, report.LossReason(cause))
-		return true
-	}
-	letter, invalid := b.InputLetter(t, lineage, cause)
-	if invalid != nil {
-		b.Lose(1, report.LossReason(cause))
-		return true
-	}
-	if b.Letters.Put([]*deadletters.Letter{letter}, "the tuple is retried instead") == 0 {
-		return false
-	}
-	b.Letters.CountRejected(cause.Reason)
-	return true
+	return b.Reject(t, lineage, b.causeOf(err))
 }
 
 // rejectDerived makes a dead letter of a row that the bolt can't compute. It returns false if the letter can't be stored.
@@ -56,22 +42,14 @@ func (b *nativeBolt) rejectDerived(row *badtuple.Derived) bool {
 // replays reports whether the bolt's own loop replays the dead letters of its inputs. Timers do that themselves.
 func (b *nativeBolt) replays() bool { return b.ReplaysInputs() && b.Memory.Timers == nil }
 
-// isReplay reports whether a tuple that the bolt has received is a dead letter of its own that is still on the list.
-func (b *nativeBolt) isReplay(lineage *acker.Lineage) bool {
-	for e := range lineage.Edges() {
-		if tracker := b.Env.Trackers[b.ID]; tracker != nil && e.Root.Task() == b.ID {
-			m := tracker.Owner(e.Root)
-			return m.Replay() && !m.Carried
-		}
-	}
-	return false
-}
-
 // replayInput hands the tuple of a dead letter to the bolt, as the root of a tree.
 func (b *nativeBolt) replayInput(ctx context.Context, l *deadletters.Letter, t *gstorm.Tuple) {
 	b.warnOfReplay(l.ID)
 	lineages := b.Env.Trackers[b.ID].Open(tree.Message{Kept: &tree.Kept{Letter: l.ID}}, l.Time, 1, nil)
-	batch := transfer.NewBatch([]transfer.Delivery{{Tuple: *t, Lineage: lineages[0]}}, b.Env.Now())
+	batch := b.Convert(transfer.NewBatch([]transfer.Delivery{{Tuple: *t, Lineage: lineages[0]}}, b.Env.Now()))
+	if batch == nil {
+		return
+	}
 	if b.concurrent != nil {
 		b.concurrent.admit(batch)
 		return

@@ -442,7 +442,7 @@ func (b *nativeBolt) postpone(d transfer.Delivery, by *intake.Input, anchors []a
 
 // redelivers reports whether a tuple can be redelivered. The failure of a tick, a call or a replayed dead letter is reported instead.
 func (b *nativeBolt) redelivers(by *intake.Input, lineage *acker.Lineage) bool {
-	isReplay := b.replays() && b.isReplay(lineage)
+	isReplay := b.replays() && b.IsReplay(lineage)
 	return !by.Tick && !acker.IsCall(lineage.Time()) && !isReplay
 }
 

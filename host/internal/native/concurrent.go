@@ -224,7 +224,7 @@ func (c *concurrentBolt) answer(e *call) {
 		c.Failed(err, "")
 		cause = c.causeOf(err)
 	}
-	final := cause == nil || c.replays() && c.isReplay(&e.lineage) // a replay that fails stays a dead letter
+	final := cause == nil || c.replays() && c.IsReplay(&e.lineage) // a replay that fails stays a dead letter
 	c.InFlight.Answer(e.id, e.id, func(_ uint64, f *intake.Tuple) {
 		if final {
 			c.Answers.Answer(f, cause)

@@ -144,7 +144,7 @@ func (b *writerBolt) keepBatch() bool {
 	if full || !b.Env.Checkpoints.Started() || b.Env.Drain.IsCarried() {
 		return false
 	}
-	batch := b.Queue.Take()
+	batch := b.TakeQueued()
 	if batch == nil {
 		return false
 	}

@@ -75,7 +75,14 @@ func (b *writerBolt) replay() {
 		if l.Packed != nil {
 			t.JSON, t.Packed = nil, l.Packed
 		}
-		if err := b.outbox.Keep(t, 0, l.ID); err != nil {
+		var err error
+		if converter := b.Component.Converter(t.Source); converter != nil {
+			err = converter.Tuple(t)
+		}
+		if err == nil {
+			err = b.outbox.Keep(t, 0, l.ID)
+		}
+		if err != nil {
 			b.Failed(err, "dead letter "+l.ID+": ")
 		}
 	}

@@ -154,6 +154,9 @@ func (t *Task) prepareInput() {
 	if w.Atomic {
 		t.Redeliveries, t.Ordered = redelivery.NewTuples(), t.Memory.Table != nil
 	}
+	if convertsInputs(t.Component) {
+		t.typed = &typedSources{all: map[sender]*typedSource{}}
+	}
 	t.chunks = stored.NewChunks(t.Index)
 	t.writesGroups = w.writesGroups(t.Component)
 	w.Unready.Add(1)
@@ -178,7 +181,7 @@ func (w *Env) OnlyWritesGroups(c *plan.Component) bool {
 func (w *Env) Connect(observe func(*gstorm.Tuple)) {
 	queues, goCode := make([]*transfer.Queue, len(w.Tasks)), make([]bool, len(w.Tasks))
 	for _, t := range w.Own {
-		queues[t.ID], goCode[t.ID] = t.Queue, t.Queue != nil && InProcess(t.Component) && !t.Component.HasTimers() && Concurrency(t.Component) == 1 && w.Manual == nil // timers, concurrent calls and FailNext take single tuples
+		queues[t.ID], goCode[t.ID] = t.Queue, t.Queue != nil && InProcess(t.Component) && !t.Component.HasTimers() && Concurrency(t.Component) == 1 && w.Manual == nil && t.typed == nil // timers, concurrent calls, FailNext and conversions take single tuples
 	}
 	w.isCarried, w.limitedFor = w.Drain.IsCarried, 1
 	for _, t := range w.Own {

@@ -106,7 +106,7 @@ func (t *Task) replayInputs() *transfer.Batch {
 	if list == nil {
 		return nil
 	}
-	return transfer.NewBatch(list, t.Env.Now())
+	return t.Convert(transfer.NewBatch(list, t.Env.Now()))
 }
 
 // SettleReplays records the ends of the trees of a task that begins no others than those of replays.

@@ -72,6 +72,9 @@ func sources(p *plan.Plan, of *plan.Component) []gstorm.Source {
 	all := make([]gstorm.Source, len(of.Inputs))
 	for i, in := range of.Inputs {
 		all[i] = gstorm.Source{Component: in.From, Stream: in.StreamID(), Fields: p.Component(in.From).Outputs[in.StreamID()].Fields}
+		if typed := of.TypedInput(in.From, in.StreamID()); typed != nil {
+			all[i].Types = typed.Types
+		}
 	}
 	return all
 }

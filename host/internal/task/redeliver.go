@@ -76,7 +76,7 @@ func (t *Task) takeBatch(all bool) *transfer.Batch {
 			return batch
 		}
 	}
-	return t.Queue.Take()
+	return t.TakeQueued()
 }
 
 // BlockedInFlight returns the IDs of the unanswered tuples whose keys are blocked, by key.

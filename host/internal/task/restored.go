@@ -203,7 +203,7 @@ func (in *restoredInput) place(c *plan.Component, index int, t *gstorm.Tuple) (t
 	}
 	switch in.grouping {
 	case gstorm.FieldsGrouping:
-		if key, err := in.key.Read(t); err == nil { // otherwise the bolt reports it
+		if key, err := in.key.Read(withTypedKeys(c, t)); err == nil { // otherwise the bolt reports it
 			return selection.TaskOf(c, key)
 		}
 	case gstorm.Global:

@@ -82,6 +82,7 @@ type Task struct {
 	Ordered         bool               // a failed tuple holds back the later ones of its key; set before the task runs
 	AnswersAtOnce   bool               // the component neither holds tuples nor makes slow calls, and copies values that it keeps; set before the task runs
 	keys            keyReaders
+	typed           *typedSources                  // nil: the host converts none of its tuples
 	hotKeys         atomic.Pointer[hotkey.Sampler] // nil: no input has a fields grouping
 	Busy            *stopwatch.Watch               // runs while the task is working; see stats.Task
 	held            *stopwatch.Watch               // runs while emitted tuples wait for room in queues

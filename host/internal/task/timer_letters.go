@@ -62,7 +62,9 @@ func (s *Timers) replay(list []transfer.Delivery) []transfer.Delivery {
 			continue
 		}
 		lineages := s.tracker.Open(owner, l.Time, 1, nil)
-		list = append(list, transfer.Delivery{Tuple: call, Lineage: lineages[0]})
+		if batch := s.task.Convert(transfer.NewBatch([]transfer.Delivery{{Tuple: call, Lineage: lineages[0]}}, 0)); batch != nil {
+			list = append(list, batch.Deliveries...)
+		}
 	}
 	return list
 }
@@ -81,7 +83,7 @@ func (t *Task) home(l *deadletters.Letter) int {
 	}
 	if by := t.Component.GroupedBy(); len(by) > 0 && len(t.Component.TaskIDs) > 1 && t.Memory.Outbox == nil {
 		if tuple := t.Letters.InputOf(l); tuple != nil { // its key may belong to another task than when it failed
-			key, err := (&keys.Reader{Fields: by}).Read(tuple)
+			key, err := (&keys.Reader{Fields: by}).Read(withTypedKeys(t.Component, tuple))
 			if task, wrong := selection.Owner(t.Component, &state.Change{Key: string(key)}); err == nil && wrong == nil {
 				return task
 			}

@@ -288,7 +288,7 @@ func (s *Timers) take() *transfer.Batch {
 			}
 		}
 		if s.rest == nil {
-			batch := s.task.Queue.Take()
+			batch := s.task.TakeQueued()
 			if batch == nil || !hasWatermarks(batch) && !s.task.Redeliveries.Blocking() {
 				return batch
 			}

@@ -81,7 +81,12 @@ func (t *table) apply(values gstorm.Values) {
 		return
 	}
 	for _, by := range t.Order {
-		place = value.AppendSortKey(place, value.Cast(value.Import(row[by.Column]), &t.Plan.Columns[by.Column].Type), by.Descending, by.NullsFirst)
+		to := &t.Plan.Columns[by.Column].Type
+		key := value.Cast(value.Import(row[by.Column]), to)
+		if text, isText := key.(string); isText && to.Kind == value.Any {
+			key = value.Meaning(text)
+		}
+		place = value.AppendSortKey(place, key, by.Descending, by.NullsFirst)
 	}
 	t.arrivals++
 	key := string(value.AppendInt(append(place, identity...), t.arrivals))

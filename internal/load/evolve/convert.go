@@ -23,8 +23,9 @@ type transfer struct {
 	spout  bool
 	states map[string]route
 
-	order []int     // see keyOrder
-	own   converter // for the values that a built-in bolt keeps; nil: they stay as they are
+	order    []int     // see keyOrder
+	retyping *retyping // nil: no key has got a type
+	own      converter // for the values that a built-in bolt keeps; nil: they stay as they are
 }
 
 // route is where the values of a state go. The zero value deletes them.
@@ -38,7 +39,7 @@ type converter = func(key string, value json.RawMessage, put func(key string, va
 
 // prepareConversion sets how the keys and values of a part change. stored says whether it has values.
 func (d *deciding) prepareConversion(o, n *part, t *transfer, stored bool) {
-	t.order = keyOrder(o, n)
+	t.order, t.retyping = keyOrder(o, n), newRetyping(o, n)
 	moved := !slices.Equal(o.Key, n.Key) || len(o.Sides) > 0 && !bytes.Equal(encode(o), encode(n))
 	switch o.Kind {
 	case "window":
@@ -153,7 +154,7 @@ func (p *Plan) convertValue(c *state.Change, t *transfer, name string, r route) 
 	if r.state != name {
 		c.State = strings.TrimSuffix(c.State, name) + r.state // a collection has its kind in front
 	}
-	if t.order == nil || r.component != t.to || c.Key == selection.NoKey {
+	if t.order == nil && t.retyping == nil || r.component != t.to || c.Key == selection.NoKey {
 		return nil
 	}
 	var values []json.RawMessage
@@ -163,6 +164,9 @@ func (p *Plan) convertValue(c *state.Change, t *transfer, name string, r route) 
 	ordered := slices.Clone(values)
 	for i, place := range t.order {
 		ordered[i] = values[place]
+	}
+	if changed, err := t.retyping.convert(c.State, ordered); err != nil || !changed && t.order == nil {
+		return err
 	}
 	c.Key = string(saved.List(ordered))
 	return nil

@@ -49,8 +49,9 @@ type part struct {
 	Target     string          `json:"target,omitempty"` // what a built-in spout reads, or a sink writes
 	Group      string          `json:"group,omitempty"`  // the name under which a server knows a built-in spout
 	Offsets    bool            `json:"offsets,omitempty"`
-	Key        []string        `json:"key,omitempty"`   // the fields whose values begin its keys, in that order
-	Shape      string          `json:"shape,omitempty"` // the options without which its values can't be read
+	Key        []string        `json:"key,omitempty"`       // the fields whose values begin its keys, in that order
+	KeyTypes   gstorm.Types    `json:"key_types,omitempty"` // the declared types of these fields
+	Shape      string          `json:"shape,omitempty"`     // the options without which its values can't be read
 	Aggregates []window.Output `json:"aggregates,omitempty"`
 	Sides      []side          `json:"sides,omitempty"`
 	States     []string        `json:"states,omitempty"`
@@ -110,6 +111,7 @@ func partOf(p *plan.Plan, c *plan.Component) *part {
 		}
 		d.Label = cmp.Or(strings.Join(names, ", "), stepOf(d))
 	}
+	d.KeyTypes = keyTypes(c, d.Key)
 	return d
 }
 

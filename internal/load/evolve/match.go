@@ -220,6 +220,8 @@ func (m *matching) difference(o, n *part) *difference {
 		return &difference{"its key", false}
 	case !sameKey(o, n) && (o.stateful() || n.stateful() || o.Kind == codeKind):
 		return &difference{"its key", true}
+	case (o.stateful() || n.stateful()) && losesKeyType(o, n):
+		return &difference{"the type of its key", true}
 	case o.Kind == "window" && !sharesAggregates(o, n):
 		return &difference{"all its aggregates", false}
 	case !m.sameSources(o.Sources, n.Sources):

@@ -18,6 +18,7 @@ import (
 	"github.com/gstorm/gstorm/adapters/sqlfile"
 	"github.com/gstorm/gstorm/connectors/catalog"
 	"github.com/gstorm/gstorm/internal/load/secrets"
+	"github.com/gstorm/gstorm/internal/load/typing"
 	"github.com/gstorm/gstorm/stream/sql"
 )
 
@@ -104,10 +105,11 @@ func (l Loader) inspect(ctx context.Context, session adapters.Session, s Selecti
 	}
 	l.typeOptions(t)
 	t.SettleBuiltins(l.Builtins.Outline)
+	types := typing.Settle(t, l.Builtins.Outline)
 	launches, problems := adapters.Launches(session, s.Request.Logger) // they depend on the configuration and on the fields of flows
 	whole := *t                                                        // t keeps only the problems that the file's process has reported
 	_, references := secrets.Check(t)
-	whole.Problems = slices.Concat(whole.Problems, queries, problems, references, checkResnapshot(t))
+	whole.Problems = slices.Concat(whole.Problems, queries, types, problems, references, checkResnapshot(t))
 	return &Loaded{
 		Selection: s, Session: session, Topology: t, Problems: whole.Validate(l.Builtins.Outline), Launches: launches, builtins: l.Builtins,
 	}, nil

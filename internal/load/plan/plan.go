@@ -34,6 +34,8 @@ type Component struct {
 	DeclaresMemory bool
 	// Consumers are the subscriptions to the component's streams, by stream, in the order of the consumers' ids.
 	Consumers map[string][]Consumer
+	// Typed are its inputs that have typed fields.
+	Typed []TypedInput
 	// Table has the task for each key group. Its length is KeyGroups.
 	Table []int
 	// Stage determines when the component ends: after all components that feed it. Components in a cycle have the same stage.
@@ -82,6 +84,7 @@ func Build(t *gstorm.Topology, name string, overrides gstorm.Config) (*Plan, err
 		return nil, err
 	}
 	p.declareKeys()
+	p.findTypedInputs()
 	p.order()
 	return p, nil
 }

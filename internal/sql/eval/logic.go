@@ -69,15 +69,40 @@ func Comparable(a, b Expr) (Expr, Expr) {
 	return As(a, to), As(b, to)
 }
 
+// orderOf returns how some operands are ordered. Strings of the type ANY are numbers or times if both look so, unless a STRING is among
+// the operands. A literal that is a time or has a point does not count as one.
+func orderOf(operands []Expr) func(a, b any) int {
+	untyped := false
+	for _, e := range operands {
+		var literal any
+		if e.Constant && e.Type.Kind == value.Text {
+			_ = value.Catch(func() { literal = e.Eval(nil) }) // the error comes again with the first row
+		}
+		text, _ := literal.(string)
+		if e.Type.Kind != value.Any && !value.IsDecimalText(text) && !value.LooksLikeTime(text) {
+			return value.Compare
+		}
+		untyped = untyped || e.Type.Kind == value.Any
+	}
+	if untyped {
+		return value.CompareUntyped
+	}
+	return value.Compare
+}
+
 func comparison(holds func(order int) bool) compiler {
 	return func(args []Expr) Expr {
 		a, b := Comparable(args[0], args[1])
 		left, right, results := a.Eval, b.Eval, [3]any{holds(-1), holds(0), holds(1)}
+		order := value.Compare
+		if holds(-1) != holds(1) { // equal strings have equal texts, as in keys
+			order = orderOf(args)
+		}
 		compare := func(x, y any) any {
 			if x == nil || y == nil {
 				return nil
 			}
-			return results[1+value.Compare(x, y)]
+			return results[1+order(x, y)]
 		}
 		var constant any
 		if !b.Constant || value.Catch(func() { constant = right(nil) }) != nil {
@@ -181,9 +206,10 @@ func nullIf(args []Expr) Expr {
 func extreme(sign int) compiler {
 	return func(args []Expr) Expr {
 		candidates, to := Unified(Arguments(args, "x*"))
+		order := orderOf(args)
 		return Expr{Type: to, Eval: func(row value.Row) (best any) {
 			for candidate := range slices.Values(candidates) {
-				if v := candidate(row); v != nil && (best == nil || value.Compare(v, best)*sign > 0) {
+				if v := candidate(row); v != nil && (best == nil || order(v, best)*sign > 0) {
 					best = v
 				}
 			}

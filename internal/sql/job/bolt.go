@@ -14,6 +14,7 @@ import (
 	"github.com/gstorm/gstorm/internal/sql/value"
 	"github.com/gstorm/gstorm/internal/value/badtuple"
 	"github.com/gstorm/gstorm/internal/value/packed"
+	"github.com/gstorm/gstorm/internal/value/typed"
 	"github.com/gstorm/gstorm/stream/late"
 )
 
@@ -71,6 +72,7 @@ func makeQuery(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) {
 		}
 		return q
 	}}
+	declareResult(&made.Outline, p, stage)
 	made.Outputs[late.Stream] = gstorm.Stream{Fields: gstorm.Fields{"table", "tuple"}}
 	if made.Keeps = (gstorm.Fields{}); !stage.Stateful() {
 		made.Keeps = nil
@@ -109,6 +111,7 @@ type query struct {
 	stage    *planner.Stage
 	flow     *operator.Flow
 	sources  []gstorm.Source
+	typed    []*typed.Converter // for each input, of the values of a row; nil: it has no declared types
 	places   [][]int            // for each input, where a tuple has the values of a row
 	change   [1]operator.Change // of the current tuple
 	values   []any              // of the last result
@@ -135,6 +138,7 @@ func (q *query) Open(_ context.Context, task *gstorm.TaskContext) error {
 			places = append(places, q.sources[i].Fields.Index(field))
 		}
 		q.places = append(q.places, places)
+		q.typed = append(q.typed, typed.NewConverter(inputFields(in), q.sources[i].Types, nil, true))
 	}
 	return nil
 }
@@ -188,6 +192,11 @@ func (q *query) push(t *gstorm.Tuple, mark int64) (input int, result []operator.
 			v = values[place]
 		}
 		change.Row = append(change.Row, v)
+	}
+	if converter := q.typed[input]; converter != nil { // it refuses more than the cast to a column does
+		if err := converter.Values(change.Row); err != nil {
+			return input, nil, false, badtuple.Mark(err)
+		}
 	}
 	if table := q.stage.Inputs[input].Table; table != nil && table.Changes {
 		switch packed.Portable(change.Row[len(change.Row)-1]) {

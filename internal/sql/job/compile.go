@@ -12,6 +12,7 @@ import (
 	"github.com/gstorm/gstorm/internal/sql/sample"
 	"github.com/gstorm/gstorm/internal/sql/syntax"
 	"github.com/gstorm/gstorm/internal/sql/value"
+	"github.com/gstorm/gstorm/internal/value/typed"
 )
 
 // PrintSuffix follows the ID of a query without INSERT in that of the bolt that prints its result.
@@ -41,6 +42,8 @@ type Environment struct {
 type Stream struct {
 	Component, Name string
 	Fields          gstorm.Fields
+	// Types are the declared types of its fields.
+	Types gstorm.Types
 	// Time is the field with the event time; "": there is none.
 	Time string
 }
@@ -238,6 +241,9 @@ func (c *compiler) run(s *syntax.Statement, p *planner.Plan, id string) string {
 		if stage.Call != nil {
 			own, options["stage"] = fmt.Sprintf("%s.call%d", id, i+1), i+1
 		}
+		if c.declaresTypes {
+			options[gstorm.TypesOption] = true
+		}
 		if c.add(gstorm.BoltKind, own, Builtin, options, s.At).Inputs = inputs; stage.Call != nil {
 			calls[i] = c.function(own, stage.Call)
 		}
@@ -352,7 +358,7 @@ func (c *compiler) stream(t *planner.Table, name string, at int) (columns []stri
 		if quoted := syntax.Quote(field); field == s.Time {
 			columns = append(columns, quoted+" TIMESTAMP", "WATERMARK FOR "+quoted+" AS "+quoted)
 		} else {
-			columns = append(columns, quoted+" ANY")
+			columns = append(columns, quoted+" "+typed.Text(columnType(typed.Of(s.Types, field))))
 		}
 	}
 	t.Inferred, t.Bounded = false, false

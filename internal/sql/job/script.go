@@ -14,12 +14,17 @@ import (
 // ttlOption is the setting of SET for the time to live of state, as Flink calls it.
 const ttlOption = "table.exec.state.ttl"
 
+// typesOption is the setting of SET by which the types of results count as declared, so that the user's code gets typed values.
+const typesOption = "types"
+
 // script has the declarations that a script has made so far. Its methods call syntax.Fail.
 type script struct {
 	text    string
 	catalog planner.Catalog
 	// declarations are the statements so far, each as the bolt sql gets it.
 	declarations []declaration
+	// declaresTypes is set by typesOption.
+	declaresTypes bool
 }
 
 type declaration struct {
@@ -101,8 +106,17 @@ func (s *script) set(o syntax.Option) {
 		}
 		return
 	}
+	if o.Name.Text == typesOption {
+		text := fmt.Sprint(o.Value)
+		if text != "true" && text != "false" {
+			syntax.Fail(o.Name.At, "'%s' is 'true' or 'false'", typesOption)
+		}
+		s.declaresTypes = text == "true"
+		return
+	}
 	if o.Name.Text != ttlOption {
-		syntax.Fail(o.Name.At, "the setting %s is not supported: SET only knows '%s' and '%s'. gstorm run --set takes the keys of a topology's configuration", o.Name.Text, ttlOption, dialectOption)
+		syntax.Fail(o.Name.At, "the setting %s is not supported: SET only knows '%s', '%s' and '%s'. gstorm run --set takes the keys of a topology's configuration",
+			o.Name.Text, ttlOption, typesOption, dialectOption)
 	}
 	s.catalog.TTL = length(o)
 }

@@ -23,6 +23,7 @@ func StreamOf(t *gstorm.Topology, of gstorm.Source) (*Stream, error) {
 	if Updates(withTexts(c)) {
 		return nil, errors.New("the result of " + name + " updates, and another script would count each change as a row: make it a view in this script")
 	}
+	found.Types = c.Outputs[of.Stream].Types
 	found.Time = eventTimeField(t, c, of.Fields)
 	return found, nil
 }

@@ -36,7 +36,7 @@ func viewDefinition() catalog.Definition {
 					fields = fields[:len(fields)-1]
 				}
 			}
-			made := catalog.Made{Outline: catalog.OnDefault(fields...), NewBolt: func() gstorm.Bolt { return &view{key: key, changes: changes} }}
+			made := catalog.Made{Outline: catalog.Passing(fields), NewBolt: func() gstorm.Bolt { return &view{key: key, changes: changes} }}
 			made.Keeps = append(gstorm.Fields{}, key...)
 			return made, catalog.CheckFields("key", key, inputs)
 		},

@@ -1,8 +1,10 @@
 package operator
 
 import (
+	"cmp"
 	"math"
 	"slices"
+	"strings"
 
 	"github.com/gstorm/gstorm/internal/sql/eval"
 	"github.com/gstorm/gstorm/internal/sql/value"
@@ -267,7 +269,8 @@ func Variance(sample, root bool) Sums {
 }
 
 // Pick is the first or last of the values: by their own order, or with Positional by Aggregate.Order and then by arrival.
-type Pick struct{ Last, Positional bool }
+// Untyped says that the values have the type ANY.
+type Pick struct{ Last, Positional, Untyped bool }
 
 func (in *input) position() []byte {
 	if in.arrival != 0 {
@@ -285,15 +288,50 @@ func (p Pick) add(accumulator value.Row, in *input) value.Row {
 	case in.retracts && p.Positional:
 		return List{}.add(nil, in)
 	case in.retracts:
+		if p.Untyped && in.sign > 0 {
+			value.Sortable(in.value)
+		}
 		in.values.Count(string(value.AppendKey([]byte(in.prefix()), in.value)), value.Row{in.kept()}, in.sign)
 	case p.Positional:
 		if at := string(in.position()); accumulator == nil || value.Compare(at, accumulator[1])*direction > 0 {
 			return value.Row{in.kept(), at}
 		}
+	case p.Untyped && accumulator != nil && value.KindOf(in.value) == value.Text && value.KindOf(accumulator[0]) == value.Text:
+		return pickString(accumulator, in, direction)
 	case accumulator == nil || value.Compare(in.value, accumulator[0])*direction > 0:
 		return value.Row{in.kept()}
 	}
 	return accumulator
+}
+
+// pickString adds a string to the best of some strings. They are ordered as numbers if all are numbers, as times if all are times, and
+// otherwise as text. So the best string is followed by the best one as text if that differs, or by null if it only looks like a number or time.
+func pickString(accumulator value.Row, in *input, direction int) value.Row {
+	text, best := in.value.(string), accumulator[0].(string)
+	asText, mixed := best, len(accumulator) > 1 && accumulator[1] == nil
+	if len(accumulator) > 1 && !mixed {
+		asText = accumulator[1].(string)
+	}
+	order, meant := value.CompareMeanings(text, best)
+	improvesText := strings.Compare(text, asText)*direction > 0
+	improves := cmp.Or(order, strings.Compare(text, best))*direction > 0
+	if improvesText {
+		asText = in.kept().(string)
+	}
+	switch {
+	case (mixed || !meant) && value.KindOf(value.Meaning(asText)) != value.Text:
+		return value.Row{asText, nil}
+	case (mixed || !meant) && asText == best && len(accumulator) == 1, meant && !mixed && !improves && !improvesText:
+		return accumulator
+	case mixed || !meant:
+		return value.Row{asText}
+	case improves:
+		best = in.kept().(string)
+	}
+	if best == asText {
+		return value.Row{best}
+	}
+	return value.Row{best, asText}
 }
 
 func (p Pick) result(accumulator value.Row, in *input) any {

@@ -69,7 +69,11 @@ func fixed(f operator.Function, result value.Kind) func([]eval.Expr) (operator.F
 }
 
 func pick(f operator.Pick) func([]eval.Expr) (operator.Function, value.Type) {
-	return func(args []eval.Expr) (operator.Function, value.Type) { return f, args[0].Type }
+	return func(args []eval.Expr) (operator.Function, value.Type) {
+		own := f
+		own.Untyped = !f.Positional && args[0].Type.Kind == value.Any
+		return own, args[0].Type
+	}
 }
 
 func joined(args []eval.Expr) (operator.Function, value.Type) {
@@ -264,7 +268,12 @@ func (p *planner) aggregates(r *relation, calls []*term, retracts bool) (*relati
 
 func (p *planner) sorts(r *relation, terms []*term, order []syntax.Order) (sorts []operator.Sort) {
 	for i, t := range terms {
-		sorts = append(sorts, operator.Sort{Value: p.evaluate(t, r), Descending: order[i].Descending, NullsFirst: order[i].NullsFirst})
+		key := p.evaluate(t, r)
+		if t.shape.Type.Kind == value.Any {
+			untyped := key
+			key = func(row value.Row) any { return value.Sortable(untyped(row)) }
+		}
+		sorts = append(sorts, operator.Sort{Value: key, Descending: order[i].Descending, NullsFirst: order[i].NullsFirst})
 	}
 	return sorts
 }

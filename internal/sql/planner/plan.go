@@ -75,6 +75,8 @@ type Stage struct {
 	// Call is the function for which the stage emits rows of the arguments as an array, and of a string that has to come back with the
 	// result; nil in the last stage.
 	Call *syntax.Function
+	// Arguments are the types of the arguments of Call.
+	Arguments []value.Type
 
 	plan *Plan
 }

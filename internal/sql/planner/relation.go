@@ -298,6 +298,10 @@ func (p *planner) call(r *relation, t *term) *relation {
 		func(row value.Row) any { return eval.All(arguments, row) },
 		func(row value.Row) any { return base64.StdEncoding.EncodeToString(value.Append(nil, row)) },
 	}}, "Arguments of %s", name).node, t.function)
+	stage := p.Stages[len(p.Stages)-1]
+	for _, arg := range t.args {
+		stage.Arguments = append(stage.Arguments, arg.shape.Type)
+	}
 
 	returns, width := t.function.Returns, len(r.layout)
 	answers := &operator.Node{Operator: &operator.Map{Row: func(answer value.Row) value.Row {

@@ -240,12 +240,27 @@ var typeNames = map[string]value.Type{
 	"ARRAY": {Kind: value.Array}, "MAP": {Kind: value.Map}, "ROW": {Kind: value.Struct}, "STRUCT": {Kind: value.Struct},
 }
 
+// ParseType reads the type of a stream's field: one of SQL, or BYTES. The error is an *Error.
+func ParseType(text string) (t value.Type, err error) {
+	err = Catch(func() {
+		p := &parser{tokens: Scan(text), fields: true}
+		parsed := p.dataType()
+		if p.peek().Kind != End {
+			Fail(p.peek().At, "%s follows the type", p.peek().Text)
+		}
+		t = parsed
+	})
+	return t, err
+}
+
 func (p *parser) dataType() value.Type {
 	defer p.restore(p.depth)
 	p.nest()
 	name := p.name("a type")
 	t, known := typeNames[strings.ToUpper(name.Text)]
 	switch {
+	case p.fields && strings.EqualFold(name.Text, "BYTES"):
+		t.Binary = true
 	case !known:
 		Fail(name.At, "the type %s is not supported%s", name.Text,
 			Meant(name.Text, strings.Fields("BOOLEAN INT BIGINT DECIMAL DOUBLE STRING VARCHAR DATE TIME TIMESTAMP INTERVAL ARRAY MAP ROW ANY")))

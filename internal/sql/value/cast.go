@@ -1,6 +1,10 @@
 package value
 
 import (
+	"fmt"
+	"math"
+	"regexp"
+	"strconv"
 	"strings"
 	"time"
 
@@ -42,7 +46,7 @@ func Cast(v any, to *Type) any {
 		}
 		return String(v)
 	case DateKind:
-		return Date(Floor(int64(ToTimestamp(v)), Day) / Day)
+		return toDate(v)
 	case TimestampKind:
 		if t, is := v.(Timestamp); is && int64(t)%int64(max(to.Precision, 1)) == 0 {
 			return v
@@ -82,6 +86,9 @@ func toNumber(v any, to *Type) any {
 			v = int64(1)
 		}
 	}
+	if text, is := v.(string); is && to.Kind != Double {
+		v = exactNumber(text)
+	}
 	v = Number(v)
 	switch to.Kind {
 	case Double:
@@ -113,6 +120,35 @@ func toNumber(v any, to *Type) any {
 	return n
 }
 
+// exactNumber is Number for a string, but also keeps the digits of one with an exponent, as Python writes small decimals.
+func exactNumber(text string) any {
+	n := Number(text)
+	if _, rounded := n.(float64); !rounded {
+		return n
+	}
+	d, _, err := apd.NewFromString(strings.TrimSpace(text))
+	if err != nil || d.Exponent < -mostPlaces {
+		return n
+	}
+	return d
+}
+
+// toDate converts a time, a string or a number. Eight digits are year, month and day, as in ISO 8601. Fewer are neither that nor a time since
+// 1970 that anybody means, and fourteen are more likely a date with a time than milliseconds after the year 2286.
+func toDate(v any) Date {
+	if kind := KindOf(v); kind.Numeric() || kind == Text {
+		digits := strings.TrimSpace(String(v))
+		if n, isNumber := ParseNumber(digits); isNumber && (math.Abs(ToFloat(n)) < 1e8 || len(digits) == len("20260302100000")) {
+			t, err := time.Parse("20060102", digits)
+			if err != nil {
+				Fail("%s is not a valid DATE, such as '2026-03-02' or 20260302; TO_DATE reads other formats", Show(v))
+			}
+			v = Of(t)
+		}
+	}
+	return Date(Floor(int64(ToTimestamp(v)), Day) / Day)
+}
+
 // ToTimestamp converts a time, a date, a string or a number since 1970, as spouts read event times.
 func ToTimestamp(v any) Timestamp {
 	var spelled any
@@ -135,7 +171,33 @@ func ToTimestamp(v any) Timestamp {
 	if err != nil {
 		Fail("%s is not a valid TIMESTAMP, such as '2026-01-31 12:00:00'; TO_TIMESTAMP reads other formats", Show(v))
 	}
-	return At(min(max(millis, -1<<52), 1<<52) * Millisecond)
+	t := At(min(max(millis, -1<<52), 1<<52) * Millisecond)
+	return t + belowMillisecond(spelled.(string), t)
+}
+
+// microsDigits matches the fourth to sixth digit of a fraction of a second.
+var microsDigits = regexp.MustCompile(`:\d\d[.,]\d{3}(\d{1,3})`)
+
+// belowMillisecond returns the microseconds of a time's text that package eventtime has dropped from t.
+func belowMillisecond(text string, t Timestamp) Timestamp {
+	n, isNumber := ParseNumber(text)
+	if !isNumber {
+		match := microsDigits.FindStringSubmatch(text)
+		if match == nil {
+			return 0
+		}
+		micros, _ := strconv.Atoi((match[1] + "00")[:3]) // they are digits
+		return Timestamp(micros)
+	}
+	unit := eventtime.UnitOf(ToFloat(n))
+	if _, whole := n.(int64); whole && unit >= time.Millisecond {
+		return 0
+	}
+	micros, err := Round(Times(n, apd.New(int64(unit), -3)), 0, apd.RoundFloor).Int64()
+	if rest := Timestamp(micros) - t; err == nil && rest > 0 && rest < Millisecond {
+		return rest
+	}
+	return 0
 }
 
 // parseISO reads the usual spellings with their microseconds, which package eventtime drops.
@@ -200,13 +262,51 @@ func (i Interval) Times(number any) Interval {
 	return Span(Cast(months, &whole).(int64), Cast(Times(i.Micros, number), &whole).(int64))
 }
 
-// toInterval reads pairs of a number and a unit, such as '1 hour 30 minutes'.
+// isoInterval matches a duration of ISO 8601. Its groups are the sign, and the numbers of isoUnits.
+var isoInterval = regexp.MustCompile(strings.ReplaceAll(`^(-?)P(?:#Y)?(?:#M)?(?:#W)?(?:#D)?(?:T(?:#H)?(?:#M)?(?:#S)?)?$`, "#", `(-?\d+(?:\.\d+)?)`))
+
+var isoUnits = []string{"YEAR", "MONTH", "WEEK", "DAY", "HOUR", "MINUTE", "SECOND"}
+
+// isoWords returns the numbers and units of a duration of ISO 8601, or nil.
+func isoWords(text string) (words []string) {
+	match := isoInterval.FindStringSubmatch(text)
+	if match == nil {
+		return nil
+	}
+	for i, number := range match[2:] {
+		if number != "" {
+			words = append(words, strings.TrimPrefix(match[1]+number, "--"), isoUnits[i])
+		}
+	}
+	return words
+}
+
+// ISO returns the interval as a duration of ISO 8601, in months and seconds.
+func (i Interval) ISO() string {
+	switch {
+	case i.Months == 0:
+		return "PT" + i.seconds() + "S"
+	case i.Micros == 0:
+		return fmt.Sprintf("P%dM", i.Months)
+	}
+	return fmt.Sprintf("P%dMT%sS", i.Months, i.seconds())
+}
+
+func (i Interval) seconds() string {
+	reduced, _ := new(Decimal).Reduce(apd.New(i.Micros, -6))
+	return reduced.Text('f')
+}
+
+// toInterval reads pairs of a number and a unit, such as '1 hour 30 minutes', or a duration of ISO 8601, such as 'PT1H30M'.
 func toInterval(v any) (sum Interval) {
 	if i, is := v.(Interval); is {
 		return i
 	}
 	text, _ := v.(string)
 	words := strings.Fields(text)
+	if len(words) == 1 {
+		words = isoWords(words[0])
+	}
 	if len(words) == 0 || len(words)%2 != 0 {
 		Fail("%s is not a valid INTERVAL, such as '10 minutes'", Show(v))
 	}

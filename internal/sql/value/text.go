@@ -36,7 +36,7 @@ func String(v any) string {
 	case Clock:
 		return Timestamp(v).Time().Format("15:04:05.999999")
 	case Interval:
-		seconds := strconv.FormatFloat(float64(v.Micros)/Second, 'f', -1, 64) + " seconds"
+		seconds := v.seconds() + " seconds"
 		if v.Months == 0 {
 			return seconds
 		}

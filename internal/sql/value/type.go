@@ -49,6 +49,7 @@ type Type struct {
 	Scale     int     // of an Exact with a Precision
 	Element   *Type   // of an Array, and the values of a Map; nil: Any
 	Fields    []Field // of a Struct
+	Binary    bool    // of Any: the values are bytes. Only the fields of streams have this type
 }
 
 // Field is a member of a Struct.
@@ -77,6 +78,8 @@ func (t Type) Loose() Type {
 // String returns the type as SQL writes it.
 func (t Type) String() string {
 	switch {
+	case t.Binary:
+		return "BYTES"
 	case t.Kind == Integer && t.Precision > 0:
 		return map[int]string{8: "TINYINT", 16: "SMALLINT", 32: "INT"}[t.Precision]
 	case t.Kind == Exact && t.Precision > 0:

@@ -131,3 +131,65 @@ func Int(text string) (_ int64, ok bool) {
 	n, err := strconv.ParseInt(text, 10, 64)
 	return n, err == nil
 }
+
+// Meaning returns the number or the time in a string, or else the string.
+func Meaning(text string) any {
+	if text == "" || text[0] > '9' {
+		return text
+	}
+	if t, ok := ISOTime(text); ok {
+		return t
+	}
+	if n, ok := Numeral(text); ok {
+		return n
+	}
+	return text
+}
+
+// CompareMeanings orders two strings if both are numbers, or both are times. Otherwise ok is false.
+func CompareMeanings(a, b string) (order int, ok bool) {
+	if order, ok := CompareNumerals(a, b); ok {
+		return order, true
+	}
+	x := Meaning(a)
+	if KindOf(x) == Text {
+		return 0, false
+	}
+	y := Meaning(b)
+	if KindOf(x) != KindOf(y) && (!KindOf(x).Numeric() || !KindOf(y).Numeric()) {
+		return 0, false
+	}
+	return Compare(x, y), true
+}
+
+// CompareTexts orders two strings whose type nobody has declared: as CompareMeanings does, or else as text.
+func CompareTexts(a, b string) int {
+	if order, ok := CompareMeanings(a, b); ok {
+		return order
+	}
+	return strings.Compare(a, b)
+}
+
+// CompareUntyped is Compare for values whose type nobody has declared. It orders two strings as CompareTexts does.
+func CompareUntyped(a, b any) int {
+	x, isText := a.(string)
+	if y, both := b.(string); isText && both {
+		return CompareTexts(x, y)
+	}
+	return Compare(a, b)
+}
+
+// IsDecimalText reports whether a value is a string with a number that has a point. Such a string is hardly ever meant as text.
+func IsDecimalText(v any) bool {
+	text, _ := v.(string)
+	return strings.Contains(text, ".") && KindOf(Meaning(text)).Numeric()
+}
+
+// Sortable returns an untyped value that is about to become a stored sort key. It fails for a decimal in a string: such keys order strings as
+// text, and can't know whether all other values of the column are numbers too.
+func Sortable(v any) any {
+	if IsDecimalText(v) {
+		Fail("%s is a string, so it would be sorted as text: declare the type of its field, or CAST it to DECIMAL or STRING", Show(v))
+	}
+	return v
+}

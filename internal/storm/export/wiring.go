@@ -43,6 +43,7 @@ func (e *exporter) wire() error {
 		s.Inputs = append(s.Inputs, inputs...)
 	}
 	for i := range p.Components {
+		e.tellTypes(&p.Components[i])
 		switch c := &p.Components[i]; {
 		case c.ToldTime():
 			e.tellTime(p, c)
@@ -51,6 +52,17 @@ func (e *exporter) wire() error {
 		}
 	}
 	return nil
+}
+
+// tellTypes gives the library of a component the types of its fields, as a worker's handshake does.
+func (e *exporter) tellTypes(c *plan.Component) {
+	own := e.Topology.Component(c.ID)
+	if own.Implementation.Type == gstorm.FileImplementation {
+		own.Config = c.WithTypes(own.Config)
+	}
+	if len(c.Typed) > 0 {
+		e.warnf(c.At, "bolt %q gets fields with declared types, which Storm does not check or convert: their senders have to emit them in the usual spelling, and equal keys in the same one", c.ID)
+	}
 }
 
 // spec returns the Spec of a built-in component, with the inputs that the topology has.

@@ -1,6 +1,7 @@
 package eventtime
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"math"
@@ -73,6 +74,21 @@ func (f *Format) Parse(value any) (int64, error) {
 		return at, nil
 	}
 	return 0, fmt.Errorf("%.80q is no time: seconds or milliseconds since 1970, or a string such as 2026-01-31T12:00:00Z; other forms need the setting gstorm.time.format", text)
+}
+
+// Time is Parse for a time in the format's zone. That of a string keeps the digits below a millisecond.
+func (f *Format) Time(value any) (time.Time, error) {
+	millis, err := f.Parse(value)
+	t := time.UnixMilli(millis)
+	text, _ := value.(string)
+	exact, ok := recognize(strings.TrimSpace(text), f.zone)
+	if f.text != "" && f.unit == 0 {
+		exact, ok = f.layout.parse(strings.TrimSpace(text), f.zone)
+	}
+	if ok && exact.UnixMilli() == millis {
+		t = exact
+	}
+	return t.In(cmp.Or(f.zone, time.UTC)), err
 }
 
 // latest limits times, so that computing with them does not overflow.

@@ -37,8 +37,10 @@ const inputColumns = (topology) => [
   { title: 'Failed', number: true, value: (i) => count(i.failed), level: (i) => i.failed > 0 ? 'bad' : null },
 ];
 
+const typedFields = ({ fields, types }) => (fields ?? []).map((name) => (Object.hasOwn(types ?? {}, name) ? `${name} ${types[name]}` : name));
+
 const outputColumns = [
-  { title: 'Stream', name: true, value: (o) => shown(o.stream) }, { title: 'Fields', name: true, wide: true, value: (o) => shown((o.fields ?? []).join(', ') || '–', 300) },
+  { title: 'Stream', name: true, value: (o) => shown(o.stream) }, { title: 'Fields', name: true, wide: true, value: (o) => shown(typedFields(o).join(', ') || '–', 300) },
   { title: 'To', name: true, wide: true, value: (o) => shown((o.to ?? []).join(', ') || 'nobody', 300) }, { title: 'Emits/s', number: true, value: (o) => rate(o.rate) },
   { title: 'Emitted', number: true, value: (o) => count(o.emitted) }, { title: 'Transferred', number: true, value: (o) => count(o.transferred) },
 ];

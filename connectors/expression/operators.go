@@ -1,0 +1,96 @@
+package expression
+
+import (
+	"strings"
+
+	"github.com/expr-lang/expr"
+	"github.com/expr-lang/expr/ast"
+
+	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/sql/value"
+)
+
+// exactOperators replaces operators and functions of an expression by those of numbers.go. It has the declared types of the fields.
+type exactOperators gstorm.Types
+
+// options returns what compiles an expression with these operators. Their names are no identifiers, so no field has them.
+func (o exactOperators) options() []expr.Option {
+	return []expr.Option{
+		expr.Patch(o),
+		expr.Function(" calculate", func(a ...any) (any, error) { return calculate(a[0].(string), a[1], a[2]), nil }),
+		expr.Function(" compare", func(a ...any) (any, error) { return compare(a[0].(string), a[1], a[2]), nil }, new(func(string, any, any) bool)),
+		expr.Function(" in", func(a ...any) (any, error) { return isIn(a[0], a[1]), nil }, new(func(any, any) bool)),
+		expr.Function(" order", func(a ...any) (any, error) { return orderKey(a[0]), nil }),
+		expr.Function(" call", func(a ...any) (any, error) { return callExact(a[0].(string), a[1:]) }),
+	}
+}
+
+// Visit implements ast.Visitor.
+func (o exactOperators) Visit(node *ast.Node) {
+	switch n := (*node).(type) {
+	case *ast.BinaryNode:
+		if replacement := o.binary(n); replacement != nil {
+			ast.Patch(node, replacement)
+		}
+	case *ast.UnaryNode:
+		if n.Operator == "-" && o.kindOf(n.Node) == value.Exact {
+			ast.Patch(node, callOf(" calculate", &ast.StringNode{Value: "*"}, n.Node, &ast.IntegerNode{Value: -1}))
+		}
+	case *ast.BuiltinNode:
+		if exactFunctions[n.Name] != nil {
+			ast.Patch(node, callOf(" call", append([]ast.Node{&ast.StringNode{Value: n.Name}}, n.Arguments...)...))
+		} else if n.Name == "sortBy" && len(n.Arguments) > 1 {
+			if key, is := n.Arguments[1].(*ast.PredicateNode); is {
+				key.Node = callOf(" order", key.Node)
+			}
+		}
+	}
+}
+
+func callOf(function string, arguments ...ast.Node) ast.Node {
+	return &ast.CallNode{Callee: &ast.IdentifierNode{Value: function}, Arguments: arguments}
+}
+
+// binary returns what replaces an operator; nil: the library's own is right.
+func (o exactOperators) binary(n *ast.BinaryNode) ast.Node {
+	_, isRange := n.Right.(*ast.BinaryNode)
+	switch {
+	case o.isTextual(n) || constantOf(n.Left).kind == null || constantOf(n.Right).kind == null:
+	case calculations[n.Operator] != nil:
+		return callOf(" calculate", &ast.StringNode{Value: n.Operator}, n.Left, n.Right)
+	case comparisons[n.Operator] != nil:
+		return callOf(" compare", &ast.StringNode{Value: n.Operator}, n.Left, n.Right)
+	case n.Operator == "in" && !isRange && !o.listsOnlyText(n.Right):
+		return callOf(" in", n.Left, n.Right)
+	}
+	return nil
+}
+
+func (o exactOperators) listsOnlyText(node ast.Node) bool {
+	list, is := node.(*ast.ArrayNode)
+	for i := 0; is && i < len(list.Nodes); i++ {
+		is = o.isText(list.Nodes[i], "==")
+	}
+	return is
+}
+
+// isTextual reports whether an operator is about text, whatever the strings look like.
+func (o exactOperators) isTextual(n *ast.BinaryNode) bool {
+	if o.kindOf(n.Left).Numeric() || o.kindOf(n.Right).Numeric() {
+		return false
+	}
+	return o.isText(n.Left, n.Operator) || o.isText(n.Right, n.Operator)
+}
+
+// isText reports whether an operand is a STRING field or a literal that means text. As in SQL, a literal that is a time or has a point
+// is compared as a time or number, but code < "200" is about text.
+func (o exactOperators) isText(node ast.Node, operator string) bool {
+	literal, isLiteral := node.(*ast.StringNode)
+	if !isLiteral {
+		return o.kindOf(node) == value.Text
+	}
+	_, isNumber := value.Numeral(literal.Value)
+	return operator == "+" || !value.LooksLikeTime(literal.Value) && (!isNumber || !strings.Contains(literal.Value, "."))
+}
+
+func (o exactOperators) kindOf(node ast.Node) value.Kind { return typeOf(node, gstorm.Types(o)).Kind }

@@ -1,0 +1,157 @@
+package task
+
+import (
+	"slices"
+
+	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/host/acker"
+	"github.com/gstorm/gstorm/host/intake"
+	"github.com/gstorm/gstorm/host/internal/report"
+	"github.com/gstorm/gstorm/host/transfer"
+	"github.com/gstorm/gstorm/internal/load/plan"
+	"github.com/gstorm/gstorm/internal/service/deadletters"
+	"github.com/gstorm/gstorm/internal/value/typed"
+)
+
+// A bolt gets typed fields in their canonical form (package typed). They are converted when a batch leaves the queue, so keys, timers,
+// redeliveries and outboxes all see that form. Converting twice changes nothing, so a checkpoint may hold tuples of either form.
+
+// convertsInputs reports whether the host converts tuples for a component. A query does that itself, so that it can still get blocks,
+// unless it would have to know the settings of a spout.
+func convertsInputs(c *plan.Component) bool {
+	isQuery := c.Implementation.Type == gstorm.BuiltinImplementation && c.Implementation.Name == "sql"
+	return slices.ContainsFunc(c.Typed, func(in plan.TypedInput) bool { return !isQuery || in.TimeFormat != nil })
+}
+
+// typedSource is a sender of tuples, as one task converts them.
+type typedSource struct {
+	source    *gstorm.Source // with its types
+	converter *typed.Converter
+}
+
+type sender struct {
+	component, stream string
+	task              int
+}
+
+// typedSources are the senders that a task has had. The goroutine that takes its tuples uses them.
+type typedSources struct {
+	all     map[sender]*typedSource
+	last    *gstorm.Source
+	ofLast  *typedSource
+	answers *intake.Answers // the task's own may belong to another goroutine
+}
+
+func (s *typedSources) of(c *plan.Component, source *gstorm.Source) *typedSource {
+	if source == s.last {
+		return s.ofLast
+	}
+	key := sender{source.Component, source.Stream, source.Task}
+	found := s.all[key]
+	if found == nil || !slices.Equal(found.source.Fields, source.Fields) { // a dead letter has the fields of its time
+		found = &typedSource{source: new(*source), converter: c.Converter(source)}
+		if found.converter != nil {
+			found.source.Types = c.TypedInput(source.Component, source.Stream).Types
+		}
+		s.all[key] = found
+	}
+	s.last, s.ofLast = source, found
+	return found
+}
+
+// TakeQueued returns the next batch of the queue with its typed fields converted, or nil if there is none.
+func (t *Task) TakeQueued() *transfer.Batch {
+	for {
+		batch := t.Queue.Take()
+		if batch == nil || t.typed == nil || t.Convert(batch) != nil {
+			return batch
+		}
+	}
+}
+
+// Convert converts the typed fields of a batch of single tuples, and returns the batch. It removes the tuples whose values do not have their
+// types, and returns nil if none is left. They become dead letters, because they would fail again.
+func (t *Task) Convert(batch *transfer.Batch) *transfer.Batch {
+	if t.typed == nil {
+		return batch
+	}
+	batch.Unpin()
+	refused := false
+	for i := range batch.Deliveries {
+		d := &batch.Deliveries[i]
+		from := t.typed.of(t.Component, d.Tuple.Source)
+		if from.converter == nil {
+			continue
+		}
+		d.Tuple.Source = from.source
+		if err := from.converter.Tuple(&d.Tuple); err != nil {
+			t.refuse(d, err)
+			d.Tuple.Source, refused = nil, true
+		}
+	}
+	if !refused {
+		return batch
+	}
+	t.typed.answers.Flush()
+	batch.Deliveries = slices.DeleteFunc(batch.Deliveries, func(d transfer.Delivery) bool { return d.Tuple.Source == nil })
+	if batch.Len() == 0 {
+		return nil
+	}
+	return batch
+}
+
+// refuse ends a tuple that can't be converted. Its tree fails only if a caller waits for it, if it is a dead letter already, or if the letter
+// can't be stored.
+func (t *Task) refuse(d *transfer.Delivery, err error) {
+	if t.typed.answers == nil {
+		t.typed.answers = t.NewAnswers()
+	}
+	answers, by := t.typed.answers, t.Inputs.Of(d.Tuple.Source)
+	t.Failed(err, "a tuple of "+d.Tuple.Source.Component+": ")
+	by.CountRefused()
+	cause := t.Cause(t.Hide(err.Error()))
+	if acker.IsCall(d.Lineage.Time()) || t.IsReplay(&d.Lineage) || !t.Reject(&d.Tuple, &d.Lineage, cause) {
+		answers.GiveUp(by, &d.Lineage, cause)
+		return
+	}
+	answers.Ack(by, 0, &d.Lineage, 0)
+}
+
+// Reject makes a dead letter of a tuple that would fail again, or counts it as lost if the task has no list for it. It returns false if the
+// letter can't be stored now.
+func (t *Task) Reject(tuple *gstorm.Tuple, lineage *acker.Lineage, cause *acker.Cause) bool {
+	if t.Letters == nil || t.Letters.List == nil || !t.ReplaysInputs() && !t.Letters.Replaying() {
+		t.Lose(1, report.LossReason(cause))
+		return true
+	}
+	letter, invalid := t.InputLetter(tuple, lineage, cause)
+	if invalid != nil {
+		t.Lose(1, report.LossReason(cause))
+		return true
+	}
+	if t.Letters.Put([]*deadletters.Letter{letter}, "the tuple is retried instead") == 0 {
+		return false
+	}
+	t.Letters.CountRejected(cause.Reason)
+	return true
+}
+
+// IsReplay reports whether a tuple that the task has received is a dead letter of its own that is still on the list.
+func (t *Task) IsReplay(lineage *acker.Lineage) bool {
+	for e := range lineage.Edges() {
+		if tracker := t.Env.Trackers[t.ID]; tracker != nil && e.Root.Task() == t.ID {
+			m := tracker.Owner(e.Root)
+			return m.Replay() && !m.Carried
+		}
+	}
+	return false
+}
+
+// withTypedKeys returns a copy of a tuple whose keys are as a component gets them. A key that can't be converted stays as it is.
+func withTypedKeys(c *plan.Component, t *gstorm.Tuple) *gstorm.Tuple {
+	copied := *t
+	if converter := c.KeyConverter(t.Source); converter != nil {
+		_ = converter.Tuple(&copied) // the task that gets it refuses it
+	}
+	return &copied
+}

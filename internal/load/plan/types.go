@@ -1,0 +1,100 @@
+package plan
+
+import (
+	"slices"
+
+	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/sql/value"
+	"github.com/gstorm/gstorm/internal/value/eventtime"
+	"github.com/gstorm/gstorm/internal/value/typed"
+)
+
+// TypedInput is a stream of which a bolt gets some fields converted.
+type TypedInput struct {
+	From, Stream string
+	Types        gstorm.Types  // not empty
+	Keys         gstorm.Fields // the fields that the bolt uses as keys
+	// TimeField is the TIMESTAMP field from which a spout reads its event time with a format or a zone, which is TimeFormat; "": there is none.
+	TimeField  string
+	TimeFormat *eventtime.Format
+}
+
+// findTypedInputs sets Typed for all components.
+func (p *Plan) findTypedInputs() {
+	for i := range p.Components {
+		c := &p.Components[i]
+		for k, in := range c.Inputs {
+			stream := p.Component(in.From).Outputs[in.StreamID()]
+			types := typed.OfInput(stream, c.Reads)
+			if len(types) == 0 || replaced(c.Inputs, k) {
+				continue
+			}
+			keys := slices.Concat(c.Keys, routeByRow(c, in, stream.Fields).Fields, names(c.Implementation.Options["upsert"]))
+			input := TypedInput{From: in.From, Stream: in.StreamID(), Types: types, Keys: keys}
+			input.TimeField, input.TimeFormat = p.Component(in.From).timeFormat(types)
+			c.Typed = append(c.Typed, input)
+		}
+	}
+}
+
+// timeFormat returns the TimeField and TimeFormat of a TypedInput that comes from the component.
+func (c *Component) timeFormat(types gstorm.Types) (string, *eventtime.Format) {
+	field, _ := c.Config[gstorm.TimeField].(string)
+	layout, _ := c.Config[gstorm.TimeFormat].(string)
+	zone, _ := c.Config[gstorm.TimeZone].(string)
+	format, err := eventtime.NewFormat(layout, zone)
+	if err != nil || layout+zone == "" || c.Kind != gstorm.SpoutKind || typed.Of(types, field).Kind != value.TimestampKind {
+		return "", nil
+	}
+	return field, format
+}
+
+// TypedInput returns the typed input for a stream, or nil if the component gets that stream's tuples as they are.
+func (c *Component) TypedInput(from, stream string) *TypedInput {
+	i := slices.IndexFunc(c.Typed, func(in TypedInput) bool { return in.From == from && in.Stream == stream })
+	if i < 0 {
+		return nil
+	}
+	return &c.Typed[i]
+}
+
+// Converter returns what converts the tuples of a source for the component; nil if they need no conversion.
+func (c *Component) Converter(source *gstorm.Source) *typed.Converter {
+	in := c.TypedInput(source.Component, source.Stream)
+	if in == nil {
+		return nil
+	}
+	converter := typed.NewConverter(source.Fields, in.Types, in.Keys, c.Implementation.Type == gstorm.BuiltinImplementation)
+	if converter != nil && in.TimeFormat != nil {
+		converter.ReadTimesBy(in.TimeField, in.TimeFormat)
+	}
+	return converter
+}
+
+// KeyConverter is Converter for only the fields that the component uses as keys.
+func (c *Component) KeyConverter(source *gstorm.Source) *typed.Converter {
+	return c.Converter(source).OfKeys()
+}
+
+// typesKey is the key of the configuration under which a library finds the types of its component's streams; see spec/types.md.
+const typesKey = "gstorm.types"
+
+// WithTypes returns a configuration with the types of the component's streams, if they have any.
+func (c *Component) WithTypes(config gstorm.Config) gstorm.Config {
+	inputs, outputs := map[string]any{}, map[string]any{}
+	for _, in := range c.Typed {
+		if inputs[in.From] == nil {
+			inputs[in.From] = map[string]any{}
+		}
+		inputs[in.From].(map[string]any)[in.Stream] = typed.Trees(in.Types)
+	}
+	for id, stream := range c.Outputs {
+		if len(stream.Types) > 0 {
+			outputs[id] = typed.Trees(stream.Types)
+		}
+	}
+	if len(inputs)+len(outputs) == 0 {
+		return config
+	}
+	return config.Merge(gstorm.Config{typesKey: map[string]any{"inputs": inputs, "outputs": outputs}})
+}

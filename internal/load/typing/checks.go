@@ -1,0 +1,74 @@
+package typing
+
+import (
+	"slices"
+
+	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/sql/syntax"
+	"github.com/gstorm/gstorm/internal/sql/value"
+	"github.com/gstorm/gstorm/internal/value/typed"
+)
+
+// shareKeyTypes gives each key of a bolt one type in all its inputs, because values of different types would never meet. It reports those
+// that can't have one, and sets the component's Keys. keeps are the keys of a built-in bolt.
+func (s *settling) shareKeyTypes(c *gstorm.Component, keeps gstorm.Fields) {
+	keys := slices.Clone(keeps)
+	for _, in := range c.Inputs {
+		if in.Grouping == gstorm.FieldsGrouping {
+			keys = append(keys, in.Fields...)
+		}
+	}
+	slices.Sort(keys)
+	c.Keys = nil
+	declared, known := s.inputTypes(c)
+	common := typed.Common(declared)
+	for _, key := range slices.Compact(keys) {
+		s.checkKey(c, key, declared, known)
+		if common[key] == "" {
+			continue
+		}
+		if slices.ContainsFunc(declared, func(types gstorm.Types) bool { return types[key] != common[key] }) {
+			c.Reads = merged(c.Reads, gstorm.Types{key: common[key]})
+		}
+		if keeps.Contains(key) {
+			c.Keys = append(c.Keys, key)
+		}
+	}
+}
+
+// checkKey reports two inputs in which a key has types whose values are never equal. It is a warning unless both are declared, so that
+// programs without declarations still run.
+func (s *settling) checkKey(c *gstorm.Component, key string, declared, known []gstorm.Types) {
+	first := slices.IndexFunc(known, func(types gstorm.Types) bool { return types[key] != "" })
+	for i := first + 1; first >= 0 && i < len(known); i++ {
+		a, b := typed.Of(known[first], key), typed.Of(known[i], key)
+		numbers := a.Kind.Numeric() && b.Kind.Numeric() && c.Implementation.Type == gstorm.BuiltinImplementation
+		if typed.IsAny(b) || a.Kind == b.Kind || numbers {
+			continue
+		}
+		severity := gstorm.Warning
+		if declared[first][key] != "" && declared[i][key] != "" {
+			severity = gstorm.Error
+		} else if declared[first][key] != "" || declared[i][key] != "" {
+			continue // the other side is converted
+		}
+		s.report(severity, c, c.At, "its key %s is a %s from %s and a %s from %s, so the two never meet: declare the same type for both",
+			key, a, c.Inputs[first].From, b, c.Inputs[i].From)
+	}
+}
+
+// checkColumns reports the fields that no column of the same name can take, if a sink lists its columns in an option.
+func (s *settling) checkColumns(c *gstorm.Component, inputs []gstorm.Types) {
+	columns, _ := c.Implementation.Options["columns"].(string)
+	statements, err := syntax.Parse("CREATE TABLE t (" + columns + ")")
+	if err != nil || len(statements) != 1 || c.Kind != gstorm.BoltKind { // the sink reports a wrong option
+		return
+	}
+	for i, types := range inputs {
+		for _, column := range statements[0].Table.Columns {
+			if t := typed.Of(types, column.Name.Text); !value.Castable(t.Kind, column.Type.Kind) && !(t.Kind.Numeric() && column.Type.Kind == value.DateKind) {
+				s.report(gstorm.Error, c, c.At, "field %s of %s is a %s, which does not fit its column of the type %s", column.Name.Text, c.Inputs[i].From, t, column.Type)
+			}
+		}
+	}
+}
