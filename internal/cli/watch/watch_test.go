@@ -56,7 +56,8 @@ func wantChange(t *testing.T, w *watch.Watcher, dir string, names ...string) {
 	for _, name := range names {
 		want[filepath.Join(dir, name)] = true
 	}
-	limit := time.After(20 * time.Second)
+	// fsnotify copies its buffer of 64 KB for each event. With the race detector a full queue takes 5 s of CPU time, and a busy machine has little.
+	limit := time.After(5 * time.Minute)
 	for len(got) < len(want) {
 		select {
 		case files := <-w.Changes():
