@@ -1,6 +1,7 @@
 package value
 
 import (
+	"encoding/json"
 	"fmt"
 	"math"
 	"regexp"
@@ -128,7 +129,7 @@ func exactNumber(text string) any {
 	}
 	d, _, err := apd.NewFromString(strings.TrimSpace(text))
 	if err != nil || d.Exponent < -mostPlaces {
-		return n
+		Fail("%s has too many digits for a DECIMAL", Show(text))
 	}
 	return d
 }
@@ -158,7 +159,7 @@ func ToTimestamp(v any) Timestamp {
 	case Date:
 		return Timestamp(v * Day)
 	case int64, *Decimal, float64:
-		spelled = String(v)
+		spelled = json.Number(String(v))
 	case string:
 		if t, ok := parseISO(v); ok {
 			return Of(t)
@@ -172,7 +173,7 @@ func ToTimestamp(v any) Timestamp {
 		Fail("%s is not a valid TIMESTAMP, such as '2026-01-31 12:00:00'; TO_TIMESTAMP reads other formats", Show(v))
 	}
 	t := At(min(max(millis, -1<<52), 1<<52) * Millisecond)
-	return t + belowMillisecond(spelled.(string), t)
+	return t + belowMillisecond(fmt.Sprint(spelled), t)
 }
 
 // microsDigits matches the fourth to sixth digit of a fraction of a second.

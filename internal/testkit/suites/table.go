@@ -108,9 +108,9 @@ const pure = `adapters/flux adapters/javascript adapters/python adapters/ruby be
 	host/acker host/commit host/progress host/retry host/route host/session
 	host/internal/native host/internal/process host/internal/redelivery host/internal/report host/internal/sink host/internal/stored host/internal/tree
 	internal/cli/app internal/cli/cluster internal/cli/deploy/workload internal/cli/develop internal/cli/scaffold internal/cli/source internal/cloud/fleet
-	internal/load/autoscale internal/load/evolve internal/load/graph internal/load/plan internal/observe/alerts internal/observe/events internal/observe/stats
+	internal/load/autoscale internal/load/evolve internal/load/graph internal/load/plan internal/load/typing internal/observe/alerts internal/observe/events internal/observe/stats
 	internal/service/rights internal/sql/job internal/sql/operator internal/sql/value internal/storm/export internal/sys/backoff internal/sys/textfile
-	internal/testkit/apitest internal/testkit/archtest internal/value/base64text internal/value/jsontext internal/value/keys internal/value/packed
+	internal/testkit/apitest internal/testkit/archtest internal/value/base64text internal/value/jsontext internal/value/keys internal/value/packed internal/value/typed
 	monitor/boards state state/selection`
 
 // large gets the race detector only in slow suites, because these packages take long to run or to compile with it.

@@ -70,6 +70,9 @@ func (f *Format) Parse(value any) (int64, error) {
 	if t, ok := recognize(text, f.zone); ok {
 		return t.UnixMilli(), nil
 	}
+	if t, err := time.ParseInLocation("20060102", text, cmp.Or(f.zone, time.UTC)); err == nil && t.Year() >= 1900 { // and not seconds in 1970
+		return t.UnixMilli(), nil
+	}
 	if at, err := f.number(text); err == nil {
 		return at, nil
 	}

@@ -1,0 +1,73 @@
+package expression_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/connectors/expression"
+)
+
+// TestExactResults has the results that the library alone gets wrong, and their neighbours that must stay.
+func TestExactResults(t *testing.T) {
+	decimals, texts := gstorm.Types{"a": "DECIMAL", "b": "DECIMAL"}, gstorm.Types{"a": "STRING", "b": "STRING"}
+	for _, c := range []struct {
+		text, values string
+		types        gstorm.Types
+		want         string // after ! a part of the error
+	}{
+		{"a * b / 1000000", "25000000000, 1450000000", nil, "36250000000000"},
+		{"a + b", "9223372036854775807, 1", nil, "9223372036854775808"},
+		{"a - b", "-9223372036854775808, 1", nil, "-9223372036854775809"},
+		{"a + b", "0.1, 0.2", nil, "0.30000000000000004"},
+		{"a / b", "7, 2", nil, "3.5"},
+		{"a > b", "1.000000000000000002, 1.000000000000000001", nil, "true"},
+		{"a > b", `"120.00", "50"`, nil, "true"},
+		{"a > 50", `"120.00", 0`, nil, "true"},
+		{"a > '50.0'", `"120.00", 0`, nil, "true"},
+		{"a > '50'", `"120", 0`, nil, "false"},
+		{"a == b", `"1.10", "1.1"`, nil, "false"},
+		{"a == 9.5 and a in [1, 9.5]", `"9.50", 0`, nil, "true"},
+		{"a * 2", `"1.5", 0`, nil, "3.0"},
+		{"a + b", `"9.50", "1.25"`, nil, "10.75"},
+		{"a + b", `"12", "34"`, nil, `"1234"`},
+		{"a + '0'", `"1.5", 0`, nil, `"1.50"`},
+		{"a * 2", `"many", 0`, nil, "!invalid operation"},
+		{"a < b", `"2026-10-25T02:45:00+02:00", "2026-10-25T02:15:00+01:00"`, nil, "true"},
+		{"a == b and a in ['2026-03-02T10:00:00Z']", `"2026-03-02T11:00:00+01:00", "2026-03-02T10:00:00Z"`, nil, "true"},
+		{"sortBy([a, b], #)", `"120", "9.5"`, nil, `["9.5","120"]`},
+		{"a + b", "0.1, 0.2", decimals, "0.3"},
+		{"a + b == 0.3", "0.1, 0.2", decimals, "true"},
+		{"a / b", "1, 3", decimals, "0.3333333333333333"},
+		{"a / b", "1, 0", decimals, "!division by zero"},
+		{"round(a * 100) / 100", "2.675, 0", decimals, "2.68"},
+		{"[-a, abs(-a), floor(a), ceil(a), max(a, b), min(a, 1)]", "2.50, 10", decimals, "[-2.50,2.50,2,3,10,1]"},
+		{"a ** 2", "1.5, 0", decimals, "2.25"},
+		{"b ?? a", "1.50, null", decimals, "1.50"},
+		{"a > b", `"120.00", "50"`, texts, "false"},
+		{"a + b", `"9.50", "1.25"`, texts, `"9.501.25"`},
+	} {
+		fields := gstorm.Fields{"a", "b"}
+		tuple := func() *gstorm.Tuple {
+			return &gstorm.Tuple{Source: &gstorm.Source{Fields: fields, Types: c.types}, JSON: []byte("[" + c.values + "]")}
+		}
+		e, err := expression.Compile(c.text, []gstorm.Fields{fields})
+		if err != nil {
+			t.Fatal(err)
+		}
+		result, err := (&expression.Row{Tuple: tuple()}).Value(e)
+		got, _ := json.Marshal(result)
+		part, fails := strings.CutPrefix(c.want, "!")
+		if fails != (err != nil) || fails && !strings.Contains(err.Error(), part) || !fails && string(got) != c.want {
+			t.Errorf("%s for %s with %v is %s, %v; want %s", c.text, c.values, c.types, got, err, c.want)
+		}
+		if _, isCondition := result.(bool); isCondition {
+			condition, _ := expression.Condition(c.text, []gstorm.Fields{fields})
+			if holds, err := condition.True(tuple()); err != nil || fmt.Sprint(holds) != c.want {
+				t.Errorf("the condition %s for %s is %v, %v", c.text, c.values, holds, err)
+			}
+		}
+	}
+}

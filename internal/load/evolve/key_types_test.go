@@ -1,0 +1,56 @@
+package evolve_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/load/evolve"
+	"github.com/gstorm/gstorm/state"
+)
+
+// byPrice is a job with a built-in bolt whose key has a type; "": none.
+func byPrice(typeText, bolt string, o options) job {
+	return func(b *gstorm.Builder) {
+		in := b.BuiltinSpout("in", "json_lines", options{"path": "in.json", "fields": []any{"price"}}).Output("default", "price")
+		if typeText != "" {
+			in.Types("", gstorm.Types{"price": typeText})
+		}
+		b.BuiltinBolt("n", bolt, o).From("in", "", gstorm.FieldsGrouping, "price")
+	}
+}
+
+func TestKeysThatGetATypeAreConverted(t *testing.T) {
+	count := options{"by": "price"}
+	p, next := described(t, byPrice("", "count", count), `n||["1.50"]|3`, `n||[2]|1`).run(t, planOf(t, byPrice("DECIMAL", "count", count)))
+	if diff := cmp.Diff(values(`n||[1.5]|3`, `n||[2]|1`).lines(), next.lines()); diff != "" || p.Err() != nil {
+		t.Errorf("%v (-want +got):\n%s", p.Err(), diff)
+	}
+	if p, _ := next.run(t, planOf(t, byPrice("", "count", count))); p.Err() == nil || !strings.Contains(p.Err().Error(), "the type of its key") {
+		t.Errorf("without the type again: %v", p.Err())
+	}
+}
+
+func TestKeysThatCantHaveATypeAreRefused(t *testing.T) {
+	for _, c := range []struct {
+		bolt    string
+		options options
+		stored  []string
+		want    string
+	}{
+		{"count", options{"by": "price"}, []string{`n||["1.50"]|3`, `n||["1.5"]|1`}, `it is the same as ["1.50"]`},
+		{"count", options{"by": "price"}, []string{`n||["free"]|3`}, "'free' is not a number"},
+		{"once", options{"by": "price", "within": 60}, []string{`n||["1.50"]|3`}, "can't be changed"},
+	} {
+		s := described(t, byPrice("", c.bolt, c.options), c.stored...)
+		p, err := evolve.Check(planOf(t, byPrice("DECIMAL", c.bolt, c.options)), s.each)
+		if err == nil {
+			err = s.each(func(c *state.Change) error { return p.Convert(c, func(*state.Change, bool) {}) })
+		}
+		if err == nil || !strings.Contains(err.Error(), c.want) {
+			t.Errorf("%s with %s: %v; want %s", c.bolt, c.stored, err, c.want)
+		}
+	}
+}
