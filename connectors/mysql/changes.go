@@ -12,6 +12,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/broker"
 	"github.com/gstorm/gstorm/connectors/catalog"
+	"github.com/gstorm/gstorm/connectors/internal/convert"
 )
 
 const (
@@ -209,7 +210,7 @@ func (c *changes) send(at offset, what change) {
 		m.Values = make([]any, len(c.fields))
 	}
 	if m.Values == nil {
-		m.Data = what.row.json()
+		m.Data = what.row.json(c.values.Bool(convert.TagOption))
 	}
 	c.messages = append(c.messages, m)
 }
@@ -239,7 +240,7 @@ func (c *changes) metadataOf(table string, what change) (values []any, err error
 			values[i] = []any{}
 		case !own:
 		case name == "old":
-			values[i], err = what.old.decoded(table)
+			values[i], err = what.old.decoded(table, c.values.Bool(convert.TagOption))
 		case what.operation == broker.Truncate:
 			values[i] = what.old.values[0]
 		}

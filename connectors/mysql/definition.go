@@ -9,6 +9,7 @@ import (
 	"github.com/gstorm/gstorm/connectors/broker"
 	"github.com/gstorm/gstorm/connectors/catalog"
 	"github.com/gstorm/gstorm/connectors/internal/capture"
+	"github.com/gstorm/gstorm/connectors/internal/convert"
 	"github.com/gstorm/gstorm/connectors/internal/sinkcore"
 	"github.com/gstorm/gstorm/connectors/line"
 )
@@ -42,6 +43,7 @@ func changesDefinition() catalog.Definition {
 				"Without `old`, an update of the key is emitted as a delete and an update. `unchanged` is always empty"),
 			{Name: "fields", Type: catalog.Texts, Doc: "the columns whose values are emitted as fields of these names; one that no table has is an error. Without it, the field `value` has an object of all"},
 			capture.KeyOption(),
+			convert.TagDefinition(),
 			line.OnError("a row whose values are nested too deep for a tuple"),
 		}, tlsOptions()),
 		Streams: []catalog.Stream{{Name: "default", Fields: "those of `fields`, or `value`, then those of `metadata`", Doc: "each change: the columns that `fields` names, or an object of all"},

@@ -11,7 +11,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/gstorm/gstorm/connectors/broker"
-	"github.com/gstorm/gstorm/internal/value/eventtime"
+	"github.com/gstorm/gstorm/connectors/internal/convert"
+	"github.com/gstorm/gstorm/internal/sql/value"
 )
 
 // hexPrefix begins the text of bytes in a tuple, as it does for PostgreSQL.
@@ -45,6 +46,13 @@ func isNumber(text string) bool {
 // literal returns the SQL for a value of a tuple in the column.
 func (c *column) literal(value any) (string, error) {
 	numeric := c.kind == asNumber || c.kind == asFloat || c.kind == asDouble
+	if document, tagged := convert.Document(value); tagged && c.kind == asJSON {
+		return quoteText(document), nil
+	}
+	value = convert.Untagged(value)
+	if data, binary := convert.Bytes(value); binary && c.kind != asJSON {
+		value = data
+	}
 	switch v := value.(type) {
 	case nil:
 		return "NULL", nil
@@ -66,7 +74,7 @@ func (c *column) literal(value any) (string, error) {
 	case !utf8.ValidString(text):
 		return "", errors.New("it is not UTF-8, and the column is not binary")
 	case numeric && isNumber(text): // in quotes it would be compared as a double
-		return text, nil
+		return c.number(text)
 	case numeric: // as a key it would match 0
 		return "", fmt.Errorf("%.40q is no number", text)
 	case c.kind == asBytes:
@@ -80,24 +88,55 @@ func (c *column) literal(value any) (string, error) {
 		encoded, _ := json.Marshal(text) // a string has no error
 		text = string(encoded)
 	case c.kind == asDate || c.kind == asDatetime || c.kind == asTimestamp:
-		text = c.timeText(text)
+		text, err = c.timeText(text)
+	case c.dataType == "time":
+		text = duration(text)
 	}
-	return quoteText(text), nil
+	return quoteText(text), err
+}
+
+// number returns the SQL for a number.
+func (c *column) number(text string) (string, error) {
+	if c.kind != asNumber || !strings.ContainsAny(text, "eE-") {
+		return text, nil
+	}
+	d, ok := convert.Decimal(text)
+	switch {
+	case !ok:
+		return "", errors.New("it is out of range")
+	case d.Sign() < 0 && c.dataType == "bit": // the server would take its two's complement
+		return "", errors.New("it is negative")
+	}
+	return d.Text('f'), nil // with an exponent it would be a double
+}
+
+// duration returns an interval without months as the text of a TIME, and other texts as they are.
+func duration(text string) string {
+	var length value.Interval
+	if strings.Contains(text, ":") || value.Catch(func() { length = value.Cast(text, &value.Type{Kind: value.IntervalKind}).(value.Interval) }) != nil || length.Months != 0 {
+		return text
+	}
+	sign, micros := "", length.Micros
+	if micros < 0 {
+		sign, micros = "-", -micros
+	}
+	return fmt.Sprintf("%s%02d:%s", sign, micros/value.Hour, time.UnixMicro(micros).UTC().Format("04:05.999999"))
 }
 
 // timeText returns a time without an offset, which MariaDB does not read.
-func (c *column) timeText(text string) string {
+func (c *column) timeText(text string) (string, error) {
+	var given any = text
 	if isNumber(text) {
-		text = eventtime.FromEpoch(text)
+		given = json.Number(text)
 	}
-	at, err := time.Parse(time.RFC3339Nano, strings.Replace(text, " ", "T", 1))
+	at, ok := convert.Instant(given)
 	switch {
-	case err != nil:
-		return strings.TrimSuffix(text, utc) // of a zero date
+	case !ok:
+		return strings.TrimSuffix(text, utc), nil // of a zero date
 	case c.kind == asDate:
-		return at.UTC().Format(time.DateOnly)
+		return at.Format(time.DateOnly), convert.CheckDate(given)
 	}
-	return at.UTC().Format("2006-01-02 15:04:05.999999")
+	return at.Format("2006-01-02 15:04:05.999999"), nil
 }
 
 // sortable returns SQL for the text of a key that compares as the column's index is sorted, also with another one.

@@ -100,6 +100,7 @@ func TestMySQL(t *testing.T) {
 		{"tables of one name stay whole", testNamesakes},
 		{"refused rows fail alone", testRefused},
 		{"values fit their columns", testTypedColumns},
+		{"values are exact or refused", testValues},
 		{"snapshot and binlog have the same values", testTypes},
 		{"each change takes effect once", testCopy},
 		{"tables are altered", testAltered},

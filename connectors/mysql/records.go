@@ -11,6 +11,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/broker"
+	"github.com/gstorm/gstorm/connectors/internal/convert"
 	"github.com/gstorm/gstorm/stream/saved"
 )
 
@@ -126,11 +127,11 @@ func (r record) object() map[string]any {
 }
 
 // decoded returns the row as an object for a tuple.
-func (r record) decoded(table string) (any, error) {
+func (r record) decoded(table string, tags bool) (any, error) {
 	if r.plain {
 		return r.object(), nil
 	}
-	t := gstorm.Tuple{Source: &gstorm.Source{Component: table}, JSON: fmt.Appendf(nil, "[%s]", r.json())}
+	t := gstorm.Tuple{Source: &gstorm.Source{Component: table}, JSON: fmt.Appendf(nil, "[%s]", r.json(tags))}
 	if _, err := t.Decode(); err != nil {
 		return nil, err
 	}
@@ -140,7 +141,8 @@ func (r record) decoded(table string) (any, error) {
 // oneLine removes the line breaks of JSON, which are all outside of its strings.
 var oneLine = strings.NewReplacer("\n", " ", "\r", " ")
 
-func (r record) json() []byte {
+// json returns the row as an object. tags is convert.TagOption.
+func (r record) json(tags bool) []byte {
 	dst := []byte{'{'}
 	for i, value := range r.values {
 		if i > 0 {
@@ -153,7 +155,11 @@ func (r record) json() []byte {
 		case json.Number:
 			dst = append(dst, v...)
 		case json.RawMessage:
-			dst = append(dst, oneLine.Replace(string(v))...)
+			if tags {
+				dst = convert.AppendTagged(dst, oneLine.Replace(string(v)))
+			} else {
+				dst = append(dst, oneLine.Replace(string(v))...)
+			}
 		default:
 			dst = append(dst, "null"...)
 		}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/gstorm/gstorm/connectors/broker"
+	"github.com/gstorm/gstorm/connectors/internal/convert"
 )
 
 // otherRow is an expression that fails. ON DUPLICATE KEY UPDATE would otherwise overwrite a row that conflicts in any unique index.
@@ -100,7 +101,7 @@ func (f *form) statement(r *broker.Row) (statement, error) {
 		}
 		sql, err := c.literal(r.Values[i])
 		if err != nil {
-			return statement{}, fmt.Errorf("the value of %q: %w", c.name, err)
+			return statement{}, convert.Misfit(c.name, r.Values[i], c.declared, err)
 		}
 		if len(row) > 1 {
 			row = append(row, ',')
@@ -127,7 +128,7 @@ func assignments(columns []*column, values []any, separator string) (string, err
 		}
 		sql, err := c.literal(values[i])
 		if err != nil {
-			return "", fmt.Errorf("the value of %q: %w", c.name, err)
+			return "", convert.Misfit(c.name, values[i], c.declared, err)
 		}
 		all = append(all, quote(c.name)+" = "+sql)
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/broker"
 	"github.com/gstorm/gstorm/connectors/catalog"
+	"github.com/gstorm/gstorm/connectors/internal/convert"
 	"github.com/gstorm/gstorm/connectors/internal/sinkcore"
 )
 
@@ -246,8 +247,20 @@ func classify(err error, changes []*sinkcore.Change) error {
 		if len(changes) == 1 && first.Operation == broker.Insert {
 			return sinkcore.MissingField(refusal.Err)
 		}
+	case protocol.ER_WARN_DATA_OUT_OF_RANGE, protocol.ER_DATA_TOO_LONG, protocol.WARN_DATA_TRUNCATED, protocol.ER_TRUNCATED_WRONG_VALUE:
+		for i, name := range first.Columns {
+			c := first.Table.Details.(*table).column(name)
+			if len(changes) == 1 && c != nil && namesColumn(err, c.name) {
+				refusal.Err = convert.Misfit(name, first.Values[i], c.declared, refusal.Err)
+			}
+		}
 	}
 	return refusal
+}
+
+// namesColumn reports whether an error is about a column. MariaDB has some with their tables.
+func namesColumn(err error, name string) bool {
+	return strings.Contains(err.Error(), "column '"+name+"' at row") || strings.Contains(err.Error(), "."+quote(name)+" at row")
 }
 
 // statements returns the statement of each change. The error is about a value.

@@ -11,6 +11,7 @@ import (
 	"github.com/gstorm/gstorm/connectors/broker"
 	"github.com/gstorm/gstorm/connectors/catalog"
 	"github.com/gstorm/gstorm/connectors/internal/capture"
+	"github.com/gstorm/gstorm/connectors/internal/convert"
 	"github.com/gstorm/gstorm/connectors/internal/sinkcore"
 	"github.com/gstorm/gstorm/connectors/line"
 )
@@ -51,6 +52,7 @@ func changesDefinition() catalog.Definition {
 				"`old` is the row before an update or delete, as far as the server sends it: all with `REPLICA IDENTITY FULL`, otherwise a key that changes. For a truncate that leaves rows in other partitions it is `{\"partition\": NAME}`, and `truncated_partition` is the name. Without `old`, an update of the key is emitted as a delete and an update. "+
 				"`unchanged` lists the long (TOAST) values that an update has not sent. Without it they are missing in `value`, and for `fields` they are read from the table as it is now"),
 			capture.KeyOption(),
+			convert.TagDefinition(),
 		}, rowOptions("a generated one, or one that no table has, is an error")),
 		Streams: []catalog.Stream{{Name: "default", Fields: "those of `fields`, or `value`, then those of `metadata`", Doc: "each change: the columns that `fields` names, or an object of all"},
 			line.DescribeErrors("`message`, `error`, then those of `metadata`", "invalid changes, with `on_error: emit`")},
@@ -98,7 +100,7 @@ func spoutDefinition() catalog.Definition {
 func boltDefinition() catalog.Definition {
 	return catalog.Definition{
 		Name: "postgres", Kind: gstorm.BoltKind, Doc: "writes each tuple as a row to a PostgreSQL table",
-		Details: "Each field is written to the column of its name. Lists become arrays in columns of arrays, and otherwise JSON, as objects do. Bytes are written as they are, and numbers in columns of times count from 1970, in seconds to nanoseconds. All waiting tuples are written in one transaction.",
+		Details: "Each field is written to the column of its name. Lists become arrays in columns of arrays, and otherwise JSON, as objects do. Bytes are written as they are. Times with an offset are [written in UTC](docs/guides/connectors.md#values-in-databases), and numbers in columns of times count from 1970, in seconds to nanoseconds. All waiting tuples are written in one transaction.",
 		Options: append([]catalog.Option{
 			urlOption,
 			sinkcore.TableOption("name of the table, also with its schema"),

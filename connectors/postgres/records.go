@@ -10,6 +10,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/broker"
 	"github.com/gstorm/gstorm/connectors/internal/capture"
+	"github.com/gstorm/gstorm/connectors/internal/convert"
 	"github.com/gstorm/gstorm/stream/saved"
 )
 
@@ -40,8 +41,8 @@ func (r *record) key(table *relation) (key []string) {
 	return key
 }
 
-// json returns the row as an object.
-func (r *record) json() []byte {
+// json returns the row as an object. tags is convert.TagOption.
+func (r *record) json(tags bool) []byte {
 	size := len("{}")
 	for i, c := range r.columns {
 		size += len(c.name) + len(r.values[i]) + len(`"":null,`)
@@ -54,7 +55,7 @@ func (r *record) json() []byte {
 		if dst = append(saved.AppendText(dst, c.name), ':'); r.values[i] == nil {
 			dst = append(dst, "null"...)
 		} else {
-			dst = c.appendJSON(dst, string(r.values[i]))
+			dst = c.appendJSON(dst, string(r.values[i]), tags)
 		}
 	}
 	return append(dst, '}')
@@ -165,7 +166,8 @@ func (c *changes) take(ctx context.Context, id uint32, operation string, after, 
 // message returns the message of a change, which counts as sent.
 func (c *changes) message(at change, operation string, timestamp int64, row record, old *record) broker.Message {
 	at.source = c.source
-	m := broker.Message{Data: row.json(), Place: at, Part: changesPart}
+	tags := c.values.Bool(convert.TagOption)
+	m := broker.Message{Data: row.json(tags), Place: at, Part: changesPart}
 	for _, name := range c.values.Texts("metadata") {
 		var value any
 		switch {
@@ -186,7 +188,7 @@ func (c *changes) message(at change, operation string, timestamp int64, row reco
 				value = string(old.values[0])
 			}
 		case old != nil:
-			object := gstorm.Tuple{Source: &gstorm.Source{Component: at.table}, JSON: fmt.Appendf(nil, "[%s]", old.json())}
+			object := gstorm.Tuple{Source: &gstorm.Source{Component: at.table}, JSON: fmt.Appendf(nil, "[%s]", old.json(tags))}
 			if _, m.Err = object.Decode(); m.Err == nil {
 				value = object.Values[0]
 			}

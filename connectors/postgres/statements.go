@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/gstorm/gstorm/connectors/broker"
+	"github.com/gstorm/gstorm/connectors/internal/convert"
 	"github.com/gstorm/gstorm/connectors/internal/sinkcore"
 )
 
@@ -20,6 +21,7 @@ type sinkTable struct {
 
 type sinkColumn struct {
 	*dataType
+	declared  string
 	generated bool
 	required  bool // an insert needs a value for it
 }
@@ -34,7 +36,7 @@ func (w *writer) Describe(ctx context.Context, name string) (*sinkcore.Table, er
 	details := &sinkTable{quoted: quote(name), columns: map[string]sinkColumn{}}
 	rows, err := query(ctx, w.conn, `SELECT attrelid::regclass::text, attname, atttypid, coalesce(to_jsonb(a)->>'attgenerated', '') <> '',
 			attnotnull AND NOT atthasdef AND NOT EXISTS (SELECT FROM pg_trigger WHERE tgrelid = attrelid AND NOT tgisinternal),
-			EXISTS (SELECT FROM pg_constraint WHERE conrelid = attrelid AND contype = 'p' AND attnum = ANY (conkey))
+			EXISTS (SELECT FROM pg_constraint WHERE conrelid = attrelid AND contype = 'p' AND attnum = ANY (conkey)), format_type(atttypid, atttypmod)
 		FROM pg_attribute a WHERE attrelid = $1::regclass AND attnum > 0 AND NOT attisdropped ORDER BY attnum`, details.quoted)
 	if err != nil {
 		return nil, err
@@ -42,7 +44,7 @@ func (w *writer) Describe(ctx context.Context, name string) (*sinkcore.Table, er
 	t := &sinkcore.Table{ID: name, Details: details, Has: func(column string) bool { return details.columns[column].dataType != nil }}
 	types := dataTypes{}
 	for _, row := range rows {
-		c := sinkColumn{generated: string(row[3]) == "t", required: string(row[4]) == "t"}
+		c := sinkColumn{declared: string(row[6]), generated: string(row[3]) == "t", required: string(row[4]) == "t"}
 		if c.dataType, err = types.of(ctx, w.conn, number(row[2])); err != nil {
 			return nil, err
 		}
@@ -123,12 +125,16 @@ func (t *sinkTable) parameters(r *broker.Row, key []string) (texts [][]byte, err
 	}
 	texts = make([][]byte, len(values))
 	for i, value := range values {
+		c := t.columns[columns[i]]
+		if !c.takesTags() {
+			value = convert.Untagged(value)
+		}
 		if value == nil {
 			continue
 		}
-		text, err := t.columns[columns[i]].input(value)
+		text, err := c.input(value)
 		if err != nil {
-			return nil, fmt.Errorf("the value of %q: %w", columns[i], err)
+			return nil, convert.Misfit(columns[i], value, c.declared, err)
 		}
 		if strings.ContainsRune(text, 0) {
 			return nil, fmt.Errorf("the value of %q has a NUL character, which PostgreSQL does not store", columns[i])

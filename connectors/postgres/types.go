@@ -6,11 +6,12 @@ import (
 	"fmt"
 	"regexp"
 	"strings"
+	"time"
 
 	"github.com/jackc/pgx/v5/pgtype"
 
 	"github.com/gstorm/gstorm/connectors/broker"
-	"github.com/gstorm/gstorm/internal/value/eventtime"
+	"github.com/gstorm/gstorm/connectors/internal/convert"
 	"github.com/gstorm/gstorm/stream/saved"
 )
 
@@ -25,11 +26,11 @@ type dataType struct {
 // wholeHours matches the offset of a time zone without minutes.
 var wholeHours = regexp.MustCompile(`(:\d\d(?:\.\d+)?[+-]\d\d)( BC)?$`)
 
-// appendJSON appends a value that the server has written with DateStyle ISO, as row_to_json would write it.
-func (t *dataType) appendJSON(dst []byte, text string) []byte {
+// appendJSON appends a value that the server has written with DateStyle ISO, as row_to_json would write it. tags is convert.TagOption.
+func (t *dataType) appendJSON(dst []byte, text string, tags bool) []byte {
 	switch {
 	case t.element != nil:
-		dst, _ = t.appendArray(dst, text[strings.IndexByte(text, '{'):]) // before it may be the bounds
+		dst, _ = t.appendArray(dst, text[strings.IndexByte(text, '{'):], tags) // before it may be the bounds
 		return dst
 	case t.attributes != nil:
 		return t.appendRecord(dst, text)
@@ -38,7 +39,11 @@ func (t *dataType) appendJSON(dst []byte, text string) []byte {
 	case pgtype.BoolOID:
 		return fmt.Append(dst, text == "t")
 	case pgtype.Int2OID, pgtype.Int4OID, pgtype.Int8OID, pgtype.Float4OID, pgtype.Float8OID, pgtype.NumericOID, pgtype.JSONOID, pgtype.JSONBOID:
-		if json.Valid([]byte(text)) { // NaN is not
+		switch {
+		case !json.Valid([]byte(text)): // NaN
+		case tags && t.isJSON():
+			return convert.AppendTagged(dst, text)
+		default:
 			return append(dst, text...)
 		}
 	case pgtype.TimestampOID, pgtype.TimestamptzOID:
@@ -48,21 +53,21 @@ func (t *dataType) appendJSON(dst []byte, text string) []byte {
 }
 
 // appendArray appends the array at the start of a text, and returns the rest of that.
-func (t *dataType) appendArray(dst []byte, text string) ([]byte, string) {
+func (t *dataType) appendArray(dst []byte, text string, tags bool) ([]byte, string) {
 	dst = append(dst, '[')
 	for text = text[1:]; text != "" && text[0] != '}'; {
 		switch text[0] {
 		case t.delimiter:
 			dst, text = append(dst, ','), text[1:]
 		case '{':
-			dst, text = t.appendArray(dst, text)
+			dst, text = t.appendArray(dst, text, tags)
 		default:
 			var element string
 			var quoted bool
 			if element, quoted, text = cutValue(text, string(t.delimiter)+"}"); element == "NULL" && !quoted {
 				dst = append(dst, "null"...)
 			} else {
-				dst = t.element.appendJSON(dst, element)
+				dst = t.element.appendJSON(dst, element, tags)
 			}
 		}
 	}
@@ -84,7 +89,7 @@ func (t *dataType) appendRecord(dst []byte, text string) []byte {
 		if value, quoted, text = cutValue(text[1:], ",)"); value == "" && !quoted {
 			dst = append(dst, "null"...)
 		} else {
-			dst = a.appendJSON(dst, value)
+			dst = a.appendJSON(dst, value, false)
 		}
 	}
 	return append(dst, '}')
@@ -117,6 +122,15 @@ func (t *dataType) input(value any) (string, error) {
 	if t == nil {
 		return broker.ValueText(value)
 	}
+	if document, tagged := convert.Document(value); tagged && t.isJSON() {
+		return document, nil
+	}
+	if data, binary := convert.Bytes(value); binary && !t.isJSON() {
+		value = data
+	}
+	if text, ok, err := t.timeInput(value); ok || err != nil {
+		return text, err
+	}
 	switch v := value.(type) {
 	case string:
 		if t.isJSON() && !json.Valid([]byte(v)) {
@@ -142,11 +156,36 @@ func (t *dataType) input(value any) (string, error) {
 			return joinInputs("(", ',', ")", "", len(t.attributes), func(i int) (*dataType, any) { return t.attributes[i].dataType, v[t.attributes[i].name] })
 		}
 	}
-	text, err := broker.ValueText(value)
-	if t.oid == pgtype.TimestampOID || t.oid == pgtype.TimestamptzOID || t.oid == pgtype.DateOID {
-		text = eventtime.FromEpoch(text)
+	return broker.ValueText(value)
+}
+
+// timeInput returns a time in UTC for a type of times, because the server drops the offset unless the type has a zone. ok is false if the
+// server can read the value as it is.
+func (t *dataType) timeInput(value any) (text string, ok bool, err error) {
+	layout := time.RFC3339Nano
+	clock, isText := value.(string)
+	switch {
+	case t.oid == pgtype.TimestampOID, t.oid == pgtype.TimestamptzOID && !isText:
+	case t.oid == pgtype.DateOID:
+		layout, err = time.DateOnly, convert.CheckDate(value)
+	case t.oid == pgtype.TimeOID && isText:
+		layout = "15:04:05.999999999"
+		if strings.IndexByte(clock, ':') == len("15") {
+			value = "2000-01-01T" + clock
+		}
+	default:
+		return "", false, nil
 	}
-	return text, err
+	at, ok := convert.Instant(value)
+	if !ok {
+		return "", false, err
+	}
+	return at.Format(layout), true, err
+}
+
+// takesTags reports whether input reads the tags of convert.AppendTagged.
+func (t *dataType) takesTags() bool {
+	return t != nil && (t.isJSON() || t.element != nil && t.element.isJSON())
 }
 
 // joinInputs returns the text of an array or a record with n parts.

@@ -15,6 +15,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/broker"
 	"github.com/gstorm/gstorm/connectors/catalog"
+	"github.com/gstorm/gstorm/connectors/internal/convert"
 	"github.com/gstorm/gstorm/connectors/internal/sinkcore"
 )
 
@@ -217,6 +218,11 @@ func classify(err error, changes []*sinkcore.Change, deferred bool) error {
 		c := changes[0]
 		if c.Table.Details.(*sinkTable).columns[answer.ColumnName].required && !slices.Contains(c.Columns, answer.ColumnName) {
 			return sinkcore.MissingField(refusal.Err)
+		}
+	case strings.HasPrefix(answer.Code, dataException) && len(changes) == 1:
+		c := changes[0]
+		if i := misfit(answer, c); i >= 0 {
+			refusal.Err = convert.Misfit(c.Columns[i], c.Values[i], c.Table.Details.(*sinkTable).columns[c.Columns[i]].declared, refusal.Err)
 		}
 	}
 	return refusal

@@ -11,7 +11,7 @@ import (
 func Definitions() []catalog.Definition {
 	return []catalog.Definition{{
 		Name: "sqlite", Kind: gstorm.BoltKind, Doc: "writes each tuple as a row to a table of an SQLite file",
-		Details: "Each field is written to the column of its name. Lists and objects are written as JSON, bytes as a blob, and integers above 64 bits as text. A missing file or table is created, with the fields as its columns; with `{table}` that needs `upsert`. All waiting tuples are written in one transaction. In a cluster, the file is on the machine of the task.",
+		Details: "Each field is written to the column of its name. Lists and objects are written as JSON, bytes as a blob, and [numbers that a float would round](docs/guides/connectors.md#values-in-databases) as text. A missing file or table is created, with the fields as its columns; with `{table}` that needs `upsert`. All waiting tuples are written in one transaction. In a cluster, the file is on the machine of the task.",
 		Options: append([]catalog.Option{
 			{Name: "path", Type: catalog.Text, File: catalog.Output, Required: true, Doc: "the file, relative to gstorm's working directory"},
 			sinkcore.TableOption("name of the table"),

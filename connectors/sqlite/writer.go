@@ -98,16 +98,20 @@ func (w *writer) Describe(ctx context.Context, name string) (*sinkcore.Table, er
 		queryRow = w.tx.QueryRowContext
 	}
 	var all, key []byte
-	if err := queryRow(ctx, "SELECT json_group_array(name), json_group_array(name) FILTER (WHERE pk > 0) FROM pragma_table_xinfo(?)", name).Scan(&all, &key); err != nil {
+	if err := queryRow(ctx, "SELECT json_group_object(name, type), json_group_array(name) FILTER (WHERE pk > 0) FROM pragma_table_xinfo(?)", name).Scan(&all, &key); err != nil {
 		return nil, explain(err)
 	}
-	t := &sinkcore.Table{ID: name}
-	var columns []string
-	err := errors.Join(json.Unmarshal(all, &columns), json.Unmarshal(key, &t.Key))
+	columns := map[string]column{}
+	t := &sinkcore.Table{ID: name, Details: columns}
+	var types map[string]string
+	err := errors.Join(json.Unmarshal(all, &types), json.Unmarshal(key, &t.Key))
+	for name, declared := range types {
+		columns[strings.ToLower(name)] = newColumn(declared)
+	}
 	if len(columns) > 0 {
-		columns = append(columns, "rowid", "oid", "_rowid_")
 		t.Has = func(name string) bool {
-			return slices.ContainsFunc(columns, func(column string) bool { return strings.EqualFold(column, name) })
+			_, has := columns[strings.ToLower(name)]
+			return has || slices.Contains([]string{"rowid", "oid", "_rowid_"}, strings.ToLower(name))
 		}
 	}
 	return t, err
@@ -184,13 +188,12 @@ func (w *writer) Apply(ctx context.Context, changes []*sinkcore.Change) error {
 
 // row writes a change.
 func (w *writer) row(ctx context.Context, c sinkcore.Change) (err error) {
-	c.Values, c.Key = slices.Clone(c.Values), slices.Clone(c.Key)
-	for _, values := range [][]any{c.Values, c.Key} {
-		for i := range values {
-			if values[i], err = storable(values[i]); err != nil {
-				return sinkcore.Invalid(err)
-			}
-		}
+	columns := c.Table.Details.(map[string]column)
+	if c.Key, err = storable(columns, c.Table.Key, c.Key); err == nil && !c.Removes() {
+		c.Values, err = storable(columns, c.Columns, c.Values)
+	}
+	if err != nil {
+		return sinkcore.Invalid(err)
 	}
 	if c.Operation != broker.Insert {
 		if done, err := w.change(ctx, &c); done || err != nil {
@@ -263,23 +266,6 @@ func (w *writer) statement(ctx context.Context, c *sinkcore.Change) (string, err
 	}
 	w.ready[name][key] = write
 	return write, nil
-}
-
-// storable returns a value as SQLite stores it.
-func storable(value any) (any, error) {
-	switch value := value.(type) {
-	case nil, string, bool, int, int64, float64, []byte:
-		return value, nil
-	case json.Number:
-		if n, err := value.Int64(); err == nil {
-			return n, nil
-		}
-		if !strings.ContainsAny(value.String(), ".eE") {
-			return value.String(), nil // as a float, different ids would be equal
-		}
-		return value.Float64()
-	}
-	return broker.ValueText(value)
 }
 
 // explain marks an error of SQLite as a refusal, or as permanent.

@@ -34,6 +34,8 @@ const (
 	viewsSetting = "deduplicate_blocks_in_dependent_materialized_views"
 	// partitionsSetting limits the partitions of an insert; 0: there is no limit.
 	partitionsSetting = "max_partitions_per_insert_block"
+	// nullSetting has a null stand for the DEFAULT of a column that is not Nullable.
+	nullSetting = "input_format_null_as_default"
 	// probeRows is how many rows are checked at once after the server has refused one.
 	probeRows = 256
 )
@@ -42,13 +44,14 @@ const (
 var insertSettings = map[string]string{
 	"async_insert": "0", "insert_deduplicate": "1", "input_format_parallel_parsing": "0", "date_time_input_format": "best_effort",
 	"input_format_allow_errors_num": "0", "input_format_allow_errors_ratio": "0", "input_format_skip_unknown_fields": "0", tokenSetting: "",
+	nullSetting: "1", "input_format_defaults_for_omitted_fields": "1",
 	viewsSetting: "1", "update_insert_deduplication_token_in_dependent_materialized_views": "1",
 }
 
 func clickHouseDefinition() catalog.Definition {
 	return catalog.Definition{
 		Name: "clickhouse", Kind: gstorm.BoltKind, Doc: "inserts tuples as rows into a table of ClickHouse",
-		Details: "It uses the HTTP interface. Each field needs a column of its name, and times may be in ISO 8601. A row that the server can't parse, that violates a constraint, or for which it can't compute a column, fails alone. An error in a materialized view holds up the batch. " +
+		Details: "It uses the HTTP interface. Each field needs a column of its name. A row with a value that [does not fit its column](docs/guides/connectors.md#values-in-databases), that the server can't parse, that violates a constraint, or for which it can't compute a column, fails alone. An error in a materialized view holds up the batch. " +
 			"A batch with more partitions than `" + partitionsSetting + "` is inserted without that limit, or in halves if the user may not lift it. " +
 			"With checkpoints there is one insert for each checkpoint and 10,000 rows; without, one for all waiting tuples, which makes many small parts at low rates. " +
 			"It is tested with Debian's server 18.16, and with the engine 26.11 of chDB for what later versions have added.",
@@ -80,7 +83,7 @@ type inserter struct {
 	encoder  *codec.Encoder
 	settings url.Values // of insertSettings, and the statement
 	table    *clickTable
-	columns  map[string]bool
+	columns  map[string]*clickColumn
 	log      *slog.Logger
 	warning  sync.Once // of a batch with many partitions
 	unnamed  unnamedBatch
@@ -139,15 +142,15 @@ func (n *inserter) Connect(ctx context.Context, task *gstorm.TaskContext) error 
 // Write implements broker.Writer. A group is one insert, so that it has one token, whichever rows are refused. The parts of a group that is too
 // large have tokens by their positions.
 func (n *inserter) Write(ctx context.Context, c gstorm.Commit, tuples []*gstorm.Tuple) error {
-	if err := n.checkFields(ctx, tuples); err != nil {
+	all, failed, err := n.encode(ctx, tuples)
+	if err != nil {
 		return err
 	}
-	all, failed := encodeItems(len(tuples), func(dst []byte, i int) ([]byte, error) { return n.encoder.Append(ctx, dst, tuples[i]) })
 	if c.Writer == "" { // equal batches are no repetitions, which they would be by their checksums
 		c.Writer = n.unnamed.token(all)
 	}
 	whole := sinkcore.Remaining(len(all), failed)
-	err := sinkcore.Isolate(whole, failed, func(rows []int) error {
+	err = sinkcore.Isolate(whole, failed, func(rows []int) error {
 		token := c.String()
 		if len(rows) < len(whole) {
 			token += fmt.Sprintf("/%d-%d", rows[0], rows[len(rows)-1])
@@ -268,7 +271,7 @@ var (
 // insert returns the place of the row that an error is about; -1: none.
 func (n *inserter) insert(ctx context.Context, rows []byte) (row int, err error) {
 	err = n.post(ctx, rows)
-	if field := matches(unknownField, err); field != nil && n.columns[field[1]] { // it was dropped
+	if field := matches(unknownField, err); field != nil && n.columns[field[1]] != nil { // it was dropped
 		return -1, sinkcore.MissingColumn(n.table.String(), field[1])
 	}
 	if matches(inView, err) != nil {

@@ -10,9 +10,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/broker"
-	"github.com/gstorm/gstorm/connectors/internal/sinkcore"
 )
 
 // clickTable is a row of ClickHouse's system.tables.
@@ -45,45 +43,6 @@ func (n *inserter) find(ctx context.Context, database string, names ...string) (
 		return t, nil
 	}
 	return nil, nil
-}
-
-// readColumns reads which fields the table takes. A Nested column is listed as its parts.
-func (n *inserter) readColumns(ctx context.Context) error {
-	names, err := n.ask(ctx, "SELECT name FROM system.columns WHERE database = "+quote(n.table.Database, "'")+" AND table = "+quote(n.table.Name, "'")+
-		" AND default_kind NOT IN ('MATERIALIZED', 'ALIAS')")
-	n.columns = map[string]bool{}
-	for name := range strings.SplitSeq(names, "\n") {
-		nested, _, _ := strings.Cut(name, ".")
-		n.columns[name], n.columns[nested] = true, true
-	}
-	return err
-}
-
-// checkFields returns an error if tuples have a field without a column, which may be new.
-func (n *inserter) checkFields(ctx context.Context, tuples []*gstorm.Tuple) error {
-	var checked *gstorm.Source
-	for _, t := range tuples {
-		if t.Source == checked {
-			continue
-		}
-		checked = t.Source
-		fields := n.values.Texts("fields")
-		if len(fields) == 0 {
-			fields = t.Source.Fields
-		}
-		for _, field := range fields {
-			if n.columns[field] {
-				continue
-			}
-			if err := n.readColumns(ctx); err != nil {
-				return err
-			}
-			if !n.columns[field] {
-				return sinkcore.MissingColumn(n.table.String(), field)
-			}
-		}
-	}
-	return nil
 }
 
 const identifier = "(`(?:[^`\\\\]|\\\\.)*`|\\w+)"

@@ -247,6 +247,7 @@ func TestClickHouse(t *testing.T) {
 			return []string{"--config-file=" + s.Folder + "/config.xml"}, []string{"LD_LIBRARY_PATH=" + strings.Join(slices.Concat(libraries, more, older, []string{root + "/usr/lib"}), ":")}
 		})
 		testClickHouse(t, s, "ReplacingMergeTree ORDER BY value", " FINAL", "use a ReplacingMergeTree")
+		testClickHouseValues(t, remote(s.Address), clickValues)
 		wrong := connectortest.NewBolt(t, clickHouseDefinition(), map[string]any{"url": "http://default:" + connectortest.WrongSecret + "@" + s.Address, "table": "t"})
 		if err := openCommitted(t, wrong); err == nil || !strings.Contains(err.Error(), "refuses the login") {
 			t.Errorf("with a wrong password: %v", err)
@@ -262,6 +263,7 @@ func TestClickHouse(t *testing.T) {
 		const engine = "MergeTree ORDER BY tuple() SETTINGS " + windowSetting + " = 1000"
 		testClickHouse(t, s, engine, "", "MODIFY SETTING "+windowSetting)
 		testClickHouseTables(t, server, engine)
+		testClickHouseValues(t, server, slices.Concat(clickValues, newClickValues))
 		tables := 0
 		t.Run("kit", func(t *testing.T) {
 			connectortest.Sink(t, func(t *testing.T) connectortest.Target {

@@ -126,7 +126,7 @@ var rules = []rule{
 		"the columns of Parquet have the types of SQL"},
 	{"... !connectors/internal/columnar", "github.com/parquet-go/...",
 		"one package knows Parquet"},
-	{"connectors/... !connectors/internal/columnar !connectors/parquet", "... !internal/sys/durable !internal/sys/s3client !connectors/... !state !internal/spill !internal/value/box !internal/value/jsontext !internal/value/packed !internal/sql/job !internal/sql/dialect !stream/... !internal/value/badtuple !internal/value/sinkorder !internal/value/eventtime !internal/value/keys !internal/sys/procgroup !internal/sys/textfile !. !internal/sys/backoff",
+	{"connectors/... !connectors/internal/columnar !connectors/parquet", "... !internal/sys/durable !internal/sys/s3client !connectors/... !state !internal/spill !internal/value/box !internal/value/jsontext !internal/value/packed !internal/sql/job !internal/sql/dialect !internal/sql/value !stream/... !internal/value/badtuple !internal/value/sinkorder !internal/value/eventtime !internal/value/keys !internal/sys/procgroup !internal/sys/textfile !. !internal/sys/backoff",
 		"connectors must not be able to do more than users' own components"},
 	{"internal/sql/... !internal/sql/job !internal/sql/sample", "... external !internal/spill !internal/sql/... !internal/value/box !internal/value/jsontext !internal/value/badtuple !internal/value/eventtime !github.com/cockroachdb/apd/... !github.com/tidwall/btree !.",
 		"pure logic: it gets text and rows, and returns plans and changes"},

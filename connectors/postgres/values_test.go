@@ -1,0 +1,51 @@
+package postgres
+
+import (
+	"testing"
+
+	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/connectors/connectortest"
+	"github.com/gstorm/gstorm/connectors/internal/sinktest"
+)
+
+func TestValuesAreExactOrRefused(t *testing.T) {
+	conn, s := server(t)
+	run(t, conn, "SET TimeZone = UTC")
+	column := func(statement string) (values []string) {
+		for _, row := range run(t, conn, statement) {
+			values = append(values, string(row[0]))
+		}
+		return values
+	}
+	const no, long = sinktest.Refused, sinktest.Digits38
+	for _, key := range [][]string{nil, {"id"}} { // COPY and INSERT
+		sinktest.Values(t, column, "coalesce(v::text, 'NULL')", func(table string) gstorm.Bolt {
+			options := map[string]any{"url": at(s.Address) + "?timezone=Asia/Tokyo", "table": table}
+			if key != nil {
+				options["upsert"] = key
+			}
+			return connectortest.NewBolt(t, boltDefinition(), options)
+		}, []sinktest.Value{
+			{"timestamp", `"2026-03-02T10:00:00.000001+02:00"`, "2026-03-02 08:00:00.000001"}, {"timestamp", `"2026-03-02 10:00:00.123456+02"`, "2026-03-02 08:00:00.123456"},
+			{"timestamp", `"2026-03-02 10:00 +0200"`, "2026-03-02 08:00:00"}, {"timestamp", `"2026-03-02T10:00:00"`, "2026-03-02 10:00:00"}, {"timestamp", `"infinity"`, "infinity"},
+			{"timestamp[]", `["2026-03-02T10:00:00+02:00", null]`, `{"2026-03-02 08:00:00",NULL}`}, {"timestamptz", `"2026-03-02T10:00:00+02:00"`, "2026-03-02 08:00:00+00"},
+			{"timestamp", `"0001-01-01T00:00:00Z"`, "0001-01-01 00:00:00"}, {"timestamptz", `"9999-12-31T23:59:59.999999Z"`, "9999-12-31 23:59:59.999999+00"},
+			{"date", `"2026-03-03T01:00:00+02:00"`, "2026-03-02"}, {"date", "20261301", no}, {"date", `""`, no}, {"time", `"10:00:00.5+02:00"`, "08:00:00.5"}, {"time", `"10:00:00.5"`, "10:00:00.5"},
+			{"interval", `"PT5400S"`, "01:30:00"}, {"interval", `"P3MT-0.5S"`, "3 mons -00:00:00.5"}, {"interval", `"90 seconds"`, "00:01:30"},
+			{"numeric", long, long}, {"numeric(38, 11)", long, no}, {"bigint", "9223372036854775808", no}, {"numeric", "9223372036854775808", "9223372036854775808"}, {"float8", "-0.0", "-0"},
+			{"varchar(2)", `"abc"`, no}, {"text", `""`, ""}, {"text", "null", "NULL"}, {"int", `""`, no}, {"bytea", `{"__b64": "/wA="}`, `\xff00`}, {"bytea[]", `[{"__b64": ""}]`, `{"\\x"}`},
+			{"jsonb", `{"a": [` + long + `]}`, `{"a": [` + long + `]}`}, {"jsonb", `"12345"`, "12345"}, {"text", `{"__json": "\"12345\""}`, "12345"}, {"int", `{"__json": "null"}`, "NULL"},
+		}...)
+	}
+
+	run(t, conn, `CREATE TABLE docs (id int PRIMARY KEY, doc jsonb, j json, list jsonb[]); CREATE TABLE docs_copy (LIKE docs INCLUDING ALL);
+		INSERT INTO docs SELECT row_number() OVER (), d::jsonb, d::json, ARRAY[d::jsonb] FROM unnest(ARRAY['"12345"', '"true"', '"{}"', '"null"', 'null', NULL, '"word"', '1', '{"__json":"1"}', '[null]']) d`)
+	spout := connectortest.NewSpout(t, changesDefinition(), map[string]any{"url": at(s.Address), "tables": "docs", "start": "first", "metadata": "operation", "tag_json": true})
+	connectortest.Open(t, spout)
+	rows := take(t, spout, first(10))
+	connectortest.Close(t, spout)
+	if err := write(t, map[string]any{"url": at(s.Address), "table": "docs_copy", "upsert": "id", "changes": true}, gstorm.Fields{"value", "operation"}, rows...); err != nil {
+		t.Fatal(err)
+	}
+	sameRows(t, conn, "docs", "docs_copy")
+}
