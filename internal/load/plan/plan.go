@@ -82,6 +82,7 @@ func Build(t *gstorm.Topology, name string, overrides gstorm.Config) (*Plan, err
 		return nil, err
 	}
 	p.declareKeys()
+	p.tagJSON()
 	p.order()
 	return p, nil
 }

@@ -37,14 +37,48 @@ func (p *Plan) declareKeys() {
 		}
 		for _, in := range p.Components[i].Inputs {
 			from := &p.Component(in.From).Implementation
-			captures := from.Name == "postgres_changes" || from.Name == "mysql_changes"
 			ofColumns := !slices.ContainsFunc(names(from.Options["metadata"]), func(name string) bool { return slices.Contains(key, name) })
-			if captures && ofColumns && from.Options["primary_key"] == nil && len(names(from.Options["tables"])) == 1 {
+			if captures(from) && ofColumns && from.Options["primary_key"] == nil && len(names(from.Options["tables"])) == 1 {
 				from.Options = maps.Clone(from.Options)
 				from.Options["primary_key"] = key
 			}
 		}
 	}
+}
+
+func captures(spout *gstorm.Implementation) bool {
+	return spout.Name == "postgres_changes" || spout.Name == "mysql_changes"
+}
+
+// tagJSON has each change spout whose rows only reach copies in SQL databases tag the JSON that these would misread. No other component sees a tag.
+func (p *Plan) tagJSON() {
+	for i := range p.Components {
+		spout := &p.Components[i]
+		if !captures(&spout.Implementation) || spout.Implementation.Options["tag_json"] != nil {
+			continue
+		}
+		sinks, others := 0, 0
+		for _, c := range p.Components {
+			switch {
+			case !slices.ContainsFunc(c.Inputs, func(in gstorm.Input) bool { return in.From == spout.ID && in.StreamID() == gstorm.DefaultStream }):
+			case copiesColumns(&c.Implementation, &spout.Implementation):
+				sinks++
+			default:
+				others++
+			}
+		}
+		if sinks > 0 && others == 0 && spout.Implementation.Options != nil {
+			spout.Implementation.Options = maps.Clone(spout.Implementation.Options)
+			spout.Implementation.Options["tag_json"] = true
+		}
+	}
+}
+
+// copiesColumns reports whether a sink applies the changes of a spout column by column. One that stores a whole row as JSON would store its tags.
+func copiesColumns(sink, spout *gstorm.Implementation) bool {
+	isMetadata := func(name string) bool { return slices.Contains(names(spout.Options["metadata"]), name) }
+	return sink.Type == gstorm.BuiltinImplementation && slices.Contains([]string{"postgres", "mysql", "sqlite"}, sink.Name) && sink.Options["changes"] == true &&
+		!slices.Contains(names(sink.Options["fields"]), "old") && !slices.ContainsFunc(names(sink.Options["upsert"]), isMetadata)
 }
 
 func containsAll(all, some []string) bool {
