@@ -78,6 +78,13 @@ func TestConnectTypes(t *testing.T) {
 		{named("io.debezium.time.Timestamp"), `-1`, `"1969-12-31T23:59:59.999"`},
 		{named("io.debezium.time.MicroTimestamp"), `1529507596945104`, `"2018-06-20T15:13:16.945104"`},
 		{named("io.debezium.time.MicroTimestamp"), `9223372036825200000`, `"infinity"`},
+		{named("io.debezium.time.NanoTime"), `36000000000001`, `"10:00:00.000000001"`},
+		{named("io.debezium.time.MicroDuration"), `5400000000`, `"PT5400S"`},
+		{named("io.debezium.time.MicroDuration"), `-5.0E5`, `"PT-0.5S"`},
+		{named("io.debezium.time.MicroDuration"), `0`, `"PT0S"`},
+		{named("io.debezium.time.NanoDuration"), `1`, `"PT0.000000001S"`},
+		{`"type":"bytes","name":"io.debezium.data.Bits","parameters":{"length":"10"}`, `"AgE="`, `"0100000010"`},
+		{`"type":"bytes","name":"io.debezium.data.Bits","parameters":{"length":"2147483647"}`, `"BQ=="`, `"101"`},
 		{named("org.apache.kafka.connect.data.Timestamp"), `1000`, `"1970-01-01T00:00:01Z"`},
 	} {
 		message := `{"schema":{"type":"struct","fields":[{"type":"struct","field":"after","fields":[{` + c[0] + `,"field":"v"}]}]},"payload":{"op":"c","after":{"v":` + c[1] + `}}}`
@@ -86,6 +93,16 @@ func TestConnectTypes(t *testing.T) {
 				t.Errorf("%s, %s: %s, want %s", c[0], c[1], got, c[2])
 			}
 		}
+	}
+}
+
+func TestBitsOfMySQLAreNumbers(t *testing.T) {
+	d, err := decoderFor(map[string]any{"format": "json", "envelope": "debezium", "fields": "v"})
+	must(t, err)
+	const message = `{"schema":{"fields":[{"field":"after","fields":[{"type":"bytes","name":"io.debezium.data.Bits","field":"v"}]}]},` +
+		`"payload":{"op":"c","source":{"connector":"mysql"},"after":{"v":"AgE="}}}`
+	if got := changesOf(t, d, message); got != `[[258,"insert"]]` {
+		t.Error(got)
 	}
 }
 

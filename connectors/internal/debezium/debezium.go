@@ -117,7 +117,9 @@ func row(envelope map[string]any, of *Type, name string) (map[string]any, error)
 		return nil, fmt.Errorf("its field %s is no object: only the events of relational databases are supported", name)
 	}
 	if of != nil {
-		if _, err := of.fields[name].convert(columns); err != nil {
+		source, _ := envelope["source"].(map[string]any)
+		connector, _ := source["connector"].(string)
+		if _, err := of.fields[name].convert(columns, connector); err != nil {
 			return nil, err
 		}
 	}

@@ -5,10 +5,13 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"math/big"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"github.com/gstorm/gstorm/connectors/internal/convert"
 	"github.com/gstorm/gstorm/connectors/internal/schema"
 )
 
@@ -17,6 +20,7 @@ type Type struct {
 	name   string // of a logical type, such as io.debezium.time.Date
 	binary bool
 	scale  int64
+	length int64            // of bits
 	fields map[string]*Type // of a struct
 	items  *Type            // of an array
 }
@@ -56,6 +60,9 @@ func objectType(node map[string]any, defined map[string]*Type) *Type {
 		if scale, is := parameters["scale"].(string); is {
 			t.scale, _ = strconv.ParseInt(scale, 10, 32) // Connect writes it, and has parsed it
 		}
+		if length, is := parameters["length"].(string); is {
+			t.length, _ = strconv.ParseInt(length, 10, 32) // 0: unknown
+		}
 	}
 	if name, is := node["name"].(string); is && node["type"] == "record" {
 		defined[name[strings.LastIndex(name, ".")+1:]] = t
@@ -79,6 +86,7 @@ func objectType(node map[string]any, defined map[string]*Type) *Type {
 const (
 	decimal         = "org.apache.kafka.connect.data.Decimal"
 	variableDecimal = "io.debezium.data.VariableScaleDecimal"
+	bits            = "io.debezium.data.Bits"
 	clock           = "15:04:05.999999999"
 	local           = time.DateOnly + "T" + clock
 	day             = 24 * time.Hour
@@ -101,9 +109,12 @@ var times = map[string]struct {
 	"io.debezium.time.NanoTimestamp":          {time.Nanosecond, local},
 }
 
+// durations are the logical types of intervals, with the decimals of a second that their unit is.
+var durations = map[string]int32{"io.debezium.time.MicroDuration": 6, "io.debezium.time.NanoDuration": 9}
+
 // convert returns a value with its decimals as numbers and its times as text. It changes lists and objects in place. What the format has converted
-// already stays as it is.
-func (t *Type) convert(value any) (_ any, err error) {
+// already stays as it is. connector is the name of the one that has sent it.
+func (t *Type) convert(value any, connector string) (_ any, err error) {
 	if t == nil || value == nil || unavailable(value) {
 		return value, nil
 	}
@@ -114,23 +125,28 @@ func (t *Type) convert(value any) (_ any, err error) {
 			return decimalOf(v["value"], scale)
 		}
 		for name, inner := range v {
-			if v[name], err = t.fields[name].convert(inner); err != nil {
+			if v[name], err = t.fields[name].convert(inner, connector); err != nil {
 				return nil, fmt.Errorf("column %s: %w", name, err)
 			}
 		}
 	case []any:
 		for i := range v {
-			if v[i], err = t.items.convert(v[i]); err != nil {
+			if v[i], err = t.items.convert(v[i], connector); err != nil {
 				return nil, err
 			}
 		}
 	case string, []byte:
 		if t.name == decimal {
 			return decimalOf(v, t.scale)
+		} else if t.name == bits {
+			return t.bitsOf(v, connector)
 		} else if t.binary {
 			return binary(v)
 		}
 	default:
+		if decimals, isDuration := durations[t.name]; isDuration {
+			return durationText(v, decimals)
+		}
 		if kind, isTime := times[t.name]; isTime {
 			if n, ok := integer(v); ok {
 				return timeText(n, kind.unit, kind.layout), nil
@@ -163,6 +179,39 @@ func timeText(n int64, unit time.Duration, layout string) string {
 		return "-infinity"
 	}
 	return t.Format(layout)
+}
+
+// durationText returns a duration in ISO 8601. Old versions of Debezium send it as a float.
+func durationText(count any, decimals int32) (any, error) {
+	seconds, ok := convert.Decimal(count)
+	if !ok {
+		return nil, errors.New("its schema says duration, but it is no number")
+	}
+	seconds.Exponent -= decimals
+	seconds.Reduce(seconds)
+	return "PT" + seconds.Text('f') + "S", nil
+}
+
+// mostBits is the length up to which bits are padded with zeros. Debezium gives the largest integer for a column without a length.
+const mostBits = 1 << 16
+
+// bitsOf returns bits, which come with the lowest byte first, as the spout for the same database has them: a number for MySQL, and otherwise a
+// string of 0 and 1.
+func (t *Type) bitsOf(value any, connector string) (any, error) {
+	data, err := binary(value)
+	if err != nil {
+		return nil, err
+	}
+	data = slices.Clone(data)
+	slices.Reverse(data)
+	n := new(big.Int).SetBytes(data)
+	switch {
+	case connector == "mysql" || connector == "mariadb":
+		return json.Number(n.String()), nil
+	case t.length <= mostBits:
+		return fmt.Sprintf("%0*b", int(t.length), n), nil
+	}
+	return n.Text(2), nil
 }
 
 func decimalOf(value any, scale int64) (any, error) {
