@@ -1,9 +1,13 @@
 package eval
 
 import (
+	"cmp"
 	"fmt"
+	"regexp"
+	"slices"
 	"strings"
 	"time"
+	"unicode"
 
 	"github.com/gstorm/gstorm/internal/sql/value"
 )
@@ -34,7 +38,22 @@ var units = map[byte]int64{'S': 1, 's': value.Second, 'm': value.Minute, 'H': va
 type formatPart struct{ letters, text string }
 
 func newTimeFormat(pattern string) timeFormat {
-	f := timeFormat{pattern: pattern, unit: value.Day}
+	f := timeFormat{pattern: pattern, parts: asMeant(splitFormat(pattern)), unit: value.Day}
+	if letters := unsupported(f.parts, pattern); letters != "" {
+		if java := javaSpelling(pattern); java != "" {
+			value.Fail("%s in the format %s is not supported: formats are Java's, so write %s", letters, value.Show(pattern), value.Show(java))
+		}
+		value.Fail("%s in the format %s is not supported: formats are Java's, such as '%s'", letters, value.Show(pattern), usualFormat)
+	}
+	for _, part := range f.parts {
+		if part.letters != "" && units[part.letters[0]] > 0 {
+			f.unit = min(f.unit, units[part.letters[0]])
+		}
+	}
+	return f
+}
+
+func splitFormat(pattern string) (parts []formatPart) {
 	for rest := pattern; rest != ""; {
 		var part formatPart
 		switch c := rest[0]; {
@@ -44,18 +63,84 @@ func newTimeFormat(pattern string) timeFormat {
 			}
 		case c|0x20 >= 'a' && c|0x20 <= 'z' || c == '%':
 			after := strings.TrimLeft(rest, rest[:1])
-			if part.letters, rest = rest[:len(rest)-len(after)], after; layouts[part.letters] == "" && !isWeek(part.letters, pattern) {
-				value.Fail("%s in the format %s is not supported: formats are Java's, such as '%s'", part.letters, value.Show(pattern), usualFormat)
-			}
-			if unit := units[c]; unit > 0 {
-				f.unit = min(f.unit, unit)
-			}
+			part.letters, rest = rest[:len(rest)-len(after)], after
 		default:
 			part.text, rest = rest[:1], rest[1:]
 		}
-		f.parts = append(f.parts, part)
+		parts = append(parts, part)
 	}
-	return f
+	return parts
+}
+
+// unsupported returns the first letters that stand for nothing; "": there are none.
+func unsupported(parts []formatPart, pattern string) string {
+	for _, part := range parts {
+		if part.letters != "" && layouts[part.letters] == "" && !isWeek(part.letters, pattern) {
+			return part.letters
+		}
+	}
+	return ""
+}
+
+// asMeant corrects the letters that Java would misread in a pattern of PostgreSQL, in which case does not matter: the month in dd.mm.yyyy, and
+// the minutes and seconds in HH:MM:SS. It also drops the number in HH24.
+func asMeant(given []formatPart) (parts []formatPart) {
+	var fields []int // the positions of the parts with letters
+	for i := 0; i < len(given); i++ {
+		part := given[i]
+		if strings.EqualFold(part.letters, "HH") && i+2 < len(given) {
+			if hours := postgresLetters["HH"+given[i+1].text+given[i+2].text]; hours != "" {
+				part.letters = hours
+				i += 2
+			}
+		}
+		if part.letters != "" {
+			fields = append(fields, len(parts))
+		}
+		parts = append(parts, part)
+	}
+	is := func(field int, letters string) bool {
+		return field >= 0 && field < len(fields) && strings.Contains(letters, parts[fields[field]].letters[:1])
+	}
+	has := func(letter byte) bool {
+		return slices.ContainsFunc(parts, func(part formatPart) bool { return part.letters != "" && part.letters[0] == letter })
+	}
+	for i, at := range fields {
+		switch letters := &parts[at].letters; {
+		case is(i, "m") && (is(i-1, "yd") || is(i+1, "yd")) && !is(i-1, "Hh") && !is(i+1, "s") && (!has('M') || is(i-1, "yd") && is(i+1, "yd")):
+			*letters = strings.ToUpper(*letters)
+		case *letters == "MM" && is(i-1, "Hh") && (parts[at-1].text == ":" || is(i+1, "sS")):
+			*letters = "mm"
+		case *letters == "SS" && is(i-1, "m") && !has('s'):
+			*letters = "ss"
+		}
+	}
+	return parts
+}
+
+// postgresLetters has Java's letters for those of PostgreSQL's patterns, in upper case.
+var postgresLetters = map[string]string{
+	"YYYY": "yyyy", "YY": "yy", "MONTH": "MMMM", "MON": "MMM", "DD": "dd", "DAY": "EEEE", "DY": "EEE", "HH24": "HH", "HH12": "hh", "MI": "mm",
+	"MS": "SSS", "FF3": "SSS", "US": "SSSSSS", "FF6": "SSSSSS", "AM": "a", "PM": "a", "TZH:TZM": "XXX", "OF": "XXX", `"T"`: "'T'",
+}
+
+var postgresWord = regexp.MustCompile(`(?i)YYYY|YY|MONTH|MON|MM|DD|DAY|DY|HH24|HH12|MI|MS|FF[36]|US|[AP]M|TZH:TZM|OF|"T"`)
+
+// javaSpelling returns the pattern that means what one of PostgreSQL does; "": there is none.
+func javaSpelling(pattern string) string {
+	java := postgresWord.ReplaceAllStringFunc(pattern, func(word string) string { return cmp.Or(postgresLetters[strings.ToUpper(word)], word) })
+	parts := asMeant(splitFormat(java))
+	if unsupported(parts, java) != "" {
+		return ""
+	}
+	var text strings.Builder
+	for _, part := range parts {
+		if strings.ContainsFunc(part.text, unicode.IsLetter) {
+			part.text = "'" + part.text + "'"
+		}
+		text.WriteString(part.letters + part.text)
+	}
+	return text.String()
 }
 
 func (f timeFormat) format(t time.Time) string {
