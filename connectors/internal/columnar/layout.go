@@ -172,6 +172,9 @@ func (l *Layout) appendDirectory(path []byte, row []any) []byte {
 			if v == "" && c.Type.Kind != value.Text {
 				v = nil
 			}
+			if v != nil && c.Type.Kind == value.Integer {
+				v = wholeNumber(v, &c.Type)
+			}
 			switch v = value.Cast(v, &c.Type); {
 			case v == nil:
 				path = append(path, nullPartition...)

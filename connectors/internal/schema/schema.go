@@ -53,3 +53,26 @@ type Partial interface {
 	// Usable returns an error if Append fails for every value.
 	Usable() error
 }
+
+// Typed is a Schema that knows the types of its fields.
+type Typed interface {
+	Schema
+	// Types returns the type of each field in SQL's spelling; "": it has none.
+	Types() map[string]string
+}
+
+// ArrayOf returns the type of arrays for Typed; "" if their elements have none.
+func ArrayOf(element string) string {
+	if element == "" {
+		return ""
+	}
+	return "ARRAY<" + element + ">"
+}
+
+// MapOf is ArrayOf for maps.
+func MapOf(member string) string {
+	if member == "" {
+		return ""
+	}
+	return "MAP<STRING, " + member + ">"
+}
