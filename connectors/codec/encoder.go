@@ -32,7 +32,7 @@ func cellOptions() []catalog.Option {
 	return []catalog.Option{
 		{Name: "fields", Type: catalog.Texts, Doc: "write only these fields, in this order"},
 		{Name: "separator", Type: catalog.Text, Doc: "with `format: csv`: the delimiter, a character or `tab`; without it, a comma. A spreadsheet expects the one of your language, which may be `;`"},
-		{Name: "formulas", Type: catalog.Truth, Default: false, Doc: "with `format: csv`: write strings such as `=1+1` as they are, for programs. Otherwise they get an apostrophe in front, because a spreadsheet would run them"},
+		{Name: "formulas", Type: catalog.Truth, Default: false, Doc: "with `format: csv`: write strings and names such as `=1+1` as they are, for programs. Otherwise they get an apostrophe in front, because a spreadsheet would run them; spouts remove it"},
 	}
 }
 

@@ -305,7 +305,7 @@ func TestTextsAreNoFormulas(t *testing.T) {
 	}
 	dir := t.TempDir()
 	sinkCSV(t, dir, nil, tuples...)
-	want := "a\n'=1+1\n'+1-2\n'@sum(a1)\n'-x\n'\t=1\n-5\n-5\na=b\n'=x\n\"\"\n\"\"\n\" x\"\n"
+	want := "a\n'=1+1\n'+1-2\n'@sum(a1)\n'-x\n'\t=1\n-5\n-5\na=b\n''=x\n\"\"\n\"\"\n\" x\"\n"
 	if diff := cmp.Diff(want, contents(t, dir)["a.csv"]); diff != "" {
 		t.Error(diff)
 	}
@@ -313,5 +313,26 @@ func TestTextsAreNoFormulas(t *testing.T) {
 	sinkCSV(t, dir, map[string]any{"formulas": true}, tuples[0])
 	if got := contents(t, dir)["a.csv"]; got != "a\n=1+1\n" {
 		t.Errorf("%q", got)
+	}
+}
+
+func TestTextsReadBackUnchanged(t *testing.T) {
+	var tuples []*gstorm.Tuple
+	var want []string
+	for _, text := range []string{"+49 30 1234", "@ann", "'@ann", "''=1", "'tis", "'", "'-5", "-9.50", "-inf", "=a,b"} {
+		tuples = append(tuples, connectortest.Tuple(gstorm.Fields{"=a", "n"}, text, 1))
+		want = append(want, `[{"=a":"`+text+`","n":"1"}]`)
+	}
+	for _, formulas := range []bool{false, true} {
+		dir := t.TempDir()
+		sinkCSV(t, dir, map[string]any{"formulas": formulas}, tuples...)
+		written := contents(t, dir)["a.csv"]
+		if !formulas && (!strings.HasPrefix(written, "'=a,n\n") || !strings.Contains(written, "\n-9.50,1\n'-inf,1\n")) {
+			t.Errorf("a spreadsheet gets %q", written)
+		}
+		got, losses := outcome(t, "csv", written, map[string]any{"formulas": formulas})
+		if diff := cmp.Diff(want, got); diff != "" || losses != nil {
+			t.Errorf("%q %s", losses, diff)
+		}
 	}
 }

@@ -13,6 +13,7 @@ var errOpen = errors.New("a quote is opened, but never closed; quotes within a c
 type cells struct {
 	separator string
 	quotes    bool
+	formulas  bool // apostrophes before formulas stay
 	found     []string
 	next      int // where the next cell begins in the text
 }
@@ -26,7 +27,7 @@ func (c *cells) divide(text string) error {
 			if !closed {
 				return errOpen
 			}
-			c.found = append(c.found, cell)
+			c.add(cell)
 			begin += size
 			begin += leadingSpaces(text[begin:])
 			if begin == len(text) {
@@ -40,12 +41,19 @@ func (c *cells) divide(text string) error {
 		}
 		size := strings.Index(text[begin:], c.separator)
 		if size < 0 {
-			c.found = append(c.found, strings.TrimRight(text[begin:], " "))
+			c.add(strings.TrimRight(text[begin:], " "))
 			return nil
 		}
-		c.found = append(c.found, strings.TrimRight(text[begin:begin+size], " "))
+		c.add(strings.TrimRight(text[begin:begin+size], " "))
 		c.next = begin + size + len(c.separator)
 	}
+}
+
+func (c *cells) add(cell string) {
+	if cell != "" && cell[0] == '\'' && !c.formulas {
+		cell = unguarded(cell)
+	}
+	c.found = append(c.found, cell)
 }
 
 func leadingSpaces(text string) int {

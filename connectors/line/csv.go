@@ -33,6 +33,7 @@ func TableOptions() []catalog.Option {
 		{Name: "header", Type: catalog.Truth, Default: true, Doc: "the first row has the names of the columns; otherwise `fields` has all of them, in order"},
 		{Name: "separator", Type: catalog.Text, Doc: "the delimiter: a character, several, or `tab`; without it, comma, semicolon, tab or `|`, whichever fits the header"},
 		{Name: "quotes", Type: catalog.Truth, Default: true, Doc: "cells can be in double quotes; with `false`, quotes are part of their text"},
+		{Name: "formulas", Type: catalog.Truth, Default: false, Doc: "keep the apostrophe in cells such as `'=1+1` and `'+49 30`. Otherwise it is removed, because sinks add it so that spreadsheets run no formula"},
 		{Name: "numbers", Type: catalog.Texts, Doc: "columns that have numbers; an empty cell gives null. All other columns are text, so that `007` stays as it is"},
 		{Name: "decimal", Type: catalog.Text, Choices: []string{point, comma}, Doc: "decimal sign of `numbers`; without it, `12,5` and `1.234,5` are understood too, but `1.234` is an error, because it can mean two numbers"},
 		{Name: "dates", Type: catalog.Texts, Doc: "columns that have dates, with or without a time. They are emitted in ISO 8601, such as `2026-12-31` or `2026-12-31T23:59:00`, and in UTC if they name a time zone; an empty cell gives null"},
@@ -60,6 +61,7 @@ type columns struct {
 	header    bool
 	separator string // empty: the one that fits
 	quotes    bool
+	formulas  bool
 	converted map[string]conversion // by the simple names of columns; the others are text
 	unnamed   []column              // of tables without a header
 }
@@ -70,7 +72,7 @@ type conversion func(cell string) (any, error)
 // OfCSV returns the limits for tables in CSV, with the values of CSVOptions.
 func (l Limits) OfCSV(v catalog.Values) (Limits, error) {
 	c := &columns{
-		fields: v.Texts("fields"), header: v.Bool("header"), quotes: v.Bool("quotes"), converted: map[string]conversion{},
+		fields: v.Texts("fields"), header: v.Bool("header"), quotes: v.Bool("quotes"), formulas: v.Bool("formulas"), converted: map[string]conversion{},
 	}
 	var errs []error
 	if v.Has("separator") {

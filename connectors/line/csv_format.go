@@ -37,10 +37,7 @@ func (f CSVFormat) Append(row []byte, t *gstorm.Tuple, fields []string) ([]byte,
 		case nil:
 			row = f.cell(row, "", len(values) == 1)
 		case string:
-			if !f.formulas && isFormula(value) {
-				value = "'" + value
-			}
-			row = f.cell(row, value, len(values) == 1)
+			row = f.cell(row, f.guarded(value), len(values) == 1)
 		default:
 			text, err := AppendJSON(nil, value)
 			if err != nil {
@@ -61,7 +58,7 @@ func (f CSVFormat) AppendHeader(row []byte, t *gstorm.Tuple, fields []string) []
 		if i > 0 {
 			row = append(row, f.separator...)
 		}
-		row = f.cell(row, name, false)
+		row = f.cell(row, f.guarded(name), false)
 	}
 	return row
 }
@@ -76,11 +73,27 @@ func (f CSVFormat) cell(row []byte, text string, alone bool) []byte {
 	return append(row, '"')
 }
 
+// guarded returns a text with an apostrophe in front if it is a formula, or if unguarded would change it.
+func (f CSVFormat) guarded(text string) string {
+	if !f.formulas && isFormula(strings.TrimLeft(text, "'")) {
+		return "'" + text
+	}
+	return text
+}
+
+// unguarded undoes CSVFormat.guarded. Other apostrophes stay.
+func unguarded(cell string) string {
+	if strings.HasPrefix(cell, "'") && isFormula(strings.TrimLeft(cell, "'")) {
+		return cell[1:]
+	}
+	return cell
+}
+
 // isFormula reports whether a spreadsheet would run a text as a formula. It reads -5 as a number.
 func isFormula(text string) bool {
 	if strings.IndexAny(text, "=+-@\t\r\uFF1D\uFF0B\uFF0D\uFF20") != 0 { // some spreadsheets also know the wide characters
 		return false
 	}
 	_, err := strconv.ParseFloat(text, 64)
-	return err != nil
+	return err != nil || strings.ContainsFunc(text, func(c rune) bool { return !strings.ContainsRune("0123456789+-.eE", c) }) // Go also reads -inf
 }

@@ -48,7 +48,7 @@ type search struct {
 // last is the position in the row's text at which its last line begins. The error is errOpen if the row may go on in the next line.
 func (s *search) read(row Line, last int) (found *header, err error) {
 	for _, separator := range s.separators {
-		c := cells{separator: separator, quotes: s.quotes}
+		c := cells{separator: separator, quotes: s.quotes, formulas: s.formulas}
 		if last > 0 && !errors.Is(c.divide(row.Text[:last]), errOpen) {
 			continue // with this separator, the row has ended before
 		}

@@ -21,6 +21,7 @@ func TestSampleCSV(t *testing.T) {
 		"a|b\n1,234,567|1'234.50\n12|7\n":                               {Columns: []string{"a", "b"}, Numbers: []string{"a", "b"}, Decimal: point},
 		"blank,word,typo,house,hex\n1,1,1.5,1,12\nn/a,2,2,2a,13\nNULL,many,2..5,3b,12E3\n,3,3,4,14\n,4,4,5,15\n": {Columns: []string{"blank", "word", "typo", "house", "hex"}, Numbers: []string{"blank", "word", "typo"}, Decimal: point},
 		"zip,n\n" + strings.Repeat("10115,1\n", 5000) + "01067,n/a\n":                                            {Columns: []string{"zip", "n"}, Numbers: []string{"n"}},
+		"id,late,zip,word\n" + strings.Repeat("1,,,\n", 150) + "2,5.5,10115,a\n3,100,01067,7\n4,,,b\n":           {Columns: []string{"id", "late", "zip", "word"}, Numbers: []string{"id", "late"}, Decimal: point},
 		"only,a,header": {Columns: []string{"only", "a", "header"}},
 	} {
 		got, err := SampleCSV("table", strings.NewReader(text), 100)
@@ -28,7 +29,7 @@ func TestSampleCSV(t *testing.T) {
 			t.Errorf("%q: %v", text, err)
 			continue
 		}
-		if diff := cmp.Diff(&want, got, cmpopts.IgnoreFields(Sample{}, "Cells")); diff != "" {
+		if diff := cmp.Diff(&want, got, cmpopts.IgnoreFields(Sample{}, "Cells", "Later")); diff != "" {
 			t.Errorf("%q (-want +got):\n%s", text, diff)
 		}
 	}

@@ -185,7 +185,7 @@ func (t *table) begin(row Line, last int) (invalid Line, first bool, err error) 
 		return t.fail(row), false, nil
 	case h != nil:
 		t.header = h
-		t.cells.separator, t.cells.quotes = h.separator, t.search.quotes
+		t.cells.separator, t.cells.quotes, t.cells.formulas = h.separator, t.search.quotes, t.search.formulas
 		return Line{}, !t.search.header, nil
 	case err != nil:
 		return Line{}, false, err
