@@ -198,8 +198,8 @@ func (b *builder) spout(s sql.Stream) error {
 				return failed(at, "%v", err)
 			}
 		}
-		if len(found.Numbers) > 0 {
-			options["guess"] = slices.DeleteFunc(found.Numbers, func(name string) bool { return !slices.Contains(s.Fields, name) })
+		if len(found.Guessed) > 0 {
+			options["guess"] = slices.DeleteFunc(found.Guessed, func(name string) bool { return !slices.Contains(s.Fields, name) })
 		}
 		if found.Decimal != "" {
 			options["decimal"] = found.Decimal

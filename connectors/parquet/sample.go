@@ -2,7 +2,9 @@ package parquet
 
 import (
 	"errors"
+	"slices"
 
+	"github.com/gstorm/gstorm/connectors/internal/columnar"
 	"github.com/gstorm/gstorm/internal/sql/sample"
 )
 
@@ -21,16 +23,26 @@ func look(path string, rows int) (_ *sample.File, err error) {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, file.close()) }()
-	found := &sample.File{Builtin: "parquet", Fields: file.Fields(), Samples: map[string]any{}}
+	found := &sample.File{Builtin: "parquet", Fields: file.Fields()}
+	values := map[string][]any{}
 	for range rows {
 		row, err := file.Next()
 		if err != nil {
 			break // the end, or what the spout reports
 		}
 		for name, v := range row[0].(map[string]any) {
-			if found.Samples[name] == nil {
-				found.Samples[name] = v
-			}
+			values[name] = append(values[name], v)
+		}
+	}
+	found.Describe(values)
+	for name, declared := range storedTypes(names) {
+		if slices.Contains([]string{"DATE", "TIME", "TIMESTAMP"}, declared) { // the values of other types show them
+			found.Types[name] = declared
+		}
+	}
+	for name, declared := range columnar.PartitionTypes(slashed(names)) {
+		if _, stored := file.Types()[name]; !stored && declared != "STRING" {
+			found.Types[name] = declared
 		}
 	}
 	return found, nil

@@ -9,6 +9,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/catalog"
+	"github.com/gstorm/gstorm/internal/spill"
 	"github.com/gstorm/gstorm/internal/sql/operator"
 	"github.com/gstorm/gstorm/internal/sql/planner"
 	"github.com/gstorm/gstorm/internal/sql/value"
@@ -30,6 +31,7 @@ func Definitions() []catalog.Definition {
 		Details: "gstorm makes one of each query in [a script](docs/guides/sql.md). Its inputs are the tables of the query, in the order in which it names them. It has one task.",
 		Options: []catalog.Option{
 			{Name: "sql", Type: catalog.Texts, Required: true, Doc: "the declarations of the tables and views, then the query"},
+			{Name: retypedOption, Type: catalog.Texts, Doc: "the statements of `sql` with other types for the columns of undeclared files. They are run instead, unless there is state of those in `sql`"},
 			{Name: "stage", Type: catalog.Integer, Doc: "run only the part before this call of a user's function, counted from 1; without it, the part after the last"},
 		},
 		Streams: []catalog.Stream{
@@ -49,6 +51,15 @@ func makeQuery(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) {
 	if err != nil {
 		return catalog.Made{}, fmt.Errorf("option sql: %w", err)
 	}
+	var former []string
+	format := ""
+	if v.Has(retypedOption) {
+		former, statements = statements, v.Texts(retypedOption)
+		format = retypedFormat(statements)
+		if p, err = replan(statements); err != nil {
+			return catalog.Made{}, fmt.Errorf("option %s: %w", retypedOption, err)
+		}
+	}
 	if v.Int("stage") >= len(p.Stages) {
 		return catalog.Made{}, fmt.Errorf("option stage: the query has %d calls of functions", len(p.Stages)-1)
 	}
@@ -67,7 +78,7 @@ func makeQuery(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) {
 		own, _ := replan(statements) // it has worked above
 		q := &query{plan: own, stage: own.Stages[number]}
 		if q.flow = operator.NewFlow(q.stage.Root, own.Store, own.Context); stage.Stateful() {
-			return &keeper{query: q, late: late.Tuples{After: "its window, join or sort had passed it"}}
+			return &keeper{query: q, former: former, format: format, late: late.Tuples{After: "its window, join or sort had passed it"}}
 		}
 		return q
 	}}
@@ -244,6 +255,11 @@ type keeper struct {
 	*query
 	late   late.Tuples
 	latest time.Time // the highest event time so far
+
+	former       []string // the statements for state of stateFormat; nil: the plan is theirs
+	format       string   // of the stored keys, in JSON; "": stateFormat
+	disk         *spill.Disk
+	checkpointed bool
 }
 
 // Open implements gstorm.Opener.

@@ -76,19 +76,20 @@ type compiler struct {
 	env     Environment
 	sources map[*planner.Table]gstorm.Input // of the tables that have a component
 	files   map[*planner.Table]*file        // of those without a declaration
+	former  bool                            // see file
 	unnamed int
 	begin   int // the offset after Environment.Before
 }
 
-// Compile makes the components of a script. The error is a gstorm.Problems with the first problem.
-func Compile(text string, env Environment) (*Job, error) {
+// compile is Compile with the former or the current types of files. It returns the compiler also with an error.
+func compile(text string, env Environment, former bool) (*compiler, error) {
 	before := ""
 	for _, statement := range env.Before {
 		before += statement + "\n;\n"
 	}
 	text = before + text
 	env.At.Line = max(env.At.Line, 1)
-	c := &compiler{script: newScript(text), begin: len(before), Job: &Job{}, env: env, sources: map[*planner.Table]gstorm.Input{}, files: map[*planner.Table]*file{}}
+	c := &compiler{script: newScript(text), begin: len(before), Job: &Job{}, env: env, former: former, sources: map[*planner.Table]gstorm.Input{}, files: map[*planner.Table]*file{}}
 	c.catalog.Find = c.find
 	c.addFunctions()
 	statements, err := syntax.Parse(text)
@@ -100,9 +101,9 @@ func Compile(text string, env Environment) (*Job, error) {
 		})
 	}
 	if mistake, is := errors.AsType[*syntax.Error](err); is {
-		return nil, gstorm.Problems{c.problem(gstorm.Error, mistake.At, mistake.Message)}
+		return c, gstorm.Problems{c.problem(gstorm.Error, mistake.At, mistake.Message)}
 	}
-	return c.Job, nil
+	return c, nil
 }
 
 // problem returns a message about an offset. It has a line and a column unless it is in Environment.Before.
@@ -315,9 +316,9 @@ func (c *compiler) find(f *syntax.From) *planner.Table {
 		if err != nil {
 			syntax.Fail(f.At, "%s can't be read: %v", f.File, err)
 		}
-		c.files[t] = &file{found, c.env.path(f.File, false)}
+		c.files[t] = &file{found, c.env.path(f.File, false), c.former}
 		for _, column := range found.Fields {
-			columns = append(columns, syntax.Quote(column)+" "+c.files[t].declaration(column).String())
+			columns = append(columns, syntax.Quote(column)+" "+c.files[t].declaration(column))
 		}
 	} else if columns = c.stream(t, name, f.At); columns == nil {
 		return nil

@@ -169,8 +169,8 @@ func (c *compiler) addSpout(t *planner.Table) (id string) {
 	if file := c.files[t]; file != nil {
 		id, _, _ = strings.Cut(filepath.Base(id), ".")
 		builtin, o = file.Builtin, options{"path": file.path}
-		if len(file.Numbers) > 0 {
-			o["guess"] = file.Numbers
+		if len(file.Guessed) > 0 {
+			o["guess"] = file.Guessed
 		}
 		if file.Decimal != "" {
 			o["decimal"] = file.Decimal

@@ -34,5 +34,5 @@ func IsStandard(text string) (standard bool) {
 // TimeColumns returns the columns of a file without a declaration that have the type TIMESTAMP, sorted.
 func TimeColumns(found *sample.File) []string {
 	f := file{File: found}
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(found.Samples)), func(column string) bool { return f.declaration(column) != value.TimestampKind })
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(found.Samples)), func(column string) bool { return f.declaration(column) != value.TimestampKind.String() })
 }

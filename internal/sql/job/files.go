@@ -1,9 +1,10 @@
 package job
 
 import (
+	"cmp"
 	"os"
 	"path/filepath"
-	"regexp"
+	"slices"
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/sql/sample"
@@ -36,16 +37,23 @@ func exists(pattern string) bool {
 // file is a file without a declaration.
 type file struct {
 	*sample.File
-	path string
+	path   string
+	former bool // the columns have the types of their first values
 }
 
-// timestamp matches the beginning of a time in ISO 8601.
-var timestamp = regexp.MustCompile(`^\d{4}-\d\d-\d\d[T ]\d\d:\d\d`)
-
-// declaration returns the type of a column in CREATE TABLE. Values have their own types, except for times.
-func (f *file) declaration(column string) value.Kind {
-	if text, _ := f.Samples[column].(string); timestamp.MatchString(text) {
-		return value.TimestampKind
+// declaration returns the type of a column in CREATE TABLE. Values have their own types, unless they are strings that stand for others.
+func (f *file) declaration(column string) string {
+	switch {
+	case !f.former:
+		return cmp.Or(f.Types[column], value.Any.String())
+	case sample.BeginsAsTime(f.First[column]):
+		return value.TimestampKind.String()
 	}
-	return value.Any
+	return value.Any.String()
+}
+
+// isRetyped reports whether a column has another type than its first value would give it.
+func (f *file) isRetyped() bool {
+	former := file{File: f.File, former: true}
+	return slices.ContainsFunc(f.Fields, func(column string) bool { return f.declaration(column) != former.declaration(column) })
 }

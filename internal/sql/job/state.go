@@ -1,6 +1,7 @@
 package job
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -15,6 +16,8 @@ import (
 // stateFormat is the first element of each stored key; see spec/sql.md.
 const stateFormat = 1
 
+func (k *keeper) storedFormat() string { return cmp.Or(k.format, strconv.Itoa(stateFormat)) }
+
 // SaveState implements gstorm.Keeper.
 func (k *keeper) SaveState(put func(key string, value json.RawMessage)) error {
 	if rest := k.SaveStateLater(put); rest != nil {
@@ -27,7 +30,7 @@ func (k *keeper) SaveState(put func(key string, value json.RawMessage)) error {
 
 // SaveStateLater is SaveState for the entries that may still change in place, and returns the others; nil: there are none.
 func (k *keeper) SaveStateLater(put func(key string, value json.RawMessage)) iter.Seq2[string, json.RawMessage] {
-	var e entryEncoder
+	e := entryEncoder{format: k.storedFormat()}
 	rest := k.flow.Changes(func(table int, key string, row []byte) { put(e.encode(table, key, row)) })
 	if len(rest) == 0 {
 		return nil
@@ -43,6 +46,7 @@ func (k *keeper) SaveStateLater(put func(key string, value json.RawMessage)) ite
 
 // entryEncoder makes the keys and values of a checkpoint, which frees them together.
 type entryEncoder struct {
+	format string
 	memory box.Slab[byte]
 	name   []byte
 }
@@ -52,16 +56,25 @@ func (e *entryEncoder) encode(table int, key string, row []byte) (_ string, stor
 	if row != nil {
 		stored = base64text.Append(e.memory.Take(base64text.Len(len(row)), block)[:0], row)
 	}
-	e.name = strconv.AppendInt(append(e.name[:0], '[', '0'+stateFormat, ','), int64(table), 10)
+	e.name = append(append(e.name[:0], '['), e.format...)
+	e.name = strconv.AppendInt(append(e.name, ','), int64(table), 10)
 	e.name = append(base64text.Append(append(e.name, ','), box.Bytes(key)), ']')
 	return box.String(e.memory.Take(len(e.name), block), e.name), stored
 }
 
 // RestoreState implements gstorm.Keeper.
 func (k *keeper) RestoreState(key string, stored json.RawMessage) error {
-	var format, table int
+	var format json.RawMessage
+	var table int
 	var name, content []byte
-	if err := errors.Join(json.Unmarshal([]byte(key), &[]any{&format, &table, &name}), json.Unmarshal(stored, &content)); err != nil || format != stateFormat {
+	err := errors.Join(json.Unmarshal([]byte(key), &[]any{&format, &table, &name}), json.Unmarshal(stored, &content))
+	if k.former != nil && string(format) == strconv.Itoa(stateFormat) {
+		k.useFormerTypes()
+	}
+	if err == nil && len(format) > 0 && format[0] == '"' && string(format) != k.storedFormat() {
+		return errors.New("the columns of an undeclared file have other types than when the query's state was stored: start with empty state, and declare them with CREATE TABLE")
+	}
+	if err != nil || string(format) != k.storedFormat() {
 		return fmt.Errorf("the stored value of %.100s is not of the format %d of SQL's state: has a later gstorm written it?", key, stateFormat)
 	}
 	if !k.flow.Restore(table, string(name), content) {
@@ -71,7 +84,10 @@ func (k *keeper) RestoreState(key string, stored json.RawMessage) error {
 }
 
 // SpillTo implements spill.Keeper.
-func (k *keeper) SpillTo(d *spill.Disk, checkpointed bool) { k.plan.Store.SpillTo(d, checkpointed) }
+func (k *keeper) SpillTo(d *spill.Disk, checkpointed bool) {
+	k.disk, k.checkpointed = d, checkpointed
+	k.plan.Store.SpillTo(d, checkpointed)
+}
 
 // Resident implements spill.Holder.
 func (k *keeper) Resident() (all, pending int64) { return k.plan.Store.Resident() }

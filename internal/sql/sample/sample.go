@@ -21,9 +21,14 @@ import (
 type File struct {
 	Builtin string
 	Fields  []string
-	Samples map[string]any // the first value of each field that is not null; of Numbers, the first with a comma, if any
-	Numbers []string       // of a table: columns that have numbers, as in line.Sample
-	Decimal string         // of a table: value of the option decimal; "": it is not needed
+	Samples map[string]any // the first value of each field that is not null, nor empty if there is another; of Numbers, the first with a comma, if any
+	// Types has the type of each column whose values do not show it themselves, in SQL's spelling.
+	Types map[string]string
+	// First has the first value of each field that is not null, in the first file. State of queries may have been stored with the types of these.
+	First   map[string]any
+	Guessed []string // of a table: value of the option guess. These are Numbers, and the other columns in which an empty cell is null
+	Numbers []string // of a table: columns that have numbers, as in line.Sample
+	Decimal string   // of a table: value of the option decimal; "": it is not needed
 }
 
 // records is how many records of a file are looked at.
@@ -53,7 +58,7 @@ func IsParquet(path string) (is bool) {
 	return is || strings.EqualFold(filepath.Ext(path), ".parquet")
 }
 
-// Look reads the beginning of a file, or of the first one that a pattern fits. format is json or csv; "": its name says which, or that it is Parquet.
+// Look reads the beginning of a file, or of the first one with records that a pattern fits. format is json or csv; "": its name says which, or that it is Parquet.
 func Look(path, format string) (*File, error) {
 	if format == "" && IsParquet(path) {
 		if Parquet == nil {
@@ -67,8 +72,43 @@ func Look(path, format string) (*File, error) {
 			return nil, errors.Join(err, wrong)
 		}
 		slices.Sort(matches)
-		path = matches[0]
+		return lookAll(matches, format)
 	}
+	return lookFile(path, format)
+}
+
+// mostFiles is in how many files Look searches for records.
+const mostFiles = 100
+
+// lookAll is lookFile for the first file that has records. The fields are those of the first one that names any.
+func lookAll(paths []string, format string) (*File, error) {
+	first, err := lookFile(paths[0], format)
+	for _, path := range paths[1:min(len(paths), mostFiles)] {
+		if err != nil && !errors.Is(err, errNoObjects) && !isEmpty(paths[0]) || err == nil && len(first.Samples) > 0 {
+			break
+		}
+		next, wrong := lookFile(path, format)
+		if wrong != nil {
+			continue // the spout reports it
+		}
+		if err == nil {
+			foreign := func(column string) bool { return !slices.Contains(first.Fields, column) }
+			if slices.ContainsFunc(next.Fields, foreign) || next.Builtin != first.Builtin {
+				continue
+			}
+			next.Fields, next.First = first.Fields, first.First
+		}
+		first, err = next, nil
+	}
+	return first, err
+}
+
+func isEmpty(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && info.Size() == 0
+}
+
+func lookFile(path, format string) (*File, error) {
 	file, err := os.Open(path)
 	if err != nil {
 		return nil, err
@@ -94,13 +134,15 @@ func Look(path, format string) (*File, error) {
 	return nil, errors.New("its name ends with none of .json, .jsonl, .ndjson, .csv, .tsv and .parquet: name a built-in spout, such as lines (path = 'app.log')")
 }
 
+var errNoObjects = errors.New("it has no objects, so its fields are not known: name them with STREAM name (field, ...) FROM 'file'")
+
 // lookJSON finds the fields of objects, in the order in which they come.
 func lookJSON(text io.Reader) (*File, error) {
 	f := &File{Builtin: "json_lines"}
 	limited := &io.LimitedReader{R: text, N: sampleBytes}
 	d := json.NewDecoder(limited)
 	d.UseNumber()
-	samples := map[string]any{}
+	values := map[string][]any{}
 	var wrong error // behind an invalid record the fields are those found so far: the spout reports it
 	objects := 0
 	for name := ""; objects < records; {
@@ -126,9 +168,7 @@ func lookJSON(text io.Reader) (*File, error) {
 		if !slices.Contains(f.Fields, name) {
 			f.Fields = append(f.Fields, name)
 		}
-		if samples[name] == nil {
-			samples[name] = value
-		}
+		values[name] = append(values[name], value)
 	}
 	if limited.N == 0 && objects <= 1 {
 		return nil, fmt.Errorf("its first record has more than %d bytes: name a spout with a higher limit, as in STREAM name (field, ...) FROM json_lines (path = 'file', max_line_bytes = '64MB')", sampleBytes)
@@ -137,9 +177,9 @@ func lookJSON(text io.Reader) (*File, error) {
 		return nil, wrong
 	}
 	if len(f.Fields) == 0 {
-		return nil, errors.New("it has no objects, so its fields are not known: name them with STREAM name (field, ...) FROM 'file'")
+		return nil, errNoObjects
 	}
-	f.Samples = samples
+	f.Describe(values)
 	return f, nil
 }
 
@@ -150,14 +190,23 @@ func lookCSV(path string, text io.Reader) (*File, error) {
 		return nil, err
 	}
 	f := &File{Builtin: "csv", Fields: table.Columns, Numbers: table.Numbers, Decimal: table.Decimal}
-	samples := map[string]any{}
+	f.Samples, f.Types = map[string]any{}, map[string]string{}
 	for column, cells := range table.Cells {
-		samples[column] = cells[0]
+		f.Samples[column] = cells[0]
 		if i := slices.IndexFunc(cells, hasComma); i >= 0 && slices.Contains(f.Numbers, column) {
-			samples[column] = cells[i]
+			f.Samples[column] = cells[i]
 		}
 	}
-	f.Samples = samples
+	f.First = f.Samples
+	for _, column := range f.Fields {
+		cells := table.Values(column)
+		if hasTimes(cells) {
+			f.Types[column] = timestampType
+		}
+		if len(cells) == 0 || hasDates(cells) || slices.Contains(f.Numbers, column) {
+			f.Guessed = append(f.Guessed, column)
+		}
+	}
 	return f, nil
 }
 

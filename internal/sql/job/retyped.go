@@ -1,0 +1,74 @@
+package job
+
+import (
+	"fmt"
+	"hash/crc32"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/gstorm/gstorm/internal/sql/operator"
+	"github.com/gstorm/gstorm/internal/sql/planner"
+)
+
+// This file keeps the queries and the state of scripts valid whose files got the types of their first values; see spec/sql.md.
+
+// retypedOption has the statements of a query with the current types of its files. The option sql, by whose hash state is matched, has the former ones.
+const retypedOption = "retyped"
+
+// Compile makes the components of a script. The error is a gstorm.Problems with the first problem.
+func Compile(text string, env Environment) (*Job, error) {
+	current, err := compile(text, env, false)
+	if !slices.ContainsFunc(slices.Collect(maps.Values(current.files)), (*file).isRetyped) {
+		return current.result(err)
+	}
+	former, wrong := compile(text, env, true)
+	switch {
+	case wrong != nil:
+		return current.result(err)
+	case err != nil || slices.ContainsFunc(current.Results, passesRowsToState):
+		return former.Job, nil
+	}
+	for _, c := range current.Components {
+		statements, isQuery := c.Implementation.Options["sql"].([]string)
+		before := former.component(c.ID)
+		if !isQuery || before == nil {
+			continue
+		}
+		if matched, _ := before.Implementation.Options["sql"].([]string); !slices.Equal(matched, statements) {
+			c.Implementation.Options["sql"], c.Implementation.Options[retypedOption] = matched, statements
+		}
+	}
+	return current.Job, nil
+}
+
+func (c *compiler) result(err error) (*Job, error) {
+	if err != nil {
+		return nil, err
+	}
+	return c.Job, nil
+}
+
+// passesRowsToState reports whether a query has several stages and state. One stage can't return to the former types without the others.
+func passesRowsToState(r Result) bool {
+	return len(r.Plan.Stages) > 1 && slices.ContainsFunc(r.Plan.Stages, (*planner.Stage).Stateful)
+}
+
+// retypedFormat returns what the stored keys of a retyped query have in place of stateFormat. It changes with the types.
+func retypedFormat(statements []string) string {
+	return fmt.Sprintf(`"%08x"`, crc32.ChecksumIEEE([]byte(strings.Join(statements, "\n"))))
+}
+
+// useFormerTypes replaces the plan before any state is restored.
+func (k *keeper) useFormerTypes() {
+	k.plan, _ = replan(k.former) // makeQuery has checked it
+	k.stage = k.plan.Stages[0]
+	k.flow = operator.NewFlow(k.stage.Root, k.plan.Store, k.plan.Context)
+	k.former, k.format = nil, ""
+	if k.emitRow != nil {
+		k.EmitBy(k.emitRow)
+	}
+	if k.disk != nil {
+		k.SpillTo(k.disk, k.checkpointed)
+	}
+}
