@@ -17,6 +17,8 @@ type Outline struct {
 	Tells   bool              // it is a Teller
 	// Types returns the types of its output fields that derive from those of its inputs, by stream. nil: there are none.
 	Types func(inputs []Types) map[string]Types
+	// Schema returns the types of a spout's columns. It may read files, so it is only called for TypesOption. nil: the spout has none.
+	Schema func() Types
 }
 
 // Builtins returns the outline of a built-in component. Package connectors/builtin has gstorm's implementation. impl has the

@@ -41,6 +41,7 @@ func recordOptions(record string) []catalog.Option {
 
 // Decoder decodes messages and files as the options configure. All tasks of a component can share it.
 type Decoder struct {
+	options  catalog.Values
 	format   string
 	fields   gstorm.Fields // of a row
 	object   []string      // the keys that they have in objects; nil: a row has the whole value
@@ -55,7 +56,7 @@ type Decoder struct {
 
 // NewDecoder returns the decoder that the values of Options or FileOptions configure. The error joins all mistakes.
 func NewDecoder(v catalog.Values) (*Decoder, error) {
-	d := &Decoder{format: v.Text("format"), fields: v.Texts("fields"), onError: v.Text("on_error")}
+	d := &Decoder{options: v, format: v.Text("format"), fields: v.Texts("fields"), onError: v.Text("on_error")}
 	var err, wrong error
 	d.limits, err = line.NewLimits(v)
 	strict := catalog.Values{"fields": v["fields"], "on_error": "fail"}
@@ -103,6 +104,7 @@ func (d *Decoder) Fields() gstorm.Fields { return slices.Clone(d.fields) }
 // the stream errors with the fields message and error. Both also have the additional fields, which the connector fills itself.
 func (d *Decoder) Outline(additional ...string) gstorm.Outline {
 	outline := catalog.OnDefault(slices.Concat(d.fields, additional)...)
+	outline.Schema = func() gstorm.Types { return ColumnTypes(d.options) }
 	if d.onError == "emit" {
 		outline.Outputs[line.ErrorsStream] = gstorm.Stream{Fields: slices.Concat(gstorm.Fields{"message", "error"}, additional)}
 	}

@@ -45,6 +45,7 @@ func spoutDefinition() catalog.Definition {
 			if len(v.Texts("fields")) == 0 {
 				outline = catalog.OnDefault("value")
 			}
+			outline.Schema = func() gstorm.Types { return ColumnTypes(v) }
 			return catalog.Made{Outline: outline, NewSpout: func() gstorm.Spout {
 				source := &files{values: v}
 				return &spout{line.NewSpout(source, source.shape), source}

@@ -119,7 +119,7 @@ func makeMatch(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) {
 	outline.Config = gstorm.Config{gstorm.ToldTime: true}
 	outline.Keeps = b.by
 	outline.Types = func(ofInputs []gstorm.Types) map[string]gstorm.Types {
-		row := strings.TrimSuffix(strings.TrimPrefix(typed.Rows(inputs, typed.Common(ofInputs)), "ARRAY<"), ">")
+		row := typed.Row(slices.Concat(inputs...), typed.Common(ofInputs))
 		steps := gstorm.Types{}
 		for _, name := range b.textsOf(b.names) {
 			steps[name] = row

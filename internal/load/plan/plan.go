@@ -85,6 +85,7 @@ func Build(t *gstorm.Topology, name string, overrides gstorm.Config) (*Plan, err
 	}
 	p.declareKeys()
 	p.findTypedInputs()
+	p.tagJSON()
 	p.order()
 	return p, nil
 }

@@ -82,14 +82,26 @@ func (s *settling) typesInOption(c *gstorm.Component) gstorm.Types {
 }
 
 // adoptSchema makes the inferred types of a component's default stream declared ones, if its option asks for that.
-func (s *settling) adoptSchema(c *gstorm.Component) {
+func (s *settling) adoptSchema(c *gstorm.Component, outline gstorm.Outline) {
 	stream, emits := c.Outputs[gstorm.DefaultStream]
 	if !emits || option(c) != true {
 		return
+	}
+	if outline.Schema != nil {
+		own := outline.Outputs[gstorm.DefaultStream]
+		stream.Inferred = s.canonical(c, c.At, only(renamed(ofFields(outline.Schema(), own.Fields), own, stream), stream.Fields.Contains), nil)
 	}
 	if len(stream.Types)+len(stream.Inferred) == 0 && c.Implementation.Name != "sql" {
 		s.report(gstorm.Error, c, c.At, "option types is true, but the types of its fields are not known before it runs: declare them, as in {amount: DECIMAL, at: TIMESTAMP}")
 	}
 	stream.Types, stream.Inferred = merged(stream.Inferred, stream.Types), nil
 	c.Outputs[gstorm.DefaultStream] = stream
+}
+
+// ofFields returns the types of a spout's fields, given those of its columns. Without the option fields, its field value has all columns.
+func ofFields(columns gstorm.Types, fields gstorm.Fields) gstorm.Types {
+	if len(columns) == 0 || slices.ContainsFunc(fields, func(name string) bool { return columns[name] != "" }) {
+		return columns
+	}
+	return gstorm.Types{"value": typed.Row(slices.Sorted(maps.Keys(columns)), columns)}
 }

@@ -1,4 +1,4 @@
-// Package typing finds the types of all fields of a topology, and the mistakes in them. It is pure.
+// Package typing finds the types of all fields of a topology, and the mistakes in them. It does no input or output itself.
 //
 // Types begin where the user declares them, and pass through the steps and built-in bolts that keep a field. Bolts get such fields
 // converted (package typed). Types that a component knows by itself, as a query does, pass on in the same way, but are only inferred:
@@ -74,16 +74,16 @@ func (s *settling) settle(c *gstorm.Component) {
 	case outline.Types != nil:
 		ofDeclared, ofKnown := outline.Types(declared), outline.Types(known)
 		for id := range c.Outputs {
-			derive(c, id, ofDeclared[id], ofKnown[id])
+			derive(c, id, renamed(ofDeclared[id], outline.Outputs[id], c.Outputs[id]), renamed(ofKnown[id], outline.Outputs[id], c.Outputs[id]))
 		}
 	}
-	s.adoptSchema(c)
+	s.adoptSchema(c, outline)
 	s.checkColumns(c, known)
 }
 
 // outline returns what a built-in component says about itself; nothing for others, and for invalid ones.
 func (s *settling) outline(c *gstorm.Component) gstorm.Outline {
-	if c.Implementation.Type != gstorm.BuiltinImplementation || c.Kind != gstorm.BoltKind {
+	if c.Implementation.Type != gstorm.BuiltinImplementation || c.Kind != gstorm.BoltKind && option(c) != true {
 		return gstorm.Outline{}
 	}
 	fields := make([]gstorm.Fields, len(c.Inputs))
@@ -124,6 +124,15 @@ func derive(c *gstorm.Component, id string, declared, known gstorm.Types) {
 	stream.Types = only(merged(declared, stream.Types), stream.Fields.Contains)
 	stream.Inferred = only(merged(known, stream.Inferred), func(name string) bool { return stream.Fields.Contains(name) && stream.Types[name] == "" })
 	c.Outputs[id] = stream
+}
+
+// renamed returns the types of a built-in component's stream by the names that the topology has given to its fields.
+func renamed(types gstorm.Types, own, declared gstorm.Stream) gstorm.Types {
+	named := gstorm.Types{}
+	for i, name := range declared.Fields[:min(len(declared.Fields), len(own.Fields))] {
+		named[name] = types[own.Fields[i]]
+	}
+	return named
 }
 
 // throughSteps returns the types behind the steps of a bolt.

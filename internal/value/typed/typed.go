@@ -51,22 +51,26 @@ func Text(t value.Type) string {
 // IsAny reports whether a type says nothing about its values.
 func IsAny(t value.Type) bool { return t.Kind <= value.Null && !t.Binary }
 
-// Rows returns the type of a list of the tuples of some streams, given their fields; "" if none of these has a type.
-func Rows(streams []gstorm.Fields, types gstorm.Types) string {
-	row := value.Type{Kind: value.Struct}
-	some := false
-	fields := slices.Concat(streams...)
-	for i, name := range fields {
-		if slices.Contains(fields[:i], name) {
-			continue
-		}
-		row.Fields = append(row.Fields, value.Field{Name: name, Type: Of(types, name)})
-		some = some || types[name] != ""
-	}
-	if !some {
+// Row returns the type of an object with these fields, which may repeat; "" if none of them has a type.
+func Row(fields gstorm.Fields, types gstorm.Types) string {
+	if !slices.ContainsFunc(fields, func(name string) bool { return types[name] != "" }) {
 		return ""
 	}
-	return Text(value.ArrayOf(row))
+	row := value.Type{Kind: value.Struct}
+	for i, name := range fields {
+		if !slices.Contains(fields[:i], name) {
+			row.Fields = append(row.Fields, value.Field{Name: name, Type: Of(types, name)})
+		}
+	}
+	return Text(row)
+}
+
+// Rows is Row for a list of the tuples of some streams, given their fields.
+func Rows(streams []gstorm.Fields, types gstorm.Types) string {
+	if row := Row(slices.Concat(streams...), types); row != "" {
+		return "ARRAY<" + row + ">"
+	}
+	return ""
 }
 
 // Common returns the types of the tuples of several streams together. A field that has a type in only some of them takes that type. Types
