@@ -1,7 +1,6 @@
 package job
 
 import (
-	"math/rand/v2"
 	"strings"
 	"testing"
 
@@ -13,7 +12,7 @@ const untypedTable = "CREATE TABLE t (v ANY, w ANY)"
 
 // Strings of a column without a type are numbers or times if all are, in any order of the rows and across restarts.
 func TestExtremesOfStrings(t *testing.T) {
-	random := rand.New(rand.NewPCG(seed.Get(t), 0))
+	random := seed.Rand(0)
 	for want, values := range map[string][]string{
 		"'-3' | '120.00'": {"9.5", "120.00", "15", "-3", "-20E-1"},
 		"'10' | '9'":      {"9", "10", "1a", "100"},
