@@ -189,7 +189,7 @@ class StateTest < Minitest::Test
 
   def test_values_that_json_has_not
     { ":sym" => /state v of key "a" can't be :sym: JSON has no form for :sym/, "{ 1 => 1 }" => /and not 1: use to_s/,
-      "Float::NAN" => /can't be NaN: /, "[Time.at(0)]" => /no form for .*Time/, "255.chr" => /can't be "\\xFF": / }.each do |value, message|
+      "Float::NAN" => /can't be NaN: /, "[1r]" => /no form for .*Rational/, "255.chr" => /can't be "\\xFF": / }.each do |value, message|
       bolt("state :v\non_receive { self.v = #{value}; nil }") do |states, host|
         states.handle(%w[a 1]) { states.errors.any? }
         assert_match(message, states.errors.first)

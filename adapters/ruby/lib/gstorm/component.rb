@@ -24,7 +24,8 @@ module Gstorm
     # The declarations of a component class.
     module ClassMethods
       # Declares the fields of the default stream, and of other streams by their names: output_fields :word, :n, late:
-      # [:word]
+      # [:word]. A field can have a type, and a class of Struct or Data stands for its members: output_fields Order, amount: BigDecimal,
+      # late: [:user, { at: Time }]. See Fields.
       def output_fields(*args)
         @gstorm_outputs = own_outputs.merge(Outputs.parse(*args))
       end

@@ -6,6 +6,8 @@ require "gstorm/tuple"
 module Gstorm
   # The position of a task in its topology, as the host has described it in the handshake.
   class Context
+    TYPES_CONFIG = "gstorm.types"
+
     def initialize(raw, config)
       @raw = raw
       @config = config
@@ -31,7 +33,7 @@ module Gstorm
     # The class for tuples from that stream of a task. It has a reader for each field.
     def tuple_class(component, stream, task)
       @tuple_classes ||= Hash.new { |classes, source| classes[source] = {} }
-      @tuple_classes[task][stream] ||= Tuple.of(source_fields(component, stream)).from(component, stream, task)
+      @tuple_classes[task][stream] ||= tuples_of(component, stream).from(component, stream, task)
     end
 
     # How this component is subscribed to a stream, nil if it isn't or the host doesn't say.
@@ -39,6 +41,9 @@ module Gstorm
 
     # The fields of an output stream of this component, nil if it isn't declared or the host doesn't list streams.
     def output_fields(stream) = @raw.dig("stream->outputfields", stream)
+
+    # The types of an output stream's fields, by name. Fields without a type are missing.
+    def output_types(stream) = @config.dig(TYPES_CONFIG, "outputs", stream) || {}
 
     # Whether the host lists the output streams of this component.
     def outputs_known? = @raw.key?("stream->outputfields")
@@ -54,5 +59,12 @@ module Gstorm
 
     def tasks = @raw["task->component"] || {}
     def source_fields(component, stream) = @raw.dig("source->stream->fields", component, stream) || Tuple::NO_FIELDS
+
+    def tuples_of(component, stream)
+      fields = source_fields(component, stream)
+      types = @config.dig(TYPES_CONFIG, "inputs", component, stream) or return Tuple.of(fields)
+      require "gstorm/types/typed_tuple"
+      TypedTuple.of(fields, types)
+    end
   end
 end

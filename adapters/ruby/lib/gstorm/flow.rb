@@ -39,6 +39,7 @@ module Gstorm
     end
 
     # Makes a tuple with these fields of each tuple. The block returns the value of the field, or an Array or Hash if there are several fields.
+    # Fields can have types, as in output_fields: map(:user, price: BigDecimal). The results are converted to these at once.
     def map(*fields, &block) = code(:map, fields, block)
 
     # Makes any number of tuples of each tuple. The block returns an Array of what that of map returns.
@@ -138,8 +139,9 @@ module Gstorm
     def sum(field, name = field) = after(:sum, [name], { field: field })
 
     # Aggregates each window and group: aggregate(ms: "mean(ms)", urls: "top(url, 3)") with the aggregates of the built-in window, or
-    # aggregate(:longest) { |tuples| ... } with a block that returns what that of map returns.
+    # aggregate(:longest) { |tuples| ... } with a block that returns what that of map returns. With a block, keywords are fields with types.
     def aggregate(*fields, **aggregates, &block)
+      return code(:aggregate, [*fields, aggregates], block) if aggregates.any? && aggregates.values.all? { |type| block ? Fields.type?(type) : type.is_a?(Module) }
       raise DefinitionError, "aggregate takes a block or named aggregates, not both: use a step for each" if block && aggregates.any?
       raise DefinitionError, "aggregate(#{fields.first.inspect}) needs a block, or an aggregate as in total: \"sum(n)\"" if !block && fields.any?
 
@@ -151,10 +153,14 @@ module Gstorm
     def top(number, by:) = after(:top, [by], { n: number })
 
     # Keeps a value for each group, as a state of gstorm, and emits each new value. The block gets the value, nil at first, and the tuple,
-    # and returns the new value. version, migrate: see Bolt.state.
-    def persistent_aggregate(name, version: nil, migrate: {}, &block)
+    # and returns the new value. version, migrate: see Bolt.state. The field can have a type: persistent_aggregate(total: BigDecimal).
+    def persistent_aggregate(name = nil, version: nil, migrate: {}, **typed, &block)
       require "gstorm/stateful/state"
-      flow = code(:persistent_aggregate, [name], block, State.version_options(version, migrate))
+      unless typed.size <= 1 && ([*name].map(&:to_s) | typed.keys.map(&:to_s)).size == 1
+        raise DefinitionError, "persistent_aggregate takes one field, as in :total or total: BigDecimal, and the options version and migrate"
+      end
+
+      flow = code(:persistent_aggregate, [*name, typed], block, State.version_options(version, migrate))
       flow.step.versions = { version: version, migrate: migrate }
       flow
     end
@@ -200,15 +206,16 @@ module Gstorm
     def respond_to_missing?(_name, _include_private = false) = false
 
     def after(op, fields = [], options = {}, others: [], definition: nil, &block)
-      check_fields(op, fields)
+      check_fields(op, fields, block)
       from = [self, *others].map { |flow| flow.step } # &:step can't call a protected method
       Flow.new(@topology, @topology.flow_steps.add(op, from, fields, options, definition: definition, &block))
     end
 
-    # Ruby passes unknown keywords as one more field.
-    def check_fields(op, fields)
+    # Ruby passes unknown keywords as one more field. They are types in a step whose block makes the fields.
+    def check_fields(op, fields, block)
       fields.flatten.each do |field|
-        raise DefinitionError, "#{op} has no option #{field.keys.first}: pass the names of fields" if field.is_a?(Hash)
+        option, = field.find { |_, type| !block || !(Fields.type?(type) || type.is_a?(String) || type.is_a?(Symbol)) } if field.is_a?(Hash)
+        raise DefinitionError, "#{op} has no option #{option}: pass the names of fields" if option
         raise DefinitionError, "#{op} takes the names of fields, not a Proc: add a field first with each(:x) { |t| ... }" if field.is_a?(Proc)
       end
     end

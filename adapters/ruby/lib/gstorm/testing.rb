@@ -4,6 +4,7 @@ require "json"
 require "open3"
 require "gstorm"
 require "gstorm/describe/program"
+require "gstorm/types/stream_types"
 
 module Gstorm
   # For tests of topologies, in any test framework:
@@ -61,7 +62,7 @@ module Gstorm
       command.push("--class", clazz) if clazz
       command.push("--for", "#{timeout}s") if timeout
       share_database
-      out, log, status = Open3.capture3(*command, "--", *args.map(&:to_s), stdin_data: JSON.generate(mock))
+      out, log, status = Open3.capture3(*command, "--", *args.map(&:to_s), stdin_data: JSON.generate(StreamTypes.exact(mock)))
       RailsApplication.clear_query_cache if defined?(RailsApplication)
       raise Failed, log.strip if out.empty?
 

@@ -97,6 +97,9 @@ module Gstorm
     attr_reader :values
     alias gstorm_values values
 
+    # The values in their wire forms, of which keys are made: see TypedTuple.
+    alias gstorm_row values
+
     # The source of the tuple.
     def component = gstorm_class.component
     def stream = gstorm_class.stream

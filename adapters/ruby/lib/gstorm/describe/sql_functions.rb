@@ -22,6 +22,7 @@ module Gstorm
         Class.new(Bolt) do
           define_singleton_method(:name) { name }
           output_fields :result, :row
+          on_init { @gstorm_collector.ignore_undeclared }
           on_receive { |call| emit function.call(*call.arguments), call.row }
         end
       end

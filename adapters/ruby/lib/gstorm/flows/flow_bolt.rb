@@ -7,7 +7,8 @@ module Gstorm
   # Runs the steps of a flow that are one bolt.
   class FlowBolt < Bolt
     # A step as gstorm has planned it. names: the fields in its arguments. fields: those of its results. source: the name of the step before it.
-    Step = Struct.new(:kind, :names, :block, :fields, :source)
+    # types: those that it declares, by field. tags, tagged: whether the tuples that leave or enter the bolt at this step have Tags.
+    Step = Struct.new(:kind, :names, :block, :fields, :source, :types, :tags, :tagged)
 
     # Held while on_receive is replaced, because several threads may call it first.
     REPLACING = Mutex.new
@@ -19,7 +20,9 @@ module Gstorm
       def of(last, planned)
         recorded = [last]
         recorded.unshift(recorded[0].from[0]) while recorded.size < planned.size
-        steps = recorded.zip(planned).map { |step, plan| Step.new(step.op, step.names, step.block, plan["emits"], plan["source"]) }
+        steps = recorded.zip(planned).map do |step, plan|
+          Step.new(step.op, step.names, step.block, plan["emits"], plan["source"], plan["types"] || {}, plan["tags"], plan["tagged"])
+        end
         Class.new(self).tap { |made| made.take(steps, recorded[0].versions) }
       end
 
@@ -45,6 +48,10 @@ module Gstorm
     end
 
     private
+
+    def on_init
+      @gstorm_collector.tag_decimals if self.class.steps.last.tags
+    end
 
     # The blocks of aggregates are left out, because their parameters get no values of a tuple.
     def gstorm_parameter_mistakes

@@ -5,6 +5,7 @@ require "gstorm/diagnostics/position"
 require "gstorm/tuple"
 require "gstorm/runtime/named_values"
 require "gstorm/runtime/windowing"
+require "gstorm/types/records"
 
 module Gstorm
   # Makes one method of the steps of a flow. It has a variable for each value, and is made of source code, because a lambda for each step
@@ -42,6 +43,7 @@ module Gstorm
       @tuple = "t0"
       @loops = 0
       @variables = 0
+      restore_tags if steps[0].tagged
       steps.each { |step| add(step) }
       @lines << "rows << #{@values.size == 1 ? @values[0] : row}" << ("end\n" * @loops) << "rows unless rows.empty?"
     end
@@ -52,6 +54,11 @@ module Gstorm
     private
 
     def row = "[#{@values.join(", ")}]"
+
+    def restore_tags
+      require "gstorm/types/tags"
+      @lines << "t0.gstorm_values.map! { |value| Gstorm::Tags.restore(value) }"
+    end
 
     def add(step)
       case step.kind
@@ -64,7 +71,9 @@ module Gstorm
       when :aggregate then follow(step, @values[0...-1] + assigned(step, "#{object(step.block)}.call(windowed(#{@values.last}))"))
       when :persistent_aggregate
         keys = step.fields[0...-1].map { |name| "t0[#{object(name)}]" } # by name, because merged flows may have other fields
-        follow(step, keys + assigned(step, "self.value = #{object(step.block)}.call(value, #{tuple(step)})"))
+        made = assigned(step, "#{object(step.block)}.call(value, #{tuple(step)})")
+        @lines << "self.value = #{made[0]}"
+        follow(step, keys + made)
       end
     end
 
@@ -100,9 +109,20 @@ module Gstorm
     def assigned(step, result)
       made = step.names.map { variable("v") }
       result = "#{object(several(step))}.call(#{result})" if made.size > 1
+      result = "#{object(single(step))}.call(#{result})" if made.size == 1 && Records.any?
       @lines << "#{made.join(", ")} = #{result}"
+      step.names.zip(made) { |name, value| convert(step, name, value) if step.types.key?(name) }
       made
     end
+
+    # Gives a variable the value that a process behind the step would get.
+    def convert(step, name, value)
+      require "gstorm/types/coercion"
+      @lines << "#{value} = #{object(Coercion.new(name, step.types[name], Position.of_method(step.block)))}.call(#{value})"
+    end
+
+    # Returns a lambda that takes the value of a step with one field out of a record.
+    def single(step) = ->(result) { Records.fit?(result, step.names) ? result.__send__(step.names[0]) : result }
 
     # Adds the check of the first results of an each with one field. made: the variables of the step, which it returns.
     def watched(step, made)
@@ -141,6 +161,7 @@ module Gstorm
       lambda do |values|
         return values if values.is_a?(Array) && values.size == step.names.size
         return NamedValues.ordered(values, step.names) if values.is_a?(Hash)
+        return Records.values(values, step.names) if Records.fit?(values, step.names)
 
         raise EmitError, "#{step.kind} needs an Array or Hash with the values of #{step.names.join(", ")}, not #{values.inspect}"
       rescue EmitError => e

@@ -3,20 +3,23 @@
 require "gstorm/diagnostics/position"
 require "gstorm/duration"
 require "gstorm/protocol/wire_values"
+require "gstorm/types/fields"
 
 module Gstorm
   # The recorded calls of a topology's flows. gstorm makes components of them; spec/flows.md has the protocol.
   class FlowSteps
     # One call. from: the steps of the flow that was called and of those in the arguments. definition: the component of stream and to.
-    # path: the calls that lead to it. versions: the options of the state of a persistent_aggregate.
+    # path: the calls that lead to it. versions: the options of the state of a persistent_aggregate. types: see Fields.
     class Step
-      attr_reader :op, :from, :names, :options, :definition, :block, :at, :path
+      attr_reader :op, :from, :names, :types, :options, :definition, :block, :at, :path
       attr_accessor :key, :versions
 
       def initialize(op, from, names, options, definition: nil, &block)
         @op = op
         @from = from
-        @names = names.flatten.map(&:to_s)
+        fields = Fields.new(names)
+        @names = fields.names
+        @types = fields.types
         @options = WireValues.convert(Duration.in_seconds(options.compact, op), "options of #{op}")
         @definition = definition
         @block = block
@@ -50,7 +53,7 @@ module Gstorm
       @steps.map do |step|
         options = step.definition&.tasks ? { "fixed_tasks" => true } : step.options
         { "op" => step.op.to_s, "from" => step.from.map { |other| places.fetch(other, -1) }, "fields" => step.names, "options" => options,
-          "component" => step.definition&.id, "key" => step.key, "at" => step.at&.to_h }.compact
+          "types" => (step.types unless step.types.empty?), "component" => step.definition&.id, "key" => step.key, "at" => step.at&.to_h }.compact
       end
     end
   end

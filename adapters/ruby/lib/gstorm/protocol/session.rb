@@ -6,6 +6,7 @@ require "gstorm/protocol/inbox"
 require "gstorm/diagnostics/metric_log"
 require "gstorm/protocol/outbox"
 require "gstorm/protocol/wire_values"
+require "gstorm/types/tags"
 
 module Gstorm
   # A task's side of the multilang protocol: the handshake, and messages in both directions.
@@ -132,11 +133,12 @@ module Gstorm
       @inbox.ids(answer)
     end
 
-    # Asks for the states of keys, given as JSON texts. Returns the values of each as {name => value}.
+    # Asks for the states of keys, given as JSON texts. Returns the values of each as {name => value}. Yields if they may have Tags.
     def states(keys)
       @outbox.send(%({"command":"get","keys":[#{keys.join(",")}]}))
       @outbox.flush
       text = @inbox.values or raise Hangup, "the host has ended the input before it has sent states"
+      yield if block_given? && text.include?(Tags::MARK)
       WireValues.load(text)["values"]
     end
 

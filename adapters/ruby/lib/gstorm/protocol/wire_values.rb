@@ -33,10 +33,11 @@ module Gstorm
 
     module_function
 
-    # Returns the values of a tuple as JSON text. names: the names of the values in error messages.
-    def dump(values, names)
+    # Returns the values of a tuple as JSON text. names: the names of the values in error messages. types: the StreamTypes of its stream.
+    def dump(values, names, types = nil)
       return PLAIN.generate(values) if values.all? { |value| plain?(value) }
 
+      values = types.prepare(values) if types
       JSON.generate(values.each_with_index.map { |value, i| convert(value, names[i] || "value #{i + 1}") }, max_nesting: 0)
     end
 

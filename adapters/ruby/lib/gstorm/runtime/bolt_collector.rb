@@ -53,7 +53,8 @@ module Gstorm
 
           rows = [[output]]
         end
-        return false unless @result_arity && rows.size <= MAX_ROWS && WireValues.plain_rows?(rows, @result_arity)
+        return false unless @result_arity && rows.size <= MAX_ROWS
+        return false unless WireValues.plain_rows?(rows, @result_arity) || (rows = @default.types.plain_rows(rows))
 
         text = WireValues::PLAIN.generate([id, *rows])
       elsif @awaits_false && !output.nil?

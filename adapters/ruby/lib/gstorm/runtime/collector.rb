@@ -6,14 +6,16 @@ require "gstorm/diagnostics/spelling"
 require "gstorm/logger"
 require "gstorm/protocol/wire_values"
 require "gstorm/runtime/named_values"
+require "gstorm/types/records"
+require "gstorm/types/stream_types"
 
 module Gstorm
   # Checks the tuples of a component against its declared streams, and sends them. Any thread may call it.
   class Collector
     # An output stream of the component. json_id: the JSON text of its name, nil for the default stream, which messages
     # need not name. fields: their names. names: these as errors have them. arity: the number of fields, nil if unknown.
-    # consumed: whether any bolt subscribes to it.
-    Stream = Struct.new(:id, :json_id, :fields, :names, :arity, :declared, :consumed)
+    # consumed: whether any bolt subscribes to it. types: its StreamTypes.
+    Stream = Struct.new(:id, :json_id, :fields, :names, :arity, :declared, :consumed, :types)
 
     # The maximum number of returned tuples that are written together.
     MAX_ROWS = 256
@@ -30,6 +32,7 @@ module Gstorm
       @arity = @default.arity if @default.arity&.positive? # nil turns the fast paths off
       @batches = session.batches?
       @emitted = 0
+      @records = Records.any?
     end
 
     # The number of tuples that a spout has emitted.
@@ -56,8 +59,18 @@ module Gstorm
       [NamedValues.ordered(named, stream.fields), keywords.slice(*options)]
     end
 
-    # Whether an Array that a handler has returned has a Hash for each tuple. stream_id: nil for the default stream.
-    def named_tuples?(rows, stream_id) = rows[0].is_a?(Hash) && NamedValues.tuples?(rows, result_stream(stream_id).fields)
+    # Whether an Array that a handler has returned has a Hash or a record for each tuple. stream_id: nil for the default stream.
+    def named_tuples?(rows, stream_id)
+      return NamedValues.tuples?(rows, result_stream(stream_id).fields) if rows[0].is_a?(Hash)
+
+      @records && Records.fit?(rows[0], result_stream(stream_id).fields)
+    end
+
+    # See StreamTypes#tag_decimals.
+    def tag_decimals = @default.types.tag_decimals
+
+    # Turns the warnings about fields without a type off, for code that can't declare one.
+    def ignore_undeclared = @ignores_undeclared = true
 
     # Whether an Array that a handler has returned has an Array for each tuple, and is not one tuple whose first value is an Array.
     def several_tuples?(rows, stream_id) = rows[0].is_a?(Array) && (rows.size != result_stream(stream_id).arity || rows.all?(Array))
@@ -127,8 +140,9 @@ module Gstorm
 
     def dump(stream, values)
       values = from_hash(stream, values[0]) if values.is_a?(Array) && values.size == 1 && values[0].is_a?(Hash)
+      values = Records.values(values[0], stream.fields) || values if @records && values.is_a?(Array) && values.size == 1
       check(stream, values)
-      WireValues.dump(values, stream.names)
+      WireValues.dump(values, stream.names, stream.types)
     rescue EmitError => e
       return JSON.generate(Array.new(values.size)) unless stream.consumed # nobody reads the values
 
@@ -174,7 +188,15 @@ module Gstorm
       declared = !fields.nil? || !@context.outputs_known?
       names = (fields || NONE).map { |name| "field #{name}" }
       json_id = JSON.generate(id) unless id == Outputs::DEFAULT
-      Stream.new(id, json_id, fields || NONE, names, fields&.size, declared, @context.consumed?(id))
+      types = StreamTypes.new(fields || NONE, @context.output_types(id)) { |message| warn_of_undeclared(id, message) }
+      Stream.new(id, json_id, fields || NONE, names, fields&.size, declared, @context.consumed?(id), types)
+    end
+
+    # Storm has no types, so a declaration would not help there.
+    def warn_of_undeclared(id, message)
+      return if @ignores_undeclared || @session.classic? || !@context.consumed?(id)
+
+      @session.log(Logger::LEVELS[:warn], id == Outputs::DEFAULT ? message : "stream #{id}: #{message}")
     end
 
     def unknown(id)

@@ -40,7 +40,7 @@ module Gstorm
       return false unless @batches && values.is_a?(Array) && values.size == @arity
 
       bare = @arity == 1 && WireValues.bare_text?(values[0])
-      return false unless bare || (text = WireValues.dump_rows([values], @arity))
+      return false unless bare || (text = WireValues.dump_rows([values], @arity) || dump_typed(values))
 
       @emitted += 1
       head = id.nil? ? "null" : keep(id)
@@ -51,6 +51,11 @@ module Gstorm
     private
 
     def message(id) = %(,"id":#{id})
+
+    def dump_typed(values)
+      rows = @default.types.plain_rows([values]) or return
+      WireValues::PLAIN.generate(rows[0])
+    end
 
     def keep(id)
       number = @lock.synchronize { @last += 1 }

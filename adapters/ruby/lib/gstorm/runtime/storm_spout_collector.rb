@@ -9,6 +9,7 @@ module Gstorm
     def initialize(session, context, optional: false)
       super(session, context)
       @optional = optional
+      ignore_undeclared
     end
 
     # emit([stream,] values [, id])

@@ -40,7 +40,7 @@ module Gstorm
     private_class_method :row_class
 
     def on_receive(tuple)
-      times = self.class.window_options[:call] ? [nil, nil] : %w[window_start window_end].map { |name| Time.iso8601(tuple[name]) }
+      times = self.class.window_options[:call] ? [nil, nil] : %w[window_start window_end].map { |name| Time.iso8601(tuple.gstorm_row[tuple.gstorm_index(name)]) }
       window = Window.new(*times, tuple)
       on_window(window, tuple["tuples"].map { |fields| Windowing.row(fields) })
     end

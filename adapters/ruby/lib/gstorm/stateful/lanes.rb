@@ -66,7 +66,7 @@ module Gstorm
         lane.calls << Call.new(lane, tuple, gathers)
         return @ready << lane if lane.calls.one? && !gathers
       end
-      weight = 1 + tuple.gstorm_values.inspect.bytesize / WEIGHT_BYTES
+      weight = 1 + tuple.gstorm_row.inspect.bytesize / WEIGHT_BYTES
       lane.calls.last.weight += weight
       @weight += weight
     end

@@ -5,6 +5,7 @@ require "set"
 require "gstorm/diagnostics/position"
 require "gstorm/errors"
 require "gstorm/protocol/wire_values"
+require "gstorm/types/tags"
 
 module Gstorm
   # Calls the migrations of a bolt's states for the values that the host sends. The bolt itself is not created.
@@ -31,7 +32,7 @@ module Gstorm
       migration = state.migrations.fetch(from)
       texts = []
       begin
-        values.each { |old| texts << text(state, migration.call(old), from + 1 == state.version) }
+        values.each { |old| texts << text(state, migration.call(Tags.restore(old)), from + 1 == state.version) }
       rescue Exception => e # rubocop:disable Lint/RescueException -- every exception is reported to the host
         @session.error(e)
       end
@@ -44,11 +45,11 @@ module Gstorm
       return "null" if result.nil?
 
       result = result.to_a if state.collection && result.is_a?(Set)
-      data = map_entries(state, result) { |value| plain(state.conversion&.of?(value) ? state.conversion.dump(value) : value) }
+      data = map_entries(state, result) { |value| plain(Tags.write(state.conversion&.of?(value) ? state.conversion.dump(value) : value)) }
       text = JSON.generate(data)
-      map_entries(state, WireValues.load("[#{text}]")[0]) { |value| state.conversion.load(value) } if last && state.conversion
+      map_entries(state, WireValues.load("[#{text}]")[0]) { |value| state.conversion.load(Tags.restore(value)) } if last && state.conversion
       text
-    rescue JSON::JSONError, EncodingError, TypeError, ArgumentError => e
+    rescue JSON::JSONError, EncodingError, TypeError, ArgumentError, EmitError => e
       raise StateError, "the result #{result.inspect[0, 100]} can't be stored: #{e.message[0, 200]}", cause: nil
     end
 

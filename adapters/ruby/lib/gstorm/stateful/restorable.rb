@@ -14,14 +14,15 @@ module Gstorm
     module_function
 
     # Returns the value in that form: the same object if it has the form, otherwise a copy. Raises Refused.
-    # defaults: a Defaults, nil if the value must have none, or false if they don't matter.
-    def form(value, defaults, depth = 0)
+    # defaults: a Defaults, nil if the value must have none, or false if they don't matter. The block returns the form of an object that
+    # JSON lacks, or nil.
+    def form(value, defaults, depth = 0, &other)
       raise Refused, "it is nested too deeply" if depth > WireValues::MAX_DEPTH
 
       case value
-      when Hash then form_of_hash(value, defaults, depth + 1)
-      when Array then form_of_array(value, defaults, depth + 1)
-      else WireValues.plain?(value) ? value : form(Array.try_convert(value) || Hash.try_convert(value) || refuse(value, depth), defaults, depth + 1)
+      when Hash then form_of_hash(value, defaults, depth + 1, &other)
+      when Array then form_of_array(value, defaults, depth + 1, &other)
+      else WireValues.plain?(value) ? value : block_given? && yield(value) || form(collection(value, depth), defaults, depth + 1, &other)
       end
     end
 
@@ -38,20 +39,22 @@ module Gstorm
     # Whether the values need no look one by one. These loops run in C.
     def flat?(values) = values.all?(Integer) || values.all?(String)
 
-    def form_of_array(array, defaults, depth)
+    def collection(value, depth) = Array.try_convert(value) || Hash.try_convert(value) || refuse(value, depth)
+
+    def form_of_array(array, defaults, depth, &other)
       return array if flat?(array)
 
       copy = nil
       array.each_with_index do |value, index|
         next if WireValues.plain?(value)
 
-        formed = form(value, defaults && defaults[index], depth)
+        formed = form(value, defaults && defaults[index], depth, &other)
         (copy ||= array.dup)[index] = formed unless formed.equal?(value)
       end
       copy || array
     end
 
-    def form_of_hash(hash, defaults, depth)
+    def form_of_hash(hash, defaults, depth, &other)
       check_hash(hash, defaults)
       kept = hash.instance_of?(IndifferentHash) && hash.keys.all?(String) && (!defaults || defaults.in?(hash))
       formed = kept ? hash : copy(hash, defaults)
@@ -60,7 +63,7 @@ module Gstorm
       formed.each_pair do |key, value|
         next if WireValues.plain?(value)
 
-        inner = form(value, defaults && defaults[key], depth)
+        inner = form(value, defaults && defaults[key], depth, &other)
         next if inner.equal?(value)
 
         formed = formed.dup if formed.equal?(hash)
@@ -102,10 +105,11 @@ module Gstorm
 
     def advice(type, depth)
       return "use set_state, or an Array" if type.name == "Set"
+      return "use to_time" if type.name == "DateTime"
       return "declare the state with of: #{type}" if depth.zero? && Conversion.possible?(type)
 
       "convert it to a String, a number, an Array or a Hash"
     end
-    private_class_method :flat?, :form_of_array, :form_of_hash, :copy, :key_of, :check_hash, :refuse, :advice
+    private_class_method :flat?, :collection, :form_of_array, :form_of_hash, :copy, :key_of, :check_hash, :refuse, :advice
   end
 end

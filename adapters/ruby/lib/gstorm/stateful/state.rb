@@ -5,9 +5,10 @@ require "gstorm/duration"
 require "gstorm/errors"
 require "gstorm/stateful/conversion"
 require "gstorm/stateful/restorable"
+require "gstorm/types/tags"
 
 module Gstorm
-  # A state that a bolt has declared. gstorm keeps its values as JSON.
+  # A state that a bolt has declared. gstorm keeps its values as JSON, with Tags.
   class State
     MAX_DEPTH = 100
     MAX_SHOWN = 100
@@ -44,6 +45,7 @@ module Gstorm
       @collection = kind && Gstorm.const_get("Stored#{kind.capitalize}")
       @default = default
       @has_defaults = true # until an initial value has shown otherwise
+      @has_tags = false # until a value has one, so that other states are not searched for them
       versioned
       @json = JSON::State.new(max_nesting: MAX_DEPTH)
     end
@@ -60,7 +62,13 @@ module Gstorm
     def config = { "ttl" => @ttl, "collection" => @kind&.name, **@version_options }.compact
 
     # Returns a value as JSON text.
-    def text(value) = @json.generate(@conversion ? @conversion.dump(value) : value)
+    def text(value)
+      data = @conversion ? @conversion.dump(value) : value
+      @json.generate(@has_tags ? Tags.write(data) : data)
+    end
+
+    # Must be called before load gets data with Tags from the host.
+    def expect_tags = @has_tags = true
 
     # Returns the Defaults of the initial value that the block makes, or nil. After a value without any, the block is not called again,
     # because it may be slow or have effects.
@@ -78,7 +86,8 @@ module Gstorm
 
     # Returns the value that data from JSON stands for. Raises a StateError if its class refuses it. key: see Stateful#key.
     def load(data, key, defaults)
-      data = Restorable.form(data, defaults) if defaults
+      data = Tags.restore(data) if @has_tags
+      data = form(data, defaults) if defaults
       @conversion ? @conversion.load(data) : data
     rescue StandardError => e
       raise error(key, "can't be read from #{shown(data)}: #{e.message[0, 2 * MAX_SHOWN]}")
@@ -89,10 +98,10 @@ module Gstorm
 
     # Returns a value as it would be after a restart: see Restorable. Raises a StateError if it would be another one, as for a Symbol.
     def restorable(value, key, defaults)
-      return Restorable.form(value, defaults) unless @conversion
+      return form(value, defaults) unless @conversion
 
       data = converted(value, key)
-      formed = Restorable.form(data, @conversion.declared? ? defaults || false : defaults) # from_state can set defaults itself
+      formed = form(data, @conversion.declared? ? defaults || false : defaults) # from_state can set defaults itself
       @conversion.declared? || data.all? { |member, each| each.equal?(formed[member]) } ? value : @conversion.load(formed)
     rescue Restorable::Refused => e
       raise StateError, "#{intro(value, key)}: #{e.message}", cause: nil
@@ -109,6 +118,8 @@ module Gstorm
     end
 
     private
+
+    def form(value, defaults) = Restorable.form(value, defaults) { |object| Tags.restorable(object)&.tap { expect_tags } }
 
     def converted(value, key)
       @conversion.dump(value)

@@ -110,7 +110,7 @@ module Gstorm
     # Asks the host for the states of keys.
     def ask(ids)
       keys = ids.map { |id| JSON.generate(id.is_a?(Several) ? id.key : [id]) }
-      ids.zip(keys, @session.states(keys)).map do |id, key, values|
+      ids.zip(keys, @session.states(keys) { @states.each(&:expect_tags) }).map do |id, key, values|
         id = id.dup.freeze if id.is_a?(String) # the tuple has the same object
         states = KeyStates.new(@states, id, id.is_a?(Several) ? id.key : id, key, [])
         states.load(values, FRESH)

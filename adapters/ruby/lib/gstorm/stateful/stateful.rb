@@ -96,7 +96,7 @@ module Gstorm
     def gstorm_execute(tuple)
       return super if tuple.tick?
 
-      gstorm_execute_all(tuple.gstorm_class, Integer(tuple.gstorm_id), [tuple.gstorm_values]) { |error| raise error }
+      gstorm_execute_all(tuple.gstorm_class, Integer(tuple.gstorm_id), [tuple.gstorm_row]) { |error| raise error }
     end
 
     # Like that of Bolt. What comes of a tuple goes to @gstorm_effects, and takes effect when it is answered.

@@ -3,6 +3,7 @@
 require "rbconfig"
 require "gstorm/protocol/wire_values"
 require "gstorm/describe/program"
+require "gstorm/types/decoders"
 
 module Gstorm
   module Testing
@@ -43,7 +44,7 @@ module Gstorm
         request = arguments.compact.to_h { |key, value| [key, WireValues.convert(value, key.name)] }
         reply = WireValues.load(exchange(JSON.generate({ call: name, **request }, max_nesting: 0)))
         RailsApplication.clear_query_cache if defined?(RailsApplication)
-        return reply["value"] unless reply["error"]
+        return decoded(*reply.values_at("value", "type")) unless reply["error"]
 
         error = ERRORS.fetch(reply["kind"], Failed).new(reply["error"])
         error.set_backtrace(["#{reply["file"]}:#{reply["line"]}", *caller]) if reply["file"]
@@ -61,6 +62,9 @@ module Gstorm
       def close = @pipe.closed? || @pipe.close
 
       private
+
+      # type: that of the whole value, if it has tuples with typed fields.
+      def decoded(value, type) = value && type && Decoders.of(type)&.call(value) || value
 
       # After an interrupt the next reply would belong to this call, so the connection ends.
       def exchange(line)

@@ -2,6 +2,7 @@
 
 require "gstorm/duration"
 require "gstorm/testing/connection"
+require "gstorm/types/tags"
 
 module Gstorm
   module Testing
@@ -55,7 +56,7 @@ module Gstorm
       def received(sink, named: false) = call("received", component: sink, named: named)
 
       # The stored value of a bolt's state, or nil. key: the values of the fields by which the bolt is grouped.
-      def state(bolt, name, *key) = call("state", component: bolt, name: name, key: key)
+      def state(bolt, name, *key) = Tags.restore(call("state", component: bolt, name: name, key: key))
 
       # When the timers of a key are due, as {name => Time}.
       def timers(bolt, *key) = call("timers", component: bolt, key: key).to_h { |name, at| [name.to_sym, time(at)] }

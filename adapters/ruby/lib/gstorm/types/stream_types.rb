@@ -1,0 +1,73 @@
+# frozen_string_literal: true
+
+require "gstorm/types/nested"
+require "gstorm/types/times"
+
+module Gstorm
+  # Writes the decimals, times and dates of one output stream. Those in typed fields lose nothing; for other fields it warns, once each.
+  class StreamTypes
+    # The class that declares a field, by the class of its value.
+    DECLARED_AS = { "BigDecimal" => "BigDecimal", "Time" => "Time", "DateTime" => "Time", "ActiveSupport::TimeWithZone" => "Time", "Date" => "Date" }.freeze
+    private_constant :DECLARED_AS
+
+    # Returns the wire form of a decimal, time or date, at any depth of a value. Unlike WireValues, it keeps the fraction of a DateTime.
+    def self.exact(value)
+      Nested.map(value) do |part|
+        case WireValues::CLASS.bind_call(part).name
+        when "BigDecimal" then part.finite? ? part.to_s("F") : part
+        when "Time", "DateTime", "ActiveSupport::TimeWithZone" then Times.text(part)
+        when "Date" then part.iso8601
+        else part
+        end
+      end
+    end
+
+    # fields: those of the stream. types: by field. The block gets the warnings.
+    def initialize(fields, types, &warn)
+      @fields = fields
+      @typed = fields.each_index.select { |place| types.key?(fields[place]) }
+      @unwarned = fields.each_index.to_a - @typed
+      @warn = warn
+    end
+
+    # Makes undeclared decimals tagged objects, which the next step of a flow restores.
+    def tag_decimals
+      require "gstorm/types/tags"
+      @tags = true
+    end
+
+    # Returns tuples with the wire forms of their typed fields, or nil unless all of their values are plain then. For the fast paths.
+    def plain_rows(rows)
+      return if @typed.empty? || !rows.all?(Array)
+
+      rows = rows.map { |row| typed(row) }
+      rows if WireValues.plain_rows?(rows, @fields.size)
+    rescue EmitError
+      nil # prepare reports it
+    end
+
+    # Returns the values of a tuple as WireValues has to get them. Raises an EmitError.
+    def prepare(row)
+      row = typed(row) unless @typed.empty?
+      row = row.map { |value| Tags.write_decimals(value) } if @tags
+      @unwarned.each { |place| check(place, row[place]) unless WireValues.plain?(row[place]) }
+      row
+    end
+
+    private
+
+    def typed(row)
+      row = row.dup
+      @typed.each { |place| row[place] = StreamTypes.exact(row[place]) if place < row.size }
+      row
+    end
+
+    def check(place, value)
+      name = WireValues::CLASS.bind_call(value).name
+      declared = DECLARED_AS[name] or return
+      @unwarned -= [place]
+      field = @fields[place]
+      @warn.call("field #{field} is a #{name} but has no type, so its receivers get a string. Declare the field as #{field}: #{declared}")
+    end
+  end
+end
