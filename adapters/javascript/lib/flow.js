@@ -1,6 +1,7 @@
 'use strict';
 
 const { DefinitionError } = require('./errors');
+const schema = require('./types/schema');
 const { versionOptions } = require('./stateful/states');
 
 /** @import { Definition } from './describe/definition' */
@@ -8,6 +9,7 @@ const { versionOptions } = require('./stateful/states');
 /** @import { ComponentOptions, VersionOptions } from './index' */
 
 /** @typedef {string | readonly string[]} Names */
+/** @typedef {Names | Record<string, unknown>} Fields names, or a schema */
 /** @typedef {(...args: any[]) => unknown} UserFunction */
 
 /**
@@ -36,17 +38,17 @@ class Flow {
     this.#step = step;
   }
 
-  /** @type {(fields: Names, call: UserFunction) => Flow} */
+  /** @type {(fields: Fields, call: UserFunction) => Flow} */
   map(fields, call) {
     return this.#code('map', fields, call);
   }
 
-  /** @type {(fields: Names, call: UserFunction) => Flow} */
+  /** @type {(fields: Fields, call: UserFunction) => Flow} */
   flatMap(fields, call) {
     return this.#code('flat_map', fields, call);
   }
 
-  /** @type {(fields: Names, call: UserFunction) => Flow} */
+  /** @type {(fields: Fields, call: UserFunction) => Flow} */
   each(fields, call) {
     return this.#code('each', fields, call);
   }
@@ -167,11 +169,11 @@ class Flow {
   }
 
   /**
-   * @param {Names | Record<string, string>} what
+   * @param {Fields} what
    * @param {UserFunction} [call]
    */
   aggregate(what, call) {
-    if (typeof what !== 'object' || Array.isArray(what)) return this.#code('aggregate', what, call);
+    if (typeof what !== 'object' || Array.isArray(what) || (call && schema.isSchema(what))) return this.#code('aggregate', what, call);
     return this.#after({ op: 'aggregate', names: Object.keys(what), options: { aggregates: Object.values(what) } });
   }
 
@@ -183,10 +185,12 @@ class Flow {
     return this.#after({ op: 'top', names: [by], options: { n } });
   }
 
-  /** @type {(name: string, call: UserFunction, options?: VersionOptions) => Flow} */
+  /** @type {(name: Fields, call: UserFunction, options?: VersionOptions) => Flow} */
   persistentAggregate(name, call, { version, migrate, ...others } = {}) {
     const [unknown] = Object.keys(others);
     if (unknown) throw new DefinitionError(`unknown option ${unknown} of persistentAggregate, which has version and migrate`);
+    if (schema.isObject(name) && Object.keys(name).length !== 1)
+      throw new DefinitionError("persistentAggregate makes one field, as in 'total' or { total: BigInt }");
     const flow = this.#code('persistent_aggregate', name, call);
     Object.assign(flow.#step, { options: versionOptions({ version, migrate }), versions: { version, migrate } });
     return flow;
@@ -241,15 +245,15 @@ class Flow {
 
   /**
    * @param {string} op
-   * @param {Names} fields
+   * @param {Fields} fields
    * @param {UserFunction} [call]
    */
   #code(op, fields, call) {
-    const names = [fields].flat();
+    const { fields: names, types } = schema.isObject(fields) ? schema.parse(fields) : { fields: [fields].flat(), types: undefined };
     if (names.some((name) => typeof name !== 'string'))
       throw new DefinitionError(`${op} needs the names of its fields first: 'word', or ['word', 'n']`);
     if (typeof call !== 'function') throw new DefinitionError(`${op} needs a function`);
-    return this.#after({ op, names, call });
+    return this.#after({ op, names, types, call });
   }
 }
 

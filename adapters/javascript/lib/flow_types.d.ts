@@ -1,4 +1,5 @@
-import type { Bolt, ComponentOptions, Foreign, Tuple, VersionOptions } from './index';
+import type { Bolt, ComponentOptions, Emits, Foreign, Tuple, VersionOptions } from './index';
+import type { Infer, Schema } from './schema_types';
 
 /** The record of a flow whose fields are not declared. */
 export type Untyped = Record<string, any>;
@@ -122,6 +123,8 @@ export interface Flow<R = any, C extends Carried = any> {
   map<N extends string, V>(field: N | readonly [N], call: (tuple: FlowTuple<R>) => V): Flow<One<N, Awaited<V>>, Plain>;
   map<const N extends readonly string[], V extends Values>(fields: N, call: (tuple: FlowTuple<R>) => Later<V>): Flow<Zipped<N, V>, Plain>;
   map<const N extends readonly string[], V extends Named<N>>(fields: N, call: (tuple: FlowTuple<R>) => Later<V>): Flow<V, Plain>;
+  /** With a schema, the results are converted to its types. */
+  map<const S extends Schema>(schema: S, call: (tuple: FlowTuple<R>) => unknown): Flow<Infer<S>, Plain>;
   /** Makes any number of tuples of each tuple. The function returns an array, or yields, what that of map returns. */
   flatMap<N extends string, V>(field: N | readonly [N], call: (tuple: FlowTuple<R>) => V): Flow<One<N, Elements<Awaited<V>>>, Plain>;
   flatMap<const N extends readonly string[], V extends Values>(
@@ -132,6 +135,7 @@ export interface Flow<R = any, C extends Carried = any> {
     fields: N,
     call: (tuple: FlowTuple<R>) => Later<Many<V> | null | undefined | void>,
   ): Flow<V, Plain>;
+  flatMap<const S extends Schema>(schema: S, call: (tuple: FlowTuple<R>) => unknown): Flow<Infer<S>, Plain>;
   /** Adds fields to each tuple. The function returns their values as that of map. */
   each<N extends string, V>(field: N | readonly [N], call: (tuple: FlowTuple<R>) => V): Flow<With<R, One<N, Awaited<V>>>, Plain>;
   each<const N extends readonly string[], V extends Values>(
@@ -139,6 +143,7 @@ export interface Flow<R = any, C extends Carried = any> {
     call: (tuple: FlowTuple<R>) => Later<V>,
   ): Flow<With<R, Zipped<N, V>>, Plain>;
   each<const N extends readonly string[], V extends Named<N>>(fields: N, call: (tuple: FlowTuple<R>) => Later<V>): Flow<With<R, V>, Plain>;
+  each<const S extends Schema>(schema: S, call: (tuple: FlowTuple<R>) => unknown): Flow<With<R, Infer<S>>, Plain>;
   /** Keeps the tuples for which the function returns something true. */
   filter(call: (tuple: FlowTuple<R>) => unknown): Flow<R, Plain>;
   /** Calls a function with each tuple, and passes the tuple on. */
@@ -194,6 +199,7 @@ export interface Flow<R = any, C extends Carried = any> {
     call: (tuples: R[]) => Later<V>,
   ): Aggregated<R, C, Zipped<N, V>>;
   aggregate<const N extends readonly string[], V extends Named<N>>(fields: N, call: (tuples: R[]) => Later<V>): Aggregated<R, C, V>;
+  aggregate<const S extends Schema>(schema: S, call: (tuples: R[]) => unknown): Aggregated<R, C, Infer<S>>;
   /**
    * Makes a tuple of each window, whose field top has the n tuples with the largest values of a field, as arrays. Behind an aggregate, these
    * are the groups of the same window.
@@ -224,6 +230,11 @@ export interface Flow<R = any, C extends Carried = any> {
     call: (value: any, tuple: FlowTuple<R>) => V,
     options?: VersionOptions,
   ): Aggregated<R, C, One<N, Awaited<V>>>;
+  persistentAggregate<const S extends Schema>(
+    schema: S,
+    call: (value: Infer<S>[keyof S] | null, tuple: FlowTuple<R>) => unknown,
+    options?: VersionOptions,
+  ): Aggregated<R, C, Infer<S>>;
   /**
    * Adds a field to each tuple: what the last step of another flow has stored for its group, null if there is nothing. That step is a
    * persistentAggregate, a count without a window, or a bolt with state. The tuples have to be grouped by the same values as there.
@@ -233,8 +244,8 @@ export interface Flow<R = any, C extends Carried = any> {
   return(): Flow<Untyped, Plain>;
   /** Joins tuples with equal values of some fields. Joined declares the fields of the result, whose names depend on the ids of the spouts. */
   join<Joined extends object = Untyped>(other: Flow, options: JoinOptions<Field<R>>): Flow<Joined, Sided>;
-  /** Sends the tuples to a bolt. Returns the flow of what it emits, whose fields Emitted declares. */
-  to<Emitted extends object = Untyped>(id: string, bolt: Bolt | Foreign, options?: ComponentOptions): Flow<Emitted, Plain>;
+  /** Sends the tuples to a bolt. Returns the flow of what it emits, whose fields Emitted or the bolt's schema declares. */
+  to<Emitted extends object = Untyped>(id: string, bolt: (Bolt & Emits<Emitted>) | Foreign, options?: ComponentOptions): Flow<Emitted, Plain>;
 }
 
 type RecordOf<F> = F extends Flow<infer R> ? R : never;

@@ -6,6 +6,8 @@ const { spawn } = require('node:child_process');
 const fs = require('node:fs');
 const { createInterface } = require('node:readline');
 const { GstormError } = require('./errors');
+const { converter, decoded } = require('./types/decoders');
+const tags = require('./types/tags');
 const wire = require('./protocol/wire_values');
 const { findProgram } = require('./describe/program');
 
@@ -86,7 +88,8 @@ class Connection {
     this.#holdProcess();
     const reply = wire.load(await line);
     if (reply.error !== undefined) throw new (ERRORS[reply.kind] ?? Failed)(reply.error);
-    return reply.value;
+    const decode = reply.type && reply.value && converter(reply.type, '', decoded); // the value has tuples with typed fields
+    return decode ? decode(reply.value) : reply.value;
   }
 
   /** Kills the topology, and keeps the connection. */
@@ -176,7 +179,7 @@ class Harness {
   received = (sink, { named } = {}) => this.#call('received', { component: sink, named });
 
   /** @type {(bolt: string, name: string | null, ...key: unknown[]) => Promise<unknown>} */
-  state = (bolt, name, ...key) => this.#call('state', { component: bolt, name, key });
+  state = async (bolt, name, ...key) => tags.restore(await this.#call('state', { component: bolt, name, key }));
 
   /** @type {(bolt: string, ...key: unknown[]) => Promise<Record<string, Date>>} */
   timers = async (bolt, ...key) => {

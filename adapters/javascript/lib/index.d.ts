@@ -1,12 +1,14 @@
 import type { Flow, Plain, Untyped } from './flow_types';
+import type { Infer, Schema } from './schema_types';
 
+export type { FieldType, Infer, Schema } from './schema_types';
 export type { Flow, FlowTuple, FlowWindowOptions, JoinOptions, PatternStep } from './flow_types';
 
 /** A value that can be emitted: any value of JSON, and the types that the README lists. It is checked at run time. */
 export type Value = unknown;
 
-/** The fields of the default stream, or the fields of each stream by its id. */
-export type Outputs = string[] | Record<string, string[] | { fields: string[]; direct?: boolean }>;
+/** The fields of the default stream, or the fields of each stream by its id. Fields are names, or a schema with their types. */
+export type Outputs = string[] | Schema | Record<string, string[] | Schema | { fields: string[] | Schema; direct?: boolean }>;
 
 /** Configuration by Storm's keys, by the names below, or by any other key. */
 export interface Settings {
@@ -333,6 +335,13 @@ export interface Bolt {
   readonly kind: 'bolt';
 }
 
+declare const RECORD: unique symbol;
+
+/** A component whose outputs are a schema. A flow takes its record from it. */
+export interface Emits<R> {
+  readonly [RECORD]?: R;
+}
+
 /** A component that is not defined in this file. */
 export interface Foreign {
   readonly implementation: object;
@@ -349,6 +358,8 @@ type OrFactory<Handler extends (...args: any[]) => unknown, Hooks> =
   | (new () => Hooks)
   | Hooks;
 
+export function bolt<const S extends Schema>(definition: BoltHooks & BoltOptions & { outputs: S }): Bolt & Emits<Infer<S>>;
+export function bolt<const S extends Schema>(outputs: S, source: OrFactory<BoltHandler, BoltHooks>, options?: BoltOptions): Bolt & Emits<Infer<S>>;
 export function bolt(definition: BoltHooks & BoltOptions & { outputs?: Outputs }): Bolt;
 export function bolt(outputs: Outputs, source: OrFactory<BoltHandler, BoltHooks>, options?: BoltOptions): Bolt;
 
@@ -363,6 +374,8 @@ export function windowBolt(options: WindowOptions, handler: WindowHandler): Bolt
 /** Makes a bolt that writes groups of tuples to another system. It emits nothing. */
 export function writer(definition: WriteHandler | (WriterHooks & WriterOptions & ThisType<any>)): Bolt;
 
+export function spout<const S extends Schema>(definition: SpoutHooks & SpoutOptions & { outputs: S }): Spout & Emits<Infer<S>>;
+export function spout<const S extends Schema>(outputs: S, source: OrFactory<SpoutHandler, SpoutHooks>, options?: SpoutOptions): Spout & Emits<Infer<S>>;
 export function spout(definition: SpoutHooks & SpoutOptions & { outputs?: Outputs }): Spout;
 export function spout(
   outputs: Outputs,
@@ -371,6 +384,12 @@ export function spout(
 ): Spout;
 
 /** Makes a spout that replays failed tuples. */
+export function reliableSpout<const S extends Schema>(definition: ReliableSpoutHooks & ReliableOptions & { outputs: S }): Spout & Emits<Infer<S>>;
+export function reliableSpout<const S extends Schema>(
+  outputs: S,
+  source: OrFactory<SpoutHandler, ReliableSpoutHooks>,
+  options?: ReliableOptions,
+): Spout & Emits<Infer<S>>;
 export function reliableSpout(definition: ReliableSpoutHooks & ReliableOptions & { outputs?: Outputs }): Spout;
 export function reliableSpout(
   outputs: Outputs,
@@ -424,8 +443,8 @@ export interface TopologyBuilder {
   readonly env: string;
   spout(id: string, spout: Spout | Foreign, options?: ComponentOptions): SpoutDefinition;
   bolt(id: string, bolt: Bolt | Foreign, options?: ComponentOptions): BoltDefinition;
-  /** Adds a spout, and begins a flow with its tuples. R declares their fields: t.stream<Visit>('visits', spout). */
-  stream<R extends object = Untyped>(id: string, spout: Spout | Foreign, options?: ComponentOptions): Flow<R, Plain>;
+  /** Adds a spout, and begins a flow with its tuples. R declares their fields: t.stream<Visit>('visits', spout), or the spout's schema. */
+  stream<R extends object = Untyped>(id: string, spout: (Spout & Emits<R>) | Foreign, options?: ComponentOptions): Flow<R, Plain>;
   /** Begins a flow with the calls of a function, whose arguments are the fields. docs/guides/functions.md explains functions. */
   drpc<R extends object = Untyped>(name: string, ...fields: (string | string[])[]): Flow<R, Plain>;
   /** Adds standard SQL over the streams of the topology, with the functions that it can call; see docs/guides/sql.md. */

@@ -61,9 +61,21 @@ async function complete(topology, { mock = {}, args = [], timeout } = {}) {
     '--',
     ...args.map(String),
   ];
-  const { out, log, status } = await gstorm(command, JSON.stringify(mock));
+  const { out, log, status } = await gstorm(command, mockText(mock));
   if (out === '') throw new Failed(log.trim());
   return new Completion(JSON.parse(out), log, status === 0);
+}
+
+/**
+ * Returns mocked tuples as JSON text.
+ * @param {Record<string, Mock>} mock
+ */
+function mockText(mock) {
+  try {
+    return JSON.stringify(mock);
+  } catch {
+    return require('./protocol/wire_values').dumpOne(mock, 'mock'); // it has a BigInt
+  }
 }
 
 /** @param {PublicTopology | string} topology */

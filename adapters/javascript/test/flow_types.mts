@@ -1,5 +1,5 @@
 // Never run: tsc checks that flows carry their record types. Each @ts-expect-error fails the check if its line compiles.
-import { builtin, topology, type Flow } from 'gstorm';
+import { bolt, builtin, spout, topology, type Flow, type Infer } from 'gstorm';
 
 interface Visit {
   user: string;
@@ -74,6 +74,22 @@ topology('typed', (t) => {
   visits.flatMap('word', async function* (v) { yield v.page; }).peek((r) => is<string>()(r.word));
   // @ts-expect-error it lacks n
   visits.map(['who', 'n'], (v) => ({ who: v.user }));
+
+  // Schemas.
+  const order = { user: String, amount: 'DECIMAL(10, 2)', at: Date, id: BigInt, days: 'ARRAY<TIMESTAMP>', any: Object, raw: Buffer } as const;
+  is<{ user: string; amount: string; at: Date; id: bigint; days: Date[]; any: any }>()({} as Omit<Infer<typeof order>, 'raw'>);
+  const orders = t.stream('orders', spout(order, function* () {}));
+  orders.peek((o) => [is<Date>()(o.at), is<bigint>()(o.id), o.raw.toString('hex')]);
+  // @ts-expect-error there is no such field
+  orders.groupBy('usr');
+  orders.each({ n: Number, ok: Boolean }, (o) => [o.user.length, true]).peek((o) => [is<number>()(o.n), is<boolean>()(o.ok), is<string>()(o.amount)]);
+  orders.groupBy('user').persistentAggregate({ sum: BigInt }, (sum, o) => (sum ?? 0n) + o.id).peek((o) => is<bigint>()(o.sum));
+  orders.tumblingWindow(60).aggregate({ last: Date }, (all) => all[0].at).peek((o) => is<Date>()(o.last));
+  orders.to('day', bolt({ outputs: { day: 'DATE' }, process: (o) => [o.at] })).peek((o) => is<string>()(o.day));
+  t.stream<Visit>('named', spout(['user'], function* () {})).peek((v) => is<string>()(v.page));
+  t.stream('untyped', spout({ default: ['a'], late: { at: Date } }, function* () {})).peek((v) => v.whatever);
+  // @ts-expect-error it is no type
+  orders.map({ a: Map }, () => 1);
 
   // Flows without declared fields accept any.
   const loose = t.stream('loose', builtin('lines'));

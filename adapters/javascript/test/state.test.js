@@ -156,9 +156,8 @@ test('a value that JSON changes is an error that names state, key and value', as
     { grouping: [] },
   );
   const cases = [
-    ['new Date(0)', /^state v of key \[\]: 1970-01-01T00:00:00.000Z would come back as "1970/],
+    ['new Date(8e15)', /^state v of key \[\]: \+255479-.* would come back as "/],
     ['({ a: [new Map()] })', /^state v of key \[\]: { a: \[ Map\(0\) {} \] } would come back as {"a":\[{}\]}/],
-    ['5n', /5n would come back as 5/],
     ['new (class Cart { items = 1 })()', /Cart { items: 1 } would come back as {"items":1}/],
     ['({ a: NaN })', /^state v of key \[\]: v.a is NaN/],
     ['({ __b64: "eA==" })', /would come back/],

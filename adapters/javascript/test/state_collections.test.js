@@ -169,7 +169,7 @@ test('what does not fit names state and key, also the next time', () => {
     [mapState(), undefined, (key) => key.s.set(1, 2), "1 can't be in it: the keys of a map are strings"],
     [setState(), undefined, (key) => key.s.add(1.5), "1.5 can't be in it"],
     [listState(), undefined, (key) => key.s.push(NaN), 'is NaN'],
-    [listState(), undefined, (key) => key.s.push(new Date(0)), 'would come back as'],
+    [listState(), undefined, (key) => key.s.push(new Map()), 'would come back as'],
     [listState(), undefined, (key) => (key.s[1] = 1), 'no holes'],
     [listState(), [1], (key) => [key.s, key.ack()][0].push(2), 'is used after the handler'],
     [{ of: Counter }, undefined, (key) => (key.s = 1), '1 is no Counter'],

@@ -42,6 +42,7 @@ class StormRunner {
     this.#component = component;
     const Collector = component.kind === 'spout' ? SpoutCollector : BoltCollector;
     this.#collector = new Collector(session, new Context(session));
+    this.#collector.warnsOfTypes = false;
   }
 
   /** storm.js does not limit the number of tuples that are being handled. */

@@ -19,12 +19,13 @@ const WATCHED_RESULTS = 16;
 /** @import { Limited } from '../runtime/call_limit' */
 /** @import { Step } from './flow_steps' */
 /** @import { Tuple } from '../tuple' */
+/** @import { Type } from '../types/decoders' */
 
 /**
- * What gstorm says about a step: the fields of its results, and the name of the step before it.
- * @typedef {{ emits: string[], source: string }} Plan
+ * What gstorm says about a step: the fields of its results, the name of the step before it, and the types that it declares.
+ * @typedef {{ emits: string[], source: string, types?: Record<string, Type> }} Plan
  */
-/** @typedef {Step & Plan} PlannedStep */
+/** @typedef {Omit<Step, 'types'> & Plan} PlannedStep */
 /** @typedef {unknown[]} Row */
 /** @typedef {(rows: Row[], ctx: BoltContext) => Row[] | Promise<Row[]>} Stage the result is a promise if the user's function returns one */
 
@@ -38,7 +39,7 @@ const ORDERED_KEY = 'gstorm.concurrency.ordered';
 function boltOf(last, planned) {
   const recorded = [last];
   while (recorded.length < planned.length) recorded.unshift(recorded[0].from[0]);
-  const steps = recorded.map((step, at) => ({ ...step, ...planned[at] }));
+  const steps = recorded.map((step, at) => ({ ...step, types: undefined, ...planned[at] }));
   /** @type {Map<object, Stage[]>} */
   const stages = new Map(); // by the prototype of the tuples, which those of a stream have in common
   let runStages = run;
@@ -169,7 +170,35 @@ async function thenUpdate(result, tuple) {
  * @param {PlannedStep} step
  * @returns {(value: any) => Row}
  */
-function values({ op, names, call, at }) {
+function values(step) {
+  const [row, convert] = [untypedValues(step), conversion(step)];
+  return convert === undefined ? row : (value) => convert(row(value));
+}
+
+/**
+ * Returns a function that gives the fields of a step the values that a process behind it would get, or undefined if they have no types.
+ * @param {PlannedStep} step
+ * @returns {((row: Row) => Row) | undefined}
+ */
+function conversion({ names, types, call }) {
+  if (types === undefined) return undefined;
+  const { coercion } = require('../types/coercion');
+  const converts = names.map((name) => (Object.hasOwn(types, name) ? coercion(name, types[name]) : undefined));
+  return (row) => {
+    try {
+      return converts.map((convert, at) => (convert === undefined ? row[at] : convert(row[at])));
+    } catch (error) {
+      throw located(error, call);
+    }
+  };
+}
+
+/**
+ * See values.
+ * @param {PlannedStep} step
+ * @returns {(value: any) => Row}
+ */
+function untypedValues({ op, names, call, at }) {
   let hasWarned = false;
   if (names.length === 1) {
     let watched = op === 'each' ? WATCHED_RESULTS : 0;
@@ -276,11 +305,13 @@ const STAGES = {
   persistent_aggregate(step, fields) {
     const call = caller(step, fields);
     const places = step.emits.slice(0, -1).map((name) => fields.indexOf(name));
+    const convert = conversion(step);
     return (rows, { state }) =>
       results(
         rows, // one row, because this is the first step of its bolt
         (each) => call(each, state.value),
-        ([value]) => {
+        (made) => {
+          const [value] = convert === undefined ? made : convert(made);
           state.value = value;
           return [[...places.map((place) => rows[0][place]), value]];
         },

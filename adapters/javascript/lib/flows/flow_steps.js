@@ -11,6 +11,7 @@ const wire = require('../protocol/wire_values');
  * @typedef {object} Call
  * @property {string} op
  * @property {string[]} [names] the fields in its arguments
+ * @property {Record<string, string>} [types] those that it declares, by field
  * @property {Record<string, unknown>} [options] the other arguments
  * @property {Definition} [definition] the component of stream and to
  * @property {(...args: any[]) => unknown} [call] the user's function
@@ -57,10 +58,11 @@ class Steps {
 
   /** Returns the steps as the topology description has them. */
   toJSON() {
-    return this.#steps.map(({ op, from, names, options = {}, definition, key, at }) => ({
+    return this.#steps.map(({ op, from, names, types, options = {}, definition, key, at }) => ({
       op,
       from: from.map((step) => this.#steps.indexOf(step)),
       fields: names.map(String),
+      types,
       options: definition?.tasks === undefined ? JSON.parse(wire.dumpOne(options, `the options of ${op}`)) : { fixed_tasks: true },
       component: definition?.id,
       key,

@@ -1,5 +1,6 @@
 'use strict';
 
+const tags = require('../types/tags');
 const wire = require('./wire_values');
 
 /** @import { Entry } from '../stateful/key_cache' */
@@ -49,7 +50,10 @@ class Slot {
   /** To be called before a handler uses the value. */
   begin() {
     if (this.#end < Infinity && this.#end < Date.now()) this.value = this.#before = this.text = undefined;
-    if (this.text === undefined && !isFixed(this.value)) this.text = wire.dumpOne(this.value, this.state.name);
+    if (this.text === undefined && !isFixed(this.value)) {
+      this.text = wire.dumpOne(this.value, this.state.name);
+      if (tags.possible(this.text)) this.value = undefined; // it is still as the host has sent it
+    }
     if (this.value === undefined && this.text !== undefined) this.value = this.state.values.load(this.text, this.entry.key);
     this.isUsed = true;
   }

@@ -1,6 +1,7 @@
 'use strict';
 
 const bigIntegers = require('./big_integers');
+const dates = require('../types/dates');
 const { EmitError } = require('../errors');
 
 // How JavaScript values are written as JSON, and read back.
@@ -128,6 +129,7 @@ function textOfObject(value, path, depth) {
   if (value instanceof Uint8Array)
     return `{"${BYTES_KEY}":"${Buffer.from(value.buffer, value.byteOffset, value.length).toString('base64')}"}`;
   if (value instanceof Date && Number.isNaN(value.getTime())) throw new EmitError(`${path} is an invalid Date`);
+  if (value instanceof Date) return text(dates.textOf(value), path, depth + 1);
   if ('toJSON' in value && typeof value.toJSON === 'function') return text(value.toJSON(), path, depth + 1);
   if (Array.isArray(value) && !value.includes(undefined) && value.every(isPlain)) return JSON.stringify(value); // much faster
   if (isList(value)) return `[${Array.from(value, (v, i) => text(v, `${path}[${i}]`, depth + 1)).join(',')}]`;

@@ -3,6 +3,7 @@
 const { BoltRunner } = require('./bolt_runner');
 const { checkReturn } = require('../diagnostics/missing_return');
 const { returning } = require('./returning');
+const dates = require('../types/dates');
 const { TimeSlice } = require('./time_slice');
 const { idOf } = require('../tuple');
 
@@ -51,7 +52,7 @@ class BatchRunner extends BoltRunner {
     } catch (error) {
       return this.failed(error, tuple);
     }
-    const text = JSON.stringify(key);
+    const text = typeof key === 'object' || typeof key === 'bigint' ? JSON.stringify(key, exact) : JSON.stringify(key);
     let group = this.#groups.get(text);
     if (group === undefined) this.#groups.set(text, (group = { key, tuples: [] }));
     if (group.tuples.push(tuple) < this.#maxSize) return undefined;
@@ -144,6 +145,18 @@ class BatchRunner extends BoltRunner {
     this.session.error(error, { tupleId: tuples.length === 1 ? String(idOf(tuples[0])) : undefined });
     tuples.forEach((tuple) => this.collector.fail(tuple));
   }
+}
+
+/**
+ * Has JSON.stringify write a BigInt, and all digits of a Date.
+ * @this {Record<string, unknown>}
+ * @param {string} name
+ * @param {unknown} value
+ */
+function exact(name, value) {
+  const original = this[name];
+  if (original instanceof Date) return dates.textOf(original);
+  return typeof value === 'bigint' ? { bigint: String(value) } : value;
 }
 
 module.exports = { BatchRunner };

@@ -46,7 +46,7 @@ class BoltRunner {
     this.collector = this.newCollector(context);
     this.results = new Results(this.collector);
     this.Call = callClass(context, this.collector);
-    this.tuples = new TupleMaker(session.context);
+    this.tuples = new TupleMaker(session.context, session.config);
     /** @type {Hooks} */
     this.hooks = {}; // set by open
     /**

@@ -3,6 +3,9 @@
 const { EmitError } = require('../errors');
 const { byNames, isRecord } = require('./named_values');
 const { DEFAULT } = require('../describe/outputs');
+const { LEVELS } = require('../log');
+const { StreamTypes } = require('../types/stream_types');
+const { TYPES_KEY } = require('../types/decoders');
 const { suggestion } = require('../diagnostics/spelling');
 const wire = require('../protocol/wire_values');
 
@@ -20,6 +23,7 @@ const wire = require('../protocol/wire_values');
  * @property {boolean} declared
  * @property {boolean} consumed whether a bolt subscribes to it
  * @property {(i: number) => string} name returns the name of a value for error messages
+ * @property {StreamTypes} types
  */
 
 /** Checks emitted tuples against the declared streams and sends them. SpoutCollector and BoltCollector derive from it. */
@@ -33,6 +37,8 @@ class Collector {
   #batches;
   #takesOne; // whether a tuple of one value fits the default stream
   #emitted = 0;
+  /** Whether a Date in a field without a type gets a warning. Code for other libraries can't declare one. */
+  warnsOfTypes = true;
 
   /**
    * @param {Session} session
@@ -117,7 +123,7 @@ class Collector {
    */
   #addToBatch(stream, task, head, values) {
     const id = stream === this.#default ? undefined : stream.json;
-    if (fits(stream, values) && this.#sink.emit(id, task, head, values)) return;
+    if (fits(stream, values) && this.#sink.emit(id, task, head, stream.types.plain(values) ?? values)) return;
     this.#sink.emit(id, task, head, this.#dump(stream, values));
   }
 
@@ -162,6 +168,7 @@ class Collector {
     try {
       const row = !Array.isArray(values) && stream.fields && isRecord(values) ? byNames(values, stream.fields) : values;
       check(stream, row);
+      stream.types.check(row);
       return wire.dump(row, stream.name);
     } catch (error) {
       if (!(error instanceof EmitError)) throw error;
@@ -175,10 +182,21 @@ class Collector {
   #stream(id) {
     let stream = this.#streams.get(id);
     if (stream === undefined) {
-      stream = describe(id, this.#context.raw);
+      const described = describe(id, this.#context.raw);
+      const types = this.#context.conf[TYPES_KEY]?.outputs?.[id] ?? {};
+      stream = { ...described, types: new StreamTypes(described.fields ?? [], types, (message) => this.#warn(described, message)) };
       this.#streams.set(id, stream);
     }
     return stream;
+  }
+
+  /**
+   * Storm has no types, so a declaration would not help there.
+   * @param {Omit<Stream, 'types'>} stream
+   * @param {string} message
+   */
+  #warn({ id, consumed }, message) {
+    if (this.warnsOfTypes && consumed && !this.#session.isClassic) this.#session.log(LEVELS.warn, id === DEFAULT ? message : `stream ${id}: ${message}`);
   }
 
   /** @param {string} id */
@@ -217,7 +235,7 @@ function fits(stream, values) {
 /**
  * @param {string} id
  * @param {HostContext} context
- * @returns {Stream}
+ * @returns {Omit<Stream, 'types'>}
  */
 function describe(id, context) {
   const outputs = context['stream->outputfields'];

@@ -1,24 +1,36 @@
 'use strict';
 
 const { classOf } = require('../tuple');
+const { TYPES_KEY, tupleDecoder } = require('../types/decoders');
 
 /** @import { Source } from '../protocol/batch' */
 /** @import { HostContext } from '../protocol/session' */
+/** @import { Types } from '../types/decoders' */
 
-/** Makes the Tuples of a bolt. */
+/** @typedef {{ Class: ReturnType<typeof classOf>, decode: ReturnType<typeof tupleDecoder> }} Kind */
+
+/** Makes the Tuples of a bolt, and decodes their typed fields. */
 class TupleMaker {
   #sources;
   #known;
-  /** @type {Map<string, ReturnType<typeof classOf>>} */
+  /** @type {Types['inputs']} */
+  #types;
+  /** @type {Map<string, Kind>} */
   #classes = new Map();
   // The class is kept for the next tuple, which usually has the same source.
   /** @type {Source | undefined} */
   #source;
   #size = 0;
   #Class = classOf([], 0);
+  /** @type {Kind['decode']} */
+  #decode;
 
-  /** @param {HostContext} context */
-  constructor(context) {
+  /**
+   * @param {HostContext} context
+   * @param {Record<string, any>} config
+   */
+  constructor(context, config) {
+    this.#types = config[TYPES_KEY]?.inputs;
     this.#sources = context['source->stream->fields'] ?? {};
     const fields = Object.values(this.#sources).flatMap((streams) => Object.values(streams).flat());
     this.#known = fields.length > 0 ? new Set(fields) : undefined;
@@ -31,7 +43,7 @@ class TupleMaker {
    */
   make(id, values, source) {
     if (source !== this.#source || values.length !== this.#size) this.#choose(source, values.length);
-    return new this.#Class(id, values, source);
+    return new this.#Class(id, this.#decode === undefined ? values : this.#decode(values), source);
   }
 
   /**
@@ -41,7 +53,9 @@ class TupleMaker {
   #choose(source, size) {
     this.#source = source;
     this.#size = size;
-    this.#Class = this.#classFor(source.comp, source.stream ?? 'default', size);
+    const { Class, decode } = this.#classFor(source.comp, source.stream ?? 'default', size);
+    this.#Class = Class;
+    this.#decode = decode;
   }
 
   /**
@@ -53,7 +67,8 @@ class TupleMaker {
     const key = `${size} ${comp} ${stream}`;
     let found = this.#classes.get(key);
     if (found === undefined) {
-      found = classOf(this.#sources[comp]?.[stream] ?? [], size, this.#known);
+      const fields = this.#sources[comp]?.[stream] ?? [];
+      found = { Class: classOf(fields, size, this.#known), decode: tupleDecoder(fields, this.#types?.[comp]?.[stream]) };
       this.#classes.set(key, found);
     }
     return found;

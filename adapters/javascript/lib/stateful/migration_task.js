@@ -3,6 +3,7 @@
 const { StateError } = require('../errors');
 const { isThenable } = require('../runtime/thenable');
 const { inspect } = require('./state_values');
+const tags = require('../types/tags');
 const wire = require('../protocol/wire_values');
 
 /** @import { Session } from '../protocol/session' */
@@ -38,7 +39,7 @@ async function answer(session, state, from, values) {
   const texts = [];
   try {
     for (const old of values) {
-      const result = state.migrate[from](old);
+      const result = state.migrate[from](tags.restore(old));
       texts.push(text(state, isThenable(result) ? await result : result, from + 1 === state.version));
     }
   } catch (error) {
@@ -60,10 +61,11 @@ function text({ of, collection }, result, isLast) {
   const dump = (value) => {
     const data = of && value instanceof of ? value.toState() : value;
     const written = wire.dumpOne(data, 'the result');
-    if (!wire.isRestorable(data))
+    const stored = wire.isRestorable(data) ? written : tags.dump(data);
+    if (stored === undefined)
       throw new StateError(`the result ${inspect(data)} can't be stored, because it would come back as ${written.slice(0, 100)}`);
-    if (of && isLast) of.fromState(wire.load(written));
-    return written;
+    if (of && isLast) of.fromState(tags.load(stored));
+    return stored;
   };
   if (!collection || typeof result !== 'object') return dump(result);
   if (Array.isArray(result) || result instanceof Set) return `[${Array.from(result, dump).join(',')}]`;

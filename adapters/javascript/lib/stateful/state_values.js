@@ -1,13 +1,14 @@
 'use strict';
 
 const { EmitError, StateError } = require('../errors');
+const tags = require('../types/tags');
 const wire = require('../protocol/wire_values');
 
 /** @import { StateClass } from '../index' */
 
 const MAX_SHOWN = 100;
 
-/** Writes the values of a state, or those of its entries, as JSON text, and reads them. */
+/** Writes the values of a state, or those of its entries, as JSON text with tags, and reads them. */
 class StateValues {
   #name;
   #of;
@@ -38,9 +39,11 @@ class StateValues {
       throw error instanceof EmitError ? this.error(key, error.message) : error;
     }
     if (wire.isRestorable(value)) return text;
+    const tagged = tags.dump(value);
+    if (tagged !== undefined) return tagged;
     throw this.error(
       key,
-      `${inspect(value)} would come back as ${text}. It is kept as JSON: use texts, numbers, booleans, arrays and plain objects, ` +
+      `${inspect(value)} would come back as ${text}. It is kept as JSON: use texts, numbers, booleans, Dates, arrays and plain objects, ` +
         'or declare the state with mapState(), setState() or the option of',
     );
   }
@@ -52,7 +55,7 @@ class StateValues {
    */
   load(text, key) {
     try {
-      return this.#of ? this.#of.fromState(wire.load(text)) : wire.load(text);
+      return this.#of ? this.#of.fromState(tags.load(text)) : tags.load(text);
     } catch (error) {
       throw this.error(key, `${text.slice(0, MAX_SHOWN)} can't be read: ${error}`);
     }

@@ -72,12 +72,12 @@ class KeyedContent {
    */
   put(name, value) {
     const slot = this.#slot;
-    if (typeof name === 'string' ? LONE_SURROGATE.test(name) : !(this.#isSet && Number.isSafeInteger(name)))
-      throw slot.error(`${inspect(name)} can't be in it: ${this.#isSet ? 'a set has only strings and safe integers' : 'the keys of a map are strings'}`);
+    if (typeof name === 'string' ? LONE_SURROGATE.test(name) : !(this.#isSet && (Number.isSafeInteger(name) || typeof name === 'bigint')))
+      throw slot.error(`${inspect(name)} can't be in it: ${this.#isSet ? 'a set has only strings and safe integers or BigInts' : 'the keys of a map are strings'}`);
     const old = this.entries.get(name);
     if (old && this.#isSet) return;
     slot.record(
-      () => `[${JSON.stringify(name)},${slot.textOf(item)}]`,
+      () => `[${slot.textOf(name)},${slot.textOf(item)}]`,
       () => (old ? this.entries.set(name, old) : this.entries.delete(name)),
     );
     const item = slot.wrap(value);
@@ -102,8 +102,16 @@ class KeyedContent {
 
   /** @param {any[]} values */
   #pairs(values) {
-    return this.#isSet ? values.map((member) => [member, true]) : values;
+    return this.#isSet ? values.map((member) => [memberOf(member), true]) : values;
   }
+}
+
+/**
+ * Returns a member of a set as the host gives it back: 5n and 5 are the same integer.
+ * @param {unknown} value
+ */
+function memberOf(value) {
+  return typeof value === 'bigint' && Number.isSafeInteger(Number(value)) ? Number(value) : value;
 }
 
 /** What a Map and a Set have in common. */
@@ -121,12 +129,12 @@ class Stored {
 
   /** @param {unknown} name */
   has(name) {
-    return this.#content.entries.has(name);
+    return this.#content.entries.has(memberOf(name));
   }
 
   /** @param {unknown} name */
   delete(name) {
-    return this.#content.delete(name);
+    return this.#content.delete(memberOf(name));
   }
 
   clear() {
@@ -202,9 +210,9 @@ class StoredSet extends Stored {
     this.#content = content;
   }
 
-  /** @param {string | number} member */
+  /** @param {string | number | bigint} member */
   add(member) {
-    this.#content.put(member, true);
+    this.#content.put(memberOf(member), true);
     return this;
   }
 

@@ -29,6 +29,7 @@ class NodeStormRunner {
     this.#component = component;
     const Collector = component.kind === 'spout' ? SpoutCollector : BoltCollector;
     this.#collector = new Collector(session, new Context(session));
+    this.#collector.warnsOfTypes = false;
     component.context = topologyContext(session);
     component.queue = (message) => this.#send(/** @type {Sent} */ (message));
   }
