@@ -25,6 +25,8 @@ class Bolt extends Component {
    */
   constructor(source, settings) {
     super(source, settings);
+    /** See Collector.warnsOfTypes. */
+    this.warnsOfTypes = true;
     this.manual = settings.manual === true;
     this.concurrency = settings.concurrency ?? 1;
     if (this.concurrency !== Infinity && !(Number.isInteger(this.concurrency) && this.concurrency > 0)) {

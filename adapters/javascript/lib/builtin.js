@@ -1,18 +1,20 @@
 'use strict';
 
 const { DefinitionError } = require('./errors');
+const schema = require('./types/schema');
 const wire = require('./protocol/wire_values');
 
 /**
  * Returns a component that is part of gstorm: t.spout('lines', builtin('lines', { path: 'posts.txt' })). `gstorm builtins` lists them with
- * their options. gstorm knows their streams.
+ * their options. gstorm knows their streams. The option types can be a schema.
  * @param {string} name
  * @param {Record<string, unknown>} [options]
  */
 function builtin(name, options = {}) {
   if (typeof name !== 'string' || typeof options !== 'object' || options === null || Array.isArray(options))
     throw new DefinitionError("builtin takes a name and options, as in builtin('lines', { path: 'posts.txt' })");
-  const written = JSON.parse(wire.dumpOne(options, `the options of ${name}`));
+  const types = schema.isObject(options.types) && { types: schema.parse(options.types).types };
+  const written = JSON.parse(wire.dumpOne({ ...options, ...types }, `the options of ${name}`));
   const given = Object.keys(written).length > 0 && { options: written };
   return { implementation: { type: 'builtin', name, ...given }, outputs: {}, config: {} };
 }

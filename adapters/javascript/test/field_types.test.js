@@ -28,6 +28,11 @@ test('a schema declares fields in their order, for any stream', () => {
   assert.deepEqual(outputs.parse({ day: 'DATE' }), { default: { fields: ['day'], types: { day: 'DATE' } } });
 });
 
+test('the option types of a built-in component takes a schema', () => {
+  const options = (types) => require('../lib/builtin').builtin('csv', { types }).implementation.options;
+  assert.deepEqual([options({ at: Date, n: 'int' }), options(true)], [{ types: { at: 'TIMESTAMP', n: 'int' } }, { types: true }]);
+});
+
 test('a name as the value is still a stream', () => {
   assert.deepEqual(outputs.parse({ days: 'date', links: 'URL', by: 'date(at)' }), { days: { fields: ['date'] }, links: { fields: ['URL'] }, by: { fields: ['date(at)'] } });
 });
@@ -95,6 +100,8 @@ test('the next step in the same process gets the converted value', async (t) => 
     ['DECIMAL', { '1e21': `'1${'0'.repeat(21)}'`, '1e-7': "'0.0000001'" }],
     ['BIGINT', { '"2"': '2', '2n ** 62n': '4611686018427387904n', '2n ** 63n': null, 2.5: null }],
     ['TIMESTAMP', { '"2026-03-02 10:00:00"': '2026-03-02T10:00:00.000Z', '"2026-02-30"': null }],
+    ['INTERVAL', { '"1 hour 30 minutes"': "'PT5400S'", '"P1Y2DT0.5S"': "'P12MT172800.5S'", '"soon"': null }],
+    ['DATE', { 20260302: "'2026-03-02'", 'new Date(0)': "'1970-01-01'", 'new Date(1)': null, '""': 'null' }],
     [{ array: 'DECIMAL' }, { '[1, null]': "[ '1', null ]", 1: null }],
   ]) {
     const plan = { last: 'source map v map x 1', steps: [{ source: 'source', emits: ['v'], types: { v: type } }, { source: 'map', emits: ['x'] }] };

@@ -39,6 +39,11 @@ class TypesTest < Minitest::Test
     assert_equal({ "fields" => %w[amount user], "direct" => true }, outputs { stream :urgent, order, direct: true }["urgent"])
   end
 
+  def test_the_option_types_of_a_builtin_takes_classes
+    options = [{ at: Time, n: "int" }, true].map { |types| Gstorm::Builtin["csv", types: types].implementation["options"]["types"] }
+    assert_equal [{ "at" => "TIMESTAMP", "n" => "int" }, true], options
+  end
+
   def test_a_name_as_the_value_is_still_a_stream
     described = outputs { output_fields :a, days: "date", raw: :json, counts: "count(*)", links: "URL" }
     assert_equal([%w[a], %w[date], %w[json], %w[count(*)], %w[URL]].map { |fields| { "fields" => fields } }, described.values)
@@ -82,6 +87,12 @@ class TypesTest < Minitest::Test
     body = "on_receive { |t| [DateTime.new(2026, 1, 1, 0, 0, 0.25r), Time.new(1890, 1, 1, 0, 53, 28, 3208)] }"
     bolt(body, {}, { "a" => "TIMESTAMP", "b" => "TIMESTAMP" }, emits: %w[a b]) do |host|
       assert_equal [%w[2026-01-01T00:00:00.250000000+00:00 1890-01-01T00:00:00.000000000+00:00]], tuples(host.handle)
+    end
+  end
+
+  def test_a_string_in_a_field_of_bytes_is_sent_as_bytes
+    bolt("on_receive { |t| [t.a, [t.a]] }", { "a" => "BYTES" }, { "a" => "BYTES", "all" => { "array" => "BYTES" } }, emits: %w[a all]) do |host|
+      [{ "__b64" => "YWJjZA==" }, { "__b64" => "/w==" }, nil].each { |bytes| assert_equal [[bytes, [bytes]]], tuples(host.handle(bytes)) }
     end
   end
 
@@ -132,6 +143,7 @@ class TypesTest < Minitest::Test
     { "DECIMAL(4, 2)" => { "'1.005'" => "0.101e1", "-1.005" => "-0.101e1", "2" => "0.2e1", "nil" => "nil", "100" => nil, "'x'" => nil },
       "DOUBLE" => { "2" => "2.0" }, "INT" => { "2.0" => "2", "2.5" => nil, "2**31" => nil }, "DATE" => { "'2026-02-30'" => nil },
       "TIMESTAMP" => { "'2026-03-02 10:00:00'" => "2026-03-02 10:00:00 UTC", "Time.at(0, 1999, :nsec, in: '+01:00')" => "1970-01-01 01:00:00.000001 +0100" },
+      "INTERVAL" => { "'1 hour 30 minutes'" => '"PT5400S"', "'P1Y2DT0.5S'" => '"P12MT172800.5S"', "'soon'" => nil }, "BOOLEAN" => { "0" => "false", "''" => "nil" },
       { "array" => "DECIMAL" } => { "[1, nil]" => "[0.1e1, nil]", "1" => nil } }.each do |type, cases|
       steps(".map(v: 'T') { |t| eval(t.a) }.map(:x) { |t| t.v.inspect }", [{ emits: ["v"], types: { v: type } }, { emits: ["x"] }]) do |host|
         cases.each do |code, expected|

@@ -50,7 +50,9 @@ function ofFunction(id, file, topology) {
     const result = called(...call.arguments);
     return isThenable(result) ? result.then(answer) : answer(result);
   };
-  return new Definition('bolt', id, require('../bolt').bolt(['result', 'row'], process), {}, undefined);
+  const made = require('../bolt').bolt(['result', 'row'], process);
+  made.warnsOfTypes = false; // the user can't declare its fields
+  return new Definition('bolt', id, made, {}, undefined);
 }
 
 /**

@@ -44,6 +44,7 @@ class BoltRunner {
     this.#concurrency = bolt.concurrencyIn(session.config);
     const context = new Context(session);
     this.collector = this.newCollector(context);
+    this.collector.warnsOfTypes = bolt.warnsOfTypes;
     this.results = new Results(this.collector);
     this.Call = callClass(context, this.collector);
     this.tuples = new TupleMaker(session.context, session.config);

@@ -2,6 +2,7 @@
 
 const { converter, decoded } = require('./decoders');
 const { EmitError } = require('../errors');
+const times = require('./time_spellings');
 const wire = require('../protocol/wire_values');
 
 // Converts a typed field of a step to the value that a process behind the step would get, so that it does not matter whether the next
@@ -10,27 +11,25 @@ const wire = require('../protocol/wire_values');
 /** @import { Convert, Type } from './decoders' */
 
 const NUMBER = /^([-+]?)(?=\.?\d)(\d*)\.?(\d*)(?:[eE]([-+]?\d{1,3}))?$/;
-const TIMESTAMP = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d)(?::(\d\d)(?:\.(\d+))?)?)? ?(?:Z|([-+]\d\d):?(\d\d)?)?$/;
-const TIME = /^((?:[01]\d|2[0-3]):[0-5]\d)(?::([0-5]\d)(?:\.(\d+))?)?$/;
+const BASE64 = /^(?:[A-Za-z\d+/]{4})*(?:[A-Za-z\d+/]{2}==|[A-Za-z\d+/]{3}=)?$/;
+const BOOLEAN = /^(?:(true|t|yes|y|1)|false|f|no|n|0)$/i;
 
 /**
- * The canonical wire form of a value from JSON, by the name of its type; undefined if it does not fit.
- * @type {Record<string, (value: any, ...parameters: number[]) => unknown>}
+ * The canonical wire form of a value's text, by the name of its type; undefined if it does not fit.
+ * @type {Record<string, (text: string, ...parameters: number[]) => unknown>}
  */
 const FORMS = {
-  BOOLEAN: (value) => [true, false].find((known) => value === known || value === String(known)),
-  TINYINT: (value) => integer(value, 8),
-  SMALLINT: (value) => integer(value, 16),
-  INT: (value) => integer(value, 32),
-  BIGINT: (value) => integer(value, 64),
-  DOUBLE: (value) => (typeof value === 'number' || (isNumeric(value) && Number.isFinite(Number(value))) ? Number(value) : undefined),
+  BOOLEAN: (text) => (BOOLEAN.test(text) ? BOOLEAN.exec(text)?.[1] !== undefined : undefined),
+  TINYINT: (text) => integer(text, 8),
+  SMALLINT: (text) => integer(text, 16),
+  INT: (text) => integer(text, 32),
+  BIGINT: (text) => integer(text, 64),
+  DOUBLE: (text) => (NUMBER.test(text) && Number.isFinite(Number(text)) ? Number(text) : undefined),
   DECIMAL: decimal,
-  STRING: (value) => (typeof value === 'object' ? undefined : String(value)),
-  BYTES: (value) => (typeof value === 'string' || value instanceof Uint8Array ? Buffer.from(value) : undefined),
-  TIMESTAMP: timestamp,
-  DATE: (value) => /^(.{10})T00:00:00[^.]/.exec(timestamp(value) ?? '')?.[1],
-  TIME: time,
-  INTERVAL: (value) => (typeof value === 'string' ? value : undefined),
+  TIMESTAMP: times.timestamp,
+  DATE: times.date,
+  TIME: times.time,
+  INTERVAL: times.interval,
 };
 
 /**
@@ -47,42 +46,52 @@ function coercion(field, type) {
   /** @type {(text: string, name: string) => Convert | undefined} */
   const scalar = (text, name) => {
     const [kind, ...parameters] = text.match(/\w+/g) ?? [''];
-    const [form, decode, numbers] = [FORMS[kind], decoded(text, name), parameters.map(Number)];
-    if (form === undefined) return undefined;
+    if (kind === 'ANY' || kind === 'JSON') return undefined;
+    const [decode, numbers] = [decoded(text, name), parameters.map(Number)];
     return (value) => {
-      const canonical = form(value, ...numbers) ?? refuse(value, text);
-      return decode ? decode(canonical) : canonical;
+      if (value === '' && kind !== 'STRING' && kind !== 'BYTES') return null;
+      const form = canonical(value, kind, numbers) ?? refuse(value, text);
+      return decode ? decode(form) : form;
     };
   };
   const convert = converter(type, field, scalar, refuse);
   return (value) => {
+    if (value === '' && typeof type !== 'string') return null;
     const received = wire.isPlain(value) ? value : wire.load(wire.dump([value], () => `field ${field}`))[0];
     return received === null || convert === undefined ? received : convert(received);
   };
 }
 
-/** @param {unknown} value */
-function isNumeric(value) {
-  return typeof value !== 'object' && NUMBER.test(String(value));
+/**
+ * Returns the canonical wire form of a value from JSON, or undefined if it does not fit.
+ * @param {unknown} value
+ * @param {string} kind the name of the type
+ * @param {number[]} parameters
+ */
+function canonical(value, kind, parameters) {
+  if (kind === 'BYTES' && typeof value === 'string') return BASE64.test(value) ? Buffer.from(value, 'base64') : undefined;
+  if (kind === 'BYTES') return value instanceof Uint8Array ? value : undefined;
+  if (typeof value === 'object') return undefined;
+  return kind === 'STRING' ? String(value) : FORMS[kind](String(value).trim(), ...parameters);
 }
 
 /**
- * @param {unknown} value
+ * @param {string} text
  * @param {number} bits
  */
-function integer(value, bits) {
-  const whole = /^(-?\d+)(?:\.0*)?$/.exec(decimal(value) ?? '')?.[1];
+function integer(text, bits) {
+  const whole = /^(-?\d+)(?:\.0*)?$/.exec(decimal(text) ?? '')?.[1];
   if (whole === undefined || BigInt.asIntN(bits, BigInt(whole)) !== BigInt(whole)) return undefined;
   return Number.isSafeInteger(Number(whole)) ? Number(BigInt(whole)) : BigInt(whole);
 }
 
 /**
  * Returns the text of a number without an exponent. With a precision it is rounded to the scale, half away from zero.
- * @param {unknown} value
+ * @param {string} text
  * @param {number} [precision]
  */
-function decimal(value, precision, scale = 0) {
-  const match = typeof value === 'object' ? null : NUMBER.exec(String(value));
+function decimal(text, precision, scale = 0) {
+  const match = NUMBER.exec(text);
   if (match === null) return undefined;
   const [, sign, whole, fraction, exponent = '0'] = match;
   const given = fraction.length - Number(exponent);
@@ -92,34 +101,9 @@ function decimal(value, precision, scale = 0) {
   else digits = String((BigInt(digits) + 5n * 10n ** BigInt(given - places - 1)) / 10n ** BigInt(given - places));
   digits = digits.replace(/^0+/, '');
   if (precision !== undefined && digits.length > precision) return undefined;
+  const minus = sign === '-' && digits !== '' ? '-' : '';
   digits = digits.padStart(places + 1, '0');
-  return `${sign === '-' ? '-' : ''}${places === 0 ? digits : `${digits.slice(0, -places)}.${digits.slice(-places)}`}`;
-}
-
-/** @param {unknown} value */
-function timestamp(value, digits = 6) {
-  const match = typeof value === 'string' ? TIMESTAMP.exec(value) : null;
-  if (match === null) return undefined;
-  const [, day, minute = '00:00', second = '00', fraction = '', hours, minutes = '00'] = match;
-  const local = `${day}T${minute}:${second}`;
-  const offset = hours === undefined || (Number(hours) === 0 && minutes === '00') ? 'Z' : `${hours}:${minutes}`;
-  // Date takes February 30 for a day in March.
-  const exists = !day.startsWith('0000') && new Date(`${local}Z`).toJSON()?.startsWith(local) && !Number.isNaN(Date.parse(local + offset));
-  return exists ? local + fractionOf(fraction, Math.min(digits, 6)) + offset : undefined;
-}
-
-/** @param {unknown} value */
-function time(value) {
-  const match = typeof value === 'string' ? TIME.exec(value) : null;
-  return match === null ? undefined : `${match[1]}:${match[2] ?? '00'}${fractionOf(match[3] ?? '', 6)}`;
-}
-
-/**
- * @param {string} fraction of a second, without the point
- * @param {number} digits how many are kept
- */
-function fractionOf(fraction, digits) {
-  return `.${fraction.slice(0, digits)}`.replace(/\.?0*$/, '');
+  return `${minus}${places === 0 ? digits : `${digits.slice(0, -places)}.${digits.slice(-places)}`}`;
 }
 
 module.exports = { coercion };

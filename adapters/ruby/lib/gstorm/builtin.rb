@@ -5,6 +5,7 @@ require "gstorm/describe/implicit_id"
 require "gstorm/describe/outputs"
 require "gstorm/duration"
 require "gstorm/protocol/wire_values"
+require "gstorm/types/fields"
 
 module Gstorm
   # A component that is built into gstorm, with its options:
@@ -12,13 +13,15 @@ module Gstorm
   #   spout Builtin["lines", path: "posts.txt"]
   #   bolt(Builtin["filter", when: "len(line) > 3"]) { from :lines }
   #
-  # `gstorm builtins` lists them. gstorm knows their streams. The default id is made from the name.
+  # `gstorm builtins` lists them. gstorm knows their streams. The default id is made from the name. The option types takes the types of
+  # output_fields: types: { amount: BigDecimal }.
   class Builtin
     def self.[](name, **options) = new(name, options)
     Blockless.guard(singleton_class, %i[[]])
 
     def initialize(name, options)
       @name = name.to_s
+      options = options.merge(types: Fields.new(options[:types]).types) if options[:types].is_a?(Hash)
       @options = WireValues.convert(Duration.in_seconds(options, name), "options of #{name}")
     end
 

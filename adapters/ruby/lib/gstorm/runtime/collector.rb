@@ -29,7 +29,7 @@ module Gstorm
       @context = context
       @streams = {}
       @default = stream(Outputs::DEFAULT)
-      @arity = @default.arity if @default.arity&.positive? # nil turns the fast paths off
+      @arity = @default.arity if @default.arity&.positive? && !@default.types.bytes? # nil turns the fast paths off
       @batches = session.batches?
       @emitted = 0
       @records = Records.any?
@@ -116,7 +116,7 @@ module Gstorm
 
     # Returns the JSON texts of the tuples: one for all of them if their values are plain and the host takes batches.
     def dump_rows(stream, rows)
-      text = WireValues.dump_rows(rows, stream.arity) if @batches && stream.arity&.positive?
+      text = WireValues.dump_rows(rows, stream.arity) if @batches && stream.arity&.positive? && !stream.types.bytes?
       text ? [text] : rows.filter_map { |values| dump(stream, values) unless values == NONE }
     end
 
@@ -142,6 +142,7 @@ module Gstorm
       values = from_hash(stream, values[0]) if values.is_a?(Array) && values.size == 1 && values[0].is_a?(Hash)
       values = Records.values(values[0], stream.fields) || values if @records && values.is_a?(Array) && values.size == 1
       check(stream, values)
+      values = stream.types.with_bytes(values) if stream.types.bytes?
       WireValues.dump(values, stream.names, stream.types)
     rescue EmitError => e
       return JSON.generate(Array.new(values.size)) unless stream.consumed # nobody reads the values

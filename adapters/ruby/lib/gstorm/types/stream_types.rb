@@ -28,6 +28,18 @@ module Gstorm
       @typed = fields.each_index.select { |place| types.key?(fields[place]) }
       @unwarned = fields.each_index.to_a - @typed
       @warn = warn
+      @bytes = @typed.to_h { |place| [place, Nested.converter(types[fields[place]]) { |type| method(:tagged_bytes) if type == "BYTES" }] }.compact
+    end
+
+    # Whether a field has bytes. Then plain values are not enough for a fast path, because gstorm reads a string there as base64.
+    def bytes? = !@bytes.empty?
+
+    # Returns the values of a tuple with the wire form of bytes for each String that has this type. Raises an EmitError.
+    def with_bytes(row)
+      row.each_with_index.map do |value, place|
+        convert = @bytes[place]
+        convert && !value.nil? ? convert.call(value.is_a?(String) ? value : WireValues.convert(StreamTypes.exact(value), "field #{@fields[place]}")) : value
+      end
     end
 
     # Makes undeclared decimals tagged objects, which the next step of a flow restores.
@@ -55,6 +67,8 @@ module Gstorm
     end
 
     private
+
+    def tagged_bytes(value) = value.is_a?(String) ? { WireValues::BYTES_KEY => [value].pack("m0") } : value
 
     def typed(row)
       row = row.dup
