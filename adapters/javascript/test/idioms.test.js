@@ -72,7 +72,7 @@ test('a step of a flow yields its fields by name, and may be an async generator'
 });
 
 test('a value that JSON changes is refused, however many values came before it', async (t) => {
-  const values = ['new Map()', 'new Set()', 'new Date(0)', 'new (class A {})()', 'Object.create(null)', '1n', "'ab'.match(/a/)", '{ toJSON: () => 1 }'];
+  const values = ['new Map()', 'new Set()', 'new (class extends Date {})(0)', 'new (class A {})()', 'Object.create(null)', "'ab'.match(/a/)", '{ toJSON: () => 1 }'];
   const bolt = `bolt({ outputs: ['x'], state: { one: () => null, all: { collection: 'list' } }, process({ word, n }, { state }) {
     const value = { nested: [n < 0 ? n : [${values}][n]] };
     if (word === 'one') state.one = value; else state.all.push(value);

@@ -27,9 +27,9 @@ class TupleMaker {
 
   /**
    * @param {HostContext} context
-   * @param {Record<string, any>} config
+   * @param {Record<string, any>} [config]
    */
-  constructor(context, config) {
+  constructor(context, config = {}) {
     this.#types = config[TYPES_KEY]?.inputs;
     this.#sources = context['source->stream->fields'] ?? {};
     const fields = Object.values(this.#sources).flatMap((streams) => Object.values(streams).flat());

@@ -64,7 +64,7 @@ function rowConverter(members, misfit) {
   const typed = members.flatMap(({ name, at, convert }) => (convert ? [{ name, at, convert }] : []));
   if (typed.length === 0) return undefined;
   return (value) => {
-    if (typeof value !== 'object') return misfit(value, 'ROW');
+    if (typeof value !== 'object' || value instanceof Uint8Array) return misfit(value, 'ROW');
     const isArray = Array.isArray(value);
     const copy = isArray ? value.slice() : { ...value };
     for (const { name, at, convert } of typed) {

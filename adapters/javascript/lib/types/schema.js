@@ -32,12 +32,12 @@ const SQL = [new RegExp(`^(?:${NAMES})(?:$|[ (])`), new RegExp(`^(?:${NAMES}) *(
 const bigIntFields = new Set();
 
 /**
- * Reports whether a value is an object that is not an array.
+ * Reports whether a value is an object that is neither an array nor bytes.
  * @param {unknown} value
  * @returns {value is Record<string, unknown>}
  */
 function isObject(value) {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
+  return typeof value === 'object' && value !== null && !Array.isArray(value) && !(value instanceof Uint8Array);
 }
 
 /**
