@@ -3,7 +3,6 @@ from __future__ import annotations
 
 from collections import Counter, OrderedDict, defaultdict, deque
 from dataclasses import dataclass, field
-from datetime import date
 from enum import IntEnum
 from functools import cached_property
 
@@ -89,7 +88,7 @@ Level = IntEnum("Level", "LOW")
 
 
 @pytest.mark.parametrize("value", [
-    defaultdict(int), Counter(), OrderedDict(), deque(maxlen=3), set(), (1, 2), {1: 2}, {1: 2, "1": 3}, Level.LOW, date(2026, 1, 1),
+    defaultdict(int), Counter(), OrderedDict(), deque(maxlen=3), set(), (1, 2), {1: 2}, {1: 2, "1": 3}, Level.LOW,
 ], ids=repr)
 def test_a_value_that_json_changes_is_refused_however_many_came_before(value):
     state = State()

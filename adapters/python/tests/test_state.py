@@ -207,7 +207,7 @@ def test_only_changes_are_sent(sources):
 @pytest.mark.parametrize("value, message", [
     ("(1, 2)", "the state it of the key [\"u1\"] is (1, 2), of type tuple, which comes back as list"),
     ("[{1: 'a'}]", "the state it of the key [\"u1\"][0] has the key 1, which comes back as text"),
-    ("{'at': datetime.date(2026, 1, 2)}", "the state it of the key [\"u1\"]['at'] is datetime.date(2026, 1, 2), of type datetime.date, which comes back as str"),
+    ("{'at': {1}}", "the state it of the key [\"u1\"]['at'] is {1}, of type set, which comes back as list"),
     ("collections.Counter('a')", "which comes back as dict"),
     ("float('nan')", "the state it of the key [\"u1\"] is nan, which JSON has no number for"),
     ("[object()]", "the state it of the key [\"u1\"][0] is of type object, which can't be sent"),
@@ -217,7 +217,7 @@ def test_a_value_that_json_cannot_keep_fails_its_tuple(sources, value, message):
         it = State()
         def process(self, item):
             self.it = {value} if item == "bad" else item
-        """, head="import collections, datetime")
+        """, head="import collections")
     assert keeper.give(["u1", "bad"], ["u1", "good"]) == [1]
     assert message in keeper.errors[0]
     assert keeper.values == {("it", '["u1"]'): "good"}

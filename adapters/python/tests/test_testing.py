@@ -40,7 +40,7 @@ def test_what_came_of_a_topology(program):
     assert (done["split"], done.emitted("split", "odd"), done["none"]) == ([["a"], ["b"]], [[1]], [])
     assert (done.acked, done.failed, done.errors, done.log, done.success) == (2, 2, ["boom"], "said\n", True)
     assert program.noted("arguments").splitlines() == ["complete", "word_count.py", "--mock", "-", "--for", "3s", "--", "1", "x y"]
-    assert program.noted("input") == '{"lines": [["a b"]]}'
+    assert json.loads(program.noted("input")) == {"lines": [["a b"]]}
 
 
 def test_a_topology_by_its_class(program, tmp_path, monkeypatch):

@@ -15,7 +15,7 @@ if TYPE_CHECKING:
     from gostorm.protocol.session import Session
     from gostorm.runtime.task import Task
     from gostorm.state import State
-    from gostorm.stream import Stream
+    from gostorm.stream import Outputs
 
 
 class _LazyLogger:
@@ -36,7 +36,8 @@ def declared_states(component: type) -> dict[str, State[Any]]:
 class Component:
     """The base of spouts and bolts. Class attributes configure a component, and spec() adds it to a topology.
 
-    outputs   the fields of the default stream, or Streams: ["word", "n"], [Stream(["word"]), Stream(["word"], name="late")]
+    outputs   the fields of the default stream, or Streams: ["word", "n"], [Stream(["word"]), Stream(["word"], name="late")].
+              A dict or a class gives fields types: ["user", {"amount": Decimal}], or a dataclass, NamedTuple or pydantic model
     par       the number of tasks, or one by environment: {"local": 1, "prod": 8}
     config    configuration of the component, by Storm's keys; it overrides the topology's
 
@@ -45,7 +46,7 @@ class Component:
     Names that begin with gostorm_ or _gostorm are internal.
     """
 
-    outputs: Sequence[str | Stream] | None = None
+    outputs: Outputs | None = None
     par: int | dict[str, int] = 1
     config: dict[str, Any] | None = None
     exit_on_exception = False
@@ -66,6 +67,9 @@ class Component:
     _gostorm_emits_returned = True
     _gostorm_gets_batches = False  # see Session.gets_batches
     _gostorm_timeout_advice = ""  # ends the message of a CallTimeoutError
+    _gostorm_tags = False  # whether its tuples have tags for decimals and times without a type
+    # Ends the warning about a decimal or a time without a type; None: there is no warning.
+    _gostorm_type_advice: str | None = 'in outputs, replace "{field}" by {{"{field}": {cls}}}'
     _gostorm_log_level: str | None = None  # the lowest level that the logger logs; None: all
 
     def initialize(self, conf: dict[str, Any], ctx: Context) -> Any:

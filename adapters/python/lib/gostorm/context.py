@@ -5,6 +5,8 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any
 
+TYPES_CONFIG = "gstorm.types"
+
 
 class Context(dict):  # type: ignore[type-arg]
     """The component's task, id and streams. As a dict it is the context of the host's handshake, with Storm's keys:
@@ -48,10 +50,21 @@ class Context(dict):  # type: ignore[type-arg]
         """Returns the fields of the component's output streams; None if the host doesn't name them."""
         return self.get("stream->outputfields")
 
+    def source_types(self, component: str, stream: str) -> dict[str, Any]:
+        """Returns the types of an input stream's fields that have one."""
+        return (self._types("inputs").get(component) or {}).get(stream) or {}
+
+    def output_types(self, stream: str) -> dict[str, Any]:
+        """Returns the types of an output stream's fields that have one."""
+        return self._types("outputs").get(stream) or {}
+
     def is_consumed(self, stream: str) -> bool:
         """Reports whether a bolt subscribes to an output stream of the component; true if the host doesn't say."""
         targets = self.get("stream->target->grouping")
         return targets is None or bool(targets.get(stream))
+
+    def _types(self, side: str) -> dict[str, Any]:
+        return (self._config.get(TYPES_CONFIG) or {}).get(side) or {}
 
     def _tasks(self) -> dict[str, str]:
         return self.get("task->component") or {}

@@ -6,12 +6,12 @@ from gostorm.spout import Spout
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from typing import Any, Callable, Sequence
+    from typing import Any, Callable
 
-    from gostorm.stream import Stream
+    from gostorm.stream import Outputs
 
 
-def bolt(outputs: Sequence[str | Stream] | None = None, **attributes: Any) -> Callable[[Callable[..., Any]], type[Bolt]]:
+def bolt(outputs: Outputs | None = None, **attributes: Any) -> Callable[[Callable[..., Any]], type[Bolt]]:
     """Makes a bolt of a function, which becomes its process.
 
         @bolt(outputs=["word"])
@@ -25,7 +25,7 @@ def bolt(outputs: Sequence[str | Stream] | None = None, **attributes: Any) -> Ca
     return lambda function: _component(Bolt, "process", function, outputs, attributes)
 
 
-def spout(outputs: Sequence[str | Stream] | None = None, reliable: bool = False,
+def spout(outputs: Outputs | None = None, reliable: bool = False,
           **attributes: Any) -> Callable[[Callable[..., Any]], type[Spout]]:
     """Makes a spout of a function. A generator function becomes its each_tuple, and the spout has finished when it returns. Any
     other function becomes its next_tuple. A parameter self gets the spout. reliable: whether to make a ReliableSpout.
@@ -51,7 +51,7 @@ def spout(outputs: Sequence[str | Stream] | None = None, reliable: bool = False,
 
 def _check_outputs(name: str, outputs: Any) -> None:
     """Raises a TypeError if the decorator was used without parentheses."""
-    if callable(outputs):
+    if callable(outputs) and not isinstance(outputs, type):
         raise TypeError(f'@{name} has parentheses: @{name}(outputs=["word"])')
 
 

@@ -12,7 +12,11 @@ if TYPE_CHECKING:
     class _Dataclass(Protocol):
         __dataclass_fields__: ClassVar[dict[str, Any]]
 
-    Values = Union[Sequence[Any], Mapping[str, Any], _Dataclass]  # of a tuple: in the order of the fields, or by their names
+    class _Model(Protocol):
+        def model_dump(self) -> dict[str, Any]: ...
+
+    # The values of a tuple: in the order of the fields, or by their names.
+    Values = Union[Sequence[Any], Mapping[str, Any], _Dataclass, _Model]
 
 
 class Emit:
@@ -31,14 +35,21 @@ class Emit:
 
 
 def as_mapping(row: Any) -> Mapping[Any, Any] | None:
-    """Returns the values of a mapping or of a dataclass's object by their names; None for any other value."""
+    """Returns the values of a mapping, or of an object of a dataclass or a pydantic model, by their names; None for any other
+    value."""
     if isinstance(row, (dict, Mapping)):  # the check for dict is faster
         return row
     if not hasattr(type(row), "__dataclass_fields__"):
-        return None
+        names = model_fields(type(row))
+        return None if names is None else {name: getattr(row, name) for name in names}
     from dataclasses import fields
 
     return {field.name: getattr(row, field.name) for field in fields(row)}
+
+
+def model_fields(cls: Any) -> dict[str, Any] | None:
+    """Returns the fields of a pydantic model's class; None for any other class."""
+    return cls.model_fields if hasattr(cls, "model_validate") and hasattr(cls, "model_fields") else None
 
 
 def order_mistake(names: Sequence[str], fields: Sequence[str]) -> str | None:

@@ -6,6 +6,7 @@ from gostorm.errors import DefinitionError
 from gostorm.flows.flow_steps import Step
 from gostorm.grouping import Grouping
 from gostorm.spec import Spec
+from gostorm.stream import Stream
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -14,6 +15,7 @@ if TYPE_CHECKING:
     from gostorm.component import Component
     from gostorm.describe.durations import Duration
     from gostorm.state import Migrations
+    from gostorm.stream import Typed
 
 
 class Flow:
@@ -30,18 +32,22 @@ class Flow:
     def __init__(self, step: Step) -> None:
         self._step = step  # the last one
 
-    def map(self, function: Callable[..., Any], *fields: str) -> Flow:
+    def map(self, function: Callable[..., Any], *fields: str | Typed, **types: Any) -> Flow:
         """Makes a tuple with these fields of each tuple. The function returns the value of the field. If there are several,
-        it returns a list, or a dict with their names."""
-        return self._code("map", function, fields)
+        it returns a list, or a dict with their names.
 
-    def flat_map(self, function: Callable[..., Any], *fields: str) -> Flow:
+        Keywords are further fields, with types: map(parse, "user", price=Decimal). A dataclass, a NamedTuple or a pydantic model
+        declares all fields, and the function can return its objects: map(parse, Order). The function's annotations declare
+        types too, but only those of decimals and times."""
+        return self._code("map", function, fields, types)
+
+    def flat_map(self, function: Callable[..., Any], *fields: str | Typed, **types: Any) -> Flow:
         """Makes any number of tuples of each tuple. The function returns or yields what that of map returns."""
-        return self._code("flat_map", function, fields)
+        return self._code("flat_map", function, fields, types)
 
-    def each(self, function: Callable[..., Any], *fields: str) -> Flow:
+    def each(self, function: Callable[..., Any], *fields: str | Typed, **types: Any) -> Flow:
         """Adds fields to each tuple. The function returns their values as that of map."""
-        return self._code("each", function, fields)
+        return self._code("each", function, fields, types)
 
     def filter(self, function: Callable[..., Any]) -> Flow:
         """Keeps the tuples for which the function returns something true."""
@@ -154,26 +160,30 @@ class Flow:
         """Adds up the values of a field in each window and group. name: that of the sum; default: the field's."""
         return self._after("sum", [name or field], field=field)
 
-    def aggregate(self, function: Callable[..., Any] | None = None, *fields: str, **aggregates: str) -> Flow:
+    def aggregate(self, function: Callable[..., Any] | None = None, *fields: str | Typed, **aggregates: Any) -> Flow:
         """Aggregates each window and group: aggregate(ms="mean(ms)", urls="top(url, 3)") with the aggregates of the built-in
         window, or aggregate(function, "field") with a function that gets the list of the tuples and returns what that of map
-        returns."""
+        returns. With a function, fields have types as in map."""
         if function is None:
             return self._after("aggregate", list(aggregates), aggregates=list(aggregates.values()))
-        return self._code("aggregate", function, fields)
+        return self._code("aggregate", function, fields, aggregates)
 
     def top(self, n: int, by: str) -> Flow:
         """Makes a tuple of each window, whose field `top` has the n tuples with the largest values of a field, as lists.
         Behind an aggregate, these are the groups of the same window."""
         return self._after("top", [by], n=n)
 
-    def persistent_aggregate(self, function: Callable[..., Any], name: str, *, version: int | None = None,
-                             migrate: Migrations | None = None) -> Flow:
+    def persistent_aggregate(self, function: Callable[..., Any], name: str | Typed | None = None, *,
+                             version: int | None = None, migrate: Migrations | None = None, **types: Any) -> Flow:
         """Keeps a value for each group, as a state of gstorm, and emits each new value. The function gets the value, None at
-        first, and the tuple, and returns the new value. version, migrate: see State."""
+        first, and the tuple, and returns the new value. name: the value's field; total=Decimal names one with a type. version,
+        migrate: see State."""
         from gostorm.state import version_options
 
-        flow = self._code("persistent_aggregate", function, [name])
+        flow = self._code("persistent_aggregate", function, [] if name is None else [name], types)
+        if len(flow._step.names) != 1 or flow._step.record is not None:
+            raise DefinitionError('persistent_aggregate makes one field: name it as in persistent_aggregate(add, "total") or '
+                                  "persistent_aggregate(add, total=Decimal)")
         flow._step.options, flow._step.migrate = version_options(version, migrate), migrate
         return flow
 
@@ -209,10 +219,16 @@ class Flow:
         given = {name: value for name, value in options.items() if value is not None and value is not False}
         return self._after("window", **given)
 
-    def _code(self, kind: str, function: Callable[..., Any], fields: Sequence[str] = ()) -> Flow:
+    def _code(self, kind: str, function: Callable[..., Any], fields: Sequence[str | Typed] = (),
+              types: dict[str, Any] | None = None) -> Flow:
         if not callable(function):
             raise DefinitionError(f"{kind} takes a function, and then the names of the fields, not {function!r}")
-        return Flow(Step(kind, [self._step], fields, function=function))
+        declared = Stream()
+        for field in [*fields, *([types] if types else [])]:
+            declared.add(field if isinstance(field, (dict, type)) else str(field))
+        step = Step(kind, [self._step], declared.fields, function=function)
+        step.declare(declared)
+        return Flow(step)
 
 
 def begin(source: type[Component] | Spec) -> Flow:

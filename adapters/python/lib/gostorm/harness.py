@@ -13,7 +13,8 @@ from typing import NamedTuple
 from gostorm.describe.durations import config_in_seconds, seconds_of
 from gostorm.describe.program import find_program
 from gostorm.errors import Error
-from gostorm.protocol.wire_values import text_of, value_of
+from gostorm.field_types.casting import typed_tuples
+from gostorm.protocol.wire_values import text_of, value_of, without_tags
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -148,7 +149,8 @@ class Harness:
 
     def state(self, bolt: str, name: str | None, *key: Any) -> Any:
         """Returns the stored value of a bolt's state, or None. key: the values of the fields by which the bolt is grouped."""
-        return self._call("state", component=bolt, name=name, key=key)
+        value = self._call("state", component=bolt, name=name, key=key)
+        return without_tags(value, text_of(value, str))
 
     def timers(self, bolt: str, *key: Any) -> dict[str, datetime]:
         """Returns when the timers of a key are due, by their names."""
@@ -229,7 +231,7 @@ class _Connection:
         reply = value_of(self._exchange(f"{{{','.join(members)}}}\n"))
         if "error" in reply:
             raise _ERRORS.get(reply["kind"], Failed)(reply["error"])
-        return reply["value"]
+        return typed_tuples(reply["value"], reply["types"]) if "types" in reply else reply["value"]
 
     def _exchange(self, line: str) -> str:
         process, reply = self._process, b""

@@ -5,6 +5,7 @@ from gostorm.describe.durations import config_in_seconds
 from gostorm.diagnostics.position import Position
 from gostorm.diagnostics.problem import Problem, ProblemsError
 from gostorm.errors import DefinitionError
+from gostorm.field_types.type_text import type_texts
 from gostorm.grouping import Grouping
 from gostorm.protocol.wire_values import convert
 from gostorm.stream import DEFAULT, Stream, StreamId, declared_streams
@@ -76,6 +77,7 @@ class Spec:
             "outputs": {name: stream.to_dict() for name, stream in self.outputs.items()}
             if self.outputs or self.knows_outputs() else None,
             "inputs": [self._input(source, grouping) for source, grouping in self.inputs.items()],
+            "reads": type_texts(self._reads()),
             "at": self.at and self.at.to_dict(),
         }
         return {key: value for key, value in described.items() if value is not None}
@@ -105,6 +107,13 @@ class Spec:
     def implementation(self) -> dict[str, Any]:
         """Returns how gstorm runs the component."""
         return {"type": "file"}
+
+    def _reads(self) -> dict[str, Any]:
+        """Returns the types that the annotations of a bolt's handler ask for."""
+        handler = None if self.missing_method() else self.handler()
+        if handler is None or not self.component_cls._gostorm_emits_returned:  # writers and streamparse's bolts get no fields
+            return {}
+        return handler.types([*handler.names, *handler.optional])
 
     def _config_in_seconds(self) -> dict[str, Any]:
         try:

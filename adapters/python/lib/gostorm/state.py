@@ -5,7 +5,7 @@ from typing import Any, Callable, Generic, Mapping, TypeVar, get_origin, overloa
 
 from gostorm.describe.durations import seconds_of
 from gostorm.errors import StateError
-from gostorm.protocol.wire_values import value_of
+from gostorm.protocol.wire_values import tagged_value_of
 from gostorm.stateful.conversion import conversion_of, is_convertible
 from gostorm.stateful.kept_value import checked_text
 
@@ -38,11 +38,12 @@ class State(Generic[T]):
                 self.emit([self.key, len(self.items)])
 
     make: called for the value of a new key; default: None. ttl: after how many seconds without a change the value is forgotten.
-    gstorm keeps the values, so they outlive the process. They have to be JSON: text, numbers, booleans, lists, and dicts with
-    strings as keys. None or `del self.items` deletes the value.
+    gstorm keeps the values, so they outlive the process. They are text, numbers, booleans, decimals, times, lists, and dicts
+    with strings as keys. None or `del self.items` deletes the value.
 
-    of: the class of the values, if they are not JSON; default: make. It is a dataclass, whose annotations say how its fields are
-    converted, or has a method to_state and a class method from_state. For large collections see ListState, MapState and SetState.
+    of: the class of the values, if they are other objects; default: make. It is a dataclass, whose annotations say how its fields
+    are converted, or a pydantic model, or has a method to_state and a class method from_state. For large collections see
+    ListState, MapState and SetState.
 
     version, migrate: the version of the values (default: 1), and for each earlier one a function that converts a stored value
     to the next version: State(Total, version=2, migrate={1: lambda cents: Total(cents)}).
@@ -123,7 +124,8 @@ class State(Generic[T]):
     def value(self, text: str, path: Callable[[], str]) -> Any:
         """Returns the value that text has written. Raises StateError."""
         try:
-            return value_of(text) if self.conversion is None else self.conversion.load(value_of(text))
+            data = tagged_value_of(text)
+            return data if self.conversion is None else self.conversion.load(data)
         except Exception as error:
             raise StateError(f"{path()} can't be read from {text:.100}: {type(error).__name__}: {error}") from error
 

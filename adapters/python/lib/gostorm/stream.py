@@ -1,35 +1,60 @@
 """Output streams."""
 from __future__ import annotations
 
+from gostorm.field_types.type_text import type_texts
+
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from typing import Any, Sequence
+    from typing import Any, Sequence, Union
 
     from gostorm.spec import Spec
+
+    Typed = Union[type, dict[str, Any]]  # the class of a record, or types by field
+    Fields = Union[Typed, Sequence[Union[str, Typed]]]
+    Outputs = Union[Typed, Sequence[Union[str, Typed, "Stream"]]]
 
 DEFAULT = "default"
 
 
 class Stream:
-    """An output stream of a component. direct: whether the component names the task that gets each tuple."""
+    """An output stream of a component. fields: their names, a dict with their types, a list of both, or a class whose annotations
+    declare them. direct: whether the component names the task that gets each tuple."""
 
-    def __init__(self, fields: Sequence[str] | None = None, name: str = DEFAULT, direct: bool = False) -> None:
-        if not isinstance(fields, (list, tuple, type(None))):
+    def __init__(self, fields: Fields | None = None, name: str = DEFAULT, direct: bool = False) -> None:
+        entries = [fields] if isinstance(fields, (dict, type)) else fields
+        if not isinstance(entries, (list, tuple, type(None))):
             raise TypeError(f"Stream fields must be a list, tuple, or None; given: {fields!r}")
-        for field in fields or ():
-            if not isinstance(field, str):
+        for field in entries or ():
+            if not isinstance(field, (str, dict, type)):
                 raise TypeError(f"All field names must be strings; given: {field!r}")
         if not isinstance(name, str):
             raise TypeError(f"Stream name must be a string; given: {name!r}")
         if not isinstance(direct, bool):
             raise TypeError(f'"direct" must be either True or False; given: {direct!r}')
-        self.fields = list(fields or ())
+        self.fields: list[str] = []
+        self.types: dict[str, Any] = {}  # see field_types
+        self.record: type | None = None  # the class that declares all fields
         self.name = name
         self.direct = direct
+        for field in entries or ():
+            self.add(field)
+
+    def add(self, declared: str | Typed) -> None:
+        """Adds a field, or those of a dict or a class. Raises DefinitionError."""
+        self.record = declared if isinstance(declared, type) and not self.fields else None
+        if isinstance(declared, str):
+            self.fields.append(declared)
+            return
+        from gostorm.field_types.declarations import declared_types
+
+        types = declared_types(declared)
+        self.fields += types
+        self.types.update(types)
 
     def to_dict(self) -> dict[str, Any]:
         """Returns the stream in the form of the topology description."""
-        return {"fields": self.fields, "direct": True} if self.direct else {"fields": self.fields}
+        described = {"fields": self.fields, "types": type_texts(self.types), "direct": self.direct or None}
+        return {key: value for key, value in described.items() if value is not None}
 
 
 class StreamId:
@@ -55,6 +80,8 @@ class StreamId:
 
 def declared_streams(outputs: Any) -> dict[str, Stream]:
     """Returns the streams that the attribute outputs of a component class declares, by their names."""
+    if isinstance(outputs, (dict, type)):
+        outputs = [outputs]
     if not isinstance(outputs, (list, tuple, type(None))):
         hint = f"  One field is [{outputs!r}]" if isinstance(outputs, str) else ""
         raise TypeError(f"Outputs must either be a list of strings or a list of Streams.  Given: {outputs!r}{hint}")
@@ -62,8 +89,8 @@ def declared_streams(outputs: Any) -> dict[str, Stream]:
     for output in outputs or ():
         if isinstance(output, Stream):
             streams[output.name] = output
-        elif isinstance(output, str):
-            streams.setdefault(DEFAULT, Stream()).fields.append(output)
+        elif isinstance(output, (str, dict, type)):
+            streams.setdefault(DEFAULT, Stream()).add(output)
         else:
             raise TypeError(f"Outputs must either be a list of strings or a list of Streams.  Invalid entry: {output!r}")
     return streams

@@ -25,7 +25,9 @@ import subprocess
 
 from gostorm.describe.durations import seconds_of
 from gostorm.describe.program import find_program
+from gostorm.field_types.casting import typed_tuples
 from gostorm.harness import ComponentError, ComponentFailed, DeadLetter, Failed, Harness, place_of
+from gostorm.protocol.wire_values import text_of
 
 __all__ = ["Completion", "ComponentError", "ComponentFailed", "DeadLetter", "Failed", "Harness", "complete_topology"]
 
@@ -50,8 +52,9 @@ def complete_topology(topology: type[Topology] | str | os.PathLike[str], mock: M
     if timeout is not None:
         command += ["--for", f"{seconds_of(timeout)}s"]
     command += ["--", *map(str, args)]
+    tuples = text_of(mock or {}, lambda: "mock")
     try:
-        done = subprocess.run(command, input=json.dumps(mock or {}), capture_output=True, encoding="utf-8", errors="replace")
+        done = subprocess.run(command, input=tuples, capture_output=True, encoding="utf-8", errors="replace")
     except FileNotFoundError:
         raise Failed(f"there is no program {gstorm}: install gstorm, or set GSTORM to its path") from None
     if not done.stdout:
@@ -75,6 +78,7 @@ class Completion:
         self.failed: int = trees["failed"] + trees["timed_out"]
         self.errors: list[str] = [error["message"] for error in result["errors"]]
         self._emitted = result["emitted"]
+        self._types = result.get("types") or {}
         self._streams: dict[str, list[str]] | None = result.get("streams")  # an older gstorm doesn't list them
 
     def emitted(self, component: str, stream: str = "default") -> list[list[Any]]:
@@ -87,7 +91,7 @@ class Completion:
             if stream not in self._streams[component]:
                 streams = ", ".join(self._streams[component])
                 raise KeyError(f'component "{component}" has no stream "{stream}" (its streams: {streams})')
-        return self._emitted.get(component, {}).get(stream, [])  # type: ignore[no-any-return]
+        return typed_tuples(self._emitted.get(component, {}).get(stream, []), self._types.get(component, {}).get(stream))
 
     def __getitem__(self, component: str) -> list[list[Any]]:
         """Returns the tuples that a component emitted on its default stream."""

@@ -83,5 +83,7 @@ class WindowBolt(Bolt):
         return "process_window" if cls.process_window is WindowBolt.process_window else None
 
 
-def _time(text: str) -> datetime:
+def _time(text: str | datetime) -> datetime:
+    if isinstance(text, datetime):  # the field has a type
+        return text
     return datetime.fromisoformat(text.replace("Z", "+00:00"))  # Python 3.9 does not know the Z

@@ -2,6 +2,8 @@
 from __future__ import annotations
 
 from collections import Counter
+from datetime import datetime
+from decimal import Decimal
 
 from gostorm import BatchingBolt, Bolt, ReliableSpout, State, Topology, bolt, stream
 
@@ -70,6 +72,22 @@ def Foreign(sentence):
     """Words that are not all ASCII, and a quote."""
     for word in sentence.split():
         yield [word]
+
+
+class Orders(Bolt):
+    outputs = ["user", "n", "amount", "at"]
+
+    def process(self, user, n, amount, at):
+        return [user, n, amount, at]
+
+
+class ParsedOrders(Orders):
+    def process(self, user, n, amount, at):
+        return [user, n, Decimal(amount), datetime.fromisoformat(at)]
+
+
+class TypedOrders(Orders):
+    outputs = ["user", "n", {"amount": Decimal, "at": datetime}]
 
 
 class Gather(BatchingBolt):

@@ -36,6 +36,9 @@ with open(os.path.join(os.path.dirname(WORD_COUNT), "sentences.txt"), encoding="
 WORDS = [[word] for sentence, in SENTENCES for word in sentence.split()]
 FOREIGN = [['der Fluß fließt über die Brücke und "rauscht" leise']]
 ROWS = [[f"name {i}", i, i / 7] for i in range(100)]
+ORDER = ["user", "n", "amount", "at"]
+ORDERS = [[f"user {i}", i, f"{i}.50", f"2026-01-01T09:00:{i % 60:02}Z"] for i in range(100)]
+ORDER_TYPES = {"amount": "DECIMAL", "at": "TIMESTAMP"}
 
 # name: file, fields of the input (None: a spout), tuples of the input, fields of the output. Inputs are grouped by their first field.
 COMPONENTS = {
@@ -53,6 +56,9 @@ COMPONENTS = {
     "KeptRunning": (OWN, ["word"], WORDS, ["word", "count"]),
     "KeptTotals": (OWN, ["name", "n", "share"], ROWS, ["n", "name", "count", "total"]),
     "Three": (OWN, ["name", "n", "share"], ROWS, ["name", "n", "share"]),
+    "Orders": (OWN, ORDER, ORDERS, ORDER),
+    "ParsedOrders": (OWN, ORDER, ORDERS, ORDER),
+    "TypedOrders": (OWN, ORDER, ORDERS, ORDER),
     "Gather": (OWN, ["word"], WORDS, ["count"]),
     "Later": (OWN, ["word"], WORDS, ["word"]),
     "Words": (STREAMPARSE, ["line"], SENTENCES, ["word"]),
@@ -76,7 +82,9 @@ def frames(name, count, pid):
     _, fields, values, outputs = COMPONENTS[name]
     inputs = {"source": fields} if fields else {}
     known = set()  # the keys whose states the process has
-    yield {"pidDir": None, "conf": {}, "context": context(name, inputs, {"default": outputs}, None, (fields or ())[:1]),
+    types = {"inputs": {"source": {"default": ORDER_TYPES}}, "outputs": {"default": ORDER_TYPES}}
+    conf = {"gstorm.types": types} if name.startswith("Typed") else {}
+    yield {"pidDir": None, "conf": conf, "context": context(name, inputs, {"default": outputs}, None, (fields or ())[:1]),
            "gstorm": FEATURES}
     for first in range(1, count * FRAME + 1, FRAME):
         if fields:

@@ -3,6 +3,7 @@ from __future__ import annotations
 
 import asyncio
 from dataclasses import dataclass
+from decimal import Decimal
 from typing import Any, AsyncIterator, Iterator
 
 from gostorm import (
@@ -210,3 +211,25 @@ class Flows(Topology):
     seen = posts.group_by("a").count("n")
     drpc("seen", "a").group_by("a").state_query(seen, "n").return_()
     posts.join(posts, on=["a"], within=60, left=True).tumbling_window(60).aggregate(n="count()", most="max(a)")
+
+
+@dataclass
+class Sale:
+    user: str
+    amount: Decimal
+
+
+class Sales(Bolt):
+    outputs = Sale
+
+    def process(self, user: str, amount: Decimal) -> None:
+        self.emit(Sale(user, amount))
+
+
+class Amounts(Bolt):
+    outputs = ["user", {"amount": Decimal}, Stream({"amount": "DECIMAL(10, 2)"}, name="late"), Stream(Sale, name="all")]
+
+
+class TypedFlows(Topology):
+    sales = stream(A).map(size, Sale).each(size, "a", price=Decimal)
+    sales.global_().persistent_aggregate(lambda total, price: (total or 0) + price, total=Decimal)

@@ -52,6 +52,7 @@ class Component(_Component):
     has_standard_streams = True  # whether messages use stdin and stdout, which gstorm connects to itself
     _gostorm_log_level = "info"
     _gostorm_emits_returned = False
+    _gostorm_type_advice = None
 
     def __init__(self, input_stream: Any = sys.stdin, output_stream: Any = sys.stdout, rdb_signal: Any = "SIGUSR1",
                  serializer: str = "json") -> None:

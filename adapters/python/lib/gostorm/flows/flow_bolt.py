@@ -3,6 +3,7 @@ from __future__ import annotations
 
 from gostorm.bolt import CONCURRENCY_CONFIG, Bolt
 from gostorm.flows.flow_code import last_function, process_of
+from gostorm.protocol.wire_values import load_tagged
 from gostorm.runtime.handler import Handler
 from gostorm.spec import Spec
 from gostorm.state import State
@@ -34,7 +35,12 @@ class FlowBolt(Bolt):
 
     gostorm_steps: list[Step] = []
 
+    _gostorm_gets_tags = False  # whether its input has tags
+    _gostorm_type_advice = 'in the step that makes it, replace "{field}" by {field}={cls}'
+
     def initialize(self, conf: dict[str, Any], ctx: Any) -> None:
+        if self._gostorm_gets_tags:
+            self._task.session.load = load_tagged
         [fields, *_] = ctx.all_source_fields()  # all sources have the same
         process = process_of(self.gostorm_steps, fields, self, _is_concurrent(conf))
         if _is_concurrent(conf) and conf.get(ORDERED_CONFIG):
@@ -84,8 +90,11 @@ def bolt_of(last: Step, planned: list[dict[str, Any]], name: str) -> Spec:
         steps.insert(0, steps[0].inputs[0])
     for step, plan in zip(steps, planned):
         step.fields = plan["emits"]
+        step.planned_types = plan.get("types") or {}
     base = PersistentBolt if steps[0].kind == "persistent_aggregate" else FlowBolt
-    attributes: dict[str, Any] = {"gostorm_steps": steps, "outputs": last.fields}
+    attributes: dict[str, Any] = {"gostorm_steps": steps, "outputs": last.fields,
+                                  "_gostorm_tags": bool(planned[-1].get("tags")),
+                                  "_gostorm_gets_tags": bool(planned[0].get("tagged"))}
     if base is PersistentBolt:
         attributes["value"] = State(version=steps[0].options.get("version"), migrate=steps[0].migrate)
     return Spec(type(steps[0].kind, (base,), attributes), "bolt", name)

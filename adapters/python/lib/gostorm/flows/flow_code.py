@@ -124,7 +124,7 @@ def batch_of(steps: Sequence[Step], fields: Sequence[str], bolt: Any, names: dic
     *before, last = steps
     for step in before:
         code.add(step)
-    if last.kind == "flat_map" and len(last.names) == 1 and not code.loops:
+    if last.kind == "flat_map" and len(last.names) == 1 and not code.loops and not last.planned_types and not last.record:
         code.add_texts(last)
     else:
         code.add(last)
@@ -173,7 +173,7 @@ class _Code:
         elif step.kind == "persistent_aggregate":
             value = self._variable()
             self.line(f"bolt.value = {value} = {self._call(step, function, 'bolt.value')}")
-            self.values = [*(self.values[self.fields.index(name)] for name in step.fields[:-1]), value]
+            self.values = [*(self.values[self.fields.index(name)] for name in step.fields[:-1]), *self._typed(step, [value])]
         elif step.kind == "flat_map":
             self._loop(step, self._call(step, function))
         elif step.kind == "filter":
@@ -181,8 +181,8 @@ class _Code:
         elif step.kind == "peek":
             self._call(step, function)
         else:
-            before = self.values if step.kind == "each" else []
-            self.values = [*before, *self._assigned(step, self._call(step, function))]
+            made = self._assigned(step, self._call(step, function))
+            self.values = [*self.values, *made] if step.kind == "each" else made
             if step.kind == "each" and len(step.names) == 1:
                 self._watch(step, self.values[-1])
         self.fields = step.fields
@@ -235,8 +235,11 @@ class _Code:
             self.line("row = begin(number)")
         self.loops = True
         each = self._variable()
+        if step.record:
+            self.names[f"record{self._steps}"] = step.record
+            result = f"[{result}] if type({result}) is record{self._steps} else {result}"  # it may be iterable itself
         self._block(f"for {each} in elements({result}):")
-        self.values = [each] if len(step.names) == 1 else self._assigned(step, each)
+        self.values = self._typed(step, [each]) if len(step.names) == 1 and not step.record else self._assigned(step, each)
 
     def _named(self, step: Step) -> str:
         """Returns the name that the function of a step has in the code."""
@@ -256,16 +259,35 @@ class _Code:
     def _assigned(self, step: Step, result: str) -> list[str]:
         """Adds an assignment of what the function of a step returns to a variable for each of its fields."""
         made = [self._variable() for _ in step.names]
-        if len(made) > 1:
+        if len(made) > 1 or step.record:
             check = f"several{self._steps}"
             self.names[check] = _several(step, self.names["bolt"])
             result = f"{check}({result})"
-        self.line(f"{', '.join(made)} = {result}")
-        return made
+            self.line(f"[{', '.join(made)}] = {result}")
+        else:
+            self.line(f"{', '.join(made)} = {result}")
+        return self._typed(step, made)
+
+    def _typed(self, step: Step, values: list[str]) -> list[str]:
+        """Adds the conversion of the values that a step has made to the types of its fields. Returns their variables."""
+        return [self._cast(step, name, step.planned_types[name], value, name in step.annotated_types)
+                if name in step.planned_types else value for name, value in zip(step.names, values)]
+
+    def _cast(self, step: Step, field: str, declared: Any, value: str, is_annotated: bool) -> str:
+        """Adds the conversion of a value to a type, and returns the variable with the result."""
+        from gostorm.field_types.casting import field_cast
+
+        result = self._variable()
+        self.names[f"cast_{result}"] = field_cast(field, declared, step.function, keeps_objects=is_annotated)
+        self.line(f"{result} = cast_{result}({value})")
+        return result
 
     def _call(self, step: Step, function: str, *before: str) -> str:
         """Adds a call of a step's function, with its fields or with a tuple. Returns the variable with the result."""
         names, handler = step.parameters(), step.handler()
+        if self._steps > 1:  # gstorm converts the input of the first step
+            self.values = [self._cast(step, name, step.reads[name], value, True) if name in step.reads else value
+                           for name, value in zip(self.fields, self.values)]
         gets_tuple = len(names) == 1 and names[0] not in self.fields
         for doubt in handler.doubts(self.fields):
             step.warn(self.names["bolt"], doubt, has_position=True)

@@ -2,6 +2,7 @@
 from __future__ import annotations
 
 from gostorm.diagnostics.position import Position
+from gostorm.field_types.type_text import type_texts
 from gostorm.protocol.wire_values import convert
 from gostorm.runtime.handler import Handler
 from gostorm.spec import par_in
@@ -12,6 +13,7 @@ if TYPE_CHECKING:
 
     from gostorm.spec import Spec
     from gostorm.state import Migrations
+    from gostorm.stream import Stream
     from gostorm.topology import Topology
 
 # The steps that no topology has yet. The next one that is declared gets them.
@@ -36,6 +38,11 @@ class Step:
         self.key = ""  # it does not depend on the order of unrelated calls
         self.owner: type | None = None  # the topology that declares it
         self.fields: list[str] = []  # of its results; gstorm tells them to the task that runs it
+        self.types: dict[str, Any] = {}  # of the fields that its arguments declare
+        self.record: type | None = None  # the class that declares all its fields
+        self.annotated_types: dict[str, Any] = {}  # of the other fields, by its function's return annotation
+        self.reads: dict[str, Any] = {}  # the types that its function's parameters ask for
+        self.planned_types: dict[str, Any] = {}  # types and annotated_types, as gstorm tells them to the task
         self._warnings: set[str] = set()  # those that were logged
         waiting.append(self)
 
@@ -47,6 +54,16 @@ class Step:
         """Returns the handler for the function."""
         assert self.function is not None
         return Handler(self.function, is_method=False)
+
+    def declare(self, fields: Stream) -> None:
+        """Takes the types of its fields, and reads the annotations of its function."""
+        from gostorm.field_types.declarations import result_types
+
+        self.types = fields.types
+        self.record = fields.record
+        annotated = result_types(self.function, self.names, is_many=self.kind == "flat_map")
+        self.annotated_types = {name: declared for name, declared in annotated.items() if name not in self.types}
+        self.reads = {} if self.kind == "aggregate" else self.handler().types(self.parameters())
 
     def warn(self, bolt: Any, message: str, has_position: bool = False) -> None:
         """Logs a warning once, with the position of the step unless the message has one. bolt: the one that runs the step."""
@@ -88,6 +105,7 @@ def described(steps: list[Step], env: str) -> list[dict[str, Any]]:
             "op": step.kind, "from": [places.get(other, -1) for other in step.inputs],
             "fields": list(map(str, step.names)), "options": convert(options, f"the options of {step.kind}"),
             "component": spec and spec.name, "key": step.key, "layer": layers.index(step.owner),
+            "types": type_texts({**step.annotated_types, **step.types}), "reads": type_texts(step.reads),
             "takes": step.takes(), "at": step.at and step.at.to_dict(),
         }
         found.append({key: value for key, value in written.items() if value is not None})

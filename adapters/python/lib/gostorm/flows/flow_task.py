@@ -31,7 +31,8 @@ class FlowTask(BoltTask):
         is_text = bool(tuples) and type(tuples[0]) is str
         if self._output is None or (source.arity != 1 if is_text else any(len(values) != source.arity for values in tuples)):
             return super().handle_batch(message)
-        if source.arity == 1 and not is_text:
+        tuples = source.typed(tuples)
+        if source.arity == 1 and tuples and type(tuples[0]) is not str:
             tuples = [value for value, in tuples]
         if self._batch is None:
             self._batch = self._made()

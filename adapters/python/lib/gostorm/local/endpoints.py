@@ -4,7 +4,10 @@ from __future__ import annotations
 import socket
 
 from gostorm.bolt import Bolt
+from gostorm.context import TYPES_CONFIG
 from gostorm.errors import DefinitionError, Error
+from gostorm.field_types.declarations import declared_types
+from gostorm.field_types.tags import tagged
 from gostorm.local.lines import Lines
 from gostorm.local.rows import Rows
 from gostorm.protocol.wire_values import text_of, value_of
@@ -18,6 +21,7 @@ if TYPE_CHECKING:
 
     from gostorm.protocol.session import Session
     from gostorm.runtime.task import Task
+    from gostorm.stream import Typed
     from gostorm.tuple import Tuple
 
 # The line after the last row of a source. Without it, the end of the connection is a failure.
@@ -28,7 +32,7 @@ PENDING_CONFIG = "topology.max.spout.pending"
 
 
 def source(data: Any, *fields: str, event_time: str | None = None, event_lag: float = 0, name: str | None = None,
-           config: dict[str, Any] | None = None) -> Spec:
+           config: dict[str, Any] | None = None, types: bool | Typed | None = None) -> Spec:
     """Returns a spout that emits the rows of data, for stream(...) or as an attribute of a topology.
 
         stream(source(frame, event_time="at"))
@@ -39,21 +43,43 @@ def source(data: Any, *fields: str, event_time: str | None = None, event_lag: fl
     stays in the caller's process, where a thread reads it as fast as the topology takes tuples. fields: the names of a row's
     values, or the keys or columns to take; default: all columns, keys or attributes. With one field, a row is its value.
     event_time, event_lag: see Spout. name, config: see Spout.spec. The spout has one task, and does not replay failed tuples.
-    Raises DefinitionError.
+
+    types: a dict with the types of fields, a class that declares them, or True for those of all columns of decimals and times in
+    a data frame or a list. Columns of decimals have their type anyway, unless types is False. Raises DefinitionError.
     """
     for field in fields:
         if not isinstance(field, str):
             raise DefinitionError(f'the fields of a source are strings, as in source(rows, "user", "amount"), not {field!r}')
     times = {} if event_time is None else {TIME_CONFIG: event_time, LAG_CONFIG: event_lag}
+    rows = Rows(data, fields)
     # A new process could not continue at the row where the old one has ended.
-    return SourceSpec(Rows(data, fields), name, {**times, "gstorm.restart": "never", **(config or {})})
+    return SourceSpec(rows, _types(rows, types), name, {**times, "gstorm.restart": "never", **(config or {})})
+
+
+def _types(rows: Rows, types: bool | Typed | None) -> dict[str, Any]:
+    """Returns the types of a source's fields. Times have none unless they are asked for, because programs parse their text."""
+    if types is False:
+        return {}
+    if types is True:
+        if rows.can_wait:
+            raise DefinitionError('types are only known for a data frame or a list. Name them: types={"price": Decimal}')
+        return rows.column_types()
+    if not isinstance(types, (dict, type, type(None))):
+        raise DefinitionError(f'types is True, False, a class, or a dict such as {{"price": Decimal}}, not {types!r}')
+    declared = declared_types(types or {})
+    for field in declared.keys() - rows.fields if isinstance(types, dict) else ():
+        raise DefinitionError(f"types has {field}, which is no field of the source (it has: {', '.join(rows.fields)})")
+    decimals = {field: found for field, found in rows.column_types().items() if found == "DECIMAL"}
+    return {**decimals, **{field: declared[field] for field in rows.fields if field in declared}}
 
 
 class SourceSpec(Spec):
     """A source. rows: its data. address: the socket from which its task gets the rows instead, if they stay with the caller."""
 
-    def __init__(self, rows: Rows, name: str | None, config: dict[str, Any]) -> None:
+    def __init__(self, rows: Rows, types: dict[str, Any], name: str | None, config: dict[str, Any]) -> None:
         super().__init__(Source, "spout", name, tasks=1, config=config, outputs=rows.fields)
+        for stream in self.outputs.values():
+            stream.types = types
         self.rows = rows
         self.address: str | None = None
 
@@ -65,6 +91,7 @@ class Source(Spout):
     """Emits rows that are in its own process, as under `gstorm run`."""
 
     exit_on_exception = True
+    _gostorm_type_advice = 'pass types={{"{field}": {cls}}} to source'
 
     def __init__(self, rows: Rows) -> None:
         self._rows = rows
@@ -111,8 +138,11 @@ class Collect(Bolt):
         self._connection = _connect(address)
         self._lines: list[str] = []
 
+    def initialize(self, conf: dict[str, Any], ctx: Any) -> None:
+        self._is_typed = TYPES_CONFIG in conf
+
     def process(self, tup: Tuple) -> None:
-        self._lines.append(text_of(tup.to_dict(), lambda: "a result") + "\n")
+        self._lines.append(text_of(tagged(tup.to_dict()) if self._is_typed else tup.to_dict(), lambda: "a result") + "\n")
 
     def flush(self) -> None:
         """Sends the tuples that were processed since the last call."""

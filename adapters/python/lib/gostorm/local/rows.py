@@ -3,9 +3,14 @@ from __future__ import annotations
 
 import sys
 from collections.abc import Collection, Iterable, Iterator, Mapping
+from contextlib import suppress
 from functools import partial
 
+from gostorm.emit import model_fields
 from gostorm.errors import DefinitionError, EmitError
+from gostorm.field_types.annotations import type_of_value
+from gostorm.field_types.type_text import ANY
+from gostorm.protocol.data_values import MISSING
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -50,6 +55,25 @@ class Rows:
         if self._is_frame:
             return self._frame_rows()
         return self._rows(self._data if isinstance(self._data, Iterable) else self._data())
+
+    def column_types(self) -> dict[str, str]:
+        """Returns the types of the fields whose values are all decimals, or all times of one kind, or missing. It finds none in
+        data that can't be read twice."""
+        found: dict[int, str] = {}
+        open = dict(enumerate(self.fields))  # the fields that may still have a type
+        classes: dict[type, str] = {type(None): ""}
+        with suppress(EmitError):  # the run reports it
+            for values in () if self.can_wait else self._frame_rows() if self._is_frame else self._rows(self._data):
+                for place in list(open):
+                    value = values[place]
+                    if type(value) not in classes:
+                        classes[type(value)] = "" if type(value).__name__ in MISSING else type_of_value(value)
+                    kind = classes[type(value)]
+                    if kind == ANY or kind and found.setdefault(place, kind) != kind:
+                        del open[place]
+                if not open:
+                    break
+        return {name: found[place] for place, name in open.items() if place in found}
 
     def _frame_fields(self, fields: Sequence[str]) -> list[str]:
         columns = list(map(str, self._data.columns))
@@ -126,8 +150,8 @@ def _values(fields: list[str], can_lack: bool, row: Any) -> Sequence[Any]:
 
 
 def _attributes(row: Any) -> list[str]:
-    """Returns the fields of a named tuple or a dataclass object; none for other rows."""
-    names: Any = getattr(row, "_fields", None) or getattr(row, "__dataclass_fields__", ())
+    """Returns the fields of a named tuple, or of an object of a dataclass or a pydantic model; none for other rows."""
+    names: Any = getattr(row, "_fields", None) or getattr(row, "__dataclass_fields__", None) or model_fields(type(row)) or ()
     return list(names)
 
 

@@ -22,7 +22,7 @@ from gostorm.local.lines import Lines
 from gostorm.local.log import Log
 from gostorm.local.notebook import shell
 from gostorm.local.pickling import pickled
-from gostorm.protocol.wire_values import dump, value_of
+from gostorm.protocol.wire_values import dump, tagged_value_of
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -186,7 +186,7 @@ class Run:
         self._feeders[-1].start()
 
     def _add_results(self, lines: list[str]) -> None:
-        self._results += value_of(f"[{','.join(lines)}]")
+        self._results += tagged_value_of(f"[{','.join(lines)}]")
 
     def _add_log(self, lines: list[str]) -> None:
         for line in lines:

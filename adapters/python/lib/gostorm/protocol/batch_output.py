@@ -11,7 +11,6 @@ from types import GeneratorType
 from gostorm.diagnostics.position import Position
 from gostorm.errors import EmitError
 from gostorm.protocol.batch_frame import DEFAULT_GROUP, LIMIT, ROW
-from gostorm.protocol.wire_values import dump
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -31,6 +30,9 @@ class BatchOutput:
         self._frame = task.session.outbox.frame
         self._frame.is_json = len(fields) != 1
         self.fields = fields
+        stream = task.collector.default_stream()
+        self._dump = stream.dump
+        self._whole = stream.whole
         self._arity = len(fields)
         self.is_text = len(fields) == 1  # whether a tuple may be one text
 
@@ -47,7 +49,7 @@ class BatchOutput:
         frame, text = self._frame, values[0] if values else None
         if not (self.is_text and type(text) is str and text.isascii()):
             try:
-                text = dump(values, self.fields)
+                text = self._dump(values, self.fields, self._whole)
             except EmitError:
                 return False
             if self.is_text:

@@ -63,6 +63,7 @@ class Session:
         self.inbox.on_profile = self._sample
         self.outbox = Outbox(output)
         self.send_text = self.outbox.send  # sends a message, given as JSON text
+        self.load: Callable[[str], Any] = load  # parses a message
         self.prints: PrintedLines | None = None  # set if the host doesn't read what the process prints
         self._metrics: MetricLog | None = None  # set at the first metric, if the host doesn't know gstorm's extension
         self._patience: float | None = None  # see note_initialized
@@ -115,7 +116,7 @@ class Session:
             if text is None:
                 return None
             try:
-                message: dict[str, Any] = load(text)
+                message: dict[str, Any] = self.load(text)
             except ValueError as error:
                 self.log("error", f"the host sent invalid JSON: {str(error)[:200]}")
                 continue

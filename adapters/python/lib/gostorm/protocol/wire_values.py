@@ -1,7 +1,7 @@
 """Converts Python values to JSON and back.
 
     datetime, date, time, timedelta -> ISO 8601 string      set, frozenset, deque -> array     Decimal -> string
-    tuple, namedtuple    -> array                a dataclass's object -> object     UUID    -> string
+    tuple, namedtuple    -> array                a dataclass's or a pydantic model's object -> object     UUID    -> string
     bytes, bytearray     -> {"__b64": "..."}, bytes again in Python
     an object with a method to_json -> what that returns, as a value
     numpy, pandas and similar packages -> see data_values
@@ -13,6 +13,7 @@ from __future__ import annotations
 import json
 from json.encoder import c_make_encoder, encode_basestring_ascii  # type: ignore[attr-defined]
 
+from gostorm.emit import model_fields
 from gostorm.errors import EmitError
 from gostorm.protocol.data_values import MISSING, duration, plain_data, type_name
 
@@ -22,18 +23,25 @@ if TYPE_CHECKING:
 
 MAX_DEPTH = 100
 BYTES_KEY = "__b64"
+_TAG = '{"__'  # the beginning of a tag in JSON; see field_types.tags
 _KEYS = (str, int, float, type(None))
 
-_SURROGATE = "\\ud"  # the beginning of a surrogate's escape in JSON
+SURROGATE = "\\ud"  # the beginning of a surrogate's escape in JSON
 
 _raw_decode = json.JSONDecoder().raw_decode
 
 # Before the first of a batch's tuples, if its first value is a text. gstorm writes the batch last.
 _BATCH_OF_TEXTS = ',"batch":[["'
 
+# The functions that convert objects of exactly these classes. A process with typed fields adds its own.
+converters: dict[type, Callable[[Any], Any]] = {}
 
-def _default(value: Any) -> Any:
+
+def plain_object(value: Any) -> Any:
     """Converts an object that json doesn't support."""
+    converter = converters.get(type(value))
+    if converter is not None:
+        return converter(value)
     if isinstance(value, (set, frozenset)) or type(value).__name__ == "deque":
         return list(value)
     if isinstance(value, (bytes, bytearray, memoryview)):
@@ -49,11 +57,15 @@ def _default(value: Any) -> Any:
     if hasattr(value, "to_json"):
         return value.to_json()
     if hasattr(value, "isoformat"):
+        if type(value).__module__ == "datetime":  # the next one need not pass all these checks
+            converters.setdefault(type(value), type(value).isoformat)
         return value.isoformat()
     if type(value).__name__ == "timedelta":
         return duration(value)
     if hasattr(value, "__dataclass_fields__"):
         return {name: getattr(value, name) for name in value.__dataclass_fields__}
+    if (fields := model_fields(type(value))) is not None:
+        return {name: getattr(value, name) for name in fields}
     if hasattr(value, "tolist"):
         return plain_data(value)
     if hasattr(value, "__await__"):
@@ -61,16 +73,16 @@ def _default(value: Any) -> Any:
     raise EmitError(f"of type {type_name(value)}, which can't be sent: give it a method to_json, or emit its parts")
 
 
-def _encoder() -> Callable[[Any, int], Iterable[str]]:
+def encoder(default: Callable[[Any], Any]) -> Callable[[Any, int], Iterable[str]]:
     """Returns a function like json.dumps that creates its encoder only once. JSONEncoder creates one for each value."""
     if c_make_encoder is None:
-        encoder = json.JSONEncoder(separators=(",", ":"), allow_nan=False, default=_default)
-        return lambda value, _: encoder.iterencode(value)
+        made = json.JSONEncoder(separators=(",", ":"), allow_nan=False, default=default)
+        return lambda value, _: made.iterencode(value)
     return c_make_encoder(  # type: ignore[no-any-return]
-        None, _default, encode_basestring_ascii, None, ":", ",", False, False, False)
+        None, default, encode_basestring_ascii, None, ":", ",", False, False, False)
 
 
-_chunks: Callable[[Any, int], Iterable[str]] = _encoder()
+_chunks: Callable[[Any, int], Iterable[str]] = encoder(plain_object)
 
 
 def _text(value: Any) -> str:
@@ -84,34 +96,34 @@ def _float(value: float) -> str:
 
 
 # Functions that write values of the most frequent types.
-_writers: dict[type, Callable[[Any], str]] = {
+WRITERS: dict[type, Callable[[Any], str]] = {
     str: encode_basestring_ascii, int: repr, float: _float, bool: ["false", "true"].__getitem__, type(None): lambda _: "null",
     list: _text, dict: _text,
 }
 
 
-def dump(values: Sequence[Any], names: Sequence[str]) -> str:
-    """Returns the values of a tuple as JSON text, without the brackets around them. names: their fields, for errors. Raises
-    EmitError."""
+def dump(values: Sequence[Any], names: Sequence[str], whole: Callable[[Sequence[Any]], str] = _text) -> str:
+    """Returns the values of a tuple as JSON text, without the brackets around them. names: their fields, for errors. whole:
+    writes a tuple that has many values, or one that is no plain JSON. Raises EmitError."""
     try:
         try:
             if len(values) == 2:  # with few values this takes much less time than _text
                 first, second = values
-                text = f"{_writers[type(first)](first)},{_writers[type(second)](second)}"
+                text = f"{WRITERS[type(first)](first)},{WRITERS[type(second)](second)}"
             elif len(values) == 3:
                 first, second, third = values
-                text = f"{_writers[type(first)](first)},{_writers[type(second)](second)},{_writers[type(third)](third)}"
+                text = f"{WRITERS[type(first)](first)},{WRITERS[type(second)](second)},{WRITERS[type(third)](third)}"
             elif len(values) == 4:
                 first, second, third, fourth = values
-                text = (f"{_writers[type(first)](first)},{_writers[type(second)](second)},"
-                        f"{_writers[type(third)](third)},{_writers[type(fourth)](fourth)}")
+                text = (f"{WRITERS[type(first)](first)},{WRITERS[type(second)](second)},"
+                        f"{WRITERS[type(third)](third)},{WRITERS[type(fourth)](fourth)}")
             elif len(values) == 1:
-                text = _writers[type(values[0])](values[0])
+                text = WRITERS[type(values[0])](values[0])
             else:
-                text = _text(values)[1:-1]
+                text = whole(values)[1:-1]
         except KeyError:  # there is a value of another type
-            text = _text(values)[1:-1]
-        if _SURROGATE in text:  # valid in pairs, such as emoji, and invalid alone
+            text = whole(values)[1:-1]
+        if SURROGATE in text:  # valid in pairs, such as emoji, and invalid alone
             _plain_values(values, names)
         return text
     except Exception:  # any exception of a method to_json, too
@@ -149,11 +161,35 @@ def value_of(text: str) -> Any:
     return _restored(value) if BYTES_KEY in text else value
 
 
+def has_tags(text: str) -> bool:
+    """Reports whether a JSON text may have tags other than that of bytes."""
+    return _TAG in text and text.count(_TAG) != text.count(f'{{"{BYTES_KEY}"')
+
+
+def without_tags(value: Any, text: str) -> Any:
+    """Returns a value with the decimals and times that its tags stand for. text: the value as JSON."""
+    if not has_tags(text):
+        return value
+    from gostorm.field_types.tags import untagged
+
+    return untagged(value)
+
+
+def tagged_value_of(text: str) -> Any:
+    """Does the same as value_of for a text that may have tags."""
+    return without_tags(value_of(text), text)
+
+
+def load_tagged(text: str) -> Any:
+    """Does the same as load for a message that may have tags."""
+    return without_tags(load(text), text)
+
+
 def text_of(value: Any, path: Callable[[], str]) -> str:
     """Returns a value as JSON text. path: returns the name of the value for an EmitError."""
     try:
         text = "".join(_chunks(value, 0))  # _text, without the call
-        if _SURROGATE in text:  # see dump
+        if SURROGATE in text:  # see dump
             _plain(value, path(), 0)
         return text
     except Exception:  # any exception of a method to_json, too
@@ -186,7 +222,7 @@ def _plain(value: Any, path: str, depth: int) -> Any:
     if isinstance(value, dict):
         return {_key(key, path): _plain(inner, f"{path}[{key!r}]", depth + 1) for key, inner in value.items()}
     try:
-        inner = _default(value)
+        inner = plain_object(value)
     except EmitError as error:
         raise EmitError(f"{path} is {error}") from None
     except Exception as error:
@@ -197,7 +233,7 @@ def _plain(value: Any, path: str, depth: int) -> Any:
 def _key(key: Any, path: str) -> Any:
     """Converts a key of a dict to a type that json accepts as a key."""
     try:
-        plain = key if isinstance(key, _KEYS) else _default(key)
+        plain = key if isinstance(key, _KEYS) else plain_object(key)
     except Exception:
         plain = key
     if not isinstance(plain, _KEYS):

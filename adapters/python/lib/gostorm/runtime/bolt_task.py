@@ -37,6 +37,16 @@ class _Source:
         numbered = numbered_type(component, stream, task, fields, self.values_type)
         self.tuple_type: type[NumberedTuple] = warning_type(numbered, fields, bolt.warn_of_hidden_field)
         self._single_type: type[Tuple] = warning_type(Tuple, fields, bolt.warn_of_hidden_field)
+        self._decode: Callable[[list[Any]], list[Any]] | None = None
+        if types := bolt.context.source_types(component or "", stream):
+            from gostorm.field_types.decoding import batch_decoder
+
+            self._decode = batch_decoder(fields, types)
+
+    def typed(self, batch: list[Any]) -> list[Any]:
+        """Returns the tuples of a batch with the values that the component gets. It may change the batch, so it is called once
+        for each, and after its keys were taken."""
+        return batch if self._decode is None else self._decode(batch)
 
     def tuple(self, id: Any, values: list[Any]) -> Tuple:
         """Returns a tuple that came in a message of its own."""
@@ -109,7 +119,7 @@ class BoltTask(Task):
         emit_output = self._output.emit_output if self._output and component._gostorm_emits_returned else _false
         emit_one = self._emit_one
         number: int = message["first"]
-        batch: list[Any] = message["batch"]
+        batch = source.typed(message["batch"])
         values: Any = batch and batch[0]
         is_text = type(values) is str
         if is_text and arity != 1:
@@ -167,11 +177,13 @@ class BoltTask(Task):
     def tuples_of(self, message: dict[str, Any]) -> Iterator[Tuple]:
         """Yields the tuples of a message from the host."""
         if "batch" in message:
-            numbered = self.source(message).numbered
-            for number, values in enumerate(message["batch"], message["first"]):
+            source = self.source(message)
+            numbered = source.numbered
+            for number, values in enumerate(source.typed(message["batch"]), message["first"]):
                 yield numbered(number, values)
         elif "tuple" in message:
-            yield self.source(message).tuple(message["id"], message["tuple"])
+            source = self.source(message)
+            yield source.tuple(message["id"], source.typed([message["tuple"]])[0])
 
     def source(self, message: dict[str, Any]) -> _Source:
         """Returns the source of a message's tuples."""

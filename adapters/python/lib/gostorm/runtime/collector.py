@@ -2,17 +2,19 @@
 from __future__ import annotations
 
 import json
+from functools import cached_property, partial
 from json.encoder import encode_basestring_ascii
 
 from gostorm.emit import as_mapping, by_names, order_mistake
 from gostorm.errors import EmitError
 from gostorm.protocol.batch_frame import DEFAULT_GROUP
 from gostorm.protocol.data_values import plain_data
-from gostorm.protocol.wire_values import dump
+from gostorm.protocol.stream_encoder import dump_of, watching
+from gostorm.stream import declared_streams
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from typing import Any, Sequence
+    from typing import Any, Callable, Sequence
 
     from gostorm.context import Context
     from gostorm.emit import Values
@@ -21,10 +23,10 @@ if TYPE_CHECKING:
 DEFAULT = "default"
 
 
-class _OutputStream:
-    """One output stream of the component."""
+class OutputStream:
+    """One output stream of the component. has_tags: see dump_of. warn: see watching."""
 
-    def __init__(self, id: str, context: Context) -> None:
+    def __init__(self, id: str, context: Context, has_tags: bool, warn: Callable[[str, str], None]) -> None:
         outputs = context.outputs()
         fields = None if outputs is None else outputs.get(id)
         self.id = id
@@ -36,6 +38,8 @@ class _OutputStream:
         self.has_checked_names = False  # whether a namedtuple was compared with the fields
         self.suffix = "" if id == DEFAULT else f',"stream":{json.dumps(id)}'
         self.group = self.suffix[1:] + "," if self.suffix else DEFAULT_GROUP
+        self.dump = dump_of(self.fields, context.output_types(id), has_tags)
+        self.whole = watching(self.fields if self.is_consumed else (), context.output_types(id), warn)
 
 
 class Collector:
@@ -50,8 +54,9 @@ class Collector:
         self.uses_frame = session.outbox.is_batching_thread  # reports whether an emit of the current thread goes into the frame
         self._key = key
         self._context = context
-        self._streams: dict[str | None, _OutputStream] = {}  # None is the default stream, too
+        self._streams: dict[str | None, OutputStream] = {}  # None is the default stream, too
         self._has_warned = False
+        self.component: Any = None  # set before it emits
 
     def write(self, ids: int | str | None, values: Values, stream: str | None = None, task: int | None = None,
               want_ids: bool = False, optional: bool = False) -> list[int] | None:
@@ -92,14 +97,18 @@ class Collector:
         output = self._streams.get(None) or self._add(None)
         return None if output.arity is None else output.fields
 
+    def default_stream(self) -> OutputStream:
+        """Returns the default stream."""
+        return self._streams.get(None) or self._add(None)
+
     def values_of(self, output: Any) -> Values:
         """Returns what write needs for a result that a handler has returned or yielded. A list or tuple has the values. A mapping
         or a dataclass's object has them by the names of the fields, unless the default stream has only one: then it is the value
-        of that field, like any other result."""
+        of that field, like any other result, unless its class has declared the stream."""
         if isinstance(output, (list, tuple)):
             return output
         fields = (self._streams.get(None) or self._add(None)).fields
-        if len(fields) > 1:
+        if len(fields) > 1 or type(output) is self._record:
             row = as_mapping(output)
             return [output] if row is None else row
         if isinstance(output, dict) and len(output) == 1 and not self._has_warned and list(output) == fields:
@@ -109,11 +118,27 @@ class Collector:
                                       "as the value, [{...}]")
         return [output]
 
-    def _add(self, stream: str | None) -> _OutputStream:
-        self._streams[stream] = made = _OutputStream(stream or DEFAULT, self._context)
+    def _add(self, stream: str | None) -> OutputStream:
+        id = stream or DEFAULT
+        has_tags = getattr(self.component, "_gostorm_tags", False)
+        made = self._streams.get(id) or OutputStream(id, self._context, has_tags, partial(self._warn_of_missing_type, id))
+        self._streams[stream] = self._streams[id] = made
         return made
 
-    def _dump(self, output: _OutputStream, values: Any) -> str:
+    @cached_property
+    def _record(self) -> type | None:
+        """The class that has declared the default stream."""
+        declared = declared_streams(getattr(type(self.component), "outputs", None)).get(DEFAULT)
+        return declared.record if declared else None
+
+    def _warn_of_missing_type(self, stream: str, field: str, cls: str) -> None:
+        advice = getattr(self.component, "_gostorm_type_advice", None)
+        if advice is not None and not self._session.is_classic():
+            where = "" if stream == DEFAULT else f" of the stream {stream}"
+            self._session.log("warn", f"{self._context.component_id} emits a {cls} as the field {field}{where}, which has no "
+                                      f"type, so receivers get a string. Declare it: {advice.format(field=field, cls=cls)}")
+
+    def _dump(self, output: OutputStream, values: Any) -> str:
         try:
             if not isinstance(values, (list, tuple)):
                 if output.fields and (row := as_mapping(values)) is not None:
@@ -127,13 +152,13 @@ class Collector:
             if len(values) != output.arity and output.arity is not None and output.is_consumed:
                 raise EmitError(f"a tuple has {len(values)} values, the stream has {output.arity} fields "
                                 f"({', '.join(output.fields)})")
-            return dump(values, output.fields)
+            return output.dump(values, output.fields, output.whole)
         except EmitError as error:
             if not output.is_consumed:  # no bolt gets the values
                 return json.dumps([None] * (len(values) if hasattr(values, "__len__") else 1))[1:-1]
             raise EmitError(f"component {self._context.component_id}, stream {output.id}: {error}") from None
 
-    def _check_names(self, output: _OutputStream, names: Sequence[str]) -> None:
+    def _check_names(self, output: OutputStream, names: Sequence[str]) -> None:
         """Warns if a namedtuple has the fields of its stream in another order. names: those of the namedtuple, if it is one."""
         output.has_checked_names = bool(names)
         if mistake := order_mistake(names, output.fields):

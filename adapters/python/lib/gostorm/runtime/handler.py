@@ -72,6 +72,14 @@ class Handler:
         """Reports whether a parameter can't be given by position."""
         return name in self._keyword_only
 
+    def types(self, names: Sequence[str]) -> dict[str, Any]:
+        """Returns the types that the annotations of these parameters ask for."""
+        if self._is_bound_to_tuple or not annotations_of(self.function):
+            return {}
+        from gostorm.field_types.declarations import parameter_types
+
+        return parameter_types(self.function, names)
+
     def doubts(self, fields: Sequence[str]) -> list[str]:
         """Returns a warning, with its position, for each parameter that seems to be meant for one of the fields but won't get
         it."""
@@ -182,6 +190,15 @@ def called_function(function: Any) -> tuple[Any, int, set[str]]:
                 return function, given, keywords
             given += 1
             function = methods[0]
+
+
+def annotations_of(function: Any) -> dict[str, Any]:
+    """Returns the annotations of the function that a callable runs, by parameter."""
+    plain = called_function(function)[0]
+    try:
+        return plain.__annotations__ if isinstance(plain, FunctionType) else {}
+    except NameError:  # since Python 3.14, reading the attribute evaluates them
+        return {}
 
 
 def plain_function(function: Any) -> Any:

@@ -11,6 +11,7 @@ from gostorm.emit import Emit
 from gostorm.errors import EmitError
 from gostorm.protocol.batch_frame import LIMIT
 from gostorm.protocol.batch_output import BatchOutput
+from gostorm.protocol.wire_values import text_of, without_tags
 from gostorm.runtime.each_tuple import EachTuple, is_end
 from gostorm.runtime.task import Task
 from gostorm.spout import Spout
@@ -80,7 +81,8 @@ class SpoutTask(Task):
         if "n" in message:
             self._take_credit(message)
         elif "position" in message:  # an exception ends the process: going on from elsewhere would lose or repeat tuples
-            self.call(self.component.seek, message["position"])  # type: ignore[attr-defined]
+            position = without_tags(message["position"], text_of(message["position"], str))
+            self.call(self.component.seek, position)  # type: ignore[attr-defined]
         else:
             self._guard(self._command, message.get("command"), message.get("id"))
         if self._positions is not None:

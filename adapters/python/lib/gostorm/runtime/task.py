@@ -4,9 +4,10 @@ from __future__ import annotations
 import os
 from time import monotonic
 
-from gostorm.context import Context
+from gostorm.context import TYPES_CONFIG, Context
 from gostorm.diagnostics.position import Position
 from gostorm.errors import CutOffError, EmitError, Hangup, Terminated
+from gostorm.protocol.wire_values import converters
 from gostorm.runtime.collector import Collector
 from gostorm.runtime.termination import TERMINATED, Termination
 
@@ -124,7 +125,11 @@ class Task:
         return 0
 
     def _open(self, component: Component) -> None:
-        self.component = component
+        self.component = self.collector.component = component
+        if TYPES_CONFIG in self.session.config:
+            from gostorm.field_types.scalars import TEXTS
+
+            converters.update(TEXTS)  # so that a value that is passed on keeps its text
         self.session.gets_batches = component._gostorm_gets_batches
         component._gostorm = self
         component.storm_conf = self.session.config

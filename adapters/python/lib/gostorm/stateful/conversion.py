@@ -1,9 +1,11 @@
 """Converts the objects of a state's class to JSON values and back."""
 from __future__ import annotations
 
+import sys
 from functools import cache
 from typing import Any, Callable, NamedTuple, Union, get_args, get_origin, get_type_hints
 
+from gostorm.emit import model_fields
 from gostorm.protocol.data_values import type_name
 
 
@@ -24,17 +26,23 @@ _SEQUENCES = ("builtins.list", "builtins.tuple", "builtins.set", "builtins.froze
 
 
 def is_convertible(of: Any) -> bool:
-    """Reports whether of is a dataclass, or a class that declares its conversion."""
-    return isinstance(of, type) and any(hasattr(of, name) for name in ("__dataclass_fields__", "to_state", "from_state"))
+    """Reports whether of is a dataclass, a pydantic model, or a class that declares its conversion."""
+    if not isinstance(of, type):
+        return False
+    return model_fields(of) is not None or any(hasattr(of, name) for name in ("__dataclass_fields__", "to_state", "from_state"))
 
 
 def conversion_of(of: Any) -> Conversion | None:
     """Returns the conversion for the option `of` of a state; None: it needs none. Raises TypeError if there is none."""
     found = _SAME if of is None else _conversion(of)
-    if found is _SAME and of is not None and (get_origin(of) or of) not in _JSON:
+    if found is _SAME and of is not None and (get_origin(of) or of) not in _JSON and not _is_timedelta(of):
         raise TypeError(f"a state can't store {getattr(of, '__name__', of)}: use a dataclass, or give the class a method "
                         "to_state and a class method from_state")
     return None if found is _SAME else found
+
+
+def _is_timedelta(of: Any) -> bool:
+    return of is getattr(sys.modules.get("datetime"), "timedelta", None)
 
 
 def _conversion(hint: Any) -> Conversion:
@@ -57,8 +65,10 @@ def _conversion(hint: Any) -> Conversion:
         return Conversion(lambda value: _checked(value, of, isinstance(value, of)).to_state(), of.from_state)
     if hasattr(of, "__dataclass_fields__"):
         return Conversion(lambda value: _dump_fields(of, value), lambda data: _load_fields(of, data))
+    if model_fields(of) is not None:
+        return Conversion(lambda value: _dump_model(of, value), lambda data: of.model_validate(data, strict=False))
     if name in _ISO:
-        return Conversion(lambda value: _checked(value, of, type(value) is of).isoformat(), of.fromisoformat)
+        return Conversion(lambda value: _dump_time(of, value), lambda data: data if type(data) is of else of.fromisoformat(data))
     if name in _TEXT:
         return Conversion(lambda value: str(_checked(value, of, type(value) is of)), of)
     if hasattr(of, "__members__"):  # an Enum
@@ -70,6 +80,36 @@ def _checked(value: Any, cls: type, fits: bool) -> Any:
     if not fits:
         raise TypeError(f"{value!r:.100} is of type {type_name(value)}, and not {cls.__name__}")
     return value
+
+
+def _dump_time(cls: type, value: Any) -> Any:
+    """Returns a date or a time as text. A datetime with a ZoneInfo stays as it is, so that it gets a tag with the zone."""
+    from gostorm.field_types.scalars import SpelledTime
+
+    _checked(value, cls, type(value) is cls or type(value) is SpelledTime and isinstance(value, cls))
+    return value if cls.__name__ == "datetime" and getattr(value.tzinfo, "key", None) else value.isoformat()
+
+
+def _dump_model(cls: Any, value: Any) -> Any:
+    """Returns the fields of a pydantic model. Its own JSON would lose time zones."""
+    _checked(value, cls, type(value) is cls)
+    data = _model_data(value.model_dump(by_alias=True, round_trip=True, warnings=False))
+    if cls.model_validate(data, strict=False) != value:
+        raise ValueError(f"{cls.__name__} does not validate its own fields to an equal object: use to_state and from_state")
+    return data
+
+
+def _model_data(value: Any) -> Any:
+    """Returns a part of a pydantic model as JSON with decimals and times."""
+    if type(value) in (list, tuple, set, frozenset):
+        return [_model_data(inner) for inner in value]
+    if type(value) is dict:
+        return {key if type(key) is str else str(_model_data(key)): _model_data(inner) for key, inner in value.items()}
+    if value is None or type(value) in _JSON or type(value).__module__ in ("decimal", "datetime"):
+        return value
+    if hasattr(value, "dtype"):
+        return value.tolist()
+    return sys.modules["pydantic_core"].to_jsonable_python(value)
 
 
 def _optional(inner: Conversion) -> Conversion:
@@ -107,9 +147,14 @@ def _mapping(keys: Any, inner: Conversion) -> Conversion:
 
     def dump(values: Any) -> Any:
         _checked(values, dict, type(values) is dict)  # a Counter or a defaultdict would come back as a dict
-        return {key.dump(name): inner.dump(value) for name, value in values.items()}
+        return {_key_text(key.dump(name)): inner.dump(value) for name, value in values.items()}
 
     return Conversion(dump, lambda data: {key.load(name): inner.load(value) for name, value in data.items()})
+
+
+def _key_text(key: Any) -> Any:
+    """Returns a zoned time as text, because a key can't be a tag."""
+    return key.isoformat() if hasattr(getattr(key, "tzinfo", None), "key") else key
 
 
 @cache

@@ -3,7 +3,7 @@ from __future__ import annotations
 
 from gostorm.errors import EmitError, StateError
 from gostorm.protocol.data_values import type_name
-from gostorm.protocol.wire_values import BYTES_KEY, text_of, value_of
+from gostorm.protocol.wire_values import BYTES_KEY, has_tags, tagged_value_of, text_of
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -17,7 +17,8 @@ _ADVICE = "; gstorm keeps it as JSON: use lists and dicts with string keys, or f
 def checked_text(value: Any, path: Callable[[], str]) -> str:
     """Returns the value of a state, or the position of a spout, as JSON text. path: returns what has the value, for errors.
 
-    Raises StateError if the value would come back as another one, because user code would notice that only after a restart."""
+    Decimals and times are tagged. Raises StateError if the value would come back as another one, because user code would
+    notice that only after a restart."""
     if type(value) is list:  # the usual value is a short list of integers, whose repr takes much less time than the JSON encoder
         for inner in value:
             if type(inner) is not int:
@@ -28,9 +29,13 @@ def checked_text(value: Any, path: Callable[[], str]) -> str:
         text = text_of(value, path)
     except EmitError as error:
         raise StateError(str(error)) from None
-    if not _is_plain(value):
-        for difference in _differences(value, value_of(text), ""):
-            raise StateError(f"{path()}{difference}{_ADVICE}")
+    if _is_plain(value) and not has_tags(text):
+        return text
+    from gostorm.field_types.tags import tagged
+
+    text = text_of(tagged(value), path)
+    for difference in _differences(value, tagged_value_of(text), ""):
+        raise StateError(f"{path()}{difference}")
     return text
 
 
@@ -52,14 +57,32 @@ def _is_plain(value: Any) -> bool:
 
 def _differences(value: Any, back: Any, place: str) -> Iterator[str]:
     """Yields a message for each part of a value that differs from the one that was read back. place: of the part."""
-    if type(value) is not type(back):
-        yield f"{place} is {value!r:.100}, of type {type_name(value)}, which comes back as {type_name(back)}"
+    if type(value) is not type(back) and not _is_scalar_for(value, back):
+        yield f"{place} is {value!r:.100}, of type {type_name(value)}, which comes back as {type_name(back)}{_ADVICE}"
+    elif _loses_zone(value, back):
+        yield f"{place} is {value!r:.100}, whose time zone can't be stored: use zoneinfo.ZoneInfo or datetime.timezone"
     elif isinstance(value, dict):
         for key, inner in value.items():
             if type(key) is str:
                 yield from _differences(inner, back[key], f"{place}[{key!r}]")
             else:
-                yield f"{place} has the key {key!r:.100}, which comes back as text"
+                yield f"{place} has the key {key!r:.100}, which comes back as text{_ADVICE}"
     elif isinstance(value, list):
         for index, inner in enumerate(value):
             yield from _differences(inner, back[index], f"{place}[{index}]")
+
+
+def _is_scalar_for(value: Any, back: Any) -> bool:
+    """Reports whether a value is a scalar of numpy, pandas or this library that comes back as the equal one of Python."""
+    package = type(value).__module__.partition(".")[0]
+    if package not in ("numpy", "pandas", "gostorm") or back is None or type(back) in (list, dict):
+        return False
+    if hasattr(value, "nanosecond"):  # == is false for times of different zones during a clock change
+        return not value.nanosecond
+    return bool(value == (type(value)(back) if type(value).__name__ in ("datetime64", "timedelta64") else back))
+
+
+def _loses_zone(value: Any, back: Any) -> bool:
+    """Reports whether a time has a zone with clock changes, and comes back with only an offset."""
+    zone = getattr(value, "tzinfo", None)
+    return zone is not None and zone.utcoffset(None) is None and not hasattr(back.tzinfo, "key")

@@ -6,7 +6,7 @@ import signal
 
 from gostorm.diagnostics.position import Position
 from gostorm.errors import StateError
-from gostorm.protocol.wire_values import value_of
+from gostorm.protocol.wire_values import load_tagged, tagged_value_of
 from gostorm.stateful.kept_value import checked_text
 
 TYPE_CHECKING = False
@@ -20,6 +20,7 @@ if TYPE_CHECKING:
 def run_migrations(session: Session, states: dict[str, State[Any]]) -> int:
     """Runs until the host closes the input, and returns the exit status."""
     signal.signal(signal.SIGINT, signal.SIG_IGN)  # Ctrl-C reaches gstorm too, which then ends the process
+    session.load = load_tagged
     while (message := session.take()) is not None:
         state, version = states[message["state"]], message["from"]
         migration, texts = state.migrate[version], []
@@ -57,7 +58,7 @@ def _text(state: State[Any], result: Any, is_last: bool) -> str:
     text = checked_text(data, lambda: "the result")
     if is_last:
         try:
-            _map_entries(state, value_of(text), conversion.load)
+            _map_entries(state, tagged_value_of(text), conversion.load)
         except Exception as error:
             raise StateError(f"the result {text:.100} does not fit the state: {type(error).__name__}: {error}") from None
     return text

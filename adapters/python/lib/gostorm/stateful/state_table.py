@@ -7,7 +7,7 @@ from functools import partial
 from operator import itemgetter
 from time import monotonic, time
 
-from gostorm.protocol.wire_values import text_of, value_of
+from gostorm.protocol.wire_values import tagged_value_of, text_of, value_of, without_tags
 from gostorm.state import FIXED
 from gostorm.stateful.kept_value import checked_text
 
@@ -45,11 +45,18 @@ class Held:
 
     def load(self, values: dict[str, Any]) -> None:
         """Takes the value from those that the host has for the key."""
-        value = self.value = values.get(self.state.name)
-        self.kept = value if type(value) in FIXED else (text_of(value, self.path),)
+        value = values.get(self.state.name)
+        self._take(value)
         if value is not None and self.ttl is not None:
             expires = values.get(EXPIRES + self.state.name)  # without it, the host is asked again for the next frame
             self.until = 0 if expires is None else monotonic() + expires / 1000 - time()
+
+    def _take(self, value: Any) -> None:
+        if type(value) in FIXED:
+            self.value = self.kept = value
+        else:
+            self.kept = (text_of(value, self.path),)
+            self.value = without_tags(value, self.kept[0])
 
     def to_keep(self) -> Any:
         """Returns the value as it is to be kept. Raises StateError if JSON can't represent it."""
@@ -61,7 +68,7 @@ class Held:
 
     def restore(self) -> None:
         """Forgets what the handler has done to the value."""
-        self.value = value_of(self.kept[0]) if type(self.kept) is tuple else self.kept
+        self.value = tagged_value_of(self.kept[0]) if type(self.kept) is tuple else self.kept
         self.is_used = self.is_set = False
 
     def key_text(self) -> str:
@@ -77,9 +84,8 @@ class HeldObject(Held):
 
     __slots__ = ()
 
-    def load(self, values: dict[str, Any]) -> None:
-        super().load(values)
-        self.kept, self.value = None if self.value is None else (text_of(self.value, self.path),), None
+    def _take(self, value: Any) -> None:
+        self.kept = None if value is None else (text_of(value, self.path),)
 
     def stored(self) -> Any:
         """Returns what the host has."""

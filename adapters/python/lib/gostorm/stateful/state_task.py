@@ -124,6 +124,7 @@ class StateTask(BoltTask):
         if not batch:
             return
         entries = self._table.entries(self._keys_of(message)(batch))
+        batch = source.typed(batch)
         is_text = type(batch[0]) is str
         if is_text and (arity != 1 or call_with_values is None):
             is_text, batch = False, [(text,) for text in batch]
