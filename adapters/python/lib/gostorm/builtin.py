@@ -3,6 +3,7 @@ from __future__ import annotations
 
 from gostorm.component import Component
 from gostorm.describe.durations import options_in_seconds
+from gostorm.field_types.type_text import type_texts
 from gostorm.protocol.wire_values import convert
 from gostorm.spec import Spec
 
@@ -19,6 +20,10 @@ class BuiltinSpec(Spec):
     def __init__(self, builtin: str, options: dict[str, Any], kind: str, **declared: Any) -> None:
         super().__init__(Component, kind, **declared)
         self.builtin = builtin
+        if isinstance(options.get("types"), (dict, type)):
+            from gostorm.field_types.declarations import declared_types
+
+            options = {**options, "types": type_texts(declared_types(options["types"])) or {}}
         self.options = convert(options_in_seconds(options), f"the options of {builtin}")
 
     def knows_outputs(self) -> bool:
@@ -39,7 +44,8 @@ class Builtin:
     @classmethod
     def spec(cls, builtin: str, *, name: str | None = None, inputs: Inputs = None, par: int | dict[str, int] | None = None,
              tasks: int | None = None, config: dict[str, Any] | None = None, outputs: Any = None, **options: Any) -> Spec:
-        """Adds the component to a topology; without inputs it is a spout. outputs renames its fields."""
+        """Adds the component to a topology; without inputs it is a spout. outputs renames its fields. The option types
+        takes classes as Component.outputs does: types={"amount": Decimal}."""
         kind = "bolt" if inputs is not None else "spout"
         return BuiltinSpec(builtin, options, kind, name=name, inputs=inputs, par=par, tasks=tasks, config=config,
                            outputs=outputs)

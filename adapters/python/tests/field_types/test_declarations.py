@@ -92,6 +92,14 @@ def test_the_types_of_a_step(sources, call, function, fields, types):
     assert (step["fields"], step.get("types")) == (fields, types)
 
 
+@pytest.mark.parametrize("given, types", [
+    ("{'a': Decimal, 'b': 'DATE'}", {"a": "DECIMAL", "b": "DATE"}), ("Item", {"name": "STRING", "price": "DECIMAL"}), ("True", True),
+])
+def test_the_types_of_a_built_in_component(sources, given, types):
+    described = sources.describe(f"{HEAD}class T(Topology):\n    rows = Builtin.spec('csv', types={given})\n")
+    assert described.component("rows")["run"]["options"] == {"types": types}
+
+
 def test_the_value_of_a_persistent_aggregate_is_no_input(sources):
     source = flow_source("persistent_aggregate(f, 'total')", "def f(total: Decimal, at: date): return 1")
     assert sources.describe(source).topology["steps"][-1]["reads"] == {"at": "DATE"}

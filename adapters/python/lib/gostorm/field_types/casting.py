@@ -2,6 +2,7 @@
 from __future__ import annotations
 
 import re
+from base64 import b64decode
 from datetime import date, datetime, time, timedelta, timezone
 from decimal import MAX_EMAX, MAX_PREC, MIN_EMIN, ROUND_HALF_UP, Context, Decimal
 from typing import Any, Callable, Sequence
@@ -9,7 +10,7 @@ from typing import Any, Callable, Sequence
 from gostorm.diagnostics.position import Position
 from gostorm.emit import as_mapping
 from gostorm.errors import EmitError
-from gostorm.field_types.scalars import RFC_3339, decimal_text, parse_datetime, read_interval, read_time, read_timestamp
+from gostorm.field_types.scalars import decimal_text, parse_datetime, parse_time, read_interval
 from gostorm.field_types.type_text import type_text
 from gostorm.protocol.wire_values import text_of, value_of
 
@@ -155,8 +156,6 @@ def _timestamp(value: Any) -> Any:
         value = _sent(value)
         if value is None:
             return None
-        if RFC_3339.fullmatch(value):
-            return read_timestamp(value)
         value = parse_datetime(value)
     offset = value.utcoffset()
     if offset is None:
@@ -176,12 +175,14 @@ def _truncating(micros: int) -> Cast:
 
 
 def _time(value: Any) -> Any:
-    value = _sent(value)
-    if value is None:
-        return None
-    if time.fromisoformat(re.sub(r"\.\d+", "", value)).tzinfo is not None:
+    if type(value) is not time:
+        value = _sent(value)
+        if value is None:
+            return None
+        value = parse_time(value)
+    if value.tzinfo is not None:
         raise ValueError
-    return read_time(re.sub(r"(\.\d{6})\d+", r"\1", value))
+    return value
 
 
 def _interval(text: str) -> Any:
@@ -204,7 +205,7 @@ def _boolean(value: Any) -> bool:
 
 
 def _bytes(value: Any) -> bytes:
-    return value if type(value) is bytes else str.encode(value)
+    return value if type(value) is bytes else b64decode(value, validate=True)
 
 
 def _unless(cls: type, convert: Cast) -> Cast:
@@ -221,5 +222,4 @@ def _unless(cls: type, convert: Cast) -> Cast:
 _SCALARS: dict[str, Cast] = {
     "BOOLEAN": _unless(bool, _boolean), "DOUBLE": _double, "STRING": _unless(str, _string), "BYTES": _unless(bytes, _bytes),
     "DATE": _unless(date, date.fromisoformat), "TIME": _time, "TIMESTAMP": _timestamp, "INTERVAL": _unless(timedelta, _interval),
-    "JSON": _sent,
 }

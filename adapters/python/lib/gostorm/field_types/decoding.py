@@ -5,11 +5,11 @@ from datetime import date
 from decimal import Decimal
 from typing import Any, Callable, Mapping, Sequence
 
-from gostorm.field_types.scalars import read_interval, read_time, read_timestamp
+from gostorm.field_types.scalars import parse_datetime, parse_time, read_interval
 
 Decoder = Callable[[Any], Any]
 
-_SCALARS: dict[str, Decoder] = {"DECIMAL": Decimal, "TIMESTAMP": read_timestamp, "DATE": date.fromisoformat, "TIME": read_time,
+_SCALARS: dict[str, Decoder] = {"DECIMAL": Decimal, "TIMESTAMP": parse_datetime, "DATE": date.fromisoformat, "TIME": parse_time,
                                 "INTERVAL": read_interval}
 
 

@@ -1,29 +1,20 @@
-"""The texts of decimals and times. A value that was read from a text is written as the same text, so that passing a field on
-changes neither its group nor its key."""
+"""The texts of decimals and times. They are written in the form in which gstorm sends them, so that passing a field on changes
+neither its group nor its key."""
 from __future__ import annotations
 
 import re
 import sys
-from datetime import date, datetime, time, timedelta, timezone
+from datetime import date, datetime, time, timedelta, timezone, tzinfo
 from decimal import Decimal
 from typing import Any, Callable
 
-RFC_3339 = re.compile(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d{1,6})?(Z|[-+]\d\d:\d\d)")
 _FRACTION = re.compile(r"\.(\d+)")
 _INTERVAL = re.compile(r"(-?)P(?=.)(?:(-?\d+)W)?(?:(-?\d+)D)?(?:T(?=.)(?:(-?\d+)H)?(?:(-?\d+)M)?(?:(-?)(\d+)(?:\.(\d+))?S)?)?")
 _MICROSECOND = timedelta(microseconds=1)
 _MOST_ZEROS = 1000  # that are written instead of an exponent
-_SECONDS_END = len("2026-01-01T00:00:00")
+_TWO_DIGITS = [f"{number:02}" for number in range(100)]
 
-# A datetime can't have attributes, and database drivers refuse subclasses. So its zone object says how it was spelled.
-_zones: dict[tuple[int, str], timezone] = {}  # by the length of the text and its offset
-_spellings: dict[int, tuple[int, str]] = {}  # by the id of a zone: where the offset begins, and its text
-
-
-class SpelledTime(time):
-    """A time whose text has another number of fractional digits than isoformat writes."""
-
-    text = ""
+_offsets: dict[tzinfo, str] = {}  # the texts of fixed zones
 
 
 def _six_digits(text: str) -> str:
@@ -39,52 +30,31 @@ def _parser(cls: Any) -> Callable[[str], Any]:
 parse_datetime: Callable[[str], datetime] = _parser(datetime)
 parse_time: Callable[[str], time] = _parser(time)
 
-_combine = datetime.combine
-
-
-def read_timestamp(text: str) -> datetime:
-    """Returns the datetime of a text in RFC 3339."""
-    value = parse_datetime(text)
-    size = len(text)
-    if text[-1] == "Z":
-        spelling = size, "Z"
-    elif (size == 25 or size == 32 and value.microsecond) and text[-6:] != "-00:00":  # as isoformat writes it
-        return value
-    else:
-        spelling = size, text[-6:]
-    return _combine(value, value.time(), _zones.get(spelling) or _new_zone(value, spelling))
-
-
-def _new_zone(value: datetime, spelling: tuple[int, str]) -> timezone:
-    size, offset = spelling
-    zone = _zones[spelling] = timezone(value.utcoffset() or timedelta(), value.tzname() or "")  # with a name it is a new object
-    _spellings[id(zone)] = size - len(offset), offset
-    return zone
-
 
 def timestamp_text(value: datetime) -> str:
-    """Returns a datetime in ISO 8601."""
-    spelling = _spellings.get(id(value.tzinfo))
-    if spelling is None:
-        return value.isoformat()
-    end, offset = spelling
-    text = _combine(value, value.time()).isoformat("T", "microseconds")
-    return text[:end] + offset if not text[end:].strip(".0") else text + offset
+    """Returns a datetime in RFC 3339, with Z for UTC and without trailing zeros. isoformat would take three times as long."""
+    two, year, zone = _TWO_DIGITS, value.year, value.tzinfo
+    offset = _offsets.get(zone) if type(zone) is timezone else None
+    return (f"{two[year // 100]}{two[year % 100]}-{two[value.month]}-{two[value.day]}T{two[value.hour]}:{two[value.minute]}:"
+            f"{two[value.second]}{_fraction(value.microsecond) if value.microsecond else ''}{offset or _offset_text(value)}")
 
 
-def read_time(text: str) -> time:
-    """Returns the time of day of a text."""
-    value = parse_time(text)
-    if len(text) == 8 or value.tzinfo is not None or value.isoformat() == text:
-        return value
-    spelled = SpelledTime(value.hour, value.minute, value.second, value.microsecond)
-    spelled.text = text
-    return spelled
+def _offset_text(value: datetime) -> str:
+    text = value.isoformat(timespec="seconds")[len("2026-01-01T00:00:00"):]
+    text = "Z" if text == "+00:00" else text
+    if type(value.tzinfo) is timezone:
+        _offsets[value.tzinfo] = text
+    return text
+
+
+def _fraction(micros: int) -> str:
+    return "." + str(1_000_000 + micros)[1:].rstrip("0") if micros else ""
 
 
 def time_text(value: time) -> str:
-    """Returns a time of day in ISO 8601."""
-    return getattr(value, "text", "") or value.isoformat()
+    """Returns a time of day in ISO 8601, without trailing zeros."""
+    text = value.isoformat()
+    return text.rstrip("0") if value.microsecond and value.tzinfo is None else text
 
 
 def read_interval(text: str) -> timedelta | str:
@@ -105,7 +75,7 @@ def interval_text(value: timedelta) -> str:
     """Returns a duration in ISO 8601, in seconds: PT5400S."""
     micros = timedelta.__floordiv__(value, _MICROSECOND)
     seconds, fraction = divmod(abs(micros), 1_000_000)
-    return f"PT{'-' * (micros < 0)}{seconds}{f'.{fraction:06d}'.rstrip('.0') if fraction else ''}S"
+    return f"PT{'-' * (micros < 0)}{seconds}{_fraction(fraction)}S"
 
 
 def decimal_text(value: Decimal) -> str:
@@ -118,6 +88,5 @@ def decimal_text(value: Decimal) -> str:
 
 # The function that writes each class.
 TEXTS: dict[type, Callable[[Any], str]] = {
-    Decimal: decimal_text, datetime: timestamp_text, date: date.isoformat, time: time_text, SpelledTime: time_text,
-    timedelta: interval_text,
+    Decimal: decimal_text, datetime: timestamp_text, date: date.isoformat, time: time_text, timedelta: interval_text,
 }

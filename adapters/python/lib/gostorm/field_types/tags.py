@@ -7,16 +7,7 @@ from decimal import Decimal
 from typing import Any, Callable
 
 from gostorm.emit import as_mapping
-from gostorm.field_types.scalars import (
-    RFC_3339,
-    interval_text,
-    parse_datetime,
-    read_interval,
-    read_time,
-    read_timestamp,
-    time_text,
-    timestamp_text,
-)
+from gostorm.field_types.scalars import interval_text, parse_datetime, parse_time, read_interval
 from gostorm.protocol.data_values import MISSING
 
 _LEAVES = frozenset((str, int, float, bool, type(None), bytes))
@@ -30,12 +21,12 @@ def tagged(value: Any) -> Any:
         return {"__decimal": str(value)} if value.is_finite() else value
     if isinstance(value, datetime):
         zone = _zone_name(value)
-        text = timestamp_text(value) if type(value) is datetime else value.isoformat()
+        text = value.isoformat()
         return {"__timestamp": f"{text}[{zone}]" if zone else text}
     if isinstance(value, date):
         return {"__date": value.isoformat()}
     if isinstance(value, time):
-        return {"__time": time_text(value)}
+        return {"__time": value.isoformat()}
     if isinstance(value, timedelta):
         return {"__interval": interval_text(value)}
     if type(value).__name__ in ("datetime64", "timedelta64"):
@@ -79,7 +70,7 @@ def _timestamp(text: str) -> datetime:
     text, _, name = text.partition("[")
     value = parse_datetime(text)
     if not name:
-        return read_timestamp(text) if RFC_3339.fullmatch(text) else value
+        return value
     from zoneinfo import ZoneInfo
 
     zone = ZoneInfo(name[:-1])
@@ -91,6 +82,6 @@ def _timestamp(text: str) -> datetime:
 
 
 _READERS: dict[str, Callable[[str], Any]] = {
-    "__decimal": Decimal, "__timestamp": _timestamp, "__date": date.fromisoformat, "__time": read_time,
+    "__decimal": Decimal, "__timestamp": _timestamp, "__date": date.fromisoformat, "__time": parse_time,
     "__interval": read_interval, "__bigint": int,
 }

@@ -84,9 +84,7 @@ def _checked(value: Any, cls: type, fits: bool) -> Any:
 
 def _dump_time(cls: type, value: Any) -> Any:
     """Returns a date or a time as text. A datetime with a ZoneInfo stays as it is, so that it gets a tag with the zone."""
-    from gostorm.field_types.scalars import SpelledTime
-
-    _checked(value, cls, type(value) is cls or type(value) is SpelledTime and isinstance(value, cls))
+    _checked(value, cls, type(value) is cls)
     return value if cls.__name__ == "datetime" and getattr(value.tzinfo, "key", None) else value.isoformat()
 
 

@@ -73,9 +73,9 @@ def _differences(value: Any, back: Any, place: str) -> Iterator[str]:
 
 
 def _is_scalar_for(value: Any, back: Any) -> bool:
-    """Reports whether a value is a scalar of numpy, pandas or this library that comes back as the equal one of Python."""
+    """Reports whether a value is a scalar of numpy or pandas that comes back as the equal one of Python."""
     package = type(value).__module__.partition(".")[0]
-    if package not in ("numpy", "pandas", "gostorm") or back is None or type(back) in (list, dict):
+    if package not in ("numpy", "pandas") or back is None or type(back) in (list, dict):
         return False
     if hasattr(value, "nanosecond"):  # == is false for times of different zones during a clock change
         return not value.nanosecond
