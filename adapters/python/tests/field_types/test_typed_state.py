@@ -77,7 +77,7 @@ class Summer(tzinfo):
 
 
 @pytest.mark.parametrize("value, message", [
-    (Decimal("NaN"), "can't be sent"), (datetime(2026, 1, 1, tzinfo=Summer()), "whose time zone can't be stored"),
+    (Decimal("NaN"), "can't be sent|no number"), (datetime(2026, 1, 1, tzinfo=Summer()), "whose time zone can't be stored"),
     ({"__decimal": "1"}, "comes back as decimal.Decimal"),
 ])
 def test_what_would_change_is_refused(value, message):

@@ -123,7 +123,7 @@ def _member_annotations(cls: Any) -> dict[str, Any] | None:
         return {field.name: field.type for field in fields(cls)}
     if (declared := model_fields(cls)) is not None:
         return {name: _model_annotation(field) for name, field in declared.items()}
-    if issubclass(cls, tuple) and hasattr(cls, "_fields"):
+    if tuple in cls.__mro__ and hasattr(cls, "_fields"):
         annotated: Any = next((base.__annotations__ for base in cls.__mro__ if getattr(base, "__annotations__", None)), {})
         return {name: annotated.get(name, Any) for name in cls._fields}
     return dict(cls.__annotations__) if issubclass(cls, dict) and hasattr(cls, "__total__") else None

@@ -6,13 +6,15 @@ import re
 import sys
 from datetime import date, datetime, time, timedelta, timezone, tzinfo
 from decimal import Decimal
+from functools import lru_cache
 from typing import Any, Callable
 
 _FRACTION = re.compile(r"\.(\d+)")
 _INTERVAL = re.compile(r"(-?)P(?=.)(?:(-?\d+)W)?(?:(-?\d+)D)?(?:T(?=.)(?:(-?\d+)H)?(?:(-?\d+)M)?(?:(-?)(\d+)(?:\.(\d+))?S)?)?")
 _MICROSECOND = timedelta(microseconds=1)
 _MOST_ZEROS = 1000  # that are written instead of an exponent
-_TWO_DIGITS = [f"{number:02}" for number in range(100)]
+_TWO_DIGITS = [f"{number:02}" for number in range(60)]
+_UTC = timezone.utc
 
 _offsets: dict[tzinfo, str] = {}  # the texts of fixed zones
 
@@ -33,10 +35,16 @@ parse_time: Callable[[str], time] = _parser(time)
 
 def timestamp_text(value: datetime) -> str:
     """Returns a datetime in RFC 3339, with Z for UTC and without trailing zeros. isoformat would take three times as long."""
-    two, year, zone = _TWO_DIGITS, value.year, value.tzinfo
-    offset = _offsets.get(zone) if type(zone) is timezone else None
-    return (f"{two[year // 100]}{two[year % 100]}-{two[value.month]}-{two[value.day]}T{two[value.hour]}:{two[value.minute]}:"
-            f"{two[value.second]}{_fraction(value.microsecond) if value.microsecond else ''}{offset or _offset_text(value)}")
+    zone = value.tzinfo
+    offset = "Z" if zone is _UTC else type(zone) is timezone and _offsets.get(zone) or _offset_text(value)
+    fraction = _fraction(value.microsecond) if value.microsecond else ""
+    return (f"{_day_text(value.toordinal())}T{_TWO_DIGITS[value.hour]}:{_TWO_DIGITS[value.minute]}:{_TWO_DIGITS[value.second]}"
+            f"{fraction}{offset}")
+
+
+@lru_cache(maxsize=4096)
+def _day_text(ordinal: int) -> str:
+    return date.fromordinal(ordinal).isoformat()
 
 
 def _offset_text(value: datetime) -> str:

@@ -1,7 +1,7 @@
 """Writes the values of one stream's tuples."""
 from __future__ import annotations
 
-from gostorm.protocol.wire_values import SURROGATE, WRITERS, dump, encoder, plain_object
+from gostorm.protocol.wire_values import SURROGATE, WRITERS, converters, dump, encoder, plain_object
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -35,7 +35,7 @@ def watching(fields: Sequence[str], typed: Collection[str], warn: Callable[[str,
     def note(value: Any) -> Any:
         nonlocal has_object
         has_object = True
-        return plain_object(value)
+        return converters.get(type(value), plain_object)(value)
 
     def check(values: Sequence[Any]) -> None:
         for place, value in enumerate(values):

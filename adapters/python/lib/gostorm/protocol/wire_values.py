@@ -33,7 +33,8 @@ _raw_decode = json.JSONDecoder().raw_decode
 # Before the first of a batch's tuples, if its first value is a text. gstorm writes the batch last.
 _BATCH_OF_TEXTS = ',"batch":[["'
 
-# The functions that convert objects of exactly these classes. A process with typed fields adds its own.
+# The functions that convert objects of exactly these classes, so that only the first passes all checks of plain_object. A process
+# with typed fields has its own.
 converters: dict[type, Callable[[Any], Any]] = {}
 
 
@@ -49,6 +50,7 @@ def plain_object(value: Any) -> Any:
 
         return {BYTES_KEY: base64.b64encode(value).decode()}
     if type(value).__name__ == "Decimal" and value.is_finite() or type(value).__name__ == "UUID":
+        converters.setdefault(type(value), str if type(value).__name__ == "UUID" else _decimal)
         return str(value)
     if isinstance(value, type):
         raise EmitError(f"the class {value.__qualname__}, which can't be sent")
@@ -57,7 +59,7 @@ def plain_object(value: Any) -> Any:
     if hasattr(value, "to_json"):
         return value.to_json()
     if hasattr(value, "isoformat"):
-        if type(value).__module__ == "datetime":  # the next one need not pass all these checks
+        if type(value).__module__ == "datetime":
             converters.setdefault(type(value), type(value).isoformat)
         return value.isoformat()
     if type(value).__name__ == "timedelta":
@@ -71,6 +73,12 @@ def plain_object(value: Any) -> Any:
     if hasattr(value, "__await__"):
         raise EmitError(f"of type {type_name(value)}, which can't be sent: await it first, in a handler that is async def")
     raise EmitError(f"of type {type_name(value)}, which can't be sent: give it a method to_json, or emit its parts")
+
+
+def _decimal(value: Any) -> str:
+    if not value.is_finite():
+        raise EmitError(f"{value}, which JSON has no number for")
+    return str(value)
 
 
 def encoder(default: Callable[[Any], Any]) -> Callable[[Any, int], Iterable[str]]:
