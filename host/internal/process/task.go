@@ -124,7 +124,7 @@ func (c *Child) spec() (child.Spec, error) {
 		}
 	}
 	greeting := session.NewHandshake(c.Env.Plan, c.Component, c.ID)
-	if env, greeting.Conf, err = c.Env.Secrets.Process(env, c.Component.Config); err != nil {
+	if env, greeting.Conf, err = c.Env.Secrets.Process(env, greeting.Conf); err != nil {
 		return child.Spec{}, err
 	}
 	if launch.Packed {

@@ -192,7 +192,7 @@ func (w *Env) Connect(observe func(*gstorm.Tuple)) {
 			outbox.Interrupted = func() bool { return t.Gate.Closed() || w.Drain.IsCarried() }
 		}
 		t.Out = emit.New(emit.Options{
-			Plan: w.Plan, Component: t.Component, Task: t.ID, Outbox: outbox, Seed: w.Seed, Local: w.Has, Observe: observe,
+			Plan: w.Plan, Component: t.Component, Task: t.ID, Outbox: outbox, Seed: w.Seed, Local: w.Has, Observe: withoutTags(t.Component, observe),
 			Traces: w.Traces, TakesValues: w.takesValues,
 		})
 		if t.Component.HasTimers() {

@@ -1,6 +1,7 @@
 package task
 
 import (
+	"regexp"
 	"slices"
 
 	"github.com/gstorm/gstorm"
@@ -155,3 +156,16 @@ func withTypedKeys(c *plan.Component, t *gstorm.Tuple) *gstorm.Tuple {
 	}
 	return &copied
 }
+
+// withoutTags returns what observes the tuples of a component. Only the next step may see the tags of decimals; see gstorm.Step.Tags.
+func withoutTags(c *plan.Component, observe func(*gstorm.Tuple)) func(*gstorm.Tuple) {
+	if observe == nil || len(c.Fused) == 0 || !c.Fused[len(c.Fused)-1].Tags {
+		return observe
+	}
+	return func(t *gstorm.Tuple) {
+		observe(&gstorm.Tuple{Source: t.Source, JSON: decimalTag.ReplaceAll(t.JSON, []byte("$1"))})
+	}
+}
+
+// decimalTag matches a tag in JSON. In a string its quotes would be escaped.
+var decimalTag = regexp.MustCompile(`\{"__decimal": ?("[^"]*")\}`)

@@ -10,6 +10,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/observe/stats"
 	"github.com/gstorm/gstorm/internal/service/deadletters"
+	"github.com/gstorm/gstorm/internal/value/typed"
 )
 
 // Emitted returns the tuples that a component has emitted on a stream since the start or Clear, in order within each task.
@@ -22,7 +23,7 @@ func (h *Harness) Emitted(component, stream string) ([]gstorm.Tuple, error) {
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return slices.Clone(h.emitted[[2]string{component, stream}]), nil
+	return h.converted(h.emitted[[2]string{component, stream}]), nil
 }
 
 // Received returns the tuples that a captured bolt has got since the start or Clear.
@@ -35,7 +36,25 @@ func (h *Harness) Received(bolt string) ([]gstorm.Tuple, error) {
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return slices.Clone(h.received[bolt]), nil
+	return h.converted(h.received[bolt]), nil
+}
+
+// converted returns a copy of tuples with their typed fields as the user's code gets them. The Source of each such tuple has its types. A tuple
+// whose values do not have their types stays as it is.
+func (h *Harness) converted(tuples []gstorm.Tuple) []gstorm.Tuple {
+	tuples = slices.Clone(tuples)
+	for i := range tuples {
+		t, source := &tuples[i], *tuples[i].Source
+		stream, _ := h.topology.stream(source.Component, source.Stream) // ticks have none
+		source.Types = nil
+		converter := typed.NewConverter(source.Fields, stream.Types, nil, false)
+		if converter != nil && converter.Tuple(t) == nil {
+			source.Types = stream.Types
+			_, _ = t.Decode() // it was read just now
+		}
+		t.Source = &source
+	}
+	return tuples
 }
 
 // Clear forgets the tuples that were emitted and received so far.
@@ -107,9 +126,25 @@ func (h *Harness) read(c *gstorm.Component, name string, key []json.RawMessage) 
 	if err != nil {
 		return nil, usagef("the key: %v", err)
 	}
+	text = h.typedKey(c, text)
 	value, ok, err := h.stepper.State(c.ID, name, text)
 	if err == nil && (!ok || name == "" && c.HasTimers()) {
 		err = usagef("component %q has no state that can be read by key", c.ID)
 	}
 	return value, err
+}
+
+// typedKey returns the values of a key in the form in which a bolt gets them. Values that do not have their types stay, and find no state.
+func (h *Harness) typedKey(c *gstorm.Component, key []byte) []byte {
+	i := slices.IndexFunc(c.Inputs, func(in gstorm.Input) bool { return in.Grouping == gstorm.FieldsGrouping })
+	if i < 0 {
+		return key
+	}
+	in := c.Inputs[i]
+	stream, _ := h.topology.stream(in.From, in.StreamID()) // the topology is valid
+	t := gstorm.Tuple{Source: &gstorm.Source{}, JSON: key}
+	if converter := typed.NewConverter(in.Fields, typed.OfInput(stream, c.Reads), in.Fields, builtinName(c) != ""); converter != nil {
+		_ = converter.Tuple(&t)
+	}
+	return t.JSON
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/load/launch"
 	"github.com/gstorm/gstorm/internal/load/trial"
+	"github.com/gstorm/gstorm/internal/value/typed"
 )
 
 // request is a call of a library. Call says which of the other fields it has.
@@ -40,6 +41,7 @@ type request struct {
 // reply answers a request with a value, or an error and its kind: name, usage, component or failed.
 type reply struct {
 	Value any    `json:"value"`
+	Type  any    `json:"type,omitempty"` // of Value, if it is a list of tuples with typed fields; see spec/types.md
 	Error string `json:"error,omitempty"`
 	Kind  string `json:"kind,omitempty"`
 	File  string `json:"file,omitempty"` // the position of a component's error
@@ -88,6 +90,9 @@ func Serve(ctx context.Context, load Load, in io.Reader, out io.Writer) (err err
 }
 
 func replyOf(value any, err error) reply {
+	if whole, is := value.(reply); is && err == nil {
+		return whole
+	}
 	if err == nil {
 		return reply{Value: value}
 	}
@@ -146,10 +151,10 @@ func (s *server) read(r *request) (any, error) {
 	switch h := s.harness; r.Call {
 	case "emitted":
 		tuples, err := h.Emitted(r.Component, cmp.Or(r.Stream, gstorm.DefaultStream))
-		return rows(tuples, r.Named), err
+		return reply{Value: rows(tuples, r.Named), Type: typeOf(tuples)}, err
 	case "received":
 		tuples, err := h.Received(r.Component)
-		return rows(tuples, r.Named), err
+		return reply{Value: rows(tuples, r.Named), Type: typeOf(tuples)}, err
 	case "state":
 		return h.State(r.Component, r.Name, r.Key)
 	case "timers":
@@ -241,6 +246,22 @@ func rows(tuples []gstorm.Tuple, named bool) []json.RawMessage {
 		}
 	}
 	return list
+}
+
+// typeOf returns the type of a list of tuples; nil if they have no typed fields, or not all the same ones.
+func typeOf(tuples []gstorm.Tuple) any {
+	text := ""
+	for i, t := range tuples {
+		own := typed.Rows([]gstorm.Fields{t.Source.Fields}, t.Source.Types)
+		if own == "" || i > 0 && own != text {
+			return nil
+		}
+		text = own
+	}
+	if text == "" {
+		return nil
+	}
+	return typed.Trees(gstorm.Types{"": text})[""]
 }
 
 // lockedBuffer is a buffer that any goroutine may use.

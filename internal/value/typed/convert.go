@@ -44,6 +44,9 @@ func (f Form) convert(v any, to *value.Type) any {
 		return v
 	}
 	v = packed.Portable(v)
+	if object, is := v.(map[string]any); is && len(object) == 1 { // a named step has tagged a decimal
+		v = Untag(v)
+	}
 	switch {
 	case v == nil:
 		return nil

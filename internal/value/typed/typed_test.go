@@ -67,7 +67,7 @@ func TestConversions(t *testing.T) {
 		{"DECIMAL", `"abc"`, `!field v has the type DECIMAL: 'abc' is not a number`}, {"DECIMAL", `true`, `!true is not a valid DECIMAL`}, {"DECIMAL", `"NaN"`, `!not a number`},
 		{"DECIMAL", `"1,50"`, `!not a number`}, {"DECIMAL", `"1e999999999"`, `!not a number`}, {"DECIMAL", `"1e-999999999"`, `!`},
 		{"DECIMAL(5, 2)", `"2.675"`, `"2.68"`}, {"DECIMAL(5, 2)", `-2.675`, `"-2.68"`}, {"DECIMAL(5, 2)", `2`, `"2.00"`}, {"DECIMAL(5, 2)", `"999.995"`, `!too large for DECIMAL(5, 2)`},
-		{"DECIMAL(2, 2)", `"0.50"`, `"0.50"`},
+		{"DECIMAL", `{"__decimal":"1.50"}`, `"1.50"`}, {"DECIMAL(2, 2)", `"0.50"`, `"0.50"`},
 		{"BIGINT", `9223372036854775807`, `9223372036854775807`}, {"BIGINT", `9223372036854775808`, `!too large`}, {"BIGINT", `"12"`, `12`}, {"BIGINT", `12.0`, `12`},
 		{"BIGINT", `1.5`, `!1.5 is not a whole number`}, {"BIGINT", `false`, `!not a valid BIGINT`}, {"INT", `3000000000`, `!too large for INT`},
 		{"DOUBLE", `1`, `1.0`}, {"DOUBLE", `-0.0`, `-0.0`}, {"DOUBLE", `"0.1"`, `0.1`}, {"DOUBLE", `"inf"`, `!not a number`},

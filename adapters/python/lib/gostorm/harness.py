@@ -13,7 +13,7 @@ from typing import NamedTuple
 from gostorm.describe.durations import config_in_seconds, seconds_of
 from gostorm.describe.program import find_program
 from gostorm.errors import Error
-from gostorm.field_types.casting import typed_tuples
+from gostorm.field_types.decoding import decoder
 from gostorm.protocol.wire_values import text_of, value_of, without_tags
 
 TYPE_CHECKING = False
@@ -231,7 +231,8 @@ class _Connection:
         reply = value_of(self._exchange(f"{{{','.join(members)}}}\n"))
         if "error" in reply:
             raise _ERRORS.get(reply["kind"], Failed)(reply["error"])
-        return typed_tuples(reply["value"], reply["types"]) if "types" in reply else reply["value"]
+        decode = decoder(reply["type"]) if "type" in reply else None
+        return decode(reply["value"]) if decode else reply["value"]
 
     def _exchange(self, line: str) -> str:
         process, reply = self._process, b""

@@ -25,7 +25,6 @@ import subprocess
 
 from gostorm.describe.durations import seconds_of
 from gostorm.describe.program import find_program
-from gostorm.field_types.casting import typed_tuples
 from gostorm.harness import ComponentError, ComponentFailed, DeadLetter, Failed, Harness, place_of
 from gostorm.protocol.wire_values import text_of
 
@@ -78,7 +77,6 @@ class Completion:
         self.failed: int = trees["failed"] + trees["timed_out"]
         self.errors: list[str] = [error["message"] for error in result["errors"]]
         self._emitted = result["emitted"]
-        self._types = result.get("types") or {}
         self._streams: dict[str, list[str]] | None = result.get("streams")  # an older gstorm doesn't list them
 
     def emitted(self, component: str, stream: str = "default") -> list[list[Any]]:
@@ -91,7 +89,7 @@ class Completion:
             if stream not in self._streams[component]:
                 streams = ", ".join(self._streams[component])
                 raise KeyError(f'component "{component}" has no stream "{stream}" (its streams: {streams})')
-        return typed_tuples(self._emitted.get(component, {}).get(stream, []), self._types.get(component, {}).get(stream))
+        return self._emitted.get(component, {}).get(stream, [])  # type: ignore[no-any-return]
 
     def __getitem__(self, component: str) -> list[list[Any]]:
         """Returns the tuples that a component emitted on its default stream."""

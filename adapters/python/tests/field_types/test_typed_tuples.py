@@ -178,8 +178,8 @@ def test_the_last_step_is_converted_too(sources, call):
     assert results(flow(sources, call, [{"emits": ["x"], "types": {"x": "DECIMAL(3, 1)"}}]), ["1.25"]) == [["1.3"]]
 
 
-def test_naming_steps_changes_no_value(sources):
-    value = "[Decimal('1.50'), {'at': datetime(2026, 1, 1, tzinfo=ZoneInfo('Europe/Berlin'))}, date(2026, 1, 2), 'a']"
+def test_naming_steps_changes_no_decimal(sources):
+    value = "[Decimal('1.50'), {'tax': Decimal('0.19')}, 'a']"
     first = flow(sources, f"map(lambda v: ({value}, Decimal(1), Decimal(2)), 'v', 'w', x=Decimal)",
                  [{"emits": ["v", "w", "x"], "types": {"x": "DECIMAL"}, "tags": True}], types(outputs={"x": "DECIMAL"}))
     [[sent, *others]] = results(first, [1])

@@ -5,7 +5,7 @@ import re
 from base64 import b64decode
 from datetime import date, datetime, time, timedelta, timezone
 from decimal import MAX_EMAX, MAX_PREC, MIN_EMIN, ROUND_HALF_UP, Context, Decimal
-from typing import Any, Callable, Sequence
+from typing import Any, Callable
 
 from gostorm.diagnostics.position import Position
 from gostorm.emit import as_mapping
@@ -24,8 +24,8 @@ _EXACT = Context(prec=MAX_PREC, rounding=ROUND_HALF_UP, Emax=MAX_EMAX, Emin=MIN_
 
 def field_cast(name: str, declared: Any, function: Any = None, keeps_objects: bool = False) -> Cast:
     """Returns a function that converts the values of a field, and raises EmitError for one that does not fit. function: the
-    user's, at which errors point. keeps_objects: whether records, sets and tuples stay as they are, because an annotation has
-    promised their class to the next function."""
+    user's, at which errors point. keeps_objects: whether records, sets, tuples and the zones of times stay as they
+    are, because an annotation has promised them to the next function."""
     cast = _cast(declared, keeps_objects)
 
     def checked(value: Any) -> Any:
@@ -39,22 +39,6 @@ def field_cast(name: str, declared: Any, function: Any = None, keeps_objects: bo
     return checked
 
 
-def typed_tuples(tuples: list[Any], members: Sequence[Sequence[Any]] | None) -> list[Any]:
-    """Returns emitted tuples, lists or dicts, with the values that their receivers get. members: each field with its type. A
-    tuple that does not fit stays as it was emitted."""
-    if not members:
-        return tuples
-    cast = field_cast("", {"row": members})
-
-    def typed(values: Any) -> Any:
-        try:
-            return cast(values)
-        except EmitError:
-            return values
-
-    return list(map(typed, tuples))
-
-
 def _cast(declared: Any, keeps_objects: bool) -> Cast:
     if not isinstance(declared, str):
         return _container(declared, keeps_objects)
@@ -64,6 +48,8 @@ def _cast(declared: Any, keeps_objects: bool) -> Cast:
         return _rounding(*sizes) if sizes else _decimal
     if name == "TIMESTAMP" and sizes and sizes[0] < 6:
         return _truncating(10 ** (6 - sizes[0]))
+    if name == "TIMESTAMP" and keeps_objects:
+        return lambda value: value if isinstance(value, datetime) else _timestamp(value)
     if name in _BITS:
         return _integer(1 << _BITS[name] - 1)
     return _SCALARS.get(name, lambda value: value)

@@ -16,7 +16,7 @@ _SCALARS: dict[str, Decoder] = {"DECIMAL": Decimal, "TIMESTAMP": parse_datetime,
 def batch_decoder(fields: Sequence[str], types: Mapping[str, Any]) -> Callable[[list[Any]], list[Any]] | None:
     """Returns a function that returns the tuples of a batch with typed values; None if JSON already gives the right ones. It
     changes the lists that it gets, so it must see each only once."""
-    decoders = [(place, decode) for place, name in enumerate(fields) if name in types and (decode := _decoder(types[name]))]
+    decoders = [(place, decode) for place, name in enumerate(fields) if name in types and (decode := decoder(types[name]))]
 
     def decoded(batch: list[Any]) -> list[Any]:
         if batch and type(batch[0]) is str:
@@ -34,13 +34,13 @@ def batch_decoder(fields: Sequence[str], types: Mapping[str, Any]) -> Callable[[
     return decoded if decoders else None
 
 
-def _decoder(declared: Any) -> Decoder | None:
+def decoder(declared: Any) -> Decoder | None:
     """Returns the function that decodes a value other than null; None if there is nothing to do."""
     if isinstance(declared, str):
         return _SCALARS.get(declared.partition("(")[0])
     if "row" in declared:
         return _row_decoder(declared["row"])
-    decode = _decoder(declared.get("array") or declared["map"])
+    decode = decoder(declared.get("array") or declared["map"])
     if decode is None:
         return None
     if "array" in declared:
@@ -49,7 +49,7 @@ def _decoder(declared: Any) -> Decoder | None:
 
 
 def _row_decoder(members: Sequence[Sequence[Any]]) -> Decoder | None:
-    decoders = [(place, name, decode) for place, (name, member) in enumerate(members) if (decode := _decoder(member))]
+    decoders = [(place, name, decode) for place, (name, member) in enumerate(members) if (decode := decoder(member))]
 
     def decoded(row: Any) -> Any:
         if type(row) is dict:

@@ -37,6 +37,15 @@ def tagged(value: Any) -> Any:
     return value if row is None else {key: tagged(inner) for key, inner in row.items()}
 
 
+def tagged_decimals(value: Any) -> Any:
+    """Returns a value in which only the decimals are tags. Times stay strings between named steps, because programs parse them."""
+    if isinstance(value, (list, tuple)):
+        return [tagged_decimals(inner) for inner in value]
+    if isinstance(value, dict):
+        return {key: tagged_decimals(inner) for key, inner in value.items()}
+    return tagged(value) if isinstance(value, Decimal) else value
+
+
 def untagged(value: Any) -> Any:
     """Returns a JSON value in which each tag is the value that it stands for."""
     if type(value) is list:

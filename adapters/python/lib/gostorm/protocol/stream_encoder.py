@@ -59,7 +59,7 @@ def watching(fields: Sequence[str], typed: Collection[str], warn: Callable[[str,
 
 
 def dump_of(fields: Sequence[str], typed: Collection[str], has_tags: bool) -> Dump:
-    """Returns the dump for a stream. typed: the fields with types. has_tags: whether decimals and times in the others are tagged.
+    """Returns the dump for a stream. typed: the fields with types. has_tags: whether decimals in the others are tagged.
     It is made of source code, because a loop over the fields would take twice the time."""
     if not fields or not typed and not has_tags:
         return dump
@@ -96,9 +96,9 @@ def _plain_writers() -> dict[type, Callable[[Any], str]]:
 
 
 def _tagging(typed: Collection[str]) -> Dump:
-    def dump_tagged(values: Sequence[Any], names: Sequence[str], _: Whole) -> str:
-        from gostorm.field_types.tags import tagged
+    def dump_tagged(values: Sequence[Any], names: Sequence[str], whole: Whole) -> str:
+        from gostorm.field_types.tags import tagged_decimals
 
-        return dump([value if name in typed else tagged(value) for name, value in zip(names, values)], names)
+        return dump([value if name in typed else tagged_decimals(value) for name, value in zip(names, values)], names, whole)
 
     return dump_tagged
