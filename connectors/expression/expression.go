@@ -270,10 +270,13 @@ func Environment(t *gstorm.Tuple) (map[string]any, error) {
 
 // fieldValue returns the value of a field for an environment.
 func fieldValue(source *gstorm.Source, name string, value any) any {
-	if source.Types != nil && strings.Contains(source.Types[name], "DECIMAL") {
-		return value
+	if source.Types == nil || !strings.Contains(source.Types[name], "DECIMAL") {
+		return plain(value, true)
 	}
-	return plain(value, true)
+	if n, isNumber := exactOf(value); isNumber && isNative(value) { // the result of an aggregate
+		return json.Number(sqlvalue.String(n))
+	}
+	return value
 }
 
 // Plain converts all json.Numbers in a value to integers if they fit, otherwise to floats, because expressions

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/expr-lang/expr"
 	"github.com/expr-lang/expr/builtin"
 	"github.com/expr-lang/expr/vm/runtime"
 
@@ -146,20 +147,45 @@ var exactFunctions = map[string]func(numbers []any) any{
 	"round": func(n []any) any { return value.Round(value.ToDecimal(n[0]), 0, "half_up") },
 	"floor": func(n []any) any { return value.Round(value.ToDecimal(n[0]), 0, "floor") },
 	"ceil":  func(n []any) any { return value.Round(value.ToDecimal(n[0]), 0, "ceiling") },
+	"int":   func(n []any) any { return wholeIfSmall(value.Round(value.ToDecimal(n[0]), 0, "down")) },
+	"sum":   sumOf,
+	"mean":  func(n []any) any { return value.Compute('/', sumOf(n), int64(len(n))) },
 	"min":   func(n []any) any { return slices.MinFunc(n, value.Compare) },
 	"max":   func(n []any) any { return slices.MaxFunc(n, value.Compare) },
 }
 
+func sumOf(numbers []any) any {
+	var sum any = new(value.Decimal)
+	for _, n := range numbers {
+		sum = value.Compute('+', sum, n)
+	}
+	return sum
+}
+
+func wholeIfSmall(d *value.Decimal) any {
+	if n, err := d.Int64(); err == nil {
+		return int(n)
+	}
+	return d
+}
+
 // callExact calls one of exactFunctions, or the library's own function if that gets the arguments right.
 func callExact(name string, arguments []any) (any, error) {
+	operands := arguments
+	if list, isList := arguments[0].([]any); isList && len(arguments) == 1 && slices.Contains([]string{"sum", "mean", "min", "max"}, name) {
+		operands = list
+	}
 	var numbers []any
-	for _, argument := range arguments {
-		if n, ok := exactOf(argument); ok {
+	for _, operand := range operands {
+		if n, ok := exactOf(operand); ok {
 			numbers = append(numbers, n)
 		}
 	}
-	if len(numbers) == len(arguments) && slices.ContainsFunc(arguments, func(v any) bool { return !isNative(v) }) {
+	if len(numbers) == len(operands) && slices.ContainsFunc(operands, func(v any) bool { return !isNative(v) }) {
 		return numberOf(exactFunctions[name](numbers)), nil
+	}
+	if name == "sum" { // the library has only instructions for it
+		return expr.Run(plainSum, map[string]any{"list": arguments[0]})
 	}
 	own := builtin.Builtins[builtin.Index[name]]
 	if own.Fast != nil {
@@ -167,3 +193,5 @@ func callExact(name string, arguments []any) (any, error) {
 	}
 	return own.Func(arguments...)
 }
+
+var plainSum, _ = expr.Compile("sum(list)") // it is valid

@@ -13,6 +13,7 @@ import (
 // TestExactResults has the results that the library alone gets wrong, and their neighbours that must stay.
 func TestExactResults(t *testing.T) {
 	decimals, texts := gstorm.Types{"a": "DECIMAL", "b": "DECIMAL"}, gstorm.Types{"a": "STRING", "b": "STRING"}
+	times := gstorm.Types{"a": "TIMESTAMP", "b": "INTERVAL"}
 	for _, c := range []struct {
 		text, values string
 		types        gstorm.Types
@@ -46,6 +47,13 @@ func TestExactResults(t *testing.T) {
 		{"[-a, abs(-a), floor(a), ceil(a), max(a, b), min(a, 1)]", "2.50, 10", decimals, "[-2.50,2.50,2,3,10,1]"},
 		{"a ** 2", "1.5, 0", decimals, "2.25"},
 		{"b ?? a", "1.50, null", decimals, "1.50"},
+		{"[int(a * 100), int(b), float(a * 100)]", "19.99, 12345678901234567890.12", decimals, "[1999,12345678901234567890,1999]"},
+		{"[sum([a, b]), mean([a, b]), sum([1, 2]), sum([a, b], 1)]", "0.10, 0.20", decimals, "[0.30,0.15,3,2]"},
+		{"sort(a)", "[1.000000000000000002, 1.000000000000000001], 0", gstorm.Types{"a": "ARRAY<DECIMAL>"}, "[1.000000000000000001,1.000000000000000002]"},
+		{"[a + b, a - duration('1h'), a - (a - b), 'at ' + a]", `"2026-03-01T10:00:00+01:00", "PT7200S"`, times,
+			`["2026-03-01T12:00:00+01:00","2026-03-01T09:00:00+01:00","2h0m0s","at 2026-03-01T10:00:00+01:00"]`},
+		{"b > 'PT30M' and b < duration('3h') and a < now() and a == '2026-03-01T09:00:00Z'", `"2026-03-01T10:00:00+01:00", "PT7200S"`, times, "true"},
+		{"a + b", `"2026-03-01T10:00:00Z", "P1M"`, times, "!has months"},
 		{"a > b", `"120.00", "50"`, texts, "false"},
 		{"a + b", `"9.50", "1.25"`, texts, `"9.501.25"`},
 	} {

@@ -1,6 +1,7 @@
 package expression
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/expr-lang/expr"
@@ -21,6 +22,8 @@ func (o exactOperators) options() []expr.Option {
 		expr.Function(" compare", func(a ...any) (any, error) { return compare(a[0].(string), a[1], a[2]), nil }, new(func(string, any, any) bool)),
 		expr.Function(" in", func(a ...any) (any, error) { return isIn(a[0], a[1]), nil }, new(func(any, any) bool)),
 		expr.Function(" order", func(a ...any) (any, error) { return orderKey(a[0]), nil }),
+		expr.Function(" time", func(a ...any) (any, error) { return nativeTime(value.Kind(a[0].(int)), a[1]), nil }),
+		expr.Function(" float", func(a ...any) (any, error) { return Plain(a[0]), nil }),
 		expr.Function(" call", func(a ...any) (any, error) { return callExact(a[0].(string), a[1:]) }),
 	}
 }
@@ -37,8 +40,13 @@ func (o exactOperators) Visit(node *ast.Node) {
 			ast.Patch(node, callOf(" calculate", &ast.StringNode{Value: "*"}, n.Node, &ast.IntegerNode{Value: -1}))
 		}
 	case *ast.BuiltinNode:
-		if exactFunctions[n.Name] != nil {
+		if isExact(n) {
 			ast.Patch(node, callOf(" call", append([]ast.Node{&ast.StringNode{Value: n.Name}}, n.Arguments...)...))
+		} else if n.Name == "float" || n.Name == "median" {
+			n.Arguments[0] = callOf(" float", n.Arguments[0])
+		} else if n.Name == "sort" && o.kindOf(n) == value.Array {
+			key := &ast.PredicateNode{Node: callOf(" order", &ast.PointerNode{})}
+			n.Name, n.Arguments = "sortBy", slices.Insert(n.Arguments, 1, ast.Node(key))
 		} else if n.Name == "sortBy" && len(n.Arguments) > 1 {
 			if key, is := n.Arguments[1].(*ast.PredicateNode); is {
 				key.Node = callOf(" order", key.Node)
@@ -54,8 +62,17 @@ func callOf(function string, arguments ...ast.Node) ast.Node {
 // binary returns what replaces an operator; nil: the library's own is right.
 func (o exactOperators) binary(n *ast.BinaryNode) ast.Node {
 	_, isRange := n.Right.(*ast.BinaryNode)
+	left, right := o.kindOf(n.Left), o.kindOf(n.Right)
 	switch {
-	case o.isTextual(n) || constantOf(n.Left).kind == null || constantOf(n.Right).kind == null:
+	case constantOf(n.Left).kind == null || constantOf(n.Right).kind == null:
+	case o.isAboutTimes(n):
+		if comparisons[n.Operator] != nil { // a string on the other side is of the same kind
+			left, right = timeKind(left, right), timeKind(right, left)
+		}
+		return &ast.BinaryNode{Operator: n.Operator, Left: asTime(left, n.Left), Right: asTime(right, n.Right)}
+	case o.isTextual(n):
+	case n.Operator == "**" || n.Operator == "^":
+		return &ast.BinaryNode{Operator: n.Operator, Left: callOf(" float", n.Left), Right: callOf(" float", n.Right)}
 	case calculations[n.Operator] != nil:
 		return callOf(" calculate", &ast.StringNode{Value: n.Operator}, n.Left, n.Right)
 	case comparisons[n.Operator] != nil:
@@ -64,6 +81,32 @@ func (o exactOperators) binary(n *ast.BinaryNode) ast.Node {
 		return callOf(" in", n.Left, n.Right)
 	}
 	return nil
+}
+
+// isAboutTimes reports whether an operator computes with or compares a declared time or interval. Appending text to one is neither.
+func (o exactOperators) isAboutTimes(n *ast.BinaryNode) bool {
+	left, right := o.kindOf(n.Left), o.kindOf(n.Right)
+	if comparisons[n.Operator] != nil {
+		return isTime(left) || isTime(right)
+	}
+	return timeResult(n.Operator, left, right) != value.Any
+}
+
+// timeKind returns the kind of an operand if it is a time or an interval, and otherwise that of the other one.
+func timeKind(own, other value.Kind) value.Kind {
+	if isTime(own) {
+		return own
+	}
+	return other
+}
+
+func asTime(kind value.Kind, operand ast.Node) ast.Node {
+	return callOf(" time", &ast.IntegerNode{Value: int(kind)}, operand)
+}
+
+// isExact reports whether a call is one of exactFunctions. With a predicate, sum adds something else than its list.
+func isExact(n *ast.BuiltinNode) bool {
+	return exactFunctions[n.Name] != nil && (n.Name != "sum" || len(n.Arguments) == 1)
 }
 
 func (o exactOperators) listsOnlyText(node ast.Node) bool {

@@ -193,7 +193,7 @@ func negated(of quick) quick {
 }
 
 func (q quicker) binaryOf(n *ast.BinaryNode) quick {
-	if calculations[n.Operator] != nil && exactOperators(q.types).kindOf(n) == value.Exact { // a scalar would be a float
+	if o := exactOperators(q.types); calculations[n.Operator] != nil && o.kindOf(n) == value.Exact || o.isAboutTimes(n) { // no scalar has such values
 		return nil
 	}
 	if c := q.comparisonOf(n); c != nil {
@@ -255,7 +255,9 @@ func (s scalar) mayConvert(other scalar) bool {
 	return other.mayHaveMeaning() && (s.kind == whole || s.kind == real || s.kind == text && s.mayHaveMeaning())
 }
 
-func (s scalar) mayHaveMeaning() bool { return s.text != "" && s.text[0] <= '9' && s.text[0] >= '+' }
+func (s scalar) mayHaveMeaning() bool {
+	return s.text != "" && s.text[0] <= '9' && s.text[0] >= '+' || strings.HasPrefix(s.text, "PT")
+}
 
 // only returns the scalar if it has a kind. All others are unsure.
 func (s scalar) only(k kind) scalar {

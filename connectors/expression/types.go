@@ -56,21 +56,61 @@ func typeOf(node ast.Node, fields gstorm.Types) value.Type {
 	case *ast.BinaryNode:
 		if n.Operator == "??" {
 			return eitherType(n.Left, n.Right, fields)
-		} else if calculations[n.Operator] != nil {
+		}
+		if kind := timeResult(n.Operator, typeOf(n.Left, fields).Kind, typeOf(n.Right, fields).Kind); kind != value.Any {
+			return kind.Type()
+		}
+		if calculations[n.Operator] != nil {
 			return decimalIfAny(fields, n.Left, n.Right)
 		}
 	case *ast.CallNode: // an operator that was replaced already
-		if name, is := n.Callee.(*ast.IdentifierNode); is && (name.Value == " calculate" || name.Value == " call") {
+		switch name, _ := n.Callee.(*ast.IdentifierNode); {
+		case name == nil:
+		case name.Value == " calculate":
 			return decimalIfAny(fields, n.Arguments[1:]...)
+		case name.Value == " call":
+			return resultOf(n.Arguments[0].(*ast.StringNode).Value, n.Arguments[1:], fields)
+		case name.Value == " time":
+			return value.Kind(n.Arguments[0].(*ast.IntegerNode).Value).Type()
 		}
 	case *ast.BuiltinNode:
-		if exactFunctions[n.Name] != nil {
-			return decimalIfAny(fields, n.Arguments...)
-		} else if len(n.Arguments) > 0 && (n.Name == "take" || n.Name == "sortBy" || n.Name == "reverse" || n.Name == "filter") {
-			return typeOf(n.Arguments[0], fields)
-		}
+		return resultOf(n.Name, n.Arguments, fields)
+	case *ast.MapNode:
+		return objectType(n, fields)
 	}
 	return value.Type{}
+}
+
+// resultOf returns the type of a function of the library.
+func resultOf(name string, arguments []ast.Node, fields gstorm.Types) value.Type {
+	switch {
+	case name == "now", name == "date":
+		return value.TimestampKind.Type()
+	case name == "duration":
+		return value.IntervalKind.Type()
+	case len(arguments) == 0, name == "int":
+	case name == "take", name == "sort", name == "sortBy", name == "reverse", name == "filter":
+		return typeOf(arguments[0], fields)
+	case name == "first", name == "last":
+		return typeOf(arguments[0], fields).Inner()
+	case exactFunctions[name] != nil && len(arguments) == 1 && typeOf(arguments[0], fields).Inner().Kind == value.Exact:
+		return value.Exact.Type()
+	case exactFunctions[name] != nil:
+		return decimalIfAny(fields, arguments...)
+	}
+	return value.Type{}
+}
+
+// objectType returns the type of an object in the text.
+func objectType(n *ast.MapNode, fields gstorm.Types) (row value.Type) {
+	for _, member := range n.Pairs {
+		pair := member.(*ast.PairNode)
+		name, isText := pair.Key.(*ast.StringNode)
+		if t := typeOf(pair.Value, fields); isText && !typed.IsAny(t) {
+			row.Kind, row.Fields = value.Struct, append(row.Fields, value.Field{Name: name.Value, Type: t})
+		}
+	}
+	return row
 }
 
 func decimalIfAny(fields gstorm.Types, operands ...ast.Node) value.Type {

@@ -134,7 +134,8 @@ func (c *column) timeText(text string) (string, error) {
 	case !ok:
 		return strings.TrimSuffix(text, utc), nil // of a zero date
 	case c.kind == asDate:
-		return at.Format(time.DateOnly), convert.CheckDate(given)
+		day, _ := convert.Day(given)
+		return day.Format(time.DateOnly), convert.CheckDate(given)
 	}
 	return at.Format("2006-01-02 15:04:05.999999"), nil
 }

@@ -167,7 +167,8 @@ func (t *dataType) timeInput(value any) (text string, ok bool, err error) {
 	switch {
 	case t.oid == pgtype.TimestampOID, t.oid == pgtype.TimestamptzOID && !isText:
 	case t.oid == pgtype.DateOID:
-		layout, err = time.DateOnly, convert.CheckDate(value)
+		day, isTime := convert.Day(value)
+		return day.Format(time.DateOnly), isTime, convert.CheckDate(value)
 	case t.oid == pgtype.TimeOID && isText:
 		layout = "15:04:05.999999999"
 		if strings.IndexByte(clock, ':') == len("15") {
@@ -178,9 +179,9 @@ func (t *dataType) timeInput(value any) (text string, ok bool, err error) {
 	}
 	at, ok := convert.Instant(value)
 	if !ok {
-		return "", false, err
+		return "", false, nil
 	}
-	return at.Format(layout), true, err
+	return at.Format(layout), true, nil
 }
 
 // takesTags reports whether input reads the tags of convert.AppendTagged.

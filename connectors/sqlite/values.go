@@ -36,7 +36,7 @@ func newColumn(declared string) column {
 	has := func(parts ...string) bool {
 		return slices.ContainsFunc(parts, func(part string) bool { return strings.Contains(strings.ToUpper(declared), part) })
 	}
-	c := column{declared: declared, affinity: asNumber, hasTimes: has("DATE", "TIMESTAMP")}
+	c := column{declared: declared, affinity: asNumber, hasTimes: has("DATETIME", "TIMESTAMP")}
 	switch {
 	case has("INT"):
 	case has("CHAR", "CLOB", "TEXT"):

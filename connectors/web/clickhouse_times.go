@@ -67,7 +67,7 @@ func dayOf(v any) (time.Time, error) {
 	if err := convert.CheckDate(v); err != nil {
 		return time.Time{}, err
 	}
-	if t, ok := convert.Instant(v); ok {
+	if t, ok := convert.Day(v); ok {
 		return t, nil
 	}
 	return wallClock(v)

@@ -7,6 +7,7 @@ import (
 	"math"
 	"slices"
 	"strings"
+	"sync/atomic"
 
 	"github.com/gstorm/gstorm/internal/value/packed"
 )
@@ -38,6 +39,8 @@ var Kinds = []Kind{Count, Sum, Min, Max, Mean, First, Last, List, Distinct, Top}
 type Aggregate struct {
 	Kind Kind
 	Most int // how many pairs Top returns; 0: all
+
+	exact *atomic.Bool // the Mean is a decimal, because its field is one; nil: it is not
 }
 
 // argument returns what the aggregate gets of a value: its JSON form if it has another type of Go, as from another process. Aggregates that only
@@ -82,7 +85,7 @@ func newColumn(a Aggregate) (column, error) {
 	case sumOrNull:
 		return &rows[total, summing]{}, nil
 	case Mean:
-		return &rows[total, averaging]{}, nil
+		return &rows[total, averaging]{function: averaging{exact: a.exact}}, nil
 	case Min:
 		return &rows[extreme, ordered]{function: ordered{-1}}, nil
 	case Max:

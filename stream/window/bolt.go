@@ -83,6 +83,7 @@ type bolt struct {
 func (b *bolt) Open(_ context.Context, task *gstorm.TaskContext) error {
 	b.late.Open(task)
 	b.logTo(task.Logger)
+	b.useTypes(task.Sources)
 	b.first = task.Index == 0
 	b.keyed, b.own = task.KeyFields(b.by)
 	if d := b.spilled; d != nil && !b.own { // SaveState saves nothing, so no group must wait for it

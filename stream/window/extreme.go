@@ -75,14 +75,12 @@ func (o ordered) addStrings(s *extreme, c candidates) {
 		best.asText = c.asText
 	}
 	switch {
-	case best.meant == nil || c.meant == nil || isTimestamp(best.meant) != isTimestamp(c.meant):
+	case best.meant == nil || c.meant == nil || !value.Alike(best.meant, c.meant):
 		best.asMeant, best.meant = "", nil
 	case cmp.Or(value.Compare(c.meant, best.meant), strings.Compare(c.asMeant, best.asMeant)) == o.better:
 		best.asMeant, best.meant = c.asMeant, c.meant
 	}
 }
-
-func isTimestamp(v any) bool { return value.KindOf(v) == value.TimestampKind }
 
 func (o ordered) result(s *extreme) any {
 	c := s.strings
@@ -90,7 +88,7 @@ func (o ordered) result(s *extreme) any {
 	case c == nil:
 		return s.number
 	case s.number == nil:
-	case c.meant != nil && !isTimestamp(c.meant):
+	case value.KindOf(c.meant).Numeric():
 		if compareNumbers(c.meant, s.number) != o.better {
 			return s.number
 		}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/catalog"
@@ -24,7 +25,9 @@ type output struct {
 	single  bool                   // it is only an aggregate
 	query   bool                   // the formula is that of a query, which knows what to do with null
 	names   []string               // of the aggregates in the formula
-	texts   []string               // of the aggregates, as the user has written them
+	calls   []call
+	types   gstorm.Types // of the aggregates in the formula, as far as their fields have declared ones
+	texts   []string     // of the aggregates, as the user has written them
 }
 
 // call is an aggregate in the text of an output.
@@ -41,6 +44,7 @@ func readOutputs(fields []catalog.Pair, sql expression.SQL, inputs []gstorm.Fiel
 		text := fmt.Sprint(f.Value)
 		o := output{name: f.Name, first: len(aggregates), query: sql.Has("field " + f.Name)}
 		calls := callsIn(text)
+		o.calls = calls
 		for _, c := range calls {
 			a, value, err := c.read(sql, fmt.Sprint("aggregate ", len(aggregates)), inputs)
 			if o.query && a.Kind == Sum {
@@ -89,6 +93,9 @@ func callsIn(text string) (calls []call) {
 
 func (c call) read(sql expression.SQL, key string, inputs []gstorm.Fields) (a Aggregate, value *expression.Expression, err error) {
 	a.Kind = c.kind
+	if a.Kind == Mean {
+		a.exact = new(atomic.Bool)
+	}
 	inner := strings.TrimSpace(c.inner)
 	if a.Kind == Count {
 		if inner != "" {
@@ -166,7 +173,7 @@ func resultsOf(outputs []output, results []any) ([]any, error) {
 		if !o.query && slices.Contains(of, nil) {
 			continue
 		}
-		row := expression.Row{Tuple: &gstorm.Tuple{Source: &gstorm.Source{Fields: o.names}, Values: of}}
+		row := expression.Row{Tuple: &gstorm.Tuple{Source: &gstorm.Source{Fields: o.names, Types: o.types}, Values: of}}
 		value, err := row.Value(o.formula)
 		if err != nil {
 			errs = append(errs, o.explain(err))

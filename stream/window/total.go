@@ -6,6 +6,7 @@ import (
 	"math"
 	"strconv"
 	"strings"
+	"sync/atomic"
 
 	"github.com/gstorm/gstorm/internal/sql/value"
 	"github.com/gstorm/gstorm/stream/saved"
@@ -188,14 +189,19 @@ func (s summing) result(t *total) any {
 	return value.Plain(t.decimal())
 }
 
-type averaging struct{ numbers }
+type averaging struct {
+	numbers
+	exact *atomic.Bool // see Aggregate
+}
 
-func (averaging) result(t *total) any {
+func (a averaging) result(t *total) any {
 	switch {
 	case t.n == 0:
 		return nil
 	case t.rest != nil && t.rest.infinite != 0:
 		return t.rest.infinite
+	case a.exact != nil && a.exact.Load():
+		return value.Export(value.Compute('/', t.decimal(), t.n))
 	}
 	return value.Ratio(t.decimal(), t.n)
 }

@@ -2,6 +2,7 @@ package window
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/gstorm/gstorm"
@@ -63,4 +64,45 @@ func (c call) resultType(fields gstorm.Types) string {
 		return "ARRAY<ROW<`value` " + of + ", `count` BIGINT>>"
 	}
 	return ""
+}
+
+// useTypes has the outputs compute with the declared types of the inputs' fields.
+func (b *bolt) useTypes(sources []gstorm.Source) {
+	var inputs []gstorm.Types
+	for _, s := range sources {
+		inputs = append(inputs, s.Types)
+	}
+	fields := typed.Common(inputs)
+	if len(fields) == 0 {
+		return
+	}
+	b.outputs = slices.Clone(b.outputs) // tasks share them
+	for i := range b.outputs {
+		o := &b.outputs[i]
+		o.types = gstorm.Types{}
+		for k, c := range o.calls {
+			t := c.resultType(fields)
+			if c.kind == Mean && t == value.Exact.String() {
+				b.aggregates[o.first+k].exact.Store(true)
+			}
+			if k < len(o.names) && t != "" {
+				o.types[o.names[k]] = t
+			}
+		}
+	}
+}
+
+// ComparedTypes returns the types of the values that the aggregates distinct and top compare, if those types change how values are
+// stored. Open windows can't continue with others. options are valid ones of the built-in bolt.
+func ComparedTypes(options map[string]any, fields gstorm.Types) (types []string) {
+	for _, o := range Outputs(options) {
+		for _, c := range callsIn(strings.Join(o.Aggregates, " ")) {
+			t, _ := typed.Parse(expression.TypeOf(c.inner, fields)) // "" is ANY
+			if (c.kind == Distinct || c.kind == Top) && (t.Kind == value.Exact || t.Kind >= value.TimestampKind) {
+				types = append(types, typed.Text(t))
+			}
+		}
+	}
+	slices.Sort(types)
+	return slices.Compact(types)
 }

@@ -65,3 +65,12 @@ func CheckDate(v any) error {
 	}
 	return nil
 }
+
+// Day is Instant for a column of dates. A string has the day that it shows: the midnight of a local day is not on the day before.
+func Day(v any) (t time.Time, ok bool) {
+	t, ok = Instant(v)
+	if text, isText := v.(string); ok && isText {
+		t, _ = time.Parse(time.DateOnly, text[:len(time.DateOnly)]) // Instant has read it
+	}
+	return t, ok
+}

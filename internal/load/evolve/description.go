@@ -13,6 +13,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/load/plan"
 	"github.com/gstorm/gstorm/internal/load/secrets"
+	"github.com/gstorm/gstorm/internal/value/typed"
 	"github.com/gstorm/gstorm/stream/window"
 )
 
@@ -182,6 +183,13 @@ func (d *part) describeBuiltin(p *plan.Plan, options map[string]any) {
 		}
 	case "window":
 		d.Shape, d.Aggregates = optionsText(options, "length", "slide", "gap", "tuples", "calendar", "offset", "zone", "call"), window.Outputs(options)
+		var inputs []gstorm.Types
+		for _, in := range c.Typed {
+			inputs = append(inputs, in.Types)
+		}
+		if compared := window.ComparedTypes(options, typed.Common(inputs)); compared != nil {
+			d.Shape += " comparing=" + strings.Join(compared, ",")
+		}
 		var outputs []string
 		for _, o := range d.Aggregates {
 			outputs = append(outputs, o.Name)

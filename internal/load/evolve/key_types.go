@@ -36,7 +36,7 @@ func keyTypes(c *plan.Component, key []string) (types gstorm.Types) {
 func losesKeyType(o, n *part) bool {
 	return slices.ContainsFunc(o.Key, func(name string) bool {
 		kind := typed.Of(o.KeyTypes, name).Kind
-		return n.KeyTypes[name] == "" && (kind == value.Exact || kind >= value.TimestampKind)
+		return typed.Of(n.KeyTypes, name).Kind != kind && (kind == value.Exact || kind >= value.TimestampKind)
 	})
 }
 
@@ -78,7 +78,7 @@ func (r *retyping) convert(state string, key []json.RawMessage) (changed bool, e
 	}
 	changed = string(converted) != string(stored)
 	if changed && r.fixed {
-		return false, fmt.Errorf("the type of its key would make it %s, and the keys of windows, joins and timers can't be changed: %s", converted, advice)
+		return false, fmt.Errorf("the type of its key would make it %s, and only those of declared state without timers and of count can be changed: %s", converted, advice)
 	}
 	if other := r.claim(state, string(converted), string(stored)); other != string(stored) {
 		return false, fmt.Errorf("with the type of its key it is the same as %s, and their values can't be merged: %s", other, advice)

@@ -42,7 +42,7 @@ func TestKeysThatCantHaveATypeAreRefused(t *testing.T) {
 	}{
 		{"count", options{"by": "price"}, []string{`n||["1.50"]|3`, `n||["1.5"]|1`}, `it is the same as ["1.50"]`},
 		{"count", options{"by": "price"}, []string{`n||["free"]|3`}, "'free' is not a number"},
-		{"once", options{"by": "price", "within": 60}, []string{`n||["1.50"]|3`}, "can't be changed"},
+		{"once", options{"by": "price", "within": 60}, []string{`n||["1.50"]|3`}, "only those of declared state"},
 	} {
 		s := described(t, byPrice("", c.bolt, c.options), c.stored...)
 		p, err := evolve.Check(planOf(t, byPrice("DECIMAL", c.bolt, c.options)), s.each)

@@ -31,19 +31,28 @@ func (p *Plan) findTypedInputs() {
 			}
 			keys := slices.Concat(c.Keys, routeByRow(c, in, stream.Fields).Fields, names(c.Implementation.Options["upsert"]))
 			input := TypedInput{From: in.From, Stream: in.StreamID(), Types: types, Keys: keys}
-			input.TimeField, input.TimeFormat = p.Component(in.From).timeFormat(types)
+			input.TimeField, input.TimeFormat = p.timeFormat(p.Component(in.From), types, map[string]bool{})
 			c.Typed = append(c.Typed, input)
 		}
 	}
 }
 
-// timeFormat returns the TimeField and TimeFormat of a TypedInput that comes from the component.
-func (c *Component) timeFormat(types gstorm.Types) (string, *eventtime.Format) {
-	field, _ := c.Config[gstorm.TimeField].(string)
+// timeFormat returns the TimeField and TimeFormat of a TypedInput that comes from a component: those of the first spout upstream that has some.
+func (p *Plan) timeFormat(c *Component, types gstorm.Types, seen map[string]bool) (field string, format *eventtime.Format) {
+	seen[c.ID] = true
+	for _, in := range c.Inputs {
+		if format == nil && !seen[in.From] {
+			field, format = p.timeFormat(p.Component(in.From), types, seen)
+		}
+	}
+	if c.Kind != gstorm.SpoutKind {
+		return field, format
+	}
+	field, _ = c.Config[gstorm.TimeField].(string)
 	layout, _ := c.Config[gstorm.TimeFormat].(string)
 	zone, _ := c.Config[gstorm.TimeZone].(string)
 	format, err := eventtime.NewFormat(layout, zone)
-	if err != nil || layout+zone == "" || c.Kind != gstorm.SpoutKind || typed.Of(types, field).Kind != value.TimestampKind {
+	if err != nil || layout+zone == "" || typed.Of(types, field).Kind != value.TimestampKind {
 		return "", nil
 	}
 	return field, format

@@ -1,6 +1,7 @@
 package typing
 
 import (
+	"regexp"
 	"slices"
 
 	"github.com/gstorm/gstorm"
@@ -71,4 +72,25 @@ func (s *settling) checkColumns(c *gstorm.Component, inputs []gstorm.Types) {
 			}
 		}
 	}
+}
+
+// typeLike matches names that are more likely a type than the only field of a stream.
+var typeLike = regexp.MustCompile(`(?i)^(big_?)?(decimals?|numeric|number|money|int|integer|float|double|string|bool|boolean|date|time|datetime|timestamp)$`)
+
+// checkStreams warns of a stream that was probably meant as a field with a type. Ruby and JavaScript write both in nearly the same way.
+func (s *settling) checkStreams(c *gstorm.Component) {
+	for _, id := range c.StreamIDs() {
+		fields := c.Outputs[id].Fields
+		if id == gstorm.DefaultStream || len(fields) != 1 || !typeLike.MatchString(fields[0]) || s.isConsumed(c, id) {
+			continue
+		}
+		s.report(gstorm.Warning, c, c.At, "%s is a stream with the one field %s, and nobody subscribes to it. If it should be a field with a type, "+
+			"write a class, or the type of SQL in capitals, such as \"DECIMAL\"", id, fields[0])
+	}
+}
+
+func (s *settling) isConsumed(c *gstorm.Component, stream string) bool {
+	return slices.ContainsFunc(s.consumers[c.ID], func(consumer *gstorm.Component) bool {
+		return slices.ContainsFunc(consumer.Inputs, func(in gstorm.Input) bool { return in.From == c.ID && in.StreamID() == stream })
+	})
 }

@@ -23,6 +23,7 @@ func (s *settling) readDeclarations(c *gstorm.Component) {
 	if _, emits := c.Outputs[gstorm.DefaultStream]; !emits && option(c) != nil && len(c.Outputs) == 0 && c.Kind == gstorm.BoltKind {
 		s.report(gstorm.Error, c, c.At, "option types declares the fields that a component emits, and this one emits nothing: declare them at their source")
 	}
+	readNumbers(c)
 	c.Reads = s.canonical(c, c.At, c.Reads, nil)
 	c.Fused = slices.Clone(c.Fused)
 	for i := range c.Fused {
@@ -104,4 +105,33 @@ func ofFields(columns gstorm.Types, fields gstorm.Fields) gstorm.Types {
 		return columns
 	}
 	return gstorm.Types{"value": typed.Row(slices.Sorted(maps.Keys(columns)), columns)}
+}
+
+// readNumbers has a spout that is told the decimal sign of its cells read the fields that are declared as numbers with it.
+func readNumbers(c *gstorm.Component) {
+	options, stream := c.Implementation.Options, c.Outputs[gstorm.DefaultStream]
+	if options["decimal"] == nil || c.Kind != gstorm.SpoutKind {
+		return
+	}
+	var numbers []any
+	switch given := options["numbers"].(type) {
+	case string:
+		numbers = []any{given}
+	case []any:
+		numbers = slices.Clone(given)
+	case []string:
+		for _, name := range given {
+			numbers = append(numbers, name)
+		}
+	}
+	given := len(numbers)
+	for _, name := range stream.Fields {
+		if typed.Of(stream.Types, name).Kind.Numeric() && !slices.Contains(numbers, any(name)) {
+			numbers = append(numbers, name)
+		}
+	}
+	if len(numbers) > given {
+		c.Implementation.Options = maps.Clone(options)
+		c.Implementation.Options["numbers"] = numbers
+	}
 }

@@ -230,11 +230,7 @@ func order(a, b *operand, x, y any) int {
 		}
 	}
 	if isText && both && (!a.literal || isDecimal(s)) && (!b.literal || isDecimal(t)) { // code < '200' is about text
-		if m, ok := value.Numeral(s); ok {
-			if n, ok := value.Numeral(t); ok {
-				return value.Compare(m, n)
-			}
-		}
+		return value.CompareTexts(s, t)
 	}
 	return value.Compare(x, y)
 }
@@ -273,8 +269,7 @@ func IsText(text string) (ordered, equal bool) {
 	if value.LooksLikeTime(text) {
 		return false, false
 	}
-	_, isNumber := value.Numeral(text)
-	return !isNumber, true
+	return value.KindOf(value.Meaning(text)) == value.Text, true
 }
 
 // Spellings returns the values of other types that equal a boolean, or a string that is no time. Numbers are float64.

@@ -148,6 +148,14 @@ func castTo(kind value.Kind) func(any) any {
 	return func(v any) any { return value.Cast(v, &to) }
 }
 
+// toTime converts the argument of a function of times. An undeclared number such as 20260302 is a date, and not seconds in 1970.
+func toTime(v any) any {
+	if n, isInteger := v.(int64); isInteger && n >= 19000101 && n <= 99991231 {
+		v = value.String(n)
+	}
+	return value.ToTimestamp(v)
+}
+
 var (
 	numbers = []value.Kind{value.Integer, value.Exact, value.Double, value.Text}
 
@@ -157,7 +165,7 @@ var (
 		'f': {"a number", numbers, value.Double, castTo(value.Double)},
 		'n': {"a number", numbers, value.Any, value.Number},
 		'b': {"a boolean", []value.Kind{value.Boolean, value.Text}, value.Boolean, castTo(value.Boolean)},
-		't': {"a time", []value.Kind{value.TimestampKind, value.DateKind, value.Text}, value.TimestampKind, castTo(value.TimestampKind)},
+		't': {"a time", []value.Kind{value.TimestampKind, value.DateKind, value.Text}, value.TimestampKind, toTime},
 		'v': {"an interval", []value.Kind{value.IntervalKind, value.Text}, value.IntervalKind, castTo(value.IntervalKind)},
 		'a': {"an array", []value.Kind{value.Array}, value.Array, castTo(value.Array)},
 		'm': {"a map", []value.Kind{value.Map, value.Struct}, value.Map, castTo(value.Map)},

@@ -2,6 +2,7 @@ package planner
 
 import (
 	"slices"
+	"time"
 
 	"github.com/gstorm/gstorm/internal/sql/eval"
 	"github.com/gstorm/gstorm/internal/sql/operator"
@@ -59,6 +60,19 @@ func (p *planner) counted(q *syntax.Query, left, right *relation) *relation {
 	return p.project(r, both.scope[:width])
 }
 
+// withDates converts the strings that are dates, so that those of an undeclared file are the same rows as the dates of the other side.
+func withDates(f eval.Func) eval.Func {
+	return func(row value.Row) any {
+		v := f(row)
+		if text, _ := v.(string); len(text) == len(time.DateOnly) {
+			if at, ok := value.ISOTime(text); ok {
+				return value.Date(at / value.Day)
+			}
+		}
+		return v
+	}
+}
+
 // union returns the rows of two relations with the same number of names.
 func (p *planner) union(op string, left, right *relation) *relation {
 	steps := [2]*operator.Project{{Columns: make([]eval.Func, len(left.scope))}, {Columns: make([]eval.Func, len(left.scope))}}
@@ -68,6 +82,9 @@ func (p *planner) union(op string, left, right *relation) *relation {
 		var funcs []eval.Func
 		var to value.Type
 		p.checked(z.at, op, func() { funcs, to = eval.Unified([]eval.Expr{p.expression(a, left), p.expression(z, right)}) })
+		if to.Kind == value.Any && (a.shape.Type.Kind == value.DateKind || z.shape.Type.Kind == value.DateKind) {
+			funcs = []eval.Func{withDates(funcs[0]), withDates(funcs[1])}
+		}
 		c := p.newColumn(b.term.at, b.name, to, func() {
 			steps[0].Columns[i], steps[1].Columns[i] = funcs[0], funcs[1]
 			a.need()

@@ -1,6 +1,7 @@
 package value
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"math"
@@ -134,12 +135,16 @@ func exactNumber(text string) any {
 	return d
 }
 
-// toDate converts a time, a string or a number. Eight digits are year, month and day, as in ISO 8601. Fewer are neither that nor a time since
+// toDate converts a time, a string or a number. A string has the date that it shows, whatever its offset is. Eight digits are year, month and day, as in ISO 8601. Fewer are neither that nor a time since
 // 1970 that anybody means, and fourteen are more likely a date with a time than milliseconds after the year 2286.
 func toDate(v any) Date {
+	if text, isText := v.(string); isText && LooksLikeTime(text) {
+		ToTimestamp(text) // it fails unless the whole text is a time
+		v = text[:len(time.DateOnly)]
+	}
 	if kind := KindOf(v); kind.Numeric() || kind == Text {
 		digits := strings.TrimSpace(String(v))
-		if n, isNumber := ParseNumber(digits); isNumber && (math.Abs(ToFloat(n)) < 1e8 || len(digits) == len("20260302100000")) {
+		if n, isNumber := ParseNumber(digits); isNumber && (math.Abs(ToFloat(n)) < 1e8 || len(digits) == len(compactTime)) {
 			t, err := time.Parse("20060102", digits)
 			if err != nil {
 				Fail("%s is not a valid DATE, such as '2026-03-02' or 20260302; TO_DATE reads other formats", Show(v))
@@ -168,6 +173,11 @@ func ToTimestamp(v any) Timestamp {
 	default:
 		mismatch(v, TimestampKind)
 	}
+	if digits := fmt.Sprint(spelled); len(digits) == len(compactTime) && digits < "21" && digits >= "19" { // as milliseconds it would be after 2572
+		if t, err := time.Parse(compactTime, digits); err == nil {
+			return Of(t)
+		}
+	}
 	millis, err := new(eventtime.Format).Parse(spelled)
 	if err != nil {
 		Fail("%s is not a valid TIMESTAMP, such as '2026-01-31 12:00:00'; TO_TIMESTAMP reads other formats", Show(v))
@@ -175,6 +185,9 @@ func ToTimestamp(v any) Timestamp {
 	t := At(min(max(millis, -1<<52), 1<<52) * Millisecond)
 	return t + belowMillisecond(fmt.Sprint(spelled), t)
 }
+
+// compactTime is the layout of a date and a time without separators.
+const compactTime = "20060102150405"
 
 // microsDigits matches the fourth to sixth digit of a fraction of a second.
 var microsDigits = regexp.MustCompile(`:\d\d[.,]\d{3}(\d{1,3})`)
@@ -242,7 +255,7 @@ func toClock(v any) Clock {
 
 var units = map[string]Interval{
 	"MICROSECOND": {0, 1}, "MILLISECOND": {0, Millisecond}, "SECOND": {0, Second}, "MINUTE": {0, Minute}, "HOUR": {0, Hour}, "DAY": {0, Day},
-	"WEEK": {0, 7 * Day}, "MONTH": {1, 0}, "QUARTER": {3, 0}, "YEAR": {12, 0},
+	"WEEK": {0, 7 * Day}, "MONTH": {1, 0}, "MON": {1, 0}, "QUARTER": {3, 0}, "YEAR": {12, 0},
 	"M": {0, Millisecond}, "SEC": {0, Second}, "": {0, Second}, "MIN": {0, Minute}, "H": {0, Hour}, "D": {0, Day},
 }
 
@@ -282,6 +295,24 @@ func isoWords(text string) (words []string) {
 	return words
 }
 
+// clockInterval matches hours, minutes and seconds with their sign, as databases write the end of an interval.
+var clockInterval = regexp.MustCompile(`^\+?(-?)(\d+):([0-5]\d)(?::([0-5]\d(?:\.\d+)?))?$`)
+
+// clockWords returns pairs of numbers and units for words whose last one is such as 01:30:00, or such as 1h30m as expressions write it.
+func clockWords(words []string) []string {
+	if len(words) == 0 {
+		return nil
+	}
+	before, last := words[:len(words)-1], words[len(words)-1]
+	if m := clockInterval.FindStringSubmatch(last); m != nil {
+		return append(before, m[1]+m[2], "HOUR", m[1]+m[3], "MINUTE", m[1]+cmp.Or(m[4], "0"), "SECOND")
+	}
+	if length, err := time.ParseDuration(last); err == nil && last != "0" {
+		return append(before, strconv.FormatInt(length.Microseconds(), 10), "MICROSECOND")
+	}
+	return words
+}
+
 // ISO returns the interval as a duration of ISO 8601, in months and seconds.
 func (i Interval) ISO() string {
 	switch {
@@ -298,7 +329,7 @@ func (i Interval) seconds() string {
 	return reduced.Text('f')
 }
 
-// toInterval reads pairs of a number and a unit, such as '1 hour 30 minutes', or a duration of ISO 8601, such as 'PT1H30M'.
+// toInterval reads pairs of a number and a unit, such as '1 hour 30 minutes', or '1 day 01:30:00', or a duration of ISO 8601, such as 'PT1H30M'.
 func toInterval(v any) (sum Interval) {
 	if i, is := v.(Interval); is {
 		return i
@@ -307,6 +338,9 @@ func toInterval(v any) (sum Interval) {
 	words := strings.Fields(text)
 	if len(words) == 1 {
 		words = isoWords(words[0])
+	}
+	if len(words)%2 != 0 || words == nil {
+		words = clockWords(strings.Fields(text))
 	}
 	if len(words) == 0 || len(words)%2 != 0 {
 		Fail("%s is not a valid INTERVAL, such as '10 minutes'", Show(v))

@@ -132,8 +132,14 @@ func Int(text string) (_ int64, ok bool) {
 	return n, err == nil
 }
 
-// Meaning returns the number or the time in a string, or else the string.
+// Meaning returns the number or the time in a string, or the interval if it is in the canonical form of seconds. Otherwise it returns the string.
 func Meaning(text string) any {
+	if seconds, is := strings.CutPrefix(text, "PT"); is && strings.HasSuffix(seconds, "S") {
+		var interval Interval
+		if _, ok := Numeral(seconds[:len(seconds)-1]); ok && Catch(func() { interval = toInterval(text) }) == nil {
+			return interval
+		}
+	}
 	if text == "" || text[0] > '9' {
 		return text
 	}
@@ -146,7 +152,12 @@ func Meaning(text string) any {
 	return text
 }
 
-// CompareMeanings orders two strings if both are numbers, or both are times. Otherwise ok is false.
+// Alike reports whether two results of Meaning are of one kind, or both numbers.
+func Alike(a, b any) bool {
+	return KindOf(a) == KindOf(b) || KindOf(a).Numeric() && KindOf(b).Numeric()
+}
+
+// CompareMeanings orders two strings if their meanings are alike, and no text. Otherwise ok is false.
 func CompareMeanings(a, b string) (order int, ok bool) {
 	if order, ok := CompareNumerals(a, b); ok {
 		return order, true
@@ -156,7 +167,7 @@ func CompareMeanings(a, b string) (order int, ok bool) {
 		return 0, false
 	}
 	y := Meaning(b)
-	if KindOf(x) != KindOf(y) && (!KindOf(x).Numeric() || !KindOf(y).Numeric()) {
+	if !Alike(x, y) {
 		return 0, false
 	}
 	return Compare(x, y), true

@@ -2,6 +2,7 @@ package typed
 
 import (
 	"encoding/base64"
+	"encoding/hex"
 	"encoding/json"
 	"math"
 	"strings"
@@ -194,7 +195,18 @@ func toDate(v any, to *value.Type) any {
 	return local.Format(time.DateOnly)
 }
 
+// toBytes takes bytes, their object, its JSON text as in a cell of CSV, base64, and the hexadecimal digits after \x that databases send.
 func toBytes(v any) any {
+	text, _ := v.(string)
+	if digits, isHex := strings.CutPrefix(text, `\x`); isHex {
+		if decoded, err := hex.DecodeString(digits); err == nil {
+			v = decoded
+		}
+	} else if strings.HasPrefix(text, `{"`+bytesKey) {
+		if parsed, ok := value.ParseJSON(text); ok {
+			v = parsed
+		}
+	}
 	if object, is := v.(map[string]any); is && len(object) == 1 && object[bytesKey] != nil {
 		v = object[bytesKey]
 	}

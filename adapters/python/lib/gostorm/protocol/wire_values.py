@@ -166,7 +166,7 @@ def load(text: str) -> Any:
 def value_of(text: str) -> Any:
     """Returns the value of a JSON text that begins without white space."""
     value = _raw_decode(text)[0]
-    return _restored(value) if BYTES_KEY in text else value
+    return restored_bytes(value) if BYTES_KEY in text else value
 
 
 def has_tags(text: str) -> bool:
@@ -249,13 +249,14 @@ def _key(key: Any, path: str) -> Any:
     return _plain(plain, f"the key {key!r} of {path}", 0)
 
 
-def _restored(value: Any) -> Any:
+def restored_bytes(value: Any) -> Any:
+    """Returns a JSON value in which the objects that stand for bytes are bytes."""
     if isinstance(value, list):
-        return [_restored(inner) for inner in value]
+        return [restored_bytes(inner) for inner in value]
     if not isinstance(value, dict):
         return value
     if len(value) == 1 and isinstance(value.get(BYTES_KEY), str):
         import base64
 
         return base64.b64decode(value[BYTES_KEY])
-    return {key: _restored(inner) for key, inner in value.items()}
+    return {key: restored_bytes(inner) for key, inner in value.items()}

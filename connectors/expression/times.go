@@ -1,0 +1,46 @@
+package expression
+
+import (
+	"time"
+
+	"github.com/gstorm/gstorm/internal/sql/value"
+	"github.com/gstorm/gstorm/internal/value/typed"
+)
+
+// The library computes with time.Time and time.Duration, which its functions date, now and duration make. Operands with a declared type
+// become those for an operator.
+
+// isTime reports whether operands of a kind are converted by nativeTime.
+func isTime(kind value.Kind) bool { return kind.Temporal() || kind == value.IntervalKind }
+
+// nativeTime returns a string of a kind as the library has such values. Others stay as they are. It panics as the functions of numbers.go do.
+func nativeTime(kind value.Kind, v any) any {
+	if _, isText := v.(string); !isText {
+		return v
+	}
+	if kind == value.IntervalKind {
+		i := value.Cast(v, new(kind.Type())).(value.Interval)
+		length := time.Duration(i.Micros) * time.Microsecond
+		if i.Months != 0 || length.Microseconds() != i.Micros {
+			value.Fail("%s has months, or is longer than 292 years: compute with it in SQL", value.Show(v))
+		}
+		return length
+	}
+	text, err := typed.Convert(v, new(value.TimestampKind.Type()), typed.Form{})
+	if err != nil {
+		panic(err)
+	}
+	at, _ := time.Parse(time.RFC3339Nano, value.String(text)) // it is canonical
+	return at
+}
+
+// timeResult returns the kind of the sum or difference of times and intervals; Any if the operands are others.
+func timeResult(operator string, a, b value.Kind) value.Kind {
+	switch {
+	case operator == "-" && a.Temporal() && b.Temporal(), a == value.IntervalKind && b == value.IntervalKind && (operator == "+" || operator == "-"):
+		return value.IntervalKind
+	case a.Temporal() && b == value.IntervalKind && (operator == "+" || operator == "-"), operator == "+" && a == value.IntervalKind && b.Temporal():
+		return value.TimestampKind
+	}
+	return value.Any
+}
