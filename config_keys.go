@@ -158,6 +158,8 @@ const (
 	StateOf = "gstorm.state.of"
 	// StateNames are the names by which views show the states of a bolt: an object such as {"value": "n"}. gstorm's libraries set it for flows.
 	StateNames = "gstorm.state.names"
+	// FieldTypes tells the library of a component the types of its streams; see spec/types.md. gstorm sets it.
+	FieldTypes = "gstorm.types"
 	// StateCache is how many keys a bolt's process keeps the state of.
 	StateCache = "gstorm.state.cache"
 	// StateCacheSize is about how many megabytes of values that cache keeps, as JSON.

@@ -102,6 +102,8 @@ var keySections = []keySection{
 			meaning: "component whose state the bolt, in Go, reads. The built-in `state_query` sets it"},
 		{name: StateNames, takes: options, unset: "those of the states",
 			meaning: "names by which [views](docs/guides/views.md) show the states of a bolt, such as `{value: n}`; the libraries set it for flows"},
+		{name: FieldTypes, takes: options, unset: "none",
+			meaning: "the [types](docs/concepts/types.md) of a component's streams, for its library; gstorm sets it"},
 		{name: StateEdits, takes: texts, unset: "none", topologyOnly: true,
 			meaning: "what happens once to [stored state](docs/operate/changing-a-topology.md), such as `[\"rename cart=basket\", \"reset totals\"]`. `--rename-state`, `--reset-state` and `--drop-state` set it"},
 		{name: StateCache, takes: atLeast(1), defaultValue: 100_000,

@@ -4,6 +4,8 @@
 //	go test ./e2e/copies -run /postgres -life.seed 7
 //
 // A seed determines the statements and the order of events, but not how far a job has come at each of them.
+//
+// matrix_test.go sends awkward values from each source to each target.
 package copies
 
 import (

@@ -98,14 +98,16 @@ func refused(t *testing.T, out string) map[string][]int {
 	var list struct {
 		Letters []struct {
 			Component string
-			Values    []json.RawMessage
+			Values    []struct{ JSON string }
+			Cause     struct{ Reason string }
 		}
 	}
 	must(t, json.Unmarshal(text, &list))
 	ids := map[string][]int{}
 	for _, l := range list.Letters {
-		id, err := strconv.ParseFloat(strings.Trim(string(l.Values[0]), `"`), 64)
+		id, err := strconv.ParseFloat(strings.Trim(l.Values[0].JSON, `"`), 64)
 		must(t, err)
+		t.Logf("%s has refused row %.0f: %s", l.Component, id, l.Cause.Reason)
 		bolt := strings.Replace(l.Component, "query", "SQL", 1)
 		ids[bolt] = append(ids[bolt], int(id))
 	}
@@ -119,19 +121,18 @@ func compare(t *testing.T, source, target string, lines []string, letters []int)
 		parts := strings.SplitN(line, " ", 3)
 		id, err := strconv.Atoi(parts[0])
 		must(t, err)
-		isBlank := parts[2] == "" && parts[1] == "s" // CSV as a source has it for null
-		if parts[1] == "id" || !isBlank || source != "CSV" {
+		if !isEmptyCell(source, parts[1], parts[2]) {
 			got[id] = append(got[id], parts[1]+" "+meaning(parts[1], parts[2]))
 		}
 	}
 	isCopy := !slices.Contains(targets[:5], source)
 	for id, v := range awkwardValues {
-		text := cmp.Or(v.changed[target].text, v.shown())
+		text := cmp.Or(v.changed[strings.TrimPrefix(target, "the state of ")].text, v.shown())
 		if isCopy {
 			text = cmp.Or(v.changed[source].text, text)
 		}
 		want := []string{fmt.Sprint("id ", id)}
-		if v.field != "" && (text != null || v.text == null) {
+		if v.field != "" && (text != null || v.text == null) && !isEmptyCell(source, v.field, text) {
 			want = append(want, v.field+" "+meaning(v.field, text))
 		}
 		absent := isCopy && v.isRefusedBy(source)
@@ -144,6 +145,11 @@ func compare(t *testing.T, source, target string, lines []string, letters []int)
 			t.Errorf("%s %q from %s to %s: got %q, want %q; a dead letter: %t", v.field, v.text, source, target, got[id], want, isLetter)
 		}
 	}
+}
+
+// isEmptyCell reports whether a value from a source may stand for null.
+func isEmptyCell(source, field, text string) bool {
+	return source == "CSV" && text == "" && (field == "s" || field == "b")
 }
 
 func linesOf(out, target string) []string {
@@ -214,15 +220,13 @@ func TestStateHasTheValuesAfterARestart(t *testing.T) {
 	m, out := newMatrix(t), t.TempDir()
 	m.run(t, "Restart", out, nil)
 	var again []byte
-	for id, v := range awkwardValues {
-		if v.refusedBy != "all" {
-			again = fmt.Appendf(again, "{\"id\": %d}\n", id)
-		}
+	for id := range awkwardValues {
+		again = fmt.Appendf(again, "{\"id\": %d}\n", id)
 	}
 	must(t, os.WriteFile(filepath.Join(m.dir, "again-2.json"), again, 0o600))
 	m.run(t, "Restart", out, nil)
 	letters := refused(t, out)
 	for _, language := range []string{"Ruby", "Python", "JavaScript"} {
-		compare(t, "JSON", language, linesOf(out, language), letters[strings.ToLower(language)])
+		compare(t, "JSON", "the state of "+language, linesOf(out, language), letters[strings.ToLower(language)])
 	}
 }

@@ -26,7 +26,7 @@ var targets = []string{"JSON", "Ruby", "Python", "JavaScript", "Go", "CSV", "Par
 // awkward is a value that some program is likely to get wrong.
 type awkward struct {
 	field, text string // bytes are in hexadecimal digits; no field: the row has only nulls
-	refusedBy   string // names of targets, or all
+	refusedBy   string // a target, or all
 	// changed has the targets that can't hold the value, and what they have instead.
 	changed map[string]change
 }
@@ -50,7 +50,7 @@ var awkwardValues = []awkward{
 	{field: "s", text: "", changed: map[string]change{"CSV": {null, "has the empty cell of null"}}},
 	{field: "s", text: "00123"}, {field: "s", text: "9.50"}, {field: "s", text: "null"}, {field: "s", text: "2026-03-02T10:00:00+02:00"},
 	{field: "s", text: "\"a\", b\n\\ é 😀"}, {field: "s", text: "a\x00b", refusedBy: "PostgreSQL"},
-	{field: "b", text: "00ff80"}, {field: "b", text: "61626364"}, {field: "b", text: ""},
+	{field: "b", text: "00ff80", refusedBy: "the state of Ruby"}, {field: "b", text: "61626364"}, {field: "b", text: ""},
 	{field: "t", text: "2026-03-02T10:00:00.000001Z", changed: milliseconds("2026-03-02T10:00:00Z")},
 	{field: "t", text: "2026-10-25T02:30:00+02:00"}, {field: "t", text: "2026-10-25T02:30:00+01:00"}, {field: "t", text: "1969-12-31T23:59:59.5+05:45"},
 	{field: "t", text: "0001-01-01T00:00:00Z"}, {field: "t", text: "9999-12-31T23:59:59.999999Z", changed: milliseconds("9999-12-31T23:59:59.999Z")},
@@ -61,7 +61,7 @@ var awkwardValues = []awkward{
 }
 
 func (v awkward) isRefusedBy(target string) bool {
-	return v.refusedBy == "all" || slices.Contains(strings.Fields(v.refusedBy), target)
+	return v.refusedBy == "all" || v.refusedBy == target
 }
 
 // shown returns the value as the bolts Show write it.

@@ -85,9 +85,6 @@ func (c *Component) KeyConverter(source *gstorm.Source) *typed.Converter {
 	return c.Converter(source).OfKeys()
 }
 
-// typesKey is the key of the configuration under which a library finds the types of its component's streams; see spec/types.md.
-const typesKey = "gstorm.types"
-
 // WithTypes returns a configuration with the types of the component's streams, if they have any.
 func (c *Component) WithTypes(config gstorm.Config) gstorm.Config {
 	inputs, outputs := map[string]any{}, map[string]any{}
@@ -105,5 +102,5 @@ func (c *Component) WithTypes(config gstorm.Config) gstorm.Config {
 	if len(inputs)+len(outputs) == 0 {
 		return config
 	}
-	return config.Merge(gstorm.Config{typesKey: map[string]any{"inputs": inputs, "outputs": outputs}})
+	return config.Merge(gstorm.Config{gstorm.FieldTypes: map[string]any{"inputs": inputs, "outputs": outputs}})
 }

@@ -60,6 +60,9 @@ func (e *exporter) tellTypes(c *plan.Component) {
 	if own.Implementation.Type == gstorm.FileImplementation {
 		own.Config = c.WithTypes(own.Config)
 	}
+	if own.Implementation.Options[gstorm.TypesOption] != nil {
+		e.errorf(c.At, "%s %q declares types, and on Storm nothing would convert its fields: declare them in a bolt or step of your own, or run it with gstorm", c.Kind, c.ID)
+	}
 	if len(c.Typed) > 0 {
 		e.warnf(c.At, "bolt %q gets fields with declared types, which Storm does not check or convert: their senders have to emit them in the usual spelling, and equal keys in the same one", c.ID)
 	}
