@@ -12,7 +12,7 @@ class WarningsTest < Minitest::Test
 
   def test_every_file_loads_without_warnings
     files = Dir["#{LIB}/**/*.rb"].sort - ["#{LIB}/gstorm/boot.rb"] # boot.rb starts a process; the tests below run it
-    files = files.grep_v(%r{/lib/generators/}) # only Rails loads these, as in e2e/rails
+    files = files.grep_v(%r{/lib/generators/|/active_record_writer\.rb\z}) # these need Rails, which only e2e/rails installs
     assert_equal "", load_files(files)
     assert_equal "", load_files(Dir["#{FOR_SCRIPTS}/**/*.rb"].sort)
   end
