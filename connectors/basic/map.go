@@ -33,7 +33,7 @@ func mapDefinition() catalog.Definition {
 			}
 			outline := catalog.OnDefault(names...)
 			outline.Types = func(types []gstorm.Types) map[string]gstorm.Types {
-				return map[string]gstorm.Types{gstorm.DefaultStream: expression.TypesOf(v.Named("fields"), typed.Common(types))}
+				return map[string]gstorm.Types{gstorm.DefaultStream: expression.SQLOf(v).TypesOf(v.Named("fields"), typed.Common(types))}
 			}
 			return catalog.Made{Outline: outline, NewBolt: func() gstorm.Bolt { return &mapBolt{fields: expressions, values: make([]any, len(expressions))} }}, errors.Join(errs...)
 		},

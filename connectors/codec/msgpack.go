@@ -12,7 +12,9 @@ import (
 	"github.com/vmihailenco/msgpack/v5"
 	"github.com/vmihailenco/msgpack/v5/msgpcode"
 
+	"github.com/gstorm/gstorm/connectors/internal/convert"
 	"github.com/gstorm/gstorm/connectors/line"
+	sqlvalue "github.com/gstorm/gstorm/internal/sql/value"
 )
 
 // decodeMsgpack returns the rows of a message in MessagePack, which can have several values.
@@ -86,7 +88,7 @@ func unpack(d *msgpack.Decoder, text *bytes.Reader, depth int) (any, error) {
 	return plain(value, depth)
 }
 
-// appendMsgpack appends an object in MessagePack. Numbers keep all digits up to 64 bits.
+// appendMsgpack appends an object in MessagePack. It has no decimals, so a number that a float would round is a string.
 func appendMsgpack(message []byte, object map[string]any) ([]byte, error) {
 	text := bytes.NewBuffer(message)
 	e := msgpack.NewEncoder(text)
@@ -96,6 +98,14 @@ func appendMsgpack(message []byte, object map[string]any) ([]byte, error) {
 		return nil, fmt.Errorf("a value can't be encoded as MessagePack: %w", err)
 	}
 	return text.Bytes(), nil
+}
+
+// isRounded reports whether a float lacks digits of a number that are not the noise of a quotient.
+func isRounded(d *sqlvalue.Decimal, f float64) bool {
+	if math.IsInf(f, 0) {
+		return true
+	}
+	return sqlvalue.ToDecimal(f).Cmp(d) != 0 && !convert.IsQuotient(d)
 }
 
 // numbers replaces the numbers of JSON in a value by those of Go, which have a type in MessagePack.
@@ -109,6 +119,9 @@ func numbers(value any) any {
 			return n
 		}
 		f, _ := value.Float64() // the nearest one
+		if d, ok := convert.Decimal(value); ok && isRounded(d, f) {
+			return value.String()
+		}
 		return f
 	case []any:
 		list := make([]any, len(value))

@@ -52,6 +52,14 @@ type variant struct {
 	*Expression
 }
 
+// For returns the expression for environments whose fields have these declared types. e may be nil.
+func (e *Expression) For(declared gstorm.Types) *Expression {
+	if e == nil || e.forTypes == nil || len(declared) == 0 {
+		return e
+	}
+	return e.forTypes(declared)
+}
+
 // of returns the expression that computes a tuple: e itself, unless the tuple's fields have declared types.
 func (e *Expression) of(t *gstorm.Tuple) *Expression {
 	if t.Source.Types == nil || e.forTypes == nil {
@@ -210,7 +218,7 @@ func (e *Expression) Value(environment map[string]any) (any, error) {
 
 func (m *machine) value(e *Expression, environment map[string]any) (any, error) {
 	value, err := m.vm.Run(e.running, environment)
-	if err != nil && hasLarge(environment) && !errors.As(err, new(*sqlvalue.Error)) { // a function of the library has got one
+	if err != nil && e.forTypes != nil && hasLarge(environment) && !errors.As(err, new(*sqlvalue.Error)) { // a function of the library has got one, and no type asks for more
 		value, err = m.vm.Run(e.running, Plain(environment))
 	}
 	if err != nil {
@@ -270,13 +278,10 @@ func Environment(t *gstorm.Tuple) (map[string]any, error) {
 
 // fieldValue returns the value of a field for an environment.
 func fieldValue(source *gstorm.Source, name string, value any) any {
-	if source.Types == nil || !strings.Contains(source.Types[name], "DECIMAL") {
-		return plain(value, true)
+	if source.Types != nil && strings.Contains(source.Types[name], "DECIMAL") {
+		return value
 	}
-	if n, isNumber := exactOf(value); isNumber && isNative(value) { // the result of an aggregate
-		return json.Number(sqlvalue.String(n))
-	}
-	return value
+	return plain(value, true)
 }
 
 // Plain converts all json.Numbers in a value to integers if they fit, otherwise to floats, because expressions

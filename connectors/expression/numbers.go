@@ -85,6 +85,33 @@ func calculate(operator string, a, b any) any {
 	return numberOf(value.Compute(operator[0], x, y))
 }
 
+// asExact returns a number as a json.Number, and any other value as it is.
+func asExact(v any) any {
+	if n, ok := exactOf(v); ok && isNative(v) {
+		return json.Number(value.String(n))
+	}
+	return v
+}
+
+// power is exact for a decimal and a whole exponent, up to the digits that a decimal can have.
+func power(base, exponent any) any {
+	const mostExponent = 10_000
+	x, isNumber := exactOf(base)
+	n, isWhole := wholeOf(Plain(exponent))
+	if !isNumber || isNative(base) || !isWhole || n < 0 || n > mostExponent {
+		return runtime.Exponent(Plain(base), Plain(exponent))
+	}
+	var result any = int64(1)
+	for range n {
+		product := value.Times(result, x)
+		if product.Exponent < -value.MostDigits {
+			product = value.Round(product, value.MostDigits, "half_up")
+		}
+		result = value.Cast(product, &value.Type{Kind: value.Exact})
+	}
+	return numberOf(result)
+}
+
 func wholeOf(v any) (_ int, ok bool) {
 	if n, is := v.(int64); is {
 		return int(n), true
@@ -132,6 +159,9 @@ func isIn(a, b any) bool {
 
 // orderKey returns what sortBy compares in place of a value. Numbers and times come in their order, also those in strings.
 func orderKey(v any) any {
+	if v == nil {
+		return "" // below all others, so that it is last in a top
+	}
 	if text, is := v.(string); is {
 		return string(value.AppendKey(nil, value.Meaning(text)))
 	}

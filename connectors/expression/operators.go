@@ -24,6 +24,8 @@ func (o exactOperators) options() []expr.Option {
 		expr.Function(" order", func(a ...any) (any, error) { return orderKey(a[0]), nil }),
 		expr.Function(" time", func(a ...any) (any, error) { return nativeTime(value.Kind(a[0].(int)), a[1]), nil }),
 		expr.Function(" float", func(a ...any) (any, error) { return Plain(a[0]), nil }),
+		expr.Function(" exact", func(a ...any) (any, error) { return asExact(a[0]), nil }),
+		expr.Function(" power", func(a ...any) (any, error) { return power(a[0], a[1]), nil }),
 		expr.Function(" call", func(a ...any) (any, error) { return callExact(a[0].(string), a[1:]) }),
 	}
 }
@@ -37,10 +39,20 @@ func (o exactOperators) Visit(node *ast.Node) {
 		}
 	case *ast.UnaryNode:
 		if n.Operator == "-" && o.kindOf(n.Node) == value.Exact {
-			ast.Patch(node, callOf(" calculate", &ast.StringNode{Value: "*"}, n.Node, &ast.IntegerNode{Value: -1}))
+			ast.Patch(node, callOf(" calculate", &ast.StringNode{Value: "*"}, o.exact(n.Node), &ast.IntegerNode{Value: -1}))
+		}
+	case *ast.MemberNode:
+		if kind := o.kindOf(n.Node); isTime(kind) && n.Method {
+			n.Node = asTime(kind, n.Node)
 		}
 	case *ast.BuiltinNode:
-		if isExact(n) {
+		if n.Name == "sum" && len(n.Arguments) == 2 {
+			n.Arguments = []ast.Node{&ast.BuiltinNode{Name: "map", Arguments: n.Arguments}}
+		}
+		if exactFunctions[n.Name] != nil {
+			for i, argument := range n.Arguments {
+				n.Arguments[i] = o.exact(argument)
+			}
 			ast.Patch(node, callOf(" call", append([]ast.Node{&ast.StringNode{Value: n.Name}}, n.Arguments...)...))
 		} else if n.Name == "float" || n.Name == "median" {
 			n.Arguments[0] = callOf(" float", n.Arguments[0])
@@ -72,9 +84,9 @@ func (o exactOperators) binary(n *ast.BinaryNode) ast.Node {
 		return &ast.BinaryNode{Operator: n.Operator, Left: asTime(left, n.Left), Right: asTime(right, n.Right)}
 	case o.isTextual(n):
 	case n.Operator == "**" || n.Operator == "^":
-		return &ast.BinaryNode{Operator: n.Operator, Left: callOf(" float", n.Left), Right: callOf(" float", n.Right)}
+		return callOf(" power", o.exact(n.Left), n.Right)
 	case calculations[n.Operator] != nil:
-		return callOf(" calculate", &ast.StringNode{Value: n.Operator}, n.Left, n.Right)
+		return callOf(" calculate", &ast.StringNode{Value: n.Operator}, o.exact(n.Left), o.exact(n.Right))
 	case comparisons[n.Operator] != nil:
 		return callOf(" compare", &ast.StringNode{Value: n.Operator}, n.Left, n.Right)
 	case n.Operator == "in" && !isRange && !o.listsOnlyText(n.Right):
@@ -104,9 +116,12 @@ func asTime(kind value.Kind, operand ast.Node) ast.Node {
 	return callOf(" time", &ast.IntegerNode{Value: int(kind)}, operand)
 }
 
-// isExact reports whether a call is one of exactFunctions. With a predicate, sum adds something else than its list.
-func isExact(n *ast.BuiltinNode) bool {
-	return exactFunctions[n.Name] != nil && (n.Name != "sum" || len(n.Arguments) == 1)
+// exact returns an operand as a decimal if that is its type. Aggregates and stored tuples have a float or an int for a short one.
+func (o exactOperators) exact(operand ast.Node) ast.Node {
+	if o.kindOf(operand) != value.Exact {
+		return operand
+	}
+	return callOf(" exact", operand)
 }
 
 func (o exactOperators) listsOnlyText(node ast.Node) bool {

@@ -2,8 +2,10 @@ package expression
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/expr-lang/expr/ast"
 	"github.com/expr-lang/expr/parser"
@@ -14,11 +16,18 @@ import (
 	"github.com/gstorm/gstorm/internal/value/typed"
 )
 
-// TypesOf is TypeOf for named expressions.
-func TypesOf(expressions []catalog.Pair, fields gstorm.Types) gstorm.Types {
+// Rounds reports whether the result with a name may be a float whatever its fields are, because the first dialect of SQL divides in it.
+func (s SQL) Rounds(name, text string) bool {
+	return s.Has("field "+name) && strings.Contains(text, "/")
+}
+
+// TypesOf is TypeOf for the named expressions of the option fields.
+func (s SQL) TypesOf(expressions []catalog.Pair, fields gstorm.Types) gstorm.Types {
 	results := gstorm.Types{}
 	for _, e := range expressions {
-		results[e.Name] = TypeOf(fmt.Sprint(e.Value), fields)
+		if text := fmt.Sprint(e.Value); !s.Rounds(e.Name, text) {
+			results[e.Name] = TypeOf(text, fields)
+		}
 	}
 	return results
 }
@@ -62,12 +71,16 @@ func typeOf(node ast.Node, fields gstorm.Types) value.Type {
 		}
 		if calculations[n.Operator] != nil {
 			return decimalIfAny(fields, n.Left, n.Right)
+		} else if n.Operator == "**" || n.Operator == "^" {
+			return decimalIfAny(fields, n.Left)
 		}
 	case *ast.CallNode: // an operator that was replaced already
 		switch name, _ := n.Callee.(*ast.IdentifierNode); {
 		case name == nil:
 		case name.Value == " calculate":
 			return decimalIfAny(fields, n.Arguments[1:]...)
+		case name.Value == " exact", name.Value == " power":
+			return decimalIfAny(fields, n.Arguments[0])
 		case name.Value == " call":
 			return resultOf(n.Arguments[0].(*ast.StringNode).Value, n.Arguments[1:], fields)
 		case name.Value == " time":
@@ -75,6 +88,10 @@ func typeOf(node ast.Node, fields gstorm.Types) value.Type {
 		}
 	case *ast.BuiltinNode:
 		return resultOf(n.Name, n.Arguments, fields)
+	case *ast.PointerNode:
+		return typed.Of(fields, "#"+n.Name)
+	case *ast.VariableDeclaratorNode:
+		return typeOf(n.Expr, with(fields, n.Name, typeOf(n.Value, fields)))
 	case *ast.MapNode:
 		return objectType(n, fields)
 	}
@@ -91,6 +108,19 @@ func resultOf(name string, arguments []ast.Node, fields gstorm.Types) value.Type
 	case len(arguments) == 0, name == "int":
 	case name == "take", name == "sort", name == "sortBy", name == "reverse", name == "filter":
 		return typeOf(arguments[0], fields)
+	case len(arguments) == 2 && (name == "map" || name == "sum"):
+		predicate, is := arguments[1].(*ast.PredicateNode)
+		if !is {
+			break
+		}
+		each := typeOf(predicate.Node, with(fields, "#", typeOf(arguments[0], fields).Inner()))
+		if name == "sum" && each.Kind == value.Exact {
+			return each.Loose()
+		} else if name == "map" && !typed.IsAny(each) {
+			return value.ArrayOf(each)
+		}
+	case name == "values" && typeOf(arguments[0], fields).Kind == value.Map:
+		return value.ArrayOf(typeOf(arguments[0], fields).Inner())
 	case name == "first", name == "last":
 		return typeOf(arguments[0], fields).Inner()
 	case exactFunctions[name] != nil && len(arguments) == 1 && typeOf(arguments[0], fields).Inner().Kind == value.Exact:
@@ -99,6 +129,13 @@ func resultOf(name string, arguments []ast.Node, fields gstorm.Types) value.Type
 		return decimalIfAny(fields, arguments...)
 	}
 	return value.Type{}
+}
+
+// with returns the types of the fields, and of a variable.
+func with(fields gstorm.Types, name string, t value.Type) gstorm.Types {
+	all := maps.Clone(fields)
+	all[name] = typed.Text(t)
+	return all
 }
 
 // objectType returns the type of an object in the text.

@@ -100,12 +100,8 @@ func (c column) storable(v any) (any, error) {
 	return text, nil
 }
 
-const (
-	// textDigits is how many digits SQLite writes of a float.
-	textDigits = 15
-	// quotientScale is that to which SQL rounds a quotient, such as an average. It is not exact anyway.
-	quotientScale = 16
-)
+// textDigits is how many digits SQLite writes of a float.
+const textDigits = 15
 
 var errInexact = errors.New("SQLite would round it to a float: declare the column as TEXT")
 
@@ -119,7 +115,7 @@ func (c column) number(v any) (any, error) {
 	reduced, _ := new(value.Decimal).Reduce(d)
 	n, noInteger := reduced.Int64()
 	exact := err == nil && value.ToDecimal(f).Cmp(d) == 0
-	rounds := (c.affinity == asReal || d.Exponent == -quotientScale) && math.Abs(f) < 1<<53
+	rounds := (c.affinity == asReal || convert.IsQuotient(d)) && math.Abs(f) < 1<<53
 	switch {
 	case c.affinity == asText && (reduced.NumDigits() > textDigits || !exact), c.affinity < asNumber && d.Exponent == 0 && noInteger != nil:
 		return d.Text('f'), nil // as floats, different ids would be equal

@@ -13,6 +13,7 @@ import (
 	"github.com/gstorm/gstorm/connectors/catalog"
 	"github.com/gstorm/gstorm/connectors/expression"
 	"github.com/gstorm/gstorm/internal/value/keys"
+	"github.com/gstorm/gstorm/internal/value/typed"
 	"github.com/gstorm/gstorm/stream/late"
 	"github.com/gstorm/gstorm/stream/saved"
 )
@@ -67,12 +68,29 @@ func (b *bolt) Open(_ context.Context, task *gstorm.TaskContext) error {
 		b.out.Lost(fmt.Errorf("the key %s has %d partial matches, so a tuple starts no new one: shorten within, or narrow the first step", key, MostAttempts))
 	}
 	b.output = gstorm.Source{Fields: b.textsOf(b.names)}
+	b.useTypes(inputs)
 	b.fields = map[string]any{}
 	b.by, b.own = task.KeyFields(b.by)
 	b.layout += " by " + strings.Join(b.by, " ")
 	b.late.Open(task)
 	b.first = task.Index == 0
 	return nil
+}
+
+// useTypes has the expressions about earlier steps compute with the declared types of the inputs' fields.
+func (b *bolt) useTypes(inputs []gstorm.Fields) {
+	var ofInputs []gstorm.Types
+	for _, s := range b.sources {
+		ofInputs = append(ofInputs, s.Types)
+	}
+	all := typed.Common(ofInputs)
+	b.output.Types = b.stepTypes(inputs, all)
+	maps.Copy(all, b.output.Types)
+	for i, looksBack := range b.looksBack {
+		if looksBack {
+			b.when[i] = b.when[i].For(all)
+		}
+	}
 }
 
 // Execute implements gstorm.Bolt.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/expression"
+	"github.com/gstorm/gstorm/internal/value/typed"
 )
 
 // compiled has the expressions of a plan.
@@ -124,4 +125,17 @@ func (p *plan) members(text string, names []name, inputs []gstorm.Fields) error 
 		return fmt.Errorf("the expression %q: %s has no field %q (its fields: %s)", text, found[1], found[2], strings.Join(fields, ", "))
 	}
 	return nil
+}
+
+// stepTypes returns the types of the steps' names, given those of the inputs' fields; nil if there are none.
+func (p *plan) stepTypes(inputs []gstorm.Fields, fields gstorm.Types) gstorm.Types {
+	row := typed.Row(slices.Concat(inputs...), fields)
+	if row == "" {
+		return nil
+	}
+	steps := gstorm.Types{}
+	for _, name := range p.textsOf(p.names) {
+		steps[name] = row
+	}
+	return steps
 }

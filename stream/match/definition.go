@@ -119,12 +119,7 @@ func makeMatch(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) {
 	outline.Config = gstorm.Config{gstorm.ToldTime: true}
 	outline.Keeps = b.by
 	outline.Types = func(ofInputs []gstorm.Types) map[string]gstorm.Types {
-		row := typed.Row(slices.Concat(inputs...), typed.Common(ofInputs))
-		steps := gstorm.Types{}
-		for _, name := range b.textsOf(b.names) {
-			steps[name] = row
-		}
-		return map[string]gstorm.Types{gstorm.DefaultStream: expression.TypesOf(v.Named("fields"), steps)}
+		return map[string]gstorm.Types{gstorm.DefaultStream: b.sql.TypesOf(v.Named("fields"), b.stepTypes(inputs, typed.Common(ofInputs)))}
 	}
 	return catalog.Made{Outline: outline, NewBolt: func() gstorm.Bolt {
 		task := b

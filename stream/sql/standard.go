@@ -2,6 +2,8 @@ package sql
 
 import (
 	"errors"
+	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/gstorm/gstorm"
@@ -10,6 +12,7 @@ import (
 
 // settleScripts replaces the scripts of a topology by their components, in their order, and returns the errors and warnings.
 func settleScripts(t *gstorm.Topology, builtins gstorm.Builtins) (problems gstorm.Problems) {
+	var tables []string // of earlier scripts
 	for _, script := range t.Scripts {
 		env, known := job.InFile(t.File), outputs(t, builtins)
 		env.At, env.Functions, env.Stream = script.At, script.Functions, known.stream
@@ -21,6 +24,13 @@ func settleScripts(t *gstorm.Topology, builtins gstorm.Builtins) (problems gstor
 			problems = append(problems, mistakes...)
 			continue
 		}
+		for _, r := range compiled.Results {
+			if slices.Contains(tables, strings.ToLower(r.Component)) && !isSubscribed(t, r.Component) {
+				problems = append(problems, gstorm.Problem{Severity: gstorm.Warning, At: script.At, Message: fmt.Sprintf(
+					"INSERT INTO %s does not write the table %[1]s, because another call or entry of sql declares it: put both statements into one", r.Component)})
+			}
+		}
+		tables = append(tables, job.Tables(script.Text)...)
 		for _, c := range compiled.Components {
 			if own := t.FunctionBolt(c.ID); own != nil && c.Implementation.File == "" {
 				c.Implementation = own.Implementation
@@ -31,6 +41,12 @@ func settleScripts(t *gstorm.Topology, builtins gstorm.Builtins) (problems gstor
 	}
 	t.Scripts = nil
 	return problems
+}
+
+func isSubscribed(t *gstorm.Topology, id string) bool {
+	return slices.ContainsFunc(t.Components, func(c gstorm.Component) bool {
+		return slices.ContainsFunc(c.Inputs, func(in gstorm.Input) bool { return in.From == id })
+	})
 }
 
 // stream is job.Environment.Stream.

@@ -23,7 +23,9 @@ func typesOf(v catalog.Values, inputs []gstorm.Fields) func([]gstorm.Types) map[
 			results[tuplesField] = typed.Rows(inputs, common)
 		}
 		for _, f := range v.Named("fields") {
-			results[f.Name] = outputType(fmt.Sprint(f.Value), common)
+			if text := fmt.Sprint(f.Value); !expression.SQLOf(v).Rounds(f.Name, text) {
+				results[f.Name] = outputType(text, common)
+			}
 		}
 		return map[string]gstorm.Types{gstorm.DefaultStream: results, LateStream: common}
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/parquet-go/parquet-go"
 
+	"github.com/gstorm/gstorm/connectors/internal/convert"
 	"github.com/gstorm/gstorm/internal/sql/value"
 )
 
@@ -76,11 +77,11 @@ func (b *builder) required(t value.Type, lists int) (parquet.Node, shredder) {
 	case value.Struct:
 		return b.row(t, lists)
 	}
-	node, convert := scalar(t)
+	node, leafOf := scalar(t)
 	index := b.leaves
 	b.leaves++
 	return node, func(leaves [][]parquet.Value, v any, repetition, definition int) {
-		leaves[index] = append(leaves[index], convert(v).Level(repetition, definition, index))
+		leaves[index] = append(leaves[index], leafOf(v).Level(repetition, definition, index))
 	}
 }
 
@@ -177,6 +178,12 @@ func scalar(t value.Type) (parquet.Node, func(v any) parquet.Value) {
 			return parquet.Int64Value(int64(value.Cast(v, &t).(value.Timestamp) / micros))
 		}
 	case value.Any:
+		if t.Binary {
+			return parquet.Leaf(parquet.ByteArrayType), func(v any) parquet.Value {
+				data, _ := convert.Bytes(value.Bytes(v)) // that has checked it
+				return parquet.ByteArrayValue(data)
+			}
+		}
 		return parquet.Encoded(parquet.JSON(), &parquet.Plain), func(v any) parquet.Value { return text(value.JSON(v)) }
 	}
 	value.Fail("the type %s is not supported in Parquet: use STRING", t)

@@ -85,7 +85,7 @@ func (t *Table) shred(tuple *gstorm.Tuple) error {
 	err = value.Catch(func() {
 		for i, given := range values {
 			c = &t.layout.columns[i]
-			v := value.Import(given)
+			v := value.ImportAs(given, &c.Type)
 			if t.row = append(t.row, v); v == nil && c.NotNull {
 				value.Fail("it is null, and was declared NOT NULL")
 			} else if c.shred != nil {

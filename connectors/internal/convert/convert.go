@@ -72,3 +72,12 @@ func Decimal(v any) (d *value.Decimal, ok bool) {
 	d, _, err := new(value.Decimal).SetString(text)
 	return d, err == nil && max(d.Exponent, -d.Exponent) <= mostExponent
 }
+
+// quotientScale is that to which SQL rounds a quotient, such as an average.
+const quotientScale = 16
+
+// IsQuotient reports whether a decimal looks like a rounded quotient. That is not exact anyway, so a target without decimals may get a float.
+func IsQuotient(d *value.Decimal) bool {
+	reduced, _ := new(value.Decimal).Reduce(d)
+	return d.Exponent == -quotientScale && reduced.Exponent == d.Exponent
+}

@@ -1,7 +1,6 @@
 package task
 
 import (
-	"regexp"
 	"slices"
 
 	"github.com/gstorm/gstorm"
@@ -163,9 +162,6 @@ func withoutTags(c *plan.Component, observe func(*gstorm.Tuple)) func(*gstorm.Tu
 		return observe
 	}
 	return func(t *gstorm.Tuple) {
-		observe(&gstorm.Tuple{Source: t.Source, JSON: decimalTag.ReplaceAll(t.JSON, []byte("$1"))})
+		observe(&gstorm.Tuple{Source: t.Source, JSON: typed.UntagJSON(t.JSON)})
 	}
 }
-
-// decimalTag matches a tag in JSON. In a string its quotes would be escaped.
-var decimalTag = regexp.MustCompile(`\{"__decimal": ?("[^"]*")\}`)

@@ -1,6 +1,8 @@
 package plan
 
 import (
+	"cmp"
+	"maps"
 	"slices"
 
 	"github.com/gstorm/gstorm"
@@ -12,8 +14,10 @@ import (
 // TypedInput is a stream of which a bolt gets some fields converted.
 type TypedInput struct {
 	From, Stream string
-	Types        gstorm.Types  // not empty
-	Keys         gstorm.Fields // the fields that the bolt uses as keys
+	Types        gstorm.Types // not empty
+	// Builtin is as in typed.Form. A bolt that reads the state of another has the keys of that one.
+	Builtin bool
+	Keys    gstorm.Fields // the fields that the bolt uses as keys
 	// TimeField is the TIMESTAMP field from which a spout reads its event time with a format or a zone, which is TimeFormat; "": there is none.
 	TimeField  string
 	TimeFormat *eventtime.Format
@@ -30,11 +34,33 @@ func (p *Plan) findTypedInputs() {
 				continue
 			}
 			keys := slices.Concat(c.Keys, routeByRow(c, in, stream.Fields).Fields, names(c.Implementation.Options["upsert"]))
+			types, keys = withOldKey(c, stream.Fields, types, keys)
 			input := TypedInput{From: in.From, Stream: in.StreamID(), Types: types, Keys: keys}
+			input.Builtin = cmp.Or(p.Component(c.ReadsStateOf()), c).Implementation.Type == gstorm.BuiltinImplementation
 			input.TimeField, input.TimeFormat = p.timeFormat(p.Component(in.From), types, map[string]bool{})
 			c.Typed = append(c.Typed, input)
 		}
 	}
+}
+
+// withOldKey adds the field old to the types and keys of a sink that applies changes. The sink finds a row by the key in that field, which
+// therefore needs the form in which the row was written.
+func withOldKey(c *Component, fields gstorm.Fields, types gstorm.Types, keys gstorm.Fields) (gstorm.Types, gstorm.Fields) {
+	const old = "old"
+	key := gstorm.Fields(names(c.Implementation.Options["upsert"]))
+	if c.Implementation.Options["changes"] != true || !fields.Contains(old) || types[old] != "" {
+		return types, keys
+	}
+	if key == nil { // the target's tables have the keys
+		key = fields
+	} else {
+		keys = append(keys, old)
+	}
+	types = maps.Clone(types)
+	if row := typed.Row(key, types); row != "" {
+		types[old] = row
+	}
+	return types, keys
 }
 
 // timeFormat returns the TimeField and TimeFormat of a TypedInput that comes from a component: those of the first spout upstream that has some.
@@ -73,7 +99,7 @@ func (c *Component) Converter(source *gstorm.Source) *typed.Converter {
 	if in == nil {
 		return nil
 	}
-	converter := typed.NewConverter(source.Fields, in.Types, in.Keys, c.Implementation.Type == gstorm.BuiltinImplementation)
+	converter := typed.NewConverter(source.Fields, in.Types, in.Keys, in.Builtin)
 	if converter != nil && in.TimeFormat != nil {
 		converter.ReadTimesBy(in.TimeField, in.TimeFormat)
 	}

@@ -28,13 +28,46 @@ func (s *settling) shareKeyTypes(c *gstorm.Component, keeps gstorm.Fields) {
 		if common[key] == "" {
 			continue
 		}
-		if slices.ContainsFunc(declared, func(types gstorm.Types) bool { return types[key] != common[key] }) {
-			c.Reads = merged(c.Reads, gstorm.Types{key: common[key]})
+		if slices.ContainsFunc(declared, func(types gstorm.Types) bool { return types[key] == "" }) {
+			c.Reads = merged(c.Reads, gstorm.Types{key: unrounded(common, key)})
 		}
 		if keeps.Contains(key) {
 			c.Keys = append(c.Keys, key)
 		}
 	}
+}
+
+// unrounded returns the type of a key for its other side, whose values must not be rounded until they match.
+func unrounded(types gstorm.Types, key string) string {
+	return typed.Text(typed.Of(types, key).Loose())
+}
+
+// shareStateTypes gives a bolt that reads the state of another component the types of that one's keys, or the other way round, and the type of
+// the value if a step of a flow has declared it.
+func (s *settling) shareStateTypes(c *gstorm.Component) {
+	of := s.byID[c.ReadsStateOf()]
+	if of == nil {
+		return
+	}
+	s.settle(of)
+	own, theirs := c.GroupedBy(), of.GroupedBy()
+	for i := range min(len(own), len(theirs)) {
+		asked, stored := s.declaredInputs(c), s.declaredInputs(of)
+		if asked[own[i]] == "" && stored[theirs[i]] != "" {
+			c.Reads = merged(c.Reads, gstorm.Types{own[i]: unrounded(stored, theirs[i])})
+		} else if asked[own[i]] != "" && stored[theirs[i]] == "" {
+			of.Reads = merged(of.Reads, gstorm.Types{theirs[i]: unrounded(asked, own[i])})
+		}
+	}
+	result := c.Outputs[gstorm.DefaultStream].Fields
+	if len(of.Fused) > 0 && of.Fused[0].Op == "persistent_aggregate" && len(result) > 0 {
+		derive(c, gstorm.DefaultStream, gstorm.Types{result[len(result)-1]: of.Fused[0].Types[of.Fused[0].Fields[0]]}, nil)
+	}
+}
+
+func (s *settling) declaredInputs(c *gstorm.Component) gstorm.Types {
+	declared, _ := s.inputTypes(c)
+	return typed.Common(declared)
 }
 
 // checkKey reports two inputs in which a key has types whose values are never equal. It is a warning unless both are declared, so that

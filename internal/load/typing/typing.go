@@ -66,6 +66,7 @@ func (s *settling) settle(c *gstorm.Component) {
 	outline := s.outline(c)
 	s.hoistReads(c)
 	s.shareKeyTypes(c, outline.Keeps)
+	s.shareStateTypes(c)
 	declared, known := s.inputTypes(c)
 	switch {
 	case len(c.Fused) > 0:

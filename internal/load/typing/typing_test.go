@@ -151,3 +151,13 @@ func TestKeyWithATypeOnOneSideIsConvertedOnBoth(t *testing.T) {
 		t.Errorf("it reads %v and has the keys %v: %v", join.Reads, join.Keys, problems)
 	}
 }
+
+func TestKeyOfAStateQueryHasTheTypeOfTheStoredKey(t *testing.T) {
+	topology, problems := settle(func(b *gstorm.Builder) {
+		counts := orders(b).GroupBy("amount").Count("n").Name("counts")
+		file(b, "questions", nil, "price").Flow().GroupBy("price").StateQuery(counts, "n").Name("last")
+	})
+	if got := topology.Component("last").Reads["price"]; len(problems) > 0 || got != "DECIMAL" {
+		t.Errorf("the key is read as %q, want a DECIMAL that is not rounded: %v", got, problems)
+	}
+}

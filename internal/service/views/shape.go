@@ -15,6 +15,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/load/plan"
 	"github.com/gstorm/gstorm/internal/value/collection"
+	"github.com/gstorm/gstorm/internal/value/typed"
 	"github.com/gstorm/gstorm/state"
 )
 
@@ -72,6 +73,11 @@ func NewShape(c *plan.Component, outline gstorm.Builtins, builtin Builtin) (*Sha
 	}
 	s := &Shape{outputs: c.Outputs[gstorm.DefaultStream].Fields, newBolt: newBolt}
 	s.task = gstorm.TaskContext{Component: c.ID, Tasks: 1, GroupedBy: c.GroupedBy(), Config: c.Config, Logger: slog.New(slog.DiscardHandler)}
+	if c.Implementation.Name == "window" { // its results depend on the types, and it needs no more of its inputs
+		for _, in := range c.Typed {
+			s.task.Sources = append(s.task.Sources, gstorm.Source{Component: in.From, Stream: in.Stream, Types: in.Types})
+		}
+	}
 	s.Fields, _ = s.task.KeyFields(about.Keeps)
 	return s, nil
 }
@@ -136,7 +142,8 @@ func (s *Shape) row(from *snapshot, key string) (json.RawMessage, error) {
 	if s.states == nil {
 		return s.shown(from, found)
 	}
-	return s.declared(key, found)
+	row, err := s.declared(key, found)
+	return typed.UntagJSON(row), err
 }
 
 func (s *Shape) declared(key string, found []item) (json.RawMessage, error) {

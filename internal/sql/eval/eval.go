@@ -148,13 +148,7 @@ func castTo(kind value.Kind) func(any) any {
 	return func(v any) any { return value.Cast(v, &to) }
 }
 
-// toTime converts the argument of a function of times. An undeclared number such as 20260302 is a date, and not seconds in 1970.
-func toTime(v any) any {
-	if n, isInteger := v.(int64); isInteger && n >= 19000101 && n <= 99991231 {
-		v = value.String(n)
-	}
-	return value.ToTimestamp(v)
-}
+func toTime(v any) any { return value.ToTimestamp(value.DateOrEpoch(v)) }
 
 var (
 	numbers = []value.Kind{value.Integer, value.Exact, value.Double, value.Text}

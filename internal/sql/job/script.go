@@ -52,6 +52,17 @@ func Declarations(text string) (declarations []string) {
 	return declarations
 }
 
+// Tables returns the names of the tables that a valid script declares, in lower case.
+func Tables(text string) (names []string) {
+	statements, _ := syntax.Parse(text) // it has none otherwise
+	for _, s := range statements {
+		if s.Table != nil {
+			names = append(names, strings.ToLower(s.Table.Name.Text))
+		}
+	}
+	return names
+}
+
 // declare adds CREATE or SET. traits are those of a table.
 func (s *script) declare(statement *syntax.Statement, traits planner.Table) {
 	text := s.plain(statement.At, statement.End)

@@ -10,13 +10,13 @@ import (
 	"github.com/gstorm/gstorm/internal/value/typed"
 )
 
-// columnType returns the type of the column for a field of a stream. SQL passes bytes on as they are. It does the same with a row, which may
+// columnType returns the type of the column for a field of a stream. SQL passes a row on as it is, because it may
 // be a list, and may have more members than its type names.
 func columnType(field value.Type) value.Type {
 	if field.Kind == value.Array || field.Kind == value.Map {
 		field.Element = new(columnType(field.Inner()))
 	}
-	if field.Binary || field.Kind == value.Struct {
+	if field.Kind == value.Struct {
 		return value.Type{}
 	}
 	return field

@@ -215,7 +215,7 @@ func converter(index int, c syntax.Column, changes bool) eval.Func {
 	return func(tuple value.Row) (v any) {
 		err := value.Catch(func() {
 			// CSV has no other way to write a null.
-			if v = value.Import(tuple[index]); v == "" && c.Type.Kind != value.Text && c.Type.Kind != value.Any {
+			if v = value.ImportAs(tuple[index], &c.Type); v == "" && c.Type.Kind != value.Text && c.Type.Kind != value.Any {
 				v = nil
 			}
 			whole := v

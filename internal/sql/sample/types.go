@@ -4,6 +4,7 @@ import (
 	"regexp"
 	"slices"
 	"time"
+	"unicode/utf8"
 
 	"github.com/gstorm/gstorm/internal/sql/value"
 )
@@ -36,6 +37,8 @@ func (f *File) Describe(values map[string][]any) {
 			}
 		}
 		switch {
+		case slices.ContainsFunc(all, isBinary):
+			f.Types[field] = value.Type{Binary: true}.String()
 		case hasTimes(texts):
 			f.Types[field] = timestampType
 		case slices.Contains(all, any("")) && len(texts) > 0 && !slices.ContainsFunc(texts, func(text string) bool { return !isDate(text) }):
@@ -65,4 +68,10 @@ func hasDates(texts []string) bool {
 func isDate(text string) bool {
 	_, err := time.Parse(time.DateOnly, text)
 	return err == nil
+}
+
+// isBinary reports whether a value is bytes that are no text. Older programs write strings to Parquet as bytes too.
+func isBinary(v any) bool {
+	data, is := v.([]byte)
+	return is && (!utf8.Valid(data) || slices.Contains(data, 0))
 }

@@ -19,7 +19,6 @@ type parser struct {
 	tokens []Token
 	at     int
 	depth  int
-	fields bool // it reads the type of a field, which can be BYTES
 }
 
 func (p *parser) ahead(n int) Token { return p.tokens[min(p.at+n, len(p.tokens)-1)] }

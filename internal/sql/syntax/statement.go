@@ -229,7 +229,7 @@ func (p *parser) optionValue() any {
 }
 
 var typeNames = map[string]value.Type{
-	"ANY": {}, "VARIANT": {}, "JSON": {}, "JSONB": {}, "BOOLEAN": {Kind: value.Boolean}, "BOOL": {Kind: value.Boolean},
+	"BYTES": {Binary: true}, "BYTEA": {Binary: true}, "ANY": {}, "VARIANT": {}, "JSON": {}, "JSONB": {}, "BOOLEAN": {Kind: value.Boolean}, "BOOL": {Kind: value.Boolean},
 	"TINYINT": {Kind: value.Integer, Precision: 8}, "SMALLINT": {Kind: value.Integer, Precision: 16}, "INT": {Kind: value.Integer, Precision: 32},
 	"INTEGER": {Kind: value.Integer, Precision: 32}, "BIGINT": {Kind: value.Integer},
 	"DECIMAL": {Kind: value.Exact}, "DEC": {Kind: value.Exact}, "NUMERIC": {Kind: value.Exact},
@@ -240,10 +240,10 @@ var typeNames = map[string]value.Type{
 	"ARRAY": {Kind: value.Array}, "MAP": {Kind: value.Map}, "ROW": {Kind: value.Struct}, "STRUCT": {Kind: value.Struct},
 }
 
-// ParseType reads the type of a stream's field: one of SQL, or BYTES. The error is an *Error.
+// ParseType reads a type. The error is an *Error.
 func ParseType(text string) (t value.Type, err error) {
 	err = Catch(func() {
-		p := &parser{tokens: Scan(text), fields: true}
+		p := &parser{tokens: Scan(text)}
 		parsed := p.dataType()
 		if p.peek().Kind != End {
 			Fail(p.peek().At, "%s follows the type", p.peek().Text)
@@ -259,8 +259,6 @@ func (p *parser) dataType() value.Type {
 	name := p.name("a type")
 	t, known := typeNames[strings.ToUpper(name.Text)]
 	switch {
-	case p.fields && strings.EqualFold(name.Text, "BYTES"):
-		t.Binary = true
 	case !known:
 		Fail(name.At, "the type %s is not supported%s", name.Text,
 			Meant(name.Text, strings.Fields("BOOLEAN INT BIGINT DECIMAL DOUBLE STRING VARCHAR DATE TIME TIMESTAMP INTERVAL ARRAY MAP ROW ANY")))

@@ -37,6 +37,9 @@ func Cast(v any, to *Type) any {
 	}
 	switch to.Kind {
 	case Any, Null:
+		if to.Binary {
+			return Bytes(v)
+		}
 		return v
 	case Boolean:
 		return toBoolean(v)
@@ -169,6 +172,11 @@ func ToTimestamp(v any) Timestamp {
 		if t, ok := parseISO(v); ok {
 			return Of(t)
 		}
+		if rest, is := strings.CutPrefix(v, "10000-01-01"); is { // the end of 9999, in a zone east of UTC
+			if t, ok := parseISO("9999-12-31" + rest); ok {
+				return Of(t.AddDate(0, 0, 1))
+			}
+		}
 		spelled = v
 	default:
 		mismatch(v, TimestampKind)
@@ -184,6 +192,14 @@ func ToTimestamp(v any) Timestamp {
 	}
 	t := At(min(max(millis, -1<<52), 1<<52) * Millisecond)
 	return t + belowMillisecond(fmt.Sprint(spelled), t)
+}
+
+// DateOrEpoch returns a number such as 20260302 as a string, which is that date and not seconds in 1970. Other values stay as they are.
+func DateOrEpoch(v any) any {
+	if n, isInteger := v.(int64); isInteger && n >= 19000101 && n <= 99991231 {
+		return String(n)
+	}
+	return v
 }
 
 // compactTime is the layout of a date and a time without separators.

@@ -49,7 +49,7 @@ type Type struct {
 	Scale     int     // of an Exact with a Precision
 	Element   *Type   // of an Array, and the values of a Map; nil: Any
 	Fields    []Field // of a Struct
-	Binary    bool    // of Any: the values are bytes. Only the fields of streams have this type
+	Binary    bool    // of Any: the values are bytes. See Bytes
 }
 
 // Field is a member of a Struct.

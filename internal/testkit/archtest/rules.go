@@ -237,7 +237,7 @@ var rules = []rule{
 		"pure logic: it gets stored values and a plan, and returns what becomes of the values"},
 	{"internal/load/autoscale", "... external !internal/load/plan !internal/observe/stats !.",
 		"pure logic: it gets a plan and counts, and returns numbers of tasks"},
-	{"internal/service/views", "... external !internal/sys/httppath !internal/load/secrets !internal/spill !internal/value/collection !internal/service/functions !internal/load/plan !state !github.com/google/btree !.",
+	{"internal/service/views", "... external !internal/sys/httppath !internal/load/secrets !internal/spill !internal/value/collection !internal/value/typed !internal/service/functions !internal/load/plan !state !github.com/google/btree !.",
 		"it reads what is stored; who stores it doesn't matter"},
 	{"internal/service/bucket", "... external !internal/sys/backoff !internal/sys/s3client !state !state/disk !github.com/minio/... !golang.org/x/sync/...",
 		"it mirrors a directory; what runs on it doesn't matter"},

@@ -1,8 +1,6 @@
 package typed
 
 import (
-	"encoding/base64"
-	"encoding/hex"
 	"encoding/json"
 	"math"
 	"strings"
@@ -12,14 +10,11 @@ import (
 	"github.com/gstorm/gstorm/internal/value/packed"
 )
 
-// bytesKey is the only key of the object that stands for bytes.
-const bytesKey = "__b64"
-
 // Form says for whom a value is converted. The zero value is for the user's code.
 type Form struct {
 	// Builtin makes decimals numbers. The user's code gets strings, because most parsers of JSON would round numbers.
 	Builtin bool
-	// Key gives equal values the same spelling: times are in UTC, and decimals have no more digits than their type demands.
+	// Key gives equal values the same spelling: times are in UTC, and decimals have no trailing zeros.
 	Key bool
 }
 
@@ -52,7 +47,7 @@ func (f Form) convert(v any, to *value.Type) any {
 	case v == nil:
 		return nil
 	case to.Binary:
-		return toBytes(v)
+		return value.Bytes(v)
 	case v == "" && to.Kind != value.Text:
 		return nil
 	}
@@ -116,9 +111,12 @@ func toInteger(v any, to *value.Type) any {
 	return n
 }
 
+// trims reports whether decimals lose their trailing zeros. As numbers, those of one scale are equal keys anyway.
+func (f Form) trims(to *value.Type) bool { return f.Key && (to.Precision == 0 || !f.Builtin) }
+
 func (f Form) toDecimal(v any, to *value.Type) any {
 	text := value.String(value.Cast(digitsOf(v, to), to))
-	if f.Key && to.Precision == 0 && strings.Contains(text, ".") {
+	if f.trims(to) && strings.Contains(text, ".") {
 		text = strings.TrimSuffix(strings.TrimRight(text, "0"), ".")
 	}
 	if f.Builtin {
@@ -174,7 +172,7 @@ func (f Form) toTimestamp(v any, to *value.Type) any {
 	if seconds, fraction, zone, ok := quickTimestamp(text, to, f); ok {
 		return seconds + fraction + zone
 	}
-	t := value.Cast(value.Import(v), to).(value.Timestamp)
+	t := value.Cast(value.DateOrEpoch(value.Import(v)), to).(value.Timestamp)
 	local := localTime(t, v)
 	if f.Key || local.Year() < 1 || local.Year() > 9999 {
 		local = local.UTC()
@@ -193,33 +191,6 @@ func toDate(v any, to *value.Type) any {
 		value.Fail("%s has a time of day, which a DATE would lose", value.Show(given))
 	}
 	return local.Format(time.DateOnly)
-}
-
-// toBytes takes bytes, their object, its JSON text as in a cell of CSV, base64, and the hexadecimal digits after \x that databases send.
-func toBytes(v any) any {
-	text, _ := v.(string)
-	if digits, isHex := strings.CutPrefix(text, `\x`); isHex {
-		if decoded, err := hex.DecodeString(digits); err == nil {
-			v = decoded
-		}
-	} else if strings.HasPrefix(text, `{"`+bytesKey) {
-		if parsed, ok := value.ParseJSON(text); ok {
-			v = parsed
-		}
-	}
-	if object, is := v.(map[string]any); is && len(object) == 1 && object[bytesKey] != nil {
-		v = object[bytesKey]
-	}
-	switch given := v.(type) {
-	case []byte:
-		return map[string]any{bytesKey: base64.StdEncoding.EncodeToString(given)}
-	case string:
-		if _, err := base64.StdEncoding.DecodeString(given); err == nil {
-			return map[string]any{bytesKey: given}
-		}
-	}
-	value.Fail("%s is neither bytes nor a string in base64", value.Show(value.Import(v)))
-	return nil
 }
 
 // toComposite converts the members of a list or an object. A row is an object, or a list in the order of its fields; members that its type

@@ -35,10 +35,12 @@ func isCanonicalDecimal(text string, to *value.Type, form Form) bool {
 		return false
 	case whole == "0" && len(unsigned) < len(text): // it may be zero
 		return false
-	case to.Precision > 0:
-		return len(fraction) == to.Scale && len(whole) <= to.Precision-to.Scale
+	case to.Precision > 0 && (len(fraction) > to.Scale || len(whole) > to.Precision-to.Scale):
+		return false
+	case form.trims(to):
+		return !strings.HasSuffix(fraction, "0")
 	}
-	return !form.Key || !strings.HasSuffix(fraction, "0")
+	return to.Precision == 0 || len(fraction) == to.Scale
 }
 
 func isDigits(text string) bool {

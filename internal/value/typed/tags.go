@@ -1,7 +1,9 @@
 package typed
 
 import (
+	"bytes"
 	"encoding/json"
+	"regexp"
 	"strings"
 )
 
@@ -40,4 +42,15 @@ func untagged(tag string, content any) (_ any, ok bool) {
 		return json.Number(text), isDigits(strings.TrimPrefix(text, "-"))
 	}
 	return nil, false
+}
+
+// tagInJSON matches a tag and its content, without the zone of a timestamp. In a string its quotes would be escaped.
+var tagInJSON = regexp.MustCompile(`\{"__(?:(?:decimal|timestamp|date|time|interval)": ?("[^"[]*)(?:\[[^"]*)?(")|bigint": ?"(-?\d+)")\}`)
+
+// UntagJSON is Untag for JSON text. It keeps all else as it is.
+func UntagJSON(text []byte) []byte {
+	if !bytes.Contains(text, []byte(`{"__`)) {
+		return text
+	}
+	return tagInJSON.ReplaceAll(text, []byte("$1$2$3"))
 }

@@ -115,7 +115,11 @@ func TestDecimals(t *testing.T) {
 			t.Fatalf("the keys %s and %s differ", got, other)
 		}
 		rounded := want.FloatString(2) // half away from zero
-		if got, err := convert(t, "DECIMAL(40, 2)", text, form); err != nil || strings.Trim(got, `"`) != strings.Replace(rounded, "-0.00", "0.00", 1) {
+		rounded = strings.Replace(rounded, "-0.00", "0.00", 1)
+		if form.Key && !form.Builtin {
+			rounded = strings.TrimSuffix(strings.TrimRight(rounded, "0"), ".")
+		}
+		if got, err := convert(t, "DECIMAL(40, 2)", text, form); err != nil || strings.Trim(got, `"`) != rounded {
 			t.Fatalf("%s is rounded to %s, %v; want %s", text, got, err, rounded)
 		}
 	})
@@ -146,5 +150,8 @@ func TestUntag(t *testing.T) {
 	want := map[string]any{"sum": "9.50", "list": []any{"2026-01-01T09:00:00+01:00", json.Number("5")}, "own": map[string]any{"__date": "x", "n": nil}}
 	if diff := cmp.Diff(want, typed.Untag(stored)); diff != "" {
 		t.Error(diff)
+	}
+	if got := string(typed.UntagJSON([]byte(text))); got != `{"sum":"9.50","list":["2026-01-01T09:00:00+01:00",5],"own":{"__date":"x","n":null}}` {
+		t.Error(got)
 	}
 }

@@ -70,7 +70,7 @@ class Restart(Topology):
 
 if len(sys.argv) > 1:
     source, origin, out, postgres, mariadb = sys.argv[1:]
-    columns = ", ".join(f"{name} {'ANY' if text == 'BYTES' else text}" for name, text in TYPES.items())
+    columns = ", ".join(f"{name} {text}" for name, text in TYPES.items())
 
     class Matrix(Topology):
         values = source_of(source, origin)

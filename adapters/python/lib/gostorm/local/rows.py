@@ -57,7 +57,7 @@ class Rows:
         return self._rows(self._data if isinstance(self._data, Iterable) else self._data())
 
     def column_types(self) -> dict[str, str]:
-        """Returns the types of the fields whose values are all decimals, or all times of one kind, or missing. It finds none in
+        """Returns the types of the fields whose values are all decimals or integers, or all times of one kind, or missing. It finds none in
         data that can't be read twice."""
         found: dict[int, str] = {}
         open = dict(enumerate(self.fields))  # the fields that may still have a type
@@ -69,6 +69,8 @@ class Rows:
                     if type(value) not in classes:
                         classes[type(value)] = "" if type(value).__name__ in MISSING else type_of_value(value)
                     kind = classes[type(value)]
+                    if type(value) is int and found.get(place, "DECIMAL") == "DECIMAL":  # such as the 0 of fillna
+                        continue
                     if kind == ANY or kind and found.setdefault(place, kind) != kind:
                         del open[place]
                 if not open:
