@@ -21,15 +21,11 @@ type Form struct {
 // Convert returns a value of a tuple in the canonical form of a type. Unlike a CAST it loses nothing but the digits beyond a scale: 1.5 is no
 // integer, and a time of day is no date. An empty string is null, except as a STRING or as BYTES. The error names the value.
 func Convert(v any, to *value.Type, form Form) (converted any, err error) {
-	switch given := v.(type) {
-	case string:
-		if isCanonicalString(given, to, form) {
-			return v, nil
-		}
-	case json.Number:
-		if isCanonicalNumber(string(given), to, form) {
-			return v, nil
-		}
+	if isCanonicalValue(v, to, form) {
+		return v, nil
+	}
+	if decimal, ok := quickDecimal(v, to, form); ok {
+		return decimal, nil
 	}
 	err = value.Catch(func() { converted = form.convert(v, to) })
 	return converted, err

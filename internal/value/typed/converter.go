@@ -64,18 +64,33 @@ func (c *Converter) Tuple(t *gstorm.Tuple) error {
 	if err != nil {
 		return err
 	}
-	values = slices.Clone(values)
-	if err := c.Values(values); err != nil {
-		return err
+	if first := c.firstToConvert(values); first < len(c.fields) {
+		values = slices.Clone(values)
+		if err := convertAll(c.fields[first:], values); err != nil {
+			return err
+		}
 	}
 	t.Values, t.Packed = values, nil
 	return nil
 }
 
-// Values converts the values of a tuple in place.
-func (c *Converter) Values(values []any) error {
+// firstToConvert returns the index of the first typed field that may need a change, or the number of typed fields.
+func (c *Converter) firstToConvert(values []any) int {
 	for i := range c.fields {
 		f := &c.fields[i]
+		if f.at < len(values) && (f.time != nil || !isCanonicalValue(values[f.at], &f.to, f.form)) {
+			return i
+		}
+	}
+	return len(c.fields)
+}
+
+// Values converts the values of a tuple in place.
+func (c *Converter) Values(values []any) error { return convertAll(c.fields, values) }
+
+func convertAll(fields []field, values []any) error {
+	for i := range fields {
+		f := &fields[i]
 		if f.at >= len(values) {
 			break
 		}

@@ -2,6 +2,7 @@ package typed
 
 import (
 	"cmp"
+	"encoding/json"
 	"strconv"
 	"strings"
 	"time"
@@ -12,7 +13,36 @@ import (
 
 // Most values are canonical already, or nearly. These functions find that out without parsing a decimal or formatting a time.
 
-// isCanonicalString reports whether Convert would return a string as it is. It may say no to one that is.
+// isCanonicalValue reports whether Convert would return a value as it is. It may say no to one that is.
+func isCanonicalValue(v any, to *value.Type, form Form) bool {
+	switch v := v.(type) {
+	case nil:
+		return true
+	case string:
+		return isCanonicalString(v, to, form)
+	case json.Number:
+		return isCanonicalNumber(string(v), to, form)
+	case int64:
+		return to.Kind == value.Integer && cmp.Or(to.Precision, 64) == 64
+	}
+	return false
+}
+
+// quickDecimal converts a decimal that has the right digits, but is a string instead of a number or the reverse.
+func quickDecimal(v any, to *value.Type, form Form) (converted any, ok bool) {
+	if to.Kind != value.Exact {
+		return nil, false
+	}
+	if text, is := v.(string); is && form.Builtin && isCanonicalDecimal(text, to, form) {
+		return json.Number(text), true
+	}
+	if number, is := v.(json.Number); is && !form.Builtin && isCanonicalDecimal(string(number), to, form) {
+		return string(number), true
+	}
+	return nil, false
+}
+
+// isCanonicalString is isCanonicalValue for a string.
 func isCanonicalString(text string, to *value.Type, form Form) bool {
 	switch to.Kind {
 	case value.Text:
@@ -52,7 +82,7 @@ func isDigits(text string) bool {
 	return text != ""
 }
 
-// isCanonicalNumber is isCanonicalString for the text of a number in JSON.
+// isCanonicalNumber is isCanonicalValue for the text of a number in JSON.
 func isCanonicalNumber(text string, to *value.Type, form Form) bool {
 	switch to.Kind {
 	case value.Integer:

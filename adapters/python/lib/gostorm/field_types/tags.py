@@ -38,7 +38,7 @@ def tagged(value: Any) -> Any:
 
 
 def tagged_decimals(value: Any) -> Any:
-    """Returns a value in which only the decimals are tags. Times stay strings between named steps, because programs parse them."""
+    """Returns a value in which only the decimals are tags. Times stay strings between named steps: programs parse them."""
     if isinstance(value, (list, tuple)):
         return [tagged_decimals(inner) for inner in value]
     if isinstance(value, dict):
