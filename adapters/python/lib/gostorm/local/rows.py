@@ -57,8 +57,8 @@ class Rows:
         return self._rows(self._data if isinstance(self._data, Iterable) else self._data())
 
     def column_types(self) -> dict[str, str]:
-        """Returns the types of the fields whose values are all decimals or integers, or all times of one kind, or missing. It finds none in
-        data that can't be read twice."""
+        """Returns the types of the fields whose values are all decimals or integers, or all times of one kind, or missing. It
+        finds none in data that can't be read twice."""
         found: dict[int, str] = {}
         open = dict(enumerate(self.fields))  # the fields that may still have a type
         classes: dict[type, str] = {type(None): ""}
