@@ -100,6 +100,7 @@ func compile(text string, inputs []gstorm.Fields, options ...expr.Option) (*Expr
 		}
 	}
 	options = append(options, expr.Env(fields))
+	options = append(options, roundsToDecimals{}.options()...)
 	if !known {
 		options = append(options, expr.AllowUndefinedVariables())
 		if tree, err := parser.Parse(text); err == nil {

@@ -182,6 +182,27 @@ var exactFunctions = map[string]func(numbers []any) any{
 	"mean":  func(n []any) any { return value.Compute('/', sumOf(n), int64(len(n))) },
 	"min":   func(n []any) any { return slices.MinFunc(n, value.Compare) },
 	"max":   func(n []any) any { return slices.MaxFunc(n, value.Compare) },
+	"median": func(n []any) any {
+		slices.SortFunc(n, value.Compare)
+		if len(n)%2 == 1 {
+			return n[len(n)/2]
+		}
+		return value.Compute('/', sumOf(n[len(n)/2-1:len(n)/2+1]), int64(2))
+	},
+}
+
+// roundTo rounds a number to some decimals, half away from zero. A float is rounded by its shortest digits, and stays a float.
+func roundTo(number, decimals any) any {
+	n, isNumber := exactOf(number)
+	scale, isWhole := wholeOf(Plain(decimals))
+	if !isNumber || !isWhole {
+		value.Fail("round needs a number and a whole number of decimals, not %v and %v", number, decimals)
+	}
+	rounded := numberOf(value.Round(value.ToDecimal(n), int64(scale), "half_up"))
+	if isNative(number) {
+		return Plain(rounded)
+	}
+	return rounded
 }
 
 func sumOf(numbers []any) any {
@@ -202,7 +223,7 @@ func wholeIfSmall(d *value.Decimal) any {
 // callExact calls one of exactFunctions, or the library's own function if that gets the arguments right.
 func callExact(name string, arguments []any) (any, error) {
 	operands := arguments
-	if list, isList := arguments[0].([]any); isList && len(arguments) == 1 && slices.Contains([]string{"sum", "mean", "min", "max"}, name) {
+	if list, isList := arguments[0].([]any); isList && len(arguments) == 1 && slices.Contains([]string{"sum", "mean", "median", "min", "max"}, name) {
 		operands = list
 	}
 	var numbers []any

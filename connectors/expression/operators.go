@@ -30,6 +30,20 @@ func (o exactOperators) options() []expr.Option {
 	}
 }
 
+// roundsToDecimals gives the function round a second argument, the number of decimals.
+type roundsToDecimals struct{}
+
+func (r roundsToDecimals) options() []expr.Option {
+	return []expr.Option{expr.Patch(r), expr.Function(" round", func(a ...any) (any, error) { return roundTo(a[0], a[1]), nil })}
+}
+
+// Visit implements ast.Visitor.
+func (roundsToDecimals) Visit(node *ast.Node) {
+	if n, is := (*node).(*ast.BuiltinNode); is && n.Name == "round" && len(n.Arguments) == 2 {
+		ast.Patch(node, callOf(" round", n.Arguments...))
+	}
+}
+
 // Visit implements ast.Visitor.
 func (o exactOperators) Visit(node *ast.Node) {
 	switch n := (*node).(type) {
@@ -54,7 +68,7 @@ func (o exactOperators) Visit(node *ast.Node) {
 				n.Arguments[i] = o.exact(argument)
 			}
 			ast.Patch(node, callOf(" call", append([]ast.Node{&ast.StringNode{Value: n.Name}}, n.Arguments...)...))
-		} else if n.Name == "float" || n.Name == "median" {
+		} else if n.Name == "float" {
 			n.Arguments[0] = callOf(" float", n.Arguments[0])
 		} else if n.Name == "sort" && o.kindOf(n) == value.Array {
 			key := &ast.PredicateNode{Node: callOf(" order", &ast.PointerNode{})}

@@ -79,7 +79,7 @@ func typeOf(node ast.Node, fields gstorm.Types) value.Type {
 		case name == nil:
 		case name.Value == " calculate":
 			return decimalIfAny(fields, n.Arguments[1:]...)
-		case name.Value == " exact", name.Value == " power":
+		case name.Value == " exact", name.Value == " power", name.Value == " round":
 			return decimalIfAny(fields, n.Arguments[0])
 		case name.Value == " call":
 			return resultOf(n.Arguments[0].(*ast.StringNode).Value, n.Arguments[1:], fields)
@@ -126,6 +126,9 @@ func resultOf(name string, arguments []ast.Node, fields gstorm.Types) value.Type
 	case exactFunctions[name] != nil && len(arguments) == 1 && typeOf(arguments[0], fields).Inner().Kind == value.Exact:
 		return value.Exact.Type()
 	case exactFunctions[name] != nil:
+		if list, is := arguments[0].(*ast.ArrayNode); is {
+			return decimalIfAny(fields, list.Nodes...)
+		}
 		return decimalIfAny(fields, arguments...)
 	}
 	return value.Type{}

@@ -7,10 +7,12 @@ import (
 
 	"github.com/gstorm/gstorm/connectors/catalog"
 	"github.com/gstorm/gstorm/connectors/internal/columnar"
+	"github.com/gstorm/gstorm/internal/sql/value"
+	"github.com/gstorm/gstorm/internal/value/typed"
 )
 
 // ColumnTypes returns the types of the fields that a spout with some options emits, in SQL's spelling. Without the option fields, they are those of
-// the members of its field value. A column whose type is not known, or differs among the files, is left out. It is nil if the files can't be read.
+// the members of its field value. A column whose type is not known, or is of different kinds in the files, is left out. It is nil if the files can't be read.
 func ColumnTypes(options catalog.Values) map[string]string {
 	names, err := list(options.Texts("path"))
 	if err != nil {
@@ -69,13 +71,26 @@ func storedTypes(names []string) (types map[string]string) {
 		}
 		for name, declared := range file.Types() {
 			if before, seen := types[name]; seen && before != declared {
-				declared = anyType
+				declared = widened(before, declared)
 			}
 			types[name] = declared
 		}
 		_ = file.close() // it was only read
 	}
 	return types
+}
+
+// widened returns a type that has all values of two others, as after a column was widened; anyType if there is none.
+func widened(a, b string) string {
+	x, _ := typed.Parse(a) // ANY if it fails
+	y, _ := typed.Parse(b)
+	switch {
+	case x.Kind == y.Kind && x.Kind < value.Array && !typed.IsAny(x) && !x.Binary && !y.Binary:
+		return typed.Text(x.Loose())
+	case x.Kind == value.Exact && y.Kind == value.Integer, x.Kind == value.Integer && y.Kind == value.Exact:
+		return typed.Text(value.Exact.Type())
+	}
+	return anyType
 }
 
 func slashed(names []string) []string {

@@ -42,3 +42,17 @@ func TestTypesSurviveAFile(t *testing.T) {
 		}
 	}
 }
+
+func TestAWidenedColumnKeepsItsKind(t *testing.T) {
+	path, fields := t.TempDir(), gstorm.Fields{"amount", "fee", "id", "zip"}
+	for i, columns := range []string{"amount DECIMAL(9, 2), fee INT, id INT, zip INT", "amount DECIMAL(20, 4), fee DECIMAL(9, 2), id BIGINT, zip STRING"} {
+		s := newSink(t, map[string]any{"path": fmt.Sprint(path, "/", i), "columns": columns})
+		if err := s.ExecuteBatch(t.Context(), []*gstorm.Tuple{connectortest.Tuple(fields, 1, 1, 1, 1)}, nil); err != nil {
+			t.Fatal(err)
+		}
+		connectortest.Close(t, s)
+	}
+	if got, want := fmt.Sprint(ColumnTypes(catalog.Values{"path": []string{path}})), "map[amount:DECIMAL fee:DECIMAL id:BIGINT]"; got != want {
+		t.Errorf("%s, want %s", got, want)
+	}
+}

@@ -59,6 +59,7 @@ type bolt struct {
 	keyed      []string                 // by, in the order in which keys have the values: first those that decide which task gets a tuple (gstorm.Keeper)
 	values     []*expression.Expression // of the aggregates; nil: none
 	aggregates []Aggregate              // one for each of values
+	instants   []int                    // the aggregates that compare declared times as keys
 	outputs    []output                 // the option fields; nil: the tuples themselves
 	zone       *time.Location
 	key        []byte // scratch memory of encode
@@ -272,7 +273,7 @@ func (b *bolt) valuesOf(t *gstorm.Tuple) ([]any, error) {
 		}
 		values[i] = b.aggregates[i].argument(value)
 	}
-	return values, nil
+	return values, b.toUTC(values)
 }
 
 // Advance implements gstorm.TimeBolt.

@@ -95,6 +95,17 @@ func TestWhatTheWindowsOfABoltHave(t *testing.T) {
 	}
 }
 
+func TestAnInstantWithTwoOffsetsIsOneValue(t *testing.T) {
+	b := topology(map[string]any{"length": 600, "fields": []any{map[string]any{"n": "distinct(at)"}, map[string]any{"top": "top(at, 2)"}}}, gstorm.Global)
+	declared := b.Topology()
+	declared.Component("visits").Outputs["default"] = gstorm.Stream{Fields: gstorm.Fields{"at", "page", "who", "ms"}, Types: gstorm.Types{"at": "TIMESTAMP"}}
+	result := gstormtest.Complete(t, declared, map[string][]gstorm.Values{"visits": {{"2026-01-01T12:00:05+02:00", "", "", 0}, {"2026-01-01T10:00:05Z", "", "", 0}}})
+	want := []string{`["2026-01-01T10:00:00Z","2026-01-01T10:10:00Z",1,[["2026-01-01T10:00:05Z",2]]]`}
+	if diff := cmp.Diff(want, lines(t, result.Of("windows"))); diff != "" {
+		t.Errorf("-want +got:\n%s", diff)
+	}
+}
+
 // Windows of the results of windows can have the times of these.
 func TestResultsOfAWindowTogether(t *testing.T) {
 	b := topology(map[string]any{"length": 600, "slide": 300, "by": "page", "fields": []any{map[string]any{"n": "count()"}}}, gstorm.Global)

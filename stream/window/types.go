@@ -45,16 +45,22 @@ func outputType(text string, fields gstorm.Types) string {
 	return expression.TypeOf(formula+text[end:], aggregates)
 }
 
-// resultType returns the type of an aggregate; "": it has none. A sum of integers has none, because it may exceed 64 bits.
-func (c call) resultType(fields gstorm.Types) string {
+// argumentType returns the type of the values that an aggregate gets.
+func (c call) argumentType(fields gstorm.Types) value.Type {
 	inner := c.inner
 	if c.kind == Top {
 		inner = inner[:max(strings.LastIndexByte(inner, ','), 0)]
 	}
-	of := expression.TypeOf(inner, fields)
-	t, _ := typed.Parse(of) // "" is ANY
+	t, _ := typed.Parse(expression.TypeOf(inner, fields)) // "" is ANY
+	return t
+}
+
+// resultType returns the type of an aggregate; "": it has none. A sum of integers has none, because it may exceed 64 bits.
+func (c call) resultType(fields gstorm.Types) string {
+	t := c.argumentType(fields)
+	of := typed.Text(t)
 	switch {
-	case of == "":
+	case typed.IsAny(t):
 		return ""
 	case c.kind == Min, c.kind == Max, c.kind == First, c.kind == Last:
 		return of
@@ -87,6 +93,9 @@ func (b *bolt) useTypes(sources []gstorm.Source) {
 			if c.kind == Mean && t == value.Exact.String() {
 				b.aggregates[o.first+k].exact.Store(true)
 			}
+			if (c.kind == Distinct || c.kind == Top) && c.argumentType(fields).Kind == value.TimestampKind {
+				b.instants = append(b.instants, o.first+k)
+			}
 			if k < len(o.names) && t != "" {
 				o.types[o.names[k]] = t
 			}
@@ -94,12 +103,23 @@ func (b *bolt) useTypes(sources []gstorm.Source) {
 	}
 }
 
+// toUTC gives the same instant one spelling in the values of the aggregates that compare declared times.
+func (b *bolt) toUTC(values []any) (err error) {
+	for _, i := range b.instants {
+		values[i], err = typed.Convert(values[i], &value.Type{Kind: value.TimestampKind}, typed.Form{Builtin: true, Key: true})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // ComparedTypes returns the types of the values that the aggregates distinct and top compare, if those types change how values are
 // stored. Open windows can't continue with others. options are valid ones of the built-in bolt.
 func ComparedTypes(options map[string]any, fields gstorm.Types) (types []string) {
 	for _, o := range Outputs(options) {
 		for _, c := range callsIn(strings.Join(o.Aggregates, " ")) {
-			t, _ := typed.Parse(expression.TypeOf(c.inner, fields)) // "" is ANY
+			t := c.argumentType(fields)
 			if (c.kind == Distinct || c.kind == Top) && (t.Kind == value.Exact || t.Kind >= value.TimestampKind) {
 				types = append(types, typed.Text(t))
 			}

@@ -90,6 +90,13 @@ class TypesTest < Minitest::Test
     end
   end
 
+  def test_a_decimal_field_takes_a_fraction
+    types = %w[a b c d].to_h { |field| [field, "DECIMAL"] }
+    bolt("on_receive { |t| [9.99r / 4, -2r / 3, 100r, 0r] }", {}, types, emits: types.keys) do |host|
+      assert_equal [["2.4975", "-0.#{"6" * 37}7", "100", "0"]], tuples(host.handle)
+    end
+  end
+
   def test_a_string_in_a_field_of_bytes_is_sent_as_bytes
     bolt("on_receive { |t| [t.a, [t.a]] }", { "a" => "BYTES" }, { "a" => "BYTES", "all" => { "array" => "BYTES" } }, emits: %w[a all]) do |host|
       [{ "__b64" => "YWJjZA==" }, { "__b64" => "/w==" }, nil].each { |bytes| assert_equal [[bytes, [bytes]]], tuples(host.handle(bytes)) }

@@ -17,10 +17,18 @@ module Gstorm
         when "BigDecimal" then part.finite? ? part.to_s("F") : part
         when "Time", "DateTime", "ActiveSupport::TimeWithZone" then Times.text(part)
         when "Date" then part.iso8601
+        when "Rational" then digits_of(part)
         else part
         end
       end
     end
+
+    # Returns a fraction with up to 38 decimals.
+    def self.digits_of(fraction)
+      whole, decimals = (fraction.abs * 10**38).round.divmod(10**38)
+      "#{"-" if fraction.negative?}#{whole}.#{decimals.to_s.rjust(38, "0")}".sub(/\.?0+\z/, "")
+    end
+    private_class_method :digits_of
 
     # fields: those of the stream. types: by field. The block gets the warnings.
     def initialize(fields, types, &warn)
