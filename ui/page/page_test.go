@@ -101,12 +101,20 @@ func axeSource(t *testing.T) string {
 	return string(text)
 }
 
+// undimmed keeps the colours of a view whose connection is lost. On a busy machine, axe-core stalls the page for long enough to lose it.
+const undimmed = `(() => {
+	const sheet = new CSSStyleSheet();
+	sheet.replaceSync('main[data-stale] .view { opacity: 1 !important; filter: none !important; }');
+	document.adoptedStyleSheets.push(sheet);
+})()`
+
 // accessible has axe-core look for violations: by all of its rules, in the dark by those about colours. Of many rows and nodes
 // that are made alike it sees the first.
 func (b *tab) accessible(axe, where string, colours bool) {
 	b.t.Helper()
 	if b.eval("typeof window.axe") == "undefined" {
 		b.eval("(() => {" + axe + "\n})()")
+		b.eval(undimmed)
 	}
 	var found []struct {
 		ID, Help string
