@@ -18,7 +18,7 @@ class Total {
 function fromCents(cents) {
   if (cents === 13) throw new Error('no such luck'); // raises
   if (cents === 14) process.exit(3);
-  if (cents === 15) return new Date();
+  if (cents === 15) return new WeakMap();
   if (cents === 16) return { cents, colour: 'red' };
   return cents === 0 ? null : { cents };
 }
