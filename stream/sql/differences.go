@@ -2,7 +2,6 @@ package sql
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/gstorm/gstorm/internal/sql/value"
 )
@@ -118,10 +117,6 @@ func (c *comparer) ofOperator(n *node, inCondition bool) string {
 		if n.not && (keepsNull(left) || slices.ContainsFunc(right.args, keepsNull)) {
 			return "NOT IN is true for null, but null in standard SQL"
 		}
-	case "<", "<=", ">", ">=":
-		if c.isNumeral(left) && c.isNumeral(right) {
-			return "strings with numbers are ordered as numbers, but as text in standard SQL"
-		}
 	case "+":
 		if c.isText(left) && c.isText(right) {
 			return "+ can concatenate strings, but only adds in standard SQL"
@@ -201,11 +196,4 @@ func (c *comparer) sample(n *node) any {
 func (c *comparer) isText(n *node) bool {
 	_, is := c.sample(n).(string)
 	return is || n.form == callForm && slices.Contains([]string{"lower", "upper", "trim", "replace", "concat"}, n.op)
-}
-
-// isNumeral reports whether an expression is a string that is ordered as a number. A literal needs a decimal point for that.
-func (c *comparer) isNumeral(n *node) bool {
-	text, _ := c.sample(n).(string)
-	_, is := value.Numeral(text)
-	return is && (n.form != textForm || strings.Contains(text, "."))
 }
