@@ -56,9 +56,16 @@ func (c choice) addUpTo(l level, reason string) {
 	}
 }
 
+// A change that concerns more than mostSuites slow suites would take CI beyond its 90 minutes on a slow machine. It gets no rotation, and
+// longestSuite, which takes as long as four others, has to be run by name.
+const (
+	mostSuites   = 12
+	longestSuite = "corpus-matrix"
+)
+
 // addRecent adds the slow suites that the changes concern, and one of the others, which depends on the commit.
 func (c choice) addRecent(recent changes) {
-	var others []string
+	var concerned, others []string
 	for _, s := range table {
 		if s.level != slow || c[s.name] != "" {
 			continue
@@ -69,9 +76,17 @@ func (c choice) addRecent(recent changes) {
 			c[s.name] = recent.unknown
 		case first >= 0:
 			c[s.name] = fmt.Sprintf("%s has changed since %.8s", recent.files[first], recent.base)
+			concerned = append(concerned, s.name)
 		default:
 			others = append(others, s.name)
 		}
+	}
+	if len(concerned) > mostSuites {
+		if slices.Contains(concerned, longestSuite) {
+			delete(c, longestSuite)
+			fmt.Printf("%d slow suites are concerned, too many for one run: also run scripts/suites run %s\n", len(concerned), longestSuite)
+		}
+		return
 	}
 	if len(others) > 0 {
 		hash := fnv.New32a()

@@ -64,6 +64,20 @@ func TestTheRotationDependsOnTheCommitAndReachesEverySuite(t *testing.T) {
 	}
 }
 
+func TestABroadChangeRunsTheLongestSuiteOnlyByName(t *testing.T) {
+	var broad changes
+	for _, s := range table {
+		broad.files = append(broad.files, s.paths()...)
+	}
+	chosen := mustChoose(t, broad, "corpus", "recent")
+	if chosen[longestSuite] != "" || chosen["corpus"] == "" || chosen["host"] == "" || len(because(chosen, "rotation")) > 0 {
+		t.Errorf("it has chosen %v", chosen)
+	}
+	if mustChoose(t, broad, longestSuite, "recent")[longestSuite] != byName {
+		t.Errorf("%s does not run by name", longestSuite)
+	}
+}
+
 func TestWithoutHistoryEverySuiteRuns(t *testing.T) {
 	chosen := mustChoose(t, changes{unknown: "the clone is shallow"}, "recent")
 	if got := because(chosen, "shallow"); !slices.Equal(got, slowSuites()) {
