@@ -7,8 +7,8 @@ import (
 
 	"github.com/gstorm/gstorm/connectors/catalog"
 	"github.com/gstorm/gstorm/connectors/internal/columnar"
+	"github.com/gstorm/gstorm/internal/sql/syntax"
 	"github.com/gstorm/gstorm/internal/sql/value"
-	"github.com/gstorm/gstorm/internal/value/typed"
 )
 
 // ColumnTypes returns the types of the fields that a spout with some options emits, in SQL's spelling. Without the option fields, they are those of
@@ -82,13 +82,13 @@ func storedTypes(names []string) (types map[string]string) {
 
 // widened returns a type that has all values of two others, as after a column was widened; anyType if there is none.
 func widened(a, b string) string {
-	x, _ := typed.Parse(a) // ANY if it fails
-	y, _ := typed.Parse(b)
+	x, _ := syntax.ParseType(a) // ANY if it fails
+	y, _ := syntax.ParseType(b)
 	switch {
-	case x.Kind == y.Kind && x.Kind < value.Array && !typed.IsAny(x) && !x.Binary && !y.Binary:
-		return typed.Text(x.Loose())
+	case x.Kind == y.Kind && x.Kind != value.Any && x.Kind < value.Array:
+		return x.Loose().String()
 	case x.Kind == value.Exact && y.Kind == value.Integer, x.Kind == value.Integer && y.Kind == value.Exact:
-		return typed.Text(value.Exact.Type())
+		return value.Exact.String()
 	}
 	return anyType
 }
