@@ -66,7 +66,7 @@ func (r *retyping) convert(state string, key []json.RawMessage) (changed bool, e
 	if r == nil || len(key) < len(r.fields) {
 		return false, nil
 	}
-	const advice = "run it without the type, or start this state anew with --reset-state"
+	const advice = "run it without the type, or empty this state with --reset-state"
 	stored := saved.List(key[:len(r.fields)])
 	tuple := gstorm.Tuple{Source: &gstorm.Source{Fields: r.fields}, JSON: stored}
 	if err := r.converter.Tuple(&tuple); err != nil {

@@ -118,7 +118,7 @@ func asMeant(given []formatPart) (parts []formatPart) {
 	return parts
 }
 
-// postgresLetters has Java's letters for those of PostgreSQL's patterns, in upper case.
+// postgresLetters has Java's letters for those of PostgreSQL's patterns, in upper case. XXX is Java's pattern for a UTC offset.
 var postgresLetters = map[string]string{
 	"YYYY": "yyyy", "YY": "yy", "MONTH": "MMMM", "MON": "MMM", "DD": "dd", "DAY": "EEEE", "DY": "EEE", "HH24": "HH", "HH12": "hh", "MI": "mm",
 	"MS": "SSS", "FF3": "SSS", "US": "SSSSSS", "FF6": "SSSSSS", "AM": "a", "PM": "a", "TZH:TZM": "XXX", "OF": "XXX", `"T"`: "'T'",
