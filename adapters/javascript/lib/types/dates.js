@@ -1,6 +1,6 @@
 'use strict';
 
-// A Date has only milliseconds, and no offset. So one that is parsed from a text stores that text for as long as it is not changed.
+// A Date has only milliseconds, and no offset. So one that is parsed from a text stores that text until it is changed.
 
 /** Its constructor returns its argument, so that a derived class adds its private fields to that object. */
 class Existing {
