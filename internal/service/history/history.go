@@ -1,0 +1,51 @@
+// Package history has what a rebuild needs of connectors: a source that reads its past again, and a sink that deletes obsolete rows.
+package history
+
+import (
+	"context"
+	"encoding/json"
+	"iter"
+
+	"github.com/gstorm/gstorm"
+)
+
+// Range is the past of a source: everything from its beginning up to the offsets of a checkpoint.
+type Range struct {
+	// Cut has the offsets of all tasks of the spout, as gstorm.Positioned has returned them. A partition without one has no past.
+	Cut map[string]json.RawMessage `json:"cut"`
+	// Table says that each record replaces the one with its key. A source may then read beyond the cut, and compaction is no loss.
+	Table bool `json:"table,omitempty"`
+}
+
+// Extent is what a source still has of a Range.
+type Extent struct {
+	// Records and Bytes are estimates of what will be read; 0: unknown.
+	Records, Bytes int64
+	// Missing has a clause for each part that is gone, such as "retention has deleted the offsets 0 to 99 of orders/0".
+	Missing []string
+	// Snapshot says that the source has the current rows of a table in place of its changes.
+	Snapshot bool
+}
+
+// Source is a built-in spout that can read a Range while another instance continues after it. Both together emit each record once.
+type Source interface {
+	gstorm.Positioned
+	// Replay is called before Open. The spout then has one task and checkpoints, emits the range whatever its option start says, and
+	// returns gstorm.ErrFinished. It changes nothing in its server, and its own offsets resume the replay. A part that is gone is
+	// passed to gstorm.TaskContext.Missing. Replay does no I/O; its error says why a spout with these options has no past.
+	Replay(r Range) error
+	// Survey is called after Replay on an instance that is never opened. It only reads metadata.
+	Survey(ctx context.Context, task *gstorm.TaskContext) (Extent, error)
+	// Replayed returns which fraction of the range has been emitted, also by earlier runs; -1: unknown. It is called between calls of Next.
+	Replayed() float64
+}
+
+// Pruner is a built-in sink that upserts, and can delete the rows of its target that a result no longer has.
+type Pruner interface {
+	// PruneKey returns the fields that identify a row of the target; nil: a sink with these options can't prune. It does no I/O.
+	PruneKey() []string
+	// Prune deletes each row whose key is that of none of the tuples, and returns how many. A tuple is one that the sink could get, with its
+	// types converted, and is valid until the next one. If keep yields an error, nothing is deleted. A missing target has no rows.
+	// Prune is called on an instance that is never opened, while the sink has nothing to write, and again after an error or a crash.
+	Prune(ctx context.Context, task *gstorm.TaskContext, keep iter.Seq2[*gstorm.Tuple, error]) (deleted int64, err error)
+}
