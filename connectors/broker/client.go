@@ -22,6 +22,9 @@ type Message struct {
 	Part   string       // of a Log: which part of the source the message is from, such as a partition
 	Empty  bool         // the message has no tuple
 	Mark   bool         // of a Log: this is no message, and only says that the spout is behind Place
+	// Loaded says that the source had nothing after this message when the run began; see Spout.Loaded. The client declares that it sets this with
+	// a method SendsLoaded() bool. With Loaded and without Place, this is only a marker: it has no tuple and moves no offset.
+	Loaded bool
 }
 
 // Client receives messages from a server. A Spout calls Connect and Receive in one goroutine, and Settle in another, but never Connect

@@ -40,6 +40,7 @@ type Spout struct {
 	files   *files                  // nil: the messages are no rows of files, or nothing depends on event time
 	marks   *heldMarks              // nil: the client does not watch checkpoints
 	window  window
+	loaded  bool // see Loaded
 }
 
 // row is a tuple that is not acked. A pointer to it is its message ID.
@@ -123,11 +124,16 @@ func (s *Spout) next(ctx context.Context, out *gstorm.SpoutCollector) error {
 			var err error
 			s.waiting, err = s.feed.next(ctx)
 			if err != nil || len(s.waiting) == 0 {
+				s.loaded = s.loaded || errors.Is(err, gstorm.ErrFinished)
 				return err
 			}
 		}
 		m := &s.waiting[0]
 		s.waiting, s.part = s.waiting[1:], m.Part
+		s.loaded = s.loaded || m.Loaded
+		if m.Loaded && m.Place == nil {
+			return nil
+		}
 		if !m.Mark {
 			s.files.before(m.Place)
 			err := s.emit(ctx, m, out)

@@ -1,0 +1,59 @@
+package broker
+
+import (
+	"context"
+	"errors"
+
+	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/service/history"
+)
+
+// replayer is a Log that can read its past again. Its methods are those of history.Source. Replayed runs concurrently with all others, and
+// also before Connect.
+type replayer interface {
+	Replay(r history.Range) error
+	Survey(ctx context.Context, task *gstorm.TaskContext) (history.Extent, error)
+	Replayed() float64
+}
+
+var errNoHistory = errors.New("this kind of spout can't read its history again")
+
+// Replay implements history.Source.
+func (s *logSpout) Replay(r history.Range) error {
+	if log, ok := s.log.(replayer); ok {
+		return log.Replay(r)
+	}
+	return errNoHistory
+}
+
+// Survey implements history.Source.
+func (s *logSpout) Survey(ctx context.Context, task *gstorm.TaskContext) (history.Extent, error) {
+	if log, ok := s.log.(replayer); ok {
+		return log.Survey(ctx, task)
+	}
+	return history.Extent{}, errNoHistory
+}
+
+// Replayed implements history.Source.
+func (s *logSpout) Replayed() float64 {
+	if log, ok := s.log.(replayer); ok {
+		return log.Replayed()
+	}
+	return -1
+}
+
+// loader is a Client that knows when it has returned all that its source had at the start of the run.
+type loader interface {
+	// SendsLoaded reports whether the client sets Message.Loaded in each run and task. It runs concurrently with all other methods.
+	SendsLoaded() bool
+}
+
+// Loaded reports whether the spout has emitted all that its source had when this run began. It is always true if the client can't know that.
+// It is called between calls of Next.
+func (s *Spout) Loaded() bool {
+	if s.loaded {
+		return true
+	}
+	client, ok := s.client.(loader)
+	return !ok || !client.SendsLoaded()
+}
