@@ -31,10 +31,11 @@ type files struct {
 	all      []string // the files of all tasks, sorted
 	names    []string // of this task, sorted
 	order    *merge.Order
-	paused   map[string]*tail           // files that wait for their next turn
-	now      *tail                      // current file; nil: none
-	begun    map[string]place           // where the last run was, by file
-	read     map[string]json.RawMessage // positions in files that were begun
+	opener   func(name string) (*tail, error) // opens a file at its offset; nil without an error: the file is skipped
+	paused   map[string]*tail                 // files that wait for their next turn
+	now      *tail                            // current file; nil: none
+	begun    map[string]place                 // where the last run was, by file
+	read     map[string]json.RawMessage       // positions in files that were begun
 }
 
 // Open implements line.Source.
@@ -58,6 +59,7 @@ func (f *files) Open(_ context.Context, task *gstorm.TaskContext) error {
 	if len(f.all) == 1 { // the task itself is the partition
 		f.host = nil
 	}
+	f.opener = f.open
 	f.order, f.paused = merge.NewOrder(f.names, f.host, mostBegun, f.firstTime), map[string]*tail{}
 	f.task, f.limits = task, f.limits.Counted(task) // after firstTime, whose lines are read again
 	return nil
@@ -72,6 +74,11 @@ func (f *files) firstTime(name string) int64 {
 	if err != nil {
 		return eventtime.Unknown
 	}
+	return f.probe(t)
+}
+
+// probe returns the first event time of a tail, and closes it.
+func (f *files) probe(t *tail) int64 {
 	defer func() { _ = t.close() }() // it was only read
 	for range merge.ProbedRows {
 		l, err := t.last()
@@ -127,7 +134,7 @@ func matches(pattern string) ([]string, error) {
 // Next implements line.Source.
 func (f *files) Next(context.Context) (line.Line, error) {
 	for {
-		if f.now == nil {
+		for f.now == nil {
 			if err := f.enter(); err != nil {
 				return line.Line{}, err
 			}
@@ -145,7 +152,7 @@ func (f *files) Next(context.Context) (line.Line, error) {
 	}
 }
 
-// enter sets the current file, or returns io.EOF if all were read.
+// enter sets the current file or skips one. It returns io.EOF if all were read.
 func (f *files) enter() (err error) {
 	name, ok := f.order.Next()
 	if !ok {
@@ -156,7 +163,10 @@ func (f *files) enter() (err error) {
 		f.now.file.Keep()
 		return nil
 	}
-	f.now, err = f.open(name)
+	f.now, err = f.opener(name)
+	if f.now == nil && err == nil {
+		f.order.End()
+	}
 	return err
 }
 

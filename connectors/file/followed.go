@@ -42,6 +42,8 @@ type followed struct {
 	losses  []line.Line // not reported yet
 
 	positions map[string]json.RawMessage // what Positions returns
+	forgotten forgotten
+	loaded    bool // see Loaded
 }
 
 // followedFile is the content of a file, which is followed through renames, copies and compression.
@@ -54,6 +56,7 @@ type followedFile struct {
 	modified      time.Time // when its file was last written
 	after         *tail     // the rotated file whose lines come first; nil: none
 	misses        int       // polls in a row that have not found it
+	caughtUp      bool      // this run has reached its end once
 
 	// These are for backlog.
 	bound   int64 // the event time of a line that was read; 0: none
@@ -121,6 +124,7 @@ func (s *followedFile) next() (line.Line, error) {
 		s.lose()
 		return line.Line{}, io.EOF
 	}
+	s.caughtUp = s.caughtUp || t.dry
 	t.asleep = t.dry && t.file.Released() && t.left.IsZero()
 	if !errors.Is(err, io.EOF) || t.left.IsZero() || t.content.truncated || time.Since(t.left) <= lingering {
 		return l, err

@@ -41,6 +41,11 @@ func (f *followed) Positions() (_ map[string]json.RawMessage, err error) {
 			return nil, err
 		}
 	}
+	if f.task.Commits && f.forgotten.Files > 0 {
+		if f.positions[f.forgottenName()], err = json.Marshal(f.forgotten); err != nil {
+			return nil, err
+		}
+	}
 	if f.task.Commits && f.task.Index == 0 {
 		f.positions[pathsPosition], err = json.Marshal(f.patterns)
 	}
@@ -64,6 +69,9 @@ func (f *followed) Seek(positions map[string]json.RawMessage) error {
 		case id == pathsPosition:
 			err = json.Unmarshal(positions[id], &patterns)
 			first.skipRotated = first.skipRotated || !slices.Equal(patterns, f.patterns)
+		case id == f.forgottenName():
+			err = json.Unmarshal(positions[id], &f.forgotten)
+		case strings.HasPrefix(id, forgottenPrefix): // of another task
 		case kind == "inode" || kind == "file":
 			s.Inode, _ = strconv.ParseUint(number, 10, 64) // only earlier versions have it in the name
 			err = json.Unmarshal(positions[id], &s.followedPlace)

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"hash/crc32"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
@@ -37,11 +38,13 @@ type source interface {
 	Seek(positions map[string]json.RawMessage) error
 }
 
-// spout emits the lines of files. It implements gstorm.Positioned.
+// spout emits the lines of files. It implements history.Source.
 type spout struct {
 	*line.Spout
-	source source
-	shape  line.Shape
+	source   source
+	shape    line.Shape
+	host     eventtime.Files // see SetFiles
+	replayed *replayed       // the source after Replay
 }
 
 // followingSpout is the spout of followed files, each of which is a partition. It implements gstorm.Partitioned.
@@ -51,7 +54,7 @@ type followingSpout struct {
 }
 
 func newSpout(s source, by line.Shape) gstorm.Spout {
-	made := &spout{line.NewSpout(s, by), s, by}
+	made := &spout{Spout: line.NewSpout(s, by), source: s, shape: by}
 	if files, follows := s.(*followed); follows {
 		return followingSpout{made, files}
 	}
@@ -65,6 +68,9 @@ func positioned() gstorm.Config { return gstorm.Config{gstorm.Positions: true} }
 // never waits, and only takes valid objects in successive lines. Followed files have none, because they take turns.
 func (s *spout) NextRows(to *packed.Block, most int) (file string, line int64) {
 	f, is := s.source.(*files)
+	if s.replayed != nil {
+		f, is = &s.replayed.files, true
+	}
 	if !is || f.now == nil || f.Absent().Active() {
 		return "", 0
 	}
@@ -75,7 +81,10 @@ func (s *spout) NextRows(to *packed.Block, most int) (file string, line int64) {
 
 // SetFiles implements eventtime.FileSpout.
 func (s *spout) SetFiles(host eventtime.Files) {
+	s.host = host
 	switch f := s.source.(type) {
+	case *replayed:
+		f.host, f.shape = host, s.shape
 	case *files:
 		f.host, f.shape = host, s.shape
 	case *followed:
@@ -143,6 +152,17 @@ func (s followingSpout) Unread() (parts []string) {
 		}
 	}
 	return parts
+}
+
+// Loaded reports whether the spout has emitted all lines that its files had when this run began. It is called between calls of Next.
+func (s followingSpout) Loaded() bool {
+	if s.replayed != nil {
+		return s.replayed.finished
+	}
+	f := s.files
+	loading := func(file *followedFile) bool { return file.tail != nil && !file.caughtUp }
+	f.loaded = f.loaded || f.task != nil && !f.awaits && !slices.ContainsFunc(f.files, loading)
+	return f.loaded
 }
 
 // readPlaces returns the places that positions have, by the same names.
@@ -240,7 +260,7 @@ func (t *tail) resume(p place, l line.Limits) error {
 
 // read returns the next line: the last one may have no line break, unless the file can grow.
 func (t *tail) read() (line.Line, error) {
-	if t.content != nil && !t.packed {
+	if t.content != nil && !t.packed && t.until == 0 {
 		return t.next()
 	}
 	return t.last()
@@ -265,7 +285,8 @@ func (t *tail) jump(p place, l line.Limits) error {
 		return err
 	}
 	first := t.reached()
-	t.Cutter = line.Cut(t.name, &spliced{io.NewSectionReader(t.file, 0, first.Offset), rest}, l)
+	end := max(0, t.until-(p.Offset-first.Offset))
+	t.Cutter = line.CutPrefix(t.name, &spliced{io.NewSectionReader(t.file, 0, first.Offset), rest}, l, end)
 	if _, err := t.read(); err != nil {
 		return err
 	}

@@ -211,6 +211,9 @@ func (f *followed) open(s *followedFile, e *entry, at followedPlace) error {
 	if err := t.resume(at.place, limits); err != nil && !errors.Is(err, io.EOF) {
 		return errors.Join(err, t.close())
 	}
+	if t.behind.End < at.Offset {
+		f.forgotten.add(at.Name, at.Line-t.reached().Line)
+	}
 	if f.kept >= merge.Descriptors() && e.held == nil {
 		t.file.Release()
 	} else {
@@ -242,6 +245,7 @@ func (f *followed) forget(resumes bool) error {
 				Err: fmt.Errorf("the file %s: the lines from here on are lost; rotate it by renaming", s.fate(false)),
 			})
 		}
+		f.forgotten.add(s.Name, s.Line)
 		f.positions[s.id], s.id = nil, ""
 	}
 	f.files = slices.DeleteFunc(f.files, func(s *followedFile) bool { return s.id == "" })

@@ -25,6 +25,7 @@ type tail struct {
 	packed  bool        // compressed, so it is read only once
 	base    int64       // what is added to the offsets of the Cutter, if it did not begin with the file
 	lines   int64       // what is added to its line numbers
+	until   int64       // the offset at which a replay ends; 0: it is no replay
 	behind  struct {    // the last line that was returned
 		End, Number int64
 		Text        string
@@ -83,7 +84,7 @@ func (t *tail) begin(l line.Limits) (_ *tail, err error) {
 		}
 		from = t.content
 	}
-	t.Cutter = line.Cut(t.name, from, l)
+	t.Cutter = line.CutPrefix(t.name, from, l, t.until)
 	return t, nil
 }
 
@@ -106,6 +107,9 @@ func (t *tail) next() (l line.Line, err error) {
 
 // last returns the next line, even if it has no line break.
 func (t *tail) last() (l line.Line, err error) {
+	if t.until > 0 && t.behind.End >= t.until { // the Cutter would report an open list of JSON
+		return line.Line{}, io.EOF
+	}
 	if l, err = t.next(); !t.dry {
 		return l, err
 	}

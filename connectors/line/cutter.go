@@ -20,8 +20,12 @@ type Cutter interface {
 }
 
 // Cut returns a Cutter for a reader. name appears in errors.
-func Cut(name string, from io.Reader, l Limits) Cutter {
+func Cut(name string, from io.Reader, l Limits) Cutter { return CutPrefix(name, from, l, 0) }
+
+// CutPrefix is Cut for the text up to an offset, as Line.End counts it; 0: for all. A text that ends before it is an error.
+func CutPrefix(name string, from io.Reader, l Limits, end int64) Cutter {
 	text := textfile.NewReader(from, l.encoding, l.oldLines)
+	text.Limit(end)
 	if l.json {
 		return &records{Limits: l, name: name, picker: jsontext.Picker{Keys: l.keys, Reuse: l.reuse}, from: text, number: 1}
 	}

@@ -20,6 +20,8 @@ type Reader struct {
 	text      []byte // decoded, but not yet returned
 	read      int64
 	lines     endings
+	limit     int64 // see Limit
+	returned  int64 // bytes of text, if there is a limit
 }
 
 // leastRead is how many bytes are read at a time, at least.
@@ -44,8 +46,34 @@ func (r *Reader) Encoding() Encoding { return r.encoding }
 // Consumed returns how many bytes of the stream have been read.
 func (r *Reader) Consumed() int64 { return r.read }
 
+// ErrShort is the error of a Reader whose text ends before its limit.
+var ErrShort = errors.New("the text is shorter than it was")
+
+// Limit has the text end after exactly so many bytes of UTF-8; 0: it ends with the stream. It is called before Read.
+func (r *Reader) Limit(length int64) { r.limit = length }
+
 // Read implements io.Reader.
 func (r *Reader) Read(p []byte) (int, error) {
+	if r.limit == 0 {
+		return r.next(p)
+	}
+	left := r.limit - r.returned
+	if left <= 0 {
+		return 0, io.EOF
+	}
+	n, err := r.next(p) // beyond the limit, so that the encoding and the line ends are detected as without one
+	r.returned += int64(n)
+	if int64(n) >= left {
+		return int(left), nil
+	}
+	if errors.Is(err, io.EOF) && len(r.raw) == 0 {
+		err = ErrShort
+	}
+	return n, err
+}
+
+// next is Read without a limit.
+func (r *Reader) next(p []byte) (int, error) {
 	for len(r.text) == 0 {
 		if r.encoding == UTF8 && len(r.raw) == 0 { // the bytes need no decoding
 			n, err := r.from.Read(p)

@@ -1,0 +1,178 @@
+package file
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"maps"
+	"math"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/gstorm/gstorm/connectors/codec"
+)
+
+// pastFile is the part of a file that a spout had read at a checkpoint.
+type pastFile struct {
+	followedPlace        // a file that is not followed has no fingerprint
+	label         string // its name at the checkpoint, made unique
+}
+
+// readPast returns the files of a checkpoint's offsets, and a clause for those that the spout has forgotten.
+func readPast(cut map[string]json.RawMessage, follows bool) (past map[string]*pastFile, missing []string, err error) {
+	past = map[string]*pastFile{}
+	for _, id := range slices.Sorted(maps.Keys(cut)) {
+		var p pastFile
+		var gone forgotten
+		switch {
+		case cut[id] == nil, follows && id == pathsPosition:
+		case follows && strings.HasPrefix(id, forgottenPrefix):
+			err = json.Unmarshal(cut[id], &gone)
+			missing = append(missing, gone.String())
+		default:
+			err = json.Unmarshal(cut[id], &p.followedPlace)
+		}
+		if err != nil {
+			return nil, nil, fmt.Errorf("the offset in %s is %s, which is invalid: %w", id, cut[id], err)
+		}
+		if p.Offset == 0 {
+			continue
+		}
+		if !follows {
+			p.Name, p.Inode = id, p.File
+		}
+		p.label = p.Name
+		for n := 2; past[p.label] != nil; n++ {
+			p.label = fmt.Sprintf("%s (%d)", p.Name, n)
+		}
+		past[p.label] = &p
+	}
+	return past, missing, nil
+}
+
+// loss returns the clause for a file that was not found.
+func (p *pastFile) loss() string {
+	fate := "was truncated, edited or replaced"
+	if _, err := os.Stat(p.Name); err != nil {
+		fate = "is gone"
+	}
+	return fmt.Sprintf("%s %s, of which %d lines were read", p.Name, fate, p.Line)
+}
+
+// in reports whether a file has the content that was read.
+func (p *pastFile) in(e *entry) (bool, error) {
+	if p.Fingerprint.Length <= 0 {
+		return hasBytesOf(e.name, p.place)
+	}
+	file, err := e.open()
+	if err != nil {
+		return false, err
+	}
+	defer func() { _ = file.Close() }() // it was only read
+	_, compressed, err := codec.Decompress(io.NewSectionReader(file, 0, math.MaxInt64))
+	if err != nil { // it is being compressed
+		return false, nil
+	}
+	head, err := fingerprintOf(file, compressed, min(p.Fingerprint.Length, fingerprintBytes))
+	if err != nil || head.First != p.Fingerprint.First {
+		return false, err
+	}
+	if compressed && idOf(e.info).inode == p.Inode && e.info.Size() == p.Size { // spares decompressing it
+		return true, nil
+	}
+	return p.Fingerprint.in(file, compressed)
+}
+
+// finder finds past files under their present names. It lists each directory once.
+type finder struct {
+	patterns    []string
+	listing     listing
+	directories map[string]bool // that are in the listing; nil: the patterns are not either
+}
+
+// find returns where a file's content is now; nil: nowhere.
+func (f *finder) find(p *pastFile) (*entry, error) {
+	named := listing{byID: map[fileID]*entry{}}
+	if err := named.add(p.Name, true, listing{}); err != nil {
+		return nil, err
+	}
+	e, err := p.among(named.entries)
+	if e != nil || err != nil {
+		return e, err
+	}
+	if err := f.list(filepath.Dir(p.Name)); err != nil {
+		return nil, err
+	}
+	return p.among(f.listing.entries)
+}
+
+// list adds the files of a directory to the listing.
+func (f *finder) list(directory string) (err error) {
+	if f.directories == nil {
+		if f.listing, err = f.listing.list(f.patterns, nil); err != nil {
+			return err
+		}
+		f.directories = map[string]bool{}
+	}
+	if f.directories[directory] {
+		return nil
+	}
+	f.directories[directory] = true
+	entries, _ := os.ReadDir(directory) // a directory that is gone has no files
+	for _, e := range entries {
+		_ = f.listing.add(filepath.Join(directory, e.Name()), false, listing{}) // the user has not asked for this file
+	}
+	return nil
+}
+
+// among returns the entry that has the file. A copy counts only if the live spout does not read it as a new file.
+func (p *pastFile) among(entries []*entry) (*entry, error) {
+	for _, e := range entries {
+		itself := idOf(e.info).inode == p.Inode || relocated(e.name, p.Name)
+		copied := p.Fingerprint.Length > 0 && derived(e.name, p.Name) || p.Fingerprint.strong() && e.matched
+		if !itself && !copied {
+			continue
+		}
+		found, err := p.in(e)
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return nil, err
+		}
+		if found {
+			return e, nil
+		}
+	}
+	return nil, nil
+}
+
+// forgottenPrefix and a task's index are the name of the position with the task's forgotten files.
+const forgottenPrefix = "file forgotten by "
+
+// forgotten counts the followed files that a task has read and that are gone, because a replay lacks their lines.
+type forgotten struct {
+	Files int64  `json:"files"`
+	Lines int64  `json:"lines"`
+	Last  string `json:"last"`
+}
+
+// add counts lines that no file has any more.
+func (g *forgotten) add(name string, lines int64) {
+	if lines > 0 {
+		*g = forgotten{g.Files + 1, g.Lines + lines, name}
+	}
+}
+
+// String returns the clause for history.Extent.Missing.
+func (g forgotten) String() string {
+	if g.Files == 1 {
+		return fmt.Sprintf("%d lines of %s were read, and then removed", g.Lines, g.Last)
+	}
+	return fmt.Sprintf("%d lines of %d files such as %s were read, and then removed", g.Lines, g.Files, g.Last)
+}
+
+// forgottenName returns the name of the position of f.forgotten.
+func (f *followed) forgottenName() string { return forgottenPrefix + strconv.Itoa(f.task.Index) }

@@ -1,0 +1,227 @@
+package file
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"io"
+	"io/fs"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/connectors/internal/merge"
+	"github.com/gstorm/gstorm/connectors/line"
+	"github.com/gstorm/gstorm/internal/service/history"
+	"github.com/gstorm/gstorm/internal/sys/textfile"
+	"github.com/gstorm/gstorm/internal/value/eventtime"
+)
+
+// replayed is the source of the lines that a spout had read at a checkpoint, whether it follows its files or not. It knows the files by their labels.
+type replayed struct {
+	files
+	follows  bool
+	past     map[string]*pastFile
+	missing  []string         // of forgotten files
+	emitted  map[string]int64 // offsets, by label
+	sum      int64            // of emitted
+	total    int64            // bytes of the range
+	short    map[string]int64 // the offsets at which files have ended too early
+	finished bool
+}
+
+// Replay implements history.Source.
+func (s *spout) Replay(of history.Range) (err error) {
+	r := &replayed{emitted: map[string]int64{}, short: map[string]int64{}}
+	switch live := s.source.(type) {
+	case *files:
+		r.patterns, r.limits = live.patterns, live.limits
+	case *followed:
+		r.patterns, r.limits, r.follows = live.patterns, live.limits, true
+	}
+	if r.past, r.missing, err = readPast(of.Cut, r.follows); err != nil {
+		return err
+	}
+	for _, p := range r.past {
+		r.total += p.Offset
+	}
+	s.Spout, s.source, s.replayed = line.NewSpout(r, s.shape), r, r
+	s.SetFiles(s.host)
+	return nil
+}
+
+// Survey implements history.Source.
+func (s *spout) Survey(ctx context.Context, _ *gstorm.TaskContext) (history.Extent, error) {
+	r := s.replayed
+	extent := history.Extent{Missing: slices.Clone(r.missing)}
+	search := finder{patterns: r.patterns}
+	for _, label := range slices.Sorted(maps.Keys(r.past)) {
+		p := r.past[label]
+		e, err := search.find(p)
+		if err := cmp.Or(err, ctx.Err()); err != nil {
+			return history.Extent{}, err
+		}
+		if e == nil {
+			extent.Missing = append(extent.Missing, p.loss())
+			continue
+		}
+		extent.Records += p.Line
+		extent.Bytes += p.Offset
+	}
+	return extent, nil
+}
+
+// Replayed implements history.Source.
+func (s *spout) Replayed() float64 {
+	r := s.replayed
+	switch {
+	case r == nil:
+		return -1
+	case r.finished || r.total == 0:
+		return 1
+	case r.now != nil:
+		r.count(r.now.name, r.now.behind.End)
+	}
+	return float64(r.sum) / float64(r.total)
+}
+
+// count records up to which offset a file was emitted.
+func (r *replayed) count(label string, offset int64) {
+	r.sum += offset - r.emitted[label]
+	r.emitted[label] = offset
+}
+
+// Open implements line.Source.
+func (r *replayed) Open(_ context.Context, task *gstorm.TaskContext) error {
+	for _, what := range r.missing {
+		if err := task.Missing(what); err != nil {
+			return err
+		}
+	}
+	search := finder{patterns: r.patterns}
+	r.names = slices.Sorted(maps.Keys(r.past))
+	if r.follows {
+		r.sortRotated(&search)
+	}
+	first := func(label string) int64 {
+		t, err := r.past[label].open(&search, r.limits.Small())
+		if t == nil || err != nil { // reading it reports that
+			return eventtime.Unknown
+		}
+		return r.probe(t)
+	}
+	r.order = merge.NewOrder(r.names, r.host, mostBegun, first)
+	r.paused, r.begun, r.read = map[string]*tail{}, map[string]place{}, map[string]json.RawMessage{}
+	r.task, r.limits, r.opener = task, r.limits.Counted(task), r.resume
+	return nil
+}
+
+// sortRotated puts the files of a log in the order in which they were written.
+func (r *replayed) sortRotated(search *finder) {
+	logs, modified := map[string]string{}, map[string]time.Time{}
+	for label, p := range r.past {
+		logs[label] = unrotated(p.Name)
+		e, _ := search.find(p) // reading it reports the error
+		if e != nil {
+			modified[label] = e.info.ModTime()
+		}
+	}
+	slices.SortFunc(r.names, func(a, b string) int {
+		return cmp.Or(cmp.Compare(logs[a], logs[b]), modified[a].Compare(modified[b]), cmp.Compare(b, a)) // app.log.1 is older than app.log
+	})
+}
+
+// open returns a tail that ends at the checkpoint's offset; nil: the file was not found.
+func (p *pastFile) open(search *finder, l line.Limits) (*tail, error) {
+	e, err := search.find(p)
+	if e == nil || err != nil {
+		return nil, err
+	}
+	opened, err := e.open()
+	if errors.Is(err, fs.ErrNotExist) { // it was rotated just now
+		return p.open(&finder{patterns: search.patterns}, l)
+	}
+	if err != nil {
+		return nil, err
+	}
+	t := &tail{name: p.label, until: p.Offset}
+	if t.file, err = merge.Adopt(e.name, opened); err != nil {
+		return nil, err
+	}
+	if p.Fingerprint.Length > 0 {
+		t.content = &content{file: t.file, known: p.Fingerprint}
+	}
+	return t.begin(l)
+}
+
+// resume opens a file after its emitted lines. It returns nil if there are no more, or the user accepts their loss.
+func (r *replayed) resume(label string) (*tail, error) {
+	p, at := r.past[label], r.begun[label]
+	if at.Size > 0 || at.Offset >= p.Offset {
+		return nil, nil
+	}
+	t, err := p.open(&finder{patterns: r.patterns}, r.limits)
+	if err != nil {
+		return nil, err
+	}
+	if t == nil {
+		return nil, r.task.Missing(p.loss())
+	}
+	err = t.resume(at, r.limits)
+	if err == nil {
+		return t, nil
+	}
+	if errors.Is(err, io.EOF) || errors.Is(err, textfile.ErrShort) {
+		err = r.task.Missing(p.loss())
+	}
+	return nil, errors.Join(err, t.close())
+}
+
+// Next implements line.Source.
+func (r *replayed) Next(ctx context.Context) (line.Line, error) {
+	for {
+		before := r.now
+		l, err := r.files.Next(ctx)
+		if before != nil && before != r.now {
+			r.count(before.name, before.behind.End)
+		}
+		if err == nil {
+			return l, nil
+		}
+		r.finished = errors.Is(err, io.EOF)
+		if r.now == nil || !errors.Is(err, textfile.ErrShort) && !errors.Is(err, merge.ErrGone) {
+			return l, err
+		}
+		if err := r.lose(); err != nil {
+			return line.Line{}, err
+		}
+	}
+}
+
+// lose closes the current file, which was truncated or removed while it was read. A copy of it is searched for once at each offset.
+func (r *replayed) lose() (err error) {
+	label, at := r.now.name, r.now.reached()
+	_ = r.now.close() // it was only read
+	r.now, r.begun[label] = nil, at
+	if r.read[label], err = json.Marshal(at); err != nil {
+		return err
+	}
+	offset, again := r.short[label]
+	r.short[label] = at.Offset
+	if !again || offset != at.Offset {
+		return nil
+	}
+	r.order.End()
+	return r.task.Missing(r.past[label].loss())
+}
+
+// Seek resumes a replay.
+func (r *replayed) Seek(positions map[string]json.RawMessage) (err error) {
+	r.begun, err = readPlaces(positions)
+	for label, at := range r.begun {
+		r.count(label, at.Offset)
+	}
+	return err
+}
