@@ -101,6 +101,7 @@ func TestMySQL(t *testing.T) {
 		{"refused rows fail alone", testRefused},
 		{"values fit their columns", testTypedColumns},
 		{"values are exact or refused", testValues},
+		{"prune compares keys as the table does", testPrune},
 		{"snapshot and binlog have the same values", testTypes},
 		{"each change takes effect once", testCopy},
 		{"tables are altered", testAltered},

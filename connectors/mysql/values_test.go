@@ -1,9 +1,11 @@
 package mysql
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/connectors/connectortest"
 	"github.com/gstorm/gstorm/connectors/internal/sinktest"
 )
 
@@ -33,4 +35,14 @@ func testValues(t *testing.T, s *server) {
 		}
 	}
 	s.want(t, "SELECT * FROM docs_copy", s.run(t, "SELECT * FROM docs"))
+}
+
+func testPrune(t *testing.T, s *server) {
+	sinktest.Prune(t, func(statement string) []string { return strings.Fields(s.run(t, statement)) }, func(options map[string]any) gstorm.Bolt {
+		options["url"] = s.options()["url"]
+		return connectortest.NewBolt(t, boltDefinition(), options)
+	}, []sinktest.Key{
+		{"decimal(5, 2)", "9.5", `"9.501"`, "9"}, {"varchar(400) COLLATE utf8mb4_general_ci", `"a"`, `"A"`, `"b"`}, {"text COLLATE latin1_bin", `"é"`, `"é"`, `"É"`},
+		{"float", "0.1", "0.10", "0.2"}, {"timestamp NULL", `"2026-03-02T10:00:00+02:00"`, `"2026-03-02T08:00:00Z"`, `"2026-03-02T10:00:00Z"`},
+	}...)
 }

@@ -49,3 +49,19 @@ func TestValuesAreExactOrRefused(t *testing.T) {
 	}
 	sameRows(t, conn, "docs", "docs_copy")
 }
+
+func TestPruneComparesKeysAsTheTableDoes(t *testing.T) {
+	conn, s := server(t)
+	sinktest.Prune(t, func(statement string) (values []string) {
+		for _, row := range run(t, conn, statement) {
+			values = append(values, string(row[0]))
+		}
+		return values
+	}, func(options map[string]any) gstorm.Bolt {
+		options["url"] = at(s.Address)
+		return connectortest.NewBolt(t, boltDefinition(), options)
+	}, []sinktest.Key{
+		{"numeric(5, 2)", "9.5", `"9.501"`, "9"}, {"char(4)", `"a\t"`, `"a\t "`, `"A"`}, {"bytea", `{"__b64": "/wA="}`, `"\\xff00"`, `""`},
+		{"timestamp(0)", `"2026-03-02T10:00:00+02:00"`, `"2026-03-02T08:00:00.1Z"`, `"2026-03-02T10:00:00Z"`},
+	}...)
+}

@@ -28,3 +28,17 @@ func TestValuesAreExactOrRefused(t *testing.T) {
 		{"", `{"a": [` + long + `]}`, `'{"a":[` + long + `]}'`}, {"", `{"__json": "\"12345\""}`, "'12345'"},
 	}...)
 }
+
+func TestPruneComparesKeysAsTheTableDoes(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "a.db")
+	if err := os.WriteFile(path, nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	sinktest.Prune(t, func(statement string) []string { return read(t, path, statement) }, func(options map[string]any) gstorm.Bolt {
+		options["path"] = path
+		return connectortest.NewBolt(t, Definitions()[0], options)
+	}, []sinktest.Key{
+		{"NUMERIC", "9.5", `"9.50"`, "9"}, {"TEXT COLLATE NOCASE", `"a"`, `"A"`, `"b"`}, {"TEXT", `"7"`, "7", `"07"`}, {"", "2", "2.0", `"2"`},
+		{"DATETIME", `"2026-03-02T10:00:00+02:00"`, `"2026-03-02T08:00:00Z"`, `"2026-03-02T10:00:00Z"`},
+	}...)
+}

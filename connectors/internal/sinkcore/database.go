@@ -31,6 +31,10 @@ type Database interface {
 	Apply(ctx context.Context, changes []*Change) error
 	// Commit stores refused under the name of the batch, unless it is "", and commits.
 	Commit(ctx context.Context, c gstorm.Commit, refused string) error
+	// Exists reports whether there is a table. It is called outside of a transaction.
+	Exists(ctx context.Context, name string) (bool, error)
+	// NewKeySet returns an empty set for the keys of a table. It is called outside of a transaction, and only the set and Close are used afterwards.
+	NewKeySet(ctx context.Context, t *Table) (KeySet, error)
 	// Close disconnects. It may be called at any time.
 	Close() error
 }
@@ -38,7 +42,7 @@ type Database interface {
 // NewDatabaseSink returns the bolt of a driver, for the option table and broker.ColumnOptions.
 func NewDatabaseSink(v catalog.Values, d Database) gstorm.Bolt {
 	w := &databaseWriter{Database: d, changes: NewChanges(v, d.Describe)}
-	return NewSink(w, w.changes)
+	return &databaseSink{RecordSink: broker.NewRecordSink(w), order: w.changes, writer: w}
 }
 
 // TableOption returns the option table of NewDatabaseSink. doc describes a name.

@@ -1,0 +1,111 @@
+package mysql
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	protocol "github.com/go-mysql-org/go-mysql/mysql"
+
+	"github.com/gstorm/gstorm/connectors/broker"
+	"github.com/gstorm/gstorm/connectors/internal/sinkcore"
+)
+
+// indexedCharacters fit into the 3,072 bytes of an entry of InnoDB's indexes.
+const indexedCharacters = 700
+
+// keySet implements sinkcore.KeySet.
+type keySet struct {
+	*writer
+	of   *table
+	form *form // of the temporary table
+}
+
+// Exists implements sinkcore.Database.
+func (w *writer) Exists(ctx context.Context, name string) (bool, error) {
+	err := w.db.exec(ctx, "SELECT 1 FROM "+w.db.nameOf(name).quoted()+" LIMIT 0")
+	if code(err) == protocol.ER_NO_SUCH_TABLE {
+		return false, nil
+	}
+	return err == nil, err
+}
+
+// NewKeySet implements sinkcore.Database. The table has a primary key, because sql_require_primary_key applies to it.
+func (w *writer) NewKeySet(ctx context.Context, t *sinkcore.Table) (sinkcore.KeySet, error) {
+	of := t.Details.(*table)
+	keys := &table{tableName: w.db.nameOf("gstorm_keys"), columns: of.columns}
+	var columns, index []string
+	for _, name := range t.Key {
+		c := of.column(name)
+		declaration := quote(name) + " " + c.declared
+		if c.collation != "" {
+			declaration += " CHARACTER SET " + c.charset + " COLLATE " + c.collation
+		}
+		columns = append(columns, declaration+" NULL")
+		index = append(index, c.indexed(indexedCharacters/len(t.Key)))
+	}
+	err := w.db.exec(ctx, fmt.Sprintf("CREATE TEMPORARY TABLE %s (gstorm_number bigint AUTO_INCREMENT PRIMARY KEY, %s, INDEX by_key (%s)) ENGINE = InnoDB",
+		keys.quoted(), strings.Join(columns, ", "), strings.Join(index, ", ")))
+	if err != nil {
+		return nil, fmt.Errorf("create a temporary table, for which the user needs the right CREATE TEMPORARY TABLES: %w", err)
+	}
+	return keySet{w, of, newForm(keys, t.Key, nil, false)}, nil
+}
+
+// indexed returns the column as a part of an index that has at most some characters of it.
+func (c *column) indexed(characters int) string {
+	length := 0
+	if strings.HasSuffix(c.dataType, "char") || strings.HasSuffix(c.dataType, "binary") {
+		_, _ = fmt.Sscanf(c.declared, c.dataType+"(%d)", &length) // the server has written it
+	}
+	if strings.HasPrefix(c.dataType, "tiny") {
+		characters = min(characters, 255/4)
+	}
+	if length > characters || strings.HasSuffix(c.dataType, "text") || strings.HasSuffix(c.dataType, "blob") {
+		return fmt.Sprintf("%s(%d)", quote(c.name), characters)
+	}
+	return quote(c.name)
+}
+
+// Add implements sinkcore.KeySet.
+func (s keySet) Add(ctx context.Context, keys [][]any) error {
+	rows := make([]statement, 0, len(keys))
+	for _, key := range keys {
+		row, err := s.form.statement(&broker.Row{Operation: broker.Insert, Values: key})
+		if err != nil {
+			return sinkcore.Invalid(err)
+		}
+		if row.size() <= s.packet {
+			rows = append(rows, row)
+		}
+	}
+	for len(rows) > 0 {
+		n := joinable(rows, min(statementBytes, s.packet))
+		err := s.db.exec(ctx, join(rows[:n]))
+		if refused(err) {
+			return sinkcore.Invalid(err)
+		}
+		if err != nil {
+			return err
+		}
+		rows = rows[n:]
+	}
+	return nil
+}
+
+// DeleteOthers implements sinkcore.KeySet. With autocommit, the statement of a killed worker could still delete rows that its successor writes.
+func (s keySet) DeleteOthers(ctx context.Context) (int64, error) {
+	same := make([]string, len(s.form.fields))
+	for i, name := range s.form.fields {
+		same[i] = fmt.Sprintf("k.%s = t.%[1]s", quote(name))
+	}
+	if err := s.db.exec(ctx, impatient, "BEGIN"); err != nil {
+		return 0, err
+	}
+	deleted, err := s.db.change(ctx, fmt.Sprintf("DELETE t FROM %s t LEFT JOIN %s k FORCE INDEX (by_key) ON %s WHERE k.gstorm_number IS NULL",
+		s.of.quoted(), s.form.table.quoted(), strings.Join(same, " AND ")))
+	if err != nil {
+		return 0, err
+	}
+	return int64(deleted), s.db.exec(ctx, "COMMIT")
+}

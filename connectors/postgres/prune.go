@@ -1,0 +1,78 @@
+package postgres
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/gstorm/gstorm/connectors/broker"
+	"github.com/gstorm/gstorm/connectors/internal/sinkcore"
+)
+
+// keySet implements sinkcore.KeySet. It lives in one transaction, because a pooler may change the session after it.
+type keySet struct {
+	*writer
+	table *sinkTable
+	key   []string
+}
+
+// Exists implements sinkcore.Database.
+func (w *writer) Exists(ctx context.Context, name string) (bool, error) {
+	row, err := one(ctx, w.conn, "SELECT 1 WHERE to_regclass($1) IS NOT NULL", quote(name))
+	return row != nil, err
+}
+
+// NewKeySet implements sinkcore.Database.
+func (w *writer) NewKeySet(ctx context.Context, t *sinkcore.Table) (sinkcore.KeySet, error) {
+	s := keySet{w, t.Details.(*sinkTable), t.Key}
+	err := exec(ctx, w.conn, fmt.Sprintf(`BEGIN; SET LOCAL statement_timeout = 0; SET LOCAL idle_in_transaction_session_timeout = '60s';
+		CREATE TEMPORARY TABLE gstorm_keys ON COMMIT DROP AS SELECT %s FROM %s WITH NO DATA`, quoteAll(s.key...), s.table.quoted))
+	if err != nil {
+		return nil, fmt.Errorf("create a temporary table, for which the user needs the right TEMPORARY on the database: %w", err)
+	}
+	return s, nil
+}
+
+// Add implements sinkcore.KeySet.
+func (s keySet) Add(ctx context.Context, keys [][]any) error {
+	rows := make([]statement, len(keys))
+	for i, key := range keys {
+		values, err := s.table.parameters(&broker.Row{Columns: s.key, Values: key}, s.key)
+		if err != nil {
+			return sinkcore.Invalid(err)
+		}
+		rows[i] = statement{"COPY pg_temp.gstorm_keys FROM STDIN", values}
+	}
+	if err := exec(ctx, s.conn, "SAVEPOINT keys"); err != nil {
+		return err
+	}
+	err := s.copy(ctx, rows)
+	if err == nil {
+		return exec(ctx, s.conn, "RELEASE keys")
+	}
+	if !refused(err) {
+		return explain(err)
+	}
+	if err := exec(ctx, s.conn, "ROLLBACK TO keys; RELEASE keys"); err != nil {
+		return err
+	}
+	return sinkcore.Invalid(err)
+}
+
+// DeleteOthers implements sinkcore.KeySet.
+func (s keySet) DeleteOthers(ctx context.Context) (int64, error) {
+	// The set has no index, so a nested loop would be quadratic. Old statistics of the table could choose one.
+	if err := exec(ctx, s.conn, "ANALYZE pg_temp.gstorm_keys; SET LOCAL enable_nestloop = off"); err != nil {
+		return 0, err
+	}
+	same := make([]string, len(s.key))
+	for i, name := range s.key {
+		same[i] = fmt.Sprintf("k.%s = t.%[1]s", quoteAll(name))
+	}
+	sql := fmt.Sprintf("DELETE FROM %s t WHERE NOT EXISTS (SELECT FROM pg_temp.gstorm_keys k WHERE %s)", s.table.quoted, strings.Join(same, " AND "))
+	result := s.conn.ExecParams(ctx, sql, nil, nil, nil, nil).Read()
+	if result.Err != nil {
+		return 0, explain(result.Err)
+	}
+	return result.CommandTag.RowsAffected(), exec(ctx, s.conn, "COMMIT")
+}

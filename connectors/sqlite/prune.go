@@ -1,0 +1,63 @@
+package sqlite
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/gstorm/gstorm/connectors/broker"
+	"github.com/gstorm/gstorm/connectors/internal/sinkcore"
+)
+
+// keysInStatement is small, because the library's time to bind parameters is quadratic in their number.
+const keysInStatement = 50
+
+// keySet implements sinkcore.KeySet. Only DeleteOthers locks the file, so other sinks write to it until then.
+type keySet struct {
+	*writer
+	table *sinkcore.Table
+}
+
+// Exists implements sinkcore.Database.
+func (w *writer) Exists(ctx context.Context, name string) (exists bool, err error) {
+	err = w.db.QueryRowContext(ctx, "SELECT count(*) > 0 FROM pragma_table_info(?)", name).Scan(&exists)
+	return exists, explain(err)
+}
+
+// NewKeySet implements sinkcore.Database.
+func (w *writer) NewKeySet(ctx context.Context, t *sinkcore.Table) (sinkcore.KeySet, error) {
+	_, err := w.db.ExecContext(ctx, fmt.Sprintf("CREATE TEMP TABLE gstorm_keys AS SELECT %s FROM %s LIMIT 0", broker.Quote(", ", t.Key...), broker.Quote("", t.ID)))
+	return keySet{w, t}, explain(err)
+}
+
+// Add implements sinkcore.KeySet.
+func (s keySet) Add(ctx context.Context, keys [][]any) error {
+	var values []any
+	for _, key := range keys {
+		stored, err := storable(s.table.Details.(map[string]column), s.table.Key, key)
+		if err != nil {
+			return sinkcore.Invalid(err)
+		}
+		values = append(values, stored...)
+	}
+	width := len(s.table.Key)
+	row := ",(?" + strings.Repeat(",?", width-1) + ")"
+	for part := range slices.Chunk(values, keysInStatement*width) {
+		rows := strings.Repeat(row, len(part)/width)[1:]
+		if _, err := s.db.ExecContext(ctx, "INSERT INTO temp.gstorm_keys VALUES "+rows, part...); err != nil {
+			return explain(err)
+		}
+	}
+	return nil
+}
+
+// DeleteOthers implements sinkcore.KeySet. IN has the collations of its left side. NOT IN would scan the set for nulls at each miss.
+func (s keySet) DeleteOthers(ctx context.Context) (int64, error) {
+	result, err := s.db.ExecContext(ctx, fmt.Sprintf("DELETE FROM %s WHERE CASE WHEN (%s) IN (SELECT * FROM temp.gstorm_keys) THEN 0 ELSE 1 END",
+		broker.Quote("", s.table.ID), broker.Quote(", ", s.table.Key...)))
+	if err != nil {
+		return 0, explain(err)
+	}
+	return result.RowsAffected()
+}
