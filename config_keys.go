@@ -130,6 +130,8 @@ const (
 	Windows = "gstorm.window"
 	// ToldTime says that a bolt in Go implements TimeBolt. The built-in windows set it.
 	ToldTime = "gstorm.time.told"
+	// Lookups says how the built-in bolt sql uses each of its inputs: as a stream, or as a table of lookups. The bolt sets it.
+	Lookups = "gstorm.lookups"
 	// FunctionName is the name of the function whose calls a spout in Go takes (Function). The built-in spout drpc sets it.
 	FunctionName = "gstorm.function"
 	// ToldCalls says that a bolt in Go implements CallBolt. The built-in windows by call set it.
@@ -141,6 +143,8 @@ const (
 	// Timers says that a bolt uses timers. It needs the setting States, too, which can be empty. gstorm's libraries set both; in Go,
 	// Declarer.Timers does.
 	Timers = "gstorm.timers"
+	// TimerNames lists the timers for which a bolt has callbacks. The library for Ruby sets it; other bolts have one callback for all.
+	TimerNames = "gstorm.timers.names"
 	// StateEdits lists which stored states are renamed, reset or dropped when the topology starts (gstorm run --rename-state).
 	StateEdits = "gstorm.state.edits"
 	// Positions says that a spout can go on where an earlier process or run was. gstorm's libraries and built-in spouts set it.

@@ -78,6 +78,8 @@ var keySections = []keySection{
 			meaning: "gives a bolt all tuples of a window at once: the options of the built-in `window`, such as `{length: 60}`. The tuples are in the field `tuples`"},
 		{name: ToldTime, takes: boolean, defaultValue: false,
 			meaning: "true: the bolt, in Go, is notified of the watermark. Built-in windows set it"},
+		{name: Lookups, takes: texts, unset: "none",
+			meaning: "which inputs of the built-in `sql` are [lookup tables](docs/guides/joins.md#lookup-tables); the bolt sets it"},
 	}},
 	{title: "Functions", about: "[Functions](docs/guides/functions.md) answer calls from outside.", keys: []configKey{
 		{name: FunctionName, takes: name, unset: "none",
@@ -90,6 +92,8 @@ var keySections = []keySection{
 			meaning: "declares the states of a bolt, such as `{items: {}, seen: {ttl: 7200}}`; the libraries set it. `ttl`: seconds after its last write at which a value expires. `collection`: list, map or set, for a state that is stored entry by entry. `version`, `migrate`: its version, and the versions from which it has a [migration](docs/concepts/state.md#migrations)"},
 		{name: Timers, takes: boolean, defaultValue: false,
 			meaning: "true: the bolt uses [timers](docs/concepts/timers.md); the libraries set it"},
+		{name: TimerNames, takes: texts, unset: "all",
+			meaning: "the timers for which the bolt has callbacks; the library for Ruby sets it"},
 		{name: Positions, takes: boolean, defaultValue: false,
 			meaning: "true: the spout has [offsets](docs/concepts/offsets.md), from which it resumes after a restart; the libraries set it"},
 		{name: Writes, takes: boolean, defaultValue: false,

@@ -43,9 +43,11 @@ type changes struct {
 	unlogged       string // the setting by which the server would not log what it replicates; "": it does
 	replicaChecked time.Time
 
-	opened   bool    // the offset to resume from is known
-	marked   bool    // Receive has said where it begins
-	sent     *offset // the last one that Receive has returned. The server sends earlier changes again after a lost connection
+	opened   bool     // the offset to resume from is known
+	marked   bool     // Receive has said where it begins
+	loaded   bool     // it has said that it has passed loadedAt
+	loadedAt position // the end of the binlog on connecting
+	sent     *offset  // the last one that Receive has returned. The server sends earlier changes again after a lost connection
 	messages []broker.Message
 	batches  broker.Batches
 	failed   error     // for the next call of Receive
@@ -85,6 +87,9 @@ func (c *changes) Connect(ctx context.Context, task *gstorm.TaskContext) (err er
 		return err
 	}
 	if err := c.adopt(ctx); err != nil {
+		return err
+	}
+	if c.loadedAt, err = visible(ctx, c.db); err != nil {
 		return err
 	}
 	if c.group != nil && c.group.stored == nil { // from now on no change is missed
@@ -175,6 +180,9 @@ func (c *changes) Receive(ctx context.Context) ([]broker.Message, error) {
 		err = c.truncate()
 	case len(unread) > 0:
 		err = c.readSnapshot(ctx, unread)
+	case !c.loaded && (c.sent.compare(c.loadedAt) >= 0 || c.log != nil && c.log.end.compare(c.loadedAt) >= 0):
+		c.loaded = true
+		c.messages = append(c.messages, broker.Message{Loaded: true})
 	default:
 		err = c.readBinlog(ctx)
 	}
@@ -183,6 +191,9 @@ func (c *changes) Receive(ctx context.Context) ([]broker.Message, error) {
 	}
 	return c.batches.Filled(c.messages), err
 }
+
+// SendsLoaded declares that Receive sets broker.Message.Loaded, after the snapshots and the changes that precede the run.
+func (*changes) SendsLoaded() bool { return true }
 
 // mark adds the message for a place that has no tuple.
 func (c *changes) mark(at offset) {

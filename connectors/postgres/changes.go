@@ -82,6 +82,9 @@ type changes struct {
 	unproven  bool      // see prove. The slot stays where it is, so that a stop repeats. Guarded by streaming
 	diverged  bool      // prove has failed
 
+	loadedAt pglogrepl.LSN // the end of the log when the run began
+	loaded   bool          // Receive has said so
+
 	published map[uint32]*published
 	begun     pglogrepl.BeginMessage
 	number    int
@@ -200,6 +203,10 @@ func (c *changes) receive(ctx context.Context) (messages []broker.Message, err e
 	if err := c.watchAtTimes(ctx); err != nil {
 		return nil, err
 	}
+	if !c.loaded && c.snapshot == nil && c.progress.sent() >= c.loadedAt {
+		c.loaded = true
+		return []broker.Message{{Loaded: true}}, nil
+	}
 	if c.progress.bounded && !c.unproven && time.Since(c.marked) >= confirmEvery && c.progress.sent() > c.sent.read {
 		at := c.place()
 		at.read = c.progress.sent()
@@ -207,6 +214,9 @@ func (c *changes) receive(ctx context.Context) (messages []broker.Message, err e
 	}
 	return c.readLog(ctx)
 }
+
+// SendsLoaded declares that Receive sets broker.Message.Loaded, after the snapshots and the changes that precede the run.
+func (*changes) SendsLoaded() bool { return true }
 
 // Settle implements broker.Client. It also answers the server while a slow bolt keeps Receive from being called.
 func (c *changes) Settle(ctx context.Context, handled []fmt.Stringer) error {

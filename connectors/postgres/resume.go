@@ -136,6 +136,9 @@ func (c *changes) resumeAt(h history, forget bool) {
 	} else {
 		c.sent.read = 0
 	}
+	if c.loadedAt == 0 || forget {
+		c.loadedAt = h.XLogPos
+	}
 	c.progress.resume(h.confirmed, forget)
 	c.unproven, c.diverged = c.sent.at >= h.confirmed, false
 }

@@ -32,13 +32,15 @@ func (r row) String() string { return fmt.Sprintf("table %s, row %s", r.table, r
 
 // table reads the new rows of a table. It implements broker.Log.
 type table struct {
-	values catalog.Values
-	reader *pgconn.PgConn
-	begun  bool // it is known where to go on
-	sought bool // by Seek
-	mark   bool // Receive has to say where it begins
-	uuids  bool // the keys are UUIDs
-	pages  pager
+	values   catalog.Values
+	reader   *pgconn.PgConn
+	begun    bool // it is known where to go on
+	sought   bool // by Seek
+	mark     bool // Receive has to say where it begins
+	uuids    bool // the keys are UUIDs
+	pages    pager
+	loaded   bool // Receive has said so
+	advanced bool // complete has grown in this run
 	horizon
 	last     string // key of the last row that was read; empty: none
 	complete string // key up to which the table is complete; empty: it has no rows
@@ -178,6 +180,10 @@ func (t *table) Receive(ctx context.Context) ([]broker.Message, error) {
 		if err != nil {
 			return nil, err
 		}
+		if !t.loaded && (t.advanced || highest == t.complete || highest == "") {
+			t.loaded = true
+			return []broker.Message{{Loaded: true}}, nil
+		}
 		if highest == t.complete || highest == "" {
 			return nil, broker.Wait(ctx, t.values.Duration("every"))
 		}
@@ -189,10 +195,13 @@ func (t *table) Receive(ctx context.Context) ([]broker.Message, error) {
 		if complete == "" || complete == t.complete {
 			return nil, broker.Wait(ctx, min(soon, t.values.Duration("every")))
 		}
-		t.complete = complete
+		t.complete, t.advanced = complete, true
 	}
 	return t.read(ctx)
 }
+
+// SendsLoaded declares that Receive sets broker.Message.Loaded.
+func (*table) SendsLoaded() bool { return true }
 
 // read reads rows behind the last one.
 func (t *table) read(ctx context.Context) ([]broker.Message, error) {

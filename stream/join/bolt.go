@@ -41,6 +41,7 @@ type bolt struct {
 	behind   bool  // that Advance has stopped early
 
 	keyTypes  keyTypes
+	loading   loading
 	spellings keys.Stored
 	obsolete  []string // stored keys to delete
 }
@@ -90,6 +91,9 @@ func (b *bolt) Execute(_ context.Context, t *gstorm.Tuple, out *gstorm.Collector
 		b.watchKeyTypes(side, values)
 	}
 	at := out.EventTime()
+	if b.isInitial(side) {
+		at = time.UnixMilli(eventtime.Beginning)
+	}
 	if b.rules.Tables != nil && b.rules.Tables[side] && at.UnixMilli() == eventtime.Beginning && at.Before(b.reached) {
 		at = b.reached // a static table has grown since the last run: the row replaces the stored one from now on
 	}
@@ -232,7 +236,8 @@ func (b *bolt) RestoreState(key string, value json.RawMessage) error {
 	if err != nil {
 		return fmt.Errorf("the stored tuple of %s can't be read: %w", key, err)
 	}
-	if b.joinsNothing(name.Side, values) { // earlier versions stored such rows
+	if !b.loading.restores(name) || b.joinsNothing(name.Side, values) { // earlier versions stored rows that join nothing
+		b.join.number = max(b.join.number, name.Number) // no new row gets the key that is deleted
 		b.obsolete = append(b.obsolete, key)
 		return nil
 	}

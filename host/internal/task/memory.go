@@ -76,11 +76,12 @@ type Memory struct {
 	// positions are where a spout's source is, by name. A child process has one offset, whose name is the number of the task. The goroutine
 	// that holds the gate of checkpoints uses them, or the spout's loop before it runs.
 	positions map[string]json.RawMessage
-	Offset    json.RawMessage // the offset of a child process; nil: it has told none
-	Offsets   *Offsets        // nil: the spout is a child process, or has no offsets
-	stored    stored.Kept     // for keeper
-	Outbox    *sink.Outbox    // nil: the component is no gstorm.Writer, or nothing is checkpointed
-	ended     bool            // the last checkpoint says that the component has ended, see noteEnd
+	discarded map[string]json.RawMessage // stored offsets that the next checkpoint deletes
+	Offset    json.RawMessage            // the offset of a child process; nil: it has told none
+	Offsets   *Offsets                   // nil: the spout is a child process, or has no offsets
+	stored    stored.Kept                // for keeper
+	Outbox    *sink.Outbox               // nil: the component is no gstorm.Writer, or nothing is checkpointed
+	ended     bool                       // the last checkpoint says that the component has ended, see noteEnd
 }
 
 // newMemory returns the memory of a new task.
@@ -300,6 +301,10 @@ func (m *Memory) changes(now int64, add func(state.Change), later func(iter.Seq[
 	if m.Outbox != nil {
 		later(m.Outbox.Seal(now))
 	}
+	for name := range m.discarded {
+		add(state.Change{Key: name, Written: now})
+	}
+	m.discarded = nil
 	if m.Offsets != nil {
 		positions, err := m.Offsets.positions()
 		if err != nil {

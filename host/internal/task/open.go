@@ -3,6 +3,7 @@ package task
 import (
 	"context"
 	"fmt"
+	"strconv"
 	"sync/atomic"
 
 	"github.com/gstorm/gstorm"
@@ -11,6 +12,7 @@ import (
 	"github.com/gstorm/gstorm/internal/gosdk/guard"
 	"github.com/gstorm/gstorm/internal/load/plan"
 	"github.com/gstorm/gstorm/internal/service/standing"
+	"github.com/gstorm/gstorm/internal/value/eventtime"
 	"github.com/gstorm/gstorm/multilang"
 )
 
@@ -31,7 +33,7 @@ func (t *Task) Open(ctx context.Context, component any) error {
 	if !ok {
 		return t.resume(component)
 	}
-	_, config, err := t.Env.Secrets.Process(nil, t.Component.Config)
+	_, config, err := t.Env.Secrets.Process(nil, t.withSnapshots(t.Component.Config))
 	if err != nil {
 		return &FailedError{Component: t.Component.ID, Task: t.ID, Cause: fmt.Errorf("component %q task %d: %w", t.Component.ID, t.ID, err)}
 	}
@@ -58,6 +60,7 @@ func (t *Task) Open(ctx context.Context, component any) error {
 
 // resume gives a component in Go what it had at the last checkpoint.
 func (t *Task) resume(component any) error {
+	t.prepareTables(component)
 	if t.Env.Checkpoints == nil {
 		return nil
 	}
@@ -65,6 +68,45 @@ func (t *Task) resume(component any) error {
 		return &FailedError{Component: t.Component.ID, Task: t.ID, Cause: fmt.Errorf("component %q task %d: %w", t.Component.ID, t.ID, err)}
 	}
 	return nil
+}
+
+// reloads reports whether a component delivers a whole lookup table in this run. A run that only continues the end of a topology reads nothing.
+func (w *Env) reloads(c *plan.Component) bool {
+	return c != nil && c.Reloads() && w.Manual == nil && !w.Drain.Forgotten()
+}
+
+// prepareTables tells a bolt how its lookup tables are loaded, and has the spout of one start over.
+func (t *Task) prepareTables(component any) {
+	if t.Env.reloads(t.Component) {
+		if t.Index == 0 { // all tasks have all offsets
+			t.Memory.discarded = t.Memory.positions
+		}
+		t.Memory.positions = nil
+	}
+	bolt, hasTables := component.(eventtime.TableBolt)
+	loaded := t.Env.Watermarks.TablesLoaded(t.Component.ID)
+	if !hasTables || loaded == nil {
+		return
+	}
+	inputs := t.Env.Plan.TableInputs(t.Component)
+	for i, in := range t.Component.Inputs {
+		inputs[i].Reloads = inputs[i].Reloads && t.Env.reloads(t.Env.Plan.Component(in.From))
+	}
+	bolt.AwaitTables(inputs, loaded)
+}
+
+// withSnapshots returns the configuration of a component, with a request for new snapshots if it captures tables for bolts that have lost them.
+// Without checkpoints the database has the spout's offset, which outlives their state.
+func (t *Task) withSnapshots(config gstorm.Config) gstorm.Config {
+	some, only := t.Env.Plan.CapturesIntoState(t.Component)
+	if !some || t.Env.Checkpoints != nil || config[gstorm.Resnapshot] != nil {
+		return config
+	}
+	if !only {
+		t.Log.Warn("without --state, queries and joins only get the changes since the last run, if there was one: run with --state DIR, or with --resnapshot for each table")
+		return config
+	}
+	return config.Merge(gstorm.Config{gstorm.Resnapshot: t.Component.CapturedTables(), gstorm.ResnapshotID: strconv.FormatInt(t.Env.Started.UnixNano(), 36)})
 }
 
 // sources returns the streams that a component subscribes to.

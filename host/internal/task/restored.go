@@ -103,6 +103,9 @@ func (w *Env) restoreTuples(c *plan.Component, former *stored.Former) error {
 	admitted, queued := map[int][]transfer.Delivery{}, map[int][]transfer.Delivery{}
 	inputs := map[[2]string]*restoredInput{}
 	err := former.Each(func(index int, isAdmitted bool, d transfer.Delivery) (err error) {
+		if w.reloads(w.Plan.Component(d.Tuple.Source.Component)) {
+			return nil
+		}
 		from := [2]string{d.Tuple.Source.Component, d.Tuple.Source.Stream}
 		if inputs[from] == nil {
 			if inputs[from], err = w.restoredInput(c, d.Tuple.Source); err != nil {

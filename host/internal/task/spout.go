@@ -206,6 +206,7 @@ func (l *SpoutLoop) Run(ctx context.Context, d SpoutDriver) error {
 		d.Flush()
 		l.Finished = finished
 		l.Time.Polled(emitted)
+		l.Time.NoteLoaded(emitted, finished)
 		hurry := l.window.Polled(asked, l.held.Len(), emitted)
 		if emitted || finished {
 			idle = 0

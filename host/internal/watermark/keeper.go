@@ -36,7 +36,8 @@ type Keeper struct {
 	clock   *clock.Manual           // nil: the worker is not stepped
 	send    func([]progress.Report) // to the other workers; nil: there are none
 	spouts  []*Spout
-	holds   []func() progress.Report // see Hold
+	holds   []func() progress.Report // see Hold and watchTable
+	tables  map[string]*tableWait    // by bolt
 
 	mu      sync.Mutex // guards all below
 	bolts   []boltClock
@@ -64,6 +65,7 @@ func NewKeeper(p *plan.Plan, started time.Time, send func([]progress.Report)) *K
 		return nil
 	}
 	k := &Keeper{plan: p, started: started, send: send, told: map[int]progress.Report{}}
+	k.findTables()
 	for i := range p.Components {
 		if c := &p.Components[i]; c.ToldTime() {
 			k.spreads = append(k.spreads, progress.NewSpread(p.SpoutsBefore(c.ID), time.Now().UnixMilli()))
@@ -133,6 +135,7 @@ func (k *Keeper) Hold(bolt string, task int, done func() bool) {
 		return
 	}
 	origin := task + len(k.plan.Tasks) // the task itself may be an origin, too
+	k.awaitCarried(bolt, origin)
 	for _, b := range k.bolts {
 		if id := b.task.Component.ID; id == bolt || k.plan.LeadsTo(bolt, func(c *plan.Component) bool { return c.ID == id }) {
 			b.clock.Add(origin)
@@ -216,6 +219,9 @@ func (k *Keeper) Receive(reports []progress.Report) {
 			b.clock.Set(r)
 		}
 	}
+	for _, w := range k.tables {
+		w.receive(reports)
+	}
 	for _, spread := range k.spreads {
 		for _, r := range reports {
 			spread.Set(r)
@@ -243,8 +249,12 @@ func (k *Keeper) tell(measure bool) {
 	now := wall.UnixMilli()
 	k.mu.Lock()
 	defer k.mu.Unlock()
+	k.logTables(wall)
 	for i := range k.bolts {
 		b := &k.bolts[i]
+		if k.tables[b.task.Component.ID].loading() {
+			continue
+		}
 		reached := b.clock.Reached(now)
 		if b.reached != reached {
 			b.reached, b.moved = reached, wall
@@ -270,7 +280,7 @@ func (k *Keeper) holdBack() {
 	}
 	for _, l := range k.spouts {
 		limit := l.config.Ahead.Milliseconds()
-		l.setAhead(limit > 0 && slices.ContainsFunc(k.spreads, func(r *progress.Spread) bool { return r.Ahead(l.task.ID, limit) }))
+		l.setAhead(limit > 0 && slices.ContainsFunc(k.spreads, func(r *progress.Spread) bool { return r.Ahead(l.task.ID, limit) }), k.awaitsTables(l))
 	}
 }
 

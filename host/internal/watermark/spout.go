@@ -36,7 +36,7 @@ type SpoutTask interface {
 // that emits calls its methods.
 type Spout struct {
 	Waiting  atomic.Bool // the spout emits nothing more, and only waits for trees to end
-	HeldBack atomic.Bool // it must not be asked for tuples, because it is too far ahead of other spouts
+	HeldBack atomic.Bool // it must not be asked for tuples, because it is too far ahead of other spouts, or lookups wait for their tables
 
 	task       *report.Reporter
 	spout      SpoutTask
@@ -53,6 +53,8 @@ type Spout struct {
 	watermarks *tupleWatermarks // nil: tuples have none
 	clockWatch *clockWatch      // nil: there is nothing to warn of any more
 	vitals     vitals
+	loading    loading
+	isTable    bool // lookups wait until it is loaded
 
 	source *gstorm.Source // of the last tuple
 	timed  bool           // its fields have an event time
@@ -67,6 +69,7 @@ func (k *Keeper) AddSpout(task *report.Reporter, spout SpoutTask, t *tree.Tracke
 		l.started, l.clock, l.watermarks = k.started, k.clock, newTupleWatermarks(l)
 		l.clockWatch = newClockWatch(k.plan, task, config.Reader)
 		k.spouts = append(k.spouts, l)
+		k.watchTable(l)
 	}
 	return l
 }
@@ -74,6 +77,7 @@ func (k *Keeper) AddSpout(task *report.Reporter, spout SpoutTask, t *tree.Tracke
 // SetSource has the watermark follow the partitions and outages that a spout in Go reports. It is called before the task runs.
 func (l *Spout) SetSource(spout gstorm.Spout) {
 	l.remote, _ = spout.(gstorm.Remote)
+	l.loading.source, _ = spout.(loader)
 	l.partitions = newPartitions(l, spout)
 	l.files = newFiles(l, spout)
 }
@@ -147,13 +151,13 @@ func (l *Spout) reportTime() progress.Report {
 // times between their tuples would otherwise wait for each other all the time. It is a variable for tests.
 var FreeTuples uint64 = 10_000
 
-// setAhead records whether the spout is too far ahead. Only the Keeper calls it.
-func (l *Spout) setAhead(ahead bool) {
+// setAhead records whether the spout is too far ahead, and whether it waits for lookup tables. Only the Keeper calls it.
+func (l *Spout) setAhead(ahead, awaitsTables bool) {
 	emitted := l.spout.Emitted()
-	if !ahead {
+	if !ahead || l.isTable && !l.Loaded() {
 		l.freeFrom = emitted
 	}
-	held := emitted-l.freeFrom >= FreeTuples
+	held := awaitsTables || emitted-l.freeFrom >= FreeTuples
 	if l.HeldBack.Swap(held) && !held {
 		l.tracker.Signal()
 	}

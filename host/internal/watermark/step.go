@@ -12,6 +12,7 @@ import (
 func (k *Keeper) UseClock(c *clock.Manual) {
 	if k != nil && c != nil {
 		k.clock, k.started = c, c.Origin()
+		k.tables = nil // the test decides when tables get their rows
 	}
 }
 

@@ -39,8 +39,9 @@ type Component struct {
 	// Table has the task for each key group. Its length is KeyGroups.
 	Table []int
 	// Stage determines when the component ends: after all components that feed it. Components in a cycle have the same stage.
-	Stage int
-	cycle int
+	Stage   int
+	cycle   int
+	reloads bool
 }
 
 // Consumer is a subscription to a stream.
@@ -87,6 +88,7 @@ func Build(t *gstorm.Topology, name string, overrides gstorm.Config) (*Plan, err
 	p.findTypedInputs()
 	p.tagJSON()
 	p.order()
+	p.findReloads()
 	return p, nil
 }
 

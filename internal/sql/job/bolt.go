@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"time"
 
@@ -89,6 +90,9 @@ func makeQuery(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) {
 		made.Keeps = nil
 	} else if made.Config = (gstorm.Config{gstorm.ToldTime: true}); p.Ticks {
 		made.Config[gstorm.TopologyTickFreq] = 1
+	}
+	if roles := stage.LookupRoles(); roles != nil {
+		made.Config[gstorm.Lookups] = roles
 	}
 	var errs []error
 	for i, in := range stage.Inputs[:min(len(inputs), len(stage.Inputs))] {
@@ -263,6 +267,7 @@ func micros(millis int64) int64 {
 type keeper struct {
 	*query
 	late   late.Tuples
+	tables lookupTables
 	latest time.Time // the highest event time so far
 
 	former       []string // the statements for state of stateFormat; nil: the plan is theirs
@@ -304,6 +309,9 @@ func (k *keeper) Execute(_ context.Context, t *gstorm.Tuple, out *gstorm.Collect
 
 // Advance implements gstorm.TimeBolt.
 func (k *keeper) Advance(_ context.Context, to time.Time, out *gstorm.Collector) error {
+	if to.UnixMilli() > math.MinInt64 { // otherwise it only continues the Advance of the last run
+		k.tables.loaded = nil
+	}
 	at := to.Add(-time.Millisecond)
 	if at.After(k.latest) || at.UnixMilli() <= 0 {
 		at = k.latest
@@ -314,7 +322,9 @@ func (k *keeper) Advance(_ context.Context, to time.Time, out *gstorm.Collector)
 
 // Tick implements gstorm.Ticker.
 func (k *keeper) Tick(_ context.Context, out *gstorm.Collector) error {
-	k.advance(k.flow.Watermark(), k.latest, out)
+	if !k.tables.loading() { // windows must not close before the rows that wait
+		k.advance(k.flow.Watermark(), k.latest, out)
+	}
 	return nil
 }
 

@@ -134,6 +134,7 @@ type Flow struct {
 	root     *Node
 	nodes    []*Node   // each after its inputs
 	leaves   [][]*Node // by source
+	keyed    []*Lookup // those with RowSource.Primary
 	header   *Table    // see Changes; it has an entry if the flow was opened
 	opened   bool
 	next     int // the node at which an Advance has stopped
@@ -160,6 +161,9 @@ type tuner interface{ tune() }
 func (f *Flow) link(n *Node) {
 	if t, is := n.Operator.(tuner); is {
 		t.tune()
+	}
+	if l, is := n.Operator.(*Lookup); is && l.Source != nil && l.Source.Primary != nil {
+		f.keyed = append(f.keyed, l)
 	}
 	f.context.KeepsValues = f.context.KeepsValues || n.keepsValues()
 	for i, input := range n.Inputs {
@@ -243,6 +247,9 @@ func (f *Flow) Push(source int, changes []Change, now, mark int64) (result []Cha
 
 // pass returns how the result of the query changes. Most tables are read once, and only the nodes above that leaf are concerned.
 func (f *Flow) pass(source int, changes []Change) []Change {
+	for _, l := range f.keyed {
+		l.supersede(source, changes)
+	}
 	if !f.opened || uint(source) >= uint(len(f.leaves)) || len(f.leaves[source]) != 1 || len(changes) != 1 {
 		return f.pull(f.root, source, changes)
 	}

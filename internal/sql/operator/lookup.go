@@ -25,6 +25,10 @@ type Lookup struct {
 	// Latest is set if the right input is that of Upserts, and has the highest time in it. A delete ends a version at its own time,
 	// or without one just after the highest.
 	Latest *Table
+	// Source is nil if the right input has versions, state or several tables.
+	Source *RowSource
+
+	loading func() bool // see Flow.AwaitTables; nil: never
 }
 
 // loaded is the watermark from which static inputs are complete.
@@ -40,13 +44,18 @@ func (l *Lookup) Apply(c *Context, side int, changes []Change) (result []Change)
 			if at := timeAt(row, l.Times[0]); !l.Clock.Late(c, l, at) {
 				l.Waiting.Put(timeKey(at)+timeKey(c.Next()), row)
 			}
-		case l.Static && c.Watermark < loaded:
+		case l.waits(c) || l.Waiting.size() > 0:
 			l.Waiting.Put(timeKey(loaded-1)+timeKey(c.Next()), row)
 		default:
 			result = append(result, l.join(row)...)
 		}
 	}
 	return result
+}
+
+// waits reports whether the right input is still being loaded.
+func (l *Lookup) waits(c *Context) bool {
+	return l.Static && c.Watermark < loaded || l.loading != nil && l.loading()
 }
 
 func (l *Lookup) keep(change Change) {
@@ -57,7 +66,7 @@ func (l *Lookup) keep(change Change) {
 	switch key, ok := l.key(1, change.Row); {
 	case !ok:
 	case !l.Versioned:
-		l.Rows.Count(key+rowKey(change.Row), change.Row, change.Sign)
+		l.keepCurrent(key, change)
 	case change.Sign > 0:
 		at := timeAt(change.Row, l.Times[1])
 		if l.addVersion(key, at, 1, change.Row); l.Latest != nil && at > l.latest() {
@@ -125,6 +134,12 @@ func (l *Lookup) join(row value.Row) (result []Change) {
 // Advance implements Timed.
 func (l *Lookup) Advance(c *Context, emit Emit) {
 	reached := l.Clock.Reached(c)
+	if !l.Versioned {
+		if l.waits(c) {
+			return
+		}
+		reached = loaded
+	}
 	l.Waiting.Due(reached-1, func(_ int64, _ string, row value.Row) { emit(func() []Change { return l.join(row) }) })
 	if c.Watermark >= End {
 		return // a later run may need the versions

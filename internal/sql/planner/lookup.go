@@ -34,6 +34,7 @@ func (p *planner) lookup(left, right *relation, s *source, on []*term) *relation
 			upserts.Raw, step.Latest = true, p.Store.NewTable()
 		}
 	} else {
+		step.Source = p.rowSource(left, right, on)
 		walk(right.node, 0, func(n *operator.Node, _ int) {
 			if len(n.Inputs) > 0 || n.Source < 0 {
 				return

@@ -88,6 +88,8 @@ type Input struct {
 	Stage int // whose calls are answered, if Table is nil
 	// Static is set if lookups wait for the end of the table.
 	Static bool
+
+	key *primaryKey // nil: the table has none
 }
 
 // planner makes one Plan. Its methods call syntax.Fail.

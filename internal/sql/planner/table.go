@@ -115,6 +115,9 @@ func (p *planner) scan(t *Table, at int) *relation {
 	for _, name := range t.Key {
 		key = append(key, p.resolve(stored, []syntax.Name{name}).column)
 	}
+	if key != nil {
+		p.inputs[r.node.Source].key = &primaryKey{key, r.layout}
+	}
 	var upserts *operator.Upserts
 	if t.Changes {
 		upserts = &operator.Upserts{Key: r.indexes(key), Rows: p.Store.NewTable()}

@@ -1,0 +1,24 @@
+package eventtime
+
+// The roles of a bolt's inputs in the setting gstorm.Lookups.
+const (
+	Stream      = "stream"      // it is not looked up
+	Versions    = "versions"    // it is looked up by its event times
+	Table       = "table"       // its current rows are looked up
+	Replaceable = "replaceable" // it is a Table that the bolt can empty, because nothing else derives from it
+)
+
+// TableInput says how an input of a TableBolt gets its rows. It is zero for one that is no table.
+type TableInput struct {
+	// Reloads says that this run delivers the whole table, so the bolt discards the stored rows.
+	Reloads bool
+	// Untimed says that the table is awaited, and that its tuples have the time of their emission.
+	Untimed bool
+}
+
+// TableBolt is a built-in bolt with lookup tables. It gets no watermark until they are loaded.
+type TableBolt interface {
+	// AwaitTables is called after Open and before state is restored, if at all. loaded reports whether the bolt has got all that the sources of
+	// its tables had when the run began. A watermark says so too, and may come first.
+	AwaitTables(inputs []TableInput, loaded func() bool)
+}
