@@ -77,7 +77,7 @@ func (d *deciding) arrange(o, n *part) (from []int) {
 			if sameFunctions(flat(before.Output), own) {
 				keep = fmt.Sprintf(", or %s to continue with the stored values", flag(Rename, old.String()+"="+name.String()))
 			}
-			d.refuse(old, size{}, "%s was %s and is %s now, so open windows would mix both: add %s to start it empty%s", old, before, &output{Output: fresh}, flag(Reset, old.String()), keep)
+			d.refuse(old, size{}, "%s was %s and is %s now, so open windows would mix both: add %s to start it empty%s", old, before, &output{Output: fresh}, flag(Reset, old.String()), keep+orRebuild(n))
 		default:
 			places = nil
 			d.addRow(Row{State: name.String(), Plan: IsNew, Details: strings.Join(fresh.Aggregates, " and ") + ", which lacks the earlier tuples of open windows"})

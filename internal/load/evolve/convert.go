@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/gstorm/gstorm/internal/sql/job"
 	"github.com/gstorm/gstorm/state"
 	"github.com/gstorm/gstorm/state/selection"
 	"github.com/gstorm/gstorm/stream/join"
@@ -23,9 +24,11 @@ type transfer struct {
 	spout  bool
 	states map[string]route
 
-	order    []int     // see keyOrder
-	retyping *retyping // nil: no key has got a type
-	own      converter // for the values that a built-in bolt keeps; nil: they stay as they are
+	order    []int        // see keyOrder
+	retyping *retyping    // nil: no key has got a type
+	own      converter    // for the values that a built-in bolt keeps; nil: they stay as they are
+	whole    *job.Upgrade // in place of own, if they are converted together; see Plan.Finish
+	written  int64        // when the last of those was written
 }
 
 // route is where the values of a state go. The zero value deletes them.
@@ -54,6 +57,10 @@ func (d *deciding) prepareConversion(o, n *part, t *transfer, stored bool) {
 				Stored: o.Aggregates, New: n.Aggregates, From: from,
 			}.Convert
 		}
+	case queryKind:
+		d.prepareQuery(o, n, t)
+	case viewKind:
+		d.prepareView(o, t)
 	case "join":
 		if moved {
 			t.own = d.joinConversion(o, n, stored).Convert
@@ -93,7 +100,7 @@ func (d *deciding) joinConversion(o, n *part, stored bool) join.Conversion {
 }
 
 // Convert calls put with what a stored value becomes: nothing, one value or several. used is false for those that are stored, but not given to
-// the new version. The argument of put is only valid during the call.
+// the new version. The argument of put is only valid during the call. Finish must follow the last value.
 func (p *Plan) Convert(c *state.Change, put func(next *state.Change, used bool)) error {
 	t := p.routes[c.Component]
 	if t == nil {
@@ -121,6 +128,10 @@ func (p *Plan) Convert(c *state.Change, put func(next *state.Change, used bool))
 	}
 	if err := p.convertValue(&next, t, name, r); err != nil {
 		return fmt.Errorf("the stored value %s of %s can't be converted: %w", c.Key, c.Component, err)
+	}
+	if c.State == "" && t.whole != nil && r.used {
+		t.written = max(t.written, c.Written)
+		return t.whole.Add(c.Key, c.Value)
 	}
 	if c.State != "" || t.own == nil || !r.used {
 		put(&next, r.used)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/load/plan"
+	"github.com/gstorm/gstorm/internal/sql/job"
 )
 
 // deciding makes the plan for one list of edits.
@@ -30,9 +31,13 @@ func decide(inv *Inventory, p *plan.Plan, edits []edit, live bool) (*Plan, []*pa
 		matching: matching{
 			stored: inv.storedParts(fresh), fresh: fresh,
 			next: map[*part]*part{}, former: map[*part]*part{}, changed: map[*part]bool{}, forced: map[*part]bool{}, spouts: map[string]string{},
+			upgrades: map[[2]*part]*job.Upgrade{},
 		},
 		Plan: &Plan{Rows: []Row{}, routes: map[string]*transfer{}, ids: map[string]string{}},
 		inv:  inv, version: p, edits: edits, live: live, filled: map[ref]bool{},
+	}
+	for _, o := range d.stored {
+		o.anyKey = cmp.Or(inv.components[o.ID], &holdings{}).anyKey
 	}
 	for _, e := range edits {
 		d.prepare(e)
@@ -49,6 +54,7 @@ func decide(inv *Inventory, p *plan.Plan, edits []edit, live bool) (*Plan, []*pa
 			n.Was = o.Was
 		}
 	}
+	d.clearViews()
 	for _, o := range d.stored {
 		d.decidePart(o)
 	}
@@ -204,7 +210,7 @@ func (d *deciding) decidePart(o *part) {
 	var differs *difference
 	if n != nil {
 		t.to = n.ID
-		if differs = d.difference(o, n); d.forced[o] && differs != nil && differs.readable {
+		if differs = d.editOf(o, n); d.forced[o] && differs != nil && differs.readable {
 			differs = nil
 		}
 		t.fits = differs == nil
@@ -308,15 +314,27 @@ func (d *deciding) keep(o *part, name, to string, row Row) route {
 }
 
 func (d *deciding) refuseChange(o, n *part, from ref, s size, differs *difference) {
+	if o.Kind == queryKind || d.followsQuery(o) {
+		d.refuseQuery(o, n, from, s, differs)
+		return
+	}
 	keep := ""
 	if differs.readable {
 		keep = fmt.Sprintf(", or %s if the stored values still apply", flag(Rename, o.ID+"="+n.ID))
+	}
+	if n.Kind != spoutKind {
+		keep += orRebuild(n)
 	}
 	was := ""
 	if o.String() != n.String() {
 		was = fmt.Sprintf(" (stored: %s; now: %s)", o, n)
 	}
 	d.refuse(from, s, "%s has changed %s%s: add %s to start it empty%s", o.ID, differs.what, was, flag(Reset, o.ID), keep)
+}
+
+// orRebuild returns the last choice in the refusal of a bolt's state.
+func orRebuild(n *part) string {
+	return ", or " + rebuildChoice(n.ID) + " to compute it again from the history of its sources"
 }
 
 // refuseGuess refuses a stored part that may have become a new one.
@@ -339,6 +357,9 @@ func (d *deciding) decideCarried(o *part, row Row) route {
 	n, why := d.next[o], "the new version has no such bolt"
 	if n != nil {
 		why = d.lacksInput(o, carriedState)
+	}
+	if why == "" && d.callsDiffer(o) {
+		why = "the query passes other columns along with its calls now"
 	}
 	if why != "" {
 		from := ref{o.ID, carriedState}

@@ -54,6 +54,7 @@ type part struct {
 	KeyTypes   gstorm.Types    `json:"key_types,omitempty"` // the declared types of these fields
 	Shape      string          `json:"shape,omitempty"`     // the options without which its values can't be read
 	Aggregates []window.Output `json:"aggregates,omitempty"`
+	Query      *query          `json:"query,omitempty"`
 	Sides      []side          `json:"sides,omitempty"`
 	States     []string        `json:"states,omitempty"`
 	Timers     bool            `json:"timers,omitempty"`
@@ -68,6 +69,7 @@ type part struct {
 
 	of      *plan.Component // nil in a stored part
 	assumed bool            // it is stored without a description
+	anyKey  string          // one of the keys that a built-in bolt has stored
 }
 
 // side is an input of a join or pattern.
@@ -212,6 +214,7 @@ func (d *part) describeBuiltin(p *plan.Plan, options map[string]any) {
 			d.Sides = append(d.Sides, side{Sources: sourcesOf(p, in.From)})
 		}
 	case "sql":
+		d.Query = describeQuery(p, c)
 		if c.ToldTime() { // it has state
 			d.Shape = "query=" + digest(optionsText(options, "sql", "stage"))
 		}
@@ -300,6 +303,11 @@ func (d *part) String() string {
 		words = []string{"unwritten tuples of", cmp.Or(d.Class, "the sink"), d.Target}
 	case codeKind:
 		words = []string{cmp.Or(d.Class, "state")}
+	case queryKind:
+		words = []string{d.Kind}
+		if d.Query != nil && d.keeps() {
+			words = append(words, d.Query.Plan.Summary())
+		}
 	default:
 		words = []string{d.Kind, d.Shape}
 	}

@@ -69,11 +69,14 @@ func (e edit) flag() string {
 	return flag(e.verb, e.from.String())
 }
 
-func flag(verb, operand string) string {
+func flag(verb, operand string) string { return "--" + verb + "-state " + quoted(operand) }
+
+// quoted returns the operand of a flag as a shell takes it.
+func quoted(operand string) string {
 	if strings.ContainsAny(operand, " \t\"$&()*;<>?[]\\`{|}") {
 		operand = "'" + operand + "'"
 	}
-	return "--" + verb + "-state " + operand
+	return operand
 }
 
 func editsOf(config gstorm.Config) (edits []edit, err error) {

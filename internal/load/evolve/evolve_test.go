@@ -82,6 +82,9 @@ func (s store) run(t *testing.T, version *plan.Plan) (p *evolve.Plan, next store
 	}); err != nil {
 		t.Fatal(err)
 	}
+	if err := p.Finish(func(converted *state.Change) { next = append(next, *converted) }); err != nil {
+		t.Fatal(err)
+	}
 	description, _ := p.Description()
 	return p, append(next, description)
 }

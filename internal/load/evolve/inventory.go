@@ -21,6 +21,7 @@ type Inventory struct {
 type holdings struct {
 	sizes    map[string]*size // by stateOf
 	keyless  size             // the part of sizes[""] that has no key
+	anyKey   string           // one of the keys of sizes[""]
 	offsets  bool             // it has keys that only spouts have
 	versions map[string]int   // by state
 	senders  []sender         // of the tuples that a checkpoint has carried or a timer defers
@@ -107,6 +108,9 @@ func (inv *Inventory) Add(c *state.Change) error {
 	case name == "" && !strings.HasPrefix(c.Key, "["):
 		h.offsets = true
 	}
+	if name == "" && h.anyKey == "" {
+		h.anyKey = strings.Clone(c.Key)
+	}
 	s := h.sizes[name]
 	if s == nil {
 		s = &size{}
@@ -123,11 +127,15 @@ func (inv *Inventory) readDescription(value []byte) error {
 	if err == nil && head.Format > format {
 		return fmt.Errorf("the description of the stored state has format %d, but this gstorm reads format %d: a newer gstorm is needed", head.Format, format)
 	}
-	if err = json.Unmarshal(value, d); err != nil || d.Format < 1 || slices.Contains(d.Parts, nil) {
+	if err = json.Unmarshal(value, d); err != nil || d.Format < 1 || slices.ContainsFunc(d.Parts, damaged) {
 		return fmt.Errorf("the description of the stored state is damaged: to match the state by id, export it with gstorm state, and import it without the line of %s", state.Description)
 	}
 	inv.description = d
 	return nil
+}
+
+func damaged(d *part) bool {
+	return d == nil || d.Query != nil && (!d.Query.Plan.Valid() || d.Query.Former != nil && !d.Query.Former.Plan.Valid())
 }
 
 func (h *holdings) addSenders(name string, c *state.Change) {

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/sql/job"
 )
 
 // matching pairs the stored parts with those of the new version. It prefers a refusal to a guess: a pair must be the only one that
@@ -17,6 +18,7 @@ type matching struct {
 	changed       map[*part]bool  // stored parts whose successors have states with another meaning
 	forced        map[*part]bool  // stored parts that the user has paired
 	spouts        map[string]string
+	upgrades      map[[2]*part]*job.Upgrade
 }
 
 type test func(o, n *part) bool
@@ -32,6 +34,9 @@ func (m *matching) pair(o, n *part) {
 // before those that were not.
 func (m *matching) run() {
 	for _, spouts := range []bool{true, false} {
+		if !spouts {
+			m.pairQueries()
+		}
 		m.stages(func(o *part) bool { return (o.Kind == spoutKind) == spouts && !o.Unused })
 		for _, alike := range []test{sameName, func(o, n *part) bool { return mayMove(o, n) && identical(o, n) }} {
 			m.unique(func(o *part) bool { return (o.Kind == spoutKind) == spouts && o.Unused }, func(o, n *part) bool { return alike(o, n) && m.sameMeaning(o, n) })
@@ -211,6 +216,8 @@ type difference struct {
 func (m *matching) difference(o, n *part) *difference {
 	switch {
 	case o.assumed:
+	case o.Kind == queryKind && (o.keeps() || n.keeps()):
+		return m.queryDifference(o, n)
 	case o.Kind == spoutKind && (o.Builtin != n.Builtin || o.Builtin && o.Class != n.Class || o.Shape != n.Shape):
 		return &difference{"its source", true}
 	case o.Kind == sinkKind || o.Kind == spoutKind:

@@ -83,7 +83,15 @@ func (e *evolving) Load(f func(*state.Change) error) (uint64, error) {
 			}
 		}), failed)
 	})
-	return e.loaded, err
+	if err != nil {
+		return e.loaded, err
+	}
+	err = e.plan.Finish(func(next *state.Change) {
+		if failed == nil && e.own.Has(next) {
+			failed = f(next)
+		}
+	})
+	return e.loaded, cmp.Or(err, failed)
 }
 
 func (e *evolving) makePlan() (err error) {
@@ -193,6 +201,9 @@ func (e *evolving) conversion() (changes []state.Change, err error) {
 		}
 		return err
 	})
+	if err == nil {
+		err = e.plan.Finish(func(next *state.Change) { puts = append(puts, *next) })
+	}
 	return append(changes, puts...), err
 }
 

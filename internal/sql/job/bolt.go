@@ -80,7 +80,7 @@ func makeQuery(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) {
 		own, _ := replan(statements) // it has worked above
 		q := &query{plan: own, stage: own.Stages[number]}
 		if q.flow = operator.NewFlow(q.stage.Root, own.Store, own.Context); stage.Stateful() {
-			return &keeper{query: q, former: former, format: format, late: late.Tuples{After: "its window, join or sort had passed it"}}
+			return &keeper{query: q, former: former, retyped: format, late: late.Tuples{After: "its window, join or sort had passed it"}}
 		}
 		return q
 	}}
@@ -270,8 +270,11 @@ type keeper struct {
 	tables lookupTables
 	latest time.Time // the highest event time so far
 
-	former       []string // the statements for state of stateFormat; nil: the plan is theirs
-	format       string   // of the stored keys, in JSON; "": stateFormat
+	former       []string // the statements for state of firstFormat; nil: the plan is theirs
+	format       string   // what stored keys of format 1 begin with, in JSON; "": they have stateFormat
+	retyped      string   // see retypedFormat; "": the query is not retyped
+	restored     bool
+	stored       []operator.Stored // see storedTables
 	disk         *spill.Disk
 	checkpointed bool
 }
@@ -288,6 +291,9 @@ func (k *keeper) Open(ctx context.Context, task *gstorm.TaskContext) error {
 
 // Execute implements gstorm.Bolt.
 func (k *keeper) Execute(_ context.Context, t *gstorm.Tuple, out *gstorm.Collector) error {
+	if k.flow.Correcting() {
+		k.correct(math.MaxInt, out)
+	}
 	input, result, isLate, err := k.push(t, micros(late.Watermark(out)))
 	k.flow.Rejected(out.Lost)
 	at := out.EventTime()
@@ -329,6 +335,10 @@ func (k *keeper) Tick(_ context.Context, out *gstorm.Collector) error {
 }
 
 func (k *keeper) advance(to int64, at time.Time, out *gstorm.Collector) {
+	k.correct(correctionsAtOnce, out)
+	if k.flow.Correcting() {
+		return // the bolt is Behind, so the host calls again
+	}
 	if begun := time.UnixMilli(k.flow.ResultTime); k.flow.Behind() && begun.After(at) { // after a restart
 		at, k.latest = begun, begun
 	}

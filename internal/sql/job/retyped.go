@@ -13,7 +13,7 @@ import (
 
 // This file keeps the queries and the state of scripts valid whose files got the types of their first values; see spec/sql.md.
 
-// retypedOption has the statements of a query with the current types of its files. The option sql, by whose hash state is matched, has the former ones.
+// retypedOption has the statements of a query with the current types of its files. The option sql, by whose hash state of format 1 is matched, has the former ones.
 const retypedOption = "retyped"
 
 // Compile makes the components of a script. The error is a gstorm.Problems with the first problem.
@@ -54,7 +54,7 @@ func passesRowsToState(r Result) bool {
 	return len(r.Plan.Stages) > 1 && slices.ContainsFunc(r.Plan.Stages, (*planner.Stage).Stateful)
 }
 
-// retypedFormat returns what the stored keys of a retyped query have in place of stateFormat. It changes with the types.
+// retypedFormat returns what the stored keys of a retyped query have in place of firstFormat. It changes with the types.
 func retypedFormat(statements []string) string {
 	return fmt.Sprintf(`"%08x"`, crc32.ChecksumIEEE([]byte(strings.Join(statements, "\n"))))
 }
@@ -64,7 +64,7 @@ func (k *keeper) useFormerTypes() {
 	k.plan, _ = replan(k.former) // makeQuery has checked it
 	k.stage = k.plan.Stages[0]
 	k.flow = operator.NewFlow(k.stage.Root, k.plan.Store, k.plan.Context)
-	k.former, k.format = nil, ""
+	k.former, k.stored = nil, nil
 	if k.emitRow != nil {
 		k.EmitBy(k.emitRow)
 	}

@@ -1,6 +1,7 @@
 package job
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"os"
@@ -34,6 +35,7 @@ func TestStateKeepsTheTypesOfItsFile(t *testing.T) {
 			t.Fatal(err)
 		}
 		k := made.NewBolt().(*keeper)
+		k.format = cmp.Or(k.retyped, firstFormat) // as a gstorm with format 1 writes
 		for key, stored := range state {
 			if err := k.RestoreState(key, stored); err != nil {
 				return err.Error()
@@ -49,5 +51,15 @@ func TestStateKeepsTheTypesOfItsFile(t *testing.T) {
 	got := []string{count(former, old), count(options, old), count(options, old), count(options, fresh), count(options, fresh), count(former, fresh)}
 	if want := "[2026-03-02 1] [2026-03-02 2] [2026-03-02 3] [20514 1] [20514 2] the columns of an undeclared file have other types"; !strings.HasPrefix(strings.Join(got, " "), want) {
 		t.Errorf("got %q, want %s", got, want)
+	}
+	edited := catalog.Values{}
+	for name := range options {
+		edited[name] = []string{options.Texts(name)[0], "SELECT day AS d, count(*) FROM 'a.json' GROUP BY 1"}
+	}
+	for want, state := range map[string]map[string]json.RawMessage{"[2026-03-02 4]": old, "[20514 3]": fresh} {
+		u := NewUpgrade(Describe(options), Describe(edited), anyKey(state), false)
+		if got := count(edited, upgraded(t, u, state)); got != want || u.Changes != nil {
+			t.Errorf("after an edit: got %s and %q, want %s", got, u.Changes, want)
+		}
 	}
 }

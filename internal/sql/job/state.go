@@ -1,22 +1,37 @@
 package job
 
 import (
-	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"iter"
+	"slices"
 	"strconv"
+	"strings"
+	"time"
 
+	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/spill"
+	"github.com/gstorm/gstorm/internal/sql/operator"
+	"github.com/gstorm/gstorm/internal/sql/value"
 	"github.com/gstorm/gstorm/internal/value/base64text"
 	"github.com/gstorm/gstorm/internal/value/box"
+	"github.com/gstorm/gstorm/internal/value/jsontext"
 )
 
-// stateFormat is the first element of each stored key; see spec/sql.md.
-const stateFormat = 1
+// The formats of stored keys; see spec/sql.md.
+const (
+	firstFormat = "1"
+	stateFormat = "2"
+)
 
-func (k *keeper) storedFormat() string { return cmp.Or(k.format, strconv.Itoa(stateFormat)) }
+// storedTables returns operator.Flow.Tables.
+func (k *keeper) storedTables() []operator.Stored {
+	if k.stored == nil {
+		k.stored = k.flow.Tables()
+	}
+	return k.stored
+}
 
 // SaveState implements gstorm.Keeper.
 func (k *keeper) SaveState(put func(key string, value json.RawMessage)) error {
@@ -30,7 +45,7 @@ func (k *keeper) SaveState(put func(key string, value json.RawMessage)) error {
 
 // SaveStateLater is SaveState for the entries that may still change in place, and returns the others; nil: there are none.
 func (k *keeper) SaveStateLater(put func(key string, value json.RawMessage)) iter.Seq2[string, json.RawMessage] {
-	e := entryEncoder{format: k.storedFormat()}
+	e := entryEncoder{format: k.format, tables: k.storedTables()}
 	rest := k.flow.Changes(func(table int, key string, row []byte) { put(e.encode(table, key, row)) })
 	if len(rest) == 0 {
 		return nil
@@ -46,7 +61,8 @@ func (k *keeper) SaveStateLater(put func(key string, value json.RawMessage)) ite
 
 // entryEncoder makes the keys and values of a checkpoint, which frees them together.
 type entryEncoder struct {
-	format string
+	format string // see keeper.format
+	tables []operator.Stored
 	memory box.Slab[byte]
 	name   []byte
 }
@@ -56,28 +72,57 @@ func (e *entryEncoder) encode(table int, key string, row []byte) (_ string, stor
 	if row != nil {
 		stored = base64text.Append(e.memory.Take(base64text.Len(len(row)), block)[:0], row)
 	}
-	e.name = append(append(e.name[:0], '['), e.format...)
+	e.name = append(e.name[:0], '[')
+	if e.format == "" {
+		t := &e.tables[table]
+		e.name = append(jsontext.AppendInt(e.name, int64(t.Hash(key))), ","+stateFormat...)
+		table = t.ID
+	} else {
+		e.name = append(e.name, e.format...)
+	}
 	e.name = strconv.AppendInt(append(e.name, ','), int64(table), 10)
 	e.name = append(base64text.Append(append(e.name, ','), box.Bytes(key)), ']')
 	return box.String(e.memory.Take(len(e.name), block), e.name), stored
 }
 
-// RestoreState implements gstorm.Keeper.
-func (k *keeper) RestoreState(key string, stored json.RawMessage) error {
+// storedKey is the key of an entry in a checkpoint.
+type storedKey struct {
+	format string // see keeper.format
+	table  int    // its number in format 1, otherwise its id
+	name   []byte
+}
+
+func parseKey(text string) (key storedKey, ok bool) {
 	var format json.RawMessage
-	var table int
-	var name, content []byte
-	err := errors.Join(json.Unmarshal([]byte(key), &[]any{&format, &table, &name}), json.Unmarshal(stored, &content))
-	if k.former != nil && string(format) == strconv.Itoa(stateFormat) {
-		k.useFormerTypes()
+	if strings.Count(text, ",") == 2 {
+		err := json.Unmarshal([]byte(text), &[]any{&format, &key.table, &key.name})
+		key.format = string(format)
+		return key, err == nil && (key.format == firstFormat || strings.HasPrefix(key.format, `"`))
 	}
-	if err == nil && len(format) > 0 && format[0] == '"' && string(format) != k.storedFormat() {
+	err := json.Unmarshal([]byte(text), &[]any{new(uint16), &format, &key.table, &key.name})
+	return key, err == nil && string(format) == stateFormat
+}
+
+// RestoreState implements gstorm.Keeper. Keys keep the format that they have, so that a new gstorm need not rewrite a large state.
+func (k *keeper) RestoreState(key string, stored json.RawMessage) error {
+	var content []byte
+	found, ok := parseKey(key)
+	if !ok || json.Unmarshal(stored, &content) != nil {
+		return fmt.Errorf("the stored value of %.100s is not of the format %s of SQL's state: has a later gstorm written it?", key, stateFormat)
+	}
+	if k.restored && found.format != k.format {
+		return fmt.Errorf("the stored value of %.100s has another format than the others of its query", key)
+	}
+	switch {
+	case found.format == "":
+		found.table = slices.IndexFunc(k.storedTables(), func(t operator.Stored) bool { return t.ID == found.table })
+	case found.format == firstFormat && k.former != nil:
+		k.useFormerTypes()
+	case found.format != firstFormat && found.format != k.retyped:
 		return errors.New("the columns of an undeclared file have other types than when the query's state was stored: start with empty state, and declare them with CREATE TABLE")
 	}
-	if err != nil || string(format) != k.storedFormat() {
-		return fmt.Errorf("the stored value of %.100s is not of the format %d of SQL's state: has a later gstorm written it?", key, stateFormat)
-	}
-	if !k.flow.Restore(table, string(name), content) {
+	k.format, k.restored = found.format, true
+	if !k.flow.Restore(found.table, string(found.name), content) {
 		return fmt.Errorf("the stored value of %.100s is damaged, or belongs to another query", key)
 	}
 	return nil
@@ -96,7 +141,17 @@ func (k *keeper) Resident() (all, pending int64) { return k.plan.Store.Resident(
 func (k *keeper) Evict(share float64) error { return k.plan.Store.Evict(share) }
 
 // Behind implements spill.Advancer.
-func (k *keeper) Behind() bool { return k.flow.Behind() }
+func (k *keeper) Behind() bool { return k.flow.Behind() || k.flow.Correcting() }
+
+// correctionsAtOnce is for how many keys one Advance emits corrections.
+const correctionsAtOnce = 1024
+
+// correct emits the corrections that an edit has left, for up to so many keys.
+func (k *keeper) correct(keys int, out *gstorm.Collector) {
+	for ; keys > 0 && k.flow.Correcting(); keys-- {
+		k.emit(k.flow.NextCorrection(), time.UnixMilli(max(k.latest.UnixMilli(), k.flow.Watermark()/value.Millisecond)), out)
+	}
+}
 
 // Keys returns how many entries the state has.
 func (k *keeper) Keys() int { return k.plan.Store.Len() }

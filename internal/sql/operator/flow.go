@@ -116,6 +116,8 @@ type Node struct {
 	About string
 	// Columns returns the names of the columns of its result, with "" for those that are not computed. It may be nil.
 	Columns func() []string
+	// Notes belongs to the planner.
+	Notes any
 
 	parent    *Node
 	place     int  // among the parent's inputs
@@ -140,6 +142,8 @@ type Flow struct {
 	next     int // the node at which an Advance has stopped
 	queue    []queued
 	rejected []error
+
+	corrections *Table // see Correct
 }
 
 // NewFlow returns the flow of a tree whose tables are in store. Its expressions may read c.Now.
@@ -148,6 +152,7 @@ func NewFlow(root *Node, store *Store, c *Context) *Flow {
 	f := &Flow{context: c, store: store, root: root, header: store.NewTable()}
 	root.transient = true
 	f.link(root)
+	f.corrections = store.NewTable()
 	store.copies = !c.KeepsValues
 	return f
 }

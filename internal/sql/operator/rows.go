@@ -193,6 +193,13 @@ func (t *TTL) touch(c *Context, key string) {
 	if old != nil {
 		t.Due.Put(timeKey(old[0].(int64))+key, nil)
 	}
+	t.schedule(key, end)
+}
+
+// unstamped is the end of a key that was stored without a time to live. The first Advance replaces it.
+const unstamped = Beginning
+
+func (t *TTL) schedule(key string, end int64) {
 	t.Ends.Put(key, value.Row{end})
 	t.Due.Put(timeKey(end)+key, value.Row{})
 }
@@ -211,7 +218,11 @@ func (t *TTL) each(c *Context, visit func(key string)) {
 	if t == nil {
 		return
 	}
-	t.Due.Due(c.Now, func(_ int64, key string, _ value.Row) {
+	t.Due.Due(c.Now, func(end int64, key string, _ value.Row) {
+		if end == unstamped {
+			t.touch(c, key)
+			return
+		}
 		t.Ends.Put(key, nil)
 		visit(key)
 	})

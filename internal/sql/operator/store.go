@@ -51,7 +51,7 @@ type tallied struct {
 	old   value.Tally
 }
 
-// NewTable adds a table. Checkpoints know it by its number, so a query must always make its tables in the same order.
+// NewTable adds a table. Checkpoints of format 1 know it by its number, so a query must always make its tables in the same order.
 func (s *Store) NewTable() *Table {
 	t := &Table{store: s}
 	s.tables = append(s.tables, t)

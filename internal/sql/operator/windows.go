@@ -104,8 +104,11 @@ func (p *Panes) accumulators(in pane, row value.Row) value.Row {
 }
 
 // Advance implements Timed.
-func (p *Panes) Advance(c *Context, emit Emit) {
-	p.open.Due(p.Into.Clock.Reached(c), func(first int64, rest string, e value.Row) {
+func (p *Panes) Advance(c *Context, emit Emit) { p.mergeUpTo(p.Into.Clock.Reached(c), c, emit) }
+
+// mergeUpTo merges the panes whose first windows end up to a time.
+func (p *Panes) mergeUpTo(to int64, c *Context, emit Emit) {
+	p.open.Due(to, func(first int64, rest string, e value.Row) {
 		emit(func() []Change {
 			for _, window := range p.windowsOf(pane{first, value.IntAt(rest)}) {
 				p.row = append(append(p.row[:0], e[0].([]any)...), window...)

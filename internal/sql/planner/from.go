@@ -178,6 +178,7 @@ func (p *planner) unnest(left *relation, s *source, on []*term) *relation {
 		}
 		return rows
 	}}, "Unnest %s", of.unnest.text)
+	noteClause(r.node, "UNNEST", fact("UNNEST "+s.Join.Kind, s.Join.Kind+" JOIN UNNEST("+of.unnest.text+")", terms[0]))
 	r.layout, r.key, r.version = append(r.layout, of.columns...), nil, nil
 	return p.filter(r, on)
 }

@@ -220,7 +220,7 @@ func (p *planner) group(r *relation, at int, keys, terms []*term, totals ...valu
 	}
 	aggregateEarly(r, step, calls)
 	for _, t := range calls {
-		replaced[t.key] = p.newColumn(t.at, t.text, t.shape.Type, nil)
+		replaced[t.key] = p.columnOf(t)
 		next.layout = append(next.layout, replaced[t.key])
 	}
 	if len(calls) > 0 {

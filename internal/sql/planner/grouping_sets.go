@@ -1,6 +1,7 @@
 package planner
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/gstorm/gstorm/internal/sql/eval"
@@ -42,10 +43,15 @@ func (p *planner) groupSets(r *relation, at int, sets [][]*term, terms []*term) 
 		}
 		return copies
 	}}, "Repeat for %d grouping sets", len(sets))
+	var facts []*term
+	for _, set := range sets {
+		facts = append(facts, fact("set", "("+nameTerms(set)+")", set...))
+	}
+	noteClause(r.node, "GROUP BY", facts...)
 
 	width, copies := len(r.layout), map[string]*column{}
 	for _, key := range varying {
-		copies[key.key] = p.newColumn(key.at, key.text, key.shape.Type, nil)
+		copies[key.key] = p.columnOf(key)
 		r.layout = append(r.layout, copies[key.key])
 	}
 	number := p.newColumn(at, "grouping set", value.Integer.Type(), nil)
@@ -72,7 +78,7 @@ func (p *planner) groupSets(r *relation, at int, sets [][]*term, terms []*term) 
 				}
 			}
 		}
-		return p.newTerm(t.at, "grouping "+t.key, []*term{p.reference(t.at, number)}, func(args []eval.Expr) eval.Expr {
+		return p.newTerm(t.at, fmt.Sprint("grouping ", bits), []*term{p.reference(t.at, number)}, func(args []eval.Expr) eval.Expr {
 			return eval.Expr{Type: t.shape.Type, Eval: func(row value.Row) any { return bits[args[0].Eval(row).(int64)] }}
 		})
 	}

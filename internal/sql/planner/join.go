@@ -36,6 +36,7 @@ func (p *planner) pairing(left, right *relation, on []*term) (operator.Pairing, 
 			rest = append(rest, t)
 			continue
 		}
+		notesOf(left.node).joinKey = append(notesOf(left.node).joinKey, t)
 		x, y := eval.Comparable(p.expression(a, left), p.expression(b, right))
 		loose := x.Type.Kind == value.Any || y.Type.Kind == value.Any
 		if x.Type.Kind.Temporal() || y.Type.Kind.Temporal() {
@@ -58,7 +59,9 @@ func (p *planner) joinNode(step operator.Operator, kind string, left, right *rel
 	if len(on) > 0 {
 		kind += " on " + p.conjunction(on).text
 	}
-	return &operator.Node{Operator: step, Inputs: []*operator.Node{left.input(), right.input()}, About: kind}
+	n := &operator.Node{Operator: step, Inputs: []*operator.Node{left.input(), right.input()}, About: kind}
+	noteClause(n, "ON", on...)
+	return n
 }
 
 // join plans a join that follows the changes of both sides. With semi it has only the left columns.

@@ -71,6 +71,7 @@ func (p *planner) match(clause *syntax.Match, at int) *relation {
 		step.TTL = p.ttl(at, "MATCH_RECOGNIZE without WITHIN keeps the rows of partial matches")
 	}
 	next.node = m.rows.then(step, "Match %s in partitions by %s", strings.Join(m.variables, ", "), nameColumns(m.partition)).node
+	m.note(next.node, clause, conditions, running)
 	// A match that may still grow is held back, and only WITHIN limits for how long.
 	if next.inferred, next.delay = r.inferred, r.delay; !step.Clock.Processing && (!branches || step.Within > 0) {
 		if next.setRole(m.time, role{}); branches {
@@ -78,6 +79,22 @@ func (p *planner) match(clause *syntax.Match, at int) *relation {
 		}
 	}
 	return p.project(next, items)
+}
+
+// note adds the clauses of the logical plan to the node of the pattern.
+func (m *matcher) note(n *operator.Node, clause *syntax.Match, conditions map[string]*term, running []matchCall) {
+	var definitions []*term
+	for _, variable := range m.variables {
+		if t := conditions[variable]; t != nil {
+			definitions = append(definitions, fact("define "+variable, variable+" AS "+t.text, t))
+		}
+	}
+	noteClause(n, "PATTERN", setting("%s", patternText(clause.Pattern)))
+	noteClause(n, "DEFINE", definitions...)
+	noteClause(n, "AFTER MATCH SKIP", setting("%s", strings.TrimSpace(clause.Skip+" "+strings.ToUpper(clause.SkipTo.Text))))
+	for _, call := range running {
+		notesOf(n).running = append(notesOf(n).running, call.result)
+	}
 }
 
 // order sorts the rows, and returns the columns of PARTITION BY.
@@ -238,6 +255,7 @@ func (m *matcher) earlier(t *term, back int) *column {
 	}
 	if m.previous[key] == nil {
 		m.previous[key] = m.newColumn(t.at, "PREV("+t.text+")", t.shape.Type, nil)
+		m.previous[key].definition = fact(fmt.Sprint("PREV ", back), fmt.Sprintf("PREV(%s, %d)", t.text, back), t)
 		m.rows = m.rows.then(&operator.Lag{
 			Partition: m.rows.indexes(m.partition), Value: m.evaluate(t, m.rows), Otherwise: eval.Constant(nil).Eval, Offset: back,
 			Values: m.Store.NewTable(), TTL: m.partitionTTL(t.at, m.partition, "PREV keeps values for each partition"),
@@ -264,6 +282,7 @@ func (m *matcher) result(t *term, variable string) *term {
 	i := slices.IndexFunc(*m.calls, func(c matchCall) bool { return c.key == t.key && c.variable == variable })
 	if i < 0 {
 		i, *m.calls = len(*m.calls), append(*m.calls, matchCall{t, variable, m.newColumn(t.at, t.text, t.shape.Type, nil)})
+		(*m.calls)[i].result.definition = fact("of "+variable, t.text, t)
 	}
 	return m.reference(t.at, (*m.calls)[i].result)
 }

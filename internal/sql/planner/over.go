@@ -174,7 +174,7 @@ func (p *planner) over(r *relation, calls []*term, replaced map[string]*column) 
 			r = p.frames(r, same, partition, order[0], clock)
 		}
 		for _, t := range same {
-			replaced[t.key] = p.newColumn(t.at, t.text, t.shape.Type, nil)
+			replaced[t.key] = p.columnOf(t)
 			r.layout = append(r.layout, replaced[t.key])
 		}
 	}
@@ -191,6 +191,7 @@ func (p *planner) sorted(r *relation, columns []*column, order []syntax.Order, p
 		Time: r.index(columns[0]), Then: p.sorts(r, p.references(columns[1:]), order[1:]), Clock: clock,
 		Peers: peers, Partition: r.indexes(partition), Rows: p.Store.NewTable(),
 	}, "Sort by %s, when the watermark has passed", nameColumns(columns))
+	noteClause(next.node, "ORDER BY", ordering(p.references(columns), order)...)
 	next.times = map[*column]role{columns[0]: r.times[columns[0]]} // other times may have passed meanwhile
 	return next
 }
@@ -274,6 +275,8 @@ func (p *planner) top(r *relation, at int, partitionTerms, orderTerms []*term, o
 	}
 	step.Partition, step.Order, step.LatestFirst = r.indexes(partition), p.sorts(r, p.references(columns), order), timed && order[0].Descending
 	next, rank := r.then(step, "Top %d by %s", limit, nameColumns(columns)), p.newColumn(at, "rank", value.Integer.Type(), nil)
+	noteClause(next.node, "ORDER BY", ordering(p.references(columns), order)...)
+	notesOf(next.node).order = columns
 	if len(partition) > 0 {
 		next.node.About += " of each " + nameColumns(partition)
 	}

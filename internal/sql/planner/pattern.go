@@ -1,7 +1,9 @@
 package planner
 
 import (
+	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/gstorm/gstorm/internal/sql/operator"
 	"github.com/gstorm/gstorm/internal/sql/syntax"
@@ -88,6 +90,32 @@ func (a *automaton) reach(state int, found []int, seen map[int]bool) []int {
 		found = a.reach(next, found, seen)
 	}
 	return found
+}
+
+// patternText returns a pattern in a canonical spelling.
+func patternText(p *syntax.Pattern) string {
+	var parts []string
+	for _, part := range slices.Concat(p.Sequence, p.Choice) {
+		parts = append(parts, patternText(part))
+	}
+	switch {
+	case p.Variable != "":
+		return p.Variable
+	case len(parts) == 1:
+		return parts[0]
+	case p.Sequence != nil:
+		return "(" + strings.Join(parts, " ") + ")"
+	case p.Choice != nil:
+		return "(" + strings.Join(parts, " | ") + ")"
+	}
+	quantifier := fmt.Sprintf("{%d,%d}", p.Least, p.Most)
+	if p.Most < 0 {
+		quantifier = fmt.Sprintf("{%d,}", p.Least)
+	}
+	if p.Reluctant {
+		quantifier += "?"
+	}
+	return patternText(p.Repeated) + quantifier
 }
 
 // skipOf returns operator.Match.Skip.

@@ -1,6 +1,6 @@
-// Package planner checks a query of standard SQL and makes a tree of operators of it. It is pure.
+// Package planner checks a query of standard SQL and makes a tree of operators of it, along with its logical plan. It is pure.
 //
-// Stored state depends on the order in which a plan makes its tables and on the layout of their rows: see spec/sql.md.
+// Stored state depends on the layout of rows, and in format 1 on the order in which a plan makes its tables: see spec/sql.md.
 package planner
 
 import (
@@ -65,6 +65,8 @@ type Plan struct {
 	ReadsWatermark bool
 	// Used has the views and functions that it names.
 	Used map[any]bool
+
+	result []*column
 }
 
 // Stage is a tree of operators.
@@ -274,8 +276,10 @@ func (p *planner) finish(r *relation) {
 			ordered.Columns = append(ordered.Columns, eval.Column(index, value.Type{}).Eval)
 		}
 		r = r.then(ordered, "Select %s", nameColumns(columns))
+		r.layout = columns
 	}
-	p.addStage(r.node, nil)
+	p.result = columns
+	p.addStage(r.input(), nil)
 }
 
 // addStage ends a stage, and numbers its inputs.
@@ -326,22 +330,6 @@ func stateless(o operator.Operator) bool {
 		return true
 	}
 	return false
-}
-
-// Explain returns the operators as an indented tree, each above its inputs.
-func (p *Plan) Explain() string {
-	var text strings.Builder
-	var write func(s *Stage, indent int)
-	write = func(s *Stage, indent int) {
-		walk(s.Root, indent, func(n *operator.Node, depth int) {
-			fmt.Fprintf(&text, "%s%s\n", strings.Repeat("  ", depth), n.About)
-			if len(n.Inputs) == 0 && n.Source >= 0 && s.Inputs[n.Source].Table == nil {
-				write(p.Stages[s.Inputs[n.Source].Stage], depth+1)
-			}
-		})
-	}
-	write(p.Stages[len(p.Stages)-1], 0)
-	return text.String()
 }
 
 // ttl returns the TTL of an operator whose state can grow for ever. Without one, it notes the operator.

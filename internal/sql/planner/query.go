@@ -195,13 +195,16 @@ func (p *planner) values(at int, rows [][]*syntax.Expr) *relation {
 	if len(rows) == 1 {
 		r.key = []*column{}
 	}
+	constants := []*term{setting("%d rows", len(rows))}
 	for k := range rows[0] {
+		var terms []*term
 		var cells []eval.Expr
 		for _, row := range rows {
 			if len(row) != len(rows[0]) {
 				syntax.Fail(at, "the rows of VALUES have %d and %d columns", len(rows[0]), len(row))
 			}
-			cells = append(cells, p.expression(p.bind(row[k], &scope{}), r))
+			t := p.bind(row[k], &scope{})
+			terms, cells = append(terms, t), append(cells, p.expression(t, r))
 		}
 		p.checked(rows[0][k].At, "VALUES", func() {
 			funcs, to := eval.Unified(cells)
@@ -209,8 +212,11 @@ func (p *planner) values(at int, rows [][]*syntax.Expr) *relation {
 				step.Rows[i] = append(step.Rows[i], f)
 			}
 			c := p.newColumn(at, fmt.Sprintf("column%d", k+1), to, nil)
+			c.definition = fact("VALUES", fmt.Sprintf("(%.200s)", nameTerms(terms)), terms...)
+			constants = append(constants, c.definition)
 			r.layout, r.scope = append(r.layout, c), append(r.scope, binding{name: c.label, term: p.reference(at, c)})
 		})
 	}
+	noteClause(r.node, "VALUES", constants...)
 	return r
 }

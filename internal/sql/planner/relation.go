@@ -22,10 +22,20 @@ type column struct {
 	compute func()
 	// watermarked is set for the column that WATERMARK FOR names.
 	watermarked bool
+	// definition is what computes it; nil: its operator says so. alias is the name of an aggregate. Both are for the logical plan.
+	definition *term
+	alias      string
 }
 
 func (p *planner) newColumn(at int, label string, t value.Type, compute func()) *column {
 	return &column{id: p.next(at), label: label, typ: t, compute: compute}
+}
+
+// columnOf returns the column in which an operator has computed a term.
+func (p *planner) columnOf(t *term) *column {
+	c := p.newColumn(t.at, t.text, t.shape.Type, nil)
+	c.definition = t
+	return c
 }
 
 func (c *column) need() {
@@ -97,6 +107,7 @@ func (r *relation) then(o operator.Operator, format string, args ...any) *relati
 // input returns the node of a relation whose columns are complete, for another node to read.
 func (r *relation) input() *operator.Node {
 	layout := r.layout
+	notesOf(r.node).layout, notesOf(r.node).updating = layout, r.updating
 	r.node.Columns = func() []string {
 		names := make([]string, len(layout))
 		for i, c := range layout {
@@ -164,6 +175,7 @@ func (p *planner) project(r *relation, items []binding) *relation {
 	terms := make([]*term, len(items))
 	for i := range items {
 		terms[i] = items[i].term
+		nameAggregate(items[i])
 	}
 	r, columns := p.compute(r, terms, false)
 	r.scope = make([]binding, len(items))
@@ -197,6 +209,7 @@ func (p *planner) compute(r *relation, terms []*term, keep bool) (*relation, []*
 			} else {
 				step.Columns = append(step.Columns, nil)
 				c = p.newColumn(t.at, t.text, t.shape.Type, func() { step.Columns[at] = f; t.need() })
+				c.definition = t
 			}
 			if made[t.key], next.layout = c, append(next.layout, c); t.op == "PROCTIME" {
 				next.setRole(c, role{processing: true})
@@ -223,6 +236,7 @@ func (p *planner) filter(r *relation, conditions []*term) *relation {
 	if len(plain) > 0 {
 		condition := p.conjunction(plain)
 		r = r.then(&operator.Filter{Condition: p.evaluate(condition, r)}, "Filter %s", condition.text)
+		noteClause(r.node, "WHERE", plain...)
 		if !r.version.survives(condition) {
 			r.version = nil
 		}
@@ -315,6 +329,6 @@ func (p *planner) call(r *relation, t *term) *relation {
 	}}, Source: len(p.inputs), About: "Call " + t.text}
 	p.inputs = append(p.inputs, Input{Stage: len(p.Stages) - 1})
 	next := r.then(nil, "")
-	next.node, next.layout = answers, append(next.layout, p.newColumn(t.at, t.text, returns, nil))
+	next.node, next.layout = answers, append(next.layout, p.columnOf(t))
 	return next
 }

@@ -54,6 +54,7 @@ func (p *planner) counted(q *syntax.Query, left, right *relation) *relation {
 		}
 		return make([]value.Row, max(inLeft-inRight, 0))
 	}}, "%s", q.Op)
+	noteClause(r.node, "the set operation", setting("%s %s", q.Op, map[bool]string{false: "DISTINCT", true: "ALL"}[q.All]))
 	if q.All {
 		r.key = nil
 	}
@@ -90,6 +91,7 @@ func (p *planner) union(op string, left, right *relation) *relation {
 			a.need()
 			z.need()
 		})
+		c.definition = fact("UNION", b.name, a, z)
 		r.layout, r.scope = append(r.layout, c), append(r.scope, binding{name: b.name, term: p.reference(b.term.at, c)})
 		one, timed := left.times[a.column]
 		if other, both := right.times[z.column]; timed && both && one.processing == other.processing && !one.start && !other.start {
@@ -103,5 +105,6 @@ func (p *planner) union(op string, left, right *relation) *relation {
 	r.node = &operator.Node{Operator: operator.Pass{}, About: "Union all", Inputs: []*operator.Node{
 		left.then(steps[0], "Select %s", nameColumns(r.layout)).node, right.then(steps[1], "Select %s", nameColumns(r.layout)).node,
 	}}
+	notesOf(r.node.Inputs[0]).updating, notesOf(r.node.Inputs[1]).updating = left.updating, right.updating
 	return r
 }

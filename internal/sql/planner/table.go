@@ -105,6 +105,7 @@ func (p *planner) scan(t *Table, at int) *relation {
 		c := p.newColumn(at, declared.Name.Text, declared.Type, func() {
 			step.Columns[index] = p.owning(declared.Type, reader(index, declared, t.Changes, &p.Context.Values))
 		})
+		c.definition = field(declared)
 		r.layout, r.scope = append(r.layout, c), append(r.scope, binding{name: c.label, term: p.reference(at, c)})
 		if declared.NotNull {
 			c.need()

@@ -233,7 +233,7 @@ var rules = []rule{
 
 	{"internal/load/plan/...", "... external !. !internal/value/typed !internal/sql/value !internal/value/eventtime",
 		"plain data that hosts and clusters share"},
-	{"internal/load/evolve", "... external !internal/load/plan !internal/load/secrets !state !state/selection !stream/join !stream/match !stream/saved !stream/window !. !internal/value/typed !internal/sql/value !internal/value/keys",
+	{"internal/load/evolve", "... external !internal/sql/job !internal/sql/logical !internal/load/plan !internal/load/secrets !state !state/selection !stream/join !stream/match !stream/saved !stream/window !. !internal/value/typed !internal/sql/value !internal/value/keys",
 		"pure logic: it gets stored values and a plan, and returns what becomes of the values"},
 	{"internal/load/autoscale", "... external !internal/load/plan !internal/observe/stats !.",
 		"pure logic: it gets a plan and counts, and returns numbers of tasks"},

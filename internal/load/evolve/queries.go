@@ -1,0 +1,200 @@
+package evolve
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/gstorm/gstorm/internal/load/plan"
+	"github.com/gstorm/gstorm/internal/sql/job"
+	"github.com/gstorm/gstorm/internal/sql/logical"
+)
+
+// This file describes and pairs queries of standard SQL. query_edits.go decides about their state.
+
+// The kinds of the parts that a script makes.
+const (
+	queryKind = job.Builtin
+	viewKind  = "materialize"
+)
+
+// query describes a bolt of standard SQL. With format 1 of SQL's state a part has none, but only the digest of its text in Shape.
+type query struct {
+	job.Version
+	// Tables has an element for each scan of the plan, also for those of earlier stages.
+	Tables []table `json:"tables,omitempty"`
+	// Target is what its sink writes; "": it has none.
+	Target string `json:"target,omitempty"`
+}
+
+// table is the stream that a scan reads.
+type table struct {
+	From    string   `json:"from"`
+	Stream  string   `json:"stream"`
+	Sources []string `json:"sources,omitempty"`
+}
+
+var (
+	// stageSuffix matches what the ids of a query's earlier stages and functions have after that of its last stage.
+	stageSuffix = regexp.MustCompile(`\.call\d+(\..*\(\))?$`)
+	// querySuffix matches what that id has after the name of the sink or view.
+	querySuffix = regexp.MustCompile(`\.sql(_\d+)?$`)
+)
+
+func lastStage(id string) string { return stageSuffix.ReplaceAllString(id, "") }
+
+// resultName returns the name of the sink or view of a query's stage.
+func resultName(id string) string { return querySuffix.ReplaceAllString(lastStage(id), "") }
+
+// describeQuery returns nil if the component is invalid.
+func describeQuery(p *plan.Plan, c *plan.Component) *query {
+	v := job.Describe(c.Implementation.Options)
+	if v == nil {
+		return nil
+	}
+	q := &query{Version: *v}
+	for _, scan := range v.Plan.All(logical.Scan) {
+		stage := c
+		if scan.Stage != v.Plan.Root.Stage {
+			stage = p.Component(fmt.Sprintf("%s.call%d", lastStage(c.ID), scan.Stage+1))
+		}
+		if stage != nil && scan.Source < len(stage.Inputs) {
+			in := stage.Inputs[scan.Source]
+			q.Tables = append(q.Tables, table{in.From, in.StreamID(), sourcesOf(p, in.From)})
+		}
+	}
+	if sink := p.Component(resultName(c.ID) + ".sink"); sink != nil {
+		q.Target = targetOf(sink, plainOptions(sink.Implementation.Options))
+	}
+	return q
+}
+
+// viewOf returns the materialized view of a query's last stage, or nil.
+func viewOf(parts []*part, q *part) *part {
+	if v := find(parts, resultName(q.ID)); v != nil && v.Kind == viewKind && queryOf(parts, v) == q {
+		return v
+	}
+	return nil
+}
+
+// queryOf returns the last stage of the query of a materialized view; nil: the part is none.
+func queryOf(parts []*part, view *part) *part {
+	if q := find(parts, view.ID+".sql"); view.Kind == viewKind && q != nil && q.Kind == queryKind {
+		return q
+	}
+	return nil
+}
+
+// pairQueries pairs queries by what they write, even if they have changed. Otherwise the state could move to another query with the
+// old meaning, and the edited one would overwrite its sink from empty state.
+func (m *matching) pairQueries() {
+	among := func(o *part) bool {
+		return o.Kind == queryKind && !o.Unused && (o.keeps() || viewOf(m.stored, o) != nil)
+	}
+	stage := func(tests ...test) {
+		m.unique(among, func(o, n *part) bool {
+			return n.Kind == queryKind && !slices.ContainsFunc(tests, func(passes test) bool { return !passes(o, n) })
+		})
+	}
+	sameID := func(o, n *part) bool { return o.ID == n.ID }
+	named := func(o, n *part) bool { return o.Name != "" && resultName(o.ID) == resultName(n.ID) }
+	keep := func(o, n *part) bool { return o.keeps() && n.keeps() }
+	sameTarget := func(o, n *part) bool {
+		return overlap(o.Downstream, n.Downstream) || o.Query != nil && n.Query != nil && o.Query.Target != "" && o.Query.Target == n.Query.Target
+	}
+	for _, alike := range []test{m.sameResult, m.sameMeaning} {
+		stage(sameID, sameTarget, alike)
+		stage(keep, sameTarget, alike)
+		stage(keep, named, alike)
+	}
+	stage(sameID, named)
+	stage(keep, named)
+	stage(keep, sameTarget, func(o, _ *part) bool { return o.Name != "" })
+	stage(m.sameResult)
+	stage(keep, m.sameMeaning)
+	stage(keep, sameID, sameTarget)
+	stage(keep, func(o, n *part) bool {
+		return o.Query == nil && o.Upstream == n.Upstream && m.sameSources(o.Sources, n.Sources)
+	})
+	m.unique(func(o *part) bool { return queryOf(m.stored, o) != nil }, func(o, n *part) bool {
+		return queryOf(m.fresh, n) != nil && m.next[queryOf(m.stored, o)] == queryOf(m.fresh, n)
+	})
+}
+
+// upgrade compares two queries. It returns nil if the stored one has only a digest, and that of another text.
+func (m *matching) upgrade(o, n *part) *job.Upgrade {
+	stored := o.Query
+	if stored == nil && o.Shape == n.Shape {
+		stored = n.Query
+	}
+	if stored == nil || n.Query == nil {
+		return nil
+	}
+	pair := [2]*part{o, n}
+	if m.upgrades[pair] == nil {
+		m.upgrades[pair] = job.NewUpgrade(&stored.Version, &n.Query.Version, o.anyKey, viewOf(m.fresh, n) != nil)
+	}
+	return m.upgrades[pair]
+}
+
+// sameResult reports whether two queries compute the same rows.
+func (m *matching) sameResult(o, n *part) bool {
+	u := m.upgrade(o, n)
+	return u != nil && o.keeps() == n.keeps() && m.queryDifference(o, n) == nil && u.Output == nil && u.Result.Changes == nil && !u.Result.Moves
+}
+
+// queryDifference is difference for two queries.
+func (m *matching) queryDifference(o, n *part) *difference {
+	u := m.upgrade(o, n)
+	if u == nil {
+		return &difference{"its text has changed, and an older gstorm has stored its state without a plan. To keep the state, run the unedited query once with this gstorm, and edit it then", false}
+	}
+	changes := slices.Clone(u.Changes)
+	otherSource := func(was, is string) {
+		changes = append(changes, fmt.Sprintf("FROM has changed: was %s, is %s", was, is))
+	}
+	if o.Query != nil && len(o.Query.Tables) == len(n.Query.Tables) {
+		for i, was := range o.Query.Tables {
+			if is := n.Query.Tables[i]; !m.sameTable(was, is) {
+				otherSource(was.String(), is.String())
+			}
+		}
+	} else if !m.sameSources(o.Sources, n.Sources) {
+		otherSource(strings.Join(o.Sources, " and "), strings.Join(n.Sources, " and "))
+	}
+	if changes == nil {
+		return nil
+	}
+	return &difference{strings.Join(changes, "; "), !u.Unreadable}
+}
+
+func (m *matching) sameTable(was, is table) bool {
+	if was.Stream != is.Stream || !m.sameSources(was.Sources, is.Sources) {
+		return false
+	}
+	next := cmp.Or(m.next[find(m.stored, was.From)], find(m.fresh, was.From))
+	if next != nil {
+		return next.ID == is.From
+	}
+	return find(m.stored, is.From) == nil // it was renamed or replaced, which is decided with its own state
+}
+
+// String returns the name of the table, and its spouts if it is none itself.
+func (t table) String() string {
+	name := strings.TrimSuffix(t.From+"."+t.Stream, ".default")
+	if slices.Contains(t.Sources, t.From) {
+		return name
+	}
+	return name + " of " + strings.Join(t.Sources, " and ")
+}
+
+// callsDiffer reports whether the tuples in flight to a part are calls of a query, or their results, whose rows the new version would misread.
+func (m *matching) callsDiffer(o *part) bool {
+	before, now := find(m.stored, lastStage(o.ID)), find(m.fresh, lastStage(m.next[o].ID))
+	if before == nil || now == nil || before.Query == nil || now.Query == nil || o.Query != nil && o.Query.Plan.All(logical.Call) == nil {
+		return false
+	}
+	return !logical.SameCalls(before.Query.Plan, now.Query.Plan)
+}

@@ -1,0 +1,169 @@
+package evolve
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/gstorm/gstorm/state"
+)
+
+// editOf is difference for two paired parts. For queries and their views it also covers the rows that they have written.
+func (d *deciding) editOf(o, n *part) *difference {
+	switch {
+	case o.assumed:
+		return nil
+	case o.Kind == queryKind && o.keeps():
+		return d.queryEdit(o, n)
+	case !d.followsQuery(o):
+		return d.difference(o, n)
+	}
+	q := queryOf(d.stored, o)
+	if q.keeps() || d.forced[q] && d.upgrade(q, d.next[q]).Result.OtherKey == "" {
+		return nil // it is decided with the query
+	}
+	return d.queryEdit(q, d.next[q])
+}
+
+// followsQuery reports whether a stored part is a view whose successor belongs to the successor of its query.
+func (d *deciding) followsQuery(view *part) bool {
+	q := queryOf(d.stored, view)
+	return q != nil && d.next[q] != nil && d.next[view] != nil && queryOf(d.fresh, d.next[view]) == d.next[q] &&
+		(q.keeps() || q.Query != nil && d.next[q].Query != nil)
+}
+
+// clearViews resets the views whose queries start empty, because these would never delete the stored rows.
+func (d *deciding) clearViews() {
+	for _, o := range d.stored {
+		n := d.next[o]
+		if n == nil || o.assumed || queryOf(d.fresh, n) == nil || d.clearing(ref{component: o.ID}) != nil {
+			continue
+		}
+		q := queryOf(d.fresh, n)
+		cleared := slices.ContainsFunc(d.stored, func(stage *part) bool {
+			return lastStage(stage.ID) == o.ID+".sql" && d.clearing(ref{component: stage.ID}) != nil
+		})
+		if cleared || q.keeps() && !d.followsQuery(o) {
+			d.edits = append(slices.Clip(d.edits), edit{verb: Reset, from: ref{component: o.ID}})
+		}
+	}
+}
+
+// hasNewTarget reports whether the sink or view of a query lacks the rows that the stored one has written.
+func (d *deciding) hasNewTarget(o, n *part) bool {
+	if view := viewOf(d.fresh, n); view != nil {
+		before := d.former[view]
+		return before == nil || d.clearing(ref{component: before.ID}) != nil
+	}
+	if o.Query != nil {
+		return n.Query.Target != "" && n.Query.Target != o.Query.Target
+	}
+	sink := find(d.stored, resultName(o.ID)+".sink")
+	return sink != nil && sink.Target != "" && sink.Target != n.Query.Target
+}
+
+// queryEdit returns why the state of a query, or what it has written, does not fit the new version. It decides how the target is corrected.
+func (d *deciding) queryEdit(o, n *part) *difference {
+	differs := d.queryDifference(o, n)
+	if differs != nil && !differs.readable {
+		return differs
+	}
+	why, readable := d.upgrade(o, n).PlanTarget(d.hasNewTarget(o, n))
+	switch {
+	case why == "", differs != nil && readable:
+		return differs
+	case differs != nil:
+		why = differs.what + "; " + why
+	}
+	return &difference{why, readable}
+}
+
+// refuseQuery refuses the state of a query or view, and says what each choice does to the target.
+func (d *deciding) refuseQuery(o, n *part, from ref, s size, differs *difference) {
+	last, name, target := find(d.fresh, lastStage(n.ID)), resultName(n.ID), "the sink"
+	if n.Kind == viewKind {
+		last = queryOf(d.fresh, n)
+	}
+	if last == nil || last.ID != name+".sql" || find(d.fresh, name+".sql_2") != nil {
+		name = n.ID
+	}
+	rebuilds, resets := "the rows in the sink stay, and new ones follow", "the rows in the sink stay, and new ones lack the input so far"
+	switch {
+	case last == nil:
+	case viewOf(d.fresh, last) != nil:
+		target, rebuilds, resets = "the view", "the view is corrected", "the view loses its rows"
+	case last.Query != nil && last.Query.Plan.Updating:
+		rebuilds, resets = "the sink is corrected", "the sink's totals are overwritten by those of new input, and its other rows stay"
+	}
+	choices := []string{rebuildChoice(name) + " computes it again from the history of its sources: " + rebuilds}
+	if differs.readable {
+		choices = append(choices, fmt.Sprintf("%s keeps the stored values: the edit only applies from now on, so %s mixes both versions", flag(Rename, o.ID+"="+n.ID), target))
+	}
+	choices = append(choices, flag(Reset, o.ID)+" starts it empty: "+resets)
+	d.refuse(from, s, "%s: %s. Add one of these flags:\n    %s", o.ID, differs.what, strings.Join(choices, "\n    "))
+}
+
+// rebuildChoice returns the flag that rebuilds a component, sink or view.
+func rebuildChoice(name string) string { return "--rebuild " + quoted(name) }
+
+// prepareQuery sets how the values of a query change.
+func (d *deciding) prepareQuery(o, n *part, t *transfer) {
+	u := d.upgrade(o, n)
+	if u == nil || !o.keeps() {
+		return
+	}
+	if u.Converts() {
+		t.whole = u
+	}
+	note := ""
+	switch {
+	case u.Fills:
+		note = "; its new target gets all rows"
+	case u.Corrects:
+		note = "; its result is corrected"
+	case u.Output != nil || u.Result.Changes != nil:
+		note = "; the edit applies to the rows that it writes from now on"
+	}
+	if i := slices.IndexFunc(d.Rows, func(r Row) bool { return r.State == n.ID && (r.Plan == IsKept || r.Plan == IsMoved) }); i >= 0 {
+		d.Rows[i].Details += note
+	}
+}
+
+// prepareView sets how the rows of a materialized view change.
+func (d *deciding) prepareView(o *part, t *transfer) {
+	if !d.followsQuery(o) {
+		return
+	}
+	q := queryOf(d.stored, o)
+	u := d.upgrade(q, d.next[q])
+	if u == nil || u.Result.OtherKey != "" { // the query is refused
+		return
+	}
+	t.order, t.retyping = nil, nil
+	if !inPlace(u.Result.Key) {
+		t.order = u.Result.Key
+	}
+	if u.Result.Moves {
+		t.own = u.ConvertView
+	}
+}
+
+// Finish calls put with the values that Convert has held back, because they are converted together. It must follow the calls of Convert
+// for all stored values. The new version gets all of them.
+func (p *Plan) Finish(put func(next *state.Change)) error {
+	for _, id := range slices.Sorted(maps.Keys(p.routes)) {
+		t := p.routes[id]
+		if t.whole == nil {
+			continue
+		}
+		err := t.whole.Finish(func(key string, value json.RawMessage) {
+			put(&state.Change{Component: t.to, Key: key, Value: value, Written: t.written})
+		})
+		if err != nil {
+			return fmt.Errorf("the state of %s can't be converted: %w: change the query, or add %s", id, err, rebuildChoice(t.to))
+		}
+	}
+	return nil
+}

@@ -1,0 +1,197 @@
+package job
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/gstorm/gstorm/internal/sql/logical"
+	"github.com/gstorm/gstorm/internal/sql/operator"
+)
+
+// Version describes a bolt sql in a checkpoint.
+type Version struct {
+	Statements []string      `json:"statements"`
+	Plan       *logical.Plan `json:"plan"`
+	// Former is the same query with the former types of its files; nil: they are the same. See retyped.go.
+	Former *Version `json:"former,omitempty"`
+}
+
+// Describe returns the version of a bolt sql with some options, or nil if they are invalid.
+func Describe(options map[string]any) *Version {
+	var o struct {
+		SQL, Retyped []string
+		Stage        int
+	}
+	text, err := json.Marshal(options)
+	if err != nil || json.Unmarshal(text, &o) != nil {
+		return nil
+	}
+	v := versionOf(o.SQL, o.Stage)
+	if retyped := versionOf(o.Retyped, o.Stage); retyped != nil {
+		retyped.Former = v
+		return retyped
+	}
+	return v
+}
+
+// versionOf takes the option stage.
+func versionOf(statements []string, stage int) *Version {
+	p, err := replan(statements)
+	if err != nil || stage < 0 || stage >= len(p.Stages) {
+		return nil
+	}
+	number := (stage + len(p.Stages) - 1) % len(p.Stages)
+	return &Version{Statements: statements, Plan: p.Logical(number, operator.NewFlow(p.Stages[number].Root, p.Store, p.Context))}
+}
+
+// open returns a bolt that only restores and saves state.
+func (v *Version) open() (*keeper, error) {
+	p, err := replan(v.Statements)
+	if err != nil {
+		return nil, err
+	}
+	if v.Plan.Root.Stage >= len(p.Stages) {
+		return nil, errors.New("its description is damaged")
+	}
+	q := &query{plan: p, stage: p.Stages[v.Plan.Root.Stage]}
+	q.flow = operator.NewFlow(q.stage.Root, p.Store, p.Context)
+	return &keeper{query: q, retyped: retypedFormat(v.Statements)}, nil
+}
+
+// Upgrade takes the state of one version of a bolt sql to another one.
+type Upgrade struct {
+	logical.Edit
+	// From and To are the versions with the types that the state has.
+	From, To *Version
+	// Result compares their columns.
+	Result logical.Result
+	// Corrects has the target get the difference between the results, and Fills all rows of the new one. PlanTarget sets them.
+	Corrects, Fills bool
+
+	format     string // see keeper.format; of the new keys
+	isView     bool
+	renumbered bool    // the stored keys depend on the text
+	old        *keeper // has the entries so far
+}
+
+// NewUpgrade compares two versions. key is any stored key, or "". isView says that the new one is a materialized view.
+func NewUpgrade(stored, fresh *Version, key string, isView bool) *Upgrade {
+	u := &Upgrade{From: stored, To: fresh, isView: isView}
+	found, _ := parseKey(key) // the restore reports a damaged one
+	if found.format == firstFormat && stored.Former != nil {
+		u.From = stored.Former
+	}
+	u.Edit = logical.Compare(u.From.Plan, fresh.Plan)
+	if former := fresh.Former; former != nil {
+		edit := logical.Compare(u.From.Plan, former.Plan)
+		if u.From == stored.Former || u.Changes != nil && edit.Changes == nil {
+			u.To, u.Edit, u.format = former, edit, firstFormat
+		}
+	}
+	u.Result = logical.CompareResults(u.From.Plan, u.To.Plan, !isView)
+	u.renumbered = found.format != "" && !slices.Equal(u.From.Statements, u.To.Statements) || u.format != "" && found.format != u.format
+	return u
+}
+
+// PlanTarget decides how the sink or view comes to have the new result. isNew says that it has none of the old one. It returns why that
+// is not fully possible, or "", and whether the query can continue nevertheless. The upgrade must not be Unreadable.
+func (u *Upgrade) PlanTarget(isNew bool) (why string, continues bool) {
+	updates := u.From.Plan.Updating || u.To.Plan.Updating
+	some, all := logical.Lists(u.From.Plan.Root)
+	some = some && u.To.Plan.Updating
+	lacks := "its state does not have the rows that were written"
+	if some {
+		lacks = "its state lacks the rows whose time to live has ended"
+	}
+	switch changes := slices.Concat(u.Output, u.Result.Changes); {
+	case isNew:
+		u.Fills = some
+		if u.To.Plan.Updating && !all {
+			return "its result has a new target, and " + lacks, true
+		}
+	case !updates && !u.isView:
+	case u.Result.OtherKey != "":
+		return u.Result.OtherKey, false
+	case changes != nil:
+		u.Corrects = some
+		if !some || !all {
+			return strings.Join(changes, "; ") + ", and " + lacks, some || !updates
+		}
+	}
+	return "", true
+}
+
+// Converts reports whether the stored values have to pass through Add and Finish. Otherwise the new version reads them as they are.
+func (u *Upgrade) Converts() bool {
+	return u.Moves || u.renumbered || u.Corrects || u.Fills || u.Result.Moves && u.From.Plan.Updating
+}
+
+// Add takes a stored value, and keeps it in memory. The upgrade must not be Unreadable.
+func (u *Upgrade) Add(key string, stored json.RawMessage) (err error) {
+	if u.old == nil {
+		if u.old, err = u.From.open(); err != nil {
+			return err
+		}
+	}
+	return u.old.RestoreState(key, stored)
+}
+
+// Finish calls put with the values that replace all those of Add. The upgrade can then be used again.
+func (u *Upgrade) Finish(put func(key string, value json.RawMessage)) error {
+	if u.old == nil {
+		return nil
+	}
+	old := u.old.flow
+	u.old = nil
+	next, err := u.To.open()
+	if err != nil {
+		return err
+	}
+	if err := next.flow.Adopt(old, u.Layouts); err != nil {
+		return err
+	}
+	var before, after []operator.Change
+	if u.Corrects {
+		if before, err = old.Result(); err != nil {
+			return fmt.Errorf("a row of the old result can't be computed: %w", err)
+		}
+	}
+	if u.Corrects || u.Fills {
+		if after, err = next.flow.Result(); err != nil {
+			return fmt.Errorf("a row of the new result can't be computed: %w", err)
+		}
+	}
+	if old.Correcting() && !u.To.Plan.Updating {
+		return errors.New("the former version has not finished correcting its result")
+	}
+	for !u.Fills && old.Correcting() { // the target lacks those of an earlier edit
+		for _, c := range old.NextCorrection() {
+			before = append(before, operator.Change{Row: c.Row, Sign: -c.Sign})
+		}
+	}
+	next.flow.Correct(before, after, u.Result.From, u.To.Plan.Key)
+	next.format = u.format
+	return next.SaveState(put)
+}
+
+// ConvertView calls put with a stored row of the query's materialized view in the new columns.
+func (u *Upgrade) ConvertView(key string, stored json.RawMessage, put func(key string, value json.RawMessage)) error {
+	var old []json.RawMessage
+	if json.Unmarshal(stored, &old) != nil || len(old) != len(u.From.Plan.Columns) {
+		return fmt.Errorf("it is no row with %d columns", len(u.From.Plan.Columns))
+	}
+	row := make([]json.RawMessage, len(u.Result.From))
+	for i, place := range u.Result.From {
+		if place >= 0 {
+			row[i] = old[place]
+		}
+	}
+	text, err := json.Marshal(row)
+	if err == nil {
+		put(key, text)
+	}
+	return err
+}
