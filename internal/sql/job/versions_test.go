@@ -164,6 +164,9 @@ func continues(t *testing.T, seed uint64, state checkpoint, drafts ...draft) (re
 		if refusal != "" {
 			return refusal
 		}
+		if i > 0 && u.From.Plan.Updating && !u.To.Plan.Updating {
+			return "corrections may be left, and could not be emitted"
+		}
 		state = upgraded(t, u, state)
 		if newTarget {
 			target = nil
