@@ -52,6 +52,7 @@ type changes struct {
 	batches  broker.Batches
 	failed   error     // for the next call of Receive
 	snapshot *snapshot // nil: none is open
+	replay   *replay   // nil: the spout reads changes
 	log      *binlog   // nil: it is not read yet
 
 	lastOrigin   origin
@@ -74,6 +75,9 @@ func (c *changes) Connect(ctx context.Context, task *gstorm.TaskContext) (err er
 	c.task, c.charsets = task, charsets{db: c.db}
 	if err := c.checkSettings(ctx); err != nil {
 		return err
+	}
+	if c.replay != nil {
+		return c.connectReplay(ctx)
 	}
 	if !c.opened {
 		if err := c.open(ctx); err != nil {
@@ -171,6 +175,8 @@ func (c *changes) Receive(ctx context.Context) ([]broker.Message, error) {
 	c.messages = c.batches.Empty(2 * atOnce)
 	var err error
 	switch unread := c.unread(); {
+	case c.replay != nil:
+		err = c.readReplay(ctx, unread)
 	case !c.marked:
 		c.marked = true
 		c.mark(*c.sent)

@@ -245,7 +245,9 @@ func testUnreadable(t *testing.T, s *server) {
 func testSameGroup(t *testing.T, s *server) {
 	s.run(t, "CREATE TABLE shared (id serial PRIMARY KEY, text text)")
 	stored := func() string { return s.run(t, "SELECT position FROM gstorm_positions WHERE `group` = '"+name(t)+"'") }
-	r := s.begin(t, nil, "tables", "shared", "fields", "text")
+	spout := s.spout(t, "tables", "shared", "fields", "text")
+	r := connectortest.Begin(t, spout, nil, connectortest.Task(t, 0, 1))
+	r.Await(spout.(interface{ Loaded() bool }).Loaded)
 	r.Await(func() bool {
 		return s.run(t, "SHOW TABLES LIKE 'gstorm_positions'") != "" && strings.Contains(stored(), "created")
 	})

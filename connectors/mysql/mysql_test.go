@@ -104,6 +104,8 @@ func TestMySQL(t *testing.T) {
 		{"prune compares keys as the table does", testPrune},
 		{"snapshot and binlog have the same values", testTypes},
 		{"each change takes effect once", testCopy},
+		{"a spout says when it is loaded", testLoaded},
+		{"a replay has the rows up to the cut", testReplay},
 		{"tables are altered", testAltered},
 		{"rows that change without row events stop the spout", testStops},
 		{"other statements stop nothing", testHarmless},

@@ -104,7 +104,7 @@ func greater(a, b []string) string {
 	return fmt.Sprintf("(%s > %s OR %[1]s = %[2]s AND %s)", a[0], b[0], greater(a[1:], b[1:]))
 }
 
-func (c *changes) snapshots() bool { return c.values.Text("start") == startFirst }
+func (c *changes) snapshots() bool { return c.replay != nil || c.values.Text("start") == startFirst }
 
 // unread returns the tables whose snapshot is not done.
 func (c *changes) unread() (tables []*table) {
@@ -245,8 +245,17 @@ func (c *changes) readSnapshot(ctx context.Context, tables []*table) error {
 	if !c.snapshot.reading {
 		return c.catchUp(ctx)
 	}
-	t := tables[0]
-	key, where := t.unique[primary], ""
+	done, err := c.readPage(ctx, tables[0])
+	if !done || len(tables) > 1 {
+		return err
+	}
+	c.snapshot = nil
+	return c.db.exec(ctx, "COMMIT")
+}
+
+// readPage adds the next rows of a table's snapshot, and reports whether they are the last.
+func (c *changes) readPage(ctx context.Context, t *table) (bool, error) {
+	key, where := t.unique[primary], " WHERE TRUE"
 	var names, selected, quoted []string
 	for _, name := range key {
 		quoted = append(quoted, quote(name))
@@ -254,9 +263,15 @@ func (c *changes) readSnapshot(ctx context.Context, tables []*table) error {
 	if list := c.segments(t); len(list) > 0 {
 		last := list[len(list)-1]
 		if !slices.Equal(last.Key, key) {
-			return c.keyChanged(t)
+			return false, c.keyChanged(t)
 		}
-		where = " WHERE " + greater(quoted, sortable(t, last.Last))
+		where += " AND " + greater(quoted, sortable(t, last.Last))
+	}
+	if end := c.replay.lastSegment(t); end.Last != nil {
+		if !slices.Equal(end.Key, key) {
+			return false, c.keyChanged(t)
+		}
+		where += " AND NOT (" + greater(quoted, sortable(t, end.Last)) + ")"
 	}
 	for _, column := range t.columns {
 		names, selected = append(names, column.name), append(selected, column.selected())
@@ -285,12 +300,9 @@ func (c *changes) readSnapshot(ctx context.Context, tables []*table) error {
 	})
 	if err != nil || rows == limit || size > 2*pageBytes {
 		c.snapshot.page = min(1+rows*pageBytes/(size+1), 4*limit, atOnce)
-		return err
+		return false, err
 	}
 	c.snapshot.page = firstPage
-	if c.mark(upTo(nil)); len(tables) > 1 {
-		return nil
-	}
-	c.snapshot = nil
-	return c.db.exec(ctx, "COMMIT")
+	c.mark(upTo(nil))
+	return true, nil
 }

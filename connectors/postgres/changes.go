@@ -71,6 +71,7 @@ type changes struct {
 	parents  map[*relation][]*relation
 	sent     change    // the last one that Receive has returned. The server sends earlier ones again after a lost connection
 	snapshot *snapshot // nil: none is open
+	replay   *replay   // nil: the spout reads changes
 	failed   error     // for the next call of Receive
 	offset   groupOffset
 	progress progress
@@ -107,6 +108,9 @@ func (c *changes) Connect(ctx context.Context, task *gstorm.TaskContext) (err er
 	// The planner overestimates recursive queries of the catalog, and would compile them each time.
 	if err := exec(ctx, c.db, "SET jit = off"); err != nil {
 		return err
+	}
+	if c.replay != nil {
+		return c.connectReplay(ctx)
 	}
 	if err := c.describeTables(ctx); err != nil {
 		return err
@@ -188,6 +192,9 @@ func (c *changes) Receive(ctx context.Context) ([]broker.Message, error) {
 }
 
 func (c *changes) receive(ctx context.Context) (messages []broker.Message, err error) {
+	if c.replay != nil {
+		return c.readReplay(ctx)
+	}
 	if c.source != c.sent.source {
 		return []broker.Message{c.mark(c.place())}, nil
 	}

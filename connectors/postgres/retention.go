@@ -21,6 +21,9 @@ const retentionQuery = `SELECT coalesce(pg_current_wal_lsn() - restart_lsn, 0)::
 // Measure sets the metrics retained_bytes and retained_bytes_limit until ctx ends. It has its own connection, because the others are idle or
 // closed while the topology is paused.
 func (c *changes) Measure(ctx context.Context, task *gstorm.TaskContext) {
+	if c.replay != nil {
+		return
+	}
 	meter := slotMeter{url: c.values.Text("url"), slot: c.slotName(task), metrics: task.Metrics}
 	for pause := time.Second; broker.Wait(ctx, pause) == nil; pause = measureEvery {
 		_ = meter.measure(ctx) // the spout reports what is wrong with the server

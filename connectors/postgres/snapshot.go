@@ -121,7 +121,7 @@ func (c *changes) untouched(table *relation) bool {
 	return c.isUnread(table) && len(c.sent.segments.of(table.name)) == 0
 }
 
-func (c *changes) snapshots() bool { return c.values.Text("start") == "first" }
+func (c *changes) snapshots() bool { return c.replay != nil || c.values.Text("start") == "first" }
 
 // snapshot is the open transaction of a snapshot.
 type snapshot struct {
@@ -201,22 +201,35 @@ func (c *changes) readSnapshot(ctx context.Context, tables []*relation) (message
 			return nil, c.stream(ctx)
 		}
 	}
-	table := tables[0]
+	messages, done, err := c.readPage(ctx, tables[0])
+	if done && len(tables) == 1 {
+		c.snapshot = nil
+		err = exec(ctx, c.db, "COMMIT")
+	}
+	return messages, err
+}
+
+// readPage returns the next rows of a table's snapshot, and whether they are the last.
+func (c *changes) readPage(ctx context.Context, table *relation) (messages []broker.Message, done bool, err error) {
 	if c.snapshot.Table != table.name {
 		c.snapshot.selection, err = c.selectionOf(ctx, table)
 		if err != nil {
-			return nil, err
+			return nil, false, err
 		}
 	}
 	columns, where, key := c.snapshot.columns, c.snapshot.filter, quoteAll(namesOf(table.key)...)
-	var after []string
+	var bounds []string
 	if list := c.sent.segments.of(table.name); len(list) > 0 {
-		after = list[len(list)-1].Last
+		bounds = list[len(list)-1].Last
 		where += fmt.Sprintf(" AND (%s) > %s", key, table.keyParameters(0))
 	}
-	rows, more, err := c.snapshot.pages.read(ctx, c.db, fmt.Sprintf("SELECT %s FROM %s WHERE %s ORDER BY %s", quoteAll(namesOf(columns)...), table.name, where, key), after...)
+	if last := c.replay.lastKey(table); last != nil {
+		where += fmt.Sprintf(" AND (%s) <= %s", key, table.keyParameters(len(bounds)))
+		bounds = slices.Concat(bounds, last)
+	}
+	rows, more, err := c.snapshot.pages.read(ctx, c.db, fmt.Sprintf("SELECT %s FROM %s WHERE %s ORDER BY %s", quoteAll(namesOf(columns)...), table.name, where, key), bounds...)
 	if err != nil {
-		return nil, err
+		return nil, false, err
 	}
 	before := c.sent.segments.all()
 	if c.snapshot.Table == table.name { // the last segment grows
@@ -235,15 +248,11 @@ func (c *changes) readSnapshot(ctx context.Context, tables []*relation) (message
 		messages = append(messages, c.message(upTo(r.key(table)), broker.Insert, c.snapshot.at, r, nil))
 	}
 	if more {
-		return messages, nil
+		return messages, false, nil
 	}
 	messages = append(messages, c.mark(upTo(nil)))
 	c.snapshot.pages = pager{}
-	if len(tables) == 1 {
-		c.snapshot = nil
-		err = exec(ctx, c.db, "COMMIT")
-	}
-	return messages, err
+	return messages, true, nil
 }
 
 // truncateForSnapshot returns the next of the truncates that new snapshots begin with.
