@@ -25,7 +25,8 @@ class ReadmeTest < Minitest::Test
 
   def test_the_bolt_with_timers
     described = describe("require 'gstorm'\n#{EXAMPLES[2]}\nclass Carts < Gstorm::Topology\nbolt(Cart) { from 'clicks', fields: :user }\nend")
-    assert_equal({ "gstorm.state" => { "items" => {} }, "gstorm.timers" => true }, described.component("cart")["config"])
+    assert_equal({ "gstorm.state" => { "items" => {} }, "gstorm.timers" => true, "gstorm.timers.names" => ["abandoned"] },
+                 described.component("cart")["config"])
   end
 
   def test_its_components_work

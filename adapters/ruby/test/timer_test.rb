@@ -81,7 +81,7 @@ class TimerTest < Minitest::Test
       on_receive { |n| timer :x, after: (n if n.positive?) }
       on_timer(:x) { self.n += 1 }
     end
-    assert_equal({ "gstorm.state" => { "n" => {} }, "gstorm.timers" => true }, clazz.component_config)
+    assert_equal({ "gstorm.state" => { "n" => {} }, "gstorm.timers" => true, "gstorm.timers.names" => ["x"] }, clazz.component_config)
     bolt = clazz.new
     bolt.on_receive(5)
     assert_equal({ x: 5 }, bolt.timers)

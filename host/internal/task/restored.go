@@ -146,6 +146,7 @@ func (w *Env) restoreTuples(c *plan.Component, former *stored.Former) error {
 
 // restore makes a tree of tuples, and has the component get them before all others.
 func (t *Task) restore(admitted, queued []transfer.Delivery) {
+	admitted = slices.DeleteFunc(admitted, t.Memory.Timers.shelve)
 	if len(admitted)+len(queued) == 0 {
 		return
 	}

@@ -60,7 +60,8 @@ type timer struct {
 	order int64 // in the heap: at, or an earlier time, because most timers are set again before they are due
 }
 
-// notWaiting is the place of a timer that is not called unless it is set again: its call has failed and is repeated, or time has ended.
+// notWaiting is the place of a timer that is not called unless it is set again: its call has failed and is repeated, time has ended, or the
+// bolt no longer has its callback.
 const notWaiting = -1
 
 // repeated is the time of a timer whose call has failed and is repeated. A checkpoint carries the call.
@@ -175,7 +176,8 @@ func (s *Timers) load(change *state.Change) error {
 	var list keyTimers
 	for name, at := range times {
 		t := &timer{TimerID: TimerID{name, change.Key}, at: at, order: at, place: notWaiting}
-		if list = append(list, t); at != repeated {
+		list = append(list, t)
+		if at != repeated && s.task.Component.HasCallback(name) {
 			heap.Push(&s.waiting, t)
 		}
 	}
@@ -383,6 +385,24 @@ func (s *Timers) failed(t *gstorm.Tuple) {
 		list = append(list, &timer{TimerID: id, at: repeated, place: notWaiting})
 		memory.Table.Put(gstorm.Timers, []byte(id.Key), list, s.task.Env.Manual.Now().UnixMilli())
 	}
+}
+
+// shelve makes a stored timer of a carried call whose callback is gone, and reports whether it has. The call would block its key for ever.
+func (s *Timers) shelve(d transfer.Delivery) bool {
+	if s == nil || d.Tuple.Source != timerSource {
+		return false
+	}
+	id := timerOf(&d.Tuple)
+	if s.task.Component.HasCallback(id.Name) {
+		return false
+	}
+	memory, now := s.task.Memory, s.task.Env.Manual.Now().UnixMilli()
+	memory.Mutex.Lock()
+	defer memory.Mutex.Unlock()
+	s.Delete(id, now)
+	list := append(s.of(id.Key), &timer{TimerID: id, at: d.Lineage.Time(), place: notWaiting})
+	memory.Table.Put(gstorm.Timers, []byte(id.Key), list, now)
+	return true
 }
 
 // givenUp ends what failed has begun, because the call is a dead letter now.

@@ -285,6 +285,9 @@ func (d *deciding) fill(row Row, n *part, name string) {
 
 func (d *deciding) keep(o *part, name, to string, row Row) route {
 	n, from := d.next[o], o.nameOfState(name)
+	if name == timersState {
+		d.warnOfTimers(o, n)
+	}
 	if slices.Contains(n.States, to) {
 		version := max(cmp.Or(d.inv.components[o.ID], &holdings{}).versions[name], 1)
 		if err := n.of.CheckStateVersion(to, version); err != nil {

@@ -24,6 +24,7 @@ type holdings struct {
 	anyKey   string           // one of the keys of sizes[""]
 	offsets  bool             // it has keys that only spouts have
 	versions map[string]int   // by state
+	timers   map[string]int   // how many there are of each name
 	senders  []sender         // of the tuples that a checkpoint has carried or a timer defers
 }
 
@@ -103,6 +104,8 @@ func (inv *Inventory) Add(c *state.Change) error {
 		return nil
 	case c.State == state.Carried || c.State == state.Deferred:
 		h.addSenders(name, c)
+	case c.State == timersState:
+		h.addTimers(c.Value)
 	case name == "" && c.Key == selection.NoKey:
 		h.keyless = size{1, uint64(len(c.Key) + len(c.Value))}
 	case name == "" && !strings.HasPrefix(c.Key, "["):

@@ -1,11 +1,21 @@
 package plan
 
-import "github.com/gstorm/gstorm"
+import (
+	"slices"
+
+	"github.com/gstorm/gstorm"
+)
 
 // ToldTime reports whether the tasks of a component are told how far time is, because it has timers or is a gstorm.TimeBolt.
 func (c *Component) ToldTime() bool {
 	told, _, err := c.Config.Bool(gstorm.ToldTime)
 	return c.Kind == gstorm.BoltKind && told && err == nil || c.HasTimers()
+}
+
+// HasCallback reports whether a bolt with timers can handle those of a name.
+func (c *Component) HasCallback(timer string) bool {
+	declared := c.Config[gstorm.TimerNames]
+	return declared == nil || slices.Contains(names(declared), timer)
 }
 
 // Timed reports whether any component is told how far time is, so that tuples need a time.

@@ -4,12 +4,13 @@ module Gstorm
   # What on_timer adds to a bolt: timers that belong to a key, as states do. See Stateful.
   module Timers
     CONFIG = "gstorm.timers"
+    NAMES_CONFIG = "gstorm.timers.names"
 
     # The class methods of such bolts.
     module Declarations
       # The names of the timers.
       def timers = inherited_from(:timers, []) | (@gstorm_timers || [])
-      def component_config(*) = super.merge(CONFIG => true)
+      def component_config(*) = super.merge(CONFIG => true, NAMES_CONFIG => timers.map(&:to_s))
       def gstorm_implicit_results = gstorm_result_declared? ? [] : super + timers.map { |name| :"on_timer_#{name}" }
 
       private
