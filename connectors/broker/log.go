@@ -128,6 +128,9 @@ func (s *logSpout) Seek(positions map[string]json.RawMessage) error {
 	if s.places == nil { // the server keeps the place
 		return nil
 	}
+	if log, ok := s.log.(grouped); ok {
+		positions, log.groupStart().reset = withoutResets(positions)
+	}
 	return s.log.Seek(positions)
 }
 

@@ -21,6 +21,7 @@ var errNoHistory = errors.New("this kind of spout can't read its history again")
 // Replay implements history.Source.
 func (s *logSpout) Replay(r history.Range) error {
 	if log, ok := s.log.(replayer); ok {
+		r.Cut, _ = withoutResets(r.Cut)
 		return log.Replay(r)
 	}
 	return errNoHistory

@@ -14,6 +14,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/connectortest"
 	"github.com/gstorm/gstorm/internal/service/history"
+	"github.com/gstorm/gstorm/internal/value/packed"
 )
 
 // take runs a spout with checkpoints for up to n tuples, and returns their values.
@@ -176,5 +177,25 @@ func TestFollowedFilesAreLoadedAtTheirEnds(t *testing.T) {
 	}
 	if err != nil || len(out.Emitted()) != 4 {
 		t.Fatalf("%v, %v", out.Emitted(), err)
+	}
+}
+
+func TestAReplayPacksRowsUpToTheCut(t *testing.T) {
+	path, cut := write(t, t.TempDir(), "f", strings.Repeat(`{"a":1}`+"\n", 100)), stored{}
+	begin := build(t, gstorm.SpoutKind, "json_lines", map[string]any{"path": path, "fields": "a", "follow": true}).NewSpout
+	cut.take(t, begin(), 60)
+	spout := replayOf(t, begin(), cut).(followingSpout)
+	err := spout.Open(t.Context(), connectortest.Task(t, 0, 1))
+	defer connectortest.Close(t, spout)
+	var out connectortest.Recorder
+	rows := 0
+	for err == nil {
+		var block packed.Block
+		spout.NextRows(&block, 256)
+		rows += block.Len()
+		err = spout.Next(t.Context(), gstorm.NewSpoutCollector(&out))
+	}
+	if !errors.Is(err, gstorm.ErrFinished) || rows == 0 || rows+len(out.Emitted()) != 60 {
+		t.Fatalf("%d packed rows and %d others: %v", rows, len(out.Emitted()), err)
 	}
 }

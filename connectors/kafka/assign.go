@@ -21,6 +21,9 @@ import (
 // look finds the partitions of the task that the consumer does not read yet, and topics that were deleted.
 func (c *client) look(ctx context.Context) error {
 	c.looked = time.Now()
+	if c.replay != nil {
+		return c.assignPast(ctx)
+	}
 	var names []string
 	if c.pattern == nil {
 		names = c.values.Texts("topics")
@@ -94,15 +97,26 @@ type bounds struct {
 	since     kadm.ListedOffsets // at the time of BeginAt; nil: there is none
 }
 
-func (c *client) bounds(ctx context.Context, topics []string) (b bounds, err error) {
-	if b.group, err = c.fetchOffsets(ctx); err != nil { // first, so that they are not after the ends
+func (c *client) bounds(ctx context.Context, topics []string) (bounds, error) {
+	group, err := c.fetchOffsets(ctx) // first, so that they are not after the ends
+	if err != nil {
+		return bounds{}, err
+	}
+	b, err := listBounds(ctx, c.admin, topics...)
+	if err != nil {
 		return b, err
 	}
-	if b.low, err = c.admin.ListStartOffsets(ctx, topics...); err == nil {
-		b.high, err = c.admin.ListEndOffsets(ctx, topics...)
-	}
-	if err == nil && c.since > 0 && !c.started {
+	b.group = group
+	if c.since > 0 && !c.started {
 		b.since, err = c.admin.ListOffsetsAfterMilli(ctx, c.since, topics...)
+	}
+	return b, explain(err)
+}
+
+// listBounds returns the bounds low and high.
+func listBounds(ctx context.Context, admin *kadm.Client, topics ...string) (b bounds, err error) {
+	if b.low, err = admin.ListStartOffsets(ctx, topics...); err == nil {
+		b.high, err = admin.ListEndOffsets(ctx, topics...)
 	}
 	return b, explain(err)
 }
@@ -146,6 +160,7 @@ func (c *client) assign(ctx context.Context, topics kadm.TopicDetails, found kad
 			from[topic][number] = kgo.NewOffset().At(p.next)
 		}
 	}
+	c.warnOfSkipped()
 	return c.consume(from)
 }
 
@@ -172,10 +187,14 @@ func (c *client) begin(topic kadm.TopicDetail, number int32, low, high int64, b 
 			p.start = max(low, later.Offset)
 		}
 		p.committed = p.start
+	case c.ignoresGroup(p, b.group):
 	default:
 		c.startByGroup(p, low, high, b.group)
 	}
 	p.next = p.start
+	if !c.started {
+		p.initial = high
+	}
 	if c.started && !known {
 		p.added = time.Now()
 	}
@@ -183,9 +202,8 @@ func (c *client) begin(topic kadm.TopicDetail, number int32, low, high int64, b 
 		p.end = high
 	}
 	if before != nil && before.next < low { // its records in flight must still hold back the group's offset
-		p, before.next = before, low
-		p.Receive(low - 1)
-		p.Handle(low - 1)
+		p = before
+		p.skipTo(low)
 	}
 	if c.task.Commits {
 		c.first = append(c.first, broker.Message{Place: &place{p, p.next - 1}, Part: p.name, Mark: true})
@@ -215,6 +233,7 @@ func (c *client) startByGroup(p *partition, low, high int64, group kadm.OffsetRe
 	switch {
 	case what == "":
 		p.start, p.committed = at.Offset, at.Offset
+		c.skipped += at.Offset - low
 		return
 	case recreated(at.TopicID, p.topicID):
 	case at.Offset < low:
@@ -232,14 +251,14 @@ func (c *client) consume(from map[string]map[int32]kgo.Offset) error {
 		c.consumer.AddConsumePartitions(from)
 		return nil
 	}
-	options, err := connection(c.values)
-	if err != nil {
-		return broker.Permanent(err)
-	}
-	// Control records are needed to see the end of a partition whose last record ends a transaction.
-	c.consumer, err = kgo.NewClient(append(options, kgo.ConsumePartitions(from), kgo.ConsumeResetOffset(kgo.NoResetOffset()),
-		kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.KeepControlRecords(), kgo.FetchMaxBytes(16<<20), kgo.WithPools(&fetchedRecords))...)
+	var err error
+	c.consumer, err = dial(c.values, append(consumerOptions(), kgo.ConsumePartitions(from), kgo.WithPools(&fetchedRecords))...)
 	return err
+}
+
+// consumerOptions returns the options of all consumers. Control records are needed to see the end of a partition whose last record ends a transaction.
+func consumerOptions() []kgo.Opt {
+	return []kgo.Opt{kgo.ConsumeResetOffset(kgo.NoResetOffset()), kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.KeepControlRecords(), kgo.FetchMaxBytes(16 << 20)}
 }
 
 // stopConsumer closes the consumer. The next look assigns all partitions to a new one.

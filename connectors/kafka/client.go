@@ -36,10 +36,12 @@ const (
 
 // client implements broker.PartitionedLog.
 type client struct {
+	broker.GroupStart
 	values  catalog.Values
 	pattern *regexp.Regexp // of the option topics; nil: it has names
 	records *recordDecoder
-	run     string // see note.Run
+	run     string  // see note.Run
+	replay  *replay // nil: it reads the live topics
 
 	task     *gstorm.TaskContext
 	group    string
@@ -51,6 +53,8 @@ type client struct {
 	first    []broker.Message // what Receive returns before any records
 	since    int64            // time of the first record for a new group, in milliseconds since 1970; 0 or less: the first one
 	goesOn   bool             // BeginAt was called
+	loaded   bool             // see justLoaded
+	skipped  int64            // see warnOfSkipped
 	batches  broker.Batches
 	unread   []kgo.FetchTopicPartition // what the consumer has returned and accept has not taken yet
 	fetched  []*kgo.Record             // of the messages that accept has returned; nil for a mark
@@ -90,13 +94,9 @@ func (c *client) all(yield func(*partition) bool) {
 func (c *client) Connect(ctx context.Context, task *gstorm.TaskContext) error {
 	c.task, c.group = task, broker.Group(c.values, task)
 	c.disconnect()
-	options, err := connection(c.values)
+	admin, err := dial(c.values)
 	if err != nil {
-		return broker.Permanent(err)
-	}
-	admin, err := kgo.NewClient(options...)
-	if err != nil {
-		return broker.Permanent(err)
+		return err
 	}
 	c.admin, c.requests = kadm.NewClient(admin), admin
 	if err := c.look(ctx); err != nil {
@@ -140,6 +140,9 @@ func (c *client) Receive(ctx context.Context) ([]broker.Message, error) {
 		if first := c.first; len(first) > 0 {
 			c.first = nil
 			return first, nil
+		}
+		if c.justLoaded() {
+			return []broker.Message{{Loaded: true}}, nil
 		}
 		if c.discovery.missing.Swap(false) || time.Since(c.looked) >= lookEvery {
 			if err := c.look(ctx); err != nil {
@@ -226,6 +229,8 @@ func (c *client) acceptOf(p *partition, records []*kgo.Record, messages []broker
 	var places []place
 	for i, r := range records {
 		if p.end >= 0 && r.Offset >= p.end {
+			p.skipTo(p.end) // the last offsets may be compacted or aborted
+			c.consumer.PauseFetchPartitions(map[string][]int32{p.topic: {p.number}})
 			break
 		}
 		p.Receive(r.Offset)
@@ -249,9 +254,12 @@ func (c *client) acceptOf(p *partition, records []*kgo.Record, messages []broker
 	return messages
 }
 
+// bounded reports whether the spout stops at offsets that are known at its start.
+func (c *client) bounded() bool { return c.replay != nil || c.values.Bool("stop_at_end") }
+
 // finished reports whether all that was there at the start was received, if the spout stops there.
 func (c *client) finished() bool {
-	if !c.values.Bool("stop_at_end") || len(c.first) > 0 {
+	if !c.bounded() || len(c.first) > 0 {
 		return false
 	}
 	c.mu.Lock()

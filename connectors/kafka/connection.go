@@ -86,6 +86,19 @@ func connection(v catalog.Values) ([]kgo.Opt, error) {
 	return options, err
 }
 
+// dial returns a client of the cluster with more options. Its errors are permanent.
+func dial(v catalog.Values, more ...kgo.Opt) (*kgo.Client, error) {
+	options, err := connection(v)
+	if err != nil {
+		return nil, broker.Permanent(err)
+	}
+	client, err := kgo.NewClient(append(options, more...)...)
+	if err != nil {
+		return nil, broker.Permanent(err)
+	}
+	return client, nil
+}
+
 // newTopic is how long a cluster may not know a topic that was created just now, or while brokers start.
 const newTopic = 5 * time.Second
 

@@ -25,7 +25,7 @@ func spoutDefinition() catalog.Definition {
 		Options: slices.Concat(connectionOptions(), []catalog.Option{
 			{Name: "topics", Type: catalog.Texts, Required: true, Doc: "names of topics, or one pattern between slashes, such as `/orders-.*/`"},
 			{Name: "group", Type: catalog.Text, Doc: "the consumer group; the default is `TOPOLOGY-COMPONENT`. Other runs and programs must not use it at the same time: the log warns of that within about a minute"},
-			broker.StartOption("where to begin in a topic for which the group has no offsets: at the `first` message, or at `new` ones. The group stores that offset at once. Partitions that are added later are read from their first message"),
+			startOption(),
 			{Name: "stop_at_end", Type: catalog.Truth, Default: false, Doc: "finish at the offsets that were the latest at the start"},
 			broker.MetadataOption(fields, ". `timestamp` is in milliseconds since 1970. `headers` is an object with the last value of each name, and the log warns once if that hides another. `header_list` has all headers in their order, as objects of `key` and `value`. With `tombstone`, a message without a value is emitted with `tombstone` true and null in the fields of the value; without it, it is read as an empty message, or skipped with `format: protobuf`"),
 			{Name: "header_format", Type: catalog.Text, Default: asText, Choices: []string{asText, asBytes}, Doc: "format of the values in the fields `headers` and `header_list`: `text`, or `bytes`, as for `format`"},

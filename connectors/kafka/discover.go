@@ -32,7 +32,7 @@ type discovery struct {
 
 // PartitionsKnown implements eventtime.Growing.
 func (c *client) PartitionsKnown(waiting bool) (time.Time, bool) {
-	if c.values.Bool("stop_at_end") {
+	if c.bounded() {
 		return time.Time{}, false
 	}
 	c.discovery.wanted.Store(true)

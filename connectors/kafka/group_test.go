@@ -37,6 +37,7 @@ func connected(t *testing.T, address, topic, start string, acceptLoss bool) *rea
 		t.Fatal(err)
 	}
 	r := &reader{client: newClient(v, pattern, &recordDecoder{}), t: t}
+	r.loaded = true // so that Receive returns no marker
 	t.Cleanup(r.disconnect)
 	task := connectortest.Task(t, 0, 1)
 	task.Logger, task.Config = slog.New(slog.NewTextHandler(&r.log, nil)), gstorm.Config{gstorm.AcceptLoss: acceptLoss}

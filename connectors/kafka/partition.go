@@ -25,6 +25,7 @@ type partition struct {
 	committed int64     // the group's offset, or where a new run would begin without one; -1: neither is the case
 	end       int64     // where the spout stops; -1: nowhere
 	high      int64     // the next offset that a producer will get
+	initial   int64     // high at the start of the run
 	assigned  bool      // to the current consumer
 	added     time.Time // when it was found, if that was after the start
 	ours      bool      // the last commit that the task knows of is its own
@@ -36,6 +37,15 @@ func (p *partition) resume() int64 {
 		return at + 1
 	}
 	return p.start
+}
+
+// skipTo passes offsets that have no records.
+func (p *partition) skipTo(offset int64) {
+	if p.next < offset {
+		p.next = offset
+		p.Receive(offset - 1)
+		p.Handle(offset - 1)
+	}
 }
 
 // finished reports whether all records were received up to where the spout stops.

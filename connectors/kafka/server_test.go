@@ -35,6 +35,7 @@ func TestRealKafka(t *testing.T) {
 	t.Run("sink", func(t *testing.T) { sinkByTheKit(t, proxy, client, nil) })
 	t.Run("refused", func(t *testing.T) { refusedInAGroup(t, s.Address, client) })
 	t.Run("records", func(t *testing.T) { records(t, s.Address, client) })
+	t.Run("past", func(t *testing.T) { past(t, s.Address, client) })
 	t.Run("wrong password", func(t *testing.T) { wrongPassword(t, closed) })
 	t.Run("killed", func(t *testing.T) {
 		fill(t, client, "from", 3)

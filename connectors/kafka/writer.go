@@ -43,7 +43,7 @@ func newSink(v catalog.Values, encoder *recordEncoder) gstorm.Bolt {
 	if v.Has("key") {
 		kind = sinkorder.Keyed
 	}
-	return sinkcore.NewSink(&writer{values: v, encoder: encoder}, sinkcore.Log(kind))
+	return &sink{broker.NewRecordSink(&writer{values: v, encoder: encoder}), sinkcore.Log(kind), v, encoder}
 }
 
 // topicLimits say which records a topic takes.

@@ -33,6 +33,9 @@ func (s *stream) join(ctx context.Context, now *jetstream.StreamInfo) (err error
 	if err := s.checkSubjects(reads, about.Config, now); err != nil {
 		return err
 	}
+	if s.consumer == nil && !s.resumes && now != nil {
+		s.warnOfSkipped(about, now)
+	}
 	s.consumer = consumer
 	if now == nil {
 		return nil

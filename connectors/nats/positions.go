@@ -77,9 +77,13 @@ func (s *stream) resume(ctx context.Context, source jetstream.Stream) error {
 
 // start returns the sequence after which a run without a stored offset begins.
 func (s *stream) start(ctx context.Context, source jetstream.Stream) (uint64, error) {
+	if s.WasReset(s.name) {
+		return 0, nil
+	}
 	group, err := source.Consumer(ctx, s.group)
 	switch {
 	case err == nil:
+		s.warnOfSkipped(group.CachedInfo(), source.CachedInfo())
 		return group.CachedInfo().AckFloor.Stream, nil
 	case !errors.Is(err, jetstream.ErrConsumerNotFound):
 		return 0, explain(err)
@@ -87,6 +91,14 @@ func (s *stream) start(ctx context.Context, source jetstream.Stream) (uint64, er
 		return source.CachedInfo().State.LastSeq, nil
 	}
 	return 0, nil
+}
+
+// warnOfSkipped logs how many messages the stream has before the offset of the group, if state lacks them.
+func (s *stream) warnOfSkipped(group *jetstream.ConsumerInfo, now *jetstream.StreamInfo) {
+	acked := group.AckFloor
+	if s.task.Index == 0 && s.LacksHistory(s.task) && acked.Consumer > 0 && acked.Stream >= now.State.FirstSeq {
+		broker.WarnOfSkipped(s.task, s.group, fmt.Sprintf("%d messages", min(acked.Consumer, acked.Stream+1-now.State.FirstSeq)))
+	}
 }
 
 // begin returns a mark for the place where the first task begins, and an error if the consumer has lost messages. Other tasks wait until ctx

@@ -41,6 +41,8 @@ func (s stored) String() string { return fmt.Sprintf("stream %s, message %d", s.
 // stream reads a stream of JetStream by a consumer that all tasks share. It implements broker.Log: see positions.go.
 type stream struct {
 	connection
+	broker.GroupStart
+	replay   *replay // nil: it reads the live stream
 	name     string
 	js       jetstream.JetStream
 	consumer jetstream.Consumer
@@ -69,6 +71,8 @@ func (s *stream) Connect(ctx context.Context, task *gstorm.TaskContext) (err err
 		return s.join(ctx, nil)
 	case err != nil:
 		return err
+	case s.replay != nil:
+		return s.resumeReplay(ctx, source)
 	case task.Commits && source.CachedInfo().Config.Retention == jetstream.LimitsPolicy: // others remove what was handled
 		return s.resume(ctx, source)
 	}
@@ -88,6 +92,14 @@ func (s *stream) filter(config *jetstream.ConsumerConfig) {
 
 // Receive implements broker.Client.
 func (s *stream) Receive(ctx context.Context) ([]broker.Message, error) {
+	if s.replay != nil {
+		return s.receivePast(ctx)
+	}
+	return s.receive(ctx)
+}
+
+// receive returns the next messages of the consumer.
+func (s *stream) receive(ctx context.Context) ([]broker.Message, error) {
 	if s.log != nil {
 		if mark, err := s.begin(ctx); mark != nil || err != nil {
 			return mark, err

@@ -1,6 +1,7 @@
 package parquet
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -8,6 +9,7 @@ import (
 	"io"
 	"io/fs"
 	"log/slog"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -20,7 +22,7 @@ import (
 	"github.com/gstorm/gstorm/internal/value/eventtime"
 )
 
-// spout emits the rows of files. It implements gstorm.Positioned.
+// spout emits the rows of files. It implements history.Source.
 type spout struct {
 	*line.Spout
 	files *files
@@ -108,12 +110,17 @@ type files struct {
 	begun   map[string]offset
 	reached map[string]json.RawMessage
 	warned  []string // missing fields
+	past    *replay  // nil: it reads all rows
 }
 
 // Open implements line.Source.
 func (f *files) Open(_ context.Context, task *gstorm.TaskContext) (err error) {
 	f.task, f.reached = task, map[string]json.RawMessage{}
-	f.all, err = list(f.values.Texts("path"))
+	if f.past != nil {
+		f.all = slices.Sorted(maps.Keys(f.past.cut))
+	} else {
+		f.all, err = list(f.values.Texts("path"))
+	}
 	for i := task.Index; i < len(f.all); i += max(task.Tasks, 1) {
 		f.own = append(f.own, f.all[i])
 	}
@@ -126,7 +133,7 @@ func (f *files) Open(_ context.Context, task *gstorm.TaskContext) (err error) {
 
 // firstTime returns the first event time in a file. Errors are reported when the file is read.
 func (f *files) firstTime(name string) int64 {
-	file, err := open(name, f.values)
+	file, err := f.openFile(name)
 	if err != nil {
 		return eventtime.Unknown
 	}
@@ -154,6 +161,9 @@ func (f *files) Next(context.Context) (line.Line, error) {
 		var err error
 		if f.now == nil {
 			err = f.enter(l.File)
+		}
+		if err == nil && f.atCut(name) {
+			err = io.EOF
 		}
 		if err == nil {
 			l.Offset, l.Number = f.now.Offset(), f.now.Offset()+1
@@ -203,14 +213,20 @@ func (f *files) shape(l line.Line) (line.Emission, error) {
 	return line.Emission{Unread: l.Err}, nil
 }
 
-// enter continues a file, or opens it where the last run has left it.
+// enter continues a file, or opens it where the last run has left it. It returns io.EOF for a file that a replay skips.
 func (f *files) enter(name string) error {
 	if f.now = f.paused[name]; f.now != nil {
 		delete(f.paused, name)
 		f.now.file.Keep()
 		return nil
 	}
-	file, err := open(name, f.values)
+	if f.atCut(name) {
+		return io.EOF
+	}
+	file, err := f.openFile(name)
+	if errors.Is(err, errGone) {
+		return cmp.Or(f.task.Missing(f.past.loss(name)), io.EOF)
+	}
 	if err != nil {
 		return err
 	}
@@ -234,6 +250,7 @@ func (f *files) enter(name string) error {
 // note updates the offset in the open file.
 func (f *files) note() {
 	if f.now != nil {
+		f.past.count(f.now.name, f.now.Offset())
 		f.reached[f.now.name], _ = json.Marshal(offset{f.now.identity, f.now.Offset()}) // numbers have no errors
 	}
 }
@@ -257,15 +274,31 @@ func (f *files) leave() error {
 	return f.now.close()
 }
 
-func (f *files) seek(positions map[string]json.RawMessage) error {
-	f.begun = map[string]offset{}
-	former := map[identity][]string{} // the names that no task reads any more
+// readOffsets returns the offsets that positions have, by the same names.
+func readOffsets(positions map[string]json.RawMessage) (map[string]offset, error) {
+	offsets := map[string]offset{}
 	for name, position := range positions {
 		var at offset
 		if err := json.Unmarshal(position, &at); err != nil {
-			return fmt.Errorf("the offset in %s is %s, which is invalid: %w", name, position, err)
+			return nil, fmt.Errorf("the offset in %s is %s, which is invalid: %w", name, position, err)
 		}
-		f.begun[name] = at
+		offsets[name] = at
+	}
+	return offsets, nil
+}
+
+func (f *files) seek(positions map[string]json.RawMessage) (err error) {
+	if f.begun, err = readOffsets(positions); err != nil {
+		return err
+	}
+	if f.past != nil {
+		for name, at := range f.begun {
+			f.past.count(name, at.Row)
+		}
+		return nil
+	}
+	former := map[identity][]string{} // the names that no task reads any more
+	for name, at := range f.begun {
 		if _, listed := slices.BinarySearch(f.all, name); !listed {
 			former[at.identity] = append(former[at.identity], name)
 		}

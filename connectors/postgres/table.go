@@ -32,6 +32,7 @@ func (r row) String() string { return fmt.Sprintf("table %s, row %s", r.table, r
 
 // table reads the new rows of a table. It implements broker.Log.
 type table struct {
+	broker.GroupStart
 	values   catalog.Values
 	reader   *pgconn.PgConn
 	begun    bool // it is known where to go on
@@ -139,9 +140,10 @@ func (t *table) begin(ctx context.Context, task *gstorm.TaskContext) error {
 		return err
 	}
 	switch {
-	case t.sought:
+	case t.sought, t.WasReset(t.values.Text("table")):
 	case known:
 		t.last = stored
+		err = t.warnOfSkipped(ctx, task)
 	case t.values.Text("start") == startNew:
 		if t.last, err = t.highest(ctx); err == nil {
 			err = t.offset.store(ctx, t.last)
@@ -149,6 +151,29 @@ func (t *table) begin(ctx context.Context, task *gstorm.TaskContext) error {
 	}
 	t.complete = t.last
 	return err
+}
+
+// mostCounted limits how many rows warnOfSkipped counts, so that a large table does not delay the start.
+const mostCounted = "100000"
+
+// warnOfSkipped logs how many rows precede the offset of the group, if state lacks them.
+func (t *table) warnOfSkipped(ctx context.Context, task *gstorm.TaskContext) error {
+	if t.last == "" || !t.LacksHistory(task) {
+		return nil
+	}
+	query := fmt.Sprintf("SELECT count(*) FROM (SELECT FROM %s WHERE %s <= $1 LIMIT %s) r", quote(t.values.Text("table")), quoteAll(t.values.Text("key")), mostCounted)
+	found, err := one(ctx, t.reader, query, t.last)
+	if err != nil {
+		return err
+	}
+	switch rows := string(found[0]); rows {
+	case "0":
+	case mostCounted:
+		broker.WarnOfSkipped(task, t.offset.group, "at least "+rows+" rows")
+	default:
+		broker.WarnOfSkipped(task, t.offset.group, rows+" rows")
+	}
+	return nil
 }
 
 // highest returns the highest visible key; empty: there are no rows.

@@ -18,7 +18,10 @@ func consumer(task int) string { return "task-" + strconv.Itoa(task) }
 
 // join creates the group, unless it exists.
 func (s *stream) join(ctx context.Context) error {
-	_, err := s.groupOffset(s.do(ctx, s.reader, "XINFO", "GROUPS", s.key))
+	at, err := s.groupOffset(s.do(ctx, s.reader, "XINFO", "GROUPS", s.key))
+	if err == nil {
+		return s.warnOfSkipped(ctx, at)
+	}
 	if !errors.Is(err, errNoGroup) {
 		return err
 	}

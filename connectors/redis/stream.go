@@ -26,6 +26,8 @@ func (e entry) String() string { return fmt.Sprintf("stream %s, entry %s", e.key
 // stream reads a stream, by a consumer group (group.go) or from a stored offset (positions.go). It implements broker.Log.
 type stream struct {
 	connection
+	broker.GroupStart
+	replay *replay // nil: it reads the live stream
 	key    string
 	joined bool             // the group has existed in this run
 	before string           // id of the last entry that was read again after Connect; ">": only new entries are left
@@ -41,6 +43,9 @@ func (s *stream) Connect(ctx context.Context, task *gstorm.TaskContext) (err err
 	if err := s.connection.open(ctx, task); err != nil {
 		return err
 	}
+	if s.replay != nil {
+		return nil
+	}
 	if !task.Commits { // runs with stored offsets do not share pending entries
 		if err := s.acquire(ctx, s.key); err != nil {
 			return err
@@ -55,13 +60,16 @@ func (s *stream) Connect(ctx context.Context, task *gstorm.TaskContext) (err err
 		return s.inherit(ctx)
 	}
 	if s.log.at.ID == "" {
-		s.log.at, err = s.reached(ctx)
+		err = s.findStart(ctx)
 	}
 	return err
 }
 
 // Receive implements broker.Client.
 func (s *stream) Receive(ctx context.Context) ([]broker.Message, error) {
+	if s.replay != nil {
+		return s.receivePast(ctx)
+	}
 	if s.task.Commits {
 		return s.follow(ctx)
 	}
@@ -146,7 +154,7 @@ func (s *stream) message(id string, content any) broker.Message {
 
 // Settle implements broker.Client.
 func (s *stream) Settle(ctx context.Context, handled []fmt.Stringer) error {
-	if err := s.renew(ctx); err != nil || len(handled) == 0 {
+	if err := s.renew(ctx); err != nil || len(handled) == 0 || s.replay != nil {
 		return err
 	}
 	if err := s.mend(ctx); err != nil {

@@ -34,7 +34,16 @@ const (
 // position is behind a row of an object.
 type position struct {
 	Object string `json:"object"`
-	End    int64  `json:"end"` // in bytes of the unpacked text, or in rows of Parquet
+	End    int64  `json:"end"`              // in bytes of the unpacked text, or in rows of Parquet
+	Number int64  `json:"number,omitempty"` // of the object among all that the spout has passed, from 1; 0: unknown
+}
+
+// then returns the position at the beginning of the next object.
+func (p position) then(object string) position {
+	if p.Object != "" && p.Number == 0 {
+		return position{Object: object}
+	}
+	return position{Object: object, Number: p.Number + 1}
 }
 
 // row is a row of an object.
@@ -49,6 +58,8 @@ func (r row) String() string { return fmt.Sprintf("object %s, line %d", r.Object
 
 // bucket reads the objects of a bucket. It implements broker.Log.
 type bucket struct {
+	broker.GroupStart
+	replay  *replay // nil: it reads the live bucket
 	values  catalog.Values
 	decoder *codec.Decoder
 	client  *minio.Client
@@ -116,7 +127,7 @@ func (b *bucket) Connect(ctx context.Context, task *gstorm.TaskContext) error {
 	return nil
 }
 
-// names returns the names of the objects after one, in order.
+// names returns the names of the objects after one, in order. For a replay they end at the cut.
 func (b *bucket) names(ctx context.Context, after string) func(yield func(string, error) bool) {
 	return func(yield func(string, error) bool) {
 		ctx, cancel := context.WithCancel(ctx)
@@ -129,6 +140,9 @@ func (b *bucket) names(ctx context.Context, after string) func(yield func(string
 		for o := range list {
 			if o.Err != nil {
 				yield("", explain(o.Err))
+				return
+			}
+			if b.replay != nil && o.Key > b.replay.cut.Object {
 				return
 			}
 			if b.isData(o.Key) && !yield(o.Key, nil) {
@@ -157,7 +171,7 @@ func (b *bucket) Receive(ctx context.Context) ([]broker.Message, error) {
 	last := b.last // b.last stays at an error, so that no row is left out
 	for len(messages) < atOnce && err == nil {
 		var r codec.Row
-		if r, err = b.rows.Next(); err != nil {
+		if r, err = b.nextRow(last); err != nil {
 			break
 		}
 		b.line = r.Number
@@ -211,14 +225,14 @@ func (b *bucket) next(ctx context.Context) (found bool, err error) {
 			if name == "" || err != nil {
 				return false, err
 			}
-			b.last = position{Object: name}
+			b.last = b.last.then(name)
 		}
 		err := b.enter(ctx)
 		if code(err) != noSuchKey {
 			return true, err
 		}
 		b.leave()
-		if b.last.End > 0 && b.task.Commits {
+		if b.last.End > 0 && b.task.Commits || b.replay != nil {
 			if err := b.gap("is gone now"); err != nil {
 				return false, err
 			}
@@ -314,6 +328,9 @@ func (b *bucket) leave() {
 }
 
 func (b *bucket) wait(ctx context.Context) error {
+	if b.replay != nil {
+		return b.endReplay()
+	}
 	if b.values.Bool("stop_at_end") {
 		return gstorm.ErrFinished
 	}

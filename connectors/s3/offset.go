@@ -40,7 +40,13 @@ func (b *bucket) Seek(positions map[string]json.RawMessage) error {
 
 // begin finds where to resume, and stores that, so that the next run does not begin later.
 func (b *bucket) begin(ctx context.Context) (err error) {
+	if b.replay != nil {
+		return b.beginReplay(ctx)
+	}
 	from := b.sought
+	if b.WasReset(b.values.Text("bucket")) {
+		from = &storedPosition{}
+	}
 	if from == nil {
 		if from, err = b.load(ctx); err != nil {
 			return err
@@ -49,12 +55,14 @@ func (b *bucket) begin(ctx context.Context) (err error) {
 	switch {
 	case from != nil:
 		b.last, err = b.adapt(ctx, *from)
+		b.warnOfSkipped()
 	case b.values.Text("start") == startNew:
 		for name, err := range b.names(ctx, b.last.Object) {
 			if err != nil {
 				return err
 			}
-			b.last = position{Object: name, End: objectEnd}
+			b.last = b.last.then(name)
+			b.last.End = objectEnd
 		}
 	}
 	if err != nil {
@@ -63,6 +71,23 @@ func (b *bucket) begin(ctx context.Context) (err error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.put(ctx, b.last)
+}
+
+// warnOfSkipped logs how many objects precede the position of the group, if state lacks them.
+func (b *bucket) warnOfSkipped() {
+	if b.sought != nil || b.last.Object == "" || !b.LacksHistory(b.task) {
+		return
+	}
+	skipped := "the objects up to " + b.last.Object
+	if b.last.Number > 0 {
+		skipped = fmt.Sprintf("%d objects", b.last.Number)
+	}
+	broker.WarnOfSkipped(b.task, broker.Group(b.values, b.task), skipped)
+}
+
+// hasPrefixOf reports whether a position is known to be of the current prefix.
+func (b *bucket) hasPrefixOf(p storedPosition) bool {
+	return p.Prefix != nil && *p.Prefix == b.values.Text("prefix")
 }
 
 // load returns the position of the group; nil: it has none.
@@ -117,6 +142,9 @@ func (b *bucket) adapt(ctx context.Context, from storedPosition) (position, erro
 	}
 	if !strings.HasPrefix(from.Object, prefix) {
 		from.End = objectEnd
+	}
+	if !b.hasPrefixOf(from) {
+		from.Number = 0
 	}
 	return from.position, nil
 }

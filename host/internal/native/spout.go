@@ -53,6 +53,7 @@ func (s *nativeSpout) run(ctx context.Context) error {
 	s.Process.Begin(nil)
 	defer s.Process.End()
 	defer s.Enter(task.Stopped)
+	s.reportState()
 	if err := s.Open(ctx, s.spout); err != nil {
 		return err
 	}

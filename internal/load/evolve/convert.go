@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/gstorm/gstorm/internal/service/history"
 	"github.com/gstorm/gstorm/internal/sql/job"
 	"github.com/gstorm/gstorm/state"
 	"github.com/gstorm/gstorm/state/selection"
@@ -18,11 +19,12 @@ import (
 
 // transfer says where the values of a stored component go.
 type transfer struct {
-	to     string // the id of its successor; "": it has none
-	fits   bool   // the successor's state has the same meaning
-	parked string // the id of its orphaned states, unless it fits
-	spout  bool
-	states map[string]route
+	to      string // the id of its successor; "": it has none
+	fits    bool   // the successor's state has the same meaning
+	parked  string // the id of its orphaned states, unless it fits
+	rewinds bool   // its offsets become history.Reset
+	spout   bool
+	states  map[string]route
 
 	order    []int        // see keyOrder
 	retyping *retyping    // nil: no key has got a type
@@ -113,6 +115,10 @@ func (p *Plan) Convert(c *state.Change, put func(next *state.Change, used bool))
 	r, routed := t.states[name]
 	next := *c
 	switch {
+	case t.rewinds && c.State == "":
+		next.Component, next.Value = t.to, json.RawMessage(history.Reset)
+		put(&next, true)
+		return nil
 	case name == outboxState:
 		t.convertOutbox(c, r, put)
 		return nil

@@ -24,10 +24,13 @@ func (o options) readKafka(t *syntax.Table) {
 		o["topics"] = []string{"/" + pattern + "/"}
 	}
 	if mode := o.takeText("scan.startup.mode"); mode != "" {
-		start := map[string]string{"earliest-offset": "first", "group-offsets": "first", "latest-offset": "new"}[mode]
+		start := map[string]string{"earliest-offset": "earliest", "group-offsets": "first", "latest-offset": "new"}[mode]
 		if o["start"] = start; start == "" {
 			syntax.Fail(t.Name.At, "the scan.startup.mode %s is not supported, but earliest-offset, group-offsets and latest-offset", mode)
 		}
+	}
+	if o.hasEnvelope() {
+		o.readWhole()
 	}
 	if mode := o.takeText("scan.bounded.mode"); mode == "latest-offset" {
 		o["stop_at_end"] = true
@@ -42,6 +45,13 @@ func (o options) readKafka(t *syntax.Table) {
 	}
 }
 
+// readWhole has a table with changes begin at its first message, unless the user has chosen a start. The later changes alone are no table.
+func (o options) readWhole() {
+	if o["start"] == nil {
+		o["start"] = "earliest"
+	}
+}
+
 // keyIsJSON takes the option key.format, and reports whether a key is an object of its columns. Otherwise it is the text of the only one.
 func (o options) keyIsJSON(t *syntax.Table, columns int) bool {
 	format := o.takeText("key.format")
@@ -53,6 +63,7 @@ func (o options) keyIsJSON(t *syntax.Table, columns int) bool {
 
 // readUpserts sets the options of a spout that reads upsert-kafka, and returns its metadata.
 func (o options) readUpserts(t *syntax.Table, metadata []string) []string {
+	o.readWhole()
 	if o.keyIsJSON(t, len(t.Key)) {
 		o["key_format"] = "json"
 	}

@@ -233,7 +233,7 @@ var rules = []rule{
 
 	{"internal/load/plan/...", "... external !. !internal/value/typed !internal/sql/value !internal/value/eventtime",
 		"plain data that hosts and clusters share"},
-	{"internal/load/evolve", "... external !internal/sql/job !internal/sql/logical !internal/load/plan !internal/load/secrets !state !state/selection !stream/join !stream/match !stream/saved !stream/window !. !internal/value/typed !internal/sql/value !internal/value/keys",
+	{"internal/load/evolve", "... external !internal/service/history !internal/sql/job !internal/sql/logical !internal/load/plan !internal/load/secrets !state !state/selection !stream/join !stream/match !stream/saved !stream/window !. !internal/value/typed !internal/sql/value !internal/value/keys",
 		"pure logic: it gets stored values and a plan, and returns what becomes of the values"},
 	{"internal/load/autoscale", "... external !internal/load/plan !internal/observe/stats !.",
 		"pure logic: it gets a plan and counts, and returns numbers of tasks"},
@@ -339,8 +339,8 @@ var rules = []rule{
 		"all commands and the tests of e2e import it, so it stays small"},
 	{"...", "log",
 		"log records are structured, and are written with the log/slog logger that the caller provides"},
-	{"... !e2e/... !host/hosttest/... !internal/testkit/schematest !internal/testkit/cases !internal/testkit/seed !internal/testkit/powercut !internal/testkit/porttest !internal/testkit/webhooktest !internal/testkit/cgrouptest !internal/testkit/programtest !internal/testkit/generated !spec/libraries !adapters/adapterstest !connectors/connectortest !connectors/internal/sinktest !gstormtest !monitor/monitortest !ui/uitest !ui/page/pagetest/...",
-		"ui/page/pagetest/... github.com/chromedp/... host/hosttest/... internal/testkit/schematest internal/testkit/cases internal/testkit/seed internal/testkit/powercut internal/testkit/suites/... internal/testkit/porttest internal/testkit/webhooktest internal/testkit/cgrouptest internal/testkit/programtest internal/testkit/generated internal/testkit/archtest spec/libraries adapters/adapterstest connectors/connectortest connectors/internal/sinktest monitor/monitortest ui/uitest testing " +
+	{"... !e2e/... !host/hosttest/... !internal/testkit/schematest !internal/testkit/cases !internal/testkit/seed !internal/testkit/powercut !internal/testkit/porttest !internal/testkit/webhooktest !internal/testkit/cgrouptest !internal/testkit/programtest !internal/testkit/generated !spec/libraries !adapters/adapterstest !connectors/connectortest !connectors/internal/sinktest !connectors/internal/sourcetest !gstormtest !monitor/monitortest !ui/uitest !ui/page/pagetest/...",
+		"ui/page/pagetest/... github.com/chromedp/... host/hosttest/... internal/testkit/schematest internal/testkit/cases internal/testkit/seed internal/testkit/powercut internal/testkit/suites/... internal/testkit/porttest internal/testkit/webhooktest internal/testkit/cgrouptest internal/testkit/programtest internal/testkit/generated internal/testkit/archtest spec/libraries adapters/adapterstest connectors/connectortest connectors/internal/sinktest connectors/internal/sourcetest monitor/monitortest ui/uitest testing " +
 			"github.com/google/go-cmp/... pgregory.net/rapid github.com/cockroachdb/datadriven " +
 			"github.com/rogpeppe/go-internal/... go.uber.org/goleak github.com/oauth2-proxy/mockoidc",
 		"tools for tests must not be in the binary"},
