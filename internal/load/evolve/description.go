@@ -55,6 +55,7 @@ type part struct {
 	Shape      string          `json:"shape,omitempty"`     // the options without which its values can't be read
 	Aggregates []window.Output `json:"aggregates,omitempty"`
 	Query      *query          `json:"query,omitempty"`
+	Expired    bool            `json:"expired,omitempty"` // an earlier version of the query has forgotten rows of its result
 	Sides      []side          `json:"sides,omitempty"`
 	States     []string        `json:"states,omitempty"`
 	Timers     bool            `json:"timers,omitempty"`

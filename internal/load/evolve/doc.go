@@ -8,5 +8,6 @@
 //	Make       pairs the stored components with those of the new version (match.go), and decides about each state (decide.go)
 //	Plan       the result for the user, and the conversion of each stored value (convert.go)
 //
+// Queries of standard SQL are compared by their logical plans (queries.go).
 // State without a description is matched by id.
 package evolve

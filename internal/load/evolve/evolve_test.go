@@ -28,7 +28,7 @@ func planOf(t *testing.T, declare job, edits ...any) *plan.Plan {
 	b := gstorm.NewBuilder("job")
 	declare(b)
 	topology := b.Topology()
-	problems := sql.Settle(topology, builtin.All().Outline)
+	problems := sql.Settle(topology, builtin.All().Outline).Errors()
 	topology.SettleBuiltins(builtin.All().Outline)
 	if problems = append(problems, topology.Validate(builtin.All().Outline).Errors()...); len(problems) > 0 {
 		t.Fatal(problems)

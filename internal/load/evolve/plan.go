@@ -136,6 +136,7 @@ func (inv *Inventory) describes(fresh []*part) bool {
 		if !o.Unused {
 			stored = append(stored, *o)
 			stored[len(stored)-1].Was = ""
+			stored[len(stored)-1].Expired = false
 		}
 	}
 	return bytes.Equal(encode(stored), encode(fresh))

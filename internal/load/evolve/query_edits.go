@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/gstorm/gstorm/internal/sql/logical"
 	"github.com/gstorm/gstorm/state"
 )
 
@@ -70,7 +71,10 @@ func (d *deciding) queryEdit(o, n *part) *difference {
 	if differs != nil && !differs.readable {
 		return differs
 	}
-	why, readable := d.upgrade(o, n).PlanTarget(d.hasNewTarget(o, n))
+	if added := d.addedStage(o, n); added != "" {
+		return &difference{added, false}
+	}
+	why, readable := d.upgrade(o, n).PlanTarget(d.hasNewTarget(o, n), o.Expired)
 	switch {
 	case why == "", differs != nil && readable:
 		return differs
@@ -78,6 +82,19 @@ func (d *deciding) queryEdit(o, n *part) *difference {
 		why = differs.what + "; " + why
 	}
 	return &difference{why, readable}
+}
+
+// addedStage returns a message if a later stage of a query gets state, which would lack the rows so far; otherwise "".
+func (d *deciding) addedStage(o, n *part) string {
+	before, now := find(d.stored, lastStage(o.ID)), find(d.fresh, lastStage(n.ID))
+	if before == nil || now == nil || before.Query == nil || now.Query == nil {
+		return ""
+	}
+	was, is := before.Query.Plan, now.Query.Plan
+	if len(is.Root.Nodes(logical.Kind.Stateful)) <= len(was.Root.Nodes(logical.Kind.Stateful)) {
+		return ""
+	}
+	return strings.Join(logical.Compare(was, is).Changes, "; ")
 }
 
 // refuseQuery refuses the state of a query or view, and says what each choice does to the target.
@@ -114,6 +131,9 @@ func (d *deciding) prepareQuery(o, n *part, t *transfer) {
 	if u == nil || !o.keeps() {
 		return
 	}
+	_, had := logical.Lists(u.From.Plan.Root)
+	_, has := logical.Lists(u.To.Plan.Root)
+	n.Expired = has && (o.Expired || !had)
 	if u.Converts() {
 		t.whole = u
 	}

@@ -96,12 +96,13 @@ func NewUpgrade(stored, fresh *Version, key string, isView bool) *Upgrade {
 	return u
 }
 
-// PlanTarget decides how the sink or view comes to have the new result. isNew says that it has none of the old one. It returns why that
-// is not fully possible, or "", and whether the query can continue nevertheless. The upgrade must not be Unreadable.
-func (u *Upgrade) PlanTarget(isNew bool) (why string, continues bool) {
+// PlanTarget decides how the sink or view gets the new result. It returns why that is not fully possible, or "", and whether the query
+// can continue nevertheless. isNew says that the target has none of the old result, and expired that it has rows which an earlier version
+// has forgotten. The upgrade must not be Unreadable.
+func (u *Upgrade) PlanTarget(isNew, expired bool) (why string, continues bool) {
 	updates := u.From.Plan.Updating || u.To.Plan.Updating
 	some, all := logical.Lists(u.From.Plan.Root)
-	some = some && u.To.Plan.Updating
+	some, all = some && u.To.Plan.Updating, all && !expired
 	lacks := "its state does not have the rows that were written"
 	if some {
 		lacks = "its state lacks the rows whose time to live has ended"

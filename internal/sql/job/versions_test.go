@@ -13,6 +13,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/sql/operator"
 	"github.com/gstorm/gstorm/internal/sql/value"
 	"github.com/gstorm/gstorm/internal/testkit/cases"
@@ -132,7 +133,7 @@ func upgradeOf(t *testing.T, before, after draft, key string, newTarget bool) (u
 	if u.Changes != nil {
 		return u, strings.Join(u.Changes, "; ")
 	}
-	refusal, _ = u.PlanTarget(newTarget)
+	refusal, _ = u.PlanTarget(newTarget, false)
 	return u, refusal
 }
 
@@ -213,6 +214,7 @@ var storing = []string{
 	"SELECT id, v, lag(v) OVER w, lead(id) OVER w FROM a WINDOW w AS (PARTITION BY k ORDER BY ts, id)",
 	"SELECT * FROM a MATCH_RECOGNIZE (PARTITION BY k ORDER BY ts MEASURES FIRST(X.id) AS f, sum(Y.v) AS s PATTERN (X Y+ Z) DEFINE Y AS count(Y.id) < 3, Z AS Z.id > X.id AND PREV(Z.id) > 0)",
 	"INSERT INTO sink SELECT count(*), k FROM a GROUP BY k, v",
+	"SELECT x.id, y.ts, y.k FROM a x JOIN versions FOR SYSTEM_TIME AS OF PROCTIME() y ON x.v % 2 = y.v % 2 AND x.k % 2 = y.id % 2",
 }
 
 // rewrites are edits of a text. Many change its meaning, or make it invalid.
@@ -293,6 +295,36 @@ func TestStateOfFormat1Continues(t *testing.T) {
 		if refusal := continues(t, 1, state, d, d) + continues(t, 1, state, d, d, moved); refusal != "" {
 			t.Errorf("%s: %s", name, refusal)
 		}
+	}
+}
+
+func TestStandingQueryContinuesFormat1(t *testing.T) {
+	fields := gstorm.Fields{"k"}
+	s, err := CompileStanding("INSERT INTO n SELECT k, count(*) FROM a GROUP BY k", func(name string) (*Stream, error) {
+		return &Stream{Component: name, Fields: fields}, nil
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	bolt, err := s.Open(t.Context(), &gstorm.TaskContext{Sources: []gstorm.Source{{Component: "a", Fields: fields}}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	k, state := bolt.(*StandingKeeper), checkpoint{
+		`18248d57[1,0,"B3gAAA=="]`: []byte(`"CwgDAgsCBgJ4CwILAgMCCwQGAngDAg=="`),
+		`18248d57[1,2,""]`:         []byte(`"CwYD//////////9/AwADAg=="`),
+	}
+	for key, stored := range state {
+		if err := k.RestoreState(key, stored); err != nil {
+			t.Fatal(err)
+		}
+	}
+	result, _, err := k.flow.Push(0, []operator.Change{{Row: value.Row{"x"}, Sign: 1}}, 0, operator.Beginning)
+	if err != nil || k.SaveState(func(key string, stored json.RawMessage) { state[key] = stored }) != nil {
+		t.Fatal(err)
+	}
+	if got := fmt.Sprint(result); got != "[{[x 1] -1} {[x 2] 1}]" || len(state) != 2 {
+		t.Errorf("got %s, and the state %s", got, state)
 	}
 }
 

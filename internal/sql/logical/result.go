@@ -11,7 +11,7 @@ type Result struct {
 	Changes []string
 	// Key has for each column of the key its place in the former key.
 	Key []int
-	// OtherKey says how the key has changed; "": it has not, or a result has none.
+	// OtherKey says how the key has changed; "": it has not, or the new result has none.
 	OtherKey string
 }
 
@@ -35,7 +35,7 @@ func CompareResults(stored, fresh *Plan, byName bool) Result {
 			return r.From[column] >= 0 && stored.Columns[before].ID == stored.Columns[r.From[column]].ID
 		}))
 	}
-	if stored.Key != nil && fresh.Key != nil && (len(r.Key) != len(stored.Key) || slices.Contains(r.Key, -1)) {
+	if fresh.Key != nil && (stored.Key == nil || len(r.Key) != len(stored.Key) || slices.Contains(r.Key, -1)) {
 		r.OtherKey = changed(stored.key(), fresh.key())
 	}
 	return r

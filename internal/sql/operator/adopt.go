@@ -120,6 +120,10 @@ func (a *adoption) adoptTables() {
 		a.moveCounted(rightRowsRole, 1, !o.Versioned)
 		a.move(waitingRole, a.row)
 		a.move(mainRole, unchanged)
+		if o.primary() != nil {
+			a.adoptPrimaryKeys(o)
+			return
+		}
 	case *Top:
 		a.moveCounted(rowsRole, 0, o.Retracts)
 	case *Sorter, *Upserts:
@@ -159,6 +163,19 @@ func (a *adoption) adoptTables() {
 		return
 	}
 	a.move(indexRole, unchanged)
+}
+
+// adoptPrimaryKeys converts the entries of Lookup.Replaced that end with a key of Lookup.Rows.
+func (a *adoption) adoptPrimaryKeys(l *Lookup) {
+	old := a.old.Operator.(*Lookup)
+	old.Replaced.each(func(key string, counted value.Row) {
+		end := timeBytes + value.KeysLength(key[timeBytes:], len(l.primary()))
+		if e := old.Rows.Get(key[end:]); e != nil {
+			row := arranged(e[1], a.Rows[1])
+			joined, _ := l.key(1, row) // stored rows have one
+			l.Replaced.Count(key[:end]+joined+rowKey(row), value.Row{}, int(counted[0].(int64)))
+		}
+	})
 }
 
 // eachList returns a conversion of the lists in an entry.

@@ -156,6 +156,10 @@ func (n *Node) roles() (r [len(roleNames)]Stored) {
 	case *Lookup:
 		values = len(o.Keys[0])
 		r[rightRowsRole], r[indexRole] = after(0, o.Rows), after(timeBytes, o.Replaced)
+		for place := range o.primary() {
+			r[indexRole].values++
+			r[indexRole].unhashed = append(r[indexRole].unhashed, place)
+		}
 		r[waitingRole].table, r[mainRole].table = o.Waiting, o.Latest
 	case *Top:
 		values = len(o.Partition)
@@ -196,6 +200,14 @@ func (n *Node) roles() (r [len(roleNames)]Stored) {
 		r[ttlRole], r[ttlIndexRole] = after(0, ttl.Ends), after(timeBytes, ttl.Due)
 	}
 	return r
+}
+
+// primary returns RowSource.Primary, or nil.
+func (l *Lookup) primary() []int {
+	if l.Source == nil {
+		return nil
+	}
+	return l.Source.Primary
 }
 
 // placesWithout returns the places of the columns that are not among some others.

@@ -207,6 +207,18 @@ func (d *describing) operator(n *operator.Node, node *logical.Node, in []*column
 	}
 }
 
+// replacing returns the key by which a row of a lookup's table replaces another one. source may be nil.
+func replacing(source *operator.RowSource) []*term {
+	switch {
+	case source != nil && source.Primary != nil:
+		columns := at(notesOf(source.Leaf).layout, source.Primary...)
+		return []*term{fact("key", nameTerms(columns), columns...)}
+	case source != nil && source.Unique:
+		return []*term{setting("that of the join")}
+	}
+	return nil
+}
+
 func frameFact(o *operator.Over) *term {
 	unit, reach := "RANGE", span(o.Preceding)
 	if o.Rows {
@@ -239,6 +251,7 @@ func (d *describing) join(n *operator.Node, node *logical.Node) {
 		}
 	case *operator.Lookup:
 		outer[0] = o.Outer
+		node.Clauses = append(node.Clauses, d.clause("the key by which rows of the table are replaced", replacing(o.Source)...))
 		if o.Versioned {
 			timed("as of", o.Times)
 		}
