@@ -198,7 +198,7 @@ test-servers: ## kill servers under load again and again, and test with a real K
 	@scripts/setup servers libraries >/dev/null
 	GSTORM_TEST_KAFKA=$$(scripts/setup-libraries kafka)/kafka/lib GSTORM_TEST_KILLS=15 GSTORM_TEST_BATCH_SERVERS=1 scripts/go test -vet=off -count=1 -p 4 -timeout 60m \
 		-exec 'env -u GOGC -u GOMEMLIMIT' ./connectors/...
-	GSTORM_TEST_KAFKA=$$(scripts/setup-libraries kafka)/kafka/lib scripts/go test -vet=off -count=1 -timeout 20m -run '^TestBalances|^TestSQLOnRealKafka' ./e2e/cluster
+	GSTORM_TEST_KAFKA=$$(scripts/setup-libraries kafka)/kafka/lib scripts/go test -vet=off -count=1 -timeout 20m -run '^TestBalances|^TestSQLOnRealKafka|^TestRandomEditsWithKafka' ./e2e/cluster ./e2e/rebuild
 
 .PHONY: test-kubernetes
 test-kubernetes: ## build images and test them on a real Kubernetes with S3, Kafka and PostgreSQL: 10 minutes; needs root on Debian

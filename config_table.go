@@ -109,7 +109,7 @@ var keySections = []keySection{
 		{name: FieldTypes, takes: options, unset: "none",
 			meaning: "the [types](docs/concepts/types.md) of a component's streams, for its library; gstorm sets it"},
 		{name: StateEdits, takes: texts, unset: "none", topologyOnly: true,
-			meaning: "what happens once to [stored state](docs/operate/changing-a-topology.md), such as `[\"rename cart=basket\", \"reset totals\"]`. `--rename-state`, `--reset-state` and `--drop-state` set it"},
+			meaning: "what happens once to [stored state](docs/operate/changing-a-topology.md), such as `[\"rename cart=basket\", \"reset totals\"]`. `--rename-state`, `--reset-state`, `--drop-state` and `--rebuild` set it"},
 		{name: StateCache, takes: atLeast(1), defaultValue: 100_000,
 			meaning: "number of keys whose state a bolt's process caches"},
 		{name: StateCacheSize, takes: atLeast(1), defaultValue: 256,
@@ -133,7 +133,7 @@ var keySections = []keySection{
 		{name: First, takes: options, unset: "none", topologyOnly: true,
 			meaning: "has spouts read an archive before their own source, see [backfill](docs/guides/backfill.md): an object as for `gstorm.spouts`"},
 		{name: FirstWrites, takes: boolean, defaultValue: false, topologyOnly: true,
-			meaning: "true: transactional sinks also write what derives from these archives"},
+			meaning: "true: transactional sinks also write what derives from these archives, and from the history of a [rebuild](docs/operate/rebuild.md)"},
 	}},
 	{title: "Processes", keys: []configKey{
 		{name: StartTimeout, takes: seconds, defaultValue: 120, passed: true,

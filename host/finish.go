@@ -75,5 +75,5 @@ func (w *Worker) incomplete() error {
 	if w.env.Drain.Resumes() || w.env.Drain.Leaving() { // the next run emits it
 		aborted = nil
 	}
-	return errors.Join(stuck, aborted, w.env.Checkpoints.Err())
+	return errors.Join(stuck, aborted, w.rebuild.Err(), w.env.Checkpoints.Err())
 }

@@ -26,7 +26,7 @@ func (e *RestartError) Error() string {
 // ignored.
 func (w *Worker) Restart(components ...string) {
 	for _, t := range w.env.Own {
-		if slices.Contains(components, t.Component.ID) && !task.InProcess(t.Component) {
+		if slices.Contains(components, t.Component.Visible().ID) && !task.InProcess(t.Component) {
 			t.Replace()
 		}
 	}

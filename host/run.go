@@ -81,6 +81,7 @@ func (w *Worker) Run(ctx context.Context) (err error) {
 		for _, l := range w.env.Loops {
 			<-l.Done
 		}
+		w.rebuild.Await()
 		w.env.AwaitRestored(ctx)
 		w.awaitLastResults(ctx)
 		if ctx.Err() == nil && !w.env.Drain.Draining() && w.share != nil { // otherwise they were cut or told to end, or one of them failed
@@ -95,6 +96,7 @@ func (w *Worker) Run(ctx context.Context) (err error) {
 	}
 	owned.Go(func() { redelivery.WatchReplays(ctx, replaying) })
 	owned.Go(func() { w.env.Watermarks.Run(ctx) })
+	owned.Go(func() { w.rebuild.Run(ctx) })
 	owned.Go(func() { w.env.Checkpoints.Run(ctx, cancel) })
 	owned.Go(func() { w.env.Spiller.Run(ctx, cancel) })
 	owned.Go(func() { w.watchMemory(ctx, cancel) })

@@ -78,7 +78,7 @@ func newShare(w *Worker, o *Share) *share {
 		s.streams[c.ID] = c.StreamIDs()
 		for _, task := range c.TaskIDs {
 			for _, stream := range s.streams[c.ID] {
-				s.sources[task] = append(s.sources[task], &gstorm.Source{Component: c.ID, Stream: stream, Task: task, Fields: c.Outputs[stream].Fields})
+				s.sources[task] = append(s.sources[task], &gstorm.Source{Component: c.Visible().ID, Stream: stream, Task: c.VisibleTask(task), Fields: c.Outputs[stream].Fields})
 			}
 			if c.Function() != "" { // behind its own streams
 				s.sources[task] = append(s.sources[task], function.Source(task))
@@ -106,6 +106,7 @@ func (o *Share) check(p *plan.Plan) error {
 // SetPeers sets the other workers of the topology. When one of the earlier peers is gone, all open trees of this worker's spouts
 // fail, because that worker may have had tuples of them. With Options.Commits the run ends with ErrAnew instead.
 func (w *Worker) SetPeers(peers []transfer.Peer) {
+	peers = peersWithHidden(w.env.Plan, peers)
 	if w.env.Checkpoints == nil {
 		w.env.Network.SetPeers(peers)
 	} else {
@@ -312,6 +313,7 @@ func (s *share) Apply(updates []acker.Update) {
 // Times implements transfer.Local.
 func (s *share) Times(reports []progress.Report) {
 	s.worker.env.Watermarks.Receive(reports)
+	s.worker.rebuild.Receive(reports)
 }
 
 // Told implements transfer.Local.

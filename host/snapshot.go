@@ -113,6 +113,7 @@ func (w *Worker) Snapshot() stats.Snapshot {
 	if w.options.Letters != nil {
 		s.DeadLetters = w.options.Letters.Count()
 	}
+	w.hide(&s)
 	return s
 }
 
@@ -128,6 +129,9 @@ func (w *Worker) pending() (n uint64) {
 func (w *Worker) Latencies() map[string]*hdrhistogram.Histogram {
 	all := map[string]*hdrhistogram.Histogram{}
 	for _, t := range w.env.Own {
+		if t.Component.Hidden != nil {
+			continue
+		}
 		if all[t.Component.ID] == nil {
 			all[t.Component.ID] = latency.New()
 		}

@@ -18,6 +18,7 @@ import (
 	"github.com/gstorm/gstorm/host/internal/function"
 	"github.com/gstorm/gstorm/host/internal/native"
 	"github.com/gstorm/gstorm/host/internal/process"
+	"github.com/gstorm/gstorm/host/internal/rebuild"
 	"github.com/gstorm/gstorm/host/internal/report"
 	"github.com/gstorm/gstorm/host/internal/sink"
 	"github.com/gstorm/gstorm/host/internal/task"
@@ -40,8 +41,9 @@ type Worker struct {
 	runs      []func(context.Context) error // by task ID
 	children  []*process.Child              // by task ID; nil for tasks in this process
 	functions *function.Set
-	share     *share // nil: this worker runs the whole topology
-	aborted   error  // says which bolt was aborted at the drain limit; only Run uses it
+	rebuild   *rebuild.Rebuild // nil: there is none
+	share     *share           // nil: this worker runs the whole topology
+	aborted   error            // says which bolt was aborted at the drain limit; only Run uses it
 	taps      taps
 	over      chan struct{} // closed when Run returns
 
@@ -57,6 +59,7 @@ func New(o Options) (*Worker, error) {
 	if o.Secrets != nil {
 		o.Logger = slog.New(o.Secrets.Handler(o.Logger.Handler()))
 	}
+	o.Share = o.Share.withHidden(o.Plan)
 	n, log := len(o.Plan.Tasks)+1, o.Logger.With(slog.String("topology", o.Plan.Topology))
 	w := &Worker{options: o, runs: make([]func(context.Context) error, n), children: make([]*process.Child, n), over: make(chan struct{})}
 	w.env = &task.Env{
@@ -96,6 +99,7 @@ func New(o Options) (*Worker, error) {
 	}
 	w.env.Limit.Heap = o.Heap
 	w.env.Spiller = eviction.NewSpiller(o.Spill, w.env.Checkpoints, log)
+	w.rebuild = rebuild.New(w.env, o.Letters)
 	if err := w.build(); err != nil {
 		return nil, err
 	}
@@ -173,17 +177,30 @@ func (w *Worker) warnUnlimited() {
 	}
 }
 
+// constructors returns what makes the spout or the bolt of a component in this process; both are nil for others.
+func (w *Worker) constructors(c *plan.Component) (newSpout func() gstorm.Spout, newBolt func() gstorm.Bolt, err error) {
+	impl := c.Implementation
+	if impl.Type != gstorm.BuiltinImplementation || w.options.Builtin == nil {
+		return impl.NewSpout, impl.NewBolt, nil
+	}
+	if impl.Options, err = w.options.Secrets.Options(impl.Options); err == nil {
+		newSpout, newBolt, err = w.options.Builtin(c.Kind, &impl)
+	}
+	if err != nil {
+		return nil, nil, fmt.Errorf("%s %q: %w", c.Kind, c.ID, err)
+	}
+	return newSpout, newBolt, nil
+}
+
 // implement chooses the code that runs a task.
 func (w *Worker) implement(t *task.Task) (err error) {
-	impl := t.Component.Implementation
-	newSpout, newBolt := impl.NewSpout, impl.NewBolt
-	if impl.Type == gstorm.BuiltinImplementation && w.options.Builtin != nil {
-		if impl.Options, err = w.options.Secrets.Options(impl.Options); err == nil {
-			newSpout, newBolt, err = w.options.Builtin(t.Component.Kind, &impl)
-		}
-		if err != nil {
-			return fmt.Errorf("%s %q: %w", t.Component.Kind, t.Component.ID, err)
-		}
+	w.runs[t.ID], err = w.rebuild.Relay(t, w.newBuiltinBolt)
+	if err != nil || w.runs[t.ID] != nil {
+		return err
+	}
+	newSpout, newBolt, err := w.constructors(t.Component)
+	if err != nil {
+		return err
 	}
 	switch spout := t.Component.Kind == gstorm.SpoutKind; {
 	case !task.InProcess(t.Component):
@@ -194,11 +211,12 @@ func (w *Worker) implement(t *task.Task) (err error) {
 			w.runs[t.ID] = w.functions.Add(t, spec)
 		} else {
 			w.runs[t.ID] = native.Spout(t, made)
+			err = w.rebuild.AddSpout(t, made)
 		}
 	case !spout && newBolt != nil:
 		w.runs[t.ID], err = native.Bolt(t, newBolt())
 	default:
-		err = fmt.Errorf("%s %q: there is no built-in %q", t.Component.Kind, t.Component.ID, impl.Name)
+		err = fmt.Errorf("%s %q: there is no built-in %q", t.Component.Kind, t.Component.ID, t.Component.Implementation.Name)
 	}
 	return err
 }
@@ -212,4 +230,4 @@ func (w *Worker) Call(ctx context.Context, request *functions.Call) error {
 func (w *Worker) Queries() []standing.Status { return w.options.Queries.Statuses() }
 
 // Plan returns the plan that the worker runs its part of.
-func (w *Worker) Plan() *plan.Plan { return w.env.Plan }
+func (w *Worker) Plan() *plan.Plan { return w.env.Plan.Visible() }

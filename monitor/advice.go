@@ -131,6 +131,9 @@ func advise(v *TopologyView) []Advice {
 	if n := v.DeadLetters; n > 0 {
 		a.add(Advice{Severity: Warn, Diagnosis: alerts.DeadLetters, Message: stats.Quantity(n, "tuple") + " failed too often: now dead letters", Advice: "replay them when the cause is fixed, or drop them", Page: "dead-letters"})
 	}
+	for _, progress := range v.rebuilds {
+		a.add(Advice{Severity: Warn, Message: progress, Advice: "its sinks are stale until it is complete; the rest of the topology runs on"})
+	}
 	for _, progress := range v.backfills {
 		a.add(Advice{Severity: Warn, Message: progress, Advice: "its results and views are incomplete until the backfill is done"})
 	}

@@ -93,6 +93,7 @@ type TopologyView struct {
 
 	problems, missing []string
 	backfills         []string          // see stats.Snapshot.Backfills
+	rebuilds          []string          // see stats.Snapshot.Rebuilds
 	known             []Cause           // all that errors name
 	retries           bool              // tuples that fail too often become dead letters
 	restarted         map[string]uint64 // restarts of tasks in the last 10 s, by component
@@ -206,7 +207,7 @@ func viewTopology(r *record, kind string, now time.Time, role string) *TopologyV
 	if c := busiest(v.Components); c != nil {
 		v.Bottleneck = c.ID
 	}
-	v.backfills = s.Backfills()
+	v.backfills, v.rebuilds = s.Backfills(), s.Rebuilds()
 	v.Advice = listed(advise(v))
 	return v
 }

@@ -141,7 +141,7 @@ type StatePlan struct {
 // StateChange says what happens to one state.
 type StateChange struct {
 	State   string `json:"state"`
-	Plan    string `json:"plan"`           // kept, new, moved, orphaned, reset, dropped or refused
+	Plan    string `json:"plan"`           // kept, new, moved, orphaned, reset, dropped, refused or rebuilt; of a sink: corrected, continued or filled
 	From    string `json:"from,omitempty"` // the stored name, if it is another one
 	Values  uint64 `json:"values"`
 	Bytes   uint64 `json:"bytes"`

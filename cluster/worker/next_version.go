@@ -4,8 +4,10 @@ import (
 	"bytes"
 	"encoding/json"
 	"slices"
+	"strings"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/load/evolve"
 )
 
 // Expect implements leaseclient.Carrier.
@@ -20,6 +22,9 @@ func (l *leased) Expect(next, former json.RawMessage) {
 func takesTuples(next, former json.RawMessage) bool {
 	if bytes.Equal(next, former) {
 		return true
+	}
+	if rebuilds(next) { // it empties bolts, with their tuples
+		return false
 	}
 	has, ok := inputsOf(next)
 	needs, known := inputsOf(former)
@@ -53,4 +58,12 @@ func inputsOf(description json.RawMessage) (inputs map[[3]string]gstorm.Fields, 
 		}
 	}
 	return inputs, true
+}
+
+// rebuilds reports whether a description asks for a rebuild.
+func rebuilds(description json.RawMessage) bool {
+	var t gstorm.Topology
+	_ = json.Unmarshal(description, &t) // inputsOf reports an invalid one
+	edits, _, _ := t.Config.Strings(gstorm.StateEdits)
+	return slices.ContainsFunc(edits, func(edit string) bool { return strings.HasPrefix(edit, evolve.Rebuild) })
 }

@@ -66,7 +66,7 @@ func New(o Options) *Emitter {
 	for _, id := range c.StreamIDs() { // sorted, so that the same seed gives the same choices
 		declared := c.Outputs[id]
 		s := &Stream{
-			source: &gstorm.Source{Component: c.ID, Stream: id, Task: o.Task, Fields: declared.Fields},
+			source: &gstorm.Source{Component: c.Visible().ID, Stream: id, Task: c.VisibleTask(o.Task), Fields: declared.Fields},
 			direct: declared.Direct,
 			route:  route.NewStream(o.Plan, c.ID, o.Task, id, o.Local, e.Random.Uint64()),
 		}

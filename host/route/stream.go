@@ -43,7 +43,7 @@ func NewStream(p *plan.Plan, component string, task int, stream string, local fu
 	if from == nil {
 		return s
 	}
-	s.fields = from.Outputs[stream].Fields
+	s.component, s.fields = from.Visible().ID, from.Outputs[stream].Fields
 	random := rand.New(rand.NewPCG(seed, mix(hashString(component)^hashString(stream)+uint64(task))))
 	for _, consumer := range from.Consumers[stream] {
 		s.subscribe(p.Component(consumer.Component), consumer, local, random)

@@ -113,7 +113,7 @@ func (c *Child) start(ctx context.Context) (*childSession, error) {
 }
 
 func (c *Child) spec() (child.Spec, error) {
-	launch, err := c.Env.Launch(c.Component)
+	launch, err := c.Env.Launch(c.Component.Visible())
 	if err != nil {
 		return child.Spec{}, err
 	}
@@ -123,7 +123,8 @@ func (c *Child) spec() (child.Spec, error) {
 			env[name] = value
 		}
 	}
-	greeting := session.NewHandshake(c.Env.Plan, c.Component, c.ID)
+	visible := c.Env.Plan.Visible()
+	greeting := session.NewHandshake(visible, visible.Component(c.Component.Visible().ID), c.Component.VisibleTask(c.ID))
 	if env, greeting.Conf, err = c.Env.Secrets.Process(env, greeting.Conf); err != nil {
 		return child.Spec{}, err
 	}
@@ -140,7 +141,7 @@ func (c *Child) spec() (child.Spec, error) {
 		greeting.Extension = greeting.Extension.With(multilang.FeatureOrder)
 	}
 	return child.Spec{
-		Component: c.Component.ID, Task: c.ID,
+		Component: c.Component.Visible().ID, Task: c.ID,
 		Command: launch.Command, Dir: launch.Dir, Env: env, Inherit: launch.Inherit, Link: launch.Link, Wire: c.wire(),
 		Preload:      launch.Preload,
 		Bolt:         c.Inputs != nil,

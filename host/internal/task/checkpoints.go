@@ -125,6 +125,9 @@ func (w *Env) Seal(number uint64, now int64, carry bool, changed func(state.Chan
 			tuples[i] = t.unanswered()
 		}
 	}
+	if w.AfterSeal != nil {
+		w.AfterSeal(now, changed)
+	}
 	for _, l := range w.Loops {
 		l.carry(number)
 	}

@@ -31,6 +31,7 @@ import (
 	"github.com/gstorm/gstorm/internal/service/deadletters"
 	"github.com/gstorm/gstorm/internal/service/standing"
 	"github.com/gstorm/gstorm/internal/sys/clock"
+	"github.com/gstorm/gstorm/state"
 )
 
 // Env is what the tasks of one worker share. The worker sets its fields before it adds tasks, and they do not change while tasks run.
@@ -60,6 +61,8 @@ type Env struct {
 	// Fail ends the run at once with an error. It is set before the tasks run, and only the first call counts.
 	Fail func(error)
 
+	// AfterSeal adds changes to each checkpoint, after those of the stopped tasks. It may be nil.
+	AfterSeal func(now int64, add func(state.Change))
 	// Limit says when the memory runs out.
 	Limit eviction.Limit
 
@@ -305,6 +308,6 @@ func (w *Env) takesValues(c *plan.Component) bool {
 	if w.Launch == nil {
 		return false
 	}
-	launch, err := w.Launch(c)
+	launch, err := w.Launch(c.Visible())
 	return err == nil && launch.Packed
 }

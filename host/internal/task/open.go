@@ -44,7 +44,7 @@ func (t *Task) Open(ctx context.Context, component any) error {
 	err = guard.Call(func() error {
 		return opener.Open(ctx, &gstorm.TaskContext{
 			Clock: t.Env.Manual.Now, Print: printLine,
-			Topology: t.Env.Plan.Topology, Component: t.Component.ID,
+			Topology: t.Env.Plan.Topology, Component: t.Component.Visible().ID,
 			Task: t.ID, Index: t.Index, Tasks: len(t.Component.TaskIDs),
 			Subscribers: subscribers(t.Component), Sources: sources(t.Env.Plan, t.Component), GroupedBy: t.Component.GroupedBy(), Commits: t.Env.Checkpoints != nil, Config: config, Logger: t.Log, Metrics: taskMetrics{t.Reporter}, Background: t.Background,
 		})

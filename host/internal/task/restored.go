@@ -55,6 +55,9 @@ func (r *restoredTree) apply(t *Task, updates []acker.Update) {
 
 func (r *restoredTree) ended() bool { return r == nil || notify.Closed(r.done) }
 
+// HasCarried reports whether tuples that the task has got from the last checkpoint, or that derive from them, are unhandled.
+func (t *Task) HasCarried() bool { return !t.restored.ended() }
+
 // AwaitRestored waits until the tuples of the last checkpoint are handled, with all that derives from them. It returns early if ctx
 // ends, or a drain is requested.
 func (w *Env) AwaitRestored(ctx context.Context) {

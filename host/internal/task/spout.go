@@ -74,6 +74,7 @@ type SpoutLoop struct {
 	Generation int32 // childSession.generation of the current process; 0 for Go code
 	Time       *watermark.Spout
 	Calls      <-chan struct{} // yields when a function has new calls; nil: the spout is no function
+	Admits     func() bool     // reports whether the spout may be asked for tuples; nil: always
 	backlog    tree.Backlog
 	postponed  *redelivery.Queue[acker.Outcome[tree.Message]] // failures that the spout is not notified of yet
 	held       checkpoint.HeldAcks                            // acked, but not told yet
@@ -286,6 +287,9 @@ func (l *SpoutLoop) handleRequests(ctx context.Context, d SpoutDriver) error {
 // room returns how many tuples the spout may be asked for now, at most most.
 func (l *SpoutLoop) room(most int) int {
 	if !l.active || l.Finished || l.Replaced || l.Time.HeldBack.Load() || l.Ending() || l.Env.Checkpoints.Throttled() {
+		return 0
+	}
+	if l.Admits != nil && !l.Admits() {
 		return 0
 	}
 	if l.Calls != nil {

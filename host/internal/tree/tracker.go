@@ -40,7 +40,8 @@ type Tracker struct {
 	Epoch   int64            // when now was 0, in ms since 1970
 	spare   []acker.Update
 	// Ceiling is how far the event time of a tuple can advance the origin. Beyond it only reach does, for a bolt or a partitioned spout.
-	Ceiling int64
+	Ceiling  int64
+	advanced int64
 	// untold is set while the task has not been told of a failure. What it emits then is not the failed tuple, unless message.again is set.
 	untold atomic.Bool
 	Final  bool // failed tuples are never emitted again
@@ -56,7 +57,7 @@ func NewTracker(task int, timeout time.Duration, now func() int64, seed uint64) 
 	return &Tracker{
 		task: task, timeout: timeout.Microseconds(), Wake: make(chan struct{}, 1), Now: now,
 		ledger: acker.New[Message](acker.Options{Tick: tick.Microseconds()}),
-		seq:    seed, random: rand.NewPCG(seed, uint64(task)), Ceiling: math.MaxInt64,
+		seq:    seed, random: rand.NewPCG(seed, uint64(task)), Ceiling: math.MaxInt64, advanced: math.MinInt64,
 	}
 }
 
@@ -215,6 +216,14 @@ func (t *Tracker) Reach(at int64) {
 	t.lock()
 	defer t.unlock()
 	t.Origin.Reach(at)
+	t.advanced = max(t.advanced, at)
+}
+
+// Advanced returns the highest argument of Reach; math.MinInt64: there was none.
+func (t *Tracker) Advanced() int64 {
+	t.lock()
+	defer t.unlock()
+	return t.advanced
 }
 
 // FinishTime records that nothing will be emitted any more.

@@ -36,6 +36,7 @@ type Keeper struct {
 	clock   *clock.Manual           // nil: the worker is not stepped
 	send    func([]progress.Report) // to the other workers; nil: there are none
 	spouts  []*Spout
+	replay  *Replay                  // nil: the plan has no rebuild
 	holds   []func() progress.Report // see Hold and watchTable
 	tables  map[string]*tableWait    // by bolt
 
@@ -56,6 +57,7 @@ type boltClock struct {
 	reached int64     // the watermark at the last check
 	moved   time.Time // when that was another time than before
 	stored  int64     // what the last checkpoint has of last
+	ended   bool      // it has plan.EndOfInputKey
 }
 
 // NewKeeper returns nil if no component of the plan needs watermarks. started is when the clock of the trackers was 0. send passes
@@ -98,6 +100,7 @@ func (k *Keeper) Changes(now int64, add func(state.Change)) {
 	}
 	for i := range k.bolts {
 		b := &k.bolts[i]
+		b.noteEnd(now, add)
 		if b.task.Index > 0 || b.last == b.stored || b.last == math.MinInt64 || b.last == progress.End {
 			continue // all tasks are told the same
 		}
@@ -122,6 +125,8 @@ func (k *Keeper) Restore(change *state.Change) error {
 		if b := &k.bolts[i]; change.Key == "[]" && b.task.Component.ID == change.Component {
 			b.clock.Resume(at)
 			b.stored = at
+		} else if change.Key == plan.EndOfInputKey && b.task.Component.ID == change.Component {
+			b.ended = true
 		}
 	}
 	return nil
@@ -255,7 +260,7 @@ func (k *Keeper) tell(measure bool) {
 		if k.tables[b.task.Component.ID].loading() {
 			continue
 		}
-		reached := b.clock.Reached(now)
+		reached := k.watermarkOf(b, now)
 		if b.reached != reached {
 			b.reached, b.moved = reached, wall
 		}

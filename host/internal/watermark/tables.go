@@ -24,11 +24,12 @@ const (
 
 // tableWait is what the lookups of a bolt wait for. Every worker has one for each such bolt. The Keeper's lock guards it, except for loaded.
 type tableWait struct {
-	tables  []string       // the IDs of the awaited spouts
-	spouts  []int          // the tasks of all spouts upstream
-	pending map[int]string // the origins that have yet to report the end of time, with their components
-	loaded  atomic.Bool    // none is pending
-	logged  time.Time      // zero: never
+	tables   []string       // the IDs of the awaited spouts
+	spouts   []int          // the tasks of all spouts upstream
+	pending  map[int]string // the origins that have yet to report the end of time, with their components
+	loaded   atomic.Bool    // none is pending
+	replayed func() bool    // see Replay.HasTables; nil: the bolt is not rebuilt
+	logged   time.Time      // zero: never
 }
 
 // loadedOrigin returns the number under which a spout's task reports Spout.Loaded. Lower ones are those of tasks, of Hold and of rebuilds.
@@ -107,7 +108,7 @@ func (w *tableWait) receive(reports []progress.Report) {
 			delete(w.pending, r.Task)
 		}
 	}
-	w.loaded.Store(len(w.pending) == 0)
+	w.loaded.Store(len(w.pending) == 0 && (w.replayed == nil || w.replayed()))
 }
 
 // logTables logs what the bolts of this worker wait for, and the end of a wait that was logged.

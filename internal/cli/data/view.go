@@ -95,7 +95,7 @@ func (g *group) warnOfBackfill(c *cli.Context, ask *api.Client, names ...string)
 			continue
 		}
 		status, _ := ask.Topology(c.Context, topology)
-		for _, line := range status.Stats.Backfills() {
+		for _, line := range append(status.Stats.Backfills(), status.Stats.Rebuilds()...) {
 			if _, err := fmt.Fprintf(g.env.Stderr, "warning: %s is incomplete, because %s\n", name, terminal.Escape(line)); err != nil {
 				return err
 			}

@@ -1,6 +1,7 @@
 package develop
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -15,6 +16,7 @@ import (
 	"github.com/gstorm/gstorm/internal/load/evolve"
 	"github.com/gstorm/gstorm/internal/load/launch"
 	"github.com/gstorm/gstorm/internal/load/plan"
+	"github.com/gstorm/gstorm/internal/load/secrets"
 	"github.com/gstorm/gstorm/internal/observe/stats"
 	"github.com/gstorm/gstorm/internal/service/bucket"
 	"github.com/gstorm/gstorm/state"
@@ -90,7 +92,8 @@ func (g *group) judge(c *cli.Context, s launch.Selection) (*verdict, error) {
 	defer l.Close()
 	v.Problems = append(append(v.Problems, l.Problems...), l.Topology.Uncounted()...)
 	if dir := c.Path("state"); dir != "" && l.Invalid() == nil {
-		if err := bucket.WithDirectory(c.Context, dir, func(local string) error { return v.planState(l.Topology, local, dir) }); err != nil {
+		given := secrets.Given(g.env.Getenv, "")
+		if err := bucket.WithDirectory(c.Context, dir, func(local string) error { return v.planState(c.Context, l, given, local, dir) }); err != nil {
 			return nil, command.Invalid(err)
 		}
 	}
@@ -120,7 +123,8 @@ func uncheckedSinks(t *gstorm.Topology) (ids []string) {
 }
 
 // planState adds what a run would do with the checkpoint in a directory, which the user knows as place.
-func (v *verdict) planState(t *gstorm.Topology, dir, place string) error {
+func (v *verdict) planState(ctx context.Context, l *launch.Loaded, given secrets.Source, dir, place string) error {
+	t := l.Topology
 	version, err := plan.Build(t, "", nil)
 	if err != nil {
 		return err
@@ -134,6 +138,9 @@ func (v *verdict) planState(t *gstorm.Topology, dir, place string) error {
 	})
 	if err != nil {
 		return fmt.Errorf("--state: %w", err)
+	}
+	if err := l.Survey(ctx, p, version, given); err != nil {
+		return err
 	}
 	v.States = p.Rows
 	for _, warning := range p.Warnings {

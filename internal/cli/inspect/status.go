@@ -114,6 +114,9 @@ func (g *group) writeStatus(s *api.TopologyStatus) error {
 	for _, problem := range s.Problems {
 		_, _ = fmt.Fprintln(g.env.Stdout, "problem: "+terminal.Escape(problem))
 	}
+	for _, line := range s.Stats.Rebuilds() {
+		_, _ = fmt.Fprintln(g.env.Stdout, "rebuild: "+terminal.Escape(line))
+	}
 	for _, line := range s.Stats.Backfills() {
 		_, _ = fmt.Fprintln(g.env.Stdout, "backfill: "+terminal.Escape(line))
 	}

@@ -61,6 +61,9 @@ func (r *runner) check(ctx context.Context, l *launch.Loaded) (changed bool, err
 	if err != nil {
 		return false, err
 	}
+	if err := l.Survey(ctx, p, built, r.options.Secrets); err != nil {
+		return false, err
+	}
 	return !stored.Unchanged(built), p.Err()
 }
 

@@ -241,7 +241,8 @@ func (r *runner) execute(ctx context.Context, l *launch.Loaded, w *watcher, star
 	if err := e.release(); err != nil && failure == nil {
 		failure = err
 	}
-	if r.resumes, failure = r.redivides(ctx, e, failure); r.resumes || r.rescales(e, failure) {
+	r.resumes, failure = r.redivides(ctx, e, failure)
+	if r.resumes || r.rescales(e, failure) || errors.Is(failure, host.ErrResume) {
 		r.resumes, r.active, e.replaced = true, e.active.Load(), true
 		if r.remote != nil {
 			r.remote.trial = nil // it was passed

@@ -3,7 +3,10 @@ package source
 
 import (
 	"context"
+	"fmt"
+	"hash/crc32"
 	"log/slog"
+	"os"
 	"os/signal"
 	"regexp"
 	"strings"
@@ -37,7 +40,7 @@ func Flags() []cli.Flag {
 		&cli.StringSliceFlag{Name: "set", Aliases: []string{"o"}, Usage: "override a configuration key of the file: `KEY=VALUE`, repeatable; the value is JSON or a string"},
 		&cli.StringSliceFlag{Name: "spout", Usage: "replace a spout by a built-in one, for example for a backfill: `ID=NAME OPTION=VALUE...`, repeatable"},
 		&cli.StringSliceFlag{Name: "first", Usage: "backfill a spout from a built-in one, and then continue with its own source: `ID=NAME OPTION=VALUE...`, repeatable"},
-		&cli.BoolFlag{Name: "write", Usage: "with --first: transactional sinks also write the results of the backfill", DisableDefaultText: true},
+		&cli.BoolFlag{Name: "write", Usage: "with --first or --rebuild: sinks also write the results of the history", DisableDefaultText: true},
 		&cli.PathFlag{Name: "filter", Usage: "replace ${key} in a YAML file by values from the properties `FILE`"},
 		&cli.BoolFlag{Name: "env-filter", Usage: "replace ${ENV-NAME} in a YAML file by the environment variable NAME", DisableDefaultText: true},
 	}
@@ -56,6 +59,8 @@ func ResnapshotFlag() cli.Flag {
 // StateFlags are the flags of the commands that start a topology on stored state, or show what that would do.
 func StateFlags() []cli.Flag {
 	return []cli.Flag{
+		&cli.StringSliceFlag{Name: evolve.Rebuild, Usage: "compute the query, bolt, sink or view `NAME` again from the history of its sources, once; repeatable"},
+		&cli.StringSliceFlag{Name: evolve.RebuildAnyway, Usage: "like --rebuild `NAME`, also if the plan says that the history is incomplete or gives other results now"},
 		&cli.StringSliceFlag{Name: "rename-state", Usage: "give the stored state of a component, or COMPONENT/STATE, to another one: `OLD=NEW`, repeatable"},
 		&cli.StringSliceFlag{Name: "reset-state", Usage: "start the stored state `NAME` empty, once: COMPONENT or COMPONENT/STATE, repeatable"},
 		&cli.StringSliceFlag{Name: "drop-state", Usage: "delete the stored state `NAME`, which the topology no longer uses; repeatable"},
@@ -64,16 +69,20 @@ func StateFlags() []cli.Flag {
 
 // stateEdits returns what StateFlags say, as the setting gstorm.StateEdits. A cluster and a Deployment keep the settings with each version, so their edits
 // get a stamp.
-func stateEdits(c *cli.Context) (edits []any, err error) {
+func stateEdits(c *cli.Context, file string) (edits []any, err error) {
 	stamp := ""
 	if c.Command.Name == "submit" || c.Command.Name == "upgrade" || c.Command.Name == "k8s" {
 		stamp = time.Now().UTC().Format("2006-01-02T15:04:05.000Z")
 	}
-	for _, verb := range []string{evolve.Rename, evolve.Reset, evolve.Drop} {
-		for _, operand := range c.StringSlice(verb + "-state") {
+	for _, verb := range []string{evolve.Rename, evolve.Reset, evolve.Drop, evolve.Rebuild, evolve.RebuildAnyway} {
+		for _, operand := range c.StringSlice(evolve.FlagOf(verb)) {
 			edit, err := evolve.Edit(verb, operand, stamp)
 			if err != nil {
 				return nil, command.Usagef(c, "%v", err)
+			}
+			if stamp == "" && (verb == evolve.Rebuild || verb == evolve.RebuildAnyway) {
+				text, _ := os.ReadFile(file) // a package of Go has no revision, and loading reports a missing file
+				edit = evolve.WithRevision(edit, fmt.Sprintf("%08x/%t", crc32.ChecksumIEEE(text), c.Bool("write")))
 			}
 			edits = append(edits, edit)
 		}
@@ -133,7 +142,7 @@ func (ld *Loader) Flagged(c *cli.Context, file string) (launch.Selection, error)
 			s.Settings[gstorm.ResnapshotID] = time.Now().UTC().Format(time.RFC3339Nano)
 		}
 	}
-	if edits, err := stateEdits(c); err != nil {
+	if edits, err := stateEdits(c, file); err != nil {
 		return launch.Selection{}, err
 	} else if edits != nil {
 		s.Settings[gstorm.StateEdits] = edits
@@ -152,8 +161,8 @@ func (ld *Loader) Flagged(c *cli.Context, file string) (launch.Selection, error)
 		}
 	}
 	if c.Bool("write") {
-		if !c.IsSet("first") {
-			return launch.Selection{}, command.Usagef(c, "--write needs --first")
+		if !c.IsSet("first") && !c.IsSet(evolve.Rebuild) && !c.IsSet(evolve.RebuildAnyway) {
+			return launch.Selection{}, command.Usagef(c, "--write needs --first or --rebuild")
 		}
 		s.Settings[gstorm.FirstWrites] = true
 	}

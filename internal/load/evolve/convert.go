@@ -101,9 +101,8 @@ func (d *deciding) joinConversion(o, n *part, stored bool) join.Conversion {
 	return c
 }
 
-// Convert calls put with what a stored value becomes: nothing, one value or several. used is false for those that are stored, but not given to
-// the new version. The argument of put is only valid during the call. Finish must follow the last value.
-func (p *Plan) Convert(c *state.Change, put func(next *state.Change, used bool)) error {
+// convertVisible is Convert for what no rebuild concerns.
+func (p *Plan) convertVisible(c *state.Change, put func(next *state.Change, used bool)) error {
 	t := p.routes[c.Component]
 	if t == nil {
 		if c.Component != state.Description {

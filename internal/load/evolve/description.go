@@ -20,11 +20,15 @@ import (
 // format is the number of the description's format. A change of what a field of part has needs the next one, and a migration.
 const format = 1
 
+// rebuildFormat is the format of a description with a rebuild. A version that ignored it would continue with incomplete state.
+const rebuildFormat = 2
+
 // description is the stored value state.Description.
 type description struct {
-	Format int      `json:"format"`
-	Parts  []*part  `json:"components"`
-	Done   []string `json:"done,omitempty"` // the edits that were applied, see edit.key
+	Format  int           `json:"format"`
+	Parts   []*part       `json:"components"`
+	Done    []string      `json:"done,omitempty"` // the edits that were applied, see edit.key
+	Rebuild *plan.Rebuild `json:"rebuild,omitempty"`
 }
 
 // The kinds of parts, other than the names of built-in bolts.

@@ -15,6 +15,17 @@ const (
 	Drop   = "drop"   // NAME: the state, which is no longer used, is deleted
 )
 
+// The verbs of the flags --VERB NAME, which compute a query or a branch again from the history of its sources.
+const (
+	Rebuild       = "rebuild"
+	RebuildAnyway = "rebuild-anyway" // also if the history is incomplete, or gives another result than it did
+)
+
+// WithRevision returns an edit without a stamp that is applied again for another revision of the topology's file. Descriptions do not show all edits.
+func WithRevision(edit, revision string) string { return edit + " #" + revision }
+
+func (e edit) rebuilds() bool { return e.verb == Rebuild || e.verb == RebuildAnyway }
+
 // Edit returns an item of the setting gstorm.StateEdits. It is applied once, however often a run restarts with it. With a stamp, which no other
 // edit of the topology has, this also holds for a rollback to its version. Without one it is applied again after a run without it, and when the
 // plan would be refused otherwise.
@@ -33,6 +44,7 @@ type edit struct {
 	verb     string
 	from, to ref
 	stamped  bool
+	implied  bool // by a rebuild
 }
 
 // ref names a component, or one of its states or aggregates, as "cart" or "cart/items".
@@ -48,11 +60,14 @@ func parseRef(text string) ref {
 func parseEdit(text string) (edit, error) {
 	verb, rest, _ := strings.Cut(text, " ")
 	operand, _, stamped := strings.Cut(rest, " @")
+	operand, _, _ = strings.Cut(operand, " #")
 	from, to, renames := strings.Cut(operand, "=")
-	e := edit{text, verb, parseRef(from), parseRef(to), stamped}
+	e := edit{key: text, verb: verb, from: parseRef(from), to: parseRef(to), stamped: stamped}
 	switch {
-	case !slices.Contains([]string{Rename, Reset, Drop}, verb):
-		return e, fmt.Errorf("%s: %q does not begin with rename, reset or drop", gstorm.StateEdits, text)
+	case !slices.Contains([]string{Rename, Reset, Drop, Rebuild, RebuildAnyway}, verb):
+		return e, fmt.Errorf("%s: %q does not begin with rename, reset, drop or rebuild", gstorm.StateEdits, text)
+	case e.rebuilds() && (e.from.component == "" || e.from.state != "" || renames):
+		return e, fmt.Errorf("--%s %s: expected the name of a query, bolt, sink or view", verb, operand)
 	case verb == Rename && (e.from.component == "" || e.to.component == "" || (e.from.state == "") != (e.to.state == "")):
 		return e, fmt.Errorf("--rename-state %s: expected OLD=NEW with two components, such as cart=basket, or two states, such as cart/items=cart/books", operand)
 	case verb != Rename && (e.from.component == "" || renames):
@@ -69,7 +84,15 @@ func (e edit) flag() string {
 	return flag(e.verb, e.from.String())
 }
 
-func flag(verb, operand string) string { return "--" + verb + "-state " + quoted(operand) }
+func flag(verb, operand string) string { return "--" + FlagOf(verb) + " " + quoted(operand) }
+
+// FlagOf returns the name of the flag that gives an edit.
+func FlagOf(verb string) string {
+	if (edit{verb: verb}).rebuilds() {
+		return verb
+	}
+	return verb + "-state"
+}
 
 // quoted returns the operand of a flag as a shell takes it.
 func quoted(operand string) string {

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/load/plan"
 	"github.com/gstorm/gstorm/state"
 	"github.com/gstorm/gstorm/state/selection"
 )
@@ -15,6 +16,7 @@ import (
 type Inventory struct {
 	description *description // nil: there is none
 	components  map[string]*holdings
+	progress    plan.Progress // of the description's rebuild
 }
 
 // holdings is what one component has stored.
@@ -26,6 +28,10 @@ type holdings struct {
 	versions map[string]int   // by state
 	timers   map[string]int   // how many there are of each name
 	senders  []sender         // of the tuples that a checkpoint has carried or a timer defers
+
+	cut       map[string]json.RawMessage // the offsets of a spout
+	watermark *int64                     // of a bolt; nil: it has none
+	ended     bool                       // see plan.EndOfInputKey
 }
 
 type size struct{ values, bytes uint64 }
@@ -85,6 +91,11 @@ func (inv *Inventory) Add(c *state.Change) error {
 		return nil
 	case state.Description:
 		return inv.readDescription(c.Value)
+	case plan.ProgressComponent:
+		if err := json.Unmarshal(c.Value, &inv.progress); err != nil || inv.progress.Phase < 0 || inv.progress.Phase > plan.Rebuilt {
+			return fmt.Errorf("the stored progress of a rebuild is damaged: %.100s", c.Value)
+		}
+		return nil
 	}
 	h := inv.components[c.Component]
 	if h == nil {
@@ -93,6 +104,7 @@ func (inv *Inventory) Add(c *state.Change) error {
 		}
 		inv.components[strings.Clone(c.Component)] = h
 	}
+	h.noteForRebuild(c)
 	name, ok := stateOf(c)
 	switch {
 	case !ok:
@@ -127,8 +139,8 @@ func (inv *Inventory) readDescription(value []byte) error {
 	var head struct{ Format int }
 	d := &description{}
 	err := json.Unmarshal(value, &head)
-	if err == nil && head.Format > format {
-		return fmt.Errorf("the description of the stored state has format %d, but this gstorm reads format %d: a newer gstorm is needed", head.Format, format)
+	if err == nil && head.Format > rebuildFormat {
+		return fmt.Errorf("the description of the stored state has format %d, but this gstorm reads format %d: a newer gstorm is needed", head.Format, rebuildFormat)
 	}
 	if err = json.Unmarshal(value, d); err != nil || d.Format < 1 || slices.ContainsFunc(d.Parts, damaged) {
 		return fmt.Errorf("the description of the stored state is damaged: to match the state by id, export it with gstorm state, and import it without the line of %s", state.Description)

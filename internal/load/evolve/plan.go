@@ -23,6 +23,12 @@ const (
 	IsReset    = "reset"    // its values are deleted, and it starts empty
 	IsDropped  = "dropped"  // its values are deleted
 	IsRefused  = "refused"  // the new version must not start
+
+	IsRebuilt = "rebuilt" // it is computed again from the history of its sources
+	// These are about the sinks and views of a rebuild.
+	IsCorrected = "corrected" // it gets the result of the history by key
+	IsContinued = "continued" // it gets no result of the history
+	IsFilled    = "filled"    // it gets all
 )
 
 // Row says what happens to one state.
@@ -42,6 +48,7 @@ type Plan struct {
 	Warnings []string `json:"warnings,omitempty"` // what the user should know although the version may start
 	Refusals []string `json:"refusals,omitempty"` // why it must not, each with the flags that resolve it
 
+	rebuildPlan
 	description json.RawMessage
 	current     bool                 // the stored description is the same
 	routes      map[string]*transfer // by stored component
@@ -106,16 +113,25 @@ func makePlan(inv *Inventory, p *plan.Plan, live bool) (*Plan, error) {
 	if inv.description == nil && len(inv.components) == 0 {
 		pending = nil // a first run has nothing to edit
 	}
-	made, parts := decide(inv, p, pending, live)
+	made, parts := decideWithRebuild(inv, p, pending, live)
 	for _, e := range edits {
 		if made.Err() != nil && !e.stamped && slices.Contains(before.Done, e.key) { // the same command line after another change
-			if again, with := decide(inv, p, append(slices.Clone(pending), e), live); len(again.Refusals) < len(made.Refusals) {
+			if again, with := decideWithRebuild(inv, p, append(slices.Clone(pending), e), live); len(again.Refusals) < len(made.Refusals) {
 				made, parts, pending = again, with, append(pending, e)
 			}
 		}
 	}
-	made.description = encode(description{format, parts, doneAfter(before.Done, edits)})
-	made.current = bytes.Equal(made.description, encode(before)) && len(pending) == 0
+	for _, e := range edits {
+		if e.rebuilds() && !e.stamped && slices.Contains(before.Done, e.key) && made.rebuild == nil {
+			made.Warnings = append(made.Warnings, e.flag()+" was applied to this file before, and is ignored: to rebuild once more, first run without it")
+		}
+	}
+	next := description{Format: format, Parts: parts, Done: doneAfter(before.Done, edits), Rebuild: made.rebuild}
+	if next.Rebuild != nil {
+		next.Format = rebuildFormat
+	}
+	made.description = encode(next)
+	made.current = bytes.Equal(made.description, encode(before)) && len(pending) == 0 && made.rebuild == nil // a later phase deletes hidden state
 	return made, nil
 }
 
@@ -123,7 +139,7 @@ func makePlan(inv *Inventory, p *plan.Plan, live bool) (*Plan, error) {
 // on the values of the states that it declares, which need not be in the inventory.
 func (inv *Inventory) Unchanged(p *plan.Plan) bool {
 	edits, err := editsOf(p.Config)
-	if inv.description == nil || err != nil || slices.ContainsFunc(edits, func(e edit) bool { return !slices.Contains(inv.description.Done, e.key) }) {
+	if inv.description == nil || inv.description.Rebuild != nil || err != nil || slices.ContainsFunc(edits, func(e edit) bool { return !slices.Contains(inv.description.Done, e.key) }) {
 		return false
 	}
 	return inv.describes(describe(p)) && !slices.ContainsFunc(p.Components, func(c plan.Component) bool { return inv.needsMigration(&c) })

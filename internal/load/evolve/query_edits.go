@@ -22,7 +22,7 @@ func (d *deciding) editOf(o, n *part) *difference {
 		return d.difference(o, n)
 	}
 	q := queryOf(d.stored, o)
-	if q.keeps() || d.forced[q] && d.upgrade(q, d.next[q]).Result.OtherKey == "" {
+	if q.keeps() || d.rebuilds(q) || d.forced[q] && d.upgrade(q, d.next[q]).Result.OtherKey == "" {
 		return nil // it is decided with the query
 	}
 	return d.queryEdit(q, d.next[q])
@@ -44,7 +44,7 @@ func (d *deciding) clearViews() {
 		}
 		q := queryOf(d.fresh, n)
 		cleared := slices.ContainsFunc(d.stored, func(stage *part) bool {
-			return lastStage(stage.ID) == o.ID+".sql" && d.clearing(ref{component: stage.ID}) != nil
+			return lastStage(stage.ID) == o.ID+".sql" && d.clearing(ref{component: stage.ID}) != nil && !d.rebuilds(stage)
 		})
 		if cleared || q.keeps() && !d.followsQuery(o) {
 			d.edits = append(slices.Clip(d.edits), edit{verb: Reset, from: ref{component: o.ID}})
@@ -153,7 +153,7 @@ func (d *deciding) prepareQuery(o, n *part, t *transfer) {
 
 // prepareView sets how the rows of a materialized view change.
 func (d *deciding) prepareView(o *part, t *transfer) {
-	if !d.followsQuery(o) {
+	if !d.followsQuery(o) || d.rebuilds(queryOf(d.stored, o)) {
 		return
 	}
 	q := queryOf(d.stored, o)

@@ -66,11 +66,8 @@ func (e *evolving) reread(of selection.Selection, f func(*state.Change) error) e
 	return err
 }
 
-// Load implements host.Commits. The error is an *evolve.RefusedError if the state does not fit.
+// Load implements host.Commits. It follows makePlan.
 func (e *evolving) Load(f func(*state.Change) error) (uint64, error) {
-	if err := e.makePlan(); err != nil {
-		return 0, err
-	}
 	of := e.own
 	if e.converts {
 		of = nil // keys and components may change
@@ -94,7 +91,8 @@ func (e *evolving) Load(f func(*state.Change) error) (uint64, error) {
 	return e.loaded, cmp.Or(err, failed)
 }
 
-func (e *evolving) makePlan() (err error) {
+// makePlan decides what becomes of the state. The error is an *evolve.RefusedError if the state does not fit.
+func (e *evolving) makePlan(connectors evolve.Surveyor) (err error) {
 	inv := &evolve.Inventory{}
 	if e.loaded, err = e.read(selection.Of(e.version, nil), inv.Add); err != nil {
 		return err
@@ -109,6 +107,7 @@ func (e *evolving) makePlan() (err error) {
 	if e.plan, err = evolve.Make(inv, e.version); err != nil {
 		return err
 	}
+	e.plan.Survey(connectors, true)
 	if err := e.plan.Err(); err != nil {
 		return err
 	}

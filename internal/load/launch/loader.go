@@ -3,6 +3,7 @@ package launch
 import (
 	"context"
 	"fmt"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"slices"
@@ -17,7 +18,10 @@ import (
 	"github.com/gstorm/gstorm/adapters/ruby"
 	"github.com/gstorm/gstorm/adapters/sqlfile"
 	"github.com/gstorm/gstorm/connectors/catalog"
+	"github.com/gstorm/gstorm/internal/load/evolve"
+	"github.com/gstorm/gstorm/internal/load/plan"
 	"github.com/gstorm/gstorm/internal/load/secrets"
+	"github.com/gstorm/gstorm/internal/load/survey"
 	"github.com/gstorm/gstorm/internal/load/typing"
 	"github.com/gstorm/gstorm/stream/sql"
 )
@@ -134,6 +138,16 @@ func (l *Loaded) Invalid() error {
 		return l.Problems
 	}
 	return nil
+}
+
+// Survey is evolve.Plan.Survey for a version of the topology that does not start yet. A source whose secret is missing can't be asked.
+func (l *Loaded) Survey(ctx context.Context, p *evolve.Plan, version *plan.Plan, source secrets.Source) error {
+	if !p.NeedsSurvey() {
+		return nil
+	}
+	opened, _ := secrets.Open(ctx, secrets.Options{Plan: version, Logger: slog.New(slog.DiscardHandler), Source: source, Missing: secrets.HowToGive})
+	p.Survey(survey.Connectors{Context: ctx, Version: version, Builtin: l.builtins.New, Secrets: opened}, false)
+	return opened.Close()
 }
 
 // Choice returns a line for the user that says which of several topologies in the file was loaded. It is empty if the file has only

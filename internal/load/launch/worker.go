@@ -17,6 +17,7 @@ import (
 	"github.com/gstorm/gstorm/host/child"
 	"github.com/gstorm/gstorm/internal/load/plan"
 	"github.com/gstorm/gstorm/internal/load/secrets"
+	"github.com/gstorm/gstorm/internal/load/survey"
 	"github.com/gstorm/gstorm/internal/observe/loglevel"
 	"github.com/gstorm/gstorm/internal/observe/stats"
 	"github.com/gstorm/gstorm/internal/service/deadletters"
@@ -109,12 +110,16 @@ func New(ctx context.Context, l *Loaded, p *plan.Plan, o Options) (*Worker, erro
 			return nil, &InvalidError{err}
 		}
 	}
-	if commits != nil {
-		commits = newEvolving(commits, p, w.Letters, &o)
-	}
 	w.Secrets, err = secrets.Open(ctx, secrets.Options{Plan: p, Logger: o.Logger, Source: o.Secrets, Missing: o.MissingSecret})
 	if err != nil {
 		return nil, &InvalidError{err}
+	}
+	if commits != nil {
+		evolved := newEvolving(commits, p, w.Letters, &o)
+		if err := evolved.makePlan(survey.Connectors{Context: ctx, Version: p, Builtin: l.builtins.New, Secrets: w.Secrets}); err != nil {
+			return nil, &InvalidError{errors.Join(w.Secrets.Error(err), w.Secrets.Close())}
+		}
+		commits, p = evolved, p.WithRebuild(evolved.plan.Rebuild())
 	}
 	w.Worker, err = host.New(host.Options{
 		Plan: p, Logger: o.Logger, Levels: o.Levels, Queries: o.Queries, Secrets: w.Secrets, Letters: w.Letters, SharedLetters: o.SharedLetters, Commits: commits, CostlyCommits: o.CostlyCommits, Traces: o.Traces,

@@ -23,6 +23,10 @@ type Plan struct {
 	Active     bool          // false: spouts wait until they are activated
 	Components []Component   // sorted by id
 	Tasks      []Task        // Tasks[i].ID == i+1
+
+	// Rebuild is set by WithRebuild, and only workers see such a plan.
+	Rebuild *Rebuild
+	visible *Plan
 }
 
 // Component is a component of a plan.
@@ -38,6 +42,8 @@ type Component struct {
 	Typed []TypedInput
 	// Table has the task for each key group. Its length is KeyGroups.
 	Table []int
+	// Hidden is set for the components that WithRebuild has added.
+	Hidden *Hidden
 	// Stage determines when the component ends: after all components that feed it. Components in a cycle have the same stage.
 	Stage   int
 	cycle   int
@@ -104,17 +110,22 @@ func (p *Plan) number() error {
 		if err != nil {
 			return fmt.Errorf("component %q: %w", c.ID, err)
 		}
-		for k := range n {
-			id := len(p.Tasks) + 1
-			p.Tasks = append(p.Tasks, Task{ID: id, Component: c.ID, Index: k})
-			c.TaskIDs = append(c.TaskIDs, id)
-		}
-		c.Table = make([]int, KeyGroups)
-		for g := range c.Table {
-			c.Table[g] = c.TaskIDs[g*n/KeyGroups]
-		}
+		p.addTasks(c, n)
 	}
 	return nil
+}
+
+// addTasks gives a component the next task ids, and divides its key groups among them.
+func (p *Plan) addTasks(c *Component, n int) {
+	for k := range n {
+		id := len(p.Tasks) + 1
+		p.Tasks = append(p.Tasks, Task{ID: id, Component: c.ID, Index: k})
+		c.TaskIDs = append(c.TaskIDs, id)
+	}
+	c.Table = make([]int, KeyGroups)
+	for g := range c.Table {
+		c.Table[g] = c.TaskIDs[g*n/KeyGroups]
+	}
 }
 
 // taskCount returns the number of tasks of a component by the rules of Storm's StormCommon.componentParallelism: the component's
@@ -176,6 +187,7 @@ func replaced(inputs []gstorm.Input, k int) bool {
 
 // Description returns the components and the configuration as a topology. The caller must not modify them.
 func (p *Plan) Description() gstorm.Topology {
+	p = p.Visible()
 	t := gstorm.Topology{Name: p.Topology, Config: p.Config, Components: make([]gstorm.Component, len(p.Components))}
 	for i := range p.Components {
 		t.Components[i] = p.Components[i].Component

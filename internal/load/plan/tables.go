@@ -42,7 +42,7 @@ func (p *Plan) TableInputs(bolt *Component) []eventtime.TableInput {
 	for i, in := range bolt.Inputs {
 		role := p.role(bolt, i)
 		hasOwnTimes := func(c *Component) bool {
-			return c.ToldTime() || c.Kind == gstorm.SpoutKind && (c.hasEventTime() || !c.awaitedAs(role))
+			return c.ToldTime() || c.Kind == gstorm.SpoutKind && (c.HasEventTime() || !c.awaitedAs(role))
 		}
 		if role != eventtime.Stream {
 			inputs[i] = eventtime.TableInput{Reloads: p.Component(in.From).reloads, Untimed: !slices.ContainsFunc(p.feeders(in.From), hasOwnTimes)}
@@ -94,7 +94,8 @@ func (c *Component) EndsWithFiles() bool {
 	return c.readsFiles() && fmt.Sprint(c.Implementation.Options["follow"]) != "true" // SQL has it in quotes
 }
 
-func (c *Component) hasEventTime() bool {
+// HasEventTime reports whether the component is a spout whose tuples have their time in a field.
+func (c *Component) HasEventTime() bool {
 	field, _ := c.Config[gstorm.TimeField].(string)
 	if c.Kind != gstorm.SpoutKind || field == "" || c.Config[gstorm.TimeStatic] == true {
 		return false
@@ -120,7 +121,7 @@ func (p *Plan) role(bolt *Component, input int) string {
 	}
 	feeders := p.feeders(bolt.Inputs[input].From)
 	switch {
-	case slices.ContainsFunc(feeders, (*Component).hasEventTime):
+	case slices.ContainsFunc(feeders, (*Component).HasEventTime):
 		return eventtime.Versions
 	case slices.ContainsFunc(feeders, func(c *Component) bool { return c.Kind == gstorm.SpoutKind && c.Config[gstorm.TimeStatic] != true }):
 		return eventtime.Table

@@ -25,7 +25,7 @@ func (p *Plan) Timed() bool {
 			return true
 		}
 	}
-	return false
+	return p.Rebuild != nil // it follows its sources by their watermarks
 }
 
 // LeadsToTimed reports whether tuples of a component lead to one that is told how far time is.

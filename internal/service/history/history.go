@@ -4,6 +4,8 @@ package history
 import (
 	"context"
 	"encoding/json"
+	"errors"
+	"fmt"
 	"iter"
 
 	"github.com/gstorm/gstorm"
@@ -27,6 +29,21 @@ type Extent struct {
 	Snapshot bool
 }
 
+// String returns how much will be read, such as "about 1200 records".
+func (e Extent) String() string {
+	switch {
+	case e.Snapshot && e.Records > 0:
+		return fmt.Sprintf("a snapshot of about %d rows", e.Records)
+	case e.Snapshot:
+		return "a snapshot"
+	case e.Records > 0:
+		return fmt.Sprintf("about %d records", e.Records)
+	case e.Bytes > 0:
+		return fmt.Sprintf("about %d bytes", e.Bytes)
+	}
+	return "the history"
+}
+
 // Source is a built-in spout that can read a Range while another instance continues after it. Both together emit each record once.
 type Source interface {
 	gstorm.Positioned
@@ -48,4 +65,30 @@ type Pruner interface {
 	// types converted, and is valid until the next one. If keep yields an error, nothing is deleted. A missing target has no rows.
 	// Prune is called on an instance that is never opened, while the sink has nothing to write, and again after an error or a crash.
 	Prune(ctx context.Context, task *gstorm.TaskContext, keep iter.Seq2[*gstorm.Tuple, error]) (deleted int64, err error)
+}
+
+// UnsupportedError says that a spout never has a past to read.
+type UnsupportedError struct{ Cause error }
+
+// Error returns a clause about the spout.
+func (e *UnsupportedError) Error() string { return "it can't be read again: " + e.Cause.Error() }
+
+// Replay calls Source.Replay of a spout. The error is an *UnsupportedError.
+func Replay(spout gstorm.Spout, r Range) (Source, error) {
+	source, can := spout.(Source)
+	if !can {
+		return nil, &UnsupportedError{errors.New("its source keeps no history")}
+	}
+	if err := source.Replay(r); err != nil {
+		return nil, &UnsupportedError{err}
+	}
+	return source, nil
+}
+
+// PrunerOf returns a sink as a Pruner; nil: it can't prune.
+func PrunerOf(sink gstorm.Bolt) Pruner {
+	if pruner, is := sink.(Pruner); is && pruner.PruneKey() != nil {
+		return pruner
+	}
+	return nil
 }

@@ -47,7 +47,9 @@ func Check(version *plan.Plan, name string, values Values) (*evolve.Plan, error)
 // it would misread that, or lack a part. later is that version.
 func Needed(version, later *plan.Plan, left, current Values) (bool, error) {
 	edits, _, _ := later.Config.Strings(gstorm.StateEdits) // with an invalid setting it has not run
-	if slices.ContainsFunc(edits, func(edit string) bool { return strings.HasPrefix(edit, evolve.Reset+" ") }) {
+	if slices.ContainsFunc(edits, func(edit string) bool {
+		return strings.HasPrefix(edit, evolve.Reset+" ") || strings.HasPrefix(edit, evolve.Rebuild)
+	}) {
 		return true, nil
 	}
 	now, err := evolve.Check(version, current)

@@ -190,7 +190,7 @@ func (p *planner) now(at int, op string) *term {
 	t := p.newTerm(at, op, nil, func([]eval.Expr) eval.Expr {
 		return eval.Expr{Type: value.TimestampKind.Type(), Eval: func(value.Row) any { return value.Timestamp(c.Now) }}
 	})
-	t.volatile = true
+	t.volatile, t.needed = true, &p.UsesClock
 	return t
 }
 

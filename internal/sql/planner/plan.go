@@ -61,6 +61,8 @@ type Plan struct {
 	Ticks bool
 	// ReadsClock is set if an expression has the current time.
 	ReadsClock bool
+	// UsesClock is set if the result depends on such an expression.
+	UsesClock bool
 	// ReadsWatermark is set if it calls CURRENT_WATERMARK.
 	ReadsWatermark bool
 	// Used has the views and functions that it names.

@@ -29,6 +29,7 @@ type term struct {
 	scalar    *relation        // a subquery with one value
 	semi      *subquery        // of IN and EXISTS
 	volatile  bool             // it reads the clock
+	needed    *bool            // is set when something reads the term; may be nil
 }
 
 // has reports whether a term or one in it is of a kind.
@@ -45,6 +46,9 @@ func (t *term) need() {
 	t.has(func(t *term) bool {
 		if t.column != nil {
 			t.column.need()
+		}
+		if t.needed != nil {
+			*t.needed = true
 		}
 		return false
 	})

@@ -10,7 +10,7 @@ var table = []suite{
 	{
 		name: "unit", level: quick, short: true,
 		packages: "e2e/cli host e2e/operations spec connectors/kafka ...",
-		except: `e2e/copies e2e/corpus e2e/cluster e2e/dist e2e/ec2 e2e/faults e2e/notebook e2e/preload e2e/rails e2e/storm cluster/chaos ui/page
+		except: `e2e/copies e2e/corpus e2e/cluster e2e/dist e2e/ec2 e2e/faults e2e/notebook e2e/preload e2e/rails e2e/rebuild e2e/storm cluster/chaos ui/page
 			connectors/amqp connectors/mqtt connectors/mysql connectors/nats connectors/postgres connectors/redis`,
 		setup: unitSetup, optional: "prometheus",
 	},
@@ -69,6 +69,10 @@ var table = []suite{
 		name: "jobs", level: slow, packages: "internal/testkit/randomjobs state/disk state/... internal/load/... internal/spill/... gstormtest", setup: "libraries",
 		depends: "host/commit host/internal/checkpoint host/internal/watermark stream",
 	},
+	{
+		name: "rebuild", level: slow, packages: "e2e/rebuild", setup: "libraries duckdb", optional: "servers",
+		depends: "host/internal/rebuild host/internal/watermark internal/load/evolve internal/load/plan internal/load/survey",
+	},
 	{name: "connectors", level: slow, packages: "connectors/kafka connectors/s3 connectors/...", setup: "libraries duckdb pyarrow protobuf"},
 	{
 		name: "chaos", level: slow, packages: "cluster/chaos", setup: "libraries iproute", optional: "servers",
@@ -104,7 +108,7 @@ const unitSetup = "libraries rspec minitest pytest duckdb pyarrow protobuf"
 const pure = `adapters/flux adapters/javascript adapters/python adapters/ruby bench/kafka bench/kills bench/nexmark spec
 	cluster/backup cluster/control cluster/diff cluster/fsm cluster/internal/replicas cluster/leader cluster/lease cluster/schedule cluster/settings cluster/statistics
 	connectors/board/sheet connectors/catalog connectors/internal/columnar connectors/internal/protobuf connectors/parquet
-	e2e/bench e2e/copies e2e/corpus e2e/dist e2e/ec2 e2e/endings e2e/kubernetes e2e/manual e2e/nomad e2e/notebook e2e/rails
+	e2e/bench e2e/copies e2e/corpus e2e/dist e2e/ec2 e2e/endings e2e/kubernetes e2e/manual e2e/nomad e2e/notebook e2e/rails e2e/rebuild
 	host/acker host/commit host/progress host/retry host/route host/session
 	host/internal/native host/internal/process host/internal/redelivery host/internal/report host/internal/sink host/internal/stored host/internal/tree
 	internal/cli/app internal/cli/cluster internal/cli/deploy/workload internal/cli/develop internal/cli/scaffold internal/cli/source internal/cloud/fleet

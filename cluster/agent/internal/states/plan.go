@@ -11,6 +11,7 @@ import (
 	"github.com/gstorm/gstorm/cluster/fsm"
 	"github.com/gstorm/gstorm/internal/load/evolve"
 	"github.com/gstorm/gstorm/internal/load/plan"
+	"github.com/gstorm/gstorm/internal/load/survey"
 )
 
 // plan returns what another source would do with the state of a running topology; nil: it has no state.
@@ -26,7 +27,14 @@ func (st *States) plan(ctx context.Context, t *fsm.Topology, source *fsm.Source)
 	if err := st.keeper.Each(ctx, t.ID, stored.Add); err != nil {
 		return nil, err
 	}
-	return evolve.MakeLive(&stored, version)
+	p, err := evolve.MakeLive(&stored, version)
+	if err != nil || !p.NeedsSurvey() {
+		return p, err
+	}
+	state, _ := st.member.Consensus.State()
+	opened, _ := st.views.vault.Hiding(state, t) // a source whose secret is missing can't be asked
+	p.Survey(survey.Connectors{Context: ctx, Version: version, Builtin: st.views.newBuiltin, Secrets: opened, Remote: true}, false)
+	return p, nil
 }
 
 func planWith(t *fsm.Topology, source *fsm.Source) (*plan.Plan, error) {

@@ -1,0 +1,202 @@
+package rebuild
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"log/slog"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/host/acker"
+	"github.com/gstorm/gstorm/internal/load/plan"
+	"github.com/gstorm/gstorm/internal/service/history"
+	"github.com/gstorm/gstorm/internal/value/keys"
+	"github.com/gstorm/gstorm/internal/value/packed"
+	"github.com/gstorm/gstorm/internal/value/typed"
+	"github.com/gstorm/gstorm/state"
+)
+
+const (
+	// prunedKey is stored with the first release. Pruning after that would delete the rows that were released.
+	prunedKey = `["pruned"]`
+	// pruneDelay is the time between two attempts to prune a sink.
+	pruneDelay = 2 * time.Second
+)
+
+// gate is the policy of plan.Gate.
+type gate struct {
+	relay
+	exit   plan.Exit
+	sink   *plan.Component
+	pruner history.Pruner   // nil: the sink's other rows stay, or it is a view
+	types  *typed.Converter // of the key; nil: it has none
+	key    keys.Reader
+	record []byte
+
+	rows     *store   // the last record of each key
+	stale    *store   // the keys of a view's former rows
+	obsolete []string // those that the next checkpoint deletes from the view
+
+	pruned    bool
+	retryAt   time.Time
+	releasing bool
+	stored    bool // a checkpoint has prunedKey
+}
+
+func newGate(exit plan.Exit, sink *plan.Component) *gate {
+	g := &gate{exit: exit, sink: sink, key: keys.Reader{Fields: exit.Key}, rows: newStore("row"), stale: newStore("stale")}
+	g.stores = []*store{g.rows, g.stale}
+	return g
+}
+
+func (g *gate) keep(t *gstorm.Tuple, l *acker.Lineage) (bool, error) {
+	replaying := g.rebuild.Phase() == plan.Replaying
+	if g.open.Load() || !g.exit.Upserts {
+		return replaying, nil
+	}
+	key, err := g.keyOf(*t)
+	if err != nil {
+		return false, nil //nolint:nilerr // the sink makes a dead letter of it
+	}
+	if (g.pruner != nil && !g.pruned || g.exit.View && replaying) && g.deletes(*t) {
+		g.rows.remove(string(key))
+		return true, nil
+	}
+	if g.record, err = appendRecord(g.record[:0], t, l); err != nil {
+		return false, err
+	}
+	g.rows.put(key, g.record)
+	return true, nil
+}
+
+// keyOf returns the key of a tuple as the sink sees it.
+func (g *gate) keyOf(t gstorm.Tuple) ([]byte, error) {
+	if g.types != nil {
+		if err := g.types.Tuple(&t); err != nil {
+			return nil, err
+		}
+	}
+	return g.key.Read(&t)
+}
+
+func (g *gate) deletes(t gstorm.Tuple) bool {
+	if g.exit.Deletes == "" {
+		return false
+	}
+	value, _ := t.Value(g.exit.Deletes) // without the field it deletes nothing
+	value = packed.Portable(value)
+	return value == "delete" || value == true
+}
+
+// prepare deletes the obsolete rows of the sink. That is no part of a checkpoint: it can be repeated, because the sink gets nothing before.
+func (g *gate) prepare(ctx context.Context) {
+	if g.pruner == nil || g.pruned || g.rebuild.Phase() == plan.Replaying || time.Now().Before(g.retryAt) || g.Env.Drain.Draining() {
+		return
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	var watching sync.WaitGroup
+	defer watching.Wait()
+	defer cancel()
+	watching.Go(func() {
+		select {
+		case <-g.Env.Drain.Requested:
+			cancel()
+		case <-ctx.Done():
+		}
+	})
+	g.Env.Checkpoints.Await(ctx) // a version that is rolled back before its first checkpoint must have deleted nothing
+	log := g.Env.Log.With(slog.String("component", g.sink.ID))
+	task := &gstorm.TaskContext{Topology: g.Env.Plan.Topology, Component: g.sink.ID, Tasks: 1, Config: g.sink.Config, Logger: log, Sources: []gstorm.Source{*g.typedSource()}}
+	deleted, err := g.pruner.Prune(ctx, task, g.tuples)
+	g.pruned = err == nil
+	g.retryAt = time.Now().Add(pruneDelay)
+	switch {
+	case deleted > 0 && err == nil:
+		log.Info("the rebuild has deleted the rows that the result no longer has", slog.Int64("rows", deleted))
+	case err != nil && ctx.Err() == nil:
+		g.rebuild.anchor().Failed(err, fmt.Sprintf("the obsolete rows of %s can't be deleted, so the rebuild waits: ", g.sink.ID))
+	}
+}
+
+func (g *gate) typedSource() *gstorm.Source {
+	source := *g.source
+	if in := g.sink.TypedInput(source.Component, source.Stream); in != nil {
+		source.Types = in.Types
+	}
+	return &source
+}
+
+// tuples yields the rows of the result as the sink would get them.
+func (g *gate) tuples(yield func(*gstorm.Tuple, error) bool) {
+	source, converter := g.typedSource(), g.sink.Converter(g.source)
+	for _, record := range g.rows.all {
+		t, _, _, err := readRecord(slices.Clone(record))
+		t.Source = source
+		if err == nil && converter != nil && converter.Tuple(&t) != nil {
+			continue // it becomes a dead letter of the sink
+		}
+		if !yield(&t, err) {
+			return
+		}
+	}
+}
+
+func (g *gate) release() (more bool, err error) {
+	if g.rebuild.Phase() == plan.Replaying || g.pruner != nil && !g.pruned {
+		return false, nil
+	}
+	more = g.stale.take(portion, func(key string, _ []byte) {
+		if g.rows.get(key) == nil {
+			g.obsolete = append(g.obsolete, key)
+		}
+	})
+	if more {
+		return true, nil
+	}
+	if len(g.obsolete) > 0 { // a later row with such a key must come in a later checkpoint
+		g.Env.Checkpoints.Request()
+		return false, nil
+	}
+	g.releasing = true
+	more = g.rows.take(portion, func(_ string, record []byte) {
+		_, failed := g.send(slices.Clone(record), 0)
+		err = cmp.Or(err, failed)
+	})
+	g.open.Store(!more)
+	return more, err
+}
+
+// deleteObsolete adds the deletions of a view's rows to a checkpoint. A view only has its rows there.
+func (g *gate) deleteObsolete(now int64, add func(state.Change)) {
+	for _, key := range g.obsolete {
+		add(state.Change{Component: g.sink.ID, Key: key, Written: now})
+	}
+	g.obsolete = nil
+}
+
+// SaveState implements gstorm.Keeper.
+func (g *gate) SaveState(put func(key string, value json.RawMessage)) error {
+	g.rows.save(put)
+	g.stale.save(put)
+	if g.releasing && !g.stored {
+		g.stored = true
+		put(prunedKey, json.RawMessage("true"))
+	}
+	return nil
+}
+
+// RestoreState implements gstorm.Keeper.
+func (g *gate) RestoreState(key string, value json.RawMessage) error {
+	if key == prunedKey {
+		g.pruned, g.stored = true, true
+		return nil
+	}
+	_, rowErr := g.rows.restore(key, value)
+	_, staleErr := g.stale.restore(key, value)
+	return errors.Join(rowErr, staleErr)
+}

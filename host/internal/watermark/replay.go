@@ -1,0 +1,58 @@
+package watermark
+
+import (
+	"slices"
+	"time"
+
+	"github.com/gstorm/gstorm/host/progress"
+	"github.com/gstorm/gstorm/internal/load/plan"
+	"github.com/gstorm/gstorm/state"
+)
+
+// Replay is how a rebuild takes part in watermarks. Its functions are called with the Keeper's lock.
+type Replay struct {
+	// Readers are the tasks that read the history of streams. None gets far ahead of the others.
+	Readers []int
+	// Watermark returns the watermark of a bolt; ok is false if it follows its inputs as usual.
+	Watermark func(bolt *plan.Component) (_ int64, ok bool)
+	// HasTables reports whether the history of the lookup tables is handled.
+	HasTables func() bool
+}
+
+// Replay is called before tasks are added, if the plan has a rebuild.
+func (k *Keeper) Replay(r Replay) {
+	k.replay = &r
+	k.spreads = append(k.spreads, progress.NewSpread(r.Readers, time.Now().UnixMilli()))
+	for bolt, w := range k.tables {
+		if k.plan.Component(bolt).Hidden != nil || slices.Contains(k.plan.Rebuild.Branch, bolt) {
+			w.replayed = r.HasTables
+			w.spouts = nil // buffers hold their tuples, so other consumers need not wait
+		}
+	}
+}
+
+// watermarkOf returns the watermark of a bolt. now is the clock's time.
+func (k *Keeper) watermarkOf(b *boltClock, now int64) int64 {
+	if k.replay == nil {
+		return b.clock.Reached(now)
+	}
+	if reached, ok := k.replay.Watermark(b.task.Component); ok {
+		return max(reached, b.reached)
+	}
+	b.clock.Resume(b.reached)
+	return b.clock.Reached(now)
+}
+
+// noteEnd calls add if the last checkpoint does not know whether the bolt has got the end of time. A rebuild needs to know which windows were written.
+func (b *boltClock) noteEnd(now int64, add func(state.Change)) {
+	ended := b.last == progress.End
+	if b.task.Index > 0 || b.last == plan.NoWatermark || ended == b.ended || !ended && b.last == b.stored {
+		return
+	}
+	b.ended = ended
+	change := state.Change{Component: b.task.Component.ID, State: state.Time, Key: plan.EndOfInputKey, Written: now}
+	if ended {
+		change.Value = []byte("1")
+	}
+	add(change)
+}

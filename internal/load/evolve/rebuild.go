@@ -1,0 +1,408 @@
+package evolve
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/load/plan"
+	"github.com/gstorm/gstorm/internal/sql/job"
+)
+
+// rebuilding adds a rebuild to the plan of a version. To the matching, a rebuild is a reset of each bolt in its branch.
+type rebuilding struct {
+	*Plan
+	inv     *Inventory
+	version *plan.Plan
+	live    bool
+	parts   []*part // of the next description
+	traits  map[string]job.Traits
+
+	requests []edit
+	branch   map[string]bool // true: the bolt gets all history; false: only that of its tables
+	spec     *plan.Rebuild
+	doubts   []string // why the result may differ from that of a version that had always run
+}
+
+// decideWithRebuild is decide for all edits, and for the rebuild that the checkpoint has.
+func decideWithRebuild(inv *Inventory, p *plan.Plan, edits []edit, live bool) (*Plan, []*part) {
+	r := &rebuilding{inv: inv.afterRebuild(), version: p, live: live, traits: map[string]job.Traits{}, branch: map[string]bool{}}
+	var others []edit
+	for _, e := range edits {
+		if e.rebuilds() {
+			r.requests = append(r.requests, e)
+		} else {
+			others = append(others, e)
+		}
+	}
+	r.Plan, r.parts = decide(r.inv, p, others, live)
+	mistakes := r.findBranch()
+	if resets := r.resets(); len(resets) > 0 {
+		r.Plan, r.parts = decide(r.inv, p, slices.Concat(others, resets), live)
+	}
+	r.Refusals = append(r.Refusals, mistakes...)
+	r.phase = inv.progress.Phase
+	r.findTableConsumers()
+	if len(r.branch) > 0 {
+		r.begin()
+	}
+	if running := inv.rebuild(); running != nil && running.Progress.Phase < plan.Rebuilt {
+		r.meet(running, others)
+	}
+	if r.spec != nil {
+		r.addExitRows()
+		r.askConsent()
+	}
+	r.warnOfPartialInput(others)
+	r.noteOffers()
+	slices.SortStableFunc(r.Rows, func(a, b Row) int { return strings.Compare(a.State, b.State) })
+	return r.Plan, r.parts
+}
+
+func (r *rebuilding) refuse(format string, args ...any) {
+	if reason := fmt.Sprintf(format, args...); !slices.Contains(r.Refusals, reason) {
+		r.Refusals = append(r.Refusals, reason)
+	}
+}
+
+func (r *rebuilding) doubt(format string, args ...any) {
+	if reason := fmt.Sprintf(format, args...); !slices.Contains(r.doubts, reason) {
+		r.doubts = append(r.doubts, reason)
+	}
+}
+
+func (r *rebuilding) part(id string) *part { return find(r.parts, id) }
+
+// former returns the stored part that has become a component; nil: there is none.
+func (r *rebuilding) former(id string) *part {
+	for _, o := range r.inv.storedParts(r.parts) {
+		if r.ids[o.ID] == id {
+			return o
+		}
+	}
+	return nil
+}
+
+// stored returns what the checkpoint has of the part that has become a component.
+func (r *rebuilding) stored(id string) *holdings {
+	return cmp.Or(r.inv.components[cmp.Or(r.former(id), &part{}).ID], &holdings{})
+}
+
+func (r *rebuilding) traitsOf(id string) job.Traits {
+	if _, known := r.traits[id]; !known {
+		r.traits[id] = job.TraitsOf(&r.version.Component(id).Component)
+	}
+	return r.traits[id]
+}
+
+func (r *rebuilding) members() []string { return slices.Sorted(maps.Keys(r.branch)) }
+
+// edgesFrom returns the subscriptions to a component's streams.
+func (r *rebuilding) edgesFrom(id string) (edges []plan.Edge) {
+	consumers := r.version.Component(id).Consumers
+	for _, stream := range slices.Sorted(maps.Keys(consumers)) {
+		for _, c := range consumers[stream] {
+			edges = append(edges, plan.Edge{From: id, Stream: stream, To: c.Component})
+		}
+	}
+	return edges
+}
+
+// isOutput reports whether a bolt takes results out of the topology: a sink, a view, standing queries, or a last bolt without state.
+func (r *rebuilding) isOutput(id string) bool {
+	n := r.part(id)
+	return n.Kind == sinkKind || n.Kind == viewKind || n.of.RunsQueries() || len(n.of.Consumers) == 0 && !n.stateful()
+}
+
+// named returns the bolts that a name stands for. That of a sink or view stands for the bolts that feed it.
+func (r *rebuilding) named(name string) (ids []string, err error) {
+	p := r.version
+	c := cmp.Or(p.Component(name+".sink"), p.Component(name+gstorm.WriterSuffix), p.Component(name), p.Component(name+".sql"), p.Component(r.ids[name]))
+	switch {
+	case c == nil:
+		var known []string
+		for _, other := range p.Components {
+			if other.Kind == gstorm.BoltKind {
+				known = append(known, shortName(other.ID))
+			}
+		}
+		return nil, fmt.Errorf("there is no query, bolt, sink or view %s%s", name, choices(name, known))
+	case c.Kind == gstorm.SpoutKind:
+		return nil, fmt.Errorf("%s is a source: name the query or the bolt that reads it", name)
+	case !r.isOutput(c.ID):
+		return []string{c.ID}, nil
+	}
+	for _, e := range p.EdgesInto(c.ID) {
+		if p.Component(e.From).Kind == gstorm.BoltKind {
+			ids = append(ids, e.From)
+		}
+	}
+	if ids == nil {
+		return nil, fmt.Errorf("%s gets the tuples of a spout as they are, so there is nothing to compute: %s has the spout emit them again", name, flag(Reset, c.Inputs[0].From))
+	}
+	return ids, nil
+}
+
+// shortName returns the name by which a script knows a query's bolt or sink.
+func shortName(id string) string { return strings.TrimSuffix(strings.TrimSuffix(id, ".sql"), ".sink") }
+
+// findBranch adds the requested bolts to the branch, with all after them up to the outputs, and all before them that nothing else needs.
+func (r *rebuilding) findBranch() (mistakes []string) {
+	for _, e := range r.requests {
+		ids, err := r.named(e.from.component)
+		if err != nil {
+			mistakes = append(mistakes, fmt.Sprintf("%s: %v", e.flag(), err))
+		}
+		for _, id := range ids {
+			r.branch[id] = true
+		}
+	}
+	for size := 0; size < len(r.branch); {
+		size = len(r.branch)
+		for _, c := range r.version.Components {
+			if c.Kind == gstorm.SpoutKind || c.Reloads() || r.isOutput(c.ID) {
+				continue
+			}
+			follows := slices.ContainsFunc(c.Inputs, func(in gstorm.Input) bool { return r.branch[in.From] })
+			shared := len(c.Consumers) == 0 || slices.ContainsFunc(r.edgesFrom(c.ID), func(e plan.Edge) bool { return !r.branch[e.To] })
+			if follows || !shared {
+				r.branch[c.ID] = true
+			}
+		}
+	}
+	return mistakes
+}
+
+// resets returns the edits that empty the branch, and that resolve the refusals about it.
+func (r *rebuilding) resets() (edits []edit) {
+	for _, o := range r.inv.storedParts(r.parts) {
+		id, paired := r.ids[o.ID]
+		switch {
+		case paired && r.branch[id]:
+			edits = append(edits, edit{verb: Reset, from: ref{component: o.ID}, implied: true})
+			if r.hasCarried(o.ID) {
+				edits = append(edits, edit{verb: Reset, from: ref{o.ID, carriedState}})
+			}
+		case paired && o.Kind == viewKind && r.branch[r.part(id).of.Inputs[0].From] && (o.Shape != r.part(id).Shape || !slices.Equal(o.Key, r.part(id).Key)):
+			edits = append(edits, edit{verb: Reset, from: ref{component: o.ID}})
+		case !paired && slices.ContainsFunc(r.members(), func(member string) bool { return r.replaces(member, o) }):
+			edits = append(edits, edit{verb: Drop, from: ref{component: o.ID}, implied: true})
+		}
+	}
+	return edits
+}
+
+// replaces reports whether a bolt of the branch leads to the same outputs as a stored bolt that has no successor.
+func (r *rebuilding) replaces(id string, o *part) bool {
+	_, paired := r.ids[o.ID]
+	n := r.part(id)
+	return !paired && !o.Unused && o.Kind != spoutKind && o.Kind != sinkKind && (o.ID == id || overlap(o.Downstream, n.Downstream) || o.Kind == n.Kind && openEnded(o, n))
+}
+
+// rebuilds reports whether a stored part is emptied for a rebuild, which also corrects its view.
+func (d *deciding) rebuilds(o *part) bool {
+	return slices.ContainsFunc(d.edits, func(e edit) bool { return e.implied && e.from.component == o.ID })
+}
+
+func (r *rebuilding) hasCarried(storedID string) bool {
+	return !r.live && cmp.Or(r.inv.components[storedID], &holdings{}).sizes[carriedState] != nil
+}
+
+// startsEmpty reports whether a component has state, and gets no stored one.
+func (r *rebuilding) startsEmpty(id string) bool {
+	return slices.ContainsFunc(r.Rows, func(row Row) bool { return row.State == id && (row.Plan == IsNew || row.Plan == IsReset) })
+}
+
+// findTableConsumers adds the queries and joins that start empty, and would miss the rows that their tables have emitted before.
+func (r *rebuilding) findTableConsumers() {
+	for _, c := range r.version.Components {
+		if r.branch[c.ID] || !r.startsEmpty(c.ID) {
+			continue
+		}
+		edges := r.version.EdgesInto(c.ID)
+		if slices.ContainsFunc(edges, func(e plan.Edge) bool { return r.isTable(e) && r.hasPast(e.From) && r.hasOffsets(e.From) }) {
+			r.branch[c.ID] = false
+		}
+	}
+}
+
+// begin plans the rebuild of the branch.
+func (r *rebuilding) begin() {
+	r.spec = &plan.Rebuild{Branch: r.members(), Replays: map[string]plan.Replay{}, Watermarks: map[string]int64{}, Digests: map[string]string{}}
+	for _, e := range r.requests {
+		r.spec.Names = append(r.spec.Names, e.from.component)
+		r.spec.Lossy = r.spec.Lossy || e.verb == RebuildAnyway
+	}
+	r.rebuild, r.begins = r.spec, true
+	for _, id := range r.spec.Branch {
+		if !r.branch[id] {
+			r.spec.Names = append(r.spec.Names, shortName(id))
+		}
+		r.spec.Digests[id] = r.digestOf(id)
+		r.addEntries(id)
+		r.addRows(id)
+	}
+	r.spec.Names = slices.Compact(slices.Sorted(slices.Values(r.spec.Names)))
+	r.addExits()
+	for _, id := range slices.Concat(r.spec.Branch, r.spec.Copies) {
+		r.check(id)
+		r.addWatermark(id)
+	}
+}
+
+// addRows marks the states of a bolt in the branch.
+func (r *rebuilding) addRows(id string) {
+	found := false
+	for i := range r.Rows {
+		row := &r.Rows[i]
+		if parseRef(row.State).component != id || row.Plan == IsDropped || row.Plan == IsRefused {
+			continue
+		}
+		found = true
+		if r.branch[id] {
+			row.Plan = IsRebuilt
+		} else {
+			row.Details += "; its tables are loaded"
+		}
+	}
+	if !found && r.part(id).Kind == queryKind && strings.HasSuffix(id, ".sql") {
+		r.Rows = append(r.Rows, Row{State: id, Plan: IsRebuilt, Details: "a query without state"})
+	}
+}
+
+// digestOf returns what must stay the same of a bolt until its rebuild is complete; "": the version has no such bolt.
+func (r *rebuilding) digestOf(id string) string {
+	n := r.part(id)
+	if n == nil || n.of == nil {
+		return ""
+	}
+	texts := []string{stepOf(n), optionsText(plainOptions(n.of.Implementation.Options), "sql"), string(encode([]any{n.Key, n.Aggregates, n.States}))}
+	for _, e := range slices.Concat(r.version.EdgesInto(id), r.edgesFrom(id)) {
+		from := r.version.Component(e.From)
+		texts = append(texts, string(encode([]any{e, from.Outputs[e.Stream].Fields, r.upstream(e.From)})))
+	}
+	return digest(texts...)
+}
+
+// meet decides about a rebuild that is not complete: it resumes, or it is begun again, or resets abandon it.
+func (r *rebuilding) meet(running *plan.Rebuild, edits []edit) {
+	name := strings.Join(running.Names, ", ")
+	cleared := func(id string) bool {
+		return slices.ContainsFunc(edits, func(e edit) bool { return e.verb != Rename && e.from == ref{component: id} })
+	}
+	left := slices.DeleteFunc(slices.Clone(running.Branch), func(id string) bool { // their states would stay incomplete
+		next, paired := r.ids[id]
+		return !paired || r.branch[next] || cleared(id)
+	})
+	ended := len(left) < len(running.Branch) && !slices.ContainsFunc(left, func(id string) bool { return r.part(r.ids[id]).stateful() })
+	edited := slices.ContainsFunc(running.Branch, func(id string) bool { return r.digestOf(id) != running.Digests[id] || cleared(id) }) ||
+		slices.ContainsFunc(slices.Collect(maps.Keys(running.Replays)), cleared)
+	restarts := slices.ContainsFunc(running.Branch, func(id string) bool { return r.branch[cmp.Or(r.ids[id], id)] })
+	switch {
+	case ended && restarts:
+		r.restart(running)
+	case ended:
+		r.Warnings = append(r.Warnings, fmt.Sprintf("the rebuild of %s is abandoned, so its sinks lack the input since it began", name))
+	case edited:
+		r.refuse("the rebuild of %s is not complete, and this version changes what it reads, computes or writes: run the former version until it is complete, or add %s to start it again",
+			name, rebuildFlags(Rebuild, running.Names))
+	case r.spec != nil:
+		r.refuse("the rebuild of %s is not complete, and %s needs another one: wait until it is complete, or add %s to start both together",
+			name, strings.Join(r.spec.Names, ", "), rebuildFlags(Rebuild, running.Names))
+	default:
+		r.rebuild = running
+		for i, row := range r.Rows {
+			if slices.Contains(running.Branch, parseRef(row.State).component) {
+				r.Rows[i].Plan, r.Rows[i].Details = IsRebuilt, row.Details+"; the rebuild resumes"
+			}
+		}
+	}
+}
+
+func rebuildFlags(verb string, names []string) string {
+	flags := make([]string, len(names))
+	for i, name := range names {
+		flags[i] = flag(verb, name)
+	}
+	return strings.Join(flags, " ")
+}
+
+// restart has the new rebuild continue what the sinks have, which an earlier rebuild has kept stale.
+func (r *rebuilding) restart(running *plan.Rebuild) {
+	gated := func(sink string) bool {
+		return slices.ContainsFunc(running.Exits, func(e plan.Exit) bool { return cmp.Or(r.ids[e.To], e.To) == sink })
+	}
+	for _, exit := range r.spec.Exits {
+		if !exit.Upserts && !r.afterWindows(exit.From) {
+			r.doubt("%s would never get the results that the unfinished rebuild has not written yet", exit.To)
+		}
+	}
+	for id, watermark := range running.Watermarks {
+		if running.Progress.Phase == plan.Replaying && r.ids[id] != "" && r.version.LeadsTo(r.ids[id], func(c *plan.Component) bool { return gated(c.ID) }) {
+			r.spec.Watermarks[r.ids[id]] = watermark
+		}
+	}
+}
+
+// askConsent makes refusals of the doubts, or warnings if the user has accepted them.
+func (r *rebuilding) askConsent() {
+	for _, doubt := range r.doubts {
+		r.Plan.doubt(doubt)
+	}
+}
+
+func (p *Plan) doubt(reason string) {
+	if p.rebuild.Lossy {
+		p.Warnings = append(p.Warnings, reason)
+		return
+	}
+	p.Refusals = append(p.Refusals, fmt.Sprintf("%s. To accept that, write %s", reason, rebuildFlags(RebuildAnyway, p.rebuild.Names)))
+}
+
+// warnOfPartialInput names the consumers that get a reset spout's tuples twice, and the new queries that do not get those so far.
+func (r *rebuilding) warnOfPartialInput(edits []edit) {
+	for _, e := range edits {
+		spout := r.version.Component(r.ids[e.from.component])
+		if e.verb != Reset || spout == nil || spout.Kind != gstorm.SpoutKind || spout.Reloads() {
+			continue
+		}
+		if twice := r.recounting(spout.ID, map[string]bool{}); twice != nil {
+			r.Warnings = append(r.Warnings, fmt.Sprintf("%s reads the source again, so its rows count twice in %s. To compute only one query or bolt again, write --rebuild NAME without any reset",
+				e.flag(), strings.Join(twice, ", ")))
+		}
+	}
+	for i, row := range r.Rows {
+		n := r.part(row.State)
+		if n == nil || n.of == nil || n.Kind != queryKind || !r.startsEmpty(n.ID) {
+			continue
+		}
+		if slices.ContainsFunc(r.version.EdgesInto(n.ID), func(e plan.Edge) bool { return !r.isTable(e) && r.hasPast(e.From) }) {
+			r.Rows[i].Details += "; it gets only new input, unless you add " + flag(Rebuild, shortName(n.ID))
+		}
+	}
+}
+
+// recounting returns the first components after one that keep what they have got before.
+func (r *rebuilding) recounting(id string, seen map[string]bool) (ids []string) {
+	for _, e := range r.edgesFrom(id) {
+		if seen[e.To] || r.branch[e.To] || r.inputOf(e).Changes {
+			continue
+		}
+		seen[e.To] = true
+		n := r.part(e.To)
+		kept := slices.ContainsFunc(r.Rows, func(row Row) bool {
+			return parseRef(row.State).component == e.To && (row.Plan == IsKept || row.Plan == IsMoved)
+		})
+		switch {
+		case n.Kind == viewKind:
+		case n.Kind == sinkKind && !r.isNewOutput(e) && !r.exitOf(e).Upserts, n.stateful() && kept:
+			ids = append(ids, e.To)
+		default:
+			ids = append(ids, r.recounting(e.To, seen)...)
+		}
+	}
+	return ids
+}

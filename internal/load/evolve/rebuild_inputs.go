@@ -1,0 +1,203 @@
+package evolve
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/load/plan"
+	"github.com/gstorm/gstorm/internal/service/history"
+	"github.com/gstorm/gstorm/internal/sql/job"
+)
+
+// upstream returns a component and all before it.
+func (r *rebuilding) upstream(id string) []string {
+	found := []string{id}
+	for i := 0; i < len(found); i++ {
+		for _, in := range r.version.Component(found[i]).Inputs {
+			if !slices.Contains(found, in.From) {
+				found = append(found, in.From)
+			}
+		}
+	}
+	return found
+}
+
+// hasPast reports whether a spout before a component continues where the former version was. Other spouts emit all that they have.
+func (r *rebuilding) hasPast(id string) bool {
+	return slices.ContainsFunc(sourcesOf(r.version, id), func(spout string) bool {
+		n := r.part(spout)
+		return r.former(spout) != nil && !r.startsEmpty(spout) && !n.of.Reloads() && n.Class != "empty"
+	})
+}
+
+// hasOffsets reports whether all spouts before a component are built-in ones with offsets.
+func (r *rebuilding) hasOffsets(id string) bool {
+	return !slices.ContainsFunc(sourcesOf(r.version, id), func(spout string) bool { return !r.part(spout).Builtin || !r.part(spout).Offsets })
+}
+
+func (r *rebuilding) hasEventTime(id string) bool {
+	return slices.ContainsFunc(sourcesOf(r.version, id), func(spout string) bool { return r.version.Component(spout).HasEventTime() })
+}
+
+// inputOf returns how a query reads an edge.
+func (r *rebuilding) inputOf(e plan.Edge) job.InputTraits {
+	inputs := r.traitsOf(e.To).Inputs
+	if i := slices.Index(r.version.EdgesInto(e.To), e); i < len(inputs) {
+		return inputs[i]
+	}
+	return job.InputTraits{}
+}
+
+// isTable reports whether the consumer of an edge is wrong without all that it has ever carried.
+func (r *rebuilding) isTable(e plan.Edge) bool {
+	return r.inputOf(e).Whole || r.version.FeedsTable(e.From, e.To)
+}
+
+// upserts reports whether the tuples of an edge only replace rows by key, as far as they reach the branch.
+func (r *rebuilding) upserts(e plan.Edge) bool {
+	n := r.part(e.To)
+	if n.stateful() || n.of.FeedsBack() || r.isOutput(e.To) {
+		return r.inputOf(e).Changes || n.Kind == "join" && r.isTable(e) && !r.hasEventTime(e.From)
+	}
+	return !slices.ContainsFunc(r.edgesFrom(e.To), func(next plan.Edge) bool { return !r.upserts(next) })
+}
+
+// addEntries adds the edges into a bolt of the branch whose live tuples have to wait.
+func (r *rebuilding) addEntries(id string) {
+	for _, e := range r.version.EdgesInto(id) {
+		if _, inside := r.branch[e.From]; inside || !r.hasPast(e.From) && (r.branch[id] || r.isTable(e)) {
+			continue
+		}
+		entry := plan.Entry{Edge: e, Replayed: r.branch[id] || r.isTable(e), Untimed: !r.hasEventTime(e.From)}
+		entry.Table = entry.Replayed && r.upserts(e)
+		r.spec.Entries = append(r.spec.Entries, entry)
+		r.checkRelay(e)
+		if entry.Replayed {
+			r.replay(e.From, entry.Table)
+		}
+	}
+}
+
+// replay adds the readers and the copies that repeat the past tuples of a component.
+func (r *rebuilding) replay(from string, table bool) {
+	for _, id := range r.upstream(from) {
+		n := r.part(id)
+		switch {
+		case n.of.Reloads():
+		case !r.hasPast(id):
+			r.refuse("%s starts at its beginning and feeds %s, which others share with the rebuild: make that change first, and rebuild afterwards", id, from)
+		case n.Kind == spoutKind && !r.hasOffsets(id):
+			r.refuse("spout %s can't be read again, so nothing after it can be rebuilt: only built-in spouts with offsets can. Use --reset-state, or backfill a new topology with --first", id)
+		case n.Kind == spoutKind:
+			earlier, twice := r.spec.Replays[id]
+			r.spec.Replays[id] = plan.Replay{Range: r.rangeOf(id, table && (!twice || earlier.Table)), First: r.isLookedUp(id)}
+		case !slices.Contains(r.spec.Copies, id):
+			r.spec.Copies = append(r.spec.Copies, id)
+			if o := r.former(id); o != nil && r.hasCarried(o.ID) && !table {
+				r.refuse("the last checkpoint has unhandled tuples of %s, which the rebuild would count twice: %s", id, finishFirst)
+			}
+		}
+	}
+}
+
+// finishFirst is the advice if a checkpoint carries tuples that a rebuild can't take over.
+const finishFirst = "run the former version, and stop it with --drain-limit long enough to finish them"
+
+func (r *rebuilding) rangeOf(spout string, table bool) history.Range {
+	return history.Range{Cut: r.stored(spout).cut, Table: table}
+}
+
+// isLookedUp reports whether a spout feeds a lookup table in or before the branch.
+func (r *rebuilding) isLookedUp(spout string) bool {
+	return slices.ContainsFunc(r.spec.Branch, func(member string) bool {
+		return slices.ContainsFunc(r.upstream(member), func(bolt string) bool { return slices.Contains(r.version.AwaitedTables(bolt), spout) })
+	})
+}
+
+// checkRelay refuses an edge whose tuples can't be held back.
+func (r *rebuilding) checkRelay(e plan.Edge) {
+	for _, in := range r.version.Component(e.To).Inputs {
+		if in.From == e.From && in.StreamID() == e.Stream && (in.Grouping == gstorm.Direct || in.Grouping == gstorm.All) {
+			r.refuse("%s gets the tuples of %s by the grouping %s, which a rebuild does not support: use --reset-state", e.To, e.From, in.Grouping)
+		}
+	}
+}
+
+// check adds why the history can't pass through a bolt, or may give another result there.
+func (r *rebuilding) check(id string) {
+	n := r.part(id)
+	if n.of.FeedsBack() || n.of.ReadsStateOf() != "" || n.Kind == sinkKind {
+		r.refuse("the history would pass through %s, which is in a cycle, reads another bolt's state or is a sink: use --reset-state", id)
+	}
+	if !r.branch[id] && !slices.Contains(r.spec.Copies, id) {
+		return
+	}
+	for _, reason := range r.traitsOf(id).Volatile {
+		r.doubt("%s %s", id, reason)
+	}
+	looksUp := n.Kind == "join" && len(r.version.AwaitedTables(id)) > 0
+	switch {
+	case n.Kind == queryKind:
+	case looksUp:
+		r.doubt("%s looks up the rows that its table has now, and not those that it had then", id)
+	case n.Kind == "dedupe" || n.Kind == "rate_limit" || n.of.ToldTime() && !r.hasEventTime(id) && !strings.Contains(n.Shape, "tuples="):
+		r.doubt("%s goes by the processing time, which is that of the rebuild for all history", id)
+	case expires(n.of):
+		r.doubt("%s has a time to live, so expired keys come back", id)
+	}
+	if !n.Builtin {
+		r.Warnings = append(r.Warnings, fmt.Sprintf("the rebuild calls the code of %s again for all history, with its side effects", id))
+	}
+}
+
+func expires(c *plan.Component) bool {
+	declared, _ := c.Config[gstorm.States].(map[string]any)
+	for _, state := range declared {
+		if options, _ := state.(map[string]any); options["ttl"] != nil {
+			return true
+		}
+	}
+	return false
+}
+
+// addWatermark notes how far the former version of a bolt had emitted.
+func (r *rebuilding) addWatermark(id string) {
+	whole := r.branch[id] || slices.Contains(r.spec.Copies, id)
+	if !whole || !r.part(id).of.ToldTime() || !r.hasEventTime(id) || r.traitsOf(id).Updating && !r.traitsOf(id).Windows {
+		return
+	}
+	o := r.former(id)
+	for _, gone := range r.inv.storedParts(r.parts) {
+		if h := r.inv.components[gone.ID]; o == nil && h != nil && h.watermark != nil && r.replaces(id, gone) {
+			o = gone
+		}
+	}
+	if o == nil || !o.stateful() {
+		return
+	}
+	switch h := cmp.Or(r.inv.components[o.ID], &holdings{}); {
+	case h.ended || r.hasReadAll(id) && h.holdsNoWindow():
+		r.spec.Watermarks[id] = plan.EndOfInput
+	case h.watermark != nil:
+		r.spec.Watermarks[id] = *h.watermark
+	default:
+		r.spec.Watermarks[id] = plan.NoWatermark
+	}
+}
+
+// hasReadAll reports whether all sources of a bolt are files that were read to their ends. Older checkpoints tell the end only so.
+func (r *rebuilding) hasReadAll(id string) bool {
+	for _, spout := range sourcesOf(r.version, id) {
+		for _, offset := range r.stored(spout).cut {
+			var place struct{ Size int64 }
+			if !r.version.Component(spout).EndsWithFiles() || json.Unmarshal(offset, &place) != nil || place.Size == 0 {
+				return false
+			}
+		}
+	}
+	return true
+}

@@ -1,0 +1,174 @@
+package evolve
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/load/plan"
+	"github.com/gstorm/gstorm/internal/sql/job"
+)
+
+// addExits decides what each output of the branch gets of the history.
+func (r *rebuilding) addExits() {
+	writesAll, _, _ := r.version.Config.Bool(gstorm.FirstWrites) // it was validated
+	r.spec.Supersedes = true
+	for _, e := range r.outputs() {
+		exit := r.exitOf(e)
+		switch isNew := r.isNewOutput(e); {
+		case isNew, writesAll && !exit.Upserts:
+			r.Rows = append(r.Rows, Row{State: e.To, Plan: IsFilled, Details: "it gets all results of the history"})
+			continue
+		case r.afterWindows(e.From) && !exit.View && !writesAll:
+			exit = plan.Exit{Edge: e}
+		case !exit.Upserts && r.updates(e.From):
+			r.doubt("the result of %s updates and has no key, so %s can't be corrected, and later deletes may not match its rows: give it a new target", e.From, e.To)
+		case !exit.Upserts:
+			r.spec.Supersedes = false // a letter is the only way to write its tuple
+		}
+		r.checkRelay(e)
+		r.spec.Exits = append(r.spec.Exits, exit)
+	}
+	r.checkCarried()
+}
+
+// outputs returns the edges by which results of the whole history leave the branch.
+func (r *rebuilding) outputs() (edges []plan.Edge) {
+	for _, id := range r.spec.Branch {
+		if slices.ContainsFunc(r.spec.Entries, func(e plan.Entry) bool { return e.To == id && !e.Replayed }) {
+			r.spec.Supersedes = false
+			continue
+		}
+		for _, e := range r.edgesFrom(id) {
+			if r.isOutput(e.To) {
+				edges = append(edges, e)
+			}
+		}
+	}
+	return edges
+}
+
+// isNewOutput reports whether the consumer of an edge has had no results from a former version of its producer.
+func (r *rebuilding) isNewOutput(e plan.Edge) bool {
+	n, o := r.part(e.To), r.former(e.To)
+	switch {
+	case n.of.RunsQueries():
+		return false
+	case o != nil && o.Target == n.Target:
+		return r.part(e.From).Kind == queryKind && r.former(e.From) == nil && len(n.of.Inputs) > 1 // one more INSERT
+	case o != nil && n.Kind == sinkKind:
+		return true
+	}
+	return !slices.ContainsFunc(r.inv.storedParts(r.parts), func(gone *part) bool {
+		_, paired := r.ids[gone.ID]
+		return !paired && !gone.Unused && gone.Kind == n.Kind && gone.Target == n.Target
+	})
+}
+
+// exitOf returns the exit for an output that is to be corrected. It upserts if the sink or the result has a key.
+func (r *rebuilding) exitOf(e plan.Edge) plan.Exit {
+	from, to := r.part(e.From), r.part(e.To)
+	options := plainOptions(to.of.Implementation.Options)
+	tombstone, _ := options["tombstone"].(string)
+	exit := plan.Exit{Edge: e, Upserts: true}
+	if options["changes"] == true {
+		exit.Deletes = job.Operation
+	}
+	switch alone := len(to.of.Inputs) == 1 && !r.sharesTarget(to); {
+	case to.Kind == viewKind:
+		exit.Key, exit.View = to.Key, alone
+	case to.Builtin && options["upsert"] != nil:
+		exit.Key, exit.Prunes = names(options["upsert"]), alone
+	case to.Builtin && tombstone != "":
+		exit.Key, exit.Deletes, exit.Prunes = names(options["key"]), tombstone, alone
+	case e.Stream != gstorm.DefaultStream:
+		exit.Upserts = false
+	case r.traitsOf(r.queryOf(e.From)).Key != nil:
+		exit.Key = r.traitsOf(r.queryOf(e.From)).Key
+	case from.Kind == "count" || from.Class == "persistent_aggregate":
+		exit.Key = from.Key
+	default:
+		exit.Upserts = false
+	}
+	fields := from.of.Outputs[e.Stream].Fields
+	if slices.ContainsFunc(exit.Key, func(name string) bool { return !fields.Contains(name) }) {
+		return plan.Exit{Edge: e}
+	}
+	return exit
+}
+
+func (r *rebuilding) sharesTarget(sink *part) bool {
+	return sink.Target != "" && slices.ContainsFunc(r.parts, func(n *part) bool { return n != sink && n.Kind == sinkKind && !n.Unused && n.Target == sink.Target })
+}
+
+// queryOf returns the query whose result a component emits: itself, unless it only adds the keys of messages.
+func (r *rebuilding) queryOf(id string) string {
+	if n := r.part(id); n.Kind == queryKind && !n.stateful() {
+		return n.of.Inputs[0].From
+	}
+	return id
+}
+
+func (r *rebuilding) updates(id string) bool { return r.traitsOf(r.queryOf(id)).Updating }
+
+// afterWindows reports whether the tuples of a component are final results of windows, and not totals of such.
+func (r *rebuilding) afterWindows(id string) bool {
+	switch n, traits := r.part(id), r.traitsOf(id); {
+	case n.Kind == "window" || traits.Windows && !traits.Updating:
+		return true
+	case n.Kind == spoutKind || n.of.FeedsBack() || traits.Updating || n.Kind == "count" || len(n.States) > 0:
+		return false
+	}
+	return slices.ContainsFunc(r.version.EdgesInto(id), func(e plan.Edge) bool { return r.afterWindows(e.From) })
+}
+
+// checkCarried names the carried tuples whose results an output would miss. The history has them too, so they are dropped.
+func (r *rebuilding) checkCarried() {
+	for _, o := range r.inv.storedParts(r.parts) {
+		for _, id := range r.spec.Branch {
+			if !r.hasCarried(o.ID) || r.ids[o.ID] != id && !r.replaces(id, o) {
+				continue
+			}
+			if slices.ContainsFunc(r.spec.Entries, func(e plan.Entry) bool { return e.To == id && !e.Replayed }) {
+				r.refuse("the last checkpoint has unhandled tuples of %s, which would come before its tables: %s", id, finishFirst)
+			}
+			areResults := slices.ContainsFunc(r.version.EdgesInto(id), func(e plan.Edge) bool { return r.afterWindows(e.From) })
+			for _, exit := range r.spec.Exits {
+				if !exit.Upserts && slices.Contains(r.upstream(exit.From), id) && (areResults || !r.afterWindows(exit.From)) {
+					r.doubt("the last checkpoint has unhandled tuples of %s, whose results %s would never get: %s", id, exit.To, finishFirst)
+				}
+			}
+		}
+	}
+}
+
+// addExitRows says what happens to each output that has results of the former version.
+func (r *rebuilding) addExitRows() {
+	for _, exit := range r.spec.Exits {
+		row := Row{State: exit.To, Plan: IsContinued}
+		switch {
+		case exit.Upserts:
+			row.Plan, row.Details = IsCorrected, "it is stale until the history is read, and then gets the row of each key"
+		case r.afterWindows(exit.From):
+			row.Details = r.writtenWindows(exit.From) + " stay as they were written, and later ones are whole, so with another size they can overlap; --write writes all again"
+		default:
+			row.Details = "what was written stays, and it gets the results of new input; --write writes all again"
+		}
+		if i := slices.IndexFunc(r.Rows, func(other Row) bool { return other.State == exit.To && r.part(exit.To).Kind == viewKind }); i < 0 {
+			r.Rows = append(r.Rows, row)
+		} else if r.Rows[i].Plan == IsKept || r.Rows[i].Plan == IsMoved {
+			r.Rows[i].Plan, r.Rows[i].Details = row.Plan, row.Details
+		}
+	}
+}
+
+// writtenWindows names the windows before a component that the former version has emitted.
+func (r *rebuilding) writtenWindows(id string) string {
+	for _, bolt := range r.upstream(id) {
+		if watermark, known := r.spec.Watermarks[bolt]; known && watermark != plan.EndOfInput && watermark != plan.NoWatermark && !r.live {
+			return fmt.Sprintf("the windows that end by %s", time.UnixMilli(watermark).UTC().Format(time.RFC3339))
+		}
+	}
+	return "the closed windows"
+}

@@ -1,0 +1,132 @@
+package evolve
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/gstorm/gstorm/internal/load/plan"
+	"github.com/gstorm/gstorm/internal/service/history"
+)
+
+// Surveyor asks the connectors of a version what only they know about a rebuild.
+type Surveyor interface {
+	// Extent returns what the source of a spout has of a range. The error is a *history.UnsupportedError if it never has any.
+	Extent(spout string, r history.Range) (history.Extent, error)
+	// Prunes reports whether a sink can delete the obsolete rows of its target.
+	Prunes(sink string) bool
+}
+
+// offer matches the advice of a refusal.
+var offer = regexp.MustCompile(`--rebuild '?([^\s']+)'? (computes|to compute)`)
+
+// noteOffers notes what each rebuild would read that a refusal offers.
+func (r *rebuilding) noteOffers() {
+	r.offers = map[string]map[string]history.Range{}
+	for _, found := range offer.FindAllStringSubmatch(strings.Join(r.Refusals, "\n"), -1) {
+		ids, _ := r.named(found[1]) // it has none otherwise
+		ranges := map[string]history.Range{}
+		for _, id := range ids {
+			for _, e := range r.version.EdgesInto(id) {
+				for _, spout := range slices.DeleteFunc(sourcesOf(r.version, e.From), func(spout string) bool { return !r.hasPast(spout) }) {
+					ranges[spout] = r.rangeOf(spout, r.upserts(e))
+				}
+			}
+		}
+		r.offers[found[1]] = ranges
+	}
+}
+
+// NeedsSurvey reports whether Survey would ask anything.
+func (p *Plan) NeedsSurvey() bool { return p.begins || len(p.offers) > 0 }
+
+// Survey completes the plan with how much input a rebuild reads, what is missing of it, and which sinks keep obsolete rows. With strict, a
+// source that can't be asked is a refusal, and otherwise a warning. It is called at most once.
+func (p *Plan) Survey(s Surveyor, strict bool) {
+	for i, refusal := range p.Refusals {
+		if found := offer.FindStringSubmatch(refusal); found != nil {
+			before, after, _ := strings.Cut(refusal, found[0])
+			line, rest, _ := strings.Cut(after, "\n")
+			p.Refusals[i] = strings.TrimSpace(before + found[0] + line + describeOffer(s, p.offers[found[1]]) + "\n" + rest)
+		}
+	}
+	if !p.begins {
+		return
+	}
+	for _, spout := range slices.Sorted(maps.Keys(p.rebuild.Replays)) {
+		p.surveySource(s, spout, strict)
+	}
+	for _, exit := range p.rebuild.Exits {
+		row := slices.IndexFunc(p.Rows, func(r Row) bool { return r.State == exit.To && r.Plan == IsCorrected })
+		switch {
+		case row < 0 || !exit.Upserts:
+		case exit.View || exit.Prunes && s.Prunes(exit.To):
+			p.Rows[row].Details += "; all its other rows are deleted"
+		case len(exit.Key) > 0:
+			p.Warnings = append(p.Warnings, fmt.Sprintf("%s can't list its keys, or has other writers, so it gets no deletes for keys that only the former version had: "+
+				"delete them yourself, or give it a new target", exit.To))
+		}
+	}
+}
+
+func (p *Plan) surveySource(s Surveyor, spout string, strict bool) {
+	past := p.rebuild.Replays[spout].Range
+	extent, err := s.Extent(spout, past)
+	switch {
+	case errors.As(err, new(*history.UnsupportedError)):
+		p.Refusals = append(p.Refusals, fmt.Sprintf("%s needs the history of spout %s, but %v. %s has the spout start over for all its consumers",
+			strings.Join(p.rebuild.Names, ", "), spout, err, flag(Reset, spout)))
+	case err != nil && strict:
+		p.Refusals = append(p.Refusals, fmt.Sprintf("the history of spout %s can't be checked: %v", spout, err))
+	case err != nil:
+		p.Warnings = append(p.Warnings, fmt.Sprintf("the history of spout %s is checked when the version starts, because it can't be from here: %v", spout, err))
+	case extent.Snapshot && !past.Table:
+		p.doubt(fmt.Sprintf("spout %s has only the current rows of its tables, and not their past changes, so recent changes come twice", spout))
+	}
+	if len(extent.Missing) > 0 {
+		p.doubt(fmt.Sprintf("the history of %s is incomplete, so the result would be too: %s", spout, summary(extent.Missing)))
+	}
+	if i := slices.IndexFunc(p.Rows, func(r Row) bool { return r.State == spout }); i >= 0 && err == nil {
+		p.Rows[i].Details += "; the rebuild reads " + extent.String()
+	}
+}
+
+// summary joins the first of some clauses.
+func summary(clauses []string) string {
+	const most = 3
+	if len(clauses) > most {
+		return fmt.Sprintf("%s; and %d more", strings.Join(clauses[:most], "; "), len(clauses)-most)
+	}
+	return strings.Join(clauses, "; ")
+}
+
+// describeOffer returns the end of a line that offers a rebuild.
+func describeOffer(s Surveyor, ranges map[string]history.Range) string {
+	var clauses []string
+	for _, spout := range slices.Sorted(maps.Keys(ranges)) {
+		switch extent, err := s.Extent(spout, ranges[spout]); {
+		case errors.As(err, new(*history.UnsupportedError)):
+			return fmt.Sprintf(". A rebuild is not possible here, because spout %s can't be read again", spout)
+		case err != nil:
+		case len(extent.Missing) > 0:
+			clauses = append(clauses, fmt.Sprintf("%s of %s, but %s", extent, spout, summary(extent.Missing)))
+		default:
+			clauses = append(clauses, fmt.Sprintf("%s of %s", extent, spout))
+		}
+	}
+	if clauses == nil {
+		return ""
+	}
+	return ". A rebuild reads " + strings.Join(clauses, " and ")
+}
+
+// rebuildPlan is the part of a Plan that is about a rebuild.
+type rebuildPlan struct {
+	rebuild *plan.Rebuild // nil: there is none
+	begins  bool          // otherwise it resumes
+	phase   plan.Phase    // of the rebuild that the checkpoint has
+	offers  map[string]map[string]history.Range
+}

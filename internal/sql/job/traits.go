@@ -1,0 +1,86 @@
+package job
+
+import (
+	"slices"
+
+	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/sql/operator"
+	"github.com/gstorm/gstorm/internal/sql/planner"
+)
+
+// Traits is what a rebuild has to know of a bolt sql.
+type Traits struct {
+	Updating bool
+	Key      []string // the fields that identify a row of an updating result; nil: none are known
+	Windows  bool     // it emits when the watermark advances
+	// Inputs has an element for each table that it reads.
+	Inputs []InputTraits
+	// Volatile has a clause for each reason why the same input can give another result at another time.
+	Volatile []string
+}
+
+// InputTraits describes a table of a query.
+type InputTraits struct {
+	Changes bool // each row replaces or deletes the one with its key
+	Whole   bool // the result is wrong without all of its rows
+}
+
+// TraitsOf returns the traits of a component; the zero value if it is no valid bolt sql.
+func TraitsOf(c *gstorm.Component) (t Traits) {
+	if c.Implementation.Type != gstorm.BuiltinImplementation || c.Implementation.Name != Builtin {
+		return t
+	}
+	options := gstorm.Config(c.Implementation.Options)
+	statements, _, _ := options.Strings("sql") // validation reports wrong options
+	number, _, _ := options.Int("stage")
+	p, err := replan(statements)
+	if err != nil {
+		return t
+	}
+	stage := p.Stages[(number+len(p.Stages)-1)%len(p.Stages)]
+	t.Updating = p.Updating && stage.Call == nil
+	if t.Updating && p.Key != nil {
+		t.Key = append([]string{}, keyNames(p)...)
+	}
+	endless := slices.ContainsFunc(stage.Inputs, func(in planner.Input) bool { return in.Table == nil || !in.Table.Bounded })
+	for _, in := range stage.Inputs {
+		var input InputTraits
+		if table := in.Table; table != nil {
+			input = InputTraits{Changes: table.Changes, Whole: table.Changes || table.Bounded && (endless || table.Key != nil)}
+		}
+		t.Inputs = append(t.Inputs, input)
+	}
+	t.add(stage.Root)
+	if t.Volatile == nil && (p.Ticks || p.UsesClock) {
+		t.Volatile = []string{"reads the processing time, which is that of the rebuild for all history"}
+	}
+	t.Volatile = slices.Compact(slices.Sorted(slices.Values(t.Volatile)))
+	return t
+}
+
+// add adds the traits of a node and its inputs.
+func (t *Traits) add(n *operator.Node) {
+	var ttl *operator.TTL
+	switch step := n.Operator.(type) {
+	case *operator.Group:
+		t.Windows, ttl = t.Windows || step.Windowed, step.TTL
+	case *operator.Top:
+		t.Windows, ttl = t.Windows || step.Windowed, step.TTL
+	case *operator.Join:
+		ttl = step.TTL
+	case *operator.Sessions:
+		t.Windows = true
+	case *operator.Lookup:
+		if !step.Versioned {
+			t.Volatile = append(t.Volatile, "looks up the rows that its table has now, and not those that it had then")
+		} else if step.Latest != nil {
+			t.Volatile = append(t.Volatile, "needs old versions of a table, which a snapshot or a compacted topic lacks")
+		}
+	}
+	if ttl != nil {
+		t.Volatile = append(t.Volatile, "has a time to live, so expired keys come back")
+	}
+	for _, input := range n.Inputs {
+		t.add(input)
+	}
+}
