@@ -228,7 +228,6 @@ func (w *worker) make(ctx context.Context, life string, t *fsm.Topology, tasks [
 			return nil, fmt.Errorf("%s has no component %q on this node, but it had one where the topology was submitted", t.Source.File, id)
 		}
 	}
-	markSubmission(built, t)
 	listener := w.listener
 	if w.security.Server != nil {
 		listener = tls.NewListener(listener, w.security.MembersOnly())

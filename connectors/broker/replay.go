@@ -49,12 +49,34 @@ type loader interface {
 	SendsLoaded() bool
 }
 
-// Loaded reports whether the spout has emitted all that its source had when this run began. It is always true if the client can't know that.
-// It is called between calls of Next.
-func (s *Spout) Loaded() bool {
+// Loaded reports whether the spout has emitted all that its source had when this run began. If the client can't know that, it is assumed when a
+// reachable server first has no message. It is called between calls of Next.
+func (s *Spout) Loaded() bool { return s.loaded }
+
+// noteEmpty is called when no message has arrived, with the error of the feed.
+func (s *Spout) noteEmpty(err error) {
 	if s.loaded {
-		return true
+		return
 	}
 	client, ok := s.client.(loader)
-	return !ok || !client.SendsLoaded()
+	knows := ok && client.SendsLoaded()
+	s.loaded = errors.Is(err, gstorm.ErrFinished) || !knows && s.Reachable()
+}
+
+// Loading is embedded by a Client that is loaded when it first reaches the end of its source. The goroutine of Receive uses it.
+type Loading struct{ caughtUp, sent bool }
+
+// SendsLoaded declares that the client returns the result of LoadedMarker.
+func (*Loading) SendsLoaded() bool { return true }
+
+// NoteEnd records whether the source has nothing after the messages that were just received.
+func (l *Loading) NoteEnd(reached bool) { l.caughtUp = l.caughtUp || reached }
+
+// LoadedMarker returns what Receive has to return before further messages, once after the end was reached; otherwise nil.
+func (l *Loading) LoadedMarker() []Message {
+	if !l.caughtUp || l.sent {
+		return nil
+	}
+	l.sent = true
+	return []Message{{Loaded: true}}
 }

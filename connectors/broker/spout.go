@@ -124,7 +124,7 @@ func (s *Spout) next(ctx context.Context, out *gstorm.SpoutCollector) error {
 			var err error
 			s.waiting, err = s.feed.next(ctx)
 			if err != nil || len(s.waiting) == 0 {
-				s.loaded = s.loaded || errors.Is(err, gstorm.ErrFinished)
+				s.noteEmpty(err)
 				return err
 			}
 		}

@@ -187,7 +187,7 @@ func (c *client) begin(topic kadm.TopicDetail, number int32, low, high int64, b 
 			p.start = max(low, later.Offset)
 		}
 		p.committed = p.start
-	case c.ignoresGroup(p, b.group):
+	case c.WasReset(p.name), c.values.Text("start") == startEarliest:
 	default:
 		c.startByGroup(p, low, high, b.group)
 	}

@@ -26,9 +26,7 @@ type note struct {
 	Run     string `json:"gstorm_run"` // random ID of the task that has committed it
 	TopicID string `json:"topic_id,omitempty"`
 	// Partitions is how many the topic had when the group began to read it. It never changes, so all tasks agree on which were added later.
-	Partitions  int    `json:"partitions"`
-	Submission  string `json:"submission,omitempty"`  // see client.submission
-	Checkpoints bool   `json:"checkpoints,omitempty"` // they have the offset, too
+	Partitions int `json:"partitions"`
 }
 
 // readNote returns the zero value for the metadata of other programs and earlier versions.
@@ -71,7 +69,7 @@ func (c *client) commit(ctx context.Context, all bool) error {
 	c.mu.Lock()
 	for p := range c.all {
 		if at := p.resume(); all || at > p.committed {
-			metadata, _ := json.Marshal(note{c.run, p.topicID, p.firstCount, c.submission(), c.task.Commits}) // plain values have no errors
+			metadata, _ := json.Marshal(note{c.run, p.topicID, p.firstCount}) // strings and a number have no errors
 			offsets.Add(kadm.Offset{Topic: p.topic, Partition: p.number, At: at, LeaderEpoch: -1, Metadata: string(metadata)})
 			of = append(of, p)
 		}

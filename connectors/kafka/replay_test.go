@@ -65,31 +65,21 @@ func past(t *testing.T, address string, client *kgo.Client) {
 	}
 	run("history", "delete", 1, func(t *testing.T, o ownTopic) { sourcetest.History(t, o.retained()) })
 	run("start", "delete", 1, func(t *testing.T, o ownTopic) { sourcetest.Start(t, o.retained()) })
-	run("earliest", "delete", 1, earliestReadsOnceForEachSubmission)
+	run("earliest", "delete", 1, earliestOnlyResumesAtACheckpoint)
 	run("transactions", "delete", 1, replayEndsAtAnyOffsetOfTransactions)
 	run("compacted", "compact", 1, compactionIsNoLossForATable)
 	run("loaded", "delete", 2, loadedAtTheEndOffsets)
 	run("prune", "compact", 3, pruneDeletesTheOtherKeys)
 }
 
-func earliestReadsOnceForEachSubmission(t *testing.T, o ownTopic) {
-	read := func(submission string, p connectortest.Positions, want ...string) {
-		t.Helper()
-		task := connectortest.Task(t, 0, 1)
-		task.Config = gstorm.Config{history.Submission: submission}
-		r := connectortest.Begin(t, o.spout(startEarliest), p, task)
-		r.Want(want...)
-		r.End()
-	}
+func earliestOnlyResumesAtACheckpoint(t *testing.T, o ownTopic) {
 	o.send("a", "b")
-	read("", nil, "a", "b")
-	read("", nil, "a", "b")
-	read("one", nil, "a")
-	read("one", nil, "b")
+	for range 2 {
+		sourcetest.Read(t, o.spout(startEarliest), nil, "a", "b")
+	}
 	p := connectortest.Positions{}
-	read("two", p, "a")
-	read("three", p, "b")
-	read("three", connectortest.Positions{}, "a")
+	sourcetest.Read(t, o.spout(startEarliest), p, "a")
+	sourcetest.Read(t, o.spout(startEarliest), p, "b")
 }
 
 func replayEndsAtAnyOffsetOfTransactions(t *testing.T, o ownTopic) {

@@ -3,14 +3,12 @@ package kafka
 import (
 	"fmt"
 
-	"github.com/twmb/franz-go/pkg/kadm"
-
 	"github.com/gstorm/gstorm/connectors/broker"
 	"github.com/gstorm/gstorm/connectors/catalog"
-	"github.com/gstorm/gstorm/internal/service/history"
 )
 
-// startEarliest is the value of the option start that ignores the offsets which other runs and submissions have committed.
+// startEarliest is the value of the option start that ignores the group's offsets. A restarted worker resumes nevertheless, because a
+// cluster takes checkpoints of each topology with this spout.
 const startEarliest = "earliest"
 
 func startOption() catalog.Option {
@@ -19,24 +17,6 @@ func startOption() catalog.Option {
 		"`earliest` begins at the first message in each run or submission. Partitions that are added later are read from their first message")
 	o.Choices = append(o.Choices, startEarliest)
 	return o
-}
-
-// submission returns history.Submission; "": the task is not in a cluster, so it lasts as long as its run.
-func (c *client) submission() string {
-	id, _ := c.task.Config[history.Submission].(string)
-	return id
-}
-
-// ignoresGroup reports whether a partition without a stored offset is read from its beginning, wherever the group is.
-func (c *client) ignoresGroup(p *partition, group kadm.OffsetResponses) bool {
-	if c.WasReset(p.name) {
-		return true
-	}
-	committed, _ := group.Lookup(p.topic, p.number)
-	last := readNote(committed.Metadata)
-	restarted := last.Submission != "" && last.Submission == c.submission()
-	dropped := last.Checkpoints && c.task.Commits // the offset belongs to state that is gone
-	return c.values.Text("start") == startEarliest && (!restarted || dropped)
 }
 
 // warnOfSkipped logs how many messages precede the group's offsets in the partitions that were just assigned.

@@ -17,6 +17,7 @@ func TestHistoryAndStart(t *testing.T) {
 		return connectortest.Retained{New: func() gstorm.Spout { return s.spout() }, Send: s.send, Trim: s.purge, Gap: "the messages 1 to 3"}
 	}
 	t.Run("history", func(t *testing.T) { sourcetest.History(t, open(t)) })
+	t.Run("loaded", func(t *testing.T) { sourcetest.Loaded(t, open) })
 	t.Run("start", func(t *testing.T) { sourcetest.Start(t, open(t)) })
 	t.Run("another subject at the cut", func(t *testing.T) {
 		s, cut := newSource(t, js, server), connectortest.Positions{}

@@ -42,6 +42,7 @@ func (s stored) String() string { return fmt.Sprintf("stream %s, message %d", s.
 type stream struct {
 	connection
 	broker.GroupStart
+	broker.Loading
 	replay   *replay // nil: it reads the live stream
 	name     string
 	js       jetstream.JetStream
@@ -95,6 +96,10 @@ func (s *stream) Receive(ctx context.Context) ([]broker.Message, error) {
 	if s.replay != nil {
 		return s.receivePast(ctx)
 	}
+	s.NoteEnd(s.log != nil && s.task.Index > 0) // it reads nothing
+	if marker := s.LoadedMarker(); marker != nil {
+		return marker, nil
+	}
 	return s.receive(ctx)
 }
 
@@ -120,6 +125,7 @@ func (s *stream) receive(ctx context.Context) ([]broker.Message, error) {
 	if messages, err = s.read(ctx, next); len(messages) > 0 || err != nil {
 		return messages, err
 	}
+	s.NoteEnd(s.conn.IsConnected())
 	return nil, s.checkIdle(ctx)
 }
 
@@ -164,6 +170,7 @@ func (s *stream) read(ctx context.Context, batch jetstream.MessageBatch) ([]brok
 		m.Extra, m.Err = s.metadata(d.Subject(), d.Headers(), d.about)
 		messages = append(messages, m)
 	}
+	s.NoteEnd(all[len(all)-1].about.NumPending == 0)
 	s.task.Metrics.Set("lag", int64(all[len(all)-1].about.NumPending))
 	return messages, nil
 }

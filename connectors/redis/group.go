@@ -145,6 +145,7 @@ func (s *stream) consume(ctx context.Context) ([]broker.Message, error) {
 		}
 		return nil, errors.Join(gap, s.rewind(ctx, at, messages))
 	}
+	s.NoteEnd(len(messages) < atOnce)
 	if len(messages) == 0 {
 		return nil, s.await(ctx, now.last)
 	}

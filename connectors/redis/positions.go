@@ -84,6 +84,7 @@ func (s *stream) follow(ctx context.Context) ([]broker.Message, error) {
 		return nil, err
 	}
 	s.log.receive(messages, now)
+	s.NoteEnd(len(messages) < atOnce)
 	if len(messages) == 0 && s.log.marked {
 		return nil, s.await(ctx, s.log.at.ID)
 	}

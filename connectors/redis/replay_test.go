@@ -15,5 +15,6 @@ func TestHistoryAndStart(t *testing.T) {
 		return connectortest.Retained{New: func() gstorm.Spout { return s.spout() }, Send: s.send, Trim: s.trim, Gap: "5 entries"}
 	}
 	t.Run("history", func(t *testing.T) { sourcetest.History(t, open(t)) })
+	t.Run("loaded", func(t *testing.T) { sourcetest.Loaded(t, open) })
 	t.Run("start", func(t *testing.T) { sourcetest.Start(t, open(t)) })
 }

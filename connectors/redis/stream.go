@@ -27,6 +27,7 @@ func (e entry) String() string { return fmt.Sprintf("stream %s, entry %s", e.key
 type stream struct {
 	connection
 	broker.GroupStart
+	broker.Loading
 	replay *replay // nil: it reads the live stream
 	key    string
 	joined bool             // the group has existed in this run
@@ -69,6 +70,10 @@ func (s *stream) Connect(ctx context.Context, task *gstorm.TaskContext) (err err
 func (s *stream) Receive(ctx context.Context) ([]broker.Message, error) {
 	if s.replay != nil {
 		return s.receivePast(ctx)
+	}
+	s.NoteEnd(s.task.Commits && s.task.Index > 0) // it reads nothing
+	if marker := s.LoadedMarker(); marker != nil {
+		return marker, nil
 	}
 	if s.task.Commits {
 		return s.follow(ctx)

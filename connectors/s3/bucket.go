@@ -59,6 +59,7 @@ func (r row) String() string { return fmt.Sprintf("object %s, line %d", r.Object
 // bucket reads the objects of a bucket. It implements broker.Log.
 type bucket struct {
 	broker.GroupStart
+	broker.Loading
 	replay  *replay // nil: it reads the live bucket
 	values  catalog.Values
 	decoder *codec.Decoder
@@ -163,6 +164,10 @@ func (b *bucket) Receive(ctx context.Context) ([]broker.Message, error) {
 	if b.rows == nil {
 		var found bool
 		if found, err = b.next(ctx); err == nil && !found {
+			b.NoteEnd(b.replay == nil && !b.values.Bool("stop_at_end")) // otherwise it finishes
+			if marker := b.LoadedMarker(); marker != nil {
+				return marker, nil
+			}
 			return nil, b.wait(ctx)
 		}
 	}

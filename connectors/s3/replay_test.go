@@ -28,6 +28,7 @@ func retained(t *testing.T) connectortest.Retained {
 }
 
 func TestHistory(t *testing.T) { sourcetest.History(t, retained(t)) }
+func TestLoaded(t *testing.T)  { sourcetest.Loaded(t, retained) }
 func TestStart(t *testing.T)   { sourcetest.Start(t, retained(t)) }
 
 func TestAnOffsetWithoutANumberResumesAndCannotProveItsHistory(t *testing.T) {

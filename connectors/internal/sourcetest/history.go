@@ -128,3 +128,23 @@ func Start(t *testing.T, source connectortest.Retained) {
 	read(source.New(), p, "", "a", "b")
 	read(source.New(), p, "", "c", "d")
 }
+
+// Loaded tests that a spout is loaded when it has emitted what the source has, and no earlier. It needs New and Send.
+func Loaded(t *testing.T, open func(t *testing.T) connectortest.Retained) {
+	t.Helper()
+	connectortest.WithAndWithoutState(t, func(t *testing.T, p connectortest.Positions) {
+		source := open(t)
+		texts := slices.Repeat([]string{"a"}, 1200) // several batches
+		source.Send(texts...)
+		for _, want := range []int{len(texts), 0} {
+			spout := source.New()
+			r := connectortest.Begin(t, spout, p, connectortest.Task(t, 0, 1))
+			r.Await(spout.(interface{ Loaded() bool }).Loaded)
+			if got := len(r.Emitted()); got != want {
+				t.Fatalf("loaded after %d of %d messages", got, want)
+			}
+			r.Want(texts[:want]...)
+			r.End()
+		}
+	})
+}

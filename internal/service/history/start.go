@@ -3,7 +3,3 @@ package history
 // Reset replaces each offset of a spout with a consumer group when its state is reset. The spout reads that partition from its beginning, and
 // its first offset replaces this value. So the reset outlasts a crash, and takes effect once.
 const Reset = `{"reset":true}`
-
-// Submission is a key of a built-in spout's configuration in a cluster. Its string is the same in all workers and versions of a submitted
-// topology, and differs from that of other submissions.
-const Submission = "gstorm.submission"

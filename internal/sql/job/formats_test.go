@@ -9,7 +9,7 @@ import (
 func TestFlinksFormats(t *testing.T) {
 	const keyed, read, write = "(id INT PRIMARY KEY NOT ENFORCED)", "SELECT * FROM t", "INSERT INTO t VALUES (1)"
 	for _, c := range [][4]string{
-		{keyed, "'format' = 'debezium-json', 'debezium-json.ignore-parse-errors' = 'true'", read, "envelope:debezium fields:[id] format:json on_error:skip primary_key:[id] topics:[a]]"},
+		{keyed, "'format' = 'debezium-json', 'debezium-json.ignore-parse-errors' = 'true'", read, "envelope:debezium fields:[id] format:json on_error:skip primary_key:[id] start:earliest topics:[a]]"},
 		{keyed, "'value.format' = 'debezium-avro-confluent', 'value.debezium-avro-confluent.url' = 'u'", read, "format:avro primary_key:[id] registry:u"},
 		{"(id INT)", "'format' = 'protobuf', 'protobuf.message-class-name' = 'a.B$C', 'schema' = 'c.proto'", read, "message_type:C schema:jobs/c.proto"},
 		{"(id INT)", "'format' = 'avro-confluent', 'avro-confluent.url' = 'u', 'avro-confluent.schema' = '{}', 'avro-confluent.bearer-auth.token' = 't', 'registry_tls_ca' = 'c'", read, "registry:u registry_tls_ca:c registry_token:t schema:{}"},
