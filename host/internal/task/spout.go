@@ -319,7 +319,7 @@ func (l *SpoutLoop) room(most int) int {
 // untilPause returns how many more tuples pace.PauseAfter allows.
 func (l *SpoutLoop) untilPause() int {
 	allowed, set, _ := l.Settings.pauseAfter.Int(l.Component.ID)
-	if !set {
+	if !set || l.Component.Reloads() { // its stream would never begin
 		return math.MaxInt
 	}
 	return max(0, allowed-int(l.Out.Emitted()))
