@@ -77,6 +77,7 @@ type Memory struct {
 	// that holds the gate of checkpoints uses them, or the spout's loop before it runs.
 	positions map[string]json.RawMessage
 	discarded map[string]json.RawMessage // stored offsets that the next checkpoint deletes
+	reloads   bool                       // the spout replaces stored lookup tables
 	Offset    json.RawMessage            // the offset of a child process; nil: it has told none
 	Offsets   *Offsets                   // nil: the spout is a child process, or has no offsets
 	stored    stored.Kept                // for keeper

@@ -81,7 +81,7 @@ func (t *Task) prepareTables(component any) {
 		if t.Index == 0 { // all tasks have all offsets
 			t.Memory.discarded = t.Memory.positions
 		}
-		t.Memory.positions = nil
+		t.Memory.positions, t.Memory.reloads = nil, t.Env.Checkpoints != nil
 	}
 	bolt, hasTables := component.(eventtime.TableBolt)
 	loaded := t.Env.Watermarks.TablesLoaded(t.Component.ID)

@@ -257,7 +257,13 @@ func (l *SpoutLoop) Drop(m tree.Message) { l.Tracker.Open(m, 0, 0, nil) }
 
 // over reports whether nothing is left to do: no new tuples are wanted or available, and every tree has ended.
 func (l *SpoutLoop) over() bool {
-	return (l.Finished && !(l.active && l.Messages.Waiting()) || l.Ending() || l.Replaced) && l.Tracker.Pending() == 0 && l.postponed.Len() == 0 && !l.Collect() && !l.awaitsCommit()
+	return (l.Finished && !(l.active && l.Messages.Waiting()) || l.stopsEmitting() || l.Replaced) && l.Tracker.Pending() == 0 && l.postponed.Len() == 0 && !l.Collect() && !l.awaitsCommit()
+}
+
+// stopsEmitting reports whether the spout is told to end. If no run follows, a lookup file is first read to its end, because stored rows wait for it.
+func (l *SpoutLoop) stopsEmitting() bool {
+	completesTable := l.Memory.reloads && l.active && !l.Finished
+	return l.Ending() && (!completesTable || l.Env.Drain.Resumes())
 }
 
 // awaitsCommit reports whether trees were acked whose effects are not stored yet. It asks for a checkpoint then.
@@ -286,7 +292,7 @@ func (l *SpoutLoop) handleRequests(ctx context.Context, d SpoutDriver) error {
 
 // room returns how many tuples the spout may be asked for now, at most most.
 func (l *SpoutLoop) room(most int) int {
-	if !l.active || l.Finished || l.Replaced || l.Time.HeldBack.Load() || l.Ending() || l.Env.Checkpoints.Throttled() {
+	if !l.active || l.Finished || l.Replaced || l.Time.HeldBack.Load() || l.stopsEmitting() || l.Env.Checkpoints.Throttled() {
 		return 0
 	}
 	if l.Admits != nil && !l.Admits() {
@@ -361,7 +367,7 @@ func (l *SpoutLoop) wait(ctx context.Context, d SpoutDriver, limit time.Duration
 	}
 	l.Busy.Stop()
 	defer l.Busy.Start()
-	if limit == 0 && l.postponed.Len() == 0 && (l.Finished || l.Ending()) {
+	if limit == 0 && l.postponed.Len() == 0 && (l.Finished || l.stopsEmitting()) {
 		l.setWaiting()
 		defer l.Time.Waiting.Store(false)
 	}
