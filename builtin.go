@@ -318,7 +318,7 @@ func (v *validation) lookupTable(c *Component) {
 		return
 	}
 	if tables, others := v.t.timedConsumers(c.ID, map[string]bool{}); tables > 0 && others > 0 {
-		v.warnf(c.At, "spout %q is the table of a join and also feeds windows, patterns or timers, so its rows hold only from when they are read: give the table a spout of its own", c.ID)
+		v.warnf(c.At, "spout %q is the table of a join and also feeds windows, patterns or timers, so an edit of its file does not replace the table: give the table a spout of its own", c.ID)
 	}
 }
 
