@@ -12,7 +12,7 @@ var (
 	// fileSpouts end with their files, unless they follow them.
 	fileSpouts = []string{"csv", "json_lines", "lines", "parquet"}
 	// loadingSpouts are the other built-in spouts that know when they have emitted what their source had at the start.
-	loadingSpouts = []string{"kafka", "nats", "redis", "s3", "postgres", "postgres_changes", "mysql_changes"}
+	loadingSpouts = []string{"kafka", "s3", "postgres", "postgres_changes", "mysql_changes"}
 	// pureBolts are built-in bolts without effects. Those with state get watermarks.
 	pureBolts = []string{"map", "filter", "sql"}
 )
@@ -78,7 +78,8 @@ func (c *Component) awaitedAs(role string) bool {
 	case role == eventtime.Versions:
 		return captures(&c.Implementation)
 	}
-	return c.Config[gstorm.TimeStatic] == true || c.readsFiles() || c.isOneOf(loadingSpouts...)
+	readsStream := c.isOneOf("nats", "redis") && c.Implementation.Options["stream"] != nil
+	return c.Config[gstorm.TimeStatic] == true || c.readsFiles() || readsStream || c.isOneOf(loadingSpouts...)
 }
 
 func (c *Component) isOneOf(builtins ...string) bool {

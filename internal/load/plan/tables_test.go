@@ -28,6 +28,7 @@ func TestWhichTablesReloadAndAreAwaited(t *testing.T) {
 		{spout: "csv", step: "map", role: "versions", want: "false [prices] []"},
 		{spout: "csv", step: "map", role: "stream", want: "false [] []"},
 		{spout: "postgres_changes", step: "map", role: "versions", want: "false [prices] [prices]"},
+		{spout: "nats", step: "map", role: "replaceable", want: "false [prices] []"},
 		{spout: "generate", step: "map", role: "replaceable", want: "false [prices] []"},
 	} {
 		query := builtin("query", "sql", nil, "orders", "step")
