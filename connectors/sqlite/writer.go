@@ -215,6 +215,7 @@ func (w *writer) change(ctx context.Context, r *sinkcore.Change) (done bool, err
 		if err := w.tx.QueryRowContext(ctx, "SELECT count(*) > 0 FROM pragma_table_info(?)", name).Scan(&exists); err != nil || !exists {
 			return r.Operation != broker.Update, err
 		}
+		w.ready[name] = map[string]string{}
 	}
 	table, where := broker.Quote("", name), " WHERE "+broker.Quote(" = ? AND ", key...)+" = ?"
 	switch r.Operation {

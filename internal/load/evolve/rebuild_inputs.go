@@ -93,6 +93,9 @@ func (r *rebuilding) replay(from string, table bool) {
 		case n.Kind == spoutKind && !r.hasOffsets(id):
 			r.refuse("spout %s can't be read again, so nothing after it can be rebuilt: only built-in spouts with offsets can. Use --reset-state, or backfill a new topology with --first", id)
 		case n.Kind == spoutKind:
+			if was := r.former(id).Target; was != n.Target {
+				r.doubt("the history of spout %s is what it has read from %s, and its source is %s now: %s has it read only that", id, was, n.Target, flag(Reset, id))
+			}
 			earlier, twice := r.spec.Replays[id]
 			r.spec.Replays[id] = plan.Replay{Range: r.rangeOf(id, table && (!twice || earlier.Table)), First: r.isLookedUp(id)}
 		case !slices.Contains(r.spec.Copies, id):
@@ -177,6 +180,9 @@ func (r *rebuilding) addWatermark(id string) {
 		}
 	}
 	if o == nil || !o.stateful() {
+		if r.hasReadAll(id) && len(r.spec.Exits) > 0 {
+			r.spec.Watermarks[id] = plan.EndOfInput
+		}
 		return
 	}
 	switch h := cmp.Or(r.inv.components[o.ID], &holdings{}); {
@@ -192,9 +198,12 @@ func (r *rebuilding) addWatermark(id string) {
 // hasReadAll reports whether all sources of a bolt are files that were read to their ends. Older checkpoints tell the end only so.
 func (r *rebuilding) hasReadAll(id string) bool {
 	for _, spout := range sourcesOf(r.version, id) {
+		if !r.version.Component(spout).EndsWithFiles() {
+			return false
+		}
 		for _, offset := range r.stored(spout).cut {
 			var place struct{ Size int64 }
-			if !r.version.Component(spout).EndsWithFiles() || json.Unmarshal(offset, &place) != nil || place.Size == 0 {
+			if json.Unmarshal(offset, &place) != nil || place.Size == 0 {
 				return false
 			}
 		}

@@ -26,11 +26,60 @@ func (r *rebuilding) addExits() {
 			r.doubt("the result of %s updates and has no key, so %s can't be corrected, and later deletes may not match its rows: give it a new target", e.From, e.To)
 		case !exit.Upserts:
 			r.spec.Supersedes = false // a letter is the only way to write its tuple
+			r.checkDelays(e)
+		}
+		if !exit.Upserts {
+			r.checkNewStreams(e)
 		}
 		r.checkRelay(e)
 		r.spec.Exits = append(r.spec.Exits, exit)
 	}
 	r.checkCarried()
+}
+
+// checkNewStreams names the streams before an output that have no cut, so that nothing tells their history from new input.
+func (r *rebuilding) checkNewStreams(out plan.Edge) {
+	for _, id := range r.upstream(out.From) {
+		for _, e := range r.version.EdgesInto(id) {
+			n := r.part(e.From)
+			isTable := r.isTable(e) || r.upserts(e) || r.isLookedUp(e.From)
+			if n.Kind == spoutKind && n.Class != "empty" && !r.hasPast(e.From) && !isTable && (!r.afterWindows(out.From) || n.of.EndsWithFiles()) {
+				r.doubt("spout %s starts at its beginning, and %s would get no results of what its source has now: --write writes all results", e.From, out.To)
+			}
+		}
+	}
+}
+
+// checkDelays names an output whose rows wait for the watermark in only one version. The cut then is not where the former version has stopped writing.
+func (r *rebuilding) checkDelays(out plan.Edge) {
+	var before, now bool
+	for _, id := range r.upstream(out.From) {
+		if !r.branch[id] {
+			continue
+		}
+		now = now || r.part(id).delays()
+		for _, o := range r.inv.storedParts(r.parts) {
+			if r.ids[o.ID] == id || r.replaces(id, o) {
+				before = before || o.delays() || o.Kind == queryKind && o.Query == nil && o.keeps() && r.part(id).delays()
+			}
+		}
+	}
+	switch {
+	case before == now || r.hasReadAll(out.From):
+	case before:
+		r.doubt("%s would never get the rows that the former version still holds for the watermark", out.To)
+	case r.hasEventTime(out.From):
+		r.doubt("the new version holds the latest rows for the watermark, and the former one has written them, so %s would get them twice", out.To)
+	}
+}
+
+// delays reports whether the results of a part wait for the watermark.
+func (d *part) delays() bool {
+	if d.Query != nil {
+		traits := d.Query.Traits()
+		return traits.Delays || traits.Windows
+	}
+	return d.Timers || slices.Contains([]string{"window", "join", "match"}, d.Kind)
 }
 
 // outputs returns the edges by which results of the whole history leave the branch.

@@ -12,7 +12,8 @@ import (
 type Traits struct {
 	Updating bool
 	Key      []string // the fields that identify a row of an updating result; nil: none are known
-	Windows  bool     // it emits when the watermark advances
+	Windows  bool     // its results are those of windows
+	Delays bool // rows wait for the watermark, or for later rows
 	// Inputs has an element for each table that it reads.
 	Inputs []InputTraits
 	// Volatile has a clause for each reason why the same input can give another result at another time.
@@ -33,6 +34,14 @@ func TraitsOf(c *gstorm.Component) (t Traits) {
 	options := gstorm.Config(c.Implementation.Options)
 	statements, _, _ := options.Strings("sql") // validation reports wrong options
 	number, _, _ := options.Int("stage")
+	return traitsOf(statements, number)
+}
+
+// Traits returns those of a stored version.
+func (v *Version) Traits() Traits { return traitsOf(v.Statements, v.Plan.Root.Stage+1) }
+
+// traitsOf takes the option stage.
+func traitsOf(statements []string, number int) (t Traits) {
 	p, err := replan(statements)
 	if err != nil {
 		return t
@@ -67,10 +76,13 @@ func (t *Traits) add(n *operator.Node) {
 	case *operator.Top:
 		t.Windows, ttl = t.Windows || step.Windowed, step.TTL
 	case *operator.Join:
-		ttl = step.TTL
+		t.Delays, ttl = t.Delays || step.Bounds != nil && step.Outer != [2]bool{}, step.TTL
+	case *operator.Sorter, *operator.Lead, *operator.Match:
+		t.Delays = true
 	case *operator.Sessions:
 		t.Windows = true
 	case *operator.Lookup:
+		t.Delays = t.Delays || step.Versioned
 		if !step.Versioned {
 			t.Volatile = append(t.Volatile, "looks up the rows that its table has now, and not those that it had then")
 		} else if step.Latest != nil {

@@ -52,6 +52,9 @@ type view struct {
 	shown   json.RawMessage
 }
 
+// AnswersAtOnce lets the query and its sources send blocks: the view encodes each row during its call.
+func (*view) AnswersAtOnce() {}
+
 // Open implements gstorm.Opener.
 func (v *view) Open(_ context.Context, task *gstorm.TaskContext) error {
 	v.key, _ = task.KeyFields(v.key)
