@@ -369,6 +369,10 @@ func (r *rebuilding) warnOfPartialInput(edits []edit) {
 		if e.verb != Reset || spout == nil || spout.Kind != gstorm.SpoutKind || spout.Reloads() {
 			continue
 		}
+		if tables := spout.CapturedTables(); tables != nil {
+			r.Warnings = append(r.Warnings, fmt.Sprintf("%s skips the deletes that the spout has not read yet, so consumers that keep their state keep those rows: --resnapshot %s removes them",
+				e.flag(), tables[0]))
+		}
 		if twice := r.recounting(spout.ID, map[string]bool{}); twice != nil {
 			r.Warnings = append(r.Warnings, fmt.Sprintf("%s reads the source again, so its rows count twice in %s. To compute only one query or bolt again, write --rebuild NAME without any reset",
 				e.flag(), strings.Join(twice, ", ")))
