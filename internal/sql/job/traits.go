@@ -13,7 +13,7 @@ type Traits struct {
 	Updating bool
 	Key      []string // the fields that identify a row of an updating result; nil: none are known
 	Windows  bool     // its results are those of windows
-	Delays bool // rows wait for the watermark, or for later rows
+	Delays   bool     // rows wait for the watermark, or for later rows
 	// Inputs has an element for each table that it reads.
 	Inputs []InputTraits
 	// Volatile has a clause for each reason why the same input can give another result at another time.
