@@ -124,7 +124,10 @@ func (r *replayed) sortRotated(search *finder) {
 	for label, p := range r.past {
 		logs[label] = unrotated(p.Name)
 		e, _ := search.find(p) // reading it reports the error
-		if e != nil {
+		switch {
+		case logs[label] == p.Name && !p.Finished: // compression can give older files a later time
+			modified[label] = time.Now()
+		case e != nil:
 			modified[label] = e.info.ModTime()
 		}
 	}

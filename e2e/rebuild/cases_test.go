@@ -59,6 +59,35 @@ func TestWindowsThatClosedAtTheEndOfTheInputAreWrittenOnce(t *testing.T) {
 	}
 }
 
+func TestWindowsOfAnotherSizeNeedConsent(t *testing.T) {
+	j := newScript(t, "INSERT INTO sums SELECT sum(cents) FROM TUMBLE(orders, ts, INTERVAL '1' MINUTE) GROUP BY window_start, window_end")
+	j.finish()
+	j.replace("MINUTE", "HOUR")
+	j.plans(false, "can miss or repeat", "--rebuild", "sums")
+	j.append("in1.json", order("a", 8, 61))
+	j.finish("--rebuild", "sums", "--write")
+	j.has("sums.json", `{"total":3}`, `{"total":4}`, `{"total":15}`)
+}
+
+func TestAnotherSpellingOfATargetIsNotFilledAgain(t *testing.T) {
+	j := newScript(t, "INSERT INTO sums SELECT cents FROM orders")
+	j.finish()
+	j.must(os.Symlink(".", j.path("here")))
+	j.replace("'sums.json", "'here/sums.json")
+	j.plans(false, "may be its former target", "--rebuild", "sums")
+}
+
+func TestAnEditedFunctionIsRebuiltAgain(t *testing.T) {
+	j := newScript(t, "CREATE FUNCTION fee RETURNS BIGINT AS 'fees.py:flat';"+strings.Replace(spent, "sum(cents)", "sum(fee(cents))", 1))
+	for _, fee := range []int{1, 10, 100} {
+		j.write("fees.py", fmt.Sprintf("def flat(cents): return %d\ndef free(cents): return 0\n", fee))
+		j.finish("--rebuild", "spent")
+		j.shows("spent", fmt.Sprintf(`["a",%d]`, 2*fee), fmt.Sprintf(`["b",%d]`, fee))
+	}
+	j.replace(":flat", ":free")
+	j.plans(false, "--rebuild spent")
+}
+
 func TestANewQueryGetsTheHistory(t *testing.T) {
 	j := newScript(t, spent)
 	j.finish()

@@ -45,7 +45,7 @@ func (h *history) compare(r gstorm.Record) (warning string, m *Mismatch) {
 	if r.Number > 0 && r.Number <= h.written {
 		warning = r.Gone
 	}
-	if isOther && r.Number < h.recorded {
+	if isOther && r.Number < h.recorded || warning != "" && h.target != "" && target != h.target {
 		warning = "the sink has another target than at the last checkpoint; the rows that it has written before are not written again"
 	}
 	if isOther {

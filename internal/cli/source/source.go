@@ -4,9 +4,7 @@ package source
 import (
 	"context"
 	"fmt"
-	"hash/crc32"
 	"log/slog"
-	"os"
 	"os/signal"
 	"regexp"
 	"strings"
@@ -81,8 +79,7 @@ func stateEdits(c *cli.Context, file string) (edits []any, err error) {
 				return nil, command.Usagef(c, "%v", err)
 			}
 			if stamp == "" && (verb == evolve.Rebuild || verb == evolve.RebuildAnyway) {
-				text, _ := os.ReadFile(file) // a package of Go has no revision, and loading reports a missing file
-				edit = evolve.WithRevision(edit, fmt.Sprintf("%08x/%t", crc32.ChecksumIEEE(text), c.Bool("write")))
+				edit = evolve.WithRevision(edit, fmt.Sprintf("%08x/%t/%x", revisionOf(file), c.Bool("write"), c.StringSlice("reset-state")))
 			}
 			edits = append(edits, edit)
 		}

@@ -305,7 +305,11 @@ func (d *deciding) keep(o *part, name, to string, row Row) route {
 	case name == timersState && d.lacksInput(o, name) != "":
 		d.fail("%s has tuples that wait for timers, and %s: run the former version until they are handled, or add %s", o.ID, d.lacksInput(o, name), flag(Reset, from.String()))
 	case o.Unused:
-		d.Warnings = append(d.Warnings, fmt.Sprintf("%s is used again, and lacks the input of the time in which it was not: %s starts it empty", from, flag(Reset, from.String())))
+		warning := fmt.Sprintf("%s is used again, and lacks the input of the time in which it was not: %s starts it empty", from, flag(Reset, from.String()))
+		if n.Kind != spoutKind && n.Kind != sinkKind {
+			warning += ", and " + rebuildChoice(n.ID) + " computes it again"
+		}
+		d.Warnings = append(d.Warnings, warning)
 	case o.Kind == spoutKind && o.Target != n.Target && !o.assumed:
 		d.Warnings = append(d.Warnings, fmt.Sprintf("spout %s had the source %s and has %s now: what it has no offsets for is read as new input", n.ID, o.Target, n.Target))
 	case o.Upstream != n.Upstream:

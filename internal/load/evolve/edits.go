@@ -21,7 +21,7 @@ const (
 	RebuildAnyway = "rebuild-anyway" // also if the history is incomplete, or gives another result than it did
 )
 
-// WithRevision returns an edit without a stamp that is applied again for another revision of the topology's file. Descriptions do not show all edits.
+// WithRevision returns an edit without a stamp that is applied again for another revision of the topology's code. Descriptions do not show all edits.
 func WithRevision(edit, revision string) string { return edit + " #" + revision }
 
 func (e edit) rebuilds() bool { return e.verb == Rebuild || e.verb == RebuildAnyway }

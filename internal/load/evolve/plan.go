@@ -110,7 +110,8 @@ func makePlan(inv *Inventory, p *plan.Plan, live bool) (*Plan, error) {
 	}
 	before := cmp.Or(inv.description, &description{})
 	pending := slices.DeleteFunc(slices.Clone(edits), func(e edit) bool { return slices.Contains(before.Done, e.key) })
-	if inv.description == nil && len(inv.components) == 0 {
+	first := inv.description == nil && len(inv.components) == 0
+	if first {
 		pending = nil // a first run has nothing to edit
 	}
 	made, parts := decideWithRebuild(inv, p, pending, live)
@@ -122,8 +123,11 @@ func makePlan(inv *Inventory, p *plan.Plan, live bool) (*Plan, error) {
 		}
 	}
 	for _, e := range edits {
+		if e.rebuilds() && first {
+			made.Warnings = append(made.Warnings, e.flag()+" is ignored, because there is no stored state: each spout starts where its options say")
+		}
 		if e.rebuilds() && !e.stamped && slices.Contains(before.Done, e.key) && made.rebuild == nil {
-			made.Warnings = append(made.Warnings, e.flag()+" was applied to this file before, and is ignored: to rebuild once more, first run without it")
+			made.Warnings = append(made.Warnings, e.flag()+" was applied to this code before, and is ignored: to rebuild once more, first run without it")
 		}
 	}
 	next := description{Format: format, Parts: parts, Done: doneAfter(before.Done, edits), Rebuild: made.rebuild}

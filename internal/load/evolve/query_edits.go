@@ -140,7 +140,7 @@ func (d *deciding) prepareQuery(o, n *part, t *transfer) {
 	note := ""
 	switch {
 	case u.Fills:
-		note = "; its new target gets all rows"
+		note = "; its new target gets all rows, and keeps those with other keys"
 	case u.Corrects:
 		note = "; its result is corrected"
 	case u.Output != nil || u.Result.Changes != nil:

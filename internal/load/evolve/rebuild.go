@@ -57,6 +57,7 @@ func decideWithRebuild(inv *Inventory, p *plan.Plan, edits []edit, live bool) (*
 		r.askConsent()
 	}
 	r.warnOfPartialInput(others)
+	r.warnOfFlushedWindows()
 	r.noteOffers()
 	slices.SortStableFunc(r.Rows, func(a, b Row) int { return strings.Compare(a.State, b.State) })
 	return r.Plan, r.parts
@@ -129,7 +130,7 @@ func (r *rebuilding) named(name string) (ids []string, err error) {
 				known = append(known, shortName(other.ID))
 			}
 		}
-		return nil, fmt.Errorf("there is no query, bolt, sink or view %s%s", name, choices(name, known))
+		return nil, fmt.Errorf("there is no query, bolt, sink or materialized view %s%s", name, choices(name, known))
 	case c.Kind == gstorm.SpoutKind:
 		return nil, fmt.Errorf("%s is a source: name the query or the bolt that reads it", name)
 	case !r.isOutput(c.ID):
@@ -273,80 +274,6 @@ func (r *rebuilding) addRows(id string) {
 	}
 }
 
-// digestOf returns what must stay the same of a bolt until its rebuild is complete; "": the version has no such bolt.
-func (r *rebuilding) digestOf(id string) string {
-	n := r.part(id)
-	if n == nil || n.of == nil {
-		return ""
-	}
-	texts := []string{stepOf(n), optionsText(plainOptions(n.of.Implementation.Options), "sql"), string(encode([]any{n.Key, n.Aggregates, n.States}))}
-	for _, e := range slices.Concat(r.version.EdgesInto(id), r.edgesFrom(id)) {
-		from := r.version.Component(e.From)
-		texts = append(texts, string(encode([]any{e, from.Outputs[e.Stream].Fields, r.upstream(e.From)})))
-	}
-	return digest(texts...)
-}
-
-// meet decides about a rebuild that is not complete: it resumes, or it is begun again, or resets abandon it.
-func (r *rebuilding) meet(running *plan.Rebuild, edits []edit) {
-	name := strings.Join(running.Names, ", ")
-	cleared := func(id string) bool {
-		return slices.ContainsFunc(edits, func(e edit) bool { return e.verb != Rename && e.from == ref{component: id} })
-	}
-	left := slices.DeleteFunc(slices.Clone(running.Branch), func(id string) bool { // their states would stay incomplete
-		next, paired := r.ids[id]
-		return !paired || r.branch[next] || cleared(id)
-	})
-	ended := len(left) < len(running.Branch) && !slices.ContainsFunc(left, func(id string) bool { return r.part(r.ids[id]).stateful() })
-	edited := slices.ContainsFunc(running.Branch, func(id string) bool { return r.digestOf(id) != running.Digests[id] || cleared(id) }) ||
-		slices.ContainsFunc(slices.Collect(maps.Keys(running.Replays)), cleared)
-	restarts := slices.ContainsFunc(running.Branch, func(id string) bool { return r.branch[cmp.Or(r.ids[id], id)] })
-	switch {
-	case ended && restarts:
-		r.restart(running)
-	case ended:
-		r.Warnings = append(r.Warnings, fmt.Sprintf("the rebuild of %s is abandoned, so its sinks lack the input since it began", name))
-	case edited:
-		r.refuse("the rebuild of %s is not complete, and this version changes what it reads, computes or writes: run the former version until it is complete, or add %s to start it again",
-			name, rebuildFlags(Rebuild, running.Names))
-	case r.spec != nil:
-		r.refuse("the rebuild of %s is not complete, and %s needs another one: wait until it is complete, or add %s to start both together",
-			name, strings.Join(r.spec.Names, ", "), rebuildFlags(Rebuild, running.Names))
-	default:
-		r.rebuild = running
-		for i, row := range r.Rows {
-			if slices.Contains(running.Branch, parseRef(row.State).component) {
-				r.Rows[i].Plan, r.Rows[i].Details = IsRebuilt, row.Details+"; the rebuild resumes"
-			}
-		}
-	}
-}
-
-func rebuildFlags(verb string, names []string) string {
-	flags := make([]string, len(names))
-	for i, name := range names {
-		flags[i] = flag(verb, name)
-	}
-	return strings.Join(flags, " ")
-}
-
-// restart has the new rebuild continue what the sinks have, which an earlier rebuild has kept stale.
-func (r *rebuilding) restart(running *plan.Rebuild) {
-	gated := func(sink string) bool {
-		return slices.ContainsFunc(running.Exits, func(e plan.Exit) bool { return cmp.Or(r.ids[e.To], e.To) == sink })
-	}
-	for _, exit := range r.spec.Exits {
-		if !exit.Upserts && !r.afterWindows(exit.From) {
-			r.doubt("%s would never get the results that the unfinished rebuild has not written yet", exit.To)
-		}
-	}
-	for id, watermark := range running.Watermarks {
-		if running.Progress.Phase == plan.Replaying && r.ids[id] != "" && r.version.LeadsTo(r.ids[id], func(c *plan.Component) bool { return gated(c.ID) }) {
-			r.spec.Watermarks[r.ids[id]] = watermark
-		}
-	}
-}
-
 // askConsent makes refusals of the doubts, or warnings if the user has accepted them.
 func (r *rebuilding) askConsent() {
 	for _, doubt := range r.doubts {
@@ -360,53 +287,4 @@ func (p *Plan) doubt(reason string) {
 		return
 	}
 	p.Refusals = append(p.Refusals, fmt.Sprintf("%s. To accept that, write %s", reason, rebuildFlags(RebuildAnyway, p.rebuild.Names)))
-}
-
-// warnOfPartialInput names the consumers that get a reset spout's tuples twice, and the new queries that do not get those so far.
-func (r *rebuilding) warnOfPartialInput(edits []edit) {
-	for _, e := range edits {
-		spout := r.version.Component(r.ids[e.from.component])
-		if e.verb != Reset || spout == nil || spout.Kind != gstorm.SpoutKind || spout.Reloads() {
-			continue
-		}
-		if tables := spout.CapturedTables(); tables != nil {
-			r.Warnings = append(r.Warnings, fmt.Sprintf("%s skips the deletes that the spout has not read yet, so consumers that keep their state keep those rows: --resnapshot %s removes them",
-				e.flag(), tables[0]))
-		}
-		if twice := r.recounting(spout.ID, map[string]bool{}); twice != nil {
-			r.Warnings = append(r.Warnings, fmt.Sprintf("%s reads the source again, so its rows count twice in %s. To compute only one query or bolt again, write --rebuild NAME without any reset",
-				e.flag(), strings.Join(twice, ", ")))
-		}
-	}
-	for i, row := range r.Rows {
-		n := r.part(row.State)
-		if n == nil || n.of == nil || n.Kind != queryKind || !r.startsEmpty(n.ID) {
-			continue
-		}
-		if slices.ContainsFunc(r.version.EdgesInto(n.ID), func(e plan.Edge) bool { return !r.isTable(e) && r.hasPast(e.From) }) {
-			r.Rows[i].Details += "; it gets only new input, unless you add " + flag(Rebuild, shortName(n.ID))
-		}
-	}
-}
-
-// recounting returns the first components after one that keep what they have got before.
-func (r *rebuilding) recounting(id string, seen map[string]bool) (ids []string) {
-	for _, e := range r.edgesFrom(id) {
-		if seen[e.To] || r.branch[e.To] || r.inputOf(e).Changes {
-			continue
-		}
-		seen[e.To] = true
-		n := r.part(e.To)
-		kept := slices.ContainsFunc(r.Rows, func(row Row) bool {
-			return parseRef(row.State).component == e.To && (row.Plan == IsKept || row.Plan == IsMoved)
-		})
-		switch {
-		case n.Kind == viewKind:
-		case n.Kind == sinkKind && !r.isNewOutput(e) && !r.exitOf(e).Upserts, n.stateful() && kept:
-			ids = append(ids, e.To)
-		default:
-			ids = append(ids, r.recounting(e.To, seen)...)
-		}
-	}
-	return ids
 }

@@ -34,6 +34,16 @@ func (r *rebuilding) hasPast(id string) bool {
 	})
 }
 
+// skipsHistory reports whether a spout is not replayed, and does not emit what its source has now either.
+func (r *rebuilding) skipsHistory(spout string) bool {
+	n := r.part(spout)
+	if r.hasPast(spout) || r.former(spout) != nil && slices.Contains(rewinding, n.Class) {
+		return false
+	}
+	start := n.of.Implementation.Options["start"]
+	return start == "new" || start == "end" || start == nil && n.of.CapturedTables() != nil
+}
+
 // hasOffsets reports whether all spouts before a component are built-in ones with offsets.
 func (r *rebuilding) hasOffsets(id string) bool {
 	return !slices.ContainsFunc(sourcesOf(r.version, id), func(spout string) bool { return !r.part(spout).Builtin || !r.part(spout).Offsets })
@@ -139,6 +149,11 @@ func (r *rebuilding) check(id string) {
 	if !r.branch[id] && !slices.Contains(r.spec.Copies, id) {
 		return
 	}
+	for _, spout := range sourcesOf(r.version, id) {
+		if r.skipsHistory(spout) {
+			r.doubt("spout %s has no offsets and starts with new input, so its history is not read: let it start at its beginning", spout)
+		}
+	}
 	for _, reason := range r.traitsOf(id).Volatile {
 		r.doubt("%s %s", id, reason)
 	}
@@ -180,13 +195,13 @@ func (r *rebuilding) addWatermark(id string) {
 		}
 	}
 	if o == nil || !o.stateful() {
-		if r.hasReadAll(id) && len(r.spec.Exits) > 0 {
+		if r.hasReadAll(id) && r.continuesAfter(id) {
 			r.spec.Watermarks[id] = plan.EndOfInput
 		}
 		return
 	}
 	switch h := cmp.Or(r.inv.components[o.ID], &holdings{}); {
-	case h.ended || r.hasReadAll(id) && h.holdsNoWindow():
+	case r.continuesAfter(id) && (h.ended || r.hasReadAll(id) && h.holdsNoWindow()):
 		r.spec.Watermarks[id] = plan.EndOfInput
 	case h.watermark != nil:
 		r.spec.Watermarks[id] = *h.watermark

@@ -22,19 +22,31 @@ func (r *rebuilding) addExits() {
 			continue
 		case r.afterWindows(e.From) && !exit.View && !writesAll:
 			exit = plan.Exit{Edge: e}
+		case exit.Upserts && r.part(e.To).Kind == codeKind && !writesAll: // its side effects may not be idempotent
+			exit, r.spec.Supersedes = plan.Exit{Edge: e}, false
+			r.Warnings = append(r.Warnings, fmt.Sprintf("%s only gets the keys that change from now on: with --write it gets the result of each key", e.To))
 		case !exit.Upserts && r.updates(e.From):
 			r.doubt("the result of %s updates and has no key, so %s can't be corrected, and later deletes may not match its rows: give it a new target", e.From, e.To)
 		case !exit.Upserts:
 			r.spec.Supersedes = false // a letter is the only way to write its tuple
-			r.checkDelays(e)
 		}
 		if !exit.Upserts {
 			r.checkNewStreams(e)
+			r.checkTiming(e)
+			r.checkTarget(e)
 		}
 		r.checkRelay(e)
 		r.spec.Exits = append(r.spec.Exits, exit)
 	}
 	r.checkCarried()
+}
+
+// checkTarget names an output that may or may not have the results of the former version.
+func (r *rebuilding) checkTarget(out plan.Edge) {
+	n := r.part(out.To)
+	if !slices.ContainsFunc(r.inv.storedParts(r.parts), func(o *part) bool { return o.Kind == n.Kind && o.Target == n.Target }) && n.Target != "" {
+		r.doubt("%s writes to %s, which may be its former target, so it gets no results of the history: add --write if the target is new", out.To, n.Target)
+	}
 }
 
 // checkNewStreams names the streams before an output that have no cut, so that nothing tells their history from new input.
@@ -48,38 +60,6 @@ func (r *rebuilding) checkNewStreams(out plan.Edge) {
 			}
 		}
 	}
-}
-
-// checkDelays names an output whose rows wait for the watermark in only one version. The cut then is not where the former version has stopped writing.
-func (r *rebuilding) checkDelays(out plan.Edge) {
-	var before, now bool
-	for _, id := range r.upstream(out.From) {
-		if !r.branch[id] {
-			continue
-		}
-		now = now || r.part(id).delays()
-		for _, o := range r.inv.storedParts(r.parts) {
-			if r.ids[o.ID] == id || r.replaces(id, o) {
-				before = before || o.delays() || o.Kind == queryKind && o.Query == nil && o.keeps() && r.part(id).delays()
-			}
-		}
-	}
-	switch {
-	case before == now || r.hasReadAll(out.From):
-	case before:
-		r.doubt("%s would never get the rows that the former version still holds for the watermark", out.To)
-	case r.hasEventTime(out.From):
-		r.doubt("the new version holds the latest rows for the watermark, and the former one has written them, so %s would get them twice", out.To)
-	}
-}
-
-// delays reports whether the results of a part wait for the watermark.
-func (d *part) delays() bool {
-	if d.Query != nil {
-		traits := d.Query.Traits()
-		return traits.Delays || traits.Windows
-	}
-	return d.Timers || slices.Contains([]string{"window", "join", "match"}, d.Kind)
 }
 
 // outputs returns the edges by which results of the whole history leave the branch.
@@ -104,14 +84,14 @@ func (r *rebuilding) isNewOutput(e plan.Edge) bool {
 	switch {
 	case n.of.RunsQueries():
 		return false
-	case o != nil && o.Target == n.Target:
+	case o != nil && mayShareTarget(o, n):
 		return r.part(e.From).Kind == queryKind && r.former(e.From) == nil && len(n.of.Inputs) > 1 // one more INSERT
 	case o != nil && n.Kind == sinkKind:
 		return true
 	}
 	return !slices.ContainsFunc(r.inv.storedParts(r.parts), func(gone *part) bool {
 		_, paired := r.ids[gone.ID]
-		return !paired && !gone.Unused && gone.Kind == n.Kind && gone.Target == n.Target
+		return !paired && !gone.Unused && gone.Kind == n.Kind && mayShareTarget(gone, n)
 	})
 }
 
@@ -148,7 +128,7 @@ func (r *rebuilding) exitOf(e plan.Edge) plan.Exit {
 }
 
 func (r *rebuilding) sharesTarget(sink *part) bool {
-	return sink.Target != "" && slices.ContainsFunc(r.parts, func(n *part) bool { return n != sink && n.Kind == sinkKind && !n.Unused && n.Target == sink.Target })
+	return sink.Target != "" && slices.ContainsFunc(r.parts, func(n *part) bool { return n != sink && n.Kind == sinkKind && !n.Unused && mayShareTarget(n, sink) })
 }
 
 // queryOf returns the query whose result a component emits: itself, unless it only adds the keys of messages.
@@ -200,7 +180,7 @@ func (r *rebuilding) addExitRows() {
 		case exit.Upserts:
 			row.Plan, row.Details = IsCorrected, "it is stale until the history is read, and then gets the row of each key"
 		case r.afterWindows(exit.From):
-			row.Details = r.writtenWindows(exit.From) + " stay as they were written, and later ones are whole, so with another size they can overlap; --write writes all again"
+			row.Details = r.writtenWindows(exit.From) + " stay as they were written, and later ones are whole; --write writes all again"
 		default:
 			row.Details = "what was written stays, and it gets the results of new input; --write writes all again"
 		}

@@ -83,6 +83,7 @@ func (p *Plan) Convert(c *state.Change, put func(next *state.Change, used bool))
 		if resumes {
 			put(c, false)
 		}
+	case c.State == state.Carried && slices.Contains(p.dropped, c.Component):
 	case role == "" && p.begins:
 		return p.convertForRebuild(c, put)
 	case role == "":

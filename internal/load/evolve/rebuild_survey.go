@@ -73,6 +73,9 @@ func (p *Plan) Survey(s Surveyor, strict bool) {
 }
 
 func (p *Plan) surveySource(s Surveyor, spout string, strict bool) {
+	if slices.ContainsFunc(p.Rows, func(r Row) bool { return r.State == spout && r.Plan == IsRefused }) {
+		return // its offsets mean something else
+	}
 	past := p.rebuild.Replays[spout].Range
 	extent, err := s.Extent(spout, past)
 	switch {
@@ -128,5 +131,6 @@ type rebuildPlan struct {
 	rebuild *plan.Rebuild // nil: there is none
 	begins  bool          // otherwise it resumes
 	phase   plan.Phase    // of the rebuild that the checkpoint has
+	dropped []string      // the branch of an abandoned replay, whose carried tuples are history
 	offers  map[string]map[string]history.Range
 }

@@ -1,9 +1,11 @@
 package job
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/sql/logical"
 	"github.com/gstorm/gstorm/internal/sql/operator"
 	"github.com/gstorm/gstorm/internal/sql/planner"
 )
@@ -14,6 +16,8 @@ type Traits struct {
 	Key      []string // the fields that identify a row of an updating result; nil: none are known
 	Windows  bool     // its results are those of windows
 	Delays   bool     // rows wait for the watermark, or for later rows
+	// TimedByInput says that other rows decide at which watermark a result is emitted.
+	TimedByInput bool
 	// Inputs has an element for each table that it reads.
 	Inputs []InputTraits
 	// Volatile has a clause for each reason why the same input can give another result at another time.
@@ -39,6 +43,25 @@ func TraitsOf(c *gstorm.Component) (t Traits) {
 
 // Traits returns those of a stored version.
 func (v *Version) Traits() Traits { return traitsOf(v.Statements, v.Plan.Root.Stage+1) }
+
+// Timing returns facts that are equal for two versions if they emit a result at the same watermark; nil: no result waits for it.
+func (v *Version) Timing() (facts []string) {
+	t := v.Traits()
+	if !t.Delays && !t.Windows {
+		return nil
+	}
+	for _, n := range v.Plan.Root.Nodes(func(logical.Kind) bool { return true }) {
+		for _, clause := range n.Clauses {
+			if clause.Name != logical.WindowClause && clause.Name != logical.JoinTimeClause {
+				continue
+			}
+			for _, item := range clause.Items {
+				facts = append(facts, item.ID)
+			}
+		}
+	}
+	return append(facts, fmt.Sprint(t.Delays, t.Windows, t.TimedByInput))
+}
 
 // traitsOf takes the option stage.
 func traitsOf(statements []string, number int) (t Traits) {
@@ -77,10 +100,12 @@ func (t *Traits) add(n *operator.Node) {
 		t.Windows, ttl = t.Windows || step.Windowed, step.TTL
 	case *operator.Join:
 		t.Delays, ttl = t.Delays || step.Bounds != nil && step.Outer != [2]bool{}, step.TTL
-	case *operator.Sorter, *operator.Lead, *operator.Match:
+	case *operator.Sorter:
 		t.Delays = true
+	case *operator.Lead, *operator.Match:
+		t.Delays, t.TimedByInput = true, true
 	case *operator.Sessions:
-		t.Windows = true
+		t.Windows, t.TimedByInput = true, true
 	case *operator.Lookup:
 		t.Delays = t.Delays || step.Versioned
 		if !step.Versioned {

@@ -103,6 +103,12 @@ type Clause struct {
 	Items []Expr `json:"items,omitempty"`
 }
 
+// The names of the clauses that decide at which watermark a result is emitted.
+const (
+	WindowClause   = "the window"
+	JoinTimeClause = "the time of the join"
+)
+
 // Expr is an expression.
 type Expr struct {
 	// ID is a digest of its canonical form over the columns of the sources. Names and spelling do not change it.

@@ -256,7 +256,7 @@ func (d *describing) join(n *operator.Node, node *logical.Node) {
 			timed("as of", o.Times)
 		}
 	}
-	node.Clauses = append(node.Clauses, d.clause("the kind of join", setting("%s", kinds[outer])), d.clause("the time of the join", times...))
+	node.Clauses = append(node.Clauses, d.clause("the kind of join", setting("%s", kinds[outer])), d.clause(logical.JoinTimeClause, times...))
 	for side, other := range []*notes{right, left} {
 		if outer[side] {
 			d.nullable(other.layout)

@@ -3,6 +3,7 @@ package planner
 import (
 	"slices"
 
+	"github.com/gstorm/gstorm/internal/sql/logical"
 	"github.com/gstorm/gstorm/internal/sql/operator"
 	"github.com/gstorm/gstorm/internal/sql/syntax"
 	"github.com/gstorm/gstorm/internal/sql/value"
@@ -70,7 +71,7 @@ func (p *planner) window(r *relation, at int, kind string, time *term, partition
 		}
 	}
 	r = r.then(step, "%s by %s", kind, nameColumns(columns))
-	noteClause(r.node, "the window", windowFact(kind, p.reference(at, columns[0]), lengths))
+	noteClause(r.node, logical.WindowClause, windowFact(kind, p.reference(at, columns[0]), lengths))
 	if r.key, r.version = nil, nil; kind == "SESSION" {
 		r.times = nil // rows have waited until the watermark has passed the end of their session
 		r.delay++

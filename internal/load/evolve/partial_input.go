@@ -1,0 +1,59 @@
+package evolve
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/load/plan"
+)
+
+// warnOfPartialInput names the consumers that get a reset spout's tuples twice, and the new queries that do not get those so far.
+func (r *rebuilding) warnOfPartialInput(edits []edit) {
+	for _, e := range edits {
+		spout := r.version.Component(r.ids[e.from.component])
+		if e.verb != Reset || spout == nil || spout.Kind != gstorm.SpoutKind || spout.Reloads() {
+			continue
+		}
+		if tables := spout.CapturedTables(); tables != nil {
+			r.Warnings = append(r.Warnings, fmt.Sprintf("%s skips the deletes that the spout has not read yet, so consumers that keep their state keep those rows: --resnapshot %s removes them",
+				e.flag(), tables[0]))
+		}
+		if twice := r.recounting(spout.ID, map[string]bool{}); twice != nil {
+			r.Warnings = append(r.Warnings, fmt.Sprintf("%s reads the source again, so its rows count twice in %s. To compute only one query or bolt again, write --rebuild NAME without any reset",
+				e.flag(), strings.Join(twice, ", ")))
+		}
+	}
+	for i, row := range r.Rows {
+		n := r.part(row.State)
+		if n == nil || n.of == nil || n.Kind != queryKind || !r.startsEmpty(n.ID) {
+			continue
+		}
+		if slices.ContainsFunc(r.version.EdgesInto(n.ID), func(e plan.Edge) bool { return !r.isTable(e) && r.hasPast(e.From) }) {
+			r.Rows[i].Details += "; it gets only new input, unless you add " + flag(Rebuild, shortName(n.ID))
+		}
+	}
+}
+
+// recounting returns the first components after one that keep what they have got before.
+func (r *rebuilding) recounting(id string, seen map[string]bool) (ids []string) {
+	for _, e := range r.edgesFrom(id) {
+		if seen[e.To] || r.branch[e.To] || r.inputOf(e).Changes {
+			continue
+		}
+		seen[e.To] = true
+		n := r.part(e.To)
+		kept := slices.ContainsFunc(r.Rows, func(row Row) bool {
+			return parseRef(row.State).component == e.To && (row.Plan == IsKept || row.Plan == IsMoved)
+		})
+		switch {
+		case n.Kind == viewKind:
+		case n.Kind == sinkKind && !r.isNewOutput(e) && !r.exitOf(e).Upserts, n.stateful() && kept:
+			ids = append(ids, e.To)
+		default:
+			ids = append(ids, r.recounting(e.To, seen)...)
+		}
+	}
+	return ids
+}

@@ -1,0 +1,89 @@
+package evolve
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/gstorm/gstorm/internal/load/plan"
+)
+
+// A sink that is continued has the former version's results up to the watermark of the cut, and the new version's after it. This file finds
+// the edits that move a result across that watermark.
+
+// checkTiming names an output that could miss or repeat results at the cut.
+func (r *rebuilding) checkTiming(out plan.Edge) {
+	var before, now []*part
+	for _, id := range r.upstream(out.From) {
+		if r.branch[id] {
+			now = append(now, r.part(id))
+		}
+	}
+	for _, o := range r.inv.storedParts(r.parts) {
+		if slices.ContainsFunc(now, func(n *part) bool { return r.ids[o.ID] == n.ID || r.replaces(n.ID, o) }) {
+			before = append(before, o)
+		}
+	}
+	const consequence = "so %s can miss or repeat the results around the cut: give it a new target, or add --write for all results"
+	uncertain := slices.IndexFunc(now, (*part).timedByInput)
+	switch {
+	case r.hasReadAll(out.From) && !r.afterWindows(out.From):
+	case !slices.Equal(timing(before, now), timing(now, now)):
+		r.doubt("the new version may have other windows, or hold its rows for another time, "+consequence, out.To)
+	case uncertain >= 0:
+		r.doubt("an edit can change when %s emits, "+consequence, now[uncertain].ID, out.To)
+	}
+}
+
+// timing returns what decides at which watermark some parts emit. fresh has the plan of a query that was stored with only its digest.
+func timing(parts, fresh []*part) (facts []string) {
+	for _, d := range parts {
+		if n := find(fresh, d.ID); d.Query == nil && n != nil && n.Query != nil && n.Shape == d.Shape {
+			d = n
+		}
+		switch {
+		case d.Query != nil:
+			facts = append(facts, d.Query.Timing()...)
+		case d.Kind == "window", d.Kind == "match", d.Kind == queryKind && d.keeps():
+			facts = append(facts, d.Kind+d.Shape)
+		case d.Timers:
+			facts = append(facts, timersState)
+		}
+	}
+	slices.Sort(facts)
+	return facts
+}
+
+// timedByInput reports whether the time of a new part's results depends on other tuples, or on something that descriptions lack.
+func (d *part) timedByInput() bool {
+	switch {
+	case d.Query != nil:
+		return d.Query.Traits().TimedByInput
+	case d.Kind == "window":
+		return strings.Contains(d.Shape, "gap=") || strings.Contains(d.Shape, "tuples=")
+	case d.Kind == "join":
+		options := d.of.Implementation.Options
+		return options["within"] != nil && options["kind"] == "left"
+	}
+	return d.Timers || d.Kind == "match"
+}
+
+// continuesAfter reports whether an output after a bolt keeps the results of the former version.
+func (r *rebuilding) continuesAfter(id string) bool {
+	return slices.ContainsFunc(r.spec.Exits, func(e plan.Exit) bool { return !e.Upserts && slices.Contains(r.upstream(e.From), id) })
+}
+
+// warnOfFlushedWindows names the outputs in which new input would replace the result of a window that the end of the former input has closed.
+func (r *rebuilding) warnOfFlushedWindows() {
+	for _, c := range r.version.Components {
+		if !r.stored(c.ID).ended || !r.afterWindows(c.ID) || r.branch[c.ID] && !r.continuesAfter(c.ID) {
+			continue
+		}
+		for _, e := range r.edgesFrom(c.ID) {
+			if r.isOutput(e.To) && r.exitOf(e).Upserts {
+				r.Warnings = append(r.Warnings, fmt.Sprintf("%s has emitted its open windows when its input ended, so new rows of those windows would replace their results in %s "+
+					"by partial ones: %s --write computes them from all rows", c.ID, e.To, flag(Rebuild, shortName(e.To))))
+			}
+		}
+	}
+}
