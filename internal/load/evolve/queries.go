@@ -164,10 +164,26 @@ func (m *matching) queryDifference(o, n *part) *difference {
 	} else if !m.sameSources(o.Sources, n.Sources) {
 		otherSource(strings.Join(o.Sources, " and "), strings.Join(n.Sources, " and "))
 	}
+	called, calls := functionsOf(m.stored, o), functionsOf(m.fresh, n)
+	if changes == nil && len(called) == len(calls) && !slices.Equal(called, calls) { // plans only have the names of CREATE FUNCTION
+		changes = append(changes, fmt.Sprintf("it has called %s, and calls %s now", strings.Join(called, ", "), strings.Join(calls, ", ")))
+	}
 	if changes == nil {
 		return nil
 	}
 	return &difference{strings.Join(changes, "; "), !u.Unreadable}
+}
+
+// functionsOf returns the user's functions that a stage calls before it, by their names in the code.
+func functionsOf(parts []*part, stage *part) (names []string) {
+	for _, d := range parts {
+		earlier := stage.ID == lastStage(stage.ID) || d.ID < stage.ID
+		if !d.Unused && earlier && strings.HasSuffix(d.ID, "()") && lastStage(d.ID) == lastStage(stage.ID) {
+			names = append(names, d.Class)
+		}
+	}
+	slices.Sort(names)
+	return names
 }
 
 func (m *matching) sameTable(was, is table) bool {

@@ -81,9 +81,7 @@ func (k *canon) term(t *term) string {
 	op, args := cmp.Or(synonyms[t.op], t.op), t.args
 	switch {
 	case t.function != nil:
-		source := t.function.Source.Text
-		name := source[strings.LastIndexAny(source, ":/")+1:] // its file may move
-		op = fmt.Sprint("function ", strings.ToLower(t.op), " ", name, " ", t.function.Returns)
+		op = fmt.Sprint("function ", strings.ToLower(t.op), " ", t.function.Returns)
 	case t.aggregate != nil: // its node has the window
 		arguments, filter, order, _, _ := t.parts()
 		op, args = fmt.Sprint(op, t.aggregate.Distinct, len(arguments)), slices.Concat(arguments, filter, ordering(order, t.aggregate.Order))
