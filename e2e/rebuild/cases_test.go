@@ -88,6 +88,28 @@ func TestAnEditedFunctionIsRebuiltAgain(t *testing.T) {
 	j.plans(false, "--rebuild spent")
 }
 
+func TestAFormerSourceIsNamedAlsoAfterARun(t *testing.T) {
+	j := newScript(t, spent)
+	j.finish()
+	j.append("fixed.json", order("a", 8, 61))
+	j.replace("in*.json", "fixed.json")
+	j.finish()
+	j.plans(false, "what it has read from path=in*.json", "--rebuild", "spent")
+	j.finish("--rebuild", "spent", "--reset-state", "orders")
+	j.shows("spent", `["a",8]`)
+}
+
+func TestColumnsThatMoveAreAnnounced(t *testing.T) {
+	j := newScript(t, `CREATE TABLE sales (net INT, tax INT) WITH ('connector' = 'filesystem', 'path' = 'sales.csv');
+INSERT INTO sums SELECT sum(net) FROM sales`)
+	j.append("sales.csv", "100,19")
+	j.finish()
+	j.replace("net INT, tax INT", "tax INT, net INT")
+	j.plans(true, "has read net from column 1")
+	j.replace("total BIGINT", "cents BIGINT")
+	j.plans(true, "writes the column cents in place of total")
+}
+
 func TestANewQueryGetsTheHistory(t *testing.T) {
 	j := newScript(t, spent)
 	j.finish()

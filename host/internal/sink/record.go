@@ -26,6 +26,7 @@ type history struct {
 	recorded uint64 // the last group that is known to have left its number there
 	written  uint64 // the last group that counts as written
 	reach    uint64 // the last group that a sink may have got, in this run or an earlier one
+	moved    bool   // the target has changed in this run
 	compared bool   // in this run
 }
 
@@ -42,11 +43,12 @@ func (h *history) compare(r gstorm.Record) (warning string, m *Mismatch) {
 	if allowed := (record.Range{Least: least, Most: h.reach}); !allowed.Contains(r.Number) {
 		return "", &Mismatch{Found: r.Number, Allowed: allowed, Reason: r.Partial}
 	}
-	if r.Number > 0 && r.Number <= h.written {
+	if r.Number > 0 && r.Number <= h.written && !h.moved {
 		warning = r.Gone
 	}
 	if isOther && r.Number < h.recorded || warning != "" && h.target != "" && target != h.target {
-		warning = "the sink has another target than at the last checkpoint; the rows that it has written before are not written again"
+		warning = "the sink has another target than at the last checkpoint; the rows that it has written before are not written again, unless the plan says so"
+		h.moved = true
 	}
 	if isOther {
 		h.since = h.reach

@@ -288,6 +288,9 @@ func (d *deciding) keep(o *part, name, to string, row Row) route {
 	if name == timersState {
 		d.warnOfTimers(o, n)
 	}
+	if o.Kind == spoutKind && !o.assumed {
+		d.keepSource(o, n)
+	}
 	if slices.Contains(n.States, to) {
 		version := max(cmp.Or(d.inv.components[o.ID], &holdings{}).versions[name], 1)
 		if err := n.of.CheckStateVersion(to, version); err != nil {

@@ -51,8 +51,10 @@ type part struct {
 	Unused  bool   `json:"unused,omitempty"` // the topology no longer has it
 
 	// The meaning of its state.
-	Target     string          `json:"target,omitempty"` // what a built-in spout reads, or a sink writes
-	Group      string          `json:"group,omitempty"`  // the name under which a server knows a built-in spout
+	Target     string          `json:"target,omitempty"`  // what a built-in spout reads, or a sink writes
+	Group      string          `json:"group,omitempty"`   // the name under which a server knows a built-in spout
+	Earlier    string          `json:"earlier,omitempty"` // another Target that a spout has read since its offsets began
+	Columns    []string        `json:"columns,omitempty"` // of a spout that reads its fields by position
 	Offsets    bool            `json:"offsets,omitempty"`
 	Key        []string        `json:"key,omitempty"`       // the fields whose values begin its keys, in that order
 	KeyTypes   gstorm.Types    `json:"key_types,omitempty"` // the declared types of these fields
@@ -145,6 +147,9 @@ func (d *part) describeSource(p *plan.Plan, options map[string]any) {
 	if d.Builtin && slices.Contains(grouped, d.Class) {
 		group, _ := options["group"].(string)
 		d.Group = cmp.Or(group, p.Topology+"-"+d.ID)
+	}
+	if (d.Class == "csv" || options["format"] == "csv") && options["header"] != true {
+		d.Columns = names(options["fields"])
 	}
 	if d.Target = targetOf(d.of, options); options["follow"] == true {
 		d.Shape = "follow=true"

@@ -157,6 +157,7 @@ func (inv *Inventory) describes(fresh []*part) bool {
 			stored = append(stored, *o)
 			stored[len(stored)-1].Was = ""
 			stored[len(stored)-1].Expired = false
+			stored[len(stored)-1].Earlier = ""
 		}
 	}
 	return bytes.Equal(encode(stored), encode(fresh))

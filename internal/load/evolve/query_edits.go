@@ -148,6 +148,7 @@ func (d *deciding) prepareQuery(o, n *part, t *transfer) {
 	}
 	if i := slices.IndexFunc(d.Rows, func(r Row) bool { return r.State == n.ID && (r.Plan == IsKept || r.Plan == IsMoved) }); i >= 0 {
 		d.Rows[i].Details += note
+		d.warnOfRenamedColumns(o, n)
 	}
 }
 

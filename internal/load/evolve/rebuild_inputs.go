@@ -103,8 +103,8 @@ func (r *rebuilding) replay(from string, table bool) {
 		case n.Kind == spoutKind && !r.hasOffsets(id):
 			r.refuse("spout %s can't be read again, so nothing after it can be rebuilt: only built-in spouts with offsets can. Use --reset-state, or backfill a new topology with --first", id)
 		case n.Kind == spoutKind:
-			if was := r.former(id).Target; was != n.Target {
-				r.doubt("the history of spout %s is what it has read from %s, and its source is %s now: %s has it read only that", id, was, n.Target, flag(Reset, id))
+			if n.Earlier != "" {
+				r.doubt("the history of spout %s includes what it has read from %s, and its source is %s now: %s has it read only that", id, n.Earlier, n.Target, flag(Reset, id))
 			}
 			earlier, twice := r.spec.Replays[id]
 			r.spec.Replays[id] = plan.Replay{Range: r.rangeOf(id, table && (!twice || earlier.Table)), First: r.isLookedUp(id)}

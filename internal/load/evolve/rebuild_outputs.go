@@ -18,7 +18,7 @@ func (r *rebuilding) addExits() {
 		exit := r.exitOf(e)
 		switch isNew := r.isNewOutput(e); {
 		case isNew, writesAll && !exit.Upserts:
-			r.Rows = append(r.Rows, Row{State: e.To, Plan: IsFilled, Details: "it gets all results of the history"})
+			r.Rows = append(r.Rows, Row{State: e.To, Plan: IsFilled, Details: "it gets all results of the history, and nothing in it is deleted"})
 			continue
 		case r.afterWindows(e.From) && !exit.View && !writesAll:
 			exit = plan.Exit{Edge: e}

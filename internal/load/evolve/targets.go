@@ -1,9 +1,13 @@
 package evolve
 
 import (
+	"fmt"
 	"path"
 	"regexp"
+	"slices"
 	"strings"
+
+	"github.com/gstorm/gstorm/internal/sql/logical"
 )
 
 // targetOption matches the beginning of an option in part.Target.
@@ -30,4 +34,33 @@ func targetName(target string) string {
 		}
 	}
 	return strings.Join(words, " ")
+}
+
+// keepSource notes what a spout that keeps its offsets has read before, and warns of fields that it has read from other columns.
+func (d *deciding) keepSource(o, n *part) {
+	n.Earlier = o.Earlier
+	if o.Target != n.Target {
+		n.Earlier = o.Target
+	}
+	for i, name := range n.Columns {
+		if was := slices.Index(o.Columns, name); was >= 0 && was != i {
+			d.Warnings = append(d.Warnings, fmt.Sprintf("spout %s has read %s from column %d, and reads it from column %d now, so state that is kept mixes both: --rebuild NAME computes a query or bolt again",
+				n.ID, name, was+1, i+1))
+		}
+	}
+}
+
+// warnOfRenamedColumns names the values of a query that go to another column of the same table. No correction writes them, because they are unchanged.
+func (d *deciding) warnOfRenamedColumns(o, n *part) {
+	if o.Query == nil || !n.Query.Plan.Updating || n.Query.Target == "" || n.Query.Target != o.Query.Target {
+		return
+	}
+	for _, was := range o.Query.Plan.Columns {
+		columns := n.Query.Plan.Columns
+		i := slices.IndexFunc(columns, func(is logical.Expr) bool { return is.ID == was.ID })
+		if i >= 0 && !slices.ContainsFunc(columns, func(is logical.Expr) bool { return is.Name == was.Name }) {
+			d.Warnings = append(d.Warnings, fmt.Sprintf("%s writes the column %s in place of %s, and the rows that it has written lack it: rename the column in the target, or add %s",
+				n.ID, columns[i].Name, was.Name, rebuildChoice(shortName(n.ID))))
+		}
+	}
 }
