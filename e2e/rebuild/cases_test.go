@@ -205,8 +205,9 @@ func TestABranchOfAFlowIsRebuiltAfterASharedStep(t *testing.T) {
 	table("large", "A2", "B2")
 	j.signal(syscall.SIGKILL)
 
+	j.append("in.json", order("c", 1, 126)) // a checkpoint can have the last tuples without their watermark
 	j.start()
 	table("large", "B3", "C1")
 	j.has("sums.json", `{"cents":21}`, `{"cents":180}`)
-	table("every", "A2", "B3", "C1")
+	table("every", "A2", "B3", "C2")
 }
