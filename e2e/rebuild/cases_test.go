@@ -110,6 +110,14 @@ INSERT INTO sums SELECT sum(net) FROM sales`)
 	j.plans(true, "writes the column cents in place of total")
 }
 
+func TestAViewIsRebuiltWithItsReaders(t *testing.T) {
+	j := newScript(t, spent+"CREATE MATERIALIZED VIEW turnover AS SELECT sum(cents) AS cents FROM spent")
+	j.finish()
+	j.replace("'x'", "'a'")
+	j.finish("--rebuild", "spent")
+	j.shows("turnover", `[2]`)
+}
+
 func TestANewQueryGetsTheHistory(t *testing.T) {
 	j := newScript(t, spent)
 	j.finish()
@@ -210,4 +218,25 @@ func TestABranchOfAFlowIsRebuiltAfterASharedStep(t *testing.T) {
 	table("large", "B3", "C1")
 	j.has("sums.json", `{"cents":21}`, `{"cents":180}`)
 	table("every", "A2", "B3", "C2")
+}
+
+func TestWindowsThatTheEndOfTheInputHasClosedReachTheBranch(t *testing.T) {
+	t.Parallel()
+	j := newJob(t, "job.rb")
+	db := j.sqlite()
+	j.write(j.file, `require "gstorm"
+class Job < Gstorm::Topology
+  configure { set "gstorm.time.field", "ts" }
+  minutes = stream(Builtin["json_lines", path: "in.json", fields: %w[shop cents ts]]).group_by(:shop).tumbling_window(60).sum(:cents).name(:minutes)
+  minutes.project(:cents).to(Builtin["file", path: "sums.json", format: "json"], id: :sums)
+  minutes.group_by(:shop).count(:n).to(Builtin["sqlite", path: "out.db", table: "busy", upsert: "shop"], id: :busy)
+end
+`)
+	j.append("in.json", order("a", 1, 0), order("a", 2, 60), order("b", 4, 61))
+	j.finish()
+	for _, name := range []string{"busy", "minutes"} { // the window is shared, and then in the branch
+		j.finish("--rebuild", name)
+		j.until(name, func() string { return differ([]string{"a2", "b1"}, db("SELECT shop || n FROM busy")) })
+		j.has("sums.json", `{"cents":1}`, `{"cents":2}`, `{"cents":4}`)
+	}
 }

@@ -334,6 +334,8 @@ func (d *deciding) refuseChange(o, n *part, from ref, s size, differs *differenc
 	}
 	if n.Kind != spoutKind {
 		keep += orRebuild(n)
+	} else {
+		keep += ". After a reset its consumers count its input again, unless you add --rebuild NAME for each"
 	}
 	was := ""
 	if o.String() != n.String() {

@@ -75,6 +75,9 @@ func (d *deciding) queryEdit(o, n *part) *difference {
 		return &difference{added, false}
 	}
 	why, readable := d.upgrade(o, n).PlanTarget(d.hasNewTarget(o, n), o.Expired)
+	if why == "" && d.mayKeepObsoleteRows(o, n) {
+		why = "its result has changed, and its new target may be the former one, which would keep obsolete rows"
+	}
 	switch {
 	case why == "", differs != nil && readable:
 		return differs

@@ -118,11 +118,18 @@ func (r *rebuilding) isOutput(id string) bool {
 	return n.Kind == sinkKind || n.Kind == viewKind || n.of.RunsQueries() || len(n.of.Consumers) == 0 && !n.stateful()
 }
 
-// named returns the bolts that a name stands for. That of a sink or view stands for the bolts that feed it.
+// named returns the bolts that a name stands for. That of a sink or view stands for the bolts that feed it, and for the queries that read the view.
 func (r *rebuilding) named(name string) (ids []string, err error) {
 	p := r.version
 	c := cmp.Or(p.Component(name+".sink"), p.Component(name+gstorm.WriterSuffix), p.Component(name), p.Component(name+".sql"), p.Component(r.ids[name]))
+	for _, reader := range p.Components {
+		if slices.Contains(r.traitsOf(reader.ID).Views, strings.ToLower(shortName(name))) {
+			ids = append(ids, reader.ID)
+		}
+	}
 	switch {
+	case c == nil && ids != nil:
+		return ids, nil
 	case c == nil:
 		var known []string
 		for _, other := range p.Components {
@@ -130,11 +137,11 @@ func (r *rebuilding) named(name string) (ids []string, err error) {
 				known = append(known, shortName(other.ID))
 			}
 		}
-		return nil, fmt.Errorf("there is no query, bolt, sink or materialized view %s%s", name, choices(name, known))
+		return nil, fmt.Errorf("there is no query, bolt, sink or view %s%s", name, choices(name, known))
 	case c.Kind == gstorm.SpoutKind:
 		return nil, fmt.Errorf("%s is a source: name the query or the bolt that reads it", name)
 	case !r.isOutput(c.ID):
-		return []string{c.ID}, nil
+		return append(ids, c.ID), nil
 	}
 	for _, e := range p.EdgesInto(c.ID) {
 		if p.Component(e.From).Kind == gstorm.BoltKind {

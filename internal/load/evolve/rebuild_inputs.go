@@ -194,14 +194,16 @@ func (r *rebuilding) addWatermark(id string) {
 			o = gone
 		}
 	}
+	// What the end of the input has flushed stays open in the branch, unless a sink keeps it. A copy gets no later chance to emit it.
+	flushes := !r.branch[id] || r.continuesAfter(id)
 	if o == nil || !o.stateful() {
-		if r.hasReadAll(id) && r.continuesAfter(id) {
+		if flushes && r.hasReadAll(id) {
 			r.spec.Watermarks[id] = plan.EndOfInput
 		}
 		return
 	}
 	switch h := cmp.Or(r.inv.components[o.ID], &holdings{}); {
-	case r.continuesAfter(id) && (h.ended || r.hasReadAll(id) && h.holdsNoWindow()):
+	case flushes && (h.ended || r.hasReadAll(id) && h.holdsNoWindow()):
 		r.spec.Watermarks[id] = plan.EndOfInput
 	case h.watermark != nil:
 		r.spec.Watermarks[id] = *h.watermark

@@ -64,3 +64,10 @@ func (d *deciding) warnOfRenamedColumns(o, n *part) {
 		}
 	}
 }
+
+// mayKeepObsoleteRows reports whether a changed result is written in full, without deletes, to what may be another spelling of its former target.
+func (d *deciding) mayKeepObsoleteRows(o, n *part) bool {
+	u := d.upgrade(o, n)
+	changed := len(u.Output)+len(u.Result.Changes) > 0 || u.Result.OtherKey != ""
+	return u.Fills && changed && o.Query != nil && o.Query.Target != "" && targetName(o.Query.Target) == targetName(n.Query.Target)
+}

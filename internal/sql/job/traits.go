@@ -3,11 +3,13 @@ package job
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/sql/logical"
 	"github.com/gstorm/gstorm/internal/sql/operator"
 	"github.com/gstorm/gstorm/internal/sql/planner"
+	"github.com/gstorm/gstorm/internal/sql/syntax"
 )
 
 // Traits is what a rebuild has to know of a bolt sql.
@@ -18,6 +20,8 @@ type Traits struct {
 	Delays   bool     // rows wait for the watermark, or for later rows
 	// TimedByInput says that other rows decide at which watermark a result is emitted.
 	TimedByInput bool
+	// Views has the names of the views that it reads, in lower case. It computes their rows itself.
+	Views []string
 	// Inputs has an element for each table that it reads.
 	Inputs []InputTraits
 	// Volatile has a clause for each reason why the same input can give another result at another time.
@@ -81,6 +85,11 @@ func traitsOf(statements []string, number int) (t Traits) {
 			input = InputTraits{Changes: table.Changes, Whole: table.Changes || table.Bounded && (endless || table.Key != nil)}
 		}
 		t.Inputs = append(t.Inputs, input)
+	}
+	for used := range p.Used {
+		if view, isView := used.(*syntax.View); isView {
+			t.Views = append(t.Views, strings.ToLower(view.Name.Text))
+		}
 	}
 	t.add(stage.Root)
 	if t.Volatile == nil && (p.Ticks || p.UsesClock) {
