@@ -259,6 +259,21 @@ func pause(spout string, tuples int) []string {
 	return []string{"--set", fmt.Sprintf(`%s={"%s~reader0": %d}`, pace.PauseAfter, spout, tuples)}
 }
 
+// writeDueWindows runs the job again for as long as the plan of a rebuild asks for that.
+func (s *shop) writeDueWindows(flags []string) {
+	for {
+		plan, _ := s.plan("--rebuild", "minutes.sql")
+		if !strings.Contains(plan, "emitting the results of its watermark") {
+			return
+		}
+		s.Log("the job was stopped between two portions of windows")
+		s.start(flags...)
+		s.feed()
+		s.agree()
+		s.signal(syscall.SIGTERM)
+	}
+}
+
 // editUnderKills edits a job that runs on one machine.
 func (s *shop) editUnderKills(flags ...string) {
 	flags = append(flags, "--drain-limit", "1m")
@@ -268,6 +283,7 @@ func (s *shop) editUnderKills(flags ...string) {
 		s.feed()
 		end := []syscall.Signal{syscall.SIGKILL, syscall.SIGTERM}[s.random.IntN(2)]
 		s.signal(end)
+		s.writeDueWindows(flags)
 		names := s.someQueries(end == syscall.SIGTERM)
 		rebuild := append(s.edit(names...), flags...)
 		s.feed()
@@ -283,7 +299,10 @@ func (s *shop) editUnderKills(flags ...string) {
 		}
 		for range 3 {
 			s.signal(syscall.SIGKILL)
-			s.start([][]string{flags, rebuild}[s.random.IntN(2)]...)
+			if s.random.IntN(2) == 0 { // for good, because the flag would repeat a complete rebuild afterwards
+				rebuild = flags
+			}
+			s.start(rebuild...)
 			s.logs("the run resumes")
 			s.feed()
 			<-time.After(time.Duration(s.random.IntN(300)) * time.Millisecond) // the next kill may hit any phase

@@ -58,6 +58,7 @@ type boltClock struct {
 	moved   time.Time // when that was another time than before
 	stored  int64     // what the last checkpoint has of last
 	ended   bool      // it has plan.EndOfInputKey
+	behind  []string  // its keys of the form plan.BehindKey
 }
 
 // NewKeeper returns nil if no component of the plan needs watermarks. started is when the clock of the trackers was 0. send passes
@@ -122,6 +123,7 @@ func (k *Keeper) Restore(change *state.Change) error {
 		l.watermarks.restore(change, at)
 	}
 	for i := range k.bolts {
+		k.bolts[i].restoreBehind(change)
 		if b := &k.bolts[i]; change.Key == "[]" && b.task.Component.ID == change.Component {
 			b.clock.Resume(at)
 			b.stored = at

@@ -1,6 +1,7 @@
 package watermark
 
 import (
+	"fmt"
 	"slices"
 	"time"
 
@@ -55,4 +56,39 @@ func (b *boltClock) noteEnd(now int64, add func(state.Change)) {
 		change.Value = []byte("1")
 	}
 	add(change)
+}
+
+// NoteBehind calls add for each task that has begun or ceased to owe results of its watermark; see plan.BehindKey. The caller holds the lock.
+func (k *Keeper) NoteBehind(now int64, add func(state.Change)) {
+	if k == nil {
+		return
+	}
+	for i := range k.bolts {
+		b := &k.bolts[i]
+		change := state.Change{Component: b.task.Component.ID, State: state.Time, Written: now}
+		switch {
+		case b.last == plan.NoWatermark, b.task.Component.HasTimers():
+		case b.tracker.Advanced() >= b.last:
+			for _, change.Key = range b.behind {
+				add(change)
+			}
+			b.behind = nil
+		case b.behind == nil:
+			change.Key, change.Value = fmt.Sprintf(plan.BehindKey, b.task.Index), []byte("1")
+			b.behind = []string{change.Key}
+			add(change)
+		}
+	}
+}
+
+// restoreBehind takes the task's share of the stored values with a plan.BehindKey. The bolt may have fewer tasks now.
+func (b *boltClock) restoreBehind(change *state.Change) {
+	if change.Component != b.task.Component.ID {
+		return
+	}
+	var index int
+	_, err := fmt.Sscanf(change.Key, plan.BehindKey, &index)
+	if err == nil && index%len(b.task.Component.TaskIDs) == b.task.Index {
+		b.behind = append(b.behind, fmt.Sprintf(plan.BehindKey, index))
+	}
 }

@@ -130,3 +130,14 @@ func doneAfter(before []string, edits []edit) []string {
 	}
 	return done[max(0, len(done)-mostDone):]
 }
+
+// rebuildsOf returns the rebuilds among the keys of applied edits.
+func rebuildsOf(done []string) (edits []edit) {
+	for _, key := range done {
+		e, err := parseEdit(key)
+		if err == nil && e.rebuilds() {
+			edits = append(edits, e)
+		}
+	}
+	return edits
+}

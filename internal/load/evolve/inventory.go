@@ -32,6 +32,7 @@ type holdings struct {
 	cut       map[string]json.RawMessage // the offsets of a spout
 	watermark *int64                     // of a bolt; nil: it has none
 	ended     bool                       // see plan.EndOfInputKey
+	behind    bool                       // see plan.BehindKey
 }
 
 type size struct{ values, bytes uint64 }

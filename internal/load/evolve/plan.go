@@ -130,6 +130,9 @@ func makePlan(inv *Inventory, p *plan.Plan, live bool) (*Plan, error) {
 			made.Warnings = append(made.Warnings, e.flag()+" was applied to this code before, and is ignored: to rebuild once more, first run without it")
 		}
 	}
+	if made.rebuild != nil && !made.begins {
+		edits = append(edits, rebuildsOf(before.Done)...) // its flag must not start it again after a run without it
+	}
 	next := description{Format: format, Parts: parts, Done: doneAfter(before.Done, edits), Rebuild: made.rebuild}
 	if next.Rebuild != nil {
 		next.Format = rebuildFormat

@@ -202,7 +202,11 @@ func (r *rebuilding) addWatermark(id string) {
 		}
 		return
 	}
-	switch h := cmp.Or(r.inv.components[o.ID], &holdings{}); {
+	h := cmp.Or(r.inv.components[o.ID], &holdings{})
+	if h.behind && flushes && !r.live {
+		r.doubt("the former version was stopped while %s was emitting the results of its watermark, so some would be missed or repeated: run that version until they are written", o.ID)
+	}
+	switch {
 	case flushes && (h.ended || r.hasReadAll(id) && h.holdsNoWindow()):
 		r.spec.Watermarks[id] = plan.EndOfInput
 	case h.watermark != nil:

@@ -3,6 +3,7 @@ package evolve
 import (
 	"cmp"
 	"encoding/json"
+	"fmt"
 	"maps"
 	"slices"
 	"strconv"
@@ -27,6 +28,9 @@ func (h *holdings) noteForRebuild(c *state.Change) {
 		if at, err := strconv.ParseInt(string(c.Value), 10, 64); err == nil { // the host reports a damaged one
 			h.watermark = &at
 		}
+	case c.State == state.Time:
+		_, err := fmt.Sscanf(c.Key, plan.BehindKey, new(int))
+		h.behind = h.behind || err == nil
 	}
 }
 

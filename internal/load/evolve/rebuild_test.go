@@ -70,3 +70,12 @@ func TestARebuildThatWouldMissRowsNeedsConsent(t *testing.T) {
 		}
 	}
 }
+
+func TestARebuildResumesWithItsFlagAfterARunWithoutIt(t *testing.T) {
+	count := counter("pay", "in")
+	const read = `pay~reader0||in|1`
+	_, stored := described(t, count, payOffset).run(t, planOf(t, count, "rebuild users"))
+	_, stored = append(values(read), stored...).run(t, planOf(t, count))
+	_, stored = stored.run(t, planOf(t, count, "rebuild users"))
+	stored.has(t, payOffset, read)
+}

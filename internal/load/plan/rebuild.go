@@ -36,6 +36,9 @@ const (
 // EndOfInputKey is the key in state.Time that a bolt has while its last watermark is EndOfInput. The next run resumes from the one before.
 const EndOfInputKey = "[0]"
 
+// BehindKey is the format of the key in state.Time that a bolt's task, by its index, has until it has emitted all results up to its watermark.
+const BehindKey = "[1,%d]"
+
 // ProgressComponent is the component under which checkpoints store a Progress.
 const ProgressComponent = "gstorm.rebuild"
 
