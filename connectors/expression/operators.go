@@ -91,6 +91,7 @@ func (o exactOperators) binary(n *ast.BinaryNode) ast.Node {
 	left, right := o.kindOf(n.Left), o.kindOf(n.Right)
 	switch {
 	case constantOf(n.Left).kind == null || constantOf(n.Right).kind == null:
+	case n.Operator == "==" && constantOf(n.Left).kind == whole && constantOf(n.Right).kind == whole: // folded, as for quick expressions
 	case o.isAboutTimes(n):
 		if comparisons[n.Operator] != nil { // a string on the other side is of the same kind
 			left, right = timeKind(left, right), timeKind(right, left)
