@@ -5,6 +5,7 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"runtime/debug"
 	"strings"
 	"syscall"
 	"testing"
@@ -15,6 +16,7 @@ var rows = flag.Int("rows", 10_000_000, "the size of the history in BenchmarkReb
 
 // BenchmarkRebuild compares a rebuild with a first run of the same query, and measures for how long another query of its source gets no row through.
 func BenchmarkRebuild(b *testing.B) {
+	defer debug.SetGCPercent(debug.SetGCPercent(100)) // the peak memory of a child begins at that of this process
 	for name, query := range map[string]string{
 		"totals":  "CREATE MATERIALIZED VIEW result AS SELECT shop, count(*) AS n, sum(cents) AS cents FROM orders GROUP BY shop;",
 		"windows": "CREATE MATERIALIZED VIEW result AS SELECT window_start, window_end, count(DISTINCT shop) AS n FROM TUMBLE(orders, ts, INTERVAL '1' HOUR) GROUP BY window_start, window_end;",
