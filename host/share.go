@@ -282,6 +282,9 @@ func (s *share) Source(task, stream int) *gstorm.Source {
 func (s *share) Deliver(id int, b *transfer.Batch) {
 	b.Epoch = s.worker.env.Plan.Epoch
 	if id < len(s.worker.env.Tasks) {
+		if !s.worker.env.TakesRuns[id] {
+			b.Unblock()
+		}
 		if t := s.worker.env.Tasks[id]; t != nil && t.Queue != nil && t.Queue.Put(b, 0, true, nil) {
 			return
 		} else if t != nil && t.Component.Function() != "" {

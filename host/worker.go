@@ -141,6 +141,7 @@ func (w *Worker) build() error {
 			return err
 		}
 	}
+	w.env.Elsewhere = w.answeringElsewhere()
 	w.env.Connect(w.options.Observe)
 	for _, t := range w.env.Own {
 		if levels := w.options.Levels; levels != nil {
@@ -190,6 +191,21 @@ func (w *Worker) constructors(c *plan.Component) (newSpout func() gstorm.Spout, 
 		return nil, nil, fmt.Errorf("%s %q: %w", c.Kind, c.ID, err)
 	}
 	return newSpout, newBolt, nil
+}
+
+// answeringElsewhere returns task.Env.Elsewhere. It only makes built-in bolts, because a constructor of a user may have effects.
+func (w *Worker) answeringElsewhere() map[string]task.Answering {
+	found := map[string]task.Answering{}
+	for i := range w.env.Plan.Components {
+		c := &w.env.Plan.Components[i]
+		if w.env.Checkpoints == nil || c.Kind != gstorm.BoltKind || c.Implementation.Type != gstorm.BuiltinImplementation || slices.ContainsFunc(c.TaskIDs, w.env.Has) {
+			continue
+		}
+		if _, newBolt, err := w.constructors(c); err == nil && newBolt != nil { // the bolt's own worker reports errors
+			found[c.ID] = native.Answering(c, newBolt())
+		}
+	}
+	return found
 }
 
 // implement chooses the code that runs a task.

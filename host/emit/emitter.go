@@ -33,6 +33,7 @@ type Emitter struct {
 	routed        *Stream   // stream of the last call of Route
 	uncounted     []*Stream // streams with emits since the last flush
 	targets       []route.Target
+	splitter      splitter
 	calls         uint64         // of expect
 	text          []byte         // memory for encode; written parts never change
 	rows          box.Slab[byte] // memory for blocks of one row

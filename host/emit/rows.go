@@ -110,34 +110,6 @@ func (e *Emitter) SendEncoded(stream string, rows packed.Rows, tuples, arity int
 	return sent
 }
 
-// RouteBlock returns the tasks that get packed rows of the default stream as one run. ok is false if they have to be emitted one by one, as for SendRows.
-func (e *Emitter) RouteBlock(rows packed.Rows) (targets []route.Target, ok bool) {
-	s := e.defaultStream
-	if s == nil || s.json || s.direct || e.watched(s) {
-		return nil, false
-	}
-	targets, ok = s.route.RouteRows(rows)
-	return targets, ok && len(targets) > 0 && e.takeRuns(targets)
-}
-
-// SendBlock takes over a block, and sends it to the targets of RouteBlock, each with its lineage, which has the first stamp and is not traced.
-func (e *Emitter) SendBlock(b *transfer.Block, targets []route.Target, lineages []acker.Lineage) {
-	s := e.defaultStream
-	run := transfer.Run{Source: s.source, Tuples: int32(b.Len()), Arity: int32(len(s.source.Fields))}
-	if e.count(s, b.Len(), len(targets)); b.Len() == 1 { // as for each tuple of a source without blocks; the lineages have its stamp
-		run.Rows.Bytes = e.rows.Take(len(b.Rows().Bytes), textAtOnce)
-		copy(run.Rows.Bytes, b.Rows().Bytes)
-		b.Discard()
-	} else {
-		run.Block = b.Seal(len(targets))
-		run.Rows = run.Block.Rows()
-	}
-	for i, t := range targets {
-		run.Lineage = lineages[i]
-		e.outbox.Run(t.Task, t.Feedback, run)
-	}
-}
-
 // watched reports whether somebody looks at the single tuples of a stream.
 func (e *Emitter) watched(s *Stream) bool { return e.options.Observe != nil || s.taps.Load() != nil }
 

@@ -17,6 +17,7 @@ type chooser interface {
 type roundRobin struct {
 	targets []Target
 	next    int
+	rows    []uint64 // that each of targets has got in blocks
 }
 
 func newRoundRobin(targets []Target, random *rand.Rand) *roundRobin {

@@ -6,6 +6,7 @@
 // A stream may have several consumers. Each gets the tuple by its own grouping, in the order of the plan.
 //
 //   - shuffle: the consumer's tasks take turns, in an order that is shuffled once. The counts of two tasks differ by at most one.
+//     A block of rows is cut into up to four parts instead, each for the task that has got the fewest rows.
 //   - local_or_shuffle: shuffle among the tasks in the emitter's worker, or among all tasks if it has none.
 //   - fields: the hash of the key chooses one of plan.KeyGroups groups, and the consumer's table has the group's task. The key
 //     is the list of the fields' values, in the order in which the grouping names them.

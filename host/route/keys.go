@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/value/box"
 	"github.com/gstorm/gstorm/internal/value/jsontext"
 	"github.com/gstorm/gstorm/internal/value/packed"
 )
@@ -130,7 +131,7 @@ func (k *keys) checkPacked(row []byte) *keyError {
 
 func hashPackedValue(row []byte, position int) (uint64, *keyError) {
 	if text, ok := packed.String(row, position); ok { // the usual kind of key
-		return hashString(string(text)), nil
+		return hashString(box.View(text)), nil
 	}
 	v, err := packed.Value(row, position)
 	if err != nil {

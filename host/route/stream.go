@@ -27,6 +27,7 @@ type Stream struct {
 	consumed          bool
 	constant          []Target // the tasks that receive every tuple, if the choice depends on nothing; nil: it does
 	customs           []tupleChooser
+	byRow             []rowChooser // memory for SplitRows
 }
 
 // tupleChooser is a grouping that needs more of a tuple than the hashes of its values.

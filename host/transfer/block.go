@@ -1,11 +1,14 @@
 package transfer
 
 import (
+	"math/rand/v2"
 	"slices"
 	"sync"
 	"sync/atomic"
 
+	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/acker"
+	"github.com/gstorm/gstorm/internal/value/box"
 	"github.com/gstorm/gstorm/internal/value/packed"
 )
 
@@ -31,7 +34,7 @@ func NewBlock() *Block { return blocks.Get().(*Block) }
 func (b *Block) Seal(runs int) *Block {
 	if b.Size() < b.Cap()/8 {
 		defer b.Discard()
-		return &Block{Block: b.Clone(), Stamps: slices.Clone(b.Stamps)}
+		b = &Block{Block: b.Clone(), Stamps: slices.Clone(b.Stamps)}
 	}
 	b.runs.Store(int32(runs))
 	return b
@@ -49,9 +52,55 @@ func (b *Batch) Recycle() {
 
 // Discard returns the block for reuse. Nobody may use it or its rows afterwards.
 func (b *Block) Discard() {
+	b.Reset()
+	b.Stamps = box.Recycled(b.Stamps, acker.Stamp{Time: box.PoisonInt, Watermark: box.PoisonInt, Place: box.PoisonInt})
 	if b.Cap() >= usualBlock && b.Cap() <= largestBlock {
-		b.Reset()
-		b.Stamps = b.Stamps[:0]
 		blocks.Put(b)
 	}
+}
+
+// singles yields the packed rows of a run as single tuples. Their edges add up to the edge of the run, so its trees end when all are acked.
+// The run must not be recycled afterwards.
+func (r *Run) singles(yield func(Delivery) bool) {
+	rows, rest := r.Rows, r.Lineage
+	var acc uint64
+	for i := range int(r.Tuples) {
+		d := Delivery{Tuple: gstorm.Tuple{Source: r.Source, Packed: rows.Next()}}
+		if rows.More() {
+			d.Lineage = acker.Extend([]acker.Anchor{{Lineage: &rest, Acc: &acc}}, edgeIDs{})
+		} else {
+			edges := slices.Collect(rest.Edges())
+			for n := range edges {
+				edges[n].ID ^= acc
+			}
+			d.Lineage = acker.NewLineage(edges...)
+		}
+		d.Lineage.Restamp(r.stamp(i))
+		if !yield(d) {
+			return
+		}
+	}
+}
+
+// edgeIDs is a source of random numbers for any goroutine. None is 0.
+type edgeIDs struct{}
+
+// Uint64 implements rand.Source.
+func (edgeIDs) Uint64() uint64 { return max(rand.Uint64(), 1) }
+
+// stamp returns the stamp of the i-th tuple.
+func (r *Run) stamp(i int) acker.Stamp {
+	if r.Block == nil {
+		return r.Lineage.Stamp()
+	}
+	return r.Block.Stamps[i]
+}
+
+// Unblock replaces the runs of a batch between two workers by single tuples, for a receiver that takes no runs.
+func (b *Batch) Unblock() {
+	for i := range b.Runs {
+		b.Deliveries = slices.AppendSeq(b.Deliveries, b.Runs[i].singles)
+	}
+	clear(b.Runs)
+	b.Runs, b.tuples = b.Runs[:0], 0
 }

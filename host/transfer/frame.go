@@ -71,6 +71,11 @@ func sealFrame(f []byte, kind byte) []byte {
 			freeFrame(packed)
 		}
 	}
+	return withHeader(f, kind)
+}
+
+// withHeader fills in the header of a frame.
+func withHeader(f []byte, kind byte) []byte {
 	f[0] = kind
 	binary.BigEndian.PutUint32(f[1:], uint32(len(f)-headerBytes))
 	return f

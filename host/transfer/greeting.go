@@ -31,6 +31,8 @@ type answer struct {
 	Full     []int  `json:"full,omitempty"`    // tasks whose queues are full
 	// Watermarks says that the receiver can read the watermarks of tuples. Earlier versions can't.
 	Watermarks bool `json:"watermarks,omitempty"`
+	// Blocks says the same of runs, and of the places of tuples in shared trees.
+	Blocks bool `json:"blocks,omitempty"`
 }
 
 func writeLine(w io.Writer, v any) error {

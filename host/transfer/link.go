@@ -25,6 +25,7 @@ type link struct {
 	log     *slog.Logger
 
 	watermarks atomic.Bool // see answer.Watermarks
+	blocks     atomic.Bool // see answer.Blocks
 
 	mu     sync.Mutex // guards all below
 	room   *sync.Cond // signalled when there may be room, and when the link is closed
@@ -262,6 +263,7 @@ func (l *link) greet(conn net.Conn, from *bufio.Reader) error {
 		return fmt.Errorf("refused: %s", a.Refused)
 	}
 	l.watermarks.Store(a.Watermarks)
+	l.blocks.Store(a.Blocks)
 	if err := l.confirmed(a.Received); err != nil {
 		return err
 	}

@@ -185,7 +185,7 @@ func (n *Network) lose(l *link) {
 		if err != nil {
 			continue
 		}
-		lost += len(b.Deliveries)
+		lost += b.Len()
 		n.options.Local.Lost(b.Lineages(), cause)
 		b.Release()
 	}
@@ -221,10 +221,12 @@ func (n *Network) put(task int, b *Batch, feedback bool, held *stopwatch.Watch, 
 				continue // the peer's process has ended; another one gets the task
 			}
 		}
-		if !l.watermarks.Load() && b.unmark() || frame == nil {
+		downgraded := !l.blocks.Load() && b.downgrade()
+		if !l.watermarks.Load() && b.unmark() || downgraded || frame == nil {
 			frame, plain = n.seal(task, b)
 		}
-		if l.put(frame, plain, len(b.Deliveries)) {
+		if l.put(frame, plain, b.Len()) {
+			b.Recycle()
 			b.Release()
 			return true, forced
 		}
@@ -262,6 +264,9 @@ func (n *Network) seal(task int, b *Batch) (sealed []byte, plain int) {
 	frame := AppendBatch(newFrame(), task, b, n.options.Local.Stream, func(d *Delivery, err error) {
 		n.options.Local.Lost([]acker.Lineage{d.Lineage}, &acker.Cause{Reason: err.Error()})
 	})
+	if len(frame)/max(b.Len(), 1) < compressFrom/BatchSize { // blocks make large frames of small tuples, for which compression costs too much
+		return withHeader(frame, tuplesFrame), len(frame)
+	}
 	return sealFrame(frame, tuplesFrame), len(frame)
 }
 
@@ -410,7 +415,7 @@ func (n *Network) serve(conn net.Conn) error {
 		return errEnded
 	}
 	defer in.reading.Unlock()
-	a := answer{Received: in.begin(), Full: n.fullTasks(), Watermarks: true}
+	a := answer{Received: in.begin(), Full: n.fullTasks(), Watermarks: true, Blocks: true}
 	if err := writeLine(conn, a); err != nil {
 		return err
 	}

@@ -18,10 +18,11 @@ var ErrMalformed = errors.New("invalid data from the link")
 //
 //	the receiving task and the sending task                       uvarint each
 //	for each tuple, after a byte 1, or a byte 2 and its event time (varint), or a byte 3, its event time and how far that is after
-//	its watermark (varint each):
+//	its watermark (varint each), or a byte 4 and its stamp (appendStamp):
 //	  the number of its stream among those of its component       uvarint
 //	  the number of its trees, and for each its root and edge     uvarint; 8 bytes each, big endian
 //	  its values, as a row of package packed                      with its length first
+//	or instead for each run, a byte 5 and the run (appendRun)
 //	a byte 0
 //
 // stream returns the number of a tuple's stream. Tuples whose values cannot be encoded are left out and passed to refuse; the
@@ -29,10 +30,15 @@ var ErrMalformed = errors.New("invalid data from the link")
 func AppendBatch(dst []byte, to int, b *Batch, stream func(*gstorm.Source) int, refuse func(*Delivery, error)) []byte {
 	dst = binary.AppendUvarint(dst, uint64(to))
 	dst = binary.AppendUvarint(dst, uint64(b.From))
+	for i := range b.Runs {
+		dst = appendRun(append(dst, moreRun), &b.Runs[i], stream(b.Runs[i].Source))
+	}
 	for i := range b.Deliveries {
 		d := &b.Deliveries[i]
 		start := len(dst)
-		if at, mark := d.Lineage.Time(), d.Lineage.Watermark(); mark != 0 {
+		if d.Lineage.Place() != 0 {
+			dst = appendStamp(append(dst, moreStamped), d.Lineage.Stamp(), acker.Stamp{})
+		} else if at, mark := d.Lineage.Time(), d.Lineage.Watermark(); mark != 0 {
 			dst = binary.AppendVarint(binary.AppendVarint(append(dst, moreMarked), at), at-mark)
 		} else if at != 0 {
 			dst = binary.AppendVarint(append(dst, moreTimed), at)
@@ -58,12 +64,14 @@ func AppendBatch(dst []byte, to int, b *Batch, stream func(*gstorm.Source) int, 
 	return append(dst, last)
 }
 
-// The number of tuples is unknown before they are encoded, so each begins with more, moreTimed or moreMarked, and last follows the final one.
+// The number of tuples is unknown before they are encoded, so each begins with one of these bytes, and last follows the final one.
 const (
 	last byte = iota
 	more
 	moreTimed
 	moreMarked
+	moreStamped
+	moreRun
 )
 
 // edgeBytes is the encoded size of a root and its edge.
@@ -86,18 +94,26 @@ func ReadBatch(frame []byte, source func(task, stream int) *gstorm.Source) (to i
 	b = batches.Get().(*Batch)
 	b.From = r.count(acker.MaxTask)
 	for {
-		at, mark, kind := 0, 0, r.byte()
-		if kind == moreMarked {
-			at = r.int()
-			mark = at - r.int()
+		kind := r.byte()
+		if kind == moreRun {
+			r.run(b, source)
+			continue
+		}
+		var stamp acker.Stamp
+		if kind == moreStamped {
+			stamp = r.stamp(stamp)
+		} else if kind == moreMarked {
+			stamp.Time = int64(r.int())
+			stamp.Watermark = stamp.Time - int64(r.int())
 		} else if kind == moreTimed {
-			at = r.int()
+			stamp.Time = int64(r.int())
 		} else if kind != more {
 			break
 		}
 		d := b.slot()
 		stream := r.count(1 << 16)
-		d.Lineage = r.lineage().At(int64(at)).Marked(int64(mark))
+		d.Lineage = r.lineage()
+		d.Lineage.Restamp(stamp)
 		row := r.take(r.count(len(r.b)))
 		if r.err != nil {
 			break
@@ -112,6 +128,9 @@ func ReadBatch(frame []byte, source func(task, stream int) *gstorm.Source) (to i
 			d.Tuple.Packed = row
 		}
 		b.bytes += len(row)
+	}
+	if len(b.Runs) > 0 && len(b.Deliveries) > 0 {
+		r.fail(errors.New("it has both blocks and single tuples"))
 	}
 	if err := r.end("a batch"); err != nil {
 		b.Release()

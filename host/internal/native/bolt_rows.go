@@ -3,7 +3,6 @@ package native
 import (
 	"fmt"
 
-	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/acker"
 	"github.com/gstorm/gstorm/host/internal/tree"
 	"github.com/gstorm/gstorm/host/transfer"
@@ -59,36 +58,18 @@ func (b *nativeBolt) sendRows() {
 	if r == nil || r.Len() == 0 {
 		return
 	}
-	rows, stamps := r.Rows(), r.Stamps
 	b.results = transfer.NewBlock()
-	if targets, ok := b.Out.RouteBlock(rows); ok && (b.time != nil || !b.cursor.Lineage.Traced()) {
-		b.Out.SendBlock(r, targets, b.lineagesOf(stamps, len(targets)))
-		return
+	anchored := func(n int) []acker.Lineage { return b.Out.Anchor(b.sink.anchors, n) }
+	switch t := b.time; {
+	case t != nil:
+		t.shared.Add(t.tracker.Now(), &tree.Message{}, r.Stamps)
+		b.Out.EmitBlock(r, t.shared.Edges, b.sink.loseRow)
+	case b.cursor.Lineage.Traced():
+		b.Out.EmitEach(r, anchored, b.sink.loseRow)
+	default:
+		b.Out.EmitBlock(r, anchored, b.sink.loseRow)
 	}
-	for i := range stamps {
-		targets, err := b.sink.routeRow(rows.Next())
-		if err != nil {
-			b.sink.Lost(err)
-			continue
-		}
-		b.Out.Send(&b.sink.tuple, targets, b.lineagesOf(stamps[i:i+1], len(targets)))
-	}
-	b.sink.tuple = gstorm.Tuple{}
-	r.Discard()
 }
 
-// lineagesOf returns a lineage for each of so many tasks that get the results with some stamps.
-func (b *nativeBolt) lineagesOf(stamps []acker.Stamp, targets int) []acker.Lineage {
-	if targets == 0 {
-		return nil
-	}
-	if t := b.time; t != nil {
-		b.Out.Lineages = t.shared.OpenAll(t.tracker.Now(), &tree.Message{}, stamps, targets, b.Out.Lineages[:0])
-		return b.Out.Lineages
-	}
-	lineages := b.Out.Anchor(b.sink.anchors, targets)
-	for i := range lineages {
-		lineages[i].Restamp(stamps[0])
-	}
-	return lineages
-}
+// loseRow reports a row of a block that can't be routed.
+func (s *nativeSink) loseRow(_ int, err error) { s.Lost(err) }

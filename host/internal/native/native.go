@@ -9,6 +9,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/internal/task"
 	"github.com/gstorm/gstorm/internal/gosdk/timercall"
+	"github.com/gstorm/gstorm/internal/load/plan"
 )
 
 // Spout returns the function that runs a spout in Go as a task.
@@ -71,4 +72,11 @@ func Bolt(t *task.Task, bolt gstorm.Bolt) (_ func(context.Context) error, err er
 	}
 	b.useDirectSink()
 	return b.run, nil
+}
+
+// Answering returns how the tasks that Bolt makes answer their tuples in a run with checkpoints. The bolt is not opened.
+func Answering(c *plan.Component, bolt gstorm.Bolt) task.Answering {
+	_, atOnce := bolt.(interface{ AnswersAtOnce() })
+	_, sink := bolt.(gstorm.Writer)
+	return task.Answering{AtOnce: (atOnce || sink) && task.Concurrency(c) == 1, Sink: sink}
 }

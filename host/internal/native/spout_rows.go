@@ -56,10 +56,10 @@ func (s *nativeSpout) turnOfRows(ctx context.Context, spout rowSpout, n int, now
 	}
 	s.sink.emits += block.Len()
 	m := tree.Message{File: s.sink.fileNamed(file), Line: line, Source: s.Out.Stream(gstorm.DefaultStream).Source()}
-	if targets, ok := s.Out.RouteBlock(block.Rows()); ok && s.stamp(block, &m, now) {
-		s.Out.Lineages = s.shared.OpenAll(now, &m, block.Stamps, len(targets), s.Out.Lineages[:0])
+	if s.Out.TakesBlocks() && s.stamp(block, &m, now) {
+		s.shared.Add(now, &m, block.Stamps)
 		s.loop.Blocks.Store(true)
-		s.Out.SendBlock(block, targets, s.Out.Lineages)
+		s.Out.EmitBlock(block, s.shared.Edges, s.sink.loseRow)
 	} else {
 		s.sink.sendEach(block.Rows(), m)
 		block.Discard()

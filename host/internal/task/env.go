@@ -85,12 +85,14 @@ type Env struct {
 	// OnInitialized is called when a task's process has initialized its component, from any goroutine.
 	OnInitialized func()
 
-	Tasks    []*Task         // by task ID; nil for [0] and for tasks of other workers
-	Own      []*Task         // the tasks that are not nil, in order of their IDs
-	Trackers []*tree.Tracker // by task ID; nil for bolts, but for those that begin trees: windows, timers, sinks, and replays of bad tuples
-	Loops    []*SpoutLoop
-	Holder   string   // ID of a bolt in Go that holds data of acked tuples; "": there is none
-	Counters []string // IDs of such bolts whose results change if they get a tuple twice
+	Tasks     []*Task         // by task ID; nil for [0] and for tasks of other workers
+	Own       []*Task         // the tasks that are not nil, in order of their IDs
+	Trackers  []*tree.Tracker // by task ID; nil for bolts, but for those that begin trees: windows, timers, sinks, and replays of bad tuples
+	Loops     []*SpoutLoop
+	TakesRuns []bool               // by task ID; see transfer.Outbox.TakesRuns
+	Elsewhere map[string]Answering // by component, for bolts without a task in this worker; unknown ones are missing
+	Holder    string               // ID of a bolt in Go that holds data of acked tuples; "": there is none
+	Counters  []string             // IDs of such bolts whose results change if they get a tuple twice
 
 	SpoutWaiting chan struct{} // holds one element when a spout has nothing left to do but wait for trees
 	Unanswered   report.Unanswered
@@ -186,6 +188,7 @@ func (w *Env) Connect(observe func(*gstorm.Tuple)) {
 	for _, t := range w.Own {
 		queues[t.ID], goCode[t.ID] = t.Queue, t.Queue != nil && InProcess(t.Component) && !t.Component.HasTimers() && Concurrency(t.Component) == 1 && w.Manual == nil && t.typed == nil // timers, concurrent calls, FailNext and conversions take single tuples
 	}
+	w.TakesRuns = goCode
 	w.isCarried, w.limitedFor = w.Drain.IsCarried, 1
 	for _, t := range w.Own {
 		t.Answers, t.Memory.oldestInFlight = t.NewAnswers(), func() time.Time { return t.InFlight.Oldest() }

@@ -2,6 +2,7 @@ package task
 
 import (
 	"fmt"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -166,7 +167,7 @@ func (t *Task) SharedTrees() *tree.Shared {
 	return w.Trackers[t.ID].Share()
 }
 
-// AnsweredAtOnce reports whether all tasks that the task's trees reach are in this worker, and have AnswersAtOnce. It is called when all tasks are built.
+// AnsweredAtOnce reports whether all tasks that the task's trees reach have AnswersAtOnce. It is called when all tasks are built.
 func (t *Task) AnsweredAtOnce() bool {
 	return t.Env.answerAtOnce(t.Component, map[*plan.Component]bool{})
 }
@@ -179,17 +180,27 @@ func (w *Env) answerAtOnce(from *plan.Component, seen map[*plan.Component]bool) 
 				continue
 			}
 			seen[c] = true
-			for _, id := range c.TaskIDs {
-				if !w.Has(id) || !w.Tasks[id].AnswersAtOnce {
-					return false
-				}
-			}
-			if isSink := w.Tasks[c.TaskIDs[0]].Memory.Outbox != nil; !isSink && !w.answerAtOnce(c, seen) { // what a sink emits begins trees
+			if a := w.answering(c); !a.AtOnce || !a.Sink && !w.answerAtOnce(c, seen) { // what a sink emits begins trees
 				return false
 			}
 		}
 	}
 	return true
+}
+
+// Answering is how the tasks of a bolt answer their tuples.
+type Answering struct {
+	AtOnce bool // see Task.AnswersAtOnce
+	Sink   bool // it is a transactional sink
+}
+
+func (w *Env) answering(c *plan.Component) Answering {
+	i := slices.IndexFunc(c.TaskIDs, w.Has)
+	if i < 0 {
+		return w.Elsewhere[c.ID]
+	}
+	t := w.Tasks[c.TaskIDs[i]]
+	return Answering{AtOnce: t.AnswersAtOnce, Sink: t.Memory.Outbox != nil}
 }
 
 // EnterGate enters the gate in order to emit. It first waits for the room that the task's last emits have not waited for.

@@ -20,6 +20,7 @@ type Shared struct {
 	root     acker.Root
 	messages int32 // 0: no tree is open
 	xor      uint64
+	edges    []acker.Lineage // memory for Edges
 	reached  int64
 	file     *string
 	line     int64 // of the first message
@@ -38,12 +39,18 @@ func (s *Shared) Open(now int64, m *Message, at, watermark int64, n int, edges [
 		s.Close()
 		return s.tracker.open(now, *m, at, watermark, n, edges, true)
 	}
-	return s.OpenAll(now, m, []acker.Stamp{{Time: at, Watermark: watermark}}, n, edges)
+	stamps := []acker.Stamp{{Time: at, Watermark: watermark}}
+	s.Add(now, m, stamps)
+	for _, l := range s.Edges(n) {
+		l.Restamp(stamps[0])
+		edges = append(edges, l)
+	}
+	return edges
 }
 
-// OpenAll is Open for up to MostShared messages of successive lines, whose tuples for one task share an edge and are not traced. m is the first
+// Add adds up to MostShared messages of successive lines to the tree. They are not traced, and their tuples get Edges. m is the first
 // message. It completes the stamps, which have the event times and watermarks.
-func (s *Shared) OpenAll(now int64, m *Message, stamps []acker.Stamp, n int, edges []acker.Lineage) []acker.Lineage {
+func (s *Shared) Add(now int64, m *Message, stamps []acker.Stamp) {
 	t := s.tracker
 	if int(s.messages)+len(stamps) > MostShared || m.File != s.file {
 		s.Close()
@@ -66,12 +73,17 @@ func (s *Shared) OpenAll(now int64, m *Message, stamps []acker.Stamp, n int, edg
 			s.reached = reached
 		}
 	}
+}
+
+// Edges returns n new lineages without stamps, in the tree of the last call of Add. They are valid until the next call.
+func (s *Shared) Edges(n int) []acker.Lineage {
+	s.edges = s.edges[:0]
 	for range n {
 		id := s.random.Uint64()
 		s.xor ^= id
-		edges = append(edges, acker.First(acker.Edge{Root: s.root, ID: id}, stamps[0].Time, stamps[0].Watermark, stamps[0].Place))
+		s.edges = append(s.edges, acker.First(acker.Edge{Root: s.root, ID: id}, 0, 0, 0))
 	}
-	return edges
+	return s.edges
 }
 
 func (s *Shared) begin(now int64, m Message) {

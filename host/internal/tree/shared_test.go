@@ -51,7 +51,8 @@ func TestSharedTreesTrackEachMessage(t *testing.T) {
 					stamps[i], latest = acker.Stamp{Time: at, Watermark: marks.Note("", at, tracker.Epoch)}, max(latest, at-1000)
 				}
 				line, messages = line+int64(len(stamps)), messages+uint64(len(stamps))
-				l := shared.OpenAll(now, &Message{File: file, Line: first}, stamps, 1, nil)[0]
+				shared.Add(now, &Message{File: file, Line: first}, stamps)
+				l := shared.Edges(1)[0]
 				i := rapid.IntRange(0, len(stamps)-1).Draw(t, "last in flight")
 				l.Restamp(stamps[i])
 				tuples = append(tuples, flying{l, fmt.Sprintf("%s, line %d", *file, first+int64(i))})

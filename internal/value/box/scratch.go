@@ -17,7 +17,7 @@ type Scratch struct {
 // Reset lets later values overwrite those so far, if Reuse is set.
 func (s *Scratch) Reset() {
 	if s.Reuse {
-		s.ints, s.texts = s.ints[:0], s.texts[:0]
+		s.ints, s.texts = Recycled(s.ints, PoisonInt), Recycled(s.texts, PoisonText)
 	}
 }
 

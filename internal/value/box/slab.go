@@ -53,7 +53,13 @@ func (t *Texts) Copy(text []byte) *string {
 }
 
 // Reuse ends the life of all copies so far: later ones overwrite them.
-func (t *Texts) Reuse() { t.bytes.free, t.places.free = t.bytes.block, t.places.block }
+func (t *Texts) Reuse() {
+	if Poisons && len(t.places.free) < len(t.places.block) {
+		t.bytes.block = Recycled(t.bytes.block, PoisonByte)[:len(t.bytes.block)]
+		t.places.block = Recycled(t.places.block, PoisonText)[:len(t.places.block)]
+	}
+	t.bytes.free, t.places.free = t.bytes.block, t.places.block
+}
 
 // String copies a text into memory of the same length, which nobody may change afterwards, and returns that as a string.
 func String(memory, text []byte) string {

@@ -4,10 +4,11 @@ import (
 	"encoding/binary"
 	"slices"
 
+	"github.com/gstorm/gstorm/internal/value/box"
 	"github.com/gstorm/gstorm/internal/value/jsontext"
 )
 
-// Block collects packed rows that travel together within a process. The zero value is empty. One goroutine at a time uses it.
+// Block collects packed rows that travel together. The zero value is empty. One goroutine at a time uses it.
 type Block struct {
 	bytes []byte // as in Rows, with a separator behind each row
 	rows  int
@@ -36,6 +37,9 @@ func (b *Block) Add(values []any) error {
 	}
 	return err
 }
+
+// AddRow adds a copy of a row that is packed already, as Rows.Next returns it.
+func (b *Block) AddRow(row []byte) { b.end(append(append(b.bytes, 0, 0), row...)) }
 
 // AddObject adds a row with what jsontext.Picker.Pick returns for a text, and reports whether that accepts it.
 func (b *Block) AddObject(p *jsontext.Picker, text string, deepest int) bool {
@@ -81,4 +85,6 @@ func (b *Block) end(all []byte) {
 func (b *Block) Rows() Rows { return Rows{Bytes: b.bytes[:len(b.bytes)-1]} }
 
 // Reset empties the block. Later rows overwrite those before.
-func (b *Block) Reset() { b.bytes, b.rows = b.bytes[:0], 0 }
+func (b *Block) Reset() {
+	b.bytes, b.rows = box.Recycled(b.bytes, box.PoisonByte), 0
+}

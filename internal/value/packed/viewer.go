@@ -17,6 +17,10 @@ func NewViewer(wanted []bool) *Viewer {
 // Values returns what the function Values does, with nil for unwanted values. ok is false if the row is malformed or has another number of
 // them. The slice and its interface values are only valid until the next call. The strings in these are parts of the row.
 func (v *Viewer) Values(row []byte) (values []any, ok bool) {
+	if box.Poisons {
+		v.places = box.Recycled(v.places, box.PoisonText)[:len(v.wanted)]
+		v.values = box.Recycled[any](v.values, box.PoisonText)[:len(v.wanted)]
+	}
 	r := reader{row: row}
 	if n, err := r.begin(); err != nil || n != len(v.wanted) {
 		return nil, false
