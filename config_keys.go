@@ -96,6 +96,8 @@ const (
 	Concurrency = "gstorm.concurrency"
 	// ConcurrencyOrdered says that the concurrent steps of a flow emit their results in the order in which the tuples arrived.
 	ConcurrencyOrdered = "gstorm.concurrency.ordered"
+	// Vectorized says that a function of SQL gets a list of values for each argument, and returns a list of results.
+	Vectorized = "gstorm.vectorized"
 	// ReceiveBufferBytes limits the bytes of values in one task's queue, in addition to the limit of tuples in
 	// TopologyReceiveBuffer.
 	ReceiveBufferBytes = "gstorm.receive.buffer.bytes"

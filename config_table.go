@@ -44,6 +44,8 @@ var keySections = []keySection{
 			meaning: "number of tuples that a task of a bolt handles [concurrently](docs/guides/async.md); only in the configuration of a bolt"},
 		{name: ConcurrencyOrdered, takes: boolean, defaultValue: false,
 			meaning: "true: the concurrent steps of a flow emit their results in the order of arrival; the step `concurrency` sets it"},
+		{name: Vectorized, takes: boolean, defaultValue: false,
+			meaning: "true: a [function of SQL](docs/guides/sql.md#functions) gets whole columns; `CREATE FUNCTION` sets it"},
 		{name: TopologyTickFreq, takes: secondsAboveZero, unset: "none", passed: true,
 			meaning: "interval at which each task of a bolt gets a tick"},
 		{name: TopologySpoutWaitMillis, takes: atLeast(0), defaultValue: 1, passed: true,

@@ -2,6 +2,7 @@ package gstorm
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -51,11 +52,23 @@ func (t *Topology) FunctionBolt(id string) *Component {
 
 type functionBolt SQLFunction
 
+// Open implements Opener.
+func (functionBolt) Open(_ context.Context, task *TaskContext) error {
+	if task.Config[Vectorized] == true {
+		return errors.New("a function in Go is called for each row: remove the option vectorized")
+	}
+	return nil
+}
+
 // Execute implements Bolt.
 func (f functionBolt) Execute(_ context.Context, t *Tuple, out *Collector) error {
 	values, err := t.Decode()
 	if err != nil || len(values) != 2 {
 		return fmt.Errorf("a call has arguments and a row, not %v", values)
+	}
+	if values[0] == nil { // a retraction needs no call
+		out.Emit(nil, values[1])
+		return nil
 	}
 	arguments, _ := values[0].([]any)
 	result, err := f(arguments...)

@@ -26,9 +26,10 @@ const (
 	Timer    // a bolt has set or deleted a timer of a key
 	Profile  // samples of where the component's time went, in Message.Params
 	Migrated // the new values for a frame of AppendMigrate, in Message.Params; File and Line are those of the function
+	Results  // the answer to the next rows of the block Message.TupleID: Params has its key "rows", Tuple and Arity its key "block"
 )
 
-var commandNames = [...]string{"unknown", "pid", "emit", "ack", "fail", "log", "error", "metrics", "sync", "finished", "background", "end", "get", "put", "position", "timer", "profile", "migrated"}
+var commandNames = [...]string{"unknown", "pid", "emit", "ack", "fail", "log", "error", "metrics", "sync", "finished", "background", "end", "get", "put", "position", "timer", "profile", "migrated", "results"}
 
 // String returns the command as it is written on the wire, or "pid" and "unknown".
 func (c Command) String() string {

@@ -59,6 +59,8 @@ const (
 	keyPosition
 	keyKeys
 	keyNew
+	keyRows
+	keyBlock
 	numKeys
 )
 
@@ -67,7 +69,7 @@ var keys = map[string]key{
 	"anchors": keyAnchors, "need_task_ids": keyNeedTaskIDs, "msg": keyMsg, "level": keyLevel, "name": keyName,
 	"params": keyParams, extensionKey: keyExtension, "busy": keyBusy, "idle": keyIdle, "class": keyClass, "file": keyFile, "line": keyLine, "lost": keyLost, "type": keyType,
 	"emits": keyEmits, "fails": keyFails, "acks": keyAcks, "sync": keySync, "puts": keyPuts, "timers": keyTimers, "position": keyPosition, "keys": keyKeys, "new": keyNew,
-	"initializing": keyInitializing,
+	"initializing": keyInitializing, "rows": keyRows, "block": keyBlock,
 }
 
 // part is the text of one value of a message, as the scanner has found it. The zero part is a missing value or null.
@@ -220,6 +222,8 @@ func (d *decoder) fill(m *Message) {
 		m.Params = d.raw(m, keyParams, "params")
 	case "migrated":
 		d.migrated(m)
+	case "results":
+		d.results(m)
 	case "get":
 		m.Command = Get
 		m.Params = d.raw(m, keyKeys, "keys")

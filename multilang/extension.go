@@ -27,6 +27,7 @@ const (
 	FeaturePosition = "position" // a spout says where its source is, and can go back there
 	FeatureFlush    = "flush"    // a bolt that gathers tuples handles them when the host asks for it
 	FeatureMigrate  = "migrate"  // the process only converts stored values to the next version of their state, and runs no bolt
+	FeatureBlock    = "block"    // a bolt that only computes results gets the values of many tuples in one list, and answers them in order
 )
 
 // Extension is what a host offers in the handshake, or what host and component have agreed on. A nil *Extension is

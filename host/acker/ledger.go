@@ -33,6 +33,8 @@ type Ledger[O any] struct {
 	places  []int32 // slots by sequence number modulo their number, a power of two; 0: free
 	open    int
 	more    int        // sum of entry.more
+	stalled int        // messages of the roots with retries
+	retried int        // sum of entry.retried
 	entries []entry[O] // entries[0] is unused, because slot 0 means none, here and in the wheel
 	free    []int32
 	wheel   wheel
@@ -44,12 +46,13 @@ type Ledger[O any] struct {
 const minPlaces = 64
 
 type entry[O any] struct {
-	root   Root
-	xor    uint64
-	opened int64
-	closed bool
-	more   int32 // see Outcome.More
-	owner  O
+	root    Root
+	xor     uint64
+	opened  int64
+	closed  bool
+	more    int32 // see Outcome.More
+	retried int32 // see Ledger.Retries
+	owner   O
 }
 
 // New returns an empty ledger.
@@ -138,6 +141,9 @@ func (l *Ledger[O]) CloseShared(r Root, xor uint64, more int32, now int64) {
 	}
 	e := &l.entries[slot]
 	e.xor, e.closed, e.more, l.more = e.xor^xor, true, e.more+more, l.more+int(more)
+	if e.retried > 0 {
+		l.stalled += int(more)
+	}
 	l.settle(slot, now)
 }
 
@@ -162,8 +168,28 @@ func (l *Ledger[O]) Apply(u Update, now int64) bool {
 	if u.Failed {
 		return l.Fail(u.Root, u.Cause, now)
 	}
+	if u.Xor == 0 {
+		l.noteRetry(u.Root)
+	}
 	return l.Xor(u.Root, u.Xor, now)
 }
+
+func (l *Ledger[O]) noteRetry(r Root) {
+	slot := l.find(r)
+	if slot == 0 {
+		return
+	}
+	e := &l.entries[slot]
+	if e.retried == 0 {
+		l.stalled += 1 + int(e.more)
+	}
+	e.retried++
+	l.retried++
+}
+
+// Retries returns how many tuples of open roots a bolt retries, and how many messages these roots stand for. A bolt that shares trees
+// reports each such tuple by an Update that has only a root.
+func (l *Ledger[O]) Retries() (tuples, messages int) { return l.retried, l.stalled }
 
 // Cancel removes a root without an outcome. It returns false if the root has ended.
 func (l *Ledger[O]) Cancel(r Root) bool {
@@ -304,6 +330,10 @@ func (l *Ledger[O]) take() int32 {
 
 func (l *Ledger[O]) release(slot int32) {
 	l.wheel.stop(slot)
+	if e := &l.entries[slot]; e.retried > 0 {
+		l.stalled -= 1 + int(e.more)
+		l.retried -= int(e.retried)
+	}
 	*l.place(l.entries[slot].root) = 0
 	l.open, l.more = l.open-1, l.more-int(l.entries[slot].more)
 	l.entries[slot] = entry[O]{}

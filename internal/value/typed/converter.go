@@ -134,12 +134,12 @@ func (c *Converter) text(array []byte) (converted []byte, err error) {
 	for i := range c.fields {
 		f := &c.fields[i]
 		for ; at < f.at; at++ {
-			from = elementEnd(text, from) + 1
+			from = jsontext.ElementEnd(text, from) + 1
 		}
 		if from >= len(text) {
 			break
 		}
-		end := elementEnd(text, from)
+		end := jsontext.ElementEnd(text, from)
 		element := strings.TrimSpace(text[from:end])
 		if f.isCanonical(element) {
 			continue
@@ -203,33 +203,6 @@ func (f *field) appendConverted(dst []byte, element string) ([]byte, error) {
 
 // deepest is the nesting up to which a typed value is read.
 const deepest = 1000
-
-// elementEnd returns the position of the comma or bracket behind the element of a JSON array that begins at from.
-func elementEnd(text string, from int) int {
-	depth := 0
-	for i := from; i < len(text); i++ {
-		switch text[i] {
-		case '"':
-			for i++; i < len(text) && text[i] != '"'; i++ {
-				if text[i] == '\\' {
-					i++
-				}
-			}
-		case '[', '{':
-			depth++
-		case ']', '}':
-			if depth == 0 {
-				return i
-			}
-			depth--
-		case ',':
-			if depth == 0 {
-				return i
-			}
-		}
-	}
-	return len(text)
-}
 
 // OfKeys returns a converter for only the keys, or nil if there are none. c may be nil.
 func (c *Converter) OfKeys() *Converter {
