@@ -2,7 +2,6 @@ package window
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -78,11 +77,17 @@ type bolt struct {
 	owned      bool // there are owners
 	owner      string
 	spilled    *spilled // nil: the windows stay in memory
+
+	lastRead     *inPlace // of the last packed row; nil: there was none
+	keyScratch   []any
+	lateObserved bool                         // a component subscribes to the late tuples
+	emitRow      func(at int64, values []any) // see EmitBy; nil: the collector gets the results
 }
 
 // Open implements gstorm.Opener.
 func (b *bolt) Open(_ context.Context, task *gstorm.TaskContext) error {
 	b.late.Open(task)
+	b.lateObserved = len(task.Subscribers[LateStream]) > 0
 	b.logTo(task.Logger)
 	b.useTypes(task.Sources)
 	b.first = task.Index == 0
@@ -110,11 +115,7 @@ func (b *bolt) logTo(log *slog.Logger) {
 // Execute implements gstorm.Bolt.
 func (b *bolt) Execute(_ context.Context, t *gstorm.Tuple, out *gstorm.Collector) (err error) {
 	defer spill.Recover(&err)
-	key, err := b.keyOf(t)
-	if err != nil {
-		return err
-	}
-	values, err := b.valuesOf(t)
+	key, values, err := b.read(t)
 	if err != nil {
 		return err
 	}
@@ -148,6 +149,9 @@ func (b *bolt) add(key string, at, watermark int64, values []any, t *gstorm.Tupl
 			return false, err
 		case v == addLater:
 			tuple, err := t.Decode()
+			if err == nil && t.Packed != nil { // the values may have been read in place
+				values, err = b.valuesOf(t)
+			}
 			if err == nil {
 				b.deferred.add(key, at, watermark, values, tuple)
 			}
@@ -229,24 +233,24 @@ func (b *bolt) encode(values []any) (string, error) {
 }
 
 // keyValues returns the values that a key stands for.
-func (b *bolt) keyValues(key string) ([]any, error) {
+func (b *bolt) keyValues(key string) ([]any, error) { return b.appendKey(nil, key) }
+
+// appendKey appends the values that a key stands for.
+func (b *bolt) appendKey(dst []any, key string) ([]any, error) {
 	switch {
 	case len(b.by) == 0:
-		return nil, nil
+		return dst, nil
 	case key == "" || key[0] != encoded:
-		return []any{key}, nil
+		return append(dst, key), nil
 	}
-	d := json.NewDecoder(strings.NewReader(key[1:]))
-	d.UseNumber()
-	var values []any
-	if err := d.Decode(&values); err != nil {
+	values, err := (&gstorm.Tuple{Source: &gstorm.Source{Fields: b.keyed}, JSON: []byte(key[1:])}).Decode()
+	if err != nil {
 		return nil, err
 	}
-	ordered := make([]any, len(b.by), len(b.by)+2+len(b.outputs))
-	for i, name := range b.by {
-		ordered[i] = keys.Output(values[slices.Index(b.keyed, name)])
+	for _, name := range b.by {
+		dst = append(dst, keys.Output(values[slices.Index(b.keyed, name)]))
 	}
-	return ordered, nil
+	return dst, nil
 }
 
 // valuesOf returns the value of a tuple for each aggregate. The result is valid until the next call. Without aggregates a window has the
@@ -262,9 +266,18 @@ func (b *bolt) valuesOf(t *gstorm.Tuple) ([]any, error) {
 		}
 		return []any{fields}, err
 	}
+	return b.arguments(t, nil, nil)
+}
+
+// arguments is valuesOf for a window with aggregates. viewed has the values at these places, as in inPlace; nil: it has none.
+func (b *bolt) arguments(t *gstorm.Tuple, places []int, viewed []any) ([]any, error) {
 	values, row := b.scratch, expression.Row{Tuple: t}
 	for i, e := range b.values {
 		if e == nil {
+			continue
+		}
+		if viewed != nil && places[i] >= 0 {
+			values[i] = viewed[places[i]]
 			continue
 		}
 		value, err := row.Value(e)
@@ -319,9 +332,15 @@ func (b *bolt) emit(to int64, out *gstorm.Collector) error {
 
 // emitAll emits the windows with which each calls its argument.
 func (b *bolt) emitAll(final bool, out *gstorm.Collector, each func(emit func(*Closed))) (err error) {
-	var of string // the owner of err
+	var of string        // the owner of err
+	var start, end int64 // of the last window, whose groups share their texts
+	var bounds []any
+	var row []any // reused with emitRow
 	each(func(c *Closed) {
-		values, wrong := b.keyValues(b.split(c.Key))
+		if b.emitRow == nil || row == nil {
+			row = make([]any, 0, len(b.by)+3+len(c.Results))
+		}
+		values, wrong := b.appendKey(row, b.split(c.Key))
 		if wrong != nil {
 			err, of = wrong, b.owner
 			return
@@ -333,12 +352,21 @@ func (b *bolt) emitAll(final bool, out *gstorm.Collector, each func(emit func(*C
 			}
 		}
 		if !b.grouped {
-			values = append(values, b.text(time.UnixMilli(c.Start)), b.text(time.UnixMilli(c.End)))
+			if bounds == nil || c.Start != start || c.End != end {
+				start, end = c.Start, c.End
+				bounds = append(bounds[:0], b.text(time.UnixMilli(start)), b.text(time.UnixMilli(end)))
+			}
+			values = append(values, bounds...)
 		}
 		if b.early.on {
 			values = append(values, final)
 		}
-		out.EmitAt(time.UnixMilli(c.End-1), "", append(values, results...)...)
+		values = append(values, results...)
+		if b.emitRow != nil {
+			b.emitRow(c.End-1, values)
+		} else {
+			out.EmitAt(time.UnixMilli(c.End-1), "", values...)
+		}
 	})
 	if err != nil {
 		b.owner = of

@@ -162,6 +162,9 @@ func (o *output) explain(err error) error {
 // resultsOf returns the value of each output, from the results of all aggregates. The value of a formula is nil if one of its aggregates is
 // nil (unless it is that of a query), if it divides by zero, or if it can't be computed. Only the last is also an error.
 func resultsOf(outputs []output, results []any) ([]any, error) {
+	if !slices.ContainsFunc(outputs, func(o output) bool { return o.formula != nil }) {
+		return results, nil
+	}
 	var errs []error
 	values := make([]any, len(outputs))
 	for i, o := range outputs {

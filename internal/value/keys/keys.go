@@ -86,6 +86,8 @@ func appendValue(dst []byte, value any) ([]byte, error) {
 		}
 	case int:
 		return strconv.AppendInt(dst, int64(value), 10), nil
+	case int64:
+		return strconv.AppendInt(dst, value, 10), nil
 	case json.Number:
 		if n, err := value.Int64(); err == nil {
 			return strconv.AppendInt(dst, n, 10), nil
