@@ -16,6 +16,7 @@ import (
 	"strings"
 	"syscall"
 
+	"github.com/gstorm/gstorm/bench/internal/broker"
 	"github.com/gstorm/gstorm/bench/measure"
 )
 
@@ -49,14 +50,14 @@ func command(ctx context.Context, jars string, messages int, argv []string) (res
 	if err := os.Mkdir(state, 0o777); err != nil {
 		return result, err
 	}
-	address, broker, err := startBroker(ctx, jars, scratch)
+	address, kafka, err := broker.Start(ctx, jars, scratch)
 	if err != nil {
 		return result, err
 	}
-	defer broker.stop()
+	defer kafka.Stop()
 	var filled []string
 	for _, argument := range argv {
 		filled = append(filled, strings.NewReplacer("{brokers}", address, "{state}", state).Replace(argument))
 	}
-	return run(broker.alive, address, filled, messages/10, messages)
+	return run(kafka.Alive, address, filled, messages/10, messages)
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/gstorm/gstorm/bench/internal/process"
 	"github.com/gstorm/gstorm/bench/measure"
 )
 
@@ -41,23 +42,23 @@ func run(ctx context.Context, address string, argv []string, warm, measured int)
 	if err := produce(ctx, client, warm, warm+measured); err != nil {
 		return result, err
 	}
-	engine, err := start(ctx, argv)
+	engine, err := process.Start(ctx, argv)
 	if err != nil {
 		return result, err
 	}
-	defer engine.stop()
+	defer engine.Stop()
 	results := make([]*kgo.Record, 0, warm+measured)
-	if results, err = consume(engine.alive, client, results, warm); err != nil {
+	if results, err = consume(engine.Alive, client, results, warm); err != nil {
 		return result, err
 	}
-	before, begin := measure.Tree(engine.pid), time.Now()
+	before, begin := measure.Tree(engine.PID), time.Now()
 	if err := client.EndTransaction(ctx, kgo.TryCommit); err != nil {
 		return result, err
 	}
-	if results, err = consume(engine.alive, client, results, warm+measured); err != nil {
+	if results, err = consume(engine.Alive, client, results, warm+measured); err != nil {
 		return result, err
 	}
-	elapsed, after := time.Since(begin).Seconds(), measure.Tree(engine.pid)
+	elapsed, after := time.Since(begin).Seconds(), measure.Tree(engine.PID)
 	rate := float64(measured) / elapsed
 	result = measure.Result{Sentences: rate, Slowest: rate, Fastest: rate, CPU: (after.CPU - before.CPU).Seconds() / elapsed, RSS: after.RSS}
 	return result, check(results, warm+measured)

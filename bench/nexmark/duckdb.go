@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"path/filepath"
+
+	"github.com/gstorm/gstorm/bench/internal/process"
 )
 
 // duckDB is both a peer and the reference for the outputs of the other engines.
@@ -14,7 +16,7 @@ type duckDB struct {
 
 // startDuckDB installs DuckDB if it is missing. root is that of the repository.
 func startDuckDB(ctx context.Context, root, data string) (*duckDB, error) {
-	libraries, err := output(ctx, root, "scripts/setup-libraries", "duckdb")
+	libraries, err := process.Output(ctx, root, "scripts/setup-libraries", "duckdb")
 	if err != nil {
 		return nil, err
 	}

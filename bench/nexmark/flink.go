@@ -10,6 +10,8 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+
+	"github.com/gstorm/gstorm/bench/internal/process"
 )
 
 // flinkCluster is a JVM with a local cluster, which runs all queries of all rounds.
@@ -20,13 +22,13 @@ type flinkCluster struct {
 
 // startFlink installs Flink if it is missing, and compiles its program into the directory built.
 func startFlink(ctx context.Context, built, scratch string, miniBatch bool) (*flinkCluster, error) {
-	libraries, err := output(ctx, ".", "scripts/setup-libraries", "flink")
+	libraries, err := process.Output(ctx, ".", "scripts/setup-libraries", "flink")
 	if err != nil {
 		return nil, err
 	}
 	const sources = "bench/peers/flink/sql"
 	classes, jars := filepath.Join(built, "flink-sql"), libraries+"/flink/lib/*"
-	if _, err := output(ctx, ".", "javac", "-nowarn", "-proc:none", "-cp", jars, "-d", classes, sources+"/FlinkSql.java", sources+"/UpsertJson.java"); err != nil {
+	if _, err := process.Output(ctx, ".", "javac", "-nowarn", "-proc:none", "-cp", jars, "-d", classes, sources+"/FlinkSql.java", sources+"/UpsertJson.java"); err != nil {
 		return nil, err
 	}
 	// The CPU time of the compiler's threads is subtracted, so they must not exit.

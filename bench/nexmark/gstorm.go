@@ -13,13 +13,6 @@ import (
 	"time"
 )
 
-// buildGstorm compiles gstorm as `make release` does, and returns its path.
-func buildGstorm(ctx context.Context, built string) (string, error) {
-	program := filepath.Join(built, "gstorm")
-	_, err := output(ctx, ".", "scripts/go", "build", "-trimpath", "-pgo", "cmd/gstorm/release.pgo", "-o", program, "./cmd/gstorm")
-	return program, err
-}
-
 // answerFile is where gstorm writes the result of a query, relative to its working directory.
 func answerFile(q *query) string { return q.name + ".out.json" }
 

@@ -16,6 +16,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"github.com/gstorm/gstorm/bench/internal/process"
 )
 
 func main() {
@@ -119,12 +121,7 @@ func command(ctx context.Context, o options, stdout, progress io.Writer) (err er
 	if err := os.MkdirAll(o.built, 0o777); err != nil {
 		return fmt.Errorf("-output: %w", err)
 	}
-	if o.program == "" {
-		if o.program, err = buildGstorm(ctx, o.built); err != nil {
-			return err
-		}
-	}
-	if o.program, err = filepath.Abs(o.program); err != nil {
+	if o.program, err = process.Gstorm(ctx, o.program, o.built); err != nil {
 		return err
 	}
 	scratch, err := os.MkdirTemp("", "gstorm-nexmark-")

@@ -77,11 +77,7 @@ func (r *report) median(of func(*round) float64) float64 {
 	for i := range r.Rounds {
 		values = append(values, of(&r.Rounds[i]))
 	}
-	if values == nil || slices.ContainsFunc(values, math.IsNaN) {
-		return math.NaN()
-	}
-	slices.Sort(values)
-	return (values[(len(values)-1)/2] + values[len(values)/2]) / 2
+	return figures.Median(values)
 }
 
 // column is one of the table.

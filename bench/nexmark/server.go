@@ -2,7 +2,6 @@ package main
 
 import (
 	"bufio"
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -10,7 +9,6 @@ import (
 	"io"
 	"os"
 	"os/exec"
-	"strings"
 )
 
 // cost is what one run of a query took.
@@ -65,15 +63,3 @@ func (s *server) ask(request any) (cost, error) {
 
 // Close ends the process and waits for it.
 func (s *server) Close() error { return errors.Join(s.requests.Close(), s.cmd.Wait()) }
-
-// output runs a command in a directory and returns what it prints. The error has its stderr.
-func output(ctx context.Context, directory, program string, arguments ...string) (string, error) {
-	cmd := exec.CommandContext(ctx, program, arguments...)
-	var stderr bytes.Buffer
-	cmd.Dir, cmd.Stderr = directory, &stderr
-	out, err := cmd.Output()
-	if err != nil {
-		return "", fmt.Errorf("%s: %w: %s", program, err, bytes.TrimSpace(stderr.Bytes()))
-	}
-	return strings.TrimSpace(string(out)), nil
-}

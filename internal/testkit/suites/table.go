@@ -83,7 +83,7 @@ var table = []suite{
 		name: "operations", level: slow, packages: "e2e/operations monitor/... internal/observe/...", setup: "libraries storm", optional: "prometheus",
 		depends: "internal/service/deadletters internal/service/functions internal/service/views e2e/internal",
 	},
-	{name: "sql", level: slow, packages: "internal/sql/job internal/sql/... stream/... bench/nexmark", setup: "libraries duckdb"},
+	{name: "sql", level: slow, packages: "internal/sql/job internal/sql/... stream/... bench/nexmark bench/functions", setup: "libraries duckdb"},
 	{
 		name: "storm", level: slow, packages: "e2e/storm", setup: "libraries storm",
 		depends: "internal/storm internal/cli/storm cmd/gstorm-bridge host/child/storm bench/peers/storm",
@@ -105,7 +105,7 @@ var table = []suite{
 const unitSetup = "libraries rspec minitest pytest duckdb pyarrow protobuf"
 
 // pure never gets the race detector: these packages have no goroutines, or their tests only drive other programs. A new package gets it.
-const pure = `adapters/flux adapters/javascript adapters/python adapters/ruby bench/kafka bench/kills bench/nexmark spec
+const pure = `adapters/flux adapters/javascript adapters/python adapters/ruby bench/functions bench/kafka bench/kills bench/nexmark spec
 	cluster/backup cluster/control cluster/diff cluster/fsm cluster/internal/replicas cluster/leader cluster/lease cluster/schedule cluster/settings cluster/statistics
 	connectors/board/sheet connectors/catalog connectors/internal/columnar connectors/internal/protobuf connectors/parquet
 	e2e/bench e2e/copies e2e/corpus e2e/dist e2e/ec2 e2e/endings e2e/kubernetes e2e/manual e2e/nomad e2e/notebook e2e/rails e2e/rebuild

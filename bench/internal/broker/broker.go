@@ -1,8 +1,8 @@
-package main
+// Package broker runs a real Kafka for benchmarks.
+package broker
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net"
 	"os"
@@ -10,11 +10,13 @@ import (
 	"path/filepath"
 	"strings"
 	"time"
+
+	"github.com/gstorm/gstorm/bench/internal/process"
 )
 
-// startBroker starts a Kafka with one broker on the loopback interface, and returns its address when it listens.
-func startBroker(ctx context.Context, jars, directory string) (address string, broker *process, err error) {
-	addresses, err := freeAddresses(2)
+// Start starts a Kafka with one broker on the loopback interface, and returns its address when it listens.
+func Start(ctx context.Context, jars, directory string) (address string, broker *process.Process, err error) {
+	addresses, err := process.FreeAddresses(2)
 	if err != nil {
 		return "", nil, err
 	}
@@ -34,7 +36,7 @@ func startBroker(ctx context.Context, jars, directory string) (address string, b
 		return "", nil, fmt.Errorf("format Kafka's log: %w: %s", err, out)
 	}
 	// The optimizing compiler of a new JVM would take much of a core from the engine.
-	if broker, err = start(ctx, []string{"java", "-Xmx1g", "-XX:TieredStopAtLevel=1", "-cp", jars + "/*", "kafka.Kafka", file}); err != nil {
+	if broker, err = process.Start(ctx, []string{"java", "-Xmx1g", "-XX:TieredStopAtLevel=1", "-cp", jars + "/*", "kafka.Kafka", file}); err != nil {
 		return "", nil, err
 	}
 	for {
@@ -43,23 +45,10 @@ func startBroker(ctx context.Context, jars, directory string) (address string, b
 			return address, broker, nil
 		}
 		select {
-		case <-broker.alive.Done():
-			broker.stop()
-			return "", nil, context.Cause(broker.alive)
+		case <-broker.Alive.Done():
+			broker.Stop()
+			return "", nil, context.Cause(broker.Alive)
 		case <-time.After(100 * time.Millisecond):
 		}
 	}
-}
-
-// freeAddresses returns different addresses on the loopback interface on which nothing listens.
-func freeAddresses(n int) (addresses []string, err error) {
-	for range n {
-		listener, failed := net.Listen("tcp", "127.0.0.1:0")
-		if failed != nil {
-			return nil, failed
-		}
-		defer func() { err = errors.Join(err, listener.Close()) }()
-		addresses = append(addresses, listener.Addr().String())
-	}
-	return addresses, nil
 }

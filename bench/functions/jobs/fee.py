@@ -1,0 +1,2 @@
+def with_fee(cents):
+    return cents + 1

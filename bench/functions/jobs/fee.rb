@@ -1,0 +1,3 @@
+def with_fee(cents)
+  cents + 1
+end
