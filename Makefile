@@ -137,13 +137,25 @@ bench-setup:
 	@for thing in ruby python node cc; do scripts/setup $$thing || true; done
 
 .PHONY: bench
-bench: bench-setup ## Nexmark, then compare with Storm, Flink, bytewax, Quix Streams, Redpanda Connect and a bare pipe: two hours, on a machine that does nothing else
-	@$(MAKE) --no-print-directory bench-nexmark; status=$$?; $(GO) run ./bench -json bin/bench/bench.json && exit $$status
+bench: bench-setup ## Nexmark and functions, then compare with Storm, Flink, bytewax, Quix Streams, Redpanda Connect and a bare pipe: two hours, on a machine that does nothing else
+	@$(MAKE) --no-print-directory -k -j1 bench-nexmark bench-nexmark-kafka bench-workers bench-functions; status=$$?; $(GO) run ./bench -json bin/bench/bench.json && exit $$status
 
 .PHONY: bench-nexmark
 bench-nexmark: ## compare SQL with Flink and DuckDB on Nexmark's queries: NEXMARK=FLAGS
 	@mkdir -p bin/bench
 	$(GO) run ./bench/nexmark -json bin/bench/nexmark.json $(NEXMARK)
+
+.PHONY: bench-nexmark-kafka
+bench-nexmark-kafka: ## five of them from Kafka to Kafka, against Flink: NEXMARK=FLAGS
+	$(GO) run ./bench/nexmark -kafka -json bin/bench/nexmark-kafka.json $(NEXMARK)
+
+.PHONY: bench-workers
+bench-workers: ## four of them on four workers against one, limited by cgroups: NEXMARK=FLAGS
+	$(GO) run ./bench/nexmark -workers 1:1,1:4,4:4 -json bin/bench/workers.json $(NEXMARK)
+
+.PHONY: bench-functions
+bench-functions: bench-setup ## what a function in Python or Ruby costs in a flow and in SQL: FUNCTIONS=FLAGS
+	$(GO) run ./bench/functions $(FUNCTIONS)
 
 .PHONY: bench-quick
 bench-quick: bench-setup ## the same without Java, a short round: 2 minutes

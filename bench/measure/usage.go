@@ -29,6 +29,9 @@ func Children() Usage { return total(descendants(os.Getpid())) }
 // Tree returns the total usage of a process and its living descendants. Without /proc it is zero.
 func Tree(pid int) Usage { return total(append(descendants(pid), pid)) }
 
+// Of returns the usage of one process. It is zero if that has ended, or without /proc.
+func Of(pid int) Usage { return total([]int{pid}) }
+
 func total(pids []int) (sum Usage) {
 	for _, pid := range pids {
 		fields := statFields(pid)

@@ -61,7 +61,7 @@ func (f *flinkCluster) engine(data string, parallelism int) (engine, error) {
 			}
 			return jsonFiles(filepath.Join(data, table+".json"), "json")
 		})
-		c, err := f.ask(map[string]any{"statements": statements, "parallelism": parallelism, "mini_batch": f.miniBatch, "checkpoints": filepath.Join(directory, "checkpoints")})
+		c, err := f.run(statements, parallelism, directory)
 		if err != nil {
 			return c, nil, err
 		}
@@ -70,6 +70,11 @@ func (f *flinkCluster) engine(data string, parallelism int) (engine, error) {
 		slices.SortStableFunc(files, func(a, b string) int { return cmp.Compare(len(a), len(b)) })
 		return c, files, err
 	}}, nil
+}
+
+// run runs a job, whose checkpoints are below a directory.
+func (f *flinkCluster) run(statements []string, parallelism int, directory string) (cost, error) {
+	return f.ask(map[string]any{"statements": statements, "parallelism": parallelism, "mini_batch": f.miniBatch, "checkpoints": filepath.Join(directory, "checkpoints")})
 }
 
 // deal writes the lines of a file in turn into n files in a directory.

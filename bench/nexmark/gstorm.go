@@ -25,29 +25,44 @@ func writeScripts(data string) error {
 			}
 			return jsonFiles(table+".json", "json")
 		})
-		text := fmt.Sprintf("-- %s: %s\n%s;\n", q.name, q.about, strings.Join(statements, ";\n\n"))
-		if err := os.WriteFile(filepath.Join(data, q.name+".sql"), []byte(text), 0o666); err != nil {
+		if err := writeScript(data, &q, statements); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
+// writeScript writes the statements of a query into a directory.
+func writeScript(directory string, q *query, statements []string) error {
+	text := fmt.Sprintf("-- %s: %s\n%s;\n", q.name, q.about, strings.Join(statements, ";\n\n"))
+	return os.WriteFile(filepath.Join(directory, q.name+".sql"), []byte(text), 0o666)
+}
+
 // gstormEngine measures whole runs of a program, including their start. By default they take a checkpoint each second.
 func gstormEngine(ctx context.Context, program, data string) engine {
 	return engine{name: gstorm, run: func(q *query, directory string) (cost, []string, error) {
-		cmd := exec.CommandContext(ctx, program, "run", filepath.Join(data, q.name+".sql"), "--state", "state")
-		cmd.Dir = directory
-		start := time.Now()
-		out, err := cmd.CombinedOutput()
+		c, err := runGstorm(ctx, program, filepath.Join(data, q.name+".sql"), directory)
 		if err != nil {
-			return cost{}, nil, fmt.Errorf("%w: %s", err, bytes.TrimSpace(out))
+			return c, nil, err
 		}
-		c := cost{CPU: (cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()).Seconds(), Wall: time.Since(start).Seconds()}
-		if c.Peak = float64(cmd.ProcessState.SysUsage().(*syscall.Rusage).Maxrss) / 1024; runtime.GOOS == "darwin" {
-			c.Peak /= 1024 // it counts bytes
-		}
-		files, err := filepath.Glob(filepath.Join(directory, answerFile(q)))
+		files, err := filepath.Glob(filepath.Join(directory, q.name+".out*.json"))
 		return c, files, err
 	}}
+}
+
+// runGstorm runs a script in a directory until it has finished.
+func runGstorm(ctx context.Context, program, script, directory string) (cost, error) {
+	cmd := exec.CommandContext(ctx, program, "run", script, "--state", "state")
+	cmd.Dir = directory
+	start := time.Now()
+	out, err := cmd.CombinedOutput()
+	if err != nil {
+		return cost{}, fmt.Errorf("%w: %s", err, bytes.TrimSpace(out))
+	}
+	c := cost{CPU: (cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()).Seconds(), Wall: time.Since(start).Seconds()}
+	c.Peak = float64(cmd.ProcessState.SysUsage().(*syscall.Rusage).Maxrss) / 1024
+	if runtime.GOOS == "darwin" {
+		c.Peak /= 1024 // it counts bytes
+	}
+	return c, nil
 }

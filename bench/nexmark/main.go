@@ -1,8 +1,9 @@
 // Command nexmark compares gstorm with Flink SQL and DuckDB on the queries of the Nexmark benchmark, from JSON files to a JSON
-// file. It fails if an output differs from DuckDB's. See ../README.md.
+// file or from Kafka to Kafka, and several workers with one. It fails if an output differs from DuckDB's. See ../README.md.
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"flag"
@@ -40,7 +41,8 @@ type options struct {
 	within               time.Duration
 	queries              []query
 	parallelisms         []int // of Flink; none: it does not run
-	miniBatch            bool
+	miniBatch, kafka     bool
+	layouts              []layout // of -workers; none: gstorm runs as one process
 	program              string
 	write, json, built   string
 }
@@ -56,6 +58,8 @@ func readOptions(arguments []string) (options, error) {
 	peers := flags.String("peers", "flink,duckdb", "compare with these; DuckDB always runs, because it is the reference for outputs")
 	parallelisms := flags.String("parallelism", "1,2", "Flink runs with each of these, and the best figure counts")
 	flags.BoolVar(&o.miniBatch, "mini-batch", false, "let Flink merge the changes of up to a second, instead of writing each")
+	flags.BoolVar(&o.kafka, "kafka", false, "read from Kafka and write to it; the default queries are "+kafkaQueries)
+	workers := flags.String("workers", "", "instead of peers, compare these `WORKERS:TASKS`, such as 1:1,4:4, with a quarter of a core for each worker; the default queries are "+workerQueries)
 	flags.IntVar(&o.warm, "warm", 100_000, "the number of events with which Flink is warmed up for each query")
 	flags.StringVar(&o.program, "gstorm", "", "measure this `PROGRAM` instead of building a release")
 	flags.StringVar(&o.write, "write", "", "only write the events and gstorm's scripts into `DIRECTORY`")
@@ -69,6 +73,18 @@ func readOptions(arguments []string) (options, error) {
 	}
 	if min(o.events, o.warm) < cycle || o.rounds < 1 {
 		return o, fmt.Errorf("-events and -warm must be at least %d, and -rounds at least 1", cycle)
+	}
+	var err error
+	if o.layouts, err = readLayouts(*workers); err != nil {
+		return o, err
+	}
+	switch {
+	case o.kafka && o.layouts != nil:
+		return o, errors.New("-workers reads files: leave out -kafka")
+	case o.kafka:
+		*names = cmp.Or(*names, kafkaQueries)
+	case o.layouts != nil:
+		*names, *peers = cmp.Or(*names, workerQueries), ""
 	}
 	for _, name := range list(*names) {
 		i := slices.IndexFunc(queries, func(q query) bool { return q.name == name })
@@ -139,13 +155,29 @@ func command(ctx context.Context, o options, stdout, progress io.Writer) (err er
 	}
 	defer func() { err = errors.Join(err, reference.Close()) }()
 	engines := []engine{gstormEngine(ctx, o.program, data)}
+	if o.layouts != nil {
+		if engines, err = workerEngines(ctx, o.program, data, o.layouts); err != nil {
+			return err
+		}
+	}
+	var topics *kafka
+	if o.kafka {
+		if topics, err = startKafka(ctx, scratch); err != nil {
+			return err
+		}
+		defer topics.Stop()
+		if err := topics.load(data); err != nil {
+			return err
+		}
+		engines[0] = topics.gstormEngine(o.program, data)
+	}
 	if o.parallelisms != nil {
 		cluster, failed := startFlink(ctx, o.built, scratch, o.miniBatch)
 		if failed != nil {
 			return fmt.Errorf("start Flink, which -peers duckdb leaves out: %w", failed)
 		}
 		defer func() { err = errors.Join(err, cluster.Close()) }()
-		warm, failed := warmEngines(cluster, o, data, scratch, progress)
+		warm, failed := warmEngines(cluster, topics, o, data, scratch, progress)
 		if failed != nil {
 			return failed
 		}
@@ -176,15 +208,22 @@ func command(ctx context.Context, o options, stdout, progress io.Writer) (err er
 	return errors.Join(failed, err)
 }
 
-// warmEngines warms Flink up with other events, and returns an engine for each parallelism on those in data.
-func warmEngines(cluster *flinkCluster, o options, data, scratch string, progress io.Writer) ([]engine, error) {
+// warmEngines warms Flink up with other events, and returns an engine for each parallelism on those in data. topics is nil for files.
+func warmEngines(cluster *flinkCluster, topics *kafka, o options, data, scratch string, progress io.Writer) ([]engine, error) {
 	other := filepath.Join(scratch, "warm-up")
 	if err := prepare(other, o.warm, o.seed+1); err != nil {
+		return nil, err
+	}
+	if err := topics.load(other); err != nil {
 		return nil, err
 	}
 	engines := map[string][]engine{}
 	for _, directory := range []string{other, data} {
 		for _, parallelism := range o.parallelisms {
+			if topics != nil {
+				engines[directory] = append(engines[directory], topics.flinkEngine(cluster, directory, parallelism))
+				continue
+			}
 			e, err := cluster.engine(directory, parallelism)
 			if err != nil {
 				return nil, err

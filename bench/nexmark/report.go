@@ -23,6 +23,9 @@ type report struct {
 
 	queries []query
 	peers   []string
+	layouts []layout
+	title   string
+	favours string // what a ratio above 1 is in favour of
 }
 
 // round has one run of each query on each engine.
@@ -35,6 +38,15 @@ func newReport(o options) *report {
 	r := &report{Events: o.events, Seed: o.seed, MiniBatch: o.miniBatch, Processors: runtime.NumCPU(), queries: o.queries, peers: []string{duckdb}}
 	if o.parallelisms != nil {
 		r.peers = []string{flink, duckdb}
+	}
+	r.layouts, r.title, r.favours = o.layouts, "Nexmark", gstorm
+	if o.kafka {
+		r.title += " from Kafka to Kafka"
+		r.peers = r.peers[:len(r.peers)-1] // DuckDB reads files
+	}
+	if o.layouts != nil {
+		r.title += " by WORKERS:TASKS, with a quarter of a core for each worker"
+		r.favours = o.layouts[len(o.layouts)-1].String()
 	}
 	return r
 }
@@ -89,6 +101,9 @@ type column struct {
 }
 
 func (r *report) columns() (columns []column) {
+	if r.layouts != nil {
+		return workerColumns(r.layouts)
+	}
 	for _, f := range costFigures {
 		for _, engine := range append([]string{gstorm}, r.peers...) {
 			c := column{title: engine, of: func(r *round, query string) float64 { return r.best(query, engine, f) }}
@@ -133,7 +148,7 @@ func (r *report) table() string {
 		}
 		b.WriteString("\n")
 	}
-	fmt.Fprintf(&b, "Nexmark, %d events, %d processors, medians of rounds: %d. A ratio above 1 is in favour of gstorm.\n\n", r.Events, r.Processors, len(r.Rounds))
+	fmt.Fprintf(&b, "%s, %d events, %d processors, medians of rounds: %d. A ratio above 1 is in favour of %s.\n\n", r.title, r.Events, r.Processors, len(r.Rounds), r.favours)
 	row("query", func(c column) string { return c.title })
 	row("---", func(column) string { return "---:" })
 	ofQuery := func(c column, q query) float64 { return r.median(func(of *round) float64 { return c.of(of, q.name) }) }

@@ -138,7 +138,7 @@ var rules = []rule{
 		"only a few packages start processes, so that all processes are ended in the same way"},
 	{"... !cmd/...", "connectors/servers",
 		"other programs choose the servers that they talk to, so that they do not contain all clients"},
-	{"... !connectors/kafka !connectors/codec !connectors/internal/protobuf !bench/kafka", "github.com/twmb/franz-go/...",
+	{"... !connectors/kafka !connectors/codec !connectors/internal/protobuf !bench/kafka !bench/internal/broker", "github.com/twmb/franz-go/...",
 		"one package talks to Kafka, and one to registries of schemas; the benchmark is a client of its own"},
 	{"... !connectors/nats", "github.com/nats-io/...",
 		"one package talks to NATS"},
