@@ -7,7 +7,7 @@ import (
 )
 
 // scalableBuiltins are the built-in bolts whose results do not depend on their number of tasks, given a grouping by their keys.
-var scalableBuiltins = []string{"count", "dedupe", "filter", "http", "join", "map", "match", "once", "window"}
+var scalableBuiltins = []string{"count", "dedupe", "filter", "http", "join", "map", "match", "once", "sql", "window"}
 
 // Unscalable returns why autoscaling can't change the component's number of tasks, as a clause such as "it has an input with the
 // grouping all", or "" if it can.
@@ -25,7 +25,10 @@ func (c *Component) Unscalable() string {
 	case builtin && !slices.Contains(scalableBuiltins, c.Implementation.Name):
 		return "the only built-in bolts that are scaled are " + strings.Join(scalableBuiltins, ", ")
 	}
-	told, _, _ := c.Config.Bool(ToldTime) // Validate reports values of other types
+	told, _, _ := c.Config.Bool(ToldTime)                  // Validate reports values of other types
+	if told && builtin && c.Implementation.Name == "sql" { // its tasks divide the keys themselves
+		return ""
+	}
 	keyed := c.KeepsState() || told || c.ToldCalls()
 	for _, in := range c.Inputs {
 		switch {

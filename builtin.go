@@ -157,9 +157,8 @@ func (v *validation) builtin(c *Component) {
 		}
 	}
 	outline, err := v.builtins(c.Kind, &c.Implementation, inputs)
-	v.kept(c, outline.Keeps)
-	if outline.Keeps != nil && c.Implementation.Name == "sql" && c.TaskCount() > 1 {
-		v.errorf(c.At, "bolt %q has %d tasks: a query with state runs in one", c.ID, c.TaskCount())
+	if c.Implementation.Name != "sql" { // its tasks divide the keys themselves
+		v.kept(c, outline.Keeps)
 	}
 	if outline.Tells {
 		v.tellers[c.ID] = outline.Keeps

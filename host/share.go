@@ -88,7 +88,7 @@ func newShare(w *Worker, o *Share) *share {
 	s.progress.Stages = len(w.env.Plan.Stages())
 	w.env.PeersReady = s.begun
 	w.env.Network = transfer.NewNetwork(transfer.NetworkOptions{
-		Topology: o.Topology, Shape: o.Shape, Self: o.Self, Listener: o.Listener, Dial: o.Dial, Logger: w.env.Log, Local: s,
+		Topology: o.Topology, Shape: o.Shape, Self: o.Self, Listener: o.Listener, Dial: o.Dial, Logger: w.env.Log, Local: s, Posted: s.posted,
 	})
 	return s
 }
@@ -317,6 +317,13 @@ func (s *share) Apply(updates []acker.Update) {
 func (s *share) Times(reports []progress.Report) {
 	s.worker.env.Watermarks.Receive(reports)
 	s.worker.rebuild.Receive(reports)
+}
+
+// posted is transfer.NetworkOptions.Posted.
+func (s *share) posted(id, from int, message []byte) {
+	if env := s.worker.env; env.Has(id) && env.Tasks[id].Mailbox != nil && from < len(env.Tasks[id].Component.TaskIDs) {
+		env.Post(id, from, message)
+	}
 }
 
 // Told implements transfer.Local.

@@ -236,6 +236,9 @@ func (e *Emitter) FlushAt(now int64) {
 	e.outbox.Flush(now)
 }
 
+// Owes is transfer.Outbox.Owes.
+func (e *Emitter) Owes() bool { return e.outbox.Owes() }
+
 // AwaitRoom is transfer.Outbox.AwaitRoom.
 func (e *Emitter) AwaitRoom(stop func() bool) { e.outbox.AwaitRoom(stop) }
 

@@ -47,7 +47,7 @@ func NewStream(p *plan.Plan, component string, task int, stream string, local fu
 	s.component, s.fields = from.Visible().ID, from.Outputs[stream].Fields
 	random := rand.New(rand.NewPCG(seed, mix(hashString(component)^hashString(stream)+uint64(task))))
 	for _, consumer := range from.Consumers[stream] {
-		s.subscribe(p.Component(consumer.Component), consumer, local, random)
+		s.subscribe(p.Component(consumer.Component), consumer, task-from.TaskIDs[0], local, random)
 	}
 	s.settle()
 	return s
@@ -68,7 +68,8 @@ func (s *Stream) settle() {
 	}
 }
 
-func (s *Stream) subscribe(to *plan.Component, consumer plan.Consumer, local func(int) bool, random *rand.Rand) {
+// subscribe adds a consumer. index is that of the emitting task in its component.
+func (s *Stream) subscribe(to *plan.Component, consumer plan.Consumer, index int, local func(int) bool, random *rand.Rand) {
 	s.consumed = true
 	targets := make([]Target, len(to.TaskIDs))
 	for i, id := range to.TaskIDs {
@@ -77,6 +78,10 @@ func (s *Stream) subscribe(to *plan.Component, consumer plan.Consumer, local fun
 	if consumer.Grouping == gstorm.Custom { // which may also choose nobody
 		s.customs = append(s.customs, newCustom(targets, consumer.Chooser))
 		return
+	}
+	if consumer.Forward {
+		near := preferLocal(targets, local)
+		targets = near[index%len(near):][:1]
 	}
 	if len(targets) == 1 && consumer.Grouping != gstorm.Direct {
 		s.keys.require(consumer.Fields)

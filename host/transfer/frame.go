@@ -28,6 +28,7 @@ const (
 	roomyNews
 	timesFrame
 	textFrame
+	postFrame // see Network.Post
 
 	compressedFlag byte = 0x80
 )

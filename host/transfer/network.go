@@ -33,7 +33,7 @@ func (p Peer) Same(other Peer) bool { return p.Worker == other.Worker && p.Life 
 // DefaultWindow is the limit of unconfirmed bytes to one peer.
 const DefaultWindow = 4 << 20
 
-// NetworkOptions configure a Network. All but Window are required.
+// NetworkOptions configure a Network. All but Window and Posted are required.
 type NetworkOptions struct {
 	Topology string // ID of the topology; workers of others are rejected
 	Shape    uint64 // of the tasks; workers of another shape are rejected
@@ -43,6 +43,8 @@ type NetworkOptions struct {
 	Logger   *slog.Logger
 	Window   int // unconfirmed bytes to one peer from which on tasks wait; 0: DefaultWindow
 	Local    Local
+	// Posted takes over what a peer has sent by Post.
+	Posted func(task, from int, message []byte)
 }
 
 // Local is the worker that a Network belongs to. Its methods are called from any goroutine and must not wait for the Network.
@@ -503,6 +505,8 @@ func (n *Network) handle(from Peer, kind byte, body []byte) error {
 		}
 		n.options.Local.Times(reports)
 		return nil
+	case postFrame:
+		return n.receivePost(body)
 	case textFrame:
 		n.options.Local.Told(from, body)
 		return nil

@@ -11,6 +11,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/route"
 	"github.com/gstorm/gstorm/internal/load/plan"
+	"github.com/gstorm/gstorm/internal/value/lockstep"
 	"github.com/gstorm/gstorm/state"
 )
 
@@ -23,6 +24,8 @@ type Keys struct {
 	States  []string `json:"states"`  // whose values belong to the task of their key
 	Grouped int      `json:"grouped"` // number of fields of the grouping; 0: all keys are in group 0
 	Groups  []byte   `json:"groups"`  // a bit for each key group, set if it is selected
+	// Hashed says that the keys of the state "" begin with their hash. States lacks it then, so an agent that ignores this sends all.
+	Hashed bool `json:"hashed,omitempty"`
 }
 
 // Of returns the selection for some tasks of a plan.
@@ -36,6 +39,9 @@ func Of(p *plan.Plan, tasks []int) Selection {
 		declared, _ := c.Config[gstorm.States].(map[string]any)
 		keys := Keys{States: append(slices.Sorted(maps.Keys(declared)), "", gstorm.Timers, state.Deferred), Grouped: grouped(c), Groups: make([]byte, plan.KeyGroups/8)}
 		keys.States = slices.DeleteFunc(keys.States, func(name string) bool { return name == state.Outbox || name == state.Time || name == state.Ended })
+		if c.Lockstep() {
+			keys.States, keys.Hashed = nil, true
+		}
 		all := true
 		for group := range plan.KeyGroups {
 			if slices.Contains(tasks, taskOf(c, group)) {
@@ -55,11 +61,28 @@ func Of(p *plan.Plan, tasks []int) Selection {
 func (s Selection) Has(change *state.Change) bool {
 	keys, ok := s[change.Component]
 	name, key := change.Declared()
+	if keys.Hashed && change.State == "" {
+		hash, has := lockstep.Hash(key)
+		return !has || keys.has(int(hash%plan.KeyGroups))
+	}
 	if !ok || key == NoKey || !slices.Contains(keys.States, name) {
 		return true
 	}
 	group, err := groupOf(keys.Grouped, change)
-	return err != nil || group/8 >= len(keys.Groups) || keys.Groups[group/8]&(1<<(group%8)) != 0
+	return err != nil || keys.has(group)
+}
+
+func (k *Keys) has(group int) bool {
+	return group/8 >= len(k.Groups) || k.Groups[group/8]&(1<<(group%8)) != 0
+}
+
+// OfAllTasks reports whether each task of a component gets the stored value of a key, and not only its Owner.
+func OfAllTasks(c *plan.Component, key string) bool {
+	if c.Lockstep() {
+		_, has := lockstep.Hash(key)
+		return !has
+	}
+	return key == NoKey && len(c.GroupedBy()) > 0
 }
 
 // NoKey is the key of what belongs to all tasks of a component with a fields grouping, such as how far time was.
@@ -67,6 +90,10 @@ const NoKey = "[]"
 
 // Owner returns the task of a component that gets the tuples with the key of a stored value.
 func Owner(c *plan.Component, change *state.Change) (task int, err error) {
+	if c.Lockstep() {
+		hash, _ := lockstep.Hash(change.Key)
+		return c.Table[hash%plan.KeyGroups], nil
+	}
 	group, err := groupOf(grouped(c), change)
 	return taskOf(c, group), err
 }
@@ -89,7 +116,7 @@ func grouped(c *plan.Component) int {
 }
 
 func taskOf(c *plan.Component, group int) int {
-	if grouped(c) == 0 {
+	if grouped(c) == 0 && !c.Lockstep() {
 		return c.TaskIDs[0]
 	}
 	return c.Table[group]

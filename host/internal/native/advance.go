@@ -8,9 +8,9 @@ import (
 	"github.com/gstorm/gstorm/internal/gosdk/guard"
 )
 
-// advance delivers a watermark, if it is a later one. The bolt may be behind afterwards.
+// advance delivers a watermark, if it is a later one. The bolt may be behind afterwards. Tasks in lockstep only get one in their rounds.
 func (b *timeBolt) advance(ctx context.Context, to int64) {
-	if to > b.advanced {
+	if to > b.advanced && b.lockstep == nil {
 		b.advanced, b.tracker.Ceiling = to, to
 		b.callAdvance(ctx)
 	}
@@ -24,6 +24,10 @@ func (b *timeBolt) callAdvance(ctx context.Context) {
 	if err := guard.Call(func() error { return b.bolt.Advance(ctx, time.UnixMilli(b.advanced), b.collector) }); err != nil {
 		b.Failed(err, "advance: ")
 	}
+	b.afterAdvance()
+}
+
+func (b *timeBolt) afterAdvance() {
 	b.sink.gathered.Settle()
 	b.closeShared()
 	if b.behind() {
@@ -68,7 +72,7 @@ func (b *timeBolt) closeSome(ctx context.Context) {
 // advanceToEnd closes all windows, without a pause.
 func (b *timeBolt) advanceToEnd(ctx context.Context) {
 	b.advance(ctx, progress.End)
-	for b.behind() && b.Env.Spiller.Err() == nil {
+	for b.behind() && b.lockstep == nil && b.Env.Spiller.Err() == nil {
 		b.callAdvance(ctx)
 	}
 }

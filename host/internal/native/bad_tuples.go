@@ -50,6 +50,10 @@ func (b *nativeBolt) replayInput(ctx context.Context, l *deadletters.Letter, t *
 	if batch == nil {
 		return
 	}
+	if b.time != nil && b.time.lockstep != nil {
+		b.time.lockstep.add(batch)
+		return
+	}
 	if b.concurrent != nil {
 		b.concurrent.admit(batch)
 		return

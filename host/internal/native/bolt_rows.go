@@ -35,10 +35,16 @@ func (b *nativeBolt) emitRow(at int64, values []any) {
 		return
 	}
 	if b.time == nil {
-		r.Stamps = append(r.Stamps, b.cursor.Lineage.Stamp())
+		b.addedRow(b.cursor.Lineage.Stamp())
 	} else {
-		r.Stamps = append(r.Stamps, acker.Stamp{Time: at, Watermark: b.sink.watermarkOf(at)})
+		b.addedRow(acker.Stamp{Time: at, Watermark: b.sink.watermarkOf(at)})
 	}
+}
+
+// addedRow gives the last row of the current block its stamp.
+func (b *nativeBolt) addedRow(stamp acker.Stamp) {
+	r := b.results
+	r.Stamps = append(r.Stamps, stamp)
 	if r.Len() == tree.MostShared || r.Size() >= blockBytes {
 		b.sendRows()
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/gstorm/gstorm/host/internal/task"
 	"github.com/gstorm/gstorm/internal/gosdk/timercall"
 	"github.com/gstorm/gstorm/internal/load/plan"
+	"github.com/gstorm/gstorm/internal/value/lockstep"
 )
 
 // Spout returns the function that runs a spout in Go as a task.
@@ -69,6 +70,9 @@ func Bolt(t *task.Task, bolt gstorm.Bolt) (_ func(context.Context) error, err er
 	_, t.AnswersAtOnce = bolt.(interface{ AnswersAtOnce() })
 	if writer, ok := bolt.(gstorm.Writer); ok && t.Env.Checkpoints != nil {
 		return newWriterBolt(b, writer, t.BeginsTrees()).run, nil
+	}
+	if member, ok := bolt.(lockstep.Bolt); ok && t.Mailbox != nil {
+		return newLockstepBolt(b.time, member).run, nil
 	}
 	b.useDirectSink()
 	return b.run, nil

@@ -32,6 +32,7 @@ const collectEvery = 1024
 type timeBolt struct {
 	*nativeBolt
 	bolt        gstorm.TimeBolt
+	lockstep    *lockstepBolt  // nil: the task works by itself
 	portions    spill.Advancer // nil: Advance never stops early
 	tracker     *tree.Tracker
 	shared      *tree.Shared               // nil: each result has its own tree, and is kept until that ends
@@ -242,7 +243,7 @@ func (b *timeBolt) letter(r *result) (*deadletters.Letter, error) {
 
 // replay emits the dead letters that are to be replayed.
 func (b *timeBolt) replay(ctx context.Context) {
-	for b.Env.Checkpoints.Started() && !b.behind() && b.Letters.Waiting() {
+	for (b.lockstep == nil || b.lockstep.taking) && b.Env.Checkpoints.Started() && !b.behind() && b.Letters.Waiting() {
 		l, ok := b.Letters.Next()
 		if !ok {
 			return

@@ -217,7 +217,7 @@ func (w *Env) Restore(change *state.Change) (known bool, err error) {
 	}
 	owners := c.TaskIDs
 	name, key := change.Declared()
-	if key != selection.NoKey || len(c.GroupedBy()) == 0 {
+	if !selection.OfAllTasks(c, key) {
 		owner, err := selection.Owner(c, change)
 		if err != nil {
 			return true, fmt.Errorf("component %q: the stored key %s is damaged: %w", c.ID, change.Key, err)

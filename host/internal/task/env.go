@@ -19,6 +19,7 @@ import (
 	"github.com/gstorm/gstorm/host/internal/notify"
 	"github.com/gstorm/gstorm/host/internal/redelivery"
 	"github.com/gstorm/gstorm/host/internal/report"
+	"github.com/gstorm/gstorm/host/internal/rounds"
 	"github.com/gstorm/gstorm/host/internal/sink"
 	"github.com/gstorm/gstorm/host/internal/stored"
 	"github.com/gstorm/gstorm/host/internal/tree"
@@ -162,6 +163,9 @@ func (t *Task) prepareInput() {
 	if convertsInputs(t.Component) {
 		t.typed = &typedSources{all: map[sender]*typedSource{}}
 	}
+	if c := t.Component; c.Lockstep() {
+		t.Mailbox = rounds.NewMailbox(len(c.TaskIDs), func(to int, message []byte) { w.Post(c.TaskIDs[to], t.Index, message) })
+	}
 	t.chunks = stored.NewChunks(t.Index)
 	t.writesGroups = w.writesGroups(t.Component)
 	w.Unready.Add(1)
@@ -195,7 +199,7 @@ func (w *Env) Connect(observe func(*gstorm.Tuple)) {
 		outbox := transfer.NewOutbox(t.ID, w.Plan.Epoch, queues, w.Network, t.held)
 		outbox.Dropped, outbox.TakesRuns = w.undeliverable, goCode
 		if t.Gate != nil {
-			outbox.Interrupted = func() bool { return t.Gate.Closed() || w.Drain.IsCarried() }
+			outbox.Interrupted = func() bool { return t.Gate.Closed() || w.Drain.IsCarried() || t.Mailbox != nil } // all tasks of a round would wait
 		}
 		t.Out = emit.New(emit.Options{
 			Plan: w.Plan, Component: t.Component, Task: t.ID, Outbox: outbox, Seed: w.Seed, Local: w.Has, Observe: withoutTags(t.Component, observe),
@@ -205,6 +209,15 @@ func (w *Env) Connect(observe func(*gstorm.Tuple)) {
 			t.Memory.Timers, t.Memory.Shared = newTimers(t, w.Trackers[t.ID]), true
 			w.Watermarks.AddBolt(t.Reporter, w.Trackers[t.ID], t.Memory.Timers.tell)
 		}
+	}
+}
+
+// Post gives a task in any worker a message from the task of its component with an index. It does not wait.
+func (w *Env) Post(task, from int, message []byte) {
+	if w.Has(task) {
+		w.Tasks[task].Mailbox.Deliver(from, message)
+	} else {
+		w.Network.Post(task, from, message)
 	}
 }
 

@@ -203,7 +203,7 @@ func (t *Task) Holdings(add func(what, fix string, n int)) {
 
 // hasKeys reports whether all tuples of a key come to one task of a component.
 func hasKeys(c *plan.Component) bool {
-	return len(c.TaskIDs) == 1 || !slices.ContainsFunc(c.Inputs, func(in gstorm.Input) bool {
+	return len(c.TaskIDs) == 1 || c.Lockstep() || !slices.ContainsFunc(c.Inputs, func(in gstorm.Input) bool {
 		return in.Grouping != gstorm.FieldsGrouping && in.Grouping != gstorm.Global
 	})
 }

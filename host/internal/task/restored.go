@@ -208,6 +208,9 @@ func (in *restoredInput) place(c *plan.Component, index int, t *gstorm.Tuple) (t
 	if err := in.convert(t); err != nil {
 		return 0, err
 	}
+	if c.Lockstep() { // their senders may have other tasks now
+		return c.TaskIDs[0], nil
+	}
 	switch in.grouping {
 	case gstorm.FieldsGrouping:
 		if key, err := in.key.Read(withTypedKeys(c, t)); err == nil { // otherwise the bolt reports it

@@ -105,12 +105,25 @@ func (t *Task) sampleKeys() func(*transfer.Batch) {
 				return ""
 			}
 			key, _ := r.Read(&tuple) // there is no text after an error
-			if len(key) > longestSample {
-				return fmt.Sprintf("%s… (CRC %08x)", stats.Beginning(key, longestSample), crc32.ChecksumIEEE(key)) // so that long keys stay distinct
-			}
-			return string(key)
+			return shortened(key)
 		})
 	}
+}
+
+// SampleOwnKeys returns lockstep.Peers.Sample. It is called before the task runs.
+func (t *Task) SampleOwnKeys() func(keys int, keyOf func(i int) string) {
+	sampler := hotkey.New(t.Env.Seed + uint64(t.ID))
+	t.hotKeys.Store(sampler)
+	return func(keys int, keyOf func(i int) string) {
+		sampler.Offer(keys, t.Env.Clock(), func(i int) string { return shortened([]byte(keyOf(i))) })
+	}
+}
+
+func shortened(key []byte) string {
+	if len(key) > longestSample {
+		return fmt.Sprintf("%s… (CRC %08x)", stats.Beginning(key, longestSample), crc32.ChecksumIEEE(key)) // so that long keys stay distinct
+	}
+	return string(key)
 }
 
 // Vitals returns the task's vitals, without those of event time. Any goroutine may call it.

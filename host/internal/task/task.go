@@ -15,6 +15,7 @@ import (
 	"github.com/gstorm/gstorm/host/internal/notify"
 	"github.com/gstorm/gstorm/host/internal/redelivery"
 	"github.com/gstorm/gstorm/host/internal/report"
+	"github.com/gstorm/gstorm/host/internal/rounds"
 	"github.com/gstorm/gstorm/host/internal/stored"
 	"github.com/gstorm/gstorm/host/internal/tree"
 	"github.com/gstorm/gstorm/host/stopwatch"
@@ -56,6 +57,7 @@ type Task struct {
 	Inputs     *intake.Inputs  // nil for spouts
 	Out        *emit.Emitter
 	Letters    *redelivery.DeadLetters // nil: the task begins no trees
+	Mailbox    *rounds.Mailbox         // nil: the tasks of its component are not in lockstep
 	Messages   *redelivery.Messages    // nil for bolts
 	Memory     *Memory
 	Profile    report.Profile

@@ -65,6 +65,9 @@ func (k *Keeper) NoteBehind(now int64, add func(state.Change)) {
 	}
 	for i := range k.bolts {
 		b := &k.bolts[i]
+		if b.task.Component.Lockstep() { // a later watermark waits for the next round
+			b.last = b.tracker.Ceiling
+		}
 		change := state.Change{Component: b.task.Component.ID, State: state.Time, Written: now}
 		switch {
 		case b.last == plan.NoWatermark, b.task.Component.HasTimers():

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"runtime"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -14,6 +15,7 @@ import (
 	"github.com/gstorm/gstorm/adapters"
 	"github.com/gstorm/gstorm/host"
 	"github.com/gstorm/gstorm/internal/cli/terminal"
+	"github.com/gstorm/gstorm/internal/load/autoscale"
 	"github.com/gstorm/gstorm/internal/load/launch"
 	"github.com/gstorm/gstorm/internal/load/plan"
 	"github.com/gstorm/gstorm/internal/load/secrets"
@@ -87,6 +89,9 @@ const missingSecret = secrets.HowToGive + ", or name a file with a line %[1]s=VA
 // New plans a loaded topology and prepares its run. If the topology is the cause, the error is a *launch.InvalidError.
 func New(l *launch.Loaded, o ExecutionOptions) (*Execution, error) {
 	built, err := plan.Build(l.Topology, l.Request.Name, l.Settings)
+	if err == nil && o.divide == nil { // runs that share tasks need the same plan, whatever their machines
+		built, err = plan.Build(autoscale.Resized(l.Topology, queryTasks(built, runtime.GOMAXPROCS(0))), l.Request.Name, l.Settings)
+	}
 	if err != nil {
 		return nil, &launch.InvalidError{Cause: err}
 	}

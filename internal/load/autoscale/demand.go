@@ -127,7 +127,10 @@ func measureOne(c *plan.Component, from, to *reading) *demand {
 		t := to.tasks[id].since(from.tasks[id])
 		d.busiest = max(d.busiest, min(t.useful(calls(c))/seconds, 1))
 		d.partitions += int(t.source[partitionsMetric])
-		if c.GroupedBy() != nil && sum.received > 0 {
+		if c.Lockstep() && useful > 0 { // tuples do not come to the task that does their work
+			d.hottest = max(d.hottest, t.useful(1)/useful)
+			d.share = max(d.share, d.hottest)
+		} else if c.GroupedBy() != nil && sum.received > 0 {
 			d.hottest = max(d.hottest, t.received/sum.received)
 			d.share = max(d.share, (t.received-2*math.Sqrt(t.received))/sum.received) // less what chance explains
 		}

@@ -9,11 +9,12 @@ import (
 	"strings"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/value/lockstep"
 )
 
 // KeyGroups is the number of groups into which the keys of a fields grouping are divided. Groups are assigned to tasks, not keys,
 // so that groups can be moved to new tasks without looking at keys.
-const KeyGroups = 1024
+const KeyGroups = lockstep.KeyGroups
 
 // Plan is the physical plan of a topology.
 type Plan struct {
@@ -59,6 +60,8 @@ type Consumer struct {
 	// Feedback reports that producer and consumer are in the same cycle. Such an edge must never block its producer, because the
 	// cycle could then stop for ever.
 	Feedback bool
+	// Forward has each task of the producer send all its tuples to one task, if possible in its own worker.
+	Forward bool
 }
 
 // Task is an instance of a component.
@@ -164,7 +167,7 @@ func (p *Plan) connect() error {
 				return fmt.Errorf("component %q: unknown source %q", to.ID, in.From)
 			}
 			in = routeByRow(to, in, from.Outputs[in.StreamID()].Fields)
-			consumer := Consumer{Component: to.ID, Grouping: in.Grouping, Chooser: in.Chooser}
+			consumer := Consumer{Component: to.ID, Grouping: in.Grouping, Chooser: in.Chooser, Forward: forwards(from, to, in.Grouping)}
 			for _, f := range in.Fields {
 				at := from.Outputs[in.StreamID()].Fields.Index(f)
 				if at < 0 {

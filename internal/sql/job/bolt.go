@@ -30,7 +30,7 @@ const truncatedPartition = "truncated_partition"
 func Definitions() []catalog.Definition {
 	return []catalog.Definition{viewDefinition(), noRowsDefinition(), {
 		Name: Builtin, Kind: gstorm.BoltKind, Doc: "runs a query of standard SQL",
-		Details: "gstorm makes one of each query in [a script](docs/guides/sql.md). Its inputs are the tables of the query, in the order in which it names them. It has one task.",
+		Details: "gstorm makes one of each query in [a script](docs/guides/sql.md). Its inputs are the tables of the query, in the order in which it names them.",
 		Options: []catalog.Option{
 			{Name: "sql", Type: catalog.Texts, Required: true, Doc: "the declarations of the tables and views, then the query"},
 			{Name: retypedOption, Type: catalog.Texts, Doc: "the statements of `sql` with other types for the columns of undeclared files. They are run instead, unless there is state of those in `sql`"},
@@ -135,7 +135,7 @@ type query struct {
 	input    int            // its number; -1: it is none of the query's
 
 	emitRow func(at int64, values []any) // see EmitBy; nil: the collector gets the results
-	viewers []*packed.Viewer             // by input, if emitRow is set; nil for one that is no table
+	viewers []*packed.Viewer             // by input, after borrow; nil for one that is no table
 }
 
 // AnswersAtOnce tells the host that the bolt neither holds tuples nor waits, and copies the values that it keeps. Its tuples can therefore share trees and memory.
@@ -160,7 +160,13 @@ func (q *query) Open(_ context.Context, task *gstorm.TaskContext) error {
 
 // EmitBy has the query pass its results to a function that keeps nothing of them. They can then share memory with the tuples, and with each other.
 func (q *query) EmitBy(emit func(at int64, values []any)) {
-	q.emitRow, q.exporter.Reuse, q.viewers = emit, true, make([]*packed.Viewer, len(q.sources))
+	q.emitRow = emit
+	q.borrow()
+}
+
+// borrow lets results share memory with the tuples.
+func (q *query) borrow() {
+	q.exporter.Reuse, q.viewers = true, make([]*packed.Viewer, len(q.sources))
 	q.flow.Borrow()
 	for i, in := range q.stage.Inputs {
 		if in.Table == nil {
@@ -176,28 +182,30 @@ func (q *query) EmitBy(emit func(at int64, values []any)) {
 	}
 }
 
-// decode returns the values of a tuple of the current input, which are valid until the next call.
-func (q *query) decode(t *gstorm.Tuple) ([]any, error) {
-	if t.Values == nil && t.Packed != nil && q.viewers != nil && q.viewers[q.input] != nil {
-		if values, ok := q.viewers[q.input].Values(t.Packed); ok {
+// decode returns the values of a tuple of an input, which are valid until the next call.
+func (q *query) decode(input int, t *gstorm.Tuple) ([]any, error) {
+	if t.Values == nil && t.Packed != nil && q.viewers != nil && q.viewers[input] != nil {
+		if values, ok := q.viewers[input].Values(t.Packed); ok {
 			return values, nil
 		}
 	}
 	return t.Decode()
 }
 
-// push passes a tuple to the flow, and returns the number of its input.
-func (q *query) push(t *gstorm.Tuple, mark int64) (input int, result []operator.Change, isLate bool, err error) {
+// inputOf returns the number of a tuple's input; -1: it is none of the query's.
+func (q *query) inputOf(t *gstorm.Tuple) int {
 	if t.Source != q.source {
 		q.source = t.Source
 		q.input = slices.IndexFunc(q.sources, func(s gstorm.Source) bool { return s.Component == t.Source.Component && s.Stream == t.Source.Stream })
 	}
-	if input = q.input; input < 0 {
-		return input, nil, false, nil
-	}
-	values, err := q.decode(t)
+	return q.input
+}
+
+// read returns the change of a tuple, which is valid until the next call.
+func (q *query) read(input int, t *gstorm.Tuple) ([]operator.Change, error) {
+	values, err := q.decode(input, t)
 	if err != nil {
-		return input, nil, false, err
+		return nil, err
 	}
 	change := &q.change[0]
 	change.Row, change.Sign = change.Row[:0], 1
@@ -210,7 +218,7 @@ func (q *query) push(t *gstorm.Tuple, mark int64) (input int, result []operator.
 	}
 	if converter := q.typed[input]; converter != nil { // it refuses more than the cast to a column does
 		if err := converter.Values(change.Row); err != nil {
-			return input, nil, false, badtuple.Mark(err)
+			return nil, badtuple.Mark(err)
 		}
 	}
 	if table := q.stage.Inputs[input].Table; table != nil && table.Changes {
@@ -219,23 +227,40 @@ func (q *query) push(t *gstorm.Tuple, mark int64) (input int, result []operator.
 			change.Sign = -1
 		case "truncate":
 			if partition, _ := t.Value(truncatedPartition); partition != nil { // other sources lack the field
-				return input, nil, false, badtuple.Mark(fmt.Errorf("only the partition %v of %s was truncated, and it is unknown which rows it had, "+
+				return nil, badtuple.Mark(fmt.Errorf("only the partition %v of %s was truncated, and it is unknown which rows it had, "+
 					"so the query still has them: start with --resnapshot for its table, and use DELETE in future", partition, table.Name.Text))
 			}
 			change.Sign = 0
 		}
 	}
-	var at int64
+	return q.change[:], nil
+}
+
+// clock returns the processing time, or 0 if rows do not depend on it.
+func (q *query) clock() int64 {
 	if q.plan.Ticks || q.plan.ReadsClock {
-		at = now()
+		return now()
 	}
-	result, isLate, err = q.flow.Push(input, q.change[:], at, mark)
-	return input, result, isLate, badtuple.Mark(err)
+	return 0
+}
+
+// push passes a tuple to the flow.
+func (q *query) push(t *gstorm.Tuple, mark int64) (result []operator.Change, isLate bool, err error) {
+	input := q.inputOf(t)
+	if input < 0 {
+		return nil, false, nil
+	}
+	changes, err := q.read(input, t)
+	if err != nil {
+		return nil, false, err
+	}
+	result, isLate, err = q.flow.Push(input, changes, q.clock(), mark)
+	return result, isLate, badtuple.Mark(err)
 }
 
 // Execute implements gstorm.Bolt.
 func (q *query) Execute(_ context.Context, t *gstorm.Tuple, out *gstorm.Collector) error {
-	_, result, _, err := q.push(t, operator.Beginning)
+	result, _, err := q.push(t, operator.Beginning)
 	for _, change := range result {
 		if q.emitRow != nil {
 			q.emitRow(0, q.exported(change.Row))
@@ -255,17 +280,10 @@ func (q *query) exported(row value.Row, more ...any) []any {
 // now returns the processing time in microseconds. Windows go by milliseconds.
 func now() int64 { return time.Now().UnixMilli() * value.Millisecond }
 
-// micros converts a watermark of the host.
-func micros(millis int64) int64 {
-	if millis >= operator.End/value.Millisecond {
-		return operator.End
-	}
-	return max(millis, operator.Beginning/value.Millisecond) * value.Millisecond
-}
-
 // keeper is the bolt of a stage with state.
 type keeper struct {
 	*query
+	sharing
 	late   late.Tuples
 	tables lookupTables
 	latest time.Time // the highest event time so far
@@ -273,6 +291,7 @@ type keeper struct {
 	former       []string // the statements for state of firstFormat; nil: the plan is theirs
 	format       string   // what stored keys of format 1 begin with, in JSON; "": they have stateFormat
 	retyped      string   // see retypedFormat; "": the query is not retyped
+	converts     bool     // its state is only read for another version
 	restored     bool
 	stored       []operator.Stored // see storedTables
 	disk         *spill.Disk
@@ -281,8 +300,8 @@ type keeper struct {
 
 // Open implements gstorm.Opener.
 func (k *keeper) Open(ctx context.Context, task *gstorm.TaskContext) error {
-	if task.Tasks > 1 {
-		return fmt.Errorf("a query with state has one task, not %d", task.Tasks)
+	if task.Tasks > 1 && k.peers == nil {
+		return fmt.Errorf("outside of a worker of gstorm, a query with state has one task, not %d", task.Tasks)
 	}
 	k.late.Open(task)
 	k.latest = time.UnixMilli(1)
@@ -291,10 +310,13 @@ func (k *keeper) Open(ctx context.Context, task *gstorm.TaskContext) error {
 
 // Execute implements gstorm.Bolt.
 func (k *keeper) Execute(_ context.Context, t *gstorm.Tuple, out *gstorm.Collector) error {
+	if k.peers != nil {
+		return k.report(t, out)
+	}
 	if k.flow.Correcting() {
 		k.correct(math.MaxInt, out)
 	}
-	input, result, isLate, err := k.push(t, micros(late.Watermark(out)))
+	result, isLate, err := k.push(t, operator.Micros(late.Watermark(out)))
 	k.flow.Rejected(out.Lost)
 	at := out.EventTime()
 	if k.emit(result, at, out); at.After(k.latest) {
@@ -303,13 +325,17 @@ func (k *keeper) Execute(_ context.Context, t *gstorm.Tuple, out *gstorm.Collect
 	if !isLate {
 		return err
 	}
+	return k.reportLate(t, out)
+}
+
+func (k *keeper) reportLate(t *gstorm.Tuple, out *gstorm.Collector) error {
 	return k.late.Add(out, late.By(out, time.UnixMicro(k.flow.Watermark())), func() ([]any, error) {
 		fields := map[string]any{}
 		values, err := t.Decode()
 		for i, name := range t.Source.Fields[:min(len(t.Source.Fields), len(values))] {
 			fields[name] = values[i]
 		}
-		return []any{k.sources[input].Component, fields}, err
+		return []any{t.Source.Component, fields}, err
 	})
 }
 
@@ -322,49 +348,69 @@ func (k *keeper) Advance(_ context.Context, to time.Time, out *gstorm.Collector)
 	if at.After(k.latest) || at.UnixMilli() <= 0 {
 		at = k.latest
 	}
-	k.advance(micros(to.UnixMilli()), at, out)
+	k.advance(operator.Micros(to.UnixMilli()), at, out)
 	return nil
 }
 
 // Tick implements gstorm.Ticker.
 func (k *keeper) Tick(_ context.Context, out *gstorm.Collector) error {
-	if !k.tables.loading() { // windows must not close before the rows that wait
+	loading := k.tables.loading()
+	if k.peers != nil {
+		loading = k.shared().Any(loading)
+	}
+	if !loading { // windows must not close before the rows that wait
 		k.advance(k.flow.Watermark(), k.latest, out)
 	}
 	return nil
 }
 
 func (k *keeper) advance(to int64, at time.Time, out *gstorm.Collector) {
+	if k.peers != nil {
+		k.advanceShared(to, at, out)
+		return
+	}
 	k.correct(correctionsAtOnce, out)
 	if k.flow.Correcting() {
 		return // the bolt is Behind, so the host calls again
 	}
+	at = k.resultTime(at)
+	k.flow.Advance(to, now(), func(result []operator.Change) { k.emit(result, at, out) }, out.Lost)
+}
+
+// resultTime sets and returns operator.Flow.ResultTime.
+func (k *keeper) resultTime(at time.Time) time.Time {
 	if begun := time.UnixMilli(k.flow.ResultTime); k.flow.Behind() && begun.After(at) { // after a restart
 		at, k.latest = begun, begun
 	}
 	k.flow.ResultTime = at.UnixMilli()
-	k.flow.Advance(to, now(), func(result []operator.Change) { k.emit(result, at, out) }, out.Lost)
+	return at
 }
 
 // emit emits changes of the result with their own event time, or else with at.
 func (k *keeper) emit(changes []operator.Change, at time.Time, out *gstorm.Collector) {
+	if len(changes) == 0 {
+		return
+	}
+	k.Export(changes, at.UnixMilli(), func(at int64, values []any, _ bool) {
+		if k.emitRow != nil {
+			k.emitRow(at, values)
+		} else {
+			out.EmitAt(time.UnixMilli(at), "", values...)
+		}
+	})
+}
+
+// Export implements parallel.Query.
+func (k *keeper) Export(changes []operator.Change, at int64, emit func(at int64, values []any, deletes bool)) {
 	if k.stage.Call == nil && k.plan.Updating {
-		operations(changes, k.plan.Key, func(row value.Row, operation any) { k.emitAt(at, k.exported(row, operation), out) })
+		operations(changes, k.plan.Key, func(row value.Row, operation any) { emit(at, k.exported(row, operation), operation == "delete") })
 		return
 	}
 	for _, change := range changes {
 		if column := k.plan.Time; k.stage.Call == nil && column.Index >= 0 && change.Row[column.Index] != nil {
-			at = (change.Row[column.Index].(value.Timestamp) - value.Timestamp(column.Before)).Time()
+			at = (change.Row[column.Index].(value.Timestamp) - value.Timestamp(column.Before)).Time().UnixMilli()
 		}
-		k.emitAt(at, k.exported(change.Row), out)
-	}
-}
-
-func (k *keeper) emitAt(at time.Time, values []any, out *gstorm.Collector) {
-	if k.emitRow != nil {
-		k.emitRow(at.UnixMilli(), values)
-	} else {
-		out.EmitAt(at, "", values...)
+		emit(at, k.exported(change.Row), false)
 	}
 }
 

@@ -158,6 +158,7 @@ func (c *compiler) statement(s *syntax.Statement) {
 	}
 	p := c.plan(s)
 	if s.Explain {
+		p.Parallel = c.parallelism > 1
 		c.Results = append(c.Results, Result{Plan: p})
 		return
 	}
@@ -223,6 +224,7 @@ func (c *compiler) unique(id string) string {
 // run adds the bolts of a plan, and returns the ID of the last one.
 func (c *compiler) run(s *syntax.Statement, p *planner.Plan, id string) string {
 	id = c.unique(id)
+	first := len(c.Components)
 	statements, calls := c.excerpt(s, p), make([]string, len(p.Stages))
 	for i, stage := range p.Stages {
 		var inputs []gstorm.Input
@@ -249,6 +251,7 @@ func (c *compiler) run(s *syntax.Statement, p *planner.Plan, id string) string {
 			calls[i] = c.function(own, stage.Call)
 		}
 	}
+	c.divide(first, s, p)
 	return id
 }
 

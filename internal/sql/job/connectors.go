@@ -44,6 +44,8 @@ func optionsOf(t *syntax.Table) options {
 			o[name] = catalog.Spelled(o.text(name))
 		}
 	}
+	delete(o, scanTasksOption)
+	delete(o, sinkTasksOption)
 	return o
 }
 
@@ -213,7 +215,8 @@ func (c *compiler) addSpout(t *planner.Table) (id string) {
 			config[gstorm.TimeOptional] = true
 		}
 	}
-	c.add(gstorm.SpoutKind, id, builtin, o, t.Name.At).Config = config
+	spout := c.add(gstorm.SpoutKind, id, builtin, o, t.Name.At)
+	spout.Config, spout.Parallelism = config, c.scanTasks(t.Table, builtin)
 	if upserts {
 		return c.changesOf(t, id, slices.Concat(fields, metadata), o.text("key_format") == "json")
 	}
@@ -290,13 +293,14 @@ func (c *compiler) insert(s *syntax.Statement, p *planner.Plan) string {
 	switch earlier := c.component(sink); {
 	case builtin == "":
 	case earlier == nil:
-		c.add(gstorm.BoltKind, sink, builtin, o, t.Name.At).Inputs = from(last)
+		bolt := c.add(gstorm.BoltKind, sink, builtin, o, t.Name.At)
+		bolt.Inputs, bolt.Parallelism = sinkInput(t.Table, builtin, o, p, last), max(tasksOf(t.Table, sinkTasksOption), 1)
 	case p.Updating || slices.ContainsFunc(c.Results, func(r Result) bool {
 		return r.Plan.Updating && (r.Component == earlier.Inputs[0].From || r.Component+keySuffix == earlier.Inputs[0].From)
 	}):
 		syntax.Fail(name.At, "several INSERTs into %s are not supported if one updates: combine them by UNION ALL", name.Text)
 	default:
-		earlier.Inputs = append(earlier.Inputs, from(last)...)
+		earlier.Inputs = append(earlier.Inputs, sinkInput(t.Table, builtin, o, p, last)...)
 	}
 	return id
 }

@@ -25,6 +25,8 @@ type script struct {
 	declarations []declaration
 	// declaresTypes is set by typesOption.
 	declaresTypes bool
+	// parallelism is that of parallelismOption; 0: it is not set.
+	parallelism int
 }
 
 type declaration struct {
@@ -125,9 +127,13 @@ func (s *script) set(o syntax.Option) {
 		s.declaresTypes = text == "true"
 		return
 	}
+	if o.Name.Text == parallelismOption {
+		s.parallelism = taskCount(o)
+		return
+	}
 	if o.Name.Text != ttlOption {
-		syntax.Fail(o.Name.At, "the setting %s is not supported: SET only knows '%s', '%s' and '%s'. gstorm run --set takes the keys of a topology's configuration",
-			o.Name.Text, ttlOption, typesOption, dialectOption)
+		syntax.Fail(o.Name.At, "the setting %s is not supported: SET only knows '%s', '%s', '%s' and '%s'. gstorm run --set takes the keys of a topology's configuration",
+			o.Name.Text, ttlOption, parallelismOption, typesOption, dialectOption)
 	}
 	s.catalog.TTL = length(o)
 }

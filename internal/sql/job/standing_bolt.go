@@ -52,7 +52,7 @@ func (k *StandingKeeper) Ticks() bool { return k.plan.Ticks }
 // that of its window or row, however few tuples the query gets.
 func (k *StandingKeeper) Advance(ctx context.Context, to time.Time, out *gstorm.Collector) error {
 	k.begin(to)
-	for limit := micros(to.UnixMilli()); limit < operator.End; {
+	for limit := operator.Micros(to.UnixMilli()); limit < operator.End; {
 		due, waits := k.flow.Due()
 		if !waits || due > limit || due <= k.flow.Watermark() {
 			break

@@ -46,7 +46,11 @@ func (k *keeper) SaveState(put func(key string, value json.RawMessage)) error {
 // SaveStateLater is SaveState for the entries that may still change in place, and returns the others; nil: there are none.
 func (k *keeper) SaveStateLater(put func(key string, value json.RawMessage)) iter.Seq2[string, json.RawMessage] {
 	e := entryEncoder{format: k.format, tables: k.storedTables()}
-	rest := k.flow.Changes(func(table int, key string, row []byte) { put(e.encode(table, key, row)) })
+	rest := k.flow.Changes(func(table int, key string, row []byte) {
+		if k.peers == nil || k.peers.Index == 0 || !e.tables[table].Shared {
+			put(e.encode(table, key, row))
+		}
+	})
 	if len(rest) == 0 {
 		return nil
 	}
@@ -90,6 +94,7 @@ type storedKey struct {
 	format string // see keeper.format
 	table  int    // its number in format 1, otherwise its id
 	name   []byte
+	hash   uint16 // format 1 has none
 }
 
 func parseKey(text string) (key storedKey, ok bool) {
@@ -99,7 +104,7 @@ func parseKey(text string) (key storedKey, ok bool) {
 		key.format = string(format)
 		return key, err == nil && (key.format == firstFormat || strings.HasPrefix(key.format, `"`))
 	}
-	err := json.Unmarshal([]byte(text), &[]any{new(uint16), &format, &key.table, &key.name})
+	err := json.Unmarshal([]byte(text), &[]any{&key.hash, &format, &key.table, &key.name})
 	return key, err == nil && string(format) == stateFormat
 }
 
@@ -122,6 +127,13 @@ func (k *keeper) RestoreState(key string, stored json.RawMessage) error {
 		return errors.New("the columns of an undeclared file have other types than when the query's state was stored: start with empty state, and declare them with CREATE TABLE")
 	}
 	k.format, k.restored = found.format, true
+	fits := found.table >= 0 && found.table < len(k.storedTables())
+	if fits && !k.restores(&k.stored[found.table], found, content) {
+		return nil
+	}
+	if fits && found.format == "" && !k.converts && k.stored[found.table].Hash(box.View(found.name)) != found.hash {
+		return fmt.Errorf("the stored value of %.100s has another partition than this gstorm gives it: rebuild the query", key)
+	}
 	if !k.flow.Restore(found.table, string(found.name), content) {
 		return fmt.Errorf("the stored value of %.100s is damaged, or belongs to another query", key)
 	}
@@ -141,7 +153,7 @@ func (k *keeper) Resident() (all, pending int64) { return k.plan.Store.Resident(
 func (k *keeper) Evict(share float64) error { return k.plan.Store.Evict(share) }
 
 // Behind implements spill.Advancer.
-func (k *keeper) Behind() bool { return k.flow.Behind() || k.flow.Correcting() }
+func (k *keeper) Behind() bool { return k.flow.Behind() || k.flow.Correcting() || k.correcting }
 
 // correctionsAtOnce is for how many keys one Advance emits corrections.
 const correctionsAtOnce = 1024
@@ -149,8 +161,12 @@ const correctionsAtOnce = 1024
 // correct emits the corrections that an edit has left, for up to so many keys.
 func (k *keeper) correct(keys int, out *gstorm.Collector) {
 	for ; keys > 0 && k.flow.Correcting(); keys-- {
-		k.emit(k.flow.NextCorrection(), time.UnixMilli(max(k.latest.UnixMilli(), k.flow.Watermark()/value.Millisecond)), out)
+		k.emit(k.flow.NextCorrection(), k.correctionTime(), out)
 	}
+}
+
+func (k *keeper) correctionTime() time.Time {
+	return time.UnixMilli(max(k.latest.UnixMilli(), k.flow.Watermark()/value.Millisecond))
 }
 
 // Keys returns how many entries the state has.

@@ -58,7 +58,7 @@ func (v *Version) open() (*keeper, error) {
 	}
 	q := &query{plan: p, stage: p.Stages[v.Plan.Root.Stage]}
 	q.flow = operator.NewFlow(q.stage.Root, p.Store, p.Context)
-	return &keeper{query: q, retyped: retypedFormat(v.Statements)}, nil
+	return &keeper{query: q, converts: true, retyped: retypedFormat(v.Statements)}, nil
 }
 
 // Upgrade takes the state of one version of a bolt sql to another one.

@@ -73,6 +73,11 @@ type Node struct {
 	Updating bool `json:"updating,omitempty"`
 	// Key is what its state is partitioned by, in the stored order.
 	Key Clause `json:"key,omitzero"`
+	// Unhashed has the places in Key that do not choose the task. Spread is set for a sort whose rows are in the tasks of the next operator.
+	Unhashed []int `json:"unhashed,omitempty"`
+	Spread   bool  `json:"spread,omitempty"`
+	// Exchange says where the rows of its result go if the query has several tasks, such as "by account"; "": they stay.
+	Exchange string `json:"exchange,omitempty"`
 	// Clauses are the rest of its meaning. All stateful nodes of a kind have the same ones.
 	Clauses []Clause `json:"clauses,omitempty"`
 	// Aggregates are in the order of the stored accumulators.
@@ -158,11 +163,15 @@ func (p *Plan) All(kind Kind) []*Node {
 	return p.Root.Nodes(func(k Kind) bool { return k == kind })
 }
 
-// Explain returns the nodes as an indented tree, each above its inputs.
-func (p *Plan) Explain() string {
+// Explain returns the nodes as an indented tree, each above its inputs, and on request their exchanges.
+func (p *Plan) Explain(exchanges bool) string {
 	var text strings.Builder
 	var write func(n *Node, depth int)
 	write = func(n *Node, depth int) {
+		if exchanges && n.Exchange != "" {
+			fmt.Fprintf(&text, "%sExchange %s\n", strings.Repeat("  ", depth), n.Exchange)
+			depth++
+		}
 		fmt.Fprintf(&text, "%s%s\n", strings.Repeat("  ", depth), n.About)
 		for _, input := range n.Inputs {
 			write(input, depth+1)

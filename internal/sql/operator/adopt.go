@@ -82,7 +82,13 @@ func (a *adoption) each(r role, visit func(head, rest string, row value.Row)) {
 
 // move converts the entries of a role one by one.
 func (a *adoption) move(r role, convert func(value.Row) value.Row) {
-	a.each(r, func(head, rest string, row value.Row) { a.to[r].table.Put(head+rest, convert(slices.Clone(row))) })
+	a.each(r, func(head, rest string, row value.Row) {
+		row = convert(slices.Clone(row))
+		if ofRow := a.to[r].ofRow; ofRow != nil && !strings.HasSuffix(rest, hashKey(ofRow(row))) {
+			rest += hashKey(ofRow(row))
+		}
+		a.to[r].table.Put(head+rest, row)
+	})
 }
 
 func unchanged(row value.Row) value.Row { return row }

@@ -14,6 +14,14 @@ const (
 	End       = math.MaxInt64 / 2
 )
 
+// Micros converts a watermark of the host.
+func Micros(millis int64) int64 {
+	if millis >= End/value.Millisecond {
+		return End
+	}
+	return max(millis, Beginning/value.Millisecond) * value.Millisecond
+}
+
 // Change adds a row to a relation, or retracts it. An update is a retraction and an addition.
 type Change struct {
 	Row  value.Row
@@ -58,6 +66,7 @@ type Context struct {
 	// Values is for the values of rows. After Flow.Borrow, the next step overwrites them.
 	Values box.Scratch
 
+	hasHash   func(uint16) bool // see NewShard; nil: the flow has all partitions
 	sequence  int64
 	fates     []fate // of the current row
 	transient bool   // see Node.transient; of the operator that is applied
@@ -118,7 +127,14 @@ type Node struct {
 	Columns func() []string
 	// Notes belongs to the planner.
 	Notes any
+	// Exchange moves the rows of its result to the tasks of their keys; nil: they stay in their task.
+	Exchange *Partitioning
+	// Unhashed has the places in its operator's key that are no part of the partition.
+	Unhashed []int
+	// Number is its place in Shard.Nodes.
+	Number int
 
+	given     []Change // see Shard.Receive
 	parent    *Node
 	place     int  // among the parent's inputs
 	transient bool // nothing keeps the rows of its result beyond a step
@@ -181,6 +197,7 @@ func (f *Flow) link(n *Node) {
 	case *Filter, *Group:
 		n.exact = len(n.Inputs) == 1
 	}
+	n.Number = len(f.nodes)
 	if f.nodes = append(f.nodes, n); len(n.Inputs) == 0 && n.Source >= 0 {
 		f.leaves = append(f.leaves, make([][]*Node, max(0, n.Source+1-len(f.leaves)))...)
 		f.leaves[n.Source] = append(f.leaves[n.Source], n)
@@ -253,7 +270,9 @@ func (f *Flow) Push(source int, changes []Change, now, mark int64) (result []Cha
 // pass returns how the result of the query changes. Most tables are read once, and only the nodes above that leaf are concerned.
 func (f *Flow) pass(source int, changes []Change) []Change {
 	for _, l := range f.keyed {
-		l.supersede(source, changes)
+		if leaf := l.Source.Leaf; leaf.Source == source {
+			l.supersede(func(column int) any { return leaf.Operator.(*Project).Columns[column](changes[0].Row) })
+		}
 	}
 	if !f.opened || uint(source) >= uint(len(f.leaves)) || len(f.leaves[source]) != 1 || len(changes) != 1 {
 		return f.pull(f.root, source, changes)
@@ -263,18 +282,23 @@ func (f *Flow) pass(source int, changes []Change) []Change {
 }
 
 // pull returns how the result of a node changes.
-func (f *Flow) pull(n *Node, source int, changes []Change) (result []Change) {
+func (f *Flow) pull(n *Node, source int, changes []Change) []Change {
+	if len(n.Inputs) == 0 && n.Source == source && len(changes) > 0 {
+		return f.apply(n, 0, append(f.context.room(len(changes)), changes...))
+	}
+	return f.combine(n, func(input *Node) []Change { return f.pull(input, source, changes) })
+}
+
+// combine returns how the result of a node changes, given how those of its inputs do.
+func (f *Flow) combine(n *Node, changesOf func(input *Node) []Change) (result []Change) {
 	if !f.opened {
 		if opener, is := n.Operator.(Opener); is {
 			f.context.transient = n.transient
 			result = opener.Open(f.context)
 		}
 	}
-	if len(n.Inputs) == 0 && n.Source == source && len(changes) > 0 {
-		return f.apply(n, 0, append(f.context.room(len(changes)), changes...))
-	}
 	for i, input := range n.Inputs {
-		if in := f.pull(input, source, changes); len(in) > 0 && result == nil {
+		if in := changesOf(input); len(in) > 0 && result == nil {
 			result = f.apply(n, i, in)
 		} else if len(in) > 0 {
 			result = append(result, f.apply(n, i, in)...)
@@ -299,6 +323,23 @@ func (f *Flow) Advance(watermark, now int64, out func([]Change), lost func(error
 		}
 	}
 	c := f.context
+	f.sweep(watermark, now, func(n *Node, timed Timed) {
+		timed.Advance(c, func(compute func() []Change) {
+			c.beginStep()
+			c.transient = n.transient
+			if err := f.attempt(func() { f.queue = append(f.queue, queued{n, compute()}) }); err != nil {
+				f.reject(n, nil, err)
+			}
+			f.drain(out)
+			f.Rejected(lost)
+		})
+	})
+	f.Rejected(lost)
+}
+
+// sweep moves the times, and calls each with the Timed operators, until the flow is Behind.
+func (f *Flow) sweep(watermark, now int64, each func(*Node, Timed)) {
+	c := f.context
 	if !f.Behind() {
 		c.Mark = c.Watermark
 	}
@@ -309,21 +350,12 @@ func (f *Flow) Advance(watermark, now int64, out func([]Change), lost func(error
 	for ; f.next < len(f.nodes); f.next++ {
 		n := f.nodes[f.next]
 		if timed, is := n.Operator.(Timed); is {
-			timed.Advance(c, func(compute func() []Change) {
-				c.beginStep()
-				c.transient = n.transient
-				if err := f.attempt(func() { f.queue = append(f.queue, queued{n, compute()}) }); err != nil {
-					f.reject(n, nil, err)
-				}
-				f.drain(out)
-				f.Rejected(lost)
-			})
+			each(n, timed)
 		}
 		if f.Behind() {
 			break
 		}
 	}
-	f.Rejected(lost)
 	if f.store.commit(); c.Watermark >= End && !f.Behind() {
 		c.Watermark = c.Mark
 	}
@@ -335,9 +367,15 @@ func (f *Flow) Behind() bool { return f.store.stopped }
 // climb passes changes of a node's result up to the root.
 func (f *Flow) climb(n *Node, changes []Change) []Change {
 	for ; n.parent != nil && len(changes) > 0; n = n.parent {
-		if changes = f.apply(n.parent, n.place, changes); len(changes) > 1 && !n.parent.exact {
-			changes = consolidate(changes)
-		}
+		changes = f.raise(n, changes)
+	}
+	return changes
+}
+
+// raise passes changes of a node's result through its parent.
+func (f *Flow) raise(n *Node, changes []Change) []Change {
+	if changes = f.apply(n.parent, n.place, changes); len(changes) > 1 && !n.parent.exact {
+		return consolidate(changes)
 	}
 	return changes
 }

@@ -58,7 +58,9 @@ func (g *Group) Open(c *Context) (changes []Change) {
 		for _, v := range values {
 			key = value.AppendKey(key, v)
 		}
-		changes = g.publish(c, changes, string(key), g.create(string(key), values))
+		if c.owns(string(key), len(values)) {
+			changes = g.publish(c, changes, string(key), g.create(string(key), values))
+		}
 	}
 	return changes
 }

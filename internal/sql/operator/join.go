@@ -31,19 +31,25 @@ func (p *Pairing) key(side int, row value.Row) (_ string, ok bool) {
 // appendKey is key without a copy. Nothing is appended for a row without one.
 func (p *Pairing) appendKey(dst []byte, side int, row value.Row) (key []byte, ok bool) {
 	key = dst
-	for i, f := range p.Keys[side] {
-		v := f(row)
+	for i := range p.Keys[side] {
+		v := p.keyValue(side, i, row)
 		if v == nil {
 			return dst, false
-		}
-		if text, is := v.(string); is && p.Loose[i] {
-			if number, is := value.ParseNumber(strings.TrimSpace(text)); is {
-				v = number
-			}
 		}
 		key = value.AppendKey(key, v)
 	}
 	return key, true
+}
+
+// keyValue returns the i-th value of the key of a row.
+func (p *Pairing) keyValue(side, i int, row value.Row) any {
+	v := p.Keys[side][i](row)
+	if text, is := v.(string); is && p.Loose[i] {
+		if number, is := value.ParseNumber(strings.TrimSpace(text)); is {
+			return number
+		}
+	}
+	return v
 }
 
 // pair returns a row with one of the other side; nil stands for nulls.

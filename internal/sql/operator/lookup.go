@@ -28,8 +28,11 @@ type Lookup struct {
 	// Source is nil if the right input has versions, state or several tables.
 	Source *RowSource
 
-	loading func() bool // see Flow.AwaitTables; nil: never
+	spread  *Partitioning // of Waiting
+	loading func() bool   // see Flow.AwaitTables; nil: never
 }
+
+func (l *Lookup) tune() { l.spread = l.Partitioning(0) }
 
 // loaded is the watermark from which static inputs are complete.
 const loaded = (eventtime.Beginning + 1) * value.Millisecond
@@ -39,13 +42,13 @@ func (l *Lookup) Apply(c *Context, side int, changes []Change) (result []Change)
 	for _, change := range changes {
 		switch row := change.Row; {
 		case side == 1:
-			l.keep(change)
+			l.keep(c, change)
 		case l.Versioned:
 			if at := timeAt(row, l.Times[0]); !l.Clock.Late(c, l, at) {
-				l.Waiting.Put(timeKey(at)+timeKey(c.Next()), row)
+				l.Waiting.Put(timeKey(at)+timeKey(c.Next())+l.spread.suffix(row), row)
 			}
 		case l.waits(c) || l.Waiting.size() > 0:
-			l.Waiting.Put(timeKey(loaded-1)+timeKey(c.Next()), row)
+			l.Waiting.Put(timeKey(loaded-1)+timeKey(c.Next())+l.spread.suffix(row), row)
 		default:
 			result = append(result, l.join(row)...)
 		}
@@ -58,18 +61,21 @@ func (l *Lookup) waits(c *Context) bool {
 	return l.Static && c.Watermark < loaded || l.loading != nil && l.loading()
 }
 
-func (l *Lookup) keep(change Change) {
+func (l *Lookup) keep(c *Context, change Change) {
 	if change.Sign == 0 {
 		l.truncate(change.Row)
 		return
 	}
 	switch key, ok := l.key(1, change.Row); {
-	case !ok:
+	case !ok, !l.Versioned && !c.owns(key, len(l.Keys[1])):
 	case !l.Versioned:
 		l.keepCurrent(key, change)
 	case change.Sign > 0:
 		at := timeAt(change.Row, l.Times[1])
-		if l.addVersion(key, at, 1, change.Row); l.Latest != nil && at > l.latest() {
+		if c.owns(key, len(l.Keys[1])) {
+			l.addVersion(key, at, 1, change.Row)
+		}
+		if l.Latest != nil && at > l.latest() {
 			l.Latest.Put("", value.Row{at})
 		}
 	case l.Latest != nil: // other retractions of a version say nothing about the past

@@ -23,16 +23,13 @@ type RowSource struct {
 var neverDue = timeKey(math.MaxInt64)
 
 // supersede removes the right rows that derive from the former row with the primary key of a new one. It precedes the new row, because a
-// filter may drop that. A table with a primary key is pushed row by row.
-func (l *Lookup) supersede(source int, changes []Change) {
+// filter may drop that. A table with a primary key is pushed row by row. valueOf reads the new row as the leaf emits it.
+func (l *Lookup) supersede(valueOf func(column int) any) {
 	s := l.Source
-	if s.Leaf.Source != source {
-		return
-	}
 	s.current = ""
 	key := []byte(neverDue)
 	for _, column := range s.Primary {
-		v := s.Leaf.Operator.(*Project).Columns[column](changes[0].Row)
+		v := valueOf(column)
 		if v == nil {
 			return
 		}

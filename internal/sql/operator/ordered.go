@@ -16,13 +16,15 @@ type Sorter struct {
 	Peers     bool
 	Partition []int
 	Rows      *Table
+	// Spread divides the rows among tasks if Partition is empty; nil: one has all.
+	Spread *Partitioning
 }
 
 // Apply implements Operator.
 func (s *Sorter) Apply(c *Context, _ int, changes []Change) []Change {
 	for _, change := range changes {
 		if at := timeAt(change.Row, s.Time); !s.Clock.Late(c, s, at) {
-			s.Rows.Put(timeKey(at)+keyOf(change.Row, s.Partition)+string(sortKey(s.Then, change.Row))+timeKey(c.Next()), change.Row)
+			s.Rows.Put(timeKey(at)+keyOf(change.Row, s.Partition)+string(sortKey(s.Then, change.Row))+timeKey(c.Next())+s.Spread.suffix(change.Row), change.Row)
 		}
 	}
 	return nil

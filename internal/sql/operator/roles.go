@@ -1,6 +1,7 @@
 package operator
 
 import (
+	"encoding/binary"
 	"hash/crc32"
 	"slices"
 
@@ -33,15 +34,22 @@ var roleNames = [...]string{"main", "rows", "right rows", "values", "distinct", 
 type Stored struct {
 	// ID follows from the table's role and the place of its operator among those with state. So edits that keep the state keep it.
 	ID int
+	// Shared is set if all tasks have the same entries.
+	Shared bool
 
 	table *Table // nil: the operator has none in this role
 	// A key has skip bytes, and then so many values of the operator's key. Those at the places in unhashed are no part of its partition.
 	skip, values int
 	unhashed     []int
+	// ofRow is set if a key lacks its partition, and ends with the hash instead. It computes that from the row, for keys of format 1.
+	ofRow func(value.Row) uint16
 }
 
 // Hash returns the hash of the partition of an entry's key. It does not depend on the order of the partition's columns.
 func (s *Stored) Hash(key string) uint16 {
+	if s.ofRow != nil && len(key) >= 2 {
+		return binary.BigEndian.Uint16(box.Bytes(key[len(key)-2:]))
+	}
 	var sum uint32
 	key = key[min(s.skip, len(key)):]
 	for i := range s.values {
@@ -52,6 +60,18 @@ func (s *Stored) Hash(key string) uint16 {
 		key = key[size:]
 	}
 	return uint16(sum)
+}
+
+// HashOf is Hash for an entry of any format, given its stored row. Only the goroutine of the flow may call it.
+func (s *Stored) HashOf(key string, stored []byte) uint16 {
+	if s.ofRow == nil {
+		return s.Hash(key)
+	}
+	row, err := value.ReadRow(stored)
+	if err != nil {
+		return 0 // Flow.Restore reports it
+	}
+	return s.ofRow(row)
 }
 
 // Kind returns the kind of the node in a logical plan.
@@ -130,21 +150,14 @@ func windowBytes(windowed bool) int {
 // roles returns the tables of a linked node by their roles, without IDs.
 func (n *Node) roles() (r [len(roleNames)]Stored) {
 	var values int
-	var unhashed []int
 	after := func(skip int, t *Table) Stored {
-		return Stored{table: t, skip: skip, values: values, unhashed: unhashed}
+		return Stored{table: t, skip: skip, values: values, unhashed: n.Unhashed}
 	}
 	switch o := n.Operator.(type) {
 	case *Group:
 		values = len(o.Key)
-		switch windows := n.Inputs[0].Operator.(type) { // accumulators are merged within a partition
-		case *Panes:
-			unhashed = placesWithout(o.Key, windows.Key)
-			r[panesRole] = Stored{table: windows.open, skip: 2 * timeBytes, values: len(windows.Key)}
-		case *Sessions:
-			if windows.Into != nil {
-				unhashed = placesWithout(o.Key, windows.Partition)
-			}
+		if panes, has := n.Inputs[0].Operator.(*Panes); has {
+			r[panesRole] = Stored{table: panes.open, skip: 2 * timeBytes, values: len(panes.Key)}
 		}
 		r[mainRole], r[valuesRole], r[distinctRole] = after(windowBytes(o.Windowed), o.Groups), after(windowBytes(o.Windowed), o.Values), after(0, o.seen)
 	case *Join:
@@ -160,13 +173,16 @@ func (n *Node) roles() (r [len(roleNames)]Stored) {
 			r[indexRole].values++
 			r[indexRole].unhashed = append(r[indexRole].unhashed, place)
 		}
-		r[waitingRole].table, r[mainRole].table = o.Waiting, o.Latest
+		r[waitingRole], r[mainRole] = Stored{table: o.Waiting, ofRow: o.spread.Hash}, Stored{table: o.Latest, Shared: true}
 	case *Top:
 		values = len(o.Partition)
 		r[rowsRole] = after(windowBytes(o.Windowed), o.Rows)
 	case *Sorter:
 		values = len(o.Partition)
 		r[rowsRole] = after(timeBytes, o.Rows)
+		if o.Spread != nil {
+			r[rowsRole].ofRow = o.Spread.Hash
+		}
 	case *Over:
 		values = len(o.Partition)
 		r[mainRole], r[rowsRole], r[valuesRole], r[indexRole] = after(0, o.Partitions), after(0, o.Frames), after(0, o.Values), after(timeBytes, o.Ends)
@@ -182,7 +198,7 @@ func (n *Node) roles() (r [len(roleNames)]Stored) {
 	case *Match:
 		values = len(o.Partition)
 		r[mainRole], r[rowsRole], r[indexRole] = after(0, o.Searches), after(0, o.Rows), after(timeBytes, o.Ends)
-		r[waitingRole].table = o.Found
+		r[waitingRole] = Stored{table: o.Found, ofRow: o.hashOfFound}
 	case *Upserts:
 		values = len(o.Key)
 		r[rowsRole] = after(0, o.Rows)
@@ -208,16 +224,6 @@ func (l *Lookup) primary() []int {
 		return nil
 	}
 	return l.Source.Primary
-}
-
-// placesWithout returns the places of the columns that are not among some others.
-func placesWithout(columns, others []int) (places []int) {
-	for i, column := range columns {
-		if !slices.Contains(others, column) {
-			places = append(places, i)
-		}
-	}
-	return places
 }
 
 // stateful returns the nodes with state, each after its inputs.
@@ -250,7 +256,7 @@ func (f *Flow) TableIDs() map[*Node]map[string]int {
 
 // Tables returns the tables by the numbers that Changes and Restore use. Those without a role get negative IDs, in their order.
 func (f *Flow) Tables() []Stored {
-	known := map[*Table]Stored{f.header: {ID: 0, table: f.header}, f.corrections: {ID: 1, table: f.corrections}}
+	known := map[*Table]Stored{f.header: {ID: 0, Shared: true, table: f.header}, f.corrections: {ID: 1, table: f.corrections}}
 	f.eachRole(func(_ *Node, _ role, s Stored) { known[s.table] = s })
 	all, others := make([]Stored, len(f.store.tables)), 0
 	for i, t := range f.store.tables {

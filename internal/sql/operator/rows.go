@@ -18,7 +18,10 @@ type Values struct {
 }
 
 // Open implements Opener.
-func (v *Values) Open(*Context) (changes []Change) {
+func (v *Values) Open(c *Context) (changes []Change) {
+	if !c.owns("", 0) {
+		return nil
+	}
 	for _, row := range v.Rows {
 		changes = append(changes, Change{eval.All(row, nil), 1})
 	}

@@ -205,7 +205,7 @@ func (s *search) conclude() (from int64) {
 	for i, t := len(rows)-1, alone.best.trail; t != nil; i, t = i-1, t.before {
 		rows[i], variables[i] = append(slices.Clip(rows[i].([]any)), t.variable), t.variable
 	}
-	s.Found.Put(timeKey(s.context.Next()), rows)
+	s.found(rows)
 	skip := s.Skip(variables)
 	if skip < 1 {
 		s.report("AFTER MATCH SKIP TO names the first row of a match, or a variable without rows; the search resumes at its second row")
@@ -213,4 +213,18 @@ func (s *search) conclude() (from int64) {
 	return numbers[max(skip, 1)]
 }
 
-func (s *search) report(message string) { s.Found.Put(timeKey(s.context.Next()), value.Row{message}) }
+func (s *search) report(message string) { s.found(value.Row{message}) }
+
+// found adds an entry to Match.Found.
+func (s *search) found(e value.Row) {
+	hash := (&Stored{values: len(s.Partition)}).Hash(s.partition)
+	s.Found.Put(timeKey(s.context.Next())+hashKey(hash), e)
+}
+
+// hashOfFound returns the hash of the partition of an entry of Found. A message has none.
+func (m *Match) hashOfFound(e value.Row) uint16 {
+	if row, is := e[0].([]any); is {
+		return ByColumns(m.Partition).Hash(row)
+	}
+	return 0
+}

@@ -35,18 +35,28 @@ func (s *Store) SpillTo(d *spill.Disk, checkpointed bool) { s.disk, s.checkpoint
 
 // beginPortion begins a call of Flow.Advance.
 func (s *Store) beginPortion() {
-	if s.portion, s.stopped = 0, false; slices.ContainsFunc(s.tables, func(t *Table) bool { return t.spilled != nil }) {
+	s.portion, s.stopped = 0, false
+	if s.hasSpilled() {
 		s.portion = s.disk.Portion() + 1
 	}
 }
 
 // stops is called before an operator takes an entry that is due, while its tables are consistent. It reports whether the entry is left to the next
 // Advance. Then all further ones are.
-func (s *Store) stops() bool {
-	if s.stopped = s.portion == 1; s.portion > 1 {
+func (t *Table) stops(key string) bool {
+	s := t.store
+	if t == s.bounded && key > s.horizon {
+		s.portion = 1
+	}
+	s.stopped, s.due = s.portion == 1, key
+	if s.portion > 1 {
 		s.portion--
 	}
 	return s.stopped
+}
+
+func (s *Store) hasSpilled() bool {
+	return slices.ContainsFunc(s.tables, func(t *Table) bool { return t.spilled != nil })
 }
 
 // Resident implements spill.Holder. It measures a few entries, so that changes cost nothing.

@@ -30,6 +30,9 @@ type Store struct {
 	checkpointed bool        // changes will be called
 	portion      int         // one more than the entries that the current Advance may still take; 0: no limit
 	stopped      bool        // it has left some that are due
+	due          string      // the key of the entry that it has taken last
+	bounded      *Table      // it takes no entry of this table above horizon; nil: there is no such bound
+	horizon      string
 }
 
 // replaced is the entry that a key of a table had; nil: none.
@@ -112,18 +115,30 @@ func (s *Store) attempt(f func()) error {
 	s.commit()
 	err := value.Catch(f)
 	if err != nil {
-		for _, r := range slices.Backward(s.undo) {
-			r.table.set(r.key, r.old)
-		}
-		for _, e := range slices.Backward(s.edits) {
-			*e.place = e.old
-		}
-		for _, t := range slices.Backward(s.tallies) {
-			*t.place = t.old
-		}
+		s.revert(Position{}, s.position())
 	}
 	s.commit()
 	return err
+}
+
+// Position is a place in the undo log.
+type Position struct{ undo, edits, tallies int32 }
+
+func (s *Store) position() Position {
+	return Position{int32(len(s.undo)), int32(len(s.edits)), int32(len(s.tallies))}
+}
+
+// revert undoes a part of the log.
+func (s *Store) revert(from, to Position) {
+	for _, r := range slices.Backward(s.undo[from.undo:to.undo]) {
+		r.table.set(r.key, r.old)
+	}
+	for _, e := range slices.Backward(s.edits[from.edits:to.edits]) {
+		*e.place = e.old
+	}
+	for _, t := range slices.Backward(s.tallies[from.tallies:to.tallies]) {
+		*t.place = t.old
+	}
 }
 
 func (s *Store) commit() {

@@ -279,12 +279,12 @@ func (t *Table) Count(key string, row value.Row, sign int) int64 {
 }
 
 // Due calls visit with each entry of a table whose keys begin with a time, up to the time to, and deletes it before. It is only for
-// Timed.Advance, and returns early if Store.stops says so.
+// Timed.Advance, and returns early if stops says so.
 func (t *Table) Due(to int64, visit func(at int64, rest string, row value.Row)) {
 	for {
 		t.fetchDue(to)
 		key, row := t.First("")
-		if row == nil || value.IntAt(key) > to || t.store.stops() {
+		if row == nil || value.IntAt(key) > to || t.stops(key) {
 			return
 		}
 		t.Put(key, nil)

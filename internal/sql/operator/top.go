@@ -255,7 +255,7 @@ func (t *Top) Advance(c *Context, emit Emit) {
 	t.TTL.each(c, func(partition string) { t.forget(c, partition, emit) })
 	for t.Windowed {
 		key, counted := t.Rows.First("")
-		if counted == nil || value.IntAt(key) > t.Clock.Reached(c) || t.Rows.store.stops() {
+		if counted == nil || value.IntAt(key) > t.Clock.Reached(c) || t.Rows.stops(key) {
 			return
 		}
 		partition := key[:8] + keyOf(counted[1].([]any), t.Partition)

@@ -17,6 +17,8 @@ type notes struct {
 	clauses  []clause
 	joinKey  []*term   // the equalities of the join whose left input the node is
 	running  []*column // the aggregates of DEFINE
+	spread   []int     // the columns of operator.Sorter.Spread
+	exchange string    // see logical.Node
 	order    []*column // of a rank
 }
 
@@ -54,7 +56,7 @@ func (p *Plan) Logical(stage int, flow *operator.Flow) *logical.Plan {
 }
 
 // Explain returns the operators as an indented tree, each above its inputs.
-func (p *Plan) Explain() string { return p.Logical(len(p.Stages)-1, nil).Explain() }
+func (p *Plan) Explain() string { return p.Logical(len(p.Stages)-1, nil).Explain(p.Parallel) }
 
 // describing makes a logical.Plan.
 type describing struct {
@@ -82,6 +84,7 @@ func (d *describing) describe(n *operator.Node, stage int) *logical.Node {
 		node.TTL, node.Forgets = ttl.Micros, !ttl.Retracts
 	}
 	node.Lists, node.ListsFrom = n.Lists()
+	node.Unhashed, node.Spread, node.Exchange = n.Unhashed, own.spread != nil, own.exchange
 	switch {
 	case node.Kind == logical.Scan:
 		node.Source = n.Source

@@ -65,10 +65,13 @@ type Plan struct {
 	UsesClock bool
 	// ReadsWatermark is set if it calls CURRENT_WATERMARK.
 	ReadsWatermark bool
+	// Parallel has Explain show the exchanges. The caller sets it.
+	Parallel bool
 	// Used has the views and functions that it names.
 	Used map[any]bool
 
-	result []*column
+	overwrites bool // different rows of the result can replace each other in the sink
+	result     []*column
 }
 
 // Stage is a tree of operators.
@@ -81,6 +84,8 @@ type Stage struct {
 	Call *syntax.Function
 	// Arguments are the types of the arguments of Call.
 	Arguments []value.Type
+	// Result gives each row of an updating result the task that emits its changes.
+	Result *operator.Partitioning
 
 	plan *Plan
 }
@@ -241,7 +246,8 @@ func (p *planner) keyed(r *relation, names []syntax.Name) *relation {
 	for _, name := range names {
 		key = append(key, p.resolve(&scope{bindings: r.scope}, []syntax.Name{name}).column)
 	}
-	if r.updating && (r.key == nil || !containsAll(key, r.key)) {
+	p.overwrites = r.key == nil || !containsAll(key, r.key)
+	if r.updating && p.overwrites {
 		r = r.then(&operator.Latest{Key: r.indexes(key), Rows: p.Store.NewTable(), Arrivals: p.Store.NewTable()}, "Upsert by %s", nameColumns(key))
 		p.Unbounded = append(p.Unbounded, syntax.Name{At: names[0].At, Text: "the primary key is not known to be unique in the result, so all of its rows are kept"})
 	}
@@ -298,6 +304,7 @@ func (p *planner) addStage(root *operator.Node, call *syntax.Function) {
 		}
 		s.Inputs[n.Source].Static = s.Inputs[n.Source].Static || in.Static
 	})
+	s.placeResult(s.resultKey())
 	p.Stages = append(p.Stages, s)
 }
 

@@ -15,6 +15,9 @@ type View struct {
 // ViewOf returns a view at the beginning of a stored row.
 func ViewOf(stored string) View { return View{reader{rest: stored}} }
 
+// More reports whether anything is left.
+func (v *View) More() bool { return v.r.rest != "" }
+
 // Row reads what BeginRow has written.
 func (v *View) Row() (values int) {
 	v.r.check(v.r.kind() == Array)

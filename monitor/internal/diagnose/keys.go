@@ -37,6 +37,9 @@ func (k *hotKey) worse(o *hotKey) bool {
 // hottest returns the worst of the keys that dominate a task, or the zero value. The share of a task is that of the tuples that it was sent,
 // not of those that it has handled, because the task of a hot key falls behind.
 func (a *Exam) hottest(c *Component, capacities map[int]float64) (hot hotKey) {
+	if c.Plan.Lockstep() {
+		return a.hottestOfQuery(c, capacities)
+	}
 	sent := func(task int) float64 { return a.Signs.series[sign{c.ID, sentSign(task)}].Rise(sentWithin) }
 	all := 0.0
 	for _, id := range c.Plan.TaskIDs {
@@ -48,6 +51,27 @@ func (a *Exam) hottest(c *Component, capacities map[int]float64) (hot hotKey) {
 				hot = k
 			}
 		}
+	}
+	return hot
+}
+
+// hottestOfQuery is hottest for tasks in lockstep. Each samples the rows that it sends to the others, so the busiest one has the key.
+func (a *Exam) hottestOfQuery(c *Component, capacities map[int]float64) (hot hotKey) {
+	hits, samples := map[string]int{}, 0
+	for _, id := range c.Plan.TaskIDs {
+		v := a.Signs.tasks[id]
+		hits[v.Key] += v.Hits
+		samples += v.Samples
+		if hits[v.Key] > hits[hot.name] {
+			hot.name = v.Key
+		}
+		if capacities[id] >= hot.capacity {
+			hot.task, hot.capacity = id, capacities[id]
+		}
+	}
+	hot.share = float64(hits[hot.name]) / float64(max(samples, 1))
+	if ofTask := hot.share + (1-hot.share)/float64(c.Tasks); samples < leastSamples || hot.share < dominant*ofTask {
+		return hotKey{}
 	}
 	return hot
 }
@@ -78,6 +102,13 @@ func (a *Exam) HotKey(c *Component, capacities map[int]float64, named bool) (bus
 		one.Message = fmt.Sprintf("the hot key %s has %.0f %% of the tuples of %s", hot.name, 100*hot.share, c.ID)
 	} else {
 		one.Detail += "; the web UI and gstorm status name the key to those who may see tuples"
+	}
+	if c.Plan.Lockstep() {
+		one.Advice = "more tasks do not help, because a key has one task and the others wait for it: filter the key out, or add a column to the key. EXPLAIN shows the exchanges"
+	}
+	if c.Plan.Lockstep() && hot.name == "[]" {
+		one.Message = fmt.Sprintf("an operator without a key gets %.0f %% of the rows that the tasks of %s exchange", 100*hot.share, c.ID)
+		one.Advice = "more tasks do not help, because such an operator has one task: aggregate by a key and a window first. EXPLAIN shows the exchanges"
 	}
 	switch {
 	case hot.capacity >= FullShare:

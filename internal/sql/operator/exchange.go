@@ -1,0 +1,289 @@
+package operator
+
+import (
+	"encoding/binary"
+	"hash/crc32"
+	"slices"
+
+	"github.com/gstorm/gstorm/internal/sql/eval"
+	"github.com/gstorm/gstorm/internal/sql/logical"
+	"github.com/gstorm/gstorm/internal/sql/value"
+	"github.com/gstorm/gstorm/internal/value/box"
+)
+
+// Partitioning has the values of a row that choose its task. Without any, all rows have one task. One goroutine at a time uses it.
+type Partitioning struct {
+	Values []eval.Func
+	// Broadcast gives each row to all tasks.
+	Broadcast bool
+
+	key []byte
+}
+
+// ByColumns returns the partitioning by some columns.
+func ByColumns(columns []int) *Partitioning {
+	p := &Partitioning{}
+	for _, column := range columns {
+		p.Values = append(p.Values, func(row value.Row) any { return row[column] })
+	}
+	return p
+}
+
+// Partitioning returns that of one side. A key that can't be computed counts as null, and the operator reports it.
+func (p *Pairing) Partitioning(side int) *Partitioning {
+	by := &Partitioning{}
+	for i := range p.Keys[side] {
+		by.Values = append(by.Values, func(row value.Row) (v any) {
+			_ = value.Catch(func() { v = p.keyValue(side, i, row) })
+			return v
+		})
+	}
+	return by
+}
+
+// Hash returns what Stored.Hash does for the entries of a row's partition.
+func (p *Partitioning) Hash(row value.Row) uint16 {
+	var sum uint32
+	for _, f := range p.Values {
+		p.key = value.AppendKey(p.key[:0], f(row))
+		sum += crc32.Checksum(p.key, checksums)
+	}
+	return uint16(sum)
+}
+
+// suffix returns the end of a key that does not have the values of its partition; "" for nil.
+func (p *Partitioning) suffix(row value.Row) string {
+	if p == nil {
+		return ""
+	}
+	return hashKey(p.Hash(row))
+}
+
+func hashKey(hash uint16) string { return string(binary.BigEndian.AppendUint16(nil, hash)) }
+
+// owns reports whether this task has the partition with the key of so many values.
+func (c *Context) owns(key string, values int) bool {
+	return c.hasHash == nil || c.hasHash((&Stored{values: values}).Hash(key))
+}
+
+// Shard runs the partitions of a flow that one of several tasks has. Rows stop at each Node.Exchange, and steps stay undoable until
+// Commit. Package parallel moves the rows and orders the steps.
+type Shard struct {
+	*Flow
+	given []*Node // those with changes for the next Step
+	input []Change
+}
+
+// NewShard returns the shard that has the partitions with some hashes. The flow's Push and Advance must not be called afterwards.
+func NewShard(f *Flow, has func(hash uint16) bool) *Shard {
+	f.context.hasHash = has
+	return &Shard{Flow: f}
+}
+
+// Nodes returns all nodes, each after its inputs. The last one is the root.
+func (s *Shard) Nodes() []*Node { return s.nodes }
+
+// Opened reports whether the rows that exist before any input have been computed.
+func (s *Shard) Opened() bool { return s.opened }
+
+// SetOpened sets the result of Opened. While it is false, each Step adds those rows.
+func (s *Shard) SetOpened(opened bool) { s.opened = opened }
+
+// Sequence returns the place of the last number of Context.Next.
+func (s *Shard) Sequence() *int64 { return &s.context.sequence }
+
+// SetRowTimes takes what Flow.Push does, for the next step.
+func (s *Shard) SetRowTimes(now, mark int64) {
+	c := s.context
+	c.Now, c.Mark = max(c.Now, now), max(c.Watermark, mark)
+}
+
+// Begin ends the life of the rows of the last step.
+func (s *Shard) Begin() {
+	for _, n := range s.given {
+		n.given = nil
+	}
+	s.given, s.queue = s.given[:0], s.queue[:0]
+	s.context.fates = s.context.fates[:0]
+	s.context.beginStep()
+}
+
+// AppendChange encodes a change for Decode.
+func AppendChange(dst []byte, c Change) []byte {
+	return value.AppendRow(value.AppendInteger(dst, int64(c.Sign)), c.Row)
+}
+
+// Decode appends encoded changes of a node's result. They are valid until Begin, and as long as their bytes.
+func (s *Shard) Decode(dst []Change, n *Node, encoded []byte) []Change {
+	c, text := s.context, box.View(encoded)
+	c.transient = n.transient
+	if dst == nil {
+		dst = c.room(2)
+	}
+	for view := value.ViewOf(text); view.More(); {
+		change := Change{Sign: int(view.Int())}
+		change.Row = c.row(view.Row())
+		view.Values(change.Row, &c.Values)
+		for i := 0; c.KeepsValues && i < len(change.Row); i++ {
+			change.Row[i] = value.Own(change.Row[i])
+		}
+		dst = append(dst, change)
+	}
+	return dst
+}
+
+// Receive adds changes that have passed the exchange of a node to the next Step.
+func (s *Shard) Receive(n *Node, encoded []byte) {
+	if n.given == nil {
+		s.given = append(s.given, n)
+		n.given = s.Decode(nil, n, encoded)
+		return
+	}
+	n.given = consolidate(s.Decode(n.given, n, encoded))
+}
+
+// Send gets the changes of a node that has an exchange, or is the root. It must not keep them.
+type Send func(n *Node, changes []Change)
+
+// Step applies the received changes, and those of the input that some leaves read, to the nodes from tops down to their exchanges. It
+// fails by value.Fail, and then has to be undone.
+func (s *Shard) Step(tops, leaves []*Node, input []Change, send Send) {
+	for _, l := range s.keyed {
+		if received := l.Source.Leaf.given; received != nil {
+			l.supersede(func(column int) any { return received[0].Row[column] })
+		}
+	}
+	s.input = input
+	switch alone := s.opened && len(s.given)+len(leaves) == 1; {
+	case alone && len(leaves) == 1:
+		s.Pass(leaves[0], s.read(leaves[0]), send)
+	case alone && len(s.given[0].given) > 0:
+		s.Pass(s.given[0].parent, s.raise(s.given[0], s.given[0].given), send)
+	default:
+		for _, top := range tops {
+			s.Pass(top, s.gather(top, leaves), send)
+		}
+	}
+}
+
+// Received returns the changes that have passed the exchange of the root.
+func (s *Shard) Received() []Change { return s.root.given }
+
+// Pass is Step for changes of a node's result, which have not passed its exchange.
+func (s *Shard) Pass(n *Node, changes []Change, send Send) {
+	for ; len(changes) > 0; n = n.parent {
+		if n.Exchange != nil || n.parent == nil {
+			send(n, changes)
+			return
+		}
+		changes = s.raise(n, changes)
+	}
+}
+
+func (s *Shard) read(leaf *Node) []Change {
+	return s.apply(leaf, 0, append(s.context.room(len(s.input)), s.input...))
+}
+
+// gather is Flow.pull down to the exchanges.
+func (s *Shard) gather(n *Node, leaves []*Node) []Change {
+	if slices.Contains(leaves, n) {
+		return s.read(n)
+	}
+	return s.combine(n, func(input *Node) []Change {
+		if input.Exchange != nil {
+			return input.given
+		}
+		return s.gather(input, leaves)
+	})
+}
+
+// Queued passes on the rows of the last step that need steps of their own; see rejected.go.
+func (s *Shard) Queued(to Send) {
+	for _, q := range s.queue {
+		if len(q.rows) > 0 {
+			to(q.node, q.rows)
+		}
+	}
+}
+
+// Fates calls visit with each operator that has judged the time of the last step's rows, and whether it has used one.
+func (s *Shard) Fates(visit func(of Operator, used bool)) {
+	for _, f := range s.context.fates {
+		visit(f.of, f.used)
+	}
+}
+
+// Position returns the end of the undo log.
+func (s *Shard) Position() Position { return s.store.position() }
+
+// Undo takes back the changes between two positions. No later change that stays may be of the same tables.
+func (s *Shard) Undo(from, to Position) { s.store.revert(from, to) }
+
+// Commit empties the undo log.
+func (s *Shard) Commit() { s.store.commit() }
+
+// Reject notes a row of a node's result for Flow.Rejected; nil: the node itself has failed.
+func (s *Shard) Reject(n *Node, row value.Row, err error) {
+	if row != nil {
+		row = value.Own(row).([]any)
+	}
+	s.reject(n, row, err)
+}
+
+// mayBeTimeless are the kinds of Timed operators that do nothing by time without a window, bounds or a time to live.
+var mayBeTimeless = []logical.Kind{logical.Aggregate, logical.Rank, logical.Join}
+
+// Sweep is Flow.Advance for an opened flow. It calls each with the nodes that may emit by time, which returns false to leave the flow Behind.
+func (s *Shard) Sweep(watermark, now int64, each func(n *Node) (done bool)) {
+	s.sweep(watermark, now, func(n *Node, _ Timed) {
+		table, _, _ := n.dueTable()
+		if table != nil || n.TTL() != nil || !slices.Contains(mayBeTimeless, n.Kind()) {
+			s.store.stopped = !each(n)
+		}
+	})
+}
+
+// Horizon returns the key up to which a node has at most so many entries that are due, or fewer if the state has spilled; "": it has no more.
+func (s *Shard) Horizon(n *Node, most int) (key string, spilled bool) {
+	spilled = s.store.hasSpilled()
+	if spilled {
+		most = min(most, s.store.disk.Portion())
+	}
+	table, clock, _ := n.dueTable()
+	if table == nil {
+		return "", spilled
+	}
+	reached := clock.Reached(s.context)
+	table.entries("", "", func(e *entry) bool {
+		most--
+		if most == 0 {
+			key = e.key
+		}
+		return most > 0 && value.IntAt(e.key) <= reached
+	})
+	return key, spilled
+}
+
+// Release has a node emit what is due, up to a horizon unless that is "". It reports whether more is due. emit gets the rows of each step, and a
+// key by which the steps of all shards sort into the order of a single one.
+func (s *Shard) Release(n *Node, horizon string, emit func(key string, rows []Change)) (more bool) {
+	store := s.store
+	store.due, store.stopped, store.portion = "", false, 0
+	if horizon != "" {
+		store.horizon = horizon
+		store.bounded, _, _ = n.dueTable()
+	}
+	n.Operator.(Timed).Advance(s.context, func(compute func() []Change) {
+		s.Begin()
+		s.context.transient = n.transient
+		var rows []Change
+		if err := store.attempt(func() { rows = compute() }); err != nil {
+			s.reject(n, nil, err)
+		} else if len(rows) > 0 {
+			emit(store.due, rows)
+		}
+	})
+	store.commit()
+	store.bounded = nil
+	return store.stopped
+}
