@@ -133,7 +133,7 @@ func (s *submitted) rebalance() error {
 	args := []string{"rebalance", s.name, "-n", "2"}
 	for _, bolt := range s.facts().topology.Components {
 		keyed := len(bolt.Inputs) > 0 && !slices.ContainsFunc(bolt.Inputs, func(in gstorm.Input) bool { return in.Grouping != gstorm.FieldsGrouping })
-		if keyed && bolt.Config[gstorm.StateOf] == nil {
+		if keyed && bolt.Config[gstorm.StateOf] == nil || bolt.Implementation.Name == "sql" && bolt.Unscalable() == "" {
 			args = append(args, "-e", fmt.Sprintf("%s=%d", bolt.ID, bolt.TaskCount()%3+1))
 		}
 	}

@@ -167,7 +167,7 @@ func (s *shop) query(view bool) string {
 		s.oneOf("sum(cents)", "max(cents)", "sum(cents % 7)"), from, where, s.oneOf("", "HAVING count(*) % 3 > 0"))
 }
 
-// edit gives some queries a new text, and returns the flags that rebuild them.
+// edit gives some queries a new text and all a new number of tasks, and returns the flags that rebuild them.
 func (s *shop) edit(names ...string) (flags []string) {
 	for _, name := range names {
 		flags = append(flags, "--rebuild", name)
@@ -180,7 +180,8 @@ func (s *shop) edit(names ...string) (flags []string) {
 			s.queries[name] = s.query(name == "seen")
 		}
 	}
-	s.write(s.file, fmt.Sprintf(`%s -- after %d orders
+	s.write(s.file, fmt.Sprintf(`SET 'parallelism.default' = '%s';
+%s -- after %d orders
 CREATE TABLE minutes (m INT, version INT, total BIGINT) WITH ('connector' = 'filesystem', 'path' = '$DIR/minutes.json');
 CREATE TABLE copied (id INT) WITH ('connector' = 'filesystem', 'path' = '$DIR/copied.json');
 INSERT INTO steady %s;
@@ -188,7 +189,7 @@ INSERT INTO totals %s;
 CREATE MATERIALIZED VIEW seen AS %s;
 INSERT INTO minutes SELECT min(id) / 60, %d, %s FROM TUMBLE(orders, ts, INTERVAL '1' MINUTE) GROUP BY window_start, window_end;
 INSERT INTO copied SELECT id FROM orders WHERE cents > -1 - %d;`,
-		s.tables, s.orders, s.queries["steady"], s.queries["totals"], s.queries["seen"], len(s.sums)-1, s.sums[len(s.sums)-1], s.copies))
+		s.oneOf("1", "2", "3", "7"), s.tables, s.orders, s.queries["steady"], s.queries["totals"], s.queries["seen"], len(s.sums)-1, s.sums[len(s.sums)-1], s.copies))
 	return flags
 }
 

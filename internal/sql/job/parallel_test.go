@@ -266,11 +266,14 @@ func sameAsOneTask(t *testing.T, r *rand.Rand, d draft, state checkpoint, larges
 	}
 }
 
+// narrow gives randomQuery the tables that it needs.
+const narrow = "WITH a AS (SELECT k, v FROM a), b AS (SELECT k, v FROM b), changing AS (SELECT k, v FROM changing) "
+
 func TestTasksDoWhatOneTaskDoes(t *testing.T) {
 	t.Parallel()
 	for seed := range seed.Range(cases.Of(120 * *seeds)) {
 		r := rand.New(rand.NewPCG(uint64(seed), 4))
-		query := "WITH a AS (SELECT k, v FROM a), b AS (SELECT k, v FROM b), changing AS (SELECT k, v FROM changing) SELECT * FROM (" + randomQuery(r, seed%3) + ")"
+		query := narrow + "SELECT * FROM (" + randomQuery(r, seed%3) + ")"
 		sameAsOneTask(t, r, draftOf(query), checkpoint{}, 5, false)
 		query, _, _ = strings.Cut(timed[seed%len(timed)].query, " => ")
 		sameAsOneTask(t, r, draftOf(query), checkpoint{}, 120, !strings.Contains(query, "lead("))
@@ -292,4 +295,58 @@ func TestStateOfFormat1IsDividedAmongTasks(t *testing.T) {
 		d.ttl = ttl
 		sameAsOneTask(t, rand.New(rand.NewPCG(1, 5)), d, state, 10, false)
 	}
+}
+
+func TestUpdatingResultsOfSeveralTasksEqualDuckDB(t *testing.T) {
+	t.Parallel()
+	duck := startDuck(t)
+	for seed := range seed.Range(cases.Of(40 * *seeds)) {
+		r, id := rand.New(rand.NewPCG(uint64(seed), 6)), int64(0)
+		query := randomQuery(r, seed%3)
+		h := &hosted{T: t, draft: draftOf(narrow + "SELECT count(*) AS n, k, v FROM (" + query + ") GROUP BY k, v"), state: checkpoint{}}
+		statements := []string{"CREATE OR REPLACE TABLE a (k BIGINT, v BIGINT)", "CREATE OR REPLACE TABLE b AS FROM a", "CREATE OR REPLACE TABLE changing AS FROM a"}
+		for _, i := range r.Perm(4) {
+			h.rescale([]int{1, 2, 3, 7}[i])
+			tuples := h.randomTuples(r, &id, 5)
+			h.push(tuples, 2)
+			for _, tuple := range tuples {
+				statements = append(statements, h.statementsOf(tuple)...)
+			}
+			rows, err := duck(append(statements, "SELECT count(*), k, v FROM ("+query+") GROUP BY k, v")...)
+			h.must(err)
+			want, got := map[string]string{}, map[string]string{}
+			for _, row := range rows {
+				want[fmt.Sprintf("%v %v", row[1], row[2])] = fmt.Sprint(row[0])
+			}
+			for _, change := range h.results {
+				cells := strings.Fields(strings.Trim(change, "[]"))
+				key := cells[1] + " " + cells[2]
+				got[key] = cells[0]
+				if cells[3] == "delete" {
+					delete(got, key)
+				}
+			}
+			if !maps.Equal(got, want) || h.problems != nil {
+				t.Fatalf("%s with %d tasks\n got: %v %v\nwant: %v", query, len(h.tasks), got, h.problems, want)
+			}
+			statements = nil
+		}
+	}
+}
+
+// statementsOf returns what applies a tuple of randomTuples in DuckDB.
+func (h *hosted) statementsOf(t lockstep.Tuple) []string {
+	values, err := t.Decode()
+	h.must(err)
+	insert := "INSERT INTO " + t.Source.Component + " VALUES " + literals(values[1:3])
+	remove := "DELETE FROM changing WHERE k IS NOT DISTINCT FROM " + literals(values[1:2])
+	switch {
+	case t.Source.Component != "changing":
+		return []string{insert}
+	case values[4] == "truncate":
+		return []string{"DELETE FROM changing"}
+	case values[4] == "delete":
+		return []string{remove}
+	}
+	return []string{remove, insert}
 }

@@ -10,6 +10,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -68,7 +69,8 @@ var mistakes = map[string]string{
 	"INSERT INTO totals SELECT user, ^at FROM orders":                                   "the column total of totals is DECIMAL, and the query has TIMESTAMP(3)",
 	"CREATE VIEW v AS ^SELECT * FROM v; SELECT * FROM v":                                "does a view name itself?",
 	"SELECT ^‘a’":                      "strings are in straight quotes",
-	"SET ^'parallelism.default' = '4'": "the setting parallelism.default is not supported",
+	"SET ^'pipeline.name' = 'shop'":    "the setting pipeline.name is not supported",
+	"SET ^'parallelism.default' = '0'": "is a number of tasks from 1 to 1024",
 }
 
 func TestMistakesAreNamedAtTheirPlace(t *testing.T) {
@@ -374,7 +376,12 @@ func TestStoredStateKeepsItsMeaning(t *testing.T) {
 		q.checkpoint()
 		var stored []byte
 		for _, key := range slices.Sorted(maps.Keys(q.stored)) {
-			stored = append(value.Append(stored, key), q.stored[key]...)
+			name := key
+			table, _ := strconv.Atoi(key[:4])
+			if hash := q.flow.Tables()[table].Hash(key[4:]); hash != 0 { // a waiting row's key ends with it, which a reader of format 1 ignores
+				name = strings.TrimSuffix(key, string([]byte{byte(hash >> 8), byte(hash)}))
+			}
+			stored = append(value.Append(stored, name), q.stored[key]...)
 		}
 		if golden[query] == "" && os.Getenv("UPDATE_STATE") != "" {
 			golden[query] = fmt.Sprintf("%x", sha256.Sum256(stored))

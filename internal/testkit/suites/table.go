@@ -71,7 +71,7 @@ var table = []suite{
 	},
 	{
 		name: "rebuild", level: slow, packages: "e2e/rebuild", setup: "libraries duckdb", optional: "servers",
-		depends: "host/internal/rebuild host/internal/watermark internal/load/evolve internal/load/plan internal/load/survey",
+		depends: "host/internal/rebuild host/internal/rounds internal/sql/parallel host/internal/watermark internal/load/evolve internal/load/plan internal/load/survey",
 	},
 	{name: "connectors", level: slow, packages: "connectors/kafka connectors/s3 connectors/...", setup: "libraries duckdb pyarrow protobuf"},
 	{

@@ -1,0 +1,80 @@
+package rebuild
+
+import (
+	"fmt"
+	"os"
+	"regexp"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/gstorm/gstorm/e2e/internal/harness"
+)
+
+// movingKeys has a result whose keys pass from one group to another, so the delete and the insert of a key begin in different tasks.
+const movingKeys = `SELECT CAST(n AS STRING), customer, cents FROM (SELECT *, row_number() OVER (PARTITION BY n ORDER BY cents, customer) AS place FROM
+	(SELECT customer, count(*) AS n, sum(cents) AS cents FROM orders o JOIN customers c ON c.id = o.customer GROUP BY customer) g) r WHERE place = 1`
+
+func (j *job) setTasks(n int) {
+	j.write(j.file, regexp.MustCompile(`default' = '\d+`).ReplaceAllString(j.read(j.file), fmt.Sprint("default' = '", n)))
+}
+
+func (s *shop) rescaleUnderKills(flags ...string) {
+	s.queries["steady"] = movingKeys
+	s.edit()
+	for range *edits {
+		for _, i := range s.random.Perm(4) {
+			s.setTasks([]int{1, 2, 3, 7}[i])
+			s.start(flags...)
+			s.feed()
+			s.agree()
+			written := len(s.read("copied.json"))
+			for range 3 {
+				s.feed()
+			}
+			s.until("a checkpoint", func() string { return strings.Repeat("none", max(written+1-len(s.read("copied.json")), 0)) })
+			s.feed()
+			s.signal([]syscall.Signal{syscall.SIGKILL, syscall.SIGKILL, syscall.SIGTERM}[s.random.IntN(3)])
+		}
+	}
+}
+
+func TestTasksChangeAcrossKillsWithSpilledState(t *testing.T) {
+	s := newShop(t, 6)
+	s.onFiles()
+	s.rescaleUnderKills("--set", "gstorm.state.memory.mb=0.5")
+}
+
+func TestTasksChangeAcrossKillsWithKafkaAndPostgreSQL(t *testing.T) {
+	s := newShop(t, 7)
+	s.onServers(t)
+	s.rescaleUnderKills()
+}
+
+func TestQueriesAreRebalancedAcrossWorkers(t *testing.T) {
+	s := newShop(t, 8)
+	s.must(os.Mkdir(s.path("code"), 0o700))
+	s.file = "code/job.sql"
+	s.onFiles()
+	s.queries["steady"] = movingKeys
+	s.edit()
+	c := harness.NewCluster(t, 3)
+	s.cluster = c
+	c.Must(append([]string{"submit", s.path(s.file), "--set", "topology.workers=3"}, settings...)...)
+	for range *edits {
+		s.feed()
+		args := []string{"rebalance", "job", "-n", s.oneOf("2", "3")}
+		for _, query := range []string{"steady", "totals", "seen", "minutes", "copied"} {
+			args = append(args, "-e", query+".sql="+s.oneOf("1", "2", "3", "7"))
+		}
+		c.Must(args...)
+		s.feed()
+		s.agree()
+		s.feed()
+		for _, pid := range c.Agents[s.random.IntN(3)].Workers() {
+			_ = syscall.Kill(pid, syscall.SIGKILL) // the rebalance may have ended it
+		}
+		s.feed()
+		s.agree()
+	}
+}
