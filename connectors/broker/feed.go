@@ -165,6 +165,20 @@ func (f *feed) settle(at fmt.Stringer) {
 	f.mu.Unlock()
 }
 
+// settleEach is settle for each place that is not nil.
+func (f *feed) settleEach(places []fmt.Stringer) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if n := len(f.handled) + len(places); n > cap(f.handled) {
+		f.handled = slices.Grow(f.handled, 2*n)
+	}
+	for _, at := range places {
+		if at != nil {
+			f.handled = append(f.handled, at)
+		}
+	}
+}
+
 // settleAll lets the client settle messages until ctx ends.
 func (f *feed) settleAll(ctx context.Context) {
 	every := time.NewTicker(settleEvery)

@@ -24,20 +24,22 @@ type fileSpout struct {
 // SetFiles implements eventtime.FileSpout.
 func (s *fileSpout) SetFiles(host eventtime.Files) {
 	s.source.SetFiles(host)
-	s.files = &files{host, s.source}
+	s.files = &files{host: host, log: s.source}
 }
 
 // files tells the host from which files messages are. For nil, its methods tell nothing.
 type files struct {
-	host eventtime.Files
-	log  fileLog
+	host   eventtime.Files
+	log    fileLog
+	name   string // that the host was told last, with others
+	others int64
 }
 
 // before is called before the tuples of a message are emitted.
 func (f *files) before(place fmt.Stringer) {
 	if f != nil && place != nil {
-		name, others, _ := f.log.FileOf(place)
-		f.host.Enter(name, others)
+		f.name, f.others, _ = f.log.FileOf(place)
+		f.host.Enter(f.name, f.others)
 	}
 }
 
@@ -48,11 +50,21 @@ func (f *files) after(place fmt.Stringer) {
 	}
 	name, others, last := f.log.FileOf(place)
 	if last {
+		f.name = ""
 		f.host.Forget(name)
 	}
 	if last && others == eventtime.Unbounded {
 		f.host.Finish()
 	}
+}
+
+// continues reports whether before and after would tell the host nothing new for a message.
+func (f *files) continues(place fmt.Stringer) bool {
+	if f == nil {
+		return true
+	}
+	name, others, last := f.log.FileOf(place)
+	return name == f.name && others == f.others && !last
 }
 
 // replay calls emit, which emits a failed tuple again.

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/connectors/codec"
 	"github.com/gstorm/gstorm/internal/value/eventtime"
 )
 
@@ -15,8 +16,9 @@ import (
 // are stored, and then the server is told, for its tools and for a run without stored positions.
 type logSpout struct {
 	*Spout
-	log   Log
-	begin func() // begins to receive messages; nil: it was called
+	log    Log
+	packer *codec.Packer // nil before the first block
+	begin  func()        // begins to receive messages; nil: it was called
 
 	endMeasuring func() // nil: the log is no measurer
 }

@@ -209,11 +209,15 @@ func (f *files) leave() error {
 
 // open opens a file where the last run has left it.
 func (f *files) open(name string) (*tail, error) {
-	t, err := newTail(name, f.limits)
+	limits := f.limits
+	if info, err := os.Stat(name); err == nil && f.task.Commits && len(f.paused) < mostParallel {
+		limits = limits.Parallel(info.Size())
+	}
+	t, err := newTail(name, limits)
 	if err != nil {
 		return nil, err
 	}
-	if err := t.returnTo(f.begun[name], f.task, f.limits); err != nil {
+	if err := t.returnTo(f.begun[name], f.task, limits); err != nil {
 		return nil, errors.Join(err, t.close())
 	}
 	return t, nil

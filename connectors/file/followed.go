@@ -32,6 +32,7 @@ type followed struct {
 	counted line.Limits     // limits with the task's metric
 	files   []*followedFile // of this task
 	turn    int             // index of the file that was read last
+	reading bool            // the last call of Next has returned a line of that file
 	opened  int             // number of tails so far, so that no two lines have the same message ID
 	kept    int             // about how many tails have a descriptor
 	listing listing
@@ -76,6 +77,7 @@ func (f *followed) Open(ctx context.Context, task *gstorm.TaskContext) error {
 
 // Next reads the files in turn, and polls for changes at intervals. It implements line.Source.
 func (f *followed) Next(context.Context) (line.Line, error) {
+	f.reading = false
 	if time.Since(f.polled) >= max(f.every, busyPoll) { // also while it is behind, or it would miss rotations
 		if err := f.poll(start{}); err != nil {
 			return line.Line{}, err
@@ -88,6 +90,7 @@ func (f *followed) Next(context.Context) (line.Line, error) {
 	}
 	if f.backlog != nil {
 		if l, err := f.nextOfBacklog(); !errors.Is(err, io.EOF) {
+			f.reading = err == nil
 			return l, err
 		}
 	}
@@ -98,6 +101,7 @@ func (f *followed) Next(context.Context) (line.Line, error) {
 			if s := f.files[f.turn]; s.after != nil && !s.after.dry {
 				again = true
 			} else if l, err := s.next(); !errors.Is(err, io.EOF) {
+				f.reading = err == nil
 				return l, err
 			}
 		}

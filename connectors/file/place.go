@@ -15,7 +15,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/line"
 	"github.com/gstorm/gstorm/internal/value/eventtime"
-	"github.com/gstorm/gstorm/internal/value/packed"
+	"github.com/gstorm/gstorm/internal/value/rowsource"
 )
 
 // place is where a spout is in a file: behind the last line that it has handled.
@@ -34,6 +34,8 @@ type place struct {
 // source is a line.Source that can go back.
 type source interface {
 	line.Source
+	rowsource.Packer
+	rowsource.Prompter
 	Positions() (map[string]json.RawMessage, error)
 	Seek(positions map[string]json.RawMessage) error
 }
@@ -63,21 +65,6 @@ func newSpout(s source, by line.Shape) gstorm.Spout {
 
 // positioned is the configuration of spouts that newSpout makes.
 func positioned() gstorm.Config { return gstorm.Config{gstorm.Positions: true} }
-
-// NextRows adds the tuples of up to most lines to a block, instead of emitting them, and returns the file and the line of the first. It
-// never waits, and only takes valid objects in successive lines. Followed files have none, because they take turns.
-func (s *spout) NextRows(to *packed.Block, most int) (file string, line int64) {
-	f, is := s.source.(*files)
-	if s.replayed != nil {
-		f, is = &s.replayed.files, true
-	}
-	if !is || f.now == nil || f.Absent().Active() {
-		return "", 0
-	}
-	line = f.now.pack(to, most)
-	f.order.Count(to.Len())
-	return f.now.name, line
-}
 
 // SetFiles implements eventtime.FileSpout.
 func (s *spout) SetFiles(host eventtime.Files) {

@@ -191,7 +191,7 @@ func TestAReplayPacksRowsUpToTheCut(t *testing.T) {
 	rows := 0
 	for err == nil {
 		var block packed.Block
-		spout.NextRows(&block, 256)
+		spout.NextRows(t.Context(), &block, 256)
 		rows += block.Len()
 		err = spout.Next(t.Context(), gstorm.NewSpoutCollector(&out))
 	}

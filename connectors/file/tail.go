@@ -11,7 +11,6 @@ import (
 	"github.com/gstorm/gstorm/connectors/codec"
 	"github.com/gstorm/gstorm/connectors/internal/merge"
 	"github.com/gstorm/gstorm/connectors/line"
-	"github.com/gstorm/gstorm/internal/value/packed"
 )
 
 // tail reads the lines of one file, which may be compressed.
@@ -124,25 +123,15 @@ func (t *tail) last() (l line.Line, err error) {
 	return l, nil
 }
 
-// packer is a line.Cutter that can add the values of many lines to a block.
-type packer interface {
-	Pack(to *packed.Block, most int) (end, number int64)
-}
-
-// pack is spout.NextRows for an empty block.
-func (t *tail) pack(to *packed.Block, most int) (first int64) {
-	if p, packs := t.Cutter.(packer); packs {
-		if end, number := p.Pack(to, most); number > 0 {
-			t.locate(&line.Line{End: end, Number: number})
-		}
-	}
-	return t.behind.Number - int64(to.Len()) + 1
-}
-
 // locate gives a line its place in the file.
 func (t *tail) locate(l *line.Line) {
 	l.File, l.Life, l.Offset, l.End, l.Number = t.name, t.life, t.base+l.Offset, t.base+l.End, t.lines+l.Number
 	t.behind.End, t.behind.Number, t.behind.Text, t.ended = l.End, l.Number, l.Text, 0
 }
 
-func (t *tail) close() error { return t.file.Close() }
+func (t *tail) close() error {
+	if p, packs := t.Cutter.(line.Packer); packs {
+		p.Wait()
+	}
+	return t.file.Close()
+}

@@ -63,6 +63,7 @@ type columns struct {
 	quotes    bool
 	formulas  bool
 	converted map[string]conversion // by the simple names of columns; the others are text
+	numeric   map[string]bool       // those of them that have numbers
 	unnamed   []column              // of tables without a header
 }
 
@@ -73,6 +74,7 @@ type conversion func(cell string) (any, error)
 func (l Limits) OfCSV(v catalog.Values) (Limits, error) {
 	c := &columns{
 		fields: v.Texts("fields"), header: v.Bool("header"), quotes: v.Bool("quotes"), formulas: v.Bool("formulas"), converted: map[string]conversion{},
+		numeric: map[string]bool{},
 	}
 	var errs []error
 	if v.Has("separator") {
@@ -113,6 +115,7 @@ func (c *columns) convert(option string, v catalog.Values, by conversion) error 
 			return fmt.Errorf("option %s: %q is named twice, or also has another type", option, name)
 		}
 		c.converted[simple(name)] = by
+		c.numeric[simple(name)] = option != "dates"
 	}
 	return nil
 }

@@ -44,6 +44,7 @@ type Limits struct {
 	reuse    bool          // see Reusing
 	table    *columns      // the text is a table in CSV; nil: it is none
 	buffer   int           // how much is read at a time
+	chunk    int           // see packer.chunkSize
 	count    func()        // called for each line with invalid text
 }
 

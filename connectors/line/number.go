@@ -6,11 +6,16 @@ import (
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/gstorm/gstorm/internal/value/jsontext"
 )
 
 // parseNumber returns the number of a cell as JSON has it, with all digits. Without a decimal sign, the number must show which one it
 // has.
 func parseNumber(cell, decimal string) (any, error) {
+	if decimal == "." && jsontext.IsNumber(cell) {
+		return json.Number(strings.Clone(cell)), nil
+	}
 	digits, exponent := cell, ""
 	if at := strings.IndexAny(cell, "eE"); at > 0 {
 		digits, exponent = cell[:at], cell[at:]

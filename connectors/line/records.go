@@ -8,9 +8,7 @@ import (
 	"slices"
 
 	"github.com/gstorm/gstorm/internal/sys/textfile"
-	"github.com/gstorm/gstorm/internal/value/box"
 	"github.com/gstorm/gstorm/internal/value/jsontext"
-	"github.com/gstorm/gstorm/internal/value/packed"
 )
 
 // rescans limits how often a text may be scanned, on average. Otherwise the time for a text that opens a bracket in
@@ -25,6 +23,7 @@ var ErrLong = errors.New("it is longer than max_line_bytes")
 // which the parser rejects.
 type records struct {
 	Limits
+	packer
 	name   string
 	picker jsontext.Picker
 	from   *textfile.Reader
@@ -122,6 +121,7 @@ func (r *records) drop(size int) {
 // at returns a byte of the text, or io.EOF if it was not read yet.
 func (r *records) at(i int) (byte, error) {
 	for i >= len(r.text) {
+		r.Wait()
 		if len(r.text) <= r.buffer { // otherwise a long record would be moved again and again
 			r.text = append(r.memory[:0], r.text...)
 		}
@@ -204,29 +204,32 @@ func (r *records) after(i int) (int, error) {
 
 func isSpace(c byte) bool { return c == ' ' || c == '\t' || c == '\r' }
 
-// alone returns the sizes of the next record and its line, if it looks as if it is alone in that line, as most are. Otherwise they are 0.
-func (r *records) alone() (size, line int) {
-	if r.lists > 0 || r.column > 0 || len(r.text) == 0 || r.text[0] != '{' && r.text[0] != '[' {
+// alone returns the sizes of the first record of a text and of its line, if it looks as if it is alone in that line, as most are. Otherwise they are 0.
+func alone(text []byte, longest int) (size, line int) {
+	if len(text) == 0 || text[0] != '{' && text[0] != '[' {
 		return 0, 0
 	}
-	end := bytes.IndexByte(r.text, '\n')
-	if end < 0 || end > r.longest {
+	end := bytes.IndexByte(text, '\n')
+	if end < 0 || end > longest {
 		return 0, 0
 	}
-	for size = end; isSpace(r.text[size-1]); {
+	for size = end; isSpace(text[size-1]); {
 		size--
 	}
 	return size, end + 1
 }
 
-// pass drops a line that alone has found.
-func (r *records) pass(line int) {
-	r.text, r.offset, r.number, r.begun = r.text[line:], r.offset+int64(line), r.number+1, true
+// pass drops some lines that alone has found, of so many bytes together.
+func (r *records) pass(lines, size int) {
+	r.text, r.offset, r.number, r.begun = r.text[size:], r.offset+int64(size), r.number+int64(lines), true
 }
 
 // wholeLine sets l to a valid record that is alone in its line, with its values. It returns false for all other records.
 func (r *records) wholeLine(l *Line) (ok bool) {
-	size, line := r.alone()
+	if r.lists > 0 || r.column > 0 {
+		return false
+	}
+	size, line := alone(r.text, r.longest)
 	if size == 0 {
 		return false
 	}
@@ -235,22 +238,8 @@ func (r *records) wholeLine(l *Line) (ok bool) {
 		return false
 	}
 	l.Offset, l.End, l.Number = r.offset, r.offset+int64(size), r.number
-	r.pass(line)
+	r.pass(1, line)
 	return true
-}
-
-// Pack adds the values of up to most records to a block, as long as they are valid objects, each in the line after the one before, and were
-// read already. Next would have returned the same. It returns where the last one ends, and its line; 0: there was none.
-func (r *records) Pack(to *packed.Block, most int) (end, number int64) {
-	for ; most > 0 && !r.rest && len(r.keys) > 0; most-- {
-		size, line := r.alone()
-		if size == 0 || !to.AddObject(&r.picker, box.View(r.text[:size]), Deepest) {
-			break
-		}
-		end, number = r.offset+int64(size), r.number
-		r.pass(line)
-	}
-	return end, number
 }
 
 // size returns the length of the record at the beginning of the text.

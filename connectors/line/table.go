@@ -14,6 +14,7 @@ const mostLines = 10_000
 // table is the Cutter for tables in CSV. It makes rows of the lines of a Splitter. A row has several lines if it has line breaks
 // within quotes. If the quotes are never closed, only the first line is invalid, and the lines after it are read again.
 type table struct {
+	packer
 	lines  *Splitter
 	search search
 	header *header // nil: not found yet
@@ -28,6 +29,7 @@ type table struct {
 
 func newTable(lines *Splitter) *table {
 	t := &table{lines: lines, search: search{columns: lines.table, separators: separators}}
+	t.newParser, t.chunkSize = t.newCellParser, lines.chunk
 	if given := lines.table.separator; given != "" {
 		t.search.separators = []string{given}
 	}
@@ -50,6 +52,7 @@ func (t *table) Next() (Line, error) {
 
 func (t *table) line() (Line, error) {
 	if len(t.ahead) == 0 {
+		t.Wait()
 		return t.lines.Next()
 	}
 	last := len(t.ahead) - 1

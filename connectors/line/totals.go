@@ -18,14 +18,21 @@ type totals struct {
 
 // add adds the values of a row of data.
 func (t *totals) add(values []any) {
-	if t.rows++; t.sums == nil {
-		t.sums = make([]float64, len(values))
-	}
+	sums := t.count(len(values))
 	for i, v := range values {
 		if n, ok := floatOf(v); ok {
-			t.sums[i] += n
+			sums[i] += n
 		}
 	}
+}
+
+// count counts a row with so many values, and returns the sums to which the caller adds them.
+func (t *totals) count(width int) []float64 {
+	t.rows++
+	if t.sums == nil {
+		t.sums = make([]float64, width)
+	}
+	return t.sums
 }
 
 // match reports whether a row begins with a label of totals, and has the sum of the rows above it in a column of numbers. One of the two is
@@ -48,6 +55,9 @@ func (t *totals) match(row []string, wanted []column) bool {
 }
 
 func isTotalLabel(cell string) bool {
+	if cell == "" || cell[0] <= '9' { // as IDs and dates are
+		return false
+	}
 	cell = strings.TrimSuffix(cell, ":")
 	return slices.ContainsFunc(totalLabels, func(label string) bool { return len(cell) == len(label) && strings.EqualFold(cell, label) })
 }

@@ -36,6 +36,9 @@ func (s *spout) Open(ctx context.Context, task *gstorm.TaskContext) error {
 	return s.Spout.Open(ctx, task)
 }
 
+// Prompt implements rowsource.Prompter.
+func (s *spout) Prompt() bool { return true }
+
 // SetFiles implements eventtime.FileSpout.
 func (s *spout) SetFiles(host eventtime.Files) { s.files.host = host }
 

@@ -4,6 +4,7 @@ package merge
 
 import (
 	"container/heap"
+	"math"
 
 	"github.com/gstorm/gstorm/internal/value/eventtime"
 )
@@ -75,6 +76,14 @@ func (o *Order) Next() (name string, ok bool) {
 func (o *Order) Count(rows int) bool {
 	o.left -= rows
 	return o.left <= 0 && o.host != nil && len(o.waiting) > 0
+}
+
+// Room returns how many rows can be counted without ending the turn.
+func (o *Order) Room() int {
+	if o.host == nil || len(o.waiting) == 0 {
+		return math.MaxInt
+	}
+	return max(o.left-1, 0)
 }
 
 // Yield takes the values of the row that is about to be emitted, and reports whether another file follows it.

@@ -12,6 +12,7 @@ import (
 type HeldAcks struct {
 	ends  []acker.Outcome[tree.Message]
 	after []uint64 // for each, the checkpoint that stores its effects
+	more  int      // the sum of their Outcome.More
 
 	mu      sync.Mutex // guards carried
 	carried []carriedAcks
@@ -59,12 +60,14 @@ func (u *HeldAcks) Exchange(c *Coordinator, ends []acker.Outcome[tree.Message]) 
 	for i := range ends {
 		if isTold(&ends[i]) {
 			u.ends, u.after = append(u.ends, ends[i]), append(u.after, sealed+1)
+			u.more += int(ends[i].More)
 		} else {
 			now = append(now, ends[i])
 		}
 	}
 	n := 0
 	for n < len(u.after) && u.after[n] <= decided {
+		u.more -= int(u.ends[n].More)
 		n++
 	}
 	if n == 0 {
@@ -91,11 +94,11 @@ func anyAckIsTold(ends []acker.Outcome[tree.Message]) bool {
 }
 
 func isTold(o *acker.Outcome[tree.Message]) bool {
-	return o.Kind == acker.Acked && !o.Owner.Silent() && !o.Owner.Carried && !o.Owner.Replay()
+	return o.Kind == acker.Acked && (!o.Owner.Silent() || o.Owner.Block != nil) && !o.Owner.Carried && !o.Owner.Replay()
 }
 
-// Len returns the number of held acks of ended trees.
-func (u *HeldAcks) Len() int { return len(u.ends) }
+// Len returns the number of held acks of ended trees, one for each message.
+func (u *HeldAcks) Len() int { return len(u.ends) + u.more }
 
 // Empty reports whether no acks are held, not even those of carried trees.
 func (u *HeldAcks) Empty() bool { return len(u.ends) == 0 && !u.some.Load() }

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"math"
-	"slices"
 	"time"
 
 	"github.com/gstorm/gstorm"
@@ -17,7 +16,6 @@ import (
 	"github.com/gstorm/gstorm/internal/gosdk/gather"
 	"github.com/gstorm/gstorm/internal/gosdk/guard"
 	"github.com/gstorm/gstorm/internal/value/badtuple"
-	"github.com/gstorm/gstorm/internal/value/packed"
 )
 
 // errOver is the error of an emit whose anchor was answered before.
@@ -205,13 +203,6 @@ func (s *nativeSink) route(stream string, task int, values gstorm.Values) ([]rou
 	s.emits++
 	s.tuple.Source, s.tuple.Values, s.tuple.JSON = nil, values, nil // s.tuple has no Packed between two emits
 	return s.Out.Route(stream, task, &s.tuple, len(values))
-}
-
-// routeRow is route for a copy of a row of a block. The caller resets s.tuple when it has sent all rows.
-func (s *nativeSink) routeRow(row []byte) ([]route.Target, error) {
-	s.tuple = gstorm.Tuple{Packed: slices.Clone(row)}
-	arity, _ := packed.Arity(row) // blocks have valid rows
-	return s.Out.Route(gstorm.DefaultStream, 0, &s.tuple, arity)
 }
 
 // refuse keeps the first error. The tuples of the current call fail with it.

@@ -27,7 +27,7 @@ type nativeSpout struct {
 
 	backfill *backfill    // nil: the spout reads no archive first
 	shared   *tree.Shared // nil: the tuples of a turn share no tree
-	packs    packing
+	blocks   *spoutBlocks // nil: it sends single tuples
 }
 
 func newNativeSpout(t *task.Task, loop *task.SpoutLoop, spout gstorm.Spout) *nativeSpout {
@@ -62,6 +62,7 @@ func (s *nativeSpout) run(ctx context.Context) error {
 	}
 	if s.Memory.Offsets != nil { // its turns are inside the gate
 		s.shared = s.SharedTrees()
+		s.blocks = newSpoutBlocks(s)
 	}
 	s.Enter(task.Running)
 	s.backfill.publish()
@@ -139,8 +140,8 @@ func (s *nativeSpout) turn(ctx context.Context, n int) error {
 		}()
 	}
 	begin := s.loop.Tracker.Now()
-	if rows, has := s.spout.(rowSpout); has && s.shared != nil && s.packs.due() {
-		return s.turnOfRows(ctx, rows, n, begin)
+	if s.blocks != nil && s.Out.TakesBlocks() {
+		return s.blocks.turn(ctx, n, begin)
 	}
 	b := &s.sink.burst
 	if b.quick >= burstAfter && (s.Gate == nil || s.Memory.Offsets != nil) { // otherwise each tuple is sent by itself
@@ -241,11 +242,12 @@ type lineReader interface {
 // nativeSpoutSink receives the emits of a Go spout.
 type nativeSpoutSink struct {
 	nativeSink
-	loop   *task.SpoutLoop
-	opened int64 // when the last tree was opened, by the tracker's clock
-	burst  burst
-	lines  lineReader // nil: the spout is none
-	file   *string    // of the last tuple, shared by the messages of its file
+	loop       *task.SpoutLoop
+	opened     int64 // when the last tree was opened, by the tracker's clock
+	burst      burst
+	collecting *spoutBlocks // set while emits are collected in a block
+	lines      lineReader   // nil: the spout is none
+	file       *string      // of the last tuple, shared by the messages of its file
 }
 
 // lockBurst is called before the emitter is used during a burst. burst.unlock must follow.
@@ -274,6 +276,9 @@ func (s *nativeSpoutSink) leaveGate() {
 }
 
 func (s *nativeSpoutSink) emitID(id any, stream string, values gstorm.Values) {
+	if s.collecting != nil {
+		s.collecting.sendCollected()
+	}
 	if s.burst.on {
 		s.lockBurst()
 		defer s.burst.unlock()
@@ -291,6 +296,12 @@ func (s *nativeSpoutSink) emitID(id any, stream string, values gstorm.Values) {
 
 // Emit implements gstorm.Sink. Where bolts are given watermarks, or get failed tuples again, tuples without an ID have trees too.
 func (s *nativeSpoutSink) Emit(stream string, task int, values gstorm.Values) {
+	if s.collecting != nil {
+		if stream == gstorm.DefaultStream && task == 0 && s.collecting.add(values) {
+			return
+		}
+		s.collecting.sendCollected()
+	}
 	tracked := s.loop.Tracker.Origin != nil || s.Env.Atomic
 	if s.Gate != nil && s.Memory.Offsets == nil {
 		s.EnterGate()
@@ -327,13 +338,19 @@ func (s *nativeSpoutSink) send(m tree.Message, targets []route.Target) {
 		s.loop.Drop(m)
 		return
 	}
-	if s.lines != nil && m.File == nil {
-		if file, number := s.lines.Line(); number > 0 {
-			m.File, m.Line = s.fileNamed(file), number
-		}
-	}
+	s.locate(&m)
 	s.opened = s.loop.Send(m, &s.tuple, targets, at)
 	s.loop.Time.Note(at, s.opened)
+}
+
+// locate gives a message the file and the line of the tuple that is being emitted, if they are known.
+func (s *nativeSpoutSink) locate(m *tree.Message) {
+	if s.lines == nil {
+		return
+	}
+	if file, number := s.lines.Line(); number > 0 {
+		m.File, m.Line = s.fileNamed(file), number
+	}
 }
 
 // fileNamed returns the same pointer for successive tuples of a file.

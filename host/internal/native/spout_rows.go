@@ -7,24 +7,19 @@ import (
 	"github.com/gstorm/gstorm/host/acker"
 	"github.com/gstorm/gstorm/host/internal/tree"
 	"github.com/gstorm/gstorm/host/transfer"
-	"github.com/gstorm/gstorm/internal/value/packed"
+	"github.com/gstorm/gstorm/internal/value/rowsource"
 )
 
-// rowSpout is a spout that has the tuples of many lines at once. It is only asked for them where they can share a tree.
-type rowSpout interface {
-	// NextRows adds the next tuples to an empty block, if they are for the default stream and their lines follow each other. It returns
-	// the file and the line of the first. It does not wait, and Next is called between two calls.
-	NextRows(to *packed.Block, most int) (file string, line int64)
-}
-
 const (
-	// fewRows is the size below which a block does not pay for giving up bursts.
+	// singleEvery is after how many microseconds a spout with blocks emits a single tuple, because only those can be traced.
+	singleEvery = 2000
+	// fewRows is the size below which a spout's own block costs more than collecting its emits.
 	fewRows = 8
-	// rowAttempts is after how many such blocks in a row the spout has rowPause turns without any.
+	// rowAttempts is after how many such blocks in a row the host collects them for rowPause turns.
 	rowAttempts, rowPause = 8, 64
 )
 
-// packing decides in which turns a rowSpout is asked for blocks. Some files never have any.
+// packing decides in which turns a spout is asked for blocks, if the host could also collect its emits. Some files never have any.
 type packing struct {
 	small int // blocks in a row
 	pause int // turns that are left
@@ -36,63 +31,176 @@ func (p *packing) due() bool {
 }
 
 func (p *packing) note(rows int) {
-	if p.small++; rows >= fewRows {
+	p.small++
+	if rows >= fewRows {
 		p.small = 0
 	} else if p.small == rowAttempts {
 		p.small, p.pause = 0, rowPause
 	}
 }
 
-// turnOfRows is turn with one call of Next, which deals with all that is unusual and may be traced, and one block. now is the tracker's time.
-func (s *nativeSpout) turnOfRows(ctx context.Context, spout rowSpout, n int, now int64) error {
-	if err := s.spout.Next(ctx, s.out); err != nil || s.sink.emits == 0 || n == 1 {
-		return err
+// spoutBlocks sends the tuples of a spout in blocks; see package rowsource. A block never waits for more input, or for the next turn.
+type spoutBlocks struct {
+	*nativeSpout
+	packer   rowsource.Packer // nil: the spout is none
+	prompt   bool             // see rowsource.Prompter
+	packs    packing
+	source   *gstorm.Source  // of the default stream
+	block    *transfer.Block // empty between turns
+	row      gstorm.Tuple    // whose event time is read
+	now      int64           // the tracker's time
+	singleAt int64           // when the next single tuple is due
+}
+
+// newSpoutBlocks returns nil if an opened spout has to send single tuples.
+func newSpoutBlocks(s *nativeSpout) *spoutBlocks {
+	b := &spoutBlocks{nativeSpout: s}
+	b.packer, _ = s.spout.(rowsource.Packer)
+	if p, is := s.spout.(rowsource.Prompter); is {
+		b.prompt = p.Prompt()
 	}
-	block := transfer.NewBlock()
-	file, line := spout.NextRows(&block.Block, min(n, tree.MostShared)-1)
-	if s.packs.note(block.Len()); block.Len() == 0 {
-		block.Discard()
+	stream := s.Out.Stream(gstorm.DefaultStream)
+	if s.shared == nil || len(s.Component.Consumers[gstorm.DefaultStream]) == 0 || b.packer == nil && !b.prompt {
 		return nil
 	}
-	s.sink.emits += block.Len()
-	m := tree.Message{File: s.sink.fileNamed(file), Line: line, Source: s.Out.Stream(gstorm.DefaultStream).Source()}
-	if s.Out.TakesBlocks() && s.stamp(block, &m, now) {
-		s.shared.Add(now, &m, block.Stamps)
-		s.loop.Blocks.Store(true)
-		s.Out.EmitBlock(block, s.shared.Edges, s.sink.loseRow)
-	} else {
-		s.sink.sendEach(block.Rows(), m)
-		block.Discard()
+	b.source, b.block = stream.Source(), transfer.NewBlock()
+	return b
+}
+
+// turn is nativeSpout.turn with a block, a single tuple, or both. now is the tracker's time.
+func (b *spoutBlocks) turn(ctx context.Context, n int, now int64) error {
+	b.now, n = now, min(n, tree.MostShared)
+	packs := b.packer != nil && (!b.prompt || b.packs.due())
+	if now < b.singleAt && !packs {
+		return b.collect(ctx, n)
 	}
-	s.sink.tuple = gstorm.Tuple{}
+	if now < b.singleAt && b.pack(ctx, n) {
+		return nil
+	}
+	err := b.spout.Next(ctx, b.out)
+	if err != nil || b.sink.emits == 0 {
+		return err
+	}
+	b.now = b.loop.Tracker.Now() // the call may have waited
+	b.singleAt = b.now + singleEvery
+	switch {
+	case !packs:
+		return b.collect(ctx, n)
+	case b.sink.emits < n:
+		b.pack(ctx, n-b.sink.emits)
+	}
 	return nil
 }
 
-// stamp gives the rows of a block their event times and watermarks. It returns false, and has recorded nothing, if a time is invalid.
-func (s *nativeSpout) stamp(block *transfer.Block, m *tree.Message, now int64) bool {
-	t := &s.sink.tuple
-	t.Source, t.JSON = m.Source, nil
-	for rows := block.Rows(); rows.More(); {
-		t.Values, t.Packed = nil, rows.Next()
-		at, err := s.loop.Time.EventTime(t)
-		if err != nil {
-			return false
+// pack sends a block that the spout fills, and reports whether it had any rows.
+func (b *spoutBlocks) pack(ctx context.Context, most int) bool {
+	from := b.packer.NextRows(ctx, &b.block.Block, most)
+	rows := b.block.Len()
+	if rows < most || rows >= fewRows {
+		b.packs.note(rows)
+	}
+	if rows == 0 {
+		return false
+	}
+	b.sink.emits += rows
+	m := tree.Message{Source: b.source, Block: from.Messages}
+	if from.Line > 0 {
+		m.File, m.Line = b.sink.fileNamed(from.File), from.Line
+	}
+	b.readTimes()
+	for lost := rows - b.block.Len(); lost > 0; lost-- {
+		if lost == 1 && b.block.Len() == 0 { // no row is left whose tree would ack the messages
+			b.loop.Drop(m)
+			return true
 		}
-		block.Stamps = append(block.Stamps, acker.Stamp{Time: at})
+		b.loop.Drop(tree.Message{Source: b.source})
 	}
-	for i := range block.Stamps {
-		block.Stamps[i].Watermark = s.loop.Time.Watermark(m, block.Stamps[i].Time, now)
-	}
+	b.track(&m, b.block.Stamps)
+	b.sendCollected()
 	return true
 }
 
-// sendEach sends rows one by one, or reports why they are lost. m is the message of the first.
-func (s *nativeSpoutSink) sendEach(rows packed.Rows, m tree.Message) {
-	for ; rows.More(); m.Line++ {
-		if targets, err := s.routeRow(rows.Next()); err != nil {
-			s.refuse(err)
-		} else {
-			s.send(m, targets)
+// readTimes gives the rows of the block stamps with their event times and indexes. It removes and reports those whose time is invalid.
+func (b *spoutBlocks) readTimes() {
+	block, t := b.block, &b.row
+	t.Source = b.source
+	rows := block.Rows()
+	for i := range int64(block.Len()) {
+		t.Values, t.Packed = nil, rows.Next()
+		at, err := b.loop.Time.EventTime(t)
+		if err != nil {
+			b.sink.nativeSink.Lost(err)
+			continue
+		}
+		block.Stamps = append(block.Stamps, acker.Stamp{Time: at, Place: i})
+	}
+	if len(block.Stamps) == block.Len() {
+		return
+	}
+	b.block, rows = transfer.NewBlock(), block.Rows()
+	b.block.Stamps = append(b.block.Stamps, block.Stamps...)
+	for i := int64(0); b.block.Len() < len(block.Stamps); i++ {
+		row := rows.Next()
+		if block.Stamps[b.block.Len()].Place == i {
+			b.block.AddRow(row)
 		}
 	}
+	block.Discard()
+}
+
+// track gives rows of the current partition their watermarks and their tree.
+func (b *spoutBlocks) track(m *tree.Message, stamps []acker.Stamp) {
+	b.loop.Time.MarkBlock(stamps, b.now)
+	b.shared.Add(b.now, m, stamps)
+}
+
+// collect calls the spout until the turn has n tuples or a full block, or until the spout has none, and sends them together.
+func (b *spoutBlocks) collect(ctx context.Context, n int) error {
+	b.sink.collecting = b
+	defer func() {
+		b.sink.collecting = nil
+		b.sendCollected()
+	}()
+	for b.sink.emits < n && b.block.Size() < rowsource.BlockBytes {
+		before := b.sink.emits
+		if err := b.spout.Next(ctx, b.out); err != nil || b.sink.emits == before {
+			return err
+		}
+	}
+	return nil
+}
+
+// add adds a tuple of the default stream to the block. It returns false if the tuple has to be emitted alone, which reports what is wrong.
+func (b *spoutBlocks) add(values gstorm.Values) bool {
+	if len(values) != len(b.source.Fields) {
+		return false
+	}
+	b.row.Source, b.row.Values, b.row.Packed = b.source, values, nil
+	at, err := b.loop.Time.EventTime(&b.row)
+	if err != nil {
+		return false
+	}
+	m := tree.Message{Source: b.source}
+	b.sink.locate(&m)
+	if !b.shared.Fits(&m, 1) {
+		b.sendCollected()
+	}
+	if b.block.Add(values) != nil {
+		return false
+	}
+	b.sink.emits++
+	b.block.Stamps = append(b.block.Stamps, acker.Stamp{Time: at})
+	b.track(&m, b.block.Stamps[b.block.Len()-1:])
+	return true
+}
+
+// sendCollected sends the block, whose rows are in the open tree, if it has any.
+func (b *spoutBlocks) sendCollected() {
+	if b.block.Len() == 0 {
+		return
+	}
+	b.loop.Blocks.Store(true)
+	full := b.block
+	b.block = transfer.NewBlock()
+	b.Out.EmitBlock(full, b.shared.Edges, b.sink.loseRow)
 }

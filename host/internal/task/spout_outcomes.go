@@ -50,6 +50,9 @@ func (l *SpoutLoop) tell(ctx context.Context, d SpoutDriver) error {
 	l.recordOutcomes(ends)
 	for i := range ends {
 		o := &ends[i]
+		if o.Owner.Block != nil && o.Kind == acker.Acked {
+			o.Owner.Block.Ack()
+		}
 		if o.Owner.Generation != l.Generation || o.Owner.Replay() || o.Owner.Silent() || o.Owner.Carried {
 			continue // another process emitted it, or the host did, or it has no ID, or it was acked
 		}

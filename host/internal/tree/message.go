@@ -14,6 +14,7 @@ import (
 	"github.com/gstorm/gstorm/host/trace"
 	"github.com/gstorm/gstorm/internal/observe/stats"
 	"github.com/gstorm/gstorm/internal/value/packed"
+	"github.com/gstorm/gstorm/internal/value/rowsource"
 )
 
 // Message describes the message of a spout while its tree is open.
@@ -27,10 +28,11 @@ type Message struct {
 	Again   bool // it is known to have failed before
 	Carried bool // a checkpoint has its open tree, and it is acked with that checkpoint instead of at the end of the tree
 
-	File   *string        // that the tuple was read from; nil: none, or unknown
-	Line   int64          // in that file
-	Source *gstorm.Source // source of the tuple; nil: the stream does not exist
-	Kept   *Kept          // the tuple; nil: it cannot become a dead letter
+	File   *string            // that the tuple was read from; nil: none, or unknown
+	Line   int64              // in that file
+	Block  rowsource.Messages // that share the tree, which is silent otherwise; nil: none
+	Source *gstorm.Source     // source of the tuple; nil: the stream does not exist
+	Kept   *Kept              // the tuple; nil: it cannot become a dead letter
 }
 
 // repeatKey returns the key that identifies a repeated emission of the message; nil: there is none.

@@ -22,6 +22,7 @@ type Shared struct {
 	xor      uint64
 	edges    []acker.Lineage // memory for Edges
 	reached  int64
+	ofBlock  bool // the tree has a Message.Block
 	file     *string
 	line     int64 // of the first message
 }
@@ -48,11 +49,12 @@ func (s *Shared) Open(now int64, m *Message, at, watermark int64, n int, edges [
 	return edges
 }
 
-// Add adds up to MostShared messages of successive lines to the tree. They are not traced, and their tuples get Edges. m is the first
-// message. It completes the stamps, which have the event times and watermarks.
+// Add adds up to MostShared messages to the tree. They are not traced, and their tuples get Edges. m is the first
+// message. It completes the stamps, which have the event times and watermarks, and as places the lines after that of m, or the
+// rows of m.Block.
 func (s *Shared) Add(now int64, m *Message, stamps []acker.Stamp) {
 	t := s.tracker
-	if int(s.messages)+len(stamps) > MostShared || m.File != s.file {
+	if !s.Fits(m, len(stamps)) {
 		s.Close()
 	}
 	if s.messages == 0 {
@@ -63,7 +65,7 @@ func (s *Shared) Add(now int64, m *Message, stamps []acker.Stamp) {
 	for i := range stamps {
 		stamp := &stamps[i]
 		if m.File != nil {
-			stamp.Place = m.Line - s.line + int64(i)
+			stamp.Place += m.Line - s.line
 		}
 		if t.Origin == nil {
 			continue
@@ -73,6 +75,11 @@ func (s *Shared) Add(now int64, m *Message, stamps []acker.Stamp) {
 			s.reached = reached
 		}
 	}
+}
+
+// Fits reports whether Add would keep the current tree open for so many messages.
+func (s *Shared) Fits(m *Message, messages int) bool {
+	return int(s.messages)+messages <= MostShared && m.File == s.file && m.Block == nil && !s.ofBlock
 }
 
 // Edges returns n new lineages without stamps, in the tree of the last call of Add. They are valid until the next call.
@@ -89,6 +96,7 @@ func (s *Shared) Edges(n int) []acker.Lineage {
 func (s *Shared) begin(now int64, m Message) {
 	t := s.tracker
 	s.xor, s.reached, s.file, s.line = 0, math.MinInt64, m.File, m.Line
+	s.ofBlock = m.Block != nil
 	t.lock()
 	defer t.unlock()
 	if t.Origin != nil {

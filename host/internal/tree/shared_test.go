@@ -48,7 +48,7 @@ func TestSharedTreesTrackEachMessage(t *testing.T) {
 				stamps, first := make([]acker.Stamp, rapid.SampledFrom([]int{1, 3, MostShared}).Draw(t, "rows")), line+1
 				for i := range stamps {
 					at := 1000 + latest + int64(i%7-3)
-					stamps[i], latest = acker.Stamp{Time: at, Watermark: marks.Note("", at, tracker.Epoch)}, max(latest, at-1000)
+					stamps[i], latest = acker.Stamp{Time: at, Watermark: marks.Note("", at, tracker.Epoch), Place: int64(i)}, max(latest, at-1000)
 				}
 				line, messages = line+int64(len(stamps)), messages+uint64(len(stamps))
 				shared.Add(now, &Message{File: file, Line: first}, stamps)

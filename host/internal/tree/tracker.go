@@ -409,6 +409,8 @@ func (t *Tracker) Position(root acker.Root, place int64) string {
 		return ""
 	case m.File != nil:
 		return fmt.Sprintf("%s, line %d", *m.File, m.Line+place)
+	case m.Block != nil:
+		return m.Block.Place(int(place))
 	case isPlaced:
 		return placed.Place()
 	case m.Silent():

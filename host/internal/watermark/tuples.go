@@ -45,14 +45,45 @@ func (l *Spout) Watermark(m *tree.Message, at, now int64) int64 {
 			w.marks = progress.NewMarks(w.of.config.Lag.Milliseconds())
 		}
 	}
-	partition := ""
-	if l.files.active() {
-		partition = l.files.name
-	} else if w.partition != nil {
-		partition = w.partition()
+	return l.mark(l.partition(), at, l.tracker.Present(now))
+}
+
+// MarkBlock is Watermark and Note for the rows of a block, which are from one partition. It sets the watermarks of their stamps.
+func (l *Spout) MarkBlock(stamps []acker.Stamp, now int64) {
+	if len(stamps) == 0 || stamps[0].Time == 0 { // all rows of a stream have an event time, or none
+		return
 	}
-	now = w.of.tracker.Present(now)
-	mark := w.marks.Note(partition, at, now)
+	now = l.tracker.Present(now)
+	if l.watermarks != nil {
+		partition := l.partition()
+		for i := range stamps {
+			if s := &stamps[i]; !acker.IsCall(s.Time) {
+				s.Watermark = l.mark(partition, s.Time, now)
+			}
+		}
+	}
+	if p := l.partitions; p != nil {
+		part := p.spout.Part()
+		for i := range stamps {
+			p.parts.Note(part, stamps[i].Time, now)
+		}
+	}
+}
+
+// partition returns the partition of the tuple that is being emitted.
+func (l *Spout) partition() string {
+	switch {
+	case l.files.active():
+		return l.files.name
+	case l.watermarks.partition != nil:
+		return l.watermarks.partition()
+	}
+	return ""
+}
+
+// mark records an event time of a partition, and returns its watermark. now is in milliseconds since 1970.
+func (l *Spout) mark(partition string, at, now int64) int64 {
+	mark := l.watermarks.marks.Note(partition, at, now)
 	if at < mark && mark != 0 {
 		l.vitals.disorder(mark-at+l.config.Lag.Milliseconds(), now)
 	}
