@@ -4,15 +4,13 @@ import (
 	"context"
 
 	"github.com/gstorm/gstorm/connectors/line"
-	"github.com/gstorm/gstorm/internal/value/box"
-	"github.com/gstorm/gstorm/internal/value/jsontext"
 	"github.com/gstorm/gstorm/internal/value/packed"
 )
 
 // Packer decodes messages into blocks. One goroutine at a time uses it.
 type Packer struct {
 	decoder *Decoder
-	picker  *jsontext.Picker // nil: the messages are no plain objects in JSON
+	objects *packed.Objects // nil: the messages are no plain objects in JSON
 	rows    [][]any
 	joined  []any
 }
@@ -21,7 +19,7 @@ type Packer struct {
 func (d *Decoder) NewPacker() *Packer {
 	p := &Packer{decoder: d}
 	if d.format == "json" && d.envelope == nil && len(d.object) > 0 && !d.options.Has("encoding") {
-		p.picker = &jsontext.Picker{Keys: d.object}
+		p.objects = packed.NewObjects(d.object, line.Deepest)
 	}
 	return p
 }
@@ -29,7 +27,7 @@ func (d *Decoder) NewPacker() *Packer {
 // Add adds the rows that Decode returns for a message to a block, each followed by the extra values. It adds none if the block would
 // have more than most rows, if a value can't be packed, or if Decode returns an error. The block must have room for one row.
 func (p *Packer) Add(ctx context.Context, to *packed.Block, most int, message []byte, extra []any) (added bool, err error) {
-	if p.picker != nil && len(extra) == 0 && to.AddObject(p.picker, box.View(message), line.Deepest) {
+	if p.objects != nil && len(extra) == 0 && p.objects.Add(to, message) {
 		return true, nil
 	}
 	p.rows, err = p.decoder.Decode(ctx, p.rows[:0], message)

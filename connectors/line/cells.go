@@ -44,7 +44,11 @@ func (c *cells) divide(text string) error {
 			c.add(strings.TrimRight(text[begin:], " "))
 			return nil
 		}
-		c.add(strings.TrimRight(text[begin:begin+size], " "))
+		end := begin + size
+		for end > begin && text[end-1] == ' ' {
+			end--
+		}
+		c.add(text[begin:end])
 		c.next = begin + size + len(c.separator)
 	}
 }

@@ -6,7 +6,6 @@ import (
 	"unicode/utf8"
 
 	"github.com/gstorm/gstorm/internal/value/box"
-	"github.com/gstorm/gstorm/internal/value/jsontext"
 	"github.com/gstorm/gstorm/internal/value/packed"
 )
 
@@ -36,17 +35,21 @@ func (r *records) Pack(to *packed.Block, most int) (end, number int64) {
 
 // objectParser is the rowParser for JSON.
 type objectParser struct {
-	picker  jsontext.Picker
+	objects *packed.Objects
 	longest int
 }
 
 func (r *records) newObjectParser() rowParser {
-	return &objectParser{picker: jsontext.Picker{Keys: r.keys}, longest: r.longest}
+	return &objectParser{objects: packed.NewObjects(r.keys, Deepest), longest: r.longest}
 }
 
 func (p *objectParser) parse(to *packed.Block, text []byte) (size, line int) {
+	size, line = p.objects.AddLine(to, text, p.longest)
+	if size > 0 {
+		return size, line
+	}
 	size, line = alone(text, p.longest)
-	if size == 0 || !to.AddObject(&p.picker, box.View(text[:size]), Deepest) {
+	if size == 0 || !p.objects.AddUnusual(to, text[:size]) {
 		return 0, 0
 	}
 	return size, line

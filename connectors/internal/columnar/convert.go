@@ -10,11 +10,13 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"github.com/parquet-go/parquet-go"
 	"github.com/parquet-go/parquet-go/format"
 
 	"github.com/gstorm/gstorm/connectors/line"
+	"github.com/gstorm/gstorm/internal/value/box"
 	"github.com/gstorm/gstorm/internal/value/jsontext"
 )
 
@@ -34,7 +36,13 @@ func converter(t parquet.Type) func(parquet.Value) any {
 	}
 	switch a := annotation.(type) {
 	case *format.StringType, *format.EnumType:
-		return func(v parquet.Value) any { return strings.ToValidUTF8(string(v.ByteArray()), "\uFFFD") }
+		return func(v parquet.Value) any {
+			text := box.View(v.ByteArray())
+			if !utf8.ValidString(text) {
+				return strings.ToValidUTF8(text, "\uFFFD")
+			}
+			return box.OwnText(text)
+		}
 	case *format.JsonType:
 		return func(v parquet.Value) any {
 			if decoded, ok := jsontext.Decode(string(v.ByteArray()), line.Deepest/2); ok {
@@ -146,7 +154,11 @@ func timeConverter(unit format.TimeUnit, layout string) func(parquet.Value) any 
 			return physical(v)
 		}
 		n := integer(v)
-		return time.Unix(n/perSecond, n%perSecond*(1e9/perSecond)).UTC().Format(layout)
+		t := time.Unix(n/perSecond, n%perSecond*(1e9/perSecond)).UTC()
+		if layout == localTime { // package time is several times faster with this layout
+			return strings.TrimSuffix(t.Format(time.RFC3339Nano), "Z")
+		}
+		return t.Format(layout)
 	}
 }
 

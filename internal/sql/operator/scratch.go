@@ -1,6 +1,9 @@
 package operator
 
-import "github.com/gstorm/gstorm/internal/sql/value"
+import (
+	"github.com/gstorm/gstorm/internal/sql/value"
+	"github.com/gstorm/gstorm/internal/value/box"
+)
 
 // Most rows live for one step of a Flow: a Push, or an Emit. They get memory that the next step uses again.
 
@@ -20,7 +23,12 @@ func (s *scratch[T]) take(n int) []T {
 	return s.block[s.used-n : s.used : s.used]
 }
 
+// reset ends the life of the slices. With box.Poisons, values become box.PoisonText, and other elements zero.
 func (s *scratch[T]) reset() {
+	if box.Poisons && s.used > 0 {
+		poison, _ := any(box.PoisonText).(T)
+		s.block = box.Recycled(s.block[:s.used:s.used], poison)[:s.used]
+	}
 	if s.used = 0; len(s.block) > mostScratch {
 		s.block = nil
 	}

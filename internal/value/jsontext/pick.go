@@ -211,3 +211,15 @@ func (b *boxer) copied(i int, part string) *string {
 	b.places[i], b.copies = box.String(b.copies[:len(part)], []byte(part)), b.copies[len(part):]
 	return &b.places[i]
 }
+
+// Members calls yield with the key of each member of a valid object, in order, and with where its value begins and ends.
+func Members(text string, yield func(key string, from, to int)) {
+	d := decoder{text: text}
+	at := d.space(d.space(0) + 1)
+	for more := d.byte(at) != '}'; more; {
+		key, from := d.key(at)
+		to := d.skip(from, deepestSkipped)
+		yield(key, from, to)
+		at, more = d.separator(to, '}')
+	}
+}

@@ -1,17 +1,22 @@
 package packed
 
-import "github.com/gstorm/gstorm/internal/value/box"
+import (
+	"encoding/binary"
+
+	"github.com/gstorm/gstorm/internal/value/box"
+)
 
 // Viewer decodes rows without an allocation for strings and numbers. One goroutine at a time uses it.
 type Viewer struct {
 	wanted []bool
 	places []string
 	values []any
+	ints   box.Ints
 }
 
 // NewViewer returns a viewer for rows with as many values as wanted has elements. It leaves out those that are not wanted.
 func NewViewer(wanted []bool) *Viewer {
-	return &Viewer{wanted, make([]string, len(wanted)), make([]any, len(wanted))}
+	return &Viewer{wanted: wanted, places: make([]string, len(wanted)), values: make([]any, len(wanted))}
 }
 
 // Values returns what the function Values does, with nil for unwanted values. ok is false if the row is malformed or has another number of
@@ -29,6 +34,15 @@ func (v *Viewer) Values(row []byte) (values []any, ok bool) {
 	for i, wanted := range v.wanted {
 		size := shortText(rest)
 		switch {
+		case size == 0 && len(rest) > 0 && rest[0] == tagInt64:
+			n, length := binary.Varint(rest[1:])
+			if length <= 0 {
+				return nil, false
+			}
+			size = 1 + length
+			if wanted {
+				values[i] = box.Boxed(&v.ints, n)
+			}
 		case size == 0:
 			var err error
 			if r.at = len(row) - len(rest); wanted {
