@@ -162,6 +162,12 @@ func (s *Spout) Reachable() bool {
 	return s.feed != nil && s.feed.reachable.Load() && (!tells || own.Reachable())
 }
 
+// Vacant reports that the task has no partition, so that watermarks need not wait for it.
+func (s *Spout) Vacant() bool {
+	own, tells := s.client.(interface{ Vacant() bool })
+	return tells && own.Vacant()
+}
+
 // Part returns the part of the source, such as a partition, of the tuple that is being emitted; "": it comes again after a failure.
 func (s *Spout) Part() string { return s.part }
 

@@ -22,6 +22,7 @@ type discovery struct {
 	wanted  atomic.Bool               // the host has called PartitionsKnown
 	waiting atomic.Bool               // its watermark waits
 	known   atomic.Pointer[time.Time] // the result of PartitionsKnown; nil: there is none yet
+	vacant  atomic.Bool               // the result of Vacant
 	missing atomic.Bool               // Receive has to assign a partition
 
 	// Only Settle uses these.
@@ -42,6 +43,9 @@ func (c *client) PartitionsKnown(waiting bool) (time.Time, bool) {
 	}
 	return time.Time{}, true
 }
+
+// Vacant reports that the topics have partitions, and that other tasks own them all.
+func (c *client) Vacant() bool { return c.discovery.vacant.Load() }
 
 // discover asks for the partitions, if that is due. Receive reports what is wrong with the cluster.
 func (c *client) discover(ctx context.Context) {
@@ -64,6 +68,7 @@ func (c *client) discover(ctx context.Context) {
 		}
 	}
 	d.counts = counts
+	d.vacant.Store(len(counts) > 0 && !c.ownsAny(counts))
 	if !c.readsAll(counts) {
 		d.missing.Store(true)
 	} else if c.task.Tasks <= 1 || asked.Sub(d.grown) >= announceFor {
@@ -108,4 +113,15 @@ func (c *client) readsAll(counts map[string]int) bool {
 		}
 	}
 	return true
+}
+
+func (c *client) ownsAny(counts map[string]int) bool {
+	for topic, count := range counts {
+		for number := range int32(count) {
+			if c.owns(topic, number) {
+				return true
+			}
+		}
+	}
+	return false
 }

@@ -40,6 +40,7 @@ type nativeBolt struct {
 	cursor    intake.Cursor
 	tuple     gstorm.Tuple     // the current one; unused with batches
 	part      partOutcome      // of the current part; unused with batches
+	before    time.Duration    // the share of each tuple in the work before its call
 	untimed   int              // how many of the next tuples of the batch share the last measurement
 	time      *timeBolt        // nil: the bolt is not given watermarks
 	flusher   gstorm.Flusher   // nil: the bolt holds no tuples, or can't be asked for them
@@ -334,7 +335,7 @@ func (b *nativeBolt) executeTimed(ctx context.Context) error {
 	}
 	b.sink.next()
 	err := b.handler.Execute(ctx, &b.tuple, b.collector)
-	each, these := b.Env.Clock()-start, timedOneIn
+	each, these := b.Env.Clock()-start+b.before, timedOneIn
 	b.stepIn()
 	b.pace.measured(each)
 	if each < quickTuple {

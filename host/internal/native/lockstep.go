@@ -227,7 +227,9 @@ func (b *lockstepBolt) apply(ctx context.Context, takes bool, takers int) {
 		b.take(ctx)
 	}
 	b.sink.beginOther()
+	start := b.Env.Clock()
 	b.member.Apply(b.tuples, takers, b.collector)
+	b.before = (b.Env.Clock() - start) / time.Duration(max(len(b.tuples), 1))
 	if b.Env.Plan.Rebuild != nil { // it takes an ack to mean that the results have their trees
 		b.closeShared()
 		b.exchange(make([][]byte, len(b.Component.TaskIDs)))
@@ -308,5 +310,5 @@ func (b *lockstepBolt) emitPacked(row []byte, stamp lockstep.Stamp) {
 	if err != nil {
 		panic(err)
 	}
-	b.emitNew(result{values: values, at: stamp.Time, mark: stamp.Watermark})
+	b.emitNew(result{stream: gstorm.DefaultStream, values: values, at: stamp.Time, mark: stamp.Watermark})
 }

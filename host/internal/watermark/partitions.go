@@ -61,6 +61,9 @@ func (l *Spout) Advance() {
 			return // it may have partitions that it has not read yet
 		}
 		p.tracker.Reach(p.reached(now))
+		if source, tells := p.spout.(interface{ Vacant() bool }); tells {
+			l.vacant.Store(source.Vacant())
+		}
 		if slowest, idle := p.parts.Quiet(); p.quiet != [2]progress.Quiet{slowest, idle} {
 			p.quiet = [2]progress.Quiet{slowest, idle}
 			l.vitals.partitions(p.named(slowest), p.named(idle))

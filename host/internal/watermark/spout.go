@@ -45,6 +45,7 @@ type Spout struct {
 	started    time.Time
 	clock      *clock.Manual    // nil: the system's clock
 	emptySince atomic.Int64     // since when the spout has had no tuple, as a duration since started; 0: it had one the last time
+	vacant     atomic.Bool      // other tasks have all partitions of its source, so it is idle at once
 	ended      bool             // see End; the watermark would ignore the end of an idle spout
 	freeFrom   uint64           // how many tuples it had emitted when it was last not too far ahead
 	remote     gstorm.Remote    // nil: the source is always reachable
@@ -140,8 +141,9 @@ func (l *Spout) SetEmpty(empty bool) {
 func (l *Spout) reportTime() progress.Report {
 	empty := l.emptySince.Load()
 	idle := empty != 0 && !l.ended && l.clock.Now().Sub(l.started)-time.Duration(empty) >= l.config.Idle
-	report := l.tracker.ReportTime(idle)
-	if l.Waiting.Load() { // it emits nothing more
+	vacant := empty != 0 && l.vacant.Load()
+	report := l.tracker.ReportTime(idle || vacant)
+	if l.Waiting.Load() || vacant { // it emits nothing more
 		report.Reached = progress.End
 	}
 	return report
