@@ -85,6 +85,7 @@ func (b *spoutBlocks) turn(ctx context.Context, n int, now int64) error {
 	b.singleAt = b.now + singleEvery
 	switch {
 	case !packs:
+		b.Out.FlushAt(b.now) // at low rates the next call finds nothing, and may look for new files
 		return b.collect(ctx, n)
 	case b.sink.emits < n:
 		b.pack(ctx, n-b.sink.emits)

@@ -22,7 +22,8 @@ type Shared struct {
 	xor      uint64
 	edges    []acker.Lineage // memory for Edges
 	reached  int64
-	ofBlock  bool // the tree has a Message.Block
+	begun    int64 // the tracker's time when the tree was opened
+	ofBlock  bool  // the tree has a Message.Block
 	file     *string
 	line     int64 // of the first message
 }
@@ -61,6 +62,7 @@ func (s *Shared) Add(now int64, m *Message, stamps []acker.Stamp) {
 		s.begin(now, *m)
 	}
 	s.messages += int32(len(stamps))
+	now = max(now, s.begun) // processing time may have passed now before the tree began to hold it back
 	present := t.Present(now)
 	for i := range stamps {
 		stamp := &stamps[i]
@@ -101,6 +103,7 @@ func (s *Shared) begin(now int64, m Message) {
 	defer t.unlock()
 	if t.Origin != nil {
 		m.span = t.Origin.BeginNew(t.Present(now), math.MinInt64)
+		s.begun = t.Now()
 	}
 	for {
 		t.seq++

@@ -92,3 +92,14 @@ func TestSharedTreesTrackEachMessage(t *testing.T) {
 		}
 	})
 }
+
+// Filling a block takes time, during which bolts may be told that the time of its beginning is over.
+func TestRowsWithProcessingTimeAreNeverLate(t *testing.T) {
+	tracker := NewTracker(1, 0, func() int64 { return 5_000_000 }, 1)
+	tracker.Origin, tracker.Epoch = progress.NewOrigin(0), 1e9
+	low, stamps := tracker.ReportTime(false).Low, make([]acker.Stamp, 1)
+	tracker.Share().Add(0, &Message{}, stamps)
+	if stamps[0].Time < low {
+		t.Errorf("a row has the time %d after the watermark %d", stamps[0].Time, low)
+	}
+}
