@@ -78,3 +78,16 @@ func TestQueriesAreRebalancedAcrossWorkers(t *testing.T) {
 		s.agree()
 	}
 }
+
+func TestTheHotKeyOfAQueryIsNamed(t *testing.T) {
+	j := newScript(t, "SET 'parallelism.default' = '4';"+spent)
+	j.replace("'in*.json'", "'$DIR/in*.json', 'follow' = 'true'")
+	c := harness.NewCluster(t, 1)
+	c.Must("submit", j.path(j.file))
+	c.Until("status names the key", func() bool {
+		for i := range 20 {
+			j.append("in1.json", order("acme", 1, 60), order("acme", 2, 60), order("acme", 3, 60), order(fmt.Sprint(i), 4, 60))
+		}
+		return strings.Contains(c.Must("status", "job"), `the hot key ["acme"] has`)
+	})
+}

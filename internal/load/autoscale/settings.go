@@ -29,7 +29,7 @@ func Bounds(c *plan.Component) (least, most int, scaled bool) {
 	if limit, set, _ := c.Config.Int(gstorm.TopologyMaxTaskParallelism); set {
 		most = min(most, limit)
 	}
-	if c.GroupedBy() != nil {
+	if c.GroupedBy() != nil || c.IsStatefulQuery() {
 		most = min(most, plan.KeyGroups)
 	}
 	most = max(most, 1)
@@ -41,8 +41,8 @@ func leftAlone(c *plan.Component) string {
 	if why := c.Unscalable(); why != "" {
 		return why
 	}
-	// Only with a setting of its own does Validate check that a built-in bolt is grouped by its keys.
-	builtinBolt := c.Kind == gstorm.BoltKind && c.Implementation.Type == gstorm.BuiltinImplementation
+	// Only with a setting of its own does Validate check that a built-in bolt is grouped by its keys. A query needs no such grouping.
+	builtinBolt := c.Kind == gstorm.BoltKind && c.Implementation.Type == gstorm.BuiltinImplementation && c.Implementation.Name != "sql"
 	if c.Config[gstorm.AutoscaleMax] == nil || builtinBolt && c.Component.Config[gstorm.AutoscaleMax] == nil {
 		return "it has no setting " + gstorm.AutoscaleMax + " of its own"
 	}

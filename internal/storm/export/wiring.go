@@ -30,6 +30,10 @@ func (e *exporter) wire() error {
 	e.wiring = wiring{inputs: map[string][]gstorm.Input{}, outputs: map[string]map[string]gstorm.Stream{}, specs: map[string]*operator.Spec{}}
 	asked := map[string][]operator.Input{}
 	for i := range t.Components {
+		if c := &t.Components[i]; (&plan.Component{Component: *c, Config: c.Config}).IsStatefulQuery() && c.TaskCount() > 1 {
+			e.warnf(c.At, "bolt %q is a query with state, which has one task on Storm, not %d", c.ID, c.TaskCount())
+			c.Parallelism, c.Tasks = 1, 1
+		}
 		if of := t.Component(t.Components[i].ReadsStateOf()); of != nil {
 			asked[of.ID] = append(asked[of.ID], e.ask(&t.Components[i], of)...)
 		}
