@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"os"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"time"
@@ -29,14 +31,35 @@ type jobStatus struct {
 	Placement []struct {
 		PID int `json:"pid"`
 	} `json:"placement"`
+	Stats struct {
+		Tasks []struct {
+			Component string `json:"component"`
+			Worker    int    `json:"worker"`
+		} `json:"tasks"`
+	} `json:"stats"`
 	End *struct {
-		At  time.Time `json:"at"`
-		How string    `json:"how"`
+		How string `json:"how"`
 	} `json:"end"`
 }
 
-// runOnWorkers runs a script on workers that each have a cgroup. It measures from the activation of the spouts to the end of the topology.
-func runOnWorkers(ctx context.Context, program, script string, workers int) (_ cost, err error) {
+// checkSpread returns an error if a worker has more than its share of a component's tasks.
+func (s *jobStatus) checkSpread() error {
+	all, own := map[string]int{}, map[any]int{}
+	for _, t := range s.Stats.Tasks {
+		all[t.Component]++
+		own[t]++
+	}
+	for _, t := range s.Stats.Tasks {
+		if (own[t]-1)*len(s.Placement) >= all[t.Component] {
+			return fmt.Errorf("worker %d has %d of the %d tasks of %s", t.Worker, own[t], all[t.Component], t.Component)
+		}
+	}
+	return nil
+}
+
+// runOnWorkers runs a script on workers that each have a cgroup. It measures from the activation of the spouts to the last write
+// to a file of the pattern results, because the leader only learns of the end with the next report.
+func runOnWorkers(ctx context.Context, program, script, results string, workers int) (_ cost, err error) {
 	addresses, err := process.FreeAddresses(2)
 	if err != nil {
 		return cost{}, err
@@ -67,13 +90,16 @@ func runOnWorkers(ctx context.Context, program, script string, workers int) (_ c
 	if len(pids) != workers {
 		return cost{}, fmt.Errorf("the topology has %d workers instead of %d", len(pids), workers)
 	}
-	return a.measure(pids)
+	return a.measure(pids, results)
 }
 
 // limit puts each worker into a cgroup, and returns their process IDs.
 func (a *agent) limit(groups *cgroup.Tree) (pids []int, err error) {
 	var status jobStatus
 	if err := a.get("/v1/topologies/"+jobName, &status); err != nil {
+		return nil, err
+	}
+	if err := status.checkSpread(); err != nil {
 		return nil, err
 	}
 	for _, w := range status.Placement {
@@ -93,7 +119,7 @@ func (a *agent) limit(groups *cgroup.Tree) (pids []int, err error) {
 }
 
 // measure activates the topology and waits for its end. It samples the workers, which exit by themselves.
-func (a *agent) measure(pids []int) (c cost, err error) {
+func (a *agent) measure(pids []int, results string) (c cost, err error) {
 	used := map[int]time.Duration{}
 	for _, pid := range pids {
 		used[pid] = measure.Of(pid).CPU
@@ -115,8 +141,12 @@ func (a *agent) measure(pids []int) (c cost, err error) {
 		}
 		c.Peak = max(c.Peak, memory)
 		if running < len(pids) { // a status costs the workers time, so there is no request before
-			end, err := a.end(pids)
-			if err != nil || !end.IsZero() {
+			finished, err := a.finished(pids)
+			if err != nil {
+				return c, err
+			}
+			if finished {
+				end, err := lastWrite(results)
 				c.Wall = end.Sub(start).Seconds()
 				return c, err
 			}
@@ -127,11 +157,26 @@ func (a *agent) measure(pids []int) (c cost, err error) {
 	}
 }
 
-// end returns when the topology has finished; the zero time: it still runs on these workers.
-func (a *agent) end(pids []int) (time.Time, error) {
+// lastWrite returns when a file of a pattern was last changed.
+func lastWrite(pattern string) (last time.Time, err error) {
+	files, err := filepath.Glob(pattern)
+	for _, file := range files {
+		info, err := os.Stat(file)
+		if err != nil {
+			return last, err
+		}
+		if info.ModTime().After(last) {
+			last = info.ModTime()
+		}
+	}
+	return last, err
+}
+
+// finished reports whether the topology has finished on these workers.
+func (a *agent) finished(pids []int) (bool, error) {
 	var status jobStatus
 	if err := a.get("/v1/topologies/"+jobName, &status); err != nil {
-		return time.Time{}, err
+		return false, err
 	}
 	failed := status.End != nil && status.End.How != "finished"
 	for _, w := range status.Placement {
@@ -139,12 +184,9 @@ func (a *agent) end(pids []int) (time.Time, error) {
 	}
 	if failed {
 		logs, err := process.Output(a.Alive, ".", a.program, "logs", jobName, "--agent", a.address)
-		return time.Time{}, errors.Join(fmt.Errorf("the topology or a worker has failed: %s", logs), err)
+		return false, errors.Join(fmt.Errorf("the topology or a worker has failed: %s", logs), err)
 	}
-	if status.End == nil {
-		return time.Time{}, nil
-	}
-	return status.End.At, nil
+	return status.End != nil, nil
 }
 
 func (a *agent) command(arguments ...string) error {

@@ -55,11 +55,12 @@ func workerEngines(ctx context.Context, program, data string, layouts []layout) 
 			if err := errors.Join(os.Mkdir(bundle, 0o777), writeScript(bundle, q, statements)); err != nil {
 				return cost{}, nil, err
 			}
-			c, err := runOnWorkers(ctx, program, filepath.Join(bundle, q.name+".sql"), l.workers)
+			results := filepath.Join(directory, "answer*.json")
+			c, err := runOnWorkers(ctx, program, filepath.Join(bundle, q.name+".sql"), results, l.workers)
 			if err != nil {
 				return c, nil, err
 			}
-			files, err := filepath.Glob(filepath.Join(directory, "answer*.json"))
+			files, err := filepath.Glob(results)
 			return c, files, err
 		}})
 	}
