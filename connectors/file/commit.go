@@ -17,8 +17,14 @@ import (
 	"github.com/gstorm/gstorm/internal/sys/durable"
 )
 
+// lineRoom is enough bytes for most lines.
+const lineRoom = 4 << 10
+
 // writer is a sink that writes to a file. The standard output can't be looked at, so it gets lines as they come.
 type writer struct{ sink }
+
+// BorrowsTuples tells the host that Write keeps nothing of its tuples.
+func (*writer) BorrowsTuples() {}
 
 // Write implements gstorm.Writer.
 func (s *writer) Write(ctx context.Context, c gstorm.Commit, tuples []*gstorm.Tuple, _ *gstorm.Collector) error {
@@ -36,6 +42,9 @@ func (s *writer) Write(ctx context.Context, c gstorm.Commit, tuples []*gstorm.Tu
 			}
 		}
 		lines = append(text, '\n')
+		if cap(lines)-len(lines) < min(len(lines), lineRoom) { // append would grow by a quarter, and so copy the text five times over
+			lines = slices.Grow(lines, len(lines))
+		}
 		return nil
 	})
 	if err != nil {

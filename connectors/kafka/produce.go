@@ -66,21 +66,29 @@ func size(r *kgo.Record) int {
 
 // produce is the sender that writes records. With an error it still returns the rejected ones.
 func (w *writer) produce(ctx context.Context, records []*kgo.Record, some []int) (rejected []rejection, err error) {
-	results := make([]error, len(some))
+	var mu sync.Mutex // guards failures
+	failures := map[*kgo.Record]error{}
 	var answered sync.WaitGroup
 	answered.Add(len(some))
+	promise := func(r *kgo.Record, err error) {
+		if err != nil {
+			mu.Lock()
+			failures[r] = err
+			mu.Unlock()
+		}
+		answered.Done()
+	}
+	w.memory.sent = resized(w.memory.sent, len(some))
+	sent := w.memory.sent
 	for n, i := range some {
-		r := *records[i] // the library changes it
-		w.client.Produce(ctx, &r, func(_ *kgo.Record, err error) {
-			results[n] = err
-			answered.Done()
-		})
+		sent[n] = *records[i]
+		w.client.Produce(ctx, &sent[n], promise)
 	}
 	// Nothing is sent before all records are buffered. So those after a refused batch fail with it, and can't overtake its valid records.
 	err = w.client.Flush(context.WithoutCancel(ctx)) // ctx ends the records
 	answered.Wait()
-	for n, result := range results {
-		switch {
+	for n := range sent {
+		switch result := failures[&sent[n]]; {
 		case result == nil:
 		case errors.Is(result, kerr.MessageTooLarge), errors.Is(result, kerr.RecordListTooLarge), errors.Is(result, kerr.InvalidRecord):
 			rejected = append(rejected, rejection{some[n], result})

@@ -112,31 +112,35 @@ func newRecordEncoder(v catalog.Values, inputs []gstorm.Fields) (*recordEncoder,
 	return &recordEncoder{v.Text("topic"), v.Text("key"), v.Text("tombstone"), v.Texts("headers"), value, key, header}, err
 }
 
-// encode returns the record for a tuple. size is how many bytes its value will probably have.
-func (e *recordEncoder) encode(ctx context.Context, t *gstorm.Tuple, size int) (*kgo.Record, error) {
-	r := &kgo.Record{Topic: e.topic}
+// encode sets r to the record for a tuple. It appends its value to values.
+func (e *recordEncoder) encode(ctx context.Context, t *gstorm.Tuple, r *kgo.Record, values *[]byte) error {
+	*r = kgo.Record{Topic: e.topic}
 	tombstone, err := e.isTombstone(t)
 	if err != nil {
-		return nil, fmt.Errorf("option tombstone: %w", err)
+		return fmt.Errorf("option tombstone: %w", err)
 	}
 	if !tombstone {
-		if r.Value, err = e.value.Append(ctx, make([]byte, 0, size), t); err != nil { // with nil, an empty message would be a tombstone
-			return nil, err
+		from := len(*values)
+		value, err := e.value.Append(ctx, (*values)[from:], t)
+		if err != nil {
+			return err
 		}
+		*values = append(*values, value...) // it is there already, unless it had no room
+		r.Value = slices.Clip((*values)[from:])
 	}
 	if e.keyField != "" {
 		if r.Key, err = e.key.encode(ctx, t, e.keyField); err != nil {
-			return nil, fmt.Errorf("the key can't be written as %s, which the option key_format says: %w", e.key.format, err)
+			return fmt.Errorf("the key can't be written as %s, which the option key_format says: %w", e.key.format, err)
 		}
 	}
 	for _, name := range e.headers {
 		value, err := e.header.encode(ctx, t, name)
 		if err != nil {
-			return nil, fmt.Errorf("the header %q can't be written as %s, which the option header_format says: %w", name, e.header.format, err)
+			return fmt.Errorf("the header %q can't be written as %s, which the option header_format says: %w", name, e.header.format, err)
 		}
 		r.Headers = append(r.Headers, kgo.RecordHeader{Key: name, Value: value})
 	}
-	return r, nil
+	return nil
 }
 
 // isTombstone reports whether the field of the option tombstone is true.

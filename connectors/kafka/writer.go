@@ -7,6 +7,7 @@ import (
 	"math"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -26,8 +27,8 @@ const (
 	mostBatchBytes    = 100 << 20 // that a request may have if socket.request.max.bytes is not configured
 )
 
-// usualBytes limits the memory that is reserved for a value before it is encoded.
-const usualBytes = 1 << 10
+// transactionBackoff is the first wait for a broker that is still ending the last transaction. Each batch has one of its own.
+const transactionBackoff = 5 * time.Millisecond
 
 // writer implements broker.Writer.
 type writer struct {
@@ -36,6 +37,7 @@ type writer struct {
 	client  *kgo.Client // nil: not connected
 	name    string      // of its transactions; "": it has none
 	topic   topicLimits
+	memory  *batchMemory // during Write
 }
 
 func newSink(v catalog.Values, encoder *recordEncoder) gstorm.Bolt {
@@ -74,7 +76,7 @@ func (w *writer) Connect(ctx context.Context, task *gstorm.TaskContext) error {
 	options = append(options, kgo.RecordDeliveryTimeout(timeout), kgo.ProduceRequestTimeout(timeout), kgo.ProducerBatchMaxBytes(int32(batch)),
 		kgo.ManualFlushing(), kgo.MaxBufferedRecords(math.MaxInt32)) // see produce
 	if w.name != "" {
-		options = append(options, kgo.TransactionalID(w.name))
+		options = append(options, kgo.TransactionalID(w.name), kgo.ConcurrentTransactionsBackoff(transactionBackoff))
 	} else {
 		options = append(options, kgo.AllowIdempotentProduceCancellation()) // records that were given up are written again
 	}
@@ -129,12 +131,15 @@ func (l topicLimits) check(r *kgo.Record) error {
 // Write implements broker.Writer.
 func (w *writer) Write(ctx context.Context, c gstorm.Commit, tuples []*gstorm.Tuple) error {
 	records := make([]*kgo.Record, len(tuples))
-	size := 0
-	failed, err := broker.Prepare(tuples, func(i int, t *gstorm.Tuple) (err error) {
-		if records[i], err = w.encoder.encode(ctx, t, size); err != nil {
+	m := batchMemories.Get().(*batchMemory)
+	m.encoded, m.values = resized(m.encoded, len(tuples)), m.values[:0]
+	w.memory = m
+	defer func() { w.memory = nil }()
+	failed, err := broker.Prepare(tuples, func(i int, t *gstorm.Tuple) error {
+		records[i] = &m.encoded[i]
+		if err := w.encoder.encode(ctx, t, records[i], &m.values); err != nil {
 			return err
 		}
-		size = min(len(records[i].Value)*9/8, usualBytes) // most values are about as long as the one before
 		return w.topic.check(records[i])
 	})
 	if err != nil {
@@ -155,6 +160,7 @@ func (w *writer) Write(ctx context.Context, c gstorm.Commit, tuples []*gstorm.Tu
 	if err != nil {
 		return err
 	}
+	batchMemories.Put(m) // the library has answered for all records
 	return broker.Refused(failed)
 }
 

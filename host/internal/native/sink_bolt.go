@@ -268,8 +268,16 @@ func (b *writerBolt) writeGroup(ctx context.Context, g *sink.Group) error {
 	if err != nil {
 		return err
 	}
-	return b.call(ctx, g.Commit, g.Tuples(), allowed)
+	if _, borrows := b.writer.(borrower); !borrows {
+		return b.call(ctx, g.Commit, g.Tuples(), allowed)
+	}
+	err = g.Lend(func(tuples []*gstorm.Tuple) error { return b.call(ctx, g.Commit, tuples, allowed) })
+	g.Spent = err == nil
+	return err
 }
+
+// borrower is a gstorm.Writer that keeps nothing of its tuples beyond Write, so that their memory can be used again.
+type borrower interface{ BorrowsTuples() }
 
 // call calls Write, and waits until all that it emits is handled. allowed is for a relay.
 func (b *writerBolt) call(ctx context.Context, c gstorm.Commit, tuples []*gstorm.Tuple, allowed *record.Range) error {

@@ -22,6 +22,7 @@ const (
 type Group struct {
 	*stored.List
 	Commit  gstorm.Commit // its name, once it is stored
+	Spent   bool          // set before Outbox.Written if nobody has kept anything of its tuples
 	retried int           // bytes of its tuples that an earlier group has left unwritten
 }
 

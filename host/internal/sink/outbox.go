@@ -45,6 +45,7 @@ type Outbox struct {
 	senders   []*sender   // also those of former tasks and folders, whose groups this task writes
 	next      []*Group    // tuples since the last checkpoint
 	sealed    []*Group    // of the last checkpoint, in order; without those that were written
+	spent     []*Group    // written since the last checkpoint, which may still be encoding them
 	usual     stored.Size // that the next groups will probably have
 	ready     int         // how many of these belong to a decided checkpoint
 	letters   []string    // IDs of the dead letters among the tuples since the last checkpoint
@@ -209,6 +210,10 @@ func (o *Outbox) Seal(now int64) iter.Seq[state.Change] {
 	add := func(v sealedValue) { changes = append(changes, v) }
 	o.mu.Lock()
 	defer o.mu.Unlock()
+	for _, g := range o.spent {
+		g.Recycle()
+	}
+	o.spent = nil
 	o.next = slices.DeleteFunc(o.next, func(g *Group) bool { return g.Len() == 0 })
 	if len(o.next) > 0 {
 		o.usual = o.next[0].Size()
@@ -287,6 +292,9 @@ func (o *Outbox) Written(why string) (behind bool) {
 	s.changed, s.written = true, o.sealed[0].Commit.Number
 	if why == "" && len(o.batching.retryParts()) > 0 {
 		why = o.trouble
+	}
+	if o.sealed[0].Spent {
+		o.spent = append(o.spent, o.sealed[0])
 	}
 	o.sealed[0], o.trouble = nil, why
 	o.sealed, o.ready = o.sealed[1:], o.ready-1

@@ -56,6 +56,9 @@ type Size struct{ rows, data int }
 
 // NewList returns a list with memory for a size.
 func NewList(s Size) *List {
+	if l := reusable(s); l != nil {
+		return l
+	}
 	return &List{data: box.Room(s.data + s.data/16), rows: make([]row, 0, s.rows+s.rows/16)}
 }
 
@@ -181,16 +184,7 @@ func ReadList(text json.RawMessage) (*List, error) {
 
 // Tuples returns the tuples of the list. They share its memory.
 func (l *List) Tuples() []*gstorm.Tuple {
-	store, list := make([]gstorm.Tuple, len(l.rows)), make([]*gstorm.Tuple, len(l.rows))
-	for i, r := range l.rows {
-		t := &store[i]
-		if t.Source, list[i] = l.sources[r.source], t; r.packed {
-			t.Packed = l.bytes(r)
-		} else {
-			t.JSON = l.bytes(r)
-		}
-	}
-	return list
+	return new(tuples).of(l)
 }
 
 // last returns the row of the last tuple.
