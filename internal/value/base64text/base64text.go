@@ -26,6 +26,8 @@ func Append(dst, content []byte) []byte {
 	dst = slices.Grow(dst, to-from)[:to]
 	dst[from], dst[to-1] = '"', '"'
 	text := dst[from+1 : to-1]
+	groups := encodeVectors(text, content)
+	content, text = content[3*groups:], text[4*groups:]
 	for len(content) >= 14 && len(text) >= 16 { // each load has two bytes more than it encodes
 		binary.LittleEndian.PutUint64(text, six(binary.BigEndian.Uint64(content)))
 		binary.LittleEndian.PutUint64(text[8:], six(binary.BigEndian.Uint64(content[6:])))
