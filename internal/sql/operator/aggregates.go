@@ -127,6 +127,9 @@ func (a *Aggregates) change(accumulators value.Row, group string, c Change, arri
 				continue
 			}
 		}
+		if pick, is := call.Function.(Pick); is && !a.Retracts && call.Order == nil && pick.keeps(accumulators[i], in.value) {
+			continue
+		}
 		if in.order = nil; call.Order != nil {
 			in.order = sortKey(call.Order, c.Row)
 		}
@@ -277,6 +280,17 @@ func (in *input) position() []byte {
 		return value.AppendInt(in.order, in.arrival)
 	}
 	return value.AppendKey(in.order, in.value)
+}
+
+// keeps reports whether an integer leaves the minimum or maximum so far as it is, as most do.
+func (p Pick) keeps(accumulator, v any) bool {
+	row, _ := accumulator.([]any)
+	n, whole := v.(int64)
+	if !whole || len(row) == 0 || p.Positional {
+		return false
+	}
+	best, both := row[0].(int64)
+	return both && (n == best || n < best == p.Last)
 }
 
 func (p Pick) add(accumulator value.Row, in *input) value.Row {

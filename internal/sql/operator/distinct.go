@@ -43,7 +43,7 @@ func (a *Aggregates) seesFirst(in *input, bit int64) bool {
 	}
 	e := a.recent
 	if e == nil {
-		a.recent = &entry{key: string(a.key), row: value.Row{bit}}
+		a.recent = newSeen(a.key, bit)
 		a.seen.put(a.recent.key, a.recent)
 		return true
 	}
@@ -54,6 +54,22 @@ func (a *Aggregates) seesFirst(in *input, bit int64) bool {
 	a.seen.note(e)
 	a.seen.store.assign(bits, (*bits).(int64)|bit)
 	return true
+}
+
+// newSeen returns an entry of Aggregates.seen. With a short key it is one object, so that finding it is one cache miss.
+func newSeen(key []byte, bits int64) *entry {
+	const shortKey = 48
+	if len(key) > shortKey {
+		return &entry{key: string(key), row: value.Row{bits}}
+	}
+	all := new(struct {
+		entry entry
+		row   [1]any
+		key   [shortKey]byte
+	})
+	all.row[0] = bits
+	all.entry = entry{key: box.String(all.key[:len(key)], key), row: all.row[:]}
+	return &all.entry
 }
 
 // ownKey returns the key of a value in Values. It is valid until the next one is made.

@@ -34,6 +34,9 @@ func wordOf(key string, at int) (word uint64) {
 	if at+8 <= len(key) {
 		return binary.BigEndian.Uint64(box.Bytes(key[at:]))
 	}
+	if at < len(key) && len(key) >= 8 {
+		return binary.BigEndian.Uint64(box.Bytes(key[len(key)-8:])) << (8 * (at + 8 - len(key)))
+	}
 	for shift := 56; at < len(key); at, shift = at+1, shift-8 {
 		word |= uint64(key[at]) << shift
 	}

@@ -29,7 +29,20 @@ func (v *Values) Open(c *Context) (changes []Change) {
 }
 
 // Project computes a row from each row. A nil column is null, because nothing reads it.
-type Project struct{ Columns []eval.Func }
+type Project struct {
+	Columns []eval.Func
+
+	copies []int // for the first Columns, the column of the input that each is; -1: it is computed
+}
+
+// Copy adds a column that is one of the input, and so needs no call.
+func (p *Project) Copy(column int) {
+	for len(p.copies) < len(p.Columns) {
+		p.copies = append(p.copies, -1)
+	}
+	p.copies = append(p.copies, column)
+	p.Columns = append(p.Columns, eval.Column(column, value.Type{}).Eval)
+}
 
 // Apply implements Operator.
 func (p *Project) Apply(c *Context, _ int, changes []Change) []Change {
@@ -37,7 +50,9 @@ func (p *Project) Apply(c *Context, _ int, changes []Change) []Change {
 		from, row := changes[i].Row, c.row(len(p.Columns))
 		for k, column := range p.Columns {
 			var v any
-			if column != nil {
+			if k < len(p.copies) && p.copies[k] >= 0 {
+				v = from[p.copies[k]]
+			} else if column != nil {
 				v = column(from)
 			}
 			row[k] = v

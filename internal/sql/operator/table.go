@@ -230,7 +230,8 @@ func (t *Table) First(prefix string) (key string, row value.Row) {
 func (t *Table) Last(prefix, upTo string) (key string, row value.Row) {
 	var e *entry
 	if t.partitioned() {
-		e = t.hashed.floor(prefix + upTo)
+		t.store.buffer = append(append(t.store.buffer[:0], prefix...), upTo...)
+		e = t.hashed.floor(box.View(t.store.buffer))
 	} else {
 		e = t.tree.floor(prefix + upTo)
 	}

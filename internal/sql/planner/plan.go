@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/gstorm/gstorm/internal/sql/eval"
 	"github.com/gstorm/gstorm/internal/sql/operator"
 	"github.com/gstorm/gstorm/internal/sql/syntax"
 	"github.com/gstorm/gstorm/internal/sql/value"
@@ -281,7 +280,7 @@ func (p *planner) finish(r *relation) {
 	if indexes := r.indexes(columns); !slices.Equal(columns, r.layout) {
 		ordered := &operator.Project{}
 		for _, index := range indexes {
-			ordered.Columns = append(ordered.Columns, eval.Column(index, value.Type{}).Eval)
+			ordered.Copy(index)
 		}
 		r = r.then(ordered, "Select %s", nameColumns(columns))
 		r.layout = columns

@@ -205,7 +205,7 @@ func (p *planner) compute(r *relation, terms []*term, keep bool) (*relation, []*
 		if c == nil {
 			at, f := len(step.Columns), p.compile(t, r)
 			if c = t.column; c != nil {
-				step.Columns = append(step.Columns, f)
+				step.Copy(slices.Index(r.layout, c))
 			} else {
 				step.Columns = append(step.Columns, nil)
 				c = p.newColumn(t.at, t.text, t.shape.Type, func() { step.Columns[at] = f; t.need() })

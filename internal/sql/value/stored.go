@@ -63,7 +63,16 @@ func AppendInteger(dst []byte, n int64) []byte {
 func AppendRow(dst []byte, row Row) []byte {
 	dst = BeginRow(dst, len(row))
 	for _, element := range row {
-		dst = Append(dst, element)
+		switch v := element.(type) { // the usual kinds need no call
+		case nil:
+			dst = append(dst, byte(Null))
+		case int64:
+			dst = AppendInteger(dst, v)
+		case string:
+			dst = appendText(append(dst, byte(Text)), v)
+		default:
+			dst = Append(dst, element)
+		}
 	}
 	return dst
 }

@@ -94,7 +94,11 @@ var powers = func() (p [shortDigits + 1]int64) {
 	return p
 }()
 
-func (n short) decimal() *Decimal { return apd.New(n.digits, int32(-n.scale)) }
+func (n short) decimal() *Decimal {
+	d := &apd.Decimal{Negative: n.digits < 0, Exponent: int32(-n.scale)}
+	d.Coeff.SetUint64(uint64(max(n.digits, -n.digits)))
+	return d
+}
 
 // ShortInteger returns the integer in a text if that has only up to 18 digits, and perhaps a minus.
 func ShortInteger(text string) (n int64, ok bool) {

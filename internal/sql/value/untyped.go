@@ -69,10 +69,15 @@ func Plain(d *Decimal) any {
 
 // small returns a Decimal whose digits and scale a float64 has exactly.
 func small(d *Decimal) (n short, ok bool) {
-	if d.Exponent > 0 || d.Exponent < -shortDigits || !d.Coeff.IsInt64() || d.Coeff.Int64() >= floatDigits {
+	if d.Exponent > 0 || d.Exponent < -shortDigits || !d.Coeff.IsUint64() {
 		return n, false
 	}
-	if n = (short{d.Coeff.Int64(), int(-d.Exponent)}); d.Negative {
+	digits := d.Coeff.Uint64()
+	if digits >= floatDigits {
+		return n, false
+	}
+	n = short{int64(digits), int(-d.Exponent)}
+	if d.Negative {
 		n.digits = -n.digits
 	}
 	return n, true

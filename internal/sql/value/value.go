@@ -79,6 +79,9 @@ func Span(months, micros int64) Interval {
 
 // Floor returns the largest multiple of step that is not above n.
 func Floor(n, step int64) int64 {
+	if step == Millisecond && n >= 0 { // the usual precision of a column; a constant needs no division
+		return n - n%Millisecond
+	}
 	rest := n % step
 	if rest < 0 {
 		rest += step

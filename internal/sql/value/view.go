@@ -1,6 +1,7 @@
 package value
 
 import (
+	"encoding/binary"
 	"strings"
 
 	"github.com/gstorm/gstorm/internal/value/box"
@@ -32,23 +33,34 @@ func (v *View) Int() int64 {
 
 // Values reads as many values as a row has places.
 func (v *View) Values(row Row, s *box.Scratch) {
-	r := &v.r
+	rest := v.r.rest
 	for i := range row {
-		before := r.rest
-		switch r.kind() {
-		case Null:
-			row[i] = nil
+		v.r.check(len(rest) > 0)
+		kind := Kind(rest[0])
+		if kind == Null {
+			row[i], rest = nil, rest[1:]
+			continue
+		}
+		if kind != Integer && kind != TimestampKind && kind != Text {
+			v.r.rest = rest
+			row[i] = v.r.value()
+			rest = v.r.rest
+			continue
+		}
+		n, size := binary.Varint(box.Bytes(rest[1:]))
+		v.r.check(size > 0)
+		rest = rest[1+size:]
+		switch kind {
 		case Integer:
-			row[i] = box.ScratchInt(s, r.int())
+			row[i] = box.ScratchInt(s, n)
 		case TimestampKind:
-			row[i] = box.ScratchInt(s, Timestamp(r.int()))
-		case Text:
-			row[i] = s.Text(r.text())
+			row[i] = box.ScratchInt(s, Timestamp(n))
 		default:
-			r.rest = before
-			row[i] = r.value()
+			v.r.check(uint64(n) <= uint64(len(rest)))
+			row[i], rest = s.Text(rest[:n]), rest[n:]
 		}
 	}
+	v.r.rest = rest
 }
 
 // Own returns a value that shares no memory with a tuple or a box.Scratch.
