@@ -77,7 +77,7 @@ func (a *Answers) Fail(by *Input, l *acker.Lineage, cause *acker.Cause) {
 // Answer acks a tuple that was in flight, or fails it if cause is not nil.
 func (a *Answers) Answer(t *Tuple, cause *acker.Cause) {
 	if cause == nil {
-		a.Ack(t.Input, 1, &t.Lineage, t.acc)
+		a.Ack(t.Input, t.Len(), &t.Lineage, t.acc)
 	} else {
 		a.Fail(t.Input, &t.Lineage, cause)
 	}

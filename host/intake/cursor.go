@@ -110,6 +110,13 @@ func (c *Cursor) Next(t *gstorm.Tuple) bool {
 	return true
 }
 
+// TakePart counts the rest of the current part as handed over.
+func (c *Cursor) TakePart() {
+	c.Input.newExecuted += uint64(c.Left)
+	c.Handed += c.Left
+	c.Left = 0
+}
+
 // Stamped reports whether each call of Next changes the stamp of Lineage, up to the next part.
 func (c *Cursor) Stamped() bool { return c.stamps != nil }
 

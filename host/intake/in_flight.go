@@ -28,6 +28,8 @@ type Tuple struct {
 	Again *transfer.Delivery
 	// Values is the tuple itself, if it may have to be shown and Again is nil; otherwise nil.
 	Values *gstorm.Tuple
+	// Block has the rows of a tuple that stands for several, in place of Again; otherwise nil.
+	Block *Block
 	// Partial is set if a part of its effects was applied before it came into the table.
 	Partial bool
 	acc     uint64 // XOR of the edges that were emitted from it
@@ -35,7 +37,7 @@ type Tuple struct {
 }
 
 // HadEffects reports whether something that derives from the tuple was sent or applied, which would be repeated with the tuple.
-func (t *Tuple) HadEffects() bool { return t.Partial || t.acc != 0 }
+func (t *Tuple) HadEffects() bool { return t.Partial || t.acc != 0 && t.Block == nil }
 
 // InFlight is the table of the unanswered tuples of one task's component, by ID. It may be used by any goroutine: for child
 // processes the writer adds tuples and the reader removes them.
@@ -45,6 +47,7 @@ type InFlight struct {
 	oldest  uint64     // no lower ID is in tuples
 	tuples  table
 	counted int              // number of tuples without ticks
+	more    int              // by how many the rows of blocks exceed the number of blocks
 	busy    *stopwatch.Watch // runs while counted > 0; nil: not measured
 	anchors []acker.Anchor   // scratch memory
 	added   uint64           // ID of the newest tuple or tick
@@ -89,6 +92,7 @@ func (f *InFlight) Add(tuples ...Tuple) (first uint64) {
 			f.ticks = 0
 		}
 		f.tuples.add(f.next, t)
+		f.more += t.Len() - 1
 		f.added = f.next
 		f.next++
 	}
@@ -141,6 +145,10 @@ func (f *InFlight) drop(e *Tuple) {
 		if f.counted--; f.counted == 0 {
 			f.busy.Stop()
 		}
+	}
+	if e.Block != nil {
+		f.more -= e.Len() - 1
+		e.Block.release()
 	}
 	f.tuples.remove(e)
 }
@@ -281,8 +289,11 @@ func (f *InFlight) Partial() bool {
 func (f *InFlight) Deliveries() []transfer.Delivery {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	list := make([]transfer.Delivery, 0, f.counted)
+	list := make([]transfer.Delivery, 0, f.counted+f.more)
 	add := func(e *Tuple) {
+		if e != nil && e.Block != nil {
+			list = e.appendRows(list)
+		}
 		if e != nil && e.Again != nil && !e.Input.Tick {
 			list = append(list, transfer.Delivery{Tuple: e.Again.Tuple, Lineage: e.Lineage})
 		}
@@ -339,7 +350,9 @@ func (f *InFlight) Unhandled(returned bool) (list []acker.Lineage) {
 	defer f.mu.Unlock()
 	for e := range f.tuples.all {
 		if !e.Input.Tick && (returned || e.id >= f.done) {
-			list = append(list, e.Lineage)
+			for range e.Len() {
+				list = append(list, e.Lineage)
+			}
 		}
 	}
 	return list
@@ -394,7 +407,7 @@ func (f *InFlight) Tracked() (n int) {
 	defer f.mu.Unlock()
 	for e := range f.tuples.all {
 		if e.Lineage.Tracked() {
-			n++
+			n += e.Len()
 		}
 	}
 	return n
@@ -421,5 +434,5 @@ func (f *InFlight) Unreached() int {
 func (f *InFlight) Len() int {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return f.tuples.n
+	return f.tuples.n + f.more
 }

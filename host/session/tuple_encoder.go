@@ -17,13 +17,17 @@ type TupleEncoder struct {
 	source  *gstorm.Source // source of the open frame; nil: none is open
 	start   int            // position of the open frame
 	tuples  int            // number of tuples in the open frame
+
+	block       BlockValues // of the open frame of AddRows, which End appends as a whole
+	blockSource *gstorm.Source
+	first       uint64
 }
 
 // Add appends a tuple to dst; End must follow the last one. If a value cannot be encoded it returns an error and appends nothing.
 func (e *TupleEncoder) Add(dst []byte, id uint64, t *gstorm.Tuple) ([]byte, error) {
 	src := t.Source
 	if !e.Batches {
-		return multilang.AppendTuple(dst, id, src.Component, src.Stream, src.Task, t.JSON), nil
+		return multilang.AppendTuple(e.End(dst), id, src.Component, src.Stream, src.Task, t.JSON), nil
 	}
 	if src != e.source || e.tuples == batchTuples {
 		dst = e.begin(e.End(dst), id, src)
@@ -56,6 +60,9 @@ func (e *TupleEncoder) begin(dst []byte, id uint64, src *gstorm.Source) []byte {
 
 // End appends the end of the open frame, if there is one.
 func (e *TupleEncoder) End(dst []byte) []byte {
+	if e.block.Rows > 0 {
+		return e.endBlock(dst)
+	}
 	if e.source == nil {
 		return dst
 	}

@@ -27,6 +27,11 @@ class Bolt extends Component {
     super(source, settings);
     /** See Collector.warnsOfTypes. */
     this.warnsOfTypes = true;
+    /**
+     * Set for a bolt that takes blocks.
+     * @type {import('./flows/block_runner').Computing | undefined}
+     */
+    this.computing = undefined;
     this.manual = settings.manual === true;
     this.concurrency = settings.concurrency ?? 1;
     if (this.concurrency !== Infinity && !(Number.isInteger(this.concurrency) && this.concurrency > 0)) {
@@ -69,6 +74,7 @@ class Bolt extends Component {
 
   /** @param {Session} session */
   newRunner(session) {
+    if (session.takes('block')) return new (require('./flows/block_runner').BlockRunner)(session, this);
     return this.isKeyed(session.config) ? new (require('./stateful/keyed_runner').KeyedRunner)(session, this) : super.newRunner(session);
   }
 
@@ -90,7 +96,8 @@ class Bolt extends Component {
   }
 
   get features() {
-    return this.keepsState ? ['state', 'order', 'evict'] : [];
+    if (this.keepsState) return ['state', 'order', 'evict'];
+    return this.computing ? ['block'] : [];
   }
 
   get keepsState() {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/acker"
+	"github.com/gstorm/gstorm/host/emit"
 	"github.com/gstorm/gstorm/host/intake"
 	"github.com/gstorm/gstorm/host/internal/task"
 	"github.com/gstorm/gstorm/internal/observe/stats"
@@ -19,6 +20,10 @@ type childBolt struct {
 	cursor intake.Cursor // a batch that one process has begun is continued by the next one
 	tuple  gstorm.Tuple  // the one that is being written
 	bugs   bugWatch
+	random *emit.Random // of the writer
+	// suspects is how many of the next tuples get a block each, because the last process has died with them. Each is answered before the next
+	// one is called, so another death counts against the right tuple.
+	suspects int
 }
 
 // run starts one process after the other until the task ends or must not be restarted.
@@ -101,7 +106,8 @@ func (b *childBolt) giveUp(cause *acker.Cause) {
 	b.Gate.Enter()
 	defer b.Gate.Leave()
 	oldest := cause.Death != ""
-	b.InFlight.AnswerBefore(math.MaxUint64, func(t *intake.Tuple) {
+	b.suspects = b.InFlight.Len()
+	leave := func(t *intake.Tuple) {
 		var failure *acker.Cause
 		if oldest {
 			failure = cause
@@ -114,7 +120,8 @@ func (b *childBolt) giveUp(cause *acker.Cause) {
 			b.Answers.GiveUp(t.Input, &t.Lineage, &why)
 		}
 		oldest = oldest && t.Input.Tick
-	})
+	}
+	b.InFlight.AnswerBefore(math.MaxUint64, func(t *intake.Tuple) { b.Answers.Split(t, b.Out.Random, leave) })
 	b.Answers.Flush()
 }
 

@@ -52,7 +52,9 @@ type boltSession struct {
 	watchesTimes bool      // see watchBatchTimes; the reader uses this and the next
 	batch        [2]uint64 // the first and last anchor of the last emit with several
 
-	flow flowControl
+	blocks  blockWriter
+	results *resultReader // nil: the process takes no blocks
+	flow    flowControl
 
 	heartbeats session.Heartbeats
 	demanded   atomic.Bool // askHeartbeat was called since the last answer
@@ -75,6 +77,7 @@ func newBoltSession(s *childSession, b *childBolt) *boltSession {
 	bs.returns = s.p.Extension().Has(multilang.FeatureOrder)
 	bs.frames.Packed = s.p.Extension().Has(multilang.FeaturePacked)
 	bs.limitFlow()
+	bs.prepareBlocks()
 	bs.watchesTimes = s.FeedsEventTime()
 	bs.Flushing.Possible.Store(s.p.Extension().Has(multilang.FeatureFlush))
 	bs.NoteBatches(bs.Flushing.Possible.Load())
@@ -231,12 +234,12 @@ func (s *boltSession) fill() (more bool) {
 	defer s.Gate.Leave()
 	defer func() { s.out = s.frames.End(s.out) }()
 	c := &s.bolt.cursor
-	for len(s.out) < writeBytes {
+	for s.hasRoom() {
 		if c.Batch == nil {
 			if s.hasEnough() {
 				return false
 			}
-			if batch := s.TakeBatch(s.last); batch != nil {
+			if batch := s.nextBatch(); batch != nil {
 				c.Begin(batch)
 			} else {
 				return false
@@ -244,7 +247,7 @@ func (s *boltSession) fill() (more bool) {
 		}
 		now := time.Now()
 		begin, enough := c.Handed, false // enough: this process gets no more tuples
-		for id := s.InFlight.NextID(); !c.Finished() && len(s.out) < writeBytes && !enough; {
+		for id := s.InFlight.NextID(); !c.Finished() && (s.hasRoom() || len(c.Batch.Runs) > 0) && !enough; {
 			if s.add(id, now) {
 				id++
 				enough = s.countTuple() && !s.last
@@ -254,6 +257,7 @@ func (s *boltSession) fill() (more bool) {
 		s.Inputs.PublishExecuted()
 		s.Count.Waited(report.QueuedFor(c.Batch, now.Sub(s.Env.Started)), c.Handed-begin)
 		if c.Finished() {
+			c.Batch.Recycle()
 			c.Release()
 		}
 		if enough {
@@ -263,12 +267,18 @@ func (s *boltSession) fill() (more bool) {
 	return true
 }
 
-// add appends the next tuple of the batch to the next write, with the ID that it will get in flight. A tuple that cannot be encoded for the child fails.
+func (s *boltSession) hasRoom() bool { return len(s.out)+s.frames.Buffered() < writeBytes }
+
+// add appends the next tuple or block of the batch to the next write, with the ID that it will get in flight. A tuple that cannot be encoded for the child fails.
 // It returns false if the tuple has to wait for a failed one, and has not used the ID.
 func (s *boltSession) add(id uint64, now time.Time) bool {
 	c, t := &s.bolt.cursor, &s.bolt.tuple
 	if !c.Next(t) {
 		c.NextPart(s.p.PID())
+		if c.Stamped() {
+			s.addBlock(id, now)
+			return true
+		}
 		c.Next(t)
 	}
 	if s.Redeliveries.Blocking() && s.Withhold(transfer.Delivery{Tuple: *t, Failures: c.Batch.Failures(c.Part)}, func() acker.Lineage { return *c.Lineage }) {
@@ -278,15 +288,15 @@ func (s *boltSession) add(id uint64, now time.Time) bool {
 	s.added = append(s.added, intake.Tuple{Lineage: *c.Lineage, Input: c.Input, Since: now})
 	if s.Redeliveries != nil {
 		if len(s.copies) == 0 {
-			s.copies = make([]transfer.Delivery, c.Batch.Len()-c.Handed+1)
+			s.copies = make([]transfer.Delivery, c.Batch.Parts()-c.Part)
 		}
 		s.copies[0] = transfer.Delivery{Tuple: *t, Failures: c.Batch.Failures(c.Part)}
 		s.added[len(s.added)-1].Again, s.copies = &s.copies[0], s.copies[1:]
-	} else if s.keepsValues() {
+	} else if s.blocks.rows.Calls || s.keepsValues() {
 		s.added[len(s.added)-1].Values = new(*t)
 	}
-	var err error
-	if s.out, err = s.frames.Add(s.out, id, t); err == nil {
+	err := s.encode(id, t)
+	if err == nil {
 		return true
 	}
 	s.out = s.frames.End(s.out) // because the IDs within a frame are consecutive
@@ -294,7 +304,14 @@ func (s *boltSession) add(id uint64, now time.Time) bool {
 	s.Report(s.p.PID(), reason)
 	s.record()
 	answers := s.NewAnswers() // the task's own answers belong to the reader
-	s.InFlight.Answer(id, id, func(id uint64, f *intake.Tuple) { answers.Answer(f, s.cause(id, reason)) })
+	s.InFlight.Answer(id, id, func(id uint64, f *intake.Tuple) {
+		if s.AnswersAtOnce && !acker.IsCall(f.Lineage.Time()) && s.Reject(t, &f.Lineage, s.cause(id, reason)) { // others may share its tree
+			f.Input.CountFailed()
+			answers.Ack(f.Input, 0, &f.Lineage, 0)
+			return
+		}
+		answers.Answer(f, s.cause(id, reason))
+	})
 	answers.Flush()
 	return true
 }
@@ -406,6 +423,12 @@ func (s *boltSession) handle(m *multilang.Message) {
 	case multilang.Ack, multilang.Fail:
 		s.NoteInitialized()
 		s.answer(m)
+	case multilang.Results:
+		if s.results == nil {
+			s.warn("results of a block that the task never got")
+			return
+		}
+		s.results.read(m)
 	case multilang.Get:
 		s.answerGet(m)
 	case multilang.Put:
@@ -512,8 +535,6 @@ func (s *boltSession) failAnchors(m *multilang.Message, reason string) (any bool
 }
 
 func (s *boltSession) answer(m *multilang.Message) {
-	s.busy.Store(0)
-	s.reported.Answered = true
 	var over, unknown uint64
 	now := time.Now()
 	if !m.TupleIDOK {
@@ -525,6 +546,20 @@ func (s *boltSession) answer(m *multilang.Message) {
 		s.discard(m.TupleID, m.LastID)
 		over, unknown = s.InFlight.Answer(m.TupleID, m.LastID, func(id uint64, f *intake.Tuple) { s.fail(id, f, now) })
 	}
+	s.answered(now)
+	if unknown > 0 {
+		s.warn(m.Command.String()+" of a tuple that the task never got", slog.String("tuple", tupleID(m)))
+	}
+	if over > 0 {
+		// answered twice, or forgotten after its timeout: the first answer counts
+		s.warn(m.Command.String()+" of a tuple that is over", slog.String("tuple", tupleID(m)))
+	}
+}
+
+// answered is called after the acks, fails or results of a message.
+func (s *boltSession) answered(now time.Time) {
+	s.busy.Store(0)
+	s.reported.Answered = true
 	s.times.Record()
 	s.Answers.SetBefore(now)
 	if timers := s.Memory.Timers; timers != nil && (timers.Left() || s.Ending()) && !s.InFlight.Waiting() {
@@ -533,13 +568,6 @@ func (s *boltSession) answer(m *multilang.Message) {
 	s.resumeFlow()
 	if s.returns && !s.Redeliveries.Empty() {
 		s.WakeUp() // to fence blocked keys, or to release them
-	}
-	if unknown > 0 {
-		s.warn(m.Command.String()+" of a tuple that the task never got", slog.String("tuple", tupleID(m)))
-	}
-	if over > 0 {
-		// answered twice, or forgotten after its timeout: the first answer counts
-		s.warn(m.Command.String()+" of a tuple that is over", slog.String("tuple", tupleID(m)))
 	}
 }
 

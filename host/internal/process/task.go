@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -14,6 +15,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/acker"
 	"github.com/gstorm/gstorm/host/child"
+	"github.com/gstorm/gstorm/host/emit"
 	"github.com/gstorm/gstorm/host/intake"
 	"github.com/gstorm/gstorm/host/internal/drain"
 	"github.com/gstorm/gstorm/host/internal/report"
@@ -45,7 +47,8 @@ func New(t *task.Task) (*Child, func(context.Context) error) {
 		s := c.current.Load()
 		return s == nil || s.initializing()
 	}
-	b := &childBolt{Child: c}
+	t.AnswersAtOnce = t.Env.TakesBlocks(t.Component)
+	b := &childBolt{Child: c, random: &emit.Random{PCG: rand.NewPCG(^t.Env.Seed, uint64(t.ID))}}
 	t.UseCursor(&b.cursor)
 	return c, b.run
 }
@@ -136,6 +139,9 @@ func (c *Child) spec() (child.Spec, error) {
 	}
 	if c.Memory.Table != nil {
 		greeting.Extension = greeting.Extension.With(multilang.FeatureEvict)
+	}
+	if c.Settings.Acks && (c.AnswersAtOnce || c.Component.IsSQLFunction() && task.Concurrency(c.Component) == 1) {
+		greeting.Extension = greeting.Extension.With(multilang.FeatureBlock)
 	}
 	if c.Ordered {
 		greeting.Extension = greeting.Extension.With(multilang.FeatureOrder)

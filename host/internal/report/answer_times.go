@@ -21,6 +21,12 @@ func (a *AnswerTimes) Add(written, answered time.Time) {
 	}
 }
 
+// AddAll is Add for one or more tuples.
+func (a *AnswerTimes) AddAll(tuples int, written, answered time.Time) {
+	a.Add(written, answered)
+	a.tuples += tuples - 1
+}
+
 // Record counts the tuples that were added.
 func (a *AnswerTimes) Record() {
 	if a.tuples > 0 {

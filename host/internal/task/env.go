@@ -191,6 +191,7 @@ func (w *Env) Connect(observe func(*gstorm.Tuple)) {
 	queues, goCode := make([]*transfer.Queue, len(w.Tasks)), make([]bool, len(w.Tasks))
 	for _, t := range w.Own {
 		queues[t.ID], goCode[t.ID] = t.Queue, t.Queue != nil && InProcess(t.Component) && !t.Component.HasTimers() && Concurrency(t.Component) == 1 && w.Manual == nil && t.typed == nil // timers, concurrent calls, FailNext and conversions take single tuples
+		goCode[t.ID] = goCode[t.ID] || w.TakesBlocks(t.Component)
 	}
 	w.TakesRuns = goCode
 	w.isCarried, w.limitedFor = w.Drain.IsCarried, 1
@@ -203,7 +204,7 @@ func (w *Env) Connect(observe func(*gstorm.Tuple)) {
 		}
 		t.Out = emit.New(emit.Options{
 			Plan: w.Plan, Component: t.Component, Task: t.ID, Outbox: outbox, Seed: w.Seed, Local: w.Has, Observe: withoutTags(t.Component, observe),
-			Traces: w.Traces, TakesValues: w.takesValues,
+			Traces: w.Traces, TakesValues: func(c *plan.Component) bool { return w.takesValues(c) || w.TakesBlocks(c) },
 		})
 		if t.Component.HasTimers() {
 			t.Memory.Timers, t.Memory.Shared = newTimers(t, w.Trackers[t.ID]), true
@@ -326,4 +327,10 @@ func (w *Env) takesValues(c *plan.Component) bool {
 	}
 	launch, err := w.Launch(c.Visible())
 	return err == nil && launch.Packed
+}
+
+// TakesBlocks reports whether the tasks of a component in child processes take blocks, and count as Task.AnswersAtOnce. They answer each tuple
+// when its call returns, and with checkpoints and dead letters no tuple fails its tree.
+func (w *Env) TakesBlocks(c *plan.Component) bool {
+	return w.Checkpoints != nil && w.Letters != nil && w.Manual == nil && c.OnlyComputes() && Concurrency(c) == 1 && (c.IsSQLFunction() || !w.takesValues(c))
 }

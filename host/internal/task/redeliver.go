@@ -155,6 +155,11 @@ func (t *Task) again(f *intake.Tuple, key string, cause *acker.Cause, id uint64)
 			return false
 		}
 	}
+	if t.AnswersAtOnce && cause != nil && f.Again.Failures == 1 {
+		for e := range f.Lineage.Edges() {
+			t.Env.Update(e.Root.Task(), []acker.Update{{Root: e.Root}}) // see acker.Ledger.Retries
+		}
+	}
 	if f.HadEffects() {
 		t.noteRepeatedEffects()
 	}

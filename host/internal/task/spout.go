@@ -114,7 +114,7 @@ func (l *SpoutLoop) HasOffsets() bool { return len(l.Memory.positions) > 0 }
 // usualLimit returns how many trees may be open if neither the configuration nor checkpoints limit them; 0: any number.
 func (l *SpoutLoop) usualLimit() int64 {
 	switch {
-	case l.Env.Watermarks != nil && l.Settings.time.Reader != nil, l.Blocks.Load():
+	case l.timed(), l.Blocks.Load():
 		return timedPending
 	case l.Env.Checkpoints != nil:
 		return mostCarried
@@ -315,12 +315,24 @@ func (l *SpoutLoop) room(most int) int {
 	if limit == 0 {
 		return most
 	}
-	room := limit - l.Tracker.Pending() - later
+	room := limit - l.pending() - later
 	if room <= 0 && l.Settings.maxPending == 0 && l.cautious.Swap(false) {
 		l.Env.Checkpoints.Request()
 	}
 	return min(most, max(0, room))
 }
+
+// pending returns how many messages count towards the limit. Those that only share a tree with a retried tuple do not, or a few bad
+// rows would stop the source. Retried tuples count if the watermark waits for them, or if there are too many for checkpoints.
+func (l *SpoutLoop) pending() int {
+	moving, retried := l.Tracker.Load()
+	if retried == 0 || l.Settings.maxPending == 0 && l.Blocks.Load() && !l.timed() && retried < mostCarried {
+		return moving
+	}
+	return moving + retried
+}
+
+func (l *SpoutLoop) timed() bool { return l.Env.Watermarks != nil && l.Settings.time.Reader != nil }
 
 // untilPause returns how many more tuples pace.PauseAfter allows.
 func (l *SpoutLoop) untilPause() int {

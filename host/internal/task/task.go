@@ -83,7 +83,7 @@ type Task struct {
 	InFlight        *intake.InFlight   // nil for spouts
 	Redeliveries    *redelivery.Tuples // nil for spouts, and where failed tuples fail their trees
 	Ordered         bool               // a failed tuple holds back the later ones of its key; set before the task runs
-	AnswersAtOnce   bool               // the component neither holds tuples nor makes slow calls, and copies values that it keeps; set before the task runs
+	AnswersAtOnce   bool               // the component holds no tuples beyond their calls, and copies values that it keeps; set before the task runs
 	keys            keyReaders
 	typed           *typedSources                  // nil: the host converts none of its tuples
 	hotKeys         atomic.Pointer[hotkey.Sampler] // nil: no input has a fields grouping
@@ -198,6 +198,9 @@ type Answering struct {
 
 func (w *Env) answering(c *plan.Component) Answering {
 	i := slices.IndexFunc(c.TaskIDs, w.Has)
+	if w.TakesBlocks(c) {
+		return Answering{AtOnce: true}
+	}
 	if i < 0 {
 		return w.Elsewhere[c.ID]
 	}

@@ -59,6 +59,14 @@ func (s *typedSources) of(c *plan.Component, source *gstorm.Source) *typedSource
 	return found
 }
 
+// ConverterOf returns the converter for the tuples of a source; nil: they need none. The goroutine that takes the task's tuples calls it.
+func (t *Task) ConverterOf(source *gstorm.Source) *typed.Converter {
+	if t.typed == nil {
+		return nil
+	}
+	return t.typed.of(t.Component, source).converter
+}
+
 // TakeQueued returns the next batch of the queue with its typed fields converted, or nil if there is none.
 func (t *Task) TakeQueued() *transfer.Batch {
 	for {

@@ -313,11 +313,12 @@ func (t *Tracker) applyPosted() {
 	t.posted, t.spare = t.spare[:0], t.posted
 	t.post.Unlock()
 	now, before := t.Now(), t.ledger.Len()
+	_, stalled := t.ledger.Retries()
 	for i := range t.spare {
 		t.ledger.Apply(t.spare[i], now)
 	}
 	clear(t.spare) // do not keep the causes alive
-	if t.ledger.Len() < before {
+	if _, more := t.ledger.Retries(); t.ledger.Len() < before || more > stalled {
 		t.Signal()
 	}
 }
@@ -424,6 +425,14 @@ func (t *Tracker) Pending() int {
 	t.lock()
 	defer t.unlock()
 	return t.ledger.Len()
+}
+
+// Load returns the number of pending messages in trees without retries, and the number of those that are retried: see acker.Ledger.Retries.
+func (t *Tracker) Load() (moving, retried int) {
+	t.lock()
+	defer t.unlock()
+	retried, stalled := t.ledger.Retries()
+	return t.ledger.Len() - stalled, min(retried, stalled)
 }
 
 // Unsettled returns how many trees are open, or have ended since the last call of outcomes.

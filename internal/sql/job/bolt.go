@@ -131,11 +131,12 @@ type query struct {
 	change   [1]operator.Change // of the current tuple
 	values   []any              // of the last result
 	exporter value.Exporter
+	call     callTuple
 	source   *gstorm.Source // of the last tuple
 	input    int            // its number; -1: it is none of the query's
 
 	emitRow func(at int64, values []any) // see EmitBy; nil: the collector gets the results
-	viewers []*packed.Viewer             // by input, after borrow; nil for one that is no table
+	viewers []*packed.Viewer             // by input, after borrow
 }
 
 // AnswersAtOnce tells the host that the bolt neither holds tuples nor waits, and copies the values that it keeps. Its tuples can therefore share trees and memory.
@@ -170,6 +171,7 @@ func (q *query) borrow() {
 	q.flow.Borrow()
 	for i, in := range q.stage.Inputs {
 		if in.Table == nil {
+			q.viewers[i] = packed.NewViewer([]bool{true, true})
 			continue
 		}
 		wanted := make([]bool, len(q.sources[i].Fields))
@@ -274,6 +276,9 @@ func (q *query) Execute(_ context.Context, t *gstorm.Tuple, out *gstorm.Collecto
 // exported returns the values of a result, which are valid until the next call.
 func (q *query) exported(row value.Row, more ...any) []any {
 	q.values = append(q.exporter.Append(q.values[:0], row), more...)
+	if q.stage.Call != nil {
+		return q.call.of(q.values, q.exporter.Reuse)
+	}
 	return q.values
 }
 

@@ -139,6 +139,7 @@ func (c *compiler) statement(s *syntax.Statement) {
 		traits = c.traits(s.Table)
 	}
 	if f := s.Function; f != nil {
+		functionConfig(f) // for its errors
 		if path, name := functionSource(f); strings.Contains(name, ".") || name == "" || path == "" && !slices.Contains(c.env.Functions, name) {
 			syntax.Fail(f.Source.At, "a function is in a file of Ruby, Python, JavaScript or Go, as in 'functions.py:%s'; classes of Java are not supported", f.Name.Text)
 		}
@@ -263,6 +264,7 @@ func (c *compiler) function(stage string, f *syntax.Function) string {
 		Implementation: gstorm.Implementation{Type: gstorm.FileImplementation},
 		Outputs:        map[string]gstorm.Stream{gstorm.DefaultStream: {Fields: inputFields(planner.Input{})}},
 	}
+	bolt.Config = functionConfig(f)
 	if path != "" {
 		bolt.Implementation.File, bolt.Implementation.Component = path, name+"()"
 	}

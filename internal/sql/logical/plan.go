@@ -54,6 +54,8 @@ const (
 	Match     Kind = "MATCH_RECOGNIZE"
 	Changes   Kind = "table with changes"
 	Upsert    Kind = "upsert"
+	Calls     Kind = "counter of calls"
+	Results   Kind = "table of a function's results"
 )
 
 // Stateful reports whether nodes of the kind have state.

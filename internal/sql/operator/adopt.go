@@ -138,7 +138,10 @@ func (a *adoption) adoptTables() {
 		a.adoptValues()
 		a.move(rowsRole, a.row)
 		a.move(mainRole, func(e value.Row) value.Row { return append(arranged(e, a.Aggregates), e[len(e)-1]) })
-	case *Lag:
+	case *Results:
+		a.adoptResults(o)
+		return
+	case *Lag, *Calls:
 		a.move(mainRole, unchanged)
 	case *Lead:
 		a.move(mainRole, eachList(a.row))
@@ -260,7 +263,7 @@ func (a *adoption) adoptPanes(c *Context) {
 // adoptTTL moves the end of each key by the change of the time to live, or gives it one.
 func (a *adoption) adoptTTL() {
 	old, ttl := a.old.TTL(), a.node.TTL()
-	if ttl == nil {
+	if ttl == nil || a.node.Kind() == logical.Results {
 		return
 	}
 	if old != nil {

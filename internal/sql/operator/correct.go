@@ -14,7 +14,7 @@ func (n *Node) Lists() (lists bool, inputs []int) {
 	switch o := n.Operator.(type) {
 	case *Project, *Filter, *Check, *Expand, *Windows, Pass:
 		return len(n.Inputs) > 0, []int{0, 1}[:len(n.Inputs)]
-	case *Values, *Upserts, *Latest:
+	case *Values, *Upserts, *Latest, *Results:
 		return true, nil
 	case *Group:
 		return !o.Windowed, nil
@@ -48,6 +48,8 @@ func (f *Flow) list(n *Node) (rows []Change) {
 		o.Rows.each(func(_ string, row value.Row) { rows = append(rows, Change{row, 1}) })
 	case *Group:
 		o.Groups.each(func(_ string, e value.Row) { rows = append(rows, Change{e[groupResult].([]any), 1}) })
+	case *Results:
+		o.Rows.each(func(_ string, e value.Row) { rows = appendTimes(rows, e[1].([]any), max(e[0].(int64), 0)) })
 	case *Latest:
 		for _, key := range o.Rows.partitions(len(o.Key)) {
 			_, row := o.Rows.Last(key, afterAll)

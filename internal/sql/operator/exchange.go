@@ -231,7 +231,7 @@ func (s *Shard) Reject(n *Node, row value.Row, err error) {
 }
 
 // mayBeTimeless are the kinds of Timed operators that do nothing by time without a window, bounds or a time to live.
-var mayBeTimeless = []logical.Kind{logical.Aggregate, logical.Rank, logical.Join}
+var mayBeTimeless = []logical.Kind{logical.Aggregate, logical.Rank, logical.Join, logical.Results}
 
 // Sweep is Flow.Advance for an opened flow. It calls each with the nodes that may emit by time, which returns false to leave the flow Behind.
 func (s *Shard) Sweep(watermark, now int64, each func(n *Node) (done bool)) {

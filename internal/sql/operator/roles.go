@@ -109,6 +109,10 @@ func (n *Node) Kind() logical.Kind {
 		return logical.Changes
 	case *Latest:
 		return logical.Upsert
+	case *Calls:
+		return logical.Calls
+	case *Results:
+		return logical.Results
 	}
 	if len(n.Inputs) == 0 {
 		return logical.Scan
@@ -132,6 +136,8 @@ func (n *Node) TTL() *TTL {
 	case *Lead:
 		return o.TTL
 	case *Match:
+		return o.TTL
+	case *Results:
 		return o.TTL
 	}
 	return nil
@@ -199,6 +205,11 @@ func (n *Node) roles() (r [len(roleNames)]Stored) {
 		values = len(o.Partition)
 		r[mainRole], r[rowsRole], r[indexRole] = after(0, o.Searches), after(0, o.Rows), after(timeBytes, o.Ends)
 		r[waitingRole] = Stored{table: o.Found, ofRow: o.hashOfFound}
+	case *Calls:
+		r[mainRole].table = o.Last
+	case *Results:
+		r[mainRole].table, r[rowsRole].table = o.Highest, o.Rows
+		r[waitingRole].table, r[indexRole].table = o.Missing, o.Deleted
 	case *Upserts:
 		values = len(o.Key)
 		r[rowsRole] = after(0, o.Rows)

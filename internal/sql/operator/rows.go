@@ -63,12 +63,18 @@ func (p *Project) Apply(c *Context, _ int, changes []Change) []Change {
 }
 
 // Map replaces each row.
-type Map struct{ Row func(value.Row) value.Row }
+type Map struct {
+	Width int
+	// Fill sets all values of a new row, which has Width of them.
+	Fill func(to, from value.Row)
+}
 
 // Apply implements Operator.
-func (m *Map) Apply(_ *Context, _ int, changes []Change) []Change {
+func (m *Map) Apply(c *Context, _ int, changes []Change) []Change {
 	for i := range changes {
-		changes[i].Row = m.Row(changes[i].Row)
+		row := c.row(m.Width)
+		m.Fill(row, changes[i].Row)
+		changes[i].Row = row
 	}
 	return changes
 }

@@ -98,7 +98,7 @@ func (n *Node) inputsAreTransient() bool {
 // keepsValues reports whether the operator of a node may keep values of its input in its tables, without a copy by Store.own.
 func (n *Node) keepsValues() bool {
 	switch o := n.Operator.(type) {
-	case *Project, *Map, *Expand, *Windows, *Filter, *Check, Pass, *Values, *Join, *Group, *Panes, *Sessions:
+	case *Project, *Map, *Calls, *Expand, *Windows, *Filter, *Check, Pass, *Values, *Join, *Group, *Panes, *Sessions:
 		return false
 	case *Top:
 		return !o.Rows.packs

@@ -115,6 +115,8 @@ func place(n *operator.Node) placement {
 		return placeBy(n, o.Partition)
 	case *operator.Lead:
 		return placeBy(n, o.Partition)
+	case *operator.Calls, *operator.Results:
+		return placeBy(n, nil)
 	case *operator.Latest:
 		return placeBy(n, o.Key)
 	case *operator.Upserts:

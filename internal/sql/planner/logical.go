@@ -200,6 +200,8 @@ func (d *describing) operator(n *operator.Node, node *logical.Node, in []*column
 		add("the time of MATCH_RECOGNIZE", at(in, o.Time)...)
 	case *operator.Upserts:
 		node.Key = d.clause("PRIMARY KEY", at(in, o.Key...)...)
+	case *operator.Results:
+		node.Key = d.clause("the key of a function's rows", resultsKey(o, in)...)
 	case *operator.Latest:
 		node.Key = d.clause("PRIMARY KEY", at(in, o.Key...)...)
 	default:

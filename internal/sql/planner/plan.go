@@ -78,8 +78,7 @@ type Stage struct {
 	Root *operator.Node
 	// Inputs are what Source of its leaves stands for.
 	Inputs []Input
-	// Call is the function for which the stage emits rows of the arguments as an array, and of a string that has to come back with the
-	// result; nil in the last stage.
+	// Call is the function for which the stage emits rows with the columns CallRow to CallArguments; nil in the last stage.
 	Call *syntax.Function
 	// Arguments are the types of the arguments of Call.
 	Arguments []value.Type

@@ -1,13 +1,11 @@
 package planner
 
 import (
-	"encoding/base64"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
-	"github.com/gstorm/gstorm/internal/sql/eval"
 	"github.com/gstorm/gstorm/internal/sql/operator"
 	"github.com/gstorm/gstorm/internal/sql/syntax"
 	"github.com/gstorm/gstorm/internal/sql/value"
@@ -296,39 +294,4 @@ func (p *planner) prepare(r *relation, terms []*term) (*relation, []*term) {
 		prepared[i] = visit(t)
 	}
 	return r, prepared
-}
-
-// call ends a stage with the arguments of a user's function, and begins one with its result as the last column.
-func (p *planner) call(r *relation, t *term) *relation {
-	name := t.function.Name.Text
-	if r.updating {
-		syntax.Fail(t.at, "calling %s on a result that updates is not supported: call it before GROUP BY, joins and ranks, or after a window", name)
-	}
-	var arguments []eval.Func
-	for _, arg := range t.args {
-		arguments = append(arguments, p.evaluate(arg, r))
-	}
-	p.addStage(r.then(&operator.Project{Columns: []eval.Func{
-		func(row value.Row) any { return eval.All(arguments, row) },
-		func(row value.Row) any { return base64.StdEncoding.EncodeToString(value.Append(nil, row)) },
-	}}, "Arguments of %s", name).node, t.function)
-	stage := p.Stages[len(p.Stages)-1]
-	for _, arg := range t.args {
-		stage.Arguments = append(stage.Arguments, arg.shape.Type)
-	}
-
-	returns, width := t.function.Returns, len(r.layout)
-	answers := &operator.Node{Operator: &operator.Map{Row: func(answer value.Row) value.Row {
-		text, _ := answer[1].(string)
-		stored, _ := base64.StdEncoding.DecodeString(text) // ReadRow refuses the rest
-		row, err := value.ReadRow(stored)
-		if err != nil || len(row) != width {
-			value.Fail("the row that was passed along with a call of %s has not come back", name)
-		}
-		return append(row, value.Cast(value.Import(answer[0]), &returns))
-	}}, Source: len(p.inputs), About: "Call " + t.text}
-	p.inputs = append(p.inputs, Input{Stage: len(p.Stages) - 1})
-	next := r.then(nil, "")
-	next.node, next.layout = answers, append(next.layout, p.columnOf(t))
-	return next
 }

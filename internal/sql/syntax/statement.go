@@ -95,6 +95,9 @@ func (p *parser) create(s *Statement) {
 				*source = strings.ReplaceAll((*source)[:dot], ".", "/") + ".py:" + (*source)[dot+1:]
 			}
 		}
+		if p.take("WITH") {
+			s.Function.Options = enclosed(p, p.option)
+		}
 	default:
 		s.Table = p.table(name)
 	}

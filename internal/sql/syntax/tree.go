@@ -191,6 +191,7 @@ type Function struct {
 	Name    Name
 	Returns value.Type
 	Source  Name // what follows AS
+	Options []Option
 }
 
 // Insert is INSERT INTO.

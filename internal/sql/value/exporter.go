@@ -25,7 +25,7 @@ func (e *Exporter) Append(dst []any, row Row) []any {
 	}
 	for _, v := range row {
 		switch given := v.(type) {
-		case nil, int64, string:
+		case nil, int64, string, bool:
 		case Timestamp:
 			v = box.Text(e.texts.Copy(e.appendTimestamp(memory[:0], given)))
 		case *Decimal:

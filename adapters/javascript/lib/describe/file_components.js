@@ -4,7 +4,6 @@ const { Definition } = require('./definition');
 const { ProblemsError } = require('../errors');
 const position = require('../diagnostics/position');
 const problem = require('../diagnostics/problem');
-const { isThenable } = require('../runtime/thenable');
 
 /** @import { Topology } from '../topology' */
 /** @import { TopologyFile } from './topology_file' */
@@ -45,13 +44,7 @@ function ofFunction(id, file, topology) {
     const message = `${position.relative(file.path)} exports no function ${name}`;
     throw new ProblemsError([problem.error(message, { at: position.at(file.path, 1) })]);
   }
-  const process = (/** @type {any} */ call, /** @type {any} */ ctx) => {
-    const answer = (/** @type {unknown} */ result) => void ctx.emit([result ?? null, call.row]);
-    const result = called(...call.arguments);
-    return isThenable(result) ? result.then(answer) : answer(result);
-  };
-  const made = require('../bolt').bolt(['result', 'row'], process);
-  made.warnsOfTypes = false; // the user can't declare its fields
+  const made = require('../flows/function_bolt').functionBolt(called);
   return new Definition('bolt', id, made, {}, undefined);
 }
 

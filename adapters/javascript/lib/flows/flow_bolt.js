@@ -42,6 +42,12 @@ function boltOf(last, planned) {
   const steps = recorded.map((step, at) => ({ ...step, types: undefined, ...planned[at] }));
   /** @type {Map<object, Stage[]>} */
   const stages = new Map(); // by the prototype of the tuples, which those of a stream have in common
+  const stagesFor = (/** @type {Tuple} */ tuple) => {
+    const kind = Object.getPrototypeOf(tuple);
+    let found = stages.get(kind);
+    if (found === undefined) stages.set(kind, (found = stagesOf(steps, fieldsOf(tuple))));
+    return found;
+  };
   let runStages = run;
   const made = bolt({
     outputs: steps[steps.length - 1].emits,
@@ -50,14 +56,28 @@ function boltOf(last, planned) {
       if (conf[ORDERED_KEY]) runStages = inArrivalOrder();
     },
     process(/** @type {Tuple} */ tuple, /** @type {BoltContext} */ ctx) {
-      const kind = Object.getPrototypeOf(tuple);
-      let found = stages.get(kind);
-      if (found === undefined) stages.set(kind, (found = stagesOf(steps, fieldsOf(tuple))));
-      return runStages(found, [valuesOf(tuple)], ctx);
+      return runStages(stagesFor(tuple), [valuesOf(tuple)], ctx);
     },
   });
   for (const state of made.states) state.at = steps[0].at;
+  made.computing = { row: (tuple) => apply(stagesFor(tuple), [valuesOf(tuple)]), origin: steps.filter((step) => step.call).pop()?.call };
   return made;
+}
+
+/**
+ * Returns what stages make of rows. The result is a promise if a stage returns one.
+ * @param {Stage[]} stages
+ * @param {Row[]} rows
+ * @param {any} [ctx] only steps with state need it
+ * @returns {Row[] | Promise<Row[]>}
+ */
+function apply(stages, rows, ctx) {
+  for (let at = 0; at < stages.length; at++) {
+    const made = stages[at](rows, ctx);
+    if (isThenable(made)) return made.then((later) => apply(stages.slice(at + 1), later, ctx));
+    rows = made;
+  }
+  return rows;
 }
 
 /**
@@ -68,14 +88,11 @@ function boltOf(last, planned) {
  * @returns {void | Promise<void>}
  */
 function run(stages, rows, ctx) {
-  for (let at = 0; at < stages.length; at++) {
-    const made = stages[at](rows, ctx);
-    if (isThenable(made)) return made.then((later) => run(stages.slice(at + 1), later, ctx));
-    rows = made;
-  }
-  if (rows.length === 0) return undefined;
+  const made = apply(stages, rows, ctx);
+  if (isThenable(made)) return made.then((later) => run([], later, ctx));
+  if (made.length === 0) return undefined;
   const { emit } = ctx;
-  for (let i = 0; i < rows.length; i++) emit(rows[i]);
+  for (let i = 0; i < made.length; i++) emit(made[i]);
   return undefined;
 }
 
@@ -319,4 +336,4 @@ const STAGES = {
   },
 };
 
-module.exports = { boltOf };
+module.exports = { ORDERED_KEY, boltOf, inArrivalOrder, run };

@@ -21,4 +21,20 @@ class Batch {
   }
 }
 
-module.exports = { Batch };
+/** The rows of one frame that are answered in their order. */
+class Block {
+  /** @param {Source & { first: number, rows: number, block: unknown[] }} message */
+  constructor({ first, comp, stream, task, rows, block }) {
+    /** The id that the answers name. */
+    this.first = first;
+    /** The number of rows. */
+    this.rows = rows;
+    /** The values of all rows, width for each. */
+    this.values = block;
+    this.width = block.length / rows;
+    /** @type {Source} */
+    this.source = { comp, stream, task };
+  }
+}
+
+module.exports = { Batch, Block };

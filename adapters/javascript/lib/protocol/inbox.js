@@ -1,7 +1,7 @@
 'use strict';
 
 const fs = require('node:fs');
-const { Batch } = require('./batch');
+const { Batch, Block } = require('./batch');
 const { Frames } = require('./frames');
 const wire = require('./wire_values');
 const wordBatch = require('./word_batch');
@@ -15,7 +15,7 @@ const wordBatch = require('./word_batch');
  * position.
  * @typedef {{ command: string, id: string, n?: number, acks?: string[], fails?: string[], position?: unknown }} Command
  */
-/** @typedef {Batch | TupleMessage | Command} Message */
+/** @typedef {Batch | Block | TupleMessage | Command} Message */
 /**
  * @typedef {object} Receiver
  * @property {(messages: Message[]) => void} messages the messages of one chunk of input
@@ -101,6 +101,7 @@ class Inbox {
     else if (message.command === 'evict') this.#evicts = true;
     else if (message.command === 'values') this.#receiver.values(message.values);
     else if (Array.isArray(message.batch)) messages.push(new Batch(message));
+    else if (Array.isArray(message.block)) messages.push(new Block(message));
     else messages.push(message);
   }
 }

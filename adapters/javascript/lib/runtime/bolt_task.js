@@ -1,6 +1,6 @@
 'use strict';
 
-const { Batch } = require('../protocol/batch');
+const { Batch, Block } = require('../protocol/batch');
 const { Task } = require('./task');
 
 /** @import { Source } from '../protocol/batch' */
@@ -14,6 +14,7 @@ const { Task } = require('./task');
  * takes longer
  * @property {(rows: unknown[][], source: Source) => Promise<void> | undefined} [load] gets what the tuples of a frame need. If it returns a
  * promise, it is called again after that
+ * @property {(block: Block) => unknown} [compute] see BlockRunner
  * @property {() => unknown} [flush] handles what the component gathers; the result is as that of execute
  * @property {(id: number) => void} [resume] says that the host holds back the tuples that follow the failed ones up to an id
  */
@@ -44,6 +45,11 @@ class BoltTask extends Task {
    */
   handle(message, isLast) {
     if (message instanceof Batch) return this.#handleBatch(message, isLast);
+    if (message instanceof Block) {
+      const later = this.runner.compute?.(message);
+      if (later !== undefined) this.#follow(later);
+      return later === undefined;
+    }
     this.session.betweenHandlers(isLast);
     if ('command' in message) {
       const later = message.command === 'resume' ? this.runner.resume?.(Number(message.id)) : this.runner.flush?.();

@@ -103,6 +103,14 @@ class Collector {
   }
 
   /**
+   * Returns the values of a tuple for the default stream as JSON text. Throws an EmitError.
+   * @param {unknown[]} values
+   */
+  dump(values) {
+    return this.#dump(this.#default, values);
+  }
+
+  /**
    * Does the same as write for a tuple of one text, if BatchFrame.emitNext can. Returns whether it did.
    * @param {unknown[]} values
    * @param {number} head

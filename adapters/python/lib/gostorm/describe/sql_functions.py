@@ -3,13 +3,23 @@ from __future__ import annotations
 
 import json
 from decimal import Decimal
-from typing import Any, Callable
+from importlib import import_module
+from typing import TYPE_CHECKING, Any, AsyncIterator, Callable, Sequence
 
-from gostorm.bolt import Bolt
+from gostorm.bolt import CONCURRENCY_CONFIG, Bolt
+from gostorm.errors import EmitError
 from gostorm.field_types.casting import field_cast
+from gostorm.flows.flow_bolt import FlowHandler
+from gostorm.protocol.data_values import plain_data
 from gostorm.protocol.wire_values import load, restored_bytes
 from gostorm.runtime.handler import Handler
 from gostorm.spec import Spec
+
+if TYPE_CHECKING:
+    from gostorm.protocol.session import Session
+    from gostorm.runtime.task import Task
+
+VECTORIZED_CONFIG = "gstorm.vectorized"
 
 
 class _Digits(str):
@@ -19,8 +29,9 @@ class _Digits(str):
 def _load_exactly(text: str) -> Any:
     """Parses a message, and keeps the digits of the arguments for parameters that are decimals."""
     message = load(text)
-    if "batch" in message and "." in text:
-        message["batch"] = restored_bytes(json.loads(text, parse_float=_Digits)["batch"])
+    for key in ("batch", "block"):
+        if key in message and "." in text:
+            message[key] = restored_bytes(json.loads(text, parse_float=_Digits)[key])
     return message
 
 
@@ -33,23 +44,100 @@ def _restored(value: Any, number: Callable[[str], Any]) -> Any:
     return number(value) if type(value) is _Digits else value
 
 
+class FunctionBolt(Bolt):
+    """Answers the calls of a function. Arguments get the types that the annotations of its parameters ask for."""
+
+    outputs = ["result", "row"]
+    function: Callable[..., Any]
+    casts: dict[int, Callable[[Any], Any]]  # by the place of the parameter
+
+    _gostorm_type_advice = None
+
+    def initialize(self, conf: dict[str, Any], ctx: Any) -> None:
+        self.is_vectorized = bool(conf.get(VECTORIZED_CONFIG))
+        self.call = self._call_with_casts if self.casts else self.function
+        self._arrays = _array_parameters(self.function) if self.is_vectorized else []
+        if self.casts:
+            self._task.session.load = _load_exactly
+        if conf.get(CONCURRENCY_CONFIG, 1) != 1:
+            from gostorm.flows.arrival_order import in_arrival_order
+
+            self.process = in_arrival_order(self._process_async, self._task.event_loop().limit)  # type: ignore[method-assign]
+
+    def process(self, *values: Any) -> Any:
+        """Answers a call that has not come in a block. One without a list of arguments is a retraction."""
+        arguments, row = values
+        if arguments is None:
+            return [None, row]
+        if self.is_vectorized:
+            return [*self.column_of(self.call_columns([arguments]), 1), row]
+        return [self._task.result_of(self.call(*arguments)), row]
+
+    def call_columns(self, rows: Sequence[Sequence[Any]]) -> Any:
+        """Calls a vectorized function with the arguments of some rows."""
+        columns: list[Any] = [[row[place] for row in rows] for place in range(len(rows[0]))]
+        if self.casts:
+            columns = self._cast(columns)
+        if self._arrays:
+            array = import_module("numpy").array
+            columns = [array(column) if place in self._arrays else column for place, column in enumerate(columns)]
+        return self._task.result_of(self.function(*columns))
+
+    def column_of(self, returned: Any, rows: int) -> Sequence[Any]:
+        """Returns the results of a vectorized function for so many rows. Raises EmitError."""
+        column = plain_data(returned) if hasattr(returned, "tolist") else returned
+        if isinstance(column, (list, tuple)) and len(column) == rows:
+            return column
+        found = f"a list of {len(column)}" if isinstance(column, (list, tuple)) else f"{column!r:.60}"
+        raise EmitError(f"a vectorized function has to return a list with a result for each row: it got {rows} and "
+                        f"returned {found}")
+
+    def gostorm_origin(self) -> Any:
+        return self.function
+
+    @classmethod
+    def gostorm_features(cls) -> Sequence[str]:
+        return ("block",)
+
+    @classmethod
+    def gostorm_handler(cls) -> Handler:
+        return FlowHandler(FunctionBolt.process, is_method=True)
+
+    @classmethod
+    def gostorm_task(cls, session: Session) -> Task:
+        if session.config.get(CONCURRENCY_CONFIG, 1) != 1:
+            from gostorm.runtime.async_bolt_task import AsyncBoltTask
+
+            return AsyncBoltTask(session)
+        from gostorm.runtime.function_task import FunctionTask
+
+        return FunctionTask(session)
+
+    async def _process_async(self, arguments: list[Any] | None, row: str) -> AsyncIterator[list[Any]]:
+        result: Any = None if arguments is None else self.call(*arguments)
+        yield [await result if hasattr(result, "__await__") else result, row]
+
+    def _cast(self, arguments: Sequence[Any]) -> list[Any]:
+        casts = self.casts
+        return [casts[place](_restored(value, Decimal)) if place in casts else _restored(value, float)
+                for place, value in enumerate(arguments)]
+
+    def _call_with_casts(self, *arguments: Any) -> Any:
+        return self.function(*self._cast(arguments))
+
+
+def _array_parameters(function: Callable[..., Any]) -> list[int]:
+    """Returns the places of the parameters that are annotated as arrays of numpy."""
+    handler, annotations = Handler(function, is_method=False), getattr(function, "__annotations__", {})
+    return [place for place, name in enumerate([*handler.names, *handler.optional])
+            if "ndarray" in str(annotations.get(name)).lower()]
+
+
 def spec_of(component_id: str, function: Callable[..., Any]) -> Spec:
-    """Returns the bolt of a function. Arguments get the types that the annotations of its parameters ask for."""
+    """Returns the bolt of a function."""
     handler = Handler(function, is_method=False)
     names = [*handler.names, *handler.optional]
     casts = {names.index(name): field_cast(name, declared, function, keeps_objects=True)
              for name, declared in handler.types(names).items()}
-
-    def initialize(bolt: Bolt, *_: Any) -> None:
-        bolt._task.session.load = _load_exactly
-
-    def process(_: Bolt, arguments: list[Any], row: str) -> list[Any]:
-        if casts:
-            arguments = [casts[place](_restored(value, Decimal)) if place in casts else _restored(value, float)
-                         for place, value in enumerate(arguments)]
-        return [function(*arguments), row]
-
-    members: dict[str, Any] = {"outputs": ["result", "row"], "process": process, "_gostorm_type_advice": None}
-    if casts:
-        members["initialize"] = initialize
-    return Spec(type(getattr(function, "__name__", "function"), (Bolt,), members), "bolt", name=component_id)
+    members = {"function": staticmethod(function), "casts": casts}
+    return Spec(type(getattr(function, "__name__", "function"), (FunctionBolt,), members), "bolt", name=component_id)

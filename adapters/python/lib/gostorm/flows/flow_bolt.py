@@ -56,6 +56,10 @@ class FlowBolt(Bolt):
         return last_function(self.gostorm_steps)
 
     @classmethod
+    def gostorm_features(cls) -> Sequence[str]:
+        return super().gostorm_features() or ("block",)
+
+    @classmethod
     def gostorm_handler(cls) -> Handler:
         return FlowHandler(FlowBolt.process, is_method=True)
 
@@ -65,8 +69,8 @@ class FlowBolt(Bolt):
             from gostorm.runtime.async_bolt_task import AsyncBoltTask
             from gostorm.stateful.keyed_task import KeyedTask
 
-            return KeyedTask(session) if cls.gostorm_features() else AsyncBoltTask(session)
-        if cls.gostorm_features():
+            return KeyedTask(session) if "state" in cls.gostorm_features() else AsyncBoltTask(session)
+        if "state" in cls.gostorm_features():
             return super().gostorm_task(session)
         from gostorm.flows.flow_task import FlowTask
 

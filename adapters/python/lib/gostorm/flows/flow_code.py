@@ -19,6 +19,7 @@ from gostorm.diagnostics.spelling import suggestion
 from gostorm.emit import as_mapping, by_names, order_mistake
 from gostorm.errors import EmitError
 from gostorm.protocol.batch_frame import ROW
+from gostorm.protocol.block_results import SCALARS
 from gostorm.runtime.window_tuple import window_tuples
 from gostorm.tuple import DICT_METHODS, dict_advice, dict_method, has_value
 
@@ -46,6 +47,15 @@ def batch(tuples, first):
     except BaseException:
         stop(number, values)
         raise
+"""
+
+_BLOCK = """
+def block(rows):
+    for [{arguments}] in rows:
+        try:
+{steps}
+        except Exception as error:
+            fail(error)
 """
 
 
@@ -132,6 +142,26 @@ def batch_of(steps: Sequence[Step], fields: Sequence[str], bolt: Any, names: dic
     return code.function("batch", _BATCH.format(steps="\n".join(code.lines)))
 
 
+def block_of(steps: Sequence[Step], fields: Sequence[str], bolt: Any, names: dict[str, Any]) -> Callable[..., Any]:
+    """Returns a function that gets rows of a block, and adds their results as BlockResults takes them. names: see FlowTask."""
+    code = _Code(fields, bolt, depth=3)
+    code.names.update(names, scalars=SCALARS)
+    is_one = not any(step.kind in ("filter", "flat_map") for step in steps)
+    if not is_one:
+        code.line("made = []")
+    for step in steps:
+        code.add(step)
+    result = f"({', '.join(code.values)},)"
+    # A later call can change an object that an earlier one has returned, or in a loop one of the input.
+    checks = [f"type({value}) in scalars" for value in code.values if code.loops or value not in code.arguments]
+    if checks:
+        result = f"{result} if {' and '.join(checks)} else dump({result})"
+    code.line(f"{'results' if is_one else 'made'}.append({result})")
+    if not is_one:
+        code.lines.append("    " * 3 + "results.append(made)")
+    return code.function("block", _BLOCK.format(arguments=", ".join(code.arguments), steps="\n".join(code.lines)))
+
+
 def last_function(steps: Sequence[Step]) -> Any:
     """Returns the function that made the tuples behind the last step."""
     return next((step.function for step in reversed(steps) if step.function is not None), None)
@@ -145,7 +175,7 @@ class _Code:
         self.fields = list(fields)
         self.arguments = self.values = [f"v{place}" for place in range(len(fields))]
         self.names: dict[str, Any] = {"bolt": bolt, "elements": _elements, "window_tuples": window_tuples,
-                                      "asynchronous": (CoroutineType, AsyncGeneratorType), "awaited": _awaited,
+                                      "asynchronous": {CoroutineType, AsyncGeneratorType}, "awaited": _awaited,
                                       "resolved": _resolved}
         self.lines: list[str] = []
         self.is_async = False  # whether the code is that of an async function

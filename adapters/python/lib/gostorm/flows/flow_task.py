@@ -3,8 +3,8 @@ from __future__ import annotations
 
 from gostorm.diagnostics.position import Position
 from gostorm.errors import EmitError
-from gostorm.flows.flow_code import batch_of
-from gostorm.runtime.bolt_task import BoltTask
+from gostorm.flows.flow_code import batch_of, block_of
+from gostorm.runtime.block_task import BlockTask, rows_of
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -14,7 +14,7 @@ if TYPE_CHECKING:
     from gostorm.tuple import Tuple
 
 
-class FlowTask(BoltTask):
+class FlowTask(BlockTask):
     """Has one function do everything for the tuples of a batch. This is possible because the functions of a flow can't emit and
     ack by themselves."""
 
@@ -24,6 +24,17 @@ class FlowTask(BoltTask):
         super().open()
         self._batch: Callable[[list[Any], int], None] | None = None
         self._source: Any = None  # that of the current batch
+        self._block: Callable[[Any], None] | None = None
+
+    def handle_block(self, message: dict[str, Any]) -> None:
+        if self._block is None:
+            [fields, *_] = self.context.all_source_fields()
+            names = {"results": self.results.rows, "fail": self.fail_row, "dump": self.dump}
+            self._block = block_of(self.component.gostorm_steps, fields, self.component, names)
+        rows, source = rows_of(message), self.source(message)
+        if source.is_typed:
+            rows = iter(source.typed(list(map(list, rows))))
+        self.call_each(self._block, rows, message["rows"])
 
     def handle_batch(self, message: dict[str, Any]) -> None:
         """See BoltTask.handle_batch."""

@@ -42,6 +42,7 @@ class _Source:
             from gostorm.field_types.decoding import batch_decoder
 
             self._decode = batch_decoder(fields, types)
+        self.is_typed = self._decode is not None  # whether typed changes values
 
     def typed(self, batch: list[Any]) -> list[Any]:
         """Returns the tuples of a batch with the values that the component gets. It may change the batch, so it is called once

@@ -101,6 +101,10 @@ class Collector:
         """Returns the default stream."""
         return self._streams.get(None) or self._add(None)
 
+    def dump(self, values: Sequence[Any]) -> str:
+        """Returns the values of a tuple for the default stream as JSON text without brackets. Raises EmitError."""
+        return self._dump(self.default_stream(), list(values))
+
     def values_of(self, output: Any) -> Values:
         """Returns what write needs for a result that a handler has returned or yielded. A list or tuple has the values. A mapping
         or a dataclass's object has them by the names of the fields, unless the default stream has only one: then it is the value

@@ -1,6 +1,6 @@
 # frozen_string_literal: true
 
-require "gstorm/bolt"
+require "gstorm/flows/function_bolt"
 
 module Gstorm
   # The functions that SQL can call, and the bolts that answer these calls; see spec/sql.md.
@@ -19,12 +19,7 @@ module Gstorm
       def bolt(name)
         main = TOPLEVEL_BINDING.receiver
         function = @passed.fetch(name) { main.method(name) if main.respond_to?(name, true) && main.method(name).owner == Object } or return
-        Class.new(Bolt) do
-          define_singleton_method(:name) { name }
-          output_fields :result, :row
-          on_init { @gstorm_collector.ignore_undeclared }
-          on_receive { |call| emit function.call(*call.arguments), call.row }
-        end
+        FunctionBolt.of(name, function)
       end
     end
   end

@@ -26,6 +26,8 @@ module Gstorm
         Class.new(self).tap { |made| made.take(steps, recorded[0].versions) }
       end
 
+      def features = ["block"]
+
       def take(steps, versions = {})
         state(:value, **versions) if steps[0].kind == :persistent_aggregate
         @steps = steps
@@ -40,14 +42,35 @@ module Gstorm
       REPLACING.synchronize do
         next if singleton_class.method_defined?(:on_receive, false)
 
-        code = FlowCode.new(self.class.steps, tuple.gstorm_class.fields, log)
-        code.objects.each { |name, object| instance_variable_set(name, object) }
-        singleton_class.class_eval(code.source, __FILE__, __LINE__)
+        define(FlowCode.new(self.class.steps, tuple.gstorm_class.fields, log))
       end
       on_receive(tuple)
     end
 
+    # The block that makes the results.
+    def gstorm_origin = self.class.steps.filter_map(&:block).last
+
+    # Defines gstorm_compute; see BlockTask.
+    def gstorm_results(outbox)
+      require "gstorm/flows/block_code"
+      steps = self.class.steps
+      define(BlockCode.new(steps, @gstorm_context.input_fields.first, log, plain: @gstorm_collector.plain?, executor: @gstorm_executor))
+      @results = BlockResults.new(outbox, steps.last.fields.size) { |values| @gstorm_collector.dump_values(values) }
+    end
+
     private
+
+    def define(code)
+      code.objects.each { |name, object| instance_variable_set(name, object) }
+      singleton_class.class_eval(code.source, __FILE__, __LINE__)
+    end
+
+    # Adds the results of one row of a block, given as the values of all.
+    def add_all(values, width, plain)
+      return @results.add(values.each_slice(width).to_a) unless plain && values.all? { |value| WireValues.plain?(value) }
+
+      @results.add_plain(values)
+    end
 
     def on_init
       @gstorm_collector.tag_decimals if self.class.steps.last.tags
@@ -65,7 +88,7 @@ module Gstorm
     def gstorm_emit_output(output)
       super(self.class.steps.last.fields.size == 1 ? output.map { |value| [value] } : output)
     rescue EmitError => e
-      e.place = Position.of_method(self.class.steps.filter_map(&:block).last)
+      e.place = Position.of_method(gstorm_origin)
       raise
     end
 

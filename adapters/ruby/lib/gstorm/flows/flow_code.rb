@@ -45,13 +45,21 @@ module Gstorm
       @variables = 0
       restore_tags if steps[0].tagged
       steps.each { |step| add(step) }
-      @lines << "rows << #{@values.size == 1 ? @values[0] : row}" << ("end\n" * @loops) << "rows unless rows.empty?"
+      finish
     end
 
     # The source text of the method on_receive.
     def source = "def on_receive(t0)\n#{@lines.join("\n")}\nend"
 
     private
+
+    # What the names of the instance variables begin with.
+    def prefix = "@flow"
+
+    # The statement for a tuple that a filter drops.
+    def no_result = "return"
+
+    def finish = @lines << "rows << #{@values.size == 1 ? @values[0] : row}" << ("end\n" * @loops) << "rows unless rows.empty?"
 
     def row = "[#{@values.join(", ")}]"
 
@@ -62,7 +70,7 @@ module Gstorm
 
     def add(step)
       case step.kind
-      when :filter then @lines << "#{@loops.zero? ? "return" : "next"} unless #{call(step)}"
+      when :filter then @lines << "#{@loops.zero? ? no_result : "next"} unless #{call(step)}"
       when :peek then @lines << call(step)
       when :project then follow(step, step.names.map { |name| @values[@fields.index(name)] })
       when :each then follow(step, @values + watched(step, assigned(step, call(step))))
@@ -151,7 +159,7 @@ module Gstorm
     def variable(kind) = "#{kind}#{@variables += 1}"
 
     def object(object)
-      name = "@flow#{@objects.size}"
+      name = "#{prefix}#{@objects.size}"
       @objects[name] = object
       name
     end

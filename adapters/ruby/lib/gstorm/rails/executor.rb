@@ -18,6 +18,7 @@ module Gstorm
         (component.is_a?(Component) ? HANDLERS : CALLS).select { |name| handles?(component.class, name) }.each do |name|
           wrapper.define_method(name) { |*args| executor.wrap { super(*args) } }
         end
+        component.instance_variable_set(:@gstorm_executor, executor) # for the rows of blocks
         component.singleton_class.prepend(wrapper)
         component
       end

@@ -66,6 +66,12 @@ module Gstorm
       @records && Records.fit?(rows[0], result_stream(stream_id).fields)
     end
 
+    # Whether plain values of the default stream need no conversion.
+    def plain? = !@arity.nil?
+
+    # Returns the values of a tuple for the default stream as JSON text without brackets. Raises an EmitError.
+    def dump_values(values) = dump(@default, values)[1...-1]
+
     # See StreamTypes#tag_decimals.
     def tag_decimals = @default.types.tag_decimals
 

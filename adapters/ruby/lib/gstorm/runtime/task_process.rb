@@ -1,5 +1,6 @@
 # frozen_string_literal: true
 
+require "gstorm/flows/block_task"
 require "gstorm/runtime/bolt_task"
 require "gstorm/runtime/child_watch"
 require "gstorm/runtime/exit_watch"
@@ -61,6 +62,7 @@ module Gstorm
 
     def run_task(definition)
       task_class = definition.kind == "spout" ? SpoutTask : BoltTask
+      task_class = BlockTask if @session.feature?("block")
       status = task_class.new(@session).run { in_rails(definition.new_instance) }
       @session.done! if status.zero?
       status

@@ -1,0 +1,54 @@
+'use strict';
+
+const { bolt } = require('../bolt');
+const { EmitError } = require('../errors');
+const { ORDERED_KEY, inArrivalOrder, run } = require('./flow_bolt');
+const { isThenable } = require('../runtime/thenable');
+
+/** @import { BoltContext } from '../index' */
+
+const VECTORIZED_KEY = 'gstorm.vectorized';
+
+/**
+ * Returns the bolt that answers the calls of a function of SQL; see spec/sql.md.
+ * @param {Function} called
+ */
+function functionBolt(called) {
+  let runStages = run;
+  let isVectorized = false;
+  const columns = (/** @type {any[]} */ calls) =>
+    called(...Array.from(calls[0].arguments, (_, place) => calls.map((call) => call.arguments[place])));
+  const results = (/** @type {unknown} */ returned, /** @type {unknown} */ passed) =>
+    [[(isVectorized ? columnOf(returned, 1)[0] : returned) ?? null, passed]];
+  const row = (/** @type {any} */ call) => {
+    if (call.arguments === null) return [[null, call.row]]; // a retraction
+    const returned = isVectorized ? columns([call]) : called(...call.arguments);
+    return isThenable(returned) ? Promise.resolve(returned).then((settled) => results(settled, call.row)) : results(returned, call.row);
+  };
+  const made = bolt({
+    outputs: ['result', 'row'],
+    prepare(/** @type {BoltContext} */ { conf }) {
+      if (conf[ORDERED_KEY]) runStages = inArrivalOrder();
+      isVectorized = conf[VECTORIZED_KEY] === true;
+    },
+    process: (/** @type {unknown} */ call, /** @type {BoltContext} */ ctx) => runStages([() => row(call)], [], ctx),
+  });
+  made.warnsOfTypes = false; // the user can't declare its fields
+  made.computing = { row, columns, origin: called };
+  return made;
+}
+
+/**
+ * Returns the results of a vectorized function for so many rows. Throws an EmitError.
+ * @param {any} returned
+ * @param {number} rows
+ * @returns {unknown[]}
+ */
+function columnOf(returned, rows) {
+  const list = ArrayBuffer.isView(returned) ? Array.from(/** @type {any} */ (returned)) : returned;
+  if (Array.isArray(list) && list.length === rows) return list;
+  const found = Array.isArray(list) ? `a list of ${list.length}` : require('node:util').inspect(list).slice(0, 60);
+  throw new EmitError(`a vectorized function has to return a list with a result for each row: it got ${rows} and returned ${found}`);
+}
+
+module.exports = { VECTORIZED_KEY, columnOf, functionBolt };

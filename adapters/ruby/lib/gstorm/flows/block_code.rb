@@ -1,0 +1,53 @@
+# frozen_string_literal: true
+
+require "gstorm/flows/flow_code"
+
+module Gstorm
+  # Makes the method gstorm_compute of the steps of a flow: see BlockTask. It has the lines of FlowCode in a loop over the rows.
+  class BlockCode < FlowCode
+    # plain: whether JSON can write plain values as they are. executor: whether each row runs in that of Rails.
+    def initialize(steps, fields, log, plain:, executor:)
+      @plain = plain
+      @executor = executor
+      @width = fields.size
+      super(steps, fields, log)
+    end
+
+    def source
+      <<~RUBY
+        def gstorm_compute(tuples, values, _width, from, to)
+          plain = @results.values
+          counts = @results.counts
+          at = (from - 1) * #{@width}
+          while (at += #{@width}) < to * #{@width}
+            begin
+              #{"@gstorm_executor.wrap do" if @executor}
+              t0 = tuples.make(0, [#{Array.new(@width) { |place| "values[at + #{place}]" }.join(", ")}])
+              #{(@loops.zero? ? @lines.drop(1) : @lines).join("\n")}
+              #{"end" if @executor}
+            rescue StandardError, ScriptError, SystemStackError => e
+              yield e
+            end
+          end
+        end
+      RUBY
+    end
+
+    private
+
+    def prefix = "@block"
+
+    def no_result = "next counts << 0"
+
+    def finish
+      return @lines << "rows.push(#{@values.join(", ")})" << ("end\n" * @loops) << "add_all(rows, #{@values.size}, #{@plain})" unless @loops.zero?
+
+      names = @values.map { |value| variable("r").tap { |name| @lines << "#{name} = #{value}" } }
+      checks = names.map { |name| "(String === #{name} ? #{name}.ascii_only? : Integer === #{name}) || Gstorm::WireValues.plain?(#{name})" }
+      # A later call can change a String that an earlier one has returned.
+      copies = names.zip(@values).map { |name, value| value.start_with?("t0.") ? name : "(String === #{name} ? #{name}.dup : #{name})" }
+      @lines << "next @results.add([[#{names.join(", ")}]]) unless #{@plain} && (#{checks.join(") && (")})"
+      @lines << "plain << #{copies.join(" << ")}" << "counts << 1"
+    end
+  end
+end

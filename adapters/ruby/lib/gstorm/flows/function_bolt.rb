@@ -1,0 +1,111 @@
+# frozen_string_literal: true
+
+require "gstorm/bolt"
+
+module Gstorm
+  # Answers the calls of a function of SQL; see spec/sql.md.
+  class FunctionBolt < Bolt
+    class << self
+      attr_accessor :name, :function
+
+      # Returns the class of the bolt for a function.
+      def of(name, function)
+        Class.new(self) do
+          self.name = name
+          self.function = function
+          output_fields :result, :row
+        end
+      end
+
+      def features = ["block"]
+    end
+
+    # Answers a call that has not come in a block. One without a list of arguments is a retraction.
+    def on_receive(call)
+      arguments = call.arguments
+      result = arguments && (@vectorized ? column(call_columns([arguments]), 1)[0] : @function.call(*arguments))
+      emit result, call.row
+    end
+
+    def gstorm_origin = @function
+
+    # See BlockTask.
+    def gstorm_results(outbox)
+      @results = BlockResults.new(outbox, 1) { |values| @gstorm_collector.dump_values([values[0], nil]).delete_suffix(",null") }
+    end
+
+    # See BlockTask.
+    def gstorm_compute(tuples, values, width, from, to, &failed)
+      typed = tuples if tuples.method_defined?(:gstorm_decode)
+      return call_all((from...to).map { |row| arguments(typed, values[row * width, width]) }, failed) if @vectorized
+
+      direct = width == 1 && !typed && !@gstorm_executor
+      plain = @results.values
+      counts = @results.counts
+      row = from - 1
+      while (row += 1) < to
+        begin
+          result = direct ? @function.call(values[row]) : call(arguments(typed, values[row * width, width]))
+          next add(result) unless Integer === result
+
+          plain << result
+          counts << 1
+        rescue StandardError, ScriptError, SystemStackError => e
+          yield e
+        end
+      end
+    end
+
+    private
+
+    def on_init
+      @function = self.class.function
+      @vectorized = config["gstorm.vectorized"]
+      @gstorm_collector.ignore_undeclared
+    end
+
+    def arguments(typed, values) = typed ? typed.make(0, [values, nil]).arguments : values
+
+    def call(arguments) = @gstorm_executor ? @gstorm_executor.wrap { @function.call(*arguments) } : @function.call(*arguments)
+
+    def call_columns(rows) = call(rows.transpose)
+
+    def add(result)
+      return @results.add([[result]]) unless WireValues.plain?(result)
+
+      @results.values << (String === result ? result.dup : result) # the next call may change it
+      @results.counts << 1
+    end
+
+    # Calls a vectorized function. After an exception it calls it with each half, to find the rows that fail.
+    def call_all(rows, failed)
+      @gstorm_collector.pace
+      begin
+        returned = call_columns(rows)
+      rescue StandardError, ScriptError, SystemStackError => e
+        return failed.call(e) if rows.size == 1
+      end
+      return rows.each_slice((rows.size + 1) / 2) { |half| call_all(half, failed) } if e
+
+      add_column(returned, rows.size, failed)
+    end
+
+    def add_column(returned, count, failed)
+      column(returned, count).each do |result|
+        add(result)
+      rescue EmitError => e
+        failed.call(e)
+      end
+    rescue EmitError => e
+      count.times { failed.call(e) }
+    end
+
+    def column(returned, count)
+      list = returned.to_a if returned && !returned.is_a?(Hash) && returned.respond_to?(:to_a)
+      return list if list&.size == count
+
+      raise EmitError, "a vectorized function has to return a list with a result for each row: it got #{count} and " \
+                       "returned #{list ? "a list of #{list.size}" : returned.inspect[0, 60]}"
+    end
+  end
+end

@@ -1,0 +1,81 @@
+# frozen_string_literal: true
+
+require "gstorm/protocol/wire_values"
+
+module Gstorm
+  # Collects the results of the rows of a block, and encodes many with one call. The handlers' thread adds them, and any thread may write them.
+  class BlockResults
+    FAILED = -1
+
+    # The id of the block.
+    attr_accessor :first
+
+    # For a row whose values are plain and can't change, a caller may append these to values, and then its number of results to counts.
+    attr_reader :values, :counts
+
+    # width: the number of values of a result. The block returns these as JSON text without brackets, or raises an EmitError.
+    def initialize(outbox, width, &dump)
+      @outbox = outbox
+      @width = width
+      @dump = dump
+      @values = []
+      @counts = []
+      @lock = Mutex.new # guards the two below, and removals from the two above
+      @texts = []
+      @encoded = [] # the counts of @texts
+    end
+
+    # Adds the results of a row, each an Array of any values. After an EmitError it has added nothing.
+    def add(results) = add_texts(results.map(&@dump), results.size)
+
+    # Adds the results of a row, given as the plain values of all.
+    def add_plain(values) = add_texts(values.empty? ? [] : [text_of(values)], values.size / @width)
+
+    # Fails the next row. That ends a message, because the host explains a failure by the last error.
+    def fail
+      add_texts([], FAILED)
+      write
+    end
+
+    # Whether there are results that no thread is writing.
+    def waiting? = !@lock.locked? && !(@counts.empty? && @encoded.empty?)
+
+    # Writes the results so far.
+    def write
+      @lock.synchronize do
+        encode
+        next if @encoded.empty?
+
+        rows = @encoded.minmax == [1, 1] ? @encoded.size : JSON.generate(@encoded)
+        text = %({"command":"results","id":#{@first},"rows":#{rows},"block":[#{@texts.join(",")}]})
+        [@texts, @encoded].each(&:clear)
+        @outbox.send(text)
+        @outbox.flush
+      end
+    end
+
+    private
+
+    def add_texts(texts, count)
+      @lock.synchronize do
+        encode
+        @texts.concat(texts)
+        @encoded << count
+      end
+    end
+
+    def encode
+      return if @counts.empty?
+
+      counts = @counts.slice!(0, @counts.size)
+      values = @values.slice!(0, counts.sum * @width)
+      @texts << text_of(values) unless values.empty?
+      @encoded.concat(counts)
+    end
+
+    def text_of(values)
+      text = WireValues::PLAIN.generate(values)
+      text.byteslice(1, text.bytesize - 2)
+    end
+  end
+end

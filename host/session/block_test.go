@@ -1,0 +1,71 @@
+package session
+
+import (
+	"reflect"
+	"strings"
+	"testing"
+
+	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/value/packed"
+	"github.com/gstorm/gstorm/multilang"
+)
+
+func TestABlockOfCallsHasOnlyTheirArguments(t *testing.T) {
+	for _, arguments := range [][]any{{}, {int64(-7)}, {"],\"é", nil, 1.0, true, []any{"a"}, map[string]any{"k": "}"}, strings.Repeat("x", 200)}} {
+		call := []any{arguments, "row"}
+		var block packed.Block
+		text, err := multilang.AppendValues(nil, call)
+		if err != nil || block.Add(call) != nil {
+			t.Fatal(call, err)
+		}
+		rows, e := block.Rows(), RowEncoder{Calls: true}
+		var values BlockValues
+		if !e.Packed(&values, rows.Next(), nil) || !e.JSON(&values, text, 2) {
+			t.Fatalf("%s is refused", text)
+		}
+		var frames TupleEncoder
+		got := frames.End(frames.AddRows(nil, 5, &gstorm.Source{Component: "c", Stream: "s", Task: 1}, values))
+		twice, _ := multilang.AppendValues(nil, append(arguments, arguments...))
+		if want := `{"first":5,"comp":"c","stream":"s","task":1,"rows":2,"block":` + string(twice) + "}\nend\n"; string(got) != want {
+			t.Errorf("got %s, want %s", got, want)
+		}
+		if e.JSON(&values, []byte(`[null,"row"]`), 2) {
+			t.Error("a retraction is in a block")
+		}
+	}
+}
+
+func TestPackedResultsAreThoseOfTheirJSON(t *testing.T) {
+	for _, text := range []string{`1`, `-1.50e+7`, `""`, `"a,]"`, `"\u00e9\"\\"`, `"\ud800"`, `null`, `true`, `false`, `[1,[2]]`, `{"b":1,"a":"]"}`, ` 1`, `"a" `} {
+		var r Results
+		if err := r.Begin(&multilang.Message{Params: []byte("[-1, 0, 2]"), Tuple: []byte("[" + text + "," + text + "]"), Arity: 2}, 1); err != nil {
+			t.Fatal(err)
+		}
+		if r.Rows(9) != nil || !reflect.DeepEqual(r.Rows(9), []int{0, 2}) || r.Left() {
+			t.Fatal("other rows")
+		}
+		want, _ := (&gstorm.Tuple{JSON: []byte("[" + text + `,"row"]`)}).Decode()
+		for range 2 {
+			var block packed.Block
+			var result gstorm.Tuple
+			if r.Pack(&block, []byte("row")) {
+				rows := block.Rows()
+				result.Packed = rows.Next()
+			} else {
+				result.JSON = r.JSON([]byte("row"))
+			}
+			if got, err := result.Decode(); err != nil || !reflect.DeepEqual(got, want) {
+				t.Errorf("%s: got %v, %v", text, got, err)
+			}
+		}
+	}
+}
+
+func TestResultsWithAnotherNumberOfValuesAreRefused(t *testing.T) {
+	for _, rows := range []string{"", "2", "-1", "-9223372036854775807", "[]", "[0]", "[1,-2]", `"1"`} {
+		var r Results
+		if r.Begin(&multilang.Message{Params: []byte(rows), Tuple: []byte("[1,2]"), Arity: 2}, 2) == nil || r.Left() {
+			t.Errorf("%s is accepted", rows)
+		}
+	}
+}

@@ -1,0 +1,21 @@
+package plan
+
+import (
+	"strings"
+
+	"github.com/gstorm/gstorm"
+)
+
+// IsSQLFunction reports whether the component answers the calls of a query; see spec/sql.md.
+func (c *Component) IsSQLFunction() bool {
+	return strings.HasSuffix(c.Visible().ID, "()") && len(c.Inputs) > 0
+}
+
+// OnlyComputes reports whether the component is a function of SQL, or steps of a flow without state. Its code can neither emit, ack nor
+// hold tuples by itself.
+func (c *Component) OnlyComputes() bool {
+	if c.Implementation.Type != gstorm.FileImplementation {
+		return false
+	}
+	return c.IsSQLFunction() || len(c.Fused) > 0 && c.Fused[0].Op != "aggregate" && !c.KeepsState()
+}

@@ -1,0 +1,135 @@
+package planner
+
+import (
+	"encoding/base64"
+	"encoding/json"
+	"slices"
+	"strconv"
+
+	"github.com/gstorm/gstorm/internal/sql/eval"
+	"github.com/gstorm/gstorm/internal/sql/operator"
+	"github.com/gstorm/gstorm/internal/sql/syntax"
+	"github.com/gstorm/gstorm/internal/sql/value"
+	"github.com/gstorm/gstorm/internal/value/base64text"
+	"github.com/gstorm/gstorm/internal/value/box"
+)
+
+// The columns of a stage with a Call.
+const (
+	CallRow       = iota // a string that has to come back with the result
+	CallNeeded           // false for a retraction, which only passes the function's bolt
+	CallArguments        // the first of them
+)
+
+// rowsAtOnce is the size of the memory blocks for the rows of calls.
+const rowsAtOnce = 4 << 10
+
+// call ends a stage with the arguments of a user's function, and begins one with its result as the last column.
+func (p *planner) call(r *relation, t *term) *relation {
+	name := t.function.Name.Text
+	passed := &passedRows{function: t.function, context: p.Context, width: len(r.layout)}
+	var results *operator.Results
+	if r.updating {
+		results = p.results(r, t)
+		r = r.then(&operator.Calls{Key: results.Key, Last: p.Store.NewTable()}, "Number the changes for %s", name)
+		p.ReadsClock, passed.more = true, operator.MessageValues
+	}
+	columns := []eval.Func{CallRow: passed.encode, CallNeeded: func(row value.Row) any { return results == nil || operator.NeedsCall(row) }}
+	var types []value.Type
+	for _, arg := range t.args {
+		columns = append(columns, p.evaluate(arg, r))
+		types = append(types, arg.shape.Type)
+	}
+	p.addStage(r.then(&operator.Project{Columns: columns}, "Arguments of %s", name).node, t.function)
+	p.Stages[len(p.Stages)-1].Arguments = types
+
+	next := r.then(nil, "")
+	answers := &operator.Map{Width: passed.width + 1 + passed.more, Fill: passed.decode}
+	next.node = &operator.Node{Operator: answers, Source: len(p.inputs), About: "Call " + t.text}
+	next.layout = append(next.layout, p.columnOf(t))
+	p.inputs = append(p.inputs, Input{Stage: len(p.Stages) - 1})
+	if results == nil {
+		return next
+	}
+	next.version = nil // a version can be skipped
+	return next.then(results, "Keep the results of %s", name)
+}
+
+// results returns the operator that stores the results of a call on a relation that updates. It only forgets rows if the relation does.
+func (p *planner) results(r *relation, t *term) *operator.Results {
+	s := p.Store
+	o := &operator.Results{Rows: s.NewTable(), Highest: s.NewTable(), Missing: s.NewTable(), Deleted: s.NewTable()}
+	if r.key != nil && containsAll(r.layout, r.key) {
+		o.Key = r.indexes(r.key)
+	}
+	walk(r.node, 0, func(n *operator.Node, _ int) {
+		if n.TTL() != nil && o.TTL == nil {
+			o.TTL = p.ttl(t.at, "")
+		}
+	})
+	return o
+}
+
+// resultsKey returns the terms that identify a stored result. in ends with the result.
+func resultsKey(o *operator.Results, in []*column) []*term {
+	if o.Key != nil {
+		return at(in, o.Key...)
+	}
+	key := []*term{setting("the whole row")}
+	for i, c := range in[:len(in)-1] {
+		if c.compute == nil {
+			key = append(key, at(in, i)...)
+		}
+	}
+	return key
+}
+
+// passedRows converts the rows that go along with the calls of a function. They are base64, because dead letters and Storm take them as JSON.
+type passedRows struct {
+	function    *syntax.Function
+	context     *operator.Context
+	width, more int // the number of values before and after the result
+	stored      []byte
+	memory      box.Slab[byte]
+}
+
+func (p *passedRows) encode(row value.Row) any {
+	p.stored = value.AppendRow(p.stored[:0], row)
+	quoted := base64text.Append(p.memory.Take(base64text.Len(len(p.stored)), rowsAtOnce)[:0], p.stored)
+	return p.context.Values.Text(box.View(quoted[1 : len(quoted)-1]))
+}
+
+// decode fills a row from the result and the string of a call.
+func (p *passedRows) decode(row, answer value.Row) {
+	text, _ := answer[1].(string)
+	stored := p.memory.Take(base64.StdEncoding.DecodedLen(len(text)), rowsAtOnce)
+	size, err := base64.StdEncoding.Decode(stored, box.Bytes(text))
+	stored = stored[:size]
+	if p.context.KeepsValues {
+		stored = slices.Clone(stored) // a value must not keep other rows alive
+	}
+	view := value.ViewOf(box.View(stored))
+	if err != nil || size == 0 || view.Row() != p.width+p.more {
+		value.Fail("the row that was passed along with a call of %s has not come back", p.function.Name.Text)
+	}
+	view.Values(row[:p.width], &p.context.Values)
+	view.Values(row[p.width+1:], &p.context.Values)
+	row[p.width] = value.Cast(p.imported(answer[0]), &p.function.Returns)
+}
+
+// imported returns a result, which may be a part of a block, as a value that lives as long as its row.
+func (p *passedRows) imported(result any) any {
+	switch given := result.(type) {
+	case json.Number:
+		if digits := string(given); !slices.Contains(box.Bytes(digits), '.') {
+			if n, err := strconv.ParseInt(digits, 10, 64); err == nil {
+				return box.ScratchInt(&p.context.Values, n)
+			}
+		}
+	case string:
+		if !p.context.KeepsValues {
+			return p.context.Values.Text(given)
+		}
+	}
+	return value.Own(value.Import(result))
+}
