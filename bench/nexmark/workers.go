@@ -46,9 +46,9 @@ func workerEngines(ctx context.Context, program, data string, layouts []layout) 
 		engines = append(engines, engine{name: l.String(), run: func(q *query, directory string) (cost, []string, error) {
 			statements := q.script(func(table string) string {
 				if table == "answer" {
-					return jsonFiles(filepath.Join(directory, "answer.json"), "json")
+					return jsonFiles(filepath.Join(directory, "answer.json"), "json") + fmt.Sprintf(", 'sink.parallelism' = '%d'", l.tasks)
 				}
-				return jsonFiles(filepath.Join(data, table, "*.json"), "json")
+				return jsonFiles(filepath.Join(data, table, "*.json"), "json") + fmt.Sprintf(", 'scan.parallelism' = '%d'", l.tasks)
 			})
 			statements = slices.Insert(statements, 0, fmt.Sprintf("SET 'parallelism.default' = '%d'", l.tasks))
 			bundle := filepath.Join(directory, "job")
