@@ -20,16 +20,17 @@ const (
 	Finished
 	Background
 	End
-	Get      // a bolt asks for the states of keys
-	Put      // a bolt has changed a state of a key
-	Position // where a spout's source is behind what it has emitted
-	Timer    // a bolt has set or deleted a timer of a key
-	Profile  // samples of where the component's time went, in Message.Params
-	Migrated // the new values for a frame of AppendMigrate, in Message.Params; File and Line are those of the function
-	Results  // the answer to the next rows of the block Message.TupleID: Params has its key "rows", Tuple and Arity its key "block"
+	Get        // a bolt asks for the states of keys
+	Put        // a bolt has changed a state of a key
+	Position   // where a spout's source is behind what it has emitted
+	Timer      // a bolt has set or deleted a timer of a key
+	Profile    // samples of where the component's time went, in Message.Params
+	Migrated   // the new values for a frame of AppendMigrate, in Message.Params; File and Line are those of the function
+	Results    // the answer to the next rows of the block Message.TupleID: Params has its key "rows", Tuple and Arity its key "block"
+	Projection // which fields a bolt with blocks reads, in Message.Params
 )
 
-var commandNames = [...]string{"unknown", "pid", "emit", "ack", "fail", "log", "error", "metrics", "sync", "finished", "background", "end", "get", "put", "position", "timer", "profile", "migrated", "results"}
+var commandNames = [...]string{"unknown", "pid", "emit", "ack", "fail", "log", "error", "metrics", "sync", "finished", "background", "end", "get", "put", "position", "timer", "profile", "migrated", "results", "projection"}
 
 // String returns the command as it is written on the wire, or "pid" and "unknown".
 func (c Command) String() string {

@@ -224,6 +224,9 @@ func (d *decoder) fill(m *Message) {
 		d.migrated(m)
 	case "results":
 		d.results(m)
+	case "projection":
+		m.Command = Projection
+		m.Params = d.raw(m, keyParams, "params")
 	case "get":
 		m.Command = Get
 		m.Params = d.raw(m, keyKeys, "keys")

@@ -15,6 +15,9 @@ import (
 // Block has the unanswered rows of a Tuple that stands for several. They share its ID and its edge, and are answered in their order. An
 // answered row leaves the block together with its effects, so a checkpoint can have the others at any time.
 type Block struct {
+	// Projected is set if the component has got only the fields that it reads.
+	Projected bool
+
 	source *gstorm.Source
 	rows   packed.Rows
 	stamps []acker.Stamp
@@ -28,6 +31,7 @@ var blocks = sync.Pool{New: func() any { return new(Block) }}
 // NewBlock returns a block with a copy of packed rows, which have a stamp each.
 func NewBlock(source *gstorm.Source, rows packed.Rows, stamps []acker.Stamp) *Block {
 	b := blocks.Get().(*Block)
+	b.Projected = false
 	b.allRows = append(b.allRows, rows.Bytes...)
 	b.allStamps = append(b.allStamps, stamps...)
 	b.source, b.rows, b.stamps = source, packed.Rows{Bytes: b.allRows}, b.allStamps

@@ -50,7 +50,8 @@ type RowEncoder struct {
 	// Calls says that the tuples are calls of a function of SQL, of which only the arguments are encoded.
 	Calls bool
 
-	text []byte // of one tuple
+	text   []byte // of one tuple
+	fields []packed.Field
 }
 
 // Packed appends a packed row to values. types may be nil. It returns false, and leaves values invalid, if the row can't be in a block

@@ -1,6 +1,7 @@
 package session
 
 import (
+	"encoding/json"
 	"reflect"
 	"strings"
 	"testing"
@@ -66,6 +67,23 @@ func TestResultsWithAnotherNumberOfValuesAreRefused(t *testing.T) {
 		var r Results
 		if r.Begin(&multilang.Message{Params: []byte(rows), Tuple: []byte("[1,2]"), Arity: 2}, 2) == nil || r.Left() {
 			t.Errorf("%s is accepted", rows)
+		}
+	}
+}
+
+func TestAFieldThatAProcessWouldChangeIsSentToIt(t *testing.T) {
+	p, err := ParseProjection([]byte(`{"reads":[1],"outputs":[-1,0]}`), 2, 2)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for passed, stays := range map[any]bool{"é": true, nil: true, json.Number("-12"): true, json.Number("1.50"): false, json.Number("1e2"): false, "\xff": false} {
+		var block packed.Block
+		if err := block.Add([]any{passed, "read"}); err != nil {
+			t.Fatal(err)
+		}
+		rows, values := block.Rows(), BlockValues{}
+		if new(RowEncoder).Projected(&values, rows.Next(), p) != stays || stays && string(values.Text) != `,"read"` {
+			t.Errorf("%q: %s", passed, values.Text)
 		}
 	}
 }

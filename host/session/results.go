@@ -7,7 +7,6 @@ import (
 	"strconv"
 
 	"github.com/gstorm/gstorm/internal/value/box"
-	"github.com/gstorm/gstorm/internal/value/jsontext"
 	"github.com/gstorm/gstorm/internal/value/packed"
 	"github.com/gstorm/gstorm/multilang"
 )
@@ -17,15 +16,18 @@ const failedRow = -1
 
 // Results reads a message of the command multilang.Results. One goroutine at a time uses it.
 type Results struct {
-	counts []int // for each row that is left, the number of its results
-	memory []int
-	width  int
-	text   []byte // from the bracket or comma before the next value
+	counts  []int // for each row that is left, the number of its results
+	memory  []int
+	scratch []byte
+	given   []packed.Field // for each field of a result; nil: the message has its value
+	fields  []packed.Field
+	text    []byte // from the bracket or comma before the next value
 }
 
 // Begin begins to read a message whose results have width values each. After an error, Results is not Left.
 func (r *Results) Begin(m *multilang.Message, width int) error {
-	r.counts, r.memory, r.width, r.text = nil, r.memory[:0], width, m.Tuple
+	r.counts, r.memory, r.text = nil, r.memory[:0], m.Tuple
+	r.given = append(r.given[:0], make([]packed.Field, width)...)
 	if m.Invalid != nil {
 		return m.Invalid
 	}
@@ -75,7 +77,7 @@ func (r *Results) Rows(most int) (counts []int) {
 
 // Pack adds the next result to a block, with the string last as one more value unless that is nil. If it returns false, the caller has to use JSON.
 func (r *Results) Pack(to *packed.Block, last []byte) bool {
-	rest, ok := to.AddScalars(r.text, r.width, last)
+	rest, ok := to.AddScalars(r.text, r.given, last)
 	if ok {
 		r.text = rest
 	}
@@ -84,15 +86,11 @@ func (r *Results) Pack(to *packed.Block, last []byte) bool {
 
 // JSON returns the next result as the text of a tuple. last is as in Pack.
 func (r *Results) JSON(last []byte) []byte {
-	end := 0
-	for range r.width {
-		end = jsontext.ElementEnd(box.View(r.text), end+1)
-	}
-	text := make([]byte, 0, end+len(last)+len(`,""]`))
-	text = append(append(text, '['), r.text[1:end]...)
-	r.text = r.text[end:]
+	text := r.appendValues(r.scratch[:0])
+	text[0] = '['
 	if last != nil {
 		text = multilang.AppendString(append(text, ','), box.View(last))
 	}
-	return append(text, ']')
+	r.scratch = append(text, ']')
+	return bytes.Clone(r.scratch)
 }

@@ -2,6 +2,7 @@ package process
 
 import (
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/gstorm/gstorm"
@@ -9,6 +10,7 @@ import (
 	"github.com/gstorm/gstorm/host/intake"
 	"github.com/gstorm/gstorm/host/session"
 	"github.com/gstorm/gstorm/host/transfer"
+	"github.com/gstorm/gstorm/internal/value/packed"
 	"github.com/gstorm/gstorm/multilang"
 )
 
@@ -23,9 +25,18 @@ const mostRows = 4096
 type blockWriter struct {
 	on     bool // the process takes blocks
 	rows   session.RowEncoder
-	width  int                   // the number of fields of the inputs
-	parts  []session.BlockValues // of the current batch, for the parts with stamps
+	width  int          // the number of fields of the inputs
+	parts  []encodedRun // of the current batch
 	single session.BlockValues
+	alone  packed.Block // has a single tuple while it is projected
+
+	projection atomic.Pointer[session.Projection] // nil: the process reads all fields. The reader sets it, once
+}
+
+// encodedRun is a run that is ready for a frame.
+type encodedRun struct {
+	values session.BlockValues
+	block  *intake.Block // nil: it is a single tuple, which is not encoded yet
 }
 
 func (s *boltSession) prepareBlocks() {
@@ -60,12 +71,15 @@ func (s *boltSession) encodeRuns(batch *transfer.Batch) bool {
 		return false
 	}
 	for len(w.parts) < len(batch.Runs) {
-		w.parts = append(w.parts, session.BlockValues{})
+		w.parts = append(w.parts, encodedRun{})
 	}
 	for i := range batch.Runs {
 		run, part := &batch.Runs[i], &w.parts[i]
-		*part = session.BlockValues{Text: part.Text[:0]}
 		types := s.ConverterOf(run.Source)
+		if p := w.projection.Load(); p != nil && types == nil && w.project(part, run, p) {
+			continue
+		}
+		part.reset()
 		if run.Block == nil {
 			t := gstorm.Tuple{}
 			batch.Tuple(i, 0, &t)
@@ -75,11 +89,41 @@ func (s *boltSession) encodeRuns(batch *transfer.Batch) bool {
 			continue
 		}
 		for rows := run.Rows; rows.More(); {
-			if !w.rows.Packed(part, rows.Next(), types) {
+			if !w.rows.Packed(&part.values, rows.Next(), types) {
 				return false
 			}
 		}
+		part.block = intake.NewBlock(run.Source, run.Rows, run.Block.Stamps)
 	}
+	return true
+}
+
+func (e *encodedRun) reset() { *e = encodedRun{values: session.BlockValues{Text: e.values.Text[:0]}} }
+
+// project encodes only the fields of a run that the process reads, and reports whether it could. A single tuple becomes a block too, because
+// sources send one before each block, which would need a frame of its own.
+func (w *blockWriter) project(part *encodedRun, run *transfer.Run, p *session.Projection) bool {
+	all, stamps := run.Rows, []acker.Stamp{run.Lineage.Stamp()}
+	switch {
+	case run.Block != nil:
+		stamps = run.Block.Stamps
+	case run.Tuples > 1 || run.Lineage.Traced() || all.JSON:
+		return false
+	case !all.More():
+		w.alone.Reset()
+		if packed.KeepsTypes(run.Values) != nil || w.alone.Add(run.Values) != nil {
+			return false
+		}
+		all = w.alone.Rows()
+	}
+	part.reset()
+	for rows := all; rows.More(); {
+		if !w.rows.Projected(&part.values, rows.Next(), p) {
+			return false
+		}
+	}
+	part.block = intake.NewBlock(run.Source, all, stamps)
+	part.block.Projected = true
 	return true
 }
 
@@ -102,13 +146,12 @@ func (s *boltSession) splitRuns(batch *transfer.Batch) *transfer.Batch {
 	return transfer.NewBatch(list, batch.Queued())
 }
 
-// addBlock appends the current part of the batch, which has stamps, to the next write.
+// addBlock appends the current part of the batch, which is encoded, to the next write.
 func (s *boltSession) addBlock(id uint64, now time.Time) {
 	c := &s.bolt.cursor
-	run := &c.Batch.Runs[c.Part]
-	block := intake.NewBlock(run.Source, run.Rows, run.Block.Stamps)
-	s.added = append(s.added, intake.Tuple{Lineage: *c.Lineage, Input: c.Input, Since: now, Block: block})
-	s.out = s.frames.AddRows(s.out, id, run.Source, s.blocks.parts[c.Part])
+	run, part := &c.Batch.Runs[c.Part], &s.blocks.parts[c.Part]
+	s.added = append(s.added, intake.Tuple{Lineage: *c.Lineage, Input: c.Input, Since: now, Block: part.block})
+	s.out = s.frames.AddRows(s.out, id, run.Source, part.values)
 	c.TakePart()
 }
 

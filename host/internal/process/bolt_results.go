@@ -39,18 +39,35 @@ func newResultReader(s *boltSession) *resultReader {
 	}
 }
 
+func (s *boltSession) handleBlockMessage(m *multilang.Message) {
+	switch {
+	case s.results == nil:
+		s.warn("a bolt without blocks can't say " + m.Command.String())
+	case m.Command == multilang.Results:
+		s.results.read(m)
+	case !s.results.calls:
+		p, err := session.ParseProjection(m.Params, s.blocks.width, s.results.arity)
+		if err != nil {
+			s.warn("an invalid projection is ignored: " + err.Error())
+		}
+		s.blocks.projection.CompareAndSwap(nil, p)
+	}
+}
+
 // read emits the results of a message, and answers their rows.
 func (r *resultReader) read(m *multilang.Message) {
+	if m.TupleID != r.frame {
+		r.frame, r.next[0] = m.TupleID, m.TupleID
+	}
 	width := r.arity
 	if r.calls {
 		width = 1
+	} else if t, _ := r.InFlight.Get(r.next[0]); t.Block != nil && t.Block.Projected { // then all parts of its frame are
+		width = r.blocks.projection.Load().Width()
 	}
 	if err := r.message.Begin(m, width); err != nil {
 		r.broken = true
 		r.p.Kill("its results for a block are invalid: " + err.Error())
-	}
-	if m.TupleID != r.frame {
-		r.frame, r.next[0] = m.TupleID, m.TupleID
 	}
 	now := time.Now()
 	for !r.broken && r.message.Left() {
@@ -121,6 +138,8 @@ func (r *resultReader) answerRows(t *intake.Tuple, counts []int, now time.Time) 
 		for i, n := range counts {
 			if r.calls {
 				row, _ = packed.String(rows.Next(), 1)
+			} else if t.Block.Projected {
+				r.message.Complete(rows.Next(), r.blocks.projection.Load())
 			}
 			r.emitResults(n, stamps[i], row)
 		}

@@ -275,7 +275,7 @@ func (s *boltSession) add(id uint64, now time.Time) bool {
 	c, t := &s.bolt.cursor, &s.bolt.tuple
 	if !c.Next(t) {
 		c.NextPart(s.p.PID())
-		if c.Stamped() {
+		if len(c.Batch.Runs) > 0 && s.blocks.parts[c.Part].block != nil {
 			s.addBlock(id, now)
 			return true
 		}
@@ -423,12 +423,8 @@ func (s *boltSession) handle(m *multilang.Message) {
 	case multilang.Ack, multilang.Fail:
 		s.NoteInitialized()
 		s.answer(m)
-	case multilang.Results:
-		if s.results == nil {
-			s.warn("results of a block that the task never got")
-			return
-		}
-		s.results.read(m)
+	case multilang.Results, multilang.Projection:
+		s.handleBlockMessage(m)
 	case multilang.Get:
 		s.answerGet(m)
 	case multilang.Put:

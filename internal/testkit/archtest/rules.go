@@ -27,7 +27,7 @@ var rules = []rule{
 		"the root package imports them"},
 	{"internal/value/collection", "... external !internal/value/jsontext",
 		"the root package imports it"},
-	{"multilang/...", "... external !internal/value/packed !internal/value/jsontext !multilang/... !github.com/json-iterator/... !github.com/vmihailenco/...",
+	{"multilang/...", "... external !internal/value/box !internal/value/packed !internal/value/jsontext !multilang/... !github.com/json-iterator/... !github.com/vmihailenco/...",
 		"it reads and writes messages; which processes exchange them doesn't matter"},
 	{"spec/...", "... !spec/...",
 		"the protocol's test suite must not share the bugs of the code that it tests"},

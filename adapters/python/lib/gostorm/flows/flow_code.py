@@ -11,6 +11,7 @@ flat_map(split, "word"), filter(is_long) and map(upper, "word") for the field li
 """
 from __future__ import annotations
 
+import re
 from collections.abc import Mapping
 from types import AsyncGeneratorType, CoroutineType
 
@@ -142,24 +143,39 @@ def batch_of(steps: Sequence[Step], fields: Sequence[str], bolt: Any, names: dic
     return code.function("batch", _BATCH.format(steps="\n".join(code.lines)))
 
 
-def block_of(steps: Sequence[Step], fields: Sequence[str], bolt: Any, names: dict[str, Any]) -> Callable[..., Any]:
-    """Returns a function that gets rows of a block, and adds their results as BlockResults takes them. names: see FlowTask."""
-    code = _Code(fields, bolt, depth=3)
-    code.names.update(names, scalars=SCALARS)
-    is_one = not any(step.kind in ("filter", "flat_map") for step in steps)
-    if not is_one:
-        code.line("made = []")
-    for step in steps:
-        code.add(step)
-    result = f"({', '.join(code.values)},)"
-    # A later call can change an object that an earlier one has returned, or in a loop one of the input.
-    checks = [f"type({value}) in scalars" for value in code.values if code.loops or value not in code.arguments]
-    if checks:
-        result = f"{result} if {' and '.join(checks)} else dump({result})"
-    code.line(f"{'results' if is_one else 'made'}.append({result})")
-    if not is_one:
-        code.lines.append("    " * 3 + "results.append(made)")
-    return code.function("block", _BLOCK.format(arguments=", ".join(code.arguments), steps="\n".join(code.lines)))
+class BlockCode:
+    """The functions that get rows of a block, and add their results as BlockResults takes them. names: see FlowTask.
+
+    whole gets all fields. projected gets those at the places reads, and leaves out the values that outputs has places for. It is
+    None if that would save nothing.
+    """
+
+    def __init__(self, steps: Sequence[Step], fields: Sequence[str], bolt: Any, names: dict[str, Any]) -> None:
+        code = self._code = _Code(fields, bolt, depth=3)
+        code.names.update(names, scalars=SCALARS)
+        self._is_one = not any(step.kind in ("filter", "flat_map") for step in steps)
+        if not self._is_one:
+            code.line("made = []")
+        for step in steps:
+            code.add(step)
+        used = set(re.findall(r"\w+", " ".join(code.lines)))
+        self.reads = [place for place, name in enumerate(code.arguments) if name in used]
+        self.outputs = [-1 if value in used else code.arguments.index(value) for value in code.values]
+        self.whole = self._function(code.arguments, code.values)
+        self.projected = None
+        if 0 < len(self.reads) < len(fields) and -1 in self.outputs:
+            self.projected = self._function(*([name for name in both if name in used] for both in (code.arguments, code.values)))
+
+    def _function(self, arguments: list[str], values: list[str]) -> Callable[..., Any]:
+        code, result = self._code, f"({', '.join(values)},)"
+        # A later call can change an object that an earlier one has returned, or in a loop one of the input.
+        checks = [f"type({value}) in scalars" for value in values if code.loops or value not in arguments]
+        if checks:
+            result = f"{result} if {' and '.join(checks)} else dump({result})"
+        code.line(f"{'results' if self._is_one else 'made'}.append({result})")
+        lines = code.lines + ["    " * 3 + "results.append(made)"] * (not self._is_one)
+        code.lines.pop()
+        return code.function("block", _BLOCK.format(arguments=", ".join(arguments), steps="\n".join(lines)))
 
 
 def last_function(steps: Sequence[Step]) -> Any:

@@ -3,14 +3,16 @@ from __future__ import annotations
 
 from gostorm.diagnostics.position import Position
 from gostorm.errors import EmitError
-from gostorm.flows.flow_code import batch_of, block_of
+from gostorm.flows.flow_code import BlockCode, batch_of
+from gostorm.protocol.block_results import Encoded
 from gostorm.runtime.block_task import BlockTask, rows_of
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from typing import Any, Callable
+    from typing import Any, Callable, Sequence
 
     from gostorm.flows.flow_bolt import FlowBolt
+    from gostorm.runtime.collector import OutputStream
     from gostorm.tuple import Tuple
 
 
@@ -24,17 +26,30 @@ class FlowTask(BlockTask):
         super().open()
         self._batch: Callable[[list[Any], int], None] | None = None
         self._source: Any = None  # that of the current batch
-        self._block: Callable[[Any], None] | None = None
+        self._block: BlockCode | None = None
+        self._projected: OutputStream | None = None  # has the fields that the results of projected blocks have
 
     def handle_block(self, message: dict[str, Any]) -> None:
-        if self._block is None:
-            [fields, *_] = self.context.all_source_fields()
-            names = {"results": self.results.rows, "fail": self.fail_row, "dump": self.dump}
-            self._block = block_of(self.component.gostorm_steps, fields, self.component, names)
-        rows, source = rows_of(message), self.source(message)
+        code = self._block = self._block or self._block_code()
+        rows, source, count = rows_of(message), self.source(message), message["rows"]
+        if code.projected and len(message["block"]) < count * source.arity:
+            return self.call_each(code.projected, rows, count)
         if source.is_typed:
             rows = iter(source.typed(list(map(list, rows))))
-        self.call_each(self._block, rows, message["rows"])
+        return self.call_each(code.whole, rows, count)
+
+    def dump(self, values: Sequence[Any]) -> Encoded:
+        is_projected = self._projected is not None and len(values) == self._projected.arity
+        return Encoded(self.collector.dump(values, self._projected if is_projected else None))
+
+    def _block_code(self) -> BlockCode:
+        [fields, *_] = self.context.all_source_fields()
+        names = {"results": self.results.rows, "fail": self.fail_row, "dump": self.dump}
+        code = BlockCode(self.component.gostorm_steps, fields, self.component, names)
+        if code.projected:
+            self._projected = self.collector.part([at for at, place in enumerate(code.outputs) if place < 0])
+            self.session.send_text(f'{{"command":"projection","params":{{"reads":{code.reads},"outputs":{code.outputs}}}}}')
+        return code
 
     def handle_batch(self, message: dict[str, Any]) -> None:
         """See BoltTask.handle_batch."""

@@ -24,11 +24,14 @@ DEFAULT = "default"
 
 
 class OutputStream:
-    """One output stream of the component. has_tags: see dump_of. warn: see watching."""
+    """One output stream of the component. has_tags: see dump_of. warn: see watching. places: of the only fields to have."""
 
-    def __init__(self, id: str, context: Context, has_tags: bool, warn: Callable[[str, str], None]) -> None:
+    def __init__(self, id: str, context: Context, has_tags: bool, warn: Callable[[str, str], None],
+                 places: Sequence[int] = ()) -> None:
         outputs = context.outputs()
         fields = None if outputs is None else outputs.get(id)
+        if fields and places:
+            fields = [fields[place] for place in places]
         self.id = id
         self.fields = fields or []
         self.arity = None if fields is None else len(fields)
@@ -56,6 +59,7 @@ class Collector:
         self._context = context
         self._streams: dict[str | None, OutputStream] = {}  # None is the default stream, too
         self._has_warned = False
+        self._untyped: set[tuple[str, str]] = set()  # the streams and fields that a warning has named
         self.component: Any = None  # set before it emits
 
     def write(self, ids: int | str | None, values: Values, stream: str | None = None, task: int | None = None,
@@ -101,9 +105,14 @@ class Collector:
         """Returns the default stream."""
         return self._streams.get(None) or self._add(None)
 
-    def dump(self, values: Sequence[Any]) -> str:
-        """Returns the values of a tuple for the default stream as JSON text without brackets. Raises EmitError."""
-        return self._dump(self.default_stream(), list(values))
+    def dump(self, values: Sequence[Any], part: OutputStream | None = None) -> str:
+        """Returns values for the default stream, or a part of it, as JSON text without brackets. Raises EmitError."""
+        return self._dump(part or self.default_stream(), list(values))
+
+    def part(self, places: Sequence[int]) -> OutputStream:
+        """Returns the default stream with only the fields at some places."""
+        warn = partial(self._warn_of_missing_type, DEFAULT)
+        return OutputStream(DEFAULT, self._context, self.component._gostorm_tags, warn, places)
 
     def values_of(self, output: Any) -> Values:
         """Returns what write needs for a result that a handler has returned or yielded. A list or tuple has the values. A mapping
@@ -137,7 +146,8 @@ class Collector:
 
     def _warn_of_missing_type(self, stream: str, field: str, cls: str) -> None:
         advice = getattr(self.component, "_gostorm_type_advice", None)
-        if advice is not None and not self._session.is_classic():
+        if advice is not None and not self._session.is_classic() and (stream, field) not in self._untyped:
+            self._untyped.add((stream, field))
             where = "" if stream == DEFAULT else f" of the stream {stream}"
             self._session.log("warn", f"{self._context.component_id} emits a {cls} as the field {field}{where}, which has no "
                                       f"type, so receivers get a string. Declare it: {advice.format(field=field, cls=cls)}")
