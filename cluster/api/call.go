@@ -19,6 +19,7 @@ import (
 type call struct {
 	method, path string
 	body         func() (io.Reader, error) // called for each attempt
+	size         int64                     // of the body; 0: its reader says it, or it is unknown
 	// safe reports that the request may be carried out twice. Other requests are sent to another agent only if the first one
 	// certainly did not get them.
 	safe bool
@@ -106,6 +107,9 @@ func (c *Client) try(ctx context.Context, what *call, address string, last bool)
 	if err != nil {
 		cancel(nil)
 		return nil, false, err
+	}
+	if what.size > 0 && r.GetBody == nil {
+		r.ContentLength = what.size
 	}
 	r.Header.Set("Content-Type", "application/json")
 	SetProtocol(r.Header)

@@ -5,10 +5,12 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"iter"
 	"math/rand/v2"
 	"net/http"
 	"net/url"
 	"strconv"
+	"sync"
 	"time"
 
 	"github.com/gstorm/gstorm/cluster/fsm"
@@ -75,10 +77,38 @@ func statePath(id string, query url.Values) string {
 // PutCommit stores a commit. at says where. A *Error of the kind Conflict says that it doesn't count, and of the kind NotFound that the node
 // does not have the state.
 func (c *Client) PutCommit(ctx context.Context, at string, commit *Commit) error {
+	return c.putCommit(ctx, at, commit, len(commit.Changes), func() (io.Reader, error) { return bytes.NewReader(commit.Changes), nil })
+}
+
+// StreamCommit is PutCommit for changes of so many bytes that come in pieces instead of commit.Changes. It reads them once for each attempt, and
+// not after it has returned.
+func (c *Client) StreamCommit(ctx context.Context, at string, commit *Commit, size int, pieces iter.Seq[[]byte]) error {
+	stop := func() {}
+	defer func() { stop() }()
+	return c.putCommit(ctx, at, commit, size, func() (io.Reader, error) {
+		stop()
+		body, to := io.Pipe()
+		var writing sync.WaitGroup
+		writing.Go(func() {
+			pieces(func(piece []byte) bool {
+				_, err := to.Write(piece)
+				return err == nil
+			})
+			_ = to.Close() // that of a pipe never fails
+		})
+		stop = func() {
+			_ = body.Close()
+			writing.Wait()
+		}
+		return body, nil
+	})
+}
+
+func (c *Client) putCommit(ctx context.Context, at string, commit *Commit, size int, body func() (io.Reader, error)) error {
 	query := url.Values{"at": {at}, "after": {strconv.FormatUint(commit.After, 10)}, "number": {strconv.FormatUint(commit.Number, 10)}}
 	response, err := c.request(ctx, &call{
-		method: http.MethodPut, path: statePath(commit.Topology, query), body: func() (io.Reader, error) { return bytes.NewReader(commit.Changes), nil },
-		safe: true, answerWithin: commitWithin + 3*state.TimeFor(len(commit.Changes)),
+		method: http.MethodPut, path: statePath(commit.Topology, query), body: body, size: int64(size),
+		safe: true, answerWithin: commitWithin + 3*state.TimeFor(size),
 	})
 	if err == nil {
 		commit.Stored, _ = strconv.ParseUint(response.Header.Get(StoredHeader), 10, 64) // older agents do not say it

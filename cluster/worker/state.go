@@ -20,6 +20,8 @@ const (
 	// commitWithin limits one attempt to store a small commit, and askStateWithin the question whether there are commits.
 	commitWithin   = 30 * time.Second
 	askStateWithin = 10 * time.Second
+	// streamedCommit is the size from which on a commit is not copied as a whole. Below it, net/http can repeat the request on a stale connection.
+	streamedCommit = 256 << 10
 )
 
 // commits stores the state of the topology in the cluster. It implements host.Commits.
@@ -84,10 +86,20 @@ func (c *commits) Commit(number uint64, changes []state.Change) error {
 	if number != c.asked {
 		c.asked, c.next = number, api.NextCommit(c.last)
 	}
-	commit := &api.Commit{Topology: c.topology, After: c.last, Number: c.next, Changes: state.Pack(changes)}
-	ctx, cancel := context.WithTimeout(c.ctx, commitWithin+6*state.TimeFor(len(commit.Changes)))
+	commit := &api.Commit{Topology: c.topology, After: c.last, Number: c.next}
+	pieces, size := state.Pieces(changes), 0
+	for piece := range pieces {
+		size += len(piece)
+	}
+	ctx, cancel := context.WithTimeout(c.ctx, commitWithin+6*state.TimeFor(size))
 	defer cancel()
-	err := c.client.PutCommit(ctx, api.AnyNode, commit)
+	var err error
+	if size < streamedCommit {
+		commit.Changes = state.Pack(changes)
+		err = c.client.PutCommit(ctx, api.AnyNode, commit)
+	} else {
+		err = c.client.StreamCommit(ctx, api.AnyNode, commit, size, pieces)
+	}
 	if e, ok := errors.AsType[*api.Error](err); ok && e.Kind == api.Conflict {
 		return fmt.Errorf("%w: %w", host.ErrAnew, err)
 	} else if ok && e.Kind == api.Full {

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"io"
+	"slices"
 	"sync"
 
 	"github.com/klauspost/compress/s2"
@@ -45,7 +46,7 @@ const (
 var frames = sync.Pool{New: func() any { b := make([]byte, 0, 8<<10); return &b }}
 
 // maxKeptFrame limits the size of memory that is kept.
-const maxKeptFrame = 256 << 10
+const maxKeptFrame = 2 << 20
 
 // newFrame returns an empty frame, to which the content is appended.
 func newFrame() []byte {
@@ -63,7 +64,8 @@ func freeFrame(f []byte) {
 func sealFrame(f []byte, kind byte) []byte {
 	if len(f) >= compressFrom {
 		packed := newFrame()
-		packed = append(packed, make([]byte, s2.MaxEncodedLen(len(f)-headerBytes))...)
+		packed = slices.Grow(packed, s2.MaxEncodedLen(len(f)-headerBytes))
+		packed = packed[:cap(packed)]
 		small := s2.Encode(packed[headerBytes:], f[headerBytes:]) //nolint:staticcheck // workers of released versions read S2
 		if len(small) < len(f)*7/8 {
 			freeFrame(f)
@@ -97,9 +99,11 @@ func readFrame(r io.Reader) (kind byte, body []byte, err error) {
 }
 
 // bodyAtOnce limits the memory that is allocated for a frame before its content arrives.
-const bodyAtOnce = 1 << 20
+const bodyAtOnce = 32 << 20
 
 func readBody(r io.Reader, n int) (body []byte, err error) {
+	body = make([]byte, min(n, bodyAtOnce))
+	_, err = io.ReadFull(r, body)
 	for len(body) < n && err == nil {
 		from := len(body)
 		body = append(body, make([]byte, min(n-from, max(from, bodyAtOnce)))...)

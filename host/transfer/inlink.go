@@ -112,7 +112,7 @@ const confirmEvery = 256 << 10
 
 // read handles frames until the connection breaks.
 func (in *inlink) read(from *bufio.Reader, handle func(kind byte, body []byte)) error {
-	since := 0
+	since, awaited := 0, false
 	for {
 		kind, body, err := readFrame(from)
 		if err != nil {
@@ -123,8 +123,9 @@ func (in *inlink) read(from *bufio.Reader, handle func(kind byte, body []byte)) 
 			return errEnded
 		}
 		since += len(body)
-		if since >= confirmEvery || from.Buffered() == 0 {
-			since = 0
+		awaited = awaited || !isPost(kind)
+		if since >= confirmEvery || awaited && from.Buffered() == 0 {
+			since, awaited = 0, false
 			in.signal()
 		}
 	}

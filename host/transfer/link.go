@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"net"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -118,6 +119,16 @@ func (l *link) put(frame []byte, plain, tuples int) bool {
 	return true
 }
 
+// seal is sealFrame, without compression for a peer on the same machine.
+func (l *link) seal(frame []byte, kind byte) []byte {
+	if hostOf(l.peer.Address) == hostOf(l.options.Self.Address) {
+		return withHeader(frame, kind)
+	}
+	return sealFrame(frame, kind)
+}
+
+func hostOf(address string) string { return address[:strings.LastIndexByte(address, ':')+1] }
+
 // close ends the link for good and returns the unconfirmed frames.
 func (l *link) close() [][]byte {
 	l.mu.Lock()
@@ -175,11 +186,11 @@ func (l *link) setFull(task int, full bool) {
 	}
 }
 
-// unconfirmed returns the number of unconfirmed frames.
-func (l *link) unconfirmed() int {
+// flushed reports whether all frames are confirmed, except for posts.
+func (l *link) flushed() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return len(l.frames)
+	return !slices.ContainsFunc(l.frames, func(f []byte) bool { return !isPost(f[0]) })
 }
 
 // Delays between attempts to connect.

@@ -302,7 +302,7 @@ func (n *Network) Tell(to Peer, text []byte) {
 	n.mu.Unlock()
 	if l != nil && l.peer.Same(to) {
 		frame := append(newFrame(), text...)
-		l.put(sealFrame(frame, textFrame), len(frame), 0)
+		l.put(l.seal(frame, textFrame), len(frame), 0)
 	}
 }
 
@@ -325,7 +325,7 @@ func (n *Network) Flushed() bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	for _, l := range n.out {
-		if l.unconfirmed() > 0 {
+		if !l.flushed() {
 			return false
 		}
 	}

@@ -12,9 +12,12 @@ func (n *Network) Post(task, from int, message []byte) {
 	if l := n.link(task, nil); l != nil {
 		frame := binary.AppendUvarint(binary.AppendUvarint(newFrame(), uint64(task)), uint64(from))
 		frame = append(frame, message...)
-		l.put(sealFrame(frame, postFrame), len(frame), 0)
+		l.put(l.seal(frame, postFrame), len(frame), 0)
 	}
 }
+
+// isPost reports whether a frame is one of Post. Nobody waits for its confirmation, which would double the packets of a round.
+func isPost(kind byte) bool { return kind&^compressedFlag == postFrame }
 
 func (n *Network) receivePost(body []byte) error {
 	r := wireReader{b: body}

@@ -27,7 +27,8 @@ type group struct {
 	started bool // begin was called
 	peers   []transfer.Peer
 	orders  []commit.Message
-	changes []state.Change // of other workers, for the current checkpoint
+	packed  [][]byte // the changes of other workers, for the current checkpoint
+	changes int      // their number
 }
 
 func newGroup(o *Options, began uint64) *group {
@@ -180,8 +181,8 @@ const (
 	changesKind = 'c'
 )
 
-// textSize is how large the texts with changes are at least, except for the last one.
-const textSize = 1 << 20
+// textSize is how large the texts with changes are at least, except for the last one. Links reuse the memory of such frames.
+const textSize = 128 << 10
 
 func (g *group) send(l commit.Letter) {
 	text, err := json.Marshal(l.Message)
@@ -223,10 +224,9 @@ func (g *group) read(from transfer.Peer, text []byte) error {
 		g.post(g.take(memberOf(from), m))
 		return nil
 	case changesKind:
-		return state.Unpack(text[1:], func(c *state.Change, key []byte) error {
-			change := *c
-			change.Key = string(key)
-			g.changes = append(g.changes, change)
+		g.packed = append(g.packed, text[1:])
+		return state.Unpack(text[1:], func(*state.Change, []byte) error {
+			g.changes++
 			return nil
 		})
 	}
@@ -241,23 +241,30 @@ func (g *group) giveChanges(changes []state.Change) bool {
 		return false
 	}
 	lead := g.core.Done(commit.Message{Step: commit.Seal})[0].To
-	for len(changes) > 0 {
-		p := state.Packer{Text: []byte{changesKind}}
+	for text := []byte{changesKind}; len(changes) > 0; {
+		p := state.Packer{Text: text[:1]}
 		n := 0
 		for ; n < len(changes) && len(p.Text) < textSize; n++ {
 			p.Add(&changes[n])
 		}
 		g.tell(lead, p.Text)
-		changes = changes[n:]
+		text, changes = p.Text, changes[n:]
 	}
 	return true
 }
 
-// takeChanges returns the changes of the other workers.
-func (g *group) takeChanges() []state.Change {
+// takeChanges appends the changes of the other workers.
+func (g *group) takeChanges(own []state.Change) []state.Change {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	changes := g.changes
-	g.changes = nil
-	return changes
+	all := slices.Grow(own, g.changes)
+	for _, text := range g.packed {
+		_ = state.Unpack(text, func(c *state.Change, key []byte) error { // read has checked it
+			all = append(all, *c)
+			all[len(all)-1].Key = string(key)
+			return nil
+		})
+	}
+	g.packed, g.changes = nil, 0
+	return all
 }

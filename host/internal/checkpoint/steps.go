@@ -105,7 +105,7 @@ func (c *Coordinator) follow(ctx context.Context) bool {
 			c.resume()
 			c.last.goesOn()
 		case commit.Write:
-			c.changes = append(c.changes, c.group.takeChanges()...)
+			c.changes = c.group.takeChanges(c.changes)
 			c.write()
 		case commit.Tell:
 			c.tell()

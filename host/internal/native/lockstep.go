@@ -17,9 +17,6 @@ import (
 	"github.com/gstorm/gstorm/internal/value/packed"
 )
 
-// roundTuples is how many tuples a task takes for one round. It takes what has come, so rounds add no delay at low rates.
-const roundTuples = 4096
-
 // lockstepBolt is the task of a lockstep.Bolt. Tuples stay in its queue until a round has begun, so checkpoints carry them as usual.
 type lockstepBolt struct {
 	*timeBolt
@@ -36,14 +33,18 @@ type lockstepBolt struct {
 	taking bool // dead letters may be replayed now
 }
 
-func newLockstepBolt(t *timeBolt, member lockstep.Bolt) *lockstepBolt {
+// inLockstep returns the function that runs a task.
+func inLockstep(t *timeBolt, member lockstep.Bolt) (func(context.Context) error, error) {
+	if t.Env.Checkpoints == nil && slices.ContainsFunc(t.Component.TaskIDs, func(id int) bool { return !t.Env.Has(id) }) { // a worker would restart alone
+		return nil, fmt.Errorf("bolt %q: the tasks of a query need checkpoints to run in several workers: upgrade the topology", t.Component.ID)
+	}
 	b := &lockstepBolt{timeBolt: t, member: member}
 	t.lockstep, t.CloseSome = b, nil
 	member.Join(&lockstep.Peers{
 		Index: t.Index, Count: len(t.Component.TaskIDs), Ordered: t.Env.Plan.NeedsOrder(t.Component),
 		Exchange: b.exchange, Emit: b.emitPacked, Sample: t.SampleOwnKeys(),
 	})
-	return b
+	return b.run, nil
 }
 
 func (b *lockstepBolt) run(ctx context.Context) error { return b.live(ctx, b.serve) }
@@ -250,7 +251,7 @@ func (b *lockstepBolt) take(ctx context.Context) {
 	b.taking = true
 	b.replay(ctx)
 	b.taking = false
-	for len(b.tuples) < roundTuples {
+	for len(b.tuples) < rounds.MostTuples {
 		batch := b.TakeBatch(b.Ending())
 		if batch == nil {
 			return

@@ -72,7 +72,7 @@ func Bolt(t *task.Task, bolt gstorm.Bolt) (_ func(context.Context) error, err er
 		return newWriterBolt(b, writer, t.BeginsTrees()).run, nil
 	}
 	if member, ok := bolt.(lockstep.Bolt); ok && t.Mailbox != nil {
-		return newLockstepBolt(b.time, member).run, nil
+		return inLockstep(b.time, member)
 	}
 	b.useDirectSink()
 	return b.run, nil

@@ -8,6 +8,10 @@ import (
 	"slices"
 )
 
+// MostTuples is how many tuples a task takes for one round. It takes what has come, so rounds add no delay at low rates. More would spread the
+// cost of a round further, but checkpoints carry the tuples that wait.
+const MostTuples = 8192
+
 // Flags is what a task says of itself before a round.
 type Flags uint16
 

@@ -13,9 +13,11 @@ import (
 	"github.com/gstorm/gstorm/host/internal/checkpoint"
 	"github.com/gstorm/gstorm/host/internal/notify"
 	"github.com/gstorm/gstorm/host/internal/redelivery"
+	"github.com/gstorm/gstorm/host/internal/rounds"
 	"github.com/gstorm/gstorm/host/internal/tree"
 	"github.com/gstorm/gstorm/host/internal/watermark"
 	"github.com/gstorm/gstorm/host/route"
+	"github.com/gstorm/gstorm/internal/load/plan"
 	"github.com/gstorm/gstorm/internal/sys/backoff"
 )
 
@@ -59,31 +61,32 @@ type SpoutDriver interface {
 // end while the child restarts.
 type SpoutLoop struct {
 	*Task
-	Tracker    *tree.Tracker
-	Shared     *tree.Shared // set while messages without IDs may share a tree
-	Blocks     atomic.Bool  // it has sent tuples in blocks
-	Commands   chan bool    // true: activate, false: deactivate
-	active     bool
-	Finished   bool // the spout has said that it has no more tuples
-	exited     bool // its process has ended in order, so nobody is left to be told
-	Crashed    bool // its process has not ended in order, so its source does not know of acks that it was not told
-	lost       uint64
-	warned     bool  // see warnOfRecount
-	AcksAtEnd  bool  // it answers a caller with each ack, so that must wait for the end of the tree
-	Replaced   bool  // another process is to replace the current one
-	Generation int32 // childSession.generation of the current process; 0 for Go code
-	Time       *watermark.Spout
-	Calls      <-chan struct{} // yields when a function has new calls; nil: the spout is no function
-	Admits     func() bool     // reports whether the spout may be asked for tuples; nil: always
-	backlog    tree.Backlog
-	postponed  *redelivery.Queue[acker.Outcome[tree.Message]] // failures that the spout is not notified of yet
-	held       checkpoint.HeldAcks                            // acked, but not told yet
-	window     *checkpoint.AckWindow
-	limit      atomic.Int64 // how many trees may be open if the configuration has no limit; 0: any number
-	cautious   atomic.Bool  // the limit is low, until a first checkpoint has shown that it need not wait
-	slowStart  atomic.Bool  // until that checkpoint, each acked tree raises the limit by one
-	ended      uint64       // number of its trees that had ended at the last checkpoint
-	Recent     int64        // the tracker's time during a burst, at most 2 ms old; 0: the clock has to be read
+	Tracker     *tree.Tracker
+	Shared      *tree.Shared // set while messages without IDs may share a tree
+	Blocks      atomic.Bool  // it has sent tuples in blocks
+	Commands    chan bool    // true: activate, false: deactivate
+	feedsRounds bool         // its tuples go to a query in lockstep, and to no code of the user
+	active      bool
+	Finished    bool // the spout has said that it has no more tuples
+	exited      bool // its process has ended in order, so nobody is left to be told
+	Crashed     bool // its process has not ended in order, so its source does not know of acks that it was not told
+	lost        uint64
+	warned      bool  // see warnOfRecount
+	AcksAtEnd   bool  // it answers a caller with each ack, so that must wait for the end of the tree
+	Replaced    bool  // another process is to replace the current one
+	Generation  int32 // childSession.generation of the current process; 0 for Go code
+	Time        *watermark.Spout
+	Calls       <-chan struct{} // yields when a function has new calls; nil: the spout is no function
+	Admits      func() bool     // reports whether the spout may be asked for tuples; nil: always
+	backlog     tree.Backlog
+	postponed   *redelivery.Queue[acker.Outcome[tree.Message]] // failures that the spout is not notified of yet
+	held        checkpoint.HeldAcks                            // acked, but not told yet
+	window      *checkpoint.AckWindow
+	limit       atomic.Int64 // how many trees may be open if the configuration has no limit; 0: any number
+	cautious    atomic.Bool  // the limit is low, until a first checkpoint has shown that it need not wait
+	slowStart   atomic.Bool  // until that checkpoint, each acked tree raises the limit by one
+	ended       uint64       // number of its trees that had ended at the last checkpoint
+	Recent      int64        // the tracker's time during a burst, at most 2 ms old; 0: the clock has to be read
 }
 
 // NewSpoutLoop returns the loop of a spout's task.
@@ -92,6 +95,8 @@ func NewSpoutLoop(t *Task) *SpoutLoop {
 	l := &SpoutLoop{Task: t, Tracker: tr, Commands: make(chan bool, 1), active: t.Env.Plan.Active, postponed: redelivery.NewQueue[acker.Outcome[tree.Message]]()}
 	l.Time = t.Env.Watermarks.AddSpout(t.Reporter, l, tr, t.Settings.time)
 	t.Messages = redelivery.NewMessages(t.Letters, t.Env.Atomic)
+	l.feedsRounds = t.Env.Plan.LeadsTo(t.Component.ID, (*plan.Component).Lockstep) &&
+		!t.Env.Plan.LeadsTo(t.Component.ID, func(c *plan.Component) bool { return c.Implementation.Type != gstorm.BuiltinImplementation })
 	l.window = t.Env.Checkpoints.NewAckWindow()
 	t.Env.Loops = append(t.Env.Loops, l)
 	if l.limit.Store(l.usualLimit()); t.Env.Checkpoints != nil {
@@ -114,6 +119,8 @@ func (l *SpoutLoop) HasOffsets() bool { return len(l.Memory.positions) > 0 }
 // usualLimit returns how many trees may be open if neither the configuration nor checkpoints limit them; 0: any number.
 func (l *SpoutLoop) usualLimit() int64 {
 	switch {
+	case l.feedsRounds:
+		return 2 * rounds.MostTuples // it reads the tuples of the next round during one
 	case l.timed(), l.Blocks.Load():
 		return timedPending
 	case l.Env.Checkpoints != nil:

@@ -64,7 +64,9 @@ func (k *keeper) advanceShared(to int64, at time.Time, out *gstorm.Collector) {
 		return
 	}
 	present := now()
-	task.Highest(&present)
+	if k.plan.Ticks || k.plan.ReadsClock {
+		task.Highest(&present)
+	}
 	task.Advance(to, present, k.resultTime(at).UnixMilli())
 	k.flow.Rejected(out.Lost)
 }

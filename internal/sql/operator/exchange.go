@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/gstorm/gstorm/internal/sql/eval"
-	"github.com/gstorm/gstorm/internal/sql/logical"
 	"github.com/gstorm/gstorm/internal/sql/value"
 	"github.com/gstorm/gstorm/internal/value/box"
 )
@@ -230,28 +229,27 @@ func (s *Shard) Reject(n *Node, row value.Row, err error) {
 	s.reject(n, row, err)
 }
 
-// mayBeTimeless are the kinds of Timed operators that do nothing by time without a window, bounds or a time to live.
-var mayBeTimeless = []logical.Kind{logical.Aggregate, logical.Rank, logical.Join, logical.Results}
-
-// Sweep is Flow.Advance for an opened flow. It calls each with the nodes that may emit by time, which returns false to leave the flow Behind.
+// Sweep is Flow.Advance for an opened flow. It calls each with the Timed nodes, which returns false to leave the flow Behind.
 func (s *Shard) Sweep(watermark, now int64, each func(n *Node) (done bool)) {
-	s.sweep(watermark, now, func(n *Node, _ Timed) {
-		table, _, _ := n.dueTable()
-		if table != nil || n.TTL() != nil || !slices.Contains(mayBeTimeless, n.Kind()) {
-			s.store.stopped = !each(n)
-		}
-	})
+	s.sweep(watermark, now, func(n *Node, _ Timed) { s.store.stopped = !each(n) })
+}
+
+// NextDue returns the number of the first node, from one on, for which Release may have something to do; len(Nodes()): there is none.
+func (s *Shard) NextDue(from int) int {
+	for from < len(s.nodes) && !s.nodes[from].isDue(s.context) {
+		from++
+	}
+	return from
 }
 
 // Horizon returns the key up to which a node has at most so many entries that are due, or fewer if the state has spilled; "": it has no more.
-func (s *Shard) Horizon(n *Node, most int) (key string, spilled bool) {
-	spilled = s.store.hasSpilled()
-	if spilled {
+func (s *Shard) Horizon(n *Node, most int) (key string) {
+	if s.Spilled() {
 		most = min(most, s.store.disk.Portion())
 	}
 	table, clock, _ := n.dueTable()
-	if table == nil {
-		return "", spilled
+	if table == nil || table.size() < most {
+		return ""
 	}
 	reached := clock.Reached(s.context)
 	table.entries("", "", func(e *entry) bool {
@@ -261,8 +259,11 @@ func (s *Shard) Horizon(n *Node, most int) (key string, spilled bool) {
 		}
 		return most > 0 && value.IntAt(e.key) <= reached
 	})
-	return key, spilled
+	return key
 }
+
+// Spilled reports whether some of the state is on disk.
+func (s *Shard) Spilled() bool { return s.store.hasSpilled() }
 
 // Release has a node emit what is due, up to a horizon unless that is "". It reports whether more is due. emit gets the rows of each step, and a
 // key by which the steps of all shards sort into the order of a single one.

@@ -422,6 +422,26 @@ func (f *Flow) Due() (watermark int64, waits bool) {
 	return watermark, waits
 }
 
+// isDue reports whether Timed.Advance may change anything now.
+func (n *Node) isDue(c *Context) bool {
+	reaches := func(t *Table, to int64) bool {
+		key, row := t.First("")
+		return row != nil && value.IntAt(key) <= to
+	}
+	if t, k, after := n.dueTable(); t != nil && reaches(t, k.Reached(c)-after) {
+		return true
+	}
+	if ttl := n.TTL(); ttl != nil && reaches(ttl.Due, c.Now) {
+		return true
+	}
+	switch n.Operator.(type) {
+	case *Group, *Panes, *Top, *Join, *Sessions, *Sorter, *Over, *Lag:
+		return false
+	}
+	_, timed := n.Operator.(Timed) // too little is known of the others
+	return timed
+}
+
 // dueTable returns the table of a node whose keys begin with a time; nil: it has none. An entry is due when the clock is so far after that.
 func (n *Node) dueTable() (_ *Table, _ Clock, after int64) {
 	switch o := n.Operator.(type) {

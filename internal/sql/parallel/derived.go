@@ -11,7 +11,7 @@ import (
 )
 
 // releasedAtOnce is how many entries that are due a task takes for one list of steps.
-const releasedAtOnce = 4096
+const releasedAtOnce = 16384
 
 // derived has rows that operators have emitted for steps of their own, which have no numbers yet.
 type derived struct {
@@ -53,32 +53,48 @@ func (t *Task) Advance(watermark, now, at int64) {
 		s.SetOpened(true)
 		t.runQueued()
 	}
+	next := due{node: -1}
 	s.Sweep(watermark, now, func(n *operator.Node) bool {
-		for {
-			horizon, spilled := t.horizon(n)
-			more := flag(s.Release(n, horizon, func(key string, rows []operator.Change) { t.queued.add(0, key, n, stamp, rows) }))
+		if next.node < n.Number {
+			next = t.nextDue(n.Number)
+		}
+		for next.node == n.Number {
+			more := flag(s.Release(n, next.horizon, func(key string, rows []operator.Change) { t.queued.add(0, key, n, stamp, rows) }))
 			released := int64(len(t.queued.rows))
 			t.Highest(&more, &released, s.Sequence())
 			t.queued.anywhere = released > 0
 			t.runQueued()
-			if more == 0 || spilled {
+			if more == 0 || next.spilled {
 				return more == 0
 			}
+			next = t.nextDue(n.Number)
 		}
+		return true
 	})
 }
 
-// horizon is operator.Shard.Horizon for all tasks.
-func (t *Task) horizon(n *operator.Node) (lowest string, spilled bool) {
-	lowest, spilled = t.shard.Horizon(n, releasedAtOnce)
-	_, notes := t.exchange(append(appendInts(t.note[:0], flag(spilled)), lowest...))
-	for _, note := range notes {
-		spilled = spilled || intAt(note, 0) > 0
-		if key := note[8:]; len(key) > 0 && (lowest == "" || string(key) < lowest) {
-			lowest = string(key)
-		}
+// due is operator.Shard's NextDue, Horizon and Spilled for all tasks.
+type due struct {
+	node    int
+	horizon string
+	spilled bool
+}
+
+func (t *Task) nextDue(from int) due {
+	s := t.shard
+	first := due{node: s.NextDue(from)}
+	if first.node < len(s.Nodes()) {
+		first.horizon = s.Horizon(s.Nodes()[first.node], releasedAtOnce)
 	}
-	return lowest, spilled
+	_, notes := t.exchange(append(appendInts(t.note[:0], int64(first.node), flag(s.Spilled())), first.horizon...))
+	for _, note := range notes {
+		node, horizon := int(intAt(note, 0)), string(note[2*8:])
+		if node < first.node || node == first.node && horizon != "" && (first.horizon == "" || horizon < first.horizon) {
+			first.node, first.horizon = node, horizon
+		}
+		first.spilled = first.spilled || intAt(note, 1) > 0
+	}
+	return first
 }
 
 // runQueued runs the derived steps, and those that derive from them.
