@@ -178,7 +178,8 @@ func read(r *http.Request, s *Shape) (*question, error) {
 			words = append(words, plain)
 		}
 	}
-	if text := strings.Join(words, "/"); len(words) >= len(s.Fields) || strings.HasPrefix(text, "[") {
+	pages := len(words) == 0 && query.Has("limit") // a view without a key would otherwise answer with its bare row
+	if text := strings.Join(words, "/"); len(words) >= len(s.Fields) && !pages || strings.HasPrefix(text, "[") {
 		keys, err := s.read(text, words)
 		q.keys = [][]string{keys}
 		return q, err
