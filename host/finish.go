@@ -4,10 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/internal/drain"
+	"github.com/gstorm/gstorm/host/internal/task"
 	"github.com/gstorm/gstorm/internal/observe/stats"
 )
 
@@ -18,7 +20,7 @@ import (
 // resultsInterval is the time between two checks whether the last results are handled.
 const resultsInterval = 2 * time.Millisecond
 
-// awaitLastResults waits until the results of the last windows and timers are handled, or make no progress for the drain limit.
+// awaitLastResults waits until the results of the last windows and timers, and the dead letters to be replayed, are handled, or make no progress for the drain limit.
 // If tuples are stuck then, a worker without a share stops, and leaves them to the next run.
 func (w *Worker) awaitLastResults(ctx context.Context) {
 	if w.env.Checkpoints == nil || w.options.Clock != nil || w.env.Drain.Forgotten() {
@@ -28,7 +30,7 @@ func (w *Worker) awaitLastResults(ctx context.Context) {
 	defer limit.Stop()
 	look := time.NewTicker(resultsInterval)
 	defer look.Stop()
-	for !w.env.Drain.Draining() && !w.env.Checkpoints.IsEnding() && !w.env.Watermarks.Ended() {
+	for !w.env.Drain.Draining() && !w.env.Checkpoints.IsEnding() && (w.replays() || !w.env.Watermarks.Ended()) {
 		select {
 		case <-look.C:
 		case <-limit.Expired:
@@ -40,6 +42,11 @@ func (w *Worker) awaitLastResults(ctx context.Context) {
 			return
 		}
 	}
+}
+
+// replays reports whether a bolt has dead letters to replay. It takes a limited number for each checkpoint.
+func (w *Worker) replays() bool {
+	return slices.ContainsFunc(w.env.Own, func(t *task.Task) bool { return t.Queue != nil && !t.Over() && t.Letters.Waiting() })
 }
 
 func (w *Worker) stopStuck(s *stats.Stuck) {

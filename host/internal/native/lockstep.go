@@ -164,7 +164,7 @@ func (b *lockstepBolt) vote() (v rounds.Vote, wants bool) {
 			v.Flags |= flag
 		}
 	}
-	replays := b.Letters.Waiting() && (checkpoints == nil || !b.Env.Drain.Draining())
+	replays := b.Letters.HasNext() && (checkpoints == nil || !b.Env.Drain.Draining())
 	set(rounds.HasTuples, b.Queue.Len() > 0 || b.Redeliveries.Due() || ending && b.Redeliveries.Len() > 0 || replays)
 	set(rounds.HasCarried, b.carried > 0 && b.Queue.Len() > 0)
 	set(rounds.IsBehind, b.behind())

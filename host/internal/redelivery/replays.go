@@ -128,6 +128,16 @@ func (r *DeadLetters) Waiting() bool {
 	return len(r.replays.waiting) > 0
 }
 
+// HasNext reports whether Next would return a letter.
+func (r *DeadLetters) HasNext() bool {
+	if !r.Replaying() {
+		return false
+	}
+	r.replays.mu.Lock()
+	defer r.replays.mu.Unlock()
+	return len(r.replays.waiting) > 0 && len(r.replays.begun) < replaysAtOnce
+}
+
 // Next returns the next letter to be emitted, unless there is none or too many are pending.
 func (r *DeadLetters) Next() (l deadletters.Letter, ok bool) {
 	r.replays.mu.Lock()
