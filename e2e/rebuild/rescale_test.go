@@ -91,3 +91,32 @@ func TestTheHotKeyOfAQueryIsNamed(t *testing.T) {
 		return strings.Contains(c.Must("status", "job"), `the hot key ["acme"] has`)
 	})
 }
+
+func TestAFinishedJobReplaysAllItsDeadLetters(t *testing.T) {
+	for _, tasks := range []string{"1", "3"} {
+		t.Run(tasks, func(t *testing.T) {
+			j := newScript(t, "SET 'parallelism.default' = '"+tasks+"'; INSERT INTO sums SELECT 9 / sum(cents) FROM orders WHERE cents = 0 GROUP BY shop")
+			var want []string
+			for i := range 250 {
+				j.append("in1.json", order(fmt.Sprint(i), 0, 60))
+				want = append(want, `{"total":9,"operation":"insert"}`)
+			}
+			j.finish("--set", "gstorm.retry.max=1")
+			j.replace("9 /", "9 +")
+			j.must(j.command("dead-letters", "job", "replay", "--all", "--run").Run())
+			j.finish()
+			j.has("sums.json", want...)
+		})
+	}
+}
+
+func TestAViewWithoutAKeyShowsItsRow(t *testing.T) {
+	j := newScript(t, "CREATE MATERIALIZED VIEW turnover AS SELECT sum(cents) AS cents FROM orders")
+	j.replace("'in*.json'", "'$DIR/in*.json', 'follow' = 'true'")
+	c := harness.NewCluster(t, 1)
+	c.Must("submit", j.path(j.file))
+	c.Until("the view has the total", func() bool {
+		rows, _, _ := c.Run("view", "job/turnover", "--json")
+		return strings.Contains(rows, `"cents":7`)
+	})
+}

@@ -296,6 +296,7 @@ type keeper struct {
 	former       []string // the statements for state of firstFormat; nil: the plan is theirs
 	format       string   // what stored keys of format 1 begin with, in JSON; "": they have stateFormat
 	retyped      string   // see retypedFormat; "": the query is not retyped
+	stale        bool     // keys may have expired while the query was stopped, so time has to pass before the first row
 	converts     bool     // its state is only read for another version
 	restored     bool
 	stored       []operator.Stored // see storedTables
@@ -370,6 +371,7 @@ func (k *keeper) Tick(_ context.Context, out *gstorm.Collector) error {
 }
 
 func (k *keeper) advance(to int64, at time.Time, out *gstorm.Collector) {
+	k.stale = false
 	if k.peers != nil {
 		k.advanceShared(to, at, out)
 		return

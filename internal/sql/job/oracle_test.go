@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"flag"
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"os"
 	"os/exec"
@@ -95,6 +96,9 @@ func shown(rows []value.Row) []string {
 					}
 				}) != nil || value.KindOf(v) != value.Integer {
 					v = value.Number(fmt.Sprintf("%.11e", value.ToFloat(v)))
+					if f := value.ToFloat(v); f == math.Trunc(f) && math.Abs(f) < 1e12 {
+						v = int64(f)
+					}
 				}
 			case value.DateKind:
 				v = value.ToTimestamp(v)

@@ -153,7 +153,9 @@ func (k *keeper) Resident() (all, pending int64) { return k.plan.Store.Resident(
 func (k *keeper) Evict(share float64) error { return k.plan.Store.Evict(share) }
 
 // Behind implements spill.Advancer.
-func (k *keeper) Behind() bool { return k.flow.Behind() || k.flow.Correcting() || k.correcting }
+func (k *keeper) Behind() bool {
+	return k.flow.Behind() || k.flow.Correcting() || k.correcting || k.stale
+}
 
 // correctionsAtOnce is for how many keys one Advance emits corrections.
 const correctionsAtOnce = 1024

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"math"
 	"math/rand/v2"
 	"os"
 	"reflect"
@@ -405,5 +406,22 @@ func TestEntriesOfAPartitionHaveOneHash(t *testing.T) {
 				t.Fatalf("%s has the key %s", query, key)
 			}
 		}
+	}
+}
+
+func TestKeysExpireWhileAQueryIsStopped(t *testing.T) {
+	d := draftOf("SELECT k, count(*) FROM a GROUP BY k")
+	d.ttl = "1 h"
+	q := start(t, d.statements()...) // its clock is in 1970
+	d.feed(q, 1, 0, 20)
+	h := &hosted{T: t, draft: d, state: q.saved()}
+	h.rescale(1)
+	k := h.tasks[0].bolt
+	h.must(k.Restored())
+	for k.Behind() { // as the host does before the first tuple
+		h.advance(math.MinInt64, nil)
+	}
+	if k.flow.Entries() > 0 {
+		t.Errorf("%d of %d entries are left", k.flow.Entries(), len(h.state))
 	}
 }
