@@ -186,8 +186,12 @@ profile: bench-setup ## record what the compiler optimises releases by: cmd/gsto
 	done
 	$(GO) build -trimpath -pgo $(PROFILE) -o /tmp/gstorm-profile/ ./cmd/gstorm
 	$(GO) run ./bench/nexmark -events 1000000 -write /tmp/gstorm-profile
-	cd /tmp/gstorm-profile && for query in q0 q4 q5 q17 q18; do \
+	cd /tmp/gstorm-profile && for query in q0 q4 q5 q16 q17 q18 q20; do \
 		./gstorm run $$query.sql --state $$query --cpuprofile $(CURDIR)/bin/profile/$$query.pprof || exit 1; \
+	done
+	$(GO) run ./bench/functions -write /tmp/gstorm-profile
+	cd /tmp/gstorm-profile && for job in py.sql flow.py csv.sql q4.sql q5.sql q17.sql; do \
+		GOMAXPROCS=8 ./gstorm run $$job --state $$job.state --cpuprofile $(CURDIR)/bin/profile/$$job.pprof || exit 1; \
 	done
 	$(GO) tool pprof -proto bin/profile/*.pprof > bin/profile/merged && mv bin/profile/merged $(PROFILE)
 	rm -r /tmp/gstorm-profile
