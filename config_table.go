@@ -210,7 +210,7 @@ var keySections = []keySection{
 	}},
 	{title: "Autoscaling", about: "[Autoscaling](docs/operate/autoscaling.md) is off unless a maximum is set.", keys: []configKey{
 		{name: AutoscaleMax, takes: between(1, MaxTasks), unset: "no autoscaling",
-			meaning: "largest number of tasks of a component. For the topology: of each bolt with your own code, and of each Kafka spout"},
+			meaning: "largest number of tasks of a component. For the topology: of each bolt with your own code, each query in SQL, and each Kafka spout"},
 		{name: AutoscaleMin, takes: between(1, MaxTasks), defaultValue: 1,
 			meaning: "smallest number of tasks of a component that is scaled"},
 		{name: AutoscaleGrow, topologyOnly: true, takes: secondsAboveZero, defaultValue: 60,

@@ -194,9 +194,9 @@ func (b *nativeBolt) work(ctx context.Context) {
 	if batch == nil {
 		return
 	}
-	b.Busy.Start()
 	defer b.Busy.Stop()
 	for ; batch != nil && ctx.Err() == nil; batch = b.nextBatch(ctx) {
+		b.Busy.Start() // a watermark between two batches has stopped it
 		if b.Memory.Table != nil {
 			b.Memory.Now = b.Env.Manual.Now().UnixMilli()
 		}
