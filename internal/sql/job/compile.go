@@ -173,6 +173,11 @@ func (c *compiler) statement(s *syntax.Statement) {
 		}
 		c.Warnings = append(c.Warnings, warning)
 	}
+	if f := p.Overtaken(); f != nil {
+		warning := c.problem(gstorm.Warning, s.At, fmt.Sprintf("the result depends on the order of rows, and a row whose call of %s is retried arrives after later ones", f.Name.Text))
+		warning.Hint = "give the aggregate an ORDER BY, or choose each key's row by QUALIFY row_number() OVER (PARTITION BY key ORDER BY time DESC) = 1"
+		c.Warnings = append(c.Warnings, warning)
+	}
 	result := Result{Plan: p, Printed: s.Query != nil, Order: resolveOrder(s.Query, order, p), Limited: s.Query != nil && s.Query.Limit != nil, Bounded: true}
 	for _, stage := range p.Stages {
 		result.Bounded = result.Bounded && !slices.ContainsFunc(stage.Inputs, func(in planner.Input) bool { return in.Table != nil && !in.Table.Bounded })

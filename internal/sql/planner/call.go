@@ -1,6 +1,7 @@
 package planner
 
 import (
+	"cmp"
 	"encoding/base64"
 	"encoding/json"
 	"slices"
@@ -132,4 +133,37 @@ func (p *passedRows) imported(result any) any {
 		}
 	}
 	return value.Own(value.Import(result))
+}
+
+// Overtaken returns a function after which the result depends on the order of arrival, which a retried call changes; nil: there is none.
+func (p *Plan) Overtaken() *syntax.Function {
+	last := p.Stages[len(p.Stages)-1]
+	if f := last.retried(last.Root); f != nil && p.overwrites {
+		return f
+	}
+	var found *syntax.Function
+	for _, s := range p.Stages {
+		walk(s.Root, 0, func(n *operator.Node, _ int) {
+			if group, is := n.Operator.(*operator.Group); is && !group.Retracts && slices.ContainsFunc(group.List, func(a operator.Aggregate) bool { return a.Order == nil && isOrdered(a) }) {
+				found = cmp.Or(found, s.retried(n.Inputs[0]))
+			}
+		})
+	}
+	return found
+}
+
+// retried returns the function whose results a node emits in the order of their arrival, or nil.
+func (s *Stage) retried(n *operator.Node) *syntax.Function {
+	switch n.Operator.(type) {
+	case *operator.Results, *operator.Sorter, *operator.Sessions, *operator.Group, *operator.Top:
+		return nil
+	case *operator.Map:
+		return s.plan.Stages[s.Inputs[n.Source].Stage].Call
+	}
+	for _, input := range n.Inputs {
+		if f := s.retried(input); f != nil {
+			return f
+		}
+	}
+	return nil
 }

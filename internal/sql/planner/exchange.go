@@ -240,15 +240,18 @@ func (p *Plan) ReadsOrder() (reads bool) {
 			switch o := n.Operator.(type) {
 			case *operator.Join, *operator.Panes, *operator.Values:
 			case *operator.Group:
-				reads = reads || slices.ContainsFunc(o.List, func(a operator.Aggregate) bool {
-					pick, picks := a.Function.(operator.Pick)
-					_, sums := a.Function.(operator.Sums)
-					return !sums && (!picks || pick.Positional)
-				})
+				reads = reads || slices.ContainsFunc(o.List, isOrdered)
 			default:
 				reads = reads || !stateless(o)
 			}
 		})
 	}
 	return reads || p.ReadsWatermark || p.overwrites
+}
+
+// isOrdered reports whether an aggregate depends on the order of its values.
+func isOrdered(a operator.Aggregate) bool {
+	pick, picks := a.Function.(operator.Pick)
+	_, sums := a.Function.(operator.Sums)
+	return !sums && (!picks || pick.Positional)
 }

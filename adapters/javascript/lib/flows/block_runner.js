@@ -22,6 +22,18 @@ const MAX_DELAY_MS = 2;
 const MOST_CALLS = 8;
 const QUICK_MS = 0.1;
 
+/**
+ * @param {any} value of a block
+ * @returns {unknown}
+ */
+function copied(value) {
+  if (typeof value !== 'object' || value === null) return value;
+  if (Array.isArray(value)) return value.map(copied);
+  if (Buffer.isBuffer(value)) return Buffer.from(value);
+  if (Object.getPrototypeOf(value) !== Object.prototype) return value;
+  return Object.fromEntries(Object.entries(value).map(([key, inner]) => [key, copied(inner)]));
+}
+
 /** Runs a function of SQL, or steps of a flow without state, for the rows of blocks. Results of slow calls are sent at once. */
 class BlockRunner extends BoltRunner {
   #computing = /** @type {Computing} */ (this.bolt.computing);
@@ -65,7 +77,8 @@ class BlockRunner extends BoltRunner {
    * @param {number} row
    */
   #tuple({ first, values, width, source }, row) {
-    const own = values.slice(row * width, (row + 1) * width);
+    let own = values.slice(row * width, (row + 1) * width);
+    if (this.#isVectorized) own = own.map(copied); // after an exception the row is passed again
     return this.tuples.make(first, this.#computing.columns === undefined ? own : [own, null], source);
   }
 

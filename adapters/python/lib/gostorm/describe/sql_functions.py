@@ -20,6 +20,7 @@ if TYPE_CHECKING:
     from gostorm.runtime.task import Task
 
 VECTORIZED_CONFIG = "gstorm.vectorized"
+_CONTAINERS = frozenset((list, dict))
 
 
 class _Digits(str):
@@ -42,6 +43,12 @@ def _restored(value: Any, number: Callable[[str], Any]) -> Any:
     if type(value) is dict:
         return {key: _restored(inner, number) for key, inner in value.items()}
     return number(value) if type(value) is _Digits else value
+
+
+def _copied(value: Any) -> Any:
+    if type(value) is list:
+        return [_copied(inner) if type(inner) in _CONTAINERS else inner for inner in value]
+    return {key: _copied(inner) for key, inner in value.items()} if type(value) is dict else value
 
 
 class FunctionBolt(Bolt):
@@ -76,6 +83,8 @@ class FunctionBolt(Bolt):
     def call_columns(self, rows: Sequence[Sequence[Any]]) -> Any:
         """Calls a vectorized function with the arguments of some rows."""
         columns: list[Any] = [[row[place] for row in rows] for place in range(len(rows[0]))]
+        # After an exception the rows are passed again, so the function must not change them.
+        columns = [column if _CONTAINERS.isdisjoint(map(type, column)) else _copied(column) for column in columns]
         if self.casts:
             columns = self._cast(columns)
         if self._arrays:

@@ -68,7 +68,16 @@ module Gstorm
 
     def call(arguments) = @gstorm_executor ? @gstorm_executor.wrap { @function.call(*arguments) } : @function.call(*arguments)
 
-    def call_columns(rows) = call(rows.transpose)
+    # After an exception the rows are passed again, so the function must not change them.
+    def call_columns(rows) = call(copied(rows.transpose))
+
+    def copied(value)
+      case value
+      when Array then value.all?(Numeric) ? value.dup : value.map { |inner| copied(inner) }
+      when Hash then value.transform_values { |inner| copied(inner) }
+      else value.dup
+      end
+    end
 
     def add(result)
       return @results.add([[result]]) unless WireValues.plain?(result)
