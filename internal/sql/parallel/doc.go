@@ -15,7 +15,7 @@
 // The invariants:
 //
 //   - Each partition gets its changes in the order of the steps, so it has the state that it would have in one task.
-//   - Between rounds no row is under way. The union of the tasks' states is then the state of one task, whatever their number.
+//   - Between rounds no row is in flight. The union of the tasks' states is then the state of one task, whatever their number.
 //   - A step has all its effects in all tasks, or none.
 //
 // The price is that a level takes as long as its slowest task, and that its messages grow with the square of the tasks. A bolt for each

@@ -3,6 +3,7 @@ package parallel
 import (
 	"encoding/binary"
 
+	"github.com/gstorm/gstorm/internal/value/box"
 	"github.com/gstorm/gstorm/internal/value/lockstep"
 )
 
@@ -126,7 +127,7 @@ func (m *mail) exchange(note []byte) (messages, notes [][]byte) {
 		end := len(message) - 4
 		start := end - int(le.Uint32(message[end:]))
 		messages[i], m.notes[i] = message[:start], message[start:end]
-		m.out[i] = m.out[i][:0]
+		m.out[i] = box.Recycled(m.out[i], box.PoisonByte)
 		if cap(m.out[i]) > 2*mostBytes {
 			m.out[i] = nil
 		}

@@ -1,0 +1,176 @@
+package job
+
+import (
+	"context"
+	"fmt"
+	"math"
+	"time"
+
+	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/spill"
+	"github.com/gstorm/gstorm/internal/sql/operator"
+	"github.com/gstorm/gstorm/internal/sql/value"
+	"github.com/gstorm/gstorm/stream/late"
+)
+
+// keeper is the bolt of a stage with state.
+type keeper struct {
+	*query
+	sharing
+	late   late.Tuples
+	tables lookupTables
+	latest time.Time // the highest event time so far
+
+	former       []string // the statements for state of firstFormat; nil: the plan is theirs
+	format       string   // what stored keys of format 1 begin with, in JSON; "": they have stateFormat
+	retyped      string   // see retypedFormat; "": the query is not retyped
+	stale        bool     // keys may have expired while the query was stopped, so time has to pass before the first row
+	converts     bool     // its state is only read for another version
+	restored     bool
+	stored       []operator.Stored // see storedTables
+	disk         *spill.Disk
+	checkpointed bool
+}
+
+// Open implements gstorm.Opener.
+func (k *keeper) Open(ctx context.Context, task *gstorm.TaskContext) error {
+	if task.Tasks > 1 && k.peers == nil {
+		return fmt.Errorf("outside of a worker of gstorm, a query with state has one task, not %d", task.Tasks)
+	}
+	k.late.Open(task)
+	k.latest = time.UnixMilli(1)
+	return k.query.Open(ctx, task)
+}
+
+// Execute implements gstorm.Bolt.
+func (k *keeper) Execute(_ context.Context, t *gstorm.Tuple, out *gstorm.Collector) error {
+	if k.peers != nil {
+		return k.report(t, out)
+	}
+	if k.flow.Correcting() {
+		k.correct(math.MaxInt, out)
+	}
+	result, isLate, err := k.push(t, operator.Micros(late.Watermark(out)))
+	k.flow.Rejected(out.Lost)
+	at := out.EventTime()
+	if k.emit(result, at, out); at.After(k.latest) {
+		k.latest = at
+	}
+	if !isLate {
+		return err
+	}
+	return k.reportLate(t, out)
+}
+
+func (k *keeper) reportLate(t *gstorm.Tuple, out *gstorm.Collector) error {
+	return k.late.Add(out, late.By(out, time.UnixMicro(k.flow.Watermark())), func() ([]any, error) {
+		fields := map[string]any{}
+		values, err := t.Decode()
+		for i, name := range t.Source.Fields[:min(len(t.Source.Fields), len(values))] {
+			fields[name] = values[i]
+		}
+		return []any{t.Source.Component, fields}, err
+	})
+}
+
+// Advance implements gstorm.TimeBolt.
+func (k *keeper) Advance(_ context.Context, to time.Time, out *gstorm.Collector) error {
+	if to.UnixMilli() > math.MinInt64 { // otherwise it only continues the Advance of the last run
+		k.tables.loaded = nil
+	}
+	at := to.Add(-time.Millisecond)
+	if at.After(k.latest) || at.UnixMilli() <= 0 {
+		at = k.latest
+	}
+	k.advance(operator.Micros(to.UnixMilli()), at, out)
+	return nil
+}
+
+// Tick implements gstorm.Ticker.
+func (k *keeper) Tick(_ context.Context, out *gstorm.Collector) error {
+	loading := k.tables.loading()
+	if k.peers != nil {
+		loading = k.shared().Any(loading)
+	}
+	if !loading { // windows must not close before the rows that wait
+		k.advance(k.flow.Watermark(), k.latest, out)
+	}
+	return nil
+}
+
+func (k *keeper) advance(to int64, at time.Time, out *gstorm.Collector) {
+	k.stale = false
+	if k.peers != nil {
+		k.advanceShared(to, at, out)
+		return
+	}
+	k.correct(correctionsAtOnce, out)
+	if k.flow.Correcting() {
+		return // the bolt is Behind, so the host calls again
+	}
+	at = k.resultTime(at)
+	k.flow.Advance(to, now(), func(result []operator.Change) { k.emit(result, at, out) }, out.Lost)
+}
+
+// resultTime sets and returns operator.Flow.ResultTime.
+func (k *keeper) resultTime(at time.Time) time.Time {
+	if begun := time.UnixMilli(k.flow.ResultTime); k.flow.Behind() && begun.After(at) { // after a restart
+		at, k.latest = begun, begun
+	}
+	k.flow.ResultTime = at.UnixMilli()
+	return at
+}
+
+// emit emits changes of the result with their own event time, or else with at.
+func (k *keeper) emit(changes []operator.Change, at time.Time, out *gstorm.Collector) {
+	if len(changes) == 0 {
+		return
+	}
+	k.Export(changes, at.UnixMilli(), func(at int64, values []any, _ bool) {
+		if k.emitRow != nil {
+			k.emitRow(at, values)
+		} else {
+			out.EmitAt(time.UnixMilli(at), "", values...)
+		}
+	})
+}
+
+// Export implements parallel.Query.
+func (k *keeper) Export(changes []operator.Change, at int64, emit func(at int64, values []any, deletes bool)) {
+	if k.stage.Call == nil && k.plan.Updating {
+		operations(changes, k.plan.Key, func(row value.Row, operation any) { emit(at, k.exported(row, operation), operation == "delete") })
+		return
+	}
+	for _, change := range changes {
+		if column := k.plan.Time; k.stage.Call == nil && column.Index >= 0 && change.Row[column.Index] != nil {
+			at = (change.Row[column.Index].(value.Timestamp) - value.Timestamp(column.Before)).Time().UnixMilli()
+		}
+		emit(at, k.exported(change.Row), false)
+	}
+}
+
+// operations visits the rows of changes with their operations: deletes first, then inserts. If key is not nil, a delete and an
+// insert with the same values in these columns are one update.
+func operations(changes []operator.Change, key []int, visit func(row value.Row, operation any)) {
+	const deleted, inserted, usual = 1, 2, 32
+	firsts, signs := make([]int, 0, usual), append(make([]byte, 0, usual), make([]byte, len(changes))...)
+	if key != nil {
+		firsts = operator.Firsts(firsts, changes, key)
+	}
+	for i, first := range firsts {
+		signs[first] |= byte(deleted + (changes[i].Sign+1)/2)
+	}
+	updated := func(i int) bool { return key != nil && signs[firsts[i]] == deleted|inserted }
+	for i, c := range changes {
+		if c.Sign < 0 && !updated(i) {
+			visit(c.Row, "delete")
+		}
+	}
+	for i, c := range changes {
+		if c.Sign > 0 && updated(i) {
+			visit(c.Row, "update")
+		} else if c.Sign > 0 {
+			visit(c.Row, "insert")
+		}
+	}
+}
