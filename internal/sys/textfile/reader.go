@@ -177,7 +177,7 @@ func (l *endings) unify(text []byte) {
 		switch {
 		case first < 0:
 			return
-		case bytes.IndexByte(text, '\n') < 0 && first+1 < len(text):
+		case text[first] == '\r' && first+1 < len(text) && text[first+1] != '\n' && !endsLineWithLF(text):
 			*l = carriageReturns
 		default:
 			*l = lineFeeds
@@ -190,4 +190,16 @@ func (l *endings) unify(text []byte) {
 			}
 		}
 	}
+}
+
+// endsLineWithLF reports whether a text has an LF outside of quotes. Spreadsheets that end rows with CR break the lines of a cell with LF.
+func endsLineWithLF(text []byte) bool {
+	quoted := false
+	for part := range bytes.SplitSeq(text, []byte{'"'}) {
+		if !quoted && bytes.IndexByte(part, '\n') >= 0 {
+			return true
+		}
+		quoted = !quoted
+	}
+	return false
 }
