@@ -341,6 +341,9 @@ class _Code:
             if name in self.fields and not gets_tuple:  # it keeps its default, because `lambda t, user=user` relies on that
                 step.warn(self.names["bolt"], f"{step.kind} passes no field to the parameter {name}, because it has a "
                                               "default. To get the field, remove the default")
+        if handler.everything and not gets_tuple and len(names) < len(self.fields):
+            step.warn(self.names["bolt"], f"{step.kind} passes no fields to a **parameter. Name each field that the function "
+                                          "reads, or take the tuple as its only parameter")
         if names and not gets_tuple:
             values = [self.values[self.fields.index(name)] for name in names]
         else:
