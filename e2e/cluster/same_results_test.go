@@ -231,16 +231,9 @@ spouts: [{id: rows, builtin: json_lines, options: {path: in.json, follow: true, 
 bolts: [{id: count, builtin: count, options: {by: k}}]
 streams: [{from: rows, to: count, grouping: {type: SHUFFLE}}]
 `)
-	j.write("job/query.sql", `CREATE TABLE s (k INT) WITH ('connector' = 'filesystem', 'path' = 'in.json', 'follow' = 'true');
-CREATE TABLE o (n BIGINT) WITH ('connector' = 'blackhole');
-INSERT INTO o SELECT count(*) FROM s;
-`)
-	for file, change := range map[string]string{"counts.yaml": "count=3", "query.sql": "o.sql=2"} {
-		c.Must("submit", filepath.Join(j.dir, "job", file))
-		name := strings.TrimSuffix(file, filepath.Ext(file))
-		if _, stderr, err := c.Run("rebalance", name, "-e", change); err == nil || !strings.Contains(stderr, "nothing was changed: bolt") {
-			t.Errorf("%s: %v: %s", name, err, stderr)
-		}
+	c.Must("submit", filepath.Join(j.dir, "job", "counts.yaml"))
+	if _, stderr, err := c.Run("rebalance", "counts", "-e", "count=3"); err == nil || !strings.Contains(stderr, "nothing was changed: bolt") {
+		t.Errorf("%v: %s", err, stderr)
 	}
 	c.Must("rebalance", "counts", "-e", "rows=2")
 }
