@@ -40,6 +40,9 @@ const (
 	unknownKind = "unknown"
 )
 
+// followedShape is the Shape of a spout that follows files.
+const followedShape = "follow=true"
+
 // part describes a component.
 type part struct {
 	ID      string `json:"id"`
@@ -152,7 +155,7 @@ func (d *part) describeSource(p *plan.Plan, options map[string]any) {
 		d.Columns = names(options["fields"])
 	}
 	if d.Target = targetOf(d.of, options); options["follow"] == true {
-		d.Shape = "follow=true"
+		d.Shape = followedShape
 	}
 }
 

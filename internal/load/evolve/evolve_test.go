@@ -412,3 +412,26 @@ func TestARenameChangesTheDefaultGroup(t *testing.T) {
 		}
 	}
 }
+
+// Release 8c4acec5 described a followed table of SQL like a file that is not followed.
+func TestTheOffsetsTellWhetherAFileWasFollowed(t *testing.T) {
+	reading := func(follow bool) job {
+		return func(b *gstorm.Builder) {
+			pay := b.BuiltinSpout("pay", "json_lines", options{"path": "in", "fields": []any{"user"}, "follow": follow})
+			pay.Flow().To(file(b, "out"))
+		}
+	}
+	offsets := map[bool][]string{
+		true:  {`pay||paths|["in"]`, `pay||file 1|{"offset":9}`},
+		false: {`pay||paths|{"offset":9}`},
+	}
+	for followed, stored := range offsets {
+		for _, follows := range []bool{true, false} {
+			p, next := described(t, reading(false), stored...).run(t, planOf(t, reading(follows)))
+			if refused := p.Err() != nil; refused != (followed != follows) {
+				t.Errorf("follow was %v and is %v: %v", followed, follows, p.Err())
+			}
+			next.has(t, stored...)
+		}
+	}
+}

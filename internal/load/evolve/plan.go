@@ -175,7 +175,11 @@ func (inv *Inventory) needsMigration(c *plan.Component) bool {
 func (inv *Inventory) storedParts(fresh []*part) (parts []*part) {
 	described := map[string]bool{}
 	for _, o := range cmp.Or(inv.description, &description{}).Parts {
-		parts, described[o.ID] = append(parts, new(*o)), true
+		stored := *o
+		if o.Kind == spoutKind && o.Builtin && inv.followsFiles(o.ID) {
+			stored.Shape = followedShape // release 8c4acec5 omitted it for the tables of SQL
+		}
+		parts, described[o.ID] = append(parts, &stored), true
 	}
 	for _, id := range slices.Sorted(maps.Keys(inv.components)) {
 		if described[id] {
