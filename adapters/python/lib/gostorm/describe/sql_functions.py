@@ -20,7 +20,7 @@ if TYPE_CHECKING:
     from gostorm.runtime.task import Task
 
 VECTORIZED_CONFIG = "gstorm.vectorized"
-_CONTAINERS = frozenset((list, dict))
+_CONTAINERS: frozenset[type] = frozenset((list, dict))
 
 
 class _Digits(str):
