@@ -116,6 +116,7 @@ func TestExpressionsEqualDuckDB(t *testing.T) {
 			case theirErr != nil: // its decimals are shorter, and it computes branches that no row takes
 				failed++
 			case err != nil && slices.Contains(row, nil) && strings.Contains(err.Error(), "is not a number"): // a null may have hidden the cast
+			case err == nil && strings.Contains(ours, "AS DOUBLE)") && lastDigitDiffers(shown(q.result), shown(want)):
 			case err != nil && !stricter.MatchString(err.Error()), err == nil && !slices.Equal(shown(q.result), shown(want)):
 				t.Errorf("seed %d: %s of %s\n got: %q, %v\nwant: %q", seed, ours, literals(row), shown(q.result), err, shown(want))
 			case err == nil:
@@ -126,4 +127,11 @@ func TestExpressionsEqualDuckDB(t *testing.T) {
 	if t.Logf("%d values are equal; DuckDB has failed for %d", compared, failed); compared < 4*failed {
 		t.Error("too few values were compared")
 	}
+}
+
+// lastDigitDiffers reports whether two single numbers differ only by the rounding of their twelfth digit. DuckDB divides decimals as doubles.
+func lastDigitDiffers(got, want []string) bool {
+	var a, b float64
+	_, err := fmt.Sscan(strings.Join(slices.Concat(got, want), " "), &a, &b)
+	return err == nil && len(got) == 1 && a != b && max(a-b, b-a) < 1e-11*max(b, -b)
 }
