@@ -129,7 +129,7 @@ func aggregated(sel *syntax.Select) bool {
 }
 
 func hasOver(sel *syntax.Select) bool {
-	return anyItem(sel, func(e *syntax.Expr) bool { return e.Over != nil })
+	return sel.DistinctOn != nil || anyItem(sel, func(e *syntax.Expr) bool { return e.Over != nil })
 }
 
 func anyItem(sel *syntax.Select, is func(*syntax.Expr) bool) (found bool) {

@@ -3,7 +3,6 @@ package planner
 import (
 	"slices"
 
-	"github.com/gstorm/gstorm/internal/sql/operator"
 	"github.com/gstorm/gstorm/internal/sql/syntax"
 )
 
@@ -40,7 +39,7 @@ func (p *planner) lateral(join *source) (_ *source, on []*term) {
 			}
 			partition = append(partition, t.args[i])
 		}
-		r, _ = p.top(r, q.At, partition, terms[:len(q.Order)], q.Order, operator.RowNumber, p.constant(q.Limit, 'i', "LIMIT").(int64))
+		r = p.limit(r, q, partition, terms[:len(q.Order)])
 	}
 	r, columns := p.extend(r, terms[len(q.Order):]...)
 	for i := range items {

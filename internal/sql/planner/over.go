@@ -27,24 +27,26 @@ func (p *planner) overOf(e *syntax.Expr, s *scope) *syntax.Window {
 	return w
 }
 
+func countsRows(w *syntax.Window) bool { return w.Frame != nil && w.Frame.Unit == "ROWS" }
+
 // preceding returns how far a frame reaches back, in rows or microseconds; -1: unbounded.
 func (p *planner) preceding(w *syntax.Window) (n int64) {
 	switch {
-	case w.Preceding == nil:
+	case w.Frame == nil || w.Frame.From.Offset == nil:
 		return -1
-	case w.Rows:
-		n = p.constant(w.Preceding, 'i', "ROWS").(int64)
+	case countsRows(w):
+		n = p.constant(w.Frame.From.Offset, 'i', "ROWS").(int64)
 	default:
-		n = p.duration(w.Preceding, "RANGE")
+		n = p.duration(w.Frame.From.Offset, "RANGE")
 	}
 	if n < 0 {
-		syntax.Fail(w.Preceding.At, "PRECEDING can't be negative")
+		syntax.Fail(w.Frame.From.Offset.At, "PRECEDING can't be negative")
 	}
 	return n
 }
 
 func (p *planner) frameKey(w *syntax.Window) string {
-	return fmt.Sprint(len(w.Partition), w.Rows, p.preceding(w))
+	return fmt.Sprint(len(w.Partition), countsRows(w), p.preceding(w))
 }
 
 // windowFunctionType checks the call of a function of windowFunctions, and returns its type.
@@ -152,7 +154,7 @@ func (p *planner) over(r *relation, calls []*term, replaced map[string]*column) 
 	} else if first.aggregate.over.Order[0].Descending {
 		syntax.Fail(orderTerms[0].at, "OVER by a descending time is only supported for ranks with a limit")
 	}
-	peers := slices.ContainsFunc(calls, func(t *term) bool { return t.aggregate.function != nil && !t.aggregate.over.Rows })
+	peers := slices.ContainsFunc(calls, func(t *term) bool { return t.aggregate.function != nil && !countsRows(t.aggregate.over) })
 	if peers && len(order) > 1 {
 		syntax.Fail(orderTerms[1].at, "RANGE, the default frame, takes one column in ORDER BY: write ROWS BETWEEN UNBOUNDED PRECEDING AND CURRENT ROW")
 	}
@@ -231,7 +233,7 @@ func (p *planner) partitionTTL(at int, partition []*column, keeps string) *opera
 // frames computes aggregates with the same frame, or ROW_NUMBER.
 func (p *planner) frames(r *relation, calls []*term, partition []*column, time *column, clock operator.Clock) *relation {
 	w := calls[0].aggregate.over
-	step := &operator.Over{Rows: w.Rows, Preceding: p.preceding(w), Clock: clock, Partitions: p.Store.NewTable(), Frames: p.Store.NewTable(), Ends: p.Store.NewTable()}
+	step := &operator.Over{Rows: countsRows(w), Preceding: p.preceding(w), Clock: clock, Partitions: p.Store.NewTable(), Frames: p.Store.NewTable(), Ends: p.Store.NewTable()}
 	if calls[0].op == "ROW_NUMBER" {
 		count, _ := aggregates["COUNT"].make(nil)
 		step.Rows, step.Preceding = true, -1

@@ -156,39 +156,6 @@ func byPosition(e *syntax.Expr, items []binding) *term {
 	return items[n-1].term
 }
 
-// orderTerms binds ORDER BY, where the names of the result come first.
-func (p *planner) orderTerms(q *syntax.Query, items []binding, s *scope) (terms []*term) {
-	for _, o := range q.Order {
-		t := byPosition(o.Expr, items)
-		if t == nil && len(o.Expr.Names) == 1 {
-			t = (&scope{bindings: items}).find("", o.Expr.Names[0])
-		}
-		if t == nil {
-			within := *s
-			within.outer = &scope{bindings: items}
-			t = p.bind(o.Expr, &within)
-		}
-		terms = append(terms, t)
-	}
-	return terms
-}
-
-// order applies ORDER BY and LIMIT.
-func (p *planner) order(r *relation, q *syntax.Query, terms []*term) *relation {
-	if q.Limit != nil {
-		r, _ = p.top(r, q.At, nil, terms, q.Order, operator.RowNumber, p.constant(q.Limit, 'i', "LIMIT").(int64))
-		return r
-	}
-	if len(terms) == 0 {
-		return r
-	}
-	r, columns := p.extend(r, terms...)
-	if _, timed := p.clock(r, columns[0]); !timed || q.Order[0].Descending {
-		syntax.Fail(terms[0].at, "ORDER BY without LIMIT is only supported by a time with a watermark, ascending, because a stream has no last row")
-	}
-	return p.sorted(r, columns, q.Order, nil, false)
-}
-
 func (p *planner) values(at int, rows [][]*syntax.Expr) *relation {
 	step := &operator.Values{Rows: make([][]eval.Func, len(rows))}
 	r := &relation{node: &operator.Node{Operator: step, Source: -1, About: "Values"}}

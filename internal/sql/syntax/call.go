@@ -72,7 +72,7 @@ func (p *parser) arguments(e *Expr) *Expr {
 		return cast(e.At, "CAST", e, p.dataType())
 	}
 	e.Order = p.orderBy()
-	p.refuse("", "IGNORE", "NULLS")
+	p.nullTreatment(e)
 	return e
 }
 
@@ -98,6 +98,7 @@ func (p *parser) aggregation(e *Expr) {
 		e.Filter = p.expr()
 		p.expect(")")
 	}
+	p.nullTreatment(e)
 	if p.take("OVER") {
 		e.Over = p.window()
 	}

@@ -37,14 +37,7 @@ func (p *parser) query() *Query {
 	}
 	q.OrderAt = p.peek().At
 	q.With, q.Order = with, p.orderBy()
-	if p.take("LIMIT") {
-		q.Limit = p.number()
-	} else if p.take("FETCH", "FIRST") || p.take("FETCH", "NEXT") {
-		q.Limit = p.number()
-		p.takeOne("ROWS", "ROW")
-		p.expect("ONLY")
-	}
-	p.refuse(": filter by ROW_NUMBER()", "OFFSET")
+	p.limit(q)
 	return q
 }
 
@@ -86,7 +79,10 @@ func (p *parser) simpleQuery() *Query {
 
 func (p *parser) selection() *Select {
 	s := &Select{Distinct: p.takeOne("DISTINCT", "ALL") == "DISTINCT"}
-	p.refuse(" after DISTINCT: filter by ROW_NUMBER()", "ON")
+	if s.Distinct && p.take("ON", "(") {
+		s.Distinct, s.DistinctOn = false, list(p, p.expr)
+		p.expect(")")
+	}
 	s.Items = list(p, func() Item { return Item{p.expr(), p.alias()} })
 	if p.take("FROM") {
 		s.From = p.from()
@@ -119,7 +115,7 @@ func (p *parser) selection() *Select {
 }
 
 func (p *parser) alias() string {
-	if p.take("AS") || isName(p.peek()) {
+	if p.take("AS") || isName(p.peek()) && !p.seesAsOfJoin() {
 		if t := p.peek(); t.Kind == Word && strings.EqualFold(t.Text, "FORM") {
 			Fail(t.At, "FORM has no meaning here, did you mean FROM?")
 		}
@@ -141,30 +137,6 @@ func (p *parser) orderBy() []Order {
 	})
 }
 
-func (p *parser) window() *Window {
-	w := &Window{At: p.peek().At}
-	if !p.take("(") {
-		w.Name = p.name("a window in parentheses")
-		return w
-	}
-	if p.take("PARTITION", "BY") {
-		w.Partition = list(p, p.expr)
-	}
-	w.Order = p.orderBy()
-	if unit := p.takeOne("ROWS", "RANGE"); unit != "" {
-		w.Rows = unit == "ROWS"
-		between := p.take("BETWEEN")
-		if !p.take("UNBOUNDED") {
-			w.Preceding = p.binary(sums)
-		}
-		if !p.take("PRECEDING") || between && !p.take("AND", "CURRENT", "ROW") {
-			Fail(p.peek().At, "a frame over a stream is BETWEEN ... PRECEDING AND CURRENT ROW: FOLLOWING is not supported")
-		}
-	}
-	p.expect(")")
-	return w
-}
-
 func (p *parser) from() *From {
 	defer p.restore(p.depth)
 	left := p.source()
@@ -173,6 +145,7 @@ func (p *parser) from() *From {
 		p.refuse(": write JOIN ... USING (columns)", "NATURAL")
 		crossed := p.take(",") || p.take("CROSS", "JOIN")
 		if !crossed {
+			j.AsOf = p.seesAsOfJoin() && p.take("ASOF")
 			kind := p.takeOne("INNER", "LEFT", "RIGHT", "FULL")
 			if kind == "" && !p.sees("JOIN") {
 				return left

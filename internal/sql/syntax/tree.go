@@ -36,22 +36,13 @@ type Expr struct {
 	Filter   *Expr
 	Order    []Order
 	Over     *Window
+	Nulls    string // IGNORE or RESPECT; "": neither is written
 }
 
 // Order is an item of ORDER BY. Nulls come last unless NullsFirst is set.
 type Order struct {
 	Expr                   *Expr
 	Descending, NullsFirst bool
-}
-
-// Window is what follows OVER.
-type Window struct {
-	At        int
-	Name      Name // of a window in the clause WINDOW that it stands for
-	Partition []*Expr
-	Order     []Order
-	Rows      bool  // the frame counts rows, otherwise time
-	Preceding *Expr // nil: unbounded
 }
 
 // Query is a SELECT, VALUES or set operation, with the clauses that apply to its result. One of Select, Values and Union is set.
@@ -64,21 +55,24 @@ type Query struct {
 	Op      string // of Union with two queries: UNION, EXCEPT or INTERSECT
 	All     bool   // of Op
 	Order   []Order
-	OrderAt int // where ORDER BY begins
-	Limit   *Expr
+	OrderAt int   // where ORDER BY begins
+	Limit   *Expr // NoLimit if there is only an Offset
+	Offset  *Expr
+	Ties    bool // WITH TIES
 }
 
 // Select is a SELECT without ORDER BY and LIMIT.
 type Select struct {
-	Distinct bool
-	Items    []Item
-	From     *From // nil: one row without columns
-	Where    *Expr
-	Group    []*Expr
-	Sets     [][]*Expr // the grouping sets, each of which adds to Group; nil: there is no ROLLUP, CUBE or GROUPING SETS
-	Having   *Expr
-	Windows  map[string]*Window // by their names in lower case
-	Qualify  *Expr
+	Distinct   bool
+	DistinctOn []*Expr
+	Items      []Item
+	From       *From // nil: one row without columns
+	Where      *Expr
+	Group      []*Expr
+	Sets       [][]*Expr // the grouping sets, each of which adds to Group; nil: there is no ROLLUP, CUBE or GROUPING SETS
+	Having     *Expr
+	Windows    map[string]*Window // by their names in lower case
+	Qualify    *Expr
 }
 
 // Item is an expression with its name.
@@ -120,6 +114,7 @@ type Join struct {
 	Left, Right *From
 	On          *Expr // nil: all pairs, or Using
 	Using       []Name
+	AsOf        bool // ASOF JOIN
 }
 
 // Statement is one statement of a script. One of its pointers is set.
