@@ -77,14 +77,20 @@ func askRestart(ctx context.Context, ask *api.Client, name, what string, known m
 }
 
 // reportLimit limits how long a command waits for the reports of all workers. An agent may have those of its own node first.
-const reportLimit = 3 * time.Second
+const reportLimit = 5 * time.Second
 
-// reportedTasks returns the tasks of a topology by ID. It waits a little for those that have not reported yet.
+// reportedTasks returns the tasks of a topology by ID. It waits a little for those that have not reported yet, or are starting: reports
+// lag, and a task's first process would otherwise pass for its replacement.
 func reportedTasks(ctx context.Context, ask *api.Client, name string) (tasks map[int]stats.Task, err error) {
 	limit := time.Now().Add(reportLimit)
 	err = command.Poll(ctx, func() (bool, error) {
 		var missing int
 		tasks, missing, err = command.TasksOf(ctx, ask, name, "")
+		for id := range tasks {
+			if tasks[id].State == stats.Starting {
+				missing++
+			}
+		}
 		return missing <= 0 || time.Now().After(limit), err
 	})
 	return tasks, err
