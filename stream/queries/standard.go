@@ -143,6 +143,9 @@ func (c *chain) advanceIfDue(to time.Time) (waits bool) {
 	}
 	if waits && c.due <= to.UnixMilli() {
 		c.advance(to)
+		if c.query.chain == nil { // it was suspended
+			return false
+		}
 		c.due, waits = c.standard.Due()
 	}
 	return waits
@@ -159,4 +162,12 @@ func (c *chain) tick() {
 	if err := c.standard.Tick(b.ctx, c.stages[0].out); err != nil {
 		c.query.fail(err)
 	}
+}
+
+// stateBytes estimates the memory of the state of a query in standard SQL; 0 for the first dialect.
+func (c *chain) stateBytes() (bytes int64) {
+	if c.standard != nil {
+		bytes, _ = c.standard.Resident()
+	}
+	return bytes
 }

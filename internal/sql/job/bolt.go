@@ -88,6 +88,8 @@ func makeQuery(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) {
 		made.Keeps = nil
 	} else if made.Config = (gstorm.Config{gstorm.ToldTime: true}); p.Ticks {
 		made.Config[gstorm.TopologyTickFreq] = 1
+	} else if stage.ReportsErrors() {
+		made.Config[gstorm.TopologyTickFreq] = 1
 	}
 	if roles := stage.LookupRoles(); roles != nil {
 		made.Config[gstorm.Lookups] = roles
@@ -254,6 +256,7 @@ func (q *query) push(t *gstorm.Tuple, mark int64) (result []operator.Change, isL
 	if err != nil {
 		return nil, false, err
 	}
+	q.plan.Context.Budget.Renew()
 	result, isLate, err = q.flow.Push(input, changes, q.clock(), mark)
 	return result, isLate, badtuple.Mark(err)
 }

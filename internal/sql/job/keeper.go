@@ -88,6 +88,13 @@ func (k *keeper) Advance(_ context.Context, to time.Time, out *gstorm.Collector)
 
 // Tick implements gstorm.Ticker.
 func (k *keeper) Tick(_ context.Context, out *gstorm.Collector) error {
+	if k.stage.ReportsErrors() {
+		k.flow.ReportErrors(now())
+		k.flow.Rejected(out.Lost)
+	}
+	if !k.plan.Ticks {
+		return nil
+	}
 	loading := k.tables.loading()
 	if k.peers != nil {
 		loading = k.shared().Any(loading)
@@ -100,6 +107,7 @@ func (k *keeper) Tick(_ context.Context, out *gstorm.Collector) error {
 
 func (k *keeper) advance(to int64, at time.Time, out *gstorm.Collector) {
 	k.stale = false
+	k.plan.Context.Budget.Renew()
 	if k.peers != nil {
 		k.advanceShared(to, at, out)
 		return

@@ -27,47 +27,47 @@ CREATE TABLE totals (user STRING, total DECIMAL) WITH ('connector' = 'postgres')
 
 // mistakes have ^ at the place that the message has to name.
 var mistakes = map[string]string{
-	"SELECT ^usr FROM orders":                                                           "there is no column usr, did you mean user?",
-	"SELECT o.^amont FROM orders o":                                                     "o has no column amont, did you mean amount?",
-	"SELECT id FROM ^order":                                                             "a table is expected here",
-	"SELECT id FROM ^ordres":                                                            "there is no table ordres, did you mean orders?",
-	"SELECT id ^FORM orders":                                                            "did you mean FROM?",
-	"SELECT id FROM orders o ^WHER id = 1":                                              "did you mean WHERE?",
-	"SELECT id, ^FROM orders":                                                           "an expression is expected here",
-	"SELECT ^user FROM orders JOIN users ON id = 1":                                     "user is ambiguous: write orders.user or users.user",
-	"SELECT ^id, count(*) FROM orders GROUP BY user":                                    "id has to be in GROUP BY, or in an aggregate",
-	"SELECT id FROM orders WHERE ^count(*) > 1":                                         "the aggregate COUNT is only allowed in SELECT and HAVING",
-	"SELECT id FROM orders WHERE id ^= 'one'":                                           "'one' is not a number",
-	"SELECT id FROM orders WHERE at ^> '2026-13-01'":                                    "'2026-13-01' is not a valid TIMESTAMP",
-	"SELECT id FROM orders WHERE at ^> id":                                              "TIMESTAMP(3) can't be compared with BIGINT",
-	"SELECT id FROM orders WHERE ^id":                                                   "WHERE: a boolean is expected, not BIGINT",
-	"SELECT at ^+ 5 FROM orders":                                                        "a time is moved by an interval",
-	"SELECT ^lowr(user) FROM orders":                                                    "the function LOWR is not supported, did you mean LOWER?",
-	"SELECT ^substring(user) FROM orders":                                               "SUBSTRING: it takes 2 to 3 arguments, not 1",
-	"SELECT ^date_format(at, '%Y') FROM orders":                                         "formats are Java's",
-	"SELECT ^regexp_extract(user, '(a') FROM orders":                                    "missing closing )",
-	"SELECT CAST(id AS ^BIGIN) FROM orders":                                             "the type BIGIN is not supported, did you mean BIGINT?",
-	"SELECT count(*) FROM orders WINDOW ^10m":                                           "To aggregate by time, write FROM TUMBLE",
-	"SELECT id FROM orders ^INTO large":                                                 "write INSERT INTO",
-	"SELECT id FROM orders ORDER BY ^amount":                                            "ORDER BY without LIMIT is only supported by a time",
-	"SELECT ^ntile(2) OVER (ORDER BY at) FROM orders":                                   "NTILE is not supported",
-	"SELECT ^rank() OVER (ORDER BY amount) FROM orders":                                 "RANK without a limit is not supported",
-	"SELECT count(*) FROM TUMBLE(users, ^since, INTERVAL '1' HOUR) GROUP BY window_end": "TUMBLE needs a time with a watermark, and since is none",
-	"SELECT * FROM ^HOP(orders, at, INTERVAL '1' HOUR, INTERVAL '1' MINUTE)":            "HOP takes its slide and then its size",
-	"SELECT * FROM ^HOP(orders, at, INTERVAL '1' SECOND, INTERVAL '1' DAY)":             "each row would be in 86400 windows",
-	"SELECT count(*), ^now() FROM orders":                                               "is not supported on rows that update",
-	"SELECT grouping(^id) FROM orders GROUP BY ROLLUP(user)":                            "GROUPING takes columns of GROUP BY, and id is none",
-	"SELECT ^grouping(id) FROM orders GROUP BY id":                                      "GROUPING is only allowed after a GROUP BY with ROLLUP",
-	"SELECT 1 FROM orders GROUP BY ^CUBE(id, id, id, id, id, id, id, id, id)":           "at most 256 grouping sets",
-	"SELECT * FROM users u, LATERAL ^(SELECT count(*) FROM orders)":                     "join a GROUP BY instead",
-	"SELECT * FROM users, LATERAL (SELECT id FROM orders WHERE at ^> since LIMIT 1)":    "with those before it by =",
-	"SELECT ^current_watermark(since) FROM users":                                       "takes the column that WATERMARK FOR names",
-	"SELECT ^date_format(at, 'YYYY-MM-dd') FROM orders":                                 "YYYY in the format",
-	"CREATE TABLE t WITH ('connector' = 'print') LIKE ^order_s":                         "there is no table order_s, did you mean orders?",
-	"INSERT INTO ^totals SELECT user, sum(amount) FROM orders GROUP BY user":            "totals needs a PRIMARY KEY",
-	"INSERT INTO totals ^SELECT user FROM orders":                                       "the query has 1 columns, and 2 of totals are to be filled",
-	"INSERT INTO totals SELECT user, ^at FROM orders":                                   "the column total of totals is DECIMAL, and the query has TIMESTAMP(3)",
-	"CREATE VIEW v AS ^SELECT * FROM v; SELECT * FROM v":                                "does a view name itself?",
+	"SELECT ^usr FROM orders":                                                            "there is no column usr, did you mean user?",
+	"SELECT o.^amont FROM orders o":                                                      "o has no column amont, did you mean amount?",
+	"SELECT id FROM ^order":                                                              "a table is expected here",
+	"SELECT id FROM ^ordres":                                                             "there is no table ordres, did you mean orders?",
+	"SELECT id ^FORM orders":                                                             "did you mean FROM?",
+	"SELECT id FROM orders o ^WHER id = 1":                                               "did you mean WHERE?",
+	"SELECT id, ^FROM orders":                                                            "an expression is expected here",
+	"SELECT ^user FROM orders JOIN users ON id = 1":                                      "user is ambiguous: write orders.user or users.user",
+	"SELECT ^id, count(*) FROM orders GROUP BY user":                                     "id has to be in GROUP BY, or in an aggregate",
+	"SELECT id FROM orders WHERE ^count(*) > 1":                                          "the aggregate COUNT is only allowed in SELECT and HAVING",
+	"SELECT id FROM orders WHERE id ^= 'one'":                                            "'one' is not a number",
+	"SELECT id FROM orders WHERE at ^> '2026-13-01'":                                     "'2026-13-01' is not a valid TIMESTAMP",
+	"SELECT id FROM orders WHERE at ^> id":                                               "TIMESTAMP(3) can't be compared with BIGINT",
+	"SELECT id FROM orders WHERE ^id":                                                    "WHERE: a boolean is expected, not BIGINT",
+	"SELECT at ^+ 5 FROM orders":                                                         "a time is moved by an interval",
+	"SELECT ^lowr(user) FROM orders":                                                     "the function LOWR is not supported, did you mean LOWER?",
+	"SELECT ^substring(user) FROM orders":                                                "SUBSTRING: it takes 2 to 3 arguments, not 1",
+	"SELECT ^date_format(at, '%Y') FROM orders":                                          "formats are Java's",
+	"SELECT ^regexp_extract(user, '(a') FROM orders":                                     "missing closing )",
+	"SELECT CAST(id AS ^BIGIN) FROM orders":                                              "the type BIGIN is not supported, did you mean BIGINT?",
+	"SELECT count(*) FROM orders WINDOW ^10m":                                            "To aggregate by time, write FROM TUMBLE",
+	"SELECT id FROM orders ^INTO large":                                                  "write INSERT INTO",
+	"SELECT id FROM orders ORDER BY ^amount":                                             "ORDER BY without LIMIT is only supported by a time",
+	"SELECT ^ntile(2) OVER (ORDER BY at) FROM orders":                                    "NTILE is not supported",
+	"SELECT ^rank() OVER (ORDER BY amount) FROM orders":                                  "RANK without a limit is not supported",
+	"SELECT count(*) FROM SESSION(users, ^since, INTERVAL '1' HOUR) GROUP BY window_end": "SESSION needs a time with a watermark, and since is none",
+	"SELECT * FROM ^HOP(orders, at, INTERVAL '1' HOUR, INTERVAL '1' MINUTE)":             "HOP takes its slide and then its size",
+	"SELECT * FROM ^HOP(orders, at, INTERVAL '1' SECOND, INTERVAL '1' DAY)":              "each row would be in 86400 windows",
+	"SELECT count(*), ^now() FROM orders":                                                "is not supported on rows that update",
+	"SELECT grouping(^id) FROM orders GROUP BY ROLLUP(user)":                             "GROUPING takes columns of GROUP BY, and id is none",
+	"SELECT ^grouping(id) FROM orders GROUP BY id":                                       "GROUPING is only allowed after a GROUP BY with ROLLUP",
+	"SELECT 1 FROM orders GROUP BY ^CUBE(id, id, id, id, id, id, id, id, id)":            "at most 256 grouping sets",
+	"SELECT * FROM users u, LATERAL ^(SELECT count(*) FROM orders)":                      "join a GROUP BY instead",
+	"SELECT * FROM users, LATERAL (SELECT id FROM orders WHERE at ^> since LIMIT 1)":     "with those before it by =",
+	"SELECT ^current_watermark(since) FROM users":                                        "takes the column that WATERMARK FOR names",
+	"SELECT ^date_format(at, 'YYYY-MM-dd') FROM orders":                                  "YYYY in the format",
+	"CREATE TABLE t WITH ('connector' = 'print') LIKE ^order_s":                          "there is no table order_s, did you mean orders?",
+	"INSERT INTO ^totals SELECT user, sum(amount) FROM orders GROUP BY user":             "totals needs a PRIMARY KEY",
+	"INSERT INTO totals ^SELECT user FROM orders":                                        "the query has 1 columns, and 2 of totals are to be filled",
+	"INSERT INTO totals SELECT user, ^at FROM orders":                                    "the column total of totals is DECIMAL, and the query has TIMESTAMP(3)",
+	"CREATE VIEW v AS ^SELECT * FROM v; SELECT * FROM v":                                 "does a view name itself?",
 	"SELECT ^‘a’":                      "strings are in straight quotes",
 	"SET ^'pipeline.name' = 'shop'":    "the setting pipeline.name is not supported",
 	"SET ^'parallelism.default' = '0'": "is a number of tasks from 1 to 1024",
@@ -149,7 +149,7 @@ func FuzzScript(f *testing.F) {
 
 func TestABadRowLeavesNoTrace(t *testing.T) {
 	q := start(t, "CREATE TABLE t (k STRING, v INT)",
-		"SELECT a.k, 6 / sum(a.v) AS x, count(DISTINCT b.v) AS n FROM t a JOIN t b ON a.k = b.k AND a.v = b.v GROUP BY a.k")
+		"SELECT a.k, min(8 / (a.v + 2)) AS x, count(DISTINCT b.v) AS n FROM t a JOIN t b ON a.k = b.k AND a.v = b.v GROUP BY a.k")
 	for _, c := range []struct{ v, err string }{
 		{"2", ""}, {"-2", "division by zero"}, {"2.5", "column v: '2.5' is not a whole number"}, {"3000000000", "column v: 3000000000 is too large for INT"}, {"1", ""},
 	} {
@@ -205,9 +205,11 @@ func TestARowThatFailsAfterOverStaysInThePartition(t *testing.T) {
 func TestARowWithANullKeyIsRefusedByTheQuery(t *testing.T) {
 	q := start(t, "CREATE TABLE t (k INT)", "CREATE TABLE counts (k STRING PRIMARY KEY, n INT NOT NULL)", "INSERT INTO counts SELECT k, count(*) FROM t GROUP BY k")
 	for _, k := range []any{int64(1), nil, int64(1)} {
-		if _, err := q.push("t", 1, operator.Beginning, k); (k == nil) != strings.Contains(fmt.Sprint(err), "the column k of counts is null") {
-			t.Errorf("%v: %v", k, err)
-		}
+		q.add("t", k)
+	}
+	q.advance(operator.End)
+	if len(q.lost) != 1 || !strings.Contains(q.lost[0].Error(), "the column k of counts is null") {
+		t.Error(q.lost)
 	}
 	if q.expect("'1' | 2"); len(q.plan.Unbounded) != 1 {
 		t.Errorf("the cast has hidden that the key is unique: %v", q.plan.Unbounded)

@@ -85,7 +85,7 @@ func compileStanding(text string, stream func(name string) (*Stream, error)) (*S
 		compiler: newStandingCompiler(text), Standing: &Standing{}, stream: stream,
 		tables: map[[2]string]*planner.Table{}, streams: map[*planner.Table]*Stream{}, where: map[*syntax.From][]condition{},
 	}
-	c.catalog.Find = c.find
+	c.catalog.Find, c.catalog.Metered = c.find, true
 	if err := c.eachStatement(func(s *syntax.Statement, last bool) {
 		if s.Set == nil {
 			eachSelect(headOf(s).Query, func(sel *syntax.Select) { noteConditions(sel, c.where) })
@@ -178,6 +178,7 @@ func (c *standingCompiler) find(f *syntax.From) *planner.Table {
 
 func (c *standingCompiler) query(s *syntax.Statement) {
 	head := headOf(s)
+	defer refuseOverBudget(head.Query.At)
 	p, err := planner.New(&c.catalog, head.Query, nil, nil)
 	if err != nil {
 		panic(c.aboutStreams(err))
@@ -199,6 +200,17 @@ func (c *standingCompiler) query(s *syntax.Statement) {
 		if !slices.Contains(c.Standing.Warnings, warning) {
 			c.Standing.Warnings = append(c.Standing.Warnings, warning)
 		}
+	}
+}
+
+// refuseOverBudget is deferred around planning, which computes the constants of a query.
+func refuseOverBudget(at int) {
+	problem := recover()
+	if err, _ := problem.(error); errors.Is(err, ErrOverBudget) {
+		syntax.Fail(at, "the constants of this query are too large for a standing query: build smaller values")
+	}
+	if problem != nil {
+		panic(problem)
 	}
 }
 

@@ -32,6 +32,9 @@ func (s *Standing) Open(ctx context.Context, task *gstorm.TaskContext) (gstorm.B
 	return k, k.Open(ctx, &own)
 }
 
+// ErrOverBudget is what the bolt of a standing query panics with if one call takes too much. The bolt must not be used afterwards.
+var ErrOverBudget = operator.ErrOverBudget
+
 // StandingKeeper is the bolt of a standing query with state. Its stored keys are those of the bolt sql, after a checksum of the columns of
 // its tables: nothing else notices that an upgrade has changed these.
 type StandingKeeper struct {
@@ -45,8 +48,8 @@ func (k *StandingKeeper) Due() (watermark int64, waits bool) {
 	return micros / value.Millisecond, waits
 }
 
-// Ticks reports whether the query depends on processing time, and so needs Tick.
-func (k *StandingKeeper) Ticks() bool { return k.plan.Ticks }
+// Ticks reports whether the query depends on processing time or has error rows to report, and so needs Tick.
+func (k *StandingKeeper) Ticks() bool { return k.plan.Ticks || k.flow.ErrorsWait() }
 
 // Advance implements gstorm.TimeBolt. It stops at each watermark at which something is due, so that a result without a column of time has
 // that of its window or row, however few tuples the query gets.

@@ -151,19 +151,16 @@ func (u *Upgrade) Finish(put func(key string, value json.RawMessage)) error {
 	if err != nil {
 		return err
 	}
+	_, lacking := old.ErrorRows()
+	if lacking != nil && u.Moves { // the new version might compute the row, and retract what was never added
+		return fmt.Errorf("its state lacks a row that can't be computed, so this edit needs a rebuild: %w", lacking)
+	}
 	if err := next.flow.Adopt(old, u.Layouts); err != nil {
 		return err
 	}
-	var before, after []operator.Change
-	if u.Corrects {
-		if before, err = old.Result(); err != nil {
-			return fmt.Errorf("a row of the old result can't be computed: %w", err)
-		}
-	}
-	if u.Corrects || u.Fills {
-		if after, err = next.flow.Result(); err != nil {
-			return fmt.Errorf("a row of the new result can't be computed: %w", err)
-		}
+	before, after, err := u.results(old, next.flow)
+	if err != nil {
+		return err
 	}
 	if old.Correcting() && !u.To.Plan.Updating {
 		return errors.New("the former version has not finished correcting its result")
@@ -176,6 +173,29 @@ func (u *Upgrade) Finish(put func(key string, value json.RawMessage)) error {
 	next.flow.Correct(before, after, u.Result.From, u.To.Plan.Key)
 	next.format = u.format
 	return next.SaveState(put)
+}
+
+// results returns the rows that the target has, and those that it needs; none if they are the same. An edit must not add error rows.
+func (u *Upgrade) results(old, next *operator.Flow) (before, after []operator.Change, err error) {
+	errorRows, _ := old.ErrorRows()
+	lists, _ := logical.Lists(u.From.Plan.Root)
+	corrects := u.Corrects || errorRows > 0 && lists && !u.Fills // the column that failed may be gone
+	if corrects {
+		if before, _, err = old.Result(); err != nil {
+			return nil, nil, fmt.Errorf("a row of the old result can't be computed: %w", err)
+		}
+	}
+	if !corrects && !u.Fills {
+		return nil, nil, nil
+	}
+	after, failed, err := next.Result()
+	if err == nil && len(failed) > errorRows {
+		err = failed[0]
+	}
+	if err != nil {
+		return nil, nil, fmt.Errorf("a row of the new result can't be computed: %w", err)
+	}
+	return before, after, nil
 }
 
 // ConvertView calls put with a stored row of the query's materialized view in the new columns.

@@ -26,7 +26,7 @@ func (f *Flow) Adopt(old *Flow, layouts []logical.Layout) error {
 		}
 		tables := f.Tables()
 		for _, s := range old.Tables() {
-			if i := slices.IndexFunc(tables, func(t Stored) bool { return t.ID == s.ID }); i >= 0 && s.ID <= 0 {
+			if i := slices.IndexFunc(tables, func(t Stored) bool { return t.ID == s.ID }); i >= 0 && s.ID < idsPerOperator && s.table != old.corrections {
 				s.table.each(tables[i].table.Put)
 			}
 		}
@@ -229,8 +229,8 @@ func (a *adoption) adoptGroups(g *Group) {
 		}
 	})
 	a.each(mainRole, func(key, _ string, stored value.Row) {
-		e := value.Row{stored[groupRows], arranged(stored[groupKey], a.Key), arranged(stored[groupAccumulators], a.Aggregates), nil}
-		if stored[groupResult] != nil {
+		e := value.Row{stored[groupRows], arranged(stored[groupKey], a.Key), arranged(stored[groupAccumulators], a.Aggregates), stored[groupResult]}
+		if _, computed := stored[groupResult].([]any); computed {
 			e[groupResult] = g.appendRow(value.Row{}, key, e)
 		}
 		g.Groups.Put(key, e)

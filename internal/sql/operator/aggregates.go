@@ -36,6 +36,12 @@ func appendSortKey(key []byte, order []Sort, row value.Row) []byte {
 	return key
 }
 
+func checkOrder(order []Sort, row value.Row) {
+	for _, s := range order {
+		s.Value(row)
+	}
+}
+
 // Function is an aggregate function: Sums, Pick or List.
 type Function interface {
 	// add returns the accumulator with a value added or retracted. It is nil at first. It changes it in place only by input.store.

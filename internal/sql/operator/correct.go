@@ -31,13 +31,14 @@ func (n *Node) Lists() (lists bool, inputs []int) {
 	return false, nil
 }
 
-// Result returns the rows of the result of a flow that has neither run nor spilled. logical.Lists says whether it can.
-func (f *Flow) Result() (rows []Change, err error) {
+// Result returns the rows of the result of a flow that has neither run nor spilled, and the errors of the rows that it lacks. These replace
+// the stored error rows. logical.Lists says whether it can.
+func (f *Flow) Result() (rows []Change, failed []error, err error) {
 	if f.header.size() == 0 {
-		return nil, nil
+		return nil, nil, nil
 	}
 	err = value.Catch(func() { rows = f.list(f.root) })
-	return rows, err
+	return rows, f.relistErrors(), err
 }
 
 func (f *Flow) list(n *Node) (rows []Change) {
@@ -47,7 +48,11 @@ func (f *Flow) list(n *Node) (rows []Change) {
 	case *Upserts:
 		o.Rows.each(func(_ string, row value.Row) { rows = append(rows, Change{row, 1}) })
 	case *Group:
-		o.Groups.each(func(_ string, e value.Row) { rows = append(rows, Change{e[groupResult].([]any), 1}) })
+		o.Groups.each(func(_ string, e value.Row) {
+			if row, computed := e[groupResult].([]any); computed {
+				rows = append(rows, Change{row, 1})
+			}
+		})
 	case *Results:
 		o.Rows.each(func(_ string, e value.Row) { rows = appendTimes(rows, e[1].([]any), max(e[0].(int64), 0)) })
 	case *Latest:
@@ -61,10 +66,14 @@ func (f *Flow) list(n *Node) (rows []Change) {
 			rows = appendMissing(f.context, rows, first, nil, 1)
 		}
 	case *Join:
-		rows = o.list()
+		f.context.enter(n)
+		rows = o.list(f.context)
 		_, sides := n.Lists()
 		for _, side := range sides {
 			for _, c := range f.list(n.Inputs[side]) {
+				if value.Catch(func() { o.check(side, c.Row) }) != nil {
+					continue // it is an error row
+				}
 				if _, stored := o.key(side, c.Row); !stored {
 					rows = o.alone(rows, side, c.Row, false, 1)
 				}
@@ -72,7 +81,7 @@ func (f *Flow) list(n *Node) (rows []Change) {
 		}
 	default:
 		for i, input := range n.Inputs {
-			rows = append(rows, o.Apply(f.context, i, f.list(input))...)
+			rows = append(rows, f.apply(n, i, f.list(input))...)
 		}
 	}
 	return rows
@@ -85,7 +94,7 @@ func (t *Table) partitions(values int) (all []string) {
 }
 
 // list returns the result of the stored rows.
-func (j *Join) list() (rows []Change) {
+func (j *Join) list(c *Context) (rows []Change) {
 	for side, table := range j.Rows {
 		table.each(func(key string, e value.Row) {
 			row, count := e[joinRow].([]any), e[joinCount].(int64)
@@ -94,7 +103,7 @@ func (j *Join) list() (rows []Change) {
 				return
 			}
 			j.Rows[1].Scan(key[:value.KeysLength(key, len(j.Keys[0]))], "", func(_ string, other value.Row) bool {
-				if pair := j.pair(0, row, other[joinRow].([]any)); j.holds(pair) {
+				if pair := j.pair(0, row, other[joinRow].([]any)); c.pairs(&j.Pairing, pair, 0) {
 					rows = appendTimes(rows, pair, count*other[joinCount].(int64))
 				}
 				return true

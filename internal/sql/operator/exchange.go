@@ -103,7 +103,7 @@ func (s *Shard) Begin() {
 		n.given = nil
 	}
 	s.given, s.queue = s.given[:0], s.queue[:0]
-	s.context.fates = s.context.fates[:0]
+	s.context.fates, s.context.errors = s.context.fates[:0], nil
 	s.context.beginStep()
 }
 
@@ -205,6 +205,9 @@ func (s *Shard) Queued(to Send) {
 	}
 }
 
+// Errors returns the changes of error rows in the last step, for Flow.ApplyErrors of the first shard.
+func (s *Shard) Errors() []Change { return s.context.errors }
+
 // Fates calls visit with each operator that has judged the time of the last step's rows, and whether it has used one.
 func (s *Shard) Fates(visit func(of Operator, used bool)) {
 	for _, f := range s.context.fates {
@@ -276,7 +279,7 @@ func (s *Shard) Release(n *Node, horizon string, emit func(key string, rows []Ch
 	}
 	n.Operator.(Timed).Advance(s.context, func(compute func() []Change) {
 		s.Begin()
-		s.context.transient = n.transient
+		s.context.enter(n)
 		var rows []Change
 		if err := store.attempt(func() { rows = compute() }); err != nil {
 			s.reject(n, nil, err)

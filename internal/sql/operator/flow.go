@@ -65,8 +65,12 @@ type Context struct {
 	KeepsValues bool
 	// Values is for the values of rows. After Flow.Borrow, the next step overwrites them.
 	Values box.Scratch
+	// Budget limits the work of the query; nil: nothing does.
+	Budget *Budget
 
 	hasHash   func(uint16) bool // see NewShard; nil: the flow has all partitions
+	node      *Node             // whose operator is applied
+	errors    []Change          // of error rows, in the current step
 	sequence  int64
 	fates     []fate // of the current row
 	transient bool   // see Node.transient; of the operator that is applied
@@ -133,13 +137,16 @@ type Node struct {
 	Unhashed []int
 	// Number is its place in Shard.Nodes.
 	Number int
+	// Tolerance is nil if a row that it can't compute fails its whole step.
+	Tolerance *Tolerance
 
-	given     []Change // see Shard.Receive
-	parent    *Node
-	place     int  // among the parent's inputs
-	transient bool // nothing keeps the rows of its result beyond a step
-	queues    bool // its results are computed in attempts of their own: see rejected.go
-	exact     bool // no changes in its result cancel each other
+	given          []Change // see Shard.Receive
+	statefulBefore int      // how many nodes with state have lower numbers
+	parent         *Node
+	place          int  // among the parent's inputs
+	transient      bool // nothing keeps the rows of its result beyond a step
+	queues         bool // its results are computed in attempts of their own: see rejected.go
+	exact          bool // no changes in its result cancel each other
 }
 
 // Flow runs a query. It has one goroutine.
@@ -160,15 +167,17 @@ type Flow struct {
 	rejected []error
 
 	corrections *Table // see Correct
+	errors      errorRows
 }
 
 // NewFlow returns the flow of a tree whose tables are in store. Its expressions may read c.Now.
 func NewFlow(root *Node, store *Store, c *Context) *Flow {
-	*c = Context{Watermark: Beginning, Mark: Beginning}
+	*c = Context{Watermark: Beginning, Mark: Beginning, Budget: c.Budget}
 	f := &Flow{context: c, store: store, root: root, header: store.NewTable()}
 	root.transient = true
 	f.link(root)
 	f.corrections = store.NewTable()
+	f.errors = errorRows{store.NewTable(), store.NewTable()}
 	store.copies = !c.KeepsValues
 	return f
 }
@@ -198,6 +207,13 @@ func (f *Flow) link(n *Node) {
 		n.exact = len(n.Inputs) == 1
 	}
 	n.Number = len(f.nodes)
+	if n.Number > 0 {
+		before := f.nodes[n.Number-1]
+		n.statefulBefore = before.statefulBefore
+		if before.Kind().Stateful() {
+			n.statefulBefore++
+		}
+	}
 	if f.nodes = append(f.nodes, n); len(n.Inputs) == 0 && n.Source >= 0 {
 		f.leaves = append(f.leaves, make([][]*Node, max(0, n.Source+1-len(f.leaves)))...)
 		f.leaves[n.Source] = append(f.leaves[n.Source], n)
@@ -293,7 +309,7 @@ func (f *Flow) pull(n *Node, source int, changes []Change) []Change {
 func (f *Flow) combine(n *Node, changesOf func(input *Node) []Change) (result []Change) {
 	if !f.opened {
 		if opener, is := n.Operator.(Opener); is {
-			f.context.transient = n.transient
+			f.context.enter(n)
 			result = opener.Open(f.context)
 		}
 	}
@@ -326,7 +342,7 @@ func (f *Flow) Advance(watermark, now int64, out func([]Change), lost func(error
 	f.sweep(watermark, now, func(n *Node, timed Timed) {
 		timed.Advance(c, func(compute func() []Change) {
 			c.beginStep()
-			c.transient = n.transient
+			c.enter(n)
 			if err := f.attempt(func() { f.queue = append(f.queue, queued{n, compute()}) }); err != nil {
 				f.reject(n, nil, err)
 			}
@@ -358,6 +374,7 @@ func (f *Flow) sweep(watermark, now int64, each func(*Node, Timed)) {
 	}
 	if f.store.commit(); c.Watermark >= End && !f.Behind() {
 		c.Watermark = c.Mark
+		f.reportErrors(c.Now, End)
 	}
 }
 
@@ -397,7 +414,7 @@ func (f *Flow) Due() (watermark int64, waits bool) {
 	if !f.opened {
 		return Beginning, true
 	}
-	watermark = End
+	watermark, waits = End, f.ErrorsWait()
 	for _, n := range f.nodes {
 		if t, k, after := n.dueTable(); t != nil {
 			key, row := t.First("")

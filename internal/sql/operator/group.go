@@ -33,7 +33,7 @@ const (
 	groupRows = iota
 	groupKey
 	groupAccumulators
-	groupResult
+	groupResult // or the message of its error row
 )
 
 func (g *Group) tune() {
@@ -44,6 +44,23 @@ func (g *Group) tune() {
 	if !g.Retracts && !slices.ContainsFunc(g.List, func(a Aggregate) bool { _, is := a.Function.(List); return is }) {
 		g.Values.hashed = newHashed(wholeKeys)
 		g.shareValues()
+	}
+}
+
+func (g *Group) check(_ int, row value.Row) {
+	for i := range g.List {
+		call := &g.List[i]
+		if call.Filter != nil && call.Filter(row) != true {
+			continue
+		}
+		v := call.Argument(row)
+		if v == nil {
+			continue
+		}
+		checkOrder(call.Order, row)
+		if pick, _ := call.Function.(Pick); pick.Untyped {
+			value.Sortable(v)
+		}
 	}
 }
 
@@ -144,6 +161,9 @@ func (g *Group) absorb(c *Context, row, accumulators value.Row) {
 // publish appends how the result of a group changes, whose entry was edited.
 func (g *Group) publish(c *Context, changes []Change, key string, e value.Row) []Change {
 	old, existed := e[groupResult].([]any)
+	if message, failed := e[groupResult].(string); failed {
+		c.changeError(ofGroup, e[groupKey].([]any), -1, message)
+	}
 	if e[groupRows].(int64) <= 0 && !g.permanent(e) {
 		g.Groups.Put(key, nil)
 		g.Values.Clear(key)
@@ -153,7 +173,17 @@ func (g *Group) publish(c *Context, changes []Change, key string, e value.Row) [
 		return changes
 	}
 	store := g.Groups.store
-	if g.result = g.appendRow(g.result[:0], key, e); !existed {
+	if c.node.Tolerance == nil {
+		g.result = g.appendRow(g.result[:0], key, e)
+	} else if err := value.Catch(func() { g.result = g.appendRow(g.result[:0], key, e) }); err != nil {
+		c.changeError(ofGroup, e[groupKey].([]any), 1, err.Error())
+		store.assign(&e[groupResult], err.Error())
+		if existed {
+			changes = append(changes, Change{old, -1})
+		}
+		return changes
+	}
+	if !existed {
 		store.assign(&e[groupResult], slices.Clone(g.result))
 	} else if sameIn(old, g.result, nil) {
 		return changes

@@ -135,6 +135,14 @@ func (j *Join) Apply(c *Context, side int, changes []Change) []Change {
 	return result
 }
 
+func (j *Join) check(side int, row value.Row) {
+	for _, key := range j.Keys[side] {
+		if key(row) == nil {
+			return
+		}
+	}
+}
+
 func (j *Join) tune() {
 	for side, rows := range j.Rows {
 		rows.packs = true
@@ -224,7 +232,8 @@ func (j *Join) meet(c *Context, result []Change, side int, change Change, key, f
 		if unused == nil {
 			unused = c.row(j.Widths[0] + j.Widths[1])
 		}
-		if !j.holds(j.fill(unused, side, change.Row, row)) {
+		c.Budget.spendRows(int(count), len(unused))
+		if !c.pairs(&j.Pairing, j.fill(unused, side, change.Row, row), count*int64(change.Sign)) {
 			return true
 		}
 		if partners += count; !j.Semi {

@@ -50,7 +50,7 @@ func (l *Lookup) Apply(c *Context, side int, changes []Change) (result []Change)
 		case l.waits(c) || l.Waiting.size() > 0:
 			l.Waiting.Put(timeKey(loaded-1)+timeKey(c.Next())+l.spread.suffix(row), row)
 		default:
-			result = append(result, l.join(row)...)
+			result = append(result, l.join(c, row)...)
 		}
 	}
 	return result
@@ -117,8 +117,9 @@ func (l *Lookup) truncate(row value.Row) {
 	}
 }
 
-func (l *Lookup) join(row value.Row) (result []Change) {
+func (l *Lookup) join(c *Context, row value.Row) (result []Change) {
 	try := func(_ string, counted value.Row) bool {
+		c.Budget.spendRows(int(counted[0].(int64)), l.Widths[0]+l.Widths[1])
 		if pair := l.pair(0, row, counted[1].([]any)); l.holds(pair) {
 			result = appendTimes(result, pair, counted[0].(int64))
 		}
@@ -146,7 +147,7 @@ func (l *Lookup) Advance(c *Context, emit Emit) {
 		}
 		reached = loaded
 	}
-	l.Waiting.Due(reached-1, func(_ int64, _ string, row value.Row) { emit(func() []Change { return l.join(row) }) })
+	l.Waiting.Due(reached-1, func(_ int64, _ string, row value.Row) { emit(func() []Change { return l.join(c, row) }) })
 	if c.Watermark >= End {
 		return // a later run may need the versions
 	}

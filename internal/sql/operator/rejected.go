@@ -18,21 +18,33 @@ type queued struct {
 
 // apply calls the operator of a node, and returns those of its changes that belong to the current attempt.
 func (f *Flow) apply(n *Node, input int, changes []Change) []Change {
-	f.context.transient = n.transient
-	if changes = n.Operator.Apply(f.context, input, changes); n.queues {
+	c := f.context
+	c.enter(n)
+	if n.Tolerance != nil && n.Tolerance.Inputs[input] {
+		changes = c.tolerate(input, changes)
+	} else {
+		changes = n.Operator.Apply(c, input, changes)
+	}
+	if c.Budget != nil {
+		c.Budget.spendResult(n, changes)
+	}
+	if n.queues {
 		f.queue = append(f.queue, queued{n, changes})
 		return nil
 	}
 	return changes
 }
 
-// attempt is Store.attempt, and also undoes what was queued.
+// attempt is Store.attempt, and also undoes what was queued, and the changes of error rows.
 func (f *Flow) attempt(do func()) error {
 	before := len(f.queue)
 	err := f.store.attempt(do)
 	if err != nil {
 		f.queue = f.queue[:before]
+	} else {
+		f.ApplyErrors(f.context.errors)
 	}
+	f.context.errors = nil
 	return err
 }
 

@@ -93,15 +93,13 @@ func (f *Filter) Apply(_ *Context, _ int, changes []Change) []Change {
 	return kept
 }
 
-// Check fails the added rows for which Valid fails, and passes on the others.
+// Check fails the rows for which Valid fails, and passes on the others.
 type Check struct{ Valid func(value.Row) }
 
 // Apply implements Operator.
 func (k *Check) Apply(_ *Context, _ int, changes []Change) []Change {
 	for _, c := range changes {
-		if c.Sign > 0 {
-			k.Valid(c.Row)
-		}
+		k.Valid(c.Row)
 	}
 	return changes
 }
@@ -122,6 +120,7 @@ func (e *Expand) Apply(c *Context, _ int, changes []Change) (result []Change) {
 
 // expand appends a change once for each element of all, with that at the end of its row.
 func expand(c *Context, result []Change, change Change, all []value.Row) []Change {
+	c.Budget.spendRows(len(all), len(change.Row))
 	if result == nil {
 		result = c.room(len(all))
 	}

@@ -75,6 +75,9 @@ func (c *Context) counted(e *entry) (count int64, row value.Row, more int64) {
 // room returns no changes, with room for some, for the result of Operator.Apply.
 func (c *Context) room(n int) []Change { return c.changes.take(n)[:0] }
 
+// enter precedes a call of the operator of a node.
+func (c *Context) enter(n *Node) { c.node, c.transient = n, n.transient }
+
 // beginStep ends the life of the rows and changes of the step before.
 func (c *Context) beginStep() {
 	c.rows.reset()

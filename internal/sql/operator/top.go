@@ -58,6 +58,8 @@ type ranked struct {
 // onlyInserts reports whether each row has a rank of its own, and only leaves the state when a better one pushes it out.
 func (t *Top) onlyInserts() bool { return !t.Retracts && t.Ranking == RowNumber && t.Limit > 0 }
 
+func (t *Top) check(_ int, row value.Row) { checkOrder(t.Order, row) }
+
 func (t *Top) tune() {
 	if t.Rows.packs = t.onlyInserts(); !t.Windowed {
 		t.Rows.partition(len(t.Partition))

@@ -43,7 +43,9 @@ type pass struct {
 	opening     lockstep.Stamp // of the rows that this adds
 	log         []logged
 	received    merger
-	bytes       int // sent on the current level
+	errors      []record // with the changes of error rows
+	anyErrors   bool     // some task has such changes
+	bytes       int      // sent on the current level
 
 	// The current step.
 	step    int
@@ -82,7 +84,7 @@ func (p *pass) run(w work, from, to int, dry bool) (limit int, err error) {
 		if i < len(p.levels)-1 && p.levels[i+1].tops != nil {
 			p.sample()
 		}
-		p.note = appendInts(p.note[:0], int64(p.limit), *p.shard.Sequence(), flag(len(p.queued.rows) > 0), flag(p.results.any()))
+		p.note = appendInts(p.note[:0], int64(p.limit), *p.shard.Sequence(), flag(len(p.queued.rows) > 0), flag(p.results.any()), flag(len(p.errors) > 0))
 		if p.err != nil {
 			p.note = append(p.note, p.err.Error()...)
 		}
@@ -102,13 +104,16 @@ func (p *pass) run(w work, from, to int, dry bool) (limit int, err error) {
 	p.shard.Commit()
 	p.shard.SetOpened(!p.opens || kept > from)
 	p.emit(messages, kept)
+	if p.anyErrors {
+		p.gatherErrors(kept)
+	}
 	return p.limit, p.err
 }
 
 // agree reads the notes of a level, and returns the highest number of arrival. Of equal limits, one with an error counts.
 func (p *pass) agree(notes [][]byte) (highest int64) {
 	for _, note := range notes {
-		limit, message := int(intAt(note, 0)), note[4*8:]
+		limit, message := int(intAt(note, 0)), note[5*8:]
 		if limit < p.limit {
 			p.limit, p.err = limit, nil
 		}
@@ -118,6 +123,7 @@ func (p *pass) agree(notes [][]byte) (highest int64) {
 		highest = max(highest, intAt(note, 1))
 		p.queued.anywhere = p.queued.anywhere || intAt(note, 2) > 0
 		p.results.anywhere = p.results.anywhere || intAt(note, 3) > 0
+		p.anyErrors = p.anyErrors || intAt(note, 4) > 0
 	}
 	return highest
 }
@@ -223,6 +229,9 @@ func (p *pass) runStep(l *level, rest *work, onlyRead *bool) {
 		s.Step(l.tops, leaves, read, p.send)
 	}
 	s.Queued(p.queue)
+	for _, c := range s.Errors() {
+		p.errors = append(p.errors, record{step: p.step, about: c.Sign + 1, body: value.AppendRow(nil, c.Row)})
+	}
 	if p.ofTuples {
 		s.Fates(func(of operator.Operator, used bool) { p.results.judge(p.step, of, used) })
 	}

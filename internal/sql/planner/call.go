@@ -31,6 +31,7 @@ func (p *planner) call(r *relation, t *term) *relation {
 	passed := &passedRows{function: t.function, context: p.Context, width: len(r.layout)}
 	var results *operator.Results
 	if r.updating {
+		r = p.checkArguments(r, t)
 		results = p.results(r, t)
 		r = r.then(&operator.Calls{Key: results.Key, Last: p.Store.NewTable()}, "Number the changes for %s", name)
 		p.ReadsClock, passed.more = true, operator.MessageValues
@@ -54,6 +55,20 @@ func (p *planner) call(r *relation, t *term) *relation {
 	}
 	next.version = nil // a version can be skipped
 	return next.then(results, "Keep the results of %s", name)
+}
+
+// checkArguments makes error rows of the rows whose arguments can't be computed. Later they are messages, which are never retracted.
+func (p *planner) checkArguments(r *relation, t *term) *relation {
+	var computed []eval.Func
+	for _, arg := range t.args {
+		if arg.column == nil {
+			computed = append(computed, p.evaluate(arg, r))
+		}
+	}
+	if computed == nil {
+		return r
+	}
+	return r.then(&operator.Check{Valid: func(row value.Row) { eval.All(computed, row) }}, "Check the arguments of %s", t.function.Name.Text)
 }
 
 // results returns the operator that stores the results of a call on a relation that updates. It only forgets rows if the relation does.

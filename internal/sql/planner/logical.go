@@ -13,6 +13,7 @@ import (
 // notes has what the planner knows of a node, and its operator only has as closures.
 type notes struct {
 	layout   []*column
+	key      []*column
 	updating bool
 	clauses  []clause
 	joinKey  []*term   // the equalities of the join whose left input the node is

@@ -32,6 +32,8 @@ type Catalog struct {
 	Functions map[string]*syntax.Function
 	// TTL is after how many microseconds without a change the state of a key is dropped, where it would grow for ever; 0: never.
 	TTL int64
+	// Metered gives plans an operator.Budget, which also covers their constants while they are made.
+	Metered bool
 	// Find returns a file or stream that has no declaration, or nil. It may call syntax.Fail, and may be nil.
 	Find func(from *syntax.From) *Table
 }
@@ -85,7 +87,8 @@ type Stage struct {
 	// Result gives each row of an updating result the task that emits its changes.
 	Result *operator.Partitioning
 
-	plan *Plan
+	plan     *Plan
+	tolerant bool // it can have error rows
 }
 
 // Input is a Table, whose rows have the values of its columns that are not computed, as a tuple has them. Or it is the rows of a
@@ -114,7 +117,11 @@ type planner struct {
 const largest = 200_000
 
 func newPlanner(catalog *Catalog) *planner {
-	return &planner{Plan: &Plan{Store: new(operator.Store), Context: new(operator.Context), Used: map[any]bool{}}, catalog: catalog, keys: map[string]string{}}
+	p := &planner{Plan: &Plan{Store: new(operator.Store), Context: new(operator.Context), Used: map[any]bool{}}, catalog: catalog, keys: map[string]string{}}
+	if catalog.Metered {
+		p.Context.Budget = &operator.Budget{Store: p.Store}
+	}
+	return p
 }
 
 // New plans a query. If into is set, the result is converted to its columns: those of names, or all in their order. The error is a
@@ -302,6 +309,7 @@ func (p *planner) addStage(root *operator.Node, call *syntax.Function) {
 		}
 		s.Inputs[n.Source].Static = s.Inputs[n.Source].Static || in.Static
 	})
+	s.tolerate(root, nil)
 	s.placeResult(s.resultKey())
 	p.Stages = append(p.Stages, s)
 }

@@ -106,6 +106,7 @@ func (r *relation) then(o operator.Operator, format string, args ...any) *relati
 func (r *relation) input() *operator.Node {
 	layout := r.layout
 	notesOf(r.node).layout, notesOf(r.node).updating = layout, r.updating
+	notesOf(r.node).key = r.key
 	r.node.Columns = func() []string {
 		names := make([]string, len(layout))
 		for i, c := range layout {

@@ -98,6 +98,9 @@ func (p *planner) newTerm(at int, op string, args []*term, build func([]eval.Exp
 	if build != nil {
 		p.checked(at, op, func() { t.shape = build(shapes) })
 	}
+	if budget := p.Context.Budget; budget != nil && t.shape.Constant {
+		_ = value.Catch(func() { budget.Metered(t.shape.Eval)(nil) }) // only a row that reads it fails
+	}
 	return t
 }
 
@@ -190,7 +193,7 @@ func (p *planner) expression(t *term, r *relation) eval.Expr {
 	uses, common := map[string]int{}, &eval.Common{}
 	t.countUses(uses)
 	e := p.subexpression(t, r, uses, common)
-	e.Eval = common.Whole(e.Eval)
+	e.Eval = p.Context.Budget.Metered(common.Whole(e.Eval))
 	return e
 }
 
@@ -225,6 +228,9 @@ func (p *planner) subexpression(t *term, r *relation, uses map[string]int, commo
 	args := make([]eval.Expr, len(t.args))
 	for i, arg := range t.args {
 		args[i] = p.subexpression(arg, r, uses, common)
+		if arg.column == nil && !isAccess(arg.op) || !isAccess(t.op) {
+			args[i].Eval = p.Context.Budget.Metered(args[i].Eval)
+		}
 	}
 	e := t.build(args)
 	if uses[t.key] > 1 && !e.Constant {
@@ -232,6 +238,9 @@ func (p *planner) subexpression(t *term, r *relation, uses map[string]int, commo
 	}
 	return e
 }
+
+// isAccess reports whether the cost of an operator does not depend on the size of its collection.
+func isAccess(op string) bool { return op == "." || op == "[]" || op == "CARDINALITY" }
 
 // constant returns the value of an expression without columns.
 func (p *planner) constant(e *syntax.Expr, letter byte, what string) (v any) {

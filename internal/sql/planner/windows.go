@@ -54,7 +54,7 @@ func (p *planner) window(r *relation, at int, kind string, time *term, partition
 	r, columns := p.extend(r, append([]*term{p.converted(time, 't', kind)}, partition...)...)
 	clock, timed := p.clock(r, columns[0])
 	// Without a watermark, windows are plain columns, and their aggregates update.
-	if !timed && (kind == "SESSION" || !r.updating && !r.inferred) {
+	if !timed && kind == "SESSION" {
 		needsWatermark(time, r, kind)
 	}
 	index := r.index(columns[0])
