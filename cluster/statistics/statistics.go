@@ -11,6 +11,7 @@ import (
 
 	"github.com/gstorm/gstorm/internal/observe/latency"
 	"github.com/gstorm/gstorm/internal/observe/stats"
+	"github.com/gstorm/gstorm/internal/value/eventtime"
 )
 
 // Part is what one worker has counted.
@@ -142,7 +143,7 @@ func addComponent(sum, c *stats.Component) {
 	sum.Restarts += c.Restarts
 	sum.Errors += c.Errors
 	sum.Lost += c.Lost
-	sum.LostReason = cmp.Or(sum.LostReason, c.LostReason)
+	sum.LostReason = eventtime.MainReason(sum.LostReason, c.LostReason)
 	sum.Queue += c.Queue
 	sum.InFlight += c.InFlight
 	sum.Spent.Add(&c.Spent)

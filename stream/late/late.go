@@ -2,11 +2,13 @@
 package late
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"time"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/value/eventtime"
 )
 
 // Stream is the stream of late tuples.
@@ -32,6 +34,8 @@ func By(out *gstorm.Collector, reached time.Time) time.Duration {
 type Tuples struct {
 	// After says what has happened before a late tuple came, such as "its window had closed".
 	After string
+	// Advice replaces the advice about the lag of the spout and about Stream; "": it stays.
+	Advice string
 
 	n        int
 	observed bool // somebody subscribes to the stream
@@ -51,7 +55,7 @@ func (l *Tuples) Add(out *gstorm.Collector, by time.Duration, values func() ([]a
 		l.metrics.Set("late", l.n)
 	}
 	if !l.observed {
-		out.Lost(&Error{roundedUp(by), l.After})
+		out.Lost(&Error{eventtime.CameLate(by), l.After, l.Advice})
 		return nil
 	}
 	list, err := values()
@@ -63,30 +67,17 @@ func (l *Tuples) Add(out *gstorm.Collector, by time.Duration, values func() ([]a
 }
 
 // Error says that a late tuple was lost.
-type Error struct{ by, after string }
+type Error struct{ came, after, advice string }
 
 // Error implements error.
 func (e *Error) Error() string {
+	if e.advice != "" {
+		return e.Cause()
+	}
 	return fmt.Sprintf("%s, or subscribe to the stream %q, which has such tuples", e.Cause(), Stream)
 }
 
 // Cause returns the message for a bolt to which nobody can subscribe.
 func (e *Error) Cause() string {
-	return fmt.Sprintf("a tuple came up to %s after %s: raise %s at its spout by that", e.by, e.after, gstorm.TimeLag)
-}
-
-const day = 24 * time.Hour
-
-// roundedUp returns a duration as text, rounded up to one of a few steps. So errors about tuples that are about as late have the same
-// text, and are counted as one error.
-func roundedUp(d time.Duration) string {
-	for _, step := range []struct {
-		most time.Duration
-		text string
-	}{{time.Second, "a second"}, {10 * time.Second, "10 seconds"}, {time.Minute, "a minute"}, {10 * time.Minute, "10 minutes"}, {time.Hour, "an hour"}, {day, "a day"}} {
-		if d <= step.most {
-			return step.text
-		}
-	}
-	return fmt.Sprintf("%d days", (d+day-1)/day)
+	return fmt.Sprintf("%s after %s: %s", e.came, e.after, cmp.Or(e.advice, "raise "+gstorm.TimeLag+" at its spout by that"))
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/gstorm/gstorm/internal/load/plan"
 	"github.com/gstorm/gstorm/internal/load/secrets"
 	"github.com/gstorm/gstorm/internal/observe/stats"
+	"github.com/gstorm/gstorm/internal/value/eventtime"
 )
 
 // keepErrors is how many errors of one component a summary shows.
@@ -156,9 +157,8 @@ func (l *Log) component(component string) *componentErrors {
 func (l *Log) addLoss(component, why string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if c := l.component(component); c.lost == "" {
-		c.lost = why
-	}
+	c := l.component(component)
+	c.lost = eventtime.MainReason(c.lost, why)
 }
 
 // LossReason returns why a component has lost something; "": it has not.

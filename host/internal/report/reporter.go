@@ -69,7 +69,7 @@ func (t *Reporter) WarnOnce(key string, pid int, message string) {
 }
 
 // Lose counts tuples that nobody has handled and nobody will send again. why is the rest of a sentence that begins with the
-// component's name; only a component's first reason is kept.
+// component's name; only one reason of a component is kept: see eventtime.MainReason.
 func (t *Reporter) Lose(n uint64, why string) {
 	if n == 0 {
 		return

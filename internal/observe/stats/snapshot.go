@@ -78,7 +78,7 @@ type Component struct {
 	// Lost counts tuples and records that were not processed and will not be sent again: tuples on their way to the component or
 	// in its process, and records that it could not convert to tuples.
 	Lost uint64 `json:"lost"`
-	// LostReason is why something was lost for the first time. It continues a sentence that begins with the component's name.
+	// LostReason is why something was lost for the first time; of late tuples, the latest one. It continues a sentence that begins with the component's name.
 	LostReason string `json:"lost_reason,omitempty"`
 	Queue      uint64 `json:"queue"`     // tuples that are waiting for the component now
 	InFlight   uint64 `json:"in_flight"` // tuples that the component has not answered yet, or a spout's pending trees

@@ -78,7 +78,7 @@ func makeQuery(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) {
 		own, _ := replan(statements) // it has worked above
 		q := &query{plan: own, stage: own.Stages[number]}
 		if q.flow = operator.NewFlow(q.stage.Root, own.Store, own.Context); stage.Stateful() {
-			return &keeper{query: q, former: former, retyped: format, late: late.Tuples{After: "its window, join or sort had passed it"}}
+			return &keeper{query: q, former: former, retyped: format, late: lateTuples(statements)}
 		}
 		return q
 	}}

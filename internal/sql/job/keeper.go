@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"math"
+	"regexp"
+	"slices"
 	"time"
 
 	"github.com/gstorm/gstorm"
@@ -60,6 +62,18 @@ func (k *keeper) Execute(_ context.Context, t *gstorm.Tuple, out *gstorm.Collect
 		return err
 	}
 	return k.reportLate(t, out)
+}
+
+// ofStream finds the watermark that compiler.stream declares. The lag of such a table is a setting of its spout.
+var ofStream = regexp.MustCompile("` TIMESTAMP, WATERMARK FOR `[^`]+` AS `[^`]+`[,)]")
+
+// lateTuples returns the handler of late rows for a query with some statements.
+func lateTuples(statements []string) late.Tuples {
+	tuples := late.Tuples{After: "its window, join or sort had passed it"}
+	if statements != nil && !slices.ContainsFunc(statements, ofStream.MatchString) {
+		tuples.Advice = "subtract that much more in the WATERMARK of its table"
+	}
+	return tuples
 }
 
 func (k *keeper) reportLate(t *gstorm.Tuple, out *gstorm.Collector) error {

@@ -13,7 +13,6 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/sql/operator"
 	"github.com/gstorm/gstorm/internal/sql/value"
-	"github.com/gstorm/gstorm/stream/late"
 )
 
 // Open returns the bolt of a query, which is a *StandingKeeper if it has state. task is that of the bolt queries. It can be called once.
@@ -28,7 +27,7 @@ func (s *Standing) Open(ctx context.Context, task *gstorm.TaskContext) (gstorm.B
 	if q.flow = operator.NewFlow(q.stage.Root, s.plan.Store, s.plan.Context); !q.stage.Stateful() {
 		return q, q.Open(ctx, &own)
 	}
-	k := &StandingKeeper{keeper: keeper{query: q, late: late.Tuples{After: "its window, join or sort had passed it"}}, layout: fmt.Sprintf("%08x", layout.Sum32())}
+	k := &StandingKeeper{keeper: keeper{query: q, late: lateTuples(nil)}, layout: fmt.Sprintf("%08x", layout.Sum32())}
 	return k, k.Open(ctx, &own)
 }
 

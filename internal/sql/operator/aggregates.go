@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/gstorm/gstorm/internal/sql/eval"
+	"github.com/gstorm/gstorm/internal/sql/summary"
 	"github.com/gstorm/gstorm/internal/sql/value"
 	"github.com/gstorm/gstorm/internal/value/box"
 )
@@ -42,7 +43,7 @@ func checkOrder(order []Sort, row value.Row) {
 	}
 }
 
-// Function is an aggregate function: Sums, Pick or List.
+// Function is an aggregate function: Sums, Pick, List or Summary.
 type Function interface {
 	// add returns the accumulator with a value added or retracted. It is nil at first. It changes it in place only by input.store.
 	add(accumulator value.Row, in *input) value.Row
@@ -391,4 +392,34 @@ func (l List) result(_ value.Row, in *input) any {
 		return nil
 	}
 	return l.Result(values)
+}
+
+// Summary is a function of package summary.
+type Summary struct{ summary.Function }
+
+func (in *input) place() summary.Place {
+	return summary.Place{Table: in.values, Prefix: in.prefix(), Retracts: in.retracts}
+}
+
+func (s Summary) add(accumulator value.Row, in *input) value.Row {
+	return s.Add(accumulator, in.kept(), in.sign, in.place())
+}
+
+func (s Summary) result(accumulator value.Row, in *input) any {
+	return s.Result(accumulator, in.place())
+}
+
+// UsesTable reports whether a function keeps entries in Aggregates.Values even if nothing is retracted, and whether it has one for each value.
+func UsesTable(f Function) (uses, grows bool) {
+	own, _ := f.(Summary)
+	switch kind := own.Function.(type) {
+	case summary.Percentiles:
+		return true, !kind.Approximate
+	case summary.Mode:
+		return true, true
+	case summary.Cardinality:
+		return true, false
+	}
+	_, lists := f.(List)
+	return lists, lists
 }

@@ -41,7 +41,10 @@ func (g *Group) tune() {
 		return
 	}
 	g.Groups.hashed = newHashed(wholeKeys)
-	if !g.Retracts && !slices.ContainsFunc(g.List, func(a Aggregate) bool { _, is := a.Function.(List); return is }) {
+	if !g.Retracts && !slices.ContainsFunc(g.List, func(a Aggregate) bool {
+		uses, _ := UsesTable(a.Function)
+		return uses
+	}) {
 		g.Values.hashed = newHashed(wholeKeys)
 		g.shareValues()
 	}

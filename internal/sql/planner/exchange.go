@@ -253,5 +253,6 @@ func (p *Plan) ReadsOrder() (reads bool) {
 func isOrdered(a operator.Aggregate) bool {
 	pick, picks := a.Function.(operator.Pick)
 	_, sums := a.Function.(operator.Sums)
-	return !sums && (!picks || pick.Positional)
+	_, summarizes := a.Function.(operator.Summary)
+	return !sums && !summarizes && (!picks || pick.Positional)
 }

@@ -38,7 +38,7 @@ type aggregateFunction struct {
 	make      func(args []eval.Expr) (operator.Function, value.Type)
 }
 
-var aggregates = map[string]aggregateFunction{
+var aggregates = withSummaries(map[string]aggregateFunction{
 	"COUNT": {"x", fixed(operator.Sums{Empty: int64(0)}, value.Integer)},
 	"SUM": {"n", func(args []eval.Expr) (operator.Function, value.Type) {
 		to := args[0].Type.Loose()
@@ -54,13 +54,13 @@ var aggregates = map[string]aggregateFunction{
 	"VAR_SAMP": {"n", fixed(operator.Variance(true, false), value.Double)}, "STDDEV_SAMP": {"n", fixed(operator.Variance(true, true), value.Double)},
 	"VARIANCE": {"n", fixed(operator.Variance(true, false), value.Double)}, "STDDEV": {"n", fixed(operator.Variance(true, true), value.Double)},
 	"MIN": {"x", pick(operator.Pick{})}, "MAX": {"x", pick(operator.Pick{Last: true})},
-	"BOOL_AND": {"b", pick(operator.Pick{})}, "BOOL_OR": {"b", pick(operator.Pick{Last: true})},
+	"EVERY": {"b", pick(operator.Pick{})}, "BOOL_AND": {"b", pick(operator.Pick{})}, "BOOL_OR": {"b", pick(operator.Pick{Last: true})},
 	"FIRST_VALUE": {"x", pick(operator.Pick{Positional: true})}, "LAST_VALUE": {"x", pick(operator.Pick{Positional: true, Last: true})},
 	"LISTAGG": {"x|s", joined}, "STRING_AGG": {"x|s", joined},
 	"ARRAY_AGG": {"x", func(args []eval.Expr) (operator.Function, value.Type) {
 		return operator.List{Result: func(values []any) any { return values }}, value.ArrayOf(args[0].Type)
 	}},
-}
+})
 
 func aggregateNames() []string { return slices.Sorted(maps.Keys(aggregates)) }
 
@@ -88,6 +88,7 @@ func joined(args []eval.Expr) (operator.Function, value.Type) {
 }
 
 func (p *planner) bindAggregate(e *syntax.Expr, s *scope) *term {
+	e = withinGroup(e)
 	written := e.Args
 	if e.Op == "COUNT" && (len(written) == 0 || len(written) == 1 && written[0].Kind == syntax.Star && !e.Distinct) {
 		written = []*syntax.Expr{syntax.NewLiteral(e.At, int64(1))}
@@ -95,12 +96,13 @@ func (p *planner) bindAggregate(e *syntax.Expr, s *scope) *term {
 	a, args := &aggregate{Expr: e, arguments: len(written), over: p.overOf(e, s)}, p.bindAll(written, s)
 	var result value.Type
 	if f, exists := aggregates[e.Op]; exists {
+		f = overloaded(e.Op, args, f)
 		var shapes []eval.Expr
 		for _, arg := range args {
 			shapes = append(shapes, arg.shape)
 		}
 		p.checked(e.At, e.Op, func() { a.function, result = f.make(eval.Arguments(shapes, f.signature)) })
-		args[0] = p.converted(args[0], f.signature[0], e.Op)
+		args[0] = p.aggregatedValue(e.Op, args, f.signature)
 	} else {
 		result = p.windowFunctionType(e, args)
 	}
@@ -205,8 +207,8 @@ func (p *planner) group(r *relation, at int, keys, terms []*term, totals ...valu
 	} else if next.updating = r.updating || len(calls) > 0; len(keys) > 0 {
 		step.TTL = p.ttl(at, "GROUP BY or DISTINCT without a window keeps a row for each key")
 	} else if about = "Aggregate"; slices.ContainsFunc(calls, func(t *term) bool {
-		_, list := t.aggregate.function.(operator.List)
-		return list || t.aggregate.Distinct
+		_, grows := operator.UsesTable(t.aggregate.function)
+		return grows || t.aggregate.Distinct
 	}) {
 		p.Unbounded = append(p.Unbounded, syntax.Name{At: at, Text: "an aggregate without a window keeps each of its values"})
 	}

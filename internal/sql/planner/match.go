@@ -271,8 +271,8 @@ func (m *matcher) aggregate(e *syntax.Expr) *term {
 		variable = m.known(e.Args[0].Names[0])
 	}
 	t := steady(m.bindAggregate(e, m.ofRow(&variable)))
-	if _, list := t.aggregate.function.(operator.List); m.defining != "" && (list || e.Distinct) {
-		syntax.Fail(e.At, "DISTINCT, LISTAGG and ARRAY_AGG are not supported in DEFINE, but in MEASURES")
+	if stores, _ := operator.UsesTable(t.aggregate.function); m.defining != "" && (stores || e.Distinct) {
+		syntax.Fail(e.At, "DISTINCT and aggregates that keep values, such as ARRAY_AGG and MEDIAN, are not supported in DEFINE, but in MEASURES")
 	}
 	return m.result(t, variable)
 }
