@@ -31,7 +31,7 @@ func Definitions() []catalog.Definition {
 		Details: "gstorm makes one of each query in [a script](docs/guides/sql.md). Its inputs are the tables of the query, in the order in which it names them.",
 		Options: []catalog.Option{
 			{Name: "sql", Type: catalog.Texts, Required: true, Doc: "the declarations of the tables and views, then the query"},
-			{Name: retypedOption, Type: catalog.Texts, Doc: "the statements of `sql` with other types for the columns of undeclared files. They are run instead, unless there is state of those in `sql`"},
+			{Name: retypedOption, Type: catalog.Texts, Doc: "the statements of `sql` with other types for the columns of undeclared files, or with reordered joins. They are run instead, unless there is state of those in `sql`"},
 			{Name: "stage", Type: catalog.Integer, Doc: "run only the part before this call of a user's function, counted from 1; without it, the part after the last"},
 		},
 		Streams: []catalog.Stream{

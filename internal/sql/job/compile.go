@@ -1,6 +1,7 @@
 package job
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -93,7 +94,7 @@ func compile(text string, env Environment, former bool) (*compiler, error) {
 	text = before + text
 	env.At.Line = max(env.At.Line, 1)
 	c := &compiler{script: newScript(text), begin: len(before), Job: &Job{}, env: env, former: former, sources: map[*planner.Table]gstorm.Input{}, files: map[*planner.Table]*file{}}
-	c.catalog.Find = c.find
+	c.catalog.Find, c.catalog.Reorder = c.find, env.Presented
 	c.addFunctions()
 	statements, err := syntax.Parse(text)
 	if err == nil {
@@ -159,6 +160,7 @@ func (c *compiler) statement(s *syntax.Statement) {
 	}
 	p := c.plan(s)
 	if s.Explain {
+		p = cmp.Or(c.reordered(s, p), p)
 		p.Parallel = c.parallelism > 1
 		c.Results = append(c.Results, Result{Plan: p})
 		return
@@ -232,6 +234,7 @@ func (c *compiler) run(s *syntax.Statement, p *planner.Plan, id string) string {
 	id = c.unique(id)
 	first := len(c.Components)
 	statements, calls := c.excerpt(s, p), make([]string, len(p.Stages))
+	reorders := c.reordered(s, p) != nil
 	for i, stage := range p.Stages {
 		var inputs []gstorm.Input
 		for _, in := range stage.Inputs {
@@ -249,6 +252,9 @@ func (c *compiler) run(s *syntax.Statement, p *planner.Plan, id string) string {
 		own, options := id, map[string]any{"sql": statements}
 		if stage.Call != nil {
 			own, options["stage"] = fmt.Sprintf("%s.call%d", id, i+1), i+1
+		}
+		if reorders {
+			options[retypedOption] = append([]string{setReorder}, statements...)
 		}
 		if c.declaresTypes {
 			options[gstorm.TypesOption] = true

@@ -1,6 +1,7 @@
 package job
 
 import (
+	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"strings"
@@ -59,7 +60,7 @@ var steps = []string{
 }
 
 func randomQuery(r *rand.Rand, depth int) string {
-	parts := strings.Split(pick(r, steps...), "?")
+	parts := strings.Split(pick(r, pick(r, steps, steps, steps, subqueries)...), "?")
 	for i := range parts[1:] {
 		if depth == 0 || r.IntN(3) == 0 {
 			parts[i] += pick(r, "a", "b", "changing")
@@ -82,33 +83,39 @@ func TestUpdatingResultsEqualDuckDBAfterEveryRow(t *testing.T) {
 	duck := startDuck(t)
 	for seed := range seed.Range(cases.Of(50 * *seeds)) {
 		r := rand.New(rand.NewPCG(uint64(seed), 2))
-		query := randomQuery(r, seed%3)
-		q := start(t, "CREATE TABLE a (k BIGINT, v BIGINT)", "CREATE TABLE b (k BIGINT, v BIGINT)",
-			"CREATE TABLE changing (k BIGINT PRIMARY KEY, v BIGINT) WITH (changes = true)", query)
-		q.advance(operator.Beginning)
-		var changes []string
-		for _, table := range []string{"a", "b", "changing"} {
-			changes = append(changes, "CREATE OR REPLACE TABLE "+table+" (k BIGINT, v BIGINT)")
+		equalAfterEveryRow(t, duck, r, randomQuery(r, seed%3), "BIGINT")
+	}
+}
+
+// equalAfterEveryRow compares a query of randomQuery with DuckDB. Our tables have a type for their columns.
+func equalAfterEveryRow(t *testing.T, duck duck, r *rand.Rand, query, columnType string) {
+	t.Helper()
+	query, theirs, _ := strings.Cut(query, " => ")
+	q := start(t, setReorder, "CREATE TABLE a (k "+columnType+", v "+columnType+")", "CREATE TABLE b (k "+columnType+", v BIGINT)",
+		"CREATE TABLE changing (k BIGINT PRIMARY KEY, v BIGINT) WITH (changes = true)", query)
+	q.advance(operator.Beginning)
+	var changes []string
+	for _, table := range []string{"a", "b", "changing"} {
+		changes = append(changes, "CREATE OR REPLACE TABLE "+table+" (k BIGINT, v BIGINT)")
+	}
+	for range 14 {
+		want, err := duck(append(changes, cmp.Or(theirs, query))...)
+		if err != nil {
+			t.Fatalf("%s: %v", query, err)
 		}
-		for range 14 {
-			want, err := duck(append(changes, query)...)
-			if err != nil {
-				t.Fatalf("seed %d: %s: %v", seed, query, err)
-			}
-			q.expect(shown(want)...)
-			table, row, sign := pick(r, "a", "b", "changing"), value.Row{small(r), small(r)}, 1
-			if changes = nil; table == "changing" {
-				row[0], sign = int64(r.IntN(3)), pick(r, 1, 1, 1, -1)
-				changes = append(changes, fmt.Sprintf("DELETE FROM changing WHERE k = %d", row[0]))
-			}
-			if sign > 0 {
-				changes = append(changes, "INSERT INTO "+table+" VALUES "+literals(row))
-			}
-			if _, err := q.push(table, sign, operator.Beginning, row...); err != nil {
-				t.Fatalf("seed %d: %s: %v", seed, query, err)
-			}
-			pick(r, q.restart, q.checkpoint, func() {})()
+		q.expect(shown(want)...)
+		table, row, sign := pick(r, "a", "b", "changing"), value.Row{small(r), small(r)}, 1
+		if changes = nil; table == "changing" {
+			row[0], sign = int64(r.IntN(3)), pick(r, 1, 1, 1, -1)
+			changes = append(changes, fmt.Sprintf("DELETE FROM changing WHERE k = %d", row[0]))
 		}
+		if sign > 0 {
+			changes = append(changes, "INSERT INTO "+table+" VALUES "+literals(row))
+		}
+		if _, err := q.push(table, sign, operator.Beginning, row...); err != nil {
+			t.Fatalf("%s: %v", query, err)
+		}
+		pick(r, q.restart, q.checkpoint, func() {})()
 	}
 }
 

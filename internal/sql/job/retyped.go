@@ -7,13 +7,15 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/sql/operator"
 	"github.com/gstorm/gstorm/internal/sql/planner"
+	"github.com/gstorm/gstorm/internal/sql/syntax"
 )
 
-// This file keeps the queries and the state of scripts valid whose files got the types of their first values; see spec/sql.md.
+// This file keeps the queries and the state of scripts valid whose files got the types of their first values, or whose joins made cross products; see spec/sql.md.
 
-// retypedOption has the statements of a query with the current types of its files. The option sql, by whose hash state of format 1 is matched, has the former ones.
+// retypedOption has the statements of a query with the current types of its files, or order of its joins. The option sql, by whose hash state of format 1 is matched, has the former ones.
 const retypedOption = "retyped"
 
 // Compile makes the components of a script. The error is a gstorm.Problems with the first problem.
@@ -52,6 +54,22 @@ func (c *compiler) result(err error) (*Job, error) {
 // passesRowsToState reports whether a query has several stages and state. One stage can't return to the former types without the others.
 func passesRowsToState(r Result) bool {
 	return len(r.Plan.Stages) > 1 && slices.ContainsFunc(r.Plan.Stages, (*planner.Stage).Stateful)
+}
+
+// reordered returns a plan with fewer cross products, which runs unless there is state of the written one; nil: there is none.
+// It warns if only reorderOption can choose it.
+func (c *compiler) reordered(s *syntax.Statement, written *planner.Plan) (p *planner.Plan) {
+	if !written.Reorderable || c.catalog.Reorder || syntax.Catch(func() { p = c.planWith(s, true) }) != nil || p.Products >= written.Products {
+		return nil
+	}
+	retyped := func(in planner.Input) bool { return c.files[in.Table] != nil && c.files[in.Table].isRetyped() }
+	if p.Replaces(written) && !slices.ContainsFunc(p.Stages[0].Inputs, retyped) {
+		return p
+	}
+	warning := c.problem(gstorm.Warning, s.At, "its joins make a cross product in the order in which they are written")
+	warning.Hint = setReorder + " avoids that; state that the query has stored then has to be rebuilt"
+	c.Warnings = append(c.Warnings, warning)
+	return nil
 }
 
 // retypedFormat returns what the stored keys of a retyped query have in place of firstFormat. It changes with the types.

@@ -17,6 +17,11 @@ const ttlOption = "table.exec.state.ttl"
 // typesOption is the setting of SET by which the types of results count as declared, so that the user's code gets typed values.
 const typesOption = "types"
 
+// reorderOption is the setting of SET for planner.Catalog.Reorder, as Flink calls it. Most queries do not need it: see compiler.reordered.
+const reorderOption = "table.optimizer.join-reorder-enabled"
+
+const setReorder = "SET '" + reorderOption + "' = 'true'"
+
 // script has the declarations that a script has made so far. Its methods call syntax.Fail.
 type script struct {
 	text    string
@@ -127,13 +132,20 @@ func (s *script) set(o syntax.Option) {
 		s.declaresTypes = text == "true"
 		return
 	}
+	if o.Name.Text == reorderOption {
+		if fmt.Sprint(o.Value) != "true" {
+			syntax.Fail(o.Name.At, "'%s' can only be 'true': joins keep the written order unless that makes a cross product", reorderOption)
+		}
+		s.catalog.Reorder = true
+		return
+	}
 	if o.Name.Text == parallelismOption {
 		s.parallelism = taskCount(o)
 		return
 	}
 	if o.Name.Text != ttlOption {
-		syntax.Fail(o.Name.At, "the setting %s is not supported: SET only knows '%s', '%s', '%s' and '%s'. gstorm run --set takes the keys of a topology's configuration",
-			o.Name.Text, ttlOption, parallelismOption, typesOption, dialectOption)
+		syntax.Fail(o.Name.At, "the setting %s is not supported: SET only knows '%s', '%s', '%s', '%s' and '%s'. gstorm run --set takes the keys of a topology's configuration",
+			o.Name.Text, ttlOption, parallelismOption, reorderOption, typesOption, dialectOption)
 	}
 	s.catalog.TTL = length(o)
 }
@@ -156,6 +168,16 @@ func length(o syntax.Option) (micros int64) {
 
 // plan plans an INSERT, a materialized view or a query.
 func (s *script) plan(statement *syntax.Statement) *planner.Plan {
+	p := s.planWith(statement, s.catalog.Reorder)
+	if p.Reorderable && s.catalog.Reorder {
+		_ = syntax.Catch(func() { p.Replaces(s.planWith(statement, false)) }) // without a written plan, its inputs can have any order
+	}
+	return p
+}
+
+func (s *script) planWith(statement *syntax.Statement, reorder bool) *planner.Plan {
+	defer func(before bool) { s.catalog.Reorder = before }(s.catalog.Reorder)
+	s.catalog.Reorder = reorder
 	var p *planner.Plan
 	var err error
 	switch insert := statement.Insert; {
@@ -194,6 +216,9 @@ func (s *script) excerpt(statement *syntax.Statement, p *planner.Plan) (statemen
 	}
 	if s.catalog.TTL > 0 {
 		statements = append(statements, fmt.Sprintf("SET '%s' = '%d microseconds'", ttlOption, s.catalog.TTL))
+	}
+	if s.catalog.Reorder && p.Reorderable {
+		statements = slices.Insert(statements, 0, setReorder)
 	}
 	for _, d := range s.declarations {
 		if p.Used[d.of] && d.of != any(statement.View) {

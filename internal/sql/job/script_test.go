@@ -59,8 +59,6 @@ var mistakes = map[string]string{
 	"SELECT grouping(^id) FROM orders GROUP BY ROLLUP(user)":                             "GROUPING takes columns of GROUP BY, and id is none",
 	"SELECT ^grouping(id) FROM orders GROUP BY id":                                       "GROUPING is only allowed after a GROUP BY with ROLLUP",
 	"SELECT 1 FROM orders GROUP BY ^CUBE(id, id, id, id, id, id, id, id, id)":            "at most 256 grouping sets",
-	"SELECT * FROM users u, LATERAL ^(SELECT count(*) FROM orders)":                      "join a GROUP BY instead",
-	"SELECT * FROM users, LATERAL (SELECT id FROM orders WHERE at ^> since LIMIT 1)":     "with those before it by =",
 	"SELECT ^current_watermark(since) FROM users":                                        "takes the column that WATERMARK FOR names",
 	"SELECT ^date_format(at, 'YYYY-MM-dd') FROM orders":                                  "YYYY in the format",
 	"CREATE TABLE t WITH ('connector' = 'print') LIKE ^order_s":                          "there is no table order_s, did you mean orders?",
@@ -68,9 +66,9 @@ var mistakes = map[string]string{
 	"INSERT INTO totals ^SELECT user FROM orders":                                        "the query has 1 columns, and 2 of totals are to be filled",
 	"INSERT INTO totals SELECT user, ^at FROM orders":                                    "the column total of totals is DECIMAL, and the query has TIMESTAMP(3)",
 	"CREATE VIEW v AS ^SELECT * FROM v; SELECT * FROM v":                                 "does a view name itself?",
-	"SELECT ^‘a’":                      "strings are in straight quotes",
-	"SET ^'pipeline.name' = 'shop'":    "the setting pipeline.name is not supported",
-	"SET ^'parallelism.default' = '0'": "is a number of tasks from 1 to 1024",
+	"SELECT ^‘a’":                                                                        "strings are in straight quotes",
+	"SET ^'pipeline.name' = 'shop'":                                                      "the setting pipeline.name is not supported",
+	"SET ^'parallelism.default' = '0'":                                                   "is a number of tasks from 1 to 1024",
 }
 
 func TestMistakesAreNamedAtTheirPlace(t *testing.T) {

@@ -173,7 +173,7 @@ func filtered(f *syntax.From, table, column string) []*syntax.From {
 	case f == nil, f.Columns != nil, f.AsOf != nil: // AS OF would find older versions
 		return nil
 	case f.Join != nil:
-		if table == "" && slices.ContainsFunc(f.Join.Using, func(n syntax.Name) bool { return strings.EqualFold(n.Text, column) }) {
+		if table == "" && (f.Join.Natural || slices.ContainsFunc(f.Join.Using, func(n syntax.Name) bool { return strings.EqualFold(n.Text, column) })) {
 			return nil
 		}
 		return append(filtered(f.Join.Left, table, column), filtered(f.Join.Right, table, column)...)

@@ -2,7 +2,6 @@ package planner
 
 import (
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/gstorm/gstorm/internal/sql/eval"
@@ -19,6 +18,8 @@ type scope struct {
 	group    []*column                 // start, end and time of a window in GROUP BY; nil: there is none
 	// special binds the expressions that have another meaning in MATCH_RECOGNIZE, and returns nil for the others. It may be nil.
 	special func(*syntax.Expr) *term
+	// hidesAggregates is set around a subquery that would take the aggregates of outer for its own.
+	hidesAggregates bool
 }
 
 // find returns the term of a name, or nil. An exact spelling comes before one in another case.
@@ -49,7 +50,9 @@ func (s *scope) find(table string, name syntax.Name) *term {
 
 // resolve returns the term of a column, with its table before it and its fields after it.
 func (p *planner) resolve(s *scope, names []syntax.Name) *term {
+	hidesAggregates := false
 	for in := s; in != nil; in = in.outer {
+		hidesAggregates = hidesAggregates || in.hidesAggregates
 		t, rest := (*term)(nil), names[1:]
 		if len(names) > 1 {
 			t, rest = in.find(names[0].Text, names[1]), names[2:]
@@ -59,6 +62,9 @@ func (p *planner) resolve(s *scope, names []syntax.Name) *term {
 		}
 		if t == nil {
 			continue
+		}
+		if hidesAggregates && t.has(isAggregate) {
+			syntax.Fail(t.at, "the aggregate %s of the enclosing query is not supported here: compute it in a query before", names[0].Text)
 		}
 		for _, field := range rest {
 			t = p.apply(field.At, ".", t, p.literal(field.At, field.Text))
@@ -72,6 +78,13 @@ func (p *planner) resolve(s *scope, names []syntax.Name) *term {
 		}
 		if strings.EqualFold(b.table, names[0].Text) {
 			ofTable = append(ofTable, b.name)
+		}
+	}
+	for in := s.outer; in != nil && ofTable == nil; in = in.outer {
+		for _, b := range in.bindings {
+			if strings.EqualFold(b.table, names[0].Text) {
+				ofTable = append(ofTable, b.name)
+			}
 		}
 	}
 	switch name := names[0]; {
@@ -118,7 +131,7 @@ func (p *planner) bind(e *syntax.Expr, s *scope) *term {
 	case syntax.Star:
 		syntax.Fail(e.At, "* is only allowed in SELECT and in COUNT(*)")
 	case syntax.Subquery:
-		return p.bindScalar(e)
+		return p.bindScalar(e, s)
 	}
 	function := p.catalog.Functions[strings.ToLower(e.Op)]
 	_, isAggregate := aggregates[e.Op]
@@ -129,8 +142,10 @@ func (p *planner) bind(e *syntax.Expr, s *scope) *term {
 		syntax.Fail(e.At, "%s is no aggregate%s", e.Op, syntax.Meant(e.Op, aggregateNames()))
 	case e.Type != nil:
 		return p.cast(e.At, p.bind(e.Args[0], s), *e.Type, e.Op == "TRY_CAST")
-	case (e.Op == "IN" || e.Op == "EXISTS") && e.Args[len(e.Args)-1].Kind == syntax.Subquery:
-		return p.bindSemi(e, s)
+	case testsSubquery(e):
+		return p.bindTest(e, s)
+	case p.returnsSet(e):
+		return p.bindSet(e, s)
 	case function != nil:
 		t := p.newTerm(e.At, function.Name.Text, p.bindAll(e.Args, s), nil)
 		p.Used[function], t.function, t.shape.Type = true, function, function.Returns
@@ -209,47 +224,5 @@ func (p *planner) watermark(e *syntax.Expr, s *scope) *term {
 		}}
 	})
 	t.volatile, p.ReadsWatermark = true, true
-	return t
-}
-
-// subquery is what IN or EXISTS looks into.
-type subquery struct {
-	rows *relation
-	used bool
-}
-
-func (p *planner) bindScalar(e *syntax.Expr) *term {
-	r := p.query(e.Query, nil)
-	if len(r.scope) != 1 || r.key == nil || len(r.key) > 0 {
-		syntax.Fail(e.At, "a subquery as a value needs one column, and an aggregate without GROUP BY or LIMIT 1; others are not supported: write a join")
-	}
-	t := p.newTerm(e.At, "SELECT "+strconv.Itoa(p.next(e.At)), nil, nil)
-	t.scalar, t.shape.Type, t.text = r, r.scope[0].term.shape.Type, "("+r.scope[0].name+")"
-	return t
-}
-
-// bindSemi binds IN or EXISTS. The arguments of the term are the conditions for a row of the subquery; the first of IN is its comparison.
-// A subquery that only filters can name the columns of the query around it.
-func (p *planner) bindSemi(e *syntax.Expr, s *scope) *term {
-	q := e.Args[len(e.Args)-1].Query
-	var r *relation
-	var conditions []*term
-	var items []binding
-	if sel := q.Select; sel != nil && q.With == nil && q.Limit == nil && !aggregated(sel) && sel.Qualify == nil && !hasOver(sel) {
-		r = p.from(sel.From, nil, q.At)
-		inner := &scope{bindings: r.scope, outer: s}
-		conditions, items = p.condition(sel.Where, inner, "WHERE"), p.items(sel, inner)
-	} else {
-		r = p.query(q, nil)
-		items = r.scope
-	}
-	if e.Op == "IN" {
-		if len(items) != 1 {
-			syntax.Fail(q.At, "the subquery of IN has %d columns instead of one", len(items))
-		}
-		conditions = append([]*term{p.apply(e.At, "=", p.bind(e.Args[0], s), items[0].term)}, conditions...)
-	}
-	t := p.newTerm(e.At, e.Op, conditions, nil)
-	t.key, t.semi, t.shape.Type = p.intern(e.At, "semi "+strconv.Itoa(p.next(e.At))), &subquery{rows: r}, value.Boolean.Type()
 	return t
 }

@@ -73,8 +73,8 @@ func (k *canon) term(t *term) string {
 	switch {
 	case t.column != nil:
 		return k.column(t.column)
-	case t.scalar != nil:
-		return k.term(t.scalar.scope[0].term)
+	case t.subquery != nil && t.subquery.values != nil:
+		return k.term(t.subquery.values[0])
 	case k.terms[t] != "":
 		return k.terms[t]
 	}

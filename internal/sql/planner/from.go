@@ -20,45 +20,84 @@ type source struct {
 	left, right *source
 	on          []*term
 	unnest      *term // of the right side of a join, which has neither table nor sides
+	// branches are the correlated subquery that it is, or several of a UNION ALL. It then has neither table nor sides.
+	branches []*term
+	ordered  bool // reordered has made it
 }
 
 // from plans FROM and WHERE. A nil f is one row without columns.
 func (p *planner) from(f *syntax.From, where *syntax.Expr, at int) *relation {
-	s := p.source(f, where, at)
+	s := p.source(f, where, at, nil)
 	r := *p.assemble(s, p.condition(where, &scope{bindings: s.scope}, "WHERE"))
 	r.scope = s.scope
 	return &r
 }
 
-func (p *planner) source(f *syntax.From, where *syntax.Expr, at int) *source {
-	if f == nil {
+func tableSource(f *syntax.From, r *relation) *source {
+	return &source{From: f, scope: r.scope, columns: r.layout, table: r}
+}
+
+// source binds a FROM clause. outer has the names of the enclosing queries, and may be nil.
+func (p *planner) source(f *syntax.From, where *syntax.Expr, at int, outer *scope) *source {
+	switch {
+	case f == nil:
 		return &source{From: &syntax.From{At: at}, table: p.values(at, [][]*syntax.Expr{{}})}
+	case f.Query != nil && outer != nil:
+		return p.derived(f, p.bindSubquery(f.At, "SELECT", f.Query, outer, asTable, renamed(limitsIn(where, f), f.Columns)))
+	case f.Unnest != nil:
+		s := p.unnested(f, &scope{outer: outer})
+		if s.closed() {
+			return p.elementsTable(s)
+		}
+		return s
+	case f.Join == nil:
+		return tableSource(f, p.table(f, limitsIn(where, f)))
 	}
-	if f.Join == nil {
-		r := p.table(f, limitsIn(where, f))
-		return &source{From: f, scope: r.scope, columns: r.layout, table: r}
-	}
-	s := &source{From: f, left: p.source(f.Join.Left, where, at)}
+	s := &source{From: f, left: p.source(f.Join.Left, where, at, outer)}
 	if s.left.AsOf != nil {
 		syntax.Fail(s.left.At, "FOR SYSTEM_TIME AS OF belongs to the right side of a join")
 	}
 	if right := f.Join.Right; right.Unnest != nil {
-		s.right = p.unnested(right, s.left.scope)
+		s.right = p.unnested(right, &scope{bindings: s.left.scope, outer: outer})
 	} else if right.Lateral {
-		s.right, s.on = p.lateral(s)
+		s.right, s.on = p.lateral(s, outer)
 	} else {
-		s.right = p.source(right, where, at)
+		s.right = p.source(right, where, at, outer)
 	}
-	s.scope, s.columns = slices.Concat(s.left.scope, s.right.scope), slices.Concat(s.left.columns, s.right.columns)
-	s.on = append(s.on, p.condition(f.Join.On, &scope{bindings: s.scope}, "ON")...)
+	s.scope = slices.Concat(s.left.scope, s.right.scope)
+	s.on = append(s.on, p.condition(f.Join.On, &scope{bindings: s.scope, outer: outer}, "ON")...)
+	p.mergeColumns(s)
+	if s.right.unnest != nil && s.right.closed() && (!expands(s, s.on) || s.on != nil && p.returnsSet(s.right.Unnest)) {
+		s.right = p.elementsTable(s.right)
+	}
+	s.columns = slices.Concat(s.left.columns, s.right.columns)
+	return s
+}
+
+// sharedNames returns the columns that a join compares by USING or NATURAL.
+func (s *source) sharedNames() (names []syntax.Name) {
+	if !s.Join.Natural {
+		return s.Join.Using
+	}
+	for _, b := range s.left.scope {
+		name := syntax.Name{Text: b.name, At: s.At}
+		if !b.hidden && (&scope{bindings: s.right.scope}).find("", name) != nil {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// mergeColumns adds the conditions of USING or NATURAL to a join, and gives it one column for each.
+func (p *planner) mergeColumns(s *source) {
 	var merged []binding
-	for _, name := range f.Join.Using {
+	for _, name := range s.sharedNames() {
 		a, b := p.resolve(&scope{bindings: s.left.scope}, []syntax.Name{name}), p.resolve(&scope{bindings: s.right.scope}, []syntax.Name{name})
 		s.on = append(s.on, p.apply(name.At, "=", a, b))
 		for i := range s.scope {
 			s.scope[i].hidden = s.scope[i].hidden || strings.EqualFold(s.scope[i].name, name.Text)
 		}
-		switch f.Join.Kind {
+		switch s.Join.Kind {
 		case "RIGHT":
 			a = b
 		case "FULL":
@@ -67,7 +106,6 @@ func (p *planner) source(f *syntax.From, where *syntax.Expr, at int) *source {
 		merged = append(merged, binding{name: name.Text, term: a})
 	}
 	s.scope = append(merged, s.scope...)
-	return s
 }
 
 // limitsIn returns the limits that a WHERE puts on the columns of a table.
@@ -101,13 +139,14 @@ func (p *planner) assemble(s *source, where []*term) *relation {
 	if s.table != nil {
 		return p.filter(s.table, where)
 	}
+	s, where = p.reordered(s, where)
 	kind := s.Join.Kind
 	where, above := divide(where, func(t *term) bool { return !t.has(external) && !t.has(func(t *term) bool { return t.volatile }) })
 	outer := [2]bool{kind == "LEFT" || kind == "FULL", kind == "RIGHT" || kind == "FULL"}
 	on := s.on
 	var pushed [2][]*term
 	for side, of := range []*source{s.left, s.right} {
-		if side == 1 && (of.AsOf != nil || of.unnest != nil) { // a filter would bring back older versions
+		if side == 1 && (of.AsOf != nil || of.unnest != nil || of.branches != nil) { // a filter would bring back older versions
 			break
 		}
 		only := func(t *term) bool { return t.within(of.columns) }
@@ -126,6 +165,8 @@ func (p *planner) assemble(s *source, where []*term) *relation {
 	left := p.assemble(s.left, pushed[0])
 	var r *relation
 	switch {
+	case s.right.branches != nil:
+		r, _ = p.joinDependent(left, s.right, on, outer[0])
 	case s.right.unnest != nil:
 		r = p.unnest(left, s, on)
 	case s.right.AsOf != nil:
@@ -137,9 +178,13 @@ func (p *planner) assemble(s *source, where []*term) *relation {
 }
 
 // unnested binds UNNEST. Its columns are the element, or the fields of a ROW, or key and value of a MAP; then the ordinality.
-func (p *planner) unnested(f *syntax.From, left []binding) *source {
-	s := &source{From: f, unnest: p.bind(f.Unnest, &scope{bindings: left})}
-	fields := []value.Field{{Name: "unnest", Type: s.unnest.shape.Type.Inner()}}
+func (p *planner) unnested(f *syntax.From, names *scope) *source {
+	bind, name := p.bind, "unnest"
+	if f.Unnest.Op == syntax.Series && p.returnsSet(f.Unnest) {
+		bind, name = p.bindSeries, "generate_series"
+	}
+	s := &source{From: f, unnest: bind(f.Unnest, names)}
+	fields := []value.Field{{Name: name, Type: s.unnest.shape.Type.Inner()}}
 	switch inner := fields[0].Type; {
 	case s.unnest.shape.Type.Kind == value.Map:
 		fields = []value.Field{{Name: "key", Type: value.Text.Type()}, {Name: "value", Type: inner}}
@@ -161,9 +206,21 @@ func (p *planner) unnested(f *syntax.From, left []binding) *source {
 	return s
 }
 
+// elementsTable plans an UNNEST that reads no columns.
+func (p *planner) elementsTable(s *source) *source {
+	r := p.unnest(p.values(s.At, [][]*syntax.Expr{{}}), &source{From: &syntax.From{At: s.At, Join: &syntax.Join{Kind: "INNER"}}, right: s}, nil)
+	r.scope = s.scope
+	return tableSource(s.From, r)
+}
+
+// expands reports whether unnest can plan a join.
+func expands(s *source, on []*term) bool {
+	return s.Join.Kind == "INNER" || s.Join.Kind == "LEFT" && (len(on) == 0 || len(on) == 1 && on[0].text == "true")
+}
+
 func (p *planner) unnest(left *relation, s *source, on []*term) *relation {
 	outer, of := s.Join.Kind == "LEFT", s.right
-	if s.Join.Kind != "INNER" && (!outer || len(on) > 1 || len(on) == 1 && on[0].text != "true") {
+	if !expands(s, on) {
 		syntax.Fail(s.At, "UNNEST is joined by a comma, CROSS JOIN, or LEFT JOIN ... ON TRUE; other joins are not supported")
 	}
 	left, terms := p.prepare(left, []*term{of.unnest})

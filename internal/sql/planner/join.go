@@ -5,7 +5,6 @@ import (
 
 	"github.com/gstorm/gstorm/internal/sql/eval"
 	"github.com/gstorm/gstorm/internal/sql/operator"
-	"github.com/gstorm/gstorm/internal/sql/syntax"
 	"github.com/gstorm/gstorm/internal/sql/value"
 )
 
@@ -66,6 +65,11 @@ func (p *planner) joinNode(step operator.Operator, kind string, left, right *rel
 
 // join plans a join that follows the changes of both sides. With semi it has only the left columns.
 func (p *planner) join(left, right *relation, at int, on []*term, outer [2]bool, semi bool) *relation {
+	left, on = p.prepareSide(left, on)
+	right, on = p.prepareSide(right, on)
+	if after, plain := divide(on, func(t *term) bool { return t.has(external) }); after != nil && outer == [2]bool{} && !semi {
+		return p.filter(p.join(left, right, at, plain, outer, semi), after)
+	}
 	pairing, r := p.pairing(left, right, on)
 	step := &operator.Join{Pairing: pairing, Outer: outer, Semi: semi, Rows: [2]*operator.Table{p.Store.NewTable(), p.Store.NewTable()}}
 	step.Retracts = [2]bool{left.updating, right.updating}
@@ -88,11 +92,28 @@ func (p *planner) join(left, right *relation, at int, on []*term, outer [2]bool,
 	} else if left.key != nil && right.key != nil && (outer == [2]bool{} || !outer[1] && len(right.key) == 0) {
 		r.key = append(append([]*column{}, left.key...), right.key...)
 	}
+	if step.Bounds == nil && len(pairing.Keys[0]) == 0 {
+		p.Products++
+	}
 	if step.Bounds == nil {
 		step.TTL = p.ttl(at, "a join without bounds on time keeps all rows of both sides")
 	}
 	r.node = p.joinNode(step, kind, left, right, on)
 	return r
+}
+
+// prepareSide computes the subqueries and calls in the conditions of a join that read only one side.
+func (p *planner) prepareSide(side *relation, on []*term) (*relation, []*term) {
+	found := collect(on, func(t *term) bool { return external(t) && t.within(side.layout) })
+	if found == nil {
+		return side, on
+	}
+	side, results := p.prepare(side, found)
+	by := map[string]*term{}
+	for i, t := range found {
+		by[t.key] = results[i]
+	}
+	return side, mapped(on, func(t *term) *term { return p.substitute(t, by) })
 }
 
 // shifted returns the column of a term that adds constant intervals to it, and their sum; nil for other terms.
@@ -145,32 +166,4 @@ func (p *planner) bounds(left, right *relation, on []*term) *operator.Bounds {
 		}
 	}
 	return nil
-}
-
-// semiJoin keeps the rows for which IN or EXISTS is true, or with anti false.
-func (p *planner) semiJoin(r *relation, t *term, anti bool) *relation {
-	sub, on := t.semi, slices.Clone(t.args)
-	if sub.used {
-		syntax.Fail(t.at, "a subquery that is used twice by its name is not supported: repeat it")
-	}
-	if sub.used = true; anti && t.op == "IN" { // NOT IN is not true either if a null is among the values
-		on[0] = p.apply(t.at, "NOT", p.apply(t.at, "IS FALSE", on[0]))
-	}
-	own, on := divide(on, func(t *term) bool { return t.within(sub.rows.layout) })
-	next := p.join(r, p.filter(sub.rows, own), t.at, on, [2]bool{anti, false}, true)
-	next.scope = r.scope
-	return next
-}
-
-// joinScalar appends the value of a subquery to each row.
-func (p *planner) joinScalar(r *relation, t *term) *relation {
-	sub := t.scalar
-	if sub.node == nil {
-		syntax.Fail(t.at, "a subquery that is used twice by its name is not supported: repeat it")
-	}
-	only := p.project(sub, sub.scope)
-	sub.node = nil
-	next := p.join(r, only, t.at, nil, [2]bool{true, false}, false)
-	next.scope, next.computed = r.scope, r.computed
-	return next
 }

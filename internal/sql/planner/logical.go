@@ -122,7 +122,11 @@ func (d *describing) enter(kind logical.Kind, layout []*column) {
 // at returns the terms of some columns of a layout.
 func at(layout []*column, indexes ...int) (terms []*term) {
 	for _, i := range indexes {
-		terms = append(terms, &term{column: layout[i], text: layout[i].text()})
+		t := &term{column: layout[i], text: layout[i].text()}
+		if t.column.compute != nil { // see column.carried
+			t = fact("unread", "unread "+t.text, t)
+		}
+		terms = append(terms, t)
 	}
 	return terms
 }

@@ -14,7 +14,7 @@ func (p *planner) orderTerms(q *syntax.Query, items []binding, s *scope) (terms 
 		}
 		if t == nil {
 			within := *s
-			within.outer = &scope{bindings: items}
+			within.outer = &scope{bindings: items, outer: s.outer}
 			t = p.bind(o.Expr, &within)
 		}
 		terms = append(terms, t)

@@ -34,6 +34,8 @@ type Catalog struct {
 	TTL int64
 	// Metered gives plans an operator.Budget, which also covers their constants while they are made.
 	Metered bool
+	// Reorder lets joins run in another order than the written one, where that avoids a cross product.
+	Reorder bool
 	// Find returns a file or stream that has no declaration, or nil. It may call syntax.Fail, and may be nil.
 	Find func(from *syntax.From) *Table
 }
@@ -66,6 +68,10 @@ type Plan struct {
 	UsesClock bool
 	// ReadsWatermark is set if it calls CURRENT_WATERMARK.
 	ReadsWatermark bool
+	// Reorderable is set if Catalog.Reorder may make a difference.
+	Reorderable bool
+	// Products is the number of its joins that have neither a key nor bounds.
+	Products int
 	// Parallel has Explain show the exchanges. The caller sets it.
 	Parallel bool
 	// Used has the views and functions that it names.

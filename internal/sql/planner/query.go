@@ -21,7 +21,12 @@ type view struct {
 type limits map[string]int64
 
 // query plans a query. Each name in the result's scope stands for a column.
-func (p *planner) query(q *syntax.Query, kept limits) (r *relation) {
+func (p *planner) query(q *syntax.Query, kept limits) *relation {
+	return p.bindQuery(q, nil, asTable, kept).rows
+}
+
+// bindQuery binds a query that can name the columns of outer, which may be nil. A table that names none is planned at once.
+func (p *planner) bindQuery(q *syntax.Query, outer *scope, use usage, kept limits) *block {
 	if p.depth++; p.depth > 200 {
 		syntax.Fail(q.At, "queries and views are nested more than 200 levels deep: does a view name itself?")
 	}
@@ -35,70 +40,30 @@ func (p *planner) query(q *syntax.Query, kept limits) (r *relation) {
 		kept = nil
 	}
 	switch {
-	case q.Select != nil:
-		return p.selection(q, kept)
-	case q.Values != nil:
-		r = p.values(q.At, q.Values)
-	default:
-		r = p.setOperation(q)
+	case q.Values != nil && !slices.ContainsFunc(slices.Concat(q.Values...), readsRows):
+		return p.ordered(q, p.values(q.At, q.Values))
+	case q.Select == nil:
+		return p.setOperation(q, outer)
+	case q.With != nil, !p.filtersOnly(q.Select), use == asCondition && q.Limit != nil, use == asLateral && q.Select.Distinct:
+		use = asTable
 	}
-	visible := r.scope
-	return p.project(p.order(r, q, p.orderTerms(q, visible, &scope{})), visible)
+	b := p.bindSelect(q, outer, use)
+	if use != asTable || outer != nil && b.parameters() != nil {
+		return b
+	}
+	f := &partitioned{relation: b.rows, at: q.At}
+	p.selection(f, b, kept)
+	return completed(q, p.project(p.order(f.relation, q, b.order), b.items))
 }
 
-func (p *planner) selection(q *syntax.Query, kept limits) *relation {
-	sel := q.Select
-	r := p.from(sel.From, sel.Where, q.At)
-	s := &scope{bindings: r.scope, windows: sel.Windows}
-	r, group := p.groupWindow(r, sel.Group, s)
-	items := p.items(sel, s)
-	s.outer = &scope{bindings: items}
+// ordered applies the ORDER BY and LIMIT of a query that is no SELECT.
+func (p *planner) ordered(q *syntax.Query, r *relation) *block {
+	return completed(q, p.project(p.order(r, q, p.orderTerms(q, r.scope, &scope{})), r.scope))
+}
 
-	// All terms that the steps below compute parts of: the items, then ORDER BY, HAVING and QUALIFY.
-	var terms []*term
-	for _, item := range items {
-		terms = append(terms, item.term)
-	}
-	order, having, qualify := p.orderTerms(q, items, s), p.condition(sel.Having, s, "HAVING"), p.condition(sel.Qualify, s, "QUALIFY")
-	terms = slices.Concat(terms, order, having, qualify)
-	order, having, qualify = terms[len(items):][:len(order)], terms[len(items)+len(order):][:len(having)], terms[len(terms)-len(qualify):]
-
-	if aggregated(sel) {
-		keys := append(p.groupKeys(group, items, s), p.references(s.group)...)
-		if sel.Sets == nil {
-			r = p.group(r, q.At, keys, terms)
-		} else {
-			var sets [][]*term
-			for _, set := range sel.Sets {
-				sets = append(sets, slices.Concat(keys, p.groupKeys(set, items, s)))
-			}
-			r = p.groupSets(r, q.At, sets, terms)
-		}
-		r = p.filter(r, having)
-	}
-	highest := map[string]int64{} // by the keys of terms
-	for i, item := range items {
-		if n, ok := kept[strings.ToLower(item.name)]; ok {
-			highest[terms[i].key] = n
-		}
-	}
-	for _, t := range qualify {
-		if ranked, n, ok := upperBound(t); ok {
-			highest[ranked.key] = n
-		}
-	}
-	r = p.filter(p.windowFunctions(r, terms, highest), qualify)
-	for i := range items {
-		items[i].term = terms[i]
-	}
-	if sel.Distinct {
-		keys := slices.Clone(terms[:len(items)])
-		r = p.group(r, q.At, keys, terms[:len(items)+len(order)])
-		for i := range items {
-			items[i].term = terms[i]
-		}
-	}
-	return p.project(p.order(r, q, order), items)
+// readsRows reports whether an expression has a column or a subquery.
+func readsRows(e *syntax.Expr) bool {
+	return anyItem(&syntax.Select{Items: []syntax.Item{{Expr: e}}}, func(e *syntax.Expr) bool { return e.Kind == syntax.Path || e.Kind == syntax.Subquery })
 }
 
 // items binds the list after SELECT.

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/gstorm/gstorm/internal/sql/operator"
-	"github.com/gstorm/gstorm/internal/sql/syntax"
 	"github.com/gstorm/gstorm/internal/sql/value"
 )
 
@@ -18,6 +17,8 @@ type column struct {
 	typ   value.Type
 	// compute has the column computed, and those that it is made of. Columns that nothing reads stay null.
 	compute func()
+	// carried is above 0 while it passes through a subquery. It is a part of keys there, which is no reason to compute it.
+	carried int
 	// watermarked is set for the column that WATERMARK FOR names.
 	watermarked bool
 	// definition is what computes it; nil: its operator says so. alias is the name of an aggregate. Both are for the logical plan.
@@ -75,7 +76,7 @@ type relation struct {
 	version  *version // nil: its rows are no versions
 	// inferred is set if it derives from a table that nobody could declare a watermark for.
 	inferred bool
-	// computed has the columns of calls and subqueries, by the keys of their terms.
+	// computed has the columns of calls, by the keys of their terms.
 	computed map[string]*column
 }
 
@@ -128,7 +129,9 @@ func (r *relation) setRole(c *column, to role) {
 
 // index returns the place of a column in rows, and has it computed.
 func (r *relation) index(c *column) int {
-	c.need()
+	if c.carried == 0 {
+		c.need()
+	}
 	return slices.Index(r.layout, c)
 }
 
@@ -241,9 +244,9 @@ func (p *planner) filter(r *relation, conditions []*term) *relation {
 		}
 	}
 	for _, t := range others {
-		if t.op == "NOT" && t.args[0].semi != nil {
+		if t.op == "NOT" && isSemiJoin(t.args[0]) {
 			r = p.semiJoin(r, t.args[0], true)
-		} else if t.semi != nil {
+		} else if isSemiJoin(t) {
 			r = p.semiJoin(r, t, false)
 		} else {
 			prepared, terms := p.prepare(r, []*term{t})
@@ -265,7 +268,7 @@ func divide(terms []*term, first func(*term) bool) (yes, no []*term) {
 }
 
 // external reports whether a term needs an operator of its own.
-func external(t *term) bool { return t.function != nil || t.scalar != nil || t.semi != nil }
+func external(t *term) bool { return t.function != nil || t.subquery != nil }
 
 // prepare adds a column for each call of a user's function and each subquery, and returns terms that read these.
 func (p *planner) prepare(r *relation, terms []*term) (*relation, []*term) {
@@ -274,17 +277,17 @@ func (p *planner) prepare(r *relation, terms []*term) (*relation, []*term) {
 		if c := r.computed[t.key]; c != nil && slices.Contains(r.layout, c) {
 			return p.reference(t.at, c)
 		}
-		if t.semi != nil {
-			syntax.Fail(t.at, "%s with a subquery is only supported as a condition of its own, joined to others by AND", t.op)
+		if known := t.subquery.valueIn(r); known != nil {
+			return known
 		}
 		if t = p.mapArgs(t, visit); !external(t) {
 			return t
 		}
-		if t.function != nil {
-			r = p.call(r, t)
-		} else {
-			r = p.joinScalar(r, t)
+		if t.subquery != nil {
+			r, t = p.joinSubquery(r, t)
+			return t
 		}
+		r = p.call(r, t)
 		c := r.layout[len(r.layout)-1]
 		r.computed = maps.Collect(maps.All(r.computed))
 		r.computed[t.key] = c

@@ -1,6 +1,7 @@
 package planner
 
 import (
+	"fmt"
 	"slices"
 	"time"
 
@@ -10,26 +11,107 @@ import (
 	"github.com/gstorm/gstorm/internal/sql/value"
 )
 
-// setOperation plans UNION, EXCEPT and INTERSECT.
-func (p *planner) setOperation(q *syntax.Query) *relation {
-	left := p.query(q.Union[0], nil)
-	if len(q.Union) == 1 {
-		return left
+// longChain is the number of set operations in a row from which UNIONs make a balanced tree. Shorter chains have stored state of one for each.
+const longChain = 200
+
+// chainOf returns the first query of a set operation or of VALUES, and the operations that apply the others to it in turn.
+func chainOf(q *syntax.Query) (first *syntax.Query, steps []*syntax.Query) {
+	if q.Values != nil {
+		for _, row := range q.Values {
+			sel := &syntax.Select{}
+			for i, cell := range row {
+				sel.Items = append(sel.Items, syntax.Item{Expr: cell, Name: fmt.Sprint("column", i+1)})
+			}
+			steps = append(steps, &syntax.Query{At: q.At, Op: "UNION", All: true, Union: []*syntax.Query{nil, {At: q.At, Select: sel}}})
+		}
+		return steps[0].Union[1], steps[1:]
 	}
-	right := p.query(q.Union[1], nil)
-	if len(left.scope) != len(right.scope) {
-		syntax.Fail(q.Union[1].At, "the queries of %s have %d and %d columns", q.Op, len(left.scope), len(right.scope))
+	if len(q.Union) == 1 {
+		return q.Union[0], nil
+	}
+	for ; steps == nil || len(q.Union) == 2 && q.With == nil && q.Order == nil && q.Limit == nil; q = q.Union[0] {
+		steps = append(steps, q)
+	}
+	slices.Reverse(steps)
+	return q, steps
+}
+
+// setOperation binds UNION, EXCEPT and INTERSECT, and VALUES that are not constant.
+func (p *planner) setOperation(q *syntax.Query, outer *scope) *block {
+	outerIDs := p.serial
+	first, steps := chainOf(q)
+	run := []*block{p.bindQuery(first, outer, asTable, nil)} // the operands of a UNION that is not yet planned
+	together := len(steps) >= longChain || !run[0].complete
+	for i, step := range steps {
+		right := p.bindQuery(step.Union[1], outer, asTable, nil)
+		if len(run[0].items) != len(right.items) {
+			syntax.Fail(step.Union[1].At, "the queries of %s have %d and %d columns", step.Op, len(run[0].items), len(right.items))
+		}
+		run, together = append(run, right), together || !right.complete
+		switch {
+		case i == len(steps)-1:
+			last := *q
+			last.Op, last.All = step.Op, step.All
+			return p.combine(&last, run, outerIDs)
+		case !together || !mergesWithLater(step, steps[i+1:]):
+			run = []*block{p.combine(step, run, outerIDs)}
+		}
+	}
+	return p.combine(&syntax.Query{At: q.At, Op: "UNION", All: true, Order: q.Order, Limit: q.Limit, Offset: q.Offset, Ties: q.Ties}, run, outerIDs)
+}
+
+// mergesWithLater reports whether a UNION can be left to a later one.
+func mergesWithLater(step *syntax.Query, later []*syntax.Query) bool {
+	for _, next := range later {
+		if step.Op != "UNION" || next.Op != "UNION" {
+			break
+		}
+		if step.All || !next.All {
+			return true
+		}
+	}
+	return false
+}
+
+// combine applies the operation, ORDER BY and LIMIT of q to some blocks. Only a UNION has other numbers of them than two.
+func (p *planner) combine(q *syntax.Query, run []*block, outerIDs int) *block {
+	if slices.ContainsFunc(run, func(b *block) bool { return !b.complete }) {
+		return p.correlatedUnion(q, run, outerIDs)
 	}
 	if q.Op != "UNION" {
-		return p.counted(q, left, right)
+		return p.ordered(q, p.counted(q, run[0].rows, run[1].rows))
 	}
-	r := p.union(q.Op, left, right)
+	r := p.unionAll(run)
 	if q.All {
-		return r
+		return p.ordered(q, r)
 	}
 	distinct := p.group(r, q.At, p.references(r.layout), nil)
 	distinct.scope = r.scope
-	return distinct
+	return p.ordered(q, distinct)
+}
+
+func (p *planner) unionAll(run []*block) *relation {
+	if len(run) == 1 {
+		return run[0].rows
+	}
+	return p.union("UNION", p.unionAll(run[:len(run)/2]), p.unionAll(run[len(run)/2:]))
+}
+
+// correlatedUnion returns a SELECT * of a source whose branches are some blocks.
+func (p *planner) correlatedUnion(q *syntax.Query, run []*block, outerIDs int) *block {
+	if q.Op != "UNION" {
+		syntax.Fail(q.At, "%s is not supported in a correlated subquery: write EXISTS or NOT EXISTS", q.Op)
+	}
+	var branches []*term
+	for _, b := range run {
+		branches = append(branches, p.subqueryTerm(q.At, "SELECT", &subquery{unused: b}))
+	}
+	whole := *q
+	whole.Select = &syntax.Select{Distinct: !q.All, From: &syntax.From{At: q.At}}
+	b := &block{q: &whole, outerIDs: outerIDs, from: p.derived(whole.Select.From, branches...), plain: q.All && q.Limit == nil}
+	b.items = slices.Clone(b.from.scope)
+	b.order = p.orderTerms(q, b.items, &scope{})
+	return b
 }
 
 // counted plans EXCEPT and INTERSECT, by how often each side has a row.

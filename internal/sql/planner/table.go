@@ -35,8 +35,6 @@ func (p *planner) table(f *syntax.From, kept limits) *relation {
 		}
 	case f.Match != nil:
 		r = p.match(f.Match, f.At)
-	case f.Unnest != nil:
-		return p.from(&syntax.From{At: f.At, Join: &syntax.Join{Kind: "INNER", Right: f}}, nil, f.At)
 	default:
 		if r = p.named(f, renamed(kept, f.Columns)); alias == "" && f.Table != nil {
 			alias = f.Table[len(f.Table)-1].Text

@@ -26,10 +26,9 @@ type term struct {
 	column    *column
 	aggregate *aggregate       // also of a window function
 	function  *syntax.Function // of the user
-	scalar    *relation        // a subquery with one value
-	semi      *subquery        // of IN and EXISTS
-	volatile  bool             // it reads the clock
-	needed    *bool            // is set when something reads the term; may be nil
+	subquery  *subquery
+	volatile  bool  // it reads the clock
+	needed    *bool // is set when something reads the term; may be nil
 }
 
 // has reports whether a term or one in it is of a kind.
@@ -222,6 +221,8 @@ func (p *planner) subexpression(t *term, r *relation, uses map[string]int, commo
 		syntax.Fail(t.at, "the aggregate %s is only allowed in SELECT and HAVING, and not in another one", t.op)
 	case t.op == "GROUPING":
 		syntax.Fail(t.at, "GROUPING is only allowed after a GROUP BY with ROLLUP, CUBE or GROUPING SETS")
+	case isSet(t):
+		syntax.Fail(t.at, "UNNEST and GENERATE_SERIES are only allowed in FROM, and in SELECT outside of aggregates")
 	case t.build == nil:
 		syntax.Fail(t.at, "a subquery or a function of your own is not supported here: compute it in a query before")
 	}

@@ -41,12 +41,21 @@ func (p *parser) query() *Query {
 	return q
 }
 
+// longestUnion limits a chain of set operations, and so the stacks of all that walks it.
+const longestUnion = 10_000
+
 // combined reads operands with set operations between them.
 func (p *parser) combined(operand func() *Query, ops ...string) *Query {
 	at := p.peek().At
-	q := operand()
+	q, length := operand(), 1
 	for op := p.takeOne(ops...); op != ""; op = p.takeOne(ops...) {
-		p.nest()
+		if op != "UNION" { // the planner balances those
+			p.nest()
+		}
+		length++
+		if length > longestUnion {
+			Fail(p.peek().At, "a UNION has at most %d queries: write constant rows as VALUES", longestUnion)
+		}
 		all := p.takeOne("ALL", "DISTINCT") == "ALL"
 		q = &Query{At: at, Union: []*Query{q, operand()}, Op: op, All: all}
 	}
@@ -142,12 +151,12 @@ func (p *parser) from() *From {
 	left := p.source()
 	for {
 		at, j := p.peek().At, &Join{Kind: "INNER", Left: left}
-		p.refuse(": write JOIN ... USING (columns)", "NATURAL")
 		crossed := p.take(",") || p.take("CROSS", "JOIN")
 		if !crossed {
+			j.Natural = p.take("NATURAL")
 			j.AsOf = p.seesAsOfJoin() && p.take("ASOF")
 			kind := p.takeOne("INNER", "LEFT", "RIGHT", "FULL")
-			if kind == "" && !p.sees("JOIN") {
+			if kind == "" && !j.Natural && !p.sees("JOIN") {
 				return left
 			}
 			if kind != "" {
@@ -158,7 +167,7 @@ func (p *parser) from() *From {
 		}
 		p.nest()
 		switch j.Right = p.source(); {
-		case crossed:
+		case crossed, j.Natural:
 		case p.take("USING"):
 			j.Using = p.names()
 		case p.take("ON"):
@@ -209,6 +218,9 @@ func (p *parser) bareSource() *From {
 	case p.take("UNNEST", "("):
 		f.Unnest = p.expr()
 		p.expect(")")
+		f.Ordinality = p.take("WITH", "ORDINALITY")
+	case p.sees(Series, "("):
+		f.Unnest = p.call()
 		f.Ordinality = p.take("WITH", "ORDINALITY")
 	case t.Kind == Word && p.ahead(1).Is("("):
 		f.Function = p.tableFunction()

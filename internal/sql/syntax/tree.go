@@ -99,6 +99,9 @@ type From struct {
 	Columns    []Name
 }
 
+// Series is the function whose call is From.Unnest if it stands for a table.
+const Series = "GENERATE_SERIES"
+
 // TableFunction is TUMBLE, HOP, CUMULATE or SESSION.
 type TableFunction struct {
 	Name      string // in upper case
@@ -114,6 +117,7 @@ type Join struct {
 	Left, Right *From
 	On          *Expr // nil: all pairs, or Using
 	Using       []Name
+	Natural     bool // Using is all columns that both sides have
 	AsOf        bool // ASOF JOIN
 }
 
