@@ -21,8 +21,6 @@ const (
 	mostFailures = 1000
 	// mostKeys is how many keys it may remember something of.
 	mostKeys = 1_000_000
-	// mostStateBytes is how much memory the state of a query in standard SQL may take.
-	mostStateBytes = 1 << 30
 	// mostShare and mostPerTuple are how much of a processor it may take, and of that for each tuple, if both last for heavyTicks seconds. A query
 	// that is quick takes all of a processor when there are enough tuples, and a slow one does no harm while there are few.
 	mostShare    = 0.5
@@ -116,8 +114,8 @@ func (b *bolt) rescue() {
 	if p == nil || b.current == nil {
 		return
 	}
-	if err, _ := p.(error); errors.Is(err, job.ErrOverBudget) {
-		b.current.suspend(err.Error())
+	if reason, is := p.(job.OverBudget); is {
+		b.current.suspend(string(reason))
 		return
 	}
 	b.current.fail(fmt.Errorf("panic: %v", p))
@@ -177,10 +175,6 @@ func (r *running) judge(passed time.Duration) {
 	}
 	if r.chain.query == r && r.chain.keys() > mostKeys { // those of others are as many as their constants
 		r.suspend(fmt.Sprintf("it holds state for more than %d keys: a shorter time, a time to live, or fewer fields in GROUP BY would help", mostKeys))
-		return
-	}
-	if r.chain.stateBytes() > mostStateBytes {
-		r.suspend(fmt.Sprintf("it holds more than %d MB of state: a shorter time, a time to live, or smaller values would help", mostStateBytes>>20))
 		return
 	}
 	each := spent / time.Duration(max(tuples, 1))

@@ -163,11 +163,3 @@ func (c *chain) tick() {
 		c.query.fail(err)
 	}
 }
-
-// stateBytes estimates the memory of the state of a query in standard SQL; 0 for the first dialect.
-func (c *chain) stateBytes() (bytes int64) {
-	if c.standard != nil {
-		bytes, _ = c.standard.Resident()
-	}
-	return bytes
-}

@@ -364,6 +364,7 @@ func TestStoredStateKeepsItsMeaning(t *testing.T) {
 	for _, step := range steps {
 		queries = append(queries, strings.ReplaceAll(step, "?", "(SELECT k, v FROM a)"))
 	}
+	queries = append(queries, "SELECT mode(v), approx_count_distinct(id), approx_percentile(id, 0.5), sum(ts - ts), count(*) / min(v) FROM a")
 	for _, query := range queries {
 		q := start(t, "CREATE TABLE a"+columns, "CREATE TABLE b"+columns, "CREATE TABLE versions"+columns, query)
 		for id := range int64(9) {

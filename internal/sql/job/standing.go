@@ -206,7 +206,7 @@ func (c *standingCompiler) query(s *syntax.Statement) {
 // refuseOverBudget is deferred around planning, which computes the constants of a query.
 func refuseOverBudget(at int) {
 	problem := recover()
-	if err, _ := problem.(error); errors.Is(err, ErrOverBudget) {
+	if _, is := problem.(OverBudget); is {
 		syntax.Fail(at, "the constants of this query are too large for a standing query: build smaller values")
 	}
 	if problem != nil {

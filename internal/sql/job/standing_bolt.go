@@ -31,8 +31,8 @@ func (s *Standing) Open(ctx context.Context, task *gstorm.TaskContext) (gstorm.B
 	return k, k.Open(ctx, &own)
 }
 
-// ErrOverBudget is what the bolt of a standing query panics with if one call takes too much. The bolt must not be used afterwards.
-var ErrOverBudget = operator.ErrOverBudget
+// OverBudget is what the bolt of a standing query panics with if it takes too much. The bolt must not be used afterwards.
+type OverBudget = operator.OverBudget
 
 // StandingKeeper is the bolt of a standing query with state. Its stored keys are those of the bolt sql, after a checksum of the columns of
 // its tables: nothing else notices that an upgrade has changed these.

@@ -7,35 +7,45 @@ import (
 	"github.com/gstorm/gstorm/internal/sql/value"
 )
 
-// budgetBytes is a Budget besides its share for the state.
-const budgetBytes = 128 << 20
+const (
+	// budgetBytes is a Budget besides its share for the state.
+	budgetBytes = 128 << 20
+	// mostStateBytes limits the state of a query with a Budget.
+	mostStateBytes = 1 << 30
+)
 
-// ErrOverBudget is what a flow panics with when its Budget is spent. The flow must not be used afterwards.
-var ErrOverBudget = fmt.Errorf("it needs more than %d MB of rows and values for one tuple or watermark: unnest or join fewer rows, or build smaller values", budgetBytes>>20)
+// OverBudget is what a flow panics with when its Budget is spent, and says why. The flow must not be used afterwards.
+type OverBudget string
 
 // Budget limits the bytes that a query reads and builds between two calls of Renew, and so its memory and time. Closing windows
 // handles much of the state, so twice the size of that is allowed on top. A nil Budget has no limit.
 type Budget struct {
 	Store *Store
 
-	spent, forState int64
+	spent      int64
+	state      int64 // its size, when it was last measured
+	unmeasured int64 // spent since then
 }
 
 // Renew makes the whole budget available again.
 func (b *Budget) Renew() {
 	if b != nil {
-		b.spent, b.forState = 0, 0
+		b.spent = 0
 	}
 }
 
 func (b *Budget) spend(bytes int) {
 	b.spent += int64(bytes)
-	if b.spent > budgetBytes && b.forState == 0 {
-		state, _ := b.Store.Resident()
-		b.forState = 2*state + 1
+	b.unmeasured += int64(bytes)
+	if b.unmeasured > budgetBytes/4 && b.spent <= budgetBytes { // a call must not earn more by storing
+		b.unmeasured = 0
+		b.state, _ = b.Store.Resident()
 	}
-	if b.spent > budgetBytes+b.forState {
-		panic(ErrOverBudget)
+	switch {
+	case b.state > mostStateBytes:
+		panic(OverBudget(fmt.Sprintf("it holds more than %d MB of state: a shorter time, a time to live, or smaller values would help", mostStateBytes>>20)))
+	case b.spent > budgetBytes+2*b.state:
+		panic(OverBudget(fmt.Sprintf("it needs more than %d MB of rows and values for one tuple or watermark: unnest or join fewer rows, or build smaller values", budgetBytes>>20)))
 	}
 }
 

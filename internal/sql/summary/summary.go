@@ -1,5 +1,5 @@
 // Package summary has the statistical aggregates of SQL. A value costs each of them a few accesses to an ordered table, however many
-// values there are, and their results do not depend on the order of the values. It is pure. spec/sql.md has the stored forms.
+// values there are, and their results do not depend on the order of the values. It is pure. Checkpoints store their accumulators and entries.
 package summary
 
 import "github.com/gstorm/gstorm/internal/sql/value"
