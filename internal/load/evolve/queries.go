@@ -125,15 +125,15 @@ func (m *matching) pairQueries() {
 
 // upgrade compares two queries. It returns nil if the stored one has only a digest, and that of another text.
 func (m *matching) upgrade(o, n *part) *job.Upgrade {
-	stored := o.Query
-	if stored == nil && o.Shape == n.Shape {
-		stored = n.Query
-	}
-	if stored == nil || n.Query == nil {
+	if n.Query == nil || o.Query == nil && o.Shape != n.Shape {
 		return nil
 	}
 	pair := [2]*part{o, n}
 	if m.upgrades[pair] == nil {
+		stored := o.Query
+		if stored == nil {
+			stored = &query{Version: *n.Query.AsReleased()}
+		}
 		m.upgrades[pair] = job.NewUpgrade(&stored.Version, &n.Query.Version, o.anyKey, viewOf(m.fresh, n) != nil)
 	}
 	return m.upgrades[pair]

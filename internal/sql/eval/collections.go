@@ -11,26 +11,16 @@ import (
 
 func collections() map[string]compiler {
 	return map[string]compiler{
-		"ARRAY": func(args []Expr) Expr {
-			elements, to := Unified(args)
-			return Expr{Type: value.ArrayOf(to), Eval: func(row value.Row) any { return All(elements, row) }}
-		},
-		"MAP": object,
-		"ROW": record,
-		"[]":  element,
-		".":   member,
-		"CARDINALITY,ARRAY_LENGTH": func(args []Expr) Expr {
-			if kind := Arguments(args, "x")[0].Type.Kind; kind == value.Map {
-				return strict(value.Integer.Type(), args, func(a []any) any { return int64(len(a[0].(map[string]any))) })
-			}
-			return function("a", value.Integer, func(a []any) any { return int64(len(a[0].([]any))) })(args)
-		},
-		"ARRAY_CONTAINS": function("ax", value.Boolean, func(a []any) any { return position(a[0].([]any), a[1]) > 0 }),
-		"ARRAY_POSITION": function("ax", value.Integer, func(a []any) any { return position(a[0].([]any), a[1]) }),
-		"ARRAY_JOIN,ARRAY_TO_STRING": function("as", value.Text, func(a []any) any {
-			return Join(a[0].([]any), a[1].(string))
-		}),
-		"ARRAY_CONCAT": arrayConcat,
+		"ARRAY":                      arrayOf,
+		"MAP":                        object,
+		"ROW":                        record,
+		"[]":                         element,
+		".":                          member,
+		"CARDINALITY":                cardinality,
+		"ARRAY_CONTAINS":             function("ax", value.Boolean, func(a []any) any { return position(a[0].([]any), a[1]) > 0 }),
+		"ARRAY_POSITION":             function("ax", value.Integer, func(a []any) any { return position(a[0].([]any), a[1]) }),
+		"ARRAY_JOIN,ARRAY_TO_STRING": function("as|s", value.Text, arrayJoin),
+		"ARRAY_CONCAT":               arrayConcat,
 		"ARRAY_SORT": sameKind("a", func(a []any) any {
 			return slices.SortedStableFunc(slices.Values(a[0].([]any)), func(x, y any) int { return strings.Compare(keyOf(x), keyOf(y)) })
 		}),
@@ -69,6 +59,7 @@ func position(list []any, wanted any) int64 {
 func arrayConcat(args []Expr) Expr {
 	arrays, to := Unified(Arguments(args, "aa"))
 	return strict(to, []Expr{{Eval: arrays[0]}, {Eval: arrays[1]}}, func(a []any) any {
+		fits(sizeOf(a[0]) + sizeOf(a[1]))
 		return append(slices.Clip(a[0].([]any)), a[1].([]any)...)
 	})
 }
@@ -84,13 +75,15 @@ func object(args []Expr) Expr {
 	}
 	members, to := Unified(values)
 	return Expr{Type: value.Type{Kind: value.Map, Element: &to}, Eval: func(row value.Row) any {
+		var size budget
 		result := make(map[string]any, len(keys))
 		for i, key := range keys {
 			name, given := key.Eval(row).(string)
 			if !given {
 				value.Fail("the key of a map is null")
 			}
-			result[name] = members[i](row)
+			size += budget(len(name))
+			result[name] = size.take(members[i](row))
 		}
 		return result
 	}}
@@ -102,9 +95,10 @@ func record(args []Expr) Expr {
 		to.Fields = append(to.Fields, value.Field{Name: fmt.Sprintf("f%d", i+1), Type: arg.Type})
 	}
 	return Expr{Type: to, Eval: func(row value.Row) any {
+		var size budget
 		result := make(map[string]any, len(args))
 		for i, arg := range args {
-			result[to.Fields[i].Name] = arg.Eval(row)
+			result[to.Fields[i].Name] = size.take(arg.Eval(row))
 		}
 		return result
 	}}

@@ -20,11 +20,13 @@ type Expr struct {
 	Eval Func
 	// Constant is set if Eval does not read its row.
 	Constant bool
+
+	unfolded bool // of a constant: it fails or is large, so Eval computes it each time
 }
 
 // Constant returns the expression of a value.
 func Constant(v any) Expr {
-	return Expr{value.KindOf(v).Type(), func(value.Row) any { return v }, true}
+	return Expr{Type: value.KindOf(v).Type(), Eval: func(value.Row) any { return v }, Constant: true}
 }
 
 // Column returns the expression of a row's value.
@@ -38,7 +40,10 @@ type compiler func(args []Expr) Expr
 // functions are the operators and scalar functions by name.
 var functions = func() map[string]compiler {
 	all := map[string]compiler{}
-	for _, group := range []map[string]compiler{logic(), arithmetic(), mathematics(), texts(), patterns(), times(), collections(), documents()} {
+	for _, group := range []map[string]compiler{
+		logic(), arithmetic(), mathematics(), texts(), patterns(), times(), collections(), documents(),
+		arrays(), jsonOperators(), regexpFunctions(), calendar(), corrections(),
+	} {
 		for names, compile := range group {
 			for name := range strings.SplitSeq(names, ",") {
 				all[name] = compile
@@ -59,16 +64,27 @@ func Call(name string, args []Expr) (_ Expr, ok bool) {
 	}
 	e := compile(args)
 	e.Constant = !slices.ContainsFunc(args, func(arg Expr) bool { return !arg.Constant })
+	e.unfolded = slices.ContainsFunc(args, func(arg Expr) bool { return arg.unfolded })
 	return folded(e), true
 }
 
 // folded computes a constant once. One that fails is left, because it may be in a branch that no row takes.
 func folded(e Expr) Expr {
+	if !e.Constant || e.unfolded {
+		return e
+	}
 	var v any
-	if e.Constant && value.Catch(func() { v = e.Eval(nil) }) == nil {
+	e.unfolded = value.Catch(func() { v = e.Eval(nil) }) != nil || sizeOf(v) > longestFolded
+	if !e.unfolded {
 		e.Eval = func(value.Row) any { return v }
 	}
 	return e
+}
+
+// derived returns an expression that only reads another one.
+func derived(from Expr, t value.Type, compute Func) Expr {
+	from.Type, from.Eval = t, compute
+	return folded(from)
 }
 
 // Cast compiles CAST, or with try TRY_CAST, which gives null for a value that does not fit.
@@ -77,24 +93,27 @@ func Cast(e Expr, to value.Type, try bool) Expr {
 		value.Fail("%s can't be cast to %s", e.Type, to)
 	}
 	convert := func(v any) any { return value.Cast(v, &to) }
+	if to.Kind == value.Text || to.Kind >= value.Array {
+		convert = func(v any) any { return castWithin(v, &to) }
+	}
 	if from := e.Type; from.Kind == value.Struct && to.Kind == value.Struct {
 		if len(from.Fields) != len(to.Fields) {
 			value.Fail("%s can't be cast to %s", from, to)
 		}
-		convert = func(v any) any { return value.Cast(renamed(v, from.Fields, to.Fields), &to) }
+		convert = func(v any) any { return castWithin(renamed(v, from.Fields, to.Fields), &to) }
 	}
 	if try {
-		return folded(Expr{to, func(row value.Row) (cast any) {
+		return derived(e, to, func(row value.Row) (cast any) {
 			v := e.Eval(row)
 			_ = value.Catch(func() { cast = convert(v) }) // null stands for the error
 			return cast
-		}, e.Constant})
+		})
 	}
-	cast := Expr{to, func(row value.Row) any { return convert(e.Eval(row)) }, e.Constant}
+	cast := derived(e, to, func(row value.Row) any { return convert(e.Eval(row)) })
 	if e.Constant && e.Type.Kind == value.Text {
 		cast.Eval(nil) // a wrong literal is an error in the query, not in each row
 	}
-	return folded(cast)
+	return cast
 }
 
 // renamed gives the fields of a ROW other names, by position.
@@ -145,6 +164,9 @@ type parameter struct {
 
 func castTo(kind value.Kind) func(any) any {
 	to := kind.Type()
+	if kind == value.Text || kind >= value.Array {
+		return func(v any) any { return castWithin(v, &to) }
+	}
 	return func(v any) any { return value.Cast(v, &to) }
 }
 
@@ -177,16 +199,16 @@ func Argument(e Expr, letter byte) Expr {
 	case kind != value.Any && !slices.Contains(p.kinds, kind):
 		value.Fail("%s is expected, not %s", p.name, e.Type)
 	}
-	converted := Expr{p.to.Type(), func(row value.Row) any {
+	converted := derived(e, p.to.Type(), func(row value.Row) any {
 		if v := e.Eval(row); v != nil {
 			return p.convert(v)
 		}
 		return nil
-	}, e.Constant}
+	})
 	if e.Constant && kind == value.Text {
 		converted.Type = value.KindOf(converted.Eval(nil)).Type()
 	}
-	return folded(converted)
+	return converted
 }
 
 // Arguments is Argument for each letter of a signature. Letters after | are optional, and * repeats the last one.
@@ -221,7 +243,11 @@ func strict(result value.Type, args []Expr, compute func(a []any) any) Expr {
 				return nil
 			}
 		}
-		return compute(values)
+		result := compute(values)
+		for i := 0; i < len(values); i++ { // a chain of calls must not keep each of its large operands
+			values[i] = nil
+		}
+		return result
 	}}
 }
 
@@ -235,7 +261,10 @@ func prepared[T any](arg Expr, prepare func(string) T) func(any) T {
 	var last any
 	var result T
 	get := func(text any) T {
-		if text != last {
+		if text != last && text != nil {
+			if len(text.(string)) > longestPattern {
+				value.Fail("a pattern, path or format is longer than %d MB", longestPattern>>20)
+			}
 			own := value.Own(text) // the next row may overwrite it
 			result, last = prepare(own.(string)), own
 		}

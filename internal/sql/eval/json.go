@@ -20,28 +20,21 @@ func documents() map[string]compiler {
 			if !found {
 				return nil
 			}
-			return value.JSON(v)
+			return jsonOf(v)
 		}),
 		"JSON_EXISTS":         querying(value.Boolean, func(_ any, found bool) any { return found }),
 		"PARSE_JSON":          function("s", value.Any, func(a []any) any { return document(a[0]) }),
-		"TO_JSON,JSON_STRING": function("x", value.Text, func(a []any) any { return value.JSON(a[0]) }),
-		"IS JSON":             function("s", value.Boolean, func(a []any) any { _, valid := value.ParseJSON(a[0].(string)); return valid }),
+		"TO_JSON,JSON_STRING": function("x", value.Text, func(a []any) any { return jsonOf(a[0]) }),
+		"IS JSON":             function("s", value.Boolean, func(a []any) any { _, valid := parseJSON(a[0].(string)); return valid }),
 		"JSON_OBJECT":         encoding(object),
-		"JSON_ARRAY": encoding(func(args []Expr) Expr {
-			elements, _ := Unified(args)
-			return Expr{Eval: func(row value.Row) any { return All(elements, row) }}
-		}),
+		"JSON_ARRAY":          encoding(arrayOf),
 	}
 }
 
 // encoding compiles a collection as JSON text. Its values keep their own types.
 func encoding(build compiler) compiler {
 	return func(args []Expr) Expr {
-		untyped := make([]Expr, len(args))
-		for i, arg := range args {
-			untyped[i].Eval = arg.Eval
-		}
-		return strict(value.Text.Type(), []Expr{build(untyped)}, func(a []any) any { return value.JSON(a[0]) })
+		return strict(value.Text.Type(), []Expr{build(untyped(args))}, func(a []any) any { return jsonOf(a[0]) })
 	}
 }
 
@@ -51,7 +44,7 @@ func document(v any) any {
 	if !is {
 		return v
 	}
-	parsed, valid := value.ParseJSON(text)
+	parsed, valid := parseJSON(text)
 	if !valid {
 		value.Fail("%s is not valid JSON", value.Show(text))
 	}

@@ -144,10 +144,14 @@ func in(args []Expr) Expr {
 		_, item = Comparable(args[0], item)
 		items = append(items, item.Eval)
 	}
+	set, kind := constantSet(args[1:], items)
 	return Expr{Type: boolean, Eval: func(row value.Row) any {
 		x := args[0].Eval(row)
 		if x == nil {
 			return nil
+		}
+		if set != nil && value.KindOf(x) == kind {
+			return set[x]
 		}
 		var result any = false
 		for _, item := range items {
@@ -159,6 +163,26 @@ func in(args []Expr) Expr {
 		}
 		return result
 	}}
+}
+
+// constantSet returns the values of a long list of IN, if they are all integers or all strings; otherwise nil.
+func constantSet(list []Expr, items []Func) (set map[any]bool, kind value.Kind) {
+	if len(list) < 8 {
+		return nil, kind
+	}
+	set = map[any]bool{}
+	for i, item := range items {
+		var v any
+		if list[i].Constant && !list[i].unfolded {
+			_ = value.Catch(func() { v = item(nil) }) // the error comes again with the first row
+		}
+		kind = cmp.Or(kind, value.KindOf(v))
+		if kind != value.KindOf(v) || kind != value.Integer && kind != value.Text {
+			return nil, kind
+		}
+		set[v] = true
+	}
+	return set, kind
 }
 
 // choice compiles conditions and their results in turn, and last the result if none holds.

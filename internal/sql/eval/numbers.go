@@ -50,9 +50,15 @@ func mathematics() map[string]compiler {
 		"TRUNC,TRUNCATE": rounding("n|i", apd.RoundDown),
 		"FLOOR":          rounding("n", apd.RoundFloor),
 		"CEIL,CEILING":   rounding("n", apd.RoundCeiling),
-		"POWER,POW":      function("ff", value.Double, func(a []any) any { return value.Finite(math.Pow(a[0].(float64), a[1].(float64))) }),
+		"POWER,POW,^":    function("ff", value.Double, func(a []any) any { return value.Finite(math.Pow(a[0].(float64), a[1].(float64))) }),
 		"ATAN2":          function("ff", value.Double, func(a []any) any { return value.Finite(math.Atan2(a[0].(float64), a[1].(float64))) }),
 		"PI":             function("", value.Double, func([]any) any { return math.Pi }),
+		"LOG":            overloaded(1, analytic(log10), function("ff", value.Double, logarithm)),
+		"DIV":            function("nn", value.Exact, func(a []any) any { return wholeQuotient(a[0], a[1]) }),
+		"WIDTH_BUCKET":   function("nnni", value.Integer, widthBucket),
+		"&":              function("ii", value.Integer, func(a []any) any { return a[0].(int64) & a[1].(int64) }),
+		"|":              function("ii", value.Integer, func(a []any) any { return a[0].(int64) | a[1].(int64) }),
+		"CBRT":           analytic(math.Cbrt),
 		"SQRT":           analytic(math.Sqrt),
 		"EXP":            analytic(math.Exp),
 		"LN":             analytic(math.Log),
@@ -90,4 +96,41 @@ func rounding(signature string, direction apd.Rounder) compiler {
 		}
 		return value.Cast(value.Round(exact, scale, direction), &kind)
 	})
+}
+
+// log10 is exact for powers of ten, so that FLOOR(LOG(1000)) is 3.
+func log10(x float64) float64 { return exactPower(10, x, math.Log10(x)) }
+
+func logarithm(a []any) any {
+	base, x := a[0].(float64), a[1].(float64)
+	return value.Finite(exactPower(base, x, math.Log(x)/value.Finite(math.Log(base))))
+}
+
+// exactPower returns the integer near an exponent if that gives x, and otherwise the exponent.
+func exactPower(base, x, exponent float64) float64 {
+	if whole := math.Round(exponent); math.Pow(base, whole) == x {
+		return whole
+	}
+	return exponent
+}
+
+// wholeQuotient divides exactly, and drops the fraction.
+func wholeQuotient(a, b any) *value.Decimal {
+	x, y := value.ToDecimal(a), value.ToDecimal(b)
+	multiple := value.Compute('-', x, value.Compute('%', x, y))
+	return value.Round(value.ToDecimal(value.Compute('/', multiple, y)), 0, apd.RoundDown)
+}
+
+func widthBucket(a []any) any {
+	x, low, high, count := value.ToDecimal(a[0]), value.ToDecimal(a[1]), value.ToDecimal(a[2]), a[3].(int64)
+	switch direction := high.Cmp(low); {
+	case count < 1 || direction == 0:
+		value.Fail("the bounds of the buckets must differ, and their number must be positive")
+	case x.Cmp(low)*direction < 0:
+		return int64(0)
+	case x.Cmp(high)*direction >= 0:
+		return value.Compute('+', count, int64(1))
+	}
+	before, _ := wholeQuotient(value.Times(value.Compute('-', x, low), count), value.Compute('-', high, low)).Int64() // it is below count
+	return before + 1
 }

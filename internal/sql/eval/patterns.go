@@ -21,7 +21,9 @@ func patterns() map[string]compiler {
 			pairs, sides := prepared(Expr{}, compileRegexp), prepared(Expr{}, compileRegexp)
 			return strict(value.Type{Kind: value.Map, Element: &text}, Arguments(args, "s|ss"), func(a []any) any {
 				members := map[string]any{}
-				for _, pair := range pairs(or(a, 1, ",")).Split(a[0].(string), -1) {
+				all := pairs(or(a, 1, ",")).Split(a[0].(string), longest/memberSize+1)
+				fits(len(a[0].(string)) + len(all)*memberSize)
+				for _, pair := range all {
 					if parts := sides(or(a, 2, "=")).Split(pair, 2); len(parts) == 2 {
 						members[parts[0]] = parts[1]
 					} else if pair != "" {
@@ -31,36 +33,24 @@ func patterns() map[string]compiler {
 				return members
 			})
 		},
-		"REGEXP,REGEXP_LIKE": matching("ss", value.Boolean.Type(), func(r pattern, a []any) any {
-			return r.matches(a[0].(string))
-		}),
+		"REGEXP,REGEXP_LIKE": overloaded(3, flagged("ss", boolean, isMatch), matching("ss", boolean, isMatch)),
 		"REGEXP_COUNT": matching("ss", value.Integer.Type(), func(r pattern, a []any) any {
-			return int64(len(r.FindAllStringIndex(a[0].(string), -1)))
+			return int64(len(r.all(a[0].(string))))
 		}),
 		"REGEXP_EXTRACT": matching("ss|i", value.Text.Type(), func(r pattern, a []any) any {
 			return r.extract(a[0].(string), group(r, a))
 		}),
 		"REGEXP_EXTRACT_ALL": matching("ss|i", value.ArrayOf(value.Text.Type()), func(r pattern, a []any) any {
 			n, list := group(r, a), []any{}
-			for _, found := range r.FindAllStringSubmatch(a[0].(string), -1) {
-				list = append(list, found[n])
+			var size budget
+			for _, at := range r.all(a[0].(string)) {
+				list = append(list, size.take(captured(a[0].(string), at, n)))
 			}
 			return list
 		}),
-		"REGEXP_REPLACE": matching("sss", value.Text.Type(), func(r pattern, a []any) any {
-			limit(int64(len(a[0].(string))), a[2].(string))
-			return r.ReplaceAllString(a[0].(string), reference.ReplaceAllStringFunc(a[2].(string), func(found string) string {
-				if len(found) == 1 {
-					return "$$"
-				}
-				return "${" + found[1:] + "}"
-			}))
-		}),
+		"REGEXP_REPLACE": overloaded(4, flagged("sss", value.Text.Type(), replaceMatches), matching("sss", value.Text.Type(), replaceMatches)),
 	}
 }
-
-// reference matches $1 and \1 in a replacement, and a dollar sign that stands for itself.
-var reference = regexp.MustCompile(`[$\\]\d|\$`)
 
 func group(r pattern, a []any) int {
 	n := or(a, 2, int64(0))
@@ -82,10 +72,8 @@ func like(flags string) compiler {
 	return func(args []Expr) Expr {
 		args, escape := Arguments(args, "ss|s"), ""
 		if len(args) == 3 {
-			if args[2].Constant {
-				escape, _ = args[2].Eval(nil).(string)
-			}
-			if characters(escape) != 1 {
+			var known bool
+			if escape, known = constantText(args[2]); !known || characters(escape) > 1 {
 				value.Fail("ESCAPE takes one character")
 			}
 		}

@@ -6,23 +6,27 @@ import (
 	"encoding/base64"
 	"fmt"
 	"math"
-	"slices"
 	"strings"
+	"unicode"
 	"unicode/utf8"
 
 	"github.com/gstorm/gstorm/internal/sql/value"
 )
 
-// longest limits the strings that functions make of short ones.
-const longest = 64 << 20
-
 func texts() map[string]compiler {
 	return map[string]compiler{
-		"LOWER":                               mapping(strings.ToLower),
-		"UPPER":                               mapping(strings.ToUpper),
+		"LOWER":                               cased(strings.ToLower, unicode.ToLower),
+		"UPPER":                               cased(strings.ToUpper, unicode.ToUpper),
 		"MD5":                                 mapping(func(s string) string { return fmt.Sprintf("%x", md5.Sum([]byte(s))) }),
 		"SHA256":                              mapping(func(s string) string { return fmt.Sprintf("%x", sha256.Sum256([]byte(s))) }),
-		"TO_BASE64":                           mapping(func(s string) string { return base64.StdEncoding.EncodeToString([]byte(s)) }),
+		"TO_BASE64":                           mapping(toBase64),
+		"INITCAP":                             mapping(initcap),
+		"TRANSLATE":                           function("sss", value.Text, translate),
+		"OVERLAY":                             function("ssi|i", value.Text, overlay),
+		"FORMAT":                              formatted,
+		"ASCII":                               function("s", value.Integer, codePoint),
+		"CHR":                                 function("i", value.Text, character),
+		"OCTET_LENGTH":                        function("s", value.Integer, func(a []any) any { return int64(len(a[0].(string))) }),
 		"REVERSE":                             mapping(reverse),
 		"LENGTH,CHAR_LENGTH,CHARACTER_LENGTH": function("s", value.Integer, func(a []any) any { return characters(a[0].(string)) }),
 
@@ -40,7 +44,7 @@ func texts() map[string]compiler {
 		"CONCAT":    func(args []Expr) Expr { return joined(append([]Expr{Constant("")}, args...)) },
 		"CONCAT_WS": joined,
 
-		"SUBSTRING,SUBSTR": function("si|i", value.Text, func(a []any) any {
+		"SUBSTRING,SUBSTR": orPattern(function("si|i", value.Text, func(a []any) any {
 			if or(a, 2, int64(0)) < 0 {
 				value.Fail("the length of a substring is negative")
 			}
@@ -49,7 +53,7 @@ func texts() map[string]compiler {
 				return part(a[0].(string), from, math.MaxInt64)
 			}
 			return part(a[0].(string), from, from+clamp(a[2].(int64)))
-		}),
+		})),
 		"LEFT": function("si", value.Text, func(a []any) any {
 			text, n := a[0].(string), clamp(a[1].(int64))
 			if n < 0 {
@@ -75,25 +79,45 @@ func texts() map[string]compiler {
 			if from == "" {
 				return text
 			}
-			limit(int64(strings.Count(text, from)), to)
+			fits(len(text) + strings.Count(text, from)*(len(to)-len(from)))
 			return strings.ReplaceAll(text, from, to)
 		}),
 		"REPEAT": function("si", value.Text, func(a []any) any { return repeat(a[0].(string), a[1].(int64)) }),
 		"SPLIT,STRING_TO_ARRAY": func(args []Expr) Expr {
 			return strict(value.ArrayOf(value.Text.Type()), Arguments(args, "ss"), func(a []any) any {
-				return listOf(strings.Split(a[0].(string), a[1].(string)))
+				return split(a[0].(string), a[1].(string))
 			})
 		},
 		"SPLIT_INDEX": function("ssi", value.Text, func(a []any) any { return piece(a[0].(string), a[1].(string), a[2].(int64)) }),
-		"SPLIT_PART": function("ssi", value.Text, func(a []any) any {
-			text, separator, n := a[0].(string), a[1].(string), a[2].(int64)
-			if n < 0 {
-				n += int64(len(strings.Split(text, separator))) + 1
-			}
-			found, _ := piece(text, separator, n-1).(string)
-			return found
-		}),
+		"SPLIT_PART":  function("ssi", value.Text, splitPart),
 	}
+}
+
+// countPieces returns how many strings strings.Split gives.
+func countPieces(text, separator string) int {
+	if separator == "" {
+		return utf8.RuneCountInString(text)
+	}
+	return strings.Count(text, separator) + 1
+}
+
+func split(text, separator string) []any {
+	fits(len(text) + countPieces(text, separator)*elementSize)
+	return listOf(strings.Split(text, separator))
+}
+
+func splitPart(a []any) any {
+	text, separator, n := a[0].(string), a[1].(string), a[2].(int64)
+	if n < 0 {
+		n += int64(countPieces(text, separator)) + 1
+	}
+	found, _ := piece(text, separator, n-1).(string)
+	return found
+}
+
+func toBase64(text string) string {
+	fits(base64.StdEncoding.EncodedLen(len(text)))
+	return base64.StdEncoding.EncodeToString([]byte(text))
 }
 
 func mapping(f func(string) string) compiler {
@@ -115,7 +139,10 @@ func padding(join func(text, pad string) string) compiler {
 		if missing <= 0 {
 			return part(text, 0, length)
 		}
-		return join(text, part(repeat(pad, missing), 0, missing))
+		width := max(characters(pad), 1)
+		rest := part(pad, 0, missing%width)
+		fits(len(text) + int(min(missing/width, int64(longest)+1))*len(pad) + len(rest))
+		return join(text, strings.Repeat(pad, int(missing/width))+rest)
 	})
 }
 
@@ -163,15 +190,14 @@ func piece(text, separator string, index int64) any {
 }
 
 func reverse(text string) string {
-	runes := []rune(text)
-	slices.Reverse(runes)
-	return string(runes)
-}
-
-func limit(times int64, text string) {
-	if times > longest/int64(max(len(text), 1)) {
-		value.Fail("the result would be longer than %d MB", longest>>20)
+	var reversed strings.Builder
+	reversed.Grow(len(text))
+	for text != "" {
+		r, size := utf8.DecodeLastRuneInString(text)
+		reversed.WriteRune(r)
+		text = text[:len(text)-size]
 	}
+	return reversed.String()
 }
 
 func repeat(text string, times int64) string {
@@ -191,7 +217,11 @@ func concatenate(args []Expr) Expr {
 	if args[0].Type.Kind == value.Array {
 		return arrayConcat(args)
 	}
-	return strict(value.Text.Type(), args, func(a []any) any { return value.String(a[0]) + value.String(a[1]) })
+	return strict(value.Text.Type(), args, func(a []any) any {
+		left, right := textOf(a[0]), textOf(a[1])
+		fits(len(left) + len(right))
+		return left + right
+	})
 }
 
 // joined compiles CONCAT_WS, which skips nulls.
@@ -202,20 +232,24 @@ func joined(args []Expr) Expr {
 		if !given {
 			return nil
 		}
+		var size budget
 		values := make([]any, len(args)-1)
 		for i, arg := range args[1:] {
-			values[i] = arg.Eval(row)
+			values[i] = size.take(arg.Eval(row))
 		}
 		return Join(values, separator)
 	}}
 }
 
-// Join returns the values that are not null as one string.
+// Join returns the values that are not null as one string. It fails at the size limit of values.
 func Join(values []any, separator string) string {
-	var parts []string
+	parts, size := make([]string, 0, len(values)), -len(separator)
 	for _, v := range values {
 		if v != nil {
-			parts = append(parts, value.String(v))
+			text := textOf(v)
+			size += len(separator) + len(text)
+			fits(size)
+			parts = append(parts, text)
 		}
 	}
 	return strings.Join(parts, separator)

@@ -12,11 +12,7 @@ const usualFormat = "yyyy-MM-dd HH:mm:ss"
 
 func times() map[string]compiler {
 	all := map[string]compiler{
-		"DATE_PART": func(args []Expr) Expr {
-			args = Arguments(args, "st")
-			read := prepared(args[0], field)
-			return strict(value.Integer.Type(), args, func(a []any) any { return int64(read(a[0])(timeOf(a[1]))) })
-		},
+		"DATE_PART":  wholePart,
 		"DATE_TRUNC": withUnit("st", value.TimestampKind, func(unit value.Interval, a []any) any { return truncated(a[1].(value.Timestamp), unit) }),
 		"TIMESTAMPADD": withUnit("sit", value.TimestampKind, func(unit value.Interval, a []any) any {
 			return a[2].(value.Timestamp).Plus(unit.Times(a[1]))
@@ -42,6 +38,7 @@ func times() map[string]compiler {
 			})
 		},
 	}
+	all["DATE_TRUNC"] = overloaded(3, truncatedInZone, all["DATE_TRUNC"])
 	for name := range strings.FieldsSeq("YEAR QUARTER MONTH WEEK DAY DAYOFMONTH DAYOFYEAR DAYOFWEEK HOUR MINUTE SECOND") {
 		read := field(name)
 		all[name] = function("t", value.Integer, func(a []any) any { return int64(read(timeOf(a[0]))) })
@@ -52,6 +49,9 @@ func times() map[string]compiler {
 func timeOf(v any) time.Time { return v.(value.Timestamp).Time() }
 
 func zone(name string) *time.Location {
+	if strings.EqualFold(name, "UTC") {
+		return time.UTC
+	}
 	z, err := time.LoadLocation(name)
 	if err != nil || name == "Local" {
 		value.Fail("there is no time zone %s; they have names such as 'Europe/Berlin'", value.Show(name))
@@ -59,8 +59,19 @@ func zone(name string) *time.Location {
 	return z
 }
 
+func isoYear(t time.Time) int {
+	year, _ := t.ISOWeek()
+	return year
+}
+
 func field(name string) func(time.Time) int {
-	switch strings.ToUpper(name) {
+	switch partName(name) {
+	case "CENTURY":
+		return func(t time.Time) int { return (t.Year() + 99) / 100 }
+	case "DECADE":
+		return func(t time.Time) int { return t.Year() / 10 }
+	case "ISOYEAR":
+		return isoYear
 	case "YEAR":
 		return time.Time.Year
 	case "QUARTER":
@@ -99,13 +110,7 @@ func field(name string) func(time.Time) int {
 func withUnit(signature string, result value.Kind, compute func(unit value.Interval, a []any) any) compiler {
 	return func(args []Expr) Expr {
 		args = Arguments(args, signature)
-		unit := prepared(args[0], func(name string) value.Interval {
-			length, ok := value.Unit(name)
-			if !ok {
-				value.Fail("%s is no unit of time, such as SECOND, HOUR, DAY or MONTH", name)
-			}
-			return length
-		})
+		unit := prepared(args[0], unitOf)
 		return strict(result.Type(), args, func(a []any) any { return compute(unit(a[0]), a) })
 	}
 }
@@ -168,8 +173,8 @@ func parsing(result value.Kind, convert func(value.Timestamp) any) compiler {
 			return strict(result.Type(), args, func(a []any) any { return convert(value.ToTimestamp(a[0])) })
 		}
 		args = Arguments(args, "s|s")
-		format := prepared(args[1], newTimeFormat)
-		return strict(result.Type(), args, func(a []any) any { return convert(format(a[1]).parse(a[0].(string))) })
+		parser := prepared(args[1], timeParser)
+		return strict(result.Type(), args, func(a []any) any { return convert(parser(a[1])(a[0].(string))) })
 	}
 }
 
@@ -178,21 +183,27 @@ func timeArithmetic(sign byte, args []Expr) (_ Expr, ok bool) {
 	a, b := args[0].Type.Kind, args[1].Type.Kind
 	factor := map[byte]int64{'+': 1, '-': -1}[sign]
 	switch interval := value.IntervalKind; {
+	case sign == '+' && a == interval && isIntervalText(args[1]):
+		return timeArithmetic(sign, []Expr{args[0], Argument(args[1], 'v')})
 	case (sign == '+' || sign == '*') && (a == interval && b != interval && sign == '+' || b == interval && a != interval && sign == '*' || a == value.Integer && b == value.DateKind):
 		return timeArithmetic(sign, []Expr{args[1], args[0]})
-	case a == interval && sign == '*':
-		return function("vn", interval, func(a []any) any { return a[0].(value.Interval).Times(a[1]) })(args), true
+	case sign == '+' && a == value.DateKind && b == value.ClockKind:
+		return clockArithmetic(factor, []Expr{args[1], args[0]}), true
+	case a == value.ClockKind && factor != 0:
+		return clockArithmetic(factor, args), true
+	case a == interval && (sign == '*' || sign == '/'):
+		return function("vn", interval, func(a []any) any { return scaled(sign, a[0].(value.Interval), a[1]) })(args), true
 	case a == interval && factor != 0:
 		return function("vv", interval, func(a []any) any {
 			x, y := a[0].(value.Interval), a[1].(value.Interval)
 			return value.Span(x.Months+factor*y.Months, x.Micros+factor*y.Micros)
 		})(args), true
-	case b == interval && factor != 0:
+	case factor != 0 && (b == interval || a.Temporal() && isIntervalText(args[1])):
 		return function("tv", value.TimestampKind, func(a []any) any {
 			i := a[1].(value.Interval)
 			return a[0].(value.Timestamp).Plus(value.Interval{Months: factor * i.Months, Micros: factor * i.Micros})
 		})(args), true
-	case a == value.DateKind && b == value.Integer && factor != 0:
+	case a == value.DateKind && (b == value.Integer && factor != 0 || b == value.Any && factor > 0):
 		return function("ti", value.DateKind, func(a []any) any {
 			return castTo(value.DateKind)(a[0].(value.Timestamp).Plus(value.Interval{Micros: factor * value.Day}.Times(a[1])))
 		})(args), true

@@ -134,6 +134,10 @@ func (c *compiler) position(at int) gstorm.Position {
 }
 
 func (c *compiler) statement(s *syntax.Statement) {
+	if s.Describe != nil && !s.Explain {
+		c.describe(s)
+		return
+	}
 	var traits planner.Table
 	if s.Table != nil {
 		c.inherit(s.Table)

@@ -25,7 +25,7 @@ func IsStandard(text string) (standard bool) {
 	first := true
 	// An unreadable text is the first dialect's to report, unless it shows its kind before.
 	syntax.EachToken(text, func(t, next syntax.Token) {
-		standard = standard || first && (t.Is("CREATE") && !next.Is("STREAM") && !next.Is("SEND") || t.Is("INSERT") || t.Is("WITH") || t.Is("EXPLAIN") || t.Is("SET"))
+		standard = standard || first && (t.Is("CREATE") && !next.Is("STREAM") && !next.Is("SEND") || t.Is("INSERT") || t.Is("WITH") || t.Is("EXPLAIN") || t.Is("DESCRIBE") || t.Is("SET"))
 		first = t.Is(";")
 	})
 	return standard

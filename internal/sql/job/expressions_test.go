@@ -24,7 +24,7 @@ var forms = map[byte][]string{
 		"cardinality(split(%S, 'a')) => len(string_split($1, 'a'))"},
 	'D': {"(%D + %D)", "(%D - %I)", "(%D * %D)", "(%D % %D)", "round(%D, 1)", "round(%D)", "floor(%D)", "ceil(%D)", "trunc(%D)", "abs(%D)", "CAST(%D AS DECIMAL(9, 1))",
 		"CAST(%I AS DECIMAL(21, 2))", "TRY_CAST(%S AS DECIMAL(12, 3))"},
-	'F': {"(%F + %F)", "(%F * %I)", "(%F - %D)", "(%F / %F)", "CAST(%D / %D AS DOUBLE) => (CAST($1 AS DOUBLE) / CAST($2 AS DOUBLE))", "sqrt(%F)", "floor(%F)", "abs(%F)", "CAST(%I AS DOUBLE)"},
+	'F': {"(%F + %F)", "(%F * %I)", "(%F - %D)", "(%F / %F)", "CAST(%D / %D AS DOUBLE) => (($1)::DOUBLE / ($2)::DOUBLE)", "sqrt(%F)", "floor(%F)", "abs(%F)", "CAST(%I AS DOUBLE)"},
 	'S': {"(%S || %S)", "concat(%S, %I)", "concat_ws('-', %S, %S)", "upper(%S)", "lower(%S)", "trim(%S)", "trim(LEADING 'a' FROM %S)", "reverse(%S)", "replace(%S, %S, %S)",
 		"substring(%S FROM 2 FOR 2)", "substr(%S, 0, 3)", "left(%S, %I % 4)", "right(%S, %I % 4)", "lpad(%S, 5, 'xy')", "rpad(%S, 2, 'x')", "repeat(%S, 2)", "md5(%S)",
 		"split_part(%S, 'a', %I % 3)", "CAST(%I AS VARCHAR)", "CAST(%B AS VARCHAR)", "CAST(CAST(%D AS DECIMAL(30, 2)) AS VARCHAR)", "CAST(%T AS VARCHAR)",
@@ -116,7 +116,7 @@ func TestExpressionsEqualDuckDB(t *testing.T) {
 			case theirErr != nil: // its decimals are shorter, and it computes branches that no row takes
 				failed++
 			case err != nil && slices.Contains(row, nil) && strings.Contains(err.Error(), "is not a number"): // a null may have hidden the cast
-			case err == nil && strings.Contains(ours, "AS DOUBLE)") && lastDigitDiffers(shown(q.result), shown(want)):
+			case err == nil && strings.Contains(theirs, decimalQuotient) && lastDigitDiffers(shown(q.result), shown(want)):
 			case err != nil && !stricter.MatchString(err.Error()), err == nil && !slices.Equal(shown(q.result), shown(want)):
 				t.Errorf("seed %d: %s of %s\n got: %q, %v\nwant: %q", seed, ours, literals(row), shown(q.result), err, shown(want))
 			case err == nil:
@@ -128,6 +128,9 @@ func TestExpressionsEqualDuckDB(t *testing.T) {
 		t.Error("too few values were compared")
 	}
 }
+
+// decimalQuotient is only in DuckDB's spelling of a quotient of decimals.
+const decimalQuotient = "::DOUBLE / "
 
 // lastDigitDiffers reports whether two single numbers differ only by the rounding of their twelfth digit. DuckDB divides decimals as doubles.
 func lastDigitDiffers(got, want []string) bool {

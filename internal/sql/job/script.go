@@ -52,7 +52,7 @@ func (s *script) plain(from, to int) string { return syntax.Plain(s.text[from:to
 func Declarations(text string) (declarations []string) {
 	statements, _ := syntax.Parse(text) // it has none otherwise
 	for _, s := range statements {
-		if s.Query == nil && s.Insert == nil {
+		if s.Query == nil && s.Insert == nil && s.Describe == nil {
 			declarations = append(declarations, text[s.At:s.End])
 		}
 	}
@@ -199,6 +199,30 @@ func (s *script) planWith(statement *syntax.Statement, reorder bool) *planner.Pl
 	return p
 }
 
+// describe compiles DESCRIBE, as a query of the names and types.
+func (c *compiler) describe(s *syntax.Statement) {
+	query := &syntax.Statement{At: s.At, End: s.End, Query: s.Describe}
+	if s.Describe.Limit == nil {
+		s.Describe.Order = nil
+	}
+	quote := strings.NewReplacer("'", "''").Replace
+	var rows []string
+	for _, column := range c.plan(query).Columns {
+		rows = append(rows, fmt.Sprintf("('%s', '%s')", quote(column.Name), quote(column.Type.String())))
+	}
+	written := c.text
+	defer func() { c.text = written }()
+	listing := "SELECT * FROM (VALUES " + strings.Join(rows, ", ") + ") AS c (name, type)"
+	c.text = written[:s.At] + listing // its bolt gets it by its offsets
+	parsed, err := syntax.Parse(strings.Repeat(" ", s.At) + listing)
+	if err == nil {
+		err = syntax.Catch(func() { c.statement(parsed[0]) })
+	}
+	if err != nil {
+		syntax.Fail(s.At, "the columns can't be listed: %v", err)
+	}
+}
+
 // excerpt returns the statements from which the bolt sql makes the same plan again.
 func (s *script) excerpt(statement *syntax.Statement, p *planner.Plan) (statements []string) {
 	for _, stage := range p.Stages {
@@ -229,8 +253,12 @@ func (s *script) excerpt(statement *syntax.Statement, p *planner.Plan) (statemen
 }
 
 // replan makes the plan of an excerpt.
-func replan(statements []string) (p *planner.Plan, err error) {
+func replan(statements []string) (*planner.Plan, error) { return replanAs(statements, false) }
+
+// replanAs is replan with a choice of planner.Catalog.Uncorrected.
+func replanAs(statements []string, uncorrected bool) (p *planner.Plan, err error) {
 	s := newScript(strings.Join(statements, ";\n"))
+	s.catalog.Uncorrected = uncorrected
 	parsed, err := syntax.Parse(s.text)
 	if err != nil {
 		return nil, err

@@ -89,7 +89,7 @@ func TestInputBeyondTheLimitsIsRefused(t *testing.T) {
 	}
 	for text, want := range map[string]string{
 		"SELECT " + strings.Repeat("(", 100_000):                                      "nested more than 500 levels",
-		"SELECT 1" + strings.Repeat(" + 1", 100_000):                                  "nested more than 500 levels",
+		"SELECT 1" + strings.Repeat(" + 1", 100_000):                                  "the query is too large",
 		"SELECT true" + strings.Repeat(" BETWEEN true AND true", 60):                  "the query is too large",
 		doubling + "SELECT * FROM v40":                                                "the query is too large",
 		"SELECT 1 WHERE 1 IN (" + strings.Repeat("2, ", 20_000) + "1); SELECT nobody": "there is no column nobody",

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/sql/logical"
 	"github.com/gstorm/gstorm/internal/sql/operator"
 	"github.com/gstorm/gstorm/internal/sql/value"
 )
@@ -27,8 +28,18 @@ func (s *Standing) Open(ctx context.Context, task *gstorm.TaskContext) (gstorm.B
 	if q.flow = operator.NewFlow(q.stage.Root, s.plan.Store, s.plan.Context); !q.stage.Stateful() {
 		return q, q.Open(ctx, &own)
 	}
+	if s.plan.Corrected != nil && storesUpdates(s.plan.Logical(0, nil)) { // they could retract other rows than a release has stored
+		_, _ = fmt.Fprintln(layout, "corrected")
+	}
 	k := &StandingKeeper{keeper: keeper{query: q, late: lateTuples(nil)}, layout: fmt.Sprintf("%08x", layout.Sum32())}
 	return k, k.Open(ctx, &own)
+}
+
+// storesUpdates reports whether an operator with state gets retractions.
+func storesUpdates(p *logical.Plan) bool {
+	return slices.ContainsFunc(p.Root.Nodes(logical.Kind.Stateful), func(n *logical.Node) bool {
+		return slices.ContainsFunc(n.Inputs, func(input *logical.Node) bool { return input.Updating })
+	})
 }
 
 // OverBudget is what the bolt of a standing query panics with if it takes too much. The bolt must not be used afterwards.
@@ -92,6 +103,9 @@ func (k *StandingKeeper) SaveState(put func(key string, value json.RawMessage)) 
 func (k *StandingKeeper) RestoreState(key string, stored json.RawMessage) error {
 	key, same := strings.CutPrefix(key, k.layout)
 	if !same {
+		if k.plan.Corrected != nil {
+			return fmt.Errorf("the fields that it reads have changed, or an older gstorm has computed %s differently", strings.Join(k.plan.Corrected, " and "))
+		}
 		return errors.New("the fields that it reads have changed")
 	}
 	if k.keeper.RestoreState(key, stored) != nil {

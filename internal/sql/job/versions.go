@@ -1,6 +1,7 @@
 package job
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -38,8 +39,10 @@ func Describe(options map[string]any) *Version {
 }
 
 // versionOf takes the option stage.
-func versionOf(statements []string, stage int) *Version {
-	p, err := replan(statements)
+func versionOf(statements []string, stage int) *Version { return versionAs(statements, stage, false) }
+
+func versionAs(statements []string, stage int, uncorrected bool) *Version {
+	p, err := replanAs(statements, uncorrected)
 	if err != nil || stage < 0 || stage >= len(p.Stages) {
 		return nil
 	}
@@ -47,9 +50,27 @@ func versionOf(statements []string, stage int) *Version {
 	return &Version{Statements: statements, Plan: p.Logical(number, operator.NewFlow(p.Stages[number].Root, p.Store, p.Context))}
 }
 
+// AsReleased returns what the same statements have computed in a gstorm that stored no plans. v may be nil.
+func (v *Version) AsReleased() *Version {
+	if v == nil {
+		return nil
+	}
+	released := *v
+	released.Former = v.Former.AsReleased()
+	if v.Plan.Corrected == nil {
+		return &released
+	}
+	stage := 0
+	if v.Plan.Columns == nil {
+		stage = v.Plan.Root.Stage + 1
+	}
+	released.Plan = cmp.Or(versionAs(v.Statements, stage, true), v).Plan
+	return &released
+}
+
 // open returns a bolt that only restores and saves state.
 func (v *Version) open() (*keeper, error) {
-	p, err := replan(v.Statements)
+	p, err := replanAs(v.Statements, v.Plan.Corrected == nil)
 	if err != nil {
 		return nil, err
 	}
@@ -90,6 +111,9 @@ func NewUpgrade(stored, fresh *Version, key string, isView bool) *Upgrade {
 		if u.From == stored.Former || u.Changes != nil && edit.Changes == nil {
 			u.To, u.Edit, u.format = former, edit, firstFormat
 		}
+	}
+	if u.Changes != nil && u.From.Plan.Corrected == nil && u.To.Plan.Corrected != nil && slices.Equal(u.From.Statements, u.To.Statements) {
+		u.Changes = []string{"an older gstorm has computed its state, and this one follows PostgreSQL in " + strings.Join(u.To.Plan.Corrected, " and ")}
 	}
 	u.Result = logical.CompareResults(u.From.Plan, u.To.Plan, !isView)
 	u.renumbered = found.format != "" && !slices.Equal(u.From.Statements, u.To.Statements) || u.format != "" && found.format != u.format

@@ -19,6 +19,8 @@ const Semantics = 1
 type Plan struct {
 	Semantics int   `json:"semantics"`
 	Root      *Node `json:"root"`
+	// Corrected names its functions whose values differ from those of a release. Without any, it computes what the release did.
+	Corrected []string `json:"corrected,omitempty"`
 	// Columns are those of the result. A part has none.
 	Columns []Expr `json:"columns,omitempty"`
 	// Key has the columns that identify a row; nil: none are known to.

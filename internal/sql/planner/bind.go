@@ -139,9 +139,9 @@ func (p *planner) bind(e *syntax.Expr, s *scope) *term {
 	case function == nil && (isAggregate || e.Over != nil):
 		return p.bindAggregate(e, s)
 	case e.Distinct || e.Filter != nil || e.Order != nil || e.Over != nil:
-		syntax.Fail(e.At, "%s is no aggregate%s", e.Op, syntax.Meant(e.Op, aggregateNames()))
+		syntax.Fail(e.At, "%s is no aggregate%s", e.Op, syntax.MeantWord(e.Op, aggregateNames()))
 	case e.Type != nil:
-		return p.cast(e.At, p.bind(e.Args[0], s), *e.Type, e.Op == "TRY_CAST")
+		return p.bindCast(e, s)
 	case testsSubquery(e):
 		return p.bindTest(e, s)
 	case p.returnsSet(e):
@@ -163,8 +163,12 @@ func (p *planner) bindCall(e *syntax.Expr, s *scope) *term {
 	kind, part, _ := strings.Cut(e.Op, "_")
 	_, exists := slices.BinarySearch(scalarNames, e.Op)
 	switch {
+	case e.Op == "AGE" && len(e.Args) == 1:
+		return p.bindCall(syntax.NewCall(e.At, e.Op, syntax.NewCall(e.At, "CURRENT_DATE"), e.Args[0]), s)
+	case e.Op == "TIMEZONE" && len(e.Args) == 2:
+		return p.bindCall(syntax.InZone(e.At, e.Args[1], e.Args[0]), s)
 	case exists:
-		return p.apply(e.At, e.Op, p.bindAll(e.Args, s)...)
+		return p.scalarCall(e.At, e.Op, p.bindAll(e.Args, s))
 	case e.Op == "CURRENT_DATE":
 		return p.cast(e.At, p.now(e.At, "NOW"), value.DateKind.Type(), false)
 	case slices.Contains(clocks, e.Op):
@@ -190,7 +194,7 @@ func (p *planner) bindCall(e *syntax.Expr, s *scope) *term {
 	case slices.Contains(windowFunctions, e.Op):
 		syntax.Fail(e.At, "%s needs OVER (PARTITION BY ... ORDER BY ...)", e.Op)
 	}
-	hint := syntax.Meant(e.Op, slices.Concat(scalarNames, aggregateNames()))
+	hint := syntax.MeantWord(e.Op, slices.Concat(scalarNames, aggregateNames()))
 	if hint == "" {
 		hint = ": CREATE FUNCTION adds one of your own"
 	}

@@ -108,12 +108,14 @@ func (k *canon) term(t *term) string {
 }
 
 // operands returns those of an associative operator.
-func operands(t *term, op string) (all []*term) {
+func operands(t *term, op string) []*term { return appendOperands(nil, t, op) }
+
+func appendOperands(all []*term, t *term, op string) []*term {
 	if t.op != op {
-		return []*term{t}
+		return append(all, t)
 	}
 	for _, arg := range t.args {
-		all = append(all, operands(arg, op)...)
+		all = appendOperands(all, arg, op)
 	}
 	return all
 }

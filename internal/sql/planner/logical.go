@@ -46,7 +46,7 @@ func (p *Plan) Logical(stage int, flow *operator.Flow) *logical.Plan {
 	if flow != nil {
 		d.tables = flow.TableIDs()
 	}
-	described := &logical.Plan{Semantics: logical.Semantics, Root: d.describe(p.Stages[stage].Root, stage)}
+	described := &logical.Plan{Semantics: logical.Semantics, Corrected: p.Corrected, Root: d.describe(p.Stages[stage].Root, stage)}
 	if p.Stages[stage].Call == nil {
 		described.Key, described.Updating = p.Key, p.Updating
 		for i, c := range p.result {

@@ -38,6 +38,8 @@ type Catalog struct {
 	Reorder bool
 	// Find returns a file or stream that has no declaration, or nil. It may call syntax.Fail, and may be nil.
 	Find func(from *syntax.From) *Table
+	// Uncorrected has functions compute what a release did, so that its state can be converted.
+	Uncorrected bool
 }
 
 // Plan is a query that can run.
@@ -76,6 +78,8 @@ type Plan struct {
 	Parallel bool
 	// Used has the views and functions that it names.
 	Used map[any]bool
+	// Corrected names its functions whose values differ from those of a release.
+	Corrected []string
 
 	overwrites bool // different rows of the result can replace each other in the sink
 	result     []*column

@@ -118,7 +118,7 @@ func spell(op string, args []string) string {
 		return args[0] + "." + strings.Trim(args[1], "'")
 	case len(args) == 2 && (op == "AND" || op == "LIKE" || op == "IS DISTINCT FROM" || strings.ContainsAny(op, "=<>") && len(op) < 3):
 		return args[0] + " " + op + " " + args[1]
-	case len(args) == 2 && (op == "OR" || op == "||" || len(op) == 1):
+	case len(args) == 2 && (op == "OR" || len(op) == 1 || strings.ContainsAny(op, "|&~#") || op == "->>" || strings.HasSuffix(op, " ZONE")):
 		return "(" + args[0] + " " + op + " " + args[1] + ")"
 	case strings.HasPrefix(op, "IS "):
 		return args[0] + " " + op
@@ -262,4 +262,80 @@ func (p *planner) duration(e *syntax.Expr, what string) int64 {
 		syntax.Fail(e.At, "%s needs a fixed length, from milliseconds to weeks; for months, GROUP BY DATE_TRUNC('month', ...)", what)
 	}
 	return i.Micros
+}
+
+// corrects reports whether a corrected function is used, and notes its name if so. Stored state sees it as an edit: see spec/sql.md.
+func (p *planner) corrects(name string) bool {
+	if !p.catalog.Uncorrected && !slices.Contains(p.Corrected, name) {
+		p.Corrected = append(p.Corrected, name)
+	}
+	return !p.catalog.Uncorrected
+}
+
+// scalarCall is apply for a call that the user has written.
+func (p *planner) scalarCall(at int, op string, args []*term) *term {
+	if comparesRows(op, args) && p.corrects("the comparison of rows") {
+		return p.rowComparison(at, op, args)
+	}
+	shapes := make([]eval.Expr, len(args))
+	for i, arg := range args {
+		shapes[i] = arg.shape
+	}
+	name := eval.Corrected(op, shapes)
+	if name == "" || !p.corrects(strings.Replace(op, "DATE_PART", "EXTRACT", 1)) {
+		return p.apply(at, op, args...)
+	}
+	t := p.newTerm(at, op, args, func(args []eval.Expr) eval.Expr {
+		e, _ := eval.Call(name, args)
+		return e
+	})
+	t.op = name
+	return t
+}
+
+// bindCast binds CAST and TRY_CAST. JSON is the type ANY, but a cast to it parses a string.
+func (p *planner) bindCast(e *syntax.Expr, s *scope) *term {
+	t, try := p.bind(e.Args[0], s), e.Op == "TRY_CAST"
+	parses := strings.HasPrefix(e.TypeName, "JSON") && e.Type.Kind == value.Any && t.shape.Type.Kind == value.Text
+	if !parses || !p.corrects("the cast to JSON") {
+		return p.cast(e.At, t, *e.Type, try)
+	}
+	parsed := p.apply(e.At, "PARSE_JSON", t)
+	if try {
+		return p.apply(e.At, "CASE", p.apply(e.At, "IS JSON", t), parsed, p.literal(e.At, nil))
+	}
+	return parsed
+}
+
+var rowOperators = []string{"=", "<>", "<", "<=", ">", ">=", "IN"}
+
+// comparesRows reports whether a call compares rows of one length, as (a, b) < (1, 2) does.
+func comparesRows(op string, args []*term) bool {
+	return slices.Contains(rowOperators, op) && len(args) > 1 && !slices.ContainsFunc(args, func(t *term) bool {
+		return t.op != "ROW" || len(t.args) == 0 || len(t.args) != len(args[0].args)
+	})
+}
+
+// rowComparison compares rows by their fields, so that a null gives null and equalities become the key of a join.
+func (p *planner) rowComparison(at int, op string, rows []*term) *term {
+	switch op {
+	case "<>":
+		return p.apply(at, "NOT", p.rowComparison(at, "=", rows))
+	case "IN":
+		t := p.rowComparison(at, "=", rows[:2])
+		for _, row := range rows[2:] {
+			t = p.apply(at, "OR", t, p.rowComparison(at, "=", []*term{rows[0], row}))
+		}
+		return t
+	}
+	compare := func(op string, i int) *term { return p.scalarCall(at, op, []*term{rows[0].args[i], rows[1].args[i]}) }
+	last := len(rows[0].args) - 1
+	t := compare(op, last)
+	for i := last - 1; i >= 0; i-- {
+		t = p.apply(at, "AND", compare("=", i), t)
+		if op != "=" {
+			t = p.apply(at, "OR", compare(op[:1], i), t)
+		}
+	}
+	return t
 }

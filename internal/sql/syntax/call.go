@@ -15,7 +15,7 @@ func (p *parser) call() *Expr {
 	case "CAST", "TRY_CAST":
 		operand := p.expr()
 		p.expect("AS")
-		e = cast(e.At, e.Op, operand, p.dataType())
+		e = p.castTo(e.At, e.Op, operand)
 	case "EXTRACT":
 		unit := p.unit()
 		p.expect("FROM")
@@ -59,10 +59,19 @@ func (p *parser) arguments(e *Expr) *Expr {
 	if p.sees(")") {
 		return e
 	}
+	if e.Op == "MAKE_INTERVAL" && p.ahead(1).Is("=>") {
+		e.Args = p.namedLengths()
+		return e
+	}
 	e.Distinct = p.takeOne("DISTINCT", "ALL") == "DISTINCT"
 	e.Args = list(p, p.expr)
+	if e.Op == "OVERLAY" && p.take("PLACING") {
+		e.Args = append(e.Args, p.expr())
+	}
 	switch {
-	case e.Op == "SUBSTRING" && p.take("FROM"):
+	case e.Op == "SUBSTRING" && p.take("FOR"):
+		e.Args = append(e.Args, NewLiteral(e.At, int64(1)), p.expr())
+	case (e.Op == "SUBSTRING" || e.Op == "OVERLAY") && p.take("FROM"):
 		if e.Args = append(e.Args, p.expr()); p.take("FOR") {
 			e.Args = append(e.Args, p.expr())
 		}

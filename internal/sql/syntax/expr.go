@@ -1,6 +1,7 @@
 package syntax
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -16,12 +17,17 @@ const (
 	concatenations
 	sums
 	products
+	powers
+	zones
 	signs
 )
 
 var operators = map[int][]string{
-	disjunctions: {"OR"}, conjunctions: {"AND"}, concatenations: {"||"}, sums: {"+", "-"}, products: {"*", "/", "%"},
+	disjunctions: {"OR"}, conjunctions: {"AND"}, sums: {"+", "-"}, products: {"*", "/", "%"}, powers: {"^"},
+	concatenations: strings.Fields("|| -> ->> #> #>> ~ ~* !~ !~* @> <@ && ? & |"),
 }
+
+var operatorSynonyms = map[string]string{"!=": "<>", "==": "="}
 
 // NewCall returns the call of a function or operator.
 func NewCall(at int, op string, args ...*Expr) *Expr {
@@ -45,13 +51,16 @@ func (p *parser) binary(level int) *Expr {
 		return p.signed()
 	}
 	left := p.binary(level + 1)
+	for at := p.peek().At; level == zones && p.take("AT", "TIME", "ZONE"); p.nest() {
+		left = InZone(at, left, p.binary(signs))
+	}
 	for {
 		at, op := p.peek().At, p.takeOne(operators[level]...)
 		if op == "" {
 			return left
 		}
-		p.nest()
-		left = NewCall(at, op, left, p.binary(level+1))
+		p.chain()
+		left = p.operation(at, op, left, level+1)
 	}
 }
 
@@ -60,7 +69,7 @@ func (p *parser) comparison() *Expr {
 	for {
 		at := p.peek().At
 		if op := p.takeOne("=", "<>", "!=", "<=", ">=", "<", ">", "=="); op != "" {
-			left = NewCall(at, strings.NewReplacer("!=", "<>", "==", "=").Replace(op), left, p.binary(concatenations))
+			left = p.operation(at, cmp.Or(operatorSynonyms[op], op), left, concatenations)
 		} else if predicate := p.predicate(left); predicate != nil {
 			left = predicate
 		} else {
@@ -78,6 +87,8 @@ func (p *parser) predicate(left *Expr) (e *Expr) {
 	switch {
 	case is && p.take("DISTINCT", "FROM"):
 		e = NewCall(at, "IS DISTINCT FROM", left, p.binary(concatenations))
+	case is && p.take("UNKNOWN"):
+		e = NewCall(at, "IS NULL", left)
 	case is:
 		what := p.takeOne("NULL", "TRUE", "FALSE", "JSON")
 		if what == "" {
@@ -85,10 +96,7 @@ func (p *parser) predicate(left *Expr) (e *Expr) {
 		}
 		e = NewCall(at, "IS "+what, left)
 	case p.take("BETWEEN"):
-		p.refuse("", "SYMMETRIC")
-		low := p.binary(concatenations)
-		p.expect("AND")
-		e = NewCall(at, "AND", NewCall(at, ">=", left, low), NewCall(at, "<=", left, p.binary(concatenations)))
+		e = p.between(at, left)
 	case p.sees("IN", "(") && p.take("IN"):
 		if p.seesQuery() {
 			e = NewCall(at, "IN", left, &Expr{Kind: Subquery, At: p.peek().At, Query: p.subquery()})
@@ -96,7 +104,13 @@ func (p *parser) predicate(left *Expr) (e *Expr) {
 			e = NewCall(at, "IN", append([]*Expr{left}, enclosed(p, p.expr)...)...)
 		}
 	case p.sees("LIKE"), p.sees("ILIKE"):
-		if e = NewCall(at, p.takeOne("LIKE", "ILIKE"), left, p.binary(concatenations)); p.take("ESCAPE") {
+		op := p.takeOne("LIKE", "ILIKE")
+		if p.seesQuantifier() { // NOT LIKE ALL is the negation of LIKE ANY
+			e = p.anyOrAll(at, op, left, p.next().Is("ALL") != negated)
+			break
+		}
+		e = NewCall(at, op, left, p.binary(concatenations))
+		if p.take("ESCAPE") {
 			e.Args = append(e.Args, p.binary(signs))
 		}
 	case p.take("SIMILAR", "TO"):
@@ -109,6 +123,20 @@ func (p *parser) predicate(left *Expr) (e *Expr) {
 		return NewCall(at, "NOT", e)
 	}
 	return e
+}
+
+func (p *parser) between(at int, operand *Expr) *Expr {
+	within := func(low, high *Expr) *Expr {
+		return NewCall(at, "AND", NewCall(at, ">=", operand, low), NewCall(at, "<=", operand, high))
+	}
+	symmetric := p.take("SYMMETRIC")
+	low := p.binary(concatenations)
+	p.expect("AND")
+	high := p.binary(concatenations)
+	if symmetric {
+		return NewCall(at, "OR", within(low, high), within(high, low))
+	}
+	return within(low, high)
 }
 
 func (p *parser) signed() *Expr {
@@ -125,16 +153,12 @@ func (p *parser) signed() *Expr {
 	for e := p.primary(); ; p.nest() {
 		switch at := p.peek().At; {
 		case p.take("::"):
-			e = cast(at, "CAST", e, p.dataType())
+			e = p.castTo(at, "CAST", e)
 		case p.take("["):
-			e = NewCall(at, "[]", e, p.expr())
-			p.expect("]")
+			e = p.subscript(at, e)
 		case p.take("."):
 			e = NewCall(at, ".", e, NewLiteral(at, p.name("the name of a field").Text))
-		case p.sees("->"), p.sees("->>"):
-			Fail(at, "%s is not supported: write JSON_VALUE(text, '$.name'), or column.name for a nested object", p.peek().Text)
 		default:
-			p.refuse(": write CONVERT_TZ(time, 'UTC', 'Europe/Berlin')", "AT", "TIME", "ZONE")
 			return e
 		}
 	}
@@ -197,9 +221,10 @@ func (p *parser) primary() *Expr {
 		return e
 	case t.Is("INTERVAL") && (p.ahead(1).Kind == String || p.ahead(1).Kind == Number):
 		return p.interval()
-	case t.Kind == Word && p.ahead(1).Kind == String && (word == "DATE" || word == "TIME" || word == "TIMESTAMP"):
-		p.next()
-		return cast(t.At, "CAST", NewLiteral(t.At, p.next().Text), typeNames[word])
+	case p.seesTypedLiteral():
+		e := p.castTo(t.At, "CAST", nil)
+		e.Args[0] = NewLiteral(t.At, p.text("a value").Text)
+		return e
 	case t.Kind == Word && p.ahead(1).Is("(") && (isName(t) || word == "LEFT" || word == "RIGHT"):
 		return p.call()
 	case p.takeOne("CURRENT_TIMESTAMP", "LOCALTIMESTAMP", "CURRENT_DATE") != "":

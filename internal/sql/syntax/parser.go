@@ -10,15 +10,19 @@ import (
 // deepest limits the nesting of expressions and queries, and so the stacks of all that walks them.
 const deepest = 500
 
+// longestChain limits the binary operators of a statement. A chain of them is no nesting, but its tree is as deep as it is long.
+const longestChain = 100_000
+
 // reserved are the words that can't be an alias without AS, or begin an expression as a name.
 var reserved = strings.Fields(`ALL AND AS ASC BETWEEN BY CASE CROSS DESC DISTINCT ELSE EMIT END EXCEPT FETCH FOR FROM FULL GROUP HAVING IN INNER INTERSECT INTO IS
 	JOIN LEFT LIKE LIMIT MATCH_RECOGNIZE NATURAL NOT OFFSET ON OR ORDER OUTER QUALIFY RIGHT SELECT THEN UNION USING WHEN WHERE WINDOW WITH WITHIN CREATE INSERT`)
 
 // parser reads tokens. Its methods call Fail.
 type parser struct {
-	tokens []Token
-	at     int
-	depth  int
+	tokens  []Token
+	at      int
+	depth   int
+	chained int // see longestChain
 }
 
 func (p *parser) ahead(n int) Token { return p.tokens[min(p.at+n, len(p.tokens)-1)] }
@@ -83,6 +87,14 @@ func (p *parser) nest() {
 	}
 }
 
+// chain counts a binary operator.
+func (p *parser) chain() {
+	p.chained++
+	if p.chained > longestChain {
+		Fail(p.peek().At, "the statement has more than %d operators: put the values in a table, and join it", longestChain)
+	}
+}
+
 func (p *parser) restore(depth int) { p.depth = depth }
 
 func isName(t Token) bool {
@@ -136,6 +148,10 @@ func Meant(name string, names []string) string {
 			return ", did you mean " + near + "?"
 		}
 	}
+	return listed(names)
+}
+
+func listed(names []string) string {
 	if len(names) == 0 || len(names) > 30 {
 		return ""
 	}

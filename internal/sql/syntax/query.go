@@ -239,7 +239,7 @@ func (p *parser) tableFunction() *TableFunction {
 	name := p.next()
 	f := &TableFunction{Name: strings.ToUpper(name.Text)}
 	if known := []string{"TUMBLE", "HOP", "CUMULATE", "SESSION"}; !slices.Contains(known, f.Name) {
-		Fail(name.At, "the table function %s is not supported%s", name.Text, Meant(name.Text, known))
+		Fail(name.At, "the table function %s is not supported%s", name.Text, MeantWord(name.Text, known))
 	}
 	p.expect("(")
 	p.argumentName("DATA")

@@ -61,7 +61,7 @@ func (t Token) Is(what string) bool {
 	return t.Kind == Symbol && t.Text == what || t.Kind == Word && strings.EqualFold(t.Text, what)
 }
 
-var symbols = strings.Fields("->> -> => <= >= <> != == || && :: - + * / % = < > ( ) , . { } | [ ] ; ? ^ $")
+var symbols = strings.Fields("#>> #> @> <@ !~* !~ ~* ~ ->> -> => <= >= <> != == || && :: - + * / % = < > ( ) , . { } | [ ] ; ? ^ $ & :")
 
 // Scan divides a script into tokens, without comments. The last one has the kind End. It calls Fail.
 func Scan(text string) (tokens []Token) {
@@ -157,6 +157,8 @@ func next(text string, at int) Token {
 			return token(Duration, units)
 		}
 		return token(Number, end)
+	case strings.HasPrefix(rest, "E'"), strings.HasPrefix(rest, "e'"):
+		return escapedString(text, at)
 	case inWord(r):
 		return token(Word, span(text, at, inWord))
 	case strings.ContainsRune("‘’“”", r):

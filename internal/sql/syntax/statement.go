@@ -31,7 +31,7 @@ func (p *parser) unexpected() {
 	p.refuse(": write INSERT INTO name SELECT ...", "INTO")
 	p.refuse(": a window emits when it closes, and a GROUP BY without one at each change", "EMIT")
 	if t := p.peek(); t.Kind == Word && !t.Is("SELECT") && !t.Is("CREATE") && !t.Is("INSERT") {
-		if hint := Meant(t.Text, []string{"FROM", "WHERE", "GROUP", "HAVING", "ORDER", "LIMIT", "JOIN", "UNION"}); strings.HasSuffix(hint, "?") {
+		if hint := MeantWord(t.Text, []string{"FROM", "WHERE", "GROUP", "HAVING", "ORDER", "LIMIT", "JOIN", "UNION"}); strings.HasSuffix(hint, "?") {
 			Fail(t.At, "%s has no meaning here%s", t.Text, hint)
 		}
 	}
@@ -40,6 +40,7 @@ func (p *parser) unexpected() {
 
 func (p *parser) statement() *Statement {
 	s := &Statement{At: p.peek().At}
+	p.chained = 0
 	if s.Explain = p.take("EXPLAIN"); s.Explain {
 		p.take("PLAN", "FOR")
 	}
@@ -54,15 +55,17 @@ func (p *parser) statement() *Statement {
 			s.Insert.Columns = p.names()
 		}
 		s.Insert.Query = p.query()
+	case p.take("DESCRIBE"), p.take("DESC"):
+		s.Describe = p.described()
 	case p.take("SET"):
 		option := p.option()
 		s.Set = &option
 	case p.seesQuery():
 		s.Query = p.query()
-	case slices.ContainsFunc(strings.Fields("ALTER DROP UPDATE DELETE MERGE USE SHOW DESCRIBE LOAD ADD RESET"), t.Is):
+	case slices.ContainsFunc(strings.Fields("ALTER DROP UPDATE DELETE MERGE USE SHOW LOAD ADD RESET TRUNCATE COPY BEGIN COMMIT GRANT CALL ANALYZE PIVOT UNPIVOT SUMMARIZE UPSERT"), t.Is):
 		p.refuse(": a script is a whole job, with CREATE, INSERT, SELECT and SET", strings.ToUpper(t.Text))
 	default:
-		Fail(t.At, "a statement can't begin with %s%s", t.Text, Meant(t.Text, []string{"CREATE", "INSERT", "SELECT", "WITH", "SET", "EXPLAIN"}))
+		Fail(t.At, "a statement can't begin with %s%s", t.Text, MeantWord(t.Text, []string{"CREATE", "INSERT", "SELECT", "WITH", "SET", "EXPLAIN"}))
 	}
 	return s
 }
@@ -75,7 +78,7 @@ func (p *parser) create(s *Statement) {
 	at := p.peek()
 	kind := p.takeOne("TABLE", "SOURCE", "VIEW", "FUNCTION")
 	if kind == "" {
-		Fail(at.At, "CREATE %s is not supported%s", at.Text, Meant(at.Text, []string{"TABLE", "VIEW", "FUNCTION"}))
+		Fail(at.At, "CREATE %s is not supported%s", at.Text, MeantWord(at.Text, []string{"TABLE", "VIEW", "FUNCTION"}))
 	}
 	p.take("IF", "NOT", "EXISTS")
 	name := p.name("a name")
@@ -235,6 +238,8 @@ var typeNames = map[string]value.Type{
 	"BYTES": {Binary: true}, "BYTEA": {Binary: true}, "ANY": {}, "VARIANT": {}, "JSON": {}, "JSONB": {}, "BOOLEAN": {Kind: value.Boolean}, "BOOL": {Kind: value.Boolean},
 	"TINYINT": {Kind: value.Integer, Precision: 8}, "SMALLINT": {Kind: value.Integer, Precision: 16}, "INT": {Kind: value.Integer, Precision: 32},
 	"INTEGER": {Kind: value.Integer, Precision: 32}, "BIGINT": {Kind: value.Integer},
+	"INT2": {Kind: value.Integer, Precision: 16}, "INT4": {Kind: value.Integer, Precision: 32}, "INT8": {Kind: value.Integer},
+	"FLOAT4": {Kind: value.Double}, "FLOAT8": {Kind: value.Double}, "CHARACTER": {Kind: value.Text},
 	"DECIMAL": {Kind: value.Exact}, "DEC": {Kind: value.Exact}, "NUMERIC": {Kind: value.Exact},
 	"DOUBLE": {Kind: value.Double}, "FLOAT": {Kind: value.Double}, "REAL": {Kind: value.Double},
 	"STRING": {Kind: value.Text}, "VARCHAR": {Kind: value.Text}, "CHAR": {Kind: value.Text}, "TEXT": {Kind: value.Text},
@@ -261,10 +266,13 @@ func (p *parser) dataType() value.Type {
 	p.nest()
 	name := p.name("a type")
 	t, known := typeNames[strings.ToUpper(name.Text)]
+	if strings.EqualFold(name.Text, "CHARACTER") {
+		p.take("VARYING")
+	}
 	switch {
 	case !known:
 		Fail(name.At, "the type %s is not supported%s", name.Text,
-			Meant(name.Text, strings.Fields("BOOLEAN INT BIGINT DECIMAL DOUBLE STRING VARCHAR DATE TIME TIMESTAMP INTERVAL ARRAY MAP ROW ANY")))
+			MeantWord(name.Text, strings.Fields("BOOLEAN INT BIGINT DECIMAL DOUBLE STRING VARCHAR DATE TIME TIMESTAMP INTERVAL ARRAY MAP ROW ANY")))
 	case t.Kind >= value.Array:
 		p.members(&t)
 	case p.sees("("):

@@ -29,7 +29,9 @@ type Expr struct {
 	Op    string // in upper case
 	Args  []*Expr
 	Type  *value.Type // of a cast
-	Query *Query
+	// TypeName is the first word of that type in upper case, which tells JSON from ANY, and TIMESTAMPTZ from TIMESTAMP.
+	TypeName string
+	Query    *Query
 
 	// Of aggregates.
 	Distinct bool
@@ -131,6 +133,8 @@ type Statement struct {
 	Insert   *Insert
 	Query    *Query
 	Set      *Option
+	// Describe is the query whose columns DESCRIBE lists.
+	Describe *Query
 }
 
 // Table is CREATE TABLE.

@@ -351,12 +351,20 @@ func toInterval(v any) (sum Interval) {
 		return i
 	}
 	text, _ := v.(string)
+	if len(text) > longestInterval {
+		mismatch(v, IntervalKind)
+	}
 	words := strings.Fields(text)
 	if len(words) == 1 {
 		words = isoWords(words[0])
 	}
 	if len(words)%2 != 0 || words == nil {
 		words = clockWords(strings.Fields(text))
+	}
+	if !hasUnits(words) {
+		if others := postgresWords(text); others != nil {
+			words = others
+		}
 	}
 	if len(words) == 0 || len(words)%2 != 0 {
 		Fail("%s is not a valid INTERVAL, such as '10 minutes'", Show(v))
