@@ -84,7 +84,7 @@ func (s *shell) action(c *cli.Context) error {
 // run runs a script until its sources end or the user interrupts it. declared are the statements of the prompt before it.
 func (s *shell) run(ctx context.Context, name, text string, declared []string) error {
 	env := job.InFile(name)
-	env.Presented, env.Before = true, declared
+	env.Presented, env.Final, env.Before = true, !s.changes, declared
 	compiled, err := job.Compile(text, env)
 	if err != nil {
 		return err

@@ -14,6 +14,7 @@ import (
 	"github.com/gstorm/gstorm/internal/cli/terminal"
 	"github.com/gstorm/gstorm/internal/sql/job"
 	"github.com/gstorm/gstorm/internal/sql/value"
+	"github.com/gstorm/gstorm/internal/sql/planner"
 )
 
 // scrollback is how many of the latest rows a terminal keeps of an endless result that only grows.
@@ -39,8 +40,8 @@ type table struct {
 
 func newTable(result job.Result, drawn, changes bool, screen *terminal.Screen) (*table, error) {
 	t := &table{Result: result, screen: screen, drawn: drawn, places: map[string][]string{}}
-	t.keeps = drawn || !changes && result.Bounded && (result.Plan.Updating || result.Order != nil)
-	if !t.keeps && result.Order != nil && !result.Limited {
+	t.keeps = drawn || !changes && result.Bounded && (result.Plan.Updating || result.Plan.Order != nil)
+	if !t.keeps && result.Plan.Order != nil && !result.Limited {
 		return nil, errors.New("changes can't be sorted, because a stream has no last row: leave out ORDER BY, or add a LIMIT")
 	}
 	return t, nil
@@ -53,7 +54,7 @@ func (t *table) Execute(_ context.Context, tuple *gstorm.Tuple, _ *gstorm.Collec
 		return err
 	}
 	if !t.keeps {
-		return t.screen.Print(object(tuple.Source.Fields, values))
+		return t.screen.Print(object(visible(t.Plan, tuple.Source.Fields), visible(t.Plan, values)))
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -80,7 +81,7 @@ func (t *table) apply(values gstorm.Values) {
 	if operation == "delete" {
 		return
 	}
-	for _, by := range t.Order {
+	for _, by := range t.Plan.Order {
 		to := &t.Plan.Columns[by.Column].Type
 		key := value.Cast(value.Import(row[by.Column]), to)
 		if text, isText := key.(string); isText && to.Kind == value.Any {
@@ -90,7 +91,7 @@ func (t *table) apply(values gstorm.Values) {
 	}
 	t.arrivals++
 	key := string(value.AppendInt(append(place, identity...), t.arrivals))
-	if t.rows.Set(key, row); t.Plan.Updating {
+	if t.rows.Set(key, visible(t.Plan, row)); t.Plan.Updating {
 		t.places[string(identity)] = append(t.places[string(identity)], key)
 	} else if t.follows() && t.rows.Len() > scrollback {
 		t.rows.PopMin()
@@ -98,11 +99,19 @@ func (t *table) apply(values gstorm.Values) {
 	}
 }
 
+// visible returns a row without the columns that only sort it.
+func visible[T any](p *planner.Plan, row []T) []T {
+	if p.Hidden == 0 {
+		return row
+	}
+	return slices.Concat(row[:len(p.Columns)-p.Hidden], row[len(p.Columns):])
+}
+
 // follows reports whether the table shows the latest rows of an endless result.
-func (t *table) follows() bool { return !t.Bounded && !t.Plan.Updating && t.Order == nil }
+func (t *table) follows() bool { return !t.Bounded && !t.Plan.Updating && t.Plan.Order == nil }
 
 func (t *table) names() (names []string) {
-	for _, column := range t.Plan.Columns {
+	for _, column := range visible(t.Plan, t.Plan.Columns) {
 		names = append(names, column.Name)
 	}
 	return names
@@ -121,7 +130,7 @@ func (t *table) draw(columns, lines int) []string {
 
 // lines returns n rows from an index on, with a title and their number. width limits the lines; 0: it does not.
 func (t *table) lines(first, n, width int, remark string) []string {
-	cells, numeric := [][]string{t.names()}, make([]bool, len(t.Plan.Columns))
+	cells, numeric := [][]string{t.names()}, make([]bool, len(t.Plan.Columns)-t.Plan.Hidden)
 	for i := range n {
 		_, row, _ := t.rows.GetAt(first + i)
 		texts := make([]string, len(row))

@@ -88,7 +88,7 @@ func makeQuery(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) {
 		made.Keeps = nil
 	} else if made.Config = (gstorm.Config{gstorm.ToldTime: true}); p.Ticks {
 		made.Config[gstorm.TopologyTickFreq] = 1
-	} else if stage.ReportsErrors() {
+	} else if stage.ReportsErrors() || stage.Defers {
 		made.Config[gstorm.TopologyTickFreq] = 1
 	}
 	if roles := stage.LookupRoles(); roles != nil {

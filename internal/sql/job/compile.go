@@ -30,8 +30,10 @@ type Environment struct {
 	Folder string
 	// Functions are those of the topology's own file, and Taken the IDs of its components.
 	Functions, Taken []string
-	// Presented is set if the caller shows the results of queries without INSERT, and can sort them: see Result.Order.
+	// Presented is set if the caller shows the results of queries without INSERT, and can sort them: see planner.Plan.Order.
 	Presented bool
+	// Final is set if it only shows the last rows of those whose sources end, and keeps no state.
+	Final bool
 	// Before are statements that Declarations has returned. They come first, and nothing of them runs.
 	Before []string
 	// Stream returns a stream of the topology around the script, or nil if it has none of the name. It is nil for a script that is a whole
@@ -65,9 +67,7 @@ type Result struct {
 	Printed bool
 	// Bounded is set if all of its sources end.
 	Bounded bool
-	// Order is the ORDER BY of a Presented query, by the columns of its result. The rows do not come in it.
-	Order []Sort
-	// Limited is set if such a query has a LIMIT.
+	// Limited is set if a Printed query has a LIMIT.
 	Limited bool
 	// Plan must not be run.
 	Plan *planner.Plan
@@ -95,6 +95,7 @@ func compile(text string, env Environment, former bool) (*compiler, error) {
 	env.At.Line = max(env.At.Line, 1)
 	c := &compiler{script: newScript(text), begin: len(before), Job: &Job{}, env: env, former: former, sources: map[*planner.Table]gstorm.Input{}, files: map[*planner.Table]*file{}}
 	c.catalog.Find, c.catalog.Reorder = c.find, env.Presented
+	c.shown, c.final = env.Presented, env.Final
 	c.addFunctions()
 	statements, err := syntax.Parse(text)
 	if err == nil {
@@ -149,15 +150,11 @@ func (c *compiler) statement(s *syntax.Statement) {
 			syntax.Fail(f.Source.At, "a function is in a file of Ruby, Python, JavaScript or Go, as in 'functions.py:%s'; classes of Java are not supported", f.Name.Text)
 		}
 	}
-	var order []syntax.Order
-	if c.env.Presented && s.Query != nil {
-		order = takeOrder(s)
-	}
 	if s.Explain && !isQuery(s) {
 		syntax.Fail(s.At, "EXPLAIN takes a query or an INSERT")
 	}
 	if c.declare(s, traits); s.View != nil && s.At >= c.begin && c.env.Presented {
-		c.check(s)
+		c.plan(s) // so that an error is shown where the view is declared
 	}
 	if !isQuery(s) || s.At < c.begin {
 		return
@@ -184,7 +181,7 @@ func (c *compiler) statement(s *syntax.Statement) {
 		warning.Hint = "give the aggregate an ORDER BY, or choose each key's row by QUALIFY row_number() OVER (PARTITION BY key ORDER BY time DESC) = 1"
 		c.Warnings = append(c.Warnings, warning)
 	}
-	result := Result{Plan: p, Printed: s.Query != nil, Order: resolveOrder(s.Query, order, p), Limited: s.Query != nil && s.Query.Limit != nil, Bounded: true}
+	result := Result{Plan: p, Printed: s.Query != nil, Limited: s.Query != nil && s.Query.Limit != nil, Bounded: true}
 	for _, stage := range p.Stages {
 		result.Bounded = result.Bounded && !slices.ContainsFunc(stage.Inputs, func(in planner.Input) bool { return in.Table != nil && !in.Table.Bounded })
 	}
@@ -199,13 +196,6 @@ func (c *compiler) statement(s *syntax.Statement) {
 		c.add(gstorm.BoltKind, result.Component+PrintSuffix, "file", map[string]any{"path": "-", "format": "json"}, s.At).Inputs = from(result.Component)
 	}
 	c.Results = append(c.Results, result)
-}
-
-// check shows an error in a view where it is declared. A rank may still get its limit from the query that reads the view.
-func (c *compiler) check(view *syntax.Statement) {
-	if err := syntax.Catch(func() { c.plan(view) }); err != nil && !strings.Contains(err.Error(), "without a limit") {
-		panic(err)
-	}
 }
 
 // from returns a subscription that keeps the order of tuples.

@@ -106,7 +106,7 @@ func (k *keeper) Tick(_ context.Context, out *gstorm.Collector) error {
 		k.flow.ReportErrors(now())
 		k.flow.Rejected(out.Lost)
 	}
-	if !k.plan.Ticks {
+	if !k.plan.Ticks && !k.stage.Defers {
 		return nil
 	}
 	loading := k.tables.loading()

@@ -134,6 +134,7 @@ type running struct {
 	result     []value.Row
 	now        int64
 	lost       []error
+	pace       *operator.Pace // see setPace
 	steps      int
 }
 
@@ -152,6 +153,7 @@ func (r *running) open() {
 	}
 	r.flow = operator.NewFlow(r.plan.Stages[0].Root, r.plan.Store, r.plan.Context)
 	r.flow.Borrow()
+	setPace(r.plan.Stages[0].Root, r.pace)
 	r.plan.Store.SpillTo((&spilltest.Store{}).Disk(), true)
 }
 

@@ -29,6 +29,7 @@ type hosted struct {
 	*testing.T
 	draft
 	ordered bool
+	pace    *operator.Pace // see setPace
 	state   checkpoint
 	tasks   []*hostedTask
 
@@ -95,6 +96,7 @@ func (h *hosted) rescale(n int) {
 	for index := range n {
 		k, err := versionOf(h.statements(), 0).open()
 		h.must(err)
+		setPace(k.stage.Root, h.pace)
 		task := &hostedTask{host: h, bolt: k}
 		task.out, k.converts = gstorm.NewCollector(task), false
 		if n > 1 {

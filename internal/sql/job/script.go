@@ -22,6 +22,9 @@ const reorderOption = "table.optimizer.join-reorder-enabled"
 
 const setReorder = "SET '" + reorderOption + "' = 'true'"
 
+// shownOption is the setting by which an excerpt has Environment.Presented, with Final as its value. Scripts can't set it.
+const shownOption = "shown"
+
 // script has the declarations that a script has made so far. Its methods call syntax.Fail.
 type script struct {
 	text    string
@@ -32,6 +35,8 @@ type script struct {
 	declaresTypes bool
 	// parallelism is that of parallelismOption; 0: it is not set.
 	parallelism int
+	// shown and final are for planner.NewShown.
+	shown, final bool
 }
 
 type declaration struct {
@@ -190,6 +195,8 @@ func (s *script) planWith(statement *syntax.Statement, reorder bool) *planner.Pl
 	case statement.View != nil:
 		whole := &syntax.Select{Items: []syntax.Item{{Expr: &syntax.Expr{Kind: syntax.Star, At: statement.At}}}, From: &syntax.From{Table: []syntax.Name{statement.View.Name}}}
 		p, err = planner.NewView(&s.catalog, &syntax.Query{At: statement.At, Select: whole}, statement.View.Name.At, Operation)
+	case s.shown:
+		p, err = planner.NewShown(&s.catalog, statement.Query, s.final)
 	default:
 		p, err = planner.New(&s.catalog, statement.Query, nil, nil)
 	}
@@ -238,6 +245,9 @@ func (s *script) excerpt(statement *syntax.Statement, p *planner.Plan) (statemen
 			p.Used[s.catalog.Tables[strings.ToLower(t.Like.Table.Text)]] = true
 		}
 	}
+	if s.shown && statement.Query != nil {
+		statements = append(statements, fmt.Sprintf("SET '%s' = '%t'", shownOption, s.final))
+	}
 	if s.catalog.TTL > 0 {
 		statements = append(statements, fmt.Sprintf("SET '%s' = '%d microseconds'", ttlOption, s.catalog.TTL))
 	}
@@ -265,6 +275,10 @@ func replanAs(statements []string, uncorrected bool) (p *planner.Plan, err error
 	}
 	err = syntax.Catch(func() {
 		for i, statement := range parsed {
+			if set := statement.Set; set != nil && set.Name.Text == shownOption {
+				s.shown, s.final = true, set.Value == "true"
+				continue
+			}
 			var traits planner.Table
 			if t := statement.Table; t != nil {
 				s.inherit(t)

@@ -50,8 +50,8 @@ var mistakes = map[string]string{
 	"SELECT count(*) FROM orders WINDOW ^10m":                                            "To aggregate by time, write FROM TUMBLE",
 	"SELECT id FROM orders ^INTO large":                                                  "write INSERT INTO",
 	"SELECT id FROM orders ORDER BY ^amount":                                             "ORDER BY without LIMIT is only supported by a time",
-	"SELECT ^ntile(2) OVER (ORDER BY at) FROM orders":                                    "NTILE is not supported",
-	"SELECT ^rank() OVER (ORDER BY amount) FROM orders":                                  "RANK without a limit is not supported",
+	"SELECT ntile(^0) OVER (ORDER BY at) FROM orders":                                    "NTILE takes a number above 0",
+	"SELECT count(*) OVER (ORDER BY at RANGE ^1 PRECEDING) FROM orders":                  "the offset of RANGE is a number for a number",
 	"SELECT count(*) FROM SESSION(users, ^since, INTERVAL '1' HOUR) GROUP BY window_end": "SESSION needs a time with a watermark, and since is none",
 	"SELECT * FROM ^HOP(orders, at, INTERVAL '1' HOUR, INTERVAL '1' MINUTE)":             "HOP takes its slide and then its size",
 	"SELECT * FROM ^HOP(orders, at, INTERVAL '1' SECOND, INTERVAL '1' DAY)":              "each row would be in 86400 windows",
@@ -66,9 +66,9 @@ var mistakes = map[string]string{
 	"INSERT INTO totals ^SELECT user FROM orders":                                        "the query has 1 columns, and 2 of totals are to be filled",
 	"INSERT INTO totals SELECT user, ^at FROM orders":                                    "the column total of totals is DECIMAL, and the query has TIMESTAMP(3)",
 	"CREATE VIEW v AS ^SELECT * FROM v; SELECT * FROM v":                                 "does a view name itself?",
-	"SELECT ^‘a’":                                                                        "strings are in straight quotes",
-	"SET ^'pipeline.name' = 'shop'":                                                      "the setting pipeline.name is not supported",
-	"SET ^'parallelism.default' = '0'":                                                   "is a number of tasks from 1 to 1024",
+	"SELECT ^‘a’":                      "strings are in straight quotes",
+	"SET ^'pipeline.name' = 'shop'":    "the setting pipeline.name is not supported",
+	"SET ^'parallelism.default' = '0'": "is a number of tasks from 1 to 1024",
 }
 
 func TestMistakesAreNamedAtTheirPlace(t *testing.T) {

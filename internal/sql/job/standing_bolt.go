@@ -58,8 +58,8 @@ func (k *StandingKeeper) Due() (watermark int64, waits bool) {
 	return micros / value.Millisecond, waits
 }
 
-// Ticks reports whether the query depends on processing time or has error rows to report, and so needs Tick.
-func (k *StandingKeeper) Ticks() bool { return k.plan.Ticks || k.flow.ErrorsWait() }
+// Ticks reports whether the query depends on processing time, defers changes or has error rows to report, and so needs Tick.
+func (k *StandingKeeper) Ticks() bool { return k.plan.Ticks || k.stage.Defers || k.flow.ErrorsWait() }
 
 // Advance implements gstorm.TimeBolt. It stops at each watermark at which something is due, so that a result without a column of time has
 // that of its window or row, however few tuples the query gets.

@@ -109,6 +109,8 @@ func (t *Traits) add(n *operator.Node) {
 		t.Windows, ttl = t.Windows || step.Windowed, step.TTL
 	case *operator.Join:
 		t.Delays, ttl = t.Delays || step.Bounds != nil && step.Outer != [2]bool{}, step.TTL
+	case *operator.Analytic:
+		ttl = step.TTL
 	case *operator.Sorter:
 		t.Delays = true
 	case *operator.Lead, *operator.Match:

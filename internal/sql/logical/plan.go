@@ -51,6 +51,8 @@ const (
 	Rank      Kind = "top-N"
 	Sort      Kind = "sort by time"
 	Over      Kind = "OVER"
+	Analytic  Kind = "updating OVER"
+	Final     Kind = "wait for the end"
 	Offset    Kind = "LAG or LEAD"
 	Session   Kind = "SESSION"
 	Match     Kind = "MATCH_RECOGNIZE"

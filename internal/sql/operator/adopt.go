@@ -138,6 +138,9 @@ func (a *adoption) adoptTables() {
 		a.adoptValues()
 		a.move(rowsRole, a.row)
 		a.move(mainRole, func(e value.Row) value.Row { return append(arranged(e, a.Aggregates), e[len(e)-1]) })
+	case *Analytic:
+		a.adoptAnalytic(o)
+		return
 	case *Results:
 		a.adoptResults(o)
 		return

@@ -14,7 +14,7 @@ func (n *Node) Lists() (lists bool, inputs []int) {
 	switch o := n.Operator.(type) {
 	case *Project, *Filter, *Check, *Expand, *Windows, Pass:
 		return len(n.Inputs) > 0, []int{0, 1}[:len(n.Inputs)]
-	case *Values, *Upserts, *Latest, *Results:
+	case *Values, *Upserts, *Latest, *Results, *Analytic:
 		return true, nil
 	case *Group:
 		return !o.Windowed, nil
@@ -55,6 +55,8 @@ func (f *Flow) list(n *Node) (rows []Change) {
 		})
 	case *Results:
 		o.Rows.each(func(_ string, e value.Row) { rows = appendTimes(rows, e[1].([]any), max(e[0].(int64), 0)) })
+	case *Analytic:
+		rows = o.list()
 	case *Latest:
 		for _, key := range o.Rows.partitions(len(o.Key)) {
 			_, row := o.Rows.Last(key, afterAll)

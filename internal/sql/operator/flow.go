@@ -451,9 +451,11 @@ func (n *Node) isDue(c *Context) bool {
 	if ttl := n.TTL(); ttl != nil && reaches(ttl.Due, c.Now) {
 		return true
 	}
-	switch n.Operator.(type) {
+	switch o := n.Operator.(type) {
 	case *Group, *Panes, *Top, *Join, *Sessions, *Sorter, *Over, *Lag:
 		return false
+	case *Analytic:
+		return o.Stale.size() > 0
 	}
 	_, timed := n.Operator.(Timed) // too little is known of the others
 	return timed

@@ -99,6 +99,10 @@ func (n *Node) Kind() logical.Kind {
 		return logical.Sort
 	case *Over:
 		return logical.Over
+	case *Analytic:
+		return logical.Analytic
+	case *Final:
+		return logical.Final
 	case *Lag, *Lead:
 		return logical.Offset
 	case *Sessions:
@@ -130,6 +134,8 @@ func (n *Node) TTL() *TTL {
 	case *Top:
 		return o.TTL
 	case *Over:
+		return o.TTL
+	case *Analytic:
 		return o.TTL
 	case *Lag:
 		return o.TTL
@@ -192,6 +198,13 @@ func (n *Node) roles() (r [len(roleNames)]Stored) {
 	case *Over:
 		values = len(o.Partition)
 		r[mainRole], r[rowsRole], r[valuesRole], r[indexRole] = after(0, o.Partitions), after(0, o.Frames), after(0, o.Values), after(timeBytes, o.Ends)
+	case *Analytic:
+		values = len(o.Partition)
+		r[mainRole], r[rowsRole], r[valuesRole] = after(0, o.Partitions), after(0, o.Rows), after(0, o.Totals.Values)
+		r[indexRole], r[waitingRole] = after(timeBytes, o.Stale), after(0, o.Deleted)
+	case *Final:
+		values = len(o.Columns)
+		r[rowsRole] = after(timeBytes, o.Rows)
 	case *Lag:
 		values = len(o.Partition)
 		r[mainRole] = after(0, o.Values)

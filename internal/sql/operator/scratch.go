@@ -88,7 +88,7 @@ func (c *Context) beginStep() {
 // inputsAreTransient reports whether the operator of a node is done with the rows of its inputs at the end of a step.
 func (n *Node) inputsAreTransient() bool {
 	switch o := n.Operator.(type) {
-	case *Project, *Expand, *Windows, *Panes, *Group, *Top, *Sessions:
+	case *Project, *Expand, *Windows, *Panes, *Group, *Top, *Sessions, *Analytic, *Final:
 		return true
 	case *Filter, *Check, Pass:
 		return n.transient
@@ -101,7 +101,7 @@ func (n *Node) inputsAreTransient() bool {
 // keepsValues reports whether the operator of a node may keep values of its input in its tables, without a copy by Store.own.
 func (n *Node) keepsValues() bool {
 	switch o := n.Operator.(type) {
-	case *Project, *Map, *Calls, *Expand, *Windows, *Filter, *Check, Pass, *Values, *Join, *Group, *Panes, *Sessions:
+	case *Project, *Map, *Calls, *Expand, *Windows, *Filter, *Check, Pass, *Values, *Join, *Group, *Panes, *Sessions, *Final:
 		return false
 	case *Top:
 		return !o.Rows.packs

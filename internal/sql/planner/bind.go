@@ -135,6 +135,7 @@ func (p *planner) bind(e *syntax.Expr, s *scope) *term {
 	}
 	function := p.catalog.Functions[strings.ToLower(e.Op)]
 	_, isAggregate := aggregates[e.Op]
+	checkNullTreatment(e)
 	switch {
 	case function == nil && (isAggregate || e.Over != nil):
 		return p.bindAggregate(e, s)

@@ -83,6 +83,7 @@ func (p *planner) bindClauses(b *block, s *scope) {
 	b.items = p.items(sel, s)
 	s.outer = &scope{bindings: slices.Clone(b.items), outer: s.outer}
 	b.order = p.orderTerms(b.q, b.items, s)
+	b.distinctOn = p.distinctTerms(sel, b.items, s)
 	b.having = p.condition(sel.Having, s, "HAVING")
 	b.qualify = p.condition(sel.Qualify, s, "QUALIFY")
 	b.keys = append(p.groupKeys(group, b.items, s), p.references(s.group)...)

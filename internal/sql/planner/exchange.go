@@ -111,6 +111,10 @@ func place(n *operator.Node) placement {
 		return placeBy(n, o.Key)
 	case *operator.Over:
 		return placeBy(n, o.Partition)
+	case *operator.Analytic:
+		return placeBy(n, o.Partition)
+	case *operator.Final:
+		return placeBy(n, o.Columns)
 	case *operator.Lag:
 		return placeBy(n, o.Partition)
 	case *operator.Lead:

@@ -139,6 +139,9 @@ func (p *planner) assemble(s *source, where []*term) *relation {
 	if s.table != nil {
 		return p.filter(s.table, where)
 	}
+	if s.Join.AsOf {
+		return p.asOf(s, where)
+	}
 	s, where = p.reordered(s, where)
 	kind := s.Join.Kind
 	where, above := divide(where, func(t *term) bool { return !t.has(external) && !t.has(func(t *term) bool { return t.volatile }) })

@@ -110,7 +110,7 @@ func (p *planner) bindAggregate(e *syntax.Expr, s *scope) *term {
 	if e.Filter != nil {
 		args = append(args, p.conjunction(p.condition(e.Filter, s, "FILTER")))
 	}
-	traits := value.Row{e.Distinct, e.Filter != nil, int64(len(written))} // what tells it from a call with the same args
+	traits := value.Row{e.Distinct, e.Filter != nil, int64(len(written)), e.Nulls} // what tells it from a call with the same args
 	order := func(list []syntax.Order) {
 		for _, o := range list {
 			args, traits = append(args, p.bind(o.Expr, s)), append(traits, o.Descending, o.NullsFirst)

@@ -20,6 +20,7 @@ type notes struct {
 	running  []*column // the aggregates of DEFINE
 	spread   []int     // the columns of operator.Sorter.Spread
 	exchange string    // see logical.Node
+	packed   []*column // the right side of ASOF JOIN
 	order    []*column // of a rank
 }
 
@@ -176,7 +177,7 @@ func (d *describing) operator(n *operator.Node, node *logical.Node, in []*column
 		node.Early, node.KeysOnly = o.Into != nil, o.Into != nil && !o.KeepsRows
 	case *operator.Top:
 		partition(o.Partition)
-		add("the rank", setting("%s <= %d", windowFunctions[o.Ranking], o.Limit))
+		add("the rank", setting("%s <= %d", ranks[o.Ranking], o.Limit))
 		add("the window of the rank", closing(in, o.Windowed, o.Window)...)
 		add("the order of equal rows", setting("%s first", map[bool]string{false: "earliest", true: "latest"}[o.LatestFirst]))
 		for i, e := range d.row(in) {
@@ -191,6 +192,15 @@ func (d *describing) operator(n *operator.Node, node *logical.Node, in []*column
 		node.Aggregates, node.Retracts, storesRows = d.aggregates(own.layout[len(in):]), o.Retracts, o.Retracts
 		add("the frame of OVER", frameFact(o))
 		add("the time of OVER", at(in, o.Time)...)
+	case *operator.Analytic:
+		partition(o.Partition)
+		ties := setting("arrival")
+		if o.Retracts {
+			ties = orderedFact(in, false)
+		}
+		add("the order of rows that are equal in ORDER BY", ties)
+		add("the right row of ASOF JOIN", orderedFact(own.packed, true))
+		d.nullable(own.packed)
 	case *operator.Lag:
 		partition(o.Partition)
 		add("LAG", at(own.layout, len(in))...)

@@ -1,9 +1,46 @@
 package planner
 
 import (
+	"slices"
+
+	"github.com/gstorm/gstorm/internal/sql/analytic"
 	"github.com/gstorm/gstorm/internal/sql/operator"
 	"github.com/gstorm/gstorm/internal/sql/syntax"
+	"github.com/gstorm/gstorm/internal/sql/value"
 )
+
+// Sort is a column by which a result is shown.
+type Sort struct {
+	Column                 int
+	Descending, NullsFirst bool
+}
+
+// NewShown is New for a result that the caller sorts by Plan.Order. final says that the caller only needs the last rows if the input
+// ends, and that the state ends with the run.
+func NewShown(catalog *Catalog, q *syntax.Query, final bool) (*Plan, error) {
+	p := newPlanner(catalog)
+	p.shown, p.final = q, final
+	return p.Plan, syntax.Catch(func() { p.finish(p.query(q, nil)) })
+}
+
+// orderedItems applies ORDER BY and LIMIT, and computes the items.
+func (p *planner) orderedItems(r *relation, q *syntax.Query, terms []*term, items []binding) *relation {
+	for i, t := range terms {
+		if q.Select != nil && q.Select.Distinct && !t.has(external) && !t.within(r.layout) {
+			syntax.Fail(t.at, "with DISTINCT, ORDER BY can only name what is selected: select %s, or write DISTINCT ON", t.text)
+		}
+		if q != p.shown {
+			continue
+		}
+		column := slices.IndexFunc(items, func(item binding) bool { return item.term.key == t.key })
+		if column < 0 {
+			column, items = len(items), append(slices.Clip(items), binding{name: "order", term: t})
+			p.Hidden++
+		}
+		p.Order = append(p.Order, Sort{column, q.Order[i].Descending, q.Order[i].NullsFirst})
+	}
+	return p.project(p.order(r, q, terms), items)
+}
 
 // orderTerms binds ORDER BY, where the names of the result come first.
 func (p *planner) orderTerms(q *syntax.Query, items []binding, s *scope) (terms []*term) {
@@ -27,7 +64,7 @@ func (p *planner) order(r *relation, q *syntax.Query, terms []*term) *relation {
 	if q.Limit != nil {
 		return p.limit(r, q, nil, terms)
 	}
-	if len(terms) == 0 {
+	if len(terms) == 0 || q == p.shown || q.Select != nil && q.Select.DistinctOn != nil {
 		return r
 	}
 	r, columns := p.extend(r, terms...)
@@ -37,11 +74,69 @@ func (p *planner) order(r *relation, q *syntax.Query, terms []*term) *relation {
 	return p.sorted(r, columns, q.Order, nil, false)
 }
 
+// deepestPage is up to which row a LIMIT after an OFFSET is a top-N, which reads all of its rows at each change.
+const deepestPage = 100
+
 // limit applies LIMIT, OFFSET and WITH TIES to each partition. terms are those of ORDER BY.
 func (p *planner) limit(r *relation, q *syntax.Query, partition, terms []*term) *relation {
-	if q.Offset != nil || q.Ties {
-		syntax.Fail(q.At, "OFFSET and WITH TIES are not supported")
+	limit, offset := p.rowCount(q.Limit, "LIMIT"), int64(0)
+	if q.Offset != nil {
+		offset = min(p.rowCount(q.Offset, "OFFSET"), analytic.MostOffset)
 	}
-	r, _ = p.top(r, q.At, partition, terms, q.Order, operator.RowNumber, p.constant(q.Limit, 'i', "LIMIT").(int64))
+	last := offset + min(limit, syntax.NoLimit-offset)
+	compared := func(c *column, op string, n int64) *term {
+		return p.apply(q.At, op, p.reference(q.At, c), p.literal(q.At, n))
+	}
+	switch {
+	case q.Offset != nil && offset == 0 && limit == syntax.NoLimit:
+		return r
+	case limit == 0, offset == 0 && !q.Ties:
+		r, _ = p.top(r, q.At, partition, terms, q.Order, operator.RowNumber, limit)
+		return r
+	case last <= deepestPage && !q.Ties:
+		r, number := p.top(r, q.At, partition, terms, q.Order, operator.RowNumber, last)
+		return p.filter(r, []*term{compared(number, ">", offset)})
+	}
+	w := p.newPartitions(r, q.At, partition, terms, q.Order)
+	var conditions []*term
+	keep := func(kind analytic.RankKind, op string, n int64) {
+		rank := w.add(analytic.Rank{Kind: kind, Highest: n + 1}, value.Integer.Type(), setting("%s() up to %d", ranks[kind], n+1))
+		conditions = append(conditions, compared(rank, op, n))
+	}
+	if offset > 0 {
+		keep(analytic.RowNumber, ">", offset)
+	}
+	if q.Ties {
+		keep(analytic.SparseRank, "<=", min(last, analytic.MostOffset))
+	} else if last < syntax.NoLimit {
+		keep(analytic.RowNumber, "<=", last)
+	}
+	return p.filter(w.finish("OFFSET or WITH TIES"), conditions)
+}
+
+func (p *planner) rowCount(e *syntax.Expr, what string) int64 {
+	n := p.constant(e, 'i', what).(int64)
+	if n < 0 {
+		syntax.Fail(e.At, "%s can't be negative", what)
+	}
+	return n
+}
+
+// distinctTerms binds DISTINCT ON, whose names are those of ORDER BY.
+func (p *planner) distinctTerms(sel *syntax.Select, items []binding, s *scope) []*term {
+	var q syntax.Query
+	for _, e := range sel.DistinctOn {
+		q.Order = append(q.Order, syntax.Order{Expr: e})
+	}
+	return p.orderTerms(&q, items, s)
+}
+
+// distinctOn keeps the first row of each key. order has the terms of ORDER BY.
+func (p *planner) distinctOn(r *relation, q *syntax.Query, keys, order []*term) *relation {
+	first := 0
+	for first < len(order) && slices.ContainsFunc(keys, func(key *term) bool { return key.key == order[first].key }) {
+		first++
+	}
+	r, _ = p.top(r, q.At, keys, order[first:], q.Order[first:], operator.RowNumber, 1)
 	return r
 }

@@ -11,42 +11,28 @@ import (
 	"github.com/gstorm/gstorm/internal/sql/value"
 )
 
-// windowFunctions are those that are no aggregates. The ranks are in the order of operator.Ranking.
-var windowFunctions = []string{"ROW_NUMBER", "RANK", "DENSE_RANK", "LAG", "LEAD"}
+// ranks are in the order of analytic.RankKind, and the first three also in that of operator.Ranking.
+var ranks = []string{"ROW_NUMBER", "RANK", "DENSE_RANK", "PERCENT_RANK", "CUME_DIST", "NTILE"}
+
+// windowFunctions are those that are no aggregates.
+var windowFunctions = append([]string{"LAG", "LEAD", "NTH_VALUE"}, ranks...)
+
+// longestOffset is the highest offset of operator.Lag.
+const longestOffset = 10_000
 
 func isOffset(op string) bool { return op == "LAG" || op == "LEAD" }
 
-// overOf returns the window of a call, or nil.
-func (p *planner) overOf(e *syntax.Expr, s *scope) *syntax.Window {
-	w := e.Over
-	if w != nil && w.Name.Text != "" {
-		if w = s.windows[strings.ToLower(w.Name.Text)]; w == nil || w.Name.Text != "" {
-			syntax.Fail(e.Over.At, "the clause WINDOW has no window %s", e.Over.Name.Text)
-		}
-	}
-	return w
-}
+func isNth(op string) bool { return op == "FIRST_VALUE" || op == "LAST_VALUE" || op == "NTH_VALUE" }
 
-func countsRows(w *syntax.Window) bool { return w.Frame != nil && w.Frame.Unit == "ROWS" }
+func countsRows(w *syntax.Window) bool { return frameOf(w).Unit == "ROWS" }
 
-// preceding returns how far a frame reaches back, in rows or microseconds; -1: unbounded.
-func (p *planner) preceding(w *syntax.Window) (n int64) {
-	switch {
-	case w.Frame == nil || w.Frame.From.Offset == nil:
-		return -1
-	case countsRows(w):
-		n = p.constant(w.Frame.From.Offset, 'i', "ROWS").(int64)
-	default:
-		n = p.duration(w.Frame.From.Offset, "RANGE")
+// checkNullTreatment refuses IGNORE NULLS and RESPECT NULLS where the call would not follow them.
+func checkNullTreatment(e *syntax.Expr) {
+	_, isAggregate := aggregates[e.Op]
+	chooses := e.Over != nil && e.Order == nil && (isOffset(e.Op) || isNth(e.Op))
+	if e.Nulls != "" && !chooses && (!isAggregate || e.Nulls != "IGNORE") {
+		syntax.Fail(e.At, "%s NULLS is only supported for LAG, LEAD, FIRST_VALUE, LAST_VALUE and NTH_VALUE with OVER", e.Nulls)
 	}
-	if n < 0 {
-		syntax.Fail(w.Frame.From.Offset.At, "PRECEDING can't be negative")
-	}
-	return n
-}
-
-func (p *planner) frameKey(w *syntax.Window) string {
-	return fmt.Sprint(len(w.Partition), countsRows(w), p.preceding(w))
 }
 
 // windowFunctionType checks the call of a function of windowFunctions, and returns its type.
@@ -56,8 +42,15 @@ func (p *planner) windowFunctionType(e *syntax.Expr, args []*term) value.Type {
 		syntax.Fail(e.At, "the window function %s is not supported%s", e.Op, syntax.Meant(e.Op, append(aggregateNames(), windowFunctions...)))
 	case e.Distinct || e.Filter != nil || e.Order != nil:
 		syntax.Fail(e.At, "%s takes no DISTINCT, FILTER or ORDER BY of its own", e.Op)
-	case !isOffset(e.Op) && len(args) > 0:
+	case e.Op == "NTILE" && len(args) != 1:
+		syntax.Fail(e.At, "NTILE takes the number of buckets")
+	case e.Op == "NTH_VALUE" && len(args) != 2:
+		syntax.Fail(e.At, "NTH_VALUE takes a value and the number of a row")
+	case e.Op == "NTH_VALUE":
+	case !isOffset(e.Op) && e.Op != "NTILE" && len(args) > 0:
 		syntax.Fail(e.At, "%s takes no arguments", e.Op)
+	case e.Op == "PERCENT_RANK" || e.Op == "CUME_DIST":
+		return value.Double.Type()
 	case !isOffset(e.Op):
 		return value.Integer.Type()
 	case len(args) < 1 || len(args) > 3:
@@ -94,30 +87,35 @@ func (p *planner) windowFunctions(r *relation, terms []*term, highest map[string
 	var ranked *term // it comes last, because it drops rows
 	if i := slices.IndexFunc(calls, func(t *term) bool {
 		_, limited := highest[t.key]
-		return limited && t.aggregate.function == nil && !isOffset(t.op)
+		return limited && slices.Contains(ranks[:operator.DenseRank+1], t.op)
 	}); i >= 0 {
 		ranked = calls[i]
 		calls = slices.Delete(calls, i, i+1)
 	}
 	// LEAD comes after the others, because its rows wait for the next of their partition, and leave the order of time.
 	leads, calls := divide(calls, func(t *term) bool { return t.op == "LEAD" })
-	if i := slices.IndexFunc(leads, func(t *term) bool { return orderKey(t) != orderKey(leads[0]) }); i >= 0 {
-		syntax.Fail(leads[i].at, "LEAD over different partitions or orders in one query is not supported")
-	}
 	if leads != nil {
 		with, others := divide(calls, func(t *term) bool { return orderKey(t) == orderKey(leads[0]) })
 		calls = slices.Concat(others, with, leads)
+	}
+	over := p.over
+	if !p.followTime(r, calls) || slices.ContainsFunc(leads, func(t *term) bool { return orderKey(t) != orderKey(leads[0]) }) {
+		// Only the first operator can have the order of arrival.
+		arriving, others := divide(calls, func(t *term) bool {
+			return t.aggregate.over.Order == nil && (t.aggregate.function == nil || countsRows(t.aggregate.over))
+		})
+		over, calls = p.updatingOver, slices.Concat(arriving, others)
 	}
 	for len(calls) > 0 {
 		var same []*term
 		first := calls[0]
 		same, calls = divide(calls, func(t *term) bool { return orderKey(t) == orderKey(first) })
-		r = p.over(r, same, replaced)
+		r = over(r, same, replaced)
 	}
 	if ranked != nil {
 		_, _, _, partition, order := ranked.parts()
 		r, replaced[ranked.key] = p.top(r, ranked.at, partition, order, ranked.aggregate.over.Order,
-			operator.Ranking(slices.Index(windowFunctions, ranked.op)), highest[ranked.key])
+			operator.Ranking(slices.Index(ranks, ranked.op)), highest[ranked.key])
 	}
 	for i, t := range terms {
 		terms[i] = p.replace(t, replaced)
@@ -137,27 +135,57 @@ func orderKey(t *term) (key string) {
 	return key
 }
 
-// over computes calls that have the same partitions and order, and notes their columns.
+// followTime reports whether each row can get the results of all calls once, in the order of a time.
+func (p *planner) followTime(r *relation, calls []*term) bool {
+	var sorted *column // other times do not outlast a sort
+	seen := map[string]bool{}
+	for _, t := range calls {
+		_, _, _, _, order := t.parts()
+		if r.updating || len(order) == 0 || !p.streams(t) {
+			return false
+		}
+		if seen[orderKey(t)] || order[0].op == "PROCTIME" {
+			continue
+		}
+		seen[orderKey(t)] = true
+		is, timed := r.times[order[0].column]
+		if !timed || is.start || sorted != nil && sorted != order[0].column {
+			return false
+		}
+		if !is.processing {
+			sorted = order[0].column
+		}
+	}
+	return true
+}
+
+// streams reports whether operator.Over, Lag or Lead can compute a call that is ordered by a time.
+func (p *planner) streams(t *term) bool {
+	a := t.aggregate
+	switch {
+	case a.over.Order[0].Descending || t.has(external):
+		return false
+	case isOffset(t.op):
+		offset := 1
+		if len(a.Args) > 1 {
+			offset = p.count(a.Args[1], t.op)
+		}
+		return a.Nulls != "IGNORE" && offset >= 0 && offset <= longestOffset
+	case a.function == nil:
+		return t.op == "ROW_NUMBER"
+	}
+	_, ok := p.preceding(a.over)
+	return ok && a.Nulls != "RESPECT" && (countsRows(a.over) || len(a.over.Order) == 1)
+}
+
+// over computes calls that follow time and have the same partitions and order, and notes their columns.
 func (p *planner) over(r *relation, calls []*term, replaced map[string]*column) *relation {
 	first := calls[0]
 	_, _, _, partitionTerms, orderTerms := first.parts()
-	if len(orderTerms) == 0 {
-		syntax.Fail(first.at, "OVER without ORDER BY is not supported, because a stream has no last row: order by a time, or join a GROUP BY")
-	}
 	r, partition := p.extend(r, partitionTerms...)
 	r, order := p.extend(r, orderTerms...)
-	clock, timed := p.clock(r, order[0])
-	if isRank := first.aggregate.function == nil && !isOffset(first.op); isRank && (first.op != "ROW_NUMBER" || !timed || first.aggregate.over.Order[0].Descending) {
-		syntax.Fail(first.at, "%s without a limit is not supported: name it, and filter by WHERE name <= 10 in an outer query, or by QUALIFY", first.op)
-	} else if !timed {
-		needsWatermark(orderTerms[0], r, "OVER")
-	} else if first.aggregate.over.Order[0].Descending {
-		syntax.Fail(orderTerms[0].at, "OVER by a descending time is only supported for ranks with a limit")
-	}
+	clock, _ := p.clock(r, order[0])
 	peers := slices.ContainsFunc(calls, func(t *term) bool { return t.aggregate.function != nil && !countsRows(t.aggregate.over) })
-	if peers && len(order) > 1 {
-		syntax.Fail(orderTerms[1].at, "RANGE, the default frame, takes one column in ORDER BY: write ROWS BETWEEN UNBOUNDED PRECEDING AND CURRENT ROW")
-	}
 	r = p.sorted(r, order, first.aggregate.over.Order, partition, peers)
 	for len(calls) > 0 {
 		t, same := calls[0], calls[:1]
@@ -166,9 +194,6 @@ func (p *planner) over(r *relation, calls []*term, replaced map[string]*column) 
 				return other.aggregate.function != nil && p.frameKey(other.aggregate.over) == p.frameKey(t.aggregate.over)
 			})
 			same, calls = slices.Concat(same, more), rest
-		}
-		if i := slices.IndexFunc(same, func(t *term) bool { return t.has(external) }); i >= 0 {
-			syntax.Fail(same[i].at, "a subquery or a function of your own is not supported in a call with OVER: compute it in a query before")
 		}
 		if isOffset(t.op) {
 			r = p.lag(r, t, partition)
@@ -202,9 +227,7 @@ func (p *planner) lag(r *relation, t *term, partition []*column) *relation {
 	arguments, _, _, _, _ := t.parts()
 	values, offset := []eval.Expr{p.expression(arguments[0], r), eval.Constant(nil)}, int64(1)
 	if len(arguments) > 1 {
-		if offset = p.constant(t.aggregate.Args[1], 'i', t.op).(int64); offset < 0 || offset > 10_000 {
-			syntax.Fail(arguments[1].at, "the offset of %s is from 0 to 10000", t.op)
-		}
+		offset = p.constant(t.aggregate.Args[1], 'i', t.op).(int64)
 	}
 	if len(arguments) > 2 {
 		values[1] = p.expression(arguments[2], r)
@@ -233,7 +256,8 @@ func (p *planner) partitionTTL(at int, partition []*column, keeps string) *opera
 // frames computes aggregates with the same frame, or ROW_NUMBER.
 func (p *planner) frames(r *relation, calls []*term, partition []*column, time *column, clock operator.Clock) *relation {
 	w := calls[0].aggregate.over
-	step := &operator.Over{Rows: countsRows(w), Preceding: p.preceding(w), Clock: clock, Partitions: p.Store.NewTable(), Frames: p.Store.NewTable(), Ends: p.Store.NewTable()}
+	preceding, _ := p.preceding(w)
+	step := &operator.Over{Rows: countsRows(w), Preceding: preceding, Clock: clock, Partitions: p.Store.NewTable(), Frames: p.Store.NewTable(), Ends: p.Store.NewTable()}
 	if calls[0].op == "ROW_NUMBER" {
 		count, _ := aggregates["COUNT"].make(nil)
 		step.Rows, step.Preceding = true, -1

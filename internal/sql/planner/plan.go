@@ -51,6 +51,9 @@ type Plan struct {
 
 	// Columns are those of the result.
 	Columns []value.Field
+	// Order is the ORDER BY of NewShown. The last Hidden columns are only there for it.
+	Order  []Sort
+	Hidden int
 	// Updating is set if rows of the result can be retracted.
 	Updating bool
 	// Key has the columns that identify a row of the result; nil: none are known to. It is empty if there is at most one row.
@@ -96,6 +99,8 @@ type Stage struct {
 	Arguments []value.Type
 	// Result gives each row of an updating result the task that emits its changes.
 	Result *operator.Partitioning
+	// Defers is set if it holds back changes for some processing time, and so needs ticks.
+	Defers bool
 
 	plan     *Plan
 	tolerant bool // it can have error rows
@@ -116,6 +121,8 @@ type Input struct {
 type planner struct {
 	*Plan
 	catalog *Catalog
+	shown   *syntax.Query // see NewShown
+	final   bool
 	inputs  []Input // by Source of leaves, until a stage numbers its own
 	with    map[string]*view
 	keys    map[string]string // see intern
@@ -320,6 +327,7 @@ func (p *planner) addStage(root *operator.Node, call *syntax.Function) {
 		s.Inputs[n.Source].Static = s.Inputs[n.Source].Static || in.Static
 	})
 	s.tolerate(root, nil)
+	p.pace(s, root, false)
 	s.placeResult(s.resultKey())
 	p.Stages = append(p.Stages, s)
 }

@@ -36,7 +36,7 @@ func (p *planner) bindQuery(q *syntax.Query, outer *scope, use usage, kept limit
 		with[strings.ToLower(v.Name.Text)] = &view{v, p.with}
 		p.with = with
 	}
-	if q.Limit != nil {
+	if q.Limit != nil || q.Select != nil && q.Select.DistinctOn != nil {
 		kept = nil
 	}
 	switch {
@@ -53,12 +53,12 @@ func (p *planner) bindQuery(q *syntax.Query, outer *scope, use usage, kept limit
 	}
 	f := &partitioned{relation: b.rows, at: q.At}
 	p.selection(f, b, kept)
-	return completed(q, p.project(p.order(f.relation, q, b.order), b.items))
+	return completed(q, p.orderedItems(f.relation, q, b.order, b.items))
 }
 
 // ordered applies the ORDER BY and LIMIT of a query that is no SELECT.
 func (p *planner) ordered(q *syntax.Query, r *relation) *block {
-	return completed(q, p.project(p.order(r, q, p.orderTerms(q, r.scope, &scope{})), r.scope))
+	return completed(q, p.orderedItems(r, q, p.orderTerms(q, r.scope, &scope{}), r.scope))
 }
 
 // readsRows reports whether an expression has a column or a subquery.

@@ -84,6 +84,9 @@ func (p *planner) selection(f *partitioned, b *block, kept limits) {
 	if columns := p.expandSets(f, b.results()); columns != nil {
 		b.mapTerms(func(t *term) *term { return p.replace(t, columns) })
 	}
+	if sel.DistinctOn != nil {
+		f.relation = p.distinctOn(f.relation, b.q, f.by(p.guarded(f.present, b.distinctOn...)...), p.guarded(f.present, b.order...))
+	}
 	if sel.Distinct {
 		step(func(terms []*term) { p.groupEach(f, b.values(), terms) })
 	}

@@ -126,9 +126,7 @@ func (p *planner) aggregatedValue(name string, args []*term, signature string) *
 	case signature == ofPairs:
 		t = p.newTerm(first.at, "pair", []*term{first, p.converted(args[1], 'n', name)}, pairOf)
 	case name == "PERCENTILE_DISC" && first.shape.Type.Kind == value.Any:
-		t = p.newTerm(first.at, "sortable", []*term{first}, func(args []eval.Expr) eval.Expr {
-			return eval.Expr{Type: args[0].Type, Eval: func(row value.Row) any { return value.Sortable(args[0].Eval(row)) }}
-		})
+		t = p.sortable(first)
 	default:
 		return first
 	}

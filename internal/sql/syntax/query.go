@@ -35,7 +35,6 @@ func (p *parser) query() *Query {
 	if q.With != nil || q.Order != nil || q.Limit != nil { // it was in parentheses
 		q = &Query{At: at, Union: []*Query{q}, All: true}
 	}
-	q.OrderAt = p.peek().At
 	q.With, q.Order = with, p.orderBy()
 	p.limit(q)
 	return q

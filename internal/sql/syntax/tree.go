@@ -49,18 +49,17 @@ type Order struct {
 
 // Query is a SELECT, VALUES or set operation, with the clauses that apply to its result. One of Select, Values and Union is set.
 type Query struct {
-	At      int
-	With    []*View
-	Select  *Select
-	Values  [][]*Expr
-	Union   []*Query
-	Op      string // of Union with two queries: UNION, EXCEPT or INTERSECT
-	All     bool   // of Op
-	Order   []Order
-	OrderAt int   // where ORDER BY begins
-	Limit   *Expr // NoLimit if there is only an Offset
-	Offset  *Expr
-	Ties    bool // WITH TIES
+	At     int
+	With   []*View
+	Select *Select
+	Values [][]*Expr
+	Union  []*Query
+	Op     string // of Union with two queries: UNION, EXCEPT or INTERSECT
+	All    bool   // of Op
+	Order  []Order
+	Limit  *Expr // NoLimit if there is only an Offset
+	Offset *Expr
+	Ties   bool // WITH TIES
 }
 
 // Select is a SELECT without ORDER BY and LIMIT.

@@ -1,0 +1,51 @@
+package planner
+
+import (
+	"slices"
+
+	"github.com/gstorm/gstorm/internal/sql/operator"
+)
+
+// pace decides when the nodes from n down emit changes that concern many rows. lookedUp says that a lookup reads n as its table.
+func (p *planner) pace(s *Stage, n *operator.Node, lookedUp bool) {
+	_, isLookup := n.Operator.(*operator.Lookup)
+	for i, input := range n.Inputs {
+		p.pace(s, input, lookedUp || isLookup && i == 1)
+	}
+	ends := len(s.Inputs) > 0 && !s.endless()
+	switch o := n.Operator.(type) {
+	case *operator.Analytic:
+		s.Defers, o.Pace = true, operator.EndlessPace
+		if lookedUp {
+			o.Pace = operator.LookupPace
+		} else if ends {
+			o.Pace = operator.BoundedPace
+		}
+	case *operator.Join:
+		for i, input := range n.Inputs {
+			if p.final && ends && !lookedUp && !p.Ticks && keepsChanging(input) {
+				n.Inputs[i] = p.finalRows(input)
+			}
+		}
+	}
+}
+
+// keepsChanging reports whether a row of a node's result can change with each row of the input.
+func keepsChanging(n *operator.Node) bool {
+	switch n.Operator.(type) {
+	case *operator.Group, *operator.Top, *operator.Results:
+		return notesOf(n).updating
+	}
+	return stateless(n.Operator) && slices.ContainsFunc(n.Inputs, keepsChanging)
+}
+
+// finalRows returns a node that takes the place of a join's input, and emits its rows at the end.
+func (p *planner) finalRows(input *operator.Node) *operator.Node {
+	own := *notesOf(input)
+	own.clauses = nil
+	step := &operator.Final{Rows: p.Store.NewTable()}
+	for i := range own.layout {
+		step.Columns = append(step.Columns, i)
+	}
+	return &operator.Node{Operator: step, Inputs: []*operator.Node{input}, About: "Wait for the end of the input", Columns: input.Columns, Notes: &own}
+}
