@@ -19,8 +19,13 @@ type Sort struct {
 // ends, and that the state ends with the run.
 func NewShown(catalog *Catalog, q *syntax.Query, final bool) (*Plan, error) {
 	p := newPlanner(catalog)
-	p.shown, p.final = q, final
+	p.shown, p.final = q.Order, final
 	return p.Plan, syntax.Catch(func() { p.finish(p.query(q, nil)) })
+}
+
+// shows reports whether a query has the ORDER BY of NewShown.
+func (p *planner) shows(q *syntax.Query) bool {
+	return p.shown != nil && slices.Equal(q.Order, p.shown)
 }
 
 // orderedItems applies ORDER BY and LIMIT, and computes the items.
@@ -29,7 +34,7 @@ func (p *planner) orderedItems(r *relation, q *syntax.Query, terms []*term, item
 		if q.Select != nil && q.Select.Distinct && !t.has(external) && !t.within(r.layout) {
 			syntax.Fail(t.at, "with DISTINCT, ORDER BY can only name what is selected: select %s, or write DISTINCT ON", t.text)
 		}
-		if q != p.shown {
+		if !p.shows(q) {
 			continue
 		}
 		column := slices.IndexFunc(items, func(item binding) bool { return item.term.key == t.key })
@@ -64,7 +69,7 @@ func (p *planner) order(r *relation, q *syntax.Query, terms []*term) *relation {
 	if q.Limit != nil {
 		return p.limit(r, q, nil, terms)
 	}
-	if len(terms) == 0 || q == p.shown || q.Select != nil && q.Select.DistinctOn != nil {
+	if len(terms) == 0 || p.shows(q) || q.Select != nil && q.Select.DistinctOn != nil {
 		return r
 	}
 	r, columns := p.extend(r, terms...)

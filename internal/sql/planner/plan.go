@@ -121,7 +121,7 @@ type Input struct {
 type planner struct {
 	*Plan
 	catalog *Catalog
-	shown   *syntax.Query // see NewShown
+	shown   []syntax.Order // see NewShown
 	final   bool
 	inputs  []Input // by Source of leaves, until a stage numbers its own
 	with    map[string]*view
