@@ -214,7 +214,8 @@ func (c *compiler) describe(s *syntax.Statement) {
 	}
 	quote := strings.NewReplacer("'", "''").Replace
 	var rows []string
-	for _, column := range c.plan(query).Columns {
+	p := c.plan(query)
+	for _, column := range p.Columns[:len(p.Columns)-p.Hidden] {
 		rows = append(rows, fmt.Sprintf("('%s', '%s')", quote(column.Name), quote(column.Type.String())))
 	}
 	written := c.text
