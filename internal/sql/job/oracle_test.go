@@ -29,12 +29,15 @@ type duck func(statements ...string) ([]value.Row, error)
 
 var installDuck = sync.OnceValues(exec.Command("../../../scripts/setup-libraries", "duckdb").Output)
 
-func startDuck(t *testing.T) duck {
-	libraries, err := installDuck()
+func startDuck(t *testing.T) duck { return startDuckIn(t, "duckdb", installDuck) }
+
+// startDuckIn starts the DuckDB that install puts into a directory of the libraries.
+func startDuckIn(t *testing.T, directory string, install func() ([]byte, error)) duck {
+	libraries, err := install()
 	if err != nil {
 		t.Fatalf("install DuckDB: %v", err)
 	}
-	cmd := exec.Command(filepath.Join(strings.TrimSpace(string(libraries)), "duckdb/bin/python"), "testdata/oracle.py")
+	cmd := exec.Command(filepath.Join(strings.TrimSpace(string(libraries)), directory, "bin/python"), "testdata/oracle.py")
 	cmd.Stderr = os.Stderr
 	in, _ := cmd.StdinPipe() // Start fails too
 	out, _ := cmd.StdoutPipe()

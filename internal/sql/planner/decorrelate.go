@@ -175,7 +175,7 @@ func (p *planner) joinAggregates(r *relation, b *block, c correlation, terms []*
 	by := map[string]*term{}
 	for i, call := range calls {
 		by[call.key] = results[i]
-		if strings.Contains(call.op, "COUNT") || call.op == "APPROX_DISTINCT" { // a key without rows has no group
+		if strings.Contains(call.op, "COUNT") { // a key without rows has no group
 			by[call.key] = p.apply(call.at, "COALESCE", results[i], p.literal(call.at, int64(0)))
 		}
 	}

@@ -83,7 +83,7 @@ var table = []suite{
 		name: "operations", level: slow, packages: "e2e/operations monitor/... internal/observe/...", setup: "libraries storm", optional: "prometheus",
 		depends: "internal/service/deadletters internal/service/functions internal/service/views e2e/internal",
 	},
-	{name: "sql", level: slow, packages: "internal/sql/job internal/sql/... stream/... bench/nexmark bench/functions", setup: "libraries duckdb", optional: "servers"},
+	{name: "sql", level: slow, packages: "internal/sql/job internal/sql/... stream/... bench/nexmark bench/functions", setup: "libraries duckdb tpch", optional: "servers"},
 	{
 		name: "storm", level: slow, packages: "e2e/storm", setup: "libraries storm",
 		depends: "internal/storm internal/cli/storm cmd/gstorm-bridge host/child/storm bench/peers/storm",
