@@ -361,7 +361,7 @@ func TestStoredStateKeepsItsMeaning(t *testing.T) {
 		query, _, _ := strings.Cut(c.query, " => ")
 		queries = append(queries, query)
 	}
-	for _, step := range steps {
+	for _, step := range slices.Concat(steps, subqueries) {
 		queries = append(queries, strings.ReplaceAll(step, "?", "(SELECT k, v FROM a)"))
 	}
 	queries = append(queries, "SELECT mode(v), approx_count_distinct(id), approx_percentile(id, 0.5), sum(ts - ts), count(*) / min(v) FROM a")

@@ -1,12 +1,16 @@
 package job
 
 import (
+	"encoding/json"
+	"fmt"
 	"math/rand/v2"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/gstorm/gstorm/internal/sql/operator"
+	"github.com/gstorm/gstorm/internal/sql/planner"
 	"github.com/gstorm/gstorm/internal/testkit/cases"
 	"github.com/gstorm/gstorm/internal/testkit/seed"
 )
@@ -60,20 +64,23 @@ var grammar = map[string][]string{
 	},
 	"<test>": {
 		"EXISTS (<rows>)", "NOT EXISTS (<rows>)", "x.v IN (<rows>)", "x.v NOT IN (<rows>)", "x.k <op> <value>", "2 IN (<rows>)",
+		"x.v <op> ANY (<rows>)", "x.v <op> ALL (<rows>)",
 	},
 	"<op>":    {"=", "<>", "<", "<=", ">", ">="},
 	"<value>": {"(<row>)", "(<row>)", "(SELECT sum(u) FROM (<rows>) w (u))"},
 	"<row>": {
 		"SELECT <aggregate> <from>", "SELECT <aggregate> <from> HAVING count(*) <> 1", "SELECT <item> <from> ORDER BY 1 DESC LIMIT 1",
-		"SELECT <aggregate> <from> GROUP BY y.v ORDER BY 1 LIMIT 1",
+		"SELECT <aggregate> <from> GROUP BY y.v ORDER BY 1 LIMIT 1", "SELECT <item> <from> ORDER BY 1 LIMIT 1 OFFSET 1",
 	},
 	"<rows>": {
 		"<row>", "<row>", "SELECT <item> <from>", "SELECT <item> <from>", "SELECT DISTINCT <item> <from>", "SELECT <item> <from> ORDER BY 1 LIMIT 2",
 		"SELECT <aggregate> <from> GROUP BY y.v % 2 HAVING count(*) < 3", "SELECT <item> <from> UNION SELECT x.k",
 		"SELECT k FROM ? UNION ALL SELECT <aggregate> <from>", "SELECT unnest(ARRAY[y.v, y.k]) <from>",
+		"SELECT rank() OVER (ORDER BY y.v) + count(*) OVER (PARTITION BY y.k) <from>", "SELECT DISTINCT ON (y.k) y.v <from> ORDER BY y.k, y.v",
+		"SELECT y.v <from> QUALIFY row_number() OVER (ORDER BY y.v) = 2",
 	},
 	"<item>":      {"y.v", "y.v", "coalesce(y.v, 2)", "y.v + x.k", "1"},
-	"<aggregate>": {"count(*)", "count(DISTINCT y.v) + x.v", "max(y.v)", "sum(y.v * x.k)", "coalesce(min(y.v) FILTER (WHERE y.v > 0), 3)"},
+	"<aggregate>": {"count(*)", "median(y.v)", "count(DISTINCT y.v) + x.v", "max(y.v)", "sum(y.v * x.k)", "coalesce(min(y.v) FILTER (WHERE y.v > 0), 3)"},
 	"<from>": {
 		"FROM ? y WHERE <where>", "FROM ? y WHERE <where>", "FROM ? y WHERE <where> AND <where>", "FROM ? y, ? o WHERE y.v = o.k AND <where>",
 		"FROM ? y JOIN ? o ON o.k = x.v AND o.v = y.k", "FROM (SELECT * FROM ? y WHERE <where>) y LEFT JOIN ? o ON o.k = y.v",
@@ -112,4 +119,118 @@ func TestSubqueriesInSeveralTasks(t *testing.T) {
 		query, _, _ := strings.Cut(derive(r, pick(r, "<query>", "<query>", pick(r, rarer...))), " => ")
 		sameAsOneTask(t, r, draftOf(narrow+query), checkpoint{}, 5, false)
 	}
+}
+
+func TestASubqueryIsAnErrorWhileItHasTwoRows(t *testing.T) {
+	for _, correlation := range []string{"c.v = a.k", "c.v - a.k = 0"} {
+		q := start(t, "CREATE TABLE a (k BIGINT, v BIGINT)", "CREATE TABLE c (k BIGINT PRIMARY KEY, v BIGINT) WITH (changes = true)",
+			"SELECT v, CASE WHEN v > 0 THEN (SELECT c.k FROM c WHERE "+correlation+") ELSE 0 END FROM a")
+		q.add("a", 1, 0)
+		q.add("a", 1, 1)
+		q.add("c", 7, 1)
+		q.expect("0 | 0", "1 | 7")
+		q.add("c", 8, 1)
+		q.expect("0 | 0")
+		q.advance(operator.End)
+		if len(q.lost) != 1 || !strings.Contains(q.lost[0].Error(), "more than one row") {
+			t.Errorf("%s: the errors are %v", correlation, q.lost)
+		}
+		q.add("c", 7, 2)
+		q.expect("0 | 0", "1 | 8")
+	}
+}
+
+func TestUntypedKeysOfASubqueryAreComparedAsElsewhere(t *testing.T) {
+	q := start(t, "CREATE TABLE a (k ANY)", "CREATE TABLE b (k ANY)", "SELECT k, (SELECT count(*) FROM b WHERE b.k = a.k) FROM a")
+	for _, k := range []any{"1", "01", "01", "2", 3, "x"} {
+		q.add("b", k)
+	}
+	for _, k := range []any{"01", "001", 2, "3.0", "x", 1} {
+		q.add("a", k)
+	}
+	q.advance(operator.End)
+	q.expect("'01' | 2", "'001' | 0", "2 | 1", "'3.0' | 1", "'x' | 1")
+	if len(q.lost) != 1 || !strings.Contains(q.lost[0].Error(), "cast both sides") {
+		t.Errorf("the errors are %v", q.lost)
+	}
+}
+
+func TestQueriesOfConstants(t *testing.T) {
+	chain := func(ops ...string) string {
+		text := "SELECT 0 AS n"
+		for i := 1; i < 1000; i++ {
+			text += fmt.Sprint(" ", ops[i%len(ops)], " SELECT ", i%600)
+		}
+		return "SELECT count(*) FROM (" + text + ")"
+	}
+	for query, want := range map[string]string{
+		chain("UNION ALL"):          "1000",
+		chain("UNION"):              "600",
+		chain("UNION", "UNION ALL"): "601",
+		"SELECT 1 IN (1, (SELECT 2)), 3 IN ((SELECT 2), 3)":                                         "true | true",
+		"SELECT count(*), max(g) FROM generate_series(9223372036854775806, 9223372036854775807) g":  "2 | 9223372036854775807",
+		"SELECT sum(generate_series) FROM generate_series(0, 1, 0.2)":                               "3",
+		"SELECT count(*) FROM generate_series(1, NULL)":                                             "0",
+		"SELECT max(day(d)) FROM generate_series(DATE '2026-01-30', '2026-02-02', '1 day') d":       "31",
+		"SELECT sum(day(d)) FROM generate_series('2026-01-31', '2026-03-31', INTERVAL '1' MONTH) d": "87",
+		"SELECT sum(n * i) FROM generate_series((SELECT 5), 6) WITH ORDINALITY g (n, i)":            "17",
+		"SELECT sum(n) FROM (SELECT generate_series(1, generate_series(1, 3)) AS n)":                "10",
+		"SELECT count(*) FROM ((SELECT 1) a CROSS JOIN (SELECT 2) b)":                               "1",
+	} {
+		q := start(t, query)
+		q.advance(operator.End)
+		q.expect(want)
+	}
+}
+
+func TestWrongSubqueriesAndSeriesAreRefused(t *testing.T) {
+	for query, want := range map[string]string{
+		"SELECT (SELECT user, since FROM users) FROM orders":                           "2 columns instead of one",
+		"SELECT (id, user) IN (SELECT 1, 2, 3) FROM orders":                            "3 columns instead of 2",
+		"SELECT (SELECT sum(amount) FROM users) FROM orders":                           "an aggregate of only outer columns",
+		"SELECT (SELECT max(o.amont) FROM users) FROM orders o":                        "did you mean amount?",
+		"SELECT (SELECT count(*) FROM users WHERE since < at) FROM orders GROUP BY id": "at has to be in GROUP BY",
+		"SELECT (SELECT count(*) FROM users WHERE since = at) FROM orders GROUP BY id": "at has to be in GROUP BY",
+		"SELECT (SELECT o.user EXCEPT SELECT user FROM users) FROM orders o":           "EXCEPT is not supported in a correlated subquery",
+		"SELECT id FROM orders WHERE unnest(tags) = 'a'":                               "only allowed in FROM, and in SELECT",
+		"SELECT coalesce(unnest(tags), 'a') FROM orders":                               "not allowed in COALESCE",
+		"SELECT * FROM generate_series(1, 2, 0)":                                       "step of GENERATE_SERIES is zero",
+		"SELECT * FROM generate_series(1, 10000000000)":                                "more than 1000000 values",
+		"SELECT * FROM generate_series(DATE '2026-01-01', DATE '2026-02-01')":          "needs a step",
+		"SELECT 1" + strings.Repeat(" UNION SELECT 1", 10_000):                         "at most 10000 queries",
+	} {
+		if _, err := Compile(shop+query, InFile("shop.sql")); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%.100s\n got: %v\nwant: %s", query, err, want)
+		}
+	}
+}
+
+// Releases have stored such state in format 1.
+func TestStateOfACrossProductKeepsTheWrittenOrder(t *testing.T) {
+	const table = " (k BIGINT, v BIGINT) WITH ('connector' = 'kafka');"
+	compiled, err := Compile("CREATE TABLE a"+table+"CREATE TABLE b"+table+"CREATE TABLE c"+table+
+		"SELECT a.v, b.v FROM a, b, c WHERE a.k = c.k AND b.k = c.v", InFile("joins.sql"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	v := Describe((&compiler{Job: compiled}).component("query_1").Implementation.Options)
+	old, fresh := start(t, v.Former.Statements...), start(t, v.Statements...)
+	sameTable := func(a, b planner.Input) bool { return a.Table.Name.Text == b.Table.Name.Text }
+	if old.plan.Products != 1 || fresh.plan.Products != 0 || !slices.EqualFunc(old.plan.Stages[0].Inputs, fresh.plan.Stages[0].Inputs, sameTable) {
+		t.Fatalf("the plans are\n%s\n%s", old.plan.Explain(), fresh.plan.Explain())
+	}
+	old.add("a", 1, 10)
+	old.add("b", 2, 20)
+	k := &keeper{query: &query{plan: fresh.plan, flow: fresh.flow}, former: v.Former.Statements}
+	err = (&keeper{query: &query{flow: old.flow}, format: firstFormat}).SaveState(func(key string, stored json.RawMessage) {
+		if u, err := NewUpgrade(v, v, key, false), k.RestoreState(key, stored); err != nil || u.Changes != nil {
+			t.Fatal(err, u.Changes)
+		}
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	fresh.plan, fresh.flow = k.plan, k.flow
+	fresh.add("c", 1, 2)
+	fresh.expect("10 | 20")
 }

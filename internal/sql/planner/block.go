@@ -54,7 +54,8 @@ func (p *planner) bindSelect(q *syntax.Query, outer *scope, use usage) *block {
 		b.where = b.from.takeConditions(b.readsOuter)
 	}
 	closed := outer == nil || b.from.closed()
-	late := use != asTable && closed && !(sel.Where != nil && b.from.hasProduct() && p.reorders())
+	// Stored state has the conditions of these subqueries after their joins.
+	late := use != asTable && closed && (sel.Where == nil || !b.from.hasProduct() || !p.reorders())
 	if late {
 		b.rows = p.assemble(b.from, nil)
 	}

@@ -22,7 +22,7 @@ type source struct {
 	unnest      *term // of the right side of a join, which has neither table nor sides
 	// branches are the correlated subquery that it is, or several of a UNION ALL. It then has neither table nor sides.
 	branches []*term
-	ordered  bool // reordered has made it
+	ordered  bool // reordered has decided its order
 }
 
 // from plans FROM and WHERE. A nil f is one row without columns.

@@ -148,6 +148,9 @@ func (p *planner) semiJoin(r *relation, t *term, anti bool) *relation {
 
 // joinSubquery returns a relation with more columns, and the term that computes a subquery from these.
 func (p *planner) joinSubquery(r *relation, t *term) (_ *relation, result *term) {
+	for _, arg := range t.args {
+		p.compile(arg, r) // fails unless r has all that it reads
+	}
 	b := p.instance(t)
 	var next *relation
 	switch {

@@ -5,14 +5,31 @@ import (
 	"strings"
 )
 
-// seesQuery reports whether a query comes next, also in parentheses.
+// seesQuery reports whether a query comes next, also in parentheses. A list or a join that only begins with one is none.
 func (p *parser) seesQuery() bool {
 	n := 0
 	for n < deepest && p.ahead(n).Is("(") {
 		n++
 	}
-	return slices.ContainsFunc([]string{"SELECT", "WITH", "VALUES"}, p.ahead(n).Is)
+	if !slices.ContainsFunc([]string{"SELECT", "WITH", "VALUES"}, p.ahead(n).Is) {
+		return false
+	}
+	for open, leading := n, n; leading > 1 && p.ahead(n).Kind != End; n++ {
+		if p.ahead(n).Is("(") {
+			open++
+		} else if p.ahead(n).Is(")") {
+			open--
+		}
+		if open < leading && !slices.ContainsFunc(afterQuery, p.ahead(n+1).Is) {
+			return false
+		}
+		leading = min(leading, open)
+	}
+	return true
 }
+
+// afterQuery has what can follow a query in parentheses within a larger one.
+var afterQuery = strings.Fields(") UNION EXCEPT INTERSECT ORDER LIMIT OFFSET FETCH")
 
 func (p *parser) query() *Query {
 	defer p.restore(p.depth)
