@@ -91,11 +91,7 @@ func (w *Window) Update(s Span, changed func(item *Item, carried, results value.
 	if s.To == len(s.Items) && !s.Ends {
 		return false, true
 	}
-	readers := make([]reader, len(w.Functions))
-	for number, f := range w.Functions {
-		readers[number] = f.over(&s, number)
-	}
-	n := len(s.Items)
+	readers, n := w.readers(&s), len(s.Items)
 	from := sort.Search(n, func(i int) bool { return reachOf(readers, i).last >= s.From })
 	to := sort.Search(n, func(i int) bool { return reachOf(readers, i).first >= s.To })
 	if from >= to {
@@ -113,6 +109,30 @@ func (w *Window) Update(s Span, changed func(item *Item, carried, results value.
 		}
 	}
 	return false, false
+}
+
+// Extend is Update for a partition whose rows are all new from From on, and whose earlier results are final. To is the end of the span.
+// It computes the new rows as far as the span decides them, which has to be half of the span.
+func (w *Window) Extend(s Span, changed func(item *Item, carried, results value.Row)) (before, after bool) {
+	if w.Carries() {
+		w.carry(&s)
+	}
+	readers, n := w.readers(&s), len(s.Items)
+	to := sort.Search(n, func(i int) bool { return !s.Ends && reachOf(readers, i).last >= n })
+	before = !s.Starts && s.From < n && reachOf(readers, s.From).first < 0
+	after = !s.Ends && 2*(to-s.From) < n
+	for i := s.From; i < to && !before && !after; i++ {
+		changed(&s.Items[i], s.carriedBy(i), s.results(readers, i))
+	}
+	return before, after
+}
+
+func (w *Window) readers(s *Span) []reader {
+	readers := make([]reader, len(w.Functions))
+	for number, f := range w.Functions {
+		readers[number] = f.over(s, number)
+	}
+	return readers
 }
 
 // carry computes what the changed rows carry, and moves To to the first later row that carries the same as before.

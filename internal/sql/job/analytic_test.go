@@ -127,17 +127,18 @@ func TestWindowFunctionsEqualDuckDBAfterEveryRow(t *testing.T) {
 		r := rand.New(rand.NewPCG(uint64(seed), 21))
 		ours, theirs := randomOrdered(r)
 		q := start(t, draftOf(ours).statements()...)
-		q.pace = pick(r, nil, &operator.Pace{}, &operator.Pace{Rows: 4 + r.IntN(16)})
+		q.pace = pick(r, nil, &operator.Pace{Portion: r.IntN(4)}, &operator.Pace{Rows: 4 + r.IntN(16)})
 		q.restart()
 		statements, inputs := slices.Clone(orderedTables), q.plan.Stages[0].Inputs
-		for range 50 {
+		unseen := pick(r, 0, 0, 35) // so that long partitions are new
+		for i := range 50 {
 			input, sign, row, more := randomChange(r, inputs)
 			statements = append(statements, more...)
 			if _, err := q.push(inputs[input].Table.Name.Text, sign, operator.Beginning, row...); err != nil {
 				t.Fatalf("seed %d: %s: %v", seed, ours, err)
 			}
 			pick(r, q.restart, q.checkpoint, func() {}, func() {})()
-			if q.pace != nil && r.IntN(2) == 0 {
+			if q.pace != nil && (i < unseen || r.IntN(2) == 0) {
 				continue
 			}
 			if q.pace != nil {
@@ -162,7 +163,7 @@ func TestWindowFunctionsOfSeveralTasksGiveTheResultOfOne(t *testing.T) {
 
 		d := draftOf("SELECT * FROM (" + query + ") UNION ALL SELECT * FROM (" + query + ") WHERE false") // without a key
 		prompt := &hosted{T: t, draft: d, state: checkpoint{}}
-		deferring := &hosted{T: t, draft: d, state: checkpoint{}, pace: &operator.Pace{Rows: r.IntN(8)}}
+		deferring := &hosted{T: t, draft: d, state: checkpoint{}, pace: &operator.Pace{Rows: pick(r, 0, r.IntN(8)), Portion: r.IntN(3)}}
 		rescale := func() { deferring.rescale(pick(r, 1, 2, 3)) }
 		prompt.rescale(1)
 		rescale()
@@ -177,6 +178,33 @@ func TestWindowFunctionsOfSeveralTasksGiveTheResultOfOne(t *testing.T) {
 			}
 		}
 	}
+}
+
+func TestFinalResultsEqualThoseThatUpdate(t *testing.T) {
+	t.Parallel()
+	for seed := range seed.Range(cases.Of(60 * *seeds)) {
+		r := rand.New(rand.NewPCG(uint64(seed), 23))
+		d := draftOf(narrow + "SELECT * FROM (" + randomQuery(r, seed%2) + ") UNION ALL SELECT count(*), 0 FROM a") // it updates, without a key
+		updating := &hosted{T: t, draft: d, state: checkpoint{}}
+		final := &hosted{T: t, draft: d, state: checkpoint{}, pace: &operator.BoundedPace, final: true}
+		updating.rescale(1)
+		final.rescale(pick(r, 1, 3))
+		tuples := updating.randomTuples(r, new(int64), 60-seed%2*40)
+		for _, h := range []*hosted{updating, final} {
+			h.push(tuples, 1)
+			pick(r, h.evict, h.checkpoint)()
+			h.advance(operator.End, func() {})
+		}
+		if got, want := final.netRows(), updating.netRows(); !maps.Equal(got, want) {
+			t.Fatalf("%s\n got: %v\nwant: %v", d.query, got, want)
+		}
+	}
+}
+
+// asFinal returns the statements of a draft as gstorm sql has them for files.
+func asFinal(statements []string) []string {
+	bounded := strings.NewReplacer("AS ts)", "AS ts) WITH (bounded = true)", "changes = true", "changes = true, bounded = true")
+	return []string{"SET 'shown' = 'true'", bounded.Replace(strings.Join(statements, ";"))}
 }
 
 // netRows returns how often each row is in a result without a key.
@@ -217,7 +245,9 @@ func (c *counting) push(k, v int) {
 }
 
 func (c *counting) advance(watermark, now int64) {
-	c.flow.Advance(watermark, now, func(result []operator.Change) { c.changes += len(result) }, func(err error) { c.Fatal(err) })
+	for more := true; more; more = c.flow.Behind() {
+		c.flow.Advance(watermark, now, func(result []operator.Change) { c.changes += len(result) }, func(err error) { c.Fatal(err) })
+	}
 }
 
 // readAll pushes unsorted rows, and ends the input.
@@ -232,6 +262,7 @@ func (c *counting) readAll(rows int) {
 var sweeping = map[string]string{
 	"running": "SELECT k, sum(v) OVER (ORDER BY v) FROM t",
 	"rank":    "SELECT k, rank() OVER (ORDER BY v) FROM t",
+	"limit":   "SELECT k FROM t ORDER BY v LIMIT 50000",
 	"share":   "SELECT k, v - sum(v) OVER () FROM t",
 	"scalar":  "SELECT k, v - (SELECT sum(v) FROM t) FROM t",
 	"join":    "SELECT k, n FROM t JOIN (SELECT k % 2 AS g, count(*) AS n FROM t GROUP BY 1) ON g = k % 2",
@@ -243,7 +274,7 @@ func TestChangesOfAFileAreLinearInItsRows(t *testing.T) {
 	for _, query := range sweeping {
 		c := startCounting(t, "bounded = true", query)
 		c.readAll(rows)
-		if c.changes < rows || c.changes > 3*rows {
+		if c.changes != rows {
 			t.Errorf("%s: %d changes for %d rows", query, c.changes, rows)
 		}
 	}

@@ -30,6 +30,7 @@ type hosted struct {
 	draft
 	ordered bool
 	pace    *operator.Pace // see setPace
+	final   bool           // see asFinal
 	state   checkpoint
 	tasks   []*hostedTask
 
@@ -93,8 +94,12 @@ func (h *hosted) rescale(n int) {
 	for i := range links {
 		links[i] = make(chan []byte, 2)
 	}
+	statements := h.statements()
+	if h.final {
+		statements = asFinal(statements)
+	}
 	for index := range n {
-		k, err := versionOf(h.statements(), 0).open()
+		k, err := versionOf(statements, 0).open()
 		h.must(err)
 		setPace(k.stage.Root, h.pace)
 		task := &hostedTask{host: h, bolt: k}

@@ -21,7 +21,7 @@ type Analytic struct {
 	Totals Aggregates
 	// Rows has them in order. Each key ends with a number above 0. Partitions is only used if functions read whole partitions.
 	Rows, Partitions *Table
-	// Stale has the first and last changed key of each deferred partition, and Deleted the results of its retracted rows.
+	// Stale has the first and last changed key of each deferred partition, and whether all of its rows were new. Deleted has the results of its retracted rows.
 	Stale, Deleted *Table
 	TTL            *TTL
 	Pace           Pace
@@ -259,8 +259,7 @@ func (u *update) readBack(first string, n int) string {
 	s := &u.span
 	var items []analytic.Item
 	for len(items) < n && u.left >= 0 && !s.Starts {
-		number := len(first) - timeBytes
-		key, stored := u.Rows.Last(u.partition, first[:number]+timeKey(value.IntAt(first[number:])-1))
+		key, stored := u.Rows.Last(u.partition, renumbered(first, -1))
 		s.Starts = stored == nil
 		if stored != nil {
 			items, first = append(items, u.item(key, stored)), key[len(u.partition):]
@@ -269,6 +268,12 @@ func (u *update) readBack(first string, n int) string {
 	slices.Reverse(items)
 	s.Items, s.From, s.To = slices.Insert(s.Items, 0, items...), s.From+len(items), s.To+len(items)
 	return first
+}
+
+// renumbered adds to the number at the end of a key of Analytic.Rows.
+func renumbered(key string, by int64) string {
+	number := len(key) - timeBytes
+	return key[:number] + timeKey(value.IntAt(key[number:])+by)
 }
 
 func (u *update) item(key string, e value.Row) analytic.Item {
@@ -323,7 +328,7 @@ func (a *adoption) adoptAnalytic(o *Analytic) {
 	a.move(valuesRole, unchanged)
 	a.move(mainRole, unchanged)
 	a.move(waitingRole, func(e value.Row) value.Row { return append(value.Row{a.row(e[itemRow].([]any))}, e[itemOrder:]...) })
-	a.move(indexRole, func(value.Row) value.Row { return value.Row{"", afterAll} })
+	a.move(indexRole, func(value.Row) value.Row { return value.Row{"", afterAll, false} })
 	a.each(rowsRole, func(head, rest string, e value.Row) {
 		row := a.row(e[itemRow].([]any))
 		if o.Retracts {

@@ -12,6 +12,9 @@ import (
 // alwaysDue begins keys that Table.Due takes in portions, although they have no time.
 var alwaysDue = timeKey(0)
 
+// finalPortion is after how many rows the end of the input leaves the flow Behind. That bounds the memory, and shows the host progress.
+const finalPortion = 8192
+
 // Pace says when an Analytic emits. The end of the input always ends a deferral.
 type Pace struct {
 	// Rows is how many stored rows a change may read without being deferred.
@@ -20,6 +23,8 @@ type Pace struct {
 	Quiet int64
 	// Rest also has them emitted while there is input: so many microseconds after the last time, for each row that was read again then. 0: they are not.
 	Rest int64
+	// Portion is about how many rows one Advance computes, unless a partition has earlier results; 0: there is no limit.
+	Portion int
 
 	active       bool // there was input since the last Advance
 	input, ready int64
@@ -29,7 +34,7 @@ type Pace struct {
 // The paces for an input that does not end, for one that does, and for the table of a lookup, which has to be complete before time passes.
 var (
 	EndlessPace = Pace{Rows: 256, Quiet: value.Second / 2, Rest: 20}
-	BoundedPace = Pace{Quiet: 3 * value.Second}
+	BoundedPace = Pace{Quiet: 3 * value.Second, Portion: finalPortion}
 	LookupPace  = Pace{Rows: 256}
 )
 
@@ -49,23 +54,46 @@ func (o *Analytic) postpone(c *Context, partition string, e *edited) {
 	key, first, last := alwaysDue+partition, e.keys[0], e.keys[len(e.keys)-1]
 	switch old := o.Stale.Get(key); {
 	case old == nil:
-		o.Stale.Put(key, value.Row{first, last})
+		o.Stale.Put(key, value.Row{first, last, o.Pace.Portion > 0 && e.deleted == nil && o.isNew(partition)})
 	case first < old[0].(string) || last > old[1].(string):
-		o.Stale.Put(key, value.Row{min(first, old[0].(string)), max(last, old[1].(string))})
+		o.Stale.Put(key, value.Row{min(first, old[0].(string)), max(last, old[1].(string)), old[2]})
+	}
+}
+
+// isNew reports whether no row of a partition has been emitted.
+func (o *Analytic) isNew(partition string) bool {
+	emitted := false
+	o.Rows.Scan(partition, "", func(_ string, e value.Row) bool {
+		emitted = len(e) > itemResults
+		return !emitted
+	})
+	return !emitted
+}
+
+// limitPortion has the current Advance take at most so many more entries.
+func (s *Store) limitPortion(entries int) {
+	if s.portion == 0 || s.portion > entries {
+		s.portion = entries + 1
 	}
 }
 
 // Advance implements Timed.
 func (o *Analytic) Advance(c *Context, emit Emit) {
 	if p := &o.Pace; o.Stale.size() > 0 && p.isDue(c) {
-		o.Stale.Due(0, func(_ int64, partition string, keys value.Row) { o.catchUp(partition, keys, emit) })
+		rows := 0
+		o.Stale.Due(0, func(_ int64, partition string, keys value.Row) {
+			rows += o.catchUp(partition, keys, keys[2] == true && p.Portion > 0, emit)
+			if p.Portion > 0 && rows >= p.Portion {
+				o.Stale.store.limitPortion(0)
+			}
+		})
 		if o.Stale.size() == 0 {
 			p.ready, p.reread = c.Now+p.Rest*int64(p.reread), 0
 		}
 	}
 	o.TTL.each(c, func(partition string) {
 		if keys := o.Stale.put(alwaysDue+partition, nil); keys != nil {
-			o.catchUp(partition, keys.value(), emit)
+			o.catchUp(partition, keys.value(), false, emit)
 		}
 		o.Rows.Clear(partition)
 		o.Partitions.Put(partition, nil)
@@ -76,8 +104,8 @@ func (o *Analytic) Advance(c *Context, emit Emit) {
 // insertsAtOnce is the size of the steps of a partition that only gets more rows.
 const insertsAtOnce = 64
 
-// catchUp emits the deferred changes of a partition, given its entry of Stale.
-func (o *Analytic) catchUp(partition string, keys value.Row, emit Emit) {
+// catchUp emits the deferred changes of a partition, given its entry of Stale, or those of its next portion. It returns their number.
+func (o *Analytic) catchUp(partition string, keys value.Row, inPortions bool, emit Emit) int {
 	u := &update{Analytic: o, partition: partition, left: math.MaxInt}
 	o.Deleted.Scan(partition, "", func(_ string, e value.Row) bool {
 		u.changes = appendEmitted(u.changes, e, -1)
@@ -85,7 +113,11 @@ func (o *Analytic) catchUp(partition string, keys value.Row, emit Emit) {
 	})
 	o.Deleted.Clear(partition)
 	u.summarize()
-	u.compute(keys[0].(string), keys[1].(string))
+	if inPortions {
+		u.extend(keys[0].(string))
+	} else {
+		u.compute(keys[0].(string), keys[1].(string))
+	}
 	u.write(o.Rows.set)
 	o.Pace.reread += u.reread
 	size := insertsAtOnce
@@ -95,6 +127,29 @@ func (o *Analytic) catchUp(partition string, keys value.Row, emit Emit) {
 	for step := range slices.Chunk(u.changes, size) {
 		emit(func() []Change { return step })
 		clear(step)
+	}
+	return len(u.changes)
+}
+
+// extend computes a portion of the rows from a key on, which are all new, and defers the others.
+func (u *update) extend(first string) {
+	s := &u.span
+	last := u.readOn(first, afterAll, u.Pace.Portion)
+	first = u.readBack(first, 2)
+	for {
+		s.To = len(s.Items)
+		before, after := u.Extend(*s, u.change)
+		if before {
+			first = u.readBack(first, max(s.From, len(s.Items)/8))
+		} else if after {
+			last = u.readOn(last+"\x00", afterAll, len(s.Items))
+		} else {
+			break
+		}
+	}
+	if !s.Ends {
+		rest := renumbered(u.entries[len(u.entries)-1].key[len(u.partition):], 1)
+		u.Stale.Put(alwaysDue+u.partition, value.Row{rest, afterAll, true})
 	}
 }
 
@@ -106,10 +161,12 @@ type Final struct {
 	Rows *Table
 }
 
+func (f *Final) tune() { f.Rows.packs = true }
+
 // Apply implements Operator.
 func (f *Final) Apply(_ *Context, _ int, changes []Change) []Change {
 	for _, change := range changes {
-		f.Rows.Count(alwaysDue+keyOf(change.Row, f.Columns), value.Own(change.Row).([]any), change.Sign)
+		f.Rows.Count(alwaysDue+keyOf(change.Row, f.Columns), change.Row, change.Sign)
 	}
 	return nil
 }
@@ -119,7 +176,37 @@ func (f *Final) Advance(c *Context, emit Emit) {
 	if c.Watermark < End {
 		return
 	}
+	f.Rows.store.limitPortion(finalPortion)
 	f.Rows.Due(0, func(_ int64, _ string, counted value.Row) {
 		emit(func() []Change { return appendTimes(nil, counted[1].([]any), counted[0].(int64)) })
 	})
+}
+
+// collect is Apply if the Top is Final. It drops the rows beyond the limit whenever their number may have doubled.
+func (t *Top) collect(c *Context, changes []Change) {
+	for _, change := range changes {
+		t.place(c, change.Row)
+		t.Rows.Count(string(t.key), slices.Clone(change.Row), change.Sign)
+	}
+	if t.Retracts || t.Rows.size() < 2*t.pruned+few {
+		return
+	}
+	for key, e := t.Rows.First(""); e != nil; {
+		partition := key[:value.KeysLength(key, len(t.Partition))]
+		_, beyond := t.first(partition)
+		for _, key := range beyond {
+			t.Rows.Put(key, nil)
+		}
+		t.ranks.reset()
+		key, e = t.Rows.next("", partition+afterAll)
+	}
+	t.pruned = t.Rows.size()
+}
+
+// release emits the result of a Top that is Final.
+func (t *Top) release(emit Emit) {
+	t.Rows.store.limitPortion(finalPortion)
+	for key, e := t.Rows.First(""); e != nil && !t.Rows.stops(key); key, e = t.Rows.next("", key) {
+		t.close(key[:value.KeysLength(key, len(t.Partition))], emit)
+	}
 }

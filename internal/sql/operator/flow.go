@@ -135,6 +135,8 @@ type Node struct {
 	Exchange *Partitioning
 	// Unhashed has the places in its operator's key that are no part of the partition.
 	Unhashed []int
+	// RightFirst has time pass for its right input before its left one.
+	RightFirst bool
 	// Number is its place in Shard.Nodes.
 	Number int
 	// Tolerance is nil if a row that it can't compute fails its whole step.
@@ -198,7 +200,12 @@ func (f *Flow) link(n *Node) {
 	f.context.KeepsValues = f.context.KeepsValues || n.keepsValues()
 	for i, input := range n.Inputs {
 		input.parent, input.place, input.transient = n, i, n.inputsAreTransient()
-		f.link(input)
+	}
+	for i := range n.Inputs {
+		if n.RightFirst {
+			i = len(n.Inputs) - 1 - i
+		}
+		f.link(n.Inputs[i])
 	}
 	switch n.Operator.(type) {
 	case *Over, *Lag, *Lead:
@@ -327,7 +334,7 @@ func (f *Flow) combine(n *Node, changesOf func(input *Node) []Change) (result []
 }
 
 // Advance moves the watermark and the processing time. It calls out with the changes of the result, in steps, and lost as Rejected does.
-// out must not keep the changes or their rows. If state has spilled, Advance may stop early: see Behind.
+// out must not keep the changes or their rows. If state has spilled, or many changes were deferred, Advance may stop early: see Behind.
 // After End, the watermark is what it was before, so that a later run can continue.
 func (f *Flow) Advance(watermark, now int64, out func([]Change), lost func(error)) {
 	if !f.opened {
@@ -452,8 +459,10 @@ func (n *Node) isDue(c *Context) bool {
 		return true
 	}
 	switch o := n.Operator.(type) {
-	case *Group, *Panes, *Top, *Join, *Sessions, *Sorter, *Over, *Lag:
+	case *Group, *Panes, *Join, *Sessions, *Sorter, *Over, *Lag:
 		return false
+	case *Top:
+		return o.Final
 	case *Analytic:
 		return o.Stale.size() > 0
 	}

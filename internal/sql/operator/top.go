@@ -29,10 +29,13 @@ type Top struct {
 	Window   int
 	Windowed bool
 	Clock    Clock
+	// Final has it emit nothing until the input has ended. It is only for queries whose state ends with their run.
+	Final bool
 	// Rows is a multiset by partition and order.
 	Rows *Table
 	TTL  *TTL
 
+	pruned      int // the size of Rows after the last prune
 	key, record []byte
 	partition   string // of the last row
 	bar         bar
@@ -61,13 +64,17 @@ func (t *Top) onlyInserts() bool { return !t.Retracts && t.Ranking == RowNumber 
 func (t *Top) check(_ int, row value.Row) { checkOrder(t.Order, row) }
 
 func (t *Top) tune() {
-	if t.Rows.packs = t.onlyInserts(); !t.Windowed {
+	if t.Rows.packs = t.onlyInserts(); !t.Windowed && !t.Final {
 		t.Rows.partition(len(t.Partition))
 	}
 }
 
 // Apply implements Operator.
 func (t *Top) Apply(c *Context, _ int, changes []Change) (result []Change) {
+	if t.Final {
+		t.collect(c, changes)
+		return nil
+	}
 	if t.onlyInserts() && (len(changes) == 1 || t.Limit == 1) {
 		result = c.room(2 * int(min(t.Limit, few)))
 		for _, change := range changes {
@@ -255,17 +262,24 @@ func (t *Top) forget(c *Context, partition string, emit Emit) {
 // Advance implements Timed.
 func (t *Top) Advance(c *Context, emit Emit) {
 	t.TTL.each(c, func(partition string) { t.forget(c, partition, emit) })
+	if t.Final && c.Watermark >= End {
+		t.release(emit)
+	}
 	for t.Windowed {
 		key, counted := t.Rows.First("")
 		if counted == nil || value.IntAt(key) > t.Clock.Reached(c) || t.Rows.stops(key) {
 			return
 		}
-		partition := key[:8] + keyOf(counted[1].([]any), t.Partition)
-		rows, _ := t.first(partition)
-		t.Rows.Clear(partition)
-		for _, r := range rows {
-			emit(func() []Change { return added(append(slices.Clip(r.row), r.rank)) })
-		}
-		t.ranks.reset()
+		t.close(key[:8]+keyOf(counted[1].([]any), t.Partition), emit)
 	}
+}
+
+// close emits the result of a partition, and deletes it.
+func (t *Top) close(partition string, emit Emit) {
+	rows, _ := t.first(partition)
+	t.Rows.Clear(partition)
+	for _, r := range rows {
+		emit(func() []Change { return added(append(slices.Clip(r.row), r.rank)) })
+	}
+	t.ranks.reset()
 }

@@ -13,6 +13,7 @@ func (p *planner) pace(s *Stage, n *operator.Node, lookedUp bool) {
 		p.pace(s, input, lookedUp || isLookup && i == 1)
 	}
 	ends := len(s.Inputs) > 0 && !s.endless()
+	final := p.final && ends && !lookedUp && !p.Ticks
 	switch o := n.Operator.(type) {
 	case *operator.Analytic:
 		s.Defers, o.Pace = true, operator.EndlessPace
@@ -21,9 +22,13 @@ func (p *planner) pace(s *Stage, n *operator.Node, lookedUp bool) {
 		} else if ends {
 			o.Pace = operator.BoundedPace
 		}
+	case *operator.Top:
+		o.Final = final && notesOf(n).updating && (o.Ranking != operator.RowNumber || o.Limit > deepestPage)
 	case *operator.Join:
+		// A value that all rows meet comes before them, because they would otherwise all be in one step.
+		n.RightFirst = final && len(o.Keys[0]) == 0 && keepsChanging(n.Inputs[1])
 		for i, input := range n.Inputs {
-			if p.final && ends && !lookedUp && !p.Ticks && keepsChanging(input) {
+			if n.RightFirst || final && keepsChanging(input) {
 				n.Inputs[i] = p.finalRows(input)
 			}
 		}
@@ -42,7 +47,7 @@ func keepsChanging(n *operator.Node) bool {
 // finalRows returns a node that takes the place of a join's input, and emits its rows at the end.
 func (p *planner) finalRows(input *operator.Node) *operator.Node {
 	own := *notesOf(input)
-	own.clauses = nil
+	own.clauses, own.spread = nil, nil
 	step := &operator.Final{Rows: p.Store.NewTable()}
 	for i := range own.layout {
 		step.Columns = append(step.Columns, i)
