@@ -5,10 +5,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"sync/atomic"
 
+	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/catalog"
 	"github.com/gstorm/gstorm/connectors/internal/debezium"
 	"github.com/gstorm/gstorm/connectors/line"
@@ -21,6 +23,28 @@ func envelopeOptions() []catalog.Option {
 		{Name: "change_fields", Type: catalog.Texts, Choices: debezium.Fields, Doc: "with `envelope`: the fields that follow the columns, as in `metadata` of the spout `postgres_changes`; without it, `operation`"},
 		{Name: "primary_key", Type: catalog.Texts, Doc: "with `envelope`: an update of one of these columns is emitted as a delete and an update, unless `change_fields` has `old`"},
 	}
+}
+
+// LineEnvelopeOptions returns the options of a spout of JSON lines for ChangeLines.
+func LineEnvelopeOptions() []catalog.Option {
+	options := envelopeOptions()
+	options[0].Doc = "the values are [change events](docs/guides/schemas.md#debezium). `fields` then names columns of the changed row, and nulls are skipped"
+	return options
+}
+
+// ChangeLines returns the shape of JSON values that are change events; nil: the options have no envelope.
+func ChangeLines(v catalog.Values) (line.Shape, gstorm.Outline, error) {
+	own := maps.Clone(v)
+	own["format"] = "json"
+	delete(own, "encoding") // the lines are decoded already
+	if e, err := newEnvelope(own); e == nil || err != nil {
+		return nil, gstorm.Outline{}, err
+	}
+	d, err := NewDecoder(own)
+	shape, outline := line.Changes(catalog.Values{"fields": []string(d.fields), "on_error": d.onError}, func(text string) ([][]any, error) {
+		return d.decodeChanges(context.Background(), nil, []byte(text))
+	})
+	return shape, outline, err
 }
 
 // envelope decodes the change events of Debezium.

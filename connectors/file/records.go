@@ -7,16 +7,22 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/catalog"
+	"github.com/gstorm/gstorm/connectors/codec"
 	"github.com/gstorm/gstorm/connectors/line"
 )
 
 func jsonLinesDefinition() catalog.Definition {
 	return recordsDefinition(catalog.Definition{
 		Name: "json_lines", Doc: "reads JSON values from files; a value may take several lines", Details: line.JSONDetails,
-		Options: line.JSONOptions(),
+		Options: slices.Concat(line.JSONOptions(), codec.LineEnvelopeOptions()),
 		Streams: line.JSONStreams(),
 		Example: "{path: events.ndjson, fields: [user, action]}",
-	}, line.JSON, func(l line.Limits, v catalog.Values) (line.Limits, error) { return l.OfJSON(v), nil })
+	}, line.JSON, func(l line.Limits, v catalog.Values) (line.Limits, error) {
+		if v.Has("envelope") { // its fields are no keys of the values
+			return l.OfJSON(nil), nil
+		}
+		return l.OfJSON(v), nil
+	})
 }
 
 func csvDefinition() catalog.Definition {
@@ -46,6 +52,10 @@ func recordsDefinition(d catalog.Definition, shape func(catalog.Values) (line.Sh
 		limits, mistakes := limits(text, v)
 		from, err := readFiles(v, limits)
 		by, outline := shape(v)
+		changes, ofChanges, invalid := codec.ChangeLines(v)
+		if changes != nil {
+			by, outline = changes, ofChanges
+		}
 		spout := func() gstorm.Spout { return newSpout(from(), by) }
 		outline.Config = positioned()
 		if paths := v.Texts("path"); len(paths) == 1 && paths[0] == "-" {
@@ -55,7 +65,7 @@ func recordsDefinition(d catalog.Definition, shape func(catalog.Values) (line.Sh
 				err = errors.New("option follow can't be used with standard input")
 			}
 		}
-		return catalog.Made{Outline: outline, NewSpout: spout}, errors.Join(wrong, mistakes, err)
+		return catalog.Made{Outline: outline, NewSpout: spout}, errors.Join(wrong, mistakes, invalid, err)
 	}
 	return d
 }

@@ -27,7 +27,7 @@ func addErrors(o gstorm.Outline) {
 
 // invalid returns what the stream errors has for a line.
 func invalid(l Line, err error) Emission {
-	return Emission{ErrorsStream, []any{l.Text, err.Error(), l.File, l.Number}, err}
+	return Emission{Stream: ErrorsStream, Values: []any{l.Text, err.Error(), l.File, l.Number}, Unread: err}
 }
 
 // Plain returns the shape that emits lines as they are, in the field line; with position also their position in the
@@ -78,6 +78,27 @@ func recordStreams(doc string) []catalog.Stream {
 func JSON(v catalog.Values) (Shape, gstorm.Outline) {
 	names := v.Texts("fields")
 	return recordShape(v, func(l Line) ([]any, error) { return parse(l, names) })
+}
+
+// Changes returns the shape of lines that decode to no tuple, to one, or to a delete and an update. The option fields has their names.
+func Changes(v catalog.Values, decode func(text string) ([][]any, error)) (Shape, gstorm.Outline) {
+	rejecting, outline := recordShape(v, func(l Line) ([]any, error) { return nil, l.Err })
+	return func(l Line) (Emission, error) {
+		var rows [][]any
+		if l.Err == nil && strings.TrimSpace(l.Text) != "" {
+			rows, l.Err = decode(l.Text)
+		}
+		switch len(rows) {
+		case 1:
+			return Emission{Stream: gstorm.DefaultStream, Values: rows[0]}, nil
+		case 2:
+			return Emission{Stream: gstorm.DefaultStream, Before: rows[0], Values: rows[1]}, nil
+		}
+		if l.Err != nil {
+			return rejecting(l)
+		}
+		return Emission{}, nil
+	}, outline
 }
 
 // recordShape returns the shape that emits the values of lines.

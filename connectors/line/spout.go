@@ -46,6 +46,8 @@ type Emission struct {
 	Values []any
 	// Unread is why the line is invalid. The line then counts as lost, unless a component subscribes to the stream.
 	Unread error
+	// Before has the values of another tuple, which a Spout emits first; nil: there is none.
+	Before []any
 }
 
 // Emit emits a tuple with a message ID. It reports whether there was something to emit that will be acked or failed. An invalid line that
@@ -134,19 +136,28 @@ func (s *Spout) Next(ctx context.Context, out *gstorm.SpoutCollector) error {
 			record, _ := decode(l.Text) // the shape has accepted it
 			s.absent.Note(record)
 		}
-		var id any // none
-		if !s.noIDs {
-			id = l.Position
-		}
 		s.file, s.number = l.File, l.Number
-		emitted := e.Emit(s.task, out, id)
-		if emitted && !s.noIDs {
-			s.pending[l.Position] = pendingLine{e.Stream, slices.Clone(e.Values), l.Number} // see Limits.Reusing
+		if e.Before != nil {
+			s.emit(Emission{Stream: e.Stream, Values: e.Before}, l.Position, out)
+			l.Offset++ // for another ID, which is still within the line
 		}
+		emitted := s.emit(e, l.Position, out)
 		if emitted || e.Unread != nil {
 			return nil
 		}
 	}
+}
+
+// emit is Emission.Emit, and keeps the tuple until it is acked.
+func (s *Spout) emit(e Emission, at Position, out *gstorm.SpoutCollector) bool {
+	if s.noIDs {
+		return e.Emit(s.task, out, nil)
+	}
+	emitted := e.Emit(s.task, out, at)
+	if emitted {
+		s.pending[at] = pendingLine{e.Stream, slices.Clone(e.Values), s.number} // see Limits.Reusing
+	}
+	return emitted
 }
 
 // replayer is a Source whose files are partitions, so it has to know which lines are not from the current one.

@@ -21,7 +21,7 @@ var urlOption = catalog.Option{Name: "url", Type: catalog.Text, Required: true, 
 
 // Definitions returns the components of the package.
 func Definitions() []catalog.Definition {
-	return []catalog.Definition{changesDefinition(), boltDefinition()}
+	return []catalog.Definition{changesDefinition(), boltDefinition(), scanDefinition()}
 }
 
 // changeFields are those that the option metadata can add.

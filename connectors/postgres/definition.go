@@ -13,6 +13,7 @@ import (
 	"github.com/gstorm/gstorm/connectors/internal/capture"
 	"github.com/gstorm/gstorm/connectors/internal/convert"
 	"github.com/gstorm/gstorm/connectors/internal/sinkcore"
+	"github.com/gstorm/gstorm/connectors/internal/tablescan"
 	"github.com/gstorm/gstorm/connectors/line"
 )
 
@@ -70,11 +71,12 @@ func changesDefinition() catalog.Definition {
 
 func spoutDefinition() catalog.Definition {
 	return catalog.Definition{
-		Name: "postgres", Kind: gstorm.SpoutKind, Doc: "reads the new rows of a PostgreSQL table",
+		Name: "postgres", Kind: gstorm.SpoutKind, Doc: "reads the new rows of a PostgreSQL table, or all rows once",
 		Details: "The rows are found by a column that grows, such as an `id` of the type `bigserial`. Rows of transactions that commit out of order are not skipped: a row waits until all transactions that could bring one before it have ended. For that the key has to be taken in the transaction that inserts the row; sequences with `CACHE` and random UUIDs are refused. Changed and deleted rows are not seen. The offset is stored in the table `gstorm_positions`, which the spout creates; with `--state` that table is optional. Only one task can read a table.",
 		Options: slices.Concat([]catalog.Option{
 			urlOption,
 			{Name: "table", Type: catalog.Text, Required: true, Doc: "name of the table, also with its schema"},
+			{Name: "once", Type: catalog.Truth, Default: false, Doc: "read the current rows and finish; `key`, `group` and `every` do not apply, and a missing column is an error. " + tablescan.Details},
 			{Name: "key", Type: catalog.Text, Default: "id", Doc: "column that grows with each row and has a unique index"},
 			{Name: "group", Type: catalog.Text, Doc: "name under which the offset is stored; the default is `TOPOLOGY-COMPONENT`"},
 			broker.StartOption("where a new group begins: at the `first` row, or at `new` ones"),
@@ -86,12 +88,20 @@ func spoutDefinition() catalog.Definition {
 		Example: `{url: "postgres://localhost/shop", table: orders, fields: [id, amount]}`,
 		Make: func(v catalog.Values, _ []gstorm.Fields) (catalog.Made, error) {
 			err := checkURL(v)
+			if v.Bool("once") && v.Text("start") == startNew {
+				err = errors.Join(err, errors.New("option once reads the current rows, so start can't be new"))
+			}
 			if v.Duration("every") <= 0 {
 				err = errors.Join(err, errors.New("option every must be more than 0"))
 			}
 			rows := maps.Clone(v)
 			rows["format"] = "json"
-			made, wrong := broker.Make(rows, nil, func() broker.Client { return &table{values: v} })
+			made, wrong := broker.Make(rows, nil, func() broker.Client {
+				if v.Bool("once") {
+					return tablescan.New(v, &scanned{values: v})
+				}
+				return &table{values: v}
+			})
 			return made, errors.Join(err, wrong)
 		},
 	}

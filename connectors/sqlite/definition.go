@@ -22,5 +22,5 @@ func Definitions() []catalog.Definition {
 		Make: func(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) {
 			return catalog.Made{NewBolt: func() gstorm.Bolt { return sinkcore.NewDatabaseSink(v, &writer{values: v}) }}, sinkcore.CheckOptions(v, inputs)
 		},
-	}}
+	}, scanDefinition()}
 }

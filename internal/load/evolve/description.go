@@ -147,7 +147,7 @@ func (d *part) describeSource(p *plan.Plan, options map[string]any) {
 		d.Label, d.Offsets = d.Class, true
 		options, _ = live["options"].(map[string]any)
 	}
-	if d.Builtin && slices.Contains(grouped, d.Class) {
+	if d.Builtin && slices.Contains(grouped, d.Class) && fmt.Sprint(options["once"]) != "true" {
 		group, _ := options["group"].(string)
 		d.Group = cmp.Or(group, p.Topology+"-"+d.ID)
 	}

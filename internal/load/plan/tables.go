@@ -12,7 +12,7 @@ var (
 	// fileSpouts end with their files, unless they follow them.
 	fileSpouts = []string{"csv", "json_lines", "lines", "parquet"}
 	// loadingSpouts are the other built-in spouts that know when they have emitted what their source had at the start.
-	loadingSpouts = []string{"kafka", "s3", "postgres", "postgres_changes", "mysql_changes"}
+	loadingSpouts = []string{"kafka", "s3", "postgres", "mysql", "sqlite", "postgres_changes", "mysql_changes"}
 	// pureBolts are built-in bolts without effects. Those with state get watermarks.
 	pureBolts = []string{"map", "filter", "sql"}
 )

@@ -135,8 +135,14 @@ func (c *compiler) traits(t *syntax.Table) planner.Table {
 	if traits.Changes && slices.ContainsFunc(t.Columns, func(c syntax.Column) bool { return c.Name.Text == Operation && c.Metadata == "" && c.Computed == nil }) {
 		syntax.Fail(t.Name.At, "%s has changes, so a column with the name %s is not supported", t.Name.Text, Operation)
 	}
-	traits.Bounded = traits.Bounded || o.text("scan.bounded.mode") == "latest-offset"
+	traits.Bounded = traits.Bounded || o.text("scan.bounded.mode") == "latest-offset" || readsOnce(t)
 	return traits
+}
+
+// readsOnce reports whether a table is one of a database, of which a query gets the current rows.
+func readsOnce(t *syntax.Table) bool {
+	o := optionsOf(t)
+	return slices.Contains([]string{"jdbc", "mysql", "sqlite"}, o.text("connector")) || o.text("connector") == "postgres" && fmt.Sprint(o["once"]) == "true"
 }
 
 // source returns the subscription to a table, and adds its spout if it is the first.
@@ -257,7 +263,13 @@ func (c *compiler) spoutOf(t *planner.Table, o options, fields []string) string 
 			o["primary_key"] = key
 		}
 		return connector
-	case "jdbc", "postgres-cdc", "mysql", "mysql-cdc":
+	case "jdbc":
+		builtin := o.jdbc(t.Table)
+		if builtin == "postgres" {
+			o["once"] = true
+		}
+		return builtin
+	case "postgres-cdc", "mysql-cdc":
 		syntax.Fail(t.Name.At, "reading from the connector %s is not supported: postgres_changes and mysql_changes read a table and keep it current", connector)
 	case "print", "blackhole":
 		syntax.Fail(t.Name.At, "%s can only be written, because its connector is %s", t.Name.Text, connector)
@@ -332,6 +344,7 @@ func (c *compiler) sinkOf(t *syntax.Table, o options, p *planner.Plan, at int) s
 	case "filesystem":
 		return "file"
 	case "postgres", "mysql", "sqlite", "opensearch", "elasticsearch":
+		delete(o, "once") // for reading
 		if t.Key == nil && p.Updating {
 			syntax.Fail(at, "the result updates, so %s needs a PRIMARY KEY by which its rows are replaced and deleted", t.Name.Text)
 		}

@@ -85,8 +85,10 @@ func (o options) readEnvelope(t *syntax.Table, reading bool) {
 	switch connector := optionsOf(t).text("connector"); {
 	case !reading:
 		syntax.Fail(t.Name.At, "writing change events of Debezium to %s is not supported: use the connector %s", t.Name.Text, upsertKafka)
-	case connector == upsertKafka, connector == "filesystem":
-		syntax.Fail(t.Name.At, "change events of Debezium can't be read with the connector %s: use kafka, or another one for messages", connector)
+	case connector == upsertKafka:
+		syntax.Fail(t.Name.At, "change events of Debezium can't be read with the connector %s: use kafka", connector)
+	case connector == "filesystem" && tasksOf(t, scanTasksOption) > 1:
+		syntax.Fail(t.Name.At, "%s has one task, because its changes have an order: remove '%s'", t.Name.Text, scanTasksOption)
 	}
 	if o["change_fields"] != nil || o["primary_key"] != nil {
 		syntax.Fail(t.Name.At, "%s takes no option change_fields or primary_key: its PRIMARY KEY says which rows change", t.Name.Text)

@@ -233,9 +233,10 @@ func (c *compiler) describe(s *syntax.Statement) {
 
 // excerpt returns the statements from which the bolt sql makes the same plan again.
 func (s *script) excerpt(statement *syntax.Statement, p *planner.Plan) (statements []string) {
+	read := map[*planner.Table]bool{}
 	for _, stage := range p.Stages {
 		for _, in := range stage.Inputs {
-			p.Used[in.Table] = true
+			p.Used[in.Table], read[in.Table] = true, true
 		}
 	}
 	if statement.Insert != nil {
@@ -256,6 +257,9 @@ func (s *script) excerpt(statement *syntax.Statement, p *planner.Plan) (statemen
 		statements = slices.Insert(statements, 0, setReorder)
 	}
 	for _, d := range s.declarations {
+		if t, is := d.of.(*planner.Table); is && p.Used[t] && !read[t] && readsOnce(t.Table) {
+			d.text = strings.Replace(d.text, "bounded = true)", "bounded = false)", 1) // as released: state of format 1 is matched by this text
+		}
 		if p.Used[d.of] && d.of != any(statement.View) {
 			statements = append(statements, d.text)
 		}

@@ -1,0 +1,89 @@
+package mysql
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/gstorm/gstorm/connectors/broker"
+	"github.com/gstorm/gstorm/connectors/catalog"
+	"github.com/gstorm/gstorm/connectors/internal/tablescan"
+)
+
+func scanDefinition() catalog.Definition {
+	return tablescan.Definition(catalog.Definition{
+		Name: "mysql", Doc: "reads the rows of a MySQL or MariaDB table once", Details: "Values are as those of `mysql_changes`.",
+		Options: append([]catalog.Option{urlOption}, tlsOptions()...),
+		Example: `{url: "mysql://reader@localhost/shop", table: orders, fields: [id, amount]}`,
+	}, checkServer, func(v catalog.Values) tablescan.Table { return &scanned{values: v} })
+}
+
+// scanned is a table that is read once, by one statement. It implements tablescan.Table.
+type scanned struct {
+	values catalog.Values
+	db     *conn
+	table  *table
+}
+
+// Open implements tablescan.Table.
+func (s *scanned) Open(ctx context.Context) (columns, key []string, err error) {
+	if s.db, err = connect(ctx, s.values); err != nil {
+		return nil, nil, err
+	}
+	if s.table, err = describe(ctx, s.db, s.db.nameOf(s.values.Text("table"))); err != nil {
+		return nil, nil, err
+	}
+	for _, c := range s.table.columns {
+		columns = append(columns, c.name)
+	}
+	unsortable := func(name string) bool { return s.table.column(name) == nil || s.table.column(name).dataType == "set" }
+	if slices.ContainsFunc(s.table.unique[primary], unsortable) {
+		delete(s.table.unique, primary)
+	}
+	return columns, s.table.unique[primary], nil
+}
+
+// Scan implements tablescan.Table.
+func (s *scanned) Scan(ctx context.Context, columns []tablescan.Column, after []string, yield func(tablescan.Row) bool) error {
+	var read []*column // those of the row, then those of the key
+	var selected, key []string
+	form := &shape{}
+	for _, c := range columns {
+		read, form.names = append(read, s.table.column(c.Name)), append(form.names, c.As)
+	}
+	for _, name := range s.table.unique[primary] {
+		form.key = append(form.key, len(read))
+		read, key = append(read, s.table.column(name)), append(key, "t."+quote(name))
+	}
+	for _, c := range read {
+		selected = append(selected, c.selected())
+	}
+	sql := "SELECT " + strings.Join(selected, ", ") + " FROM " + s.table.quoted() + " t"
+	if after != nil {
+		sql += " WHERE " + greater(key, sortable(s.table, after))
+	}
+	if key != nil {
+		sql += " ORDER BY " + strings.Join(key, ", ")
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	err := s.db.each(ctx, sql, func(texts [][]byte) {
+		values := make([]any, len(texts))
+		for i, text := range texts {
+			if text != nil {
+				values[i] = read[i].kind.value(string(text))
+			}
+		}
+		if ctx.Err() == nil && !yield(tablescan.Row{JSON: record{form, values[:len(columns)]}.json(false), Key: record{form, values}.keyTexts()}) {
+			cancel()
+		}
+	})
+	if refused(err) { // a view can't compute a row
+		return broker.Permanent(err)
+	}
+	return cmp.Or(ctx.Err(), err)
+}
+
+// Close implements tablescan.Table.
+func (s *scanned) Close() { s.db.quit() }
