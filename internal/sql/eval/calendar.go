@@ -234,3 +234,14 @@ func isIntervalText(e Expr) bool {
 	text, known := constantText(e)
 	return known && value.Catch(func() { castTo(value.IntervalKind)(text) }) == nil
 }
+
+// notDays fails for a small number that is subtracted from a date, which would pass for a time in January 1970.
+func notDays(e Expr) Expr {
+	return derived(e, e.Type, func(row value.Row) any {
+		v := e.Eval(row)
+		if n, is := v.(int64); is && max(n, -n) < 1e6 {
+			value.Fail("%d has no declared type, so it could be days or a time: cast it to INT or TIMESTAMP", n)
+		}
+		return v
+	})
+}

@@ -2,6 +2,7 @@ package eval
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strings"
 
@@ -23,6 +24,10 @@ func jsonOperators() map[string]compiler {
 		"JSON_EXTRACT_PATH_TEXT,JSONB_EXTRACT_PATH_TEXT": asText(variadic),
 		"JSON_BUILD_OBJECT,JSONB_BUILD_OBJECT":           func(args []Expr) Expr { return Expr{Eval: object(untyped(args)).Eval} },
 		"JSON_BUILD_ARRAY,JSONB_BUILD_ARRAY":             func(args []Expr) Expr { return Expr{Eval: arrayOf(untyped(args)).Eval} },
+		"JSONB_CONCAT": func(args []Expr) Expr {
+			args = Arguments(args, "xx")
+			return strict(value.Any.Type(), []Expr{asDocument(args[0]), asDocument(args[1])}, mergeJSON)
+		},
 		"?": ofDocument("xs", value.Boolean, func(a []any) any {
 			members, _ := a[0].(map[string]any)
 			list, _ := a[0].([]any)
@@ -148,4 +153,25 @@ func containsJSON(whole, part any) bool {
 		})
 	}
 	return value.KindOf(whole) < value.Array && keyOf(whole) == keyOf(part)
+}
+
+// mergeJSON returns the members of two objects. Other documents give an array.
+func mergeJSON(a []any) any {
+	fits(sizeOf(a))
+	merged, list, objects := map[string]any{}, []any{}, 0
+	for _, v := range a {
+		if members, is := v.(map[string]any); is {
+			maps.Copy(merged, members)
+			objects++
+		}
+		if elements, is := v.([]any); is {
+			list = append(list, elements...)
+		} else {
+			list = append(list, v)
+		}
+	}
+	if objects == len(a) {
+		return merged
+	}
+	return list
 }

@@ -209,6 +209,8 @@ func timeArithmetic(sign byte, args []Expr) (_ Expr, ok bool) {
 		})(args), true
 	case a == value.DateKind && b == value.DateKind && sign == '-':
 		return strict(value.Integer.Type(), args, func(a []any) any { return int64(a[0].(value.Date) - a[1].(value.Date)) }), true
+	case a == value.DateKind && b == value.Any && sign == '-':
+		return timeArithmetic(sign, []Expr{args[0], Argument(notDays(args[1]), 't')})
 	case (a.Temporal() || b.Temporal()) && sign == '-' && !b.Numeric():
 		return function("tt", interval, func(a []any) any {
 			return value.Interval{Micros: int64(a[0].(value.Timestamp) - a[1].(value.Timestamp))}

@@ -100,14 +100,23 @@ func TestExpressionsEqualDuckDB(t *testing.T) {
 	t.Parallel()
 	const columns = "(i0 BIGINT, i1 BIGINT, d0 DECIMAL(12, 2), d1 DECIMAL(12, 2), f0 DOUBLE, f1 DOUBLE, s0 VARCHAR, s1 VARCHAR, b0 BOOLEAN, b1 BOOLEAN, t0 TIMESTAMP, t1 TIMESTAMP)"
 	duck := startDuck(t)
+	rows, values, random := make([]value.Row, 100), make([]string, 100), seed.Rand(1)
+	for i := range rows {
+		rows[i] = randomRow(random)
+		values[i] = literals(rows[i])
+	}
+	if _, err := duck("CREATE TABLE t "+columns, "INSERT INTO t VALUES "+strings.Join(values, ", ")); err != nil {
+		t.Fatal(err)
+	}
 	var compared, failed int
 	for seed := range seed.Range(cases.Of(200 * *seeds)) {
 		r := rand.New(rand.NewPCG(uint64(seed), 1))
 		ours, theirs := expression(r, "IDFSBBT"[seed%7], 1+seed%3)
 		q := start(t, "CREATE TABLE t "+columns, "SELECT "+ours+" FROM t")
 		for range 5 {
-			row := randomRow(r)
-			want, theirErr := duck("CREATE TABLE IF NOT EXISTS t "+columns, "DELETE FROM t", "INSERT INTO t VALUES "+literals(row), "SELECT "+theirs+" FROM t")
+			number := r.IntN(len(rows))
+			row := rows[number]
+			want, theirErr := duck(fmt.Sprintf("SELECT %s FROM t WHERE rowid = %d", theirs, number))
 			q.result = nil
 			_, err := q.push("t", 1, operator.Beginning, row...)
 			switch {

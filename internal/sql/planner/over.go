@@ -39,7 +39,7 @@ func checkNullTreatment(e *syntax.Expr) {
 func (p *planner) windowFunctionType(e *syntax.Expr, args []*term) value.Type {
 	switch {
 	case !slices.Contains(windowFunctions, e.Op):
-		syntax.Fail(e.At, "the window function %s is not supported%s", e.Op, syntax.Meant(e.Op, append(aggregateNames(), windowFunctions...)))
+		syntax.Fail(e.At, "the window function %s is not supported%s", e.Op, syntax.MeantWord(e.Op, append(aggregateNames(), windowFunctions...)))
 	case e.Distinct || e.Filter != nil || e.Order != nil:
 		syntax.Fail(e.At, "%s takes no DISTINCT, FILTER or ORDER BY of its own", e.Op)
 	case e.Op == "NTILE" && len(args) != 1:

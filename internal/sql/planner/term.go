@@ -2,6 +2,7 @@ package planner
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -277,6 +278,9 @@ func (p *planner) scalarCall(at int, op string, args []*term) *term {
 	if comparesRows(op, args) && p.corrects("the comparison of rows") {
 		return p.rowComparison(at, op, args)
 	}
+	if op == "||" && (mergesJSON(args[0], args[1]) || mergesJSON(args[1], args[0])) && p.corrects("|| of JSON") {
+		return p.apply(at, "JSONB_CONCAT", args...)
+	}
 	shapes := make([]eval.Expr, len(args))
 	for i, arg := range args {
 		shapes[i] = arg.shape
@@ -306,6 +310,14 @@ func (p *planner) bindCast(e *syntax.Expr, s *scope) *term {
 	}
 	return parsed
 }
+
+// mergesJSON reports whether an operand of || is certainly a document, and the other one is no plain string.
+func mergesJSON(one, other *term) bool {
+	isDocument := one.shape.Type.Kind == value.Any && one.function == nil && (strings.Contains(one.op, "JSON") || one.op == "->" || one.op == "#>")
+	return isDocument && (other.shape.Type.Kind == value.Any || other.shape.Constant && documentLiteral.MatchString(other.text))
+}
+
+var documentLiteral = regexp.MustCompile(`^'[{[][^']`)
 
 var rowOperators = []string{"=", "<>", "<", "<=", ">", ">=", "IN"}
 
