@@ -162,6 +162,12 @@ func (s *Spout) Reachable() bool {
 	return s.feed != nil && s.feed.reachable.Load() && (!tells || own.Reachable())
 }
 
+// StartsOver reports that the server is told of no acks, so that a run without checkpoints reads everything again.
+func (s *Spout) StartsOver() bool {
+	own, tells := s.client.(interface{ StartsOver() bool })
+	return tells && own.StartsOver()
+}
+
 // Vacant reports that the task has no partition, so that watermarks need not wait for it.
 func (s *Spout) Vacant() bool {
 	own, tells := s.client.(interface{ Vacant() bool })

@@ -89,12 +89,18 @@ const rowsAtOnce, bytesAtOnce = 1000, 1 << 20
 
 var polynomial = crc64.MakeTable(crc64.ECMA)
 
+// page is a result of Receive.
+type page struct {
+	messages []broker.Message
+	err      error
+}
+
 // scan implements broker.Log.
 type scan struct {
 	table  Table
 	fields []string
 	sent   offset // of the last message that Receive has returned
-	next   func() ([]broker.Message, error, bool)
+	next   func() (page, bool)
 	stop   func() // nil: no query runs
 }
 
@@ -119,7 +125,7 @@ func (s *scan) Connect(ctx context.Context, task *gstorm.TaskContext) error {
 	if err != nil {
 		return err
 	}
-	s.next, s.stop = iter.Pull2(func(yield func([]broker.Message, error) bool) { s.read(ctx, columns, yield) })
+	s.next, s.stop = iter.Pull(func(yield func(page) bool) { s.read(ctx, columns, yield) })
 	return nil
 }
 
@@ -147,7 +153,7 @@ func (s *scan) pick(names []string) (columns []Column, _ error) {
 }
 
 // read yields the messages after s.sent in batches. The last one ends with a mark, or is an error.
-func (s *scan) read(ctx context.Context, columns []Column, yield func([]broker.Message, error) bool) {
+func (s *scan) read(ctx context.Context, columns []Column, yield func(page) bool) {
 	from, at := s.sent, s.sent
 	if at.Key == nil {
 		at.Rows, at.Checksum = 0, 0
@@ -168,7 +174,7 @@ func (s *scan) read(ctx context.Context, columns []Column, yield func([]broker.M
 		batch = append(batch, broker.Message{Data: r.JSON, Place: at, Part: at.table})
 		size += len(r.JSON)
 		if len(batch) == rowsAtOnce || size > bytesAtOnce {
-			wanted = yield(batch, nil)
+			wanted = yield(page{messages: batch})
 			batch, size = nil, 0
 		}
 		return wanted
@@ -176,12 +182,12 @@ func (s *scan) read(ctx context.Context, columns []Column, yield func([]broker.M
 	switch {
 	case !wanted:
 	case changed(), err == nil && at.Rows < from.Rows:
-		yield(nil, s.cannotResume("it has no primary key, and its rows or their order have changed"))
+		yield(page{err: s.cannotResume("it has no primary key, and its rows or their order have changed")})
 	case err != nil:
-		yield(nil, err)
+		yield(page{err: err})
 	default:
 		at.Done = true
-		yield(append(batch, broker.Message{Place: at, Part: at.table, Mark: true}), nil)
+		yield(page{messages: append(batch, broker.Message{Place: at, Part: at.table, Mark: true})})
 	}
 }
 
@@ -191,15 +197,18 @@ func (s *scan) Receive(context.Context) ([]broker.Message, error) {
 		s.disconnect()
 		return nil, gstorm.ErrFinished
 	}
-	batch, err, _ := s.next()
-	if len(batch) > 0 {
-		s.sent = batch[len(batch)-1].Place.(offset)
+	p, _ := s.next()
+	if len(p.messages) > 0 {
+		s.sent = p.messages[len(p.messages)-1].Place.(offset)
 	}
-	return batch, err
+	return p.messages, p.err
 }
 
 // SendsLoaded declares that the spout is only loaded at its end.
 func (*scan) SendsLoaded() bool { return true }
+
+// StartsOver is the result of broker.Spout.StartsOver.
+func (*scan) StartsOver() bool { return true }
 
 // Position implements broker.Log.
 func (*scan) Position(place fmt.Stringer) any { return place }

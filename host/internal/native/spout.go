@@ -81,6 +81,9 @@ func (s *nativeSpout) run(ctx context.Context) error {
 
 // warnOfVolatileData warns if the spout acks messages to a server although their effects are only in memory.
 func (s *nativeSpout) warnOfVolatileData() {
+	if own, tells := s.spout.(interface{ StartsOver() bool }); tells && own.StartsOver() {
+		return
+	}
 	_, remote := s.spout.(gstorm.Remote)
 	if w := s.Env; remote && s.backfill == nil && w.Checkpoints == nil && w.Holder != "" && s.ID == s.Component.TaskIDs[0] {
 		s.Log.Warn(fmt.Sprintf("messages are acked to the server while bolt %q holds their data only in memory, so a crash loses it: run with --state DIR", w.Holder))
