@@ -230,9 +230,9 @@ func (s *scan) Replay(r history.Range) error {
 	return err
 }
 
-// Survey implements history.Source.
+// Survey implements history.Source. It reports no snapshot, because no changes follow that could overlap it.
 func (*scan) Survey(context.Context, *gstorm.TaskContext) (history.Extent, error) {
-	return history.Extent{Snapshot: true}, nil
+	return history.Extent{}, nil
 }
 
 // Replayed implements history.Source.
