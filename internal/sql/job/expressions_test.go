@@ -15,7 +15,7 @@ import (
 	"github.com/gstorm/gstorm/internal/testkit/seed"
 )
 
-// forms are expressions by their types: I(nteger), D(ecimal), F(loat), S(tring), B(oolean) and T(imestamp). %I stands for an operand.
+// forms are expressions by their types: I(nteger), D(ecimal), F(loat), Q(uotient), S(tring), B(oolean) and T(imestamp). %I stands for an operand.
 // Where DuckDB has another spelling, it follows " => ", with $1 for the first operand.
 var forms = map[byte][]string{
 	'I': {"(%I + %I)", "(%I - %I)", "(%I * %I)", "(%I / %I)", "(%I % %I)", "(- %I)", "abs(%I)", "CAST(%D AS BIGINT)", "CAST(%S AS BIGINT)", "TRY_CAST(%S AS BIGINT)",
@@ -24,7 +24,9 @@ var forms = map[byte][]string{
 		"cardinality(split(%S, 'a')) => len(string_split($1, 'a'))"},
 	'D': {"(%D + %D)", "(%D - %I)", "(%D * %D)", "(%D % %D)", "round(%D, 1)", "round(%D)", "floor(%D)", "ceil(%D)", "trunc(%D)", "abs(%D)", "CAST(%D AS DECIMAL(9, 1))",
 		"CAST(%I AS DECIMAL(21, 2))", "TRY_CAST(%S AS DECIMAL(12, 3))"},
-	'F': {"(%F + %F)", "(%F * %I)", "(%F - %D)", "(%F / %F)", "CAST(%D / %D AS DOUBLE) => (($1)::DOUBLE / ($2)::DOUBLE)", "sqrt(%F)", "floor(%F)", "abs(%F)", "CAST(%I AS DOUBLE)"},
+	'F': {"(%F + %F)", "(%F * %I)", "(%F - %D)", "(%F / %F)", "sqrt(%F)", "floor(%F)", "abs(%F)", "CAST(%I AS DOUBLE)"},
+	// DuckDB divides decimals as doubles. A quotient is no operand, because a floor or a difference would magnify its last digit.
+	'Q': {"CAST(%D / %D AS DOUBLE) => (CAST($1 AS DOUBLE) / CAST($2 AS DOUBLE))"},
 	'S': {"(%S || %S)", "concat(%S, %I)", "concat_ws('-', %S, %S)", "upper(%S)", "lower(%S)", "trim(%S)", "trim(LEADING 'a' FROM %S)", "reverse(%S)", "replace(%S, %S, %S)",
 		"substring(%S FROM 2 FOR 2)", "substr(%S, 0, 3)", "left(%S, %I % 4)", "right(%S, %I % 4)", "lpad(%S, 5, 'xy')", "rpad(%S, 2, 'x')", "repeat(%S, 2)", "md5(%S)",
 		"split_part(%S, 'a', %I % 3)", "CAST(%I AS VARCHAR)", "CAST(%B AS VARCHAR)", "CAST(CAST(%D AS DECIMAL(30, 2)) AS VARCHAR)", "CAST(%T AS VARCHAR)",
@@ -43,14 +45,14 @@ var anyType = []string{"coalesce(%X, %X)", "nullif(%X, %X)", "CASE WHEN %B THEN 
 
 var operand = regexp.MustCompile(`%[IDFSBT]`)
 
-// expression returns a random expression of a type, for gstorm and for DuckDB.
-func expression(r *rand.Rand, kind byte, depth int) (ours, theirs string) {
-	if depth == 0 || r.IntN(6) == 0 {
+// expression returns a random expression of a type, for gstorm and for DuckDB. It adds DuckDB's operands at all depths to parts.
+func expression(r *rand.Rand, kind byte, depth int, parts *[]string) (ours, theirs string) {
+	if depth == 0 || r.IntN(6) == 0 && kind != 'Q' {
 		column := fmt.Sprintf("%c%d", kind|0x20, r.IntN(2))
 		return column, column
 	}
 	form := pick(r, forms[kind]...)
-	if r.IntN(5) == 0 {
+	if r.IntN(5) == 0 && kind != 'Q' {
 		form = strings.ReplaceAll(pick(r, anyType...), "%X", "%"+string(kind))
 	}
 	form, other, differs := strings.Cut(form, " => ")
@@ -59,7 +61,8 @@ func expression(r *rand.Rand, kind byte, depth int) (ours, theirs string) {
 		if strings.Contains(form, "'"+place+"'") {
 			return place // of a pattern
 		}
-		a, b := expression(r, place[1], depth-1)
+		a, b := expression(r, place[1], depth-1, parts)
+		*parts = append(*parts, b)
 		operands = append(operands, b)
 		return a
 	})
@@ -111,12 +114,27 @@ func TestExpressionsEqualDuckDB(t *testing.T) {
 	var compared, failed int
 	for seed := range seed.Range(cases.Of(200 * *seeds)) {
 		r := rand.New(rand.NewPCG(uint64(seed), 1))
-		ours, theirs := expression(r, "IDFSBBT"[seed%7], 1+seed%3)
+		var parts []string
+		kind := "IDFSBBTQ"[seed%8]
+		ours, theirs := expression(r, kind, 1+seed%3, &parts)
 		q := start(t, "CREATE TABLE t "+columns, "SELECT "+ours+" FROM t")
-		for range 5 {
-			number := r.IntN(len(rows))
-			row := rows[number]
-			want, theirErr := duck(fmt.Sprintf("SELECT %s FROM t WHERE rowid = %d", theirs, number))
+		ask := func(selected string, from, to int) ([]value.Row, error) {
+			return duck(fmt.Sprintf("SELECT %s FROM t WHERE rowid BETWEEN %d AND %d", selected, from, to))
+		}
+		first := r.IntN(len(rows) - 4)
+		all, anyErr := ask(theirs, first, first+4)
+		for i, row := range rows[first : first+5] {
+			var want []value.Row
+			var theirErr error
+			if anyErr == nil {
+				want = all[i : i+1]
+			} else {
+				want, theirErr = ask(theirs, first+i, first+i)
+			}
+			failsAlone := func(part string) bool {
+				_, err := ask(part, first+i, first+i)
+				return err != nil
+			}
 			q.result = nil
 			_, err := q.push("t", 1, operator.Beginning, row...)
 			switch {
@@ -124,8 +142,8 @@ func TestExpressionsEqualDuckDB(t *testing.T) {
 				t.Fatalf("seed %d: %s: %v", seed, theirs, theirErr)
 			case theirErr != nil: // its decimals are shorter, and it computes branches that no row takes
 				failed++
-			case err != nil && slices.Contains(row, nil) && strings.Contains(err.Error(), "is not a number"): // a null may have hidden the cast
-			case err == nil && strings.Contains(theirs, decimalQuotient) && lastDigitDiffers(shown(q.result), shown(want)):
+			case err != nil && !stricter.MatchString(err.Error()) && slices.ContainsFunc(parts, failsAlone): // DuckDB has not needed that operand
+			case err == nil && kind == 'Q' && lastDigitDiffers(shown(q.result), shown(want)):
 			case err != nil && !stricter.MatchString(err.Error()), err == nil && !slices.Equal(shown(q.result), shown(want)):
 				t.Errorf("seed %d: %s of %s\n got: %q, %v\nwant: %q", seed, ours, literals(row), shown(q.result), err, shown(want))
 			case err == nil:
@@ -137,9 +155,6 @@ func TestExpressionsEqualDuckDB(t *testing.T) {
 		t.Error("too few values were compared")
 	}
 }
-
-// decimalQuotient is only in DuckDB's spelling of a quotient of decimals.
-const decimalQuotient = "::DOUBLE / "
 
 // lastDigitDiffers reports whether two single numbers differ only by the rounding of their twelfth digit. DuckDB divides decimals as doubles.
 func lastDigitDiffers(got, want []string) bool {
