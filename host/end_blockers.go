@@ -94,11 +94,11 @@ func (w *Worker) endBlocker(t *task.Task, now time.Duration) endBlocker {
 		if names := t.Background.Names(); names != "" {
 			return endBlocker{what: "it has waited for " + names}
 		}
-		return endBlocker{what: "it has been closing"}
+		return endBlocker{what: "it has been closing", progress: t.SlowCalls.Load()}
 	case s.Busy > 0:
 		return endBlocker{what: "it has been in a handler", since: now - s.Busy}
 	case t.InFlight != nil && (t.Busy.Running() || t.InFlight.Len() > 0):
-		return endBlocker{what: "it has answered none of its tuples", progress: t.Inputs.Progress()}
+		return endBlocker{what: "it has answered none of its tuples", progress: t.Inputs.Progress() + t.SlowCalls.Load()}
 	}
 	return endBlocker{}
 }

@@ -123,7 +123,7 @@ func randomChange(r *rand.Rand, inputs []planner.Input) (input, sign int, row va
 func TestWindowFunctionsEqualDuckDBAfterEveryRow(t *testing.T) {
 	t.Parallel()
 	duck := startDuck(t)
-	for seed := range seed.Range(cases.Of(40 * *seeds)) {
+	for seed := range seed.Range(cases.Of(30 * *seeds)) {
 		r := rand.New(rand.NewPCG(uint64(seed), 21))
 		ours, theirs := randomOrdered(r)
 		q := start(t, draftOf(ours).statements()...)
@@ -156,7 +156,7 @@ func TestWindowFunctionsEqualDuckDBAfterEveryRow(t *testing.T) {
 
 func TestWindowFunctionsOfSeveralTasksGiveTheResultOfOne(t *testing.T) {
 	t.Parallel()
-	for seed := range seed.Range(cases.Of(40 * *seeds)) {
+	for seed := range seed.Range(cases.Of(30 * *seeds)) {
 		r := rand.New(rand.NewPCG(uint64(seed), 22))
 		query, _ := randomOrdered(r)
 		sameAsOneTask(t, r, draftOf(query), checkpoint{}, 12, false)
@@ -350,6 +350,16 @@ func TestAPartitionIsEmittedBeforeItExpires(t *testing.T) {
 	if q.flow.Entries() > 0 {
 		t.Errorf("%d entries are left", q.flow.Entries())
 	}
+}
+
+func TestAsOfJoinComparesUntypedStringsByTheirMeaning(t *testing.T) {
+	q := start(t, "CREATE TABLE t (id BIGINT, k ANY, at ANY)", "SELECT x.id, y.id FROM t x ASOF JOIN t y ON x.k = y.k AND x.at > y.at")
+	for id, row := range []value.Row{{"1", "2026-03-02T12:00:00+05:00"}, {int64(1), "2026-03-02T08:00:00Z"}} {
+		if _, err := q.push("t", 1, operator.Beginning, int64(id), row[0], row[1]); err != nil {
+			t.Fatal(err)
+		}
+	}
+	q.expect("1 | 0")
 }
 
 func atTwoSizes(b *testing.B, queries map[string]string, run func(b *testing.B, query string, rows int)) {

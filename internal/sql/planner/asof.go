@@ -1,6 +1,7 @@
 package planner
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/gstorm/gstorm/internal/sql/analytic"
@@ -62,9 +63,9 @@ func (p *planner) asOfOperands(s *source, on []*term, left, right *relation) (op
 		case compares == "" || compares != "=" && op != "":
 			syntax.Fail(t.at, "ASOF JOIN compares its sides by equalities and one inequality; other conditions are not supported: filter in WHERE")
 		case compares == "=":
-			operands[0], operands[1] = append(operands[0], p.comparedWith(a, b)), append(operands[1], p.comparedWith(b, a))
+			operands[0], operands[1] = append(operands[0], p.comparedWith(a, b, false)), append(operands[1], p.comparedWith(b, a, false))
 		default:
-			times, op = [2]*term{p.comparedWith(a, b), p.comparedWith(b, a)}, compares
+			times, op = [2]*term{p.comparedWith(a, b, true), p.comparedWith(b, a, true)}, compares
 		}
 	}
 	if op == "" {
@@ -74,7 +75,7 @@ func (p *planner) asOfOperands(s *source, on []*term, left, right *relation) (op
 }
 
 // comparedWith converts a term so that its keys can be compared with those of another one.
-func (p *planner) comparedWith(t, other *term) *term {
+func (p *planner) comparedWith(t, other *term, ordered bool) *term {
 	switch kind := other.shape.Type.Kind; {
 	case t.shape.Type.Kind != value.Any:
 		return p.unified(t, other)
@@ -83,9 +84,26 @@ func (p *planner) comparedWith(t, other *term) *term {
 	case kind.Temporal():
 		return p.converted(t, 't', "ASOF JOIN")
 	case kind == value.Any:
-		return t
+		meant := p.newTerm(t.at, fmt.Sprint("meaning ", ordered), []*term{t}, func(args []eval.Expr) eval.Expr {
+			return eval.Expr{Type: args[0].Type, Eval: func(row value.Row) any { return untypedKey(args[0].Eval(row), ordered) }}
+		})
+		meant.text = t.text
+		return meant
 	}
 	return p.cast(t.at, t, other.shape.Type.Loose(), false)
+}
+
+// untypedKey returns a string as the number or time by which it is ordered, or else as the integer that it spells, if there is one.
+func untypedKey(v any, ordered bool) any {
+	text, is := v.(string)
+	if !is {
+		return v
+	}
+	meant := value.Meaning(text)
+	if ordered || value.KindOf(meant) == value.Integer && value.String(meant) == text {
+		return meant
+	}
+	return v
 }
 
 // bothSides returns the rows of two relations. Its columns are the left ones, one for each pair of terms, and the right row as an array.
