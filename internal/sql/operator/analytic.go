@@ -76,7 +76,7 @@ func (o *Analytic) Apply(c *Context, _ int, changes []Change) (result []Change) 
 		}
 		o.TTL.touch(c, partition)
 		slices.Sort(e.keys)
-		if u := (&update{Analytic: o, partition: partition, changes: e.deleted}); u.atOnce(e.keys) {
+		if u := (&update{Analytic: o, budget: c.Budget, partition: partition, changes: e.deleted}); u.atOnce(e.keys) {
 			result = append(result, u.changes...)
 		} else {
 			o.postpone(c, partition, e)
@@ -145,6 +145,7 @@ func (o *Analytic) total(partition string, change Change) {
 // update recomputes the results of a partition.
 type update struct {
 	*Analytic
+	budget       *Budget
 	partition    string
 	changes      []Change
 	span         analytic.Span
@@ -300,6 +301,9 @@ func (u *update) change(item *analytic.Item, carried, results value.Row) {
 	}
 	u.record = value.AppendRow(value.BeginRow(u.record[:0], itemResults+1), item.Row)
 	u.record = value.AppendRow(value.AppendRow(value.AppendInteger(u.record, int64(len(item.Order))), carried), results)
+	if u.budget != nil { // lists of frames take quadratic memory before they are emitted
+		u.budget.spend(sizeOf(results))
+	}
 	u.entries = append(u.entries, &entry{key: strings.Clone(item.Key), packed: string(u.record)})
 }
 

@@ -82,7 +82,7 @@ func (o *Analytic) Advance(c *Context, emit Emit) {
 	if p := &o.Pace; o.Stale.size() > 0 && p.isDue(c) {
 		rows := 0
 		o.Stale.Due(0, func(_ int64, partition string, keys value.Row) {
-			rows += o.catchUp(partition, keys, keys[2] == true && p.Portion > 0, emit)
+			rows += o.catchUp(c, partition, keys, keys[2] == true && p.Portion > 0, emit)
 			if p.Portion > 0 && rows >= p.Portion {
 				o.Stale.store.limitPortion(0)
 			}
@@ -93,7 +93,7 @@ func (o *Analytic) Advance(c *Context, emit Emit) {
 	}
 	o.TTL.each(c, func(partition string) {
 		if keys := o.Stale.put(alwaysDue+partition, nil); keys != nil {
-			o.catchUp(partition, keys.value(), false, emit)
+			o.catchUp(c, partition, keys.value(), false, emit)
 		}
 		o.Rows.Clear(partition)
 		o.Partitions.Put(partition, nil)
@@ -105,8 +105,8 @@ func (o *Analytic) Advance(c *Context, emit Emit) {
 const insertsAtOnce = 64
 
 // catchUp emits the deferred changes of a partition, given its entry of Stale, or those of its next portion. It returns their number.
-func (o *Analytic) catchUp(partition string, keys value.Row, inPortions bool, emit Emit) int {
-	u := &update{Analytic: o, partition: partition, left: math.MaxInt}
+func (o *Analytic) catchUp(c *Context, partition string, keys value.Row, inPortions bool, emit Emit) int {
+	u := &update{Analytic: o, budget: c.Budget, partition: partition, left: math.MaxInt}
 	o.Deleted.Scan(partition, "", func(_ string, e value.Row) bool {
 		u.changes = appendEmitted(u.changes, e, -1)
 		return true
