@@ -97,15 +97,13 @@ func (k *keeper) Advance(_ context.Context, to time.Time, out *gstorm.Collector)
 		at = k.latest
 	}
 	k.advance(operator.Micros(to.UnixMilli()), at, out)
+	k.reportErrors(out) // among several tasks, a watermark replaces the tick of its round
 	return nil
 }
 
 // Tick implements gstorm.Ticker.
 func (k *keeper) Tick(_ context.Context, out *gstorm.Collector) error {
-	if k.stage.ReportsErrors() {
-		k.flow.ReportErrors(now())
-		k.flow.Rejected(out.Lost)
-	}
+	k.reportErrors(out)
 	if !k.plan.Ticks && !k.stage.Defers {
 		return nil
 	}
@@ -132,6 +130,13 @@ func (k *keeper) advance(to int64, at time.Time, out *gstorm.Collector) {
 	}
 	at = k.resultTime(at)
 	k.flow.Advance(to, now(), func(result []operator.Change) { k.emit(result, at, out) }, out.Lost)
+}
+
+func (k *keeper) reportErrors(out *gstorm.Collector) {
+	if k.flow.ErrorsWait() && k.stage.ReportsErrors() {
+		k.flow.ReportErrors(now())
+		k.flow.Rejected(out.Lost)
+	}
 }
 
 // resultTime sets and returns operator.Flow.ResultTime.

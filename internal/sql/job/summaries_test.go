@@ -97,13 +97,14 @@ func TestApproximateAggregatesAreCloseInBoundedStateAndAnyOrder(t *testing.T) {
 	t.Parallel()
 	for _, n := range []int{100, 3000, 7000, 20_000, 60_000} {
 		for call, c := range map[string]struct{ want, within float64 }{
-			"approx_count_distinct(v)":   {float64(n), 0.025},
-			"approx_percentile(v, 0.99)": {0.99 * float64(n), 0.01},
-			"approx_percentile(-v, 0)":   {-float64(n), 0.01},
+			"approx_count_distinct(v)":     {float64(n), 0.025},
+			"approx_percentile(v, 0.99)":   {0.99 * float64(n), 0.01},
+			"approx_percentile(v % 50, 1)": {49, 0},
+			"approx_percentile(-v, 0)":     {-float64(n), 0.01},
 		} {
 			got, entries := aggregateOf(t, call, shuffled(n))
 			sorted, _ := aggregateOf(t, call, slices.Sorted(slices.Values(shuffled(n))))
-			if math.Abs(value.ToFloat(got)/c.want-1) > c.within || entries > 5*128 || got != sorted {
+			if math.Abs(value.ToFloat(got)/c.want-1) > c.within || entries > 5*235 || got != sorted {
 				t.Errorf("%s of %d values is %v, and %v if they are sorted, in %d entries", call, n, got, sorted, entries)
 			}
 		}

@@ -2,6 +2,7 @@ package operator
 
 import (
 	"errors"
+	"fmt"
 	"math"
 	"slices"
 
@@ -131,16 +132,15 @@ func (f *Flow) errorKey(change value.Row) string {
 	return rowKey(append(values, int64(f.nodes[change[errorNode].(int64)].statefulBefore), change[errorOrigin]))
 }
 
-// errorIdentity is equal for the versions of an error row.
-func (f *Flow) errorIdentity(change value.Row) string {
-	identity, row := rowKey(change[:errorRow]), change[errorRow].([]any)
+// errorRowKey returns the values that are equal in the versions of an error row, as far as they are known.
+func (f *Flow) errorRowKey(change value.Row) value.Row {
 	switch change[errorOrigin].(int64) {
 	case 0:
-		return identity + keyOf(row, f.nodes[change[errorNode].(int64)].Tolerance.Key)
+		return arranged(change[errorRow], f.nodes[change[errorNode].(int64)].Tolerance.Key)
 	case ofGroup:
-		return identity + rowKey(row)
+		return change[errorRow].([]any)
 	}
-	return identity
+	return nil
 }
 
 // ApplyErrors applies the changes of error rows in one step, which can't be undone any more. An update that still fails keeps its age.
@@ -152,7 +152,7 @@ func (f *Flow) ApplyErrors(changes []Change) {
 	slices.SortStableFunc(changes, func(a, b Change) int { return a.Sign - b.Sign })
 	retracted := map[string][]value.Row{}
 	for _, change := range changes {
-		key, identity := f.errorKey(change.Row), f.errorIdentity(change.Row)
+		key, identity := f.errorKey(change.Row), rowKey(change.Row[:errorRow])+rowKey(f.errorRowKey(change.Row))
 		e := slices.Clone(f.errors.rows.Get(key))
 		switch {
 		case e == nil && change.Sign < 0: // it has expired
@@ -178,7 +178,15 @@ func (f *Flow) ApplyErrors(changes []Change) {
 // newError returns the entry for the change of an error row, with the count 0.
 func (f *Flow) newError(change value.Row) value.Row {
 	fields, values := f.errorColumns(change)
-	return value.Row{int64(0), int64(unstamped), false, f.nodes[change[errorNode].(int64)].isLast(), change[errorMessage], fields, values}
+	return value.Row{int64(0), int64(unstamped), false, f.nodes[change[errorNode].(int64)].isLast(), f.errorText(change), fields, values}
+}
+
+// errorText returns the message of an error row, with its key if it has one.
+func (f *Flow) errorText(change value.Row) string {
+	if key := f.errorRowKey(change); len(key) > 0 {
+		return fmt.Sprintf("the row with the key %.200s: %s", value.JSON(key), change[errorMessage])
+	}
+	return change[errorMessage].(string)
 }
 
 // errorColumns returns the names and values of the columns of an error row that the query reads.
@@ -289,7 +297,7 @@ func (f *Flow) relistErrors() (all []error) {
 	found := slices.DeleteFunc(f.context.errors, func(c Change) bool { return !f.nodes[c.Row[errorNode].(int64)].isLast() })
 	f.context.errors = nil
 	for _, c := range found {
-		all = append(all, errors.New(c.Row[errorMessage].(string)))
+		all = append(all, errors.New(f.errorText(c.Row)))
 	}
 	f.ApplyErrors(found)
 	return all

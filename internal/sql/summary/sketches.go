@@ -11,19 +11,24 @@ import (
 	"github.com/gstorm/gstorm/internal/sql/value"
 )
 
-// buckets are those of a DDSketch. The accuracy is a little better than 1 %, which leaves room for rounding. It must not change,
-// because a retraction has to find the bucket of its value.
-var buckets, _ = mapping.NewLogarithmicMapping(0.009) // the constant is valid
+// buckets are those of a DDSketch. Each is less than 1 % wide, and a factor of ten has 235. They must not change, because a retraction has to
+// find the bucket of its value.
+var buckets, _ = mapping.NewLogarithmicMapping(0.0049) // the constant is valid
 
-// bucketOf returns a number of four digits that stands for those near x. It is within 1 % of x, and a factor of ten has 128 of them.
+// bucketOf returns the number with the fewest digits in the bucket of x. So small integers and round numbers stay as they are.
 func bucketOf(x float64) float64 {
 	size := math.Abs(x)
 	if size < buckets.MinIndexableValue() {
 		return 0
 	}
-	middle := buckets.Value(buckets.Index(min(size, buckets.MaxIndexableValue())))
-	rounded, _ := strconv.ParseFloat(strconv.FormatFloat(middle, 'e', 3, 64), 64) // it was just formatted
-	return math.Copysign(rounded, x)
+	index := buckets.Index(min(size, buckets.MaxIndexableValue()))
+	middle := buckets.Value(index)
+	for decimals := 1; ; decimals++ {
+		rounded, _ := strconv.ParseFloat(strconv.FormatFloat(middle, 'e', decimals, 64), 64) // it was just formatted
+		if rounded == middle || buckets.Index(rounded) == index {
+			return math.Copysign(rounded, x)
+		}
+	}
 }
 
 // Values are divided among small sketches, which have 16,384 registers together. A value then rewrites, estimates and
