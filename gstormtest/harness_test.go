@@ -257,3 +257,16 @@ func TestMistakesEndTheTest(t *testing.T) {
 		}
 	}
 }
+
+func TestAStepEndsWithTheDeferredResultsOfAQuery(t *testing.T) {
+	b := gstorm.NewBuilder("t")
+	source(b, "events")
+	b.SQL("INSERT INTO sizes SELECT min(size) / 1 AS size FROM (SELECT count(*) OVER () AS size FROM events)")
+	h := Start(t, b.Topology(), Options{})
+	for _, want := range []string{"[300 update]", "[600 update]"} {
+		h.Send("events", slices.Repeat([]gstorm.Values{{"a", 2, 0}}, 300)...)
+		sizes := h.Emitted("sizes")
+		expect(t, sizes[len(sizes)-1], want)
+		h.AdvanceClock(365 * 24 * time.Hour)
+	}
+}

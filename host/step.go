@@ -19,10 +19,11 @@ import (
 // runs. Those with a context return when the worker is quiescent: no task can do anything without another tuple or a later time.
 // If the context ends before, the error has its cause and names the busy component.
 type Stepper struct {
-	worker *Worker
-	env    *task.Env
-	ticks  map[*task.Task]time.Time // the next one of each bolt that has ticks
-	stored uint64                   // what sinks had taken at the last checkpoint
+	worker  *Worker
+	env     *task.Env
+	ticks   map[*task.Task]time.Time // the next one of each bolt that has ticks
+	queries []*task.Task             // they go by the system's clock, and get a tick whenever the worker is at rest
+	stored  uint64                   // what sinks had taken at the last checkpoint
 }
 
 // errEnded is the error of a step during which the worker has ended.
@@ -38,7 +39,11 @@ const stepSpin = 500 * time.Microsecond
 func NewStepper(w *Worker) *Stepper {
 	s := &Stepper{worker: w, env: w.env, ticks: map[*task.Task]time.Time{}}
 	for _, t := range w.env.Own {
-		if every := t.Stepping.Interval; every > 0 {
+		switch every := t.Stepping.Interval; {
+		case every == 0:
+		case t.Component.Implementation.Type == gstorm.BuiltinImplementation && t.Component.Implementation.Name == "sql":
+			s.queries = append(s.queries, t)
+		default:
 			s.ticks[t] = w.env.Manual.Now().Add(every)
 		}
 	}
@@ -52,7 +57,7 @@ func (s *Stepper) Settle(ctx context.Context) error {
 		l.Tracker.Signal()
 	}
 	for {
-		if err := s.rest(ctx); err != nil {
+		if err := s.flushQueries(ctx); err != nil {
 			return err
 		}
 		var taken uint64
@@ -67,6 +72,20 @@ func (s *Stepper) Settle(ctx context.Context) error {
 		s.stored = taken
 		s.env.Checkpoints.Await(ctx) // sinks only write what a checkpoint has
 	}
+}
+
+// flushQueries is rest, and also has queries emit the results that they defer until their input pauses.
+func (s *Stepper) flushQueries(ctx context.Context) error {
+	err := s.rest(ctx)
+	for moves := s.queries != nil; moves && err == nil; {
+		before := s.moved()
+		for _, t := range s.queries {
+			t.Stepping.Tick(ctx)
+		}
+		err = s.rest(ctx)
+		moves = s.moved() != before
+	}
+	return err
 }
 
 // rest waits until nothing moves during two passes over all tasks. One is not enough, because a task may have counted an emit before

@@ -29,6 +29,9 @@ func (t *Task) Open(ctx context.Context, component any) error {
 	if described, ok := component.(standing.Described); ok {
 		described.Describe(t.Env.Plan.Description())
 	}
+	if query, ok := component.(interface{ Stepped() }); ok && t.Stepping != nil {
+		query.Stepped()
+	}
 	opener, ok := component.(gstorm.Opener)
 	if !ok {
 		return t.resume(component)

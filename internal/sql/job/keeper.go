@@ -44,6 +44,9 @@ func (k *keeper) Open(ctx context.Context, task *gstorm.TaskContext) error {
 	return k.query.Open(ctx, task)
 }
 
+// Stepped tells the bolt that it runs in a test harness, where each tick is a pause of the input.
+func (k *keeper) Stepped() { k.flow.Hurry() }
+
 // Execute implements gstorm.Bolt.
 func (k *keeper) Execute(_ context.Context, t *gstorm.Tuple, out *gstorm.Collector) error {
 	if k.peers != nil {

@@ -45,6 +45,15 @@ func (p *Pace) isDue(c *Context) bool {
 	return c.Watermark >= End || c.Now-p.input >= p.Quiet || p.Rest > 0 && c.Now >= p.ready
 }
 
+// Hurry has each Advance emit the deferred changes of an input that does not end.
+func (f *Flow) Hurry() {
+	for _, n := range f.nodes {
+		if o, is := n.Operator.(*Analytic); is && o.Pace.Rest > 0 {
+			o.Pace.Quiet = 0
+		}
+	}
+}
+
 // postpone notes the changes of a partition for Advance.
 func (o *Analytic) postpone(c *Context, partition string, e *edited) {
 	for _, change := range e.deleted {
