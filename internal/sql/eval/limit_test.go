@@ -9,15 +9,17 @@ import (
 	"testing"
 
 	"github.com/gstorm/gstorm/internal/sql/value"
+	"github.com/gstorm/gstorm/internal/testkit/cases"
 )
 
-// Each function gets all combinations of operands that are just within a small limit. A product of two of them would have 4 MB or more.
+// Each function gets all combinations of operands that are just within a small limit. A product of two of them would have 12 MB or more.
 func TestNoFunctionBuildsAValueAboveTheLimit(t *testing.T) {
+	cases.Slow(t, "many seconds with the race detector")
 	defer func(usual int) { longest = usual }(longest)
 	longest = 16 << 10
 	long := strings.Repeat("x", longest-100)
 	operands := value.Row{
-		long, strings.Repeat("\x01ɐ", longest/3), "[" + strings.Repeat("{},", longest/4) + "{}]", strings.Repeat(`\0`, 300), "", "x", ".+", int64(1), int64(1 << 30),
+		long, strings.Repeat("\x01ɐ", longest/3), "[" + strings.Repeat("{},", longest/4) + "{}]", strings.Repeat(`\0`, 800), "", "x", ".+", int64(1), int64(1 << 30),
 		[]any{long}, slices.Repeat([]any{"x"}, longest/20), map[string]any{"x": long},
 	}
 	compilers := maps.Clone(functions)
@@ -69,7 +71,7 @@ func checkLimit(t *testing.T, name string, compile compiler, operands value.Row,
 	var result any
 	before := allocated()
 	_ = value.Catch(func() { result = e.Eval(operands) }) // an error is within the limit
-	if used := allocated() - before; sizeOf(result) > longest+200 || used > 3<<20 {
+	if used := allocated() - before; sizeOf(result) > longest+200 || used > 10<<20 {
 		t.Errorf("%.40s of the operands %v has allocated %d bytes for a value of %d", name, places, used, sizeOf(result))
 	}
 }

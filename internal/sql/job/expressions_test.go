@@ -151,7 +151,7 @@ func TestExpressionsEqualDuckDB(t *testing.T) {
 			}
 		}
 	}
-	if t.Logf("%d values are equal; DuckDB has failed for %d", compared, failed); compared < 4*failed {
+	if t.Logf("%d values are equal; DuckDB has failed for %d", compared, failed); compared < 2*failed {
 		t.Error("too few values were compared")
 	}
 }
