@@ -72,11 +72,11 @@ func changesDefinition() catalog.Definition {
 func spoutDefinition() catalog.Definition {
 	return catalog.Definition{
 		Name: "postgres", Kind: gstorm.SpoutKind, Doc: "reads the new rows of a PostgreSQL table, or all rows once",
-		Details: "The rows are found by a column that grows, such as an `id` of the type `bigserial`. Rows of transactions that commit out of order are not skipped: a row waits until all transactions that could bring one before it have ended. For that the key has to be taken in the transaction that inserts the row; sequences with `CACHE` and random UUIDs are refused. Changed and deleted rows are not seen. The offset is stored in the table `gstorm_positions`, which the spout creates; with `--state` that table is optional. Only one task can read a table.",
+		Details: "The rows are found by a column that grows, such as an `id` of the type `bigserial`. Rows of transactions that commit out of order are not skipped: a row waits until all transactions that could bring one before it have ended. For that the key has to be taken in the transaction that inserts the row; sequences with `CACHE` and random UUIDs are refused. Changed and deleted rows are not seen. The offset is stored in the table `gstorm_positions`, which the spout creates; with `--state` that table is optional. Only one task can read a table. With `once` the spout needs no such column or table. " + tablescan.Details,
 		Options: slices.Concat([]catalog.Option{
 			urlOption,
 			{Name: "table", Type: catalog.Text, Required: true, Doc: "name of the table, also with its schema"},
-			{Name: "once", Type: catalog.Truth, Default: false, Doc: "read the current rows and finish; `key`, `group` and `every` do not apply, and a missing column is an error. " + tablescan.Details},
+			{Name: "once", Type: catalog.Truth, Default: false, Doc: "read the current rows and finish; `key`, `group` and `every` do not apply, and a missing column is an error"},
 			{Name: "key", Type: catalog.Text, Default: "id", Doc: "column that grows with each row and has a unique index"},
 			{Name: "group", Type: catalog.Text, Doc: "name under which the offset is stored; the default is `TOPOLOGY-COMPONENT`"},
 			broker.StartOption("where a new group begins: at the `first` row, or at `new` ones"),
