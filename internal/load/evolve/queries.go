@@ -29,6 +29,22 @@ type query struct {
 	Target string `json:"target,omitempty"`
 }
 
+// tablesOf returns Tables for the scans of the query's version or its former one, whose joins can have another order. q may be nil.
+func (q *query) tablesOf(v *job.Version) (tables []table) {
+	if q == nil {
+		return nil
+	}
+	own := q.Plan.All(logical.Scan)
+	for _, scan := range v.Plan.All(logical.Scan) {
+		i := slices.IndexFunc(own, func(n *logical.Node) bool { return n.Stage == scan.Stage && n.Source == scan.Source })
+		if i < 0 || len(own) != len(q.Tables) {
+			return q.Tables
+		}
+		tables = append(tables, q.Tables[i])
+	}
+	return tables
+}
+
 // table is the stream that a scan reads.
 type table struct {
 	From    string   `json:"from"`
@@ -155,9 +171,9 @@ func (m *matching) queryDifference(o, n *part) *difference {
 	otherSource := func(was, is string) {
 		changes = append(changes, fmt.Sprintf("FROM has changed: was %s, is %s", was, is))
 	}
-	if o.Query != nil && len(o.Query.Tables) == len(n.Query.Tables) {
-		for i, was := range o.Query.Tables {
-			if is := n.Query.Tables[i]; !m.sameTable(was, is) {
+	if before, now := o.Query.tablesOf(u.From), n.Query.tablesOf(u.To); o.Query != nil && len(before) == len(now) {
+		for i, was := range before {
+			if is := now[i]; !m.sameTable(was, is) {
 				otherSource(was.String(), is.String())
 			}
 		}

@@ -93,7 +93,8 @@ func (d *deciding) addedStage(o, n *part) string {
 	if before == nil || now == nil || before.Query == nil || now.Query == nil {
 		return ""
 	}
-	was, is := before.Query.Plan, now.Query.Plan
+	u := d.upgrade(before, now)
+	was, is := u.From.Plan, u.To.Plan
 	if len(is.Root.Nodes(logical.Kind.Stateful)) <= len(was.Root.Nodes(logical.Kind.Stateful)) {
 		return ""
 	}

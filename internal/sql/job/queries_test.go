@@ -60,7 +60,7 @@ var steps = []string{
 }
 
 func randomQuery(r *rand.Rand, depth int) string {
-	parts := strings.Split(pick(r, pick(r, steps, steps, steps, subqueries)...), "?")
+	parts := strings.Split(pick(r, steps...), "?")
 	for i := range parts[1:] {
 		if depth == 0 || r.IntN(3) == 0 {
 			parts[i] += pick(r, "a", "b", "changing")

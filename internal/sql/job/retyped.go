@@ -66,7 +66,7 @@ func (c *compiler) reordered(s *syntax.Statement, written *planner.Plan) (p *pla
 	if p.Replaces(written) && !slices.ContainsFunc(p.Stages[0].Inputs, retyped) {
 		return p
 	}
-	warning := c.problem(gstorm.Warning, s.At, "its joins make a cross product in the order in which they are written")
+	warning := c.problem(gstorm.Warning, s.At, "as it is written, a join or NOT IN compares each row with all rows of the other side")
 	warning.Hint = setReorder + " avoids that; state that the query has stored then has to be rebuilt"
 	c.Warnings = append(c.Warnings, warning)
 	return nil

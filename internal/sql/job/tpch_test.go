@@ -79,8 +79,7 @@ func TestTPCHEqualsDuckDBWhileRowsComeAndGo(t *testing.T) {
 	for n, query := range queries {
 		t.Run(fmt.Sprint("q", n+1), func(t *testing.T) {
 			q := startPresented(t, declarations+query[0].(string))
-			// The others compare with a total, or by NOT IN.
-			if q.plan.Products > 0 && !slices.Contains([]int{11, 15, 16, 22}, n+1) {
+			if q.plan.Products > 0 {
 				t.Fatalf("it has a cross product:\n%s", q.plan.Explain())
 			}
 			for phase, kept := range tpchPhases {

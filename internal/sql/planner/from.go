@@ -158,7 +158,7 @@ func (p *planner) assemble(s *source, where []*term) *relation {
 			pushed[side], where = divide(where, only)
 		}
 		if !outer[side] {
-			moved, on = divide(on, only)
+			moved, on = divide(on, func(t *term) bool { return only(t) && !s.followsUnnest(t) })
 		}
 		pushed[side] = append(pushed[side], moved...)
 	}
@@ -178,6 +178,13 @@ func (p *planner) assemble(s *source, where []*term) *relation {
 		r = p.join(left, p.assemble(s.right, pushed[1]), s.At, on, outer, false)
 	}
 	return p.filter(r, slices.Concat(where, above))
+}
+
+// followsUnnest reports whether a condition of ON is a semi join that stored state has after UNNEST.
+func (s *source) followsUnnest(t *term) bool {
+	return s.right.unnest != nil && t.has(func(t *term) bool {
+		return isSemiJoin(t) && (t.op == "IN" || t.subquery.unused.where != nil)
+	})
 }
 
 // unnested binds UNNEST. Its columns are the element, or the fields of a ROW, or key and value of a MAP; then the ordinality.

@@ -93,7 +93,7 @@ func (p *planner) join(left, right *relation, at int, on []*term, outer [2]bool,
 	} else if left.key != nil && right.key != nil && (outer == [2]bool{} || !outer[1] && len(right.key) == 0) {
 		r.key = append(append([]*column{}, left.key...), right.key...)
 	}
-	if step.Bounds == nil && len(pairing.Keys[0]) == 0 {
+	if step.Bounds == nil && len(pairing.Keys[0]) == 0 && (right.key == nil || len(right.key) > 0) {
 		p.Products++
 	}
 	if step.Bounds == nil {

@@ -34,7 +34,7 @@ type Catalog struct {
 	TTL int64
 	// Metered gives plans an operator.Budget, which also covers their constants while they are made.
 	Metered bool
-	// Reorder lets joins run in another order than the written one, where that avoids a cross product.
+	// Reorder lets joins run in another order than the written one, and NOT IN look up its values, where that avoids a cross product.
 	Reorder bool
 	// Find returns a file or stream that has no declaration, or nil. It may call syntax.Fail, and may be nil.
 	Find func(from *syntax.From) *Table
@@ -75,7 +75,7 @@ type Plan struct {
 	ReadsWatermark bool
 	// Reorderable is set if Catalog.Reorder may make a difference.
 	Reorderable bool
-	// Products is the number of its joins that have neither a key nor bounds.
+	// Products is the number of its joins that have no key, no bounds, and more than one right row.
 	Products int
 	// Parallel has Explain show the exchanges. The caller sets it.
 	Parallel bool

@@ -244,7 +244,7 @@ func (p *planner) filter(r *relation, conditions []*term) *relation {
 		}
 	}
 	for _, t := range others {
-		if t.op == "NOT" && isSemiJoin(t.args[0]) {
+		if t.op == "NOT" && isSemiJoin(t.args[0]) && !p.looksUpNotIn(t.args[0]) {
 			r = p.semiJoin(r, t.args[0], true)
 		} else if isSemiJoin(t) {
 			r = p.semiJoin(r, t, false)

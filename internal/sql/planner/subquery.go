@@ -132,6 +132,17 @@ func isSemiJoin(t *term) bool {
 	})
 }
 
+// looksUpNotIn reports whether a NOT IN is planned as a value, because its anti join would have no key. A time to live would make keys expire.
+func (p *planner) looksUpNotIn(t *term) bool {
+	sub := t.subquery
+	if len(t.args) != 1 || sub.comparison != "=" || t.within(nil) || p.catalog.TTL > 0 {
+		return false
+	}
+	item, operand := sub.unused.items[0].term.shape.Type.Kind, t.args[0].shape.Type.Kind
+	isKey := func(k value.Kind) bool { return k == value.Any || k == value.Integer || k == value.Exact }
+	return (item == operand || isKey(item) && isKey(operand)) && p.reorders()
+}
+
 // semiJoin keeps the rows for which IN or EXISTS is true, or with anti false.
 func (p *planner) semiJoin(r *relation, t *term, anti bool) *relation {
 	b := p.instance(t)
@@ -244,7 +255,7 @@ func comparesWithExtremes(t *term, b *block) bool {
 		return false
 	}
 	item, operand := b.items[0].term.shape.Type.Kind, t.args[0].shape.Type.Kind
-	return item.Numeric() || item == operand && item != value.Any && item < value.Array
+	return item.Numeric() || item == operand && item < value.Array || item == value.Any && operand.Numeric()
 }
 
 // compareWithRows plans IN or ANY as a value: true if a comparison is, otherwise null if one is, otherwise false.
