@@ -26,6 +26,7 @@ var statistics = []string{
 		" => SELECT time_bucket(INTERVAL 10 SECOND, ts), count(*), median(id) FROM t GROUP BY 1",
 	"SELECT window_start, sum(v) FROM HOP(t, ts, INTERVAL '10' SECOND, INTERVAL '20' SECOND) GROUP BY window_start" +
 		" => SELECT time_bucket(INTERVAL 10 SECOND, ts) - to_seconds(n), sum(v) FROM t, (VALUES (0), (10)) z(n) GROUP BY 1",
+	"WITH n AS (SELECT k, count(*) AS n FROM t GROUP BY k ORDER BY n DESC) SELECT median(n) FROM n",
 	regression("corr"), regression("covar_samp"), regression("regr_slope"), regression("regr_intercept"), regression("regr_r2"),
 	regression("regr_sxx"), regression("regr_syy"), regression("regr_sxy"), regression("regr_avgx"), regression("regr_avgy"),
 }

@@ -74,9 +74,30 @@ func (p *planner) order(r *relation, q *syntax.Query, terms []*term) *relation {
 	}
 	r, columns := p.extend(r, terms...)
 	if _, timed := p.clock(r, columns[0]); !timed || q.Order[0].Descending {
-		syntax.Fail(terms[0].at, "ORDER BY without LIMIT is only supported by a time with a watermark, ascending, because a stream has no last row")
+		notesOf(r.node).unsorted = terms[0]
+		return r
 	}
 	return p.sorted(r, columns, q.Order, nil, false)
+}
+
+// refuseUnsorted fails at an ORDER BY from n down that was ignored, if the order of its rows would show. shows says that the order of n's does.
+func refuseUnsorted(n *operator.Node, shows bool) {
+	if t := notesOf(n).unsorted; t != nil && shows {
+		syntax.Fail(t.at, "ORDER BY without LIMIT is only supported by a time with a watermark, ascending, because a stream has no last row: "+
+			"move it to the aggregate, OVER or LIMIT that needs it, or to the end of a query of gstorm sql")
+	}
+	switch o := n.Operator.(type) {
+	case *operator.Group:
+		shows = slices.ContainsFunc(o.List, func(a operator.Aggregate) bool { return a.Order == nil && isOrdered(a) })
+	case *operator.Top:
+		shows = len(o.Order) == 0
+	case *operator.Analytic:
+		shows = len(o.Order) == 0
+	}
+	join, _ := n.Operator.(*operator.Join)
+	for side, input := range n.Inputs {
+		refuseUnsorted(input, shows && (join == nil || !join.Semi || side == 0))
+	}
 }
 
 // deepestPage is up to which row a LIMIT after an OFFSET is a top-N, which reads all of its rows at each change.

@@ -326,6 +326,7 @@ func (p *planner) addStage(root *operator.Node, call *syntax.Function) {
 		}
 		s.Inputs[n.Source].Static = s.Inputs[n.Source].Static || in.Static
 	})
+	refuseUnsorted(root, p.Order == nil)
 	s.tolerate(root, nil)
 	p.pace(s, root, false)
 	s.placeResult(s.resultKey())
