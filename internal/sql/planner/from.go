@@ -189,12 +189,12 @@ func (s *source) followsUnnest(t *term) bool {
 
 // unnested binds UNNEST. Its columns are the element, or the fields of a ROW, or key and value of a MAP; then the ordinality.
 func (p *planner) unnested(f *syntax.From, names *scope) *source {
-	bind, name := p.bind, "unnest"
+	bind := p.bind
 	if f.Unnest.Op == syntax.Series && p.returnsSet(f.Unnest) {
-		bind, name = p.bindSeries, "generate_series"
+		bind = p.bindSeries
 	}
 	s := &source{From: f, unnest: bind(f.Unnest, names)}
-	fields := []value.Field{{Name: name, Type: s.unnest.shape.Type.Inner()}}
+	fields := []value.Field{{Name: "unnest", Type: s.unnest.shape.Type.Inner()}}
 	switch inner := fields[0].Type; {
 	case s.unnest.shape.Type.Kind == value.Map:
 		fields = []value.Field{{Name: "key", Type: value.Text.Type()}, {Name: "value", Type: inner}}

@@ -236,7 +236,7 @@ func (p *parser) bareSource() *From {
 		p.expect(")")
 		f.Ordinality = p.take("WITH", "ORDINALITY")
 	case p.sees(Series, "("):
-		f.Unnest = p.call()
+		f.Unnest, f.Alias = p.call(), strings.ToLower(Series)
 		f.Ordinality = p.take("WITH", "ORDINALITY")
 	case t.Kind == Word && p.ahead(1).Is("("):
 		f.Function = p.tableFunction()
