@@ -3,6 +3,7 @@ package job
 import (
 	"bufio"
 	"encoding/json"
+	"errors"
 	"flag"
 	"fmt"
 	"math"
@@ -66,6 +67,13 @@ func startDuckIn(t *testing.T, directory string, install func() ([]byte, error))
 		}
 		return answer.Rows, nil
 	}
+}
+
+// unoptimized gives a second opinion, because the optimizer of DuckDB 2.0.1 is sometimes wrong: it has returned four rows for LIMIT 3.
+func (d duck) unoptimized(query string) ([]value.Row, error) {
+	rows, err := d("PRAGMA disable_optimizer", query)
+	_, restoring := d("PRAGMA enable_optimizer")
+	return rows, errors.Join(err, restoring)
 }
 
 func fromDuck(v any) any {

@@ -307,6 +307,9 @@ func TestStateOfFormat1IsDividedAmongTasks(t *testing.T) {
 func TestUpdatingResultsOfSeveralTasksEqualDuckDB(t *testing.T) {
 	t.Parallel()
 	duck := startDuck(t)
+	if _, err := duck("PRAGMA disable_optimizer"); err != nil { // see duck.unoptimized
+		t.Fatal(err)
+	}
 	for seed := range seed.Range(cases.Of(40 * *seeds)) {
 		r, id := rand.New(rand.NewPCG(uint64(seed), 6)), int64(0)
 		query := randomQuery(r, seed%3)

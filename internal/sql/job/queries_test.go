@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 
@@ -100,6 +101,9 @@ func equalAfterEveryRow(t *testing.T, duck duck, r *rand.Rand, query, columnType
 	}
 	for range 14 {
 		want, err := duck(append(changes, cmp.Or(theirs, query))...)
+		if err != nil || !slices.Equal(shown(want), shown(q.result)) {
+			want, err = duck.unoptimized(cmp.Or(theirs, query))
+		}
 		if err != nil {
 			t.Fatalf("%s: %v", query, err)
 		}
