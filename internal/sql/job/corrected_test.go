@@ -15,6 +15,7 @@ func TestStateOfCorrectedFunctionsIsJudgedAsAnEdit(t *testing.T) {
 		`SELECT k, extract(epoch FROM max(ts)) FROM a GROUP BY k`:                                           "kept",
 		`SELECT k, count(*) FROM a WHERE v || '' LIKE '\1' GROUP BY k`:                                      "the user chooses",
 		`SELECT v, count(*) FROM changing WHERE v || '' LIKE '\1' GROUP BY v`:                               "refused",
+		`SELECT k FROM a WHERE k IN (1, (SELECT max(k) FROM b))`:                                            "refused",
 		`SELECT sum(extract(second FROM ts)) FROM changing`:                                                 "refused",
 		`SELECT count(*) FROM changing WHERE (k, v) = (k, v)`:                                               "refused",
 	} {

@@ -112,7 +112,7 @@ func (p *planner) bothSides(left, right *relation, ofLeft, ofRight []*term) *rel
 	for i := range left.layout {
 		steps[0].Copy(i)
 	}
-	r := &relation{layout: slices.Clip(left.layout), updating: left.updating || right.updating, inferred: left.inferred || right.inferred}
+	r := &relation{layout: slices.Clip(left.layout), updating: left.updating || right.updating}
 	for i, t := range ofLeft {
 		c := p.newColumn(t.at, t.text, t.shape.Type, nil)
 		c.definition = fact("UNION", t.text, t, ofRight[i])

@@ -143,7 +143,7 @@ func (p *planner) bind(e *syntax.Expr, s *scope) *term {
 		syntax.Fail(e.At, "%s is no aggregate%s", e.Op, syntax.MeantWord(e.Op, aggregateNames()))
 	case e.Type != nil:
 		return p.bindCast(e, s)
-	case testsSubquery(e):
+	case testsSubquery(e), e.Op == "IN" && e.Args[len(e.Args)-1].Kind == syntax.Subquery && !p.corrects("a list of IN that ends with a subquery"):
 		return p.bindTest(e, s)
 	case p.returnsSet(e):
 		return p.bindSet(e, s)

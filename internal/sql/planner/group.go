@@ -185,7 +185,7 @@ func collect(terms []*term, is func(*term) bool) (found []*term) {
 func (p *planner) group(r *relation, at int, keys, terms []*term, totals ...value.Row) *relation {
 	calls := collect(terms, func(t *term) bool { return t.aggregate != nil && t.aggregate.over == nil })
 	r, columns := p.extend(r, keys...)
-	replaced, next := map[string]*column{}, &relation{delay: r.delay, inferred: r.inferred, key: []*column{}}
+	replaced, next := map[string]*column{}, &relation{delay: r.delay, key: []*column{}}
 	for i, c := range columns {
 		if replaced[keys[i].key] = c; !slices.Contains(next.key, c) {
 			next.key = append(next.key, c)

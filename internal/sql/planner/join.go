@@ -25,7 +25,7 @@ func oriented(t *term, left, right *relation) (a, b *term, op string) {
 func (p *planner) pairing(left, right *relation, on []*term) (operator.Pairing, *relation) {
 	pairs := &relation{
 		layout: slices.Concat(left.layout, right.layout), updating: true, // so that the condition can't read the clock
-		delay: max(left.delay, right.delay), inferred: left.inferred || right.inferred,
+		delay: max(left.delay, right.delay),
 	}
 	pairing := operator.Pairing{Widths: [2]int{len(left.layout), len(right.layout)}}
 	var rest []*term

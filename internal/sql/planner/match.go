@@ -73,7 +73,7 @@ func (p *planner) match(clause *syntax.Match, at int) *relation {
 	next.node = m.rows.then(step, "Match %s in partitions by %s", strings.Join(m.variables, ", "), nameColumns(m.partition)).node
 	m.note(next.node, clause, conditions, running)
 	// A match that may still grow is held back, and only WITHIN limits for how long.
-	if next.inferred, next.delay = r.inferred, r.delay; !step.Clock.Processing && (!branches || step.Within > 0) {
+	if next.delay = r.delay; !step.Clock.Processing && (!branches || step.Within > 0) {
 		if next.setRole(m.time, role{}); branches {
 			next.delay += step.Within
 		}

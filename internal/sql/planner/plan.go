@@ -19,7 +19,7 @@ type Table struct {
 	*syntax.Table
 	// Changes is set if each row replaces or deletes the one with its primary key.
 	Changes bool
-	// Inferred is set if nobody has declared it.
+	// Inferred is set if nobody has declared it. Only the statements that stored state is identified by have it.
 	Inferred bool
 	// Bounded is set if its source ends.
 	Bounded bool

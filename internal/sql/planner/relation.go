@@ -74,8 +74,6 @@ type relation struct {
 	times    map[*column]role
 	delay    int64    // see operator.Clock
 	version  *version // nil: its rows are no versions
-	// inferred is set if it derives from a table that nobody could declare a watermark for.
-	inferred bool
 	// computed has the columns of calls, by the keys of their terms.
 	computed map[string]*column
 }

@@ -159,7 +159,7 @@ func withDates(f eval.Func) eval.Func {
 // union returns the rows of two relations with the same number of names.
 func (p *planner) union(op string, left, right *relation) *relation {
 	steps := [2]*operator.Project{{Columns: make([]eval.Func, len(left.scope))}, {Columns: make([]eval.Func, len(left.scope))}}
-	r := &relation{updating: left.updating || right.updating, delay: max(left.delay, right.delay), inferred: left.inferred || right.inferred}
+	r := &relation{updating: left.updating || right.updating, delay: max(left.delay, right.delay)}
 	for i, b := range left.scope {
 		a, z := b.term, right.scope[i].term
 		var funcs []eval.Func

@@ -121,17 +121,15 @@ func overloaded(name string, args []*term, f aggregateFunction) aggregateFunctio
 // aggregatedValue returns what an aggregate's function gets of each row, given its checked arguments.
 func (p *planner) aggregatedValue(name string, args []*term, signature string) *term {
 	first := p.converted(args[0], signature[0], name)
-	var t *term
 	switch {
 	case signature == ofPairs:
-		t = p.newTerm(first.at, "pair", []*term{first, p.converted(args[1], 'n', name)}, pairOf)
-	case name == "PERCENTILE_DISC" && first.shape.Type.Kind == value.Any:
-		t = p.sortable(first)
-	default:
-		return first
+		pair := p.newTerm(first.at, "pair", []*term{first, p.converted(args[1], 'n', name)}, pairOf)
+		pair.text = first.text
+		return pair
+	case name == "PERCENTILE_DISC":
+		return p.sortable(first)
 	}
-	t.text = first.text
-	return t
+	return first
 }
 
 // pairOf is a list of two values, or null if one of them is.

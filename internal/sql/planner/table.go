@@ -92,7 +92,7 @@ func (p *planner) named(f *syntax.From, kept limits) *relation {
 // scan reads a table.
 func (p *planner) scan(t *Table, at int) *relation {
 	step := &operator.Project{}
-	r := &relation{node: &operator.Node{Operator: step, Source: len(p.inputs), About: "Read " + t.Name.Text}, inferred: t.Inferred}
+	r := &relation{node: &operator.Node{Operator: step, Source: len(p.inputs), About: "Read " + t.Name.Text}}
 	p.inputs = append(p.inputs, Input{Table: t})
 	for _, declared := range t.Columns {
 		if declared.Computed != nil {
