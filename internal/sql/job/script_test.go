@@ -54,6 +54,8 @@ var mistakes = map[string]string{
 	"SELECT count(*) OVER (ORDER BY at RANGE ^1 PRECEDING) FROM orders":                  "the offset of RANGE is a number for a number",
 	"SELECT array_agg(since) FROM (SELECT * FROM users ORDER BY ^since)":                 "ORDER BY without LIMIT",
 	"SELECT * FROM (SELECT * FROM users ORDER BY ^since) LIMIT 1":                        "ORDER BY without LIMIT",
+	"SELECT count(*) FROM users GROUP BY ^'since'":                                       "'since' is a string",
+	"SELECT 1 FROM users ^ANTI JOIN users u USING (since)":                               "ANTI JOIN and SEMI JOIN are not supported",
 	"SELECT count(*) FROM SESSION(users, ^since, INTERVAL '1' HOUR) GROUP BY window_end": "SESSION needs a time with a watermark, and since is none",
 	"SELECT * FROM ^HOP(orders, at, INTERVAL '1' HOUR, INTERVAL '1' MINUTE)":             "HOP takes its slide and then its size",
 	"SELECT * FROM ^HOP(orders, at, INTERVAL '1' SECOND, INTERVAL '1' DAY)":              "each row would be in 86400 windows",

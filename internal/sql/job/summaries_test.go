@@ -27,6 +27,9 @@ var statistics = []string{
 	"SELECT window_start, sum(v) FROM HOP(t, ts, INTERVAL '10' SECOND, INTERVAL '20' SECOND) GROUP BY window_start" +
 		" => SELECT time_bucket(INTERVAL 10 SECOND, ts) - to_seconds(n), sum(v) FROM t, (VALUES (0), (10)) z(n) GROUP BY 1",
 	"WITH n AS (SELECT k, count(*) AS n FROM t GROUP BY k ORDER BY n DESC) SELECT median(n) FROM n",
+	"SELECT x.k, count(x.*), count(y.*), count(*) FROM t x FULL JOIN (SELECT k FROM t) y ON x.v = y.k GROUP BY 1" +
+		" => SELECT x.k, count(x.id), count(y.id), count(*) FROM t x FULL JOIN t y ON x.v = y.k GROUP BY 1",
+	"SELECT json_agg(id ORDER BY id) FROM t x WHERE EXISTS (SELECT FROM t WHERE k = x.v) => SELECT array_agg(id ORDER BY id) FROM t WHERE v IN (SELECT k FROM t)",
 	regression("corr"), regression("covar_samp"), regression("regr_slope"), regression("regr_intercept"), regression("regr_r2"),
 	regression("regr_sxx"), regression("regr_syy"), regression("regr_sxy"), regression("regr_avgx"), regression("regr_avgy"),
 }

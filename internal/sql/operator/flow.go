@@ -459,8 +459,10 @@ func (n *Node) isDue(c *Context) bool {
 		return true
 	}
 	switch o := n.Operator.(type) {
-	case *Group, *Panes, *Join, *Sessions, *Sorter, *Over, *Lag:
+	case *Panes, *Join, *Sessions, *Sorter, *Over, *Lag:
 		return false
+	case *Group:
+		return o.Final
 	case *Top:
 		return o.Final
 	case *Analytic:

@@ -22,6 +22,8 @@ type Group struct {
 	TTL    *TTL
 	// Totals has the values of Key of the groups that also exist without rows.
 	Totals []value.Row
+	// Final is as Top.Final.
+	Final bool
 
 	key     []byte
 	result  value.Row // of the last group
@@ -37,7 +39,7 @@ const (
 )
 
 func (g *Group) tune() {
-	if g.Groups.tree.gap = g.Determined * len(value.AppendKey(nil, value.Timestamp(0))); g.Windowed || g.TTL != nil {
+	if g.Groups.tree.gap = g.Determined * len(value.AppendKey(nil, value.Timestamp(0))); g.Windowed || g.TTL != nil || g.Final {
 		return
 	}
 	g.Groups.hashed = newHashed(wholeKeys)
@@ -175,6 +177,9 @@ func (g *Group) publish(c *Context, changes []Change, key string, e value.Row) [
 		}
 		return changes
 	}
+	if g.Final {
+		return changes
+	}
 	store := g.Groups.store
 	if c.node.Tolerance == nil {
 		g.result = g.appendRow(g.result[:0], key, e)
@@ -225,7 +230,7 @@ func (g *Group) forget(key string, emit Emit) {
 
 // Advance implements Timed.
 func (g *Group) Advance(c *Context, emit Emit) {
-	if !g.Windowed {
+	if !g.Windowed && (!g.Final || c.Watermark < End) {
 		g.TTL.each(c, func(key string) { g.forget(key, emit) })
 		return
 	}
@@ -238,6 +243,15 @@ func (g *Group) Advance(c *Context, emit Emit) {
 			value.Fail("the group %s: %v", value.JSON(e[groupKey]), err)
 		}
 		return changes
+	}
+	if g.Final {
+		g.Groups.store.limitPortion(finalPortion)
+		for key, e = g.Groups.First(""); e != nil && !g.Groups.stops(key); key, e = g.Groups.next("", key) {
+			g.Groups.Put(key, nil)
+			emit(result)
+			g.Values.Clear(key)
+		}
+		return
 	}
 	g.Groups.Due(g.Clock.Reached(c), func(end int64, rest string, due value.Row) {
 		if key, e = "", due; g.Values.size() > 0 { // nothing else needs the key

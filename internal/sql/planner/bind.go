@@ -73,7 +73,7 @@ func (p *planner) resolve(s *scope, names []syntax.Name) *term {
 	}
 	var columns, tables, ofTable []string
 	for _, b := range s.bindings {
-		if columns = append(columns, b.name); b.table != "" && !slices.Contains(tables, b.table) {
+		if columns = append(columns, b.name); b.table != "" && b.table != markTable && !slices.Contains(tables, b.table) {
 			tables = append(tables, b.table)
 		}
 		if strings.EqualFold(b.table, names[0].Text) {
@@ -140,7 +140,7 @@ func (p *planner) bind(e *syntax.Expr, s *scope) *term {
 	case function == nil && (isAggregate || e.Over != nil):
 		return p.bindAggregate(e, s)
 	case e.Distinct || e.Filter != nil || e.Order != nil || e.Over != nil:
-		syntax.Fail(e.At, "%s is no aggregate%s", e.Op, syntax.MeantWord(e.Op, aggregateNames()))
+		syntax.Fail(e.At, "%s is no aggregate that gstorm supports%s", e.Op, syntax.MeantWord(e.Op, aggregateNames()))
 	case e.Type != nil:
 		return p.bindCast(e, s)
 	case testsSubquery(e), e.Op == "IN" && e.Args[len(e.Args)-1].Kind == syntax.Subquery && !p.corrects("a list of IN that ends with a subquery"):

@@ -48,6 +48,7 @@ func (p *planner) bindSelect(q *syntax.Query, outer *scope, use usage) *block {
 	if use != asTable {
 		limiting = nil
 	}
+	p.noteCounted(q, sel.From, false)
 	b.from = p.source(sel.From, limiting, q.At, outer)
 	s := &scope{bindings: b.from.scope, outer: outer}
 	if outer != nil {

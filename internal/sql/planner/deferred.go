@@ -22,6 +22,11 @@ func (p *planner) pace(s *Stage, n *operator.Node, lookedUp bool) {
 		} else if ends {
 			o.Pace = operator.BoundedPace
 		}
+	case *operator.Group:
+		o.Final = final && !o.Windowed && slices.ContainsFunc(o.List, func(a operator.Aggregate) bool {
+			_, grows := operator.UsesTable(a.Function)
+			return grows
+		})
 	case *operator.Top:
 		o.Final = final && notesOf(n).updating && (o.Ranking != operator.RowNumber || o.Limit > deepestPage)
 	case *operator.Join:

@@ -42,7 +42,7 @@ func (p *planner) source(f *syntax.From, where *syntax.Expr, at int, outer *scop
 	switch {
 	case f == nil:
 		return &source{From: &syntax.From{At: at}, table: p.values(at, [][]*syntax.Expr{{}})}
-	case f.Query != nil && outer != nil:
+	case f.Query != nil && outer != nil && !p.rowCounts[f]:
 		return p.derived(f, p.bindSubquery(f.At, "SELECT", f.Query, outer, asTable, renamed(limitsIn(where, f), f.Columns)))
 	case f.Unnest != nil:
 		s := p.unnested(f, &scope{outer: outer})
@@ -51,7 +51,7 @@ func (p *planner) source(f *syntax.From, where *syntax.Expr, at int, outer *scop
 		}
 		return s
 	case f.Join == nil:
-		return tableSource(f, p.table(f, limitsIn(where, f)))
+		return tableSource(f, p.marked(f, p.table(f, limitsIn(where, f))))
 	}
 	s := &source{From: f, left: p.source(f.Join.Left, where, at, outer)}
 	if s.left.AsOf != nil {

@@ -58,10 +58,13 @@ var aggregates = withSummaries(map[string]aggregateFunction{
 	"EVERY": {"b", pick(operator.Pick{})}, "BOOL_AND": {"b", pick(operator.Pick{})}, "BOOL_OR": {"b", pick(operator.Pick{Last: true})},
 	"FIRST_VALUE": {"x", pick(operator.Pick{Positional: true})}, "LAST_VALUE": {"x", pick(operator.Pick{Positional: true, Last: true})},
 	"LISTAGG": {"x|s", joined}, "STRING_AGG": {"x|s", joined},
+	"JSON_AGG": {"x", fixed(listOfAll, value.Any)}, "JSONB_AGG": {"x", fixed(listOfAll, value.Any)},
 	"ARRAY_AGG": {"x", func(args []eval.Expr) (operator.Function, value.Type) {
-		return operator.List{Result: func(values []any) any { return values }}, value.ArrayOf(args[0].Type)
+		return listOfAll, value.ArrayOf(args[0].Type)
 	}},
 })
+
+var listOfAll = operator.List{Result: func(values []any) any { return values }}
 
 func aggregateNames() []string { return slices.Sorted(maps.Keys(aggregates)) }
 
@@ -92,7 +95,7 @@ func (p *planner) bindAggregate(e *syntax.Expr, s *scope) *term {
 	e = withinGroup(e)
 	written := e.Args
 	if e.Op == "COUNT" && (len(written) == 0 || len(written) == 1 && written[0].Kind == syntax.Star && !e.Distinct) {
-		written = []*syntax.Expr{syntax.NewLiteral(e.At, int64(1))}
+		written = []*syntax.Expr{countedRows(e, s)}
 	}
 	a, args := &aggregate{Expr: e, arguments: len(written), over: p.overOf(e, s)}, p.bindAll(written, s)
 	var result value.Type
@@ -150,6 +153,7 @@ func anyItem(sel *syntax.Select, is func(*syntax.Expr) bool) (found bool) {
 // groupKeys binds GROUP BY.
 func (p *planner) groupKeys(group []*syntax.Expr, items []binding, s *scope) (keys []*term) {
 	for _, e := range group {
+		p.refuseQuotedName(e, items, s)
 		if t := byPosition(e, items); t != nil {
 			keys = append(keys, t)
 		} else if e.Op == "ROW" {

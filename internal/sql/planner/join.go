@@ -1,7 +1,9 @@
 package planner
 
 import (
+	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/gstorm/gstorm/internal/sql/eval"
 	"github.com/gstorm/gstorm/internal/sql/operator"
@@ -279,4 +281,59 @@ func (p *Plan) Replaces(written *Plan) bool {
 	})
 	s.Inputs, p.Key = inputs, written.Key
 	return true
+}
+
+// markTable is the table of the names that marked adds. No query can name it.
+const markTable = "\x00rows"
+
+// noteCounted notes the tables of a FROM clause that an outer join fills with nulls, and whose rows a query counts as in COUNT(t.*).
+func (p *planner) noteCounted(q *syntax.Query, f *syntax.From, nullable bool) {
+	if f != nil && f.Join != nil {
+		kind := f.Join.Kind
+		p.noteCounted(q, f.Join.Left, nullable || kind == "RIGHT" || kind == "FULL")
+		p.noteCounted(q, f.Join.Right, nullable || kind == "LEFT" || kind == "FULL")
+		return
+	}
+	if !nullable {
+		return
+	}
+	all := &syntax.Select{Items: append(slices.Clip(q.Select.Items), syntax.Item{Expr: q.Select.Having}, syntax.Item{Expr: q.Select.Qualify})}
+	for _, o := range q.Order {
+		all.Items = append(all.Items, syntax.Item{Expr: o.Expr})
+	}
+	name := cmp.Or(f.Alias, TableName(f))
+	if name == "" || !anyItem(all, func(e *syntax.Expr) bool { return strings.EqualFold(countedTable(e), name) }) || !p.corrects("COUNT(table.*)") {
+		return
+	}
+	if f.Lateral || f.Unnest != nil {
+		syntax.Fail(f.At, "COUNT(%s.*) is not supported for LATERAL and UNNEST in an outer join: count one of its columns", name)
+	}
+	p.rowCounts[f] = true
+}
+
+// countedTable returns t for COUNT(t.*), and otherwise "".
+func countedTable(e *syntax.Expr) string {
+	if e.Op != "COUNT" || len(e.Args) != 1 || e.Args[0].Kind != syntax.Star || len(e.Args[0].Names) != 1 {
+		return ""
+	}
+	return e.Args[0].Names[0].Text
+}
+
+// marked gives a table of noteCounted a column that is only null where a join has no row of it.
+func (p *planner) marked(f *syntax.From, r *relation) *relation {
+	if !p.rowCounts[f] {
+		return r
+	}
+	r, mark := p.materialized(r, p.literal(f.At, true))
+	r.scope = append(slices.Clip(r.scope), binding{table: markTable, name: cmp.Or(f.Alias, TableName(f)), term: mark, hidden: true})
+	return r
+}
+
+// countedRows returns what COUNT(*) or COUNT(t.*) counts.
+func countedRows(e *syntax.Expr, s *scope) *syntax.Expr {
+	name := syntax.Name{Text: countedTable(e), At: e.At}
+	if s.find(markTable, name) == nil {
+		return syntax.NewLiteral(e.At, int64(1))
+	}
+	return &syntax.Expr{Kind: syntax.Path, At: e.At, Names: []syntax.Name{{Text: markTable}, name}}
 }

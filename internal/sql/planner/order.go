@@ -50,6 +50,7 @@ func (p *planner) orderedItems(r *relation, q *syntax.Query, terms []*term, item
 // orderTerms binds ORDER BY, where the names of the result come first.
 func (p *planner) orderTerms(q *syntax.Query, items []binding, s *scope) (terms []*term) {
 	for _, o := range q.Order {
+		p.refuseQuotedName(o.Expr, items, s)
 		t := byPosition(o.Expr, items)
 		if t == nil && len(o.Expr.Names) == 1 {
 			t = (&scope{bindings: items}).find("", o.Expr.Names[0])

@@ -120,21 +120,22 @@ type Input struct {
 // planner makes one Plan. Its methods call syntax.Fail.
 type planner struct {
 	*Plan
-	catalog *Catalog
-	shown   []syntax.Order // see NewShown
-	final   bool
-	inputs  []Input // by Source of leaves, until a stage numbers its own
-	with    map[string]*view
-	keys    map[string]string // see intern
-	serial  int               // counts columns and terms
-	depth   int
+	catalog   *Catalog
+	shown     []syntax.Order // see NewShown
+	final     bool
+	inputs    []Input // by Source of leaves, until a stage numbers its own
+	with      map[string]*view
+	keys      map[string]string     // see intern
+	rowCounts map[*syntax.From]bool // see noteCounted
+	serial    int                   // counts columns and terms
+	depth     int
 }
 
 // largest limits the columns and terms of a plan, because views that name each other twice double them at each level.
 const largest = 200_000
 
 func newPlanner(catalog *Catalog) *planner {
-	p := &planner{Plan: &Plan{Store: new(operator.Store), Context: new(operator.Context), Used: map[any]bool{}}, catalog: catalog, keys: map[string]string{}}
+	p := &planner{Plan: &Plan{Store: new(operator.Store), Context: new(operator.Context), Used: map[any]bool{}}, catalog: catalog, keys: map[string]string{}, rowCounts: map[*syntax.From]bool{}}
 	if catalog.Metered {
 		p.Context.Budget = &operator.Budget{Store: p.Store}
 	}

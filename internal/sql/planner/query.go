@@ -121,6 +121,17 @@ func byPosition(e *syntax.Expr, items []binding) *term {
 	return items[n-1].term
 }
 
+// refuseQuotedName fails at a string in GROUP BY or ORDER BY that was meant as a column. As a constant it would have no effect.
+func (p *planner) refuseQuotedName(e *syntax.Expr, items []binding, s *scope) {
+	name, isText := e.Value.(string)
+	if !isText || slices.ContainsFunc(items, func(item binding) bool { return item.term.key == p.literal(e.At, name).key }) {
+		return
+	}
+	if slices.ContainsFunc(slices.Concat(items, s.bindings), func(b binding) bool { return strings.EqualFold(b.name, name) }) {
+		syntax.Fail(e.At, `'%s' is a string, and the column is written %[1]s or "%[1]s"`, name)
+	}
+}
+
 func (p *planner) values(at int, rows [][]*syntax.Expr) *relation {
 	step := &operator.Values{Rows: make([][]eval.Func, len(rows))}
 	r := &relation{node: &operator.Node{Operator: step, Source: -1, About: "Values"}}

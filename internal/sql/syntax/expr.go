@@ -212,6 +212,8 @@ func (p *parser) primary() *Expr {
 		return p.choice(t.At)
 	case p.sees("EXISTS", "(") && p.take("EXISTS"):
 		return NewCall(t.At, "EXISTS", &Expr{Kind: Subquery, At: t.At, Query: p.subquery()})
+	case p.sees("ARRAY", "(", "SELECT"):
+		Fail(t.At, "ARRAY(SELECT ...) is not supported: write (SELECT array_agg(x ORDER BY x) FROM ...)")
 	case p.take("ARRAY", "["), p.take("MAP", "["):
 		e := NewCall(t.At, word)
 		if !p.sees("]") {

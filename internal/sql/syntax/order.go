@@ -131,13 +131,13 @@ func (p *parser) fetch(q *Query) {
 	}
 }
 
-// seesAsOfJoin reports whether ASOF begins a join. It is no reserved word, so it stays an alias in a script that names columns by it.
-func (p *parser) seesAsOfJoin() bool {
-	if !p.sees("ASOF") || !slices.ContainsFunc([]string{"JOIN", "INNER", "LEFT", "RIGHT", "FULL"}, p.ahead(1).Is) {
+// seesJoin reports whether a word such as ASOF begins a join. It is not reserved, so it stays an alias in a script that names columns by it.
+func (p *parser) seesJoin(word string) bool {
+	if !p.sees(word) || !slices.ContainsFunc([]string{"JOIN", "INNER", "LEFT", "RIGHT", "FULL"}, p.ahead(1).Is) {
 		return false
 	}
 	for i, t := range p.tokens[1:] {
-		if t.Is(".") && p.tokens[i].Is("ASOF") {
+		if t.Is(".") && p.tokens[i].Is(word) {
 			return false
 		}
 	}

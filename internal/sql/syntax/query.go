@@ -108,13 +108,18 @@ func (p *parser) selection() *Select {
 		s.Distinct, s.DistinctOn = false, list(p, p.expr)
 		p.expect(")")
 	}
-	s.Items = list(p, func() Item { return Item{p.expr(), p.alias()} })
+	if p.sees("FROM") && p.at >= 3 && p.ahead(-3).Is("EXISTS") {
+		s.Items = []Item{{Expr: NewLiteral(p.peek().At, true)}}
+	} else {
+		s.Items = list(p, func() Item { return Item{p.expr(), p.alias()} })
+	}
 	if p.take("FROM") {
 		s.From = p.from()
 	}
 	if p.take("WHERE") {
 		s.Where = p.expr()
 	}
+	p.refuse(": list the columns, or their numbers", "GROUP", "BY", "ALL")
 	if p.take("GROUP", "BY") {
 		p.groupBy(s)
 	}
@@ -139,8 +144,15 @@ func (p *parser) selection() *Select {
 	return s
 }
 
+func (p *parser) refuseSemiJoin() {
+	if p.seesJoin("ANTI") || p.seesJoin("SEMI") {
+		Fail(p.peek().At, "ANTI JOIN and SEMI JOIN are not supported: write WHERE NOT EXISTS (...) or WHERE EXISTS (...)")
+	}
+}
+
 func (p *parser) alias() string {
-	if p.take("AS") || isName(p.peek()) && !p.seesAsOfJoin() {
+	p.refuseSemiJoin()
+	if p.take("AS") || isName(p.peek()) && !p.seesJoin("ASOF") {
 		if t := p.peek(); t.Kind == Word && strings.EqualFold(t.Text, "FORM") {
 			Fail(t.At, "FORM has no meaning here, did you mean FROM?")
 		}
@@ -170,8 +182,9 @@ func (p *parser) from() *From {
 		crossed := p.take(",") || p.take("CROSS", "JOIN")
 		if !crossed {
 			j.Natural = p.take("NATURAL")
-			j.AsOf = p.seesAsOfJoin() && p.take("ASOF")
+			j.AsOf = p.seesJoin("ASOF") && p.take("ASOF")
 			kind := p.takeOne("INNER", "LEFT", "RIGHT", "FULL")
+			p.refuseSemiJoin()
 			if kind == "" && !j.Natural && !p.sees("JOIN") {
 				return left
 			}
