@@ -18,6 +18,7 @@ type scanned struct {
 	values catalog.Values
 	conn   *pgconn.PgConn
 	key    []string
+	padded map[string]bool // the columns of the type char(n)
 }
 
 // Open implements tablescan.Table. A primary key does not cover the tables that inherit from its own.
@@ -25,10 +26,12 @@ func (s *scanned) Open(ctx context.Context) (columns, key []string, err error) {
 	if s.conn, err = connect(ctx, s.values.Text("url")); err != nil {
 		return nil, nil, err
 	}
-	rows, err := query(ctx, s.conn, `SELECT attname, attnum = ANY ((indkey::int2[])[0:indnkeyatts - 1]) AND (relkind = 'p' OR NOT relhassubclass)
+	rows, err := query(ctx, s.conn, `SELECT attname, attnum = ANY ((indkey::int2[])[0:indnkeyatts - 1]) AND (relkind = 'p' OR NOT relhassubclass), atttypid = 'bpchar'::regtype
 		FROM pg_attribute JOIN pg_class c ON c.oid = attrelid LEFT JOIN pg_index ON indrelid = attrelid AND indisprimary
 		WHERE attrelid = $1::regclass AND attnum > 0 AND NOT attisdropped ORDER BY array_position(indkey::int2[], attnum), attnum`, quote(s.values.Text("table")))
+	s.padded = map[string]bool{}
 	for _, r := range rows {
+		s.padded[string(r[0])] = isTrue(r[2])
 		columns = append(columns, string(r[0]))
 		if isTrue(r[1]) {
 			key = append(key, string(r[0]))
@@ -68,7 +71,11 @@ func (s *scanned) Scan(ctx context.Context, columns []tablescan.Column, after []
 func (s *scanned) statement(columns []tablescan.Column, after []string) (sql string, parameters [][]byte) {
 	var selected, key, places []string
 	for _, c := range columns {
-		selected = append(selected, "t."+quoteAll(c.Name)+" AS "+quoteAll(c.As))
+		column := "t." + quoteAll(c.Name)
+		if s.padded[c.Name] {
+			column += "::text" // it drops the padding, which PostgreSQL ignores in comparisons
+		}
+		selected = append(selected, column+" AS "+quoteAll(c.As))
 	}
 	for _, name := range s.key {
 		key = append(key, "t."+quoteAll(name))

@@ -82,7 +82,7 @@ func TestATableIsReadOnce(t *testing.T) {
 			for id := range rowsOnce {
 				rows = append(rows, fmt.Sprintf("(%d, '%s', 0.25, '2026-03-02 12:00:00')", id, []string{"it''s", "B", "é"}[id%3]))
 			}
-			r.run("CREATE TABLE keyed (id int, shop varchar(9), amount decimal(5, 2), paid timestamp, PRIMARY KEY (shop, id))")
+			r.run("CREATE TABLE keyed (id int, shop char(9), amount decimal(5, 2), paid timestamp, PRIMARY KEY (shop, id))")
 			r.run("INSERT INTO keyed VALUES " + strings.Join(rows, ", "))
 			r.run("CREATE TABLE heap AS SELECT * FROM keyed")
 			r.run("CREATE VIEW seen AS SELECT * FROM heap")
@@ -104,8 +104,8 @@ func TestATableIsReadOnce(t *testing.T) {
 func (r *readOnce) checkQuery(t *testing.T) {
 	program, err := programtest.Gstorm()
 	must(t, err)
-	cmd := exec.Command(program, "sql", `CREATE TABLE t (amount DECIMAL(5, 2), paid TIMESTAMP) WITH ('connector' = 'jdbc', 'table-name' = 'keyed', 'url' = `+r.jdbc+`);
-		SELECT sum(amount) AS total, max(paid)::date AS day FROM t`)
+	cmd := exec.Command(program, "sql", `CREATE TABLE t (shop CHAR(9), amount DECIMAL(5, 2), paid TIMESTAMP) WITH ('connector' = 'jdbc', 'table-name' = 'keyed', 'url' = `+r.jdbc+`);
+		SELECT sum(amount) AS total, max(paid)::date AS day FROM t WHERE shop IN ('it''s', 'B', 'é')`)
 	if out, err := cmd.CombinedOutput(); err != nil || string(out) != `{"total":625.00,"day":"2026-03-02"}`+"\n" {
 		t.Errorf("gstorm sql: %s, %v", out, err)
 	}

@@ -114,6 +114,8 @@ func (s *shell) run(ctx context.Context, name, text string, declared []string) e
 	}
 	if slices.ContainsFunc(compiled.Results, func(r job.Result) bool { return !r.Bounded }) {
 		s.env.Complain(compiled.Warnings)
+	} else {
+		s.env.Complain(compiled.ResultWarnings)
 	}
 	if len(topology.Components) == 0 {
 		return nil

@@ -176,7 +176,7 @@ var (
 	numbers = []value.Kind{value.Integer, value.Exact, value.Double, value.Text}
 
 	parameters = map[byte]parameter{
-		's': {"a string", []value.Kind{value.Text}, value.Text, castTo(value.Text)},
+		's': {"a string", []value.Kind{value.Text, value.DateKind, value.ClockKind}, value.Text, castTo(value.Text)},
 		'i': {"an integer", []value.Kind{value.Integer, value.Exact, value.Text}, value.Integer, castTo(value.Integer)},
 		'f': {"a number", numbers, value.Double, castTo(value.Double)},
 		'n': {"a number", numbers, value.Any, value.Number},

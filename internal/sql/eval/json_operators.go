@@ -28,12 +28,9 @@ func jsonOperators() map[string]compiler {
 			args = Arguments(args, "xx")
 			return strict(value.Any.Type(), []Expr{asDocument(args[0]), asDocument(args[1])}, mergeJSON)
 		},
-		"?": ofDocument("xs", value.Boolean, func(a []any) any {
-			members, _ := a[0].(map[string]any)
-			list, _ := a[0].([]any)
-			_, has := members[a[1].(string)]
-			return has || slices.Contains(list, a[1]) || a[0] == a[1]
-		}),
+		"?":  ofDocument("xs", value.Boolean, func(a []any) any { return hasKey(a[0], a[1].(string)) }),
+		"?|": hasKeys(true),
+		"?&": hasKeys(false),
 		"JSON_ARRAY_LENGTH,JSONB_ARRAY_LENGTH": ofDocument("x", value.Integer, func(a []any) any {
 			list, is := a[0].([]any)
 			if !is {
@@ -174,4 +171,43 @@ func mergeJSON(a []any) any {
 		return merged
 	}
 	return list
+}
+
+func hasKey(document any, key string) bool {
+	members, _ := document.(map[string]any)
+	list, _ := document.([]any)
+	_, has := members[key]
+	return has || slices.Contains(list, any(key)) || document == key
+}
+
+// hasKeys compiles ?| and ?&, of which the first key with the decisive result decides.
+func hasKeys(decisive bool) compiler {
+	return func(args []Expr) Expr {
+		return strict(boolean, []Expr{asDocument(args[0]), arrayLike(args[1], value.Text.Type())}, func(a []any) any {
+			keys := a[1].([]any)
+			if list, _ := a[0].([]any); len(list)*len(keys) > mostPairs {
+				value.Fail("?| and ?& compare at most %d pairs of elements: cast the operands to arrays, and use && or @>", mostPairs)
+			}
+			return decisive == slices.ContainsFunc(keys, func(key any) bool { return key != nil && hasKey(a[0], value.String(key)) == decisive })
+		})
+	}
+}
+
+// Collection compiles the array or map that has the rows of a set-returning function of JSON or of patterns.
+func Collection(name string, args []Expr) Expr {
+	if name == "REGEXP_SPLIT_TO_TABLE" {
+		return functions["REGEXP_SPLIT_TO_ARRAY"](args)
+	}
+	document := asDocument(Arguments(args, "x")[0])
+	if strings.HasSuffix(name, "_KEYS") {
+		return functions["MAP_KEYS"]([]Expr{document})
+	}
+	to := value.ArrayOf(value.Any.Type())
+	if strings.HasSuffix(name, "_TEXT") {
+		to = value.ArrayOf(value.Text.Type())
+	}
+	if strings.Contains(name, "_EACH") {
+		to.Kind = value.Map
+	}
+	return Cast(document, to, false)
 }

@@ -90,11 +90,28 @@ func orderOf(operands []Expr) func(a, b any) int {
 	return value.Compare
 }
 
+// equalityOf returns a function that is 0 for equal values of two operands. An untyped number differs from a literal such as 'N/A', which its column may also have.
+func equalityOf(a, b Expr) func(x, y any) int {
+	if b.Type.Kind == value.Any {
+		a, b = b, a
+	}
+	text, isLiteral := constantText(b)
+	if a.Type.Kind != value.Any || !isLiteral || value.Catch(func() { value.Number(text) }) == nil {
+		return value.Compare
+	}
+	return func(x, y any) int {
+		if value.KindOf(x).Numeric() || value.KindOf(y).Numeric() {
+			return 1
+		}
+		return value.Compare(x, y)
+	}
+}
+
 func comparison(holds func(order int) bool) compiler {
 	return func(args []Expr) Expr {
 		a, b := Comparable(args[0], args[1])
 		left, right, results := a.Eval, b.Eval, [3]any{holds(-1), holds(0), holds(1)}
-		order := value.Compare
+		order := equalityOf(args[0], args[1])
 		if holds(-1) != holds(1) { // equal strings have equal texts, as in keys
 			order = orderOf(args)
 		}
@@ -128,19 +145,22 @@ func is(signature string, wanted any) compiler {
 
 func distinct(args []Expr) Expr {
 	a, b := Comparable(args[0], args[1])
+	compare := equalityOf(args[0], args[1])
 	return Expr{Type: boolean, Eval: func(row value.Row) any {
 		x, y := a.Eval(row), b.Eval(row)
 		if x == nil || y == nil {
 			return x != nil || y != nil
 		}
-		return value.Compare(x, y) != 0
+		return compare(x, y) != 0
 	}}
 }
 
 func in(args []Expr) Expr {
 	args = Arguments(args, "xx*")
 	var items []Func
+	var compare []func(x, y any) int
 	for _, item := range args[1:] {
+		compare = append(compare, equalityOf(args[0], item))
 		_, item = Comparable(args[0], item)
 		items = append(items, item.Eval)
 	}
@@ -154,10 +174,10 @@ func in(args []Expr) Expr {
 			return set[x]
 		}
 		var result any = false
-		for _, item := range items {
+		for i, item := range items {
 			if y := item(row); y == nil {
 				result = nil
-			} else if value.Compare(x, y) == 0 {
+			} else if compare[i](x, y) == 0 {
 				return true
 			}
 		}
@@ -217,9 +237,10 @@ func coalesce(args []Expr) Expr {
 
 func nullIf(args []Expr) Expr {
 	_, other := Comparable(Arguments(args, "xx")[0], args[1])
+	compare := equalityOf(args[0], args[1])
 	return Expr{Type: args[0].Type, Eval: func(row value.Row) any {
 		x, y := args[0].Eval(row), other.Eval(row)
-		if x != nil && y != nil && value.Compare(x, y) == 0 {
+		if x != nil && y != nil && compare(x, y) == 0 {
 			return nil
 		}
 		return x

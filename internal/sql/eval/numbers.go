@@ -39,6 +39,7 @@ func operator(sign byte) compiler {
 
 func mathematics() map[string]compiler {
 	return map[string]compiler{
+		"TO_NUMBER": function("ss", value.Exact, toNumber),
 		"ABS": sameKind("n", func(a []any) any {
 			if value.Compare(a[0], int64(0)) < 0 {
 				return value.Compute('*', a[0], int64(-1))

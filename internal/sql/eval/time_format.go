@@ -167,7 +167,7 @@ func (f timeFormat) format(t time.Time) string {
 }
 
 func (f timeFormat) parse(text string) value.Timestamp {
-	var layout strings.Builder
+	var layout, unpadded strings.Builder
 	for _, part := range f.parts {
 		if isWeek(part.letters, f.pattern) {
 			value.Fail("reading a time with the week in the format %s is not supported", value.Show(f.pattern))
@@ -175,6 +175,16 @@ func (f timeFormat) parse(text string) value.Timestamp {
 		layout.WriteString(layouts[part.letters] + part.text)
 	}
 	t, err := time.Parse(layout.String(), text)
+	if err != nil { // between separators, a field needs no leading zero
+		for i, part := range f.parts {
+			separate := (i == 0 || f.parts[i-1].letters == "") && (i+1 == len(f.parts) || f.parts[i+1].letters == "")
+			if separate && slices.Contains([]string{"MM", "dd", "hh", "mm", "ss"}, part.letters) {
+				part.letters = part.letters[:1]
+			}
+			unpadded.WriteString(layouts[part.letters] + part.text)
+		}
+		t, err = time.Parse(unpadded.String(), text)
+	}
 	if err != nil {
 		value.Fail("%s is no time of the format %s", value.Show(text), value.Show(f.pattern))
 	}

@@ -1,6 +1,7 @@
 package eval
 
 import (
+	"slices"
 	"strings"
 	"time"
 
@@ -13,6 +14,7 @@ const usualFormat = "yyyy-MM-dd HH:mm:ss"
 func times() map[string]compiler {
 	all := map[string]compiler{
 		"DATE_PART":  wholePart,
+		"OVERLAPS":   overlaps,
 		"DATE_TRUNC": withUnit("st", value.TimestampKind, func(unit value.Interval, a []any) any { return truncated(a[1].(value.Timestamp), unit) }),
 		"TIMESTAMPADD": withUnit("sit", value.TimestampKind, func(unit value.Interval, a []any) any {
 			return a[2].(value.Timestamp).Plus(unit.Times(a[1]))
@@ -219,4 +221,43 @@ func timeArithmetic(sign byte, args []Expr) (_ Expr, ok bool) {
 		value.Fail("a time is moved by an interval, such as INTERVAL '1' HOUR")
 	}
 	return Expr{}, false
+}
+
+// overlaps compiles OVERLAPS of two periods, each with its start and its end or length. A period includes its start, and not its end.
+func overlaps(args []Expr) Expr {
+	args = Arguments(args, "xxxx")
+	letter := byte('t')
+	if slices.ContainsFunc(args, func(e Expr) bool { return e.Type.Kind == value.ClockKind }) {
+		letter = 'x'
+	}
+	for i := range args {
+		if i%2 == 1 && args[i].Type.Kind == value.IntervalKind {
+			args[i], _ = timeArithmetic('+', args[i-1:i+1])
+		}
+		args[i] = Argument(args[i], letter)
+	}
+	bounds, _ := Unified(args)
+	return Expr{Type: boolean, Eval: func(row value.Row) any {
+		at := All(bounds, row)
+		for p := range slices.Chunk(at, 2) {
+			if p[0] == nil || p[1] != nil && value.Compare(p[0], p[1]) > 0 {
+				p[0], p[1] = p[1], p[0]
+			}
+		}
+		first, second := at[:2], at[2:]
+		if first[0] == nil || second[0] == nil {
+			return nil
+		}
+		order := value.Compare(first[0], second[0])
+		if order > 0 {
+			first, second = second, first
+		}
+		switch {
+		case order != 0 && first[1] != nil && value.Compare(second[0], first[1]) < 0:
+			return true
+		case first[1] == nil || second[1] == nil:
+			return nil
+		}
+		return order == 0
+	}}
 }

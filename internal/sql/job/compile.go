@@ -57,6 +57,8 @@ type Job struct {
 	Results    []Result
 	// Warnings name the state that grows for ever.
 	Warnings gstorm.Problems
+	// ResultWarnings are those of Warnings that also matter if the sources end.
+	ResultWarnings gstorm.Problems
 }
 
 // Result is a query of a script.
@@ -80,13 +82,13 @@ type compiler struct {
 	env     Environment
 	sources map[*planner.Table]gstorm.Input // of the tables that have a component
 	files   map[*planner.Table]*file        // of those without a declaration
-	former  bool                            // see file
+	former  func(column string) bool        // see file
 	unnamed int
 	begin   int // the offset after Environment.Before
 }
 
 // compile is Compile with the former or the current types of files. It returns the compiler also with an error.
-func compile(text string, env Environment, former bool) (*compiler, error) {
+func compile(text string, env Environment, former func(column string) bool) (*compiler, error) {
 	before := ""
 	for _, statement := range env.Before {
 		before += statement + "\n;\n"
@@ -125,6 +127,14 @@ func (c *compiler) problem(severity gstorm.Severity, at int, message string) gst
 		where = fmt.Sprintf("column %d, %s", utf8.RuneCountInString(c.text[line:at])+1, where)
 	}
 	return gstorm.Problem{Severity: severity, At: c.position(at), Message: where + ": " + message}
+}
+
+// warn adds one of ResultWarnings.
+func (c *compiler) warn(at int, message, hint string) {
+	warning := c.problem(gstorm.Warning, at, message)
+	warning.Hint = hint
+	c.ResultWarnings = append(c.ResultWarnings, warning)
+	c.Warnings = append(c.Warnings, warning)
 }
 
 func (c *compiler) position(at int) gstorm.Position {
@@ -175,6 +185,9 @@ func (c *compiler) statement(s *syntax.Statement) {
 			warning.Hint = fmt.Sprintf("SET '%s' = '1 day' drops keys that have not changed for that long", ttlOption)
 		}
 		c.Warnings = append(c.Warnings, warning)
+	}
+	for _, at := range slices.Compact(p.ZeroSubscripts) {
+		c.warn(at, "[0] is always null, because subscripts count from 1", "write [1], or -> 0, which counts from 0")
 	}
 	if f := p.Overtaken(); f != nil {
 		warning := c.problem(gstorm.Warning, s.At, fmt.Sprintf("the result depends on the order of rows, and a row whose call of %s is retried arrives after later ones", f.Name.Text))
@@ -333,6 +346,7 @@ func (c *compiler) find(f *syntax.From) *planner.Table {
 			syntax.Fail(f.At, "%s can't be read: %v", f.File, err)
 		}
 		c.files[t] = &file{found, c.env.path(f.File, false), c.former}
+		c.checkFields(f.At, c.files[t])
 		for _, column := range found.Fields {
 			columns = append(columns, syntax.Quote(column)+" "+c.files[t].declaration(column))
 		}

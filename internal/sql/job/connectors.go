@@ -245,6 +245,9 @@ func (c *compiler) spoutOf(t *planner.Table, o options, fields []string) string 
 			o["header"] = slices.ContainsFunc(file.Fields, func(name string) bool {
 				return slices.ContainsFunc(fields, func(field string) bool { return strings.EqualFold(bare(name), bare(field)) })
 			})
+			if o["header"] == false {
+				c.checkFirstRow(t.Name.At, file, fields)
+			}
 			o.decimal(file, t.Table)
 		}
 		return "csv"

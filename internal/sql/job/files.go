@@ -2,9 +2,11 @@ package job
 
 import (
 	"cmp"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/sql/sample"
@@ -38,13 +40,13 @@ func exists(pattern string) bool {
 type file struct {
 	*sample.File
 	path   string
-	former bool // the columns have the types of their first values
+	former func(column string) bool // whether it has the type of its first value; nil: none has
 }
 
 // declaration returns the type of a column in CREATE TABLE. Values have their own types, unless they are strings that stand for others.
 func (f *file) declaration(column string) string {
 	switch {
-	case !f.former:
+	case f.former == nil || !f.former(column):
 		return cmp.Or(f.Types[column], value.Any.String())
 	case sample.BeginsAsTime(f.First[column]):
 		return value.TimestampKind.String()
@@ -53,7 +55,32 @@ func (f *file) declaration(column string) string {
 }
 
 // isRetyped reports whether a column has another type than its first value would give it.
-func (f *file) isRetyped() bool {
-	former := file{File: f.File, former: true}
-	return slices.ContainsFunc(f.Fields, func(column string) bool { return f.declaration(column) != former.declaration(column) })
+func (f *file) isRetyped() bool { return len(f.retyped()) > 0 }
+
+func (f *file) retyped() []string {
+	former := file{File: f.File, former: everyColumn}
+	return slices.DeleteFunc(slices.Clone(f.Fields), func(column string) bool { return f.declaration(column) == former.declaration(column) })
+}
+
+func everyColumn(string) bool { return true }
+
+// checkFields warns if a later file of a pattern has more columns than the first one.
+func (c *compiler) checkFields(at int, f *file) {
+	if field, path := f.ExtraField(f.path); field != "" {
+		c.warn(at, fmt.Sprintf("the column %s of %s is left out, because the first file lacks it", field, path), "declare the columns with CREATE TABLE")
+	}
+}
+
+// checkFirstRow warns if a row that is read as data looks like a header: a cell has a declared name as a word, or is text above numbers or times.
+func (c *compiler) checkFirstRow(at int, found *sample.File, declared []string) {
+	for _, cell := range found.Fields {
+		words := strings.Fields(strings.ToLower(strings.ReplaceAll(cell, "_", " ")))
+		names := slices.ContainsFunc(declared, func(name string) bool { return len(name) > 1 && slices.Contains(words, strings.ToLower(name)) })
+		typed := slices.Contains(found.Numbers, cell) || found.Types[cell] != "" && found.Types[cell] != value.Boolean.String()
+		if names || typed && cell != "" && !strings.ContainsAny(cell, "0123456789") {
+			c.warn(at, fmt.Sprintf("the first row is read as data, because it names no declared column, but %q looks like a header", cell),
+				"name the columns as the header does, or set 'header' = 'false'")
+			return
+		}
+	}
 }

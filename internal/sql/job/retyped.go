@@ -20,11 +20,14 @@ const retypedOption = "retyped"
 
 // Compile makes the components of a script. The error is a gstorm.Problems with the first problem.
 func Compile(text string, env Environment) (*Job, error) {
-	current, err := compile(text, env, false)
+	current, err := compile(text, env, nil)
+	if err != nil {
+		current, err = withOneFormerType(text, env, current, err)
+	}
 	if !slices.ContainsFunc(slices.Collect(maps.Values(current.files)), (*file).isRetyped) {
 		return current.result(err)
 	}
-	former, wrong := compile(text, env, true)
+	former, wrong := compile(text, env, everyColumn)
 	switch {
 	case wrong != nil:
 		return current.result(err)
@@ -42,6 +45,23 @@ func Compile(text string, env Environment) (*Job, error) {
 		}
 	}
 	return current.Job, nil
+}
+
+// withOneFormerType compiles a script that is only valid if one column stays text, as in day >= '2026-03'. If there is none, it returns failed and err.
+func withOneFormerType(text string, env Environment, failed *compiler, err error) (*compiler, error) {
+	var columns []string
+	for _, f := range failed.files {
+		columns = append(columns, f.retyped()...)
+	}
+	slices.Sort(columns)
+	for _, column := range slices.Compact(columns) {
+		if c, wrong := compile(text, env, func(name string) bool { return name == column }); wrong == nil {
+			c.warn(c.begin, fmt.Sprintf("the column %s is read as text, because its type does not fit the query", column),
+				"cast it to STRING where text is meant, and write whole dates elsewhere")
+			return c, nil
+		}
+	}
+	return failed, err
 }
 
 func (c *compiler) result(err error) (*Job, error) {

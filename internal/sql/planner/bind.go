@@ -28,7 +28,8 @@ func (s *scope) find(table string, name syntax.Name) *term {
 		var found *binding
 		for i := range s.bindings {
 			b := &s.bindings[i]
-			if !equal(b.name, name.Text) || table == "" && b.hidden || table != "" && !strings.EqualFold(b.table, table) {
+			named := equal(b.name, name.Text) || b.scalar && table == "" && equal(b.table, name.Text)
+			if !named || table == "" && b.hidden || table != "" && !strings.EqualFold(b.table, table) {
 				continue
 			}
 			if found != nil && found.term.key != b.term.key {
@@ -168,6 +169,10 @@ func (p *planner) bindCall(e *syntax.Expr, s *scope) *term {
 		return p.bindCall(syntax.NewCall(e.At, e.Op, syntax.NewCall(e.At, "CURRENT_DATE"), e.Args[0]), s)
 	case e.Op == "TIMEZONE" && len(e.Args) == 2:
 		return p.bindCall(syntax.InZone(e.At, e.Args[1], e.Args[0]), s)
+	case e.Op == "postfix ISNULL", e.Op == "postfix NOTNULL":
+		return p.nullTest(e, s)
+	case e.Op == "REGEXP_MATCHES":
+		syntax.Fail(e.At, "REGEXP_MATCHES is not supported%s", syntax.InsteadOfMatches)
 	case exists:
 		return p.scalarCall(e.At, e.Op, p.bindAll(e.Args, s))
 	case e.Op == "CURRENT_DATE":

@@ -190,7 +190,7 @@ func (s *source) followsUnnest(t *term) bool {
 // unnested binds UNNEST. Its columns are the element, or the fields of a ROW, or key and value of a MAP; then the ordinality.
 func (p *planner) unnested(f *syntax.From, names *scope) *source {
 	bind := p.bind
-	if f.Unnest.Op == syntax.Series && p.returnsSet(f.Unnest) {
+	if syntax.ReturnsSet(f.Unnest.Op) && p.returnsSet(f.Unnest) {
 		bind = p.bindSeries
 	}
 	s := &source{From: f, unnest: bind(f.Unnest, names)}
@@ -205,6 +205,9 @@ func (p *planner) unnested(f *syntax.From, names *scope) *source {
 			fields[0].Name = f.Alias
 		}
 	}
+	if p.returnsSet(f.Unnest) && strings.Contains(f.Unnest.Op, "_ELEMENTS") {
+		fields[0].Name = "value"
+	}
 	if f.Ordinality {
 		fields = append(fields, value.Field{Name: "ordinality", Type: value.Integer.Type()})
 	}
@@ -213,6 +216,7 @@ func (p *planner) unnested(f *syntax.From, names *scope) *source {
 		s.columns, s.scope = append(s.columns, c), append(s.scope, binding{name: field.Name, term: p.reference(f.At, c)})
 	}
 	s.scope = rename(&relation{scope: s.scope}, f.Alias, f.Columns).scope
+	s.scope[0].scalar = len(fields) == 1 && f.Columns == nil && p.returnsSet(f.Unnest)
 	return s
 }
 

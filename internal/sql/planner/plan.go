@@ -83,6 +83,8 @@ type Plan struct {
 	Used map[any]bool
 	// Corrected names its functions whose values differ from those of a release.
 	Corrected []string
+	// ZeroSubscripts has the offset of each [0] after an untyped value.
+	ZeroSubscripts []int
 
 	overwrites bool // different rows of the result can replace each other in the sink
 	result     []*column

@@ -61,6 +61,7 @@ type binding struct {
 	term        *term
 	// hidden is set if it can only be named with its table, as after USING.
 	hidden bool
+	scalar bool // it is the only column of a function, so the name of its table also stands for it
 }
 
 // relation is the result of a part of a query.

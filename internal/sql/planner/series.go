@@ -12,9 +12,9 @@ import (
 // longestSeries limits GENERATE_SERIES, because all rows of one call are in memory together.
 const longestSeries = 1_000_000
 
-// returnsSet reports whether an expression is UNNEST or GENERATE_SERIES, and no function of the user.
+// returnsSet reports whether an expression is a set-returning function, and no function of the user.
 func (p *planner) returnsSet(e *syntax.Expr) bool {
-	return (e.Op == "UNNEST" || e.Op == syntax.Series) && p.catalog.Functions[strings.ToLower(e.Op)] == nil
+	return (e.Op == "UNNEST" || syntax.ReturnsSet(e.Op)) && p.catalog.Functions[strings.ToLower(e.Op)] == nil
 }
 
 // isSet reports whether a term stands for each element of its argument.
@@ -24,7 +24,9 @@ func isSet(t *term) bool { return t.op == "UNNEST" && t.function == nil }
 func (p *planner) bindSet(e *syntax.Expr, s *scope) *term {
 	var array *term
 	switch {
-	case e.Op == syntax.Series:
+	case strings.Contains(e.Op, "_EACH"):
+		syntax.Fail(e.At, "%s has the two columns key and value: move it to FROM", e.Op)
+	case syntax.ReturnsSet(e.Op):
 		array = p.bindSeries(e, s)
 	case len(e.Args) != 1:
 		syntax.Fail(e.At, "UNNEST takes one array")
@@ -95,8 +97,11 @@ func zip(arrays []any, padded bool) (rows []value.Row) {
 	return rows
 }
 
-// bindSeries returns the array of the values of GENERATE_SERIES.
+// bindSeries returns the collection of the values of a function for which syntax.ReturnsSet is true.
 func (p *planner) bindSeries(e *syntax.Expr, s *scope) *term {
+	if e.Op != syntax.Series {
+		return p.newTerm(e.At, e.Op, p.bindAll(e.Args, s), func(args []eval.Expr) eval.Expr { return eval.Collection(e.Op, args) })
+	}
 	t := p.newTerm(e.At, e.Op, p.bindAll(e.Args, s), series)
 	if t.within(nil) && !t.has(func(t *term) bool { return t.build == nil || t.volatile }) {
 		p.checked(e.At, "a series", func() { t.shape.Eval(nil) })

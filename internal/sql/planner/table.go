@@ -101,7 +101,7 @@ func (p *planner) scan(t *Table, at int) *relation {
 		index := len(step.Columns)
 		step.Columns = append(step.Columns, nil)
 		c := p.newColumn(at, declared.Name.Text, declared.Type, func() {
-			step.Columns[index] = p.owning(declared.Type, reader(index, declared, t.Changes, &p.Context.Values))
+			step.Columns[index] = p.owning(declared.Type, reader(index, declared, t.Changes, t.Inferred, &p.Context.Values))
 		})
 		c.definition = field(declared)
 		r.layout, r.scope = append(r.layout, c), append(r.scope, binding{name: c.label, term: p.reference(at, c)})
@@ -174,8 +174,8 @@ func (p *planner) owning(t value.Type, read eval.Func) eval.Func {
 }
 
 // reader returns the converter of a column, with shortcuts for the usual values.
-func reader(index int, c syntax.Column, changes bool, ints *box.Scratch) eval.Func {
-	convert := converter(index, c, changes)
+func reader(index int, c syntax.Column, changes, inferred bool, ints *box.Scratch) eval.Func {
+	convert := converter(index, c, changes, inferred)
 	switch precision := int64(c.Type.Precision); {
 	case c.Type.Kind == value.Text:
 		return func(tuple value.Row) any {
@@ -213,12 +213,16 @@ func reader(index int, c syntax.Column, changes bool, ints *box.Scratch) eval.Fu
 }
 
 // converter converts a value of a tuple to the type of its column. The deletes among changes have only their keys.
-func converter(index int, c syntax.Column, changes bool) eval.Func {
+func converter(index int, c syntax.Column, changes, inferred bool) eval.Func {
 	return func(tuple value.Row) (v any) {
 		err := value.Catch(func() {
 			// CSV has no other way to write a null.
 			if v = value.ImportAs(tuple[index], &c.Type); v == "" && c.Type.Kind != value.Text && c.Type.Kind != value.Any {
 				v = nil
+			}
+			text, _ := v.(string)
+			if inferred && c.Type.Kind == value.DateKind && len(text) > len("2026-01-31") && value.ToTimestamp(v)%value.Day != 0 {
+				value.Fail("%s has a time, but the first rows have only dates: declare it as TIMESTAMP", value.Show(v))
 			}
 			whole := v
 			if v = value.Cast(v, &c.Type); c.Type.Kind == value.Integer && v != nil && value.KindOf(whole) != value.Integer && value.KindOf(whole) != value.Boolean && value.Compare(v, whole) != 0 {

@@ -1,6 +1,7 @@
 package planner
 
 import (
+	"encoding/json"
 	"fmt"
 	"regexp"
 	"slices"
@@ -28,8 +29,9 @@ type term struct {
 	aggregate *aggregate       // also of a window function
 	function  *syntax.Function // of the user
 	subquery  *subquery
-	volatile  bool  // it reads the clock
-	needed    *bool // is set when something reads the term; may be nil
+	typeName  string // of a cast, as in syntax.Expr
+	volatile  bool   // it reads the clock
+	needed    *bool  // is set when something reads the term; may be nil
 }
 
 // has reports whether a term or one in it is of a kind.
@@ -278,6 +280,15 @@ func (p *planner) scalarCall(at int, op string, args []*term) *term {
 	if comparesRows(op, args) && p.corrects("the comparison of rows") {
 		return p.rowComparison(at, op, args)
 	}
+	if slices.Contains(rowOperators, op) || op == "IS DISTINCT FROM" || op == "NULLIF" {
+		args = p.comparedLiterals(args)
+	}
+	if op == "AT TIME ZONE" && isLocalTime(args[0]) {
+		op = "FROM TIME ZONE"
+	}
+	if op == "[]" && args[0].shape.Type.Kind == value.Any && args[1].shape.Constant && args[1].text == "0" {
+		p.ZeroSubscripts = append(p.ZeroSubscripts, at)
+	}
 	if op == "||" && (mergesJSON(args[0], args[1]) || mergesJSON(args[1], args[0])) && p.corrects("|| of JSON") {
 		return p.apply(at, "JSONB_CONCAT", args...)
 	}
@@ -302,7 +313,9 @@ func (p *planner) bindCast(e *syntax.Expr, s *scope) *term {
 	t, try := p.bind(e.Args[0], s), e.Op == "TRY_CAST"
 	parses := strings.HasPrefix(e.TypeName, "JSON") && e.Type.Kind == value.Any && t.shape.Type.Kind == value.Text
 	if !parses || !p.corrects("the cast to JSON") {
-		return p.cast(e.At, t, *e.Type, try)
+		cast := p.cast(e.At, t, *e.Type, try)
+		cast.typeName = e.TypeName
+		return cast
 	}
 	parsed := p.apply(e.At, "PARSE_JSON", t)
 	if try {
@@ -313,8 +326,7 @@ func (p *planner) bindCast(e *syntax.Expr, s *scope) *term {
 
 // mergesJSON reports whether an operand of || is certainly a document, and the other one is no plain string.
 func mergesJSON(one, other *term) bool {
-	isDocument := one.shape.Type.Kind == value.Any && one.function == nil && (strings.Contains(one.op, "JSON") || one.op == "->" || one.op == "#>")
-	return isDocument && (other.shape.Type.Kind == value.Any || other.shape.Constant && documentLiteral.MatchString(other.text))
+	return isDocument(one) && (other.shape.Type.Kind == value.Any || other.shape.Constant && documentLiteral.MatchString(other.text))
 }
 
 var documentLiteral = regexp.MustCompile(`^'[{[][^']`)
@@ -348,6 +360,65 @@ func (p *planner) rowComparison(at int, op string, rows []*term) *term {
 		if op != "=" {
 			t = p.apply(at, "OR", compare(op[:1], i), t)
 		}
+	}
+	return t
+}
+
+func isDocument(t *term) bool {
+	return t.shape.Type.Kind == value.Any && t.function == nil && (strings.Contains(t.op, "JSON") || t.op == "->" || t.op == "#>")
+}
+
+// origin returns the term that an earlier query has computed a column by, or else t.
+func origin(t *term) *term {
+	for t.column != nil && t.column.definition != nil && (t.column.definition.build != nil || t.column.definition.column != nil || t.column.definition.aggregate != nil) {
+		t = t.column.definition
+	}
+	return t
+}
+
+var yearOrMonth = regexp.MustCompile(`^\d{4}(\d\d)?$`)
+
+// comparedLiterals returns the operands of a comparison. A literal beside a document is JSON, and a year beside a timestamp is an error.
+func (p *planner) comparedLiterals(args []*term) []*term {
+	timed := slices.ContainsFunc(args, func(t *term) bool { return t.shape.Type.Kind == value.TimestampKind })
+	document := slices.ContainsFunc(args, func(t *term) bool { return isDocument(origin(t)) })
+	return mapped(args, func(t *term) *term {
+		if !t.shape.Constant || t.shape.Type.Kind != value.Text || len(t.args) > 0 {
+			return t
+		}
+		text, _ := t.shape.Eval(nil).(string)
+		if timed && yearOrMonth.MatchString(text) && p.corrects("a year as a timestamp") {
+			syntax.Fail(t.at, "%s is not a valid TIMESTAMP: write a whole date, such as '%.4s-01-01'", t.text, text)
+		}
+		if document && strings.ContainsAny(text, `"[{`) && json.Valid([]byte(text)) && p.corrects("the comparison of JSON") {
+			return p.apply(t.at, "PARSE_JSON", t)
+		}
+		return t
+	})
+}
+
+// isLocalTime reports whether an earlier query has made a term a TIMESTAMP WITHOUT TIME ZONE; see syntax.InZone.
+func isLocalTime(t *term) bool {
+	t = origin(t)
+	switch t.op {
+	case "AT TIME ZONE", "MAKE_TIMESTAMP":
+		return true
+	case "DATE_TRUNC", "DATE_BIN", "+", "-", "MIN", "MAX", "COALESCE", "GREATEST", "LEAST":
+		first := slices.IndexFunc(t.args, func(arg *term) bool { return arg.shape.Type.Kind == value.TimestampKind })
+		return first >= 0 && isLocalTime(t.args[first])
+	}
+	return t.typeName == "TIMESTAMP"
+}
+
+// nullTest binds ISNULL and NOTNULL, which a release took for aliases.
+func (p *planner) nullTest(e *syntax.Expr, s *scope) *term {
+	t := p.bind(e.Args[0], s)
+	if !p.corrects("ISNULL and NOTNULL") {
+		return t
+	}
+	t = p.apply(e.At, "IS NULL", t)
+	if e.Op == "postfix NOTNULL" {
+		return p.apply(e.At, "NOT", t)
 	}
 	return t
 }

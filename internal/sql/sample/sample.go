@@ -14,6 +14,7 @@ import (
 
 	"github.com/gstorm/gstorm/connectors/codec"
 	"github.com/gstorm/gstorm/connectors/line"
+	"github.com/gstorm/gstorm/internal/sql/value"
 	"github.com/gstorm/gstorm/internal/sys/textfile"
 )
 
@@ -103,6 +104,26 @@ func lookAll(paths []string, format string) (*File, error) {
 	return first, err
 }
 
+// ExtraField returns a field that f lacks, and the file that has it: the second or the last one that a pattern fits. Both are "" if there is none.
+func (f *File) ExtraField(pattern string) (field, path string) {
+	paths, _ := filepath.Glob(pattern) // none match a wrong pattern
+	if len(paths) < 2 {
+		return "", ""
+	}
+	for _, path := range []string{paths[1], paths[len(paths)-1]} {
+		other, err := lookFile(path, "")
+		if err != nil {
+			continue // the spout reports it
+		}
+		for _, field := range other.Fields {
+			if !slices.Contains(f.Fields, field) {
+				return field, path
+			}
+		}
+	}
+	return "", ""
+}
+
 func isEmpty(path string) bool {
 	info, err := os.Stat(path)
 	return err == nil && info.Size() == 0
@@ -180,6 +201,15 @@ func lookJSON(text io.Reader) (*File, error) {
 		return nil, errNoObjects
 	}
 	f.Describe(values)
+	for field, all := range values {
+		var texts []string
+		for _, v := range all {
+			if v != nil {
+				texts = append(texts, fmt.Sprint(v))
+			}
+		}
+		f.inferPlain(field, texts)
+	}
 	return f, nil
 }
 
@@ -191,7 +221,9 @@ func lookCSV(path string, text io.Reader) (*File, error) {
 	}
 	f := &File{Builtin: "csv", Fields: table.Columns, Numbers: table.Numbers, Decimal: table.Decimal}
 	f.Samples, f.Types = map[string]any{}, map[string]string{}
+	rows := 0
 	for column, cells := range table.Cells {
+		rows = max(rows, len(cells))
 		f.Samples[column] = cells[0]
 		if i := slices.IndexFunc(cells, hasComma); i >= 0 && slices.Contains(f.Numbers, column) {
 			f.Samples[column] = cells[i]
@@ -200,6 +232,10 @@ func lookCSV(path string, text io.Reader) (*File, error) {
 	f.First = f.Samples
 	for _, column := range f.Fields {
 		cells := table.Values(column)
+		f.inferPlain(column, cells)
+		if len(cells) < rows && allAre(cells, boolean.MatchString) { // so that the empty ones are null
+			f.Types[column] = value.Boolean.String()
+		}
 		if hasTimes(cells) {
 			f.Types[column] = timestampType
 		}

@@ -75,3 +75,23 @@ func isBinary(v any) bool {
 	data, is := v.([]byte)
 	return is && (!utf8.Valid(data) || slices.Contains(data, 0))
 }
+
+// inferPlain gives a column the type DATE or TIME if all values that are not empty are written as gstorm writes that type.
+func (f *File) inferPlain(column string, texts []string) {
+	switch {
+	case allAre(texts, isDate):
+		f.Types[column] = value.DateKind.String()
+	case allAre(texts, clock.MatchString):
+		f.Types[column] = value.ClockKind.String()
+	}
+}
+
+var (
+	clock   = regexp.MustCompile(`^([01]\d|2[0-3]):[0-5]\d:[0-5]\d$`)
+	boolean = regexp.MustCompile(`^(?i:true|false)$`)
+)
+
+// allAre reports whether some texts are not empty, and all of those pass a test.
+func allAre(texts []string, is func(string) bool) bool {
+	return slices.ContainsFunc(texts, is) && !slices.ContainsFunc(texts, func(text string) bool { return text != "" && !is(text) })
+}

@@ -59,6 +59,9 @@ func (p *parser) binary(level int) *Expr {
 		if op == "" {
 			return left
 		}
+		if op == "?" { // ?| is two tokens, as in a PATTERN
+			op += p.takeOne("|", "&")
+		}
 		p.chain()
 		left = p.operation(at, op, left, level+1)
 	}
@@ -95,6 +98,15 @@ func (p *parser) predicate(left *Expr) (e *Expr) {
 			p.missing("NULL, TRUE, FALSE or DISTINCT FROM")
 		}
 		e = NewCall(at, "IS "+what, left)
+	case p.seesNullTest(left):
+		e = NewCall(at, "postfix "+p.takeOne("ISNULL", "NOTNULL"), left)
+	case left.Op == "ROW" && p.sees("OVERLAPS", "("):
+		p.next()
+		right := enclosed(p, p.expr)
+		if len(left.Args) != 2 || len(right) != 2 {
+			Fail(at, "OVERLAPS compares two periods, each written as (start, end) or (start, length)")
+		}
+		e = NewCall(at, "OVERLAPS", slices.Concat(left.Args, right)...)
 	case p.take("BETWEEN"):
 		e = p.between(at, left)
 	case p.sees("IN", "(") && p.take("IN"):

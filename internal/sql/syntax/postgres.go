@@ -3,6 +3,7 @@ package syntax
 import (
 	"cmp"
 	"math"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -176,3 +177,16 @@ func (p *parser) described() *Query {
 	}
 	return &Query{At: from.At, Select: &Select{Items: []Item{{Expr: &Expr{Kind: Star, At: from.At}}}, From: from}}
 }
+
+// seesNullTest reports whether the operator ISNULL or NOTNULL comes next. After a count or another test, the word is meant as an alias.
+func (p *parser) seesNullTest(left *Expr) bool {
+	return (p.sees("ISNULL") || p.sees("NOTNULL")) && !slices.Contains([]string{"COUNT", "SUM", "CASE", "IS NULL", "NOT", "-"}, left.Op)
+}
+
+var setFunction = regexp.MustCompile(`^(JSONB?_((ARRAY_ELEMENTS|EACH)(_TEXT)?|OBJECT_KEYS)|REGEXP_SPLIT_TO_TABLE|` + Series + `)$`)
+
+// ReturnsSet reports whether a name in upper case is that of a set-returning function other than UNNEST.
+func ReturnsSet(name string) bool { return setFunction.MatchString(name) }
+
+// InsteadOfMatches ends the message that refuses REGEXP_MATCHES.
+const InsteadOfMatches = ": regexp_match has the groups of the first match, unnest(regexp_extract_all(...)) a row for each match, and ~ tests for one"

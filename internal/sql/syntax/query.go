@@ -111,7 +111,7 @@ func (p *parser) selection() *Select {
 	if p.sees("FROM") && p.at >= 3 && p.ahead(-3).Is("EXISTS") {
 		s.Items = []Item{{Expr: NewLiteral(p.peek().At, true)}}
 	} else {
-		s.Items = list(p, func() Item { return Item{p.expr(), p.alias()} })
+		s.Items = list(p, p.item)
 	}
 	if p.take("FROM") {
 		s.From = p.from()
@@ -148,6 +148,14 @@ func (p *parser) refuseSemiJoin() {
 	if p.seesJoin("ANTI") || p.seesJoin("SEMI") {
 		Fail(p.peek().At, "ANTI JOIN and SEMI JOIN are not supported: write WHERE NOT EXISTS (...) or WHERE EXISTS (...)")
 	}
+}
+
+func (p *parser) item() Item {
+	item := Item{p.expr(), p.alias()}
+	if item.Name == "" && strings.HasPrefix(item.Expr.Op, "postfix ") && p.tokens[p.at-1].Kind == Word { // the column keeps its released name
+		item.Name = p.tokens[p.at-1].Text
+	}
+	return item
 }
 
 func (p *parser) alias() string {
@@ -248,8 +256,8 @@ func (p *parser) bareSource() *From {
 		f.Unnest = p.expr()
 		p.expect(")")
 		f.Ordinality = p.take("WITH", "ORDINALITY")
-	case p.sees(Series, "("):
-		f.Unnest, f.Alias = p.call(), strings.ToLower(Series)
+	case t.Kind == Word && p.ahead(1).Is("(") && ReturnsSet(strings.ToUpper(t.Text)):
+		f.Unnest, f.Alias = p.call(), strings.ToLower(t.Text)
 		f.Ordinality = p.take("WITH", "ORDINALITY")
 	case t.Kind == Word && p.ahead(1).Is("("):
 		f.Function = p.tableFunction()
@@ -265,6 +273,7 @@ func (p *parser) bareSource() *From {
 
 // tableFunction reads Flink's TUMBLE(TABLE t, DESCRIPTOR(at), ...) and RisingWave's TUMBLE(t, at, ...).
 func (p *parser) tableFunction() *TableFunction {
+	p.refuse(InsteadOfMatches, "REGEXP_MATCHES")
 	name := p.next()
 	f := &TableFunction{Name: strings.ToUpper(name.Text)}
 	if known := []string{"TUMBLE", "HOP", "CUMULATE", "SESSION"}; !slices.Contains(known, f.Name) {

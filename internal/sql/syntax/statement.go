@@ -57,6 +57,8 @@ func (p *parser) statement() *Statement {
 		s.Insert.Query = p.query()
 	case p.take("DESCRIBE"), p.take("DESC"):
 		s.Describe = p.described()
+	case p.sees("SET", "TIME", "ZONE"), p.sees("SET", "TIMEZONE"):
+		Fail(t.At, "SET TIME ZONE is not supported, because all times are in UTC: write column AT TIME ZONE 'Europe/Berlin' for a local time")
 	case p.take("SET"):
 		option := p.option()
 		s.Set = &option

@@ -188,6 +188,11 @@ func ToTimestamp(v any) Timestamp {
 	}
 	millis, err := new(eventtime.Format).Parse(spelled)
 	if err != nil {
+		for _, unpadded := range []string{"2006-1-2", "2006-1-2 15:4", "2006-1-2 15:4:5"} {
+			if t, err := time.Parse(unpadded, fmt.Sprint(spelled)); err == nil {
+				return Of(t)
+			}
+		}
 		Fail("%s is not a valid TIMESTAMP, such as '2026-01-31 12:00:00'; TO_TIMESTAMP reads other formats", Show(v))
 	}
 	t := At(min(max(millis, -1<<52), 1<<52) * Millisecond)
