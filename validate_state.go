@@ -122,6 +122,8 @@ func (t *Topology) guarantee() string {
 		case c.Kind == SpoutKind && t.inGo(c):
 			open = append(open, c.ID)
 			continue
+		case c.Implementation.Type == BuiltinImplementation && c.Implementation.Name == "materialize": // it only writes to checkpoints
+			continue
 		case c.Kind == BoltKind && !heard[c.ID] && !c.KeepsState() && !c.writes(byID):
 			why = "is not a transactional sink"
 		case c.Kind == BoltKind && heard[c.ID] && c.neverAcks():

@@ -409,6 +409,9 @@ func (b *bolt) advance(ctx context.Context, to time.Time) {
 	}
 	clear(b.active[len(remaining):])
 	b.active = remaining
+	if b.clock()-b.judged >= 2*time.Second { // ticks may wait for many watermarks
+		b.judge()
+	}
 }
 
 // Tick takes up changes while no tuples come, advances processing time, and suspends queries that take too much. It implements gstorm.Ticker.

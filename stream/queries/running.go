@@ -55,7 +55,7 @@ type running struct {
 	failure       string
 	detail        string // of failure; see standing.Status
 	spent         time.Duration
-	heavy         int           // ticks in a row
+	heavy         int           // seconds in which it took too much, less those in between
 	spentBefore   time.Duration // at the last tick
 	tuplesBefore  uint64
 	reset         bool // its stored state is discarded
@@ -177,12 +177,14 @@ func (r *running) judge(passed time.Duration) {
 		r.suspend(fmt.Sprintf("it holds state for more than %d keys: a shorter time, a time to live, or fewer fields in GROUP BY would help", mostKeys))
 		return
 	}
+	weight := min(max(int(passed/time.Second), 1), heavyTicks/2) // one pause of the process must not suffice
 	each := spent / time.Duration(max(tuples, 1))
 	if float64(spent) <= mostShare*float64(passed) || each < mostPerTuple {
-		r.heavy = 0
+		r.heavy = max(r.heavy-weight, 0)
 		return
 	}
-	if r.heavy++; r.heavy == heavyTicks {
+	r.heavy += weight
+	if r.heavy >= heavyTicks {
 		r.suspend(fmt.Sprintf("it took %v for each tuple, and more than half of a CPU, for %d seconds", each.Round(time.Microsecond), heavyTicks))
 	}
 }

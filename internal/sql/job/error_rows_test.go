@@ -93,6 +93,18 @@ func TestAnErrorRowIsReportedOnceWhenItHasStoodForAWhile(t *testing.T) {
 	q.expect("'brief' | 2", "'lasting' | 31")
 }
 
+func TestEachOfEqualErrorRowsIsReported(t *testing.T) {
+	q := start(t, "CREATE TABLE e (k INT)", "SELECT 1 / x.k FROM e x LEFT JOIN (VALUES (7)) y (k) USING (k)")
+	var reported []string
+	for second := range int64(30) {
+		q.add("e", int64(0))
+		reported = append(reported, q.reportedAt(second)...)
+	}
+	if young, _ := q.flow.UnreportedErrors(); young == 0 || len(reported)+int(young) != 30 {
+		t.Errorf("%d are reported, and %d not yet", len(reported), young)
+	}
+}
+
 func TestErrorRowsExpireWithTheirKeys(t *testing.T) {
 	q := start(t, "SET 'table.exec.state.ttl' = '1 min'", "CREATE TABLE e (k INT)", "SELECT k, count(*) / k FROM e GROUP BY k")
 	q.add("e", int64(0))

@@ -3,6 +3,7 @@ package job
 import (
 	"context"
 	"fmt"
+	"log/slog"
 	"math"
 	"regexp"
 	"slices"
@@ -19,6 +20,7 @@ import (
 type keeper struct {
 	*query
 	sharing
+	log    *slog.Logger
 	late   late.Tuples
 	tables lookupTables
 	latest time.Time // the highest event time so far
@@ -40,6 +42,7 @@ func (k *keeper) Open(ctx context.Context, task *gstorm.TaskContext) error {
 		return fmt.Errorf("outside of a worker of gstorm, a query with state has one task, not %d", task.Tasks)
 	}
 	k.late.Open(task)
+	k.log = task.Logger
 	k.latest = time.UnixMilli(1)
 	return k.query.Open(ctx, task)
 }
@@ -122,7 +125,6 @@ func (k *keeper) Tick(_ context.Context, out *gstorm.Collector) error {
 
 func (k *keeper) advance(to int64, at time.Time, out *gstorm.Collector) {
 	k.stale = false
-	k.plan.Context.Budget.Renew()
 	if k.peers != nil {
 		k.advanceShared(to, at, out)
 		return
@@ -140,6 +142,14 @@ func (k *keeper) reportErrors(out *gstorm.Collector) {
 		k.flow.ReportErrors(now())
 		k.flow.Rejected(out.Lost)
 	}
+}
+
+// Close implements gstorm.Closer.
+func (k *keeper) Close(context.Context, *gstorm.Collector) error {
+	if rows, one := k.flow.UnreportedErrors(); rows > 0 {
+		k.log.Warn("the result lacks rows that can't be computed at the moment; the next run reports them unless an update corrects them", "rows", rows, "error", one)
+	}
+	return nil
 }
 
 // resultTime sets and returns operator.Flow.ResultTime.

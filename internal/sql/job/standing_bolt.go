@@ -24,6 +24,7 @@ func (s *Standing) Open(ctx context.Context, task *gstorm.TaskContext) (gstorm.B
 		own.Sources = append(own.Sources, task.Sources[i])
 		_, _ = fmt.Fprintf(layout, "%q %d\n", []string(of.Fields), of.Fields.Index(of.Time)) // a hash does not fail
 	}
+	s.plan.Context.Budget.Clock = now
 	q := &query{plan: s.plan, stage: s.plan.Stages[0]}
 	if q.flow = operator.NewFlow(q.stage.Root, s.plan.Store, s.plan.Context); !q.stage.Stateful() {
 		return q, q.Open(ctx, &own)
@@ -65,6 +66,7 @@ func (k *StandingKeeper) Ticks() bool { return k.plan.Ticks || k.stage.Defers ||
 // that of its window or row, however few tuples the query gets.
 func (k *StandingKeeper) Advance(ctx context.Context, to time.Time, out *gstorm.Collector) error {
 	k.begin(to)
+	k.plan.Context.Budget.Renew()
 	for limit := operator.Micros(to.UnixMilli()); limit < operator.End; {
 		due, waits := k.flow.Due()
 		if !waits || due > limit || due <= k.flow.Watermark() {
@@ -78,6 +80,7 @@ func (k *StandingKeeper) Advance(ctx context.Context, to time.Time, out *gstorm.
 // Tick implements gstorm.Ticker.
 func (k *StandingKeeper) Tick(ctx context.Context, out *gstorm.Collector) error {
 	k.begin(out.EventTime())
+	k.plan.Context.Budget.Renew()
 	return k.keeper.Tick(ctx, out)
 }
 

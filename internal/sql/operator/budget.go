@@ -12,6 +12,11 @@ const (
 	budgetBytes = 128 << 20
 	// mostStateBytes limits the state of a query with a Budget.
 	mostStateBytes = 1 << 30
+	// mostBusy limits its time between two calls of Renew, in microseconds.
+	mostBusy = 10 * value.Second
+	// A Budget looks at both after so many bytes, or at the latest after 4096 payments.
+	lookEvery  = 4 << 20
+	costOfCall = lookEvery / 4096
 )
 
 // OverBudget is what a flow panics with when its Budget is spent, and says why. The flow must not be used afterwards.
@@ -22,30 +27,55 @@ type OverBudget string
 type Budget struct {
 	Store *Store
 
-	spent      int64
-	state      int64 // its size, when it was last measured
-	unmeasured int64 // spent since then
+	// Clock returns a time in microseconds; nil: time is not limited.
+	Clock func() int64
+
+	spent, forState int64
+	state           int64 // its size at the last look
+	unseen          int64 // bytes since the last look, with costOfCall for each payment
+	looked, busy    int64 // the time of that look, or 0 after Renew, and the time between the looks since then
 }
 
 // Renew makes the whole budget available again.
 func (b *Budget) Renew() {
-	if b != nil {
-		b.spent = 0
+	if b == nil {
+		return
 	}
+	if b.state == 0 { // it may have been restored
+		b.state, _ = b.Store.Resident()
+		b.state++
+	}
+	b.spent, b.forState, b.looked, b.busy = 0, 2*b.state, 0, 0
 }
 
 func (b *Budget) spend(bytes int) {
 	b.spent += int64(bytes)
-	b.unmeasured += int64(bytes)
-	if b.unmeasured > budgetBytes/4 && b.spent <= budgetBytes { // a call must not earn more by storing
-		b.unmeasured = 0
-		b.state, _ = b.Store.Resident()
+	if b.spent > budgetBytes+b.forState {
+		panic(OverBudget(fmt.Sprintf("it needs more than %d MB of rows and values for one tuple or watermark: make fewer rows by UNNEST, joins and windows, or smaller values", budgetBytes>>20)))
 	}
-	switch {
-	case b.state > mostStateBytes:
+	b.unseen += int64(bytes) + costOfCall
+	if b.unseen > lookEvery {
+		b.look()
+	}
+}
+
+// look checks the state and the time, which is too costly for each payment.
+func (b *Budget) look() {
+	b.unseen = 0
+	b.state, _ = b.Store.Resident()
+	if b.state > mostStateBytes {
 		panic(OverBudget(fmt.Sprintf("it holds more than %d MB of state: a shorter time, a time to live, or smaller values would help", mostStateBytes>>20)))
-	case b.spent > budgetBytes+2*b.state:
-		panic(OverBudget(fmt.Sprintf("it needs more than %d MB of rows and values for one tuple or watermark: unnest or join fewer rows, or build smaller values", budgetBytes>>20)))
+	}
+	if b.Clock == nil {
+		return
+	}
+	now := b.Clock()
+	if b.looked > 0 {
+		b.busy += min(now-b.looked, value.Second) // the process may have been paused
+	}
+	b.looked = now
+	if b.busy > mostBusy {
+		panic(OverBudget(fmt.Sprintf("it took more than %d seconds for one tuple or watermark", mostBusy/value.Second)))
 	}
 }
 

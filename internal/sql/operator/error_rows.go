@@ -44,10 +44,10 @@ const (
 
 // The parts of an entry of errorRows.rows.
 const (
-	standingCount = iota
-	standingDue   // its time in errorRows.due
-	standingReported
-	standingLast // no operator with state follows its node
+	standingCount    = iota
+	standingDue      // its time in errorRows.due
+	standingReported // how many of them
+	standingLast     // no operator with state follows its node
 	standingMessage
 	standingFields
 	standingValues
@@ -150,35 +150,56 @@ func (f *Flow) ApplyErrors(changes []Change) {
 	}
 	changes = consolidate(changes)
 	slices.SortStableFunc(changes, func(a, b Change) int { return a.Sign - b.Sign })
-	retracted := map[string][]value.Row{}
+	retracted := map[string][]errorAge{}
 	for _, change := range changes {
 		key, identity := f.errorKey(change.Row), rowKey(change.Row[:errorRow])+rowKey(f.errorRowKey(change.Row))
 		e := slices.Clone(f.errors.rows.Get(key))
-		switch {
-		case e == nil && change.Sign < 0: // it has expired
-			continue
-		case change.Sign < 0:
-			retracted[identity] = append(retracted[identity], e)
-		case e == nil:
-			e = f.newError(change.Row)
+		if change.Sign > 0 {
+			age := errorAge{due: unstamped}
 			if before := retracted[identity]; len(before) > 0 {
-				e[standingDue], e[standingReported] = before[0][standingDue], before[0][standingReported]
-				retracted[identity] = before[1:]
+				age, retracted[identity] = before[0], before[1:]
 			}
-		}
-		e[standingCount] = e[standingCount].(int64) + int64(change.Sign)
-		if change.Sign > 0 && change.Row[errorUrgent] == true && e[standingReported] == false {
-			f.report(e, f.context.Now)
+			e = f.addError(e, change.Row, age)
+		} else if e != nil { // otherwise it has expired
+			retracted[identity] = append(retracted[identity], errorAge{e[standingDue].(int64), unreported(e) == 0})
+			e[standingCount] = e[standingCount].(int64) - 1
+			e[standingReported] = min(e[standingReported].(int64), e[standingCount].(int64))
+			f.settle(e, f.context.Now)
 		}
 		f.errors.put(key, e)
 	}
 	f.store.commit()
 }
 
+// errorAge is what a version of an error row takes over from the one before.
+type errorAge struct {
+	due      int64
+	reported bool
+}
+
+func unreported(e value.Row) int64 { return e[standingCount].(int64) - e[standingReported].(int64) }
+
+// addError returns an entry with one more error row. e is nil for the first.
+func (f *Flow) addError(e, change value.Row, age errorAge) value.Row {
+	if e == nil {
+		e = f.newError(change)
+	}
+	if unreported(e) == 0 {
+		e[standingDue] = age.due
+	}
+	e[standingCount] = e[standingCount].(int64) + 1
+	if age.reported {
+		e[standingReported] = e[standingReported].(int64) + 1
+	} else if change[errorUrgent] == true {
+		f.report(e, f.context.Now)
+	}
+	return e
+}
+
 // newError returns the entry for the change of an error row, with the count 0.
 func (f *Flow) newError(change value.Row) value.Row {
 	fields, values := f.errorColumns(change)
-	return value.Row{int64(0), int64(unstamped), false, f.nodes[change[errorNode].(int64)].isLast(), f.errorText(change), fields, values}
+	return value.Row{int64(0), int64(unstamped), int64(0), f.nodes[change[errorNode].(int64)].isLast(), f.errorText(change), fields, values}
 }
 
 // errorText returns the message of an error row, with its key if it has one.
@@ -233,10 +254,19 @@ func (f *Flow) report(e value.Row, now int64) {
 	for _, name := range e[standingFields].([]any) {
 		derived.Fields = append(derived.Fields, name.(string))
 	}
-	for range e[standingCount].(int64) {
+	for range unreported(e) {
 		f.rejected = append(f.rejected, derived)
 	}
-	e[standingReported], e[standingDue] = true, int64(math.MaxInt64)
+	e[standingReported] = e[standingCount]
+	f.settle(e, now)
+}
+
+// settle has an entry whose rows are all reported wait for the end of its time to live.
+func (f *Flow) settle(e value.Row, now int64) {
+	if unreported(e) > 0 {
+		return
+	}
+	e[standingDue] = int64(math.MaxInt64)
 	for _, n := range f.nodes {
 		if ttl := n.TTL(); ttl != nil { // an expired key retracts nothing
 			e[standingDue] = now + ttl.Micros
@@ -246,6 +276,17 @@ func (f *Flow) report(e value.Row, now int64) {
 
 // ErrorsWait reports whether ReportErrors has something to do, now or later.
 func (f *Flow) ErrorsWait() bool { return f.errors.due.size() > 0 }
+
+// UnreportedErrors returns how many error rows are too young for a report, and the message of one.
+func (f *Flow) UnreportedErrors() (rows int64, message string) {
+	f.errors.rows.Scan("", "", func(_ string, e value.Row) bool {
+		if n := unreported(e); n > 0 {
+			rows, message = rows+n, e[standingMessage].(string)
+		}
+		return true
+	})
+	return rows, message
+}
 
 // ReportErrors gives Rejected the error rows that have stood since an earlier call at least Patience ago. Advance to End reports all.
 func (f *Flow) ReportErrors(now int64) { f.reportErrors(now, now) }
@@ -264,7 +305,7 @@ func (f *Flow) reportErrors(now, upTo int64) {
 		switch due := e[standingDue].(int64); {
 		case due == unstamped && upTo < End:
 			e[standingDue] = now + Patience
-		case e[standingReported] == false:
+		case unreported(e) > 0:
 			f.report(e, now)
 		case due <= now:
 			e = nil

@@ -52,6 +52,9 @@ func (f *Flow) attempt(do func()) error {
 func (f *Flow) drain(out func([]Change)) {
 	for i := 0; i < len(f.queue); i++ {
 		n, rows := f.queue[i].node, f.queue[i].rows
+		if budget := f.context.Budget; budget != nil && !n.queues {
+			budget.spendResult(n, rows)
+		}
 		var result []Change
 		climb := func() { result = f.climb(n, append(f.context.room(len(rows)), rows...)) }
 		err := f.attempt(climb)

@@ -49,6 +49,11 @@ func (s *scope) find(table string, name syntax.Name) *term {
 	return nil
 }
 
+// hasColumn reports whether names begin with a table and its column in a scope or an enclosing one. s may be nil.
+func (s *scope) hasColumn(names []syntax.Name) bool {
+	return s != nil && len(names) > 1 && (s.find(names[0].Text, names[1]) != nil || s.outer.hasColumn(names))
+}
+
 // resolve returns the term of a column, with its table before it and its fields after it.
 func (p *planner) resolve(s *scope, names []syntax.Name) *term {
 	hidesAggregates := false
@@ -60,6 +65,9 @@ func (p *planner) resolve(s *scope, names []syntax.Name) *term {
 		}
 		if t == nil {
 			t, rest = in.find("", names[0]), names[1:]
+			if t != nil && in.outer.hasColumn(names) && p.corrects("the name of an outer table") { // it comes before a field of a column
+				continue
+			}
 		}
 		if t == nil {
 			continue

@@ -166,6 +166,9 @@ func NewView(catalog *Catalog, q *syntax.Query, at int, reserved string) (*Plan,
 	p := newPlanner(catalog)
 	return p.Plan, syntax.Catch(func() {
 		r := p.query(q, nil)
+		if r.key == nil {
+			r.key = derivedKey(r)
+		}
 		ttl, bounded := lastTTL(r.node)
 		mayUpdate := !slices.ContainsFunc(r.scope, func(b binding) bool { return b.name == reserved })
 		if ttl != nil && mayUpdate {

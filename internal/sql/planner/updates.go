@@ -6,6 +6,8 @@ import (
 	"github.com/gstorm/gstorm/internal/sql/operator"
 )
 
+// This file decides, for a finished stage, how its operators handle rows that update: when they emit, and what an error does.
+
 // pace decides when the nodes from n down emit changes that concern many rows. lookedUp says that a lookup reads n as its table.
 func (p *planner) pace(s *Stage, n *operator.Node, lookedUp bool) {
 	_, isLookup := n.Operator.(*operator.Lookup)
@@ -58,4 +60,36 @@ func (p *planner) finalRows(input *operator.Node) *operator.Node {
 		step.Columns = append(step.Columns, i)
 	}
 	return &operator.Node{Operator: step, Inputs: []*operator.Node{input}, About: "Wait for the end of the input", Columns: input.Columns, Notes: &own}
+}
+
+// tolerate has the nodes from n down make error rows of the updating rows that they can't compute. lookup reads n as its table, or is nil.
+func (s *Stage) tolerate(n *operator.Node, lookup *operator.Lookup) {
+	own, _ := n.Operator.(*operator.Lookup)
+	for i, input := range n.Inputs {
+		_, isMessage := input.Operator.(*operator.Calls)
+		if notesOf(input).updating && !isMessage && n.MayFail() {
+			if n.Tolerance == nil {
+				n.Tolerance = &operator.Tolerance{Key: keyPlaces(notesOf(n.Inputs[0])), Lookup: lookup}
+			}
+			n.Tolerance.Inputs[i], s.tolerant = true, true
+		}
+		switch {
+		case own == nil || i == 0:
+			s.tolerate(input, lookup)
+		case !own.Versioned: // a version is never retracted
+			s.tolerate(input, own)
+		}
+	}
+}
+
+// ReportsErrors reports whether the stage can have error rows and its input does not end, so that operator.Flow.ReportErrors has to be called.
+func (s *Stage) ReportsErrors() bool { return s.tolerant && s.endless() }
+
+func (s *Stage) endless() bool {
+	return slices.ContainsFunc(s.Inputs, func(in Input) bool {
+		if in.Table == nil {
+			return s.plan.Stages[in.Stage].endless()
+		}
+		return !in.Table.Bounded
+	})
 }
