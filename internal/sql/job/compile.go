@@ -317,7 +317,7 @@ func (c *compiler) materialize(s *syntax.Statement, p *planner.Plan) string {
 	name := s.View.Name
 	if p.Key == nil {
 		syntax.Fail(name.At, "a materialized view is read by key, and none is known for %s: select all columns of its GROUP BY, "+
-			"the keys of its joined tables, the PARTITION BY of its window functions, or a ROW_NUMBER()", name.Text)
+			"the keys of its joined tables, the PARTITION BY of its window functions, or a ROW_NUMBER(). After ROLLUP or FULL JOIN, GROUP BY the key once more", name.Text)
 	}
 	id := c.run(s, p, name.Text+".sql")
 	in, options := from(id), map[string]any{"changes": p.Updating}

@@ -31,6 +31,7 @@ var statistics = []string{
 		" => SELECT x.k, count(x.id), count(y.id), count(*) FROM t x FULL JOIN t y ON x.v = y.k GROUP BY 1",
 	"SELECT json_agg(id ORDER BY id) FROM t x WHERE EXISTS (SELECT FROM t WHERE k = x.v) => SELECT array_agg(id ORDER BY id) FROM t WHERE v IN (SELECT k FROM t)",
 	"SELECT id, (SELECT count(*) FROM t y WHERE y.k = k.id) FROM t k => SELECT id, (SELECT count(*) FROM t y WHERE y.k = x.id) FROM t x",
+	"SELECT * FROM (SELECT id, k, 6 / k AS share FROM t) WHERE k <> 0 AND share > 2",
 	regression("corr"), regression("covar_samp"), regression("regr_slope"), regression("regr_intercept"), regression("regr_r2"),
 	regression("regr_sxx"), regression("regr_syy"), regression("regr_sxy"), regression("regr_avgx"), regression("regr_avgy"),
 }

@@ -30,7 +30,10 @@ func (p *planner) newPartitions(r *relation, at int, partition, order []*term, d
 	w := &partitions{planner: p, rows: r, at: at, step: &operator.Analytic{}, directions: directions}
 	terms := slices.Clone(partition)
 	for _, t := range order {
-		terms = append(terms, p.sortable(t))
+		if !p.presented {
+			t = p.sortable(t)
+		}
+		terms = append(terms, t)
 	}
 	columns := w.columns(terms...)
 	w.partition, w.order = columns[:len(partition)], columns[len(partition):]

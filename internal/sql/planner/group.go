@@ -279,6 +279,9 @@ func (p *planner) sorts(r *relation, terms []*term, order []syntax.Order) (sorts
 		if t.shape.Type.Kind == value.Any {
 			untyped := key
 			key = func(row value.Row) any { return value.Sortable(untyped(row)) }
+			if p.presented { // as its result is sorted
+				key = func(row value.Row) any { return untypedKey(untyped(row), true) }
+			}
 		}
 		sorts = append(sorts, operator.Sort{Value: key, Descending: order[i].Descending, NullsFirst: order[i].NullsFirst})
 	}

@@ -19,7 +19,7 @@ type Sort struct {
 // ends, and that the state ends with the run.
 func NewShown(catalog *Catalog, q *syntax.Query, final bool) (*Plan, error) {
 	p := newPlanner(catalog)
-	p.shown, p.final = q.Order, final
+	p.shown, p.final, p.presented = q.Order, final, true
 	return p.Plan, syntax.Catch(func() { p.finish(p.query(q, nil)) })
 }
 

@@ -128,6 +128,7 @@ type planner struct {
 	inputs    []Input // by Source of leaves, until a stage numbers its own
 	with      map[string]*view
 	keys      map[string]string     // see intern
+	presented bool                  // the plan is one of NewShown, so no state outlives it
 	rowCounts map[*syntax.From]bool // see noteCounted
 	serial    int                   // counts columns and terms
 	depth     int

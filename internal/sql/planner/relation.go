@@ -234,6 +234,7 @@ func (p *planner) compute(r *relation, terms []*term, keep bool) (*relation, []*
 func (p *planner) filter(r *relation, conditions []*term) *relation {
 	// Conditions that call nothing come first, to save calls and state.
 	plain, others := divide(conditions, func(t *term) bool { return !t.has(external) })
+	r, plain = p.filterEarly(r, plain)
 	if len(plain) > 0 {
 		condition := p.conjunction(plain)
 		r = r.then(&operator.Filter{Condition: p.evaluate(condition, r)}, "Filter %s", condition.text)
@@ -253,6 +254,32 @@ func (p *planner) filter(r *relation, conditions []*term) *relation {
 		}
 	}
 	return r
+}
+
+// filterEarly applies the leading conditions before the projection that a relation ends with, if they read nothing that it computes. So
+// WHERE n <> 0 protects a subquery's 1 / n, as in PostgreSQL. It returns the others.
+func (p *planner) filterEarly(r *relation, conditions []*term) (_ *relation, rest []*term) {
+	if !computes(r.node) {
+		return r, conditions
+	}
+	input := notesOf(r.node.Inputs[0])
+	early := 0
+	for early < len(conditions) && conditions[early].within(input.layout) && conditions[early].within(r.layout) {
+		early++
+	}
+	if early == 0 {
+		return r, conditions
+	}
+	below := p.filter(&relation{node: r.node.Inputs[0], layout: input.layout, updating: input.updating, key: input.key, version: r.version}, conditions[:early])
+	next := *r
+	next.node.Inputs[0], next.version = below.input(), below.version
+	return &next, conditions[early:]
+}
+
+// computes reports whether a node ends a series of projections of which one can fail.
+func computes(n *operator.Node) bool {
+	_, projects := n.Operator.(*operator.Project)
+	return projects && len(n.Inputs) == 1 && (n.MayFail() || computes(n.Inputs[0]))
 }
 
 func divide(terms []*term, first func(*term) bool) (yes, no []*term) {

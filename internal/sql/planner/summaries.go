@@ -62,6 +62,7 @@ func percentiles(kind summary.Percentiles) func([]eval.Expr) (operator.Function,
 	return func(args []eval.Expr) (operator.Function, value.Type) {
 		f, result := kind, args[0].Type
 		f.Fractions, f.Descending = []float64{0.5}, len(args) > 2
+		f.Untyped = result.Kind == value.Any
 		if len(args) > 1 {
 			f.Fractions, f.AsArray = fractions(args[1])
 		}
@@ -121,15 +122,12 @@ func overloaded(name string, args []*term, f aggregateFunction) aggregateFunctio
 // aggregatedValue returns what an aggregate's function gets of each row, given its checked arguments.
 func (p *planner) aggregatedValue(name string, args []*term, signature string) *term {
 	first := p.converted(args[0], signature[0], name)
-	switch {
-	case signature == ofPairs:
-		pair := p.newTerm(first.at, "pair", []*term{first, p.converted(args[1], 'n', name)}, pairOf)
-		pair.text = first.text
-		return pair
-	case name == "PERCENTILE_DISC":
-		return p.sortable(first)
+	if signature != ofPairs {
+		return first
 	}
-	return first
+	pair := p.newTerm(first.at, "pair", []*term{first, p.converted(args[1], 'n', name)}, pairOf)
+	pair.text = first.text
+	return pair
 }
 
 // pairOf is a list of two values, or null if one of them is.

@@ -283,6 +283,9 @@ func (p *planner) scalarCall(at int, op string, args []*term) *term {
 	if slices.Contains(rowOperators, op) || op == "IS DISTINCT FROM" || op == "NULLIF" {
 		args = p.comparedLiterals(args)
 	}
+	if op == "||" || op == "CONCAT" || op == "CONCAT_WS" || op == "FORMAT" {
+		args = mapped(args, p.padded)
+	}
 	if op == "AT TIME ZONE" && isLocalTime(args[0]) {
 		op = "FROM TIME ZONE"
 	}
@@ -311,6 +314,9 @@ func (p *planner) scalarCall(at int, op string, args []*term) *term {
 // bindCast binds CAST and TRY_CAST. JSON is the type ANY, but a cast to it parses a string.
 func (p *planner) bindCast(e *syntax.Expr, s *scope) *term {
 	t, try := p.bind(e.Args[0], s), e.Op == "TRY_CAST"
+	if e.Type.Kind == value.Text {
+		t = p.padded(t)
+	}
 	parses := strings.HasPrefix(e.TypeName, "JSON") && e.Type.Kind == value.Any && t.shape.Type.Kind == value.Text
 	if !parses || !p.corrects("the cast to JSON") {
 		cast := p.cast(e.At, t, *e.Type, try)
@@ -322,6 +328,23 @@ func (p *planner) bindCast(e *syntax.Expr, s *scope) *term {
 		return p.apply(e.At, "CASE", p.apply(e.At, "IS JSON", t), parsed, p.literal(e.At, nil))
 	}
 	return parsed
+}
+
+// padded returns a term that is about to become text. If it is ROUND(x, 2), it gets both decimals. ROUND itself does not add zeros,
+// because that would count as an edit of each stored query that rounds.
+func (p *planner) padded(t *term) *term {
+	call := t
+	for call.column != nil && call.column.definition != nil {
+		call = call.column.definition
+	}
+	if call.op != "ROUND" && call.op != "TRUNC" || len(call.args) != 2 || call.function != nil || t.shape.Type.Kind == value.Double {
+		return t
+	}
+	scale, err := strconv.Atoi(call.args[1].text)
+	if err != nil || scale < 1 || scale > value.MostDigits/2 || !p.corrects("ROUND as text") {
+		return t
+	}
+	return p.cast(t.at, t, value.Type{Kind: value.Exact, Precision: value.MostDigits, Scale: scale}, false)
 }
 
 // mergesJSON reports whether an operand of || is certainly a document, and the other one is no plain string.

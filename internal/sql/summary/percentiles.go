@@ -15,6 +15,8 @@ type Percentiles struct {
 	// Continuous interpolates between two numbers, times or intervals, as PERCENTILE_CONT does. Numbers give a DOUBLE.
 	Continuous bool
 	Descending bool
+	// Untyped orders strings by value.Meaning.
+	Untyped bool
 	// Approximate keeps only the bucket of each value, which is a float64: see bucketOf.
 	Approximate bool
 }
@@ -66,12 +68,20 @@ func (p Percentiles) rank(fraction float64, n int64) int64 {
 	return max(int64(math.Ceil(fraction*float64(n)))-1, 0)
 }
 
+func (p Percentiles) keyOf(v any) string {
+	var key []byte
+	if text, is := v.(string); is && p.Untyped {
+		key = value.AppendSortKey(key, value.Meaning(text), p.Descending, false)
+	}
+	return string(value.AppendSortKey(key, v, p.Descending, false))
+}
+
 // Add implements Function.
 func (p Percentiles) Add(accumulator value.Row, v any, sign int, at Place) value.Row {
 	if p.Approximate {
 		v = bucketOf(v.(float64))
 	}
-	key := string(value.AppendSortKey(nil, v, p.Descending, false))
+	key := p.keyOf(v)
 	if at.Count(at.Prefix+key, value.Row{v}, sign) < 0 { // it has expired
 		return accumulator
 	}

@@ -42,7 +42,7 @@ func (e *Exporter) Append(dst []any, row Row) []any {
 func appendDecimal(dst []byte, d *Decimal) []byte {
 	n, ok := small(d)
 	if !ok || n.scale == 0 || n.digits < powers[n.scale] {
-		return d.Append(dst, 'f')
+		return printable(d).Append(dst, 'f')
 	}
 	dst = jsontext.AppendInt(dst, n.digits)
 	return slices.Insert(dst, len(dst)-n.scale, '.')

@@ -92,6 +92,14 @@ func checked(d *Decimal) *Decimal {
 	return d
 }
 
+// printable returns 0 for a zero of tens or hundreds, which apd would write as 00 or 000.
+func printable(d *Decimal) *Decimal {
+	if d.Exponent > 0 && d.IsZero() {
+		return new(Decimal)
+	}
+	return d
+}
+
 // Round returns d with a number of decimals, which may be negative.
 func Round(d *Decimal, scale int64, rounding apd.Rounder) *Decimal {
 	if scale = min(max(scale, -400), 400); int64(d.Exponent) == -scale && !d.IsZero() {

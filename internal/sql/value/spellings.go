@@ -9,6 +9,9 @@ import (
 // intervalPart matches a number with its unit, or a part such as 01:30:00.
 var intervalPart = regexp.MustCompile(`^[\s,]*(?:([+-]?\d+:[\d:.]+)|([+-]?(?:\d+\.?\d*|\.\d+))\s*([A-Z]+))`)
 
+// looseSigns joins signs to their numbers, as in '1 month - 1 day'.
+var looseSigns = strings.NewReplacer("- ", "-", "+ ", "+")
+
 // shortUnits has the abbreviations that only the text of an interval can have.
 var shortUnits = map[string]string{"M": "MINUTE", "HR": "HOUR", "HRS": "HOUR", "W": "WEEK", "Y": "YEAR", "YR": "YEAR", "YRS": "YEAR", "US": "MICROSECOND"}
 
@@ -27,7 +30,7 @@ func hasUnits(words []string) bool {
 
 // postgresWords returns the numbers and units of an interval such as '1d 2 hrs ago', or nil.
 func postgresWords(text string) (words []string) {
-	rest, ago := strings.CutSuffix(strings.ToUpper(strings.Trim(text, "@ ")), " AGO")
+	rest, ago := strings.CutSuffix(strings.ToUpper(looseSigns.Replace(strings.Trim(text, "@ "))), " AGO")
 	for rest != "" {
 		part := intervalPart.FindStringSubmatch(rest)
 		switch {

@@ -21,7 +21,7 @@ func String(v any) string {
 	case int64:
 		return strconv.FormatInt(v, 10)
 	case *Decimal:
-		return v.Text('f')
+		return printable(v).Text('f')
 	case float64:
 		if size := math.Abs(v); size != 0 && (size < 1e-4 || size >= 1e16) {
 			return strconv.FormatFloat(v, 'e', -1, 64)
@@ -117,7 +117,7 @@ func Export(v any) any {
 	switch v := v.(type) {
 	case nil, int64, string:
 	case *Decimal:
-		return json.Number(v.Text('f'))
+		return json.Number(printable(v).Text('f'))
 	case Timestamp:
 		return v.Time().Format(time.RFC3339Nano)
 	case Date, Clock, Interval:
