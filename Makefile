@@ -123,9 +123,9 @@ lint-ruby: ## RuboCop for the Ruby library
 lint-python: ## ruff, mypy --strict and pyright on the Python library and the examples
 	@scripts/setup python-tools
 	libraries=$$(scripts/setup-libraries python-tools) && cd adapters/python && tools=$$libraries/python-tools/bin && \
-		$$tools/ruff check -q . ../../examples && $$tools/ruff check -q --config pyproject.toml ../../e2e/ec2 ../../e2e/notebook && \
+		$$tools/ruff check -q . ../../examples && $$tools/ruff check -q --config pyproject.toml ../../e2e/ec2 ../../e2e/notebook ../../bench/sqllogictest && \
 		$$tools/mypy lib/boot.py lib/gostorm lib/gstorm_boot lib/compat/pystorm lib/compat/streamparse tests/typed \
-			../../examples/*/*.py ../../host/child/storm/python && \
+			../../examples/*/*.py ../../host/child/storm/python ../../bench/sqllogictest && \
 		$$libraries/pyright/node_modules/.bin/pyright --level error
 
 # Benchmarks that are tests measure a gstorm that is compiled like a release.

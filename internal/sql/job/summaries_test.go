@@ -32,6 +32,8 @@ var statistics = []string{
 	"SELECT json_agg(id ORDER BY id) FROM t x WHERE EXISTS (SELECT FROM t WHERE k = x.v) => SELECT array_agg(id ORDER BY id) FROM t WHERE v IN (SELECT k FROM t)",
 	"SELECT id, (SELECT count(*) FROM t y WHERE y.k = k.id) FROM t k => SELECT id, (SELECT count(*) FROM t y WHERE y.k = x.id) FROM t x",
 	"SELECT * FROM (SELECT id, k, 6 / k AS share FROM t) WHERE k <> 0 AND share > 2",
+	"SELECT window_end, count(*) FROM TUMBLE((SELECT CASE WHEN k > 0 THEN ts END AS got FROM t), got, INTERVAL '1' DAY) WHERE got IS NOT NULL GROUP BY 1" +
+		" => SELECT date_trunc('day', ts) + INTERVAL 1 DAY, count(*) FROM t WHERE k > 0 GROUP BY 1",
 	regression("corr"), regression("covar_samp"), regression("regr_slope"), regression("regr_intercept"), regression("regr_r2"),
 	regression("regr_sxx"), regression("regr_syy"), regression("regr_sxy"), regression("regr_avgx"), regression("regr_avgy"),
 }
@@ -68,6 +70,9 @@ func TestStatisticsEqualDuckDBAfterEveryRow(t *testing.T) {
 			q.expect(shown(want)...)
 			changes = nil
 			pick(r, q.restart, q.checkpoint, func() {})()
+		}
+		if rows, message := q.flow.UnreportedErrors(); rows > 0 {
+			t.Errorf("seed %d: %s: %s", seed, texts[0], message)
 		}
 	}
 }

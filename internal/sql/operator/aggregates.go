@@ -279,8 +279,8 @@ func Variance(sample, root bool) Sums {
 }
 
 // Pick is the first or last of the values: by their own order, or with Positional by Aggregate.Order and then by arrival.
-// Untyped says that the values have the type ANY.
-type Pick struct{ Last, Positional, Untyped bool }
+// Untyped says that the values have the type ANY. If they can be retracted, strings are then ordered as text, unless ByMeaning is set.
+type Pick struct{ Last, Positional, Untyped, ByMeaning bool }
 
 func (in *input) position() []byte {
 	if in.arrival != 0 {
@@ -308,6 +308,8 @@ func (p Pick) add(accumulator value.Row, in *input) value.Row {
 	switch {
 	case in.retracts && p.Positional:
 		return List{}.add(nil, in)
+	case in.retracts && p.ByMeaning:
+		in.values.Count(string(value.AppendMeaningKey([]byte(in.prefix()), in.value, false)), value.Row{in.kept()}, in.sign)
 	case in.retracts:
 		if p.Untyped && in.sign > 0 {
 			value.Sortable(in.value)

@@ -63,7 +63,7 @@ func (g *Group) check(_ int, row value.Row) {
 			continue
 		}
 		checkOrder(call.Order, row)
-		if pick, _ := call.Function.(Pick); pick.Untyped {
+		if pick, _ := call.Function.(Pick); pick.Untyped && !pick.ByMeaning {
 			value.Sortable(v)
 		}
 	}

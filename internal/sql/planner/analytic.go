@@ -228,14 +228,12 @@ func (w *partitions) aggregate(t *term) analytic.Function {
 	_, lists := t.aggregate.function.(operator.List)
 	whole := frame.From.Unit == analytic.Unbounded && frame.To.Unit == analytic.Unbounded && !lists && !pick.Positional
 	arguments, filter, order, _, _ := t.parts()
-	call.args = slices.Clone(t.args)
+	call.args, call.aggregate = slices.Clone(t.args), new(*t.aggregate)
+	call.aggregate.function = byMeaning(t.aggregate.function)
 	for i := range len(arguments) + len(filter) + len(order) {
 		arg := t.args[i]
 		if i == 0 && filter != nil && arg.column == nil && !arg.shape.Constant { // it may fail in the rows that FILTER drops
 			arg = w.apply(t.at, "IF", filter[0], arg, w.literal(t.at, nil))
-		}
-		if i == 0 && pick.Untyped && whole && w.rows.updating {
-			arg = w.sortable(arg)
 		}
 		if !arg.shape.Constant {
 			call.args[i] = w.reference(arg.at, w.columns(arg)[0])

@@ -193,7 +193,7 @@ func (p *planner) rekeyed(t *term) *term {
 		return t
 	}
 	t = p.mapArgs(t, p.rekeyed)
-	key := "anew " + t.key
+	key := "rekeyed " + t.key
 	for _, arg := range t.args {
 		key += "," + arg.key
 	}

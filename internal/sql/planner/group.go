@@ -80,6 +80,16 @@ func pick(f operator.Pick) func([]eval.Expr) (operator.Function, value.Type) {
 	}
 }
 
+// byMeaning has MIN and MAX order untyped strings in the same way, whether or not their rows update. Released state has them as text.
+func byMeaning(f operator.Function) operator.Function {
+	pick, is := f.(operator.Pick)
+	if !is {
+		return f
+	}
+	pick.ByMeaning = pick.Untyped
+	return pick
+}
+
 func joined(args []eval.Expr) (operator.Function, value.Type) {
 	separator := ","
 	if len(args) > 1 {
@@ -106,6 +116,9 @@ func (p *planner) bindAggregate(e *syntax.Expr, s *scope) *term {
 			shapes = append(shapes, arg.shape)
 		}
 		p.checked(e.At, e.Op, func() { a.function, result = f.make(eval.Arguments(shapes, f.signature)) })
+		if p.presented {
+			a.function = byMeaning(a.function)
+		}
 		args[0] = p.aggregatedValue(e.Op, args, f.signature)
 	} else {
 		result = p.windowFunctionType(e, args)

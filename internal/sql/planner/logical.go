@@ -15,6 +15,7 @@ type notes struct {
 	layout   []*column
 	key      []*column
 	updating bool
+	untimed  bool  // it makes windows without a watermark
 	unsorted *term // the beginning of an ORDER BY that its rows ignore; nil: there is none
 	clauses  []clause
 	joinKey  []*term   // the equalities of the join whose left input the node is

@@ -276,10 +276,11 @@ func (p *planner) filterEarly(r *relation, conditions []*term) (_ *relation, res
 	return &next, conditions[early:]
 }
 
-// computes reports whether a node ends a series of projections of which one can fail.
+// computes reports whether a node ends a series of projections of which one can fail. Windows with a watermark do not count: without
+// a filter after them, a group would store panes.
 func computes(n *operator.Node) bool {
 	_, projects := n.Operator.(*operator.Project)
-	return projects && len(n.Inputs) == 1 && (n.MayFail() || computes(n.Inputs[0]))
+	return notesOf(n).untimed || projects && len(n.Inputs) == 1 && (n.MayFail() || computes(n.Inputs[0]))
 }
 
 func divide(terms []*term, first func(*term) bool) (yes, no []*term) {

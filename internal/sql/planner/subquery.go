@@ -14,7 +14,7 @@ import (
 // of the block. So the enclosing query moves and rewrites the term as any other.
 type subquery struct {
 	unused *block        // nil once it is planned
-	again  func() *block // binds it anew, because an operator has only one reader
+	again  func() *block // binds it again, because an operator has only one reader
 	// operands is the number of values that IN compares with each row, by comparison.
 	operands   int
 	comparison string

@@ -31,6 +31,10 @@ func (p *planner) pace(s *Stage, n *operator.Node, lookedUp bool) {
 		})
 	case *operator.Top:
 		o.Final = final && notesOf(n).updating && (o.Ranking != operator.RowNumber || o.Limit > deepestPage)
+	case *operator.Expand: // a series up to MAX(at) would be made again for each row
+		if final && keepsChanging(n.Inputs[0]) {
+			n.Inputs[0] = p.finalRows(n.Inputs[0])
+		}
 	case *operator.Join:
 		// A value that all rows meet comes before them, because they would otherwise all be in one step.
 		n.RightFirst = final && len(o.Keys[0]) == 0 && keepsChanging(n.Inputs[1])
@@ -51,7 +55,7 @@ func keepsChanging(n *operator.Node) bool {
 	return stateless(n.Operator) && slices.ContainsFunc(n.Inputs, keepsChanging)
 }
 
-// finalRows returns a node that takes the place of a join's input, and emits its rows at the end.
+// finalRows returns a node that takes the place of an input, and emits its rows at the end.
 func (p *planner) finalRows(input *operator.Node) *operator.Node {
 	own := *notesOf(input)
 	own.clauses, own.spread = nil, nil

@@ -71,6 +71,7 @@ func (p *planner) window(r *relation, at int, kind string, time *term, partition
 		}
 	}
 	r = r.then(step, "%s by %s", kind, nameColumns(columns))
+	notesOf(r.node).untimed = !timed
 	noteClause(r.node, logical.WindowClause, windowFact(kind, p.reference(at, columns[0]), lengths))
 	if r.key, r.version = nil, nil; kind == "SESSION" {
 		r.times = nil // rows have waited until the watermark has passed the end of their session

@@ -69,11 +69,10 @@ func (p Percentiles) rank(fraction float64, n int64) int64 {
 }
 
 func (p Percentiles) keyOf(v any) string {
-	var key []byte
-	if text, is := v.(string); is && p.Untyped {
-		key = value.AppendSortKey(key, value.Meaning(text), p.Descending, false)
+	if p.Untyped {
+		return string(value.AppendMeaningKey(nil, v, p.Descending))
 	}
-	return string(value.AppendSortKey(key, v, p.Descending, false))
+	return string(value.AppendSortKey(nil, v, p.Descending, false))
 }
 
 // Add implements Function.

@@ -356,6 +356,9 @@ func toInterval(v any) (sum Interval) {
 		return i
 	}
 	text, _ := v.(string)
+	if text == "0" {
+		return sum
+	}
 	if len(text) > longestInterval {
 		mismatch(v, IntervalKind)
 	}

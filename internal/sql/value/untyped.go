@@ -157,6 +157,14 @@ func Meaning(text string) any {
 	return text
 }
 
+// AppendMeaningKey is AppendSortKey for a value that is not null. It orders strings by Meaning, and then as text.
+func AppendMeaningKey(dst []byte, v any, descending bool) []byte {
+	if text, is := v.(string); is {
+		dst = AppendSortKey(dst, Meaning(text), descending, false)
+	}
+	return AppendSortKey(dst, v, descending, false)
+}
+
 // Alike reports whether two results of Meaning are of one kind, or both numbers.
 func Alike(a, b any) bool {
 	return KindOf(a) == KindOf(b) || KindOf(a).Numeric() && KindOf(b).Numeric()
