@@ -50,6 +50,7 @@ func newReadOnce(t *testing.T, kind string) *readOnce {
 		r.options["once"] = true
 		r.run("CREATE USER reader PASSWORD 'word'; ALTER DEFAULT PRIVILEGES GRANT SELECT ON TABLES TO reader")
 	} else {
+		r.run("SET NAMES utf8mb4") // MariaDB lacks the client's default collation, and would read the inserts as latin1
 		r.run("CREATE USER reader IDENTIFIED BY 'word'")
 		r.run("GRANT SELECT ON app.* TO reader")
 	}
