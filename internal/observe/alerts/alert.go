@@ -56,7 +56,7 @@ var Diagnoses = []Diagnosis{
 	{WatermarkStalled, Critical, time.Second},
 	{IdlePartition, Warning, time.Second},
 	{LateTuples, Critical, time.Second},
-	{HotKey, Warning, 10 * time.Second},
+	{HotKey, Warning, 15 * time.Second},
 	{StateGrowth, Warning, 0},
 	{SourceLag, Warning, 0},
 	{SourceRetention, Warning, time.Minute},

@@ -12,8 +12,8 @@ import (
 )
 
 var (
-	begin = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
-	hot   = Finding{Subject: Subject{Diagnosis: HotKey, Topology: "shop", Component: "price"}, Summary: "hot"}
+	begin  = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
+	erring = Finding{Subject: Subject{Diagnosis: Errors, Topology: "shop", Component: "price"}, Summary: "erring"}
 )
 
 // story steps each second for half an hour, and returns the notices as "second firing" or "second resolved". A new leader begins at each of leaders.
@@ -42,14 +42,14 @@ func story(at func(second int) []Report, leaders ...int) string {
 func while(found func(second int) bool, otherwise Report) func(int) []Report {
 	return func(second int) []Report {
 		if found(second) {
-			return []Report{{Topology: "shop", Findings: []Finding{hot, hot}}}
+			return []Report{{Topology: "shop", Findings: []Finding{erring, erring}}}
 		}
 		return []Report{otherwise}
 	}
 }
 
 func TestWhenAlertsBeginAndEnd(t *testing.T) {
-	well, weak := Report{Topology: "shop"}, hot
+	well, weak := Report{Topology: "shop"}, erring
 	weak.Weak = true
 	first := func(s int) bool { return s < 100 }
 	for name, c := range map[string]struct{ got, want string }{
@@ -89,7 +89,7 @@ func TestEachWebhookGetsEachNotice(t *testing.T) {
 				deliver(rapid.SampledFrom(hooks).Draw(t, "hook"))
 				continue
 			}
-			n := Notice{Alert: Alert{Finding: hot}}
+			n := Notice{Alert: Alert{Finding: erring}}
 			if n.Component = rapid.SampledFrom([]string{"x", "y"}).Draw(t, "component"); rapid.Bool().Draw(t, "ends") {
 				n.Ended = begin
 			}
