@@ -67,6 +67,11 @@ func (s *writer) ReadRecord(_ context.Context, name string) (gstorm.Record, erro
 		return record, nil
 	}
 	whole, err := s.out.has(name, m)
+	if whole && s.out.file != nil && s.out.endedAt > 0 && m.End == s.out.endedAt { // the added line break completes the group
+		if err := s.out.flush(); err != nil {
+			return record, fmt.Errorf("sync output %s: %w", s.path, err)
+		}
+	}
 	if whole {
 		s.out.whole = m
 	} else {

@@ -39,6 +39,8 @@ type output struct {
 	settled bool // see settle
 	rotated int  // highest number of a rotated file, as of settle
 	whole   mark // the last one whose group is known to be in its file
+
+	endedAt int64 // the size after endLine has added a line break; 0: it has not
 }
 
 // open opens the file for appending. If its last line has no line break, because a machine stopped or another program
@@ -115,6 +117,7 @@ func (o *output) endLine() error {
 		return err
 	}
 	o.log.Warn("the last line of the output had no line break; one was added", slog.String("file", o.path))
+	o.endedAt = o.size + 1
 	return o.append([]byte("\n"))
 }
 

@@ -35,7 +35,7 @@ func TestOutputIsExactOrTheRunRefuses(t *testing.T) {
 func TestEverySyncIsNeeded(t *testing.T) {
 	cases.Slow(t, "ten seconds")
 	t.Parallel()
-	powercut.NeedsEverySync(t, 5000, jobHistory, 74, 260, 632, 987, 1334)
+	powercut.NeedsEverySync(t, 5000, jobHistory, 74, 260, 632, 987, 1334, 100945874649374)
 }
 
 // job writes the running total of the numbers from 1 to last. Its source deletes a number once a checkpoint has it, as a broker does.
