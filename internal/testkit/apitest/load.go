@@ -83,7 +83,7 @@ func (l *loader) compileDependencies(root string) error {
 			}
 		}
 	}
-	list := exec.Command("go", append([]string{"list", "-export", "-f", "{{.ImportPath}}={{.Export}}"}, slices.Sorted(maps.Keys(outside))...)...)
+	list := exec.Command("go", append([]string{"list", "-trimpath", "-export", "-f", "{{.ImportPath}}={{.Export}}"}, slices.Sorted(maps.Keys(outside))...)...)
 	var problems strings.Builder
 	list.Dir, list.Stderr = root, &problems
 	out, err := list.Output()

@@ -23,7 +23,7 @@ func build(name string) (string, error) {
 		return "", fmt.Errorf("build %s: %w", name, err)
 	}
 	for range 2 { // go run names a temporary file if it had to link the program, and the file in the cache from then on
-		path, err := goTool("run", "-exec", "echo", program)
+		path, err := goTool("run", "-trimpath", "-exec", "echo", program)
 		if err != nil {
 			return "", fmt.Errorf("build %s: %w", name, err)
 		}
