@@ -51,6 +51,15 @@ func TestHistories(t *testing.T) {
 		(time.Duration(sum.healing.Load()) / time.Duration(max(sum.histories.Load(), 1))).Round(time.Millisecond))
 }
 
+// TestHistoriesThatHaveFailed: in both, a worker crashes while its finished topology drains.
+func TestHistoriesThatHaveFailed(t *testing.T) {
+	for _, seed := range []uint64{241422890434570, 5000240} {
+		if err := play(seed, nil, new(totals)); err != nil {
+			t.Errorf("seed %d: %v", seed, err)
+		}
+	}
+}
+
 // totals counts the events of all histories, because a simulation in which nothing happens proves nothing.
 type totals struct {
 	histories, leaders, commands, promises, begun, ran, time, healing atomic.Int64

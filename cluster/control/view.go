@@ -32,9 +32,13 @@ func (v *View) gone(t *fsm.Topology, w *fsm.Worker) bool {
 	return !v.Alive(w.Node) && !v.Running(t.ID, w.ID)
 }
 
-// replaces reports whether a killed topology has lost workers that it needs to end in order.
+// replaces reports whether a killed topology needs workers for a graceful end that are lost, or can't start on their node.
 func (v *View) replaces(t *fsm.Topology) bool {
-	return t.Status == fsm.Killed && slices.ContainsFunc(t.Placement.Workers, func(w fsm.Worker) bool { return v.gone(t, &w) }) && v.Resumes(t)
+	if t.Status != fsm.Killed || !v.Resumes(t) {
+		return false
+	}
+	lost := slices.ContainsFunc(t.Placement.Workers, func(w fsm.Worker) bool { return v.gone(t, &w) })
+	return lost || len(v.StartProblems(t).Failing) > 0
 }
 
 // leaves reports whether the workers of a node have to move although it is not drained.

@@ -96,3 +96,15 @@ func (g *group) compute(t *fsm.Topology) progress {
 	is.ended = g.stages
 	return is
 }
+
+// endedInSurvivors returns how many stages have ended in every worker that holds a lease. A killed topology without state restarts
+// no worker, so the survivors would wait for a crashed one until the drain limit, which is a day for a finished topology.
+func (g *group) endedInSurvivors() int {
+	ended := -1
+	for _, known := range g.lives {
+		if ended < 0 || known.Ended < ended {
+			ended = known.Ended
+		}
+	}
+	return max(ended, 0)
+}

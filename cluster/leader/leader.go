@@ -114,6 +114,9 @@ func (l *Leader) Ask(arrived time.Duration, s *fsm.State, q *message.Question) m
 	// Until every worker can have asked, a worker that has not would be taken for one that has ended.
 	if l.table.Sure(arrived, q.Topology) {
 		a.Begin, a.Revision = is.whole, g.revision
+		if t.Status == fsm.Killed && !keepsState(s, t) {
+			a.Ended = max(a.Ended, g.endedInSurvivors())
+		}
 		if q.Peers != g.revision {
 			a.Peers = g.peers()
 		}
