@@ -14,15 +14,16 @@ type relation struct {
 	name    string   // for SQL, with its schema
 	bare    string   // without schema and quotes
 	listed  string   // as the option tables has it
-	columns []column // without generated ones, which replication does not send
+	columns []column // without generated ones, which are not emitted
 	key     []column // of its replica identity index, or else its primary key
 }
 
 func bareName(table *relation) string { return table.bare }
 
 type column struct {
-	name string
-	cast string // makes a parameter a value that is ordered as the column is
+	name    string
+	cast    string // makes a parameter a value that is ordered as the column is
+	omitted bool   // see changes.omits
 	*dataType
 }
 

@@ -57,8 +57,8 @@ func (c *changes) describe(ctx context.Context, m *pglogrepl.RelationMessage) (p
 	types := dataTypes{}
 	var identity []string
 	for i, sent := range m.Columns {
-		p.columns[i].name = sent.Name
-		if sent.Flags&inIdentity != 0 {
+		p.columns[i].name, p.columns[i].omitted = sent.Name, c.omits(p.root, sent.Name)
+		if sent.Flags&inIdentity != 0 && !p.columns[i].omitted {
 			identity = append(identity, sent.Name)
 		}
 		if p.columns[i].dataType, err = types.of(ctx, c.db, sent.DataType); err != nil {
@@ -67,6 +67,12 @@ func (c *changes) describe(ctx context.Context, m *pglogrepl.RelationMessage) (p
 	}
 	c.checkDeclaredKey(p, identity)
 	return p, nil
+}
+
+// omits reports whether the spout drops a column that the server sends only because of publishStored. Snapshots lack it too.
+func (c *changes) omits(table *relation, name string) bool {
+	column := c.source.shape(table).column(name)
+	return !c.foreign && column != nil && column.Generated
 }
 
 // suspects returns the captured tables that the table of a Relation message may be, or be a part of.

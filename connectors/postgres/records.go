@@ -67,6 +67,9 @@ func (p *published) record(row, old *pglogrepl.TupleData) (r record) {
 		return r
 	}
 	for i, sent := range row.Columns {
+		if p.columns[i].omitted {
+			continue
+		}
 		if sent.DataType == pglogrepl.TupleDataTypeToast && old != nil && old.Columns[i].DataType == pglogrepl.TupleDataTypeText {
 			sent = old.Columns[i]
 		}

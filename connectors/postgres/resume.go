@@ -35,9 +35,12 @@ func (c *changes) orderTables(ctx context.Context) (err error) {
 	return err
 }
 
-// resume checks that the server and the tables are those of the offset, and prepares the slot and new snapshots. It changes nothing before all
-// checks have passed, so a stop repeats after a restart.
+// resume checks that the server and the tables are those of the offset, and prepares the slot and new snapshots. Apart from refuseVirtual,
+// it changes nothing before all checks have passed, so a stop repeats after a restart.
 func (c *changes) resume(ctx context.Context) error {
+	if err := c.refuseVirtual(ctx); err != nil {
+		return err
+	}
 	request := capture.Requested(c.task, c.values.Texts("tables"), c.source.Requests)
 	named := slices.DeleteFunc(slices.Clone(c.tables), func(table *relation) bool { return !slices.Contains(request.Tables, table.listed) })
 	again := capture.WithReferencing(named, c.tables, capture.LinkNamesakes(c.tables, c.parents, bareName))

@@ -29,6 +29,8 @@ type shape struct {
 	Deferrable bool  `json:"deferrable,omitempty"` // its primary key is
 	// Unpublished are the tables that inherit from it and are not in the publication. Only partitions join one by themselves.
 	Unpublished []string `json:"unpublished,omitempty"`
+	// HasVirtualIdentity is set if a part has REPLICA IDENTITY FULL and a virtual generated column.
+	HasVirtualIdentity bool `json:"virtual,omitempty"`
 
 	at pglogrepl.LSN // the end of the log when it was read; not stored
 }
@@ -81,6 +83,8 @@ const shapeQuery = `WITH RECURSIVE tree(oid, attached) AS (
 		'unpublished', (SELECT json_agg(t.relname ORDER BY t.oid) FROM tree JOIN pg_class t USING (oid) JOIN pg_namespace n ON n.oid = t.relnamespace
 			WHERE t.oid <> c.oid AND NOT t.relispartition AND t.relkind = 'r' AND t.relpersistence = 'p'
 				AND (n.nspname, t.relname) NOT IN (SELECT schemaname, tablename FROM pg_publication_tables WHERE pubname = $2)),
+		'virtual', current_setting('server_version_num')::int >= 180000 AND EXISTS (SELECT FROM tree JOIN pg_class t USING (oid) JOIN pg_attribute a ON attrelid = t.oid
+			WHERE t.relkind = 'r' AND t.relreplident = 'f' AND atthasdef AND to_jsonb(a)->>'attgenerated' = 'v'),
 		'parts', (SELECT json_agg(json_build_object('oid', t.oid::int8, 'name', t.relname, 'file', t.relfilenode::int8, 'attached', attached::text::int8,
 				'unlogged', t.relpersistence = 'u') ORDER BY t.oid)
 			FROM tree JOIN pg_class t USING (oid) WHERE t.relkind = 'r')), pg_current_wal_insert_lsn()

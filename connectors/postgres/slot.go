@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -95,7 +96,8 @@ const withChildren = `WITH RECURSIVE tree(oid) AS (SELECT $1::regclass::oid UNIO
 // publish makes the publication of the tables, unless it is the user's. Others may read that one, so it only gains tables. marked reports whether it has the comment slotMade.
 func (c *changes) publish(ctx context.Context, task *gstorm.TaskContext) (marked bool, err error) {
 	known, err := one(ctx, c.db, `SELECT obj_description(oid, 'pg_publication'), puballtables OR NOT pg_has_role(pubowner, 'USAGE'), pubupdate,
-		(SELECT count(*) FROM pg_publication_rel WHERE prpubid = p.oid), pubinsert AND pubupdate AND pubdelete AND pubtruncate FROM pg_publication p WHERE pubname = $1`, c.slot)
+		(SELECT count(*) FROM pg_publication_rel WHERE prpubid = p.oid), pubinsert AND pubupdate AND pubdelete AND pubtruncate, pubupdate OR pubdelete
+		FROM pg_publication p WHERE pubname = $1`, c.slot)
 	if err != nil {
 		return false, err
 	}
@@ -123,34 +125,39 @@ func (c *changes) publish(ctx context.Context, task *gstorm.TaskContext) (marked
 	marked = known != nil && string(known[0]) == slotMade
 	c.foreign = known != nil && (isTrue(known[1]) || !marked && string(known[0]) != publicationMade)
 	if c.foreign {
-		add := fmt.Sprintf("ALTER PUBLICATION %s ADD TABLE %s", name, strings.Join(missing, ", "))
-		switch {
-		case len(missing) == 0:
-			return marked, nil
-		case isTrue(known[1]) || len(keyless) > 0 && isTrue(known[2]):
-			return false, broker.Permanent(fmt.Errorf("the publication lacks tables, and the user may not change it or a table has no primary key: have its owner run %s", add))
+		return marked, c.addTables(ctx, missing, keyless, !isTrue(known[1]), isTrue(known[5]))
+	}
+	lacksStored, err := c.lacksStored(ctx)
+	if err != nil {
+		return false, err
+	}
+	if lacksStored && known != nil {
+		if err := exec(ctx, c.db, "ALTER PUBLICATION "+name+" SET ("+publishStored+")"); err != nil {
+			return false, err
 		}
-		return marked, exec(ctx, c.db, add)
 	}
 	if marked && len(missing) > 0 && len(c.source.Tables) == 0 { // no shapes were stored
 		task.Logger.Warn("the publication lacked tables, because they are new or were replaced: their changes until now are not emitted", slog.String("tables", strings.Join(missing, ", ")))
 	}
 	// The server refuses the application's updates and deletes of a table without a replica identity while they are published.
-	publish := "(publish = 'insert, update, delete, truncate')"
+	publish := "publish = 'insert, update, delete, truncate'"
 	if len(keyless) > 0 {
 		fix := fmt.Sprintf("table %s has no primary key, or a deferrable one: add one, or run ALTER TABLE %[1]s REPLICA IDENTITY FULL", keyless[0])
 		if !slices.Equal(keyless, names) {
 			return false, broker.Permanent(fmt.Errorf("%s, or read its inserts by a spout of its own", fix))
 		}
 		task.Logger.Warn("updates and deletes are not read, because " + fix)
-		publish = "(publish = 'insert, truncate')"
+		publish = "publish = 'insert, truncate'"
 	}
-	sql := fmt.Sprintf("CREATE PUBLICATION %s FOR TABLE %s WITH %s", name, list, publish)
+	if lacksStored {
+		publish += ", " + publishStored
+	}
+	sql := fmt.Sprintf("CREATE PUBLICATION %s FOR TABLE %s WITH (%s)", name, list, publish)
 	if known != nil {
 		sql = fmt.Sprintf("ALTER PUBLICATION %s SET TABLE %s", name, list)
 		hasUpdates, hasAll := isTrue(known[2]), isTrue(known[4])
 		if len(keyless) > 0 && hasUpdates || len(keyless) == 0 && marked && (!hasUpdates || !hasAll && c.publishedAll()) {
-			sql = fmt.Sprintf("ALTER PUBLICATION %s SET %s; %s", name, publish, sql)
+			sql = fmt.Sprintf("ALTER PUBLICATION %s SET (%s); %s", name, publish, sql)
 		} else if len(missing) == 0 && !inherited && int(number(known[3])) == len(names) {
 			return marked, nil
 		}
@@ -163,4 +170,112 @@ func (c *changes) publish(ctx context.Context, task *gstorm.TaskContext) (marked
 		return false, fmt.Errorf("the tables can't be published. Their owner can, with %s: %w", sql, err)
 	}
 	return marked, nil
+}
+
+// addTables adds the missing tables to the user's publication, unless that would block their updates or deletes. needsIdentity says that
+// the publication has one of these operations.
+func (c *changes) addTables(ctx context.Context, missing, keyless []string, mayAlter, needsIdentity bool) error {
+	if len(missing) == 0 {
+		return nil
+	}
+	for _, table := range c.tables {
+		if !needsIdentity || !slices.Contains(missing, table.name) {
+			continue
+		}
+		if err := c.refuseStored(ctx, table); err != nil {
+			return err
+		}
+	}
+	add := fmt.Sprintf("ALTER PUBLICATION %s ADD TABLE %s", quote(c.slot), strings.Join(missing, ", "))
+	if !mayAlter || needsIdentity && len(keyless) > 0 {
+		return broker.Permanent(fmt.Errorf("the publication lacks tables, and the user may not change it or a table has no primary key: have its owner run %s", add))
+	}
+	return exec(ctx, c.db, add)
+}
+
+// From version 18 on, PostgreSQL refuses the application's updates and deletes of a table if a publication has these operations, but
+// lacks a generated column of the replica identity. So the spout's publication has all stored generated columns, also for those that a
+// later migration adds. Virtual ones can't be published.
+
+// publishStored is the option of a publication that has stored generated columns.
+const publishStored = "publish_generated_columns = stored"
+
+// The kinds of generated columns, as in pg_attribute.attgenerated.
+const (
+	storedColumn  = "s"
+	virtualColumn = "v"
+)
+
+// lacksStored reports whether the server has the option publishStored, and the publication does not exist or lacks it.
+func (c *changes) lacksStored(ctx context.Context) (bool, error) {
+	row, err := one(ctx, c.db, `SELECT 1 WHERE current_setting('server_version_num')::int >= 180000
+		AND NOT EXISTS (SELECT FROM pg_publication p WHERE pubname = $1 AND to_jsonb(p)->>'pubgencols' = 's')`, c.slot)
+	return row != nil, err
+}
+
+// generatedInIdentity returns a generated column of a kind that is in the replica identity of a table or of one of its parts. Both
+// results are "" if there is none.
+func (c *changes) generatedInIdentity(ctx context.Context, table *relation, kind string) (part, column string, err error) {
+	row, err := one(ctx, c.db, withChildren+`SELECT c.oid::regclass, attname FROM tree JOIN pg_class c USING (oid)
+		JOIN pg_attribute a ON attrelid = c.oid AND NOT attisdropped AND to_jsonb(a)->>'attgenerated' = $2
+		WHERE c.relkind = 'r' AND (c.relreplident = 'f' OR EXISTS (SELECT FROM pg_index i WHERE indrelid = c.oid AND attnum = ANY ((indkey::int2[])[0:indnkeyatts - 1])
+			AND CASE c.relreplident WHEN 'i' THEN indisreplident WHEN 'd' THEN indisprimary END)) LIMIT 1`, table.name, kind)
+	if row == nil {
+		return "", "", err
+	}
+	return string(row[0]), string(row[1]), nil
+}
+
+// refuseStored returns a permanent error if adding a table to the user's publication would block the table's updates and deletes.
+func (c *changes) refuseStored(ctx context.Context, table *relation) error {
+	lacksStored, err := c.lacksStored(ctx)
+	if !lacksStored {
+		return err
+	}
+	part, column, err := c.generatedInIdentity(ctx, table, storedColumn)
+	if column == "" {
+		return err
+	}
+	return broker.Permanent(fmt.Errorf("table %s has the generated column %s in its replica identity, so the server would refuse its updates and deletes "+
+		"once it is published: run ALTER PUBLICATION %s SET (%s)", part, column, quote(c.slot), publishStored))
+}
+
+// refuseVirtual calls withdrawVirtual for all tables, because one migration may have blocked several.
+func (c *changes) refuseVirtual(ctx context.Context) error {
+	var first error
+	for _, table := range c.tables {
+		first = cmp.Or(first, c.withdrawVirtual(ctx, table))
+	}
+	return first
+}
+
+// withdrawVirtual returns a permanent error if a table's replica identity has a virtual column, unless the user's publication has only inserts.
+// It first removes the table from the spout's own publication, because the application's writes matter more than the capture.
+func (c *changes) withdrawVirtual(ctx context.Context, table *relation) error {
+	part, column, err := c.generatedInIdentity(ctx, table, virtualColumn)
+	if column == "" {
+		return err
+	}
+	known, err := one(ctx, c.db, `SELECT obj_description(oid, 'pg_publication') IN ($3, $4) AND pg_has_role(pubowner, 'USAGE'), pubupdate OR pubdelete,
+		EXISTS (SELECT FROM pg_publication_rel WHERE prpubid = p.oid AND prrelid = $2::regclass) FROM pg_publication p WHERE pubname = $1`,
+		c.slot, table.name, slotMade, publicationMade)
+	if err != nil {
+		return err
+	}
+	refusal := fmt.Errorf("table %s has REPLICA IDENTITY FULL and the virtual generated column %s, so the server refuses its updates and deletes while it is published: "+
+		"replace the column by a STORED one, or run ALTER TABLE %[1]s REPLICA IDENTITY DEFAULT", part, column)
+	if known == nil {
+		return broker.Permanent(refusal)
+	}
+	isOwn, needsIdentity, hasTable := isTrue(known[0]), isTrue(known[1]), isTrue(known[2])
+	switch {
+	case !isOwn && !needsIdentity:
+		return nil
+	case isOwn && needsIdentity && hasTable:
+		if err := exec(ctx, c.db, "ALTER PUBLICATION "+quote(c.slot)+" DROP TABLE "+table.name); err != nil {
+			return fmt.Errorf("%w; removing the table from the publication has failed: %w", refusal, err)
+		}
+		refusal = fmt.Errorf("%w. The spout has removed the table from its publication, so then start with --resnapshot %s", refusal, table.listed)
+	}
+	return broker.Permanent(refusal)
 }

@@ -26,6 +26,7 @@ type job struct {
 	offsets     connectortest.Positions
 	checkpoints uint64
 	spout       gstorm.Spout // nil: it does not run
+	lastRow     map[string]any
 }
 
 func newJob(t *testing.T, s connectortest.Server, schema string, tables ...string) *job {
@@ -91,7 +92,7 @@ func (j *job) next(done func() bool) (string, error) {
 			values := emitted[0].Values
 			id := values[0]
 			if row, ok := id.(map[string]any); ok {
-				id = row["id"]
+				id, j.lastRow = row["id"], row
 			}
 			return strings.TrimSuffix(fmt.Sprintf("%v %v %v", values[len(values)-2], values[len(values)-1], id), " <nil>"), nil
 		}
@@ -162,6 +163,7 @@ func TestTheSourceChanges(t *testing.T) {
 	t.Run("an update shows that a partition has rows", func(t *testing.T) { testUpdatedPartition(t, s) })
 	t.Run("a loss is accepted", func(t *testing.T) { testAcceptedSwap(t, s) })
 	t.Run("fields are never null silently", func(t *testing.T) { testFields(t, s) })
+	t.Run("the publication blocks no writes", func(t *testing.T) { testGeneratedColumns(t, s) })
 	t.Run("foreign keys hold", func(t *testing.T) { testParentsFirst(t, s) })
 	t.Run("the offset is in the server's history", func(t *testing.T) { testHistory(t, s) })
 	t.Run("settings and widths do not change rows", func(t *testing.T) { testSettings(t, s) })

@@ -41,6 +41,11 @@ func (c *changes) watch(ctx context.Context, tables ...*relation) error {
 		if err != nil {
 			return err
 		}
+		if now.HasVirtualIdentity {
+			if err := c.refuseVirtual(ctx); err != nil {
+				return err
+			}
+		}
 		accepted, err := c.judge(ctx, table, was, &now)
 		if err != nil {
 			return err
@@ -94,9 +99,9 @@ func (c *changes) checkFields(table *relation, was, now *shape) error {
 		switch {
 		case !a.Generated:
 		case slices.Contains(fields, a.Name):
-			return broker.Permanent(fmt.Errorf("option fields: the column %s of table %s is generated, and the server does not send its values: remove it, and compute it in the topology or the copy", a.Name, table.listed))
+			return broker.Permanent(fmt.Errorf("option fields: the column %s of table %s is generated, and such columns are not captured: remove it, and compute it in the topology or the copy", a.Name, table.listed))
 		case len(fields) == 0 && (was == nil || was.column(a.Name) == nil || !was.column(a.Name).Generated):
-			c.task.Logger.Warn("a generated column is not emitted, because the server does not send its values: compute it in the topology or the copy", slog.String("table", table.listed), slog.String("column", a.Name))
+			c.task.Logger.Warn("a generated column is not emitted: compute it in the topology or the copy", slog.String("table", table.listed), slog.String("column", a.Name))
 		}
 	}
 	for _, name := range fields {

@@ -1,0 +1,86 @@
+package postgres
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/gstorm/gstorm/connectors/connectortest"
+)
+
+const (
+	fullTable  = "CREATE TABLE t (id int PRIMARY KEY, n int); ALTER TABLE t REPLICA IDENTITY FULL"
+	addStored  = "ALTER TABLE t ADD twice int GENERATED ALWAYS AS (id * 2) STORED"
+	addVirtual = "ALTER TABLE t ADD twice int GENERATED ALWAYS AS (id * 2) VIRTUAL"
+	// The server refuses these even if they find no row.
+	writes = "UPDATE t SET n = 1 WHERE id = 1; DELETE FROM t WHERE id = 2"
+)
+
+func (j *job) needsVersion18() {
+	if len(j.sql("SELECT 1 WHERE current_setting('server_version_num')::int >= 180000")) == 0 {
+		j.Skip("it needs PostgreSQL 18, which the suite postgresql-18 has")
+	}
+}
+
+func testGeneratedColumns(t *testing.T, s connectortest.Server) {
+	t.Run("stored", func(t *testing.T) {
+		j := streaming(t, s, fullTable+"; "+addStored)
+		defer j.end()
+		j.sql(writes)
+		j.emits("update t 1", "delete t 2")
+		if _, has := j.lastRow["twice"]; has || len(j.lastRow) != 2 {
+			t.Errorf("the row is %v, want the columns of the snapshot", j.lastRow)
+		}
+	})
+	t.Run("stored, added while the spout is stopped", func(t *testing.T) {
+		j := streaming(t, s, fullTable)
+		defer j.end()
+		j.stop()
+		j.sql(addStored, writes)
+		j.start(nil)
+		j.emits("update t 1", "delete t 2")
+	})
+	t.Run("stored, in a publication of 0.4", func(t *testing.T) {
+		j := streaming(t, s, fullTable+"; "+addStored)
+		defer j.end()
+		j.needsVersion18()
+		j.stop()
+		j.sql("ALTER PUBLICATION SELF SET (publish_generated_columns = none)", "INSERT INTO t VALUES (3)")
+		j.start(nil)
+		j.emits("insert t 3")
+		j.sql(writes)
+		j.emits("update t 1", "delete t 2")
+	})
+	for name, c := range map[string]struct{ schema, want string }{
+		"stored, in the user's publication":  {addStored + "; CREATE PUBLICATION SELF", publishStored},
+		"virtual":                            {addVirtual, "virtual generated column twice"},
+		"virtual, in the user's publication": {addVirtual + "; CREATE PUBLICATION SELF", "virtual generated column twice"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			j := newJob(t, s, fullTable, "t")
+			defer j.end()
+			j.needsVersion18()
+			j.sql(c.schema)
+			j.stops(c.want)
+			j.sql(writes)
+		})
+	}
+	t.Run("virtual, added while the spout runs", func(t *testing.T) {
+		j := streaming(t, s, fullTable)
+		defer j.end()
+		j.needsVersion18()
+		j.sql(addVirtual)
+		if _, err := j.next(nil); err == nil || !strings.Contains(err.Error(), "--resnapshot t") {
+			t.Fatalf("got %v, want a stop", err)
+		}
+		j.sql(writes, "ALTER TABLE t REPLICA IDENTITY DEFAULT")
+		j.start(resnapshot("t"))
+		j.emits("truncate t", "insert t 1")
+	})
+	t.Run("no key, and the user publishes deletes", func(t *testing.T) {
+		j := newJob(t, s, "CREATE TABLE t (id int, n int); CREATE PUBLICATION SELF WITH (publish = 'insert, delete')", "t")
+		defer j.end()
+		j.options["start"] = "new"
+		j.stops("no primary key")
+		j.sql(writes)
+	})
+}
