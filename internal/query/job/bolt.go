@@ -284,10 +284,11 @@ func (q *query) Execute(_ context.Context, t *gstorm.Tuple, out *gstorm.Collecto
 
 // exported returns the values of a result, which are valid until the next call.
 func (q *query) exported(row value.Row, more ...any) []any {
-	q.values = append(q.exporter.Append(q.values[:0], row), more...)
 	if q.stage.Call != nil {
+		q.values = q.exporter.Append(q.values[:0], row[:planner.CallArguments+len(q.stage.Arguments)])
 		return q.call.of(q.values, q.exporter.Reuse)
 	}
+	q.values = append(q.exporter.Append(q.values[:0], row), more...)
 	return q.values
 }
 

@@ -186,8 +186,8 @@ func (k *keeper) Export(changes []operator.Change, at int64, emit func(at int64,
 		return
 	}
 	for _, change := range changes {
-		if column := k.plan.Time; k.stage.Call == nil && column.Index >= 0 && change.Row[column.Index] != nil {
-			at = (change.Row[column.Index].(value.Timestamp) - value.Timestamp(column.Before)).Time().UnixMilli()
+		if own, ok := k.stage.EventTime(change.Row); ok {
+			at = own.Time().UnixMilli()
 		}
 		emit(at, k.exported(change.Row), false)
 	}

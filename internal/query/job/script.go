@@ -92,6 +92,11 @@ func (s *script) declare(statement *syntax.Statement, traits planner.Table) {
 		s.declarations = append(s.declarations, declaration{statement.View, text})
 	case statement.Function != nil:
 		f := statement.Function
+		earlier := s.catalog.Functions[strings.ToLower(f.Name.Text)]
+		isCreated := earlier != nil && earlier.Name.At > 0 // those of the topology's file have no position
+		if f.IfNew && isCreated {
+			return
+		}
 		s.catalog.Functions[strings.ToLower(f.Name.Text)] = f
 		// Its source is left out, so that moving a function keeps the state of queries.
 		s.declarations = append(s.declarations, declaration{f, s.plain(statement.At, f.Source.At) + " ''"})

@@ -75,7 +75,9 @@ var mistakes = map[string]string{
 	"SET ^'parallelism.default' = '0'": "is a number of tasks from 1 to 1024",
 }
 
-func TestMistakesAreNamedAtTheirPlace(t *testing.T) {
+func TestMistakesAreNamedAtTheirPlace(t *testing.T) { areRefused(t, mistakes) }
+
+func areRefused(t *testing.T, mistakes map[string]string) {
 	for marked, want := range mistakes {
 		before, after, _ := strings.Cut(marked, "^")
 		_, err := Compile(shop+before+after, InFile("shop.sql"))

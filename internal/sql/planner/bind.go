@@ -1,6 +1,7 @@
 package planner
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -13,10 +14,11 @@ import (
 
 // scope has the names that an expression can use.
 type scope struct {
-	bindings []binding
-	outer    *scope                    // has those that bindings lacks: of an enclosing query, or the aliases of SELECT
-	windows  map[string]*syntax.Window // of the clause WINDOW
-	group    []*column                 // start, end and time of a window in GROUP BY; nil: there is none
+	bindings  []binding
+	outer     *scope                    // has those that bindings lacks: of an enclosing query, or the aliases of SELECT
+	windows   map[string]*syntax.Window // of the clause WINDOW
+	group     []*column                 // start, end and time of a window in GROUP BY; nil: there is none
+	groupCall *syntax.Expr              // of that window
 	// special binds the expressions that have another meaning in MATCH_RECOGNIZE, and returns nil for the others. It may be nil.
 	special func(*syntax.Expr) *term
 	// hidesAggregates is set around a subquery that would take the aggregates of outer for its own.
@@ -165,6 +167,21 @@ func (p *planner) bind(e *syntax.Expr, s *scope) *term {
 	return p.bindCall(e, s)
 }
 
+// refuseAggregation fails if a call that does not go through bind has a clause of an aggregate.
+func (p *planner) refuseAggregation(e *syntax.Expr) {
+	selectsRows := e.Distinct || e.Filter != nil || e.Nulls == "IGNORE"
+	if selectsRows || e.Order != nil || e.Over != nil {
+		p.refuseIgnored(e.At, "%s is no aggregate, so it takes no DISTINCT, FILTER, ORDER BY, IGNORE NULLS or OVER", e.Op)
+	}
+}
+
+// refuseArguments fails if a call has arguments.
+func (p *planner) refuseArguments(e *syntax.Expr, advice string) {
+	if len(e.Args) > 0 {
+		p.refuseIgnored(e.Args[0].At, "%s takes no arguments%s", e.Op, advice)
+	}
+}
+
 var scalarNames = eval.Names()
 
 // clocks are the functions that return the processing time.
@@ -185,13 +202,15 @@ func (p *planner) bindCall(e *syntax.Expr, s *scope) *term {
 	case exists:
 		return p.scalarCall(e.At, e.Op, p.bindAll(e.Args, s))
 	case e.Op == "CURRENT_DATE":
+		p.refuseArguments(e, ": for a local date, write CAST(now() AT TIME ZONE 'Europe/Berlin' AS DATE)")
 		return p.cast(e.At, p.now(e.At, "NOW"), value.DateKind.Type(), false)
 	case slices.Contains(clocks, e.Op):
-		return p.now(e.At, e.Op)
+		return p.bindClock(e)
 	case isGroupWindow(kind) && slices.Contains([]string{"START", "END", "ROWTIME", "PROCTIME"}, part):
 		if s.group == nil {
 			syntax.Fail(e.At, "%s needs GROUP BY %s(...)", e.Op, kind)
 		}
+		p.checkSameWindow(e, kind, s.groupCall)
 		return p.reference(e.At, s.group[min(slices.Index([]string{"START", "END", "ROWTIME", "PROCTIME"}, part), 2)])
 	case slices.Contains([]string{"RAND", "RANDOM", "RAND_INTEGER", "UUID"}, e.Op):
 		syntax.Fail(e.At, "%s is not supported, because a replayed or retracted row would get another value", e.Op)
@@ -215,6 +234,23 @@ func (p *planner) bindCall(e *syntax.Expr, s *scope) *term {
 	}
 	syntax.Fail(e.At, "the function %s is not supported%s", e.Op, hint)
 	return nil
+}
+
+// bindClock binds a call of one of clocks, which can have the number of fractional digits.
+func (p *planner) bindClock(e *syntax.Expr) *term {
+	now := p.now(e.At, e.Op)
+	if len(e.Args) == 0 {
+		return now
+	}
+	digits, isInteger := e.Args[0].Value.(int64)
+	switch {
+	case !isInteger || digits < 0 || len(e.Args) > 1:
+		p.refuseIgnored(e.Args[0].At, "%s takes only a number of fractional digits: for a local time, add AT TIME ZONE 'Europe/Berlin'", e.Op)
+	case digits < 3 && p.corrects("the precision of "+e.Op):
+		rounded, _ := syntax.ParseType(fmt.Sprintf("TIMESTAMP(%d)", digits)) // it is valid
+		return p.cast(e.At, now, rounded, false)
+	}
+	return now
 }
 
 // now returns the processing time, in milliseconds as the clock of windows has it.

@@ -48,6 +48,7 @@ func (p *planner) bindSelect(q *syntax.Query, outer *scope, use usage) *block {
 	if use != asTable {
 		limiting = nil
 	}
+	p.refuseAsOf(sel.From)
 	p.noteCounted(q, sel.From, false)
 	b.from = p.source(sel.From, limiting, q.At, outer)
 	s := &scope{bindings: b.from.scope, outer: outer}
@@ -78,6 +79,9 @@ func (p *planner) bindSelect(q *syntax.Query, outer *scope, use usage) *block {
 // bindClauses binds all but FROM and WHERE.
 func (p *planner) bindClauses(b *block, s *scope) {
 	sel := b.q.Select
+	if sel.Sets != nil {
+		s.bindings = withNames(s.bindings)
+	}
 	group := sel.Group
 	if b.rows != nil && len(b.where) == 0 {
 		b.rows, group = p.groupWindow(b.rows, sel.Group, s)
@@ -91,6 +95,9 @@ func (p *planner) bindClauses(b *block, s *scope) {
 	b.keys = append(p.groupKeys(group, b.items, s), p.references(s.group)...)
 	for _, set := range sel.Sets {
 		b.sets = append(b.sets, slices.Concat(b.keys, p.groupKeys(set, b.items, s)))
+	}
+	if sel.Sets != nil {
+		p.separateKeys(b)
 	}
 }
 
@@ -192,7 +199,11 @@ func (p *planner) rekeyed(t *term) *term {
 	if len(t.args) == 0 {
 		return t
 	}
-	t = p.mapArgs(t, p.rekeyed)
+	return p.keyedByArgs(p.mapArgs(t, p.rekeyed))
+}
+
+// keyedByArgs adds the keys of its arguments to the key of a term that mapArgs has made.
+func (p *planner) keyedByArgs(t *term) *term {
 	key := "rekeyed " + t.key
 	for _, arg := range t.args {
 		key += "," + arg.key

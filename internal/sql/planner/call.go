@@ -19,7 +19,7 @@ import (
 const (
 	CallRow       = iota // a string that has to come back with the result
 	CallNeeded           // false for a retraction, which only passes the function's bolt
-	CallArguments        // the first of them
+	CallArguments        // the first of them. In a stage with state, the event time follows the last
 )
 
 // rowsAtOnce is the size of the memory blocks for the rows of calls.
@@ -42,8 +42,13 @@ func (p *planner) call(r *relation, t *term) *relation {
 		columns = append(columns, p.evaluate(arg, r))
 		types = append(types, arg.shape.Type)
 	}
-	p.addStage(r.then(&operator.Project{Columns: columns}, "Arguments of %s", name).node, t.function)
-	p.Stages[len(p.Stages)-1].Arguments = types
+	arguments := &operator.Project{Columns: columns}
+	p.addStage(r.then(arguments, "Arguments of %s", name).node, t.function)
+	stage := p.Stages[len(p.Stages)-1]
+	stage.Arguments = types
+	if stage.Stateful() { // otherwise a call has the event time of its tuple
+		arguments.Columns = append(arguments.Columns, earliestTime(r))
+	}
 
 	next := r.then(nil, "")
 	answers := &operator.Map{Width: passed.width + 1 + passed.more, Fill: passed.decode}
@@ -55,6 +60,27 @@ func (p *planner) call(r *relation, t *term) *relation {
 	}
 	next.version = nil // a version can be skipped
 	return next.then(results, "Keep the results of %s", name)
+}
+
+// earliestTime returns the function that computes the earliest event time in a row, or null. A watermark releases rows that are older
+// than it. Their calls carry this time as their watermark, so that the rows are not late in the next stage.
+func earliestTime(r *relation) eval.Func {
+	var times []TimeColumn
+	for i, c := range r.layout {
+		is, timed := r.times[c]
+		isEventTime := timed && !is.start && !is.processing
+		if isEventTime && !r.updating {
+			times = append(times, r.timeColumn(c, i))
+		}
+	}
+	return func(row value.Row) (earliest any) {
+		for _, column := range times {
+			if at, ok := column.of(row); ok && (earliest == nil || at < earliest.(value.Timestamp)) {
+				earliest = at
+			}
+		}
+		return earliest
+	}
 }
 
 // checkArguments makes error rows of the rows whose arguments can't be computed. Later they are messages, which are never retracted.

@@ -27,10 +27,18 @@ type source struct {
 
 // from plans FROM and WHERE. A nil f is one row without columns.
 func (p *planner) from(f *syntax.From, where *syntax.Expr, at int) *relation {
+	p.refuseAsOf(f)
 	s := p.source(f, where, at, nil)
 	r := *p.assemble(s, p.condition(where, &scope{bindings: s.scope}, "WHERE"))
 	r.scope = s.scope
 	return &r
+}
+
+// refuseAsOf fails at a FOR SYSTEM_TIME AS OF where no join can use it. f may be nil.
+func (p *planner) refuseAsOf(f *syntax.From) {
+	if f != nil && f.AsOf != nil {
+		p.refuseIgnored(f.At, "FOR SYSTEM_TIME AS OF belongs to the right side of a join, after a table")
+	}
 }
 
 func tableSource(f *syntax.From, r *relation) *source {
@@ -54,8 +62,9 @@ func (p *planner) source(f *syntax.From, where *syntax.Expr, at int, outer *scop
 		return tableSource(f, p.marked(f, p.table(f, limitsIn(where, f))))
 	}
 	s := &source{From: f, left: p.source(f.Join.Left, where, at, outer)}
-	if s.left.AsOf != nil {
-		syntax.Fail(s.left.At, "FOR SYSTEM_TIME AS OF belongs to the right side of a join")
+	p.refuseAsOf(f.Join.Left)
+	if f.Columns != nil {
+		p.refuseIgnored(f.Columns[0].At, "a join in parentheses takes no names of columns: write (SELECT * FROM ...) AS %s (...)", f.Alias)
 	}
 	if right := f.Join.Right; right.Unnest != nil {
 		s.right = p.unnested(right, &scope{bindings: s.left.scope, outer: outer})
@@ -189,6 +198,7 @@ func (s *source) followsUnnest(t *term) bool {
 
 // unnested binds UNNEST. Its columns are the element, or the fields of a ROW, or key and value of a MAP; then the ordinality.
 func (p *planner) unnested(f *syntax.From, names *scope) *source {
+	p.refuseAsOf(f)
 	bind := p.bind
 	if syntax.ReturnsSet(f.Unnest.Op) && p.returnsSet(f.Unnest) {
 		bind = p.bindSeries

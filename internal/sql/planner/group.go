@@ -52,6 +52,7 @@ func (p *planner) bindAggregate(e *syntax.Expr, s *scope) *term {
 	a, args := &aggregateCall{Expr: e, arguments: len(written), over: p.overOf(e, s)}, p.bindAll(written, s)
 	var result value.Type
 	if aggregate.Exists(e.Op) {
+		p.checkWithinGroup(e, args)
 		var shapes []eval.Expr
 		for _, arg := range args {
 			shapes = append(shapes, arg.shape)
@@ -113,6 +114,7 @@ func (p *planner) groupKeys(group []*syntax.Expr, items []binding, s *scope) (ke
 		if t := byPosition(e, items); t != nil {
 			keys = append(keys, t)
 		} else if e.Op == "ROW" {
+			p.refuseAggregation(e)
 			keys = append(keys, p.bindAll(e.Args, s)...)
 		} else {
 			keys = append(keys, p.bind(e, s))
@@ -242,6 +244,48 @@ func (p *planner) sorts(r *relation, terms []*term, order []syntax.Order) (sorts
 		sorts = append(sorts, operator.Sort{Value: key, Descending: order[i].Descending, NullsFirst: order[i].NullsFirst})
 	}
 	return sorts
+}
+
+// withNames returns bindings whose terms know their names, for separateKeys.
+func withNames(bindings []binding) []binding {
+	bindings = slices.Clone(bindings)
+	for i, b := range bindings {
+		named := *b.term
+		named.name = b.name
+		bindings[i].term = &named
+	}
+	return bindings
+}
+
+// separateKeys gives each further name of one column in the grouping sets a term of its own. Equal expressions of a subquery share
+// a column, but a subtotal of ROLLUP (a, b) has a null only for b.
+func (p *planner) separateKeys(b *block) {
+	names := map[*column][]string{}
+	for _, key := range slices.Concat(b.sets...) {
+		inAllSets := slices.Contains(b.keys, key)
+		key.has(func(t *term) bool {
+			isNew := t.column != nil && !slices.Contains(names[t.column], t.name)
+			if isNew && (names[t.column] == nil || !inAllSets) {
+				names[t.column] = append(names[t.column], t.name)
+			}
+			return false
+		})
+	}
+	place := func(t *term) int { return slices.Index(names[t.column], t.name) }
+	var separate func(t *term) *term
+	separate = func(t *term) *term {
+		hasFurtherName := t.has(func(t *term) bool { return place(t) > 0 })
+		if isGrouped(t) || !hasFurtherName || !p.corrects("grouping sets of equal columns") {
+			return t
+		}
+		if t.column == nil {
+			return p.keyedByArgs(p.mapArgs(t, separate))
+		}
+		own := p.newTerm(t.at, fmt.Sprint("copy ", place(t)), []*term{t}, func(args []eval.Expr) eval.Expr { return args[0] })
+		own.text = t.name
+		return own
+	}
+	b.mapTerms(separate)
 }
 
 // groupSets is group for several sets of keys. It repeats each row for each set, with the number of the set and with copies of the

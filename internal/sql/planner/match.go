@@ -169,6 +169,7 @@ func isNavigation(e *syntax.Expr) bool { return e.Op == "FIRST" || e.Op == "LAST
 // special is scope.special for DEFINE and MEASURES.
 func (m *matcher) special(e *syntax.Expr) *term {
 	isAggregate := aggregate.Exists(e.Op)
+	m.checkMatchFunction(e)
 	switch {
 	case e.Over != nil:
 		syntax.Fail(e.At, "OVER is not supported in MATCH_RECOGNIZE: use PREV, or compute it in a query before")
@@ -188,6 +189,22 @@ func (m *matcher) special(e *syntax.Expr) *term {
 	return nil
 }
 
+// checkMatchFunction refuses the arguments and clauses that the functions of a match have no use for.
+func (m *matcher) checkMatchFunction(e *syntax.Expr) {
+	switch e.Op {
+	case "CLASSIFIER", "MATCH_PROCTIME":
+		m.refuseAggregation(e)
+		m.refuseArguments(e, "")
+	case "MATCH_ROWTIME":
+		m.refuseAggregation(e)
+		for _, arg := range e.Args { // Flink takes the column for its type
+			if arg.Kind != syntax.Path || m.resolve(m.input, arg.Names[len(arg.Names)-1:]).column != m.time {
+				m.refuseIgnored(arg.At, "MATCH_ROWTIME takes only the time of ORDER BY: write LAST(column) for another one")
+			}
+		}
+	}
+}
+
 // ofRow returns the scope of an expression over one row. Binding sets variable to the one that its columns name.
 func (m *matcher) ofRow(variable *string) *scope {
 	named := false
@@ -196,6 +213,7 @@ func (m *matcher) ofRow(variable *string) *scope {
 			syntax.Fail(e.At, "%s is not supported inside an aggregate, FIRST, LAST or PREV", e.Op)
 		}
 		if e.Op == "CLASSIFIER" {
+			m.checkMatchFunction(e)
 			return m.reference(e.At, m.variable)
 		}
 		if e.Kind != syntax.Path {
@@ -218,6 +236,7 @@ func (m *matcher) offset(e *syntax.Expr, otherwise int64) (*syntax.Expr, int) {
 	if len(e.Args) < 1 || len(e.Args) > 2 || e.Distinct || e.Filter != nil || e.Order != nil {
 		syntax.Fail(e.At, "%s takes a value, and optionally an offset", e.Op)
 	}
+	m.refuseAggregation(e)
 	if len(e.Args) == 2 {
 		if otherwise = m.constant(e.Args[1], 'i', e.Op).(int64); otherwise < 0 || otherwise > 10_000 {
 			syntax.Fail(e.Args[1].At, "the offset of %s is from 0 to 10000", e.Op)
@@ -270,6 +289,9 @@ func (m *matcher) aggregate(e *syntax.Expr) *term {
 	variable := ""
 	if e.Op == "COUNT" && len(e.Args) == 1 && e.Args[0].Kind == syntax.Star && len(e.Args[0].Names) > 0 {
 		variable = m.known(e.Args[0].Names[0])
+	}
+	if e.Nulls == "RESPECT" {
+		m.refuseIgnored(e.At, "aggregates skip nulls, so they take no RESPECT NULLS: FIRST and LAST keep nulls")
 	}
 	t := steady(m.bindAggregate(e, m.ofRow(&variable)))
 	if stores, _ := aggregate.UsesTable(t.aggregate.function); m.defining != "" && (stores || e.Distinct) {

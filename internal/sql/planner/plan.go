@@ -58,11 +58,8 @@ type Plan struct {
 	Updating bool
 	// Key has the columns that identify a row of the result; nil: none are known to. It is empty if there is at most one row.
 	Key []int
-	// Time is the column with the event time of a row, which is Before microseconds earlier; Index is -1 if there is none.
-	Time struct {
-		Index  int
-		Before int64
-	}
+	// Time has the event time of a row of the result.
+	Time TimeColumn
 	// Unbounded describes the operators whose state grows for ever.
 	Unbounded []syntax.Name
 	// Ticks is set if it depends on processing time.
@@ -88,6 +85,21 @@ type Plan struct {
 
 	overwrites bool // different rows of the result can replace each other in the sink
 	result     []*column
+}
+
+// TimeColumn is the column with the event time of rows.
+type TimeColumn struct {
+	Index  int   // -1: there is none
+	Before int64 // by how many microseconds the event time is earlier than the column's value
+}
+
+// of returns the event time of a row; ok is false if it has none.
+func (c TimeColumn) of(row value.Row) (at value.Timestamp, ok bool) {
+	if c.Index < 0 {
+		return 0, false
+	}
+	at, ok = row[c.Index].(value.Timestamp)
+	return at - value.Timestamp(c.Before), ok
 }
 
 // Stage is a tree of operators.
@@ -151,9 +163,16 @@ func newPlanner(catalog *Catalog) *planner {
 func New(catalog *Catalog, q *syntax.Query, into *syntax.Table, names []syntax.Name) (*Plan, error) {
 	p := newPlanner(catalog)
 	return p.Plan, syntax.Catch(func() {
+		for i, name := range names {
+			if slices.ContainsFunc(names[:i], func(earlier syntax.Name) bool { return earlier.Text == name.Text }) {
+				p.refuseIgnored(name.At, "INSERT lists the column %s twice", name.Text)
+			}
+		}
 		r := p.query(q, nil)
 		if into != nil && len(into.Columns) > 0 {
 			r = p.assign(r, into, names, q.At)
+		} else if names != nil {
+			r = p.listed(r, names, q.At)
 		}
 		if into != nil && into.Key != nil {
 			r = p.keyed(r, into.Key)
@@ -196,6 +215,18 @@ func lastTTL(n *operator.Node) (ttl *operator.TTL, bounded bool) {
 		return step.TTL, len(step.Partition) == 0
 	}
 	return nil, false
+}
+
+// listed gives a result the names that INSERT lists for a table without declared columns.
+func (p *planner) listed(r *relation, names []syntax.Name, at int) *relation {
+	hasThem := slices.EqualFunc(r.scope, names, func(b binding, name syntax.Name) bool { return strings.EqualFold(b.name, name.Text) })
+	if hasThem || !p.corrects("the columns of INSERT") {
+		return r
+	}
+	if len(names) != len(r.scope) {
+		syntax.Fail(at, "the query has %d columns, and INSERT lists %d", len(r.scope), len(names))
+	}
+	return rename(r, "", names)
 }
 
 // assign converts a result to the columns of a table.
@@ -296,11 +327,8 @@ func (p *planner) finish(r *relation) {
 		p.Columns, columns = append(p.Columns, value.Field{Name: name, Type: b.term.shape.Type}), append(columns, b.term.column)
 	}
 	p.Time.Index = slices.IndexFunc(columns, func(c *column) bool { is, timed := r.times[c]; return timed && !is.start })
-	if p.Time.Index >= 0 && r.times[columns[p.Time.Index]].end == columns[p.Time.Index] {
-		p.Time.Before = value.Millisecond
-	}
-	if p.Time.Index >= 0 && r.times[columns[p.Time.Index]].inclusive { // or the result could be behind the last watermark
-		p.Time.Before -= value.Millisecond
+	if p.Time.Index >= 0 {
+		p.Time = r.timeColumn(columns[p.Time.Index], p.Time.Index)
 	}
 	if p.Updating = r.updating; r.key != nil && containsAll(columns, r.key) {
 		p.Key = []int{}
@@ -364,6 +392,14 @@ func walk(n *operator.Node, depth int, visit func(n *operator.Node, depth int)) 
 func (s *Stage) Stateful() (stateful bool) {
 	walk(s.Root, 0, func(n *operator.Node, _ int) { stateful = stateful || !stateless(n.Operator) })
 	return stateful || s.plan.ReadsWatermark
+}
+
+// EventTime returns the event time of a row that a Stateful stage emits; ok is false if the row has none.
+func (s *Stage) EventTime(row value.Row) (at value.Timestamp, ok bool) {
+	if s.Call != nil {
+		return TimeColumn{Index: CallArguments + len(s.Arguments)}.of(row)
+	}
+	return s.plan.Time.of(row)
 }
 
 func stateless(o operator.Operator) bool {

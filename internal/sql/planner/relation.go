@@ -149,6 +149,18 @@ func (p *planner) clock(r *relation, c *column) (_ operator.Clock, ok bool) {
 	return operator.Clock{Processing: is.processing, Delay: r.delay}, ok && !is.start && !r.updating
 }
 
+// timeColumn returns how a time attribute at an index gives rows their event time.
+func (r *relation) timeColumn(c *column, index int) TimeColumn {
+	time := TimeColumn{Index: index}
+	if r.times[c].end == c {
+		time.Before = value.Millisecond
+	}
+	if r.times[c].inclusive { // or the result could be behind the last watermark
+		time.Before -= value.Millisecond
+	}
+	return time
+}
+
 // windowEnd returns the end of the window that one of the columns stands for, or nil.
 func (r *relation) windowEnd(columns []*column) *column {
 	for _, c := range columns {

@@ -99,6 +99,7 @@ func zip(arrays []any, padded bool) (rows []value.Row) {
 
 // bindSeries returns the collection of the values of a function for which syntax.ReturnsSet is true.
 func (p *planner) bindSeries(e *syntax.Expr, s *scope) *term {
+	p.refuseAggregation(e)
 	if e.Op != syntax.Series {
 		return p.newTerm(e.At, e.Op, p.bindAll(e.Args, s), func(args []eval.Expr) eval.Expr { return eval.Collection(e.Op, args) })
 	}

@@ -33,6 +33,21 @@ func withinGroup(e *syntax.Expr) *syntax.Expr {
 	return &plain
 }
 
+// checkWithinGroup refuses a WITHIN GROUP that names the values or their direction, for an aggregate that takes neither from it.
+func (p *planner) checkWithinGroup(e *syntax.Expr, args []*term) {
+	if !e.WithinGroup || e.Order == nil {
+		return
+	}
+	_, isList := aggregate.Untyped(e.Op).(aggregate.List)
+	namesValues := len(args) == 0 || args[0].shape.Constant && !isList
+	if e.Op == "APPROX_PERCENTILE" && (namesValues || e.Order[0].Descending) {
+		p.refuseIgnored(e.At, "APPROX_PERCENTILE takes no WITHIN GROUP: write APPROX_PERCENTILE(x, 0.95)")
+	}
+	if namesValues {
+		p.refuseIgnored(e.At, "%s does not take its values from WITHIN GROUP: write %[1]s(x)", e.Op)
+	}
+}
+
 // aggregatedValue returns what an aggregate's function gets of each row, given its checked arguments.
 func (p *planner) aggregatedValue(name string, args []*term, letter byte) *term {
 	first := p.converted(args[0], letter, name)

@@ -125,8 +125,12 @@ func (p *planner) scan(t *Table, at int) *relation {
 		p.Unbounded = append(p.Unbounded, syntax.Name{At: at, Text: "each row of " + t.Name.Text + " is kept, so that a change can retract it"})
 	}
 	var items []binding
+	var required []syntax.Name // the readers check the columns that are not computed
 	for _, declared := range t.Columns {
 		e := declared.Computed
+		if e != nil && declared.NotNull {
+			required = append(required, declared.Name)
+		}
 		if e == nil {
 			e = &syntax.Expr{Kind: syntax.Path, Names: []syntax.Name{declared.Name}}
 		} else if !t.HasEventTime() && t.Watermark != nil && strings.EqualFold(t.Watermark.Column.Text, declared.Name.Text) {
@@ -134,7 +138,8 @@ func (p *planner) scan(t *Table, at int) *relation {
 		}
 		items = append(items, binding{name: declared.Name.Text, term: p.bind(e, stored)})
 	}
-	if r = p.project(r, items); t.HasEventTime() {
+	r = p.notNull(p.project(r, items), t.Table, required)
+	if t.HasEventTime() {
 		time := p.resolve(&scope{bindings: r.scope}, []syntax.Name{t.Watermark.Column})
 		if time.shape.Type.Kind != value.TimestampKind {
 			syntax.Fail(time.at, "the column of a watermark has to be a TIMESTAMP, and %s is %s: add a column such as `ts AS TO_TIMESTAMP_LTZ(%[1]s, 3)`", time.text, time.shape.Type)

@@ -29,6 +29,7 @@ type term struct {
 	aggregate *aggregateCall   // also of a window function
 	function  *syntax.Function // of the user
 	subquery  *subquery
+	name      string // by which a query with grouping sets reads the column
 	typeName  string // of a cast, as in syntax.Expr
 	volatile  bool   // it reads the clock
 	needed    *bool  // is set when something reads the term; may be nil
@@ -273,6 +274,13 @@ func (p *planner) corrects(name string) bool {
 		p.Corrected = append(p.Corrected, name)
 	}
 	return !p.catalog.Uncorrected
+}
+
+// refuseIgnored fails at a clause that a release has parsed and ignored. The plan of that release is still made, to convert its state.
+func (p *planner) refuseIgnored(at int, format string, args ...any) {
+	if !p.catalog.Uncorrected {
+		syntax.Fail(at, format, args...)
+	}
 }
 
 // scalarCall is apply for a call that the user has written.

@@ -39,12 +39,25 @@ func (p *planner) groupWindow(r *relation, group []*syntax.Expr, s *scope) (*rel
 		return r, group
 	}
 	call, others := group[i], slices.Delete(slices.Clone(group), i, i+1)
+	p.refuseAggregation(call)
+	s.groupCall = call
 	var partition []*term
 	if call.Op == "SESSION" {
 		partition = p.bindAll(others, s)
 	}
 	r, s.group = p.window(r, call.At, call.Op, p.bind(call.Args[0], s), partition, call.Args[1:])
 	return r, others
+}
+
+// checkSameWindow fails if a call such as TUMBLE_START has another kind or other lengths than the window of GROUP BY.
+func (p *planner) checkSameWindow(e *syntax.Expr, kind string, window *syntax.Expr) {
+	same := kind == window.Op && len(e.Args) <= len(window.Args)
+	for i := 1; same && i < len(e.Args); i++ {
+		same = p.duration(e.Args[i], e.Op) == p.duration(window.Args[i], window.Op)
+	}
+	if !same {
+		p.refuseIgnored(e.At, "%s names another window than GROUP BY %s(...): give both the same kind and arguments", e.Op, window.Op)
+	}
 }
 
 var windowNames = []string{"window_start", "window_end", "window_time"}
@@ -75,8 +88,8 @@ func (p *planner) window(r *relation, at int, kind string, time *term, partition
 	notesOf(r.node).untimed = !timed
 	noteClause(r.node, logical.WindowClause, windowFact(kind, p.reference(at, columns[0]), lengths))
 	if r.key, r.version = nil, nil; kind == "SESSION" {
-		r.times = nil // rows have waited until the watermark has passed the end of their session
-		r.delay++
+		r.times = nil                // rows have waited until the watermark has passed the end of their session
+		r.delay += value.Millisecond // a session is still open at its end, and window_time is that much earlier
 	}
 	var window []*column
 	for _, name := range windowNames {

@@ -98,8 +98,11 @@ func (p *parser) trim(e *Expr) {
 
 // aggregation reads the clauses that can follow the call of an aggregate.
 func (p *parser) aggregation(e *Expr) {
-	if p.take("WITHIN", "GROUP", "(") {
-		e.Order = p.orderBy()
+	if at := p.peek().At; p.take("WITHIN", "GROUP", "(") {
+		if e.Order != nil {
+			Fail(at, "%s has both ORDER BY and WITHIN GROUP: remove one", e.Op)
+		}
+		e.Order, e.WithinGroup = p.orderBy(), true
 		p.expect(")")
 	}
 	if p.take("FILTER", "(") {

@@ -87,9 +87,14 @@ func (p *parser) bound() (b Bound) {
 // nullTreatment reads IGNORE NULLS or RESPECT NULLS.
 func (p *parser) nullTreatment(e *Expr) {
 	for _, word := range []string{"IGNORE", "RESPECT"} {
-		if p.take(word, "NULLS") {
-			e.Nulls = word
+		at := p.peek().At
+		if !p.take(word, "NULLS") {
+			continue
 		}
+		if e.Nulls != "" && e.Nulls != word {
+			Fail(at, "%s has both IGNORE NULLS and RESPECT NULLS: remove one", e.Op)
+		}
+		e.Nulls = word
 	}
 }
 

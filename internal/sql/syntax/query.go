@@ -133,6 +133,9 @@ func (p *parser) selection() *Select {
 		s.Windows = map[string]*Window{}
 		list(p, func() bool {
 			name := p.name("the name of a window")
+			if s.Windows[strings.ToLower(name.Text)] != nil {
+				Fail(name.At, "the window %s is defined twice: rename one", name.Text)
+			}
 			p.expect("AS")
 			s.Windows[strings.ToLower(name.Text)] = p.window()
 			return true

@@ -87,14 +87,14 @@ func (p *parser) create(s *Statement) {
 	if kind == "" {
 		Fail(at.At, "CREATE %s is not supported%s", at.Text, MeantWord(at.Text, []string{"TABLE", "VIEW", "FUNCTION"}))
 	}
-	p.take("IF", "NOT", "EXISTS")
+	ifNew := p.take("IF", "NOT", "EXISTS")
 	name := p.name("a name")
 	switch {
 	case kind == "VIEW" || materialized:
 		s.View = p.view(name)
 		s.View.Materialized = materialized
 	case kind == "FUNCTION":
-		s.Function = &Function{Name: name}
+		s.Function = &Function{Name: name, IfNew: ifNew}
 		if p.take("RETURNS") {
 			s.Function.Returns = p.dataType()
 		}
@@ -175,7 +175,7 @@ func (p *parser) element(t *Table) {
 	}
 	switch at := p.peek().At; {
 	case p.take("PRIMARY", "KEY"):
-		t.Key = p.names()
+		t.setKey(p.names())
 		p.take("NOT", "ENFORCED")
 	case p.take("WATERMARK", "FOR"):
 		if t.Watermark != nil {
@@ -187,6 +187,16 @@ func (p *parser) element(t *Table) {
 	default:
 		t.Columns = append(t.Columns, p.column(t))
 	}
+}
+
+// setKey sets the primary key. It fails if the key lacks a column of an earlier PRIMARY KEY.
+func (t *Table) setKey(key []Name) {
+	for _, earlier := range t.Key {
+		if !slices.ContainsFunc(key, func(name Name) bool { return strings.EqualFold(name.Text, earlier.Text) }) {
+			Fail(key[0].At, "a table has one primary key: for several columns, write PRIMARY KEY (%s, %s)", earlier.Text, key[0].Text)
+		}
+	}
+	t.Key = key
 }
 
 func (p *parser) column(t *Table) Column {
@@ -201,7 +211,7 @@ func (p *parser) column(t *Table) Column {
 		case p.take("NOT", "NULL"):
 			c.NotNull = true
 		case p.take("PRIMARY", "KEY"):
-			t.Key = []Name{c.Name}
+			t.setKey([]Name{c.Name})
 		case p.take("METADATA"):
 			if c.Metadata = c.Name.Text; p.take("FROM") {
 				c.Metadata = p.text("the name of the metadata").Text

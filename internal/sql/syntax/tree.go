@@ -39,6 +39,8 @@ type Expr struct {
 	Order    []Order
 	Over     *Window
 	Nulls    string // IGNORE or RESPECT; "": neither is written
+	// WithinGroup is set if Order is written as WITHIN GROUP.
+	WithinGroup bool
 }
 
 // Order is an item of ORDER BY. Nulls come last unless NullsFirst is set.
@@ -196,6 +198,7 @@ type Function struct {
 	Returns value.Type
 	Source  Name // what follows AS
 	Options []Option
+	IfNew   bool // IF NOT EXISTS
 }
 
 // Insert is INSERT INTO.

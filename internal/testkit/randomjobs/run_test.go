@@ -125,11 +125,8 @@ const retriesADueTimer = 100945874649185
 
 // TestResultsEqualTheModel: each row is in the results, late or a dead letter exactly as the model says, whatever the conditions are.
 func TestResultsEqualTheModel(t *testing.T) {
-	seeds := append(slices.Repeat([]int{stopsBetweenWatermarks}, 10), retriesADueTimer)
-	for seed := range seed.Range(cases.Of(*jobs)) {
-		seeds = append(seeds, seed+1)
-	}
-	for _, seed := range seeds {
+	failed := append(slices.Repeat([]int{stopsBetweenWatermarks}, 10), retriesADueTimer)
+	for seed := range seed.Range(cases.Of(*jobs), failed...) {
 		t.Run(strconv.Itoa(seed), func(t *testing.T) {
 			t.Parallel()
 			folder := t.TempDir()

@@ -73,6 +73,16 @@ func TestStandardSQLIsUndisturbed(t *testing.T) {
 	}
 }
 
+// withSource begins a topology with the spout a, whose lag is 4 seconds.
+func withSource(r *rand.Rand, c *conditions, parts [][]row) *gstorm.Builder {
+	b, seed := gstorm.NewBuilder("job"), r.Uint64()
+	b.Spout("a", func() gstorm.Spout {
+		return &source{feed: &c.feed, parts: parts, random: rand.New(rand.NewPCG(seed, 0))}
+	}).
+		Parallelism(1+r.IntN(c.MostTasks)).Output("default", fields...).EventTime("at", duration(4000)).Set(gstorm.Positions, true)
+	return b
+}
+
 func runQuery(t *testing.T, r *rand.Rand, c *conditions, folder, query string, updates bool, parts [][]row) (rows, letters []string) {
 	results := &sink{slow: c.SlowSink, columns: []string{"a", "b"}, written: map[gstorm.Commit]bool{}}
 	if updates {
@@ -80,11 +90,7 @@ func runQuery(t *testing.T, r *rand.Rand, c *conditions, folder, query string, u
 	}
 	run := &runner{T: t, conditions: c, random: r, folder: folder, store: &hosttest.Commits{}}
 	for _, interruption := range append(slices.Clone(c.Interruptions), "") {
-		b, seed := gstorm.NewBuilder("job"), r.Uint64()
-		b.Spout("a", func() gstorm.Spout {
-			return &source{feed: &c.feed, parts: parts, random: rand.New(rand.NewPCG(seed, 0))}
-		}).
-			Parallelism(1+r.IntN(c.MostTasks)).Output("default", fields...).EventTime("at", duration(4000)).Set(gstorm.Positions, true)
+		b := withSource(r, c, parts)
 		b.BuiltinBolt("query", "sql", options{"sql": []string{
 			"CREATE TABLE raw (id BIGINT, `at` TIMESTAMP(3), k ANY, v ANY, WATERMARK FOR `at` AS `at` - INTERVAL '4' SECOND)",
 			"CREATE VIEW t AS SELECT id, `at`, k, CAST(v AS BIGINT) AS v FROM raw", query,

@@ -1,5 +1,4 @@
-// Package seed gives random tests their seed. It is GSTORM_SEED, which the scripts derive from the commit: each commit tries other
-// cases, and a repeat of a commit tries the same ones.
+// Package seed gives random tests their seed, which is GSTORM_SEED. It is 1 in make test and the gate, and fresh in make test-all.
 package seed
 
 import (
@@ -15,7 +14,7 @@ import (
 const stride = 1 << 20
 
 var value = sync.OnceValue(func() uint64 {
-	seed, err := parse(os.Getenv("GSTORM_SEED"))
+	seed, err := Parse(os.Getenv("GSTORM_SEED"))
 	if err != nil {
 		panic(err)
 	}
@@ -23,7 +22,8 @@ var value = sync.OnceValue(func() uint64 {
 	return seed
 })
 
-func parse(text string) (uint64, error) {
+// Parse returns the seed that a value of GSTORM_SEED stands for, or an error that says which values are valid.
+func Parse(text string) (uint64, error) {
 	if text == "" {
 		return 1, nil
 	}
@@ -44,9 +44,14 @@ func Rand(stream uint64) *rand.Rand { return rand.New(rand.NewPCG(Value(), strea
 // First returns the first of the consecutive seeds of a test that tries many. It is 0 if Value is 1.
 func First() uint64 { return (Value() - 1) * stride }
 
-// Range yields n consecutive seeds, beginning with First.
-func Range[N int | int64 | uint64](n N) iter.Seq[N] {
+// Range yields n consecutive seeds, beginning with First. Before them it yields failed, the seeds with which the test has ever failed.
+func Range[N int | int64 | uint64](n N, failed ...N) iter.Seq[N] {
 	return func(yield func(N) bool) {
+		for _, seed := range failed {
+			if !yield(seed) {
+				return
+			}
+		}
 		for i := range uint64(max(n, 0)) {
 			if !yield(N(First() + i)) {
 				return

@@ -8,14 +8,20 @@ import (
 
 func TestTheVariableIsAPositiveNumber(t *testing.T) {
 	for text, want := range map[string]uint64{"": 1, "1": 1, "4294967295": 4294967295} {
-		if got, err := parse(text); got != want || err != nil {
+		if got, err := Parse(text); got != want || err != nil {
 			t.Errorf("%q gives %d, %v; want %d", text, got, err, want)
 		}
 	}
 	for _, text := range []string{"0", "-1", "db708ac9", "4294967296"} {
-		if _, err := parse(text); err == nil || !strings.Contains(err.Error(), "GSTORM_SEED") {
+		if _, err := Parse(text); err == nil || !strings.Contains(err.Error(), "GSTORM_SEED") {
 			t.Errorf("%q gives the error %v; want one that names the variable", text, err)
 		}
+	}
+}
+
+func TestFailedSeedsAreAlwaysTried(t *testing.T) {
+	if got := slices.Collect(Range[uint64](1, 77)); !slices.Equal(got, []uint64{77, First()}) {
+		t.Errorf("the seeds are %v", got)
 	}
 }
 
