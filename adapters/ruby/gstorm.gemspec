@@ -21,5 +21,6 @@ Gem::Specification.new do |spec|
     spec.executables = ["gstorm"]
   end
   spec.require_paths = ["lib"]
+  spec.add_dependency "bigdecimal", ">= 3.1" # since Ruby 3.4, Bundler loads it only if the bundle has it
   spec.metadata = { "rubygems_mfa_required" => "true" }
 end

@@ -100,6 +100,13 @@ class BootTest < Minitest::Test
                  problem("require 'mine'\n#{TOPOLOGY}", env: { "GSTORM_BUNDLER" => "0" }))
   end
 
+  def test_bigdecimal_is_found_although_the_gemfile_lacks_it
+    write("Gemfile", "")
+    described = describe("require 'bigdecimal'\nputs BigDecimal('1.5').to_s('F')\n#{TOPOLOGY}")
+
+    assert_equal "1.5\n", described.stderr, described.problems.inspect
+  end
+
   def test_a_gemfile_that_cannot_be_used_is_a_warning
     { "gem 'there_is_no_such_gem', '1.0'" => /\Athe Gemfile can't be used: .*there_is_no_such_gem/,
       "gem 'x" => /\Athe Gemfile can't be used: / }.each do |gemfile, warning|

@@ -12,7 +12,7 @@ from gostorm.field_types.casting import field_cast
 from gostorm.flows.flow_bolt import FlowHandler
 from gostorm.protocol.data_values import plain_data
 from gostorm.protocol.wire_values import load, restored_bytes
-from gostorm.runtime.handler import Handler
+from gostorm.runtime.handler import Handler, own_annotations
 from gostorm.spec import Spec
 
 if TYPE_CHECKING:
@@ -137,7 +137,7 @@ class FunctionBolt(Bolt):
 
 def _array_parameters(function: Callable[..., Any]) -> list[int]:
     """Returns the places of the parameters that are annotated as arrays of numpy."""
-    handler, annotations = Handler(function, is_method=False), getattr(function, "__annotations__", {})
+    handler, annotations = Handler(function, is_method=False), own_annotations(function)
     return [place for place, name in enumerate([*handler.names, *handler.optional])
             if "ndarray" in str(annotations.get(name)).lower()]
 

@@ -8,6 +8,7 @@ from typing import Annotated, Any, Literal, Union, get_args, get_origin
 
 from gostorm.emit import model_fields
 from gostorm.field_types.type_text import ANY
+from gostorm.runtime.handler import own_annotations
 
 # Classes by name, so that their modules need not be imported.
 _JSON = {"builtins.bool": "BOOLEAN", "builtins.int": "BIGINT", "builtins.float": "DOUBLE", "builtins.str": "STRING",
@@ -76,8 +77,7 @@ class Hint:
             return None
         hints = {}
         for name, annotation in annotations.items():
-            owner = next((base for base in cls.__mro__ if name in vars(base).get("__annotations__", ())), cls)
-            hints[name] = Hint(annotation, getattr(sys.modules.get(owner.__module__), "__dict__", {}))
+            hints[name] = Hint(annotation, getattr(sys.modules.get(_owner(cls, name).__module__), "__dict__", {}))
         return hints
 
     def field_type(self, is_explicit: bool, within: tuple[Any, ...] = ()) -> Any:
@@ -130,17 +130,22 @@ def type_of_value(value: Any) -> str:
     return next((_BEYOND_JSON[name] for name in map(_name, type(value).__mro__) if name in _BEYOND_JSON), ANY)
 
 
+def _owner(cls: type, name: str) -> type:
+    """Returns the class or base that annotates a member."""
+    return next((base for base in cls.__mro__ if name in own_annotations(base)), cls)
+
+
 def _member_annotations(cls: Any) -> dict[str, Any] | None:
     if hasattr(cls, "__dataclass_fields__"):
         from dataclasses import fields
 
-        return {field.name: field.type for field in fields(cls)}
+        return {field.name: own_annotations(_owner(cls, field.name)).get(field.name, field.type) for field in fields(cls)}
     if (declared := model_fields(cls)) is not None:
         return {name: _model_annotation(field) for name, field in declared.items()}
     if tuple in cls.__mro__ and hasattr(cls, "_fields"):
-        annotated: Any = next((base.__annotations__ for base in cls.__mro__ if getattr(base, "__annotations__", None)), {})
+        annotated: Any = next(filter(None, map(own_annotations, cls.__mro__)), {})
         return {name: annotated.get(name, Any) for name in cls._fields}
-    return dict(cls.__annotations__) if issubclass(cls, dict) and hasattr(cls, "__total__") else None
+    return own_annotations(cls) if issubclass(cls, dict) and hasattr(cls, "__total__") else None
 
 
 def _model_annotation(field: Any) -> Any:

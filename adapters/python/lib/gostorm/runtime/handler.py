@@ -1,6 +1,7 @@
 """Finds out how a handler is called."""
 from __future__ import annotations
 
+import sys
 from functools import partial
 from types import FunctionType, MethodType
 
@@ -203,10 +204,24 @@ def called_function(function: Any) -> tuple[Any, int, set[str]]:
 def annotations_of(function: Any) -> dict[str, Any]:
     """Returns the annotations of the function that a callable runs, by parameter."""
     plain = called_function(function)[0]
+    return own_annotations(plain) if isinstance(plain, FunctionType) else {}
+
+
+def own_annotations(owner: Any) -> dict[str, Any]:
+    """Returns the annotations of a function, or of a class without those of its bases. An annotation with an undefined name, such
+    as one that is only imported for type checkers, is returned as text."""
+    found: dict[str, Any]
+    if isinstance(owner, type) and sys.version_info < (3, 10):  # the attribute would be inherited
+        found = vars(owner).get("__annotations__", {})
+        return found
     try:
-        return plain.__annotations__ if isinstance(plain, FunctionType) else {}
-    except NameError:  # since Python 3.14, reading the attribute evaluates them
-        return {}
+        found = getattr(owner, "__annotations__", {})
+    except (NameError, AttributeError, TypeError):  # since Python 3.14, reading the attribute evaluates them
+        library = __import__("annotationlib")
+        texts = library.get_annotations(owner, format=library.Format.STRING)
+        values = library.get_annotations(owner, format=library.Format.FORWARDREF)
+        found = {name: texts[name] if "ForwardRef(" in repr(value) else value for name, value in values.items()}
+    return found
 
 
 def plain_function(function: Any) -> Any:

@@ -37,15 +37,20 @@ module Gstorm
         def follow(gemfile)
           ENV["BUNDLE_GEMFILE"] = gemfile
           LazyGems.load
+          decimal_paths = installed_paths("bigdecimal")
           require "bundler"
           Bundler.ui = Bundler::UI::Silent.new
           Bundler.setup
+          $LOAD_PATH.concat(decimal_paths) unless $LOAD_PATH.resolve_feature_path("bigdecimal")
           nil
         rescue LoadError
           "there is a Gemfile, but bundler is not installed"
         rescue StandardError, SyntaxError => e
           "the Gemfile can't be used: #{brief(e.message)}"
         end
+
+        # The library needs bigdecimal, which Bundler hides since Ruby 3.4 unless the Gemfile names it or gstorm.
+        def installed_paths(name) = Gem::Specification.find_all_by_name(name).max_by(&:version)&.full_require_paths || []
 
         # Bundler lists every missing gem once per platform.
         def brief(message)
