@@ -40,7 +40,7 @@ func (e *Emitter) EmitBlock(b *transfer.Block, edges Edges, refuse func(row int,
 	for _, targets := range split.Each {
 		e.sendParts(b, targets, edges)
 	}
-	e.sendBlock(b, split.Whole, edges)
+	e.sendBlock(b, split.Whole, edges.stamped(len(split.Whole), b.Stamps[0]))
 }
 
 // EmitEach is EmitBlock with a tuple and an edge for each row. The lineages may be traced.
@@ -93,17 +93,17 @@ func (e *Emitter) sendParts(b *transfer.Block, targets []route.Target, edges Edg
 		part.Stamps = append(part.Stamps, b.Stamps[i])
 	}
 	for i, t := range s.targets {
-		e.sendBlock(s.parts[t.Task], s.targets[i:i+1], edges)
+		part := s.parts[t.Task]
+		e.sendBlock(part, s.targets[i:i+1], edges.stamped(1, part.Stamps[0]))
 		s.parts[t.Task] = nil
 	}
 	s.targets = s.targets[:0]
 }
 
-// sendBlock takes over a block, and sends all its rows to each target.
-func (e *Emitter) sendBlock(b *transfer.Block, targets []route.Target, edges Edges) {
+// sendBlock takes over a block, and sends all its rows to each target, with the lineage at the target's index.
+func (e *Emitter) sendBlock(b *transfer.Block, targets []route.Target, lineages []acker.Lineage) {
 	source := e.defaultStream.source
 	run := transfer.Run{Source: source, Tuples: int32(b.Len()), Arity: int32(len(source.Fields))}
-	lineages := edges.stamped(len(targets), b.Stamps[0])
 	switch {
 	case len(targets) == 0:
 		b.Discard()

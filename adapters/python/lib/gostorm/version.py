@@ -1,3 +1,3 @@
 """The version of this library. The gstorm binary that starts it needs the same version."""
 
-VERSION = "0.4.0"
+VERSION = "0.5.0"

@@ -2,5 +2,5 @@
 
 module Gstorm
   # The version of this library. The gstorm binary that starts it has to have the same one.
-  VERSION = "0.4.0"
+  VERSION = "0.5.0"
 end
