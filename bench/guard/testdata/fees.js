@@ -1,0 +1,1 @@
+exports.fee = (cents) => Math.floor(cents / 50);
