@@ -27,7 +27,7 @@ run: gstorm ## count the words of a text with the first example
 # A bridge of an earlier build is built too, because gstorm would put the outdated one into jars.
 .PHONY: gstorm
 gstorm:
-	@echo "building bin/gstorm: about 2 minutes the first time, seconds after that"
+	@echo "building bin/gstorm: a few minutes the first time, seconds after that"
 	@scripts/go build -o bin/ ./cmd/gstorm $(if $(wildcard bin/gstorm-bridge),./cmd/gstorm-bridge)
 
 .PHONY: build
@@ -36,22 +36,35 @@ build: ## build bin/gstorm, and bin/gstorm-bridge, which runs components on Apac
 
 .PHONY: release
 release: ## the same, optimised by the compiler's profile and without paths of this machine
-	scripts/go build -o bin/ -trimpath -pgo $(PROFILE) ./cmd/gstorm ./cmd/gstorm-bridge
+	scripts/go build -o bin/ -pgo $(PROFILE) ./cmd/gstorm ./cmd/gstorm-bridge
 
 .PHONY: dist
 dist: ## build a release in dist/: archives, deb, image, wheel, gem and npm package; PLATFORMS=native for this machine only
 	@scripts/dist
 
-# Suites that make test runs besides the quick ones. internal/testkit/suites/table.go has all suites, and what they need.
+# Names of internal/testkit/suites/table.go, which has all suites and what they need.
 SUITES =
 
 .PHONY: test
-test: ## run the linters, the unit tests, the scripts, the libraries, the examples and one real cluster; SUITES=NAME adds a slow suite
+test: ## run the tests of Go and of the three libraries, the examples and one real cluster; SUITES=NAMES adds suites
 	@scripts/suites run quick $(SUITES)
 
 .PHONY: test-all
-test-all: ## run every test: also many clusters, Apache Storm, chaos, the browser, real servers and fuzzers
-	@scripts/suites run all
+test-all: ## run every test with a fresh seed, for hours; SUITES=NAMES runs only these, and RESUME=1 what the last run has not passed
+	@scripts/suites $(if $(RESUME),resume,run $(or $(SUITES),all))
+
+.PHONY: guard
+guard: gstorm ## fail if one of six jobs allocates, sends or stores clearly more than recorded; GUARD=-update records it
+	@scripts/setup ruby python node
+	@scripts/go build -o bin/ ./bench/guard
+	scripts/test-env bin/guard $(GUARD)
+
+BASE = HEAD
+
+.PHONY: bench-compare
+bench-compare: ## compare the CPU times of these jobs with those of the commit BASE; ROUNDS=N
+	@scripts/setup ruby python node
+	@scripts/bench-compare "$(BASE)" $(if $(ROUNDS),-rounds $(ROUNDS))
 
 .PHONY: test-ruby
 test-ruby: ## run the tests of the Ruby library
@@ -62,7 +75,7 @@ test-ruby: ## run the tests of the Ruby library
 test-python: ## run the tests of the Python library
 	@scripts/setup pytest
 	libraries=$$(scripts/setup-libraries pytest) && cd adapters/python && \
-		GSTORM_TEST_LIBRARIES=$$libraries ../../scripts/test-env $$libraries/pytest/bin/python -m pytest -q -p no:cacheprovider
+		GSTORM_TEST_LIBRARIES=$$libraries ../../scripts/test-env $$libraries/pytest/bin/python -m pytest -q -p no:cacheprovider -o faulthandler_timeout=120
 
 .PHONY: test-javascript
 test-javascript: ## run the tests of the JavaScript library
@@ -97,12 +110,11 @@ screenshots: ## make the pictures of the web page: docs/ui
 .PHONY: lint
 lint: lint-go lint-ruby lint-python lint-javascript lint-scripts ## run every linter
 
-# Each checkout has its own cache: cached findings have absolute paths, and those of another checkout match no exclusion.
 LINT_CACHE := $(CURDIR)/bin/lint-cache
 
 .PHONY: lint-go
 lint-go: ## golangci-lint with errcheck, go vet, ineffassign, staticcheck and gofmt: .golangci.yml
-	GOLANGCI_LINT_CACHE=$(LINT_CACHE)/go scripts/go-env "$$(scripts/setup-libraries golangci-lint)/golangci-lint/bin/golangci-lint" run
+	scripts/lint-go
 
 .PHONY: lint-javascript
 lint-javascript: ## ESLint for the JavaScript library and the web page; TypeScript checks the library, its README's code and the examples
@@ -221,14 +233,13 @@ bench-micro: ## measure parts: hot path, start, memory, throughput
 fuzz: ## fuzz what reads bytes, and sessions: FUZZ=FOLDER:TARGET, each for FUZZTIME
 	@for target in $(FUZZ); do \
 		echo "$$target, $(FUZZTIME)"; \
-		scripts/go-env $(GO) test -vet=off -run '^$$' -fuzz "^$${target#*:}\$$" -fuzztime $(FUZZTIME) -fuzzminimizetime 20x "./$${target%:*}" || exit 1; \
+		scripts/go test -vet=off -run '^$$' -fuzz "^$${target#*:}\$$" -fuzztime $(FUZZTIME) -fuzzminimizetime 20x "./$${target%:*}" || exit 1; \
 	done
 
 .PHONY: test-servers
 test-servers: ## kill servers under load again and again, and test with a real Kafka, OpenSearch and ClickHouse: 15 minutes
 	@scripts/setup servers libraries >/dev/null
-	GSTORM_TEST_KAFKA=$$(scripts/setup-libraries kafka)/kafka/lib GSTORM_TEST_KILLS=15 GSTORM_TEST_BATCH_SERVERS=1 scripts/go test -vet=off -count=1 -p 4 -timeout 60m \
-		-exec 'env -u GOGC -u GOMEMLIMIT' ./connectors/...
+	GSTORM_TEST_KAFKA=$$(scripts/setup-libraries kafka)/kafka/lib GSTORM_TEST_KILLS=15 GSTORM_TEST_BATCH_SERVERS=1 scripts/go test -vet=off -count=1 -p 4 -timeout 60m ./connectors/...
 	GSTORM_TEST_KAFKA=$$(scripts/setup-libraries kafka)/kafka/lib scripts/go test -vet=off -count=1 -timeout 20m -run '^TestBalances|^TestSQLOnRealKafka|^TestRandomEditsWithKafka' ./e2e/cluster ./e2e/rebuild
 
 .PHONY: test-kubernetes

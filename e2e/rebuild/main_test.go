@@ -41,7 +41,7 @@ func newJob(t testing.TB, file string) *job {
 	program, err := programtest.Gstorm()
 	j := &job{TB: t, program: program, dir: t.TempDir(), file: file, state: "state"}
 	j.must(err)
-	j.env = append(os.Environ(), "XDG_STATE_HOME="+j.dir, "GOGC=", "GOMEMLIMIT=") // scripts/go sets these for the compiler
+	j.env = append(os.Environ(), "XDG_STATE_HOME="+j.dir)
 	t.Cleanup(func() { j.signal(syscall.SIGKILL) })
 	return j
 }

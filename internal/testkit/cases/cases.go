@@ -11,7 +11,7 @@ func Of[N int | uint64](n N) N {
 	return n
 }
 
-// Slow leaves a test out of go test -short, which make test runs. make test-all runs it.
+// Slow leaves a test out of go test -short, which make test and the gate run. make test-all runs it.
 func Slow(t testing.TB, takes string) {
 	t.Helper()
 	if testing.Short() {

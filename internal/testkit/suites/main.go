@@ -2,21 +2,28 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"math"
+	"math/rand/v2"
 	"os"
 	"os/exec"
 	"runtime"
+	"slices"
 	"strings"
 	"time"
+
+	"github.com/gstorm/gstorm/internal/testkit/seed"
 )
 
 const usage = `usage: scripts/suites run SUITE...          set up and run suites
-       scripts/suites plan SUITE...         say what that would run, and why
+       scripts/suites plan SUITE...         say what that would run
+       scripts/suites resume                run what the last run with a slow suite has not passed, with its seed
        scripts/test-go SUITE [FLAG...]      run the Go tests of one suite with flags of go test, without set-up
 SUITE is a name in internal/testkit/suites/table.go. run and plan also take:
        quick    the suites of make test
-       recent   the slow suites whose files have changed recently or since $GSTORM_BASE, and one more in rotation
+       gate     those of .ci/run
        all      all suites`
 
 // grace is how long processes may outlive the tests that have started them. The idle connections of ssh end after a minute.
@@ -24,6 +31,9 @@ const grace = 70 * time.Second
 
 // leftBehind begins the line that names a process which has outlived its tests.
 const leftBehind = "LEFT BEHIND: "
+
+// hung begins the line that names a process of a suite which has reached its limit.
+const hung = "HUNG: "
 
 func main() {
 	if err := command(os.Args[1:]); err != nil {
@@ -33,38 +43,69 @@ func main() {
 }
 
 func command(args []string) error {
+	if slices.Equal(args, []string{"resume"}) {
+		last, err := readJournal(journalFile)
+		if err != nil {
+			return err
+		}
+		return runSuites(last, false)
+	}
 	if len(args) < 2 {
 		return errors.New(usage)
 	}
 	switch args[0] {
 	case "run", "plan":
-		return runSuites(args[1:], args[0] == "plan")
+		return runSuites(&journal{Words: args[1:], Seed: os.Getenv(seedVariable), Passed: map[string][]string{}}, args[0] == "plan")
 	case "go":
 		return runGo(args[1], args[2:])
 	case "watch":
-		return watch(args[1:], grace)
+		limit, err := time.ParseDuration(args[1])
+		if err != nil {
+			return err
+		}
+		return watch(args[2:], limit, grace)
 	}
 	return errors.New(usage)
 }
 
-func runSuites(words []string, dry bool) error {
-	chosen, err := choose(words, func() (changes, error) { return history(os.Getenv("GSTORM_BASE")) })
+const seedVariable = "GSTORM_SEED"
+
+// seedFor returns the seed of a run that was given none. Only slow suites try new cases.
+func seedFor(jobs []job) string {
+	if slices.ContainsFunc(jobs, job.isSlow) {
+		return fmt.Sprint(1 + rand.Uint32N(math.MaxInt32))
+	}
+	return "1"
+}
+
+func runSuites(run *journal, dry bool) error {
+	chosen, err := choose(run.Words)
 	if err != nil {
 		return err
 	}
-	m, jobs, err := prepare(chosen)
+	m, all, err := prepare(chosen)
 	if err != nil {
 		return err
 	}
-	things := needs(jobs, chosen, os.Getenv("CI") != "")
-	explain(chosen, jobs, things)
-	if !dry {
-		return m.run(m.phases(jobs, things))
+	run.Seed = cmp.Or(run.Seed, seedFor(all))
+	if _, err := seed.Parse(run.Seed); err != nil {
+		return err
 	}
-	for _, j := range jobs {
-		fmt.Printf("\n%s: %s%s\n", j, j.targets, strings.Join(j.dirs, " "))
+	jobs := run.remaining(all)
+	fmt.Printf("%d of %d stages run, with %s=%s\nset-up: %s\n", len(jobs), len(all), seedVariable, run.Seed, strings.Join(needs(jobs), " "))
+	if dry {
+		for _, j := range jobs {
+			fmt.Printf("\n%s: %s%s\n", j, j.targets, strings.Join(j.dirs, " "))
+		}
+		return nil
 	}
-	return nil
+	if slices.ContainsFunc(all, job.isSlow) {
+		run.file = journalFile
+	}
+	if err := errors.Join(os.Setenv(seedVariable, run.Seed), run.save()); err != nil {
+		return err
+	}
+	return m.run(m.phases(jobs, needs(jobs)), run)
 }
 
 func runGo(name string, flags []string) error {
@@ -75,11 +116,11 @@ func runGo(name string, flags []string) error {
 	if s.packages == "" {
 		return fmt.Errorf("the suite %s has no Go packages: run it with scripts/suites run %[1]s", name)
 	}
-	m, jobs, err := prepare(choice{name: byName})
+	m, jobs, err := prepare(choice{name: true})
 	if err != nil {
 		return err
 	}
-	return m.run([]phase{{"Go tests", m.stages(jobs, flags)}})
+	return m.run([]phase{{"Go tests", m.stages(jobs, flags)}}, nil)
 }
 
 func prepare(chosen choice) (machine, []job, error) {
@@ -98,34 +139,10 @@ func prepare(chosen choice) (machine, []job, error) {
 	return machine{cpus: runtime.GOMAXPROCS(0), self: self}, jobs, nil
 }
 
-// explain prints which suites run, and why.
-func explain(chosen choice, jobs []job, things []string) {
-	runs := map[string]bool{}
-	for _, j := range jobs {
-		runs[j.name] = true
-	}
-	var others []string
-	for _, s := range table {
-		switch {
-		case runs[s.name]:
-			fmt.Printf("%-14s %s\n", s.name, chosen[s.name])
-		case chosen[s.name] != "":
-			fmt.Printf("%-14s has nothing to run that another suite does not run\n", s.name)
-		default:
-			others = append(others, s.name)
-		}
-	}
-	if len(others) > 0 {
-		fmt.Printf("%-14s %s\n", "not run", strings.Join(others, " "))
-	}
-	fmt.Printf("%-14s %s\n", "set-up", strings.Join(things, " "))
-	fmt.Printf("%-14s GSTORM_SEED=%s\n", "seed", os.Getenv("GSTORM_SEED"))
-}
-
-func (m machine) run(phases []phase) error {
-	c := console{out: os.Stdout}
+func (m machine) run(phases []phase, run *journal) error {
+	c := console{out: os.Stdout, journal: run}
 	if !c.run(phases, m.slots()) {
-		return fmt.Errorf("tests have failed with GSTORM_SEED=%s", os.Getenv("GSTORM_SEED"))
+		return fmt.Errorf("tests have failed with %s=%s", seedVariable, cmp.Or(os.Getenv(seedVariable), "1"))
 	}
 	return nil
 }

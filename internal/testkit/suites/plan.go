@@ -4,45 +4,61 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 )
 
 // level says when a suite runs.
 type level int
 
 const (
-	quick level = iota // in every make test
-	named              // beside the quick suites, if it is named
-	slow               // after the quick suites, if it is named or chosen
+	quick level = iota // in make test
+	gate               // in .ci/run
+	slow               // in make test-all, with a fresh seed
+	again              // like slow, but it repeats tests of other suites under other conditions
+)
+
+// The times after which a Go package or a target counts as hung.
+const (
+	gateLimit = 10 * time.Minute
+	slowLimit = 30 * time.Minute
 )
 
 // suite is a row of the table. It has either packages or targets. Its strings are lists of words.
 type suite struct {
 	name     string
 	level    level
-	packages string // in the order in which they start
-	except   string // packages that it leaves out
-	short    bool   // go test -short
-	targets  string // arguments of make
-	env      string // NAME=VALUE
-	alone    bool   // no other suite runs at the same time
-	setup    string // arguments of scripts/setup
-	optional string // the same, but only in CI or if the suite is named: elsewhere tests skip what is missing
-	depends  string // files and directories whose change chooses it, besides those in packages
+	packages string        // in the order in which they start
+	except   string        // packages that it leaves out
+	flags    string        // of go test
+	targets  string        // arguments of make
+	prefix   string        // a command that runs the suite's own
+	alone    bool          // no other suite runs at the same time
+	limit    time.Duration // 0: that of its level
+	setup    string        // arguments of scripts/setup
 }
+
+// mode is how go test runs a package.
+type mode struct{ race, cached bool }
 
 // job is one command of a suite.
 type job struct {
 	suite
-	race bool
+	mode
 	dirs []string // its packages
 }
 
 func (j job) String() string {
+	name := j.name
 	if j.race {
-		return j.name + " -race"
+		name += " -race"
 	}
-	return j.name
+	if j.cached {
+		name += ", cacheable"
+	}
+	return name
 }
+
+func (j job) isSlow() bool { return j.level >= slow }
 
 func find(name string) (suite, error) {
 	var names []string
@@ -78,46 +94,50 @@ func owner(l level, pkg string) string {
 	return ""
 }
 
-// replaced reports whether a chosen suite of a level above l runs a package.
-func replaced(l level, pkg string, chosen choice) bool {
-	for higher := l + 1; higher <= slow; higher++ {
-		if chosen[owner(higher, pkg)] != "" {
-			return !matches(twice, pkg)
+// runs reports whether a suite has a package that one of its patterns matches, and no chosen suite of a higher level has it.
+func (s suite) runs(pkg string, chosen choice) bool {
+	for higher := s.level + 1; higher <= slow; higher++ {
+		if chosen[owner(higher, pkg)] {
+			return false
 		}
 	}
-	return false
+	return s.level == again || owner(s.level, pkg) == s.name
 }
 
-// plan returns the jobs of the chosen suites, in the order of the table. packages are all packages that have tests.
-func plan(chosen choice, packages []string) []job {
+func (s suite) modeOf(p tested) mode {
+	switch s.level {
+	case quick:
+		return mode{cached: !p.processes}
+	case gate:
+		return mode{race: p.goroutines && !matches(pure+" "+large, p.dir), cached: !p.processes}
+	case slow: // also without goroutines, because the race detector turns on poisoned memory
+		return mode{race: !matches(pure, p.dir)}
+	}
+	return mode{}
+}
+
+// plan returns the jobs of the chosen suites, in the order of the table.
+func plan(chosen choice, packages []tested) []job {
 	var jobs []job
 	for _, s := range table {
-		if chosen[s.name] == "" {
+		if !chosen[s.name] {
 			continue
 		}
 		if s.targets != "" {
 			jobs = append(jobs, job{suite: s})
 			continue
 		}
-		var dirs []string
+		dirs := map[mode][]string{}
 		for pattern := range strings.FieldsSeq(s.packages) {
-			for _, pkg := range packages {
-				if matches(pattern, pkg) && !slices.Contains(dirs, pkg) && owner(s.level, pkg) == s.name && !replaced(s.level, pkg, chosen) {
-					dirs = append(dirs, pkg)
+			for _, p := range packages {
+				if m := s.modeOf(p); matches(pattern, p.dir) && s.runs(p.dir, chosen) && !slices.Contains(dirs[m], p.dir) {
+					dirs[m] = append(dirs[m], p.dir)
 				}
 			}
 		}
-		plain, race := job{suite: s}, job{suite: s, race: true}
-		for _, pkg := range dirs {
-			if matches(pure, pkg) || s.level != slow && matches(large, pkg) {
-				plain.dirs = append(plain.dirs, pkg)
-			} else {
-				race.dirs = append(race.dirs, pkg)
-			}
-		}
-		for _, j := range []job{plain, race} {
-			if len(j.dirs) > 0 {
-				jobs = append(jobs, j)
+		for _, m := range []mode{{}, {race: true}, {cached: true}, {race: true, cached: true}} {
+			if dirs[m] != nil {
+				jobs = append(jobs, job{s, m, dirs[m]})
 			}
 		}
 	}
@@ -125,15 +145,12 @@ func plan(chosen choice, packages []string) []job {
 }
 
 // needs returns the arguments of scripts/setup for jobs, each once.
-func needs(jobs []job, chosen choice, ci bool) []string {
+func needs(jobs []job) []string {
 	var things []string
 	for _, j := range jobs {
 		wanted := j.setup
 		if j.race {
 			wanted += " cc"
-		}
-		if ci || chosen[j.name] == byName {
-			wanted += " " + j.optional
 		}
 		for thing := range strings.FieldsSeq(wanted) {
 			if !slices.Contains(things, thing) {

@@ -1,94 +1,97 @@
 package main
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
+	"os"
 	"os/exec"
-	"strconv"
+	"path"
+	"path/filepath"
+	"regexp"
+	"slices"
 	"strings"
-	"time"
 )
 
-// window is how far before HEAD a commit counts as recent. The commits that land together are made within this time.
-const window = 3 * time.Hour
+const module = "github.com/gstorm/gstorm"
 
-// history returns the changes of the working tree in the current directory since base. If base is empty, it is the last commit
-// that is older than the window.
-func history(base string) (changes, error) {
-	head, err := output("git", "rev-parse", "HEAD")
-	if err != nil {
-		return changes{unknown: "git finds no history"}, nil
-	}
-	recent := changes{commit: strings.TrimSpace(head)}
-	if base == "" {
-		base, recent.unknown, err = beforeWindow()
-		if err != nil || recent.unknown != "" {
-			return recent, err
-		}
-	}
-	commit, err := output("git", "rev-parse", "--verify", "--end-of-options", base+"^{commit}")
-	if err != nil {
-		return recent, fmt.Errorf("GSTORM_BASE is %q: set it to a commit of this clone, or unset it: %w", base, err)
-	}
-	recent.base = strings.TrimSpace(commit)
-	changed, err := output("git", "diff", "--name-only", "--no-renames", "-z", recent.base, "--")
-	if err != nil {
-		return recent, err
-	}
-	added, err := output("git", "ls-files", "--others", "--exclude-standard", "-z")
-	if err != nil {
-		return recent, err
-	}
-	recent.files = strings.FieldsFunc(changed+added, func(r rune) bool { return r == 0 })
-	return recent, nil
+// tested is a package with tests.
+type tested struct {
+	dir        string
+	goroutines bool // its code or its tests start some
+	// processes is set if its tests link code of this module that can start one. Go's test cache does not see which files a process reads.
+	processes bool
 }
 
-// beforeWindow returns the last commit that is older than the window, or why it is unknown. It follows first parents, so the old
-// commits of a branch that was merged recently count as recent.
-func beforeWindow() (commit, unknown string, err error) {
-	shallow, err := output("git", "rev-parse", "--is-shallow-repository")
-	if err != nil {
-		return "", "", err
-	}
-	if strings.TrimSpace(shallow) == "true" {
-		return "", "the clone is shallow", nil
-	}
-	log, err := output("git", "rev-list", "--first-parent", "--timestamp", "HEAD")
-	if err != nil {
-		return "", "", err
-	}
-	var head time.Time
-	for line := range strings.Lines(log) {
-		stamp, hash, _ := strings.Cut(strings.TrimSpace(line), " ")
-		seconds, err := strconv.ParseInt(stamp, 10, 64)
-		if err != nil {
-			return "", "", fmt.Errorf("read the time of commit %s: %w", hash, err)
-		}
-		if head.IsZero() {
-			head = time.Unix(seconds, 0)
-		}
-		if head.Sub(time.Unix(seconds, 0)) > window {
-			return hash, "", nil
-		}
-	}
-	return "", "all commits are recent", nil
+// listed is what go list says about a package.
+type listed struct {
+	ImportPath                         string
+	GoFiles, TestGoFiles, XTestGoFiles []string
+	Imports, TestImports, XTestImports []string
 }
 
-// testedPackages returns the directories of the packages that have tests. The current directory is the module's root.
-func testedPackages() ([]string, error) {
-	const form = `{{if or .TestGoFiles .XTestGoFiles}}.{{slice .ImportPath (len .Module.Path)}}{{end}}`
-	list, err := output("scripts/go", "list", "-e", "-find", "-f", form, "./...")
+var startsGoroutine = regexp.MustCompile(`(?m)^\s*go \w|\.Go\(|\.AfterFunc\(`)
+
+// testedPackages returns the packages that have tests. The current directory is the module's root.
+func testedPackages() ([]tested, error) {
+	all, err := listPackages()
 	if err != nil {
 		return nil, err
 	}
-	var packages []string
-	for dir := range strings.FieldsSeq(list) {
-		packages = append(packages, strings.TrimPrefix(dir, "./"))
+	startsProcesses := processStarters(all)
+	var packages []tested
+	for _, p := range all {
+		tests := slices.Concat(p.TestGoFiles, p.XTestGoFiles)
+		if len(tests) == 0 {
+			continue
+		}
+		t := tested{dir: dirOf(p.ImportPath), processes: slices.ContainsFunc(slices.Concat(p.Imports, p.TestImports, p.XTestImports), startsProcesses)}
+		for _, file := range slices.Concat(p.GoFiles, tests) {
+			source, err := os.ReadFile(filepath.Join(t.dir, file))
+			if err != nil {
+				return nil, err
+			}
+			t.goroutines = t.goroutines || startsGoroutine.Match(source)
+		}
+		packages = append(packages, t)
 	}
 	if len(packages) == 0 {
 		return nil, errors.New("go list names no package with tests")
 	}
 	return packages, nil
+}
+
+func dirOf(importPath string) string { return path.Join(".", strings.TrimPrefix(importPath, module)) }
+
+func listPackages() (all []listed, err error) {
+	list, err := output("scripts/go", "list", "-e", "-json=ImportPath,GoFiles,TestGoFiles,XTestGoFiles,Imports,TestImports,XTestImports", "./...")
+	if err != nil {
+		return nil, err
+	}
+	for decoder := json.NewDecoder(strings.NewReader(list)); decoder.More(); {
+		var p listed
+		if err := decoder.Decode(&p); err != nil {
+			return nil, fmt.Errorf("read the output of go list: %w", err)
+		}
+		all = append(all, p)
+	}
+	return all, nil
+}
+
+// processStarters returns a function that reports whether a package starts processes, or imports one of this module that does.
+func processStarters(all []listed) (starts func(importPath string) bool) {
+	imports := map[string][]string{}
+	for _, p := range all {
+		imports[p.ImportPath] = p.Imports
+	}
+	known := map[string]bool{"os/exec": true, "github.com/rogpeppe/go-internal/testscript": true}
+	return func(importPath string) bool {
+		if _, has := known[importPath]; !has {
+			known[importPath] = false // ends an import cycle, which the compiler reports
+			known[importPath] = slices.ContainsFunc(imports[importPath], starts)
+		}
+		return known[importPath]
+	}
 }
 
 func output(program string, args ...string) (string, error) {

@@ -21,12 +21,16 @@ type result struct {
 }
 
 // failure matches the lines in which go test, pytest, minitest, node:test, make and watch name what has failed.
-var failure = regexp.MustCompile(`^(--- FAIL: |FAIL\t|FAILED |not ok |\S+#test_\S+.*:$|make(\[\d+\])?: \*\*\* |` + leftBehind + `)`)
+var failure = regexp.MustCompile(`^(--- FAIL: |FAIL\t|FAILED |not ok |\S+#test_\S+.*:$|make(\[\d+\])?: \*\*\* |panic: test timed out|` + leftBehind + `|` + hung + `)`)
+
+// passedPackage matches the line of go test for a package that has passed.
+var passedPackage = regexp.MustCompile(`^ok  \t(\S+)`)
 
 // console writes whole lines of several stages.
 type console struct {
-	mu  sync.Mutex
-	out io.Writer
+	mu      sync.Mutex
+	out     io.Writer
+	journal *journal // may be nil
 }
 
 func (c *console) printf(format string, args ...any) {
@@ -111,9 +115,18 @@ func (c *console) runStage(s stage) result {
 			}
 		}
 	}
+	if !r.failed {
+		c.pass(s.name, wholeStage)
+	}
 	r.wall = time.Since(start)
 	c.printf("== %s", r.row(""))
 	return r
+}
+
+func (c *console) pass(stage, pkg string) {
+	if err := c.journal.pass(stage, pkg); err != nil {
+		c.printf("suites: a resumed run will repeat %s: %v\n", stage, err)
+	}
 }
 
 // runCommand copies the output of a command to the console, and adds its CPU time and its failures to r.
@@ -129,6 +142,9 @@ func (c *console) runCommand(command []string, r *result) error {
 			}
 			line = strings.TrimSuffix(line, "\n")
 			c.printf("%s\n", line)
+			if found := passedPackage.FindStringSubmatch(line); found != nil {
+				c.pass(r.name, dirOf(found[1]))
+			}
 			if failure.MatchString(line) {
 				r.failures = append(r.failures, line)
 			}

@@ -4,6 +4,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"reflect"
 	"strings"
 	"testing"
 )
@@ -30,6 +31,22 @@ func TestAFailureHidesNoOther(t *testing.T) {
 	}
 }
 
+func TestAResumedRunRepeatsOnlyWhatHasNotPassed(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "journal")
+	c := console{out: t.Output(), journal: &journal{Seed: "7", Passed: map[string][]string{}, file: file}}
+	failsAfterA := [][]string{{"sh", "-c", "printf 'ok  \t" + module + "/a\t1s\n'; exit 1"}}
+	c.run([]phase{{"tests", []stage{{"passes", [][]string{{"true"}}, 1}, {"fails", failsAfterA, 1}, {"leaks", failsAfterA, 1}}}}, 1)
+	last, err := readJournal(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	of := func(name string, dirs ...string) job { return job{suite: suite{name: name}, dirs: dirs} }
+	got := last.remaining([]job{of("passes", "a"), of("fails", "a", "b"), of("leaks", "a"), of("unstarted")})
+	if want := []job{of("fails", "b"), of("leaks", "a"), of("unstarted")}; !reflect.DeepEqual(got, want) || last.Seed != "7" {
+		t.Errorf("it resumes with the seed %s and %#v", last.Seed, got)
+	}
+}
+
 func TestCIGoesOnAfterAFailureAndFails(t *testing.T) {
 	for failing, passes := range map[string]bool{"nothing": true, "run": false, "test": false} {
 		dir := t.TempDir()
@@ -40,7 +57,7 @@ func TestCIGoesOnAfterAFailureAndFails(t *testing.T) {
 		cmd := exec.Command("bash", "../../../.ci/run")
 		cmd.Env = append(os.Environ(), "PATH="+dir+":"+os.Getenv("PATH"))
 		out, err := cmd.CombinedOutput()
-		if (err == nil) != passes || !strings.Contains(string(out), "called: run\ncalled: test SUITES=corpus recent\n") {
+		if (err == nil) != passes || !strings.Contains(string(out), "called: run\ncalled: test SUITES=gate\n") {
 			t.Errorf("when %s fails, CI ends with %v:\n%s", failing, err, out)
 		}
 	}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -35,8 +36,8 @@ func (m machine) phases(jobs []job, things []string) []phase {
 	for _, thing := range things {
 		setup.commands = append(setup.commands, []string{"scripts/setup", thing})
 	}
-	quickJobs := slices.DeleteFunc(slices.Clone(jobs), func(j job) bool { return j.level == slow })
-	slowJobs := slices.DeleteFunc(slices.Clone(jobs), func(j job) bool { return j.level != slow })
+	quickJobs := slices.DeleteFunc(slices.Clone(jobs), job.isSlow)
+	slowJobs := slices.DeleteFunc(slices.Clone(jobs), func(j job) bool { return !j.isSlow() })
 	first, second := phase{"quick suites", m.stages(quickJobs, nil)}, phase{"slow suites", m.stages(slowJobs, nil)}
 	build := stage{name: "compile", slots: 1, commands: append([][]string{{"make", "--no-print-directory", "build"}}, compile(jobs, false)...)}
 	// The race detector needs the C compiler of the set-up.
@@ -80,7 +81,7 @@ func (m machine) stages(jobs []job, flags []string) []stage {
 	var stages []stage
 	for _, j := range jobs {
 		width := m.cpus
-		if j.level == slow {
+		if j.isSlow() {
 			// A slow suite often ends with one long package, and would keep its other slots idle. So among many suites each gets few.
 			width = min(width, max(3*m.slots()/len(jobs), 1))
 		}
@@ -95,24 +96,23 @@ func (m machine) stage(j job, width int, flags []string) stage {
 	if j.alone {
 		s.slots = m.slots()
 	}
-	command := append([]string{m.self, "watch", "env"}, strings.Fields(j.env)...)
+	limit, parallel := cmp.Or(j.limit, gateLimit), s.slots+1 // most of these packages are small, and mostly wait
+	if j.isSlow() {
+		limit, parallel = cmp.Or(j.limit, slowLimit), s.slots
+	}
 	if j.targets != "" {
-		s.commands = [][]string{slices.Concat(command, []string{"make", "--no-print-directory", "--keep-going"}, strings.Fields(j.targets))}
+		command := []string{"make", "--no-print-directory", "--keep-going"}
+		s.commands = [][]string{slices.Concat([]string{m.self, "watch", limit.String()}, strings.Fields(j.prefix), command, strings.Fields(j.targets))}
 		return s
 	}
-	parallel := s.slots
-	if j.level != slow {
-		parallel++ // most of these packages are small, and mostly wait
-	}
-	// What go vet finds, make lint finds too. The tests get the usual garbage collector, and no sleep of a second at each exit from the race detector.
-	command = append(command, "scripts/test-env", "scripts/go", "test", "-vet=off", "-timeout", "60m", "-p", strconv.Itoa(parallel),
-		"-exec", "env -u GOGC -u GOMEMLIMIT CGO_ENABLED=0 GORACE=atexit_sleep_ms=0")
-	if j.short {
-		command = append(command, "-short")
-	}
+	// What go vet finds, make lint finds too.
+	command := []string{"scripts/test-env", "scripts/go", "test", "-vet=off", "-timeout", limit.String(), "-p", strconv.Itoa(parallel)}
 	if j.race {
 		command = append(command, "-race")
 	}
-	s.commands = [][]string{slices.Concat(command, j.relative(), flags)}
+	if !j.cached { // the programs that tests build are static, also under the race detector
+		command = append(command, "-count=1", "-exec", "env CGO_ENABLED=0")
+	}
+	s.commands = [][]string{slices.Concat([]string{m.self, "watch", "0"}, strings.Fields(j.prefix), command, strings.Fields(j.flags), j.relative(), flags)}
 	return s
 }

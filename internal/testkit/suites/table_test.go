@@ -2,18 +2,20 @@ package main
 
 import (
 	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 )
 
+var listOnce = sync.OnceValues(testedPackages)
+
 // repository changes to the root of the repository, and returns its packages that have tests.
-func repository(t *testing.T) []string {
+func repository(t *testing.T) []tested {
 	t.Helper()
 	t.Chdir("../../..")
-	packages, err := testedPackages()
+	packages, err := listOnce()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -29,82 +31,92 @@ func read(t *testing.T, file string) string {
 	return string(text)
 }
 
-func mustChoose(t *testing.T, recent changes, words ...string) choice {
+func mustChoose(t *testing.T, words ...string) choice {
 	t.Helper()
-	chosen, err := choose(words, func() (changes, error) { return recent, nil })
+	chosen, err := choose(words)
 	if err != nil {
 		t.Fatal(err)
 	}
 	return chosen
 }
 
-// jobsOf returns the jobs that run a package.
+// jobsOf returns the jobs that run a package, apart from those that run it again.
 func jobsOf(jobs []job, pkg string) []job {
-	return slices.DeleteFunc(slices.Clone(jobs), func(j job) bool { return !slices.Contains(j.dirs, pkg) })
+	return slices.DeleteFunc(slices.Clone(jobs), func(j job) bool { return j.level == again || !slices.Contains(j.dirs, pkg) })
 }
 
 func TestAllRunsEveryPackageOnceAndInFull(t *testing.T) {
 	packages := repository(t)
-	jobs := plan(mustChoose(t, changes{}, "all"), packages)
-	for _, pkg := range packages {
-		runs := jobsOf(jobs, pkg)
-		if matches(twice, pkg) {
-			runs = runs[1:]
+	jobs := plan(mustChoose(t, "all"), packages)
+	for _, p := range packages {
+		runs := jobsOf(jobs, p.dir)
+		if len(runs) != 1 || runs[0].flags != "" || runs[0].mode != (mode{race: !matches(pure, p.dir)}) {
+			t.Errorf("make test-all runs %s in %v; want it once, without -short, and with -race unless it is pure", p.dir, runs)
 		}
-		if len(runs) != 1 || runs[0].short || runs[0].race == matches(pure, pkg) {
-			t.Errorf("make test-all runs %s in %v; want it once, without -short, and with -race unless it is pure", pkg, runs)
-		}
+	}
+	if first := seedFor(jobs); first == seedFor(jobs) {
+		t.Error("make test-all has no fresh seeds")
 	}
 }
 
-func TestASlowSuiteTakesNothingAwayFromMakeTest(t *testing.T) {
+func TestAFurtherSuiteTakesNothingAwayFromMakeTest(t *testing.T) {
 	packages := repository(t)
-	usual := plan(mustChoose(t, changes{}, "quick"), packages)
+	usual := plan(mustChoose(t, "quick"), packages)
 	for _, s := range table {
-		jobs := plan(mustChoose(t, changes{}, "quick", s.name), packages)
-		for _, pkg := range packages {
-			runs := jobsOf(jobs, pkg)
-			if len(runs) < len(jobsOf(usual, pkg)) || len(runs) > 1 && !matches(twice, pkg) {
-				t.Errorf("with the suite %s, %s runs in %v", s.name, pkg, runs)
+		jobs := plan(mustChoose(t, "quick", s.name), packages)
+		for _, p := range packages {
+			if runs := jobsOf(jobs, p.dir); len(runs) < len(jobsOf(usual, p.dir)) || len(runs) > 1 {
+				t.Errorf("with the suite %s, %s runs in %v", s.name, p.dir, runs)
 			}
 		}
 	}
 }
 
-// What make test leaves out of a package must not wait for the rotation when the package changes.
-func TestAChangedPackageRunsInFull(t *testing.T) {
-	for _, pkg := range repository(t) {
-		tests, _ := filepath.Glob(filepath.Join(pkg, "*_test.go"))
-		shortened := slices.ContainsFunc(tests, func(file string) bool { return shortens.MatchString(read(t, file)) })
-		if !shortened && owner(quick, pkg) != "" && !matches(large, pkg) {
+func TestTheGateRunsWhatMakeTestLeavesOut(t *testing.T) {
+	packages := repository(t)
+	jobs := plan(mustChoose(t, "gate"), packages)
+	modes := map[string]mode{"host": {race: true}, "host/acker": {cached: true}, "host/transfer": {race: true, cached: true}, "cmd/clitest": {}, "e2e/corpus": {}}
+	for _, p := range packages {
+		if matches(onlySlow, p.dir) {
 			continue
 		}
-		s, err := find(owner(slow, pkg))
-		if err != nil || !s.dependsOn(tests[0]) {
-			t.Errorf("make test leaves out tests of %s or the race detector: name it in the packages of a slow suite in table.go", pkg)
+		runs := jobsOf(jobs, p.dir)
+		if len(runs) != 1 || runs[0].flags != "-short" {
+			t.Errorf("the gate runs %s in %v; want all its short tests once", p.dir, runs)
+		} else if want, has := modes[p.dir]; has && runs[0].mode != want {
+			t.Errorf("the gate runs %s as %+v, not %+v", p.dir, runs[0].mode, want)
 		}
+	}
+	if seed := seedFor(jobs); seed != "1" {
+		t.Errorf("the gate has the seed %s", seed)
 	}
 }
 
-var shortens = regexp.MustCompile(`\b(cases\.(Of|Slow)|harness\.Slow|testing\.Short)\(`)
+func TestMakeTestInstallsOnlyTheLanguagesAndDuckDB(t *testing.T) {
+	things := needs(plan(mustChoose(t, "quick"), repository(t)))
+	if got := strings.Join(slices.Sorted(slices.Values(things)), " "); got != "duckdb minitest node npm pytest python ruby" {
+		t.Errorf("it installs %s", got)
+	}
+}
+
+func TestAnUnknownSuiteIsRefused(t *testing.T) {
+	if _, err := choose([]string{"quick", "hots"}); err == nil || !strings.Contains(err.Error(), "host") {
+		t.Errorf("got %v, want an error that lists the suites", err)
+	}
+}
 
 func TestTheTableNamesWhatExists(t *testing.T) {
 	packages := repository(t)
-	patterns := pure + " " + large + " " + twice
+	patterns := pure + " " + large
 	setup, makefile, manual := read(t, "scripts/setup"), read(t, "Makefile"), read(t, "CONTRIBUTING.md")
-	names := []string{"quick", "recent", "all"}
+	names := []string{"quick", "gate", "all"}
 	for _, s := range table {
 		if slices.Contains(names, s.name) || (s.packages == "") == (s.targets == "") {
 			t.Errorf("the suite %s needs a name of its own, and either packages or targets", s.name)
 		}
 		names = append(names, s.name)
 		patterns += " " + s.packages + " " + s.except
-		for _, path := range s.paths() {
-			if _, err := os.Stat(path); err != nil {
-				t.Errorf("the suite %s: %v", s.name, err)
-			}
-		}
-		for thing := range strings.FieldsSeq(s.setup + " " + s.optional) {
+		for thing := range strings.FieldsSeq(s.setup) {
 			if !regexp.MustCompile(`(?m)^\t([\w-]+ \| )*` + thing + `( \| [\w-]+)*\)`).MatchString(setup) {
 				t.Errorf("the suite %s needs %s, which scripts/setup does not know", s.name, thing)
 			}
@@ -117,7 +129,7 @@ func TestTheTableNamesWhatExists(t *testing.T) {
 		}
 	}
 	for pattern := range strings.FieldsSeq(patterns) {
-		if !slices.ContainsFunc(packages, func(pkg string) bool { return matches(pattern, pkg) }) {
+		if !slices.ContainsFunc(packages, func(p tested) bool { return matches(pattern, p.dir) }) {
 			t.Errorf("the table names %s, which is no package with tests", pattern)
 		}
 	}

@@ -16,14 +16,18 @@ import (
 
 // watch runs a command. It returns an error if the command fails, or if a process that it has started still runs after it and the
 // grace period. It names and kills those. This process adopts all orphans of the command, so it finds them whatever their session
-// or environment is, and never takes another process for one.
-func watch(command []string, grace time.Duration) error {
+// or environment is, and never takes another process for one. A command that still runs after the limit is ended; 0: it has none.
+func watch(command []string, limit, grace time.Duration) error {
 	if err := unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0); err != nil {
 		return fmt.Errorf("adopt orphans: %w", err)
 	}
 	cmd := attached(command)
 	if err := cmd.Start(); err != nil {
 		return err
+	}
+	if limit > 0 {
+		defer time.AfterFunc(limit, func() { quitDescendants(os.Getpid()) }).Stop()
+		defer time.AfterFunc(limit+grace, func() { _ = cmd.Process.Kill() }).Stop() // it may have ended
 	}
 	status, err := reapUntil(cmd.Process.Pid)
 	if err != nil {
@@ -70,14 +74,12 @@ func hasChildren() bool {
 func killChildren() int {
 	killed := map[int]bool{}
 	for deadline := time.Now().Add(10 * time.Second); hasChildren() && time.Now().Before(deadline); {
-		for _, pid := range children() {
+		for _, pid := range children(os.Getpid()) {
 			if killed[pid] {
 				continue
 			}
 			killed[pid] = true
-			arguments, _ := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", pid)) // it may have ended meanwhile
-			directory, _ := os.Readlink(fmt.Sprintf("/proc/%d/cwd", pid))
-			fmt.Printf("%sprocess %d in %s: %.300q\n", leftBehind, pid, directory, strings.ReplaceAll(string(arguments), "\x00", " "))
+			fmt.Println(leftBehind + describe(pid))
 			_ = syscall.Kill(pid, syscall.SIGKILL)
 		}
 		time.Sleep(20 * time.Millisecond)
@@ -85,15 +87,30 @@ func killChildren() int {
 	return len(killed)
 }
 
-// children returns the PIDs of the children. Not every kernel lists them, so it looks for this process among all parents.
-func children() []int {
+// quitDescendants names the descendants of a process and sends them SIGQUIT, at which Go programs and the tests of Ruby print their stacks.
+func quitDescendants(parent int) {
+	for _, pid := range children(parent) {
+		fmt.Println(hung + describe(pid))
+		quitDescendants(pid)
+		_ = syscall.Kill(pid, syscall.SIGQUIT) // it may have ended
+	}
+}
+
+func describe(pid int) string {
+	arguments, _ := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", pid)) // it may have ended meanwhile
+	directory, _ := os.Readlink(fmt.Sprintf("/proc/%d/cwd", pid))
+	return fmt.Sprintf("process %d in %s: %.300q", pid, directory, strings.ReplaceAll(string(arguments), "\x00", " "))
+}
+
+// children returns the PIDs of the children of a process. Not every kernel lists them, so it looks for the process among all parents.
+func children(parent int) []int {
 	var pids []int
 	files, _ := filepath.Glob("/proc/[0-9]*/stat") // the pattern is valid
 	for _, file := range files {
 		stat, _ := os.ReadFile(file) // it may have ended meanwhile
 		// The state and the parent follow the name, which is in parentheses and can contain them.
 		fields := strings.Fields(string(stat[bytes.LastIndexByte(stat, ')')+1:]))
-		if len(fields) < 2 || fields[1] != strconv.Itoa(os.Getpid()) {
+		if len(fields) < 2 || fields[1] != strconv.Itoa(parent) {
 			continue
 		}
 		if pid, err := strconv.Atoi(filepath.Base(filepath.Dir(file))); err == nil {

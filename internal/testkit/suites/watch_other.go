@@ -5,4 +5,4 @@ package main
 import "time"
 
 // watch only runs the command, because this system does not let a process adopt orphans.
-func watch(command []string, _ time.Duration) error { return attached(command).Run() }
+func watch(command []string, _, _ time.Duration) error { return attached(command).Run() }

@@ -18,7 +18,7 @@ PYTHON = os.path.join(VENV, "bin", "python")
 def need():
     """Skips a test if streamparse isn't installed."""
     if not os.path.exists(PYTHON):
-        pytest.skip("streamparse isn't installed; scripts/setup pytest does it")
+        pytest.skip("streamparse isn't installed; scripts/setup libraries does it")
 
 
 def site_packages():
