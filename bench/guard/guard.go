@@ -9,6 +9,8 @@ import (
 	"os"
 	"slices"
 	"strings"
+
+	"github.com/gstorm/gstorm/bench/internal/figures"
 )
 
 // costsFile has the recorded costs of each job.
@@ -17,11 +19,11 @@ const costsFile = "bench/guard/costs.json"
 // tolerance is the factor by which a cost may grow. A cost that falls by its square has to be recorded, or it could grow back unnoticed.
 const tolerance = 1.15
 
-// slack is how much a measure may differ in addition. Timing decides the sizes of batches, which shows in small values.
-var slack = map[string]float64{allocations: 0.3, allocatedBytes: 60, messages: 0.01}
+// slack is how much a measure may differ in addition. Timing decides the sizes of batches and buffers, which shows in small values.
+var slack = map[string]float64{allocations: 0.3, allocatedBytes: 100, messages: 0.01}
 
-// attempts is how often a job is measured before it fails. A busy machine only adds costs, so the lowest value counts.
-const attempts = 3
+// attempts is how often a job is measured for a record, or before it fails. The median counts.
+const attempts = 5
 
 // guard measures all jobs, and compares their costs with costsFile, or with update writes them there.
 func guard(ctx context.Context, program string, update bool) error {
@@ -37,7 +39,7 @@ func guard(ctx context.Context, program string, update bool) error {
 	fmt.Printf("%-14s %-30s %12s %12s\n", "", "", "recorded", "now")
 	for _, j := range jobs {
 		before := recorded[j.file]
-		now, err := j.lowest(ctx, program, func(now costs) bool { return !update && changed(before, now) == nil })
+		now, err := j.median(ctx, program, func(now costs) bool { return !update && changed(before, now) == nil })
 		if err != nil {
 			return err
 		}
@@ -59,24 +61,23 @@ func guard(ctx context.Context, program string, update bool) error {
 	return nil
 }
 
-// lowest returns the lowest costs of several attempts. It stops early if they suffice.
-func (j job) lowest(ctx context.Context, program string, suffice func(costs) bool) (costs, error) {
-	lowest := costs{}
+// median returns the median costs of several attempts. It stops early if they suffice.
+func (j job) median(ctx context.Context, program string, suffice func(costs) bool) (costs, error) {
+	values, medians := map[string][]float64{}, costs{}
 	for range attempts {
 		measured, err := j.measure(ctx, program)
 		if err != nil {
 			return nil, err
 		}
 		for name, value := range measured {
-			if known, has := lowest[name]; !has || value < known {
-				lowest[name] = math.Round(value*1000) / 1000
-			}
+			values[name] = append(values[name], value)
+			medians[name] = math.Round(figures.Median(values[name])*1000) / 1000
 		}
-		if suffice(lowest) {
+		if suffice(medians) {
 			break
 		}
 	}
-	return lowest, nil
+	return medians, nil
 }
 
 // changed describes the costs that are clearly different, or that only one side has. Objects of different versions of Ruby are not compared.

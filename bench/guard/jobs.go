@@ -33,7 +33,7 @@ var jobs = []job{
 	{"wc.rb", withState, wordCounts},
 	{"state.rb", withState, runningTotals(`{"usr":"u%d","n":%d,"total":%d}`)},
 	{"state.py", withState, runningTotals(`{"usr":"u%d","total":%[3]d}`)},
-	{"window.sql", withState, dailyTotals},
+	{"window.sql", nil, dailyTotals}, // with --state, timing would decide whether a checkpoint has its windows or their results
 	{"function.sql", withState, fees},
 }
 
@@ -119,10 +119,11 @@ func dailyTotals(in *input) (lines []string) {
 }
 
 func fees(in *input) (lines []string) {
-	for id, o := range in.orders {
-		lines = append(lines, fmt.Sprintf(`{"id":%d,"fee":%d}`, id, o.cents/50))
+	for _, o := range in.orders {
+		lines = append(lines, fmt.Sprintf(`{"usr":"u%d","fee":%d}`, o.user, o.cents/50))
 	}
-	return lines
+	slices.Sort(lines)
+	return slices.Compact(lines)
 }
 
 // runLimit is when a job counts as hung.

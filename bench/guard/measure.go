@@ -58,8 +58,8 @@ exec %s "$@" < <(exec tee "$GUARD_DIR/$$.input" 2>/dev/null)
 
 // totals runs a job once, and returns its costs for all rows together.
 func (j job) totals(ctx context.Context, program, dir string, rows int) (costs, error) {
-	// The numbers of tasks and of checkpoints must not depend on the machine.
-	env := []string{"GOMAXPROCS=2", "GOGC=", "GOMEMLIMIT=", "GODEBUG=memprofilerate=1024", "GUARD_DIR=" + dir}
+	// The numbers of tasks and of checkpoints must not depend on the machine. A garbage collection would empty pools at random moments.
+	env := []string{"GOMAXPROCS=2", "GOGC=off", "GOMEMLIMIT=", "GODEBUG=memprofilerate=1024", "GUARD_DIR=" + dir}
 	flags := []string{"--set", gstorm.CommitEvery + "=3600", "--memprofile", "memory.pprof", "--summary-file", "run.summary"}
 	for variable, command := range interpreters {
 		script := filepath.Join(dir, variable)
