@@ -108,23 +108,28 @@ screenshots: ## make the pictures of the web page: docs/ui
 	GSTORM_SCREENSHOTS=$(CURDIR)/docs/ui $(GO) test -count=1 -run '^TestScreenshots$$' ./ui/page
 
 .PHONY: lint
-lint: lint-go lint-ruby lint-python lint-javascript lint-scripts ## run every linter
+lint: lint-scripts lint-sources ## run every linter
+
+.PHONY: lint-sources
+lint-sources:
+	@scripts/lint-copy lint-go lint-ruby lint-python lint-javascript
 
 LINT_CACHE := $(CURDIR)/bin/lint-cache
 
 .PHONY: lint-go
 lint-go: ## golangci-lint with errcheck, go vet, ineffassign, staticcheck and gofmt: .golangci.yml
-	scripts/lint-go
+	GOFLAGS="$$($(GO) env GOFLAGS) -trimpath" GOLANGCI_LINT_CACHE=$(LINT_CACHE)/go \
+		scripts/go-env "$$(scripts/setup-libraries golangci-lint)/golangci-lint/bin/golangci-lint" run
 
 .PHONY: lint-javascript
 lint-javascript: ## ESLint for the JavaScript library and the web page; TypeScript checks the library, its README's code and the examples
 	@scripts/setup node npm
 	tools=$$(scripts/setup-libraries lint-javascript)/lint-javascript/node_modules && cd adapters/javascript && \
-		node $$tools/eslint/bin/eslint.js --cache --cache-location $(LINT_CACHE)/eslint/ . && \
+		node $$tools/eslint/bin/eslint.js --cache --cache-strategy content --cache-location $(LINT_CACHE)/eslint/ . && \
 		for project in . test; do \
 			node $$tools/typescript/bin/tsc -p $$project --typeRoots $$tools/@types --incremental --tsBuildInfoFile $(LINT_CACHE)/tsc/$$project/info || exit 1; \
 		done && \
-		cd ../../ui/page && node $$tools/eslint/bin/eslint.js --cache --cache-location $(LINT_CACHE)/eslint/ .
+		cd ../../ui/page && node $$tools/eslint/bin/eslint.js --cache --cache-strategy content --cache-location $(LINT_CACHE)/eslint/ .
 
 # Shell scripts have no ending; those of deploy are parts that get their variables when they are sent to a machine.
 .PHONY: lint-scripts
@@ -145,7 +150,7 @@ lint-python: ## ruff, mypy --strict and pyright on the Python library and the ex
 	@scripts/setup python-tools site
 	libraries=$$(scripts/setup-libraries python-tools) && cd adapters/python && tools=$$libraries/python-tools/bin && \
 		$$tools/ruff check -q . ../../examples && $$tools/ruff check -q --config pyproject.toml ../../e2e/ec2 ../../e2e/notebook ../../bench/sqllogictest ../../scripts/site && \
-		$$tools/mypy lib/boot.py lib/gostorm lib/gstorm_boot lib/compat/pystorm lib/compat/streamparse tests/typed \
+		$$tools/mypy --cache-dir $(LINT_CACHE)/mypy lib/boot.py lib/gostorm lib/gstorm_boot lib/compat/pystorm lib/compat/streamparse tests/typed \
 			../../examples/*/*.py ../../host/child/storm/python ../../bench/sqllogictest && \
 		$$tools/mypy --cache-dir $(LINT_CACHE)/site --python-executable $$libraries/site/bin/python ../../scripts/site && \
 		$$libraries/pyright/node_modules/.bin/pyright --level error

@@ -9,6 +9,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/gstormtest"
+	"github.com/gstorm/gstorm/internal/testkit/cases"
 )
 
 // totals counts words, and emits what it has counted on every tick.
@@ -74,6 +75,7 @@ func (h *hours) Next(_ context.Context, out *gstorm.SpoutCollector) error {
 }
 
 func TestHoursOfTicksTakeNoTime(t *testing.T) {
+	cases.Heavy(t)
 	topology := words()
 	topology.Components[0].Implementation.NewSpout = func() gstorm.Spout { return &hours{} }
 	r := gstormtest.Complete(t, topology, nil)

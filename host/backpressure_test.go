@@ -14,6 +14,7 @@ import (
 	"github.com/gstorm/gstorm/host/hosttest"
 	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/internal/observe/stats"
+	"github.com/gstorm/gstorm/internal/testkit/cases"
 )
 
 // TestASpoutThatIsHeldBackDoesNotHang: one call of a spout brings more than its consumer, which takes its time, has room
@@ -65,6 +66,7 @@ func TestASpoutThatIsHeldBackDoesNotHang(t *testing.T) {
 // A process that reads all its input at once still applies backpressure while it handles nothing. One that handles its tuples
 // gets them all, although it answers none.
 func TestAProcessThatReadsAheadAppliesBackpressure(t *testing.T) {
+	cases.Heavy(t)
 	const tuples = 40_000
 	for _, stuck := range []bool{true, false} {
 		synctest.Test(t, func(t *testing.T) {

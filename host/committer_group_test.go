@@ -18,6 +18,7 @@ import (
 	"github.com/gstorm/gstorm/host/hosttest"
 	"github.com/gstorm/gstorm/host/transfer"
 	"github.com/gstorm/gstorm/internal/model/plan"
+	"github.com/gstorm/gstorm/internal/testkit/cases"
 	windows "github.com/gstorm/gstorm/stream/window"
 )
 
@@ -223,6 +224,7 @@ func (l *league) drain(kills int, most time.Duration) {
 
 // Each number counts once, whichever worker dies, and the final commit has everything.
 func TestWorkersThatDieGoOnAtTheLastCommit(t *testing.T) {
+	cases.Heavy(t)
 	const tasks, each = 2, 5_000
 	for workers := 1; workers <= 4; workers++ {
 		t.Run(fmt.Sprint(workers), func(t *testing.T) {
@@ -286,6 +288,7 @@ func TestWindowsOfWorkersThatDie(t *testing.T) {
 
 // Writers have written each tuple once, whichever worker dies, and everything that was emitted when the topology ends.
 func TestWritersOfWorkersThatDie(t *testing.T) {
+	cases.Heavy(t)
 	const tasks, each = 2, 20_000
 	for workers := 1; workers <= 3; workers++ {
 		t.Run(fmt.Sprint(workers), func(t *testing.T) {
@@ -337,6 +340,7 @@ func (b *finalTuple) Close(_ context.Context, out *gstorm.Collector) error {
 
 // If workers die while the topology ends, all the same is written once: what the last commit has for writers, and what bolts emit at their end.
 func TestWritersOfWorkersThatDieAtTheEnd(t *testing.T) {
+	cases.Heavy(t)
 	const tasks, each, words = 2, 100_000, 4
 	for workers := 1; workers <= 3; workers++ {
 		t.Run(fmt.Sprint(workers), func(t *testing.T) {

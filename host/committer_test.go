@@ -21,6 +21,7 @@ import (
 	"github.com/gstorm/gstorm/host"
 	"github.com/gstorm/gstorm/host/hosttest"
 	"github.com/gstorm/gstorm/internal/model/plan"
+	"github.com/gstorm/gstorm/internal/testkit/cases"
 	"github.com/gstorm/gstorm/internal/testkit/seed"
 	"github.com/gstorm/gstorm/state"
 	windows "github.com/gstorm/gstorm/stream/window"
@@ -177,6 +178,7 @@ func sumsOf(end int) map[string]int64 {
 
 // What the topology remembers is that of a run in which nothing has failed, however often it is cut, and a bolt fails its tuples.
 func TestACutRunGoesOnWhereItWas(t *testing.T) {
+	cases.Heavy(t)
 	const tasks, each = 2, 20_000
 	for seed := range seed.Range(uint64(3)) {
 		t.Run(strconv.Itoa(int(seed)), func(t *testing.T) {

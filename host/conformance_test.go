@@ -18,6 +18,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host"
 	"github.com/gstorm/gstorm/internal/model/plan"
+	"github.com/gstorm/gstorm/internal/testkit/cases"
 	"github.com/gstorm/gstorm/spec"
 )
 
@@ -31,6 +32,7 @@ const (
 // TestConformance plays every case for hosts against a worker with real processes. The scripted component is this test
 // binary; around it are a source and a sink in Go.
 func TestConformance(t *testing.T) {
+	cases.Heavy(t)
 	if os.Getenv(caseEnv) != "" {
 		os.Exit(playComponent())
 	}

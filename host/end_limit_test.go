@@ -18,6 +18,7 @@ import (
 	"github.com/gstorm/gstorm/host"
 	"github.com/gstorm/gstorm/host/hosttest"
 	"github.com/gstorm/gstorm/internal/model/plan"
+	"github.com/gstorm/gstorm/internal/testkit/cases"
 )
 
 const drainLimit = 30 * time.Second
@@ -199,6 +200,7 @@ func (s *interrupted) Next(_ context.Context, out *gstorm.SpoutCollector) error 
 }
 
 func TestAnOutageMakesNoTupleLate(t *testing.T) {
+	cases.Heavy(t)
 	synctest.Test(t, func(t *testing.T) {
 		results := 0
 		w := windowPerNumber(t, nil, &interrupted{span: span{to: 100}}, func(context.Context, *gstorm.Tuple, *gstorm.Collector) error {

@@ -20,6 +20,7 @@ import (
 	"github.com/gstorm/gstorm/host"
 	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/internal/service/functions"
+	"github.com/gstorm/gstorm/internal/testkit/cases"
 )
 
 // served is a topology with functions.
@@ -336,6 +337,7 @@ func TestAnswersOfRandomGraphs(t *testing.T) {
 }
 
 func TestTenThousandCallsAtOnce(t *testing.T) {
+	cases.Heavy(t)
 	r := serve(t, words(map[string]any{"pending": 10_000, "timeout": 60}))
 	var calls sync.WaitGroup
 	for i := range 10_000 {

@@ -24,6 +24,7 @@ import (
 // TestLibrariesCountWords has spout and bolts in the library: a reliable spout, which emits its first line while it
 // initializes, replays the one line that fails, and is told of every ack.
 func TestLibrariesCountWords(t *testing.T) {
+	cases.Heavy(t)
 	lines := []string{"the cow jumped over the moon", "unlucky the first time", "größe 牛 😀 the", "over the moon"}
 	want := map[string]string{}
 	for _, word := range strings.Fields(strings.Join(lines, " ")) {
@@ -214,6 +215,7 @@ func TestLibrariesFollow(t *testing.T) {
 // TestLibrariesThatNeverAck has a bolt that neither acks nor anchors, and dies once: with gstorm.acks off every line
 // is acked all the same, and none is lost with the process.
 func TestLibrariesThatNeverAck(t *testing.T) {
+	cases.Heavy(t)
 	todo := []string{"the cow jumped", "over the", "unlucky the first time", "moon", "and back again"}
 	eachLibrary(t, func(t *testing.T, r *libraryRun) {
 		if !r.silent {
@@ -286,6 +288,7 @@ func TestLibrariesSpoutFaults(t *testing.T) {
 
 // TestLibrariesBatch has the bolts that work on what came between two ticks, of the host or of a clock of their own.
 func TestLibrariesBatch(t *testing.T) {
+	cases.Heavy(t)
 	eachLibrary(t, func(t *testing.T, r *libraryRun) {
 		if !r.batches {
 			t.Skip("the library has no batching bolt")

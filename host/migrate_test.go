@@ -20,6 +20,7 @@ import (
 	"github.com/gstorm/gstorm/host/hosttest"
 	"github.com/gstorm/gstorm/host/transfer"
 	"github.com/gstorm/gstorm/internal/model/plan"
+	"github.com/gstorm/gstorm/internal/testkit/cases"
 	"github.com/gstorm/gstorm/state"
 )
 
@@ -59,6 +60,7 @@ func times(factor int64) func(int64) (int64, error) {
 }
 
 func TestEachValueIsMigratedOnceWhicheverWorkerDies(t *testing.T) {
+	cases.Heavy(t)
 	const keys, each = 500, 2000
 	store, want := totalsOf(t, keys), map[string]string{}
 	for i := range keys {

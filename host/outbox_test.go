@@ -23,6 +23,7 @@ import (
 	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/internal/observe/stats"
 	"github.com/gstorm/gstorm/internal/service/deadletters"
+	"github.com/gstorm/gstorm/internal/testkit/cases"
 	"github.com/gstorm/gstorm/internal/testkit/seed"
 )
 
@@ -117,6 +118,7 @@ func (s tableWriter) Write(_ context.Context, c gstorm.Commit, tuples []*gstorm.
 
 // A writer has written each tuple once, however often the run is cut, and whatever fails. The number of its tasks changes from run to run.
 func TestWritersOfACutRun(t *testing.T) {
+	cases.Heavy(t)
 	const tasks, each = 2, 20_000
 	for seed := range seed.Range(uint64(3)) {
 		t.Run(strconv.Itoa(int(seed)), func(t *testing.T) {
@@ -242,6 +244,7 @@ func (p padder) Close(_ context.Context, out *gstorm.Collector) error {
 
 // A slow writer has a full outbox when the input ends. What bolts emit at their end still gets into it.
 func TestAFullOutboxAtTheEnd(t *testing.T) {
+	cases.Heavy(t)
 	synctest.Test(t, func(t *testing.T) {
 		const before, all = 60, 75
 		saved, b := newTable(), gstorm.NewBuilder("writing")
@@ -375,6 +378,7 @@ func TestASlowWriter(t *testing.T) {
 
 // While the other system is down, the memory of the host does not fill up: the spout has to wait. Everything goes on when the system is back.
 func TestAWriterHoldsTheTopology(t *testing.T) {
+	cases.Heavy(t)
 	synctest.Test(t, func(t *testing.T) {
 		var up atomic.Bool
 		var emitted atomic.Int64

@@ -16,6 +16,7 @@ import (
 	"github.com/gstorm/gstorm/host"
 	"github.com/gstorm/gstorm/host/hosttest"
 	"github.com/gstorm/gstorm/internal/load/savepoint"
+	"github.com/gstorm/gstorm/internal/testkit/cases"
 	"github.com/gstorm/gstorm/internal/value/badtuple"
 	"github.com/gstorm/gstorm/state"
 )
@@ -164,6 +165,7 @@ func (j *recordedJob) startFromSavepoint() { j.Commits = j.copyOf(savepoint.Resu
 
 // Each case begins after a run that has written 10 numbers.
 func TestTheRecordOfASinkIsComparedWithTheCheckpoint(t *testing.T) {
+	cases.Heavy(t)
 	const ahead, behind, missing = "but the checkpoint knows none after", "has no batch of", "has no record of"
 	for name, c := range map[string]struct {
 		builtInOnly bool

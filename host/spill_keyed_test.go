@@ -18,6 +18,7 @@ import (
 	"github.com/gstorm/gstorm/host/hosttest"
 	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/internal/spill/spilltest"
+	"github.com/gstorm/gstorm/internal/testkit/cases"
 	"github.com/gstorm/gstorm/state"
 )
 
@@ -81,6 +82,7 @@ func keyedWorker(t *testing.T, bolt func() gstorm.Bolt, config gstorm.Config, ta
 
 // All keys are due at once. Runs end by a broken disk or are aborted between the results, and resume with other numbers of tasks.
 func TestSpilledKeysAreDueOverManyCheckpoints(t *testing.T) {
+	cases.Heavy(t)
 	type object = map[string]any
 	for _, c := range []struct {
 		name    string

@@ -20,6 +20,7 @@ import (
 	"github.com/gstorm/gstorm/host/hosttest"
 	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/internal/spill/spilltest"
+	"github.com/gstorm/gstorm/internal/testkit/cases"
 	"github.com/gstorm/gstorm/state"
 	windows "github.com/gstorm/gstorm/stream/window"
 )
@@ -125,6 +126,7 @@ func (r *spillRun) finishes(ended <-chan error) {
 }
 
 func TestSpilledStateIsExactAcrossRestarts(t *testing.T) {
+	cases.Heavy(t)
 	for _, concurrency := range []int{1, 4} {
 		synctest.Test(t, func(t *testing.T) {
 			r := &spillRun{T: t, commits: &hosttest.Commits{}, concurrency: concurrency}
@@ -162,6 +164,7 @@ func TestStateThatFitsDoesNotOpenTheStore(t *testing.T) {
 }
 
 func TestAFullSpillDiskIsBackpressure(t *testing.T) {
+	cases.Heavy(t)
 	synctest.Test(t, func(t *testing.T) {
 		r := &spillRun{T: t, commits: &hosttest.Commits{}}
 		ended := r.start(t.Context(), 100_000)
@@ -230,6 +233,7 @@ func (c *deletingCommits) Commit(number uint64, changes []state.Change) error {
 
 // Runs are aborted while a window closes, at a watermark or at the end of the input. Each key still gets one result for each window.
 func TestASpilledWindowClosesOverManyCheckpoints(t *testing.T) {
+	cases.Heavy(t)
 	for _, options := range []map[string]any{{"length": 3600}, {"gap": 3600}, {"length": spillRounds - 1}, {"length": 3600, "slide": 1800}, {"length": 3600, "slide": 1200}} {
 		synctest.Test(t, func(t *testing.T) {
 			options["by"], options["fields"] = "key", []any{map[string]any{"n": "count()"}}

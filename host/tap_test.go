@@ -14,6 +14,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host"
 	"github.com/gstorm/gstorm/internal/observe/stats"
+	"github.com/gstorm/gstorm/internal/testkit/cases"
 )
 
 // steady emits its numbers at a pace; every 0 is as fast as it can.
@@ -109,6 +110,7 @@ func TestATapKeepsToItsRate(t *testing.T) {
 
 // TestATapWithAFilter shows only what matches, and looks at no more than it may: a filter that can't be computed is told.
 func TestATapWithAFilter(t *testing.T) {
+	cases.Heavy(t)
 	synctest.Test(t, func(t *testing.T) {
 		w := flowing(t, 200*time.Microsecond)
 		defer running(t, w)()
@@ -143,6 +145,7 @@ func TestATapWithAFilter(t *testing.T) {
 
 // TestATapIsNoBurden: nobody reads what it shows, its filter never comes to an end, and the stream goes on as ever.
 func TestATapIsNoBurden(t *testing.T) {
+	cases.Heavy(t)
 	w := flowing(t, 0)
 	defer running(t, w)()
 	ctx, cancel := context.WithCancel(t.Context())

@@ -53,6 +53,7 @@ func (p purse) ExecuteTimer(_ context.Context, name string, key gstorm.Values, o
 
 // However often a run is cut, and whatever fails: what a timer has to do is done once.
 func TestTimersOfACutRun(t *testing.T) {
+	cases.Heavy(t)
 	const tasks, each = 2, 10_000
 	for seed := range seed.Range(cases.Of(uint64(3))) {
 		t.Run(strconv.Itoa(int(seed)), func(t *testing.T) {

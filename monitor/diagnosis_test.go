@@ -127,6 +127,7 @@ func TestAHealthyTopologyHasNoAlerts(t *testing.T) {
 }
 
 func TestAlertsOverTime(t *testing.T) {
+	cases.Heavy(t)
 	until := func(end int, rate, then float64) func(int) float64 {
 		return func(s int) float64 { return map[bool]float64{true: rate, false: then}[s < end] }
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/internal/observe/stats"
+	"github.com/gstorm/gstorm/internal/testkit/cases"
 	"github.com/gstorm/gstorm/monitor/internal/diagnose"
 )
 
@@ -37,6 +38,7 @@ func shopWith(operator func(second int) stats.Operator, config gstorm.Config) sh
 }
 
 func TestOnlyALikelyMistakeHasTheAlertNoOutput(t *testing.T) {
+	cases.Heavy(t)
 	const paid = "Filter status = 'paid'"
 	for name, c := range map[string]struct {
 		operator func(int) stats.Operator

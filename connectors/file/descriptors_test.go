@@ -10,9 +10,11 @@ import (
 	"github.com/gstorm/gstorm/connectors/connectortest"
 	"github.com/gstorm/gstorm/connectors/internal/merge"
 	"github.com/gstorm/gstorm/connectors/line"
+	"github.com/gstorm/gstorm/internal/testkit/cases"
 )
 
 func TestManyFollowedFilesShareFewDescriptors(t *testing.T) {
+	cases.Heavy(t)
 	const count = 200
 	dir := t.TempDir()
 	name := func(i int) string { return filepath.Join(dir, fmt.Sprintf("%d.log", i)) }

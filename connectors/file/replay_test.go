@@ -14,6 +14,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/connectortest"
 	"github.com/gstorm/gstorm/internal/model/history"
+	"github.com/gstorm/gstorm/internal/testkit/cases"
 	"github.com/gstorm/gstorm/internal/value/packed"
 )
 
@@ -122,6 +123,7 @@ func TestAReplayFindsItsFilesOrNamesThem(t *testing.T) {
 }
 
 func TestAReplayContinuesInTheCopyOfATruncatedFile(t *testing.T) {
+	cases.Heavy(t)
 	var text strings.Builder
 	for i := range 3000 {
 		fmt.Fprintf(&text, "%0100d\n", i)

@@ -17,6 +17,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/connectortest"
+	"github.com/gstorm/gstorm/internal/testkit/cases"
 )
 
 // rotator writes and rotates app.log on a virtual clock, while the tasks of a spout follow it.
@@ -139,6 +140,7 @@ func (r *rotator) finish() {
 }
 
 func TestEachLineOfARotatedFileComesOnce(t *testing.T) {
+	cases.Heavy(t)
 	// Steps: log, read one line or all, let a minute pass, and change files.
 	for name, steps := range map[string]string{
 		"copytruncate":                   "log all copy truncate log log",

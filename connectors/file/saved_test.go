@@ -11,6 +11,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/connectortest"
+	"github.com/gstorm/gstorm/internal/testkit/cases"
 )
 
 // outcome is what a spout makes of a file: its tuples and why records are lost, in which FILE is the file.
@@ -122,6 +123,7 @@ func TestRecordsAreReadHoweverTheyAreSaved(t *testing.T) {
 
 // TestARecordOfAListIsAllThatIsKept reads a list that is much longer than a record may be.
 func TestARecordOfAListIsAllThatIsKept(t *testing.T) {
+	cases.Heavy(t)
 	text := "[" + strings.Repeat(`{"a":1},`, 100_000) + `{"a":2}]`
 	got, losses := outcome(t, "json_lines", text, map[string]any{"fields": "a", "max_line_bytes": 20})
 	if len(got) != 100_001 || losses != nil {

@@ -11,11 +11,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/testkit/cases"
 	"github.com/gstorm/gstorm/local"
 )
 
 // When the first window has closed, the topic gets a partition, and both get records of the same time.
 func TestANewPartitionMakesNoRowsLate(t *testing.T) {
+	cases.Heavy(t)
 	c, admin := cluster(t)
 	fill(t, admin, "posts", 1)
 	produce := func(partition int32, from, to int) {

@@ -19,6 +19,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/connectortest"
+	"github.com/gstorm/gstorm/internal/testkit/cases"
 )
 
 // proxied is a listener whose address is that of a proxy, which the cluster tells its clients.
@@ -76,6 +77,7 @@ func fill(t *testing.T, client *kgo.Client, topic string, partitions int32, valu
 }
 
 func TestByTheKit(t *testing.T) {
+	cases.Heavy(t)
 	var proxy *connectortest.Proxy
 	c, client := cluster(t, kfake.ListenFn(func(network, address string) (net.Listener, error) {
 		l, err := net.Listen(network, address)

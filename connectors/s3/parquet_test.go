@@ -10,6 +10,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/connectortest"
+	"github.com/gstorm/gstorm/internal/testkit/cases"
 )
 
 func parquetSpout(t *testing.T, url, bucket string) gstorm.Spout {
@@ -68,6 +69,7 @@ func TestParquetSpoutByTheKit(t *testing.T) {
 }
 
 func TestParquetSinkByTheKit(t *testing.T) {
+	cases.Heavy(t)
 	s, backend := service(t)
 	connectortest.Sink(t, func(t *testing.T) connectortest.Target {
 		if err := backend.CreateBucket(name(t)); err != nil {
@@ -89,6 +91,7 @@ func TestParquetSinkByTheKit(t *testing.T) {
 
 // A connection that ends within an object is no damage of it, and a truncated object stops no others.
 func TestParquetThroughOutages(t *testing.T) {
+	cases.Heavy(t)
 	s, backend := service(t)
 	if err := backend.CreateBucket("lake"); err != nil {
 		t.Fatal(err)

@@ -16,6 +16,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/catalog"
 	"github.com/gstorm/gstorm/connectors/connectortest"
+	"github.com/gstorm/gstorm/internal/testkit/cases"
 )
 
 // service is S3 within this process.
@@ -78,6 +79,7 @@ func TestSpoutByTheKit(t *testing.T) {
 }
 
 func TestSinkByTheKit(t *testing.T) {
+	cases.Heavy(t)
 	s, backend := service(t)
 	connectortest.Sink(t, func(t *testing.T) connectortest.Target {
 		if err := backend.CreateBucket(name(t)); err != nil {

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/gstorm/gstorm/internal/testkit/cases"
 )
 
 // questions has what a newcomer may type into the search, and the page that answers it.
@@ -46,6 +48,7 @@ var questions = map[string]string{
 }
 
 func TestTheSite(t *testing.T) {
+	cases.Slow(t, "a build of the whole site")
 	t.Parallel()
 	site := t.TempDir()
 	if output, err := exec.CommandContext(t.Context(), "make", "-C", root, "site", "SITE="+site).CombinedOutput(); err != nil {

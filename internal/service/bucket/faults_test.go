@@ -33,6 +33,7 @@ var faultyHistories = flag.Int("faulty-histories", 25, "number of random histori
 //
 // The seed decides the faults, but not the order of concurrent requests. To repeat a failure, use -count.
 func TestAFaultyBucket(t *testing.T) {
+	cases.Heavy(t)
 	// The timers of a bubble share one context of the race detector (runtime/time.go, unlockAndRun), which crashes if two threads use it at once.
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
 	var loaded, refused int

@@ -18,6 +18,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/gstorm/gstorm/internal/testkit/cases"
 	"github.com/gstorm/gstorm/state"
 	"github.com/gstorm/gstorm/state/disk"
 )
@@ -88,6 +89,7 @@ func valuesIn(t *testing.T, dir string) map[string]string {
 }
 
 func TestTheNextRunHasAllAndTheBucketStaysSmall(t *testing.T) {
+	cases.Heavy(t)
 	synctest.Test(t, func(t *testing.T) {
 		objects, want := newMemory(), map[string]string{}
 		for round := range 3 {
@@ -156,6 +158,7 @@ func TestASilentOwnerIsReplacedAndFenced(t *testing.T) {
 
 // TestRequestsInAnHour has the figures of the manual.
 func TestRequestsInAnHour(t *testing.T) {
+	cases.Heavy(t)
 	for _, c := range []struct {
 		size, every       int // bytes, seconds
 		writes, megabytes int // at most

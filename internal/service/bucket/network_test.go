@@ -25,6 +25,7 @@ import (
 
 	"github.com/gstorm/gstorm/internal/sys/backoff"
 	"github.com/gstorm/gstorm/internal/sys/s3client"
+	"github.com/gstorm/gstorm/internal/testkit/cases"
 )
 
 // simulated is S3 without sockets, so that the real client runs in simulated time.
@@ -247,6 +248,7 @@ func TestRequestsWithoutProgressEnd(t *testing.T) {
 
 // TestAnUploadInParts: each part is sent again after a failure. If the source fails, there is no object.
 func TestAnUploadInParts(t *testing.T) {
+	cases.Heavy(t)
 	synctest.Test(t, func(t *testing.T) {
 		var parts atomic.Int64
 		objects := newSimulated(t).open(func(r *http.Request) fault { return fault{lost: r.Method == http.MethodPut && parts.Add(1)%2 == 1} })

@@ -41,6 +41,7 @@ type history struct {
 
 // TestFencing: a checkpoint that was reported as stored, or that head has had, is a part of every later head, whose objects all exist.
 func TestFencing(t *testing.T) {
+	cases.Heavy(t)
 	longest := 0
 	for seed := range seed.Range(cases.Of(*histories)) {
 		h := play(t, seed, "")

@@ -1,7 +1,11 @@
 // Package cases decides what go test -short leaves out.
 package cases
 
-import "testing"
+import (
+	"runtime/debug"
+	"slices"
+	"testing"
+)
 
 // Of returns how many of n cases a test tries: all, or with -short a fifth, as rapid does, and at least one.
 func Of[N int | uint64](n N) N {
@@ -16,5 +20,15 @@ func Slow(t testing.TB, takes string) {
 	t.Helper()
 	if testing.Short() {
 		t.Skipf("it takes %s, too long for -short", takes)
+	}
+}
+
+// Heavy leaves a test that computes much out of go test -short -race, where it would take ten times as long. The gate then also runs
+// the test's package without the race detector. make test-all runs the test with it.
+func Heavy(t testing.TB) {
+	t.Helper()
+	build, known := debug.ReadBuildInfo()
+	if testing.Short() && known && slices.Contains(build.Settings, debug.BuildSetting{Key: "-race", Value: "true"}) {
+		t.Skip("it computes too much for -short with the race detector")
 	}
 }

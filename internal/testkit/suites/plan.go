@@ -19,8 +19,9 @@ const (
 
 // The times after which a Go package or a target counts as hung.
 const (
-	gateLimit = 10 * time.Minute
-	slowLimit = 30 * time.Minute
+	cachedLimit = 5 * time.Minute
+	gateLimit   = 15 * time.Minute
+	slowLimit   = 30 * time.Minute
 )
 
 // suite is a row of the table. It has either packages or targets. Its strings are lists of words.
@@ -104,16 +105,20 @@ func (s suite) runs(pkg string, chosen choice) bool {
 	return s.level == again || owner(s.level, pkg) == s.name
 }
 
-func (s suite) modeOf(p tested) mode {
-	switch s.level {
-	case quick:
-		return mode{cached: !p.processes}
-	case gate:
-		return mode{race: p.goroutines && !matches(pure+" "+large, p.dir), cached: !p.processes}
-	case slow: // also without goroutines, because the race detector turns on poisoned memory
-		return mode{race: !matches(pure, p.dir)}
+// modesOf returns the modes in which the suite runs a package.
+func (s suite) modesOf(p tested) []mode {
+	plain, raced := mode{cached: !p.processes}, mode{race: true, cached: !p.processes}
+	switch {
+	case s.level == again:
+		return []mode{{}}
+	case s.level == slow: // also without goroutines, because the race detector turns on poisoned memory
+		return []mode{{race: !matches(pure, p.dir)}}
+	case s.level == quick, !p.goroutines, matches(pure+" "+large, p.dir):
+		return []mode{plain}
+	case p.heavy:
+		return []mode{plain, raced}
 	}
-	return mode{}
+	return []mode{raced}
 }
 
 // plan returns the jobs of the chosen suites, in the order of the table.
@@ -127,10 +132,14 @@ func plan(chosen choice, packages []tested) []job {
 			jobs = append(jobs, job{suite: s})
 			continue
 		}
-		dirs := map[mode][]string{}
+		dirs, seen := map[mode][]string{}, map[string]bool{}
 		for pattern := range strings.FieldsSeq(s.packages) {
 			for _, p := range packages {
-				if m := s.modeOf(p); matches(pattern, p.dir) && s.runs(p.dir, chosen) && !slices.Contains(dirs[m], p.dir) {
+				if seen[p.dir] || !matches(pattern, p.dir) || !s.runs(p.dir, chosen) {
+					continue
+				}
+				seen[p.dir] = true
+				for _, m := range s.modesOf(p) {
 					dirs[m] = append(dirs[m], p.dir)
 				}
 			}

@@ -19,6 +19,7 @@ const module = "github.com/gstorm/gstorm"
 type tested struct {
 	dir        string
 	goroutines bool // its code or its tests start some
+	heavy      bool // it has tests that cases.Heavy skips
 	// processes is set if its tests link code of this module that can start one. Go's test cache does not see which files a process reads.
 	processes bool
 }
@@ -52,6 +53,7 @@ func testedPackages() ([]tested, error) {
 				return nil, err
 			}
 			t.goroutines = t.goroutines || startsGoroutine.Match(source)
+			t.heavy = t.heavy || strings.Contains(string(source), "\tcases.Heavy(")
 		}
 		packages = append(packages, t)
 	}

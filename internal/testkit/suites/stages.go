@@ -97,6 +97,9 @@ func (m machine) stage(j job, width int, flags []string) stage {
 		s.slots = m.slots()
 	}
 	limit, parallel := cmp.Or(j.limit, gateLimit), s.slots+1 // most of these packages are small, and mostly wait
+	if j.cached {
+		limit = cachedLimit
+	}
 	if j.isSlow() {
 		limit, parallel = cmp.Or(j.limit, slowLimit), s.slots
 	}

@@ -62,8 +62,9 @@ var table = []suite{
 
 const everyTool = "libraries site rspec minitest pytest python-tools duckdb pyarrow protobuf prometheus"
 
-// onlySlow has the packages that need servers, root or many minutes.
-const onlySlow = `e2e/copies e2e/cluster e2e/dist e2e/ec2 e2e/faults e2e/kubernetes e2e/nomad e2e/notebook e2e/preload e2e/rails e2e/rebuild e2e/recipes e2e/storm
+// onlySlow has the packages that need servers, root or many minutes, and the tests of long benchmarks.
+const onlySlow = `bench/functions bench/kafka bench/kills bench/nexmark e2e/bench
+	e2e/copies e2e/cluster e2e/dist e2e/ec2 e2e/faults e2e/kubernetes e2e/nomad e2e/notebook e2e/preload e2e/rails e2e/rebuild e2e/recipes e2e/storm
 	cluster/chaos ui/page connectors/amqp connectors/mqtt connectors/mysql connectors/nats connectors/postgres connectors/redis`
 
 // notQuick has the packages that make test leaves to the gate, because they start hundreds of processes.
@@ -86,4 +87,4 @@ const pure = `adapters/flux adapters/javascript adapters/python adapters/ruby be
 	monitor/boards state state/selection`
 
 // large gets the race detector only in slow suites. The goroutines of these tests drive other programs, or run random cases side by side.
-const large = "bench/load cluster/agent cluster/clustertest cluster/deploy cmd/clitest e2e/operations internal/testkit/randomjobs"
+const large = "bench/load cluster/agent cluster/clustertest cluster/deploy cmd/clitest e2e/operations internal/testkit/randomjobs internal/testkit/suites"

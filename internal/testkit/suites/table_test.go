@@ -65,7 +65,7 @@ func TestAFurtherSuiteTakesNothingAwayFromMakeTest(t *testing.T) {
 	for _, s := range table {
 		jobs := plan(mustChoose(t, "quick", s.name), packages)
 		for _, p := range packages {
-			if runs := jobsOf(jobs, p.dir); len(runs) < len(jobsOf(usual, p.dir)) || len(runs) > 1 {
+			if runs := jobsOf(jobs, p.dir); len(runs) < len(jobsOf(usual, p.dir)) || len(runs) > 1 && !p.heavy {
 				t.Errorf("with the suite %s, %s runs in %v", s.name, p.dir, runs)
 			}
 		}
@@ -81,6 +81,12 @@ func TestTheGateRunsWhatMakeTestLeavesOut(t *testing.T) {
 			continue
 		}
 		runs := jobsOf(jobs, p.dir)
+		if p.heavy && len(runs) > 0 {
+			if runs[0].race {
+				t.Errorf("the gate skips the heavy tests of %s", p.dir)
+			}
+			runs = runs[len(runs)-1:]
+		}
 		if len(runs) != 1 || runs[0].flags != "-short" {
 			t.Errorf("the gate runs %s in %v; want all its short tests once", p.dir, runs)
 		} else if want, has := modes[p.dir]; has && runs[0].mode != want {
