@@ -16,6 +16,7 @@ type relation struct {
 	listed  string   // as the option tables has it
 	columns []column // without generated ones, which are not emitted
 	key     []column // of its replica identity index, or else its primary key
+	blocked string   // what warnOfBlockedWrites has last found
 }
 
 func bareName(table *relation) string { return table.bare }

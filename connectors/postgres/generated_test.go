@@ -76,6 +76,27 @@ func testGeneratedColumns(t *testing.T, s connectortest.Server) {
 		j.start(resnapshot("t"))
 		j.emits("truncate t", "insert t 1")
 	})
+	for name, c := range map[string]struct{ schema, migration, cure string }{
+		"the identity is lost":                    {fullTable, "ALTER TABLE t REPLICA IDENTITY NOTHING", "ALTER TABLE t REPLICA IDENTITY FULL"},
+		"stored, added in the user's publication": {fullTable + "; CREATE PUBLICATION SELF FOR TABLE t", addStored, `ALTER PUBLICATION "SELF" SET (` + publishStored + ")"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			j := streaming(t, s, c.schema)
+			defer j.end()
+			if c.migration == addStored {
+				j.needsVersion18()
+			}
+			j.sql(c.migration, "INSERT INTO t VALUES (3)")
+			j.emits("insert t 3")
+			j.sql(c.cure, writes)
+			j.emits("update t 1", "delete t 2")
+			j.stop()
+			log := strings.ReplaceAll(j.log.String(), `\"`, `"`)
+			if strings.Count(log, strings.ReplaceAll(c.cure, "SELF", j.name)) != 1 {
+				t.Errorf("the log does not name the cure once:\n%s", log)
+			}
+		})
+	}
 	t.Run("no key, and the user publishes deletes", func(t *testing.T) {
 		j := newJob(t, s, "CREATE TABLE t (id int, n int); CREATE PUBLICATION SELF WITH (publish = 'insert, delete')", "t")
 		defer j.end()

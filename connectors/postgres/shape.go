@@ -87,10 +87,18 @@ const shapeQuery = `WITH RECURSIVE tree(oid, attached) AS (
 			WHERE t.relkind = 'r' AND t.relreplident = 'f' AND atthasdef AND to_jsonb(a)->>'attgenerated' = 'v'),
 		'parts', (SELECT json_agg(json_build_object('oid', t.oid::int8, 'name', t.relname, 'file', t.relfilenode::int8, 'attached', attached::text::int8,
 				'unlogged', t.relpersistence = 'u') ORDER BY t.oid)
-			FROM tree JOIN pg_class t USING (oid) WHERE t.relkind = 'r')), pg_current_wal_insert_lsn()
+			FROM tree JOIN pg_class t USING (oid) WHERE t.relkind = 'r')), pg_current_wal_insert_lsn(),
+		` + blockedParts + `
 	FROM pg_class c LEFT JOIN pg_publication p ON p.pubname = $2 WHERE c.oid = to_regclass($1)`
 
-// readShape returns the shape of the table that has a name now. Its OID is 0 if there is none.
+// blockedParts are two columns of shapeQuery. Each is a part whose updates and deletes the server refuses if the publication has the table, or null:
+// one without a replica identity, and one with a stored generated column that the user's publication lacks.
+const blockedParts = `(SELECT c.oid::regclass FROM tree JOIN pg_class c USING (oid) WHERE (p.pubupdate OR p.pubdelete) AND ` + lacksIdentity + ` LIMIT 1),
+	(SELECT c.oid::regclass FROM tree JOIN pg_class c USING (oid) JOIN pg_attribute a ON attrelid = c.oid AND atthasdef
+		WHERE (p.pubupdate OR p.pubdelete) AND to_jsonb(p)->>'pubgencols' = 'n' AND obj_description(p.oid, 'pg_publication') IS DISTINCT FROM '` + slotMade + `'
+			AND c.relkind = 'r' AND c.relreplident = 'f' AND to_jsonb(a)->>'attgenerated' = 's' LIMIT 1)`
+
+// readShape returns the shape of the table that has a name now. Its OID is 0 if there is none. It warns if the table's writes are blocked.
 func (c *changes) readShape(ctx context.Context, table *relation) (shape, error) {
 	s := shape{Name: table.name}
 	row, err := one(ctx, c.db, shapeQuery, table.name, c.slot)
@@ -99,6 +107,9 @@ func (c *changes) readShape(ctx context.Context, table *relation) (shape, error)
 	}
 	if err := json.Unmarshal(row[0], &s); err != nil {
 		return s, fmt.Errorf("table %s: %w", table.name, err)
+	}
+	if s.Entry != 0 {
+		c.warnOfBlockedWrites(table, row[2], row[3])
 	}
 	s.at, err = pglogrepl.ParseLSN(string(row[1]))
 	return s, err

@@ -93,6 +93,10 @@ func (c *changes) publishedAll() bool {
 // withChildren begins a query in which tree has the table $1, its partitions and the tables that inherit from it.
 const withChildren = `WITH RECURSIVE tree(oid) AS (SELECT $1::regclass::oid UNION SELECT inhrelid FROM pg_inherits JOIN tree ON inhparent = tree.oid) `
 
+// lacksIdentity is the condition that the row c of pg_class is a table without a replica identity.
+const lacksIdentity = `c.relkind = 'r' AND c.relreplident <> 'f' AND NOT EXISTS (SELECT FROM pg_index i WHERE i.indrelid = c.oid AND i.indimmediate
+	AND CASE c.relreplident WHEN 'i' THEN i.indisreplident WHEN 'd' THEN i.indisprimary END)`
+
 // publish makes the publication of the tables, unless it is the user's. Others may read that one, so it only gains tables. marked reports whether it has the comment slotMade.
 func (c *changes) publish(ctx context.Context, task *gstorm.TaskContext) (marked bool, err error) {
 	known, err := one(ctx, c.db, `SELECT obj_description(oid, 'pg_publication'), puballtables OR NOT pg_has_role(pubowner, 'USAGE'), pubupdate,
@@ -105,8 +109,7 @@ func (c *changes) publish(ctx context.Context, task *gstorm.TaskContext) (marked
 	inherited := false // the publication may lack a new child
 	for _, table := range c.tables {
 		found, err := one(ctx, c.db, withChildren+`SELECT
-				bool_or(c.relkind = 'r' AND c.relreplident <> 'f' AND NOT EXISTS (SELECT FROM pg_index i WHERE i.indrelid = c.oid AND i.indimmediate
-					AND CASE c.relreplident WHEN 'i' THEN i.indisreplident WHEN 'd' THEN i.indisprimary END)),
+				bool_or(`+lacksIdentity+`),
 				bool_or(EXISTS (SELECT FROM pg_publication_tables WHERE pubname = $2 AND tablename = c.relname AND schemaname = (SELECT nspname FROM pg_namespace WHERE oid = c.relnamespace))),
 				bool_or(c.oid <> $1::regclass AND NOT c.relispartition)
 			FROM tree JOIN pg_class c USING (oid)`, table.name, c.slot)
@@ -191,6 +194,21 @@ func (c *changes) addTables(ctx context.Context, missing, keyless []string, mayA
 		return broker.Permanent(fmt.Errorf("the publication lacks tables, and the user may not change it or a table has no primary key: have its owner run %s", add))
 	}
 	return exec(ctx, c.db, add)
+}
+
+// warnOfBlockedWrites warns once of the blockedParts of a table. The spout continues, because the table may get only inserts, or the
+// migration's next statement may unblock it.
+func (c *changes) warnOfBlockedWrites(table *relation, withoutIdentity, withStored []byte) {
+	cause := ""
+	if withoutIdentity != nil {
+		cause = fmt.Sprintf("it has no replica identity: give it a primary key, or run ALTER TABLE %s REPLICA IDENTITY FULL", withoutIdentity)
+	} else if withStored != nil {
+		cause = fmt.Sprintf("it has a generated column: run ALTER PUBLICATION %s SET (%s)", quote(c.slot), publishStored)
+	}
+	if cause != "" && cause != table.blocked {
+		c.task.Logger.Warn("the server refuses the application's updates and deletes of a published table, because "+cause, slog.String("table", table.listed))
+	}
+	table.blocked = cause
 }
 
 // From version 18 on, PostgreSQL refuses the application's updates and deletes of a table if a publication has these operations, but

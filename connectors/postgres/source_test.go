@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"hash/crc32"
+	"log/slog"
 	"maps"
 	"runtime"
 	"strings"
@@ -25,7 +26,8 @@ type job struct {
 	options     map[string]any
 	offsets     connectortest.Positions
 	checkpoints uint64
-	spout       gstorm.Spout // nil: it does not run
+	spout       gstorm.Spout    // nil: it does not run
+	log         strings.Builder // read it only while the spout does not run
 	lastRow     map[string]any
 }
 
@@ -55,6 +57,7 @@ func (j *job) start(config gstorm.Config) {
 	j.stop()
 	task := connectortest.Task(j.T, 0, 1)
 	task.Commits, task.Config = true, config
+	task.Logger = slog.New(slog.NewMultiHandler(task.Logger.Handler(), slog.NewTextHandler(&j.log, nil)))
 	j.spout = connectortest.NewSpout(j.T, changesDefinition(), j.options)
 	j.spout.(interface{ CountCheckpoints(func() (uint64, uint64)) }).CountCheckpoints(func() (uint64, uint64) { return j.checkpoints, j.checkpoints })
 	if err := j.offsets.OpenAs(j.T, j.spout, task); err != nil {
