@@ -82,6 +82,15 @@ func (v *Version) open() (*keeper, error) {
 	return &keeper{query: q, converts: true, retyped: retypedFormat(v.Statements)}, nil
 }
 
+// packedWidths returns planner.Plan.PackedWidths, which stored plans lack; nil if the statements are no longer valid.
+func (v *Version) packedWidths() []int {
+	p, err := replanAs(v.Statements, v.Plan.Corrected == nil)
+	if err != nil {
+		return nil
+	}
+	return p.PackedWidths
+}
+
 // Upgrade takes the state of one version of a bolt sql to another one.
 type Upgrade struct {
 	logical.Edit
@@ -115,8 +124,12 @@ func NewUpgrade(stored, fresh *Version, key string, isView bool) *Upgrade {
 	if u.Changes != nil && u.From.Plan.Corrected == nil && u.To.Plan.Corrected != nil && slices.Equal(u.From.Statements, u.To.Statements) {
 		u.Changes = []string{"an older gstorm has computed its state, and this one follows PostgreSQL in " + strings.Join(u.To.Plan.Corrected, " and ")}
 	}
+	isEdited := !slices.Equal(u.From.Statements, u.To.Statements)
+	if isEdited && !u.Unreadable && !slices.Equal(u.From.packedWidths(), u.To.packedWidths()) {
+		u.Changes, u.Unreadable = append(u.Changes, "the right side of ASOF JOIN has another number of columns"), true
+	}
 	u.Result = logical.CompareResults(u.From.Plan, u.To.Plan, !isView)
-	u.renumbered = found.format != "" && !slices.Equal(u.From.Statements, u.To.Statements) || u.format != "" && found.format != u.format
+	u.renumbered = found.format != "" && isEdited || u.format != "" && found.format != u.format
 	return u
 }
 

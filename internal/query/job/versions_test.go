@@ -260,10 +260,23 @@ func (d draft) edited(r *rand.Rand) draft {
 
 var tableNames = regexp.MustCompile(`\b(a|b|changing|versions)\b`)
 
+func TestAnUnreadColumnOnTheRightOfAnAsOfJoin(t *testing.T) {
+	for table, keeps := range map[string]bool{"b": true, "changing": false} {
+		narrow := draftOf("SELECT x.id, y.id FROM a x ASOF JOIN " + table + " y ON x.k = y.k AND x.id >= y.id")
+		wide := narrow
+		wide.columns = append(slices.Clone(narrow.columns), "unread")
+		for _, drafts := range [][]draft{{narrow, wide}, {wide, narrow}} {
+			if refusal := continues(t, 1, nil, drafts...); (refusal == "") != keeps {
+				t.Errorf("%s: the refusal is %q", table, refusal)
+			}
+		}
+	}
+}
+
 func TestKeptStateGivesTheResultOfTheNewText(t *testing.T) {
 	t.Parallel()
 	all, kept := cases.Of(300**seeds), 0
-	for seed := range seed.Range(all) {
+	for seed := range seed.Range(all, 8105492671) {
 		r := rand.New(rand.NewPCG(uint64(seed), 9))
 		byTime, _, _ := strings.Cut(pick(r, timed...).query, " => ")
 		drafts := []draft{draftOf(pick(r, pick(r, storing...), byTime, tableNames.ReplaceAllString(randomQuery(r, r.IntN(2)), "(SELECT k, v FROM $0)")))}

@@ -37,6 +37,9 @@ func (p *planner) asOf(s *source, where []*term) *relation {
 	partner := w.add(last, value.Type{}, fact("ASOF", "the partner of ASOF JOIN", shared[keys+2]))
 	r := w.finish("ASOF JOIN")
 	notesOf(r.node).packed = right.layout
+	if right.updating {
+		p.PackedWidths = append(p.PackedWidths, len(right.layout))
+	}
 
 	conditions := []*term{p.apply(s.At, "IS NULL", shared[keys+2])}
 	if s.Join.Kind == "INNER" {
@@ -141,7 +144,7 @@ func unpacked(r *relation, first []*column, array *column, packed []*column) *re
 	}
 	for i := range packed {
 		step.Columns = append(step.Columns, func(row value.Row) any {
-			if values, has := row[place].([]any); has {
+			if values, _ := row[place].([]any); i < len(values) { // an edit may have added columns that nothing reads
 				return values[i]
 			}
 			return nil

@@ -80,6 +80,8 @@ type Plan struct {
 	Used map[any]bool
 	// Corrected names its functions whose values differ from those of a release.
 	Corrected []string
+	// PackedWidths has the number of columns of each updating right side of an ASOF JOIN. A retraction only finds a stored row of its own width.
+	PackedWidths []int
 	// ZeroSubscripts has the offset of each [0] after an untyped value.
 	ZeroSubscripts []int
 
