@@ -13,6 +13,7 @@ class WarningsTest < Minitest::Test
   def test_every_file_loads_without_warnings
     files = Dir["#{LIB}/**/*.rb"].sort - ["#{LIB}/gstorm/boot.rb"] # boot.rb starts a process; the tests below run it
     files = files.grep_v(%r{/lib/generators/|/active_record_writer\.rb\z}) # these need Rails, which only e2e/rails installs
+    files.delete("#{LIB}/gstorm/rspec.rb") if Gem.find_files("rspec/core.rb").empty? # the gate installs it
     assert_equal "", load_files(files)
     assert_equal "", load_files(Dir["#{FOR_SCRIPTS}/**/*.rb"].sort)
   end

@@ -185,7 +185,7 @@ class RedStormBoltTest < Minitest::Test
       host.tuple("a")
       error = host.read
       assert_equal ["error", "ZeroDivisionError", "topology.rb", 3, "1"], error.values_at("command", "class", "file", "line", "id")
-      assert_match(%r{topology.rb:3:in `/'.*divided by 0}, error["msg"])
+      assert_match(%r{topology.rb:3:in (`|'Integer\#)/'.*divided by 0}, error["msg"])
       assert_equal 1, host.status.exitstatus
     end
   end

@@ -31,6 +31,7 @@ module Gstorm
           [$stdin, $stdout, $stderr].each { |io| io.set_encoding(Encoding::UTF_8) }
           %w[task preload].include?(mode) ? take_protocol : take_control
           $stdin.reopen(File::NULL)
+          $stdout.set_encoding(Encoding::UTF_8) # reopen resets it on Ruby 3.4
           [$stdout, $stderr].each { |io| io.extend(Bytes) } # reopen would remove it
           $stdout.sync = true
           @output.sync = true
