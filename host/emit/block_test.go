@@ -92,3 +92,25 @@ func TestAShuffleSpreadsBlocksEvenly(t *testing.T) {
 		}
 	}
 }
+
+func TestSendBlockReachesTheTasksOfEmitBlock(t *testing.T) {
+	sent := 0
+	routeAndSend := func(e *Emitter, b *transfer.Block, edges Edges, refuse func(int, error)) {
+		targets, isRun := e.RouteBlock(b.Rows())
+		if !isRun {
+			e.EmitEach(b, edges, refuse)
+			return
+		}
+		sent++
+		e.SendBlock(b, targets, edges(len(targets)))
+	}
+	for _, grouping := range []gstorm.Grouping{gstorm.FieldsGrouping, gstorm.All, gstorm.Global} {
+		got, _ := emitted(t, grouping, routeAndSend, 256)
+		if want, _ := emitted(t, grouping, (*Emitter).EmitBlock, 256); !reflect.DeepEqual(got, want) {
+			t.Errorf("%s: got %v, want %v", grouping, got, want)
+		}
+	}
+	if sent == 0 {
+		t.Error("no block was sent as a run")
+	}
+}

@@ -129,7 +129,8 @@ func NewUpgrade(stored, fresh *Version, key string, isView bool) *Upgrade {
 		u.Changes, u.Unreadable = append(u.Changes, "the right side of ASOF JOIN has another number of columns"), true
 	}
 	u.Result = logical.CompareResults(u.From.Plan, u.To.Plan, !isView)
-	u.renumbered = found.format != "" && isEdited || u.format != "" && found.format != u.format
+	hasOtherFormat := u.format != "" && found.format != u.format
+	u.renumbered = hasOtherFormat || isEdited && found.format != ""
 	return u
 }
 
