@@ -22,6 +22,9 @@ const tolerance = 1.15
 // slack is how much a measure may differ in addition. Timing decides the sizes of batches and buffers, which shows in small values.
 var slack = map[string]float64{allocations: 0.3, allocatedBytes: 100, messages: 0.01}
 
+// objectGrowth is by how many objects per row Ruby may grow at most. That count hardly varies, so one more object shows among twenty.
+const objectGrowth = 0.75
+
 // attempts is how often a job is measured for a record, or before it fails. The median counts.
 const attempts = 5
 
@@ -84,15 +87,22 @@ func (j job) median(ctx context.Context, program string, suffice func(costs) boo
 func changed(before, now costs) (changes []string) {
 	all := maps.Clone(now)
 	maps.Copy(all, before)
+	bothCountObjects := before.hasObjects() && now.hasObjects()
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		was, isRecorded := before[name]
 		is, isMeasured := now[name]
-		if isRecorded != isMeasured && countsObjects(name) && before.hasObjects() && now.hasObjects() {
+		isOneSided := isRecorded != isMeasured
+		isOfAnotherRuby := isOneSided && countsObjects(name) && bothCountObjects
+		if isOfAnotherRuby {
 			continue
 		}
-		grown := is > was*tolerance+slack[name]
+		limit := was*tolerance + slack[name]
+		if countsObjects(name) {
+			limit = min(limit, was+objectGrowth)
+		}
+		grown := is > limit
 		fallen := is < was/(tolerance*tolerance)-slack[name]
-		if grown || fallen || isRecorded != isMeasured {
+		if grown || fallen || isOneSided {
 			changes = append(changes, fmt.Sprintf("%s: %s, recorded: %s", name, now.text(name), before.text(name)))
 		}
 	}

@@ -15,6 +15,7 @@ func TestOnlyClearChangesFail(t *testing.T) {
 	}{
 		"noise":               {costs{allocations: 11, objects: 19}, ""},
 		"growth":              {costs{allocations: 10, objects: 25}, objects + ": 25, recorded: 20"},
+		"one more object":     {costs{allocations: 10, objects: 21}, objects + ": 21, recorded: 20"},
 		"an unrecorded gain":  {costs{allocations: 5, objects: 20}, allocations + ": 5, recorded: 10"},
 		"a probe that failed": {costs{allocations: 10}, objects + ": none, recorded: 20"},
 		"another Ruby":        {costs{allocations: 10, rubyObjects + "3.4": 40}, ""},
