@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"math/rand/v2"
 	"net"
 	"strconv"
 	"sync"
@@ -19,6 +18,7 @@ import (
 	"github.com/gstorm/gstorm/host/transfer"
 	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/internal/testkit/cases"
+	"github.com/gstorm/gstorm/internal/testkit/seed"
 	windows "github.com/gstorm/gstorm/stream/window"
 )
 
@@ -57,7 +57,7 @@ func newLeague(t *testing.T, workers int, store *hosttest.Commits, topology func
 }
 
 func oftenFull() *hosttest.Commits {
-	return &hosttest.Commits{Full: func() bool { return rand.IntN(20) == 0 }}
+	return &hosttest.Commits{Full: func() bool { return seed.Shared.IntN(20) == 0 }}
 }
 
 func (l *league) plan() *plan.Plan {
@@ -155,9 +155,9 @@ func (l *league) lead(kills int, most time.Duration, until func() bool) {
 		}
 		if kills > 0 && time.Now().After(next) {
 			kills--
-			dying = l.members[rand.IntN(len(l.members))]
+			dying = l.members[seed.Shared.IntN(len(l.members))]
 			dying.cut()
-			next = time.Now().Add(rand.N(most))
+			next = time.Now().Add(time.Duration(seed.Shared.Int64N(int64(most))))
 			return false
 		}
 		return kills == 0 && until()
@@ -185,7 +185,7 @@ func (l *league) drain(kills int, most time.Duration) {
 		}
 	}
 	l.mu.Unlock()
-	next, limit := time.Now().Add(rand.N(most+1)), time.Now().Add(2*time.Minute)
+	next, limit := time.Now().Add(time.Duration(seed.Shared.Int64N(int64(most+1)))), time.Now().Add(2*time.Minute)
 	for !comesTrue(func() bool {
 		l.mu.Lock()
 		defer l.mu.Unlock()
@@ -208,10 +208,10 @@ func (l *league) drain(kills int, most time.Duration) {
 		}
 		if kills > 0 && running > 0 && !l.ended && time.Now().After(next) {
 			kills--
-			if m := l.members[rand.IntN(len(l.members))]; m != nil {
+			if m := l.members[seed.Shared.IntN(len(l.members))]; m != nil {
 				m.cut()
 			}
-			next = time.Now().Add(rand.N(most))
+			next = time.Now().Add(time.Duration(seed.Shared.Int64N(int64(most))))
 		}
 		return running == 0 && l.ended
 	}) {

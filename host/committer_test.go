@@ -115,7 +115,7 @@ func newCommittingWorker(t *testing.T, store host.Commits, topology *gstorm.Topo
 // commits fail.
 func runWithCuts(t *testing.T, random *rand.Rand, most time.Duration, topology func() *gstorm.Topology) *hosttest.Commits {
 	t.Helper()
-	store := &hosttest.Commits{Full: func() bool { return rand.IntN(10) == 0 }}
+	store := &hosttest.Commits{Full: func() bool { return seed.Shared.IntN(10) == 0 }}
 	for cuts := 1; ; cuts++ {
 		w := newCommittingWorker(t, store, topology())
 		ctx, cancel := context.WithCancel(t.Context())
@@ -260,7 +260,7 @@ func addTo(_ context.Context, t *gstorm.Tuple, out *gstorm.Collector) error {
 }
 
 func failAtTimes() error {
-	if rand.IntN(2000) == 0 {
+	if seed.Shared.IntN(2000) == 0 {
 		return errors.New("not now")
 	}
 	return nil

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"slices"
 	"strings"
 	"sync"
@@ -16,6 +15,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/hosttest"
+	"github.com/gstorm/gstorm/internal/testkit/seed"
 	"github.com/gstorm/gstorm/state"
 )
 
@@ -43,7 +43,7 @@ func TestConcurrentCallsKeepTheOrderOfEachKey(t *testing.T) {
 		var todo, got []string
 		want, counts := map[string][]string{}, map[string]int{}
 		for n := range 400 {
-			key := fmt.Sprint("k", rand.IntN(20))
+			key := fmt.Sprint("k", seed.Shared.IntN(20))
 			counts[key]++
 			todo, want[key] = append(todo, fmt.Sprint(key, " ", n)), append(want[key], fmt.Sprint(n, " ", counts[key], " ", counts[key]))
 		}
@@ -63,8 +63,8 @@ func TestConcurrentCallsKeepTheOrderOfEachKey(t *testing.T) {
 			count.Set(out, count.Get(out)+1)
 			seen.Append(out, "x")
 			out.Emit(t.Values[0], t.Values[1], count.Get(out), seen.Len(out))
-			after(rand.N(time.Second))
-			if rand.IntN(10) == 0 {
+			after(time.Duration(seed.Shared.Int64N(int64(time.Second))))
+			if seed.Shared.IntN(10) == 0 {
 				return errors.New("on purpose")
 			}
 			return nil

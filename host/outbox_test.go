@@ -106,11 +106,11 @@ func (s tableWriter) Execute(context.Context, *gstorm.Tuple, *gstorm.Collector) 
 }
 
 func (s tableWriter) Write(_ context.Context, c gstorm.Commit, tuples []*gstorm.Tuple, _ *gstorm.Collector) error {
-	if rand.IntN(5) == 0 {
+	if seed.Shared.IntN(5) == 0 {
 		return errors.New("not now")
 	}
 	s.table.write(c, tuples)
-	if rand.IntN(5) == 0 {
+	if seed.Shared.IntN(5) == 0 {
 		return errors.New("the answer was lost")
 	}
 	return nil

@@ -7,7 +7,6 @@ import (
 	"io"
 	"log/slog"
 	"math"
-	"math/rand/v2"
 	"net"
 	"strings"
 	"sync"
@@ -20,6 +19,7 @@ import (
 	"github.com/gstorm/gstorm/host"
 	"github.com/gstorm/gstorm/host/transfer"
 	"github.com/gstorm/gstorm/internal/model/plan"
+	"github.com/gstorm/gstorm/internal/testkit/seed"
 )
 
 // crew is the workers of one topology, which talk over the loopback as they would over a network.
@@ -318,7 +318,7 @@ func TestConnectionsThatBreakLoseNothing(t *testing.T) {
 		if err != nil {
 			return nil, err
 		}
-		return &brittle{Conn: conn, left: 500 + rand.IntN(50_000)}, nil
+		return &brittle{Conn: conn, left: 500 + seed.Shared.IntN(50_000)}, nil
 	}
 	c.startAll()
 	for _, m := range c.members {

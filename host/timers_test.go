@@ -45,7 +45,7 @@ func (p purse) ExecuteTimer(_ context.Context, name string, key gstorm.Values, o
 	}
 	out.Emit(key[0], saved.Get(out))
 	saved.Delete(out)
-	if rand.IntN(10) == 0 {
+	if seed.Shared.IntN(10) == 0 {
 		return errors.New("not now")
 	}
 	return nil

@@ -10,7 +10,6 @@ import (
 	"io"
 	"log/slog"
 	"maps"
-	"math/rand/v2"
 	"path/filepath"
 	"slices"
 	"sync"
@@ -18,6 +17,7 @@ import (
 	"time"
 
 	"github.com/gstorm/gstorm/cluster/fsm"
+	"github.com/gstorm/gstorm/internal/testkit/seed"
 	"github.com/gstorm/gstorm/state"
 	"github.com/gstorm/gstorm/state/disk"
 )
@@ -103,7 +103,7 @@ var errLost = errors.New("the message is lost")
 func (c *country) lost() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.faults && rand.IntN(10) == 0 {
+	if c.faults && seed.Shared.IntN(10) == 0 {
 		return errLost
 	}
 	return nil
@@ -231,7 +231,7 @@ func (p *topology) keeper() *Keeper {
 	nodes := p.up()
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.nodes[nodes[rand.IntN(len(nodes))]]
+	return p.nodes[nodes[seed.Shared.IntN(len(nodes))]]
 }
 
 // load begins again with what is stored. It returns false if that can't be read at the moment.
@@ -269,13 +269,13 @@ func (p *topology) commit() bool {
 	if next.values == nil {
 		next.values = map[string]string{}
 	}
-	number := p.number + 1 + uint64(rand.IntN(1000))
+	number := p.number + 1 + uint64(seed.Shared.IntN(1000))
 	for p.history[number].values != nil { // no two commits have the same number
 		number++
 	}
 	var packer state.Packer
-	for range 1 + rand.IntN(3) {
-		key, value := fmt.Sprintf("[%d]", rand.IntN(9)), fmt.Sprint(rand.IntN(1000))
+	for range 1 + seed.Shared.IntN(3) {
+		key, value := fmt.Sprintf("[%d]", seed.Shared.IntN(9)), fmt.Sprint(seed.Shared.IntN(1000))
 		next.values[key] = value
 		packer.Add(&state.Change{Component: "cart", State: "items", Key: key, Value: json.RawMessage(value)})
 	}
@@ -306,15 +306,15 @@ func TestNoCommitThatCountsIsLost(t *testing.T) {
 			running, commits := false, 0
 			for range 300 {
 				switch up := c.up(); {
-				case rand.IntN(20) == 0 && len(up) > 2: // two nodes have each commit, so one can be down
-					c.stop(up[rand.IntN(len(up))])
-				case rand.IntN(10) == 0 && len(up) < 3:
+				case seed.Shared.IntN(20) == 0 && len(up) > 2: // two nodes have each commit, so one can be down
+					c.stop(up[seed.Shared.IntN(len(up))])
+				case seed.Shared.IntN(10) == 0 && len(up) < 3:
 					for _, node := range []string{"n1", "n2", "n3"} {
 						if !slices.Contains(up, node) {
 							c.start(node)
 						}
 					}
-				case rand.IntN(30) == 0:
+				case seed.Shared.IntN(30) == 0:
 					running = false // a worker has died
 				case !running:
 					running = p.load()

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"slices"
@@ -13,6 +12,7 @@ import (
 	"time"
 
 	"github.com/gstorm/gstorm/cluster/fsm"
+	"github.com/gstorm/gstorm/internal/testkit/seed"
 )
 
 // started returns a topology whose first commit is on n1 and n2.
@@ -220,10 +220,10 @@ func TestNoMoveLosesACommit(t *testing.T) {
 			running := true
 			for range 60 {
 				nodes, from := p.up(), p.holders()
-				rand.Shuffle(len(nodes), func(i, j int) { nodes[i], nodes[j] = nodes[j], nodes[i] })
-				moved, holder := make(chan error, 1), p.nodes[from[rand.IntN(len(from))]]
+				seed.Shared.Shuffle(len(nodes), func(i, j int) { nodes[i], nodes[j] = nodes[j], nodes[i] })
+				moved, holder := make(chan error, 1), p.nodes[from[seed.Shared.IntN(len(from))]]
 				go func() { moved <- holder.Replicate(t.Context(), "carts-1", nodes[:2]) }()
-				for range rand.IntN(3) {
+				for range seed.Shared.IntN(3) {
 					running = (running || p.load()) && p.commit()
 				}
 				<-moved

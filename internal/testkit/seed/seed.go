@@ -59,3 +59,21 @@ func Range[N int | int64 | uint64](n N, failed ...N) iter.Seq[N] {
 		}
 	}
 }
+
+// Shared is a generator for faults that several goroutines inject. Its sequence depends only on Value, but which call gets which number
+// depends on the order of the goroutines and on the tests that have run before.
+var Shared = rand.New(new(lockedSource))
+
+type lockedSource struct {
+	mu     sync.Mutex
+	random *rand.Rand
+}
+
+func (s *lockedSource) Uint64() uint64 {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.random == nil { // only tests that draw a number print the seed
+		s.random = Rand(0)
+	}
+	return s.random.Uint64()
+}
