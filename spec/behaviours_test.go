@@ -19,14 +19,14 @@ import (
 )
 
 // TestBehaviours runs every behaviour in every language. What a language does not have yet is listed, with the reason, in
-// behaviours/missing, and must not pass.
+// behaviours/missing, and must not pass. With -short, the languages take turns.
 func TestBehaviours(t *testing.T) {
 	all, err := themes()
 	if err != nil {
 		t.Fatal(err)
 	}
-	for i := range languages {
-		l := &languages[i]
+	for turn := range languages {
+		l := &languages[turn]
 		t.Run(l.name, func(t *testing.T) {
 			t.Parallel()
 			libraries.Programs(t, l.command[0])
@@ -36,6 +36,9 @@ func TestBehaviours(t *testing.T) {
 			}
 			for _, th := range all {
 				for i := range th.Behaviours {
+					if testing.Short() && i%len(languages) != turn {
+						continue
+					}
 					b := &th.Behaviours[i]
 					t.Run(b.ID, func(t *testing.T) {
 						t.Parallel()

@@ -20,6 +20,7 @@ import (
 	"github.com/gorilla/websocket"
 
 	"github.com/gstorm/gstorm/cluster/agent"
+	"github.com/gstorm/gstorm/internal/testkit/cases"
 	"github.com/gstorm/gstorm/monitor/operations"
 )
 
@@ -59,6 +60,7 @@ func (u *user) may(class, topology string) bool {
 }
 
 func TestRights(t *testing.T) {
+	cases.Slow(t, "a minute")
 	c := newTeam(t)
 	for _, u := range users {
 		if u.flags != "" {

@@ -62,12 +62,14 @@ func execute(ctx context.Context, args []string, stdin io.Reader, stdout, stderr
 //
 // The condition [lacks:PROGRAM] holds where a program is not installed; never in CI, where that is a failure.
 func TestScripts(t *testing.T) {
+	cache := t.TempDir() // shared, or each script would unpack the libraries and compile their bytecode again
 	testscript.Run(t, testscript.Params{
 		Dir:                 "testdata/script",
 		RequireExplicitExec: true,
 		Setup: func(e *testscript.Env) error {
 			e.Setenv("GORACE", "atexit_sleep_ms=0") // else every command takes a second longer under -race
-			e.Setenv("HOME", e.WorkDir+"/.home")    // for the libraries that gstorm unpacks
+			e.Setenv("HOME", e.WorkDir+"/.home")
+			e.Setenv("XDG_CACHE_HOME", cache)
 			return goOutside(e)
 		},
 		Condition:     harness.Lacks,

@@ -10,16 +10,18 @@ import (
 	"testing/fstest"
 )
 
-// userSite is the folder of a user's own packages for Python, below the working directory.
-func userSite(t *testing.T) string {
+// userSite is the folder of a user's own packages for Python, below the working directory. A virtual environment ignores that
+// folder, so python is the interpreter outside of it.
+func userSite(t *testing.T) (site, python string) {
 	t.Helper()
-	command := exec.Command("python3", "-c", "import site; print(site.getusersitepackages())")
+	command := exec.Command("python3", "-c", "import site, sys; print(site.getusersitepackages()); print(sys._base_executable)")
 	command.Env = append(os.Environ(), "PYTHONUSERBASE=home")
 	out, err := command.Output()
 	if err != nil {
 		t.Skip(err)
 	}
-	return strings.TrimSpace(string(out))
+	site, python, _ = strings.Cut(strings.TrimSpace(string(out)), "\n")
+	return site, python
 }
 
 // TestScriptsFindAModuleStorm starts scripts that write down which module storm they have got, and then do the handshake with it
@@ -37,7 +39,7 @@ func TestScriptsFindAModuleStorm(t *testing.T) {
 		rubys  = "module Storm; module Protocol\n def handshake; nil until STDIN.gets == \"end\\n\"; puts %({\"pid\":#{$$}}), 'end'; STDOUT.flush; end\nend; end\n"
 	)
 	libraries := map[string]fs.FS{"python": fstest.MapFS{"ours.py": {}, "compat/beside.py": {}}}
-	site := userSite(t)
+	site, basePython := userSite(t)
 	for name, tc := range map[string]struct {
 		files   map[string]string
 		command string
@@ -50,7 +52,7 @@ func TestScriptsFindAModuleStorm(t *testing.T) {
 		"python, an installed one": {
 			files:   map[string]string{"a.py": python, site + "/storm/__init__.py": theirs},
 			env:     map[string]string{"PYTHONUSERBASE": "home"},
-			command: "python3 a.py", want: site + "/storm/__init__.py",
+			command: basePython + " a.py", want: site + "/storm/__init__.py",
 		},
 		"python, with another sitecustomize": {
 			files: map[string]string{"a.py": "import os\nassert os.MARK\n" + python, "x/sitecustomize.py": "import os\nos.MARK = 1\n"},

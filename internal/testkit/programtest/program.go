@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"strings"
 	"sync"
 )
@@ -17,7 +18,14 @@ var Gstorm = sync.OnceValues(func() (string, error) { return build("gstorm") })
 // Bridge returns the path of gstorm-bridge in the same way.
 var Bridge = sync.OnceValues(func() (string, error) { return build("gstorm-bridge") })
 
+// Variable names a directory in which both programs are already built from the current source. Gstorm and Bridge then return those,
+// which spares each package seconds of asking Go whether they are up to date.
+const Variable = "GSTORM_TEST_PROGRAMS"
+
 func build(name string) (string, error) {
+	if dir := os.Getenv(Variable); dir != "" {
+		return exec.LookPath(filepath.Join(dir, name))
+	}
 	program := "github.com/gstorm/gstorm/cmd/" + name
 	if err := dependOn(program); err != nil {
 		return "", fmt.Errorf("build %s: %w", name, err)

@@ -9,6 +9,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"runtime"
 	"slices"
 	"strings"
@@ -103,6 +104,9 @@ func runSuites(run *journal, dry bool) error {
 		run.file = journalFile
 	}
 	if err := errors.Join(os.Setenv(seedVariable, run.Seed), run.save()); err != nil {
+		return err
+	}
+	if m.programs, err = filepath.Abs("bin"); err != nil {
 		return err
 	}
 	return m.run(m.phases(jobs, needs(jobs)), run)

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/gstorm/gstorm/internal/testkit/programtest"
 )
 
 // stage is a line of the report. Its commands run one after the other, also after a failure.
@@ -22,8 +24,9 @@ type phase struct {
 
 // machine has what the commands of jobs depend on.
 type machine struct {
-	cpus int
-	self string // the path of this program
+	cpus     int
+	self     string // the path of this program
+	programs string // the directory to which this run builds gstorm; "": it builds none
 }
 
 // slots returns how many packages run at a time. Most tests wait for processes, so there are more than CPUs. With yet more, servers take minutes to start.
@@ -110,6 +113,9 @@ func (m machine) stage(j job, width int, flags []string) stage {
 	}
 	// What go vet finds, make lint finds too.
 	command := []string{"scripts/test-env", "scripts/go", "test", "-vet=off", "-timeout", limit.String(), "-p", strconv.Itoa(parallel)}
+	if m.programs != "" && !j.isSlow() { // during the hours of the slow suites, bin may be rebuilt or cleaned
+		command = append([]string{"env", programtest.Variable + "=" + m.programs}, command...)
+	}
 	if j.race {
 		command = append(command, "-race")
 	}

@@ -71,7 +71,7 @@ const onlySlow = `bench/functions bench/kafka bench/kills bench/nexmark e2e/benc
 const notQuick = "bench/... cmd/clitest e2e/... spec"
 
 // notQuickTests matches the tests that make test leaves to the gate, because they do the same, or need more than DuckDB installed.
-const notQuickTests = "^Test(Conformance$|Rights$|Libraries(CountWords|ThatNeverAck|Batch)|MessagePackNeedsTwo|Streamparse|AgainstPython|PublicFiles|.*Pyarrow)"
+const notQuickTests = "^Test(Conformance$|Libraries(CountWords|ThatNeverAck|Batch)|MessagePackNeedsTwo|Streamparse|AgainstPython|PublicFiles|.*Pyarrow)"
 
 // pure never gets the race detector: these packages have no goroutines, or their tests only drive other programs.
 const pure = `adapters/flux adapters/javascript adapters/python adapters/ruby bench/functions bench/guard bench/kafka bench/kills bench/nexmark spec
