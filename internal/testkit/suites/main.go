@@ -33,8 +33,11 @@ const grace = 70 * time.Second
 // leftBehind begins the line that names a process which has outlived its tests.
 const leftBehind = "LEFT BEHIND: "
 
-// hung begins the line that names a process of a suite which has reached its limit.
+// hung begins the line that names a process of a suite which makes no progress.
 const hung = "HUNG: "
+
+// unfinished begins the line that names a test of Go which was running when its process ended.
+const unfinished = "UNFINISHED: "
 
 func main() {
 	if err := command(os.Args[1:]); err != nil {
@@ -60,11 +63,16 @@ func command(args []string) error {
 	case "go":
 		return runGo(args[1], args[2:])
 	case "watch":
+		return watch(args[1:], grace)
+	case "target", "test-binary":
 		limit, err := time.ParseDuration(args[1])
 		if err != nil {
 			return err
 		}
-		return watch(args[2:], limit, grace)
+		if args[0] == "target" {
+			return runTarget(args[2:], limit, grace)
+		}
+		return runTestBinary(args[2:], limit, grace)
 	}
 	return errors.New(usage)
 }

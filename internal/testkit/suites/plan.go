@@ -17,10 +17,10 @@ const (
 	again              // like slow, but it repeats tests of other suites under other conditions
 )
 
-// The times after which a Go package or a target counts as hung.
+// The times without progress after which a Go package or a target counts as hung. For a cacheable package it is the whole time.
 const (
 	cachedLimit = 5 * time.Minute
-	gateLimit   = 15 * time.Minute
+	gateLimit   = 10 * time.Minute
 	slowLimit   = 30 * time.Minute
 )
 

@@ -21,7 +21,7 @@ type result struct {
 }
 
 // failure matches the lines in which go test, pytest, minitest, node:test, make and watch name what has failed.
-var failure = regexp.MustCompile(`^(--- FAIL: |FAIL\t|FAILED |not ok |\S+#test_\S+.*:$|make(\[\d+\])?: \*\*\* |panic: test timed out|` + leftBehind + `|` + hung + `)`)
+var failure = regexp.MustCompile(`^(--- FAIL: |FAIL\t|FAILED |not ok |\S+#test_\S+.*:$|make(\[\d+\])?: \*\*\* |panic: test timed out|` + leftBehind + `|` + hung + `|` + unfinished + `)`)
 
 // passedPackage matches the line of go test for a package that has passed.
 var passedPackage = regexp.MustCompile(`^ok  \t(\S+)`)

@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -108,20 +109,26 @@ func (m machine) stage(j job, width int, flags []string) stage {
 	}
 	if j.targets != "" {
 		command := []string{"make", "--no-print-directory", "--keep-going"}
-		s.commands = [][]string{slices.Concat([]string{m.self, "watch", limit.String()}, strings.Fields(j.prefix), command, strings.Fields(j.targets))}
+		s.commands = [][]string{slices.Concat([]string{m.self, "watch", m.self, "target", limit.String()}, strings.Fields(j.prefix), command, strings.Fields(j.targets))}
 		return s
 	}
 	// What go vet finds, make lint finds too.
-	command := []string{"scripts/test-env", "scripts/go", "test", "-vet=off", "-timeout", limit.String(), "-p", strconv.Itoa(parallel)}
+	command := []string{"scripts/test-env", "scripts/go", "test", "-vet=off", "-p", strconv.Itoa(parallel)}
 	if m.programs != "" && !j.isSlow() { // during the hours of the slow suites, bin may be rebuilt or cleaned
 		command = append([]string{"env", programtest.Variable + "=" + m.programs}, command...)
 	}
 	if j.race {
 		command = append(command, "-race")
 	}
-	if !j.cached { // the programs that tests build are static, also under the race detector
-		command = append(command, "-count=1", "-exec", "env CGO_ENABLED=0")
+	const static = "env CGO_ENABLED=0" // for the programs that tests build, also under the race detector
+	switch {
+	case j.cached: // -exec would turn the cache off
+		command = append(command, "-timeout", limit.String())
+	case len(flags) > 0: // they may ask for the output of tests that pass
+		command = append(command, "-timeout", limit.String(), "-count=1", "-exec", static)
+	default:
+		command = append(command, "-timeout=0", "-count=1", "-exec", fmt.Sprintf(`%s "%s" test-binary %v`, static, m.self, limit))
 	}
-	s.commands = [][]string{slices.Concat([]string{m.self, "watch", "0"}, strings.Fields(j.prefix), command, strings.Fields(j.flags), j.relative(), flags)}
+	s.commands = [][]string{slices.Concat([]string{m.self, "watch"}, strings.Fields(j.prefix), command, strings.Fields(j.flags), j.relative(), flags)}
 	return s
 }

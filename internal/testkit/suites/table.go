@@ -22,8 +22,9 @@ var table = []suite{
 	{name: "corpus", level: gate, packages: "e2e/corpus", flags: "-short", setup: "ruby python node"},
 	{name: "guard", level: gate, targets: "guard", setup: "ruby python node"},
 
+	// It keeps all cores busy, and starves the suites beside it until their own deadlines pass.
+	{name: "corpus-matrix", level: slow, packages: "e2e/corpus", prefix: "env GSTORM_CORPUS=all", alone: true, setup: "ruby python node"},
 	{name: "host", level: slow, packages: "host host/child host/commit host/...", setup: "libraries"},
-	{name: "corpus-matrix", level: slow, packages: "e2e/corpus", prefix: "env GSTORM_CORPUS=all", limit: 3 * slowLimit, setup: "ruby python node"},
 	{name: "ec2", level: slow, packages: "e2e/ec2", setup: "libraries iproute moto sshd"},
 	{name: "browser", level: slow, packages: "ui/...", setup: "libraries chromium nginx"},
 	{name: "cli", level: slow, packages: "cmd/clitest cmd/internal/cli/...", setup: "libraries rspec pytest duckdb"},

@@ -16,18 +16,14 @@ import (
 
 // watch runs a command. It returns an error if the command fails, or if a process that it has started still runs after it and the
 // grace period. It names and kills those. This process adopts all orphans of the command, so it finds them whatever their session
-// or environment is, and never takes another process for one. A command that still runs after the limit is ended; 0: it has none.
-func watch(command []string, limit, grace time.Duration) error {
+// or environment is, and never takes another process for one.
+func watch(command []string, grace time.Duration) error {
 	if err := unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0); err != nil {
 		return fmt.Errorf("adopt orphans: %w", err)
 	}
 	cmd := attached(command)
 	if err := cmd.Start(); err != nil {
 		return err
-	}
-	if limit > 0 {
-		defer time.AfterFunc(limit, func() { quitDescendants(os.Getpid()) }).Stop()
-		defer time.AfterFunc(limit+grace, func() { _ = cmd.Process.Kill() }).Stop() // it may have ended
 	}
 	status, err := reapUntil(cmd.Process.Pid)
 	if err != nil {
@@ -87,12 +83,14 @@ func killChildren() int {
 	return len(killed)
 }
 
-// quitDescendants names the descendants of a process and sends them SIGQUIT, at which Go programs and the tests of Ruby print their stacks.
-func quitDescendants(parent int) {
-	for _, pid := range children(parent) {
-		fmt.Println(hung + describe(pid))
-		quitDescendants(pid)
-		_ = syscall.Kill(pid, syscall.SIGQUIT) // it may have ended
+// quit names a process and its descendants and sends them SIGQUIT, at which Go programs and the tests of Ruby print their stacks.
+// Parents come first, so that their stacks still show what they wait for.
+func quit(pid int) {
+	fmt.Println(hung + describe(pid))
+	below := children(pid)
+	_ = syscall.Kill(pid, syscall.SIGQUIT) // it may have ended
+	for _, child := range below {
+		quit(child)
 	}
 }
 

@@ -18,8 +18,7 @@ func TestMain(m *testing.M) {
 	if err != nil {
 		os.Exit(m.Run())
 	}
-	limit, _ := time.ParseDuration(os.Getenv("WATCH_LIMIT")) // 0 if it is not set
-	if err := watch(os.Args[1:], limit, grace); err != nil {
+	if err := watch(os.Args[1:], grace); err != nil {
 		fmt.Println(err)
 		os.Exit(1)
 	}
@@ -66,13 +65,5 @@ func TestWithoutSurvivorsTheCommandDecides(t *testing.T) {
 		if out, err := watched("1m", script); (err == nil) != passes {
 			t.Errorf("%s: watch has ended with %v:\n%s", script, err, out)
 		}
-	}
-}
-
-func TestAHungCommandIsNamedAndFails(t *testing.T) {
-	t.Setenv("WATCH_LIMIT", "100ms")
-	t.Chdir(t.TempDir()) // for a core dump
-	if out, err := watched("1s", "trap '' QUIT; exec sleep 600"); err == nil || !strings.Contains(out, hung+"process ") {
-		t.Errorf("watch has ended with %v:\n%s", err, out)
 	}
 }
