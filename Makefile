@@ -82,10 +82,11 @@ test-javascript: ## run the tests of the JavaScript library
 	@scripts/setup node
 	cd adapters/javascript && ../../scripts/test-env node --test test/*.test.js
 
+# With -trimpath, the examples in Go use the packages that were compiled for gstorm.
 .PHONY: test-examples
 test-examples: gstorm ## run the examples and compare what they print
 	@scripts/setup ruby python node
-	@for check in examples/*/check; do echo "$$check"; scripts/test-env scripts/go-env $$check || exit 1; done
+	@export GOFLAGS="$$($(GO) env GOFLAGS) -trimpath"; for check in examples/*/check; do echo "$$check"; scripts/test-env scripts/go-env $$check || exit 1; done
 
 # Tests whose names begin with TestMakeDocs compare the generated files; with UPDATE_DOCS they write them (internal/testkit/generated).
 .PHONY: docs
