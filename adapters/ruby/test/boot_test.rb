@@ -102,9 +102,12 @@ class BootTest < Minitest::Test
 
   def test_bigdecimal_is_found_although_the_gemfile_lacks_it
     write("Gemfile", "")
-    described = describe("require 'bigdecimal'\nputs BigDecimal('1.5').to_s('F')\n#{TOPOLOGY}")
+    bundle_exec = { "RUBYOPT" => "-rrubygems -rbundler/setup", "BUNDLE_GEMFILE" => File.join(@dir, "Gemfile") }
+    [{}, bundle_exec].each do |env|
+      described = describe("require 'bigdecimal'\nputs BigDecimal('1.5').to_s('F')\n#{TOPOLOGY}", env: env)
 
-    assert_equal "1.5\n", described.stderr, described.problems.inspect
+      assert_equal "1.5\n", described.stderr, described.problems.inspect
+    end
   end
 
   def test_a_gemfile_that_cannot_be_used_is_a_warning

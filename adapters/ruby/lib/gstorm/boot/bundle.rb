@@ -50,7 +50,13 @@ module Gstorm
         end
 
         # The library needs bigdecimal, which Bundler hides since Ruby 3.4 unless the Gemfile names it or gstorm.
-        def installed_paths(name) = Gem::Specification.find_all_by_name(name).max_by(&:version)&.full_require_paths || []
+        # Under bundle exec, RubyGems itself lists only the bundle's gems, so this reads the folders.
+        def installed_paths(name)
+          files = (Gem.path | Gem.default_path).flat_map do |folder|
+            Dir.glob("specifications/#{name}-[0-9]*.gemspec", base: folder).map { |file| File.join(folder, file) }
+          end
+          files.filter_map { |file| Gem::Specification.load(file) }.max_by(&:version)&.full_require_paths || []
+        end
 
         # Bundler lists every missing gem once per platform.
         def brief(message)
