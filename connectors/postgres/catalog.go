@@ -11,12 +11,13 @@ import (
 
 // relation is a table, as the server's catalog has it now.
 type relation struct {
-	name    string   // for SQL, with its schema
-	bare    string   // without schema and quotes
-	listed  string   // as the option tables has it
-	columns []column // without generated ones, which are not emitted
-	key     []column // of its replica identity index, or else its primary key
-	blocked string   // what warnOfBlockedWrites has last found
+	name       string   // for SQL, with its schema
+	bare       string   // without schema and quotes
+	listed     string   // as the option tables has it
+	columns    []column // without generated ones, which are not emitted
+	key        []column // of its replica identity index, or else its primary key
+	blocked    string   // what warnOfBlockedWrites has last found
+	hasVirtual bool     // a virtual generated column, when readShape has last looked
 }
 
 func bareName(table *relation) string { return table.bare }

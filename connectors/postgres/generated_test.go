@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -97,6 +98,28 @@ func testGeneratedColumns(t *testing.T, s connectortest.Server) {
 			}
 		})
 	}
+	t.Run("virtual, beside tables that other spouts of 0.4 block", func(t *testing.T) {
+		j := newJob(t, s, fullTable, "t")
+		defer j.end()
+		j.needsVersion18()
+		j.sql(addVirtual)
+		for table, column := range map[string]string{"u": addVirtual, "v": addStored} {
+			j.sql(strings.ReplaceAll(fullTable+"; "+column, " t ", " "+table+" "),
+				"CREATE PUBLICATION SELF_"+table+" FOR TABLE "+table, "COMMENT ON PUBLICATION SELF_"+table+" IS '"+slotMade+"'")
+		}
+		j.start(nil)
+		_, err := j.next(nil)
+		_, cures, _ := strings.Cut(fmt.Sprint(err), "to unblock them, run ")
+		j.sql(cures, "DELETE FROM u", "DELETE FROM v")
+	})
+	t.Run("virtual, where the identity FULL is the advice", func(t *testing.T) {
+		j := newJob(t, s, "CREATE TABLE t (id int); CREATE TABLE u (id int PRIMARY KEY)", "t", "u")
+		defer j.end()
+		j.needsVersion18()
+		j.sql(addVirtual)
+		j.options["start"] = "new"
+		j.stops("replace its virtual generated columns")
+	})
 	t.Run("no key, and the user publishes deletes", func(t *testing.T) {
 		j := newJob(t, s, "CREATE TABLE t (id int, n int); CREATE PUBLICATION SELF WITH (publish = 'insert, delete')", "t")
 		defer j.end()

@@ -65,7 +65,16 @@ func (c *changes) checkDeclaredKey(p *published, identity []string) {
 }
 
 func fullIdentity(table *relation) string {
-	return fmt.Sprintf("use the table's key, or run ALTER TABLE %s REPLICA IDENTITY FULL", table.name)
+	return "use the table's key, or " + table.adviseFull(table.name)
+}
+
+// adviseFull says how to give the table, or a part of it, the replica identity FULL without blocking its updates and deletes.
+func (r *relation) adviseFull(part string) string {
+	advice := fmt.Sprintf("run ALTER TABLE %s REPLICA IDENTITY FULL", part)
+	if r.hasVirtual {
+		return "replace its virtual generated columns by STORED ones, without which the server would refuse its updates, and only then " + advice
+	}
+	return advice
 }
 
 // checkKey stops the spout if the row of a change can't be told from others. rekeyed says whether the change updates the table's key.

@@ -88,7 +88,8 @@ const shapeQuery = `WITH RECURSIVE tree(oid, attached) AS (
 		'parts', (SELECT json_agg(json_build_object('oid', t.oid::int8, 'name', t.relname, 'file', t.relfilenode::int8, 'attached', attached::text::int8,
 				'unlogged', t.relpersistence = 'u') ORDER BY t.oid)
 			FROM tree JOIN pg_class t USING (oid) WHERE t.relkind = 'r')), pg_current_wal_insert_lsn(),
-		` + blockedParts + `
+		` + blockedParts + `,
+		EXISTS (SELECT FROM pg_attribute a WHERE attrelid = c.oid AND atthasdef AND to_jsonb(a)->>'attgenerated' = 'v')
 	FROM pg_class c LEFT JOIN pg_publication p ON p.pubname = $2 WHERE c.oid = to_regclass($1)`
 
 // blockedParts are two columns of shapeQuery. Each is a part whose updates and deletes the server refuses if the publication has the table, or null:
@@ -108,6 +109,7 @@ func (c *changes) readShape(ctx context.Context, table *relation) (shape, error)
 	if err := json.Unmarshal(row[0], &s); err != nil {
 		return s, fmt.Errorf("table %s: %w", table.name, err)
 	}
+	table.hasVirtual = isTrue(row[4])
 	if s.Entry != 0 {
 		c.warnOfBlockedWrites(table, row[2], row[3])
 	}

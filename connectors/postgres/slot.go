@@ -145,7 +145,8 @@ func (c *changes) publish(ctx context.Context, task *gstorm.TaskContext) (marked
 	// The server refuses the application's updates and deletes of a table without a replica identity while they are published.
 	publish := "publish = 'insert, update, delete, truncate'"
 	if len(keyless) > 0 {
-		fix := fmt.Sprintf("table %s has no primary key, or a deferrable one: add one, or run ALTER TABLE %[1]s REPLICA IDENTITY FULL", keyless[0])
+		first := c.tables[slices.Index(names, keyless[0])]
+		fix := fmt.Sprintf("table %s has no primary key, or a deferrable one: add one, or %s", first.name, first.adviseFull(first.name))
 		if !slices.Equal(keyless, names) {
 			return false, broker.Permanent(fmt.Errorf("%s, or read its inserts by a spout of its own", fix))
 		}
@@ -201,7 +202,7 @@ func (c *changes) addTables(ctx context.Context, missing, keyless []string, mayA
 func (c *changes) warnOfBlockedWrites(table *relation, withoutIdentity, withStored []byte) {
 	cause := ""
 	if withoutIdentity != nil {
-		cause = fmt.Sprintf("it has no replica identity: give it a primary key, or run ALTER TABLE %s REPLICA IDENTITY FULL", withoutIdentity)
+		cause = "it has no replica identity: give it a primary key, or " + table.adviseFull(string(withoutIdentity))
 	} else if withStored != nil {
 		cause = fmt.Sprintf("it has a generated column: run ALTER PUBLICATION %s SET (%s)", quote(c.slot), publishStored)
 	}
@@ -264,8 +265,25 @@ func (c *changes) refuseVirtual(ctx context.Context) error {
 	for _, table := range c.tables {
 		first = cmp.Or(first, c.withdrawVirtual(ctx, table))
 	}
-	return first
+	if first == nil {
+		return nil
+	}
+	// The refusal ends the topology before its other spouts repair their publications.
+	cures, err := one(ctx, c.db, unblockingStatements, slotMade, publicationMade)
+	if err != nil || cures[0] == nil {
+		return first
+	}
+	return fmt.Errorf("%w. Publications of gstorm still block updates and deletes in this database: to unblock them, run %s", first, cures[0])
 }
+
+// unblockingStatements selects the statements that unblock all tables with generated columns in publications with the comment $1 or $2, or null.
+const unblockingStatements = `SELECT string_agg(DISTINCT CASE attgenerated
+		WHEN 's' THEN format('ALTER PUBLICATION %I SET (` + publishStored + `)', pubname)
+		ELSE format('ALTER TABLE %s REPLICA IDENTITY DEFAULT', c.oid::regclass) END, '; ')
+	FROM pg_publication p JOIN pg_publication_tables t USING (pubname) JOIN pg_namespace n ON nspname = t.schemaname
+		JOIN pg_class c ON relnamespace = n.oid AND relname = t.tablename JOIN pg_attribute ON attrelid = c.oid AND NOT attisdropped
+	WHERE obj_description(p.oid, 'pg_publication') IN ($1, $2) AND (pubupdate OR pubdelete) AND relreplident = 'f'
+		AND (attgenerated = 'v' OR attgenerated = 's' AND pubgencols = 'n')`
 
 // withdrawVirtual returns a permanent error if a table's replica identity has a virtual column, unless the user's publication has only inserts.
 // It first removes the table from the spout's own publication, because the application's writes matter more than the capture.
