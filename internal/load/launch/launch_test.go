@@ -94,6 +94,31 @@ func TestLoadingIsInterrupted(t *testing.T) {
 	}
 }
 
+// interrupting is stuck for Python, and ends the context once it is asked.
+type interrupting struct{ cancel func() }
+
+func (interrupting) Extensions() []string { return []string{".py"} }
+
+func (i interrupting) Open(ctx context.Context, r adapters.Request) (adapters.Session, error) {
+	i.cancel()
+	return stuck{}.Open(ctx, r)
+}
+
+// A standby that is stopped at this moment has not failed.
+func TestLoadingAFunctionOfAQueryIsInterrupted(t *testing.T) {
+	t.Chdir(t.TempDir())
+	job := "name: job\nsql:\n  - CREATE TABLE t (n BIGINT) WITH ('connector' = 'filesystem', 'path' = 't.json'); CREATE FUNCTION f AS 'f.py:f'; SELECT f(n) FROM t"
+	if err := errors.Join(os.WriteFile("job.yaml", []byte(job), 0o600), os.WriteFile("f.py", nil, 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	loader := Loader{Adapters: append([]adapters.Adapter{interrupting{cancel}}, Adapters()...), Builtins: builtin.All()}
+	if _, err := loader.Load(ctx, Selection{Request: adapters.Request{File: "job.yaml"}}); !errors.As(err, new(*InterruptedError)) {
+		t.Errorf("got %v, want an interruption", err)
+	}
+}
+
 // TestQueriesRun: components subscribe to the results of queries as to any other component.
 func TestQueriesRun(t *testing.T) {
 	l := load(t, strings.ReplaceAll(numbers, "from: numbers", "from: large")+`query:

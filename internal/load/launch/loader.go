@@ -73,14 +73,15 @@ func (e *InterruptedError) Error() string { return "interrupted while loading " 
 // Load loads the topology of a file and validates it. The error is a gstorm.Problems if the file does not describe a topology, and an
 // *InterruptedError if ctx ended before it was loaded. A topology with mistakes is no error: see Loaded.Invalid.
 func (l Loader) Load(ctx context.Context, s Selection) (*Loaded, error) {
+	var loaded *Loaded
 	session, err := adapters.Open(ctx, s.Request, l.Adapters)
-	if ctx.Err() != nil && err != nil {
+	if err == nil {
+		loaded, err = l.inspect(ctx, session, s)
+	}
+	if err != nil && ctx.Err() != nil {
 		return nil, &InterruptedError{s.Request.File}
 	}
-	if err != nil {
-		return nil, err
-	}
-	return l.inspect(ctx, session, s)
+	return loaded, err
 }
 
 // Take does the same for a topology that a program has built. It opens the files that components come from, and changes t. r.File
