@@ -146,6 +146,7 @@ def converted(sources, declared, value):
     ("TIMESTAMP", "datetime(2026, 10, 25, 2, 30, fold=1, tzinfo=ZoneInfo('Europe/Berlin'))",
      "datetime.datetime(2026, 10, 25, 2, 30, tzinfo=datetime.timezone(datetime.timedelta(seconds=3600)))"),
     ("INTERVAL", "'P1DT0H0M2.5S'", "datetime.timedelta(days=1, seconds=2, microseconds=500000)"),
+    ("INTERVAL", "'-1200.5 seconds'", "datetime.timedelta(days=-1, seconds=85199, microseconds=500000)"),
     ({"array": {"row": [["x", "DECIMAL"]]}}, "(Price('1.5'), None)", "[{'x': Decimal('1.5')}, None]"),
 ])
 def test_the_next_step_gets_what_another_process_would(sources, declared, value, result):

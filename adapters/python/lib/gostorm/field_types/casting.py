@@ -172,6 +172,8 @@ def _time(value: Any) -> Any:
 
 
 def _interval(text: str) -> Any:
+    if text.endswith(" seconds"):  # as a query without declared types writes it
+        text = f"PT{text[:-len(' seconds')]}S"
     value = read_interval(text)
     if value is text and not _LONG_INTERVAL.fullmatch(text):
         raise ValueError
