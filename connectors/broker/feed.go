@@ -18,6 +18,9 @@ const (
 	settleEvery = 100 * time.Millisecond
 	// endLimit limits how long the end of a spout waits for the server to take the last messages as handled.
 	endLimit = 5 * time.Second
+	// settleGrace is how long a running Client.Settle may continue at the end. A cancelled request can still reach the server, and would
+	// overwrite the last offset with an earlier one.
+	settleGrace = 2 * time.Second
 	// remindEvery is how often the log repeats that a server can't be reached.
 	remindEvery = time.Minute
 )
@@ -55,6 +58,7 @@ type feed struct {
 	err       error          // why none will come; valid when arrived is closed
 	timer     *time.Timer    // of next
 	cancel    context.CancelFunc
+	abandon   context.CancelFunc // cancels a running Client.Settle
 	running   sync.WaitGroup
 	end       func() error // calls finish once
 	reachable atomic.Bool  // the last call of Connect or Receive has not failed
@@ -71,8 +75,10 @@ func begin(ctx context.Context, c Client, task *gstorm.TaskContext) *feed {
 	f := &feed{client: c, task: task, arrived: make(chan []Message, 1), timer: time.NewTimer(0)}
 	f.end = sync.OnceValue(f.finish)
 	ctx, f.cancel = context.WithCancel(ctx)
+	var settling context.Context
+	settling, f.abandon = context.WithCancel(context.WithoutCancel(ctx))
 	f.running.Go(func() { f.receive(ctx) })
-	f.running.Go(func() { f.settleAll(ctx) })
+	f.running.Go(func() { f.settleAll(ctx, settling) })
 	return f
 }
 
@@ -179,8 +185,8 @@ func (f *feed) settleEach(places []fmt.Stringer) {
 	}
 }
 
-// settleAll lets the client settle messages until ctx ends.
-func (f *feed) settleAll(ctx context.Context) {
+// settleAll lets the client settle messages until ctx ends. The calls get the context settling.
+func (f *feed) settleAll(ctx, settling context.Context) {
 	every := time.NewTicker(settleEvery)
 	defer every.Stop()
 	t := trouble{what: "acknowledging messages to the server", log: f.task.Logger, begun: func() {}}
@@ -190,7 +196,7 @@ func (f *feed) settleAll(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		}
-		if err := f.settleNow(ctx); err != nil && ctx.Err() == nil {
+		if err := f.settleNow(settling); err != nil && ctx.Err() == nil {
 			t.begin(err)
 		} else {
 			t.end()
@@ -223,7 +229,10 @@ func (f *feed) settleNow(ctx context.Context) error {
 // finish ends both goroutines, settles what is left, and disconnects.
 func (f *feed) finish() error {
 	f.cancel()
+	grace := time.AfterFunc(settleGrace, f.abandon)
 	f.running.Wait()
+	grace.Stop()
+	f.abandon()
 	ctx, cancel := context.WithTimeout(context.Background(), endLimit)
 	defer cancel()
 	err := f.settleNow(ctx)

@@ -221,3 +221,46 @@ func TestBatchesStayUntilTheyAreEmitted(t *testing.T) {
 		t.Errorf("the spout has %v and %v", emitted, waiting)
 	}
 }
+
+// distantClient stores offsets in a server that its first request reaches after a delay, even if the call is cancelled.
+type distantClient struct {
+	listClient
+	delay    time.Duration
+	requests sync.WaitGroup
+	offset   fmt.Stringer
+}
+
+func (c *distantClient) Settle(ctx context.Context, handled []fmt.Stringer) error {
+	if len(handled) == 0 {
+		return nil
+	}
+	arrived, stored, offset := time.After(c.delay), make(chan struct{}), handled[len(handled)-1]
+	c.delay = 0
+	c.requests.Go(func() {
+		<-arrived
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		c.offset = offset
+		close(stored)
+	})
+	select {
+	case <-stored:
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+func TestAnEarlierOffsetDoesNotOverwriteTheLastOne(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := &distantClient{delay: time.Second}
+		f := begin(t.Context(), c, connectortest.Task(t, 0, 1))
+		f.settle(number(1))
+		time.Sleep(2 * settleEvery)
+		f.settle(number(2))
+		err := f.end()
+		if c.requests.Wait(); err != nil || c.offset != number(2) {
+			t.Errorf("the server has the offset of %v, and the end returns %v", c.offset, err)
+		}
+	})
+}
