@@ -256,7 +256,7 @@ func TestAnEarlierOffsetDoesNotOverwriteTheLastOne(t *testing.T) {
 		c := &distantClient{delay: time.Second}
 		f := begin(t.Context(), c, connectortest.Task(t, 0, 1))
 		f.settle(number(1))
-		time.Sleep(2 * settleEvery)
+		time.Sleep(2 * settleEvery) // on the virtual clock, until the first request is in flight
 		f.settle(number(2))
 		err := f.end()
 		if c.requests.Wait(); err != nil || c.offset != number(2) {

@@ -18,7 +18,7 @@ func TestSubject(t *testing.T) {
 	t.Run("waits", func(t *testing.T) { t.Parallel() })
 	t.Run("dies", func(t *testing.T) {
 		t.Log("last words")
-		os.Exit(3)
+		os.Exit(3) // a crash, which leaves this test unfinished
 	})
 }
 

@@ -155,7 +155,7 @@ def test_the_next_step_gets_what_another_process_would(sources, declared, value,
 
 @pytest.mark.parametrize("declared, value", [
     ("DECIMAL", "'abc'"), ("DECIMAL", "True"), ("DECIMAL", "Decimal('NaN')"), ("DECIMAL(3, 1)", "99.95"), ("INT", "2147483648"),
-    ("BIGINT", "1.5"), ("DATE", "'tomorrow'"), ("TIMESTAMP", "5"),
+    ("BIGINT", "1.5"), ("DATE", "'tomorrow'"), ("TIMESTAMP", "5"), ("INTERVAL", "5"),
 ])
 def test_a_value_that_does_not_fit_fails_its_tuple(sources, declared, value):
     [error] = converted(sources, declared, value)

@@ -171,8 +171,8 @@ def _time(value: Any) -> Any:
     return value
 
 
-def _interval(text: str) -> Any:
-    if text.endswith(" seconds"):  # as a query without declared types writes it
+def _interval(text: Any) -> Any:
+    if isinstance(text, str) and text.endswith(" seconds"):  # as a query without declared types writes it
         text = f"PT{text[:-len(' seconds')]}S"
     value = read_interval(text)
     if value is text and not _LONG_INTERVAL.fullmatch(text):
