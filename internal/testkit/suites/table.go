@@ -2,8 +2,8 @@ package main
 
 // The lists below have words, separated by spaces. A package is named by its directory, and DIR/... is the directory with all below it.
 
-// table has the suites in the order in which they start, the longest first. A package belongs to the first suite of each level that
-// matches it, and runs only in the chosen suite of the highest level.
+// table has the suites in the order in which they start, the longest first, and those that run alone last. A package belongs to the
+// first suite of each level that matches it, and runs only in the chosen suite of the highest level.
 var table = []suite{
 	{
 		name: "unit", level: quick, packages: "host internal/query/job connectors/kafka internal/load/launch ...", except: onlySlow + " " + notQuick,
@@ -22,8 +22,6 @@ var table = []suite{
 	{name: "corpus", level: gate, packages: "e2e/corpus", flags: "-short", setup: "ruby python node"},
 	{name: "guard", level: gate, targets: "guard", setup: "ruby python node"},
 
-	// It keeps all cores busy, and starves the suites beside it until their own deadlines pass.
-	{name: "corpus-matrix", level: slow, packages: "e2e/corpus", prefix: "env GSTORM_CORPUS=all", alone: true, setup: "ruby python node"},
 	{name: "host", level: slow, packages: "host host/child host/commit host/...", setup: "libraries"},
 	{name: "ec2", level: slow, packages: "e2e/ec2", setup: "libraries iproute moto sshd"},
 	{name: "browser", level: slow, packages: "ui/...", setup: "libraries chromium nginx"},
@@ -47,7 +45,7 @@ var table = []suite{
 	{name: "storm", level: slow, packages: "e2e/storm", setup: "libraries storm"},
 	{name: "notebook", level: slow, packages: "e2e/notebook e2e/preload", setup: "libraries notebook minilm"},
 	{name: "recipes", level: slow, packages: "e2e/recipes", setup: "libraries minitest servers"},
-	{name: "rest", level: slow, packages: "bench/load ...", setup: everyTool},
+	{name: "rest", level: slow, packages: "bench/load ...", except: "e2e/corpus", setup: everyTool},
 	{
 		name: "postgresql-18", level: again, packages: "connectors/postgres e2e/copies e2e/recipes internal/sql/planner",
 		prefix: "scripts/with postgresql=18", setup: "libraries minitest duckdb servers",
@@ -56,6 +54,8 @@ var table = []suite{
 	{name: "python-3.14", level: again, targets: "test-python", prefix: "scripts/with python=3.14"},
 	// Some of its tests are not compiled with the race detector.
 	{name: "rights", level: again, packages: "cluster/agent", setup: "libraries"},
+	// It keeps all cores busy, and starves the suites beside it until their own deadlines pass.
+	{name: "corpus-matrix", level: slow, packages: "e2e/corpus", prefix: "env GSTORM_CORPUS=all", alone: true, setup: "ruby python node"},
 	// Counts of inputs, under a minute each. With a duration, the fuzzer of Go 1.26 fails at times on its own deadline (go.dev/issue/75804).
 	{name: "fuzz-reader", level: slow, targets: "fuzz FUZZTIME=200000x FUZZ=multilang:FuzzReader", alone: true},
 	{name: "fuzz-session", level: slow, targets: "fuzz FUZZTIME=8000x FUZZ=host:FuzzSession", alone: true},
