@@ -37,7 +37,7 @@ func (w *Worker) logEndBlockers(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		}
-		if w.env.Drain.IsCarried() || w.env.Checkpoints.MayCarry() && w.env.Drain.CarriesSoon() {
+		if w.env.Drain.State().Carried() || w.env.Checkpoints.MayCarry() && w.env.Drain.State().CarriesSoon(w.env.Drain.Elapsed()) {
 			continue
 		}
 		now := w.env.Clock()
@@ -79,7 +79,7 @@ func (w *Worker) logEndBlocker(t *task.Task, what string, took time.Duration) {
 func (w *Worker) endBlocker(t *task.Task, now time.Duration) endBlocker {
 	state, s := t.Status(), w.children[t.ID].Inspect()
 	switch {
-	case state == task.Stopped, state != task.Draining && !t.Ending() && !w.env.Drain.Draining():
+	case state == task.Stopped, state != task.Draining && !t.Ending() && !w.env.Drain.State().Requested():
 		return endBlocker{}
 	case state == task.Starting:
 		return endBlocker{what: "it has been starting"}

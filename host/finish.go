@@ -9,6 +9,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/internal/drain"
+	"github.com/gstorm/gstorm/host/internal/ending"
 	"github.com/gstorm/gstorm/host/internal/task"
 	"github.com/gstorm/gstorm/internal/observe/stats"
 )
@@ -23,14 +24,14 @@ const resultsInterval = 2 * time.Millisecond
 // awaitLastResults waits until the results of the last windows and timers, and the dead letters to be replayed, are handled, or make no progress for the drain limit.
 // If tuples are stuck then, a worker without a share stops, and leaves them to the next run.
 func (w *Worker) awaitLastResults(ctx context.Context) {
-	if w.env.Checkpoints == nil || w.options.Clock != nil || w.env.Drain.Forgotten() {
+	if w.env.Checkpoints == nil || w.options.Clock != nil || w.env.Drain.State().Final() {
 		return
 	}
 	limit := w.env.StartLimit()
 	defer limit.Stop()
 	look := time.NewTicker(resultsInterval)
 	defer look.Stop()
-	for !w.env.Drain.Draining() && !w.env.Checkpoints.IsEnding() && (w.replays() || !w.env.Watermarks.Ended()) {
+	for !w.env.Drain.State().Requested() && !w.env.Checkpoints.IsEnding() && (w.replays() || !w.env.Watermarks.Ended()) {
 		select {
 		case <-look.C:
 		case <-limit.Expired:
@@ -53,7 +54,7 @@ func (w *Worker) stopStuck(s *stats.Stuck) {
 	w.mu.Lock()
 	w.status.stuck = fmt.Errorf("the input has ended, but bolt %s (%s): the next run gets it again, and %s would make it a dead letter", s, s.Reason, gstorm.RetryMax)
 	w.mu.Unlock()
-	w.env.Drain.StopAwaitingTuples() // they have had the drain limit
+	w.env.Drain.Apply(ending.CarryTuples) // they have had the drain limit
 	w.Drain("a tuple keeps failing at the end of the input")
 }
 
@@ -62,7 +63,7 @@ func (w *Worker) stopStuck(s *stats.Stuck) {
 func (w *Worker) reportFinished(ctx context.Context) {
 	look := time.NewTicker(2 * drain.PollInterval)
 	defer look.Stop()
-	for ctx.Err() == nil && !w.env.Drain.Draining() {
+	for ctx.Err() == nil && !w.env.Drain.State().Requested() {
 		w.share.setFinished(len(w.stuck()) == 0 && w.env.Sinks.Unwritten() == nil)
 		select {
 		case <-look.C:
@@ -79,7 +80,7 @@ func (w *Worker) incomplete() error {
 	stuck := w.status.stuck
 	w.mu.Unlock()
 	aborted := w.aborted
-	if w.env.Drain.Resumes() || w.env.Drain.Leaving() { // the next run emits it
+	if w.env.Drain.State().Continues() { // the next run emits it
 		aborted = nil
 	}
 	return errors.Join(stuck, aborted, w.rebuild.Err(), w.env.Checkpoints.Err())

@@ -62,7 +62,7 @@ func (w *Worker) awaitStop(ctx context.Context) bool {
 	case <-ctx.Done():
 		return false
 	}
-	if !w.env.Drain.Forgotten() {
+	if !w.env.Drain.State().Final() {
 		return true
 	}
 	select {

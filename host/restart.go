@@ -50,7 +50,7 @@ func (w *Worker) RestartTask(id int) error {
 		return refuse("it is Go code inside of gstorm, and has no process of its own that another one could replace")
 	case t.Status() == task.Stopped:
 		return refuse("it has ended")
-	case w.env.Drain.Draining() || t.Ending():
+	case w.env.Drain.State().Requested() || t.Ending():
 		return refuse("the topology is coming to its end")
 	}
 	if t.Status() != task.Starting { // otherwise a new process is starting anyway

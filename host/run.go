@@ -12,6 +12,7 @@ import (
 	"github.com/gstorm/gstorm/host/acker"
 	"github.com/gstorm/gstorm/host/child"
 	"github.com/gstorm/gstorm/host/internal/drain"
+	"github.com/gstorm/gstorm/host/internal/ending"
 	"github.com/gstorm/gstorm/host/internal/redelivery"
 	"github.com/gstorm/gstorm/host/internal/task"
 	"github.com/gstorm/gstorm/internal/model/plan"
@@ -66,7 +67,7 @@ func (w *Worker) Run(ctx context.Context) (err error) {
 				t.Break(err)
 				cancel(err) // one task that cannot continue ends the topology
 			}
-			if tr := w.env.Trackers[t.ID]; tr != nil && !w.env.Drain.Leaving() && !w.env.Drain.Resumes() {
+			if tr := w.env.Trackers[t.ID]; tr != nil && !w.env.Drain.State().Continues() {
 				tr.FinishTime()
 			}
 			t.Busy.Stop() // still running if the task was cut with tuples in flight
@@ -84,7 +85,7 @@ func (w *Worker) Run(ctx context.Context) (err error) {
 		w.rebuild.Await()
 		w.env.AwaitRestored(ctx)
 		w.awaitLastResults(ctx)
-		if ctx.Err() == nil && !w.env.Drain.Draining() && w.share != nil { // otherwise they were cut or told to end, or one of them failed
+		if ctx.Err() == nil && !w.env.Drain.State().Requested() && w.share != nil { // otherwise they were cut or told to end, or one of them failed
 			w.env.Checkpoints.Await(ctx) // or workers that begin again would not know that the spouts have finished
 			w.env.Checkpoints.Await(ctx) // meanwhile the other workers report sinks that can't write the last results
 			owned.Go(func() { w.reportFinished(ctx) })
@@ -167,14 +168,14 @@ func (w *Worker) supervise(ctx context.Context, spouts <-chan struct{}) bool {
 		w.endSpouts()
 	case <-w.env.Drain.Requested:
 		w.endSpouts()
-		wait, carries := w.env.Drain.TreeLimit(), w.env.Checkpoints.MayCarry()
+		wait, carries := w.env.Drain.State().TreeLimit(), w.env.Checkpoints.MayCarry()
 		if w.env.Drain.SetDeadline(wait); carries {
 			wait = min(wait, w.env.Drain.UntilCarrying())
 		}
 		limit := time.NewTimer(wait)
 		defer limit.Stop()
-		if w.env.Drain.Leaving() {
-			limited, cancel := context.WithTimeout(ctx, drain.LeaveWithin)
+		if w.env.Drain.State().Leaving() {
+			limited, cancel := context.WithTimeout(ctx, ending.LeaveWithin)
 			w.functions.Moves.AwaitCalls(limited)
 			cancel()
 		}
@@ -183,7 +184,7 @@ func (w *Worker) supervise(ctx context.Context, spouts <-chan struct{}) bool {
 		case <-stalled:
 		case <-limit.C:
 			if !carries {
-				w.env.Drain.Overdue.Store(true)
+				w.env.Drain.Apply(ending.Expire)
 			}
 		case <-ctx.Done():
 			return false
@@ -199,8 +200,8 @@ func (w *Worker) supervise(ctx context.Context, spouts <-chan struct{}) bool {
 	ended := w.endBolts(ctx)
 	w.awaitSpouts(ctx, spouts)
 	w.env.Checkpoints.EndStage(ctx, 0, true)
-	moves := w.env.Drain.Leaving() && w.env.Drain.Forgotten() && (w.env.Drain.IsCarried() || w.env.Sinks.Behind()) // its successor writes the rest
-	if ended && !moves && ctx.Err() == nil {                                                                       // a run that begins again, or was cut, has not stored and written the rest
+	moves := w.env.Drain.State().HandsOver() && (w.env.Drain.State().Carried() || w.env.Sinks.Behind()) // its successor writes the rest
+	if ended && !moves && ctx.Err() == nil {                                                            // a run that begins again, or was cut, has not stored and written the rest
 		w.share.ended(len(w.env.Plan.Stages())) // the cluster may forget the topology
 	}
 	return ctx.Err() == nil
@@ -208,12 +209,16 @@ func (w *Worker) supervise(ctx context.Context, spouts <-chan struct{}) bool {
 
 // AwaitTuples has a run with checkpoints finish its tuples when it is drained, up to the drain limit, because the next run may not take
 // them. It is called before Drain.
-func (w *Worker) AwaitTuples() { w.env.Drain.AwaitTuples() }
+func (w *Worker) AwaitTuples() { w.env.Drain.Apply(ending.AwaitTuples) }
 
 // Forget says that no other run goes on with the state, because the topology ends for good. It is called before Drain. finished says that it
 // does so because all its spouts have finished.
 func (w *Worker) Forget(finished bool) {
-	w.env.Drain.Forget(finished)
+	if finished {
+		w.env.Drain.Apply(ending.Finish)
+	} else {
+		w.env.Drain.Apply(ending.Kill)
+	}
 }
 
 // endSpouts tells the spouts to emit nothing more and to end when their trees have ended.
@@ -226,10 +231,10 @@ func (w *Worker) endSpouts() {
 // awaitSpouts waits until the spouts that were waiting for trees have been told of their ends and have ended themselves. Trees
 // that no bolt has answered fail now.
 func (w *Worker) awaitSpouts(ctx context.Context, spouts <-chan struct{}) {
-	wait := drain.StopGrace
-	if w.env.Drain.Overdue.Load() {
+	wait := ending.StopGrace
+	if w.env.Drain.State().Overdue() {
 		wait = time.Second // they have already had the whole drain limit
-	} else if w.share == nil && !w.env.Drain.IsCarried() {
+	} else if w.share == nil && !w.env.Drain.State().Carried() {
 		for _, l := range w.env.Loops {
 			l.Tracker.FailAll(&acker.Cause{Reason: "every bolt has ended, and the tuple was not handled"})
 		}
@@ -248,37 +253,37 @@ func (w *Worker) awaitSpouts(ctx context.Context, spouts <-chan struct{}) {
 func (w *Worker) endBolts(ctx context.Context) bool {
 	stages := w.env.Plan.Stages()
 	for number, stage := range stages {
-		var ending []*task.Task
+		var tasks []*task.Task
 		feedback := false
 		for _, c := range stage {
 			feedback = feedback || c.FeedsBack()
 			if c.Kind == gstorm.BoltKind {
 				for _, id := range c.TaskIDs {
 					if t := w.env.Tasks[id]; t != nil {
-						ending = append(ending, t)
+						tasks = append(tasks, t)
 					}
 				}
 			}
 		}
 		// What spouts have emitted is stored first if others go on with it. Writers write while the bolts behind them can still get what they emit.
-		store := number == 0 && (w.share != nil || w.env.Drain.Resumes()) || slices.ContainsFunc(ending, func(t *task.Task) bool { return t.Memory.Outbox != nil })
+		store := number == 0 && (w.share != nil || w.env.Drain.State().Resumes()) || slices.ContainsFunc(tasks, func(t *task.Task) bool { return t.Memory.Outbox != nil })
 		proceeds := w.env.Checkpoints.EndStage(ctx, number+1, store)
 		if proceeds && !feedback {
-			proceeds = w.closeSpilled(ctx, number+1, ending)
+			proceeds = w.closeSpilled(ctx, number+1, tasks)
 		}
-		if w.env.Drain.IsCarried() {
+		if w.env.Drain.State().Carried() {
 			return w.endCarried(ctx)
 		}
 		if !proceeds && !w.share.await(ctx, number) {
 			return false
 		}
 		if feedback {
-			w.waitIdle(ctx, ending)
+			w.waitIdle(ctx, tasks)
 		}
-		for _, t := range ending {
+		for _, t := range tasks {
 			close(t.End)
 		}
-		if !w.waitEnded(ctx, ending) {
+		if !w.waitEnded(ctx, tasks) {
 			return false
 		}
 		if w.share.flush(ctx); number+1 < len(stages) {
@@ -296,7 +301,7 @@ func (w *Worker) closeSpilled(ctx context.Context, stage int, tasks []*task.Task
 		return true
 	}
 	open := slices.DeleteFunc(slices.Clone(tasks), func(t *task.Task) bool { return t.CloseSome == nil })
-	for len(open) > 0 && w.env.Drain.AtEndOfInput() {
+	for len(open) > 0 && w.env.Drain.State().AtEndOfInput() {
 		if !w.env.Checkpoints.EndStage(ctx, stage, true) { // no tuple is in flight afterwards
 			return false
 		}
@@ -307,7 +312,7 @@ func (w *Worker) closeSpilled(ctx context.Context, stage int, tasks []*task.Task
 
 // endCarried ends all bolts at once, because the last checkpoint has their tuples. Go code that does not return in time is abandoned.
 func (w *Worker) endCarried(ctx context.Context) bool {
-	limited, cancel := context.WithTimeout(ctx, drain.StopGrace+time.Second)
+	limited, cancel := context.WithTimeout(ctx, ending.StopGrace+time.Second)
 	defer cancel()
 	for _, t := range w.env.Own {
 		if t.Queue != nil {
@@ -326,10 +331,10 @@ func (w *Worker) endCarried(ctx context.Context) bool {
 // waitEnded waits until tasks that were told to end have ended. Their own goroutines stop child processes within the limit. Go
 // code that does not return is abandoned, and its tuples are cut.
 func (w *Worker) waitEnded(ctx context.Context, tasks []*task.Task) bool {
-	wait := w.env.Drain.EndLimit()
+	wait := w.env.Drain.State().EndLimit()
 	w.env.Drain.SetDeadline(wait)
 	if slices.ContainsFunc(tasks, func(t *task.Task) bool { return !task.InProcess(t.Component) }) {
-		wait += 3 * drain.StopGrace // for the steps of Process.Stop
+		wait += 3 * ending.StopGrace // for the steps of Process.Stop
 	}
 	// The tasks' own limits expire first, so that they can report what they abort.
 	limit := w.env.NewEndLimit(wait+wait/drain.ProgressChecks+time.Second, tasks...)
@@ -341,11 +346,11 @@ func (w *Worker) waitEnded(ctx context.Context, tasks []*task.Task) bool {
 			return false
 		case <-limit.Expired:
 			t.Log.Warn("component does not end, it is aborted")
-			if w.env.Drain.AtEndOfInput() { // nobody has asked for this end
+			if w.env.Drain.State().AtEndOfInput() { // nobody has asked for this end
 				w.aborted = fmt.Errorf("%s did not end within the drain limit of %s and was %w: what it and the bolts after it emit at their end may be missing",
-					w.env.Reports.Describe(t.Component.ID), w.env.Drain.EndLimit(), ErrAborted)
+					w.env.Reports.Describe(t.Component.ID), w.env.Drain.State().EndLimit(), ErrAborted)
 			}
-			w.env.Drain.Overdue.Store(true)
+			w.env.Drain.Apply(ending.Expire)
 			return false
 		}
 	}
@@ -356,7 +361,7 @@ func (w *Worker) waitEnded(ctx context.Context, tasks []*task.Task) bool {
 func (w *Worker) waitIdle(ctx context.Context, tasks []*task.Task) {
 	look := time.NewTicker(drain.PollInterval)
 	defer look.Stop()
-	limit := w.env.NewEndLimit(w.env.Drain.EndLimit(), tasks...)
+	limit := w.env.NewEndLimit(w.env.Drain.State().EndLimit(), tasks...)
 	defer limit.Stop()
 	var before uint64
 	for still := 0; still < idleLooks; {
@@ -407,8 +412,11 @@ func (w *Worker) conclude(cause, closeErr error) error {
 // in the order of the flow. If the next run resumes from a checkpoint, they get a second unless Options.DrainLimit is set, and the last
 // checkpoint carries what is left. It returns at once; Run returns when the drain is done. The reason appears in the summary. Only the
 // first call counts.
-func (w *Worker) Drain(reason string) {
-	w.env.Drain.Request(func() { w.setStatus(stats.Draining, reason) })
+func (w *Worker) Drain(reason string) { w.requestEnd(ending.Drain, reason) }
+
+func (w *Worker) requestEnd(e ending.Event, reason string) {
+	w.firstRequest.Do(func() { w.setStatus(stats.Draining, reason) })
+	w.env.Drain.Apply(e)
 }
 
 // Activate lets the spouts emit. Acks and fails are delivered in either case.

@@ -12,6 +12,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/acker"
 	"github.com/gstorm/gstorm/host/intake"
+	"github.com/gstorm/gstorm/host/internal/ending"
 	"github.com/gstorm/gstorm/host/internal/function"
 	"github.com/gstorm/gstorm/host/progress"
 	"github.com/gstorm/gstorm/host/transfer"
@@ -136,10 +137,7 @@ func (w *Worker) EndStage(ended int) {
 
 // Leave is Drain for a worker whose tasks continue on another worker: it handles what it has and ends without waiting for the
 // stages of the others. It only waits for their open calls of functions.
-func (w *Worker) Leave(reason string) {
-	w.env.Drain.Leave()
-	w.Drain(reason)
-}
+func (w *Worker) Leave(reason string) { w.requestEnd(ending.Leave, reason) }
 
 // Progress returns how far the worker has got, and a channel that is closed when that changes.
 func (w *Worker) Progress() (Progress, <-chan struct{}) {

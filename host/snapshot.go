@@ -58,10 +58,10 @@ func (w *Worker) setEnded(incomplete error) {
 	if text := w.env.Unanswered.String(); text != "" {
 		w.status.reason += "; " + text
 	}
-	if c := w.env.Checkpoints.Stats(); w.env.Drain.IsCarried() && c.Carried > 0 {
+	if c := w.env.Checkpoints.Stats(); w.env.Drain.State().Carried() && c.Carried > 0 {
 		w.status.reason += "; the last checkpoint has " + stats.Quantity(int(c.Carried), "tuple") + " for the next run"
 	}
-	if w.env.Drain.Overdue.Load() && pending > 0 {
+	if w.env.Drain.State().Overdue() && pending > 0 {
 		w.status.reason += "; " + formatPending(pending)
 	}
 }

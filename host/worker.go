@@ -47,6 +47,8 @@ type Worker struct {
 	taps      taps
 	over      chan struct{} // closed when Run returns
 
+	firstRequest sync.Once // to end the run; the summary shows its reason
+
 	mu     sync.Mutex // guards status
 	status status
 }

@@ -55,7 +55,7 @@ func (c *Coordinator) carry(ctx context.Context, order commit.Message) bool {
 			<-ctx.Done() // the tasks stay stopped
 			return false
 		}
-		if c.Drain.IsCarried() { // tasks may have ended before they were sealed
+		if c.Drain.State().Carried() { // tasks may have ended before they were sealed
 			return false
 		}
 		c.attempts.gather, done.More = gather, c.Sinks.MoreToWrite(c.IsEnding())

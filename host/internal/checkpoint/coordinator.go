@@ -13,6 +13,7 @@ import (
 
 	"github.com/gstorm/gstorm/host/commit"
 	"github.com/gstorm/gstorm/host/internal/drain"
+	"github.com/gstorm/gstorm/host/internal/ending"
 	"github.com/gstorm/gstorm/host/internal/notify"
 	"github.com/gstorm/gstorm/host/internal/report"
 	"github.com/gstorm/gstorm/host/internal/sink"
@@ -90,7 +91,7 @@ type Options struct {
 	Tasks      Tasks
 	Sinks      *sink.Set
 	Watermarks *watermark.Keeper // nil: there are no watermarks
-	Drain      *drain.State
+	Drain      *drain.Control
 	Log        *slog.Logger
 	Ready      <-chan struct{} // closed when all bolts of this worker are ready
 	// StoreLetters is that of host.Options, and may be nil.
@@ -215,7 +216,7 @@ func (c *Coordinator) Run(ctx context.Context, fail func(error)) {
 	select {
 	case err := <-c.group.broken:
 		if errors.Is(err, commit.ErrAnew) { // what the tasks give up now is not lost
-			c.Drain.Carry()
+			c.Drain.Apply(ending.Carry)
 		}
 		fail(err)
 	case <-ctx.Done():
@@ -247,7 +248,7 @@ func (c *Coordinator) loop(ctx context.Context) {
 			}
 			c.stage = s
 			c.Sinks.BeginStage()
-			c.group.ask(commit.Message{Step: commit.Finish, Stage: s.number, More: s.store, Carry: s.number == 1 && c.Drain.Resumes()})
+			c.group.ask(commit.Message{Step: commit.Finish, Stage: s.number, More: s.store, Carry: s.number == 1 && c.Drain.State().Resumes()})
 		case <-periodic:
 			c.due()
 			next.Reset(c.Interval)
@@ -275,17 +276,17 @@ func (c *Coordinator) release() {
 
 // mayBegin waits until the workers may begin. It returns false if they end before, and have nothing of an earlier run to write.
 func (c *Coordinator) mayBegin(ctx context.Context) bool {
-	waits, ending := []<-chan struct{}{c.Ready}, c.ending
+	waits, ends := []<-chan struct{}{c.Ready}, c.ending
 	if c.Network != nil {
 		waits = append(waits, c.PeersReady)
 		if c.number > 0 {
-			ending = c.Drain.Left
+			ends = c.Drain.Left
 		}
 	}
 	for _, ready := range waits {
 		select {
 		case <-ready:
-		case <-ending:
+		case <-ends:
 			return c.Network == nil
 		case <-ctx.Done():
 			return false
@@ -315,7 +316,7 @@ func (c *Coordinator) EndStage(ctx context.Context, stage int, store bool) bool 
 		return false
 	}
 	if c.leavesOthers() { // they restart from the last checkpoint, and a later one would lack what the ending tasks give up
-		c.Drain.Carry()
+		c.Drain.Apply(ending.Carry)
 		c.Tasks.Interrupt()
 		return false
 	}
@@ -367,13 +368,13 @@ func (c *Coordinator) Err() error {
 	switch {
 	case c == nil:
 		return nil
-	case c.Drain.Forgotten() && c.Sinks.Unwritten() == nil && c.cutShort:
+	case c.Drain.State().Final() && c.Sinks.Unwritten() == nil && c.cutShort:
 		return errors.New("it has ended without a last checkpoint, so its last results may not be written")
-	case c.Drain.Forgotten():
+	case c.Drain.State().Final():
 		return c.Sinks.Unwritten()
 	case c.failing:
 		return fmt.Errorf("the run has ended, and its last changes of state (%d values) could not be stored: the next run begins before them", len(c.changes))
-	case c.Sinks.Unwritten() != nil && (!c.Drain.Resumes() || !c.Sinks.Healthy()):
+	case c.Sinks.Unwritten() != nil && (!c.Drain.State().Resumes() || !c.Sinks.Healthy()):
 		return c.Sinks.Unwritten()
 	case !c.finished && c.Drain.Unfinished() != "":
 		return fmt.Errorf("the run has ended without a last checkpoint, so the next run repeats its end: %s", c.Drain.Unfinished())
@@ -396,7 +397,7 @@ func (c *Coordinator) AllowCarrying(allowed bool) {
 
 // MayCarry reports whether the last checkpoint of a run that is stopping is expected to carry tuples.
 func (c *Coordinator) MayCarry() bool {
-	return c != nil && c.allowed.Load() && c.Drain.Resumes() && !c.leavesOthers()
+	return c != nil && c.allowed.Load() && c.Drain.State().Resumes() && !c.leavesOthers()
 }
 
 // Throttled reports whether spouts must not be asked for tuples, because a checkpoint waits for some that it can't carry.
@@ -404,7 +405,7 @@ func (c *Coordinator) Throttled() bool { return c != nil && c.throttled.Load() }
 
 // NeedsBolts reports whether the next checkpoint may depend on bolts handling their tuples. Otherwise a bolt may wait for it.
 func (c *Coordinator) NeedsBolts() bool {
-	return c.throttled.Load() || c.draining.Load() || c.IsEnding() || c.Drain.Draining()
+	return c.throttled.Load() || c.draining.Load() || c.IsEnding() || c.Drain.State().Requested()
 }
 
 // Started reports whether the workers have started together. Before that, bolts must not emit by themselves, such as for ticks,
@@ -418,12 +419,12 @@ func (c *Coordinator) IsEnding() bool { return c != nil && notify.Closed(c.endin
 func (c *Coordinator) Alone() bool { return c != nil && c.group.alone() }
 
 // leavesOthers reports whether the worker leaves others that continue. They restart from the last checkpoint, without it.
-func (c *Coordinator) leavesOthers() bool { return c.Drain.Leaving() && !c.group.alone() }
+func (c *Coordinator) leavesOthers() bool { return c.Drain.State().Leaving() && !c.group.alone() }
 
 // SetPeers sets the workers of the topology, which has so many tasks, and connects the network with them. If one of the earlier
 // ones is gone, the run fails with ErrAnew.
 func (c *Coordinator) SetPeers(peers []transfer.Peer, tasks int) {
-	c.group.setPeers(peers, tasks, c.Drain.Leaving(), c.Network.SetPeers)
+	c.group.setPeers(peers, tasks, c.Drain.State().Leaving(), c.Network.SetPeers)
 }
 
 // PeersAreReady says that all workers are ready and know each other, again after each change of the peers.

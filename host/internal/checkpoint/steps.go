@@ -10,6 +10,7 @@ import (
 
 	"github.com/gstorm/gstorm/host/commit"
 	"github.com/gstorm/gstorm/host/internal/drain"
+	"github.com/gstorm/gstorm/host/internal/ending"
 	"github.com/gstorm/gstorm/internal/sys/backoff"
 	"github.com/gstorm/gstorm/internal/sys/durable"
 	"github.com/gstorm/gstorm/state"
@@ -25,7 +26,7 @@ var restPolling = backoff.Policy{First: 50 * time.Microsecond, Max: 5 * time.Mil
 func (c *Coordinator) follow(ctx context.Context) bool {
 	for {
 		order := c.group.next()
-		if c.Drain.IsCarried() {
+		if c.Drain.State().Carried() {
 			return false
 		}
 		if order.Carry && order.Step != commit.End {
@@ -39,10 +40,10 @@ func (c *Coordinator) follow(ctx context.Context) bool {
 			return true
 		case commit.Settle:
 			c.draining.Store(true)
-			if c.Sinks.Busy() && !c.Drain.Overdue.Load() {
+			if c.Sinks.Busy() && !c.Drain.State().Overdue() {
 				c.last.begin()
 			}
-			written := !c.Drain.Overdue.Load() && c.Sinks.Await(ctx, false, c.last.waits)
+			written := !c.Drain.State().Overdue() && c.Sinks.Await(ctx, false, c.last.waits)
 			if !written && (ctx.Err() != nil || c.leavesOthers()) {
 				return false // the others begin again without this worker
 			}
@@ -85,7 +86,7 @@ func (c *Coordinator) follow(ctx context.Context) bool {
 				<-ctx.Done() // the spouts stay paused
 				return false
 			}
-			if c.Drain.IsCarried() { // tasks may have ended before they were sealed
+			if c.Drain.State().Carried() { // tasks may have ended before they were sealed
 				return false
 			}
 			gather(c.add) // it has no tuples, and deletes those of an earlier checkpoint
@@ -112,14 +113,14 @@ func (c *Coordinator) follow(ctx context.Context) bool {
 		case commit.Proceed:
 			close(c.stage.may)
 		case commit.End:
-			if c.Network != nil && !c.Drain.Draining() { // another worker leaves, and this one must not continue without checkpoints
+			if c.Network != nil && !c.Drain.State().Requested() { // another worker leaves, and this one must not continue without checkpoints
 				c.group.fail(commit.ErrAnew)
 				<-ctx.Done()
 				return false
 			}
-			c.cutShort = order.Stop && c.Drain.AtEndOfInput()
+			c.cutShort = order.Stop && c.Drain.State().AtEndOfInput()
 			if c.finished = !order.Stop; order.Carry {
-				c.Drain.Carry()
+				c.Drain.Apply(ending.Carry)
 				c.Tasks.Interrupt()
 			}
 			return false
@@ -133,7 +134,7 @@ func (c *Coordinator) follow(ctx context.Context) bool {
 func (c *Coordinator) pause(ctx context.Context) {
 	c.waited = true
 	spouts := slices.DeleteFunc(slices.Clone(c.gates), func(g *Gate) bool { return !g.spout })
-	for c.stop(spouts); len(spouts) > 0 && ctx.Err() == nil && !c.Drain.Overdue.Load(); {
+	for c.stop(spouts); len(spouts) > 0 && ctx.Err() == nil && !c.Drain.State().Overdue(); {
 		spouts = c.awaitEmpty(ctx, spouts, slowAfter)
 	}
 }
@@ -149,7 +150,7 @@ func (c *Coordinator) resume() {
 
 // holdsWatermarks reports whether bolts get no later watermarks, because they are about to end and the next run resumes. A task that
 // has ended could not follow the others of its bolt, and the stored watermark would be past windows that it has not emitted.
-func (c *Coordinator) holdsWatermarks() bool { return c.IsEnding() && c.Drain.Resumes() }
+func (c *Coordinator) holdsWatermarks() bool { return c.IsEnding() && c.Drain.State().Resumes() }
 
 // errOverdue prevents checkpoints after the drain limit, because bolts then give up tuples. The next run has to get those again.
 var errOverdue = errors.New("the drain limit is over")
@@ -160,13 +161,13 @@ const unconfirmed = "another worker has not got what was sent to it"
 // overdue reports whether the drain limit is over, or a task has left work to the next run. It starts the limit when the run ends; the
 // caller must stop it.
 func (c *Coordinator) overdue(limit **drain.Limit) bool {
-	if *limit == nil && (c.Drain.Draining() || c.IsEnding()) {
+	if *limit == nil && (c.Drain.State().Requested() || c.IsEnding()) {
 		*limit = c.Tasks.StartLimit()
 	}
 	if *limit != nil && (*limit).IsExpired() {
-		c.Drain.Overdue.Store(true)
+		c.Drain.Apply(ending.Expire)
 	}
-	return c.Drain.Overdue.Load() || c.Drain.Unfinished() != ""
+	return c.Drain.State().GaveUp()
 }
 
 // rest waits until no tuple is in flight, and then keeps the bolts from doing anything until release is called.
@@ -299,7 +300,7 @@ func (c *Coordinator) write() {
 			c.failing = true
 			c.last.failed(err)
 			// The next run or worker continues from the last checkpoint. If the whole topology ends, the cluster limits how long this one may try again.
-			c.group.failed(err, c.IsEnding() && (c.Network == nil || c.Drain.Leaving()))
+			c.group.failed(err, c.IsEnding() && (c.Network == nil || c.Drain.State().Leaving()))
 			return
 		}
 		c.number++

@@ -14,7 +14,7 @@ const ProgressChecks = 8
 // expires only if the tasks that are waited for make no progress for that long.
 type Limit struct {
 	Expired    chan struct{} // closed when the limit has expired
-	ends       *State
+	ends       *Control
 	progressed func() bool
 	limit      time.Duration
 
@@ -25,8 +25,8 @@ type Limit struct {
 }
 
 // StartLimit starts a limit. progressed reports whether there was progress since its last call. The caller must stop the limit.
-func (e *State) StartLimit(limit time.Duration, progressed func() bool) *Limit {
-	l := &Limit{Expired: make(chan struct{}), ends: e, progressed: progressed, limit: limit, deadline: time.Now().Add(limit)}
+func (c *Control) StartLimit(limit time.Duration, progressed func() bool) *Limit {
+	l := &Limit{Expired: make(chan struct{}), ends: c, progressed: progressed, limit: limit, deadline: time.Now().Add(limit)}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.progressed()
@@ -41,9 +41,9 @@ func (l *Limit) check() {
 		return
 	}
 	now := time.Now()
-	if l.ends.AtEndOfInput() && l.progressed() {
+	if l.ends.State().AtEndOfInput() && l.progressed() {
 		l.deadline = now.Add(l.limit)
-		l.ends.SetDeadline(l.ends.EndLimit())
+		l.ends.SetDeadline(l.ends.State().EndLimit())
 	}
 	if left := l.deadline.Sub(now); left > 0 {
 		l.timer.Reset(min(left, l.limit/ProgressChecks+1))

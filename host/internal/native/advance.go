@@ -63,7 +63,7 @@ func (b *nativeBolt) beginEnd(ctx context.Context) {
 // finishAdvance has a bolt that is behind continue, under backpressure and with checkpoints in between. It returns false if the bolt is still behind.
 func (b *nativeBolt) finishAdvance(ctx context.Context) bool {
 	for b.behind() {
-		later := b.Env.Drain.Resumes() || b.Env.Checkpoints.IsEnding() && !b.Ending() // by the next run, or by closeSome
+		later := b.Env.Drain.State().Resumes() || b.Env.Checkpoints.IsEnding() && !b.Ending() // by the next run, or by closeSome
 		if later && b.Queue.Len()+b.Redeliveries.Len() == 0 || ctx.Err() != nil || !b.MayWork(b.Ending()) {
 			return false
 		}

@@ -87,7 +87,7 @@ func (b *nativeBolt) settleTrees(ctx context.Context) {
 // awaitReplays waits at the end until the waiting dead letters are replayed. The others stay on the list.
 func (b *nativeBolt) awaitReplays(ctx context.Context) {
 	tracker := b.Env.Trackers[b.ID]
-	if tracker == nil || !b.replays() || b.Memory.Outbox != nil || b.Env.Drain.Draining() && b.Env.Checkpoints != nil {
+	if tracker == nil || !b.replays() || b.Memory.Outbox != nil || b.Env.Drain.State().Requested() && b.Env.Checkpoints != nil {
 		return
 	}
 	limit := b.EndLimit()

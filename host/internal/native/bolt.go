@@ -343,7 +343,7 @@ func (b *nativeBolt) executeTimed(ctx context.Context) error {
 	}
 	slow := b.isSlow(start)
 	if slow {
-		if b.Env.Drain.IsCarried() {
+		if b.Env.Drain.State().Carried() {
 			return nil // the next run handles the tuple
 		}
 		b.sendGathered()
@@ -493,10 +493,10 @@ func (b *nativeBolt) answerHeld() {
 
 // finish closes the bolt. Tuples that it still holds afterwards fail.
 func (b *nativeBolt) finish(ctx context.Context) error {
-	if !b.Env.Drain.Resumes() {
+	if !b.Env.Drain.State().Resumes() {
 		b.advanceToEnd(ctx)
 	}
-	if b.time != nil && !b.Env.Drain.IsCarried() {
+	if b.time != nil && !b.Env.Drain.State().Carried() {
 		defer b.time.awaitResults(ctx)
 	}
 	defer b.Memory.Timers.Await(ctx)

@@ -269,7 +269,7 @@ func (s *nativeSink) close(ctx context.Context, component any, out *gstorm.Colle
 		s.beginOther()
 		if err := guard.Call(func() error { return closer.Close(ctx, out) }); err != nil {
 			s.Failed(err, "close: ")
-			continues := s.Env.Drain.Resumes() || s.Env.Drain.Leaving() || s.Env.Drain.IsCarried()
+			continues := s.Env.Drain.State().Continues()
 			if s.Component.Kind == gstorm.BoltKind && !continues && s.Count.Lost.Load() == 0 {
 				s.Lose(1, "did not close properly, so its last results may be missing: "+report.SummaryLine(s.Hide(err.Error())))
 			}

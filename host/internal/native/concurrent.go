@@ -124,7 +124,7 @@ func (c *concurrentBolt) drain(ctx context.Context) {
 
 // stops reports whether the effects of calls no longer count.
 func (c *concurrentBolt) stops(ctx context.Context) bool {
-	return ctx.Err() != nil || c.Env.Drain.IsCarried()
+	return ctx.Err() != nil || c.Env.Drain.State().Carried()
 }
 
 // work answers the calls that have ended, and starts others. It takes batches only while a further call could start and few tuples wait

@@ -73,7 +73,7 @@ func (b *lockstepBolt) serve(ctx context.Context) error {
 		}
 	}
 	b.Mailbox.Leave(rounds.HasEnded)
-	if !b.done && !b.Env.Drain.Resumes() && !b.leaves() {
+	if !b.done && !b.Env.Drain.State().Resumes() && !b.leaves() {
 		b.Lose(1, "ended without the other tasks of its query, so its last results may be missing")
 	}
 	return b.finish(ctx)
@@ -110,7 +110,7 @@ func (b *lockstepBolt) cut(ctx context.Context, err error) error {
 	if ctx.Err() == nil {
 		return &task.FailedError{Component: b.Component.ID, Task: b.ID, Cause: fmt.Errorf("component %q task %d: %w", b.Component.ID, b.ID, err)}
 	}
-	if b.Env.Drain.Overdue.Load() && !b.Env.Drain.Resumes() {
+	if b.Env.Drain.State().LosesResults() {
 		b.AbortResults(max(b.tracker.Unsettled(), 1), task.AbortedResults)
 	}
 	return ctx.Err()
@@ -118,7 +118,7 @@ func (b *lockstepBolt) cut(ctx context.Context, err error) error {
 
 // leaves reports whether the task ends without the others, whose workers begin again with the last checkpoint.
 func (b *lockstepBolt) leaves() bool {
-	return b.Env.Drain.IsCarried() || b.Ending() && b.Env.Drain.Leaving() && (b.Queue.Len() == 0 || b.Env.Drain.Overdue.Load())
+	return b.Env.Drain.State().Carried() || b.Ending() && b.Env.Drain.State().Leaving() && (b.Queue.Len() == 0 || b.Env.Drain.State().Overdue())
 }
 
 // work takes part in rounds while any task asks for one. After an error the task stays in its gate, because no checkpoint may have half a round.
@@ -166,13 +166,13 @@ func (b *lockstepBolt) vote() (v rounds.Vote, wants bool) {
 			v.Flags |= flag
 		}
 	}
-	replays := b.Letters.HasNext() && (checkpoints == nil || !b.Env.Drain.Draining())
+	replays := b.Letters.HasNext() && (checkpoints == nil || !b.Env.Drain.State().Requested())
 	set(rounds.HasTuples, b.Queue.Len() > 0 || b.Redeliveries.Due() || ending && b.Redeliveries.Len() > 0 || replays)
 	set(rounds.HasCarried, b.carried > 0 && b.Queue.Len() > 0)
 	set(rounds.IsBehind, b.behind())
 	set(rounds.HasTick, b.ticked && b.Index == 0 && !ending && (checkpoints == nil || !checkpoints.NeedsBolts())) // then workers seal at different moments
 	set(rounds.Continues, !ending)
-	set(rounds.Resumes, b.Env.Drain.Resumes())
+	set(rounds.Resumes, b.Env.Drain.State().Resumes())
 	v.Watermark = b.reached.Load()
 	later := v.Has(rounds.Resumes) || checkpoints.IsEnding() && !ending
 	hasWork := v.Has(rounds.HasTuples|rounds.HasTick) || v.Watermark > b.advanced || v.Has(rounds.IsBehind) && !later

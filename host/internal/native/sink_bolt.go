@@ -141,7 +141,7 @@ func (b *writerBolt) keepBatch() bool {
 	if large && !full { // otherwise it could only store them as a backlog, and later again
 		b.Env.Checkpoints.Request()
 	}
-	if full || !b.Env.Checkpoints.Started() || b.Env.Drain.IsCarried() {
+	if full || !b.Env.Checkpoints.Started() || b.Env.Drain.State().Carried() {
 		return false
 	}
 	batch := b.TakeQueued()

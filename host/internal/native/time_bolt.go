@@ -156,7 +156,7 @@ func (b *timeBolt) collect() {
 		switch o := &b.ends[i]; {
 		case o.Owner.Replay():
 			b.Letters.Replayed(o, now)
-		case o.Kind == acker.Acked || b.Env.Drain.IsCarried():
+		case o.Kind == acker.Acked || b.Env.Drain.State().Carried():
 		case o.Owner.Silent(): // its consumer was aborted
 			b.AbortResults(1+int(o.More), task.AbortedResults)
 		default:
@@ -301,7 +301,7 @@ func (b *timeBolt) awaitResults(ctx context.Context) {
 		case <-b.tracker.Wake:
 		case <-b.again.Ready():
 		case <-limit.Expired:
-			b.AbortResults(open, fmt.Sprintf("emitted results that were not handled within %s", b.Env.Drain.EndLimit()))
+			b.AbortResults(open, fmt.Sprintf("emitted results that were not handled within %s", b.Env.Drain.State().EndLimit()))
 			return
 		case <-ctx.Done():
 			b.abort(ctx)
@@ -312,7 +312,7 @@ func (b *timeBolt) awaitResults(ctx context.Context) {
 
 // abort counts the results that are lost because the run was aborted at the drain limit, including those of open windows.
 func (b *timeBolt) abort(ctx context.Context) {
-	if b == nil || !b.Env.Drain.Overdue.Load() || b.Env.Drain.Resumes() {
+	if b == nil || !b.Env.Drain.State().LosesResults() {
 		return
 	}
 	b.advanceToEnd(ctx)

@@ -54,7 +54,7 @@ func (b *childBolt) run(ctx context.Context) error {
 		}
 		if err == nil {
 			b.Memory.Timers.Await(ctx)
-			if !b.Env.Drain.IsCarried() {
+			if !b.Env.Drain.State().Carried() {
 				b.noteUnanswered()
 			}
 			b.Answers.GiveUpAll(b.InFlight, b.unansweredAtEnd(s))
@@ -135,7 +135,7 @@ func (b *childBolt) giveUp(cause *acker.Cause) {
 
 // idle reports whether no tuple waits for the task's process. It is only valid while there is no process.
 func (b *childBolt) idle() bool {
-	return b.Env.Drain.IsCarried() || b.cursor.Batch == nil && b.Queue.Len() == 0 && b.Redeliveries.Len() == 0 && b.Memory.Timers.Idle()
+	return b.Env.Drain.State().Carried() || b.cursor.Batch == nil && b.Queue.Len() == 0 && b.Redeliveries.Len() == 0 && b.Memory.Timers.Idle()
 }
 
 // unanswered returns why tuples fail that a process left unanswered when it was told to end. It has handled them, unless it had
@@ -153,7 +153,7 @@ func (b *childBolt) unanswered(s *childSession, reason string) *acker.Cause {
 func (b *childBolt) unansweredAtEnd(s *childSession) *acker.Cause {
 	const reason = "it ended and had never answered the tuple"
 	switch {
-	case b.Env.Drain.IsCarried():
+	case b.Env.Drain.State().Carried():
 	case s.p.Extension().Has(multilang.FeaturePacked) && s.ended.Load(): // in Go only Hold delays an answer
 		return b.Cause("the bolt ended and still held it")
 	case b.Settings.Tick > 0 && s.failed.Load(): // libraries ack a tick also after an error

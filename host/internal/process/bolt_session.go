@@ -14,6 +14,7 @@ import (
 	"github.com/gstorm/gstorm/host/child"
 	"github.com/gstorm/gstorm/host/intake"
 	"github.com/gstorm/gstorm/host/internal/drain"
+	"github.com/gstorm/gstorm/host/internal/ending"
 	"github.com/gstorm/gstorm/host/internal/report"
 	"github.com/gstorm/gstorm/host/internal/task"
 	"github.com/gstorm/gstorm/host/route"
@@ -106,7 +107,7 @@ func (s *boltSession) serve(ctx context.Context) error {
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
-	if s.Env.Drain.IsCarried() {
+	if s.Env.Drain.State().Carried() {
 		return nil
 	}
 	death := s.p.Death()
@@ -136,7 +137,7 @@ func (s *boltSession) stopIfCarried() {
 	if p, ok := s.p.(terminator); ok && s.InFlight.Waiting() {
 		p.Terminate()
 	}
-	limit := time.NewTimer(drain.StopGrace)
+	limit := time.NewTimer(ending.StopGrace)
 	defer limit.Stop()
 	select {
 	case <-s.p.Done():
@@ -227,7 +228,7 @@ func (s *boltSession) writeOnce() (wrote, more bool, err error) {
 // process that is about to be replaced gets nothing more: the queue is left for its successor, because under load it might never
 // become empty.
 func (s *boltSession) fill() (more bool) {
-	if s.replaced || s.lifetime.expired.Load() && !s.last || s.Env.Drain.IsCarried() {
+	if s.replaced || s.lifetime.expired.Load() && !s.last || s.Env.Drain.State().Carried() {
 		return false
 	}
 	s.Gate.Enter()
@@ -364,7 +365,7 @@ func (s *boltSession) finish(ctx context.Context) error {
 // while each tick leads to answers.
 func (s *boltSession) tickIfBuffering(ctx context.Context, limit *drain.Limit) {
 	s.awaitHandlers(ctx, limit)
-	for due := s.InFlight.Waiting() || !s.Settings.Acks; due && !s.Env.Drain.IsCarried() && !limit.IsExpired(); {
+	for due := s.InFlight.Waiting() || !s.Settings.Acks; due && !s.Env.Drain.State().Carried() && !limit.IsExpired(); {
 		before := s.InFlight.Unanswered()
 		s.tick()
 		if !s.write() {
@@ -405,7 +406,7 @@ func (s *boltSession) awaitHandlers(ctx context.Context, limit *drain.Limit) {
 // handled reports whether the child has handled everything that was written, and all timers and repeated tuples that derive from it.
 func (s *boltSession) handled() bool {
 	timers := s.Memory.Timers
-	return s.Env.Drain.IsCarried() || s.InFlight.Handled() && (timers == nil && !s.returns || s.replaced || !timers.Left() && s.Redeliveries.Empty())
+	return s.Env.Drain.State().Carried() || s.InFlight.Handled() && (timers == nil && !s.returns || s.replaced || !timers.Left() && s.Redeliveries.Empty())
 }
 
 func (s *boltSession) takeUrgent(dst []byte) []byte {

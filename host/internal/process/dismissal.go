@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/gstorm/gstorm/host/internal/drain"
+	"github.com/gstorm/gstorm/host/internal/ending"
 )
 
 // dismissAfter is how long a process of the classic protocol may do nothing after the end of its input. Storm kills its
@@ -61,7 +62,7 @@ func (s *childSession) dismiss(ctx context.Context, p terminator) {
 	s.Log.Info("component ignores the end of its input, so it gets SIGTERM; one that still has work to do must log meanwhile",
 		slog.Int("pid", s.p.PID()), slog.Duration("silent", dismissAfter))
 	p.Terminate()
-	grace := time.NewTimer(drain.StopGrace)
+	grace := time.NewTimer(ending.StopGrace)
 	defer grace.Stop()
 	select {
 	case <-s.p.Done():

@@ -44,7 +44,7 @@ func (s *childSession) checkAge() {
 }
 
 func (s *childSession) expire(reason slog.Attr) {
-	if s.Ending() || s.Env.Drain.Draining() || s.lifetime.expired.Swap(true) {
+	if s.Ending() || s.Env.Drain.State().Requested() || s.lifetime.expired.Swap(true) {
 		return
 	}
 	s.Log.Info("the component's process is replaced, as "+gstorm.RestartAfter+" says", slog.Int("pid", s.p.PID()), reason)

@@ -12,7 +12,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/child"
-	"github.com/gstorm/gstorm/host/internal/drain"
+	"github.com/gstorm/gstorm/host/internal/ending"
 	"github.com/gstorm/gstorm/host/internal/task"
 	"github.com/gstorm/gstorm/multilang"
 )
@@ -142,7 +142,7 @@ func (c *converter) Close() {
 		return
 	}
 	_ = p.CloseInput() // after an error the process sees the end of its input too
-	defer time.AfterFunc(drain.StopGrace, func() { p.Kill("it did not end after the migration") }).Stop()
+	defer time.AfterFunc(ending.StopGrace, func() { p.Kill("it did not end after the migration") }).Stop()
 	for m := new(multilang.Message); c.p != nil; {
 		_ = c.receive(m) // how it ends does not matter
 	}

@@ -68,7 +68,7 @@ func (s *childSession) stop(ctx context.Context, limit *drain.Limit) {
 		s.Log.Debug("close input", slog.Any("error", err))
 	}
 	if !s.awaitExit(ctx, limit) {
-		s.Log.Warn("component does not end, it is stopped", slog.Int("pid", s.p.PID()), slog.Duration("limit", s.Env.Drain.EndLimit()))
+		s.Log.Warn("component does not end, it is stopped", slog.Int("pid", s.p.PID()), slog.Duration("limit", s.Env.Drain.State().EndLimit()))
 		_ = s.p.Stop(ctx) // Recv returns the same
 	}
 }
@@ -100,7 +100,7 @@ func (s *childSession) reportEnd(death *child.Death, last bool) {
 
 // loseLastResults counts as lost what the task's last process would have written or emitted when it closed, unless a loss is known.
 func (s *childSession) loseLastResults(cause *acker.Cause) {
-	continues := s.Env.Drain.Resumes() || s.Env.Drain.Leaving()
+	continues := s.Env.Drain.State().Continues()
 	unanswered := s.InFlight != nil && !s.InFlight.Handled() // these tuples fail
 	if s.p.Extension() != nil && !continues && !unanswered && s.Count.Lost.Load() == 0 {
 		s.Lose(1, "did not close properly, so its last results may be missing: it "+cause.Death)
@@ -153,7 +153,7 @@ func (s *childSession) handleCommon(m *multilang.Message) bool {
 		s.failed.Store(true)
 		s.p.Reported(m.Msg, m.File, m.Line)
 		e := stats.ComponentError{PID: s.p.PID(), Message: m.Msg, File: m.File, Line: m.Line, Tuple: tupleID(m), Lost: m.Lost}
-		if s.Env.Drain.IsCarried() && s.InFlight != nil && s.InFlight.Waiting() {
+		if s.Env.Drain.State().Carried() && s.InFlight != nil && s.InFlight.Waiting() {
 			e.Lost = 0 // it reports the work for its unanswered tuples, which the next run gets
 		}
 		if bug := s.reported.Add(m); bug && s.StopsAtBugs() {

@@ -17,7 +17,7 @@ import (
 	"github.com/gstorm/gstorm/host/child"
 	"github.com/gstorm/gstorm/host/emit"
 	"github.com/gstorm/gstorm/host/intake"
-	"github.com/gstorm/gstorm/host/internal/drain"
+	"github.com/gstorm/gstorm/host/internal/ending"
 	"github.com/gstorm/gstorm/host/internal/report"
 	"github.com/gstorm/gstorm/host/internal/steps"
 	"github.com/gstorm/gstorm/host/internal/task"
@@ -75,7 +75,7 @@ func (c *Child) startUnlessEnding(ctx context.Context, idle func() bool) (*child
 		case <-started:
 			return
 		}
-		limit := time.NewTimer(drain.StopGrace)
+		limit := time.NewTimer(ending.StopGrace)
 		defer limit.Stop()
 		select {
 		case <-limit.C:
@@ -164,7 +164,7 @@ func (c *Child) spec() (child.Spec, error) {
 		Storm:        c.Component.Implementation.Type == gstorm.ShellImplementation,
 		Handshake:    greeting,
 		StartTimeout: c.Settings.StartTimeout,
-		StopGrace:    drain.StopGrace,
+		StopGrace:    ending.StopGrace,
 		Resources:    c.resources(),
 	}, nil
 }

@@ -95,7 +95,7 @@ func (g *gate) deletes(t gstorm.Tuple) bool {
 
 // prepare deletes the obsolete rows of the sink. That is no part of a checkpoint: it can be repeated, because the sink gets nothing before.
 func (g *gate) prepare(ctx context.Context) {
-	if g.pruner == nil || g.pruned || g.rebuild.Phase() == plan.Replaying || time.Now().Before(g.retryAt) || g.Env.Drain.Draining() {
+	if g.pruner == nil || g.pruned || g.rebuild.Phase() == plan.Replaying || time.Now().Before(g.retryAt) || g.Env.Drain.State().Requested() {
 		return
 	}
 	ctx, cancel := context.WithCancel(ctx)

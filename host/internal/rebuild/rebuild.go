@@ -159,7 +159,7 @@ func (r *Rebuild) lead(ctx context.Context) {
 	case plan.CatchingUp:
 		over = r.catchUp(ctx)
 	}
-	if over && !r.env.Drain.Draining() { // a reader that was told to end has not finished
+	if over && !r.env.Drain.State().Requested() { // a reader that was told to end has not finished
 		r.phase.Add(1)
 	}
 }
@@ -216,7 +216,7 @@ func (r *Rebuild) Await() {
 
 // Err returns an error if the topology has ended for good before the rebuild was complete.
 func (r *Rebuild) Err() error {
-	if r == nil || r.Phase() == plan.Rebuilt || r.anchor() == nil || !r.env.Drain.Forgotten() {
+	if r == nil || r.Phase() == plan.Rebuilt || r.anchor() == nil || !r.env.Drain.State().Final() {
 		return nil
 	}
 	return fmt.Errorf("the topology has ended during the rebuild of %s, so its sinks lack the input since the rebuild began", r.name())

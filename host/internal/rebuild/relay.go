@@ -109,7 +109,7 @@ func (r *relay) step(p policy) (more bool, err error) {
 		}
 	}()
 	r.collect()
-	if !r.open.Load() && !r.Env.Drain.Draining() && r.MayWork(false) {
+	if !r.open.Load() && !r.Env.Drain.State().Requested() && r.MayWork(false) {
 		if r.tracker.Pending() >= mostPending {
 			return false, nil
 		}

@@ -38,7 +38,7 @@ type Task interface {
 
 // Set is the transactional sinks of one worker. The coordinator of checkpoints calls its methods, unless they say otherwise.
 type Set struct {
-	ends    *drain.State
+	ends    *drain.Control
 	members []member
 	wrote   chan struct{} // holds one element when a group was written
 	hurried chan struct{} // closed by hurry
@@ -53,7 +53,7 @@ type member struct {
 }
 
 // NewSet returns an empty set.
-func NewSet(ends *drain.State) *Set {
+func NewSet(ends *drain.Control) *Set {
 	return &Set{ends: ends, wrote: make(chan struct{}, 1), hurried: make(chan struct{})}
 }
 
@@ -144,7 +144,7 @@ func (s *Set) Await(ctx context.Context, carry bool, waits func(what func() stri
 		select {
 		case <-look.C:
 			failing = failing || m.fails()
-			s.givenUp = failing && (carry && s.ends.UntilCarrying() <= 0 || s.ends.Forgotten() && s.ends.Leaving())
+			s.givenUp = failing && (carry && s.ends.UntilCarrying() <= 0 || s.ends.State().HandsOver())
 			waits(func() string {
 				tuples, why := m.trouble()
 				return strings.TrimSuffix(fmt.Sprintf("%s: it has %s to write (%s)", m.outbox.component, stats.Quantity(tuples, "tuple"), why), " ()")
@@ -152,16 +152,16 @@ func (s *Set) Await(ctx context.Context, carry bool, waits func(what func() stri
 		case <-s.wrote:
 			failing = false
 			if hurried == nil {
-				limit.Reset(s.ends.EndLimit())
+				limit.Reset(s.ends.State().EndLimit())
 			}
 		case <-hurried:
 			hurried = nil
-			limit.Reset(s.ends.EndLimit())
+			limit.Reset(s.ends.State().EndLimit())
 		case <-limit.C:
-			if s.ends.Leaving() || !s.ends.Forgotten() {
-				s.givenUp = failing || s.ends.Draining()
+			if s.ends.State().Leaving() || !s.ends.State().Final() {
+				s.givenUp = failing || s.ends.State().Requested()
 			}
-			limit.Reset(s.ends.EndLimit())
+			limit.Reset(s.ends.State().EndLimit())
 		case <-remind.C:
 			remind.Reset(time.Minute)
 			tuples, why := m.trouble()
@@ -238,7 +238,7 @@ func (s *Set) Unwritten() error {
 				why = " (" + why + ")"
 			}
 			left := "the next run writes what is left first"
-			if s.ends.Forgotten() {
+			if s.ends.State().Final() {
 				left = "what is left is only in its last checkpoint, because the topology has ended"
 			}
 			return fmt.Errorf("bolt %q has not written %s%s: %s", m.outbox.component, stats.Quantity(tuples, "tuple"), why, left)

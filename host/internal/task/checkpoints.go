@@ -96,7 +96,7 @@ func (w *Env) Moved() (n uint64) {
 }
 
 // StartLimit implements checkpoint.Tasks.
-func (w *Env) StartLimit() *drain.Limit { return w.NewEndLimit(w.Drain.EndLimit(), w.Own...) }
+func (w *Env) StartLimit() *drain.Limit { return w.NewEndLimit(w.Drain.State().EndLimit(), w.Own...) }
 
 // Seal implements checkpoint.Tasks.
 func (w *Env) Seal(number uint64, now int64, carry bool, changed func(state.Change)) (checkpoint.Sealed, error) {

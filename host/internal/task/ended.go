@@ -14,7 +14,7 @@ import (
 
 // noteEnd calls add if the last checkpoint does not know whether the component has ended. Writers end last, and emit nothing then.
 func (t *Task) noteEnd(now int64, add func(state.Change)) {
-	ended := t.Memory.Outbox == nil && t.Env.Drain.Forgotten() && t.Over()
+	ended := t.Memory.Outbox == nil && t.Env.Drain.State().Final() && t.Over()
 	if ended == t.Memory.ended || t.Index > 0 { // a checkpoint is made before all tasks of a component end, or behind that
 		return
 	}
@@ -31,7 +31,7 @@ func (t *Task) Over() bool { return notify.Closed(t.Done) }
 
 // LifeOf returns run, which runs a task, or a substitute if the task has ended before, in the same end of the topology.
 func (w *Env) LifeOf(t *Task, run func(context.Context) error) func(context.Context) error {
-	if !t.Memory.ended || !w.Drain.Forgotten() || !w.Drain.Draining() {
+	if !t.Memory.ended || !w.Drain.State().Final() || !w.Drain.State().Requested() {
 		return run
 	}
 	return func(context.Context) error {

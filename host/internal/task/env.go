@@ -40,7 +40,7 @@ type Env struct {
 	Plan    *plan.Plan
 	Log     *slog.Logger
 	Reports *report.Log
-	Drain   *drain.State
+	Drain   *drain.Control
 	Started time.Time
 	Manual  *clock.Manual // the processing time of a stepped worker; nil: the system's clock
 	Seed    uint64
@@ -99,7 +99,7 @@ type Env struct {
 	Unanswered   report.Unanswered
 	dropped      dropped
 	former       map[string]*stored.Former // by bolt: the tuples of the last checkpoint, until Restored is called
-	isCarried    func() bool               // Drain.IsCarried
+	isCarried    func() bool               // ending.State.Carried
 	limitedFor   int                       // for how many more checkpoints LimitPending limits the spouts
 }
 
@@ -194,13 +194,13 @@ func (w *Env) Connect(observe func(*gstorm.Tuple)) {
 		goCode[t.ID] = goCode[t.ID] || w.TakesBlocks(t.Component)
 	}
 	w.TakesRuns = goCode
-	w.isCarried, w.limitedFor = w.Drain.IsCarried, 1
+	w.isCarried, w.limitedFor = func() bool { return w.Drain.State().Carried() }, 1
 	for _, t := range w.Own {
 		t.Answers, t.Memory.oldestInFlight = t.NewAnswers(), func() time.Time { return t.InFlight.Oldest() }
 		outbox := transfer.NewOutbox(t.ID, w.Plan.Epoch, queues, w.Network, t.held)
 		outbox.Dropped, outbox.TakesRuns = w.undeliverable, goCode
 		if t.Gate != nil {
-			outbox.Interrupted = func() bool { return t.Gate.Closed() || w.Drain.IsCarried() || t.Mailbox != nil } // all tasks of a round would wait
+			outbox.Interrupted = func() bool { return t.Gate.Closed() || w.Drain.State().Carried() || t.Mailbox != nil } // all tasks of a round would wait
 		}
 		t.Out = emit.New(emit.Options{
 			Plan: w.Plan, Component: t.Component, Task: t.ID, Outbox: outbox, Seed: w.Seed, Local: w.Has, Observe: withoutTags(t.Component, observe),
@@ -273,14 +273,14 @@ func (w *Env) WhenReady(ctx context.Context, t *Task, gone <-chan struct{}) erro
 func (w *Env) Update(task int, updates []acker.Update) {
 	if w.Has(task) {
 		w.Apply(task, updates)
-	} else if w.Network != nil && !w.Drain.IsCarried() {
+	} else if w.Network != nil && !w.Drain.State().Carried() {
 		w.Network.Update(task, updates)
 	}
 }
 
 // Apply applies answers to the trees of a task of this worker. After the last checkpoint of a run, they are dropped.
 func (w *Env) Apply(task int, updates []acker.Update) {
-	if w.Drain.IsCarried() {
+	if w.Drain.State().Carried() {
 		return
 	}
 	if t := w.Tasks[task]; t.restored != nil && !t.restored.ended() {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/acker"
+	"github.com/gstorm/gstorm/host/internal/ending"
 	"github.com/gstorm/gstorm/host/transfer"
 )
 
@@ -18,10 +19,10 @@ const AbortedResults = "had results that were not handled when the run was abort
 // AbortResults gives up results of windows or timers at the drain limit. No checkpoint follows, because it would lack them. If
 // another run resumes from the last one, they are not lost.
 func (t *Task) AbortResults(n int, why string) {
-	if t.Env.Checkpoints != nil && n > 0 && !t.Env.Drain.IsCarried() {
-		t.Env.Drain.Overdue.Store(true)
+	if t.Env.Checkpoints != nil && n > 0 && !t.Env.Drain.State().Carried() {
+		t.Env.Drain.Apply(ending.Expire)
 	}
-	if !t.Env.Drain.Resumes() {
+	if !t.Env.Drain.State().Resumes() {
 		t.Lose(uint64(n), why)
 	}
 }
@@ -29,7 +30,7 @@ func (t *Task) AbortResults(n int, why string) {
 // GiveUpResults gives up results of windows or timers that the task would have tried again if it were not ending. They are only lost if
 // no other run can repeat them.
 func (t *Task) GiveUpResults(n int, why string) {
-	if n > 0 && !t.Env.Drain.LeaveUnfinished(t.Reports.Describe(t.Component.ID)+" "+why) {
+	if n > 0 && !t.Env.Drain.GiveUp(t.Reports.Describe(t.Component.ID)+" "+why) {
 		t.Lose(uint64(n), why)
 	}
 }
@@ -42,7 +43,7 @@ type dropped struct {
 
 // Drop gives up tuples that the task will never handle. Tuples of a tree only count as lost if the tree does not end otherwise.
 func (t *Task) Drop(tuples []acker.Lineage, why string) {
-	if t.Env.Drain.IsCarried() {
+	if t.Env.Drain.State().Carried() {
 		return
 	}
 	var cause *acker.Cause
@@ -83,7 +84,7 @@ func (w *Env) undeliverable(task int, left *transfer.Batch) {
 // again. An open tree alone does not count, because a bolt may handle tuples and never answer them.
 func (w *Env) CountLost() {
 	why := "ended with them in its queue"
-	if w.Drain.Overdue.Load() {
+	if w.Drain.State().Overdue() {
 		why = "had them in its queue at the drain limit"
 	}
 	silent := false
@@ -93,7 +94,7 @@ func (w *Env) CountLost() {
 			silent = silent || t.Inputs.NeverAnswered()
 		}
 	}
-	if w.Drain.Leaving() || w.Drain.IsCarried() {
+	if w.Drain.State().Leaving() || w.Drain.State().Carried() {
 		return // the spouts continue on another worker, or in the next run
 	}
 	for _, l := range w.Loops {

@@ -75,7 +75,7 @@ func (t *Task) resume(component any) error {
 
 // reloads reports whether a component delivers a whole lookup table in this run. A run that only continues the end of a topology reads nothing.
 func (w *Env) reloads(c *plan.Component) bool {
-	return c != nil && c.Reloads() && w.Manual == nil && !w.Drain.Forgotten()
+	return c != nil && c.Reloads() && w.Manual == nil && !w.Drain.State().Final()
 }
 
 // prepareTables tells a bolt how its lookup tables are loaded, and has the spout of one start over.

@@ -21,7 +21,7 @@ func (w *Env) NewEndLimit(limit time.Duration, tasks ...*Task) *drain.Limit {
 }
 
 // EndLimit starts the limit for the task to end by itself. The caller must call stop.
-func (t *Task) EndLimit() *drain.Limit { return t.Env.NewEndLimit(t.Env.Drain.EndLimit(), t) }
+func (t *Task) EndLimit() *drain.Limit { return t.Env.NewEndLimit(t.Env.Drain.State().EndLimit(), t) }
 
 // progressOf returns a number that grows when one of the tasks makes progress. Ticks and retries of failed tuples are none.
 func progressOf(tasks []*Task) (n uint64) {

@@ -47,7 +47,7 @@ func (t *Task) TakeBatch(all bool) *transfer.Batch {
 // MayWork evicts state, and reports whether the bolt may change more of it. It may not before the workers have started together, after the last
 // checkpoint, and under backpressure from the disk or from checkpoints. The task is woken when it may again.
 func (t *Task) MayWork(ending bool) bool {
-	return t.Env.Checkpoints.Started() && !t.Env.Drain.IsCarried() && t.Memory.eviction.Admits(ending)
+	return t.Env.Checkpoints.Started() && !t.Env.Drain.State().Carried() && t.Memory.eviction.Admits(ending)
 }
 
 func (t *Task) takeBatch(all bool) *transfer.Batch {

@@ -42,7 +42,7 @@ func (r *restoredTree) apply(t *Task, updates []acker.Update) {
 		}
 		if r.xor ^= u.Xor; u.Failed {
 			failed = true
-			if t.Env.Drain.IsCarried() {
+			if t.Env.Drain.State().Carried() {
 				continue
 			}
 			t.Lose(1, "had a tuple of the last checkpoint, and "+t.Reports.Describe(u.Cause.Component)+" "+report.LossReason(u.Cause))

@@ -173,7 +173,7 @@ func (l *SpoutLoop) Run(ctx context.Context, d SpoutDriver) error {
 		if err := l.tell(ctx, d); err != nil {
 			return err
 		}
-		if l.Env.Drain.IsCarried() {
+		if l.Env.Drain.State().Carried() {
 			return l.tellLast(ctx, d)
 		}
 		if err := l.handleRequests(ctx, d); err != nil {
@@ -270,7 +270,7 @@ func (l *SpoutLoop) over() bool {
 // stopsEmitting reports whether the spout is told to end. If no run follows, a lookup file is first read to its end, because stored rows wait for it.
 func (l *SpoutLoop) stopsEmitting() bool {
 	completesTable := l.Memory.reloads && l.active && !l.Finished
-	return l.Ending() && (!completesTable || l.Env.Drain.Resumes())
+	return l.Ending() && (!completesTable || l.Env.Drain.State().Resumes())
 }
 
 // awaitsCommit reports whether trees were acked whose effects are not stored yet. It asks for a checkpoint then.

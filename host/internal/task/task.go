@@ -236,7 +236,7 @@ func (t *Task) NewAnswers() *intake.Answers {
 	return intake.NewAnswers(intake.AnswersOptions{
 		Update: t.Env.Update, Tasks: len(t.Env.Plan.Tasks), Inputs: t.Inputs, Traces: t.Env.Traces,
 		Lost: func(c *acker.Cause) {
-			if !t.Env.Drain.IsCarried() {
+			if !t.Env.Drain.State().Carried() {
 				t.Lose(1, report.LossReason(c))
 			}
 		},

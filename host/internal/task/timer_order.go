@@ -307,7 +307,7 @@ func (s *Timers) Abandon() {
 	s.task.Memory.Mutex.Lock()
 	deferred := s.deferred
 	s.task.Memory.Mutex.Unlock()
-	if w := s.task.Env; deferred > 0 && (w.Checkpoints == nil || w.Drain.Forgotten()) {
+	if w := s.task.Env; deferred > 0 && (w.Checkpoints == nil || w.Drain.State().Final()) {
 		s.task.Lose(uint64(deferred), "ended with tuples that waited for a timer of their key")
 	}
 }

@@ -147,7 +147,7 @@ func (s *Timers) tell(reached int64) {
 	defer memory.Mutex.Unlock()
 	s.horizon = max(s.horizon, horizon)
 	if reached == progress.End && !s.timeEnds() {
-		if s.task.Env.Drain.Resumes() {
+		if s.task.Env.Drain.State().Resumes() {
 			return
 		}
 		reached = s.horizon // no tuple is left deferred
@@ -200,7 +200,7 @@ func (s *Timers) awaitRetry(d *transfer.Delivery) {
 
 // timeEnds reports whether time ends when there are no more tuples.
 func (s *Timers) timeEnds() bool {
-	return s.task.Env.Drain.AtEndOfInput() && !s.task.Env.Drain.Leaving()
+	return s.task.Env.Drain.State().AtEndOfInput()
 }
 
 // Finish calls all timers, if the run ends because there are no more tuples.
@@ -302,7 +302,7 @@ func (s *Timers) takeCalls() *transfer.Batch {
 
 // stored reports whether the last checkpoint of a run was begun that the next one will continue with. That one calls the timers.
 func (s *Timers) stored() bool {
-	return s.task.Env.Drain.Resumes() && s.task.Env.Checkpoints.IsEnding()
+	return s.task.Env.Drain.State().Resumes() && s.task.Env.Checkpoints.IsEnding()
 }
 
 // callOf returns what the component gets for a timer.
@@ -438,7 +438,7 @@ func (s *Timers) settle() {
 
 // Await waits until all that derives from the timers is handled, up to the limit.
 func (s *Timers) Await(ctx context.Context) {
-	if s == nil || s.task.Env.Drain.IsCarried() {
+	if s == nil || s.task.Env.Drain.State().Carried() {
 		return
 	}
 	limit := s.task.EndLimit()
@@ -449,10 +449,10 @@ func (s *Timers) Await(ctx context.Context) {
 		select {
 		case <-s.tracker.Wake:
 		case <-limit.Expired:
-			s.task.AbortResults(s.tracker.Pending(), fmt.Sprintf("had timers whose results were not handled within %s", s.task.Env.Drain.EndLimit()))
+			s.task.AbortResults(s.tracker.Pending(), fmt.Sprintf("had timers whose results were not handled within %s", s.task.Env.Drain.State().EndLimit()))
 			return
 		case <-ctx.Done():
-			if s.task.Env.Drain.Overdue.Load() {
+			if s.task.Env.Drain.State().Overdue() {
 				s.task.AbortResults(s.tracker.Pending(), AbortedResults)
 			}
 			return

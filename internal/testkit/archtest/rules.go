@@ -33,7 +33,7 @@ type rule struct {
 
 // importRules are about direct imports.
 var importRules = []rule{
-	{`host/acker host/commit host/progress host/retry host/route host/session host/tap host/trace state state/selection internal/sql/...
+	{`host/acker host/commit host/internal/ending host/progress host/retry host/route host/session host/tap host/trace state state/selection internal/sql/...
 		cluster/control cluster/diff cluster/fsm cluster/internal/replicas cluster/leader cluster/lease cluster/schedule cmd/internal/cloud/fleet
 		internal/load/autoscale internal/load/evolve internal/model/keys internal/model/typed internal/model/typing internal/observe/alerts
 		internal/observe/events internal/observe/stats monitor/internal/diagnose monitor/internal/output`,

@@ -80,7 +80,7 @@ const pure = `adapters/flux adapters/javascript adapters/python adapters/ruby be
 	connectors/board/sheet connectors/catalog connectors/internal/columnar connectors/internal/protobuf connectors/parquet
 	e2e/bench e2e/copies e2e/corpus e2e/dist e2e/ec2 e2e/endings e2e/kubernetes e2e/manual e2e/nomad e2e/notebook e2e/rails e2e/rebuild e2e/recipes e2e/released
 	host/acker host/commit host/progress host/retry host/route host/session
-	host/internal/redelivery host/internal/report host/internal/sink host/internal/stored host/internal/tree
+	host/internal/ending host/internal/redelivery host/internal/report host/internal/sink host/internal/stored host/internal/tree
 	cmd/internal/cli/app cmd/internal/cli/cluster cmd/internal/cli/deploy/workload cmd/internal/cli/develop cmd/internal/cli/scaffold cmd/internal/cli/source cmd/internal/cloud/fleet
 	internal/load/autoscale internal/load/evolve internal/load/graph internal/model/plan internal/model/typing internal/observe/alerts internal/observe/events internal/observe/stats
 	internal/service/rights internal/query/job internal/sql/operator internal/sql/value internal/storm/export internal/sys/backoff internal/sys/textfile
