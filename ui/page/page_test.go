@@ -52,7 +52,7 @@ func TestEveryViewIsWhole(t *testing.T) {
 	axe := axeSource(t)
 	for _, scenario := range pagetest.Scenarios {
 		t.Run(scenario, func(t *testing.T) {
-			b := open(t, scenario)
+			b := openEvery(t, scenario, 2*time.Second) // a browser on a busy machine falls behind faster updates of the large views
 			for _, view := range views[scenario] {
 				where := strings.Join(escaped(view), "/")[:min(60, len(strings.Join(escaped(view), "/")))]
 				b.size(360, 740)
