@@ -279,7 +279,8 @@ func (c *changes) refuseVirtual(ctx context.Context) error {
 // unblockingStatements selects the statements that unblock all tables with generated columns in publications with the comment $1 or $2, or null.
 const unblockingStatements = `SELECT string_agg(DISTINCT CASE attgenerated
 		WHEN 's' THEN format('ALTER PUBLICATION %I SET (` + publishStored + `)', pubname)
-		ELSE format('ALTER TABLE %s REPLICA IDENTITY DEFAULT', c.oid::regclass) END, '; ')
+		ELSE CASE WHEN EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND indisprimary) THEN format('ALTER TABLE %s REPLICA IDENTITY DEFAULT', c.oid::regclass)
+			ELSE format('ALTER PUBLICATION %I DROP TABLE %s', pubname, c.oid::regclass) END END, '; ')
 	FROM pg_publication p JOIN pg_publication_tables t USING (pubname) JOIN pg_namespace n ON nspname = t.schemaname
 		JOIN pg_class c ON relnamespace = n.oid AND relname = t.tablename JOIN pg_attribute ON attrelid = c.oid AND NOT attisdropped
 	WHERE obj_description(p.oid, 'pg_publication') IN ($1, $2) AND (pubupdate OR pubdelete) AND relreplident = 'f'
@@ -299,7 +300,7 @@ func (c *changes) withdrawVirtual(ctx context.Context, table *relation) error {
 		return err
 	}
 	refusal := fmt.Errorf("table %s has REPLICA IDENTITY FULL and the virtual generated column %s, so the server refuses its updates and deletes while it is published: "+
-		"replace the column by a STORED one, or run ALTER TABLE %[1]s REPLICA IDENTITY DEFAULT", part, column)
+		"replace the column by a STORED one, or run ALTER TABLE %[1]s REPLICA IDENTITY DEFAULT if it has a primary key", part, column)
 	if known == nil {
 		return broker.Permanent(refusal)
 	}
