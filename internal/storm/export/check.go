@@ -39,7 +39,7 @@ func (e *exporter) check() {
 		case set(gstorm.Timers):
 			e.warnf(c.At, "%s has timers: on Storm they are in memory, and lost when the worker of its task ends; "+
 				"in a backlog they fire after later tuples of their key, so results can differ", name)
-		case conf[gstorm.States] != nil:
+		case conf[gstorm.States] != nil, e.keepsState(c):
 			e.warnf(c.At, "%s has state: on Storm it is in memory, and lost when the worker of its task ends; a tuple that is sent again counts again", name)
 		}
 		if acks, isSet, err := conf.Bool(gstorm.Acks); isSet && !acks && err == nil {
@@ -62,6 +62,15 @@ func (e *exporter) check() {
 	for _, id := range slices.Sorted(maps.Keys(e.inCycles())) {
 		e.warnf(t.Component(id).At, "%s is in a cycle: on Storm it never learns that there is nothing more to come, so it doesn't close by itself", id)
 	}
+}
+
+// keepsState reports whether a component is a built-in bolt with state of its own.
+func (e *exporter) keepsState(c *gstorm.Component) bool {
+	if c.Kind != gstorm.BoltKind || c.Implementation.Type != gstorm.BuiltinImplementation || e.Outlines == nil {
+		return false
+	}
+	outline, _ := e.Outlines(c.Kind, &c.Implementation, nil) // validation has reported the error
+	return outline.Keeps != nil
 }
 
 // inCycles returns the components that get tuples which come of their own.

@@ -37,6 +37,8 @@ type Options struct {
 	Builtins paths.Definitions
 	// Tells reports whether a component is a built-in gstorm.Teller.
 	Tells func(c *gstorm.Component) bool
+	// Outlines says which built-in bolts have state.
+	Outlines gstorm.Builtins
 	// Compiled is the name in Bundle of the program that has the topology's own components, if that is in Go.
 	Compiled string
 }

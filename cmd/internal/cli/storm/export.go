@@ -168,6 +168,7 @@ func (g *group) jar(c *cli.Context, s launch.Selection) (*export.Jar, error) {
 	o := export.Options{
 		Topology: k.Topology, Root: c.Path("root"), Bundle: k.Bundle, Commands: map[string]export.Command{},
 		Program: func() ([]byte, error) { return g.bridge(c, k.Topology) }, Tells: g.tells, Builtins: g.loader.Builtins,
+		Outlines: g.loader.Builtins.Outline,
 	}
 	if o.Root == "" {
 		if o.Root, err = adapters.Root(k.Request.File, g.loader.Adapters); err != nil {
