@@ -71,17 +71,21 @@ func TestAClusterIsChangedWhileItRuns(t *testing.T) {
 	if s := c.Status("numbers"); err == nil || !strings.Contains(stderr, "numbers was not upgraded: ") || !strings.Contains(stderr, "no disk") || s.Version != 3 || s.State != "running" {
 		t.Errorf("%v: %s%+v", err, stderr, s)
 	}
+	raises := crewWith(t, "[[t.n]]", `raise "no such price"`)
+	if _, stderr, err := upgrade(raises, "20s"); err == nil || !strings.Contains(stderr, `bolt "pass" only fails`) {
+		t.Errorf("%v: %s", err, stderr)
+	}
 	if _, stderr, err := c.Run("rollback", "numbers"); err == nil || !strings.Contains(stderr, "there is no version to roll back to") {
 		t.Errorf("what was no good can be gone back to: %v: %s", err, stderr)
 	}
 	if stdout, stderr, err := upgrade(crewWith(t, "parallelism: 3", "parallelism: 1"), "1s"); err != nil {
 		t.Errorf("%v: %s%s", err, stdout, stderr)
 	}
-	if s := c.Status("numbers"); s.Version != 4 || s.Tasks != 4 {
+	if s := c.Status("numbers"); s.Version != 6 || s.Tasks != 4 {
 		t.Errorf("%+v", s)
 	}
 	c.Must("rollback", "numbers", "-w", "2")
-	if s := c.Status("numbers"); s.Version != 5 || s.Tasks != 6 || s.State != "running" {
+	if s := c.Status("numbers"); s.Version != 7 || s.Tasks != 6 || s.State != "running" {
 		t.Errorf("%+v", s)
 	}
 

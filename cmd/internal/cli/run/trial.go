@@ -1,7 +1,6 @@
 package run
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,17 +8,12 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host"
 	"github.com/gstorm/gstorm/internal/observe/stats"
 )
 
-// A component is broken if it has had trialErrors errors and no success, and still has none after trialGrace. The grace is for bad tuples that the
-// last checkpoint has carried, which come first.
-const (
-	trialErrors = 3
-	trialGrace  = time.Second
-)
+// trialGrace is how long a component may only fail. It is for bad tuples that the last checkpoint has carried, which come first.
+const trialGrace = time.Second
 
 // errUntried ends a run whose checkpoints were held, and which is stopped before they are admitted.
 var errUntried = errors.New("the run was stopped during its trial, and has stored nothing")
@@ -60,7 +54,7 @@ func (t *trial) judge(ctx context.Context, e *Execution) bool {
 			began = time.Now()
 		}
 		over, unready := time.Since(began) >= t.length, s.Unready()
-		broken, crashed := brokenIn(&s)
+		broken, crashed := s.Broken()
 		if broken == "" && over && !starts {
 			broken = unready
 		}
@@ -111,60 +105,10 @@ func (t *trial) conclude(err error) error {
 	return err
 }
 
-// successes counts what a component has done without an error.
-func successes(c *stats.Component) uint64 {
-	if c.Kind == string(gstorm.SpoutKind) {
-		return c.Emitted
-	}
-	return c.Acked
-}
-
 // retries reports whether a transactional sink has written nothing, and repeats a write that has failed. The trial lasts until that has a result, because
 // a few timeouts take longer than the trial.
 func retries(s stats.Sink) bool { return !s.Wrote && s.Error != "" }
 
 func allWork(s *stats.Snapshot) bool {
-	return !slices.ContainsFunc(s.Components, func(c stats.Component) bool { return successes(&c) == 0 })
-}
-
-// brokenIn says which component has crashed, or else which one has only failed; "": none.
-func brokenIn(s *stats.Snapshot) (broken string, crashed bool) {
-	for i := range s.Tasks {
-		if t := &s.Tasks[i]; t.State == stats.Failed {
-			return fmt.Sprintf("%s %q has crashed: %s", t.Kind, t.Component, t.Failure), true
-		}
-	}
-	for _, c := range s.Components { // the last one counts, because a spout's failures are those of its bolts
-		if c.Restarts > 0 {
-			return describe(s, &c, "has crashed"), true
-		}
-		if successes(&c) == 0 && max(c.Errors, c.Failed) >= trialErrors {
-			broken = describe(s, &c, "only fails")
-		}
-		// The task of a transactional sink acks a tuple before it is written.
-		if c.Errors >= trialErrors && slices.ContainsFunc(s.Sinks, func(sink stats.Sink) bool { return sink.Component == c.ID && !sink.Wrote }) {
-			broken = describe(s, &c, "fails to write")
-		}
-	}
-	return broken, false
-}
-
-// describe returns what a component does, with its last error.
-func describe(s *stats.Snapshot, c *stats.Component, does string) string {
-	text := fmt.Sprintf("%s %q %s", c.Kind, c.ID, does)
-	for _, e := range slices.Backward(s.Errors) {
-		if e.Component != c.ID {
-			continue
-		}
-		if text += ": " + cmp.Or(e.Reason, e.Message); e.File != "" {
-			text += fmt.Sprintf(" (%s:%d)", e.File, e.Line)
-		}
-		return text
-	}
-	for _, stuck := range s.Stuck {
-		if stuck.Component == c.ID {
-			return text + ": " + stuck.Reason
-		}
-	}
-	return text + ": it reports no error"
+	return !slices.ContainsFunc(s.Components, func(c stats.Component) bool { return s.Successes(&c) == 0 })
 }

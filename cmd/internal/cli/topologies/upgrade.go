@@ -19,7 +19,7 @@ func (g *group) upgradeCommand() *cli.Command {
 		Name: "upgrade", Usage: "replace a running topology by a new version", ArgsUsage: "NAME FILE|DIR [-- ARGUMENTS]",
 		Description: `Checks the new version before anything changes. Then pending tuples are handled, at most for the time of -w, and the
 new version starts. If it does not run within the time of --check, or if one of its components or workers crashes within the time of --trial
-after that, the previous version is started again, and the command fails.
+after that, or a component only fails in that time, the previous version is started again, and the command fails.
 
 The last checkpoint of the previous version is kept as a savepoint. After a failure that version continues with the current state
 if it can read that, and otherwise returns to the savepoint.
@@ -30,7 +30,7 @@ old one runs, and the error has the flag that resolves it.
 With --dry-run nothing is sent and nothing changes. It prints what gstorm submit --dry-run does, and what would happen to each state.`,
 		Flags: append(command.ClusterFlags(command.WaitFlag("before the change"),
 			&cli.DurationFlag{Name: "check", Value: time.Minute, Usage: "roll back if the components of the new version have not started, and its sinks checked their targets, within `TIME`, which begins again while a migration of state makes progress"},
-			&cli.DurationFlag{Name: "trial", Value: 10 * time.Second, Usage: "roll back if a component or worker of the new version crashes within `TIME` after its start"},
+			&cli.DurationFlag{Name: "trial", Value: 10 * time.Second, Usage: "roll back if a component or worker of the new version crashes, or a component only fails, within `TIME` after its start"},
 			&cli.StringFlag{Name: "env", Aliases: []string{"e"}, Value: "cluster", Usage: "tell the file that it will run in `ENV`"},
 			&cli.PathFlag{Name: "root", Usage: "send the files of `DIR`", DefaultText: "the file's directory"},
 			source.AcceptLossFlag(),
@@ -101,10 +101,11 @@ func (g *group) awaitChanged(ctx context.Context, ask *api.Client, name string, 
 }
 
 // watchTrial watches a topology that has just started for the time of trial. It returns an error if a part of the
-// topology dies.
+// topology dies, or has only failed by then.
 func (g *group) watchTrial(ctx context.Context, ask *api.Client, name string, trial time.Duration) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, trial, errTooLong)
 	defer cancel()
+	var broken string
 	err := command.Poll(ctx, func() (bool, error) {
 		s, err := ask.Topology(ctx, name)
 		if err != nil {
@@ -113,12 +114,16 @@ func (g *group) watchTrial(ctx context.Context, ask *api.Client, name string, tr
 		if s.End != nil { // its counts include those of earlier versions
 			return true, ended(&s.Topology)
 		}
+		broken, _ = s.Stats.Broken()
 		return false, died(&s)
 	})
-	if ctx.Err() != nil && errors.Is(context.Cause(ctx), errTooLong) {
-		return nil
+	if !errors.Is(context.Cause(ctx), errTooLong) {
+		return err
 	}
-	return err
+	if broken != "" {
+		return fmt.Errorf("%s: %s (--trial 0 upgrades regardless)", name, broken)
+	}
+	return nil
 }
 
 // died returns an error for the first worker or component that has died since the workers started, or nil.
