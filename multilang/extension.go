@@ -31,6 +31,17 @@ const (
 	FeatureSteps    = "steps"    // the bolt of a flow reports the rows between its steps
 )
 
+// The features by which a library declares what it knows of a component. They add no message.
+const (
+	FeatureStorm        = "storm"        // a bolt is written for Storm's API
+	FeatureAutoAck      = "auto_ack"     // the library acks the tuples of such a bolt
+	FeatureSerial       = "serial"       // the handlers of such a bolt run one after the other, and all other work is reported as background work
+	FeatureBatching     = "batching"     // a bolt collects tuples, and handles many in one call
+	FeatureHold         = "hold"         // a tuple stays unanswered only while the bolt has asked to hold it
+	FeatureBackpressure = "backpressure" // the library stops reading while the bolt is behind
+	FeatureFail         = "fail"         // a spout of Storm's API handles failed messages
+)
+
 // Extension is what a host offers in the handshake, or what host and component have agreed on. A nil *Extension is
 // the classic protocol.
 type Extension struct {

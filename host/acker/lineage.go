@@ -28,6 +28,17 @@ type Lineage struct {
 // Place returns the position of the tuple's message in a shared tree, as given to First. An anchored tuple has that of its first anchor.
 func (l *Lineage) Place() int64 { return l.place }
 
+// The places of tuples that have no position.
+const (
+	PlaceUnreliable = -1 // its spout has neither a message ID nor an offset for it
+	PlaceCarried    = -2 // only checkpoints have it
+)
+
+// Unreliable reports whether the tuple would have no tree on Storm, and so would need no ack.
+func (l *Lineage) Unreliable() bool {
+	return l.place == PlaceUnreliable && l.more == nil || !l.Tracked() && l.place == 0
+}
+
 // Time returns the event time of the tuple, in the caller's unit: that which At has set for its anchor, the latest if it has
 // several. 0: none of them has any.
 func (l *Lineage) Time() int64 { return l.time }

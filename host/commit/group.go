@@ -61,6 +61,8 @@ type Message struct {
 	Busy bool `json:"busy,omitempty"`
 	// Throttle says that this lasts until tuples are answered (with Busy), and that spouts have to pause therefore (Settle).
 	Throttle bool `json:"throttle,omitempty"`
+	// Keeps says that a bolt of the sender (Rest, done), or of any member (Seal), answers its tuples only when more have come.
+	Keeps bool `json:"keeps,omitempty"`
 }
 
 // Letter is a message with its receiver, which may be the sender.
@@ -105,6 +107,7 @@ type Group struct {
 	carried   bool // and has some
 	busy      bool // a member can't be stored in the current attempt
 	throttle  bool // and has to have tuples answered first
+	keeps     bool // a member has said Keeps
 	throttles int  // attempts for the current commit that have failed for that reason
 }
 
@@ -297,7 +300,7 @@ func (g *Group) receiveDone(from Member, m *Message) ([]Letter, error) {
 	if m.Stop {
 		return g.order(Message{Step: End, Stop: true}), nil
 	}
-	g.more, g.moved = g.more || m.More, g.moved || m.Moved
+	g.more, g.moved, g.keeps = g.more || m.More, g.moved || m.Moved, g.keeps || m.Keeps
 	g.busy, g.throttle, g.carried = g.busy || m.Busy, g.throttle || m.Throttle, g.carried || m.Step == Gather && m.Carry
 	if m.Step == Join && m.Carry {
 		g.carriers++
@@ -330,7 +333,7 @@ func (g *Group) next() []Letter {
 			g.moved = false
 			return g.order(Message{Step: Rest, Times: maps.Clone(g.times)})
 		}
-		return g.order(Message{Step: Seal, Carry: g.carry})
+		return g.order(Message{Step: Seal, Carry: g.carry, Keeps: g.keeps})
 	case Seal:
 		letters := g.order(Message{Step: Go})
 		if g.carry {

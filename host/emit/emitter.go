@@ -208,6 +208,19 @@ func (e *Emitter) SendAnchored(r *Routed, tuples *intake.InFlight, anchors []uin
 	e.Send(&r.tuple, r.targets, lineages)
 }
 
+// SendOnly is SendAnchored for the only effect of its only anchor, which is about to be acked.
+func (e *Emitter) SendOnly(r *Routed, tuples *intake.InFlight, anchor []uint64) {
+	if len(r.targets) != 1 {
+		e.SendAnchored(r, tuples, anchor)
+		return
+	}
+	e.routed, e.Lineages = r.stream, append(e.Lineages[:0], tuples.Succeed(anchor[0], e.Random))
+	if e.Lineages[0].Traced() {
+		e.parents = tuples.TracedEdges(anchor, e.parents[:0])
+	}
+	e.Send(&r.tuple, r.targets, e.Lineages)
+}
+
 // SendFirst is Send for a kept tuple that begins a tree. open returns the lineages for a number of targets.
 func (e *Emitter) SendFirst(r *Routed, open func(targets int) []acker.Lineage) {
 	e.routed = r.stream

@@ -55,7 +55,7 @@ func (a *Answers) Ack(by *Input, tuples int, l *acker.Lineage, acc uint64) {
 // from itself, because its old edge may have others below it.
 func (a *Answers) Postpone(t *Tuple, random rand.Source) transfer.Delivery {
 	d := *t.Again
-	d.Lineage = acker.Extend([]acker.Anchor{{Lineage: &t.Lineage, Acc: &t.acc}}, random)
+	d.Lineage = t.successor(random)
 	a.Ack(t.Input, 0, &t.Lineage, t.acc)
 	return d
 }

@@ -1,6 +1,7 @@
 package intake
 
 import (
+	"math"
 	"math/rand/v2"
 	"slices"
 	"sync"
@@ -48,13 +49,16 @@ type InFlight struct {
 	tuples  table
 	counted int              // number of tuples without ticks
 	more    int              // by how many the rows of blocks exceed the number of blocks
-	busy    *stopwatch.Watch // runs while counted > 0; nil: not measured
+	busy    *stopwatch.Watch // runs while a handler may run for tuples; nil: not measured
 	anchors []acker.Anchor   // scratch memory
 	added   uint64           // ID of the newest tuple or tick
 	ticks   int              // number of ticks since the newest tuple or answer
 	asked   uint64           // ID of the newest heartbeat
 	done    uint64           // handlers of all tuples with lower IDs have returned
 	idle    uint64           // nothing works on tuples with lower IDs any more
+
+	first     uint64 // no lower ID is in tuples, but for ticks
+	lastTuple uint64 // ID of the newest tuple
 
 	forgotten     uint64 // number of tuples that were dropped because of maxUntracked, and whose answers are still to come
 	lastForgotten uint64 // ID of the newest of them
@@ -63,7 +67,7 @@ type InFlight struct {
 }
 
 // NewInFlight returns an empty table. messageTimeout is the limit of Expire; 0: none. A tuple that has timed out is dropped after
-// as long again. busy runs while there are tuples, without ticks; nil: it is not measured.
+// as long again. busy runs while there are tuples, until their handlers have returned; nil: it is not measured.
 func NewInFlight(messageTimeout time.Duration, busy *stopwatch.Watch) *InFlight {
 	return &InFlight{timeouts: timeouts{limit: messageTimeout}, busy: busy, next: 1, oldest: 1}
 }
@@ -85,16 +89,16 @@ func (f *InFlight) Add(tuples ...Tuple) (first uint64) {
 		if t.Input.Tick {
 			f.ticks++
 		} else {
-			if f.counted == 0 {
-				f.busy.StartAt(t.Since)
-			}
 			f.counted++
-			f.ticks = 0
+			f.ticks, f.lastTuple = 0, f.next
 		}
 		f.tuples.add(f.next, t)
 		f.more += t.Len() - 1
 		f.added = f.next
 		f.next++
+	}
+	if f.counted > 0 && len(tuples) > 0 {
+		f.busy.StartAt(tuples[0].Since)
 	}
 	f.sweep(sweptPerTuple * len(tuples))
 	return first
@@ -129,7 +133,7 @@ func (f *InFlight) sweep(most int) {
 				return
 			}
 			f.drop(e)
-		case f.tuples.n > maxUntracked:
+		case f.tuples.n > maxUntracked && e.Lineage.Place() != acker.PlaceCarried, f.tuples.n > maxDetached:
 			f.forgotten++
 			f.lastForgotten = f.oldest
 			f.drop(e)
@@ -203,6 +207,26 @@ func (f *InFlight) AnswerBefore(id uint64, answered func(e *Tuple)) {
 			f.drop(e)
 		}
 	}
+}
+
+// Drain is AnswerBefore for all tuples, with their IDs.
+func (f *InFlight) Drain(answered func(id uint64, e *Tuple)) {
+	f.AnswerBefore(math.MaxUint64, func(e *Tuple) { answered(e.id, e) })
+}
+
+// Succeed is Extend for the only tuple that is emitted from an anchor, to one task: see acker.Anchor.Successor.
+func (f *InFlight) Succeed(id uint64, random rand.Source) acker.Lineage {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if e := f.tuples.get(id); e != nil {
+		return e.successor(random)
+	}
+	return acker.Lineage{}
+}
+
+func (t *Tuple) successor(random rand.Source) acker.Lineage {
+	anchor := acker.Anchor{Lineage: &t.Lineage, Acc: &t.acc}
+	return acker.Extend([]acker.Anchor{anchor}, anchor.Successor(random))
 }
 
 // Extend appends the lineages of a tuple that is emitted to n tasks with these anchors, one for each task. unknown is the number
@@ -363,7 +387,9 @@ func (f *InFlight) Unhandled(returned bool) (list []acker.Lineage) {
 func (f *InFlight) SetHandled(id uint64, idle bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.done = max(f.done, id)
+	if f.done = max(f.done, id); f.done > f.added {
+		f.busy.Stop()
+	}
 	if idle {
 		f.idle = max(f.idle, id)
 	}
@@ -388,17 +414,17 @@ func (f *InFlight) Abandoned(ticks int) bool {
 func (f *InFlight) NeedsHeartbeat() bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return f.asked < f.added
+	return f.asked <= f.added && f.added > 0
 }
 
-// Newest returns the ID of the newest tuple or tick, unless all tuples are answered: then it is 0.
+// Newest returns the ID of the newest tuple, unless all tuples are answered: then it is 0.
 func (f *InFlight) Newest() uint64 {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.counted == 0 {
 		return 0
 	}
-	return f.added
+	return f.lastTuple
 }
 
 // Tracked returns how many tuples belong to a tree.

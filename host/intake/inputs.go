@@ -143,6 +143,17 @@ func (in *Inputs) Acked() (n uint64) {
 	return n
 }
 
+// AckedSoFar is Acked with the acks that are not flushed yet. Only the goroutine that handles answers may call it.
+func (in *Inputs) AckedSoFar() uint64 {
+	n := in.Acked()
+	for _, i := range in.All {
+		if !i.Tick {
+			n += i.newAcked
+		}
+	}
+	return n
+}
+
 // Progress returns a number that grows with each tuple that is handed over or acked.
 func (in *Inputs) Progress() (n uint64) {
 	for _, i := range in.All {

@@ -54,7 +54,7 @@ class BatchBolt extends Bolt {
   }
 
   get features() {
-    return this.keepsState ? super.features : ['flush'];
+    return this.keepsState ? [...super.features, 'batching'] : ['flush'];
   }
 
   get Runner() {

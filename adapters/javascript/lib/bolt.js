@@ -98,7 +98,7 @@ class Bolt extends Component {
 
   get features() {
     if (this.keepsState) return ['state', 'order', 'evict'];
-    return this.computing ? ['block'] : [];
+    return this.computing ? ['block'] : super.features;
   }
 
   get keepsState() {

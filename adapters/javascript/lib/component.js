@@ -85,7 +85,7 @@ class Component {
    * @returns {string[]}
    */
   get features() {
-    return [];
+    return isStormStyle(this.source) ? require('./compat/storm_runner').featuresOf(this.source) : [];
   }
 
   /**

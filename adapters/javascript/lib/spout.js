@@ -43,7 +43,7 @@ class Spout extends Component {
   }
 
   get features() {
-    return this.hasPositions ? ['position'] : [];
+    return this.hasPositions ? ['position'] : super.features;
   }
 
   newHooks() {

@@ -45,8 +45,9 @@ func (c *Coordinator) carry(ctx context.Context, order commit.Message) bool {
 	case commit.Rest:
 		c.Watermarks.Agree(order.Times)
 		done.Busy = !c.freeze(ctx)
-		done.Throttle = c.attempts.obstacle != nil
+		done.Throttle, done.Keeps = c.attempts.obstacle != nil, c.Tasks.KeepsTuples()
 	case commit.Seal:
+		c.kept = order.Keeps
 		c.Watermarks.Lock()
 		gather, err := c.seal(true)
 		c.Watermarks.Unlock()

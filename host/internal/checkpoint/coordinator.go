@@ -59,8 +59,10 @@ type Tasks interface {
 	// set, it notes their unanswered tuples; otherwise there are none. number counts the checkpoints of the run.
 	Seal(number uint64, now int64, carry bool, add func(state.Change)) (Sealed, error)
 	// LimitPending adapts how many trees spouts may have, given the time since the last checkpoint, the configured interval, and whether
-	// the checkpoint had to wait for tuples.
-	LimitPending(since, interval time.Duration, waited bool)
+	// the checkpoint had to wait for tuples. kept is KeepsTuples of any worker.
+	LimitPending(since, interval time.Duration, waited, kept bool)
+	// KeepsTuples reports whether a bolt answers its tuples only when more have come, or never. A limit of trees would starve it.
+	KeepsTuples() bool
 	// Completed is called when a checkpoint is stored, so that spouts get their acks.
 	Completed()
 }
@@ -123,6 +125,7 @@ type Coordinator struct {
 	throttled atomic.Bool   // see Throttled
 	draining  atomic.Bool   // the current checkpoint carries nothing, so it waits until no tuple is in flight
 	waited    bool          // the current checkpoint has had to pause the spouts
+	kept      bool          // see Tasks.LimitPending
 	logged    bool          // the log says what it waits for
 	sealed    atomic.Uint64 // number of checkpoints that were sealed in this run
 	decided   atomic.Uint64 // number of those that are stored
@@ -407,6 +410,9 @@ func (c *Coordinator) Throttled() bool { return c != nil && c.throttled.Load() }
 func (c *Coordinator) NeedsBolts() bool {
 	return c.throttled.Load() || c.draining.Load() || c.IsEnding() || c.Drain.State().Requested()
 }
+
+// AwaitsAllTuples reports whether a checkpoint of an ending run waits until no tuple is in flight.
+func (c *Coordinator) AwaitsAllTuples() bool { return c.IsEnding() && c.draining.Load() }
 
 // Started reports whether the workers have started together. Before that, bolts must not emit by themselves, such as for ticks,
 // because other workers may still restart.

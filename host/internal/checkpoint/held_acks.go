@@ -10,9 +10,10 @@ import (
 
 // HeldAcks are the acks that a spout does not get yet, because no checkpoint has the effects of their trees. The zero value is empty.
 type HeldAcks struct {
-	ends  []acker.Outcome[tree.Message]
-	after []uint64 // for each, the checkpoint that stores its effects
-	more  int      // the sum of their Outcome.More
+	ends     []acker.Outcome[tree.Message]
+	after    []uint64 // for each, the checkpoint that stores its effects
+	more     int      // the sum of their Outcome.More
+	failures int      // how many of them are no acks
 
 	mu      sync.Mutex // guards carried
 	carried []carriedAcks
@@ -60,14 +61,14 @@ func (u *HeldAcks) Exchange(c *Coordinator, ends []acker.Outcome[tree.Message]) 
 	for i := range ends {
 		if isTold(&ends[i]) {
 			u.ends, u.after = append(u.ends, ends[i]), append(u.after, sealed+1)
-			u.more += int(ends[i].More)
+			u.count(&ends[i], 1)
 		} else {
 			now = append(now, ends[i])
 		}
 	}
 	n := 0
 	for n < len(u.after) && u.after[n] <= decided {
-		u.more -= int(u.ends[n].More)
+		u.count(&u.ends[n], -1)
 		n++
 	}
 	if n == 0 {
@@ -78,6 +79,12 @@ func (u *HeldAcks) Exchange(c *Coordinator, ends []acker.Outcome[tree.Message]) 
 	clear(u.ends[rest:]) // do not keep the IDs alive
 	u.ends, u.after = u.ends[:rest], append(u.after[:0], u.after[n:]...)
 	return now
+}
+
+func (u *HeldAcks) count(o *acker.Outcome[tree.Message], sign int) {
+	if u.more += sign * int(o.More); o.Kind != acker.Acked {
+		u.failures += sign
+	}
 }
 
 // Counts returns how many checkpoints of this run were sealed, and how many of those are stored. Any goroutine may call it.
@@ -94,7 +101,9 @@ func anyAckIsTold(ends []acker.Outcome[tree.Message]) bool {
 }
 
 func isTold(o *acker.Outcome[tree.Message]) bool {
-	return o.Kind == acker.Acked && (!o.Owner.Silent() || o.Owner.Block != nil) && !o.Owner.Carried && !o.Owner.Replay()
+	// A failure waits for the checkpoint that drops its tuple, or a restart could bring both that tuple and its replay.
+	waits := o.Kind == acker.Acked || o.Owner.Returnable
+	return waits && (!o.Owner.Silent() || o.Owner.Block != nil) && !o.Owner.Carried && !o.Owner.Replay()
 }
 
 // Len returns the number of held acks of ended trees, one for each message.
@@ -102,3 +111,6 @@ func (u *HeldAcks) Len() int { return len(u.ends) + u.more }
 
 // Empty reports whether no acks are held, not even those of carried trees.
 func (u *HeldAcks) Empty() bool { return len(u.ends) == 0 && !u.some.Load() }
+
+// HasFailures reports whether any of the held outcomes is a failure.
+func (u *HeldAcks) HasFailures() bool { return u.failures > 0 }

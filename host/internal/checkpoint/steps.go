@@ -240,7 +240,7 @@ func (c *Coordinator) seal(carry bool) (Gather, error) {
 	if len(c.changes)+len(sealed.Later) > 0 { // watermarks alone are no reason to write
 		c.Watermarks.Changes(written, c.add)
 	}
-	c.Tasks.LimitPending(now.Sub(c.sealedAt), c.Interval, c.waited)
+	c.Tasks.LimitPending(now.Sub(c.sealedAt), c.Interval, c.waited, c.kept)
 	c.sealedAt, c.awaited = now, false
 	c.last.sealed(now)
 	c.sealed.Add(1)

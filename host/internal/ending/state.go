@@ -150,3 +150,8 @@ func (s State) EndLimit() time.Duration {
 	}
 	return s.TreeLimit()
 }
+
+// LastChance reports whether a run that resumes has to take its last checkpoint now, at some time after the request.
+func (s State) LastChance(elapsed time.Duration) bool {
+	return s.Resumes() && elapsed >= s.CarryLimit()+s.EndLimit()/2
+}

@@ -2,6 +2,7 @@ package native
 
 import (
 	"context"
+	"sync/atomic"
 	"time"
 
 	"github.com/gstorm/gstorm"
@@ -59,6 +60,8 @@ type nativeBolt struct {
 	interruptible bool // a checkpoint can be taken during a call
 	retains       bool // a tuple of the current batch has failed or is withheld
 	outside       bool // the current call has left the gate; see stepOut
+
+	acting atomic.Bool // the task is in a call of the bolt, or between two that follow each other
 }
 
 func newNativeBolt(t *task.Task, bolt gstorm.Bolt) *nativeBolt {
@@ -76,6 +79,7 @@ func newNativeBolt(t *task.Task, bolt gstorm.Bolt) *nativeBolt {
 	b.timesOut = t.Settings.MessageTimeout > 0 && t.Component.Implementation.Type == gstorm.NativeImplementation
 	if _, builtin := bolt.(spill.Keeper); builtin { // any bolt may have a method Behind
 		b.portions, _ = bolt.(spill.Advancer)
+		t.Computing = func() bool { return b.acting.Load() || t.Busy.Running() } // windows, joins and queries wait for no other system
 	}
 	if b.portions != nil {
 		b.CloseSome = make(chan chan<- bool)
@@ -174,6 +178,8 @@ func (b *nativeBolt) serve(ctx context.Context) error {
 func (b *nativeBolt) act(f func()) {
 	b.EnterGate()
 	defer b.Gate.Leave()
+	b.acting.Store(true)
+	defer b.acting.Store(false)
 	f()
 	b.answerHeld()
 	b.flush()
@@ -446,14 +452,14 @@ func (b *nativeBolt) postpone(d transfer.Delivery, by *intake.Input, anchors []a
 	if b.RefusesRecord(cause) {
 		return false
 	}
-	if d.Failures++; b.FailedOften(d.Failures) {
+	if d.Failures++; b.FailedOften(d.Failures) || *anchors[0].Acc == 0 && b.ReturnsToSpout(&d, anchors[0].Lineage, cause) {
 		if !b.Ending() {
 			cause.GivenUp = d.Failures
 		}
 		return false
 	}
 	by.CountFailed()
-	d.Lineage = acker.Extend(anchors, b.Out.Random)
+	d.Lineage = acker.Extend(anchors, anchors[0].Successor(b.Out.Random))
 	b.Redeliver(d, cause)
 	return true
 }
@@ -493,6 +499,7 @@ func (b *nativeBolt) answerHeld() {
 
 // finish closes the bolt. Tuples that it still holds afterwards fail.
 func (b *nativeBolt) finish(ctx context.Context) error {
+	b.acting.Store(true)
 	if !b.Env.Drain.State().Resumes() {
 		b.advanceToEnd(ctx)
 	}
@@ -501,6 +508,7 @@ func (b *nativeBolt) finish(ctx context.Context) error {
 	}
 	defer b.Memory.Timers.Await(ctx)
 	err := b.sink.close(ctx, b.bolt, b.collector)
+	b.acting.Store(false)
 	b.publishOperators()
 	b.AwaitBackground(ctx, b.late.Wake, func() {
 		b.answerHeld()
@@ -544,6 +552,7 @@ func (b *nativeBolt) callOther(where string, call func() error) {
 	if b.stepIn(); err != nil {
 		b.Failed(err, where)
 	}
+	b.BoundLoose()
 	b.sink.gathered.Settle()
 }
 

@@ -3,7 +3,6 @@ package process
 import (
 	"context"
 	"errors"
-	"math"
 	"time"
 
 	"github.com/gstorm/gstorm"
@@ -22,9 +21,9 @@ type childBolt struct {
 	tuple  gstorm.Tuple  // the one that is being written
 	bugs   bugWatch
 	random *emit.Random // of the writer
-	// suspects is how many of the next tuples get a block each, because the last process has died with them. Each is answered before the next
-	// one is called, so another death counts against the right tuple.
-	suspects int
+
+	crashes  crashes
+	hasAcked bool // a process has sent an ack; the reader of the current session uses it
 }
 
 // run starts one process after the other until the task ends or must not be restarted.
@@ -38,10 +37,12 @@ func (b *childBolt) run(ctx context.Context) error {
 			b.Enter(task.Stopped)
 			return nil
 		}
+		var session *boltSession
 		if err == nil {
 			b.Enter(task.Running)
 			b.Env.Ready(b.Task)
-			err = newBoltSession(s, b).serve(ctx)
+			session = newBoltSession(s, b)
+			err = session.serve(ctx)
 			b.Process.End()
 		}
 		if ctx.Err() != nil {
@@ -54,7 +55,9 @@ func (b *childBolt) run(ctx context.Context) error {
 		}
 		if err == nil {
 			b.Memory.Timers.Await(ctx)
-			if !b.Env.Drain.State().Carried() {
+			if b.Env.Drain.State().Carried() {
+				b.warnOfRepeats()
+			} else {
 				b.noteUnanswered()
 			}
 			b.Answers.GiveUpAll(b.InFlight, b.unansweredAtEnd(s))
@@ -62,7 +65,8 @@ func (b *childBolt) run(ctx context.Context) error {
 			return nil
 		}
 		if errors.Is(err, errReplaced) {
-			b.giveUp(b.unanswered(s, "its process was replaced before it had answered"))
+			b.warnOfRepeats()
+			b.giveUp(b.unanswered(s, "its process was replaced before it had answered"), nil)
 			continue
 		}
 		failing := b.InFlight.Len()
@@ -78,12 +82,12 @@ func (b *childBolt) run(ctx context.Context) error {
 			handled.Unanswered = true
 			b.InFlight.AnswerHandled(func(f *intake.Tuple) { b.Answers.GiveUp(f.Input, &f.Lineage, handled) })
 		}
-		b.giveUp(cause)
+		excused := session != nil && (session.blame(cause) || s.progress.Load())
 		if b.Settings.Restart && b.Ending() && b.idle() { // nothing is left for another process
 			b.Enter(task.Stopped)
 			return nil
 		}
-		if err := b.awaitRestart(ctx, s != nil && s.progress.Load(), err); err != nil {
+		if err := b.awaitRestart(ctx, excused, err); err != nil {
 			b.Enter(task.Stopped)
 			return err
 		}
@@ -108,31 +112,6 @@ func (b *childBolt) noteUnanswered() {
 	}
 }
 
-// giveUp leaves the tuples that a process had not answered to the next one, or fails them. A death only counts against the oldest, which
-// the process has most likely died of.
-func (b *childBolt) giveUp(cause *acker.Cause) {
-	b.Gate.Enter()
-	defer b.Gate.Leave()
-	oldest := cause.Death != ""
-	b.suspects = b.InFlight.Len()
-	leave := func(t *intake.Tuple) {
-		var failure *acker.Cause
-		if oldest {
-			failure = cause
-		}
-		if !b.Again(t, failure) {
-			why := *cause
-			if oldest && t.Again != nil && !b.Ending() {
-				why.GivenUp = t.Again.Failures
-			}
-			b.Answers.GiveUp(t.Input, &t.Lineage, &why)
-		}
-		oldest = oldest && t.Input.Tick
-	}
-	b.InFlight.AnswerBefore(math.MaxUint64, func(t *intake.Tuple) { b.Answers.Split(t, b.Out.Random, leave) })
-	b.Answers.Flush()
-}
-
 // idle reports whether no tuple waits for the task's process. It is only valid while there is no process.
 func (b *childBolt) idle() bool {
 	return b.Env.Drain.State().Carried() || b.cursor.Batch == nil && b.Queue.Len() == 0 && b.Redeliveries.Len() == 0 && b.Memory.Timers.Idle()
@@ -154,7 +133,7 @@ func (b *childBolt) unansweredAtEnd(s *childSession) *acker.Cause {
 	const reason = "it ended and had never answered the tuple"
 	switch {
 	case b.Env.Drain.State().Carried():
-	case s.p.Extension().Has(multilang.FeaturePacked) && s.ended.Load(): // in Go only Hold delays an answer
+	case s.p.Extension().Has(multilang.FeatureHold) && s.ended.Load():
 		return b.Cause("the bolt ended and still held it")
 	case b.Settings.Tick > 0 && s.failed.Load(): // libraries ack a tick also after an error
 		return b.Cause(reason + ", which an error may have kept it from writing at a tick")

@@ -67,7 +67,7 @@ func (s *boltSession) nextBatch() *transfer.Batch {
 // encodeRuns sets blockWriter.parts. It returns false if the runs of the batch have to be split.
 func (s *boltSession) encodeRuns(batch *transfer.Batch) bool {
 	w := &s.blocks
-	if !w.on || s.lifetime.most > 0 || s.bolt.suspects > 0 {
+	if !w.on || s.lifetime.most > 0 || s.isolation.on {
 		return false
 	}
 	for len(w.parts) < len(batch.Runs) {
@@ -171,9 +171,5 @@ func (s *boltSession) encode(id uint64, t *gstorm.Tuple) (err error) {
 		return err
 	}
 	s.out = s.frames.AddRows(s.out, id, t.Source, w.single)
-	if s.bolt.suspects > 0 {
-		s.bolt.suspects--
-		s.out = s.frames.End(s.out)
-	}
 	return nil
 }

@@ -57,7 +57,10 @@ func (s *boltSession) hold(e *heldEmit, anchors []uint64) {
 }
 
 // release sends the held emits of the tuples first to last, which are still in flight.
-func (s *boltSession) release(first, last uint64) {
+func (s *boltSession) release(first, last uint64) { s.sendHeld(first, last, false) }
+
+// sendHeld is release. acked says that the tuples are about to be acked, so that no other emit of theirs can follow.
+func (s *boltSession) sendHeld(first, last uint64, acked bool) {
 	if s.held.empty() {
 		return
 	}
@@ -68,6 +71,10 @@ func (s *boltSession) release(first, last uint64) {
 		if anchors == nil {
 			s.anchor[0] = e.anchor
 			anchors = s.anchor[:]
+		}
+		if e.tuples == 0 && acked && e.only {
+			s.childSession.Out.SendOnly(&e.routed, s.InFlight, anchors)
+			continue
 		}
 		if e.tuples == 0 {
 			s.childSession.Out.SendAnchored(&e.routed, s.InFlight, anchors)
@@ -92,7 +99,7 @@ func (s *boltSession) releaseOld() {
 	if s.held.empty() {
 		return
 	}
-	if age := time.Since(s.held.oldest().since); age > longestHold || age > longestHold/12 && s.Inputs.NeverAnswered() {
+	if age := time.Since(s.held.oldest().since); age > longestHold || age > longestHold/12+s.TickPatience() && s.Inputs.NeverAnswered() {
 		s.release(0, math.MaxUint64)
 	}
 }
@@ -121,7 +128,7 @@ func (s *boltSession) emit(m *multilang.Message, hold bool) {
 	var lineages []acker.Lineage
 	if len(m.Anchors) > 0 {
 		var unknown int
-		if lineages, unknown = s.childSession.Out.AnchorInFlight(s.InFlight, m.Anchors, len(targets)); unknown > 0 {
+		if lineages, unknown = s.childSession.Out.AnchorInFlight(s.InFlight, m.Anchors, len(targets)); unknown > 0 && m.Anchors[0] >= s.kept.acked {
 			s.warn("emit anchored to tuples that are over or unknown", slog.Int("anchors", unknown))
 		}
 	}

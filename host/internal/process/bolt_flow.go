@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/gstorm/gstorm/host/internal/task"
+	"github.com/gstorm/gstorm/multilang"
 )
 
 const (
@@ -28,7 +29,7 @@ type flowControl struct {
 
 func (s *boltSession) limitFlow() {
 	calls := task.Concurrency(s.Component)
-	if calls > 1 || !s.frames.Packed { // a sequential bolt in Go is too fast for it, and does not read ahead
+	if calls > 1 || !s.p.Extension().Has(multilang.FeatureBackpressure) {
 		s.flow.most, s.flow.unanswered = mostUnanswered+calls, s.returns
 	}
 }
@@ -46,14 +47,12 @@ func (s *boltSession) hasEnough() bool {
 	if f.unanswered {
 		return true
 	}
-	if f.probe == nil {
-		f.probe = time.After(probeEvery)
-		if !s.heartbeats.Waiting() {
-			s.out = s.appendHeartbeat(s.frames.End(s.out))
-		}
-	}
+	s.probe()
 	return f.synced.Load() || s.p.Extension() != nil
 }
+
+// lookAgain wakes the writer after a delay.
+func (s *boltSession) lookAgain(delay time.Duration) { s.flow.probe = time.After(delay) }
 
 func (s *boltSession) backlog() int {
 	if s.flow.unanswered {

@@ -51,12 +51,38 @@ func (s *boltSession) askHeartbeat() {
 // askAgainEvery is how often a busy bolt is asked at its end whether its handlers have returned.
 const askAgainEvery = 200 * time.Millisecond
 
-// askAgain asks for another heartbeat if the last one was answered while a handler ran. watch sends none without a limit of silence.
+// askAgain asks for a heartbeat at the end of the process, unless the answer to the last one may still show that its handlers have returned.
 func (s *boltSession) askAgain() {
-	if !s.InFlight.Handled() && !s.heartbeats.Waiting() && time.Since(time.Unix(0, s.sent.Load())) >= askAgainEvery {
+	unhandled := !s.InFlight.Handled() || s.AwaitsLastTicks()
+	if unhandled && (s.InFlight.NeedsHeartbeat() || !s.heartbeats.Waiting() && s.sinceHeartbeat() >= askAgainEvery) {
 		s.HeartbeatWanted.Store(true)
 		s.WakeUp()
 	}
+}
+
+// sinceHeartbeat returns the time since the last heartbeat, or else since the start.
+func (s *boltSession) sinceHeartbeat() time.Duration {
+	return min(time.Since(time.Unix(0, s.sent.Load())), time.Since(s.started))
+}
+
+// shortestProbeGap limits the heartbeats of a process that gets many small writes.
+const shortestProbeGap = time.Millisecond
+
+// probe appends a heartbeat to the next write, to learn when the handlers have returned. While one call runs, it does so ever less often.
+func (s *boltSession) probe() {
+	delay := min(max(probeEvery, time.Duration(s.busy.Load())/4), child.HeartbeatEvery)
+	gap := delay
+	if hasNews := s.InFlight.NeedsHeartbeat() || s.sent.Load() == 0; hasNews && s.isolation.on {
+		gap = 0
+	} else if hasNews {
+		gap = shortestProbeGap
+	}
+	if early := gap - s.sinceHeartbeat(); early > 0 {
+		delay = early
+	} else if !s.heartbeats.Waiting() {
+		s.out = s.appendHeartbeat(s.frames.End(s.out))
+	}
+	s.lookAgain(delay)
 }
 
 func (s *boltSession) appendHeartbeat(dst []byte) []byte {
@@ -78,13 +104,25 @@ func (s *boltSession) showsHanging(m *multilang.Message) bool {
 	return s.demanded.Swap(false) || m.Busy == 0 || !s.heartbeats.Waiting() || time.Since(s.spokeAt) >= child.HeartbeatEvery
 }
 
-// askIfRead appends a heartbeat after the tuples of a bolt that does not ack. One unanswered heartbeat is enough, except at the
-// end.
+// askIfRead appends a heartbeat after the tuples of a bolt whose answers may not show how far it is.
 func (s *boltSession) askIfRead() {
-	if !s.Settings.Acks && s.InFlight.Len() > 0 && (s.last || !s.heartbeats.Waiting()) {
-		s.out = s.appendHeartbeat(s.out)
+	switch wanted := s.ProbeWanted.Load() && s.ProbeWanted.Swap(false); {
+	case !s.Settings.Acks && s.InFlight.Len() > 0:
+		if !s.heartbeats.Waiting() || s.last && s.InFlight.NeedsHeartbeat() {
+			s.out = s.appendHeartbeat(s.out)
+		}
+	case wanted:
+		s.probe()
+	case !s.Habits().Heartbeats, s.blocks.on, s.Stepping != nil:
+	case s.answersLate() || s.Memory.Table == nil && s.sinceHeartbeat() >= child.HeartbeatEvery: // the second finds such a bolt that is never silent
+		if !s.InFlight.Handled() {
+			s.probe()
+		}
 	}
 }
+
+// answersLate reports whether the process is known to leave tuples unanswered when their handlers return.
+func (s *boltSession) answersLate() bool { return s.Keeps.Load() || s.acksImplicitly() }
 
 // heartbeatAnswered handles the answer to a heartbeat: the bolt has read everything before it. If the bolt never acks, the host
 // acks these tuples now.
@@ -93,21 +131,26 @@ func (s *boltSession) heartbeatAnswered(m *multilang.Message) {
 	if ok {
 		s.flow.synced.Store(true)
 	}
+	if m.Busy > 0 {
+		s.InFlight.SetBusy()
+	}
 	if !ok || m.Busy > 0 || m.Initializing { // it may be working on any of the tuples
 		return
 	}
-	s.InFlight.SetHandled(until, m.Idle || s.singleThreaded())
+	idle := m.Idle || s.singleThreaded()
+	s.InFlight.SetHandled(until, idle)
 	s.resumeFlow()
-	if m.Idle {
+	if s.lastFailures = 0; m.Idle {
 		s.worksOn.Store(false)
 	}
-	if m.Idle || s.singleThreaded() {
-		s.release(0, until) // nothing works on these tuples, so their acks may never come
+	if idle && time.Since(s.held.newest) >= child.HeartbeatEvery/2+s.TickPatience() || idle && s.Stepping != nil {
+		s.release(0, until) // nothing works on these tuples and no more come, so their acks may never come
 	}
-	if s.p.Extension() == nil || s.Ending() {
-		s.WakeUp() // for awaitHandlers
+	if s.p.Extension() == nil || s.Ending() || s.answersLate() {
+		s.WakeUp() // for await and askIfRead
 	}
 	if s.Settings.Acks {
+		s.handlersReturned(until, idle)
 		return
 	}
 	now := time.Now()
@@ -122,5 +165,8 @@ func (s *boltSession) heartbeatAnswered(m *multilang.Message) {
 // singleThreaded reports whether the child speaks the classic protocol and has one thread. Such a child has finished its work
 // whenever it reads its input.
 func (s *boltSession) singleThreaded() bool {
-	return s.p.Extension() == nil && s.p.Usage().Threads == 1
+	if s.p.Extension() == nil && (!s.answersLate() || time.Since(s.threadsAt) >= probeEvery) { // it costs more than a heartbeat
+		s.threads, s.threadsAt = s.p.Usage().Threads, time.Now()
+	}
+	return s.threads == 1
 }

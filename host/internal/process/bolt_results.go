@@ -145,6 +145,7 @@ func (r *resultReader) answerRows(t *intake.Tuple, counts []int, now time.Time) 
 		}
 		r.send()
 		r.progress.set()
+		r.lastFailures = 0
 		r.times.AddAll(len(counts), t.Since, now)
 		r.Answers.CountAcked(t.Input, len(counts))
 	}

@@ -13,10 +13,7 @@ import (
 	"github.com/gstorm/gstorm/host/acker"
 	"github.com/gstorm/gstorm/host/child"
 	"github.com/gstorm/gstorm/host/intake"
-	"github.com/gstorm/gstorm/host/internal/drain"
-	"github.com/gstorm/gstorm/host/internal/ending"
 	"github.com/gstorm/gstorm/host/internal/report"
-	"github.com/gstorm/gstorm/host/internal/task"
 	"github.com/gstorm/gstorm/host/route"
 	"github.com/gstorm/gstorm/host/session"
 	"github.com/gstorm/gstorm/host/transfer"
@@ -50,19 +47,26 @@ type boltSession struct {
 	anchor [1]uint64         // scratch memory
 	late   multilang.Message // the same
 
+	timed        bool      // see task.Task.FeedsEventTime
 	watchesTimes bool      // see watchBatchTimes; the reader uses this and the next
 	batch        [2]uint64 // the first and last anchor of the last emit with several
 
 	blocks  blockWriter
 	results *resultReader // nil: the process takes no blocks
 	flow    flowControl
+	kept    keptTuples
+
+	isolation    isolation
+	lastFailures int // used by the reader: how often the tuple has failed whose fail was the last answer; 0: that was no fail
 
 	heartbeats session.Heartbeats
 	demanded   atomic.Bool // askHeartbeat was called since the last answer
 	spoke      bool        // used by the reader: it has sent another message since that answer
 	spokeAt    time.Time   // about when it last did
-	ids        []int32     // scratch memory of the reader
-	waits      int         // used by the reader: number of emits in a row that no further message followed
+	threads    int         // used by the reader: how many a classic process had at threadsAt
+	threadsAt  time.Time
+	ids        []int32 // scratch memory of the reader
+	waits      int     // used by the reader: number of emits in a row that no further message followed
 	times      report.AnswerTimes
 
 	writing sync.Mutex // held from taking the urgent frames until they are written, to keep their order
@@ -80,8 +84,13 @@ func newBoltSession(s *childSession, b *childBolt) *boltSession {
 	bs.limitFlow()
 	bs.prepareBlocks()
 	bs.watchesTimes = s.FeedsEventTime()
-	bs.Flushing.Possible.Store(s.p.Extension().Has(multilang.FeatureFlush))
-	bs.NoteBatches(bs.Flushing.Possible.Load())
+	bs.timed = bs.watchesTimes
+	bs.Declare(s.p.Extension())
+	bs.kept.implicit.Store(bs.mayAckImplicitly())
+	if b.crashes.suspects > 0 && bs.Habits().Heartbeats {
+		bs.isolation = isolation{on: true, left: b.crashes.suspects, last: s.InFlight.NextID() - 1}
+	}
+	b.crashes.suspects = 0
 	// A library with state sends all effects of a tuple in one frame, and in a cycle the ack may wait for what derives from the emit.
 	bs.holds = s.Redeliveries != nil && s.Memory.Table == nil && s.Settings.Acks && !s.Component.FeedsBack()
 	bs.WakeUp() // to send the current log level
@@ -127,25 +136,6 @@ func (s *boltSession) serve(ctx context.Context) error {
 	return nil
 }
 
-// stopIfCarried ends a process that still works on tuples when the last checkpoint has them. It returns when the process has ended.
-func (s *boltSession) stopIfCarried() {
-	select {
-	case <-s.p.Done():
-		return
-	case <-s.Env.Drain.Carried:
-	}
-	if p, ok := s.p.(terminator); ok && s.InFlight.Waiting() {
-		p.Terminate()
-	}
-	limit := time.NewTimer(ending.StopGrace)
-	defer limit.Stop()
-	select {
-	case <-s.p.Done():
-	case <-limit.C:
-		s.p.Kill("it did not end after the last checkpoint")
-	}
-}
-
 // handleInside handles a message inside the gate, which the reader leaves when it has no more messages in memory. So a checkpoint
 // has all of a frame or nothing.
 func (s *boltSession) handleInside(m *multilang.Message) {
@@ -156,6 +146,7 @@ func (s *boltSession) handleInside(m *multilang.Message) {
 func (s *boltSession) replyInside() {
 	if s.inside {
 		s.releaseOld()
+		s.BoundLoose()
 	}
 	s.reply()
 }
@@ -184,10 +175,12 @@ func (s *boltSession) feed(ctx context.Context) error {
 		case <-s.Queue.Ready():
 		case <-s.Redeliveries.Ready():
 		case <-s.End:
-			return s.finish(ctx)
+			s.finish(ctx)
+			return nil
 		case <-s.Replacing:
 			s.replaced = true
-			return s.finish(ctx)
+			s.finish(ctx)
+			return nil
 		}
 		if !s.write() {
 			<-s.p.Done()
@@ -215,6 +208,9 @@ func (s *boltSession) writeOnce() (wrote, more bool, err error) {
 	defer s.writing.Unlock()
 	s.out = s.takeUrgent(s.out)
 	more = s.fill()
+	if s.LastTicksWanted.Load() && s.LastTicksWanted.Swap(false) {
+		s.appendLastTicks()
+	}
 	s.askIfRead()
 	if len(s.out) == 0 {
 		return false, more, nil
@@ -236,6 +232,9 @@ func (s *boltSession) fill() (more bool) {
 	defer func() { s.out = s.frames.End(s.out) }()
 	c := &s.bolt.cursor
 	for s.hasRoom() {
+		if s.awaitsSuspect() {
+			return false
+		}
 		if c.Batch == nil {
 			if s.hasEnough() {
 				return false
@@ -250,8 +249,11 @@ func (s *boltSession) fill() (more bool) {
 		begin, enough := c.Handed, false // enough: this process gets no more tuples
 		for id := s.InFlight.NextID(); !c.Finished() && (s.hasRoom() || len(c.Batch.Runs) > 0) && !enough; {
 			if s.add(id, now) {
-				id++
 				enough = s.countTuple() && !s.last
+				if s.isolation.handedOver(id, now) {
+					break
+				}
+				id++
 			}
 		}
 		s.record()
@@ -288,6 +290,7 @@ func (s *boltSession) add(id uint64, now time.Time) bool {
 	}
 	s.added = append(s.added, intake.Tuple{Lineage: *c.Lineage, Input: c.Input, Since: now})
 	if s.Redeliveries != nil {
+		s.noteUnreliable(c.Lineage)
 		if len(s.copies) == 0 {
 			s.copies = make([]transfer.Delivery, c.Batch.Parts()-c.Part)
 		}
@@ -320,93 +323,18 @@ func (s *boltSession) add(id uint64, now time.Time) bool {
 // record enters the added tuples in the table of those in flight. Its lock is taken once for all, because the reader needs it too.
 func (s *boltSession) record() {
 	s.InFlight.Add(s.added...)
+	if s.acksImplicitly() {
+		s.NoteLoose() // only a heartbeat shows which tuples are done, and a restart would repeat the others
+	}
 	clear(s.added) // do not keep the values alive
 	s.added = s.added[:0]
 }
 
-func (s *boltSession) tick() {
+// tick appends a tick to the next write, and returns its ID.
+func (s *boltSession) tick() uint64 {
 	id := s.InFlight.Add(intake.Tuple{Input: s.Inputs.Ticks(), Since: time.Now()})
 	s.out = multilang.AppendTick(s.out, id, s.Settings.TickSecs)
-}
-
-// finish writes what is left in the queue, unless another process will take it, and then closes the child's input. Libraries that
-// collect batches until the next ticks get these ticks: pystorm's BatchingBolt needs two.
-func (s *boltSession) finish(ctx context.Context) error {
-	s.Enter(task.Draining)
-	s.last = true
-	delivered := s.write()
-	if timers := s.Memory.Timers; delivered && timers != nil && !s.replaced {
-		limit := s.EndLimit()
-		s.awaitHandlers(ctx, limit) // they can set timers
-		limit.Stop()
-		timers.Finish()
-		delivered = s.write()
-	}
-	if delivered && s.Settings.Tick > 0 && s.p.Extension() == nil {
-		s.tick()
-		s.tick()
-		delivered = s.write()
-	}
-	if delivered {
-		limit := s.EndLimit()
-		defer limit.Stop()
-		if s.p.Extension() == nil || s.Memory.Table != nil { // its questions for states can't be answered later
-			s.awaitHandlers(ctx, limit)
-		} else if s.Settings.Tick > 0 && !s.Flushing.Possible.Load() {
-			s.tickIfBuffering(ctx, limit)
-		}
-		s.stop(ctx, limit)
-	}
-	<-s.p.Done()
-	return nil
-}
-
-// tickIfBuffering sends a tick if the handlers leave tuples unanswered, because the bolt may write them only at a tick. It repeats that
-// while each tick leads to answers.
-func (s *boltSession) tickIfBuffering(ctx context.Context, limit *drain.Limit) {
-	s.awaitHandlers(ctx, limit)
-	for due := s.InFlight.Waiting() || !s.Settings.Acks; due && !s.Env.Drain.State().Carried() && !limit.IsExpired(); {
-		before := s.InFlight.Unanswered()
-		s.tick()
-		if !s.write() {
-			return
-		}
-		s.awaitHandlers(ctx, limit)
-		due = s.InFlight.Waiting() && s.InFlight.Unanswered() < before
-	}
-}
-
-// awaitHandlers waits until a child has handled everything that was written, as its acks or its
-// answer to a heartbeat show. Its input must not be closed earlier: if it then exited in the middle of its work, that would look
-// like an orderly end.
-func (s *boltSession) awaitHandlers(ctx context.Context, limit *drain.Limit) {
-	if !s.InFlight.Handled() && (s.p.Extension() == nil || s.InFlight.NeedsHeartbeat()) {
-		s.askHeartbeat()
-	}
-	look := time.NewTicker(drain.PollInterval)
-	defer look.Stop()
-	for !s.handled() {
-		select {
-		case <-s.Wake: // task IDs and heartbeats
-			if !s.write() {
-				return
-			}
-		case <-look.C:
-			s.askAgain()
-		case <-limit.Expired:
-			return
-		case <-s.p.Done():
-			return
-		case <-ctx.Done():
-			return
-		}
-	}
-}
-
-// handled reports whether the child has handled everything that was written, and all timers and repeated tuples that derive from it.
-func (s *boltSession) handled() bool {
-	timers := s.Memory.Timers
-	return s.Env.Drain.State().Carried() || s.InFlight.Handled() && (timers == nil && !s.returns || s.replaced || !timers.Left() && s.Redeliveries.Empty())
+	return id
 }
 
 func (s *boltSession) takeUrgent(dst []byte) []byte {
@@ -426,13 +354,21 @@ func (s *boltSession) takeUrgent(dst []byte) []byte {
 		}
 	}
 	if s.Flushing.Take() {
-		dst = multilang.AppendFlush(dst)
+		dst = s.appendFlush(dst)
 	}
 	return dst
 }
 
+func (s *boltSession) appendFlush(dst []byte) []byte {
+	s.InFlight.Reopen()
+	return multilang.AppendFlush(dst)
+}
+
 func (s *boltSession) handle(m *multilang.Message) {
 	s.spoke = s.spoke || m.Command != multilang.Sync
+	if m.Command == multilang.Error && m.TupleIDOK && s.isSerial() {
+		s.ackImplicitly(m.TupleID) // the process may exit before the next heartbeat
+	}
 	if s.handleCommon(m) {
 		return
 	}
@@ -555,7 +491,11 @@ func (s *boltSession) answer(m *multilang.Message) {
 	if !m.TupleIDOK {
 		unknown = 1
 	} else if m.Command == multilang.Ack {
-		s.release(m.TupleID, m.LastID)
+		if !s.bolt.hasAcked {
+			s.bolt.hasAcked = true
+			s.kept.implicit.Store(false)
+		}
+		s.sendHeld(m.TupleID, m.LastID, true)
 		over, unknown = s.InFlight.Answer(m.TupleID, m.LastID, func(_ uint64, f *intake.Tuple) { s.ack(f, now) })
 	} else {
 		s.discard(m.TupleID, m.LastID)
@@ -565,7 +505,7 @@ func (s *boltSession) answer(m *multilang.Message) {
 	if unknown > 0 {
 		s.warn(m.Command.String()+" of a tuple that the task never got", slog.String("tuple", tupleID(m)))
 	}
-	if over > 0 {
+	if ackedByHost := m.Command == multilang.Ack && m.TupleID < s.kept.acked; over > 0 && !ackedByHost {
 		// answered twice, or forgotten after its timeout: the first answer counts
 		s.warn(m.Command.String()+" of a tuple that is over", slog.String("tuple", tupleID(m)))
 	}
@@ -588,6 +528,7 @@ func (s *boltSession) answered(now time.Time) {
 
 func (s *boltSession) ack(f *intake.Tuple, now time.Time) {
 	s.progress.set()
+	s.lastFailures = 0
 	s.times.Add(f.Since, now)
 	s.Answers.Answer(f, nil)
 }
@@ -601,7 +542,9 @@ func (s *boltSession) fail(id uint64, f *intake.Tuple, now time.Time) {
 	if !s.returns {
 		id = 0
 	}
-	s.FailTuple(f, cause, id)
+	if s.FailTuple(f, cause, id); f.Again != nil {
+		s.lastFailures = max(s.lastFailures, f.Again.Failures)
+	}
 }
 
 func (s *boltSession) cause(tuple uint64, reason string) *acker.Cause {

@@ -73,6 +73,9 @@ func (s *boltSession) noteBug(f *intake.Tuple, message string) {
 	if !s.StopsAtBugs() || f.Input.Tick || acker.IsCall(f.Lineage.Time()) { // the caller of a function gets the error
 		return
 	}
+	if f.Lineage.Sole() && s.Inputs.Acked() > 0 {
+		return // its spout decides about it
+	}
 	s.bolt.bugs.seen.Store(true)
 	tuple := f.Values
 	if f.Again != nil {

@@ -30,6 +30,7 @@ type heldEmit struct {
 	number     uint64   // later emits have higher ones
 	bytes      int
 	since      time.Time
+	only       bool // no other held emit has its anchor; take sets it
 }
 
 // heldEmits make the effects of a tuple atomic for a bolt whose library sends emits before the ack. They count with the first ack of
@@ -40,6 +41,7 @@ type heldEmits struct {
 	several  []heldEmit
 	released []heldEmit // memory for the result of take
 	count    uint64
+	newest   time.Time // heldEmit.since of the last one
 	bytes    int
 }
 
@@ -47,7 +49,7 @@ func (h *heldEmits) empty() bool { return h.head == len(h.single) && len(h.sever
 
 // add takes an emit with its anchors.
 func (h *heldEmits) add(e *heldEmit, anchors []uint64) {
-	h.count++
+	h.count, h.newest = h.count+1, e.since
 	e.number, e.anchor = h.count, anchors[0]
 	h.bytes += e.bytes + emitOverhead
 	if len(anchors) > 1 {
@@ -84,6 +86,10 @@ func (h *heldEmits) take(first, last uint64, acked bool) []heldEmit {
 		to++
 	}
 	list := append(h.released[:0], h.single[from:to]...)
+	for i := range list {
+		shared := i > 0 && list[i-1].anchor == list[i].anchor || i+1 < len(list) && list[i+1].anchor == list[i].anchor
+		list[i].only = !shared && len(h.several) == 0
+	}
 	if from == h.head {
 		clear(h.single[from:to])
 		h.head = to

@@ -41,6 +41,7 @@ type childSession struct {
 	stuck       atomic.Int64           // how long its process has been in one call, or has not answered, in ns
 	busy        atomic.Int64           // how long its current handler has been running, in ns; 0: unknown
 	load        atomic.Uint64          // how many cores the process has used lately, as the bits of a float64
+	runnable    atomic.Bool            // it has used or waited for a core for most of the last second
 	sent        atomic.Int64           // when the last heartbeat was written, in ns since 1970
 	lifetime    lifetime
 	level       string // log level that the child was last told
@@ -229,7 +230,8 @@ func (s *childSession) watch(heartbeat func(), owes func() bool) {
 	liveness := child.NewLiveness(s.CallLimit())
 	ticker := time.NewTicker(WatchEvery)
 	defer ticker.Stop()
-	var used CoreLoad
+	var used, wanted CoreLoad
+	defer s.runnable.Store(false)
 	defer s.load.Store(0)
 	defer s.stuck.Store(0)
 	for {
@@ -248,6 +250,10 @@ func (s *childSession) watch(heartbeat func(), owes func() bool) {
 		cpu, known := s.p.CPUTime()
 		if known {
 			s.load.Store(math.Float64bits(used.Cores(cpu.Used, time.Now())))
+			s.runnable.Store(wanted.Cores(cpu.Used+cpu.Queued, time.Now()) > 0.5)
+		}
+		if s.inputClosed.Load() && s.computing() {
+			continue // it can get no heartbeat, and the drain limit applies
 		}
 		verdict, reason := liveness.Check(child.Vitals{
 			Now: time.Now(), Heard: s.p.LastHeard(), Sent: time.Unix(0, s.sent.Load()),

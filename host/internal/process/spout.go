@@ -70,6 +70,8 @@ func (c *childSpout) session(ctx context.Context, s *childSession) error {
 		batches: s.p.Extension().Has(multilang.FeatureBatch), positions: s.p.Extension().Has(multilang.FeaturePosition),
 	}
 	c.positions = ss.positions
+	handlesFails := s.p.Extension() == nil || s.p.Extension().Has(multilang.FeatureFail) // in the classic protocol, a message ID says so
+	ss.takesFails = handlesFails && !ss.positions && c.RetriesForever()
 	if s.mayGetAhead(s.Settings.CommandsAhead) {
 		ss.ahead = session.NewCommandsAhead()
 	}

@@ -21,18 +21,19 @@ import (
 // watch detects hanging. It implements SpoutDriver.
 type spoutSession struct {
 	*childSession
-	loop      *task.SpoutLoop
-	synced    chan struct{}             // holds one element when the outstanding command was answered
-	frame     []byte                    // scratch memory of the loop
-	errors    session.ErrorStreak       // used by the loop
-	answering *session.AnsweredCommands // used by the loop
-	batches   bool                      // the child supports batches
-	positions bool                      // the child tells where its source is
-	ahead     *session.CommandsAhead    // used by the loop; nil: the child gets one command at a time, or batches
-	acks      [][]byte                  // used by the loop: message IDs that tell has gathered
-	fails     [][]byte                  // used by the loop: the same for fails
-	ids       []byte                    // scratch memory of the reader
-	early     [][]int32                 // task IDs for emits before the PID; they must not be sent before it
+	loop       *task.SpoutLoop
+	synced     chan struct{}             // holds one element when the outstanding command was answered
+	frame      []byte                    // scratch memory of the loop
+	errors     session.ErrorStreak       // used by the loop
+	answering  *session.AnsweredCommands // used by the loop
+	batches    bool                      // the child supports batches
+	positions  bool                      // the child tells where its source is
+	takesFails bool                      // see tree.Message.Returnable
+	ahead      *session.CommandsAhead    // used by the loop; nil: the child gets one command at a time, or batches
+	acks       [][]byte                  // used by the loop: message IDs that tell has gathered
+	fails      [][]byte                  // used by the loop: the same for fails
+	ids        []byte                    // scratch memory of the reader
+	early      [][]int32                 // task IDs for emits before the PID; they must not be sent before it
 
 	writing sync.Mutex // held for one write: the loop writes commands, the reader task IDs
 
@@ -136,6 +137,10 @@ func (s *spoutSession) emit(m *multilang.Message, effect multilang.Effect) {
 	defer s.Messages.Unlock()
 	// copied, because the ID is kept until the tree ends and must not keep the reader's memory alive
 	owner := tree.Message{Raw: bytes.Clone(m.ID), Generation: int32(s.generation)}
+	owner.Returnable, owner.Unreliable = s.takesFails && m.ID != nil, s.Env.Atomic && m.ID == nil && !s.positions
+	if s.loop.Unreliable.Load() != owner.Unreliable {
+		s.loop.Unreliable.Store(owner.Unreliable)
+	}
 	t := s.tuple(m)
 	targets, _, fault := s.route(m, t)
 	owner.Source = t.Source

@@ -43,6 +43,19 @@ func (c *Child) Inspect() (status Status) {
 	return status
 }
 
+// computing is task.Task.Computing: the process uses or waits for a core, in one long call or at its end.
+func (c *Child) computing() bool {
+	s := c.current.Load()
+	if s == nil || !s.runnable.Load() {
+		return false
+	}
+	if s.inputClosed.Load() { // some classic libraries spin at the end of their input, and a thread may never end
+		return s.p.Extension() != nil && s.awaiting.Load() == nil
+	}
+	hangsAgain := s.generation > 1 && !s.progress.Load()
+	return !hangsAgain && (c.Ending() || time.Duration(s.stuck.Load()) >= WatchEvery)
+}
+
 // endingState describes what a child does after its input was closed.
 func (s *childSession) endingState() string {
 	awaits := s.awaiting.Load()

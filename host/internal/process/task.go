@@ -43,6 +43,7 @@ type Child struct {
 func New(t *task.Task) (*Child, func(context.Context) error) {
 	c := &Child{Task: t, restarts: child.Restarts{Max: t.Settings.RestartMax}}
 	t.AwaitsInitialization()
+	t.Computing = c.computing
 	if t.Component.Kind == gstorm.SpoutKind {
 		return c, (&childSpout{Child: c, loop: task.NewSpoutLoop(t)}).run
 	}
@@ -122,6 +123,19 @@ func (c *Child) start(ctx context.Context) (*childSession, error) {
 	return s, nil
 }
 
+// declarations returns the features by which the component can say how it behaves.
+func (c *Child) declarations() []string {
+	switch {
+	case c.Component.Kind == gstorm.BoltKind:
+		return []string{
+			multilang.FeatureStorm, multilang.FeatureAutoAck, multilang.FeatureSerial, multilang.FeatureBatching, multilang.FeatureHold, multilang.FeatureBackpressure,
+		}
+	case c.RetriesForever():
+		return []string{multilang.FeatureFail}
+	}
+	return nil
+}
+
 func (c *Child) spec() (child.Spec, error) {
 	launch, err := c.Env.Launch(c.Component.Visible())
 	if err != nil {
@@ -153,6 +167,9 @@ func (c *Child) spec() (child.Spec, error) {
 	if len(c.Component.MeasuredSteps()) > 0 {
 		greeting.Extension = greeting.Extension.With(multilang.FeatureSteps)
 	}
+	for _, feature := range c.declarations() {
+		greeting.Extension = greeting.Extension.With(feature)
+	}
 	if c.Ordered {
 		greeting.Extension = greeting.Extension.With(multilang.FeatureOrder)
 	}
@@ -178,14 +195,14 @@ func (c *Child) wire() child.Wire {
 }
 
 // awaitRestart waits before the next start after a session has ended, or returns a *FailedError if there must be none. cause is
-// why the session ended or the process could not start.
-func (c *Child) awaitRestart(ctx context.Context, progressed bool, cause error) error {
+// why the session ended or the process could not start. An excused end does not count against the limit of restarts.
+func (c *Child) awaitRestart(ctx context.Context, excused bool, cause error) error {
 	if !c.Settings.Restart {
 		return &task.FailedError{
 			Component: c.Component.ID, Task: c.ID, Final: true, Cause: fmt.Errorf("%w; not started again, as %s is never", cause, gstorm.Restart),
 		}
 	}
-	wait, open := c.restarts.Died(time.Now(), progressed, c.Out.Random.Fraction())
+	wait, open := c.restarts.Died(time.Now(), excused, c.Out.Random.Fraction())
 	if open {
 		return &task.FailedError{Component: c.Component.ID, Task: c.ID, Cause: fmt.Errorf(
 			"%w; given up after %d deaths in a row with nothing done in between (limit: %s)", cause, c.restarts.Fruitless(), gstorm.RestartMax)}

@@ -2,6 +2,7 @@
 // a dead letter.
 //
 //	policy.go        delays, and the limit of attempts
+//	poison.go        tuples that fail while others succeed
 //	queue.go         values that wait for their delay
 //	messages.go      consecutive failures of a spout's messages, which the spout itself emits again
 //	dead_letters.go  storing dead letters; replays.go hands them back to their task

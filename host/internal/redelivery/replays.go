@@ -197,7 +197,7 @@ func (r *DeadLetters) Seal(trees *tree.Tracker) {
 	defer r.replays.mu.Unlock()
 	r.replays.sealed, r.replays.unsealed = append(r.replays.sealed, r.replays.unsealed...), nil
 	if len(r.replays.begun) > 0 {
-		for _, o := range trees.Carry((*tree.Message).Replay) {
+		for _, o := range trees.Carry(true, (*tree.Message).Replay) {
 			r.replays.sealed = append(r.replays.sealed, o.Owner.Kept.Letter)
 		}
 	}

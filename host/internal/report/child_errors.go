@@ -94,6 +94,14 @@ func (r *ChildErrors) LastPlace() (file string, line int) {
 	return "", 0
 }
 
+// LastTuple returns the ID of the one tuple that the last reported error is about; 0: there is none.
+func (r *ChildErrors) LastTuple() uint64 {
+	if n := len(r.list); n > 0 && r.fresh && r.list[n-1].first == r.list[n-1].last {
+		return r.list[n-1].first
+	}
+	return 0
+}
+
 // LastReason returns the reason of the last reported error; "" if there was none.
 func (r *ChildErrors) LastReason() string {
 	if n := len(r.list); n > 0 {

@@ -46,14 +46,17 @@ func (w *Env) Prepare() *checkpoint.Obstacle {
 
 // obstacle returns why a checkpoint can't have the stopped task at this moment; "": it can.
 func (t *Task) obstacle() string {
+	const repeats = "it gets the tuples again that it has not acked, and may repeat their effects"
 	switch {
 	case t.opening.Load() && !t.Over():
 		return "it is being opened"
 	case t.Queue == nil:
 		return ""
-	case t.loose.Load() && t.InFlight.Waiting():
-		return fmt.Sprintf("it emits without anchors, so it has to answer its %d tuples first", t.InFlight.Len())
-	case t.InFlight.Partial():
+	case t.stopAwaitsTicks():
+		return "it has not handled its last ticks"
+	case t.awaitsLoose() && t.stopMayWait(repeats):
+		return fmt.Sprintf("it emits without anchors, or does not ack, so it has to handle its %d tuples first", t.InFlight.Len())
+	case t.awaitsPartial() && t.stopMayWait(repeats):
 		return "it has emitted for a tuple, or changed state, and has not answered the tuple yet"
 	case t.unencodable != "" && t.hasTuples():
 		return t.unencodable

@@ -53,13 +53,26 @@ func (w *Env) Interrupt() {
 
 // hasTuples reports whether a bolt has tuples that it has not answered.
 func (t *Task) hasTuples() bool {
-	return t.Queue.Len() > 0 || t.Redeliveries.Len() > 0 || t.InFlight.Waiting() && !t.Inputs.NeverAnswered() ||
+	return t.Queue.Len() > 0 || t.Redeliveries.Len() > 0 || t.awaitsAnswers() ||
 		t.Memory.Timers != nil && t.Memory.Timers.hasRest.Load() || t.Gate.Closed() && t.Cursor.Batch != nil && t.Cursor.Handed-t.InCall < t.Cursor.Batch.Len()
+}
+
+// awaitsAnswers reports whether the bolt has tuples in flight that it is expected to answer.
+func (t *Task) awaitsAnswers() bool {
+	if t.Habits().StormAPI && t.Keeps.Load() {
+		return t.InFlight.Waiting() && t.DetachedBefore.Load() <= t.InFlight.LastTuple()
+	}
+	return t.InFlight.Waiting() && !t.Inputs.NeverAnswered()
+}
+
+// KeepsTuples implements checkpoint.Tasks.
+func (w *Env) KeepsTuples() bool {
+	return slices.ContainsFunc(w.Own, func(t *Task) bool { return t.Keeps.Load() && !t.Flushing.Possible.Load() })
 }
 
 // hasWork reports whether a task has tuples that are not handled, or trees that are not complete. It only knows all of a stopped task.
 func (t *Task) hasWork() bool {
-	if t.opening.Load() && !t.Over() || t.Queue != nil && t.hasTuples() || !t.restored.ended() {
+	if t.opening.Load() && !t.Over() || t.Queue != nil && (t.hasTuples() || t.stopAwaitsTicks()) || !t.restored.ended() {
 		return true
 	}
 	tracker := t.Env.Trackers[t.ID]
@@ -81,6 +94,7 @@ func (t *Task) describeWork() string {
 func (w *Env) AskToFlush() {
 	for _, t := range w.Own {
 		t.askToFlush()
+		t.askToProbe()
 	}
 }
 
@@ -121,7 +135,7 @@ func (w *Env) Seal(number uint64, now int64, carry bool, changed func(state.Chan
 			t.SettleReplays()
 		}
 		t.Letters.Seal(w.Trackers[t.ID])
-		if carry && t.Queue != nil {
+		if t.Queue != nil && (carry || t.DetachedBefore.Load() > 0 && !t.Over()) {
 			tuples[i] = t.unanswered()
 		}
 	}
@@ -146,8 +160,10 @@ func (w *Env) Seal(number uint64, now int64, carry bool, changed func(state.Chan
 }
 
 // LimitPending implements checkpoint.Tasks.
-func (w *Env) LimitPending(since, interval time.Duration, waited bool) {
-	if w.limitedFor = max(0, w.limitedFor-1); waited {
+func (w *Env) LimitPending(since, interval time.Duration, waited, kept bool) {
+	if w.limitedFor = max(0, w.limitedFor-1); kept {
+		w.limitedFor = 0
+	} else if waited {
 		w.limitedFor = limitedFor
 	}
 	for _, l := range w.Loops {
@@ -299,4 +315,20 @@ func (t *Task) askToFlush() {
 func (t *Task) flush() {
 	t.Flushing.wanted.Store(true)
 	t.WakeUp()
+}
+
+// askToProbe is called at each look of a checkpoint that waits. A process gets a heartbeat, which shows whether it only keeps its tuples. If the
+// run ends, it gets its last ticks as soon as it has nothing else to do.
+func (t *Task) askToProbe() {
+	if !t.Habits().Heartbeats {
+		return
+	}
+	keeps := t.InFlight.Waiting()
+	if t.Env.Checkpoints.IsEnding() && (keeps || t.Env.Drain.State().Resumes()) {
+		t.LastTicksWanted.Store(t.OwesLastTicks() && t.Queue.Len() == 0 && t.InFlight.Handled())
+	}
+	if keeps || t.LastTicksWanted.Load() {
+		t.ProbeWanted.Store(true)
+		t.WakeUp()
+	}
 }

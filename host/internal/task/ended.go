@@ -61,3 +61,33 @@ func (t *Task) CloseSomeWindows(ctx context.Context) (more bool) {
 		return more
 	}
 }
+
+// OwesLastTicks reports whether a bolt of Storm's API may have results in its memory that it only writes at a tick.
+func (t *Task) OwesLastTicks() bool {
+	if habits := t.Habits(); !habits.StormAPI || !habits.Heartbeats || t.Settings.Tick <= 0 || t.Over() {
+		return false
+	}
+	return t.LastTick.Load() < t.InFlight.LastTuple() || t.AwaitsLastTicks()
+}
+
+// AwaitsLastTicks reports whether the process has got its last ticks, and is expected to answer a heartbeat after them.
+func (t *Task) AwaitsLastTicks() bool {
+	_, handled, _ := t.InFlight.Marks()
+	return t.Habits().Heartbeats && handled < t.LastTick.Load()
+}
+
+// stopAwaitsTicks reports whether the last checkpoint of a run that resumes waits for these results, because nothing counts after it.
+func (t *Task) stopAwaitsTicks() bool {
+	stops := t.Env.Drain.State().Resumes() && t.Env.Checkpoints.IsEnding()
+	return stops && t.OwesLastTicks() && t.stopMayWait("it gets no last ticks, and what it holds in memory for acked tuples is lost")
+}
+
+// stopMayWait reports whether a checkpoint may still wait for a bolt of Storm's API, and otherwise warns of the consequence. That of a stop
+// has to be taken within the drain limit, or all that spouts without offsets have emitted since the one before is lost or repeated.
+func (t *Task) stopMayWait(consequence string) bool {
+	if !t.Habits().StormAPI || !t.Env.Drain.State().LastChance(t.Env.Drain.Elapsed()) {
+		return true
+	}
+	t.WarnOnce(consequence+t.Component.ID, 0, "the run stops before this bolt has handled its backlog, so "+consequence+": a longer drain limit avoids that")
+	return false
+}

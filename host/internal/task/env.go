@@ -1,6 +1,7 @@
 package task
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -114,7 +115,8 @@ func (w *Env) AddTasks(c *plan.Component, runs func(task int) bool) error {
 		return fmt.Errorf("component %q: %w", c.ID, err)
 	}
 	s.acking = s.acking || w.Atomic
-	s.MessageTimeout = w.timeoutOf(c, &s)
+	s.MessageTimeout, s.timeoutDeclared = w.timeoutOf(c, &s), w.declaresTimeout(c)
+	s.KeepLimit = cmp.Or(w.stormTimeout(c), never)
 	if c.Kind == gstorm.BoltKind && c.Component.Config[gstorm.TimeLag] == nil {
 		s.time.Lag = 0 // the topology's lag is that of its spouts, and must not delay each stage of windows again
 	}

@@ -24,12 +24,15 @@ func (t *Task) keepsLetters() bool {
 	return t.Queue != nil && t.Env.Checkpoints != nil && t.Env.Letters != nil && !t.writesGroups
 }
 
-// retryDelay returns the delay before the task looks at a tuple again that has failed so often.
-func (t *Task) retryDelay(failures int) time.Duration {
-	if failures == t.Settings.retryMax {
+// retryDelay returns the delay before the task looks at a tuple again that has failed.
+func (t *Task) retryDelay(d *transfer.Delivery, cause *acker.Cause) time.Duration {
+	switch {
+	case d.Failures == t.Settings.retryMax:
 		return 0 // it becomes a dead letter then
+	case cause.Death != "" && t.RetriesForever() && t.isPoison(d):
+		return redelivery.CrashDelay(d.Failures)
 	}
-	return redelivery.Delay(failures)
+	return redelivery.Delay(d.Failures)
 }
 
 // giveUp makes dead letters of the released tuples that are not to be attempted again, and returns the others. Their trees continue

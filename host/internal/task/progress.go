@@ -14,7 +14,10 @@ func (w *Env) NewEndLimit(limit time.Duration, tasks ...*Task) *drain.Limit {
 	var lastOwn, lastAll uint64
 	return w.Drain.StartLimit(limit, func() bool {
 		own, all := progressOf(tasks), progressOf(w.Own)
-		progressed := own != lastOwn || all != lastAll && slices.ContainsFunc(tasks, (*Task).awaitsConsumers)
+		progressed := own != lastOwn || slices.ContainsFunc(tasks, (*Task).computes)
+		if slices.ContainsFunc(tasks, (*Task).awaitsConsumers) {
+			progressed = progressed || all != lastAll || slices.ContainsFunc(w.Own, (*Task).computes)
+		}
 		lastOwn, lastAll = own, all
 		return progressed
 	})
@@ -41,6 +44,9 @@ func progressOf(tasks []*Task) (n uint64) {
 	return n
 }
 
+// computes reports whether the task makes progress that has no result yet.
+func (t *Task) computes() bool { return t.Computing != nil && t.Computing() && !t.held.Running() }
+
 // awaitsConsumers reports whether the task is under backpressure, or waits for the acks of what it has emitted.
 func (t *Task) awaitsConsumers() bool {
 	tracker := t.Env.Trackers[t.ID]
@@ -66,7 +72,8 @@ func (t *Task) Inactive() bool {
 		return true
 	}
 	if t.InFlight.NeedsHeartbeat() { // further heartbeats are sent after each second of silence
-		t.askHeartbeat()
+		t.ProbeWanted.Store(true)
+		t.WakeUp()
 	}
 	return false
 }

@@ -1,12 +1,14 @@
 package task
 
 import (
+	"fmt"
 	"sync"
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/acker"
 	"github.com/gstorm/gstorm/host/intake"
 	"github.com/gstorm/gstorm/host/internal/redelivery"
+	"github.com/gstorm/gstorm/host/internal/report"
 	"github.com/gstorm/gstorm/host/transfer"
 	"github.com/gstorm/gstorm/internal/model/keys"
 	"github.com/gstorm/gstorm/internal/value/record"
@@ -132,6 +134,26 @@ func (t *Task) FailedOften(failures int) bool {
 	return t.Ending() && t.Memory.Timers == nil || redelivery.Exhausted(failures, t.mostFailures(), t.Ending())
 }
 
+// RetriesForever reports whether bolts get their failed tuples again, and the user has not said what becomes of those that keep failing.
+func (t *Task) RetriesForever() bool { return t.Env.Atomic && t.Settings.retryMax == 0 }
+
+// ReturnsToSpout reports whether a tuple that has now failed once more fails its tree, so that the spout decides about it, as on Storm.
+func (t *Task) ReturnsToSpout(d *transfer.Delivery, lineage *acker.Lineage, cause *acker.Cause) bool {
+	stops := t.Env.Drain.State().Requested() // the last checkpoint acks the message
+	if !lineage.Sole() || !t.RetriesForever() || stops || !t.isPoison(d) {
+		return false
+	}
+	t.WarnOnce("returned "+t.Component.ID, 0, fmt.Sprintf("a tuple has failed %d times while this bolt has handled others, so its spout gets a fail, "+
+		"as for each such tuple: %s. Set %s to make dead letters of them instead", d.Failures, report.SummaryLine(cause.Reason), gstorm.RetryMax))
+	return true
+}
+
+// isPoison is redelivery.Poison.Failed.
+func (t *Task) isPoison(d *transfer.Delivery) bool {
+	fingerprint, _ := Fingerprint(&d.Tuple)
+	return t.poison.Failed(fingerprint, d.Failures, t.Inputs.AckedSoFar())
+}
+
 // mostFailures returns after how many failures a tuple fails its tree while the task is not ending; 0: it never does.
 func (t *Task) mostFailures() int {
 	if t.keepsLetters() {
@@ -151,7 +173,7 @@ func (t *Task) again(f *intake.Tuple, key string, cause *acker.Cause, id uint64)
 		return false
 	}
 	if cause != nil {
-		if f.Again.Failures++; t.FailedOften(f.Again.Failures) {
+		if f.Again.Failures++; t.FailedOften(f.Again.Failures) || !f.HadEffects() && t.ReturnsToSpout(f.Again, &f.Lineage, cause) {
 			return false
 		}
 	}
@@ -181,7 +203,7 @@ func (t *Task) RedeliverInOrder(d transfer.Delivery, cause *acker.Cause) {
 func (t *Task) redeliver(key string, d transfer.Delivery, cause *acker.Cause, id uint64) {
 	due := t.Env.Manual.Now()
 	if skipped := t.noteRedelivery(key, &d, cause); cause != nil && !skipped {
-		due = due.Add(t.retryDelay(d.Failures))
+		due = due.Add(t.retryDelay(&d, cause))
 	}
 	t.Memory.Timers.awaitRetry(&d)
 	t.Redeliveries.Add(key, &d, due, id, cause)

@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"github.com/gstorm/gstorm"
-	"github.com/gstorm/gstorm/host/child"
 	"github.com/gstorm/gstorm/host/internal/watermark"
 	"github.com/gstorm/gstorm/internal/sys/pace"
 	"github.com/gstorm/gstorm/internal/value/eventtime"
@@ -18,7 +17,6 @@ type Settings struct {
 	Tick           time.Duration // 0: none
 	TickSecs       int
 	Silence        time.Duration // <= 0: off
-	silenceSet     bool          // the user has chosen Silence
 	StartTimeout   time.Duration // < 0: none
 	Restart        bool          // false: the first death of a process fails the topology
 	RestartMax     int           // < 0: never give up
@@ -45,6 +43,9 @@ type Settings struct {
 	time           watermark.Config
 	pauseAfter     gstorm.Config // pace.PauseAfter; nil: no spout pauses
 	Environment    map[string]string
+
+	timeoutDeclared bool          // the user has chosen MessageTimeout
+	KeepLimit       time.Duration // how long trees wait for a tuple that a bolt of Storm's API keeps, where tuples do not time out
 }
 
 // readSettings reads a merged configuration. It returns only the first error, because Validate has already reported all mistakes
@@ -81,7 +82,6 @@ func readSettings(c gstorm.Config) (Settings, error) {
 	if c[gstorm.TopologySubprocessTimeout] != nil { // it comes first, as in Storm's ShellBolt
 		s.Silence = r.seconds(gstorm.TopologySubprocessTimeout)
 	}
-	s.silenceSet = c[gstorm.TopologySubprocessTimeout] != nil || s.Silence != child.DefaultSilenceLimit
 	s.TickSecs = max(1, int(s.Tick.Round(time.Second)/time.Second))
 	if s.RestartMax == 0 {
 		s.RestartMax = -1

@@ -65,6 +65,7 @@ type SpoutLoop struct {
 	Shared      *tree.Shared // set while messages without IDs may share a tree
 	Blocks      atomic.Bool  // it has sent tuples in blocks
 	Commands    chan bool    // true: activate, false: deactivate
+	Unreliable  atomic.Bool  // its last message had neither an ID nor an offset
 	feedsRounds bool         // its tuples go to a query in lockstep, and to no code of the user
 	active      bool
 	Finished    bool // the spout has said that it has no more tuples
@@ -133,7 +134,7 @@ func (l *SpoutLoop) usualLimit() int64 {
 // after a restart, and the source would send their messages again.
 func (l *SpoutLoop) carry(checkpoint uint64) {
 	if l.Calls == nil && !l.AcksAtEnd && l.Memory.Offsets == nil && l.Memory.Offset == nil {
-		l.held.Carry(checkpoint, l.Tracker.Carry(func(m *tree.Message) bool { return !m.Silent() && !m.Replay() }))
+		l.held.Carry(checkpoint, l.Tracker.Carry(l.Env.Checkpoints.IsEnding(), func(m *tree.Message) bool { return !m.Silent() && !m.Replay() }))
 	}
 }
 
@@ -315,7 +316,7 @@ func (l *SpoutLoop) room(most int) int {
 	if later >= mostPostponed || l.held.Len() >= mostHeld && l.awaitsCommit() {
 		return 0
 	}
-	limit := l.Settings.maxPending
+	limit := l.maxPending()
 	if limit == 0 {
 		limit = int(l.currentLimit())
 	}
@@ -323,10 +324,18 @@ func (l *SpoutLoop) room(most int) int {
 		return most
 	}
 	room := limit - l.pending() - later
-	if room <= 0 && l.Settings.maxPending == 0 && l.cautious.Swap(false) {
+	if room <= 0 && l.maxPending() == 0 && l.cautious.Swap(false) {
 		l.Env.Checkpoints.Request()
 	}
 	return min(most, max(0, room))
+}
+
+// maxPending returns the configured limit of open trees; 0: none. As on Storm, it does not limit unreliable messages.
+func (l *SpoutLoop) maxPending() int {
+	if l.Unreliable.Load() {
+		return 0
+	}
+	return l.Settings.maxPending
 }
 
 // pending returns how many messages count towards the limit. Those that only share a tree with a retried tuple do not, or a few bad
@@ -365,7 +374,7 @@ func (l *SpoutLoop) currentLimit() int64 {
 
 // atLimit reports whether the spout is not asked for tuples because too many trees are open.
 func (l *SpoutLoop) atLimit() bool {
-	return l.active && !l.Finished && !l.Replaced && !l.Time.HeldBack.Load() && !l.Ending() && l.Settings.maxPending > 0 &&
+	return l.active && !l.Finished && !l.Replaced && !l.Time.HeldBack.Load() && !l.Ending() && l.maxPending() > 0 &&
 		l.Tracker.Pending()+l.postponed.Len() >= l.Settings.maxPending
 }
 

@@ -71,7 +71,7 @@ func (l *SpoutLoop) tell(ctx context.Context, d SpoutDriver) error {
 	if n > 0 || told {
 		d.Flush()
 	}
-	if l.postponed.Len() == 0 && l.backlog.Len() == 0 {
+	if l.postponed.Len() == 0 && l.backlog.Len() == 0 && !l.held.HasFailures() {
 		l.Tracker.Notified()
 	}
 	return nil

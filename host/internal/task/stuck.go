@@ -2,9 +2,9 @@ package task
 
 import (
 	"cmp"
+	"crypto/sha256"
 	"fmt"
 	"hash/maphash"
-	"math/rand/v2"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -112,6 +112,7 @@ func (t *Task) noteRedelivery(key string, d *transfer.Delivery, cause *acker.Cau
 			return false
 		}
 		e = &stuckTuple{print: hash, key: key, shown: t.showStuck(key, &d.Tuple, text, now)}
+		e.shown.ID = s.newID(t.ID, e.shown.Stream, t.Hide(string(text)))
 		if s.byPrint == nil {
 			s.byPrint = map[uint64][]*stuckTuple{}
 		}
@@ -124,10 +125,26 @@ func (t *Task) noteRedelivery(key string, d *transfer.Delivery, cause *acker.Cau
 	return e.skipped
 }
 
+// newID returns an unused ID for a tuple. It follows from the values, so that it is the same after a restart of the worker.
+func (s *stuckTuples) newID(task int, stream, values string) string {
+	used := map[string]bool{}
+	for _, e := range s.all {
+		used[e.shown.ID] = true
+	}
+	for _, o := range s.outcomes {
+		used[o.ID] = true
+	}
+	for sum := sha256.Sum256(fmt.Appendln(nil, task, stream, values)); ; sum = sha256.Sum256(sum[:]) {
+		if id := fmt.Sprintf("%x", sum[:6]); !used[id] {
+			return id
+		}
+	}
+}
+
 // showStuck describes a tuple that has become stuck, without secrets.
 func (t *Task) showStuck(key string, tuple *gstorm.Tuple, text []byte, now time.Time) stats.Failure {
 	f := stats.Failure{
-		ID: fmt.Sprintf("%012x", rand.Uint64()>>16), Kind: stats.StuckTuple, Component: t.Component.ID, Task: t.ID, First: now,
+		Kind: stats.StuckTuple, Component: t.Component.ID, Task: t.ID, First: now,
 		Stream: deadletters.InputStream(tuple.Source.Component, tuple.Source.Stream), Key: stats.Beginning([]byte(t.Hide(key)), longestKey), Refusal: t.refusal(),
 	}
 	// Secrets are hidden first, because a shortened one would not be found. There are no values if that breaks the JSON.

@@ -67,11 +67,13 @@ type Task struct {
 	CloseSome  chan chan<- bool // see CloseSomeWindows; nil: the bolt is no spill.Advancer
 	// Settle is called by a checkpoint while the task is stopped. It returns why the task can't be stored now; "": it can. nil: it always can.
 	Settle          func() string
-	Cursor          *intake.Cursor // by which the component gets its tuples; nil for spouts
-	InCall          int            // how many of the tuples that the cursor has handed over are in a call of Go code that lets checkpoints in
-	opening         atomic.Bool    // Open has not returned
-	batches         atomic.Bool    // see NoteBatches
-	loose           atomic.Bool    // see NoteLoose
+	Cursor          *intake.Cursor         // by which the component gets its tuples; nil for spouts
+	InCall          int                    // how many of the tuples that the cursor has handed over are in a call of Go code that lets checkpoints in
+	opening         atomic.Bool            // Open has not returned
+	habits          atomic.Pointer[Habits] // nil: the bolt is no process
+	loose           atomic.Bool            // see NoteLoose
+	looseBefore     atomic.Uint64          // see BoundLoose
+	poison          redelivery.Poison
 	writesGroups    bool           // the component is the process of a sink, and only gets the groups of its outbox
 	chunks          *stored.Chunks // only checkpoints use this and the next two
 	queued          storedQueue
@@ -112,6 +114,15 @@ type Task struct {
 	readiness       readiness
 	Stepping        *Stepping     // nil: the worker is not stepped
 	Probes          chan struct{} // Go code receives from it wherever it waits for work; nil: the worker is not stepped
+
+	Computing func() bool // reports whether the component is in a computation that has no result yet; nil: unknown
+
+	// What a bolt's process and the checkpoints tell each other.
+	Keeps           atomic.Bool   // a handler has returned without an answer to its tuple
+	DetachedBefore  atomic.Uint64 // nothing waits for the unanswered tuples below this ID
+	LastTick        atomic.Uint64 // ID of the tick that the process has got for its end; 0: none
+	LastTicksWanted atomic.Bool
+	ProbeWanted     atomic.Bool // like HeartbeatWanted, but only if no heartbeat is unanswered
 }
 
 // Enter changes the task's state. It panics for a change that the table does not allow, which is a bug.
@@ -215,13 +226,6 @@ func (t *Task) EnterGate() {
 	if t.Gate != nil {
 		t.Out.AwaitRoom(t.Env.isCarried)
 		t.Gate.Enter()
-	}
-}
-
-// NoteLoose records that the bolt has emitted a tuple that may derive from any of its unanswered ones. Checkpoints can't carry those.
-func (t *Task) NoteLoose() {
-	if !t.loose.Load() {
-		t.loose.Store(true)
 	}
 }
 

@@ -1,6 +1,7 @@
 package task
 
 import (
+	"slices"
 	"strconv"
 	"sync/atomic"
 	"time"
@@ -9,6 +10,7 @@ import (
 	"github.com/gstorm/gstorm/host/acker"
 	"github.com/gstorm/gstorm/host/intake"
 	"github.com/gstorm/gstorm/internal/model/plan"
+	"github.com/gstorm/gstorm/multilang"
 )
 
 // messageTimeout returns the message timeout of a configuration that Validate has checked; 0: none.
@@ -19,8 +21,6 @@ func messageTimeout(c gstorm.Config) time.Duration {
 	}
 	return r.seconds(gstorm.TopologyMessageTimeout)
 }
-
-var defaultTimeout = messageTimeout(nil)
 
 // timeoutOf returns Settings.MessageTimeout for a component. As in Storm, the setting is that of the spouts: a bolt has the
 // longest one of those before it, unless its own is longer.
@@ -33,6 +33,18 @@ func (w *Env) timeoutOf(c *plan.Component, s *Settings) time.Duration {
 	case !s.Acks: // the host acks what the process has read
 		return 0
 	}
+	return w.stormTimeout(c)
+}
+
+// declaresTimeout reports whether the user has set the message timeout of a component, or of a spout before it.
+func (w *Env) declaresTimeout(c *plan.Component) bool {
+	return c.DeclaresTimeout || slices.ContainsFunc(w.Plan.SpoutsBefore(c.ID), func(id int) bool {
+		return w.Plan.Component(w.Plan.Tasks[id-1].Component).DeclaresTimeout
+	})
+}
+
+// stormTimeout returns after how long Storm would time out the tuples of a bolt; 0: never.
+func (w *Env) stormTimeout(c *plan.Component) time.Duration {
 	var longest time.Duration
 	for _, id := range w.Plan.SpoutsBefore(c.ID) {
 		timeout := messageTimeout(w.Plan.Component(w.Plan.Tasks[id-1].Component).Config)
@@ -51,19 +63,50 @@ func (w *Env) timeoutOf(c *plan.Component, s *Settings) time.Duration {
 // libraries have the same number.
 const batchCallLimit = 300 * time.Second
 
-// NoteBatches is called with each process of a bolt. collects says that the process collects tuples into batches. One with state does not
-// say so, but has ticks.
-func (t *Task) NoteBatches(collects bool) {
-	t.batches.Store(collects || t.writesGroups || t.Memory.Table != nil && t.Settings.Tick > 0)
+// AckPatience is how long after the return of its handler a tuple may still be answered by asynchronous work, if the library does not say.
+const AckPatience = 3 * time.Second
+
+// Habits are what the library of a bolt's process has declared.
+type Habits struct {
+	StormAPI   bool // the bolt is written for Storm's API, as all are that speak the classic protocol
+	Batching   bool // it collects tuples, and handles many in one call
+	Heartbeats bool // it may be sent heartbeats at any time
+}
+
+// Declare is called with what each process of a bolt has agreed on.
+func (t *Task) Declare(e *multilang.Extension) {
+	t.Flushing.Possible.Store(e.Has(multilang.FeatureFlush))
+	t.habits.Store(&Habits{
+		StormAPI:   e == nil || e.Has(multilang.FeatureStorm),
+		Batching:   e.Has(multilang.FeatureBatching) || e.Has(multilang.FeatureFlush) || t.writesGroups,
+		Heartbeats: e != nil || t.Settings.Silence > 0,
+	})
 	t.InFlight.SetTimeout(t.Timeout(), t.MayBuffer())
+	t.LastTick.Store(0)
+}
+
+// Habits returns those of the bolt's last process; the zero value for other tasks.
+func (t *Task) Habits() Habits {
+	if h := t.habits.Load(); h != nil {
+		return *h
+	}
+	return Habits{}
 }
 
 // MayBuffer reports whether the bolt may keep tuples unanswered until a batch is full or a tick comes.
-func (t *Task) MayBuffer() bool { return t.batches.Load() || t.Settings.Tick > 0 }
+func (t *Task) MayBuffer() bool { return t.Habits().Batching || t.Settings.Tick > 0 }
+
+// TickPatience returns how long a bolt that acks at ticks may need for that.
+func (t *Task) TickPatience() time.Duration {
+	if t.Stepping != nil {
+		return 0
+	}
+	return 2 * t.Settings.Tick
+}
 
 // CallLimit returns how long the task's process may be silent, or in one call; <= 0: any time.
 func (t *Task) CallLimit() time.Duration {
-	if t.batches.Load() && !t.Settings.silenceSet {
+	if t.Habits().Batching && !t.Component.DeclaresCallLimit {
 		return batchCallLimit
 	}
 	return t.Settings.Silence
@@ -73,7 +116,7 @@ func (t *Task) CallLimit() time.Duration {
 // so that raising that one is enough.
 func (t *Task) Timeout() time.Duration {
 	timeout := t.Settings.MessageTimeout
-	if timeout == defaultTimeout && (t.Component.Implementation.Type != gstorm.ShellImplementation || t.batches.Load()) {
+	if timeout > 0 && !t.Settings.timeoutDeclared && (t.Component.Implementation.Type != gstorm.ShellImplementation || t.Habits().Batching) {
 		return max(timeout, t.CallLimit())
 	}
 	return timeout

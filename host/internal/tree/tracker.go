@@ -115,9 +115,14 @@ func (t *Tracker) open(now int64, m Message, at, watermark int64, n int, edges [
 		}
 		edges = edges[:from]
 		for range n {
-			id := t.random.Uint64()
+			id, place := t.random.Uint64(), int64(0)
+			if m.Returnable && n == 1 {
+				id = acker.SoleEdge(root)
+			} else if m.Unreliable {
+				place = acker.PlaceUnreliable
+			}
 			xor ^= id
-			edges = append(edges, acker.First(acker.Edge{Root: root, ID: id}, at, watermark, 0))
+			edges = append(edges, acker.First(acker.Edge{Root: root, ID: id}, at, watermark, place))
 		}
 		if t.ledger.Begin(root, xor, m, now, deadline) == nil {
 			break
@@ -389,12 +394,13 @@ func (t *Tracker) Owner(root acker.Root) Message {
 	return m
 }
 
-// Carry sets Message.Carried for the open trees that are chosen and do not have it yet, and returns acks for them.
-func (t *Tracker) Carry(chosen func(*Message) bool) (acks []acker.Outcome[Message]) {
+// Carry sets Message.Carried for the open trees that are chosen and do not have it yet, and returns acks for them. Trees that a
+// bolt may still return to the spout are left out, unless the checkpoint is the last one.
+func (t *Tracker) Carry(last bool, chosen func(*Message) bool) (acks []acker.Outcome[Message]) {
 	t.lock()
 	defer t.unlock()
 	for root, m := range t.ledger.Owners {
-		if !m.Carried && chosen(m) {
+		if !m.Carried && chosen(m) && (last || !t.ledger.Sole(root)) {
 			acks = append(acks, acker.Outcome[Message]{Root: root, Owner: *m, Kind: acker.Acked})
 			m.Carried = true
 		}

@@ -41,6 +41,8 @@ func newBoltTask(c *conversation, bolt gstorm.Bolt) *boltTask {
 	b.sink.conversation, c.code = c, bolt
 	b.emitter = gstorm.NewCollector(&b.sink)
 	b.batches, _ = bolt.(gstorm.BatchBolt)
+	c.agree(multilang.FeatureHold)
+	c.agree(multilang.FeatureBackpressure)
 	if b.flusher, _ = bolt.(gstorm.Flusher); b.flusher != nil {
 		c.agree(multilang.FeatureFlush) // an older gstorm does not offer it
 	}

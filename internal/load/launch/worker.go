@@ -60,6 +60,7 @@ type Options struct {
 	DrainLimit time.Duration
 	HowToCut   string
 	Hold       *child.Hold
+	Starter    host.Starter
 	Share      *host.Share
 	Clock      *clock.Manual
 	OnError    func(stats.ComponentError)
@@ -124,7 +125,7 @@ func New(ctx context.Context, l *Loaded, p *plan.Plan, o Options) (*Worker, erro
 	w.Worker, err = host.New(host.Options{
 		Plan: p, Logger: o.Logger, Levels: o.Levels, Queries: o.Queries, Secrets: w.Secrets, Letters: w.Letters, SharedLetters: o.SharedLetters, Commits: commits, CostlyCommits: o.CostlyCommits, Traces: o.Traces,
 		Launch: w.launch, Builtin: l.builtins.New, Libraries: libraries(), Print: o.Print, PrintInProcess: o.PrintInProcess, Observe: o.Observe,
-		Guard: guard, Threads: o.Dedicated, Hold: o.Hold, Share: o.Share, DrainLimit: o.DrainLimit, HowToCut: o.HowToCut, EnforceResources: o.EnforceResources,
+		Guard: guard, Threads: o.Dedicated, Hold: o.Hold, Starter: o.Starter, Share: o.Share, DrainLimit: o.DrainLimit, HowToCut: o.HowToCut, EnforceResources: o.EnforceResources,
 		StoreLetters: o.StoreLetters, Clock: o.Clock, OnError: o.OnError, StopAtBugs: o.StopAtBugs, Spill: o.spill(p.Config), Machine: o.machine(p.Config), Heap: o.heap(),
 	})
 	if err != nil {

@@ -39,6 +39,8 @@ type Component struct {
 	LoadedSteps []gstorm.Step `json:"-"`
 	// DeclaresMemory says that the memory in Config is the user's, not the default.
 	DeclaresMemory bool
+	// DeclaresTimeout and DeclaresCallLimit say the same of the message timeout, and of the time that a process may be silent.
+	DeclaresTimeout, DeclaresCallLimit bool
 	// Consumers are the subscriptions to the component's streams, by stream, in the order of the consumers' ids.
 	Consumers map[string][]Consumer
 	// Typed are its inputs that have typed fields.
@@ -84,8 +86,11 @@ func Build(t *gstorm.Topology, name string, overrides gstorm.Config) (*Plan, err
 	config[gstorm.TopologyName] = name
 	p := &Plan{Topology: name, Epoch: 1, Config: config, Active: t.Status != "inactive"}
 	for _, c := range t.Components {
+		declared := t.Config.Merge(overrides).Merge(c.Config)
 		p.Components = append(p.Components, Component{
 			Component: c, Config: config.Merge(c.Config), DeclaresMemory: declaresMemory(t.Config) || declaresMemory(overrides) || declaresMemory(c.Config),
+			DeclaresTimeout:   declared[gstorm.TopologyMessageTimeout] != nil,
+			DeclaresCallLimit: declared[gstorm.TopologySubprocessTimeout] != nil || declared[gstorm.SupervisorWorkerTimeout] != nil,
 		})
 	}
 	slices.SortFunc(p.Components, func(a, b Component) int { return strings.Compare(a.ID, b.ID) })

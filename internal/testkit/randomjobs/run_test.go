@@ -195,7 +195,11 @@ type runner struct {
 	edited  bool                 // the topology may have changed
 	refused *evolve.RefusedError // why the last life has not started
 
+	children         *oldJob // starts the processes of the job, and reads its log; nil: it has none
+	interruptsWithin int     // rows of a life; 0: 10 or 150
+
 	slowStops bool        // a stop has to handle a backlog, because no checkpoint carries it, and can reach the drain limit
+	stopped   atomic.Bool // the current life was told to stop
 	cutShort  atomic.Bool // a stop has reached the limit, which is like a kill
 }
 
@@ -252,6 +256,9 @@ func (r *runner) workers(topology *gstorm.Topology) (workers []*launch.Worker) {
 		slices.Sort(self.Tasks)
 		o := launch.Options{Logger: log, Secrets: secrets.Given(func(string) string { return "" }, ""), MissingSecret: secrets.HowToGive}
 		o.Letters = func(string) (*deadletters.List, error) { return r.lettersOf(self.Worker), nil }
+		if r.children != nil {
+			o.Starter, o.Logger = r.children.starter(), slog.New(slog.NewTextHandler(r.children, nil))
+		}
 		if r.Checkpoints {
 			o.State = func(string) (host.Commits, error) { return r.store, nil }
 		}
@@ -278,8 +285,13 @@ func (r *runner) workers(topology *gstorm.Topology) (workers []*launch.Worker) {
 // life runs a topology until it has finished or is interrupted, and returns how many tuples are counted as lost.
 func (r *runner) life(topology *gstorm.Topology, interruption string) (lost int) {
 	r.interrupt.Store(0)
+	r.stopped.Store(false)
 	if interruption != "" {
-		r.interrupt.Store(r.emitted.Load() + 1 + r.random.Int64N(pick[int64](r.random, 10, 150)))
+		within := pick[int64](r.random, 10, 150)
+		if r.interruptsWithin > 0 {
+			within = int64(r.interruptsWithin)
+		}
+		r.interrupt.Store(r.emitted.Load() + 1 + r.random.Int64N(within))
 	}
 	delay := time.Duration(pick(r.random, 0, r.random.IntN(300))) * time.Millisecond
 	ctx, kill := context.WithCancel(r.Context())
@@ -327,6 +339,7 @@ func (r *runner) life(topology *gstorm.Topology, interruption string) (lost int)
 				kill()
 			} else if !ending {
 				ending = true
+				r.stopped.Store(true)
 				for _, w := range workers {
 					w.Drain("it is stopped")
 				}

@@ -152,4 +152,14 @@ function baseOf(instance) {
   return base;
 }
 
-module.exports = { StormRunner };
+/**
+ * Returns what a component of storm.js declares to the host.
+ * @param {any} source its class, or an object of it
+ * @returns {string[]}
+ */
+function featuresOf(source) {
+  const instance = source.prototype ?? source;
+  return instance.fail === baseOf(instance).fail ? ['storm'] : ['storm', 'fail'];
+}
+
+module.exports = { StormRunner, featuresOf };

@@ -73,6 +73,10 @@ class BatchingBolt(Bolt):
         return super().gostorm_features() or ("flush",)
 
     @classmethod
+    def gostorm_declarations(cls) -> Sequence[str]:
+        return ("batching",)
+
+    @classmethod
     def gostorm_missing_method(cls) -> str | None:
         return "process_batch" if cls.process_batch is BatchingBolt.process_batch else None
 

@@ -114,6 +114,11 @@ class Component:
         return ()
 
     @classmethod
+    def gostorm_declarations(cls) -> Sequence[str]:
+        """Returns the features of the extension that only tell the host how this component behaves."""
+        return ()
+
+    @classmethod
     def gostorm_task(cls, session: Session) -> Task:
         """Returns the task that runs a component of this class."""
         raise NotImplementedError

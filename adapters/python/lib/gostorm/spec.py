@@ -96,7 +96,7 @@ class Spec:
 
     def run(self, session: Session) -> int:
         """Runs a task of the component, from the handshake to the end, and returns the exit status."""
-        session.shake_hands((*self.component_cls.gostorm_features(), "migrate"))
+        session.shake_hands((*self.component_cls.gostorm_features(), *self.component_cls.gostorm_declarations(), "migrate"))
         if session.has("migrate"):
             from gostorm.state import states_of
             from gostorm.stateful.migration_task import run_migrations

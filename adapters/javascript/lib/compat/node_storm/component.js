@@ -34,6 +34,11 @@ class NodeStormComponent extends Stream {
     this.collector = createCollector(this);
   }
 
+  /** What the component declares to the host. */
+  get features() {
+    return this.listenerCount('fail') > 0 ? ['storm', 'fail'] : ['storm'];
+  }
+
   /** @param {string[]} fields */
   declareOutputFields(fields) {
     return this.declareStream('default', false, fields);

@@ -120,6 +120,10 @@ class Bolt(Component, gostorm.Bolt):
                 self.fail(tup)
 
     @classmethod
+    def gostorm_declarations(cls) -> Sequence[str]:
+        return ("storm", "serial", "auto_ack") if cls.auto_ack else ("storm", "serial")
+
+    @classmethod
     def gostorm_missing_method(cls) -> str | None:
         return "process" if cls.process is Bolt.process else None
 

@@ -385,7 +385,7 @@ class _Script(TaskProcess):
             self._component = component
 
         def run(self, session: Session) -> int:
-            session.shake_hands(type(self._component).gostorm_features())
+            session.shake_hands((*self._component.gostorm_features(), *self._component.gostorm_declarations()))
             return type(self._component).gostorm_task(session).run(lambda: self._component)
 
 

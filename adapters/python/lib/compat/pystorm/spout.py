@@ -55,6 +55,10 @@ class Spout(Component, gostorm.Spout):
             self.finish()
 
     @classmethod
+    def gostorm_declarations(cls) -> Sequence[str]:
+        return () if cls.fail is Spout.fail else ("fail",)
+
+    @classmethod
     def gostorm_task(cls, session: Any) -> Any:
         return SpoutLink(session)
 

@@ -20,6 +20,7 @@ module Gstorm
     def implementation = { "type" => "file" }
     def outputs = @outputs ||= @clazz.component_outputs(@args)
     def config = (unanchored? ? UNANCHORED_CONFIG : {}).merge(@clazz.component_config(@args))
+    def features = @clazz.respond_to?(:storm_features) ? @clazz.storm_features : @clazz.features
     def new_instance = @clazz.new_component(@args)
 
     # Returns [message, hint] for each reason why the class can't be used as a component of that kind.

@@ -70,7 +70,7 @@ module Gstorm
     def new_instance = component_class.new_instance
 
     # The features of the protocol that only some components have.
-    def features = clazz.respond_to?(:features) ? clazz.features : []
+    def features = component_class.respond_to?(:features) ? component_class.features : []
 
     # The component in the form of the topology description.
     def to_h

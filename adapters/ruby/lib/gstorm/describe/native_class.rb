@@ -34,6 +34,9 @@ module Gstorm
       (call(%i[get_component_configuration getComponentConfiguration]) || {}).to_h.transform_keys(&:to_s)
     end
 
+    # The host offers a spout and a bolt only their own features.
+    def features = NativeBolt::FEATURES + (class_of.public_method_defined?(:fail) ? ["fail"] : [])
+
     # Returns the object that the task runs.
     def new_instance
       return NativeSpout.new(instance) if HANDLERS["spout"].any? { |name| instance.respond_to?(name) }

@@ -8,6 +8,7 @@ module Gstorm
   # ends the process, unless the configuration has redstorm.on_exception: fail_tuple.
   class NativeBolt
     ON_EXCEPTION = "redstorm.on_exception"
+    FEATURES = %w[storm serial].freeze
 
     # optional: see StormBoltCollector.
     def initialize(object, optional: false)

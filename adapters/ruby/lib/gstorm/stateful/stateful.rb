@@ -20,7 +20,7 @@ module Gstorm
       # The states of the class. The number of a state, by which its methods find the values, is its place here.
       def states = inherited_from(:states, []) + (@gstorm_states || [])
       def component_config(*) = super.merge(CONFIG => states.to_h { |state| [state.name, state.config] })
-      def features = %w[state order evict]
+      def features = %w[state order evict] + (self < Batching ? ["batching"] : [])
 
       # A bolt with state answers its tuples when their handler returns, and each call is about one key.
       def mistakes

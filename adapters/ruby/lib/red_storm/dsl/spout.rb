@@ -30,6 +30,7 @@ module RedStorm
         def emit? = !!send_options[:emit]
         def reliable? = !!send_options[:reliable]
 
+        def storm_features = %i[on_fail fail].all? { |name| instance_method(name).owner == Spout } ? [] : ["fail"]
         def kind = "spout"
         def required_hook = :on_send
         def new_component(args) = Gstorm::NativeSpout.new(instance(args), optional: true)

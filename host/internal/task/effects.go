@@ -5,8 +5,10 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/host/intake"
 	"github.com/gstorm/gstorm/internal/model/plan"
 )
 
@@ -69,4 +71,50 @@ func (t *Task) NoteUnanchored() {
 	if t.unanchored != nil {
 		t.unanchored()
 	}
+}
+
+// NoteLoose records that the bolt has had an effect, such as an emit without an anchor, that may derive from any of its unanswered tuples.
+func (t *Task) NoteLoose() {
+	if !t.loose.Load() {
+		t.loose.Store(true)
+	}
+}
+
+// BoundLoose records that the effects of NoteLoose so far derive from none of the tuples that the bolt gets from now on. It is called inside the gate.
+func (t *Task) BoundLoose() {
+	if t.loose.Load() && t.loose.Swap(false) {
+		t.looseBefore.Store(t.InFlight.NextID())
+	}
+}
+
+// awaitsLoose reports whether a checkpoint has to wait for tuples from which a loose effect may derive. It does not wait once their handlers
+// have returned. The bolt then keeps them for a later batch or never acks, and no ack would come while the spouts are paused.
+func (t *Task) awaitsLoose() bool {
+	if t.loose.Load() {
+		return t.InFlight.Waiting()
+	}
+	_, handled, _ := t.InFlight.Marks()
+	before := t.looseBefore.Load()
+	return handled < before && t.InFlight.HasBefore(before)
+}
+
+// awaitsPartial reports whether a checkpoint has to wait for tuples whose anchored emits were sent. It warns if it carries such tuples.
+func (t *Task) awaitsPartial() bool {
+	if !t.InFlight.Partial() {
+		return false
+	}
+	waits := !t.Habits().StormAPI
+	_, handled, idle := t.InFlight.Marks()
+	neverAcks := t.Inputs.NeverAnswered()
+	t.InFlight.Each(func(id uint64, e *intake.Tuple) {
+		if !waits && !e.Input.Tick && e.HadEffects() {
+			mayBeAsync := id >= idle && !neverAcks && time.Since(e.Since) < AckPatience
+			waits = id >= handled || mayBeAsync
+		}
+	})
+	if !waits {
+		t.WarnOnce("late acks "+t.Component.ID, 0, "this bolt emits for tuples long before it acks them, so a restart repeats these emits, "+
+			"and the results are not exactly-once: ack each tuple after its emits, or set "+gstorm.Acks+" to false for the bolt")
+	}
+	return waits
 }

@@ -1,0 +1,154 @@
+package process
+
+import (
+	"math"
+	"slices"
+	"time"
+
+	"github.com/gstorm/gstorm/host/acker"
+	"github.com/gstorm/gstorm/host/intake"
+)
+
+// A process has many tuples when it crashes, and most are innocent. If they are redelivered, the crash counts as a failure only of
+// a tuple that is known to have caused it. To find that tuple, the next process gets them one at a time.
+
+const (
+	// firstIsolation is for how long a process gets its tuples one at a time. It is short, because most crashes have no tuple as their cause.
+	// It grows by isolationGrowth with each crash after which nothing was acked.
+	firstIsolation  = 500 * time.Millisecond
+	isolationGrowth = 4
+	// mostVainCrashes is after how many such crashes all tuples of a process are blamed, as on Storm. The cause may be anywhere in a batch.
+	mostVainCrashes = 3
+	// asyncPatience is how long an isolated tuple whose handler has returned waits for its answer.
+	asyncPatience = time.Second
+)
+
+// crashes is what a task knows of the crashes of its processes.
+type crashes struct {
+	suspects int    // number of tuples that the next process gets one at a time
+	vain     int    // crashes since the last ack, without repeated ones on the same tuple
+	acked    uint64 // number of the task's acks at the last crash
+}
+
+// isolation has a process get one tuple at a time, with an answered heartbeat before each. Only the writer uses it.
+type isolation struct {
+	on       bool
+	left     int       // suspects that were not handed over yet
+	last     uint64    // ID of the tuple that the process has got last
+	lastAt   time.Time // when it has; zero: it has got none
+	deadline time.Time // zero: the process is not initialized yet
+	keeps    bool      // the process has let asyncPatience pass
+}
+
+// awaitsSuspect reports whether the process gets no tuple now, because it may still crash on the last one. It may append a heartbeat to the next write.
+func (s *boltSession) awaitsSuspect() bool {
+	i := &s.isolation
+	if !i.on {
+		return false
+	}
+	if i.deadline.IsZero() && s.initialized.Load() {
+		length := firstIsolation
+		for range min(s.bolt.crashes.vain-1, mostVainCrashes) {
+			length *= isolationGrowth
+		}
+		i.deadline = time.Now().Add(length)
+	}
+	expired := !i.deadline.IsZero() && time.Now().After(i.deadline)
+	s.flow.full.Store(true) // before the look, so that no answer is missed
+	_, handled, idle := s.InFlight.Marks()
+	switch {
+	case expired && !s.flow.synced.Load(): // its library knows no heartbeats
+	case handled <= i.last:
+		s.probe()
+		return true
+	case idle <= i.last && !i.keeps && s.InFlight.Has([]uint64{i.last}):
+		if i.keeps = time.Since(i.lastAt) >= asyncPatience; !i.keeps {
+			s.lookAgain(probeEvery)
+			return true
+		}
+	}
+	i.on = i.left > 0 && !expired
+	return false
+}
+
+// handedOver records a tuple, and reports whether it is isolated.
+func (i *isolation) handedOver(id uint64, now time.Time) bool {
+	if i.on {
+		i.left, i.last, i.lastAt = i.left-1, id, now
+	}
+	return i.on
+}
+
+// culprit returns the ID of the unanswered tuple that has crashed the process; 0: there is none, or it is unknown.
+func (s *boltSession) culprit(unanswered []uint64) uint64 {
+	_, handled, _ := s.InFlight.Marks()
+	if named := s.reported.LastTuple(); slices.Contains(unanswered, named) && !s.blocks.on {
+		return named
+	}
+	switch i := &s.isolation; {
+	case s.lastFailures > 0, len(unanswered) == 0: // an exit after a fail belongs to that fail
+		return 0
+	case s.InFlight.Unanswered() == 1, !s.Habits().Heartbeats:
+		return unanswered[0]
+	case i.on && handled <= i.last && slices.Contains(unanswered, i.last):
+		return i.last
+	}
+	return 0
+}
+
+// blame gives up the tuples of a process that has crashed. It reports whether the crash is excused from the limit of restarts: the same tuple
+// has failed before, or the next process has to find the tuple.
+func (s *boltSession) blame(cause *acker.Cause) (excused bool) {
+	b, c := s.bolt, &s.bolt.crashes
+	if b.Redeliveries == nil {
+		b.giveUp(cause, nil)
+		return false
+	}
+	if acked := b.Inputs.Acked(); acked != c.acked {
+		c.vain, c.acked = 0, acked
+	}
+	unanswered := b.InFlight.Choose(0, math.MaxUint64, func(*intake.Tuple) bool { return true })
+	hasFailed := func(id uint64) bool {
+		t, _ := b.InFlight.Get(id)
+		return t.Again != nil && t.Again.Failures > 0
+	}
+	var blamed []uint64
+	if id := s.culprit(unanswered); id != 0 {
+		blamed = []uint64{id}
+	}
+	// A retry that comes among other tuples needs two crashes, of which the second clears them.
+	if repeated := s.lastFailures > 1 || slices.ContainsFunc(blamed, hasFailed); repeated {
+		c.vain = 0
+	} else if c.vain++; c.vain > mostVainCrashes && s.lastFailures == 0 {
+		blamed = unanswered
+	}
+	searches := len(blamed) == 0 && len(unanswered) > 0 && s.lastFailures == 0
+	excused = searches || s.lastFailures > 1 || slices.ContainsFunc(blamed, hasFailed)
+	c.suspects = max(b.InFlight.Unanswered(), 1) + s.isolation.left
+	b.warnOfRepeats()
+	b.giveUp(cause, blamed)
+	return excused && s.Habits().Heartbeats // without them, a crash in its initialization looks the same
+}
+
+// giveUp leaves the tuples that a process had not answered to the next one, or fails them. blamed are the sorted IDs of those that count as failed.
+func (b *childBolt) giveUp(cause *acker.Cause, blamed []uint64) {
+	b.Gate.Enter()
+	defer b.Gate.Leave()
+	b.InFlight.Drain(func(id uint64, whole *intake.Tuple) {
+		var failure *acker.Cause
+		if _, found := slices.BinarySearch(blamed, id); found {
+			failure = cause
+		}
+		b.Answers.Split(whole, b.Out.Random, func(t *intake.Tuple) {
+			if b.Again(t, failure) {
+				return
+			}
+			why := *cause
+			if failure != nil && t.Again != nil && !b.Ending() {
+				why.GivenUp = t.Again.Failures
+			}
+			b.Answers.GiveUp(t.Input, &t.Lineage, &why)
+		})
+	})
+	b.Answers.Flush()
+}

@@ -1,0 +1,138 @@
+package process
+
+import (
+	"log/slog"
+	"sync/atomic"
+	"time"
+
+	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/host/acker"
+	"github.com/gstorm/gstorm/host/intake"
+	"github.com/gstorm/gstorm/host/internal/task"
+	"github.com/gstorm/gstorm/multilang"
+)
+
+// On Storm, a bolt may leave a tuple unanswered: one without a tree needs no ack, and all others time out. With state or checkpoints, every
+// tuple has a tree and none times out. This file has what then becomes of the tuples that a bolt of Storm's API keeps after their handlers
+// have returned:
+//
+//   - The host acks a tuple that would have no tree on Storm, if the library declares that nothing else can follow.
+//   - All others may be in a batch, so they stay in flight and are redelivered after a restart. When Storm would have timed them out, they
+//     leave their trees, and so no longer hold back spouts, watermarks or the end of the run.
+
+// keptTuples is what a session knows of them.
+type keptTuples struct {
+	implicit   atomic.Bool // the host acks the tuples that need no ack; the bolt's own first ack ends that
+	unreliable atomic.Bool // the process has got such a tuple
+
+	// Only the reader uses these.
+	acked    uint64    // ackImplicitly has seen the tuples below this ID
+	detached time.Time // when detach has last looked
+}
+
+// mayAckImplicitly reports whether the process is done with a tuple when its handler returns, as far as its library knows.
+func (s *boltSession) mayAckImplicitly() bool {
+	declared := s.p.Extension()
+	manual := declared.Has(multilang.FeatureStorm) && !declared.Has(multilang.FeatureAutoAck)
+	return manual && s.Env.Atomic && s.Settings.Acks && !s.MayBuffer() && !s.bolt.hasAcked
+}
+
+// noteUnreliable is called with each tuple that is handed over.
+func (s *boltSession) noteUnreliable(l *acker.Lineage) {
+	if s.kept.implicit.Load() && l.Unreliable() {
+		s.kept.unreliable.Store(true)
+	}
+}
+
+func (s *boltSession) acksImplicitly() bool {
+	return s.kept.implicit.Load() && s.kept.unreliable.Load()
+}
+
+// ackImplicitly acks the tuples below an ID that need no ack. Nothing works on them any more.
+func (s *boltSession) ackImplicitly(end uint64) {
+	mayAnchorLater := s.timed && !s.progress.Load() // the results of a first batch need the event times of its tuples
+	if !s.acksImplicitly() || mayAnchorLater {
+		return
+	}
+	// A checkpoint does not store whether a tuple was reliable, so its tuples count as the new ones do.
+	needsNoAck := func(t *intake.Tuple) bool { return t.Lineage.Unreliable() || t.Lineage.Place() == acker.PlaceCarried }
+	now := time.Now()
+	for _, id := range s.InFlight.Choose(s.kept.acked, end, needsNoAck) {
+		s.release(id, id)
+		s.InFlight.Answer(id, id, func(_ uint64, t *intake.Tuple) { s.ack(t, now) })
+	}
+	s.kept.acked = max(s.kept.acked, end)
+	s.answered(now)
+}
+
+// handlersReturned is called when the handlers of the tuples below an ID have returned. idle says that nothing else works on them.
+func (s *boltSession) handlersReturned(end uint64, idle bool) {
+	if idle = idle || s.isSerial(); idle {
+		s.ackImplicitly(end)
+	}
+	oldest := s.InFlight.OldestBefore(end)
+	if answersAtReturn := s.Memory.Table != nil && !s.Habits().Batching; oldest.IsZero() || s.worksOn.Load() || answersAtReturn {
+		return
+	}
+	s.Keeps.Store(true)
+	if habits := s.Habits(); !s.Env.Atomic || !habits.StormAPI || habits.Batching {
+		return
+	}
+	if s.Env.Checkpoints != nil && time.Since(oldest) >= task.AckPatience+s.TickPatience() {
+		s.bolt.warnIfNeverAcks()
+	}
+	switch {
+	case !s.Env.Checkpoints.AwaitsAllTuples() || s.OwesLastTicks():
+		if limit := s.Settings.KeepLimit + s.TickPatience(); time.Since(oldest) >= limit && time.Since(s.kept.detached) >= time.Second {
+			s.detach(end, limit)
+		}
+	case idle:
+		s.detach(end, 0)
+	default:
+		s.detach(end, task.AckPatience)
+	}
+}
+
+// isSerial reports whether the process does all its work in one handler after the other, at the moment.
+func (s *boltSession) isSerial() bool {
+	return s.p.Extension().Has(multilang.FeatureSerial) && !s.worksOn.Load()
+}
+
+// detach takes the tuples below an ID out of their trees, if they have an age.
+func (s *boltSession) detach(end uint64, age time.Duration) {
+	now, left := time.Now(), false
+	due := s.InFlight.Choose(0, end, func(t *intake.Tuple) bool {
+		durable := s.Env.Checkpoints != nil || t.Lineage.Unreliable() // otherwise only its source has it
+		awaited := acker.IsCall(t.Lineage.Time()) || s.timed && t.Lineage.Tracked() && !t.HadEffects()
+		may := durable && !awaited && now.Sub(t.Since) >= age
+		left = left || !may
+		return may && t.Lineage.Tracked()
+	})
+	for _, id := range due {
+		s.release(id, id)
+		s.Answers.Detach(s.InFlight, id)
+	}
+	if s.kept.detached = now; !left {
+		s.DetachedBefore.Store(end)
+	}
+}
+
+// warnIfNeverAcks says what a restart does to a bolt that has answered no tuple.
+func (b *childBolt) warnIfNeverAcks() {
+	if b.Inputs.NeverAnswered() {
+		b.WarnOnce("no acks "+b.Component.ID, 0, "this bolt has acked none of its tuples, so it gets all of them again after a restart. "+
+			"That is right if it collects a batch. If it never acks, set "+gstorm.Acks+" to false for the bolt")
+	}
+}
+
+// warnOfRepeats is called when a process of Storm's API has ended, and the next one gets its unanswered tuples.
+func (b *childBolt) warnOfRepeats() {
+	_, handled, _ := b.InFlight.Marks()
+	if habits := b.Habits(); b.Env.Atomic && habits.StormAPI && !habits.Batching && b.InFlight.HasBefore(handled) {
+		if !b.MayBuffer() {
+			b.warnIfNeverAcks()
+		}
+		b.Log.Warn("the bolt gets the tuples again that it has handled without an ack, and repeats what it has already done for them",
+			slog.Int("tuples", b.InFlight.Unanswered()))
+	}
+}
