@@ -23,8 +23,8 @@ func Slow(t testing.TB, takes string) {
 	}
 }
 
-// Heavy leaves a test that computes much out of go test -short -race, where it would take ten times as long. The gate then also runs
-// the test's package without the race detector. make test-all runs the test with it.
+// Heavy leaves a test that computes much out of go test -short -race, where it would take ten times as long. The gate runs
+// it without the race detector. make test-all runs the test with it.
 func Heavy(t testing.TB) {
 	t.Helper()
 	build, known := debug.ReadBuildInfo()

@@ -39,7 +39,10 @@ type suite struct {
 }
 
 // mode is how go test runs a package.
-type mode struct{ race, cached bool }
+type mode struct {
+	race, cached bool
+	heavy        bool // only the tests that cases.Heavy skips under the race detector
+}
 
 // job is one command of a suite.
 type job struct {
@@ -52,6 +55,9 @@ func (j job) String() string {
 	name := j.name
 	if j.race {
 		name += " -race"
+	}
+	if j.heavy {
+		name += ", heavy"
 	}
 	if j.cached {
 		name += ", cacheable"
@@ -115,8 +121,8 @@ func (s suite) modesOf(p tested) []mode {
 		return []mode{{race: !matches(pure, p.dir)}}
 	case s.level == quick, !p.goroutines, matches(pure+" "+large, p.dir):
 		return []mode{plain}
-	case p.heavy:
-		return []mode{plain, raced}
+	case p.heavy != nil:
+		return []mode{{heavy: true}, raced}
 	}
 	return []mode{raced}
 }
@@ -132,21 +138,26 @@ func plan(chosen choice, packages []tested) []job {
 			jobs = append(jobs, job{suite: s})
 			continue
 		}
+		var heavy []string
 		dirs, seen := map[mode][]string{}, map[string]bool{}
 		for pattern := range strings.FieldsSeq(s.packages) {
 			for _, p := range packages {
 				if seen[p.dir] || !matches(pattern, p.dir) || !s.runs(p.dir, chosen) {
 					continue
 				}
-				seen[p.dir] = true
+				seen[p.dir], heavy = true, append(heavy, p.heavy...)
 				for _, m := range s.modesOf(p) {
 					dirs[m] = append(dirs[m], p.dir)
 				}
 			}
 		}
-		for _, m := range []mode{{}, {race: true}, {cached: true}, {race: true, cached: true}} {
-			if dirs[m] != nil {
-				jobs = append(jobs, job{s, m, dirs[m]})
+		for _, m := range []mode{{}, {heavy: true}, {race: true}, {cached: true}, {race: true, cached: true}} {
+			j := job{s, m, dirs[m]}
+			if m.heavy {
+				j.flags += " -run ^(" + strings.Join(heavy, "|") + ")$"
+			}
+			if j.dirs != nil {
+				jobs = append(jobs, j)
 			}
 		}
 	}

@@ -18,8 +18,8 @@ const module = "github.com/gstorm/gstorm"
 // tested is a package with tests.
 type tested struct {
 	dir        string
-	goroutines bool // its code or its tests start some
-	heavy      bool // it has tests that cases.Heavy skips
+	goroutines bool     // its code or its tests start some
+	heavy      []string // the functions that cases.Heavy skips
 	// processes is set if its tests link code of this module that can start one. Go's test cache does not see which files a process reads.
 	processes bool
 }
@@ -53,7 +53,7 @@ func testedPackages() ([]tested, error) {
 				return nil, err
 			}
 			t.goroutines = t.goroutines || startsGoroutine.Match(source)
-			t.heavy = t.heavy || strings.Contains(string(source), "\tcases.Heavy(")
+			t.heavy = append(t.heavy, heavyFunctions(string(source))...)
 		}
 		packages = append(packages, t)
 	}
@@ -61,6 +61,16 @@ func testedPackages() ([]tested, error) {
 		return nil, errors.New("go list names no package with tests")
 	}
 	return packages, nil
+}
+
+// heavyFunctions returns the names of the functions that call cases.Heavy.
+func heavyFunctions(source string) (names []string) {
+	for function := range strings.SplitSeq(source, "\nfunc ") {
+		if name, body, _ := strings.Cut(function, "("); strings.Contains(body, "\tcases.Heavy(") {
+			names = append(names, name)
+		}
+	}
+	return names
 }
 
 func dirOf(importPath string) string { return path.Join(".", strings.TrimPrefix(importPath, module)) }

@@ -65,7 +65,7 @@ func TestAFurtherSuiteTakesNothingAwayFromMakeTest(t *testing.T) {
 	for _, s := range table {
 		jobs := plan(mustChoose(t, "quick", s.name), packages)
 		for _, p := range packages {
-			if runs := jobsOf(jobs, p.dir); len(runs) < len(jobsOf(usual, p.dir)) || len(runs) > 1 && !p.heavy {
+			if runs := jobsOf(jobs, p.dir); len(runs) < len(jobsOf(usual, p.dir)) || len(runs) > 1 && p.heavy == nil {
 				t.Errorf("with the suite %s, %s runs in %v", s.name, p.dir, runs)
 			}
 		}
@@ -81,9 +81,11 @@ func TestTheGateRunsWhatMakeTestLeavesOut(t *testing.T) {
 			continue
 		}
 		runs := jobsOf(jobs, p.dir)
-		if p.heavy && len(runs) > 0 {
-			if runs[0].race {
-				t.Errorf("the gate skips the heavy tests of %s", p.dir)
+		if p.heavy != nil && len(runs) > 0 {
+			for _, name := range p.heavy {
+				if runs[0].race || !strings.HasPrefix(name, "Test") || runs[0].heavy && !strings.Contains(runs[0].flags, name) {
+					t.Errorf("the gate skips %s of %s; only a test itself may call cases.Heavy", name, p.dir)
+				}
 			}
 			runs = runs[len(runs)-1:]
 		}
