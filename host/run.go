@@ -200,8 +200,12 @@ func (w *Worker) supervise(ctx context.Context, spouts <-chan struct{}) bool {
 	ended := w.endBolts(ctx)
 	w.awaitSpouts(ctx, spouts)
 	w.env.Checkpoints.EndStage(ctx, 0, true)
-	moves := w.env.Drain.State().HandsOver() && (w.env.Drain.State().Carried() || w.env.Sinks.Behind()) // its successor writes the rest
-	if ended && !moves && ctx.Err() == nil {                                                            // a run that begins again, or was cut, has not stored and written the rest
+	if w.env.Checkpoints != nil && w.env.Drain.State().AtEndOfInput() {
+		w.awaitSpouts(ctx, spouts) // the last checkpoint has released what the bolts answered at their end
+	}
+	end := w.env.Drain.State()
+	successorWrites := end.HandsOver() && (end.Carried() || w.env.Sinks.Behind())
+	if ended && !successorWrites && ctx.Err() == nil { // a run that begins again, or was cut, has not stored and written the rest
 		w.share.ended(len(w.env.Plan.Stages())) // the cluster may forget the topology
 	}
 	return ctx.Err() == nil

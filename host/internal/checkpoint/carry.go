@@ -8,6 +8,7 @@ import (
 
 	"github.com/gstorm/gstorm/host/commit"
 	"github.com/gstorm/gstorm/host/internal/drain"
+	"github.com/gstorm/gstorm/host/internal/ending"
 	"github.com/gstorm/gstorm/internal/sys/backoff"
 )
 
@@ -120,7 +121,14 @@ func (c *Coordinator) prepare(ctx context.Context, throttle, last bool) error {
 
 // awaitIdle gives the tuples and the sinks of a stopping run a moment, so that the last checkpoint mostly carries nothing.
 func (c *Coordinator) awaitIdle(ctx context.Context) {
-	for look := 1; c.Tasks.Busy() != nil && c.Drain.UntilCarrying() > 0; look++ {
+	var delayed time.Time
+	for look := 1; ; look++ {
+		hasTime := c.Drain.UntilCarrying() > 0 || time.Since(delayed) < ending.CarryAfter // what a delaying task emits needs its moment too
+		if c.Tasks.DelaysStop() {
+			delayed = time.Now()
+		} else if !hasTime || c.Tasks.Busy() == nil {
+			break
+		}
 		c.Tasks.AskToFlush()
 		if backoff.Sleep(ctx, restPolling.Delay(look)) != nil {
 			return

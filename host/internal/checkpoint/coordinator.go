@@ -45,6 +45,8 @@ type Tasks interface {
 	Begin()
 	// Busy returns a task that has tuples or open trees; nil: there is none.
 	Busy() *Obstacle
+	// DelaysStop reports whether a stopping run has to wait longer than usual for a task.
+	DelaysStop() bool
 	// Interrupt has the tasks that wait for room in queues check whether their gates are closed.
 	Interrupt()
 	// Prepare has the stopped tasks handle the watermarks that they have got. It returns one that can't be stored now, or nil.
@@ -74,8 +76,8 @@ type Sealed struct {
 	Gather Gather
 }
 
-// Gather calls add with the changes that store the tuples which Tasks.Seal has noted, and returns their number. The tasks may run meanwhile.
-// After an obstacle the checkpoint must not be written before another one was sealed.
+// Gather calls add with the changes that store the tuples which Tasks.Seal has noted, and returns their number, without those that bolts only
+// keep: these do not prevent an end stage by stage. The tasks may run meanwhile. After an obstacle the checkpoint must not be written before another one was sealed.
 type Gather func(add func(state.Change)) (tuples int, _ *Obstacle)
 
 // Obstacle is a task that keeps a checkpoint from being taken.

@@ -153,5 +153,5 @@ func (s State) EndLimit() time.Duration {
 
 // LastChance reports whether a run that resumes has to take its last checkpoint now, at some time after the request.
 func (s State) LastChance(elapsed time.Duration) bool {
-	return s.Resumes() && elapsed >= s.CarryLimit()+s.EndLimit()/2
+	return s.Resumes() && elapsed >= s.CarryLimit()+min(s.EndLimit()/2, StopGrace)
 }

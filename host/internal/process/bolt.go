@@ -55,12 +55,7 @@ func (b *childBolt) run(ctx context.Context) error {
 		}
 		if err == nil {
 			b.Memory.Timers.Await(ctx)
-			if b.Env.Drain.State().Carried() {
-				b.warnOfRepeats()
-			} else {
-				b.noteUnanswered()
-			}
-			b.Answers.GiveUpAll(b.InFlight, b.unansweredAtEnd(s))
+			b.settleUnanswered(s)
 			b.Enter(task.Stopped)
 			return nil
 		}
@@ -92,6 +87,21 @@ func (b *childBolt) run(ctx context.Context) error {
 			return err
 		}
 	}
+}
+
+// settleUnanswered leaves the tuples of the last process to the next run, or gives them up.
+func (b *childBolt) settleUnanswered(s *childSession) {
+	switch {
+	case b.leavesKept():
+		b.leaveKept()
+		b.warnOfRepeats()
+		return
+	case b.Env.Drain.State().Carried():
+		b.warnOfRepeats()
+	default:
+		b.noteUnanswered()
+	}
+	b.Answers.GiveUpAll(b.InFlight, b.unansweredAtEnd(s))
 }
 
 // omitsAcks reports whether the bolt seems to be done with a tuple when its handler returns, without an ack. A bolt with batches or ticks
@@ -148,5 +158,5 @@ func (b *childBolt) abandon() {
 	b.DropRest(&b.cursor)
 	b.Memory.Timers.Abandon()
 	b.Drop(b.RedeliveryLineages(), task.AbortedInput)
-	b.Drop(b.InFlight.Unhandled(!b.omitsAcks()), task.AbortedInput)
+	b.Drop(b.InFlight.Unhandled(!b.omitsAcks() && !b.leavesKept()), task.AbortedInput)
 }

@@ -7,6 +7,8 @@ import (
 
 	"github.com/gstorm/gstorm/host/acker"
 	"github.com/gstorm/gstorm/host/intake"
+	"github.com/gstorm/gstorm/host/transfer"
+	"github.com/gstorm/gstorm/multilang"
 )
 
 // A process has many tuples when it crashes, and most are innocent. If they are redelivered, the crash counts as a failure only of
@@ -17,6 +19,8 @@ const (
 	// It grows by isolationGrowth with each crash after which nothing was acked.
 	firstIsolation  = 500 * time.Millisecond
 	isolationGrowth = 4
+	// longestIsolation is for a bolt whose crashes are costly.
+	longestIsolation = 30 * time.Second
 	// mostVainCrashes is after how many such crashes all tuples of a process are blamed, as on Storm. The cause may be anywhere in a batch.
 	mostVainCrashes = 3
 	// asyncPatience is how long an isolated tuple whose handler has returned waits for its answer.
@@ -28,6 +32,7 @@ type crashes struct {
 	suspects int    // number of tuples that the next process gets one at a time
 	vain     int    // crashes since the last ack, without repeated ones on the same tuple
 	acked    uint64 // number of the task's acks at the last crash
+	costly   bool   // the bolt has crashed with tuples whose handlers had returned, so each crash can repeat many effects
 }
 
 // isolation has a process get one tuple at a time, with an answered heartbeat before each. Only the writer uses it.
@@ -51,6 +56,9 @@ func (s *boltSession) awaitsSuspect() bool {
 		for range min(s.bolt.crashes.vain-1, mostVainCrashes) {
 			length *= isolationGrowth
 		}
+		if s.bolt.crashes.costly {
+			length = longestIsolation
+		}
 		i.deadline = time.Now().Add(length)
 	}
 	expired := !i.deadline.IsZero() && time.Now().After(i.deadline)
@@ -63,12 +71,32 @@ func (s *boltSession) awaitsSuspect() bool {
 		return true
 	case idle <= i.last && !i.keeps && s.InFlight.Has([]uint64{i.last}):
 		if i.keeps = time.Since(i.lastAt) >= asyncPatience; !i.keeps {
-			s.lookAgain(probeEvery)
+			s.probe() // the process may become idle
 			return true
 		}
 	}
 	i.on = i.left > 0 && !expired
 	return false
+}
+
+// isolateRetries begins an isolation for a batch with a failed tuple, if another crash would be costly. It reports whether it has.
+func (s *boltSession) isolateRetries(batch *transfer.Batch) bool {
+	if !s.bolt.crashes.costly || s.isolation.on || batch.Failures(0) == 0 {
+		return false
+	}
+	s.isolation = isolation{on: true, left: batch.Len(), last: s.InFlight.LastTuple(), lastAt: time.Now(), keeps: s.isolation.keeps}
+	return true
+}
+
+// separate ends the open batch of a batching bolt before a tuple with so many failures, because one bad tuple fails its whole batch. Retried
+// tuples are not mixed with others. Some attempts are made one by one: the last one, and so few others that an outage causes few calls.
+func (s *boltSession) separate(failures int) {
+	isPowerOfTwo := failures&(failures-1) == 0
+	alone := failures > 0 && s.IsLastAttempt(failures) || failures > 1 && isPowerOfTwo
+	if alone || failures != s.batchFailures {
+		s.out = multilang.AppendFlush(s.frames.End(s.out))
+	}
+	s.batchFailures = failures
 }
 
 // handedOver records a tuple, and reports whether it is isolated.
@@ -125,6 +153,7 @@ func (s *boltSession) blame(cause *acker.Cause) (excused bool) {
 	searches := len(blamed) == 0 && len(unanswered) > 0 && s.lastFailures == 0
 	excused = searches || s.lastFailures > 1 || slices.ContainsFunc(blamed, hasFailed)
 	c.suspects = max(b.InFlight.Unanswered(), 1) + s.isolation.left
+	c.costly = c.costly || b.Habits().StormAPI && !b.Habits().Batching && b.Keeps.Load() && s.p.Death().Signal == ""
 	b.warnOfRepeats()
 	b.giveUp(cause, blamed)
 	return excused && s.Habits().Heartbeats // without them, a crash in its initialization looks the same

@@ -11,6 +11,7 @@ import (
 
 // handleEmit sends the tuples of a message, or holds them until an anchor is acked.
 func (s *boltSession) handleEmit(m *multilang.Message) {
+	s.reported.Answered = s.reported.Answered || s.Keeps.Load() // it has got ready, although it may never ack
 	hold := s.holds && len(m.Anchors) > 0 && m.BadAnchors == 0 && s.InFlight.Redeliverable(m.Anchors)
 	if !hold && s.holds {
 		s.release(0, math.MaxUint64) // to keep the order

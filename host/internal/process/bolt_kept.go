@@ -2,6 +2,7 @@ package process
 
 import (
 	"log/slog"
+	"math"
 	"sync/atomic"
 	"time"
 
@@ -27,6 +28,7 @@ type keptTuples struct {
 
 	// Only the reader uses these.
 	acked    uint64    // ackImplicitly has seen the tuples below this ID
+	answered time.Time // when a tuple was answered last
 	detached time.Time // when detach has last looked
 }
 
@@ -71,7 +73,7 @@ func (s *boltSession) handlersReturned(end uint64, idle bool) {
 		s.ackImplicitly(end)
 	}
 	oldest := s.InFlight.OldestBefore(end)
-	if answersAtReturn := s.Memory.Table != nil && !s.Habits().Batching; oldest.IsZero() || s.worksOn.Load() || answersAtReturn {
+	if answersAtReturn := s.Memory.Table != nil && !s.Habits().Batching; oldest.IsZero() || answersAtReturn {
 		return
 	}
 	s.Keeps.Store(true)
@@ -81,16 +83,47 @@ func (s *boltSession) handlersReturned(end uint64, idle bool) {
 	if s.Env.Checkpoints != nil && time.Since(oldest) >= task.AckPatience+s.TickPatience() {
 		s.bolt.warnIfNeverAcks()
 	}
+	age := s.Settings.KeepLimit + s.TickPatience()
 	switch {
-	case !s.Env.Checkpoints.AwaitsAllTuples() || s.OwesLastTicks():
-		if limit := s.Settings.KeepLimit + s.TickPatience(); time.Since(oldest) >= limit && time.Since(s.kept.detached) >= time.Second {
-			s.detach(end, limit)
+	case !s.endAwaitsKept():
+		if time.Since(oldest) < age || time.Since(s.kept.detached) < time.Second {
+			return
 		}
 	case idle:
-		s.detach(end, 0)
+		age = 0
 	default:
-		s.detach(end, task.AckPatience)
+		age = task.AckPatience
 	}
+	if mayHaveBacklog := !idle && time.Since(s.kept.answered) < age; !mayHaveBacklog {
+		s.detach(end, age)
+	}
+}
+
+// endAwaitsKept reports whether the end of the run would wait in vain for kept tuples.
+func (s *boltSession) endAwaitsKept() bool {
+	if s.Env.Checkpoints == nil {
+		return s.Env.Drain.State().Requested()
+	}
+	stops := s.Env.Checkpoints.IsEnding() && s.Env.Drain.State().Resumes()
+	return (stops || s.Env.Checkpoints.AwaitsAllTuples()) && !s.OwesLastTicks()
+}
+
+// leavesKept reports whether the tuples that the last process has not answered stay in the checkpoint, for the next run.
+func (b *childBolt) leavesKept() bool {
+	end := b.Env.Drain.State()
+	return b.Habits().StormAPI && end.Resumes() && !end.Carried()
+}
+
+// leaveKept takes these tuples out of their trees.
+func (b *childBolt) leaveKept() {
+	b.Gate.Enter()
+	defer b.Gate.Leave()
+	for _, id := range b.InFlight.Choose(0, math.MaxUint64, func(t *intake.Tuple) bool { return t.Lineage.Tracked() }) {
+		b.Answers.Detach(b.InFlight, id)
+	}
+	b.InFlight.SetHandled(b.InFlight.NextID(), true)
+	b.DetachedBefore.Store(b.InFlight.NextID())
+	b.Answers.Flush()
 }
 
 // isSerial reports whether the process does all its work in one handler after the other, at the moment.

@@ -56,8 +56,10 @@ type boltSession struct {
 	flow    flowControl
 	kept    keptTuples
 
-	isolation    isolation
-	lastFailures int // used by the reader: how often the tuple has failed whose fail was the last answer; 0: that was no fail
+	isolation     isolation
+	splitsBatches bool // see separate
+	batchFailures int  // used by the writer: how often the tuples of the open batch have failed
+	lastFailures  int  // used by the reader: how often the tuple has failed whose fail was the last answer; 0: that was no fail
 
 	heartbeats session.Heartbeats
 	demanded   atomic.Bool // askHeartbeat was called since the last answer
@@ -86,6 +88,7 @@ func newBoltSession(s *childSession, b *childBolt) *boltSession {
 	bs.watchesTimes = s.FeedsEventTime()
 	bs.timed = bs.watchesTimes
 	bs.Declare(s.p.Extension())
+	bs.splitsBatches = bs.Habits().StormAPI && bs.Flushing.Possible.Load()
 	bs.kept.implicit.Store(bs.mayAckImplicitly())
 	if b.crashes.suspects > 0 && bs.Habits().Heartbeats {
 		bs.isolation = isolation{on: true, left: b.crashes.suspects, last: s.InFlight.NextID() - 1}
@@ -123,16 +126,19 @@ func (s *boltSession) serve(ctx context.Context) error {
 	if !s.replaced && !s.Ending() || death.Phase != child.PhaseStop {
 		return death
 	}
-	if s.exitedEarly(death) {
+	onlyLingers := s.Env.Atomic && s.overdue && s.InFlight.Handled() // another process would repeat its tuples, and linger too
+	if s.exitedEarly(death) && !onlyLingers {
 		return death
 	}
 	s.reportEnd(death, !s.replaced)
 	if s.replaced {
 		return errReplaced
 	}
-	s.enter()
-	s.release(0, math.MaxUint64) // nobody gets their anchors again
-	s.flush()
+	if !s.bolt.leavesKept() {
+		s.enter()
+		s.release(0, math.MaxUint64) // nobody gets their anchors again
+		s.flush()
+	}
 	return nil
 }
 
@@ -241,6 +247,9 @@ func (s *boltSession) fill() (more bool) {
 			}
 			if batch := s.nextBatch(); batch != nil {
 				c.Begin(batch)
+				if s.isolateRetries(batch) {
+					continue
+				}
 			} else {
 				return false
 			}
@@ -291,6 +300,9 @@ func (s *boltSession) add(id uint64, now time.Time) bool {
 	s.added = append(s.added, intake.Tuple{Lineage: *c.Lineage, Input: c.Input, Since: now})
 	if s.Redeliveries != nil {
 		s.noteUnreliable(c.Lineage)
+		if s.splitsBatches {
+			s.separate(c.Batch.Failures(c.Part))
+		}
 		if len(s.copies) == 0 {
 			s.copies = make([]transfer.Delivery, c.Batch.Parts()-c.Part)
 		}
@@ -514,7 +526,7 @@ func (s *boltSession) answer(m *multilang.Message) {
 // answered is called after the acks, fails or results of a message.
 func (s *boltSession) answered(now time.Time) {
 	s.busy.Store(0)
-	s.reported.Answered = true
+	s.reported.Answered, s.kept.answered = true, now
 	s.times.Record()
 	s.Answers.SetBefore(now)
 	if timers := s.Memory.Timers; timers != nil && (timers.Left() || s.Ending()) && !s.InFlight.Waiting() {

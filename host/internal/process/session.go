@@ -44,6 +44,7 @@ type childSession struct {
 	runnable    atomic.Bool            // it has used or waited for a core for most of the last second
 	sent        atomic.Int64           // when the last heartbeat was written, in ns since 1970
 	lifetime    lifetime
+	overdue     bool   // it has not ended within its limit, and was stopped
 	level       string // log level that the child was last told
 	faults      int    // number of messages that were invalid; warnings about them are throttled
 
@@ -69,6 +70,7 @@ func (s *childSession) stop(ctx context.Context, limit *drain.Limit) {
 		s.Log.Debug("close input", slog.Any("error", err))
 	}
 	if !s.awaitExit(ctx, limit) {
+		s.overdue = true
 		s.Log.Warn("component does not end, it is stopped", slog.Int("pid", s.p.PID()), slog.Duration("limit", s.Env.Drain.State().EndLimit()))
 		_ = s.p.Stop(ctx) // Recv returns the same
 	}

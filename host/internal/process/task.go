@@ -232,7 +232,7 @@ func (c *Child) died(err error, tuples int) *acker.Cause {
 			cause.Stderr = c.Hide(death.StderrTail[n-1])
 		}
 	}
-	if s := c.current.Load(); death != nil && s != nil && s.worksOn.Load() {
+	if s := c.current.Load(); death != nil && s != nil && s.worksOnAcked() {
 		record.Message += "  cut off with it: work in the background for tuples that it had acked\n"
 		c.ReportError(record)
 		c.Lose(1, cause.Death+" while it worked in the background on what it had acked")
@@ -240,4 +240,12 @@ func (c *Child) died(err error, tuples int) *acker.Cause {
 	}
 	c.ReportError(record)
 	return cause
+}
+
+// worksOnAcked reports whether the process has background work that nobody would repeat. A bolt of Storm's API that acks by itself does such
+// work for its unanswered tuples, which are redelivered.
+func (s *childSession) worksOnAcked() bool {
+	acksLater := s.Habits().StormAPI && !s.p.Extension().Has(multilang.FeatureAutoAck)
+	repeated := acksLater && s.Env.Atomic && s.InFlight.Waiting()
+	return s.worksOn.Load() && !repeated
 }

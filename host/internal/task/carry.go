@@ -20,6 +20,7 @@ type unanswered struct {
 	taken    []iter.Seq[transfer.Delivery] // from the queue, and not ordered with the timers yet
 	queued   []iter.Seq[transfer.Delivery]
 	batches  []pinned // of queued
+	onlyKept bool     // see Task.onlyKeeps
 }
 
 // pinned identifies the tuples of a batch in a queue, because the memory of a pinned batch is not used again.
@@ -46,14 +47,13 @@ func (w *Env) Prepare() *checkpoint.Obstacle {
 
 // obstacle returns why a checkpoint can't have the stopped task at this moment; "": it can.
 func (t *Task) obstacle() string {
-	const repeats = "it gets the tuples again that it has not acked, and may repeat their effects"
 	switch {
 	case t.opening.Load() && !t.Over():
 		return "it is being opened"
 	case t.Queue == nil:
 		return ""
-	case t.stopAwaitsTicks():
-		return "it has not handled its last ticks"
+	case t.delaysStop():
+		return "it has not handled its last tuples and ticks"
 	case t.awaitsLoose() && t.stopMayWait(repeats):
 		return fmt.Sprintf("it emits without anchors, or does not ack, so it has to handle its %d tuples first", t.InFlight.Len())
 	case t.awaitsPartial() && t.stopMayWait(repeats):
@@ -68,6 +68,7 @@ func (t *Task) obstacle() string {
 
 // unanswered returns the tuples of a stopped task. It copies little, so that the task can continue soon.
 func (t *Task) unanswered() (u unanswered) {
+	u.onlyKept = t.onlyKeeps() && !t.hasTuples()
 	lanes := t.Redeliveries.Lists()
 	add := func(to *[]iter.Seq[transfer.Delivery], lists ...[]transfer.Delivery) {
 		for _, list := range lists {

@@ -59,11 +59,12 @@ func (t *Task) hasTuples() bool {
 
 // awaitsAnswers reports whether the bolt has tuples in flight that it is expected to answer.
 func (t *Task) awaitsAnswers() bool {
-	if t.Habits().StormAPI && t.Keeps.Load() {
-		return t.InFlight.Waiting() && t.DetachedBefore.Load() <= t.InFlight.LastTuple()
-	}
-	return t.InFlight.Waiting() && !t.Inputs.NeverAnswered()
+	mayDetach := t.Habits().StormAPI && t.Keeps.Load()
+	return t.InFlight.Waiting() && !t.onlyKeeps() && (mayDetach || !t.Inputs.NeverAnswered())
 }
+
+// DelaysStop implements checkpoint.Tasks.
+func (w *Env) DelaysStop() bool { return slices.ContainsFunc(w.Own, (*Task).delaysStop) }
 
 // KeepsTuples implements checkpoint.Tasks.
 func (w *Env) KeepsTuples() bool {
@@ -72,7 +73,7 @@ func (w *Env) KeepsTuples() bool {
 
 // hasWork reports whether a task has tuples that are not handled, or trees that are not complete. It only knows all of a stopped task.
 func (t *Task) hasWork() bool {
-	if t.opening.Load() && !t.Over() || t.Queue != nil && (t.hasTuples() || t.stopAwaitsTicks()) || !t.restored.ended() {
+	if t.opening.Load() && !t.Over() || t.Queue != nil && t.hasTuples() || !t.restored.ended() {
 		return true
 	}
 	tracker := t.Env.Trackers[t.ID]
@@ -135,7 +136,7 @@ func (w *Env) Seal(number uint64, now int64, carry bool, changed func(state.Chan
 			t.SettleReplays()
 		}
 		t.Letters.Seal(w.Trackers[t.ID])
-		if t.Queue != nil && (carry || t.DetachedBefore.Load() > 0 && !t.Over()) {
+		if t.Queue != nil && (carry || t.DetachedBefore.Load() > 0) {
 			tuples[i] = t.unanswered()
 		}
 	}
@@ -149,8 +150,11 @@ func (w *Env) Seal(number uint64, now int64, carry bool, changed func(state.Chan
 		for i, t := range w.Own {
 			if t.Queue != nil {
 				n, obstacle := t.gather(tuples[i], now, add)
-				if all += n; obstacle != nil {
+				if obstacle != nil {
 					return 0, obstacle
+				}
+				if !tuples[i].onlyKept {
+					all += n
 				}
 			}
 		}

@@ -76,11 +76,24 @@ func (t *Task) AwaitsLastTicks() bool {
 	return t.Habits().Heartbeats && handled < t.LastTick.Load()
 }
 
-// stopAwaitsTicks reports whether the last checkpoint of a run that resumes waits for these results, because nothing counts after it.
-func (t *Task) stopAwaitsTicks() bool {
-	stops := t.Env.Drain.State().Resumes() && t.Env.Checkpoints.IsEnding()
-	return stops && t.OwesLastTicks() && t.stopMayWait("it gets no last ticks, and what it holds in memory for acked tuples is lost")
+// repeats is what becomes of a bolt for which a stop does not wait.
+const repeats = "it gets the tuples again that it has not acked, and may repeat their effects"
+
+// delaysStop reports whether the last checkpoint of a run that resumes waits for a bolt of Storm's API. Such a bolt has side effects, and
+// results in its memory, and nothing counts after a checkpoint that carries tuples.
+func (t *Task) delaysStop() bool {
+	if !t.Habits().StormAPI || !t.Env.Drain.State().Resumes() || !t.Env.Checkpoints.IsEnding() || t.Env.Checkpoints.AwaitsAllTuples() {
+		return false
+	}
+	if t.OwesLastTicks() {
+		return t.stopMayWait("it gets no last ticks, and loses what it holds in memory for acked tuples; " + repeats)
+	}
+	answersSoon := t.InFlight.Waiting() && (t.Flushing.Possible.Load() || !t.onlyKeeps() && !t.FeedsEventTime())
+	return (t.Queue.Len() > 0 || !t.InFlight.Handled() || answersSoon) && t.stopMayWait(repeats)
 }
+
+// onlyKeeps reports whether nothing waits for any of the bolt's tuples in flight.
+func (t *Task) onlyKeeps() bool { return t.DetachedBefore.Load() > t.InFlight.LastTuple() }
 
 // stopMayWait reports whether a checkpoint may still wait for a bolt of Storm's API, and otherwise warns of the consequence. That of a stop
 // has to be taken within the drain limit, or all that spouts without offsets have emitted since the one before is lost or repeated.

@@ -134,6 +134,9 @@ func (t *Task) FailedOften(failures int) bool {
 	return t.Ending() && t.Memory.Timers == nil || redelivery.Exhausted(failures, t.mostFailures(), t.Ending())
 }
 
+// IsLastAttempt reports whether a tuple with so many failures becomes a dead letter at its next one.
+func (t *Task) IsLastAttempt(failures int) bool { return failures+1 == t.Settings.retryMax }
+
 // RetriesForever reports whether bolts get their failed tuples again, and the user has not said what becomes of those that keep failing.
 func (t *Task) RetriesForever() bool { return t.Env.Atomic && t.Settings.retryMax == 0 }
 

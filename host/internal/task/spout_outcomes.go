@@ -138,6 +138,7 @@ func (l *SpoutLoop) recordOutcomes(ends []acker.Outcome[tree.Message]) {
 			if o.Kind == acker.Failed && o.Cause.Component != l.Component.ID { // if the spout has died, the tuples continue all the same
 				l.Messages.LoseMessage(o.Kind, o.Cause)
 			}
+		case o.Owner.Unreliable && o.Cause != nil && o.Cause.Unanswered: // it needs no ack
 		case o.Owner.Silent() && !(o.Owner.Kept != nil && o.Cause != nil && o.Cause.GivenUp > 0):
 			if o.Kind == acker.Failed {
 				l.Messages.LoseMessage(o.Kind, o.Cause)

@@ -151,6 +151,7 @@ func (p *oldProcess) spout() {
 func (p *oldProcess) bolt(b *oldBolt) {
 	var batch []frame
 	emit := func(f frame) {
+		p.job.writes(b, f.Tuple[0])
 		if b.Anchors {
 			p.sayf(`{"command":"emit","anchors":[%s],"tuple":%v,"need_task_ids":false}`, f.ID, f.Tuple)
 		} else {
@@ -175,7 +176,7 @@ func (p *oldProcess) bolt(b *oldBolt) {
 			p.Say(`{"command":"sync","idle":true}`)
 		case f.Stream == "__heartbeat":
 			p.Say(`{"command":"sync"}`)
-		case f.Stream == "__tick", f.Command == "close" && b.Acks == "by size" && !p.job.run.stopped.Load():
+		case f.Stream == "__tick", f.Command == "close" && b.Acks == "by size" && (b.Size == 100 || !p.job.run.stopped.Load()):
 			flush()
 		case f.Tuple == nil:
 		case p.job.strikes(b, f.Tuple[0]):

@@ -24,7 +24,7 @@ type oldBolt struct {
 	Library  string // "classic", "threaded" (classic, like storm.js) or "gstorm" (like RedStorm)
 	Acks     string // "at once", "at a tick", "by size" or "never"
 	Tick     int    // seconds
-	Size     int
+	Size     int    // with 100, its close handler also flushes at a stop
 	Anchors  bool
 	Buffers  bool // it emits with its batch. If it acks at once, it is a counter that is flushed at ticks
 	Takes    time.Duration
@@ -34,6 +34,7 @@ type oldBolt struct {
 	hasTrees bool // on Storm, the spout replays its failed tuples
 	isPrompt bool // it gets all rows before the run ends
 	struck   bool
+	written  map[int]bool
 }
 
 // oldJob is a spout and a chain of old bolts, which pass the rows 1 to Rows to a new bolt with state.
@@ -53,6 +54,7 @@ type oldJob struct {
 	excused   map[int]bool // rows that Storm would lose too
 	mayRepeat bool         // something has crashed, or the log has announced repeats
 	failed    []int
+	rewritten []int // rows for which a bolt has repeated its side effect
 }
 
 func newOldJob(r *rand.Rand, c *conditions) *oldJob {
@@ -91,6 +93,7 @@ func newOldBolt(r *rand.Rand, rows int) *oldBolt {
 		Library: pick(r, "classic", "threaded", "gstorm"), Acks: pick(r, "at once", "at once", "at a tick", "by size", "never"), Anchors: r.IntN(2) == 0,
 		Takes: pick(r, 0, 0, 5*time.Millisecond), Fault: pick(r, "", "", "", "", "", "fails", "fails", "exits", "exits", "fails and exits", "hangs"), FaultAt: 1 + r.IntN(rows-1),
 	}
+	b.written = map[int]bool{}
 	b.Buffers = b.Acks != "never" && r.IntN(2) == 0 && (b.Acks != "at once" || !b.Anchors)
 	if b.Acks == "by size" {
 		b.Size = pick(r, 7, 100, 300)
@@ -153,6 +156,16 @@ func (j *oldJob) strikes(b *oldBolt, row int) bool {
 	b.struck, j.mayRepeat = true, j.mayRepeat || b.Fault != "fails" && b.Acks != "at once"
 	j.excused[row] = j.excused[row] || permanent || !b.isPrompt // a failure is not retried while its bolt ends
 	return true
+}
+
+// writes is the side effect of an emit.
+func (j *oldJob) writes(b *oldBolt, row int) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	if b.written[row] {
+		j.rewritten = append(j.rewritten, row)
+	}
+	b.written[row] = true
 }
 
 // forgets is called with the batch of a process that has ended.
@@ -251,12 +264,15 @@ func checkOld(t *testing.T, seed int, folder string) {
 	for row := 1; row <= j.Rows; row++ {
 		if n := times[strconv.Itoa(row)]; n == 0 && !j.excused[row] {
 			missing = append(missing, row)
-		} else if n > 1 && !j.mayRepeat && !slices.Contains(c.Interruptions, "kill") {
+		} else if (n > 1 || slices.Contains(j.rewritten, row)) && !j.mayRepeat && !slices.Contains(c.Interruptions, "kill") {
 			repeated = append(repeated, row)
 		}
 	}
 	if missing != nil || repeated != nil {
 		t.Errorf("missing: %v\nrepeated: %v", missing, repeated)
+	}
+	if j.Source == "reliable" && len(j.queue) > 0 {
+		t.Errorf("the spout was never told of %v, so the next run would repeat them", j.queue)
 	}
 	if j.Poison && !slices.Contains(j.failed, j.Bolts[0].FaultAt) {
 		t.Errorf("the spout has got fails for %v", j.failed)

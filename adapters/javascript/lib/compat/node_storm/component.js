@@ -30,6 +30,7 @@ class NodeStormComponent extends Stream {
     this.outputs = {};
     this.config = {};
     this.implementation = { type: 'file' };
+    /** @type {number | undefined} */
     this.parallelism = undefined;
     this.collector = createCollector(this);
   }

@@ -221,8 +221,10 @@ class BoltLink(Link):
         """Returns the next message. A bolt with batch_interval processes its batches while it waits."""
         while self._every is not None:
             if monotonic() >= self._due:
-                self._due = monotonic() + self._every
-                self.component.process_batches()
+                try:
+                    self.component.process_batches()
+                finally:  # the interval lies between two runs, or a slow one would leave no time to read tuples
+                    self._due = monotonic() + self._every
             try:
                 self.session.busy_since = None
                 self.is_working = True
