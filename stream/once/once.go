@@ -159,6 +159,9 @@ func (b *bolt) Keys() int { return b.periods.keys.Len() }
 // DropsRepeats tells the host that a replayed tuple changes no result.
 func (b *bolt) DropsRepeats() {}
 
+// EmitsOutOfOrder tells the host that a result of Advance may have an earlier event time than the one before.
+func (b *bolt) EmitsOutOfOrder() {}
+
 // Operators implements probe.Inspected.
 func (b *bolt) Operators() []stats.Operator {
 	o := b.probe.Report("", probe.Keyed("once", b.by))

@@ -12,7 +12,10 @@ import (
 // advance delivers a watermark, if it is a later one. The bolt may be behind afterwards. Tasks in lockstep only get one in their rounds.
 func (b *timeBolt) advance(ctx context.Context, to int64) {
 	if to > b.advanced && b.lockstep == nil {
-		b.advanced, b.tracker.Ceiling = to, to
+		b.advanced = to
+		if _, unordered := b.bolt.(interface{ EmitsOutOfOrder() }); !unordered {
+			b.tracker.Ceiling = to // each result moves the watermark downstream, so a long advance does not pile up there
+		}
 		b.callAdvance(ctx)
 	}
 }

@@ -123,9 +123,12 @@ const stopsBetweenWatermarks = 337
 // retriesADueTimer is a job in which a retried tuple sets a timer that the watermark has passed.
 const retriesADueTimer = 100945874649185
 
+// onceOutOfOrder is a job in which once releases a row after a later one, before a slow bolt and a window.
+const onceOutOfOrder = 1700039033356373
+
 // TestResultsEqualTheModel: each row is in the results, late or a dead letter exactly as the model says, whatever the conditions are.
 func TestResultsEqualTheModel(t *testing.T) {
-	failed := append(slices.Repeat([]int{stopsBetweenWatermarks}, 10), retriesADueTimer)
+	failed := append(slices.Repeat([]int{stopsBetweenWatermarks}, 10), retriesADueTimer, onceOutOfOrder)
 	for seed := range seed.Range(cases.Of(*jobs), failed...) {
 		t.Run(strconv.Itoa(seed), func(t *testing.T) {
 			t.Parallel()
