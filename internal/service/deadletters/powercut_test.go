@@ -19,7 +19,8 @@ import (
 var powerCuts = flag.Int("power-cuts", 200, "how many random histories a list goes through on a simulated disk")
 
 func TestLettersSurviveOrTheirLossIsReported(t *testing.T) {
-	powercut.Holds(t, *powerCuts, listHistory)
+	const dropsADamagedLetter = 1700039033356397
+	powercut.Holds(t, *powerCuts, listHistory, dropsADamagedLetter)
 }
 
 func TestACutJustBeforeALineFeedStaysReported(t *testing.T) {
@@ -54,7 +55,9 @@ func listHistory(d *powercut.Disk, root string, random *rand.Rand) error {
 			if len(kept) > 0 && random.IntN(2) == 0 {
 				id := kept[0]
 				kept = kept[1:]
-				if _, err = list.Drop(stats.LetterChoice{IDs: []string{id}}); err == nil {
+				var found int
+				found, err = list.Drop(stats.LetterChoice{IDs: []string{id}})
+				if hidden := damaged && found == 0; err == nil && !hidden { // a power cut may bring back the file from before the damage
 					dropped = append(dropped, id)
 				}
 			} else {

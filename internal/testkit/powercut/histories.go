@@ -16,10 +16,11 @@ import (
 type History func(d *Disk, root string, random *rand.Rand) error
 
 // Holds fails a test unless n random histories keep their promises.
-func Holds(t *testing.T, n int, h History) {
+// failed are the numbers of histories that have failed once, which always run.
+func Holds(t *testing.T, n int, h History, failed ...uint64) {
 	t.Helper()
 	parent := t.TempDir()
-	for number := range seed.Range(uint64(n)) {
+	for number := range seed.Range(uint64(n), failed...) {
 		if _, err := h.run(parent, number, ""); err != nil {
 			t.Fatalf("history %d: %v", number, err)
 		}
