@@ -3,6 +3,7 @@ from __future__ import annotations
 
 import gzip
 import os
+import re
 import textwrap
 
 import pytest
@@ -179,7 +180,9 @@ def test_background_work_that_raises_is_an_error_and_lost(sources, what):
     host.handle("a")
     host.finish()
     assert [(message["class"], message["lost"]) for message in host.messages if message.get("command") == "error"] == [(name, 1)]
-    assert host.stderr() == ""
+    # Python 3.14 prints this at times, when it collects a buffer of multiprocessing together with its view.
+    collected = r"Exception ignored while finalizing file <_io.BytesIO .*\nBufferError: Existing exports .*\n"
+    assert re.sub(collected, "", host.stderr()) == ""
 
 
 def test_a_failure_that_somebody_has_looked_at_is_no_news(sources):
