@@ -37,7 +37,7 @@ func withChildren(t *testing.T, b *gstorm.Builder, starter host.Starter) *host.W
 func keeping(t *testing.T, b *gstorm.Builder, starter *hosttest.Starter, tuples int) *host.Worker {
 	t.Helper()
 	b.ShellSpout("spout", "spout").Output("default", "n")
-	b.ShellBolt("bolt", "bolt").From("spout", "", gstorm.Shuffle)
+	b.ShellBolt("bolt", "bolt").Output("default", "n").From("spout", "", gstorm.Shuffle)
 	w, ended := withChildren(t, b, starter), make(chan error)
 	go func() { ended <- w.Run(t.Context()) }()
 	t.Cleanup(func() { <-ended })
@@ -167,4 +167,18 @@ func busyOf(w *host.Worker, component string) (seconds float64) {
 		}
 	}
 	return seconds
+}
+
+func TestASkippedTupleTimesOutBesideState(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b, starter := gstorm.NewBuilder("skips"), &hosttest.Starter{Classic: true}
+		b.BoltFunc("total", ignore).State(gstorm.State[int]{Name: "n"}).From("bolt", "", gstorm.Global)
+		w := keeping(t, b, starter, 3)
+		synctest.Wait()
+		starter.Process(1).Say(`{"command":"ack","id":"2"}`)
+		time.Sleep(40 * time.Second)
+		if trees := w.Snapshot().Trees; trees.TimedOut != 1 || trees.Pending != 1 { // the last one may be in a batch
+			t.Errorf("%+v", trees)
+		}
+	})
 }

@@ -5,6 +5,7 @@ import (
 	"math"
 	"time"
 
+	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/acker"
 	"github.com/gstorm/gstorm/multilang"
 )
@@ -19,6 +20,9 @@ func (s *boltSession) handleEmit(m *multilang.Message) {
 	if !hold && s.Memory.Table == nil && (len(m.Anchors) == 0 || !s.InFlight.Has(m.Anchors)) {
 		s.NoteLoose()
 	}
+	if !hold && s.Habits().StormAPI {
+		s.watchUntracked(m)
+	}
 	if len(m.Anchors) > 1 && s.watchesTimes {
 		s.watchBatchTimes(m)
 	}
@@ -30,6 +34,22 @@ func (s *boltSession) handleEmit(m *multilang.Message) {
 		s.hold(&heldEmit{stream: m.Stream, rows: m.Rows, task: m.Task, tuples: m.Tuples, arity: m.Arity, bytes: len(m.Rows.Bytes)}, m.Anchors)
 	default:
 		s.emitAll(m)
+	}
+}
+
+// watchUntracked looks at an emit of a bolt of Storm's API that may come of its memory, and not of an unanswered tuple.
+func (s *boltSession) watchUntracked(m *multilang.Message) {
+	untracked := len(m.Anchors) == 0
+	if len(m.Anchors) == 1 && s.Settings.Tick > 0 {
+		if anchor, ok := s.InFlight.Get(m.Anchors[0]); ok && anchor.Input.Tick { // pystorm anchors to the tick
+			untracked = true
+			s.NoteUnanchored()
+			s.NoteLoose()
+		}
+	}
+	if untracked && s.inputClosed.Load() && s.Env.Drain.State().Carried() && !s.InFlight.Waiting() {
+		s.WarnOnce("closing emits "+s.Component.ID, 0, "what this bolt emits when it closes is lost, because the last checkpoint was taken before, with stuck tuples or "+
+			"a backlog. Ack its tuples only when their results are emitted, or set "+gstorm.RetryMax+" and a longer drain limit")
 	}
 }
 

@@ -27,9 +27,10 @@ type keptTuples struct {
 	unreliable atomic.Bool // the process has got such a tuple
 
 	// Only the reader uses these.
-	acked    uint64    // ackImplicitly has seen the tuples below this ID
-	answered time.Time // when a tuple was answered last
-	detached time.Time // when detach has last looked
+	acked     uint64    // ackImplicitly has seen the tuples below this ID
+	newestAck uint64    // the highest ID that the bolt has acked
+	answered  time.Time // when a tuple was answered last
+	detached  time.Time // when detach has last looked
 }
 
 // mayAckImplicitly reports whether the process is done with a tuple when its handler returns, as far as its library knows.
@@ -145,8 +146,25 @@ func (s *boltSession) detach(end uint64, age time.Duration) {
 		s.release(id, id)
 		s.Answers.Detach(s.InFlight, id)
 	}
+	if left && s.Env.Checkpoints == nil && age >= s.Settings.KeepLimit {
+		s.timeOutSkipped(min(end, s.kept.newestAck), age)
+	}
 	if s.kept.detached = now; !left {
 		s.DetachedBefore.Store(end)
+	}
+}
+
+// timeOutSkipped times out the reliable tuples below an ID that have an age, as Storm does, if their replay repeats no effect. Without
+// checkpoints they can't be detached, and would use up their spout's limit of pending messages.
+func (s *boltSession) timeOutSkipped(end uint64, age time.Duration) {
+	s.WarnOnce("omitted acks "+s.Component.ID, 0, "this bolt has left tuples unanswered for the message timeout. With state, only some can time out, and the others count toward "+
+		gstorm.TopologyMaxSpoutPending+" for good: ack or fail each tuple, or run with --state")
+	replayable := func(t *intake.Tuple) bool { return t.Lineage.Sole() && !t.HadEffects() && time.Since(t.Since) >= age }
+	for _, id := range s.InFlight.Choose(0, end, replayable) {
+		s.discard(id, id)
+		s.InFlight.Answer(id, id, func(_ uint64, t *intake.Tuple) {
+			s.Answers.TimeOut(&t.Lineage, s.cause(id, acker.TimeoutReason+s.Settings.KeepLimit.String()))
+		})
 	}
 }
 

@@ -507,6 +507,7 @@ func (s *boltSession) answer(m *multilang.Message) {
 			s.bolt.hasAcked = true
 			s.kept.implicit.Store(false)
 		}
+		s.kept.newestAck = max(s.kept.newestAck, m.LastID)
 		s.sendHeld(m.TupleID, m.LastID, true)
 		over, unknown = s.InFlight.Answer(m.TupleID, m.LastID, func(_ uint64, f *intake.Tuple) { s.ack(f, now) })
 	} else {

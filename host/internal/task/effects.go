@@ -13,7 +13,7 @@ import (
 )
 
 // unanchoredText tells how to anchor in the libraries that do not do so by themselves.
-const unanchoredText = "Anchor them to their input tuple: on_receive(anchor: true) in RedStorm, emit(values, anchors=[tuple]) in storm.py"
+const unanchoredText = "Anchor them to their input tuple: on_receive(anchor: true) in RedStorm, emit(values, anchors=[tuple]) in storm.py and streamparse"
 
 // What tuples without an anchor lack, in a topology with windows, with functions, and with checkpoints.
 const (
