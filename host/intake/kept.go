@@ -1,6 +1,7 @@
 package intake
 
 import (
+	"slices"
 	"time"
 
 	"github.com/gstorm/gstorm/host/acker"
@@ -37,10 +38,20 @@ func (f *InFlight) LastTuple() uint64 {
 func (f *InFlight) Choose(first, end uint64, chosen func(*Tuple) bool) (ids []uint64) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	for id := max(first, f.oldest); id < min(end, f.next); id++ {
-		if e := f.tuples.get(id); e != nil && !e.Input.Tick && chosen(e) {
-			ids = append(ids, id)
+	first, end = max(first, f.oldest), min(end, f.next)
+	look := func(e *Tuple) bool {
+		if e != nil && first <= e.id && e.id < end && !e.Input.Tick && chosen(e) {
+			ids = append(ids, e.id)
 		}
+		return true
+	}
+	if end > first+uint64(len(f.tuples.places)) { // one tuple may stay while millions pass
+		f.tuples.all(look)
+		slices.Sort(ids)
+		return ids
+	}
+	for id := first; id < end; id++ {
+		look(f.tuples.get(id))
 	}
 	return ids
 }

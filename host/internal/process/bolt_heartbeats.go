@@ -143,7 +143,8 @@ func (s *boltSession) heartbeatAnswered(m *multilang.Message) {
 	if s.lastFailures = 0; m.Idle {
 		s.worksOn.Store(false)
 	}
-	if idle && time.Since(s.held.newest) >= child.HeartbeatEvery/2+s.TickPatience() || idle && s.Stepping != nil {
+	quiet := s.Stepping != nil || time.Since(s.held.newest) >= child.HeartbeatEvery/2+s.TickPatience()
+	if idle && quiet {
 		s.release(0, until) // nothing works on these tuples and no more come, so their acks may never come
 	}
 	if s.p.Extension() == nil || s.Ending() || s.answersLate() {

@@ -134,19 +134,19 @@ func (s *boltSession) isSerial() bool {
 
 // detach takes the tuples below an ID out of their trees, if they have an age.
 func (s *boltSession) detach(end uint64, age time.Duration) {
-	now, left := time.Now(), false
+	now, left, overdue := time.Now(), false, false
 	due := s.InFlight.Choose(0, end, func(t *intake.Tuple) bool {
-		durable := s.Env.Checkpoints != nil || t.Lineage.Unreliable() // otherwise only its source has it
+		durable := s.Env.Checkpoints != nil || t.Lineage.Unreliable() || !t.Lineage.Tracked() // otherwise only its source has it
 		awaited := acker.IsCall(t.Lineage.Time()) || s.timed && t.Lineage.Tracked() && !t.HadEffects()
 		may := durable && !awaited && now.Sub(t.Since) >= age
-		left = left || !may
+		left, overdue = left || !may, overdue || !durable && now.Sub(t.Since) >= age
 		return may && t.Lineage.Tracked()
 	})
 	for _, id := range due {
 		s.release(id, id)
 		s.Answers.Detach(s.InFlight, id)
 	}
-	if left && s.Env.Checkpoints == nil && age >= s.Settings.KeepLimit {
+	if overdue && age >= s.Settings.KeepLimit {
 		s.timeOutSkipped(min(end, s.kept.newestAck), age)
 	}
 	if s.kept.detached = now; !left {
