@@ -43,17 +43,25 @@ func (c *Child) Inspect() (status Status) {
 	return status
 }
 
-// computing is task.Task.Computing: the process uses or waits for a core, in one long call or at its end.
+// computing is task.Task.Computing: the process uses or waits for a core, in one long call or at its end. While a last checkpoint waits for its
+// tuples, any call within its limit counts, because the next process gets these tuples if this one hangs.
 func (c *Child) computing() bool {
 	s := c.current.Load()
-	if s == nil || !s.runnable.Load() {
+	if s == nil {
 		return false
 	}
 	if s.inputClosed.Load() { // some classic libraries spin at the end of their input, and a thread may never end
-		return s.p.Extension() != nil && s.awaiting.Load() == nil
+		return s.runnable.Load() && s.p.Extension() != nil && s.awaiting.Load() == nil
 	}
-	hangsAgain := s.generation > 1 && !s.progress.Load()
-	return !hangsAgain && (c.Ending() || time.Duration(s.stuck.Load()) >= WatchEvery)
+	if hangsAgain := s.generation > 1 && !s.progress.Load(); hangsAgain {
+		return false
+	}
+	inLongCall := time.Duration(s.stuck.Load()) >= WatchEvery
+	awaited := c.Env.Checkpoints.AwaitsAllTuples() && c.InFlight != nil && c.InFlight.Waiting()
+	if inLongCall && awaited && c.CallLimit() > 0 {
+		return true
+	}
+	return s.runnable.Load() && (c.Ending() || inLongCall)
 }
 
 // endingState describes what a child does after its input was closed.

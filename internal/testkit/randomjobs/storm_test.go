@@ -235,7 +235,8 @@ func (j *oldJob) topology(results *sink) *gstorm.Topology {
 
 // TestOldComponentsBesideState: state and checkpoints lose no row that Storm would deliver, stall no job, and without a crash repeat no row unannounced.
 func TestOldComponentsBesideState(t *testing.T) {
-	for seed := range seed.Range(cases.Of(*jobs)) {
+	hangsAtAStop, hangAtTheEnd := 51, []int{6125, 7808, 8471, 8737, 9047}
+	for seed := range seed.Range(cases.Of(*jobs), append(hangAtTheEnd, hangsAtAStop)...) {
 		t.Run(strconv.Itoa(seed), func(t *testing.T) {
 			t.Parallel()
 			folder := t.TempDir()
