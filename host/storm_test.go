@@ -42,7 +42,7 @@ func keeping(t *testing.T, b *gstorm.Builder, starter *hosttest.Starter, tuples 
 	go func() { ended <- w.Run(t.Context()) }()
 	t.Cleanup(func() { <-ended })
 	for n := range tuples {
-		time.Sleep(100 * time.Millisecond)
+		time.Sleep(100 * time.Millisecond) // on the virtual clock
 		starter.Process(2).Say(fmt.Sprintf(`{"command":"emit","id":%d,"tuple":[1],"need_task_ids":false}`, n))
 	}
 	return w
@@ -57,7 +57,7 @@ func TestABoltIsBusyOnlyInItsHandlers(t *testing.T) {
 		}
 		starter.Process(1).Mute()
 		starter.Process(2).Say(`{"command":"emit","tuple":[1],"need_task_ids":false}`)
-		time.Sleep(5 * time.Second)
+		time.Sleep(5 * time.Second) // on the virtual clock
 		if busy := busyOf(w, "bolt"); busy < 5 {
 			t.Errorf("a handler has run for 5 s, and it was busy for %.1f", busy)
 		}
@@ -72,7 +72,7 @@ func TestASetTimeoutAppliesAlsoIfItIsTheDefault(t *testing.T) {
 				b.Set(gstorm.TopologyMessageTimeout, 30)
 			}
 			w := keeping(t, b, &hosttest.Starter{Batches: true}, 1)
-			time.Sleep(40 * time.Second)
+			time.Sleep(40 * time.Second) // on the virtual clock
 			if trees := w.Snapshot().Trees; (trees.TimedOut > 0) != set {
 				t.Errorf("set: %t, trees: %+v", set, trees)
 			}
@@ -176,7 +176,7 @@ func TestASkippedTupleTimesOutBesideState(t *testing.T) {
 		w := keeping(t, b, starter, 3)
 		synctest.Wait()
 		starter.Process(1).Say(`{"command":"ack","id":"2"}`)
-		time.Sleep(40 * time.Second)
+		time.Sleep(40 * time.Second)                                                // on the virtual clock
 		if trees := w.Snapshot().Trees; trees.TimedOut != 1 || trees.Pending != 1 { // the last one may be in a batch
 			t.Errorf("%+v", trees)
 		}

@@ -36,7 +36,9 @@ const (
 
 // Unreliable reports whether the tuple would have no tree on Storm, and so would need no ack.
 func (l *Lineage) Unreliable() bool {
-	return l.place == PlaceUnreliable && l.more == nil || !l.Tracked() && l.place == 0
+	markedUnreliable := l.place == PlaceUnreliable && l.more == nil
+	unanchored := !l.Tracked() && l.place == 0
+	return markedUnreliable || unanchored
 }
 
 // Time returns the event time of the tuple, in the caller's unit: that which At has set for its anchor, the latest if it has

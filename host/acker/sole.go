@@ -2,7 +2,7 @@ package acker
 
 import "math/rand/v2"
 
-// A tuple is the sole tuple of its tree if nothing else has come of the tree's message. Its spout can then replay the message without
+// A tuple is the sole tuple of its tree if no other branch derives from the tree's message. Its spout can then replay the message without
 // repeating an effect. The ID of the edge shows this: its upper bits are a hash of the root, and the lower ones count the tuples before it.
 // So the mark needs no room in a tuple or on a link, and every emit with a random ID ends it.
 

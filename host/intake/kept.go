@@ -40,7 +40,8 @@ func (f *InFlight) Choose(first, end uint64, chosen func(*Tuple) bool) (ids []ui
 	defer f.mu.Unlock()
 	first, end = max(first, f.oldest), min(end, f.next)
 	look := func(e *Tuple) bool {
-		if e != nil && first <= e.id && e.id < end && !e.Input.Tick && chosen(e) {
+		inRange := e != nil && first <= e.id && e.id < end
+		if inRange && !e.Input.Tick && chosen(e) {
 			ids = append(ids, e.id)
 		}
 		return true

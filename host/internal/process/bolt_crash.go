@@ -144,7 +144,7 @@ func (s *boltSession) blame(cause *acker.Cause) (excused bool) {
 	if id := s.culprit(unanswered); id != 0 {
 		blamed = []uint64{id}
 	}
-	// A retry that comes among other tuples needs two crashes, of which the second clears them.
+	// A retry that arrives among other tuples causes two crashes: the second, in isolation, shows that the other tuples are not at fault.
 	if repeated := s.lastFailures > 1 || slices.ContainsFunc(blamed, hasFailed); repeated {
 		c.vain = 0
 	} else if c.vain++; c.vain > mostVainCrashes && s.lastFailures == 0 {

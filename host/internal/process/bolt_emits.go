@@ -37,7 +37,7 @@ func (s *boltSession) handleEmit(m *multilang.Message) {
 	}
 }
 
-// watchUntracked looks at an emit of a bolt of Storm's API that may come of its memory, and not of an unanswered tuple.
+// watchUntracked looks at an emit of a bolt of Storm's API that may derive from its memory, and not from an unanswered tuple.
 func (s *boltSession) watchUntracked(m *multilang.Message) {
 	untracked := len(m.Anchors) == 0
 	if len(m.Anchors) == 1 && s.Settings.Tick > 0 {
