@@ -49,7 +49,7 @@ func changesDefinition() catalog.Definition {
 		Traits:    trait.Set{trait.Loads, trait.Captures, trait.Grouped, trait.NeedsGroup},
 		Details: "It reads by logical replication: the server needs `wal_level = logical`, and the user the right `REPLICATION`. With `start: first` it begins with a [snapshot](docs/guides/change-data-capture.md) of the tables. Values are as those of the spout `postgres`. " +
 			"A deleted row has only its key columns, unless the table has `REPLICA IDENTITY FULL`. Of a table without a primary key or replica identity only inserts can be read. " +
-			"The server keeps its log until the changes are processed, also while the topology does not run. The metric `retained_bytes` is the size of that log, and `retained_bytes_limit` the server's limit for it, or -1. When it will never run again, free the log with `SELECT pg_drop_replication_slot('GROUP')`. Only one task can read changes.",
+			"The server keeps its log until the changes are processed, also while the topology does not run. The metric `retained_bytes` is the size of that log, and `retained_bytes_limit` the server's limit for it, or -1. When it will never run again, free the log with `SELECT pg_drop_replication_slot('GROUP')`, and run `DROP PUBLICATION GROUP`, because a publication can block a table's updates after a migration. Only one task can read changes.",
 		Options: slices.Concat([]catalog.Option{
 			urlOption,
 			{Name: "tables", Type: catalog.Texts, Required: true, Doc: "names of the tables, also with their schemas"},

@@ -103,14 +103,14 @@ func testGeneratedColumns(t *testing.T, s connectortest.Server) {
 		defer j.end()
 		j.needsVersion18()
 		j.sql(addVirtual)
-		for table, column := range map[string]string{"u": addVirtual, "v": addStored} {
+		for table, column := range map[string]string{"u": addVirtual, "v": addStored, "w": addVirtual + "; ALTER TABLE t DROP id CASCADE, ADD m int GENERATED ALWAYS AS (n)"} {
 			j.sql(strings.ReplaceAll(fullTable+"; "+column, " t ", " "+table+" "),
 				"CREATE PUBLICATION SELF_"+table+" FOR TABLE "+table, "COMMENT ON PUBLICATION SELF_"+table+" IS '"+slotMade+"'")
 		}
 		j.start(nil)
 		_, err := j.next(nil)
 		_, cures, _ := strings.Cut(fmt.Sprint(err), "to unblock them, run ")
-		j.sql(cures, "DELETE FROM u", "DELETE FROM v")
+		j.sql(cures, "DELETE FROM u", "DELETE FROM v", "DELETE FROM w")
 	})
 	t.Run("virtual, where the identity FULL is the advice", func(t *testing.T) {
 		j := newJob(t, s, "CREATE TABLE t (id int); CREATE TABLE u (id int PRIMARY KEY)", "t", "u")
@@ -119,6 +119,24 @@ func testGeneratedColumns(t *testing.T, s connectortest.Server) {
 		j.sql(addVirtual)
 		j.options["start"] = "new"
 		j.stops("replace its virtual generated columns")
+	})
+	t.Run("the primary key is dropped", func(t *testing.T) {
+		j := streaming(t, s, "CREATE TABLE t (id int PRIMARY KEY, n int)")
+		defer j.end()
+		j.stop()
+		j.sql("ALTER TABLE t DROP CONSTRAINT t_pkey")
+		j.stops("--resnapshot t")
+		j.sql(writes, "ALTER TABLE t ADD PRIMARY KEY (id)")
+		j.start(resnapshot("t"))
+		j.emits("truncate t", "insert t 1")
+	})
+	t.Run("a refused snapshot leaves nothing behind", func(t *testing.T) {
+		j := newJob(t, s, "CREATE TABLE t (id int); ALTER TABLE t REPLICA IDENTITY FULL", "t")
+		defer j.end()
+		j.stops("needs a primary key")
+		if left := j.sql("SELECT pubname FROM pg_publication WHERE pubname = 'SELF' UNION ALL SELECT slot_name FROM pg_replication_slots WHERE slot_name = 'SELF'"); len(left) > 0 {
+			t.Errorf("the server has %s", left)
+		}
 	})
 	t.Run("no key, and the user publishes deletes", func(t *testing.T) {
 		j := newJob(t, s, "CREATE TABLE t (id int, n int); CREATE PUBLICATION SELF WITH (publish = 'insert, delete')", "t")

@@ -35,7 +35,7 @@ func (c *changes) orderTables(ctx context.Context) (err error) {
 	return err
 }
 
-// resume checks that the server and the tables are those of the offset, and prepares the slot and new snapshots. Apart from refuseVirtual,
+// resume checks that the server and the tables are those of the offset, and prepares the slot and new snapshots. Apart from withdraw,
 // it changes nothing before all checks have passed, so a stop repeats after a restart.
 func (c *changes) resume(ctx context.Context) error {
 	if err := c.refuseVirtual(ctx); err != nil {
@@ -113,6 +113,9 @@ func (c *changes) warnOfUnread(table *relation, s *shape) {
 func (c *changes) examine(ctx context.Context, table *relation, again bool) (now shape, afresh bool, err error) {
 	if again && len(table.key) == 0 {
 		return now, false, broker.Permanent(fmt.Errorf("--resnapshot: a snapshot of table %s needs a primary key: add one", table.name))
+	}
+	if len(table.key) == 0 && c.snapshots() && c.untouched(table) { // before a slot and a publication exist that nobody would drop
+		return now, false, needsKey(table)
 	}
 	if now, err = c.readShape(ctx, table); err != nil {
 		return now, false, err

@@ -160,12 +160,16 @@ func (c *changes) selectionOf(ctx context.Context, table *relation) (selection, 
 	return all, nil
 }
 
+func needsKey(table *relation) error {
+	return broker.Permanent(fmt.Errorf("option start: a snapshot of table %s needs a primary key: add one, or set start: new", table.name))
+}
+
 // beginSnapshot begins the transaction that reads some tables.
 func (c *changes) beginSnapshot(ctx context.Context, tables []*relation) error {
 	sql := "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; SET LOCAL row_security = off; SET LOCAL idle_in_transaction_session_timeout = 0"
 	for _, table := range tables {
 		if len(table.key) == 0 {
-			return broker.Permanent(fmt.Errorf("option start: a snapshot of table %s needs a primary key: add one, or set start: new", table.name))
+			return needsKey(table)
 		}
 		sql += "; LOCK " + table.name + " IN ACCESS SHARE MODE" // against TRUNCATE, which an older snapshot would see
 	}

@@ -89,7 +89,11 @@ func (c *changes) judge(ctx context.Context, table *relation, was, now *shape) (
 	if cause == "" || err != nil {
 		return false, err
 	}
-	return true, capture.Stop(c.task, cause, table.listed)
+	stop := capture.Stop(c.task, cause, table.listed)
+	if stop != nil && table.blocked != "" && now.OID != 0 {
+		stop = c.withdraw(ctx, table, stop)
+	}
+	return true, stop
 }
 
 // checkFields returns an error if the option fields names a column that would always be null. was is nil on connecting.
