@@ -148,6 +148,11 @@ func (c *compiler) position(at int) gstorm.Position {
 }
 
 func (c *compiler) statement(s *syntax.Statement) {
+	for _, length := range s.Ignored {
+		if length.At >= c.begin {
+			c.warn(length.At, "a cast ignores the length or precision of this type, unlike in PostgreSQL", "remove it; "+length.Text)
+		}
+	}
 	if s.Analyze && !c.env.Presented {
 		syntax.Fail(s.At, "EXPLAIN ANALYZE is for gstorm sql: the web UI and gstorm status show the same figures of a running job")
 	}

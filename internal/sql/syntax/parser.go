@@ -22,7 +22,8 @@ type parser struct {
 	tokens  []Token
 	at      int
 	depth   int
-	chained int // see longestChain
+	chained int    // see longestChain
+	ignored []Name // see Statement.Ignored
 }
 
 func (p *parser) ahead(n int) Token { return p.tokens[min(p.at+n, len(p.tokens)-1)] }

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/gstorm/gstorm/internal/sql/value"
 	"unicode/utf8"
 )
 
@@ -64,11 +66,23 @@ func (p *parser) subscript(at int, of *Expr) *Expr {
 	return e
 }
 
+// insteadOfLength has the kinds whose length or precision a cast ignores, each with what to write instead.
+var insteadOfLength = map[value.Kind]string{
+	value.Text:         "left(x::text, n) truncates a string",
+	value.Double:       "round(x, n) rounds a number",
+	value.ClockKind:    "cast the timestamp to TIMESTAMP(n) first",
+	value.IntervalKind: "cast the timestamps to TIMESTAMP(n) first",
+}
+
 // castTo reads the type of a cast.
 func (p *parser) castTo(at int, op string, operand *Expr) *Expr {
 	from := p.at
 	e := cast(at, op, operand, p.dataType())
 	e.TypeName = strings.ToUpper(p.tokens[from].Text)
+	hasLength := slices.ContainsFunc(p.tokens[from:p.at], func(t Token) bool { return t.Kind == Number })
+	if advice := insteadOfLength[e.Type.Kind]; advice != "" && hasLength {
+		p.ignored = append(p.ignored, Name{At: p.tokens[from].At, Text: advice})
+	}
 	if e.TypeName == "TIMESTAMP" && slices.ContainsFunc(p.tokens[from:p.at], func(t Token) bool { return t.Is("WITH") }) {
 		e.TypeName = "TIMESTAMPTZ"
 	}

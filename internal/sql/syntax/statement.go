@@ -20,6 +20,7 @@ func Parse(text string) (statements []*Statement, err error) {
 			if s.End = p.tokens[p.at-1].End; !p.sees(";") && p.peek().Kind != End {
 				p.unexpected()
 			}
+			s.Ignored, p.ignored = p.ignored, nil
 			statements = append(statements, s)
 		}
 	})

@@ -138,6 +138,8 @@ type Statement struct {
 	Set      *Option
 	// Describe is the query whose columns DESCRIBE lists.
 	Describe *Query
+	// Ignored has the lengths and precisions in casts that have no effect, each with what to write instead. Released scripts rely on that.
+	Ignored []Name
 }
 
 // Table is CREATE TABLE.
