@@ -35,6 +35,7 @@ const (
 const (
 	FeatureStorm        = "storm"        // a bolt is written for Storm's API
 	FeatureAutoAck      = "auto_ack"     // the library acks the tuples of such a bolt
+	FeatureManualAck    = "manual_ack"   // the code of such a bolt has a call of ack
 	FeatureSerial       = "serial"       // the handlers of such a bolt run one after the other, and all other work is reported as background work
 	FeatureBatching     = "batching"     // a bolt collects tuples, and handles many in one call
 	FeatureHold         = "hold"         // a tuple stays unanswered only while the bolt has asked to hold it

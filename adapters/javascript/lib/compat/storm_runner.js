@@ -159,7 +159,9 @@ function baseOf(instance) {
  */
 function featuresOf(source) {
   const instance = source.prototype ?? source;
-  return instance.fail === baseOf(instance).fail ? ['storm'] : ['storm', 'fail'];
+  if (instance.nextTuple) return instance.fail === baseOf(instance).fail ? [] : ['fail'];
+  const takesDone = instance.process?.length > 1;
+  return takesDone || /\.ack\b/.test(String(instance.process)) ? ['storm', 'manual_ack'] : ['storm'];
 }
 
 module.exports = { StormRunner, featuresOf };

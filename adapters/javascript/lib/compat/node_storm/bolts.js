@@ -22,6 +22,7 @@ function spout(next) {
  */
 function bolt(process) {
   const made = new NodeStormComponent('bolt');
+  made.callsAck = /\.ack\b/.test(String(process));
   return made.on('tuple', (data) => process.call(made.collector, data));
 }
 

@@ -21,6 +21,8 @@ class NodeStormComponent extends Stream {
   #paused = false;
   /** @type {TopologyContext | undefined} */
   context;
+  /** Whether the code of a bolt's handler has a call of ack. */
+  callsAck = false;
 
   /** @param {'spout' | 'bolt'} kind */
   constructor(kind) {
@@ -37,7 +39,8 @@ class NodeStormComponent extends Stream {
 
   /** What the component declares to the host. */
   get features() {
-    return this.listenerCount('fail') > 0 ? ['storm', 'fail'] : ['storm'];
+    if (this.kind === 'spout') return this.listenerCount('fail') > 0 ? ['fail'] : [];
+    return this.callsAck ? ['storm', 'manual_ack'] : ['storm'];
   }
 
   /** @param {string[]} fields */

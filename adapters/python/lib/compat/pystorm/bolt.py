@@ -121,7 +121,11 @@ class Bolt(Component, gostorm.Bolt):
 
     @classmethod
     def gostorm_declarations(cls) -> Sequence[str]:
-        return ("storm", "serial", "auto_ack") if cls.auto_ack else ("storm", "serial")
+        if cls.auto_ack:
+            return ("storm", "serial", "auto_ack")
+        from gostorm.describe.likely_mistakes import used_names
+
+        return ("storm", "serial", "manual_ack") if "ack" in used_names(cls) else ("storm", "serial")
 
     @classmethod
     def gostorm_missing_method(cls) -> str | None:

@@ -26,16 +26,30 @@ _WITHOUT_RETURN = {"filter": "drops every tuple", "flat_map": "emits nothing", "
                    "map": "emits None", "each": "adds None", "aggregate": "emits None"}
 
 
+def used_names(component: type[Any]) -> set[str]:
+    """Returns the attributes and global names that the user's methods of a class refer to."""
+    codes = [_code_of(method) for method in _methods(_own_members(component)).values()]
+    return {name for code in codes if code for part in _parts(code) for name in part.co_names}
+
+
+def _own_members(component: type[Any]) -> dict[str, Any]:
+    own = [base for base in reversed(component.__mro__) if base.__module__.partition(".")[0] not in _LIBRARIES]
+    return {name: value for base in own for name, value in vars(base).items()}
+
+
+def _methods(members: dict[str, Any]) -> dict[str, Any]:
+    # Other members are not touched, because they may be lazy proxies or models.
+    return {name: value.fget if type(value) is property else value for name, value in members.items()
+            if type(value) in (FunctionType, staticmethod, classmethod, property)}
+
+
 def class_warnings(component: type[Any]) -> Iterator[Problem]:
     """Yields a warning for each misspelled hook, option or state of a component's class, and for an option without effect."""
-    own = [base for base in reversed(component.__mro__) if base.__module__.partition(".")[0] not in _LIBRARIES]
-    members = {name: value for base in own for name, value in vars(base).items()}
-    # Other members are not touched, because they may be lazy proxies or models.
-    methods = {name: value.fget if type(value) is property else value for name, value in members.items()
-               if type(value) in (FunctionType, staticmethod, classmethod, property)}
+    members = _own_members(component)
+    methods = _methods(members)
     codes = {name: code for name, method in methods.items() if (code := _code_of(method))}
     states = declared_states(component)
-    used = {name for code in codes.values() for part in _parts(code) for name in part.co_names}
+    used = used_names(component)
     unset = [name for name in _OVERRIDES if hasattr(component, name) and name not in members]
     for name in members:
         if name.startswith("_") or name in used or name in states or name in _OVERRIDES:

@@ -35,7 +35,7 @@ module Gstorm
     end
 
     # The host offers a spout and a bolt only their own features.
-    def features = NativeBolt::FEATURES + (class_of.public_method_defined?(:fail) ? ["fail"] : [])
+    def features = NativeBolt.features(class_of) + (class_of.public_method_defined?(:fail) ? ["fail"] : [])
 
     # Returns the object that the task runs.
     def new_instance

@@ -1,5 +1,6 @@
 # frozen_string_literal: true
 
+require "gstorm/diagnostics/own_code"
 require "gstorm/diagnostics/position"
 
 module Gstorm
@@ -12,9 +13,7 @@ module Gstorm
     def initialize(clazz)
       @assigned = {}
       @tested = {}
-      (clazz.ancestors - Object.ancestors).each do |owner|
-        (owner.instance_methods(false) + owner.private_instance_methods(false)).each { |name| read_method(owner.instance_method(name)) }
-      end
+      OwnCode.of(clazz).each { |code, file| read(code, file) }
     end
 
     # Returns the Position of an assignment to the variable, such as :@n, or nil if there is none.
@@ -24,14 +23,6 @@ module Gstorm
     def memoized?(name) = @assigned.key?(name) && @tested.key?(name)
 
     private
-
-    def read_method(method)
-      file = method.source_location&.first
-      return if !file || file.start_with?(*Position::LIBRARIES)
-
-      code = RubyVM::InstructionSequence.of(method)
-      read(code.to_a, file) if code
-    end
 
     # Reads a method or block, and the blocks and rescue clauses within it.
     def read(code, file)

@@ -1,5 +1,6 @@
 # frozen_string_literal: true
 
+require "gstorm/diagnostics/own_code"
 require "gstorm/runtime/java_tuple"
 require "gstorm/runtime/storm_bolt_collector"
 
@@ -8,7 +9,9 @@ module Gstorm
   # ends the process, unless the configuration has redstorm.on_exception: fail_tuple.
   class NativeBolt
     ON_EXCEPTION = "redstorm.on_exception"
-    FEATURES = %w[storm serial].freeze
+
+    # Returns what the bolt of a class declares to the host.
+    def self.features(clazz) = OwnCode.mentions?(clazz, :ack) ? %w[storm serial manual_ack] : %w[storm serial]
 
     # optional: see StormBoltCollector.
     def initialize(object, optional: false)

@@ -28,7 +28,7 @@ module RedStorm
         def ack? = !!receive_options[:ack]
         def anchor? = !!receive_options[:anchor]
 
-        def storm_features = Gstorm::NativeBolt::FEATURES + (ack? ? ["auto_ack"] : [])
+        def storm_features = Gstorm::NativeBolt.features(self) + (ack? ? ["auto_ack"] : [])
         def kind = "bolt"
         def required_hook = :on_receive
         def new_component(args) = Gstorm::NativeBolt.new(instance(args), optional: true)
