@@ -187,7 +187,7 @@ func (l *Ledger[O]) noteRetry(r Root) {
 	l.retried++
 }
 
-// Retries returns how many tuples of open roots a bolt retries, and how many messages these roots stand for. A bolt that shares trees
+// Retries returns how many tuples of open roots a bolt retries, and how many messages these roots stand for. A bolt
 // reports each such tuple by an Update that has only a root.
 func (l *Ledger[O]) Retries() (tuples, messages int) { return l.retried, l.stalled }
 

@@ -18,6 +18,9 @@
 // because its tuples could then reach one that has not, and count in this commit and again after a restart. A member with a tuple that
 // can't be carried answers Busy. All continue then, and the commit is attempted again; after a few attempts with spouts paused.
 //
+// If the commit of a stop carries tuples, nothing that follows it counts. Some bolts have results in memory until they close. So one more commit
+// follows for each stage of such bolts, which close in its settle.
+//
 // Commits at the end of a topology, and those of a group with a member of an earlier version, carry nothing. In them, settle waits for the
 // sinks, pause stops the spouts, rest waits until no tuple is in flight, and seal sends the changes.
 //

@@ -63,6 +63,9 @@ type Message struct {
 	Throttle bool `json:"throttle,omitempty"`
 	// Keeps says that a bolt of the sender (Rest, done), or of any member (Seal), answers its tuples only when more have come.
 	Keeps bool `json:"keeps,omitempty"`
+	// Close is a stage of bolts, from 1: the first in which the sender has bolts that must close before the last commit (Gather, done), or the
+	// one whose bolts close now (Settle). 0: none.
+	Close int `json:"close,omitempty"`
 }
 
 // Letter is a message with its receiver, which may be the sender.
@@ -109,6 +112,9 @@ type Group struct {
 	throttle  bool // and has to have tuples answered first
 	keeps     bool // a member has said Keeps
 	throttles int  // attempts for the current commit that have failed for that reason
+
+	unclosed int // the lowest Close that members have answered for the current commit
+	closing  int // the last Close that was ordered
 }
 
 // patientAttempts is how often a commit is attempted before spouts pause for it. Most tuples that can't be carried are answered at once.
@@ -208,7 +214,8 @@ func (g *Group) attempt() []Letter {
 		g.throttles++
 	}
 	g.times, g.more, g.moved, g.rests, g.carried, g.busy, g.throttle = nil, false, false, 0, false, false, false
-	return g.order(Message{Step: Settle, Carry: g.carry, Throttle: g.throttles >= patientAttempts, Last: g.finishes})
+	g.unclosed = 0
+	return g.order(Message{Step: Settle, Carry: g.carry, Throttle: g.throttles >= patientAttempts, Last: g.finishes, Close: g.closing})
 }
 
 // Ask returns a request to the leading worker: Want or Finish. A Finish waits until the group has begun.
@@ -302,6 +309,9 @@ func (g *Group) receiveDone(from Member, m *Message) ([]Letter, error) {
 	}
 	g.more, g.moved, g.keeps = g.more || m.More, g.moved || m.Moved, g.keeps || m.Keeps
 	g.busy, g.throttle, g.carried = g.busy || m.Busy, g.throttle || m.Throttle, g.carried || m.Step == Gather && m.Carry
+	if m.Close > 0 && (g.unclosed == 0 || m.Close < g.unclosed) {
+		g.unclosed = m.Close
+	}
 	if m.Step == Join && m.Carry {
 		g.carriers++
 	}
@@ -347,15 +357,23 @@ func (g *Group) next() []Letter {
 		return []Letter{g.write()}
 	case Write:
 		letters := g.order(Message{Step: Tell})
-		if g.last && !g.more && g.carried {
-			return append(letters, g.order(Message{Step: End, Carry: true})...)
-		}
-		if g.last && !g.more {
-			return append(letters, g.proceed()...)
-		}
-		return append(letters, g.finish()...)
+		return append(letters, g.afterCommit()...)
 	}
 	return nil
+}
+
+// afterCommit returns the orders that follow a stored commit.
+func (g *Group) afterCommit() []Letter {
+	switch {
+	case !g.last || g.more:
+		return g.finish()
+	case !g.carried && g.closing == 0: // a closed bolt could not handle what the stages before it emit at their end
+		return g.proceed()
+	case g.unclosed > 0:
+		g.closing = g.unclosed
+		return g.finish()
+	}
+	return g.order(Message{Step: End, Carry: true})
 }
 
 func (g *Group) write() Letter {

@@ -56,6 +56,7 @@ func (a *Answers) Ack(by *Input, tuples int, l *acker.Lineage, acc uint64) {
 func (a *Answers) Postpone(t *Tuple, random rand.Source) transfer.Delivery {
 	d := *t.Again
 	d.Lineage = t.successor(random)
+	d.Lineage.Restamp(t.Lineage.Stamp()) // a detached tuple has no tree, but an event time
 	a.Ack(t.Input, 0, &t.Lineage, t.acc)
 	return d
 }

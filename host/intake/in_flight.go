@@ -62,6 +62,7 @@ type InFlight struct {
 
 	forgotten     uint64 // number of tuples that were dropped because of maxUntracked, and whose answers are still to come
 	lastForgotten uint64 // ID of the newest of them
+	forgotTuple   bool   // not all of them were ticks
 
 	timeouts timeouts
 }
@@ -135,6 +136,7 @@ func (f *InFlight) sweep(most int) {
 			f.drop(e)
 		case f.tuples.n > maxUntracked && e.Lineage.Place() != acker.PlaceCarried, f.tuples.n > maxDetached:
 			f.forgotten++
+			f.forgotTuple = f.forgotTuple || !e.Input.Tick
 			f.lastForgotten = f.oldest
 			f.drop(e)
 		default:

@@ -12,6 +12,13 @@ import (
 // maxDetached is maxUntracked for the tuples of Detach, which a bolt may still need after a restart.
 const maxDetached = 1 << 18
 
+// HasForgotten reports whether tuples were dropped to limit the table.
+func (f *InFlight) HasForgotten() bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.forgotTuple
+}
+
 // HasBefore reports whether a tuple with a lower ID is unanswered. Ticks do not count.
 func (f *InFlight) HasBefore(id uint64) bool { return !f.OldestBefore(id).IsZero() }
 

@@ -37,7 +37,7 @@ func (c *Coordinator) carry(ctx context.Context, order commit.Message) bool {
 	done := commit.Message{Step: order.Step}
 	switch order.Step {
 	case commit.Settle:
-		err := c.prepare(ctx, order.Throttle, order.Last)
+		err := c.prepare(ctx, order)
 		if done.Stop = errors.Is(err, errOverdue); err != nil && !done.Stop {
 			return false
 		}
@@ -65,6 +65,9 @@ func (c *Coordinator) carry(ctx context.Context, order commit.Message) bool {
 		tuples, obstacle := c.attempts.gather(c.add)
 		c.attempts.gather, c.attempts.obstacle = nil, obstacle
 		done.Busy, done.Throttle, done.Carry = obstacle != nil, obstacle != nil, tuples > 0 || c.Sinks.Behind()
+		if c.IsEnding() {
+			done.Close = c.Tasks.UnclosedStage()
+		}
 		c.last.carries(tuples, c.changes)
 		if !c.storeLetters(ctx) {
 			return false
@@ -78,12 +81,15 @@ func (c *Coordinator) carry(ctx context.Context, order commit.Message) bool {
 }
 
 // prepare waits until an attempt can succeed, and stops the slow tasks. All others continue meanwhile.
-func (c *Coordinator) prepare(ctx context.Context, throttle, last bool) error {
-	a := &c.attempts
+func (c *Coordinator) prepare(ctx context.Context, order commit.Message) error {
+	a, throttle := &c.attempts, order.Throttle
 	c.last.begin()
-	if a.failed++; a.failed == 1 && last {
+	if a.failed++; a.failed == 1 && order.Last {
 		a.slow = nil // other workers may wait for what these tasks do
 		c.awaitIdle(ctx)
+		if order.Close > 0 {
+			c.Tasks.CloseStage(order.Close)
+		}
 	}
 	if throttle {
 		c.throttled.Store(true)

@@ -47,6 +47,10 @@ type Tasks interface {
 	Busy() *Obstacle
 	// DelaysStop reports whether a stopping run has to wait longer than usual for a task.
 	DelaysStop() bool
+	// UnclosedStage returns the first stage, from 1, with a bolt that must close before the last checkpoint of a stop; 0: there is none.
+	UnclosedStage() int
+	// CloseStage tells these bolts of a stage to close. They are obstacles until they have.
+	CloseStage(stage int)
 	// Interrupt has the tasks that wait for room in queues check whether their gates are closed.
 	Interrupt()
 	// Prepare has the stopped tasks handle the watermarks that they have got. It returns one that can't be stored now, or nil.

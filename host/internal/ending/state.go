@@ -20,7 +20,8 @@
 // The steps, which host.Worker takes in the order of the graph:
 //
 //  1. The spouts stop emitting, and their trees get [State.TreeLimit].
-//  2. If the run resumes, a checkpoint is taken. If that has to carry tuples, all tasks end at once.
+//  2. If the run resumes, a checkpoint is taken. If that has to carry tuples, the bolts of Storm's API close stage by stage, with a checkpoint
+//     after each stage. Then all other tasks end at once.
 //  3. Otherwise the bolts end stage by stage, each within [State.EndLimit]. A process gets all its input, its last ticks, a flush and a
 //     heartbeat, and then its input is closed.
 //  4. The last checkpoint is taken, and the sinks write it.
@@ -151,7 +152,15 @@ func (s State) EndLimit() time.Duration {
 	return s.TreeLimit()
 }
 
-// LastChance reports whether a run that resumes has to take its last checkpoint now, at some time after the request.
+// LastChance reports whether a run that resumes has to take a checkpoint now, at some time after the request.
 func (s State) LastChance(elapsed time.Duration) bool {
-	return s.Resumes() && elapsed >= s.CarryLimit()+min(s.EndLimit()/2, StopGrace)
+	return s.Resumes() && elapsed >= s.CarryLimit()+s.grace()
 }
+
+// CloseLimit returns how long a checkpoint waits for a bolt that is told to close at some time after the request. It leaves time for that
+// checkpoint within the drain limit, and gives each stage a chance after one that hangs.
+func (s State) CloseLimit(elapsed time.Duration) time.Duration {
+	return max(s.EndLimit()-s.grace()-elapsed, s.grace())
+}
+
+func (s State) grace() time.Duration { return min(s.EndLimit()/2, StopGrace) }

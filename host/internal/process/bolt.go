@@ -29,7 +29,7 @@ type childBolt struct {
 // run starts one process after the other until the task ends or must not be restarted.
 func (b *childBolt) run(ctx context.Context) error {
 	defer b.abandon()
-	for {
+	for !b.Closing.IsRequested() {
 		b.Enter(task.Starting)
 		b.Answers.SetBefore(time.Time{})
 		s, err := b.startUnlessEnding(ctx, b.idle)
@@ -87,6 +87,13 @@ func (b *childBolt) run(ctx context.Context) error {
 			return err
 		}
 	}
+	b.Closing.Done.Store(true)
+	select { // until then the queue takes tuples, for the last checkpoint
+	case <-b.End:
+	case <-ctx.Done():
+	}
+	b.Enter(task.Stopped)
+	return ctx.Err()
 }
 
 // settleUnanswered leaves the tuples of the last process to the next run, or gives them up.

@@ -147,6 +147,7 @@ func (s *boltSession) blame(cause *acker.Cause) (excused bool) {
 	// A retry that arrives among other tuples causes two crashes: the second, in isolation, shows that the other tuples are not at fault.
 	if repeated := s.lastFailures > 1 || slices.ContainsFunc(blamed, hasFailed); repeated {
 		c.vain = 0
+		b.QueueFirst = len(unanswered) <= 1 // if a crash outlasts the backoff, retries are always due, and would starve new tuples
 	} else if c.vain++; c.vain > mostVainCrashes && s.lastFailures == 0 {
 		blamed = unanswered
 	}

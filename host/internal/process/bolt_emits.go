@@ -5,7 +5,6 @@ import (
 	"math"
 	"time"
 
-	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/acker"
 	"github.com/gstorm/gstorm/multilang"
 )
@@ -20,8 +19,9 @@ func (s *boltSession) handleEmit(m *multilang.Message) {
 	if !hold && s.Memory.Table == nil && (len(m.Anchors) == 0 || !s.InFlight.Has(m.Anchors)) {
 		s.NoteLoose()
 	}
-	if !hold && s.Habits().StormAPI {
-		s.watchUntracked(m)
+	if !hold && s.Habits().StormAPI && s.anchorsToTick(m) { // as pystorm does
+		s.NoteUnanchored()
+		s.NoteLoose()
 	}
 	if len(m.Anchors) > 1 && s.watchesTimes {
 		s.watchBatchTimes(m)
@@ -37,20 +37,13 @@ func (s *boltSession) handleEmit(m *multilang.Message) {
 	}
 }
 
-// watchUntracked looks at an emit of a bolt of Storm's API that may derive from its memory, and not from an unanswered tuple.
-func (s *boltSession) watchUntracked(m *multilang.Message) {
-	untracked := len(m.Anchors) == 0
-	if len(m.Anchors) == 1 && s.Settings.Tick > 0 {
-		if anchor, ok := s.InFlight.Get(m.Anchors[0]); ok && anchor.Input.Tick { // pystorm anchors to the tick
-			untracked = true
-			s.NoteUnanchored()
-			s.NoteLoose()
-		}
+// anchorsToTick reports whether an emit's only anchor is a tick.
+func (s *boltSession) anchorsToTick(m *multilang.Message) bool {
+	if len(m.Anchors) != 1 || s.Settings.Tick <= 0 {
+		return false
 	}
-	if untracked && s.inputClosed.Load() && s.Env.Drain.State().Carried() && !s.InFlight.Waiting() {
-		s.WarnOnce("closing emits "+s.Component.ID, 0, "what this bolt emits when it closes is lost, because the last checkpoint was taken before, with stuck tuples or "+
-			"a backlog. Ack its tuples only when their results are emitted, or set "+gstorm.RetryMax+" and a longer drain limit")
-	}
+	anchor, ok := s.InFlight.Get(m.Anchors[0])
+	return ok && anchor.Input.Tick
 }
 
 // watchBatchTimes warns once if the bolt emits several tuples that are anchored to the same batch with different event times. They all get

@@ -34,8 +34,8 @@ func (s *boltSession) finish(ctx context.Context) {
 		await(s.handled)
 	}
 	// If a classic process exited in the middle of its work after the end of its input, that would look like an orderly end. One with
-	// state may still ask for values.
-	if s.p.Extension() == nil || s.Memory.Table != nil {
+	// state may still ask for values. Implicit acks need a heartbeat.
+	if s.p.Extension() == nil || s.Memory.Table != nil || s.acksImplicitly() {
 		await(s.handled)
 	}
 	if s.write() && !notify.Closed(s.p.Done()) {

@@ -36,8 +36,9 @@ type keptTuples struct {
 // mayAckImplicitly reports whether the process is done with a tuple when its handler returns, as far as its library knows.
 func (s *boltSession) mayAckImplicitly() bool {
 	declared := s.p.Extension()
-	manual := declared.Has(multilang.FeatureStorm) && !declared.Has(multilang.FeatureAutoAck)
-	return manual && s.Env.Atomic && s.Settings.Acks && !s.MayBuffer() && !s.bolt.hasAcked
+	acks := declared.Has(multilang.FeatureAutoAck) || declared.Has(multilang.FeatureManualAck) || s.bolt.hasAcked
+	omitsAcks := declared.Has(multilang.FeatureStorm) && !acks && !s.MayBuffer()
+	return omitsAcks && s.Env.Atomic && s.Settings.Acks
 }
 
 // noteUnreliable is called with each tuple that is handed over.
@@ -57,7 +58,7 @@ func (s *boltSession) ackImplicitly(end uint64) {
 	if !s.acksImplicitly() || mayAnchorLater {
 		return
 	}
-	// A checkpoint does not store whether a tuple was reliable, so its tuples count as the new ones do.
+	// Checkpoints of 0.4 do not say which tuples were unreliable, so carried tuples count as the new ones do.
 	needsNoAck := func(t *intake.Tuple) bool { return t.Lineage.Unreliable() || t.Lineage.Place() == acker.PlaceCarried }
 	now := time.Now()
 	for _, id := range s.InFlight.Choose(s.kept.acked, end, needsNoAck) {
@@ -83,6 +84,10 @@ func (s *boltSession) handlersReturned(end uint64, idle bool) {
 	}
 	if s.Env.Checkpoints != nil && time.Since(oldest) >= task.AckPatience+s.TickPatience() {
 		s.bolt.warnIfNeverAcks()
+	}
+	if s.InFlight.HasForgotten() {
+		s.WarnOnce("forgotten "+s.Component.ID, 0, "this bolt has so many unacked tuples that the oldest ones are not redelivered after a crash or a restart: "+
+			"ack in smaller batches, or set "+gstorm.Acks+" to false for a bolt that never acks")
 	}
 	age := s.Settings.KeepLimit + s.TickPatience()
 	switch {

@@ -187,6 +187,10 @@ func (s *boltSession) feed(ctx context.Context) error {
 			s.replaced = true
 			s.finish(ctx)
 			return nil
+		case <-s.Closing.Requested:
+			s.replaced = true // by the next run's process
+			s.finish(ctx)
+			return nil
 		}
 		if !s.write() {
 			<-s.p.Done()
@@ -230,7 +234,8 @@ func (s *boltSession) writeOnce() (wrote, more bool, err error) {
 // process that is about to be replaced gets nothing more: the queue is left for its successor, because under load it might never
 // become empty.
 func (s *boltSession) fill() (more bool) {
-	if s.replaced || s.lifetime.expired.Load() && !s.last || s.Env.Drain.State().Carried() {
+	hasSuccessor := s.replaced || s.lifetime.expired.Load() && !s.last
+	if hasSuccessor || s.Closing.IsRequested() || s.Env.Drain.State().Carried() {
 		return false
 	}
 	s.Gate.Enter()

@@ -138,9 +138,7 @@ func (s *spoutSession) emit(m *multilang.Message, effect multilang.Effect) {
 	// copied, because the ID is kept until the tree ends and must not keep the reader's memory alive
 	owner := tree.Message{Raw: bytes.Clone(m.ID), Generation: int32(s.generation)}
 	owner.Returnable, owner.Unreliable = s.takesFails && m.ID != nil, s.Env.Atomic && m.ID == nil && !s.positions
-	if s.loop.Unreliable.Load() != owner.Unreliable {
-		s.loop.Unreliable.Store(owner.Unreliable)
-	}
+	s.loop.NoteMessage(&owner)
 	t := s.tuple(m)
 	targets, _, fault := s.route(m, t)
 	owner.Source = t.Source

@@ -128,7 +128,8 @@ func (c *Child) declarations() []string {
 	switch {
 	case c.Component.Kind == gstorm.BoltKind:
 		return []string{
-			multilang.FeatureStorm, multilang.FeatureAutoAck, multilang.FeatureSerial, multilang.FeatureBatching, multilang.FeatureHold, multilang.FeatureBackpressure,
+			multilang.FeatureStorm, multilang.FeatureAutoAck, multilang.FeatureManualAck, multilang.FeatureSerial,
+			multilang.FeatureBatching, multilang.FeatureHold, multilang.FeatureBackpressure,
 		}
 	case c.RetriesForever():
 		return []string{multilang.FeatureFail}

@@ -44,6 +44,8 @@ type index struct {
 type chunk struct {
 	Tuples json.RawMessage `json:"tuples"` // a List
 	Times  []int64         `json:"times"`  // event time and watermark of each tuple, as the differences to those of the tuple before
+	// Unreliable says that acker.Lineage.Unreliable is true for all tuples. Versions up to 0.4 neither write nor read it.
+	Unreliable bool `json:"unreliable"`
 }
 
 // NewChunks returns the chunks of the task with an index. None is stored.
@@ -56,6 +58,7 @@ type Next struct {
 	list          *List
 	text, times   []byte
 	at, watermark int64 // of the last tuple in list
+	reliable      bool  // some tuple in list is
 	tuples        int
 	admitted      int
 }
@@ -84,6 +87,7 @@ func (n *Next) Add(d *transfer.Delivery) error {
 	n.times = strconv.AppendInt(append(n.times, ','), at-n.at, 10)
 	n.times = strconv.AppendInt(append(n.times, ','), watermark-n.watermark, 10)
 	n.at, n.watermark = at, watermark
+	n.reliable = n.reliable || !d.Lineage.Unreliable()
 	n.tuples++
 	if last.textLen() >= ownChunk || n.list.text >= chunkBytes || maphash.Bytes(n.of.seed, n.list.bytes(last))%chunkTuples == 0 && n.list.Len() >= chunkTuples/8 {
 		n.cut()
@@ -94,10 +98,14 @@ func (n *Next) Add(d *transfer.Delivery) error {
 func (n *Next) cut() {
 	if n.list.Len() > 0 {
 		n.text = n.list.AppendText(n.text[:0])
-		n.values = append(n.values, `{"tuples":[`+string(n.text)+`],"times":[`+string(n.times[1:])+`]}`)
+		end := `],"unreliable":true}`
+		if n.reliable {
+			end = `]}`
+		}
+		n.values = append(n.values, `{"tuples":[`+string(n.text)+`],"times":[`+string(n.times[1:])+end)
 	}
 	n.list.reset()
-	n.times, n.at, n.watermark = n.times[:0], 0, 0
+	n.times, n.at, n.watermark, n.reliable = n.times[:0], 0, 0, false
 }
 
 // Part is tuples in their stored form. The zero value is empty.
@@ -192,7 +200,7 @@ func (f *Former) Replace(c *Chunks, tasks int) {
 	}
 }
 
-// Each calls do with all tuples, each with the index of the task that had it, and in the order of that task. Their lineages have only times.
+// Each calls do with all tuples, each with the index of the task that had it, and in the order of that task. Their lineages have no edges.
 func (f *Former) Each(do func(task int, admitted bool, d transfer.Delivery) error) error {
 	for _, key := range slices.SortedFunc(maps.Keys(f.values), func(a, b [2]int) int { return a[0] - b[0] }) {
 		if key[1] != 0 {
@@ -233,9 +241,13 @@ func readChunk(value []byte) ([]transfer.Delivery, error) {
 	}
 	deliveries := make([]transfer.Delivery, len(tuples))
 	var at, watermark int64
+	place := int64(acker.PlaceCarried)
+	if c.Unreliable {
+		place = acker.PlaceUnreliable
+	}
 	for i, t := range tuples {
 		at, watermark = at+c.Times[2*i], watermark+c.Times[2*i+1]
-		deliveries[i] = transfer.Delivery{Tuple: *t, Lineage: acker.Lineage{}.At(at).Marked(watermark)}
+		deliveries[i] = transfer.Delivery{Tuple: *t, Lineage: acker.First(acker.Edge{}, at, watermark, place)}
 	}
 	return deliveries, nil
 }

@@ -52,11 +52,13 @@ func (t *Task) obstacle() string {
 		return "it is being opened"
 	case t.Queue == nil:
 		return ""
+	case t.awaitsClose():
+		return "it is closing"
 	case t.delaysStop():
 		return "it has not handled its last tuples and ticks"
-	case t.awaitsLoose() && t.stopMayWait(repeats):
+	case t.awaitsLoose() && t.stopMayWait():
 		return fmt.Sprintf("it emits without anchors, or does not ack, so it has to handle its %d tuples first", t.InFlight.Len())
-	case t.awaitsPartial() && t.stopMayWait(repeats):
+	case t.awaitsPartial() && t.stopMayWait():
 		return "it has emitted for a tuple, or changed state, and has not answered the tuple yet"
 	case t.unencodable != "" && t.hasTuples():
 		return t.unencodable

@@ -63,9 +63,6 @@ func (t *Task) awaitsAnswers() bool {
 	return t.InFlight.Waiting() && !t.onlyKeeps() && (mayDetach || !t.Inputs.NeverAnswered())
 }
 
-// DelaysStop implements checkpoint.Tasks.
-func (w *Env) DelaysStop() bool { return slices.ContainsFunc(w.Own, (*Task).delaysStop) }
-
 // KeepsTuples implements checkpoint.Tasks.
 func (w *Env) KeepsTuples() bool {
 	return slices.ContainsFunc(w.Own, func(t *Task) bool { return t.Keeps.Load() && !t.Flushing.Possible.Load() })

@@ -125,7 +125,7 @@ func (w *Env) AddTasks(c *plan.Component, runs func(task int) bool) error {
 		t := &Task{
 			Reporter: w.Reports.NewReporter(id, s.maxErrors, s.errorInterval), Env: w, Settings: s, unanchored: unanchored,
 			Busy: stopwatch.New(), held: stopwatch.New(), limited: stopwatch.New(), End: make(chan struct{}), Done: make(chan struct{}),
-			Replacing: make(chan struct{}, 1), Wake: make(chan struct{}, 1),
+			Replacing: make(chan struct{}, 1), Wake: make(chan struct{}, 1), Closing: Closing{Requested: make(chan struct{})},
 		}
 		t.Memory, t.Gate = newMemory(c, t.Index), w.Checkpoints.NewGate(t.Reporter, c.Kind == gstorm.SpoutKind)
 		t.Memory.Clock = w.Manual

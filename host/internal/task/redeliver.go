@@ -58,6 +58,12 @@ func (t *Task) takeBatch(all bool) *transfer.Batch {
 		return nil
 	}
 	timers := t.Memory.Timers
+	if t.QueueFirst && timers == nil && !t.blocksAll() {
+		t.QueueFirst = false
+		if batch := t.TakeQueued(); batch != nil {
+			return batch
+		}
+	}
 	if !t.Redeliveries.Empty() {
 		due := t.Redeliveries.Take(all, func(id uint64) bool { return t.InFlight.Has([]uint64{id}) })
 		timers.unblock(due.Keys, due.Unadmitted)
@@ -180,7 +186,7 @@ func (t *Task) again(f *intake.Tuple, key string, cause *acker.Cause, id uint64)
 			return false
 		}
 	}
-	if t.AnswersAtOnce && cause != nil && f.Again.Failures == 1 {
+	if cause != nil && t.reportsRetry(f.Again.Failures) {
 		for e := range f.Lineage.Edges() {
 			t.Env.Update(e.Root.Task(), []acker.Update{{Root: e.Root}}) // see acker.Ledger.Retries
 		}
@@ -190,6 +196,14 @@ func (t *Task) again(f *intake.Tuple, key string, cause *acker.Cause, id uint64)
 	}
 	t.redeliver(key, t.Answers.Postpone(f, t.Out.Random), cause, id)
 	return true
+}
+
+// reportsRetry reports whether the spout's ledger learns of a retry at a tuple's failure with this number.
+func (t *Task) reportsRetry(failures int) bool {
+	if t.AnswersAtOnce {
+		return failures == 1
+	}
+	return failures == redelivery.PoisonAttempts
 }
 
 // Redeliver has a bolt in Go get a tuple again that it has failed.

@@ -165,7 +165,7 @@ func (t *Task) restore(admitted, queued []transfer.Delivery) {
 			} else {
 				r.xor ^= edge.ID
 			}
-			d.Lineage = acker.First(edge, d.Lineage.Time(), d.Lineage.Watermark(), acker.PlaceCarried)
+			d.Lineage = acker.First(edge, d.Lineage.Time(), d.Lineage.Watermark(), d.Lineage.Place())
 			t.Memory.Timers.failed(&d.Tuple)
 		}
 	}

@@ -62,11 +62,11 @@ type SpoutDriver interface {
 type SpoutLoop struct {
 	*Task
 	Tracker     *tree.Tracker
-	Shared      *tree.Shared // set while messages without IDs may share a tree
-	Blocks      atomic.Bool  // it has sent tuples in blocks
-	Commands    chan bool    // true: activate, false: deactivate
-	Unreliable  atomic.Bool  // its last message had neither an ID nor an offset
-	feedsRounds bool         // its tuples go to a query in lockstep, and to no code of the user
+	Shared      *tree.Shared  // set while messages without IDs may share a tree
+	Blocks      atomic.Bool   // it has sent tuples in blocks
+	Commands    chan bool     // true: activate, false: deactivate
+	kinds       atomic.Uint32 // of the messages that its processes have emitted: see NoteMessage
+	feedsRounds bool          // its tuples go to a query in lockstep, and to no code of the user
 	active      bool
 	Finished    bool // the spout has said that it has no more tuples
 	exited      bool // its process has ended in order, so nobody is left to be told
@@ -330,9 +330,29 @@ func (l *SpoutLoop) room(most int) int {
 	return min(most, max(0, room))
 }
 
-// maxPending returns the configured limit of open trees; 0: none. As on Storm, it does not limit unreliable messages.
+// The kinds of messages, as bits.
+const (
+	unreliableMessage = 1 << iota
+	reliableMessage
+	returnableMessage
+)
+
+// NoteMessage is called with each message that the spout's process emits.
+func (l *SpoutLoop) NoteMessage(m *tree.Message) {
+	kind := uint32(reliableMessage)
+	if m.Unreliable {
+		kind = unreliableMessage
+	} else if m.Returnable {
+		kind = returnableMessage
+	}
+	if l.kinds.Load()&kind == 0 {
+		l.kinds.Or(kind)
+	}
+}
+
+// maxPending returns the configured limit of open trees; 0: none. As on Storm, it does not limit a spout that has only unreliable messages.
 func (l *SpoutLoop) maxPending() int {
-	if l.Unreliable.Load() {
+	if l.kinds.Load() == unreliableMessage {
 		return 0
 	}
 	return l.Settings.maxPending
@@ -344,6 +364,10 @@ func (l *SpoutLoop) pending() int {
 	moving, retried := l.Tracker.Load()
 	if retried == 0 || l.Settings.maxPending == 0 && l.Blocks.Load() && !l.timed() && retried < mostCarried {
 		return moving
+	}
+	// On Storm these messages would have failed. Only the next ones can show whether they are poison. A limit of 1 is set for order.
+	if l.kinds.Load()&returnableMessage != 0 && l.Settings.maxPending > 1 {
+		retried = max(0, retried-mostPostponed)
 	}
 	return moving + retried
 }

@@ -85,6 +85,7 @@ type Task struct {
 	Answers         *intake.Answers
 	InFlight        *intake.InFlight   // nil for spouts
 	Redeliveries    *redelivery.Tuples // nil for spouts, and where failed tuples fail their trees
+	QueueFirst      bool               // the next batch is from the queue, even if redeliveries are due; the goroutine that takes batches sets it
 	Ordered         bool               // a failed tuple holds back the later ones of its key; set before the task runs
 	AnswersAtOnce   bool               // the component holds no tuples beyond their calls, and copies values that it keeps; set before the task runs
 	keys            keyReaders
@@ -118,6 +119,7 @@ type Task struct {
 	Computing func() bool // reports whether the component is in a computation that has no result yet; nil: unknown
 
 	// What a bolt's process and the checkpoints tell each other.
+	Closing         Closing
 	Keeps           atomic.Bool   // a handler has returned without an answer to its tuple
 	DetachedBefore  atomic.Uint64 // nothing waits for the unanswered tuples below this ID
 	LastTick        atomic.Uint64 // ID of the tick that the process has got for its end; 0: none

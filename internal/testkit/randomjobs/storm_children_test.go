@@ -30,12 +30,15 @@ func (s *oldStarter) Start(ctx context.Context, spec child.Spec) (host.Process, 
 		return nil, err
 	}
 	p := &oldProcess{Process: inner.(*hosttest.Process), job: s.job, more: make(chan struct{}, 1), library: "gstorm"}
-	program := p.spout
+	program, features := p.spout, `"finished","fail","storm","serial"`
 	if i := slices.IndexFunc(s.job.Bolts, func(b *oldBolt) bool { return b.ID == spec.Component }); i >= 0 {
 		p.library, program = s.job.Bolts[i].Library, func() { p.bolt(s.job.Bolts[i]) }
+		if s.job.Bolts[i].Acks != "never" {
+			features += `,"manual_ack"`
+		}
 	}
 	if p.library == "gstorm" {
-		p.agreed = spec.Handshake.Extension.Agree([]byte(`{"v":1,"features":["finished","fail","storm","serial"]}`))
+		p.agreed = spec.Handshake.Extension.Agree([]byte(`{"v":1,"features":[` + features + `]}`))
 	}
 	s.running.Go(program)
 	return p, nil
@@ -176,7 +179,7 @@ func (p *oldProcess) bolt(b *oldBolt) {
 			p.Say(`{"command":"sync","idle":true}`)
 		case f.Stream == "__heartbeat":
 			p.Say(`{"command":"sync"}`)
-		case f.Stream == "__tick", f.Command == "close" && b.Acks == "by size" && (b.Size == 100 || !p.job.run.stopped.Load()):
+		case f.Stream == "__tick", f.Command == "close" && b.flushesAtClose(p.job.run.stopped.Load()):
 			flush()
 		case f.Tuple == nil:
 		case p.job.strikes(b, f.Tuple[0]):

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"math/rand/v2"
 	"slices"
 	"strconv"
@@ -26,7 +27,7 @@ type oldBolt struct {
 	Tick     int    // seconds
 	Size     int    // with 100, its close handler also flushes at a stop
 	Anchors  bool
-	Buffers  bool // it emits with its batch. If it acks at once, it is a counter that is flushed at ticks
+	Buffers  bool // it emits with its batch. If it acks at once, it is a counter that is flushed at ticks, or else at its close
 	Takes    time.Duration
 	Fault    string // what it does for the row FaultAt: "fails", "exits", "fails and exits" or "hangs"
 	FaultAt  int
@@ -37,6 +38,13 @@ type oldBolt struct {
 	written  map[int]bool
 }
 
+func (b *oldBolt) flushesAtClose(stopped bool) bool {
+	if b.Acks == "by size" {
+		return b.Size == 100 || !stopped
+	}
+	return b.Buffers && b.Tick == 0
+}
+
 // oldJob is a spout and a chain of old bolts, which pass the rows 1 to Rows to a new bolt with state.
 type oldJob struct {
 	Source string // "unreliable", "reliable" or "offsets"
@@ -45,6 +53,9 @@ type oldJob struct {
 	Bolts  []*oldBolt
 	Poison bool // the fault of the first bolt is permanent, and the spout drops that row
 	Side   bool // the last bolt is beside the chain
+	Outage bool // another new bolt fails its rows in the first run, so the checkpoints of its stop carry tuples
+	// MaxPending is the spout's limit, and the number of further poison rows; 0: none.
+	MaxPending int
 
 	run *runner
 
@@ -86,6 +97,25 @@ func newOldJob(r *rand.Rand, c *conditions) *oldJob {
 		j.queue = append(j.queue, row+1)
 	}
 	return j
+}
+
+// addBacklogs adds tuples that wait. It has its own generator, so that recorded seeds keep their jobs.
+func (j *oldJob) addBacklogs(r *rand.Rand, c *conditions) {
+	if j.Poison && len(j.Bolts) == 1 && j.Bolts[0].FaultAt < j.Rows-3 {
+		j.MaxPending = 2
+	}
+	if r.IntN(2) == 0 || len(c.Interruptions) == 0 {
+		return
+	}
+	j.Outage = r.IntN(3) > 0
+	for _, b := range j.Bolts {
+		if b.Acks == "at once" && r.IntN(2) == 0 {
+			b.Tick = 0
+		}
+	}
+	if r.IntN(2) == 0 {
+		j.Bolts[0].Takes = 12 * time.Second / time.Duration(j.Rows)
+	}
 }
 
 func newOldBolt(r *rand.Rand, rows int) *oldBolt {
@@ -150,7 +180,8 @@ func (j *oldJob) strikes(b *oldBolt, row int) bool {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	permanent := j.Poison && b == j.Bolts[0]
-	if b.Fault == "" || row != b.FaultAt || b.struck && !permanent {
+	isChosen := b.FaultAt <= row && row <= b.FaultAt+j.MaxPending
+	if b.Fault == "" || !isChosen || b.struck && !permanent {
 		return false
 	}
 	b.struck, j.mayRepeat = true, j.mayRepeat || b.Fault != "fails" && b.Acks != "at once"
@@ -172,9 +203,8 @@ func (j *oldJob) writes(b *oldBolt, row int) {
 func (j *oldJob) forgets(b *oldBolt, batch []frame, crashed bool) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	ackedByHost := b.Library == "gstorm" && !b.hasTrees && b.Acks == "by size"
 	for _, f := range batch {
-		if b.Buffers && (ackedByHost || crashed && b.Acks == "at once") {
+		if b.Buffers && crashed && b.Acks == "at once" {
 			j.excused[f.Tuple[0]] = true
 		}
 	}
@@ -205,8 +235,11 @@ func (n *numbers) Seek(positions map[string]json.RawMessage) error {
 	return nil
 }
 
-func (j *oldJob) topology(results *sink) *gstorm.Topology {
+func (j *oldJob) topology(results *sink, isFirst bool) *gstorm.Topology {
 	b := gstorm.NewBuilder("old").Set(gstorm.CommitEvery, 1)
+	if j.MaxPending > 0 {
+		b.Set(gstorm.TopologyMaxSpoutPending, j.MaxPending)
+	}
 	if j.Source == "offsets" {
 		b.Spout("rows", func() gstorm.Spout { return &numbers{job: j} }).Output("default", "id")
 	} else {
@@ -222,6 +255,14 @@ func (j *oldJob) topology(results *sink) *gstorm.Topology {
 			last = old.ID
 		}
 	}
+	if j.Outage {
+		b.BoltFunc("down", func(context.Context, *gstorm.Tuple, *gstorm.Collector) error {
+			if !isFirst {
+				return nil
+			}
+			return errors.New("the database is down")
+		}).From("rows", "", gstorm.Shuffle)
+	}
 	seen := gstorm.State[bool]{Name: "seen"}
 	b.BoltFunc("new", func(_ context.Context, t *gstorm.Tuple, out *gstorm.Collector) error {
 		id, err := t.Int("id")
@@ -233,10 +274,13 @@ func (j *oldJob) topology(results *sink) *gstorm.Topology {
 	return b.Topology()
 }
 
+// hangs are the seeds of jobs with a bolt that hangs at a stop or at the end.
+var hangs = []int{51, 6125, 7808, 8471, 8737, 9047}
+
 // TestOldComponentsBesideState: state and checkpoints lose no row that Storm would deliver, stall no job, and without a crash repeat no row unannounced.
 func TestOldComponentsBesideState(t *testing.T) {
-	hangsAtAStop, hangAtTheEnd := 51, []int{6125, 7808, 8471, 8737, 9047}
-	for seed := range seed.Range(cases.Of(*jobs), append(hangAtTheEnd, hangsAtAStop)...) {
+	const retriesStarveTheQueue = 491
+	for seed := range seed.Range(cases.Of(*jobs), append(hangs, retriesStarveTheQueue)...) {
 		t.Run(strconv.Itoa(seed), func(t *testing.T) {
 			t.Parallel()
 			folder := t.TempDir()
@@ -250,11 +294,14 @@ func checkOld(t *testing.T, seed int, folder string) {
 	c := newConditions(r)
 	c.Carrying, c.Queue, c.Interruptions = true, 0, c.Interruptions[:min(len(c.Interruptions), 2)]
 	j := newOldJob(r, c)
+	if !slices.Contains(hangs, seed) {
+		j.addBacklogs(rand.New(rand.NewPCG(uint64(seed), 2)), c)
+	}
 	t.Logf("job %s\nworkers %d, checkpoints %t, interruptions %v", text(j), c.Workers, c.Checkpoints, c.Interruptions)
 	j.run = &runner{T: t, conditions: c, random: r, folder: folder, store: &hosttest.Commits{}, children: j, interruptsWithin: j.Rows / 3}
 	results, began := &sink{written: map[gstorm.Commit]bool{}}, time.Now()
-	for _, interruption := range append(slices.Clone(c.Interruptions), "") {
-		j.run.life(j.topology(results), interruption)
+	for i, interruption := range append(slices.Clone(c.Interruptions), "") {
+		j.run.life(j.topology(results, i == 0), interruption)
 	}
 
 	times := map[string]int{}
@@ -278,7 +325,7 @@ func checkOld(t *testing.T, seed int, folder string) {
 	if j.Poison && !slices.Contains(j.failed, j.Bolts[0].FaultAt) {
 		t.Errorf("the spout has got fails for %v", j.failed)
 	}
-	pauses := len(c.Interruptions) > 0 || slices.ContainsFunc(j.Bolts, func(b *oldBolt) bool { return b.Fault == "hangs" })
+	pauses := j.MaxPending > 0 || len(c.Interruptions) > 0 || slices.ContainsFunc(j.Bolts, func(b *oldBolt) bool { return b.Fault == "hangs" })
 	if took := j.emittedAt.Sub(began); !pauses && took > time.Duration(j.Rows)*j.Pace+8*time.Second {
 		t.Errorf("the spout was throttled for %v of the virtual clock", took)
 	}
