@@ -167,7 +167,7 @@ func testPublications(t *testing.T, conn *pgconn.PgConn, s connectortest.Server)
 		return connectortest.NewSpout(t, changesDefinition(), map[string]any{"url": strings.Replace(at(s.Address), "app:", user+":", 1), "group": group, "tables": tables, "fields": "n"})
 	}
 	connectortest.SpoutFails(t, spout("app", "mixed", "keyed", "keyless"), "ALTER TABLE public.keyless REPLICA IDENTITY FULL")
-	connectortest.SpoutFails(t, spout("reader", "feed", "keyless"), `ALTER PUBLICATION "feed" ADD TABLE public.keyless`)
+	connectortest.SpoutFails(t, spout("reader", "feed", "keyless"), "ALTER TABLE public.keyless REPLICA IDENTITY FULL")
 	inserts, least := spout("app", "inserts", "keyless"), spout("reader", "feed", "keyed")
 	connectortest.Connect(t, inserts, connectortest.Task(t, 0, 1))
 	connectortest.Connect(t, least, connectortest.Task(t, 0, 1))

@@ -138,6 +138,27 @@ func testGeneratedColumns(t *testing.T, s connectortest.Server) {
 			t.Errorf("the server has %s", left)
 		}
 	})
+	t.Run("the identity is lost while the spout is stopped", func(t *testing.T) {
+		j := streaming(t, s, fullTable)
+		defer j.end()
+		j.stop()
+		j.sql("ALTER TABLE t REPLICA IDENTITY NOTHING")
+		j.stops("no longer")
+		j.sql(writes)
+	})
+	t.Run("a copy has missed updates until the table got an identity", func(t *testing.T) {
+		j := streaming(t, s, "CREATE TABLE t (id int PRIMARY KEY DEFERRABLE, n int)")
+		defer j.end()
+		j.stop()
+		j.sql(writes, "ALTER TABLE t REPLICA IDENTITY FULL")
+		j.stops("were not read until now")
+	})
+	t.Run("the advice names the partition", func(t *testing.T) {
+		j := newJob(t, s, "CREATE TABLE t (id int) PARTITION BY LIST (id); CREATE TABLE p PARTITION OF t DEFAULT; CREATE PUBLICATION SELF", "t")
+		defer j.end()
+		j.options["start"] = "new"
+		j.stops("ALTER TABLE public.p REPLICA IDENTITY FULL")
+	})
 	t.Run("no key, and the user publishes deletes", func(t *testing.T) {
 		j := newJob(t, s, "CREATE TABLE t (id int, n int); CREATE PUBLICATION SELF WITH (publish = 'insert, delete')", "t")
 		defer j.end()

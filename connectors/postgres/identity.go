@@ -30,6 +30,10 @@ func (s *shape) identifiesByKey() bool {
 
 // warnOfKeys warns if updates and deletes of a table lack its old primary key, or the declared key is not unique.
 func (c *changes) warnOfKeys(ctx context.Context, table *relation, s *shape) error {
+	if isPartitioned := s.part(s.OID) == nil; isPartitioned && s.Key == nil && slices.Contains(s.Actions, "update") {
+		c.task.Logger.Warn("the server will refuse updates and deletes in each new partition until it gets REPLICA IDENTITY FULL, which partitions do not inherit: "+
+			"give the table a primary key", slog.String("table", table.listed))
+	}
 	declared := c.values.Texts("primary_key")
 	if len(declared) == 0 {
 		if !s.identifiesByKey() {

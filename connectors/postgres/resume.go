@@ -70,6 +70,11 @@ func (c *changes) resume(ctx context.Context) error {
 		if err := table.refresh(ctx, c.db); err != nil {
 			return err
 		}
+		if !afresh[i] {
+			if err := c.checkActions(table, prepared.Actions); err != nil {
+				return err
+			}
+		}
 		now.Entry, now.Actions, now.Unpublished = prepared.Entry, prepared.Actions, prepared.Unpublished
 		if err := c.warnOfKeys(ctx, table, now); err != nil {
 			return err
@@ -91,6 +96,18 @@ func (c *changes) resume(ctx context.Context) error {
 	next.Scope = c.source.Scope.Next(c.task, c.values, renewed)
 	c.source = &next
 	c.resumeAt(h, h.broken != "" || len(again) == len(c.tables))
+	return nil
+}
+
+// checkActions stops the spout if it misses, or has missed, updates and deletes. It publishes them only while a table has a replica identity.
+func (c *changes) checkActions(table *relation, actions []string) error {
+	had, has := slices.Contains(c.source.shape(table).Actions, "update"), slices.Contains(actions, "update")
+	switch {
+	case had && !has:
+		return capture.Stop(c.task, "it has lost its replica identity, so its updates and deletes are no longer published", table.listed)
+	case !had && has && c.snapshots() && !c.foreign:
+		return capture.Stop(c.task, "its updates and deletes were not read until now", table.listed)
+	}
 	return nil
 }
 

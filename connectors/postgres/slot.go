@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -105,18 +106,21 @@ func (c *changes) publish(ctx context.Context, task *gstorm.TaskContext) (marked
 		return false, err
 	}
 	var names, keyless, missing []string
+	unidentified := "" // of the first table in keyless, with the fix
 	inherited := false // the publication may lack a new child
 	for _, table := range c.tables {
 		found, err := one(ctx, c.db, withChildren+`SELECT
-				bool_or(`+lacksIdentity+`),
+				min(format('%s.%I', c.relnamespace::regnamespace, c.relname)) FILTER (WHERE `+lacksIdentity+`),
 				bool_or(EXISTS (SELECT FROM pg_publication_tables WHERE pubname = $2 AND tablename = c.relname AND schemaname = (SELECT nspname FROM pg_namespace WHERE oid = c.relnamespace))),
 				bool_or(c.oid <> $1::regclass AND NOT c.relispartition)
 			FROM tree JOIN pg_class c USING (oid)`, table.name, c.slot)
 		if err != nil {
 			return false, err
 		}
-		if names = append(names, table.name); isTrue(found[0]) {
+		if names = append(names, table.name); found[0] != nil {
 			keyless = append(keyless, table.name)
+			unidentified = cmp.Or(unidentified, fmt.Sprintf("table %s has no primary key, or one that is deferrable or not its replica identity: add one, or %s",
+				found[0], table.adviseFull(string(found[0]))))
 		}
 		if !isTrue(found[1]) {
 			missing = append(missing, table.name)
@@ -127,7 +131,7 @@ func (c *changes) publish(ctx context.Context, task *gstorm.TaskContext) (marked
 	marked = known != nil && string(known[0]) == slotMade
 	c.foreign = known != nil && (isTrue(known[1]) || !marked && string(known[0]) != publicationMade)
 	if c.foreign {
-		return marked, c.addTables(ctx, missing, keyless, !isTrue(known[1]), isTrue(known[5]))
+		return marked, c.addTables(ctx, missing, unidentified, !isTrue(known[1]), isTrue(known[5]))
 	}
 	lacksStored, err := c.lacksStored(ctx)
 	if err != nil {
@@ -144,12 +148,10 @@ func (c *changes) publish(ctx context.Context, task *gstorm.TaskContext) (marked
 	// The server refuses the application's updates and deletes of a table without a replica identity while they are published.
 	publish := "publish = 'insert, update, delete, truncate'"
 	if len(keyless) > 0 {
-		first := c.tables[slices.Index(names, keyless[0])]
-		fix := fmt.Sprintf("table %s has no primary key, or a deferrable one: add one, or %s", first.name, first.adviseFull(first.name))
 		if !slices.Equal(keyless, names) {
-			return false, broker.Permanent(fmt.Errorf("%s, or read its inserts by a spout of its own", fix))
+			return false, broker.Permanent(fmt.Errorf("%s, or read its inserts by a spout of its own", unidentified))
 		}
-		task.Logger.Warn("updates and deletes are not read, because " + fix)
+		task.Logger.Warn("updates and deletes are not read, because " + unidentified)
 		publish = "publish = 'insert, truncate'"
 	}
 	if lacksStored {
@@ -176,8 +178,8 @@ func (c *changes) publish(ctx context.Context, task *gstorm.TaskContext) (marked
 }
 
 // addTables adds the missing tables to the user's publication, unless that would block their updates or deletes. needsIdentity says that
-// the publication has one of these operations.
-func (c *changes) addTables(ctx context.Context, missing, keyless []string, mayAlter, needsIdentity bool) error {
+// the publication has one of these operations. unidentified describes a table without a replica identity; "": there is none.
+func (c *changes) addTables(ctx context.Context, missing []string, unidentified string, mayAlter, needsIdentity bool) error {
 	if len(missing) == 0 {
 		return nil
 	}
@@ -190,8 +192,11 @@ func (c *changes) addTables(ctx context.Context, missing, keyless []string, mayA
 		}
 	}
 	add := fmt.Sprintf("ALTER PUBLICATION %s ADD TABLE %s", quote(c.slot), strings.Join(missing, ", "))
-	if !mayAlter || needsIdentity && len(keyless) > 0 {
-		return broker.Permanent(fmt.Errorf("the publication lacks tables, and the user may not change it or a table has no primary key: have its owner run %s", add))
+	if needsIdentity && unidentified != "" {
+		return broker.Permanent(fmt.Errorf("the publication lacks tables, and adding them would block updates and deletes, because %s", unidentified))
+	}
+	if !mayAlter {
+		return broker.Permanent(fmt.Errorf("the publication lacks tables, and the user may not change it: have its owner run %s", add))
 	}
 	return exec(ctx, c.db, add)
 }
