@@ -203,6 +203,9 @@ func (c *compiler) statement(s *syntax.Statement) {
 	for _, at := range slices.Compact(p.ZeroSubscripts) {
 		c.warn(at, "[0] is always null, because subscripts count from 1", "write [1], or -> 0, which counts from 0")
 	}
+	for _, at := range slices.Compact(p.LostOrders) {
+		c.warn(at, "this ORDER BY chooses the rows of a subquery, and the outer query gets them in any order", "repeat it in the outer query, its aggregate or its OVER")
+	}
 	if f := p.Overtaken(); f != nil {
 		warning := c.problem(gstorm.Warning, s.At, fmt.Sprintf("the result depends on the order of rows, and a row whose call of %s is retried arrives after later ones", f.Name.Text))
 		warning.Hint = "give the aggregate an ORDER BY, or choose each key's row by QUALIFY row_number() OVER (PARTITION BY key ORDER BY time DESC) = 1"

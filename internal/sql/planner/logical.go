@@ -17,6 +17,7 @@ type notes struct {
 	updating bool
 	untimed  bool  // it makes windows without a watermark
 	unsorted *term // the beginning of an ORDER BY that its rows ignore; nil: there is none
+	chosenBy *term // the first term of an ORDER BY that has chosen its rows, but does not sort them
 	clauses  []clause
 	joinKey  []*term   // the equalities of the join whose left input the node is
 	running  []*column // the aggregates of DEFINE

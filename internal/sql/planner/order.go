@@ -68,9 +68,15 @@ func (p *planner) orderTerms(q *syntax.Query, items []binding, s *scope) (terms 
 // order applies ORDER BY and LIMIT.
 func (p *planner) order(r *relation, q *syntax.Query, terms []*term) *relation {
 	if q.Limit != nil {
-		return p.limit(r, q, nil, terms)
+		r = p.limit(r, q, nil, terms)
 	}
-	if len(terms) == 0 || p.shows(q) || q.Select != nil && q.Select.DistinctOn != nil {
+	if len(terms) == 0 || p.shows(q) {
+		return r
+	}
+	if q.Limit != nil || q.Select != nil && q.Select.DistinctOn != nil {
+		if q.Limit == nil || p.rowCount(q.Limit, "LIMIT") > 1 {
+			notesOf(r.node).chosenBy = terms[0]
+		}
 		return r
 	}
 	r, columns := p.extend(r, terms...)
@@ -87,18 +93,34 @@ func refuseUnsorted(n *operator.Node, shows bool) {
 		syntax.Fail(t.at, "ORDER BY without LIMIT is only supported by a time with a watermark, ascending, because a stream has no last row: "+
 			"move it to the aggregate, OVER or LIMIT that needs it, or to the end of a query of gstorm sql")
 	}
-	switch o := n.Operator.(type) {
-	case *operator.Group:
-		shows = slices.ContainsFunc(o.List, func(a operator.Aggregate) bool { return a.Order == nil && isOrdered(a) })
-	case *operator.Top:
-		shows = len(o.Order) == 0
-	case *operator.Analytic:
-		shows = len(o.Order) == 0
-	}
+	shows = showsInputOrder(n, shows)
 	join, _ := n.Operator.(*operator.Join)
 	for side, input := range n.Inputs {
 		refuseUnsorted(input, shows && (join == nil || !join.Semi || side == 0))
 	}
+}
+
+// noteLostOrders is refuseUnsorted for Plan.LostOrders.
+func (p *planner) noteLostOrders(n *operator.Node, shows bool) {
+	if t := notesOf(n).chosenBy; t != nil && shows {
+		p.LostOrders = append(p.LostOrders, t.at)
+	}
+	for _, input := range n.Inputs {
+		p.noteLostOrders(input, len(n.Inputs) == 1 && showsInputOrder(n, shows)) // no database keeps an order through a join
+	}
+}
+
+// showsInputOrder reports whether the order of a node's input shows in the result. shows says that the order of its output does.
+func showsInputOrder(n *operator.Node, shows bool) bool {
+	switch o := n.Operator.(type) {
+	case *operator.Group:
+		return slices.ContainsFunc(o.List, func(a operator.Aggregate) bool { return a.Order == nil && isOrdered(a) })
+	case *operator.Top:
+		return len(o.Order) == 0
+	case *operator.Analytic:
+		return len(o.Order) == 0
+	}
+	return shows
 }
 
 // deepestPage is up to which row a LIMIT after an OFFSET is a top-N, which reads all of its rows at each change.

@@ -84,6 +84,8 @@ type Plan struct {
 	PackedWidths []int
 	// ZeroSubscripts has the offset of each [0] after an untyped value.
 	ZeroSubscripts []int
+	// LostOrders has the offset of each ORDER BY of a subquery that only chooses rows, where their order shows in the result.
+	LostOrders []int
 
 	overwrites bool // different rows of the result can replace each other in the sink
 	result     []*column
@@ -365,6 +367,7 @@ func (p *planner) addStage(root *operator.Node, call *syntax.Function) {
 		s.Inputs[n.Source].Static = s.Inputs[n.Source].Static || in.Static
 	})
 	refuseUnsorted(root, p.Order == nil)
+	p.noteLostOrders(root, p.presented && p.shown == nil)
 	s.tolerate(root, nil)
 	p.pace(s, root, false)
 	s.placeResult(s.resultKey())
