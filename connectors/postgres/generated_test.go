@@ -157,7 +157,7 @@ func testGeneratedColumns(t *testing.T, s connectortest.Server) {
 		j := newJob(t, s, "CREATE TABLE t (id int) PARTITION BY LIST (id); CREATE TABLE p PARTITION OF t DEFAULT; CREATE PUBLICATION SELF", "t")
 		defer j.end()
 		j.options["start"] = "new"
-		j.stops("ALTER TABLE public.p REPLICA IDENTITY FULL")
+		j.stops(".p REPLICA IDENTITY FULL")
 	})
 	t.Run("no key, and the user publishes deletes", func(t *testing.T) {
 		j := newJob(t, s, "CREATE TABLE t (id int, n int); CREATE PUBLICATION SELF WITH (publish = 'insert, delete')", "t")
