@@ -13,9 +13,9 @@ import (
 // supports.
 //
 // Versions 2 to 5 added commands of the replicated log that older agents do not know (fsm.Protocol). Version 6 reads state format 2.
-// Version 7 has savepoints, and moves replicas. Version 8 has limited rights.
+// Version 7 has savepoints, and moves replicas. Version 8 has limited rights. Version 9 has fsm.Move.
 const (
-	Newest = 8
+	Newest = 9
 	Oldest = 1
 )
 

@@ -30,6 +30,7 @@ var commands = map[int][]Command{
 	4: {&SetView{}, &RemoveView{}},
 	5: {&ChangeQueries{}},
 	7: {&BeginSavepoint{}, &CompleteSavepoint{}, &DeleteSavepoint{}, &Transitioned{}, &SetBucket{}},
+	9: {&Move{}},
 }
 
 // kind is a command's type and the protocol that introduced it.

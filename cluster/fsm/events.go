@@ -133,6 +133,8 @@ func (s *State) eventOf(e *Entry, before subject) *events.Event {
 		return &events.Event{Kind: events.LogLevel, By: by, Topology: c.Name, Message: leveled(e, c)}
 	case *ChangeQueries:
 		return &events.Event{Kind: events.Queries, By: by, Topology: c.Name, Message: events.Text(requeried(c))}
+	case *Move:
+		return nil // the Place that follows has the event
 	case *Place:
 		return s.placed(c, before.topology)
 	case *Remove:
@@ -286,6 +288,9 @@ func (s *State) placed(c *Place, before *Topology) *events.Event {
 	switch {
 	case before.Status == Killed:
 		return nil // the topology ends
+	case before.Placement.Moving && len(c.Workers) > 0:
+		event.Message = s.spread(c.Workers) + s.because(c, before.Placement.Workers)
+		return event
 	case len(before.Placement.Workers) == 0 || before.Placement.Shape != c.Shape:
 		if len(c.Workers) == 0 {
 			return nil
@@ -294,7 +299,12 @@ func (s *State) placed(c *Place, before *Topology) *events.Event {
 		return event
 	}
 	gone := without(before.Placement.Workers, c.Workers)
-	event.Message = s.moves(gone, without(c.Workers, before.Placement.Workers))
+	event.Message = s.moves(gone, without(c.Workers, before.Placement.Workers)) + s.because(c, gone)
+	return event
+}
+
+// because returns the end of a message that says why workers are gone, or "" if that is not known.
+func (s *State) because(c *Place, gone []Worker) string {
 	reasons := map[string]bool{}
 	if c.Why != "" {
 		reasons[c.Why] = true
@@ -304,10 +314,10 @@ func (s *State) placed(c *Place, before *Topology) *events.Event {
 			reasons[reason] = true
 		}
 	}
-	if len(reasons) > 0 {
-		event.Message += ", because " + strings.Join(slices.Sorted(maps.Keys(reasons)), " and ")
+	if len(reasons) == 0 {
+		return ""
 	}
-	return event
+	return ", because " + strings.Join(slices.Sorted(maps.Keys(reasons)), " and ")
 }
 
 // without returns the workers of a list that another list does not have.

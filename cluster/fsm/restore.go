@@ -203,7 +203,7 @@ func (s *State) Recovered(at time.Time, by string) *State {
 		t = t.change()
 		t.Placement.Epoch += skipped
 		t.Shape += skipped
-		t.Placement.Workers = nil
+		t.Placement.Workers, t.Placement.Moving = nil, false
 		if t.Status != Killed {
 			t.Rest = time.Time{}
 		}

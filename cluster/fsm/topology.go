@@ -37,8 +37,8 @@ type Topology struct {
 	Workers int `json:"workers,omitempty"`
 	// Parallelism is the number of tasks that rebalances have given to components.
 	Parallelism map[string]int `json:"parallelism,omitempty"`
-	// Shape increases when tasks get other numbers or another program. Tasks of two shapes of a topology never run at the same
-	// time.
+	// Shape increases when tasks get other numbers or another program, and with a Move. Tasks of two shapes of a topology never
+	// run at the same time.
 	Shape uint64 `json:"shape"`
 	// Rest is set while the topology is being drained, because it was killed or changes its shape. Its spouts emit nothing more,
 	// and until this time it may finish the tuples that it has.
@@ -75,6 +75,8 @@ type Placement struct {
 	NextWorker int      `json:"next_worker"` // the next unused id
 	// Last are the last workers of a killed topology that has none any more. Their nodes still have the final counts.
 	Last []Worker `json:"last,omitempty"`
+	// Moving reports that the workers are being drained for a Move, so the next shape has the same tasks.
+	Moving bool `json:"moving,omitempty"`
 }
 
 // Worker is a process with some of a topology's tasks.

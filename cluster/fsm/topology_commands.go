@@ -201,6 +201,27 @@ func (c *Rollback) apply(s *State) error {
 	return nil
 }
 
+// Move drains a topology, until a given time at the latest, so that the next Place can move its tasks without a loss. Epoch is as in Place.
+type Move struct {
+	Name  string    `json:"name"`
+	Epoch uint64    `json:"epoch"`
+	Until time.Time `json:"until"`
+}
+
+func (c *Move) name() string { return "move" }
+
+func (c *Move) apply(s *State) error {
+	t, err := s.atEpoch(c.Name, c.Epoch)
+	if err != nil {
+		return err
+	}
+	t = t.change()
+	t.reshape(c.Until)
+	t.Placement.Moving = true
+	s.put(t)
+	return nil
+}
+
 // Place says where a topology's workers are from now on. Epoch is the topology's epoch at which the decision was made. If it has
 // changed since, the error is a *StaleError. If the tasks belong to the topology's current shape, the topology is no longer being
 // drained.
@@ -217,14 +238,12 @@ type Place struct {
 func (c *Place) name() string { return "place" }
 
 func (c *Place) apply(s *State) error {
-	t, err := s.Topology(c.Name)
-	switch {
-	case err != nil:
+	t, err := s.atEpoch(c.Name, c.Epoch)
+	if err != nil {
 		return err
-	case t.Placement.Epoch != c.Epoch:
-		return &StaleError{c.Name, c.Epoch, t.Placement.Epoch}
 	}
 	t = t.change()
+	t.Placement.Moving = false
 	if t.Status == Killed && len(c.Workers) == 0 && len(t.Placement.Workers) > 0 {
 		t.Placement.Last = t.Placement.Workers
 	}
@@ -287,6 +306,15 @@ func (s *State) alive(name string) (*Topology, error) {
 	return t, err
 }
 
+// atEpoch returns the topology with a name. The error is a *StaleError if it has another epoch.
+func (s *State) atEpoch(name string, epoch uint64) (*Topology, error) {
+	t, err := s.Topology(name)
+	if err == nil && t.Placement.Epoch != epoch {
+		err = &StaleError{name, epoch, t.Placement.Epoch}
+	}
+	return t, err
+}
+
 // run returns the topology with another source.
 func (t *Topology) run(source Source, until time.Time) *Topology {
 	before := t.Source
@@ -300,6 +328,7 @@ func (t *Topology) run(source Source, until time.Time) *Topology {
 // reshape starts a change of the shape. If the topology has no workers, there is nothing to drain.
 func (t *Topology) reshape(until time.Time) {
 	t.Shape++
+	t.Placement.Moving = false
 	if len(t.Placement.Workers) > 0 {
 		t.Rest = until
 	}
