@@ -15,6 +15,8 @@ type Replica = monitor.Replica
 type Handover struct {
 	Stopping bool `json:"stopping,omitempty"` // the leader knows that its agent is about to stop
 	Workers  int  `json:"workers"`            // that are placed there, or still run there
+	// Staying names the topology of each of these workers that continues there, because its tasks have no other place. It is sorted.
+	Staying []string `json:"staying,omitempty"`
 	// Resuming are the names of the topologies whose workers were handed over, and have not all started yet.
 	Resuming []string    `json:"resuming,omitempty"`
 	States   []HeldState `json:"states,omitempty"`

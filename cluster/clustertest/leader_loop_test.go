@@ -160,7 +160,7 @@ func (d *leaderLoop) again(decision control.Decision, v control.View) {
 	fresh := control.New().Decide(v)
 	placed := slices.DeleteFunc(slices.Clone(decision.Commands), func(c fsm.Command) bool {
 		switch c.(type) {
-		case *fsm.Place, *fsm.Remove:
+		case *fsm.Place, *fsm.Move, *fsm.Remove:
 			return false
 		}
 		return true

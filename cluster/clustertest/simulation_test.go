@@ -46,8 +46,8 @@ func TestHistories(t *testing.T) {
 		})
 	}
 	players.Wait()
-	t.Logf("%d histories of %s, %d leaders, %d commands, %d promises to users, %d beginnings of workers, %d topologies that came to their end; at rest %s after the healing on average",
-		sum.histories.Load(), time.Duration(sum.time.Load()).Round(time.Second), sum.leaders.Load(), sum.commands.Load(), sum.promises.Load(), sum.begun.Load(), sum.ran.Load(),
+	t.Logf("%d histories of %s, %d leaders, %d commands, %d promises to users, %d beginnings of workers, %d graceful moves, %d topologies that came to their end; at rest %s after the healing on average",
+		sum.histories.Load(), time.Duration(sum.time.Load()).Round(time.Second), sum.leaders.Load(), sum.commands.Load(), sum.promises.Load(), sum.begun.Load(), sum.moves.Load(), sum.ran.Load(),
 		(time.Duration(sum.healing.Load()) / time.Duration(max(sum.histories.Load(), 1))).Round(time.Millisecond))
 }
 
@@ -62,7 +62,7 @@ func TestHistoriesThatHaveFailed(t *testing.T) {
 
 // totals counts the events of all histories, because a simulation in which nothing happens proves nothing.
 type totals struct {
-	histories, leaders, commands, promises, begun, ran, time, healing atomic.Int64
+	histories, leaders, commands, promises, begun, moves, ran, time, healing atomic.Int64
 }
 
 // lines has the lines of a trace.
@@ -123,6 +123,7 @@ func play(seed uint64, out *lines, sum *totals) (err error) {
 	sum.leaders.Add(int64(len(w.truth.leaders)))
 	sum.commands.Add(int64(w.truth.commands))
 	sum.begun.Add(int64(w.truth.begun))
+	sum.moves.Add(int64(w.truth.moves))
 	sum.ran.Add(int64(w.truth.ran))
 	sum.time.Add(int64(w.now))
 	sum.healing.Add(int64(rest - since))

@@ -22,6 +22,7 @@ type truth struct {
 	commands int                   // number of commands that have changed something
 	promised int                   // number of changes that were confirmed to users
 	begun    int                   // number of starts of workers
+	moves    int                   // number of drains for a move
 	ran      int                   // number of topologies that have finished
 }
 
@@ -74,6 +75,12 @@ func (t *truth) committed(index uint64, e *entry) {
 	if p, ok := e.command.(*fsm.Place); ok {
 		if was := before.Topologies[p.Name]; was.Shape != p.Shape || was.Status == fsm.Killed && len(p.Workers) > 0 {
 			t.w.wrong("%s is placed as shape %d, and is %s, of shape %d", was.ID, p.Shape, was.Status, was.Shape)
+		}
+	}
+	if m, ok := e.command.(*fsm.Move); ok {
+		t.moves++
+		if was := before.Topologies[m.Name]; was.Resting() || before.Commits[was.ID] == nil {
+			t.w.wrong("%s is drained for a move, and rests already or has no checkpoints", was.ID)
 		}
 	}
 	t.compare(before, e)

@@ -56,6 +56,11 @@ func (w *world) want() {
 	if w.healing {
 		return
 	}
+	for _, t := range w.truth.state.Sorted() {
+		if w.checkpoints && w.truth.state.Commits[t.ID] == nil {
+			w.request(&fsm.Commit{Topology: t.ID, Shape: t.Shape})
+		}
+	}
 	w.request(w.wish())
 	w.after(w.between(0, 2*w.requests), w.want)
 }

@@ -33,6 +33,7 @@ type character struct {
 	trust             time.Duration // how long a leader without answers believes that it leads
 	haste             bool          // the leader loop doesn't wait for the outcome of its decisions
 	proxy             bool          // some questions take long ways
+	checkpoints       bool          // topologies move like those with checkpoints
 }
 
 // base is the time of wall clocks at the beginning.
@@ -45,7 +46,8 @@ func newWorld(seed uint64, out *lines) *world {
 		loss: w.Float64() * w.Float64() * 0.2, twice: w.Float64() * 0.1, late: w.Float64() * w.Float64() * 0.2,
 		slowest: w.between(0, 6*time.Second), unrest: w.between(400*time.Millisecond, 6*time.Second),
 		requests: w.between(300*time.Millisecond, 3*time.Second), haste: w.one(3), proxy: w.one(2),
-		trust: 700 * time.Millisecond, // as in hashicorp/raft
+		checkpoints: seed%2 == 1,            // not drawn, so that the histories that have failed stay the same
+		trust:       700 * time.Millisecond, // as in hashicorp/raft
 	}
 	if w.one(3) { // Raft doesn't guarantee this time
 		w.trust = w.between(time.Second, 20*time.Second)

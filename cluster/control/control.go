@@ -1,6 +1,7 @@
 package control
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -38,6 +39,10 @@ type Decision struct {
 	Commands []fsm.Command
 	Problems map[string][]string       // by topology
 	Lacks    map[string]*schedule.Lack // by topology; only of those that wait for capacity
+	// Abrupt has, by topology, the placement to apply instead of an fsm.Move that some agent is too old for.
+	Abrupt map[string]*fsm.Place
+	// Staying are the sorted names of the topologies that stay on drained nodes, because their tasks have no other place.
+	Staying []string
 }
 
 // Control makes decisions. It caches plans and its last decision to save work: a new Control decides the same.
@@ -84,19 +89,21 @@ func (c *Control) Preview(v View, name string) (place *fsm.Place, problems []str
 			place = p
 		}
 	}
-	return place, d.Problems[name]
+	return cmp.Or(place, d.Abrupt[name]), d.Problems[name]
 }
 
 func (c *Control) decide(v View) Decision {
-	d := Decision{Problems: map[string][]string{}, Lacks: map[string]*schedule.Lack{}}
+	d := Decision{Problems: map[string][]string{}, Lacks: map[string]*schedule.Lack{}, Abrupt: map[string]*fsm.Place{}}
 	var demands []schedule.Topology
 	var placing []*fsm.Topology // parallel to demands; nil: the topology keeps its placement
 	for _, t := range v.State.Sorted() {
-		switch rested := v.rested(t); {
+		rested := v.rested(t)
+		draining := t.Resting() && !rested && !v.replaces(t)
+		switch {
 		case t.Status == fsm.Killed && rested:
 			d.end(v, t)
 			continue
-		case t.Resting() && !rested && !v.replaces(t):
+		case draining && !t.Placement.Moving:
 			demands, placing = append(demands, unchanged(t)), append(placing, nil)
 			continue
 		}
@@ -106,7 +113,7 @@ func (c *Control) decide(v View) Decision {
 			demands, placing = append(demands, unchanged(t)), append(placing, nil)
 			continue
 		}
-		if t.Placement.Shape != t.Shape {
+		if t.Placement.Shape != t.Shape && !t.Placement.Moving {
 			want.Placement = nil
 		}
 		want.Placement = slices.DeleteFunc(want.Placement, func(w schedule.Worker) bool { return v.gone(t, (*fsm.Worker)(&w)) })
@@ -115,13 +122,17 @@ func (c *Control) decide(v View) Decision {
 		want.Whole = len(want.Placement) == 0
 		startProblems := v.StartProblems(t)
 		want.Avoid, want.Failing = startProblems.Avoid, startProblems.Failing
+		if draining { // it only reserves the place that it moves to
+			demands, placing = append(demands, want), append(placing, nil)
+			continue
+		}
 		demands, placing = append(demands, want), append(placing, t)
 	}
 	c.forget(v.State)
 	for i, r := range schedule.Place(nodes(v), demands) {
 		if placing[i] != nil {
 			r.Workers = join(r.Workers, c.plans[placing[i].Name].plan.Beside())
-			d.place(placing[i], r)
+			d.relocate(&v, placing[i], r, c.Placed(placing[i]))
 		}
 	}
 	return d
@@ -139,25 +150,19 @@ func (d *Decision) end(v View, t *fsm.Topology) {
 	d.Commands = append(d.Commands, &fsm.Remove{Name: t.Name, ID: t.ID, At: v.Now.UTC()})
 }
 
-// place adds a command if a topology's placement has to change.
-func (d *Decision) place(t *fsm.Topology, r schedule.Result) {
-	if len(r.Problems) > 0 {
-		d.Problems[t.Name] = r.Problems
-	}
-	if r.Lack != nil {
-		d.Lacks[t.Name] = r.Lack
-	}
+// place returns the command for a topology's new placement, or nil if that does not change.
+func place(t *fsm.Topology, r schedule.Result) *fsm.Place {
 	if t.Status == fsm.Killed && len(r.Unplaced) > 0 {
-		return // without its lost workers it would seem drained, although they have yet to write
+		return nil // without its lost workers it would seem drained, although they have yet to write
 	}
 	var list []fsm.Worker
 	for _, w := range r.Workers {
 		list = append(list, fsm.Worker(w))
 	}
 	if (t.Placement.Shape == t.Shape || len(r.Unplaced) > 0) && slices.EqualFunc(list, t.Placement.Workers, sameWorker) {
-		return
+		return nil
 	}
-	d.Commands = append(d.Commands, &fsm.Place{Name: t.Name, Epoch: t.Placement.Epoch, Shape: t.Shape, Workers: list, NextWorker: r.NextWorker})
+	return &fsm.Place{Name: t.Name, Epoch: t.Placement.Epoch, Shape: t.Shape, Workers: list, NextWorker: r.NextWorker}
 }
 
 func sameWorker(a, b fsm.Worker) bool {

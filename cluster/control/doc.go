@@ -7,7 +7,7 @@
 //
 //	submitted ──▶ placed ──▶ placed elsewhere (a node was lost or drains, a rebalance) ──▶ ...
 //	                 │
-//	                 ├──▶ changes its shape: drained ──▶ placed again
+//	                 ├──▶ changes its shape, or moves with checkpoints: drained ──▶ placed again
 //	                 └──▶ killed: drained ──▶ workers removed ──▶ no worker can be running any more ──▶ removed
 //
 // A worker starts only when it has a lease (package lease). So a placement may name the node of a task at once: the task starts

@@ -20,6 +20,7 @@ import (
 //	nodes NAME...        adds nodes with two slots each, which report
 //	lost NAME...         these nodes no longer report
 //	back NAME...         these nodes report again
+//	leaves NAME...       the agents of these nodes hand over their workers
 //	submit NAME          input: the topology's configuration, and a line for each component: ID KIND TASKS [KEY=VALUE...]
 //	suppose NAME         input: as for submit; prints what would be decided if the topology were submitted, without submitting it
 //	apply                input: commands, in the form in which they are in the log
@@ -32,7 +33,7 @@ import (
 //	decide               applies and prints decisions until there are no more
 func TestScripts(t *testing.T) {
 	datadriven.Walk(t, "testdata/script", func(t *testing.T, path string) {
-		w := &world{state: &fsm.State{}, control: New(), alive: map[string]bool{}, running: map[string]bool{}, rested: map[string]bool{}, resumes: map[string]bool{}, startProblems: map[string]StartProblems{}}
+		w := &world{state: &fsm.State{}, control: New(), alive: map[string]bool{}, running: map[string]bool{}, rested: map[string]bool{}, resumes: map[string]bool{}, leaves: map[string]bool{}, startProblems: map[string]StartProblems{}}
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
 			var names []string
 			for _, a := range d.CmdArgs {
@@ -70,6 +71,10 @@ func TestScripts(t *testing.T) {
 			case "stop":
 				for _, name := range names {
 					delete(w.running, name)
+				}
+			case "leaves":
+				for _, name := range names {
+					w.leaves[name] = true
 				}
 			case "rested":
 				for _, name := range names {
@@ -109,11 +114,11 @@ func TestScripts(t *testing.T) {
 }
 
 type world struct {
-	state                           *fsm.State
-	control                         *Control
-	now                             time.Time
-	alive, running, rested, resumes map[string]bool
-	startProblems                   map[string]StartProblems
+	state                                   *fsm.State
+	control                                 *Control
+	now                                     time.Time
+	alive, running, rested, resumes, leaves map[string]bool
+	startProblems                           map[string]StartProblems
 }
 
 func (w *world) apply(t *testing.T, c fsm.Command) {
@@ -171,6 +176,7 @@ func (w *world) view() View {
 	return View{
 		State: w.state.Clone(), Now: w.now,
 		Alive:         func(node string) bool { return w.alive[node] },
+		Leaves:        func(node string) bool { return w.leaves[node] },
 		Running:       func(topology string, worker int) bool { return w.running[key(topology, worker)] },
 		Rested:        func(topology string) bool { return w.rested[topology] },
 		Resumes:       func(t *fsm.Topology) bool { return w.resumes[t.ID] },
@@ -186,6 +192,9 @@ func (w *world) decide(t *testing.T) string {
 			switch c := c.(type) {
 			case *fsm.Place:
 				out.WriteString(told(c, nil))
+			case *fsm.Move:
+				delete(w.rested, w.state.Topologies[c.Name].ID)
+				fmt.Fprintf(&out, "drain %s until %s; with old agents: %s", c.Name, c.Until.Format(time.TimeOnly), told(d.Abrupt[c.Name], nil))
 			case *fsm.Remove:
 				fmt.Fprintf(&out, "remove %s\n", c.ID)
 			}

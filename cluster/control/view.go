@@ -9,7 +9,7 @@ import (
 	"github.com/gstorm/gstorm/cluster/fsm"
 )
 
-// Decisions depend on the state and on the results of the methods below, and on nothing else in a View. look relies on that.
+// Decisions depend on the state and on the results of the methods below and in move.go, and on nothing else in a View. look relies on that.
 
 // rested reports whether a topology that had to be drained is drained, or its time for that is over.
 func (v *View) rested(t *fsm.Topology) bool {
@@ -97,6 +97,9 @@ func look(v View) (facts []fact) {
 			if w := &t.Placement.Workers[i]; silent[w.Node] && v.gone(t, w) {
 				facts = append(facts, fact{t.ID, fmt.Sprintf("worker %d is gone", w.ID)})
 			}
+		}
+		if v.mayStay(t) {
+			facts = append(facts, fact{t.ID, "may stay"})
 		}
 		if v.replaces(t) {
 			facts = append(facts, fact{t.ID, "resumes"})

@@ -17,6 +17,7 @@ import (
 func (l *Leader) Decide(now time.Duration, wall time.Time, s *fsm.State) control.Decision {
 	l.forget(now, s)
 	d := l.control.Decide(l.View(now, wall, s))
+	l.followMoves(now, s, d.Commands)
 	d.Commands = slices.Concat(l.nodeChanges(now, s), d.Commands, l.endings(wall, s))
 	return d
 }

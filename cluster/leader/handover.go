@@ -18,7 +18,8 @@ const (
 )
 
 // handover is the move of a topology's workers off a node that is being vacated. Those workers continue until their successors have loaded the
-// program and ask for their leases, so that the topology pauses only while its tasks restart.
+// program and ask for their leases, so that the topology pauses only while its tasks restart. An fsm.Move is a handover too, in which no
+// worker continues.
 type handover struct {
 	epoch uint64        // of the placement with the successors
 	began time.Duration // when a worker first asked that has no place in it
@@ -63,6 +64,24 @@ func (l *Leader) lingers(now time.Duration, s *fsm.State, t *fsm.Topology, q *me
 	return now-h.began < message.LingerFor && (!all(t, h.asked) || !l.table.Sure(now, t.ID))
 }
 
+// followMoves begins a handover for both steps of an fsm.Move among the commands, so that workers hurry and a stopping agent waits for their start.
+func (l *Leader) followMoves(now time.Duration, s *fsm.State, commands []fsm.Command) {
+	begin := func(t *fsm.Topology) {
+		l.handovers[t.ID] = &handover{began: now, until: now + resumeWithin, asked: map[int]bool{}, begun: map[int]bool{}}
+	}
+	for _, c := range commands {
+		switch c := c.(type) {
+		case *fsm.Move:
+			begin(s.Topologies[c.Name])
+		case *fsm.Place:
+			if t := s.Topologies[c.Name]; t.Placement.Moving {
+				begin(t)
+				l.failures.moved(t)
+			}
+		}
+	}
+}
+
 // all reports whether a set has the ids of all workers of a topology.
 func all(t *fsm.Topology, set map[int]bool) bool {
 	return !slices.ContainsFunc(t.Placement.Workers, func(w fsm.Worker) bool { return !set[w.ID] })
@@ -82,7 +101,7 @@ func (l *Leader) hurry(now time.Duration, q *message.Question) time.Duration {
 
 // noteBegin notes whether a worker is told to begin. A handover ends when all workers were.
 func (l *Leader) noteBegin(t *fsm.Topology, worker int, begin bool) {
-	if h := l.handovers[t.ID]; h != nil && len(t.Placement.Workers) > 0 {
+	if h := l.handovers[t.ID]; h != nil && len(t.Placement.Workers) > 0 && !t.Placement.Moving {
 		if h.begun[worker] = begin; all(t, h.begun) {
 			delete(l.handovers, t.ID)
 		}

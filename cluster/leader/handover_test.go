@@ -52,6 +52,28 @@ func TestAHandoverLastsUntilTheSuccessorWasToldToBegin(t *testing.T) {
 	}
 }
 
+func TestAMoveIsAHandoverAndKeepsAvoidedNodes(t *testing.T) {
+	c := newCluster(t, []string{"a", "b"}, fsm.Worker{ID: 1, Node: "a", Tasks: []int{1}})
+	c.failures.avoided[avoidance{"words-1", 1, "b"}] = &avoided{until: time.Hour}
+	decided := func(command fsm.Command) {
+		c.followMoves(c.now, c.state, []fsm.Command{command})
+		c.apply(t, command)
+	}
+	q := c.life(1, "first")
+	c.ask(q)
+	decided(&fsm.Move{Name: "words", Epoch: c.topology().Placement.Epoch, Until: time.Unix(1, 0)})
+	if a := c.ask(q); a.End != "" || !a.Topology.Resting() || a.Hurry == 0 {
+		t.Errorf("the worker that should drain is answered %+v", a)
+	}
+	decided(&fsm.Place{Name: "words", Epoch: c.topology().Placement.Epoch, Shape: 2, Workers: []fsm.Worker{{ID: 9, Node: "a", Tasks: []int{1}}}})
+	if len(c.Resuming(c.state)) != 1 {
+		t.Error("a stopping agent would not wait for the new workers")
+	}
+	if len(c.Avoided(c.now, c.topology())) != 1 {
+		t.Error("the topology would move again, to the node where it can't start")
+	}
+}
+
 func TestTheLastHolderOfAStateIsNotForgotten(t *testing.T) {
 	c := newCluster(t, []string{"a", "b"})
 	c.apply(t, &fsm.Commit{Topology: "words-1", Shape: 1})

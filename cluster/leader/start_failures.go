@@ -124,6 +124,15 @@ func (f *startFailures) changed(node string) {
 	maps.DeleteFunc(f.avoided, func(a avoidance, _ *avoided) bool { return a.node == node })
 }
 
+// moved makes the next shape of a moving topology avoid the same nodes, because it is the same program.
+func (f *startFailures) moved(t *fsm.Topology) {
+	for key, a := range f.avoided {
+		if key.topology == t.ID && key.shape == t.Placement.Shape {
+			f.avoided[avoidance{t.ID, t.Shape, key.node}] = a
+		}
+	}
+}
+
 // startProblems returns the nodes where a topology's workers could not start, and the workers that are still placed on one of them and
 // fail there.
 func (f *startFailures) startProblems(now time.Duration, of *fsm.Topology) (found control.StartProblems) {

@@ -49,7 +49,7 @@ func (l *Leader) WhyMoved(now time.Duration, s *fsm.State, c *fsm.Place) string 
 	}
 	for _, a := range l.Avoided(now, t) {
 		for _, w := range t.Placement.Workers {
-			stays := slices.ContainsFunc(c.Workers, func(n fsm.Worker) bool { return n.ID == w.ID && n.Node == w.Node })
+			stays := slices.ContainsFunc(c.Workers, func(n fsm.Worker) bool { return n.Node == w.Node && (n.ID == w.ID || t.Placement.Moving) })
 			if n := s.Nodes[a.Node]; n != nil && w.Node == a.Node && !stays {
 				return fmt.Sprintf("it can't start on %s: %s", n.Name, a.Why)
 			}

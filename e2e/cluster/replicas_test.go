@@ -127,14 +127,18 @@ func TestTheClusterKeepsTwoReplicas(t *testing.T) {
 	y.Until("all numbers are counted", y.complete)
 }
 
-// TestADrainWithoutAnotherNode: the command says that the state can't move, and fails.
+// TestADrainWithoutAnotherNode: the command says that the state can't move, and fails. The topology keeps running.
 func TestADrainWithoutAnotherNode(t *testing.T) {
 	t.Parallel()
 	y := newTallies(t, 1)
-	if _, stderr, err := y.Run("drain", "n1"); err == nil || !strings.Contains(stderr, "topology tallied: no other node can take a replica") {
+	workers := y.Agents[0].Workers()
+	_, stderr, err := y.Run("drain", "n1")
+	if err == nil || !strings.Contains(stderr, "n1 still runs tallied, whose") || !strings.Contains(stderr, "topology tallied: no other node can take a replica") {
 		t.Errorf("the drain ends with %v:\n%s", err, stderr)
 	}
-	y.Must("drain", "n1", "--undo")
 	y.write(100)
 	y.Until("all numbers are counted", y.complete)
+	if now := y.Agents[0].Workers(); !slices.Equal(now, workers) {
+		t.Errorf("the workers were %v, and are %v", workers, now)
+	}
 }

@@ -158,6 +158,9 @@ func restReason(t *fsm.Topology) string {
 	if t.Status == fsm.Killed {
 		return "the topology was killed"
 	}
+	if t.Placement.Moving {
+		return "the topology moves to other workers"
+	}
 	return "the topology restarts with other tasks or another program"
 }
 

@@ -43,6 +43,7 @@ type Loop struct {
 	mover    replicas.Mover
 	problems map[string][]string       // by topology, as the last decision found them
 	lacks    map[string]*schedule.Lack // the same
+	staying  []string                  // control.Decision.Staying of the last decision
 	blocked  map[string]string         // why transitions have failed, by topology
 	noted    []events.Event            // events that are not in the log yet
 }
@@ -154,7 +155,7 @@ func (l *Loop) lead(ctx context.Context) {
 	state, _ := l.member.Consensus.State()
 	l.mu.Lock()
 	l.leader, l.problems, l.lacks = leader.New(clock.Now(), l.member.Consensus.Term(), state), nil, nil
-	l.mover = replicas.Mover{}
+	l.mover, l.staying = replicas.Mover{}, nil
 	l.note(l.leads(state))
 	l.mu.Unlock()
 	l.member.Log.Info("this agent leads the cluster")
@@ -209,15 +210,9 @@ func (l *Loop) decide(ctx context.Context, state *fsm.State) (next time.Duration
 	l.mu.Lock()
 	decision := l.leader.Decide(clock.Now(), time.Now(), state)
 	l.problems, l.lacks, next = decision.Problems, decision.Lacks, l.leader.Expires(clock.Now())
+	l.staying = decision.Staying
 	// The loss of a node comes first, because it is the reason why its workers move.
 	decision.Commands = append(l.leader.Departures(clock.Now(), time.Now(), state, absentNodes), decision.Commands...)
-	for i, c := range decision.Commands {
-		if p, ok := c.(*fsm.Place); ok {
-			told := *p
-			told.Why = l.leader.WhyMoved(clock.Now(), state, p)
-			decision.Commands[i] = &told
-		}
-	}
 	l.mu.Unlock()
 	for _, c := range decision.Commands {
 		if r, ok := c.(*fsm.Remove); ok {
@@ -225,6 +220,10 @@ func (l *Loop) decide(ctx context.Context, state *fsm.State) (next time.Duration
 		}
 		if p, ok := c.(*fsm.Place); ok {
 			l.beginCommits(state, p)
+			c = l.explained(state, p)
+		}
+		if m, ok := c.(*fsm.Move); ok {
+			c = l.understoodMove(state, m, decision.Abrupt[m.Name])
 		}
 		err := l.member.Consensus.Apply(c)
 		switch {
@@ -236,6 +235,25 @@ func (l *Loop) decide(ctx context.Context, state *fsm.State) (next time.Duration
 		}
 	}
 	return next
+}
+
+// explained returns a placement with the reason why workers move.
+func (l *Loop) explained(state *fsm.State, p *fsm.Place) *fsm.Place {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	told := *p
+	told.Why = l.leader.WhyMoved(clock.Now(), state, p)
+	return &told
+}
+
+// understoodMove returns m. While agents are too old for it, it returns the abrupt placement, with an event that says so.
+func (l *Loop) understoodMove(state *fsm.State, m *fsm.Move, abrupt *fsm.Place) fsm.Command {
+	outdated, ok := errors.AsType[*consensus.OutdatedError](l.member.Consensus.Understood(m))
+	if !ok {
+		return m
+	}
+	message := "it restarts from its last checkpoint without a graceful stop, because " + outdated.Error()
+	return &fsm.Entry{Command: l.explained(state, abrupt), Events: []events.Event{{Kind: events.Place, Topology: m.Name, Message: message}}}
 }
 
 func (l *Loop) wakeUp() {

@@ -192,10 +192,14 @@ func (l *Loop) handover(state *fsm.State, id string) (h api.Handover, err error)
 	if l.leader == nil {
 		return h, web.ErrNoLeader
 	}
-	for _, t := range state.Topologies {
+	for _, t := range state.Sorted() {
 		for _, w := range t.Placement.Workers {
-			if w.Node == id {
-				h.Workers++
+			if w.Node != id {
+				continue
+			}
+			h.Workers++
+			if slices.Contains(l.staying, t.Name) {
+				h.Staying = append(h.Staying, t.Name)
 			}
 		}
 	}

@@ -152,6 +152,8 @@ func describe(t *fsm.Topology, s *api.TopologyStatus, ready, up int, unready str
 		return "ended"
 	case t.Status == fsm.Killed:
 		return "ending"
+	case t.Placement.Moving:
+		return "finishing its tuples before it moves to other workers"
 	case t.Resting():
 		return "finishing its tuples before it restarts with other tasks or another program"
 	case t.Transition != nil && t.Transition.From != "" && !t.Transition.IfNeeded:

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/urfave/cli/v2"
@@ -18,7 +19,10 @@ func (g *group) drainCommand() *cli.Command {
 		Name: "drain", Usage: "move all workers and state off a node, before maintenance", ArgsUsage: "NODE",
 		Description: `The node's workers and its replicas of state move to other nodes, and it gets no new ones until --undo. NODE is its name
 or id, as gstorm members shows it. The command waits until no worker runs there and other nodes have the state. It fails if a state
-would be on no other node, and warns if it would be on only one.`,
+would be on no other node, and warns if it would be on only one.
+
+A topology with checkpoints stops gracefully, and resumes on its new workers. If its tasks have no other place, it keeps running
+on the node, and the command fails.`,
 		Flags: command.ClusterFlags(
 			&cli.BoolFlag{Name: "undo", Usage: "let the node take workers and state again", DisableDefaultText: true},
 			&cli.BoolFlag{Name: "forget", Usage: "then remove the node from the cluster, if it is down and will not come back", DisableDefaultText: true},
@@ -40,8 +44,13 @@ func (g *group) drain(c *cli.Context, ask *api.Client) error {
 	if err != nil {
 		return err
 	}
+	if len(left.Staying) > 0 {
+		stays := fmt.Errorf("%s still runs %s, whose tasks have no other place: add a node, and they move; gstorm status says what they need",
+			node, strings.Join(slices.Compact(left.Staying), ", "))
+		return errors.Join(stays, g.checkStates(node, left.States))
+	}
 	_, _ = fmt.Fprintf(g.env.Stdout, "%s has no workers any more\n", node)
-	if err := g.checkStates(node, left); err != nil {
+	if err := g.checkStates(node, left.States); err != nil {
 		return err
 	}
 	if !c.Bool("forget") {
@@ -54,16 +63,16 @@ func (g *group) drain(c *cli.Context, ask *api.Client) error {
 	return nil
 }
 
-// awaitDrained waits until a node has no workers, and none of its replicas is moving. It returns the states that still depend on the node.
+// awaitDrained waits until a node has no workers that can move, and none of its replicas is moving. It returns what still depends on the node.
 // Meanwhile it prints what is left, and the problems that keep it from moving.
-func (g *group) awaitDrained(ctx context.Context, ask *api.Client, node string) (left []api.HeldState, err error) {
+func (g *group) awaitDrained(ctx context.Context, ask *api.Client, node string) (left api.Handover, err error) {
 	printed := map[string]bool{}
 	err = command.Poll(ctx, func() (bool, error) {
 		h, err := handover(ctx, ask, node)
 		if err != nil {
 			return false, err
 		}
-		left = h.States
+		left = h
 		lines, err := pending(ctx, ask, node, &h)
 		for _, line := range lines {
 			if !printed[line] {
@@ -101,7 +110,7 @@ func pending(ctx context.Context, ask *api.Client, node string, h *api.Handover)
 			lines = append(lines, fmt.Sprintf("%s: the state of %s is being copied to another node", node, s.Name))
 		}
 	}
-	if h.Workers == 0 {
+	if h.Workers == len(h.Staying) {
 		return lines, nil
 	}
 	lines = append(lines, fmt.Sprintf("%s: %d workers are left", node, h.Workers))

@@ -112,10 +112,11 @@ func (g *group) simple(name, usage, done string, o *operations.Operation) *cli.C
 func (g *group) rebalanceCommand() *cli.Command {
 	return command.New(cli.Command{
 		Name: "rebalance", Usage: "change how many workers and tasks a topology has", ArgsUsage: "NAME",
-		Description: `With -n, tasks move to other workers while the topology keeps running; with checkpoints, its workers restart from the
-last one, as after a crash. With -e, which is repeatable, components get more or
-fewer tasks, also more than they were submitted with. For that the topology pauses until its pending tuples are handled, at most
-for the time of -w, and continues with the new tasks.
+		Description: `With -n, tasks move to other workers while the topology keeps running. A topology with checkpoints stops
+gracefully instead, within 30 seconds, and resumes on its new workers.
+
+With -e, which is repeatable, components get more or fewer tasks, also more than they were submitted with. For that the topology
+pauses until its pending tuples are handled, at most for the time of -w, and continues with the new tasks.
 
    gstorm rebalance word_count -n 4
    gstorm rebalance word_count -e split=8 -e count=4 -w 10`,
