@@ -145,6 +145,7 @@ func (l *Leader) forget(now time.Duration, s *fsm.State) {
 		}
 	}
 	maps.DeleteFunc(l.handovers, func(_ string, h *handover) bool { return now >= h.until })
+	maps.DeleteFunc(l.ended, func(_ process, at time.Duration) bool { return now-at > message.LeaseLength })
 	l.failures.forget(s)
 	l.forgets = l.table.Forget(now)
 	for id, n := range l.nodes {

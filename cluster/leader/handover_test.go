@@ -74,6 +74,20 @@ func TestAMoveIsAHandoverAndKeepsAvoidedNodes(t *testing.T) {
 	}
 }
 
+func TestALateQuestionOfAnEndedWorkerDoesNotDelayItsSuccessor(t *testing.T) {
+	c := newCluster(t, []string{"a", "b"}, fsm.Worker{ID: 1, Node: "a", Tasks: []int{1}})
+	late := c.life(1, "first")
+	c.ask(late)
+	over := *late
+	over.Over = true
+	c.ask(&over)
+	c.ask(late)
+	c.place(t, fsm.Worker{ID: 2, Node: "b", Tasks: []int{1}})
+	if a := c.ask(c.life(2, "second")); a.Lease == 0 {
+		t.Errorf("the successor is answered %+v", a)
+	}
+}
+
 func TestTheLastHolderOfAStateIsNotForgotten(t *testing.T) {
 	c := newCluster(t, []string{"a", "b"})
 	c.apply(t, &fsm.Commit{Topology: "words-1", Shape: 1})

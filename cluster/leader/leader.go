@@ -27,6 +27,15 @@ type Leader struct {
 	failures  *startFailures
 	failed    map[string]string    // why topologies can't continue, by id, as their workers have reported
 	handovers map[string]*handover // by topology id
+	// ended has when processes have reported their end. An earlier question may arrive after that, and its lease would delay the successors.
+	ended map[process]time.Duration
+}
+
+// process identifies one life of a worker.
+type process struct {
+	topology string
+	worker   int
+	life     string
 }
 
 // node is the last report of an agent.
@@ -46,7 +55,7 @@ func New(elected time.Duration, term uint64, s *fsm.State) *Leader {
 	return &Leader{
 		elected: elected, table: table, control: control.New(),
 		groups: map[string]*group{}, nodes: map[string]*node{}, orders: newOrders(), number: term << 32, failures: newStartFailures(), failed: map[string]string{},
-		handovers: map[string]*handover{},
+		handovers: map[string]*handover{}, ended: map[process]time.Duration{},
 	}
 }
 
@@ -54,11 +63,15 @@ func New(elected time.Duration, term uint64, s *fsm.State) *Leader {
 // leads, and s must be the state after that.
 func (l *Leader) Ask(arrived time.Duration, s *fsm.State, q *message.Question) message.Answer {
 	l.noteEnd(s, q)
+	asker := process{q.Topology, q.Worker, q.Life}
 	if q.Over {
+		l.ended[asker] = arrived
 		l.over(q.Topology, q.Worker, func(known *life) bool { return known.Life == q.Life })
 		if t, err := s.ByID(q.Topology); err == nil && q.Failed != "" && misplaced(t, q) == "" {
 			l.failed[q.Topology] = strings.ToValidUTF8(q.Failed[:min(len(q.Failed), maxReason)], "")
 		}
+	}
+	if _, ended := l.ended[asker]; ended {
 		return message.Answer{End: "the worker has ended"}
 	}
 	t, err := s.ByID(q.Topology)
