@@ -50,6 +50,9 @@ class BackgroundTest < Minitest::Test
       GEM = "queue = Queue.new; Thread.new { queue.pop.call while true }; queue"
       on_receive { |t| eval(GEM, binding, "/gems/pool/pool.rb") << -> { work(t.word) }; nil }
     RUBY
+    "a_thread_that_polls_a_queue" =>
+      "on_init { @q = Queue.new; Thread.new { loop { sleep 0.05; @q.size.times { work(@q.pop) } } } }\n" \
+      "on_receive { |t| @q << t.word; Thread.pass until @q.empty?; nil }",
     "a_fork" => "on_receive { |t| fork { File.write('begun', ''); File.read('go'); File.write('done', '') }; nil }",
     "a_process" => "on_receive { |t| spawn('read x < go; echo done > done'); nil }",
     "a_process_that_is_written_to" =>

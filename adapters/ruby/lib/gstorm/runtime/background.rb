@@ -40,6 +40,7 @@ module Gstorm
         deadline = Process.clock_gettime(Process::CLOCK_MONOTONIC) + START_SECS
         threads = @workers.keys
         sleep 0.001 until threads.all?(&:stop?) || Process.clock_gettime(Process::CLOCK_MONOTONIC) > deadline
+        @workers.values.each(&:note_idle_place)
         @handlers = Thread.current
       end
 

@@ -62,6 +62,12 @@ module Gstorm
     # Whether the thread waits for a ConditionVariable, or was woken by it and hasn't run yet.
     def waits_for_signal? = @asked && @queue.nil? && @thread.alive?
 
+    # Records where the thread sleeps before the first handler. A thread that polls a Queue returns there when its work is done.
+    def note_idle_place
+      frames = @thread.backtrace_locations
+      @idle_place = frames.map(&:to_s) if frames&.first&.base_label == "sleep"
+    end
+
     # The thread has got work.
     def take
       @taken = true
@@ -72,6 +78,7 @@ module Gstorm
     def busy?
       return false unless @thread.alive?
       return true if @queue && !@queue.empty?
+      return false if @taken && @idle_place && @idle_place == @thread.backtrace
 
       frames = @thread.backtrace_locations&.map(&:base_label) || []
       return (@given || @taken) && LOCKS.include?(frames.first) if @rests || @thread.inspect.end_with?(SLEEPS_FOR_EVER)
