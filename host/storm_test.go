@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -13,6 +14,7 @@ import (
 	"github.com/gstorm/gstorm/host/child"
 	"github.com/gstorm/gstorm/host/hosttest"
 	"github.com/gstorm/gstorm/internal/model/plan"
+	"github.com/gstorm/gstorm/internal/observe/stats"
 	"github.com/gstorm/gstorm/internal/spill"
 )
 
@@ -52,13 +54,13 @@ func TestABoltIsBusyOnlyInItsHandlers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		starter := &hosttest.Starter{Classic: true}
 		w := keeping(t, gstorm.NewBuilder("busy"), starter, 200)
-		if busy := busyOf(w, "bolt"); busy > 1.5 {
+		if busy := taskOf(w, "bolt").Busy; busy > 1.5 {
 			t.Errorf("it only keeps its tuples, and was busy for %.1f of 20 s", busy)
 		}
 		starter.Process(1).Mute()
 		starter.Process(2).Say(`{"command":"emit","tuple":[1],"need_task_ids":false}`)
 		time.Sleep(5 * time.Second) // on the virtual clock
-		if busy := busyOf(w, "bolt"); busy < 5 {
+		if busy := taskOf(w, "bolt").Busy; busy < 5 {
 			t.Errorf("a handler has run for 5 s, and it was busy for %.1f", busy)
 		}
 	})
@@ -160,13 +162,9 @@ func TestOnlyTheEndOfTheInputWaitsForALastComputation(t *testing.T) {
 	}
 }
 
-func busyOf(w *host.Worker, component string) (seconds float64) {
-	for _, task := range w.Snapshot().Tasks {
-		if task.Component == component {
-			seconds += task.Busy
-		}
-	}
-	return seconds
+func taskOf(w *host.Worker, component string) stats.Task {
+	tasks := w.Snapshot().Tasks
+	return tasks[slices.IndexFunc(tasks, func(t stats.Task) bool { return t.Component == component })]
 }
 
 func TestASkippedTupleTimesOutBesideState(t *testing.T) {
@@ -179,6 +177,43 @@ func TestASkippedTupleTimesOutBesideState(t *testing.T) {
 		time.Sleep(40 * time.Second)                                                // on the virtual clock
 		if trees := w.Snapshot().Trees; trees.TimedOut != 1 || trees.Pending != 1 { // the last one may be in a batch
 			t.Errorf("%+v", trees)
+		}
+	})
+}
+
+func TestASkippedTupleIsRedeliveredUnlessItsBoltAcksLate(t *testing.T) {
+	for late, want := range map[bool]uint64{false: 4, true: 3} {
+		synctest.Test(t, func(t *testing.T) {
+			b, starter := gstorm.NewBuilder("skips"), &hosttest.Starter{Classic: true}
+			b.BoltFunc("total", ignore).State(gstorm.State[int]{Name: "n"}).From("spout", "", gstorm.Global)
+			w := keeping(t, b, starter, 3)
+			if synctest.Wait(); late {
+				time.Sleep(5 * time.Second) // on the virtual clock
+			}
+			starter.Process(1).Say(`{"command":"ack","id":"2"}`)
+			time.Sleep(40 * time.Second) // on the virtual clock
+			if got := taskOf(w, "bolt").Executed; got != want {
+				t.Errorf("late: %t, executed: %d", late, got)
+			}
+		})
+	}
+}
+
+func TestAllOfALargeFlushIsRedelivered(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const flushed = 20_000
+		b, starter := gstorm.NewBuilder("flush"), &hosttest.Starter{Classic: true}
+		b.ShellBolt("store", "store").From("bolt", "", gstorm.Global)
+		b.BoltFunc("total", ignore).State(gstorm.State[int]{Name: "n"}).From("spout", "", gstorm.Global)
+		w := keeping(t, b, starter, 1)
+		for range flushed {
+			starter.Process(1).Say(`{"command":"emit","tuple":[1],"need_task_ids":false}`)
+		}
+		time.Sleep(10 * time.Second) // on the virtual clock
+		starter.Process(3).Die(child.Death{Signal: "SIGKILL"})
+		time.Sleep(10 * time.Second) // on the virtual clock
+		if got := taskOf(w, "store").Executed; got != 2*flushed {
+			t.Errorf("the bolt has got %d tuples in both processes", got)
 		}
 	})
 }

@@ -63,6 +63,7 @@ type InFlight struct {
 	forgotten     uint64 // number of tuples that were dropped because of maxUntracked, and whose answers are still to come
 	lastForgotten uint64 // ID of the newest of them
 	forgotTuple   bool   // not all of them were ticks
+	omitsAcks     bool   // see AllowForgetting
 
 	timeouts timeouts
 }
@@ -134,7 +135,7 @@ func (f *InFlight) sweep(most int) {
 				return
 			}
 			f.drop(e)
-		case f.tuples.n > maxUntracked && e.Lineage.Place() != acker.PlaceCarried, f.tuples.n > maxDetached:
+		case f.tuples.n > maxUntracked && f.mayForget(e):
 			f.forgotten++
 			f.forgotTuple = f.forgotTuple || !e.Input.Tick
 			f.lastForgotten = f.oldest

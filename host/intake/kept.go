@@ -9,8 +9,21 @@ import (
 
 // A tuple is kept if its handler has returned, and it is not answered. Its bolt may collect a batch, or may never ack.
 
-// maxDetached is maxUntracked for the tuples of Detach, which a bolt may still need after a restart.
-const maxDetached = 1 << 18
+// maxKept is maxUntracked for tuples that are redelivered and checkpointed.
+const maxKept = 1 << 18
+
+// AllowForgetting says that the bolt may never answer its tuples, so that the table has to limit even those that it would redeliver.
+func (f *InFlight) AllowForgetting() {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.omitsAcks = true
+}
+
+// mayForget reports whether a tuple without a tree is dropped from a table that has more than maxUntracked.
+func (f *InFlight) mayForget(t *Tuple) bool {
+	isRedelivered := t.Again != nil || t.Block != nil
+	return !isRedelivered || f.omitsAcks && f.tuples.n > maxKept
+}
 
 // HasForgotten reports whether tuples were dropped to limit the table.
 func (f *InFlight) HasForgotten() bool {
@@ -71,7 +84,11 @@ func (a *Answers) Detach(f *InFlight, id uint64) {
 	if e := f.tuples.get(id); e != nil {
 		a.Ack(e.Input, 0, &e.Lineage, e.acc)
 		e.Partial, e.acc = e.HadEffects(), 0
-		e.Lineage = acker.First(acker.Edge{}, e.Lineage.Time(), e.Lineage.Watermark(), acker.PlaceCarried)
+		place := int64(acker.PlaceCarried)
+		if e.Lineage.Unreliable() {
+			place = acker.PlaceUnreliable
+		}
+		e.Lineage = acker.First(acker.Edge{}, e.Lineage.Time(), e.Lineage.Watermark(), place)
 	}
 }
 

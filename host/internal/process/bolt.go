@@ -3,6 +3,7 @@ package process
 import (
 	"context"
 	"errors"
+	"math"
 	"time"
 
 	"github.com/gstorm/gstorm"
@@ -22,8 +23,8 @@ type childBolt struct {
 	bugs   bugWatch
 	random *emit.Random // of the writer
 
-	crashes  crashes
-	hasAcked bool // a process has sent an ack; the reader of the current session uses it
+	crashes crashes
+	acks    ackHabits
 }
 
 // run starts one process after the other until the task ends or must not be restarted.
@@ -100,6 +101,7 @@ func (b *childBolt) run(ctx context.Context) error {
 func (b *childBolt) settleUnanswered(s *childSession) {
 	switch {
 	case b.leavesKept():
+		b.noteLeftAtEnd()
 		b.leaveKept()
 		b.warnOfRepeats()
 		return
@@ -109,6 +111,16 @@ func (b *childBolt) settleUnanswered(s *childSession) {
 		b.noteUnanswered()
 	}
 	b.Answers.GiveUpAll(b.InFlight, b.unansweredAtEnd(s))
+}
+
+// noteLeftAtEnd reports the tuples that are missing in the results of a run whose input has ended.
+func (b *childBolt) noteLeftAtEnd() {
+	if !b.Env.Drain.State().AtEndOfInput() {
+		return
+	}
+	b.noteUnanswered()
+	reliable := b.InFlight.Choose(0, math.MaxUint64, func(t *intake.Tuple) bool { return !t.Lineage.Unreliable() })
+	b.Lose(uint64(len(reliable)), "ended and had never answered them; only a next run with this state gets them again")
 }
 
 // omitsAcks reports whether the bolt seems to be done with a tuple when its handler returns, without an ack. A bolt with batches or ticks

@@ -33,6 +33,8 @@ type crashes struct {
 	vain     int    // crashes since the last ack, without repeated ones on the same tuple
 	acked    uint64 // number of the task's acks at the last crash
 	costly   bool   // the bolt has crashed with tuples whose handlers had returned, so each crash can repeat many effects
+
+	losesMemory bool // it has crashed, and may keep results of acked tuples in memory until a tick
 }
 
 // isolation has a process get one tuple at a time, with an answered heartbeat before each. Only the writer uses it.
@@ -85,6 +87,18 @@ func (s *boltSession) isolateRetries(batch *transfer.Batch) bool {
 		return false
 	}
 	s.isolation = isolation{on: true, left: batch.Len(), last: s.InFlight.LastTuple(), lastAt: time.Now(), keeps: s.isolation.keeps}
+	return true
+}
+
+// ticksBeforeRetry appends last ticks if the next tuple has failed before, and reports whether it has. That tuple probably crashes the process again.
+func (s *boltSession) ticksBeforeRetry() bool {
+	c := &s.bolt.cursor
+	if len(c.Batch.Runs) > 0 || c.Batch.Failures(c.Handed) == 0 {
+		return false
+	}
+	s.record()
+	s.out = s.frames.End(s.out)
+	s.appendLastTicks()
 	return true
 }
 
@@ -155,6 +169,7 @@ func (s *boltSession) blame(cause *acker.Cause) (excused bool) {
 	excused = searches || s.lastFailures > 1 || slices.ContainsFunc(blamed, hasFailed)
 	c.suspects = max(b.InFlight.Unanswered(), 1) + s.isolation.left
 	c.costly = c.costly || b.Habits().StormAPI && !b.Habits().Batching && b.Keeps.Load() && s.p.Death().Signal == ""
+	c.losesMemory = b.Habits().StormAPI && !b.Habits().Batching && b.Settings.Tick > 0 && s.p.Death().Signal == ""
 	b.warnOfRepeats()
 	b.giveUp(cause, blamed)
 	return excused && s.Habits().Heartbeats // without them, a crash in its initialization looks the same

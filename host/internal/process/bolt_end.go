@@ -98,7 +98,7 @@ func (s *boltSession) await(ctx context.Context, limit *drain.Limit, done func()
 // handled reports whether the child has handled everything that was written, and all timers and repeated tuples that derive from it.
 func (s *boltSession) handled() bool {
 	timers := s.Memory.Timers
-	getsMore := !s.replaced && (timers != nil || s.returns)
+	getsMore := !s.replaced && (s.Memory.Table != nil || timers != nil || s.returns)
 	return s.InFlight.Handled() && (!getsMore || !timers.Left() && s.Redeliveries.Empty())
 }
 

@@ -6,7 +6,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/acker"
 	"github.com/gstorm/gstorm/host/intake"
 	"github.com/gstorm/gstorm/host/internal/task"
@@ -18,6 +17,7 @@ import (
 // have returned:
 //
 //   - The host acks a tuple that would have no tree on Storm, if the library declares that nothing else can follow.
+//   - A reliable tuple that the bolt has skipped times out: see bolt_skipped.go.
 //   - All others may be in a batch, so they stay in flight and are redelivered after a restart. When Storm would have timed them out, they
 //     leave their trees, and so no longer hold back spouts, watermarks or the end of the run.
 
@@ -28,6 +28,8 @@ type keptTuples struct {
 
 	// Only the reader uses these.
 	acked     uint64    // ackImplicitly has seen the tuples below this ID
+	returned  uint64    // the handlers of the tuples below this ID have returned
+	uncounted uint64    // see uncount
 	newestAck uint64    // the highest ID that the bolt has acked
 	answered  time.Time // when a tuple was answered last
 	detached  time.Time // when detach has last looked
@@ -35,9 +37,7 @@ type keptTuples struct {
 
 // mayAckImplicitly reports whether the process is done with a tuple when its handler returns, as far as its library knows.
 func (s *boltSession) mayAckImplicitly() bool {
-	declared := s.p.Extension()
-	acks := declared.Has(multilang.FeatureAutoAck) || declared.Has(multilang.FeatureManualAck) || s.bolt.hasAcked
-	omitsAcks := declared.Has(multilang.FeatureStorm) && !acks && !s.MayBuffer()
+	omitsAcks := s.p.Extension().Has(multilang.FeatureStorm) && !s.bolt.acks.expected && !s.MayBuffer()
 	return omitsAcks && s.Env.Atomic && s.Settings.Acks
 }
 
@@ -71,6 +71,7 @@ func (s *boltSession) ackImplicitly(end uint64) {
 
 // handlersReturned is called when the handlers of the tuples below an ID have returned. idle says that nothing else works on them.
 func (s *boltSession) handlersReturned(end uint64, idle bool) {
+	s.kept.returned = end
 	if idle = idle || s.isSerial(); idle {
 		s.ackImplicitly(end)
 	}
@@ -87,7 +88,7 @@ func (s *boltSession) handlersReturned(end uint64, idle bool) {
 	}
 	if s.InFlight.HasForgotten() {
 		s.WarnOnce("forgotten "+s.Component.ID, 0, "this bolt has so many unacked tuples that the oldest ones are not redelivered after a crash or a restart: "+
-			"ack in smaller batches, or set "+gstorm.Acks+" to false for a bolt that never acks")
+			"ack in smaller batches, or if it never acks, "+s.AutoAckAdvice())
 	}
 	age := s.Settings.KeepLimit + s.TickPatience()
 	switch {
@@ -117,7 +118,8 @@ func (s *boltSession) endAwaitsKept() bool {
 // leavesKept reports whether the tuples that the last process has not answered stay in the checkpoint, for the next run.
 func (b *childBolt) leavesKept() bool {
 	end := b.Env.Drain.State()
-	return b.Habits().StormAPI && end.Resumes() && !end.Carried()
+	hasNextRun := end.Resumes() || end.CanRepeat() && b.acks.expected // a job with finite input may run again
+	return b.Habits().StormAPI && hasNextRun && !end.Carried()
 }
 
 // leaveKept takes these tuples out of their trees.
@@ -139,37 +141,23 @@ func (s *boltSession) isSerial() bool {
 
 // detach takes the tuples below an ID out of their trees, if they have an age.
 func (s *boltSession) detach(end uint64, age time.Duration) {
-	now, left, overdue := time.Now(), false, false
+	if age >= s.Settings.KeepLimit {
+		s.timeOutSkipped(end, age)
+	}
+	now, left := time.Now(), false
 	due := s.InFlight.Choose(0, end, func(t *intake.Tuple) bool {
 		durable := s.Env.Checkpoints != nil || t.Lineage.Unreliable() || !t.Lineage.Tracked() // otherwise only its source has it
 		awaited := acker.IsCall(t.Lineage.Time()) || s.timed && t.Lineage.Tracked() && !t.HadEffects()
 		may := durable && !awaited && now.Sub(t.Since) >= age
-		left, overdue = left || !may, overdue || !durable && now.Sub(t.Since) >= age
+		left = left || !may
 		return may && t.Lineage.Tracked()
 	})
 	for _, id := range due {
 		s.release(id, id)
 		s.Answers.Detach(s.InFlight, id)
 	}
-	if overdue && age >= s.Settings.KeepLimit {
-		s.timeOutSkipped(min(end, s.kept.newestAck), age)
-	}
 	if s.kept.detached = now; !left {
 		s.DetachedBefore.Store(end)
-	}
-}
-
-// timeOutSkipped times out the reliable tuples below an ID that have an age, as Storm does, if their replay repeats no effect. Without
-// checkpoints they can't be detached, and would use up their spout's limit of pending messages.
-func (s *boltSession) timeOutSkipped(end uint64, age time.Duration) {
-	s.WarnOnce("omitted acks "+s.Component.ID, 0, "this bolt has left tuples unanswered for the message timeout. With state, only some can time out, and the others count toward "+
-		gstorm.TopologyMaxSpoutPending+" for good: ack or fail each tuple, or run with --state")
-	replayable := func(t *intake.Tuple) bool { return t.Lineage.Sole() && !t.HadEffects() && time.Since(t.Since) >= age }
-	for _, id := range s.InFlight.Choose(0, end, replayable) {
-		s.discard(id, id)
-		s.InFlight.Answer(id, id, func(_ uint64, t *intake.Tuple) {
-			s.Answers.TimeOut(&t.Lineage, s.cause(id, acker.TimeoutReason+s.Settings.KeepLimit.String()))
-		})
 	}
 }
 
@@ -177,7 +165,7 @@ func (s *boltSession) timeOutSkipped(end uint64, age time.Duration) {
 func (b *childBolt) warnIfNeverAcks() {
 	if b.Inputs.NeverAnswered() {
 		b.WarnOnce("no acks "+b.Component.ID, 0, "this bolt has acked none of its tuples, so it gets all of them again after a restart. "+
-			"That is right if it collects a batch. If it never acks, set "+gstorm.Acks+" to false for the bolt")
+			"That is right if it collects a batch. If it never acks, "+b.AutoAckAdvice())
 	}
 }
 

@@ -89,6 +89,7 @@ func newBoltSession(s *childSession, b *childBolt) *boltSession {
 	bs.timed = bs.watchesTimes
 	bs.Declare(s.p.Extension())
 	bs.splitsBatches = bs.Habits().StormAPI && bs.Flushing.Possible.Load()
+	b.acks.expected = b.acks.expected || s.p.Extension().Has(multilang.FeatureAutoAck) || s.p.Extension().Has(multilang.FeatureManualAck)
 	bs.kept.implicit.Store(bs.mayAckImplicitly())
 	if b.crashes.suspects > 0 && bs.Habits().Heartbeats {
 		bs.isolation = isolation{on: true, left: b.crashes.suspects, last: s.InFlight.NextID() - 1}
@@ -131,6 +132,11 @@ func (s *boltSession) serve(ctx context.Context) error {
 		return death
 	}
 	s.reportEnd(death, !s.replaced)
+	if s.ended.Load() && s.acksImplicitly() { // its library has waited for all background work
+		s.enter()
+		s.ackImplicitly(s.InFlight.NextID())
+		s.flush()
+	}
 	if s.replaced {
 		return errReplaced
 	}
@@ -262,6 +268,9 @@ func (s *boltSession) fill() (more bool) {
 		now := time.Now()
 		begin, enough := c.Handed, false // enough: this process gets no more tuples
 		for id := s.InFlight.NextID(); !c.Finished() && (s.hasRoom() || len(c.Batch.Runs) > 0) && !enough; {
+			if s.bolt.crashes.losesMemory && s.ticksBeforeRetry() {
+				id = s.InFlight.NextID()
+			}
 			if s.add(id, now) {
 				enough = s.countTuple() && !s.last
 				if s.isolation.handedOver(id, now) {
@@ -508,11 +517,7 @@ func (s *boltSession) answer(m *multilang.Message) {
 	if !m.TupleIDOK {
 		unknown = 1
 	} else if m.Command == multilang.Ack {
-		if !s.bolt.hasAcked {
-			s.bolt.hasAcked = true
-			s.kept.implicit.Store(false)
-		}
-		s.kept.newestAck = max(s.kept.newestAck, m.LastID)
+		s.noteAck(m)
 		s.sendHeld(m.TupleID, m.LastID, true)
 		over, unknown = s.InFlight.Answer(m.TupleID, m.LastID, func(_ uint64, f *intake.Tuple) { s.ack(f, now) })
 	} else {

@@ -74,6 +74,11 @@ func (h *heldEmits) search(id uint64) int {
 	return h.head + at
 }
 
+// has reports whether an emit waits for the tuple with an ID.
+func (h *heldEmits) has(id uint64) bool {
+	return h.search(id) < h.search(id+1) || slices.ContainsFunc(h.several, func(e heldEmit) bool { return e.among(id, id) > 0 })
+}
+
 // take removes the emits that the answer to the tuples first to last decides. They are in their order, and valid until the next call.
 func (h *heldEmits) take(first, last uint64, acked bool) []heldEmit {
 	clear(h.released) // do not keep the values alive

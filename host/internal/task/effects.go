@@ -114,7 +114,7 @@ func (t *Task) awaitsPartial() bool {
 	})
 	if !waits {
 		t.WarnOnce("late acks "+t.Component.ID, 0, "this bolt emits for tuples long before it acks them, so a restart repeats these emits, "+
-			"and the results are not exactly-once: ack each tuple after its emits, or set "+gstorm.Acks+" to false for the bolt")
+			"and the results are not exactly-once: ack each tuple after its emits, or "+t.AutoAckAdvice())
 	}
 	return waits
 }

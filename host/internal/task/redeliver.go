@@ -137,7 +137,8 @@ func (t *Task) RefusesRecord(cause *acker.Cause) bool {
 
 // FailedOften reports whether a tuple that its component has now failed once more has to fail its tree (gstorm.retry.max).
 func (t *Task) FailedOften(failures int) bool {
-	return t.Ending() && t.Memory.Timers == nil || redelivery.Exhausted(failures, t.mostFailures(), t.Ending())
+	endAwaitsRetries := t.Memory.Timers != nil || t.Memory.Table != nil && !InProcess(t.Component)
+	return t.Ending() && !endAwaitsRetries || redelivery.Exhausted(failures, t.mostFailures(), t.Ending())
 }
 
 // IsLastAttempt reports whether a tuple with so many failures becomes a dead letter at its next one.
@@ -187,15 +188,24 @@ func (t *Task) again(f *intake.Tuple, key string, cause *acker.Cause, id uint64)
 		}
 	}
 	if cause != nil && t.reportsRetry(f.Again.Failures) {
-		for e := range f.Lineage.Edges() {
-			t.Env.Update(e.Root.Task(), []acker.Update{{Root: e.Root}}) // see acker.Ledger.Retries
-		}
+		t.ReportRetry(&f.Lineage)
+	}
+	if cause != nil && f.Lineage.Unreliable() && t.Habits().StormAPI {
+		t.WarnOnce("unreliable retries "+t.Component.ID, 0, "this bolt gets an unreliable tuple again that it has failed, which Storm would drop. If it keeps failed tuples in a buffer, "+
+			"it repeats them: catch the error and ack them. If the tuple crashes it, it loses its memory each time: set "+gstorm.RetryMax+" to 1 for the bolt")
 	}
 	if f.HadEffects() {
 		t.noteRepeatedEffects()
 	}
 	t.redeliver(key, t.Answers.Postpone(f, t.Out.Random), cause, id)
 	return true
+}
+
+// ReportRetry tells the spouts of a tuple that it is stuck: see acker.Ledger.Retries.
+func (t *Task) ReportRetry(l *acker.Lineage) {
+	for e := range l.Edges() {
+		t.Env.Update(e.Root.Task(), []acker.Update{{Root: e.Root}})
+	}
 }
 
 // reportsRetry reports whether the spout's ledger learns of a retry at a tuple's failure with this number.

@@ -83,6 +83,17 @@ func (t *Task) Declare(e *multilang.Extension) {
 	})
 	t.InFlight.SetTimeout(t.Timeout(), t.MayBuffer())
 	t.LastTick.Store(0)
+	if t.Memory.Table == nil {
+		t.InFlight.AllowForgetting()
+	}
+}
+
+// AutoAckAdvice tells the author of a bolt that never acks how to have its tuples acked.
+func (t *Task) AutoAckAdvice() string {
+	if t.Component.Implementation.Type == gstorm.FileImplementation {
+		return "let its library ack (ack: true in Ruby, auto_ack in Python, basicbolt in node-storm)"
+	}
+	return "set " + gstorm.Acks + " to false for the bolt"
 }
 
 // Habits returns those of the bolt's last process; the zero value for other tasks.

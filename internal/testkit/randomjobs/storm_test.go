@@ -35,6 +35,7 @@ type oldBolt struct {
 	hasTrees bool // on Storm, the spout replays its failed tuples
 	isPrompt bool // it gets all rows before the run ends
 	struck   bool
+	crashes  int
 	written  map[int]bool
 }
 
@@ -203,8 +204,13 @@ func (j *oldJob) writes(b *oldBolt, row int) {
 func (j *oldJob) forgets(b *oldBolt, batch []frame, crashed bool) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
+	if crashed {
+		b.crashes++
+	}
+	// The first crash is Storm's, and the second finds the tuple. Ticks come before each later attempt.
+	unforeseen := crashed && (b.crashes <= 2 || b.Fault == "hangs" || j.MaxPending > 0)
 	for _, f := range batch {
-		if b.Buffers && crashed && b.Acks == "at once" {
+		if b.Buffers && unforeseen && b.Acks == "at once" {
 			j.excused[f.Tuple[0]] = true
 		}
 	}
