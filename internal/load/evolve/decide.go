@@ -168,7 +168,10 @@ func (d *part) ownStates() []string {
 
 // reads reports whether a new part would be given the values of a state.
 func (d *part) reads(name string) bool {
-	return slices.Contains(d.ownStates(), name) || name == "" || name == carriedState || name == outboxState && d.Kind == sinkKind
+	if name == outboxState { // Go code can implement gstorm.Writer without a declaration
+		return d.Kind == sinkKind || d.Kind == codeKind && d.of.Implementation.Type == gstorm.NativeImplementation
+	}
+	return slices.Contains(d.ownStates(), name) || name == "" || name == carriedState
 }
 
 // nameOfState returns what the user calls a state of the part.
