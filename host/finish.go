@@ -31,7 +31,7 @@ func (w *Worker) awaitLastResults(ctx context.Context) {
 	defer limit.Stop()
 	look := time.NewTicker(resultsInterval)
 	defer look.Stop()
-	for !w.env.Drain.State().Requested() && !w.env.Checkpoints.IsEnding() && (w.replays() || !w.env.Watermarks.Ended()) {
+	for !w.env.Drain.State().Requested() && !w.env.Checkpoints.IsEnding() && (!w.env.Watermarks.Ended() || w.replays()) {
 		select {
 		case <-look.C:
 		case <-limit.Expired:
@@ -45,9 +45,12 @@ func (w *Worker) awaitLastResults(ctx context.Context) {
 	}
 }
 
-// replays reports whether a bolt has dead letters to replay. It takes a limited number for each checkpoint.
+// replays reports whether a bolt has dead letters to replay, or their tuples are in flight. One that failed while the bolts end would be lost.
 func (w *Worker) replays() bool {
-	return slices.ContainsFunc(w.env.Own, func(t *task.Task) bool { return t.Queue != nil && !t.Over() && t.Letters.Waiting() })
+	return slices.ContainsFunc(w.env.Own, func(t *task.Task) bool {
+		mayReplay := t.Queue != nil && !t.Over() && t.Letters != nil
+		return mayReplay && (t.Letters.Waiting() || w.env.Trackers[t.ID].IsReplaying())
+	})
 }
 
 func (w *Worker) stopStuck(s *stats.Stuck) {
@@ -64,7 +67,7 @@ func (w *Worker) reportFinished(ctx context.Context) {
 	look := time.NewTicker(2 * drain.PollInterval)
 	defer look.Stop()
 	for ctx.Err() == nil && !w.env.Drain.State().Requested() {
-		w.share.setFinished(len(w.stuck()) == 0 && w.env.Sinks.Unwritten() == nil)
+		w.share.setFinished(len(w.stuck()) == 0 && !w.replays() && w.env.Sinks.Unwritten() == nil)
 		select {
 		case <-look.C:
 		case <-w.env.Drain.Requested:

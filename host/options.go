@@ -70,12 +70,13 @@ type Options struct {
 	Seed uint64
 	// Starter starts the children; nil: real processes. Tests set doubles.
 	Starter Starter
-	// Letters stores dead letters; nil: there are none, and spouts are told of every failure.
+	// Letters stores dead letters, or with Commits lists those of the checkpoints; nil: there are none, and spouts are told of every failure.
 	Letters *deadletters.List
-	// SharedLetters is used if Letters is nil: the list is that of another worker.
-	SharedLetters deadletters.Store
-	// StoreLetters returns nil when the dead letters so far are as durable as checkpoints. Each checkpoint waits for that, and calls it again after an
-	// error. nil: the list's own file is enough.
+	// SharedLetters is used with Commits if Letters is nil: the list is that of another worker.
+	SharedLetters deadletters.Listing
+	// StoreLetters is not called.
+	//
+	// Deprecated: dead letters are a part of the checkpoints.
 	StoreLetters func(context.Context) error
 	// Commits keeps the state of the topology; nil: state lasts as long as the worker.
 	Commits Commits

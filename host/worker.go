@@ -66,7 +66,7 @@ func New(o Options) (*Worker, error) {
 	w := &Worker{options: o, runs: make([]func(context.Context) error, n), children: make([]*process.Child, n), over: make(chan struct{})}
 	w.env = &task.Env{
 		Plan: o.Plan, Log: log, Reports: report.NewLog(log, o.Plan, o.Secrets), Drain: drain.New(o.drainLimit(), o.Commits != nil), Started: time.Now(),
-		Seed: o.Seed, Starter: o.Starter, Launch: o.Launch, Secrets: o.Secrets, Queries: o.Queries, Letters: o.SharedLetters, EnforceResources: o.EnforceResources,
+		Seed: o.Seed, Starter: o.Starter, Launch: o.Launch, Secrets: o.Secrets, Queries: o.Queries, EnforceResources: o.EnforceResources,
 		Tasks: make([]*task.Task, n), Trackers: make([]*tree.Tracker, n), AllReady: make(chan struct{}), OnReady: w.begin, SpoutWaiting: make(chan struct{}, 1),
 	}
 	w.env.OnInitialized = func() { w.share.initialized() }
@@ -127,8 +127,18 @@ func (w *Worker) chooseMode(self transfer.Peer) error {
 	every, _, err := w.env.Plan.Config.WithDefaults().Seconds(gstorm.CommitEvery)
 	w.env.Atomic, w.env.Checkpoints = true, checkpoint.New(checkpoint.Options{
 		Store: w.options.Commits, Interval: every, Costly: w.options.CostlyCommits, Manual: w.options.Clock, Tasks: w.env, Sinks: w.env.Sinks, Watermarks: w.env.Watermarks, Drain: w.env.Drain, Log: w.env.Log, Ready: w.env.AllReady,
-		Network: w.env.Network, Self: self, PeersReady: w.env.PeersReady, StoreLetters: w.options.StoreLetters,
+		Network: w.env.Network, Self: self, PeersReady: w.env.PeersReady,
 	})
+	list, submission := w.options.SharedLetters, ""
+	if w.options.Letters != nil {
+		list = w.options.Letters
+	}
+	if w.options.Share != nil {
+		submission = w.options.Share.Topology
+	}
+	if list != nil {
+		w.env.UseJournal(list, submission)
+	}
 	return err
 }
 

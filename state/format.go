@@ -12,6 +12,10 @@ const Version = "gstorm.version"
 // take it for the state of a component that the topology no longer has, and keep it.
 const Description = "gstorm.description"
 
+// Letters is the Component of the values that are dead letters. Each has the key ["ID"], and the number of its own format. Versions of gstorm
+// that do not know them keep them, like a Description.
+const Letters = "gstorm.letters"
+
 // NewestFormat is the highest format of stored state that this version reads.
 const NewestFormat = 2
 

@@ -245,7 +245,7 @@ func (w *worker) make(ctx context.Context, life string, t *fsm.Topology, tasks [
 		Print: func(component string, task int, line string) {
 			prints.Info(line, slog.String("component", component), slog.Int("task", task), slog.String("stream", "stdout"))
 		},
-		PrintInProcess: true, Letters: w.letters, StoreLetters: w.storeLetters(t.Name), HowToCut: "gstorm kill -w 0 " + t.Name + " aborts it",
+		PrintInProcess: true, Letters: w.letters, HowToCut: "gstorm kill -w 0 " + t.Name + " aborts it",
 		Spill: lsm.Open, SpillDir: w.spec.Logs, CostlyCommits: w.hasBucket(),
 		Share: &host.Share{
 			Tasks: tasks, Topology: t.ID, Shape: t.Placement.Shape, Listener: listener,

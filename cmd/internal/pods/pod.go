@@ -42,7 +42,7 @@ type Tasks struct {
 	Plan    *plan.Plan
 	Share   *host.Share
 	State   host.Commits
-	Letters deadletters.Store
+	Letters deadletters.Listing
 	Levels  *loglevel.Levels
 	Queries *standing.Registry
 }

@@ -68,11 +68,9 @@ type method string
 
 const (
 	// Of a member.
-	joinMethod    method = "join" // a presence, again after each change
-	putMethod     method = "put"  // this and the next three are the methods of deadletters.Store
-	dropMethod    method = "drop"
-	failedMethod  method = "failed"
-	replaysMethod method = "replays"
+	joinMethod    method = "join"    // a presence, again after each change
+	entriesMethod method = "entries" // this and the next are the methods of deadletters.Listing
+	applyMethod   method = "apply"
 	// Of the leader.
 	workMethod    method = "work" // the member sends an address and gets an order; then it gets controls and sends statuses
 	askMethod     method = "ask"

@@ -69,9 +69,6 @@ func (c *Coordinator) carry(ctx context.Context, order commit.Message) bool {
 			done.Close = c.Tasks.UnclosedStage()
 		}
 		c.last.carries(tuples, c.changes)
-		if !c.storeLetters(ctx) {
-			return false
-		}
 		if c.group.giveChanges(c.changes) {
 			c.forget()
 		}

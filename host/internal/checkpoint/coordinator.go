@@ -39,8 +39,8 @@ type Pender interface{ Pending() bool }
 type Tasks interface {
 	// Restore gives a stored value to its tasks, before they run. known is false if the topology has no place for it.
 	Restore(change *state.Change) (known bool, err error)
-	// Restored is called after the last stored value. The error says that carried tuples do not fit the topology.
-	Restored() error
+	// Restored is called after the last stored value, with the number of its checkpoint; 0: there is none. The error says that carried tuples do not fit the topology.
+	Restored(checkpoint uint64) error
 	// Begin is called when the workers have started together.
 	Begin()
 	// Busy returns a task that has tuples or open trees; nil: there is none.
@@ -102,8 +102,6 @@ type Options struct {
 	Drain      *drain.Control
 	Log        *slog.Logger
 	Ready      <-chan struct{} // closed when all bolts of this worker are ready
-	// StoreLetters is that of host.Options, and may be nil.
-	StoreLetters func(context.Context) error
 
 	Network    *transfer.Network // nil: this worker runs the whole topology, and the fields below are not used
 	Self       transfer.Peer
@@ -190,7 +188,7 @@ func (c *Coordinator) Load() error {
 		return err
 	})
 	if err == nil {
-		err = c.Tasks.Restored()
+		err = c.Tasks.Restored(number)
 	}
 	if err != nil {
 		return err

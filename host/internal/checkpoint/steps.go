@@ -91,9 +91,6 @@ func (c *Coordinator) follow(ctx context.Context) bool {
 			}
 			gather(c.add) // it has no tuples, and deletes those of an earlier checkpoint
 			c.last.carries(0, c.changes)
-			if !c.storeLetters(ctx) {
-				return false
-			}
 			if c.group.giveChanges(c.changes) {
 				c.forget()
 			}
@@ -250,40 +247,6 @@ func (c *Coordinator) seal(carry bool) (Gather, error) {
 		}
 		return sealed.Gather(add)
 	}, nil
-}
-
-// lettersDelay is the time between two attempts to store the dead letters.
-var lettersDelay = backoff.Policy{First: 50 * time.Millisecond, Max: time.Second}
-
-// storeLetters waits until the dead letters are durable, because the sealed checkpoint has the acks of their tuples. It returns false if the run can't
-// continue.
-func (c *Coordinator) storeLetters(ctx context.Context) bool {
-	var limit *drain.Limit
-	defer func() {
-		if limit != nil {
-			limit.Stop()
-		}
-	}()
-	for attempt := 1; c.StoreLetters != nil; attempt++ {
-		err := c.StoreLetters(ctx)
-		switch {
-		case err == nil:
-			return true
-		case ctx.Err() != nil:
-			return false
-		case c.overdue(&limit):
-			c.group.fail(fmt.Errorf("the dead letters can't be stored, so the next run resumes from the last checkpoint: %w", err))
-			<-ctx.Done()
-			return false
-		case attempt == 1:
-			c.Log.Error("the dead letters can't be stored; gstorm tries again, and checkpoints wait until then", slog.Any("error", err))
-		}
-		c.last.waits(func() string { return "the dead letters can't be stored: " + err.Error() })
-		if backoff.Sleep(ctx, lettersDelay.Delay(attempt)) != nil {
-			return false
-		}
-	}
-	return true
 }
 
 // write stores the changes. If that fails, they stay, and the next checkpoint begins with them.

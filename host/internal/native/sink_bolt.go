@@ -61,10 +61,7 @@ func newWriterBolt(b *nativeBolt, writer gstorm.Writer, t *tree.Tracker) *writer
 }
 
 // Stored implements sink.Task.
-func (b *writerBolt) Stored(letters []string) {
-	b.replayed(letters)
-	b.measure()
-}
+func (b *writerBolt) Stored() { b.measure() }
 
 // ConsumersFail implements sink.Task.
 func (b *writerBolt) ConsumersFail() bool {

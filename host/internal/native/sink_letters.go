@@ -84,17 +84,9 @@ func (b *writerBolt) replay() {
 		}
 		if err != nil {
 			b.Failed(err, "dead letter "+l.ID+": ")
+			continue
 		}
+		b.Log.Info("a dead letter is written again", slog.String("letter", l.ID))
+		b.warnOfReplay(l.ID)
 	}
-}
-
-// replayed removes dead letters that are stored among the tuples to be written.
-func (b *writerBolt) replayed(ids []string) {
-	if len(ids) == 0 {
-		return
-	}
-	b.Log.Info("dead letters are written again", slog.Int("letters", len(ids)), slog.String("first", ids[0]))
-	b.warnOfReplay(ids[0])
-	b.Letters.Acked(ids...)
-	b.tracker.Signal() // there may be more
 }

@@ -68,7 +68,7 @@ func (r *DeadLetters) Letter(stream string, fields gstorm.Fields, t *gstorm.Tupl
 		message = strconv.Quote(time.UnixMilli(at).UTC().Format(time.RFC3339Nano))
 	}
 	return &deadletters.Letter{
-		Component: r.Component.ID, Task: r.ID, Stream: stream, Message: message, Time: at,
+		Component: r.Component.ID, Task: r.ID, Stream: stream, Message: message, Time: at, Storage: deadletters.InList,
 		Fields: fields, Values: text, Packed: kept.Packed, Failures: 1, First: now, Last: now, Cause: cause,
 	}, err
 }
@@ -78,9 +78,21 @@ func (r *DeadLetters) InputLetter(t *gstorm.Tuple, at int64, cause *acker.Cause)
 	return r.Letter(deadletters.InputStream(t.Source.Component, t.Source.Stream), t.Source.Fields, t, at, report.CauseOf(acker.Failed, cause))
 }
 
-// Put writes letters to the list and returns how many are on disk. otherwise says what happens to the others.
+// Put stores letters, with checkpoints in the next one, and returns how many. otherwise says what happens to the others.
 func (r *DeadLetters) Put(list []*deadletters.Letter, otherwise string) int {
-	n, err := r.List.Put(r.Capacity, list...)
+	return r.put(r.List.Put, list, otherwise)
+}
+
+// putNow is Put for tuples whose spout is acked without waiting for a checkpoint.
+func (r *DeadLetters) putNow(list []*deadletters.Letter, otherwise string) int {
+	if journal, ok := r.List.(*deadletters.Journal); ok {
+		return r.put(journal.PutNow, list, otherwise)
+	}
+	return r.Put(list, otherwise)
+}
+
+func (r *DeadLetters) put(store func(int, ...*deadletters.Letter) (int, error), list []*deadletters.Letter, otherwise string) int {
+	n, err := store(r.Capacity, list...)
 	if err != nil {
 		text := "a dead letter can't be written; " + otherwise
 		if errors.As(err, new(*deadletters.FullError)) {

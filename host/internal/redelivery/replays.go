@@ -23,17 +23,16 @@ const (
 // replays are dead letters that a task emits again. The list itself says which ones, so a request survives the program that
 // made it and the worker. A letter stays on the list until its tree is acked, or with checkpoints until one has its tuple or its effects.
 type replays struct {
-	mu               sync.Mutex // guards all below
-	waiting          []deadletters.Letter
-	begun            map[string]bool // emitted letters whose end is not on the list yet
-	acked            []string        // letters to be removed from the list
-	unsealed, sealed []string        // letters to be removed with the next checkpoint, and with the current one
-	ends             int             // number of replays that have ended
+	mu      sync.Mutex // guards all below
+	waiting []deadletters.Letter
+	begun   map[string]bool // emitted letters whose end is not on the list yet
+	acked   []string        // letters to be removed from the list
+	ends    int             // number of replays that have ended
 }
 
-// WatchReplays finds the letters that tasks are to replay, until ctx ends.
-func WatchReplays(ctx context.Context, tasks []*DeadLetters) {
-	if len(tasks) == 0 {
+// WatchReplays calls FindReplays until ctx ends.
+func WatchReplays(ctx context.Context, store deadletters.Store, tasks []*DeadLetters, log *slog.Logger) {
+	if store == nil {
 		return
 	}
 	every := time.NewTicker(letterInterval)
@@ -43,21 +42,21 @@ func WatchReplays(ctx context.Context, tasks []*DeadLetters) {
 		case <-ctx.Done():
 			return
 		case <-every.C:
-			FindReplays(tasks)
+			FindReplays(store, tasks, log)
 		}
 	}
 }
 
-// FindReplays tells tasks which letters they are to replay.
-func FindReplays(tasks []*DeadLetters) {
-	if len(tasks) > 0 && tasks[0].List.Changed() {
+// FindReplays tells tasks which letters of their store they are to replay. It does nothing for a nil store.
+func FindReplays(store deadletters.Store, tasks []*DeadLetters, log *slog.Logger) {
+	if store != nil && store.Changed() {
 		ends := make([]int, len(tasks))
 		for i, r := range tasks {
 			ends[i] = r.replays.count()
 		}
-		all, err := tasks[0].List.Replays()
+		all, err := store.Replays()
 		if err != nil {
-			tasks[0].Reports.Logger.Error("the dead letters can't be read", "error", err)
+			log.Error("the dead letters can't be read", "error", err)
 		}
 		for i, r := range tasks {
 			r.want(all, ends[i])
@@ -82,10 +81,10 @@ func (p *replays) count() int {
 func (r *DeadLetters) want(all []deadletters.Letter, ends int) {
 	r.replays.mu.Lock()
 	defer r.replays.mu.Unlock()
-	r.replays.waiting = nil
 	if r.replays.ends != ends {
 		return
 	}
+	r.replays.waiting = nil
 	for i := range all {
 		l := &all[i]
 		if l.Component == r.Component.ID && r.Home(l) == r.ID && !r.replays.begun[l.ID] {
@@ -156,6 +155,9 @@ func (r *DeadLetters) Next() (l deadletters.Letter, ok bool) {
 // Replayed records the end of a letter's tree.
 func (r *DeadLetters) Replayed(o *acker.Outcome[tree.Message], now time.Time) {
 	id := o.Owner.Kept.Letter
+	if r.Checkpoint != nil {
+		defer r.Checkpoint()
+	}
 	if o.Kind == acker.Acked {
 		r.Log.Info("a dead letter was replayed and acked", slog.String("letter", id))
 	}
@@ -165,14 +167,8 @@ func (r *DeadLetters) Replayed(o *acker.Outcome[tree.Message], now time.Time) {
 		return
 	case o.Owner.Carried:
 		return
-	case o.Kind == acker.Acked && r.Checkpoint == nil:
-		r.Acked(id)
-		return
 	case o.Kind == acker.Acked:
-		r.replays.mu.Lock()
-		r.replays.unsealed = append(r.replays.unsealed, id)
-		r.replays.mu.Unlock()
-		r.Checkpoint()
+		r.Acked(id)
 		return
 	}
 	cause := report.CauseOf(o.Kind, o.Cause)
@@ -187,33 +183,11 @@ func (r *DeadLetters) Replayed(o *acker.Outcome[tree.Message], now time.Time) {
 	r.replays.ends++
 }
 
-// Seal is called by a checkpoint, which has the effects of the replays that were acked, and carries the open trees of the others.
-// It does nothing for nil.
-func (r *DeadLetters) Seal(trees *tree.Tracker) {
-	if r == nil {
-		return
-	}
-	r.replays.mu.Lock()
-	defer r.replays.mu.Unlock()
-	r.replays.sealed, r.replays.unsealed = append(r.replays.sealed, r.replays.unsealed...), nil
-	if len(r.replays.begun) > 0 {
-		for _, o := range trees.Carry(true, (*tree.Message).Replay) {
-			r.replays.sealed = append(r.replays.sealed, o.Owner.Kept.Letter)
-		}
-	}
-}
-
-// Completed is called when that checkpoint is stored, and removes these letters. It does nothing for nil.
-func (r *DeadLetters) Completed() {
-	if r == nil {
-		return
-	}
-	r.replays.mu.Lock()
-	sealed := r.replays.sealed
-	r.replays.sealed = nil
-	r.replays.mu.Unlock()
-	if len(sealed) > 0 {
-		r.Acked(sealed...)
+// Seal is called by a checkpoint that has the tuples or the effects of replayed letters, and removes these letters in the same checkpoint.
+func (r *DeadLetters) Seal(ids []string) {
+	if len(ids) > 0 {
+		_, _ = r.List.Drop(stats.LetterChoice{IDs: ids}) // a journal has no errors. Acked may leave this to another goroutine
+		r.Acked(ids...)
 		r.Wake()
 	}
 }

@@ -261,14 +261,20 @@ func (o *Outbox) folder() string {
 	return folder + "/"
 }
 
-// decide lets the groups of the last checkpoint be written. It returns the dead letters that the state has now.
-func (o *Outbox) decide() (letters []string) {
+// TakeReplayed returns the IDs of the dead letters among the tuples that Seal has stored since the last call.
+func (o *Outbox) TakeReplayed() (letters []string) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	letters, o.gone = o.gone, nil
+	return letters
+}
+
+// decide lets the groups of the last checkpoint be written.
+func (o *Outbox) decide() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.ready = len(o.sealed)
 	o.wake()
-	letters, o.gone = o.gone, nil
-	return letters
 }
 
 func (o *Outbox) wake() {

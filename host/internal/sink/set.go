@@ -28,8 +28,8 @@ const (
 
 // Task is what checkpoints need of the task that writes an outbox.
 type Task interface {
-	// Stored is called when a checkpoint is complete, with the IDs of the replayed dead letters that it has stored in the outbox.
-	Stored(letters []string)
+	// Stored is called when a checkpoint is complete.
+	Stored()
 	// Stopped reports whether the task has ended.
 	Stopped() bool
 	// ConsumersFail reports whether a bolt that writes what the task emits has failed tuples.
@@ -96,7 +96,8 @@ func (s *Set) Name(stored string) (changes []state.Change) {
 // Decide lets the sinks write what the last checkpoint has for them.
 func (s *Set) Decide() {
 	for _, m := range s.members {
-		m.task.Stored(m.outbox.decide())
+		m.outbox.decide()
+		m.task.Stored()
 	}
 }
 

@@ -129,12 +129,14 @@ func (w *Env) Seal(number uint64, now int64, carry bool, changed func(state.Chan
 			return sealed, &FailedError{Component: t.Component.ID, Task: t.ID, Cause: cause}
 		}
 		t.noteEnd(now, add)
-		if t.Queue != nil && t.Letters != nil && !InProcess(t.Component) && t.Memory.Timers == nil {
-			t.SettleReplays()
-		}
-		t.Letters.Seal(w.Trackers[t.ID])
+		t.sealReplays()
 		if t.Queue != nil && (carry || t.DetachedBefore.Load() > 0) {
 			tuples[i] = t.unanswered()
+		}
+	}
+	if w.Journal != nil {
+		if err := w.Journal.Seal(now, changed); err != nil {
+			return sealed, err
 		}
 	}
 	if w.AfterSeal != nil {
@@ -174,8 +176,10 @@ func (w *Env) LimitPending(since, interval time.Duration, waited, kept bool) {
 
 // Completed implements checkpoint.Tasks.
 func (w *Env) Completed() {
+	if w.Journal != nil {
+		w.noteListing(w.Journal.Publish())
+	}
 	for _, t := range w.Own {
-		t.Letters.Completed()
 		if t.Flushing.Possible.Load() && t.InFlight.Waiting() {
 			t.flush()
 		}
@@ -202,6 +206,9 @@ func (w *Env) outboxFor(c *plan.Component, change *state.Change) (o *sink.Outbox
 func (w *Env) Restore(change *state.Change) (known bool, err error) {
 	if err := w.Limit.Restored(); err != nil {
 		return true, err
+	}
+	if change.Component == state.Letters && w.Journal != nil {
+		return true, w.Journal.Restore(change)
 	}
 	if change.State == state.Carried {
 		return true, w.loadCarried(change)

@@ -49,8 +49,9 @@ type Env struct {
 	Launch  func(c *plan.Component) (Launch, error)
 	Secrets *secrets.Store
 	Queries *standing.Registry
-	Letters deadletters.Store // nil: there is no place for dead letters
-	Traces  *trace.Recorder   // nil: tracing is off
+	Letters deadletters.Store    // nil: there is no place for dead letters
+	Journal *deadletters.Journal // Letters of a run with checkpoints; otherwise nil
+	Traces  *trace.Recorder      // nil: tracing is off
 	// EnforceResources is the default of gstorm.EnforceResources.
 	EnforceResources bool
 	// Answer adds a tuple of a tree to the answer of a function's call.
@@ -101,6 +102,8 @@ type Env struct {
 	dropped      dropped
 	former       map[string]*stored.Former // by bolt: the tuples of the last checkpoint, until Restored is called
 	isCarried    func() bool               // ending.State.Carried
+	fresh        bool                      // the run has begun with empty state
+	unlisted     bool                      // see noteListing
 	limitedFor   int                       // for how many more checkpoints LimitPending limits the spouts
 }
 

@@ -17,7 +17,7 @@ import (
 )
 
 // With checkpoints, a tuple that has failed too often becomes a dead letter of its bolt, and is replayed to that bolt alone. Its spout
-// may be of an earlier run, and the other bolts of its tree have had their effects. It stays in the task until the letter is on disk.
+// may be of an earlier run, and the other bolts of its tree have had their effects.
 
 // keepsLetters reports whether the task makes the dead letters of the tuples that it fails. Those of a sink's process are the outbox's.
 func (t *Task) keepsLetters() bool {
@@ -99,9 +99,14 @@ func (t *Task) GivenUp(ids map[string]bool) (list []stats.GivenUp) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, o := range s.outcomes {
-		if ids[o.ID] {
-			list = append(list, o)
+		if !ids[o.ID] {
+			continue
 		}
+		if o.Letter != "" && t.Env.Journal.IsPending(o.Letter) {
+			o.Outcome, o.Letter = stats.GiveUpPending, ""
+			t.Env.Checkpoints.Request()
+		}
+		list = append(list, o)
 	}
 	for _, e := range s.all {
 		o := stats.GivenUp{ID: e.shown.ID, Component: t.Component.ID, Outcome: stats.GiveUpRefused, Reason: e.shown.Refusal}

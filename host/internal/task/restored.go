@@ -84,7 +84,8 @@ func (w *Env) loadCarried(change *state.Change) error {
 }
 
 // Restored implements checkpoint.Tasks.
-func (w *Env) Restored() error {
+func (w *Env) Restored(checkpoint uint64) error {
+	w.fresh = checkpoint == 0
 	for _, id := range slices.Sorted(maps.Keys(w.former)) {
 		c := w.Plan.Component(id)
 		if c == nil || c.Kind != gstorm.BoltKind {

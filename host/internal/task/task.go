@@ -162,6 +162,7 @@ func (t *Task) BeginsTrees() *tree.Tracker {
 		var checkpoint func()
 		if w.Checkpoints != nil {
 			checkpoint = w.Checkpoints.Request
+			w.Trackers[t.ID].FollowReplays()
 		}
 		t.Letters = redelivery.NewDeadLetters(t.Reporter, redelivery.DeadLetterOptions{
 			List: w.Letters, Capacity: t.Settings.deadLetters, Max: t.Settings.retryMax, Rejects: t.ReplaysInputs(), Home: t.home, Checkpoint: checkpoint,

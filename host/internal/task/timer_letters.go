@@ -77,7 +77,7 @@ func (t *Task) ownerOfTimer(call *gstorm.Tuple) (int, error) {
 // home returns which task of the component replays a letter. A timer's call belongs to the task that has its key.
 func (t *Task) home(l *deadletters.Letter) int {
 	if t.Memory.Timers != nil && l.Stream == gstorm.TimerStream {
-		if task, err := t.ownerOfTimer(&gstorm.Tuple{JSON: l.Values}); err == nil && t.Env.Has(task) {
+		if task, err := t.ownerOfTimer(&gstorm.Tuple{JSON: l.Values}); err == nil && (t.Env.Has(task) || t.Env.Journal != nil) {
 			return task
 		}
 	}

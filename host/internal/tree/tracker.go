@@ -39,6 +39,7 @@ type Tracker struct {
 	settled int              // how many of the ledger's ended trees the origin has been told of
 	Epoch   int64            // when now was 0, in ms since 1970
 	spare   []acker.Update
+	replays map[acker.Root]string // IDs of the dead letters whose replays have begun: see SealReplays
 	// Ceiling is how far the event time of a tuple can advance the origin. Beyond it only reach does, for a bolt or a partitioned spout.
 	Ceiling  int64
 	advanced int64
@@ -125,6 +126,9 @@ func (t *Tracker) open(now int64, m Message, at, watermark int64, n int, edges [
 			edges = append(edges, acker.First(acker.Edge{Root: root, ID: id}, at, watermark, place))
 		}
 		if t.ledger.Begin(root, xor, m, now, deadline) == nil {
+			if t.replays != nil && m.Replay() {
+				t.replays[root] = m.Kept.Letter
+			}
 			break
 		} // an old tree has the place of this number
 	}
@@ -376,6 +380,7 @@ func (t *Tracker) Outcomes(dst []acker.Outcome[Message]) []acker.Outcome[Message
 		t.settleTimes()
 		t.settled = 0
 	}
+	t.forgetFailedReplays()
 	return t.ledger.Outcomes(dst)
 }
 

@@ -88,7 +88,7 @@ func waiting(c *state.Change) *state.Waiting {
 // Add counts a stored value, which it does not keep. The error says that the description is damaged or has a newer format.
 func (inv *Inventory) Add(c *state.Change) error {
 	switch c.Component {
-	case "":
+	case "", state.Letters:
 		return nil
 	case state.Description:
 		return inv.readDescription(c.Value)

@@ -42,6 +42,15 @@ func (m *matching) run() {
 			m.unique(func(o *part) bool { return (o.Kind == spoutKind) == spouts && o.Unused }, func(o, n *part) bool { return alike(o, n) && m.sameMeaning(o, n) })
 		}
 	}
+	m.unique(func(o *part) bool { return !o.Unused }, m.replacesSteps)
+}
+
+// replacesSteps reports whether code without state stands between the same inputs and consumers as such code did, as after a filter was added to
+// a flow. It then gets the carried tuples and the dead letters.
+func (m *matching) replacesSteps(o, n *part) bool {
+	stateless := o.Kind == codeKind && n.Kind == codeKind && !o.stateful() && !n.stateful() && o.anyKey == ""
+	sameConsumers := o.Tail == n.Tail && slices.Equal(o.Downstream, n.Downstream)
+	return stateless && sameConsumers && o.Upstream == n.Upstream && m.sameMeaning(o, n)
 }
 
 func (m *matching) stages(among func(*part) bool) {

@@ -83,6 +83,8 @@ func (p *Plan) Rebuild() *plan.Rebuild { return p.rebuild }
 func (p *Plan) Convert(c *state.Change, put func(next *state.Change, used bool)) error {
 	resumes := p.rebuild != nil && !p.begins
 	switch of, role, edge := plan.ParseHiddenID(c.Component); {
+	case c.Component == state.Letters:
+		return p.convertLetter(c, put)
 	case c.Component == plan.ProgressComponent:
 		if resumes {
 			put(c, false)

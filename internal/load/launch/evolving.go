@@ -121,12 +121,14 @@ func (e *evolving) makePlan(connectors evolve.Surveyor) (err error) {
 	return nil
 }
 
-// warnOfLetters names the dead letters of components that have another id now. The list is not a part of checkpoints, so it can't move with them.
+// warnOfLetters names the dead letters of components that have another id now. Only those in checkpoints move with them.
 func (e *evolving) warnOfLetters() {
 	letters, _, _ := e.letters.All() // the host reports a list that can't be read
 	counts := map[string]int{}
 	for i := range letters {
-		counts[letters[i].Component]++
+		if !letters[i].IsCopy() {
+			counts[letters[i].Component]++
+		}
 	}
 	for _, component := range slices.Sorted(maps.Keys(counts)) {
 		if id, moved := e.plan.Moved(component); moved {

@@ -44,7 +44,7 @@ type Options struct {
 	// Letters returns the dead-letter list of a topology. If it fails, the worker logs that and runs without. nil: there is no list.
 	Letters func(topology string) (*deadletters.List, error)
 	// SharedLetters takes the place of Letters, if another worker has the list.
-	SharedLetters deadletters.Store
+	SharedLetters deadletters.Listing
 	// State returns where the state of a topology is kept. nil: state lasts as long as the worker.
 	State func(topology string) (host.Commits, error)
 	// Spill opens the store to which state spills, on the disk of a directory. nil: all state stays in memory.
@@ -69,7 +69,6 @@ type Options struct {
 	StopAtBugs       bool
 	EnforceResources bool
 	CostlyCommits    bool
-	StoreLetters     func(context.Context) error
 }
 
 // Worker is a host.Worker with its secrets and dead letters.
@@ -126,7 +125,7 @@ func New(ctx context.Context, l *Loaded, p *plan.Plan, o Options) (*Worker, erro
 		Plan: p, Logger: o.Logger, Levels: o.Levels, Queries: o.Queries, Secrets: w.Secrets, Letters: w.Letters, SharedLetters: o.SharedLetters, Commits: commits, CostlyCommits: o.CostlyCommits, Traces: o.Traces,
 		Launch: w.launch, Builtin: l.builtins.New, Libraries: libraries(), Print: o.Print, PrintInProcess: o.PrintInProcess, Observe: o.Observe,
 		Guard: guard, Threads: o.Dedicated, Hold: o.Hold, Starter: o.Starter, Share: o.Share, DrainLimit: o.DrainLimit, HowToCut: o.HowToCut, EnforceResources: o.EnforceResources,
-		StoreLetters: o.StoreLetters, Clock: o.Clock, OnError: o.OnError, StopAtBugs: o.StopAtBugs, Spill: o.spill(p.Config), Machine: o.machine(p.Config), Heap: o.heap(),
+		Clock: o.Clock, OnError: o.OnError, StopAtBugs: o.StopAtBugs, Spill: o.spill(p.Config), Machine: o.machine(p.Config), Heap: o.heap(),
 	})
 	if err != nil {
 		return nil, &InvalidError{errors.Join(w.Secrets.Error(err), w.Secrets.Close())}

@@ -92,6 +92,8 @@ type DeadLetter struct {
 	Node      string       `json:"node,omitempty"`
 	State     string       `json:"state"`   // LetterWaiting or LetterReplaying
 	Replays   int          `json:"replays"` // how often a replay has failed
+	// MaybeHandled says that it was imported from a file, so a replay may repeat a tuple that was handled after a crash.
+	MaybeHandled bool `json:"maybe_handled,omitempty"`
 }
 
 // The states of a DeadLetter.

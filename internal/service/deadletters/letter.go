@@ -28,13 +28,41 @@ type Letter struct {
 	Replays   int                `json:"replays,omitempty"`
 	Asked     bool               `json:"asked,omitempty"`     // it has to be replayed
 	Adoptions int                `json:"adoptions,omitempty"` // how often List.Adopt has moved it
+
+	Storage  Storage `json:"storage,omitempty"`
+	Sequence int     `json:"sequence,omitempty"` // orders checkpointed letters with the same First
+	// MaybeHandled says that the letter was made outside the checkpoints of its state, which may therefore have its tuple's effects.
+	MaybeHandled bool `json:"maybe_handled,omitempty"`
+	// These belong to a list's copy of a checkpointed letter.
+	Dropped    bool   `json:"dropped,omitempty"`    // its worker has to remove it
+	Submission string `json:"submission,omitempty"` // the ID of the topology on a cluster
+}
+
+// Storage says where a letter is stored.
+type Storage string
+
+// The places of a letter.
+const (
+	Unclaimed    Storage = ""           // in a list, until a run with stored state imports it. Releases up to 0.4 wrote only these
+	InList       Storage = "list"       // in a list; a run with checkpoints imports it only for a replay
+	InCheckpoint Storage = "checkpoint" // in a checkpoint; a list has only a copy
+)
+
+// IsCopy reports whether a letter of a list is the copy of a checkpointed one.
+func (l *Letter) IsCopy() bool { return l.Storage == InCheckpoint }
+
+// noteFailure records a failed replay.
+func (l *Letter) noteFailure(at time.Time, cause stats.FailureCause) {
+	l.Asked, l.Last, l.Cause = false, at, cause
+	l.Failures++
+	l.Replays++
 }
 
 // Show returns the letter in a form for people.
 func (l *Letter) Show() stats.DeadLetter {
 	shown := stats.DeadLetter{
 		ID: l.ID, Component: l.Component, Task: l.Task, Stream: l.Stream, Message: l.Message, Fields: l.Fields, Failures: l.Failures,
-		First: l.First, Last: l.Last, Cause: l.Cause, CauseID: l.Cause.ID(), State: stats.LetterWaiting, Replays: l.Replays,
+		First: l.First, Last: l.Last, Cause: l.Cause, CauseID: l.Cause.ID(), State: stats.LetterWaiting, Replays: l.Replays, MaybeHandled: l.MaybeHandled,
 	}
 	if shown.Fields == nil {
 		shown.Fields = []string{}

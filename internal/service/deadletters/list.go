@@ -117,8 +117,9 @@ func (l *List) Count() int {
 	if err := l.look(); err != nil {
 		return int(l.counted.Load())
 	}
-	l.counted.Store(int64(len(l.index.letters)))
-	return len(l.index.letters)
+	count := len(l.index.all())
+	l.counted.Store(int64(count))
+	return count
 }
 
 // look updates the index. It returns an error if another process is writing to the file, because that can still take back what it has written.
@@ -175,7 +176,7 @@ func (l *List) Put(most int, letters ...*Letter) (added int, err error) {
 		room := most - len(l.index.letters)
 		for _, letter := range letters {
 			if letter.ID == "" {
-				letter.ID = l.newID()
+				letter.ID = newID(l.index.letters)
 			}
 			if l.index.letters[letter.ID] == nil {
 				if room <= 0 {
@@ -184,7 +185,7 @@ func (l *List) Put(most int, letters ...*Letter) (added int, err error) {
 				room--
 			}
 			var err error
-			if text, err = appendRecord(text, &record{Put: letter}); err != nil {
+			if text, err = appendRecord(text, putRecord(letter)); err != nil {
 				return err
 			}
 			added++
@@ -201,11 +202,11 @@ func (l *List) Put(most int, letters ...*Letter) (added int, err error) {
 }
 
 // newID returns an unused ID.
-func (l *List) newID() string {
+func newID(used map[string]*Letter) string {
 	for {
 		var b [6]byte
 		_, _ = rand.Read(b[:]) // never returns an error
-		if id := hex.EncodeToString(b[:]); l.index.letters[id] == nil {
+		if id := hex.EncodeToString(b[:]); used[id] == nil {
 			return id
 		}
 	}
@@ -239,7 +240,17 @@ func (e *MisfitError) Error() string { return e.Why }
 
 // Drop removes letters, and returns how many. With all letters, it removes the invalid lines too.
 func (l *List) Drop(c stats.LetterChoice) (n int, err error) {
-	n, err = l.mark(c, nil, func(ids []string) *record { return &record{Gone: ids} })
+	n, err = l.mark(c, nil, func(ids []string) *record {
+		r := &record{}
+		for _, id := range ids {
+			if l.index.letters[id].IsCopy() {
+				r.Dropped = append(r.Dropped, id)
+			} else {
+				r.Gone = append(r.Gone, id)
+			}
+		}
+		return r
+	})
 	if err != nil || !c.All {
 		return n, err
 	}
@@ -420,9 +431,9 @@ func (l *List) rewrite() error {
 	if l.torn {
 		text = append(text, "damaged\n"...)
 	}
-	for _, letter := range l.index.all() {
+	for _, letter := range l.index.entries() {
 		var err error
-		if text, err = appendRecord(text, &record{Put: letter}); err != nil {
+		if text, err = appendRecord(text, putRecord(letter)); err != nil {
 			return err
 		}
 	}

@@ -2,21 +2,34 @@ package deadletters
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/hex"
 	"encoding/json"
 	"hash/crc32"
+	"maps"
 	"slices"
 	"time"
 
 	"github.com/gstorm/gstorm/internal/observe/stats"
 )
 
-// record is a line of the file. Exactly one field is set.
+// record is a line of the file. One field is set, or Gone and Dropped.
 type record struct {
 	Put    *Letter  `json:"put,omitempty"`    // a letter; it replaces one with the same ID
 	Gone   []string `json:"gone,omitempty"`   // IDs of removed letters
 	Asked  []string `json:"asked,omitempty"`  // IDs of letters that have to be replayed
 	Failed *failure `json:"failed,omitempty"` // a failed replay
+
+	// Releases up to 0.4 ignore these two, so they can't replay a letter that stays in a checkpoint.
+	Copy    *Letter  `json:"copy,omitempty"`    // Put for the copy of a checkpointed letter
+	Dropped []string `json:"dropped,omitempty"` // IDs of copies that a user has dropped
+}
+
+func putRecord(l *Letter) *record {
+	if l.IsCopy() {
+		return &record{Copy: l}
+	}
+	return &record{Put: l}
 }
 
 // failure is a replay that has failed.
@@ -70,11 +83,11 @@ func readRecord(line []byte) (r record, ok bool) {
 // index is the current state that results from all lines.
 type index struct {
 	letters map[string]*Letter
-	order   []string // IDs in the order in which they were added; some may be removed already
-	damaged int      // number of invalid lines
-	bytes   int64    // size of all lines
-	dead    int64    // size of the lines about removed letters and of invalid lines
-	size    map[string]int64
+	order   []string         // IDs in the order in which they were added; some may be removed already
+	damaged int              // number of invalid lines
+	bytes   int64            // size of all lines
+	dead    int64            // size of the lines about removed letters and of invalid lines
+	size    map[string]int64 // for each ID in order
 }
 
 func newIndex() *index { return &index{letters: map[string]*Letter{}, size: map[string]int64{}} }
@@ -97,19 +110,17 @@ func (x *index) read(text []byte) {
 }
 
 func (x *index) apply(r *record, size int64) {
-	switch {
-	case r.Put != nil:
-		if x.letters[r.Put.ID] == nil {
-			x.order = append(x.order, r.Put.ID)
+	switch put := cmp.Or(r.Put, r.Copy); {
+	case put != nil:
+		if _, ordered := x.size[put.ID]; !ordered {
+			x.order = append(x.order, put.ID)
 		}
-		x.dead += x.size[r.Put.ID]
-		x.letters[r.Put.ID], x.size[r.Put.ID] = r.Put, size
+		x.dead += x.size[put.ID]
+		x.letters[put.ID], x.size[put.ID] = put, size
 		return
 	case r.Failed != nil:
 		if l := x.letters[r.Failed.ID]; l != nil {
-			l.Asked, l.Last, l.Cause = false, r.Failed.At, r.Failed.Cause
-			l.Failures++
-			l.Replays++
+			l.noteFailure(r.Failed.At, r.Failed.Cause)
 		}
 	}
 	for _, id := range r.Asked {
@@ -117,19 +128,31 @@ func (x *index) apply(r *record, size int64) {
 			l.Asked = true
 		}
 	}
+	for _, id := range r.Dropped {
+		if l := x.letters[id]; l != nil {
+			x.letters[id] = &Letter{ID: id, Task: l.Task, Storage: InCheckpoint, Submission: l.Submission, Dropped: true}
+		}
+	}
 	for _, id := range r.Gone {
-		x.dead += x.size[id]
-		delete(x.letters, id)
-		delete(x.size, id)
+		if x.letters[id] != nil {
+			x.dead, x.size[id] = x.dead+x.size[id], 0
+			delete(x.letters, id)
+		}
 	}
 	x.dead += size
 	if len(x.order) > 2*len(x.letters)+64 {
 		x.order = slices.DeleteFunc(x.order, func(id string) bool { return x.letters[id] == nil })
+		maps.DeleteFunc(x.size, func(id string, _ int64) bool { return x.letters[id] == nil })
 	}
 }
 
 // all returns the letters, the oldest first.
 func (x *index) all() []*Letter {
+	return slices.DeleteFunc(x.entries(), func(l *Letter) bool { return l.Dropped })
+}
+
+// entries is all with the dropped copies.
+func (x *index) entries() []*Letter {
 	list := make([]*Letter, 0, len(x.letters))
 	for _, id := range x.order {
 		if l := x.letters[id]; l != nil {

@@ -203,10 +203,9 @@ type runner struct {
 
 	slowStops bool        // a stop has to handle a backlog, because no checkpoint carries it, and can reach the drain limit
 	stopped   atomic.Bool // the current life was told to stop
-	cutShort  atomic.Bool // a stop has reached the limit, which is like a kill
 }
 
-// deadLetters returns the ids of the rows that are dead letters. After a kill a row can be one twice.
+// deadLetters returns the ids of the rows that are dead letters.
 func (r *runner) deadLetters() (ids []string) {
 	var letters []deadletters.Letter
 	for worker := range r.Workers {
@@ -215,13 +214,14 @@ func (r *runner) deadLetters() (ids []string) {
 		r.must(errors.Join(err, list.Close()))
 		letters = append(letters, own...)
 	}
+	seen := map[string]bool{}
 	for _, l := range letters {
 		id, _, _ := strings.Cut(string(l.Values[1:]), ",")
 		if r.Workers == 1 && len(r.Interruptions) == 0 && l.Message != `"rows, line `+id+`"` {
 			r.Errorf("the dead letter of row %s has the position %s", id, l.Message)
 		}
-		if !slices.Contains(ids, id) || !slices.Contains(r.Interruptions, "kill") && !r.cutShort.Load() {
-			ids = append(ids, id)
+		if !seen[l.ID] { // no agent removes the copy of a task that has moved
+			ids, seen[l.ID] = append(ids, id), true
 		}
 	}
 	return ids
@@ -310,9 +310,7 @@ func (r *runner) life(topology *gstorm.Topology, interruption string) (lost int)
 			if err == nil || ctx.Err() != nil {
 				return
 			}
-			if interruption == "stop" && r.slowStops && strings.Contains(err.Error(), "before every tuple was handled") {
-				r.cutShort.Store(true)
-			} else {
+			if cutShort := interruption == "stop" && r.slowStops && strings.Contains(err.Error(), "before every tuple was handled"); !cutShort {
 				r.Errorf("a worker has failed: %v", err)
 			}
 			kill()

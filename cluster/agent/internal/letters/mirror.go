@@ -1,4 +1,5 @@
-// Package letters copies the dead letters of a node to the cluster's bucket, and gives those of lost nodes to a running one.
+// Package letters copies the dead letters of a node to the cluster's bucket, and gives those of lost nodes to a running one. It leaves out the
+// letters that checkpoints have.
 //
 //	PREFIX/NAME/dead-letters/OWNER.NODE.VERSION.letters  the list of one node, in the format of package deadletters
 //	PREFIX/NAME/dead-letters/OWNER.NODE.VERSION.adopted  a receipt, as JSON: another node has adopted these letters of that list
@@ -207,6 +208,7 @@ func (m *Mirror) upload(ctx context.Context, l *mirrored) error {
 	if err != nil {
 		return err
 	}
+	letters = slices.DeleteFunc(letters, func(l deadletters.Letter) bool { return l.IsCopy() })
 	if l.looked = (time.Time{}); len(letters) > 0 {
 		text, err := deadletters.Encode(letters)
 		if err == nil {

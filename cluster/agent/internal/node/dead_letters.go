@@ -64,7 +64,7 @@ func (n *Node) workNodeLetters(w http.ResponseWriter, r *http.Request) (err erro
 	case "replay":
 		done.Done, err = list.Ask(work.LetterChoice, func(l *deadletters.Letter) string {
 			no := work.Outline.Misfit(l)
-			if no == "" && !slices.Contains(work.Here, work.Outline.Home(l)) {
+			if no == "" && !l.IsCopy() && !slices.Contains(work.Here, work.Outline.Home(l)) {
 				done.Elsewhere = append(done.Elsewhere, *l)
 				no = "its task is on another node"
 			}
@@ -106,7 +106,7 @@ func (n *Node) putNodeLetters(w http.ResponseWriter, r *http.Request) (err error
 	return nil
 }
 
-// storeNodeLetters answers api.Client.StoreNodeLetters.
+// storeNodeLetters answers api.Client.StoreNodeLetters, which workers before 0.5 call.
 func (n *Node) storeNodeLetters(w http.ResponseWriter, r *http.Request) error {
 	return web.Done(w, asOutage(n.mirror.Store(r.Context(), r.PathValue("name"))))
 }

@@ -55,9 +55,10 @@ type Node struct {
 	processes   *process.Supervisor
 	bundles     *bundles.Bundles
 	reports     *reports.Reports
-	credentials json.RawMessage // for Spec
-	enforce     bool            // for Spec
-	mirror      *letters.Mirror // nil: the cluster has no bucket
+	credentials json.RawMessage   // for Spec
+	enforce     bool              // for Spec
+	mirror      *letters.Mirror   // nil: the cluster has no bucket
+	pruned      map[string]uint64 // the epochs for which pruneCopies has run, by topology ID
 
 	installer dependencies.Installer
 	changed   chan struct{} // holds one value when there is something to report
@@ -130,6 +131,7 @@ func (n *Node) Run(ctx context.Context) error {
 				n.member.Log.Info("the leader can be reached again")
 			}
 			n.applyOrders(ctx, *o)
+			n.pruneCopies()
 			continue
 		}
 		if errors.Is(err, errNewReport) || ctx.Err() != nil {

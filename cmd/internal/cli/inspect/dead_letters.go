@@ -157,6 +157,9 @@ func (g *group) printLetters(c *cli.Context, all *stats.DeadLetters) error {
 	rows := [][]string{{"id", "last", "component", "state", "failures", "where", "why", "message", "values"}}
 	for i := range all.Letters {
 		l := &all.Letters[i]
+		if l.MaybeHandled {
+			l.State += ", possibly handled"
+		}
 		rows = append(rows, []string{
 			l.ID, command.Age(l.Last) + " ago", taskOf(l.Component, l.Task, l.Stream), l.State, strconv.FormatUint(l.Failures, 10), whereOf(&l.Cause), l.Cause.Reason,
 			l.Message, valuesOf(l.Values, l.More),

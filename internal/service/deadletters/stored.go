@@ -1,0 +1,50 @@
+package deadletters
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"strings"
+)
+
+// storedFormat is the format of the letters that are written to checkpoints, and the newest one that is read.
+const storedFormat = 1
+
+// storedLetter is a value of state.Letters.
+type storedLetter struct {
+	Format int `json:"format"`
+	Letter
+}
+
+func encodeStored(l *Letter) (json.RawMessage, error) {
+	var text bytes.Buffer
+	e := json.NewEncoder(&text)
+	e.SetEscapeHTML(false) // keeps the text as the component has written it
+	err := e.Encode(storedLetter{storedFormat, *l})
+	return bytes.TrimSpace(text.Bytes()), err
+}
+
+func decodeStored(value json.RawMessage) (*Letter, error) {
+	var stored storedLetter
+	err := json.Unmarshal(value, &stored)
+	switch {
+	case stored.Format > storedFormat:
+		return nil, fmt.Errorf("a stored dead letter has format %d, but this gstorm reads format %d: a newer gstorm is needed", stored.Format, storedFormat)
+	case err != nil:
+		return nil, fmt.Errorf("a stored dead letter is damaged: %w", err)
+	}
+	return &stored.Letter, nil
+}
+
+// Rename returns a value of state.Letters whose component and sender have the IDs that newID returns for them.
+func Rename(value json.RawMessage, newID func(component string) string) (json.RawMessage, error) {
+	l, err := decodeStored(value)
+	if err != nil {
+		return nil, err
+	}
+	l.Component = newID(l.Component)
+	if i := strings.LastIndexByte(l.Stream, ':'); i >= 0 {
+		l.Stream = InputStream(newID(l.Stream[:i]), l.Stream[i+1:])
+	}
+	return encodeStored(l)
+}
