@@ -74,7 +74,8 @@ func fullIdentity(table *relation) string {
 
 // adviseFull says how to give the table, or a part of it, the replica identity FULL without blocking its updates and deletes.
 func (r *relation) adviseFull(part string) string {
-	advice := fmt.Sprintf("run ALTER TABLE %s REPLICA IDENTITY FULL", part)
+	advice := fmt.Sprintf("run ALTER TABLE %s REPLICA IDENTITY FULL (first check that no publication of the table has a column list or lacks its generated columns, "+
+		"and repeat it for each new partition: otherwise the server refuses updates)", part)
 	if r.hasVirtual {
 		return "replace its virtual generated columns by STORED ones, without which the server would refuse its updates, and only then " + advice
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/broker"
 	"github.com/gstorm/gstorm/connectors/internal/capture"
+	"github.com/gstorm/gstorm/connectors/postgres/internal/horizon"
 	past "github.com/gstorm/gstorm/internal/model/history"
 )
 
@@ -90,8 +91,8 @@ func (c *changes) connectReplay(ctx context.Context) error {
 	c.snapshot = &snapshot{at: time.Now().UnixMilli()}
 	defer c.warnOfWait("the snapshot").Stop()
 	// A transaction can have committed before the cut, and not be visible yet.
-	if err := awaitWriters(ctx, c.db); err != nil {
-		return err
+	if err := horizon.Await(ctx, c.db, soon); err != nil {
+		return explain(err)
 	}
 	return exec(ctx, c.db, "SET row_security = off")
 }

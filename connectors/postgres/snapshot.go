@@ -12,6 +12,7 @@ import (
 	"github.com/jackc/pglogrepl"
 
 	"github.com/gstorm/gstorm/connectors/broker"
+	"github.com/gstorm/gstorm/connectors/postgres/internal/horizon"
 )
 
 // A snapshot reads the tables in the order of their keys, in one transaction that begins after the slot was made. After a restart it goes
@@ -175,8 +176,8 @@ func (c *changes) beginSnapshot(ctx context.Context, tables []*relation) error {
 	}
 	defer c.warnOfWait("the snapshot").Stop()
 	// A transaction can have committed before the slot's start, and not be visible yet.
-	if err := awaitWriters(ctx, c.db); err != nil {
-		return err
+	if err := horizon.Await(ctx, c.db, soon); err != nil {
+		return explain(err)
 	}
 	if err := exec(ctx, c.db, sql); err != nil {
 		return err

@@ -15,6 +15,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/broker"
 	"github.com/gstorm/gstorm/connectors/catalog"
+	"github.com/gstorm/gstorm/connectors/postgres/internal/horizon"
 )
 
 const (
@@ -42,7 +43,7 @@ type table struct {
 	pages    pager
 	loaded   bool // Receive has said so
 	advanced bool // complete has grown in this run
-	horizon
+	horizon.Horizon
 	last     string // key of the last row that was read; empty: none
 	complete string // key up to which the table is complete; empty: it has no rows
 
@@ -217,11 +218,11 @@ func (t *table) Receive(ctx context.Context) ([]broker.Message, error) {
 		if highest == t.complete || highest == "" {
 			return nil, broker.Wait(ctx, t.values.Duration("every"))
 		}
-		writing, err := writers(ctx, t.reader)
+		writing, err := horizon.Writers(ctx, t.reader)
 		if err != nil {
-			return nil, err
+			return nil, explain(err)
 		}
-		complete := t.look(highest, writing)
+		complete := t.Look(highest, writing)
 		if complete == "" || complete == t.complete {
 			return nil, broker.Wait(ctx, min(soon, t.values.Duration("every")))
 		}

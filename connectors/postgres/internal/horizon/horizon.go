@@ -1,21 +1,23 @@
-package postgres
+// Package horizon follows the open write transactions of a PostgreSQL database.
+package horizon
 
 import (
 	"context"
 	"slices"
+	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/gstorm/gstorm/connectors/broker"
 )
 
-// horizon finds up to which key a table is complete: no transaction can add a row before it any more. Transactions take their keys and end
+// Horizon finds up to which key a table is complete: no transaction can add a row before it any more. Transactions take their keys and end
 // in different orders, so a visible row may have an invisible one before it.
 //
 // A transaction locks a table or a sequence before it takes a key, and until its end. So the highest key is noted first, and then who
 // has such locks. The table is complete up to that key when all of them have ended. Transaction IDs would not do: one is assigned only
 // after the key.
-type horizon struct {
+type Horizon struct {
 	key     string   // highest one at an earlier look; empty: none
 	writers []string // transactions that may have a lower key
 }
@@ -23,9 +25,9 @@ type horizon struct {
 // prepared stands for all prepared transactions. PREPARE TRANSACTION gives one another name, so any of them may be one that is waited for.
 const prepared = "prepared"
 
-// look takes the highest visible key, and the result of a later call of writers. It returns the key up to which the table is complete;
+// Look takes the highest visible key, and the result of a later call of Writers. It returns the key up to which the table is complete;
 // empty: that is no further than before.
-func (h *horizon) look(highest string, writers []string) (complete string) {
+func (h *Horizon) Look(highest string, writers []string) (complete string) {
 	if h.key != "" && !anyOf(h.writers, writers) {
 		complete, h.key = h.key, ""
 	}
@@ -43,23 +45,23 @@ func anyOf(earlier, now []string) bool {
 	return slices.ContainsFunc(now, func(w string) bool { return w == prepared || slices.Contains(earlier, w) })
 }
 
-// writers returns the transactions that write to a table of the database, or have taken a value of a sequence.
-func writers(ctx context.Context, conn *pgconn.PgConn) (names []string, err error) {
-	rows, err := query(ctx, conn, `SELECT DISTINCT CASE WHEN l.pid IS NULL THEN $1 ELSE l.virtualtransaction END
+// Writers returns the transactions that write to a table of the database, or have taken a value of a sequence.
+func Writers(ctx context.Context, conn *pgconn.PgConn) (names []string, err error) {
+	result := conn.ExecParams(ctx, `SELECT DISTINCT CASE WHEN l.pid IS NULL THEN $1 ELSE l.virtualtransaction END
 		FROM pg_locks l JOIN pg_class c ON c.oid = l.relation JOIN pg_database d ON d.oid = l.database
-		WHERE l.mode = 'RowExclusiveLock' AND c.relkind IN ('r', 'p', 'S') AND d.datname = current_database()`, prepared)
-	for _, row := range rows {
+		WHERE l.mode = 'RowExclusiveLock' AND c.relkind IN ('r', 'p', 'S') AND d.datname = current_database()`, [][]byte{[]byte(prepared)}, nil, nil, nil).Read()
+	for _, row := range result.Rows {
 		names = append(names, string(row[0]))
 	}
-	return names, err
+	return names, result.Err
 }
 
-// awaitWriters waits until the present writers have ended.
-func awaitWriters(ctx context.Context, conn *pgconn.PgConn) error {
-	first, err := writers(ctx, conn)
+// Await waits until the present writers have ended, and asks for them at an interval.
+func Await(ctx context.Context, conn *pgconn.PgConn, interval time.Duration) error {
+	first, err := Writers(ctx, conn)
 	for now := first; err == nil && anyOf(first, now); {
-		if err = broker.Wait(ctx, soon); err == nil {
-			now, err = writers(ctx, conn)
+		if err = broker.Wait(ctx, interval); err == nil {
+			now, err = Writers(ctx, conn)
 		}
 	}
 	return err
