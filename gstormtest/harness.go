@@ -220,8 +220,7 @@ type DeadLetter struct {
 // DeadLetters returns all dead letters, the oldest first.
 func (h *Harness) DeadLetters() (all []DeadLetter) {
 	h.test.Helper()
-	letters, err := h.harness.DeadLetters()
-	h.check(err)
+	letters := h.harness.DeadLetters()
 	for i := range letters {
 		l := &letters[i]
 		values, err := (&gstorm.Tuple{Source: &gstorm.Source{}, JSON: l.Values}).Decode()

@@ -73,7 +73,7 @@ type Options struct {
 	// Letters stores dead letters, or with Commits lists those of the checkpoints; nil: there are none, and spouts are told of every failure.
 	Letters *deadletters.List
 	// SharedLetters is used with Commits if Letters is nil: the list is that of another worker.
-	SharedLetters deadletters.Listing
+	SharedLetters deadletters.Store
 	// StoreLetters is not called.
 	//
 	// Deprecated: dead letters are a part of the checkpoints.

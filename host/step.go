@@ -11,6 +11,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/internal/task"
+	"github.com/gstorm/gstorm/internal/service/deadletters"
 	"github.com/gstorm/gstorm/internal/sys/backoff"
 	"github.com/gstorm/gstorm/state"
 )
@@ -355,3 +356,6 @@ func told(teller gstorm.Teller, key json.RawMessage) (json.RawMessage, error) {
 	}
 	return json.Marshal(value)
 }
+
+// DeadLetters returns the dead letters of a worker with Options.Commits and Options.Letters, the oldest first, without waiting for a checkpoint.
+func (s *Stepper) DeadLetters() []deadletters.Letter { return s.env.Journal.All() }

@@ -140,10 +140,8 @@ func TestDeadLettersOutlastAllNodes(t *testing.T) {
 	k.counted(first, k.rows)
 	k.noLetters.Store(true)
 	k.add(3)
-	first.Until("the status says why checkpoints wait", func() bool {
-		return strings.Contains(first.Must("status", "counts"), "the dead letters can't be stored")
-	})
-	killAll(first) // no checkpoint has the acks of the last bad rows, so they are read again
+	awaitLetters(first, k.bad) // the checkpoints have them, and need no upload of a list
+	killAll(first)
 
 	second := k.cluster(1)
 	second.Must("submit", k.job)

@@ -2,6 +2,7 @@
 package released
 
 import (
+	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -51,4 +52,30 @@ func linesOf(t *testing.T, dir, program string, args ...string) []string {
 		t.Fatalf("%s: %v", program, err)
 	}
 	return slices.Sorted(strings.Lines(string(output)))
+}
+
+// TestDeadLettersOfAReleaseAreImportedOnce: all releases have the same format of that file.
+func TestDeadLettersOfAReleaseAreImportedOnce(t *testing.T) {
+	t.Parallel()
+	program, err := programtest.Gstorm()
+	dir := t.TempDir()
+	if err = errors.Join(err, os.CopyFS(dir, os.DirFS("testdata/0.4-letters"))); err != nil {
+		t.Fatal(err)
+	}
+	gstorm := func(args string) string { return strings.Join(linesOf(t, dir, program, strings.Fields(args)...), "") }
+	gstorm("run prices.py --state state")
+	if err := os.RemoveAll(filepath.Join(dir, "gstorm")); err != nil {
+		t.Fatal(err)
+	}
+	gstorm("run prices.py --state state")
+	if listed := gstorm("dead-letters prices --run"); strings.Count(listed, "possibly handled") != 2 {
+		t.Errorf("without their file, the state has the letters:\n%s", listed)
+	}
+	for range 2 {
+		gstorm("dead-letters prices replay --all --run")
+		gstorm("run prices.py --state state")
+	}
+	if got := strings.Join(linesOf(t, dir, "cat", "cents.txt"), ""); got != "10\n20\n30\n40\n" {
+		t.Errorf("the output is %q", got)
+	}
 }

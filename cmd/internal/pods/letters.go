@@ -16,18 +16,18 @@ type sharedLetters struct {
 	version, seen atomic.Uint64
 }
 
-// Entries implements deadletters.Listing.
+// Entries implements deadletters.Store.
 func (l *sharedLetters) Entries() ([]deadletters.Letter, error) {
 	return call[[]deadletters.Letter](l.ctx, l.session, entriesMethod, true)
 }
 
-// Apply implements deadletters.Listing.
+// Apply implements deadletters.Store.
 func (l *sharedLetters) Apply(u deadletters.Update) error {
 	_, err := call[bool](l.ctx, l.session, applyMethod, u)
 	return err
 }
 
-// Changed implements deadletters.Listing.
+// Changed implements deadletters.Store.
 func (l *sharedLetters) Changed() bool {
 	version := l.version.Load()
 	return l.seen.Swap(version) != version

@@ -42,7 +42,7 @@ type Tasks struct {
 	Plan    *plan.Plan
 	Share   *host.Share
 	State   host.Commits
-	Letters deadletters.Listing
+	Letters deadletters.Store
 	Levels  *loglevel.Levels
 	Queries *standing.Registry
 }

@@ -69,7 +69,7 @@ type method string
 const (
 	// Of a member.
 	joinMethod    method = "join"    // a presence, again after each change
-	entriesMethod method = "entries" // this and the next are the methods of deadletters.Listing
+	entriesMethod method = "entries" // this and the next are the methods of deadletters.Store
 	applyMethod   method = "apply"
 	// Of the leader.
 	workMethod    method = "work" // the member sends an address and gets an order; then it gets controls and sends statuses

@@ -1,4 +1,5 @@
-package task
+// Package offsets reads the offsets of a spout in Go.
+package offsets
 
 import (
 	"encoding/json"
@@ -9,17 +10,20 @@ import (
 	"github.com/gstorm/gstorm/internal/gosdk/guard"
 )
 
-// Offsets supplies the offsets of a spout in Go for checkpoints. The last checkpoint of a run is taken after the spout was closed,
+// Reader supplies the offsets of a spout in Go for checkpoints. The last checkpoint of a run is taken after the spout was closed,
 // when it may no longer be able to tell them.
-type Offsets struct {
+type Reader struct {
 	mu    sync.Mutex
 	spout gstorm.Positioned // nil after freeze
 	last  map[string]json.RawMessage
 	err   error
 }
 
-// positions returns the spout's offsets, by name.
-func (o *Offsets) positions() (map[string]json.RawMessage, error) {
+// Of returns the reader of a spout.
+func Of(spout gstorm.Positioned) *Reader { return &Reader{spout: spout} }
+
+// Positions returns the spout's offsets, by name.
+func (o *Reader) Positions() (map[string]json.RawMessage, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.read()
@@ -27,7 +31,7 @@ func (o *Offsets) positions() (map[string]json.RawMessage, error) {
 }
 
 // Freeze reads the final offsets. It is called before the spout is closed, and does nothing for nil.
-func (o *Offsets) Freeze() {
+func (o *Reader) Freeze() {
 	if o == nil {
 		return
 	}
@@ -37,7 +41,7 @@ func (o *Offsets) Freeze() {
 	o.spout, o.last = nil, maps.Clone(o.last)
 }
 
-func (o *Offsets) read() {
+func (o *Reader) read() {
 	if o.spout != nil {
 		o.err = guard.Call(func() (err error) {
 			o.last, err = o.spout.Positions()

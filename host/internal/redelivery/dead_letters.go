@@ -29,7 +29,7 @@ type DeadLetters struct {
 
 // DeadLetterOptions configure the dead letters of a task.
 type DeadLetterOptions struct {
-	List     deadletters.Store // nil: there is no place for dead letters
+	List     deadletters.Queue // nil: there is no place for dead letters
 	Capacity int               // of the list
 	Max      int               // consecutive failures that make a dead letter; 0: no number does
 	Rejects  bool              // the task makes dead letters of bad tuples, whatever that number is

@@ -31,7 +31,7 @@ type replays struct {
 }
 
 // WatchReplays calls FindReplays until ctx ends.
-func WatchReplays(ctx context.Context, store deadletters.Store, tasks []*DeadLetters, log *slog.Logger) {
+func WatchReplays(ctx context.Context, store deadletters.Queue, tasks []*DeadLetters, log *slog.Logger) {
 	if store == nil {
 		return
 	}
@@ -48,7 +48,7 @@ func WatchReplays(ctx context.Context, store deadletters.Store, tasks []*DeadLet
 }
 
 // FindReplays tells tasks which letters of their store they are to replay. It does nothing for a nil store.
-func FindReplays(store deadletters.Store, tasks []*DeadLetters, log *slog.Logger) {
+func FindReplays(store deadletters.Queue, tasks []*DeadLetters, log *slog.Logger) {
 	if store != nil && store.Changed() {
 		ends := make([]int, len(tasks))
 		for i, r := range tasks {

@@ -49,7 +49,7 @@ type Env struct {
 	Launch  func(c *plan.Component) (Launch, error)
 	Secrets *secrets.Store
 	Queries *standing.Registry
-	Letters deadletters.Store    // nil: there is no place for dead letters
+	Letters deadletters.Queue    // nil: there is no place for dead letters
 	Journal *deadletters.Journal // Letters of a run with checkpoints; otherwise nil
 	Traces  *trace.Recorder      // nil: tracing is off
 	// EnforceResources is the default of gstorm.EnforceResources.

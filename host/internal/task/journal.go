@@ -8,7 +8,7 @@ import (
 )
 
 // UseJournal makes dead letters a part of the checkpoints, with copies in a list. It is called before tasks are added.
-func (w *Env) UseJournal(list deadletters.Listing, submission string) {
+func (w *Env) UseJournal(list deadletters.Store, submission string) {
 	w.Journal = deadletters.NewJournal(deadletters.JournalOptions{List: list, Submission: submission, Home: w.homeOf, Checkpoint: w.Checkpoints.Request})
 	w.Letters = w.Journal
 }

@@ -15,6 +15,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/internal/eviction"
+	"github.com/gstorm/gstorm/host/internal/offsets"
 	"github.com/gstorm/gstorm/host/internal/sink"
 	"github.com/gstorm/gstorm/host/internal/stored"
 	"github.com/gstorm/gstorm/internal/gosdk/guard"
@@ -79,7 +80,7 @@ type Memory struct {
 	discarded map[string]json.RawMessage // stored offsets that the next checkpoint deletes
 	reloads   bool                       // the spout replaces stored lookup tables
 	Offset    json.RawMessage            // the offset of a child process; nil: it has told none
-	Offsets   *Offsets                   // nil: the spout is a child process, or has no offsets
+	Offsets   *offsets.Reader            // nil: the spout is a child process, or has no offsets
 	stored    stored.Kept                // for keeper
 	Outbox    *sink.Outbox               // nil: the component is no gstorm.Writer, or nothing is checkpointed
 	ended     bool                       // the last checkpoint says that the component has ended, see noteEnd
@@ -310,7 +311,7 @@ func (m *Memory) changes(now int64, add func(state.Change), later func(iter.Seq[
 	}
 	m.discarded = nil
 	if m.Offsets != nil {
-		positions, err := m.Offsets.positions()
+		positions, err := m.Offsets.Positions()
 		if err != nil {
 			return fmt.Errorf("positions: %w", err)
 		}
@@ -398,7 +399,7 @@ func (m *Memory) moved(name string, at json.RawMessage, now int64, add func(stat
 // resume gives a component in Go what it had at the last checkpoint. It is called after Open, and calls restored after each value.
 func (m *Memory) resume(component any, restored func() error) error {
 	if spout, ok := component.(gstorm.Positioned); ok {
-		m.Offsets = &Offsets{spout: spout}
+		m.Offsets = offsets.Of(spout)
 		if len(m.positions) > 0 {
 			if err := guard.Call(func() error { return spout.Seek(m.positions) }); err != nil {
 				return fmt.Errorf("seek to the stored offsets: %w", err)

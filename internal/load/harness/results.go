@@ -72,10 +72,7 @@ func (h *Harness) Errors() []stats.ComponentError {
 }
 
 // DeadLetters returns all dead letters, the oldest first.
-func (h *Harness) DeadLetters() ([]deadletters.Letter, error) {
-	letters, _, err := h.letters.All()
-	return letters, err
-}
+func (h *Harness) DeadLetters() []deadletters.Letter { return h.stepper.DeadLetters() }
 
 // State returns the JSON text of a bolt's state for a key; nil: it has no value. key has a JSON value for each field of the bolt's
 // grouping. The name may be "" if the bolt has one state.

@@ -173,13 +173,13 @@ func (s *server) read(r *request) (any, error) {
 		}
 		return list, nil
 	case "dead_letters":
-		letters, err := h.DeadLetters()
+		letters := h.DeadLetters()
 		list := []any{}
 		for i := range letters {
 			l := &letters[i]
 			list = append(list, map[string]any{"component": l.Component, "values": l.Values, "failures": l.Failures, "reason": l.Cause.Reason})
 		}
-		return list, err
+		return list, nil
 	}
 	return nil, fmt.Errorf("this gstorm does not know the call %q: use the library of the same version", r.Call)
 }

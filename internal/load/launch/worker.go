@@ -44,7 +44,7 @@ type Options struct {
 	// Letters returns the dead-letter list of a topology. If it fails, the worker logs that and runs without. nil: there is no list.
 	Letters func(topology string) (*deadletters.List, error)
 	// SharedLetters takes the place of Letters, if another worker has the list.
-	SharedLetters deadletters.Listing
+	SharedLetters deadletters.Store
 	// State returns where the state of a topology is kept. nil: state lasts as long as the worker.
 	State func(topology string) (host.Commits, error)
 	// Spill opens the store to which state spills, on the disk of a directory. nil: all state stays in memory.

@@ -12,7 +12,7 @@ import (
 	"github.com/gstorm/gstorm/state"
 )
 
-// Journal has the dead letters of one worker's tasks in a run with checkpoints. It implements Store, and any goroutine may use it.
+// Journal has the dead letters of one worker's tasks in a run with checkpoints. It implements Queue, and any goroutine may use it.
 //
 // A letter that is stored apart from the checkpoints disagrees with them after a crash: its tuple is handled again, and a replay then repeats
 // it. So letters are state. But users list, replay and drop them by the topology's name, also while no worker runs, and only a worker can
@@ -45,7 +45,7 @@ type Journal struct {
 
 // JournalOptions connect a Journal with its worker.
 type JournalOptions struct {
-	List       Listing
+	List       Store
 	Submission string // see Letter.Submission
 	// Home returns the task of this worker that a letter belongs to; 0: another worker has it. All workers must agree.
 	Home func(*Letter) int
@@ -91,7 +91,7 @@ func (j *Journal) Open(fresh bool) error {
 	return cmp.Or(j.List.Apply(u), j.Publish())
 }
 
-// Put implements Store. The letters are durable with the next checkpoint, so the caller must be inside its task's gate.
+// Put implements Queue. The letters are durable with the next checkpoint, so the caller must be inside its task's gate.
 func (j *Journal) Put(most int, letters ...*Letter) (added int, err error) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -131,7 +131,7 @@ func (j *Journal) add(l Letter) {
 	j.letters[l.ID], j.unsealed[l.ID] = &l, true
 }
 
-// Drop implements Store, for the IDs of letters. The error is always nil.
+// Drop implements Queue, for the IDs of letters. The error is always nil.
 func (j *Journal) Drop(c stats.LetterChoice) (n int, _ error) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -146,7 +146,7 @@ func (j *Journal) Drop(c stats.LetterChoice) (n int, _ error) {
 	return n, nil
 }
 
-// Failed implements Store.
+// Failed implements Queue.
 func (j *Journal) Failed(id string, at time.Time, cause stats.FailureCause) error {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -158,7 +158,7 @@ func (j *Journal) Failed(id string, at time.Time, cause stats.FailureCause) erro
 	return nil
 }
 
-// Replays implements Store. The error is about the last call of Changed.
+// Replays implements Queue. The error is about the last call of Changed.
 func (j *Journal) Replays() (asked []Letter, _ error) {
 	j.listing.Lock()
 	defer j.listing.Unlock()
@@ -173,11 +173,18 @@ func (j *Journal) Replays() (asked []Letter, _ error) {
 	return asked, j.unread
 }
 
+// All returns the letters, the oldest first, whether or not a checkpoint has them.
+func (j *Journal) All() []Letter {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	return j.updateOf(j.letters).Put
+}
+
 func byAge(a, b Letter) int {
 	return cmp.Or(a.First.Compare(b.First), cmp.Compare(a.Sequence, b.Sequence))
 }
 
-// Changed implements Store. It first reads the requests in the list.
+// Changed implements Queue. It first reads the requests in the list.
 func (j *Journal) Changed() bool {
 	j.listing.Lock()
 	defer j.listing.Unlock()

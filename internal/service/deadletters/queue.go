@@ -7,8 +7,8 @@ import (
 	"github.com/gstorm/gstorm/internal/observe/stats"
 )
 
-// Store is where the tasks of a worker keep their letters: a Journal with checkpoints, and otherwise a List, which documents the methods.
-type Store interface {
+// Queue is where the tasks of a worker keep their letters: a Journal with checkpoints, and otherwise a List, which documents the methods.
+type Queue interface {
 	Put(most int, letters ...*Letter) (added int, err error)
 	Drop(c stats.LetterChoice) (n int, err error)
 	Failed(id string, at time.Time, cause stats.FailureCause) error

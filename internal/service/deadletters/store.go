@@ -1,7 +1,7 @@
 package deadletters
 
-// Listing is what a Journal needs of a List, which documents the methods. The list may be in another process.
-type Listing interface {
+// Store is what a Journal needs of a List, which documents the methods. The list may be in another process.
+type Store interface {
 	Entries() ([]Letter, error)
 	Apply(Update) error
 	Changed() bool

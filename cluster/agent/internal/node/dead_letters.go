@@ -60,7 +60,7 @@ func (n *Node) workNodeLetters(w http.ResponseWriter, r *http.Request) (err erro
 	var done api.LetterWorkDone
 	switch what := r.PathValue("what"); what {
 	case "drop":
-		done.Done, err = list.Drop(work.LetterChoice)
+		done.Done, err = n.dropLetters(r.Context(), r.PathValue("name"), list, work.LetterChoice)
 	case "replay":
 		done.Done, err = list.Ask(work.LetterChoice, func(l *deadletters.Letter) string {
 			no := work.Outline.Misfit(l)

@@ -1,12 +1,16 @@
 package node
 
 import (
+	"context"
 	"errors"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/gstorm/gstorm/cluster/fsm"
+	"github.com/gstorm/gstorm/internal/observe/stats"
 	"github.com/gstorm/gstorm/internal/service/deadletters"
+	"github.com/gstorm/gstorm/internal/sys/backoff"
 )
 
 // pruneCopies removes the copies of checkpointed dead letters whose tasks have left the node, once for each placement. Their new workers list them.
@@ -48,4 +52,24 @@ func strayCopies(entries []deadletters.Letter, state *fsm.State, t *fsm.Topology
 		}
 	}
 	return u
+}
+
+// dropWithin limits how long a request waits until a checkpoint lacks the dropped letters. Until then the loss of this node brings them back.
+const dropWithin = 3 * time.Second
+
+// dropLetters drops letters from the list of a topology, by name.
+func (n *Node) dropLetters(ctx context.Context, name string, list *deadletters.List, choice stats.LetterChoice) (dropped int, err error) {
+	requests := func() int {
+		entries, _ := list.Entries() // Drop has the same error
+		return len(slices.DeleteFunc(entries, func(e deadletters.Letter) bool { return !e.Dropped }))
+	}
+	earlier := requests()
+	dropped, err = list.Drop(choice)
+	ctx, cancel := context.WithTimeout(ctx, dropWithin)
+	defer cancel()
+	state, _ := n.member.Consensus.State()
+	for waits := state.Topologies[name] != nil; waits && requests() > earlier; {
+		waits = backoff.Sleep(ctx, retryDelay) == nil
+	}
+	return dropped, err
 }
