@@ -13,7 +13,7 @@ import (
 	"github.com/gstorm/gstorm/internal/observe/stats"
 )
 
-// record is a line of the file. One field is set, or Gone and Dropped.
+// record is a line of the file. One field is set, except that Gone may accompany Copy or Dropped.
 type record struct {
 	Put    *Letter  `json:"put,omitempty"`    // a letter; it replaces one with the same ID
 	Gone   []string `json:"gone,omitempty"`   // IDs of removed letters
@@ -27,7 +27,7 @@ type record struct {
 
 func putRecord(l *Letter) *record {
 	if l.IsCopy() {
-		return &record{Copy: l}
+		return &record{Copy: l, Gone: []string{l.ID}} // Gone hides an imported letter from those releases
 	}
 	return &record{Put: l}
 }
