@@ -129,3 +129,17 @@ def test_streamparses_own_tests_of_its_dsl(tmp_path):
                           capture_output=True, text=True)
     assert set(re.findall(r"^FAILED .*::test_(\w+)", done.stdout, re.MULTILINE)) == THRIFT, done.stdout
     assert "29 passed" in done.stdout
+
+
+@pytest.mark.parametrize("source", ["words", '"words"'])
+def test_the_installed_one_refuses_components_of_gostorm(sources, source):
+    streamparse.need()
+    described = streamparse.Project(sources, streamparse.PYTHON).describe(f"""
+import gostorm
+class Tally(gostorm.Bolt):
+    def process(self, tup): pass
+class WordCount(Topology):
+    words = WordSpout.spec()
+    tally = Tally.spec(inputs=[{source}])
+""")
+    assert "pip uninstall streamparse" in str(described.problems)

@@ -185,8 +185,10 @@ def _source(source: Any, grouping: Any = None) -> StreamId:
         return StreamId(source)
     if isinstance(source, tuple) and len(source) == 2 and all(isinstance(part, str) for part in source):
         return StreamId(*source)
-    from gostorm.diagnostics.mistakes import advice
+    from gostorm.diagnostics.mistakes import MIXED_LIBRARIES, advice, is_of_installed_streamparse
 
+    if is_of_installed_streamparse(type(getattr(source, "componentId", source))):
+        raise TypeError(MIXED_LIBRARIES)
     if grouping is None:
         raise TypeError(f"Inputs must be ComponentSpec or GlobalStreamId objects.  Given: {source!r}{advice(source)}")
     raise TypeError(_dict_form(source, grouping) + advice(source))

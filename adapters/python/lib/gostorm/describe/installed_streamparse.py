@@ -6,8 +6,9 @@ import os
 import sys
 
 from gostorm.describe.declared_topology import DeclaredTopology
-from gostorm.diagnostics.mistakes import attribute_lines
+from gostorm.diagnostics.mistakes import MIXED_LIBRARIES, attribute_lines
 from gostorm.diagnostics.position import Position
+from gostorm.diagnostics.problem import Problem, ProblemsError
 from gostorm.grouping import Grouping
 from gostorm.java import JavaSpec
 from gostorm.shell import ShellSpec
@@ -30,6 +31,9 @@ def declared_topology(value: Any, file: str) -> DeclaredTopology | None:
     dsl: Any = sys.modules.get("streamparse.dsl.topology")
     if dsl is None or not isinstance(value, dsl.TopologyType) or value is dsl.Topology:
         return None
+    for member in vars(value).values():
+        if isinstance(member, Spec):  # streamparse would leave it out
+            raise ProblemsError(Problem(MIXED_LIBRARIES, at=member.at))
     source = sys.modules[value.__module__].__file__ or file
     lines = attribute_lines(source, value.__name__)
     specs = [_spec(spec, Position(source, lines.get(spec.name, lines.get("")))) for spec in value.specs]

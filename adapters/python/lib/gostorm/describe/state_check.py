@@ -15,7 +15,9 @@ def state_mistake(component: type[Any], states: Sequence[str]) -> str | None:
     """Returns what is wrong with a component's class that has states or timers; None if it is right."""
     its = f"{component.__name__} has {f'the state {states[0]}' if states else 'timers'}"
     if not issubclass(component, Bolt):
-        return f"{its}, but only bolts have states"
+        from gostorm.diagnostics.mistakes import MIXED_LIBRARIES, is_of_installed_streamparse
+
+        return f"{its}. {MIXED_LIBRARIES}" if is_of_installed_streamparse(component) else f"{its}, but only bolts have states"
     if issubclass(component, (WindowBolt, Writer)):
         return f"{its}, but handles many tuples at once: give {'the state' if states else 'them'} to a Bolt before or behind it"
     if not component._gostorm_emits_returned:

@@ -7,6 +7,15 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any
 
+MIXED_LIBRARIES = ("The installed streamparse can't be mixed with gostorm's components and states: "
+                   "run pip uninstall streamparse pystorm, because gstorm includes replacements that can")
+
+
+def is_of_installed_streamparse(cls: type[Any]) -> bool:
+    """Reports whether a class is or extends one of the real streamparse or pystorm, and not of their replacements."""
+    packages = {base.__module__.partition(".")[0] for base in cls.__mro__}
+    return "gostorm" not in packages and not packages.isdisjoint(("streamparse", "pystorm"))
+
 
 def advice(value: Any) -> str:
     """Returns a correction for a value that was used instead of a component of the topology; "" if there is none."""
