@@ -70,7 +70,8 @@ func (b *childBolt) run(ctx context.Context) error {
 			failing = 0
 		}
 		cause := b.died(err, failing)
-		if s != nil && s.inputClosed.Load() && b.Ending() && b.idle() {
+		diedClosing := s != nil && s.inputClosed.Load() && session.lastFailures == 0 // an exit after a fail belongs to that fail
+		if diedClosing && b.Ending() && b.idle() {
 			s.loseLastResults(cause)
 		}
 		if b.omitsAcks() && b.Redeliveries == nil { // otherwise their effects are gone with the process

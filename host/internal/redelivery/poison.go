@@ -1,6 +1,7 @@
 package redelivery
 
 import (
+	"sync"
 	"time"
 
 	"github.com/gstorm/gstorm/internal/sys/backoff"
@@ -9,8 +10,9 @@ import (
 // PoisonAttempts is how often in a row a tuple fails before it can count as poison.
 const PoisonAttempts = 5
 
-// Poison tells a tuple that a bolt can't handle from an outage, in which the bolt handles none. The zero value is ready, and one goroutine uses it.
+// Poison tells a tuple that a bolt can't handle from an outage, in which the bolt handles none. The zero value is ready, and any goroutine may use it.
 type Poison struct {
+	mu     sync.Mutex
 	tuples map[uint64]suspect // by fingerprint
 }
 
@@ -21,6 +23,8 @@ type suspect struct {
 
 // Failed records that a tuple has failed so often in a row, and reports whether it is poison. acked is the number of the bolt's acks.
 func (p *Poison) Failed(fingerprint uint64, failures int, acked uint64) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
 	if p.tuples == nil || len(p.tuples) >= maxFailureCounts {
 		p.tuples = map[uint64]suspect{}
 	}
@@ -31,7 +35,14 @@ func (p *Poison) Failed(fingerprint uint64, failures int, acked uint64) bool {
 	enough := failures >= PoisonAttempts
 	s.proven = s.proven || enough && acked > s.acked
 	p.tuples[fingerprint] = s
-	return s.proven && enough
+	return s.proven
+}
+
+// IsProven reports whether Failed has found a tuple to be poison.
+func (p *Poison) IsProven(fingerprint uint64) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.tuples[fingerprint].proven
 }
 
 // CrashDelay is Delay for poison that crashes its bolt's process. A few dozen such tuples would otherwise keep the bolt restarting.

@@ -18,7 +18,7 @@ func TestPoisonIsKnownAgainWithoutOtherTuples(t *testing.T) {
 	acked := uint64(0)
 	for replay := range 2 {
 		for failures := 1; failures <= PoisonAttempts; failures++ {
-			if got := p.Failed(7, failures, acked); got != (failures == PoisonAttempts) {
+			if got := p.Failed(7, failures, acked); got != (replay > 0 || failures == PoisonAttempts) {
 				t.Errorf("replay %d, failure %d: %t", replay, failures, got)
 			}
 			acked = 1

@@ -2,6 +2,7 @@ package task
 
 import (
 	"fmt"
+	"slices"
 	"sync"
 
 	"github.com/gstorm/gstorm"
@@ -161,7 +162,11 @@ func (t *Task) ReturnsToSpout(d *transfer.Delivery, lineage *acker.Lineage, caus
 // isPoison is redelivery.Poison.Failed.
 func (t *Task) isPoison(d *transfer.Delivery) bool {
 	fingerprint, _ := Fingerprint(&d.Tuple)
-	return t.poison.Failed(fingerprint, d.Failures, t.Inputs.AckedSoFar())
+	if t.poison.Failed(fingerprint, d.Failures, t.Inputs.AckedSoFar()) {
+		return true
+	}
+	hasProof := func(other *Task) bool { return other.Component == t.Component && other.poison.IsProven(fingerprint) }
+	return slices.ContainsFunc(t.Env.Own, hasProof) // a replay may go to another task
 }
 
 // mostFailures returns after how many failures a tuple fails its tree while the task is not ending; 0: it never does.
