@@ -138,3 +138,17 @@ func TestAMoveEndsDespiteFaults(t *testing.T) {
 	}
 	f.feedNumbers()
 }
+
+func TestAKillNamesTheTuplesInItsSavepoint(t *testing.T) {
+	t.Parallel()
+	f := newFlushes(t)
+	f.write("hang", "")
+	f.feed("hang")
+	f.Until("a checkpoint has the tuple", func() bool {
+		commit := f.Status("flushed").Stats.Commit
+		return commit != nil && commit.Carried > 0
+	})
+	if _, stderr, err := f.Run("kill", "flushed", "-w", "1"); err != nil || !strings.Contains(stderr, "1 unhandled tuple") {
+		t.Errorf("%v: %s", err, stderr)
+	}
+}

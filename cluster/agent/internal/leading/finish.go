@@ -2,11 +2,14 @@ package leading
 
 import (
 	"context"
+	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/gstorm/gstorm/cluster/agent/internal/reports"
 	"github.com/gstorm/gstorm/cluster/fsm"
+	"github.com/gstorm/gstorm/internal/observe/stats"
 )
 
 // countLimit is how long the leader's other work may wait for the counts of a topology that has ended.
@@ -47,6 +50,17 @@ func (l *Loop) finish(ctx context.Context, state *fsm.State, c *fsm.Remove) {
 	if !gone && len(parts) == len(t.Placement.Last) {
 		trees := &final.Trees
 		last.Components = final.Components // with the losses of earlier workers
-		c.Trees = &fsm.Trees{Emitted: trees.Emitted, Acked: trees.Acked, Failed: trees.Failed, TimedOut: trees.TimedOut, Loss: last.Failure()}
+		c.Trees = &fsm.Trees{Emitted: trees.Emitted, Acked: trees.Acked, Failed: trees.Failed, TimedOut: trees.TimedOut, Loss: lossOf(t, &last)}
 	}
+}
+
+// lossOf returns fsm.Trees.Loss, given the last snapshot of a topology.
+func lossOf(t *fsm.Topology, last *stats.Snapshot) string {
+	killed := t.Ending != nil && t.Ending.How == fsm.ByKill && !t.Ending.Suspend
+	if !killed || last.Commit == nil || last.Commit.Carried == 0 {
+		return last.Failure()
+	}
+	left := fmt.Sprintf("its savepoint has %s. Their sources may have got acks for them, so only gstorm submit FILE --from-savepoint %s finishes them",
+		stats.Quantity(int(last.Commit.Carried), "unhandled tuple"), t.ID)
+	return strings.TrimSuffix(left+"; "+last.Failure(), "; ")
 }

@@ -19,7 +19,8 @@ func (g *group) killCommand() *cli.Command {
 	kill := command.New(cli.Command{
 		Name: "kill", Usage: "end a topology", ArgsUsage: "NAME",
 		Description: `The spouts stop, pending tuples are handled, and the bolts end in the order of the flow. The topology ends as soon as nothing is
-left to do, at the latest after the time of -w; tuples that are still pending then are dropped. The command waits for the end.
+left to do. After the time of -w its workers are told to stop, which can take another 30 seconds unless -w is 0. Tuples that are still
+pending then are dropped. With checkpoints they stay in the savepoint, and their spout may have got their acks. The command waits for the end.
 
 The last checkpoint is kept as a savepoint, for the time of the agents' setting keep-savepoints. To resume from it later, use --suspend:
 otherwise open windows are emitted at the end, with the tuples that they have by then.`,
