@@ -4,7 +4,10 @@ import (
 	"cmp"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"time"
+
+	"github.com/gstorm/gstorm/internal/value/errorclass"
 )
 
 // Builder makes a Topology in Go. Its methods may be called in any order. Topology.Validate reports mistakes with the Go file and
@@ -117,7 +120,43 @@ func (b *Builder) Topology() *Topology {
 	if len(t.Steps) > 0 {
 		b.addFlows(&t)
 	}
+	if t.ErrorClasses != nil {
+		for i := range t.Components {
+			t.Components[i].Implementation.ErrorClasses = t.ErrorClasses
+		}
+	}
 	return &t
+}
+
+// ErrorType returns an argument for RetryOn and DeadLetterOn that matches as errors.As does: ErrorType[*net.OpError]().
+func ErrorType[T error]() error { return errorclass.Type[T]{} }
+
+// RetryOn declares errors of the topology's bolts that mean an outage. Their tuples are retried without a limit, and these failures do not
+// count against RetryMax. The errors match as in errors.Is; see also ErrorType. The rules of a bolt or a step come first.
+func (b *Builder) RetryOn(errs ...error) *Builder {
+	return b.Set(ErrorRules, b.withRule(b.topology.Config, errorclass.Retry, errs))
+}
+
+// DeadLetterOn declares errors of the topology's bolts that a retry can't fix. Their tuples become dead letters at once. See RetryOn.
+func (b *Builder) DeadLetterOn(errs ...error) *Builder {
+	return b.Set(ErrorRules, b.withRule(b.topology.Config, errorclass.DeadLetter, errs))
+}
+
+// withRule returns the ErrorRules of a configuration with an action for more errors. The user's code must be its caller's caller.
+func (b *Builder) withRule(c Config, action errorclass.Action, errs []error) errorclass.Rules {
+	if len(errs) == 0 || slices.Contains(errs, nil) {
+		b.mistake(caller(3), "RetryOn and DeadLetterOn need errors that are not nil")
+		errs = nil
+	}
+	var names []string
+	for _, class := range errs {
+		names = append(names, (*errorclass.Classes)(&b.topology.ErrorClasses).Add(class))
+	}
+	rules, err := errorclass.With(c[ErrorRules], action, names...)
+	if err != nil {
+		b.mistake(caller(3), err.Error())
+	}
+	return rules
 }
 
 // Declarer adds to the component that Builder declared last.
@@ -144,6 +183,16 @@ func (d *Declarer) Tasks(n int) *Declarer {
 // its own Collector, and its emits and state updates take effect when it returns. A bolt with state gets one tuple of a key at a time, in
 // the order of arrival. The bolt must be safe for concurrent use, and can't use Collector.Hold or ExecuteBatch.
 func (d *Declarer) Concurrency(n int) *Declarer { return d.Set(Concurrency, n) }
+
+// RetryOn is Builder.RetryOn for one bolt.
+func (d *Declarer) RetryOn(errs ...error) *Declarer {
+	return d.Set(ErrorRules, d.builder.withRule(d.component().Config, errorclass.Retry, errs))
+}
+
+// DeadLetterOn is Builder.DeadLetterOn for one bolt.
+func (d *Declarer) DeadLetterOn(errs ...error) *Declarer {
+	return d.Set(ErrorRules, d.builder.withRule(d.component().Config, errorclass.DeadLetter, errs))
+}
 
 // Set sets a key of the component's own configuration, which overrides the topology's.
 func (d *Declarer) Set(key string, value any) *Declarer {

@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/gstorm/gstorm/internal/value/errorclass"
 )
 
 // Config is a configuration with Storm's keys. Unknown keys are kept and passed to the components. As in Storm, a nil value means
@@ -206,6 +208,7 @@ var (
 	anyValue   = keyValues{"anything", func(Config, string) bool { return true }}
 	name       = keyValues{"a name", func(c Config, key string) bool { text, isText := c[key].(string); return isText && text != "" }}
 	options    = keyValues{`options, such as {"length": 60}`, func(c Config, key string) bool { _, isMap := c[key].(map[string]any); return isMap }}
+	errorRules = keyValues{`"retry" or "dead_letter" for each class, such as {"KeyError": "dead_letter"}`, func(c Config, key string) bool { return errorclass.Valid(c[key]) }}
 	anyInteger = keyValues{expectInteger, func(c Config, key string) bool { _, _, err := c.Int(key); return err == nil }}
 	boolean    = keyValues{expectBoolean, func(c Config, key string) bool { _, _, err := c.Bool(key); return err == nil }}
 	texts      = keyValues{expectTexts, func(c Config, key string) bool { _, _, err := c.Strings(key); return err == nil }}

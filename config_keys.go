@@ -46,6 +46,11 @@ const (
 	// RetryMax is how many times in a row a spout's message may fail or time out before its tuple goes to the dead-letter list.
 	// The spout is then told that it was acked. 0 (the default): as in Storm, the spout is told of every failure.
 	RetryMax = "gstorm.retry.max"
+	// ErrorRules has "retry" or "dead_letter" for each name of a class of errors. Those of a bolt come before those of the topology.
+	// RetryOn and DeadLetterOn set it.
+	ErrorRules = "gstorm.errors"
+	// ErrorNames lists the classes in ErrorRules that were written as strings. The bolt's library checks that they exist.
+	ErrorNames = "gstorm.errors.names"
 	// RetryPause is how many seconds pass before a spout is told that a message has failed for the second time in a row. It doubles with
 	// each failure, up to 10 seconds, so that a database that is down does not get the same tuples thousands of times. 0: none.
 	RetryPause = "gstorm.retry.pause.secs"

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/gstorm/gstorm/internal/observe/stepmeter"
+	"github.com/gstorm/gstorm/internal/value/errorclass"
 )
 
 // Flow is the tuples of a component or of a step. Each method returns the flow behind one more step:
@@ -171,6 +172,18 @@ func (f *Flow) Types(types Types) *Flow {
 // keeps the order by key instead.
 func (f *Flow) Concurrency(n int, ordered bool) *Flow {
 	f.then(Step{Op: "concurrency", Options: map[string]any{"n": n, "ordered": ordered}})
+	return f
+}
+
+// RetryOn is Builder.RetryOn for the last step, and for those that are in the same bolt.
+func (f *Flow) RetryOn(errs ...error) *Flow {
+	f.then(Step{Op: "errors", Options: f.builder.withRule(nil, errorclass.Retry, errs)})
+	return f
+}
+
+// DeadLetterOn is Builder.DeadLetterOn for the last step, and for those that are in the same bolt.
+func (f *Flow) DeadLetterOn(errs ...error) *Flow {
+	f.then(Step{Op: "errors", Options: f.builder.withRule(nil, errorclass.DeadLetter, errs)})
 	return f
 }
 

@@ -96,6 +96,7 @@ type flowNode struct {
 	reads       *flowNode      // whose state a state_query reads
 	parallelism int
 	concurrency Config // the settings of its bolt that a step concurrency has made
+	errorRules  []Step // the steps errors that are about it
 	followers   int
 	converted   bool        // only the host converts its typed fields, so no step follows it in its bolt
 	root        string      // the ID of the nearest declared component before it
@@ -161,6 +162,9 @@ func (p *flowPlanner) apply(s Step, from []flowState) flowState {
 		return f
 	case "concurrency":
 		p.setConcurrency(s, f)
+		return f
+	case "errors":
+		p.addErrorRules(s, f)
 		return f
 	case "name":
 		p.setName(s, f)
@@ -360,6 +364,7 @@ func (p *flowPlanner) define() {
 		default:
 			n.connect(c)
 		}
+		p.defineErrorRules(n)
 	}
 }
 

@@ -2,10 +2,13 @@ package gstorm
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
 	"unicode"
+
+	"github.com/gstorm/gstorm/internal/value/errorclass"
 )
 
 // This file has the steps that change the step before them.
@@ -79,5 +82,44 @@ func (p *flowPlanner) setConcurrency(s Step, f flowState) {
 	}
 	for _, e := range f.edges {
 		e.node.concurrency = Config{Concurrency: number, ConcurrencyOrdered: s.Options["ordered"] != false}
+	}
+}
+
+// addErrorRules records a retry_on or dead_letter_on for the last step of f.
+func (p *flowPlanner) addErrorRules(s Step, f flowState) {
+	for _, e := range f.edges {
+		followsDirectly := f.window == nil && e.grouping == "" && !e.late
+		if !followsDirectly || !p.callsUser(e.node) {
+			p.errorf(s, "a rule for errors is about the step before it, which has to run your code: write it after a step such as map")
+			return
+		}
+		e.node.errorRules = append(e.node.errorRules, s)
+	}
+}
+
+// callsUser reports whether a node has a function or a bolt of the user.
+func (p *flowPlanner) callsUser(n *flowNode) bool {
+	if c := p.t.Component(n.Component); n.Op == "to" && c != nil {
+		return c.Implementation.Type != BuiltinImplementation
+	}
+	return n.runsCode()
+}
+
+// defineErrorRules gives the bolt that begins with a node the rules of all its steps. A rule begins no new bolt, because that would change IDs.
+func (p *flowPlanner) defineErrorRules(n *flowNode) {
+	var rules errorclass.Rules
+	for _, node := range n.fused {
+		for _, s := range node.errorRules {
+			for _, class := range slices.Sorted(maps.Keys(s.Options)) {
+				var err error
+				if rules, err = errorclass.With(rules, errorclass.Action(fmt.Sprint(s.Options[class])), class); err != nil {
+					p.errorf(s, "%v, or give each step a name, so that they are different bolts", err)
+				}
+			}
+		}
+	}
+	if c := p.t.Component(n.id); c != nil && rules != nil {
+		declared, _ := c.Config[ErrorRules].(errorclass.Rules)
+		c.Config = merged(c.Config, Config{ErrorRules: merged(declared, rules)})
 	}
 }

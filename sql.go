@@ -7,6 +7,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/gstorm/gstorm/internal/value/errorclass"
 )
 
 // Script is standard SQL in a topology. Before a topology is validated, package stream/sql makes components of its scripts.
@@ -38,6 +40,27 @@ func (b *Builder) SQLFunction(name string, f SQLFunction) *Builder {
 	return b
 }
 
+// SQLFunctionRetryOn is RetryOn for one function, which SQLFunction has added.
+func (b *Builder) SQLFunctionRetryOn(name string, errs ...error) *Builder {
+	return b.setFunctionRules(name, b.withRule(b.topology.FunctionConfigs[name], errorclass.Retry, errs))
+}
+
+// SQLFunctionDeadLetterOn is DeadLetterOn for one function, which SQLFunction has added.
+func (b *Builder) SQLFunctionDeadLetterOn(name string, errs ...error) *Builder {
+	return b.setFunctionRules(name, b.withRule(b.topology.FunctionConfigs[name], errorclass.DeadLetter, errs))
+}
+
+func (b *Builder) setFunctionRules(name string, rules errorclass.Rules) *Builder {
+	if b.topology.Functions[name] == nil {
+		b.mistake(caller(3), fmt.Sprintf("there is no function %q: add it with SQLFunction first", name))
+	}
+	if b.topology.FunctionConfigs == nil {
+		b.topology.FunctionConfigs = map[string]Config{}
+	}
+	b.topology.FunctionConfigs[name] = Config{ErrorRules: rules}
+	return b
+}
+
 // FunctionBolt returns the bolt that answers calls of one of Functions, or nil. Its ID ends with the function's name and "()", after
 // a dot or alone; spec/sql.md has the convention.
 //
@@ -50,7 +73,8 @@ func (t *Topology) FunctionBolt(id string) *Component {
 	}
 	return &Component{
 		ID: id, Kind: BoltKind, Class: name, Parallelism: 1, Outputs: map[string]Stream{DefaultStream: {Fields: Fields{"result", "row"}}},
-		Implementation: Implementation{Type: NativeImplementation, NewBolt: func() Bolt { return functionBolt(f) }},
+		Implementation: Implementation{Type: NativeImplementation, NewBolt: func() Bolt { return functionBolt(f) }, ErrorClasses: t.ErrorClasses},
+		Config:         t.FunctionConfigs[name],
 	}
 }
 
@@ -58,6 +82,9 @@ type functionBolt SQLFunction
 
 // Open implements Opener.
 func (functionBolt) Open(_ context.Context, task *TaskContext) error {
+	if task.Config[ErrorNames] != nil {
+		return errors.New("errors in Go have no names: replace the options retry_on and dead_letter_on by SQLFunctionRetryOn and SQLFunctionDeadLetterOn")
+	}
 	if task.Config[Vectorized] == true {
 		return errors.New("a function in Go is called for each row: remove the option vectorized")
 	}

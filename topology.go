@@ -40,6 +40,10 @@ type Topology struct {
 	Scripts    []Script    `json:"sql,omitempty"`
 	// Functions are those in Go that SQL can call, by name.
 	Functions map[string]SQLFunction `json:"-"`
+	// FunctionConfigs are the settings of the bolts of Functions, by name.
+	FunctionConfigs map[string]Config `json:"-"`
+	// ErrorClasses are the Go errors that the setting ErrorRules names in any scope.
+	ErrorClasses []error `json:"-"`
 	// Steps are the calls of the flow API that a library has recorded. ReadTopology and Builder.Topology replace them by components.
 	Steps []Step `json:"steps,omitempty"`
 	// Problems are the mistakes that the front end has found, before Validate.
@@ -102,6 +106,8 @@ type Implementation struct {
 	NewBolt  func() Bolt  `json:"-"`
 	// Migrations are those of a native bolt, by the name of the state and the version that they read.
 	Migrations map[string]map[int]Migration `json:"-"`
+	// ErrorClasses are those of the topology that has declared a native bolt.
+	ErrorClasses []error `json:"-"`
 }
 
 // Input is a subscription of a bolt.

@@ -24,6 +24,9 @@ const resultsInterval = 2 * time.Millisecond
 // awaitLastResults waits until the results of the last windows and timers, and the dead letters to be replayed, are handled, or make no progress for the drain limit.
 // If tuples are stuck then, a worker without a share stops, and leaves them to the next run.
 func (w *Worker) awaitLastResults(ctx context.Context) {
+	if w.env.Checkpoints == nil && w.replays() {
+		w.awaitReplays(ctx)
+	}
 	if w.env.Checkpoints == nil || w.options.Clock != nil || w.env.Drain.State().Final() {
 		return
 	}
@@ -38,6 +41,23 @@ func (w *Worker) awaitLastResults(ctx context.Context) {
 			if stuck := w.stuck(); len(stuck) > 0 && w.share == nil {
 				w.stopStuck(&stuck[0])
 			}
+			return
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// awaitReplays waits, in a run without checkpoints, until the bolts with rules for errors have taken their dead letters, or make no
+// progress for the drain limit.
+func (w *Worker) awaitReplays(ctx context.Context) {
+	waits := func(t *task.Task) bool { return t.Settings.Errors != nil && !t.Over() && t.Letters.Waiting() }
+	limit := w.env.StartLimit()
+	defer limit.Stop()
+	for !w.env.Drain.State().Requested() && slices.ContainsFunc(w.env.Own, waits) {
+		select {
+		case <-time.After(resultsInterval):
+		case <-limit.Expired:
 			return
 		case <-ctx.Done():
 			return

@@ -61,6 +61,7 @@ const (
 	keyNew
 	keyRows
 	keyBlock
+	keyMatch
 	numKeys
 )
 
@@ -69,7 +70,7 @@ var keys = map[string]key{
 	"anchors": keyAnchors, "need_task_ids": keyNeedTaskIDs, "msg": keyMsg, "level": keyLevel, "name": keyName,
 	"params": keyParams, extensionKey: keyExtension, "busy": keyBusy, "idle": keyIdle, "class": keyClass, "file": keyFile, "line": keyLine, "lost": keyLost, "type": keyType,
 	"emits": keyEmits, "fails": keyFails, "acks": keyAcks, "sync": keySync, "puts": keyPuts, "timers": keyTimers, "position": keyPosition, "keys": keyKeys, "new": keyNew,
-	"initializing": keyInitializing, "rows": keyRows, "block": keyBlock,
+	"initializing": keyInitializing, "rows": keyRows, "block": keyBlock, "match": keyMatch,
 }
 
 // part is the text of one value of a message, as the scanner has found it. The zero part is a missing value or null.
@@ -276,6 +277,7 @@ func (d *decoder) error(m *Message) {
 	p := &d.parts
 	m.Msg = d.text(p[keyMsg])
 	m.Class = d.text(p[keyClass])
+	m.Params = p[keyMatch].text
 	m.File = d.text(p[keyFile])
 	m.Line, _ = d.integer(p[keyLine])
 	if lost, ok := d.integer(p[keyLost]); ok && lost > 0 {

@@ -75,7 +75,7 @@ type Message struct {
 	Level Level
 
 	// Params is the JSON text of a Metrics' parameters, nil if there are none; of the keys of a Get, which are an array; or of a
-	// Position, which is never null.
+	// Position, which is never null. For an Error it is the member "match", with the classes of its exception.
 	Params []byte
 
 	// Counts reports whether a Metrics' parameters are added to the previous ones, instead of replacing them.

@@ -3,6 +3,8 @@ package acker
 import (
 	"fmt"
 	"strings"
+
+	"github.com/gstorm/gstorm/internal/value/errorclass"
 )
 
 // Cause is why trees failed, as the failing task knows it. Many trees may share a Cause, for example all trees of which a dead
@@ -23,6 +25,8 @@ type Cause struct {
 	Unanswered bool
 	// GivenUp is how often the component has failed the tuple, if that is as often as it may; 0: it is not.
 	GivenUp int
+	// Action is what the rules of the component say about the error. Other workers do not get it.
+	Action errorclass.Action `json:"-"`
 }
 
 // TimeoutReason begins the Reason of a Cause that is a timeout. It is no field, so that workers of released versions can read the cause.

@@ -61,6 +61,9 @@ func (a *Answers) Postpone(t *Tuple, random rand.Source) transfer.Delivery {
 	return d
 }
 
+// Release lets the trees of a tuple in flight continue without it. It does not count as acked.
+func (a *Answers) Release(t *Tuple) { a.Ack(t.Input, 0, &t.Lineage, t.acc) }
+
 // CountAcked counts tuples as acked without answering their lineage, because others that share it have failed or are held.
 func (a *Answers) CountAcked(by *Input, tuples int) {
 	if tuples > 0 { // Answers that count nothing may be used beside the task's own

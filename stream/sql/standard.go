@@ -33,6 +33,9 @@ func settleScripts(t *gstorm.Topology, builtins gstorm.Builtins) (problems gstor
 		tables = append(tables, job.Tables(script.Text)...)
 		for _, c := range compiled.Components {
 			if own := t.FunctionBolt(c.ID); own != nil && c.Implementation.File == "" {
+				if own.Config != nil {
+					c.Config = own.Config.Merge(c.Config)
+				}
 				c.Implementation = own.Implementation
 			}
 			t.Components = append(t.Components, c)

@@ -59,6 +59,7 @@ func (b *nativeBolt) handleBatch(ctx context.Context, batch *transfer.Batch) {
 	}
 	if err != nil && !errors.As(err, &some) {
 		cause = b.causeOf(err)
+		cause.Action = b.decide(err, batch.Len())
 	}
 	at := 0
 	for i := range batch.Parts() {
@@ -69,7 +70,7 @@ func (b *nativeBolt) handleBatch(ctx context.Context, batch *transfer.Batch) {
 			if own != nil {
 				why = b.causeOf(own)
 			}
-			d := transfer.Delivery{Tuple: s.store[at], Failures: batch.Failures(i)}
+			d := batch.Again(i, &s.store[at])
 			at++
 			switch {
 			case why == nil:

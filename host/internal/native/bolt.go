@@ -13,6 +13,7 @@ import (
 	"github.com/gstorm/gstorm/host/transfer"
 	"github.com/gstorm/gstorm/internal/gosdk/guard"
 	"github.com/gstorm/gstorm/internal/spill"
+	"github.com/gstorm/gstorm/internal/value/errorclass"
 )
 
 // Several tuples of a batch share one time measurement, because reading the clock costs as much as a small bolt. Storm does the same
@@ -76,6 +77,9 @@ func newNativeBolt(t *task.Task, bolt gstorm.Bolt) *nativeBolt {
 	b.collector = gstorm.NewCollector(&b.sink)
 	b.batches, _ = bolt.(gstorm.BatchBolt)
 	t.Ordered = t.Redeliveries != nil && b.batches == nil
+	if t.Redeliveries != nil {
+		t.Redeliveries.Separates = b.batches != nil
+	}
 	b.timesOut = t.Settings.MessageTimeout > 0 && t.Component.Implementation.Type == gstorm.NativeImplementation
 	if _, builtin := bolt.(spill.Keeper); builtin { // any bolt may have a method Behind
 		b.portions, _ = bolt.(spill.Advancer)
@@ -415,7 +419,7 @@ func (b *nativeBolt) answerPart() {
 func (b *nativeBolt) fail(err error) {
 	b.retains = true
 	b.sink.whole.end(&b.sink, err) // after a panic, this has not been done
-	b.Failed(err, "")
+	b.reportFailure(err, b.cursor.Lineage)
 	cause := b.causeOf(err)
 	if held := b.sink.held; held != 0 {
 		b.InFlight.Answer(held, held, func(_ uint64, t *intake.Tuple) {
@@ -440,7 +444,7 @@ func (b *nativeBolt) fail(err error) {
 
 // current returns the current tuple as the component can get it again.
 func (b *nativeBolt) current() transfer.Delivery {
-	return transfer.Delivery{Tuple: b.tuple, Failures: b.cursor.Batch.Failures(b.cursor.Part)}
+	return b.cursor.Batch.Again(b.cursor.Part, &b.tuple)
 }
 
 // postpone has the component get a tuple again that it has failed. The tuple continues in an edge below its anchors, so that these can be
@@ -452,9 +456,13 @@ func (b *nativeBolt) postpone(d transfer.Delivery, by *intake.Input, anchors []a
 	if b.RefusesRecord(cause) {
 		return false
 	}
-	if d.Failures++; b.FailedOften(d.Failures) || *anchors[0].Acc == 0 && b.ReturnsToSpout(&d, anchors[0].Lineage, cause) {
+	if b.CountFailure(&d, cause) || *anchors[0].Acc == 0 && b.ReturnsToSpout(&d, anchors[0].Lineage, cause) {
+		if b.GiveUpAtEnd(d, anchors[0].Lineage, cause) {
+			by.CountFailed()
+			return true
+		}
 		if !b.Ending() {
-			cause.GivenUp = d.Failures
+			cause.GivenUp = d.Counted()
 		}
 		return false
 	}
@@ -474,7 +482,22 @@ func (b *nativeBolt) redelivers(by *intake.Input, lineage *acker.Lineage) bool {
 func (b *nativeBolt) causeOf(err error) *acker.Cause {
 	cause := b.Cause(b.Hide(err.Error()))
 	cause.File, cause.Line = guard.Position(err)
+	cause.Action = b.decide(err, 1)
 	return cause
+}
+
+// decide is task.Task.Decide for an error in Go.
+func (b *nativeBolt) decide(err error, tuples int) errorclass.Action {
+	return b.Decide(errorclass.Classes(b.Component.Implementation.ErrorClasses).Of(err), tuples)
+}
+
+// reportFailure reports the error of a call with one tuple. A built-in bolt names the row in its dead letter instead.
+func (b *nativeBolt) reportFailure(err error, lineage *acker.Lineage) {
+	if b.Component.Implementation.Type == gstorm.BuiltinImplementation {
+		b.Failed(err, "")
+		return
+	}
+	b.FailedRow(err, b.RowOf(lineage))
 }
 
 // answerHeld answers the held tuples that the bolt has answered.

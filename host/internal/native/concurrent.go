@@ -147,7 +147,7 @@ func (c *concurrentBolt) work(ctx context.Context) {
 func (c *concurrentBolt) admit(batch *transfer.Batch) {
 	cursor, now := &c.cursor, time.Now()
 	for cursor.Begin(batch); cursor.NextPart(0); { // each part has one tuple: see Env.Connect
-		d := transfer.Delivery{Failures: batch.Failures(cursor.Part)}
+		d := batch.Again(cursor.Part, &gstorm.Tuple{})
 		cursor.Next(&d.Tuple)
 		if c.Redeliveries.Blocking() && c.Withhold(d, func() acker.Lineage { return *cursor.Lineage }) {
 			cursor.Uncount()
@@ -223,7 +223,7 @@ func (c *concurrentBolt) answer(e *call) {
 	}
 	var cause *acker.Cause
 	if err != nil {
-		c.Failed(err, "")
+		c.reportFailure(err, &e.lineage)
 		cause = c.causeOf(err)
 	}
 	final := cause == nil || c.replays() && c.IsReplay(&e.lineage) // a replay that fails stays a dead letter

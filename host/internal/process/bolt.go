@@ -30,6 +30,7 @@ type childBolt struct {
 // run starts one process after the other until the task ends or must not be restarted.
 func (b *childBolt) run(ctx context.Context) error {
 	defer b.abandon()
+	defer b.followReplays(ctx)()
 	for !b.Closing.IsRequested() {
 		b.Enter(task.Starting)
 		b.Answers.SetBefore(time.Time{})

@@ -102,13 +102,24 @@ func (s *boltSession) ticksBeforeRetry() bool {
 	return true
 }
 
-// separate ends the open batch of a batching bolt before a tuple with so many failures, because one bad tuple fails its whole batch. Retried
+// isolated is boltSession.batchFailures after a tuple that has to be alone. The next tuple differs, and so begins another batch.
+const isolated = -1
+
+// separate ends the open batch of a batching bolt before a tuple that has failed, because one bad tuple fails its whole batch. Retried
 // tuples are not mixed with others. Some attempts are made one by one: the last one, and so few others that an outage causes few calls.
-func (s *boltSession) separate(failures int) {
+func (s *boltSession) separate(d *transfer.Delivery) {
+	failures := d.Counted()
 	isPowerOfTwo := failures&(failures-1) == 0
 	alone := failures > 0 && s.IsLastAttempt(failures) || failures > 1 && isPowerOfTwo
+	if d.Alone {
+		alone, failures = true, isolated
+	}
 	if alone || failures != s.batchFailures {
-		s.out = multilang.AppendFlush(s.frames.End(s.out))
+		s.out = s.frames.End(s.out) // for ExecuteBatch in Go, a frame is a batch
+		hasNamedBatch := d.Alone || s.batchFailures == isolated // then it knows flush without the feature
+		if s.Flushing.Possible.Load() || hasNamedBatch {
+			s.out = multilang.AppendFlush(s.out)
+		}
 	}
 	s.batchFailures = failures
 }

@@ -51,10 +51,11 @@ type boltSession struct {
 	watchesTimes bool      // see watchBatchTimes; the reader uses this and the next
 	batch        [2]uint64 // the first and last anchor of the last emit with several
 
-	blocks  blockWriter
-	results *resultReader // nil: the process takes no blocks
-	flow    flowControl
-	kept    keptTuples
+	blocks     blockWriter
+	results    *resultReader // nil: the process takes no blocks
+	blockError *childError   // see handleError
+	flow       flowControl
+	kept       keptTuples
 
 	isolation     isolation
 	splitsBatches bool // see separate
@@ -88,7 +89,8 @@ func newBoltSession(s *childSession, b *childBolt) *boltSession {
 	bs.watchesTimes = s.FeedsEventTime()
 	bs.timed = bs.watchesTimes
 	bs.Declare(s.p.Extension())
-	bs.splitsBatches = bs.Habits().StormAPI && bs.Flushing.Possible.Load()
+	bs.splitsBatches = bs.Habits().StormAPI && bs.Flushing.Possible.Load() || s.Settings.Errors != nil
+	s.reported.Decide = s.Decide
 	b.acks.expected = b.acks.expected || s.p.Extension().Has(multilang.FeatureAutoAck) || s.p.Extension().Has(multilang.FeatureManualAck)
 	bs.kept.implicit.Store(bs.mayAckImplicitly())
 	if b.crashes.suspects > 0 && bs.Habits().Heartbeats {
@@ -117,6 +119,7 @@ func (s *boltSession) serve(ctx context.Context) error {
 		s.p.Kill(err.Error())
 	}
 	readers.Wait()
+	s.reportBlockError(nil)
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
@@ -307,20 +310,20 @@ func (s *boltSession) add(id uint64, now time.Time) bool {
 		}
 		c.Next(t)
 	}
-	if s.Redeliveries.Blocking() && s.Withhold(transfer.Delivery{Tuple: *t, Failures: c.Batch.Failures(c.Part)}, func() acker.Lineage { return *c.Lineage }) {
+	if s.Redeliveries.Blocking() && s.Withhold(c.Batch.Again(c.Part, t), func() acker.Lineage { return *c.Lineage }) {
 		c.Uncount()
 		return false
 	}
 	s.added = append(s.added, intake.Tuple{Lineage: *c.Lineage, Input: c.Input, Since: now})
 	if s.Redeliveries != nil {
 		s.noteUnreliable(c.Lineage)
-		if s.splitsBatches {
-			s.separate(c.Batch.Failures(c.Part))
-		}
 		if len(s.copies) == 0 {
 			s.copies = make([]transfer.Delivery, c.Batch.Parts()-c.Part)
 		}
-		s.copies[0] = transfer.Delivery{Tuple: *t, Failures: c.Batch.Failures(c.Part)}
+		s.copies[0] = c.Batch.Again(c.Part, t)
+		if s.splitsBatches {
+			s.separate(&s.copies[0])
+		}
 		s.added[len(s.added)-1].Again, s.copies = &s.copies[0], s.copies[1:]
 	} else if s.blocks.rows.Calls || s.keepsValues() {
 		s.added[len(s.added)-1].Values = new(*t)
@@ -392,8 +395,9 @@ func (s *boltSession) appendFlush(dst []byte) []byte {
 
 func (s *boltSession) handle(m *multilang.Message) {
 	s.spoke = s.spoke || m.Command != multilang.Sync
-	if m.Command == multilang.Error && m.TupleIDOK && s.isSerial() {
-		s.ackImplicitly(m.TupleID) // the process may exit before the next heartbeat
+	if m.Command == multilang.Error && m.TupleIDOK {
+		s.handleError(m)
+		return
 	}
 	if s.handleCommon(m) {
 		return
@@ -558,6 +562,7 @@ func (s *boltSession) ack(f *intake.Tuple, now time.Time) {
 
 func (s *boltSession) fail(id uint64, f *intake.Tuple, now time.Time) {
 	s.times.Add(f.Since, now)
+	s.reportBlockError(&f.Lineage)
 	cause := s.cause(id, "the component failed the tuple")
 	if bug := s.reported.Explain(id, cause); bug != "" {
 		s.noteBug(f, bug)

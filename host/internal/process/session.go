@@ -148,22 +148,7 @@ func (s *childSession) handleCommon(m *multilang.Message) bool {
 	case multilang.Log:
 		s.Log.LogAttrs(context.Background(), level(m.Level), m.Msg, slog.Int("pid", s.p.PID()), slog.String("stream", "log"))
 	case multilang.Error:
-		if s.inputClosed.Load() && s.p.Extension() == nil {
-			// storm.py and storm.rb report the end of their input as an error
-			s.Log.Debug("error after the end of its input", slog.String("error", m.Msg))
-			return true
-		}
-		s.failed.Store(true)
-		s.p.Reported(m.Msg, m.File, m.Line)
-		e := stats.ComponentError{PID: s.p.PID(), Message: m.Msg, File: m.File, Line: m.Line, Tuple: tupleID(m), Lost: m.Lost}
-		if s.Env.Drain.State().Carried() && s.InFlight != nil && s.InFlight.Waiting() {
-			e.Lost = 0 // it reports the work for its unanswered tuples, which the next run gets
-		}
-		if bug := s.reported.Add(m); bug && s.StopsAtBugs() {
-			s.ReportBug(e)
-		} else {
-			s.ReportError(e)
-		}
+		s.reportError(s.readError(m), "")
 	case multilang.Background:
 		s.worksOn.Store(!m.Idle)
 	case multilang.End:
@@ -184,6 +169,41 @@ func (s *childSession) handleCommon(m *multilang.Message) bool {
 		return false
 	}
 	return true
+}
+
+// childError is an error that the child has sent.
+type childError struct {
+	stats.ComponentError
+	bug bool // see report.IsBug
+}
+
+// readError records an error as the reason of later failures, and returns it for reportError; nil: it is ignored.
+func (s *childSession) readError(m *multilang.Message) *childError {
+	if s.inputClosed.Load() && s.p.Extension() == nil {
+		// storm.py and storm.rb report the end of their input as an error
+		s.Log.Debug("error after the end of its input", slog.String("error", m.Msg))
+		return nil
+	}
+	s.failed.Store(true)
+	s.p.Reported(m.Msg, m.File, m.Line)
+	e := stats.ComponentError{PID: s.p.PID(), Message: m.Msg, File: m.File, Line: m.Line, Tuple: tupleID(m), Lost: m.Lost}
+	if s.Env.Drain.State().Carried() && s.InFlight != nil && s.InFlight.Waiting() {
+		e.Lost = 0 // it reports the work for its unanswered tuples, which the next run gets
+	}
+	return &childError{e, s.reported.Add(m)}
+}
+
+// reportError counts and logs an error, which may be nil. row is the place of its tuple in the source; "": unknown.
+func (s *childSession) reportError(e *childError, row string) {
+	switch {
+	case e == nil:
+	case e.bug && s.StopsAtBugs():
+		s.ReportBug(e.ComponentError, row)
+	case e.Tuple != "" && e.Lost == 0:
+		s.ReportRow(e.ComponentError, row)
+	default:
+		s.ReportError(e.ComponentError)
+	}
 }
 
 // warn logs a mistake in the child's messages: the first five, then less and less often.

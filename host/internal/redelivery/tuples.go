@@ -20,6 +20,9 @@ import (
 //
 // Any goroutine may use Tuples. A nil value is empty.
 type Tuples struct {
+	// Separates has Take return each tuple with Delivery.Alone by itself. It is set before the task runs.
+	Separates bool
+
 	delayed     *Queue[*lane]
 	size, bytes atomic.Int64
 	lanes       atomic.Int64 // some may have no tuples
@@ -61,6 +64,16 @@ type Released struct {
 	Unadmitted []transfer.Delivery // they come next, before the tuples of the task's queue
 	Keys       []string            // that are no longer blocked
 	Failed     []Failed            // those of Tuples that had blocked the others
+	More       bool                // others are due, and were left because of Tuples.Separates
+}
+
+// admits reports whether the tuples of a lane can be in one batch with those that are released.
+func (r *Released) admits(l *lane) bool {
+	next := l.lists[Handed]
+	if len(r.Tuples) == 0 || len(next) == 0 {
+		return true
+	}
+	return !r.Tuples[0].Alone && !next[0].Alone
 }
 
 // Failed is a tuple that its component has failed.
@@ -241,6 +254,10 @@ func (t *Tuples) Take(all bool, inFlight func(id uint64) bool) (r Released) {
 	defer t.mu.Unlock()
 	t.due = slices.DeleteFunc(t.due, func(l *lane) bool {
 		if !l.fenced || len(l.awaited) > 0 {
+			return false
+		}
+		if t.Separates && !r.admits(l) {
+			r.More = true
 			return false
 		}
 		if f, ok := l.failed(); ok {

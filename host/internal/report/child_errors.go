@@ -1,14 +1,17 @@
 package report
 
 import (
+	"encoding/json"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"syscall"
 
 	"github.com/gstorm/gstorm/host/acker"
 	"github.com/gstorm/gstorm/host/child"
 	"github.com/gstorm/gstorm/internal/observe/stats"
+	"github.com/gstorm/gstorm/internal/value/errorclass"
 	"github.com/gstorm/gstorm/multilang"
 )
 
@@ -19,6 +22,9 @@ const maxReportedErrors = 64
 // ChildErrors are the last errors that a component has reported. They explain its failures, because the protocol's fail
 // command has no reason. The reader of one session uses them, and after its end the task.
 type ChildErrors struct {
+	// Decide returns the action for an error of a call with so many tuples; nil: the component has no rules.
+	Decide func(classes []string, tuples int) errorclass.Action
+
 	list     []reportedError // oldest first
 	fresh    bool            // no tuple has failed since the last one
 	Answered bool            // the component has acked or failed a tuple
@@ -32,12 +38,15 @@ type reportedError struct {
 	reason      string
 	file        string
 	line        int
+	batch       []uint64 // the sorted IDs of the tuples that fail together
+	action      errorclass.Action
 }
 
-// Add records a reported error, and returns what IsBug says of it.
+// Add records a reported error, and returns what IsBug says of it, or false if a rule matches it.
 func (r *ChildErrors) Add(m *multilang.Message) (bug bool) {
 	e := reportedError{reason: reasonOf(m.Msg, m.File, m.Line), file: m.File, line: m.Line, thrown: m.Class != ""}
-	if IsBug(m.Class, m.Msg) {
+	r.match(&e, m.Params)
+	if e.action == errorclass.Default && IsBug(m.Class, m.Msg) {
 		e.bug = m.Msg
 	}
 	if m.TupleIDOK {
@@ -50,14 +59,38 @@ func (r *ChildErrors) Add(m *multilang.Message) (bug bool) {
 	return e.bug != ""
 }
 
+// match applies the rules to the member "match" of an error. An invalid one matches no rule.
+func (r *ChildErrors) match(e *reportedError, text []byte) {
+	var match struct {
+		Classes []string
+		IDs     []json.Number
+	}
+	if r.Decide == nil || json.Unmarshal(text, &match) != nil {
+		return
+	}
+	for _, number := range match.IDs {
+		if id, err := strconv.ParseUint(string(number), 10, 64); err == nil {
+			e.batch = append(e.batch, id)
+		}
+	}
+	slices.Sort(e.batch)
+	e.action = r.Decide(match.Classes, max(1, len(match.IDs)))
+}
+
+func (e *reportedError) isAbout(tuple uint64) bool {
+	_, inBatch := slices.BinarySearch(e.batch, tuple)
+	named := e.first != 0 && e.first <= tuple && tuple <= e.last
+	return named || inBatch
+}
+
 // Explain sets reason, file and line in the cause of a failure, if the component has reported an error about that tuple. It returns
 // the text of that error if IsBug is true of it, otherwise "". The classic protocol names no tuple, so there a bug explains the next failure.
 func (r *ChildErrors) Explain(tuple uint64, c *acker.Cause) (bug string) {
 	fresh := r.fresh
 	r.fresh = false
 	for _, e := range slices.Backward(r.list) {
-		if e.first != 0 && e.first <= tuple && tuple <= e.last || fresh && e.bug != "" && !e.thrown {
-			c.Reason, c.File, c.Line = e.reason, e.file, e.line
+		if e.isAbout(tuple) || fresh && e.bug != "" && !e.thrown {
+			c.Reason, c.File, c.Line, c.Action = e.reason, e.file, e.line, e.action
 			return e.bug
 		}
 		fresh = false

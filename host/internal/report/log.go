@@ -29,10 +29,52 @@ type Log struct {
 	plan    *plan.Plan
 	secrets *secrets.Store
 
-	mu     sync.Mutex // guards all below
-	byComp map[string]*componentErrors
-	warned map[string]bool        // see first
-	bugs   []stats.ComponentError // that are not logged yet, oldest first
+	mu      sync.Mutex // guards all below
+	byComp  map[string]*componentErrors
+	warned  map[string]bool     // see first
+	bugs    []rowError          // that are not logged yet, oldest first
+	repeats map[string]*repeats // by the CauseID of a logged error about a tuple
+}
+
+// rowError is an error with the place of its tuple in the source; "": unknown.
+type rowError struct {
+	stats.ComponentError
+	row string
+}
+
+const (
+	// repeatInterval is the minimum time between two log messages about the same cause.
+	repeatInterval = time.Minute
+	// mostCauses limits for how many causes the repeats are counted.
+	mostCauses = 1000
+)
+
+type repeats struct {
+	logged time.Time
+	since  int // number of errors since then
+}
+
+func (l *Log) noteLogged(cause string, now time.Time) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.repeats == nil || len(l.repeats) >= mostCauses {
+		l.repeats = map[string]*repeats{}
+	}
+	l.repeats[cause] = &repeats{logged: now}
+}
+
+// countRepeat counts an error if its cause was logged before. due is the number of repeats that is to be logged now, or 0.
+func (l *Log) countRepeat(cause string, now time.Time) (known bool, due int) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	r := l.repeats[cause]
+	if r == nil {
+		return false, 0
+	}
+	if r.since++; now.Sub(r.logged) >= repeatInterval {
+		due, *r = r.since, repeats{logged: now}
+	}
+	return true, due
 }
 
 type componentErrors struct {
@@ -75,7 +117,7 @@ func (l *Log) LogBugs(until time.Time) {
 	}
 }
 
-func (l *Log) logError(e stats.ComponentError, withheld int) {
+func (l *Log) logError(e rowError, withheld int) {
 	attrs := []slog.Attr{slog.String("component", e.Component), slog.Int("task", e.Task)}
 	if e.PID != 0 {
 		attrs = append(attrs, slog.Int("pid", e.PID))
@@ -85,6 +127,9 @@ func (l *Log) logError(e stats.ComponentError, withheld int) {
 	}
 	if e.Tuple != "" {
 		attrs = append(attrs, slog.String("tuple", e.Tuple))
+	}
+	if e.row != "" {
+		attrs = append(attrs, slog.String("row", e.row))
 	}
 	if e.Lost > 0 {
 		attrs = append(attrs, slog.Uint64("lost", e.Lost))

@@ -93,18 +93,43 @@ func (t *Reporter) FailedWith(err error, where string, lost uint64) {
 func (t *Reporter) ReportError(e stats.ComponentError) {
 	e = t.record(e)
 	if show, withheld := t.Reports.admit(t, e.Time); show {
-		t.Reports.logError(e, withheld)
+		t.Reports.logError(rowError{ComponentError: e}, withheld)
 	}
 }
 
-// ReportBug is ReportError for an error that may soon end the run, which then shows it. Only the first one of the component at its
+// FailedRow is ReportRow for an error of a Go component.
+func (t *Reporter) FailedRow(err error, row string) {
+	record := stats.ComponentError{Message: err.Error()}
+	record.File, record.Line = guard.Position(err)
+	t.ReportRow(record, row)
+}
+
+// ReportRow is ReportError for an error about a tuple. row is its place in the source; "": unknown. The first error of a cause is
+// logged. The others are counted, and their number is logged once in repeatInterval.
+func (t *Reporter) ReportRow(e stats.ComponentError, row string) {
+	e = t.record(e)
+	l, cause := t.Reports, e.CauseID()
+	if known, due := l.countRepeat(cause, e.Time); known {
+		if due > 0 {
+			e.Message = fmt.Sprintf("an error has repeated %s: %s", stats.Quantity(due, "time"), e.Reason)
+			l.logError(rowError{e, row}, 0)
+		}
+		return
+	}
+	if show, withheld := l.admit(t, e.Time); show {
+		l.noteLogged(cause, e.Time)
+		l.logError(rowError{e, row}, withheld)
+	}
+}
+
+// ReportBug is ReportRow for an error that may soon end the run, which then shows it. Only the first one of the component at its
 // file and line is logged, by Log.LogBugs.
-func (t *Reporter) ReportBug(e stats.ComponentError) {
+func (t *Reporter) ReportBug(e stats.ComponentError, row string) {
 	e = t.record(e)
 	if l := t.Reports; l.first(fmt.Sprintf("bug %s %s:%d", e.Component, e.File, e.Line)) {
 		l.mu.Lock()
 		defer l.mu.Unlock()
-		l.bugs = append(l.bugs, e)
+		l.bugs = append(l.bugs, rowError{e, row})
 	}
 }
 

@@ -115,6 +115,7 @@ func (w *Env) AddTasks(c *plan.Component, runs func(task int) bool) error {
 		return fmt.Errorf("component %q: %w", c.ID, err)
 	}
 	s.acking = s.acking || w.Atomic
+	s.Errors = w.Plan.ErrorPolicy(c)
 	s.MessageTimeout, s.timeoutDeclared = w.timeoutOf(c, &s), w.declaresTimeout(c)
 	s.KeepLimit = cmp.Or(w.stormTimeout(c), never)
 	if c.Kind == gstorm.BoltKind && c.Component.Config[gstorm.TimeLag] == nil {

@@ -14,25 +14,48 @@ import (
 	"github.com/gstorm/gstorm/internal/gosdk/timercall"
 	"github.com/gstorm/gstorm/internal/observe/stats"
 	"github.com/gstorm/gstorm/internal/service/deadletters"
+	"github.com/gstorm/gstorm/internal/value/errorclass"
 )
 
-// With checkpoints, a tuple that has failed too often becomes a dead letter of its bolt, and is replayed to that bolt alone. Its spout
+// With checkpoints or rules for errors, a tuple that has failed too often becomes a dead letter of its bolt, and is replayed to that bolt alone. Its spout
 // may be of an earlier run, and the other bolts of its tree have had their effects. It stays in the task until the letter is on disk.
 
 // keepsLetters reports whether the task makes the dead letters of the tuples that it fails. Those of a sink's process are the outbox's.
 func (t *Task) keepsLetters() bool {
-	return t.Queue != nil && t.Env.Checkpoints != nil && t.Env.Letters != nil && !t.writesGroups
+	wanted := t.Env.Checkpoints != nil || t.Settings.Errors != nil
+	return wanted && t.Queue != nil && t.Env.Letters != nil && !t.writesGroups
 }
 
 // retryDelay returns the delay before the task looks at a tuple again that has failed.
 func (t *Task) retryDelay(d *transfer.Delivery, cause *acker.Cause) time.Duration {
 	switch {
-	case d.Failures == t.Settings.retryMax:
+	case cause.Action == errorclass.Retry:
+	case cause.Action == errorclass.Isolate:
+		return 0
+	case d.Counted() == t.Settings.retryMax, cause.Action == errorclass.DeadLetter && d.Counted() == 1:
 		return 0 // it becomes a dead letter then
 	case cause.Death != "" && t.RetriesForever() && t.isPoison(d):
 		return redelivery.CrashDelay(d.Failures)
 	}
 	return redelivery.Delay(d.Failures)
+}
+
+func (t *Task) hasNoAttemptLeft(f *redelivery.Failed) bool {
+	if f.Cause.Action != errorclass.Default {
+		return f.Cause.Action == errorclass.DeadLetter
+	}
+	return redelivery.Exhausted(f.Counted(), t.Settings.retryMax, false)
+}
+
+// GiveUpAtEnd makes a dead letter of a failed tuple that the task will not look at again, if the class of its error asks for one. It
+// reports whether it has; the caller then acks the tuple.
+func (t *Task) GiveUpAtEnd(d transfer.Delivery, lineage *acker.Lineage, cause *acker.Cause) bool {
+	if cause.Action != errorclass.DeadLetter || acker.IsCall(lineage.Time()) || t.Env.Drain.State().Carried() {
+		return false
+	}
+	d.Lineage = *lineage
+	letter, err := t.letterOf(&redelivery.Failed{Delivery: d, Cause: cause})
+	return err == nil && t.Letters.Put([]*deadletters.Letter{letter}, "the tuple fails instead") == 1
 }
 
 // giveUp makes dead letters of the released tuples that are not to be attempted again, and returns the others. Their trees continue
@@ -43,7 +66,7 @@ func (t *Task) giveUp(due *redelivery.Released) []transfer.Delivery {
 	skipped := t.stuck.release(due)
 	for i := range due.Failed {
 		f := &due.Failed[i]
-		if !t.keepsLetters() || !redelivery.Exhausted(f.Failures, t.Settings.retryMax, false) && skipped[f.Index] == nil {
+		if !t.keepsLetters() || !t.hasNoAttemptLeft(f) && skipped[f.Index] == nil {
 			continue
 		}
 		letter, err := t.letterOf(f)

@@ -2,6 +2,7 @@ package task
 
 import (
 	"fmt"
+	"strings"
 	"sync"
 
 	"github.com/gstorm/gstorm"
@@ -11,6 +12,7 @@ import (
 	"github.com/gstorm/gstorm/host/internal/report"
 	"github.com/gstorm/gstorm/host/transfer"
 	"github.com/gstorm/gstorm/internal/model/keys"
+	"github.com/gstorm/gstorm/internal/value/errorclass"
 	"github.com/gstorm/gstorm/internal/value/record"
 )
 
@@ -67,6 +69,9 @@ func (t *Task) takeBatch(all bool) *transfer.Batch {
 	if !t.Redeliveries.Empty() {
 		due := t.Redeliveries.Take(all, func(id uint64) bool { return t.InFlight.Has([]uint64{id}) })
 		timers.unblock(due.Keys, due.Unadmitted)
+		if due.More {
+			t.WakeUp()
+		}
 		if tuples := t.giveUp(&due); len(tuples) > 0 {
 			if batch := timers.repeat(transfer.NewBatch(tuples, t.Env.Now())); batch != nil {
 				return batch
@@ -119,8 +124,12 @@ func (t *Task) FailTuple(f *intake.Tuple, cause *acker.Cause, id uint64) {
 	if id != 0 { // the tuples that the process returns must not be overtaken either
 		t.Redeliveries.Add(key, nil, t.Env.Manual.Now(), id, nil)
 	}
+	if t.GiveUpAtEnd(*f.Again, &f.Lineage, cause) {
+		t.Answers.Release(f)
+		return
+	}
 	if !t.Ending() {
-		cause.GivenUp = f.Again.Failures
+		cause.GivenUp = f.Again.Counted()
 	}
 	t.Answers.GiveUp(f.Input, &f.Lineage, cause)
 }
@@ -133,6 +142,30 @@ func (t *Task) RefusesRecord(cause *acker.Cause) bool {
 	}
 	_, refuses := record.ParseRefusal(cause.Reason)
 	return refuses
+}
+
+// Decide returns what the task does about an error with some classes, in a call with so many tuples.
+func (t *Task) Decide(classes []string, tuples int) errorclass.Action {
+	action := t.Settings.Errors.Decide(classes, tuples)
+	if action != errorclass.Retry && !t.keepsLetters() {
+		return errorclass.Default
+	}
+	return action
+}
+
+// CountFailure adds a failure to a tuple, and reports whether the tuple has to fail its tree.
+func (t *Task) CountFailure(d *transfer.Delivery, cause *acker.Cause) bool {
+	if cause.Action == errorclass.Isolate && d.Alone { // the bolt can't be made to end its batches
+		cause.Action = errorclass.Default
+	}
+	d.Alone = d.Alone || cause.Action == errorclass.Isolate
+	if d.Failures++; cause.Action.Excuses() {
+		d.Excused++
+	}
+	if t.Ending() { // it can't wait for the end of an outage
+		return t.FailedOften(d.Failures)
+	}
+	return t.FailedOften(d.Counted())
 }
 
 // FailedOften reports whether a tuple that its component has now failed once more has to fail its tree (gstorm.retry.max).
@@ -149,6 +182,9 @@ func (t *Task) RetriesForever() bool { return t.Env.Atomic && t.Settings.retryMa
 
 // ReturnsToSpout reports whether a tuple that has now failed once more fails its tree, so that the spout decides about it, as on Storm.
 func (t *Task) ReturnsToSpout(d *transfer.Delivery, lineage *acker.Lineage, cause *acker.Cause) bool {
+	if cause.Action != errorclass.Default {
+		return false
+	}
 	stops := t.Env.Drain.State().Requested() // the last checkpoint acks the message
 	if !lineage.Sole() || !t.RetriesForever() || stops || !t.isPoison(d) {
 		return false
@@ -161,7 +197,7 @@ func (t *Task) ReturnsToSpout(d *transfer.Delivery, lineage *acker.Lineage, caus
 // isPoison is redelivery.Poison.Failed.
 func (t *Task) isPoison(d *transfer.Delivery) bool {
 	fingerprint, _ := Fingerprint(&d.Tuple)
-	return t.poison.Failed(fingerprint, d.Failures, t.Inputs.AckedSoFar())
+	return t.poison.Failed(fingerprint, d.Counted(), t.Inputs.AckedSoFar())
 }
 
 // mostFailures returns after how many failures a tuple fails its tree while the task is not ending; 0: it never does.
@@ -183,7 +219,7 @@ func (t *Task) again(f *intake.Tuple, key string, cause *acker.Cause, id uint64)
 		return false
 	}
 	if cause != nil {
-		if f.Again.Failures++; t.FailedOften(f.Again.Failures) || !f.HadEffects() && t.ReturnsToSpout(f.Again, &f.Lineage, cause) {
+		if t.CountFailure(f.Again, cause) || !f.HadEffects() && t.ReturnsToSpout(f.Again, &f.Lineage, cause) {
 			return false
 		}
 	}
@@ -279,4 +315,13 @@ func (t *Task) KeyOf(tuple gstorm.Tuple) string {
 	}
 	text, _ := r.Read(&tuple) // there is no text after an error
 	return string(text)
+}
+
+// RowOf returns the file and line or the offset of the row from which a tuple derives; "": unknown.
+func (t *Task) RowOf(lineage *acker.Lineage) string {
+	position := t.Env.PositionOf(lineage)
+	if strings.HasPrefix(position, "message ") || strings.HasPrefix(position, "spout ") { // these don't help to find it
+		return ""
+	}
+	return t.Hide(position)
 }

@@ -6,6 +6,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/internal/watermark"
 	"github.com/gstorm/gstorm/internal/sys/pace"
+	"github.com/gstorm/gstorm/internal/value/errorclass"
 	"github.com/gstorm/gstorm/internal/value/eventtime"
 )
 
@@ -44,8 +45,9 @@ type Settings struct {
 	pauseAfter     gstorm.Config // pace.PauseAfter; nil: no spout pauses
 	Environment    map[string]string
 
-	timeoutDeclared bool          // the user has chosen MessageTimeout
-	KeepLimit       time.Duration // how long trees wait for a tuple that a bolt of Storm's API keeps, where tuples do not time out
+	Errors          errorclass.Policy // see plan.Plan.ErrorPolicy
+	timeoutDeclared bool              // the user has chosen MessageTimeout
+	KeepLimit       time.Duration     // how long trees wait for a tuple that a bolt of Storm's API keeps, where tuples do not time out
 }
 
 // readSettings reads a merged configuration. It returns only the first error, because Validate has already reported all mistakes

@@ -203,13 +203,14 @@ func (b *boltTask) executeAll(ctx context.Context) {
 	if err == nil {
 		err = b.sink.err
 	}
-	if err != nil {
-		_ = b.failed(err, ids[0])
-	}
 	var some gstorm.TupleErrors
 	all := err != nil && !errors.As(err, &some)
+	reportsEach := !all && b.classes != nil // each error can have another class
+	if err != nil && !reportsEach {
+		b.report(err, ids[0], 0, ids...)
+	}
 	for i, id := range ids {
-		if badtuple.Is(some[i]) {
+		if badtuple.Is(some[i]) || reportsEach && some[i] != nil {
 			b.fail(id, some[i])
 		} else if all || some[i] != nil {
 			b.out.add(func(p *multilang.PackedBatch) { p.Fail(id) })

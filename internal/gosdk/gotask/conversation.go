@@ -21,6 +21,7 @@ import (
 	"github.com/gstorm/gstorm/internal/gosdk/background"
 	"github.com/gstorm/gstorm/internal/gosdk/guard"
 	"github.com/gstorm/gstorm/internal/value/badtuple"
+	"github.com/gstorm/gstorm/internal/value/errorclass"
 	"github.com/gstorm/gstorm/multilang"
 )
 
@@ -39,6 +40,7 @@ type frame struct {
 // conversation is the connection of one task to gstorm. It has a reader, which answers heartbeats even while the
 // component is busy, and the component's own goroutine.
 type conversation struct {
+	classes   errorclass.Classes
 	evictions atomic.Uint64 // how many commands to evict were read
 
 	in         *multilang.HostReader
@@ -84,6 +86,7 @@ func Run(ctx context.Context, s io.ReadWriter, component *gstorm.Component) erro
 	if c.agree(multilang.FeatureMigrate) {
 		return c.migrate(component.Implementation.Migrations)
 	}
+	c.classes = component.Implementation.ErrorClasses
 	c.task = c.shaken.task()
 	c.task.Sources = c.shaken.sources(component.Inputs)
 	c.task.Logger, c.task.Metrics = slog.New(&handler{out: c.out}), metrics{c.out}
@@ -306,8 +309,9 @@ func (c *conversation) failed(err error, id uint64) error {
 // Lost implements gstorm.LossSink.
 func (c *conversation) Lost(err error) { c.report(err, 0, 1) }
 
-// report reports an error, about a tuple if id is not 0. lost is the number of tuples or records that were lost.
-func (c *conversation) report(err error, id, lost uint64) {
+// report reports an error, about a tuple if id is not 0. lost is the number of tuples or records that were lost. batch has the tuples
+// that fail together.
+func (c *conversation) report(err error, id, lost uint64, batch ...uint64) {
 	class := err
 	var placed *guard.Placed
 	if errors.As(err, &placed) {
@@ -322,6 +326,9 @@ func (c *conversation) report(err error, id, lost uint64) {
 	}
 	if _, several := errors.AsType[gstorm.TupleErrors](err); id != 0 && !several && badtuple.Is(err) {
 		r.Class = BadTupleClass
+	}
+	if classes := c.classes.Of(err); classes != nil {
+		r.Match = &match{classes, batch}
 	}
 	c.out.say(r)
 }

@@ -146,4 +146,11 @@ type report struct {
 	Idle    bool            `json:"idle,omitempty"`
 	Name    string          `json:"name,omitempty"`
 	Params  json.RawMessage `json:"params,omitempty"`
+	Match   *match          `json:"match,omitempty"`
+}
+
+// match is what the host needs to apply gstorm.ErrorRules to an error.
+type match struct {
+	Classes []string `json:"classes"`
+	IDs     []uint64 `json:"ids,omitempty"`
 }

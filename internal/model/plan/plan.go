@@ -10,6 +10,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/sql/lockstep"
+	"github.com/gstorm/gstorm/internal/value/errorclass"
 )
 
 // KeyGroups is the number of groups into which the keys of a fields grouping are divided. Groups are assigned to tasks, not keys,
@@ -213,4 +214,18 @@ func (p *Plan) Component(id string) *Component {
 		return nil
 	}
 	return &p.Components[i]
+}
+
+// ErrorPolicy returns the rules for the errors of a component. Spouts and built-in bolts have none.
+func (p *Plan) ErrorPolicy(c *Component) errorclass.Policy {
+	if !c.HasErrorRules() {
+		return nil
+	}
+	return errorclass.NewPolicy(c.Config[gstorm.ErrorRules], p.Config[gstorm.ErrorRules])
+}
+
+// HasErrorRules reports whether the component is a bolt of the user for which retry_on or dead_letter_on is declared.
+func (c *Component) HasErrorRules() bool {
+	isUsersBolt := c.Kind == gstorm.BoltKind && c.Implementation.Type != gstorm.BuiltinImplementation
+	return isUsersBolt && errorclass.NewPolicy(c.Config[gstorm.ErrorRules]) != nil
 }

@@ -2,11 +2,15 @@ package job
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/sql/planner"
 	"github.com/gstorm/gstorm/internal/sql/syntax"
+	"github.com/gstorm/gstorm/internal/value/errorclass"
 )
 
 // functionConfig returns the settings for the options of CREATE FUNCTION; nil: there are none.
@@ -27,8 +31,18 @@ func functionConfig(f *syntax.Function) (config gstorm.Config) {
 			if n > 1 {
 				config = config.Merge(gstorm.Config{gstorm.Concurrency: n, gstorm.ConcurrencyOrdered: true})
 			}
+		case "retry_on", "dead_letter_on":
+			classes := strings.Fields(strings.ReplaceAll(text, ",", " "))
+			if len(classes) == 0 {
+				syntax.Fail(name.At, "%s needs classes of errors, separated by commas", name.Text)
+			}
+			rules, err := errorclass.With(config[gstorm.ErrorRules], errorclass.Action(strings.TrimSuffix(name.Text, "_on")), classes...)
+			if err != nil {
+				syntax.Fail(name.At, "%v", err)
+			}
+			config = config.Merge(gstorm.Config{gstorm.ErrorRules: rules, gstorm.ErrorNames: slices.Sorted(maps.Keys(rules))})
 		default:
-			syntax.Fail(name.At, "a function has the options vectorized and concurrency, not %s", name.Text)
+			syntax.Fail(name.At, "a function has the options vectorized, concurrency, retry_on and dead_letter_on, not %s", name.Text)
 		}
 		if config[gstorm.Vectorized] == true && config[gstorm.Concurrency] != nil {
 			syntax.Fail(o.Name.At, "a vectorized function gets one call at a time: remove concurrency, and handle the rows of a call concurrently")

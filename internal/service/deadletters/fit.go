@@ -30,7 +30,7 @@ func OutlineOfRun(p *plan.Plan, checkpoints bool) Outline {
 	for i := range p.Components {
 		c := &p.Components[i]
 		writes, _, _ := c.Config.Bool(gstorm.Writes)
-		rejects := Rejects(c) || c.Kind == gstorm.BoltKind && checkpoints // with checkpoints, each bolt has the letters of its inputs
+		rejects := Rejects(c) || c.HasErrorRules() || c.Kind == gstorm.BoltKind && checkpoints // with checkpoints, each bolt has the letters of its inputs
 		if c.Kind != gstorm.SpoutKind && !c.ToldTime() && !writes && !rejects {
 			continue
 		}
