@@ -272,3 +272,27 @@ behaviours:
   - send: '${handshake}'
   - expect: '{"pid":"$int"}'
   - expect: '{"command":"log","msg":"loading","level":3}'
+
+- id: error-classes
+  title: with rules for errors, an error names its class and the base classes
+  why: The host applies retry_on and dead_letter_on, which match subclasses too.
+  kind: bolt
+  conf: {gstorm.errors: {Outage: retry}}
+  ruby: |
+    class Outage < StandardError; end
+    class Subject < Gstorm::Bolt
+      on_receive { |t| raise Outage }
+    end
+  python: |
+    class Outage(Exception):
+        pass
+    class Subject(Bolt):
+        def process(self, tup):
+            raise Outage
+  javascript: |
+    class Outage extends RangeError {}
+    const subject = bolt([], (t) => { throw new Outage(); });
+  steps:
+  - tuple: '["a",7]'
+  - expect: '{"command":"error","id":"1","match":{"classes":["$~Outage","$~E","$~E"]}}'
+  - expect: '{"command":"fail","id":"1"}'

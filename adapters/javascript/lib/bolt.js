@@ -2,6 +2,7 @@
 
 const { Component } = require('./component');
 const { DefinitionError } = require('./errors');
+const errorRules = require('./describe/error_rules');
 const states = require('./stateful/states');
 
 /** @import { BoltRunner } from './runtime/bolt_runner' */
@@ -25,6 +26,7 @@ class Bolt extends Component {
    */
   constructor(source, settings) {
     super(source, settings);
+    this.config = { ...errorRules.configOf(settings), ...this.config };
     /** See Collector.warnsOfTypes. */
     this.warnsOfTypes = true;
     /**

@@ -1,6 +1,7 @@
 'use strict';
 
 const { DefinitionError } = require('./errors');
+const { rulesOf } = require('./describe/error_rules');
 const schema = require('./types/schema');
 const { versionOptions } = require('./stateful/states');
 
@@ -105,6 +106,18 @@ class Flow {
   /** @type {(tuples: number, options?: { ordered?: boolean }) => Flow} */
   concurrency(tuples, { ordered = true } = {}) {
     this.#after({ op: 'concurrency', options: { n: Number.isFinite(tuples) ? tuples : String(tuples), ordered: Boolean(ordered) } });
+    return this;
+  }
+
+  /** @type {(...classes: unknown[]) => Flow} */
+  retryOn(...classes) {
+    this.#after({ op: 'errors', options: rulesOf('retryOn', classes) });
+    return this;
+  }
+
+  /** @type {(...classes: unknown[]) => Flow} */
+  deadLetterOn(...classes) {
+    this.#after({ op: 'errors', options: rulesOf('deadLetterOn', classes) });
     return this;
   }
 

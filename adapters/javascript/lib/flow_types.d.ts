@@ -1,4 +1,4 @@
-import type { Bolt, ComponentOptions, Emits, Foreign, Tuple, VersionOptions } from './index';
+import type { Bolt, ComponentOptions, Emits, ErrorClass, Foreign, Tuple, VersionOptions } from './index';
 import type { Infer, Schema } from './schema_types';
 
 /** The record of a flow whose fields are not declared. */
@@ -174,6 +174,10 @@ export interface Flow<R = any, C extends Carried = any> {
    * results are emitted in the order in which the tuples arrived. A bolt with a persistentAggregate keeps the order by key instead.
    */
   concurrency(tuples: number, options?: { ordered?: boolean }): this;
+  /** Is TopologyBuilder.retryOn for the last step, and for those in the same bolt. */
+  retryOn(...classes: ErrorClass[]): this;
+  /** Is TopologyBuilder.deadLetterOn for the last step, and for those in the same bolt. */
+  deadLetterOn(...classes: ErrorClass[]): this;
   /** Has the next step aggregate the tuples of each so many seconds. */
   tumblingWindow<const O extends FlowWindowOptions = {}>(length: number, options?: Only<O, FlowWindowOptions>): Flow<R, Windowed<R, C, O>>;
   /** Has the next step aggregate the tuples of the last `length` seconds, every `slide` seconds. */

@@ -193,7 +193,14 @@ export function mapState(options?: CollectionOptions): StateDeclaration;
 /** Declares a state that reads like a Set of strings and integers, and is stored member by member. */
 export function setState(options?: { ttl?: number } & VersionOptions): StateDeclaration;
 
+/** A class of errors with its subclasses, a code of Node.js such as 'ECONNREFUSED', 'TimeoutError', 'AbortError', or any other code. */
+export type ErrorClass = (abstract new (...args: any[]) => Error) | string | { code: string };
+
 export interface BoltOptions {
+  /** The errors that mean an outage. Their tuples are retried without a limit, whatever gstorm.retry.max is. */
+  retryOn?: ErrorClass | readonly ErrorClass[];
+  /** The errors whose tuples become dead letters at once. */
+  deadLetterOn?: ErrorClass | readonly ErrorClass[];
   /** The states of the bolt, which gstorm keeps for each key. The bolt needs the grouping fields or global. */
   state?: Record<string, StateDeclaration>;
   /** Called for each timer whose time has come, with the key and the states for which it was set. The bolt needs `state`, which can be {}. */
@@ -443,6 +450,10 @@ export interface BoltDefinition extends SpoutDefinition {
 export interface TopologyBuilder {
   /** The value of gstorm's --env: local, cluster, or another name. */
   readonly env: string;
+  /** Declares errors that mean an outage. Their tuples are retried without a limit, whatever gstorm.retry.max is. */
+  retryOn(...classes: ErrorClass[]): this;
+  /** Declares errors whose tuples become dead letters at once. */
+  deadLetterOn(...classes: ErrorClass[]): this;
   spout(id: string, spout: Spout | Foreign, options?: ComponentOptions): SpoutDefinition;
   bolt(id: string, bolt: Bolt | Foreign, options?: ComponentOptions): BoltDefinition;
   /** Adds a spout, and begins a flow with its tuples. R declares their fields: t.stream<Visit>('visits', spout), or the spout's schema. */

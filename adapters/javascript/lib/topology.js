@@ -4,6 +4,7 @@ const { builtin } = require('./builtin');
 const configKeys = require('./describe/config_keys');
 const { Definition } = require('./describe/definition');
 const { DefinitionError } = require('./errors');
+const { RULES_KEY, rulesOf } = require('./describe/error_rules');
 const launch = require('./describe/launch');
 const position = require('./diagnostics/position');
 const { suggestion } = require('./diagnostics/spelling');
@@ -116,6 +117,22 @@ class Builder {
   configure(settings) {
     Object.assign(this.#topology.config, configKeys.expand(settings));
     return this;
+  }
+
+  /**
+   * Declares errors that mean an outage. Their tuples are retried without a limit, whatever gstorm.retry.max is.
+   * @param {unknown[]} classes
+   */
+  retryOn(...classes) {
+    return this.configure({ [RULES_KEY]: rulesOf('retryOn', classes, this.#topology.config[RULES_KEY]) });
+  }
+
+  /**
+   * Declares errors whose tuples become dead letters at once.
+   * @param {unknown[]} classes
+   */
+  deadLetterOn(...classes) {
+    return this.configure({ [RULES_KEY]: rulesOf('deadLetterOn', classes, this.#topology.config[RULES_KEY]) });
   }
 
   /**

@@ -2,6 +2,7 @@
 
 const util = require('node:util');
 const { GstormError } = require('../errors');
+const { RULES_KEY, classesOf } = require('../describe/error_rules');
 const position = require('./position');
 
 /**
@@ -11,8 +12,10 @@ const position = require('./position');
  * @param {string} [about.tupleId] the tuple that was being handled
  * @param {number} [about.lost] how many tuples or pieces of work are lost because of the error
  * @param {boolean} about.at whether the host knows the additional members: the feature error_at
+ * @param {unknown[]} [about.batch] the ids of the tuples that fail together
+ * @param {Record<string, any>} [about.config] of the task
  */
-function message(error, { tupleId, lost, at }) {
+function message(error, { tupleId, lost, at, batch, config }) {
   const report = { command: 'error', msg: text(error) };
   if (!at) return report;
   return {
@@ -21,6 +24,7 @@ function message(error, { tupleId, lost, at }) {
     ...position.ofError(error),
     ...(tupleId !== undefined && { id: tupleId }),
     ...(lost && { lost }),
+    ...(config?.[RULES_KEY] && { match: { classes: classesOf(causes(error)), ids: batch } }),
   };
 }
 

@@ -327,10 +327,11 @@ class Session {
    * @param {object} [about]
    * @param {string} [about.tupleId] the tuple that was being handled
    * @param {number} [about.lost] how many tuples or pieces of work are lost because of the error
+   * @param {unknown[]} [about.batch] the ids of the tuples that fail together
    */
-  error(error, { tupleId, lost } = {}) {
+  error(error, { tupleId, lost, batch } = {}) {
     const report = require('../diagnostics/error_report'); // most tasks never need it
-    this.#sendWhenOpen(report.message(error, { tupleId, lost, at: this.#features.includes('error_at') }));
+    this.#sendWhenOpen(report.message(error, { tupleId, lost, batch, config: this.config, at: this.#features.includes('error_at') }));
   }
 
   /**

@@ -142,7 +142,7 @@ class BatchRunner extends BoltRunner {
    * @param {Tuple[]} tuples
    */
   #failedAll(error, tuples) {
-    this.session.error(error, { tupleId: tuples.length === 1 ? String(idOf(tuples[0])) : undefined });
+    this.session.error(error, { tupleId: tuples.length === 1 ? String(idOf(tuples[0])) : undefined, batch: tuples.map(idOf) });
     tuples.forEach((tuple) => this.collector.fail(tuple));
   }
 }

@@ -1,6 +1,7 @@
 'use strict';
 
 const { Background } = require('./background');
+const { checkNames } = require('../describe/error_rules');
 const { ProblemsError } = require('../errors');
 const { find, ofFlow } = require('../describe/file_components');
 const { load } = require('../describe/loading');
@@ -69,6 +70,11 @@ class TaskProcess {
     if (!(await this.#connect([...(definition.component.features ?? []), 'migrate']))) process.exit(0);
     if (session.takes('migrate'))
       return require('../stateful/migration_task').runMigrations(session, /** @type {any} */ (definition.component).states);
+    try {
+      checkNames(session.config, this.#file.path);
+    } catch (error) {
+      return fail(error);
+    }
     process.off('uncaughtException', fail);
     this.#task = this.#newTask(definition);
     return this.#task.run();

@@ -119,6 +119,11 @@ class KeyedRunner extends BoltRunner {
 
   tick() {
     if (!this.#gathers) return super.tick();
+    return this.flush();
+  }
+
+  /** Ends the open batches. */
+  flush() {
     this.#lanes.closeAll();
     return this.#scheduleSoon();
   }
@@ -188,7 +193,7 @@ class KeyedRunner extends BoltRunner {
     } catch (error) {
       hasFailed = true;
       if (error instanceof CallTimeoutError) this.#cache.forget(lane.entry.key);
-      session.error(error, { tupleId: tuples.length === 1 ? String(idOf(tuples[0])) : undefined });
+      session.error(error, { tupleId: tuples.length === 1 ? String(idOf(tuples[0])) : undefined, batch: tuples.map(idOf) });
     }
     this.#States.end(access);
     if (hasFailed || tuples.some(isSettled)) {

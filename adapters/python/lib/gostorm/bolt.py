@@ -3,6 +3,7 @@ from __future__ import annotations
 
 from gostorm.component import Component, declared_states
 from gostorm.describe.durations import seconds_of
+from gostorm.describe.error_rules import config_of
 from gostorm.errors import StateError
 from gostorm.runtime.handler import Handler
 
@@ -11,6 +12,7 @@ if TYPE_CHECKING:
     from typing import Any, Sequence
 
     from gostorm.describe.durations import Duration
+    from gostorm.describe.error_rules import Errors
     from gostorm.emit import Values
     from gostorm.protocol.session import Session
     from gostorm.runtime.bolt_task import BoltTask
@@ -58,6 +60,8 @@ class Bolt(Component):
     auto_anchor = True
     auto_ack = True
     auto_fail = True
+    retry_on: Errors = ()  # exceptions that mean an outage: their tuples are retried, whatever gstorm.retry.max is
+    dead_letter_on: Errors = ()  # exceptions whose tuples become dead letters at once
     tick_secs: Duration | None = None  # the interval between calls of process_tick
     concurrency = 16  # the largest number of tuples that an async process handles at a time
     key: Any = _Key()  # in process, with states: the value of the field by which the bolt is grouped; a list if there are several
@@ -141,7 +145,7 @@ class Bolt(Component):
         timers = {TIMERS_CONFIG: True} if cls.gostorm_has_timers() else {}
         unanchored = {} if cls.auto_anchor else UNANCHORED_CONFIG
         stateful = {STATE_CONFIG: states} if states or timers else {}
-        return {**ticks, **stateful, **timers, **unanchored, **super().gostorm_config()}
+        return {**ticks, **stateful, **timers, **unanchored, **config_of(cls), **super().gostorm_config()}
 
     @classmethod
     def gostorm_has_timers(cls) -> bool:

@@ -2,6 +2,7 @@
 from __future__ import annotations
 
 from gostorm.describe.durations import options_in_seconds
+from gostorm.describe.error_rules import rules_of
 from gostorm.errors import DefinitionError
 from gostorm.flows.flow_steps import Step
 from gostorm.grouping import Grouping
@@ -99,6 +100,17 @@ class Flow:
         ordered: whether results are emitted in the order in which the tuples arrived. A bolt with a persistent_aggregate keeps
         the order by key instead."""
         self._after("concurrency", n=n, ordered=bool(ordered))
+        return self
+
+    def retry_on(self, *classes: type[BaseException]) -> Flow:
+        """Declares exceptions of the last step, and of those in the same bolt, that mean an outage. Their tuples are retried
+        without a limit, and these failures do not count against gstorm.retry.max."""
+        Step("errors", [self._step], options=rules_of("retry", classes))
+        return self
+
+    def dead_letter_on(self, *classes: type[BaseException]) -> Flow:
+        """Declares exceptions of the last step, and of those in the same bolt, whose tuples become dead letters at once."""
+        Step("errors", [self._step], options=rules_of("dead_letter", classes))
         return self
 
     def tumbling_window(self, length: Duration, *, zone: str | tzinfo | None = None, offset: Duration | None = None,

@@ -14,6 +14,7 @@ if TYPE_CHECKING:
     from typing import Any, Mapping
 
     from gostorm.describe.durations import Duration
+    from gostorm.describe.error_rules import Errors
     from gostorm.flows.flow_steps import Step
 
 
@@ -32,6 +33,8 @@ class Topology:
 
     name: str | None = None  # default: the name of the class in snake case
     config: dict[str, Any] = {}
+    retry_on: Errors = ()  # exceptions that mean an outage: their tuples are retried, whatever gstorm.retry.max is
+    dead_letter_on: Errors = ()  # exceptions whose tuples become dead letters at once
     status = "active"  # or "inactive": in a cluster the spouts wait until the topology is activated
 
     gostorm_queries: list[dict[str, Any]] = []

@@ -3,6 +3,7 @@
 require "gstorm/runtime/batching"
 require "gstorm/runtime/bolt_collector"
 require "gstorm/component"
+require "gstorm/describe/error_rules"
 require "gstorm/duration"
 require "gstorm/tuple"
 require "gstorm/diagnostics/block_parameters"
@@ -21,6 +22,7 @@ module Gstorm
   #   end
   class Bolt
     include Component
+    extend ErrorRules
 
     RECEIVE_OPTIONS = { emit: true, ack: true, anchor: true, stream: nil }.freeze
     EMIT_OPTIONS = %i[stream anchor task task_ids].freeze
@@ -137,7 +139,10 @@ module Gstorm
 
       def tick_secs = @gstorm_tick_secs || inherited_from(:tick_secs, nil)
       def window_options = @gstorm_window || inherited_from(:window_options, nil)
-      def component_config(*) = { TICK_CONFIG => tick_secs, Windowing::CONFIG => window_options, CONCURRENCY_CONFIG => gstorm_threads }.compact.merge(super)
+      def component_config(*)
+        gstorm_with_rules({ TICK_CONFIG => tick_secs, Windowing::CONFIG => window_options, CONCURRENCY_CONFIG => gstorm_threads }.compact.merge(super))
+      end
+
       def kind = "bolt"
       def features = self < Batching ? ["flush"] : super
 

@@ -1,6 +1,7 @@
 # frozen_string_literal: true
 
 require "gstorm/describe/blockless"
+require "gstorm/describe/error_rules"
 require "gstorm/diagnostics/spelling"
 require "gstorm/errors"
 require "gstorm/flows/flow_steps"
@@ -89,6 +90,12 @@ module Gstorm
     # Lets each task of the last step, and of those in the same bolt, run their blocks in so many threads. ordered: whether results are
     # emitted in the order in which the tuples arrived. A bolt with a persistent_aggregate keeps the order by key instead.
     def concurrency(threads, ordered: true) = tap { after(:concurrency, [], { n: threads, ordered: ordered ? true : false }) }
+
+    # Is ErrorRules#retry_on for the last step, and for those in the same bolt.
+    def retry_on(*classes) = tap { after(:errors, [], ErrorRules.of("retry", classes)) }
+
+    # Is ErrorRules#dead_letter_on for the last step, and for those in the same bolt.
+    def dead_letter_on(*classes) = tap { after(:errors, [], ErrorRules.of("dead_letter", classes)) }
 
     # Has the next step aggregate the tuples of each so many seconds. zone: the time zone in which days begin, and of the times in the
     # results. offset: how many seconds later windows start. early: also emit results of open windows, with true on every update, with a

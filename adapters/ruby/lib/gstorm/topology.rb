@@ -3,6 +3,7 @@
 require "gstorm/builtin"
 require "gstorm/describe/blockless"
 require "gstorm/describe/definition"
+require "gstorm/describe/error_rules"
 require "gstorm/errors"
 require "gstorm/external"
 require "gstorm/describe/launch"
@@ -20,6 +21,8 @@ module Gstorm
   #     configure { max_spout_pending 1000 }
   #   end
   class Topology
+    extend ErrorRules
+
     OPTIONS = %i[id parallelism tasks args].freeze
 
     # These can be used in a topology's class body: External["report.py:Report"], Builtin["lines", path: "posts.txt"].

@@ -1,6 +1,8 @@
 """A topology that a file declares."""
 from __future__ import annotations
 
+from gostorm.describe.error_rules import config_of
+
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any, Callable
@@ -36,7 +38,8 @@ class DeclaredTopology:
         """Returns the topology that a subclass of gostorm.Topology declares. file: the file that was loaded."""
         status = topology.status if isinstance(topology.status, str) else "active"  # a component may have the name status
         on_submit = getattr(topology, "on_submit", None)
-        return cls(topology.gostorm_name(file), topology.__name__, topology.specs, topology.config, status,
+        config = {**config_of(topology), **topology.config}
+        return cls(topology.gostorm_name(file), topology.__name__, topology.specs, config, status,
                    topology.gostorm_at, on_submit if callable(on_submit) else None, topology.gostorm_first_wins,
                    topology.gostorm_queries, topology.gostorm_steps)
 

@@ -7,6 +7,7 @@ from importlib import import_module
 from typing import TYPE_CHECKING, Any, AsyncIterator, Callable, Sequence
 
 from gostorm.bolt import CONCURRENCY_CONFIG, Bolt
+from gostorm.describe.error_rules import resolve_names
 from gostorm.errors import EmitError
 from gostorm.field_types.casting import field_cast
 from gostorm.flows.flow_bolt import FlowHandler
@@ -61,6 +62,7 @@ class FunctionBolt(Bolt):
     _gostorm_type_advice = None
 
     def initialize(self, conf: dict[str, Any], ctx: Any) -> None:
+        resolve_names(conf, self.function)
         self.is_vectorized = bool(conf.get(VECTORIZED_CONFIG))
         self.call = self._call_with_casts if self.casts else self.function
         self._arrays = _array_parameters(self.function) if self.is_vectorized else []

@@ -222,13 +222,19 @@ class Session:
         if number >= self._lowest_level:
             self._send_or_keep({"command": "log", "msg": message, "level": number})
 
-    def error(self, error: BaseException, tup: Tuple | None = None, lost: int = 0) -> None:
+    def error(self, error: BaseException, tup: Tuple | None = None, lost: int = 0, batch: Sequence[Tuple] = ()) -> None:
         """Reports an error of the component with its position. tup: the tuple that the error is about, if any. lost: how many
         tuples, or pieces of background work for tuples, are lost because of it: nobody handled them, and they are not sent
-        again."""
+        again. batch: the tuples that fail together."""
+        from gostorm.describe.error_rules import RULES_CONFIG, classes_of
         from gostorm.diagnostics.error_report import error_report
 
-        self._send_or_keep(error_report(error, tup, at=self.has("error_at"), lost=lost))
+        report = error_report(error, tup, at=self.has("error_at"), lost=lost)
+        if self.has("error_at") and self.config.get(RULES_CONFIG):
+            report["match"] = {"classes": classes_of(error)}
+            if len(batch) > 1:
+                report["match"]["ids"] = [failed.id for failed in batch]
+        self._send_or_keep(report)
 
     def end_limit(self) -> float | None:
         """Returns how many seconds the process may wait for background work at its end. None if the input has ended: then the

@@ -232,7 +232,7 @@ class BoltTask(Task):
         """Reports an error and fails the tuples that it is about. An EmitError at a tick counts as a loss, because no tuple is
         replayed that would cause the emit again."""
         lost = isinstance(error, EmitError) and all(tup.is_tick() for tup in tuples)
-        self.session.error(error, tuples[0] if len(tuples) == 1 else None, lost=int(lost))
+        self.session.error(error, tuples[0] if len(tuples) == 1 else None, lost=int(lost), batch=tuples)
         if self.component.auto_fail:
             for tup in tuples:
                 self.fail(tup)

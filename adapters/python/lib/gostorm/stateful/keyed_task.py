@@ -184,6 +184,8 @@ class KeyedTask(StateTask):
         for message, keys in frames:
             if message.get("command") == "resume":
                 self._failed = {key: failed for key, failed in self._failed.items() if failed != message["id"]}
+            elif message.get("command") == "flush":
+                lanes.close_all()
             elif "batch" not in message:
                 for tup in self.tuples_of(message):
                     self.tick(tup)
@@ -245,7 +247,7 @@ class KeyedTask(StateTask):
         except (Exception, asyncio.CancelledError) as error:  # a handler can await something that was cancelled
             if self._has_stopped:
                 raise
-            self.session.error(error, first if len(call.tuples) == 1 else None)
+            self.session.error(error, first if len(call.tuples) == 1 else None, batch=call.tuples)
             self._return_all(lane)
             if isinstance(error, Exception):
                 self.exit_if_fatal(error)

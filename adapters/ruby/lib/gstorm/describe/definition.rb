@@ -1,6 +1,7 @@
 # frozen_string_literal: true
 
 require "gstorm/configurator"
+require "gstorm/describe/error_rules"
 require "gstorm/describe/implicit_id"
 require "gstorm/describe/component_class"
 require "gstorm/describe/input"
@@ -111,6 +112,9 @@ module Gstorm
 
   # A bolt of a topology.
   class BoltDefinition < Definition
+    include ErrorRules
+
     def kind = "bolt"
+    def component_config = gstorm_with_rules(super)
   end
 end

@@ -1,6 +1,7 @@
 # frozen_string_literal: true
 
 require "gstorm/configurator"
+require "gstorm/describe/error_rules"
 require "gstorm/diagnostics/problem"
 
 module Gstorm
@@ -15,7 +16,7 @@ module Gstorm
     def self.config_of(clazz, env)
       configurator = Configurator.new
       configurator.instance_exec(env, &clazz.configure_block) if clazz.configure_block
-      configurator.config
+      clazz.ancestors.grep(ErrorRules).reverse.reduce(configurator.config) { |config, declaring| declaring.gstorm_with_rules(config) }
     end
     private_class_method :config_of
 

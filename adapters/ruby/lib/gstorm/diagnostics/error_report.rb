@@ -25,6 +25,9 @@ module Gstorm
       report
     end
 
+    # What the host needs for retry_on and dead_letter_on. An exception may have been extended by a module.
+    def match(error, batch) = { "classes" => (error.singleton_class.ancestors - Object.ancestors).filter_map(&:name), "ids" => batch&.map(&:gstorm_id) }.compact
+
     # The place that an error names is better than a line of a gem that has called the handler.
     def position_of(error)
       raised = Position.of_error(error)

@@ -59,6 +59,7 @@ module Gstorm
     private
 
     def on_init
+      ErrorRules.check_names(config)
       @function = self.class.function
       @vectorized = config["gstorm.vectorized"]
       @gstorm_collector.ignore_undeclared

@@ -185,9 +185,11 @@ module Gstorm
     end
 
     # Reports an error of the component, with its place. tuple: the tuple that caused it, if any. lost: how many tuples,
-    # or units of background work, are lost by it.
-    def error(error, tuple = nil, lost: nil)
-      send_or_wait(ErrorReport.message(error, tuple, at: feature?("error_at"), lost: lost))
+    # or units of background work, are lost by it. batch: the tuples that fail together.
+    def error(error, tuple = nil, lost: nil, batch: nil)
+      report = ErrorReport.message(error, tuple, at: feature?("error_at"), lost: lost)
+      report["match"] = ErrorReport.match(error, batch) if feature?("error_at") && @config["gstorm.errors"]
+      send_or_wait(report)
     end
 
     # Samples where the component's time goes, for so many seconds.

@@ -56,7 +56,7 @@ module Gstorm
     rescue StandardError, ScriptError, SystemStackError => e
       raise if ThreadDeath.cause_of?(e, __FILE__)
 
-      @gstorm_collector.report_error(e, tuples.one? ? tuples.first : nil)
+      @gstorm_collector.gstorm_session.error(e, tuples.one? ? tuples.first : nil, batch: tuples)
       tuples.each { |tuple| fail(tuple) }
     ensure
       @gstorm_tuple = nil

@@ -81,6 +81,7 @@ module Gstorm
       # Failures with lower ids stay, because the host may not have read them yet.
       return @blocked.delete_if { |_, failed| failed == message["id"] } if message["command"] == "resume"
       return @cache.evict if message["command"] == "evict"
+      return @lanes.close_all if message["command"] == "flush"
       return take_frame(@tuple_class.call(message), message["first"], message["batch"]) if message["batch"]
       return unless message["tuple"]
 
@@ -146,7 +147,7 @@ module Gstorm
       @lanes.advance(call.lane)
     rescue StandardError, ScriptError, SystemStackError, CallTimeout => e
       e.place ||= Hooks.place(@bolt, @bolt.class.required_hook) if e.is_a?(StateError)
-      @session.error(e, (call.tuples[0] if call.tuples.one?))
+      @session.error(e, (call.tuples[0] if call.tuples.one?), batch: call.tuples)
       refuse(call)
     end
 
