@@ -11,6 +11,10 @@ const path = fileURLToPath(new URL('orders.jsonl', import.meta.url));
 export default topology('my_topology', (t) => {
   t.configure({ 'gstorm.time.field': 'at', 'gstorm.time.lag.secs': 60 });
 
+  // When your code fails, an outage is waited out, and a bad row becomes a dead letter.
+  t.retryOn('TimeoutError', 'ECONNREFUSED');
+  t.deadLetterOn(RangeError);
+
   // `gstorm builtins` lists other sources and sinks, such as kafka and postgres.
   t.stream('orders', builtin('json_lines', { path, fields: Object.keys(order), types: order }))
     .filter(({ status }) => status === 'paid')

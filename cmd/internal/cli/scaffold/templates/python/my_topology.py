@@ -19,6 +19,10 @@ def is_paid(status: str) -> bool:
 class MyTopology(Topology):
     name = "my_topology"
 
+    # When your code fails, an outage is waited out, and a bad row becomes a dead letter.
+    retry_on = (TimeoutError, ConnectionError)
+    dead_letter_on = KeyError
+
     # `gstorm builtins` lists other sources and sinks, such as kafka and postgres.
     orders = stream(Builtin.spec("json_lines", path=PATH, fields=list(ORDER), types=ORDER, event_time="at", event_lag=60))
     hourly = orders.filter(is_paid).group_by("user").tumbling_window(3600).sum("amount").name("hourly")

@@ -3,10 +3,15 @@
 #   gstorm run my_topology.rb
 #   gstorm run my_topology.rb --state checkpoints     the next run resumes where this run has ended
 require "bigdecimal"
+require "timeout"
 require "gstorm"
 
 class MyTopology < Gstorm::Topology
   configure "my_topology"
+
+  # When your code fails, an outage is waited out, and a bad row becomes a dead letter.
+  retry_on Timeout::Error, Errno::ECONNREFUSED
+  dead_letter_on KeyError
 
   # `gstorm builtins` lists other sources and sinks, such as kafka and postgres.
   order = { at: Time, user: String, amount: BigDecimal, status: String }
