@@ -46,7 +46,7 @@ func TestErrorsByClassKeepGoodRows(t *testing.T) {
 		for _, bolt := range []gstorm.Bolt{&odds{}, &batchOfOdds{}} {
 			t.Setenv("XDG_STATE_HOME", t.TempDir())
 			b := gstorm.NewBuilder("classes").Set(gstorm.RetryMax, limit).DeadLetterOn(errEven, errOutage)
-			numbers := b.SpoutFunc("numbers", func(_ context.Context, out *gstorm.Collector) error {
+			numbers := b.SpoutFunc("numbers", func(_ context.Context, out *gstorm.SpoutCollector) error {
 				for n := range 8 {
 					out.Emit(n + 1)
 				}

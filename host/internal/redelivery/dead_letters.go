@@ -88,12 +88,20 @@ func (r *DeadLetters) Put(list []*deadletters.Letter, otherwise string) int {
 		}
 		r.LogProblem(text, slog.Any("error", err), slog.Int("letters", len(list)-n))
 	}
-	if n > 0 {
-		first := list[0]
+	r.logStored(list[:n])
+	return n
+}
+
+// logStored logs new letters. Repeats of a cause are counted.
+func (r *DeadLetters) logStored(list []*deadletters.Letter) {
+	if len(list) == 0 {
+		return
+	}
+	first := list[0]
+	if n := r.Reports.Tally("letters "+first.Cause.ID(), len(list)); n > 0 {
 		r.Log.Warn("failed tuples are now dead letters", slog.Int("letters", n), slog.String("first", first.ID),
 			slog.String("message", first.Message), slog.Uint64("failures", first.Failures), slog.String("cause", first.Cause.Reason))
 	}
-	return n
 }
 
 // LogProblem logs that letters cannot be stored, at most once per problemInterval.

@@ -33,7 +33,7 @@ type Log struct {
 	byComp  map[string]*componentErrors
 	warned  map[string]bool     // see first
 	bugs    []rowError          // that are not logged yet, oldest first
-	repeats map[string]*repeats // by the CauseID of a logged error about a tuple
+	repeats map[string]*repeats // by the causes that were logged
 }
 
 // rowError is an error with the place of its tuple in the source; "": unknown.
@@ -54,6 +54,16 @@ type repeats struct {
 	since  int // number of errors since then
 }
 
+// Tally counts n events of a cause, and returns how many are to be logged now: the first ones at once, and then their sum at most once a minute.
+func (l *Log) Tally(cause string, n int) int {
+	now := time.Now()
+	if known, due := l.countRepeat(cause, n, now); known {
+		return due
+	}
+	l.noteLogged(cause, now)
+	return n
+}
+
 func (l *Log) noteLogged(cause string, now time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -63,15 +73,15 @@ func (l *Log) noteLogged(cause string, now time.Time) {
 	l.repeats[cause] = &repeats{logged: now}
 }
 
-// countRepeat counts an error if its cause was logged before. due is the number of repeats that is to be logged now, or 0.
-func (l *Log) countRepeat(cause string, now time.Time) (known bool, due int) {
+// countRepeat counts n errors if their cause was logged before. due is the number of repeats that is to be logged now, or 0.
+func (l *Log) countRepeat(cause string, n int, now time.Time) (known bool, due int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	r := l.repeats[cause]
 	if r == nil {
 		return false, 0
 	}
-	if r.since++; now.Sub(r.logged) >= repeatInterval {
+	if r.since += n; now.Sub(r.logged) >= repeatInterval {
 		due, *r = r.since, repeats{logged: now}
 	}
 	return true, due

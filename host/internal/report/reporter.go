@@ -109,7 +109,7 @@ func (t *Reporter) FailedRow(err error, row string) {
 func (t *Reporter) ReportRow(e stats.ComponentError, row string) {
 	e = t.record(e)
 	l, cause := t.Reports, e.CauseID()
-	if known, due := l.countRepeat(cause, e.Time); known {
+	if known, due := l.countRepeat(cause, 1, e.Time); known {
 		if due > 0 {
 			e.Message = fmt.Sprintf("an error has repeated %s: %s", stats.Quantity(due, "time"), e.Reason)
 			l.logError(rowError{e, row}, 0)

@@ -139,6 +139,7 @@ module Gstorm
 
       def tick_secs = @gstorm_tick_secs || inherited_from(:tick_secs, nil)
       def window_options = @gstorm_window || inherited_from(:window_options, nil)
+
       def component_config(*)
         gstorm_with_rules({ TICK_CONFIG => tick_secs, Windowing::CONFIG => window_options, CONCURRENCY_CONFIG => gstorm_threads }.compact.merge(super))
       end
