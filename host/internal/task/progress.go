@@ -59,7 +59,7 @@ const idleTicks = 3
 // Inactive reports whether a bolt works on nothing.
 func (t *Task) Inactive() bool {
 	switch {
-	case t.Status() == Starting, t.Queue.Len() > 0, t.Redeliveries.Len() > 0:
+	case t.Status() == Starting, t.Queue.Len() > 0, t.Redeliveries.Len() > 0, t.releasing.Load():
 		return false
 	case InProcess(t.Component):
 		return t.InFlight.Len() == 0 && !t.Busy.Running() // a held tuple may be answered at any time

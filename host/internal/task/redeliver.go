@@ -56,6 +56,9 @@ func (t *Task) MayWork(ending bool) bool {
 
 func (t *Task) takeBatch(all bool) *transfer.Batch {
 	t.stuck.handedOver()
+	if t.releasing.Load() {
+		t.releasing.Store(false)
+	}
 	if !t.MayWork(all) {
 		return nil
 	}
@@ -67,6 +70,7 @@ func (t *Task) takeBatch(all bool) *transfer.Batch {
 		}
 	}
 	if !t.Redeliveries.Empty() {
+		t.releasing.Store(true) // storing dead letters can take so long that the run would count as stalled
 		due := t.Redeliveries.Take(all, func(id uint64) bool { return t.InFlight.Has([]uint64{id}) })
 		timers.unblock(due.Keys, due.Unadmitted)
 		if due.More {
@@ -77,6 +81,7 @@ func (t *Task) takeBatch(all bool) *transfer.Batch {
 				return batch
 			}
 		}
+		t.releasing.Store(false)
 		if !all && t.blocksAll() {
 			return nil // backpressure
 		}

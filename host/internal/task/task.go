@@ -73,6 +73,7 @@ type Task struct {
 	habits          atomic.Pointer[Habits] // nil: the bolt is no process
 	loose           atomic.Bool            // see NoteLoose
 	looseBefore     atomic.Uint64          // see BoundLoose
+	releasing       atomic.Bool            // tuples may have left Redeliveries, and are not in flight yet
 	poison          redelivery.Poison
 	writesGroups    bool           // the component is the process of a sink, and only gets the groups of its outbox
 	chunks          *stored.Chunks // only checkpoints use this and the next two
