@@ -174,7 +174,8 @@ func (s *childSession) handleCommon(m *multilang.Message) bool {
 // childError is an error that the child has sent.
 type childError struct {
 	stats.ComponentError
-	bug bool // see report.IsBug
+	bug         bool // see report.IsBug
+	aboutTuples bool
 }
 
 // readError records an error as the reason of later failures, and returns it for reportError; nil: it is ignored.
@@ -190,7 +191,7 @@ func (s *childSession) readError(m *multilang.Message) *childError {
 	if s.Env.Drain.State().Carried() && s.InFlight != nil && s.InFlight.Waiting() {
 		e.Lost = 0 // it reports the work for its unanswered tuples, which the next run gets
 	}
-	return &childError{e, s.reported.Add(m)}
+	return &childError{ComponentError: e, bug: s.reported.Add(m), aboutTuples: e.Tuple != "" || m.Params != nil}
 }
 
 // reportError counts and logs an error, which may be nil. row is the place of its tuple in the source; "": unknown.
@@ -199,7 +200,7 @@ func (s *childSession) reportError(e *childError, row string) {
 	case e == nil:
 	case e.bug && s.StopsAtBugs():
 		s.ReportBug(e.ComponentError, row)
-	case e.Tuple != "" && e.Lost == 0:
+	case e.aboutTuples && e.Lost == 0:
 		s.ReportRow(e.ComponentError, row)
 	default:
 		s.ReportError(e.ComponentError)

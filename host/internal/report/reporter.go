@@ -109,6 +109,9 @@ func (t *Reporter) FailedRow(err error, row string) {
 func (t *Reporter) ReportRow(e stats.ComponentError, row string) {
 	e = t.record(e)
 	l, cause := t.Reports, e.CauseID()
+	if row != "" { // the error of a whole batch must not hide the one that names the row
+		cause += " of a row"
+	}
 	if known, due := l.countRepeat(cause, 1, e.Time); known {
 		if due > 0 {
 			e.Message = fmt.Sprintf("an error has repeated %s: %s", stats.Quantity(due, "time"), e.Reason)

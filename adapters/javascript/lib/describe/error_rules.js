@@ -75,7 +75,7 @@ function checkNames(config, file) {
 function classesOf(causes) {
   const [error] = causes;
   const names = causes.map((cause) => cause?.code);
-  if (error instanceof DOMException) names.push(error.name);
+  if (error instanceof globalThis.DOMException) names.push(error.name);
   for (let one = Object.getPrototypeOf(Object(error)); one && one !== Object.prototype; one = Object.getPrototypeOf(one))
     names.push(one.constructor?.name);
   return names.filter((name) => typeof name === 'string');
