@@ -48,13 +48,12 @@ func (w *Worker) awaitLastResults(ctx context.Context) {
 	}
 }
 
-// awaitReplays waits, in a run without checkpoints, until the bolts with rules for errors have taken their dead letters, or make no
+// awaitReplays waits, in a run without checkpoints, until the bolts with rules for errors have handled their dead letters, or make no
 // progress for the drain limit.
 func (w *Worker) awaitReplays(ctx context.Context) {
-	waits := func(t *task.Task) bool { return t.Settings.Errors != nil && !t.Over() && t.Letters.Waiting() }
 	limit := w.env.StartLimit()
 	defer limit.Stop()
-	for !w.env.Drain.State().Requested() && slices.ContainsFunc(w.env.Own, waits) {
+	for !w.env.Drain.State().Requested() && slices.ContainsFunc(w.env.Own, w.replaysWithRules) {
 		select {
 		case <-time.After(resultsInterval):
 		case <-limit.Expired:
@@ -67,7 +66,17 @@ func (w *Worker) awaitReplays(ctx context.Context) {
 
 // replays reports whether a bolt has dead letters to replay. It takes a limited number for each checkpoint.
 func (w *Worker) replays() bool {
-	return slices.ContainsFunc(w.env.Own, func(t *task.Task) bool { return t.Queue != nil && !t.Over() && t.Letters.Waiting() })
+	return slices.ContainsFunc(w.env.Own, func(t *task.Task) bool { return t.Queue != nil && !t.Over() && t.Letters.Waiting() }) ||
+		slices.ContainsFunc(w.env.Own, w.replaysWithRules)
+}
+
+// replaysWithRules reports whether a bolt with rules for errors has replays that are not handled. These can need several attempts, for
+// which a bolt that ends has no time.
+func (w *Worker) replaysWithRules(t *task.Task) bool {
+	if t.Settings.Errors == nil || !t.ReplaysInputs() || t.Over() {
+		return false
+	}
+	return t.Letters.Waiting() || w.env.Trackers[t.ID].Pending() > 0
 }
 
 func (w *Worker) stopStuck(s *stats.Stuck) {

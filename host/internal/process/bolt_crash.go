@@ -115,7 +115,7 @@ func (s *boltSession) separate(d *transfer.Delivery) {
 		alone, failures = true, isolated
 	}
 	if alone || failures != s.batchFailures {
-		s.out = s.frames.End(s.out) // for ExecuteBatch in Go, a frame is a batch
+		s.out = s.frames.End(s.out)                             // for ExecuteBatch in Go, a frame is a batch
 		hasNamedBatch := d.Alone || s.batchFailures == isolated // then it knows flush without the feature
 		if s.Flushing.Possible.Load() || hasNamedBatch {
 			s.out = multilang.AppendFlush(s.out)

@@ -34,6 +34,7 @@ function rulesOf(method, classes, before = {}) {
 /**
  * Returns the setting for the options retryOn and deadLetterOn of a bolt. Throws a DefinitionError.
  * @param {Partial<Record<Method, unknown>>} options
+ * @returns {Record<string, unknown>}
  */
 function configOf(options) {
   let rules;
