@@ -24,6 +24,9 @@ const resultsInterval = 2 * time.Millisecond
 // awaitLastResults waits until the results of the last windows and timers, and the dead letters to be replayed, are handled, or make no progress for the drain limit.
 // If tuples are stuck then, a worker without a share stops, and leaves them to the next run.
 func (w *Worker) awaitLastResults(ctx context.Context) {
+	if w.env.Checkpoints == nil && w.replays() {
+		w.awaitReplays(ctx)
+	}
 	if w.env.Checkpoints == nil || w.options.Clock != nil || w.env.Drain.State().Final() {
 		return
 	}
@@ -45,10 +48,27 @@ func (w *Worker) awaitLastResults(ctx context.Context) {
 	}
 }
 
+// awaitReplays waits, in a run without checkpoints, until the bolts with rules for errors have handled their dead letters, or make no
+// progress for the drain limit.
+func (w *Worker) awaitReplays(ctx context.Context) {
+	limit := w.env.StartLimit()
+	defer limit.Stop()
+	for !w.env.Drain.State().Requested() && w.replays() {
+		select {
+		case <-time.After(resultsInterval):
+		case <-limit.Expired:
+			return
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
 // replays reports whether a bolt has dead letters to replay, or their tuples are in flight. One that failed while the bolts end would be lost.
 func (w *Worker) replays() bool {
 	return slices.ContainsFunc(w.env.Own, func(t *task.Task) bool {
-		mayReplay := t.Queue != nil && !t.Over() && t.Letters != nil
+		keepsLetters := w.env.Checkpoints != nil || t.Settings.Errors != nil && t.ReplaysInputs()
+		mayReplay := keepsLetters && t.Queue != nil && !t.Over() && t.Letters != nil
 		return mayReplay && (t.Letters.Waiting() || w.env.Trackers[t.ID].IsReplaying())
 	})
 }

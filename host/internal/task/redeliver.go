@@ -3,6 +3,7 @@ package task
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/gstorm/gstorm"
@@ -12,6 +13,7 @@ import (
 	"github.com/gstorm/gstorm/host/internal/report"
 	"github.com/gstorm/gstorm/host/transfer"
 	"github.com/gstorm/gstorm/internal/model/keys"
+	"github.com/gstorm/gstorm/internal/value/errorclass"
 	"github.com/gstorm/gstorm/internal/value/record"
 )
 
@@ -55,6 +57,9 @@ func (t *Task) MayWork(ending bool) bool {
 
 func (t *Task) takeBatch(all bool) *transfer.Batch {
 	t.stuck.handedOver()
+	if t.releasing.Load() {
+		t.releasing.Store(false)
+	}
 	if !t.MayWork(all) {
 		return nil
 	}
@@ -66,13 +71,18 @@ func (t *Task) takeBatch(all bool) *transfer.Batch {
 		}
 	}
 	if !t.Redeliveries.Empty() {
+		t.releasing.Store(true) // storing dead letters can take so long that the run would count as stalled
 		due := t.Redeliveries.Take(all, func(id uint64) bool { return t.InFlight.Has([]uint64{id}) })
 		timers.unblock(due.Keys, due.Unadmitted)
+		if due.More {
+			t.WakeUp()
+		}
 		if tuples := t.giveUp(&due); len(tuples) > 0 {
 			if batch := timers.repeat(transfer.NewBatch(tuples, t.Env.Now())); batch != nil {
 				return batch
 			}
 		}
+		t.releasing.Store(false)
 		if !all && t.blocksAll() {
 			return nil // backpressure
 		}
@@ -120,8 +130,12 @@ func (t *Task) FailTuple(f *intake.Tuple, cause *acker.Cause, id uint64) {
 	if id != 0 { // the tuples that the process returns must not be overtaken either
 		t.Redeliveries.Add(key, nil, t.Env.Manual.Now(), id, nil)
 	}
+	if t.GiveUpAtEnd(*f.Again, &f.Lineage, cause) {
+		t.Answers.Release(f)
+		return
+	}
 	if !t.Ending() {
-		cause.GivenUp = f.Again.Failures
+		cause.GivenUp = f.Again.Counted()
 	}
 	t.Answers.GiveUp(f.Input, &f.Lineage, cause)
 }
@@ -134,6 +148,30 @@ func (t *Task) RefusesRecord(cause *acker.Cause) bool {
 	}
 	_, refuses := record.ParseRefusal(cause.Reason)
 	return refuses
+}
+
+// Decide returns what the task does about an error with some classes, in a call with so many tuples.
+func (t *Task) Decide(classes []string, tuples int) errorclass.Action {
+	action := t.Settings.Errors.Decide(classes, tuples)
+	if action != errorclass.Retry && !t.keepsLetters() {
+		return errorclass.Default
+	}
+	return action
+}
+
+// CountFailure adds a failure to a tuple, and reports whether the tuple has to fail its tree.
+func (t *Task) CountFailure(d *transfer.Delivery, cause *acker.Cause) bool {
+	if cause.Action == errorclass.Isolate && d.Alone { // the bolt can't be made to end its batches
+		cause.Action = errorclass.Default
+	}
+	d.Alone = d.Alone || cause.Action == errorclass.Isolate
+	if d.Failures++; cause.Action.Excuses() {
+		d.Excused++
+	}
+	if t.Ending() { // it can't wait for the end of an outage
+		return t.FailedOften(d.Failures)
+	}
+	return t.FailedOften(d.Counted())
 }
 
 // FailedOften reports whether a tuple that its component has now failed once more has to fail its tree (gstorm.retry.max).
@@ -150,6 +188,9 @@ func (t *Task) RetriesForever() bool { return t.Env.Atomic && t.Settings.retryMa
 
 // ReturnsToSpout reports whether a tuple that has now failed once more fails its tree, so that the spout decides about it, as on Storm.
 func (t *Task) ReturnsToSpout(d *transfer.Delivery, lineage *acker.Lineage, cause *acker.Cause) bool {
+	if cause.Action != errorclass.Default {
+		return false
+	}
 	stops := t.Env.Drain.State().Requested() // the last checkpoint acks the message
 	if !lineage.Sole() || !t.RetriesForever() || stops || !t.isPoison(d) {
 		return false
@@ -162,7 +203,7 @@ func (t *Task) ReturnsToSpout(d *transfer.Delivery, lineage *acker.Lineage, caus
 // isPoison is redelivery.Poison.Failed.
 func (t *Task) isPoison(d *transfer.Delivery) bool {
 	fingerprint, _ := Fingerprint(&d.Tuple)
-	if t.poison.Failed(fingerprint, d.Failures, t.Inputs.AckedSoFar()) {
+	if t.poison.Failed(fingerprint, d.Counted(), t.Inputs.AckedSoFar()) {
 		return true
 	}
 	hasProof := func(other *Task) bool { return other.Component == t.Component && other.poison.IsProven(fingerprint) }
@@ -188,7 +229,7 @@ func (t *Task) again(f *intake.Tuple, key string, cause *acker.Cause, id uint64)
 		return false
 	}
 	if cause != nil {
-		if f.Again.Failures++; t.FailedOften(f.Again.Failures) || !f.HadEffects() && t.ReturnsToSpout(f.Again, &f.Lineage, cause) {
+		if t.CountFailure(f.Again, cause) || !f.HadEffects() && t.ReturnsToSpout(f.Again, &f.Lineage, cause) {
 			return false
 		}
 	}
@@ -284,4 +325,13 @@ func (t *Task) KeyOf(tuple gstorm.Tuple) string {
 	}
 	text, _ := r.Read(&tuple) // there is no text after an error
 	return string(text)
+}
+
+// RowOf returns the file and line or the offset of the row from which a tuple derives; "": unknown.
+func (t *Task) RowOf(lineage *acker.Lineage) string {
+	position := t.Env.PositionOf(lineage)
+	if strings.HasPrefix(position, "message ") || strings.HasPrefix(position, "spout ") { // these don't help to find it
+		return ""
+	}
+	return t.Hide(position)
 }
