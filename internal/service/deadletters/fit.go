@@ -6,6 +6,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/model/plan"
+	"github.com/gstorm/gstorm/internal/value/badrecord"
 )
 
 // Outline has the parts of a plan that matter for dead letters: its spouts, built-in bolts, bolts with windows or timers, and writers, by id.
@@ -34,7 +35,7 @@ func OutlineOfRun(p *plan.Plan, checkpoints bool) Outline {
 		if c.Kind != gstorm.SpoutKind && !c.ToldTime() && !writes && !rejects {
 			continue
 		}
-		s := Source{Rejects: rejects, Tasks: c.TaskIDs, Streams: map[string]int{}}
+		s := Source{Rejects: rejects || c.Kind == gstorm.SpoutKind, Tasks: c.TaskIDs, Streams: map[string]int{}}
 		config := c.Config.WithDefaults()
 		s.Max, _, _ = config.Int(gstorm.RetryMax) // Validate has seen that they are numbers
 		s.Most, _, _ = config.Int(gstorm.RetryDeadLetters)
@@ -89,6 +90,9 @@ func (o Outline) Misfit(l *Letter) string {
 	}
 	if s.Max == 0 && !s.Rejects {
 		return fmt.Sprintf("%s of component %q is 0: dead letters are replayed only if it is more than 0", gstorm.RetryMax, l.Component)
+	}
+	if l.Stream == badrecord.Stream {
+		return "" // only its spout can tell
 	}
 	fields, ok := s.Streams[l.Stream]
 	if !ok {
