@@ -416,6 +416,11 @@ func (t *Tracker) Carry(last bool, chosen func(*Message) bool) (acks []acker.Out
 // Position returns where the tuple of an open tree is in its source; "": unknown. place is that of its lineage.
 func (t *Tracker) Position(root acker.Root, place int64) string {
 	m := t.Owner(root)
+	return m.Position(place)
+}
+
+// Position returns where a tuple of the message is in its source; "": unknown. place is its index in a block.
+func (m *Message) Position(place int64) string {
 	switch placed, isPlaced := m.Value.(interface{ Place() string }); {
 	case m.Source == nil || m.called():
 		return ""
