@@ -12,6 +12,7 @@ import (
 	"github.com/gstorm/gstorm/host/internal/tree"
 	"github.com/gstorm/gstorm/host/route"
 	"github.com/gstorm/gstorm/internal/gosdk/guard"
+	"github.com/gstorm/gstorm/internal/value/badrecord"
 )
 
 // nativeTurn is how long a Go spout is called repeatedly before it is told of ended trees.
@@ -45,7 +46,24 @@ func newNativeSpout(t *task.Task, loop *task.SpoutLoop, spout gstorm.Spout) *nat
 		s.sink.burst.scale = fileBursts
 	}
 	s.out = gstorm.NewSpoutCollector(&s.sink)
+	loop.Decoder, _ = spout.(badrecord.Decoder)
+	if checker, ok := spout.(badrecord.Checker); ok {
+		checker.SetCheck(s.check)
+	}
+	if loop.BadInput != nil {
+		loop.BadInput.Batches = s.sink.lines != nil && t.Env.Checkpoints == nil
+	}
 	return s
+}
+
+// check returns why a tuple of the default stream would be rejected.
+func (s *nativeSpout) check(values []any) error {
+	stream := s.Out.Stream(gstorm.DefaultStream)
+	if stream == nil {
+		return nil
+	}
+	_, err := s.loop.Admit(&gstorm.Tuple{Source: stream.Source(), Values: values})
+	return err
 }
 
 // run is the whole life of the task.
@@ -53,6 +71,7 @@ func (s *nativeSpout) run(ctx context.Context) error {
 	s.Process.Begin(nil)
 	defer s.Process.End()
 	defer s.Enter(task.Stopped)
+	defer s.loop.BadInput.Flush(false)
 	s.reportState()
 	if err := s.Open(ctx, s.spout); err != nil {
 		return err
@@ -130,6 +149,7 @@ func (s *nativeSpout) Next(ctx context.Context, n int) (emitted, finished bool, 
 	if finished {
 		err = nil
 	}
+	s.loop.BadInput.Flush(s.sink.emits > 0 && !finished)
 	return s.sink.emits > 0, finished, err
 }
 
@@ -294,7 +314,7 @@ func (s *nativeSpoutSink) emitID(id any, stream string, values gstorm.Values) {
 		s.loop.Refuse(owner, 0, err.Error())
 		return
 	}
-	s.send(owner, targets)
+	s.send(owner, 0, targets)
 }
 
 // Emit implements gstorm.Sink. Where bolts are given watermarks, or get failed tuples again, tuples without an ID have trees too.
@@ -315,6 +335,9 @@ func (s *nativeSpoutSink) Emit(stream string, task int, values gstorm.Values) {
 		defer s.burst.unlock()
 	}
 	if !tracked {
+		if s.loop.ChecksTypes() && s.rejects(stream, task, values) {
+			return
+		}
 		s.nativeSink.Emit(stream, task, values)
 		return
 	}
@@ -325,23 +348,41 @@ func (s *nativeSpoutSink) Emit(stream string, task int, values gstorm.Values) {
 	}
 	owner := tree.Message{Source: s.tuple.Source}
 	s.Messages.KeepSilent(&owner, &s.tuple, task)
-	s.send(owner, targets)
+	s.send(owner, task, targets)
+}
+
+// rejects rejects a mistyped tuple that gets no tree, and reports whether it has.
+func (s *nativeSpoutSink) rejects(stream string, task int, values gstorm.Values) bool {
+	out := s.Out.Stream(stream)
+	if out == nil || len(values) != len(out.Source().Fields) { // the emit reports it
+		return false
+	}
+	s.tuple = gstorm.Tuple{Source: out.Source(), Values: values}
+	_, err := s.loop.Admit(&s.tuple)
+	if err != nil {
+		s.emits++
+		s.loop.Reject(&s.tuple, task, "", 0, err)
+	}
+	return err != nil
 }
 
 // Lost implements gstorm.LossSink. A spout that has rejected a row is not idle, so it is called again without a pause.
 func (s *nativeSpoutSink) Lost(err error) {
 	s.emits++
+	if record, is := errors.AsType[*badrecord.Error](err); is {
+		s.loop.BadInput.AddRecord(record, s.Memory.Offsets != nil)
+	}
 	s.nativeSink.Lost(err)
 }
 
-func (s *nativeSpoutSink) send(m tree.Message, targets []route.Target) {
-	at, err := s.loop.Time.EventTime(&s.tuple)
+func (s *nativeSpoutSink) send(m tree.Message, direct int, targets []route.Target) {
+	s.locate(&m)
+	at, err := s.loop.Admit(&s.tuple)
 	if err != nil {
-		s.Lost(err)
+		s.loop.Reject(&s.tuple, direct, m.Position(0), 0, err)
 		s.loop.Drop(m)
 		return
 	}
-	s.locate(&m)
 	s.opened = s.loop.Send(m, &s.tuple, targets, at)
 	s.loop.Time.Note(at, s.opened)
 }

@@ -108,7 +108,7 @@ func (b *spoutBlocks) pack(ctx context.Context, most int) bool {
 	if from.Line > 0 {
 		m.File, m.Line = b.sink.fileNamed(from.File), from.Line
 	}
-	b.readTimes()
+	b.readTimes(&m)
 	for lost := rows - b.block.Len(); lost > 0; lost-- {
 		if lost == 1 && b.block.Len() == 0 { // no row is left whose tree would ack the messages
 			b.loop.Drop(m)
@@ -121,8 +121,8 @@ func (b *spoutBlocks) pack(ctx context.Context, most int) bool {
 	return true
 }
 
-// readTimes gives the rows of the block stamps with their event times and indexes. It removes and reports those whose time is invalid.
-func (b *spoutBlocks) readTimes() {
+// readTimes gives the rows of the block stamps with their event times and indexes. It removes and rejects those whose time is invalid.
+func (b *spoutBlocks) readTimes(m *tree.Message) {
 	block, t := b.block, &b.row
 	t.Source = b.source
 	rows := block.Rows()
@@ -130,7 +130,7 @@ func (b *spoutBlocks) readTimes() {
 		t.Values, t.Packed = nil, rows.Next()
 		at, err := b.loop.Time.EventTime(t)
 		if err != nil {
-			b.sink.nativeSink.Lost(err)
+			b.loop.Reject(t, 0, m.Position(i), 0, err)
 			continue
 		}
 		block.Stamps = append(block.Stamps, acker.Stamp{Time: at, Place: i})

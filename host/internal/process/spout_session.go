@@ -161,14 +161,14 @@ func (s *spoutSession) emit(m *multilang.Message, effect multilang.Effect) {
 		s.refuse(owner, fault)
 		return
 	}
-	if m.ID == nil && s.loop.Tracker.Origin == nil && !s.Env.Atomic {
-		s.childSession.Out.Send(t, targets, nil)
+	at, err := s.loop.Admit(t)
+	if err != nil {
+		s.loop.Reject(t, m.Task, owner.Position(0), s.p.PID(), err)
+		s.loop.Drop(owner)
 		return
 	}
-	at, err := s.loop.Time.EventTime(t)
-	if err != nil {
-		s.ReportLost(s.p.PID(), err.Error())
-		s.loop.Drop(owner)
+	if m.ID == nil && s.loop.Tracker.Origin == nil && !s.Env.Atomic {
+		s.childSession.Out.Send(t, targets, nil)
 		return
 	}
 	s.loop.Send(owner, t, targets, at)

@@ -32,7 +32,7 @@ type Messages struct {
 	awaited        awaitedRetries
 	failures       failures
 
-	emitting sync.Mutex   // held while the task's emitter is in use, because replays use it from another goroutine; unused if max is 0
+	emitting sync.Mutex   // held while the task's emitter is in use, because replays use it from another goroutine; unused without replays
 	failing  atomic.Int64 // time of the last failure, in ns since 1970; 0: not recently
 	counting atomic.Bool  // the pool is not empty
 	mu       sync.Mutex   // guards pool
@@ -53,17 +53,17 @@ func NewMessages(letters *DeadLetters, silent bool) *Messages {
 
 // Lock must be held while the task's emitter is used. It does nothing for a bolt, whose retries are nil.
 func (r *Messages) Lock() {
-	if r != nil && r.Max > 0 {
+	if r != nil && r.Replaying() {
 		r.emitting.Lock()
 	}
 }
 
-// TryLock is lock for a task with a limit of attempts, but returns false instead of blocking.
+// TryLock is lock for a task that replays letters, but returns false instead of blocking.
 func (r *Messages) TryLock() bool { return r.emitting.TryLock() }
 
 // Unlock ends what lock or TryLock has begun.
 func (r *Messages) Unlock() {
-	if r != nil && r.Max > 0 {
+	if r != nil && r.Replaying() {
 		r.emitting.Unlock()
 	}
 }

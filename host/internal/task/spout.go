@@ -18,7 +18,10 @@ import (
 	"github.com/gstorm/gstorm/host/internal/watermark"
 	"github.com/gstorm/gstorm/host/route"
 	"github.com/gstorm/gstorm/internal/model/plan"
+	"github.com/gstorm/gstorm/internal/model/typed"
+	"github.com/gstorm/gstorm/internal/service/deadletters"
 	"github.com/gstorm/gstorm/internal/sys/backoff"
+	"github.com/gstorm/gstorm/internal/value/badrecord"
 )
 
 const (
@@ -88,6 +91,10 @@ type SpoutLoop struct {
 	slowStart   atomic.Bool  // until that checkpoint, each acked tree raises the limit by one
 	ended       uint64       // number of its trees that had ended at the last checkpoint
 	Recent      int64        // the tracker's time during a burst, at most 2 ms old; 0: the clock has to be read
+
+	BadInput *redelivery.BadInput        // nil: what the spout rejects is only lost
+	Decoder  badrecord.Decoder           // nil: the spout is none
+	checks   map[string]*typed.Converter // by stream; see findChecks
 }
 
 // NewSpoutLoop returns the loop of a spout's task.
@@ -96,6 +103,11 @@ func NewSpoutLoop(t *Task) *SpoutLoop {
 	l := &SpoutLoop{Task: t, Tracker: tr, Commands: make(chan bool, 1), active: t.Env.Plan.Active, postponed: redelivery.NewQueue[acker.Outcome[tree.Message]]()}
 	l.Time = t.Env.Watermarks.AddSpout(t.Reporter, l, tr, t.Settings.time)
 	t.Messages = redelivery.NewMessages(t.Letters, t.Env.Atomic)
+	rereads := t.Component.Reloads() || t.Component.Hidden != nil // a lookup file and a rebuild would repeat their letters
+	if !rereads {
+		l.BadInput = redelivery.NewBadInput(t.Letters)
+	}
+	l.findChecks()
 	l.feedsRounds = t.Env.Plan.LeadsTo(t.Component.ID, (*plan.Component).Lockstep) &&
 		!t.Env.Plan.LeadsTo(t.Component.ID, func(c *plan.Component) bool { return c.Implementation.Type != gstorm.BuiltinImplementation })
 	l.window = t.Env.Checkpoints.NewAckWindow()
@@ -183,7 +195,7 @@ func (l *SpoutLoop) Run(ctx context.Context, d SpoutDriver) error {
 		if err := ctx.Err(); err != nil {
 			return err // a Go spout that always has tuples and ignores its context never waits
 		}
-		l.replay()
+		l.replay(ctx)
 		n := l.room(d.Credit())
 		if n == 0 {
 			if !l.active {
@@ -258,6 +270,51 @@ func (l *SpoutLoop) Refuse(m tree.Message, pid int, reason string) {
 	cause := l.Cause(reason)
 	cause.PID = pid
 	l.Tracker.Refuse(m, cause)
+}
+
+// findChecks finds the streams whose types the spout's task checks: those with a consumer that can't keep dead letters. Other consumers
+// make a letter of a mistyped tuple while they convert it, so a check would only cost time.
+func (l *SpoutLoop) findChecks() {
+	if l.Env.Checkpoints != nil {
+		return
+	}
+	p := l.Env.Plan
+	for i := range p.Components {
+		for _, in := range p.Components[i].Typed {
+			if in.From != l.Component.ID || deadletters.Rejects(&p.Components[i]) {
+				continue
+			}
+			if l.checks == nil {
+				l.checks = map[string]*typed.Converter{}
+			}
+			l.checks[in.Stream] = p.OutputConverter(l.Component, in.Stream)
+		}
+	}
+}
+
+// ChecksTypes reports whether Admit checks the types of any stream.
+func (l *SpoutLoop) ChecksTypes() bool { return l.checks != nil }
+
+// Admit returns the event time of a routed tuple, or why the tuple is bad input. The goroutine that emits calls it.
+func (l *SpoutLoop) Admit(t *gstorm.Tuple) (at int64, err error) {
+	if l.checks != nil && t.Source != nil {
+		if converter := l.checks[t.Source.Stream]; converter != nil {
+			if err := converter.Check(t); err != nil {
+				return 0, err
+			}
+		}
+	}
+	return l.Time.EventTime(t)
+}
+
+// Reject reports a tuple that Admit has refused, and makes a dead letter of it. place may be "", and pid is as for Refuse. The caller is
+// inside the gate, and then drops the message.
+func (l *SpoutLoop) Reject(t *gstorm.Tuple, direct int, place string, pid int, why error) {
+	l.BadInput.AddTuple(t, direct, place, why)
+	if place != "" {
+		place += ": "
+	}
+	l.ReportLost(pid, place+why.Error())
 }
 
 // Drop acks a message whose tuple is lost. It would fail for ever if the spout emitted it again.

@@ -11,8 +11,10 @@ import (
 	"github.com/gstorm/gstorm/host/acker"
 	"github.com/gstorm/gstorm/host/internal/redelivery"
 	"github.com/gstorm/gstorm/host/internal/tree"
+	"github.com/gstorm/gstorm/host/route"
 	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/internal/service/deadletters"
+	"github.com/gstorm/gstorm/internal/value/badrecord"
 	"github.com/gstorm/gstorm/internal/value/packed"
 )
 
@@ -183,7 +185,7 @@ func (l *SpoutLoop) isCurrent(o *acker.Outcome[tree.Message]) bool {
 }
 
 // replay emits waiting letters. If the component is emitting right now it does nothing and is called again later.
-func (l *SpoutLoop) replay() {
+func (l *SpoutLoop) replay(ctx context.Context) {
 	if !l.Messages.Waiting() || !l.active || l.Replaced || l.Ending() || !l.Messages.TryLock() {
 		return
 	}
@@ -197,12 +199,22 @@ func (l *SpoutLoop) replay() {
 		if !ok {
 			break
 		}
-		l.emitAgain(&letter)
+		owner := tree.Message{Generation: l.Generation, Kept: &tree.Kept{Letter: letter.ID}}
+		var err error
+		if letter.Stream == badrecord.Stream {
+			err = l.emitRecord(ctx, owner, &letter)
+		} else {
+			err = l.emitAgain(owner, &letter)
+		}
+		if err != nil {
+			l.Refuse(owner, 0, l.Hide(err.Error()))
+		}
 	}
 	l.Out.Flush()
 }
 
-func (l *SpoutLoop) emitAgain(letter *deadletters.Letter) {
+// emitAgain emits the tuple of a letter, or returns why it can't.
+func (l *SpoutLoop) emitAgain(owner tree.Message, letter *deadletters.Letter) error {
 	t := gstorm.Tuple{JSON: letter.Values, Packed: letter.Packed}
 	var values gstorm.Values
 	var err error
@@ -215,19 +227,55 @@ func (l *SpoutLoop) emitAgain(letter *deadletters.Letter) {
 	} else {
 		values, err = (&gstorm.Tuple{JSON: t.JSON, Source: &gstorm.Source{Component: letter.Component}}).Decode()
 	}
-	owner := tree.Message{Generation: l.Generation, Kept: &tree.Kept{Letter: letter.ID}}
-	targets, fault := l.Out.Route(letter.Stream, letter.Direct, &t, len(values))
+	if err != nil {
+		return err
+	}
+	targets, err := l.Out.Route(letter.Stream, letter.Direct, &t, len(values))
+	if err != nil {
+		return err
+	}
+	for i, field := range letter.Fields {
+		if now := slices.Index(l.Component.Outputs[letter.Stream].Fields, field); now >= 0 && now != i {
+			return fmt.Errorf("the field %s now has another position in the stream", field)
+		}
+	}
+	at, err := l.Admit(&t)
 	if err == nil {
-		err = fault
+		l.Send(owner, &t, targets, at)
 	}
+	return err
+}
+
+// emitRecord emits all tuples of a letter's record, or none. They share one tree, so the letter stays until all are handled.
+func (l *SpoutLoop) emitRecord(ctx context.Context, owner tree.Message, letter *deadletters.Letter) error {
+	rows, err := redelivery.DecodeAgain(ctx, l.Decoder, letter)
 	if err != nil {
-		l.Refuse(owner, 0, err.Error())
-		return
+		return err
 	}
-	at, err := l.Time.EventTime(&t)
-	if err != nil {
-		l.Refuse(owner, 0, err.Error())
-		return
+	tuples, targets, times := make([]gstorm.Tuple, len(rows)), make([][]route.Target, len(rows)), make([]int64, len(rows))
+	edges := 0
+	for i, values := range rows {
+		tuples[i].Values = values
+		routed, err := l.Out.Route(gstorm.DefaultStream, 0, &tuples[i], len(values))
+		if err != nil {
+			return err
+		}
+		if times[i], err = l.Admit(&tuples[i]); err != nil {
+			return err
+		}
+		targets[i], edges = slices.Clone(routed), edges+len(routed)
 	}
-	l.Send(owner, &t, targets, at)
+	if !l.Settings.acking {
+		edges = 0
+	}
+	lineages := l.Tracker.Open(owner, slices.Min(times), edges, nil)
+	for i := range tuples {
+		own := lineages[:min(len(targets[i]), edges)]
+		lineages = lineages[len(own):]
+		for k := 0; times[i] != 0 && k < len(own); k++ {
+			own[k] = own[k].At(times[i])
+		}
+		l.Out.Send(&tuples[i], targets[i], own)
+	}
+	return nil
 }

@@ -130,3 +130,19 @@ func (c *Component) WithTypes(config gstorm.Config) gstorm.Config {
 	}
 	return config.Merge(gstorm.Config{gstorm.FieldTypes: map[string]any{"inputs": inputs, "outputs": outputs}})
 }
+
+// OutputConverter returns a converter that refuses only those tuples of a stream that all its consumers would refuse; nil: there are none.
+func (p *Plan) OutputConverter(c *Component, stream string) *typed.Converter {
+	out := c.Outputs[stream]
+	types := maps.Clone(out.Types)
+	for i := range p.Components {
+		if in := p.Components[i].TypedInput(c.ID, stream); in != nil {
+			maps.DeleteFunc(types, func(field, declared string) bool { return in.Types[field] != declared })
+		}
+	}
+	converter := typed.NewConverter(out.Fields, types, nil, false)
+	if field, format := p.timeFormat(c, types, map[string]bool{}); converter != nil && format != nil {
+		converter.ReadTimesBy(field, format)
+	}
+	return converter
+}

@@ -74,6 +74,19 @@ func (c *Converter) Tuple(t *gstorm.Tuple) error {
 	return nil
 }
 
+// Check returns the error of Tuple, and changes nothing.
+func (c *Converter) Check(t *gstorm.Tuple) error {
+	if t.Values == nil {
+		return c.Tuple(new(*t))
+	}
+	for i := c.firstToConvert(t.Values); i < len(c.fields) && c.fields[i].at < len(t.Values); i++ {
+		if _, err := c.fields[i].convert(t.Values[c.fields[i].at]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // firstToConvert returns the index of the first typed field that may need a change, or the number of typed fields.
 func (c *Converter) firstToConvert(values []any) int {
 	for i := range c.fields {

@@ -153,3 +153,20 @@ func (e *Error) Error() string {
 
 // Unwrap returns the cause.
 func (e *Error) Unwrap() error { return e.Cause }
+
+// InOption returns the unchecked types in a value of gstorm.TypesOption; nil: it is no mapping.
+func InOption(option any) gstorm.Types {
+	switch given := option.(type) {
+	case gstorm.Types:
+		return given
+	case map[string]string:
+		return given
+	case map[string]any:
+		types := gstorm.Types{}
+		for name, text := range given {
+			types[name], _ = text.(string) // an empty one is reported
+		}
+		return types
+	}
+	return nil
+}

@@ -69,16 +69,8 @@ func (s *settling) typesInOption(c *gstorm.Component) gstorm.Types {
 	switch given := option(c).(type) {
 	case nil, bool:
 		return nil
-	case gstorm.Types:
-		return given
-	case map[string]string:
-		return given
-	case map[string]any:
-		types := gstorm.Types{}
-		for name, text := range given {
-			types[name], _ = text.(string) // an empty one is reported
-		}
-		return types
+	case gstorm.Types, map[string]string, map[string]any:
+		return typed.InOption(given)
 	}
 	s.report(gstorm.Error, c, c.At, "option types must have a type for the name of each field, as in {amount: DECIMAL, at: TIMESTAMP}, or be true")
 	return nil
