@@ -84,7 +84,7 @@ func (s *logSpout) pack(ctx context.Context, m *Message, to *packed.Block, most 
 	}
 	added, err := s.packer.Add(ctx, to, most, m.Data, m.Extra)
 	if err != nil && m.Data != nil {
-		m.Err = err // Next reports it, and must not wait for a schema registry again
+		m.Err = undecodedError{err} // Next reports it, and must not wait for a schema registry again
 	}
 	return added
 }

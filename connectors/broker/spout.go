@@ -42,6 +42,8 @@ type Spout struct {
 	marks   *heldMarks              // nil: the client does not watch checkpoints
 	window  window
 	loaded  bool // see Loaded
+
+	additional []string // the fields of Message.Extra
 }
 
 // row is a tuple that is not acked. A pointer to it is its message ID.
@@ -77,7 +79,7 @@ func Make(v catalog.Values, additional []string, client func() Client) (catalog.
 		return catalog.Made{}, err
 	}
 	return catalog.Made{Outline: decoder.Outline(additional...), NewSpout: func() gstorm.Spout {
-		s := &Spout{client: client(), decoder: decoder}
+		s := &Spout{client: client(), decoder: decoder, additional: additional}
 		if own, ok := s.client.(decoding); ok {
 			own.SetDecoder(decoder)
 		}
@@ -213,7 +215,7 @@ func (s *Spout) emit(ctx context.Context, m *Message, out *gstorm.SpoutCollector
 		case end != nil:
 			return end
 		case e.Unread != nil && (e.Stream == "" || s.nobody(e.Stream)):
-			out.Lost(e.Unread)
+			out.Lost(s.rejection(m, err))
 		case e.Stream != "":
 			return s.emitRows(m, e.Stream, [][]any{e.Values}, out)
 		}

@@ -94,6 +94,9 @@ func (d *Definition) read(options map[string]any) (Values, error) {
 		}
 		v[o.Name] = value
 	}
+	if types := options[gstorm.TypesOption]; types != nil && d.Kind == gstorm.SpoutKind {
+		v[gstorm.TypesOption] = types // package typing checks it
+	}
 	return v, errors.Join(errs...)
 }
 

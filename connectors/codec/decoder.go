@@ -13,6 +13,7 @@ import (
 	"github.com/gstorm/gstorm/connectors/catalog"
 	"github.com/gstorm/gstorm/connectors/internal/absent"
 	"github.com/gstorm/gstorm/connectors/line"
+	"github.com/gstorm/gstorm/internal/value/badrecord"
 )
 
 // Options returns the options of all components that decode messages.
@@ -197,4 +198,15 @@ func (d *Decoder) Invalid(message []byte, err error, additional ...any) (line.Em
 		shown = append([]byte{}, message...)
 	}
 	return line.Emission{Stream: line.ErrorsStream, Values: slices.Concat([]any{shown, err.Error()}, additional), Unread: err}, nil
+}
+
+// DecodeAgain is Decode for the record of a dead letter, which may also be a row of a file. It is for gstorm's connectors.
+func (d *Decoder) DecodeAgain(ctx context.Context, r badrecord.Record) ([][]any, error) {
+	switch {
+	case r.Line == 0:
+		return d.Decode(ctx, nil, []byte(r.Data))
+	case d.values == nil || d.envelope != nil:
+		return nil, badrecord.ErrOtherSource
+	}
+	return d.limits.DecodeAgain(r, d.values)
 }

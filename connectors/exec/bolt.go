@@ -31,7 +31,7 @@ func boltDefinition() catalog.Definition {
 			{Name: "fields", Type: catalog.Texts, Doc: "with `format: json`: the keys whose values are emitted as fields of these names; without it, the field `value` has the whole answer"},
 			{Name: "skip_blank", Type: catalog.Truth, Default: false, Doc: "emit nothing for blank answers"},
 			{Name: "timeout", Type: catalog.Seconds, Doc: "time limit for an answer, after which the command is killed; without it, `topology.message.timeout.secs`"},
-		}, line.LimitOptions()),
+		}, answerOptions()),
 		Streams: []catalog.Stream{{Name: "default", Fields: "`line`, or with `format: json` those of `fields`, or `value`", Doc: "each answer"}},
 		Promise: "Acks a tuple after its answer was emitted, anchored to the tuple. If the command exits, is too slow, or gives an invalid answer, the tuple fails, and the command is started again for the next tuple. The backoff grows while the command answers nothing. A replayed tuple is written to the command again.",
 		Example: "{command: [sed, -u, s/colour/color/g]}",
@@ -216,4 +216,11 @@ func (b *bolt) Close(context.Context, *gstorm.Collector) error {
 		b.process.end()
 	}
 	return nil
+}
+
+// answerOptions returns the limits of a command's answers. A long one ends the topology by default, because its tuple would be retried for ever.
+func answerOptions() []catalog.Option {
+	options := line.LimitOptions()
+	options[slices.IndexFunc(options, func(o catalog.Option) bool { return o.Name == "long_lines" })].Default = "fail"
+	return options
 }

@@ -163,3 +163,6 @@ func (o *output) Close() error {
 
 // Absent is called by line.Spout.
 func (o *output) Absent() *absent.Watch { return o.command.limits.Absent() }
+
+// Limits is called by line.Spout.
+func (o *output) Limits() line.Limits { return o.command.limits }

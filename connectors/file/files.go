@@ -272,3 +272,6 @@ func (f *files) Seek(positions map[string]json.RawMessage) (err error) {
 
 // Absent is called by line.Spout.
 func (f *files) Absent() *absent.Watch { return f.limits.Absent() }
+
+// Limits is called by line.Spout.
+func (f *files) Limits() line.Limits { return f.limits }

@@ -166,3 +166,6 @@ func (f *followed) Close() error {
 
 // Absent is called by line.Spout.
 func (f *followed) Absent() *absent.Watch { return f.limits.Absent() }
+
+// Limits is called by line.Spout.
+func (f *followed) Limits() line.Limits { return f.limits }

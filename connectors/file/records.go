@@ -4,6 +4,7 @@ import (
 	"errors"
 	"os"
 	"slices"
+	"sync"
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/catalog"
@@ -42,9 +43,9 @@ func csvDefinition() catalog.Definition {
 	})
 }
 
-// recordsDefinition completes the definition of a spout that reads records from files or standard input. shape and limits are those of
+// recordsDefinition completes the definition of a spout that reads records from files or standard input. shape and limitsOf are those of
 // the records' format.
-func recordsDefinition(d catalog.Definition, shape func(catalog.Values) (line.Shape, gstorm.Outline), limits func(line.Limits, catalog.Values) (line.Limits, error)) catalog.Definition {
+func recordsDefinition(d catalog.Definition, shape func(catalog.Values) (line.Shape, gstorm.Outline), limitsOf func(line.Limits, catalog.Values) (line.Limits, error)) catalog.Definition {
 	options := following()
 	options[0].Doc += "; `-` is standard input, with the delivery guarantees of the spout `stdin`"
 	d.Kind, d.Promise = gstorm.SpoutKind, replay
@@ -52,14 +53,23 @@ func recordsDefinition(d catalog.Definition, shape func(catalog.Values) (line.Sh
 	d.Options = slices.Concat(options, d.Options, line.LimitOptions())
 	d.Make = func(v catalog.Values, _ []gstorm.Fields) (catalog.Made, error) {
 		text, wrong := line.NewLimits(v)
-		limits, mistakes := limits(text, v)
+		limits, mistakes := limitsOf(text, v)
 		from, err := readFiles(v, limits)
 		by, outline := shape(v)
 		changes, ofChanges, invalid := codec.ChangeLines(v)
 		if changes != nil {
 			by, outline = changes, ofChanges
 		}
-		spout := func() gstorm.Spout { return newSpout(from(), by) }
+		sampled := sync.OnceValue(func() func() source { // files are only read where the spout runs
+			inferred := withDecimal(v, limits)
+			if inferred == nil {
+				return from
+			}
+			limits, _ := limitsOf(text, inferred) // mistakes in the options are reported below
+			from, _ := readFiles(inferred, limits)
+			return from
+		})
+		spout := func() gstorm.Spout { return newSpout(sampled()(), by) }
 		outline.Config = positioned()
 		if paths := v.Texts("path"); len(paths) == 1 && paths[0] == "-" {
 			spout = func() gstorm.Spout { return line.NewSpout(newInput(os.Stdin, limits.OfFiles()), by) }

@@ -134,3 +134,11 @@ func TestARecordOfAListIsAllThatIsKept(t *testing.T) {
 		t.Errorf("%q %s", losses, diff)
 	}
 }
+
+func TestALongRecordIsOneLoss(t *testing.T) {
+	const long = "{\n  \"b\":\n  {\"a\": 1234567890}\n}"
+	got, losses := outcome(t, "json_lines", long+"\n{\"a\":2}\n"+long, map[string]any{"fields": "a", "max_line_bytes": 10})
+	if fmt.Sprint(got) != "[[2]]" || len(losses) != 2 {
+		t.Errorf("got %v, and lost %v", got, losses)
+	}
+}

@@ -177,7 +177,7 @@ func TestWhatALineIs(t *testing.T) {
 		"a last one with a CR":   {text: "a\nb\r", want: [][]any{{"a"}, {"b\r"}}},
 		"not UTF-8":              {text: "a\xff\xfeb\nc", options: map[string]any{"bad_bytes": "replace"}, want: [][]any{{"a\uFFFDb"}, {"c"}}},
 		"as long as it may be":   {text: long + "\r\n" + long, options: map[string]any{"max_line_bytes": 20}, want: [][]any{{long}, {long}}},
-		"longer":                 {text: "a\n" + long + "\n", options: map[string]any{"max_line_bytes": 19}, want: [][]any{{"a"}}, err: "FILE, line 2: it is longer than max_line_bytes (19)"},
+		"longer":                 {text: "a\n" + long + "\n", options: map[string]any{"max_line_bytes": 19, "long_lines": "fail"}, want: [][]any{{"a"}}, err: "FILE, line 2: it is longer than max_line_bytes (19)"},
 		"longer, skipped":        {text: "a\n" + long + "\nb\n" + long, options: map[string]any{"max_line_bytes": 19, "long_lines": "skip"}, want: [][]any{{"a"}, {"b"}}},
 		"longer, cut":            {text: long + "\nb\n" + long, options: map[string]any{"max_line_bytes": 5, "long_lines": "cut"}, want: [][]any{{"üü"}, {"b"}, {"üü"}}},
 		"longer than the buffer": {text: strings.Repeat("x", 200_000) + "\nb", want: [][]any{{strings.Repeat("x", 200_000)}, {"b"}}},

@@ -107,3 +107,6 @@ func (i *input) Close() error {
 
 // Absent is called by line.Spout.
 func (i *input) Absent() *absent.Watch { return i.limits.Absent() }
+
+// Limits is called by line.Spout.
+func (i *input) Limits() line.Limits { return i.limits }

@@ -21,6 +21,7 @@ const wholeLine = "\n"
 // header is what is known about the columns of one table.
 type header struct {
 	separator string
+	text      string   // of its row; "" if the table has none
 	width     int      // number of columns
 	names     []string // their names; nil if the table has none
 	wanted    []column
@@ -92,7 +93,7 @@ func (s *search) named(names []string, row Line) *header {
 	if len(names) == 0 {
 		return nil
 	}
-	h := &header{width: len(names), names: names}
+	h := &header{width: len(names), names: names, text: row.Text}
 	if len(s.fields) == 0 {
 		for i, name := range names {
 			if name != "" {

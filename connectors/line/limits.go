@@ -18,9 +18,10 @@ const bufferBytes = 64 << 10
 
 // Values of the option long_lines.
 const (
-	failLong = "fail"
-	skipLong = "skip"
-	cutLong  = "cut"
+	rejectLong = "reject"
+	failLong   = "fail"
+	skipLong   = "skip"
+	cutLong    = "cut"
 )
 
 // Values of the option bad_bytes.
@@ -32,7 +33,7 @@ const (
 // Limits configure how lines are read.
 type Limits struct {
 	longest  int    // maximum length in bytes
-	onLong   string // failLong, skipLong or cutLong
+	onLong   string // the option long_lines
 	encoding textfile.Encoding
 	encoded  bool          // encoding is set
 	onBad    string        // loseBad or replaceBad
@@ -52,7 +53,7 @@ type Limits struct {
 func LimitOptions() []catalog.Option {
 	return append(TextOptions(),
 		catalog.Option{Name: "max_line_bytes", Type: catalog.Size, Default: "1MB", Least: 1, Doc: "maximum length of a line"},
-		catalog.Option{Name: "long_lines", Type: catalog.Text, Default: failLong, Choices: []string{failLong, skipLong, cutLong}, Doc: "what to do with longer lines: `fail` ends the topology with an error that names file and line, `skip` leaves them out, `cut` emits their beginning"})
+		catalog.Option{Name: "long_lines", Type: catalog.Text, Default: rejectLong, Choices: []string{rejectLong, failLong, skipLong, cutLong}, Doc: "what to do with longer lines: `reject` treats them as invalid, `fail` ends the topology with an error that names file and line, `skip` leaves them out, `cut` emits their beginning"})
 }
 
 // TextOptions returns the options of all components that read text.
@@ -165,7 +166,11 @@ func (l *Limits) line(text []byte, e textfile.Encoding) Line {
 	l.count()
 	made := Line{Text: strings.ToValidUTF8(string(text), "\uFFFD")}
 	if l.onBad == loseBad {
-		made.Err = fmt.Errorf("%s: set the option encoding, for example encoding: windows-1252", e.Misfit(text))
+		bad := &bytesError{error: fmt.Errorf("%s: set the option encoding, for example encoding: windows-1252", e.Misfit(text))}
+		if e == textfile.UTF8 {
+			bad.original = string(text)
+		}
+		made.Err = bad
 	}
 	return made
 }

@@ -15,7 +15,7 @@ import (
 // every line and never closes it would grow with the square of its length.
 const rescans = 8
 
-// ErrLong is the error for a line or record that is too long, with the option long_lines: fail. Reading it again does not help.
+// ErrLong is the error for a line or record that is too long, with the option long_lines: fail or reject. Reading it again does not help.
 var ErrLong = errors.New("it is longer than max_line_bytes")
 
 // records is the Cutter for JSON. A record can be on one line, on several lines, or next to others. If fields are
@@ -24,26 +24,33 @@ var ErrLong = errors.New("it is longer than max_line_bytes")
 type records struct {
 	Limits
 	packer
-	name   string
-	picker jsontext.Picker
-	from   *textfile.Reader
-	text   []byte // text that was read and not returned yet
-	memory []byte // of which text is a part
-	offset int64  // offset of text
-	number int64  // its line number
-	column int    // its position in that line
-	indent int    // position of the current record in its first line
-	lists  int    // number of open lists of records
-	begun  bool   // a record was returned
-	last   bool   // no more text will follow
-	rest   bool   // the text begins with the rest of a record that was too long
-	passed int64  // number of scanned bytes
+	name     string
+	picker   jsontext.Picker
+	from     *textfile.Reader
+	text     []byte // text that was read and not returned yet
+	memory   []byte // of which text is a part
+	offset   int64  // offset of text
+	number   int64  // its line number
+	column   int    // its position in that line
+	indent   int    // position of the current record in its first line
+	lists    int    // number of open lists of records
+	begun    bool   // a record was returned
+	last     bool   // no more text will follow
+	rest     bool   // the text begins with the rest of a record that was too long
+	rejected *Line  // that record, if it is returned when its end is known
+	passed   int64  // number of scanned bytes
 }
 
 // Next implements Cutter.
 func (r *records) Next() (l Line, _ error) {
 	for {
-		if err := r.dropRest(); err != nil {
+		err := r.dropRest()
+		if r.rejected != nil && (err == nil || r.ended(err)) {
+			l, r.rejected, r.begun = *r.rejected, nil, true
+			l.End = r.offset
+			return l, nil
+		}
+		if err != nil {
 			return Line{}, err
 		}
 		if err := r.skip(); err != nil {
@@ -61,7 +68,10 @@ func (r *records) Next() (l Line, _ error) {
 		}
 		switch r.rest = true; r.onLong {
 		case failLong:
-			return Line{}, r.long()
+			return Line{}, fmt.Errorf("%s, line %d: %w", r.name, r.number, r.long())
+		case rejectLong:
+			r.rejected = new(tooLong(r.text[:r.longest], r.long()))
+			r.rejected.Offset, r.rejected.Number = r.offset, r.number
 		case cutLong:
 			return r.take(r.longest), nil
 		}
@@ -70,7 +80,7 @@ func (r *records) Next() (l Line, _ error) {
 
 // long returns the error for a record that is too long.
 func (r *records) long() error {
-	err := fmt.Errorf("%s, line %d: %w (%d)", r.name, r.number, ErrLong, r.longest)
+	err := fmt.Errorf("%w (%d)", ErrLong, r.longest)
 	if r.text[0] == '[' && !r.fields {
 		return fmt.Errorf("%w; with the option fields, each object of a list is a record", err)
 	}

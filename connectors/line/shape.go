@@ -14,7 +14,7 @@ const ErrorsStream = "errors"
 
 // DescribeErrors describes the stream errors for the documentation. what says which lines or messages it has.
 func DescribeErrors(fields, what string) catalog.Stream {
-	return catalog.Stream{Name: ErrorsStream, Fields: fields, Doc: what + ". If no component subscribes, each one is reported as an error with its position, and counts as lost"}
+	return catalog.Stream{Name: ErrorsStream, Fields: fields, Doc: what + ". If no component subscribes, each one is reported as an error with its position, counts as lost, and becomes a dead letter"}
 }
 
 // LineErrorFields are the fields of the stream errors for lines, for the documentation.

@@ -88,6 +88,10 @@ func (s *Splitter) end() (l Line, ok bool, err error) {
 		switch s.onLong {
 		case failLong:
 			return Line{}, false, fmt.Errorf("%s, line %d: %w (%d)", s.name, s.number, ErrLong, s.longest)
+		case rejectLong:
+			l = tooLong(line[:s.longest], fmt.Errorf("%w (%d)", ErrLong, s.longest))
+			l.Offset, l.End, l.Number = offset, s.read, s.number
+			return l, true, nil
 		case skipLong:
 			return Line{}, false, nil
 		}

@@ -130,7 +130,7 @@ func (s *Spout) Next(ctx context.Context, out *gstorm.SpoutCollector) error {
 			return fmt.Errorf("%s, line %d: %w", l.File, l.Number, err)
 		}
 		if e.Unread != nil {
-			e.Unread = fmt.Errorf("%s, line %d: %w", l.File, l.Number, e.Unread)
+			e.Unread = l.Rejection(fmt.Sprintf("%s, line %d", l.File, l.Number), e.Unread)
 		}
 		if s.absent.Active() && e.Stream == gstorm.DefaultStream {
 			record, _ := decode(l.Text) // the shape has accepted it

@@ -94,7 +94,9 @@ func (t *table) WrongHeader() (row Line, found bool) {
 	if t.header != nil || t.failed || s.closest.Err == nil {
 		return Line{}, false
 	}
-	return s.closest, s.latest > s.closest.Number && (s.matched > 0 || s.width >= len(s.fields))
+	row = s.closest
+	row.Err = &tableError{row.Err}
+	return row, s.latest > s.closest.Number && (s.matched > 0 || s.width >= len(s.fields))
 }
 
 // Consumed implements Cutter.
@@ -105,6 +107,9 @@ func (t *table) add(l Line) (row Line, ok bool) {
 	t.row = append(t.row, l)
 	t.passed += int64(len(l.Text))
 	row = t.row[0]
+	if l.Err != nil && errors.Is(l.Err, ErrLong) {
+		return t.long()
+	}
 	if len(t.row) > 1 {
 		t.text.WriteString("\n" + l.Text)
 		if strings.Count(l.Text, `"`)%2 == 0 { // it neither opens nor closes quotes
@@ -134,8 +139,22 @@ func (t *table) add(l Line) (row Line, ok bool) {
 	case row.Err == nil:
 		row.Values, row.Err = t.header.values(t.cells.found, row.Text, len(t.search.fields) == 0)
 	}
+	if row.Err != nil {
+		row.Err = &rowError{row.Err, t.header}
+	}
 	t.end()
 	return row, true
+}
+
+// long ends the current row, whose last line is too long. The quotes of that line mean nothing, because its end is missing.
+func (t *table) long() (Line, bool) {
+	switch {
+	case len(t.row) > 1:
+		return t.torn(errOpen)
+	case t.header == nil && t.search.header:
+		return t.fail(t.row[0]), true
+	}
+	return t.torn(nil)
 }
 
 // joined returns the lines of the current row as one.
@@ -145,6 +164,19 @@ func (t *table) joined() Line {
 	for _, l := range t.row[1:] {
 		row.Err = errors.Join(row.Err, l.Err)
 	}
+	if row.Err == nil {
+		return row
+	}
+	all := &bytesError{error: row.Err}
+	row.Err = all
+	lines := make([]string, len(t.row))
+	for i := range t.row {
+		var known bool
+		if lines[i], known = t.row[i].original(); !known {
+			return row
+		}
+	}
+	all.original = strings.Join(lines, "\n")
 	return row
 }
 
@@ -176,6 +208,9 @@ func (t *table) torn(why error) (Line, bool) {
 		return Line{}, false
 	}
 	row.Err = errors.Join(row.Err, why)
+	if t.header != nil {
+		row.Err = &rowError{row.Err, t.header}
+	}
 	return row, true
 }
 
@@ -218,5 +253,6 @@ func (t *table) fail(row Line) Line {
 	if row.Err == nil {
 		row.Number, row.Err = headerLines, errors.New("there is no header up to this line")
 	}
+	row.Err = &tableError{row.Err}
 	return row
 }

@@ -57,6 +57,9 @@ type row struct {
 // String implements fmt.Stringer.
 func (r row) String() string { return fmt.Sprintf("object %s, line %d", r.Object, r.number) }
 
+// LineNumber is called by package broker for the dead letter of an invalid row.
+func (r row) LineNumber() int64 { return r.number }
+
 // bucket reads the objects of a bucket. It implements broker.Log.
 type bucket struct {
 	broker.GroupStart

@@ -35,7 +35,7 @@ func serverDefinition() catalog.Definition {
 	return catalog.Definition{
 		Name: "http", Kind: gstorm.SpoutKind, Doc: "receives messages over HTTP: the body of each POST request",
 		Stability: label,
-		Details:   "A request is answered when its message has been processed: with 200, or with 500 if a component has failed it. The client then has to send it again. A body may have `Content-Encoding: gzip`. Other responses: 400 if the body is invalid or a field of `metadata` is not UTF-8, 401 without the token, 413 if the body is too long, 415 for another compression, 429 if too many requests are waiting, 504 after `timeout`. With several tasks, each listens at a port of its own: `listen` is that of the first one, and the next ones follow.",
+		Details:   "A request is answered when its message has been processed: with 200, or with 500 if a component has failed it. The client then has to send it again. A body may have `Content-Encoding: gzip`. Other responses: 400 if the body is invalid, a row is [refused](docs/guides/connectors.md#bad-input) for its event time or its types, or a field of `metadata` is not UTF-8, 401 without the token, 413 if the body is too long, 415 for another compression, 429 if too many requests are waiting, 504 after `timeout`. With several tasks, each listens at a port of its own: `listen` is that of the first one, and the next ones follow.",
 		Options: slices.Concat([]catalog.Option{
 			{Name: "listen", Type: catalog.Text, Required: true, Doc: "address, such as `127.0.0.1:8080`, or `:8080` for all interfaces"},
 			{Name: "path", Type: catalog.Text, Default: "/", Doc: "path of the requests; one that ends with `/` also takes those below it"},

@@ -57,6 +57,26 @@ type server struct {
 	timer   *time.Timer
 	last    uint64
 	open    map[uint64]*request
+	check   func(values []any) error // nil: the host has none
+}
+
+// invalidError is the answer to a request with a row that the host would reject.
+type invalidError struct{ error }
+
+// SetCheck implements badrecord.Checker.
+func (s *server) SetCheck(check func(values []any) error) { s.check = check }
+
+// checkRows returns an invalidError for the first bad row. No row is emitted then, so the client can send all of them again.
+func (s *server) checkRows(rows [][]any) error {
+	if s.check == nil {
+		return nil
+	}
+	for i, values := range rows {
+		if err := s.check(values); err != nil {
+			return invalidError{fmt.Errorf("row %d: %w", i+1, err)}
+		}
+	}
+	return nil
 }
 
 // Open begins to listen. It implements gstorm.Opener.
@@ -172,7 +192,9 @@ func (s *server) wait(ctx context.Context, w http.ResponseWriter, r *request) {
 	}
 	select {
 	case err := <-r.done:
-		if err != nil {
+		if errors.As(err, new(invalidError)) {
+			http.Error(w, err.Error(), http.StatusBadRequest)
+		} else if err != nil {
 			http.Error(w, err.Error(), http.StatusInternalServerError)
 		}
 	case <-limit.C:
@@ -228,6 +250,10 @@ func (s *server) Next(ctx context.Context, out *gstorm.SpoutCollector) error {
 	s.timer.Reset(patience)
 	select {
 	case r := <-s.arrived:
+		if err := s.checkRows(r.rows); err != nil {
+			r.done <- err
+			return nil
+		}
 		for _, values := range r.rows {
 			s.last++
 			s.open[s.last] = r

@@ -17,6 +17,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/catalog"
 	"github.com/gstorm/gstorm/connectors/connectortest"
+	"github.com/gstorm/gstorm/internal/value/badrecord"
 	"github.com/gstorm/gstorm/internal/value/badtuple"
 )
 
@@ -34,6 +35,12 @@ func TestServer(t *testing.T) {
 	spout := build(t, serverDefinition(), map[string]any{
 		"listen": "127.0.0.1:0", "path": "/orders", "token": "secret-word", "format": "json", "fields": []string{"n"}, "metadata": "query", "max_bytes": 100,
 	}).NewSpout()
+	spout.(badrecord.Checker).SetCheck(func(values []any) error {
+		if values[0] == "mistyped" {
+			return errors.New("no integer")
+		}
+		return nil
+	})
 	task := connectortest.Task(t, 0, 1)
 	if err := spout.(gstorm.Opener).Open(t.Context(), task); err != nil {
 		t.Fatal(err)
@@ -58,6 +65,7 @@ func TestServer(t *testing.T) {
 		{"POST", "secret-word", `{"n": 1}`, "200 "},
 		{"POST", "secret-word", `[{"n": 2}, {"n": 3}]`, "200 "},
 		{"POST", "secret-word", `{"n": "fail"}`, "500 " + errFailed.Error()},
+		{"POST", "secret-word", `[{"n": 4}, {"n": "mistyped"}]`, "400 row 2: no integer"},
 		{"POST", "other", `{}`, "401 the header Authorization does not have the right token"},
 		{"GET", "secret-word", ``, "405 send messages with POST"},
 		{"POST", "secret-word", strings.Repeat("x", 200), "413 the body is longer than 100 bytes (option max_bytes)"},
