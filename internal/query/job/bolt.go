@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/gstorm/gstorm"
@@ -266,7 +267,39 @@ func (q *query) push(t *gstorm.Tuple, mark int64) (result []operator.Change, isL
 	}
 	q.plan.Context.Budget.Renew()
 	result, isLate, err = q.flow.Push(input, changes, q.clock(), mark)
-	return result, isLate, badtuple.Mark(err)
+	return result, isLate, q.badTuple(t, err)
+}
+
+// badTuple marks the error of a tuple, which may be nil. If it begins with a value of the tuple, the columns with that value are named.
+// Expressions do not track where their values come from, because that would slow down every row.
+func (q *query) badTuple(t *gstorm.Tuple, err error) error {
+	if err == nil {
+		return nil
+	}
+	input := q.inputOf(t)
+	if input < 0 || q.stage.Inputs[input].Table == nil {
+		return badtuple.Mark(err)
+	}
+	values, _ := t.Decode() // a damaged tuple has none
+	var columns []string
+	for _, place := range q.places[input] {
+		if place >= 0 && place < len(values) && isAbout(err, values[place]) {
+			columns = append(columns, t.Source.Fields[place])
+		}
+	}
+	if columns != nil {
+		err = fmt.Errorf("column %s: %w", strings.Join(columns, " or "), err)
+	}
+	return badtuple.Mark(err)
+}
+
+// isAbout reports whether an error has the form "VALUE is ..." or "VALUE can't ...".
+func isAbout(err error, v any) (is bool) {
+	_ = value.Catch(func() { // a value that can't be read is in no message
+		rest, begins := strings.CutPrefix(err.Error(), value.Show(value.Import(v)))
+		is = begins && (strings.HasPrefix(rest, " is ") || strings.HasPrefix(rest, " can't "))
+	})
+	return is
 }
 
 // Execute implements gstorm.Bolt.

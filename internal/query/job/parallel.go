@@ -7,7 +7,6 @@ import (
 	"github.com/gstorm/gstorm/internal/sql/lockstep"
 	"github.com/gstorm/gstorm/internal/sql/operator"
 	"github.com/gstorm/gstorm/internal/sql/parallel"
-	"github.com/gstorm/gstorm/internal/value/badtuple"
 )
 
 // sharing is the part of a keeper that is one of several tasks.
@@ -50,7 +49,7 @@ func (k *keeper) report(t *gstorm.Tuple, out *gstorm.Collector) error {
 	if outcome.Late {
 		return k.reportLate(t, out)
 	}
-	return badtuple.Mark(outcome.Err)
+	return k.badTuple(t, outcome.Err)
 }
 
 // advanceShared is advance.

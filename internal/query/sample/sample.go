@@ -2,6 +2,7 @@
 package sample
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -13,11 +14,11 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/gstorm/gstorm/connectors/catalog"
 	"github.com/gstorm/gstorm/connectors/codec"
 	"github.com/gstorm/gstorm/connectors/line"
 	"github.com/gstorm/gstorm/internal/model/parquetfile"
 	"github.com/gstorm/gstorm/internal/sql/value"
-	"github.com/gstorm/gstorm/internal/sys/textfile"
 )
 
 // File is what the beginning of a file says about it.
@@ -39,6 +40,9 @@ const records = 100
 
 // sampleBytes is how much of a file in JSON is looked at. It is the default limit of a line, so it has a whole record.
 const sampleBytes = 1 << 20
+
+// searchedBytes is how much of such a file is searched for valid records.
+const searchedBytes = 16 * sampleBytes
 
 // lookParquet is Look for a Parquet file, or a directory of them.
 func lookParquet(path string) (*File, error) {
@@ -95,7 +99,8 @@ const mostFiles = 100
 func lookAll(paths []string, format string) (*File, error) {
 	first, err := lookFile(paths[0], format)
 	for _, path := range paths[1:min(len(paths), mostFiles)] {
-		if err != nil && !errors.Is(err, errNoObjects) && !isEmpty(paths[0]) || err == nil && len(first.Samples) > 0 {
+		unknownFormat := errors.Is(err, errFormat) && !isEmpty(paths[0])
+		if unknownFormat || err == nil && len(first.Samples) > 0 {
 			break
 		}
 		next, wrong := lookFile(path, format)
@@ -158,57 +163,50 @@ func lookFile(path, format string) (*File, error) {
 	}
 	switch filepath.Ext(name) {
 	case ".json", ".jsonl", ".ndjson":
-		return lookJSON(textfile.UntilEnd(text))
+		return lookJSON(text)
 	case ".csv", ".tsv":
 		return lookCSV(path, text)
 	}
-	return nil, errors.New("its name ends with none of .json, .jsonl, .ndjson, .csv, .tsv and .parquet: name a built-in spout, such as lines (path = 'app.log')")
+	return nil, errFormat
 }
+
+var errFormat = errors.New("its name ends with none of .json, .jsonl, .ndjson, .csv, .tsv and .parquet: name a built-in spout, such as lines (path = 'app.log')")
 
 var errNoObjects = errors.New("it has no objects, so its fields are not known: name them with STREAM name (field, ...) FROM 'file'")
 
-// lookJSON finds the fields of objects, in the order in which they come.
+// lookJSON finds the fields of objects, in the order in which they come. It cuts records as the spout does, and skips the invalid ones.
 func lookJSON(text io.Reader) (*File, error) {
-	f := &File{Builtin: "json_lines"}
-	limited := &io.LimitedReader{R: text, N: sampleBytes}
-	d := json.NewDecoder(limited)
-	d.UseNumber()
-	values := map[string][]any{}
-	var wrong error // behind an invalid record the fields are those found so far: the spout reports it
-	objects := 0
-	for name := ""; objects < records; {
-		var t json.Token
-		if t, wrong = d.Token(); wrong != nil {
-			break
-		}
-		switch t := t.(type) {
-		case json.Delim:
-			if t == '{' {
-				objects++
-			}
-			continue // a list of objects counts like lines
-		case string:
-			name = t
-		default:
-			return nil, fmt.Errorf("it has %v where an object is expected", t)
-		}
-		var value any
-		if wrong = d.Decode(&value); wrong != nil {
-			break
-		}
-		if !slices.Contains(f.Fields, name) {
-			f.Fields = append(f.Fields, name)
-		}
-		values[name] = append(values[name], value)
+	options := catalog.Values{"max_line_bytes": sampleBytes, "long_lines": "reject", "fields": []string{""}} // with fields, a list has records
+	limits, err := line.NewLimits(options)
+	if err != nil {
+		return nil, err
 	}
-	if limited.N == 0 && objects <= 1 {
+	cutter := line.Cut("the file", io.LimitReader(text, searchedBytes), limits.OfJSON(options).OfFiles())
+	f := &File{Builtin: "json_lines"}
+	values := map[string][]any{}
+	var wrong error // the first; the spout reports them all
+	for objects, size := 0, 0; objects < records && size < sampleBytes; {
+		record, err := cutter.Next()
+		more := true
+		if errors.Is(err, io.EOF) {
+			record, more, err = cutter.Rest()
+		}
+		if err != nil || !more {
+			wrong = cmp.Or(wrong, err)
+			break
+		}
+		if err = record.Err; err == nil {
+			err = f.addObject(record.Text, values)
+		}
+		if wrong = cmp.Or(wrong, err); err == nil {
+			objects, size = objects+1, size+len(record.Text)
+		}
+	}
+	if len(f.Fields) == 0 && errors.Is(wrong, line.ErrLong) {
 		return nil, fmt.Errorf("its first record has more than %d bytes: name a spout with a higher limit, as in STREAM name (field, ...) FROM json_lines (path = 'file', max_line_bytes = '64MB')", sampleBytes)
 	}
-	if len(f.Fields) == 0 && wrong != nil && !errors.Is(wrong, io.EOF) {
-		return nil, wrong
-	}
 	if len(f.Fields) == 0 {
-		return nil, errNoObjects
+		return nil, cmp.Or(wrong, errNoObjects)
 	}
 	f.Describe(values)
 	for field, all := range values {
@@ -221,6 +219,31 @@ func lookJSON(text io.Reader) (*File, error) {
 		f.inferPlain(field, texts)
 	}
 	return f, nil
+}
+
+// addObject adds the fields and values of a record, or nothing if it is no valid object.
+func (f *File) addObject(record string, values map[string][]any) error {
+	if err := json.Unmarshal([]byte(record), new(json.RawMessage)); err != nil {
+		return err
+	}
+	d := json.NewDecoder(strings.NewReader(record))
+	d.UseNumber()
+	if first, _ := d.Token(); first != json.Delim('{') { // valid JSON has no errors
+		return fmt.Errorf("it has %.40s where an object is expected", record)
+	}
+	for d.More() {
+		key, _ := d.Token()
+		name, _ := key.(string)
+		var value any
+		if err := d.Decode(&value); err != nil {
+			return err
+		}
+		if values[name] == nil {
+			f.Fields = append(f.Fields, name)
+		}
+		values[name] = append(values[name], value)
+	}
+	return nil
 }
 
 // lookCSV finds the columns of a table, and which of them have numbers.

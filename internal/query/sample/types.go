@@ -47,9 +47,13 @@ func (f *File) Describe(values map[string][]any) {
 	}
 }
 
-// hasTimes reports whether the values of a column that are not empty are times: the first one, and most of all.
+// hasTimes reports whether the values of a column that are not empty are times: the first one that has a date or a number, and most of all.
 func hasTimes(texts []string) bool {
-	return len(texts) > 0 && BeginsAsTime(texts[0]) && hasDates(texts)
+	first := slices.IndexFunc(texts, func(text string) bool {
+		_, dated := value.ISOTime(text)
+		return dated || BeginsAsTime(text) || text == "" || value.IsNumber(text)
+	})
+	return first >= 0 && BeginsAsTime(texts[first]) && hasDates(texts)
 }
 
 // hasDates reports whether most of some values are dates, with or without a time. A column of times may also count them from 1970.
