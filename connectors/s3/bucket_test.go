@@ -85,7 +85,7 @@ func emitAll(t *testing.T, text string, options map[string]any) ([]connectortest
 }
 
 func TestALongLineEndsTheTopology(t *testing.T) {
-	if _, err := emitAll(t, "a\nlong\n", map[string]any{"max_line_bytes": 3}); err == nil || !strings.HasSuffix(err.Error(), "line 2: it is longer than max_line_bytes (3)") {
+	if _, err := emitAll(t, "a\nlong\n", map[string]any{"long_lines": "fail", "max_line_bytes": 3}); err == nil || !strings.HasSuffix(err.Error(), "line 2: it is longer than max_line_bytes (3)") {
 		t.Error(err)
 	}
 }
