@@ -21,6 +21,7 @@ import (
 	"github.com/gstorm/gstorm/host/internal/redelivery"
 	"github.com/gstorm/gstorm/host/internal/report"
 	"github.com/gstorm/gstorm/host/internal/rounds"
+	"github.com/gstorm/gstorm/host/internal/settings"
 	"github.com/gstorm/gstorm/host/internal/sink"
 	"github.com/gstorm/gstorm/host/internal/stored"
 	"github.com/gstorm/gstorm/host/internal/tree"
@@ -113,21 +114,21 @@ func (w *Env) AddTasks(c *plan.Component, runs func(task int) bool) error {
 	if len(ids) == 0 {
 		return nil
 	}
-	s, err := readSettings(c.Config)
+	s, err := settings.Read(c.Config)
 	if err != nil {
 		return fmt.Errorf("component %q: %w", c.ID, err)
 	}
-	s.acking = s.acking || w.Atomic
+	s.Acking = s.Acking || w.Atomic
 	s.Errors = w.Plan.ErrorPolicy(c)
-	s.MessageTimeout, s.timeoutDeclared = w.timeoutOf(c, &s), w.declaresTimeout(c)
+	s.MessageTimeout, s.TimeoutDeclared = w.timeoutOf(c, &s), w.declaresTimeout(c)
 	s.KeepLimit = cmp.Or(w.stormTimeout(c), never)
 	if c.Kind == gstorm.BoltKind && c.Component.Config[gstorm.TimeLag] == nil {
-		s.time.Lag = 0 // the topology's lag is that of its spouts, and must not delay each stage of windows again
+		s.Time.Lag = 0 // the topology's lag is that of its spouts, and must not delay each stage of windows again
 	}
 	unanchored := w.unanchoredBy(c)
 	for _, id := range ids {
 		t := &Task{
-			Reporter: w.Reports.NewReporter(id, s.maxErrors, s.errorInterval), Env: w, Settings: s, unanchored: unanchored,
+			Reporter: w.Reports.NewReporter(id, s.MaxErrors, s.ErrorInterval), Env: w, Settings: s, unanchored: unanchored,
 			Busy: stopwatch.New(), held: stopwatch.New(), limited: stopwatch.New(), End: make(chan struct{}), Done: make(chan struct{}),
 			Replacing: make(chan struct{}, 1), Wake: make(chan struct{}, 1), Closing: Closing{Requested: make(chan struct{})},
 		}
@@ -146,9 +147,9 @@ func (w *Env) AddTasks(c *plan.Component, runs func(task int) bool) error {
 		}
 		if c.Kind == gstorm.SpoutKind || c.ToldTime() {
 			trees := t.BeginsTrees()
-			w.Watermarks.Track(trees, s.time, c.Kind == gstorm.BoltKind)
+			w.Watermarks.Track(trees, s.Time, c.Kind == gstorm.BoltKind)
 			if w.Traces != nil && c.Kind == gstorm.SpoutKind {
-				trees.Sample = trace.NewSampler(s.traceRate, rand.IntN)
+				trees.Sample = trace.NewSampler(s.TraceRate, rand.IntN)
 			}
 		}
 	}
@@ -158,7 +159,7 @@ func (w *Env) AddTasks(c *plan.Component, runs func(task int) bool) error {
 // prepareInput creates the queue of a bolt's task. The other workers are told when it becomes full or has room again.
 func (t *Task) prepareInput() {
 	w := t.Env
-	t.Inputs, t.Queue = intake.NewInputs(t.Component), transfer.NewQueue(t.Settings.queueTuples, t.Settings.QueueBytes)
+	t.Inputs, t.Queue = intake.NewInputs(t.Component), transfer.NewQueue(t.Settings.QueueTuples, t.Settings.QueueBytes)
 	t.Queue.Time(w.Now)
 	if w.Network != nil {
 		t.Queue.Watch(func(full bool) { w.Network.Full(t.ID, full) })

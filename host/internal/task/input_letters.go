@@ -32,7 +32,7 @@ func (t *Task) retryDelay(d *transfer.Delivery, cause *acker.Cause) time.Duratio
 	case cause.Action == errorclass.Retry:
 	case cause.Action == errorclass.Isolate:
 		return 0
-	case d.Counted() == t.Settings.retryMax, cause.Action == errorclass.DeadLetter && d.Counted() == 1:
+	case d.Counted() == t.Settings.RetryMax, cause.Action == errorclass.DeadLetter && d.Counted() == 1:
 		return 0 // it becomes a dead letter then
 	case cause.Death != "" && t.RetriesForever() && t.isPoison(d):
 		return redelivery.CrashDelay(d.Failures)
@@ -44,7 +44,7 @@ func (t *Task) hasNoAttemptLeft(f *redelivery.Failed) bool {
 	if f.Cause.Action != errorclass.Default {
 		return f.Cause.Action == errorclass.DeadLetter
 	}
-	return redelivery.Exhausted(f.Counted(), t.Settings.retryMax, false)
+	return redelivery.Exhausted(f.Counted(), t.Settings.RetryMax, false)
 }
 
 // GiveUpAtEnd makes a dead letter of a failed tuple that the task will not look at again, if the class of its error asks for one. It

@@ -138,4 +138,4 @@ func (e *BugError) Error() string {
 
 // StopsAtBugs reports whether the run ends with a BugError when the task keeps failing with an error of its program. It does not if
 // the user has said what becomes of such tuples.
-func (t *Task) StopsAtBugs() bool { return t.Env.StopAtBugs && t.Settings.retryMax == 0 }
+func (t *Task) StopsAtBugs() bool { return t.Env.StopAtBugs && t.Settings.RetryMax == 0 }

@@ -29,7 +29,7 @@ func (t *Task) RedeliveryLineages() (list []acker.Lineage) {
 const fewestWaiting = 1024
 
 // mostWaiting returns how many tuples may wait for blocked keys.
-func (t *Task) mostWaiting() int { return max(t.Settings.queueTuples, fewestWaiting) }
+func (t *Task) mostWaiting() int { return max(t.Settings.QueueTuples, fewestWaiting) }
 
 // blocksAll reports whether so many tuples wait for blocked keys that the task takes no more.
 func (t *Task) blocksAll() bool {
@@ -181,10 +181,10 @@ func (t *Task) FailedOften(failures int) bool {
 }
 
 // IsLastAttempt reports whether a tuple with so many failures becomes a dead letter at its next one.
-func (t *Task) IsLastAttempt(failures int) bool { return failures+1 == t.Settings.retryMax }
+func (t *Task) IsLastAttempt(failures int) bool { return failures+1 == t.Settings.RetryMax }
 
 // RetriesForever reports whether bolts get their failed tuples again, and the user has not said what becomes of those that keep failing.
-func (t *Task) RetriesForever() bool { return t.Env.Atomic && t.Settings.retryMax == 0 }
+func (t *Task) RetriesForever() bool { return t.Env.Atomic && t.Settings.RetryMax == 0 }
 
 // ReturnsToSpout reports whether a tuple that has now failed once more fails its tree, so that the spout decides about it, as on Storm.
 func (t *Task) ReturnsToSpout(d *transfer.Delivery, lineage *acker.Lineage, cause *acker.Cause) bool {
@@ -215,7 +215,7 @@ func (t *Task) mostFailures() int {
 	if t.keepsLetters() {
 		return 0 // see giveUp
 	}
-	return t.Settings.retryMax
+	return t.Settings.RetryMax
 }
 
 // Again has the next process get a tuple that the last one has not answered. With a cause, that counts as a failure of the tuple.

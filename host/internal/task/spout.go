@@ -101,7 +101,7 @@ type SpoutLoop struct {
 func NewSpoutLoop(t *Task) *SpoutLoop {
 	tr := t.Env.Trackers[t.ID]
 	l := &SpoutLoop{Task: t, Tracker: tr, Commands: make(chan bool, 1), active: t.Env.Plan.Active, postponed: redelivery.NewQueue[acker.Outcome[tree.Message]]()}
-	l.Time = t.Env.Watermarks.AddSpout(t.Reporter, l, tr, t.Settings.time)
+	l.Time = t.Env.Watermarks.AddSpout(t.Reporter, l, tr, t.Settings.Time)
 	t.Messages = redelivery.NewMessages(t.Letters, t.Env.Atomic)
 	rereads := t.Component.Reloads() || t.Component.Hidden != nil // a lookup file and a rebuild would repeat their letters
 	if !rereads {
@@ -236,7 +236,7 @@ func (l *SpoutLoop) Run(ctx context.Context, d SpoutDriver) error {
 		if hurry || l.AcksAtEnd || l.Calls != nil { // callers wait for these acks
 			l.awaitsCommit()
 		}
-		idle = backoff.Policy{First: l.Settings.idleWait, Max: maxIdleWait}.Next(idle)
+		idle = backoff.Policy{First: l.Settings.IdleWait, Max: maxIdleWait}.Next(idle)
 		if err := l.wait(ctx, d, idle); err != nil {
 			return err
 		}
@@ -249,7 +249,7 @@ func (l *SpoutLoop) Send(m tree.Message, t *gstorm.Tuple, targets []route.Target
 	if now = l.Recent; now == 0 || at == 0 && l.Tracker.Origin != nil { // the tuple must not get a time that bolts have been told is over
 		now = l.Tracker.Now()
 	}
-	if !l.Settings.acking { // without ackers a tuple counts as handled when it is sent
+	if !l.Settings.Acking { // without ackers a tuple counts as handled when it is sent
 		l.Tracker.OpenMarked(now, m, at, 0, 0, nil)
 		l.Out.Send(t, targets, nil)
 		return now
@@ -366,7 +366,7 @@ func (l *SpoutLoop) room(most int) int {
 	if l.Calls != nil {
 		return most // the function itself limits the calls
 	}
-	if l.Settings.pauseAfter != nil {
+	if l.Settings.PauseAfter != nil {
 		most = min(most, l.untilPause())
 	}
 	later := l.postponed.Len()
@@ -412,28 +412,28 @@ func (l *SpoutLoop) maxPending() int {
 	if l.kinds.Load() == unreliableMessage {
 		return 0
 	}
-	return l.Settings.maxPending
+	return l.Settings.MaxPending
 }
 
 // pending returns how many messages count towards the limit. Those that only share a tree with a retried tuple do not, or a few bad
 // rows would stop the source. Retried tuples count if the watermark waits for them, or if there are too many for checkpoints.
 func (l *SpoutLoop) pending() int {
 	moving, retried := l.Tracker.Load()
-	if retried == 0 || l.Settings.maxPending == 0 && l.Blocks.Load() && !l.timed() && retried < mostCarried {
+	if retried == 0 || l.Settings.MaxPending == 0 && l.Blocks.Load() && !l.timed() && retried < mostCarried {
 		return moving
 	}
 	// On Storm these messages would have failed. Only the next ones can show whether they are poison. A limit of 1 is set for order.
-	if l.kinds.Load()&returnableMessage != 0 && l.Settings.maxPending > 1 {
+	if l.kinds.Load()&returnableMessage != 0 && l.Settings.MaxPending > 1 {
 		retried = max(0, retried-mostPostponed)
 	}
 	return moving + retried
 }
 
-func (l *SpoutLoop) timed() bool { return l.Env.Watermarks != nil && l.Settings.time.Reader != nil }
+func (l *SpoutLoop) timed() bool { return l.Env.Watermarks != nil && l.Settings.Time.Reader != nil }
 
 // untilPause returns how many more tuples pace.PauseAfter allows.
 func (l *SpoutLoop) untilPause() int {
-	allowed, set, _ := l.Settings.pauseAfter.Int(l.Component.ID)
+	allowed, set, _ := l.Settings.PauseAfter.Int(l.Component.ID)
 	if !set || l.Component.Reloads() { // its stream would never begin
 		return math.MaxInt
 	}
@@ -456,7 +456,7 @@ func (l *SpoutLoop) currentLimit() int64 {
 // atLimit reports whether the spout is not asked for tuples because too many trees are open.
 func (l *SpoutLoop) atLimit() bool {
 	return l.active && !l.Finished && !l.Replaced && !l.Time.HeldBack.Load() && !l.Ending() && l.maxPending() > 0 &&
-		l.Tracker.Pending()+l.postponed.Len() >= l.Settings.maxPending
+		l.Tracker.Pending()+l.postponed.Len() >= l.Settings.MaxPending
 }
 
 // wait waits for the end of a tree, a command, the end of the session, or limit (0: none).

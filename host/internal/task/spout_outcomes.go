@@ -58,7 +58,7 @@ func (l *SpoutLoop) tell(ctx context.Context, d SpoutDriver) error {
 		if o.Owner.Generation != l.Generation || o.Owner.Replay() || o.Owner.Silent() || o.Owner.Carried {
 			continue // another process emitted it, or the host did, or it has no ID, or it was acked
 		}
-		if pause := redelivery.SpoutDelay(l.Settings.retryPause, o); pause > 0 {
+		if pause := redelivery.SpoutDelay(l.Settings.RetryPause, o); pause > 0 {
 			l.postponed.Add(*o, time.Now().Add(pause))
 			continue
 		}
@@ -115,7 +115,7 @@ func (l *SpoutLoop) note(o *acker.Outcome[tree.Message]) {
 	if o.Root.Traced() {
 		l.traceEnded(o)
 	}
-	if o.Kind != acker.Acked && l.Settings.debug {
+	if o.Kind != acker.Acked && l.Settings.Debug {
 		l.Log.LogAttrs(context.Background(), slog.LevelDebug, "tree "+o.Kind.String(), slog.String("root", o.Root.String()),
 			slog.String("message", string(o.Owner.Raw)), slog.String("cause", o.Cause.String()))
 	}
@@ -265,7 +265,7 @@ func (l *SpoutLoop) emitRecord(ctx context.Context, owner tree.Message, letter *
 		}
 		targets[i], edges = slices.Clone(routed), edges+len(routed)
 	}
-	if !l.Settings.acking {
+	if !l.Settings.Acking {
 		edges = 0
 	}
 	lineages := l.Tracker.Open(owner, slices.Min(times), edges, nil)

@@ -45,7 +45,7 @@ func (t *Task) Stats(streams []stats.Stream, edges []stats.Edge) stats.Task {
 		s.Failed += failed
 	}
 	if t.Queue != nil {
-		s.Queue, s.QueueLimit = uint64(t.Queue.Len()), uint64(t.Settings.queueTuples)
+		s.Queue, s.QueueLimit = uint64(t.Queue.Len()), uint64(t.Settings.QueueTuples)
 		s.InFlight = uint64(t.InFlight.Len())
 	}
 	return s

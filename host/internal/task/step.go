@@ -251,7 +251,7 @@ func (f *Failing) take(t *Task, failures int) bool {
 		return false
 	}
 	f.task, f.failures, f.Times = t, failures+1, f.Times-1
-	if redelivery.Exhausted(f.failures, t.Settings.retryMax, false) {
+	if redelivery.Exhausted(f.failures, t.Settings.RetryMax, false) {
 		f.Times = 0
 	}
 	return true

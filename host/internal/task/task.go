@@ -16,6 +16,7 @@ import (
 	"github.com/gstorm/gstorm/host/internal/redelivery"
 	"github.com/gstorm/gstorm/host/internal/report"
 	"github.com/gstorm/gstorm/host/internal/rounds"
+	"github.com/gstorm/gstorm/host/internal/settings"
 	"github.com/gstorm/gstorm/host/internal/stored"
 	"github.com/gstorm/gstorm/host/internal/tree"
 	"github.com/gstorm/gstorm/host/stopwatch"
@@ -53,7 +54,7 @@ func (s State) String() string {
 type Task struct {
 	*report.Reporter
 	Env        *Env
-	Settings   Settings
+	Settings   settings.Task
 	Queue      *transfer.Queue // nil for spouts
 	Inputs     *intake.Inputs  // nil for spouts
 	Out        *emit.Emitter
@@ -166,7 +167,7 @@ func (t *Task) BeginsTrees() *tree.Tracker {
 			w.Trackers[t.ID].FollowReplays()
 		}
 		t.Letters = redelivery.NewDeadLetters(t.Reporter, redelivery.DeadLetterOptions{
-			List: w.Letters, Capacity: t.Settings.deadLetters, Max: t.Settings.retryMax, Rejects: t.ReplaysInputs(), Home: t.home, Checkpoint: checkpoint,
+			List: w.Letters, Capacity: t.Settings.DeadLetters, Max: t.Settings.RetryMax, Rejects: t.ReplaysInputs(), Home: t.home, Checkpoint: checkpoint,
 			Wake: func() {
 				w.Trackers[t.ID].Signal()
 				t.WakeUp()
@@ -180,7 +181,7 @@ func (t *Task) BeginsTrees() *tree.Tracker {
 // as with checkpoints and dead letters, and if none can keep the others open by being slow. It is called when all tasks are built.
 func (t *Task) SharedTrees() *tree.Shared {
 	w := t.Env
-	if w.Checkpoints == nil || w.Letters == nil || w.Manual != nil || !t.Settings.acking || t.Settings.maxPending > 0 || !t.AnsweredAtOnce() {
+	if w.Checkpoints == nil || w.Letters == nil || w.Manual != nil || !t.Settings.Acking || t.Settings.MaxPending > 0 || !t.AnsweredAtOnce() {
 		return nil
 	}
 	return w.Trackers[t.ID].Share()

@@ -9,27 +9,19 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/acker"
 	"github.com/gstorm/gstorm/host/intake"
+	"github.com/gstorm/gstorm/host/internal/settings"
 	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/multilang"
 )
 
-// messageTimeout returns the message timeout of a configuration that Validate has checked; 0: none.
-func messageTimeout(c gstorm.Config) time.Duration {
-	r := configReader{config: c.WithDefaults()}
-	if !r.bool(gstorm.TopologyEnableTimeouts) {
-		return 0
-	}
-	return r.seconds(gstorm.TopologyMessageTimeout)
-}
-
 // timeoutOf returns Settings.MessageTimeout for a component. As in Storm, the setting is that of the spouts: a bolt has the
 // longest one of those before it, unless its own is longer.
-func (w *Env) timeoutOf(c *plan.Component, s *Settings) time.Duration {
+func (w *Env) timeoutOf(c *plan.Component, s *settings.Task) time.Duration {
 	switch {
 	case w.Atomic && (w.Network == nil || w.Checkpoints != nil): // otherwise tuples can be lost with another worker
 		return 0
 	case c.Kind == gstorm.SpoutKind:
-		return messageTimeout(c.Config)
+		return settings.MessageTimeout(c.Config)
 	case !s.Acks: // the host acks what the process has read
 		return 0
 	}
@@ -47,14 +39,14 @@ func (w *Env) declaresTimeout(c *plan.Component) bool {
 func (w *Env) stormTimeout(c *plan.Component) time.Duration {
 	var longest time.Duration
 	for _, id := range w.Plan.SpoutsBefore(c.ID) {
-		timeout := messageTimeout(w.Plan.Component(w.Plan.Tasks[id-1].Component).Config)
+		timeout := settings.MessageTimeout(w.Plan.Component(w.Plan.Tasks[id-1].Component).Config)
 		if timeout == 0 {
 			return 0
 		}
 		longest = max(longest, timeout)
 	}
 	if c.Component.Config[gstorm.TopologyMessageTimeout] != nil || longest == 0 {
-		longest = max(longest, messageTimeout(c.Config))
+		longest = max(longest, settings.MessageTimeout(c.Config))
 	}
 	return longest
 }
@@ -127,7 +119,7 @@ func (t *Task) CallLimit() time.Duration {
 // so that raising that one is enough.
 func (t *Task) Timeout() time.Duration {
 	timeout := t.Settings.MessageTimeout
-	if timeout > 0 && !t.Settings.timeoutDeclared && (t.Component.Implementation.Type != gstorm.ShellImplementation || t.Habits().Batching) {
+	if timeout > 0 && !t.Settings.TimeoutDeclared && (t.Component.Implementation.Type != gstorm.ShellImplementation || t.Habits().Batching) {
 		return max(timeout, t.CallLimit())
 	}
 	return timeout

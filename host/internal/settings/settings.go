@@ -1,4 +1,5 @@
-package task
+// Package settings reads what the host needs of a component's configuration.
+package settings
 
 import (
 	"time"
@@ -10,11 +11,11 @@ import (
 	"github.com/gstorm/gstorm/internal/value/eventtime"
 )
 
-// Settings are the values that the host needs of a component's configuration. They are read once.
-type Settings struct {
-	maxPending     int           // topology.max.spout.pending; 0: no limit
-	MessageTimeout time.Duration // see Env.timeoutOf; 0: none
-	acking         bool          // false: topology.acker.executors is 0
+// Task has the settings of a task. They are read once.
+type Task struct {
+	MaxPending     int           // topology.max.spout.pending; 0: no limit
+	MessageTimeout time.Duration // package task sets it; 0: none
+	Acking         bool          // false: topology.acker.executors is 0
 	Tick           time.Duration // 0: none
 	TickSecs       int
 	Silence        time.Duration // <= 0: off
@@ -23,9 +24,9 @@ type Settings struct {
 	RestartMax     int           // < 0: never give up
 	RestartTuples  int           // number of tuples after which a process is replaced; 0: never
 	RestartAge     time.Duration // age at which a process is replaced; 0: never
-	retryMax       int           // failures in a row that make a dead letter; 0: there are none
-	retryPause     time.Duration // before a spout is told of a second failure in a row; 0: none
-	deadLetters    int           // capacity of the dead-letter list
+	RetryMax       int           // failures in a row that make a dead letter; 0: there are none
+	RetryPause     time.Duration // before a spout is told of a second failure in a row; 0: none
+	DeadLetters    int           // capacity of the dead-letter list
 	Acks           bool          // false: the bolt never acks, so the host does
 	Activate       string        // gstorm.activate
 	CommandsAhead  string        // gstorm.commands.ahead
@@ -33,45 +34,45 @@ type Settings struct {
 	IDsUsed        bool          // gstorm.task.ids.used
 	Serializer     string        // gstorm.JSONSerializer or gstorm.MessagePackSerializer
 	AnswerLimit    time.Duration // for commands other than next
-	queueTuples    int
+	QueueTuples    int
 	QueueBytes     int
 	CacheBytes     int64 // gstorm.state.cache.mb
-	idleWait       time.Duration
-	errorInterval  time.Duration
-	maxErrors      int
-	debug          bool
-	traceRate      int // traced trees per second
-	time           watermark.Config
-	pauseAfter     gstorm.Config // pace.PauseAfter; nil: no spout pauses
+	IdleWait       time.Duration
+	ErrorInterval  time.Duration
+	MaxErrors      int
+	Debug          bool
+	TraceRate      int // traced trees per second
+	Time           watermark.Config
+	PauseAfter     gstorm.Config // pace.PauseAfter; nil: no spout pauses
 	Environment    map[string]string
 
 	Errors          errorclass.Policy // see plan.Plan.ErrorPolicy
-	timeoutDeclared bool              // the user has chosen MessageTimeout
+	TimeoutDeclared bool              // the user has chosen MessageTimeout
 	KeepLimit       time.Duration     // how long trees wait for a tuple that a bolt of Storm's API keeps, where tuples do not time out
 }
 
-// readSettings reads a merged configuration. It returns only the first error, because Validate has already reported all mistakes
+// Read reads a merged configuration. It returns only the first error, because Validate has already reported all mistakes
 // of the user.
-func readSettings(c gstorm.Config) (Settings, error) {
+func Read(c gstorm.Config) (Task, error) {
 	r := configReader{config: c.WithDefaults()}
-	s := Settings{
-		maxPending:    r.int(gstorm.TopologyMaxSpoutPending),
-		acking:        c[gstorm.TopologyAckerExecutors] == nil || r.int(gstorm.TopologyAckerExecutors) != 0,
+	s := Task{
+		MaxPending:    r.int(gstorm.TopologyMaxSpoutPending),
+		Acking:        c[gstorm.TopologyAckerExecutors] == nil || r.int(gstorm.TopologyAckerExecutors) != 0,
 		Tick:          r.seconds(gstorm.TopologyTickFreq),
 		StartTimeout:  r.seconds(gstorm.StartTimeout),
 		Restart:       r.word(gstorm.Restart) != "never",
 		RestartMax:    r.int(gstorm.RestartMax),
-		retryMax:      r.int(gstorm.RetryMax),
-		retryPause:    r.seconds(gstorm.RetryPause),
-		deadLetters:   r.int(gstorm.RetryDeadLetters),
-		queueTuples:   r.int(gstorm.TopologyReceiveBuffer),
+		RetryMax:      r.int(gstorm.RetryMax),
+		RetryPause:    r.seconds(gstorm.RetryPause),
+		DeadLetters:   r.int(gstorm.RetryDeadLetters),
+		QueueTuples:   r.int(gstorm.TopologyReceiveBuffer),
 		QueueBytes:    r.int(gstorm.ReceiveBufferBytes),
 		CacheBytes:    int64(r.int(gstorm.StateCacheSize)) << 20,
-		idleWait:      time.Duration(r.int(gstorm.TopologySpoutWaitMillis)) * time.Millisecond,
-		errorInterval: r.seconds(gstorm.TopologyErrorInterval),
-		maxErrors:     r.int(gstorm.TopologyMaxErrorPerInterval),
-		debug:         r.bool(gstorm.TopologyDebug),
-		traceRate:     r.int(gstorm.TraceRate),
+		IdleWait:      time.Duration(r.int(gstorm.TopologySpoutWaitMillis)) * time.Millisecond,
+		ErrorInterval: r.seconds(gstorm.TopologyErrorInterval),
+		MaxErrors:     r.int(gstorm.TopologyMaxErrorPerInterval),
+		Debug:         r.bool(gstorm.TopologyDebug),
+		TraceRate:     r.int(gstorm.TraceRate),
 		Acks:          r.bool(gstorm.Acks),
 		Activate:      r.word(gstorm.Activate),
 		CommandsAhead: r.word(gstorm.CommandsAhead),
@@ -79,7 +80,7 @@ func readSettings(c gstorm.Config) (Settings, error) {
 		IDsUsed:       r.bool(gstorm.TaskIDsUsed),
 		AnswerLimit:   r.seconds(gstorm.ActivateTimeout),
 		Silence:       r.seconds(gstorm.SupervisorWorkerTimeout),
-		time:          watermark.Config{Static: r.bool(gstorm.TimeStatic), Lag: r.seconds(gstorm.TimeLag), Idle: r.seconds(gstorm.TimeIdle), Ahead: r.seconds(gstorm.TimeAhead)},
+		Time:          watermark.Config{Static: r.bool(gstorm.TimeStatic), Lag: r.seconds(gstorm.TimeLag), Idle: r.seconds(gstorm.TimeIdle), Ahead: r.seconds(gstorm.TimeAhead)},
 	}
 	if c[gstorm.TopologySubprocessTimeout] != nil { // it comes first, as in Storm's ShellBolt
 		s.Silence = r.seconds(gstorm.TopologySubprocessTimeout)
@@ -94,13 +95,13 @@ func readSettings(c gstorm.Config) (Settings, error) {
 	if s.Silence <= 0 {
 		s.Silence = -1
 	}
-	s.pauseAfter, _ = c[pace.PauseAfter].(map[string]any)
+	s.PauseAfter, _ = c[pace.PauseAfter].(map[string]any)
 	var err error
 	if field := r.word(gstorm.TimeField); field != "" {
-		if s.time.Reader, err = eventtime.NewReader(field, r.word(gstorm.TimeFormat), r.word(gstorm.TimeZone)); err != nil {
+		if s.Time.Reader, err = eventtime.NewReader(field, r.word(gstorm.TimeFormat), r.word(gstorm.TimeZone)); err != nil {
 			return s, err
 		}
-		s.time.Reader.Optional = r.bool(gstorm.TimeOptional)
+		s.Time.Reader.Optional = r.bool(gstorm.TimeOptional)
 	}
 	if s.Environment, err = c.Environment(); err != nil {
 		return s, err
@@ -112,6 +113,15 @@ func readSettings(c gstorm.Config) (Settings, error) {
 		return s, err
 	}
 	return s, r.err
+}
+
+// MessageTimeout returns the message timeout of a configuration that Validate has checked; 0: none.
+func MessageTimeout(c gstorm.Config) time.Duration {
+	r := configReader{config: c.WithDefaults()}
+	if !r.bool(gstorm.TopologyEnableTimeouts) {
+		return 0
+	}
+	return r.seconds(gstorm.TopologyMessageTimeout)
 }
 
 // configReader reads keys of a configuration that has its defaults, and keeps the first error.
