@@ -172,6 +172,9 @@ func (b *childBolt) warnIfNeverAcks() {
 // warnOfRepeats is called when a process of Storm's API has ended, and the next one gets its unanswered tuples.
 func (b *childBolt) warnOfRepeats() {
 	_, handled, _ := b.InFlight.Marks()
+	if b.Closing.IsRequested() { // no heartbeat follows its backlog
+		handled = b.InFlight.NextID()
+	}
 	if habits := b.Habits(); b.Env.Atomic && habits.StormAPI && !habits.Batching && b.InFlight.HasBefore(handled) {
 		if !b.MayBuffer() {
 			b.warnIfNeverAcks()

@@ -285,8 +285,8 @@ var hangs = []int{51, 6125, 7808, 8471, 8737, 9047}
 
 // TestOldComponentsBesideState: state and checkpoints lose no row that Storm would deliver, stall no job, and without a crash repeat no row unannounced.
 func TestOldComponentsBesideState(t *testing.T) {
-	const retriesStarveTheQueue = 491
-	for seed := range seed.Range(cases.Of(*jobs), append(hangs, retriesStarveTheQueue)...) {
+	const retriesStarveTheQueue, closesWithABacklog = 491, 3223
+	for seed := range seed.Range(cases.Of(*jobs), append(hangs, retriesStarveTheQueue, closesWithABacklog)...) {
 		t.Run(strconv.Itoa(seed), func(t *testing.T) {
 			t.Parallel()
 			folder := t.TempDir()
