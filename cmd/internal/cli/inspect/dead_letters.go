@@ -19,10 +19,9 @@ import (
 func (g *group) deadLettersCommand() *cli.Command {
 	return command.New(cli.Command{
 		Name: "dead-letters", Usage: "list, replay or drop tuples that have failed too often", ArgsUsage: "NAME [list | replay ID... | drop ID...]",
-		Description: `A dead letter is a tuple of a spout that has failed gstorm.retry.max times in a row, or that has failed after its spout had ended. Results
-of windows that fail so often are dead letters, too.
-Dead letters are stored on the machine where the spout ran, also after the topology was killed, until they are replayed or dropped. A
-replayed tuple is emitted once more, as soon as its spout runs and is active. When it was acked, the dead letter is removed.
+		Description: `A dead letter is a row that is missing from the results: bad input, or a tuple that was given up by dead_letter_on, by
+gstorm.retry.max or by you. It is kept until it is replayed or dropped, also after the topology was killed.
+A replay waits until the topology runs and is active. With checkpoints, dead letters are a part of the state, and replays are exactly-once.
 If its window has closed meanwhile, the tuple is late: correct such results with --rebuild, and drop the dead letter.
 
    gstorm dead-letters word_count
