@@ -150,7 +150,7 @@ func (s *boltSession) culprit(unanswered []uint64) uint64 {
 }
 
 // blame gives up the tuples of a process that has crashed. It reports whether the crash is excused from the limit of restarts: the same tuple
-// has failed before, or the next process has to find the tuple.
+// has failed before, the next process has to find the tuple, or there seems to be an outage.
 func (s *boltSession) blame(cause *acker.Cause) (excused bool) {
 	b, c := s.bolt, &s.bolt.crashes
 	if b.Redeliveries == nil {
@@ -177,13 +177,20 @@ func (s *boltSession) blame(cause *acker.Cause) (excused bool) {
 		blamed = unanswered
 	}
 	searches := len(blamed) == 0 && len(unanswered) > 0 && s.lastFailures == 0
-	excused = searches || s.lastFailures > 1 || slices.ContainsFunc(blamed, hasFailed)
+	excused = searches || s.looksLikeOutage(blamed) || s.lastFailures > 1 || slices.ContainsFunc(blamed, hasFailed)
 	c.suspects = max(b.InFlight.Unanswered(), 1) + s.isolation.left
 	c.costly = c.costly || b.Habits().StormAPI && !b.Habits().Batching && b.Keeps.Load() && s.p.Death().Signal == ""
 	c.losesMemory = b.Habits().StormAPI && !b.Habits().Batching && b.Settings.Tick > 0 && s.p.Death().Signal == ""
 	b.warnOfRepeats()
 	b.giveUp(cause, blamed)
 	return excused && s.Habits().Heartbeats // without them, a crash in its initialization looks the same
+}
+
+// looksLikeOutage reports whether the handler of a bolt of Storm's API, which has worked before, has raised an error. Failing the topology
+// for that would lose what unreliable spouts have emitted since the last checkpoint.
+func (s *boltSession) looksLikeOutage(blamed []uint64) bool {
+	hasRaised := slices.Contains(blamed, s.reported.LastTuple())
+	return hasRaised && s.Habits().StormAPI && s.Env.Checkpoints != nil && s.Inputs.Acked() > 0
 }
 
 // giveUp leaves the tuples that a process had not answered to the next one, or fails them. blamed are the sorted IDs of those that count as failed.

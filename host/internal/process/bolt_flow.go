@@ -14,6 +14,8 @@ const (
 	mostUnanswered = 16 << 10
 	// probeEvery is the time between two heartbeats for a process that is too far behind.
 	probeEvery = 20 * time.Millisecond
+	// roundLength is about how long a round takes, and roundGrowth how many times as large as the last one it may be.
+	roundLength, roundGrowth = 2 * time.Second, 8
 )
 
 // flowControl limits the tuples that a process gets. The pipe does not, because libraries read ahead: to find heartbeats while a
@@ -25,6 +27,49 @@ type flowControl struct {
 	synced     atomic.Bool // the process has answered a heartbeat, so it can show that it has reached tuples which it does not answer
 
 	probe <-chan time.Time // yields when the writer is to look again; nil: it need not. Only the writer uses it
+	round round
+}
+
+// round is a group of tuples for a bolt whose tuples the host acks. Only a heartbeat after them shows that they are done, so checkpoints
+// wait for all of them, and a restart repeats all of them. Only the writer uses it.
+type round struct {
+	limit, tuples int
+	began         time.Time
+}
+
+func (r *round) isFull() bool { return r.tuples > 0 && r.tuples >= r.limit }
+
+func (s *boltSession) getsRounds() bool {
+	return s.acksImplicitly() && s.Env.Checkpoints != nil && s.Stepping == nil && !s.last
+}
+
+// fillsRound counts a tuple that was handed over, and reports whether it is the last of a round.
+func (s *boltSession) fillsRound(now time.Time) bool {
+	if !s.getsRounds() {
+		return false
+	}
+	r := &s.flow.round
+	if r.tuples == 0 {
+		r.began = now
+	}
+	r.tuples++
+	return r.isFull()
+}
+
+// awaitsRound reports whether the process has to handle its round before it gets more tuples. It may append a heartbeat to the next write.
+func (s *boltSession) awaitsRound() bool {
+	r := &s.flow.round
+	if !r.isFull() || !s.getsRounds() {
+		return false
+	}
+	s.flow.full.Store(true) // before the look, so that no answer is missed
+	if !s.InFlight.Handled() {
+		s.probe()
+		return true
+	}
+	took := max(time.Since(r.began), roundLength/roundGrowth)
+	*r = round{limit: 1 + int(time.Duration(r.tuples)*roundLength/took)}
+	return false
 }
 
 func (s *boltSession) limitFlow() {

@@ -252,7 +252,7 @@ func (s *boltSession) fill() (more bool) {
 	defer func() { s.out = s.frames.End(s.out) }()
 	c := &s.bolt.cursor
 	for s.hasRoom() {
-		if s.awaitsSuspect() {
+		if s.awaitsSuspect() || s.awaitsRound() {
 			return false
 		}
 		if c.Batch == nil {
@@ -276,7 +276,7 @@ func (s *boltSession) fill() (more bool) {
 			}
 			if s.add(id, now) {
 				enough = s.countTuple() && !s.last
-				if s.isolation.handedOver(id, now) {
+				if s.isolation.handedOver(id, now) || s.fillsRound(now) {
 					break
 				}
 				id++
