@@ -5,9 +5,11 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/acker"
+	"github.com/gstorm/gstorm/host/internal/redelivery"
 	"github.com/gstorm/gstorm/host/internal/report"
 	"github.com/gstorm/gstorm/host/internal/tree"
 	"github.com/gstorm/gstorm/host/transfer"
+	"github.com/gstorm/gstorm/internal/model/late"
 	"github.com/gstorm/gstorm/internal/service/deadletters"
 	"github.com/gstorm/gstorm/internal/value/badtuple"
 )
@@ -37,6 +39,33 @@ func (b *nativeBolt) rejectDerived(row *badtuple.Derived) bool {
 	b.Failed(row, "")
 	b.Letters.CountRejected(cause.Reason)
 	return true
+}
+
+// keepLateTuples has a built-in bolt make dead letters of its late tuples.
+func (b *nativeBolt) keepLateTuples() {
+	if b.Letters == nil || b.Letters.List == nil || !deadletters.Rejects(b.Component) {
+		return
+	}
+	b.badInput = redelivery.NewBadInput(b.Letters)
+	b.badInput.Batches = b.Env.Checkpoints == nil
+}
+
+// rejectLate makes a dead letter of a late tuple, if the queue has room. The caller counts it as lost.
+func (b *nativeBolt) rejectLate(tuple *late.Error, anchors []acker.Anchor) {
+	if !b.badInput.Accepts() {
+		return
+	}
+	values, err := late.ValuesOf(tuple)
+	if err != nil {
+		return
+	}
+	place := ""
+	if len(anchors) == 1 {
+		place = b.Env.PositionOf(anchors[0].Lineage)
+	}
+	b.stepIn()
+	source := &gstorm.Source{Stream: deadletters.LateStream, Fields: b.Component.Outputs[late.Stream].Fields}
+	b.badInput.AddTuple(&gstorm.Tuple{Source: source, Values: values}, 0, place, tuple)
 }
 
 // replays reports whether the bolt's own loop replays the dead letters of its inputs. Timers do that themselves.

@@ -8,6 +8,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/acker"
 	"github.com/gstorm/gstorm/host/intake"
+	"github.com/gstorm/gstorm/host/internal/redelivery"
 	"github.com/gstorm/gstorm/host/internal/report"
 	"github.com/gstorm/gstorm/host/internal/task"
 	"github.com/gstorm/gstorm/host/transfer"
@@ -41,14 +42,15 @@ type nativeBolt struct {
 	scratch   batchScratch
 	results   *transfer.Block // of a rowBolt, not sent yet; unless it is a timeBolt, they derive from the current part
 	cursor    intake.Cursor
-	tuple     gstorm.Tuple     // the current one; unused with batches
-	part      partOutcome      // of the current part; unused with batches
-	before    time.Duration    // the share of each tuple in the work before its call
-	untimed   int              // how many of the next tuples of the batch share the last measurement
-	time      *timeBolt        // nil: the bolt is not given watermarks
-	portions  spill.Advancer   // nil: Advance and Tick never stop early
-	flusher   gstorm.Flusher   // nil: the bolt holds no tuples, or can't be asked for them
-	ticks     <-chan time.Time // nil: the bolt gets no ticks
+	tuple     gstorm.Tuple         // the current one; unused with batches
+	part      partOutcome          // of the current part; unused with batches
+	before    time.Duration        // the share of each tuple in the work before its call
+	untimed   int                  // how many of the next tuples of the batch share the last measurement
+	badInput  *redelivery.BadInput // nil: late tuples are only lost
+	time      *timeBolt            // nil: the bolt is not given watermarks
+	portions  spill.Advancer       // nil: Advance and Tick never stop early
+	flusher   gstorm.Flusher       // nil: the bolt holds no tuples, or can't be asked for them
+	ticks     <-chan time.Time     // nil: the bolt gets no ticks
 
 	// opened is called between Open and the task being ready, and may be nil.
 	opened func(context.Context) error
@@ -113,6 +115,7 @@ func (b *nativeBolt) live(ctx context.Context, serve func(context.Context) error
 		b.time.ctx, b.time.shared = ctx, b.SharedTrees()
 	}
 	b.offerRows()
+	defer b.badInput.Flush(false)
 	b.Enter(task.Running)
 	b.Env.Ready(b.Task)
 	return serve(ctx)
@@ -206,6 +209,9 @@ func (b *nativeBolt) keepTime(ctx context.Context) {
 }
 
 func (b *nativeBolt) flush() {
+	if b.badInput != nil {
+		b.badInput.Flush(b.Queue.Len() > 0)
+	}
 	b.time.closeShared()
 	b.Out.Flush()
 	b.Answers.Flush()

@@ -14,6 +14,7 @@ import (
 	"github.com/gstorm/gstorm/host/internal/task"
 	"github.com/gstorm/gstorm/host/route"
 	"github.com/gstorm/gstorm/internal/gosdk/guard"
+	"github.com/gstorm/gstorm/internal/model/late"
 	"github.com/gstorm/gstorm/internal/value/badtuple"
 	"github.com/gstorm/gstorm/internal/value/gather"
 )
@@ -217,6 +218,9 @@ func (s *nativeSink) refuse(err error) {
 
 // Lost implements gstorm.LossSink.
 func (s *nativeSink) Lost(err error) {
+	if tuple, is := errors.AsType[*late.Error](err); is && s.time != nil {
+		s.time.rejectLate(tuple, s.anchors)
+	}
 	if row, is := errors.AsType[*badtuple.Derived](err); !is || s.time == nil || !s.time.rejectDerived(row) {
 		s.FailedWith(err, "", 1)
 	}

@@ -63,6 +63,7 @@ type result struct {
 func newTimeBolt(b *nativeBolt, bolt gstorm.TimeBolt, t *tree.Tracker) *timeBolt {
 	tb := &timeBolt{nativeBolt: b, bolt: bolt, tracker: t, moved: make(chan struct{}, 1), advanced: math.MinInt64, again: redelivery.NewQueue[*result]()}
 	tb.reached.Store(math.MinInt64)
+	b.keepLateTuples()
 	t.Ceiling, t.Exact = math.MinInt64, true
 	return tb
 }
@@ -251,9 +252,10 @@ func (b *timeBolt) replay(ctx context.Context) {
 		}
 		r := &result{stream: l.Stream, task: l.Direct, at: l.Time, letter: l.ID}
 		var err error
-		if r.values, err = packed.Values(l.Packed); l.Stream == deadletters.DerivedStream {
-			cause, _, _ := strings.Cut(l.Cause.Reason, "; "+deadletters.NotReplayable)
-			err = fmt.Errorf("%s; %s", cause, deadletters.NotReplayable)
+		r.values, err = packed.Values(l.Packed)
+		if why := deadletters.NotReplayable(l.Stream); why != "" {
+			cause, _, _ := strings.Cut(l.Cause.Reason, "; "+why)
+			err = fmt.Errorf("%s; %s", cause, why)
 		}
 		if err != nil {
 			b.tracker.Refuse(tree.Message{Value: r, Kept: &tree.Kept{Letter: l.ID}}, b.Cause(err.Error()))

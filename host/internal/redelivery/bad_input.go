@@ -24,12 +24,12 @@ const (
 	batchLetters, batchAge = 500, 100 * time.Millisecond
 )
 
-// BadInput makes dead letters of the records and tuples that a spout's task rejects. The caller reports and counts these, whether or not
+// BadInput makes dead letters of the records and tuples that a spout's task rejects, or of a bolt's late tuples. The caller reports and counts these, whether or not
 // they can be stored. Only the goroutine that emits uses it. The methods of a nil BadInput do nothing.
 //
 // Bad input may fill only half of the queue. A bolt retries its bad tuples while the queue is full, so a bad file would otherwise stall the job.
 type BadInput struct {
-	// Batches lets letters wait for Flush. It is for a run without checkpoints whose source is told of no acks.
+	// Batches lets letters wait for Flush. It is for a run without checkpoints, where no ack promises that the row is stored.
 	Batches bool
 
 	letters           *DeadLetters
@@ -46,12 +46,13 @@ func NewBadInput(letters *DeadLetters) *BadInput {
 	return &BadInput{letters: letters}
 }
 
-func (b *BadInput) accepts() bool { return b != nil && time.Since(b.refused) >= refusedPause }
+// Accepts reports whether letters are being made. Callers can save work otherwise.
+func (b *BadInput) Accepts() bool { return b != nil && time.Since(b.refused) >= refusedPause }
 
 // AddRecord makes a letter of a record. withOffset says that the caller is inside its gate, and that the next checkpoint has the offset after
 // the record. Otherwise the letter is written at once, because the spout acks the record to its source.
 func (b *BadInput) AddRecord(e *badrecord.Error, withOffset bool) {
-	if !b.accepts() {
+	if !b.Accepts() {
 		return
 	}
 	put := b.letters.List.Put
@@ -65,12 +66,15 @@ func (b *BadInput) AddRecord(e *badrecord.Error, withOffset bool) {
 // AddTuple makes a letter of a routed tuple. direct is as in deadletters.Letter, and place may be "". The caller is inside its gate, and
 // acks the message afterwards.
 func (b *BadInput) AddTuple(t *gstorm.Tuple, direct int, place string, why error) {
-	if !b.accepts() {
+	if !b.Accepts() {
 		return
 	}
 	l := b.letter(t.Source.Stream, t.Source.Fields, t, place, why)
 	switch {
 	case l == nil:
+	case len(l.Values) > badrecord.MostBytes && l.Stream == deadletters.LateStream:
+		beginning := strings.ToValidUTF8(string(l.Values[:badrecord.MostBytes]), "")
+		b.add(b.letters.List.Put, b.letter(l.Stream, gstorm.Fields{"beginning"}, &gstorm.Tuple{Values: gstorm.Values{beginning}}, place, why))
 	case len(l.Values) > badrecord.MostBytes:
 		b.AddRecord(&badrecord.Error{Record: badrecord.Record{Data: string(l.Values)}, Place: place, Err: why}, true)
 	default:
@@ -106,7 +110,7 @@ func (b *BadInput) add(put putFunc, l *deadletters.Letter) {
 	}
 }
 
-// Flush stores the letters that wait. While the spout is busy, it does so only if they have waited for batchAge.
+// Flush stores the letters that wait. While the task is busy, it does so only if they have waited for batchAge.
 func (b *BadInput) Flush(busy bool) {
 	if b == nil || len(b.waiting) == 0 {
 		return
@@ -130,10 +134,10 @@ func (b *BadInput) logLoss(err error) {
 	}
 	b.loggedAt = time.Now()
 	if errors.As(err, new(*deadletters.FullError)) {
-		b.letters.Log.Error("further bad records are lost without a dead letter, because the queue is half full: replay or drop letters, or raise " + gstorm.RetryDeadLetters)
+		b.letters.Log.Error("further bad or late records are lost without a dead letter, because the queue is half full: replay or drop letters, or raise " + gstorm.RetryDeadLetters)
 		return
 	}
-	b.letters.Log.Error("bad records are lost, because their dead letters can't be written", slog.Any("error", err))
+	b.letters.Log.Error("bad or late records are lost, because their dead letters can't be written", slog.Any("error", err))
 }
 
 // DecodeAgain returns the tuples of a letter of badrecord.Stream, at least one, or why it stays a letter. spout may be nil.

@@ -1,4 +1,4 @@
-// Package late handles tuples that come to an operator after their time: they go to the stream late or are lost, and are counted.
+// Package late handles tuples that come to an operator after their time: they go to the stream late or are reported as lost, and are counted.
 package late
 
 import (
@@ -55,7 +55,7 @@ func (l *Tuples) Add(out *gstorm.Collector, by time.Duration, values func() ([]a
 		l.metrics.Set("late", l.n)
 	}
 	if !l.observed {
-		out.Lost(&Error{eventtime.CameLate(by), l.After, l.Advice})
+		out.Lost(&Error{eventtime.CameLate(by), l.After, l.Advice, &values})
 		return nil
 	}
 	list, err := values()
@@ -67,7 +67,13 @@ func (l *Tuples) Add(out *gstorm.Collector, by time.Duration, values func() ([]a
 }
 
 // Error says that a late tuple was lost.
-type Error struct{ came, after, advice string }
+type Error struct {
+	came, after, advice string
+	values              *func() ([]any, error) // a pointer, so that errors can be compared
+}
+
+// ValuesOf returns the values that Stream would have had for the tuple of an error. It may only be called within Collector.Lost.
+func ValuesOf(e *Error) ([]any, error) { return (*e.values)() }
 
 // Error implements error.
 func (e *Error) Error() string {

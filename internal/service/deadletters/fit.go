@@ -66,8 +66,19 @@ func InputStream(component, stream string) string { return component + ":" + str
 // DerivedStream is the stream of a letter that has no tuple, but a row that its bolt has derived from others and can't compute further.
 const DerivedStream = "__derived"
 
-// NotReplayable is why a letter of DerivedStream can't be replayed.
-const NotReplayable = "it is an intermediate row of a query, and would fail again: correct the result from its values, and drop it"
+// LateStream is the stream of a letter of a late tuple. It has the fields of its bolt's stream late.
+const LateStream = "__late"
+
+// NotReplayable returns why the letters of a stream can never be replayed; "": they can.
+func NotReplayable(stream string) string {
+	switch stream {
+	case DerivedStream:
+		return "it is an intermediate row of a query, and would fail again: correct the result from its values, and drop it"
+	case LateStream:
+		return "it would be late again: correct the result from its values or by a rebuild with more lag, and drop it"
+	}
+	return ""
+}
 
 // Bounds returns the largest gstorm.retry.max of the components, and the maximum number of letters in the list.
 func (o Outline) Bounds() (max, most int) {
@@ -85,8 +96,8 @@ func (o Outline) Misfit(l *Letter) string {
 	if !ok {
 		return fmt.Sprintf("there is no component %q any more", l.Component)
 	}
-	if l.Stream == DerivedStream {
-		return NotReplayable
+	if why := NotReplayable(l.Stream); why != "" {
+		return why
 	}
 	if s.Max == 0 && !s.Rejects {
 		return fmt.Sprintf("%s of component %q is 0: dead letters are replayed only if it is more than 0", gstorm.RetryMax, l.Component)
