@@ -29,6 +29,7 @@ import (
 	"github.com/gstorm/gstorm/host/transfer"
 	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/internal/observe/stats"
+	"github.com/gstorm/gstorm/internal/service/deadletters"
 	"github.com/gstorm/gstorm/internal/service/functions"
 	"github.com/gstorm/gstorm/internal/service/standing"
 )
@@ -138,6 +139,7 @@ func (w *Worker) chooseMode(self transfer.Peer) error {
 	}
 	if list != nil {
 		w.env.UseJournal(list, submission)
+		w.env.Journal.Superseded = func(l *deadletters.Letter) bool { return w.rebuild.Supersedes(l) }
 	}
 	return err
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/internal/observe/stats"
+	"github.com/gstorm/gstorm/internal/service/deadletters"
 )
 
 // logEvery is the time between two lines of the log about the progress.
@@ -50,7 +51,7 @@ func (r *Rebuild) dropLetters() {
 	letters, _, err := r.letters.All()
 	var superseded stats.LetterChoice
 	for i := range letters {
-		if l := &letters[i]; l.First.Before(r.began) && r.supersedes(l.Component) {
+		if l := &letters[i]; r.Supersedes(l) {
 			superseded.IDs = append(superseded.IDs, l.ID)
 		}
 	}
@@ -66,6 +67,14 @@ func (r *Rebuild) dropLetters() {
 	r.letters = nil
 }
 
-func (r *Rebuild) supersedes(component string) bool {
-	return slices.Contains(r.plan.Branch, component) || slices.ContainsFunc(r.plan.Exits, func(e plan.Exit) bool { return e.To == component && e.Prunes })
+// Supersedes reports whether the results of the rebuild include the tuple of a dead letter. r may be nil, and any goroutine may call it.
+func (r *Rebuild) Supersedes(l *deadletters.Letter) bool {
+	if r == nil || !r.plan.Supersedes || !l.First.Before(r.began) {
+		return false
+	}
+	keepsOldWindows := slices.ContainsFunc(r.plan.Exits, func(e plan.Exit) bool { return !e.Upserts })
+	if l.Stream == deadletters.LateStream && keepsOldWindows {
+		return false
+	}
+	return slices.Contains(r.plan.Branch, l.Component) || slices.ContainsFunc(r.plan.Exits, func(e plan.Exit) bool { return e.To == l.Component && e.Prunes })
 }

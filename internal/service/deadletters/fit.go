@@ -75,7 +75,7 @@ func NotReplayable(stream string) string {
 	case DerivedStream:
 		return "it is an intermediate row of a query, and would fail again: correct the result from its values, and drop it"
 	case LateStream:
-		return "it would be late again: correct the result from its values or by a rebuild with more lag, and drop it"
+		return "it would be late again: correct the result from its values or by --rebuild with --write and enough lag, and drop it"
 	}
 	return ""
 }

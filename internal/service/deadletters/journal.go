@@ -51,6 +51,8 @@ type JournalOptions struct {
 	Home func(*Letter) int
 	// Checkpoint asks for a checkpoint.
 	Checkpoint func()
+	// Superseded reports whether a rebuild computes a letter's tuple again. Such a letter is not replayed. It may be nil.
+	Superseded func(*Letter) bool
 }
 
 // NewJournal returns an empty journal.
@@ -165,7 +167,7 @@ func (j *Journal) Replays() (asked []Letter, _ error) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	for _, l := range j.letters {
-		if l.Asked {
+		if l.Asked && (j.Superseded == nil || !j.Superseded(l)) {
 			asked = append(asked, *l)
 		}
 	}

@@ -22,7 +22,7 @@ func (g *group) deadLettersCommand() *cli.Command {
 		Description: `A dead letter is a row that is missing from the results: bad input, or a tuple that was given up by dead_letter_on, by
 gstorm.retry.max or by you. It is kept until it is replayed or dropped, also after the topology was killed.
 A replay waits until the topology runs and is active. With checkpoints, dead letters are a part of the state, and replays are exactly-once.
-If its window has closed meanwhile, the tuple is late: correct such results with --rebuild, and drop the dead letter.
+If its window has closed meanwhile, the tuple is late: correct such results with --rebuild and --write, and drop the dead letter.
 
    gstorm dead-letters word_count
    gstorm dead-letters word_count replay 0f2ab97c41de
