@@ -55,12 +55,12 @@ func TestALeakingBoltIsRestartedAloneAndTotalsStayExact(t *testing.T) {
 	}
 }
 
-func TestATupleThatAlwaysExceedsTheLimitEndsAsAnyCrash(t *testing.T) {
+func TestATupleThatAlwaysExceedsTheLimitBecomesADeadLetter(t *testing.T) {
 	cgrouptest.Need(t)
-	r := harness.BeginTo(t, 1, leaky, enforced, leakyWith(`"HUGE": 50`), "--", "100")()
+	r := harness.BeginTo(t, 0, leaky, enforced, leakyWith(`"HUGE": 50`), "--set=gstorm.retry.max=3", "--state", t.TempDir(), "--", "100")()
 	onlySumWasKilled(t, &r.Summary)
-	if !strings.Contains(r.Stderr, "given up after 5 deaths in a row") {
-		t.Error(r.Stderr)
+	if !strings.Contains(r.Stdout, "total 5000") || !strings.Contains(r.Stderr, "1 dead letters of leaky") {
+		t.Error(r.Stdout, r.Stderr)
 	}
 }
 
