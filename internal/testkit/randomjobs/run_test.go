@@ -170,7 +170,8 @@ func check(t *testing.T, seed int, folder string) {
 	if len(c.Interruptions) == 0 && lost != missing {
 		t.Errorf("%d rows are counted as lost, and %d are missing", lost, missing)
 	}
-	same(t, "dead letters", texts(j.bad), run.deadLetters())
+	lateLetters := slices.Repeat([]string{deadletters.LateStream}, missing-len(j.bad))
+	same(t, "dead letters", append(texts(j.bad), lateLetters...), run.deadLetters())
 }
 
 func texts(ids []int) (list []string) {
@@ -205,7 +206,7 @@ type runner struct {
 	stopped   atomic.Bool // the current life was told to stop
 }
 
-// deadLetters returns the ids of the rows that are dead letters.
+// deadLetters returns the ids of the rows that are dead letters, and deadletters.LateStream for each late one.
 func (r *runner) deadLetters() (ids []string) {
 	var letters []deadletters.Letter
 	for worker := range r.Workers {
@@ -217,7 +218,9 @@ func (r *runner) deadLetters() (ids []string) {
 	seen := map[string]bool{}
 	for _, l := range letters {
 		id, _, _ := strings.Cut(string(l.Values[1:]), ",")
-		if r.Workers == 1 && len(r.Interruptions) == 0 && l.Message != `"rows, line `+id+`"` {
+		if l.Stream == deadletters.LateStream {
+			id = l.Stream
+		} else if r.Workers == 1 && len(r.Interruptions) == 0 && l.Message != `"rows, line `+id+`"` {
 			r.Errorf("the dead letter of row %s has the position %s", id, l.Message)
 		}
 		if !seen[l.ID] { // no agent removes the copy of a task that has moved
