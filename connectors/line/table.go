@@ -41,6 +41,10 @@ func (t *table) Next() (Line, error) {
 	for !t.failed {
 		l, err := t.line()
 		if err != nil {
+			if errors.Is(err, io.EOF) && t.swallowsRows() {
+				row, _ := t.torn(errOpen)
+				return row, nil
+			}
 			return Line{}, err
 		}
 		if row, ok := t.add(l); ok {
@@ -48,6 +52,15 @@ func (t *table) Next() (Line, error) {
 		}
 	}
 	return Line{}, io.EOF
+}
+
+// swallowsRows reports whether all lines after an open quote look like rows. A file that is followed would otherwise stall until it has mostLines more.
+func (t *table) swallowsRows() bool {
+	const fewestRows, fewestColumns = 2, 3 // less would be no sign
+	if len(t.row) <= fewestRows || t.header == nil || t.header.width < fewestColumns {
+		return false
+	}
+	return !slices.ContainsFunc(t.row[1:], func(l Line) bool { return strings.Count(l.Text, t.header.separator) != t.header.width-1 })
 }
 
 func (t *table) line() (Line, error) {

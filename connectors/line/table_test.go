@@ -190,3 +190,23 @@ func TestARowOfTotalsIsSkipped(t *testing.T) {
 		}
 	}
 }
+
+func TestAnOpenQuoteDoesNotStallTheRowsOfAGrowingFile(t *testing.T) {
+	v := catalog.Values{"header": true, "quotes": true, "long_lines": skipLong, "bad_bytes": loseBad, "max_line_bytes": 1000}
+	text, err := NewLimits(v)
+	limits, invalid := text.OfCSV(v)
+	if err != nil || invalid != nil {
+		t.Fatal(err, invalid)
+	}
+	for rest, want := range map[string]int{"2,b,2\n3,c,3\n": 3, "a cell, which\ncontinues\n": 0} {
+		rows, got := Cut("table", strings.NewReader("id,name,n\n1,\"a,1\n"+rest), limits), 0
+		for l, err := rows.Next(); err == nil; l, err = rows.Next() {
+			if got++; (l.Err != nil) != (got == 1) {
+				t.Errorf("row %d: %v", got, l.Err)
+			}
+		}
+		if got != want {
+			t.Errorf("%d rows before the end of %q", got, rest)
+		}
+	}
+}
