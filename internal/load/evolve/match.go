@@ -43,14 +43,30 @@ func (m *matching) run() {
 		}
 	}
 	m.unique(func(o *part) bool { return !o.Unused }, m.replacesSteps)
+	m.unique(func(o *part) bool { return !o.Unused }, m.beginsSteps)
 }
 
 // replacesSteps reports whether code without state stands between the same inputs and consumers as such code did, as after a filter was added to
 // a flow. It then gets the carried tuples and the dead letters.
 func (m *matching) replacesSteps(o, n *part) bool {
-	stateless := o.Kind == codeKind && n.Kind == codeKind && !o.stateful() && !n.stateful() && o.anyKey == ""
-	sameConsumers := o.Tail == n.Tail && slices.Equal(o.Downstream, n.Downstream)
-	return stateless && sameConsumers && o.Upstream == n.Upstream && m.sameMeaning(o, n)
+	return areStateless(o, n) && sameConsumers(o, n) && o.Upstream == n.Upstream && m.sameMeaning(o, n)
+}
+
+// beginsSteps is replacesSteps for the first of two new bolts, as when the filter has a name.
+func (m *matching) beginsSteps(o, n *part) bool {
+	continues := func(o, second *part) bool {
+		inputs := second.of.Inputs
+		return areStateless(o, second) && sameConsumers(o, second) && len(inputs) == 1 && inputs[0].From == n.ID
+	}
+	return areStateless(o, n) && o.Upstream == n.Upstream && m.sameMeaning(o, n) && len(m.candidates(o, continues)) == 1
+}
+
+func areStateless(o, n *part) bool {
+	return o.Kind == codeKind && n.Kind == codeKind && !o.stateful() && !n.stateful() && o.anyKey == ""
+}
+
+func sameConsumers(o, n *part) bool {
+	return o.Tail == n.Tail && slices.Equal(o.Downstream, n.Downstream)
 }
 
 func (m *matching) stages(among func(*part) bool) {
