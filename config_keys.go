@@ -101,6 +101,12 @@ const (
 	Preload = "gstorm.preload"
 	// Concurrency is how many tuples a task of a bolt handles at a time. In Go, Declarer.Concurrency and Flow.Concurrency set it.
 	Concurrency = "gstorm.concurrency"
+	// CallSignature lets dead letters of a function of SQL be read, and follow edits. It lists the text of the call, and then the names of the
+	// columns in the field row, with "" for those that the query does not read.
+	CallSignature = "gstorm.call.signature"
+	// OrderKey says that a function of SQL emits its results in order by a key, also if calls are retried. It lists the numbers of the
+	// key's columns in the field row, as strings. With an empty list all rows have the same key.
+	OrderKey = "gstorm.order.key"
 	// ConcurrencyOrdered says that the concurrent steps of a flow emit their results in the order in which the tuples arrived.
 	ConcurrencyOrdered = "gstorm.concurrency.ordered"
 	// Vectorized says that a function of SQL gets a list of values for each argument, and returns a list of results.

@@ -45,6 +45,7 @@ func (t *Topology) Validate(builtins Builtins) Problems {
 	v.earlyResults()
 	v.sharedFiles()
 	v.changeOrder()
+	v.deadLetters()
 	return v.problems.sorted()
 }
 
@@ -477,6 +478,20 @@ func (v *validation) changeOrder() {
 			overtaken = "truncates, key changes and the changes of other rows"
 		}
 		v.warnf(step.At, "bolt %q has several tasks, so changes can overtake %s, and the copy can end up wrong: give it a parallelism of 1", step.ID, overtaken)
+	}
+}
+
+// deadLetters refuses bolts with watermarks after the stream of dead letters, whose tuples have no time and can come after the end of the input.
+func (v *validation) deadLetters() {
+	for _, spout := range v.t.Components {
+		if !spout.has(trait.DeadLetters) {
+			continue
+		}
+		for _, c := range v.t.Components {
+			if timed := c.Config[ToldTime] == true || c.HasTimers(); timed && v.leadsTo(spout.ID, c.ID) {
+				v.errorf(c.At, "bolt %q gets the dead letters of %q, so it can't have windows, joins, timers or aggregates of SQL: write the dead letters to a table, and query that", c.ID, spout.ID)
+			}
+		}
 	}
 }
 

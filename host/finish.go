@@ -24,39 +24,22 @@ const resultsInterval = 2 * time.Millisecond
 // awaitLastResults waits until the results of the last windows and timers, and the dead letters to be replayed, are handled, or make no progress for the drain limit.
 // If tuples are stuck then, a worker without a share stops, and leaves them to the next run.
 func (w *Worker) awaitLastResults(ctx context.Context) {
-	if w.env.Checkpoints == nil && w.replays() {
-		w.awaitReplays(ctx)
-	}
-	if w.env.Checkpoints == nil || w.options.Clock != nil || w.env.Drain.State().Final() {
+	checkpointed := w.env.Checkpoints != nil
+	if checkpointed && (w.options.Clock != nil || w.env.Drain.State().Final()) {
 		return
 	}
+	unhandled := func() bool { return checkpointed && !w.env.Watermarks.Ended() || w.replays() }
 	limit := w.env.StartLimit()
 	defer limit.Stop()
 	look := time.NewTicker(resultsInterval)
 	defer look.Stop()
-	for !w.env.Drain.State().Requested() && !w.env.Checkpoints.IsEnding() && (!w.env.Watermarks.Ended() || w.replays()) {
+	for !w.env.Drain.State().Requested() && !w.env.Checkpoints.IsEnding() && unhandled() {
 		select {
 		case <-look.C:
 		case <-limit.Expired:
-			if stuck := w.stuck(); len(stuck) > 0 && w.share == nil {
+			if stuck := w.stuck(); checkpointed && len(stuck) > 0 && w.share == nil {
 				w.stopStuck(&stuck[0])
 			}
-			return
-		case <-ctx.Done():
-			return
-		}
-	}
-}
-
-// awaitReplays waits, in a run without checkpoints, until the bolts with rules for errors have handled their dead letters, or make no
-// progress for the drain limit.
-func (w *Worker) awaitReplays(ctx context.Context) {
-	limit := w.env.StartLimit()
-	defer limit.Stop()
-	for !w.env.Drain.State().Requested() && w.replays() {
-		select {
-		case <-time.After(resultsInterval):
-		case <-limit.Expired:
 			return
 		case <-ctx.Done():
 			return

@@ -59,7 +59,8 @@ func (w *Worker) Run(ctx context.Context) (err error) {
 		}
 	}
 	w.env.OpenJournal()
-	redelivery.FindReplays(w.env.Letters, replaying, w.env.Log) // before the first task can have ended
+	w.rebuild.MarkLetters()
+	redelivery.FindReplays(w.env.Plan, w.env.Letters, replaying, w.env.Log) // before the first task can have ended
 	for _, t := range w.env.Own {
 		life := w.env.LifeOf(t, w.runs[t.ID])
 		owned.Go(func() {
@@ -96,7 +97,7 @@ func (w *Worker) Run(ctx context.Context) (err error) {
 		owned.Go(func() { w.expire(ctx) })
 		owned.Go(func() { w.logStalls(ctx) })
 	}
-	owned.Go(func() { redelivery.WatchReplays(ctx, w.env.Letters, replaying, w.env.Log) })
+	owned.Go(func() { redelivery.WatchReplays(ctx, w.env.Plan, w.env.Letters, replaying, w.env.Log) })
 	owned.Go(func() { w.env.Watermarks.Run(ctx) })
 	owned.Go(func() { w.rebuild.Run(ctx) })
 	owned.Go(func() { w.env.Checkpoints.Run(ctx, cancel) })

@@ -167,13 +167,16 @@ func taskOf(w *host.Worker, component string) stats.Task {
 	return tasks[slices.IndexFunc(tasks, func(t stats.Task) bool { return t.Component == component })]
 }
 
+// ackOfSecond acks a bolt's second tuple, which follows a heartbeat.
+const ackOfSecond = `{"command":"ack","id":"3"}`
+
 func TestASkippedTupleTimesOutBesideState(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b, starter := gstorm.NewBuilder("skips"), &hosttest.Starter{Classic: true}
 		b.BoltFunc("total", ignore).State(gstorm.State[int]{Name: "n"}).From("bolt", "", gstorm.Global)
 		w := keeping(t, b, starter, 3)
 		synctest.Wait()
-		starter.Process(1).Say(`{"command":"ack","id":"2"}`)
+		starter.Process(1).Say(ackOfSecond)
 		time.Sleep(40 * time.Second)                                                // on the virtual clock
 		if trees := w.Snapshot().Trees; trees.TimedOut != 1 || trees.Pending != 1 { // the last one may be in a batch
 			t.Errorf("%+v", trees)
@@ -186,11 +189,19 @@ func TestASkippedTupleIsRedeliveredUnlessItsBoltAcksLate(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			b, starter := gstorm.NewBuilder("skips"), &hosttest.Starter{Classic: true}
 			b.BoltFunc("total", ignore).State(gstorm.State[int]{Name: "n"}).From("spout", "", gstorm.Global)
-			w := keeping(t, b, starter, 3)
-			if synctest.Wait(); late {
-				time.Sleep(5 * time.Second) // on the virtual clock
+			w := keeping(t, b, starter, 1)
+			time.Sleep(100 * time.Millisecond) // on the virtual clock
+			if !late {
+				starter.Process(1).Answer("", []string{ackOfSecond})
 			}
-			starter.Process(1).Say(`{"command":"ack","id":"2"}`)
+			starter.Process(2).Say(`{"command":"emit","id":1,"tuple":[1],"need_task_ids":false}`)
+			synctest.Wait()
+			starter.Process(1).Answer("", nil)
+			starter.Process(2).Say(`{"command":"emit","id":2,"tuple":[1],"need_task_ids":false}`)
+			if late {
+				time.Sleep(5 * time.Second) // on the virtual clock
+				starter.Process(1).Say(ackOfSecond)
+			}
 			time.Sleep(40 * time.Second) // on the virtual clock
 			if got := taskOf(w, "bolt").Executed; got != want {
 				t.Errorf("late: %t, executed: %d", late, got)

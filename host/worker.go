@@ -122,7 +122,9 @@ func New(o Options) (*Worker, error) {
 func (w *Worker) chooseMode(self transfer.Peer) error {
 	w.env.Sinks = sink.NewSet(w.env.Drain)
 	if w.options.Commits == nil {
-		w.env.Atomic = slices.ContainsFunc(w.env.Plan.Components, func(c plan.Component) bool { return c.Config[gstorm.States] != nil || c.HasErrorRules() })
+		w.env.Atomic = slices.ContainsFunc(w.env.Plan.Components, func(c plan.Component) bool {
+			return c.Config[gstorm.States] != nil || c.HasErrorRules() || c.OrdersCalls()
+		})
 		return nil
 	}
 	every, _, err := w.env.Plan.Config.WithDefaults().Seconds(gstorm.CommitEvery)

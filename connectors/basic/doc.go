@@ -5,7 +5,7 @@ import "github.com/gstorm/gstorm/connectors/catalog"
 
 // Definitions returns the components of the package.
 func Definitions() []catalog.Definition {
-	return []catalog.Definition{logDefinition(), countDefinition(), dedupeDefinition(), teeDefinition(), sampleDefinition(), rateLimitDefinition(), filterDefinition(), mapDefinition(), stateQueryDefinition(), gateDefinition()}
+	return []catalog.Definition{logDefinition(), countDefinition(), dedupeDefinition(), teeDefinition(), sampleDefinition(), rateLimitDefinition(), filterDefinition(), mapDefinition(), stateQueryDefinition(), gateDefinition(), deadLettersDefinition()}
 }
 
 // atOnce is the delivery text of bolts without state.

@@ -198,7 +198,7 @@ func (s *server) wait(ctx context.Context, w http.ResponseWriter, r *request) {
 			http.Error(w, err.Error(), http.StatusInternalServerError)
 		}
 	case <-limit.C:
-		http.Error(w, "the message was not handled within the option timeout; it may be handled later", http.StatusGatewayTimeout)
+		http.Error(w, "the message was not handled within the option timeout; it may be handled later, so the job needs dedupe if you send it again", http.StatusGatewayTimeout)
 	case <-ctx.Done():
 	}
 }

@@ -1,6 +1,7 @@
 package intake
 
 import (
+	"iter"
 	"math/rand/v2"
 	"slices"
 	"sync"
@@ -49,6 +50,24 @@ func (t *Tuple) Len() int {
 		return 1
 	}
 	return len(t.Block.stamps)
+}
+
+// Redeliverable yields the unanswered tuples that t stands for, if they can be redelivered. They are valid until t is answered.
+func (t *Tuple) Redeliverable() iter.Seq[gstorm.Tuple] {
+	return func(yield func(gstorm.Tuple) bool) {
+		if t.Block == nil {
+			if t.Again != nil && !t.Input.Tick {
+				yield(t.Again.Tuple)
+			}
+			return
+		}
+		rows := t.Block.rows
+		for range t.Block.stamps {
+			if !yield(gstorm.Tuple{Source: t.Block.source, Packed: rows.Next()}) {
+				return
+			}
+		}
+	}
 }
 
 // appendRows appends a copy of each row of a block.

@@ -7,7 +7,6 @@ import (
 	"github.com/gstorm/gstorm/host/acker"
 	"github.com/gstorm/gstorm/host/internal/redelivery"
 	"github.com/gstorm/gstorm/host/internal/report"
-	"github.com/gstorm/gstorm/host/internal/tree"
 	"github.com/gstorm/gstorm/host/transfer"
 	"github.com/gstorm/gstorm/internal/model/late"
 	"github.com/gstorm/gstorm/internal/service/deadletters"
@@ -74,7 +73,7 @@ func (b *nativeBolt) replays() bool { return b.ReplaysInputs() && b.Memory.Timer
 // replayInput hands the tuple of a dead letter to the bolt, as the root of a tree.
 func (b *nativeBolt) replayInput(ctx context.Context, l *deadletters.Letter, t *gstorm.Tuple) {
 	b.warnOfReplay(l.ID)
-	lineages := b.Env.Trackers[b.ID].Open(tree.Message{Kept: &tree.Kept{Letter: l.ID}}, l.Time, 1, nil)
+	lineages := b.Env.Trackers[b.ID].Open(redelivery.MessageOf(l), l.Time, 1, nil)
 	batch := b.Convert(transfer.NewBatch([]transfer.Delivery{{Tuple: *t, Lineage: lineages[0]}}, b.Env.Now()))
 	if batch == nil {
 		return

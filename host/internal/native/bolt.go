@@ -463,7 +463,7 @@ func (b *nativeBolt) postpone(d transfer.Delivery, by *intake.Input, anchors []a
 		return false
 	}
 	if b.CountFailure(&d, cause) || *anchors[0].Acc == 0 && b.ReturnsToSpout(&d, anchors[0].Lineage, cause) {
-		if b.GiveUpAtEnd(d, anchors[0].Lineage, cause) {
+		if b.GiveUpAtOnce(d, anchors[0].Lineage, cause) {
 			by.CountFailed()
 			return true
 		}

@@ -54,7 +54,7 @@ func newConcurrentBolt(b *nativeBolt) (*concurrentBolt, error) {
 	c := &concurrentBolt{nativeBolt: b, limit: task.Concurrency(b.Component), lanes: map[string][]*call{}, returned: make(chan struct{}, 1)}
 	c.ordered, _, _ = b.Component.Config.Bool(gstorm.ConcurrencyOrdered) // Validate has checked it
 	b.portions, b.CloseSome = nil, nil                                   // the state of such a bolt does not spill
-	b.Memory.Shared, b.Ordered, b.concurrent = true, b.Memory.Table != nil, c
+	b.Memory.Shared, b.Ordered, b.concurrent = true, b.Memory.Table != nil || b.Component.OrdersCalls(), c
 	return c, nil
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/gstorm/gstorm/host/internal/redelivery"
 	"github.com/gstorm/gstorm/host/transfer"
 	"github.com/gstorm/gstorm/internal/model/sinkorder"
+	"github.com/gstorm/gstorm/internal/service/deadletters"
 )
 
 // directSink is a sinkorder.Sink in a run without checkpoints, where it has no outbox. A replay by the spout would come after newer tuples,
@@ -57,6 +58,10 @@ func (b *nativeBolt) writeDirect(n int, write func() error) error {
 func (b *nativeBolt) postponeOfBatch(d transfer.Delivery, by *intake.Input, anchors []acker.Anchor, cause *acker.Cause, own error) bool {
 	waits := errors.Is(own, sinkorder.ErrWaits)
 	refused := own != nil && !waits
+	if refused && b.keepsRefused(&d, anchors[0].Lineage, cause) {
+		by.CountFailed()
+		return true
+	}
 	if b.direct == nil || refused && b.direct.Kind() != sinkorder.Upserts {
 		return b.Env.Atomic && b.postpone(d, by, anchors, cause)
 	}
@@ -76,6 +81,21 @@ func (b *nativeBolt) postponeOfBatch(d transfer.Delivery, by *intake.Input, anch
 	d.Lineage = acker.Extend(anchors, b.Out.Random)
 	b.RedeliverInOrder(d, cause)
 	return true
+}
+
+// keepsRefused makes a dead letter of a tuple that a sink has refused for the last time, and reports whether it has. With state, a replay from
+// the spout would count the tuple twice in the other bolts.
+func (b *nativeBolt) keepsRefused(d *transfer.Delivery, lineage *acker.Lineage, cause *acker.Cause) bool {
+	isLast := redelivery.Exhausted(d.Failures+1, b.Settings.RetryMax, false)
+	if b.direct == nil || !b.Env.Atomic || !isLast || !b.ReplaysInputs() || acker.IsCall(lineage.Time()) || b.IsReplay(lineage) {
+		return false
+	}
+	letter, err := b.InputLetter(&d.Tuple, lineage, cause)
+	if err != nil {
+		return false
+	}
+	letter.Failures = uint64(d.Failures + 1)
+	return b.Letters.Put([]*deadletters.Letter{letter}, "the tuple fails instead") == 1
 }
 
 // warnOfReplay warns that a dead letter is older than what a sink has written since.

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"log/slog"
 	"math"
-	"strings"
 	"sync/atomic"
 	"time"
 
@@ -253,10 +252,6 @@ func (b *timeBolt) replay(ctx context.Context) {
 		r := &result{stream: l.Stream, task: l.Direct, at: l.Time, letter: l.ID}
 		var err error
 		r.values, err = packed.Values(l.Packed)
-		if why := deadletters.NotReplayable(l.Stream); why != "" {
-			cause, _, _ := strings.Cut(l.Cause.Reason, "; "+why)
-			err = fmt.Errorf("%s; %s", cause, why)
-		}
 		if err != nil {
 			b.tracker.Refuse(tree.Message{Value: r, Kept: &tree.Kept{Letter: l.ID}}, b.Cause(err.Error()))
 			continue

@@ -139,7 +139,8 @@ func (b *childBolt) noteUnanswered() {
 	n := b.InFlight.Awaited() + untracked // the others were replayed
 	if n > 0 && !b.omitsAcks() {
 		b.Log.Warn("the bolt has ended without an ack for " + stats.Quantity(n, "tuple") +
-			", so their results may be missing: if it buffers tuples, flush and ack the rest when it closes")
+			", so their results may be missing: if it buffers tuples, flush and ack the rest when it closes. " +
+			"If it omits the ack after an error, fail the tuple instead")
 	}
 }
 

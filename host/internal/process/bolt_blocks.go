@@ -67,7 +67,7 @@ func (s *boltSession) nextBatch() *transfer.Batch {
 // encodeRuns sets blockWriter.parts. It returns false if the runs of the batch have to be split.
 func (s *boltSession) encodeRuns(batch *transfer.Batch) bool {
 	w := &s.blocks
-	if !w.on || s.lifetime.most > 0 || s.isolation.on {
+	if !w.on || s.lifetime.most > 0 || s.isolation.on || s.Redeliveries.Blocking() {
 		return false
 	}
 	for len(w.parts) < len(batch.Runs) {

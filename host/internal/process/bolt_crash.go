@@ -90,27 +90,45 @@ func (s *boltSession) isolateRetries(batch *transfer.Batch) bool {
 	return true
 }
 
-// ticksBeforeRetry appends last ticks if the next tuple has failed before, and reports whether it has. That tuple probably crashes the process again.
-func (s *boltSession) ticksBeforeRetry() bool {
-	c := &s.bolt.cursor
-	if len(c.Batch.Runs) > 0 || c.Batch.Failures(c.Handed) == 0 {
-		return false
+// ticksAroundRetry appends last ticks if the bolt has to flush before its next tuple, and reports whether it has. A tuple that has
+// crashed the process probably does so again. And ticks do for a batch that the user's code collects what separate does for a library's.
+func (s *boltSession) ticksAroundRetry() bool {
+	c, failures := &s.bolt.cursor, 0
+	if len(c.Batch.Runs) == 0 {
+		failures = c.Batch.Failures(c.Handed)
 	}
-	s.record()
-	s.out = s.frames.End(s.out)
-	s.appendLastTicks()
-	return true
+	alone := s.isTriedAlone(failures) && s.FailsBatches.Load()
+	due := alone || s.ticksNext || failures > 0 && s.bolt.crashes.losesMemory
+	if s.ticksNext = alone; due {
+		s.record()
+		s.out = s.frames.End(s.out)
+		s.appendLastTicks()
+	}
+	return due
+}
+
+// noteFail is called with each tuple that the bolt fails.
+func (s *boltSession) noteFail(id uint64) {
+	hasReturned := id < s.kept.returned || s.bolt.acks.late
+	if habits := s.Habits(); hasReturned && habits.StormAPI && !habits.Batching {
+		s.FailsBatches.Store(true)
+	}
+}
+
+// isTriedAlone reports whether the attempt after so many failures is made one by one: the last one, and so few others that an outage causes few calls.
+func (s *boltSession) isTriedAlone(failures int) bool {
+	isPowerOfTwo := failures&(failures-1) == 0
+	return failures > 0 && s.IsLastAttempt(failures) || failures > 1 && isPowerOfTwo
 }
 
 // isolated is boltSession.batchFailures after a tuple that has to be alone. The next tuple differs, and so begins another batch.
 const isolated = -1
 
 // separate ends the open batch of a batching bolt before a tuple that has failed, because one bad tuple fails its whole batch. Retried
-// tuples are not mixed with others. Some attempts are made one by one: the last one, and so few others that an outage causes few calls.
+// tuples are not mixed with others.
 func (s *boltSession) separate(d *transfer.Delivery) {
 	failures := d.Counted()
-	isPowerOfTwo := failures&(failures-1) == 0
-	alone := failures > 0 && s.IsLastAttempt(failures) || failures > 1 && isPowerOfTwo
+	alone := s.isTriedAlone(failures)
 	if d.Alone {
 		alone, failures = true, isolated
 	}
@@ -179,8 +197,10 @@ func (s *boltSession) blame(cause *acker.Cause) (excused bool) {
 	searches := len(blamed) == 0 && len(unanswered) > 0 && s.lastFailures == 0
 	excused = searches || s.looksLikeOutage(blamed) || s.lastFailures > 1 || slices.ContainsFunc(blamed, hasFailed)
 	c.suspects = max(b.InFlight.Unanswered(), 1) + s.isolation.left
-	c.costly = c.costly || b.Habits().StormAPI && !b.Habits().Batching && b.Keeps.Load() && s.p.Death().Signal == ""
-	c.losesMemory = b.Habits().StormAPI && !b.Habits().Batching && b.Settings.Tick > 0 && s.p.Death().Signal == ""
+	exitedByItself := s.p.Death().Signal == ""
+	mayHaveOwnBuffer := b.Habits().StormAPI && !b.Habits().Batching
+	c.costly = c.costly || exitedByItself && mayHaveOwnBuffer && b.Keeps.Load()
+	c.losesMemory = exitedByItself && mayHaveOwnBuffer && b.Settings.Tick > 0
 	b.warnOfRepeats()
 	b.giveUp(cause, blamed)
 	return excused && s.Habits().Heartbeats // without them, a crash in its initialization looks the same

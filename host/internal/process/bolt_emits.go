@@ -71,7 +71,11 @@ func (s *boltSession) hold(e *heldEmit, anchors []uint64) {
 }
 
 // release sends the held emits of the tuples first to last, which are still in flight.
-func (s *boltSession) release(first, last uint64) { s.sendHeld(first, last, false) }
+func (s *boltSession) release(first, last uint64) {
+	if s.withheld == nil { // a function acks each call, and its result may only stand for a withheld one
+		s.sendHeld(first, last, false)
+	}
+}
 
 // sendHeld is release. acked says that the tuples are about to be acked, so that no other emit of theirs can follow.
 func (s *boltSession) sendHeld(first, last uint64, acked bool) {

@@ -83,7 +83,7 @@ func (s *boltSession) handlersReturned(end uint64, idle bool) {
 	if habits := s.Habits(); !s.Env.Atomic || !habits.StormAPI || habits.Batching {
 		return
 	}
-	if s.Env.Checkpoints != nil && time.Since(oldest) >= task.AckPatience+s.TickPatience() {
+	if s.Env.Checkpoints != nil && !s.acksImplicitly() && time.Since(oldest) >= task.AckPatience+s.TickPatience() {
 		s.bolt.warnIfNeverAcks()
 	}
 	if s.InFlight.HasForgotten() {

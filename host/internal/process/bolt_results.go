@@ -73,10 +73,16 @@ func (r *resultReader) read(m *multilang.Message) {
 	for !r.broken && r.message.Left() {
 		t, known := r.InFlight.Get(r.next[0])
 		r.traced = t.Lineage.Traced()
-		counts := r.message.Rows(t.Len())
+		rows, reorders := t.Len(), r.reorders()
+		if reorders {
+			rows = 1
+		}
+		counts := r.message.Rows(rows)
 		switch {
 		case !known:
 			r.skip(counts)
+		case reorders && counts != nil && (t.Block == nil || r.isBlocked(&t)):
+			r.answerInOrder(&t, counts[0], now)
 		case t.Block != nil:
 			r.answerRows(&t, counts, now)
 		default:
@@ -108,6 +114,37 @@ func (r *resultReader) answerSingle(t *intake.Tuple, counts []int, now time.Time
 	r.emitResults(counts[0], t.Lineage.Stamp(), row)
 	r.send()
 	r.endPart(func(_ uint64, f *intake.Tuple) { r.ack(f, now) })
+}
+
+// answerInOrder answers a single call that may have to wait or has waited, or a block's first row that has to wait. See bolt_call_order.go.
+func (r *resultReader) answerInOrder(t *intake.Tuple, results int, now time.Time) {
+	id := r.next[0]
+	if t.Block == nil {
+		for range results {
+			r.held.add(r.keepResult(t, now), r.next[:])
+		}
+		r.ackCall(id, now)
+		r.next[0]++
+		return
+	}
+	call := r.InFlight.TakeRow(id, r.Out.Random)
+	for range results {
+		r.withheld.add(call, r.keepResult(call, now))
+	}
+	r.FailTuple(call, nil, id)
+	if t.Len() == 0 {
+		r.endPart(func(_ uint64, f *intake.Tuple) { r.Answers.Answer(f, nil) })
+	}
+}
+
+// keepResult returns the next result, to be sent later.
+func (r *resultReader) keepResult(call *intake.Tuple, now time.Time) *heldEmit {
+	result := &gstorm.Tuple{JSON: r.message.JSON(rowOf(call))}
+	targets, err := r.Out.Route(gstorm.DefaultStream, 0, result, r.arity)
+	if err != nil {
+		r.lose(0, err)
+	}
+	return &heldEmit{routed: r.Out.Keep(result, targets), bytes: len(result.JSON), since: now}
 }
 
 // rowOf returns the field row of a call.

@@ -39,7 +39,7 @@ type boltSession struct {
 	// replaced is set when another process will replace this one, which then gets no more tuples.
 	replaced bool
 	last     bool // the next write is the last one
-	returns  bool // after a failure, the process returns the later tuples of the key unhandled
+	returns  bool // after a failure, the process returns the later tuples of the key unhandled, or the host withholds their results
 
 	holds  bool // emits wait for the ack of their anchor; the reader uses this and the next four
 	held   heldEmits
@@ -51,14 +51,17 @@ type boltSession struct {
 	watchesTimes bool      // see watchBatchTimes; the reader uses this and the next
 	batch        [2]uint64 // the first and last anchor of the last emit with several
 
+	withheld   *withheldResults // nil: the component is no function whose results stay in order
 	blocks     blockWriter
 	results    *resultReader // nil: the process takes no blocks
 	blockError *childError   // see handleError
 	flow       flowControl
 	kept       keptTuples
+	sample     ackSample
 
 	isolation     isolation
 	splitsBatches bool // see separate
+	ticksNext     bool // used by the writer: see ticksAroundRetry
 	batchFailures int  // used by the writer: how often the tuples of the open batch have failed
 	lastFailures  int  // used by the reader: how often the tuple has failed whose fail was the last answer; 0: that was no fail
 
@@ -83,6 +86,9 @@ func newBoltSession(s *childSession, b *childBolt) *boltSession {
 	bs := &boltSession{childSession: s, bolt: b, times: report.AnswerTimes{Count: s.Count}}
 	bs.frames.Batches = s.p.Extension().Has(multilang.FeatureBatch)
 	bs.returns = s.p.Extension().Has(multilang.FeatureOrder)
+	if s.Ordered && s.Component.OrdersCalls() {
+		bs.returns, bs.withheld = true, newWithheldResults()
+	}
 	bs.frames.Packed = s.p.Extension().Has(multilang.FeaturePacked)
 	bs.limitFlow()
 	bs.prepareBlocks()
@@ -92,6 +98,9 @@ func newBoltSession(s *childSession, b *childBolt) *boltSession {
 	bs.splitsBatches = bs.Habits().StormAPI && bs.Flushing.Possible.Load() || s.Settings.Errors != nil
 	s.reported.Decide = s.Decide
 	b.acks.expected = b.acks.expected || s.p.Extension().Has(multilang.FeatureAutoAck) || s.p.Extension().Has(multilang.FeatureManualAck)
+	if bs.maySkip() && bs.Habits().Heartbeats && s.Stepping == nil && b.crashes.suspects == 0 {
+		bs.sample.left = sampledTuples
+	}
 	bs.kept.implicit.Store(bs.mayAckImplicitly())
 	if b.crashes.suspects > 0 && bs.Habits().Heartbeats {
 		bs.isolation = isolation{on: true, left: b.crashes.suspects, last: s.InFlight.NextID() - 1}
@@ -252,7 +261,7 @@ func (s *boltSession) fill() (more bool) {
 	defer func() { s.out = s.frames.End(s.out) }()
 	c := &s.bolt.cursor
 	for s.hasRoom() {
-		if s.awaitsSuspect() || s.awaitsRound() {
+		if s.awaitsSuspect() || s.awaitsRound() || s.awaitsSample() {
 			return false
 		}
 		if c.Batch == nil {
@@ -271,12 +280,12 @@ func (s *boltSession) fill() (more bool) {
 		now := time.Now()
 		begin, enough := c.Handed, false // enough: this process gets no more tuples
 		for id := s.InFlight.NextID(); !c.Finished() && (s.hasRoom() || len(c.Batch.Runs) > 0) && !enough; {
-			if s.bolt.crashes.losesMemory && s.ticksBeforeRetry() {
+			if s.Settings.Tick > 0 && s.ticksAroundRetry() {
 				id = s.InFlight.NextID()
 			}
 			if s.add(id, now) {
 				enough = s.countTuple() && !s.last
-				if s.isolation.handedOver(id, now) || s.fillsRound(now) {
+				if s.isolation.handedOver(id, now) || s.fillsRound(now) || s.sample.handedOver(now) {
 					break
 				}
 				id++
@@ -328,7 +337,7 @@ func (s *boltSession) add(id uint64, now time.Time) bool {
 	} else if s.blocks.rows.Calls || s.keepsValues() {
 		s.added[len(s.added)-1].Values = new(*t)
 	}
-	err := s.encode(id, t)
+	err := s.encode(id, s.withheld.handOver(id, t))
 	if err == nil {
 		return true
 	}
@@ -377,7 +386,7 @@ func (s *boltSession) takeUrgent(dst []byte) []byte {
 	}
 	if !s.Redeliveries.Empty() {
 		for _, id := range s.Redeliveries.Fence(s.BlockedInFlight) {
-			if s.returns {
+			if s.returns && s.withheld == nil {
 				dst = multilang.AppendResume(dst, id)
 			}
 		}
@@ -520,10 +529,11 @@ func (s *boltSession) answer(m *multilang.Message) {
 	now := time.Now()
 	if !m.TupleIDOK {
 		unknown = 1
+	} else if s.withheld != nil {
+		s.answerCalls(m, now)
 	} else if m.Command == multilang.Ack {
 		s.noteAck(m)
-		s.sendHeld(m.TupleID, m.LastID, true)
-		over, unknown = s.InFlight.Answer(m.TupleID, m.LastID, func(_ uint64, f *intake.Tuple) { s.ack(f, now) })
+		over, unknown = s.ackAll(m.TupleID, m.LastID, now)
 	} else {
 		s.discard(m.TupleID, m.LastID)
 		over, unknown = s.InFlight.Answer(m.TupleID, m.LastID, func(id uint64, f *intake.Tuple) { s.fail(id, f, now) })
@@ -536,6 +546,12 @@ func (s *boltSession) answer(m *multilang.Message) {
 		// answered twice, or forgotten after its timeout: the first answer counts
 		s.warn(m.Command.String()+" of a tuple that is over", slog.String("tuple", tupleID(m)))
 	}
+}
+
+// ackAll sends the held emits of the tuples first to last, and acks them. It returns what intake.InFlight.Answer does.
+func (s *boltSession) ackAll(first, last uint64, now time.Time) (over, unknown uint64) {
+	s.sendHeld(first, last, true)
+	return s.InFlight.Answer(first, last, func(_ uint64, f *intake.Tuple) { s.ack(f, now) })
 }
 
 // answered is called after the acks, fails or results of a message.
@@ -561,11 +577,24 @@ func (s *boltSession) ack(f *intake.Tuple, now time.Time) {
 }
 
 func (s *boltSession) fail(id uint64, f *intake.Tuple, now time.Time) {
+	s.failWith(s.explainFail(id, f, now), id, f)
+}
+
+// explainFail returns why the process has failed a tuple, by the errors that it has just reported.
+func (s *boltSession) explainFail(id uint64, f *intake.Tuple, now time.Time) *acker.Cause {
 	s.times.Add(f.Since, now)
+	s.noteFail(id)
 	s.reportBlockError(&f.Lineage)
 	cause := s.cause(id, "the component failed the tuple")
 	if bug := s.reported.Explain(id, cause); bug != "" {
 		s.noteBug(f, bug)
+	}
+	return cause
+}
+
+func (s *boltSession) failWith(cause *acker.Cause, id uint64, f *intake.Tuple) {
+	if s.givesUpCall(f, cause) {
+		return
 	}
 	if !s.returns {
 		id = 0

@@ -171,7 +171,7 @@ func (c *Child) spec() (child.Spec, error) {
 	for _, feature := range c.declarations() {
 		greeting.Extension = greeting.Extension.With(feature)
 	}
-	if c.Ordered {
+	if c.Ordered && !c.Component.OrdersCalls() {
 		greeting.Extension = greeting.Extension.With(multilang.FeatureOrder)
 	}
 	return child.Spec{

@@ -3,7 +3,6 @@ package redelivery
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"log/slog"
 	"strings"
@@ -27,7 +26,7 @@ const (
 // BadInput makes dead letters of the records and tuples that a spout's task rejects, or of a bolt's late tuples. The caller reports and counts these, whether or not
 // they can be stored. Only the goroutine that emits uses it. The methods of a nil BadInput do nothing.
 //
-// Bad input may fill only half of the queue. A bolt retries its bad tuples while the queue is full, so a bad file would otherwise stall the job.
+// Bad input may fill only half of the queue. A bolt retries its failed tuples while the queue is full, so a bad file would otherwise stall the job.
 type BadInput struct {
 	// Batches lets letters wait for Flush. It is for a run without checkpoints, where no ack promises that the row is stored.
 	Batches bool
@@ -35,6 +34,7 @@ type BadInput struct {
 	letters           *DeadLetters
 	waiting           []*deadletters.Letter
 	refused, loggedAt time.Time
+	known             map[[2]string]bool // places and values; see SkipKnown
 }
 
 // NewBadInput returns nil if there is no place for dead letters. Otherwise the task replays its letters from now on, whatever Max is.
@@ -46,6 +46,19 @@ func NewBadInput(letters *DeadLetters) *BadInput {
 	return &BadInput{letters: letters}
 }
 
+// SkipKnown is for a spout that reads its source again at each start. No letter is made of a record that has one among the given letters.
+func (b *BadInput) SkipKnown(letters []deadletters.Letter) {
+	if b == nil {
+		return
+	}
+	b.known = map[[2]string]bool{}
+	for i := range letters {
+		if l := &letters[i]; l.Component == b.letters.Component.ID {
+			b.known[[2]string{l.Message, string(l.Values)}] = true
+		}
+	}
+}
+
 // Accepts reports whether letters are being made. Callers can save work otherwise.
 func (b *BadInput) Accepts() bool { return b != nil && time.Since(b.refused) >= refusedPause }
 
@@ -55,9 +68,9 @@ func (b *BadInput) AddRecord(e *badrecord.Error, withOffset bool) {
 	if !b.Accepts() {
 		return
 	}
-	put := b.letters.List.Put
-	if journal, ok := b.letters.List.(*deadletters.Journal); ok && !withOffset {
-		put = journal.PutNow
+	put := b.letters.storeNow
+	if withOffset {
+		put = b.letters.store
 	}
 	fields, values := e.Tuple()
 	b.add(put, b.letter(badrecord.Stream, fields, &gstorm.Tuple{Values: values}, e.Place, e.Err))
@@ -74,12 +87,12 @@ func (b *BadInput) AddTuple(t *gstorm.Tuple, direct int, place string, why error
 	case l == nil:
 	case len(l.Values) > badrecord.MostBytes && l.Stream == deadletters.LateStream:
 		beginning := strings.ToValidUTF8(string(l.Values[:badrecord.MostBytes]), "")
-		b.add(b.letters.List.Put, b.letter(l.Stream, gstorm.Fields{"beginning"}, &gstorm.Tuple{Values: gstorm.Values{beginning}}, place, why))
+		b.add(b.letters.store, b.letter(l.Stream, gstorm.Fields{"beginning"}, &gstorm.Tuple{Values: gstorm.Values{beginning}}, place, why))
 	case len(l.Values) > badrecord.MostBytes:
 		b.AddRecord(&badrecord.Error{Record: badrecord.Record{Data: string(l.Values)}, Place: place, Err: why}, true)
 	default:
 		l.Direct = direct
-		b.add(b.letters.List.Put, l)
+		b.add(b.letters.store, l)
 	}
 }
 
@@ -98,10 +111,8 @@ func (b *BadInput) letter(stream string, fields gstorm.Fields, t *gstorm.Tuple, 
 	return l
 }
 
-type putFunc = func(most int, letters ...*deadletters.Letter) (int, error)
-
 func (b *BadInput) add(put putFunc, l *deadletters.Letter) {
-	if l == nil {
+	if l == nil || b.known[[2]string{l.Message, string(l.Values)}] {
 		return
 	}
 	b.waiting = append(b.waiting, l)
@@ -116,7 +127,7 @@ func (b *BadInput) Flush(busy bool) {
 		return
 	}
 	if !busy || time.Since(b.waiting[0].First) >= batchAge {
-		b.store(b.letters.List.Put)
+		b.store(b.letters.store)
 	}
 }
 
@@ -133,7 +144,7 @@ func (b *BadInput) logLoss(err error) {
 		return
 	}
 	b.loggedAt = time.Now()
-	if errors.As(err, new(*deadletters.FullError)) {
+	if isFull(err) {
 		b.letters.Log.Error("further bad or late records are lost without a dead letter, because the queue is half full: replay or drop letters, or raise " + gstorm.RetryDeadLetters)
 		return
 	}

@@ -1,8 +1,10 @@
 package redelivery
 
 import (
+	"cmp"
 	"errors"
 	"log/slog"
+	"slices"
 	"strconv"
 	"time"
 
@@ -39,6 +41,15 @@ type DeadLetterOptions struct {
 	Wake func()
 	// Checkpoint asks for a checkpoint; nil: the run takes none.
 	Checkpoint func()
+	// Overwrites is the ID of a sink in which a replay can replace a newer row; "": there is none.
+	Overwrites string
+	// Stream gets each new letter, also if the list is full; nil: the topology reads none.
+	Stream *Stream
+	// Gate is the task's checkpoint.Gate.
+	Gate interface {
+		Enter()
+		Leave()
+	}
 }
 
 // NewDeadLetters returns the dead letters of a task.
@@ -69,7 +80,7 @@ func (r *DeadLetters) Letter(stream string, fields gstorm.Fields, t *gstorm.Tupl
 	}
 	return &deadletters.Letter{
 		Component: r.Component.ID, Task: r.ID, Stream: stream, Message: message, Time: at, Storage: deadletters.InList,
-		Fields: fields, Values: text, Packed: kept.Packed, Failures: 1, First: now, Last: now, Cause: cause,
+		Fields: fields, Values: text, Packed: kept.Packed, Failures: 1, First: now, Last: now, Cause: cause, Signature: signatureOf(r.Component),
 	}, err
 }
 
@@ -80,28 +91,87 @@ func (r *DeadLetters) InputLetter(t *gstorm.Tuple, at int64, cause *acker.Cause)
 
 // Put stores letters, with checkpoints in the next one, and returns how many. otherwise says what happens to the others.
 func (r *DeadLetters) Put(list []*deadletters.Letter, otherwise string) int {
-	return r.put(r.List.Put, list, otherwise)
+	n, _ := r.put(r.store, list, otherwise)
+	return n
 }
 
-// putNow is Put for tuples whose spout is acked without waiting for a checkpoint.
-func (r *DeadLetters) putNow(list []*deadletters.Letter, otherwise string) int {
-	if journal, ok := r.List.(*deadletters.Journal); ok {
-		return r.put(journal.PutNow, list, otherwise)
+// PutBad stores the letter of a tuple that would fail again. If the list is full, the tuple counts as lost, because retrying it would
+// stall the others. PutBad returns false if the list can't be written.
+func (r *DeadLetters) PutBad(l *deadletters.Letter) bool {
+	_, err := r.put(r.store, []*deadletters.Letter{l}, "bad tuples are lost while it is full, and otherwise retried")
+	switch {
+	case err == nil:
+		r.CountRejected(l.Cause.Reason)
+	case isFull(err):
+		r.Lose(1, "can't handle them, and the dead-letter list is full")
+	default:
+		return false
 	}
-	return r.Put(list, otherwise)
+	return true
 }
 
-func (r *DeadLetters) put(store func(int, ...*deadletters.Letter) (int, error), list []*deadletters.Letter, otherwise string) int {
+func isFull(err error) bool {
+	_, is := errors.AsType[*deadletters.FullError](err)
+	return is
+}
+
+type putFunc = func(most int, letters ...*deadletters.Letter) (int, error)
+
+// store is deadletters.Queue.Put for the list and the stream. The caller is inside its gate.
+func (r *DeadLetters) store(most int, list ...*deadletters.Letter) (int, error) {
+	n, err := r.List.Put(most, list...)
+	return r.emit(list, n, err)
+}
+
+// storeNow is store for tuples whose spout is acked without waiting for a checkpoint. The caller is outside its gate.
+func (r *DeadLetters) storeNow(most int, list ...*deadletters.Letter) (int, error) {
+	journal, ok := r.List.(*deadletters.Journal)
+	if !ok {
+		return r.store(most, list...)
+	}
+	if r.Stream != nil {
+		r.Gate.Enter()
+		defer r.Gate.Leave()
+	}
+	n, err := journal.PutNow(most, list...)
+	return r.emit(list, n, err)
+}
+
+// emit sends the letters of which the list has taken n to the stream, and returns how many are in either. err is that of the list.
+func (r *DeadLetters) emit(list []*deadletters.Letter, n int, err error) (int, error) {
+	if r.Stream == nil {
+		return n, err
+	}
+	if isFull(err) {
+		r.WarnOnce("only streamed", 0, "the dead-letter list has no room, so further dead letters are only in their stream, and can't be replayed: replay or drop letters, or raise "+gstorm.RetryDeadLetters)
+		for _, l := range list[n:] {
+			l.ID = cmp.Or(l.ID, deadletters.UnlistedID())
+		}
+		n, err = len(list), nil
+	}
+	fresh := slices.DeleteFunc(slices.Clone(list[:n]), func(l *deadletters.Letter) bool { return l.Replays > 0 })
+	if refusal := r.Stream.Emit(fresh); refusal != nil {
+		r.ReportLost(0, "a dead letter can't be emitted: "+refusal.Error())
+	}
+	return n, err
+}
+
+func (r *DeadLetters) put(store putFunc, list []*deadletters.Letter, otherwise string) (int, error) {
 	n, err := store(r.Capacity, list...)
 	if err != nil {
 		text := "a dead letter can't be written; " + otherwise
-		if errors.As(err, new(*deadletters.FullError)) {
+		if isFull(err) {
 			text = "the dead-letter list is full; " + otherwise + "; gstorm dead-letters replays or drops letters"
 		}
 		r.LogProblem(text, slog.Any("error", err), slog.Int("letters", len(list)-n))
 	}
+	for _, l := range list[:n] {
+		if l.Replays > 0 {
+			r.replays.noteAgain(l.ID)
+		}
+	}
 	r.logStored(list[:n])
-	return n
+	return n, err
 }
 
 // logStored logs new letters. Repeats of a cause are counted.
@@ -109,6 +179,7 @@ func (r *DeadLetters) logStored(list []*deadletters.Letter) {
 	if len(list) == 0 {
 		return
 	}
+	r.warnOfOverwrites()
 	first := list[0]
 	if n := r.Reports.Tally("letters "+first.Cause.ID(), len(list)); n > 0 {
 		r.Log.Warn("failed tuples are now dead letters", slog.Int("letters", n), slog.String("first", first.ID),
@@ -126,19 +197,17 @@ func (r *DeadLetters) LogProblem(text string, attrs ...any) {
 
 // InputOf returns the tuple of a dead letter that the task had received; nil: the letter is of no input of its component.
 func (r *DeadLetters) InputOf(l *deadletters.Letter) *gstorm.Tuple {
-	for _, in := range r.Component.Inputs {
-		if deadletters.InputStream(in.From, in.StreamID()) != l.Stream {
-			continue
-		}
-		tuple := &gstorm.Tuple{Source: &gstorm.Source{Component: in.From, Stream: in.StreamID(), Task: l.Task, Fields: l.Fields}, JSON: l.Values}
-		if l.Packed != nil {
-			if values, err := packed.Values(l.Packed); err == nil {
-				tuple.JSON, tuple.Values = nil, values
-			}
-		}
-		return tuple
+	in := inputOf(r.Component, l)
+	if in == nil {
+		return nil
 	}
-	return nil
+	tuple := &gstorm.Tuple{Source: &gstorm.Source{Component: in.From, Stream: in.StreamID(), Task: l.Task, Fields: l.Fields}, JSON: l.Values}
+	if l.Packed != nil {
+		if values, err := packed.Values(l.Packed); err == nil {
+			tuple.JSON, tuple.Values = nil, values
+		}
+	}
+	return tuple
 }
 
 // CountRejected counts a bad tuple that is now a dead letter. It is missing from the results, so it counts as lost, unless the

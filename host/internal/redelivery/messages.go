@@ -173,7 +173,7 @@ func (r *Messages) StoreLetters() int {
 	for i := range r.pendingLetters {
 		list[i] = r.pendingLetters[i].letter
 	}
-	n := r.putNow(list, "the spout gets the failure instead")
+	n, _ := r.put(r.storeNow, list, "the spout gets the failure instead")
 	for _, d := range r.pendingLetters[n:] {
 		r.storeCount(&d.end.Owner, d.failures)
 	}

@@ -49,3 +49,9 @@ func (p *Poison) IsProven(fingerprint uint64) bool {
 func CrashDelay(failures int) time.Duration {
 	return backoff.Policy{First: Delay(1), Max: 10 * time.Minute}.Delay(failures)
 }
+
+// ScatteredDelay is Delay for the tuples of a failed batch that the host can't end. It spreads them over later batches, so that
+// one bad tuple does not keep failing the same others. fraction is a random number from 0 to 1.
+func ScatteredDelay(failures int, fraction float64) time.Duration {
+	return time.Duration(float64(Delay(failures)) * (0.5 + fraction))
+}

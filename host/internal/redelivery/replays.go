@@ -2,13 +2,16 @@ package redelivery
 
 import (
 	"context"
+	"fmt"
 	"log/slog"
+	"strings"
 	"sync"
 	"time"
 
 	"github.com/gstorm/gstorm/host/acker"
 	"github.com/gstorm/gstorm/host/internal/report"
 	"github.com/gstorm/gstorm/host/internal/tree"
+	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/internal/observe/stats"
 	"github.com/gstorm/gstorm/internal/service/deadletters"
 )
@@ -24,14 +27,20 @@ const (
 // made it and the worker. A letter stays on the list until its tree is acked, or with checkpoints until one has its tuple or its effects.
 type replays struct {
 	mu      sync.Mutex // guards all below
-	waiting []deadletters.Letter
+	waiting []replay
+	again   map[string]bool // letters that a checkpoint had removed, and whose tuples were given up again
 	begun   map[string]bool // emitted letters whose end is not on the list yet
 	acked   []string        // letters to be removed from the list
 	ends    int             // number of replays that have ended
 }
 
+type replay struct {
+	deadletters.Letter
+	nulls []string // fields that it lacks
+}
+
 // WatchReplays calls FindReplays until ctx ends.
-func WatchReplays(ctx context.Context, store deadletters.Queue, tasks []*DeadLetters, log *slog.Logger) {
+func WatchReplays(ctx context.Context, p *plan.Plan, store deadletters.Queue, tasks []*DeadLetters, log *slog.Logger) {
 	if store == nil {
 		return
 	}
@@ -42,13 +51,13 @@ func WatchReplays(ctx context.Context, store deadletters.Queue, tasks []*DeadLet
 		case <-ctx.Done():
 			return
 		case <-every.C:
-			FindReplays(store, tasks, log)
+			FindReplays(p, store, tasks, log)
 		}
 	}
 }
 
 // FindReplays tells tasks which letters of their store they are to replay. It does nothing for a nil store.
-func FindReplays(store deadletters.Queue, tasks []*DeadLetters, log *slog.Logger) {
+func FindReplays(p *plan.Plan, store deadletters.Queue, tasks []*DeadLetters, log *slog.Logger) {
 	if store != nil && store.Changed() {
 		ends := make([]int, len(tasks))
 		for i, r := range tasks {
@@ -58,8 +67,9 @@ func FindReplays(store deadletters.Queue, tasks []*DeadLetters, log *slog.Logger
 		if err != nil {
 			log.Error("the dead letters can't be read", "error", err)
 		}
+		fitted := fitAll(p, store, all, log)
 		for i, r := range tasks {
-			r.want(all, ends[i])
+			r.want(fitted, ends[i])
 		}
 	}
 	for _, r := range tasks {
@@ -70,6 +80,23 @@ func FindReplays(store deadletters.Queue, tasks []*DeadLetters, log *slog.Logger
 	}
 }
 
+// fitAll returns the letters as they are replayed, and ends the replays of those that the topology can't take.
+func fitAll(p *plan.Plan, store deadletters.Queue, all []deadletters.Letter, log *slog.Logger) (fitted []replay) {
+	for _, l := range all {
+		nulls, why := fit(p, &l)
+		if why == nil {
+			fitted = append(fitted, replay{l, nulls})
+			continue
+		}
+		l.Cause.Reason = refusal(&l, why.Error()).Error()
+		if err := store.Failed(l.ID, time.Now(), l.Cause); err != nil {
+			log.Error("that the replay of a dead letter has failed can't be written", slog.String("letter", l.ID), slog.Any("error", err))
+		}
+		log.Warn("the replay of a dead letter has failed", slog.String("component", l.Component), slog.String("letter", l.ID), slog.String("cause", l.Cause.Reason))
+	}
+	return fitted
+}
+
 func (p *replays) count() int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -78,7 +105,7 @@ func (p *replays) count() int {
 
 // want sets the letters to be replayed. all was read when ends replays had ended; if another one has ended since, all is
 // outdated, and the changed list is read again soon.
-func (r *DeadLetters) want(all []deadletters.Letter, ends int) {
+func (r *DeadLetters) want(all []replay, ends int) {
 	r.replays.mu.Lock()
 	defer r.replays.mu.Unlock()
 	if r.replays.ends != ends {
@@ -87,7 +114,7 @@ func (r *DeadLetters) want(all []deadletters.Letter, ends int) {
 	r.replays.waiting = nil
 	for i := range all {
 		l := &all[i]
-		if l.Component == r.Component.ID && r.Home(l) == r.ID && !r.replays.begun[l.ID] {
+		if l.Component == r.Component.ID && r.Home(&l.Letter) == r.ID && !r.replays.begun[l.ID] {
 			r.replays.waiting = append(r.replays.waiting, *l)
 		}
 	}
@@ -144,7 +171,11 @@ func (r *DeadLetters) Next() (l deadletters.Letter, ok bool) {
 	if len(r.replays.waiting) == 0 || len(r.replays.begun) >= replaysAtOnce {
 		return l, false
 	}
-	l, r.replays.waiting = r.replays.waiting[0], r.replays.waiting[1:]
+	if nulls := r.replays.waiting[0].nulls; nulls != nil {
+		r.WarnOnce("new fields "+r.Component.ID, 0, "dead letters are replayed with null in the fields that were added since: "+strings.Join(nulls, ", "))
+	}
+	r.warnOfOverwrites()
+	l, r.replays.waiting = r.replays.waiting[0].Letter, r.replays.waiting[1:]
 	if r.replays.begun == nil {
 		r.replays.begun = map[string]bool{}
 	}
@@ -158,7 +189,9 @@ func (r *DeadLetters) Replayed(o *acker.Outcome[tree.Message], now time.Time) {
 	if r.Checkpoint != nil {
 		defer r.Checkpoint()
 	}
-	if o.Kind == acker.Acked {
+	if r.replays.takeAgain(id) {
+		r.Log.Warn("the replay of a dead letter has failed", slog.String("letter", id))
+	} else if o.Kind == acker.Acked {
 		r.Log.Info("a dead letter was replayed and acked", slog.String("letter", id))
 	}
 	switch {
@@ -185,11 +218,47 @@ func (r *DeadLetters) Replayed(o *acker.Outcome[tree.Message], now time.Time) {
 
 // Seal is called by a checkpoint that has the tuples or the effects of replayed letters, and removes these letters in the same checkpoint.
 func (r *DeadLetters) Seal(ids []string) {
-	if len(ids) > 0 {
-		_, _ = r.List.Drop(stats.LetterChoice{IDs: ids}) // a journal has no errors. Acked may leave this to another goroutine
-		r.Acked(ids...)
-		r.Wake()
+	if len(ids) == 0 {
+		return
 	}
+	_, _ = r.List.Drop(stats.LetterChoice{IDs: ids}) // a journal has no errors
+	r.replays.mu.Lock()
+	for _, id := range ids {
+		delete(r.replays.begun, id)
+	}
+	r.replays.ends++
+	r.replays.mu.Unlock()
+	r.Wake()
+}
+
+// noteAgain records that a letter is back.
+func (p *replays) noteAgain(id string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.again == nil {
+		p.again = map[string]bool{}
+	}
+	p.again[id] = true
+}
+
+func (p *replays) takeAgain(id string) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	defer delete(p.again, id)
+	return p.again[id]
+}
+
+// warnOfOverwrites is called when the task makes a letter, and when it replays one.
+func (r *DeadLetters) warnOfOverwrites() {
+	if r.Overwrites != "" {
+		r.WarnOnce("overwrites "+r.Component.ID, 0, fmt.Sprintf("a replayed dead letter comes after newer rows of its key, and replaces them in %q. To prevent that, choose each key's "+
+			"latest row by a time or a version before that sink: with persistent_aggregate, or QUALIFY row_number() in SQL", r.Overwrites))
+	}
+}
+
+// MessageOf returns the message for the tree of a letter's replay.
+func MessageOf(l *deadletters.Letter) tree.Message {
+	return tree.Message{Kept: &tree.Kept{Letter: l.ID, Position: l.Position(), Replays: l.Replays}}
 }
 
 // Acked removes letters whose replay has succeeded.

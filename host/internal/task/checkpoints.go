@@ -24,6 +24,7 @@ const limitedFor = 60
 
 // Begin implements checkpoint.Tasks.
 func (w *Env) Begin() {
+	w.streamImported()
 	for _, t := range w.Own {
 		t.WakeUp()
 	}

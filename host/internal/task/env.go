@@ -101,6 +101,9 @@ type Env struct {
 	SpoutWaiting chan struct{} // holds one element when a spout has nothing left to do but wait for trees
 	Unanswered   report.Unanswered
 	dropped      dropped
+	queues       []*transfer.Queue         // by task ID
+	observe      func(*gstorm.Tuple)       // see Connect
+	streamed     atomic.Uint64             // number of dead letters that this worker has emitted
 	former       map[string]*stored.Former // by bolt: the tuples of the last checkpoint, until Restored is called
 	isCarried    func() bool               // ending.State.Carried
 	fresh        bool                      // the run has begun with empty state
@@ -165,7 +168,7 @@ func (t *Task) prepareInput() {
 		t.Queue.Watch(func(full bool) { w.Network.Full(t.ID, full) })
 	}
 	if w.Atomic {
-		t.Redeliveries, t.Ordered = redelivery.NewTuples(), t.Memory.Table != nil
+		t.Redeliveries, t.Ordered = redelivery.NewTuples(), t.Memory.Table != nil || t.Component.OrdersCalls()
 	}
 	if convertsInputs(t.Component) {
 		t.typed = &typedSources{all: map[sender]*typedSource{}}
@@ -200,24 +203,29 @@ func (w *Env) Connect(observe func(*gstorm.Tuple)) {
 		queues[t.ID], goCode[t.ID] = t.Queue, t.Queue != nil && InProcess(t.Component) && !t.Component.HasTimers() && Concurrency(t.Component) == 1 && w.Manual == nil && t.typed == nil // timers, concurrent calls, FailNext and conversions take single tuples
 		goCode[t.ID] = goCode[t.ID] || w.TakesBlocks(t.Component)
 	}
-	w.TakesRuns = goCode
+	w.TakesRuns, w.queues, w.observe = goCode, queues, observe
 	w.isCarried, w.limitedFor = func() bool { return w.Drain.State().Carried() }, 1
 	for _, t := range w.Own {
 		t.Answers, t.Memory.oldestInFlight = t.NewAnswers(), func() time.Time { return t.InFlight.Oldest() }
-		outbox := transfer.NewOutbox(t.ID, w.Plan.Epoch, queues, w.Network, t.held)
-		outbox.Dropped, outbox.TakesRuns = w.undeliverable, goCode
-		if t.Gate != nil {
-			outbox.Interrupted = func() bool { return t.Gate.Closed() || w.Drain.State().Carried() || t.Mailbox != nil } // all tasks of a round would wait
-		}
-		t.Out = emit.New(emit.Options{
-			Plan: w.Plan, Component: t.Component, Task: t.ID, Outbox: outbox, Seed: w.Seed, Local: w.Has, Observe: withoutTags(t.Component, observe),
-			Traces: w.Traces, TakesValues: func(c *plan.Component) bool { return w.takesValues(c) || w.TakesBlocks(c) },
-		})
+		t.Out = w.newEmitter(t.Component, t.ID, t.held, func() bool { return t.Gate.Closed() || t.Mailbox != nil }) // all tasks of a round would wait
 		if t.Component.HasTimers() {
 			t.Memory.Timers, t.Memory.Shared = newTimers(t, w.Trackers[t.ID]), true
 			w.Watermarks.AddBolt(t.Reporter, w.Trackers[t.ID], t.Memory.Timers.tell)
 		}
 	}
+}
+
+// newEmitter returns an emitter for a task of any worker. With checkpoints, it does not wait for room while interrupted returns true. held may be nil.
+func (w *Env) newEmitter(c *plan.Component, task int, held *stopwatch.Watch, interrupted func() bool) *emit.Emitter {
+	outbox := transfer.NewOutbox(task, w.Plan.Epoch, w.queues, w.Network, held)
+	outbox.Dropped, outbox.TakesRuns = w.undeliverable, w.TakesRuns
+	if w.Checkpoints != nil {
+		outbox.Interrupted = func() bool { return interrupted() || w.Drain.State().Carried() }
+	}
+	return emit.New(emit.Options{
+		Plan: w.Plan, Component: c, Task: task, Outbox: outbox, Seed: w.Seed, Local: w.Has, Observe: withoutTags(c, w.observe),
+		Traces: w.Traces, TakesValues: func(c *plan.Component) bool { return w.takesValues(c) || w.TakesBlocks(c) },
+	})
 }
 
 // Post gives a task in any worker a message from the task of its component with an index. It does not wait.

@@ -9,7 +9,6 @@ import (
 	"github.com/gstorm/gstorm/host/acker"
 	"github.com/gstorm/gstorm/host/internal/redelivery"
 	"github.com/gstorm/gstorm/host/internal/report"
-	"github.com/gstorm/gstorm/host/internal/tree"
 	"github.com/gstorm/gstorm/host/transfer"
 	"github.com/gstorm/gstorm/internal/gosdk/timercall"
 	"github.com/gstorm/gstorm/internal/observe/stats"
@@ -36,6 +35,8 @@ func (t *Task) retryDelay(d *transfer.Delivery, cause *acker.Cause) time.Duratio
 		return 0 // it becomes a dead letter then
 	case cause.Death != "" && t.RetriesForever() && t.isPoison(d):
 		return redelivery.CrashDelay(d.Failures)
+	case t.FailsBatches.Load() && t.Settings.Tick <= 0 && d.Failures > 1:
+		return redelivery.ScatteredDelay(d.Failures, t.Out.Random.Fraction())
 	}
 	return redelivery.Delay(d.Failures)
 }
@@ -47,10 +48,10 @@ func (t *Task) hasNoAttemptLeft(f *redelivery.Failed) bool {
 	return redelivery.Exhausted(f.Counted(), t.Settings.RetryMax, false)
 }
 
-// GiveUpAtEnd makes a dead letter of a failed tuple that the task will not look at again, if the class of its error asks for one. It
+// GiveUpAtOnce makes a dead letter of a failed tuple without redelivering it, if the class of its error asks for one. It
 // reports whether it has; the caller then acks the tuple.
-func (t *Task) GiveUpAtEnd(d transfer.Delivery, lineage *acker.Lineage, cause *acker.Cause) bool {
-	if cause.Action != errorclass.DeadLetter || acker.IsCall(lineage.Time()) || t.Env.Drain.State().Carried() {
+func (t *Task) GiveUpAtOnce(d transfer.Delivery, lineage *acker.Lineage, cause *acker.Cause) bool {
+	if cause.Action != errorclass.DeadLetter || acker.IsCall(lineage.Time()) || t.IsReplay(lineage) || t.Env.Drain.State().Carried() {
 		return false
 	}
 	d.Lineage = *lineage
@@ -69,6 +70,11 @@ func (t *Task) giveUp(due *redelivery.Released) []transfer.Delivery {
 		if !t.keepsLetters() || !t.hasNoAttemptLeft(f) && skipped[f.Index] == nil {
 			continue
 		}
+		if t.Memory.Timers == nil && t.IsReplay(&f.Lineage) {
+			t.failReplay(f, skipped[f.Index])
+			due.Tuples[f.Index].Tuple.Source = nil
+			continue
+		}
 		letter, err := t.letterOf(f)
 		if err != nil {
 			t.Letters.LogProblem("a tuple has failed, and can't become a dead letter, because its values can't be encoded; it is retried", "error", err)
@@ -77,8 +83,9 @@ func (t *Task) giveUp(due *redelivery.Released) []transfer.Delivery {
 		}
 		letters, indexes = append(letters, letter), append(indexes, f.Index)
 	}
+	isGivenUp := func(d transfer.Delivery) bool { return d.Tuple.Source == nil }
 	if len(letters) == 0 {
-		return due.Tuples
+		return slices.DeleteFunc(due.Tuples, isGivenUp)
 	}
 	answers := t.NewAnswers() // the task's own may belong to another goroutine
 	defer answers.Flush()
@@ -93,7 +100,15 @@ func (t *Task) giveUp(due *redelivery.Released) []transfer.Delivery {
 		answers.Ack(nil, 0, &d.Lineage, 0)
 		d.Tuple.Source = nil
 	}
-	return slices.DeleteFunc(due.Tuples, func(d transfer.Delivery) bool { return d.Tuple.Source == nil })
+	return slices.DeleteFunc(due.Tuples, isGivenUp)
+}
+
+// failReplay gives up the tuple of a dead letter that is still on the list, so that the letter stays. stuck may be nil.
+func (t *Task) failReplay(f *redelivery.Failed, stuck *stuckTuple) {
+	t.stuck.conclude(stuck, t.ownMessage(&f.Lineage).Kept.Letter, "")
+	answers := t.NewAnswers()
+	answers.GiveUp(nil, &f.Lineage, f.Cause)
+	answers.Flush()
 }
 
 // RequestGiveUp has the task make dead letters of the stuck tuples with some IDs, without another attempt, if it can. It does not
@@ -164,6 +179,9 @@ func (t *Task) InputLetter(tuple *gstorm.Tuple, lineage *acker.Lineage, cause *a
 	if position := t.Env.PositionOf(lineage); err == nil && position != "" {
 		letter.Message = quoted(position)
 	}
+	if m := t.ownMessage(lineage); err == nil && m.Replay() && m.Carried {
+		letter.ID, letter.Replays = m.Kept.Letter, m.Kept.Replays+1
+	}
 	return letter, err
 }
 
@@ -176,7 +194,7 @@ func (t *Task) replayInputs() *transfer.Batch {
 			break
 		}
 		if tuple := t.Letters.InputOf(&l); tuple != nil {
-			lineages := t.Env.Trackers[t.ID].Open(tree.Message{Kept: &tree.Kept{Letter: l.ID}}, l.Time, 1, nil)
+			lineages := t.Env.Trackers[t.ID].Open(redelivery.MessageOf(&l), l.Time, 1, nil)
 			list = append(list, transfer.Delivery{Tuple: *tuple, Lineage: lineages[0]})
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/gstorm/gstorm/host/internal/report"
 	"github.com/gstorm/gstorm/host/transfer"
 	"github.com/gstorm/gstorm/internal/model/keys"
+	"github.com/gstorm/gstorm/internal/sql/callrow"
 	"github.com/gstorm/gstorm/internal/value/errorclass"
 	"github.com/gstorm/gstorm/internal/value/record"
 )
@@ -102,8 +103,8 @@ func (t *Task) takeBatch(all bool) *transfer.Batch {
 func (t *Task) BlockedInFlight() map[string][]uint64 {
 	ids := map[string][]uint64{}
 	t.InFlight.Each(func(id uint64, f *intake.Tuple) {
-		if f.Again != nil && !f.Input.Tick {
-			if key := t.KeyOf(f.Again.Tuple); t.Redeliveries.Blocks(key) {
+		for tuple := range f.Redeliverable() {
+			if key := t.KeyOf(tuple); t.Redeliveries.Blocks(key) {
 				ids[key] = append(ids[key], id)
 			}
 		}
@@ -130,7 +131,7 @@ func (t *Task) FailTuple(f *intake.Tuple, cause *acker.Cause, id uint64) {
 	if id != 0 { // the tuples that the process returns must not be overtaken either
 		t.Redeliveries.Add(key, nil, t.Env.Manual.Now(), id, nil)
 	}
-	if t.GiveUpAtEnd(*f.Again, &f.Lineage, cause) {
+	if t.GiveUpAtOnce(*f.Again, &f.Lineage, cause) {
 		t.Answers.Release(f)
 		return
 	}
@@ -308,6 +309,10 @@ func (t *Task) KeyOf(tuple gstorm.Tuple) string {
 		return ""
 	case tuple.Source == timerSource:
 		return timerOf(&tuple).Key
+	case t.Component.OrdersCalls():
+		numbers, _, _ := t.Component.Config.Strings(gstorm.OrderKey) // Validate has checked it
+		row, _ := tuple.String("row")                                // the query reports a call without one
+		return callrow.Key(row, numbers)
 	}
 	t.keys.mu.Lock()
 	defer t.keys.mu.Unlock()

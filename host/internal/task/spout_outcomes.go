@@ -199,7 +199,8 @@ func (l *SpoutLoop) replay(ctx context.Context) {
 		if !ok {
 			break
 		}
-		owner := tree.Message{Generation: l.Generation, Kept: &tree.Kept{Letter: letter.ID}}
+		owner := redelivery.MessageOf(&letter)
+		owner.Generation = l.Generation
 		var err error
 		if letter.Stream == badrecord.Stream {
 			err = l.emitRecord(ctx, owner, &letter)

@@ -30,6 +30,9 @@ func (t *Task) Stats(streams []stats.Stream, edges []stats.Edge) stats.Task {
 	s.PID, s.Since, s.CPU, s.Memory = pid, since, usage.CPU.Seconds(), usage.Memory
 	for i := range streams {
 		emitted, transferred := t.Out.Stream(streams[i].Stream).Counts()
+		if t.Index == 0 && t.Component.IsLetterStream() {
+			emitted += t.Env.streamed.Load()
+		}
 		streams[i].Emitted += emitted
 		streams[i].Transferred += transferred
 		s.Emitted += emitted

@@ -123,6 +123,7 @@ type Task struct {
 	// What a bolt's process and the checkpoints tell each other.
 	Closing         Closing
 	Keeps           atomic.Bool   // a handler has returned without an answer to its tuple
+	FailsBatches    atomic.Bool   // the user's code has failed a tuple after its handler
 	DetachedBefore  atomic.Uint64 // nothing waits for the unanswered tuples below this ID
 	LastTick        atomic.Uint64 // ID of the tick that the process has got for its end; 0: none
 	LastTicksWanted atomic.Bool
@@ -168,6 +169,7 @@ func (t *Task) BeginsTrees() *tree.Tracker {
 		}
 		t.Letters = redelivery.NewDeadLetters(t.Reporter, redelivery.DeadLetterOptions{
 			List: w.Letters, Capacity: t.Settings.DeadLetters, Max: t.Settings.RetryMax, Rejects: t.ReplaysInputs(), Home: t.home, Checkpoint: checkpoint,
+			Stream: w.letterStream(t.Component, t.Gate.Closed), Gate: t.Gate, Overwrites: w.Plan.OverwrittenSink(t.Component),
 			Wake: func() {
 				w.Trackers[t.ID].Signal()
 				t.WakeUp()

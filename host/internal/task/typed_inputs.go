@@ -7,10 +7,10 @@ import (
 	"github.com/gstorm/gstorm/host/acker"
 	"github.com/gstorm/gstorm/host/intake"
 	"github.com/gstorm/gstorm/host/internal/report"
+	"github.com/gstorm/gstorm/host/internal/tree"
 	"github.com/gstorm/gstorm/host/transfer"
 	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/internal/model/typed"
-	"github.com/gstorm/gstorm/internal/service/deadletters"
 )
 
 // A bolt gets typed fields in their canonical form (package typed). They are converted when a batch leaves the queue, so keys, timers,
@@ -137,22 +137,23 @@ func (t *Task) Reject(tuple *gstorm.Tuple, lineage *acker.Lineage, cause *acker.
 		t.Lose(1, report.LossReason(cause))
 		return true
 	}
-	if t.Letters.Put([]*deadletters.Letter{letter}, "the tuple is retried instead") == 0 {
-		return false
-	}
-	t.Letters.CountRejected(cause.Reason)
-	return true
+	return t.Letters.PutBad(letter)
 }
 
 // IsReplay reports whether a tuple that the task has received is a dead letter of its own that is still on the list.
 func (t *Task) IsReplay(lineage *acker.Lineage) bool {
+	m := t.ownMessage(lineage)
+	return m.Replay() && !m.Carried
+}
+
+// ownMessage returns the message of a tuple's tree if the task has begun that tree; otherwise the zero value.
+func (t *Task) ownMessage(lineage *acker.Lineage) tree.Message {
 	for e := range lineage.Edges() {
 		if tracker := t.Env.Trackers[t.ID]; tracker != nil && e.Root.Task() == t.ID {
-			m := tracker.Owner(e.Root)
-			return m.Replay() && !m.Carried
+			return tracker.Owner(e.Root)
 		}
 	}
-	return false
+	return tree.Message{}
 }
 
 // withTypedKeys returns a copy of a tuple whose keys are as a component gets them. A key that can't be converted stays as it is.

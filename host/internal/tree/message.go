@@ -88,6 +88,8 @@ type Kept struct {
 	JSON, Packed []byte
 	Direct       int
 	Letter       string // ID of the dead letter that it replays; "": the spout emitted it
+	Position     string // of that letter's row in its source
+	Replays      int    // of that letter, before this one
 	hash         uint64 // of stream and values; 0: not computed yet
 	Failures     retry.FailureCount
 }

@@ -422,6 +422,8 @@ func (t *Tracker) Position(root acker.Root, place int64) string {
 // Position returns where a tuple of the message is in its source; "": unknown. place is its index in a block.
 func (m *Message) Position(place int64) string {
 	switch placed, isPlaced := m.Value.(interface{ Place() string }); {
+	case m.Replay():
+		return m.Kept.Position
 	case m.Source == nil || m.called():
 		return ""
 	case m.File != nil:

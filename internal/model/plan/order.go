@@ -39,6 +39,7 @@ func (p *Plan) order() {
 	for i := range p.Components {
 		p.Components[i].Stage = stages[p.Components[i].cycle]
 	}
+	p.endLetterReadersLast()
 }
 
 // FeedsBack reports whether a component emits into a cycle that it is part of.

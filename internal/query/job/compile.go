@@ -206,11 +206,6 @@ func (c *compiler) statement(s *syntax.Statement) {
 	for _, at := range slices.Compact(p.LostOrders) {
 		c.warn(at, "this ORDER BY chooses the rows of a subquery, and the outer query gets them in any order", "repeat it in the outer query, its aggregate or its OVER")
 	}
-	if f := p.Overtaken(); f != nil {
-		warning := c.problem(gstorm.Warning, s.At, fmt.Sprintf("the result depends on the order of rows, and a row whose call of %s is retried arrives after later ones", f.Name.Text))
-		warning.Hint = "give the aggregate an ORDER BY, or choose each key's row by QUALIFY row_number() OVER (PARTITION BY key ORDER BY time DESC) = 1"
-		c.Warnings = append(c.Warnings, warning)
-	}
 	result := Result{Plan: p, Analyzed: s.Analyze, Printed: s.Query != nil, Limited: s.Query != nil && s.Query.Limit != nil, Bounded: true}
 	for _, stage := range p.Stages {
 		result.Bounded = result.Bounded && !slices.ContainsFunc(stage.Inputs, func(in planner.Input) bool { return in.Table != nil && !in.Table.Bounded })
@@ -258,7 +253,7 @@ func (c *compiler) run(s *syntax.Statement, p *planner.Plan, id string) string {
 	id = c.unique(id)
 	first := len(c.Components)
 	statements, calls := c.excerpt(s, p), make([]string, len(p.Stages))
-	reorders := c.reordered(s, p) != nil
+	reorders, orderKeys := c.reordered(s, p) != nil, p.OrderKeys()
 	for i, stage := range p.Stages {
 		var inputs []gstorm.Input
 		for _, in := range stage.Inputs {
@@ -284,22 +279,26 @@ func (c *compiler) run(s *syntax.Statement, p *planner.Plan, id string) string {
 			options[gstorm.TypesOption] = true
 		}
 		if c.add(gstorm.BoltKind, own, Builtin, options, s.At).Inputs = inputs; stage.Call != nil {
-			calls[i] = c.function(own, stage.Call)
+			calls[i] = c.function(own, stage, orderKeys[i])
 		}
 	}
 	c.divide(first, s, p)
 	return id
 }
 
-// function adds the bolt that answers the calls of a stage, and returns its ID; see spec/sql.md.
-func (c *compiler) function(stage string, f *syntax.Function) string {
+// function adds the bolt that answers the calls of a stage, and returns its ID; see spec/sql.md. orderKey is gstorm.OrderKey, or nil.
+func (c *compiler) function(stage string, planned *planner.Stage, orderKey []string) string {
+	f := planned.Call
 	path, name := functionSource(f)
 	bolt := gstorm.Component{
 		ID: stage + "." + name + "()", Kind: gstorm.BoltKind, Class: name, Parallelism: 1, Inputs: from(stage), At: c.position(f.Name.At),
 		Implementation: gstorm.Implementation{Type: gstorm.FileImplementation},
 		Outputs:        map[string]gstorm.Stream{gstorm.DefaultStream: {Fields: inputFields(planner.Input{})}},
 	}
-	bolt.Config = functionConfig(f)
+	bolt.Config = functionConfig(f).Merge(gstorm.Config{gstorm.CallSignature: planned.Signature()})
+	if retries := !c.env.Presented || bolt.Config[gstorm.ErrorRules] != nil; retries && orderKey != nil {
+		bolt.Config = bolt.Config.Merge(gstorm.Config{gstorm.OrderKey: orderKey})
+	}
 	if path != "" {
 		bolt.Implementation.File, bolt.Implementation.Component = path, name+"()"
 	}

@@ -3,6 +3,7 @@ package deadletters
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/model/plan"
@@ -69,11 +70,16 @@ const DerivedStream = "__derived"
 // LateStream is the stream of a letter of a late tuple. It has the fields of its bolt's stream late.
 const LateStream = "__late"
 
+// RebuiltStream is the stream of a letter whose row a rebuild has computed again for some results, and not for others.
+const RebuiltStream = "__rebuilt"
+
 // NotReplayable returns why the letters of a stream can never be replayed; "": they can.
 func NotReplayable(stream string) string {
 	switch stream {
 	case DerivedStream:
 		return "it is an intermediate row of a query, and would fail again: correct the result from its values, and drop it"
+	case RebuiltStream:
+		return "a rebuild has read its row again, so a replay could count it twice: rebuild or correct the results that still lack it, and drop it"
 	case LateStream:
 		return "it would be late again: correct the result from its values or by --rebuild with --write and enough lag, and drop it"
 	}
@@ -109,7 +115,7 @@ func (o Outline) Misfit(l *Letter) string {
 	if !ok {
 		return fmt.Sprintf("component %q has no stream %q any more", l.Component, l.Stream)
 	}
-	if fields != len(l.Fields) {
+	if isInput := strings.Contains(l.Stream, ":"); !isInput && fields != len(l.Fields) { // a bolt matches fields by name
 		return fmt.Sprintf("stream %q of component %q has %d fields, but the dead letter has %d", l.Stream, l.Component, fields, len(l.Fields))
 	}
 	return ""

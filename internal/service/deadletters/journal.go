@@ -39,6 +39,7 @@ type Journal struct {
 	restored    map[string]bool    // IDs of the stored letters of all workers, until Open
 	unsealed    map[string]bool    // IDs of the letters that have changed or left since the last Seal
 	unpublished map[string]*Letter // as they were sealed; nil: it has left
+	imported    []Letter           // see Imported
 	changed     bool               // see Changed
 	added       int                // number of letters that this run has added
 }
@@ -47,7 +48,7 @@ type Journal struct {
 type JournalOptions struct {
 	List       Store
 	Submission string // see Letter.Submission
-	// Home returns the task of this worker that a letter belongs to; 0: another worker has it. All workers must agree.
+	// Home returns the task of this worker that a letter belongs to; 0: another worker has it. All workers must agree. It may change the component.
 	Home func(*Letter) int
 	// Checkpoint asks for a checkpoint.
 	Checkpoint func()
@@ -93,15 +94,18 @@ func (j *Journal) Open(fresh bool) error {
 	return cmp.Or(j.List.Apply(u), j.Publish())
 }
 
-// Put implements Queue. The letters are durable with the next checkpoint, so the caller must be inside its task's gate.
+// Put implements Queue. The letters are durable with the next checkpoint, so the caller must be inside its task's gate. A letter
+// that is back after a replay keeps its ID, and always has room.
 func (j *Journal) Put(most int, letters ...*Letter) (added int, err error) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	for _, l := range letters {
-		if len(j.letters) >= most {
-			return added, &FullError{"in the checkpoint", most}
+		if isBack := l.Replays > 0 && j.letters[l.ID] == nil; !isBack {
+			if len(j.letters) >= most {
+				return added, &FullError{"in the checkpoint", most}
+			}
+			l.ID = newID(j.letters)
 		}
-		l.ID = newID(j.letters)
 		j.add(*l)
 		added++
 	}
@@ -182,6 +186,30 @@ func (j *Journal) All() []Letter {
 	return j.updateOf(j.letters).Put
 }
 
+// Imported returns copies of the unclaimed letters that were imported since the last Seal, by component.
+func (j *Journal) Imported() map[string][]*Letter {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	imported := map[string][]*Letter{}
+	for _, l := range j.imported {
+		imported[l.Component] = append(imported[l.Component], &l)
+	}
+	return imported
+}
+
+// MarkRebuilt moves the letters for which chosen returns true to RebuiltStream, and returns their number.
+func (j *Journal) MarkRebuilt(chosen func(*Letter) bool) (n int) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	for id, l := range j.letters {
+		if NotReplayable(l.Stream) == "" && chosen(l) {
+			l.Stream, j.unsealed[id], j.changed = RebuiltStream, true, true
+			n++
+		}
+	}
+	return n
+}
+
 func byAge(a, b Letter) int {
 	return cmp.Or(a.First.Compare(b.First), cmp.Compare(a.Sequence, b.Sequence))
 }
@@ -217,6 +245,9 @@ func (j *Journal) take(entries []Letter) (missing Update) {
 		case own == nil && j.imports(&e):
 			e.Task, e.MaybeHandled = j.Home(&e), true
 			j.add(e)
+			if e.Storage == Unclaimed {
+				j.imported = append(j.imported, e)
+			}
 		case own == nil:
 			continue
 		case e.Dropped:
@@ -267,6 +298,7 @@ func (j *Journal) Seal(now int64, add func(state.Change)) (err error) {
 		add(change)
 	}
 	clear(j.unsealed)
+	j.imported = nil
 	return nil
 }
 

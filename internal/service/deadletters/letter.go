@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/gstorm/gstorm/internal/observe/stats"
+	"github.com/gstorm/gstorm/internal/sql/callrow"
 )
 
 // Letter is a tuple that could not be processed, with everything that is known about it. A spout has emitted it, or a bolt with
@@ -28,6 +29,8 @@ type Letter struct {
 	Replays   int                `json:"replays,omitempty"`
 	Asked     bool               `json:"asked,omitempty"`     // it has to be replayed
 	Adoptions int                `json:"adoptions,omitempty"` // how often List.Adopt has moved it
+	// Signature is gstorm.CallSignature, if the tuple is a call of a function of SQL.
+	Signature []string `json:"signature,omitempty"`
 
 	Storage  Storage `json:"storage,omitempty"`
 	Sequence int     `json:"sequence,omitempty"` // orders checkpointed letters with the same First
@@ -70,6 +73,28 @@ func (l *Letter) Show() stats.DeadLetter {
 	if l.Asked {
 		shown.State = stats.LetterReplaying
 	}
-	shown.Values, shown.More, _ = stats.ShowValues(l.Values, l.Fields) // the values are always a valid array
+	shown.Values, shown.More, _ = stats.ShowValues(l.readableValues(), l.Fields) // the values are always a valid array
 	return shown
+}
+
+// Position returns Message as plain text; "": there is none.
+func (l *Letter) Position() (text string) {
+	if json.Unmarshal([]byte(l.Message), &text) != nil {
+		return l.Message
+	}
+	return text
+}
+
+// readableValues returns Values, with the row of a call by its columns.
+func (l *Letter) readableValues() json.RawMessage {
+	var arguments json.RawMessage
+	var row string
+	if len(l.Signature) == 0 || json.Unmarshal(l.Values, &[]any{&arguments, &row}) != nil {
+		return l.Values
+	}
+	text, err := json.Marshal([]any{arguments, callrow.Columns(row, l.Signature)})
+	if err != nil {
+		return l.Values
+	}
+	return text
 }

@@ -1,11 +1,11 @@
 package planner
 
 import (
-	"cmp"
 	"encoding/base64"
 	"encoding/json"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/gstorm/gstorm/internal/sql/eval"
 	"github.com/gstorm/gstorm/internal/sql/operator"
@@ -45,7 +45,7 @@ func (p *planner) call(r *relation, t *term) *relation {
 	arguments := &operator.Project{Columns: columns}
 	p.addStage(r.then(arguments, "Arguments of %s", name).node, t.function)
 	stage := p.Stages[len(p.Stages)-1]
-	stage.Arguments = types
+	stage.Arguments, stage.callText, stage.passed = types, t.text, slices.Clone(r.layout)
 	if stage.Stateful() { // otherwise a call has the event time of its tuple
 		arguments.Columns = append(arguments.Columns, earliestTime(r))
 	}
@@ -152,7 +152,7 @@ func (p *passedRows) decode(row, answer value.Row) {
 	}
 	view := value.ViewOf(box.View(stored))
 	if err != nil || size == 0 || view.Row() != p.width+p.more {
-		value.Fail("the row that was passed along with a call of %s has not come back", p.function.Name.Text)
+		value.Fail("the row that was passed along with a call of %s has not come back: if the query's columns have changed since the call, rebuild the query", p.function.Name.Text)
 	}
 	view.Values(row[:p.width], &p.context.Values)
 	view.Values(row[p.width+1:], &p.context.Values)
@@ -193,35 +193,88 @@ func (p *passedRows) imported(result any) any {
 	return value.Own(value.Import(result))
 }
 
-// Overtaken returns a function after which the result depends on the order of arrival, which a retried call changes; nil: there is none.
-func (p *Plan) Overtaken() *syntax.Function {
-	last := p.Stages[len(p.Stages)-1]
-	if f := last.retried(last.Root); f != nil && p.overwrites {
-		return f
+// A retried call would let later rows overtake its row. That matters where the last row of a key counts, so these calls keep their order by
+// the part of that key which they have.
+
+// OrderKeys returns gstorm.OrderKey for the function of each stage whose results must stay in order, by the stage's index.
+func (p *Plan) OrderKeys() map[int][]string {
+	found, last := map[int][]string{}, p.Stages[len(p.Stages)-1]
+	var key []*column
+	if p.overwrites && !p.Updating {
+		key = columnsAt(last.Root, p.Key)
 	}
-	var found *syntax.Function
-	for _, s := range p.Stages {
-		walk(s.Root, 0, func(n *operator.Node, _ int) {
-			if group, is := n.Operator.(*operator.Group); is && !group.Retracts && slices.ContainsFunc(group.List, func(a operator.Aggregate) bool { return a.Order == nil && isOrdered(a) }) {
-				found = cmp.Or(found, s.retried(n.Inputs[0]))
-			}
-		})
-	}
+	last.findOrderKeys(last.Root, key, found)
 	return found
 }
 
-// retried returns the function whose results a node emits in the order of their arrival, or nil.
-func (s *Stage) retried(n *operator.Node) *syntax.Function {
-	switch n.Operator.(type) {
-	case *operator.Results, *operator.Sorter, *operator.Sessions, *operator.Group, *operator.Top:
-		return nil
+// findOrderKeys adds the calls from a node down. key is that by which the node's output must be in order; nil: it need not be.
+func (s *Stage) findOrderKeys(n *operator.Node, key []*column, found map[int][]string) {
+	var partition []int
+	switch o := n.Operator.(type) {
+	case *operator.Results, *operator.Sorter, *operator.Sessions:
+		key = nil
+	case *operator.Group:
+		key, partition = nil, o.Key
+	case *operator.Top:
+		key, partition = nil, o.Partition
+	case *operator.Analytic:
+		key, partition = nil, o.Partition
 	case *operator.Map:
-		return s.plan.Stages[s.Inputs[n.Source].Stage].Call
+		in := s.Inputs[n.Source]
+		if key != nil {
+			numbers := in.numbersOf(key)
+			if other, has := found[in.Stage]; has {
+				numbers = slices.DeleteFunc(numbers, func(n string) bool { return !slices.Contains(other, n) })
+			}
+			found[in.Stage] = numbers
+		}
+		before := s.plan.Stages[in.Stage]
+		before.findOrderKeys(before.Root, key, found)
+	}
+	if showsInputOrder(n, false) && !notesOf(n.Inputs[0]).updating {
+		key = columnsAt(n.Inputs[0], partition)
 	}
 	for _, input := range n.Inputs {
-		if f := s.retried(input); f != nil {
-			return f
+		s.findOrderKeys(input, key, found)
+	}
+}
+
+// numbersOf returns where the row of a call has the columns of a key, without those that are computed later.
+func (in Input) numbersOf(key []*column) []string {
+	numbers := []string{}
+	for _, c := range key {
+		for c != nil && !slices.Contains(in.passed, c) {
+			c = c.beforeCast()
+		}
+		if c != nil {
+			numbers = append(numbers, strconv.Itoa(slices.Index(in.passed, c)))
 		}
 	}
-	return nil
+	return numbers
+}
+
+// beforeCast returns the column of which c is a cast that keeps different keys apart, or nil.
+func (c *column) beforeCast() *column {
+	if c.definition == nil || !strings.HasPrefix(c.definition.text, "CAST(") || len(c.definition.args) != 1 {
+		return nil
+	}
+	from := c.definition.args[0]
+	staysInteger := c.typ.Kind == value.Integer && (from.shape.Type.Kind == value.Integer || from.shape.Type.Kind == value.Any)
+	if c.typ.Kind != value.Text && !staysInteger {
+		return nil
+	}
+	return from.column
+}
+
+// Signature returns gstorm.CallSignature for the function of a stage.
+func (s *Stage) Signature() []string {
+	signature := []string{s.callText}
+	for _, c := range s.passed {
+		if c.compute != nil {
+			signature = append(signature, "")
+		} else {
+			signature = append(signature, c.label)
+		}
+	}
+	return signature
 }

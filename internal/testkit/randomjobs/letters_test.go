@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"strconv"
@@ -31,12 +32,15 @@ type billing struct {
 	*runner
 	gstorm.Bolt // only Write is called
 
-	down    atomic.Bool
-	results *sink
-	refused map[gstorm.Commit]gstorm.TupleErrors
-	tries   map[int64]int
-	dropped map[string]bool // rows
-	lives   int
+	down      atomic.Bool
+	results   *sink
+	audit     *sink    // has the IDs from the stream of dead letters
+	letterIDs []string // of those that were dropped, or are stored
+	refused   map[gstorm.Commit]gstorm.TupleErrors
+	tries     map[int64]int
+	dropped   map[string]bool // rows
+	undone    map[string]bool // rows that were dropped before a savepoint was restored
+	lives     int
 }
 
 func (j *billing) Write(ctx context.Context, c gstorm.Commit, tuples []*gstorm.Tuple, _ *gstorm.Collector) error {
@@ -74,6 +78,8 @@ func (j *billing) topology() *gstorm.Topology {
 		return err
 	}).Parallelism(1+j.random.IntN(3)).Output("default", "id").From("rows", "", gstorm.FieldsGrouping, "id")
 	b.Bolt("results", func() gstorm.Bolt { return j }).From(price, "", gstorm.Global)
+	b.BuiltinSpout("letters", "dead_letters", nil)
+	b.WriterFunc("audit", j.audit.write).From("letters", "", gstorm.Global)
 	return b.Topology()
 }
 
@@ -99,6 +105,7 @@ func (j *billing) dropOne(list *deadletters.List) (int, error) {
 		return 0, err
 	}
 	j.dropped[strings.Trim(string(letters[i].Values), "[]")] = true
+	j.letterIDs = append(j.letterIDs, letters[i].ID)
 	return list.Drop(stats.LetterChoice{IDs: []string{letters[i].ID}})
 }
 
@@ -120,6 +127,7 @@ func (j *billing) storedLetters() (rows []string) {
 		if c.Component == state.Letters {
 			var l deadletters.Letter
 			err = json.Unmarshal(c.Value, &l)
+			j.letterIDs = append(j.letterIDs, l.ID)
 			rows = append(rows, strings.Trim(string(l.Values), "[]"))
 		}
 		return err
@@ -128,7 +136,37 @@ func (j *billing) storedLetters() (rows []string) {
 	return rows
 }
 
-// TestEachRowIsHandledOrADeadLetterOrDropped checks that through outages, kills, edits, replays and drops, also while the job is stopped.
+// savepoint copies the state and the sinks' targets, but not the lists. After restore, a row that was dropped may be back or not.
+func (j *billing) savepoint() (restore func()) {
+	var changes []state.Change
+	number, err := j.store.Load(func(c *state.Change) error {
+		changes = append(changes, *c)
+		changes[len(changes)-1].Value = slices.Clone(c.Value)
+		return nil
+	})
+	j.must(err)
+	copyOf := func(s *sink) *sink { return &sink{written: maps.Clone(s.written), rows: slices.Clone(s.rows)} }
+	results, audit, refused := copyOf(j.results), copyOf(j.audit), maps.Clone(j.refused)
+	return func() {
+		j.store, j.results, j.audit, j.refused = &hosttest.Commits{}, results, audit, refused
+		for n := range number {
+			j.must(j.store.Commit(n+1, changes))
+		}
+		j.undone, j.dropped, j.letterIDs = j.dropped, map[string]bool{}, nil
+	}
+}
+
+// checkStream checks that each letter was emitted, and none twice.
+func (j *billing) checkStream() {
+	same(j.T, "the stream", slices.Compact(slices.Sorted(slices.Values(j.audit.rows))), j.audit.rows)
+	for _, id := range j.letterIDs {
+		if !slices.Contains(j.audit.rows, strconv.Quote(id)) {
+			j.Errorf("the stream lacks the letter %s", id)
+		}
+	}
+}
+
+// TestEachRowIsHandledOrADeadLetterOrDropped checks that through outages, kills, edits, savepoints, replays and drops, also while the job is stopped.
 func TestEachRowIsHandledOrADeadLetterOrDropped(t *testing.T) {
 	const replayFailsAtTheEnd = 41
 	for seed := range seed.Range(cases.Of(*jobs), replayFailsAtTheEnd) {
@@ -146,9 +184,16 @@ func checkBilling(t *testing.T, seed int, folder string) {
 	c.Checkpoints, c.Carrying = true, true
 	j := &billing{
 		runner:  &runner{T: t, conditions: c, random: r, folder: folder, store: &hosttest.Commits{}},
+		audit:   &sink{written: map[gstorm.Commit]bool{}},
 		results: &sink{written: map[gstorm.Commit]bool{}}, refused: map[gstorm.Commit]gstorm.TupleErrors{}, tries: map[int64]int{}, dropped: map[string]bool{},
 	}
-	for _, interruption := range []string{"kill", pick(r, "stop", "kill"), "kill", pick(r, "stop", "kill"), ""} {
+	var restore func()
+	for i, interruption := range []string{"kill", pick(r, "stop", "kill"), "kill", pick(r, "stop", "kill"), ""} {
+		if i == 2 && seed%3 == 0 && j.store.Number() > 0 {
+			restore = j.savepoint()
+		} else if i == 4 && restore != nil {
+			restore()
+		}
 		var operating sync.WaitGroup
 		operating.Go(func() {
 			for range 8 {
@@ -165,14 +210,17 @@ func checkBilling(t *testing.T, seed int, folder string) {
 		j.life(j.topology(), "")
 	}
 
+	letters := j.storedLetters()
+	j.checkStream()
+	got := slices.Concat(j.results.rows, letters)
 	var want []string
 	for row := 1; row <= billedRows; row++ {
-		if id := strconv.Itoa(row); !j.dropped[id] {
+		id := strconv.Itoa(row)
+		if staysDropped := j.undone[id] && !slices.Contains(got, id); !j.dropped[id] && !staysDropped {
 			want = append(want, id)
 		}
 	}
-	letters := j.storedLetters()
-	same(t, "results and dead letters", want, slices.Concat(j.results.rows, letters))
+	same(t, "results and dead letters", want, got)
 	if c.Workers == 1 {
 		same(t, "dead letters", slices.DeleteFunc(want, func(id string) bool { n, _ := strconv.Atoi(id); return n%29 != 0 }), letters)
 		if list := j.lettersOf(0); list.Count() != len(letters) || list.Close() != nil {

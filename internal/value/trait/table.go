@@ -4,6 +4,7 @@ package trait
 
 var spouts = map[string]Set{
 	"csv":              {Files},
+	"dead_letters":     {OwnFields, DeadLetters},
 	"generate":         {OwnFields},
 	"json_lines":       {Files},
 	"kafka":            {Scales, Loads, Grouped, Rewinds},

@@ -28,6 +28,7 @@ const (
 	Captures    Trait = "Captures"    // it emits the changes of the option tables, and has start, primary_key and tag_json
 	Grouped     Trait = "Grouped"     // its server stores offsets under the option group, whose default is TOPOLOGY-COMPONENT
 	NeedsGroup  Trait = "NeedsGroup"  // the offsets of a checkpoint are not enough to resume under another group
+	DeadLetters Trait = "DeadLetters" // the host emits the topology's new dead letters in its name
 	Rewinds     Trait = "Rewinds"     // it understands history.Reset, without which it would resume at its group's offsets
 )
 

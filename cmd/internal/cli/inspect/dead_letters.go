@@ -94,7 +94,7 @@ type letterDesk struct {
 
 func (g *group) letterDesk(c *cli.Context) (*letterDesk, error) {
 	if c.IsSet("run") && c.String("run") == command.PageAddress {
-		return &letterDesk{showOwnLetters, workOwnLetters}, nil
+		return &letterDesk{showOwnLetters, g.workOwnLetters}, nil
 	}
 	ask, err := command.RunOrCluster(c)
 	if err != nil {
@@ -127,7 +127,7 @@ func showOwnLetters(name string, last int) (stats.DeadLetters, error) {
 }
 
 // workOwnLetters replays or drops them.
-func workOwnLetters(name, what string, choice stats.LetterChoice) (int, error) {
+func (g *group) workOwnLetters(name, what string, choice stats.LetterChoice) (int, error) {
 	list, err := deadletters.OfRun(name)
 	if err != nil {
 		return 0, err
@@ -135,7 +135,16 @@ func workOwnLetters(name, what string, choice stats.LetterChoice) (int, error) {
 	if what == "drop" {
 		return list.Drop(choice)
 	}
-	return list.Ask(choice, nil)
+	stateless := false
+	asked, err := list.Ask(choice, func(l *deadletters.Letter) string {
+		stateless = stateless || l.Storage == deadletters.InList
+		return ""
+	})
+	if stateless {
+		_, _ = fmt.Fprintln(g.env.Stderr, "gstorm: these dead letters are not a part of the job's state. If its next run reads their rows again, as it reads all files without --state, "+
+			"the rows count twice: then drop the dead letters instead")
+	}
+	return asked, err
 }
 
 // printLetters prints a list of dead letters.
@@ -168,7 +177,7 @@ func (g *group) printLetters(c *cli.Context, all *stats.DeadLetters) error {
 		return err
 	}
 	if all.Full {
-		_, _ = fmt.Fprintln(g.env.Stderr, "the list is full: messages that fail now go back to their spouts, as without gstorm.retry.max")
+		_, _ = fmt.Fprintln(g.env.Stderr, "the list is full: tuples that fail now are retried, and bad input is lost, unless the job reads the spout dead_letters")
 	}
 	if all.Total > len(all.Letters) {
 		_, _ = fmt.Fprintf(g.env.Stderr, "showing %d of %d\n", len(all.Letters), all.Total)

@@ -1,0 +1,78 @@
+// Package callrow reads the row that a query passes along with a call of a user's function, for code that has no plan of the query.
+//
+// text is always the field row of a call, and a signature is a value of gstorm.CallSignature.
+package callrow
+
+import (
+	"encoding/base64"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+
+	"github.com/gstorm/gstorm/internal/sql/value"
+)
+
+// read returns nil for a damaged row, which its query reports.
+func read(text string) value.Row {
+	stored, err := base64.StdEncoding.DecodeString(text)
+	if err != nil || len(stored) == 0 {
+		return nil
+	}
+	row, err := value.ReadRow(stored)
+	if err != nil {
+		return nil
+	}
+	return row
+}
+
+// Key returns the key of a call as JSON. numbers are those of gstorm.OrderKey. Columns that the row lacks are left out.
+func Key(text string, numbers []string) string {
+	row, key := read(text), []any{}
+	for _, number := range numbers {
+		if i, err := strconv.Atoi(number); err == nil && i >= 0 && i < len(row) {
+			key = append(key, value.Export(row[i]))
+		}
+	}
+	encoded, err := json.Marshal(key)
+	if err != nil { // such keys share one order
+		return "[]"
+	}
+	return string(encoded)
+}
+
+// Columns returns the values that the query reads, by name.
+func Columns(text string, signature []string) map[string]any {
+	columns, names := map[string]any{}, signature[1:]
+	for i, v := range read(text) {
+		if i < len(names) && names[i] != "" {
+			columns[names[i]] = value.Export(v)
+		}
+	}
+	return columns
+}
+
+// Convert returns the row for another version of its query, or why that version can't use the call.
+func Convert(text string, from, to []string) (string, error) {
+	if from[0] != to[0] {
+		return "", fmt.Errorf("it has the arguments of %s, and the query now calls %s", from[0], to[0])
+	}
+	row, unused := read(text), slices.Clone(from[1:])
+	if len(row) < len(unused) {
+		return "", errors.New("its row is damaged")
+	}
+	converted := make(value.Row, len(to)-1)
+	for i, name := range to[1:] {
+		if name == "" {
+			continue
+		}
+		at := slices.Index(unused, name)
+		if at < 0 {
+			return "", fmt.Errorf("it lacks the column %s, which the query now reads", name)
+		}
+		converted[i], unused[at] = row[at], ""
+	}
+	converted = append(converted, row[len(unused):]...) // the number and kind of a change
+	return base64.StdEncoding.EncodeToString(value.AppendRow(nil, converted)), nil
+}
