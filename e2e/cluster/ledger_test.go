@@ -143,7 +143,7 @@ func TestAgentsAreUpgradedOneByOne(t *testing.T) {
 		l.awaitNew(500)
 	}
 	l.Until("a checkpoint carries tuples", func() bool {
-		l.book(300)
+		l.book(1500) // work for longer than the pause before the next look
 		return l.carries()
 	})
 	l.conclude()
