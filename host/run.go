@@ -17,6 +17,7 @@ import (
 	"github.com/gstorm/gstorm/host/internal/task"
 	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/internal/observe/stats"
+	"github.com/gstorm/gstorm/internal/sys/backoff"
 	"github.com/gstorm/gstorm/internal/sys/pace"
 )
 
@@ -187,6 +188,11 @@ func (w *Worker) supervise(ctx context.Context, spouts <-chan struct{}) bool {
 		case <-limit.C:
 			if !carries {
 				w.env.Drain.Apply(ending.Expire)
+			}
+			for carries && w.env.AwaitsPoll() {
+				if backoff.Sleep(ctx, drain.PollInterval) != nil {
+					return false
+				}
 			}
 		case <-ctx.Done():
 			return false

@@ -30,6 +30,7 @@ type attempts struct {
 	obstacle *Obstacle    // of the last attempt; nil: there was none in this worker
 	limit    *drain.Limit // nil until the run ends
 	gather   Gather       // of the current attempt
+	mayEmit  bool         // its Sealed.MayEmit
 }
 
 // carry executes a step of a checkpoint that carries tuples. It returns false if ctx has ended, or the run can't continue.
@@ -67,6 +68,7 @@ func (c *Coordinator) carry(ctx context.Context, order commit.Message) bool {
 		done.Busy, done.Throttle, done.Carry = obstacle != nil, obstacle != nil, tuples > 0 || c.Sinks.Behind()
 		if c.IsEnding() {
 			done.Close = c.Tasks.UnclosedStage()
+			done.Carry = done.Carry || c.attempts.mayEmit
 		}
 		c.last.carries(tuples, c.changes)
 		if c.group.giveChanges(c.changes) {

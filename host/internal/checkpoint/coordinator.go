@@ -78,6 +78,8 @@ type Sealed struct {
 	// Later has functions that pass more changes to add of Tasks.Seal. They are called before Gather.
 	Later  []func()
 	Gather Gather
+	// MayEmit says that a spout is in a call. If the run stops, its bolts must then not end stage by stage, because tuples could still come.
+	MayEmit bool
 }
 
 // Gather calls add with the changes that store the tuples which Tasks.Seal has noted, and returns their number, without those that bolts only

@@ -233,6 +233,7 @@ func (c *Coordinator) seal(carry bool) (Gather, error) {
 	if err != nil {
 		return nil, err
 	}
+	c.attempts.mayEmit = sealed.MayEmit
 	c.Watermarks.NoteBehind(written, c.add)
 	if len(c.changes)+len(sealed.Later) > 0 { // watermarks alone are no reason to write
 		c.Watermarks.Changes(written, c.add)

@@ -139,6 +139,14 @@ func (s State) CarryLimit() time.Duration {
 	return min(CarryAfter, s.Limit)
 }
 
+// PollLimit returns how long a run that resumes waits for a spout's call for tuples. A reliable spout would repeat what it was not acked.
+func (s State) PollLimit(reliable bool) time.Duration {
+	if reliable {
+		return s.EndLimit() * 2 / 3
+	}
+	return s.grace()
+}
+
 // CarriesSoon reports whether a run that resumes does not wait for its tuples, and its last checkpoint is not late at some time after the request.
 func (s State) CarriesSoon(elapsed time.Duration) bool {
 	return !s.awaitsTuples && elapsed < s.CarryLimit()+CarryAfter

@@ -201,6 +201,9 @@ func (s *boltSession) blame(cause *acker.Cause) (excused bool) {
 	mayHaveOwnBuffer := b.Habits().StormAPI && !b.Habits().Batching
 	c.costly = c.costly || exitedByItself && mayHaveOwnBuffer && b.Keeps.Load()
 	c.losesMemory = exitedByItself && mayHaveOwnBuffer && b.Settings.Tick > 0
+	if !s.held.empty() {
+		s.warnOfDiscards()
+	}
 	b.warnOfRepeats()
 	b.giveUp(cause, blamed)
 	return excused && s.Habits().Heartbeats // without them, a crash in its initialization looks the same

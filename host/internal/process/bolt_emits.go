@@ -106,8 +106,16 @@ func (s *boltSession) sendHeld(first, last uint64, acked bool) {
 
 // discard drops the held emits of the tuples first to last, because they have failed.
 func (s *boltSession) discard(first, last uint64) {
-	if !s.held.empty() {
-		s.held.take(first, last, false)
+	if !s.held.empty() && len(s.held.take(first, last, false)) > 0 {
+		s.warnOfDiscards()
+	}
+}
+
+// warnOfDiscards is called when held emits are dropped, which Storm would have sent.
+func (s *boltSession) warnOfDiscards() {
+	if s.Habits().StormAPI {
+		s.WarnOnce("discarded emits "+s.Component.ID, 0, "this bolt has failed after it had emitted. Unlike on Storm, these emits are discarded, and the retry has to repeat them. "+
+			"If the bolt skips what it has seen or flushed, they are lost: mark rows as seen, or clear the buffer, only after all that can fail")
 	}
 }
 

@@ -179,7 +179,7 @@ func (b *childBolt) warnOfRepeats() {
 		if !b.MayBuffer() {
 			b.warnIfNeverAcks()
 		}
-		b.Log.Warn("the bolt gets the tuples again that it has handled without an ack, and repeats what it has already done for them",
+		b.Log.Warn("the bolt gets the tuples again that it has handled without an ack, and repeats what it has already done for them: ack each tuple that it is done with",
 			slog.Int("tuples", b.InFlight.Unanswered()))
 	}
 }

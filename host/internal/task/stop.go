@@ -5,11 +5,13 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/internal/notify"
 	"github.com/gstorm/gstorm/internal/model/plan"
 )
 
-// A bolt of Storm's API has side effects, and results in its memory. This file has how the checkpoints of a stop wait for such a bolt.
+// A bolt of Storm's API has side effects, and results in its memory. This file has how the checkpoints of a stop wait for such a bolt,
+// and for a spout that polls.
 
 // Closing has a bolt's process end before its task does, so that the last checkpoint has what it emits and acks at its end.
 type Closing struct {
@@ -95,4 +97,19 @@ func (t *Task) onlyKeeps() bool { return t.DetachedBefore.Load() > t.InFlight.La
 func (t *Task) stopMayWait() bool {
 	isOver := t.Closing.IsRequested() || t.Env.Drain.State().LastChance(t.Env.Drain.Elapsed())
 	return !t.Habits().StormAPI || !isOver
+}
+
+// mayEmit reports whether a spout that has to stop is still in a call for tuples.
+func (l *SpoutLoop) mayEmit() bool {
+	return l.Called.Load() != 0 && l.Calls == nil && l.Component.Implementation.Type != gstorm.BuiltinImplementation
+}
+
+// AwaitsPoll reports whether a stop has to wait for a spout without offsets that is in a call for tuples, such as a long poll. What it emits
+// after the last checkpoint would not count, and it gets no acks before the call returns.
+func (w *Env) AwaitsPoll() bool {
+	return slices.ContainsFunc(w.Loops, func(l *SpoutLoop) bool {
+		hasOffsets := l.Component.Config[gstorm.Positions] == true
+		reliable := l.kinds.Load()&^unreliableMessage != 0
+		return l.mayEmit() && !hasOffsets && w.Drain.Elapsed() < w.Drain.State().PollLimit(reliable)
+	})
 }

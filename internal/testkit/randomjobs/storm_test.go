@@ -51,6 +51,7 @@ type oldJob struct {
 	Source string // "unreliable", "reliable" or "offsets"
 	Rows   int
 	Pace   time.Duration
+	Poll   time.Duration // how long the spout's process blocks when an interruption comes
 	Bolts  []*oldBolt
 	Poison bool // the fault of the first bolt is permanent, and the spout drops that row
 	Side   bool // the last bolt is beside the chain
@@ -147,6 +148,7 @@ func (j *oldJob) emits() {
 	time.Sleep(j.Pace) // of the virtual clock
 	if j.run.emitted.Add(1) == j.run.interrupt.Load() {
 		j.run.reached <- struct{}{}
+		time.Sleep(j.Poll) // of the virtual clock
 	}
 }
 
@@ -302,6 +304,9 @@ func checkOld(t *testing.T, seed int, folder string) {
 	j := newOldJob(r, c)
 	if !slices.Contains(hangs, seed) {
 		j.addBacklogs(rand.New(rand.NewPCG(uint64(seed), 2)), c)
+	}
+	if stops := !slices.Contains(c.Interruptions, "kill"); stops && seed%5 == 0 {
+		j.Poll = map[string]time.Duration{"unreliable": 3 * time.Second, "reliable": 12 * time.Second}[j.Source]
 	}
 	t.Logf("job %s\nworkers %d, checkpoints %t, interruptions %v", text(j), c.Workers, c.Checkpoints, c.Interruptions)
 	j.run = &runner{T: t, conditions: c, random: r, folder: folder, store: &hosttest.Commits{}, children: j, interruptsWithin: j.Rows / 3}
