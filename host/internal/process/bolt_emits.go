@@ -115,7 +115,7 @@ func (s *boltSession) discard(first, last uint64) {
 func (s *boltSession) warnOfDiscards() {
 	if s.Habits().StormAPI {
 		s.WarnOnce("discarded emits "+s.Component.ID, 0, "this bolt has failed after it had emitted. Unlike on Storm, these emits are discarded, and the retry has to repeat them. "+
-			"If the bolt skips what it has seen or flushed, they are lost: mark rows as seen, or clear the buffer, only after all that can fail")
+			"If the bolt skips what it has seen or flushed, they are lost: mark rows as seen, or clear the buffer, only after all that can fail. To reject a tuple with an emit, ack it")
 	}
 }
 

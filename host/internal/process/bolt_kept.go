@@ -122,6 +122,11 @@ func (b *childBolt) leavesKept() bool {
 	return b.Habits().StormAPI && hasNextRun && !end.Carried()
 }
 
+// leavesFailed reports whether a tuple that fails now stays unanswered, for the next run. This run can't retry it, and its spout has got an ack.
+func (b *childBolt) leavesFailed() bool {
+	return b.Ending() && b.Env.Drain.State().Resumes() && b.leavesKept()
+}
+
 // leaveKept takes these tuples out of their trees.
 func (b *childBolt) leaveKept() {
 	b.Gate.Enter()

@@ -534,6 +534,8 @@ func (s *boltSession) answer(m *multilang.Message) {
 	} else if m.Command == multilang.Ack {
 		s.noteAck(m)
 		over, unknown = s.ackAll(m.TupleID, m.LastID, now)
+	} else if s.bolt.leavesFailed() {
+		s.discard(m.TupleID, m.LastID)
 	} else {
 		s.discard(m.TupleID, m.LastID)
 		over, unknown = s.InFlight.Answer(m.TupleID, m.LastID, func(id uint64, f *intake.Tuple) { s.fail(id, f, now) })

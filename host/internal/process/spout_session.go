@@ -137,7 +137,8 @@ func (s *spoutSession) emit(m *multilang.Message, effect multilang.Effect) {
 	defer s.Messages.Unlock()
 	// copied, because the ID is kept until the tree ends and must not keep the reader's memory alive
 	owner := tree.Message{Raw: bytes.Clone(m.ID), Generation: int32(s.generation)}
-	owner.Returnable, owner.Unreliable = s.takesFails && m.ID != nil, s.Env.Atomic && m.ID == nil && !s.positions
+	reliable := m.ID != nil && !s.Settings.Untracked
+	owner.Returnable, owner.Unreliable = s.takesFails && reliable, s.Env.Atomic && !reliable && !s.positions
 	s.loop.NoteMessage(&owner)
 	t := s.tuple(m)
 	targets, _, fault := s.route(m, t)

@@ -16,6 +16,7 @@ type Task struct {
 	MaxPending     int           // topology.max.spout.pending; 0: no limit
 	MessageTimeout time.Duration // package task sets it; 0: none
 	Acking         bool          // false: topology.acker.executors is 0
+	Untracked      bool          // it is, and Acking is only set for the sake of state
 	Tick           time.Duration // 0: none
 	TickSecs       int
 	Silence        time.Duration // <= 0: off

@@ -121,6 +121,7 @@ func (w *Env) AddTasks(c *plan.Component, runs func(task int) bool) error {
 	if err != nil {
 		return fmt.Errorf("component %q: %w", c.ID, err)
 	}
+	s.Untracked = !s.Acking && w.Atomic
 	s.Acking = s.Acking || w.Atomic
 	s.Errors = w.Plan.ErrorPolicy(c)
 	s.MessageTimeout, s.TimeoutDeclared = w.timeoutOf(c, &s), w.declaresTimeout(c)

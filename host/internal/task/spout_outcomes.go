@@ -141,6 +141,7 @@ func (l *SpoutLoop) recordOutcomes(ends []acker.Outcome[tree.Message]) {
 				l.Messages.LoseMessage(o.Kind, o.Cause)
 			}
 		case o.Owner.Unreliable && o.Cause != nil && o.Cause.Unanswered: // it needs no ack
+			o.Kind = acker.Acked
 		case o.Owner.Silent() && !(o.Owner.Kept != nil && o.Cause != nil && o.Cause.GivenUp > 0):
 			if o.Kind == acker.Failed {
 				l.Messages.LoseMessage(o.Kind, o.Cause)

@@ -29,7 +29,7 @@ type Message struct {
 	Carried bool // a checkpoint has its open tree, and it is acked with that checkpoint instead of at the end of the tree
 	// Returnable is set if a bolt that gets its failed tuples again may return the message to its spout, while its tree has a sole tuple.
 	Returnable bool
-	Unreliable bool // it has neither an ID nor an offset
+	Unreliable bool // it has no offset, and no ID that Storm would track
 
 	File   *string            // that the tuple was read from; nil: none, or unknown
 	Line   int64              // in that file

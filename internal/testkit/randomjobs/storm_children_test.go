@@ -179,6 +179,10 @@ func (p *oldProcess) bolt(b *oldBolt) {
 			p.Say(`{"command":"sync","idle":true}`)
 		case f.Stream == "__heartbeat":
 			p.Say(`{"command":"sync"}`)
+		case f.Command == "close" && b.Size == 7 && b.Fault != "" && b.Buffers && p.job.run.stopped.Load(): // its last write fails
+			for _, kept := range batch {
+				p.misbehave(strings.Replace(b.Fault, "hangs", "fails", 1), kept)
+			}
 		case f.Stream == "__tick", f.Command == "close" && b.flushesAtClose(p.job.run.stopped.Load()):
 			flush()
 		case f.Tuple == nil:
