@@ -142,6 +142,7 @@ func (w *Worker) chooseMode(self transfer.Peer) error {
 	if list != nil {
 		w.env.UseJournal(list, submission)
 		w.env.Journal.Superseded = func(l *deadletters.Letter) bool { return w.rebuild.Supersedes(l) }
+		w.env.Journal.Repeats = func(component string) bool { return w.rebuild.Repeats(component) }
 	}
 	return err
 }

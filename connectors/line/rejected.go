@@ -46,10 +46,10 @@ func tooLong(begin []byte, why error) Line {
 	return Line{Text: strings.ToValidUTF8(string(whole(begin)), "\uFFFD"), Err: why}
 }
 
-// Rejection returns the error of an invalid line with its place, for Collector.Lost. The host makes a dead letter of it, unless the error is
-// about a whole file.
+// Rejection returns the error of an invalid line with its place, for Collector.Lost. The host makes a dead letter of it, unless it
+// has no text.
 func (l *Line) Rejection(place string, why error) error {
-	if l.Text == "" || errors.As(why, new(*tableError)) {
+	if l.Text == "" {
 		return fmt.Errorf("%s: %w", place, why)
 	}
 	data, known := l.original()
@@ -58,6 +58,8 @@ func (l *Line) Rejection(place string, why error) error {
 		r.Header, r.Separator = row.header.text, row.header.separator
 	}
 	switch {
+	case errors.As(why, new(*tableError)):
+		r.Refusal = "it stands for all rows of its file: add a corrected copy under a new name, and drop it"
 	case errors.Is(why, ErrLong):
 		r.Refusal = "only its beginning was read"
 	case !known:

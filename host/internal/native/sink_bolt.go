@@ -35,6 +35,8 @@ type writerBolt struct {
 	outbox  *sink.Outbox
 	tracker *tree.Tracker // of the trees that the sink begins
 	warned  string        // the warning of the last comparison; only the goroutine that writes uses it after the start
+	// replayed has recent dead letters by their values, so that one keeps its ID if it is refused again. The same goroutine uses it.
+	replayed map[string]*tree.Kept
 
 	calls   sync.Mutex    // held during calls of the sink, because they come one at a time; guards all below and the emitter
 	emitted []emit.Routed // by the current call

@@ -9,6 +9,7 @@ import (
 	"github.com/gstorm/gstorm/host/internal/redelivery"
 	"github.com/gstorm/gstorm/host/internal/report"
 	"github.com/gstorm/gstorm/host/internal/sink"
+	"github.com/gstorm/gstorm/host/internal/tree"
 	"github.com/gstorm/gstorm/internal/model/sinkorder"
 	"github.com/gstorm/gstorm/internal/service/deadletters"
 	"github.com/gstorm/gstorm/internal/value/badtuple"
@@ -56,6 +57,13 @@ func (b *writerBolt) letter(g *sink.Group, t *gstorm.Tuple, failures int, why er
 		return nil, err
 	}
 	letter.Message, letter.Failures = strconv.Quote(g.Commit.String()), uint64(failures)
+	if earlier, ok := b.replayed[string(letter.Values)]; ok {
+		letter.ID, letter.Replays = earlier.Letter, earlier.Replays+1
+		delete(b.replayed, string(letter.Values))
+	}
+	if sinkorder.KindOf(b.bolt) != sinkorder.Appends {
+		b.WarnOnce("sink letters "+b.Component.ID, 0, "this sink keeps the latest row of each key: if the key of a dead letter gets a newer row, drop the letter instead of replaying it")
+	}
 	return letter, nil
 }
 
@@ -86,6 +94,10 @@ func (b *writerBolt) replay() {
 			b.Failed(err, "dead letter "+l.ID+": ")
 			continue
 		}
+		if b.replayed == nil || len(b.replayed) >= b.Letters.Capacity {
+			b.replayed = map[string]*tree.Kept{}
+		}
+		b.replayed[string(l.Values)] = redelivery.MessageOf(&l).Kept
 		b.Log.Info("a dead letter is written again", slog.String("letter", l.ID))
 		b.warnOfReplay(l.ID)
 	}

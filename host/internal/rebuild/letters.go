@@ -60,6 +60,12 @@ func (r *Rebuild) MarkLetters() {
 	}
 }
 
+// Repeats reports whether a bolt gets the history now, although its earlier dead letters can still be replayed. r may be nil, and any
+// goroutine may call it.
+func (r *Rebuild) Repeats(id string) bool {
+	return r != nil && r.Phase() == plan.Replaying && !r.plan.Supersedes && slices.Contains(r.plan.Branch, id) && !r.countsAgain(id)
+}
+
 // countsAgain reports whether the history passes a component, and reaches state of the branch from there.
 func (r *Rebuild) countsAgain(id string) bool {
 	_, isReplayed := r.plan.Replays[id]

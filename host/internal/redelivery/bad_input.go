@@ -46,7 +46,7 @@ func NewBadInput(letters *DeadLetters) *BadInput {
 	return &BadInput{letters: letters}
 }
 
-// SkipKnown is for a spout that reads its source again at each start. No letter is made of a record that has one among the given letters.
+// SkipKnown is for a spout that may read a record again at each start, as in a lookup file or a header. No letter is made of a record that has one among the given letters.
 func (b *BadInput) SkipKnown(letters []deadletters.Letter) {
 	if b == nil {
 		return

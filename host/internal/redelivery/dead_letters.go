@@ -80,7 +80,7 @@ func (r *DeadLetters) Letter(stream string, fields gstorm.Fields, t *gstorm.Tupl
 	}
 	return &deadletters.Letter{
 		Component: r.Component.ID, Task: r.ID, Stream: stream, Message: message, Time: at, Storage: deadletters.InList,
-		Fields: fields, Values: text, Packed: kept.Packed, Failures: 1, First: now, Last: now, Cause: cause, Signature: signatureOf(r.Component),
+		Fields: fields, Values: text, Packed: kept.Packed, Failures: 1, First: now, Last: now, Cause: cause, Signature: SignatureOf(r.Component),
 	}, err
 }
 
@@ -149,7 +149,7 @@ func (r *DeadLetters) emit(list []*deadletters.Letter, n int, err error) (int, e
 		}
 		n, err = len(list), nil
 	}
-	fresh := slices.DeleteFunc(slices.Clone(list[:n]), func(l *deadletters.Letter) bool { return l.Replays > 0 })
+	fresh := slices.DeleteFunc(slices.Clone(list[:n]), func(l *deadletters.Letter) bool { return l.Replays > 0 || l.Known })
 	if refusal := r.Stream.Emit(fresh); refusal != nil {
 		r.ReportLost(0, "a dead letter can't be emitted: "+refusal.Error())
 	}

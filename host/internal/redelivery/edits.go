@@ -16,7 +16,7 @@ import (
 
 // A dead letter is mostly replayed after an edit of its topology. This file adapts the letter of a bolt's input to the edit, or refuses it.
 
-const formerVersion = "replay it with the former version of the job, or rebuild the result and drop it"
+const formerVersion = "replay it with the former version of the job, or drop it after a rebuild if the sink has a key"
 
 // inputOf returns the input of a component by which a letter's tuple has come; nil: there is none.
 func inputOf(c *plan.Component, l *deadletters.Letter) *gstorm.Input {
@@ -61,7 +61,11 @@ func fit(p *plan.Plan, l *deadletters.Letter) (nulls []string, err error) {
 	if in == nil {
 		return nil, fmt.Errorf("bolt %q no longer has the stream %s: %s", c.ID, l.Stream, formerVersion)
 	}
-	if signature := signatureOf(c); len(signature) > 0 && len(l.Signature) > 0 {
+	signature := SignatureOf(c)
+	if signature == nil {
+		signature = SignatureOf(p.Component(in.From)) // a result has the row of its call
+	}
+	if len(signature) > 0 && len(l.Signature) > 0 {
 		err = fitCall(l, signature)
 	} else {
 		nulls, err = fitFields(l, p.Component(in.From).Outputs[in.StreamID()].Fields)
@@ -72,7 +76,8 @@ func fit(p *plan.Plan, l *deadletters.Letter) (nulls []string, err error) {
 	return nulls, nil
 }
 
-func signatureOf(c *plan.Component) []string {
+// SignatureOf returns gstorm.CallSignature; nil: the component is no function of SQL.
+func SignatureOf(c *plan.Component) []string {
 	signature, _, _ := c.Config.Strings(gstorm.CallSignature) // Validate has checked it
 	return signature
 }

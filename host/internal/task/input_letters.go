@@ -179,6 +179,11 @@ func (t *Task) InputLetter(tuple *gstorm.Tuple, lineage *acker.Lineage, cause *a
 	if position := t.Env.PositionOf(lineage); err == nil && position != "" {
 		letter.Message = quoted(position)
 	}
+	if from := t.Env.Plan.Component(tuple.Source.Component); err == nil && from != nil && from.IsSQLFunction() {
+		letter.Signature = redelivery.SignatureOf(from)
+		t.WarnOnce("result letters "+t.Component.ID, 0, "this dead letter has the result of a function, and its replay does not call the function again: "+
+			"if that result is wrong, rebuild the query. Let the function raise an error for such rows, so that they can be replayed")
+	}
 	if m := t.ownMessage(lineage); err == nil && m.Replay() && m.Carried {
 		letter.ID, letter.Replays = m.Kept.Letter, m.Kept.Replays+1
 	}

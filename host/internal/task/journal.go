@@ -8,6 +8,7 @@ import (
 	"github.com/gstorm/gstorm/host/internal/redelivery"
 	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/internal/service/deadletters"
+	"github.com/gstorm/gstorm/internal/value/trait"
 )
 
 // UseJournal makes dead letters a part of the checkpoints, with copies in a list. It is called before tasks are added.
@@ -23,7 +24,7 @@ func (w *Env) OpenJournal() {
 	}
 	w.noteListing(w.Journal.Open(w.fresh))
 	for _, l := range w.Loops {
-		if l.Component.Reloads() {
+		if readsFiles := trait.OfSpout(l.Component.Implementation.Name).Has(trait.Files); readsFiles || l.Component.Reloads() {
 			l.BadInput.SkipKnown(w.Journal.All())
 		}
 	}

@@ -1,6 +1,7 @@
 package deadletters
 
 import (
+	"bytes"
 	"cmp"
 	"fmt"
 	"maps"
@@ -54,6 +55,8 @@ type JournalOptions struct {
 	Checkpoint func()
 	// Superseded reports whether a rebuild computes a letter's tuple again. Such a letter is not replayed. It may be nil.
 	Superseded func(*Letter) bool
+	// Repeats reports whether a component gets tuples again whose earlier letters stay. It may be nil.
+	Repeats func(component string) bool
 }
 
 // NewJournal returns an empty journal.
@@ -100,6 +103,11 @@ func (j *Journal) Put(most int, letters ...*Letter) (added int, err error) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	for _, l := range letters {
+		if earlier := j.earlier(l); earlier != nil {
+			l.ID, l.Known = earlier.ID, true
+			added++
+			continue
+		}
 		if isBack := l.Replays > 0 && j.letters[l.ID] == nil; !isBack {
 			if len(j.letters) >= most {
 				return added, &FullError{"in the checkpoint", most}
@@ -110,6 +118,19 @@ func (j *Journal) Put(most int, letters ...*Letter) (added int, err error) {
 		added++
 	}
 	return added, nil
+}
+
+// earlier returns the letter that the journal has of a repeated tuple; nil: there is none.
+func (j *Journal) earlier(l *Letter) *Letter {
+	if j.Repeats == nil || !j.Repeats(l.Component) {
+		return nil
+	}
+	for _, other := range j.letters {
+		if other.Component == l.Component && other.Stream == l.Stream && bytes.Equal(other.Values, l.Values) {
+			return other
+		}
+	}
+	return nil
 }
 
 // PutNow is Put for letters that must survive a crash before the next checkpoint. The next run then imports them.

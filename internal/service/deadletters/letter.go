@@ -31,6 +31,8 @@ type Letter struct {
 	Adoptions int                `json:"adoptions,omitempty"` // how often List.Adopt has moved it
 	// Signature is gstorm.CallSignature, if the tuple is a call of a function of SQL.
 	Signature []string `json:"signature,omitempty"`
+	// Known is set by Journal.Put if it has the letter already.
+	Known bool `json:"-"`
 
 	Storage  Storage `json:"storage,omitempty"`
 	Sequence int     `json:"sequence,omitempty"` // orders checkpointed letters with the same First

@@ -269,6 +269,11 @@ func (c *column) beforeCast() *column {
 // Signature returns gstorm.CallSignature for the function of a stage.
 func (s *Stage) Signature() []string {
 	signature := []string{s.callText}
+	walk(s.Root, 0, func(n *operator.Node, _ int) {
+		if _, is := n.Operator.(*operator.Filter); is { // a replay would bypass a new one
+			signature[0] += strings.Replace(n.About, "Filter", " WHERE", 1)
+		}
+	})
 	for _, c := range s.passed {
 		if c.compute != nil {
 			signature = append(signature, "")
