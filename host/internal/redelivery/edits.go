@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/internal/tree"
@@ -58,7 +59,15 @@ func fit(p *plan.Plan, l *deadletters.Letter) (nulls []string, err error) {
 		return nil, nil
 	}
 	in := inputOf(c, l)
-	if in == nil {
+	isSink := c.Config[gstorm.Writes] == true
+	switch {
+	case in != nil:
+	case len(c.Inputs) == 1 && (isSink || hasRenamedSender(p, c, l)):
+		in = &c.Inputs[0]
+		l.Stream = deadletters.InputStream(in.From, in.StreamID())
+	case isSink && p.Commits(): // its outbox takes tuples of any stream
+		return nil, nil
+	default:
 		return nil, fmt.Errorf("bolt %q no longer has the stream %s: %s", c.ID, l.Stream, formerVersion)
 	}
 	signature := SignatureOf(c)
@@ -74,6 +83,12 @@ func fit(p *plan.Plan, l *deadletters.Letter) (nulls []string, err error) {
 		return nil, fmt.Errorf("%w: %s", err, formerVersion)
 	}
 	return nulls, nil
+}
+
+// hasRenamedSender reports whether a letter's sender is gone, and can't have become a step of the letter's own bolt.
+func hasRenamedSender(p *plan.Plan, c *plan.Component, l *deadletters.Letter) bool {
+	end := strings.LastIndexByte(l.Stream, ':')
+	return end >= 0 && p.Component(l.Stream[:end]) == nil && len(c.Fused) == 0 && c.Implementation.Name != "sql"
 }
 
 // SignatureOf returns gstorm.CallSignature; nil: the component is no function of SQL.
