@@ -72,13 +72,13 @@ func (b *childBolt) run(ctx context.Context) error {
 		}
 		cause := b.died(err, failing)
 		diedClosing := s != nil && s.inputClosed.Load() && session.lastFailures == 0 // an exit after a fail belongs to that fail
-		if diedClosing && b.leavesFailed() && b.idle() && b.InFlight.Waiting() {
-			b.settleUnanswered(s)
-			b.Enter(task.Stopped)
-			return nil
-		}
 		if diedClosing && b.Ending() && b.idle() {
 			s.loseLastResults(cause)
+			if b.leavesFailed() && b.InFlight.Waiting() {
+				b.settleUnanswered(s)
+				b.Enter(task.Stopped)
+				return nil
+			}
 		}
 		if b.omitsAcks() && b.Redeliveries == nil { // otherwise their effects are gone with the process
 			handled := b.Cause(err.Error())

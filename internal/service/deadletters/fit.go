@@ -3,7 +3,6 @@ package deadletters
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/model/plan"
@@ -115,7 +114,7 @@ func (o Outline) Misfit(l *Letter) string {
 	if !ok {
 		return fmt.Sprintf("component %q has no stream %q any more", l.Component, l.Stream)
 	}
-	if isInput := strings.Contains(l.Stream, ":"); !isInput && fields != len(l.Fields) { // a bolt matches fields by name
+	if fields != len(l.Fields) {
 		return fmt.Sprintf("stream %q of component %q has %d fields, but the dead letter has %d", l.Stream, l.Component, fields, len(l.Fields))
 	}
 	return ""
