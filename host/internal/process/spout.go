@@ -92,6 +92,7 @@ func (c *childSpout) session(ctx context.Context, s *childSession) error {
 	}
 	if err == nil {
 		c.Enter(task.Draining)
+		ss.logLastAcks()
 		limit := c.EndLimit()
 		ss.stop(ctx, limit)
 		limit.Stop()

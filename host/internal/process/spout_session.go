@@ -35,6 +35,9 @@ type spoutSession struct {
 	ids        []byte                    // scratch memory of the reader
 	early      [][]int32                 // task IDs for emits before the PID; they must not be sent before it
 
+	acksSinceNext   int  // used by the loop
+	warnedOfRetries bool // used by the loop
+
 	writing sync.Mutex // held for one write: the loop writes commands, the reader task IDs
 
 	mu       sync.Mutex // guards all below
@@ -112,6 +115,7 @@ func (s *spoutSession) handle(m *multilang.Message) {
 		return
 	}
 	s.enter()
+	s.warnOfLateEmit()
 	s.emit(m, effect)
 }
 
@@ -262,6 +266,8 @@ func (s *spoutSession) Next(ctx context.Context, n int) (emitted, finished bool,
 	s.mu.Lock()
 	s.emits, s.faults = 0, 0
 	s.mu.Unlock()
+	s.acksSinceNext = 0
+	s.warnOfRetries()
 	switch {
 	case s.batches:
 		err = s.ask(ctx, n)
@@ -289,7 +295,11 @@ func (s *spoutSession) Next(ctx context.Context, n int) (emitted, finished bool,
 
 // Notify implements task.SpoutDriver.
 func (s *spoutSession) Notify(ctx context.Context, o *acker.Outcome[tree.Message]) error {
-	switch acked := o.Kind == acker.Acked; {
+	acked := o.Kind == acker.Acked
+	if acked {
+		s.acksSinceNext++
+	}
+	switch {
 	case s.gathers() && acked:
 		s.acks = append(s.acks, o.Owner.Raw)
 	case s.gathers():
@@ -307,6 +317,7 @@ func (s *spoutSession) gathers() bool { return s.batches || s.ahead != nil }
 
 // Deliver implements task.SpoutDriver.
 func (s *spoutSession) Deliver(ctx context.Context) error {
+	s.warnOfRetries()
 	switch {
 	case len(s.acks)+len(s.fails) == 0:
 		return nil

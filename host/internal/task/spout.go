@@ -406,6 +406,9 @@ func (l *SpoutLoop) NoteMessage(m *tree.Message) {
 	}
 }
 
+// HasReliableMessages reports whether the spout's processes have emitted a message with an ID or an offset.
+func (l *SpoutLoop) HasReliableMessages() bool { return l.kinds.Load()&^unreliableMessage != 0 }
+
 // maxPending returns the configured limit of open trees; 0: none. As on Storm, it does not limit a spout that has only unreliable messages.
 func (l *SpoutLoop) maxPending() int {
 	if l.kinds.Load() == unreliableMessage {

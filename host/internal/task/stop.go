@@ -109,7 +109,6 @@ func (l *SpoutLoop) mayEmit() bool {
 func (w *Env) AwaitsPoll() bool {
 	return slices.ContainsFunc(w.Loops, func(l *SpoutLoop) bool {
 		hasOffsets := l.Component.Config[gstorm.Positions] == true
-		reliable := l.kinds.Load()&^unreliableMessage != 0
-		return l.mayEmit() && !hasOffsets && w.Drain.Elapsed() < w.Drain.State().PollLimit(reliable)
+		return l.mayEmit() && !hasOffsets && w.Drain.Elapsed() < w.Drain.State().PollLimit(l.HasReliableMessages())
 	})
 }
