@@ -29,7 +29,6 @@ import (
 	"github.com/gstorm/gstorm/host/transfer"
 	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/internal/observe/stats"
-	"github.com/gstorm/gstorm/internal/service/deadletters"
 	"github.com/gstorm/gstorm/internal/service/functions"
 	"github.com/gstorm/gstorm/internal/service/standing"
 )
@@ -141,8 +140,6 @@ func (w *Worker) chooseMode(self transfer.Peer) error {
 	}
 	if list != nil {
 		w.env.UseJournal(list, submission)
-		w.env.Journal.Superseded = func(l *deadletters.Letter) bool { return w.rebuild.Supersedes(l) }
-		w.env.Journal.Repeats = func(component string) bool { return w.rebuild.Repeats(component) }
 	}
 	return err
 }

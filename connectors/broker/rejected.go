@@ -22,9 +22,7 @@ func (s *Spout) rejection(m *Message, why error) error {
 	bad := &badrecord.Error{Record: badrecord.Record{Data: string(m.Data)}, Place: m.Place.String(), Err: why}
 	if row, is := m.Place.(fileRow); is {
 		l := line.Line{Text: bad.Data, Number: row.LineNumber(), Err: why}
-		if err := l.Rejection(bad.Place, why); !errors.As(err, &bad) {
-			return err
-		}
+		bad = l.Rejection(bad.Place, why)
 	} else if m.Err != nil && !errors.As(m.Err, new(undecodedError)) {
 		bad.Refusal = "the error is not about the format of its value"
 	}

@@ -3,7 +3,6 @@ package line
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"strings"
 	"unicode/utf8"
@@ -46,18 +45,16 @@ func tooLong(begin []byte, why error) Line {
 	return Line{Text: strings.ToValidUTF8(string(whole(begin)), "\uFFFD"), Err: why}
 }
 
-// Rejection returns the error of an invalid line with its place, for Collector.Lost. The host makes a dead letter of it, unless it
-// has no text.
-func (l *Line) Rejection(place string, why error) error {
-	if l.Text == "" {
-		return fmt.Errorf("%s: %w", place, why)
-	}
+// Rejection returns the error of an invalid line with its place, for Collector.Lost. The host makes a dead letter of it.
+func (l *Line) Rejection(place string, why error) *badrecord.Error {
 	data, known := l.original()
 	r := badrecord.Record{Data: data, File: l.File, Line: l.Number}
 	if row, is := errors.AsType[*rowError](why); is {
 		r.Header, r.Separator = row.header.text, row.header.separator
 	}
 	switch {
+	case l.Text == "":
+		r.Refusal = "its bytes were not kept: correct the file, and drop it"
 	case errors.As(why, new(*tableError)):
 		r.Refusal = "it stands for all rows of its file: add a corrected copy under a new name, and drop it"
 	case errors.Is(why, ErrLong):

@@ -15,6 +15,9 @@ func (l Log) Kind() sinkorder.Kind { return sinkorder.Kind(l) }
 // Follow implements sinkorder.Sink.
 func (Log) Follow([]*gstorm.Tuple) {}
 
+// RowOf implements sinkorder.Sink.
+func (Log) RowOf(*gstorm.Tuple) (key string, columns []string) { return "", nil }
+
 type order = sinkorder.Sink
 
 // NewSink returns the bolt of a driver. It implements sinkorder.Sink by o, and gstorm.RecordReader if the driver has a record.

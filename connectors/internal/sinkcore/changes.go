@@ -61,6 +61,22 @@ func (s *Changes) Kind() sinkorder.Kind {
 // Follow implements sinkorder.Sink.
 func (s *Changes) Follow(earlier []*gstorm.Tuple) { s.earlier = earlier }
 
+// RowOf implements sinkorder.Sink, for the key of the option upsert.
+func (s *Changes) RowOf(t *gstorm.Tuple) (key string, columns []string) {
+	name, err := s.nameOf(t)
+	if err != nil || !s.values.Has("upsert") {
+		return "", nil
+	}
+	c := Change{Table: &Table{ID: name, Key: s.values.Texts("upsert")}}
+	if c.Row, err = broker.ReadRow(s.values, t); err != nil || c.Moves() || len(c.rowKeys()) != 1 {
+		return "", nil
+	}
+	if c.Removes() {
+		return c.keys[0], nil
+	}
+	return c.keys[0], c.Columns
+}
+
 // Connected is called whenever the sink has connected. It describes the table again, and checks the options against it.
 func (s *Changes) Connected(ctx context.Context, task *gstorm.TaskContext) error {
 	if s.log == nil {

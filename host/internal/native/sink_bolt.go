@@ -36,7 +36,8 @@ type writerBolt struct {
 	tracker *tree.Tracker // of the trees that the sink begins
 	warned  string        // the warning of the last comparison; only the goroutine that writes uses it after the start
 	// replayed has recent dead letters by their values, so that one keeps its ID if it is refused again. The same goroutine uses it.
-	replayed map[string]*tree.Kept
+	replayed     map[string]*tree.Kept
+	keyedLetters map[string]keyedLetter
 
 	calls   sync.Mutex    // held during calls of the sink, because they come one at a time; guards all below and the emitter
 	emitted []emit.Routed // by the current call
@@ -81,6 +82,7 @@ func (b *writerBolt) ConsumersFail() bool {
 
 // run is the whole life of the task.
 func (b *writerBolt) run(ctx context.Context) error {
+	b.findKeyedLetters()
 	b.replay() // before the run can end
 	return b.live(ctx, b.keepAll)
 }
@@ -248,6 +250,8 @@ func (b *writerBolt) settle(g *sink.Group, err error) error {
 	var refused gstorm.TupleErrors
 	var given *unhandledError
 	switch {
+	case err == nil:
+		b.outdateLetters(g, nil, nil)
 	case errors.As(err, &refused):
 		return b.refuse(g, refused, 0)
 	case errors.As(err, &given) && given.cause.GivenUp > 0 && b.Letters.Max > 0:

@@ -20,7 +20,7 @@ import (
 func (b *writerBolt) refuse(g *sink.Group, refused gstorm.TupleErrors, givenUp int) error {
 	var unwritten []sink.Unwritten
 	var letters []*deadletters.Letter
-	var places []int // of their tuples in unwritten
+	var places, indexes []int // of their tuples in unwritten, and in the group
 	for i, t := range g.Tuples() {
 		u := sink.Unwritten{Tuple: t, Failures: g.Failures(i) + 1}
 		switch failures := max(givenUp, u.Failures); {
@@ -36,17 +36,19 @@ func (b *writerBolt) refuse(g *sink.Group, refused gstorm.TupleErrors, givenUp i
 			if invalid != nil {
 				return invalid
 			}
-			letters, places = append(letters, letter), append(places, len(unwritten))
+			letters, places, indexes = append(letters, letter), append(places, len(unwritten)), append(indexes, i)
 		}
 		unwritten = append(unwritten, u)
 	}
+	dead := map[int]*deadletters.Letter{}
 	if len(letters) > 0 {
 		stored := b.Letters.Put(letters, "the sink gets the tuple again instead")
 		for i, letter := range letters[:stored] {
 			b.Letters.CountRejected(letter.Cause.Reason)
-			unwritten[places[i]].Dead = true
+			unwritten[places[i]].Dead, dead[indexes[i]] = true, letter
 		}
 	}
+	b.outdateLetters(g, refused, dead)
 	return b.outbox.Retry(unwritten)
 }
 
@@ -61,7 +63,7 @@ func (b *writerBolt) letter(g *sink.Group, t *gstorm.Tuple, failures int, why er
 		letter.ID, letter.Replays = earlier.Letter, earlier.Replays+1
 		delete(b.replayed, string(letter.Values))
 	}
-	if sinkorder.KindOf(b.bolt) != sinkorder.Appends {
+	if key, _ := b.rowOf(t); key == "" && sinkorder.KindOf(b.bolt) != sinkorder.Appends {
 		b.WarnOnce("sink letters "+b.Component.ID, 0, "this sink keeps the latest row of each key: if the key of a dead letter gets a newer row, drop the letter instead of replaying it")
 	}
 	return letter, nil
@@ -69,24 +71,21 @@ func (b *writerBolt) letter(g *sink.Group, t *gstorm.Tuple, failures int, why er
 
 // replay puts the dead letters that are to be replayed into the next group.
 func (b *writerBolt) replay() {
+	if len(b.keyedLetters) > 0 && b.Letters.HasNext() {
+		b.outbox.EachUnwritten(func(t *gstorm.Tuple) { b.noteRow(t, nil) })
+	}
 	for b.Letters.Waiting() {
 		l, ok := b.Letters.Next()
 		if !ok {
 			return
 		}
-		t := &gstorm.Tuple{Source: &gstorm.Source{Stream: l.Stream, Task: l.Task, Fields: l.Fields}, JSON: l.Values}
-		for _, in := range b.Component.Inputs {
-			if deadletters.InputStream(in.From, in.StreamID()) == l.Stream {
-				t.Source.Component, t.Source.Stream = in.From, in.StreamID()
-			}
+		if b.Env.Journal.IsOutdated(l.ID) {
+			b.Log.Info("a dead letter is removed without being written, because its key has a newer row", slog.String("letter", l.ID))
+			b.Letters.Acked(l.ID)
+			b.Env.Checkpoints.Request()
+			continue
 		}
-		if l.Packed != nil {
-			t.JSON, t.Packed = nil, l.Packed
-		}
-		var err error
-		if converter := b.Component.Converter(t.Source); converter != nil {
-			err = converter.Tuple(t)
-		}
+		t, err := b.tupleOf(&l)
 		if err == nil {
 			err = b.outbox.Keep(t, 0, l.ID)
 		}
@@ -98,7 +97,29 @@ func (b *writerBolt) replay() {
 			b.replayed = map[string]*tree.Kept{}
 		}
 		b.replayed[string(l.Values)] = redelivery.MessageOf(&l).Kept
-		b.Log.Info("a dead letter is written again", slog.String("letter", l.ID))
-		b.warnOfReplay(l.ID)
+		b.Log.Info("a dead letter is written again, with the values that it had: edits before the sink do not apply to it", slog.String("letter", l.ID))
+		if key, _ := b.rowOf(t); b.keyedLetters[key].id == l.ID && !l.MaybeHandled {
+			delete(b.keyedLetters, key)
+		} else {
+			b.warnOfReplay(l.ID)
+		}
 	}
+}
+
+// tupleOf returns the tuple of a dead letter.
+func (b *writerBolt) tupleOf(l *deadletters.Letter) (*gstorm.Tuple, error) {
+	t := &gstorm.Tuple{Source: &gstorm.Source{Stream: l.Stream, Task: l.Task, Fields: l.Fields}, JSON: l.Values}
+	for _, in := range b.Component.Inputs {
+		if deadletters.InputStream(in.From, in.StreamID()) == l.Stream {
+			t.Source.Component, t.Source.Stream = in.From, in.StreamID()
+		}
+	}
+	if l.Packed != nil {
+		t.JSON, t.Packed = nil, l.Packed
+	}
+	var err error
+	if converter := b.Component.Converter(t.Source); converter != nil {
+		err = converter.Tuple(t)
+	}
+	return t, err
 }

@@ -17,7 +17,7 @@ func (r *Rebuild) dropLetters() {
 	letters, _, err := r.letters.All()
 	var superseded stats.LetterChoice
 	for i := range letters {
-		if l := &letters[i]; r.Supersedes(l) {
+		if l := &letters[i]; r.supersedes(l) {
 			superseded.IDs = append(superseded.IDs, l.ID)
 		}
 	}
@@ -33,9 +33,9 @@ func (r *Rebuild) dropLetters() {
 	r.letters = nil
 }
 
-// Supersedes reports whether the results of the rebuild include the tuple of a dead letter. r may be nil, and any goroutine may call it.
-func (r *Rebuild) Supersedes(l *deadletters.Letter) bool {
-	if r == nil || !r.plan.Supersedes || !l.First.Before(r.began) {
+// supersedes reports whether the results of the rebuild include the tuple of a dead letter.
+func (r *Rebuild) supersedes(l *deadletters.Letter) bool {
+	if !r.plan.Supersedes || !l.First.Before(r.began) {
 		return false
 	}
 	keepsOldWindows := slices.ContainsFunc(r.plan.Exits, func(e plan.Exit) bool { return !e.Upserts })
@@ -51,19 +51,15 @@ func (r *Rebuild) MarkLetters() {
 	if r == nil || r.env.Journal == nil {
 		return
 	}
-	counted := func(l *deadletters.Letter) bool {
-		return l.First.Before(r.began) && !r.Supersedes(l) && r.countsAgain(l.Component)
-	}
-	if n := r.env.Journal.MarkRebuilt(counted); n > 0 {
-		r.env.Log.Warn("dead letters can no longer be replayed, because the rebuild reads their rows again. They stay listed, since other results may still lack them",
+	own := &deadletters.Rebuild{Began: r.began.UnixMilli(), Supersedes: r.supersedes, Counts: r.countsAgain, Repeats: r.repeats}
+	if n := r.env.Journal.BeginRebuild(own); n > 0 {
+		r.env.Log.Warn("the rebuild reads the rows of dead letters again, so these can no longer be replayed, unless they fail again. They stay listed, since other results may still lack them",
 			slog.Int("letters", n))
 	}
 }
 
-// Repeats reports whether a bolt gets the history now, although its earlier dead letters can still be replayed. r may be nil, and any
-// goroutine may call it.
-func (r *Rebuild) Repeats(id string) bool {
-	return r != nil && r.Phase() == plan.Replaying && !r.plan.Supersedes && slices.Contains(r.plan.Branch, id) && !r.countsAgain(id)
+func (r *Rebuild) repeats(id string) bool {
+	return r.Phase() == plan.Replaying && slices.Contains(r.plan.Branch, id)
 }
 
 // countsAgain reports whether the history passes a component, and reaches state of the branch from there.

@@ -214,6 +214,6 @@ func (r *DeadLetters) InputOf(l *deadletters.Letter) *gstorm.Tuple {
 // user has asked for dead letters.
 func (r *DeadLetters) CountRejected(reason string) {
 	if r.Max == 0 {
-		r.Lose(1, "made a dead letter of each tuple that it can't handle: "+report.SummaryLine(reason))
+		r.Lose(1, "made a dead letter of each tuple that it can't handle, up to the limit of the queue: "+report.SummaryLine(reason))
 	}
 }

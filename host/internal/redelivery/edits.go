@@ -85,6 +85,18 @@ func fit(p *plan.Plan, l *deadletters.Letter) (nulls []string, err error) {
 	return nulls, nil
 }
 
+// confirmNulls refuses the first replay of a letter that lacks fields, because the fix of its bolt may need them.
+func confirmNulls(l *deadletters.Letter, nulls []string) error {
+	if nulls == nil {
+		return nil
+	}
+	why := fmt.Sprintf("it lacks the fields that were added since (%s): replay it once more if they may be null, or else rebuild", strings.Join(nulls, ", "))
+	if strings.HasSuffix(l.Cause.Reason, why) {
+		return nil
+	}
+	return errors.New(why)
+}
+
 // hasRenamedSender reports whether a letter's sender is gone, and can't have become a step of the letter's own bolt.
 func hasRenamedSender(p *plan.Plan, c *plan.Component, l *deadletters.Letter) bool {
 	end := strings.LastIndexByte(l.Stream, ':')

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
-	"strings"
 	"sync"
 	"time"
 
@@ -27,16 +26,11 @@ const (
 // made it and the worker. A letter stays on the list until its tree is acked, or with checkpoints until one has its tuple or its effects.
 type replays struct {
 	mu      sync.Mutex // guards all below
-	waiting []replay
+	waiting []deadletters.Letter
 	again   map[string]bool // letters that a checkpoint had removed, and whose tuples were given up again
 	begun   map[string]bool // emitted letters whose end is not on the list yet
 	acked   []string        // letters to be removed from the list
 	ends    int             // number of replays that have ended
-}
-
-type replay struct {
-	deadletters.Letter
-	nulls []string // fields that it lacks
 }
 
 // WatchReplays calls FindReplays until ctx ends.
@@ -81,11 +75,14 @@ func FindReplays(p *plan.Plan, store deadletters.Queue, tasks []*DeadLetters, lo
 }
 
 // fitAll returns the letters as they are replayed, and ends the replays of those that the topology can't take.
-func fitAll(p *plan.Plan, store deadletters.Queue, all []deadletters.Letter, log *slog.Logger) (fitted []replay) {
+func fitAll(p *plan.Plan, store deadletters.Queue, all []deadletters.Letter, log *slog.Logger) (fitted []deadletters.Letter) {
 	for _, l := range all {
 		nulls, why := fit(p, &l)
 		if why == nil {
-			fitted = append(fitted, replay{l, nulls})
+			why = confirmNulls(&l, nulls)
+		}
+		if why == nil {
+			fitted = append(fitted, l)
 			continue
 		}
 		l.Cause.Reason = refusal(&l, why.Error()).Error()
@@ -105,7 +102,7 @@ func (p *replays) count() int {
 
 // want sets the letters to be replayed. all was read when ends replays had ended; if another one has ended since, all is
 // outdated, and the changed list is read again soon.
-func (r *DeadLetters) want(all []replay, ends int) {
+func (r *DeadLetters) want(all []deadletters.Letter, ends int) {
 	r.replays.mu.Lock()
 	defer r.replays.mu.Unlock()
 	if r.replays.ends != ends {
@@ -114,7 +111,7 @@ func (r *DeadLetters) want(all []replay, ends int) {
 	r.replays.waiting = nil
 	for i := range all {
 		l := &all[i]
-		if l.Component == r.Component.ID && r.Home(&l.Letter) == r.ID && !r.replays.begun[l.ID] {
+		if l.Component == r.Component.ID && r.Home(l) == r.ID && !r.replays.begun[l.ID] {
 			r.replays.waiting = append(r.replays.waiting, *l)
 		}
 	}
@@ -171,11 +168,8 @@ func (r *DeadLetters) Next() (l deadletters.Letter, ok bool) {
 	if len(r.replays.waiting) == 0 || len(r.replays.begun) >= replaysAtOnce {
 		return l, false
 	}
-	if nulls := r.replays.waiting[0].nulls; nulls != nil {
-		r.WarnOnce("new fields "+r.Component.ID, 0, "dead letters are replayed with null in the fields that were added since: "+strings.Join(nulls, ", "))
-	}
 	r.warnOfOverwrites()
-	l, r.replays.waiting = r.replays.waiting[0].Letter, r.replays.waiting[1:]
+	l, r.replays.waiting = r.replays.waiting[0], r.replays.waiting[1:]
 	if r.replays.begun == nil {
 		r.replays.begun = map[string]bool{}
 	}

@@ -75,6 +75,21 @@ func (o *Outbox) Earlier() []*gstorm.Tuple {
 	return slices.Clip(o.earlier)
 }
 
+// EachUnwritten calls f with all tuples that are not written yet, in any order. f must not use the outbox, or keep a tuple.
+func (o *Outbox) EachUnwritten(f func(*gstorm.Tuple)) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	groups := slices.Concat(o.sealed, o.next)
+	for _, p := range o.batching.parts {
+		groups = append(groups, p.Group)
+	}
+	for _, g := range groups {
+		for _, t := range g.Tuples() {
+			f(t)
+		}
+	}
+}
+
 // retrySize returns the bytes of the refused tuples, whether or not they are in a group again. The caller holds the lock.
 func (o *Outbox) retrySize() (size int) {
 	if len(o.sealed) > 0 {

@@ -103,9 +103,7 @@ func NewSpoutLoop(t *Task) *SpoutLoop {
 	l := &SpoutLoop{Task: t, Tracker: tr, Commands: make(chan bool, 1), active: t.Env.Plan.Active, postponed: redelivery.NewQueue[acker.Outcome[tree.Message]]()}
 	l.Time = t.Env.Watermarks.AddSpout(t.Reporter, l, tr, t.Settings.Time)
 	t.Messages = redelivery.NewMessages(t.Letters, t.Env.Atomic)
-	if t.Component.Hidden == nil { // a rebuild would repeat the letters
-		l.BadInput = redelivery.NewBadInput(t.Letters)
-	}
+	l.BadInput = redelivery.NewBadInput(t.Letters)
 	l.findChecks()
 	l.feedsRounds = t.Env.Plan.LeadsTo(t.Component.ID, (*plan.Component).Lockstep) &&
 		!t.Env.Plan.LeadsTo(t.Component.ID, func(c *plan.Component) bool { return c.Implementation.Type != gstorm.BuiltinImplementation })

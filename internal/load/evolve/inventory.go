@@ -16,7 +16,8 @@ import (
 type Inventory struct {
 	description *description // nil: there is none
 	components  map[string]*holdings
-	progress    plan.Progress // of the description's rebuild
+	letters     map[string]int // the number of dead letters that each component can replay
+	progress    plan.Progress  // of the description's rebuild
 }
 
 // holdings is what one component has stored.
@@ -88,7 +89,10 @@ func waiting(c *state.Change) *state.Waiting {
 // Add counts a stored value, which it does not keep. The error says that the description is damaged or has a newer format.
 func (inv *Inventory) Add(c *state.Change) error {
 	switch c.Component {
-	case "", state.Letters:
+	case "":
+		return nil
+	case state.Letters:
+		inv.addLetter(c)
 		return nil
 	case state.Description:
 		return inv.readDescription(c.Value)

@@ -28,6 +28,9 @@ type Sink interface {
 	Kind() Kind
 	// Follow names the unwritten tuples that are older than those of the next write. They are valid until that write returns.
 	Follow(earlier []*gstorm.Tuple)
+	// RowOf returns the key of the one row that a tuple overwrites or deletes; "": there is none, or it is unknown. columns are those
+	// that the tuple writes; nil for a delete. It may be called before Open, and during other calls.
+	RowOf(t *gstorm.Tuple) (key string, columns []string)
 }
 
 // KindOf returns the kind of any bolt.

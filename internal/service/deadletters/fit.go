@@ -76,7 +76,7 @@ const RebuiltStream = "__rebuilt"
 func NotReplayable(stream string) string {
 	switch stream {
 	case DerivedStream:
-		return "it is an intermediate row of a query, and would fail again: correct the result from its values, and drop it"
+		return "it is an intermediate row of a query, as of its first failure, and would fail again: fix the query and rebuild it"
 	case RebuiltStream:
 		return "a rebuild has read its row again, so a replay could count it twice: rebuild or correct the results that still lack it, and drop it"
 	case LateStream:

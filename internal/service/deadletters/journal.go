@@ -1,7 +1,6 @@
 package deadletters
 
 import (
-	"bytes"
 	"cmp"
 	"fmt"
 	"maps"
@@ -31,6 +30,7 @@ import (
 // and still a second place for requests.
 type Journal struct {
 	JournalOptions
+	rebuild *Rebuild // nil: the run has none
 
 	listing sync.Mutex // is held while List is used, and taken before mu
 	unread  error      // why the last requests could not be read; listing guards it
@@ -40,6 +40,7 @@ type Journal struct {
 	restored    map[string]bool    // IDs of the stored letters of all workers, until Open
 	unsealed    map[string]bool    // IDs of the letters that have changed or left since the last Seal
 	unpublished map[string]*Letter // as they were sealed; nil: it has left
+	reread      map[row][]*Letter  // the letters whose rows the rebuild may read again
 	imported    []Letter           // see Imported
 	changed     bool               // see Changed
 	added       int                // number of letters that this run has added
@@ -53,10 +54,6 @@ type JournalOptions struct {
 	Home func(*Letter) int
 	// Checkpoint asks for a checkpoint.
 	Checkpoint func()
-	// Superseded reports whether a rebuild computes a letter's tuple again. Such a letter is not replayed. It may be nil.
-	Superseded func(*Letter) bool
-	// Repeats reports whether a component gets tuples again whose earlier letters stay. It may be nil.
-	Repeats func(component string) bool
 }
 
 // NewJournal returns an empty journal.
@@ -103,8 +100,7 @@ func (j *Journal) Put(most int, letters ...*Letter) (added int, err error) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	for _, l := range letters {
-		if earlier := j.earlier(l); earlier != nil {
-			l.ID, l.Known = earlier.ID, true
+		if l.Known = j.isKnown(l); l.Known {
 			added++
 			continue
 		}
@@ -120,19 +116,6 @@ func (j *Journal) Put(most int, letters ...*Letter) (added int, err error) {
 	return added, nil
 }
 
-// earlier returns the letter that the journal has of a repeated tuple; nil: there is none.
-func (j *Journal) earlier(l *Letter) *Letter {
-	if j.Repeats == nil || !j.Repeats(l.Component) {
-		return nil
-	}
-	for _, other := range j.letters {
-		if other.Component == l.Component && other.Stream == l.Stream && bytes.Equal(other.Values, l.Values) {
-			return other
-		}
-	}
-	return nil
-}
-
 // PutNow is Put for letters that must survive a crash before the next checkpoint. The next run then imports them.
 func (j *Journal) PutNow(most int, letters ...*Letter) (added int, err error) {
 	j.listing.Lock()
@@ -141,6 +124,9 @@ func (j *Journal) PutNow(most int, letters ...*Letter) (added int, err error) {
 	var u Update
 	var undo stats.LetterChoice
 	for _, l := range letters[:added] {
+		if l.Known {
+			continue
+		}
 		l.Storage = Unclaimed
 		u.Put, undo.IDs = append(u.Put, *l), append(undo.IDs, l.ID)
 	}
@@ -192,7 +178,7 @@ func (j *Journal) Replays() (asked []Letter, _ error) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	for _, l := range j.letters {
-		if l.Asked && (j.Superseded == nil || !j.Superseded(l)) {
+		if l.Asked && (j.rebuild == nil || !j.rebuild.Supersedes(l)) {
 			asked = append(asked, *l)
 		}
 	}
@@ -218,17 +204,31 @@ func (j *Journal) Imported() map[string][]*Letter {
 	return imported
 }
 
-// MarkRebuilt moves the letters for which chosen returns true to RebuiltStream, and returns their number.
-func (j *Journal) MarkRebuilt(chosen func(*Letter) bool) (n int) {
+// Has reports whether there is a letter with an ID.
+func (j *Journal) Has(id string) bool {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	for id, l := range j.letters {
-		if NotReplayable(l.Stream) == "" && chosen(l) {
-			l.Stream, j.unsealed[id], j.changed = RebuiltStream, true, true
-			n++
-		}
+	return j.letters[id] != nil
+}
+
+// Outdate sets Letter.Outdated, if there is a letter with the ID.
+func (j *Journal) Outdate(id string) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	if l := j.letters[id]; l != nil && !l.Outdated {
+		l.Cause.Reason = "outdated by a newer row of its key; " + l.Cause.Reason
+		l.Outdated, j.unsealed[id], j.changed = true, true, true
 	}
-	return n
+}
+
+// IsOutdated returns Letter.Outdated as it is now. j may be nil.
+func (j *Journal) IsOutdated(id string) bool {
+	if j == nil {
+		return false
+	}
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	return j.letters[id] != nil && j.letters[id].Outdated
 }
 
 func byAge(a, b Letter) int {

@@ -31,6 +31,11 @@ type Letter struct {
 	Adoptions int                `json:"adoptions,omitempty"` // how often List.Adopt has moved it
 	// Signature is gstorm.CallSignature, if the tuple is a call of a function of SQL.
 	Signature []string `json:"signature,omitempty"`
+	// Outdated says that the letter's sink has got a newer row of its key, which a replay must not overwrite.
+	Outdated bool `json:"outdated,omitempty"`
+	// Rebuild is Rebuild.Began of the last rebuild that has moved the letter from FormerStream to RebuiltStream.
+	Rebuild      int64  `json:"rebuild,omitempty"`
+	FormerStream string `json:"former_stream,omitempty"`
 	// Known is set by Journal.Put if it has the letter already.
 	Known bool `json:"-"`
 

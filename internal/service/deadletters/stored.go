@@ -48,3 +48,11 @@ func Rename(value json.RawMessage, newID func(component string) string) (json.Ra
 	}
 	return encodeStored(l)
 }
+
+// ReplayedBy returns the component that can replay a value of state.Letters; "": none can.
+func ReplayedBy(value json.RawMessage) string {
+	if l, err := decodeStored(value); err == nil && NotReplayable(l.Stream) == "" {
+		return l.Component
+	}
+	return ""
+}
